@@ -28,7 +28,7 @@ func TestAgentLikeHAProxy(t *testing.T) {
 	var servers strings.Builder
 	var asked []func() int
 	for i, tt := range agentCases {
-		addr, n := serveAgent(t, agentLines(tt.lines)...)
+		addr, n := serveAgent(t, terminated(agentLines(tt.lines))...)
 		asked = append(asked, n)
 		fmt.Fprintf(&servers, "  server s%d 127.0.0.1:1 weight %d agent-check agent-addr %v agent-port %d agent-inter 50ms\n",
 			i, agentWeight, addr.Addr(), addr.Port())
@@ -66,6 +66,17 @@ listen agents
 			t.Errorf("%s (%q): HAProxy: %s; LuaVS: %s", tt.name, tt.lines, got, want)
 		}
 	}
+}
+
+// terminated adds a byte 0 to lines without a line end. HAProxy searches for the line end up to such a
+// byte, also beyond what it has received, where a reused buffer may have that of another agent.
+func terminated(lines []string) []string {
+	for i, line := range lines {
+		if line != "" && !strings.HasSuffix(line, "\n") {
+			lines[i] += "\x00"
+		}
+	}
+	return lines
 }
 
 // ourState returns what LuaVS makes of a server after these lines: "down", or its
