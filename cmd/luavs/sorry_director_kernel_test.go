@@ -153,10 +153,12 @@ virtual_server "10.10.31.100:81" { sorry_redirect = "https://status.example.org/
 	d.restart(syscall.SIGKILL)
 	answers("two")
 
-	res, err := l.client.Transport.RoundTrip(request81(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	var res *http.Response
+	eventually(t, 20*time.Second, "the first check of port 81 has failed", func() bool {
+		var err error
+		res, err = l.client.Transport.RoundTrip(request81(t))
+		return err == nil
+	})
 	defer res.Body.Close()
 	if _, err := io.Copy(io.Discard, res.Body); err != nil || res.StatusCode != 302 || res.Header.Get("Location") != "https://status.example.org/" {
 		t.Errorf("got %v, %v", res, err)
