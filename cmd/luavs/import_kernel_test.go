@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -44,26 +45,49 @@ func TestKernelImportChangesNothing(t *testing.T) {
 	for _, conf := range confs {
 		t.Run(strings.TrimSuffix(filepath.Base(conf), ".conf"), func(t *testing.T) {
 			l.t = t
-			var policy, notes bytes.Buffer
-			if code := run([]string{"import", conf}, stdio{nil, &policy, &notes}); code != exitOK {
-				t.Errorf("luavs import: exit code %d", code)
-			}
-			path := l.policy(t.Name()+".lua", policy.String())
-			changes := ""
-			defer func() {
-				if t.Failed() {
-					t.Logf("%s\n%s\n%s", policy.String(), notes.String(), changes)
-				}
-			}()
-			eventually(t, 30*time.Second-time.Since(started), "nothing to change", func() bool {
-				var out bytes.Buffer
-				run([]string{"plan", "--allow-exec", "--exec-user", "root", "--allow-files", "/", path}, stdio{nil, &out, &out})
-				changes = out.String()
-				return strings.HasSuffix(changes, "nothing to change\n")
-			})
+			l.importChangesNothing(conf, 30*time.Second-time.Since(started))
 		})
 	}
 	l.t = t
+}
+
+func TestKernelImportOfIpvsadmAndLdirectord(t *testing.T) {
+	l := newLab(t)
+	l.sh("ip addr add fd00:99::1/64 dev inner nodad; cd %s; ipvsadm -R <saved.rules; sh start.sh start", importSamples)
+	l.importChangesNothing(importSamples+"saved.rules", time.Second)
+	l.importChangesNothing(importSamples+"start.sh", time.Second)
+
+	l.start("web1")
+	l.start("web2")
+	cmd := exec.Command("/usr/sbin/ldirectord", "--debug", importSamples+"farm.cf", "start") // in the foreground, without a log file
+	if err := cmd.Start(); err != nil {
+		t.Fatalf("ldirectord (apt-get install ldirectord): %v", err)
+	}
+	defer cmd.Wait()
+	defer cmd.Process.Kill()
+	l.importChangesNothing(importSamples+"farm.cf", time.Minute, "--probe")
+}
+
+// importChangesNothing waits until the kernel has what the policy for a configuration wants.
+func (l *lab) importChangesNothing(conf string, within time.Duration, flags ...string) {
+	t := l.t
+	var policy, notes bytes.Buffer
+	if code := run([]string{"import", conf}, stdio{nil, &policy, &notes}); code != exitOK {
+		t.Errorf("luavs import: exit code %d", code)
+	}
+	path := l.policy(t.Name()+".lua", policy.String())
+	changes := ""
+	defer func() {
+		if t.Failed() {
+			t.Logf("%s\n%s\n%s", policy.String(), notes.String(), changes)
+		}
+	}()
+	eventually(t, within, "nothing to change", func() bool {
+		var out bytes.Buffer
+		run(append([]string{"plan", "--allow-exec", "--exec-user", "root", "--allow-files", "/", path}, flags...), stdio{nil, &out, &out})
+		changes = out.String()
+		return strings.HasSuffix(changes, "nothing to change\n")
+	})
 }
 
 // mailServer answers the checkers for SMTP.

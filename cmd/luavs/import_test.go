@@ -14,6 +14,19 @@ import (
 	"testing"
 )
 
+// writeTemp returns the path of a new policy file.
+func writeTemp(t *testing.T, policy string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "policy.lua")
+	if err := os.WriteFile(path, []byte(policy), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// importSamples has configurations of ipvsadm, ldirectord and HAProxy.
+const importSamples = "../../luaapi/importer/testdata/"
+
 // imports runs luavs import with a configuration.
 func imports(t *testing.T, conf string, flags ...string) (policy, told string, code int) {
 	t.Helper()
@@ -93,6 +106,9 @@ func TestImportedPoliciesLoad(t *testing.T) {
 	confs, err := filepath.Glob("../../luaapi/importer/keepalived/testdata/*.conf")
 	if err != nil || len(confs) < 25 {
 		t.Fatalf("%d configurations, %v", len(confs), err)
+	}
+	for _, name := range []string{"saved.rules", "start.sh", "farm.cf", "protocols.cf", "haproxy.cfg"} {
+		confs = append(confs, importSamples+name)
 	}
 	for _, conf := range confs {
 		var policy, told bytes.Buffer

@@ -1,13 +1,21 @@
 package importer
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"net/netip"
 	"regexp"
 	"strings"
+	"time"
 
 	"luavs/checks/regularfile"
+	"luavs/checks/textfile"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/haproxy"
+	"luavs/luaapi/importer/ipvsadm"
 	"luavs/luaapi/importer/keepalived"
+	"luavs/luaapi/importer/ldirectord"
 )
 
 // maxFile bounds each file that is imported, in bytes.
@@ -34,6 +42,30 @@ var formats = []format{
 			return keepalived.Import(p, files, keepalived.Options{Root: o.Root, ID: o.ID})
 		},
 	},
+	{"ldirectord", `(?m)^virtual6?\s*=`, resolving(ldirectord.Import)},
+	{"ipvsadm", `(?m)(^|(?i:ipvsadm)\S*\s)\s*(-A\s*-?[tuf]|-A\s+--|--add-service\s)`, resolving(ipvsadm.Import)},
+	{"haproxy", `(?m)^\s*(backend|listen)[ \t]+[\w.:-]+[^;{\n]*$`, resolving(haproxy.Import)},
+}
+
+// lookupTime bounds the time for all host names of an import.
+const lookupTime = 30 * time.Second
+
+// resolving returns the reader of a format that has host names. They are resolved as the other director
+// would on this machine.
+func resolving(read func(*draft.Policy, []draft.File, draft.Resolver) error) func(*draft.Policy, []draft.File, Options) error {
+	return func(p *draft.Policy, files []draft.File, _ Options) error {
+		ctx, cancel := context.WithTimeout(context.Background(), lookupTime)
+		defer cancel()
+		known := map[string][]netip.Addr{} // a name server may answer in another order each time
+		return read(p, files, func(name string) (all []netip.Addr, err error) {
+			all, asked := known[name]
+			if !asked {
+				all, err = net.DefaultResolver.LookupNetIP(ctx, "ip", name)
+				known[name] = all
+			}
+			return all, err
+		})
+	}
 }
 
 // Formats returns the names of all formats.
@@ -52,7 +84,7 @@ func Import(paths []string, o Options) (*draft.Policy, error) {
 		if err != nil {
 			return nil, fmt.Errorf("import: %w", err)
 		}
-		files = append(files, draft.File{Path: path, Text: string(text)})
+		files = append(files, draft.File{Path: path, Text: string(textfile.Decode(text))})
 	}
 	chosen, err := choose(o.From, files)
 	if err != nil {

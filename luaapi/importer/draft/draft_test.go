@@ -14,7 +14,7 @@ func TestTextOfOthersStaysText(t *testing.T) {
 	p.Note(Position{"a.conf", 4}, Impossible, "quote \" and\nline")
 	p.Close("")
 	want := `t = {  -- ]] --[[ os.exit().os.exit()
-  name "a\"b\\c\010\000\255]]é",  -- x = 1
+  name "a\"b\\c\n\000\255]]é",  -- x = 1
   -- a.b:3: one.two
   error "a.conf:4: quote \" and.line",
 }

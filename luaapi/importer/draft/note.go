@@ -1,6 +1,10 @@
 package draft
 
-import "fmt"
+import (
+	"fmt"
+	"iter"
+	"strings"
+)
 
 // A Level says what became of something that the policy does not have as it was.
 type Level int
@@ -13,6 +17,21 @@ const (
 
 // A File is the text of a file that is imported.
 type File struct{ Path, Text string }
+
+// Lines returns the lines of the files, without their ends.
+func Lines(files ...File) iter.Seq2[Position, string] {
+	return func(yield func(Position, string) bool) {
+		for _, f := range files {
+			at := Position{File: f.Path}
+			for line := range strings.Lines(f.Text) {
+				at.Line++
+				if !yield(at, strings.TrimRight(line, "\r\n")) {
+					return
+				}
+			}
+		}
+	}
+}
 
 // A Position is a line of an imported file, counted from 1.
 type Position struct {

@@ -3,6 +3,8 @@ package draft
 import (
 	"fmt"
 	"strings"
+
+	"luavs/ipvs"
 )
 
 // A Policy is the text of a policy in the making.
@@ -10,8 +12,10 @@ type Policy struct {
 	Notes  []Note
 	Advice []string // what the user does next, one line each
 
-	text  strings.Builder
-	depth int // open tables
+	text     strings.Builder
+	depth    int // open tables
+	told     map[Note]bool
+	services map[ipvs.ServiceKey]Position
 }
 
 // Text returns what was written.

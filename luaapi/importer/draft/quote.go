@@ -17,6 +17,10 @@ func Quote(text string) string {
 		case r == '"' || r == '\\':
 			b.WriteByte('\\')
 			b.WriteRune(r)
+		case r == '\r':
+			b.WriteString(`\r`)
+		case r == '\n':
+			b.WriteString(`\n`)
 		case r == utf8.RuneError && size == 1, !unicode.IsPrint(r):
 			for _, c := range []byte(text[i : i+size]) {
 				fmt.Fprintf(&b, "\\%03d", c)

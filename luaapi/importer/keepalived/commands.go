@@ -82,9 +82,5 @@ func commandCode(command []string) string {
 	if plain {
 		return draft.Quote(strings.Join(command, " "))
 	}
-	var list []string
-	for _, word := range command {
-		list = append(list, draft.Quote(word))
-	}
-	return "{ " + strings.Join(list, ", ") + " }"
+	return draft.Texts(command...).String()
 }

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"luavs/checks/regularfile"
+	"luavs/checks/textfile"
 	"luavs/luaapi/importer/draft"
 )
 
@@ -55,7 +56,7 @@ func (r *lineReader) include(at draft.Position, pattern, comment string) error {
 		if err := r.add(piece{at: at, comment: strings.TrimSpace("from " + path + " " + comment)}); err != nil {
 			return err
 		}
-		if err := r.file(path, string(text)); err != nil {
+		if err := r.file(path, string(textfile.Decode(text))); err != nil {
 			return err
 		}
 	}

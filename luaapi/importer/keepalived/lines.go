@@ -42,7 +42,7 @@ type lineReader struct {
 func (r *lineReader) file(path, text string) error {
 	at := draft.Position{File: path}
 	name := "" // of a variable that goes on
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+	for line := range strings.Lines(text) {
 		at.Line++
 		line = strings.TrimRight(line, "\r\n")
 		code, comment := splitComment(line)

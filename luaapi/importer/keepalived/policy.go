@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -116,31 +117,20 @@ func (c *converter) file(entries []*entry) {
 
 // advise says what is to be done next.
 func (c *converter) advise(notFor int) {
-	say := func(format string, args ...any) { c.p.Advice = append(c.p.Advice, fmt.Sprintf(format, args...)) }
+	say := c.p.Advise
 	if notFor > 0 {
 		say("left out %s for other machines; --id NAME reads those of another one", count(notFor, "line"))
 	}
 	if len(c.others) > 0 {
 		say("%s: leave them in keepalived.conf, and take the virtual_server blocks out of it", counted(c.others))
 	}
-	flags := ""
-	if len(c.programs) > 0 {
-		for _, dir := range unique(c.programs) {
-			flags += " --allow-exec=" + dir
-		}
-		if len(c.users) == 0 {
-			c.users = []string{"root"}
-			say("keepalived runs programs as keepalived_script if there is such a user, and else as root")
-		}
-		for _, user := range unique(c.users) {
-			flags += " --exec-user " + user
-		}
-		say("the policy runs programs: give luavs the flags%s", flags)
+	if len(c.programs) > 0 && len(c.users) == 0 {
+		c.users = []string{"root"}
+		say("keepalived runs programs as keepalived_script if there is such a user, and else as root")
 	}
+	flags := c.p.AdvisePrograms(c.programs, c.users...)
 	say("with keepalived still running, luavs plan%s policy.lua must say \"nothing to change\"", flags)
 }
-
-func unique(words []string) []string { return slices.Compact(slices.Sorted(slices.Values(words))) }
 
 // counted returns "2 vrrp_instance, 1 global_defs".
 func counted(words []string) string {
@@ -149,7 +139,7 @@ func counted(words []string) string {
 		times[word]++
 	}
 	var all []string
-	for _, word := range unique(words) {
+	for _, word := range slices.Sorted(maps.Keys(times)) {
 		all = append(all, fmt.Sprintf("%d %s", times[word], word))
 	}
 	return strings.Join(all, ", ")

@@ -1,0 +1,228 @@
+package haproxy
+
+import (
+	"cmp"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/ipvs"
+	"luavs/luaapi/importer/draft"
+)
+
+// A connection is one of those that a check of HAProxy opens. Each becomes a check of its own.
+type connection struct {
+	connect *line // nil: as the server says
+	rules   []*line
+}
+
+func (c *converter) newBackend(s *section) *backend {
+	b := &backend{converter: c, section: s, timeout: s.last("timeout check"), command: s.last("external-check command")}
+	b.method = s.last("option httpchk", "option tcp-check", "option smtpchk", "option mysql-check", "option pgsql-check",
+		"option redis-check", "option ldap-check", "option ssl-hello-chk", "option external-check")
+	switch b.method.name {
+	case "option httpchk":
+		b.rules = s.all("http-check")
+	case "option tcp-check":
+		b.rules = s.all("tcp-check")
+	}
+	if len(b.rules) > maxRules {
+		b.remarks.Note(b.rules[maxRules].at, draft.Impossible, "more than %d rules in one check", maxRules)
+		b.rules = nil
+	}
+	return b
+}
+
+// maxRules bounds the rules of a check, which are read for each server.
+const maxRules = 100
+
+func (b *backend) connections() (all []connection) {
+	for _, l := range b.rules {
+		switch {
+		case among(l.arg(0), "comment disable-on-404"):
+		case l.arg(0) == "connect":
+			all = append(all, connection{connect: l})
+		case len(all) == 0:
+			all = append(all, connection{rules: []*line{l}})
+		default:
+			all[len(all)-1].rules = append(all[len(all)-1].rules, l)
+		}
+	}
+	if len(all) == 0 {
+		return []connection{{}}
+	}
+	return all
+}
+
+// checks returns the checks of a server with these options.
+func (b *backend) checks(o options) (all draft.Fields) {
+	timing := b.timing(o) // also without a check: default-server sets it for other servers
+	if o.has("check") {
+		for i, c := range b.connections() {
+			kind, f := b.check(c, i == 0, o)
+			all = append(all, "check."+kind+" "+append(f, timing...).String())
+		}
+	}
+	if o.has("agent-check") {
+		var f draft.Fields
+		f.Text("addr", cmp.Or(b.ip(o, "agent-addr"), b.ip(o, "addr")))
+		f.Number("port", cmp.Or(o.number("agent-port"), o.number("port")))
+		f.Text("send", o.text("agent-send"))
+		f.Duration("every", o.duration("agent-inter"))
+		all = append(all, "check.agent "+f.String())
+	}
+	return all
+}
+
+func (b *backend) timing(o options) (f draft.Fields) {
+	f.Text("rules", "haproxy")
+	every := cmp.Or(o.duration("inter"), 2*time.Second)
+	f.Duration("every", every)
+	f.Duration("timeout", duration(b.timeout.at, b.timeout.arg(0), &b.remarks))
+	if fast := o.duration("fastinter"); fast < every {
+		f.Duration("fastinter", fast)
+	} else {
+		o.note("fastinter", draft.LeftOut, "not shorter than inter; left out")
+	}
+	f.Duration("downinter", o.duration("downinter"))
+	f.Number("rise", o.number("rise"))
+	f.Number("fall", o.number("fall"))
+	f.Text("initial", o.text("init-state"))
+	return f
+}
+
+// check returns the kind of check for a connection, and its fields but for timing.
+func (b *backend) check(c connection, first bool, o options) (kind string, f draft.Fields) {
+	if b.method.name == "option external-check" {
+		if !filepath.IsAbs(b.command.arg(0)) {
+			b.remarks.Note(b.command.at, draft.Impossible, "external-check command: want the absolute path of a program")
+		}
+		b.programs = append(b.programs, filepath.Dir(b.command.arg(0)))
+		return "exec", append(draft.Texts(b.command.arg(0)), `convention = "haproxy"`)
+	}
+	r := b.route(c, o)
+	switch b.method.name {
+	case "option httpchk":
+		if kind, f = "http", b.httpCheck(c.rules, first, r.http2); r.tls != nil {
+			kind = "https"
+		}
+	case "", "option tcp-check":
+		if kind, f = "tcp", b.tcpCheck(c.rules); r.tls != nil {
+			kind = "tls"
+		}
+	case "option ssl-hello-chk":
+		kind, r.tls = "tls", draft.Fields{"verify = false"}
+	default:
+		if r.tls != nil || r.header != "" {
+			b.remarks.Note(b.method.at, draft.Impossible, "%s: the check has neither TLS nor a PROXY header now; see docs/checks.md for its field tls", b.method.name)
+		}
+		kind, f = b.protocolCheck()
+		return kind, append(f, r.where...)
+	}
+	f.Text("proxy_protocol", r.header)
+	return kind, slices.Concat(f, r.where, r.tls)
+}
+
+func (b *backend) protocolCheck() (kind string, f draft.Fields) {
+	kind = strings.NewReplacer("option ", "", "-check", "", "chk", "", "pgsql", "postgresql").Replace(b.method.name)
+	if kind == "smtp" {
+		f.Code("esmtp", b.method.arg(0) == "EHLO")
+		f.Text("helo", b.method.arg(1))
+	} else if b.method.arg(0) == "user" {
+		f.Text("user", b.method.arg(1))
+	}
+	return kind, f
+}
+
+// A route is how a check connects.
+type route struct {
+	where  draft.Fields
+	tls    draft.Fields // nil: without TLS
+	header string       // version of the PROXY protocol
+	http2  bool
+}
+
+func (b *backend) route(c connection, server options) (r route) {
+	rule := options{remarks: &b.remarks}.with(b.head.at, []string{"default"})
+	if c.connect != nil {
+		rule = options{remarks: &b.remarks}.with(c.connect.at, c.connect.args[1:])
+		defer rule.noteUnused()
+	}
+	r.where.Text("addr", cmp.Or(b.ip(rule, "addr"), b.ip(server, "addr")))
+	r.where.Number("port", cmp.Or(rule.number("port"), server.number("port")))
+	secure, header := rule.has("ssl"), rule.has("send-proxy")
+	name, protocols := rule.text("sni"), rule.text("alpn")+rule.text("proto")
+	if rule.has("default") {
+		likeTraffic := len(r.where) == 0
+		secure = secure || server.has("check-ssl") || likeTraffic && server.has("ssl") && server.text("check-ssl") != "no"
+		header = header || server.has("check-send-proxy") || likeTraffic && (server.has("send-proxy") || server.has("send-proxy-v2"))
+		name, protocols = cmp.Or(name, server.text("check-sni")), cmp.Or(protocols, server.text("check-alpn")+server.text("check-proto"))
+	}
+	if r.http2 = protocols == "h2"; secure {
+		r.tls = tlsFields(server, name)
+	}
+	if header {
+		if r.header = "v1"; server.has("send-proxy-v2") {
+			r.header = "v2"
+		}
+	}
+	return r
+}
+
+func tlsFields(server options, name string) (f draft.Fields) {
+	name = cmp.Or(name, server.text("verifyhost"))
+	f.Text("server_name", name)
+	f.Text("certificate", server.text("crt"))
+	f.Text("key", server.text("crt"))
+	if server.text("verify") == "none" || !server.has("ca-file") { // without one, HAProxy starts only if it verifies nothing
+		return append(f, "verify = false")
+	}
+	if name == "" {
+		server.note("ca-file", draft.Impossible, "the check also verifies the name in the certificate now: give it the field server_name")
+	}
+	if server.text("ca-file") != "@system-ca" {
+		f.Text("roots", server.text("ca-file"))
+	}
+	return append(f, "verify = true")
+}
+
+// ip returns the address in an option, or "".
+func (b *backend) ip(o options, name string) string {
+	if !o.has(name) {
+		return ""
+	}
+	ip, err := b.resolve.IP(o.text(name), ipvs.INET, o.byName[name].at, &b.remarks)
+	if err != nil {
+		o.note(name, draft.Impossible, err.Error())
+		return ""
+	}
+	return ip.String()
+}
+
+// cannot notes a rule that no field of a check can express.
+func (b *backend) cannot(l *line, what string) {
+	b.remarks.Note(l.at, draft.Impossible, "%s %s: no field of a check does this; write it with check.lua", l.name, what)
+}
+
+// expectation returns what an expect rule matches, such as "status" or "! string", and its patterns.
+func (b *backend) expectation(l *line) (match string, patterns []string) {
+	var words []string
+	for i := 1; i < len(l.args); i++ {
+		switch word := l.args[i]; {
+		case len(words) == 1: // the pattern, whatever it says
+			words = append(words, word)
+		case among(word, "comment min-recv ok-status error-status tout-status on-success on-error status-code"):
+			b.remarks.Note(l.at, draft.LeftOut, "%s: left out; the check has its own way to wait and to report", word)
+			i++
+		case len(words) == 0 && strings.HasPrefix(word, "!"):
+			match, words = "! ", strings.Fields(word[1:])
+		default:
+			words = append(words, word)
+		}
+	}
+	if len(words) < 2 {
+		return "", []string{""}
+	}
+	return match + words[0], words[1:]
+}

@@ -1,0 +1,182 @@
+package haproxy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"luavs/luaapi/importer/draft"
+)
+
+// A request is what an HTTP check sends.
+type request struct {
+	method, path, version, host, body string
+	headers                           map[string]string
+}
+
+// httpCheck returns the fields of check.http for the rules of one connection. The arguments of option
+// httpchk apply to the first one.
+func (b *backend) httpCheck(rules []*line, first, http2 bool) (f draft.Fields) {
+	r := request{headers: map[string]string{}}
+	if first {
+		r.readOption(b.method)
+	}
+	var expects []*line
+	for _, l := range rules {
+		switch l.arg(0) {
+		case "send":
+			b.readSend(&r, l)
+		case "expect":
+			expects = append(expects, l)
+		case "send-state":
+			b.remarks.Note(l.at, draft.Changed, "http-check send-state: the check does not tell servers their state")
+		default:
+			b.cannot(l, l.arg(0))
+		}
+	}
+	if http2 {
+		r.version = "2"
+	}
+	f.Text("method", cmp.Or(r.method, "OPTIONS"))
+	f.Text("path", cmp.Or(r.path, "/"))
+	f.Text("version", cmp.Or(strings.TrimPrefix(r.version, "HTTP/"), "1.0"))
+	f.Text("host", r.host)
+	var headers draft.Fields
+	for _, name := range slices.Sorted(maps.Keys(r.headers)) {
+		headers.Code("["+draft.Quote(name)+"]", draft.Quote(r.headers[name]))
+	}
+	if len(headers) > 0 {
+		f.Code("headers", headers)
+	}
+	f.Text("request_body", r.body)
+	return append(f, b.httpExpectations(expects)...)
+}
+
+// readOption reads option httpchk [[METHOD] PATH [VERSION [HOST]]]. Older files hide headers and a body
+// behind the version.
+func (r *request) readOption(l *line) {
+	if len(l.args) == 1 {
+		r.path = l.arg(0)
+		return
+	}
+	head, body, _ := strings.Cut(l.arg(2), "\r\n\r\n")
+	lines := strings.Split(head, "\r\n")
+	r.method, r.path, r.version, r.host, r.body = l.arg(0), l.arg(1), lines[0], l.arg(3), body
+	for _, header := range lines[1:] {
+		if name, value, ok := strings.Cut(header, ":"); ok {
+			r.addHeader(name, strings.TrimSpace(value))
+		}
+	}
+}
+
+func (r *request) addHeader(name, value string) {
+	switch strings.ToLower(name) {
+	case "host":
+		r.host = value
+	case "content-length", "transfer-encoding": // both programs set their own
+	default:
+		r.headers[name] = value
+	}
+}
+
+func (b *backend) readSend(r *request, l *line) {
+	parts := map[string]*string{"meth": &r.method, "uri": &r.path, "ver": &r.version, "body": &r.body, "comment": new(string)}
+	for i := 1; i < len(l.args); i += 2 {
+		switch word := l.args[i]; {
+		case parts[word] != nil:
+			*parts[word] = l.arg(i + 1)
+		case word == "hdr" && !strings.Contains(l.arg(i+2), "%["):
+			r.addHeader(l.arg(i+1), strings.ReplaceAll(l.arg(i+2), "%%", "%"))
+			i++
+		default:
+			b.cannot(l, "send "+word)
+			return
+		}
+	}
+}
+
+// httpExpectations returns the fields for expect rules. With any of them, HAProxy no longer wants a status
+// below 400.
+func (b *backend) httpExpectations(rules []*line) (f draft.Fields) {
+	var headers draft.Fields
+	rejected, set := map[int]bool{}, map[string]bool{}
+	for _, l := range rules {
+		match, patterns := b.expectation(l)
+		switch plain, negated := strings.CutPrefix(match, "! "); {
+		case plain == "status" || plain == "rstatus":
+			matches := b.statusMatcher(l, plain, patterns[0])
+			for code := minStatus; code <= maxStatus; code++ {
+				rejected[code] = rejected[code] || matches(code) == negated
+			}
+		case match == "string" && !set[match]:
+			f.Text("body", patterns[0])
+		case match == "rstring" && !set[match]:
+			f.Text("body_match", b.remarks.Expression(l.at, patterns[0]))
+		case plain == "hdr" && len(patterns) == 2 && patterns[0] == "name":
+			headers.Code("["+draft.Quote(patterns[1])+"]", !negated)
+		case match == "hdr" && len(patterns) == 4 && patterns[0] == "name" && patterns[2] == "value":
+			headers.Text("["+draft.Quote(patterns[1])+"]", patterns[3])
+		default:
+			b.cannot(l, "expect "+match)
+		}
+		set[match] = true
+	}
+	if len(headers) > 0 {
+		f.Code("response_headers", headers)
+	}
+	if slices.ContainsFunc(b.rules, func(l *line) bool { return l.arg(0) == "disable-on-404" }) {
+		f, rejected[404] = append(f, "degraded_status = 404", "degraded_weight = 0"), true
+	}
+	if len(rules) > 0 {
+		f.Code("status", b.acceptedStatus(rules[0], rejected))
+	}
+	return f
+}
+
+// The codes of final answers.
+const minStatus, maxStatus = 200, 599
+
+// statusMatcher returns whether a code matches a list such as 200,300-310, or for rstatus an expression.
+func (b *backend) statusMatcher(l *line, match, pattern string) func(code int) bool {
+	if match == "rstatus" {
+		re, err := regexp.Compile(b.remarks.Expression(l.at, pattern))
+		return func(code int) bool { return err != nil || re.MatchString(strconv.Itoa(code)) }
+	}
+	listed := map[int]bool{}
+	for part := range strings.SplitSeq(pattern, ",") {
+		from, to, _ := strings.Cut(part, "-")
+		first, err1 := strconv.Atoi(from)
+		last, err2 := strconv.Atoi(cmp.Or(to, from))
+		if err1 != nil || err2 != nil {
+			b.remarks.Note(l.at, draft.Impossible, "http-check expect status: want codes such as 200,300-310, got %q", part)
+		}
+		for code := first; code <= min(last, maxStatus); code++ {
+			listed[code] = true
+		}
+	}
+	return func(code int) bool { return listed[code] }
+}
+
+// acceptedStatus returns the value of the field status.
+func (b *backend) acceptedStatus(l *line, rejected map[int]bool) string {
+	var ranges draft.Fields
+	for code := minStatus; code <= maxStatus; code++ {
+		first := code
+		for code <= maxStatus && !rejected[code] {
+			code++
+		}
+		if code == first+1 {
+			ranges = append(ranges, strconv.Itoa(first))
+		} else if code > first {
+			ranges = append(ranges, fmt.Sprintf(`"%d-%d"`, first, code-1))
+		}
+	}
+	if len(ranges) == 0 {
+		b.remarks.Note(l.at, draft.Impossible, "http-check expect: no status from %d to %d passes: write the field status", minStatus, maxStatus)
+	}
+	return ranges.OneOrList()
+}

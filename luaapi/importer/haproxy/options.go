@@ -1,0 +1,104 @@
+package haproxy
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"luavs/luaapi/importer/draft"
+)
+
+// withValue are the options of servers and of connect rules that take a value.
+const withValue = "addr agent-addr agent-inter agent-port agent-send alpn ca-file check-alpn check-proto check-sni ciphers ciphersuites " +
+	"comment cookie crl-file crt downinter error-limit fall fastinter guid hash-key id init-addr init-state inter log-proto max-reuse " +
+	"maxconn maxqueue minconn namespace npn observe on-error on-marked-down on-marked-up pool-low-conn pool-max-conn pool-purge-delay " +
+	"port proto proxy-v2-options redir resolve-net resolve-opts resolve-prefer resolvers rise slowstart sni socks4 source usesrc " +
+	"interface ssl-max-ver ssl-min-ver tcp-ut track verify verifyhost weight ws"
+
+// maxOptions bounds the options that a line inherits.
+const maxOptions = 200
+
+// options are the words behind the address of a server.
+type options struct {
+	byName  map[string]option
+	used    map[string]bool
+	remarks *draft.Remarks
+}
+
+type option struct {
+	at    draft.Position
+	value string // "yes" or "no" if it takes none
+}
+
+// with returns the options with those of another line, which win.
+func (o options) with(at draft.Position, words []string) options {
+	next := options{map[string]option{}, map[string]bool{}, o.remarks}
+	maps.Copy(next.byName, o.byName)
+	for i := 0; i < len(words); i++ {
+		name, value := words[i], "yes"
+		if among(name, withValue) && i+1 < len(words) {
+			i++
+			value = words[i]
+		} else if plain, negated := strings.CutPrefix(name, "no-"); negated {
+			name, value = plain, "no"
+		} else if name == "enabled" {
+			name, value = "disabled", "no"
+		}
+		if next.byName[name] = (option{at, value}); len(next.byName) > maxOptions {
+			o.remarks.Note(at, draft.Impossible, "more than %d options", maxOptions)
+			return o
+		}
+	}
+	return next
+}
+
+func (o options) text(name string) string {
+	o.used[name] = true
+	return o.byName[name].value
+}
+
+func (o options) has(name string) bool { return o.text(name) != "" && o.text(name) != "no" }
+
+// number returns the value of an option, or 0.
+func (o options) number(name string) int {
+	n, err := strconv.ParseUint(o.text(name), 10, 31)
+	if err != nil {
+		o.note(name, draft.Impossible, "want a number")
+		return 0
+	}
+	return int(n)
+}
+
+func (o options) duration(name string) time.Duration {
+	return duration(o.byName[name].at, o.text(name), o.remarks)
+}
+
+// duration returns a time, which is in milliseconds if it has no unit, or 0 for "".
+func duration(at draft.Position, text string, remarks *draft.Remarks) time.Duration {
+	digits := strings.TrimRight(text, "umshd")
+	n, err := strconv.ParseUint(digits, 10, 31)
+	unit := map[string]time.Duration{
+		"us": time.Microsecond, "": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
+	}[text[len(digits):]]
+	if text != "" && (err != nil || unit == 0) {
+		remarks.Note(at, draft.Impossible, "want a time such as 2s, got %q", text)
+	}
+	return time.Duration(n) * unit
+}
+
+// note adds a note if the option is set.
+func (o options) note(name string, level draft.Level, text string) {
+	if o.has(name) {
+		o.remarks.Note(o.byName[name].at, level, "%s: %s", name, text)
+	}
+}
+
+func (o options) noteUnused() {
+	for _, name := range slices.Sorted(maps.Keys(o.byName)) {
+		if !o.used[name] {
+			o.note(name, draft.Changed, "left out; it has no counterpart, or no effect here")
+		}
+	}
+}

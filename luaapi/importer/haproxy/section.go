@@ -1,0 +1,142 @@
+package haproxy
+
+import (
+	"fmt"
+	"strings"
+
+	"luavs/luaapi/importer/draft"
+)
+
+// A line is a directive of a section.
+type line struct {
+	at       draft.Position
+	name     string // "server"; with its second word for "option httpchk" and "timeout check"
+	args     []string
+	negated  bool // by "no"
+	comments draft.Remarks
+	err      error // why its words are not what HAProxy reads
+	used     bool
+}
+
+// arg returns an argument, or "".
+func (l *line) arg(i int) string {
+	if i < len(l.args) {
+		return l.args[i]
+	}
+	return ""
+}
+
+// A section is a frontend, a backend, or another part of the file.
+type section struct {
+	head     *line
+	defaults *section
+	lines    []*line
+	remarks  draft.Remarks
+}
+
+const sectionKinds = "global defaults frontend backend listen resolvers peers userlist mailers cache program ring " +
+	"http-errors log-forward fcgi-app crt-store traces acme"
+
+// maxLines bounds the directives of all files, and maxDefaults those of all defaults, which each backend reads.
+const maxLines, maxDefaults = 20_000, 1000
+
+// readSections returns the sections of files that are read one after the other.
+func readSections(files []draft.File) ([]*section, error) {
+	in := &section{head: &line{}}
+	all, defaults := []*section{in}, map[string]*section{} // "" is the last one
+	lines := map[bool]int{}                                // in defaults, and elsewhere
+	var comments draft.Remarks
+	for at, text := range draft.Lines(files...) {
+		words, comment, err := split(text)
+		comments.Comment(comment)
+		if len(words) == 0 {
+			continue
+		}
+		if lines[in.is("defaults")]++; lines[true] > maxDefaults || lines[false] > maxLines {
+			return nil, fmt.Errorf("%v: more than %d directives, or %d in defaults: import the configuration in parts", at, maxLines, maxDefaults)
+		}
+		l := newLine(words)
+		l.at, l.err, l.comments = at, err, comments.Take()
+		if !among(l.name, sectionKinds) {
+			in.lines = append(in.lines, l)
+			continue
+		}
+		in = &section{head: l, remarks: l.comments}
+		if l.arg(1) == "from" {
+			in.defaults = defaults[l.arg(2)]
+		} else if !in.is("defaults") {
+			in.defaults = defaults[""]
+		}
+		if all = append(all, in); in.is("defaults") {
+			defaults[""], defaults[l.arg(0)] = in, in
+		}
+	}
+	in.remarks = append(in.remarks, comments...)
+	return all, nil
+}
+
+func newLine(words []string) *line {
+	negated := words[0] == "no" && len(words) > 1
+	if negated {
+		words = words[1:]
+	}
+	n := 1
+	if among(words[0], "option timeout external-check") && len(words) > 1 {
+		n = 2
+	}
+	return &line{name: strings.Join(words[:n], " "), args: words[n:], negated: negated}
+}
+
+func (s *section) is(kinds string) bool { return among(s.head.name, kinds) }
+
+func (s *section) name() string { return s.head.arg(0) }
+
+// all returns the lines with one of the names: the section's own, or if it has none, those of its defaults.
+func (s *section) all(names ...string) (found []*line) {
+	for ; s != nil && found == nil; s = s.defaults {
+		for _, l := range s.lines {
+			for _, name := range names {
+				if l.name == name {
+					l.used, found = true, append(found, l)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// last returns the last line of [section.all], or an empty one.
+func (s *section) last(names ...string) *line {
+	found := s.all(names...)
+	if len(found) == 0 || found[len(found)-1].negated {
+		return &line{at: s.head.at}
+	}
+	return found[len(found)-1]
+}
+
+// noteUnused tells what became of the lines that the policy does not use, and keeps their comments. It
+// quotes no arguments, which may be passwords.
+func (s *section) noteUnused() {
+	var others []string
+	for _, l := range s.lines {
+		s.remarks = append(s.remarks, l.comments.Take()...)
+		switch {
+		case l.used && l.err != nil:
+			s.remarks.Note(l.at, draft.Impossible, "%s: %v", l.name, l.err)
+		case l.used:
+		case l.name == ".if":
+			s.remarks.Note(l.at, draft.Impossible, ".if: the policy has all branches; remove those that do not apply")
+		case among(l.name, "use_backend use-server http-request tcp-request redirect block reqdeny reqideny"):
+			s.remarks.Note(l.at, draft.Impossible, "%s: IPVS reads no requests; move this rule to the servers or the firewall, or keep HAProxy behind LuaVS", l.name)
+		case among(l.name, "cookie stick appsession"):
+			s.remarks.Note(l.at, draft.Changed, `%s: left out; persistence = "30m" keeps clients with their server by address`, l.name)
+		case l.name == "option forwardfor":
+			s.remarks.Note(l.at, draft.Changed, "%s: no header is added now; servers see the address of the client itself", l.name)
+		default:
+			others = append(others, l.name)
+		}
+	}
+	if len(others) > 0 {
+		s.remarks.Note(s.lines[0].at, draft.Changed, "left out, because they have no counterpart, or no effect here: %s", strings.Join(others, ", "))
+	}
+}

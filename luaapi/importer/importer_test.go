@@ -1,0 +1,145 @@
+package importer
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/haproxy"
+	"luavs/luaapi/importer/ipvsadm"
+	"luavs/luaapi/importer/ldirectord"
+	"luavs/luaapi/syntax"
+)
+
+var update = flag.Bool("update", false, "write the policies in testdata again")
+
+func read(t testing.TB, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// samples returns the configurations in testdata. Tests of cmd/luavs load their policies, and compare
+// them with what the other directors do.
+func samples(t testing.TB) (paths []string) {
+	all, _ := filepath.Glob("testdata/*")
+	for _, path := range all {
+		if ext := filepath.Ext(path); ext != ".lua" && ext != "" {
+			paths = append(paths, path)
+		}
+	}
+	if len(paths) < 5 {
+		t.Fatalf("only %v", paths)
+	}
+	return paths
+}
+
+func TestSamples(t *testing.T) {
+	for _, path := range samples(t) {
+		p, err := Import([]string{path}, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if *update {
+			os.WriteFile(path+".lua", []byte(p.Text()), 0o644)
+		}
+		if diff := cmp.Diff(read(t, path+".lua"), p.Text()); diff != "" || !p.Complete() {
+			t.Errorf("%s: %s\n%v", path, diff, p.Notes)
+		}
+		if strings.Contains(fmt.Sprint(p.Notes), "s3cret") {
+			t.Errorf("%s: a note has a password: %v", path, p.Notes)
+		}
+	}
+}
+
+func TestSavedOnWindows(t *testing.T) {
+	for _, path := range samples(t) {
+		wide := []byte{0xff, 0xfe}
+		for _, c := range []byte(strings.ReplaceAll(read(t, path), "\n", "\r\n")) {
+			wide = append(wide, c, 0)
+		}
+		saved := filepath.Join(t.TempDir(), "saved")
+		os.WriteFile(saved, wide, 0o644)
+		p, err := Import([]string{saved}, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(read(t, path+".lua"), strings.ReplaceAll(p.Text(), saved, path)); diff != "" {
+			t.Errorf("%s: %s", path, diff)
+		}
+	}
+}
+
+type reader func(*draft.Policy, []draft.File, draft.Resolver) error
+
+// withoutNames imports a text on a machine that resolves no name.
+func withoutNames(read reader, text string) (*draft.Policy, error) {
+	p := &draft.Policy{}
+	return p, read(p, []draft.File{{Path: "f", Text: text}}, func(string) ([]netip.Addr, error) { return nil, errors.New("no such host") })
+}
+
+func TestWhatNeedsADecision(t *testing.T) {
+	const rule, virtual = "-A -t 10.0.0.1:80\n", "virtual=10.0.0.1:80\n\treal=192.168.0.1 gate\n"
+	const listen = "listen a\nbind 10.0.0.1:80\nserver a 192.168.0.1 check\n"
+	for _, tt := range []struct {
+		read       reader
+		text, want string
+	}{
+		{ipvsadm.Import, rule + "-a -t 10.0.0.1:80 -r web1", `cannot resolve "web1"`},
+		{ipvsadm.Import, rule + "-a -t 10.0.0.1:81 -r 192.168.0.1", "f:2: -a"},
+		{ipvsadm.Import, "-A -t 10.0.0.1:nonsense", "neither a port nor a name"},
+		{ipvsadm.Import, rule + "for i in 1 2; do\nipvsadm -a -t 10.0.0.1:80 -r 192.168.0.$i\ndone", "only a shell can tell"},
+		{ipvsadm.Import, "true && ipvsadm " + rule, "only a shell can tell"},
+		{ipvsadm.Import, "ipvsadm -C; ipvsadm " + rule, "only a shell can tell"},
+		{ldirectord.Import, virtual + "\tsheduler=rr", `f:3: sheduler: ldirectord knows no such word below virtual (did you mean "scheduler"?)`},
+		{ldirectord.Import, virtual + "emailalert=root", "f:3: emailalert"},
+		{ldirectord.Import, virtual + "\treceive=\"(?!x)\"", "RE2"},
+		{ldirectord.Import, virtual + "\tpasswd=\"a#b\"", "# begins a comment"},
+		{ldirectord.Import, virtual + "\tservice=oracle", "no such check"},
+		{ldirectord.Import, virtual + "\treal=192.168.0.2 nat", "want gate, masq or ipip"},
+		{ldirectord.Import, virtual + "\treal=1.0.0.0->9.0.0.0 gate", "more than 20000 real servers"},
+		{ldirectord.Import, virtual + virtual, "is declared in f:1 already"},
+		{haproxy.Import, listen + "bind *:81", "f:4: bind *:81: IPVS needs one address"},
+		{haproxy.Import, listen + "bind 10.0.0.1:443 ssl crt x", "the servers must speak TLS"},
+		{haproxy.Import, listen + "backend b\nserver b 192.168.0.2", "b: no frontend"},
+		{haproxy.Import, listen + "http-request deny", "IPVS reads no requests"},
+		{haproxy.Import, listen + "option httpchk\nhttp-check expect ! string x", "f:5: http-check expect ! string: no field"},
+		{haproxy.Import, listen + "server b 192.168.0.2 send-proxy", "IPVS sends no header"},
+		{haproxy.Import, listen + "server b 192.168.0.2 track a", "track: give this server"},
+		{haproxy.Import, listen + `option httpchk "${PAGE}"`, "variable of HAProxy's environment"},
+	} {
+		p, err := withoutNames(tt.read, tt.text)
+		if err != nil || p.Complete() || !strings.Contains(fmt.Sprint(p.Notes), tt.want) {
+			t.Errorf("%s\ngot %v, %v; want %s", tt.text, p.Notes, err, tt.want)
+		}
+	}
+}
+
+// FuzzImport reads any text in each format. The policy must be Lua, whatever stands in it.
+func FuzzImport(f *testing.F) {
+	for _, path := range samples(f) {
+		f.Add(read(f, path))
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, read := range []reader{ipvsadm.Import, ldirectord.Import, haproxy.Import} {
+			p, err := withoutNames(read, text)
+			if err != nil || len(p.Text()) > 1<<16 { // long lists compile slowly
+				continue
+			}
+			if _, err := syntax.Parse("policy.lua", []byte(p.Text())); err != nil {
+				t.Errorf("%v\n%s", err, p.Text())
+			}
+		}
+	})
+}

@@ -1,0 +1,133 @@
+package ipvsadm
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"luavs/ipvs"
+	"luavs/luaapi/importer/draft"
+)
+
+// A converter applies rules to a simulated kernel, which so decides what they mean.
+type converter struct {
+	resolve draft.Resolver
+	script  script
+	kernel  *ipvs.Memory
+	origins map[entry]*origin
+	remarks draft.Remarks // since the last rule
+}
+
+// An entry is a service, or with an address, one of its destinations.
+type entry struct {
+	service ipvs.ServiceKey
+	server  netip.AddrPort
+}
+
+// An origin is the first rule for an entry.
+type origin struct {
+	at      draft.Position
+	order   int
+	remarks draft.Remarks
+}
+
+// Import writes a policy for the table that the rules in files make of an empty one.
+func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
+	c := &converter{resolve: resolve, script: script{variables: map[string]string{}}, kernel: ipvs.NewMemory(), origins: map[entry]*origin{}}
+	var continued strings.Builder
+	for at, line := range draft.Lines(files...) {
+		code, comment, _ := strings.Cut(line, "#")
+		if !strings.HasPrefix(line, "#!") {
+			c.remarks.Comment(comment)
+		}
+		code, more := strings.CutSuffix(code, `\`)
+		if continued.WriteString(code); !more {
+			c.line(at, strings.TrimSpace(continued.String()))
+			continued.Reset()
+		}
+	}
+	if continued.Len() > 0 {
+		return errors.New(`the last line ends with \: the file seems to be cut off`)
+	}
+	p.Advise("the rules have no checks, so dead servers stay in rotation: add one to each virtual server, such as check = check.tcp {}")
+	p.Advise(`while the kernel has the rules, luavs plan policy.lua must say "nothing to change"`)
+	return c.write(p)
+}
+
+func (c *converter) line(at draft.Position, code string) {
+	if code == "" || c.script.follow(code) {
+		return
+	}
+	words, isRule, err := c.script.arguments(code)
+	if !isRule {
+		c.remarks.Note(at, draft.Changed, "%s: not a rule of ipvsadm; if the director needs it, keep it in a script", code)
+		return
+	}
+	if err == nil && len(words) > 0 {
+		err = c.command(at, code, separate(words))
+	}
+	if err != nil {
+		c.remarks.Note(at, draft.Impossible, "%s: %v", code, err)
+	}
+}
+
+func (c *converter) command(at draft.Position, code string, words []string) error {
+	is := func(commands string) bool { return slices.Contains(strings.Fields(commands), words[0]) }
+	switch {
+	case is("-L -l -n --list -S --save -Z --zero"):
+		return nil
+	case is("--set --start-daemon --stop-daemon"):
+		c.remarks.Note(at, draft.Changed, "%s: not part of the IPVS table; keep the command, or see docs/ipvsadm.md for the same in Lua", code)
+		return nil
+	case is("-C --clear -D --delete-service -d --delete-server") && c.script.branches:
+		c.remarks.Note(at, draft.LeftOut, "%s: left out, as the part of a script that cleans up", code)
+		return nil
+	case is("-C --clear"):
+		return c.kernel.Flush()
+	}
+	change, err := c.parse(at, words)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(c.kernel.Apply([]ipvs.Change{change})...); err != nil {
+		return err
+	}
+	if e := (entry{change.Service.ServiceKey, change.Destination.Addr}); c.origins[e] == nil {
+		c.origins[e] = &origin{at, len(c.origins), c.remarks.Take()}
+	}
+	return nil
+}
+
+// write writes the table in the order of the rules.
+func (c *converter) write(p *draft.Policy) error {
+	table, err := c.kernel.Table()
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(table, func(a, b ipvs.Entry) int {
+		return c.origins[entry{service: a.ServiceKey}].order - c.origins[entry{service: b.ServiceKey}].order
+	})
+	for _, e := range table {
+		if err := p.Service(c.service(e)); err != nil {
+			return err
+		}
+	}
+	rest := make([]draft.Remarks, len(c.origins)) // of what later rules deleted
+	for _, o := range c.origins {
+		rest[o.order] = o.remarks
+	}
+	p.Remarks(append(slices.Concat(rest...), c.remarks...))
+	return nil
+}
+
+func (c *converter) service(e ipvs.Entry) draft.Service {
+	from := func(server netip.AddrPort) *origin { return c.origins[entry{e.ServiceKey, server}] }
+	own := from(netip.AddrPort{})
+	s := draft.Service{Service: e.Service, At: own.at, Remarks: own.remarks.Take()}
+	for _, d := range e.Destinations {
+		s.Servers = append(s.Servers, draft.Server{Destination: d.Destination, At: from(d.Addr).at, Remarks: from(d.Addr).remarks.Take()})
+	}
+	slices.SortFunc(s.Servers, func(a, b draft.Server) int { return from(a.Addr).order - from(b.Addr).order })
+	return s
+}

@@ -1,0 +1,175 @@
+package ldirectord
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"luavs/ipvs"
+	"luavs/luaapi/importer/draft"
+)
+
+// A converter collects what all virtual servers need.
+type converter struct {
+	resolve  draft.Resolver
+	programs []string // directories of the programs that the policy runs
+	made     int      // real servers so far
+}
+
+// A virtual is a virtual server while it is converted.
+type virtual struct {
+	*converter
+	*section
+	key ipvs.ServiceKey
+}
+
+// Import writes a policy for files of ldirectord. Global settings apply to their own file.
+func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
+	c := &converter{resolve: resolve}
+	for _, file := range files {
+		global, sections := readSections(file)
+		var services []draft.Service
+		for _, s := range sections {
+			v := &virtual{converter: c, section: s}
+			if err := v.readKey(); err != nil {
+				global.reject(s.head, err)
+				continue
+			}
+			services = append(services, v.service())
+		}
+		global.noteUnused()
+		p.Remarks(global.remarks)
+		for _, s := range services {
+			if err := p.Service(s); err != nil {
+				return err
+			}
+		}
+	}
+	flags := p.AdvisePrograms(c.programs, "root")
+	p.Advise(`with ldirectord still running, luavs plan --probe%s policy.lua must say "nothing to change"`, flags)
+	return nil
+}
+
+func (v *virtual) readKey() error {
+	family := ipvs.INET
+	if v.head.name == "virtual6" {
+		family = ipvs.INET6
+	}
+	word := v.text("protocol")
+	if mark, err := strconv.ParseUint(v.head.value, 10, 32); err == nil && mark > 0 {
+		v.key = ipvs.MarkKey(uint32(mark), family)
+		if word != "" && word != "fwm" {
+			return errors.New("a firewall mark needs protocol = fwm")
+		}
+		return nil
+	}
+	addr, err := v.resolve.Address(v.head.value, family, 0, v.head.at, &v.remarks)
+	if err != nil {
+		return err
+	}
+	if word == "" && addr.Port() == 53 {
+		word = "udp"
+	}
+	protocol, err := ipvs.ParseProtocol(cmp.Or(word, "tcp"))
+	v.key = ipvs.AddrKey(protocol, addr)
+	return err
+}
+
+func (v *virtual) service() draft.Service {
+	s := draft.Service{Service: v.scheduling(), At: v.head.at, Name: v.text("servicename")}
+	v.remarks.Comment(v.text("comment"))
+	for _, line := range v.servers {
+		servers, err := v.realServers(line)
+		if err != nil {
+			v.reject(line, err)
+		}
+		s.Servers = append(s.Servers, servers...)
+	}
+	s.Fields = v.policy()
+	v.noteUnused()
+	s.Remarks = v.remarks
+	return s
+}
+
+func (v *virtual) scheduling() ipvs.Service {
+	s := ipvs.Service{
+		ServiceKey: v.key, Scheduler: cmp.Or(v.text("scheduler"), "wrr"),
+		Persistence: v.seconds(v.get("persistent")), OnePacket: v.key.Protocol == ipvs.UDP && v.yes("ops"),
+	}
+	if flags := v.get("schedflags"); flags.value != "" {
+		var err error
+		if s.SchedFlags, err = ipvs.ParseSchedFlags(s.Scheduler, flags.value); err != nil {
+			v.reject(flags, err)
+		}
+	}
+	if s.Persistence > 0 && v.text("netmask") != "" {
+		s.Netmask = v.netmask(v.get("netmask"))
+	}
+	return s
+}
+
+func (v *virtual) netmask(s *setting) netip.Addr {
+	mask, _ := netip.ParseAddr(s.value)
+	if v.key.Family == ipvs.INET6 {
+		mask, _ = netip.AddrFromSlice(net.CIDRMask(v.number(s), 128))
+	}
+	if !mask.IsValid() {
+		v.reject(s, "want a mask such as 255.255.255.0, or for IPv6 the length of a prefix")
+	}
+	return mask
+}
+
+func (v *virtual) seconds(s *setting) time.Duration { return time.Duration(v.number(s)) * time.Second }
+
+// policy returns the fields that say what happens when servers are down.
+func (v *virtual) policy() (f draft.Fields) {
+	var options draft.Fields
+	if v.yes("quiescent") {
+		options.Code("quiescent", true)
+	}
+	if line := v.get("fallback" + strings.TrimPrefix(v.head.name, "virtual")); line.value != "" {
+		if item, err := v.fallback(line); err != nil {
+			v.reject(line, err)
+		} else {
+			options.Code("fallback", item)
+		}
+	}
+	command := v.text("fallbackcommand")
+	if len(options) > 0 || command != "" {
+		f.Code("policy", "policy.ldirectord "+options.String())
+	}
+	if command != "" {
+		var handlers draft.Fields
+		handlers.Code("quorum_lost", v.fallbackHandler(command, "start"))
+		handlers.Code("quorum_gained", v.fallbackHandler(command, "stop"))
+		f.Code("on", handlers)
+	}
+	return f
+}
+
+// fallbackHandler returns a function that runs fallbackcommand with the arguments that ldirectord adds.
+func (v *virtual) fallbackHandler(command, action string) string {
+	service, protocol := v.key.Addr.String(), v.key.Protocol.String()
+	if v.key.FWMark > 0 {
+		service, protocol = fmt.Sprint(v.key.FWMark), "fwm"
+	}
+	words := strings.Fields(command)
+	if strings.ContainsAny(command, "$&*(){}[]'\";\\|?<>~`") { // as Perl decides it
+		words = []string{"/bin/sh", "-c", command + ` "$@"`, "sh"}
+	}
+	return fmt.Sprintf("function() try(exec.run %v) end", v.program(append(words, action, service, protocol)...))
+}
+
+// program returns a program and its arguments as a list.
+func (c *converter) program(words ...string) draft.Fields {
+	if filepath.IsAbs(words[0]) {
+		c.programs = append(c.programs, filepath.Dir(words[0]))
+	}
+	return draft.Texts(words...)
+}

@@ -1,0 +1,159 @@
+package ldirectord
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"luavs/luaapi/args"
+	"luavs/luaapi/importer/draft"
+)
+
+// The words that ldirectord knows.
+const (
+	wordsAnywhere = "checktimeout negotiatetimeout checkinterval checkcount failurecount fallback fallback6 fallbackcommand " +
+		"quiescent emailalert emailalertfreq emailalertstatus cleanstop smtp "
+	wordsGlobal  = wordsAnywhere + "autoreload callback logfile execute fork supervised readdquiescent emailalertfrom maintenancedir"
+	wordsVirtual = wordsAnywhere + "real real6 request receive checktype checkcommand checkport login passwd database secret load " +
+		"scheduler schedflags persistent netmask protocol ops service httpmethod virtualhost monitorfile servicename comment"
+)
+
+// A setting is a line "name = value".
+type setting struct {
+	at          draft.Position
+	name, value string
+	comments    draft.Remarks // before and behind a real server
+	used        bool
+}
+
+// A section is a virtual server, or what stands outside of all.
+type section struct {
+	head     *setting // virtual = ...
+	global   *section
+	settings []*setting
+	last     map[string]*setting
+	servers  []*setting
+	remarks  draft.Remarks
+}
+
+// readSections returns the global settings of a file and its virtual servers.
+func readSections(file draft.File) (global *section, virtuals []*section) {
+	global = &section{last: map[string]*setting{}}
+	in := global
+	var comments draft.Remarks
+	for at, line := range draft.Lines(file) {
+		code, comment, _ := strings.Cut(line, "#") // also within quotes, as ldirectord does
+		comments.Comment(comment)
+		if strings.TrimSpace(code) == "" {
+			continue
+		}
+		name, value, _ := strings.Cut(code, "=")
+		s := &setting{at: at, name: strings.TrimSpace(name), value: strings.TrimSpace(value), comments: comments.Take()}
+		if s.name == "virtual" || s.name == "virtual6" {
+			in = &section{head: s, global: global, last: map[string]*setting{}, remarks: s.comments}
+			virtuals = append(virtuals, in)
+			continue
+		}
+		if code[0] != ' ' && code[0] != '\t' {
+			in = global
+		}
+		in.add(s)
+	}
+	in.remarks = append(in.remarks, comments...)
+	return global, virtuals
+}
+
+func (v *section) add(s *setting) {
+	known, place := strings.Fields(wordsVirtual), "below virtual"
+	if v.head == nil {
+		known, place = strings.Fields(wordsGlobal), "at the beginning of a line"
+	} else if s.name == "real" || s.name == "real6" {
+		v.servers = append(v.servers, s)
+		return
+	}
+	v.remarks = append(v.remarks, s.comments...)
+	if !slices.Contains(known, s.name) {
+		v.remarks.Note(s.at, draft.Impossible, "%s: ldirectord knows no such word %s%s", s.name, place, args.Hint(s.name, known))
+		return
+	}
+	if end := strings.LastIndexByte(s.value, '"'); end > 0 && s.value[0] == '"' {
+		s.value = s.value[1:end]
+	} else if end == 0 {
+		v.remarks.Note(s.at, draft.Impossible, "%s: the quote is not closed; # begins a comment even within quotes", s.name)
+	}
+	v.settings, v.last[s.name] = append(v.settings, s), s
+}
+
+// get returns the setting with the first of these names: the section's own, else the global one, else
+// an empty one.
+func (v *section) get(names ...string) *setting {
+	for in := v; in != nil; in = in.global {
+		for _, name := range names {
+			if s := in.last[name]; s != nil {
+				s.used = true
+				return s
+			}
+		}
+	}
+	return &setting{at: v.head.at}
+}
+
+func (v *section) text(name string) string { return v.get(name).value }
+
+// number returns the value of a setting, or 0 if there is none.
+func (v *section) number(s *setting) int {
+	n, err := strconv.ParseUint(strings.TrimSuffix(s.value, "s"), 10, 31)
+	if err != nil && s.name != "" {
+		v.reject(s, "want a number")
+		return 0
+	}
+	return int(n)
+}
+
+func (v *section) yes(name string) bool {
+	s := v.get(name)
+	if s.name != "" && s.value != "yes" && s.value != "no" {
+		v.reject(s, "want yes or no")
+	}
+	return s.value == "yes"
+}
+
+func (v *section) reject(s *setting, why any) {
+	v.remarks.Note(s.at, draft.Impossible, "%s = %s: %v", s.name, s.value, why)
+}
+
+// noteUnused tells what became of the settings that the policy does not use.
+func (v *section) noteUnused() {
+	for _, s := range v.settings {
+		if s.used {
+			continue
+		}
+		level, why := whyUnused(s)
+		if v.last[s.name] != s && s.name != "execute" {
+			level, why = draft.LeftOut, "set again later, and the last one counts"
+		}
+		v.remarks.Note(s.at, level, "%s: %s", s.name, why) // the value may be a password
+	}
+}
+
+func whyUnused(s *setting) (draft.Level, string) {
+	switch s.name {
+	case "emailalert":
+		return draft.Impossible, `nobody gets mail now; tell people in on("down", f) and on("up", f)`
+	case "callback":
+		return draft.Impossible, `run the program in on("reload", f)`
+	case "execute":
+		return draft.Impossible, "import that file too; one LuaVS runs many policies"
+	case "monitorfile":
+		return draft.Changed, "LuaVS touches no file; watch the metric luavs_checks_total"
+	case "cleanstop":
+		return draft.Changed, "the services stay when LuaVS ends, unless it runs with --on-exit flush"
+	case "readdquiescent":
+		return draft.Changed, "LuaVS always restores a server that another program has removed"
+	case "autoreload":
+		return draft.LeftOut, "LuaVS always reloads a policy that has changed"
+	case "logfile", "supervised":
+		return draft.LeftOut, "LuaVS stays in the foreground and logs to standard error"
+	}
+	return draft.LeftOut, "has no effect with the other settings; left out"
+}

@@ -1,0 +1,110 @@
+package ldirectord
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+
+	"luavs/ipvs"
+	"luavs/luaapi/importer/draft"
+)
+
+// maxServers bounds the real servers that ranges make.
+const maxServers = 20_000
+
+// realLine has address, method, weight, request, receive, and the lower and upper threshold.
+var realLine = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\S+)\s+(\w+)(?:\s+(\d{1,9}))?(?:\s+"(.*)"[, ]\s*"(.*)")?(?:\s+l:(\d{1,9}))?(?:\s+u:(\d{1,9}))?$`)
+})
+
+// realServers returns the servers of a line "real = ...".
+func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
+	m := realLine().FindStringSubmatch(line.value)
+	if m == nil {
+		return nil, errors.New(`want ADDRESS[->ADDRESS][:PORT] gate|masq|ipip [WEIGHT] ["REQUEST", "RECEIVE"] [l:N] [u:N]`)
+	}
+	number := func(digits string) int { n, _ := strconv.Atoi(digits); return n } // 0 for none
+	d := ipvs.Destination{Weight: number(cmp.Or(m[3], "1")), LowerThreshold: uint32(number(m[6])), UpperThreshold: uint32(number(m[7]))}
+	if d.Forward, err = forwardMethod(m[2]); err != nil {
+		return nil, err
+	}
+	hosts, port, err := draft.SplitPort(m[1], 0)
+	if err != nil {
+		return nil, err
+	}
+	ips, err := v.addresses(hosts, line)
+	if err != nil {
+		return nil, err
+	}
+	d.Addr = netip.AddrPortFrom(ips[0], cmp.Or(port, v.key.Addr.Port()))
+	d = draft.InKernel(d, v.key)
+	if port == 0 && d.Forward == ipvs.NAT && d.Addr.Port() != 0 {
+		line.comments.Note(line.at, draft.Changed, "%s has port 0 in the kernel, and port %d in the policy: luavs plan shows this change", hosts, d.Addr.Port())
+	}
+	if strings.HasPrefix(m[4], "/") {
+		line.comments.Note(line.at, draft.Changed, "ldirectord ignores the request of a server, and what to receive, if it begins with /; the check uses both now")
+	}
+	checks := v.checks(target{at: line.at, written: port, port: d.Addr.Port(), request: m[4], receive: m[5]})
+	for _, ip := range ips {
+		d.Addr = netip.AddrPortFrom(ip, d.Addr.Port())
+		all = append(all, draft.Server{Destination: d, At: line.at, Remarks: line.comments.Take(), Checks: checks})
+	}
+	if _, err := netip.ParseAddr(strings.Trim(hosts, "[]")); err != nil && !strings.Contains(hosts, "->") {
+		all[0].Name = hosts
+	}
+	return all, nil
+}
+
+// addresses returns the IP of a host, or those of a range "FIRST->LAST".
+func (v *virtual) addresses(hosts string, line *setting) (all []netip.Addr, err error) {
+	from, to, _ := strings.Cut(hosts, "->")
+	first, err := v.resolve.IP(from, v.key.Family, line.at, &line.comments)
+	if err != nil {
+		return nil, err
+	}
+	last, err := v.resolve.IP(cmp.Or(to, from), v.key.Family, line.at, &line.comments)
+	if err != nil {
+		return nil, err
+	}
+	if last.Less(first) || first.Is4() != last.Is4() {
+		return nil, errors.New("the range does not lead from its first address to its last")
+	}
+	for ip := first; ip.IsValid() && !last.Less(ip); ip = ip.Next() {
+		if v.made++; v.made > maxServers {
+			return nil, fmt.Errorf("more than %d real servers", maxServers)
+		}
+		all = append(all, ip)
+	}
+	return all, nil
+}
+
+func forwardMethod(word string) (ipvs.ForwardMethod, error) {
+	method, ok := map[string]ipvs.ForwardMethod{"gate": ipvs.Direct, "masq": ipvs.NAT, "ipip": ipvs.Tunnel}[word]
+	if !ok {
+		return 0, fmt.Errorf("want gate, masq or ipip, got %q", word)
+	}
+	return method, nil
+}
+
+// fallback returns the server of a line "fallback = ..." as an item of a decision.
+func (v *virtual) fallback(line *setting) (item draft.Fields, err error) {
+	words := append(strings.Fields(line.value), "gate")
+	if len(words) < 2 || len(words) > 3 {
+		return nil, errors.New("want ADDRESS[:PORT] [gate|masq|ipip]")
+	}
+	var d ipvs.Destination
+	if d.Forward, err = forwardMethod(words[1]); err != nil {
+		return nil, err
+	}
+	if d.Addr, err = v.resolve.Address(words[0], v.key.Family, v.key.Addr.Port(), line.at, &v.remarks); err != nil {
+		return nil, err
+	}
+	item = draft.Texts(draft.InKernel(d, v.key).Addr.String())
+	item.Text("forward", d.Forward.String())
+	return item, nil
+}
