@@ -3,7 +3,6 @@ package luaapi
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
@@ -13,86 +12,6 @@ import (
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
-
-// rejectUndefined makes Lua raise an error when code needs an undefined global variable
-// or module field; the error suggests what to write. It returns the predefined names.
-func rejectUndefined(L *lua.LState) map[string]lua.LValue {
-	ours := map[string]lua.LValue{}
-	L.G.Global.ForEach(func(k, v lua.LValue) {
-		ours[k.String()] = v
-		if module, ok := v.(*lua.LTable); ok && module != L.G.Global {
-			module.Metatable = L.CreateTable(0, 2)
-			raiseOnUndefined(L, module, k.String())
-		}
-	})
-	raiseOnUndefined(L, L.G.Global, "")
-	return ours
-}
-
-func raiseOnUndefined(L *lua.LState, t *lua.LTable, module string) {
-	t.Metatable.(*lua.LTable).RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
-		if !mayBeNil(L, module, L.Get(2)) {
-			L.RaiseError("%s", undefined(t, module, L.Get(2).String()))
-		}
-		return 0
-	}))
-}
-
-// mayBeNil reports whether the code that reads an undefined global variable, or a field of a
-// module, gets nil: it only asks whether that exists, or the name is one of another kind of Lua.
-func mayBeNil(L *lua.LState, module string, name lua.LValue) bool {
-	proto, pc := vm.Caller(L)
-	switch {
-	case module == "" && vm.Of(L).Declared(name):
-		return true
-	case proto == nil:
-		return false
-	}
-	purpose := syntax.PurposeOf(proto, pc)
-	switch {
-	case purpose != syntax.PassedOn:
-		return purpose == syntax.Tested
-	case module == "" && !syntax.ReadsGlobal(proto, pc): // _G.x
-		return true
-	case module == "string" && syntax.ReadsField(proto, pc) != module: // a field of a string
-		return true
-	}
-	_, elsewhere := syntax.Counterpart(qualified(module, name.String()))
-	return elsewhere
-}
-
-// qualified returns the name of a global variable, or of a field of a module.
-func qualified(module, name string) string {
-	if module == "" {
-		return name
-	}
-	return module + "." + name
-}
-
-// undefined returns the message for an undefined global variable, or field of a module, with a
-// suggestion from the names in the table and the other known ones.
-func undefined(t *lua.LTable, module, name string, known ...string) string {
-	complaint, hint := "undefined name", args.Hint(name, append(known, namesIn(t)...))
-	instead, elsewhere := syntax.Counterpart(qualified(module, name))
-	if module != "" {
-		complaint = module + " has no"
-	} else if meant, ok := foreignNames[name]; ok {
-		instead, elsewhere = meant, true
-	}
-	if elsewhere {
-		hint = fmt.Sprintf(" (%s)", instead)
-	}
-	return fmt.Sprintf("%s %q%s", complaint, name, hint)
-}
-
-// foreignNames are names from other languages, and fields without their table, with what to write
-// here.
-var foreignNames = map[string]string{
-	"None": "Lua writes nil", "null": "Lua writes nil", "NULL": "Lua writes nil", "undefined": "Lua writes nil",
-	"True": "Lua writes true", "False": "Lua writes false", "yes": "Lua writes true", "no": "Lua writes false", "off": "Lua writes false",
-	"scheduler": `a field is written scheduler = "wrr"`, "forward": `a field is written forward = "nat"`,
-	"weight": "a field is written weight = 1", "name": `a field is written name = "web"`,
-}
 
 // noteNames notes names that the file uses but never defines: otherwise that would
 // only show when a function runs, such as the handler for a server that goes down. If
@@ -131,7 +50,7 @@ type fileName struct{ file, name string }
 // optionalNames returns the names that a file may use although they are undefined: those whose
 // existence it tests and, in a required file, those of other kinds of Lua, which libraries support.
 func (ld *loader) optionalNames(L *lua.LState, uses []use, defined map[string]bool) map[fileName]bool {
-	optional := map[fileName]bool{}
+	optional := ld.unknowableNames(uses, defined)
 	for _, u := range uses {
 		table, name, purpose := L.G.Global, u.Name, u.Purpose
 		if module, ok := ld.predefined[u.Name].(*lua.LTable); ok && u.Field != "" {
@@ -148,6 +67,25 @@ func (ld *loader) optionalNames(L *lua.LState, uses []use, defined map[string]bo
 		mistyped := !elsewhere && (foreignNames[name] != "" || misspells(table, name))
 		if elsewhere && u.file != ld.rt.Name || purpose() == syntax.Tested && !mistyped {
 			optional[fileName{u.file, full}] = true
+		}
+	}
+	return optional
+}
+
+// unknowableNames returns the undefined names that may exist when their code runs.
+// If a required file looks into _G itself, only names that it calls or indexes can be told to be mistakes;
+// if it sets environments, none.
+func (ld *loader) unknowableNames(uses []use, defined map[string]bool) map[fileName]bool {
+	optional, used, needed := map[fileName]bool{}, map[fileName]bool{}, map[fileName]bool{}
+	for _, u := range uses {
+		if at := (fileName{u.file, u.Name}); u.file != ld.rt.Name {
+			used[at] = true
+			needed[at] = needed[at] || !defined[u.Name] && !u.Write && u.Purpose() == syntax.Needed
+		}
+	}
+	for _, u := range uses {
+		if at := (fileName{u.file, u.Name}); !defined[u.Name] && (used[fileName{u.file, "setfenv"}] || used[fileName{u.file, "_G"}] && !needed[at]) {
+			optional[at] = true
 		}
 	}
 	return optional

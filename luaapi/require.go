@@ -21,11 +21,22 @@ const maxRequired = 256
 
 // required has the modules that a policy has loaded with require. The VM lock guards it.
 type required struct {
-	values map[string]lua.LValue // by name, of the loaded modules
-	under  []string              // modules that are being loaded, the outermost first
+	values *lua.LTable     // see loadedModules
+	files  map[string]bool // names of their chunks
+	lua51  *lua.LTable     // see undefinedGlobal
+	under  []string        // modules that are being loaded, the outermost first
 }
 
-func newRequired() required { return required{values: map[string]lua.LValue{}} }
+func newRequired() required { return required{files: map[string]bool{}} }
+
+// loadedModules returns the values of the loaded modules by name, which libraries know as package.loaded.
+func (ld *loader) loadedModules(L *lua.LState) *lua.LTable {
+	if ld.required.values == nil {
+		ld.required.values = L.NewTable()
+		ld.rt.vm.Hold(ld.required.values, ld.required.values)
+	}
+	return ld.required.values
+}
 
 // errNoted ends the run of a policy after a mistake that has been recorded.
 var errNoted = errors.New("a required file has a mistake")
@@ -60,7 +71,8 @@ func isModuleName(name string) bool {
 }
 
 func (ld *loader) requireName(L *lua.LState, name string) lua.LValue {
-	if v, ok := ld.required.values[name]; ok {
+	loaded := ld.loadedModules(L)
+	if v := loaded.RawGetString(name); v != lua.LNil {
 		return v
 	}
 	if module, ok := ld.predefined[name].(*lua.LTable); ok {
@@ -70,7 +82,11 @@ func (ld *loader) requireName(L *lua.LState, name string) lua.LValue {
 		L.RaiseError("require %q: requires itself: %s", name, strings.Join(append(ld.required.under, name), " -> "))
 	}
 	chunk := ld.requiredChunk(L, name)
+	if chunk == nil {
+		return ld.lua51(L).RawGetString(name)
+	}
 	ld.required.under = append(ld.required.under, name)
+	defer func() { ld.required.under = ld.required.under[:len(ld.required.under)-1] }() // pcall may catch an error
 	L.Push(L.NewFunctionFromProto(chunk.Proto()))
 	L.Push(lua.LString(name))
 	given := 1
@@ -79,18 +95,20 @@ func (ld *loader) requireName(L *lua.LState, name string) lua.LValue {
 		given++
 	}
 	L.Call(given, 1)
-	ld.required.under = ld.required.under[:len(ld.required.under)-1]
 	v := L.Get(-1)
 	L.Pop(1)
 	if v == lua.LNil {
+		v = loaded.RawGetString(name)
+	}
+	if v == lua.LNil {
 		v = lua.LTrue
 	}
-	ld.required.values[name] = v
+	loaded.RawSetString(name, v)
 	return v
 }
 
 // requiredChunk returns the text of a module: a part of the library, or a file in the
-// policy's directory.
+// policy's directory. It returns nil for a module of Lua 5.1, such as debug, that no file replaces.
 func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 	if inLibrary(name) {
 		chunk, err := parseLibrary(name)
@@ -105,14 +123,13 @@ func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 	if len(ld.chunks) > maxRequired {
 		L.RaiseError("require %q: more than %d files", name, maxRequired)
 	}
-	file := name + ".lua"
-	if !strings.Contains(name, "/") {
-		file = strings.ReplaceAll(name, ".", "/") + ".lua"
-	}
+	var file string
 	var text []byte
 	var err error
-	vm.Wait(L, func(context.Context) { text, err = ld.rt.Folder.Read(file) })
+	vm.Wait(L, func(context.Context) { file, text, err = ld.readModuleFile(name) })
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && ld.lua51(L).RawGetString(name).Type() == lua.LTTable:
+		return nil
 	case errors.Is(err, fs.ErrNotExist) && syntax.ModuleCounterpart(name) != "":
 		L.RaiseError("require %q: %s", name, syntax.ModuleCounterpart(name))
 	case errors.Is(err, fs.ErrNotExist):
@@ -124,8 +141,21 @@ func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 	if err != nil {
 		ld.abandon(L, err)
 	}
-	ld.chunks = append(ld.chunks, chunk)
+	ld.chunks, ld.required.files[chunk.Name()] = append(ld.chunks, chunk), true
 	return chunk
+}
+
+// readModuleFile reads NAME.lua, or else NAME/init.lua.
+func (ld *loader) readModuleFile(name string) (file string, text []byte, err error) {
+	if !strings.Contains(name, "/") {
+		name = strings.ReplaceAll(name, ".", "/")
+	}
+	if text, err = ld.rt.Folder.Read(name + ".lua"); errors.Is(err, fs.ErrNotExist) {
+		if text, err := ld.rt.Folder.Read(name + "/init.lua"); !errors.Is(err, fs.ErrNotExist) {
+			return name + "/init.lua", text, err
+		}
+	}
+	return name + ".lua", text, err
 }
 
 // abandon ends the run because a required file has syntax errors.

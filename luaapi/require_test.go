@@ -112,3 +112,45 @@ func TestFilesAreRequiredWhileThePolicyLoads(t *testing.T) {
 		}
 	})
 }
+
+// These are the ways in which public libraries support several kinds of Lua.
+func TestIdiomsOfLibraries(t *testing.T) {
+	inFolder(t, `
+-- kit/init.lua --
+local G, stdout, open = _G or _ENV, io.stdout, io.open
+local M = { separator = package.config:sub(1, 1), verbose = rawget(G, "VERBOSE") and VERBOSE }
+package.loaded[...] = M
+function M.render(code, values)
+  local f = setfenv(assert(loadstring("return " .. code)), values)
+  assert(getfenv(f) == values and getfenv() == G)
+  return f()
+end
+function M.greet(values) setfenv(1, values) greeting = "hello " .. who end
+function M.say(text) stdout:write(text, "!\n") end
+function M.trace() return (require("debug").traceback("here")) end
+function M.read() return io.open("/etc/passwd") end
+-- broken.lua --
+error "not today"
+-- typo.lua --
+local G = _G
+return function() return tostrnig(G) end
+`)
+	var printed []string
+	load(t, "policy.lua", `
+local kit, values = require "kit", { who = "you" }
+kit.greet(values)
+kit.say(kit.separator .. kit.render("greeting .. 1", values))
+assert(kit.trace():find("^here\nstack traceback:\n\tkit/init.lua:11:"))
+assert(select(2, pcall(kit.read)):find("file.read reads a file"))
+for _ = 1, 2 do assert(select(2, pcall(require, "broken")):find("not today")) end
+assert(io == nil and table.maxn { 1, [2^30] = 1 } == 2^30)
+assert(select(2, pcall(function() error("x", 3) end)) == "policy.lua:9: x")
+on("start", print)`, Options{Print: func(line string) { printed = append(printed, line) }})
+	if got := strings.Join(printed, "|"); got != "/hello you1!" {
+		t.Errorf("printed %q", got)
+	}
+	_, err := Load(t.Context(), "policy.lua", []byte(`on("start", require "typo")`), Options{})
+	if err == nil || !strings.Contains(err.Error(), `typo.lua:2: undefined name "tostrnig"`) {
+		t.Errorf("got %v", err)
+	}
+}

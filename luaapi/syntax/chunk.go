@@ -11,6 +11,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 	"github.com/yuin/gopher-lua/parse"
+
+	"luavs/checks/textfile"
 )
 
 // MaxSize is the size of the largest file in bytes.
@@ -67,7 +69,7 @@ func (c *Chunk) compile(text string, asFunction bool) Errors {
 		return Errors(errs).sorted()
 	}
 	c.repeats = found.repeats
-	stmts, perr := parse.Parse(strings.NewReader(text), c.name)
+	stmts, perr := parse.Parse(forParser(text), c.name)
 	if perr != nil {
 		return Errors{{Line: 1, Message: parserFailed + strings.TrimSpace(perr.Error())}}
 	}
@@ -89,10 +91,10 @@ func (c *Chunk) compile(text string, asFunction bool) Errors {
 	return nil
 }
 
-// sourceText returns src without a byte order mark and without the text of a #! line.
+// sourceText returns src as UTF-8, without the text of a #! line.
 // The end of that line stays, so that lines keep their numbers.
 func sourceText(src []byte) string {
-	src = bytes.TrimPrefix(src, []byte("\ufeff"))
+	src = textfile.Decode(src)
 	if bytes.HasPrefix(src, []byte("#")) {
 		i := bytes.IndexAny(src, "\r\n")
 		if i < 0 {

@@ -16,6 +16,7 @@ var counterparts = sync.OnceValue(func() map[string]string {
 		"package":     `require "farm" reads farm.lua, which is beside the policy`,
 		"setfenv":     "the fourth argument of load is the environment",
 		"getfenv":     "_G has the global variables",
+		"_ENV":        "_G has the global variables",
 		"newproxy":    "use setmetatable({}, ...)",
 		"rawlen":      "write #t",
 		"warn":        "log.warn writes to the log",

@@ -20,6 +20,8 @@ var differences = []struct{ name, src, lua51, here string }{
 	{"%c of 0", "P(#('%c'):format(0))", "0", "1"},
 	{"pcall inside pcall", "local function f(n) return n == 0 or (select(2, pcall(f, n - 1))) end P(f(195) == true)", "true", "false"},
 	{"a string of 2 MB", "E(function() return #('x'):rep(2^21) end)", "2097152", "error"},
+	{"the length of a list with a hole", "P(#{1, 2, [10] = 1})", "2", "10"},
+	{"hexadecimal escapes", `P("\x41\x301", '\\x41', [[\x41]])`, `x41x301 \x41 \x41`, `A01 \x41 \x41`},
 	{"goto", "goto out P(1) ::out:: P(2)", "", "2"},
 	{"functions that are not there", "P(loadstring ~= nil, setfenv ~= nil, io ~= nil, debug ~= nil, module ~= nil, newproxy ~= nil)", "true true true true true true", "false false false false false false"},
 	{"weak tables", "local t = setmetatable({}, {__mode = 'k'}) t[{}] = 1 collectgarbage() P(next(t) == nil)", "true", "false"},

@@ -15,16 +15,23 @@ type scanner struct {
 	tokens  []token
 	errs    []*Error
 	guessed bool // a mistake was reported since the last token
+
+	hexEscapes []int // offset of each \x
 }
 
 // scan returns the tokens of src and the mistakes. The last token is the end.
 func scan(src string) ([]token, []*Error) {
+	s := scanAll(src)
+	return s.tokens, s.errs
+}
+
+func scanAll(src string) *scanner {
 	s := &scanner{src: src, line: 1, tokens: make([]token, 0, 16+len(src)/6)}
 	for len(s.errs) < maxErrors && s.next() {
 	}
 	s.guessed = s.guessed || len(s.errs) == maxErrors // not the real end of the text
 	s.add(endToken, "", s.line, s.pos-s.begin+1)
-	return s.tokens, s.errs
+	return s
 }
 
 // next scans one token, space or comment. It returns false at the end.
@@ -186,6 +193,11 @@ func (s *scanner) escape() {
 		if code, _ := strconv.Atoi(s.src[n : s.pos+1]); code > 255 {
 			s.fail(s.line, col, "`\\"+s.src[n:s.pos+1]+"` is not a character: \\ddd goes up to 255", "")
 		}
+	case c == 'x':
+		if _, ok := hexEscape(s.src[s.pos-1:]); !ok {
+			s.fail(s.line, col, "`\\x` needs two hexadecimal digits", "write `\\\\` for a backslash, or put the text in [[ ]]")
+		}
+		s.hexEscapes = append(s.hexEscapes, s.pos-1)
 	case isLetter(c) && strings.IndexByte("abfnrtv", c) < 0:
 		s.fail(s.line, col, "Lua has no escape `\\"+string(c)+"`", "write `\\\\` for a backslash, or put the text in [[ ]]")
 	}

@@ -36,11 +36,20 @@ func basePrint(L *lua.LState) int {
 // baseError counts levels like Lua 5.1; gopher-lua is off by one from level 2 on.
 func baseError(L *lua.LState) int {
 	v, level := L.Get(1), optInt(L, 2, 1)
-	if at := L.Where(level); level > 0 && at != "" && lua.LVCanConvToString(v) {
+	if at := where(L, level); level > 0 && at != "" && lua.LVCanConvToString(v) {
 		v = lua.LString(at + " " + describe(v))
 	}
 	L.Error(v, 0)
 	return 0
+}
+
+// where returns the position at a level of the call stack, which goes on in the thread that called pcall.
+func where(L *lua.LState, level int) string {
+	depth := threadInternalsOf(L).currentFrame.Idx + 1
+	if th := threadOf(L); level > depth && th != nil && th.caller != nil && L.Where(depth) == "" { // else tail calls count too
+		return where(th.caller, level-depth)
+	}
+	return L.Where(level)
 }
 
 // baseSelect is select(n, ...).

@@ -1,12 +1,13 @@
 package vm
 
 import (
-	"runtime"
 	"strings"
 	"sync"
 
 	lua "github.com/yuin/gopher-lua"
 	"github.com/yuin/gopher-lua/parse"
+
+	"luavs/luaapi/bytecode"
 )
 
 // coroutines holds the functions of gopher-lua's library that this one uses.
@@ -74,26 +75,25 @@ func coYield(L *lua.LState) int {
 	switch {
 	case th.owner == nil:
 		L.Error(lua.LString("attempt to yield from outside a coroutine"), 3)
-	case th.owner != L || !yieldable():
+	case th.owner != L || !yieldable(L):
 		L.Error(lua.LString("attempt to yield across pcall, a metamethod, an iterator or a callback"), 3)
 	}
-	return Of(L).coroutines.yield.GFunction(L)
+	return th.task.vm.coroutines.yield.GFunction(L)
 }
 
 // yieldable reports whether only Lua code is between the yield and the resume. A yield
 // returns to the nearest Go function that runs Lua, which must be resume.
-func yieldable() bool {
-	var pcs [16]uintptr
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])])
-	for {
-		f, more := frames.Next()
-		switch {
-		case strings.HasSuffix(f.Function, "gopher-lua.threadRun"):
-			return true
-		case strings.HasSuffix(f.Function, "gopher-lua.(*LState).callR"), !more:
+func yieldable(L *lua.LState) bool {
+	for f := threadInternalsOf(L).currentFrame.Parent; f != nil; f = f.Parent {
+		if !f.runsLua() {
+			return false
+		}
+		// All other instructions call metamethods and iterators from Go.
+		if op := bytecode.Operation(f.Fn.Proto.Code[f.Pc-1]); op != lua.OP_CALL && op != lua.OP_TAILCALL {
 			return false
 		}
 	}
+	return true
 }
 
 func coCreate(L *lua.LState) int {
@@ -135,7 +135,7 @@ func resume(L *lua.LState, co *lua.LState) int {
 	around := setState(from.owner, "normal")
 	th.state = "running"
 	from.task.budget.switchThread()
-	n := Of(L).coroutines.resume.GFunction(L)
+	n := th.task.vm.coroutines.resume.GFunction(L)
 	from.task.budget.switchThread()
 	th.state = "suspended"
 	if co.Dead || L.Get(-n) == lua.LFalse {

@@ -11,8 +11,21 @@ func (v *VM) openTable() {
 	lib := v.openAllowed("table", lua.OpenTable)
 	v.main.SetFuncs(lib, map[string]lua.LGFunction{
 		"concat": tableConcat, "insert": tableInsert, "remove": tableRemove, "sort": tableSort,
-		"pack": tablePack, "unpack": baseUnpack,
+		"pack": tablePack, "unpack": baseUnpack, "maxn": tableMaxn,
 	})
+}
+
+// tableMaxn is table.maxn(t). That of gopher-lua misses large keys and fractions.
+func tableMaxn(L *lua.LState) int {
+	t, largest := L.CheckTable(1), lua.LNumber(0)
+	for key := range internalsOf(t).dict {
+		if n, ok := key.(lua.LNumber); ok {
+			largest = max(largest, n)
+		}
+	}
+	Work(L, len(internalsOf(t).dict))
+	L.Push(max(largest, lua.LNumber(t.MaxN())))
+	return 1
 }
 
 // tablePack is table.pack(...) of Lua 5.2: a list of its arguments, with their number in the field n.

@@ -16,7 +16,7 @@ var allowed = map[string]string{
 		"pi pow rad sin sinh sqrt tan tanh",
 	"os":     "clock difftime",
 	"string": "",
-	"table":  "getn maxn",
+	"table":  "getn",
 }
 
 // openLibraries opens the allowed parts of gopher-lua's libraries and adds our own.

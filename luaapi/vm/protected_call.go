@@ -56,7 +56,7 @@ func enterProtected(L *lua.LState) *thread {
 	}
 	from.task.addNesting(L)
 	th := from.task.vm.takeThread(from.task)
-	th.owner = from.owner
+	th.owner, th.caller = from.owner, L
 	th.task.threads = append(th.task.threads, th)
 	th.makeCurrent()
 	return th

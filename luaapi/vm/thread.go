@@ -9,11 +9,12 @@ import (
 // A thread is a Lua thread with its task. It is also the context of the Lua thread:
 // gopher-lua calls Done before each instruction, which counts against the budget.
 type thread struct {
-	l     *lua.LState
-	task  *task
-	owner *lua.LState // the coroutine that runs here; nil: none
-	state string      // the result of coroutine.status; "" if this is not a coroutine
-	uses  int
+	l      *lua.LState
+	task   *task
+	owner  *lua.LState // the coroutine that runs here; nil: none
+	caller *lua.LState // waits in pcall for this thread; nil: none
+	state  string      // the result of coroutine.status; "" if this is not a coroutine
+	uses   int
 }
 
 func (th *thread) Deadline() (time.Time, bool) { return time.Time{}, false }
@@ -67,7 +68,7 @@ func (v *VM) attachThread(l *lua.LState, t *task) *thread {
 func (v *VM) returnThread(th *thread) {
 	th.l.SetTop(0)
 	th.uses++
-	th.task, th.owner = nil, nil
+	th.task, th.owner, th.caller = nil, nil, nil
 	if th.uses < maxUses && len(v.idle) < maxIdle && cap(threadStack(th.l)) <= maxRegistry {
 		v.idle = append(v.idle, th)
 	}

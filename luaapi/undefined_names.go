@@ -1,0 +1,121 @@
+package luaapi
+
+import (
+	"fmt"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/args"
+	"luavs/luaapi/stdlib"
+	"luavs/luaapi/syntax"
+	"luavs/luaapi/vm"
+)
+
+// rejectUndefined makes Lua raise an error when code needs an undefined global variable
+// or module field; the error suggests what to write. It returns the predefined names.
+func (ld *loader) rejectUndefined(L *lua.LState) map[string]lua.LValue {
+	ours := map[string]lua.LValue{}
+	L.G.Global.ForEach(func(k, v lua.LValue) {
+		ours[k.String()] = v
+		if module, ok := v.(*lua.LTable); ok && module != L.G.Global {
+			raiseOnUndefined(L, module, k.String())
+		}
+	})
+	L.G.Global.Metatable.(*lua.LTable).RawSetString("__index", L.NewFunction(ld.undefinedGlobal))
+	return ours
+}
+
+func raiseOnUndefined(L *lua.LState, t *lua.LTable, module string) {
+	t.Metatable = L.SetFuncs(L.CreateTable(0, 2), map[string]lua.LGFunction{
+		"__index": func(L *lua.LState) int { return readUndefined(L, t, module) },
+	})
+}
+
+func readUndefined(L *lua.LState, t *lua.LTable, module string) int {
+	if !mayBeNil(L, module, L.Get(2)) {
+		L.RaiseError("%s", undefined(t, module, L.Get(2).String()))
+	}
+	return 0
+}
+
+// undefinedGlobal reads a global variable that nothing has set. Required files get those of
+// [stdlib.Lua51]; the policy itself is told what LuaVS has instead, and may use their names.
+func (ld *loader) undefinedGlobal(L *lua.LState) int {
+	if proto, _ := vm.Caller(L); proto == nil || !ld.required.files[proto.SourceName] || ld.rt.vm.Declared(L.Get(2)) {
+		return readUndefined(L, L.G.Global, "")
+	}
+	if v := ld.lua51(L).RawGet(L.Get(2)); v != lua.LNil {
+		L.Push(v)
+		return 1
+	}
+	return readUndefined(L, L.G.Global, "")
+}
+
+func (ld *loader) lua51(L *lua.LState) *lua.LTable {
+	if ld.required.lua51 == nil {
+		ld.required.lua51 = stdlib.Lua51(L, ld.loadedModules(L))
+		ld.rt.vm.Hold(ld.required.lua51, ld.required.lua51)
+		ld.required.lua51.ForEach(func(name, v lua.LValue) {
+			if module, ok := v.(*lua.LTable); ok {
+				raiseOnUndefined(L, module, name.String())
+			}
+		})
+	}
+	return ld.required.lua51
+}
+
+// mayBeNil reports whether the code that reads an undefined global variable, or a field of a
+// module, gets nil: it only asks whether that exists, or the name is one of another kind of Lua.
+func mayBeNil(L *lua.LState, module string, name lua.LValue) bool {
+	proto, pc := vm.Caller(L)
+	switch {
+	case module == "" && vm.Of(L).Declared(name):
+		return true
+	case proto == nil:
+		return false
+	}
+	purpose := syntax.PurposeOf(proto, pc)
+	switch {
+	case purpose != syntax.PassedOn:
+		return purpose == syntax.Tested
+	case module == "" && !syntax.ReadsGlobal(proto, pc): // _G.x
+		return true
+	case module == "string" && syntax.ReadsField(proto, pc) != module: // a field of a string
+		return true
+	}
+	_, elsewhere := syntax.Counterpart(qualified(module, name.String()))
+	return elsewhere
+}
+
+// qualified returns the name of a global variable, or of a field of a module.
+func qualified(module, name string) string {
+	if module == "" {
+		return name
+	}
+	return module + "." + name
+}
+
+// undefined returns the message for an undefined global variable, or field of a module, with a
+// suggestion from the names in the table and the other known ones.
+func undefined(t *lua.LTable, module, name string, known ...string) string {
+	complaint, hint := "undefined name", args.Hint(name, append(known, namesIn(t)...))
+	instead, elsewhere := syntax.Counterpart(qualified(module, name))
+	if module != "" {
+		complaint = module + " has no"
+	} else if meant, ok := foreignNames[name]; ok {
+		instead, elsewhere = meant, true
+	}
+	if elsewhere {
+		hint = fmt.Sprintf(" (%s)", instead)
+	}
+	return fmt.Sprintf("%s %q%s", complaint, name, hint)
+}
+
+// foreignNames are names from other languages, and fields without their table, with what to write
+// here.
+var foreignNames = map[string]string{
+	"None": "Lua writes nil", "null": "Lua writes nil", "NULL": "Lua writes nil", "undefined": "Lua writes nil",
+	"True": "Lua writes true", "False": "Lua writes false", "yes": "Lua writes true", "no": "Lua writes false", "off": "Lua writes false",
+	"scheduler": `a field is written scheduler = "wrr"`, "forward": `a field is written forward = "nat"`,
+	"weight": "a field is written weight = 1", "name": `a field is written name = "web"`,
+}
