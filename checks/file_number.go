@@ -9,6 +9,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/regularfile"
+	"luavs/checks/textfile"
 )
 
 // numberLimit is the size of the largest file with a number, in bytes.
@@ -47,7 +48,7 @@ func (c File) readNumber() (int64, error) {
 	if err != nil {
 		return 0, errors.Unwrap(err) // without its path
 	}
-	n, err := parseNumber(string(text))
+	n, err := parseNumber(string(textfile.Decode(text)))
 	if err != nil && !shown {
 		err = errors.New("does not begin with a whole number from -2147483648 to 2147483647")
 	}

@@ -28,27 +28,38 @@ const previewAtOnce = 64
 // names services whose policy function fails; their steps are left out. See [PreviewPaths] for
 // the steps of check paths.
 func Preview(ctx context.Context, c model.Config, have ipvs.Table, probe bool) ([]plan.Step, error) {
-	return PreviewWith(ctx, hint.Sysctls{}, c, have, probe)
+	return Previewer{Probe: probe}.Preview(ctx, c, have)
 }
 
-// PreviewWith is Preview for a kernel whose variables are not the defaults.
-func PreviewWith(ctx context.Context, sysctls hint.Sysctls, c model.Config, have ipvs.Table, probe bool) ([]plan.Step, error) {
+// A Previewer is [Preview] with more settings.
+type Previewer struct {
+	Sysctls hint.Sysctls // of the kernel
+	Probe   bool
+	Probed  func(*model.ServiceView) // gets the results of each service's sources and checks; may be nil
+}
+
+// Preview returns the steps that c would take, see [Preview].
+func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table) ([]plan.Step, error) {
 	var before, desired ipvs.Table
 	var failed []error
 	kernel := plan.ByKey(have)
 	for _, decl := range c.Services {
 		actual := kernel[decl.Spec.ServiceKey]
-		decl.Servers = membership.Preview(ctx, &decl, actual, probe)
+		var sources []model.SourceView
+		decl.Servers, sources = membership.Preview(ctx, &decl, actual, p.Probe)
 		v := previewView(c.Name, decl, actual)
-		if probe {
+		if v.Sources = sources; p.Probe {
 			probeView(ctx, decl, v)
+		}
+		if p.Probe && p.Probed != nil {
+			p.Probed(v)
 		}
 		members, err := previewDecision(ctx, decl, v)
 		if err != nil {
 			failed = append(failed, fmt.Errorf("%s: virtual server %s: %w", c.Name, decl.Name, err))
 			continue
 		}
-		members = excludeLost(members, decl.Spec, sysctls, func(addr netip.AddrPort) bool {
+		members = excludeLost(members, decl.Spec, p.Sysctls, func(addr netip.AddrPort) bool {
 			srv := v.Server(addr)
 			return srv != nil && srv.Health != health.StateDown
 		})

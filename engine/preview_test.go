@@ -121,7 +121,7 @@ func TestPreviewHeedsSysctls(t *testing.T) {
 		return append(upServers(v), tabletest.Dest("9=0")), nil
 	})
 	for want, sysctls := range map[int]hint.Sysctls{3: {}, 4: {ExpireTemplates: true}} {
-		steps, err := PreviewWith(t.Context(), sysctls, c, nil, false)
+		steps, err := Previewer{Sysctls: sysctls}.Preview(t.Context(), c, nil)
 		if err != nil || len(steps) != want {
 			t.Errorf("%+v: %v, %v, want %d steps", sysctls, plan.StepLines(steps), err, want)
 		}

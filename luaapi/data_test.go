@@ -25,7 +25,8 @@ func TestDataLoad(t *testing.T) {
 	path := besidePolicy(t, map[string]string{
 		"servers.json": `[{"addr": "192.168.0.1:80", "weight": 3, "tags": {"rack": null}}]`,
 		"servers.csv":  "\ufeffaddr, weight,site\n# the old ones\n192.168.0.1:80, 3, 007\n\"192.168.0.2:80\",, \"a, b\"\n",
-		"servers.txt":  "# all of them\n192.168.0.1:80\r\n\n  192.168.0.2:80\n",
+		"excel.csv":    "a;b\r\n1;x\r\n;\r\n", "wide.json": "\xff\xfe[\x007\x00]\x00",
+		"servers.txt": "# all of them\n192.168.0.1:80\r\n\n  192.168.0.2:80\n",
 	})
 	load(t, path, `
 local list = data.load "servers.json"
@@ -33,6 +34,7 @@ assert(#list == 1 and list[1].weight == 3 and list[1].tags.rack == json.null)
 local rows = data.load("servers.csv")
 assert(#rows == 2 and rows[1].addr == "192.168.0.1:80" and rows[1].weight == 3 and rows[1].site == "007")
 assert(rows[2].weight == nil and rows[2].site == "a, b")
+assert(#data.load "excel.csv" == 1 and data.load("excel.csv")[1].b == "x" and data.load("wide.json")[1] == 7)
 local lines = data.load "servers.txt"
 assert(#lines == 2 and lines[1] == "192.168.0.1:80" and lines[2] == "192.168.0.2:80")
 on("start", function() end)`, Options{})

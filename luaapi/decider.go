@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -62,7 +63,7 @@ func (ld *loader) readPolicyTable(L *lua.LState, f *args.Fields, d *declaredServ
 	if adds := f.Sub("adds"); adds != nil {
 		d.service.Adds = ld.readAdds(adds, view, base)
 	}
-	if check != nil {
+	if check != nil && !slices.ContainsFunc(d.servers, func(rs *realServer) bool { return !rs.dest.Addr.IsValid() }) {
 		ld.checkPolicy(L, f, check, view)
 	}
 	return ld.decider(decide, base)
@@ -202,7 +203,7 @@ func destination(rt *runtime, item lua.LValue, v *engine.ServiceView, base ipvs.
 	if t, ok := item.(*lua.LTable); ok {
 		dest, err = destinationTable(rt, t, v, base)
 	}
-	if err != nil {
+	if err != nil || !settings.HasKey(v.Spec) {
 		return dest, err
 	}
 	if v.Server(dest.Addr) == nil && !rt.proxied() {

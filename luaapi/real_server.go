@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"strconv"
+	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -30,7 +31,7 @@ func (ld *loader) realServerCall(L *lua.LState) int {
 	}
 	addr, err := settings.ParseServer(string(text))
 	if err != nil {
-		ld.note(rs.at, nil, "real_server: %v", err)
+		ld.note(rs.at, nil, "real_server: %v%s", err, settings.SourceHint(string(text)))
 	}
 	rs.dest.Addr = addr
 	ld.servers = append(ld.servers, rs)
@@ -128,7 +129,9 @@ func (ld *loader) readServerFields(rs *realServer, defaults *serverDefaults) {
 // readName reads the name that logs and status show.
 func readName(f *args.Fields, def string) string {
 	name := f.String("name", def)
-	if name == "" || name != checks.OneLine(name) {
+	if !utf8.ValidString(name) {
+		f.Mistake("name", "%q is not UTF-8, but perhaps Latin-1 or Windows-1252: save the file as UTF-8", name)
+	} else if name == "" || name != checks.OneLine(name) {
 		f.Mistake("name", "want a short text on one line, got %s", args.Show(lua.LString(name)))
 	}
 	return name

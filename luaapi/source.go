@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -131,9 +132,9 @@ func (ld *loader) noteUnusedSources() {
 func readFileSource(f *args.Fields, s *sourceSpec, open func(path string) (*os.File, error)) {
 	s.readPauses(f, 10*time.Second, 5*time.Second)
 	path := settings.ReadPath(f, "path")
-	kinds := []string{".json", ".yaml", ".yml"}
-	if !f.Has("path") || filepath.IsAbs(path) && !slices.Contains(kinds, filepath.Ext(path)) {
-		f.Mistake("path", "want a file whose name ends in .json, .yaml or .yml, got %q", path)
+	kinds := []string{".json", ".yaml", ".yml", ".csv"}
+	if !f.Has("path") || filepath.IsAbs(path) && !slices.Contains(kinds, strings.ToLower(filepath.Ext(path))) {
+		f.Mistake("path", "want a file whose name ends in .json, .yaml, .yml or .csv, got %q", path)
 	}
 	s.discovery.ID = "file " + path
 	s.newSource = func() engine.Source { return source.PrivateFile{File: source.File{Path: path}, Open: open} }

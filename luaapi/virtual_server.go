@@ -130,8 +130,8 @@ func (ld *loader) readServers(f *args.Fields, d *declaredService, defaults serve
 // validate notes settings of a virtual server and its servers that contradict each other.
 func (ld *loader) validate(d *declaredService) {
 	key := d.service.Spec.ServiceKey
-	if key.FWMark == 0 && !key.Addr.IsValid() {
-		return // this mistake has been recorded
+	if !settings.HasKey(d.service.Spec) {
+		return
 	}
 	if twin := ld.byKey[key]; twin != nil {
 		ld.note(d.at, nil, "virtual_server %v is already declared in %s", key, twin.at.In(d.at.File))
@@ -141,14 +141,15 @@ func (ld *loader) validate(d *declaredService) {
 	ld.validateDrain(d)
 	first := make(map[netip.AddrPort]*realServer, len(d.servers))
 	for _, rs := range d.servers {
+		if !rs.dest.Addr.IsValid() {
+			continue // this mistake has been recorded
+		}
 		if twin := first[rs.dest.Addr]; twin != nil {
 			ld.note(rs.at, nil, "real_server %s is already in this virtual server, in %s", rs.dest.Addr, twin.at.In(rs.at.File))
 			continue
 		}
 		first[rs.dest.Addr] = rs
-		if rs.dest.Addr.IsValid() {
-			ld.validateServer(rs, d.service.Spec)
-		}
+		ld.validateServer(rs, d.service.Spec)
 	}
 	ld.validatePorts(d)
 	ld.validateVia(d)

@@ -3,14 +3,15 @@ package membership
 import (
 	"context"
 
+	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
 // Preview returns the servers that a service would have: declared ones and those that its sources
-// list. With poll, each source runs once. A source that does not run, or fails, counts as listing the
-// servers that the kernel has in rotation.
-func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server) {
+// list. With poll, each source runs once, and has a view. A source that does not run, or fails, counts as
+// listing the servers that the kernel has in rotation.
+func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server, sources []model.SourceView) {
 	l := &List{service: service}
 	for _, decl := range service.Sources {
 		s := &Source{decl: decl, service: service}
@@ -19,7 +20,11 @@ func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll b
 			if err == nil {
 				s.servers, err = s.validate(listing)
 			}
-			s.hasList = err == nil
+			v := model.SourceView{Name: decl.ID, Servers: len(s.servers)}
+			if s.hasList = err == nil; err != nil {
+				v.Problem = checks.Printable(err.Error(), maxProblem)
+			}
+			sources = append(sources, v)
 		}
 		l.sources = append(l.sources, s)
 	}
@@ -28,5 +33,5 @@ func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll b
 	for _, d := range all {
 		servers = append(servers, *d.Server)
 	}
-	return servers
+	return servers, sources
 }

@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 
 	"luavs/checks/regularfile"
 	"luavs/engine"
 )
 
-// File reads a list from a file: YAML if its name ends with .yaml or .yml, or else JSON. The
-// engine calls List after each change of the file.
+// File reads a list from a file: YAML if its name ends with .yaml or .yml, CSV with .csv, or else
+// JSON. The engine calls List after each change of the file.
 type File struct{ Path string }
 
 // A PrivateFile is a File whose content errors show only if Open can open it.
@@ -34,11 +34,7 @@ func (f File) list(open func(path string) (*os.File, error)) (engine.Listing, er
 	if err != nil {
 		return engine.Listing{}, errors.Unwrap(err) // without the path, which the ID of the source has
 	}
-	parse := parseJSON
-	if f.isYAML() {
-		parse = parseYAML
-	}
-	members, err := parse(text)
+	members, err := parseSaved(text, f.parser())
 	if err != nil && !shown {
 		err = fmt.Errorf("not a valid list of servers; to see why, start luavs with --allow-files=%s", filepath.Dir(f.Path))
 	}
@@ -48,6 +44,12 @@ func (f File) list(open func(path string) (*os.File, error)) (engine.Listing, er
 // Files returns the files that the engine watches.
 func (f File) Files() []string { return []string{f.Path} }
 
-func (f File) isYAML() bool {
-	return slices.Contains([]string{".yaml", ".yml"}, filepath.Ext(f.Path))
+func (f File) parser() func([]byte) ([]engine.Member, error) {
+	switch strings.ToLower(filepath.Ext(f.Path)) {
+	case ".yaml", ".yml":
+		return parseYAML
+	case ".csv":
+		return parseCSV
+	}
+	return parseJSON
 }

@@ -89,7 +89,7 @@ func (h *HTTP) request(ctx context.Context) ([]engine.Member, error) {
 	if err != nil {
 		return nil, fmt.Errorf("answer: %w", err)
 	}
-	members, err := parseJSON(text)
+	members, err := parseSaved(text, parseJSON)
 	if err != nil {
 		return nil, fmt.Errorf("answer: %w", err)
 	}

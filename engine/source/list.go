@@ -9,9 +9,12 @@ import (
 	"math"
 	"net/netip"
 	"slices"
+	"strconv"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
+	"luavs/checks/textfile"
 	"luavs/engine"
 )
 
@@ -27,6 +30,15 @@ func readLimited(r io.Reader) ([]byte, error) {
 	return text, err
 }
 
+// parseSaved parses a list in whatever encoding it was saved.
+func parseSaved(raw []byte, parse func([]byte) ([]engine.Member, error)) ([]engine.Member, error) {
+	text := textfile.Decode(raw)
+	if err := textfile.CheckUTF8(text); err != nil {
+		return nil, err
+	}
+	return parse(text)
+}
+
 // parseJSON parses a JSON list.
 func parseJSON(text []byte) ([]engine.Member, error) {
 	var value any
@@ -34,6 +46,9 @@ func parseJSON(text []byte) ([]engine.Member, error) {
 	if err := d.Decode(&value); err != nil {
 		if errors.Is(err, io.EOF) {
 			return nil, errors.New("empty; a list without servers is []")
+		}
+		if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
+			err = fmt.Errorf("line %d: %w", 1+bytes.Count(text[:min(len(text), int(wrong.Offset))], []byte("\n")), err)
 		}
 		return nil, fmt.Errorf("not valid JSON: %w", err)
 	}
@@ -94,9 +109,12 @@ func parseMember(item any) (m engine.Member, err error) {
 
 // parseObject parses a server with fields.
 func parseObject(o map[string]any) (m engine.Member, err error) {
-	for name := range o {
+	for name, value := range o {
 		if !slices.Contains([]string{"addr", "port", "weight", "name"}, name) {
 			return m, fmt.Errorf("unknown field %q; there are addr, port, weight and name", name)
+		}
+		if value == nil || value == "" {
+			delete(o, name)
 		}
 	}
 	text, ok := o["addr"].(string)
@@ -136,6 +154,12 @@ func wholeNumber(value any, limit int) (int, bool) {
 		n = float64(v)
 	case float64:
 		n = v
+	case string:
+		// A spreadsheet may write 3.00 or 3,0. With three zeros, it could be a thousand.
+		digits, fraction, _ := strings.Cut(strings.Replace(strings.TrimSpace(v), ",", ".", 1), ".")
+		if whole, err := strconv.Atoi(digits); err == nil && strings.HasPrefix("00", fraction) {
+			n = float64(whole)
+		}
 	}
 	return int(n), n >= 0 && n <= float64(limit) && n == math.Trunc(n)
 }
@@ -143,6 +167,7 @@ func wholeNumber(value any, limit int) (int, bool) {
 // ParseAddr parses an address with a port, or without one. Port 0 is the port of the virtual
 // server.
 func ParseAddr(text string) (netip.AddrPort, error) {
+	text = strings.TrimSpace(text)
 	addr, err := netip.ParseAddrPort(text)
 	if err != nil {
 		var ip netip.Addr
@@ -150,7 +175,7 @@ func ParseAddr(text string) (netip.AddrPort, error) {
 		addr = netip.AddrPortFrom(ip, 0)
 	}
 	if err != nil || addr.Addr().Zone() != "" {
-		return netip.AddrPort{}, fmt.Errorf(`want an address such as "192.168.0.1:80", "[2001:db8::1]:80" or one without a port, got %q: names are not resolved`, text)
+		return netip.AddrPort{}, fmt.Errorf(`want an address such as "192.168.0.1:80", "[2001:db8::1]:80" or one without a port, got %q: names are not resolved here, but by source.dns`, text)
 	}
 	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port()), nil
 }

@@ -41,7 +41,13 @@ var texts = []struct{ name, json, want string }{
 	{"a misspelt field", `[{"addr": "192.168.0.1:80", "wieght": 1}]`, `! entry 1: unknown field "wieght"; there are addr, port, weight and name`},
 	{"no address", `[{"weight": 1}]`, `! entry 1: want a field addr`},
 	{"an invalid weight", `[{"addr": "192.168.0.1:80", "weight": 1.5}]`, `! entry 1: field weight: want a whole number from 0 to 2147483647, got 1.5`},
-	{"a weight in quotes", `[{"addr": "192.168.0.1:80", "weight": "3"}]`, `! entry 1: field weight: want a whole number`},
+	{"a weight in quotes", `[{"addr": "192.168.0.1:80", "weight": "3"}]`, "192.168.0.1:80*3"},
+	{"a port in quotes", `[{"addr": "192.168.0.1", "port": "8080"}]`, "192.168.0.1:8080*1"},
+	{"empty fields", `[{"addr": "192.168.0.1", "port": "", "name": null}]`, "192.168.0.1:0*1"},
+	{"a byte order mark", "\ufeff[\"192.168.0.1:80\"]", "192.168.0.1:80*1"},
+	{"UTF-16", "\xff\xfe[\x00\"\x00:\x00:\x001\x00\"\x00]\x00", "[::1]:0*1"},
+	{"Latin-1", "[\n{\"addr\": \"::1\", \"name\": \"K\xf6ln\"}]", "! line 2 is not UTF-8, but perhaps Latin-1"},
+	{"a word for a weight", `[{"addr": "192.168.0.1:80", "weight": "high"}]`, `! entry 1: field weight: want a whole number`},
 	{"two ports", `[{"addr": "192.168.0.1:80", "port": 81}]`, `! entry 1: field port: want a port from 1 to 65535 of an address that has none, got 81`},
 	{"a large port", `[{"addr": "192.168.0.1", "port": 65536}]`, `! entry 1: field port`},
 	{"an invalid name", `[{"addr": "192.168.0.1:80", "name": 3}]`, `! entry 1: field name: want a text, got 3`},
@@ -60,7 +66,7 @@ func TestJSONAndYAML(t *testing.T) {
 // is a part of the error.
 func expect(t *testing.T, parse func([]byte) ([]engine.Member, error), text, want string) {
 	t.Helper()
-	members, err := parse([]byte(text))
+	members, err := parseSaved([]byte(text), parse)
 	if wrong, fails := strings.CutPrefix(want, "! "); fails {
 		if err == nil || !strings.Contains(err.Error(), wrong) {
 			t.Errorf("got %v, want an error with %q", err, wrong)
@@ -94,6 +100,32 @@ func TestTextsOfOneFormat(t *testing.T) {
 	}
 }
 
+func TestCSV(t *testing.T) {
+	const web = "192.168.0.1:80*3(web1)"
+	for text, want := range map[string]string{
+		"addr,port,weight,name\n192.168.0.1,80,3,web1\n":                                   web,
+		"\ufeffServer;IP Address;Port;Weight;;\r\nweb1;192.168.0.1;80;3,00;;\r\n;;;;;\r\n": web,
+		"sep=;\nhost;name;weight\n192.168.0.1:80;web1;3":                                   web,
+		"name\taddr\tnotes\t#rack\tweight\rweb1\t192.168.0.1:80\t\t7\t3\r":                 web,
+		"# the farm\n192.168.0.1, 80, 3, web1":                                             web,
+		`"web1";"192.168.0.1:80";"3"`:                                                      web,
+		"192.168.0.1,,3\n192.168.0.2":                                                      "192.168.0.1:0*3 192.168.0.2:0*1",
+		"addr\n":                                                                           "",
+		"":                                                                                 "! empty",
+		"192.168.0.1,3":                                                                    "! line 1: 3 may be a port or a weight",
+		"1,192.168.0.1:80":                                                                 `! line 1: cannot tell what "1" is`,
+		"192.168.0.1:80,web1,off":                                                          `! cannot tell what "off" is`,
+		"addr\n\n192.168.0.1,80":                                                           `! line 3: cannot tell what "80" is`,
+		"addr,wieght\n192.168.0.1,3":                                                       `! line 1: "wieght" is neither`,
+		"addr,ip\n":                                                                        "! two columns have the addr",
+		"addr;weight\n192.168.0.1;1.000":                                                   "! line 2: field weight: want a whole number",
+		"192.168.0.1:80\nweb2:80":                                                          "! line 2: want an address",
+		"addr\n\"192.168.0.1":                                                              "! not valid CSV",
+	} {
+		t.Run(text, func(t *testing.T) { expect(t, parseCSV, text, want) })
+	}
+}
+
 func TestListSize(t *testing.T) {
 	if _, err := readLimited(strings.NewReader(strings.Repeat(" ", maxSize+1))); err == nil || err.Error() != "larger than 2097152 bytes" {
 		t.Errorf("got %v", err)
@@ -108,9 +140,11 @@ func FuzzLists(f *testing.F) {
 		f.Add([]byte(tt.json))
 	}
 	f.Add([]byte("- 192.168.0.1:80\n- addr: 192.168.0.2\n  weight: 3\n"))
+	f.Add([]byte("IP;Port\n192.168.0.1;80\n"))
+	f.Add([]byte("web1,192.168.0.1,80,3\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		for _, parse := range []func([]byte) ([]engine.Member, error){parseJSON, parseYAML} {
-			members, err := parse(text)
+		for _, parse := range []func([]byte) ([]engine.Member, error){parseJSON, parseYAML, parseCSV} {
+			members, err := parseSaved(text, parse)
 			for _, m := range members {
 				if err != nil || !m.Addr.Addr().IsValid() || m.Weight < 0 || m.Addr != netip.AddrPortFrom(m.Addr.Addr().Unmap(), m.Addr.Port()) {
 					t.Errorf("%+v, %v", m, err)

@@ -34,10 +34,23 @@ func explainAddr(text string) error {
 	return fmt.Errorf(`want an address such as "10.0.0.1" or "2001:db8::1", got %q`, host)
 }
 
+// SourceHint returns how to get servers by a host name, to be added to a message, or "" if text has none.
+func SourceHint(text string) string {
+	host, port, _ := strings.Cut(text, ":")
+	if !isName(host) {
+		return ""
+	}
+	fields := fmt.Sprintf("name = %q", host)
+	if n, err := strconv.ParseUint(port, 10, 16); err == nil {
+		fields += fmt.Sprintf(", port = %d", n)
+	}
+	return "; to follow a name, write servers_from = source.dns { " + fields + " }"
+}
+
 // isName reports whether a text looks like a host name rather than an address.
 func isName(text string) bool {
-	return strings.ContainsFunc(text, func(r rune) bool { return r >= 'g' && r <= 'z' || r >= 'G' && r <= 'Z' }) &&
-		!strings.ContainsAny(text, " %/")
+	return strings.ContainsFunc(text, func(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' }) &&
+		!strings.ContainsAny(text, " %/:[")
 }
 
 // ParseServer parses an IP and port. IPv4 addresses inside IPv6 become plain IPv4, so

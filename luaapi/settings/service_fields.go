@@ -67,12 +67,12 @@ func readSchedFlags(f *args.Fields, scheduler string) ipvs.SchedFlags {
 // The mask of a single address is the zero Addr.
 func readNetmask(f *args.Fields, family ipvs.Family) netip.Addr {
 	const name = "persistence_netmask"
-	size := 32
-	if family == ipvs.INET6 {
-		size = 128
+	size := 128 // also if the address of the service is a mistake
+	if family == ipvs.INET {
+		size = 32
 	}
 	v := f.Value(name)
-	if text, ok := v.(lua.LString); ok && family == ipvs.INET {
+	if text, ok := v.(lua.LString); ok && family != ipvs.INET6 {
 		mask, err := netip.ParseAddr(string(text))
 		if err != nil || !mask.Is4() {
 			f.Mistake(name, `want a mask such as "255.255.255.0", or the length of a prefix, got %s`, args.Show(v))

@@ -69,3 +69,7 @@ func parseMark(text string, words []string) (ipvs.ServiceKey, error) {
 	}
 	return ipvs.ServiceKey{}, fmt.Errorf(`want a service such as "10.0.0.1:80", "udp 10.0.0.1:53" or "fwmark 7 inet6", got %q`, text)
 }
+
+// HasKey reports whether the address or mark of a service could be read. If not, that mistake is recorded,
+// and whether other settings fit the service cannot be told.
+func HasKey(s ipvs.Service) bool { return s.FWMark > 0 || s.Addr.IsValid() }

@@ -30,7 +30,7 @@ func ReadSorryPage(f *args.Fields, of ipvs.Service, read func(name string) ([]by
 		return nil
 	}
 	value := f.String(field, "")
-	if err := sorrypage.Check(of); err != nil && of != (ipvs.Service{}) {
+	if err := sorrypage.Check(of); err != nil && HasKey(of) {
 		f.Mistake(field, "%v", err)
 		return nil
 	}

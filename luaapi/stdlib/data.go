@@ -2,15 +2,14 @@ package stdlib
 
 import (
 	"context"
-	"encoding/csv"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/textfile"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
@@ -53,7 +52,7 @@ func dataLoad(h *host.Host, L *lua.LState, codec *jsonCodec) int {
 	if err != nil {
 		L.RaiseError("data.load: %v", err)
 	}
-	value, err := decodeData(L, codec, format, string(text))
+	value, err := decodeData(L, codec, format, string(textfile.Decode(text)))
 	if err != nil {
 		L.RaiseError("data.load: %s: %v", name, err)
 	}
@@ -64,50 +63,44 @@ func dataLoad(h *host.Host, L *lua.LState, codec *jsonCodec) int {
 // csvRows returns a list with a table for each row. The first row has the names of the
 // fields. A field in the form of a Lua number becomes a number; an empty field is nil.
 func csvRows(L *lua.LState, text string) (lua.LValue, error) {
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comment, r.TrimLeadingSpace, r.ReuseRecord = '#', true, true
-	names, rows := []string(nil), L.NewTable()
-	for items := 0; ; {
-		row, err := r.Read()
-		switch {
-		case err == io.EOF && names == nil:
-			return nil, errors.New("it is empty: want field names in the first row")
-		case err == io.EOF:
-			return rows, nil
+	names, rows, items := []string(nil), L.NewTable(), 0
+	for row, err := range textfile.Rows([]byte(text)) {
+		switch items += len(row.Cells); {
 		case err != nil:
 			return nil, err
 		case names == nil:
 			if names, err = fieldNames(row); err != nil {
 				return nil, err
 			}
-			continue
-		}
-		if items += len(row); items > maxJSONItems {
+		case len(row.Cells) != len(names):
+			return nil, fmt.Errorf("record on line %d: wrong number of fields", row.Line)
+		case items > maxJSONItems+len(names):
 			return nil, fmt.Errorf("more than %d fields", maxJSONItems)
+		default:
+			rows.Append(csvRow(L, names, row.Cells))
 		}
-		rows.Append(csvRow(L, names, row))
 	}
+	if names == nil {
+		return nil, errors.New("it is empty: want field names in the first row")
+	}
+	return rows, nil
 }
 
 // fieldNames reads the first row.
-func fieldNames(row []string) ([]string, error) {
-	var names []string
+func fieldNames(row textfile.Row) ([]string, error) {
 	seen := map[string]bool{}
-	for i, name := range row {
-		name = strings.TrimSpace(strings.TrimPrefix(name, "\ufeff"))
+	for i, name := range row.Cells {
 		if name == "" || seen[name] {
-			return nil, fmt.Errorf("line 1: field %d has the name %q: each field needs its own name", i+1, name)
+			return nil, fmt.Errorf("line %d: field %d has the name %q: each field needs its own name", row.Line, i+1, name)
 		}
 		seen[name] = true
-		names = append(names, name)
 	}
-	return names, nil
+	return row.Cells, nil
 }
 
 func csvRow(L *lua.LState, names, row []string) *lua.LTable {
 	t := L.CreateTable(0, len(row))
 	for i, text := range row {
-		text = strings.TrimSpace(text)
 		switch n, ok := vm.Number(text); {
 		case text == "":
 		case ok:

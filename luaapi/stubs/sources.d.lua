@@ -13,7 +13,7 @@ source = {}
 ---@field at_once? boolean listed servers enter rotation before their first check
 
 ---@class luavs.FileSourceFields: luavs.SourceFields
----@field path string the absolute path of a .json, .yaml or .yml file
+---@field path string the absolute path of a .json, .yaml, .yml or .csv file
 
 ---@class luavs.DNSSourceFields: luavs.SourceFields
 ---@field name string

@@ -6,7 +6,7 @@ virtual_server "10.0.0.1:80" {
     "web.example.org", -- want: item 3 of "servers_from": want a source such as source.dns
     source.lua { every = "5s" }, -- want: want one function, as in source.lua
     source.file { path = "servers.json" }, -- want: field "path": want an absolute path, which begins with /
-    source.file { path = "/etc/servers.txt" }, -- want: field "path": want a file whose name ends in .json, .yaml or .yml
+    source.file { path = "/etc/servers.txt" }, -- want: field "path": want a file whose name ends in .json, .yaml, .yml or .csv
     source.file {}, -- want: field "path": want a file whose name
     source.http { url = "web.example.org" }, -- want: field "url": want an address such as
     source.http { url = "http://me:secret@127.0.0.1/" }, -- want: field "url": has a password
