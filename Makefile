@@ -98,8 +98,9 @@ unit: ## unit tests, stories, examples, documentation
 # Tests that the race detector makes slow or wrong, or that build LuaVS without it.
 UNRACED := TestRandomProgramsDoWhatLua51Does|TestNoPolicyHarmsAnother|TestDebianPackage|TestInstall|TestQuickstart
 
+# The detector would make each luavs that a test starts wait for a second at its end.
 race: ## the same under the race detector, but for a few that run without it
-	go test -race -skip '$(UNRACED)' ./...
+	GORACE=atexit_sleep_ms=0 go test -race -skip '$(UNRACED)' ./...
 	go test -run '$(UNRACED)' ./luaapi/syntax ./luaapi/reload ./cmd/luavs ./examples
 
 kernel: ## the tests that need a kernel with IPVS

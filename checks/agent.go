@@ -40,8 +40,13 @@ func (c Agent) String() string {
 // Check implements [Check].
 func (c Agent) Check(ctx context.Context, t check.Target) check.Result {
 	r := check.Start(ctx)
-	state, _ := parseAgentState(t.Memory)
 	line, err := c.readState(r, t)
+	return c.result(r, t, line, err)
+}
+
+// result returns what follows from the agent's line, or from the error in its place.
+func (c Agent) result(r *check.Run, t check.Target, line string, err error) check.Result {
+	state, _ := parseAgentState(t.Memory)
 	if err != nil {
 		return state.withoutLine(r.Failed(err), t.Memory)
 	}

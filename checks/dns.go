@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -136,10 +137,14 @@ func (c DNS) overTCP(r *check.Run, t check.Target, q dns.Query, wire []byte) err
 
 // judge judges the code of a response, then its records.
 func (c DNS) judge(r *check.Run, a dns.Message) error {
-	if code := dns.CodeName(a.RCode); !c.accepts(code) {
+	return c.judgeRecords(r, dns.CodeName(a.RCode), c.recordTexts(a))
+}
+
+func (c DNS) judgeRecords(r *check.Run, code string, records iter.Seq2[string, error]) error {
+	if !c.accepts(code) {
 		return check.Faultf(check.Status, "rcode %s, want %s", code, strings.Join(c.codes(), " or "))
 	}
-	found, count, err := c.findMissing(a)
+	found, count, err := c.findMissing(records)
 	switch {
 	case err != nil:
 		return check.Faultf(check.Protocol, "answer: %v", err)
@@ -148,20 +153,20 @@ func (c DNS) judge(r *check.Run, a dns.Message) error {
 	case count < c.MinAnswers:
 		return check.Faultf(check.Body, "answer: %d %s records, want %d", count, c.typeName(), c.MinAnswers)
 	}
-	r.AddStep("%s, %d records", dns.CodeName(a.RCode), count)
+	r.AddStep("%s, %d records", code, count)
 	return nil
 }
 
 // findMissing returns the first wanted record that is missing, and the number of
 // records of the queried type.
-func (c DNS) findMissing(a dns.Message) (missing string, count int, err error) {
+func (c DNS) findMissing(records iter.Seq2[string, error]) (missing string, count int, err error) {
 	seen := make([]bool, len(c.Answers))
 	matched := c.AnswerMatch == nil
 	wanted := make([]string, len(c.Answers))
 	for i, text := range c.Answers {
 		wanted[i], _ = canonicalAnswer(c.typeName(), text)
 	}
-	for text, err := range c.recordTexts(a) {
+	for text, err := range records {
 		if err != nil {
 			return "", count, err
 		}

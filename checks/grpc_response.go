@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -91,13 +92,14 @@ func (c *GRPCCheck) judgeHealth(r *check.Run, body []byte) error {
 	if err != nil {
 		return check.Faultf(check.Protocol, "body: %v", err)
 	}
-	name := nameOf(grpcHealth, fmt.Sprint(status))
+	return c.judgeName(r, cmp.Or(nameOf(grpcHealth, fmt.Sprint(status)), fmt.Sprint("health ", status)))
+}
+
+func (c *GRPCCheck) judgeName(r *check.Run, name string) error {
 	switch name {
 	case "SERVING":
 		r.AddStep("SERVING")
 		return nil
-	case "":
-		return check.Faultf(check.Status, "health %d, want SERVING", status)
 	case "SERVICE_UNKNOWN":
 		return check.Faultf(check.Status, "the server does not know service %s (SERVICE_UNKNOWN)", check.Quote(c.set.Service))
 	}

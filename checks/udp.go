@@ -63,6 +63,10 @@ func (c UDP) String() string {
 func (c UDP) Check(ctx context.Context, t check.Target) check.Result {
 	r := check.Start(ctx)
 	answer, err := c.ask(r, t)
+	return c.result(r, answer, err)
+}
+
+func (c UDP) result(r *check.Run, answer []byte, err error) check.Result {
 	if !c.needsReply() && timedOut(r, err) {
 		r.AddStep("not rejected")
 		pass := r.Passed()

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/sorrypage"
@@ -133,6 +134,7 @@ func (l *loop) applyDecision(s *service, decision model.Decision, err error) {
 	if problem != "" && problem != s.decisionError {
 		l.log.Error("policy function failed; keeping the last decision for servers that are not down",
 			"service", s.decl.Name, "err", problem)
+		l.events.note(s, journal.Failed, "policy function: "+problem)
 	}
 	s.decisionError = problem
 	if l.awaitReplacement(s, members, quorum) {

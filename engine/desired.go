@@ -14,7 +14,7 @@ import (
 // with its first member, or at its first decision. The servers of the view are not used.
 func desiredFor(v *model.ServiceView, actual *ipvs.Entry) *ipvs.Entry {
 	members := withDraining(v.Members, v.Draining)
-	if len(members) == 0 && (v.Leaving || !v.Settled && actual == nil) {
+	if v.Spec.IsMonitor() || len(members) == 0 && (v.Leaving || !v.Settled && actual == nil) {
 		return nil
 	}
 	if holds(actual, v.Spec, members) {

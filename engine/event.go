@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
@@ -63,6 +64,7 @@ type eventLog struct {
 	policy   string
 	observer model.Observer // nil: events are dropped
 	waiting  []event
+	journal  *journal.Journal // gets all events
 }
 
 // isObserved reports whether the observer wants events of a kind, of a service or, with the zero
@@ -73,6 +75,7 @@ func (l *eventLog) isObserved(kind model.EventKind, of ipvs.ServiceKey) bool {
 
 // record holds an event that the observer wants until the next call of deliver.
 func (l *eventLog) record(e event) {
+	l.noteEvent(e)
 	var of ipvs.ServiceKey
 	if e.service != nil {
 		of = e.service.key()

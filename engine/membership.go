@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine/checkpath"
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
@@ -52,7 +53,7 @@ func originText(srv *server.Server) string {
 	case "":
 		return "declared in the policy file"
 	case model.OriginAdded:
-		return "added by the policy's code"
+		return "added by luavs add or the policy's code"
 	}
 	return "listed by " + srv.Origin()
 }
@@ -68,6 +69,10 @@ func (l *loop) sourceListed(of *model.Service, isNews, changed bool) {
 	}
 	l.refreshView(s)
 	l.retainInRotation(s)
+}
+
+func (l *loop) sourceFailed(of *model.Service, problem string) {
+	l.events.note(l.services.declared[of.Spec.ServiceKey], journal.Failed, problem)
 }
 
 // retainInRotation keeps servers in rotation that a source may have listed before the start, if the

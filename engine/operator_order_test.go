@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 )
 
@@ -17,7 +18,7 @@ func orderTargetsOf(lines ...string) (all []orderTarget) {
 	states := map[string]health.State{"up": health.StateUp, "draining": health.StateDraining, "down": health.StateDown}
 	for _, line := range lines {
 		w := strings.Fields(line)
-		s := orderTarget{serverRef: serverRef{service: strings.ReplaceAll(w[0], "_", " "), name: w[1], server: w[2], addr: w[3]}, state: states[w[4]], undeclared: w[2] == "-"}
+		s := orderTarget{serverRef: serverRef{Subject: journal.Subject{Service: strings.ReplaceAll(w[0], "_", " "), Name: w[1], Server: strings.Trim(w[2], "-"), Addr: w[3]}}, state: states[w[4]], undeclared: w[2] == "-"}
 		if s.state == health.StateDraining {
 			s.mark = model.Mark{Kind: model.MarkDrain}
 		}
@@ -37,21 +38,24 @@ func TestServersOfAnOrder(t *testing.T) {
 		err   string
 	}{
 		{Order{Do: "drain", Server: "192.168.0.1:80"}, "web 192.168.0.1:80, app 192.168.0.1:80", ""},
-		{Order{Do: "drain", Server: "192.168.0.1"}, "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81", ""},
+		{Order{Do: "maintenance", Server: "192.168.0.1"}, "", "192.168.0.1 stands for several servers: 192.168.0.1:80 (a) in app, 192.168.0.1:80 (a) in web, " +
+			"192.168.0.1:81 (c) in api; name one by its address and port or with --service, or add --all"},
+		{Order{Do: "drain", Server: "192.168.0.1", Service: "api"}, "api 192.168.0.1:81", ""},
+		{Order{Do: "drain", Server: "192.168.0.1", All: true}, "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81", ""},
 		{Order{Do: "drain", Server: "b"}, "web 192.168.0.2:80", ""},
 		{Order{Do: "drain", Server: "a", Service: "app"}, "app 192.168.0.1:80", ""},
 		{Order{Do: "drain", Server: "a", Service: "10.0.0.2:80"}, "app 192.168.0.1:80", ""},
 		{Order{Do: "drain", Server: "a", Service: "tcp 10.0.0.2:80"}, "app 192.168.0.1:80", ""},
 		{Order{Do: "resume", Server: "192.168.0.1"}, "api 192.168.0.1:81", ""},
-		{Order{Do: "drain", Server: "x"}, "", `unknown server "x"; known servers: 192.168.0.1:80, 192.168.0.1:81, 192.168.0.2:80, 192.168.0.9:80`},
-		{Order{Do: "drain", Server: "a", Service: "0.1:80"}, "", `server a is not in service "0.1:80"; it is in tcp 10.0.0.1:80, tcp 10.0.0.2:80`},
-		{Order{Do: "resume", Server: "a"}, "", `server a is neither drained nor in maintenance in tcp 10.0.0.1:80, tcp 10.0.0.2:80; it is down, up`},
-		{Order{Do: "drain", Server: "192.168.0.9:80"}, "", `server 192.168.0.9:80 is in tcp 10.0.0.1:80 only because the policy function returned it; declare it with real_server, or change the function`},
+		{Order{Do: "drain", Server: "x"}, "", `unknown server "x"; known servers: 192.168.0.1:80 (a), 192.168.0.1:81 (c), 192.168.0.2:80 (b), 192.168.0.9:80`},
+		{Order{Do: "drain", Server: "a", Service: "0.1:80"}, "", `server a is not in service "0.1:80"; it is in tcp 10.0.0.1:80 (web), tcp 10.0.0.2:80 (app)`},
+		{Order{Do: "resume", Server: "a"}, "", `server a is neither drained nor in maintenance in tcp 10.0.0.1:80 (web), tcp 10.0.0.2:80 (app); it is down, up`},
+		{Order{Do: "drain", Server: "192.168.0.9:80"}, "", `server 192.168.0.9:80 is in tcp 10.0.0.1:80 (web) only because the policy function returned it; declare it with real_server, or change the function`},
 	} {
 		meant, err := c.order.resolve(all)
 		var got []string
 		for _, s := range meant {
-			got = append(got, s.name+" "+s.addr)
+			got = append(got, s.Name+" "+s.Addr)
 		}
 		if diff := cmp.Diff(c.want, strings.Join(got, ", ")); diff != "" || (c.err == "") != (err == nil) || err != nil && err.Error() != c.err {
 			t.Errorf("%+v: %v\n%s", c.order, err, diff)
@@ -73,17 +77,19 @@ func TestMarkOfAnOrder(t *testing.T) {
 		{Order{Do: "maintenance", Deadline: "90s"}, model.Mark{Kind: model.MarkMaintenance, Until: now.Add(90 * time.Second)}, ""},
 		{Order{Do: "drain", Deadline: "0s"}, model.Mark{Kind: model.MarkDrain, Until: now}, ""},
 		{Order{Do: "resume"}, model.Mark{}, ""},
-		{Order{Do: "resume", Why: "done"}, model.Mark{}, "resume takes no reason and no deadline"},
+		{Order{Do: "resume", Why: "done"}, model.Mark{}, ""},
+		{Order{Do: "resume", Deadline: "1s"}, model.Mark{}, "only drain and maintenance take a deadline"},
+		{Order{Do: "weight"}, model.Mark{}, "want a weight from 0 to 2147483647"},
 		{Order{Do: "drain", Deadline: "5"}, model.Mark{}, `deadline "5": want a duration such as "90s" or "5m"`},
 		{Order{Do: "drain", Deadline: "-5s"}, model.Mark{}, `deadline "-5s": want a duration such as "90s" or "5m"`},
-		{Order{Do: "stop"}, model.Mark{}, `"stop": want drain, maintenance or resume`},
-		{Order{}, model.Mark{}, `"": want drain, maintenance or resume`},
+		{Order{Do: "stop"}, model.Mark{}, `"stop": want drain, maintenance, resume, weight, add or remove`},
+		{Order{}, model.Mark{}, `"": want drain, maintenance, resume, weight, add or remove`},
 	} {
-		got, err := c.order.mark(now)
+		got, err := c.order.mark(now), c.order.validate()
 		if (c.err == "") != (err == nil) || err != nil && err.Error() != c.err {
 			t.Errorf("%+v: %v", c.order, err)
 		}
-		if err == nil && got != c.want {
+		if err == nil && c.order.marks() && got != c.want {
 			t.Errorf("%+v: got %+v", c.order, got)
 		}
 	}

@@ -65,7 +65,7 @@ func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table)
 		})
 		v.Members, v.Settled = decl.SorryPage.Join(members, decl.Spec.ServiceKey), true
 		before = append(before, plan.TableOf(actual)...)
-		desired = append(desired, *desiredFor(v, actual))
+		desired = append(desired, plan.TableOf(desiredFor(v, actual))...)
 	}
 	return plan.Plan(before, desired), errors.Join(failed...)
 }
@@ -138,3 +138,7 @@ func previewDecision(ctx context.Context, decl model.Service, v *model.ServiceVi
 	decision, err := callDecider(ctx, decl.Decider, v)
 	return decision.Members, err
 }
+
+// Rehearse keeps the engine from this machine: it reads none of its addresses, and opens no port for sorry
+// pages. Call it before Run.
+func (e *Engine) Rehearse() { e.machine, e.pages.Listen = nil, nil }

@@ -101,7 +101,11 @@ func (l *loop) readAfterReload() {
 
 // readKeys reads some services from the kernel, and reports whether that succeeded.
 func (l *loop) readKeys(keys []ipvs.ServiceKey) bool {
-	table, err := l.kernel.Table(keys...)
+	var table ipvs.Table
+	var err error
+	if asked := slices.DeleteFunc(slices.Clone(keys), ipvs.ServiceKey.IsMonitor); len(asked) > 0 {
+		table, err = l.kernel.Table(asked...)
+	}
 	if err != nil {
 		l.readingFailed(err)
 		return false
@@ -137,6 +141,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 	for _, key := range keys {
 		s := l.services.find(key)
 		l.useSysctls(s, sysctls)
+		s.history.Observe(actual[key], now)
 		was := s.actual
 		if s.isStable() && plan.SameSettings(s.actual, actual[key]) {
 			if s.setActual(actual[key]) {

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"luavs/engine/checkpath"
@@ -73,22 +75,25 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 	changes, refusals := r.Log(l.log, l.paths.ResyncInterval, l.noteRejection)
 	l.counted.Changes += changes
 	l.counted.Refusals += refusals
-	accepted := map[ipvs.ServiceKey][]string{}
+	accepted := map[ipvs.ServiceKey][]plan.Step{}
 	for i, step := range r.Steps {
 		key := step.Service.ServiceKey
 		switch {
 		case r.Errs[i] != nil && plan.IsInconclusive(r.Errs[i]):
 			l.services.find(key).uncertain = true
-		case r.Errs[i] == nil && l.events.isObserved(model.EventChange, key):
-			accepted[key] = append(accepted[key], step.String())
+		case r.Errs[i] == nil:
+			accepted[key] = append(accepted[key], step)
 		}
 	}
 	for key := range r.Deferred {
 		l.services.find(key).kernelError += "; servers to be removed stay in rotation until the kernel accepts it"
 	}
+	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
+		l.events.noteSteps(l.services.find(key), accepted[key])
+	}
 	for _, key := range l.services.order {
-		if lines := accepted[key]; lines != nil {
-			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: lines})
+		if steps := accepted[key]; steps != nil && l.events.isObserved(model.EventChange, key) {
+			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: plan.StepLines(steps)})
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -12,7 +13,8 @@ import (
 // registry holds the saved state of services until a loop takes it, knows which services we own, and
 // passes new state to the keeper. Any goroutine may use it.
 type registry struct {
-	keeper model.Keeper // nil: nothing is saved
+	keeper  model.Keeper // nil: nothing is saved
+	journal journal.Journal
 
 	mu        sync.Mutex
 	saved     map[ipvs.ServiceKey]*model.Kept

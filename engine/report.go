@@ -93,7 +93,7 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 			if err := a.loop.do(ctx, func() error { a.loop.monitors.Report(a.monitor, result, time.Now()); return nil }); err != nil {
 				return err
 			}
-			reached = append(reached, strings.TrimSpace(a.service+" "+a.addr+" "+a.check))
+			reached = append(reached, strings.TrimSpace(a.Service+" "+a.Addr+" "+a.check))
 		}
 		slices.Sort(reached)
 		return nil
@@ -103,16 +103,16 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 
 // resolve returns the checks that the report is for.
 func (r Report) resolve(all []reportTarget) ([]reportTarget, error) {
-	targets := slices.DeleteFunc(slices.Clone(all), func(a reportTarget) bool { return !a.isServer(r.Server) })
+	targets := slices.DeleteFunc(slices.Clone(all), func(a reportTarget) bool { return !a.IsServer(r.Server) })
 	if len(targets) == 0 {
-		return nil, unknownName("server", r.Server, all, func(a reportTarget) string { return a.addr })
+		return nil, unknownName("server", r.Server, all, func(a reportTarget) string { return a.Addr })
 	}
 	known := targets
 	if r.Service != "" {
-		targets = slices.DeleteFunc(slices.Clone(known), func(a reportTarget) bool { return !a.isService(r.Service) })
+		targets = slices.DeleteFunc(slices.Clone(known), func(a reportTarget) bool { return !a.IsService(r.Service) })
 	}
 	if len(targets) == 0 {
-		return nil, unknownName("service", r.Service, known, func(a reportTarget) string { return a.service })
+		return nil, unknownName("service", r.Service, known, func(a reportTarget) string { return a.Service })
 	}
 	known = targets
 	if r.Check != "" {

@@ -7,13 +7,15 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"luavs/engine/journal"
 )
 
 // reportTargetsOf reads lines "SERVICE NAME SERVER ADDR CHECK".
 func reportTargetsOf(lines ...string) (all []reportTarget) {
 	for _, line := range lines {
 		w := append(strings.Fields(line), "")
-		all = append(all, reportTarget{serverRef: serverRef{service: w[0], name: w[1], server: w[2], addr: w[3]}, check: w[4]})
+		all = append(all, reportTarget{serverRef: serverRef{Subject: journal.Subject{Service: w[0], Name: w[1], Server: w[2], Addr: w[3]}}, check: w[4]})
 	}
 	return all
 }
@@ -45,7 +47,7 @@ func TestChecksOfAReport(t *testing.T) {
 		meant, err := tt.report.resolve(all)
 		var got []string
 		for _, a := range meant {
-			got = append(got, a.addr+a.check)
+			got = append(got, a.Addr+a.check)
 		}
 		if diff := cmp.Diff(tt.want, strings.Join(got, " ")); diff != "" || (tt.err == "") != (err == nil) || err != nil && err.Error() != tt.err {
 			t.Errorf("%+v: %v\n%s", tt.report, err, diff)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
@@ -19,7 +20,12 @@ func (l *loop) retryRejected(keys []ipvs.ServiceKey) {
 
 // noteRejection records a rejected step with its service, and reports whether to log it.
 func (l *loop) noteRejection(step plan.Step, err error) bool {
-	return l.services.find(step.Service.ServiceKey).reject(err.Error())
+	s := l.services.find(step.Service.ServiceKey)
+	isNews := s.reject(err.Error())
+	if isNews {
+		l.events.note(s, journal.Rejected, err.Error())
+	}
+	return isNews
 }
 
 // applySteps applies the steps of a plan: first those that add capacity, then those that remove it.

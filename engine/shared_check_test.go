@@ -38,7 +38,7 @@ func tcpCheck(port uint16) model.Check {
 // with a check that has a result, and the table of the simulated kernel.
 func TestMemoryOfManyServers(t *testing.T) {
 	for _, services := range []int{1, 2000} {
-		const all, most = 10000, 1200
+		const all, most = 10000, 1250
 		if each := memoryOfAServer(t, services, all/services); each > most {
 			t.Errorf("in %d services a server takes %d bytes, want at most %d", services, each, most)
 		}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/server"
 )
@@ -30,11 +31,14 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 	if old == health.StateDraining || old == health.StateMaintenance { // otherwise a resumed server looks like a repaired one
 		attrs = append(attrs, "was", old)
 	}
+	l.events.journal.Add(l.name, s.subject(srv), journal.Kind(state.String()), srv.Reason(), srv.Mark().By)
 	switch state {
 	case health.StateUp:
+		s.history.Ups++
 		l.log.Info("server up", attrs...)
 		l.events.record(event{kind: model.EventUp, service: s, server: srv, old: old})
 	case health.StateDown:
+		s.history.Downs++
 		l.log.Warn("server down", append(attrs, "cause", srv.Result().Cause)...)
 		l.events.record(event{kind: model.EventDown, service: s, server: srv, old: old})
 	case health.StateDraining:

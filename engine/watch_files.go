@@ -8,6 +8,10 @@ type fileDependent interface{ FilesChanged() }
 
 // watchFiles calls FilesChanged of a dependent, in the loop, when one of the files changes.
 func (l *loop) watchFiles(r fileDependent, files []string) {
+	if len(files) == 0 {
+		l.unwatchFiles(r)
+		return
+	}
 	if l.files == nil {
 		l.files = filewatch.New[fileDependent](l.log)
 		files := l.files

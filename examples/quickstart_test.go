@@ -3,6 +3,7 @@ package examples
 import (
 	"context"
 	"io"
+	"net"
 	"net/http"
 	"os/exec"
 	"path/filepath"
@@ -34,6 +35,10 @@ func TestQuickstartDoesWhatItSays(t *testing.T) {
 	}
 
 	q.sh("kill $(cat build/quickstart/web1.pid)")
+	q.wait("web1 has ended", func() bool {
+		c, err := net.Dial("tcp", "127.0.0.1:8081")
+		return err != nil || c.Close() != nil
+	})
 	if got := q.ask(8); got["hello from web2"] != 8 {
 		t.Errorf("8 requests without web1 got %v", got)
 	}

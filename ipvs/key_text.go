@@ -12,13 +12,13 @@ func ParseServiceKey(text string) (ServiceKey, error) {
 	wrong := fmt.Errorf("service %q is not like tcp 10.0.0.1:80 or fwmark 7 inet", text)
 	first, rest, _ := strings.Cut(text, " ")
 	var k ServiceKey
-	if first == "fwmark" {
+	if first == "fwmark" || first == "monitor" {
 		number, family, _ := strings.Cut(rest, " ")
 		mark, err := strconv.ParseUint(number, 10, 32)
 		if err != nil {
 			return ServiceKey{}, wrong
 		}
-		k = MarkKey(uint32(mark), map[string]Family{"inet": INET, "inet6": INET6}[family])
+		k = MarkKey(uint32(mark), map[string]Family{"inet": INET, "inet6": INET6, "": monitored}[family])
 	} else {
 		p, err := ParseProtocol(first)
 		if err != nil {

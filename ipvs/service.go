@@ -77,8 +77,20 @@ func MarkKey(mark uint32, f Family) ServiceKey {
 	return ServiceKey{FWMark: mark, Family: f}
 }
 
-// String returns "tcp 10.0.0.1:80" or "fwmark 7 inet".
+// MonitorKey returns a key that no kernel accepts, for servers that are only watched. id is above zero.
+func MonitorKey(id uint32) ServiceKey { return ServiceKey{FWMark: id, Family: monitored} }
+
+// monitored is the family of a [MonitorKey]; Linux has no such.
+const monitored Family = 0xffff
+
+// IsMonitor reports whether the key is a [MonitorKey].
+func (k ServiceKey) IsMonitor() bool { return k.Family == monitored }
+
+// String returns "tcp 10.0.0.1:80", "fwmark 7 inet" or "monitor 7".
 func (k ServiceKey) String() string {
+	if k.IsMonitor() {
+		return fmt.Sprintf("monitor %d", k.FWMark)
+	}
 	if k.FWMark > 0 {
 		return fmt.Sprintf("fwmark %d %v", k.FWMark, k.Family)
 	}

@@ -35,6 +35,12 @@ type scriptCheck struct {
 	options *lua.LTable // the second argument for a defined kind; guarded by the VM lock
 }
 
+// IsScript reports whether a probe runs Lua code of its policy.
+func IsScript(probe checks.Check) bool {
+	_, ok := probe.(*scriptCheck)
+	return ok
+}
+
 // Check implements [checks.Check].
 func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result {
 	what := "check.lua"

@@ -60,6 +60,10 @@ func (ld *loader) validateVia(d *declaredService) {
 			if !c.ViaService {
 				continue
 			}
+			if key.IsMonitor() {
+				ld.note(c.at, []string{"via"}, `field "via": a monitor has no service that clients use; leave out via`)
+				return
+			}
 			if !judged[c] {
 				judged[c] = true
 				ld.validateViaRoute(c, key)

@@ -21,7 +21,7 @@ func TestDocsExamplesLoad(t *testing.T) {
 	}
 	allow := host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/etc/luavs"}, Env: []string{"SITE"}}
 	for _, page := range append(pages, "../README.md") {
-		if filepath.Base(page) == "kernel-level.md" {
+		if filepath.Base(page) == "kernel-level.md" || filepath.Base(page) == "testing.md" { // package rehearse runs those
 			continue
 		}
 		for i, example := range blocks(readFile(t, page), "lua") {

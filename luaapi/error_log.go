@@ -77,6 +77,9 @@ func (rt *runtime) logEndIn(last *errorLog, what func() string, err error) {
 	}
 	if text := host.Clip(err.Error()); last.isNew(name, text) {
 		rt.Log().Error(text, append([]any{"in", name}, tracebackOf(err)...)...)
+		if rt.failed != nil {
+			rt.failed(name, err)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/notify"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -130,12 +131,18 @@ func queueOf(e engine.Event) queueKey {
 
 // Hears implements [engine.Observer].
 func (d *dispatcher) Hears(kind engine.EventKind, of ipvs.ServiceKey) bool {
-	return len(d.handlersFor(kind, of)) > 0
+	return len(d.handlersFor(kind, of)) > 0 || len(d.rt.notifiers) > 0 && notify.Hears(kind)
 }
 
 // Observe implements [engine.Observer].
 func (d *dispatcher) Observe(e engine.Event) {
+	for _, n := range d.rt.notifiers {
+		n.Observe(e.Kind)
+	}
 	key := queueOf(e)
+	if len(d.handlersFor(e.Kind, key.service)) == 0 {
+		return
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	waiting, running := d.queues[key]

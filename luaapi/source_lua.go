@@ -45,7 +45,7 @@ func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err er
 			reason = results[1].String()
 			return nil
 		}
-		listing.Members, err = s.members(L, results[0])
+		listing.Members, err = ReadMembers(L, results[0])
 		return err
 	})
 	if reason != "" {
@@ -54,8 +54,8 @@ func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err er
 	return listing, withCallPath(err)
 }
 
-// members reads the list that the function returned.
-func (s *scriptSource) members(L *lua.LState, list lua.LValue) ([]engine.Member, error) {
+// ReadMembers reads a list of servers as the function of source.lua returns it.
+func ReadMembers(L *lua.LState, list lua.LValue) ([]engine.Member, error) {
 	t, ok := list.(*lua.LTable)
 	if !ok {
 		return nil, fmt.Errorf(`the function returned %s; want a list of servers such as { "192.168.0.1:80" }, or nil and a reason`, args.Show(list))

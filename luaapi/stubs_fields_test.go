@@ -65,7 +65,7 @@ func TestTablesHaveTheFieldsOfTheirStubs(t *testing.T) {
 	types := readStubTypes(stubText(t))
 	source := declarations
 	for name := range types.params {
-		if module, _, _ := strings.Cut(name, "."); slices.Contains([]string{"check", "source", "policy", "limits", "probes", "isolation", "remedy"}, module) && name != "check.define" {
+		if module, _, _ := strings.Cut(name, "."); slices.Contains([]string{"check", "source", "policy", "limits", "probes", "isolation", "remedy", "notify"}, module) && name != "check.define" {
 			source += name + " {}\n"
 		}
 	}

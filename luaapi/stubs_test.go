@@ -18,7 +18,7 @@ import (
 )
 
 // stubText returns the text of all definition files, each of which must be Lua, but for those of the names
-// that there are after require "keepalived", or in Lua itself.
+// that there are after require "keepalived", in tests, or in Lua itself.
 func stubText(t *testing.T) string {
 	t.Helper()
 	all, err := Stubs()
@@ -30,7 +30,7 @@ func stubText(t *testing.T) string {
 		if _, err := syntax.Parse(file, all[file]); err != nil {
 			t.Error(err)
 		}
-		if file != "keepalived.d.lua" && file != "lua.d.lua" {
+		if file != "keepalived.d.lua" && file != "lua.d.lua" && file != "test.d.lua" {
 			text = append(text, all[file]...)
 		}
 	}

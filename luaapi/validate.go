@@ -45,6 +45,9 @@ func (rt *runtime) unsupported(c ipvs.Change) error {
 
 // checkDestination returns why a destination does not fit its service, or nil.
 func (rt *runtime) checkDestination(d ipvs.Destination, of ipvs.Service) error {
+	if of.IsMonitor() {
+		return nil
+	}
 	return cmp.Or(d.Validate(of), rt.unsupported(ipvs.Change{Op: ipvs.AddDestination, Service: of, Destination: d}))
 }
 

@@ -70,17 +70,23 @@ func (ld *loader) declare(L *lua.LState, at host.Position, t *lua.LTable, addr s
 		vm.Wait(L, func(context.Context) { text, err = ld.rt.Folder.ReadPath(path) })
 		return text, err
 	})
-	defaults := newServerDefaults(spec.ServiceKey, base, ld.readChecks(f), readRecovery(f, recovery{}))
-	d.service.Drain = defaults.recovery.drain
-	ld.readServers(f, d, defaults)
-	ld.readSources(f, d)
-	d.service.Join = ld.memberDeclarer(*spec, defaults)
-	ld.readHandlers(f, at, spec.ServiceKey)
+	ld.readMembership(f, d, base)
 	d.service.Decider = ld.readPolicy(L, f, d, base)
 	d.clean = ld.noteAll(at, f)
 	ld.validate(d)
 	ld.services = append(ld.services, d)
 	return ld.rt.objects.services.Object(L, &virtualServer{rt: ld.rt, key: spec.ServiceKey})
+}
+
+// readMembership reads the servers with their checks, sources and event handlers.
+func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.Destination) {
+	spec := d.service.Spec
+	defaults := newServerDefaults(spec.ServiceKey, base, ld.readChecks(f), readRecovery(f, recovery{}))
+	d.service.Drain = defaults.recovery.drain
+	ld.readServers(f, d, defaults)
+	ld.readSources(f, d)
+	d.service.Join = ld.memberDeclarer(spec, defaults)
+	ld.readHandlers(f, d.at, spec.ServiceKey)
 }
 
 // readServiceKey reads what identifies the virtual server: the address before its
@@ -139,6 +145,10 @@ func (ld *loader) validate(d *declaredService) {
 	ld.byKey[key] = d
 	ld.validateService(d)
 	ld.validateDrain(d)
+	ld.validateServers(d)
+}
+
+func (ld *loader) validateServers(d *declaredService) {
 	first := make(map[netip.AddrPort]*realServer, len(d.servers))
 	for _, rs := range d.servers {
 		if !rs.dest.Addr.IsValid() {

@@ -30,19 +30,52 @@ func (c *HTTPCheck) judge(r *check.Run, response *http.Response) (whole bool, er
 
 // judgeHeader judges the status and the headers.
 func (c *HTTPCheck) judgeHeader(r *check.Run, response *http.Response) error {
-	switch {
-	case c.set.DegradedStatus.Contains(response.StatusCode):
-		r.Degrade(check.Status, "status %d", response.StatusCode)
-	case !c.set.Status.Contains(response.StatusCode):
-		return c.statusFault(response.StatusCode)
+	if err := c.judgeStatus(r, response.StatusCode); err != nil {
+		return err
 	}
-	for _, w := range c.set.HeaderWants {
-		if text := w.mismatch(response.Header); text != "" {
-			return check.Faultf(check.Header, "header: %s", text)
-		}
+	if err := c.judgeFields(response.Header); err != nil {
+		return err
 	}
 	r.AddStep("status %d", response.StatusCode)
 	return nil
+}
+
+func (c *HTTPCheck) judgeStatus(r *check.Run, status int) error {
+	switch {
+	case c.set.DegradedStatus.Contains(status):
+		r.Degrade(check.Status, "status %d", status)
+	case !c.set.Status.Contains(status):
+		return c.statusFault(status)
+	}
+	return nil
+}
+
+func (c *HTTPCheck) judgeFields(header http.Header) error {
+	for _, w := range c.set.HeaderWants {
+		if text := w.mismatch(header); text != "" {
+			return check.Faultf(check.Header, "header: %s", text)
+		}
+	}
+	return nil
+}
+
+// JudgeReply judges the parts of a simulated response that it has.
+func (c *HTTPCheck) JudgeReply(r *check.Run, a check.Reply) error {
+	err := c.tls.JudgeReply(r, a)
+	if err == nil && a.Status != 0 {
+		r.AddStep("status %d", a.Status)
+		err = c.judgeStatus(r, a.Status)
+	}
+	if err == nil && a.Header != nil {
+		err = c.judgeFields(a.Header)
+	}
+	if err == nil && a.Body != nil {
+		err = c.judgeBody([]byte(*a.Body)[:min(len(*a.Body), c.set.BodyLimit)])
+	}
+	if err == nil {
+		err = c.judgeLatency(r, a.After)
+	}
+	return err
 }
 
 // statusFault returns the error for a status that is not accepted.

@@ -42,6 +42,11 @@ func (c *Exec) Check(ctx context.Context, t check.Target) check.Result {
 	case err != nil:
 		return check.FailResult(check.Local, "%v", err)
 	}
+	return c.Judge(out, t)
+}
+
+// Judge returns the result for a program that has ended.
+func (c *Exec) Judge(out Output, t check.Target) check.Result {
 	return c.weight.advise(verdict(out), out, t)
 }
 

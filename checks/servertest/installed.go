@@ -11,6 +11,7 @@ import (
 func programs() map[string]string {
 	return map[string]string{
 		"busybox-static":      "/bin/busybox",
+		"chromium":            "/usr/bin/chromium",
 		"chrony":              "/usr/sbin/chronyd",
 		"curl":                "/usr/bin/curl",
 		"bash":                "/bin/bash",
@@ -34,10 +35,12 @@ func programs() map[string]string {
 		"openssl":             "/usr/bin/openssl",
 		"podman":              "/usr/bin/podman",
 		"postgresql":          "/usr/lib/postgresql/*/bin/postgres",
+		"prometheus":          "/usr/bin/prometheus",
 		"redis-server":        "/usr/bin/redis-server",
 		"slapd":               "/usr/sbin/slapd",
 		"systemd":             "/usr/bin/systemd-analyze",
 		"tinyproxy-bin":       "/usr/bin/tinyproxy",
+		"tmux":                "/usr/bin/tmux",
 		"vsftpd":              "/usr/sbin/vsftpd",
 		"zsh":                 "/usr/bin/zsh",
 	}

@@ -135,3 +135,14 @@ func inDays(d time.Duration) string {
 	}
 	return d.Round(time.Minute).String()
 }
+
+// JudgeReply judges the certificate of a simulated server. A nil client uses no TLS.
+func (c *Client) JudgeReply(r *check.Run, a check.Reply) error {
+	if c == nil || a.Expires.IsZero() {
+		return nil
+	}
+	if err := a.Expired(); err != nil && !c.config.InsecureSkipVerify {
+		return err
+	}
+	return c.JudgeExpiry(r, a.Expires)
+}

@@ -10,6 +10,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/hint"
+	"luavs/engine/outlook"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
@@ -139,10 +140,4 @@ func countServers(c engine.Config) (n int) {
 	return n
 }
 
-// count returns "1 word" or "N words".
-func count(n int, word string) string {
-	if n == 1 {
-		return "1 " + word
-	}
-	return fmt.Sprintf("%d %ss", n, word)
-}
+func count(n int, word string) string { return outlook.Count(n, word) }

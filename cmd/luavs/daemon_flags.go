@@ -17,12 +17,19 @@ var daemonFlagsFile = "/etc/default/luavs"
 // flags of the daemon count as if they stood first in args, as far as the command has them.
 func (f *flags) pathsLikeDaemon(args []string) ([]string, error) {
 	if err := f.takeDaemonFlags(); err != nil {
-		return nil, fmt.Errorf("%s: %w", daemonFlagsFile, err)
+		return nil, err
 	}
 	return f.paths(args)
 }
 
 func (f *flags) takeDaemonFlags() error {
+	if err := f.readDaemonFlags(); err != nil {
+		return fmt.Errorf("%s: %w", daemonFlagsFile, err)
+	}
+	return nil
+}
+
+func (f *flags) readDaemonFlags() error {
 	text, err := os.ReadFile(daemonFlagsFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

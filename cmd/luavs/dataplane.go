@@ -16,7 +16,7 @@ import (
 
 // dataplane adds --dataplane.
 func (f *flags) dataplane() *string {
-	return f.String("dataplane", "kernel", "`where` to manage services: kernel, proxy (this process forwards the traffic itself), or memory (a simulation that forwards none)")
+	return f.String("dataplane", "kernel", "`where` to manage services: kernel, proxy (this process forwards the traffic itself), or memory (only the kernel is simulated: checks and programs really run)")
 }
 
 // proxyListen adds --proxy-listen.

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"strings"
+	"time"
 )
 
 // defaultSocket is the path of the admin socket of the daemon.
@@ -90,4 +92,30 @@ func (f *flags) noArgs(args []string) error {
 // listen adds the flag for the admin socket.
 func (f *flags) listen() *string {
 	return f.String("listen", defaultSocket, "`path` of the daemon's admin socket")
+}
+
+// exactly parses the arguments of a command that takes n of them.
+func (f *flags) exactly(n int, args []string) ([]string, error) {
+	words, err := f.parse(args)
+	if err == nil && len(words) != n {
+		err = usageError{fmt.Sprintf("%s: want %s, got %d; usage: luavs %[1]s %[4]s", f.command.name, count(n, "argument"), len(words), f.command.args)}
+	}
+	return words, err
+}
+
+// span adds a flag for a duration above zero, which may be in days.
+func (f *flags) span(name string, d time.Duration, usage string) *time.Duration {
+	f.Func(name, usage, func(text string) (err error) {
+		if days, ok := strings.CutSuffix(text, "d"); ok {
+			d, err = time.ParseDuration(days + "h")
+			d *= 24
+		} else {
+			d, err = time.ParseDuration(text)
+		}
+		if err != nil || d <= 0 {
+			return errors.New("want a time such as 90s, 2h or 3d")
+		}
+		return nil
+	})
+	return &d
 }

@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
-	"maps"
+	"math"
 	"net"
 	"runtime"
 	"slices"
@@ -12,6 +12,8 @@ import (
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/metrics"
+	"luavs/engine/outlook"
+	"luavs/engine/status"
 	"luavs/luaapi/reload"
 )
 
@@ -22,20 +24,33 @@ func (f *flags) metricsAddress() *string {
 
 // metricsSource collects the metrics of the daemon.
 type metricsSource struct {
-	status  func(context.Context) (engine.Status, error)
+	status  func(context.Context) (status.Stream, error)
 	set     *reload.Set
 	custom  *metrics.Registry // metrics that policies define
 	started time.Time
+
+	serverTraffic bool
 }
 
 // collect returns all metrics.
 func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
-	status, err := m.status(ctx)
+	all, err := m.status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all := append(m.daemonMetrics(status), policyMetrics(status)...)
-	return append(append(all, serverMetrics(status)...), m.custom.Families()...), nil
+	var site siteFigures
+	var tally outlook.Tally
+	services := map[string]int{}
+	err = all.Each(func(p *engine.PolicyStatus, s engine.ServiceStatus) {
+		row := outlook.RowOf(p.Name, &s)
+		tally.Add(row)
+		site = append(site, figuresOf(&s, row, m.serverTraffic))
+		services[p.Name]++
+	})
+	return slices.Concat(
+		append(m.daemonMetrics(all.Status), verdictMetric(tally.Outlook(all.Status))), policyMetrics(all.Status, services),
+		site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics(), m.custom.Families(),
+	), err
 }
 
 // listenMetrics listens on the address of --metrics. It returns nil if that is empty.
@@ -85,7 +100,7 @@ func gauge(name, help string, value float64, labels ...string) metrics.Family {
 }
 
 // policyMetrics returns the metrics of policies.
-func policyMetrics(status engine.Status) []metrics.Family {
+func policyMetrics(status engine.Status, servicesOf map[string]int) []metrics.Family {
 	checks := metrics.Family{Name: "luavs_checks_total", Help: "Check runs started.", Kind: metrics.Counter}
 	late := metrics.Family{Name: "luavs_check_lateness_seconds", Help: "Delay of check starts behind schedule, over the last one to two minutes.", Kind: metrics.Summary}
 	changes := metrics.Family{Name: "luavs_kernel_changes_total", Help: "Changes applied to the kernel.", Kind: metrics.Counter}
@@ -105,41 +120,33 @@ func policyMetrics(status engine.Status) []metrics.Family {
 		rejections.Add(float64(f.Refusals), "policy", p.Name)
 		reloads.Add(float64(max(f.Loads, 1)-1), "policy", p.Name)
 		since.Add(float64(p.Since.UnixMilli())/1000, "policy", p.Name)
-		services.Add(float64(len(p.Services)), "policy", p.Name)
+		services.Add(float64(servicesOf[p.Name]), "policy", p.Name)
 		failures.Add(float64(len(p.Failures)), "policy", p.Name)
 	}
-	return []metrics.Family{services, failures, checks, late, changes, rejections, reloads, since}
+	return []metrics.Family{services, failures, checks, late, durationMetric(status.Policies), changes, rejections, reloads, since}
 }
 
-// serverMetrics returns the metrics of virtual servers and their real servers.
-func serverMetrics(status engine.Status) []metrics.Family {
-	states := metrics.Family{Name: "luavs_servers", Help: "Real servers of a virtual server by their state.", Kind: metrics.Gauge}
-	serving := metrics.Family{Name: "luavs_serving", Help: "Destinations in rotation for a virtual server, sorry servers included.", Kind: metrics.Gauge}
-	up := metrics.Family{Name: "luavs_server_up", Help: "Whether the real server is up.", Kind: metrics.Gauge}
-	weight := metrics.Family{Name: "luavs_server_weight", Help: "Weight of the real server while it is in rotation.", Kind: metrics.Gauge}
-	active := metrics.Family{Name: "luavs_server_active_connections", Help: "Active connections, as counted by the kernel.", Kind: metrics.Gauge}
-	inactive := metrics.Family{Name: "luavs_server_inactive_connections", Help: "Inactive connections, as counted by the kernel.", Kind: metrics.Gauge}
-	for _, p := range status.Policies {
-		for _, s := range p.Services {
-			labels := []string{"policy", p.Name, "service", s.Service, "name", s.Name}
-			if !s.Leaving { // otherwise an alert for services without servers would fire
-				serving.Add(float64(len(s.Members)), labels...)
+func durationMetric(policies []engine.PolicyStatus) metrics.Family {
+	return metrics.Family{Name: "luavs_check_duration_seconds", Help: "How long runs of checks took.", Kind: metrics.Histogram, More: func(out *metrics.Series) {
+		for _, p := range policies {
+			out.Under("policy", p.Name)
+			runs := 0.0
+			for i, bound := range append(status.DurationBounds[:], math.Inf(1)) {
+				runs += float64(p.Figures.Durations.Counts[i])
+				out.AddPart("_bucket", runs, "le", fmt.Sprint(bound))
 			}
-			count := map[engine.State]int{engine.StateUp: 0, engine.StateDown: 0}
-			for _, server := range s.Servers {
-				count[server.State]++
-				serverLabels := append(labels[:len(labels):len(labels)], "server", server.Addr)
-				up.Add(boolValue(server.State == engine.StateUp), serverLabels...)
-				weight.Add(float64(server.Serves), serverLabels...)
-				active.Add(float64(server.Active), serverLabels...)
-				inactive.Add(float64(server.Inactive), serverLabels...)
-			}
-			for _, state := range slices.Sorted(maps.Keys(count)) {
-				states.Add(float64(count[state]), append(labels[:len(labels):len(labels)], "state", state.String())...)
-			}
+			out.AddPart("_sum", p.Figures.Durations.Seconds)
+			out.AddPart("_count", runs)
 		}
+	}}
+}
+
+func verdictMetric(o outlook.Outlook) metrics.Family {
+	f := metrics.Family{Name: "luavs_verdict", Help: "1 for the condition of the director, as the first line of luavs status has it.", Kind: metrics.Gauge}
+	for _, c := range outlook.Conditions {
+		f.Add(boolValue(c == o.Condition), "condition", string(c))
 	}
-	return []metrics.Family{serving, states, up, weight, active, inactive}
+	return f
 }
 
 func boolValue(b bool) float64 {

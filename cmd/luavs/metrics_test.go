@@ -12,6 +12,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/status"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
@@ -25,7 +26,7 @@ var exposition = sync.OnceValue(func() *regexp.Regexp {
 // oddStatus returns a status with names that need escaping, and with empty and removed services.
 func oddStatus() engine.Status {
 	server := func(addr string, state engine.State) engine.ServerStatus {
-		return engine.ServerStatus{Addr: addr, State: state, Serves: 2, Active: 3, Inactive: 4}
+		return engine.ServerStatus{Addr: addr, Name: "web", State: state, Serves: 2, Active: 3, Inactive: 4}
 	}
 	return engine.Status{Paths: engine.PathFigures{Changes: 5, Refusals: 1}, Problems: []string{"a", "b"}, State: "disk full", Policies: []engine.PolicyStatus{
 		{Name: "web.lua", Since: time.Unix(1e9, 5e8), Figures: engine.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
@@ -39,13 +40,14 @@ func oddStatus() engine.Status {
 }
 
 // metricsOf returns the metrics for a status, and their text.
-func metricsOf(t *testing.T, status engine.Status) ([]metrics.Family, string) {
+func metricsOf(t *testing.T, all engine.Status) ([]metrics.Family, string) {
 	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	m := metricsSource{
-		status: func(context.Context) (engine.Status, error) { return status, nil },
-		set:    reload.New(nil, engine.New(ipvs.NewMemory(), quiet), luaapi.Options{Log: quiet}),
-		custom: metrics.NewRegistry(), started: time.Now(),
+		status:        func(context.Context) (status.Stream, error) { return status.StreamOf(all), nil },
+		serverTraffic: true,
+		set:           reload.New(nil, engine.New(ipvs.NewMemory(), quiet), luaapi.Options{Log: quiet}),
+		custom:        metrics.NewRegistry(), started: time.Now(),
 	}
 	families, err := m.collect(t.Context())
 	if err != nil {

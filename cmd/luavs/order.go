@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"time"
 
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/outlook"
 )
 
 // pollEvery is how often --wait reads the status.
@@ -19,7 +21,6 @@ const pollEvery = 500 * time.Millisecond
 func drainOrMaintain(cmd command, args []string, s stdio) error {
 	f := newFlags(cmd, s.out)
 	socket, o := f.listen(), f.order()
-	f.StringVar(&o.Why, "why", "", "`reason` to show in status and log")
 	f.StringVar(&o.Deadline, "deadline", "", "`time` such as 5m after which remaining connections are cut off")
 	wait := f.Bool("wait", false, "wait until the server is removed from the IPVS table")
 	client, servers, err := f.send(socket, o, args, s.out)
@@ -37,18 +38,26 @@ func drainOrMaintain(cmd command, args []string, s stdio) error {
 	return nil
 }
 
-// resume makes the daemon end the drain or the maintenance of a server.
-func resume(cmd command, args []string, s stdio) error {
+// changeServer makes the daemon resume, add or remove a server, or set its weight.
+func changeServer(cmd command, args []string, s stdio) error {
 	f := newFlags(cmd, s.out)
 	socket, o := f.listen(), f.order()
+	if o.Do == "add" {
+		o.Weight = f.Int("weight", 1, "the `weight` of the server")
+		f.StringVar(&o.Name, "name", "", "the `name` of the server")
+	}
 	_, _, err := f.send(socket, o, args, s.out)
 	return err
 }
 
-// order adds the flags that drain, maintenance and resume have in common.
+// order adds the flags that all orders have in common.
 func (f *flags) order() *engine.Order {
 	o := &engine.Order{Do: f.command.name}
 	f.StringVar(&o.Service, "service", "", "only in this `service`, such as 10.0.0.1:80 or its name; default: all that have the server")
+	f.StringVar(&o.Why, "why", "", "`reason` to show in status and journal")
+	if o.Do != "add" {
+		f.BoolVar(&o.All, "all", false, "apply it to all servers that a name, or an address without a port, stands for")
+	}
 	return o
 }
 
@@ -57,6 +66,13 @@ func (f *flags) send(socket *string, o *engine.Order, args []string, w io.Writer
 	words, err := f.parse(args)
 	if err != nil {
 		return nil, nil, err
+	}
+	if o.Do == "weight" && len(words) > 0 {
+		n, err := strconv.Atoi(words[len(words)-1])
+		if err != nil {
+			return nil, nil, usageError{"weight: want a whole number behind the server; usage: luavs weight " + f.command.args}
+		}
+		o.Weight, words = &n, words[:len(words)-1]
 	}
 	if len(words) != 1 {
 		return nil, nil, usageError{fmt.Sprintf("%s: no server given; usage: luavs %s %s", f.command.name, f.command.name, f.command.args)}
@@ -68,7 +84,14 @@ func (f *flags) send(socket *string, o *engine.Order, args []string, w io.Writer
 	servers, err := client.Order(ctx, *o)
 	var hints []string
 	for _, server := range servers {
-		fmt.Fprintln(w, ordered(server, time.Now()))
+		switch o.Do {
+		case "weight":
+			fmt.Fprintf(w, "%s in %s: weight %d\n", server.Server, server.Service, *o.Weight)
+		case "remove":
+			fmt.Fprintf(w, "%s in %s: removed\n", server.Server, server.Service)
+		default:
+			fmt.Fprintln(w, ordered(server, time.Now()))
+		}
 		if server.Hint != "" && !slices.Contains(hints, server.Hint) {
 			hints = append(hints, server.Hint)
 		}
@@ -105,7 +128,7 @@ func waitRemoved(ctx context.Context, client *admin.Client, o engine.Ordered) er
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for {
-		status, err := client.Status(ctx)
+		status, err := client.StatusOf(ctx, outlook.Query{Find: o.Service})
 		if err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"luavs/engine/hint"
 	"luavs/engine/metrics"
 	"luavs/engine/state"
+	"luavs/engine/status"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/reload"
 )
@@ -26,19 +28,21 @@ import (
 // process has the parts of the daemon. The policies end first, then the engine, then the store, because
 // each of them uses the next one until its end.
 type process struct {
-	log        *slog.Logger
-	engine     *engine.Engine
-	set        *reload.Set
-	store      *state.Store
-	listener   net.Listener
-	shared     []groupSocket
-	scrapes    net.Listener      // for Prometheus; nil for none
-	custom     *metrics.Registry // metrics that policies define
-	supervisor *supervisor
-	tuner      tuning.Tuner
-	simulated  bool         // the kernel is, or it does not forward
-	proxy      *proxy.Proxy // forwards the traffic; nil if the kernel does
-	tell       *os.File     // tells the daemon that hands over to this one when it serves; nil for none
+	log           *slog.Logger
+	engine        *engine.Engine
+	set           *reload.Set
+	store         *state.Store
+	listener      net.Listener
+	shared        []groupSocket
+	scrapes       net.Listener      // for Prometheus; nil for none
+	custom        *metrics.Registry // metrics that policies define
+	serverTraffic bool              // in the metrics
+	dashboard     *dashboardPort
+	supervisor    *supervisor
+	tuner         tuning.Tuner
+	simulated     bool         // the kernel is, or it does not forward
+	proxy         *proxy.Proxy // forwards the traffic; nil if the kernel does
+	tell          *os.File     // tells the daemon that hands over to this one when it serves; nil for none
 }
 
 // run runs the daemon until ctx ends. Then it waits a short time until all parts have ended.
@@ -69,13 +73,14 @@ func (p *process) work(ctx context.Context) error {
 		p.engine.Run(running) // its error only says that the context ended
 		return nil
 	})
-	server := admin.Server{Reload: p.set.Reload, Report: p.engine.Report, Order: p.engine.Order, Status: p.status}
-	source := metricsSource{status: p.status, set: p.set, custom: p.custom, started: time.Now()}
+	server := admin.Server{Reload: p.set.Reload, Report: p.engine.Report, Order: p.engine.Order, Stream: p.status, Journal: p.engine.Journal(), Keys: p.dashboard.keys}
+	source := metricsSource{status: p.status, set: p.set, custom: p.custom, started: time.Now(), serverTraffic: p.serverTraffic}
 	server.Metrics = source.collect
 	g.Go(func() error { return server.Serve(ctx, p.listener) })
 	for _, s := range p.shared {
 		g.Go(func() error { return server.ServeGroup(ctx, s.listener, s.part) })
 	}
+	g.Go(func() error { return p.dashboard.serve(ctx, &server) })
 	g.Go(func() error { return source.serve(ctx, p.scrapes) })
 	g.Go(func() error {
 		defer endEngine()
@@ -150,17 +155,19 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 }
 
 // status returns the status of the engine, with the problems of policy files and of the saved state.
-func (p *process) status(ctx context.Context) (engine.Status, error) {
-	status, err := p.engine.Status(ctx)
-	if !p.simulated {
-		addListenerHints(status, hint.ReadListeners())
-	}
-	status.Problems = append(status.Problems, p.set.Problems()...)
-	status.State = p.store.Problem()
-	if p.proxy != nil && err == nil {
-		err = addTraffic(&status, p.proxy)
-	}
-	return status, err
+func (p *process) status(ctx context.Context) (status.Stream, error) {
+	all, err := p.engine.Stream(ctx)
+	all.Problems, all.State, all.Version = append(all.Problems, p.set.Problems()...), p.store.Problem(), version
+	all.Host, _ = os.Hostname() // it is only shown
+	listeners := sync.OnceValue(hint.ReadListeners)
+	return all.With(func(s *engine.ServiceStatus) bool {
+		if !p.simulated {
+			addListenerHints(s, listeners())
+		} else if p.proxy != nil {
+			addProxyTraffic(s, p.proxy)
+		}
+		return true
+	}), err
 }
 
 // summary returns the status in one line.
@@ -170,8 +177,8 @@ func (p *process) summary(ctx context.Context) string {
 		return err.Error()
 	}
 	services := 0
-	for _, policy := range status.Policies {
-		services += len(policy.Services)
+	if err := status.Each(func(*engine.PolicyStatus, engine.ServiceStatus) { services++ }); err != nil {
+		return err.Error()
 	}
 	text := fmt.Sprintf("%s, %s", count(len(status.Policies), "policy file"), count(services, "virtual server"))
 	if n := len(status.Problems); n > 0 {

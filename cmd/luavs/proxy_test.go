@@ -64,7 +64,7 @@ func TestProxyForwardsRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	service := status.Policies[0].Services[0]
-	if got := service.Servers[1].Traffic; service.ServedAt != "127.77.0.1:7010" || got == nil || got.Connections < 390 || got.OutBytes < 390*100 {
+	if got := service.Servers[1].Stats; service.ServedAt != "127.77.0.1:7010" || got.Connections < 390 || got.OutBytes < 390*100 {
 		t.Errorf("served at %s; traffic of web2: %+v", service.ServedAt, got)
 	}
 	process.Process.Signal(os.Interrupt)
@@ -75,7 +75,7 @@ func TestProxyForwardsRequests(t *testing.T) {
 }
 
 // startProxy runs the daemon until the first virtual server has as many members.
-func startProxy(t *testing.T, policy string, members int) (daemon *admin.Client, process *exec.Cmd, logFile string) {
+func startProxy(t *testing.T, policy string, members int, flags ...string) (daemon *admin.Client, process *exec.Cmd, logFile string) {
 	t.Helper()
 	socket, logFile := filepath.Join(t.TempDir(), "d.sock"), filepath.Join(t.TempDir(), "log")
 	log, err := os.Create(logFile)
@@ -83,7 +83,7 @@ func startProxy(t *testing.T, policy string, members int) (daemon *admin.Client,
 		t.Fatal(err)
 	}
 	defer log.Close()
-	process = exec.Command(os.Args[0], "run", "--dataplane", "proxy", "--listen", socket, policy)
+	process = exec.Command(os.Args[0], append([]string{"run", "--dataplane", "proxy", "--listen", socket, policy}, flags...)...)
 	process.Env = append(os.Environ(), "LUAVS_TEST_MAIN=1")
 	process.Stderr = log
 	if err := process.Start(); err != nil {

@@ -22,7 +22,8 @@ func runDaemon(cmd command, args []string, s stdio) error {
 	f := newFlags(cmd, s.out)
 	dataplane, socket, stateDir, onExit, logging := f.dataplane(), f.listen(), f.state(), f.onExit(), f.log()
 	marks, allowed, address, resync, groups, proxyIP := f.pathMarks(), f.allow(), f.metricsAddress(), f.resync(), f.groups(), f.proxyListen()
-	header := f.proxyProtocol()
+	header, page := f.proxyProtocol(), f.dashboard()
+	serverTraffic := f.Bool("metrics-servers", false, "add the connections, packets and bytes of each real server to the metrics")
 	paths, err := f.paths(args)
 	if err != nil {
 		return err
@@ -63,12 +64,14 @@ func runDaemon(cmd command, args []string, s stdio) error {
 	if err != nil {
 		return errors.Join(err, listener.Close())
 	}
+	page.open(store, log)
 	custom := metrics.NewRegistry()
 	eng := engine.New(kernel, log)
 	eng.UsePathMarks(*marks)
 	eng.UseResync(resync.every)
 	if store.Lasts() {
 		eng.UseKeeper(store)
+		eng.Journal().UseKeeper(store.Records("journal"))
 	}
 	if *onExit == exitFlush && *dataplane != "proxy" { // which ends its services itself
 		eng.FlushAtEnd()
@@ -79,7 +82,8 @@ func runDaemon(cmd command, args []string, s stdio) error {
 		simulated: *dataplane != "kernel",
 		proxy:     traffic,
 		tell:      tell,
-		set:       reload.New(paths, eng, luaapi.Options{Kernel: kernel, Log: log, Metrics: custom, Allow: permissions(allowed), Store: store}),
+		dashboard: page, serverTraffic: *serverTraffic,
+		set: reload.New(paths, eng, luaapi.Options{Kernel: kernel, Log: log, Metrics: custom, Allow: permissions(allowed), Store: store}),
 	}
 	log.Info("starting", "version", versionText(), "policies", paths, "dataplane", *dataplane, "socket", *socket, "state", store)
 	err = d.run(ctx)

@@ -1,8 +1,6 @@
 package main
 
 import (
-	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"reflect"
@@ -13,38 +11,8 @@ import (
 
 	"luavs/checks"
 	"luavs/engine"
-	"luavs/engine/admin"
+	"luavs/engine/outlook"
 )
-
-// showStatus prints the status of the daemon.
-func showStatus(cmd command, args []string, s stdio) error {
-	f := newFlags(cmd, s.out)
-	socket := f.listen()
-	asJSON := f.Bool("json", false, "print JSON; fields are added in later versions, never renamed")
-	asMetrics := f.Bool("metrics", false, "print metrics in the Prometheus text format, including those of policies")
-	if err := f.noArgs(args); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	client := admin.NewClient(*socket)
-	if *asMetrics {
-		text, err := client.Metrics(ctx)
-		s.out.Write(text)
-		return err
-	}
-	status, err := client.Status(ctx)
-	if err != nil {
-		return err
-	}
-	if *asJSON {
-		e := json.NewEncoder(s.out)
-		e.SetIndent("", "  ")
-		return e.Encode(status)
-	}
-	printStatus(s.out, status, time.Now())
-	return nil
-}
 
 // printStatus prints a status as text.
 func printStatus(w io.Writer, status engine.Status, now time.Time) {
@@ -67,8 +35,15 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 		for _, failure := range p.Failures {
 			fmt.Fprintf(w, "  PROBLEM %s\n", failure)
 		}
-		for _, s := range p.Services {
-			printService(w, s, now)
+		byCondition := map[outlook.Condition][]int{}
+		for i := range p.Services {
+			c := outlook.RowOf(p.Name, &p.Services[i]).Condition
+			byCondition[c] = append(byCondition[c], i)
+		}
+		for _, c := range outlook.Conditions {
+			for _, i := range byCondition[c] {
+				printService(w, p.Services[i], now)
+			}
 		}
 	}
 	if len(status.Policies) == 0 {
@@ -77,7 +52,11 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 }
 
 func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
-	fmt.Fprintf(w, "\n%s %s", s.Service, s.Scheduler)
+	if s.Monitor {
+		fmt.Fprint(w, "\nmonitor")
+	} else {
+		fmt.Fprintf(w, "\n%s %s", s.Service, s.Scheduler)
+	}
 	if s.Name != s.Service {
 		fmt.Fprintf(w, " %q", s.Name)
 	}
@@ -101,11 +80,19 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
 			fmt.Fprintf(w, "  PROBLEM %s: %s\n", src.Source, src.Problem)
 		}
 	}
-	printMembers(w, s)
-	printDraining(w, s, now)
-	if s.Leaving {
-		return
+	if !s.Monitor {
+		printMembers(w, s)
 	}
+	if t := s.Stats; t.Connections > 0 {
+		fmt.Fprintf(w, "  traffic: %s, %g new/s, %s in, %s out\n", count(int(t.Connections), "connection"), s.Rate(), byteSize(t.InBytes), byteSize(t.OutBytes))
+	}
+	printDraining(w, s, now)
+	if !s.Leaving {
+		printServers(w, s, now)
+	}
+}
+
+func printServers(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	columns := "ACTIVE\tINACTIVE"
 	if s.ServedAt != "" {
@@ -115,7 +102,7 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	for _, srv := range s.Servers {
 		counts := fmt.Sprintf("%d\t%d", srv.Active, srv.Inactive)
 		if s.ServedAt != "" {
-			counts += "\t" + trafficText(srv.Traffic)
+			counts += "\t" + trafficText(srv.Stats)
 		}
 		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), stateText(srv), since(srv.Since, now), weight(srv), counts, srv.Reason)
 	}

@@ -16,7 +16,9 @@ func TestHintsAboutServersThatAcceptNoConnections(t *testing.T) {
 	status := engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{
 		service("", local), service("another", local), service("", off), service("", engine.MemberStatus{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}),
 	}}}}
-	addListenerHints(status, hint.Listeners{netip.MustParseAddrPort("127.0.0.1:80"): true})
+	for i := range status.Policies[0].Services {
+		addListenerHints(&status.Policies[0].Services[i], hint.Listeners{netip.MustParseAddrPort("127.0.0.1:80"): true})
+	}
 	const want = "no program listens at 10.0.0.1:80, where the packets for 127.0.0.1:80 arrive; have it listen on all addresses"
 	for i, want := range []string{want, "another; " + want, "", ""} {
 		if got := status.Policies[0].Services[i].Hint; got != want {

@@ -41,6 +41,10 @@ policy web.lua, active for 3h12m, 99 % of checks start within 175 ms of their du
   RESTARTED 2 times in a row, at last because of a memory limit
   PROBLEM checks start 3s late
 
+tcp 10.0.0.3:80 wlc, quorum lost
+  in rotation:` + strings.Repeat(" 192.168.0.1:80 nat weight 1,", maxMembers-1) + ` 192.168.0.1:80 nat weight 1 and 7 more
+  SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
+
 tcp 10.0.0.1:80 wrr "web"
   PROBLEM web.lua:3: .[31mred ` + strings.Repeat("x", maxText-len("web.lua:3: .[31mred ...")) + `...
   in rotation: 192.168.0.1:80 nat weight 1
@@ -51,10 +55,6 @@ tcp 10.0.0.1:80 wrr "web"
 tcp 10.0.0.2:80 wlc, waiting for first check results
   PROBLEM dns web.example.org A: no answer
   no servers in rotation
-  SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
-
-tcp 10.0.0.3:80 wlc, quorum lost
-  in rotation:` + strings.Repeat(" 192.168.0.1:80 nat weight 1,", maxMembers-1) + ` 192.168.0.1:80 nat weight 1 and 7 more
   SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
 `
 	if diff := cmp.Diff(want, b.String()); diff != "" {

@@ -43,11 +43,12 @@ func makeSafe(v reflect.Value) {
 type terminal struct{ io.Writer }
 
 func (t terminal) Write(text []byte) (int, error) {
+	n := len(text)
 	if utf8.Valid(text) { // otherwise a character may go on in the next call
 		text = []byte(strings.Map(withoutControl, string(text)))
 	}
 	_, err := t.Writer.Write(text)
-	return len(text), err
+	return n, err
 }
 
 func withoutControl(r rune) rune {

@@ -9,26 +9,13 @@ import (
 	"luavs/ipvs/proxy"
 )
 
-// addTraffic adds to a status where the proxy serves, and what its servers got.
-func addTraffic(all *engine.Status, p *proxy.Proxy) error {
-	table, err := p.Table()
-	if err != nil {
-		return err
+// addProxyTraffic adds to the status of a service where the proxy serves it, and what it has counted until now.
+func addProxyTraffic(s *engine.ServiceStatus, p *proxy.Proxy) {
+	key, _ := ipvs.ParseServiceKey(s.Service)
+	if table, _ := p.Table(key); len(table) == 1 { // otherwise it has no such service
+		s.ServedAt, s.Stats = p.Addr(key).String(), status.Stats(table[0].Stats)
+		addServerTraffic(s.Servers, table[0].Destinations)
 	}
-	entries := make(map[string]ipvs.Entry, len(table))
-	for _, e := range table {
-		entries[e.ServiceKey.String()] = e
-	}
-	for _, policy := range all.Policies {
-		for i := range policy.Services {
-			s := &policy.Services[i]
-			if e, ok := entries[s.Service]; ok {
-				s.ServedAt = p.Addr(e.ServiceKey).String()
-				addServerTraffic(s.Servers, e.Destinations)
-			}
-		}
-	}
-	return nil
 }
 
 func addServerTraffic(servers []engine.ServerStatus, destinations []ipvs.DestinationEntry) {
@@ -39,14 +26,14 @@ func addServerTraffic(servers []engine.ServerStatus, destinations []ipvs.Destina
 	for i := range servers {
 		if d, ok := found[servers[i].Addr]; ok {
 			servers[i].Active, servers[i].Inactive = d.Active, d.Inactive
-			servers[i].Traffic = &status.Traffic{Connections: d.Stats.Connections, InBytes: d.Stats.InBytes, OutBytes: d.Stats.OutBytes}
+			servers[i].Stats = status.Stats(d.Stats)
 		}
 	}
 }
 
 // trafficText returns the columns TOTAL, IN and OUT of a server.
-func trafficText(t *status.Traffic) string {
-	if t == nil {
+func trafficText(t status.Stats) string {
+	if t == (status.Stats{}) {
 		return "-\t-\t-"
 	}
 	return fmt.Sprintf("%d\t%s\t%s", t.Connections, byteSize(t.InBytes), byteSize(t.OutBytes))

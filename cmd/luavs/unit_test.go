@@ -99,6 +99,7 @@ func TestUnitCommand(t *testing.T) {
 	}
 	f := newFlags(commands()[0], nil)
 	socket, state := f.listen(), f.state()
+	f.dashboard()
 	own := slices.DeleteFunc(words[2:], func(word string) bool { return word == "$LUAVS_FLAGS" })
 	if len(own) != len(words)-3 || u["EnvironmentFile"] != "-/etc/default/luavs" {
 		t.Errorf("EnvironmentFile=%s; the command lacks its flags: %s", u["EnvironmentFile"], u["ExecStart"])

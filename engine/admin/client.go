@@ -66,7 +66,7 @@ func (c *Client) send(ctx context.Context, method, path string, body io.Reader, 
 	if err != nil {
 		return err
 	}
-	res, err := dialing(c.socketFor(path)).Do(req)
+	res, err := dialing(c.socketFor(req.URL.Path)).Do(req)
 	if err != nil {
 		return c.explain(err)
 	}
@@ -74,6 +74,9 @@ func (c *Client) send(ctx context.Context, method, path string, body io.Reader, 
 	reply := io.LimitReader(res.Body, maxReply)
 	if res.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(reply, 4<<10))
+		if res.StatusCode == http.StatusNotFound {
+			return fmt.Errorf("daemon at %s: %s: it is older than this command; restart it", c.path, res.Status)
+		}
 		return fmt.Errorf("daemon at %s: %s: %s", c.path, res.Status, strings.TrimSpace(string(text)))
 	}
 	if err := read(reply); err != nil {
@@ -87,7 +90,7 @@ func dialing(socket string) *http.Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}
-	return &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+	return &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 2 * requestTimeout}
 }
 
 // explain adds to an error of the connection what to do about it.

@@ -11,12 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
 )
-
-// maxGroupConnections limits the concurrent connections of a group.
-const maxGroupConnections = 64
 
 // A Part is a part of the requests. The members of a group may send those of one part, on a socket of its
 // own beside the admin socket.
@@ -24,12 +20,14 @@ type Part string
 
 // The parts.
 const (
-	StatusPart Part = "status" // reads the status and the metrics
+	StatusPart Part = "status" // reads the status, the journal and the metrics
 	ReportPart Part = "report" // reports the health of servers
 )
 
 // parts has the requests that belong to a part, by their paths. No group may send any other.
-var parts = map[string]Part{"/v1/status": StatusPart, "/metrics": StatusPart, "/v1/report": ReportPart}
+var parts = map[string]Part{
+	"/v1/status": StatusPart, "/v1/outlook": StatusPart, "/v1/journal": StatusPart, "/metrics": StatusPart, "/v1/report": ReportPart,
+}
 
 // socket returns the path of the part's socket, such as /run/luavs/luavs-status.sock for
 // /run/luavs/luavs.sock.
@@ -52,7 +50,7 @@ func ListenGroup(admin string, part Part, group string) (net.Listener, error) {
 	if err := allowGroup(path, found.Gid); err != nil {
 		return nil, errors.Join(fmt.Errorf("%s socket: let the group %s use %s: %w; choose with --listen a file system that has access control lists", part, group, path, err), l.Close())
 	}
-	return netutil.LimitListener(l, maxGroupConnections), nil
+	return l, nil
 }
 
 // allowGroup adds a group to the access control list of a socket (acl(5)). To make the socket belong to
@@ -88,7 +86,7 @@ func allowGroup(path, gid string) error {
 // ServeGroup answers the requests of one part on l, and refuses all others, until ctx ends.
 func (s *Server) ServeGroup(ctx context.Context, l net.Listener, part Part) error {
 	all := s.handler()
-	return serveUntil(ctx, l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return ServeHTTP(ctx, l, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if parts[r.URL.Path] != part {
 			http.Error(w, "refused: this socket is for requests of "+string(part)+" only", http.StatusForbidden)
 			return

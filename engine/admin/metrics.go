@@ -3,67 +3,74 @@ package admin
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
-
-	"golang.org/x/net/netutil"
 
 	"luavs/engine/metrics"
 )
-
-// maxScrapes limits the concurrent connections to a metrics address, which the whole network
-// may be able to reach.
-const maxScrapes = 16
 
 // ServeMetrics answers GET /metrics with the families that collect returns, and no other request,
 // until ctx ends.
 func ServeMetrics(ctx context.Context, l net.Listener, collect func(context.Context) ([]metrics.Family, error)) error {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", metricsHandler(collect))
-	return serveUntil(ctx, netutil.LimitListener(l, maxScrapes), mux, "metrics address")
+	mux.Handle("GET /metrics", &scrapes{collect: collect})
+	return ServeHTTP(ctx, l, mux, "metrics address")
 }
 
-// metricsHandler answers with the families that collect returns.
-func metricsHandler(collect func(context.Context) ([]metrics.Family, error)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		families, err := collect(r.Context())
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		w.Header().Set("Content-Type", metrics.ContentType)
-		metrics.Write(w, families) // an error means that the client is gone
-	}
+// sharedFor is how old metrics may be that another client is still reading. So slow readers hold only a few
+// sets of them, however many they are.
+const sharedFor = 10 * time.Second
+
+// scrapes answers requests for metrics.
+type scrapes struct {
+	collect func(context.Context) ([]metrics.Family, error)
+
+	mu   sync.Mutex
+	last *scrape // nil if nobody reads it
 }
 
-// serveUntil serves HTTP on l until ctx ends, and returns when all requests have ended. Errors
-// call the listener where.
-func serveUntil(ctx context.Context, l net.Listener, h http.Handler, where string) error {
-	srv := &http.Server{
-		Handler:           http.TimeoutHandler(http.MaxBytesHandler(h, 64<<10), requestTimeout, `{"error": "no answer in time"}`),
-		ReadHeaderTimeout: 5 * time.Second,
-		ReadTimeout:       requestTimeout,
-		IdleTimeout:       2 * time.Minute,
-		MaxHeaderBytes:    64 << 10,
-		BaseContext:       func(net.Listener) context.Context { return ctx },
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- srv.Serve(l) }()
-	select {
-	case err := <-ended:
-		return fmt.Errorf("%s: %w", where, err)
-	case <-ctx.Done():
-	}
-	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+type scrape struct {
+	families []metrics.Family
+	at       time.Time
+	readers  int
+}
+
+func (s *scrapes) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
-	if srv.Shutdown(grace) != nil {
-		srv.Close()
+	one, err := s.join(ctx)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
 	}
-	<-ended
-	return ctx.Err()
+	defer s.leave(one)
+	w.Header().Set("Content-Type", metrics.ContentType)
+	metrics.Write(w, one.families) // an error means that the client is gone
+}
+
+func (s *scrapes) join(ctx context.Context) (*scrape, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.last == nil || time.Since(s.last.at) > sharedFor {
+		families, err := s.collect(ctx)
+		if err != nil {
+			return nil, err
+		}
+		s.last = &scrape{families: families, at: time.Now()}
+	}
+	s.last.readers++
+	return s.last, nil
+}
+
+func (s *scrapes) leave(one *scrape) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if one.readers--; one.readers == 0 && s.last == one {
+		s.last = nil
+	}
 }
 
 // Metrics returns the daemon's metrics in the Prometheus text format.

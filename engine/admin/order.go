@@ -13,6 +13,7 @@ type orderReply struct {
 }
 
 func (s *Server) order(ctx context.Context, o engine.Order) (orderReply, error) {
+	o.By = peerName(ctx)
 	servers, err := s.Order(ctx, o)
 	return orderReply{servers}, err
 }

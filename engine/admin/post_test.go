@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"os/user"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +26,9 @@ func TestOrder(t *testing.T) {
 	servers, err := c.Order(t.Context(), want)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if me, err := user.Current(); err == nil {
+		want.By = me.Username
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("request (-want +got):\n%s", diff)

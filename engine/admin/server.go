@@ -14,7 +14,9 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/journal"
 	"luavs/engine/metrics"
+	"luavs/engine/status"
 )
 
 // requestTimeout limits each request.
@@ -37,6 +39,12 @@ type Server struct {
 
 	// Order drains or resumes servers, or puts them in maintenance, and returns them.
 	Order func(context.Context, engine.Order) ([]engine.Ordered, error)
+
+	// Stream returns the status one service at a time. If it is set, Status is not needed.
+	Stream func(context.Context) (status.Stream, error)
+
+	Journal *journal.Journal
+	Keys    *Keys // nil: there is no dashboard
 }
 
 // reloadReply is the body of POST /v1/reload.
@@ -85,27 +93,22 @@ func removeStale(path string) error {
 
 // Serve answers requests on l until ctx ends, and returns when all requests have ended.
 func (s *Server) Serve(ctx context.Context, l net.Listener) error {
-	return serveUntil(ctx, l, s.handler(), "admin socket")
+	return ServeHTTP(ctx, l, s.handler(), "admin socket")
 }
 
 // handler answers all requests.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /v1/status", s.status)
-	mux.HandleFunc("POST /v1/reload", s.reload)
-	mux.HandleFunc("POST /v1/report", postHandler("report", s.report))
-	mux.HandleFunc("POST /v1/order", postHandler("order", s.order))
-	mux.HandleFunc("GET /metrics", metricsHandler(s.Metrics))
-	return refuseForeign(mux)
-}
-
-func (s *Server) status(w http.ResponseWriter, r *http.Request) {
-	status, err := s.Status(r.Context())
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-		return
+	mux.HandleFunc("GET /v1/outlook", s.view)
+	mux.HandleFunc("GET /v1/journal", s.journal)
+	mux.Handle("GET /metrics", &scrapes{collect: s.Metrics})
+	for name, h := range map[string]http.HandlerFunc{
+		"reload": s.reload, "report": postHandler("report", s.report), "order": postHandler("order", s.order), "keys": postHandler("keys", s.Keys.Change),
+	} {
+		mux.Handle("POST /v1/"+name, http.TimeoutHandler(h, requestTimeout, `{"error": "no answer in time"}`))
 	}
-	writeJSON(w, status)
+	return refuseForeign(mux)
 }
 
 func (s *Server) reload(w http.ResponseWriter, r *http.Request) {

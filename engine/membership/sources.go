@@ -52,6 +52,9 @@ type Source struct {
 
 // Env has the functions of the loop that sources need.
 type Env struct {
+	// Failed is called when a source has a new problem.
+	Failed func(of *model.Service, problem string)
+
 	Log   *slog.Logger
 	Queue *schedule.Queue
 
@@ -174,6 +177,7 @@ func (s *Source) Receive(listing model.Listing, err error, now time.Time) {
 		servers, problem = s.servers, checks.Printable(err.Error(), maxProblem)
 		if problem != s.problem {
 			ss.Log.Error("server source failed; keeping its last list", "service", s.service.Name, "source", s.decl.ID, "err", problem)
+			ss.Failed(s.service, s.decl.ID+": "+problem)
 		}
 	} else {
 		s.at, s.hasList = now, true

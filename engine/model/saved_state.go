@@ -130,7 +130,7 @@ func (k KeptDrain) same(o KeptDrain) bool {
 }
 
 func (m Mark) same(o Mark) bool {
-	return m.Kind == o.Kind && m.Why == o.Why && m.Since.Equal(o.Since) && m.Until.Equal(o.Until) && m.Out.Equal(o.Out)
+	return m.Kind == o.Kind && m.Why == o.Why && m.By == o.By && m.Since.Equal(o.Since) && m.Until.Equal(o.Until) && m.Out.Equal(o.Out)
 }
 
 func (k KeptCheck) same(o KeptCheck) bool {

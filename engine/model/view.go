@@ -116,6 +116,8 @@ type CheckView struct {
 	At     time.Time     // when the last run ended
 	Runs   uint64
 	Errors uint64 // runs that ended unknown
+
+	Recent Outcomes
 }
 
 // IndexFrom is how many servers make it worth while to have an index of them.

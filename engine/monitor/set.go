@@ -150,3 +150,6 @@ func (s *Set) Report(m *Monitor, r checks.Result, now time.Time) {
 func (s *Set) Problem(now time.Time) string {
 	return cmp.Or(s.isolation.problem(now), s.latenessProblem())
 }
+
+// IsIsolated reports whether no server responds, so that failures do not count.
+func (s *Set) IsIsolated(now time.Time) bool { return s.isolation.problem(now) != "" }

@@ -16,8 +16,11 @@ func (m *Monitor) next(now time.Time) time.Time {
 	}
 	switch {
 	case m.scheduledAt.IsZero():
-		m.scheduledAt = m.schedule().Second(now)
-	case !m.scheduledAt.After(now):
+		m.scheduledAt, m.isSecond = m.schedule().Second(now), true
+	case m.scheduledAt.After(now):
+	case m.isSecond:
+		m.scheduledAt, m.isSecond = m.schedule().Third(m.scheduledAt, now), false
+	default:
 		m.scheduledAt = m.schedule().Next(m.scheduledAt, now)
 	}
 	switch {

@@ -66,6 +66,16 @@ func (r Runs) Second(now time.Time) time.Time {
 	return onStep(now.Add(interval/2+r.part(interval)/2), interval)
 }
 
+// Third returns when the third run is due after the second one, which was due at last. The second
+// runs of checks that began together fill half of a long interval; from here on they fill all of it.
+func (r Runs) Third(last, now time.Time) time.Time {
+	if e, ok := r.Schedule.(model.Every); ok && time.Duration(e) > 2*firstWindow {
+		unused := time.Duration(e)/2 - firstWindow
+		last = onStep(last.Add(r.part(unused)-unused), time.Duration(e))
+	}
+	return r.Next(last, now)
+}
+
 // onStep returns the last step before t. Times that are whole intervals later are on steps as well.
 func onStep(t time.Time, interval time.Duration) time.Time {
 	step := max(1, min(stepLongest, interval/stepPart))

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -85,6 +86,24 @@ func TestRunsFallTogether(t *testing.T) {
 			if n > 4*10_000/want {
 				t.Errorf("every %v: %d runs are at %v, which is not even", interval, n, at)
 			}
+		}
+	}
+}
+
+func TestRunsThatBeginTogetherFillTheInterval(t *testing.T) {
+	for _, interval := range []time.Duration{5 * time.Second, 30 * time.Second, time.Hour} {
+		var tenths [10]int
+		for i := range 10_000 {
+			r := Runs{model.Every(interval), Phase(fmt.Sprint(i))}
+			second := r.Second(r.First(noon))
+			third := r.Third(second, second)
+			if gap := third.Sub(second); gap < interval/2 || gap > interval {
+				t.Fatalf("every %v: the third run is %v after the second", interval, gap)
+			}
+			tenths[third.Sub(noon)%interval*10/interval]++
+		}
+		if slices.Min(tenths[:]) < 700 {
+			t.Errorf("every %v: runs in each tenth: %v", interval, tenths)
 		}
 	}
 }

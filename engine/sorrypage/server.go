@@ -19,7 +19,7 @@ const endTimeout = 500 * time.Millisecond
 
 // Server serves the pages of all policies.
 type Server struct {
-	// Listen opens the port of a page. Tests may replace it before Run.
+	// Listen opens the port of a page. It may be replaced before Run; with nil, no page is served.
 	Listen func(netip.AddrPort) (net.Listener, error)
 
 	log   *slog.Logger
@@ -112,7 +112,7 @@ func (s *Server) Problem(addr netip.AddrPort) string {
 
 // open opens the port of a page unless it is open. The caller holds mu.
 func (s *Server) open(addr netip.AddrPort, at *site) {
-	if at.listener != nil || s.ended {
+	if at.listener != nil || s.ended || s.Listen == nil {
 		return
 	}
 	l, err := s.Listen(addr)

@@ -12,6 +12,7 @@
 //	services  tcp 10.0.0.1:80        engine.Kept as JSON
 //	values    POLICY NUL NAME        {"value": ..., "expires": time} as JSON
 //	versions  POLICY                 Version as JSON, sealed with the key: it contains passwords
+//	records   OWNER NUL KEY          JSON: the journal, hashes of the keys of the dashboard
 //
 // At each start, [Open] reads the whole file, writes a new one and renames it to state.db. So the
 // file does not grow with old data, and the daemon only ever writes to a file that it has created.
@@ -19,8 +20,8 @@
 // the file, or another process has locked it, Open returns an error. Every later version reads the
 // files in testdata, which earlier versions wrote.
 //
-// A file of commit 45d910f has no versions; all else in it is the same. LuaVS adds the
-// bucket when it rewrites the file. 45d910f reads such a file too, and drops the bucket. It saved the
+// A file of commit 45d910f has no versions and records; all else in it is the same. LuaVS adds the
+// buckets when it rewrites the file. 45d910f reads such a file too, and drops them. It saved the
 // settings of checks and the URLs of sources as they are; [Open] puts marks in place of the secrets.
 //
 // # Ownership

@@ -18,6 +18,7 @@ const (
 	services = "services"
 	values   = "values"
 	versions = "versions" // missing in files of 45d910f
+	records  = "records"  // the same
 )
 
 // format is in the bucket meta of each file.
@@ -70,7 +71,7 @@ func create(path string, c content) (*file, error) {
 }
 
 func fill(tx *bolt.Tx, c content) error {
-	for _, name := range []string{meta, services, values, versions} {
+	for _, name := range []string{meta, services, values, versions, records} {
 		if _, err := tx.CreateBucket([]byte(name)); err != nil {
 			return err
 		}

@@ -100,9 +100,9 @@ func (c content) readAll(tx *bolt.Tx) error {
 	if got := b.Get([]byte("format")); string(got) != format {
 		return fmt.Errorf("its format is %.40q, this LuaVS knows %q", got, format)
 	}
-	for _, name := range []string{services, values, versions} {
+	for _, name := range []string{services, values, versions, records} {
 		b := tx.Bucket([]byte(name))
-		if b == nil && name == versions {
+		if b == nil && (name == versions || name == records) {
 			continue // written by 45d910f
 		}
 		if b == nil {

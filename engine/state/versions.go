@@ -97,11 +97,15 @@ func (s *Store) loadVersions() error {
 	return nil
 }
 
-// dropUntrusted deletes all versions if other users could write the state file: the daemon would
-// run their code.
+// dropUntrusted deletes all versions and records if other users could write the state file: the daemon
+// would run their code, and accept their keys.
 func (s *Store) dropUntrusted(path string) {
 	info, err := os.Stat(path)
-	if err != nil || len(s.oldVersions) == 0 || onlyOurs(info) {
+	if err != nil || onlyOurs(info) {
+		return
+	}
+	maps.DeleteFunc(s.desired, func(e entry, _ []byte) bool { return e.bucket == records })
+	if len(s.oldVersions) == 0 {
 		return
 	}
 	s.log.Warn("state file could be written by other users; ignoring the policy texts in it", "file", path)

@@ -2,6 +2,7 @@ package status
 
 import (
 	"math"
+	"slices"
 	"time"
 )
 
@@ -13,6 +14,24 @@ type Figures struct {
 	Refusals uint64  `json:"kernel_refusals"` // changes that the kernel rejected
 	LateP50  float64 `json:"late_p50_ms"`     // how late checks started in the last one or two minutes
 	LateP99  float64 `json:"late_p99_ms"`
+
+	Durations Durations `json:"check_durations"`
+}
+
+// DurationBounds are the upper bounds of the buckets of [Durations], in seconds.
+var DurationBounds = [...]float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
+
+// Durations is a histogram of how long runs of checks took.
+type Durations struct {
+	Counts  [len(DurationBounds) + 1]uint64 `json:"counts"`  // the last bucket has no bound
+	Seconds float64                         `json:"seconds"` // of all runs
+}
+
+// Add counts a run.
+func (d *Durations) Add(took time.Duration) {
+	bucket, _ := slices.BinarySearch(DurationBounds[:], took.Seconds())
+	d.Counts[bucket]++
+	d.Seconds += took.Seconds()
 }
 
 // Counters is the figures of a loop while it counts them.

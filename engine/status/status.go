@@ -24,6 +24,10 @@ type Status struct {
 
 	// State says why saving state fails; empty if it does not. The engine does not know it either.
 	State string `json:"state_problem,omitempty"`
+
+	Now     time.Time `json:"now,omitzero"` // by the clock of the daemon
+	Host    string    `json:"host,omitempty"`
+	Version string    `json:"version,omitempty"`
 }
 
 // PolicyStatus is the state of one policy.
@@ -38,6 +42,7 @@ type PolicyStatus struct {
 
 	// Restarted says how often and why the policy was restarted without a change of its text.
 	Restarted string `json:"restarted,omitempty"`
+	Isolated  bool   `json:"isolated,omitempty"` // no server responds
 }
 
 // ServiceStatus is the state of a virtual server.
@@ -57,6 +62,11 @@ type ServiceStatus struct {
 	Draining  []DrainStatus  `json:"draining"`
 	Sources   []SourceStatus `json:"sources,omitempty"`
 	Servers   []ServerStatus `json:"servers"` // declared ones first
+
+	Monitor bool     `json:"monitor,omitempty"` // its servers are only watched; the kernel has nothing of it
+	Differs []string `json:"differs,omitempty"` // changes that the kernel still lacks, as luavs plan prints them
+	Stats   Stats    `json:"stats,omitzero"`
+	History
 }
 
 // SourceStatus is the state of a server source.
@@ -73,7 +83,9 @@ type MemberStatus struct {
 	Forward string `json:"forward"`
 	Weight  int    `json:"weight"`
 
-	SorryPage bool `json:"sorry_page,omitempty"` // it is the sorry page that LuaVS serves itself
+	SorryPage bool   `json:"sorry_page,omitempty"` // it is the sorry page that LuaVS serves itself
+	Guest     bool   `json:"guest,omitempty"`      // it is not among the servers, such as a sorry server
+	Active    uint32 `json:"active_connections,omitempty"`
 }
 
 // DrainStatus is a draining destination: it has weight 0, and stays as long as it has active
@@ -104,15 +116,8 @@ type ServerStatus struct {
 	Held     time.Time     `json:"held_until,omitzero"` // end of the last hold-down
 	Active   uint32        `json:"active_connections"`
 	Inactive uint32        `json:"inactive_connections"`
-	Traffic  *Traffic      `json:"traffic,omitempty"` // with --dataplane proxy
+	Stats    Stats         `json:"stats,omitzero"`
 	Checks   []CheckStatus `json:"checks"`
-}
-
-// Traffic counts what a server got since it became a destination.
-type Traffic struct {
-	Connections uint64 `json:"connections"`
-	InBytes     uint64 `json:"in_bytes"`  // from clients
-	OutBytes    uint64 `json:"out_bytes"` // to clients
 }
 
 // CheckStatus is the state of one check on a server.
@@ -127,14 +132,16 @@ type CheckStatus struct {
 	Runs    uint64       `json:"runs"`
 	Errors  uint64       `json:"errors"`
 	Advice  string       `json:"advice,omitempty"` // on the weight, such as "weight 50 %"
+	Last    string       `json:"last,omitempty"`   // see [model.Outcomes.String]
 }
 
 // OfService returns the status of a service by its view.
 func OfService(v *model.ServiceView) ServiceStatus {
 	s := ServiceStatus{
 		Name: v.Name, Service: v.Spec.ServiceKey.String(), Scheduler: v.Spec.Scheduler,
-		Settled: v.Settled, Quorum: v.Quorum, Problem: v.Problem, Hint: v.Hint,
-		Leaving: v.Leaving, Foreign: v.Foreign, Members: []MemberStatus{}, Draining: []DrainStatus{}, Servers: []ServerStatus{},
+		Settled: v.Settled, Quorum: v.Quorum, Problem: v.Problem, Hint: v.Hint, Monitor: v.Spec.IsMonitor(),
+		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{},
+		Members: make([]MemberStatus, 0, len(v.Members)), Servers: make([]ServerStatus, 0, len(v.Servers)),
 	}
 	for _, d := range v.Draining {
 		s.Draining = append(s.Draining, drainStatus(d, v.Hint))
@@ -145,7 +152,8 @@ func OfService(v *model.ServiceView) ServiceStatus {
 	for _, d := range v.Kept {
 		s.Kept = append(s.Kept, d.Addr.String())
 	}
-	if page := sorrypage.Destination(v.Spec.ServiceKey).Addr.String(); v.SorryPage {
+	if v.SorryPage {
+		page := sorrypage.Destination(v.Spec.ServiceKey).Addr.String()
 		for i := range s.Members {
 			s.Members[i].SorryPage = s.Members[i].Addr == page
 		}
@@ -173,7 +181,7 @@ func serverStatus(v *model.ServerView) ServerStatus {
 	s := ServerStatus{
 		Name: v.Name, Addr: v.Destination.Addr.String(), Origin: v.Origin, Weight: v.Configured, Serves: v.Destination.Weight,
 		State: v.State, Since: v.Since, Reason: v.Reason, Flaps: v.Flaps, Held: v.HeldUntil, Active: v.Active, Inactive: v.Inactive,
-		Health: v.Health, Checks: []CheckStatus{},
+		Health: v.Health, Stats: Stats(v.Stats), Checks: []CheckStatus{},
 	}
 	if v.Mark.Kind != "" {
 		s.Mark = &v.Mark
@@ -182,7 +190,7 @@ func serverStatus(v *model.ServerView) ServerStatus {
 		s.Checks = append(s.Checks, CheckStatus{
 			Check: c.ID, State: c.State, Outcome: c.Last.Outcome.String(), Cause: string(c.Last.Cause),
 			Reason: c.Last.Reason, At: c.At, TookMS: float64(c.Last.Took) / float64(time.Millisecond),
-			Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(),
+			Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(), Last: c.Recent.String(),
 		})
 	}
 	return s

@@ -16,6 +16,7 @@ type service struct {
 
 	mu           sync.Mutex
 	spec         ipvs.Service
+	removed      ipvs.Stats // of former destinations: the counters of a service never fall
 	destinations []*destination
 	usable       []*destination       // of the last selection; kept for its memory
 	known        map[netip.Addr]visit // clients, for persistence
@@ -72,6 +73,7 @@ func (s *service) deleteDestination(addr netip.AddrPort) {
 	defer s.mu.Unlock()
 	i := s.index(addr)
 	s.destinations[i].gone.Store(true)
+	addStats(&s.removed, s.destinations[i].stats())
 	s.destinations = slices.Delete(s.destinations, i, i+1)
 }
 
@@ -97,15 +99,24 @@ func (s *service) count(e *ipvs.Entry, now int64) {
 		}
 		persistent[v.to]++
 	}
+	e.Stats = s.removed
 	for i := range e.Destinations {
 		to, d := &e.Destinations[i], s.destinations[s.index(e.Destinations[i].Addr)]
 		d.advance(now)
 		to.Active, to.Inactive, to.Persistent = d.active, d.inactive, persistent[d]
-		to.Stats = ipvs.Stats{Connections: d.connections, InBytes: d.in.Load(), OutBytes: d.out.Load()}
-		e.Stats.Connections += to.Stats.Connections
-		e.Stats.InBytes += to.Stats.InBytes
-		e.Stats.OutBytes += to.Stats.OutBytes
+		to.Stats = d.stats()
+		addStats(&e.Stats, to.Stats)
 	}
+}
+
+func (d *destination) stats() ipvs.Stats {
+	return ipvs.Stats{Connections: d.connections, InBytes: d.in.Load(), OutBytes: d.out.Load()}
+}
+
+func addStats(sum *ipvs.Stats, more ipvs.Stats) {
+	sum.Connections += more.Connections
+	sum.InBytes += more.InBytes
+	sum.OutBytes += more.OutBytes
 }
 
 // active returns the number of open connections.

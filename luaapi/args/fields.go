@@ -75,6 +75,9 @@ func (f *Fields) Mistake(name, format string, values ...any) {
 	f.note(path, text)
 }
 
+// State returns the Lua thread that has the table; it may be nil.
+func (f *Fields) State() *lua.LState { return f.state }
+
 // Knows reports whether the field was read.
 func (f *Fields) Knows(name string) bool { return slices.Contains(f.known, name) }
 

@@ -57,6 +57,7 @@ type Host struct {
 	Store   *state.Store
 	Allow   Permissions
 	Metrics *metrics.Registry
+	World   *World // nil: the real one
 
 	// Loading is true until the policy's file has run to its end.
 	Loading atomic.Bool

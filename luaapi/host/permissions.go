@@ -15,6 +15,7 @@ type Permissions struct {
 	Programs Programs // that policies may start
 	Folders  []string // absolute paths of directories; policies may read all files below them
 	Env      []string // names of environment variables of the daemon
+	AnyEnv   bool     // all variables, for a [World]
 }
 
 // AddFolder adds a directory whose files policies may read. It fails unless the path is
@@ -36,7 +37,7 @@ func (p Permissions) Forbids(module, function string) error {
 		return fmt.Errorf("%s: %s", what, noPrograms)
 	case len(p.Folders) == 0 && module == "file" && function != "":
 		return fmt.Errorf("%s: files are not allowed here: start luavs with --allow-files=DIR", what)
-	case len(p.Env) == 0 && what == "env.get":
+	case len(p.Env) == 0 && !p.AnyEnv && what == "env.get":
 		return fmt.Errorf("%s: variables are not allowed here: start luavs with --allow-env=NAME", what)
 	}
 	return nil
@@ -67,7 +68,7 @@ func (p Permissions) ForbidsCall(module, function string, call syntax.ModuleCall
 
 // Variable returns an error if policies may not read a variable of the environment.
 func (p Permissions) Variable(name string) error {
-	if slices.Contains(p.Env, name) {
+	if p.AnyEnv || slices.Contains(p.Env, name) {
 		return nil
 	}
 	return fmt.Errorf("the variable %.60q is not allowed here: start luavs with --allow-env=%.60s", name, name)

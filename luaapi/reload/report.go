@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"luavs/engine/journal"
 	"luavs/luaapi/beside"
 )
 
@@ -60,6 +61,8 @@ func (s *Set) logProblem(path string, err error) {
 		s.log.Info("policy takes long to load; applying the others first", "policy", path)
 		return
 	}
+	first, _, _ := strings.Cut(err.Error(), "\n")
+	s.engine.Journal().Add(path, journal.Subject{}, journal.Refused, first, "")
 	for line := range strings.Lines(err.Error()) {
 		line = strings.TrimSuffix(line, "\n")
 		if p := s.active[path]; p != nil {

@@ -9,6 +9,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/regularfile"
 	"luavs/luaapi/args"
+	"luavs/luaapi/host"
 )
 
 // tlsVersions are the words for versions of TLS.
@@ -45,6 +46,9 @@ func readPEM(f *args.Fields, name string) []byte {
 	text := f.String(name, "")
 	if !strings.HasPrefix(text, "/") {
 		return []byte(text)
+	}
+	if host.IsSimulated(f.State()) {
+		return nil // a test needs none, and runs where the keys are not
 	}
 	data, err := regularfile.Read(text, MaxPEM)
 	if err == nil && len(data) == 0 {

@@ -37,7 +37,7 @@ func newDNS(h *host.Host, L *lua.LState) *lua.LTable {
 			var found dnsAnswer
 			var err error
 			vm.Wait(L, func(ctx context.Context) {
-				err = h.Limits.Sockets.Use(func() (err error) { found, err = q.ask(ctx); return err })
+				err = h.Limits.Sockets.Use(func() (err error) { found, err = lookUp(ctx, h.World, q); return err })
 			})
 			if err != nil {
 				return host.ReturnError(L, err)
@@ -96,9 +96,13 @@ func (q dnsQuestion) ask(ctx context.Context) (dnsAnswer, error) {
 		return dnsAnswer{}, q.failure(err)
 	}
 	if len(found.Records) == 0 {
-		return dnsAnswer{}, &host.Failure{Cause: checks.Status, Reason: fmt.Sprintf("%s has no %s records", q.name, q.kind)}
+		return dnsAnswer{}, q.noRecords()
 	}
 	return dnsAnswer{dnsRecords(found.Records), found.TTL}, nil
+}
+
+func (q dnsQuestion) noRecords() error {
+	return &host.Failure{Cause: checks.Status, Reason: fmt.Sprintf("%s has no %s records", q.name, q.kind)}
 }
 
 // resolver returns a resolver for the given server, or for the machine's. It always uses

@@ -11,6 +11,10 @@ import (
 
 // newEnv returns the module env. It may be used while the policy loads.
 func newEnv(h *host.Host, L *lua.LState) *lua.LTable {
+	lookup := os.LookupEnv
+	if h.World != nil {
+		lookup = h.World.Env
+	}
 	return L.SetFuncs(L.NewTable(), map[string]lua.LGFunction{
 		"get": func(L *lua.LState) int {
 			const what = "env.get"
@@ -18,7 +22,7 @@ func newEnv(h *host.Host, L *lua.LState) *lua.LTable {
 			if err := h.Allow.Variable(name); err != nil {
 				L.RaiseError("%s: %v", what, err)
 			}
-			if value, ok := os.LookupEnv(name); ok {
+			if value, ok := lookup(name); ok {
 				L.Push(lua.LString(value))
 			} else {
 				L.Push(L.Get(2))

@@ -89,7 +89,7 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		err = m.host.Limits.Processes.Use(func() (err error) { out, err = command.Run(ctx); return err })
+		err = m.host.Limits.Processes.Use(func() (err error) { out, err = runCommand(ctx, m.host.World, command); return err })
 	})
 	if errors.Is(err, checks.ErrStopped) {
 		err = fmt.Errorf("exec %s: killed, it ran longer than %v", command.Args[0], timeout)

@@ -43,7 +43,7 @@ func newFile(h *host.Host, L *lua.LState, watch lua.LGFunction) *lua.LTable {
 
 // ArgFile returns argument 1, the path of a file that the operator lets policies read.
 func ArgFile(h *host.Host, L *lua.LState, what string) host.AllowedFile {
-	p, err := h.Allow.File(object.ArgText(L, 1, what))
+	p, err := h.File(object.ArgText(L, 1, what))
 	if err != nil {
 		L.RaiseError("%s: %v", what, err)
 	}

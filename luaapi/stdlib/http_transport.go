@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/args"
+	"luavs/luaapi/host"
 	"luavs/luaapi/settings"
 )
 
@@ -59,12 +60,13 @@ func (t transport) compare() transportKey {
 // reuse connections. Idle connections close after idleTimeout, even if the policy has
 // ended. It is safe for concurrent use.
 type httpClients struct {
-	mu  sync.Mutex
-	all map[transportKey]*resty.Client
+	world *host.World
+	mu    sync.Mutex
+	all   map[transportKey]*resty.Client
 }
 
-func newHTTPClients() *httpClients {
-	return &httpClients{all: map[transportKey]*resty.Client{}}
+func newHTTPClients(w *host.World) *httpClients {
+	return &httpClients{world: w, all: map[transportKey]*resty.Client{}}
 }
 
 // client returns the client for a transport. Its error lists all mistakes in the settings,
@@ -79,6 +81,9 @@ func (c *httpClients) client(t transport) (*resty.Client, error) {
 	client, err := newHTTPClient(t)
 	if err != nil {
 		return nil, err
+	}
+	if c.world != nil {
+		client.SetTransport(c.world.HTTP)
 	}
 	if len(c.all) >= maxTransports {
 		c.drop()

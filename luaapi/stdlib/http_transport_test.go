@@ -13,7 +13,7 @@ import (
 )
 
 func TestHTTPTransportsAreBounded(t *testing.T) {
-	clients := newHTTPClients()
+	clients := newHTTPClients(nil)
 	for i := range 3 * maxTransports {
 		clients.client(transport{tls: checks.TLSSettings{ServerName: fmt.Sprint(i)}})
 		if n := len(clients.all); n > maxTransports {

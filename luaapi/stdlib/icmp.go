@@ -56,7 +56,7 @@ func icmpPing(h *host.Host, L *lua.LState) int {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		err = h.Limits.Sockets.Use(func() error {
-			pong, result = ping.Ping(ctx, checks.Target{Addr: netip.AddrPortFrom(addr, 0)})
+			pong, result = sendPings(ctx, h.World, ping, addr)
 			return nil
 		})
 	})

@@ -12,7 +12,7 @@ import (
 // builds the modules that it uses. Watch implements file.watch, which needs the policy's
 // schedule.
 func Modules(h *host.Host, L *lua.LState, watch lua.LGFunction) map[string]func() *lua.LTable {
-	dialer := &socketDialer{Slots: &h.Limits.Sockets}
+	dialer := &socketDialer{Slots: &h.Limits.Sockets, world: h.World}
 	codec := sync.OnceValue(func() *jsonCodec { return newJSONCodec(L) })
 	return map[string]func() *lua.LTable{
 		"base64":  func() *lua.LTable { return newBase64(L) },
@@ -23,7 +23,7 @@ func Modules(h *host.Host, L *lua.LState, watch lua.LGFunction) map[string]func(
 		"exec":    func() *lua.LTable { return newExec(h, L) },
 		"file":    func() *lua.LTable { return newFile(h, L, watch) },
 		"hash":    func() *lua.LTable { return newHash(L) },
-		"http":    func() *lua.LTable { return newHTTP(h, L, newHTTPClients(), codec()) },
+		"http":    func() *lua.LTable { return newHTTP(h, L, newHTTPClients(h.World), codec()) },
 		"icmp":    func() *lua.LTable { return newICMP(h, L) },
 		"json":    func() *lua.LTable { return newJSON(L, codec()) },
 		"log":     func() *lua.LTable { return newLog(h, L, codec()) },

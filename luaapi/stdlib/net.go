@@ -19,7 +19,10 @@ import (
 )
 
 // socketDialer opens connections for the modules tcp, tls and udp, and counts them.
-type socketDialer struct{ *host.Slots }
+type socketDialer struct {
+	*host.Slots
+	world *host.World
+}
 
 // A dialOptions says where to connect, and how.
 type dialOptions struct {
@@ -65,7 +68,7 @@ func (s *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 	if network == "udp" && to.route.Source.IsValid() {
 		dialer.LocalAddr = &net.UDPAddr{IP: to.route.Source.AsSlice()}
 	}
-	conn, err = dialer.DialContext(ctx, network, to.addr)
+	conn, err = connect(ctx, s.world, dialer, network, to.addr)
 	if err != nil {
 		s.Free(1)
 		return nil, nil, netFailure(err, to.timeout)

@@ -55,6 +55,10 @@ func (s *stream) startTLS(ctx context.Context, config *tls.Config, timeout time.
 	if len(s.buf) > 0 {
 		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received before the TLS handshake", len(s.buf))}
 	}
+	if c, ok := s.conn.(host.SimulatedConn); ok {
+		s.secure = true
+		return netFailure(c.Handshake(), timeout)
+	}
 	host.SetProgress(ctx, func() string { return "connected to " + s.addr + ", no TLS handshake" })
 	defer withDeadline(ctx, s.conn, timeout)()
 	secure := tls.Client(s.conn, config)

@@ -45,6 +45,9 @@ func (m *tlsModule) inspect(L *lua.LState) int {
 	to := readDialOptions(argAddress(L, what), f)
 	config := readTLSConfig(f, to.addr)
 	f.Raise()
+	if m.host.World != nil {
+		return inspectSimulated(L, m.host.World, to, config.ServerName)
+	}
 	var state *tls.ConnectionState
 	var problem, err error
 	vm.Wait(L, func(ctx context.Context) {

@@ -110,6 +110,11 @@
 ---@return fun(fields: luavs.ServiceFields): luavs.VirtualServer
 function virtual_server(addr) end
 
+---Declares servers that are only checked and shown: `monitor "NAME" { check = ..., real_server ... }`.
+---@param name string
+---@return fun(fields: table): luavs.VirtualServer
+function monitor(name) end
+
 ---Declares a real server of the virtual server it is listed in.
 ---@param addr string "ADDR:PORT"
 ---@return luavs.DeclaredServer

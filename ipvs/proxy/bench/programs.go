@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -95,7 +96,7 @@ virtual_server %q { protocol = "udp", real_server "127.0.0.1:%d" }
 
 func stop(all []proxy) {
 	for _, p := range all {
-		p.process.Process.Signal(os.Interrupt)
+		p.process.Process.Signal(syscall.SIGTERM) // started in the background, they ignore SIGINT
 		p.process.Wait()
 	}
 }

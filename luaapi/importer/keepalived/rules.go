@@ -85,7 +85,7 @@ func passedOver(why string) rule { return func(*entry) result { return leftOut("
 
 const maxNumber = 1<<31 - 1
 
-var noMail = passedOver("LuaVS sends no mail: use on(\"down\", f) and on(\"up\", f)")
+var noMail = passedOver("mail is set up once in a policy: write notify.mail { to = \"...\" }")
 
 // timings are the words for the timing of checkers, which all blocks have.
 func timings(retries uint64) map[string]rule {

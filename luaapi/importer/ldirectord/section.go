@@ -139,7 +139,7 @@ func (v *section) noteUnused() {
 func whyUnused(s *setting) (draft.Level, string) {
 	switch s.name {
 	case "emailalert":
-		return draft.Impossible, `nobody gets mail now; tell people in on("down", f) and on("up", f)`
+		return draft.Impossible, "nobody gets mail now; write notify.mail { to = " + draft.Quote(s.value) + " }"
 	case "callback":
 		return draft.Impossible, `run the program in on("reload", f)`
 	case "execute":

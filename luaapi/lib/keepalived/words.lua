@@ -108,7 +108,7 @@ local function with(words, more)
   return words
 end
 
-local mails = "LuaVS sends no mail: use on(\"down\", f) and on(\"up\", f)"
+local mails = "mail is set up once in a policy: write notify.mail { to = \"...\" }"
 local no_warmup = "LuaVS spreads the first checks itself: leave it out"
 
 -- Words that real servers inherit from their virtual server, and checkers from both.

@@ -6,7 +6,7 @@ virtual_server "10.0.0.1 80" {
   lb_kind "FULLNAT", -- want: lb_kind: want "NAT", "DR", "TUN"
   delay_loop = "soon", -- want: delay_loop: want a number of seconds above 0, got "soon"
   ha_suspend, -- want: ha_suspend: LuaVS always checks servers
-  smtp_alert = true, -- want: smtp_alert: LuaVS sends no mail
+  smtp_alert = true, -- want: smtp_alert: mail is set up once
   lvs_method = "DR",
   quorum (0), -- want: quorum: want a whole number from 1 to
   lvs_sched "sorted", -- want: lb_algo: want

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"regexp"
+	"slices"
+	"strings"
+
+	"luavs/checks/regularfile"
+	"luavs/checks/textfile"
+	"luavs/engine"
+	"luavs/engine/journal"
+	"luavs/engine/source"
+	"luavs/ipvs"
+	"luavs/luaapi"
+	"luavs/luaapi/syntax"
+)
+
+// tryCode stands around the text of a policy, which may use names for things of its own. It declares a
+// monitor with a check, or with a function that gets the server.
+const tryCode = `local try_monitor, try_server = monitor, real_server; %slocal tried = %s
+if type(tried) == "function" then
+  local f = tried
+  tried = check.lua { timeout = "1m", function(rs)
+    local results = table.pack(f(rs))
+    if results[1] == "degraded" or type(results[1]) == "boolean" or results[1] == nil and results[2] then return unpack(results, 1, results.n) end
+    return true, "returned " .. (type(results[1]) == "table" and json.encode(results[1]) or tostring(results[1]))
+  end }
+end
+try_monitor "try" { check = tried, try_server "%v" }`
+
+// tryCheck runs a check or a function once for one server.
+func tryCheck(cmd command, args []string, s stdio) error {
+	f := newFlags(cmd, s.out)
+	allowed := f.allow()
+	if err := f.takeDaemonFlags(); err != nil {
+		return err
+	}
+	words, err := f.exactly(2, args)
+	if err != nil {
+		return err
+	}
+	path, text, own, err := tryPolicy(words[0], words[1])
+	if err != nil {
+		return fmt.Errorf("try: %w", err)
+	}
+	ctx, stop := untilSignal()
+	defer stop()
+	p, err := luaapi.Load(ctx, path, text, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(allowed), Log: slog.New(slog.NewTextHandler(s.err, nil))})
+	if err != nil {
+		return printMistakes(err, s.err)
+	}
+	defer p.Close(context.Background())
+	c := p.Config()
+	if own {
+		c.Services = c.Services[len(c.Services)-1:]
+	}
+	return probeServer(ctx, c, words[1], s)
+}
+
+// tryPolicy returns the policy for a check: a kind, Lua code, FILE.lua for all that it has, or FILE.lua:CODE.
+// If own is true, the check is that of its last service.
+func tryPolicy(check, server string) (path string, text []byte, own bool, err error) {
+	path, code := "try", check
+	if m := regexp.MustCompile(`^([^{(]+\.lua)(?::(.+))?$`).FindStringSubmatch(check); m != nil {
+		path, code = m[1], m[2]
+		if text, err = regularfile.Read(path, syntax.MaxSize); err != nil || code == "" {
+			return path, text, false, err
+		}
+		text = append(textfile.Decode(text), '\n')
+	} else if !strings.ContainsAny(check, "{(") {
+		code = "check." + strings.TrimPrefix(check, "check.") + " {}"
+	}
+	addr, err := source.ParseAddr(server)
+	if bytes.HasPrefix(text, []byte("#")) {
+		text = append([]byte("--"), text...)
+	}
+	return path, fmt.Appendf(nil, tryCode, text, code, addr), true, err
+}
+
+// probeServer runs the checks that a config has for a server. It is an error if that is not up then.
+func probeServer(ctx context.Context, c engine.Config, server string, s stdio) error {
+	for i := range c.Services {
+		service := &c.Services[i]
+		service.Sources, service.Decider = nil, nil
+		service.Servers = slices.DeleteFunc(service.Servers, func(srv engine.Server) bool {
+			return len(srv.Checks) == 0 || !journal.Subject{Server: srv.Name, Addr: srv.Destination.Addr.String()}.IsServer(server)
+		})
+	}
+	if countServers(c) == 0 {
+		return fmt.Errorf("try: %s has no check for a server %q", c.Name, server)
+	}
+	var failed error
+	_, err := engine.Previewer{Probe: true, Probed: func(v *engine.ServiceView) {
+		if printProbes(s.out, v); len(v.Up()) < len(v.Servers) {
+			failed = errReported
+		}
+	}}.Preview(ctx, c, nil)
+	return errors.Join(err, failed)
+}
+
+// testNotifiers sends a test message by each notifier of some policies.
+func testNotifiers(cmd command, args []string, s stdio) error {
+	f := newFlags(cmd, s.out)
+	allowed, test := f.allow(), f.Bool("test", false, "really send the messages")
+	paths, err := f.pathsLikeDaemon(args)
+	if err != nil {
+		return err
+	}
+	if !*test {
+		return usageError{"notify: this sends messages to people; say so with --test"}
+	}
+	policies, err := loadInactive(paths, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(allowed)}, s)
+	defer closePolicies(policies)
+	if err != nil {
+		return err
+	}
+	var results []error
+	for _, p := range policies {
+		for _, n := range p.Notifiers() {
+			err := n.Test(context.Background())
+			if err != nil {
+				err = fmt.Errorf("%v: %w", n, err)
+			} else {
+				fmt.Fprintf(s.out, "%v: sent\n", n)
+			}
+			results = append(results, err)
+		}
+	}
+	if len(results) == 0 {
+		return errors.New(`notify: no policy tells anybody; add a line such as notify.mail { to = "ops@example.org" }`)
+	}
+	return errors.Join(results...)
+}

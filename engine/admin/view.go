@@ -1,0 +1,111 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"luavs/engine/journal"
+	"luavs/engine/outlook"
+	"luavs/engine/status"
+)
+
+// maxRows bounds the rows of a view.
+const maxRows = 10_000
+
+func (s *Server) stream(ctx context.Context) (status.Stream, error) {
+	if s.Stream != nil {
+		return s.Stream(ctx)
+	}
+	all, err := s.Status(ctx)
+	return status.StreamOf(all), err
+}
+
+// status answers GET /v1/status, perhaps with find and trouble of a view.
+func (s *Server) status(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
+	defer cancel()
+	all, err := s.stream(ctx)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if all.With(ParseQuery(r.URL.Query()).Selects).WriteJSON(w) != nil {
+		panic(http.ErrAbortHandler) // the only way to tell the client that the answer is not complete
+	}
+}
+
+// View returns what the dashboard and luavs top show.
+func (s *Server) View(ctx context.Context, q outlook.Query) (outlook.View, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	all, err := s.stream(ctx)
+	if err != nil {
+		return outlook.View{}, err
+	}
+	return outlook.Look(all, s.Journal.Find(journal.Query{Service: q.Service, Limit: cmp.Or(q.Events, 30)}).Entries, q)
+}
+
+func (s *Server) view(w http.ResponseWriter, r *http.Request) {
+	v, err := s.View(r.Context(), ParseQuery(r.URL.Query()))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	writeJSON(w, v)
+}
+
+// ParseQuery returns the query in the parameters of a request. A number that is none has its default.
+func ParseQuery(v url.Values) outlook.Query {
+	return outlook.Query{
+		Find: v.Get("find"), Trouble: v.Get("trouble") == "true", Sort: v.Get("sort"), Service: v.Get("service"),
+		Limit: min(cmp.Or(number(v, "limit"), 100), maxRows), Events: number(v, "events"),
+	}
+}
+
+func number(v url.Values, name string) int {
+	n, _ := strconv.Atoi(v.Get(name))
+	return max(0, n)
+}
+
+func queryText(q outlook.Query) string {
+	return url.Values{
+		"find": {q.Find}, "trouble": {fmt.Sprint(q.Trouble)}, "sort": {q.Sort}, "service": {q.Service},
+		"limit": {fmt.Sprint(q.Limit)}, "events": {fmt.Sprint(q.Events)},
+	}.Encode()
+}
+
+// View returns the verdict, and the virtual servers and events that a query selects.
+func (c *Client) View(ctx context.Context, q outlook.Query) (v outlook.View, err error) {
+	err = c.exchange(ctx, http.MethodGet, "/v1/outlook?"+queryText(q), nil, &v)
+	return v, err
+}
+
+// StatusOf returns the status with only the virtual servers that a query selects.
+func (c *Client) StatusOf(ctx context.Context, q outlook.Query) (s status.Status, err error) {
+	err = c.exchange(ctx, http.MethodGet, "/v1/status?"+queryText(q), nil, &s)
+	return s, err
+}
+
+func (s *Server) journal(w http.ResponseWriter, r *http.Request) {
+	v := r.URL.Query()
+	writeJSON(w, s.Journal.Find(journal.Query{
+		Service: v.Get("service"), Server: v.Get("server"), Since: time.Unix(int64(number(v, "since")), 0),
+		After: uint64(number(v, "after")), Limit: number(v, "limit"),
+	}))
+}
+
+// Journal returns entries of the journal.
+func (c *Client) Journal(ctx context.Context, q journal.Query) (found journal.Found, err error) {
+	v := url.Values{
+		"service": {q.Service}, "server": {q.Server}, "since": {fmt.Sprint(q.Since.Unix())},
+		"after": {fmt.Sprint(q.After)}, "limit": {fmt.Sprint(q.Limit)},
+	}
+	err = c.exchange(ctx, http.MethodGet, "/v1/journal?"+v.Encode(), nil, &found)
+	return found, err
+}

@@ -1,0 +1,116 @@
+package dashboard
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/outlook"
+	"luavs/engine/state"
+)
+
+type testbed struct {
+	*Server
+	http   http.Handler
+	orders []engine.Order
+	views  int
+}
+
+func newTestbed() *testbed {
+	b := &testbed{}
+	b.Server = &Server{
+		Keys: admin.NewKeys("", state.Volatile().Records("")), Names: []string{"lb.example.org"},
+		View: func(context.Context, outlook.Query) (outlook.View, error) {
+			b.views++
+			return outlook.View{Seen: "now"}, nil
+		},
+		Order: func(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
+			b.orders = append(b.orders, o)
+			return nil, nil
+		},
+	}
+	b.http = b.handler()
+	return b
+}
+
+// key returns the header for a new key, which lasts a minute.
+func (b *testbed) key(name string, seeOnly bool) string {
+	reply, _ := b.Keys.Change(context.Background(), admin.KeyRequest{New: &admin.Key{Name: name, SeeOnly: seeOnly, Until: time.Now().Add(time.Minute)}})
+	return "Authorization: Bearer " + strings.TrimPrefix(reply.URL, "#key=")
+}
+
+func (b *testbed) send(method, path, body string, headers ...string) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(method, path, strings.NewReader(body))
+	for _, header := range append([]string{"Host: localhost:9000", "Content-Type: application/json"}, headers...) {
+		name, value, _ := strings.Cut(header, ": ")
+		r.Header.Set(name, value)
+	}
+	r.Host = r.Header.Get("Host")
+	w := httptest.NewRecorder()
+	b.http.ServeHTTP(w, r)
+	return w
+}
+
+func TestOnlyADeliberateOrderIsObeyed(t *testing.T) {
+	b := newTestbed()
+	key, revoked := b.key("maria", false), b.key("gone", false)
+	b.Keys.Change(t.Context(), admin.KeyRequest{Revoke: "gone"})
+	const good = `{"do": "drain", "server": "web1", "service": "s", "why": "disk", "seen": "now", "by": "root"}`
+	for _, tt := range []struct {
+		header, old, new string
+		want             int
+	}{
+		{"Authorization: ", "", "", 401},
+		{revoked, "", "", 401},
+		{b.key("wall", true), "", "", 403},
+		{"Origin: http://localhost:8080", "", "", 403},
+		{"Sec-Fetch-Site: cross-site", "", "", 403},
+		{"Host: other.example:9000", "", "", 421},
+		{"Content-Type: text/plain", "", "", 415},
+		{key, "disk", " ", 400},
+		{key, `"s"`, `""`, 400},
+		{key, "drain", "add", 400},
+		{key, "now", "before", 409},
+		{"Host: lb.example.org", "", "", 200},
+	} {
+		if w := b.send("POST", "/v1/order", strings.Replace(good, tt.old, tt.new, 1), key, tt.header); w.Code != tt.want {
+			t.Errorf("%+v: %d %s", tt, w.Code, w.Body)
+		}
+	}
+	if len(b.orders) != 1 || b.orders[0].By != "maria" {
+		t.Errorf("obeyed %+v", b.orders)
+	}
+	for path, want := range map[string]int{"/": 200, "/v1/outlook": 401, "/v1/events": 401, "/v1/status": 404} {
+		if w := b.send("GET", path, ""); w.Code != want || w.Header().Get("Content-Security-Policy") != contentPolicy {
+			t.Errorf("%s without a key: %d, %v", path, w.Code, w.Header())
+		}
+	}
+}
+
+func TestStreamsShareTheirViewsAndEndWithTheirKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newTestbed()
+		key, frames := b.key("maria", false), make(chan int)
+		for range maxStreams {
+			go func() { frames <- strings.Count(b.send("GET", "/v1/events", "", key).Body.String(), "data: ") }()
+		}
+		synctest.Wait()
+		if b.send("GET", "/v1/events", "", key).Code != 429 || b.send("GET", "/v1/outlook", "", key).Code != 200 {
+			t.Error("one more reader must poll")
+		}
+		for range maxStreams {
+			if n := <-frames; n != 60 {
+				t.Errorf("%d views in a minute", n)
+			}
+		}
+		if b.views != 60 {
+			t.Errorf("the engine was read %d times", b.views)
+		}
+	})
+}

@@ -1,0 +1,106 @@
+package dashboard
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"sync"
+	"time"
+
+	"luavs/engine/admin"
+	"luavs/engine/outlook"
+)
+
+const (
+	maxStreams   = 32 // later pages poll
+	refresh      = time.Second
+	writeTimeout = 10 * time.Second // for each view
+)
+
+// viewCache has the views of the last second, so that all who look at the same cost as much as one. It makes
+// one at a time.
+type viewCache struct {
+	mu  sync.Mutex
+	all map[outlook.Query]cachedView
+}
+
+type cachedView struct {
+	text json.RawMessage
+	at   time.Time
+}
+
+func (c *viewCache) clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.all = nil
+}
+
+func (s *Server) view(ctx context.Context, q outlook.Query) (json.RawMessage, error) {
+	c := &s.views
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.all, func(_ outlook.Query, v cachedView) bool { return time.Since(v.at) >= refresh })
+	if v, ok := c.all[q]; ok {
+		return v.text, nil
+	}
+	v, err := s.View(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(v)
+	if c.all == nil {
+		c.all = map[outlook.Query]cachedView{}
+	}
+	c.all[q] = cachedView{text, time.Now()}
+	return text, err
+}
+
+// frame returns the view that a request asks for, and what its key may do.
+func (s *Server) frame(r *http.Request, key admin.Key) ([]byte, error) {
+	view, err := s.view(r.Context(), admin.ParseQuery(r.URL.Query()))
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(map[string]any{"key": key, "view": view})
+}
+
+func (s *Server) poll(w http.ResponseWriter, r *http.Request, key admin.Key) {
+	text, err := s.frame(r, key)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Write(text)
+}
+
+// stream sends views until the key ends. There is no queue: a slow reader gets the newest one.
+func (s *Server) stream(w http.ResponseWriter, r *http.Request, key admin.Key) {
+	select {
+	case s.streams <- struct{}{}:
+		defer func() { <-s.streams }()
+	default:
+		http.Error(w, "too many streams; poll /v1/outlook", http.StatusTooManyRequests)
+		return
+	}
+	w.Header().Set("Content-Type", "text/event-stream")
+	control := http.NewResponseController(w)
+	control.SetReadDeadline(time.Time{}) // it would end the request
+	for valid := true; valid; _, valid = s.keyOf(r) {
+		text, err := s.frame(r, key)
+		if err != nil {
+			return
+		}
+		control.SetWriteDeadline(time.Now().Add(writeTimeout))
+		if fmt.Fprintf(w, "data: %s\n\n", text); control.Flush() != nil {
+			return
+		}
+		select {
+		case <-r.Context().Done():
+			return
+		case <-time.After(refresh):
+		}
+	}
+}

@@ -1,0 +1,190 @@
+package journal
+
+import (
+	"cmp"
+	"encoding/json"
+	"hash/maphash"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"luavs/checks"
+)
+
+const (
+	maxEntries = 2000
+	maxChanges = 500 // entries of kind Change: weights that follow the load change all the time
+	maxNamed   = 20  // subjects of an entry
+	maxReasons = 50  // in one window; further ones share an entry
+	maxReason  = 500 // bytes
+
+	// window is how long an entry takes in what happens for the same reason.
+	window = 10 * time.Second
+)
+
+// A Keeper saves values by key without waiting for a disk. Nil deletes one.
+type Keeper interface {
+	Keep(key string, value any)
+	Recall() map[string][]byte // as JSON, what the last process saved
+}
+
+// A Journal is a list of entries. The zero Journal is empty, and saves nothing.
+type Journal struct {
+	mu       sync.Mutex
+	keeper   Keeper
+	entries  []*Entry // by ID
+	changes  int      // of them
+	revision uint64
+	outages  map[string][]Outage
+	pruned   time.Time
+
+	seed     maphash.Seed
+	opened   time.Time           // when the window began
+	open     map[cause]*Entry    // of the window
+	latest   map[uint64]uint64   // by the hash of a subject: the ID of its last entry in the window
+	awaiting map[string][]*Entry // by service: what its next change is for
+}
+
+// A cause is what subjects of one entry have in common.
+type cause struct {
+	kind       Kind
+	reason, by string
+}
+
+// UseKeeper goes on with what a keeper has saved. Call it before any other method. Records that cannot be
+// read are deleted.
+func (j *Journal) UseKeeper(k Keeper) {
+	j.keeper, j.outages = k, map[string][]Outage{}
+	for key, text := range k.Recall() {
+		var e Entry
+		var outages []Outage
+		switch {
+		case strings.HasPrefix(key, outagePrefix) && json.Unmarshal(text, &outages) == nil && len(outages) > 0:
+			j.outages[key] = outages
+		case json.Unmarshal(text, &e) == nil && key == e.key():
+			j.entries, j.revision = append(j.entries, &e), max(j.revision, e.Revision)
+			if e.Kind == Change {
+				j.changes++
+			}
+		default:
+			k.Keep(key, nil)
+		}
+	}
+	slices.SortFunc(j.entries, func(a, b *Entry) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+func (e *Entry) key() string { return strconv.FormatUint(e.ID, 10) }
+
+// Add records that something happened now. The subject is zero if it happened to the policy.
+func (j *Journal) Add(policy string, to Subject, kind Kind, reason, by string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	e := j.add(policy, to, cause{kind, checks.Printable(reason, maxReason), by})
+	if leadsToChange(kind) && !slices.Contains(j.awaiting[to.Service], e) {
+		j.awaiting[to.Service] = append(j.awaiting[to.Service], e)
+	}
+	j.countOutage(to, kind)
+	j.save(e)
+}
+
+func leadsToChange(k Kind) bool {
+	return slices.Contains([]Kind{"up", Down, "draining", "maintenance", "weight", "removed", "drift", "quorum_lost", "quorum_gained"}, k)
+}
+
+// Did records a change of a service in the kernel with the entries that it follows, or else as one of its own.
+func (j *Journal) Did(policy string, service Subject, did string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	causes := slices.DeleteFunc(j.awaiting[service.Service], j.isPast)
+	delete(j.awaiting, service.Service)
+	if len(causes) == 0 {
+		causes = append(causes, j.add(policy, service, cause{kind: Change}))
+	}
+	for _, e := range causes {
+		if e.Changes++; len(e.Did) < maxNamed {
+			e.Did = append(e.Did, did)
+		}
+		j.save(e)
+	}
+}
+
+// isPast reports whether an entry takes nothing in any more.
+func (j *Journal) isPast(e *Entry) bool {
+	_, kept := slices.BinarySearchFunc(j.entries, e.ID, func(e *Entry, id uint64) int { return cmp.Compare(e.ID, id) })
+	return !kept || time.Since(e.At) > window+time.Second
+}
+
+// add returns the entry that has the subject now. The entries of each subject stay in their order.
+func (j *Journal) add(policy string, to Subject, c cause) *Entry {
+	if time.Since(j.opened) > window {
+		j.beginWindow()
+	}
+	if j.open[c] == nil && len(j.open) >= maxReasons && c.by == "" && c.reason != "" {
+		c.reason = "various reasons"
+	}
+	e, identity := j.open[c], maphash.Comparable(j.seed, cmp.Or(to, Subject{Name: policy}))
+	if e == nil || j.latest[identity] >= e.ID || j.isPast(e) {
+		e = &Entry{ID: j.revision + 1, At: time.Now(), Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}
+		j.open[c] = e
+		j.append(e)
+	}
+	j.latest[identity] = e.ID
+	if e.Count++; e.Count <= maxNamed && to != (Subject{}) {
+		e.Subjects = append(e.Subjects, to)
+	}
+	return e
+}
+
+func (j *Journal) beginWindow() {
+	before := j.awaiting
+	j.seed = maphash.MakeSeed()
+	j.opened, j.open, j.latest, j.awaiting = time.Now(), map[cause]*Entry{}, map[uint64]uint64{}, map[string][]*Entry{}
+	for service, entries := range before {
+		if entries = slices.DeleteFunc(entries, j.isPast); len(entries) > 0 {
+			j.awaiting[service] = entries
+		}
+	}
+	j.pruneOutages()
+}
+
+// Tidy releases the memory of a window that has ended.
+func (j *Journal) Tidy() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if time.Since(j.opened) > window {
+		j.beginWindow()
+		j.opened = time.Time{} // the next entry begins one
+	}
+}
+
+// append adds an entry, and drops the oldest one if there are too many.
+func (j *Journal) append(e *Entry) {
+	if j.entries = append(j.entries, e); e.Kind == Change {
+		j.changes++
+	}
+	oldest := 0
+	if j.changes > maxChanges {
+		oldest = slices.IndexFunc(j.entries, func(e *Entry) bool { return e.Kind == Change })
+	} else if len(j.entries) <= maxEntries {
+		return
+	}
+	if j.entries[oldest].Kind == Change {
+		j.changes--
+	}
+	j.keep(j.entries[oldest].key(), nil)
+	j.entries = slices.Delete(j.entries, oldest, oldest+1)
+}
+
+func (j *Journal) save(e *Entry) {
+	j.revision++
+	e.Revision = j.revision
+	j.keep(e.key(), *e) // its lists only grow, so the copy never changes
+}
+
+func (j *Journal) keep(key string, value any) {
+	if j.keeper != nil {
+		j.keeper.Keep(key, value)
+	}
+}

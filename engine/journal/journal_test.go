@@ -1,0 +1,100 @@
+package journal
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+type disk map[string][]byte
+
+func (d disk) Recall() map[string][]byte { return maps.Clone(d) }
+
+func (d disk) Keep(key string, value any) {
+	if d[key], _ = json.Marshal(value); value == nil {
+		delete(d, key)
+	}
+}
+
+var shop = Subject{Service: "tcp 10.0.0.1:80", Name: "shop"}
+
+func web(n int) Subject {
+	return Subject{shop.Service, shop.Name, fmt.Sprint("web", n), fmt.Sprintf("192.168.%d.%d:80", n/256, n%256)}
+}
+
+func expect(t *testing.T, j *Journal, q Query, want ...string) {
+	t.Helper()
+	var got []string
+	for _, e := range j.Find(q).Entries {
+		got = append(got, e.Text()+"|"+e.DidText())
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestOneCauseIsOneEntryAndEachServerKeepsItsOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := &Journal{}
+		j.Add("p", web(1), Down, "refused", "")
+		j.Add("p", web(2), Down, "refused", "")
+		j.Did("p", shop, "took out both")
+		seen := j.Find(Query{}).Revision
+		j.Add("p", web(1), "up", "ok", "")
+		j.Add("p", web(1), Down, "refused", "")
+		time.Sleep(time.Minute)
+		j.Did("p", shop, "gave web3 weight 2")
+		expect(t, j, Query{Server: "192.168.0.2"}, "web1, web2 in shop went down: refused|took out both")
+		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed|gave web3 weight 2")
+		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed|gave web3 weight 2")
+	})
+}
+
+func TestNeitherAStormNorRestlessWeightsPushTheNightOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, d := &Journal{}, disk{}
+		j.UseKeeper(d)
+		j.Add("p", web(0), "draining", "disk", "maria")
+		time.Sleep(time.Minute)
+		for n := range 10_000 {
+			j.Add("p", web(1+n), Down, fmt.Sprint("no route to ", n), "")
+		}
+		for range 3000 {
+			time.Sleep(time.Second)
+			j.Did("p", shop, "weights")
+		}
+		expect(t, j, Query{Server: "web0"}, "web0 in shop draining, by maria: disk|")
+		if got := j.Find(Query{Service: shop.Service, Server: web(9999).Addr}).Outages; len(got) != 1 {
+			t.Errorf("a server that no entry names has the outages %v", got)
+		}
+		time.Sleep(5 * Week)
+		for range 3000 {
+			j.Add("p", Subject{}, "reload", "", "")
+		}
+		if len(d) != maxEntries {
+			t.Errorf("%d records are saved", len(d))
+		}
+	})
+}
+
+func TestARestartLosesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := disk{"7": []byte("damaged")}
+		var j *Journal
+		for _, kind := range []Kind{Down, "up", Down, Down, "up"} {
+			time.Sleep(3 * 24 * time.Hour)
+			j = &Journal{}
+			j.UseKeeper(d)
+			j.Add("p", web(1), kind, "", "")
+		}
+		found := j.Find(Query{Service: shop.Service, Server: web(1).Addr})
+		if o := found.Outages; len(found.Entries) != 5 || found.Revision != 5 || len(o) != 1 || o[0].Until.Sub(o[0].Since) != 6*24*time.Hour || d["7"] != nil {
+			t.Errorf("%+v", found)
+		}
+	})
+}

@@ -1,0 +1,177 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/server"
+)
+
+// orderTarget is a server that an order may be for.
+type orderTarget struct {
+	serverRef
+	key        serverKey
+	mark       model.Mark
+	state      health.State
+	undeclared bool // the policy function selected it, but it does not belong to the service
+}
+
+// orderTargets returns all servers of the loop, and the members that are not declared.
+func (l *policyLoop) orderTargets() (all []orderTarget) {
+	for _, key := range l.services.order {
+		s := l.services.declared[key]
+		for _, srv := range s.servers {
+			all = append(all, orderTarget{l.refOf(s, srv), serverKey{key, srv.Addr()}, srv.Mark(), srv.State(), false})
+		}
+		for _, d := range s.members {
+			if s.serverOrRemoved(d.Addr) == nil {
+				at := l.refOf(s, nil)
+				at.Addr = d.Addr.String()
+				all = append(all, orderTarget{serverRef: at, undeclared: true})
+			}
+		}
+	}
+	return all
+}
+
+// targets returns the servers that the order is for.
+func (o Order) targets(ctx context.Context, loops loopSet) ([]orderTarget, error) {
+	candidates, resolve := (*policyLoop).orderTargets, o.resolve
+	if o.Do == "add" {
+		candidates, resolve = (*policyLoop).serviceTargets, o.resolveNew
+	}
+	all, err := collect(ctx, loops, candidates)
+	if err != nil {
+		return nil, err
+	}
+	return resolve(all)
+}
+
+// resolve returns the servers that the order names. The same address in several services is one server.
+func (o Order) resolve(all []orderTarget) ([]orderTarget, error) {
+	known := slices.DeleteFunc(slices.Clone(all), func(s orderTarget) bool { return !s.IsServer(o.Server) })
+	found := known
+	if o.Service != "" {
+		found = slices.DeleteFunc(slices.Clone(known), func(s orderTarget) bool { return !s.IsService(o.Service) })
+	}
+	belong := slices.DeleteFunc(slices.Clone(found), func(s orderTarget) bool { return s.undeclared })
+	marked := slices.DeleteFunc(slices.Clone(belong), func(s orderTarget) bool { return s.mark.Kind == "" })
+	service := orderTarget.serviceLabel
+	switch {
+	case len(known) == 0:
+		return nil, o.unknownServer(all)
+	case len(found) == 0:
+		return nil, fmt.Errorf("server %s is not in service %q; it is in %s", o.Server, checks.OneLine(o.Service), commaSeparated(names(known, service)))
+	case len(belong) == 0:
+		return nil, fmt.Errorf("server %s is in %s only because the policy function returned it; declare it with real_server, or change the function",
+			o.Server, commaSeparated(names(found, service)))
+	case o.Do != "resume" && !o.All && slices.ContainsFunc(belong, func(s orderTarget) bool { return s.Addr != belong[0].Addr }):
+		return nil, fmt.Errorf("%s stands for several servers: %s; name one by its address and port or with --service, or add --all", o.Server,
+			commaSeparated(names(belong, func(s orderTarget) string { return s.serverLabel() + " in " + s.Name })))
+	case o.Do != "resume":
+		return belong, nil
+	case len(marked) == 0:
+		return nil, fmt.Errorf("server %s is neither drained nor in maintenance in %s; it is %s", o.Server,
+			commaSeparated(names(belong, service)), commaSeparated(names(belong, func(s orderTarget) string { return s.state.String() })))
+	}
+	return marked, nil
+}
+
+func (o Order) unknownServer(all []orderTarget) error {
+	known := names(all, orderTarget.serverLabel)
+	if len(known) == 0 {
+		return fmt.Errorf("unknown server %q: no policy declares any servers", checks.OneLine(o.Server))
+	}
+	return fmt.Errorf("unknown server %q; known servers: %s", checks.OneLine(o.Server), commaSeparated(known))
+}
+
+// serviceTargets returns a target without a server for each service of the loop.
+func (l *policyLoop) serviceTargets() (all []orderTarget) {
+	for key, s := range l.services.declared {
+		all = append(all, orderTarget{serverRef: l.refOf(s, nil), key: serverKey{service: key}})
+	}
+	return all
+}
+
+// resolveNew returns the server that the order adds to one of the services.
+func (o Order) resolveNew(services []orderTarget) ([]orderTarget, error) {
+	found := slices.DeleteFunc(slices.Clone(services), func(s orderTarget) bool { return o.Service != "" && !s.IsService(o.Service) })
+	if len(found) != 1 {
+		return nil, fmt.Errorf("name one virtual server with --service: %s", commaSeparated(names(services, orderTarget.serviceLabel)))
+	}
+	s := &found[0]
+	addr, err := netip.ParseAddrPort(o.Server)
+	if ip, withPort := netip.ParseAddr(o.Server); withPort == nil {
+		addr, err = netip.AddrPortFrom(ip, s.key.service.Addr.Port()), nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf(`want an address such as "192.168.0.1:80", got %q; --name gives it a name`, checks.OneLine(o.Server))
+	}
+	s.key.addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
+	s.Addr = s.key.addr.String()
+	s.Server = cmp.Or(checks.OneLine(o.Name), s.Addr)
+	return found, nil
+}
+
+func commaSeparated(words []string) string { return strings.Join(words, ", ") }
+
+// maxListed is how many names a message lists.
+const maxListed = 20
+
+// serverRef is a server of a service, with the names by which operators can refer to both.
+type serverRef struct {
+	loop *policyLoop
+	journal.Subject
+}
+
+// refOf returns the reference to a server of s.
+func (l *policyLoop) refOf(s *service, srv *server.Server) serverRef {
+	return serverRef{l, s.subject(srv)}
+}
+
+func (r serverRef) serverLabel() string  { return label(r.Addr, r.Server) }
+func (r serverRef) serviceLabel() string { return label(r.Service, r.Name) }
+
+// label returns an address, with its name if that is another text.
+func label(addr, name string) string {
+	if name == "" || name == addr {
+		return addr
+	}
+	return addr + " (" + name + ")"
+}
+
+// collect returns what a function finds in each loop.
+func collect[T any](ctx context.Context, loops loopSet, of func(*policyLoop) []T) (all []T, err error) {
+	for _, l := range loops {
+		if err := l.do(ctx, func() error { all = append(all, of(l)...); return nil }); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// names returns the different names of all, sorted, and at most maxListed of them. An empty one
+// becomes "one without a name".
+func names[T any](all []T, of func(T) string) (found []string) {
+	for _, a := range all {
+		name := of(a)
+		if name == "" {
+			name = "one without a name"
+		}
+		found = append(found, name)
+	}
+	slices.Sort(found)
+	found = slices.Compact(found)
+	if len(found) > maxListed {
+		found = append(found[:maxListed], fmt.Sprintf("and %d more", len(found)-maxListed))
+	}
+	return found
+}

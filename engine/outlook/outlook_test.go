@@ -1,0 +1,92 @@
+package outlook
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"luavs/engine/health"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+var now = time.Unix(1e9, 0)
+
+// service has a server for each of . (up), x (down), X (down, in rotation), 0 (down, with weight 0) and
+// v (draining). S is a sorry server, Q a lost quorum, M makes it a monitor, ? unsettled, ! has a problem.
+func service(name, letters string) status.ServiceStatus {
+	s := status.ServiceStatus{Name: name, Service: "tcp " + name, Settled: true}
+	for i, c := range letters {
+		srv := status.ServerStatus{Name: fmt.Sprint(name, i+1), Addr: fmt.Sprint(i), State: health.StateDown, Reason: "refused", Since: now.Add(-4 * time.Minute)}
+		if weight, isMember := map[rune]int{'.': 1, 'X': 1, 'S': 1, '0': 0}[c]; isMember {
+			s.Members = append(s.Members, status.MemberStatus{Addr: srv.Addr, Weight: weight, Guest: c == 'S'})
+		}
+		switch c {
+		case '.':
+			srv.State = health.StateUp
+		case 'v':
+			srv.State, srv.Reason, srv.Mark = health.StateDraining, "disk", &model.Mark{By: "maria"}
+		case 'Q', 'M', '?', '!', 'S':
+			s.Quorum, s.Problem = map[rune]model.Quorum{'Q': model.QuorumLost}[c], map[rune]string{'!': "no memory"}[c]
+			s.Monitor, s.Settled = c == 'M', c != '?'
+			continue
+		}
+		s.Servers = append(s.Servers, srv)
+	}
+	return s
+}
+
+func site(services ...string) status.Status {
+	p := status.PolicyStatus{Name: "p.lua"}
+	for i, letters := range services {
+		p.Services = append(p.Services, service(string(rune('a'+i)), letters))
+	}
+	return status.Status{Now: now, Policies: []status.PolicyStatus{p}}
+}
+
+func TestVerdicts(t *testing.T) {
+	refused, isolated, failing := site(".x"), site(".."), site(".v")
+	refused.Problems = []string{"p.lua:3: oops\nmore"}
+	isolated.Policies[0].Isolated, isolated.Policies[0].Problem = true, "none for 4s"
+	failing.Policies[0].Failures = []string{"f failed"}
+	for want, s := range map[string]status.Status{
+		"well: All is well. 3 of 3 servers up":                                                      site("..", "."),
+		"well: All is well. 0 of 0 servers up":                                                      site("S"),
+		"well: Starting. The first checks of 1 virtual server are under way":                        site("?"),
+		"hand: a has 1 of 2 servers up. a2 draining for 4m by maria: disk":                          site(".v"),
+		"warn: a has 1 of 3 servers up. a3 down for 4m: refused; a2 draining for 4m by maria: disk": site(".vx"),
+		"warn: 2 virtual servers work, but have trouble. 3 servers down for 4m: refused":            site(".x", ".xx"),
+		"warn: a has 0 of 1 server up. a1 down for 4m: refused":                                     site("xM"),
+		"warn: a has a problem. no memory":                                                          site(".!"),
+		"warn: 1 policy file not applied. p.lua:3: oops":                                            refused,
+		"warn: LuaVS has a problem. p.lua: f failed":                                                failing,
+		"warn: No policy is active. LuaVS runs and changes nothing":                                 {},
+		"bad: b is on its sorry server. b1, b2, b3 and 2 more down for 4m: refused":                 site(".x", "xxxxxS"),
+		"bad: a has no server in rotation. a1 down for 4m: refused":                                 site("0"),
+		"bad: a has no server in rotation. a1 draining for 4m by maria: disk":                       site("v"),
+		"bad: a has lost its quorum. a2 down for 4m: refused":                                       site(".xQ"),
+		"bad: a sends clients to servers that are down. a1 down for 4m: refused":                    site("X"),
+		"bad: Clients of 2 virtual servers are affected. 2 servers down for 4m: refused":            site("x", "xSQ"),
+		"bad: No server responds to this director. none for 4s":                                     isolated,
+	} {
+		v, err := Look(status.StreamOf(s), nil, Query{})
+		if got := fmt.Sprintf("%s: %v", v.Outlook.Condition, v.Outlook); got != want || err != nil {
+			t.Errorf("got  %s, %v\nwant %s", got, err, want)
+		}
+	}
+}
+
+func TestRowsOfAQuery(t *testing.T) {
+	for q, want := range map[Query]string{
+		{Limit: 2}: "fb+4", {Limit: 9}: "fbdace+0", {Limit: 9, Trouble: true}: "fbd+0", {Limit: 2, Sort: "name"}: "ab+4", {Limit: 9, Find: "DISK"}: "d+0",
+	} {
+		v, _ := Look(status.StreamOf(site(".", ".x", ".", ".v", ".", "x")), nil, q)
+		got := ""
+		for _, r := range v.Rows {
+			got += r.Name
+		}
+		if got += fmt.Sprint("+", v.More); got != want || v.Outlook.Totals.Servers != 8 {
+			t.Errorf("%+v: got %s, want %s; %+v", q, got, want, v.Outlook.Totals)
+		}
+	}
+}

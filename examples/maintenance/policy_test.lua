@@ -1,0 +1,10 @@
+test("a file, an agent and missing reports each have their say", function(t)
+  t:load "policy.lua"
+  t:wait "5s"
+  t:expect("www", { "web1", "web2", "web3" })
+  t:file("/etc/luavs/maintenance/web1", "new disk")
+  t:server("web2"):answers { text = "25%" }
+  t:server("web3"):reports "pass" -- for the last time
+  t:wait "31s"
+  t:expect("www", { web1 = 0, web2 = 25, web3 = 0 })
+end)

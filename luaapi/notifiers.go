@@ -1,0 +1,39 @@
+package luaapi
+
+import (
+	"context"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/luaapi/args"
+	"luavs/luaapi/notify"
+)
+
+// declareNotifier takes in a call such as notify.mail {...}.
+func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fields) {
+	ld.requireLoading(L, n.What)
+	ld.noteAll(n.At, f)
+	rt := ld.rt
+	rt.notifiers = append(rt.notifiers, n)
+	ld.jobs = append(ld.jobs, engine.Job{
+		Name: n.String(), Schedule: engine.Every(n.Interval()),
+		Run: func(ctx context.Context) { rt.logEnd(n.String, n.Run(ctx)) },
+	})
+}
+
+// connectNotifiers gives the notifiers their virtual servers, once all are declared.
+func (ld *loader) connectNotifiers() {
+	for _, n := range ld.rt.notifiers {
+		var services []engine.Service
+		for _, d := range ld.services {
+			services = append(services, d.service)
+		}
+		if err := n.Watch(services); err != nil {
+			ld.note(n.At, []string{"services"}, `field "services": %v`, err)
+		}
+	}
+}
+
+// Notifiers returns what the policy tells people with.
+func (p *Policy) Notifiers() []*notify.Notifier { return p.rt.notifiers }

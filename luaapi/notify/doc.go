@@ -1,0 +1,9 @@
+// Package notify is the Lua module notify: it tells people what is wrong, and when that is over.
+//
+// A [Notifier] keeps no queue of events. When things have become quiet, it compares what is wrong now with
+// what it has told, and sends the difference as one message. So ten thousand servers behind a dead switch are
+// one mail, a message that failed is made again from newer facts, and neither a reload nor a restart
+// repeats or loses one.
+//
+// It must not import luaapi, which runs its notifiers.
+package notify

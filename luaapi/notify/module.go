@@ -1,0 +1,99 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/engine/journal"
+	"luavs/luaapi/args"
+	"luavs/luaapi/host"
+	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
+)
+
+// Module returns the module notify. declare gets each notifier, with the table that has its mistakes.
+func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *args.Fields)) *lua.LTable {
+	functions, seen := map[string]lua.LGFunction{}, map[string]int{}
+	for name, read := range map[string]func(*args.Fields, *Notifier) (identity string){
+		"mail": readMail, "webhook": readWebhook, "slack": readSlack, "call": readFunction,
+	} {
+		functions[name] = func(L *lua.LState) int {
+			f := args.Optional(L, 1, "notify."+name)
+			n := &Notifier{
+				What: "notify." + name, At: host.Here(L), host: h, only: f.Strings("services"), resolved: f.Bool("resolved", true),
+				gather: f.Duration("gather", 10*time.Second, time.Second), pause: f.Duration("pause", time.Minute, 0),
+			}
+			id := fmt.Sprintf("%s %08x", n.What, crc32.ChecksumIEEE(fmt.Append(nil, read(f, n), n.only)))
+			seen[id]++
+			n.id = fmt.Sprint(id, " ", seen[id])
+			declare(L, n, f)
+			L.Push(L.NewFunction(n.tell))
+			return 1
+		}
+	}
+	return L.SetFuncs(L.CreateTable(0, len(functions)), functions)
+}
+
+// Watch makes the notifier tell of the services of its policy, or of those that it names.
+func (n *Notifier) Watch(all []engine.Service) error {
+	unknown := slices.Clone(n.only)
+	for _, s := range all {
+		is := journal.Subject{Service: s.Spec.ServiceKey.String(), Name: s.Name}.IsService
+		if unknown = slices.DeleteFunc(unknown, is); len(n.only) == 0 || slices.ContainsFunc(n.only, is) {
+			n.services = append(n.services, s.Spec.ServiceKey)
+		}
+	}
+	if len(unknown) > 0 {
+		return fmt.Errorf("this file declares no virtual server %q", unknown[0])
+	}
+	return nil
+}
+
+// tell is the function that a notifier returns. It takes a text or an event.
+func (n *Notifier) tell(L *lua.LState) int {
+	n.host.RequireActive(L, n.What)
+	event, ok := L.Get(1).(*lua.LUserData)
+	if !ok {
+		n.add(object.ArgText(L, 1, n.What))
+		return 0
+	}
+	line := L.GetField(event, "kind").String()
+	if slices.Contains([]string{"up", "down", "quorum_lost", "quorum_gained", "isolated", "connected"}, line) {
+		return 0 // it tells of these anyway
+	}
+	for _, field := range []string{"service", "server"} {
+		if of := L.GetField(event, field); of != lua.LNil {
+			line += " " + L.GetField(of, "name").String()
+		}
+	}
+	n.add(line + ": " + L.GetField(event, "reason").String())
+	return 0
+}
+
+// readFunction reads notify.call { function(message) ... end }.
+func readFunction(f *args.Fields, n *Notifier) string {
+	items := f.List()
+	if len(items) != 1 || items[0].Type() != lua.LTFunction {
+		f.Mistake("", "want one function, as in notify.call { function(message) print(message.subject) end }")
+		return ""
+	}
+	policy := vm.Of(f.State())
+	policy.Hold(n, items[0])
+	n.send = func(ctx context.Context, m Message) error {
+		return policy.Do(ctx, func(L *lua.LState) error {
+			results, err := vm.Call(L, items[0].(*lua.LFunction), object.View(L, "message", m))
+			if len(results) > 1 && lua.LVIsFalse(results[0]) {
+				return errors.New(results[1].String())
+			}
+			return err
+		})
+	}
+	return ""
+}

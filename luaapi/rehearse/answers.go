@@ -1,0 +1,121 @@
+package rehearse
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/check"
+	"luavs/luaapi"
+	"luavs/luaapi/args"
+	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
+)
+
+// argReply reads an answer: a table, or "hangs" or "refuses".
+func (t *test) argReply(L *lua.LState, n int, what string) check.Reply {
+	if reach, ok := map[lua.LValue]check.Reach{lua.LString("hangs"): check.Hangs, lua.LString("refuses"): check.Refuses}[L.Get(n)]; ok {
+		return check.Reply{Reach: reach}
+	}
+	f := args.Optional(L, n, what)
+	a := check.Reply{
+		Status: f.Int("status", 0, 100, 599), Text: f.String("text", ""), Code: f.Int("code", 0, 0, 255), After: f.Duration("after", 0, 0),
+	}
+	if f.Has("body") {
+		a.Body = new(f.String("body", ""))
+	}
+	if f.Has("headers") {
+		a.Header = http.Header{}
+		for name, value := range f.StringMap("headers") {
+			a.Header.Set(name, value)
+		}
+	}
+	if f.Has("records") {
+		a.Records = append([]string{}, f.Strings("records")...)
+	}
+	if f.Has("expires") {
+		t.start()
+		a.Expires = time.Now().Add(f.Duration("expires", 0, 0))
+	}
+	f.Raise()
+	return a
+}
+
+// argPattern reads the name of a call, and parts of its fields.
+func argPattern(L *lua.LState, what string) call {
+	c := call{object.ArgText(L, 2, what), map[string]string{}}
+	if !slices.Contains(callNames(), c.name) {
+		L.RaiseError("%s: unknown call %q%s; there are %s", what, c.name, args.Hint(c.name, callNames()), strings.Join(callNames(), ", "))
+	}
+	f := args.Optional(L, 3, what)
+	for _, field := range fieldsOf(c.name) {
+		c.fields[field] = f.String(field, "")
+	}
+	f.Raise()
+	return c
+}
+
+// addRule implements t:answer(CALL, FIELDS, ANSWER or function).
+func addRule(L *lua.LState, t *test) int {
+	r := rule{pattern: argPattern(L, "t:answer")}
+	if f, ok := L.Get(4).(*lua.LFunction); ok {
+		r.answer = t.answerBy(vm.Of(L), f)
+	} else {
+		a := t.argReply(L, 4, "t:answer")
+		r.answer = func(context.Context, call) check.Reply { return a }
+	}
+	t.locked(func() { t.rules = append(t.rules, r) })
+	return 0
+}
+
+func (t *test) answerBy(script *vm.VM, f *lua.LFunction) func(context.Context, call) check.Reply {
+	return func(_ context.Context, c call) (a check.Reply) {
+		err := script.Do(context.Background(), func(L *lua.LState) error {
+			_, err := vm.Call(L, L.NewFunction(func(L *lua.LState) int {
+				fields := L.NewTable()
+				for name, value := range c.fields {
+					fields.RawSetString(name, lua.LString(value))
+				}
+				L.Push(f)
+				L.Push(fields)
+				L.Call(1, 1)
+				a = t.argReply(L, 1, "the function of t:answer")
+				return 0
+			}))
+			return err
+		})
+		if err != nil {
+			t.fault(err.Error())
+		}
+		return a
+	}
+}
+
+// setList implements t:source(NAME, SERVERS or nil, REASON).
+func setList(L *lua.LState, t *test) int {
+	const what = "t:source"
+	l := list{source: object.ArgText(L, 2, what)}
+	if L.Get(3) == lua.LNil {
+		l.err = errors.New(object.TextOr(L, 4, what, "the test has it fail"))
+	} else {
+		var err error
+		l.members, err = luaapi.ReadMembers(L, L.CheckTable(3))
+		raise(L, what, err)
+	}
+	t.locked(func() { t.lists = append(t.lists, l) })
+	return 0
+}
+
+// noteUnusedLists fails a test that names a source that no policy has.
+func (t *test) noteUnusedLists() {
+	for _, l := range t.lists {
+		if !slices.ContainsFunc(t.sources, func(name string) bool { return strings.Contains(name, l.source) }) {
+			t.fault("t:source: no source has " + l.source + " in its name; the policy has: " + strings.Join(t.sources, ", "))
+		}
+	}
+}

@@ -1,0 +1,169 @@
+package rehearse
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"luavs/checks/check"
+	"luavs/checks/regularfile"
+	"luavs/engine"
+	"luavs/engine/state"
+	"luavs/ipvs"
+	"luavs/luaapi"
+	"luavs/luaapi/host"
+	"luavs/luaapi/syntax"
+	"luavs/luaapi/vm"
+)
+
+// A daemon is LuaVS in a world. Only the goroutine of the story calls its methods, but for reportFor.
+type daemon struct {
+	world
+	kernel  *kernel
+	root    string // stands for /
+	options luaapi.Options
+	saved   savedState
+	texts   map[string][]byte // of the policies, by path
+	sources []string          // their names
+
+	// While it runs:
+	engine    *engine.Engine
+	policies  map[string]*luaapi.Policy
+	ctx       context.Context
+	end       func()
+	tasks     sync.WaitGroup
+	reporting sync.Map // by reporter
+}
+
+func newDaemon(root string) *daemon {
+	d := &daemon{root: root, texts: map[string][]byte{}}
+	d.servers, d.known, d.env = map[netip.AddrPort]behaviour{}, map[netip.AddrPort]string{}, map[string]string{}
+	d.kernel = &kernel{Memory: ipvs.NewMemory(), timeline: &d.timeline}
+	d.options = luaapi.Options{
+		Kernel: d.kernel, Log: slog.New(&d.timeline), Store: state.Volatile(), VM: vm.Options{Seed: 1},
+		Allow: host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, AnyEnv: true},
+		World: &host.World{HTTP: &d.world, Dial: d.dial, Call: d.call, Env: d.variable, Root: root},
+		Full:  func(why error) { d.fault(why.Error()) },
+		Failed: func(what string, err error) {
+			if _, ofCode := errors.AsType[*vm.Error](err); ofCode || !strings.HasPrefix(what, "notify.") { // a notifier tries again
+				d.fault(what + ": " + err.Error())
+			}
+		},
+	}
+	return d
+}
+
+// begin sets the clock, which then is at the start of the year 2000, and the time zone.
+func (d *daemon) begin(at time.Time) {
+	time.Local = at.Location()
+	time.Sleep(time.Until(at))
+	d.timeline.mu.Lock()
+	defer d.timeline.mu.Unlock()
+	d.began = at
+}
+
+func readText(path string) ([]byte, error) { return regularfile.Read(path, syntax.MaxSize) }
+
+// load makes the present texts of some policies active, and starts the engine if it does not run.
+func (d *daemon) load(paths ...string) error {
+	if d.engine == nil {
+		d.engine, d.policies = engine.New(d.kernel, d.options.Log), map[string]*luaapi.Policy{}
+		d.ctx, d.end = context.WithCancel(context.Background())
+		d.engine.Rehearse()
+		d.engine.UseKeeper(&d.saved)
+		d.tasks.Go(func() { d.engine.Run(d.ctx) })
+	}
+	defer pass(0)
+	d.engine.Hold()
+	for _, path := range paths {
+		p, err := luaapi.Load(d.ctx, path, d.texts[path], d.options)
+		if err != nil {
+			return err
+		}
+		if err := d.engine.Load(d.ctx, d.simulate(p.Config())); err != nil {
+			return errors.Join(err, p.Close(d.ctx))
+		}
+		if old := d.policies[path]; old != nil {
+			old.Close(d.ctx)
+		}
+		d.policies[path] = p
+	}
+	return d.engine.Release(d.ctx)
+}
+
+func (d *daemon) paths() []string { return slices.Sorted(maps.Keys(d.texts)) }
+
+// stop ends the daemon as SIGTERM does.
+func (d *daemon) stop() {
+	if d.engine == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(d.ctx, time.Second)
+	defer cancel()
+	for _, p := range d.policies {
+		p.Stop(ctx)
+	}
+	d.end()
+	for _, p := range d.policies {
+		p.Close(context.Background())
+	}
+	d.tasks.Wait()
+	d.engine = nil
+	d.reporting.Clear()
+}
+
+type reporter struct {
+	engine.Report
+	every time.Duration
+}
+
+// reportFor sends reports to a check.ttl while its server is well, and the story sends none itself.
+func (d *daemon) reportFor(r engine.Report, every time.Duration) {
+	addr, err := netip.ParseAddrPort(r.Server)
+	if _, begun := d.reporting.LoadOrStore(reporter{r, every}, true); begun || err != nil {
+		return
+	}
+	d.tasks.Go(func() {
+		for pause := time.Millisecond; (check.Reply{After: pause}).Await(d.ctx) == nil; pause = every {
+			if b := d.at(addr); b.Reach == check.Answers && b.fails == "" && !b.reports {
+				d.engine.Report(d.ctx, r) // it fails if the server is gone
+			}
+		}
+	})
+}
+
+// services returns the status of all virtual servers.
+func (d *daemon) services() (all []engine.ServiceStatus) {
+	if d.engine == nil {
+		return nil
+	}
+	status, _ := d.engine.Status(d.ctx) // it runs
+	for _, p := range status.Policies {
+		all = append(all, p.Services...)
+	}
+	return all
+}
+
+// savedState is the state directory.
+type savedState struct{ sync.Map }
+
+func (s *savedState) Keep(key ipvs.ServiceKey, k *engine.Kept) { s.Store(key, k) }
+func (s *savedState) Sync(context.Context) error               { return nil }
+
+func (s *savedState) Recall() map[ipvs.ServiceKey]*engine.Kept {
+	all := map[ipvs.ServiceKey]*engine.Kept{}
+	for key, value := range s.Range {
+		if k := value.(*engine.Kept); k != nil {
+			onDisk := *k
+			onDisk.QuorumTold = false
+			all[key.(ipvs.ServiceKey)] = &onDisk
+		}
+	}
+	return all
+}

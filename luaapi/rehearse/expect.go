@@ -1,0 +1,202 @@
+package rehearse
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"net/netip"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/engine/journal"
+	"luavs/engine/outlook"
+	"luavs/engine/sorrypage"
+	"luavs/ipvs"
+	"luavs/luaapi/args"
+	"luavs/luaapi/object"
+)
+
+// findService returns the virtual server with a name or an address, or else such a service in the kernel.
+func (d *daemon) findService(name string) (s engine.ServiceStatus, key ipvs.ServiceKey, err error) {
+	all := d.services()
+	table, _ := d.kernel.Table() // memory does not fail
+	for _, e := range table {
+		all = append(all, engine.ServiceStatus{Service: e.ServiceKey.String(), Name: e.ServiceKey.String()})
+	}
+	var names []string
+	for _, s := range all {
+		if names = append(names, s.Name); !(journal.Subject{Service: s.Service, Name: s.Name}).IsService(name) {
+			continue
+		}
+		if key, err = ipvs.ParseServiceKey(s.Service); s.Monitor {
+			err = errors.New("a monitor has no servers in rotation; look at t:server(NAME).state")
+		}
+		return s, key, err
+	}
+	if len(d.texts) == 0 {
+		return s, key, errNoPolicy
+	}
+	return s, key, fmt.Errorf("unknown virtual server %q; there are %s", name, strings.Join(names[:min(20, len(names))], ", "))
+}
+
+// anyWeight stands for all weights above 0.
+const anyWeight = -1
+
+// expectServers implements t:expect(SERVICE, { "a", b = 0 } [, { within = }]).
+func expectServers(L *lua.LState, t *test) int {
+	const what = "t:expect"
+	name, want := object.ArgText(L, 2, what), map[string]int{}
+	L.CheckTable(3).ForEach(func(k, v lua.LValue) {
+		if weight, ok := args.Whole(v, 0, math.MaxInt32); ok && k.Type() == lua.LTString {
+			want[k.String()] = weight
+		} else if k.Type() == lua.LTNumber && v.Type() == lua.LTString {
+			want[v.String()] = anyWeight
+		} else {
+			L.RaiseError(`%s: want servers such as { "web1", web2 = 0 }, got %s`, what, args.Show(v))
+		}
+	})
+	f := args.Optional(L, 4, what)
+	within := f.Duration("within", 0, 0)
+	f.Raise()
+	return t.do(L, what, func() error {
+		for end := time.Now().Add(within); ; pass(min(100*time.Millisecond, time.Until(end))) {
+			s, key, err := t.findService(name)
+			if err != nil {
+				return err
+			}
+			table, equal := t.compare(s, key, want)
+			if equal {
+				return nil
+			}
+			if !time.Now().Before(end) {
+				t.detail = table
+				return fmt.Errorf("%s differs after %v (- missing, + not wanted, ! another weight)", name, t.played())
+			}
+		}
+	})
+}
+
+// compare returns a table of the servers of a service: what is wanted, what the kernel has, and why.
+func (d *daemon) compare(s engine.ServiceStatus, key ipvs.ServiceKey, want map[string]int) (table string, equal bool) {
+	want, equal = maps.Clone(want), true
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, srv := range d.standings(s, key) {
+		as := srv.addr
+		if _, byName := want[srv.name]; byName {
+			as = srv.name
+		}
+		wanted, listed := want[as]
+		delete(want, as)
+		mark := " "
+		switch {
+		case !listed && srv.weight > 0:
+			mark = "+"
+		case listed && (!srv.inTable || wanted == anyWeight && srv.weight == 0):
+			mark = "-"
+		case listed && wanted != anyWeight && wanted != srv.weight:
+			mark, srv.why = "!", fmt.Sprintf("want weight %d; %s", wanted, srv.why)
+		}
+		equal = equal && mark == " "
+		fmt.Fprintf(w, "%s %v\n", mark, srv)
+	}
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		fmt.Fprintf(w, "- %v\n", standing{addr: name, why: "no server of " + s.Name})
+	}
+	w.Flush()
+	return b.String(), equal && len(want) == 0
+}
+
+// A standing is a server as the kernel and the engine have it.
+type standing struct {
+	name, addr, why string
+	inTable         bool
+	weight          int
+}
+
+func (s standing) String() string {
+	place := "not in the table"
+	if s.inTable {
+		place = fmt.Sprint("weight ", s.weight)
+	}
+	return fmt.Sprintf("%s\t%s\t%s", cmp.Or(s.name, s.addr), place, s.why)
+}
+
+func (d *daemon) standings(s engine.ServiceStatus, key ipvs.ServiceKey) (all []standing) {
+	weights := map[netip.AddrPort]int{}
+	for _, dest := range d.kernel.destinations(key) {
+		weights[dest.Addr] = dest.Weight
+	}
+	for _, srv := range s.Servers {
+		addr, _ := netip.ParseAddrPort(srv.Addr)
+		weight, inTable := weights[addr]
+		delete(weights, addr)
+		why := strings.TrimSuffix(fmt.Sprintf("%v for %s: %s", srv.State, outlook.Age(time.Since(srv.Since)), srv.Reason), ": ")
+		if srv.Since.IsZero() {
+			why = "not checked yet"
+		}
+		all = append(all, standing{srv.Name, srv.Addr, why, inTable, weight})
+	}
+	for _, addr := range slices.SortedFunc(maps.Keys(weights), netip.AddrPort.Compare) {
+		other := standing{addr: addr.String(), inTable: true, weight: weights[addr], why: "not checked"}
+		if d.locked(func() { other.name = d.known[addr] }); addr == sorrypage.Destination(key).Addr {
+			other.name = "sorry page"
+		}
+		all = append(all, other)
+	}
+	return all
+}
+
+func neverEmpty(L *lua.LState, t *test) int {
+	s, key, err := t.findService(object.ArgText(L, 2, "t:never_empty"))
+	if err == nil && !t.kernel.serves(key) {
+		err = fmt.Errorf("%s has no server in rotation now; after t:load, its checks need a t:wait", s.Name)
+	}
+	t.kernel.neverEmpty.Store(key, s.Name)
+	return raise(L, "t:never_empty", err)
+}
+
+// expectCalled implements t:expect_called(CALL [, FIELDS [, TIMES]]).
+func expectCalled(L *lua.LState, t *test) int {
+	pattern, times := argPattern(L, "t:expect_called"), L.OptInt(4, -1)
+	var calls []call
+	t.locked(func() { calls = slices.Clone(t.calls) })
+	calls = slices.DeleteFunc(calls, func(c call) bool { return c.name != pattern.name })
+	got := len(slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return !c.matches(pattern) }))
+	if got == times || times < 0 && got > 0 {
+		return 0
+	}
+	for _, c := range calls[max(0, len(calls)-10):] {
+		t.detail += fmt.Sprintf("got %.400v\n", c)
+	}
+	want := "1 or more"
+	if times >= 0 {
+		want = fmt.Sprint(times)
+	}
+	return raise(L, "t:expect_called", fmt.Errorf("%s of %v after %v, want %s", outlook.Count(got, "call"), pattern, t.played(), want))
+}
+
+func expectLogged(L *lua.LState, t *test) int {
+	text := object.ArgText(L, 2, "t:expect_logged")
+	if !slices.ContainsFunc(t.all(), func(line string) bool {
+		_, line, _ = strings.Cut(strings.TrimSpace(line), "  ")
+		return strings.Contains(line, text) && !strings.HasPrefix(line, "test: ") && !strings.HasPrefix(line, "call ")
+	}) {
+		L.RaiseError("t:expect_logged: no line of the log has %q", text)
+	}
+	return 0
+}
+
+func expectError(L *lua.LState, t *test) int {
+	if text := object.ArgText(L, 2, "t:expect_error"); !t.excuse(text) {
+		L.RaiseError("t:expect_error: no function of the policy has failed with %q", text)
+	}
+	return 0
+}

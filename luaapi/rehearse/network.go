@@ -1,0 +1,110 @@
+package rehearse
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"luavs/checks/check"
+)
+
+// RoundTrip answers a request of the module http.
+func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
+	var body []byte
+	if r.Body != nil {
+		body, _ = io.ReadAll(r.Body) // it is in memory
+		r.Body.Close()
+	}
+	to := net.JoinHostPort(r.URL.Hostname(), cmp.Or(r.URL.Port(), map[string]string{"http": "80", "https": "443"}[r.URL.Scheme]))
+	a, err := w.call(r.Context(), "http."+strings.ToLower(r.Method), map[string]string{"url": r.URL.String(), "body": string(body), "addr": to})
+	if err == nil && r.URL.Scheme == "https" {
+		err = a.Expired()
+	}
+	if err != nil {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
+	}
+	text := strings.NewReader(*cmp.Or(a.Body, new("")))
+	return &http.Response{StatusCode: cmp.Or(a.Status, http.StatusOK), Header: a.Header, Body: io.NopCloser(text), Request: r}, nil
+}
+
+// A conn is the policy's end of a simulated connection.
+type conn struct {
+	net.Conn
+	reply check.Reply
+	sent  func(data string)
+	end   func()
+}
+
+func (c conn) Handshake() error { return c.reply.Expired() }
+
+func (c conn) Write(data []byte) (int, error) {
+	c.sent(string(data))
+	return len(data), nil
+}
+
+func (c conn) Close() error {
+	c.end()
+	return c.Conn.Close()
+}
+
+// maxUnread is how many texts of a server wait for the policy; further ones are lost.
+const maxUnread = 64
+
+// dial implements [host.World.Dial]. Over TCP the server sends its text at once, and over UDP for each
+// datagram. Rules for what the policy sends add more.
+func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+	a, err := w.reply(ctx, call{network + ".connect", map[string]string{"addr": addr}}, addr)
+	if err == nil && (a.Reach == check.Refuses || a.Reach == check.Dead && network == "tcp") {
+		err = a.Await(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	ctx, end := context.WithCancel(context.WithoutCancel(ctx))
+	ours, theirs := net.Pipe()
+	replies := make(chan check.Reply, maxUnread)
+	if network == "tcp" {
+		replies <- a
+	}
+	go speak(ctx, theirs, replies, network == "tcp")
+	return conn{ours, a, func(data string) {
+		next, ok := w.byRule(ctx, call{network + ".send", map[string]string{"addr": addr, "data": data}})
+		if !ok && network == "udp" {
+			next = a
+		}
+		select {
+		case replies <- next:
+		default:
+		}
+	}, end}, nil
+}
+
+// linger is how long a server waits for more after it has said all, before it closes the connection.
+const linger = 100 * time.Millisecond
+
+func speak(ctx context.Context, to net.Conn, replies <-chan check.Reply, closes bool) {
+	defer to.Close()
+	var idle <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-idle:
+			return
+		case a := <-replies:
+			if a.Await(ctx) != nil {
+				return
+			}
+			if a.Text == "" {
+				continue
+			}
+			if io.WriteString(to, a.Text); closes {
+				idle = time.After(linger)
+			}
+		}
+	}
+}

@@ -1,0 +1,160 @@
+package rehearse
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine"
+	"luavs/engine/source"
+	"luavs/luaapi"
+	"luavs/luaapi/vm"
+)
+
+// lookEvery is how often files are read: nothing may wait for the system to tell of a change.
+const lookEvery = time.Second
+
+// simulate makes a config ask the world instead of the network.
+func (d *daemon) simulate(c engine.Config) engine.Config {
+	for i := range c.Jobs {
+		c.Jobs[i].Files = nil
+	}
+	for i := range c.Services {
+		s := &c.Services[i]
+		for i := range s.Servers {
+			s.Servers[i] = d.simulateServer(s.Servers[i], s)
+		}
+		for i := range s.Sources {
+			d.simulateSource(&s.Sources[i])
+		}
+		join := s.Join
+		s.Join = func(m engine.Member) (engine.Server, error) {
+			server, err := join(m)
+			return d.simulateServer(server, s), err
+		}
+		if s.Decider != nil {
+			s.Decider = watchedDecider{s.Decider, &d.timeline}
+		}
+	}
+	return c
+}
+
+func (d *daemon) simulateServer(s engine.Server, of *engine.Service) engine.Server {
+	d.locked(func() { d.known[s.Destination.Addr] = s.Name })
+	s.Checks = slices.Clone(s.Checks)
+	for i := range s.Checks {
+		c := &s.Checks[i]
+		c.Jitter = 0 // a story has the same end each time
+		switch real := c.Probe.(type) {
+		case checks.TTL:
+			name, limit := real.Awaits()
+			d.reportFor(engine.Report{Server: s.Destination.Addr.String(), Service: of.Spec.ServiceKey.String(), Check: name, Outcome: "pass"}, limit/2)
+		case checks.File:
+			c.Probe, c.Schedule = fileProbe{real, d.root}, engine.Every(lookEvery)
+		default:
+			c.Probe = &probe{*c, &d.world}
+		}
+	}
+	return s
+}
+
+// A probe is a check of a simulated server.
+type probe struct {
+	real  engine.Check
+	world *world
+}
+
+func (p *probe) Asks(server netip.AddrPort) netip.AddrPort { return p.real.Target(server) }
+
+func (p *probe) Check(ctx context.Context, t checks.Target) checks.Result {
+	addr := p.Asks(t.Addr)
+	if p.real.ViaService {
+		addr = t.Addr
+	}
+	b := p.world.at(addr)
+	if _, isAgent := p.real.Probe.(checks.Agent); b.fails != "" && strings.Contains(p.real.ID, b.only) && (!isAgent || b.only != "") {
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: b.fails}
+	}
+	if luaapi.IsScript(p.real.Probe) {
+		run, giveUp := context.WithCancel(ctx)
+		defer giveUp()
+		if r := p.real.Probe.Check(context.WithValue(run, unansweredKey{}, giveUp), t); run.Err() == nil || ctx.Err() != nil {
+			return r
+		}
+	}
+	return checks.Simulate(ctx, p.real.Probe, t, b.Reply)
+}
+
+// A fileProbe is check.file in the files of the story.
+type fileProbe struct {
+	real checks.File
+	root string
+}
+
+// Files tells the engine that the check says nothing about the network.
+func (fileProbe) Files(checks.Target) []string { return nil }
+
+func (p fileProbe) Check(ctx context.Context, t checks.Target) checks.Result {
+	if p.real.Path = p.root + p.real.Path; p.real.Folder != "" {
+		p.real.Folder = p.root + p.real.Folder
+	}
+	r := p.real.Check(ctx, t)
+	r.Reason = strings.ReplaceAll(r.Reason, p.root, "")
+	return r
+}
+
+// A list is what the story says a source returns.
+type list struct {
+	source  string // part of its name
+	members []engine.Member
+	err     error
+}
+
+type sourceFunc func(context.Context) (engine.Listing, error)
+
+func (f sourceFunc) List(ctx context.Context) (engine.Listing, error) { return f(ctx) }
+
+func (d *daemon) simulateSource(s *engine.Discovery) {
+	real, name, isScript := s.Source, s.ID, s.ByPlace
+	file, isFile := real.(source.PrivateFile)
+	if isFile {
+		file.Path = d.root + file.Path
+		real, s.Every = file, lookEvery
+	}
+	d.sources = append(d.sources, name)
+	s.Source = sourceFunc(func(ctx context.Context) (engine.Listing, error) {
+		var lists []list
+		d.locked(func() { lists = d.lists })
+		for _, l := range slices.Backward(lists) {
+			if strings.Contains(name, l.source) {
+				return engine.Listing{Members: l.members}, l.err
+			}
+		}
+		if !isFile && !isScript {
+			return engine.Listing{}, errors.New("not asked in a rehearsal; in a test, t:source says what it lists")
+		}
+		found, err := real.List(ctx)
+		if _, ofCode := errors.AsType[*vm.Error](err); ofCode && ctx.Err() == nil {
+			d.fault("source " + name + ": " + err.Error())
+		}
+		return found, err
+	})
+}
+
+// A watchedDecider is a policy function whose errors fail the test.
+type watchedDecider struct {
+	engine.Decider
+	timeline *timeline
+}
+
+func (d watchedDecider) Decide(ctx context.Context, v *engine.ServiceView) (engine.Decision, error) {
+	decision, err := d.Decider.Decide(ctx, v)
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
+		d.timeline.fault("policy function of " + v.Name + ": " + err.Error())
+	}
+	return decision, err
+}

@@ -1,0 +1,147 @@
+package rehearse
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/check"
+	"luavs/engine"
+	"luavs/engine/source"
+	"luavs/luaapi/args"
+	"luavs/luaapi/object"
+)
+
+// simulated is what t:server returns: all servers with a name or an address.
+type simulated struct {
+	*test
+	name  string
+	addrs []netip.AddrPort
+}
+
+// resolve returns the addresses of servers with a name. An address is accepted if a real server is on its
+// machine, or if there is none yet.
+func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	given, notAddr := source.ParseAddr(name)
+	if notAddr == nil && len(w.known) == 0 {
+		return []netip.AddrPort{given}, nil
+	}
+	for addr, known := range w.known {
+		if addr.Addr() == given.Addr() {
+			return []netip.AddrPort{given}, nil
+		}
+		if known == name {
+			found = append(found, addr)
+		}
+	}
+	if names := slices.Compact(slices.Sorted(maps.Values(w.known))); len(names) == 0 {
+		err = fmt.Errorf("unknown server %q: before t:load, only addresses are known", name)
+	} else if len(found) == 0 {
+		err = fmt.Errorf("unknown server %q%s; there are %s", name, args.Hint(name, names), strings.Join(names[:min(20, len(names))], ", "))
+	}
+	return found, err
+}
+
+func findServer(L *lua.LState, t *test) int {
+	name := object.ArgText(L, 2, "t:server")
+	addrs, err := t.resolve(name)
+	raise(L, "t:server", err)
+	L.Push(t.objects.Object(L, simulated{t, name, addrs}))
+	return 1
+}
+
+func serverClass() object.Class[simulated] {
+	methods := map[string]func(*lua.LState, simulated) int{
+		"answers": func(L *lua.LState, s simulated) int {
+			return s.become("answers", behaviour{Reply: s.argReply(L, 2, "answers"), spoken: true})
+		},
+		"fails": func(L *lua.LState, s simulated) int {
+			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "the test has it fail"), only: object.TextOr(L, 3, "fails", "")})
+		},
+		"connections": setConnections, "reports": sendReport,
+	}
+	for name, reach := range map[string]check.Reach{"recovers": check.Answers, "hangs": check.Hangs, "refuses": check.Refuses, "dies": check.Dead} {
+		methods[name] = func(_ *lua.LState, s simulated) int {
+			return s.become(name, behaviour{Reply: check.Reply{Reach: reach}})
+		}
+	}
+	for _, do := range []string{"drain", "maintenance", "resume"} {
+		methods[do] = func(L *lua.LState, s simulated) int {
+			o := engine.Order{Do: do, Server: s.name, Why: object.TextOr(L, 2, do, ""), All: true}
+			return s.command(L, do, func() error { _, err := s.engine.Order(s.ctx, o); return err })
+		}
+	}
+	return object.Class[simulated]{
+		Name: "server", Methods: methods, Print: func(s simulated) string { return s.name },
+		Fields: map[string]func(*lua.LState, simulated) lua.LValue{"state": stateOf},
+	}
+}
+
+func (s simulated) become(what string, b behaviour) int {
+	s.add("test: %s %s", s.name, what)
+	for _, addr := range s.addrs {
+		s.behave(addr, b)
+	}
+	return 0
+}
+
+func (s simulated) is(addr netip.AddrPort) bool {
+	return slices.Contains(s.addrs, addr) || slices.Contains(s.addrs, netip.AddrPortFrom(addr.Addr(), 0))
+}
+
+// command does what an operator would with luavs.
+func (s simulated) command(L *lua.LState, what string, send func() error) int {
+	return s.do(L, what, func() error {
+		if s.engine == nil {
+			return errNoPolicy
+		}
+		defer pass(0)
+		return send()
+	})
+}
+
+func sendReport(L *lua.LState, s simulated) int {
+	r := engine.Report{Server: s.name, Outcome: object.ArgText(L, 2, "reports")}
+	f := args.Optional(L, 3, "reports")
+	r.Text, r.Weight, r.Check = f.String("text", ""), f.String("weight", ""), f.String("check", "")
+	f.Raise()
+	b := s.at(s.addrs[0])
+	b.reports = true
+	s.become("reports "+r.Outcome, b)
+	return s.command(L, "reports", func() error { _, err := s.engine.Report(s.ctx, r); return err })
+}
+
+func setConnections(L *lua.LState, s simulated) int {
+	active, inactive, found := uint32(max(0, L.CheckInt(2))), uint32(max(0, L.OptInt(3, 0))), false
+	table, _ := s.kernel.Table() // memory does not fail
+	for _, e := range table {
+		for _, d := range e.Destinations {
+			if s.is(d.Addr) {
+				found = s.kernel.SetConnections(e.ServiceKey, d.Addr, active, inactive) == nil
+			}
+		}
+	}
+	if !found && active+inactive > 0 {
+		L.RaiseError(`connections: %s is not in the IPVS table; after t:load, its checks need a t:wait`, s.name)
+	}
+	s.add("test: %s has %d connections", s.name, active)
+	return 0
+}
+
+// stateOf returns the state of the server in the first virtual server or monitor that has it.
+func stateOf(_ *lua.LState, s simulated) lua.LValue {
+	for _, service := range s.services() {
+		for _, srv := range service.Servers {
+			if addr, _ := netip.ParseAddrPort(srv.Addr); s.is(addr) {
+				return lua.LString(srv.State.String())
+			}
+		}
+	}
+	return lua.LNil
+}

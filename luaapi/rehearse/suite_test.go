@@ -1,0 +1,115 @@
+package rehearse
+
+import (
+	"encoding/xml"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func runFile(t *testing.T, path string) (results []Result) {
+	t.Helper()
+	s, err := Open(path, 5*time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range s.Names {
+		results = append(results, s.Run(name))
+	}
+	return results
+}
+
+func read(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// fromDocs returns a test file beside the policy of docs/testing.md, with the page's tests or with others.
+func fromDocs(t *testing.T, tests string) string {
+	blocks := regexp.MustCompile("(?s)```lua\n(.*?)```").FindAllStringSubmatch(read(t, "../../docs/testing.md"), -1)
+	if tests == "" {
+		for _, block := range blocks[1:] {
+			tests += block[1]
+		}
+	}
+	dir := t.TempDir()
+	os.WriteFile(dir+"/web.lua", []byte(blocks[0][1]), 0o644)
+	os.WriteFile(dir+"/web_test.lua", []byte(tests), 0o644)
+	return dir + "/web_test.lua"
+}
+
+func TestStoriesPass(t *testing.T) {
+	files, _ := filepath.Glob("testdata/*_test.lua")
+	examples, _ := filepath.Glob("../../examples/*/policy.lua")
+	for _, policy := range examples {
+		files = append(files, strings.Replace(policy, ".lua", "_test.lua", 1))
+	}
+	for _, file := range append(files, fromDocs(t, "")) {
+		for _, r := range runFile(t, file) {
+			if r.Err != nil {
+				t.Errorf("%s: %s\n%s", file, r.Name, r.Report(false))
+			}
+		}
+	}
+}
+
+func TestStoriesThatMustFail(t *testing.T) {
+	var all []Result
+	for story, want := range map[string]string{
+		`t:server("web1"):answers { status = 404 } t:wait "9s" t:expect("web", { "web1" })`: `(?s)web_test.lua:2: t:expect: web differs after 14s.*- web1 +not in the table +down for .s: status 404.*\+ web2 .*server down`,
+		`t:expect("web", { "web1", web2 = 3 }, { within = "1m" })`:                          `! web2 +weight 1 +want weight 3`,
+		`t:expect("web", { "web1", "web2", "web3" })`:                                       `- web3 .*no server of web`,
+		`t:expect("wbe", {})`:                                                 `unknown virtual server "wbe"; there are web`,
+		`t:server "wbe1"`:                                                     `did you mean "web1"`,
+		`t:server "192.168.0.11:80"`:                                          `unknown server`,
+		`t:server("web1"):answers { stauts = 1 }`:                             `did you mean "status"`,
+		`t:expect_called("http.psot", {}, 0)`:                                 `did you mean "http.post"`,
+		`t:expect_called("http.post", { uri = "" }, 0)`:                       `did you mean "url"`,
+		`t:expect_called "http.post"`:                                         `0 calls of http.post after 5s, want 1 or more`,
+		`t:server("web1"):hangs() t:expect_logged "hangs"`:                    `no line of the log`,
+		`t:expect_error "oops"`:                                               `no function of the policy has failed`,
+		`t:source("dns", {})`:                                                 `no source has dns`,
+		`t:edit("web", "x")`:                                                  `times, want once`,
+		`t:edit("path =", "pth =")`:                                           `(?s)the policy has mistakes.*web.lua:3: .*"pth"`,
+		`t:edit('on("quorum', [[after('1s', error) on("quorum]]) t:wait "2s"`: `after .*web.lua`,
+		`t:edit('on("quorum', [[on('stop', function() error 'late' end) on("quorum]])`:  `late`,
+		`t:edit("policy.standard", "function() error 'oops' end, --")`:                  `policy function of web: .*oops`,
+		`t:never_empty "web" t:edit("policy.standard", "function() return {} end, --")`: `web had no server in rotation`,
+		`t:answer("http.get", {}, function() t:wait(1) end) http.get "http://a/"`:       `only the test function itself`,
+		`assert(http.get "http://127.0.0.1:1/<")`:                                       `no t:answer for http.get`,
+		`while true do end`: `without waiting`,
+	} {
+		r := runFile(t, fromDocs(t, "test('it', function(t) t:load 'web.lua' t:wait '5s'\n"+story+"\nend)"))[0]
+		if all = append(all, r); r.Err == nil || !regexp.MustCompile(want).MatchString(r.Report(false)) || strings.Contains(r.Err.Error(), "stuck") {
+			t.Errorf("%s\nwant %s, got\n%s", story, want, r.Report(false))
+		}
+	}
+	var junit struct {
+		Failures []string `xml:"testsuite>testcase>failure"`
+	}
+	if err := xml.Unmarshal(JUnit(append(all, Result{Name: "<\x00\xff"})), &junit); err != nil || len(junit.Failures) != len(all) {
+		t.Errorf("JUnit has %d failures of %d: %v", len(junit.Failures), len(all), err)
+	}
+}
+
+func TestStubsAndDocsHaveAllWords(t *testing.T) {
+	stubs, page := read(t, "../stubs/test.d.lua"), read(t, "../../docs/testing.md")
+	methods := slices.AppendSeq(slices.Collect(maps.Keys(testMethods())), maps.Keys(serverClass().Methods))
+	for _, name := range methods {
+		if !strings.Contains(stubs, ":"+name+"(") || !strings.Contains(page, ":"+name+"(") {
+			t.Errorf("the stubs or the page lack %s", name)
+		}
+	}
+	if n := strings.Count(stubs, "\nfunction Test"); n != len(methods) {
+		t.Errorf("%d stubs for %d methods", n, len(methods))
+	}
+}

@@ -1,0 +1,196 @@
+package rehearse
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/ipvs"
+	"luavs/luaapi"
+	"luavs/luaapi/args"
+	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
+)
+
+// A test is the argument t of a test function.
+type test struct {
+	*daemon
+	dir     string // of the test file
+	policy  string // path of the one that was loaded last
+	detail  string // of the error that ends the test
+	story   context.Context
+	objects object.Class[simulated]
+}
+
+// testMethods returns the methods of t.
+func testMethods() map[string]func(*lua.LState, *test) int {
+	return map[string]func(*lua.LState, *test) int{
+		"clock": setClock, "load": loadPolicy, "reload": reloadPolicy, "edit": editPolicy, "restart": restart, "wait": wait,
+		"server": findServer, "answer": addRule, "source": setList, "file": setFile, "env": setVariable,
+		"ipvsadm": runIpvsadm, "kernel_rejects": setRejects,
+		"expect": expectServers, "never_empty": neverEmpty, "expect_called": expectCalled, "expect_logged": expectLogged, "expect_error": expectError,
+	}
+}
+
+// start sets the clock to a Monday at midnight, unless the test has set it.
+func (t *test) start() {
+	if t.began.IsZero() {
+		t.begin(time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC))
+	}
+}
+
+// do runs a step that may let time pass. Meanwhile, functions of the test can answer calls.
+func (t *test) do(L *lua.LState, what string, step func() error) int {
+	if vm.Context(L) != t.story {
+		L.RaiseError(`%s: only the test function itself can do this; an answer takes time with after = "5s"`, what)
+	}
+	var err error
+	vm.Wait(L, func(context.Context) {
+		t.start()
+		err = step()
+	})
+	if mistakes, ok := errors.AsType[*luaapi.Mistakes](err); ok {
+		t.detail, err = mistakes.Excerpts(), errors.New("the policy has mistakes")
+	}
+	return raise(L, what, err)
+}
+
+func raise(L *lua.LState, what string, err error) int {
+	if err != nil {
+		L.RaiseError("%s: %v", what, err)
+	}
+	return 0
+}
+
+func argDuration(L *lua.LState, what string) time.Duration {
+	d, err := args.Duration(L.Get(2))
+	raise(L, what, err)
+	return d
+}
+
+// ParseTime parses a time such as "2026-06-07 03:59", from the year 2000 to 2199.
+func ParseTime(text string, zone *time.Location) (time.Time, error) {
+	for _, layout := range []string{time.DateTime, "2006-01-02 15:04", time.DateOnly} {
+		if at, err := time.ParseInLocation(layout, text, zone); err == nil && at.UTC().Year() >= 2000 && at.Year() < 2200 {
+			return at, nil
+		}
+	}
+	return time.Time{}, fmt.Errorf(`want a time such as "2026-06-07 03:59", got %q`, text)
+}
+
+func setClock(L *lua.LState, t *test) int {
+	const what = "t:clock"
+	if !t.began.IsZero() {
+		L.RaiseError("%s: set the clock first in a test; later, t:wait lets time pass", what)
+	}
+	zone, err := time.LoadLocation(object.TextOr(L, 3, what, "UTC"))
+	raise(L, what, err)
+	at, err := ParseTime(object.ArgText(L, 2, what), zone)
+	raise(L, what, err)
+	t.begin(at)
+	return 0
+}
+
+func (t *test) argPath(L *lua.LState, what string) string {
+	path := object.ArgText(L, 2, what)
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(t.dir, path)
+}
+
+func loadPolicy(L *lua.LState, t *test) int {
+	t.policy = t.argPath(L, "t:load")
+	text, err := readText(t.policy)
+	raise(L, "t:load", err)
+	return t.apply(L, "t:load", text)
+}
+
+func reloadPolicy(L *lua.LState, t *test) int {
+	text := t.texts[t.policy]
+	if L.Get(2) != lua.LNil {
+		var err error
+		text, err = readText(t.argPath(L, "t:reload"))
+		raise(L, "t:reload", err)
+	}
+	return t.apply(L, "t:reload", text)
+}
+
+func editPolicy(L *lua.LState, t *test) int {
+	old, next := []byte(object.ArgText(L, 2, "t:edit")), []byte(object.ArgText(L, 3, "t:edit"))
+	if n := bytes.Count(t.texts[t.policy], old); n != 1 && t.policy != "" {
+		L.RaiseError("t:edit: the policy has %q %d times, want once", old, n)
+	}
+	return t.apply(L, "t:edit", bytes.Replace(t.texts[t.policy], old, next, 1))
+}
+
+var errNoPolicy = errors.New(`load a policy first: t:load "web.lua"`)
+
+func (t *test) apply(L *lua.LState, what string, text []byte) int {
+	return t.do(L, what, func() error {
+		if t.policy == "" {
+			return errNoPolicy
+		}
+		t.texts[t.policy] = text
+		return t.load(t.policy)
+	})
+}
+
+func restart(L *lua.LState, t *test) int {
+	var pause time.Duration
+	if L.Get(2) != lua.LNil {
+		pause = argDuration(L, "t:restart")
+	}
+	return t.do(L, "t:restart", func() error {
+		t.add("test: LuaVS restarts")
+		t.stop()
+		pass(pause)
+		return t.load(t.paths()...)
+	})
+}
+
+func wait(L *lua.LState, t *test) int {
+	d := argDuration(L, "t:wait")
+	return t.do(L, "t:wait", func() error { pass(d); return nil })
+}
+
+func setFile(L *lua.LState, t *test) int {
+	const what = "t:file"
+	name := object.ArgText(L, 2, what)
+	if !filepath.IsAbs(name) {
+		L.RaiseError("%s: want an absolute path, as the policy has it, got %q", what, name)
+	}
+	path := t.root + filepath.Clean(name)
+	if t.start(); L.Get(3) == lua.LNil {
+		t.add("test: %s is deleted", name)
+		return raise(L, what, os.Remove(path))
+	}
+	t.add("test: %s is written", name)
+	raise(L, what, os.MkdirAll(filepath.Dir(path), 0o700))
+	raise(L, what, os.WriteFile(path, []byte(object.ArgText(L, 3, what)), 0o600))
+	return raise(L, what, os.Chtimes(path, time.Now(), time.Now()))
+}
+
+func setVariable(L *lua.LState, t *test) int {
+	name, value := object.ArgText(L, 2, "t:env"), object.ArgText(L, 3, "t:env")
+	t.locked(func() { t.env[name] = value })
+	return 0
+}
+
+func runIpvsadm(L *lua.LState, t *test) int {
+	change, err := ipvs.ParseChange(object.ArgText(L, 2, "t:ipvsadm"))
+	raise(L, "t:ipvsadm", err)
+	t.add("test: %v", change)
+	return raise(L, "t:ipvsadm", errors.Join(t.kernel.Memory.Apply([]ipvs.Change{change})...))
+}
+
+func setRejects(L *lua.LState, t *test) int {
+	t.kernel.rejects.Store(L.OptBool(2, true))
+	return 0
+}

@@ -1,0 +1,81 @@
+package rehearse
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"luavs/checks"
+)
+
+// maxRecorded bounds the lines and the calls that a story keeps: the newest ones.
+const maxRecorded = 100_000
+
+// A timeline has what happened in a story. It is the log of the daemon, too. Any goroutine may use it.
+type timeline struct {
+	mu     sync.Mutex
+	began  time.Time
+	lines  []string
+	faults []string // that fail the test, unless it expects them
+}
+
+func (t *timeline) add(format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	text := checks.Printable(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " | "), 400)
+	t.lines = append(t.lines[len(t.lines)/maxRecorded:], fmt.Sprintf("%9v  %s", t.played(), text))
+}
+
+func (t *timeline) played() time.Duration {
+	if t.began.IsZero() {
+		return 0
+	}
+	return time.Since(t.began).Round(100 * time.Millisecond)
+}
+
+func (t *timeline) fault(text string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.faults) < 100 && !slices.Contains(t.faults, text) {
+		t.faults = append(t.faults, text)
+	}
+}
+
+// excuse removes the faults with a text, and reports whether there were any.
+func (t *timeline) excuse(text string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	before := len(t.faults)
+	t.faults = slices.DeleteFunc(t.faults, func(fault string) bool { return strings.Contains(fault, text) })
+	return len(t.faults) < before
+}
+
+func (t *timeline) all() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.lines)
+}
+
+// restart forgets the lines, and counts the time from now.
+func (t *timeline) restart() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.began, t.lines = time.Now(), nil
+}
+
+func (t *timeline) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelInfo }
+func (t *timeline) WithAttrs([]slog.Attr) slog.Handler           { return t } // only the name of the policy
+func (t *timeline) WithGroup(string) slog.Handler                { return t }
+
+func (t *timeline) Handle(_ context.Context, r slog.Record) error {
+	text := r.Message
+	for a := range r.Attrs {
+		text += fmt.Sprintf(" %s=%q", a.Key, a.Value)
+	}
+	t.add("%s", text)
+	return nil
+}

@@ -1,0 +1,120 @@
+package stdlib
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/luaapi/host"
+	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
+)
+
+// The functions of this file ask the [host.World] of a policy that is tested, and else the real one.
+
+func runCommand(ctx context.Context, w *host.World, c checks.Command) (checks.Output, error) {
+	if w == nil {
+		return c.Run(ctx)
+	}
+	a, err := w.Call(ctx, "exec.run", map[string]string{"command": strings.Join(c.Args, " "), "stdin": string(c.Stdin), "user": c.User})
+	if errors.Is(err, context.DeadlineExceeded) {
+		err = checks.ErrStopped
+	}
+	out := checks.Output{Stdout: []byte(a.Text), ExitCode: a.Code}
+	if a.Code != 0 {
+		out.Stderr = out.Stdout
+	}
+	return out, err
+}
+
+func sendPings(ctx context.Context, w *host.World, c checks.ICMP, to netip.Addr) (checks.Pong, checks.Result) {
+	if w == nil {
+		return c.Ping(ctx, checks.Target{Addr: netip.AddrPortFrom(to, 0)})
+	}
+	a, err := w.Call(ctx, "icmp.ping", map[string]string{"addr": to.String()})
+	if err != nil {
+		return checks.Pong{}, check.Start(ctx).Failed(err)
+	}
+	return checks.Pong{Sent: c.Count, Trips: slices.Repeat([]time.Duration{a.After}, c.Count)}, checks.Result{}
+}
+
+func lookUp(ctx context.Context, w *host.World, q dnsQuestion) (dnsAnswer, error) {
+	if w == nil {
+		return q.ask(ctx)
+	}
+	ctx, cancel := context.WithTimeout(ctx, q.timeout)
+	defer cancel()
+	a, err := w.Call(ctx, "dns.lookup", map[string]string{"name": q.name, "type": q.kind})
+	if err != nil {
+		return dnsAnswer{}, netFailure(err, q.timeout)
+	}
+	if len(a.Records) == 0 {
+		return dnsAnswer{}, q.noRecords()
+	}
+	found := dnsAnswer{ttl: time.Minute}
+	for _, text := range a.Records {
+		record, err := parseRecord(q.kind, text)
+		if err != nil {
+			return found, fmt.Errorf("the test's record %q is not as in a zone file: %w", text, err)
+		}
+		found.records = append(found.records, record)
+	}
+	return found, nil
+}
+
+func parseRecord(kind, text string) (any, error) {
+	var priority, weight, port int
+	var name string
+	switch kind {
+	case "MX":
+		_, err := fmt.Sscan(text, &priority, &name)
+		return map[string]any{"host": name, "preference": priority}, err
+	case "SRV":
+		_, err := fmt.Sscan(text, &priority, &weight, &port, &name)
+		return map[string]any{"host": name, "port": port, "priority": priority, "weight": weight}, err
+	}
+	return text, nil
+}
+
+func connect(ctx context.Context, w *host.World, d *net.Dialer, network, addr string) (net.Conn, error) {
+	if w == nil {
+		return d.DialContext(ctx, network, addr)
+	}
+	ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	defer cancel()
+	return w.Dial(ctx, network, addr)
+}
+
+// inspectSimulated is tls.inspect. The certificate is for the name that was asked for.
+func inspectSimulated(L *lua.LState, w *host.World, to dialOptions, name string) int {
+	var a check.Reply
+	var err error
+	vm.Wait(L, func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, to.timeout)
+		defer cancel()
+		a, err = w.Call(ctx, "tls.inspect", map[string]string{"addr": to.addr})
+	})
+	if err != nil {
+		return host.ReturnError(L, netFailure(err, to.timeout))
+	}
+	end := cmp.Or(a.Expires, time.Now().AddDate(1, 0, 0))
+	c := TLSCertificate{
+		Subject: "CN=" + name, Issuer: "CN=luavs test", Names: object.TextList(L, []string{name}), Version: "1.3",
+		NotAfter: float64(end.Unix()), DaysLeft: time.Until(end).Hours() / 24, Valid: true, Problem: lua.LNil,
+	}
+	if err := a.Expired(); err != nil {
+		c.Valid, c.Problem = false, lua.LString(err.Error())
+	}
+	L.Push(object.View(L, "certificate", c))
+	return 1
+}

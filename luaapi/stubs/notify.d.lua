@@ -1,0 +1,64 @@
+---@meta
+-- Definitions for the Lua language server: notify, which tells people what is wrong.
+
+notify = {}
+
+---@alias luavs.Notifier fun(what: string|luavs.Event)
+
+---@class luavs.Message
+---@field kind "problem"|"resolved"|"note"|"test"
+---@field subject string its first line
+---@field text string
+---@field host string the director
+---@field policy string
+
+---@class luavs.NotifyFields
+---@field [string] luavs.unknown_field
+---@field services? string|string[] only these virtual servers and monitors; all of the file by default
+---@field gather? luavs.duration wait until nothing has happened for so long; "10s" by default
+---@field pause? luavs.duration between two messages; "1m" by default
+---@field resolved? boolean also tell when a problem is over; true by default
+
+---@class luavs.SecureNotifyFields: luavs.NotifyFields
+---@field server_name? string the name in the certificate
+---@field verify? boolean false accepts any certificate
+---@field roots? string certificates to trust
+---@field certificate? string
+---@field key? string
+---@field min_version? "1.0"|"1.1"|"1.2"|"1.3"
+
+---@class luavs.MailFields: luavs.SecureNotifyFields
+---@field to string|string[]
+---@field from? string
+---@field server? string "127.0.0.1:25" by default
+---@field tls? "none"|"starttls"|"implicit"
+---@field user? string
+---@field password? string
+
+---@class luavs.WebhookFields: luavs.SecureNotifyFields
+---@field url string
+---@field headers? table<string, string>
+---@field proxy? string
+
+---@class luavs.NotifyCallFields: luavs.NotifyFields
+---@field [1] fun(message: luavs.Message): any
+
+---Sends mail when servers go down or clients are affected, and when that is over.
+---@param fields luavs.MailFields
+---@return luavs.Notifier
+function notify.mail(fields) end
+
+---Posts each message as JSON.
+---@param fields luavs.WebhookFields
+---@return luavs.Notifier
+function notify.webhook(fields) end
+
+---Posts each message to an incoming webhook of Slack.
+---@param fields luavs.WebhookFields
+---@return luavs.Notifier
+function notify.slack(fields) end
+
+---Calls a function with each message, and again later if it fails.
+---@param fields luavs.NotifyCallFields
+---@return luavs.Notifier
+function notify.call(fields) end

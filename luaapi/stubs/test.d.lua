@@ -1,0 +1,154 @@
+---@meta
+-- Definitions for the Lua language server: tests of policies, in files *_test.lua.
+
+---Declares a test for luavs test.
+---@param name string what must hold
+---@param story fun(t: luavs.Test)
+function test(name, story) end
+
+---@alias luavs.CallName "http.get"|"http.head"|"http.post"|"http.put"|"http.patch"|"http.delete"|"http.options"|"exec.run"|"tcp.connect"|"tcp.send"|"udp.connect"|"udp.send"|"dns.lookup"|"icmp.ping"|"tls.inspect"|"notify.mail"
+
+---@class luavs.Answer
+---@field status? integer of HTTP
+---@field headers? table<string, string>
+---@field body? string
+---@field text? string over TCP or UDP, of an agent or a program; the health of gRPC, the code of DNS
+---@field code? integer the exit code of a program
+---@field records? string[] of DNS
+---@field expires? luavs.duration until its certificate ends
+---@field after? luavs.duration how long it takes
+
+---@class luavs.Test
+local Test = {}
+
+---Sets the start of the story, such as "2026-06-07 03:59", and the time zone of the director.
+---@param when string
+---@param zone? string
+function Test:clock(when, zone) end
+
+---Loads a policy, by its path from the test file.
+---@param path string
+function Test:load(path) end
+
+---Reloads the last policy, perhaps with the text of another file.
+---@param path? string
+function Test:reload(path) end
+
+---Replaces a text that the policy has once, and reloads it.
+---@param old string
+---@param new string
+function Test:edit(old, new) end
+
+---Stops LuaVS, and starts it again after the pause.
+---@param pause? luavs.duration
+function Test:restart(pause) end
+
+---Lets time pass.
+---@param time luavs.duration
+function Test:wait(time) end
+
+---Returns the server with a name or an address.
+---@param name string
+---@return luavs.TestServer
+function Test:server(name) end
+
+---Answers calls whose fields contain these texts.
+---@param call luavs.CallName
+---@param fields table<string, string>
+---@param answer? luavs.Answer|"hangs"|"refuses"|function
+function Test:answer(call, fields, answer) end
+
+---Says what a source lists; nil makes it fail.
+---@param name string
+---@param servers? table
+---@param reason? string
+function Test:source(name, servers, reason) end
+
+---Writes a file of the director; nil deletes it.
+---@param path string
+---@param text? string
+function Test:file(path, text) end
+
+---Sets a variable of the environment.
+---@param name string
+---@param value string
+function Test:env(name, value) end
+
+---Changes the IPVS table as another program would.
+---@param arguments string
+function Test:ipvsadm(arguments) end
+
+---Makes the kernel reject all changes; false ends that.
+---@param on? boolean
+function Test:kernel_rejects(on) end
+
+---Wants exactly these servers in rotation: { "web1", web2 = 0 }.
+---@param service string
+---@param servers table
+---@param options? { within: luavs.duration }
+function Test:expect(service, servers, options) end
+
+---Wants a server in rotation at every moment from now on.
+---@param service string
+function Test:never_empty(service) end
+
+---Wants such a call, at least once or exactly so often.
+---@param call luavs.CallName
+---@param fields? table<string, string>
+---@param times? integer
+function Test:expect_called(call, fields, times) end
+
+---Wants a line of the log with this text.
+---@param text string
+function Test:expect_logged(text) end
+
+---Wants a function of the policy to have failed with this text.
+---@param text string
+function Test:expect_error(text) end
+
+---@class luavs.TestServer
+---@field state? "up"|"down"|"unknown"|"draining"|"maintenance"
+local TestServer = {}
+
+---Its checks judge this answer from now on.
+---@param answer luavs.Answer
+function TestServer:answers(answer) end
+
+---It accepts connections, and says nothing.
+function TestServer:hangs() end
+
+---Nothing listens, but the machine answers pings.
+function TestServer:refuses() end
+
+---No packet comes back.
+function TestServer:dies() end
+
+---It is well again.
+function TestServer:recovers() end
+
+---Its checks fail, or those with a text in their name.
+---@param reason? string
+---@param check? string
+function TestServer:fails(reason, check) end
+
+---Sets what the kernel counts.
+---@param active integer
+---@param inactive? integer
+function TestServer:connections(active, inactive) end
+
+---As luavs report; it stops reporting by itself.
+---@param outcome "pass"|"degraded"|"fail"
+---@param more? { text: string?, weight: string?, check: string? }
+function TestServer:reports(outcome, more) end
+
+---As luavs drain.
+---@param why? string
+function TestServer:drain(why) end
+
+---As luavs maintenance.
+---@param why? string
+function TestServer:maintenance(why) end
+
+---As luavs resume.
+---@param why? string
+function TestServer:resume(why) end
