@@ -1,6 +1,6 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found install uninstall deb dist test root setup lint unit race kernel editor fuzz bench bench-checks bench-ipvs bench-reload bench-proxy soak chaos kills clean
+.PHONY: help lua51 run build go go-found install uninstall deb dist test root setup lint unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-reload bench-proxy soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -120,6 +120,9 @@ bench: ## benchmarks
 
 bench-checks: build ## the CPU time of checks beside HAProxy's, on this machine
 	checks/bench/run.sh build/luavs
+
+bench-failover: ## what clients notice when a director fails, beside keepalived (five minutes)
+	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=3000 go test -count=1 -v -timeout 50m -tags kernel -run KernelVRRP -exec '"$(KERNELEXEC)"' ./cmd/luavs -failover | grep -Eo '(=== RUN|--- FAIL|\| ).*'
 
 bench-ipvs: build ## the IPVS client beside its peers, on a kernel with IPVS
 	cd ipvs/bench && CGO_ENABLED=0 go build -o $(CURDIR)/build/bench-ipvs .

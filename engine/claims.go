@@ -3,8 +3,10 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"luavs/engine/model"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
 
@@ -18,7 +20,7 @@ type claim struct {
 	removing bool // owner no longer declares it, and may have removed it already
 }
 
-// conflict returns an error for each service that two of the configs declare, or one of them
+// conflict returns an error for each service or virtual address that two of the configs declare, or one of them
 // and a policy that they do not replace.
 func (cs claims) conflict(configs []model.Config) error {
 	replaced := map[string]bool{}
@@ -91,7 +93,9 @@ var ErrConflict = errors.New("declare it in one policy only")
 func Conflicts(configs ...model.Config) error {
 	owner := map[ipvs.ServiceKey]string{}
 	var found []error
+	var vips []vrrp.Spec
 	for _, c := range configs {
+		found, vips = append(found, VIPConflict(c, vips)), append(vips, c.VIPs...)
 		for _, s := range c.Services {
 			key := s.Spec.ServiceKey
 			if first, taken := owner[key]; taken && first != c.Name {
@@ -108,4 +112,14 @@ func Conflicts(configs ...model.Config) error {
 // to another one. It is one of [ErrConflict].
 func Conflict(policy string, key ipvs.ServiceKey, owner string) error {
 	return fmt.Errorf("%s: virtual server %v is already declared by policy %s; %w", policy, key, owner, ErrConflict)
+}
+
+// VIPConflict returns an error if the VIPs of a config cannot be active beside those of other policies.
+func VIPConflict(c model.Config, others []vrrp.Spec) error {
+	for _, vip := range c.VIPs {
+		if err := vip.Conflict(slices.DeleteFunc(slices.Clone(others), func(o vrrp.Spec) bool { return o.Policy == c.Name })); err != nil {
+			return fmt.Errorf("%s: %w; %w", c.Name, err, ErrConflict)
+		}
+	}
+	return nil
 }

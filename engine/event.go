@@ -65,6 +65,7 @@ type eventLog struct {
 	observer model.Observer // nil: events are dropped
 	waiting  []event
 	journal  *journal.Journal // gets all events
+	count    uint64
 }
 
 // isObserved reports whether the observer wants events of a kind, of a service or, with the zero
@@ -75,6 +76,7 @@ func (l *eventLog) isObserved(kind model.EventKind, of ipvs.ServiceKey) bool {
 
 // record holds an event that the observer wants until the next call of deliver.
 func (l *eventLog) record(e event) {
+	l.count++
 	l.noteEvent(e)
 	var of ipvs.ServiceKey
 	if e.service != nil {

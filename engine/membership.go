@@ -66,6 +66,8 @@ func (l *loop) sourceListed(of *model.Service, isNews, changed bool) {
 	}
 	if changed {
 		l.markMembershipStale(s)
+	} else {
+		l.followListedMarks(s) // another mark may have ended
 	}
 	l.refreshView(s)
 	l.retainInRotation(s)
@@ -99,6 +101,11 @@ func (l *loop) updateMembership() {
 		}
 	}
 	done()
+	for s := range l.membershipStale {
+		if l.services.declared[s.key()] == s {
+			l.followListedMarks(s)
+		}
+	}
 	clear(l.membershipStale)
 	for _, srv := range removed {
 		l.dropServer(srv, l.serviceOf(srv))

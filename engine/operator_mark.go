@@ -121,3 +121,25 @@ func (l *loop) findServer(key serverKey) error {
 	}
 	return nil
 }
+
+// followListedMarks sets and removes the marks that the sources of a service ask for.
+func (l *loop) followListedMarks(s *service) {
+	for _, src := range s.listed.Sources() {
+		for _, m := range src.Members() {
+			key := serverKey{s.key(), m.Addr}
+			old := l.marks[key]
+			if old.Kind == m.Mark || old.Kind != "" && old.By != markedBySource {
+				continue
+			}
+			switch srv := s.server(m.Addr); {
+			case srv == nil || srv.Origin() != src.ID():
+			case m.Mark == "":
+				l.setMark(key, model.Mark{})
+			default:
+				l.setMark(key, model.Mark{Kind: m.Mark, By: markedBySource, Why: src.ID() + " lists it so", Since: time.Now(), Out: old.Out})
+			}
+		}
+	}
+}
+
+const markedBySource = "its source"

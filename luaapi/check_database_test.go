@@ -121,12 +121,17 @@ func occupy(t *testing.T, addr string, n int, check string) {
 // runs the check logged, and waits until the server has logged words about that.
 func expectNothingLogged(t *testing.T, d *servertest.Server, check, logged, words string) {
 	t.Helper()
+	mark := func() { // afterwards, all earlier lines have arrived
+		n := strings.Count(d.Output(), words)
+		resultFrom(t, d.Addr.String(), logged)
+		until(t, "the server logs "+words, func() bool { return strings.Count(d.Output(), words) > n })
+	}
+	mark()
 	before := len(d.Output())
 	for range 10 {
 		expectResult(t, d.Addr.String(), check, "pass")
 	}
-	resultFrom(t, d.Addr.String(), logged)
-	until(t, "the server logs "+words, func() bool { return strings.Contains(d.Output()[before:], words) })
+	mark()
 	if line, _, _ := strings.Cut(d.Output()[before:], "\n"); !strings.Contains(line, words) {
 		t.Errorf("%s: the server logged %s", check, line)
 	}
@@ -234,7 +239,7 @@ host all all 127.0.0.1/32 trust
 		`check.postgresql { timeout = "300ms", query = "SELECT pg_sleep(600)" }`, "fail timeout: ",
 		`check.mysql { timeout = "300ms" }`, "fail timeout: ")
 	until(t, "the server ends the query that timed out", func() bool {
-		return describeResult(resultFrom(t, addr, `check.postgresql { query = "SELECT count(*) = 0 FROM pg_stat_activity WHERE query LIKE '%pg_sleep(600)' AND pid <> pg_backend_pid()" }`)) == "pass"
+		return describeResult(resultFrom(t, addr, `check.postgresql { query = "SELECT count(*) = 0 FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()" }`)) == "pass"
 	})
 	if strings.Count(d.Output(), "password authentication failed") != 1 {
 		t.Errorf("the server logged other wrong passwords than that of the test:\n%s", d.Output())

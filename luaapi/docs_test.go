@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -20,6 +21,7 @@ func TestDocsExamplesLoad(t *testing.T) {
 		t.Fatalf("%d pages, %v", len(pages), err)
 	}
 	allow := host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/etc/luavs"}, Env: []string{"SITE"}}
+	allow.Networks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}
 	for _, page := range append(pages, "../README.md") {
 		if filepath.Base(page) == "kernel-level.md" || filepath.Base(page) == "testing.md" { // package rehearse runs those
 			continue

@@ -9,6 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/vrrp"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -23,6 +24,8 @@ func eventFields(kind engine.EventKind) []string {
 		return []string{"service", "server", "old", "new", "cause"}
 	case engine.EventQuorumLost, engine.EventQuorumGained, engine.EventQuorumFound:
 		return []string{"service"}
+	case vrrp.Master, vrrp.Backup, "unfit":
+		return []string{"vip"}
 	case engine.EventChange:
 		return []string{"service", "changes"}
 	case engine.EventDrift:
@@ -49,6 +52,7 @@ func eventClass() *object.Class[*eventObject] {
 	for name, read := range map[string]func(*lua.LState, *eventObject) lua.LValue{
 		"service": func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.objects.services.Object(L, o.subject()) },
 		"server":  func(L *lua.LState, o *eventObject) lua.LValue { return o.subject().server(L, o.event.Server) },
+		"vip":     func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.vipObject(L, o.event.VIP) },
 		"old":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Old.String()) },
 		"new":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Server.State.String()) },
 		"cause":   func(_ *lua.LState, o *eventObject) lua.LValue { return textOrNil(string(o.event.Result.Cause)) },

@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -23,8 +24,10 @@ import (
 // maxWaiting is how many events of one server may wait for its handlers.
 const maxWaiting = 256
 
-// policyEvents concern the whole policy, serviceEvents one of its virtual servers.
+// policyEvents concern the whole policy, serviceEvents one of its virtual servers, vipEvents a vrrp or an
+// announce.
 var (
+	vipEvents    = []string{vrrp.Master, vrrp.Backup, "unfit"}
 	policyEvents = []string{
 		string(engine.EventStart), string(engine.EventReload), string(engine.EventStop),
 		string(engine.EventIsolated), string(engine.EventConnected),
@@ -42,6 +45,7 @@ type handler struct {
 	kind     engine.EventKind
 	f        *lua.LFunction
 	service  *ipvs.ServiceKey // only events of this service; nil for all
+	vip      string           // only events of this one; empty for all
 	at       host.Position
 	canceled atomic.Bool
 }
@@ -64,7 +68,7 @@ func (ld *loader) on(L *lua.LState) int {
 	ld.requireLoading(L, "on")
 	h := &handler{at: host.Here(L)}
 	L.Push(ld.rt.objects.handlers.Object(L, h))
-	events := slices.Concat(policyEvents, serviceEvents)
+	events := slices.Concat(policyEvents, serviceEvents, vipEvents)
 	name, named := L.Get(1).(lua.LString)
 	f, ok := L.Get(2).(*lua.LFunction)
 	switch {
@@ -108,6 +112,7 @@ type dispatcher struct {
 	tasks    sync.WaitGroup
 
 	mu     sync.Mutex
+	closed bool
 	queues map[queueKey][]engine.Event // waiting events; a key exists while handlers run for it
 }
 
@@ -116,10 +121,11 @@ type dispatcher struct {
 type queueKey struct {
 	service ipvs.ServiceKey
 	server  netip.AddrPort
+	vip     string
 }
 
 func queueOf(e engine.Event) queueKey {
-	var key queueKey
+	key := queueKey{vip: e.VIP}
 	if e.Service != nil {
 		key.service = e.Service.Spec.ServiceKey
 	}
@@ -147,6 +153,7 @@ func (d *dispatcher) Observe(e engine.Event) {
 	defer d.mu.Unlock()
 	waiting, running := d.queues[key]
 	switch {
+	case d.closed:
 	case !running:
 		d.queues[key] = nil
 		d.tasks.Go(func() { d.runQueue(key, e) })
@@ -156,6 +163,14 @@ func (d *dispatcher) Observe(e engine.Event) {
 	default:
 		d.queues[key] = append(waiting, e)
 	}
+}
+
+// wait drops further events, and waits for the handlers that run.
+func (d *dispatcher) wait() {
+	d.mu.Lock()
+	d.closed = true
+	d.mu.Unlock()
+	d.tasks.Wait()
 }
 
 // handlersFor returns the handlers for a kind of event of a virtual server, or of the
@@ -180,6 +195,9 @@ func (d *dispatcher) runQueue(key queueKey, e engine.Event) {
 // run runs the handlers of an event, one after another.
 func (d *dispatcher) run(ctx context.Context, e engine.Event) {
 	for _, h := range d.handlersFor(e.Kind, queueOf(e).service) {
+		if h.vip != "" && h.vip != e.VIP {
+			continue
+		}
 		o := &eventObject{rt: d.rt, event: e}
 		d.rt.logEnd(h.String, d.rt.vm.Do(ctx, func(L *lua.LState) error {
 			_, err := vm.Call(L, h.f, d.rt.objects.events.Object(L, o))
@@ -203,6 +221,8 @@ func (d *dispatcher) next(key queueKey) (engine.Event, bool) {
 
 func subjectName(e engine.Event) string {
 	switch {
+	case e.VIP != "":
+		return e.VIP
 	case e.Server != nil:
 		return e.Server.Destination.Addr.String()
 	case e.Service != nil:

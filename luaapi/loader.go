@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -37,6 +38,7 @@ type draft struct {
 	byKey      map[ipvs.ServiceKey]*declaredService
 	servers    []*realServer // all, whether a virtual server has them or not
 	jobs       []engine.Job
+	vips       []vrrp.Spec
 	handlers   map[engine.EventKind][]*handler
 	checks     []checkCall // all, whether a server has them or not
 	inUse      map[*checkObject]bool
@@ -218,7 +220,7 @@ func (ld *loader) noteUnused() {
 	if clean {
 		ld.noteUnusedSources()
 	}
-	if len(ld.mistakes.List)+len(ld.services)+len(ld.jobs)+len(ld.handlers) == 0 {
+	if len(ld.mistakes.List)+len(ld.services)+len(ld.jobs)+len(ld.vips)+len(ld.handlers) == 0 {
 		ld.add(Mistake{File: ld.rt.Name, Text: "declares nothing: no virtual_server, no on(), no schedule; to remove its services, delete the file (one that other files require belongs in a subdirectory)"}, 0)
 	}
 }

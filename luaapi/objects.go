@@ -5,6 +5,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/luaapi/failover"
 	"luavs/luaapi/object"
 )
 
@@ -17,6 +18,7 @@ type objects struct {
 	jobs     *object.Class[*job]
 	tasks    *object.Class[*task]
 	handlers *object.Class[*handler]
+	vips     *object.Class[failover.VIP]
 	events   *object.Class[*eventObject]
 }
 
@@ -35,6 +37,7 @@ func newObjects() objects {
 		jobs:     jobClass(),
 		tasks:    taskClass(),
 		handlers: handlerClass(),
+		vips:     failover.Class(),
 		events:   eventClass(),
 	}
 }

@@ -1,6 +1,7 @@
 package luaapi
 
 import (
+	"io"
 	"math"
 	"net/url"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"luavs/checks/secret"
 	"luavs/engine"
 	"luavs/engine/source"
+	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
@@ -30,6 +32,8 @@ type sourceSpec struct {
 
 	discovery engine.Discovery
 	newSource func() engine.Source // one for each virtual server
+	services  []ipvs.ServiceKey    // that have it
+	closer    io.Closer            // nil if it keeps nothing open
 }
 
 // A sourceKind has the reader of one kind of source, and an example for messages.
@@ -45,6 +49,7 @@ func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
 		"file": {func(f *args.Fields, s *sourceSpec) { readFileSource(f, s, ld.rt.OpenShown) }, `source.file { path = "/etc/luavs/web.yaml" }`},
 		"dns":  {readDNSSource, `source.dns { name = "web.example.org" }`},
 		"http": {readHTTPSource, `source.http { url = "http://127.0.0.1:8500/servers" }`},
+		"serf": {ld.readSerfSource, serfUsage},
 		"lua":  {func(f *args.Fields, s *sourceSpec) { readScriptSource(ld.rt, f, s) }, scriptSourceUsage},
 	} {
 		functions[kind] = func(L *lua.LState) int { return ld.source(L, "source."+kind, k) }
@@ -105,7 +110,7 @@ func (ld *loader) readSources(f *args.Fields, d *declaredService) {
 
 // addSource adds a source to a virtual server.
 func (ld *loader) addSource(f *args.Fields, d *declaredService, field string, s *sourceSpec) {
-	s.used = true
+	s.used, s.services = true, append(s.services, d.service.Spec.ServiceKey)
 	decl := s.discovery
 	if decl.ByPlace { // functions have no text to compare
 		decl.ID += " " + strconv.Itoa(1+len(d.service.Sources))

@@ -43,6 +43,8 @@ check.http { auth = {}, proxy_auth = {}, fall = {}, json = { a = {} }, response_
 check.grpc { auth = {} }
 check.tcp { steps = { {} } }
 source.http { auth = {} }
+vrrp "web" { on = {} }
+announce "10.0.0.1" {}
 `
 
 // calls are those of functions that only run in an active policy. The unknown field ends each of them.
@@ -63,6 +65,7 @@ func TestTablesHaveTheFieldsOfTheirStubs(t *testing.T) {
 	clear(tablesRead.names) // of other tests
 	tablesRead.Unlock()
 	types := readStubTypes(stubText(t))
+	types.params["vrrp"], types.params["announce"] = "luavs.VRRPFields", "luavs.AnnounceFields"
 	source := declarations
 	for name := range types.params {
 		if module, _, _ := strings.Cut(name, "."); slices.Contains([]string{"check", "source", "policy", "limits", "probes", "isolation", "remedy", "notify"}, module) && name != "check.define" {

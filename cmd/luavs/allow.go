@@ -6,6 +6,7 @@ import (
 	"os/user"
 
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 )
 
 // nobody is the user that programs run as if the daemon is root and --exec-user is not set.
@@ -31,6 +32,11 @@ func (f *flags) allow() *luaapi.Permissions {
 	f.Func("allow-env", "let policies read this environment `variable` (repeatable)", func(name string) error {
 		allowed.Env = append(allowed.Env, name)
 		return nil
+	})
+	f.Func("allow-address", "let vrrp and announce use the addresses of this `network`, such as 203.0.113.8/29 (repeatable)", func(text string) error {
+		network, err := host.ParseNetwork(text)
+		allowed.Networks = append(allowed.Networks, network)
+		return err
 	})
 	return allowed
 }

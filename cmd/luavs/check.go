@@ -41,6 +41,9 @@ func checkPolicies(cmd command, args []string, s stdio) error {
 	for _, p := range policies {
 		c := p.Config()
 		fmt.Fprintf(s.out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))
+		for _, vip := range c.VIPs {
+			fmt.Fprintf(s.out, "%s: %v has %v\n", c.Name, vip, vip.Addresses)
+		}
 		printHints(s.out, c, hint.ReadLocal())
 	}
 	return nil

@@ -19,6 +19,7 @@ func importConfiguration(cmd command, args []string, s stdio) error {
 	f.StringVar(&o.From, "from", "", "`format` of the files: "+strings.Join(importer.Formats(), ", ")+"; by default, what they look like")
 	f.StringVar(&o.Root, "root", "", "`directory` that has the files of another machine, such as etc/keepalived/conf.d, which an include names")
 	f.StringVar(&o.ID, "id", "", "`name` for lines of keepalived.conf that begin with @name; by default, this machine's")
+	f.BoolVar(&o.VRRP, "vrrp", false, "import vrrp_instance together with virtual servers; from a file without those, it always is")
 	paths, err := f.parse(args)
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/metrics"
 	"luavs/engine/status"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
@@ -108,7 +109,9 @@ func TestMetricsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	families, text := metricsOf(t, oddStatus())
+	all := oddStatus()
+	all.VIPs = []vrrp.Status{{Name: "web"}}
+	families, text := metricsOf(t, all)
 	for _, f := range families {
 		if !strings.Contains(string(page), f.Name) {
 			t.Errorf("%s is not in docs/operations.md", f.Name)

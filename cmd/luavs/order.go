@@ -82,6 +82,9 @@ func (f *flags) send(socket *string, o *engine.Order, args []string, w io.Writer
 	defer cancel()
 	client := admin.NewClient(*socket)
 	servers, err := client.Order(ctx, *o)
+	if err == nil && len(servers) == 0 {
+		fmt.Fprintln(w, o.Server, "no longer yields")
+	}
 	var hints []string
 	for _, server := range servers {
 		switch o.Do {

@@ -21,15 +21,17 @@ import (
 	"luavs/engine/metrics"
 	"luavs/engine/state"
 	"luavs/engine/status"
+	"luavs/engine/vrrp"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi/reload"
 )
 
-// process has the parts of the daemon. The policies end first, then the engine, then the store, because
-// each of them uses the next one until its end.
+// process has the parts of the daemon. The virtual addresses end first, then the policies, the engine and
+// the store, because each of them uses the next one until its end.
 type process struct {
 	log           *slog.Logger
 	engine        *engine.Engine
+	vips          *vrrp.Set
 	set           *reload.Set
 	store         *state.Store
 	listener      net.Listener
@@ -53,7 +55,7 @@ func (p *process) run(ctx context.Context) error {
 		defer close(saved)
 		p.store.Run(saving)
 	}()
-	err := p.work(ctx)
+	err := p.workWithVIPs(ctx)
 	endSaving()
 	select {
 	case <-saved:
@@ -61,6 +63,20 @@ func (p *process) run(ctx context.Context) error {
 		p.log.Warn("stopped before the state file was complete", "err", p.store.Problem())
 	}
 	return err
+}
+
+// workWithVIPs goes on working after ctx has ended, until other directors have taken over.
+func (p *process) workWithVIPs(ctx context.Context) error {
+	var vips sync.WaitGroup
+	defer vips.Wait()
+	holding, handOver := context.WithCancel(ctx)
+	defer handOver()
+	working, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	vips.Go(func() {
+		p.vips.Run(holding)
+		stop(context.Cause(holding))
+	})
+	return p.work(working)
 }
 
 // work runs the engine, the policies and the admin socket until ctx ends.
@@ -73,7 +89,7 @@ func (p *process) work(ctx context.Context) error {
 		p.engine.Run(running) // its error only says that the context ended
 		return nil
 	})
-	server := admin.Server{Reload: p.set.Reload, Report: p.engine.Report, Order: p.engine.Order, Stream: p.status, Journal: p.engine.Journal(), Keys: p.dashboard.keys}
+	server := admin.Server{Reload: p.set.Reload, Report: p.engine.Report, Order: p.order, Stream: p.status, Journal: p.engine.Journal(), Keys: p.dashboard.keys}
 	source := metricsSource{status: p.status, set: p.set, custom: p.custom, started: time.Now(), serverTraffic: p.serverTraffic}
 	server.Metrics = source.collect
 	g.Go(func() error { return server.Serve(ctx, p.listener) })
@@ -158,6 +174,7 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all, err := p.engine.Stream(ctx)
 	all.Problems, all.State, all.Version = append(all.Problems, p.set.Problems()...), p.store.Problem(), version
+	all.VIPs = p.vips.Status()
 	all.Host, _ = os.Hostname() // it is only shown
 	listeners := sync.OnceValue(hint.ReadListeners)
 	return all.With(func(s *engine.ServiceStatus) bool {

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	stdlog "log"
+	"log/slog"
 	"time"
 
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/metrics"
+	"luavs/engine/vrrp"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
@@ -33,6 +36,7 @@ func runDaemon(cmd command, args []string, s stdio) error {
 		return err
 	}
 	defer out.end()
+	stdlog.SetOutput(slog.NewLogLogger(log.Handler(), slog.LevelDebug).Writer()) // serf's client logs the end of each connection
 	ctx, stop := untilSignal()
 	defer stop()
 	forwarding := proxyOptions(*proxyIP, *header, log)
@@ -76,14 +80,19 @@ func runDaemon(cmd command, args []string, s stdio) error {
 	if *onExit == exitFlush && *dataplane != "proxy" { // which ends its services itself
 		eng.FlushAtEnd()
 	}
+	vips := vrrp.NewSet(vrrp.Options{
+		Log: log, Journal: eng.Journal(), Keeper: store.Records("yield"), Kernel: kernel, Health: eng.Health, Simulated: *dataplane != "kernel",
+		Repeater: []string{"luavs", repeaterCommand},
+	})
 	traffic, _ := kernel.(*proxy.Proxy)
 	d := &process{
 		log: log, engine: eng, store: store, listener: listener, shared: shared, scrapes: scrapes, custom: custom, supervisor: newSupervisor(log),
 		simulated: *dataplane != "kernel",
 		proxy:     traffic,
 		tell:      tell,
+		vips:      vips,
 		dashboard: page, serverTraffic: *serverTraffic,
-		set: reload.New(paths, eng, luaapi.Options{Kernel: kernel, Log: log, Metrics: custom, Allow: permissions(allowed), Store: store}),
+		set: reload.New(paths, eng, luaapi.Options{Kernel: kernel, Log: log, Metrics: custom, Allow: permissions(allowed), Store: store, VIPs: vips}),
 	}
 	log.Info("starting", "version", versionText(), "policies", paths, "dataplane", *dataplane, "socket", *socket, "state", store)
 	err = d.run(ctx)

@@ -27,6 +27,7 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 	if status.State != "" {
 		fmt.Fprintf(w, "PROBLEM state: %s\n", status.State)
 	}
+	printVIPs(w, status.VIPs, now)
 	for _, p := range status.Policies {
 		printPolicy(w, p, now)
 		if p.Problem != "" {

@@ -90,6 +90,9 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 		return false
 	}
 	fmt.Fprintf(w, "%s\n\n", safe(o.String()))
+	for _, line := range o.VIPs {
+		fmt.Fprintln(w, safe(line))
+	}
 	for _, p := range o.Problems {
 		fmt.Fprintln(w, "PROBLEM", safe(p))
 	}

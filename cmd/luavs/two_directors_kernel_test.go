@@ -3,13 +3,13 @@
 package main
 
 import (
-	"context"
+	"bufio"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -17,149 +17,170 @@ import (
 	"time"
 )
 
-// TestKernelTwoDirectors sets up lb1 and lb2 as docs/howto-two-directors.md says. A client keeps one
-// connection while keepalived stops on the active director, and while the other one loses its network.
-func TestKernelTwoDirectors(t *testing.T) {
+// twoDirectorsBlock returns the block of docs/howto-two-directors.md that has a text.
+func twoDirectorsBlock(t *testing.T, text string) string {
 	page, err := os.ReadFile("../../docs/howto-two-directors.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	blocks := regexp.MustCompile("(?ms)^```(?:lua)?\n(.*?)^```$").FindAllStringSubmatch(string(page), -1)
-	if len(blocks) != 3 {
-		t.Fatalf("%d blocks, want keepalived's configuration, a policy and a function", len(blocks))
-	}
-	conf, policy := blocks[0][1], blocks[1][1]
-	function, _, _ := strings.Cut(blocks[2][1], "\n\n")
-
-	l := &lab{t: t, dir: t.TempDir(), servers: map[string]*http.Server{}}
-	pair := map[string]*director{}
-	l.segment("outer", "eth0", map[string]string{"client": "10.0.0.9/24", "lb1": "10.0.0.2/24", "lb2": "10.0.0.3/24"})
-	l.segment("inner", "eth1", map[string]string{"lb1": "192.168.0.251/24", "lb2": "192.168.0.252/24", "web1": "192.168.0.1/24", "web2": "192.168.0.2/24"})
-	for _, name := range []string{"lb1", "lb2"} {
-		l.sh("ip netns exec %s sysctl -qw net.ipv4.ip_forward=1", name)
-	}
-	for _, name := range []string{"web1", "web2"} {
-		l.ip("-n "+name, "route add default via 192.168.0.254")
-		l.start(name)
-	}
-	l.policy("web.lua", policy)
-	for _, name := range []string{"lb1", "lb2"} {
-		pair[name] = l.director(name, conf)
-		conf = strings.NewReplacer("10.0.0.2", "10.0.0.3", "10.0.0.3", "10.0.0.2").Replace(conf)
-	}
-
-	// One connection for all requests: it has to survive both moves.
-	connections := 0
-	dial := l.dialFrom("client")
-	client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
-		connections++
-		return dial(ctx, network, addr)
-	}}}
-	ask := func() error {
-		res, err := client.Get("http://10.0.0.1/")
-		if err != nil {
-			return err
-		}
-		defer res.Body.Close()
-		_, err = io.Copy(io.Discard, res.Body)
-		return err
-	}
-	eventually(t, time.Minute, "the client is served", func() bool { return ask() == nil })
-	connections = 0
-	for range 5 {
-		if err := ask(); err != nil {
-			t.Fatal(err)
+	for _, block := range regexp.MustCompile("(?ms)^```(?:lua)?\n(.*?)^```$").FindAllStringSubmatch(string(page), -1) {
+		if strings.Contains(block[1], text) {
+			return block[1]
 		}
 	}
+	t.Fatalf("no block has %q (%v)", text, err)
+	return ""
+}
 
-	script := filepath.Join(l.dir, "active.lua")
-	if err := os.WriteFile(script, []byte(function+"\nprint(active())"), 0o600); err != nil {
-		t.Fatal(err)
+func TestKernelVRRPKeepsConnections(t *testing.T) {
+	p, policy := newPair(t, "10.0.0.1"), twoDirectorsBlock(t, `vrrp "web"`)
+	p.addServers()
+	p.policy("web.lua", policy)
+	p.bootBoth()
+	master, backup := p.roles()
+	conns := p.connect()
+	master.signal(syscall.SIGTERM)
+	p.expectAlive("master stops", conns, 20)
+	master.boot()
+	p.roles()
+	backup.cut("outer")
+	backup.cut("inner")
+	p.expectAlive("master loses power", conns, 20)
+	backup.mend("inner")
+	backup.mend("outer")
+
+	p.policy("web.lua", strings.Replace(policy, "  sync", "--sync", 1))
+	master, backup = p.roles()
+	backup.says("exit 0", "fit", "web")
+	conns = p.connect()
+	master.says("vrrp web, backup", "yield", "web", "--why", "reboot")
+	p.expectAlive("without sync", conns, 0)
+	master.says("not fit: yielded by root: reboot\nexit 1", "fit")
+	master.says("web no longer yields", "resume", "web")
+	master.says("vrrp web is not fit: yielded by root: reboot", "events")
+	backup.says(`luavs_vip_master{name="web"} 1`, "status", "--metrics")
+	backup.says("other directors do not know", "drain", "192.168.0.1")
+}
+
+// connect returns 20 connections of the client that are 10 s old.
+func (p *pair) connect() (all []net.Conn) {
+	dial := p.dialFrom("client")
+	for range 20 {
+		c, err := dial(p.t.Context(), "tcp", "10.0.0.1:80")
+		if err != nil || !isAlive(c) || !isAlive(c) {
+			p.t.Fatal("the client is not served:", err)
+		}
+		p.t.Cleanup(func() { c.Close() })
+		all = append(all, c)
 	}
-	active, other := pair["lb1"], pair["lb2"]
-	if !active.active() {
-		active, other = other, active
-	}
-	for d, want := range map[*director]string{active: "true", other: "false"} {
-		if out, err := luavsOn(d.name, "exec", script).CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
-			t.Errorf("active() on %s: %v: %s; want %s", d.name, err, out, want)
+	<-time.After(10 * time.Second)
+	return all
+}
+
+func isAlive(c net.Conn) bool {
+	c.SetDeadline(time.Now().Add(20 * time.Second))
+	io.WriteString(c, "GET / HTTP/1.1\r\nHost: web\r\n\r\n")
+	res, err := http.ReadResponse(bufio.NewReader(c), nil)
+	return err == nil && res.Body.Close() == nil
+}
+
+func (p *pair) expectAlive(what string, all []net.Conn, want int) {
+	p.t.Helper()
+	alive := 0
+	for _, c := range all {
+		if isAlive(c) {
+			alive++
 		}
 	}
-
-	other.knowsTheConnection()
-	active.stopKeepalived()
-	took := eventually(t, 5*time.Second, other.name+" takes over", other.active)
-	if err := ask(); err != nil {
-		t.Errorf("after keepalived stopped: %v", err)
-	}
-	active.startKeepalived()
-	active.knowsTheConnection()
-	l.ip("", "link set %[1]s-outer down\nlink set %[1]s-inner down", other.name)
-	lost := eventually(t, 10*time.Second, active.name+" takes over", active.active)
-	if err := ask(); err != nil {
-		t.Errorf("after %s lost its network: %v", other.name, err)
-	}
-	if connections > 0 {
-		t.Errorf("the client had to connect %d times again", connections)
-	}
-	t.Logf("taken over %v after keepalived ended, %v after the loss of the network", took, lost)
-}
-
-// director is a host with LuaVS and keepalived.
-type director struct {
-	l          *lab
-	name, conf string // conf is the path of keepalived's configuration
-	keepalived *exec.Cmd
-}
-
-// director starts both programs on a host.
-func (l *lab) director(name, conf string) *director {
-	l.t.Helper()
-	d := &director{l: l, name: name, conf: filepath.Join(l.dir, name+".conf")}
-	if err := os.WriteFile(d.conf, []byte(conf), 0o600); err != nil {
-		l.t.Fatal(err)
-	}
-	l.runOn(name, filepath.Join(l.dir, "policies"))
-	d.startKeepalived()
-	l.t.Cleanup(d.stopKeepalived)
-	return d
-}
-
-// on returns a command that runs on the director.
-func (d *director) on(command ...string) *exec.Cmd {
-	return exec.Command("ip", append([]string{"netns", "exec", d.name}, command...)...)
-}
-
-func (d *director) startKeepalived() {
-	d.l.t.Helper()
-	d.keepalived = d.on("/usr/sbin/keepalived", "--vrrp", "-n", "-l", "-f", d.conf, "-p", d.conf+".pid", "-r", d.conf+".vrrp")
-	d.keepalived.Stdout, d.keepalived.Stderr = d.l.t.Output(), d.l.t.Output()
-	if err := d.keepalived.Start(); err != nil {
-		d.l.t.Fatal(err)
-	}
-	eventually(d.l.t, soon, "keepalived runs on "+d.name, func() bool {
-		_, err := os.Stat(d.conf + ".vrrp")
-		return err == nil
-	})
-}
-
-func (d *director) stopKeepalived() {
-	if d.keepalived.ProcessState == nil {
-		d.keepalived.Process.Signal(syscall.SIGTERM)
-		d.keepalived.Wait()
+	if p.t.Logf("| %-28s | %d of %d connections live |", what, alive, len(all)); alive != want {
+		p.t.Errorf("want %d", want)
 	}
 }
 
-// active reports whether the director has the virtual address.
-func (d *director) active() bool {
-	return strings.Contains(d.l.sh("ip -n %s -br address show eth0", d.name), "10.0.0.1/32")
+func TestKernelVRRPFollowsHealth(t *testing.T) {
+	p := newPair(t, "10.0.0.1")
+	p.addServers()
+	const service = `local web = virtual_server "10.0.0.1:80" {
+		check = check.tcp { every = 2, fall = 3, timeout = 0.3 }, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+		on("master", function(ev) print(ev.vip.name .. " is " .. ev.vip.state .. " because " .. ev.reason) end) `
+	p.policy("web.lua", service+vrrpPolicy(""))
+	p.bootBoth()
+	master, backup := p.roles()
+	p.expect("master loses its servers", p.observe(7*time.Second, func() { master.cut("inner") }), outcome{unnoticed, unnoticed, 1})
+	if !backup.holds() || !regexp.MustCompile(`web is master because \S+ is not fit`).MatchString(backup.luavs.logged()) {
+		t.Error("no take-over within fall times every, and a second")
+	}
+	master.mend("inner")
+	p.policy("web.lua", service+vrrpPolicy(`fit = function() return #web:up() > 0, "none is up" end`))
+	master.says("All is well", "status")
+	p.roles()
+	p.expect("all servers stop", p.observe(time.Minute, func() { p.stop("web1"); p.stop("web2") }), outcome{})
+	master.says("PROBLEM not fit: none is up", "status")
+	backup.says("PROBLEM not fit, and no other director has taken over: none is up", "status")
+
+	p.ip("", "link set %s-outer down", backup.name)
+	eventually(t, soon, "an unfit director takes what nobody has", func() bool { return master.holds() && !backup.holds() })
 }
 
-// knowsTheConnection waits until the director has the client's connection, which the other one sends.
-func (d *director) knowsTheConnection() {
-	d.l.t.Helper()
-	eventually(d.l.t, 20*time.Second, d.name+" knows the connection", func() bool {
-		out, err := d.on("ipvsadm", "-Lnc").Output()
-		return err == nil && strings.Contains(string(out), "ESTABLISHED 10.0.0.9:")
-	})
+func TestKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
+	p := newPair(t, "10.0.0.1")
+	p.addServers()
+	service, _, _ := strings.Cut(twoDirectorsBlock(t, `vrrp "web"`), "\n\n")
+	conf := twoDirectorsBlock(t, "vrrp_instance")
+	p.policy("web.lua", service)
+	for _, d := range p.lb {
+		d.startLuaVS()
+		luavs := p.program(d.name+".sh", fmt.Sprintf(`LUAVS_TEST_MAIN=1 exec /proc/%d/exe "$@" --listen %s`, os.Getpid(), d.luavs.socket))
+		d.conf = strings.Replace(conf, "/usr/bin/luavs", "/bin/sh "+luavs, 1)
+		d.boot()
+	}
+	master, backup := p.roles()
+	master.cut("inner")
+	eventually(t, time.Minute, "keepalived follows luavs fit", backup.holds)
+	master.mend("inner")
+
+	backup.luavs.die(syscall.SIGTERM) // both read one directory, and this one is not to move yet
+	backup.luavs = p.runOn(backup.name, p.program("web.lua", service))
+	for _, d := range []*director{master, backup} {
+		p.expect("LuaVS replaces keepalived", p.observe(6*time.Second, func() {
+			d.signal(syscall.SIGTERM)
+			d.conf = ""
+			p.importPolicy(conf)
+			d.luavs.end()
+			d.boot()
+		}), outcome{time.Second, unnoticed, 1})
+	}
+	master.says("vrrp web, master", "status")
+	p.connect()
+}
+
+func TestKernelAnnounceByBIRD(t *testing.T) {
+	p := newPair(t, "203.0.113.10")
+	p.addServers()
+	p.policy("web.lua", twoDirectorsBlock(t, `announce "`))
+	for host, conf := range map[string]string{
+		"lb1": twoDirectorsBlock(t, "protocol bgp"),
+		"client": `router id 10.0.0.9; protocol device {} protocol kernel { ipv4 { export all; }; }
+			protocol bgp { local as 65000; neighbor 10.0.0.2 as 65001; ttl security; ipv4 { import all; export none; }; }`,
+	} {
+		path := p.program(host+".bird", conf)
+		bird := exec.Command("ip", "netns", "exec", host, "/usr/sbin/bird", "-f", "-c", path, "-s", path+".sock")
+		if bird.Stderr = t.Output(); bird.Start() != nil {
+			t.Fatal("cannot start bird")
+		}
+		t.Cleanup(func() { bird.Process.Kill(); bird.Wait() })
+	}
+	d := p.lb[0]
+	routed := func(want bool) {
+		t.Helper()
+		eventually(t, time.Minute, fmt.Sprint("the router has the route: ", want), func() bool {
+			return (p.reached() != nil) == want && strings.Contains(p.sh("ip -n client route"), "203.0.113.10") == want
+		})
+	}
+	d.boot()
+	routed(true)
+	p.expect("restart", p.observe(12*time.Second, func() { d.signal(syscall.SIGTERM); d.boot() }), outcome{})
+	p.stop("web1")
+	routed(false)
+	p.start("web1")
+	routed(true)
+	d.signal(syscall.SIGKILL)
+	routed(false)
 }

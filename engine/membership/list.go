@@ -122,6 +122,9 @@ func (l *List) Sources() []*Source { return l.sources }
 // ID returns the ID of the source's declaration.
 func (s *Source) ID() string { return s.decl.ID }
 
+// Members returns the last valid list. It must not be changed.
+func (s *Source) Members() []model.Member { return s.servers }
+
 // Polled reports whether each source has run once, whatever came of it.
 func (l *List) Polled() bool {
 	return !slices.ContainsFunc(l.sources, func(s *Source) bool { return !s.polled })

@@ -8,6 +8,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/plan"
 	"luavs/engine/sorrypage"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
 
@@ -17,6 +18,9 @@ type Config struct {
 	Name     string
 	Services []Service
 	Jobs     []Job
+
+	// VIPs are for a [vrrp.Set], which runs beside the engine.
+	VIPs []vrrp.Spec
 
 	// ProbesAtOnce is how many checks run at once; zero for 4096. The others wait, and services take
 	// turns.

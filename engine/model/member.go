@@ -27,6 +27,9 @@ type Member struct {
 	// AtOnce puts it in rotation before its first check. Otherwise its state is unknown until
 	// its checks have results.
 	AtOnce bool `json:"at_once,omitempty"`
+
+	// Mark lets a source take it out of rotation. A mark of an operator or of the policy comes first.
+	Mark MarkKind `json:"mark,omitempty"`
 }
 
 // Added is a Member and its origin, as it is saved.

@@ -2,8 +2,10 @@ package server
 
 import (
 	"net/netip"
+	"slices"
 
 	"luavs/engine/health"
+	"luavs/engine/monitor"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
@@ -99,4 +101,21 @@ func (l List) Match(all []Declaration, keep func(*Server, Declaration), create f
 		}
 	}
 	return next, removed
+}
+
+// AreFalling reports whether servers are up, and each of them has a check that is on its way down.
+func (l List) AreFalling() (falling bool) {
+	for _, srv := range l {
+		if srv.State() == health.StateUp {
+			if falling = slices.ContainsFunc(srv.checks, (*monitor.Monitor).IsFalling); !falling {
+				break
+			}
+		}
+	}
+	return falling
+}
+
+// HasChecked reports whether the checks of a server give it a state.
+func (l List) HasChecked(state health.State) bool {
+	return slices.ContainsFunc(l, func(srv *Server) bool { return len(srv.checks) > 0 && srv.Health() == state })
 }

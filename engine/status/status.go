@@ -7,6 +7,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/sorrypage"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
 
@@ -24,6 +25,8 @@ type Status struct {
 
 	// State says why saving state fails; empty if it does not. The engine does not know it either.
 	State string `json:"state_problem,omitempty"`
+
+	VIPs []vrrp.Status `json:"vips,omitempty"` // the daemon adds them
 
 	Now     time.Time `json:"now,omitzero"` // by the clock of the daemon
 	Host    string    `json:"host,omitempty"`

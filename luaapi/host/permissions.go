@@ -2,6 +2,7 @@ package host
 
 import (
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,10 +13,11 @@ import (
 // Permissions are the programs, files and variables that the operator lets policies use.
 // The zero Permissions allow none.
 type Permissions struct {
-	Programs Programs // that policies may start
-	Folders  []string // absolute paths of directories; policies may read all files below them
-	Env      []string // names of environment variables of the daemon
-	AnyEnv   bool     // all variables, for a [World]
+	Programs Programs       // that policies may start
+	Folders  []string       // absolute paths of directories; policies may read all files below them
+	Env      []string       // names of environment variables of the daemon
+	AnyEnv   bool           // all variables, for a [World]
+	Networks []netip.Prefix // policies may put their addresses on interfaces
 }
 
 // AddFolder adds a directory whose files policies may read. It fails unless the path is
@@ -89,4 +91,24 @@ func (p Permissions) File(path string) (AllowedFile, error) {
 		return AllowedFile{}, fmt.Errorf("files are not allowed here: start luavs with --allow-files=%s", filepath.Dir(path))
 	}
 	return AllowedFile{}, fmt.Errorf("%s is not in %s; start luavs with --allow-files=%s", path, strings.Join(p.Folders, " or "), filepath.Dir(path))
+}
+
+// Address returns an error if policies may not put an address on an interface.
+func (p Permissions) Address(addr netip.Prefix) error {
+	if slices.ContainsFunc(p.Networks, func(n netip.Prefix) bool { return n.Contains(addr.Addr()) }) {
+		return nil
+	}
+	return fmt.Errorf("the address %v is not allowed here: start luavs with --allow-address=%[1]v", addr.Addr())
+}
+
+// ParseNetwork parses an IP address with a prefix length, or a single one.
+func ParseNetwork(text string) (netip.Prefix, error) {
+	p, err := netip.ParsePrefix(text)
+	if ip, wrong := netip.ParseAddr(text); wrong == nil && ip.Zone() == "" {
+		p, err = netip.PrefixFrom(ip, ip.BitLen()), nil
+	}
+	if err != nil || p.Addr().Is4In6() {
+		return netip.Prefix{}, fmt.Errorf(`want an address or a network such as "203.0.113.0/24", got %q`, text)
+	}
+	return p, nil
 }

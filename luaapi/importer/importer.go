@@ -26,6 +26,7 @@ type Options struct {
 	From string // name of the format; empty: as the first file looks
 	Root string // directory with the absolute paths that files include; empty: none
 	ID   string // for keepalived: the name of the machine in lines that begin with @
+	VRRP bool   // see [keepalived.Options]
 }
 
 // A format is a kind of file that can be imported.
@@ -39,7 +40,7 @@ var formats = []format{
 	{
 		"keepalived", `(?m)^\s*(virtual_server|virtual_server_group|real_server|global_defs|vrrp_\w+|include[rmwba]?)\s`,
 		func(p *draft.Policy, files []draft.File, o Options) error {
-			return keepalived.Import(p, files, keepalived.Options{Root: o.Root, ID: o.ID})
+			return keepalived.Import(p, files, keepalived.Options{Root: o.Root, ID: o.ID, VRRP: o.VRRP})
 		},
 	},
 	{"ldirectord", `(?m)^virtual6?\s*=`, resolving(ldirectord.Import)},

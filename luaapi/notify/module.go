@@ -61,19 +61,19 @@ func (n *Notifier) tell(L *lua.LState) int {
 	n.host.RequireActive(L, n.What)
 	event, ok := L.Get(1).(*lua.LUserData)
 	if !ok {
-		n.add(object.ArgText(L, 1, n.What))
+		n.Add(object.ArgText(L, 1, n.What))
 		return 0
 	}
 	line := L.GetField(event, "kind").String()
-	if slices.Contains([]string{"up", "down", "quorum_lost", "quorum_gained", "isolated", "connected"}, line) {
+	if slices.Contains([]string{"up", "down", "quorum_lost", "quorum_gained", "isolated", "connected", "master", "unfit"}, line) {
 		return 0 // it tells of these anyway
 	}
-	for _, field := range []string{"service", "server"} {
+	for _, field := range []string{"service", "server", "vip"} {
 		if of := L.GetField(event, field); of != lua.LNil {
 			line += " " + L.GetField(of, "name").String()
 		}
 	}
-	n.add(line + ": " + L.GetField(event, "reason").String())
+	n.Add(line + ": " + L.GetField(event, "reason").String())
 	return 0
 }
 

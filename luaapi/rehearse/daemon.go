@@ -15,6 +15,7 @@ import (
 	"luavs/checks/regularfile"
 	"luavs/engine"
 	"luavs/engine/state"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/host"
@@ -47,7 +48,9 @@ func newDaemon(root string) *daemon {
 	d.kernel = &kernel{Memory: ipvs.NewMemory(), timeline: &d.timeline}
 	d.options = luaapi.Options{
 		Kernel: d.kernel, Log: slog.New(&d.timeline), Store: state.Volatile(), VM: vm.Options{Seed: 1},
-		Allow: host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, AnyEnv: true},
+		Allow: host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, AnyEnv: true, Networks: []netip.Prefix{
+			netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0"),
+		}},
 		World: &host.World{HTTP: &d.world, Dial: d.dial, Call: d.call, Env: d.variable, Root: root},
 		Full:  func(why error) { d.fault(why.Error()) },
 		Failed: func(what string, err error) {
@@ -78,6 +81,10 @@ func (d *daemon) load(paths ...string) error {
 		d.engine.Rehearse()
 		d.engine.UseKeeper(&d.saved)
 		d.tasks.Go(func() { d.engine.Run(d.ctx) })
+		d.options.VIPs = vrrp.NewSet(vrrp.Options{
+			Log: d.options.Log, Journal: d.engine.Journal(), Keeper: state.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health, Simulated: true,
+		})
+		d.tasks.Go(func() { d.options.VIPs.Run(d.ctx) })
 	}
 	defer pass(0)
 	d.engine.Hold()
@@ -94,6 +101,11 @@ func (d *daemon) load(paths ...string) error {
 		}
 		d.policies[path] = p
 	}
+	var vips []vrrp.Spec
+	for _, p := range d.policies {
+		vips = append(vips, p.Config().VIPs...)
+	}
+	d.options.VIPs.Declare(vips)
 	return d.engine.Release(d.ctx)
 }
 

@@ -49,6 +49,7 @@ func (s *Set) apply(ctx context.Context, d *draft) {
 	if err := s.replace(ctx, d); err != nil {
 		return
 	}
+	s.declareVIPs()
 	if len(d.removed) > 0 {
 		s.forgetRemoved()
 	}

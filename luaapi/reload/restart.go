@@ -94,6 +94,7 @@ func (s *Set) restart(ctx context.Context, file string, old *Policy, why error) 
 		return err
 	}
 	s.active[file] = fresh
+	s.declareVIPs()
 	s.log.Warn("policy restarted", "policy", file, "because", why)
 	s.close(old)
 	return nil

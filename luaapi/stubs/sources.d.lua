@@ -47,6 +47,19 @@ function source.dns(fields) end
 ---@return luavs.Source
 function source.http(fields) end
 
+---@class luavs.SerfSourceFields: luavs.SourceFields
+---@field tags table<string, string> members must have all of these
+---@field from string|string[] and an address in one of these networks
+---@field agent? string its RPC address, on loopback
+---@field auth? string its rpc_auth
+---@field insecure? boolean accept a cluster without a key
+---@field on? table<string, fun(ev: { name: string, payload: string })> handlers by the name of an event
+
+---Lists the members of a serf cluster.
+---@param fields luavs.SerfSourceFields
+---@return luavs.Source
+function source.serf(fields) end
+
 ---Calls your function for the list of servers.
 ---@param fields luavs.ScriptSourceFields
 ---@return luavs.Source

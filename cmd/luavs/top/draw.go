@@ -64,7 +64,11 @@ func (s *screen) header() []line {
 	title.style = cmp.Or(title.style, bold)
 	t := o.Totals
 	totals := fmt.Sprintf("  %d of %s up  %s  %.0f new/s", t.Up, outlook.Count(t.Servers, "server"), outlook.Count(t.Connections, "connection"), t.Rate)
-	return []line{title, {text: "  " + o.Text}, {text: totals}, {}}
+	all := []line{title, {text: "  " + o.Text}, {text: totals}}
+	for _, vip := range o.VIPs[:min(3, len(o.VIPs))] {
+		all = append(all, line{text: "  " + vip})
+	}
+	return append(all, line{})
 }
 
 func (s *screen) footer() line {

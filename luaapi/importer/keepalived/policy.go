@@ -14,17 +14,21 @@ import (
 type Options struct {
 	Root string // directory with the absolute paths that files include; empty: none
 	ID   string // the machine for which lines that begin with @ are meant
+	VRRP bool   // import vrrp_instance even if there are virtual servers, which usually move first
 }
 
 // A converter writes a policy, and collects what it needs to run.
 type converter struct {
 	p        *draft.Policy
-	programs []string          // directories of the programs that it runs
-	users    []string          // users of these programs
-	files    map[string]*entry // blocks that name a file to track
-	defined  []*entry          // blocks of groups
-	groups   map[string]*entry // those that are written
-	others   []string          // blocks that stay keepalived's
+	programs []string            // directories of the programs that it runs
+	users    []string            // users of these programs
+	files    map[string]*entry   // blocks that name a file to track
+	defined  []*entry            // blocks of groups
+	groups   map[string]*entry   // those that are written
+	others   []string            // blocks that stay keepalived's
+	blocks   map[string][]*entry // at the top of the file, by their word
+	vrrp     bool                // vrrp_instance is imported
+	allowed  string              // flags for its addresses
 }
 
 // Import writes a policy for the files of keepalived, which are read one after the other.
@@ -50,11 +54,12 @@ func importLines(p *draft.Policy, files []draft.File, o Options, most int) error
 			return err
 		}
 	}
-	c := &converter{p: p, files: map[string]*entry{}, groups: map[string]*entry{}}
+	c := &converter{p: p, files: map[string]*entry{}, groups: map[string]*entry{}, blocks: map[string][]*entry{}}
 	entries := (&treeReader{pieces: r.pieces}).file()
 	p.Line(`require "keepalived"`, "")
 	p.Line("", "")
 	c.collect(entries)
+	c.vrrp = len(c.blocks["vrrp_instance"]) > 0 && (o.VRRP || len(c.blocks["virtual_server"]) == 0)
 	c.file(entries)
 	c.advise(r.notFor)
 	return nil
@@ -73,6 +78,7 @@ func (c *converter) collect(entries []*entry) {
 		if len(e.words) == 0 {
 			continue
 		}
+		c.blocks[e.words[0]] = append(c.blocks[e.words[0]], e)
 		switch e.words[0] {
 		case "global_defs":
 			for _, inner := range e.inner {
@@ -104,6 +110,12 @@ func (c *converter) file(entries []*entry) {
 			c.virtualServer(e)
 		case e.words[0] == "virtual_server_group":
 			c.group(e)
+		case c.vrrp && e.words[0] == "vrrp_instance":
+			c.instance(e)
+		case c.vrrp && e.words[0] == "vrrp_sync_group":
+			c.p.Note(e.at, draft.Impossible, "%s: put the addresses of its instances into one, on all directors; then they move together", e.text)
+		case c.vrrp && (e.words[0] == "vrrp_script" || e.words[0] == "global_defs"):
+			blank = true
 		case e.words[0] == "SSL":
 			c.p.Note(e.at, draft.Changed, "SSL: SSL_GET shows no client certificate now; for one, write check = check.https { certificate = ... }")
 		case strings.HasPrefix(e.words[0], "net_namespace"):
@@ -124,12 +136,18 @@ func (c *converter) advise(notFor int) {
 	if len(c.others) > 0 {
 		say("%s: leave them in keepalived.conf, and take the virtual_server blocks out of it", counted(c.others))
 	}
+	if c.vrrp {
+		say("of global_defs, only vrrp_version, lvs_sync_daemon and script_user were read")
+		say("stop keepalived on this director, and run luavs with%s; when no director runs keepalived, delete priority", c.allowed)
+	} else if len(c.blocks["vrrp_instance"]) > 0 {
+		say("to move the addresses to LuaVS too, import that file again afterwards, or now with --vrrp")
+	}
 	if len(c.programs) > 0 && len(c.users) == 0 {
 		c.users = []string{"root"}
 		say("keepalived runs programs as keepalived_script if there is such a user, and else as root")
 	}
 	flags := c.p.AdvisePrograms(c.programs, c.users...)
-	say("with keepalived still running, luavs plan%s policy.lua must say \"nothing to change\"", flags)
+	say("with keepalived still running, luavs plan%s policy.lua must say \"nothing to change\"", flags+c.allowed)
 }
 
 // counted returns "2 vrrp_instance, 1 global_defs".

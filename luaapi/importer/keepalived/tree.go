@@ -21,6 +21,7 @@ type entry struct {
 
 	isBlock bool
 	inner   []*entry
+	within  string // in a block without a grammar: the word of the inner block that has it
 }
 
 // value returns value n of an entry, counted from 1, or nothing.
@@ -94,9 +95,9 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 	return all
 }
 
-// skip reads a block whose words do not matter, without blocks in it.
+// skip reads a block without a grammar as one list.
 func (t *treeReader) skip() (all []*entry) {
-	depth := 0
+	depth, head := 0, ""
 	for t.next < len(t.pieces) {
 		p := t.pieces[t.next]
 		switch {
@@ -107,7 +108,10 @@ func (t *treeReader) skip() (all []*entry) {
 		case p.text == "}":
 			depth--
 		case p.text != "":
-			all = append(all, &entry{at: p.at, text: p.text, words: words(p.text)})
+			e := &entry{at: p.at, text: p.text, words: words(p.text), within: head}
+			if all = append(all, e); depth == 1 {
+				head, e.within = e.value(0), ""
+			}
 		}
 		t.next++
 		if depth == 0 && p.text == "}" {

@@ -200,8 +200,8 @@ words.url = {
 -- Blocks of keepalived that have nothing to do with load balancing.
 words.elsewhere = {
   global_defs = "use the flags of luavs run instead", bfd_instance = "LuaVS does not support BFD",
-  vrrp_instance = "LuaVS does not move addresses: leave VRRP to keepalived", vrrp_sync_group = "LuaVS does not move addresses: leave VRRP to keepalived",
-  vrrp_script = "LuaVS does not move addresses: leave VRRP to keepalived", static_ipaddress = "LuaVS does not set addresses",
+  vrrp_instance = "write vrrp, which luavs import --vrrp makes of it", vrrp_sync_group = "write vrrp, which luavs import --vrrp makes of it",
+  vrrp_script = "write vrrp, which luavs import --vrrp makes of it", static_ipaddress = "LuaVS sets only the addresses of vrrp and announce",
   static_routes = "LuaVS does not set routes", SSL = "for client certificates, use check.https in a policy of LuaVS",
 }
 

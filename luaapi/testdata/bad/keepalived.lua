@@ -40,4 +40,4 @@ virtual_server "10.0.0.2 80" {
 virtual_server "group web" { real_server "192.168.0.7 80" {} } -- want: no virtual_server_group "web" above it
 virtual_server "10.0.0.3 http" {} -- want: want an address and port
 real_server "192.168.0.9 80" {} -- want: real_server 192.168.0.9:80 does not belong to a virtual server
-vrrp_instance "VI_1" {} -- want: vrrp_instance: LuaVS does not move addresses: leave VRRP to keepalived
+vrrp_instance "VI_1" {} -- want: vrrp_instance: write vrrp, which luavs import

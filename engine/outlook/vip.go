@@ -1,0 +1,85 @@
+package outlook
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"luavs/engine/journal"
+	"luavs/engine/status"
+	"luavs/engine/vrrp"
+)
+
+const starting = "waiting for the first results"
+
+// VIPText returns a line such as "vrrp web, master for 3h: 10.0.0.3 handed over; fit; knows of 10.0.0.3".
+func VIPText(s vrrp.Status, now time.Time) string {
+	text := fmt.Sprintf("%v, %s for %s: %s", s, s.State, Age(now.Sub(s.Since)), s.Reason)
+	if s.ID != 0 {
+		text += "; " + cmp.Or(whyUnfit(s), "fit")
+	}
+	switch {
+	case s.Simulated:
+		return text + "; only simulated"
+	case s.ID == 0 || s.State == vrrp.Backup:
+		return text
+	case s.Peer.IsValid():
+		return fmt.Sprintf("%s; knows of %v", text, s.Peer)
+	}
+	return text + "; knows of no other director"
+}
+
+func whyUnfit(s vrrp.Status) string {
+	if s.Fit {
+		return ""
+	}
+	return cmp.Or(s.Unfit, starting)
+}
+
+// VIPProblems returns what is wrong with a vrrp or an announce. A yield that has worked is no problem.
+func VIPProblems(s vrrp.Status) []string {
+	switch {
+	case s.Unfit != "" && s.State == vrrp.Master:
+		return append([]string{"not fit, and no other director has taken over: " + s.Unfit}, s.Problems...)
+	case s.Unfit != "" && s.Yield.Since.IsZero():
+		return append([]string{"not fit: " + s.Unfit}, s.Problems...)
+	}
+	return s.Problems
+}
+
+// unfit returns why the director should not get clients by its checks, or "".
+func (t *Tally) unfit(s status.Status) string {
+	switch {
+	case len(s.Policies) == 0:
+		return "no policy is active"
+	case slices.ContainsFunc(s.Policies, func(p status.PolicyStatus) bool { return p.Isolated }):
+		return "no server responds"
+	case t.starting > 0:
+		return starting
+	}
+	return ""
+}
+
+// WhyUnfit returns why the director should not get the clients of a vrrp, an announce or a virtual server
+// of the view, or any if the name is empty. It is "" if it should.
+func (v View) WhyUnfit(name string) (why string, known bool) {
+	if vip, ok := vrrp.Find(v.VIPs, name); ok {
+		return whyUnfit(vip), true
+	}
+	why = v.Outlook.Unfit
+	if name == "" {
+		for _, vip := range v.VIPs {
+			why = cmp.Or(why, whyUnfit(vip))
+		}
+		return why, true
+	}
+	for _, r := range v.Rows {
+		if (journal.Subject{Service: r.Service, Name: r.Name}).IsService(name) {
+			if known = true; r.Condition == Bad {
+				why = r.Name + " " + r.Summary
+			}
+		}
+	}
+	return why, known
+}

@@ -1,0 +1,124 @@
+package vrrp
+
+import (
+	"cmp"
+	"encoding/binary"
+	"net/netip"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+const (
+	socketFlags    = unix.SOCK_CLOEXEC | unix.SOCK_NONBLOCK
+	networkControl = 0xc0 // the traffic class that queues send first
+)
+
+// A socket is a raw socket for the adverts of one interface.
+type socket struct {
+	endpoint
+	fd      int
+	buffer  [8192]byte
+	control [128]byte
+}
+
+func (*linux) open(e endpoint) (conn, error) {
+	s := &socket{endpoint: e}
+	family, configure := unix.AF_INET, s.configure4
+	if e.self.Is6() {
+		family, configure = unix.AF_INET6, s.configure6
+	}
+	var err error
+	if s.fd, err = unix.Socket(family, unix.SOCK_RAW|socketFlags, protocol); err != nil {
+		return nil, err
+	}
+	if err = cmp.Or(unix.BindToDevice(s.fd, e.name), configure()); err != nil {
+		unix.Close(s.fd)
+		return nil, err
+	}
+	for range maxBatch { // what came before the bind may be from another interface
+		if _, ok := s.receive(); !ok {
+			break
+		}
+	}
+	return s, nil
+}
+
+func (s *socket) configure4() error {
+	return cmp.Or(
+		setOptions(s.fd, unix.SOL_IP, map[int]int{unix.IP_TTL: hopLimit, unix.IP_MULTICAST_TTL: hopLimit, unix.IP_MULTICAST_LOOP: 0, unix.IP_TOS: networkControl}),
+		unix.SetsockoptIPMreqn(s.fd, unix.SOL_IP, unix.IP_ADD_MEMBERSHIP, &unix.IPMreqn{Multiaddr: group(s.self).As4(), Ifindex: int32(s.index)}))
+}
+
+func (s *socket) configure6() error {
+	return cmp.Or(
+		setOptions(s.fd, unix.SOL_IPV6, map[int]int{
+			unix.IPV6_UNICAST_HOPS: hopLimit, unix.IPV6_MULTICAST_HOPS: hopLimit, unix.IPV6_MULTICAST_LOOP: 0, unix.IPV6_TCLASS: networkControl,
+			unix.IPV6_RECVHOPLIMIT: 1, unix.IPV6_RECVPKTINFO: 1,
+		}),
+		unix.SetsockoptIPv6Mreq(s.fd, unix.SOL_IPV6, unix.IPV6_JOIN_GROUP, &unix.IPv6Mreq{Multiaddr: group(s.self).As16(), Interface: uint32(s.index)}))
+}
+
+func setOptions(fd, level int, options map[int]int) (err error) {
+	for option, value := range options {
+		err = cmp.Or(err, unix.SetsockoptInt(fd, level, option, value))
+	}
+	return err
+}
+
+func (s *socket) send(p packet) error {
+	if p.to.Is6() {
+		from := unix.PktInfo6(&unix.Inet6Pktinfo{Addr: p.from.As16(), Ifindex: uint32(s.index)})
+		return unix.Sendmsg(s.fd, p.body, from, &unix.SockaddrInet6{Addr: p.to.As16(), ZoneId: uint32(s.index)}, 0)
+	}
+	from := unix.PktInfo4(&unix.Inet4Pktinfo{Spec_dst: p.from.As4(), Ifindex: int32(s.index)})
+	return unix.Sendmsg(s.fd, p.body, from, &unix.SockaddrInet4{Addr: p.to.As4()}, 0)
+}
+
+func (s *socket) receive() (packet, bool) {
+	n, controlSize, _, sender, err := unix.Recvmsg(s.fd, s.buffer[:], s.control[:], 0)
+	if err != nil {
+		return packet{}, false
+	}
+	b := s.buffer[:n]
+	if from, ok := sender.(*unix.SockaddrInet6); ok {
+		return packet6(netip.AddrFrom16(from.Addr), b, s.control[:controlSize]), true
+	}
+	if n < 20 { // the header of IPv4 comes with the packet
+		return packet{}, true
+	}
+	return packet{netip.AddrFrom4([4]byte(b[12:])), netip.AddrFrom4([4]byte(b[16:])), int(b[8]), b[min(n, int(b[0]&15)*4):]}, true
+}
+
+func packet6(from netip.Addr, body, control []byte) packet {
+	p := packet{from: from, body: body}
+	messages, _ := unix.ParseSocketControlMessage(control) // without them, the hop limit is wrong
+	for _, m := range messages {
+		switch {
+		case m.Header.Type == unix.IPV6_HOPLIMIT && len(m.Data) >= 4:
+			p.hops = int(binary.NativeEndian.Uint32(m.Data))
+		case m.Header.Type == unix.IPV6_PKTINFO && len(m.Data) >= 16:
+			p.to = netip.AddrFrom16([16]byte(m.Data))
+		}
+	}
+	return p
+}
+
+// watch does not use Go's poller, which would wake the process for each packet of a flood.
+func (s *socket) watch(ready chan<- struct{}, stop <-chan struct{}) {
+	defer unix.Close(s.fd)
+	var waker sync.WaitGroup
+	defer waker.Wait()
+	waker.Go(func() {
+		<-stop
+		unix.Shutdown(s.fd, unix.SHUT_RDWR) // it ends the poll, although it fails
+	})
+	for {
+		unix.Poll([]unix.PollFd{{Fd: int32(s.fd), Events: unix.POLLIN}}, -1)
+		select {
+		case ready <- struct{}{}:
+		case <-stop:
+			return
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package vrrp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// A Spec declares addresses that move together.
+type Spec struct {
+	Name      string
+	Policy    string
+	Addresses []Address // 1 to 255
+
+	// Lifetime is how long the kernel keeps the addresses after the end of the process; zero: for ever.
+	Lifetime time.Duration
+
+	// Fit says whether the policy wants the addresses here, and if not, why. After an error, the last
+	// answer counts. It may block, and it may be nil.
+	Fit func(context.Context) (fit bool, why string, err error)
+
+	// Notify is called with "master", "backup" or "unfit". It must not block; it may be nil.
+	Notify func(event, reason string)
+
+	ID        uint8 // zero: no VRRP; the director has the addresses while it is fit
+	Interface string
+	Peers     []netip.Addr // may include this director; none: multicast
+	Every     time.Duration
+	Version   uint8  // 2 or 3
+	Password  string // up to 8 bytes; only for version 2
+	Priority  uint8  // 2 to 254 beside other programs; zero if all directors run LuaVS
+	Prefer    Preference
+	Sync      string // the interface of the sync daemons; empty: none
+}
+
+// A Preference names the director that takes the addresses back. The zero Preference names none.
+type Preference struct {
+	Director netip.Addr
+	This     bool
+	After    time.Duration // it has been fit for so long
+}
+
+// An Address is a virtual address on an interface.
+type Address struct {
+	Prefix    netip.Prefix `json:"address"`
+	Interface string       `json:"interface"`
+}
+
+// String returns a text such as "10.0.0.1/32 on eth0".
+func (a Address) String() string { return fmt.Sprintf("%v on %s", a.Prefix, a.Interface) }
+
+// String returns a text such as "vrrp web".
+func (s Spec) String() string { return title(s.ID, s.Name) }
+
+func title(id uint8, name string) string {
+	if id == 0 {
+		return "announce " + name
+	}
+	return "vrrp " + name
+}
+
+// Advertised returns the addresses that adverts list: those of the family of the peers, or else of the
+// first address.
+func (s Spec) Advertised() (all []netip.Addr) {
+	for _, a := range s.Addresses {
+		if a.Prefix.Addr().Is6() == s.is6() {
+			all = append(all, a.Prefix.Addr())
+		}
+	}
+	return all
+}
+
+func (s Spec) is6() bool {
+	if len(s.Peers) > 0 {
+		return s.Peers[0].Is6()
+	}
+	return s.Addresses[0].Prefix.Addr().Is6()
+}
+
+func (s Spec) has(ip netip.Addr) bool {
+	return slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.Prefix.Addr() == ip })
+}
+
+// isSameRouter reports whether other directors take two specs for the same.
+func (s Spec) isSameRouter(o Spec) bool {
+	return s.ID != 0 && s.ID == o.ID && s.Interface == o.Interface && s.is6() == o.is6()
+}
+
+// Conflict returns an error if the spec cannot be active beside others.
+func (s Spec) Conflict(others []Spec) error {
+	for _, o := range others {
+		what := ""
+		switch {
+		case slices.ContainsFunc(s.Addresses, func(a Address) bool {
+			return o.has(a.Prefix.Addr()) && (!a.Prefix.Addr().IsLinkLocalUnicast() || slices.Contains(o.Addresses, a))
+		}):
+			what = "one of its addresses"
+		case s.Name == o.Name:
+			what = "the same name"
+		case s.isSameRouter(o):
+			what = "the same interface and id"
+		case s.Sync != "" && o.Sync != "":
+			what = "sync too, which copies the connections of all addresses; write it once"
+		default:
+			continue
+		}
+		return fmt.Errorf("%v: %v of %s has %s", s, o, o.Policy, what)
+	}
+	return nil
+}
+
+// rules returns the settings of the state machine on the director with an address.
+func (s Spec) rules(self netip.Addr) rules {
+	r := rules{self: self, every: s.Every, cover: s.cover(), priority: cmp.Or(s.Priority, usualPriority), greets: s.Priority == 0, after: s.Prefer.After}
+	if r.preferred = s.Prefer.This || s.Prefer.Director == self; r.preferred {
+		r.priority = cmp.Or(s.Priority, preferredPriority)
+	}
+	return r
+}

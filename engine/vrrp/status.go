@@ -1,0 +1,67 @@
+package vrrp
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The states. A master is a director that has the addresses.
+const (
+	Master = "master"
+	Backup = "backup"
+)
+
+// Status is the state of one spec. Fields are added to its JSON form, never renamed.
+type Status struct {
+	Name      string     `json:"name"`
+	Policy    string     `json:"policy"`
+	ID        uint8      `json:"id,omitempty"` // zero for announce
+	Addresses []Address  `json:"addresses"`
+	State     string     `json:"state"`
+	Since     time.Time  `json:"since"`
+	Reason    string     `json:"reason"`
+	Moves     int        `json:"moves"` // changes of the state
+	Fit       bool       `json:"fit"`
+	Unfit     string     `json:"unfit,omitempty"` // why; empty before the first results, too
+	Yield     Yield      `json:"yield,omitzero"`
+	Peer      netip.Addr `json:"peer,omitzero"` // another director that is known to exist
+	Simulated bool       `json:"simulated,omitempty"`
+	Problems  []string   `json:"problems,omitempty"`
+}
+
+// String returns a text such as "vrrp web".
+func (s Status) String() string { return title(s.ID, s.Name) }
+
+// A Yield is an operator's order to leave the addresses to other directors. The zero Yield is none.
+type Yield struct {
+	Since time.Time `json:"since"`
+	By    string    `json:"by"`
+	Why   string    `json:"why,omitempty"`
+}
+
+func (y Yield) text() string {
+	if y.Since.IsZero() {
+		return ""
+	}
+	return strings.TrimSuffix(fmt.Sprintf("yielded by %s: %s", y.By, y.Why), ": ")
+}
+
+func (s shared) state() string {
+	if s.holds {
+		return Master
+	}
+	return Backup
+}
+
+func (in *instance) status() Status {
+	s := in.read()
+	f := s.fitness()
+	return Status{
+		Name: s.spec.Name, Policy: s.spec.Policy, ID: s.spec.ID, Addresses: s.spec.Addresses, State: s.state(), Since: s.since, Reason: s.reason,
+		Moves: s.moves, Fit: f.known && f.unfit == "", Unfit: f.unfit, Yield: s.yield, Peer: s.peer, Simulated: in.set.Simulated,
+		Problems: slices.DeleteFunc(s.problems[:], func(text string) bool { return text == "" }),
+	}
+}

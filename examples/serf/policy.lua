@@ -1,0 +1,17 @@
+-- Servers announce themselves. Each runs a serf agent with the key of the cluster, as does the director:
+--
+--   at boot        serf agent -tag role=web -tag weight=2 -encrypt KEY -retry-join 192.168.0.251
+--   at shutdown    serf leave, before the web server stops
+--   for repairs    serf tags -set state=maintenance; afterwards serf tags -delete state
+--   from anywhere  serf event pause web7; serf event resume web7
+virtual_server "10.0.0.1:80" {
+  name = "web",
+  check = check.http { path = "/healthz" },
+  drain = "2m",
+  slow_start = "30s",
+  servers_from = source.serf {
+    tags = { role = "web" },
+    from = "192.168.0.0/24",
+    on = { deploy = function(ev) log.info("a deployment begins", { version = ev.payload }) end },
+  },
+}

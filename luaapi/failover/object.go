@@ -1,0 +1,38 @@
+package failover
+
+import (
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/vrrp"
+	"luavs/luaapi/object"
+)
+
+// A VIP is what vrrp and announce return.
+type VIP struct {
+	Name string
+	Set  *vrrp.Set // nil outside the daemon
+}
+
+func (v VIP) status() vrrp.Status {
+	var all []vrrp.Status
+	if v.Set != nil {
+		all = v.Set.Status()
+	}
+	s, _ := vrrp.Find(all, v.Name)
+	return s
+}
+
+// Class returns the class of a [VIP].
+func Class() *object.Class[VIP] {
+	return &object.Class[VIP]{
+		Name: "vip",
+		Fields: map[string]func(*lua.LState, VIP) lua.LValue{
+			"name":   func(_ *lua.LState, v VIP) lua.LValue { return lua.LString(v.Name) },
+			"state":  func(_ *lua.LState, v VIP) lua.LValue { return lua.LString(v.status().State) },
+			"reason": func(_ *lua.LState, v VIP) lua.LValue { return lua.LString(v.status().Reason) },
+			"fit":    func(_ *lua.LState, v VIP) lua.LValue { return lua.LBool(v.status().Fit) },
+		},
+		Equal: func(a, b VIP) bool { return a == b },
+		Print: func(v VIP) string { return v.Name },
+	}
+}

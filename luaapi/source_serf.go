@@ -1,0 +1,120 @@
+package luaapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/engine/source"
+	"luavs/ipvs"
+	"luavs/luaapi/args"
+	"luavs/luaapi/host"
+	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
+)
+
+const (
+	serfUsage = `source.serf { tags = { role = "web" }, from = "203.0.113.0/24" }`
+
+	// pausedBy marks servers that the event pause took out. The event resume ends no other mark.
+	pausedBy = "serf event"
+)
+
+func (ld *loader) readSerfSource(f *args.Fields, s *sourceSpec) {
+	rt, o := ld.rt, readSerfOptions(f)
+	s.readPauses(f, time.Second, 5*time.Second)
+	var tags []string
+	for name, value := range o.Tags {
+		tags = append(tags, " "+name+"="+value)
+	}
+	slices.Sort(tags)
+	s.discovery.ID = "serf " + o.Agent.String() + strings.Join(tags, "")
+	o.Skipped = func(err error) { rt.logEnd(func() string { return s.discovery.ID }, err) }
+	serf := source.NewSerf(o)
+	s.newSource, s.closer = func() engine.Source { return serf }, serf
+
+	handlers := map[string]*lua.LFunction{}
+	if on := f.Sub("on"); on != nil {
+		on.Each(func(name string) {
+			if h := on.Func(name); h != nil {
+				handlers[name] = h
+				rt.vm.Hold(h, h)
+			}
+		})
+	}
+	if rt.World == nil {
+		rt.declare(engine.Job{Name: s.discovery.ID, Schedule: engine.Every(time.Second), Run: func(ctx context.Context) {
+			serf.Events(ctx, func(e source.SerfEvent) { rt.handleSerfEvent(ctx, s, e, handlers[e.Name]) })
+		}})
+	}
+}
+
+func readSerfOptions(f *args.Fields) source.SerfOptions {
+	o := source.SerfOptions{Tags: f.StringMap("tags"), Auth: f.String("auth", ""), Insecure: f.Bool("insecure", false)}
+	agent := f.String("agent", "127.0.0.1:7373")
+	if o.Agent, _ = netip.ParseAddrPort(agent); !o.Agent.Addr().IsLoopback() {
+		f.Mistake("agent", `want an address on loopback such as "127.0.0.1:7373", because its RPC is not encrypted; got %q`, agent)
+	}
+	for _, text := range f.Strings("from") {
+		network, err := host.ParseNetwork(text)
+		if o.From = append(o.From, network); err != nil {
+			f.Mistake("from", "%v", err)
+		}
+	}
+	if len(o.From) == 0 || len(o.Tags) == 0 {
+		f.Mistake("", "want the tags and the network of your servers, as in %s", serfUsage)
+	}
+	return o
+}
+
+func (rt *runtime) handleSerfEvent(ctx context.Context, s *sourceSpec, e source.SerfEvent, handler *lua.LFunction) {
+	var err error
+	for _, key := range s.services {
+		if e.Name == "pause" || e.Name == "resume" {
+			err = errors.Join(err, rt.pauseOrResume(ctx, key, s.discovery.ID, e))
+		}
+	}
+	if handler != nil {
+		err = errors.Join(err, rt.vm.Do(ctx, func(L *lua.LState) error {
+			_, err := vm.Call(L, handler, object.View(L, "serf event", e))
+			return err
+		}))
+	}
+	rt.logEnd(func() string { return "serf event " + e.Name }, err)
+}
+
+// pauseOrResume carries out an event for the member that its payload names. Any member can send one, so they
+// take out at most half of the servers.
+func (rt *runtime) pauseOrResume(ctx context.Context, key ipvs.ServiceKey, origin string, e source.SerfEvent) error {
+	v, err := rt.Handle.View(key)
+	if err != nil {
+		return err
+	}
+	var named *engine.ServerView
+	out := 1
+	for _, srv := range v.Servers {
+		if srv.Origin == origin && srv.Name == strings.TrimSpace(e.Payload) {
+			named = srv
+		} else if srv.Mark.Kind != "" {
+			out++
+		}
+	}
+	switch {
+	case named == nil: // it may be a server of other directors
+		return nil
+	case e.Name == "resume" && named.Mark.By == pausedBy:
+		return rt.Handle.Resume(ctx, key, named.Destination.Addr)
+	case e.Name == "resume" || named.Mark.Kind != "":
+		return nil
+	case 2*out > len(v.Servers):
+		return fmt.Errorf("%s stays in %s: more than half of its servers would be taken out", named.Name, v.Name)
+	}
+	return rt.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Kind: engine.MarkDrain, By: pausedBy, Why: "paused"})
+}

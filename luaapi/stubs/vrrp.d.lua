@@ -1,0 +1,37 @@
+---@meta
+-- Definitions for the Lua language server: virtual addresses of several directors.
+
+---@class luavs.VIP
+---@field name string
+---@field state "master"|"backup" a master has the addresses
+---@field reason string why, in one line
+---@field fit boolean
+local VIP = {}
+
+---@class luavs.AnnounceFields
+---@field [string] luavs.unknown_field
+---@field interface? string
+---@field lifetime? luavs.duration|false how long the addresses outlive LuaVS
+---@field fit? fun(): boolean, string? whether this director should have the addresses, and if not, why
+---@field on? { master?: fun(ev: luavs.Event), backup?: fun(ev: luavs.Event), unfit?: fun(ev: luavs.Event) }
+
+---@class luavs.VRRPFields: luavs.AnnounceFields
+---@field id integer 1 to 255
+---@field addresses string|(string|{ [1]: string, interface?: string })[]
+---@field peers? string|string[] the directors' own addresses; by default, multicast
+---@field every? luavs.duration between adverts
+---@field prefer? string|boolean|{ [1]: string|boolean, after?: luavs.duration } who takes the addresses back
+---@field sync? string the interface on which the kernels copy connections
+---@field priority? integer only beside keepalived
+---@field version? 2|3
+---@field password? string only for version 2
+
+---Declares addresses that one of several directors has: `vrrp "NAME" { ... }`.
+---@param name string
+---@return fun(fields: luavs.VRRPFields): luavs.VIP
+function vrrp(name) end
+
+---Keeps an address on lo while the director is fit: `announce "ADDRESS" { ... }`.
+---@param address string
+---@return fun(fields: luavs.AnnounceFields): luavs.VIP
+function announce(address) end

@@ -1,0 +1,94 @@
+package luaapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/engine"
+	"luavs/engine/vrrp"
+	"luavs/luaapi/args"
+	"luavs/luaapi/failover"
+	"luavs/luaapi/host"
+)
+
+const (
+	fitTimeout = 10 * time.Second
+	maxVIPs    = 255 // in one policy; each has threads and sockets
+)
+
+// vip returns the Lua function vrrp or announce.
+func (ld *loader) vip(what, example string, read func(string, *args.Fields, host.Permissions) vrrp.Spec) lua.LGFunction {
+	return ld.named(what, example, func(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
+		if len(ld.vips) == maxVIPs {
+			L.RaiseError("%s: a policy may have %d; one vrrp can have many addresses", what, maxVIPs)
+		}
+		spec := read(name, f, ld.rt.Allow)
+		spec.Policy = ld.rt.Name
+		if fit := f.Func("fit"); fit != nil {
+			spec.Fit = ld.rt.askFit(fit, fmt.Sprintf("fit of %v", spec))
+		}
+		if on := f.Sub("on"); on != nil {
+			for _, kind := range vipEvents {
+				if h := on.Func(kind); h != nil {
+					ld.addHandler(&handler{kind: engine.EventKind(kind), f: h, vip: spec.Name, at: at})
+				}
+			}
+		}
+		if ld.noteAll(at, f) {
+			if err := spec.Conflict(ld.vips); err != nil {
+				ld.note(at, nil, "%v", err)
+			}
+			ld.vips = append(ld.vips, spec)
+		}
+		return ld.rt.vipObject(L, spec.Name)
+	})
+}
+
+func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
+	return rt.objects.vips.Object(L, failover.VIP{Name: name, Set: rt.vips})
+}
+
+// askFit returns a function of the policy as [vrrp.Spec.Fit].
+func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
+	rt.vm.Hold(f, f)
+	return func(ctx context.Context) (fit bool, why string, err error) {
+		limited, cancel := context.WithTimeout(ctx, fitTimeout)
+		defer cancel()
+		err = rt.call(limited, f, func(*lua.LState) []lua.LValue { return nil }, func(_ *lua.LState, results []lua.LValue) error {
+			if len(results) == 0 || results[0].Type() == lua.LTNumber { // 0 would count as true
+				return errors.New("want true or false, as in return #web:up() > 0")
+			}
+			if fit = lua.LVAsBool(results[0]); len(results) > 1 {
+				why = checks.OneLine(lua.LVAsString(results[1]))
+			}
+			return nil
+		})
+		if limited.Err() != nil && ctx.Err() == nil {
+			err = fmt.Errorf("no answer within %v", fitTimeout)
+		}
+		if !rt.Handle.Over() {
+			rt.logEnd(func() string { return name }, err)
+		}
+		return fit, why, err
+	}
+}
+
+// connect returns specs whose events reach the handlers and the notifiers.
+func (d *dispatcher) connect(specs []vrrp.Spec) []vrrp.Spec {
+	for i, spec := range specs {
+		specs[i].Notify = func(event, reason string) {
+			for _, n := range d.rt.notifiers {
+				if event != vrrp.Backup { // the new master tells
+					n.Add(fmt.Sprintf("%v is %s: %s", spec, event, reason))
+				}
+			}
+			d.Observe(engine.Event{Kind: engine.EventKind(event), At: time.Now(), Reason: reason, VIP: spec.Name})
+		}
+	}
+	return specs
+}
