@@ -81,8 +81,8 @@ func runDaemon(cmd command, args []string, s stdio) error {
 		eng.FlushAtEnd()
 	}
 	vips := vrrp.NewSet(vrrp.Options{
-		Log: log, Journal: eng.Journal(), Keeper: store.Records("yield"), Kernel: kernel, Health: eng.Health, Simulated: *dataplane != "kernel",
-		Repeater: []string{"luavs", repeaterCommand},
+		Log: log, Journal: eng.Journal(), Keeper: store.Records("yield"), Kernel: kernel, Health: eng.Health,
+		Worker: vrrpWorker(*dataplane),
 	})
 	traffic, _ := kernel.(*proxy.Proxy)
 	d := &process{

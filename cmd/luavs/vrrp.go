@@ -4,7 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
+	"os/exec"
+	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	"luavs/checks"
@@ -16,8 +20,26 @@ import (
 	"luavs/engine/vrrp"
 )
 
-// repeaterCommand is for the daemon alone, and so not in the help.
-const repeaterCommand = "repeat-adverts"
+// workerCommand is for the daemon alone, and so not in the help.
+const workerCommand = "vrrp-worker"
+
+// vrrpWorker returns [vrrp.Options.Worker]. Only the data plane kernel changes the machine.
+func vrrpWorker(dataplane string) func() *exec.Cmd {
+	if dataplane != "kernel" {
+		return nil
+	}
+	return func() *exec.Cmd {
+		return &exec.Cmd{Path: "/proc/self/exe", Args: []string{"luavs", workerCommand}, Stderr: os.Stderr, SysProcAttr: &syscall.SysProcAttr{AmbientCaps: capabilities()}}
+	}
+}
+
+func runVRRPWorker(s stdio) int {
+	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // the daemon says when it ends
+	if vrrp.Work(s.in, s.out) != nil {
+		return exitFailed
+	}
+	return exitOK
+}
 
 // order carries out an order to a vrrp or an announce, and passes others to the engine. Only those return
 // servers.

@@ -93,6 +93,10 @@ func TestKernelVRRPSurvivesTheMaster(t *testing.T) {
 			master.boot()
 		}), outcome{})
 
+		if master, _ = p.roles(); master.conf == "" {
+			p.expect("its worker is killed", p.observe(6*time.Second, func() { p.sh("pkill -9 -P %d", master.luavs.cmd.Process.Pid) }), outcome{})
+		}
+
 		master, backup := p.roles()
 		p.expect("killed for 12 s", p.observe(12*time.Second, func() { master.signal(syscall.SIGKILL) }), outcome{unnoticed, 5 * time.Second, 1})
 		master.boot()

@@ -164,7 +164,11 @@ func (d *director) signal(s syscall.Signal) {
 	if d.conf == "" {
 		cmd = d.luavs.cmd
 	}
-	if syscall.Kill(-cmd.Process.Pid, s); s == syscall.SIGTERM || s == syscall.SIGKILL {
+	pid := -cmd.Process.Pid
+	if d.conf == "" && s == syscall.SIGKILL {
+		pid = -pid // its worker has to notice
+	}
+	if syscall.Kill(pid, s); s == syscall.SIGTERM || s == syscall.SIGKILL {
 		cmd.Wait()
 	}
 }

@@ -26,23 +26,24 @@ type Health struct {
 // fitness says whether the director should have the addresses. While that is not known, it neither gives
 // them up nor asks for them, so that restarts and reloads move nothing.
 type fitness struct {
-	known bool
-	unfit string // why; empty if it is fit
+	Known bool
+	Unfit string // why; empty if it is fit
 
 	// Directors notice one after the other that all servers are gone. The later one must not take over.
-	failing bool
+	Failing bool
 }
 
-func (f fitness) isReady() bool { return f.known && f.unfit == "" && !f.failing }
+func (f fitness) isReady() bool { return f.Known && f.Unfit == "" && !f.Failing }
 
-// judge keeps the fitness of the instance up to date until ctx ends.
-func (in *instance) judge(ctx context.Context) {
+// judge keeps the fitness of a spec up to date until ctx ends.
+func (s *Set) judge(ctx context.Context, d *declared) {
 	var last Health
 	var asked time.Time
 	settled := time.Now()
 	repeat(ctx, judgeEvery, func() {
-		spec := in.read().spec
-		h, err := in.set.Health(ctx, spec.Policy)
+		var spec Spec
+		s.locked(func() { spec = d.Spec })
+		h, err := s.Health(ctx, spec.Policy)
 		if !h.Starting {
 			settled = time.Now()
 		}
@@ -50,8 +51,9 @@ func (in *instance) judge(ctx context.Context) {
 			return
 		}
 		last, asked = h, time.Now()
-		if why, err := spec.whyUnfit(ctx, h); err == nil { // the policy reports its own errors
-			in.change(func(s *shared) { s.judged = fitness{true, why, h.Failing} })
+		why, err := spec.whyUnfit(ctx, h)
+		if f := (fitness{true, why, h.Failing}); err == nil && f != d.Fitness { // the policy reports its own errors
+			s.change(func() { d.Fitness = f })
 		}
 	})
 }

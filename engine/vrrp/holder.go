@@ -23,7 +23,7 @@ func (in *instance) hold() {
 	s := in.read()
 	var wanted []Address
 	if s.holds {
-		wanted = s.spec.Addresses
+		wanted = s.Spec.Addresses
 	}
 	failed := ""
 	next := slices.Clone(wanted)
@@ -50,7 +50,7 @@ func (in *instance) hold() {
 // them. The kernel tells that by a clock of its own, which a renewal shows.
 func (in *instance) adopt() (silence time.Duration, found bool) {
 	s := in.read()
-	for _, a := range s.spec.Addresses {
+	for _, a := range s.Spec.Addresses {
 		before, there := s.links[a.Interface].renewed(a)
 		if !there {
 			continue

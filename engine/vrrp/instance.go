@@ -7,8 +7,6 @@ import (
 	"net/netip"
 	"sync"
 	"time"
-
-	"luavs/engine/journal"
 )
 
 // errRemoved ends an instance that no policy declares any more. Its addresses go in any case.
@@ -16,7 +14,7 @@ var errRemoved = errors.New("it is no longer declared")
 
 // An instance runs one spec, and outlives reloads.
 type instance struct {
-	set     *Set
+	events  chan<- event
 	net     network
 	end     context.CancelCauseFunc
 	changed chan struct{}
@@ -28,10 +26,7 @@ type instance struct {
 
 // shared is what the goroutines of an instance tell each other. Each group has one writer.
 type shared struct {
-	spec  Spec // by the set
-	yield Yield
-
-	judged fitness // by judge
+	order // by the worker
 
 	links    map[string]link // by upkeep; replaced, never changed
 	linkDown string
@@ -61,13 +56,12 @@ const (
 	neighbourProblem
 	advertProblem
 	rivalProblem
-	syncProblem
 	problemKinds
 )
 
 func (s shared) fitness() fitness {
-	f := s.judged
-	f.unfit = cmp.Or(s.yield.text(), s.linkDown, f.unfit)
+	f := s.Fitness
+	f.Unfit = cmp.Or(s.Yield.text(), s.linkDown, f.Unfit)
 	return f
 }
 
@@ -100,8 +94,7 @@ func (in *instance) run(ctx context.Context) {
 	renewing, stop := context.WithCancel(context.Background())
 	defer stop()
 	others.Go(func() { in.upkeep(renewing) })
-	others.Go(func() { in.judge(ctx) })
-	if in.read().spec.ID == 0 {
+	if in.read().Spec.ID == 0 {
 		in.holdWhileFit(ctx)
 	} else {
 		(&speaker{instance: in}).run(ctx, silence, found)
@@ -117,9 +110,9 @@ func (in *instance) run(ctx context.Context) {
 func (in *instance) holdWhileFit(ctx context.Context) {
 	for ctx.Err() == nil {
 		s := in.read()
-		d := decision{holds: s.holds, reason: "waiting for the first results", lifetime: s.spec.Lifetime}
-		if f := s.fitness(); f.known || f.unfit != "" {
-			d.holds, d.leads, d.reason = f.unfit == "", f.unfit == "", cmp.Or(f.unfit, "it is fit")
+		d := decision{holds: s.holds, reason: "waiting for the first results", lifetime: s.Spec.Lifetime}
+		if f := s.fitness(); f.Known || f.Unfit != "" {
+			d.holds, d.leads, d.reason = f.Unfit == "", f.Unfit == "", cmp.Or(f.Unfit, "it is fit")
 		}
 		in.publish(d)
 		in.tell()
@@ -146,45 +139,38 @@ func (in *instance) publish(d decision) {
 	}
 }
 
-// tell passes changes of fitness and state to the log, the journal and the policy.
+// tell passes changes of fitness and state to the daemon.
 func (in *instance) tell() {
 	s := in.read()
-	unfit, state := s.fitness().unfit, s.state()
+	unfit, state := s.fitness().Unfit, s.state()
 	if s.holds && !s.leads {
 		state = s.told
 	}
 	in.change(func(s *shared) { s.toldFit, s.told = unfit == "", state })
 	if unfit != "" && s.toldFit {
-		in.set.Log.Warn("director is not fit", "for", s.spec.String(), "reason", unfit)
-		in.record(s.spec, "unfit", unfit)
+		in.record("unfit", unfit)
 	} else if unfit == "" && !s.toldFit {
-		in.set.Log.Info("director is fit again", "for", s.spec.String())
-		in.set.Journal.Add(s.spec.Policy, subject(s.spec), "fit", "", "")
+		in.record("fit", "")
 	}
 	if state != s.told {
-		in.set.Log.Info("director changed its state", "for", s.spec.String(), "state", state, "reason", s.reason)
-		in.record(s.spec, state, s.reason)
+		in.record(state, s.reason)
 	}
 }
 
-func (in *instance) record(spec Spec, event, reason string) {
-	in.set.Journal.Add(spec.Policy, subject(spec), journal.Kind(event), reason, "")
-	if spec.Notify != nil {
-		spec.Notify(event, reason)
+func (in *instance) record(kind, reason string) {
+	select {
+	case in.events <- event{in.read().Spec.Name, kind, reason}:
+	default:
 	}
 }
 
-func subject(s Spec) journal.Subject { return journal.Subject{Service: s.Name, Name: s.String()} }
-
-// report sets or, with an empty text, clears a problem. It logs a new one.
+// report sets or, with an empty text, clears a problem. A new one is an event.
 func (in *instance) report(kind int, text string) {
-	before := in.read()
-	if before.problems[kind] == text {
+	if in.read().problems[kind] == text {
 		return
 	}
 	in.change(func(s *shared) { s.problems[kind] = text })
 	if text != "" {
-		in.set.Log.Warn("virtual address has a problem", "of", before.spec.String(), "err", text)
-		in.set.Journal.Add(before.spec.Policy, subject(before.spec), "problem", text, "")
+		in.record("problem", text)
 	}
 }

@@ -21,7 +21,6 @@ const (
 type rules struct {
 	self      netip.Addr
 	every     time.Duration
-	cover     time.Duration // for which its last advert is repeated
 	priority  uint8
 	preferred bool
 	after     time.Duration
@@ -106,7 +105,7 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 		m.readySince = now
 	}
 	was := m.unfit
-	if m.unfit = f.unfit != ""; m.role != master || m.unfit == was {
+	if m.unfit = f.Unfit != ""; m.role != master || m.unfit == was {
 		return
 	}
 	if m.advertise(now); m.unfit && !m.greets {
@@ -117,7 +116,7 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 // wake notices that the process did not run for a time. Call it before receive and tick.
 func (m *machine) wake(now time.Time) {
 	switch late := now.Sub(m.deadline); {
-	case m.role == master && late > 2*m.every+m.cover:
+	case m.role == master && late > 2*m.every:
 		m.resume(now, late+m.every)
 	case m.role == backup && late > m.every && !m.overdue:
 		m.deadline, m.overdue = now.Add(m.every*3/2), true

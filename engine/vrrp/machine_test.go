@@ -60,7 +60,7 @@ func (s *segment) disturb(r *rand.Rand) {
 		case 1:
 			n.frozen = !n.frozen
 		case 2:
-			n.fit.unfit = []string{"", "no"}[r.IntN(2)]
+			n.fit.Unfit = []string{"", "no"}[r.IntN(2)]
 		case 3:
 			if n.greets { // otherwise only the announcement of each minute mends some cases
 				n.start(s.now)
@@ -82,7 +82,7 @@ func TestDirectorsAgreeAfterAnyTrouble(t *testing.T) {
 			spec.Prefer.Director = host(2)
 		}
 		for i := range s.all {
-			s.all[i].rules, s.all[i].fit = spec.rules(host(byte(2+i))), fitness{known: true}
+			s.all[i].rules, s.all[i].fit = spec.rules(host(byte(2+i))), fitness{Known: true}
 			s.all[i].start(s.now)
 		}
 		s.disturb(rand.New(rand.NewPCG(seed, 1)))
@@ -102,13 +102,13 @@ func TestPreferredDirectorWaits(t *testing.T) {
 	s, spec := &segment{now: time.Unix(0, 0)}, testSpec(3)
 	spec.Prefer = Preference{Director: host(2), After: time.Minute}
 	for i := range s.all {
-		s.all[i].rules, s.all[i].fit = spec.rules(host(byte(2+i))), fitness{known: true}
+		s.all[i].rules, s.all[i].fit = spec.rules(host(byte(2+i))), fitness{Known: true}
 		s.all[i].start(s.now)
 	}
 	preferred := &s.all[0]
-	preferred.fit.unfit = "no"
+	preferred.fit.Unfit = "no"
 	s.pass(time.Minute)
-	preferred.fit.unfit = ""
+	preferred.fit.Unfit = ""
 	if s.pass(59 * time.Second); preferred.holds {
 		t.Error("it did not wait")
 	}

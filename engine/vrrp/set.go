@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -24,28 +26,35 @@ type Options struct {
 	// Health returns what the checks say that count for a policy.
 	Health func(ctx context.Context, policy string) (Health, error)
 
-	// Repeater is the command line with which this program calls [Repeat].
-	Repeater []string
-
-	// Simulated makes it act as a lone director that sends nothing and changes no address.
-	Simulated bool
+	// Worker returns a command that calls [Work] with its standard input and output. Without one, the set
+	// simulates a lone director: it sends nothing and changes no address.
+	Worker func() *exec.Cmd
 }
 
 // A Set runs the specs of all policies. Any goroutine may call its methods.
 type Set struct {
 	Options
-	running  sync.WaitGroup
-	repeater repeater
+	running sync.WaitGroup
+	changed chan struct{} // the orders have
 
-	mu        sync.Mutex
-	instances []*instance
-	yields    map[string]Yield // by name
-	ended     bool
+	mu                   sync.Mutex
+	declared             map[string]*declared // by name
+	ended                bool
+	yields               map[string]Yield
+	reported             []Status
+	failure, syncFailure string // of the worker, and of the sync daemons
 }
 
-// NewSet returns a set without specs. Call [Set.Run] to end those that it gets.
+type declared struct {
+	Spec     Spec
+	Fitness  fitness
+	since    time.Time
+	endJudge context.CancelFunc
+}
+
+// NewSet returns a set without specs.
 func NewSet(o Options) *Set {
-	s := &Set{Options: o, yields: map[string]Yield{}}
+	s := &Set{Options: o, changed: make(chan struct{}, 1), declared: map[string]*declared{}, yields: map[string]Yield{}}
 	for name, text := range o.Keeper.Recall() {
 		var y Yield
 		if json.Unmarshal(text, &y) == nil {
@@ -55,72 +64,91 @@ func NewSet(o Options) *Set {
 	return s
 }
 
-// Run keeps the sync daemons running until ctx ends. Then it hands all addresses over, which takes up to
-// three seconds. Addresses that nobody takes stay, and so do the sync daemons.
+// Run runs the specs until ctx ends. Then it hands all addresses over, which takes up to three seconds.
+// Addresses that nobody takes stay, and so do the sync daemons.
 func (s *Set) Run(ctx context.Context) {
-	s.running.Go(func() { s.keepRepeating(ctx) })
-	s.keepSyncing(ctx)
-	s.mu.Lock()
-	s.ended = true
-	for _, in := range s.instances {
-		in.end(nil)
-	}
-	s.mu.Unlock()
+	s.running.Go(func() { s.keepSyncing(ctx) })
+	s.supervise(ctx)
+	s.locked(func() {
+		for _, d := range s.declared {
+			d.endJudge()
+		}
+		s.ended = true
+	})
 	s.running.Wait()
+}
+
+func (s *Set) locked(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
+}
+
+// change changes the orders.
+func (s *Set) change(f func()) {
+	s.locked(f)
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
 }
 
 // Declare makes these the specs of the set. They must have no [Spec.Conflict]. One that was declared before,
 // by its name or by its interface and id, keeps its state.
 func (s *Set) Declare(specs []Spec) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.ended {
-		return
-	}
-	old, next := slices.Clone(s.instances), make([]*instance, len(specs))
-	for _, same := range []func(a, b Spec) bool{Spec.isSameRouter, func(a, b Spec) bool { return a.Name == b.Name }} {
-		for n, spec := range specs {
-			if i := slices.IndexFunc(old, func(in *instance) bool { return same(in.read().spec, spec) }); i >= 0 && next[n] == nil {
-				next[n] = old[i]
-				old = slices.Delete(old, i, i+1)
+	s.change(func() {
+		if s.ended {
+			return
+		}
+		old := s.declared
+		s.declared = map[string]*declared{}
+		for _, spec := range specs {
+			d := old[spec.Name]
+			if delete(old, spec.Name); d == nil {
+				d = s.begin(spec)
 			}
+			d.Spec, s.declared[spec.Name] = spec, d
 		}
-	}
-	for _, in := range old {
-		in.end(errRemoved)
-	}
-	for n, spec := range specs {
-		if next[n] == nil {
-			next[n] = s.start(spec)
+		for _, d := range old {
+			d.endJudge()
 		}
-		next[n].change(func(now *shared) { now.spec, now.yield = spec, s.yields[spec.Name] })
-	}
-	s.instances = next
+	})
 }
 
-func (s *Set) start(spec Spec) *instance {
-	ctx, end := context.WithCancelCause(context.Background())
-	in := &instance{set: s, net: &linux{announcer: announcer{sockets: map[bool]int{}}}, end: end, changed: make(chan struct{}, 1)}
-	in.shared = shared{spec: spec, yield: s.yields[spec.Name], links: map[string]link{}, since: time.Now(), toldFit: true}
-	in.shared.reason = "starting"
-	if s.Simulated {
-		in.net = simulated{}
+func (s *Set) begin(spec Spec) *declared {
+	if s.Worker == nil {
 		s.Log.Warn("virtual address is only simulated", "of", spec.String())
 	}
-	s.running.Go(func() { in.run(ctx) })
-	return in
+	ctx, end := context.WithCancel(context.Background())
+	d := &declared{since: time.Now(), endJudge: end}
+	s.running.Go(func() { s.judge(ctx, d) })
+	return d
 }
 
-func (s *Set) all() []*instance {
+func (s *Set) orders() orders {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.instances
+	o := orders{Simulated: s.Worker == nil}
+	for name, d := range s.declared {
+		o.All = append(o.All, order{d.Spec, s.yields[name], d.Fitness})
+	}
+	slices.SortFunc(o.All, func(a, b order) int { return cmp.Compare(a.Spec.Name, b.Spec.Name) })
+	return o
 }
 
-// Status returns the state of all specs.
+// Status returns the state of all specs, by name.
 func (s *Set) Status() (all []Status) {
-	for _, in := range s.all() {
-		all = append(all, in.status())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.declared)) {
+		d := s.declared[name]
+		v, _ := Find(s.reported, name)
+		v.Policy, v.ID, v.Addresses, v.Simulated, v.Yield = d.Spec.Policy, d.Spec.ID, d.Spec.Addresses, s.Worker == nil, s.yields[name]
+		v.Since, v.Reason, v.Unfit = cmp.Or(v.Since, d.since), cmp.Or(v.Reason, "starting"), cmp.Or(s.failure, v.Yield.text(), v.Unfit)
+		if v.Fit = v.Fit && v.Unfit == ""; d.Spec.Sync != "" && s.syncFailure != "" {
+			v.Problems = append(slices.Clip(v.Problems), s.syncFailure)
+		}
+		all = append(all, v)
 	}
 	return all
 }
@@ -139,22 +167,17 @@ func Find(all []Status, name string) (Status, bool) {
 // Yield makes the director unfit for the addresses with a name, also after a restart. The zero Yield ends
 // that. It returns an error if there is no such name.
 func (s *Set) Yield(name string, y Yield) error {
-	found, _ := Find(s.Status(), name)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	var known []string
-	for _, in := range s.instances {
-		if other := in.read().spec.Name; other != found.Name {
-			known = append(known, other)
-			continue
-		}
-		in.change(func(now *shared) { now.yield = y })
+	all := s.Status()
+	found, ok := Find(all, name)
+	if !ok {
+		return fmt.Errorf("yield: unknown vrrp or announce %q; the policies declare %v", name, all)
+	}
+	s.change(func() {
 		if s.yields[found.Name] = y; y.Since.IsZero() {
 			s.Keeper.Keep(found.Name, nil)
 		} else {
 			s.Keeper.Keep(found.Name, y)
 		}
-		return nil
-	}
-	return fmt.Errorf("yield: unknown vrrp or announce %q; the policies declare %s", name, cmp.Or(strings.Join(known, ", "), "none"))
+	})
+	return nil
 }

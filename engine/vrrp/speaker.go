@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"runtime"
 	"sync"
 	"time"
 )
@@ -32,8 +31,6 @@ type speaker struct {
 
 // run speaks until ctx has ended and another director has taken over, or none does.
 func (sp *speaker) run(ctx context.Context, silence time.Duration, found bool) {
-	runtime.LockOSThread() // the kernel runs a thread that mostly sleeps before those that compute
-	defer runtime.UnlockOSThread()
 	defer sp.watchers.Wait()
 	defer sp.disconnect()
 	sp.ready = make(chan struct{})
@@ -61,15 +58,15 @@ func (sp *speaker) step() (wait time.Duration, ready <-chan struct{}) {
 	s := sp.read()
 	if sp.connect(s); sp.conn == nil {
 		sp.m.stop(cmp.Or(s.linkDown, "it cannot send adverts"))
-		sp.act(s.spec)
+		sp.act(s.Spec)
 		return time.Second, nil
 	}
 	now := time.Now()
 	sp.m.wake(now)
 	sp.m.setFitness(now, s.fitness())
-	flooded := sp.receive(s.spec)
+	flooded := sp.receive(s.Spec)
 	sp.m.tick(now)
-	sp.act(s.spec)
+	sp.act(s.Spec)
 	if wait = time.Until(sp.m.next()); flooded {
 		return min(wait, floodPause), nil
 	}
@@ -78,7 +75,7 @@ func (sp *speaker) step() (wait time.Duration, ready <-chan struct{}) {
 
 // connect makes the socket and the rules follow the spec and the interface.
 func (sp *speaker) connect(s shared) {
-	sp.m.rules = s.spec.rules(s.endpoint.self)
+	sp.m.rules = s.Spec.rules(s.endpoint.self)
 	if sp.conn != nil && sp.at == s.endpoint {
 		return
 	}
@@ -153,18 +150,13 @@ func (sp *speaker) send(spec Spec, priority uint8) {
 	if len(peers) == 0 {
 		peers = []netip.Addr{group(sp.at.self)}
 	}
-	again := repetition{router{sp.at.index, sp.at.self, spec.ID}, spec.Every, spec.cover(), map[netip.Addr][]byte{}}
 	for _, to := range peers {
 		if to == sp.at.self {
 			continue
-		}
-		if sp.m.role == master {
-			again.Bodies[to] = spec.encode(sp.at.self, to, sp.m.ownPriority()).body
 		}
 		if err := sp.conn.send(spec.encode(sp.at.self, to, priority)); err != nil {
 			failed = fmt.Sprintf("send an advert to %v: %v", to, err)
 		}
 	}
-	sp.set.repeater.tell(sp.conn, again)
 	sp.report(socketProblem, failed)
 }

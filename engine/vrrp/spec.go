@@ -114,7 +114,7 @@ func (s Spec) Conflict(others []Spec) error {
 
 // rules returns the settings of the state machine on the director with an address.
 func (s Spec) rules(self netip.Addr) rules {
-	r := rules{self: self, every: s.Every, cover: s.cover(), priority: cmp.Or(s.Priority, usualPriority), greets: s.Priority == 0, after: s.Prefer.After}
+	r := rules{self: self, every: s.Every, priority: cmp.Or(s.Priority, usualPriority), greets: s.Priority == 0, after: s.Prefer.After}
 	if r.preferred = s.Prefer.This || s.Prefer.Director == self; r.preferred {
 		r.priority = cmp.Or(s.Priority, preferredPriority)
 	}

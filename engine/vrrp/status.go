@@ -60,8 +60,8 @@ func (in *instance) status() Status {
 	s := in.read()
 	f := s.fitness()
 	return Status{
-		Name: s.spec.Name, Policy: s.spec.Policy, ID: s.spec.ID, Addresses: s.spec.Addresses, State: s.state(), Since: s.since, Reason: s.reason,
-		Moves: s.moves, Fit: f.known && f.unfit == "", Unfit: f.unfit, Yield: s.yield, Peer: s.peer, Simulated: in.set.Simulated,
+		Name: s.Spec.Name, State: s.state(), Since: s.since, Reason: s.reason,
+		Moves: s.moves, Fit: f.Known && f.Unfit == "", Unfit: f.Unfit, Peer: s.peer,
 		Problems: slices.DeleteFunc(s.problems[:], func(text string) bool { return text == "" }),
 	}
 }

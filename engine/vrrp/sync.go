@@ -20,27 +20,27 @@ type SyncDaemons interface {
 // keepSyncing keeps the sync daemons as declared until ctx ends. It leaves them alone unless a spec has, or
 // had, the field Sync.
 func (s *Set) keepSyncing(ctx context.Context) {
-	var owner *instance
+	owner, last := "", ""
 	repeat(ctx, time.Second, func() {
 		var want ipvs.Daemon
-		for _, in := range s.all() {
-			if spec := in.read().spec; spec.Sync != "" {
-				owner, want = in, ipvs.Daemon{Interface: spec.Sync, SyncID: int(spec.ID)}
-			} else {
-				in.report(syncProblem, "")
+		for _, o := range s.orders().All {
+			if o.Spec.Sync != "" {
+				owner, want = o.Spec.Name, ipvs.Daemon{Interface: o.Spec.Sync, SyncID: int(o.Spec.ID)}
 			}
 		}
-		if owner == nil {
+		if owner == "" {
 			return
 		}
 		// With both roles on all directors, nothing has to change at a take-over.
 		problem := ""
 		if err := cmp.Or(s.ensureDaemon(ipvs.Master, want), s.ensureDaemon(ipvs.Backup, want)); err != nil {
-			problem = fmt.Sprintf("sync: %v", err)
+			if problem = fmt.Sprintf("sync: %v", err); problem != last {
+				s.tell(event{owner, "problem", problem})
+			}
+		} else if want.Interface == "" {
+			owner = ""
 		}
-		if owner.report(syncProblem, problem); want.Interface == "" {
-			owner = nil
-		}
+		s.locked(func() { s.syncFailure, last = problem, problem })
 	})
 }
 

@@ -23,16 +23,16 @@ func (in *instance) upkeep(ctx context.Context) {
 		in.readLinks()
 		in.hold()
 		s := in.read()
-		if !s.holds || s.spec.ID == 0 {
+		if !s.holds || s.Spec.ID == 0 {
 			probeAt = time.Now().Add(probeSoon)
 			in.report(rivalProblem, "")
 			return
 		}
-		if slices.ContainsFunc(s.spec.Addresses, func(a Address) bool { return !before[a.Interface].serves(a) && s.links[a.Interface].up }) && s.leads {
-			in.announce(s.spec.Addresses)
+		if slices.ContainsFunc(s.Spec.Addresses, func(a Address) bool { return !before[a.Interface].serves(a) && s.links[a.Interface].up }) && s.leads {
+			in.announce(s.Spec.Addresses)
 		}
 		if s.leads && time.Now().After(probeAt) {
-			if probeAt = time.Now().Add(probeSoon); !in.findRival(s, s.spec.Addresses[turn%len(s.spec.Addresses)]) {
+			if probeAt = time.Now().Add(probeSoon); !in.findRival(s, s.Spec.Addresses[turn%len(s.Spec.Addresses)]) {
 				probeAt, turn = time.Now().Add(probeEvery), turn+1
 			}
 		}
@@ -51,7 +51,7 @@ func (in *instance) findRival(s shared, a Address) bool {
 		problem = fmt.Sprintf("%v answers for %v too, and sends no valid advert: does LuaVS run there, and is IP protocol 112 let through?", mac, a.Prefix.Addr())
 	}
 	if problem == "" {
-		in.announce(s.spec.Addresses) // to those who may have learnt another one
+		in.announce(s.Spec.Addresses) // to those who may have learnt another one
 	}
 	in.report(rivalProblem, problem)
 	return problem != ""
@@ -60,8 +60,8 @@ func (in *instance) findRival(s shared, a Address) bool {
 // readLinks reads the interfaces of the instance. After an error, the last reading counts.
 func (in *instance) readLinks() {
 	s := in.read()
-	names := []string{s.spec.Interface}
-	for _, a := range s.spec.Addresses {
+	names := []string{s.Spec.Interface}
+	for _, a := range s.Spec.Addresses {
 		names = append(names, a.Interface)
 	}
 	slices.Sort(names)
@@ -79,9 +79,9 @@ func (in *instance) readLinks() {
 		}
 	}
 	var at endpoint
-	if l := links[s.spec.Interface]; l.up && s.spec.ID != 0 {
-		if at = (endpoint{s.spec.Interface, l.index, s.spec.source(l)}); !at.self.IsValid() {
-			at, down = endpoint{}, "interface "+s.spec.Interface+" has no address to send adverts from"
+	if l := links[s.Spec.Interface]; l.up && s.Spec.ID != 0 {
+		if at = (endpoint{s.Spec.Interface, l.index, s.Spec.source(l)}); !at.self.IsValid() {
+			at, down = endpoint{}, "interface "+s.Spec.Interface+" has no address to send adverts from"
 		}
 	}
 	in.report(linkProblem, "")

@@ -82,7 +82,7 @@ func (d *daemon) load(paths ...string) error {
 		d.engine.UseKeeper(&d.saved)
 		d.tasks.Go(func() { d.engine.Run(d.ctx) })
 		d.options.VIPs = vrrp.NewSet(vrrp.Options{
-			Log: d.options.Log, Journal: d.engine.Journal(), Keeper: state.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health, Simulated: true,
+			Log: d.options.Log, Journal: d.engine.Journal(), Keeper: state.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health,
 		})
 		d.tasks.Go(func() { d.options.VIPs.Run(d.ctx) })
 	}

@@ -1,0 +1,106 @@
+package vrrp
+
+import (
+	"cmp"
+	"context"
+	"encoding/gob"
+	"io"
+	"sync"
+	"time"
+
+	"luavs/engine/journal"
+)
+
+// supervise keeps a worker running from the first spec on, until ctx has ended and it has left.
+func (s *Set) supervise(ctx context.Context) {
+	for len(s.orders().All) == 0 {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.changed:
+		}
+	}
+	last := ""
+	repeat(ctx, time.Second, func() {
+		if err := s.runWorker(ctx); err != nil {
+			s.locked(func() { s.reported, s.failure = nil, "its process has ended: "+err.Error() })
+			if err.Error() != last {
+				last = err.Error()
+				s.Log.Error("the process for virtual addresses has ended; starting it again", "err", err)
+			}
+		}
+	})
+}
+
+func (s *Set) runWorker(ctx context.Context) error {
+	if s.Worker == nil {
+		input, to := io.Pipe()
+		from, output := io.Pipe()
+		go func() { output.CloseWithError(Work(input, output)) }()
+		s.converse(ctx, to, from)
+		return nil
+	}
+	cmd := s.Worker()
+	to, err1 := cmd.StdinPipe()
+	from, err2 := cmd.StdoutPipe()
+	if err := cmp.Or(err1, err2, cmd.Start()); err != nil {
+		return err
+	}
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(2*maxHandOver, func() { cmd.Process.Kill() }) })()
+	s.converse(ctx, to, from)
+	return cmd.Wait()
+}
+
+// converse sends orders and receives reports until the worker ends.
+func (s *Set) converse(ctx context.Context, to io.WriteCloser, from io.Reader) {
+	var sending sync.WaitGroup
+	defer sending.Wait()
+	defer to.Close()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	sending.Go(func() {
+		for out := gob.NewEncoder(to); out.Encode(s.orders()) == nil; {
+			select {
+			case <-s.changed:
+			case <-ctx.Done():
+				out.Encode(orders{Leave: true})
+				return
+			}
+		}
+	})
+	for in := gob.NewDecoder(from); ; {
+		var r report
+		if in.Decode(&r) != nil {
+			return
+		}
+		if s.locked(func() { s.reported, s.failure = r.All, "" }); r.Event.Kind != "" {
+			s.tell(r.Event)
+		}
+	}
+}
+
+// tell passes an event to the log, the journal and the policy.
+func (s *Set) tell(e event) {
+	spec, name := Spec{}, e.Name // if it is no longer declared
+	s.locked(func() {
+		if d := s.declared[e.Name]; d != nil {
+			spec, name = d.Spec, d.Spec.String()
+		}
+	})
+	s.Journal.Add(spec.Policy, journal.Subject{Service: e.Name, Name: name}, journal.Kind(e.Kind), e.Reason, "")
+	switch e.Kind {
+	case "problem":
+		s.Log.Warn("virtual address has a problem", "of", name, "err", e.Reason)
+		return
+	case "fit":
+		s.Log.Info("director is fit again", "for", name)
+		return
+	case "unfit":
+		s.Log.Warn("director is not fit", "for", name, "reason", e.Reason)
+	default:
+		s.Log.Info("director changed its state", "for", name, "state", e.Kind, "reason", e.Reason)
+	}
+	if spec.Notify != nil {
+		spec.Notify(e.Kind, e.Reason)
+	}
+}
