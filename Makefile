@@ -1,6 +1,6 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found install uninstall deb dist test root setup lint unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-reload bench-proxy soak chaos kills clean
+.PHONY: help lua51 run build go go-found install uninstall deb dist test root setup lint unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-reload bench-proxy bench-scale soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -132,8 +132,11 @@ bench-proxy: build ## --dataplane proxy beside HAProxy and nginx, on this machin
 	cd ipvs/proxy/bench && CGO_ENABLED=0 go build -o $(CURDIR)/build/bench-proxy .
 	unshare -rn sh -c 'ip link set lo up && exec unshare --map-user=1 build/bench-proxy build/luavs' # nginx must not be root here
 
-bench-reload: ## how soon a change of one weight is in the kernel, beside keepalived (three minutes)
-	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=420 go test -tags kernel -run '^$$' -bench KernelReload -benchtime 1x -exec '"$(KERNELEXEC)"' ./cmd/luavs
+bench-reload: ## how soon a change of one weight is in the kernel, the start and the cost at rest, beside keepalived (three minutes)
+	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=900 go test -tags kernel -run '^$$' -bench KernelReload -benchtime 1x -exec '"$(KERNELEXEC)"' ./cmd/luavs
+
+bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual servers, and with 1,000 files
+	go test -tags soak -run '^$$' -bench Scale -benchtime 1x -exec "unshare -rn sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./cmd/luavs
 
 soak: ## the daemon with 10,000 checks a second for an hour (LUAVS_SOAK=5m: shorter)
 	go test -count=1 -tags soak -run Soak -v -timeout 24h ./cmd/luavs

@@ -24,15 +24,18 @@ type orderTarget struct {
 	undeclared bool // the policy function selected it, but it does not belong to the service
 }
 
-// orderTargets returns all servers of the loop, and the members that are not declared.
-func (l *policyLoop) orderTargets() (all []orderTarget) {
+// orderTargets returns the servers of the loop that a filter lets pass, and such members that are not
+// declared.
+func (l *policyLoop) orderTargets(wanted serverFilter) (all []orderTarget) {
 	for _, key := range l.services.order {
 		s := l.services.declared[key]
 		for _, srv := range s.servers {
-			all = append(all, orderTarget{l.refOf(s, srv), serverKey{key, srv.Addr()}, srv.Mark(), srv.State(), false})
+			if wanted(srv.Addr(), srv.Name()) {
+				all = append(all, orderTarget{l.refOf(s, srv), serverKey{key, srv.Addr()}, srv.Mark(), srv.State(), false})
+			}
 		}
 		for _, d := range s.members {
-			if s.serverOrRemoved(d.Addr) == nil {
+			if wanted(d.Addr, "") && s.serverOrRemoved(d.Addr) == nil {
 				at := l.refOf(s, nil)
 				at.Addr = d.Addr.String()
 				all = append(all, orderTarget{serverRef: at, undeclared: true})
@@ -48,7 +51,7 @@ func (o Order) targets(ctx context.Context, loops loopSet) ([]orderTarget, error
 	if o.Do == "add" {
 		candidates, resolve = (*policyLoop).serviceTargets, o.resolveNew
 	}
-	all, err := collect(ctx, loops, candidates)
+	all, err := collect(ctx, loops, o.Server, candidates)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +97,7 @@ func (o Order) unknownServer(all []orderTarget) error {
 }
 
 // serviceTargets returns a target without a server for each service of the loop.
-func (l *policyLoop) serviceTargets() (all []orderTarget) {
+func (l *policyLoop) serviceTargets(serverFilter) (all []orderTarget) {
 	for key, s := range l.services.declared {
 		all = append(all, orderTarget{serverRef: l.refOf(s, nil), key: serverKey{service: key}})
 	}
@@ -148,11 +151,27 @@ func label(addr, name string) string {
 	return addr + " (" + name + ")"
 }
 
-// collect returns what a function finds in each loop.
-func collect[T any](ctx context.Context, loops loopSet, of func(*policyLoop) []T) (all []T, err error) {
-	for _, l := range loops {
-		if err := l.do(ctx, func() error { all = append(all, of(l)...); return nil }); err != nil {
-			return nil, err
+// A serverFilter says whether a server may be meant, without making texts of its address.
+type serverFilter func(addr netip.AddrPort, name string) bool
+
+// collect returns what a function finds in each loop for the name or address of a server. If that is nothing,
+// it returns what it finds for all servers, so that an error can list them.
+func collect[T any](ctx context.Context, loops loopSet, server string, of func(*policyLoop, serverFilter) []T) (all []T, err error) {
+	withPort, _ := netip.ParseAddrPort(server)
+	ip, _ := netip.ParseAddr(server)
+	for _, wanted := range []serverFilter{
+		func(addr netip.AddrPort, name string) bool {
+			return addr == withPort || addr.Addr() == ip || name == server
+		},
+		func(netip.AddrPort, string) bool { return true },
+	} {
+		for _, l := range loops {
+			if err := l.do(ctx, func() error { all = append(all, of(l, wanted)...); return nil }); err != nil {
+				return nil, err
+			}
+		}
+		if len(all) > 0 {
+			break
 		}
 	}
 	return all, nil

@@ -20,6 +20,7 @@ type kernelReader struct {
 	all      bool              // all services, at the beginning of the next cycle
 	draining bool              // services with draining destinations, at the beginning of the next cycle
 	later    []ipvs.ServiceKey // the rest of a resync, some in each cycle
+	sysctls  hint.Sysctls      // read once for a resync
 	problem  string            // why the last reading failed; empty if it did not
 }
 
@@ -62,7 +63,7 @@ func (l *loop) startResync() {
 	case len(l.services.declared)+len(l.services.removing) <= readAtOnce || l.reader.problem != "":
 		l.reader.all = true
 	case len(l.reader.later) == 0:
-		l.reader.later = l.keys()
+		l.reader.later, l.reader.sysctls = l.keys(), hint.Read(l.kernel)
 	}
 }
 
@@ -137,7 +138,10 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 	for _, e := range table {
 		actual[e.ServiceKey] = &e // and not all of the table with it
 	}
-	now, sysctls := time.Now(), hint.Read(l.kernel)
+	now, sysctls := time.Now(), l.reader.sysctls
+	if len(l.reader.later) == 0 {
+		sysctls = hint.Read(l.kernel)
+	}
 	for _, key := range keys {
 		s := l.services.find(key)
 		l.useSysctls(s, sysctls)

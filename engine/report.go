@@ -58,13 +58,13 @@ type reportTarget struct {
 	check   string
 }
 
-// reportTargets returns all passive checks of the loop.
-func (l *policyLoop) reportTargets() (all []reportTarget) {
+// reportTargets returns the passive checks of the servers that a filter lets pass.
+func (l *policyLoop) reportTargets(wanted serverFilter) (all []reportTarget) {
 	for _, key := range l.services.order {
 		s := l.services.declared[key]
 		for _, srv := range s.servers {
 			for _, m := range srv.Checks() {
-				if check, ok := m.Passive(); ok {
+				if check, ok := m.Passive(); ok && wanted(srv.Addr(), srv.Name()) {
 					all = append(all, reportTarget{l.refOf(s, srv), m, check})
 				}
 			}
@@ -81,7 +81,7 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 		return nil, fmt.Errorf("report: %w", err)
 	}
 	err = e.do(ctx, func(loops loopSet) error {
-		all, err := collect(ctx, loops, (*policyLoop).reportTargets)
+		all, err := collect(ctx, loops, r.Server, (*policyLoop).reportTargets)
 		if err != nil {
 			return err
 		}

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"fmt"
+	"errors"
 	"os"
 	"os/user"
 
@@ -41,13 +41,13 @@ func (f *flags) allow() *luaapi.Permissions {
 	return allowed
 }
 
-// checkDir returns an error if path is not a directory.
+// checkDir returns an error if path is not a directory. Package flag adds the path.
 func checkDir(path string) error {
 	info, err := os.Stat(path)
 	if err == nil && !info.IsDir() {
-		err = fmt.Errorf("%s is not a directory", path)
+		return errors.New("it is not a directory")
 	}
-	return err
+	return errors.Unwrap(err)
 }
 
 // permissions returns what the flags allow. Call it after parsing them.

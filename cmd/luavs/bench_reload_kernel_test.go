@@ -4,17 +4,22 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
@@ -23,7 +28,8 @@ import (
 // BenchmarkKernelReload changes one weight in a long configuration, sends SIGHUP, and waits until the
 // kernel has the new weight: with LuaVS and 2,000 and 1,000 services, and with keepalived and 1,000.
 // Each service has 5 servers, which are up and checked over TCP once a minute. It reports the median
-// and the longest time. `make bench-reload` runs it.
+// and the longest time, the time of the start, and the processor time at rest.
+// `make bench-reload` runs it.
 func BenchmarkKernelReload(b *testing.B) {
 	for _, run := range []struct {
 		name     string
@@ -64,6 +70,7 @@ func reportReloads(b *testing.B, services int, start func(b *testing.B, f *longF
 	}
 	f := &longFarm{dir: b.TempDir(), services: services, port: acceptAll(b), weight: 1}
 	cmd := start(b, f)
+	started := time.Now()
 	defer func() {
 		cmd.Process.Signal(syscall.SIGTERM)
 		cmd.Wait()
@@ -73,7 +80,16 @@ func reportReloads(b *testing.B, services int, start func(b *testing.B, f *longF
 		b.Fatal(err)
 	}
 	defer kernel.Close()
+	for i := range services { // to read the whole table again and again would slow the start down
+		f.changed = services - 1 - i
+		f.await(b, kernel, time.Minute)
+	}
 	awaitFarm(b, kernel, f)
+	b.ReportMetric(ms(time.Since(started)), "ms/start")
+	<-time.After(time.Minute)
+	before := busyTime()
+	<-time.After(time.Minute)
+	b.ReportMetric(ms(busyTime()-before), "ms-cpu/minute")
 	took := make([]time.Duration, farmReloads)
 	for i := range took {
 		f.changed, f.weight = (i*131)%services, 2+i
@@ -88,6 +104,21 @@ func reportReloads(b *testing.B, services int, start func(b *testing.B, f *longF
 	b.ReportMetric(ms(took[len(took)/2]), "ms/reload")
 	b.ReportMetric(ms(took[len(took)-1]), "ms-longest")
 	b.ReportMetric(0, "ns/op")
+}
+
+// busyTime returns the processor time of all other processes of this network namespace.
+func busyTime() (sum time.Duration) {
+	own, _ := os.Readlink("/proc/thread-self/ns/net")
+	all, _ := os.ReadDir("/proc")
+	for _, entry := range all {
+		var used unix.Timespec
+		pid, err := strconv.Atoi(entry.Name())
+		if net, _ := os.Readlink("/proc/" + entry.Name() + "/ns/net"); err == nil && net == own && pid != os.Getpid() {
+			unix.ClockGettime(int32(^pid<<3|2), &used) // as clock_getcpuclockid makes it
+		}
+		sum += time.Duration(used.Nano())
+	}
+	return sum
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
@@ -191,7 +222,7 @@ func (f *longFarm) start(b *testing.B, cmd *exec.Cmd) *exec.Cmd {
 func awaitFarm(b *testing.B, kernel *ipvs.Client, f *longFarm) {
 	b.Helper()
 	deadline := time.Now().Add(2 * time.Minute)
-	for tick := time.Tick(time.Second); ; <-tick {
+	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
 		table, err := kernel.Table()
 		destinations := 0
 		for _, e := range table {
@@ -205,7 +236,6 @@ func awaitFarm(b *testing.B, kernel *ipvs.Client, f *longFarm) {
 			b.Fatalf("%d services, %d destinations, %v\n%s", len(table), destinations, err, log[:min(len(log), 4000)])
 		}
 	}
-	<-time.After(5 * time.Second)
 }
 
 // await waits until the kernel has the changed weight.
@@ -216,7 +246,7 @@ func (f *longFarm) await(b *testing.B, kernel *ipvs.Client, within time.Duration
 	deadline := time.Now().Add(within)
 	for tick := time.Tick(5 * time.Millisecond); ; <-tick {
 		destinations, err := kernel.Destinations(key)
-		if err != nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			b.Fatal(err)
 		}
 		for _, d := range destinations {

@@ -81,7 +81,7 @@ func readScript(code *string, words []string, in io.Reader) (name string, text [
 	text, err = io.ReadAll(io.LimitReader(in, maxScript+1))
 	switch {
 	case err != nil:
-		return "", nil, fmt.Errorf("script %s: %w", words[0], err)
+		return "", nil, fmt.Errorf("script: %w", err)
 	case len(text) > maxScript:
 		return "", nil, fmt.Errorf("script %s: larger than %d bytes", words[0], maxScript)
 	}

@@ -6,8 +6,12 @@ import (
 	"fmt"
 	stdlog "log"
 	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
+	"luavs/cmd/luavs/tuning"
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/metrics"
@@ -31,6 +35,8 @@ func runDaemon(cmd command, args []string, s stdio) error {
 	if err != nil {
 		return err
 	}
+	tuning.FollowMemoryLimit()
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // it outlives the reader of its log; programs would inherit Ignore
 	log, out, err := logging.logger(s.err)
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ func showStatus(cmd command, args []string, s stdio) error {
 	if err != nil {
 		return err
 	}
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // nearly all that it allocates lives until its end
 	q.Find = strings.Join(words, " ")
 	ctx, client := context.Background(), admin.NewClient(*socket)
 	out := bufio.NewWriterSize(s.out, 64<<10)

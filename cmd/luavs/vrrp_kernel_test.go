@@ -181,7 +181,8 @@ func (p *pair) importPolicy(conf string) {
 
 func TestKernelVRRPStaysWhereItIs(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
-	policy := vrrpPolicy("every = 0.1")
+	t.Setenv("GOMEMLIMIT", "120MiB") // User Mode Linux kills a process that has more pages than its host allows mappings
+	policy := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" } ` + vrrpPolicy("every = 0.1")
 	p.policy("web.lua", policy)
 	p.bootBoth()
 	master, _ := p.roles()

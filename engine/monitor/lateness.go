@@ -21,7 +21,7 @@ type lateness struct {
 
 // recordLateness records how late a run starts, and logs the first one that is too late.
 func (s *Set) recordLateness(by time.Duration, now time.Time) {
-	if by <= lateAfter {
+	if by <= lateAfter || now.Sub(s.lastStall.Ended) <= lateAfter { // a stall is logged once, not by each policy
 		return
 	}
 	if s.lateness.by == 0 {
@@ -44,5 +44,9 @@ func (s *Set) latenessProblem() string {
 	if s.lateness.by == 0 {
 		return ""
 	}
-	return fmt.Sprintf("checks start %v late: %d running, %d waiting", s.lateness.by.Round(time.Millisecond), s.limiter.running, s.limiter.waiting)
+	text := fmt.Sprintf("checks start %v late: %d running, %d waiting", s.lateness.by.Round(time.Millisecond), s.limiter.running, s.limiter.waiting)
+	if s.limiter.lackedFiles {
+		text += fmt.Sprintf("; LuaVS may open only %d files: raise LimitNOFILE in systemd, or ulimit -Hn", s.limiter.files.limit)
+	}
+	return text
 }

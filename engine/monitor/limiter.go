@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
@@ -11,18 +12,26 @@ import (
 const probesAtOnce = 4096
 
 // probeLimiter limits how many checks run at once. The others wait in a queue for each service, and the
-// queues take turns, so that a service with many hanging servers delays others by one turn only.
+// queues take turns, so that a service with many hanging servers delays others by one turn only. Checks
+// that are up have a queue of their own.
 type probeLimiter struct {
-	limit     int // above zero
-	running   int
-	waiting   int
-	queues    []*serviceQueue // in the order of their turns; none is empty
-	byService map[*model.Service]*serviceQueue
+	limit       int // above zero
+	running     int
+	waiting     int
+	queues      []*serviceQueue // in the order of their turns; none is empty
+	byService   map[queueKey]*serviceQueue
+	files       *OpenFiles
+	lackedFiles bool // that is why a run waited last
+}
+
+type queueKey struct {
+	service *model.Service
+	up      bool
 }
 
 // serviceQueue has the waiting runs of one service, in the order in which they were due.
 type serviceQueue struct {
-	service *model.Service
+	key     queueKey
 	waiting []waitingRun
 }
 
@@ -33,19 +42,29 @@ type waitingRun struct {
 }
 
 func newProbeLimiter(limit int) probeLimiter {
-	return probeLimiter{limit: limit, byService: map[*model.Service]*serviceQueue{}}
+	return probeLimiter{limit: limit, byService: map[queueKey]*serviceQueue{}}
+}
+
+func (l *probeLimiter) hasRoom() bool {
+	return l.running < l.limit && (l.running < alwaysRunning || !l.files.areUsedUp())
+}
+
+func (l *probeLimiter) add(running int) {
+	l.running += running
+	l.files.add(running)
 }
 
 // acquire reports whether a monitor that was due at a time may start; else it waits.
 func (l *probeLimiter) acquire(m *Monitor, due time.Time) bool {
-	if l.running < l.limit {
-		l.running++
+	if l.hasRoom() {
+		l.add(1)
 		return true
 	}
-	s := m.servers[0].Service()
+	l.lackedFiles = l.running < l.limit
+	s := queueKey{m.servers[0].Service(), m.State() == health.StateUp}
 	q := l.byService[s]
 	if q == nil {
-		q = &serviceQueue{service: s}
+		q = &serviceQueue{key: s}
 		l.byService[s] = q
 		l.queues = append(l.queues, q)
 	}
@@ -56,10 +75,10 @@ func (l *probeLimiter) acquire(m *Monitor, due time.Time) bool {
 
 // release records that a run has ended, and returns the one that may start in its place, if any waits.
 func (l *probeLimiter) release() (next waitingRun, ok bool) {
-	l.running--
-	for l.running < l.limit && len(l.queues) > 0 {
+	l.add(-1)
+	for l.hasRoom() && len(l.queues) > 0 {
 		if next = l.next(); !next.stopped {
-			l.running++
+			l.add(1)
 			return next, true
 		}
 	}
@@ -74,7 +93,7 @@ func (l *probeLimiter) next() waitingRun {
 	q.waiting = q.waiting[1:]
 	l.waiting--
 	if len(q.waiting) == 0 {
-		delete(l.byService, q.service)
+		delete(l.byService, q.key)
 	} else {
 		l.queues = append(l.queues, q)
 	}
@@ -83,7 +102,7 @@ func (l *probeLimiter) next() waitingRun {
 
 // reset sets a new limit, and drops all waiting runs. Those under way go on.
 func (l *probeLimiter) reset(limit int) {
-	running := l.running
+	running, files := l.running, l.files
 	*l = newProbeLimiter(limit)
-	l.running = running
+	l.running, l.files = running, files
 }

@@ -101,7 +101,7 @@ func New(owner Owner, env Env) *Set {
 // Cancel cancels the runs under way, and ignores their results. Later runs end with ctx.
 func (s *Set) Cancel(ctx context.Context) {
 	s.generation = &generation{s}
-	s.limiter.running -= s.polling.begin(ctx, s.Poller)
+	s.limiter.add(-s.polling.begin(ctx, s.Poller))
 }
 
 // Configure applies the settings of a config.

@@ -3,8 +3,8 @@
 //
 // The [Set] in the daemon knows the specs, judges whether the director is fit, and sends both to a worker.
 // The worker has one instance for each spec, with a pure state machine, and reports back. It is a process of
-// its own, because a thread would share Go's scheduler with the policies: thousands of their tasks can keep
-// it waiting for many seconds.
+// its own, because a thread would share Go's scheduler with the policies: their tasks can keep it waiting
+// for longer than three adverts.
 //
 // The end of the daemon never takes the addresses from a lone director: they have a lifetime only while
 // another one is known.

@@ -45,34 +45,55 @@ func oneShot(luavs string, pairs int) error {
 		}
 	}
 	fmt.Println("a service and a destination added and deleted, whole processes: luavs exec beside four calls of ipvsadm")
-	ratio, err := besideIPVSAdm(pairs, luavs, once)
+	ratio, err := besideIPVSAdm(pairs, luavs, once, callFourTimes)
 	if err != nil {
 		return err
 	}
 	fmt.Printf("  %-24s %.2f of the time\n", "once", ratio)
-	if ratio, err = besideIPVSAdm(pairs/4+1, luavs, often); err != nil {
+	if ratio, err = besideIPVSAdm(pairs/4+1, luavs, often, callFourTimes); err != nil {
 		return err
 	}
 	fmt.Printf("  %-24s 1/%.0f of the time\n", fmt.Sprintf("%d times in one script", manyRounds), manyRounds/ratio)
+	return manyDestinations(pairs/4+1, luavs, filepath.Join(dir, "many.lua"))
+}
+
+func manyDestinations(pairs int, luavs, script string) error {
+	err := os.WriteFile(script, []byte(`local web = ipvs.service { addr = "10.0.0.1:80", scheduler = "rr" }
+		web:add()
+		ipvs.batch(function() for port = 1, 2000 do web:add_dest(ipvs.dest { addr = "11.0.0.1:" .. port }) end end)
+		web:delete()`), 0o600)
+	if err != nil {
+		return err
+	}
+	rules := "-A -t 10.0.0.1:80 -s rr\n"
+	for port := range 2000 {
+		rules += fmt.Sprintf("-a -t 10.0.0.1:80 -r 11.0.0.1:%d -m\n", port+1)
+	}
+	ratio, err := besideIPVSAdm(pairs, luavs, script, func() error { return ipvsadm{}.restore(rules + "-D -t 10.0.0.1:80\n") })
+	if err == nil {
+		fmt.Printf("2,000 destinations, whole processes: luavs exec is %.1f times as fast as ipvsadm -R\n", 1/ratio)
+	}
+	return err
+}
+
+func callFourTimes() error {
+	for _, args := range fourCalls {
+		if err := start("ipvsadm", args...); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
-// besideIPVSAdm returns the median of how many times longer a script takes than the four calls, done once.
-func besideIPVSAdm(pairs int, luavs, script string) (float64, error) {
+// besideIPVSAdm returns the median of how many times longer a script takes than ipvsadm.
+func besideIPVSAdm(pairs int, luavs, script string, peer func() error) (float64, error) {
 	var ratios []float64
 	for pair := range pairs + 1 {
 		ours, err := timed(func() error { return start(luavs, "exec", script) })
 		if err != nil {
 			return 0, err
 		}
-		theirs, err := timed(func() error {
-			for _, args := range fourCalls {
-				if err := start("ipvsadm", args...); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
+		theirs, err := timed(peer)
 		if err != nil {
 			return 0, err
 		}

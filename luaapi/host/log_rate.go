@@ -15,7 +15,7 @@ const (
 )
 
 // rateLimitHandler passes on a policy's log lines up to a rate. It drops the others,
-// and logs how many it dropped before the next line that passes.
+// and logs how many it dropped before the next line that passes, at most once a minute.
 type rateLimitHandler struct {
 	slog.Handler
 	rate *tokenBucket // shared with the handlers that WithAttrs and WithGroup return
@@ -27,6 +27,7 @@ type tokenBucket struct {
 	left    float64
 	last    time.Time
 	dropped int
+	told    time.Time // of dropped lines
 }
 
 // RateLimited returns a handler that passes on the lines of one policy up to a rate.
@@ -73,6 +74,8 @@ func (r *tokenBucket) take(now time.Time) (ok bool, dropped int) {
 		return false, 0
 	}
 	r.left--
-	dropped, r.dropped = r.dropped, 0
+	if r.dropped > 0 && now.Sub(r.told) >= time.Minute {
+		dropped, r.dropped, r.told = r.dropped, 0, now
+	}
 	return true, dropped
 }

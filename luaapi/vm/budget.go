@@ -12,8 +12,9 @@ import (
 // about 30 µs; reading the clock may take as long where it is a system call.
 const checkEvery = 1024
 
-// stallFactor is how many times the limit a task may take in real time.
-const stallFactor = 10
+// stallFactor is how many times the limit a task may take in real time. It is for bindings that block; a
+// process with a twentieth of a processor stays well below it.
+const stallFactor = 100
 
 // A budget limits how long a task runs without waiting, in processor time of its own. It counts
 // instructions and reads the clocks once every checkEvery, so short runs never read them.

@@ -4,7 +4,7 @@ import "time"
 
 // Limits are the limits for the code of a VM.
 type Limits struct {
-	// Budget is how much processor time a task may use without waiting, and a tenth of
+	// Budget is how much processor time a task may use without waiting, and a hundredth of
 	// the real time that it may take, even in a testing/synctest bubble. 0 means
 	// DefaultBudget.
 	Budget time.Duration

@@ -294,7 +294,7 @@ func TestOnlyTheScriptsOwnProcessorTimeCounts(t *testing.T) {
 	busy.Wait()
 }
 
-// A task that does not get the processor is ended only after ten times its budget.
+// A task that does not get the processor is ended only after a hundred times its budget.
 func TestBudgetLimitsRealTimeToo(t *testing.T) {
 	v, _ := printer(t, Options{LoadBudget: 20 * time.Millisecond})
 	v.State().Register("stall", func(L *lua.LState) int {
@@ -302,8 +302,8 @@ func TestBudgetLimitsRealTimeToo(t *testing.T) {
 		Work(L, 1_000_000)
 		return 0
 	})
-	if err := v.RunMain(t.Context(), compile(t, "for i = 1, 8 do stall() end")); err != nil {
-		t.Errorf("80 ms: %v", err)
+	if err := v.RunMain(t.Context(), compile(t, "for i = 1, 30 do stall() end")); err != nil {
+		t.Errorf("300 ms: %v", err)
 	}
 	if err := v.RunMain(t.Context(), compile(t, "while true do stall() end")); !errors.Is(err, ErrBudget) {
 		t.Errorf("without an end: %v, want ErrBudget", err)

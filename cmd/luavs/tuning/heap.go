@@ -18,6 +18,10 @@ const (
 	// all other policies.
 	minHeap = 40 << 20
 
+	// smallHeapLimit holds while a small heap may grow to many times its size. If it
+	// becomes large before the next decision, that factor would fill the machine.
+	smallHeapLimit = 4 * minHeap
+
 	// usualShare and loadingShare limit the garbage, in percent of the live heap.
 	// The higher limit while policies are loaded saves a quarter of the time of a
 	// reload of 2,000 services.
@@ -44,6 +48,7 @@ type heapTuner struct {
 	active  bool
 	loads   bool      // a policy is being loaded
 	release time.Time // when the memory of the last load is returned; zero: it was
+	limit   int64     // of the memory, in bytes
 	before  int       // the percentage that Go had before
 
 	at        time.Time // of the last decision
@@ -55,6 +60,7 @@ func (h *heapTuner) run(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
+	h.readLimit()
 	h.start()
 	defer h.stop()
 	again := time.NewTicker(collectEvery)
@@ -64,6 +70,7 @@ func (h *heapTuner) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-again.C:
+			h.readLimit()
 			h.releaseMemory(now)
 			h.decide()
 		}
@@ -84,6 +91,7 @@ func (h *heapTuner) stop() {
 	defer h.mu.Unlock()
 	h.active = false
 	debug.SetGCPercent(h.before)
+	setMemoryLimit(h.limit)
 }
 
 // loading allows more garbage until the caller calls done, and releaseAfter longer.
@@ -128,7 +136,10 @@ func (h *heapTuner) decide() {
 		return
 	}
 	fresh, passed := metric("/gc/heap/allocs:bytes")-h.allocated, time.Since(h.at)
-	h.allow(uint64(float64(fresh) * float64(collectEvery) / float64(max(passed, 1))))
+	// A moment without allocations proves nothing, and on a busy machine the next decision may come late.
+	if garbage := uint64(float64(fresh) * float64(collectEvery) / float64(max(passed, 1))); passed >= time.Second || fresh >= minGarbage {
+		h.allow(garbage)
+	}
 }
 
 // mayLoad reports whether a policy is being loaded or was loaded a short time ago.
@@ -141,16 +152,29 @@ func (h *heapTuner) allow(garbage uint64) {
 		share = loadingShare
 	}
 	h.at, h.allocated = time.Now(), metric("/gc/heap/allocs:bytes")
-	debug.SetGCPercent(percentFor(metric("/gc/heap/live:bytes"), garbage, share))
+	percent, limit := percentFor(metric("/gc/heap/live:bytes"), garbage, share), h.limit
+	if percent > share {
+		limit = min(limit, smallHeapLimit)
+	}
+	debug.SetGCPercent(percent)
+	setMemoryLimit(limit)
+}
+
+func (h *heapTuner) readLimit() {
+	limit := memoryLimit(os.DirFS("/"))
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.limit = limit
 }
 
 // percentFor returns the garbage to allow in percent of the live heap: at least
-// minGarbage, and at most share percent or what fills the heap up to minHeap.
+// minGarbage, and at most share percent or what fills the heap up to minHeap. A
+// large heap gets at most minHeap or a third, so that its peak stays near its rest.
 func percentFor(live, garbage uint64, share int) int {
 	if live == 0 {
 		return share
 	}
-	most := max(live*uint64(share)/100, minHeap-min(live, minHeap))
+	most := max(min(live*uint64(share)/100, max(minHeap, live/3)), minHeap-min(live, minHeap))
 	return max(1, int(100*min(max(garbage, minGarbage), most)/live))
 }
 

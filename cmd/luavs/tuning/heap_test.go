@@ -21,7 +21,7 @@ func TestPercentFor(t *testing.T) {
 		{"half the minimum", minHeap / 2, noLimit, 100, 100},
 		{"half the minimum, in a load", minHeap / 2, noLimit, 200, 200},
 		{"at the minimum", minHeap, noLimit, 100, 100},
-		{"far above the minimum", minHeap * 100, noLimit, 200, 200},
+		{"far above the minimum", minHeap * 100, noLimit, 200, 33},
 		{"what is asked for", 8 * mb, 2 * mb, 100, 25},
 		{"what is asked for, above the minimum", minHeap * 10, minHeap, 100, 10},
 		{"hardly anything", 8 * mb, 1, 100, 12},
@@ -40,7 +40,7 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 	defer debug.SetGCPercent(before)
 	var h heapTuner
 	h.start()
-	live := make([]byte, minHeap)
+	live := make([]byte, minHeap*2/5)
 	settle := func(what string, more func(), ok func(percent int) bool) {
 		t.Helper()
 		for deadline := time.Now().Add(time.Minute); ; {
@@ -53,7 +53,7 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 			}
 		}
 	}
-	settle("much garbage is made", func() { garbageOf = make([]byte, minHeap) }, func(p int) bool { return p == usualShare })
+	settle("much garbage is made", func() { garbageOf = make([]byte, minHeap); garbageOf = nil }, func(p int) bool { return p >= usualShare && p < loadingShare })
 	settle("ten minutes with little garbage", func() { h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/5 })
 	done := h.loading()
 	if got := percent(&h); got != loadingShare {
@@ -69,6 +69,18 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 	runtime.KeepAlive(live)
 	if got := debug.SetGCPercent(100); got != 123 {
 		t.Errorf("%d percent at the end, want the 123 of before", got)
+	}
+}
+
+func TestASmallHeapCannotRunAway(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "")
+	runtime.GC()
+	h := heapTuner{limit: 1 << 40}
+	h.start()
+	during := debug.SetMemoryLimit(-1)
+	h.stop()
+	if after := debug.SetMemoryLimit(-1); during > smallHeapLimit || after < 1<<39 {
+		t.Errorf("limit %d with a small heap, %d afterwards", during, after)
 	}
 }
 
