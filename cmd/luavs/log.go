@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -95,4 +96,15 @@ func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
 			return clipAttr(groups, a)
 		},
 	})
+}
+
+// libraryLog passes on what libraries log, except that serf's client has lost a connection. That happens at
+// each reload, and the source reports it when it matters.
+type libraryLog struct{ io.Writer }
+
+func (l libraryLog) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte("agent.client: Failed to decode response header")) {
+		return len(line), nil
+	}
+	return l.Writer.Write(line)
 }

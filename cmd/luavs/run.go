@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	stdlog "log"
-	"log/slog"
 	"os"
 	"os/signal"
 	"syscall"
@@ -42,7 +41,7 @@ func runDaemon(cmd command, args []string, s stdio) error {
 		return err
 	}
 	defer out.end()
-	stdlog.SetOutput(slog.NewLogLogger(log.Handler(), slog.LevelDebug).Writer()) // serf's client logs the end of each connection
+	stdlog.SetOutput(libraryLog{out})
 	ctx, stop := untilSignal()
 	defer stop()
 	forwarding := proxyOptions(*proxyIP, *header, log)

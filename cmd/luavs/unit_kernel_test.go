@@ -25,6 +25,16 @@ ipvsadm -Sn | tee table
 systemctl stop luavs
 ipvsadm -Sn | diff table -
 mkdir -p /etc/default
+printf '%s\n' 'link add name v0 type veth peer name v1' 'addr add 10.7.0.2/24 dev v0' 'link set v0 up' 'link set v1 up' | ip -batch -
+echo 'LUAVS_FLAGS="--allow-address 10.7.0.1"' > /etc/default/luavs
+echo 'vrrp "web" { interface = "v0", id = 1, addresses = "10.7.0.1", sync = "v0", fit = function() return true end }' > /etc/luavs/vrrp.lua
+systemctl start luavs
+until luavs status | grep 'vrrp web, master'; do sleep 0.5; done
+if luavs events | grep 'has a problem'; then exit 1; fi
+systemctl stop luavs
+ip addr show v0 | grep 10.7.0.1
+systemctl show --property Result luavs | grep success
+rm /etc/luavs/vrrp.lua
 echo 'LUAVS_FLAGS="--dataplane proxy"' > /etc/default/luavs
 systemctl restart luavs
 old=$(systemctl show --property MainPID --value luavs)

@@ -45,7 +45,8 @@ func runVRRPWorker(s stdio) int {
 // servers.
 func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	all := p.vips.Status()
-	switch vip, _ := vrrp.Find(all, o.Server); {
+	vip, isVIP := vrrp.Find(all, o.Server)
+	switch {
 	case o.Do == "yield":
 		return nil, p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: checks.OneLine(o.Why)})
 	case o.Do == "resume" && o.Service == "" && !vip.Yield.Since.IsZero():
@@ -53,6 +54,9 @@ func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, 
 		return nil, p.vips.Yield(o.Server, vrrp.Yield{})
 	}
 	servers, err := p.engine.Order(ctx, o)
+	if err != nil && isVIP && o.Do == "resume" {
+		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
+	}
 	for i := range servers {
 		if len(all) > 0 {
 			servers[i].Hint = strings.TrimPrefix(servers[i].Hint+"; other directors do not know of this: give them the same command", "; ")

@@ -16,7 +16,9 @@ const starting = "waiting for the first results"
 // VIPText returns a line such as "vrrp web, master for 3h: 10.0.0.3 handed over; fit; knows of 10.0.0.3".
 func VIPText(s vrrp.Status, now time.Time) string {
 	text := fmt.Sprintf("%v, %s for %s: %s", s, s.State, Age(now.Sub(s.Since)), s.Reason)
-	if s.ID != 0 {
+	if s.ID != 0 && s.Unfit != "" {
+		text += "; not fit: " + s.Unfit
+	} else if s.ID != 0 {
 		text += "; " + cmp.Or(whyUnfit(s), "fit")
 	}
 	switch {

@@ -167,10 +167,9 @@ func Find(all []Status, name string) (Status, bool) {
 // Yield makes the director unfit for the addresses with a name, also after a restart. The zero Yield ends
 // that. It returns an error if there is no such name.
 func (s *Set) Yield(name string, y Yield) error {
-	all := s.Status()
-	found, ok := Find(all, name)
+	found, ok := Find(s.Status(), name)
 	if !ok {
-		return fmt.Errorf("yield: unknown vrrp or announce %q; the policies declare %v", name, all)
+		return fmt.Errorf("yield: unknown vrrp or announce %q; luavs status lists them", name)
 	}
 	s.change(func() {
 		if s.yields[found.Name] = y; y.Since.IsZero() {

@@ -25,7 +25,7 @@ const (
 func marked(indent, kind, text string) line {
 	mark, style := ".", ""
 	switch kind {
-	case "bad", "down", "quorum_lost", "isolated":
+	case "bad", "down", "quorum_lost", "isolated", "unfit", "problem":
 		mark, style = "x", red
 	case "warn", "refused", "rejected", "failed", "drift":
 		mark, style = "!", yellow
