@@ -126,9 +126,9 @@ func TestKernelVRRPSplitsAndBoots(t *testing.T) {
 			master, _ := p.roles()
 			master.cut("outer")
 			<-time.After(5*time.Second + time.Duration(phase)*50*time.Millisecond)
-			p.reached()
 			master.mend("outer")
-			if <-time.After(time.Second + unnoticed); p.reached() != nil && p.lb[0].holds() != p.lb[1].holds() {
+			<-time.After(time.Second + unnoticed)
+			if o := p.observe(3*unnoticed, func() {}); o.gap < unnoticed && o.both == 0 {
 				right++
 			}
 		}
@@ -238,6 +238,7 @@ func TestKernelVRRPOfALoneDirector(t *testing.T) {
 			p.lb[0].boot()
 			p.lb[1].boot()
 			lone, gone := p.roles()
+			lone.says(`luavs_vip_peer{name="web"} 1`, "status", "--metrics")
 			gone.signal(syscall.SIGKILL)
 			lone.says("knows of no other director", "status")
 			<-time.After(time.Second) // the next renewal
