@@ -81,9 +81,9 @@ func TestKernelReloadsUnderLoad(t *testing.T) {
 	}
 	// The counters of a service that was deleted begin anew. A client that uses a
 	// port again soon makes no new connection.
-	if got := l.connections("-t " + vipAddr); got < len(load.sent)*9/10 {
-		t.Errorf("the service counts %d connections of %d requests", got, len(load.sent))
-	}
+	eventually(t, soon, "the service counts the requests", func() bool { // the kernel adds them up every 2 s
+		return l.connections("-t "+vipAddr) >= len(load.sent)*9/10
+	})
 	t.Logf("%d requests, %d weights", len(load.sent), weight)
 }
 

@@ -29,7 +29,8 @@ func TestAPolicyOverItsMemoryLimitIsRestarted(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := status.Policies[1].Restarted
-			return got, strings.Contains(got, want) && strings.Contains(got, "web.lua:6: the policy uses more than 8 MB of memory, which is its limit")
+			// It has no line if the excess is found between two runs.
+			return got, strings.Contains(got, want) && strings.Contains(got, "the policy uses more than 8 MB of memory, which is its limit")
 		})
 		d.holds("1=7 2=1")
 	}
