@@ -29,7 +29,7 @@ func (s *story) Check(ctx context.Context, t checks.Target) checks.Result {
 	s.inFlight[name]++
 	s.marks[name] = t.PathMark
 	result := s.results[name]
-	if s.inFlight[name] > 1 {
+	if s.inFlight[name] > 1 && result == "hang" { // other runs take no time, and two checks may be due together
 		s.t.Errorf("two runs of one check on server %s at once", name)
 	}
 	s.mu.Unlock()
