@@ -86,7 +86,7 @@ func yield(cmd command, args []string, s stdio) error {
 		if err != nil {
 			return err
 		}
-		if vip, _ := vrrp.Find(v.VIPs, words[0]); vip.State == vrrp.Backup {
+		if vip, _ := vrrp.Find(v.VIPs, words[0]); vip.State == vrrp.Backup && !vip.Uncertain {
 			fmt.Fprintln(s.out, safe(outlook.VIPText(vip, v.Now)))
 			return nil
 		} else if time.Now().After(end) {

@@ -32,6 +32,8 @@ type shared struct {
 	linkDown string
 	endpoint endpoint // zero: adverts cannot be sent
 
+	adopted bool // by run
+
 	decision // by publish
 	told     string
 	toldFit  bool
@@ -89,6 +91,7 @@ func (in *instance) run(ctx context.Context) {
 	defer in.net.close()
 	in.readLinks()
 	silence, found := in.adopt()
+	in.change(func(s *shared) { s.adopted = true })
 	var others sync.WaitGroup
 	defer others.Wait()
 	renewing, stop := context.WithCancel(context.Background())

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"luavs/engine/journal"
+	"luavs/ipvs"
 )
 
 // Options are what a [Set] works with.
@@ -21,7 +22,7 @@ type Options struct {
 	Log     *slog.Logger
 	Journal *journal.Journal
 	Keeper  journal.Keeper // saves yields
-	Kernel  SyncDaemons
+	Kernel  ipvs.SyncDaemons
 
 	// Health returns what the checks say that count for a policy.
 	Health func(ctx context.Context, policy string) (Health, error)
@@ -67,7 +68,6 @@ func NewSet(o Options) *Set {
 // Run runs the specs until ctx ends. Then it hands all addresses over, which takes up to three seconds.
 // Addresses that nobody takes stay, and so do the sync daemons.
 func (s *Set) Run(ctx context.Context) {
-	s.running.Go(func() { s.keepSyncing(ctx) })
 	s.supervise(ctx)
 	s.locked(func() {
 		for _, d := range s.declared {
@@ -153,7 +153,7 @@ func (s *Set) Status() (all []Status) {
 	return all
 }
 
-// Find returns the status with a name, or that of a backup and false. The name of an announce may lack its
+// Find returns the status with a name, or that of an uncertain backup and false. The name of an announce may lack its
 // prefix length.
 func Find(all []Status, name string) (Status, bool) {
 	for _, s := range all {
@@ -161,7 +161,7 @@ func Find(all []Status, name string) (Status, bool) {
 			return s, true
 		}
 	}
-	return Status{Name: name, State: Backup}, false
+	return Status{Name: name, State: Backup, Uncertain: true}, false
 }
 
 // Yield makes the director unfit for the addresses with a name, also after a restart. The zero Yield ends

@@ -21,6 +21,7 @@ type Status struct {
 	ID        uint8      `json:"id,omitempty"` // zero for announce
 	Addresses []Address  `json:"addresses"`
 	State     string     `json:"state"`
+	Uncertain bool       `json:"uncertain,omitempty"` // its process starts or has ended: the kernel may have the addresses
 	Since     time.Time  `json:"since"`
 	Reason    string     `json:"reason"`
 	Moves     int        `json:"moves"` // changes of the state
@@ -60,7 +61,7 @@ func (in *instance) status() Status {
 	s := in.read()
 	f := s.fitness()
 	return Status{
-		Name: s.Spec.Name, State: s.state(), Since: s.since, Reason: s.reason,
+		Name: s.Spec.Name, State: s.state(), Uncertain: !s.adopted, Since: s.since, Reason: s.reason,
 		Moves: s.moves, Fit: f.Known && f.Unfit == "", Unfit: f.Unfit, Peer: s.peer,
 		Problems: slices.DeleteFunc(s.problems[:], func(text string) bool { return text == "" }),
 	}

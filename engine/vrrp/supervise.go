@@ -11,7 +11,7 @@ import (
 	"luavs/engine/journal"
 )
 
-// supervise keeps a worker running from the first spec on, until ctx has ended and it has left.
+// supervise keeps a worker and the sync daemons running from the first spec on, until ctx has ended and it has left.
 func (s *Set) supervise(ctx context.Context) {
 	for len(s.orders().All) == 0 {
 		select {
@@ -20,6 +20,7 @@ func (s *Set) supervise(ctx context.Context) {
 		case <-s.changed:
 		}
 	}
+	s.running.Go(func() { s.keepSyncing(ctx) })
 	last := ""
 	repeat(ctx, time.Second, func() {
 		if err := s.runWorker(ctx); err != nil {

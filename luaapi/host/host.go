@@ -19,7 +19,7 @@ type Kernel interface {
 	engine.Kernel
 	ipvsSettings
 	sysctls
-	syncDaemons
+	ipvs.SyncDaemons
 	Flush() error
 	Zero(keys ...ipvs.ServiceKey) error
 	Connections(ipvs.ConnectionFilter) iter.Seq2[ipvs.Connection, error]
@@ -36,13 +36,6 @@ type ipvsSettings interface {
 type sysctls interface {
 	Sysctl(name string) (string, error)
 	SetSysctl(name, value string) error
-}
-
-// syncDaemons manages the kernel threads that copy connections between directors.
-type syncDaemons interface {
-	Daemons() ([]ipvs.Daemon, error)
-	StartDaemon(ipvs.Daemon) error
-	StopDaemon(ipvs.Role) error
 }
 
 // Host is the state of a policy that the functions of modules use.

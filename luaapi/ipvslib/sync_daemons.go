@@ -1,9 +1,7 @@
 package ipvslib
 
 import (
-	"errors"
 	"net/netip"
-	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -47,33 +45,10 @@ func (m *Module) startDaemon(L *lua.LState) int {
 func (m *Module) ensureDaemon(L *lua.LState) int {
 	want := m.readDaemon(L, "ipvs.ensure_daemon")
 	raise(L, want.Validate())
-	all, err := m.Host.Kernel.Daemons()
+	changed, err := ipvs.EnsureDaemon(m.Host.Kernel, want)
 	raise(L, err)
-	i := slices.IndexFunc(all, func(d ipvs.Daemon) bool { return d.Role == want.Role })
-	switch {
-	case i < 0:
-		raise(L, m.Host.Kernel.StartDaemon(want))
-	case !all[i].Matches(want):
-		raise(L, m.replaceDaemon(all[i], want))
-	default:
-		L.Push(lua.LFalse)
-		return 1
-	}
-	L.Push(lua.LTrue)
+	L.Push(lua.LBool(changed))
 	return 1
-}
-
-// replaceDaemon starts a daemon in place of another one. If it does not start, the other one
-// goes on.
-func (m *Module) replaceDaemon(old, next ipvs.Daemon) error {
-	if err := m.Host.Kernel.StopDaemon(old.Role); err != nil {
-		return err
-	}
-	err := m.Host.Kernel.StartDaemon(next)
-	if err != nil {
-		err = errors.Join(err, m.Host.Kernel.StartDaemon(old))
-	}
-	return err
 }
 
 // readDaemon reads the settings of a sync daemon.
