@@ -1,6 +1,6 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found install uninstall deb dist test root setup lint unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-reload bench-proxy bench-scale soak chaos kills clean
+.PHONY: help lua51 run build go go-found install uninstall deb dist test root setup lint unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -137,6 +137,10 @@ bench-reload: ## how soon a change of one weight is in the kernel, the start and
 
 bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual servers, and with 1,000 files
 	go test -tags soak -run '^$$' -bench Scale -benchtime 1x -exec "unshare -rn sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./cmd/luavs
+
+bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (five minutes)
+	go test -count=1 -v -timeout 30m -run TenDirectors ./engine/share -targets 100000
+	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=900 go test -count=1 -v -timeout 30m -tags kernel -run KernelShare -exec '"$(KERNELEXEC)"' ./cmd/luavs
 
 soak: ## the daemon with 10,000 checks a second for an hour (LUAVS_SOAK=5m: shorter)
 	go test -count=1 -tags soak -run Soak -v -timeout 24h ./cmd/luavs

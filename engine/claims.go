@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -94,7 +95,11 @@ func Conflicts(configs ...model.Config) error {
 	owner := map[ipvs.ServiceKey]string{}
 	var found []error
 	var vips []vrrp.Spec
+	var sharing model.Config
 	for _, c := range configs {
+		if found = append(found, ShareConflict(c, sharing)); c.Share != nil {
+			sharing = c
+		}
 		found, vips = append(found, VIPConflict(c, vips)), append(vips, c.VIPs...)
 		for _, s := range c.Services {
 			key := s.Spec.ServiceKey
@@ -122,4 +127,17 @@ func VIPConflict(c model.Config, others []vrrp.Spec) error {
 		}
 	}
 	return nil
+}
+
+// noLongerOwned returns which of some services the loop is not responsible for any more.
+func (l *loop) noLongerOwned(ctx context.Context, keys []ipvs.ServiceKey) (removed []ipvs.ServiceKey, err error) {
+	err = l.do(ctx, func() error {
+		for _, key := range keys {
+			if l.services.find(key) == nil {
+				removed = append(removed, key)
+			}
+		}
+		return nil
+	})
+	return removed, err
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 
@@ -33,7 +34,7 @@ func (c *control) Start(ctx context.Context, j model.Job) (cancel func(), err er
 }
 
 func (c *control) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
-	return c.do(ctx, func(l *loop) error { return l.setWeight(key, addr, weight) })
+	return c.order(ctx, serverKey{key, addr}, weightOrder, func(l *loop) error { return l.setWeight(key, addr, weight) })
 }
 
 func (c *control) Decide(ctx context.Context, key ipvs.ServiceKey) error {
@@ -48,25 +49,33 @@ func (c *control) Decide(ctx context.Context, key ipvs.ServiceKey) error {
 }
 
 func (c *control) Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark) error {
-	return c.doAndSync(ctx, func(l *loop) error { return l.mark(serverKey{key, addr}, m) })
+	return c.order(ctx, serverKey{key, addr}, markOrder, func(l *loop) error {
+		m.By = cmp.Or(m.By, l.byPolicy())
+		return l.mark(serverKey{key, addr}, m)
+	})
 }
 
 func (c *control) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	return c.doAndSync(ctx, func(l *loop) error { return l.resume(serverKey{key, addr}) })
+	return c.order(ctx, serverKey{key, addr}, markOrder, func(l *loop) error { return l.resume(serverKey{key, addr}) })
 }
 
 func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) error {
-	return c.do(ctx, func(l *loop) error { return l.addMember(key, m) })
+	return c.order(ctx, serverKey{key, m.Addr}, addOrder, func(l *loop) error { return l.addMember(key, m) })
 }
 
 func (c *control) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	return c.do(ctx, func(l *loop) error { return l.removeMember(key, addr) })
+	return c.order(ctx, serverKey{key, addr}, addOrder, func(l *loop) error { return l.removeMember(key, addr) })
 }
 
-// doAndSync is do for changes that must outlive the process: it returns once they are on disk.
-func (c *control) doAndSync(ctx context.Context, f func(*loop) error) error {
-	err := c.do(ctx, f)
-	if err == nil {
+// order is do for changes that hold on all directors. It returns once a mark is on disk.
+func (c *control) order(ctx context.Context, key serverKey, kind orderKind, f func(*loop) error) error {
+	err := c.do(ctx, func(l *loop) (err error) {
+		if err = f(l); err == nil {
+			l.shareOrder(key, kind, "", "")
+		}
+		return err
+	})
+	if err == nil && kind == markOrder {
 		c.l.registry.sync(ctx)
 	}
 	return err

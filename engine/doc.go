@@ -20,6 +20,7 @@
 //	schedule    what is due, and when
 //	stall       times in which the process did not run
 //	checkpath   private services for checks
+//	share       votes and orders of several directors
 //	status      the JSON form of the state
 //	model       types that policies and the engine share
 //
@@ -47,7 +48,8 @@
 // # The order of a cycle
 //
 // The kernel is read first, so that no decision uses old facts. Servers are added and removed
-// before a decision, so that it knows all of them. Events are sent before a decision, so that a
+// before a decision, so that it knows all of them; so are the orders of other directors followed.
+// Events are sent before a decision, so that a
 // handler learns of the cause before the effect. State is saved before the kernel is changed, so
 // that there is always saved state for the services we own. A new service waits until that is on
 // disk; the others do not.

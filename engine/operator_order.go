@@ -78,6 +78,9 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 	if err := o.validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w", cmp.Or(checks.OneLine(o.Do), "order"), err)
 	}
+	if g := e.group.Load(); g != nil {
+		o.By = cmp.Or(o.By, "an operator") + " on " + g.Name
+	}
 	err = e.do(ctx, func(loops loopSet) error {
 		targets, err := o.targets(ctx, loops)
 		if err != nil {
@@ -100,29 +103,33 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 
 // apply carries out the order for one server, in its loop.
 func (o Order) apply(s orderTarget) (err error) {
-	l := s.loop
+	l, kind := s.loop, markOrder
 	note := func() { l.events.journal.Add(l.name, s.Subject, journal.Kind(o.Do), checks.OneLine(o.Why), o.By) }
 	switch o.Do {
 	case "weight":
-		err = l.setWeight(s.key.service, s.key.addr, *o.Weight)
+		kind, err = weightOrder, l.setWeight(s.key.service, s.key.addr, *o.Weight)
 	case "add":
-		err = l.addMember(s.key.service, model.Member{Addr: s.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))})
+		kind, err = addOrder, l.addMember(s.key.service, model.Member{Addr: s.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))})
 	case "remove":
-		err = l.removeMember(s.key.service, s.key.addr)
+		kind, err = addOrder, l.removeMember(s.key.service, s.key.addr)
 	case "resume":
 		note() // before the new state
-		return l.resume(s.key)
+		err = l.resume(s.key)
 	default:
 		m := o.mark(time.Now())
 		if s.mark.Kind == m.Kind { // otherwise the journal has the new state
 			note()
 		}
-		return l.mark(s.key, m)
+		err = l.mark(s.key, m)
 	}
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	if kind != markOrder {
 		note()
 	}
-	return err
+	l.shareOrder(s.key, kind, o.By, checks.OneLine(o.Why))
+	return nil
 }
 
 // current returns the server as it is now, for the operator.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -52,7 +53,7 @@ func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
 func planOf(t *testing.T, file string) string {
 	t.Helper()
 	loaded, err := reload.Load(t.Context(), []string{file}, luaapi.Options{
-		Allow:  luaapi.Permissions{Programs: luaapi.Programs{Allowed: true}},
+		Allow:  luaapi.Permissions{Programs: luaapi.Programs{Allowed: true}, Networks: []netip.Prefix{netip.MustParsePrefix("203.0.113.10/32")}},
 		Kernel: ipvs.NewMemory(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	})
 	if err != nil {

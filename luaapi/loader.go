@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
@@ -24,6 +25,7 @@ type loader struct {
 	uses         func(name string) bool
 	predefined   map[string]lua.LValue // the names that are defined before the file runs
 	definingKind string                // the library's kind of check that is being defined
+	sharedByFlag bool
 	draft
 }
 
@@ -39,6 +41,7 @@ type draft struct {
 	servers    []*realServer // all, whether a virtual server has them or not
 	jobs       []engine.Job
 	vips       []vrrp.Spec
+	share      *share.Spec
 	handlers   map[engine.EventKind][]*handler
 	checks     []checkCall // all, whether a server has them or not
 	inUse      map[*checkObject]bool
@@ -220,7 +223,7 @@ func (ld *loader) noteUnused() {
 	if clean {
 		ld.noteUnusedSources()
 	}
-	if len(ld.mistakes.List)+len(ld.services)+len(ld.jobs)+len(ld.vips)+len(ld.handlers) == 0 {
+	if len(ld.mistakes.List)+len(ld.services)+len(ld.jobs)+len(ld.vips)+len(ld.handlers) == 0 && ld.share == nil {
 		ld.add(Mistake{File: ld.rt.Name, Text: "declares nothing: no virtual_server, no on(), no schedule; to remove its services, delete the file (one that other files require belongs in a subdirectory)"}, 0)
 	}
 }

@@ -1,9 +1,12 @@
 package luaapi
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/netip"
+	"path/filepath"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -11,6 +14,7 @@ import (
 	"luavs/checks"
 	"luavs/engine"
 	"luavs/luaapi/settings"
+	"luavs/luaapi/vm"
 )
 
 // remedy implements remedy {...}. Its Lua code, lib/remedy.lua, loads at the first call.
@@ -27,7 +31,29 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 		"keep":     rt.keepEvent,
 		"recall":   rt.recallEvent,
 		"ended":    rt.remedyEnded,
+		"lead":     rt.leadRemedy,
+		"expires":  rt.expires,
 	}
+}
+
+// leadRemedy implements lead(NUMBER, f), which is leader.run for a remedy. It first waits until other
+// directors have what was stored, so that a run counts even if this one dies of it.
+func (rt *runtime) leadRemedy(L *lua.LState) int {
+	if g := rt.Candidate.Group; g.IsDeclared() {
+		vm.Wait(L, func(ctx context.Context) { g.Values.Sync(ctx) })
+	}
+	L.Replace(1, lua.LString(checks.OneLine(fmt.Sprint("remedy ", L.Get(1), " of ", filepath.Base(rt.Name)))))
+	return rt.leader().Run(L)
+}
+
+// expires implements expires(NAME), which returns when a shared value of the store expires, or nil.
+func (rt *runtime) expires(L *lua.LState) int {
+	_, at := rt.Store.Values(rt.Name).Origin(L.CheckString(1))
+	if at.IsZero() {
+		return 0
+	}
+	L.Push(lua.LNumber(at.Unix()))
+	return 1
 }
 
 // isDeciding implements deciding(RS), which reports whether the next decision about the virtual server

@@ -59,3 +59,13 @@ func Mark(text string) string {
 	mac.Write(digest)
 	return fmt.Sprintf("hidden:%.6x", mac.Sum(nil))
 }
+
+// WithoutMarks returns an identity without the digits of its marks, which differ between installations.
+func WithoutMarks(identity string) string {
+	const prefix, size = "hidden:", len("hidden:") + 12
+	at := strings.Index(identity, prefix)
+	if at < 0 {
+		return identity
+	}
+	return identity[:at] + WithoutMarks(identity[min(at+size, len(identity)):])
+}

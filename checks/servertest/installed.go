@@ -18,6 +18,8 @@ func programs() map[string]string {
 		"dovecot-imapd":       "/usr/lib/dovecot/imap",
 		"dovecot-pop3d":       "/usr/lib/dovecot/pop3",
 		"dpkg":                "/usr/bin/dpkg-query",
+		"etcd-client":         "/usr/bin/etcdctl",
+		"etcd-server":         "/usr/bin/etcd",
 		"exim4-daemon-light":  "/usr/sbin/exim4",
 		"fish":                "/usr/bin/fish",
 		"freeradius":          "/usr/sbin/freeradius",

@@ -20,8 +20,12 @@ import (
 // checkPolicies loads policies without activating them, and prints their mistakes.
 func checkPolicies(cmd command, args []string, s stdio) error {
 	f := newFlags(cmd, s.out)
-	dataplane, allowed := f.dataplane(), f.allow()
+	dataplane, allowed, readShare := f.dataplane(), f.allow(), f.share()
 	paths, err := f.pathsLikeDaemon(args)
+	if err != nil {
+		return err
+	}
+	spec, err := readShare()
 	if err != nil {
 		return err
 	}
@@ -33,7 +37,7 @@ func checkPolicies(cmd command, args []string, s stdio) error {
 		return err
 	}
 	defer closeKernel()
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: permissions(allowed)}, s)
+	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: permissions(allowed), Share: spec}, s)
 	defer closePolicies(policies)
 	if err != nil {
 		return err
@@ -43,6 +47,9 @@ func checkPolicies(cmd command, args []string, s stdio) error {
 		fmt.Fprintf(s.out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))
 		for _, vip := range c.VIPs {
 			fmt.Fprintf(s.out, "%s: %v has %v\n", c.Name, vip, vip.Addresses)
+		}
+		if c.Share != nil {
+			fmt.Fprintf(s.out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
 		printHints(s.out, c, hint.ReadLocal())
 	}

@@ -49,7 +49,7 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 	})
 	return slices.Concat(
 		append(m.daemonMetrics(all.Status), verdictMetric(tally.Outlook(all.Status))), policyMetrics(all.Status, services),
-		site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics(), vipMetrics(all.VIPs), m.custom.Families(),
+		site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics(), vipMetrics(all.VIPs), shareMetrics(all.Share), m.custom.Families(),
 	), err
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/share"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -110,7 +111,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := oddStatus()
-	all.VIPs = []vrrp.Status{{Name: "web"}}
+	all.VIPs, all.Share = []vrrp.Status{{Name: "web"}}, &share.Status{}
 	families, text := metricsOf(t, all)
 	for _, f := range families {
 		if !strings.Contains(string(page), f.Name) {

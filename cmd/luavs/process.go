@@ -19,6 +19,7 @@ import (
 	"luavs/engine/admin"
 	"luavs/engine/hint"
 	"luavs/engine/metrics"
+	"luavs/engine/share"
 	"luavs/engine/state"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
@@ -32,6 +33,7 @@ type process struct {
 	log           *slog.Logger
 	engine        *engine.Engine
 	vips          *vrrp.Set
+	group         *share.Group
 	set           *reload.Set
 	store         *state.Store
 	listener      net.Listener
@@ -87,6 +89,10 @@ func (p *process) work(ctx context.Context) error {
 	defer endEngine()
 	g.Go(func() error {
 		p.engine.Run(running) // its error only says that the context ended
+		return nil
+	})
+	g.Go(func() error {
+		p.group.Run(running)
 		return nil
 	})
 	server := admin.Server{Reload: p.set.Reload, Report: p.engine.Report, Order: p.order, Stream: p.status, Journal: p.engine.Journal(), Keys: p.dashboard.keys}
@@ -174,7 +180,7 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all, err := p.engine.Stream(ctx)
 	all.Problems, all.State, all.Version = append(all.Problems, p.set.Problems()...), p.store.Problem(), version
-	all.VIPs = p.vips.Status()
+	all.VIPs, all.Share = p.vips.Status(), p.group.Status()
 	all.Host, _ = os.Hostname() // it is only shown
 	listeners := sync.OnceValue(hint.ReadListeners)
 	return all.With(func(s *engine.ServiceStatus) bool {

@@ -14,6 +14,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/metrics"
+	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
@@ -28,9 +29,13 @@ func runDaemon(cmd command, args []string, s stdio) error {
 	f := newFlags(cmd, s.out)
 	dataplane, socket, stateDir, onExit, logging := f.dataplane(), f.listen(), f.state(), f.onExit(), f.log()
 	marks, allowed, address, resync, groups, proxyIP := f.pathMarks(), f.allow(), f.metricsAddress(), f.resync(), f.groups(), f.proxyListen()
-	header, page := f.proxyProtocol(), f.dashboard()
+	header, page, director, readShare := f.proxyProtocol(), f.dashboard(), f.director(), f.share()
 	serverTraffic := f.Bool("metrics-servers", false, "add the connections, packets and bytes of each real server to the metrics")
 	paths, err := f.paths(args)
+	if err != nil {
+		return err
+	}
+	spec, err := readShare()
 	if err != nil {
 		return err
 	}
@@ -89,6 +94,7 @@ func runDaemon(cmd command, args []string, s stdio) error {
 		Log: log, Journal: eng.Journal(), Keeper: store.Records("yield"), Kernel: kernel, Health: eng.Health,
 		Worker: vrrpWorker(*dataplane),
 	})
+	group := share.New(share.Options{Name: *director, Version: version, Log: log, Journal: eng.Journal(), Keeper: store.Records("share"), Dial: share.DialEtcd})
 	traffic, _ := kernel.(*proxy.Proxy)
 	d := &process{
 		log: log, engine: eng, store: store, listener: listener, shared: shared, scrapes: scrapes, custom: custom, supervisor: newSupervisor(log),
@@ -96,8 +102,9 @@ func runDaemon(cmd command, args []string, s stdio) error {
 		proxy:     traffic,
 		tell:      tell,
 		vips:      vips,
+		group:     group,
 		dashboard: page, serverTraffic: *serverTraffic,
-		set: reload.New(paths, eng, luaapi.Options{Kernel: kernel, Log: log, Metrics: custom, Allow: permissions(allowed), Store: store, VIPs: vips}),
+		set: reload.New(paths, eng, luaapi.Options{Kernel: kernel, Log: log, Metrics: custom, Allow: permissions(allowed), Store: store, VIPs: vips, Group: group, Share: spec}),
 	}
 	log.Info("starting", "version", versionText(), "policies", paths, "dataplane", *dataplane, "socket", *socket, "state", store)
 	err = d.run(ctx)

@@ -27,6 +27,7 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 	if status.State != "" {
 		fmt.Fprintf(w, "PROBLEM state: %s\n", status.State)
 	}
+	printShare(w, status.Share)
 	printVIPs(w, status.VIPs, now)
 	for _, p := range status.Policies {
 		printPolicy(w, p, now)
@@ -105,7 +106,7 @@ func printServers(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		if s.ServedAt != "" {
 			counts += "\t" + trafficText(srv.Stats)
 		}
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), stateText(srv), since(srv.Since, now), weight(srv), counts, srv.Reason)
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), stateText(srv), since(srv.Since, now), weight(srv), counts, srv.Reason+votesText(srv))
 	}
 	t.Flush()
 }

@@ -92,6 +92,9 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 		return false
 	}
 	fmt.Fprintf(w, "%s\n\n", safe(o.String()))
+	if o.Share != "" {
+		fmt.Fprintln(w, safe(o.Share))
+	}
 	for _, line := range o.VIPs {
 		fmt.Fprintln(w, safe(line))
 	}

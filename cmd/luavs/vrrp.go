@@ -57,10 +57,14 @@ func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, 
 	if err != nil && isVIP && o.Do == "resume" {
 		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 	}
+	hint := ""
+	if shared := p.group.IsDeclared(); shared && !p.group.Orders.Sync(ctx) {
+		hint = "etcd cannot be used: other directors learn of this when it is back"
+	} else if !shared && len(all) > 0 {
+		hint = "other directors do not know of this: give them the same command"
+	}
 	for i := range servers {
-		if len(all) > 0 {
-			servers[i].Hint = strings.TrimPrefix(servers[i].Hint+"; other directors do not know of this: give them the same command", "; ")
-		}
+		servers[i].Hint = strings.Trim(servers[i].Hint+"; "+hint, "; ")
 	}
 	return servers, err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"luavs/engine"
@@ -84,6 +85,9 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 	fmt.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
 	for _, c := range srv.Checks {
 		fmt.Fprintf(w, "\n  %s\n    %s %s after %.1fms, %s ago: %s\n", safe(c.Check), c.Last, c.Outcome, c.TookMS, since(c.At, now), safe(c.Reason))
+		for _, v := range c.Votes {
+			fmt.Fprintln(w, "   ", safe(strings.TrimSuffix(fmt.Sprintf("%s votes %v: %s", v.Director, v.State, v.Reason), ": ")))
+		}
 	}
 	fmt.Fprintln(w)
 	for _, e := range s.Entries {

@@ -45,6 +45,14 @@ func (l *List) Add(m model.Member) (changed bool, err error) {
 	return true, nil
 }
 
+// Added returns a server that was added.
+func (l *List) Added(addr netip.AddrPort) (m model.Member, ok bool) {
+	if at := l.added.find(addr); at >= 0 {
+		return l.added[at], true
+	}
+	return m, false
+}
+
 // Remove removes a server that was added, and reports whether there was one.
 func (l *List) Remove(addr netip.AddrPort) bool {
 	at := l.added.find(addr)

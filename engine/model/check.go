@@ -19,6 +19,9 @@ type Check struct {
 	// address of its target. Its Schedule must be comparable.
 	Shared bool
 
+	// Private has each director run the check and decide for itself, even if they share their checks.
+	Private bool
+
 	// ViaService sends the traffic of Probe to the virtual server's address, by a check path to
 	// this server alone that forwards packets as the service does: see [checks.Target.PathMark].
 	// For a firewall mark the probe itself sets the address and the port. Such a check is not

@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/health"
 	"luavs/engine/plan"
+	"luavs/engine/share"
 	"luavs/engine/sorrypage"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -21,6 +22,9 @@ type Config struct {
 
 	// VIPs are for a [vrrp.Set], which runs beside the engine.
 	VIPs []vrrp.Spec
+
+	// Share is for a [share.Group], and applies to all policies; nil if this one does not declare it.
+	Share *share.Spec
 
 	// ProbesAtOnce is how many checks run at once; zero for 4096. The others wait, and services take
 	// turns.

@@ -8,6 +8,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/plan"
+	"luavs/engine/share"
 	"luavs/ipvs"
 )
 
@@ -118,6 +119,7 @@ type CheckView struct {
 	Errors uint64 // runs that ended unknown
 
 	Recent Outcomes
+	Votes  *share.Target // to ask for the present votes of the directors; nil: it has none
 }
 
 // IndexFrom is how many servers make it worth while to have an index of them.

@@ -92,6 +92,7 @@ func (s *Set) continueMonitor(m *Monitor, srv Server, c *model.Check, now time.T
 	s.Queue.Schedule(m, due)
 	m.updateLocal(s.addrs)
 	s.watchFiles(m)
+	s.updateTarget(m, now)
 }
 
 // inherit copies the history of the old monitor of the same check, which goes on for other servers. A
@@ -106,6 +107,9 @@ func (s *Set) inherit(m, old *Monitor, state health.State, now time.Time) {
 		m.outage, m.resultIgnored = old.outage, old.resultIgnored
 		m.runs, m.errors, m.answered = old.runs, old.errors, old.answered
 		s.Queue.Schedule(m, s.nextAfterReload(m, old, old.check, now))
+		if old.voting != nil {
+			s.goOnFrom(m, old.agreed(), now)
+		}
 	case state != health.StateUnknown:
 		m.health = health.Health{State: state}
 	}

@@ -12,4 +12,6 @@
 // A [Set] has those of one policy. It belongs to the policy's loop, which alone calls it, and is
 // called back at once with each result. It does not know members, decisions or the kernel: the loop
 // decides what a result means for a server.
+//
+// Where directors share their checks, a monitor votes with its health and goes by their verdict: see votes.go.
 package monitor

@@ -92,14 +92,17 @@ func (m *Monitor) recordNoReply(now, back time.Time) {
 
 // wouldGoDown reports whether a result takes a check down.
 func (m *Monitor) wouldGoDown(r checks.Result) bool {
-	return m.health.State == health.StateUp && m.health.Observe(r.Outcome, r.Cause, m.check.Limits).State == health.StateDown
+	return m.State() == health.StateUp && m.health.Observe(r.Outcome, r.Cause, m.check.Limits).State == health.StateDown
 }
 
 // looksIsolated reports whether the director seems isolated: no server has replied since the outage of
 // a check began that would go down now, and enough other checks have outages.
 func (s *Set) looksIsolated(m *Monitor) bool {
-	isolation := &s.isolation
-	if isolation.holdExpired || !isolation.since.IsZero() || !isolation.lastReply.Before(m.outage.since) || s.services < isolation.rule.Services {
+	isolation, enough := &s.isolation, s.isolation.rule.Services
+	if s.voter != nil && s.voter.IsAlone() {
+		enough-- // etcd counts as one
+	}
+	if isolation.holdExpired || !isolation.since.IsZero() || !isolation.lastReply.Before(m.outage.since) || s.services < enough {
 		return false
 	}
 	hosts, services := map[netip.Addr]bool{}, map[*model.Service]bool{}
@@ -111,7 +114,7 @@ func (s *Set) looksIsolated(m *Monitor) bool {
 		for _, srv := range other.servers {
 			services[srv.Service()] = true
 		}
-		if len(hosts) >= isolation.rule.Hosts && len(services) >= isolation.rule.Services {
+		if len(hosts) >= isolation.rule.Hosts && len(services) >= enough {
 			return true
 		}
 	}
@@ -124,6 +127,11 @@ func (s *Set) enterIsolation(now time.Time) {
 	isolation.since = now
 	s.Log.Error("no server responds; assuming the director lost its network and keeping servers in rotation", "max", isolation.rule.Hold)
 	s.owner.IsolationChanged(IsolationChange{Isolated: true, LastReply: isolation.lastReply, At: now})
+	for _, m := range s.all {
+		if m.voting != nil && m.voting.resting {
+			s.wake(m, now)
+		}
+	}
 	isolation.end.Run = func(time.Time) {
 		isolation.since, isolation.holdExpired = time.Time{}, true
 		s.Log.Warn("still no server responds; timeouts take servers down again")

@@ -43,7 +43,7 @@ func (m *Monitor) updateLocal(own map[netip.Addr]bool) {
 
 // isLocal reports whether a check tests only the director, which has the addresses own.
 func (m *Monitor) isLocal(own map[netip.Addr]bool) bool {
-	if _, isFile := m.check.Probe.(fileBased); isFile || m.check.ReportTimeout() > 0 {
+	if m.staysOnDirector() {
 		return true
 	}
 	to := m.targetAddr()
@@ -52,6 +52,12 @@ func (m *Monitor) isLocal(own map[netip.Addr]bool) bool {
 	}
 	to = to.Unmap().WithZone("")
 	return to.IsLoopback() || own[to]
+}
+
+// staysOnDirector reports whether a check reads a file or waits for reports.
+func (m *Monitor) staysOnDirector() bool {
+	_, isFile := m.check.Probe.(fileBased)
+	return isFile || m.check.ReportTimeout() > 0
 }
 
 // ignoreBlockedReply makes the result of a check by a check path unknown, if it got no reply and the

@@ -11,6 +11,7 @@ import (
 	"luavs/engine/checkpath"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
+	"luavs/engine/share"
 	"luavs/engine/stall"
 	"luavs/engine/status"
 )
@@ -88,6 +89,7 @@ type Set struct {
 	isolation  isolationState
 	addrs      map[netip.Addr]bool // of the director, at the last refresh
 	lastStall  stall.Stall
+	voter      *share.Voter // nil: nothing is shared with other directors
 }
 
 // generation identifies a config. Results of runs that were started for an earlier one are ignored.

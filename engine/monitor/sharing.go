@@ -18,6 +18,7 @@ type sharingKey struct {
 	fast, slow, jitter time.Duration
 	timeout            time.Duration
 	rise, fall         int
+	private            bool
 	causes             string
 	initial            health.Initial
 	degraded           checks.Advice
@@ -26,7 +27,7 @@ type sharingKey struct {
 func sharingKeyOf(c *model.Check) sharingKey {
 	key := sharingKey{
 		id: c.ID, schedule: c.Schedule, fast: c.Fast, slow: c.Slow, jitter: c.Jitter, timeout: c.Timeout,
-		rise: c.Limits.Rise, fall: c.Limits.Fall, initial: c.Initial, degraded: c.Degraded,
+		rise: c.Limits.Rise, fall: c.Limits.Fall, initial: c.Initial, degraded: c.Degraded, private: c.Private,
 	}
 	if len(c.Limits.Causes) > 0 {
 		key.causes = fmt.Sprint(c.Limits.Causes)

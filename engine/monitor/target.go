@@ -30,9 +30,9 @@ func (m *Monitor) target() checks.Target {
 		return checks.Target{Addr: m.addr(), VIP: srv.Service().Spec.Addr}
 	}
 	if m.check.Shared {
-		return checks.Target{Addr: m.addr(), Memory: m.Result().Memory}
+		return checks.Target{Addr: m.addr(), Memory: m.ownResult().Memory}
 	}
-	t := TargetOf(srv.Service(), srv.Declared(), m.Result().Memory)
+	t := TargetOf(srv.Service(), srv.Declared(), m.ownResult().Memory)
 	t.Weight = srv.Weight()
 	return t
 }

@@ -57,6 +57,8 @@ func (t *Tally) unfit(s status.Status) string {
 		return "no policy is active"
 	case slices.ContainsFunc(s.Policies, func(p status.PolicyStatus) bool { return p.Isolated }):
 		return "no server responds"
+	case s.Share != nil && s.Share.CutOff:
+		return "most servers do not respond"
 	case t.starting > 0:
 		return starting
 	}

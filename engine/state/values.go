@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -8,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"luavs/engine/share"
 )
 
 // Limits of the values of one policy.
@@ -26,9 +29,11 @@ type Values struct {
 	store  *Store
 	policy string
 
-	mu   sync.Mutex
-	all  map[string]value
-	size int
+	mu      sync.Mutex
+	all     map[string]value
+	size    int
+	records *share.Records
+	topic   string // in records; empty: the values are not shared
 }
 
 // value is a value with its expiry.
@@ -90,10 +95,20 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 	if v.size+growth > MaxValues {
 		return fmt.Errorf("the values of this policy would be %d bytes long, want at most %d: delete some, or give them a ttl", v.size+growth, MaxValues)
 	}
-	v.all[name] = fresh
-	v.size += growth
-	v.store.put(v.entry(name), fresh)
+	if old, exists := v.all[name]; !exists || !bytes.Equal(old.JSON, text) || !old.Expires.Equal(expires) {
+		v.replace(name, fresh)
+		v.publish(name, fresh)
+	}
 	return nil
+}
+
+func (v *Values) replace(name string, fresh value) {
+	if old, exists := v.all[name]; exists {
+		v.size -= sizeOf(name, old)
+	}
+	v.all[name] = fresh
+	v.size += sizeOf(name, fresh)
+	v.store.put(v.entry(name), fresh)
 }
 
 // Delete deletes a value. It reports whether there was one that had not expired.
@@ -103,6 +118,7 @@ func (v *Values) Delete(name string) bool {
 	old, exists := v.all[name]
 	if exists {
 		v.remove(name)
+		v.publish(name, value{})
 	}
 	return exists && !old.isExpired(time.Now())
 }

@@ -6,6 +6,7 @@ import (
 	"luavs/engine/checkpath"
 	"luavs/engine/health"
 	"luavs/engine/model"
+	"luavs/engine/share"
 	"luavs/engine/sorrypage"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -26,7 +27,8 @@ type Status struct {
 	// State says why saving state fails; empty if it does not. The engine does not know it either.
 	State string `json:"state_problem,omitempty"`
 
-	VIPs []vrrp.Status `json:"vips,omitempty"` // the daemon adds them
+	VIPs  []vrrp.Status `json:"vips,omitempty"`  // the daemon adds them
+	Share *share.Status `json:"share,omitempty"` // and this
 
 	Now     time.Time `json:"now,omitzero"` // by the clock of the daemon
 	Host    string    `json:"host,omitempty"`
@@ -136,6 +138,8 @@ type CheckStatus struct {
 	Errors  uint64       `json:"errors"`
 	Advice  string       `json:"advice,omitempty"` // on the weight, such as "weight 50 %"
 	Last    string       `json:"last,omitempty"`   // see [model.Outcomes.String]
+
+	Votes []share.Opinion `json:"votes,omitempty"`
 }
 
 // OfService returns the status of a service by its view.
@@ -193,7 +197,7 @@ func serverStatus(v *model.ServerView) ServerStatus {
 		s.Checks = append(s.Checks, CheckStatus{
 			Check: c.ID, State: c.State, Outcome: c.Last.Outcome.String(), Cause: string(c.Last.Cause),
 			Reason: c.Last.Reason, At: c.At, TookMS: float64(c.Last.Took) / float64(time.Millisecond),
-			Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(), Last: c.Recent.String(),
+			Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(), Last: c.Recent.String(), Votes: c.Votes.Opinions(),
 		})
 	}
 	return s

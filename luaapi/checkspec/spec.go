@@ -102,6 +102,6 @@ func (s *Spec) Check() engine.Check {
 	return engine.Check{
 		ID: s.ID, Probe: s.Probe, ViaService: s.ViaService, Shared: shared && !s.ViaService,
 		Schedule: s.schedule, Fast: s.fast, Slow: s.slow, Jitter: s.jitter, Timeout: s.timeout,
-		Limits: s.limits, Initial: s.initial, Degraded: s.degraded,
+		Limits: s.limits, Initial: s.initial, Degraded: s.degraded, Private: s.private,
 	}
 }

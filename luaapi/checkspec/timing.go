@@ -26,6 +26,7 @@ type Timing struct {
 	limits   engine.Limits
 	initial  engine.Initial
 	degraded checks.Advice
+	private  bool // see [engine.Check]
 }
 
 // ReadTiming reads the fields that all checks have. Kind is such as "check.tcp":
@@ -40,7 +41,7 @@ func ReadTiming(f *args.Fields, kind string) Timing {
 	}
 	t.readPauses(f, rules, every)
 	t.limits = readLimits(f, rules)
-	t.degraded = readDegraded(f)
+	t.degraded, t.private = readDegraded(f), f.Bool("per_director", false)
 	t.initial = initials[f.Enum("initial", rules.initial, initialWords...)]
 	return t
 }

@@ -9,6 +9,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/share"
 	"luavs/engine/state"
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
@@ -51,6 +52,8 @@ type Host struct {
 	Allow   Permissions
 	Metrics *metrics.Registry
 	World   *World // nil: the real one
+
+	Candidate share.Candidate // for jobs that one director runs for all
 
 	// Loading is true until the policy's file has run to its end.
 	Loading atomic.Bool

@@ -5,6 +5,7 @@
 --     backoff = "1m",                    -- the pause after a run, doubled after each further one
 --     at_once = 1,                       -- for how many servers it may run at the same time
 --     settle  = "1m",                    -- after this time up, the server's runs are forgotten
+--     once    = true,                    -- on one of the directors that share, not on each
 --     only_if = function(ev) return ev.server.inactive_connections > 500 end,
 --     function(ev)
 --       local run = try(exec.run { "ssh", ev.server.ip, "sudo", "systemctl", "restart", "httpd", timeout = "30s" })
@@ -56,18 +57,32 @@ local made = 0 -- numbers the remedies of a policy
 return function(given)
   made = made + 1
   local at = loader.caller()
-  local prefix = "remedy/" .. made .. "/" -- the prefix of this remedy's names in the store
   local o = options("remedy", given, {
-    always, max = 3, within = "1h", backoff = "1m", at_once = 1, settle = "1m", only_if = always,
+    always, max = 3, within = "1h", backoff = "1m", at_once = 1, settle = "1m", only_if = always, once = false,
   })
+  local number = made
+  local prefix = (o.once and "remedy once/" or "remedy/") .. number .. "/" -- of this remedy's names in the store
   local histories, running = {}, 0
 
+  local function leads() return not o.once or loader.lead(number, always) end
+
   local function save(history)
+    if not leads() then return end
+    local ttl = math.max(1, o.within, history.rest_until - os.time())
     local kept = {
       runs = history.runs, rest_until = history.rest_until, well_since = history.well_since,
-      event = history.event, busy = history.busy,
+      event = history.event, busy = history.busy, expires = os.time() + ttl,
     }
-    store.set(prefix .. history.name, kept, { ttl = math.max(1, o.within, history.rest_until - os.time()) })
+    store.set(prefix .. history.name, kept, { ttl = ttl })
+  end
+
+  -- Reads the runs from the store. Another director has saved them by its own clock.
+  local function restore(history)
+    local kept, expires = store.get(prefix .. history.name, { runs = {}, rest_until = 0 }), loader.expires(prefix .. history.name)
+    local shift = expires and kept.expires and expires - kept.expires or 0
+    for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
+    history.runs, history.rest_until = kept.runs, kept.rest_until + shift
+    history.well_since = kept.well_since and kept.well_since + shift
   end
 
   local function rest(history)
@@ -77,6 +92,7 @@ return function(given)
 
   -- Forgets the runs of a server that was up for long enough.
   local function begin(history, ev)
+    if o.once then restore(history) end
     if history.well_since and os.time() - history.well_since >= o.settle then
       history.runs, history.rest_until = {}, 0
     end
@@ -87,10 +103,14 @@ return function(given)
 
   local function history_of(name)
     if not histories[name] then
-      local before = store.get(prefix .. name, { runs = {}, rest_until = 0 })
-      histories[name] = { name = name, generation = 0, runs = before.runs, rest_until = before.rest_until, well_since = before.well_since }
+      histories[name] = { name = name, generation = 0 }
+      restore(histories[name])
     end
     return histories[name]
+  end
+
+  local function repair_once(ev)
+    assert(loader.lead(number, function(token) o[1](ev, token) end))
   end
 
   local function run(history, ev, name)
@@ -98,7 +118,7 @@ return function(given)
     history.runs[#history.runs + 1] = os.time()
     rest(history) -- it counts even if a reload cuts it off
     log.info("remedy", { server = name, event = ev.kind, run = #history.runs, of = o.max })
-    local ok, err = wait(spawn(o[1], ev)) -- in a task of its own, so that its errors end nothing else
+    local ok, err = wait(spawn(o.once and repair_once or o[1], ev)) -- in a task of its own, so that its errors end nothing else
     loader.ended(at, ev, name, not ok and err or nil)
     running = running - 1
     rest(history)
@@ -122,6 +142,12 @@ return function(given)
     end
   end
 
+  -- Waits while another director runs the remedy, and goes on from its runs.
+  local function stand_by(history, ev)
+    while still_applies(ev) and not leads() do sleep(1) end
+    if still_applies(ev) then begin(history, ev) end
+  end
+
   -- Runs the function as often as it may.
   local function run_until_recovered(history, ev, name)
     repeat
@@ -130,7 +156,11 @@ return function(given)
         return log.error("remedy: run limit reached; giving up", { server = name, event = ev.kind, runs = #history.runs, within = o.within .. "s" })
       end
       if wait_for_turn(history, ev) and ev.server and not still_applies(ev) then return end
-      if ev.server and is_last_in_rotation(ev.server) then
+      if not leads() then
+        stand_by(history, ev)
+      elseif running >= o.at_once then -- another run began while this one asked for the leader
+        return run_until_recovered(history, ev, name)
+      elseif ev.server and is_last_in_rotation(ev.server) then
         log.warn("remedy: skipped; no other server is in rotation", { server = name, event = ev.kind })
         history.rest_until = os.time() + math.max(1, o.backoff)
       elseif not o.only_if(ev) then

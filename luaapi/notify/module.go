@@ -61,7 +61,7 @@ func (n *Notifier) tell(L *lua.LState) int {
 	n.host.RequireActive(L, n.What)
 	event, ok := L.Get(1).(*lua.LUserData)
 	if !ok {
-		n.Add(object.ArgText(L, 1, n.What))
+		n.addOnce(L, object.ArgText(L, 1, n.What))
 		return 0
 	}
 	line := L.GetField(event, "kind").String()
@@ -73,7 +73,7 @@ func (n *Notifier) tell(L *lua.LState) int {
 			line += " " + L.GetField(of, "name").String()
 		}
 	}
-	n.Add(line + ": " + L.GetField(event, "reason").String())
+	n.addOnce(L, line+": "+L.GetField(event, "reason").String())
 	return 0
 }
 

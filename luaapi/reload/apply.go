@@ -86,7 +86,7 @@ func (s *Set) replace(ctx context.Context, d *draft) error {
 			next, configs = append(next, p), append(configs, p.Config())
 		}
 	}
-	if err := s.engine.Load(ctx, configs...); err != nil {
+	if err := s.activate(ctx, configs...); err != nil {
 		for _, p := range next {
 			d.failed[p.src.path] = err
 		}

@@ -22,7 +22,7 @@ type changePlan struct {
 // resolve removes the changes that cannot be made from next, and records the reason. The
 // active configurations of these files stay.
 func (c *changePlan) resolve() {
-	for c.rejectConflicts() || c.rejectVIPConflicts() || c.blockOrphaning() || c.blockOrphanedVIPs() {
+	for c.rejectConflicts() || c.rejectVIPConflicts() || c.rejectSecondShare() || c.blockOrphaning() || c.blockOrphanedVIPs() {
 	}
 }
 
@@ -93,6 +93,13 @@ func (c *changePlan) orphanError(file string, lost []ipvs.ServiceKey) error {
 		file, does, andMore(lost), andMore(slices.Sorted(maps.Keys(c.invalid))))
 }
 
+// result returns the configurations if all of next becomes active.
+func (c *changePlan) result() map[string]engine.Config {
+	all := maps.Clone(c.active)
+	maps.Copy(all, c.next)
+	return all
+}
+
 // owners returns the file that each service belongs to if all of next becomes active. If
 // several files declare a service, it belongs to the one that has it now, or else to the
 // first.
@@ -104,8 +111,7 @@ func (c *changePlan) owners() map[ipvs.ServiceKey]string {
 		}
 	}
 	owner := map[ipvs.ServiceKey]string{}
-	result := maps.Clone(c.active)
-	maps.Copy(result, c.next)
+	result := c.result()
 	for _, file := range slices.Sorted(maps.Keys(result)) {
 		for _, s := range result[file].Services {
 			if key := s.Spec.ServiceKey; owner[key] == "" || has[key] == file {

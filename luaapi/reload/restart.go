@@ -89,7 +89,7 @@ func (s *Set) restart(ctx context.Context, file string, old *Policy, why error) 
 	}
 	config := fresh.Config()
 	config.Restarted = fmt.Sprintf("%d times in a row, at last because %v", fresh.restarts, why)
-	if err := s.engine.Load(ctx, config); err != nil {
+	if err := s.activate(ctx, config); err != nil {
 		s.close(fresh)
 		return err
 	}

@@ -23,9 +23,7 @@ func (s *Set) declareVIPs() {
 
 // vips returns the virtual addresses if all of next becomes active.
 func (c *changePlan) vips() (all []vrrp.Spec) {
-	result := maps.Clone(c.active)
-	maps.Copy(result, c.next)
-	for _, config := range result {
+	for _, config := range c.result() {
 		all = append(all, config.VIPs...)
 	}
 	return all

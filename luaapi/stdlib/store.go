@@ -22,11 +22,12 @@ type valueStore struct {
 // newStore returns the module store.
 func newStore(h *host.Host, L *lua.LState, c *jsonCodec) *lua.LTable {
 	s := &valueStore{h, c, h.Store.Values(h.Name)}
-	return L.SetFuncs(L.CreateTable(0, 4), map[string]lua.LGFunction{
+	return L.SetFuncs(L.CreateTable(0, 5), map[string]lua.LGFunction{
 		"get":    s.get,
 		"set":    s.set,
 		"delete": s.delete,
 		"keys":   s.keys,
+		"set_by": s.setBy,
 	})
 }
 
@@ -44,6 +45,18 @@ func (s *valueStore) get(L *lua.LState) int {
 		return host.ReturnError(L, err)
 	}
 	L.Push(v)
+	return 1
+}
+
+// setBy implements store.set_by(name).
+func (s *valueStore) setBy(L *lua.LState) int {
+	const what = "store.set_by"
+	s.host.RequireDaemon(L, what)
+	if director, _ := s.values.Origin(object.ArgText(L, 1, what)); director != "" {
+		L.Push(lua.LString(director))
+	} else {
+		L.Push(lua.LNil)
+	}
 	return 1
 }
 

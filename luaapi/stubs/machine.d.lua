@@ -143,6 +143,11 @@ function store.delete(name) end
 ---@return string[] names sorted
 function store.keys(prefix) end
 
+---Returns the director that has set a value, or nil without share.
+---@param name string
+---@return string?
+function store.set_by(name) end
+
 ----------------------------------------------------------------------- log --
 
 ---@class log

@@ -59,12 +59,13 @@ function policy.canary(fields) end
 
 ---@class luavs.Remedy
 ---@field [string] luavs.unknown_field
----@field [1] fun(ev: luavs.Event) repairs a server, for example by restarting a program
+---@field [1] fun(ev: luavs.Event, token?: integer) repairs a server, for example by restarting a program
 ---@field max? integer maximum runs for one server within that time; 3 by default
 ---@field within? luavs.duration "1h" by default
 ---@field backoff? luavs.duration the pause after a run, doubled after each further one; "1m" by default
 ---@field at_once? integer for how many servers it may run at the same time; 1 by default
 ---@field settle? luavs.duration after this time up, the server's runs are forgotten; "1m" by default
+---@field once? boolean on one of the directors that share, not on each
 ---@field only_if? fun(ev: luavs.Event): boolean
 
 ---Makes an event handler that repairs a server, but not too often and not too many at a time.

@@ -20,7 +20,7 @@ local VIP = {}
 ---@field addresses string|(string|{ [1]: string, interface?: string })[]
 ---@field peers? string|string[] the directors' own addresses; by default, multicast
 ---@field every? luavs.duration between adverts
----@field prefer? string|boolean|{ [1]: string|boolean, after?: luavs.duration } who takes the addresses back
+---@field prefer? string|boolean|{ [1]: string|boolean, after?: luavs.duration } the director that takes the addresses back
 ---@field sync? string the interface on which the kernels copy connections
 ---@field priority? integer only beside keepalived
 ---@field version? 2|3

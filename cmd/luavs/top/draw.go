@@ -68,6 +68,9 @@ func (s *screen) header() []line {
 	for _, vip := range o.VIPs[:min(3, len(o.VIPs))] {
 		all = append(all, line{text: "  " + vip})
 	}
+	if o.Share != "" {
+		all = append(all, line{text: "  " + o.Share})
+	}
 	return append(all, line{})
 }
 

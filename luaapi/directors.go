@@ -14,6 +14,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/failover"
 	"luavs/luaapi/host"
+	"luavs/luaapi/sharing"
 )
 
 const (
@@ -91,4 +92,21 @@ func (d *dispatcher) connect(specs []vrrp.Spec) []vrrp.Spec {
 		}
 	}
 	return specs
+}
+
+// declareShare implements share {...}.
+func (ld *loader) declareShare(L *lua.LState) int {
+	at, f := ld.requireFirstCall(L, "share"), args.Optional(L, 1, "share")
+	ld.share = sharing.Read(f)
+	if rule := f.Func("rule"); rule != nil {
+		ld.share.Rule = sharing.Rule(ld.rt.vm, rule, func(err error) { ld.rt.logEnd(func() string { return "rule of share" }, err) })
+	}
+	if ld.noteAll(at, f); ld.sharedByFlag {
+		ld.note(at, nil, "share: the daemon has the flag --share; remove one of the two")
+	}
+	return 0
+}
+
+func (rt *runtime) leader() sharing.Leader {
+	return sharing.Leader{Host: rt.Host, VM: rt.vm, Declare: rt.declare, Ended: rt.logEnd}
 }

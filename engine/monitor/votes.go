@@ -1,0 +1,200 @@
+package monitor
+
+import (
+	"cmp"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/schedule"
+	"luavs/engine/share"
+)
+
+// voting is what a monitor has beside its own health while directors share their checks.
+type voting struct {
+	target *share.Target
+	own    *share.Vote // nil: it has no result that supports its health
+
+	// agreed takes the place of its health. When the votes stop deciding, it stays until the check itself has
+	// come to a verdict.
+	agreed  *share.Vote
+	decided bool
+
+	spared  bool // other directors run the check
+	resting bool // so it is not due
+	asked   bool // it runs all the same, until it has a verdict
+	silent  bool // it got no reply, and has not recovered from that
+	behind  bool // a verdict came before its servers were ready
+}
+
+// rest is when a resting monitor is due. It stays in the queue, because one that is not there is running.
+const rest = 24 * time.Hour
+
+// UseGroup shares the checks with other directors. Nil ends that, and the verdicts stay.
+func (s *Set) UseGroup(g *share.Group) {
+	if s.voter = nil; g != nil {
+		s.voter = g.NewVoter()
+	}
+	for _, m := range s.all {
+		s.updateTarget(m, time.Now())
+	}
+}
+
+// Voted returns a channel that receives when there are verdicts to collect.
+func (s *Set) Voted() <-chan struct{} { return s.voter.Ready() }
+
+// CollectVerdicts handles the verdicts of the directors.
+func (s *Set) CollectVerdicts() {
+	now := time.Now()
+	for _, t := range s.voter.Changed() {
+		if m := t.Owner.(*Monitor); m.sharedTarget() == t {
+			s.followVerdict(m, now)
+		}
+	}
+}
+
+func (m *Monitor) sharedTarget() *share.Target {
+	if m.voting == nil {
+		return nil
+	}
+	return m.voting.target
+}
+
+func (m *Monitor) agreed() *share.Vote {
+	if m.voting == nil {
+		return nil
+	}
+	return m.voting.agreed
+}
+
+// updateTarget gives a monitor the target that it has by its declaration, or none.
+func (s *Set) updateTarget(m *Monitor, now time.Time) {
+	id, wanted := uint64(0), s.voter != nil && !m.stopped && !m.check.Private && !m.staysOnDirector()
+	if wanted {
+		id = m.targetID()
+	}
+	if old := m.sharedTarget(); old != nil && old.ID() != id {
+		old.Remove()
+		s.goOnFrom(m, m.agreed(), now)
+		m.voting = nil
+	}
+	if wanted && m.voting == nil {
+		m.voting = &voting{target: s.voter.Add(id, m.targetAddr(), m)}
+	}
+}
+
+// goOnFrom has a monitor run soon, and start from a verdict if there is one.
+func (s *Set) goOnFrom(m *Monitor, agreed *share.Vote, now time.Time) {
+	if agreed != nil && agreed.State() != m.health.State {
+		s.adopt(m, agreed)
+	}
+	s.wake(m, now)
+}
+
+func (s *Set) followVerdict(m *Monitor, now time.Time) {
+	v, next := m.voting, m.voting.target.Verdict()
+	if v.behind = !m.ready(); v.behind {
+		return
+	}
+	if v.resting && !next.Spared || v.decided && next.Vote == nil || next.Observer && v.own == nil {
+		s.wake(m, now)
+	}
+	if v.decided, v.spared = next.Vote != nil, next.Spared; !v.decided || v.agreed != nil && *v.agreed == *next.Vote {
+		return
+	}
+	first := !m.answered
+	if v.agreed, m.answered = next.Vote, true; first || v.resting {
+		s.adopt(m, v.agreed)
+		m.at, m.took = now, 0
+	}
+	m.cast()
+	for _, srv := range m.servers {
+		s.owner.Checked(Checked{Server: srv, At: now, First: first, Counted: true})
+	}
+}
+
+// adopt makes a verdict the monitor's own health.
+func (s *Set) adopt(m *Monitor, agreed *share.Vote) {
+	m.health, m.last = health.Health{State: agreed.State()}, s.results.intern(resultOf(agreed))
+	m.outage, m.resultIgnored = nil, false
+	m.setAdvice(agreed.Advice)
+}
+
+func (s *Set) wake(m *Monitor, now time.Time) {
+	if m.voting != nil {
+		m.voting.resting = false
+	}
+	if m.due.Taken() {
+		s.Queue.Schedule(m, schedule.Earliest(s.Queue.When(m), m.schedule().First(now)))
+	}
+}
+
+// rests reports whether a run that is due is left to other directors. An isolated director runs all checks:
+// its share may just be the servers that are gone.
+func (s *Set) rests(m *Monitor, now time.Time) bool {
+	v := m.voting
+	if v.behind {
+		s.followVerdict(m, now)
+	}
+	if v.resting = v.spared && !v.asked && s.isolation.since.IsZero(); v.resting {
+		s.adopt(m, v.agreed)
+		v.own, v.silent, m.scheduledAt = nil, false, time.Time{}
+		m.cast()
+		s.Queue.Schedule(m, now.Add(rest))
+	}
+	return v.resting
+}
+
+// vote updates the vote of a monitor after a result was counted.
+func (m *Monitor) vote(r checks.Result) {
+	v, down := m.voting, m.health.State == health.StateDown
+	v.silent = evidenceOf(r) == noReply || v.silent && down && r.Outcome != checks.Fail
+	switch {
+	case r.Outcome == checks.Unknown || m.resultIgnored || m.health.State == health.StateUnknown:
+		v.own, v.asked = nil, m.rerun
+	case down == (r.Outcome == checks.Fail):
+		if v.own, v.asked = m.nextVote(r), m.rerun; !v.decided {
+			v.agreed = nil
+		}
+	}
+	m.cast()
+}
+
+var plainPass = new(share.Vote)
+
+// nextVote returns the vote for a result. Another reason alone is not worth a write.
+func (m *Monitor) nextVote(r checks.Result) *share.Vote {
+	next := share.Vote{Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Cause: r.Cause, Advice: m.ownAdvice()}
+	last := cmp.Or(m.voting.own, plainPass)
+	if next.Reason = last.Reason; next == *last {
+		return last
+	}
+	if next.Reason = ""; r.Outcome != checks.Pass {
+		next.Reason = m.last.Reason
+	}
+	return new(next)
+}
+
+func (m *Monitor) cast() {
+	v, reach := m.voting, share.Untested
+	switch {
+	case v.resting || m.State() != health.StateUp:
+	case !v.silent:
+		reach = share.Replies
+	case v.decided && (m.health.State == health.StateDown || m.resultIgnored):
+		reach = share.Lost
+	default:
+		reach = share.Silent
+	}
+	v.target.Cast(v.own, reach)
+}
+
+func resultOf(v *share.Vote) checks.Result {
+	r := checks.Result{Outcome: checks.Pass, Cause: v.Cause, Advice: v.Advice, Reason: cmp.Or(v.Reason, "by the votes of other directors")}
+	if v.Down {
+		r.Outcome = checks.Fail
+	} else if v.Degraded {
+		r.Outcome = checks.Degraded
+	}
+	return r
+}

@@ -1,0 +1,75 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/ipvs"
+)
+
+// UseGroup has all policies share their checks and orders with other directors. Nil ends that; verdicts
+// and orders stay as they are. Call it while Run runs.
+func (e *Engine) UseGroup(ctx context.Context, g *share.Group) error {
+	return e.do(ctx, func(loops loopSet) error {
+		if e.group.Swap(g) == g {
+			return nil
+		}
+		if g != nil {
+			g.Orders.OnChange(e.ordered.add)
+		}
+		for _, l := range loops {
+			l.send(func() { l.useGroup(g) })
+		}
+		return nil
+	})
+}
+
+func (l *loop) useGroup(g *share.Group) {
+	l.group = g
+	l.monitors.UseGroup(g)
+	for _, s := range l.services.declared {
+		l.changed[s] = true
+	}
+}
+
+// orderedServices are those whose orders have changed in etcd. Any goroutine may use them.
+type orderedServices struct {
+	ready  chan struct{}
+	topics sync.Map
+}
+
+func (o *orderedServices) add(keys []share.Key) {
+	for _, k := range keys {
+		o.topics.Store(k.Topic, nil)
+	}
+	select {
+	case o.ready <- struct{}{}:
+	default:
+	}
+}
+
+// passOnOrders has the loops look at the services with new orders.
+func (e *Engine) passOnOrders() {
+	for topic := range e.ordered.topics.Range {
+		e.ordered.topics.Delete(topic)
+		key, _ := ipvs.ParseServiceKey(topic.(string)) // no policy has an invalid one
+		if l := e.claims[key].owner; l != nil {
+			l.send(func() {
+				if s := l.services.declared[key]; s != nil {
+					l.changed[s] = true
+				}
+			})
+		}
+	}
+}
+
+// ShareConflict returns an error if two policies both call share.
+func ShareConflict(c, other model.Config) error {
+	if c.Share == nil || other.Share == nil || c.Name == other.Name {
+		return nil
+	}
+	return fmt.Errorf("%s: share is already declared by policy %s, and applies to all; %w", c.Name, other.Name, ErrConflict)
+}

@@ -1,0 +1,121 @@
+package share
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/share/etcd"
+)
+
+// presence is what a director knows of itself and the others while it has a lease.
+type presence struct {
+	lease     etcd.Lease
+	until     time.Time // the lease is certain to last so long
+	joined    int64     // the revision that created its key; 0: none has yet
+	announced []byte    // the value of that key
+
+	directors map[string]director
+	names     []string // of directors, sorted
+	leaders   map[string]etcd.Entry
+	roster    roster
+}
+
+// A director is the value of a key in directors/.
+type director struct {
+	Version   string `json:"version"`
+	Observers int    `json:"observers"`
+	DownIf    int    `json:"down_if"`
+	Abstains  bool   `json:"abstains,omitempty"`
+
+	// Greets is the revision at which the last director joined that it has seen. When etcd comes back, it
+	// revives all leases with their old votes; only a director that greets us is known to be there.
+	Greets int64 `json:"greets"`
+
+	joined int64
+}
+
+func (g *Group) key() string { return "directors/" + g.Name }
+
+// isConnected asks the clock, because a process that was stopped learns late that its timers are due.
+func (g *Group) isConnected() bool { return g.spec != nil && time.Now().Before(g.until) }
+
+func (g *Group) isMember() bool { return g.joined != 0 && g.isConnected() }
+
+// leave forgets all that holds only with a lease.
+func (g *Group) leave() {
+	if g.joined != 0 {
+		g.withdrawAll()
+	}
+	g.presence, g.ballots = presence{}, nil
+	g.updateTerms()
+}
+
+func (g *Group) readDirector(name string, e etcd.Entry) {
+	d := director{joined: e.Created}
+	if json.Unmarshal(e.Value, &d) != nil || name != checks.OneLine(name) {
+		delete(g.directors, name)
+		delete(g.ballots, name)
+		return
+	}
+	if g.directors[name] = d; name == g.Name && e.Lease == g.lease && g.lease != 0 && g.joined == 0 {
+		g.joined, g.failure = e.Created, ""
+	}
+}
+
+func (g *Group) writeDirector(b *batch) {
+	d := director{Version: g.Version, Observers: g.spec.Observers, DownIf: g.spec.DownIf, Abstains: g.abstains}
+	for _, other := range g.directors {
+		d.Greets = max(d.Greets, other.joined)
+	}
+	w := etcd.Write{Key: g.key(), Value: encode(d), Lease: g.lease}
+	if g.joined == 0 {
+		w.If = ifAbsent()
+	}
+	if !bytes.Equal(w.Value, g.announced) && !g.isNameTaken() {
+		b.add(w, func(done bool, _ int64) {
+			if done {
+				g.announced = w.Value
+			}
+		})
+	}
+}
+
+func (g *Group) isNameTaken() bool { return g.joined == 0 && g.directors[g.Name].joined != 0 }
+
+// updateRoster acts on changes of the directors.
+func (g *Group) updateRoster() {
+	if g.joined == 0 {
+		return
+	}
+	names := slices.Sorted(maps.Keys(g.directors))
+	g.tellChanges(names)
+	var next roster
+	for _, name := range names {
+		if d := g.directors[name]; !d.Abstains {
+			next = append(next, observer{name: name, seed: Hash(name), heard: d.Greets >= g.joined || name == g.Name})
+		}
+	}
+	if g.names = names; !slices.Equal(next, g.roster) {
+		g.roster = next
+		g.recountAll()
+	}
+}
+
+func (g *Group) tellChanges(names []string) {
+	for _, name := range names {
+		if !slices.Contains(g.names, name) && (g.names != nil || name == g.Name) {
+			g.Log.Info("director joined", "director", name, "directors", len(names))
+			g.note(name, "joined", "")
+		}
+	}
+	for _, name := range g.names {
+		if !slices.Contains(names, name) {
+			g.Log.Warn("director left; others take over its checks", "director", name, "directors", len(names))
+			g.note(name, "left", "")
+		}
+	}
+}

@@ -1,0 +1,23 @@
+// Package share lets directors share checks, orders and jobs through etcd.
+//
+//	monitors ──Cast──▶ votes ──┐              ┌──▶ votes ──count──▶ Voter: verdicts
+//	orders, store ──▶ Records ─┼─▶ etcd ─▶ watch ─▶ Records: changes
+//	leader.run ─────▶ jobs ────┘              └──▶ jobs: terms
+//
+// A [Group] has a copy of all keys below its prefix. Its users read and change the copy, and never wait for
+// etcd. Each part says what it wants written; one session writes that, and hands back what has changed.
+//
+//	directors/NAME        a director that is there          on its lease
+//	votes/NAME/BUCKET     its votes on 1/256 of the targets on its lease
+//	leaders/JOB           the director that runs a job      on its lease
+//	orders/SERVICE/ORDER  a drain, a weight, an added server
+//	values/POLICY/NAME    a value of the module store
+//	id                    tells this data from that of a new or emptied etcd
+//
+// Values are JSON. Directors of different versions meet here: fields are added, never renamed.
+//
+// Nothing is written while nothing changes. No clocks are compared. A director that cannot renew its lease
+// stops using votes and leading jobs before etcd gives it up.
+//
+// The package knows neither servers nor policies: a target is a number, and a record is a text.
+package share

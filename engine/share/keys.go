@@ -1,0 +1,144 @@
+package share
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"luavs/engine/share/etcd"
+)
+
+const idKey = "id"
+
+var errRemoved = fmt.Errorf("its keys were deleted, or %w", etcd.ErrExpired)
+
+// restart replaces the copy with all keys at a revision.
+func (g *Group) restart(all []etcd.Entry, revision int64) (err error) {
+	g.change(func() {
+		if g.joined != 0 && !slices.ContainsFunc(all, func(e etcd.Entry) bool { return e.Key == g.key() && e.Lease == g.lease }) {
+			err = errRemoved
+			return
+		}
+		known := slices.ContainsFunc(all, func(e etcd.Entry) bool { return e.Key == idKey && string(e.Value) == g.id })
+		g.Orders.restart(all, revision, known)
+		g.Values.restart(all, revision, known)
+		g.directors, g.leaders, g.ballots = map[string]director{}, map[string]etcd.Entry{}, map[string]*[buckets]ballot{}
+		g.id, g.announced = "", nil
+		g.read(all)
+		g.updateRoster()
+		g.resendAll()
+	})
+	g.deliver()
+	g.change(func() { g.tried = true })
+	return err
+}
+
+// follow applies changes to the copy. It applies none if somebody empties etcd: that is not an order to
+// resume all servers.
+func (g *Group) follow(changes []etcd.Entry) (err error) {
+	g.locked(func() {
+		if slices.ContainsFunc(changes, func(e etcd.Entry) bool {
+			return len(e.Value) == 0 && (e.Key == idKey || e.Key == g.key() && g.joined != 0)
+		}) {
+			err = errRemoved
+		} else if g.read(changes) {
+			g.updateRoster()
+		}
+	})
+	g.deliver()
+	return err
+}
+
+// read passes entries to the parts that they are for, and reports whether one was a director.
+func (g *Group) read(entries []etcd.Entry) (directors bool) {
+	if g.directors == nil {
+		return false // it has left meanwhile
+	}
+	for _, e := range entries {
+		switch part, name, _ := strings.Cut(e.Key, "/"); part {
+		case "directors":
+			g.readDirector(name, e)
+			directors = true
+		case "votes":
+			g.readBallot(name, e.Value)
+		case "leaders":
+			if g.leaders[name] = e; len(e.Value) == 0 {
+				delete(g.leaders, name)
+			}
+		case "orders":
+			g.Orders.read(e)
+		case "values":
+			g.Values.read(e)
+		case idKey:
+			g.id = string(e.Value)
+			g.Keeper.Keep(idKey, g.id)
+		}
+	}
+	return directors
+}
+
+// deliver reports changed records, and then starts terms: a new leader finds what the last one has stored.
+func (g *Group) deliver() {
+	g.Orders.deliver()
+	g.Values.deliver()
+	g.change(g.updateTerms)
+}
+
+// A batch is the writes of one call.
+type batch struct {
+	writes []etcd.Write
+	after  []func(done bool, revision int64) // may be nil
+	size   int
+}
+
+func (b *batch) isFull() bool { return len(b.writes) == etcd.MaxWrites || b.size > etcd.MaxBytes/2 }
+
+// add adds a write if there is room. Otherwise it is wanted again for the next batch.
+func (b *batch) add(w etcd.Write, after func(done bool, revision int64)) {
+	if !b.isFull() {
+		b.writes, b.after, b.size = append(b.writes, w), append(b.after, after), b.size+len(w.Key)+len(w.Value)
+	}
+}
+
+// ifAbsent is the condition that a key does not exist.
+func ifAbsent() *int64 { return new(int64) }
+
+// wanted returns the next writes, the most urgent first.
+func (g *Group) wanted() *batch {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	b := &batch{}
+	if g.id == "" {
+		b.add(etcd.Write{Key: idKey, Value: encode(rand.Text()), If: ifAbsent()}, nil)
+	}
+	if g.isConnected() {
+		g.judgeSilence()
+		g.writeDirector(b)
+	}
+	if g.isMember() {
+		g.writeLeaders(b)
+		g.writeBallots(b)
+	}
+	g.Orders.write(b)
+	g.Values.write(b)
+	return b
+}
+
+func (g *Group) written(b *batch, done []bool, revision int64) {
+	g.locked(func() {
+		g.writes += uint64(len(done))
+		for i, after := range b.after {
+			if after != nil {
+				after(done[i], revision)
+			}
+		}
+	})
+	g.deliver()
+}
+
+func encode(value any) []byte {
+	text, _ := json.Marshal(value) // none of our types can fail
+	return text
+}

@@ -1,0 +1,108 @@
+package sharetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"luavs/engine/share/etcd"
+)
+
+// A client is the connection of one director to a Memory.
+type client struct {
+	*Memory
+	director string
+}
+
+var errNotYet = errors.New("wait for a change")
+
+// call runs f once etcd can be reached. Each way takes a random time, so answers and watches overtake each other.
+func (c client) call(ctx context.Context, f func() error) error {
+	travel := func() { time.Sleep(rand.N(3 * time.Millisecond)) }
+	defer travel()
+	for travel(); ctx.Err() == nil; {
+		err := errNotYet
+		if c.mu.Lock(); !c.stopped && !c.cut[c.director] {
+			err = f()
+		}
+		changed := c.changed
+		if c.mu.Unlock(); err != errNotYet {
+			return err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	return context.Cause(ctx)
+}
+
+func (c client) Close() error { return nil }
+
+func (c client) List(ctx context.Context) (all []etcd.Entry, revision int64, err error) {
+	err = c.call(ctx, func() error {
+		all, revision = slices.SortedFunc(maps.Values(c.keys), func(a, b etcd.Entry) int { return cmp.Compare(a.Key, b.Key) }), c.revision()
+		return nil
+	})
+	return all, revision, err
+}
+
+func (c client) Watch(ctx context.Context, after int64, changed func([]etcd.Entry) error) (err error) {
+	for err == nil {
+		var news []etcd.Entry
+		if err = c.call(ctx, func() error {
+			if news, after = slices.Concat(c.history[after:]...), c.revision(); news == nil {
+				return errNotYet
+			}
+			return nil
+		}); err == nil {
+			err = changed(news)
+		}
+	}
+	return err
+}
+
+func (c client) Write(ctx context.Context, writes []etcd.Write) (done []bool, revision int64, err error) {
+	err = c.call(ctx, func() error {
+		size := 0
+		for _, w := range writes {
+			if size += len(w.Key) + len(w.Value); w.Lease != 0 && c.leases[w.Lease] == nil {
+				return errors.New("requested lease not found")
+			}
+		}
+		if len(writes) > etcd.MaxWrites || size > etcd.MaxBytes {
+			return errors.New("request is too large")
+		}
+		c.traffic = Traffic{c.traffic.Calls + 1, c.traffic.Keys + len(writes), c.traffic.Bytes + size}
+		done, revision = c.write(writes), c.revision()
+		return nil
+	})
+	return done, revision, err
+}
+
+func (c client) Grant(ctx context.Context, ttl time.Duration) (id etcd.Lease, err error) {
+	err = c.call(ctx, func() error {
+		c.granted++
+		own := c.granted
+		id, c.leases[own] = own, &lease{ttl, time.AfterFunc(ttl, func() { c.change(func() { c.revoke(own) }) })}
+		return nil
+	})
+	return id, err
+}
+
+func (c client) Renew(ctx context.Context, id etcd.Lease) error {
+	return c.call(ctx, func() error {
+		if l := c.leases[id]; l == nil || !l.timer.Reset(l.ttl) {
+			return etcd.ErrExpired
+		}
+		return nil
+	})
+}
+
+func (c client) Revoke(ctx context.Context, id etcd.Lease) error {
+	return c.call(ctx, func() error { c.revoke(id); return nil })
+}

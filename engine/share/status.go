@@ -1,0 +1,80 @@
+package share
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"luavs/checks"
+)
+
+// Status is the state of a group. Fields are added to its JSON form, never renamed.
+type Status struct {
+	Name      string     `json:"name"`      // of this director
+	Directors []Director `json:"directors"` // by name; none while it is alone
+	Targets   int        `json:"targets"`
+	Checked   int        `json:"checked"`   // targets that this director checks
+	Undecided int        `json:"undecided"` // targets that it decides for itself
+	Abstains  bool       `json:"abstains,omitempty"`
+	CutOff    bool       `json:"cut_off,omitempty"` // see [Group.IsCutOff]
+	Writes    uint64     `json:"writes"`            // keys since the start
+	Problems  []string   `json:"problems,omitempty"`
+}
+
+// A Director is one that is there.
+type Director struct {
+	Name     string   `json:"name"`
+	Version  string   `json:"version"`
+	Abstains bool     `json:"abstains,omitempty"`
+	Leads    []string `json:"leads,omitempty"` // jobs
+}
+
+// Status returns the state of the group, or nil if nothing is shared.
+func (g *Group) Status() *Status {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.spec == nil {
+		return nil
+	}
+	s := &Status{Name: g.Name, Directors: []Director{}, Abstains: g.abstains, CutOff: g.isCutOff(), Writes: g.writes, Problems: g.problems()}
+	for _, name := range g.names {
+		d := Director{Name: name, Version: checks.OneLine(g.directors[name].Version), Abstains: g.directors[name].Abstains}
+		for job, e := range g.leaders {
+			if leaderName(e) == name {
+				d.Leads = append(d.Leads, checks.OneLine(job))
+			}
+		}
+		slices.Sort(d.Leads)
+		s.Directors = append(s.Directors, d)
+	}
+	for i := range g.buckets {
+		for _, t := range g.buckets[i].targets {
+			if s.Targets++; !t.verdict.Spared {
+				s.Checked++
+			}
+			if t.verdict.Vote == nil {
+				s.Undecided++
+			}
+		}
+	}
+	return s
+}
+
+func (g *Group) problems() (all []string) {
+	switch {
+	case g.isNameTaken():
+		return []string{fmt.Sprintf("another director is called %s, or this one was killed less than %v ago; give each its own name with --director", g.Name, g.spec.Lease)}
+	case !g.isMember():
+		return []string{"this director checks and decides alone: " + cmp.Or(g.failure, "waiting for etcd")}
+	}
+	for _, name := range g.names {
+		d := g.directors[name]
+		if d.Abstains {
+			all = append(all, name+" abstains: most servers do not respond to it")
+		}
+		if d.Observers != g.spec.Observers || d.DownIf != g.spec.DownIf {
+			all = append(all, fmt.Sprintf("%s has observers = %d, down_if = %d; give all directors the same", name, d.Observers, d.DownIf))
+		}
+	}
+	return all
+}

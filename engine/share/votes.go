@@ -1,0 +1,196 @@
+package share
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"luavs/engine/share/etcd"
+)
+
+// buckets is the number of keys over which the votes of a director are spread.
+const buckets = 256
+
+// votes has the targets of this director and the ballots of all.
+type votes struct {
+	buckets [buckets]bucket
+	ballots map[string]*[buckets]ballot // by director
+	turn    uint8                       // the bucket that is written next
+}
+
+type bucket struct {
+	targets   []*Target // by id
+	sent      []byte    // the ballot of this director in etcd
+	unsent    bool      // it may be another one now
+	uncounted bool
+}
+
+// A Voter casts the votes of one policy, and gets its verdicts.
+type Voter struct {
+	*Group
+	ready   signal
+	changed []*Target
+}
+
+// A Target is a check of an address that directors vote on.
+type Target struct {
+	Owner any
+
+	voter   *Voter
+	id      uint64
+	host    netip.Addr
+	own     *Vote
+	verdict Verdict
+	reach   Reach
+	queued  bool // it is in Voter.changed
+}
+
+// A Verdict is what the votes on a target come to.
+type Verdict struct {
+	Vote     *Vote // that stands for all; nil: each director decides for itself
+	Observer bool  // this director is one of those that vote
+	Spared   bool  // it need not run the check
+}
+
+// NewVoter returns a voter without targets.
+func (g *Group) NewVoter() *Voter { return &Voter{Group: g, ready: make(signal, 1)} }
+
+// Add adds a target at a host. Its id is the same on all directors, see [Hash]; its verdict begins as the
+// zero Verdict.
+func (v *Voter) Add(id uint64, host netip.Addr, owner any) *Target {
+	t := &Target{Owner: owner, voter: v, id: id, host: host}
+	v.locked(func() {
+		b := t.bucket()
+		at, _ := slices.BinarySearchFunc(b.targets, id, func(t *Target, id uint64) int { return cmp.Compare(t.id, id) })
+		b.targets, b.uncounted = slices.Insert(b.targets, at, t), true
+	})
+	v.toCount.raise()
+	return t
+}
+
+// Ready returns a channel that receives when verdicts have changed. That of a nil Voter never does.
+func (v *Voter) Ready() <-chan struct{} {
+	if v == nil {
+		return nil
+	}
+	return v.ready
+}
+
+// Changed returns the targets with new verdicts. Some may have been removed.
+func (v *Voter) Changed() (all []*Target) {
+	v.locked(func() {
+		all, v.changed = v.changed, nil
+		for _, t := range all {
+			t.queued = false
+		}
+	})
+	return all
+}
+
+func bucketOf(id uint64) int { return int(id >> 56) }
+
+func (t *Target) bucket() *bucket { return &t.voter.buckets[bucketOf(t.id)] }
+
+// ID returns the id with which it was added.
+func (t *Target) ID() uint64 { return t.id }
+
+// Verdict returns the present verdict.
+func (t *Target) Verdict() (v Verdict) {
+	t.voter.locked(func() { v = t.verdict })
+	return v
+}
+
+// Cast says what this director has found last. The vote must not change afterwards; nil is none.
+func (t *Target) Cast(vote *Vote, reach Reach) {
+	g := t.voter.Group
+	g.locked(func() {
+		if !vote.equal(t.own) && t.verdict.Observer {
+			t.bucket().unsent = true
+			g.toWrite.raise()
+		}
+		g.silence.move(t.host, t.reach, reach)
+		t.own, t.reach = vote, reach
+	})
+}
+
+// Remove ends the target, and withdraws its vote.
+func (t *Target) Remove() {
+	t.Cast(nil, Untested)
+	t.voter.locked(func() {
+		b := t.bucket()
+		b.targets = slices.DeleteFunc(b.targets, func(o *Target) bool { return o == t })
+	})
+}
+
+// withdrawAll drops the votes of this director. It may have been stopped, so only new results count.
+func (g *Group) withdrawAll() {
+	for i := range g.buckets {
+		for _, t := range g.buckets[i].targets {
+			t.own = nil
+		}
+	}
+	g.recountAll()
+}
+
+// resendAll has the ballots of this director compared with those that were read.
+func (g *Group) resendAll() {
+	for i := range g.buckets {
+		b := &g.buckets[i]
+		if b.sent, b.unsent = nil, true; g.joined != 0 {
+			b.sent = g.ballotOf(g.Name, i).text()
+		}
+	}
+	g.recountAll()
+}
+
+func (b ballot) text() []byte {
+	if len(b) == 0 {
+		return nil
+	}
+	return encode(b)
+}
+
+func (g *Group) ballotOf(director string, bucket int) ballot {
+	if all := g.ballots[director]; all != nil {
+		return all[bucket]
+	}
+	return nil
+}
+
+func (g *Group) readBallot(key string, text []byte) {
+	name, number, _ := strings.Cut(key, "/")
+	i, err := strconv.ParseUint(number, 16, 8)
+	if _, known := g.directors[name]; err != nil || !known {
+		return
+	}
+	if g.ballots[name] == nil {
+		g.ballots[name] = new([buckets]ballot)
+	}
+	g.ballots[name][i], g.buckets[i].uncounted = parseBallot(text), true
+	g.toCount.raise()
+}
+
+// writeBallots takes the buckets in turn, and leaves room for records.
+func (g *Group) writeBallots(to *batch) {
+	for n := 0; n < buckets && !to.isFull() && len(to.writes) < etcd.MaxWrites*9/10; n, g.turn = n+1, g.turn+1 {
+		b := &g.buckets[g.turn]
+		if !b.unsent {
+			continue
+		}
+		var own ballot
+		for _, t := range b.targets {
+			if t.own != nil && t.verdict.Observer {
+				own = own.with(t.id, *t.own)
+			}
+		}
+		text := own.text()
+		if !bytes.Equal(text, b.sent) {
+			to.add(etcd.Write{Key: fmt.Sprintf("votes/%s/%02x", g.Name, g.turn), Value: text, Lease: g.lease}, nil)
+		}
+		b.sent, b.unsent = text, false // if the write fails, resendAll follows
+	}
+}

@@ -1,0 +1,226 @@
+package engine
+
+import (
+	"cmp"
+	"encoding/json"
+	"math"
+	"net/netip"
+	"strings"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/share"
+)
+
+// A sharedOrder is an order as other directors get it. The zero one stands for none.
+type sharedOrder struct {
+	Do       string        `json:"do"` // as in [Order]; empty: it was taken back; or orderEnded
+	By       string        `json:"by,omitempty"`
+	Why      string        `json:"why,omitempty"`
+	Deadline time.Duration `json:"deadline,omitempty"` // from the time of the record
+	Weight   int           `json:"weight,omitempty"`
+	Declared int           `json:"declared,omitempty"` // the weight that Weight replaces
+	Name     string        `json:"name,omitempty"`
+	AtOnce   bool          `json:"at_once,omitempty"`
+}
+
+// orderEnded is written by a director that no longer has the server. One that still has it writes the order
+// again. So a server stays drained until the last director has removed it, and no longer.
+const orderEnded = "ended"
+
+// pastOrderTTL is how long etcd keeps an order that was taken back or has ended.
+const pastOrderTTL = 24 * time.Hour
+
+// An orderKind is what an order sets. A server has at most one order of each kind.
+type orderKind string
+
+const (
+	addOrder    orderKind = "add"
+	markOrder   orderKind = "mark"
+	weightOrder orderKind = "weight"
+)
+
+// An orderSlot is the place of one order.
+type orderSlot struct {
+	*loop
+	s    *service
+	addr netip.AddrPort
+	kind orderKind
+}
+
+func (o orderSlot) key() share.Key {
+	return share.Key{Topic: o.s.key().String(), Name: o.addr.String() + "/" + string(o.kind)}
+}
+
+// shareOrder tells other directors of an order that was carried out here. By is empty for the policy.
+func (l *loop) shareOrder(key serverKey, kind orderKind, by, why string) {
+	if l.group == nil {
+		return
+	}
+	o := orderSlot{l, l.services.declared[key.service], key.addr, kind}
+	if shared, at, _ := o.shared(); !o.local(at).isLike(shared) {
+		order := o.local(time.Now())
+		order.By, order.Why = cmp.Or(order.By, by, l.byPolicy()), cmp.Or(order.Why, why)
+		o.write(l.group.Orders.Put, order)
+	}
+}
+
+// byPolicy returns [model.Mark.By] for the policy's code.
+func (l *loop) byPolicy() string {
+	if l.group == nil {
+		return ""
+	}
+	return "the policy on " + l.group.Name
+}
+
+func (o orderSlot) write(to func(share.Key, []byte, time.Duration), order sharedOrder) {
+	text, _ := json.Marshal(order)
+	ttl := time.Duration(0)
+	if order.Do == "" || order.Do == orderEnded {
+		ttl = pastOrderTTL
+	}
+	to(o.key(), text, ttl)
+	o.group.Orders.SetInUse(o.key(), ttl == 0)
+}
+
+// followOrders makes the services that have changed agree with the orders of all directors. Added servers
+// exist only after the first round.
+func (l *loop) followOrders() {
+	for again := l.group != nil; again; l.updateMembership() {
+		for s := range l.changed {
+			for o := range l.orderSlots(s) {
+				o.follow()
+			}
+		}
+		again = len(l.membershipStale) > 0
+	}
+}
+
+// orderSlots returns the slots of a service that may have an order, here or on other directors.
+func (l *loop) orderSlots(s *service) map[orderSlot]bool {
+	if !s.isRead() {
+		return nil
+	}
+	all := map[orderSlot]bool{}
+	for _, name := range l.group.Orders.Names(s.key().String()) {
+		text, kind, _ := strings.Cut(name, "/")
+		if addr, err := netip.ParseAddrPort(text); err == nil {
+			all[orderSlot{l, s, addr, orderKind(kind)}] = true
+		}
+	}
+	for _, srv := range s.servers {
+		if srv.IsMarked() || srv.Origin() == model.OriginAdded || srv.Weight() != srv.Declared().Destination.Weight {
+			for _, kind := range []orderKind{addOrder, markOrder, weightOrder} {
+				all[orderSlot{l, s, srv.Addr(), kind}] = true
+			}
+		}
+	}
+	return all
+}
+
+func (o orderSlot) follow() {
+	records := o.group.Orders
+	shared, at, known := o.shared()
+	switch local := o.local(at); {
+	case !known && local.Do != "":
+		o.write(records.Offer, o.local(time.Now()))
+	case !known:
+	case shared.Do == "" || o.fits(shared):
+		if records.SetInUse(o.key(), shared.Do != ""); !local.isLike(shared) && o.apply(shared, at) == nil {
+			o.note(local, shared)
+		}
+	case records.SetInUse(o.key(), false):
+		o.write(records.Offer, sharedOrder{Do: orderEnded})
+	}
+}
+
+// shared returns the order of all directors, and when it was given.
+func (o orderSlot) shared() (order sharedOrder, at time.Time, known bool) {
+	r, known := o.group.Orders.Get(o.key())
+	if r.Value != nil && (json.Unmarshal(r.Value, &order) != nil || order.Do == orderEnded) {
+		return sharedOrder{}, r.At, false
+	}
+	order.By, order.Why, order.Name = checks.OneLine(order.By), checks.OneLine(order.Why), checks.OneLine(order.Name)
+	return order, r.At, known
+}
+
+// local returns the order that holds on this director, as if it was given at a time.
+func (o orderSlot) local(at time.Time) (order sharedOrder) {
+	switch srv, m := o.s.server(o.addr), o.markOf(o.s, o.addr); {
+	case o.s.removing:
+	case o.kind == addOrder:
+		if added, ok := o.s.listed.Added(o.addr); ok {
+			order = sharedOrder{Do: "add", Name: added.Name, Weight: added.Weight, AtOnce: added.AtOnce}
+		}
+	case srv == nil:
+	case o.kind == weightOrder && srv.Weight() != srv.Declared().Destination.Weight:
+		order = sharedOrder{Do: "weight", Weight: srv.Weight(), Declared: srv.Declared().Destination.Weight}
+	case o.kind == markOrder && m.By != markedBySource: // each director has the source
+		if order = (sharedOrder{Do: string(m.Kind), By: m.By, Why: m.Why}); !m.Until.IsZero() {
+			order.Deadline = cmp.Or(m.Until.Sub(at), 1)
+		}
+	}
+	return order
+}
+
+func (a sharedOrder) isMark() bool { return Order{Do: a.Do}.marks() }
+
+// isLike reports whether two orders have the same effect.
+func (a sharedOrder) isLike(b sharedOrder) bool {
+	if !a.isMark() {
+		a.By, a.Why = b.By, b.Why
+	}
+	if a.Deadline != 0 && b.Deadline != 0 && (a.Deadline-b.Deadline).Abs() < time.Second {
+		a.Deadline = b.Deadline
+	}
+	return a == b
+}
+
+// fits reports whether an order is valid, and for a server as this director has it.
+func (o orderSlot) fits(order sharedOrder) bool {
+	switch srv := o.s.server(o.addr); {
+	case o.s.removing || order.Weight < 0 || order.Weight > math.MaxInt32:
+		return false
+	case o.kind == addOrder:
+		return order.Do == "add" && (srv == nil || srv.Origin() == model.OriginAdded)
+	case o.kind == weightOrder:
+		return order.Do == "weight" && srv != nil && srv.Declared().Destination.Weight == order.Declared
+	default:
+		return o.kind == markOrder && order.isMark() && srv != nil
+	}
+}
+
+// apply carries out the order of another director. Its error says that this one has another policy.
+func (o orderSlot) apply(order sharedOrder, at time.Time) error {
+	key := serverKey{o.s.key(), o.addr}
+	switch srv := o.s.server(o.addr); {
+	case order.Do == "add":
+		return o.addMember(key.service, model.Member{Addr: o.addr, Name: order.Name, Weight: order.Weight, AtOnce: order.AtOnce})
+	case order.Do == "weight":
+		return o.setWeight(key.service, o.addr, order.Weight)
+	case order.isMark():
+		m := model.Mark{Kind: model.MarkKind(order.Do), By: order.By, Why: order.Why, Since: at, Out: srv.Mark().Out}
+		if order.Deadline != 0 {
+			m.Until = at.Add(order.Deadline)
+		}
+		o.setMark(key, m)
+		return nil
+	case o.kind == addOrder:
+		return o.removeMember(key.service, o.addr)
+	case o.kind == weightOrder && srv != nil:
+		return o.setWeight(key.service, o.addr, srv.Declared().Destination.Weight)
+	}
+	return o.resume(key)
+}
+
+// note adds an order to the journal, unless that has the new state of the server.
+func (o orderSlot) note(before, order sharedOrder) {
+	subject := o.s.subject(o.s.server(o.addr))
+	subject.Server, subject.Addr = cmp.Or(subject.Server, order.Name, o.addr.String()), o.addr.String()
+	do := cmp.Or(order.Do, map[orderKind]string{addOrder: "remove", markOrder: "resume", weightOrder: "weight"}[o.kind])
+	if !order.isMark() || order.Do == before.Do {
+		o.events.journal.Add(o.name, subject, journal.Kind(do), order.Why, order.By)
+	}
+}

@@ -1,0 +1,114 @@
+package sharing
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/engine"
+	"luavs/engine/share"
+	"luavs/luaapi/args"
+	"luavs/luaapi/host"
+	"luavs/luaapi/settings"
+	"luavs/luaapi/vm"
+)
+
+// retryPause is the pause before a declared job runs again after an error.
+const retryPause = 10 * time.Second
+
+// Leader is the module leader of one policy.
+type Leader struct {
+	Host    *host.Host
+	VM      *vm.VM
+	Declare func(engine.Job)
+	Ended   func(what func() string, err error) // of a declared job
+}
+
+// Module returns the Lua table.
+func (l Leader) Module(L *lua.LState) *lua.LTable {
+	return L.SetFuncs(L.NewTable(), map[string]lua.LGFunction{"run": l.Run})
+}
+
+// Run implements leader.run(NAME, f).
+func (l Leader) Run(L *lua.LState) int {
+	const what = "leader.run"
+	l.Host.RequireDaemon(L, what)
+	text, _ := L.Get(1).(lua.LString)
+	f, ok := L.Get(2).(*lua.LFunction)
+	name := string(text)
+	if !ok || name == "" || name != checks.OneLine(name) {
+		L.RaiseError(`%s: want a short name and a function, as in %[1]s("dns", function(token) ... end), got %s and %s`, what, args.Show(L.Get(1)), args.Show(L.Get(2)))
+	}
+	if !l.Host.Loading.Load() {
+		l.Host.RequireActive(L, what)
+		return l.runNow(L, name, f)
+	}
+	if err := l.Host.Limits.Timers.Take(1); err != nil {
+		L.RaiseError("%s: %v", what, err)
+	}
+	title := fmt.Sprintf("%s %q at %s", what, name, host.Here(L))
+	l.VM.Hold(f, f)
+	l.Declare(engine.Job{Name: title, Schedule: &settings.Delay{}, Run: func(ctx context.Context) {
+		l.runInEachTerm(ctx, name, f, func(err error) { l.Ended(func() string { return title }, err) })
+	}})
+	return 0
+}
+
+// runNow returns true and the results of f to Lua, or false and why f has not run to its end.
+func (l Leader) runNow(L *lua.LState, name string, f *lua.LFunction) int {
+	var results []lua.LValue
+	var notRun, failure error
+	vm.Wait(L, func(ctx context.Context) {
+		var term *share.Term
+		if term, notRun = l.Host.Candidate.Term(ctx, name); notRun == nil {
+			if results, failure = l.call(ctx, term, f); failure != nil && term.Err() != nil {
+				notRun = fmt.Errorf("this director has stopped leading %s", name)
+			}
+		}
+	})
+	if notRun != nil {
+		results = []lua.LValue{lua.LString(notRun.Error())}
+	} else if failure != nil {
+		L.Error(lua.LString(failure.Error()), 0)
+	}
+	L.Push(lua.LBool(notRun == nil))
+	for _, v := range results {
+		L.Push(v)
+	}
+	return 1 + len(results)
+}
+
+func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction, ended func(error)) {
+	for ctx.Err() == nil {
+		term, err := l.Host.Candidate.AwaitTerm(ctx, name)
+		if term == nil {
+			ended(err)
+			return
+		}
+		var retry <-chan time.Time
+		if _, err = l.call(ctx, term, f); err != nil {
+			retry = time.After(retryPause)
+		}
+		ended(err)
+		select {
+		case <-retry:
+		case <-term.Done():
+		case <-ctx.Done():
+		}
+	}
+}
+
+// call runs f in a task that ends with the term.
+func (l Leader) call(ctx context.Context, term *share.Term, f *lua.LFunction) (results []lua.LValue, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(term, cancel)()
+	err = l.VM.Do(ctx, func(L *lua.LState) (err error) {
+		results, err = vm.Call(L, f, lua.LNumber(term.Token))
+		return err
+	})
+	return results, err
+}

@@ -1,0 +1,127 @@
+package sharing
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/regularfile"
+	"luavs/engine/share"
+	"luavs/luaapi/args"
+	"luavs/luaapi/settings"
+)
+
+const (
+	maxObservers = 99
+	exampleURL   = "https://10.0.0.5:2379"
+)
+
+// Read reads the table of share, but for its rule.
+func Read(f *args.Fields) *share.Spec {
+	s := &share.Spec{Observers: f.Int("observers", 3, 1, maxObservers), Connection: share.Connection{
+		Endpoints: readEndpoints(f), TLS: settings.ReadTrust(f), User: f.String("user", ""), Password: f.String("password", ""),
+		Prefix: strings.TrimSuffix(f.String("prefix", "/luavs/"), "/") + "/", Lease: f.Duration("lease", 5*time.Second, 3*time.Second),
+	}}
+	if s.DownIf = f.Int("down_if", s.Observers/2+1, 1, maxObservers); s.DownIf > s.Observers {
+		f.Mistake("down_if", "%d is more than observers = %d, so no server would go down", s.DownIf, s.Observers)
+	}
+	if s.Lease%time.Second != 0 || s.Lease > time.Hour {
+		f.Mistake("lease", "want whole seconds, an hour at most, got %v", s.Lease)
+	}
+	if s.Prefix == "/" {
+		f.Mistake("prefix", `want one that no other program uses, such as "/luavs/"`)
+	}
+	checkSecurity(f, s.Connection)
+	return s
+}
+
+func readEndpoints(f *args.Fields) []string {
+	all := f.Strings("etcd")
+	if len(all) == 0 || len(all) > 9 {
+		f.Mistake("etcd", "want 1 to 9 members, as in etcd = { %q }", exampleURL)
+	}
+	for i, text := range all {
+		if err := settings.CheckURL(text, exampleURL, "https", "http"); err != nil {
+			f.Mistake("etcd", "%v", err)
+			continue
+		}
+		u, _ := url.Parse(text)
+		if all[i] = (&url.URL{Scheme: u.Scheme, Host: u.Host}).String(); !strings.EqualFold(all[i], strings.TrimSuffix(text, "/")) {
+			f.Mistake("etcd", "want only %s; there are the fields user, password and prefix for the rest", all[i])
+		}
+	}
+	return all
+}
+
+func checkSecurity(f *args.Fields, c share.Connection) {
+	_, err := c.TLS.Config()
+	settings.NoteSettings(f, err)
+	const risk = "all that can write to etcd can take servers out and add their own. To accept that, set insecure = true"
+	plain := strings.Contains(strings.Join(c.Endpoints, " "), "http://")
+	switch insecure := f.Bool("insecure", false); {
+	case f.Has("password") && c.User == "":
+		f.Mistake("password", "needs a user")
+	case plain && (f.Has("roots") || f.Has("certificate")):
+		f.Mistake("etcd", "want https://, because roots or a certificate are set")
+	case insecure || len(c.Endpoints) == 0:
+	case plain:
+		f.Mistake("etcd", "want https://: "+risk)
+	case c.TLS.InsecureSkipVerify:
+		f.Mistake("verify", "want roots in its place: "+risk)
+	case c.User == "" && !f.Has("certificate"):
+		f.Mistake("", "want user and password, or certificate and key: "+risk)
+	}
+}
+
+// ReadFlags reads the values of --share, each FIELD=VALUE. It returns nil if there are none.
+func ReadFlags(values []string) (*share.Spec, error) {
+	if len(values) == 0 {
+		return nil, nil
+	}
+	L := lua.NewState(lua.Options{SkipOpenLibs: true})
+	defer L.Close()
+	table, members := L.NewTable(), L.NewTable()
+	table.RawSetString("etcd", members)
+	for _, text := range values {
+		if err := setField(table, members, text); err != nil {
+			return nil, fmt.Errorf("--share: %w", err)
+		}
+	}
+	f := args.Table(L, table, "--share")
+	spec := Read(f)
+	if mistakes := f.Done(); len(mistakes) > 0 {
+		return nil, errors.New("--share: " + args.Join(mistakes))
+	}
+	return spec, nil
+}
+
+func setField(table, members *lua.LTable, text string) error {
+	name, value, ok := strings.Cut(text, "=")
+	n, notNumber := strconv.Atoi(value)
+	switch {
+	case !ok:
+		return fmt.Errorf("want FIELD=VALUE, as in --share etcd=%s", exampleURL)
+	case name == "password":
+		return errors.New("all users can see a command line; use password_file=PATH")
+	case name == "password_file":
+		password, err := regularfile.Read(value, 4096)
+		table.RawSetString("password", lua.LString(strings.TrimRight(string(password), "\r\n")))
+		return err
+	case name == "etcd":
+		for member := range strings.SplitSeq(value, ",") {
+			members.Append(lua.LString(member))
+		}
+	case value == "true" || value == "false":
+		table.RawSetString(name, lua.LBool(value == "true"))
+	case notNumber == nil && name != "user":
+		table.RawSetString(name, lua.LNumber(n))
+	default:
+		table.RawSetString(name, lua.LString(value))
+	}
+	return nil
+}

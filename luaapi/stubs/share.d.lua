@@ -1,0 +1,44 @@
+---@meta
+-- Definitions for the Lua language server: directors that share checks, orders and jobs.
+
+---@class luavs.Vote
+---@field director string
+---@field state "up"|"down"|"unknown" unknown: it has not voted
+---@field reason string
+
+---@class luavs.Votes
+---@field [integer] luavs.Vote
+---@field up integer
+---@field down integer
+---@field unknown integer
+
+---@class luavs.ShareFields
+---@field [string] luavs.unknown_field
+---@field etcd string|string[] its members, such as "https://10.0.0.5:2379"
+---@field observers? integer how many directors run each check
+---@field down_if? integer how many of them take a server down
+---@field rule? fun(votes: luavs.Votes): "up"|"down"|nil in place of down_if
+---@field lease? luavs.duration after which a silent director is given up
+---@field prefix? string of all keys
+---@field user? string
+---@field password? string
+---@field server_name? string the name in the certificate
+---@field verify? boolean false accepts any certificate
+---@field roots? string certificates to trust
+---@field certificate? string
+---@field key? string
+---@field min_version? "1.0"|"1.1"|"1.2"|"1.3"
+---@field insecure? boolean accept an etcd without TLS, or without a user
+
+---Shares the checks, orders and stored values of all policies with other directors.
+---@param fields luavs.ShareFields
+function share(fields) end
+
+leader = {}
+
+---Runs a function on one of the directors. While the policy loads, it declares one that each new leader starts.
+---@param name string
+---@param f fun(token: integer): ...
+---@return boolean ran
+---@return any ... the results of f, or why it has not run
+function leader.run(name, f) end
