@@ -133,7 +133,7 @@ bench-proxy: build ## --dataplane proxy beside HAProxy and nginx, on this machin
 	unshare -rn sh -c 'ip link set lo up && exec unshare --map-user=1 build/bench-proxy build/luavs' # nginx must not be root here
 
 bench-reload: ## how soon a change of one weight is in the kernel, the start and the cost at rest, beside keepalived (three minutes)
-	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=900 go test -tags kernel -run '^$$' -bench KernelReload -benchtime 1x -exec '"$(KERNELEXEC)"' ./cmd/luavs
+	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=1800 go test -timeout 30m -tags kernel -run '^$$' -bench KernelReload -benchtime 1x -exec '"$(KERNELEXEC)"' ./cmd/luavs
 
 bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual servers, and with 1,000 files
 	go test -tags soak -run '^$$' -bench Scale -benchtime 1x -exec "unshare -rn sh -c 'ip link set lo up && exec \"\$$@\"' sh" ./cmd/luavs

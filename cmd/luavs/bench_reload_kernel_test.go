@@ -12,14 +12,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
@@ -28,21 +26,24 @@ import (
 // BenchmarkKernelReload changes one weight in a long configuration, sends SIGHUP, and waits until the
 // kernel has the new weight: with LuaVS and 2,000 and 1,000 services, and with keepalived and 1,000.
 // Each service has 5 servers, which are up and checked over TCP once a minute. It reports the median
-// and the longest time, the time of the start, and the processor time at rest.
+// and the longest time, the time of the start, and the processor time at rest, which is right only
+// on a machine that does nothing else.
 // `make bench-reload` runs it.
 func BenchmarkKernelReload(b *testing.B) {
 	for _, run := range []struct {
 		name     string
 		services int
+		checked  bool
 		start    func(b *testing.B, f *longFarm) *exec.Cmd
 	}{
-		{"luavs-2000", 2000, startLuavsFarm},
-		{"luavs-1000", 1000, startLuavsFarm},
-		{"keepalived-1000", 1000, startKeepalivedFarm},
+		{"luavs-2000", 2000, false, startLuavsFarm},
+		{"luavs-1000", 1000, false, startLuavsFarm},
+		{"keepalived-1000", 1000, false, startKeepalivedFarm},
+		{"luavs-1000-checked", 1000, true, startLuavsFarm},
 	} {
 		b.Run(run.name, func(b *testing.B) {
 			for b.Loop() {
-				reportReloads(b, run.services, run.start)
+				reportReloads(b, &longFarm{services: run.services, checked: run.checked}, run.start)
 			}
 		})
 	}
@@ -57,18 +58,19 @@ const (
 type longFarm struct {
 	dir      string
 	services int
-	port     int // of each server
-	changed  int // the service whose first server has another weight
-	weight   int // that weight
+	checked  bool // servers enter only after their first checks, as by default in LuaVS and not in keepalived
+	port     int  // of each server
+	changed  int  // the service whose first server has another weight
+	weight   int  // that weight
 	write    func(f *longFarm)
 }
 
-func reportReloads(b *testing.B, services int, start func(b *testing.B, f *longFarm) *exec.Cmd) {
+func reportReloads(b *testing.B, f *longFarm, start func(b *testing.B, f *longFarm) *exec.Cmd) {
 	ipvstest.Namespace(b)
 	if out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
 		b.Fatalf("ip link set lo up: %v\n%s", err, out)
 	}
-	f := &longFarm{dir: b.TempDir(), services: services, port: acceptAll(b), weight: 1}
+	f.dir, f.port, f.weight = b.TempDir(), listenOnAll(b), 1
 	cmd := start(b, f)
 	started := time.Now()
 	defer func() {
@@ -80,19 +82,23 @@ func reportReloads(b *testing.B, services int, start func(b *testing.B, f *longF
 		b.Fatal(err)
 	}
 	defer kernel.Close()
-	for i := range services { // to read the whole table again and again would slow the start down
-		f.changed = services - 1 - i
-		f.await(b, kernel, time.Minute)
+	complete := time.Now()
+	for i := range f.services { // to read the whole table again and again would slow the start down
+		f.changed = f.services - 1 - i
+		if f.await(b, kernel, time.Minute) {
+			complete = time.Now()
+		}
 	}
-	awaitFarm(b, kernel, f)
-	b.ReportMetric(ms(time.Since(started)), "ms/start")
+	b.ReportMetric(ms(complete.Sub(started)), "ms/start")
+	b.ReportMetric(0, "ns/op")
+	if awaitFarm(b, kernel, f); f.checked {
+		return
+	}
 	<-time.After(time.Minute)
-	before := busyTime()
-	<-time.After(time.Minute)
-	b.ReportMetric(ms(busyTime()-before), "ms-cpu/minute")
+	busy := busyMinute()
 	took := make([]time.Duration, farmReloads)
 	for i := range took {
-		f.changed, f.weight = (i*131)%services, 2+i
+		f.changed, f.weight = (i*131)%f.services, 2+i
 		f.write(f)
 		began := time.Now()
 		cmd.Process.Signal(syscall.SIGHUP)
@@ -100,45 +106,41 @@ func reportReloads(b *testing.B, services int, start func(b *testing.B, f *longF
 		took[i] = time.Since(began)
 		<-time.After(3 * time.Second) // what goes on behind it is not the next one's
 	}
+	syscall.Kill(-cmd.Process.Pid, syscall.SIGSTOP) // the kernel has work of its own with the table
+	b.ReportMetric(ms(busy-busyMinute()), "ms-cpu/minute")
+	syscall.Kill(-cmd.Process.Pid, syscall.SIGCONT)
 	slices.Sort(took)
 	b.ReportMetric(ms(took[len(took)/2]), "ms/reload")
 	b.ReportMetric(ms(took[len(took)-1]), "ms-longest")
-	b.ReportMetric(0, "ns/op")
 }
 
-// busyTime returns the processor time of all other processes of this network namespace.
-func busyTime() (sum time.Duration) {
-	own, _ := os.Readlink("/proc/thread-self/ns/net")
-	all, _ := os.ReadDir("/proc")
-	for _, entry := range all {
-		var used unix.Timespec
-		pid, err := strconv.Atoi(entry.Name())
-		if net, _ := os.Readlink("/proc/" + entry.Name() + "/ns/net"); err == nil && net == own && pid != os.Getpid() {
-			unix.ClockGettime(int32(^pid<<3|2), &used) // as clock_getcpuclockid makes it
-		}
-		sum += time.Duration(used.Nano())
+// busyMinute waits for a minute, and returns how long the machine has worked in it. User Mode Linux knows the
+// time of a process only in ticks, which are wrong by a factor of ten if it wakes in step with them.
+func busyMinute() time.Duration {
+	busy := func() time.Duration {
+		var up, idle float64
+		text, _ := os.ReadFile("/proc/uptime")
+		fmt.Sscan(string(text), &up, &idle)
+		return time.Duration((up*float64(runtime.NumCPU()) - idle) * float64(time.Second))
 	}
-	return sum
+	before := busy()
+	<-time.After(time.Minute)
+	return busy() - before
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// acceptAll accepts connections to one port of every address, and returns the port.
-func acceptAll(b *testing.B) int {
-	l, err := net.Listen("tcp", "0.0.0.0:0")
-	if err != nil {
+// listenOnAll listens at one port of every address, and returns the port. Connections stay in its queue, so
+// that the servers cost nothing.
+func listenOnAll(b *testing.B) int {
+	const queue = 65535
+	l, err := net.ListenTCP("tcp4", &net.TCPAddr{Port: 80})
+	if err = cmp.Or(err, os.WriteFile("/proc/sys/net/core/somaxconn", fmt.Append(nil, queue), 0)); err != nil {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { l.Close() })
-	go func() {
-		for {
-			c, err := l.Accept()
-			if err != nil {
-				return
-			}
-			c.Close()
-		}
-	}()
+	raw, _ := l.SyscallConn()
+	raw.Control(func(fd uintptr) { syscall.Listen(int(fd), queue) })
 	return l.Addr().(*net.TCPAddr).Port
 }
 
@@ -161,19 +163,19 @@ func (f *longFarm) put(b *testing.B, path, text string) {
 	}
 }
 
-// farmPolicy returns a policy that reads its servers from a file beside it, as is usual for so many
+// policy returns a policy that reads its servers from a file beside it, as is usual for so many
 // services.
-func farmPolicy(b *testing.B) string {
+func (f *longFarm) policy(b *testing.B) string {
 	text, err := os.ReadFile("../../luaapi/testdata/long/policy.lua")
 	if err != nil {
 		b.Fatal(err)
 	}
-	return strings.Replace(string(text), `"1h"`, `"1m"`, 1)
+	return strings.Replace(string(text), `"1h"`, `"1m"`+map[bool]string{false: `, initial = "up"`}[f.checked], 1)
 }
 
 func startLuavsFarm(b *testing.B, f *longFarm) *exec.Cmd {
 	path := filepath.Join(f.dir, "policy.lua")
-	f.put(b, path, farmPolicy(b))
+	f.put(b, path, f.policy(b))
 	f.write = func(f *longFarm) {
 		var text strings.Builder
 		for i := range f.services {
@@ -184,7 +186,7 @@ func startLuavsFarm(b *testing.B, f *longFarm) *exec.Cmd {
 		f.put(b, filepath.Join(f.dir, "farm.csv"), "vip,addr,weight\n"+text.String())
 	}
 	f.write(f)
-	cmd := luavs("run", "--listen", filepath.Join(f.dir, "sock"), path)
+	cmd := luavs("run", "--listen", filepath.Join(f.dir, "sock"), "--state", filepath.Join(f.dir, "state"), path)
 	return f.start(b, cmd)
 }
 
@@ -211,7 +213,7 @@ func (f *longFarm) start(b *testing.B, cmd *exec.Cmd) *exec.Cmd {
 		b.Fatal(err)
 	}
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		b.Fatalf("%s: %v", cmd.Path, err)
 	}
@@ -239,7 +241,7 @@ func awaitFarm(b *testing.B, kernel *ipvs.Client, f *longFarm) {
 }
 
 // await waits until the kernel has the changed weight.
-func (f *longFarm) await(b *testing.B, kernel *ipvs.Client, within time.Duration) {
+func (f *longFarm) await(b *testing.B, kernel *ipvs.Client, within time.Duration) (waited bool) {
 	b.Helper()
 	key := ipvs.AddrKey(ipvs.TCP, netip.AddrPortFrom(netip.MustParseAddr(f.vip(f.changed)), 80))
 	addr := netip.AddrPortFrom(netip.MustParseAddr(f.server(f.changed, 0)), uint16(f.port))
@@ -250,11 +252,11 @@ func (f *longFarm) await(b *testing.B, kernel *ipvs.Client, within time.Duration
 			b.Fatal(err)
 		}
 		for _, d := range destinations {
-			if d.Addr == addr && d.Weight == f.weight {
-				return
+			if d.Addr == addr && d.Weight == f.weight && len(destinations) == farmEach {
+				return waited
 			}
 		}
-		if time.Now().After(deadline) {
+		if waited = true; time.Now().After(deadline) {
 			log, _ := os.ReadFile(filepath.Join(f.dir, "log"))
 			b.Fatalf("no weight %d within %v\n%s", f.weight, within, log[max(0, len(log)-4000):])
 		}
