@@ -13,7 +13,7 @@ import (
 
 // readAtOnce is how many services are read at once while other work waits. For so few, the kernel
 // need not list the whole table.
-const readAtOnce = 16
+const readAtOnce = 64
 
 // kernelReader says which of our services are to be read from the kernel. Services of others are not
 // read.

@@ -13,7 +13,7 @@ import (
 
 // reconcile makes the kernel match the desired state of the services that changed.
 func (l *loop) reconcile() {
-	if l.reader.problem == "" {
+	if l.reader.problem == "" && len(l.changed) > 0 {
 		l.retryRejected(l.apply())
 	}
 	for s := range l.changed {
@@ -29,7 +29,7 @@ func (l *loop) reconcile() {
 func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 	var actual, desired ipvs.Table
 	now := time.Now()
-	entries := make(map[*service]*ipvs.Entry, len(l.changed))
+	entries := map[*service]*ipvs.Entry{}
 	for s := range l.changed {
 		if !s.isRead() {
 			continue
@@ -81,6 +81,8 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 		switch {
 		case r.Errs[i] != nil && plan.IsInconclusive(r.Errs[i]):
 			l.services.find(key).uncertain = true
+		case r.Errs[i] == nil && (accepted[key] == nil || &accepted[key][len(accepted[key])-1] == &r.Steps[i-1]):
+			accepted[key] = r.Steps[i-len(accepted[key]) : i+1 : i+1] // steps are large, and those of a service mostly adjacent
 		case r.Errs[i] == nil:
 			accepted[key] = append(accepted[key], step)
 		}

@@ -118,7 +118,7 @@ func (l *loop) forgetIfRemoved(s *service) {
 	}
 }
 
-// forget stops the timers of a service, and drops its marks. The kernel is not changed.
+// forget stops the timers of a service, and drops its marks and its saved state. The kernel is not changed.
 func (l *loop) forget(s *service) {
 	key := s.key()
 	l.stopChange(s)
@@ -126,6 +126,7 @@ func (l *loop) forget(s *service) {
 	maps.DeleteFunc(l.marks, func(k serverKey, _ model.Mark) bool { return k.service == key })
 	delete(l.services.removing, key)
 	delete(l.changed, s)
+	l.saved.forget(key)
 }
 
 // handOver puts the state of a service into the registry, for the loop that declares or removes it
@@ -138,8 +139,8 @@ func (l *loop) handOver(s *service) {
 		l.registry.put(s.key(), s.stateToSave(l.name))
 	}
 	s.removing = true
-	l.forget(s)
 	l.saved.handOver(s.key())
+	l.forget(s)
 }
 
 // handOverServices hands services over to other policies. If the active config still declares one, it

@@ -88,7 +88,7 @@ func (l *loop) ownershipPersisted() {
 // reconciled, so that there is always saved state for the services we own.
 func (l *loop) saveState() {
 	defer clear(l.saved.stale)
-	if l.registry.keeper == nil {
+	if l.registry.keeper == nil || len(l.changed)+len(l.saved.stale) == 0 {
 		return
 	}
 	now := time.Now()
@@ -99,15 +99,6 @@ func (l *loop) saveState() {
 	for s := range l.saved.stale {
 		if key := s.key(); s.isRead() && l.services.find(key) == s && !l.ownershipOpen(s, now) {
 			l.saved.save(key, s.stateToSave(l.name))
-		}
-	}
-}
-
-// forgetRemoved drops the saved state of services that were removed from the kernel.
-func (l *loop) forgetRemoved() {
-	for key := range l.saved.last {
-		if l.services.find(key) == nil {
-			l.saved.forget(key)
 		}
 	}
 }

@@ -30,12 +30,16 @@ func (c *Client) Table(keys ...ServiceKey) (Table, error) {
 
 // maxSingleReads is the number of services up to which one request for each is
 // faster than a list of a table with thousands.
-const maxSingleReads = 16
+const maxSingleReads = 64
 
 // readSome reads one service after the other.
 func (c *Client) readSome(keys []ServiceKey) (Table, error) {
 	var t Table
-	for _, key := range keys {
+	for i, key := range keys {
+		if e, ok := c.readAtOnce(key); ok {
+			t = append(slices.Grow(t, len(keys)-i), e)
+			continue
+		}
 		e, err := c.service("get service "+key.String(), key)
 		if err == nil {
 			e.Destinations, err = c.destinationsOfExisting(key)
@@ -49,6 +53,38 @@ func (c *Client) readSome(keys []ServiceKey) (Table, error) {
 		t = append(t, e)
 	}
 	return t, nil
+}
+
+// readAtOnce asks for a service and its destinations in one datagram, which halves the system calls of a resync.
+// It reports false after anything unusual, also for a list that is empty or too long to be consistent.
+func (c *Client) readAtOnce(key ServiceKey) (e Entry, ok bool) {
+	c.seq += 2
+	c.request = appendKeyNest(openMessage(c.request[:0], c.family, 0, c.seq-1, cmdGetService), key)
+	closeMessage(c.request, 0)
+	second := len(c.request)
+	c.request = appendKeyNest(openMessage(c.request, c.family, flagDump|flagAck, c.seq, cmdGetDest), key)
+	closeMessage(c.request, second)
+	list := c.destinationBuffer[:0]
+	err := c.exchange(c.request, c.seq-1, c.seq, func(m message) error {
+		if m.ends() || m.flags&flagInterrupt != 0 {
+			if errno, err := m.errno(); err != nil || errno != 0 || m.flags&flagInterrupt != 0 {
+				return errInterrupted
+			}
+			return nil
+		}
+		body, err := m.attributes(c.family)
+		if err == nil && m.seq == c.seq {
+			list = append(list, DestinationEntry{})
+			list[len(list)-1], err = decodeDestination(body, key.Family)
+		} else if err == nil {
+			e, err = decodeService(body)
+		}
+		return err
+	})
+	c.destinationBuffer = list
+	slices.SortFunc(list, compareDestinations)
+	e.Destinations = slices.Clone(list)
+	return e, err == nil && e.ServiceKey == key && len(list) > 0 && c.datagrams == 2
 }
 
 // readAll lists the services and reads their destinations, until a second list

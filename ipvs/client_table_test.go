@@ -87,19 +87,27 @@ func TestManyServicesAreReadWithOneList(t *testing.T) {
 	}
 }
 
-func TestAServiceDeletedDuringTheReadIsNotInTheTable(t *testing.T) {
-	found := true
-	f := &fakeKernel{answer: func(m []message) [][]byte {
-		switch {
-		case command(m[0]) == cmdGetDest:
-			return [][]byte{done(m[0].seq, 0)}
-		case !found:
-			return [][]byte{result(m[0].seq, syscall.ESRCH)}
+func TestOneDatagramReadsAServiceUnlessItIsDeletedMeanwhile(t *testing.T) {
+	for _, stays := range []bool{true, false} {
+		found := true
+		f := &fakeKernel{answer: func(requests []message) (answers [][]byte) {
+			for _, m := range requests {
+				switch {
+				case command(m) == cmdGetDest && found:
+					answers = append(answers, data(m.seq, 0, full(testDestination(1))), done(m.seq, 0))
+				case command(m) == cmdGetDest:
+					answers = append(answers, done(m.seq, 0))
+				case found:
+					answers, found = append(answers, data(m.seq, 0, appendService(nil, testService))), stays
+				default:
+					answers = append(answers, result(m.seq, syscall.ESRCH))
+				}
+			}
+			return answers
+		}}
+		table, err := dialFake(t, f).Table(testService.ServiceKey)
+		if err != nil || stays != (len(table) == 1) || stays && (len(f.sent) != 1 || len(table[0].Destinations) != 1) {
+			t.Errorf("stays %v: %v, %v after %d datagrams", stays, table, err, len(f.sent))
 		}
-		found = false
-		return [][]byte{data(m[0].seq, 0, appendService(nil, testService)), result(m[0].seq, 0)}
-	}}
-	if table, err := dialFake(t, f).Table(testService.ServiceKey); err != nil || len(table) != 0 {
-		t.Errorf("%v, %v", table, err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // queueSize is how many datagrams one system call reads at most. A short list
-// arrives as two: the data and the end.
-const queueSize = 2
+// arrives as two: the data and the end. Its service may come before it.
+const queueSize = 3
 
 // A receiveQueue holds the datagrams that one recvmmsg(2) has read.
 type receiveQueue struct {

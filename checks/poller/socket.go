@@ -64,6 +64,9 @@ func (s socket) connect(to netip.AddrPort) error {
 // no program listens on a port of this machine and the kernel chooses the same port for
 // our end (RFC 9293, 3.5).
 func (s socket) isSelfConnected(to netip.AddrPort) bool {
+	if to.Port() < 1024 { // the kernel chooses no such port
+		return false
+	}
 	var name, want kernelAddr
 	size := uint32(len(name))
 	_, _, errno := unix.RawSyscall(unix.SYS_GETSOCKNAME, uintptr(s), uintptr(unsafe.Pointer(&name)), uintptr(unsafe.Pointer(&size)))

@@ -1,6 +1,7 @@
 package regularfile
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -49,7 +50,12 @@ func Open(open func(name string, flag int, perm fs.FileMode) (*os.File, error), 
 // ReadAll returns the content of an open file as [Read] does, and closes the file.
 func ReadAll(file *os.File, limit int) ([]byte, error) {
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, int64(limit)+1))
+	var content bytes.Buffer
+	if info, err := file.Stat(); err == nil {
+		content.Grow(int(min(info.Size(), int64(limit))) + bytes.MinRead)
+	}
+	_, err := content.ReadFrom(io.LimitReader(file, int64(limit)+1))
+	text := content.Bytes()
 	if err != nil {
 		return nil, err
 	}

@@ -49,11 +49,13 @@ func (f logFlags) logger(w io.Writer) (*slog.Logger, *asyncWriter, error) {
 // formats escape what cannot be printed.
 func clipAttr(_ []string, a slog.Attr) slog.Attr {
 	text := ""
-	switch v := a.Value.Any().(type) {
-	case string:
-		text = v
-	case error:
-		text = v.Error()
+	switch a.Value.Kind() {
+	case slog.KindString:
+		text = a.Value.String()
+	case slog.KindAny:
+		if err, ok := a.Value.Any().(error); ok {
+			text = err.Error()
+		}
 	}
 	if clipped := host.Clip(text); len(clipped) < len(text) {
 		a.Value = slog.StringValue(clipped)

@@ -176,14 +176,20 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 	}
 }
 
+// longStatus is the number of virtual servers whose status takes a processor for some milliseconds.
+const longStatus = 200
+
 // status returns the status of the engine, with the problems of policy files and of the saved state.
 func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all, err := p.engine.Stream(ctx)
 	all.Problems, all.State, all.Version = append(all.Problems, p.set.Problems()...), p.store.Problem(), version
 	all.VIPs, all.Share = p.vips.Status(), p.group.Status()
 	all.Host, _ = os.Hostname() // it is only shown
-	listeners := sync.OnceValue(hint.ReadListeners)
+	listeners, read := sync.OnceValue(hint.ReadListeners), 0
 	return all.With(func(s *engine.ServiceStatus) bool {
+		if read++; read == longStatus {
+			p.tuner.Busy()
+		}
 		if !p.simulated {
 			addListenerHints(s, listeners())
 		} else if p.proxy != nil {

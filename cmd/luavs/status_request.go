@@ -62,7 +62,7 @@ func showStatus(cmd command, args []string, s stdio) error {
 
 // printSelected prints the virtual servers that a query selects, below the verdict on all.
 func printSelected(ctx context.Context, w io.Writer, client *admin.Client, q outlook.Query) error {
-	found, err := client.StatusOf(ctx, q)
+	found, err := client.StatusOf(ctx, outlook.Query{Find: q.Find, Trouble: q.Trouble, Brief: true})
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -44,7 +45,8 @@ type terminal struct{ io.Writer }
 
 func (t terminal) Write(text []byte) (int, error) {
 	n := len(text)
-	if utf8.Valid(text) { // otherwise a character may go on in the next call
+	isOdd := func(b byte) bool { return b > '~' || b < ' ' && b != '\n' }
+	if slices.ContainsFunc(text, isOdd) && utf8.Valid(text) { // otherwise a character may go on in the next call
 		text = []byte(strings.Map(withoutControl, string(text)))
 	}
 	_, err := t.Writer.Write(text)

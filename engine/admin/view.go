@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,7 +26,7 @@ func (s *Server) stream(ctx context.Context) (status.Stream, error) {
 	return status.StreamOf(all), err
 }
 
-// status answers GET /v1/status, perhaps with find and trouble of a view.
+// status answers GET /v1/status, perhaps with find, trouble and brief of a query.
 func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
@@ -35,9 +36,21 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	if all.With(ParseQuery(r.URL.Query()).Selects).WriteJSON(w) != nil {
+	q := ParseQuery(r.URL.Query())
+	if all = all.With(q.Selects); q.Brief {
+		all = all.With(dropChecksWithoutVotes)
+	}
+	if all.WriteJSON(w) != nil {
 		panic(http.ErrAbortHandler) // the only way to tell the client that the answer is not complete
 	}
+}
+
+func dropChecksWithoutVotes(s *status.ServiceStatus) bool {
+	s.Servers = slices.Clone(s.Servers)
+	for i, srv := range s.Servers {
+		s.Servers[i].Checks = slices.DeleteFunc(slices.Clone(srv.Checks), func(c status.CheckStatus) bool { return c.Votes == nil })
+	}
+	return true
 }
 
 // View returns what the dashboard and luavs top show.
@@ -64,7 +77,7 @@ func (s *Server) view(w http.ResponseWriter, r *http.Request) {
 func ParseQuery(v url.Values) outlook.Query {
 	return outlook.Query{
 		Find: v.Get("find"), Trouble: v.Get("trouble") == "true", Sort: v.Get("sort"), Service: v.Get("service"),
-		Limit: min(cmp.Or(number(v, "limit"), 100), maxRows), Events: number(v, "events"),
+		Limit: min(cmp.Or(number(v, "limit"), 100), maxRows), Events: number(v, "events"), Brief: v.Get("brief") == "true",
 	}
 }
 
@@ -76,7 +89,7 @@ func number(v url.Values, name string) int {
 func queryText(q outlook.Query) string {
 	return url.Values{
 		"find": {q.Find}, "trouble": {fmt.Sprint(q.Trouble)}, "sort": {q.Sort}, "service": {q.Service},
-		"limit": {fmt.Sprint(q.Limit)}, "events": {fmt.Sprint(q.Events)},
+		"limit": {fmt.Sprint(q.Limit)}, "events": {fmt.Sprint(q.Events)}, "brief": {fmt.Sprint(q.Brief)},
 	}.Encode()
 }
 

@@ -40,6 +40,7 @@ type Journal struct {
 	outages  map[string][]Outage
 	pruned   time.Time
 
+	now      time.Time // of the present call
 	seed     maphash.Seed
 	opened   time.Time           // when the window began
 	open     map[cause]*Entry    // of the window
@@ -81,6 +82,7 @@ func (e *Entry) key() string { return strconv.FormatUint(e.ID, 10) }
 func (j *Journal) Add(policy string, to Subject, kind Kind, reason, by string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.now = time.Now()
 	e := j.add(policy, to, cause{kind, checks.Printable(reason, maxReason), by})
 	if leadsToChange(kind) && !slices.Contains(j.awaiting[to.Service], e) {
 		j.awaiting[to.Service] = append(j.awaiting[to.Service], e)
@@ -97,6 +99,7 @@ func leadsToChange(k Kind) bool {
 func (j *Journal) Did(policy string, service Subject, did string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.now = time.Now()
 	causes := slices.DeleteFunc(j.awaiting[service.Service], j.isPast)
 	delete(j.awaiting, service.Service)
 	if len(causes) == 0 {
@@ -113,12 +116,12 @@ func (j *Journal) Did(policy string, service Subject, did string) {
 // isPast reports whether an entry takes nothing in any more.
 func (j *Journal) isPast(e *Entry) bool {
 	_, kept := slices.BinarySearchFunc(j.entries, e.ID, func(e *Entry, id uint64) int { return cmp.Compare(e.ID, id) })
-	return !kept || time.Since(e.At) > window+time.Second
+	return !kept || j.now.Sub(e.At) > window+time.Second
 }
 
 // add returns the entry that has the subject now. The entries of each subject stay in their order.
 func (j *Journal) add(policy string, to Subject, c cause) *Entry {
-	if time.Since(j.opened) > window {
+	if j.now.Sub(j.opened) > window {
 		j.beginWindow()
 	}
 	if j.open[c] == nil && len(j.open) >= maxReasons && c.by == "" && c.reason != "" {
@@ -126,7 +129,7 @@ func (j *Journal) add(policy string, to Subject, c cause) *Entry {
 	}
 	e, identity := j.open[c], maphash.Comparable(j.seed, cmp.Or(to, Subject{Name: policy}))
 	if e == nil || j.latest[identity] >= e.ID || j.isPast(e) {
-		e = &Entry{ID: j.revision + 1, At: time.Now(), Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}
+		e = &Entry{ID: j.revision + 1, At: j.now, Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}
 		j.open[c] = e
 		j.append(e)
 	}
@@ -140,7 +143,7 @@ func (j *Journal) add(policy string, to Subject, c cause) *Entry {
 func (j *Journal) beginWindow() {
 	before := j.awaiting
 	j.seed = maphash.MakeSeed()
-	j.opened, j.open, j.latest, j.awaiting = time.Now(), map[cause]*Entry{}, map[uint64]uint64{}, map[string][]*Entry{}
+	j.opened, j.open, j.latest, j.awaiting = j.now, map[cause]*Entry{}, map[uint64]uint64{}, map[string][]*Entry{}
 	for service, entries := range before {
 		if entries = slices.DeleteFunc(entries, j.isPast); len(entries) > 0 {
 			j.awaiting[service] = entries
@@ -153,7 +156,7 @@ func (j *Journal) beginWindow() {
 func (j *Journal) Tidy() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if time.Since(j.opened) > window {
+	if j.now = time.Now(); j.now.Sub(j.opened) > window {
 		j.beginWindow()
 		j.opened = time.Time{} // the next entry begins one
 	}

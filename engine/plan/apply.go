@@ -31,6 +31,10 @@ func (r *ApplyResult) Apply(k Kernel, steps []Step) {
 	if errs == nil {
 		errs = make([]error, len(steps))
 	}
+	if r.Steps == nil {
+		r.Steps, r.Errs = slices.Clip(steps), errs
+		return
+	}
 	r.Steps, r.Errs = append(r.Steps, steps...), append(r.Errs, errs...)
 }
 

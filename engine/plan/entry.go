@@ -85,7 +85,7 @@ func Has(members []ipvs.Destination, addr netip.AddrPort) bool {
 
 // Union returns sorted members, and those of others whose addresses they do not have.
 func Union(members, others []ipvs.Destination) []ipvs.Destination {
-	all := slices.Clone(members)
+	all := append(make([]ipvs.Destination, 0, max(len(members), len(others))), members...)
 	for _, d := range others {
 		if !Has(members, d.Addr) {
 			all = append(all, d)

@@ -13,7 +13,7 @@ import (
 // afterwards always has some. Services that are not desired are deleted: pass only those that you own.
 // Within each group, steps are sorted by service and address.
 func Plan(actual, desired ipvs.Table) []Step {
-	var p planner
+	p := planner{add: slices.Grow([]Step(nil), max(0, size(desired)-size(actual)))}
 	present := ByKey(actual)
 	isDesired := make(map[ipvs.ServiceKey]bool, len(desired))
 	for i := range desired {
@@ -26,6 +26,14 @@ func Plan(actual, desired ipvs.Table) []Step {
 		}
 	}
 	return p.steps()
+}
+
+// size returns the number of services and destinations.
+func size(t ipvs.Table) (n int) {
+	for i := range t {
+		n += 1 + len(t[i].Destinations)
+	}
+	return n
 }
 
 // ByKey returns the entries of a table by key.
@@ -42,9 +50,9 @@ type planner struct{ add, set, raise, lower, del []Step }
 
 func (p *planner) steps() []Step {
 	for _, group := range [][]Step{p.add, p.set, p.raise, p.lower, p.del} {
-		slices.SortStableFunc(group, compareSteps)
+		slices.SortFunc(group, compareSteps)
 	}
-	return slices.Concat(p.add, p.set, p.raise, p.lower, p.del)
+	return append(p.add, slices.Concat(p.set, p.raise, p.lower, p.del)...)
 }
 
 // service plans one service; actual is nil if the kernel does not have it.

@@ -56,7 +56,10 @@ func (q *Queue) Schedule(t Timer, at time.Time) {
 		q.Remove(t)
 		return
 	}
-	s := slot{Monotonic(at, time.Now()), t}
+	s := slot{at, t}
+	if at == at.Round(0) { // on some virtual machines, each look at the clock is a system call
+		s.at = Monotonic(at, time.Now())
+	}
 	if !t.Index().Taken() {
 		q.slots = append(q.slots, s)
 		*t.Index() = Place(len(q.slots))

@@ -11,12 +11,13 @@ import (
 // checks everything at once nor anything late.
 const firstWindow = 2 * time.Second
 
-// Checks with the same interval start together, in steps of stepLongest, or of a part of the interval
+// Checks with the same interval start together, in steps of usualStep, or of a part of the interval
 // if that is less. This costs less, because the process wakes less often, and no check starts later for
 // it. Such a step is too short to matter for an even spread.
 const (
-	stepLongest = 20 * time.Millisecond
-	stepPart    = 50
+	usualStep = 20 * time.Millisecond
+	stepPart  = 50
+	maxSteps  = 250 // in an interval of up to a minute: longer ones have longer steps
 )
 
 // NextAfter returns the next time of a schedule after a run that was due at a time. No time of day comes
@@ -78,7 +79,7 @@ func (r Runs) Third(last, now time.Time) time.Time {
 
 // onStep returns the last step before t. Times that are whole intervals later are on steps as well.
 func onStep(t time.Time, interval time.Duration) time.Time {
-	step := max(1, min(stepLongest, interval/stepPart))
+	step := max(1, min(usualStep, interval/stepPart), min(interval, time.Minute)/maxSteps)
 	return t.Add(-time.Duration(t.UnixNano() % int64(step)))
 }
 

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -47,10 +50,11 @@ func create(path string, c content) (*file, error) {
 	err := recoverFault(func() (err error) {
 		// The list of free pages is saved in the file. Otherwise bbolt would look for them in a
 		// goroutine of its own, whose panic on a damaged file would end the process.
-		f.db, err = bolt.Open(fresh, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, Timeout: lockTimeout})
+		f.db, err = bolt.Open(fresh, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, Timeout: lockTimeout, InitialMmapSize: maxFile})
 		if err != nil {
 			return err
 		}
+		f.db.AllocSize = 64 << 10 // the file grows in small steps, and is never mapped again: that copies all changes
 		return f.db.Update(func(tx *bolt.Tx) error { return fill(tx, c) })
 	})
 	if err == nil {
@@ -76,16 +80,20 @@ func fill(tx *bolt.Tx, c content) error {
 			return err
 		}
 	}
-	for e, text := range c {
-		if err := tx.Bucket([]byte(e.bucket)).Put([]byte(e.key), text); err != nil {
+	for _, e := range slices.SortedFunc(maps.Keys(c), entry.compare) {
+		if err := tx.Bucket([]byte(e.bucket)).Put([]byte(e.key), c[e]); err != nil {
 			return err
 		}
 	}
 	return tx.Bucket([]byte(meta)).Put([]byte("format"), []byte(format))
 }
 
+// compare is the order in which bbolt takes keys fastest: any other takes quadratic time.
+func (e entry) compare(o entry) int { return strings.Compare(e.key, o.key) }
+
 // update writes the changed entries of c.
 func (f *file) update(c content, changed []entry) error {
+	slices.SortFunc(changed, entry.compare)
 	err := recoverFault(func() error {
 		return f.db.Update(func(tx *bolt.Tx) error {
 			for _, e := range changed {

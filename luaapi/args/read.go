@@ -12,7 +12,7 @@ import (
 )
 
 // typicalFields is how many fields are read from most tables.
-const typicalFields = 12
+const typicalFields = 16
 
 // Value returns the value of a field, which is Lua's nil if it is missing.
 func (f *Fields) Value(name string) lua.LValue {

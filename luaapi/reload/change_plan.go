@@ -22,7 +22,7 @@ type changePlan struct {
 // resolve removes the changes that cannot be made from next, and records the reason. The
 // active configurations of these files stay.
 func (c *changePlan) resolve() {
-	for c.rejectConflicts() || c.rejectVIPConflicts() || c.rejectSecondShare() || c.blockOrphaning() || c.blockOrphanedVIPs() {
+	for len(c.next) > 0 && (c.rejectConflicts() || c.rejectVIPConflicts() || c.rejectSecondShare() || c.blockOrphaning() || c.blockOrphanedVIPs()) {
 	}
 }
 

@@ -21,6 +21,9 @@ func (t *Tuner) Run(ctx context.Context) {
 	running.Wait()
 }
 
+// Busy gives the process all processors at once, so that long work holds up nothing else.
+func (t *Tuner) Busy() { t.processors.useAll() }
+
 // Loading prepares the process for a load of policies: it gets all processors at
 // once, and more garbage may gather until the caller calls done.
 func (t *Tuner) Loading() (done func()) {
