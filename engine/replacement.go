@@ -24,7 +24,7 @@ func (l *loop) awaitReplacement(s *service, members []ipvs.Destination, quorum m
 	}
 	healthy := plan.Exclude(s.members, s.isDown)
 	s.kept = plan.RemovedFrom(healthy, members)
-	s.kept = slices.DeleteFunc(s.kept, func(d ipvs.Destination) bool { return s.serverOrRemoved(d.Addr) == nil })
+	s.kept = slices.DeleteFunc(s.kept, func(d ipvs.Destination) bool { return s.serverOrRemoved(d.Addr) == nil && !s.isLeftOver(d) })
 	if len(s.kept) == 0 {
 		return false
 	}
@@ -41,13 +41,19 @@ func (l *loop) awaitReplacement(s *service, members []ipvs.Destination, quorum m
 // knowsServers reports whether each server has been checked. After a replacement it also takes a decision
 // for the new servers, none of which is on its way up.
 func (s *service) knowsServers() bool {
+	rising := slices.ContainsFunc(s.servers, (*server.Server).IsRising)
 	switch {
 	case !s.hasResults():
 		return false
-	case len(s.removedEarly) == 0:
+	case len(s.removedEarly) == 0 && !(slices.ContainsFunc(s.initialMembers, s.isLeftOver) && rising):
 		return true
 	}
-	return !s.needsDecision && !slices.ContainsFunc(s.servers, (*server.Server).IsRising)
+	return !s.needsDecision && !rising
+}
+
+// isLeftOver reports whether a destination was in rotation at the start, and is not among the servers.
+func (s *service) isLeftOver(d ipvs.Destination) bool {
+	return d.Weight > 0 && plan.Has(s.initialMembers, d.Addr) && s.server(d.Addr) == nil && !s.isSorryPage(d.Addr)
 }
 
 // selectsUp reports whether members have a server in rotation that is up.
