@@ -66,6 +66,10 @@ func (m *Mistakes) sorted() *Mistakes {
 	slices.SortStableFunc(m.List, func(a, b Mistake) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})
-	m.List = slices.Compact(m.List)
+	seen := map[Mistake]bool{}
+	m.List = slices.DeleteFunc(m.List, func(mistake Mistake) (again bool) {
+		again, seen[mistake] = seen[mistake], true
+		return again
+	})
 	return m
 }
