@@ -48,8 +48,8 @@
 // # The order of a cycle
 //
 // The kernel is read first, so that no decision uses old facts. Servers are added and removed
-// before a decision, so that it knows all of them; so are the orders of other directors followed.
-// Events are sent before a decision, so that a
+// before a decision, so that it knows all of them. The orders of other directors come next, so that a
+// server that they have drained is never put in. Events are sent before a decision, so that a
 // handler learns of the cause before the effect. State is saved before the kernel is changed, so
 // that there is always saved state for the services we own. A new service waits until that is on
 // disk; the others do not.

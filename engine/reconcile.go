@@ -75,27 +75,25 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 	changes, refusals := r.Log(l.log, l.paths.ResyncInterval, l.noteRejection)
 	l.counted.Changes += changes
 	l.counted.Refusals += refusals
-	accepted := map[ipvs.ServiceKey][]plan.Step{}
+	accepted := map[ipvs.ServiceKey][]int{} // places in r.Steps, because a step is large
 	for i, step := range r.Steps {
 		key := step.Service.ServiceKey
 		switch {
 		case r.Errs[i] != nil && plan.IsInconclusive(r.Errs[i]):
 			l.services.find(key).uncertain = true
-		case r.Errs[i] == nil && (accepted[key] == nil || &accepted[key][len(accepted[key])-1] == &r.Steps[i-1]):
-			accepted[key] = r.Steps[i-len(accepted[key]) : i+1 : i+1] // steps are large, and those of a service mostly adjacent
 		case r.Errs[i] == nil:
-			accepted[key] = append(accepted[key], step)
+			accepted[key] = append(accepted[key], i)
 		}
 	}
 	for key := range r.Deferred {
 		l.services.find(key).kernelError += "; servers to be removed stay in rotation until the kernel accepts it"
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
-		l.events.noteSteps(l.services.find(key), accepted[key])
+		l.events.noteSteps(l.services.find(key), r.StepsAt(accepted[key]))
 	}
 	for _, key := range l.services.order {
-		if steps := accepted[key]; steps != nil && l.events.isObserved(model.EventChange, key) {
-			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: plan.StepLines(steps)})
+		if places := accepted[key]; places != nil && l.events.isObserved(model.EventChange, key) {
+			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: plan.StepLines(r.StepsAt(places))})
 		}
 	}
 }

@@ -38,6 +38,17 @@ func (r *ApplyResult) Apply(k Kernel, steps []Step) {
 	r.Steps, r.Errs = append(r.Steps, steps...), append(r.Errs, errs...)
 }
 
+// StepsAt returns the steps at some places, which are ascending and at least one. They must not be changed.
+func (r ApplyResult) StepsAt(places []int) (steps []Step) {
+	if adjacent := r.Steps[places[0] : places[len(places)-1]+1]; len(adjacent) == len(places) {
+		return adjacent
+	}
+	for _, i := range places {
+		steps = append(steps, r.Steps[i])
+	}
+	return steps
+}
+
 // Log logs accepted and rejected steps, and returns how many there were. Of each service it logs only
 // the first rejection, because others mostly follow from it, and only if isNews returns true for it.
 func (r ApplyResult) Log(log *slog.Logger, again time.Duration, isNews func(Step, error) bool) (accepted, rejected uint64) {

@@ -32,7 +32,7 @@ type director struct {
 	Abstains  bool   `json:"abstains,omitempty"`
 
 	// Greets is the revision at which the last director joined that it has seen. When etcd comes back, it
-	// revives all leases with their old votes; only a director that greets us is known to be there.
+	// revives all leases with their old votes; only a director that has seen this one join is known to run.
 	Greets int64 `json:"greets"`
 
 	joined int64

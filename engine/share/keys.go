@@ -35,7 +35,7 @@ func (g *Group) restart(all []etcd.Entry, revision int64) (err error) {
 	return err
 }
 
-// follow applies changes to the copy. It applies none if somebody empties etcd: that is not an order to
+// follow applies changes to the copy. It applies none if etcd is emptied: that is not an order to
 // resume all servers.
 func (g *Group) follow(changes []etcd.Entry) (err error) {
 	g.locked(func() {

@@ -14,12 +14,12 @@ const (
 	Untested Reach = iota // the target is down, or its check says nothing about the network
 	Replies
 	Silent
-	Lost // so long silent that this director alone would take it out, and the others say up
+	Lost // silent until its check went down, while the others say up
 )
 
 const (
 	silentHosts = 3           // fewer are a coincidence
-	calmAfter   = time.Minute // then the targets that are still silent count as its honest opinion
+	calmAfter   = time.Minute // then it votes on the targets that are still silent
 )
 
 // silence tells whether the director should doubt its own network.

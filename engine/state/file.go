@@ -54,7 +54,7 @@ func create(path string, c content) (*file, error) {
 		if err != nil {
 			return err
 		}
-		f.db.AllocSize = 64 << 10 // the file grows in small steps, and is never mapped again: that copies all changes
+		f.db.AllocSize = 64 << 10 // the map is large, because each new one copies all changes; the file stays small
 		return f.db.Update(func(tx *bolt.Tx) error { return fill(tx, c) })
 	})
 	if err == nil {

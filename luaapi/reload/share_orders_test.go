@@ -213,3 +213,13 @@ func TestShareCountsTheRunsOfARemedyByAnotherClock(t *testing.T) {
 		s.wantDeeds(30*time.Minute, ". ran")
 	})
 }
+
+func TestALoneDirectorLeadsUntilItShares(t *testing.T) {
+	policy := sharedWeb + `leader.run("dns", did)`
+	onSite(t, 2, "--"+policy, func(s *site) {
+		s.wantDeeds(time.Minute, ". 0, . 0")
+		s.lb[0].load(policy)
+		s.lb[1].load(policy)
+		s.wantDeeds(time.Minute, ". [1-9][0-9]*")
+	})
+}
