@@ -41,6 +41,7 @@ func (s *sharingSite) breakEverything() {
 		s.t.Error("the frozen director still leads")
 	}
 
+	d = s.lb[len(s.lb)-2] // of ten, it checks a single server
 	d.cut("inner")
 	s.survive("cut off from the servers", 15*time.Second, byTheRules, func() { d.says("not fit", "fit"); d.says(d.name+" abstains", "status"); d.mend("inner") })
 

@@ -178,7 +178,9 @@ func (m *Monitor) nextVote(r checks.Result) *share.Vote {
 func (m *Monitor) cast() {
 	v, reach := m.voting, share.Untested
 	switch {
-	case v.resting || m.State() != health.StateUp:
+	case m.State() != health.StateUp:
+	case v.resting:
+		reach = share.Resting
 	case !v.silent:
 		reach = share.Replies
 	case v.decided && (m.health.State == health.StateDown || m.resultIgnored):

@@ -28,6 +28,7 @@ type poll struct {
 	spec    *Spec
 	roster  roster
 	own     int      // the place of this director; -1: it does not vote
+	doubts  bool     // see [silence]
 	ballots []ballot // by place
 
 	observers []int // of the selected target
@@ -35,7 +36,7 @@ type poll struct {
 }
 
 func (g *Group) poll(bucket int) *poll {
-	p := &poll{spec: g.spec, roster: g.roster, own: -1, ballots: make([]ballot, len(g.roster))}
+	p := &poll{spec: g.spec, roster: g.roster, own: -1, doubts: g.doubts, ballots: make([]ballot, len(g.roster))}
 	for i, o := range g.roster {
 		if o.heard {
 			p.ballots[i] = g.ballotOf(o.name, bucket)
@@ -113,7 +114,7 @@ func (p *poll) verdict(state health.State) Verdict {
 	slices.SortStableFunc(agree, func(a, b *Vote) int {
 		return cmp.Or(cmp.Compare(a.Advice.Kind, b.Advice.Kind), cmp.Compare(a.Advice.Value, b.Advice.Value), cmp.Compare(a.Cause, b.Cause))
 	})
-	v.Vote, v.Spared = agree[(len(agree)-1)/2], !v.Observer && p.own >= 0
+	v.Vote, v.Spared = agree[(len(agree)-1)/2], !v.Observer && p.own >= 0 && !p.doubts
 	return v
 }
 

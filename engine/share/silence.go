@@ -11,7 +11,8 @@ type Reach uint8
 
 // The kinds of reach.
 const (
-	Untested Reach = iota // the target is down, or its check says nothing about the network
+	Untested Reach = iota // the target is not up
+	Resting               // other directors check it
 	Replies
 	Silent
 	Lost // silent until its check went down, while the others say up
@@ -26,6 +27,7 @@ const (
 type silence struct {
 	counts   [Lost + 1]int
 	hosts    map[netip.Addr]int // targets that are silent or lost
+	doubts   bool               // most of its share is silent, which may be one server: so it checks all
 	abstains bool
 	doubted  time.Time // when most were last silent
 }
@@ -47,7 +49,9 @@ func (s *silence) move(host netip.Addr, from, to Reach) {
 }
 
 // isCutOff reports whether the others reach most of the targets, and this director does not.
-func (s *silence) isCutOff() bool { return s.counts[Lost] > s.counts[Replies]+s.counts[Silent] }
+func (s *silence) isCutOff() bool {
+	return s.counts[Lost] > s.counts[Resting]+s.counts[Replies]+s.counts[Silent]
+}
 
 // IsCutOff reports whether this director has lost most servers that the others reach. A nil Group has not.
 func (g *Group) IsCutOff() (cut bool) {
@@ -60,11 +64,14 @@ func (g *Group) IsCutOff() (cut bool) {
 // judgeSilence begins or ends the abstention. If the servers are really gone, all directors abstain, and
 // each takes them out by its own checks. They are then no longer up, which ends it.
 func (g *Group) judgeSilence() {
-	silent, was := g.counts[Silent]+g.counts[Lost], g.abstains
-	if len(g.hosts) >= silentHosts && silent > g.counts[Replies] {
-		g.abstains, g.doubted = true, time.Now()
+	silent, was, doubted := g.counts[Silent]+g.counts[Lost], g.abstains, g.doubts
+	if silent > g.counts[Replies] {
+		g.doubts, g.abstains, g.doubted = true, was || len(g.hosts) >= silentHosts, time.Now()
 	} else if silent == 0 || time.Since(g.doubted) > calmAfter {
-		g.abstains = false
+		g.doubts, g.abstains = false, false
+	}
+	if g.doubts != doubted {
+		g.recountAll()
 	}
 	switch {
 	case g.abstains && !was:

@@ -137,3 +137,27 @@ func TestShareIsDeclaredOnceAndCanEnd(t *testing.T) {
 		s.wantProbes(4 * 6)
 	})
 }
+
+// Here most directors check only one or two servers.
+func TestShareADirectorDoesNotJudgeItsNetworkByASmallShare(t *testing.T) {
+	onSite(t, 10, sharedWeb, func(s *site) {
+		for _, d := range s.lb {
+			if d.set.options.Group.Status().Checked == 0 {
+				continue
+			}
+			for _, lost := range []string{"[12]", "[34]", "[56]"} {
+				s.answer(d.name+":"+lost, "timeout")
+				s.only(5*time.Second, allSix)
+				d.says("CutOff:false")
+				s.answer("*", "")
+				s.only(5*time.Second, allSix)
+			}
+			s.answer(d.name+":*", "timeout")
+			s.only(10*time.Second, allSix)
+			d.says("Abstains:true CutOff:true")
+			s.answer("*", "")
+			s.only(10*time.Second, allSix)
+		}
+		s.wantProbes(3 * 6)
+	})
+}
