@@ -10,6 +10,7 @@ import (
 
 // maxInitialised limits how much the initialisation of the project's packages may allocate, in bytes. It
 // delays every command, so large tables and regular expressions are created when they are first used.
+// Package fmt is not for initialisation: under the race detector it allocates a random amount.
 const maxInitialised = 12_000
 
 func TestInitialisationAllocatesLittle(t *testing.T) {

@@ -3,7 +3,7 @@ package share
 import (
 	"crypto/rand"
 	"encoding/json"
-	"fmt"
+	"errors"
 	"slices"
 	"strings"
 
@@ -12,7 +12,7 @@ import (
 
 const idKey = "id"
 
-var errRemoved = fmt.Errorf("its keys were deleted, or %w", etcd.ErrExpired)
+var errRemoved = errors.New("its keys were deleted, or the lease has expired")
 
 // restart replaces the copy with all keys at a revision.
 func (g *Group) restart(all []etcd.Entry, revision int64) (err error) {

@@ -79,7 +79,7 @@ func (s *session) holdLease(declared context.Context) error {
 			}
 			store.Close()
 		}
-		if expiry == nil || errors.Is(err, etcd.ErrExpired) || !pause(ctx, 2*firstRetry) {
+		if expiry == nil || errors.Is(err, etcd.ErrExpired) || errors.Is(err, errRemoved) || !pause(ctx, 2*firstRetry) {
 			return err
 		}
 	}

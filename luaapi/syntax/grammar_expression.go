@@ -1,10 +1,13 @@
 package syntax
 
-// binaryOperators are the operators between two values. Their priorities do not matter here:
+// isBinaryOperator reports whether a token stands between two values. Priorities do not matter here:
 // any order of operators is valid.
-var binaryOperators = map[string]bool{
-	"or": true, "and": true, "<": true, ">": true, "<=": true, ">=": true, "~=": true, "==": true,
-	"..": true, "+": true, "-": true, "*": true, "/": true, "%": true, "^": true,
+func isBinaryOperator(text string) bool {
+	switch text {
+	case "or", "and", "<", ">", "<=", ">=", "~=", "==", "..", "+", "-", "*", "/", "%", "^":
+		return true
+	}
+	return false
 }
 
 func (c *checker) exprs() {
@@ -26,7 +29,7 @@ func (c *checker) expr() []*table {
 		for c.accept("not") || c.accept("-") || c.accept("#") {
 		}
 		tables = append(tables, c.simpleExpr()...)
-		if c.failing || !binaryOperators[c.token().text] {
+		if c.failing || !isBinaryOperator(c.token().text) {
 			return tables
 		}
 		c.next()

@@ -50,7 +50,7 @@ func (s *scanner) next() bool {
 	case isLetter(c):
 		s.word()
 		k := nameToken
-		if keywords[s.src[from:s.pos]] {
+		if isKeyword(s.src[from:s.pos]) {
 			k = keywordToken
 		}
 		s.add(k, s.src[from:s.pos], line, col)

@@ -72,7 +72,7 @@ func (s *scanner) addReplacement(text string, col int) {
 	switch {
 	case text == "":
 		s.guessed = true
-	case keywords[text]:
+	case isKeyword(text):
 		s.add(keywordToken, text, s.line, col)
 	default:
 		s.add(operatorToken, text, s.line, col)

@@ -42,9 +42,11 @@ func (t token) quoted() string {
 	return "`" + t.text + "`"
 }
 
-var keywords = map[string]bool{
-	"and": true, "break": true, "do": true, "else": true, "elseif": true, "end": true, "false": true,
-	"for": true, "function": true, "goto": true, "if": true, "in": true, "local": true, "nil": true,
-	"not": true, "or": true, "repeat": true, "return": true, "then": true, "true": true, "until": true,
-	"while": true,
+func isKeyword(text string) bool {
+	switch text {
+	case "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "goto", "if", "in", "local", "nil",
+		"not", "or", "repeat", "return", "then", "true", "until", "while":
+		return true
+	}
+	return false
 }
