@@ -3,8 +3,10 @@ package engine
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"math"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -90,11 +92,25 @@ func (o orderSlot) write(to func(share.Key, []byte, time.Duration), order shared
 func (l *loop) followOrders() {
 	for again := l.group != nil; again; l.updateMembership() {
 		for s := range l.changed {
-			for o := range l.orderSlots(s) {
-				o.follow()
-			}
+			l.followOrdersOf(s)
 		}
 		again = len(l.membershipStale) > 0
+	}
+}
+
+// followOrdersOf reports each order once that this director cannot follow, because its policy differs.
+func (l *loop) followOrdersOf(s *service) {
+	reported := s.unfitOrders
+	s.unfitOrders = nil
+	for o := range l.orderSlots(s) {
+		err := o.follow()
+		if err == nil {
+			continue
+		}
+		if s.unfitOrders = append(s.unfitOrders, err.Error()); !slices.Contains(reported, err.Error()) {
+			l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
+			l.events.note(s, journal.Failed, "order of another director: "+err.Error())
+		}
 	}
 }
 
@@ -120,7 +136,7 @@ func (l *loop) orderSlots(s *service) map[orderSlot]bool {
 	return all
 }
 
-func (o orderSlot) follow() {
+func (o orderSlot) follow() error {
 	records := o.group.Orders
 	shared, at, known := o.shared()
 	switch local := o.local(at); {
@@ -128,12 +144,20 @@ func (o orderSlot) follow() {
 		o.write(records.Offer, o.local(time.Now()))
 	case !known:
 	case shared.Do == "" || o.fits(shared):
-		if records.SetInUse(o.key(), shared.Do != ""); !local.isLike(shared) && o.apply(shared, at) == nil {
-			o.note(local, shared)
+		if records.SetInUse(o.key(), shared.Do != ""); local.isLike(shared) {
+			return nil
 		}
+		if err := o.apply(shared, at); err != nil {
+			return err
+		}
+		o.note(local, shared)
 	case records.SetInUse(o.key(), false):
 		o.write(records.Offer, sharedOrder{Do: orderEnded})
+	case shared.Do == "weight" && !o.s.removing && o.s.server(o.addr) != nil:
+		return fmt.Errorf("server %v: weight %d replaces a declared weight of %d, which is %d here",
+			o.addr, shared.Weight, shared.Declared, o.s.server(o.addr).Declared().Destination.Weight)
 	}
+	return nil
 }
 
 // shared returns the order of all directors, and when it was given.

@@ -104,6 +104,20 @@ func TestShareTakesOverEarlierOrdersAndEndsThemWithTheLastServer(t *testing.T) {
 	})
 }
 
+func TestShareTellsOfOrdersThatDoNotFit(t *testing.T) {
+	onSite(t, 2, sharedWeb, func(s *site) {
+		s.lb[1].load(strings.NewReplacer("  check", `forward = "dr", check`, `"10.1.0.2:80"`, `"10.1.0.2:80" { weight = 3 }`).Replace(sharedWeb))
+		s.lb[0].load(strings.Replace(sharedWeb, "  check", `forward = "nat", check`, 1) + `on("reload", function() web:add "10.1.0.7:81" end)`)
+		s.lb[0].order("weight", 2, 5)
+		s.after(time.Minute, "1 2=3 3 4 5 6", 1)
+		s.lb[1].says("weight 5 replaces a declared weight of 1, which is 3 here")
+		s.lb[1].says("10.1.0.7:81")
+		s.wantNoWrites()
+		s.lb[1].load(strings.Replace(sharedWeb, "  check", `forward = "nat", check`, 1))
+		s.after(time.Minute, "1 2=5 3 4 5 6 7")
+	})
+}
+
 // wantDeeds returns the director of the first deed.
 func (s *site) wantDeeds(within time.Duration, pattern string) *director {
 	s.Helper()
