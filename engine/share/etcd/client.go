@@ -53,7 +53,7 @@ func Dial(ctx context.Context, config Config) (*Client, error) {
 			case <-ctx.Done():
 			}
 			c := &Client{config: config, endpoint: endpoint}
-			if errs[i] = c.failure("connect", c.connect(ctx)); errs[i] == nil && first.CompareAndSwap(nil, c) {
+			if errs[i] = c.withAdvice(c.failure("connect", c.connect(ctx))); errs[i] == nil && first.CompareAndSwap(nil, c) {
 				stop()
 			} else if c.conn != nil {
 				c.Close()

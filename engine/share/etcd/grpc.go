@@ -23,8 +23,9 @@ func (r *refusal) Error() string { return r.text }
 
 // Status codes of gRPC.
 const (
-	codeNotFound        = "5"
-	codeUnauthenticated = "16"
+	codeNotFound         = "5"
+	codePermissionDenied = "7"
+	codeUnauthenticated  = "16"
 )
 
 func hasCode(err error, code string) bool {

@@ -128,10 +128,14 @@ func TestTheRoleOfTheManualIsEnough(t *testing.T) {
 
 	untrusting := as("luavs", "", "", "/luavs/")
 	untrusting.TLS.RootCAs = nil
+	plain := Etcd(t, "http", "")
 	for want, c := range map[string]share.Connection{
-		"permission denied":           as("luavs", "", "", "/other/"),
-		"invalid user ID or password": as("other", "maria", "wrong", "/luavs/"),
-		"unknown authority":           untrusting,
+		"write https://":                    {Endpoints: []string{strings.Replace(url, "https", "http", 1)}, Prefix: "/"},
+		"whether etcd has TLS":              {Endpoints: []string{strings.Replace(plain, "http", "https", 1)}, Prefix: "/"},
+		"etcdctl auth enable":               {Endpoints: []string{plain}, User: "maria", Password: "s3cret", Prefix: "/"},
+		"read and write the prefix /other/": as("luavs", "", "", "/other/"),
+		"invalid user ID or password":       as("other", "maria", "wrong", "/luavs/"),
+		"unknown authority":                 untrusting,
 	} {
 		if _, err := share.DialEtcd(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
