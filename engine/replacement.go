@@ -42,13 +42,11 @@ func (l *loop) awaitReplacement(s *service, members []ipvs.Destination, quorum m
 // for the new servers, none of which is on its way up.
 func (s *service) knowsServers() bool {
 	rising := slices.ContainsFunc(s.servers, (*server.Server).IsRising)
-	switch {
-	case !s.hasResults():
-		return false
-	case len(s.removedEarly) == 0 && !(slices.ContainsFunc(s.initialMembers, s.isLeftOver) && rising):
-		return true
+	replaced := len(s.removedEarly) > 0 || rising && slices.ContainsFunc(s.initialMembers, s.isLeftOver)
+	if replaced {
+		return s.hasResults() && !s.needsDecision && !rising
 	}
-	return !s.needsDecision && !rising
+	return s.hasResults()
 }
 
 // isLeftOver reports whether a destination was in rotation at the start, and is not among the servers.

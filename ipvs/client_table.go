@@ -66,8 +66,11 @@ func (c *Client) readAtOnce(key ServiceKey) (e Entry, ok bool) {
 	closeMessage(c.request, second)
 	list := c.destinationBuffer[:0]
 	err := c.exchange(c.request, c.seq-1, c.seq, func(m message) error {
-		if m.ends() || m.flags&flagInterrupt != 0 {
-			if errno, err := m.errno(); err != nil || errno != 0 || m.flags&flagInterrupt != 0 {
+		if m.flags&flagInterrupt != 0 {
+			return errInterrupted
+		}
+		if m.ends() {
+			if errno, err := m.errno(); err != nil || errno != 0 {
 				return errInterrupted
 			}
 			return nil

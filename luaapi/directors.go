@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine"
+	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
 	"luavs/luaapi/failover"
@@ -58,9 +59,7 @@ func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
 func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
 	rt.vm.Hold(f, f)
 	return func(ctx context.Context) (fit bool, why string, err error) {
-		limited, cancel := context.WithTimeout(ctx, fitTimeout)
-		defer cancel()
-		err = rt.call(limited, f, func(*lua.LState) []lua.LValue { return nil }, func(_ *lua.LState, results []lua.LValue) error {
+		err = rt.callWithin(ctx, fitTimeout, name, f, func(*lua.LState) []lua.LValue { return nil }, func(_ *lua.LState, results []lua.LValue) error {
 			if len(results) == 0 || results[0].Type() == lua.LTNumber { // 0 would count as true
 				return errors.New("want true or false, as in return #web:up() > 0")
 			}
@@ -69,14 +68,36 @@ func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (
 			}
 			return nil
 		})
-		if limited.Err() != nil && ctx.Err() == nil {
-			err = fmt.Errorf("no answer within %v", fitTimeout)
-		}
-		if !rt.Handle.Over() {
-			rt.logEnd(func() string { return name }, err)
-		}
 		return fit, why, err
 	}
+}
+
+// askRule returns a function of the policy as [share.Spec.Rule].
+func (rt *runtime) askRule(f *lua.LFunction) func(context.Context, []share.Opinion) (engine.State, error) {
+	rt.vm.Hold(f, f)
+	return func(ctx context.Context, votes []share.Opinion) (state engine.State, err error) {
+		arguments := func(L *lua.LState) []lua.LValue { return []lua.LValue{sharing.VoteList(L, votes)} }
+		err = rt.callWithin(ctx, sharing.RuleTimeout, "rule of share", f, arguments, func(_ *lua.LState, results []lua.LValue) (err error) {
+			state, err = sharing.Verdict(results)
+			return err
+		})
+		return state, err
+	}
+}
+
+// callWithin is call with a time limit. It notes the outcome under a name, unless the policy was replaced.
+func (rt *runtime) callWithin(ctx context.Context, limit time.Duration, name string, f *lua.LFunction,
+	arguments func(*lua.LState) []lua.LValue, read func(*lua.LState, []lua.LValue) error) error {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := rt.call(limited, f, arguments, read)
+	if limited.Err() != nil && ctx.Err() == nil {
+		err = fmt.Errorf("no answer within %v", limit)
+	}
+	if !rt.Handle.Over() {
+		rt.logEnd(func() string { return name }, err)
+	}
+	return err
 }
 
 // connect returns specs whose events reach the handlers and the notifiers.
@@ -99,7 +120,7 @@ func (ld *loader) declareShare(L *lua.LState) int {
 	at, f := ld.requireFirstCall(L, "share"), args.Optional(L, 1, "share")
 	ld.share = sharing.Read(f)
 	if rule := f.Func("rule"); rule != nil {
-		ld.share.Rule = sharing.Rule(ld.rt.vm, rule, func(err error) { ld.rt.logEnd(func() string { return "rule of share" }, err) })
+		ld.share.Rule = ld.rt.askRule(rule)
 	}
 	if ld.noteAll(at, f); ld.sharedByFlag {
 		ld.note(at, nil, "share: the daemon has the flag --share; remove one of the two")

@@ -28,7 +28,10 @@ func init() { Use(NewKey()) }
 // checks are recognized by their marks.
 func Use(k Key) { current.Store(&k) }
 
-func isMark(text string) bool { return isHex(text, "hidden:", 12) }
+// A mark is a prefix and so many bytes in hexadecimal.
+const markPrefix, markSize = "hidden:", 6
+
+func isMark(text string) bool { return isHex(text, markPrefix, 2*markSize) }
 
 // isDigest reports whether a text is what stood in place of a mark in 45d910f.
 func isDigest(text string) bool { return isHex(text, "sha256:", 2*digestSize) }
@@ -57,13 +60,13 @@ func Mark(text string) string {
 	digest, _ := hex.DecodeString(strings.TrimPrefix(text, "sha256:"))
 	mac := hmac.New(sha256.New, current.Load()[:])
 	mac.Write(digest)
-	return fmt.Sprintf("hidden:%.6x", mac.Sum(nil))
+	return fmt.Sprintf("%s%.*x", markPrefix, markSize, mac.Sum(nil))
 }
 
 // WithoutMarks returns an identity without the digits of its marks, which differ between installations.
 func WithoutMarks(identity string) string {
-	const prefix, size = "hidden:", len("hidden:") + 12
-	at := strings.Index(identity, prefix)
+	const size = len(markPrefix) + 2*markSize
+	at := strings.Index(identity, markPrefix)
 	if at < 0 {
 		return identity
 	}

@@ -116,7 +116,7 @@ func TestKernelVRRPFollowsHealth(t *testing.T) {
 	backup.says("PROBLEM not fit, and no other director has taken over: none is up", "status")
 
 	p.ip("", "link set %s-outer down", backup.name)
-	eventually(t, soon, "an unfit director takes what nobody has", func() bool { return master.holds() && !backup.holds() })
+	eventually(t, soon, "an unfit director takes what no other has", func() bool { return master.holds() && !backup.holds() })
 }
 
 func TestKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {

@@ -32,8 +32,8 @@ func (f *OpenFiles) add(checks int) {
 	}
 }
 
-// Share makes the checks of the set count against a limit, until done is called after its last use.
-func (s *Set) Share(f *OpenFiles) (done func()) {
+// LimitFiles makes the checks of the set count against a limit, until done is called after its last use.
+func (s *Set) LimitFiles(f *OpenFiles) (done func()) {
 	s.limiter.files = f
 	return func() { f.add(-s.limiter.running) }
 }

@@ -3,6 +3,7 @@ package share
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"luavs/checks"
@@ -37,15 +38,14 @@ func (g *Group) Status() *Status {
 		return nil
 	}
 	s := &Status{Name: g.Name, Directors: []Director{}, Abstains: g.abstains, CutOff: g.isCutOff(), Writes: g.writes, Problems: g.problems()}
+	leads := map[string][]string{}
+	for _, job := range slices.Sorted(maps.Keys(g.leaders)) {
+		name := leaderName(g.leaders[job])
+		leads[name] = append(leads[name], checks.OneLine(job))
+	}
 	for _, name := range g.names {
-		d := Director{Name: name, Version: checks.OneLine(g.directors[name].Version), Abstains: g.directors[name].Abstains}
-		for job, e := range g.leaders {
-			if leaderName(e) == name {
-				d.Leads = append(d.Leads, checks.OneLine(job))
-			}
-		}
-		slices.Sort(d.Leads)
-		s.Directors = append(s.Directors, d)
+		d := g.directors[name]
+		s.Directors = append(s.Directors, Director{Name: name, Version: checks.OneLine(d.Version), Abstains: d.Abstains, Leads: leads[name]})
 	}
 	for i := range g.buckets {
 		for _, t := range g.buckets[i].targets {

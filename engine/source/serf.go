@@ -137,7 +137,7 @@ func (s *Serf) server(m client.Member) (engine.Member, error) {
 	return server, nil
 }
 
-// A SerfEvent is what somebody has sent by serf event NAME PAYLOAD.
+// A SerfEvent is what was sent by serf event NAME PAYLOAD.
 type SerfEvent struct{ Name, Payload string }
 
 // maxEvents is how many events may wait for their handler.

@@ -85,7 +85,8 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	fresh, growth := value{text, expires}, 0
-	if old, exists := v.all[name]; exists {
+	old, exists := v.all[name]
+	if exists {
 		growth = -sizeOf(name, old)
 	}
 	growth += sizeOf(name, fresh)
@@ -95,7 +96,7 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 	if v.size+growth > MaxValues {
 		return fmt.Errorf("the values of this policy would be %d bytes long, want at most %d: delete some, or give them a ttl", v.size+growth, MaxValues)
 	}
-	if old, exists := v.all[name]; !exists || !bytes.Equal(old.JSON, text) || !old.Expires.Equal(expires) {
+	if !exists || !bytes.Equal(old.JSON, text) || !old.Expires.Equal(expires) {
 		v.replace(name, fresh)
 		v.publish(name, fresh)
 	}

@@ -39,7 +39,7 @@ const (
 	ended
 )
 
-// A machine decides who is master. It reads no clock and does nothing itself: after each call, its owner
+// A machine decides which director is master. It reads no clock and does nothing itself: after each call, its owner
 // makes the addresses follow holds, and carries out and clears out.
 type machine struct {
 	rules
@@ -49,7 +49,7 @@ type machine struct {
 	out    actions
 
 	unfit      bool
-	readySince time.Time // zero: it takes over only if nobody has the addresses
+	readySince time.Time // zero: it takes over only if no director has the addresses
 
 	deadline time.Time   // of a master: its next advert; otherwise the end of its wait
 	cause    string      // why a backup takes over at the deadline
@@ -73,7 +73,7 @@ func (m *machine) start(now time.Time) {
 	m.await(now.Add(m.downAfter(m.every)), true, "no other director has the addresses")
 }
 
-// resume begins with addresses that nobody has advertised for a time. If a backup may have taken over
+// resume begins with addresses that no director has advertised for a time. If a backup may have taken over
 // meanwhile, it listens first.
 func (m *machine) resume(now time.Time, silence time.Duration) {
 	const reason = "it still had the addresses"

@@ -73,7 +73,7 @@ func (s *segment) disturb(r *rand.Rand) {
 	}
 }
 
-// Whatever has happened: there is one master, it is fit if anybody is, the clients reach it, and it stays.
+// Whatever has happened: there is one master, it is fit if any director is, the clients reach it, and it stays.
 func TestDirectorsAgreeAfterAnyTrouble(t *testing.T) {
 	for seed := range uint64(600) {
 		s, spec := &segment{now: time.Unix(0, 0)}, testSpec(3)

@@ -92,7 +92,7 @@ func neighbourSocket(ip netip.Addr) (int, error) {
 	return fd, err
 }
 
-// askFor asks who has an address, without claiming it.
+// askFor asks which host has an address, without claiming it.
 func askFor(fd int, l link, ip netip.Addr) error {
 	if ip.Is4() {
 		if err := unix.Bind(fd, broadcast(l)); err != nil {
@@ -105,7 +105,7 @@ func askFor(fd int, l link, ip netip.Addr) error {
 	return unix.Sendto(fd, slices.Concat([]byte{solicitation, 7: 0}, raw, []byte{sourceMAC, 1}, l.mac), 0, to)
 }
 
-// answerer returns who says in a message that it has an address, or nil.
+// answerer returns the host that says in a message that it has an address, or nil.
 func answerer(b []byte, ip netip.Addr) net.HardwareAddr {
 	switch {
 	case ip.Is4() && len(b) >= 28 && b[7] == arpReply && bytes.Equal(b[14:18], ip.AsSlice()):

@@ -66,7 +66,7 @@ func NewSet(o Options) *Set {
 }
 
 // Run runs the specs until ctx ends. Then it hands all addresses over, which takes up to three seconds.
-// Addresses that nobody takes stay, and so do the sync daemons.
+// Addresses that no director takes stay, and so do the sync daemons.
 func (s *Set) Run(ctx context.Context) {
 	s.supervise(ctx)
 	s.locked(func() {

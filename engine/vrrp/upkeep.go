@@ -51,7 +51,7 @@ func (in *instance) findRival(s shared, a Address) bool {
 		problem = fmt.Sprintf("%v answers for %v too, and sends no valid advert: does LuaVS run there, and is IP protocol 112 let through?", mac, a.Prefix.Addr())
 	}
 	if problem == "" {
-		in.announce(s.Spec.Addresses) // to those who may have learnt another one
+		in.announce(s.Spec.Addresses) // to hosts that may have learnt another one
 	}
 	in.report(rivalProblem, problem)
 	return problem != ""

@@ -141,20 +141,20 @@ func readPeers(f *args.Fields, virtual []vrrp.Address) (all []netip.Addr) {
 }
 
 func readPreference(f *args.Fields, peers []netip.Addr) (p vrrp.Preference) {
-	who := f.Value("prefer")
-	if who.Type() == lua.LTTable {
+	preferred := f.Value("prefer")
+	if preferred.Type() == lua.LTTable {
 		table := f.Sub("prefer")
 		p.After = table.Duration("after", 0, 0)
 		if items := table.List(); len(items) == 1 {
-			who = items[0]
+			preferred = items[0]
 		}
 	}
-	if p.This = who == lua.LTrue; p.This || lua.LVIsFalse(who) {
+	if p.This = preferred == lua.LTrue; p.This || lua.LVIsFalse(preferred) {
 		return p
 	}
 	var err error
-	if p.Director, err = netip.ParseAddr(who.String()); err != nil {
-		f.Mistake("prefer", `want a director's address such as "203.0.113.2", or true for this one, got %s`, args.Show(who))
+	if p.Director, err = netip.ParseAddr(preferred.String()); err != nil {
+		f.Mistake("prefer", `want a director's address such as "203.0.113.2", or true for this one, got %s`, args.Show(preferred))
 	} else if len(peers) > 0 && !slices.Contains(peers, p.Director) {
 		f.Mistake("prefer", "%v is not in peers", p.Director)
 	}

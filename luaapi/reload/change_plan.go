@@ -44,6 +44,18 @@ func (c *changePlan) rejectConflicts() (found bool) {
 	return len(wrong)+len(waits) > 0
 }
 
+// rejectLast removes the last file that has a mistake, and reports whether it found one.
+func (c *changePlan) rejectLast(mistake func(next engine.Config) error) bool {
+	for _, file := range slices.Backward(slices.Sorted(maps.Keys(c.next))) {
+		if err := mistake(c.next[file]); err != nil {
+			c.invalid[file] = err
+			delete(c.next, file)
+			return true
+		}
+	}
+	return false
+}
+
 // checkOwners returns an error for each service of a file that belongs to another one. If
 // that other file has a mistake, this is not a mistake but a reason to wait: the service may
 // be moving here.

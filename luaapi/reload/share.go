@@ -41,17 +41,13 @@ func (s *Set) activate(ctx context.Context, next ...engine.Config) error {
 // rejectSecondShare removes a file that begins to call share beside another one, and reports whether it found
 // one.
 func (c *changePlan) rejectSecondShare() bool {
-	for _, file := range slices.Backward(slices.Sorted(maps.Keys(c.next))) {
-		if c.next[file].Share == nil || c.active[file].Share != nil {
-			continue
-		}
-		for _, other := range c.result() {
-			if err := engine.ShareConflict(c.next[file], other); err != nil {
-				c.invalid[file] = err
-				delete(c.next, file)
-				return true
+	all := c.result()
+	return c.rejectLast(func(next engine.Config) (err error) {
+		if next.Share != nil && c.active[next.Name].Share == nil {
+			for _, other := range all {
+				err = cmp.Or(err, engine.ShareConflict(next, other))
 			}
 		}
-	}
-	return false
+		return err
+	})
 }

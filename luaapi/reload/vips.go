@@ -33,22 +33,18 @@ func (c *changePlan) vips() (all []vrrp.Spec) {
 // found one.
 func (c *changePlan) rejectVIPConflicts() bool {
 	all := c.vips()
-	for _, file := range slices.Backward(slices.Sorted(maps.Keys(c.next))) {
-		if err := engine.VIPConflict(c.next[file], all); err != nil {
-			c.invalid[file] = err
-			delete(c.next, file)
-			return true
-		}
-	}
-	return false
+	return c.rejectLast(func(next engine.Config) error { return engine.VIPConflict(next, all) })
 }
 
 // blockOrphanedVIPs does for virtual addresses what blockOrphaning does for services.
 func (c *changePlan) blockOrphanedVIPs() bool {
+	if len(c.invalid) == 0 {
+		return false
+	}
 	all := c.vips()
 	for file := range c.next {
 		for _, vip := range c.active[file].VIPs {
-			if vip.Sync = ""; len(c.invalid) > 0 && vip.Conflict(all) == nil {
+			if vip.Sync = ""; vip.Conflict(all) == nil {
 				c.blocked[file] = fmt.Errorf("%s: no longer declares %v, which may have moved to %s; waiting until that file is fixed or removed",
 					file, vip, andMore(slices.Sorted(maps.Keys(c.invalid))))
 				delete(c.next, file)

@@ -27,6 +27,6 @@ func (t *Tuner) Busy() { t.processors.useAll() }
 // Loading prepares the process for a load of policies: it gets all processors at
 // once, and more garbage may gather until the caller calls done.
 func (t *Tuner) Loading() (done func()) {
-	t.processors.useAll()
+	t.Busy()
 	return t.heap.loading()
 }
