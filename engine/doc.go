@@ -27,7 +27,7 @@
 // None of them may import this package, see cmd/luavs/imports_test.go. Files of this package call
 // each other in one direction:
 //
-//	engine.go                         the loops of all policies
+//	engine.go, load.go                the loops of all policies
 //	loop.go                           one loop, and the order of its cycle
 //	reconcile.go, reload.go           the kernel or the config changes
 //	read_kernel.go                    what the kernel holds
