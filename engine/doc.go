@@ -29,6 +29,7 @@
 //
 //	engine.go, load.go                the loops of all policies
 //	loop.go                           one loop, and the order of its cycle
+//	pause.go                          operators are served during long work
 //	reconcile.go, reload.go           the kernel or the config changes
 //	read_kernel.go                    what the kernel holds
 //	remove_service.go, membership.go  services and servers come and go
@@ -53,6 +54,10 @@
 // handler learns of the cause before the effect. State is saved before the kernel is changed, so
 // that there is always saved state for the services we own. A new service waits until that is on
 // disk; the others do not.
+//
+// A reload, and a cycle with many changed services, pause after some hundred servers for one urgent message:
+// a reading of the status, a mark or a weight. Its effect reaches the kernel in that pause, before its
+// events are sent. Everything else waits for the end of the cycle.
 //
 // # How a service goes from one policy to another
 //

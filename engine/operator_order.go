@@ -81,13 +81,17 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 	if g := e.group.Load(); g != nil {
 		o.By = cmp.Or(o.By, "an operator") + " on " + g.Name
 	}
-	err = e.do(ctx, func(loops loopSet) error {
+	inEngine, inLoop := e.doUrgent, (*policyLoop).doUrgent
+	if o.Do == "add" || o.Do == "remove" { // a pause cannot start or stop checks
+		inEngine, inLoop = e.do, (*policyLoop).do
+	}
+	err = inEngine(ctx, func(loops loopSet) error {
 		targets, err := o.targets(ctx, loops)
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
 		for _, s := range targets {
-			if err := s.loop.do(ctx, func() error { return o.apply(s) }); err != nil {
+			if err := inLoop(s.loop, ctx, func() error { return o.apply(s) }); err != nil {
 				return fmt.Errorf("%s: %w", o.Do, err)
 			}
 			changed = append(changed, s.current())
@@ -104,6 +108,9 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 // apply carries out the order for one server, in its loop.
 func (o Order) apply(s orderTarget) (err error) {
 	l, kind := s.loop, markOrder
+	if o.Do != "add" && l.serverOf(s.key) == nil {
+		return nil // it was removed a moment ago, and the order would have ended with it
+	}
 	note := func() { l.events.journal.Add(l.name, s.Subject, journal.Kind(o.Do), checks.OneLine(o.Why), o.By) }
 	switch o.Do {
 	case "weight":
@@ -135,7 +142,12 @@ func (o Order) apply(s orderTarget) (err error) {
 // current returns the server as it is now, for the operator.
 func (s orderTarget) current() Ordered {
 	now := Ordered{Service: s.Service, Server: s.Addr}
-	v := s.loop.view(context.Background(), s.key.service)
+	var v *model.ServiceView
+	s.loop.read(context.Background(), func() {
+		if of := s.loop.services.declared[s.key.service]; of != nil {
+			v = of.currentView(s.loop.name)
+		}
+	})
 	if v == nil {
 		return now
 	}

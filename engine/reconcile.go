@@ -48,7 +48,6 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 		actual = append(actual, plan.TableOf(s.actual)...)
 		desired = append(desired, plan.TableOf(e)...)
 	}
-	l.persistOwnership()
 	steps := plan.Plan(actual, desired)
 	if len(steps) == 0 {
 		return nil
@@ -72,7 +71,7 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 
 // recordSteps logs the accepted and rejected steps, and records them with their services.
 func (l *loop) recordSteps(r plan.ApplyResult) {
-	changes, refusals := r.Log(l.log, l.paths.ResyncInterval, l.noteRejection)
+	changes, refusals := l.steps.Add(r, l.paths.ResyncInterval, l.noteRejection)
 	l.counted.Changes += changes
 	l.counted.Refusals += refusals
 	accepted := map[ipvs.ServiceKey][]int{} // places in r.Steps, because a step is large
@@ -90,9 +89,15 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
 		l.events.noteSteps(l.services.find(key), r.StepsAt(accepted[key]))
+		if !l.events.isObserved(model.EventChange, key) {
+			delete(accepted, key)
+		}
+	}
+	if len(accepted) == 0 {
+		return
 	}
 	for _, key := range l.services.order {
-		if places := accepted[key]; places != nil && l.events.isObserved(model.EventChange, key) {
+		if places := accepted[key]; places != nil {
 			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: plan.StepLines(r.StepsAt(places))})
 		}
 	}
@@ -108,4 +113,5 @@ func (l *loop) flush() {
 	var r plan.ApplyResult
 	r.Apply(l.kernel, plan.Plan(actual, nil))
 	l.recordSteps(r)
+	l.steps.Flush()
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"maps"
 	"time"
 
 	"luavs/engine/model"
@@ -18,7 +19,6 @@ func (l *loop) activate(c model.Config) {
 	first := l.config.generation == 0
 	l.startGeneration()
 	l.config.since, l.config.restarted, l.config.failures = time.Now(), c.Restarted, c.Failures
-	l.counted.Loads++
 	l.jobs.stopAll()
 	l.setHandle(c.Handle)
 	l.events.observer = c.Observer
@@ -29,6 +29,7 @@ func (l *loop) activate(c model.Config) {
 		l.jobs.start(j)
 	}
 	l.readAfterReload()
+	l.counted.Loads++
 	kind := model.EventReload
 	if first {
 		kind = model.EventStart
@@ -39,34 +40,25 @@ func (l *loop) activate(c model.Config) {
 // declare replaces the declared services of the loop, and removes those that are not declared
 // any more.
 func (l *loop) declare(decls []model.Service) {
-	old := l.services.declared
 	defer l.monitors.BeginAssign(true)()
-	l.services.declared = make(map[ipvs.ServiceKey]*service, len(decls))
-	l.services.order = l.services.order[:0]
+	old, order := maps.Clone(l.services.declared), make([]ipvs.ServiceKey, len(decls))
+	l.worked = 0
 	for i := range decls {
-		decl := &decls[i]
-		key := decl.Spec.ServiceKey
-		s, restored := old[key], []model.Added(nil)
-		if s == nil {
-			s, restored = l.takeBack(key)
-		}
-		if s == nil {
-			s = &service{}
-			restored = l.restoreMarks(key)
-		}
-		delete(old, key)
-		l.services.declared[key] = s
-		l.services.order = append(l.services.order, key)
-		l.redeclare(s, decl, restored)
-		l.restoreServers(s, l.config.since)
-		s.assumeDrainingUp()
-		s.invalidateView()
-		l.services.views.Store(key, s)
-		l.markChanged(s)
+		order[i] = decls[i].Spec.ServiceKey
+		delete(old, order[i])
+		l.pauseAfter(l.declareService(&decls[i]))
 	}
-	l.updateServers()
+	now := time.Now()
+	for _, key := range order {
+		s := l.services.declared[key]
+		l.updateServers(s, now)
+		l.markChanged(s)
+		l.pauseAfter(s)
+	}
+	l.services.order = order // operators find new services from now on
 	hold := l.registry.isHolding()
-	for _, s := range old {
+	for key, s := range old {
+		delete(l.services.declared, key)
 		for _, srv := range s.servers {
 			l.stopRecovery(srv)
 		}
@@ -74,15 +66,29 @@ func (l *loop) declare(decls []model.Service) {
 	}
 }
 
-// updateServers updates each server after its checks were declared again.
-func (l *loop) updateServers() {
-	now := time.Now()
-	for _, key := range l.services.order {
-		s := l.services.declared[key]
+// declareService gives a service its declaration. It may be a new one, or one that is being removed.
+func (l *loop) declareService(decl *model.Service) *service {
+	key := decl.Spec.ServiceKey
+	s, restored := l.services.declared[key], []model.Added(nil)
+	if s == nil {
+		if s, restored = l.takeBack(key); s == nil {
+			s, restored = &service{}, l.restoreMarks(key)
+		}
+		l.services.declared[key] = s
+		defer l.services.views.Store(key, s)
+	}
+	l.redeclare(s, decl, restored)
+	l.restoreServers(s, l.config.since)
+	s.assumeDrainingUp()
+	s.invalidateView()
+	return s
+}
+
+// updateServers updates each server of a service after its checks were declared again.
+func (l *loop) updateServers(s *service, now time.Time) {
+	if s.isRead() {
 		for _, srv := range s.servers {
-			if s.isRead() {
-				l.updateServer(srv, s, now)
-			}
+			l.updateServer(srv, s, now)
 		}
 	}
 }

@@ -161,7 +161,9 @@ func (p *CheckPaths) store(table ipvs.Table) {
 func (p *CheckPaths) report(r plan.ApplyResult) {
 	before := p.rejections
 	p.rejections = map[ipvs.ServiceKey]error{}
-	changes, refusals := r.Log(p.log, p.ResyncInterval, func(step plan.Step, err error) bool {
+	log := plan.StepLog{Log: p.log}
+	defer log.Flush()
+	changes, refusals := log.Add(r, p.ResyncInterval, func(step plan.Step, err error) bool {
 		key := step.Service.ServiceKey
 		if step.Op == ipvs.AddService && errors.Is(err, syscall.EEXIST) {
 			p.foreignMarks[key.FWMark] = true

@@ -2,12 +2,10 @@ package plan
 
 import (
 	"errors"
-	"log/slog"
 	"maps"
 	"net/netip"
 	"slices"
 	"syscall"
-	"time"
 
 	"luavs/ipvs"
 )
@@ -47,38 +45,6 @@ func (r ApplyResult) StepsAt(places []int) (steps []Step) {
 		steps = append(steps, r.Steps[i])
 	}
 	return steps
-}
-
-// Log logs accepted and rejected steps, and returns how many there were. Of each service it logs only
-// the first rejection, because others mostly follow from it, and only if isNews returns true for it.
-func (r ApplyResult) Log(log *slog.Logger, again time.Duration, isNews func(Step, error) bool) (accepted, rejected uint64) {
-	seen := map[ipvs.ServiceKey]bool{}
-	warned := 0
-	for i, step := range r.Steps {
-		err, key := r.Errs[i], step.Service.ServiceKey
-		if err == nil {
-			if accepted++; accepted <= MaxLogged {
-				log.Info("kernel updated", "change", step)
-			}
-			continue
-		}
-		rejected++
-		first := !seen[key]
-		seen[key] = true
-		if !first || !isNews(step, err) {
-			continue
-		}
-		if warned++; warned <= MaxLogged {
-			log.Warn("kernel rejected a change; will retry", "every", again, "change", step, "err", err)
-		}
-	}
-	if accepted > MaxLogged {
-		log.Info("kernel updated", "changes", accepted, "omitted", accepted-MaxLogged)
-	}
-	if warned > MaxLogged {
-		log.Warn("kernel rejected changes to many services", "services", warned, "omitted", warned-MaxLogged)
-	}
-	return accepted, rejected
 }
 
 // FailedAdditions returns the services for which the kernel has rejected a new server or a

@@ -25,7 +25,10 @@ func TestOnlySomeStepsOfManyAreLogged(t *testing.T) {
 	o.Apply(&tabletest.RejectingKernel{Memory: ipvs.NewMemory(), Not: tabletest.Addrs("1 2")}, again)
 	var text logtest.Text
 	services := 0
-	accepted, rejected := o.Log(slog.New(slog.NewTextHandler(&text, nil)), time.Minute, func(plan.Step, error) bool { services++; return true })
+	steps := plan.StepLog{Log: slog.New(slog.NewTextHandler(&text, nil))}
+	accepted, rejected := steps.Add(o, time.Minute, func(plan.Step, error) bool { services++; return true })
+	steps.Flush()
+	steps.Flush()
 	if accepted != 300+100 || rejected != 200 || services != 100 {
 		t.Errorf("%d accepted, %d rejected, of %d services", accepted, rejected, services)
 	}
