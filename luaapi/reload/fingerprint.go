@@ -33,17 +33,35 @@ func (s *Set) filesBeside() (files []beside.File) {
 	return files
 }
 
+// A scan has the policy files as they were at one moment.
+type scan struct {
+	files  []string          // that exist, sorted
+	texts  map[string]source // by file
+	failed map[string]error  // by path
+}
+
+func (s *Set) scan() scan {
+	files, failed := findFiles(s.paths)
+	texts := make(map[string]source, len(files))
+	for _, file := range files {
+		if src, err := read(file, trust.Opened); err == nil {
+			texts[file] = src
+		} else {
+			failed[file] = err
+		}
+	}
+	return scan{files, texts, failed}
+}
+
 // fingerprint describes the current state of the files by path. It differs if a reload would
 // see any change.
-func (s *Set) fingerprint() map[string]string {
-	files, failed := findFiles(s.paths)
+func (s *Set) fingerprint(found scan) map[string]string {
 	seen := map[string]string{}
-	for path, err := range failed {
+	for path, err := range found.failed {
 		seen[path] = err.Error()
 	}
-	for _, file := range files {
-		src, err := read(file, trust.Opened)
-		seen[file] = fmt.Sprintf("%x %v", src.sum, err)
+	for file, src := range found.texts {
+		seen[file] = fmt.Sprintf("%x", src.sum)
 	}
 	for _, f := range s.filesBeside() {
 		seen[f.Path()] = fmt.Sprintf("%x", f.Sum())
@@ -59,5 +77,5 @@ func (s *Set) stale() bool {
 			return true
 		}
 	}
-	return !maps.Equal(s.lastFingerprint, s.fingerprint())
+	return !maps.Equal(s.lastFingerprint, s.fingerprint(s.scan()))
 }

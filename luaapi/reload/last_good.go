@@ -59,10 +59,10 @@ func (s *Set) loadSaved(ctx context.Context, d *draft, last source) (*Policy, er
 	if p := d.loaded[last.path]; p != nil && p.src.same(last) {
 		return p, nil
 	}
-	if err := d.failed[last.path]; isSlow(err) && d.sums[last.path] == last.sum {
+	if err := d.failed[last.path]; isSlow(err) && d.texts[last.path].sum == last.sum {
 		return nil, err
 	}
-	p, err := s.load(ctx, last)
+	p, err := s.loads.get(ctx, last)
 	if err == nil {
 		d.opened = append(d.opened, p)
 	}

@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,9 @@ const (
 	// quickLoad is how long a reload waits for one file. After that it applies the others.
 	quickLoad = time.Second / 2
 
+	// loadsAtOnce is how many files begin to load side by side. Each may use its whole limit of memory.
+	loadsAtOnce = 4
+
 	// loadTimeout is how long a file may take to load. Code that never waits has less time.
 	loadTimeout = 30 * time.Second
 )
@@ -21,12 +25,13 @@ const (
 // loads are the files that are loading, each in a goroutine of its own. Only the goroutine of Run
 // uses them.
 type loads struct {
+	load    func(context.Context, source) (*Policy, error)
 	running map[loadKey]*runningLoad
 	ready   chan struct{} // receives after one has ended that took longer than quickLoad
 }
 
-func newLoads() *loads {
-	return &loads{running: map[loadKey]*runningLoad{}, ready: make(chan struct{}, 1)}
+func newLoads(load func(context.Context, source) (*Policy, error)) *loads {
+	return &loads{load: load, running: map[loadKey]*runningLoad{}, ready: make(chan struct{}, 1)}
 }
 
 // A loadKey is a version of a file.
@@ -36,8 +41,11 @@ type loadKey struct {
 	saved bool // with the files that it read before
 }
 
+func (s source) key() loadKey { return loadKey{s.path, s.sum, s.files != nil} }
+
 type runningLoad struct {
 	cancel context.CancelFunc
+	slow   bool          // get has waited for it in vain
 	wanted bool          // since the last call of endUnwanted
 	done   chan struct{} // closed once policy or err is set
 	policy *Policy
@@ -74,22 +82,38 @@ func awaitSlow(ctx context.Context, err error) bool {
 	}
 }
 
-// get returns the result of load for a version of a file. If that takes longer than quickLoad, the
-// error is a [*stillLoading], and a later call returns the result.
-func (l *loads) get(ctx context.Context, src source, load func(context.Context) (*Policy, error)) (*Policy, error) {
-	key := loadKey{src.path, src.sum, src.files != nil}
-	r := l.running[key]
+// start begins to load a version of a file, unless that is under way.
+func (l *loads) start(ctx context.Context, src source) *runningLoad {
+	r := l.running[src.key()]
 	if r == nil {
-		r = startLoad(ctx, src.path, load)
-		l.running[key] = r
-		if !r.endsWithin(quickLoad) {
-			go l.notifyAfter(r)
+		r = startLoad(ctx, src.path, func(ctx context.Context) (*Policy, error) { return l.load(ctx, src) })
+		l.running[src.key()] = r
+	}
+	return r
+}
+
+// startAhead begins to load the first few of some files. Those with metrics wait for their turn: if two
+// disagree about a metric, it is always the same one that is rejected.
+func (l *loads) startAhead(ctx context.Context, next []source) {
+	for _, src := range next[:min(loadsAtOnce, len(next))] {
+		if !bytes.Contains(src.text, []byte("metrics")) {
+			l.start(ctx, src)
 		}
+	}
+}
+
+// get returns the policy for a version of a file. If that takes longer than quickLoad, the error is a
+// [*stillLoading], and a later call returns the result.
+func (l *loads) get(ctx context.Context, src source) (*Policy, error) {
+	r := l.start(ctx, src)
+	if !r.slow && !r.endsWithin(quickLoad) {
+		r.slow = true
+		go l.notifyAfter(r)
 	}
 	r.wanted = true
 	select {
 	case <-r.done:
-		delete(l.running, key)
+		delete(l.running, src.key())
 		return r.policy, r.err
 	default:
 		return nil, &stillLoading{src.path, r.done}

@@ -20,13 +20,11 @@ const retryAfter = time.Minute
 
 // A draft is the state of the files at one moment, with policies that are not active yet.
 type draft struct {
-	files    []string              // that exist
-	removed  []string              // active files that do not exist any more
-	sums     map[string]beside.Sum // by file
-	loaded   map[string]*Policy    // new policies without mistakes, by file
-	lastGood map[string]*Policy    // those of an earlier run, of files without an active version
-	failed   map[string]error      // by path
-	opened   []*Policy             // all that were loaded
+	scan
+	removed  []string           // active files that do not exist any more
+	loaded   map[string]*Policy // new policies without mistakes, by file
+	lastGood map[string]*Policy // those of an earlier run, of files without an active version
+	opened   []*Policy          // all that were loaded
 }
 
 // err returns the errors of all paths, sorted by path.
@@ -91,19 +89,18 @@ func (s *Set) update(ctx context.Context, all bool) *draft {
 // removed if it is missing twice, with quietTime in between: some programs delete a file
 // before they write the new one.
 func (s *Set) newDraft(ctx context.Context) *draft {
-	s.lastFingerprint = s.fingerprint()
-	files, failed := findFiles(s.paths)
-	removed := s.missing(files, failed)
+	found := s.scan()
+	s.lastFingerprint = s.fingerprint(found)
+	removed := s.missing(found.files, found.failed)
 	if len(removed) > 0 {
 		s.watcher.waitQuiet(ctx)
-		files, failed = findFiles(s.paths)
-		again := s.missing(files, failed)
+		found = s.scan()
+		again := s.missing(found.files, found.failed)
 		removed = slices.DeleteFunc(removed, func(file string) bool { return !containsFile(again, file) })
 	}
-	maps.DeleteFunc(s.rejected, func(file string, _ *rejectedFile) bool { return !containsFile(files, file) })
+	maps.DeleteFunc(s.rejected, func(file string, _ *rejectedFile) bool { return !containsFile(found.files, file) })
 	return &draft{
-		files: files, removed: removed, sums: map[string]beside.Sum{},
-		loaded: map[string]*Policy{}, lastGood: map[string]*Policy{}, failed: failed,
+		scan: found, removed: removed, loaded: map[string]*Policy{}, lastGood: map[string]*Policy{},
 	}
 }
 
@@ -135,12 +132,10 @@ func containsFile(files []string, file string) bool {
 // with all, it returns every file.
 func (s *Set) changed(d *draft, all bool) (changed []source) {
 	for _, file := range d.files {
-		src, err := read(file, trust.Opened)
-		if err != nil {
-			d.failed[file] = err
+		src, wasRead := d.texts[file]
+		if !wasRead {
 			continue
 		}
-		d.sums[file] = src.sum
 		active, rejected := s.active[file], s.rejected[file]
 		switch {
 		case !all && active != nil && active.isCurrent(src.sum):
@@ -156,12 +151,13 @@ func (s *Set) changed(d *draft, all bool) (changed []source) {
 
 // loadDraft loads policies into the draft and records the rejected files.
 func (s *Set) loadDraft(ctx context.Context, d *draft, texts []source) {
-	for _, src := range texts {
+	for i, src := range texts {
 		if ctx.Err() != nil {
 			return
 		}
+		s.loads.startAhead(ctx, texts[i:])
 		delete(s.rejected, src.path)
-		p, err := s.load(ctx, src)
+		p, err := s.loads.get(ctx, src)
 		var wrong *luaapi.Mistakes
 		if errors.As(err, &wrong) {
 			s.rejected[src.path] = &rejectedFile{src.sum, wrong.Files, err, time.Now()}

@@ -25,7 +25,7 @@ func (s *Set) report(d *draft) error {
 	for _, path := range slices.Sorted(maps.Keys(d.failed)) {
 		err, was := d.failed[path], before[path]
 		d.failed[path] = s.withActiveVersion(path, err)
-		now := problem{d.failed[path].Error(), d.sums[path], isSlow(err)}
+		now := problem{d.failed[path].Error(), d.texts[path].sum, isSlow(err)}
 		if now.slow && was.text != "" && was.sum == now.sum {
 			now = was // the same text is tried again
 		}

@@ -54,11 +54,13 @@ type Set struct {
 
 // New returns a set for the policies in paths. It does not read them yet.
 func New(paths []string, e *engine.Engine, o luaapi.Options) *Set {
-	return &Set{
-		paths: paths, engine: e, options: o, log: o.Log, overMemory: newOverMemory(), loads: newLoads(),
+	s := &Set{
+		paths: paths, engine: e, options: o, log: o.Log, overMemory: newOverMemory(),
 		requests: make(chan func(context.Context)), done: make(chan struct{}),
 		active: map[string]*Policy{}, lastGood: map[string]source{}, rejected: map[string]*rejectedFile{}, failed: map[string]problem{},
 	}
+	s.loads = newLoads(s.load)
+	return s
 }
 
 // Start loads the policies and activates those without mistakes, as at a reload. A file with a
@@ -82,12 +84,9 @@ func (s *Set) Start(ctx context.Context) error {
 	return nil
 }
 
-// load loads a policy that is restarted if it exceeds its memory limit. If loading takes long, the
-// error is a [*stillLoading].
+// load loads a policy that is restarted if it exceeds its memory limit.
 func (s *Set) load(ctx context.Context, src source) (*Policy, error) {
-	return s.loads.get(ctx, src, func(ctx context.Context) (*Policy, error) {
-		return load(ctx, src, s.options, s.overMemory.add)
-	})
+	return load(ctx, src, s.options, s.overMemory.add)
 }
 
 // Run reloads changed files until ctx ends, then closes the policies. Call it after Start.
