@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"net/netip"
+	"sync"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -22,10 +23,17 @@ type objects struct {
 	events   *object.Class[*eventObject]
 }
 
+// The fields and methods of large classes are made once. Each VM has a copy of the class, for its metatable.
+var (
+	virtualServerOnce = sync.OnceValue(virtualServerClass)
+	realServerOnce    = sync.OnceValue(realServerClass)
+	eventOnce         = sync.OnceValue(eventClass)
+)
+
 func newObjects() objects {
 	return objects{
-		services: virtualServerClass(),
-		servers:  realServerClass(),
+		services: new(*virtualServerOnce()),
+		servers:  new(*realServerOnce()),
 		checks: &object.Class[*checkObject]{
 			Name:  "check",
 			Print: func(c *checkObject) string { return c.ID },
@@ -38,7 +46,7 @@ func newObjects() objects {
 		tasks:    taskClass(),
 		handlers: handlerClass(),
 		vips:     failover.Class(),
-		events:   eventClass(),
+		events:   new(*eventOnce()),
 	}
 }
 

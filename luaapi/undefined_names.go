@@ -14,7 +14,7 @@ import (
 // rejectUndefined makes Lua raise an error when code needs an undefined global variable
 // or module field; the error suggests what to write. It returns the predefined names.
 func (ld *loader) rejectUndefined(L *lua.LState) map[string]lua.LValue {
-	ours := map[string]lua.LValue{}
+	ours := make(map[string]lua.LValue, vm.TypicalGlobals)
 	L.G.Global.ForEach(func(k, v lua.LValue) {
 		ours[k.String()] = v
 		if module, ok := v.(*lua.LTable); ok && module != L.G.Global {

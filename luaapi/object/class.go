@@ -22,7 +22,8 @@ type Class[T any] struct {
 	Print func(T) string    // for tostring
 	Call  lua.LGFunction    // runs when an object is called as a function; nil: that is an error
 
-	meta *lua.LTable
+	meta    *lua.LTable
+	readers map[string]reader[T] // nil until a field is read, which many policies never do
 }
 
 // Object returns a new object for a value.
@@ -54,16 +55,9 @@ func (c *Class[T]) Argument(L *lua.LState, n int, what string) T {
 }
 
 func (c *Class[T]) metatable(L *lua.LState) *lua.LTable {
-	readers := map[string]reader[T]{}
-	for name, field := range c.Fields {
-		readers[name] = reader[T]{field: field}
-	}
-	for name, method := range c.Methods {
-		readers[name] = reader[T]{method: L.NewFunction(func(L *lua.LState) int { return method(L, c.self(L, name)) })}
-	}
 	meta := L.CreateTable(0, 6)
 	meta.RawSetString("__metatable", lua.LString(c.Name))
-	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int { return c.read(L, readers) }))
+	meta.RawSetString("__index", L.NewFunction(c.read))
 	meta.RawSetString("__newindex", L.NewFunction(c.set))
 	meta.RawSetString("__tostring", L.NewFunction(func(L *lua.LState) int {
 		v, _ := c.Value(L.Get(1))
@@ -94,10 +88,24 @@ type reader[T any] struct {
 	field  func(*lua.LState, T) lua.LValue
 }
 
-func (c *Class[T]) read(L *lua.LState, readers map[string]reader[T]) int {
+func (c *Class[T]) newReaders(L *lua.LState) map[string]reader[T] {
+	readers := make(map[string]reader[T], len(c.Fields)+len(c.Methods))
+	for name, field := range c.Fields {
+		readers[name] = reader[T]{field: field}
+	}
+	for name, method := range c.Methods {
+		readers[name] = reader[T]{method: L.NewFunction(func(L *lua.LState) int { return method(L, c.self(L, name)) })}
+	}
+	return readers
+}
+
+func (c *Class[T]) read(L *lua.LState) int {
+	if c.readers == nil {
+		c.readers = c.newReaders(L)
+	}
 	v, _ := c.Value(L.Get(1))
 	name, _ := L.Get(2).(lua.LString)
-	switch r := readers[string(name)]; {
+	switch r := c.readers[string(name)]; {
 	case r.field != nil:
 		L.Push(r.field(L, v))
 	case r.method != nil:

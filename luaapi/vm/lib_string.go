@@ -9,12 +9,12 @@ import (
 
 func (v *VM) openString() {
 	L := v.main
-	lib := v.openAllowed("string", lua.OpenString)
-	L.SetFuncs(lib, map[string]lua.LGFunction{
+	lib := L.SetFuncs(L.CreateTable(0, 13), map[string]lua.LGFunction{
 		"byte": stringByte, "char": stringChar, "len": stringLen, "reverse": stringReverse, "sub": stringSub,
 		"find": stringFind, "format": stringFormat, "gmatch": stringGmatch, "gsub": stringGsub,
 		"lower": stringLower, "match": stringMatch, "rep": stringRep, "upper": stringUpper,
 	})
+	L.SetGlobal("string", lib)
 	// All strings share one metatable, so scripts must not be able to change it.
 	mt := L.CreateTable(0, 9)
 	mt.RawSetString("__index", lib)

@@ -14,9 +14,8 @@ var allowed = map[string]string{
 	"_G": "_G _VERSION assert ipairs next pairs rawequal rawget rawset type",
 	"math": "abs acos asin atan atan2 ceil cos cosh deg exp floor fmod frexp ldexp log log10 max min mod " +
 		"pi pow rad sin sinh sqrt tan tanh",
-	"os":     "clock difftime",
-	"string": "",
-	"table":  "getn",
+	"os":    "clock difftime",
+	"table": "getn",
 }
 
 // openLibraries opens the allowed parts of gopher-lua's libraries and adds our own.

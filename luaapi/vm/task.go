@@ -34,8 +34,10 @@ func (v *VM) Do(ctx context.Context, f func(L *lua.LState) error) error {
 // RunMain runs proto as the policy's main chunk. Errors are those of [VM.Do].
 func (v *VM) RunMain(ctx context.Context, proto *lua.FunctionProto) error {
 	return v.run(ctx, v.opts.LoadBudget, func(L *lua.LState) error {
-		threadOf(L).uses = maxUses // a main chunk needs more stack than other tasks: do not reuse it
 		err := L.CallByParam(lua.P{Fn: L.NewFunctionFromProto(proto), Protect: true})
+		if cap(threadStack(L)) > stateOptions.RegistrySize {
+			threadOf(L).uses = maxUses // other tasks do not need so much stack: do not reuse it
+		}
 		v.loaded = v.loaded || err == nil
 		return err
 	})

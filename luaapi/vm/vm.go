@@ -82,6 +82,9 @@ type VM struct {
 
 var boundArrays = sync.OnceFunc(func() { lua.MaxArrayIndex = MaxArrayIndex })
 
+// TypicalGlobals is about how many global names a policy has.
+const TypicalGlobals = 96
+
 // New returns a VM with the libraries open. They give no access to files, programs or the
 // network.
 func New(o Options) *VM {
@@ -93,7 +96,7 @@ func New(o Options) *VM {
 		opts:       o,
 		limits:     o.Limits.withDefaults(Limits{Budget: DefaultBudget, Tasks: DefaultTasks, Memory: DefaultMemory}),
 		main:       lua.NewState(stateOptions),
-		declared:   map[string]bool{},
+		declared:   make(map[string]bool, TypicalGlobals),
 		tasks:      map[*task]context.CancelCauseFunc{},
 		heldValues: map[any]lua.LValue{},
 		allEnded:   make(chan struct{}),
@@ -101,6 +104,7 @@ func New(o Options) *VM {
 	// No code runs on the main state. It therefore has no context, which new threads
 	// would inherit.
 	v.main.G.MainThread, v.main.G.CurrentThread = v.main, v.main
+	reserveNames(v.main.G.Global, TypicalGlobals)
 	v.openLibraries()
 	v.memory.measureAt = v.memory.allocated() + uint64(v.limits.Memory)
 	return v
