@@ -63,7 +63,7 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 // the kernel was never read for it, that is its saved state.
 func (l *loop) rememberState(s *service) {
 	if s.isRead() {
-		s.lastSaved = s.stateToSave(l.name)
+		s.lastSaved = s.stateToSave(l.name, nil)
 	} else if s.lastSaved = l.registry.take(s.key()); s.lastSaved != nil {
 		l.saved.resume(s.key(), s.lastSaved)
 	}
@@ -136,7 +136,7 @@ func (l *loop) handOver(s *service) {
 	case !s.isRead():
 		l.registry.put(s.key(), s.lastSaved) // nil if it is declared: then the registry still has its state
 	case !s.removing || s.actual != nil:
-		l.registry.put(s.key(), s.stateToSave(l.name))
+		l.registry.put(s.key(), s.stateToSave(l.name, nil))
 	}
 	s.removing = true
 	l.saved.handOver(s.key())

@@ -16,6 +16,7 @@ type savedState struct {
 	registry *registry
 	last     map[ipvs.ServiceKey]*model.Kept // as last saved
 	stale    map[*service]bool               // services to save again, besides those that changed
+	spare    []model.KeptServer              // memory that nothing uses, within a call of saveState
 
 	// New services, which must not be created before it is on disk that we own them.
 	waiting map[ipvs.ServiceKey]bool
@@ -27,11 +28,12 @@ func newSavedState(r *registry) savedState {
 }
 
 // save saves the state of a service if it has changed.
-func (s *savedState) save(key ipvs.ServiceKey, k *model.Kept) {
-	if !k.Same(s.last[key]) {
+func (s *savedState) save(key ipvs.ServiceKey, k *model.Kept) (changed bool) {
+	if changed = !k.Same(s.last[key]); changed {
 		s.last[key] = k
 		s.registry.save(key, k)
 	}
+	return changed
 }
 
 // resume records what another loop or process has saved of a service.
@@ -98,14 +100,24 @@ func (l *loop) saveState() {
 	}
 	for s := range l.saved.stale {
 		if key := s.key(); s.isRead() && l.services.find(key) == s && !l.ownershipOpen(s, now) {
-			l.saved.save(key, s.stateToSave(l.name))
+			l.saveService(s)
 		}
+	}
+	l.saved.spare = nil
+}
+
+// saveService saves the state of a service if it has changed. Mostly it has not, and then the memory serves for
+// the next service.
+func (l *loop) saveService(s *service) {
+	k := s.stateToSave(l.name, l.saved.spare)
+	if l.saved.spare = nil; !l.saved.save(s.key(), k) && !s.removing {
+		l.saved.spare = k.Servers
 	}
 }
 
 // stateToSave returns the state of a service to save. While the service is being removed, that is its
-// state when it was last declared, because it may be declared again.
-func (s *service) stateToSave(policy string) *model.Kept {
+// state when it was last declared, because it may be declared again. It may overwrite and use spare.
+func (s *service) stateToSave(policy string, spare []model.KeptServer) *model.Kept {
 	if s.removing && s.lastSaved != nil {
 		k := *s.lastSaved
 		k.Policy, k.Drains = policy, s.savedDrains()
@@ -115,12 +127,15 @@ func (s *service) stateToSave(policy string) *model.Kept {
 	for _, d := range s.members {
 		serves[d.Addr] = d.Weight > 0
 	}
+	if len(spare) != len(s.servers) {
+		spare = make([]model.KeptServer, len(s.servers))
+	}
 	k := &model.Kept{
 		Policy: policy, Name: s.decl.Name, Added: s.listed.Saved(), Drains: s.savedDrains(), Quorum: s.quorum, Step: s.savedChange(),
-		Drain: s.decl.Drain, QuorumTold: s.quorumTold, Servers: make([]model.KeptServer, len(s.servers)),
+		Drain: s.decl.Drain, QuorumTold: s.quorumTold, Servers: spare,
 	}
 	for i, srv := range s.servers {
-		k.Servers[i] = srv.Saved()
+		k.Servers[i] = srv.Saved(spare[i].Checks)
 		k.Servers[i].Serves = serves[srv.Addr()]
 	}
 	return k

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"time"
 
 	"luavs/engine/health"
@@ -12,11 +13,11 @@ import (
 // maxSavedText bounds a text that is saved, in bytes.
 const maxSavedText = 512
 
-// Saved returns the state of the server to save.
-func (srv *Server) Saved() model.KeptServer {
+// Saved returns the state of the server to save. It may overwrite and use spare.
+func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 	k := model.KeptServer{
 		Addr: srv.Addr(), State: srv.state, Health: srv.health, Since: srv.since, Reason: Truncate(srv.reason), Failed: srv.failed,
-		Weight: srv.weight, Declared: srv.decl.Destination.Weight, Drain: srv.decl.Drain, Checks: make([]model.KeptCheck, len(srv.checks)),
+		Weight: srv.weight, Declared: srv.decl.Destination.Weight, Drain: srv.decl.Drain, Checks: slices.Grow(spare[:0], len(srv.checks))[:len(srv.checks)],
 	}
 	if srv.mark != nil {
 		mark := *srv.mark
