@@ -15,19 +15,18 @@ import (
 
 // adopt starts a service from its entry in the kernel and its saved state. Destinations in rotation
 // stay there, and count as up until a check says otherwise.
-func (l *loop) adopt(s *service, actual *ipvs.Entry) {
+func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.enter(phaseStarting)
 	s.actual = actual
 	if actual != nil || !s.decl.RefuseExisting || l.registry.owns(s.key()) {
 		l.markOwned(s)
 	}
 	if s.removing {
-		l.adoptForRemoval(s, time.Now())
+		l.adoptForRemoval(s, now)
 		return
 	}
 	s.applied = actual
 	l.markChanged(s)
-	now := time.Now()
 	kept := l.registry.take(s.key())
 	if kept != nil && actual != nil {
 		s.quorum, s.quorumTold, s.change = kept.Quorum, kept.QuorumTold, restoreChange(kept.Step, now)

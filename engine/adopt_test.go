@@ -1,8 +1,13 @@
 package engine
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
+
+	"luavs/engine/logtest"
+	"luavs/engine/plan"
 )
 
 func TestASavedTimeInTheFutureBeginsNow(t *testing.T) {
@@ -27,5 +32,18 @@ func TestASavedTimeInTheFutureBeginsNow(t *testing.T) {
 		if !since.Equal(at(tt.wantedSince)) || !until.Equal(at(tt.wantedUntil)) {
 			t.Errorf("%s: got %v to %v", tt.name, since, until)
 		}
+	}
+}
+
+func TestAStartDoesNotLogEachServerThatItAssumesUp(t *testing.T) {
+	l, log := idleLoop(t.Context()), &logtest.Text{}
+	l.log = slog.New(slog.NewTextHandler(log, nil))
+	c := tcpCheck(0)
+	c.Initial = InitialUp
+	l.activate(sharingFarm(100, 5, c))
+	l.runCycle()
+	l.runCycle()
+	if text := log.String(); strings.Count(text, `"server up"`) != plan.MaxLogged || strings.Count(text, "servers=500 omitted=460") != 1 {
+		t.Errorf("want %d servers and one summary in\n%s", plan.MaxLogged, text)
 	}
 }

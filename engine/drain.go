@@ -22,7 +22,10 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	if !marked && s.drains.Len() == 0 && slices.Equal(members, s.members) {
 		return
 	}
-	now := time.Now()
+	var now time.Time // for drains, which a new service mostly has none of
+	if marked || len(s.members) > 0 {
+		now = time.Now()
+	}
 	for _, d := range s.members {
 		srv := s.serverOrRemoved(d.Addr)
 		if !plan.Has(members, d.Addr) && (srv != nil || !s.isSorry(d, members)) {

@@ -159,7 +159,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 			l.ignoreForeign(s)
 			continue
 		case !s.isRead():
-			l.adopt(s, actual[key])
+			l.adopt(s, actual[key], now)
 		case !s.uncertain:
 			l.detectDrift(s, s.expected(actual[key]), actual[key], now)
 		}

@@ -7,6 +7,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/plan"
 	"luavs/engine/server"
 )
 
@@ -16,39 +17,60 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	change := srv.Update(l.markOf(s, srv.Addr()), now)
 	if change.Turned {
 		l.scheduleRecovery(srv, now)
-		l.recordTransition(srv, s, change.Old)
+		l.recordTransition(srv, s, change.Old, now)
 	}
 	return change.Any
 }
 
 // recordTransition logs a new state, and records its event. It does neither for a server that starts
 // as down before its first check.
-func (l *loop) recordTransition(srv *server.Server, s *service, old health.State) {
+func (l *loop) recordTransition(srv *server.Server, s *service, old health.State, now time.Time) {
 	state := srv.State()
 	if old == health.StateUnknown && state == health.StateDown && !srv.Failed() {
 		return
 	}
-	attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
-	if old == health.StateDraining || old == health.StateMaintenance { // otherwise a resumed server looks like a repaired one
-		attrs = append(attrs, "was", old)
+	attrs := func(more ...any) []any {
+		attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
+		if old == health.StateDraining || old == health.StateMaintenance { // otherwise a resumed server looks like a repaired one
+			attrs = append(attrs, "was", old)
+		}
+		return append(attrs, more...)
 	}
-	l.events.journal.Add(l.name, s.subject(srv), journal.Kind(state.String()), srv.Reason(), srv.Mark().By)
+	l.events.journal.AddAt(now, l.name, s.subject(srv), journal.Kind(state.String()), srv.Reason(), srv.Mark().By)
 	switch state {
 	case health.StateUp:
 		s.history.Ups++
-		l.log.Info("server up", attrs...)
+		if old != health.StateUnknown || srv.Answered() || l.mayLogAssumed() {
+			l.log.Info("server up", attrs()...)
+		}
 		l.events.record(event{kind: model.EventUp, service: s, server: srv, old: old})
 	case health.StateDown:
 		s.history.Downs++
-		l.log.Warn("server down", append(attrs, "cause", srv.Result().Cause)...)
+		l.log.Warn("server down", attrs("cause", srv.Result().Cause)...)
 		l.events.record(event{kind: model.EventDown, service: s, server: srv, old: old})
 	case health.StateDraining:
-		l.log.Info("server draining", append(attrs, "deadline", s.deadlineText(srv))...)
+		l.log.Info("server draining", attrs("deadline", s.deadlineText(srv))...)
 	case health.StateMaintenance:
-		l.log.Info("server in maintenance", append(attrs, "deadline", s.deadlineText(srv))...)
+		l.log.Info("server in maintenance", attrs("deadline", s.deadlineText(srv))...)
 	default:
-		l.log.Info("server state is unknown", attrs...)
+		l.log.Info("server state is unknown", attrs()...)
 	}
+}
+
+// mayLogAssumed counts a server that is up before its first check, and reports whether it gets a line. At a
+// restart that is every server, and journald would drop what follows ten thousand lines.
+func (l *loop) mayLogAssumed() bool {
+	l.assumed++
+	return l.assumed <= plan.MaxLogged
+}
+
+// logOmitted sums up what a cycle has not logged.
+func (l *loop) logOmitted() {
+	if l.assumed > plan.MaxLogged {
+		l.log.Info("servers count as up before their first check", "servers", l.assumed, "omitted", l.assumed-plan.MaxLogged)
+	}
+	l.assumed = 0
+	l.steps.Flush()
 }
 
 // updateSharers updates the servers of other services that share a check with a server of s.

@@ -80,9 +80,16 @@ func (e *Entry) key() string { return strconv.FormatUint(e.ID, 10) }
 
 // Add records that something happened now. The subject is zero if it happened to the policy.
 func (j *Journal) Add(policy string, to Subject, kind Kind, reason, by string) {
+	j.AddAt(time.Now(), policy, to, kind, reason, by)
+}
+
+// AddAt is Add for a caller that has read the clock a moment ago. Entries never go back in time.
+func (j *Journal) AddAt(now time.Time, policy string, to Subject, kind Kind, reason, by string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.now = time.Now()
+	if now.After(j.now) {
+		j.now = now
+	}
 	e := j.add(policy, to, cause{kind, checks.Printable(reason, maxReason), by})
 	if leadsToChange(kind) && !slices.Contains(j.awaiting[to.Service], e) {
 		j.awaiting[to.Service] = append(j.awaiting[to.Service], e)
