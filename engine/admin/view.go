@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -101,7 +102,10 @@ func (c *Client) View(ctx context.Context, q outlook.Query) (v outlook.View, err
 
 // StatusOf returns the status with only the virtual servers that a query selects.
 func (c *Client) StatusOf(ctx context.Context, q outlook.Query) (s status.Status, err error) {
-	err = c.exchange(ctx, http.MethodGet, "/v1/status?"+queryText(q), nil, &s)
+	err = c.send(ctx, http.MethodGet, "/v1/status?"+queryText(q), nil, func(r io.Reader) (err error) {
+		s, err = status.ReadJSON(r)
+		return err
+	})
 	return s, err
 }
 
