@@ -121,8 +121,11 @@ func (p *Poller) flush(a *Asker) {
 	}
 	p.lookAtUnwatched(a)
 	p.batch = len(a.asked) >= batchSize
-	for _, q := range a.asked {
-		p.start(q)
+	if len(a.asked) > 0 {
+		began := time.Now()
+		for _, q := range a.asked {
+			p.start(q, nowAfter(began))
+		}
 	}
 	p.batch = false
 	p.deliver()
@@ -274,7 +277,7 @@ func PollOnce(ctx context.Context, c Pollable, to check.Target) check.Result {
 	defer p.close()
 	defer context.AfterFunc(ctx, p.end)()
 	a := &Asker{poller: p, ctx: ctx}
-	p.start(Question{Check: c, Target: to, asker: a})
+	p.start(Question{Check: c, Target: to, asker: a}, time.Now())
 	for p.runs.inFlight > 0 && ctx.Err() == nil {
 		p.step()
 	}

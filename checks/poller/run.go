@@ -32,9 +32,9 @@ type run struct {
 
 // start starts a run and continues it for as long as nothing blocks. On this machine a
 // connection opens at once, so most runs never need the epoll.
-func (p *Poller) start(q Question) {
+func (p *Poller) start(q Question, now time.Time) {
 	c := p.runs.add()
-	c.Question, c.started = q, time.Now()
+	c.Question, c.started = q, now
 	c.session = q.Check.(Pollable).NewSession()
 	route := c.session.Route()
 	c.to = route.Address(q.Target)
@@ -221,13 +221,17 @@ func (p *Poller) expire(now time.Time) {
 
 // finish ends a run with a result; a nil error is a pass.
 func (p *Poller) finish(c *run, err error) {
-	now := time.Now()
+	now := nowAfter(c.started)
 	answer := Answer{For: c.For, Result: c.result(err), Started: c.started, At: now}
 	answer.Result.Took = now.Sub(c.started)
 	p.addAnswer(c.asker, answer)
 	c.close(p.received[:])
 	p.release(c)
 }
+
+// nowAfter returns the present time, given one of a moment ago. It reads one clock where time.Now reads two;
+// on some virtual machines each is a system call.
+func nowAfter(t time.Time) time.Time { return t.Add(time.Since(t)) }
 
 // drop ends a run without a result.
 func (p *Poller) drop(c *run) {
