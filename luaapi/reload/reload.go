@@ -155,7 +155,9 @@ func (s *Set) loadDraft(ctx context.Context, d *draft, texts []source) {
 		if ctx.Err() != nil {
 			return
 		}
-		s.loads.startAhead(ctx, texts[i:])
+		if len(s.active) == 0 { // later, checks and operators need the other processors
+			s.loads.startAhead(ctx, texts[i:])
+		}
 		delete(s.rejected, src.path)
 		p, err := s.loads.get(ctx, src)
 		var wrong *luaapi.Mistakes
