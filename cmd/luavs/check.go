@@ -65,6 +65,9 @@ func hintsOf(s engine.Service, sysctls hint.Sysctls) []string {
 	return append(sysctls.Of(s.Spec), hint.OfServers(s.Spec, append(servers, s.Adds...))...)
 }
 
+// maxHints is how many hints are printed for a policy.
+const maxHints = 20
+
 // printHints says once per policy which clients get no service, or lose it when a server leaves, and what
 // to do.
 func printHints(w io.Writer, c engine.Config, sysctls hint.Sysctls) {
@@ -78,12 +81,15 @@ func printHints(w io.Writer, c engine.Config, sysctls hint.Sysctls) {
 			services[text] = append(services[text], s.Name)
 		}
 	}
-	for _, text := range texts {
+	for _, text := range texts[:min(len(texts), maxHints)] {
 		of := services[text]
 		if fmt.Fprintf(w, "%s: HINT %s", c.Name, of[0]); len(of) > 1 {
 			fmt.Fprintf(w, " and %d more", len(of)-1)
 		}
 		fmt.Fprintf(w, ": %s\n", text)
+	}
+	if len(texts) > maxHints {
+		fmt.Fprintf(w, "%s: %s\n", c.Name, count(len(texts)-maxHints, "more hint"))
 	}
 }
 
