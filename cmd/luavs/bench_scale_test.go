@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,21 +95,31 @@ func (s *site) time(name string, args ...string) {
 	s.ReportMetric(float64(best.Milliseconds()), "ms/"+name)
 }
 
+// start reports the median of five starts, and leaves the last daemon running.
 func (s *site) start(services int) {
-	s.daemon = s.command("run", "--dataplane=memory", "--listen", s.socket, s.dir)
-	began := time.Now()
-	if err := s.daemon.Start(); err != nil {
-		s.Fatal(err)
-	}
-	s.Cleanup(func() { s.daemon.Process.Kill(); s.daemon.Wait() })
-	await := func(name string, pause time.Duration, so func(outlook.Totals) bool) {
+	stop := func() { s.daemon.Process.Kill(); s.daemon.Wait() }
+	var began time.Time
+	await := func(pause time.Duration, so func(outlook.Totals) bool) float64 {
 		for v := (outlook.View{}); !so(v.Outlook.Totals); <-time.After(pause) {
 			v, _ = admin.NewClient(s.socket).View(s.Context(), outlook.Query{Limit: 1})
 		}
-		s.ReportMetric(float64(time.Since(began).Milliseconds()), "ms/"+name)
+		return float64(time.Since(began).Milliseconds())
 	}
-	await("active", 5*time.Millisecond, func(t outlook.Totals) bool { return t.Servers == 5*services })
-	await("all-up", 100*time.Millisecond, func(t outlook.Totals) bool { return t.Up == 5*services })
+	active := make([]float64, 5)
+	for i := range active {
+		if i > 0 {
+			stop()
+		}
+		s.daemon, began = s.command("run", "--dataplane=memory", "--listen", s.socket, s.dir), time.Now()
+		if err := s.daemon.Start(); err != nil {
+			s.Fatal(err)
+		}
+		active[i] = await(5*time.Millisecond, func(t outlook.Totals) bool { return t.Servers == 5*services })
+	}
+	s.Cleanup(stop)
+	slices.Sort(active)
+	s.ReportMetric(active[len(active)/2], "ms/active")
+	s.ReportMetric(await(100*time.Millisecond, func(t outlook.Totals) bool { return t.Up == 5*services }), "ms/all-up")
 	<-time.After(12 * time.Second) // it gives back the memory of its start
 	s.ReportMetric(s.memory("VmRSS:"), "MB/rest")
 }
