@@ -97,7 +97,8 @@ func (o Order) unknownServer(all []orderTarget) error {
 }
 
 // serviceTargets returns a target without a server for each service of the loop.
-func (l *policyLoop) serviceTargets(serverFilter) (all []orderTarget) {
+func (l *policyLoop) serviceTargets(serverFilter) []orderTarget {
+	all := make([]orderTarget, 0, len(l.services.declared))
 	for key, s := range l.services.declared {
 		all = append(all, orderTarget{serverRef: l.refOf(s, nil), key: serverKey{service: key}})
 	}

@@ -28,11 +28,11 @@ type step struct {
 }
 
 // A batch collects the steps of one call of ipvs.batch.
-type batch struct{ steps []step }
+type batch struct{ steps []*step }
 
 // send sends changes, or adds them to the task's open batch. It raises a Lua error if the
 // kernel rejects one.
-func (m *Module) send(L *lua.LState, steps ...step) {
+func (m *Module) send(L *lua.LState, steps ...*step) {
 	if b := m.batches[vm.Context(L)]; b != nil {
 		b.steps = append(b.steps, steps...)
 		return
@@ -42,7 +42,7 @@ func (m *Module) send(L *lua.LState, steps ...step) {
 
 // apply sends changes together. It undoes the steps that the kernel rejected. The others
 // remain, because the kernel has no transactions.
-func (m *Module) apply(L *lua.LState, steps []step) {
+func (m *Module) apply(L *lua.LState, steps []*step) {
 	changes := make([]ipvs.Change, len(steps))
 	for i, s := range steps {
 		changes[i] = s.change

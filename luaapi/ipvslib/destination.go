@@ -100,7 +100,7 @@ func (m *Module) writeDest(L *lua.LState, d *dest, field string, value lua.LValu
 func (m *Module) setDest(L *lua.LState, c *serviceCache, d *dest, spec ipvs.Destination) {
 	old := *d
 	d.spec, d.service = spec, c
-	m.send(L, step{destChange(ipvs.SetDestination, c, spec), func() { *d = old }})
+	m.send(L, &step{destChange(ipvs.SetDestination, c, spec), func() { *d = old }})
 }
 
 func destChange(op ipvs.Op, c *serviceCache, spec ipvs.Destination) ipvs.Change {
@@ -128,10 +128,10 @@ func (m *Module) addDest(L *lua.LState, s *service) int {
 }
 
 // add returns the step that adds a destination to a service.
-func (s *service) add(d *dest) step {
+func (s *service) add(d *dest) *step {
 	old := d.service
 	d.service = s.cache
-	return step{destChange(ipvs.AddDestination, s.cache, d.spec), func() { d.service = old }}
+	return &step{destChange(ipvs.AddDestination, s.cache, d.spec), func() { d.service = old }}
 }
 
 func (m *Module) addDests(L *lua.LState, s *service) int {
@@ -148,7 +148,7 @@ func (m *Module) addDests(L *lua.LState, s *service) int {
 	for i, item := range items {
 		all[i] = m.argDest(L, s, item, what)
 	}
-	steps := make([]step, len(all))
+	steps := make([]*step, len(all))
 	for i, d := range all {
 		steps[i] = s.add(d)
 	}
@@ -172,6 +172,6 @@ func (m *Module) delDest(L *lua.LState, s *service) int {
 	d := m.argDest(L, s, L.Get(2), what)
 	old := d.service
 	d.service = nil
-	m.send(L, step{destChange(ipvs.DelDestination, s.cache, d.spec), func() { d.service = old }})
+	m.send(L, &step{destChange(ipvs.DelDestination, s.cache, d.spec), func() { d.service = old }})
 	return 0
 }

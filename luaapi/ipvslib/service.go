@@ -138,7 +138,7 @@ func readField(L *lua.LState, what, field string, value lua.LValue, writable []s
 func (m *Module) set(L *lua.LState, s *service, spec ipvs.Service) {
 	old, live := s.spec, s.live
 	s.spec, s.live = spec, true
-	m.send(L, step{
+	m.send(L, &step{
 		ipvs.Change{Op: ipvs.SetService, Service: spec},
 		func() { s.spec, s.live = old, live },
 	})
@@ -148,7 +148,7 @@ func (m *Module) addService(L *lua.LState, s *service) int {
 	m.Host.RequireActive(L, "service:add")
 	live := s.live
 	s.live = true
-	m.send(L, step{
+	m.send(L, &step{
 		ipvs.Change{Op: ipvs.AddService, Service: s.spec},
 		func() { s.live = live },
 	})
@@ -166,7 +166,7 @@ func (m *Module) deleteService(L *lua.LState, s *service) int {
 	live, old := s.live, s.cache
 	s.live, s.cache = false, &serviceCache{key: s.spec.ServiceKey}
 	old.deleted = true
-	m.send(L, step{
+	m.send(L, &step{
 		ipvs.Change{Op: ipvs.DelService, Service: s.spec},
 		func() {
 			s.live, s.cache = live, old
