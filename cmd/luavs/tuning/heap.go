@@ -170,12 +170,13 @@ func (h *heapTuner) readLimit() {
 // percentFor returns the garbage to allow in percent of the live heap: at least
 // minGarbage, and at most share percent or what fills the heap up to minHeap. A
 // large heap gets at most minHeap or a third, so that its peak stays near its rest.
+// It is never less than a third: a resync makes a fifth at once, after quiet seconds.
 func percentFor(live, garbage uint64, share int) int {
 	if live == 0 {
 		return share
 	}
 	most := max(min(live*uint64(share)/100, max(minHeap, live/3)), minHeap-min(live, minHeap))
-	return max(1, int(100*min(max(garbage, minGarbage), most)/live))
+	return int(100 * min(max(garbage, minGarbage, live/3), most) / live)
 }
 
 // metric returns a metric of the Go runtime. That of the live heap is from the end

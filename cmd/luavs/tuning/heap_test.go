@@ -22,10 +22,10 @@ func TestPercentFor(t *testing.T) {
 		{"half the minimum, in a load", minHeap / 2, noLimit, 200, 200},
 		{"at the minimum", minHeap, noLimit, 100, 100},
 		{"far above the minimum", minHeap * 100, noLimit, 200, 33},
-		{"what is asked for", 8 * mb, 2 * mb, 100, 25},
-		{"what is asked for, above the minimum", minHeap * 10, minHeap, 100, 10},
-		{"hardly anything", 8 * mb, 1, 100, 12},
-		{"hardly anything of much", 8 << 30, 1, 100, 1},
+		{"what is asked for", 8 * mb, 4 * mb, 100, 50},
+		{"what is asked for, above the minimum", minHeap * 3 / 2, minHeap * 3 / 4, 100, 50},
+		{"hardly anything", 2 * mb, 1, 100, 50},
+		{"room for a resync", 8 << 30, 1, 100, 33},
 	} {
 		if got := percentFor(tt.live, tt.garbage, tt.share); got != tt.want {
 			t.Errorf("%s: got %d, want %d", tt.name, got, tt.want)
@@ -54,7 +54,7 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 		}
 	}
 	settle("much garbage is made", func() { garbageOf = make([]byte, minHeap); garbageOf = nil }, func(p int) bool { return p >= usualShare && p < loadingShare })
-	settle("ten minutes with little garbage", func() { h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/5 })
+	settle("ten minutes with little garbage", func() { h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/2 })
 	done := h.loading()
 	if got := percent(&h); got != loadingShare {
 		t.Errorf("%d percent while a policy is loaded, want %d", got, loadingShare)
@@ -64,7 +64,7 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 	if got := percent(&h); got != loadingShare {
 		t.Errorf("%d percent just after it, want %d: it may be loaded again", got, loadingShare)
 	}
-	settle("long after it", func() { h.releaseMemory(time.Now().Add(2 * releaseAfter)); h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/5 })
+	settle("long after it", func() { h.releaseMemory(time.Now().Add(2 * releaseAfter)); h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/2 })
 	h.stop()
 	runtime.KeepAlive(live)
 	if got := debug.SetGCPercent(100); got != 123 {
