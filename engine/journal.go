@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -48,7 +49,7 @@ func (l *eventLog) noteEvent(e event) {
 const maxSteps = 5
 
 // noteSteps adds steps that the kernel has accepted to the journal.
-func (l *eventLog) noteSteps(s *service, steps []plan.Step) {
+func (l *eventLog) noteSteps(s *service, steps []plan.Step, now time.Time) {
 	var did []string
 	for _, step := range steps[:min(maxSteps, len(steps))] {
 		did = append(did, s.stepText(step))
@@ -60,7 +61,7 @@ func (l *eventLog) noteSteps(s *service, steps []plan.Step) {
 	for _, d := range plan.WithPostponed(s.members, s.postponed()) {
 		serving += min(1, d.Weight)
 	}
-	l.journal.Did(l.policy, s.subject(nil), fmt.Sprintf("%s (%s has %d in rotation)", strings.Join(did, ", "), s.decl.Name, serving))
+	l.journal.Did(now, l.policy, s.subject(nil), fmt.Sprintf("%s (%s has %d in rotation)", strings.Join(did, ", "), s.decl.Name, serving))
 }
 
 func (s *service) stepText(step plan.Step) string {

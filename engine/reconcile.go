@@ -87,8 +87,9 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 	for key := range r.Deferred {
 		l.services.find(key).kernelError += "; servers to be removed stay in rotation until the kernel accepts it"
 	}
+	now := time.Now()
 	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
-		l.events.noteSteps(l.services.find(key), r.StepsAt(accepted[key]))
+		l.events.noteSteps(l.services.find(key), r.StepsAt(accepted[key]), now)
 		if !l.events.isObserved(model.EventChange, key) {
 			delete(accepted, key)
 		}

@@ -97,10 +97,10 @@ func (l *loop) updateServers(s *service, now time.Time) {
 // a restart that no text declared.
 func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added) {
 	s.decl, s.deciding, s.decisionError = decl, false, ""
-	l.sources.Declare(&s.listed, decl, s.servers, restored)
+	now := l.config.since
+	l.sources.Declare(&s.listed, decl, s.servers, restored, now)
 	all, rejected := s.listed.Resolve()
 	l.logRejected(s, rejected)
-	now := l.config.since
 	var removed server.List
 	s.servers, removed = s.servers.Match(all,
 		func(srv *server.Server, d server.Declaration) { l.redeclareServer(s, srv, d, now) },

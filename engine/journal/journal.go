@@ -83,13 +83,11 @@ func (j *Journal) Add(policy string, to Subject, kind Kind, reason, by string) {
 	j.AddAt(time.Now(), policy, to, kind, reason, by)
 }
 
-// AddAt is Add for a caller that has read the clock a moment ago. Entries never go back in time.
+// AddAt is Add for a caller that has read the clock a moment ago.
 func (j *Journal) AddAt(now time.Time, policy string, to Subject, kind Kind, reason, by string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if now.After(j.now) {
-		j.now = now
-	}
+	j.advance(now)
 	e := j.add(policy, to, cause{kind, checks.Printable(reason, maxReason), by})
 	if leadsToChange(kind) && !slices.Contains(j.awaiting[to.Service], e) {
 		j.awaiting[to.Service] = append(j.awaiting[to.Service], e)
@@ -102,11 +100,18 @@ func leadsToChange(k Kind) bool {
 	return slices.Contains([]Kind{"up", Down, "draining", "maintenance", "weight", "removed", "drift", "quorum_lost", "quorum_gained"}, k)
 }
 
+// advance sets the time of new entries, which never goes back.
+func (j *Journal) advance(now time.Time) {
+	if now.After(j.now) {
+		j.now = now
+	}
+}
+
 // Did records a change of a service in the kernel with the entries that it follows, or else as one of its own.
-func (j *Journal) Did(policy string, service Subject, did string) {
+func (j *Journal) Did(now time.Time, policy string, service Subject, did string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.now = time.Now()
+	j.advance(now)
 	causes := slices.DeleteFunc(j.awaiting[service.Service], j.isPast)
 	delete(j.awaiting, service.Service)
 	if len(causes) == 0 {

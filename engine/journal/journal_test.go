@@ -43,12 +43,12 @@ func TestOneCauseIsOneEntryAndEachServerKeepsItsOrder(t *testing.T) {
 		j := &Journal{}
 		j.Add("p", web(1), Down, "refused", "")
 		j.Add("p", web(2), Down, "refused", "")
-		j.Did("p", shop, "took out both")
+		j.Did(time.Now(), "p", shop, "took out both")
 		seen := j.Find(Query{}).Revision
 		j.Add("p", web(1), "up", "ok", "")
 		j.Add("p", web(1), Down, "refused", "")
 		time.Sleep(time.Minute)
-		j.Did("p", shop, "gave web3 weight 2")
+		j.Did(time.Now(), "p", shop, "gave web3 weight 2")
 		expect(t, j, Query{Server: "192.168.0.2"}, "web1, web2 in shop went down: refused|took out both")
 		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed|gave web3 weight 2")
 		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed|gave web3 weight 2")
@@ -66,7 +66,7 @@ func TestNeitherAStormNorRestlessWeightsPushTheNightOut(t *testing.T) {
 		}
 		for range 3000 {
 			time.Sleep(time.Second)
-			j.Did("p", shop, "weights")
+			j.Did(time.Now(), "p", shop, "weights")
 		}
 		expect(t, j, Query{Server: "web0"}, "web0 in shop draining, by maria: disk|")
 		if got := j.Find(Query{Service: shop.Service, Server: web(9999).Addr}).Outages; len(got) != 1 {

@@ -76,9 +76,9 @@ type Sources struct{ Env }
 // Declare gives a list a new declaration of its service, and runs each source soon. A source that is
 // declared again keeps its list. The previous servers of the service, also from before a restart, stay
 // until each new source has a list.
-func (ss *Sources) Declare(l *List, service *model.Service, before server.List, restored []model.Added) {
+func (ss *Sources) Declare(l *List, service *model.Service, before server.List, restored []model.Added, now time.Time) {
 	l.redeclare(service, restored)
-	old, now := l.sources, time.Now()
+	old := l.sources
 	l.sources = nil
 	for _, decl := range service.Sources {
 		s := &Source{decl: decl, service: service, set: ss, latest: now}
