@@ -76,6 +76,9 @@ func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, no
 	if dr == nil {
 		return
 	}
+	if e := plan.DestinationAt(s.actual, d.Addr); e != nil {
+		dr.Active, dr.Inactive = e.Active, e.Inactive
+	}
 	l.watchDrains(now)
 	if dr.State() == drain.Draining && !dr.IsMarked() { // recordTransition logs marked servers
 		l.log.Debug("server draining", "service", s.decl.Name, "server", nameOf(srv, d.Addr), "reason", dr.Why, "deadline", timeText(dr.Until))
