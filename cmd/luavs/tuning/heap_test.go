@@ -54,7 +54,7 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 		}
 	}
 	settle("much garbage is made", func() { garbageOf = make([]byte, minHeap); garbageOf = nil }, func(p int) bool { return p >= usualShare && p < loadingShare })
-	settle("ten minutes with little garbage", func() { h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/2 })
+	settle("ten minutes with little garbage", func() { h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p <= usualShare/3 })
 	done := h.loading()
 	if got := percent(&h); got != loadingShare {
 		t.Errorf("%d percent while a policy is loaded, want %d", got, loadingShare)
@@ -64,7 +64,7 @@ func TestTheHeapIsTunedUntilTheEnd(t *testing.T) {
 	if got := percent(&h); got != loadingShare {
 		t.Errorf("%d percent just after it, want %d: it may be loaded again", got, loadingShare)
 	}
-	settle("long after it", func() { h.releaseMemory(time.Now().Add(2 * releaseAfter)); h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p < usualShare/2 })
+	settle("long after it", func() { h.releaseMemory(time.Now().Add(2 * releaseAfter)); h.age(10 * time.Minute); h.decide() }, func(p int) bool { return p <= usualShare/3 })
 	h.stop()
 	runtime.KeepAlive(live)
 	if got := debug.SetGCPercent(100); got != 123 {
