@@ -57,7 +57,7 @@
 //
 // A reload, and a cycle with many changed services, pause after some hundred servers for one urgent message:
 // a reading of the status, a mark or a weight. Its effect reaches the kernel in that pause, before its
-// events are sent. Everything else waits for the end of the cycle.
+// events are sent, unless it needs a policy function. Everything else waits for the end of the cycle.
 //
 // # How a service goes from one policy to another
 //

@@ -98,7 +98,7 @@ func (l *loop) followOrders() {
 	}
 }
 
-// followOrdersOf reports each order once that this director cannot follow, because its policy differs.
+// followOrdersOf follows the orders for one service. It reports once those that do not fit this policy.
 func (l *loop) followOrdersOf(s *service) {
 	reported := s.unfitOrders
 	s.unfitOrders = nil
