@@ -60,7 +60,7 @@ func (l *loop) inParts(work func()) {
 	for s := range l.changed {
 		size += s.size()
 	}
-	if size > workAtOnce {
+	if size > workAtOnce && len(l.changed) > 1 {
 		all := slices.DeleteFunc(l.servicesInOrder(), func(s *service) bool { return !l.changed[s] })
 		l.changed, size = map[*service]bool{}, 0
 		for _, s := range all {

@@ -16,7 +16,6 @@ type savedState struct {
 	registry *registry
 	last     map[ipvs.ServiceKey]*model.Kept // as last saved
 	stale    map[*service]bool               // services to save again, besides those that changed
-	spare    []model.KeptServer              // memory that nothing uses, within a call of saveState
 
 	// New services, which must not be created before it is on disk that we own them.
 	waiting map[ipvs.ServiceKey]bool
@@ -98,20 +97,17 @@ func (l *loop) saveState() {
 		l.prepareStep(s, now)
 		l.saved.stale[s] = true
 	}
+	var spare []model.KeptServer // of the last service, if its state was the same as before
 	for s := range l.saved.stale {
-		if key := s.key(); s.isRead() && l.services.find(key) == s && !l.ownershipOpen(s, now) {
-			l.saveService(s)
+		key := s.key()
+		if !s.isRead() || l.services.find(key) != s || l.ownershipOpen(s, now) {
+			continue
 		}
-	}
-	l.saved.spare = nil
-}
-
-// saveService saves the state of a service if it has changed. Mostly it has not, and then the memory serves for
-// the next service.
-func (l *loop) saveService(s *service) {
-	k := s.stateToSave(l.name, l.saved.spare)
-	if l.saved.spare = nil; !l.saved.save(s.key(), k) && !s.removing {
-		l.saved.spare = k.Servers
+		k := s.stateToSave(l.name, spare)
+		spare = nil
+		if changed := l.saved.save(key, k); !changed && !s.removing {
+			spare = k.Servers
+		}
 	}
 }
 

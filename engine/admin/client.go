@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"luavs/engine"
+	"luavs/engine/outlook"
 )
 
 // maxReply limits a reply, in bytes: a status of 100,000 servers fits.
@@ -28,9 +29,7 @@ func NewClient(path string) *Client { return &Client{path} }
 
 // Status returns the status of all policies.
 func (c *Client) Status(ctx context.Context) (engine.Status, error) {
-	var s engine.Status
-	err := c.exchange(ctx, http.MethodGet, "/v1/status", nil, &s)
-	return s, err
+	return c.StatusOf(ctx, outlook.Query{})
 }
 
 // Reload makes the daemon load all policies again. The error has the mistakes of those that it

@@ -86,14 +86,14 @@ func awaitSlow(ctx context.Context, err error) bool {
 func (l *loads) start(ctx context.Context, src source) *runningLoad {
 	r := l.running[src.key()]
 	if r == nil {
-		r = startLoad(ctx, src.path, func(ctx context.Context) (*Policy, error) { return l.load(ctx, src) })
+		r = l.inBackground(ctx, src)
 		l.running[src.key()] = r
 	}
 	return r
 }
 
 // startAhead begins to load the first few of some files. Those with metrics wait for their turn: if two
-// disagree about a metric, it is always the same one that is rejected.
+// disagree about a metric, it is always the same one that is rejected. Metrics in required files are not seen.
 func (l *loads) startAhead(ctx context.Context, next []source) {
 	for _, src := range next[:min(loadsAtOnce, len(next))] {
 		if !bytes.Contains(src.text, []byte("metrics")) {
@@ -120,17 +120,17 @@ func (l *loads) get(ctx context.Context, src source) (*Policy, error) {
 	}
 }
 
-func startLoad(ctx context.Context, path string, load func(context.Context) (*Policy, error)) *runningLoad {
+func (l *loads) inBackground(ctx context.Context, src source) *runningLoad {
 	limited, cancel := context.WithTimeout(ctx, loadTimeout)
 	r := &runningLoad{cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(r.done)
 		defer cancel()
-		r.policy, r.err = load(limited)
+		r.policy, r.err = l.load(limited, src)
 		var wrong *luaapi.Mistakes
 		if r.err != nil && !errors.As(r.err, &wrong) && errors.Is(limited.Err(), context.DeadlineExceeded) {
 			text := fmt.Sprintf("has not loaded within %v: look for an endless loop", loadTimeout)
-			r.err = &luaapi.Mistakes{List: []luaapi.Mistake{{File: path, Text: text}}}
+			r.err = &luaapi.Mistakes{List: []luaapi.Mistake{{File: src.path, Text: text}}}
 		}
 	}()
 	return r

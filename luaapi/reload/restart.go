@@ -80,7 +80,7 @@ func (p *Policy) pause(now time.Time) time.Duration {
 func (s *Set) restart(ctx context.Context, file string, old *Policy, why error) error {
 	limited, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
-	fresh, err := load(limited, old.src, s.options, s.overMemory.add)
+	fresh, err := s.load(limited, old.src)
 	if err != nil {
 		return err
 	}
