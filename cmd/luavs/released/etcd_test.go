@@ -27,10 +27,15 @@ func TestEtcdKeysAreRead(t *testing.T) {
 		policy := strings.Replace(read(t, filepath.Join(dir, "site.lua")), `store.set("weight", 7)`, "", 1)
 		write(t, filepath.Join(policies, "site.lua"), policy)
 		d := start(t, policies, t.TempDir(), cluster.flags("new")...)
-		for _, pattern := range []string{
-			`2 directors: new, old`, `old leads job`, `passes \S+ +up +\S+ +9 .*old up`, `fails .*old down`,
+		patterns := []string{
+			`2 directors: new, old`, `old leads job`, `passes \S+ +up +\S+ +9 `,
 			`drained .*new kernel`, `maintained .*new disk`, `by-hand 127.0.0.8:80 +up +\S+ +8 `,
-		} {
+		}
+		// Since 0.3.0, votes on a Lua check are readable only with a key that the running director sends.
+		if !strings.Contains(read(t, filepath.Join(dir, "etcd.txt")), `"public_key"`) {
+			patterns = append(patterns, `passes .*old up`, `fails .*old down`)
+		}
+		for _, pattern := range patterns {
 			d.untilPrints(pattern)
 		}
 		d.run("reload")

@@ -14,6 +14,7 @@ import (
 	"luavs/engine/journal"
 	"luavs/engine/outlook"
 	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/luaapi/notify"
 )
 
@@ -25,6 +26,7 @@ func TestJSONKeys(t *testing.T) {
 		"status": engine.Status{}, "order": engine.Order{}, "ordered": engine.Ordered{}, "report": engine.Report{}, "kept": engine.Kept{},
 		"outlook": outlook.View{}, "journal": journal.Found{}, "key_request": admin.KeyRequest{}, "key_reply": admin.KeyReply{},
 		"webhook": notify.Message{}, "vote": share.Vote{}, "record": share.Record{},
+		"job_request": engine.JobRequest{}, "job_run": status.JobRun{},
 	} {
 		present = append(present, keys(name, reflect.TypeOf(value))...)
 	}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 )
 
@@ -51,6 +52,8 @@ func TestScripts(t *testing.T) {
 	}
 	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(web.Close)
+	template := checktest.CertificateFor("127.0.0.1", time.Now().Add(-time.Hour), time.Now().AddDate(1, 0, 0))
+	certificate := checktest.NewAuthority(t).Issue(t, t.TempDir(), "api", template, true)
 	testscript.Run(t, testscript.Params{
 		Dir: dir,
 		Setup: func(env *testscript.Env) error {
@@ -58,9 +61,10 @@ func TestScripts(t *testing.T) {
 			env.Setenv("USER", me.Username)
 			env.Setenv("GROUP", group.Name)
 			env.Setenv("WEB", web.Listener.Addr().String())
-			for _, name := range []string{"METRICS", "DASHBOARD", "CLOSED"} {
+			for _, name := range []string{"METRICS", "DASHBOARD", "API", "CLOSED"} {
 				env.Setenv(name, servertest.Port(t).String())
 			}
+			env.Setenv("CERTIFICATE", certificate)
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
@@ -97,7 +101,7 @@ func scriptCapture(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv(args[0], match[1])
 }
 
-// scriptHTTP is "http STATUS ADDR METHOD PATH [BODY]". It sends $KEY as the key of the dashboard, and prints the reply.
+// scriptHTTP is "http STATUS ADDR METHOD PATH [BODY]". It sends $KEY as the key of the dashboard or the API, and prints the reply.
 func scriptHTTP(ts *testscript.TestScript, _ bool, args []string) {
 	r := request{addr: args[1], method: args[2], path: args[3], body: strings.Join(args[4:], " "), key: ts.Getenv("KEY")}
 	status, reply, err := r.send()

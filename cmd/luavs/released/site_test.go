@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -22,7 +23,7 @@ virtual_server "10.0.0.1:80" {
   check = check.tcp { every = "100ms", timeout = "50ms", port = 1, send = "s3cret", per_director = true },
   real_server "127.0.0.1:80" { name = "down" },
   real_server "127.0.0.2:80" { name = "drained", check = {} },
-  real_server "127.0.0.3:80" { name = "maintained", check = {} },
+  real_server "127.0.0.3:80" { name = "maintained", check = {}, tags = { rack = "a" } },
 }
 local app = virtual_server "10.0.0.2:80" {
   servers_from = source.lua { function() return { { "127.0.0.5:80", weight = 5 } } end },
@@ -39,12 +40,15 @@ leader.run("job", function() sleep "1h" end)
 local starts = metrics.counter("shop_starts_total", "How often it was put in force.")
 on("start", function()
   starts:add()
-  app:add("127.0.0.6:80", { name = "added", weight = 6, at_once = true })
+  app:add("127.0.0.6:80", { name = "added", weight = 6, at_once = true, tags = { rack = "b" } })
   store.set("weight", 7)
 end)`
 
 // century keeps recorded deadlines and keys from expiring.
 const century = "876000h"
+
+// apiSecret finds the secret in the output of luavs key create.
+var apiSecret = regexp.MustCompile(`(?m)^\S{20,}$`)
 
 var siteRecorded sync.Once
 
@@ -70,6 +74,7 @@ func (d *daemon) untilComplete() {
 func (d *daemon) giveOrders() {
 	d.untilComplete()
 	d.run("drain", "--why", "new kernel", "--deadline", century, "drained")
+	d.run("drain", "--owner", "backup", "--for", century, "--why", "nightly backup", "maintained")
 	d.run("maintenance", "--why", "new disk", "maintained")
 	d.run("weight", "passes", "9")
 	d.run("add", "--service", "10.0.0.2:80", "--name", "by-hand", "--weight", "8", "127.0.0.8:80")
@@ -89,6 +94,8 @@ func recordSite(t *testing.T, dir string) {
 	d.run("yield", "--why", "new rack", "10.0.0.1")
 	_, key, _ := strings.Cut(d.run("dashboard", "--as", "operator", "--for", century), "#key=")
 	write(t, filepath.Join(dir, "dashboard-key.txt"), key)
+	secret := d.run("key", "create", "deploy", "--role", "operate", "--service", "web", "--for", century)
+	write(t, filepath.Join(dir, "api-key.txt"), apiSecret.FindString(secret)+"\n")
 	d.stop()
 	withStore(t, folder, func(s *state.Store) {
 		all := s.Recall()

@@ -90,6 +90,28 @@ func TestVersionsAndRecordsAreUsed(t *testing.T) {
 	})
 }
 
+// Since 0.3.0 the state also has owners, expiries, tags and the keys of the API.
+func TestOwnersTagsAndAPIKeysAreUsed(t *testing.T) {
+	eachSite(t, "api-key.txt", func(t *testing.T, dir string) {
+		policies := t.TempDir()
+		// The added server must come from the state, not from the policy.
+		write(t, filepath.Join(policies, "site.lua"), strings.Replace(read(t, filepath.Join(dir, "site.lua")), "app:add(", "-- app:add(", 1))
+		api := servertest.Port(t).String()
+		d := start(t, policies, copiedState(t, dir), "--api", api)
+		d.untilComplete()
+		d.until(`"rack": "b"`)
+		key := readLines(t, filepath.Join(dir, "api-key.txt"))[0]
+		order := request{addr: api, method: http.MethodPost, path: "/v1/order", key: key, body: `{"do": "weight", "server": "down", "weight": 2}`}
+		if status, reply, err := order.send(); status != http.StatusOK {
+			t.Errorf("the API responds to the saved key with status %d, %v: %s", status, err, reply)
+		}
+		others := d.servers()["127.0.0.3:80"].OtherMarks
+		if len(others) != 1 || others[0].Owner != "operator backup" || others[0].Expires.IsZero() {
+			t.Errorf("the drain of the second owner, which expires, has become %+v", others)
+		}
+	})
+}
+
 // recalled returns what a store knows of services, as JSON.
 func recalled(t *testing.T, s *state.Store) string {
 	all := map[string]*engine.Kept{}
