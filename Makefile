@@ -122,13 +122,14 @@ setup: ## install what the tests use and this machine lacks: Debian packages, Go
 	@.ci/setup
 	@.ci/registries install
 
-lint: ## formatting, vet, staticcheck, shell scripts, known vulnerabilities
+lint: ## formatting, vet, staticcheck, shell scripts, Lua, known vulnerabilities
 	@files=$$(gofmt -l .) || exit; test -z "$$files" || { echo "lint: gofmt -w $$files"; exit 1; }
 	@! grep '^func Test' $(KERNEL_FILES) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
 	go vet -tags kernel,soak,editor ./...
 	go run $(STATICCHECK) -tags kernel,soak,editor ./...
 	GOARCH=arm64 go build ./checks/poller ./ipvs/proxy # system calls, which differ by processor
 	shellcheck .ci/run .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/deb cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
+	luacheck --quiet .
 	.ci/vulnerabilities
 
 unit: ## unit tests, stories, examples, documentation

@@ -106,7 +106,7 @@ local makers = {
   MISC_CHECK = one("exec", function(f, v, block)
     if not v.misc_path then read.mistake(block, nil, "MISC_CHECK: misc_path is missing: the program to run") end
     for i, word in ipairs(v.misc_path or { "true" }) do f[i] = word end
-    f.addr, f.port, f.source, f.interface, f.mark = nil
+    f.addr, f.port, f.source, f.interface, f.mark = nil, nil, nil, nil, nil
     f.weight_from, f.user = v.misc_dynamic and "exit" or nil, v.user or v.misc_path and v.misc_path.user
   end),
   UDP_CHECK = one("udp", function(f, v)
