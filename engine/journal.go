@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -55,7 +56,7 @@ func (l *eventLog) noteSteps(s *service, steps []plan.Step, now time.Time) {
 		did = append(did, s.stepText(step))
 	}
 	if len(steps) > maxSteps {
-		did = append(did, fmt.Sprintf("%d more steps", len(steps)-maxSteps))
+		did = append(did, check.AndMore(len(steps)-maxSteps)+" steps")
 	}
 	serving := 0
 	for _, d := range plan.WithPostponed(suspend(s.members, s.suspects()), s.postponed()) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/schedule"
@@ -108,14 +108,10 @@ func (s *service) changeProblem() string {
 	if len(postponed) == 0 {
 		return ""
 	}
-	var names []string
-	for i, d := range postponed {
-		if i == maxListed {
-			names = append(names, fmt.Sprintf("and %d more", len(postponed)-i))
-			break
-		}
-		names = append(names, d.Addr.String())
+	var addrs []netip.AddrPort
+	for _, d := range postponed {
+		addrs = append(addrs, d.Addr)
 	}
 	return fmt.Sprintf("max_change: %d of %d servers are due for removal but kept for now; next step within %v: %s",
-		len(postponed), len(s.change.Before), s.decl.MaxChange.Within, strings.Join(names, ", "))
+		len(postponed), len(s.change.Before), s.decl.MaxChange.Within, check.ShortList(addrs, maxListed, ", "))
 }

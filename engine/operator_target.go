@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/internal/marks"
 	"luavs/engine/model"
@@ -220,4 +220,5 @@ func (o Order) resolveNew(services []orderTarget) ([]orderTarget, error) {
 	return found, nil
 }
 
-func commaSeparated(words []string) string { return strings.Join(words, ", ") }
+// commaSeparated lists at most maxListed words.
+func commaSeparated(words []string) string { return check.ShortList(words, maxListed, ", ") }

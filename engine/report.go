@@ -133,7 +133,7 @@ func (r Report) resolve(all []reportTarget) ([]reportTarget, error) {
 	case len(targets) == 0:
 		return nil, unknownName("check", r.Check, known, func(a reportTarget) string { return a.check })
 	case r.Check == "" && len(checkNames) > 1:
-		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s", r.Server, strings.Join(checkNames, ", "))
+		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s", r.Server, commaSeparated(checkNames))
 	}
 	return targets, nil
 }
@@ -144,5 +144,5 @@ func unknownName(kind, name string, all []reportTarget, of func(reportTarget) st
 	if len(known) == 0 {
 		return fmt.Errorf("no check.ttl is declared; add one to server %q", name)
 	}
-	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, strings.Join(known, ", "))
+	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, commaSeparated(known))
 }

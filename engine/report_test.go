@@ -61,7 +61,7 @@ func TestAMessageListsFewNames(t *testing.T) {
 		lines = append(lines, fmt.Sprintf("tcp:80 web s%d %v", i, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 80)))
 	}
 	_, err := Report{Server: "x"}.resolve(reportTargetsOf(lines...))
-	if err == nil || !strings.HasSuffix(err.Error(), ", and 80 more") || strings.Count(err.Error(), ", ") != maxListed {
+	if err == nil || !strings.HasSuffix(err.Error(), " and 80 more") || strings.Count(err.Error(), ", ") != maxListed-1 {
 		t.Errorf("got %v", err)
 	}
 }

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -65,8 +64,7 @@ func collectWith[T any](ctx context.Context, loops loopSet, wanted serverFilter,
 	return all, nil
 }
 
-// names returns the different names of all, sorted, and at most maxListed of them. An empty one
-// becomes "one without a name".
+// names returns the different names of all, sorted. An empty one becomes "one without a name".
 func names[T any](all []T, of func(T) string) (found []string) {
 	for _, a := range all {
 		name := of(a)
@@ -76,9 +74,5 @@ func names[T any](all []T, of func(T) string) (found []string) {
 		found = append(found, name)
 	}
 	slices.Sort(found)
-	found = slices.Compact(found)
-	if len(found) > maxListed {
-		found = append(found[:maxListed], fmt.Sprintf("and %d more", len(found)-maxListed))
-	}
-	return found
+	return slices.Compact(found)
 }

@@ -1,12 +1,11 @@
 package luaapi
 
 import (
-	"strconv"
-	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/luaapi/args"
 )
@@ -68,7 +67,6 @@ func maxChange(v lua.LValue) (engine.MaxChange, bool) {
 // parsePercent returns 30 for "30%". It accepts shares above 0% and up to 100%.
 func parsePercent(v lua.LValue) (percent float64, ok bool) {
 	text, _ := v.(lua.LString)
-	number, isPart := strings.CutSuffix(string(text), "%")
-	percent, err := strconv.ParseFloat(number, 64)
-	return percent, isPart && err == nil && percent > 0 && percent <= 100
+	percent, ok = check.ParsePercent(string(text))
+	return percent, ok && percent > 0 && percent <= 100
 }

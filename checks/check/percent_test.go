@@ -1,0 +1,43 @@
+package check_test
+
+import (
+	"math"
+	"testing"
+
+	"luavs/checks/check"
+)
+
+var (
+	percentages = map[string]float64{
+		"0%": 0, "30%": 30, "030%": 30, "2.5%": 2.5, ".5%": 0.5, "5.%": 5, "+5%": 5, "1e1%": 10, "25600%": 25600,
+	}
+	notPercentages = []string{"", "%", "30", "30%%", "30 %", " 30%", "%30", "2,5%", "-1%", "-0%", "nan%", "inf%", "1e999%", "٣%"}
+)
+
+func TestParsePercent(t *testing.T) {
+	for text, want := range percentages {
+		if got, ok := check.ParsePercent(text); !ok || got != want {
+			t.Errorf("%q: got %v, %v; want %v", text, got, ok, want)
+		}
+	}
+	for _, text := range notPercentages {
+		if got, ok := check.ParsePercent(text); ok {
+			t.Errorf("%q was read as %v", text, got)
+		}
+	}
+}
+
+func FuzzParsePercent(f *testing.F) {
+	for text := range percentages {
+		f.Add(text)
+	}
+	for _, text := range notPercentages {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		percent, ok := check.ParsePercent(text)
+		if isUsable := percent >= 0 && percent <= math.MaxFloat64; !isUsable || !ok && percent != 0 {
+			t.Errorf("%q: got %v, %v", text, percent, ok)
+		}
+	})
+}
