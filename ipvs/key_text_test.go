@@ -5,7 +5,7 @@ import "testing"
 func TestParseServiceKeyReadsWhatIsPrinted(t *testing.T) {
 	for _, text := range []string{
 		"tcp 10.0.0.1:80", "udp 10.0.0.1:53", "sctp 10.0.0.1:5060", "tcp [2001:db8::1]:80",
-		"fwmark 7 inet", "fwmark 4294967295 inet6",
+		"fwmark 7 inet", "fwmark 4294967295 inet6", "monitor 7",
 	} {
 		k, err := ParseServiceKey(text)
 		if err != nil || k.String() != text {

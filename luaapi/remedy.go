@@ -13,7 +13,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine"
-	"luavs/luaapi/settings"
+	"luavs/ipvs"
 	"luavs/luaapi/vm"
 )
 
@@ -28,7 +28,7 @@ func (ld *loader) remedy(L *lua.LState) int {
 func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 	return map[string]lua.LGFunction{
 		"deciding": rt.isDeciding,
-		"keep":     rt.keepEvent,
+		"encode":   rt.encodeEvent,
 		"recall":   rt.recallEvent,
 		"ended":    rt.remedyEnded,
 		"lead":     rt.leadRemedy,
@@ -79,12 +79,12 @@ func (rt *runtime) remedyEnded(L *lua.LState) int {
 	return 0
 }
 
-// keptEvent is an event whose remedy has not ended yet, as it is stored.
-type keptEvent struct {
+// savedEvent is an event whose remedy has not ended yet, as it is stored.
+type savedEvent struct {
 	Kind    engine.EventKind
 	At      time.Time
-	Service string         // its key
-	Server  netip.AddrPort // zero: the event is about the virtual server
+	Service ipvs.ServiceKey `json:",omitzero"` // zero: the event is about the policy
+	Server  netip.AddrPort  // zero: the event is about the virtual server
 	Old     engine.State
 	New     engine.State
 	Reason  string
@@ -92,19 +92,19 @@ type keptEvent struct {
 	Cause   checks.Cause
 }
 
-// keepEvent implements keep(EVENT), which returns a text for recall.
-func (rt *runtime) keepEvent(L *lua.LState) int {
-	e := rt.objects.events.Argument(L, 1, "keep").event
-	k := keptEvent{Kind: e.Kind, At: e.At, Old: e.Old, New: e.New, Reason: e.Reason, Outcome: e.Result.Outcome, Cause: e.Result.Cause}
+// encodeEvent implements encode(EVENT), which returns a text for recall.
+func (rt *runtime) encodeEvent(L *lua.LState) int {
+	e := rt.objects.events.Argument(L, 1, "encode").event
+	saved := savedEvent{Kind: e.Kind, At: e.At, Old: e.Old, New: e.New, Reason: e.Reason, Outcome: e.Result.Outcome, Cause: e.Result.Cause}
 	if e.Service != nil {
-		k.Service = e.Service.Spec.ServiceKey.String()
+		saved.Service = e.Service.Spec.ServiceKey
 	}
 	if e.Server != nil {
-		k.Server = e.Server.Destination.Addr
+		saved.Server = e.Server.Destination.Addr
 	}
-	text, err := json.Marshal(k)
+	text, err := json.Marshal(saved)
 	if err != nil {
-		L.RaiseError("keep: %v", err)
+		L.RaiseError("encode: %v", err)
 	}
 	L.Push(lua.LString(text))
 	return 1
@@ -113,20 +113,16 @@ func (rt *runtime) keepEvent(L *lua.LState) int {
 // recallEvent implements recall(TEXT), which returns the event again, or nil if what it is about has
 // changed since.
 func (rt *runtime) recallEvent(L *lua.LState) int {
-	var k keptEvent
-	if json.Unmarshal([]byte(L.CheckString(1)), &k) != nil {
+	var saved savedEvent
+	if json.Unmarshal([]byte(L.CheckString(1)), &saved) != nil {
 		return 0
 	}
-	key, err := settings.ParseKey(k.Service)
+	v, err := rt.view(L, saved.Service)
 	if err != nil {
 		return 0
 	}
-	v, err := rt.view(L, key)
-	if err != nil {
-		return 0
-	}
-	e := engine.Event{Kind: k.Kind, At: k.At, Service: v, Server: v.Server(k.Server), Old: k.Old, New: k.New, Reason: k.Reason}
-	e.Result = checks.Result{Outcome: k.Outcome, Cause: k.Cause, Reason: k.Reason}
+	e := engine.Event{Kind: saved.Kind, At: saved.At, Service: v, Server: v.Server(saved.Server), Old: saved.Old, New: saved.New, Reason: saved.Reason}
+	e.Result = checks.Result{Outcome: saved.Outcome, Cause: saved.Cause, Reason: saved.Reason}
 	if !stillApplies(e) {
 		return 0
 	}

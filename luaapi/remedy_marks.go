@@ -14,7 +14,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/model"
-	"luavs/luaapi/settings"
+	"luavs/ipvs"
 	"luavs/luaapi/vm"
 )
 
@@ -33,7 +33,7 @@ type inRemedy struct{}
 // repairMark is a note in the store.
 type repairMark struct {
 	Repair  string
-	Service string // its key
+	Service ipvs.ServiceKey
 	Server  netip.AddrPort
 	Owner   model.Owner
 }
@@ -66,13 +66,13 @@ func (r repair) noteMark(rs *realServer, owner model.Owner) error {
 	if sv := v.Server(rs.dest.Addr); sv == nil || slices.Contains(sv.Owners(), owner) {
 		return nil
 	}
-	note := repairMark{Repair: r.id, Service: rs.service.String(), Server: rs.dest.Addr, Owner: owner}
+	note := repairMark{Repair: r.id, Service: rs.service, Server: rs.dest.Addr, Owner: owner}
 	text, err := json.Marshal(note)
 	if err != nil {
 		return err
 	}
 	rt.repairs.Store(r, true)
-	name := fmt.Sprintf("%s%s %v %s", r.prefix(), note.Service, note.Server, owner)
+	name := fmt.Sprintf("%s%v %v %s", r.prefix(), note.Service, note.Server, owner)
 	return rt.Store.Values(rt.Name).Set(name, text, time.Time{})
 }
 
@@ -94,10 +94,7 @@ func (rt *runtime) endRepairs(ctx context.Context) {
 		if _, isRunning := rt.repairs.Load(repair{id: note.Repair}); isRunning {
 			continue
 		}
-		key, err := settings.ParseKey(note.Service)
-		if err == nil {
-			err = rt.Handle.Mark(ctx, key, note.Server, engine.Mark{Owner: note.Owner})
-		}
+		err := rt.Handle.Mark(ctx, note.Service, note.Server, engine.Mark{Owner: note.Owner})
 		if rt.Handle.Over() {
 			return
 		}

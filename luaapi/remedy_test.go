@@ -247,3 +247,34 @@ func TestARemedyThatFailsIsInTheStatus(t *testing.T) {
 		l.expect("once it has worked", failures(), "")
 	})
 }
+
+// endlessRemedy returns a policy whose remedy never ends, for a server that is down.
+func endlessRemedy(service, body string) string {
+	return `
+health["192.168.0.1:80"], runs = false, 0
+on("down", remedy { backoff = "1m", function(ev) runs = runs + 1 ` + body + ` sleep("1h") end })
+pool = ` + service + ` { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
+}
+
+func TestARemedyThatAReloadInterrupts(t *testing.T) {
+	for _, service := range []string{`virtual_server "10.0.0.1:80"`, `monitor "databases"`} {
+		t.Run("releases its server of "+service, func(t *testing.T) {
+			const state = `return pool:find("192.168.0.1:80").state`
+			withActivePolicy(t, endlessRemedy(service, `ev.server:maintenance("repair")`), func(l *live) {
+				l.pass(10 * time.Second)
+				l.expect("during the remedy", l.lua(state), "maintenance")
+				l.load(endlessRemedy(service, ""))
+				l.pass(10 * time.Second)
+				l.expect("after the reload", l.lua(state), "down")
+			})
+		})
+		t.Run("runs again for "+service, func(t *testing.T) {
+			withActivePolicy(t, endlessRemedy(service, ""), func(l *live) {
+				l.pass(10 * time.Second)
+				l.load(endlessRemedy(service, ""))
+				l.pass(2 * time.Minute)
+				l.expect("runs after the reload", l.lua(`return runs`), "1")
+			})
+		})
+	}
+}

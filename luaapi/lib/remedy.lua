@@ -100,7 +100,7 @@ return function(given)
       history.runs, history.rest_until = {}, 0
     end
     history.busy, history.generation, history.well_since = true, history.generation + 1, nil
-    history.event = loader.keep(ev)
+    history.event = loader.encode(ev)
     save(history)
   end
 

@@ -3,7 +3,6 @@ package settings
 import (
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 
 	"luavs/ipvs"
@@ -44,30 +43,32 @@ func ReadKey(f *args.Fields) ipvs.ServiceKey {
 	return ipvs.MarkKey(uint32(f.Int("fwmark", 0, 1, math.MaxUint32)), ReadFamily(f))
 }
 
-// ParseKey parses the text of a key: "10.0.0.1:80", "udp 10.0.0.1:53",
-// "fwmark 7" or "fwmark 7 inet6".
+// ParseKey parses the key of a service in the kernel as a user writes it: "10.0.0.1:80", "udp 10.0.0.1:53",
+// "fwmark 7" or "fwmark 7 inet6". It only spells out the text for [ipvs.ParseServiceKey]. Save a key as an
+// [ipvs.ServiceKey] instead, which may also be that of a monitor.
 func ParseKey(text string) (ipvs.ServiceKey, error) {
 	words := strings.Fields(text)
 	if len(words) == 1 {
 		words = []string{"tcp", words[0]}
 	}
-	if len(words) == 2 {
-		if protocol, ok := protocols[words[0]]; ok {
-			addr, err := ParseServer(words[1])
-			return ipvs.AddrKey(protocol, addr), err
+	switch {
+	case len(words) == 2 && protocols[words[0]] != 0:
+		addr, err := ParseServer(words[1])
+		if err != nil {
+			return ipvs.ServiceKey{}, err
 		}
-		words = append(words, "inet")
-	}
-	return parseMark(text, words)
-}
-
-func parseMark(text string, words []string) (ipvs.ServiceKey, error) {
-	if len(words) == 3 && words[0] == "fwmark" && families[words[2]] != 0 {
-		if mark, err := strconv.ParseUint(words[1], 10, 32); err == nil && mark > 0 {
-			return ipvs.MarkKey(uint32(mark), families[words[2]]), nil
+		words[1] = addr.String()
+	case len(words) >= 2 && words[0] == "fwmark":
+		words[1] = strings.TrimLeft(words[1], "0")
+		if len(words) == 2 {
+			words = append(words, "inet")
 		}
 	}
-	return ipvs.ServiceKey{}, fmt.Errorf(`want a service such as "10.0.0.1:80", "udp 10.0.0.1:53" or "fwmark 7 inet6", got %q`, text)
+	key, err := ipvs.ParseServiceKey(strings.Join(words, " "))
+	if err != nil || key.IsMonitor() {
+		return ipvs.ServiceKey{}, fmt.Errorf(`want a service such as "10.0.0.1:80", "udp 10.0.0.1:53" or "fwmark 7 inet6", got %q`, text)
+	}
+	return key, nil
 }
 
 // HasKey reports whether the address or mark of a service could be read. If not, that mistake is recorded,

@@ -12,6 +12,7 @@ func TestParseKey(t *testing.T) {
 		"tcp 10.0.0.1:80":         "tcp 10.0.0.1:80",
 		"sctp [2001:db8::1]:5060": "sctp [2001:db8::1]:5060",
 		"[::ffff:10.0.0.1]:80":    "tcp 10.0.0.1:80",
+		" fwmark  007":            "fwmark 7 inet",
 		"fwmark 7":                "fwmark 7 inet",
 		"fwmark 4294967295 inet6": "fwmark 4294967295 inet6",
 	} {
@@ -19,7 +20,7 @@ func TestParseKey(t *testing.T) {
 			t.Errorf("parseKey(%q) = %v, %v; want %s", text, key, err, want)
 		}
 	}
-	for _, text := range []string{"", "10.0.0.1", "icmp 10.0.0.1:80", "tcp", "tcp 10.0.0.1:80 inet", "fwmark", "fwmark 0", "fwmark -1", "fwmark 4294967296", "fwmark 7 ipx", "[fe80::1%eth0]:80"} {
+	for _, text := range []string{"", "10.0.0.1", "icmp 10.0.0.1:80", "tcp", "tcp 10.0.0.1:80 inet", "fwmark", "fwmark 0", "fwmark -1", "fwmark 4294967296", "fwmark 7 ipx", "monitor 7", "[fe80::1%eth0]:80"} {
 		if key, err := settings.ParseKey(text); err == nil {
 			t.Errorf("parseKey(%q) = %v, want an error", text, key)
 		}
