@@ -51,7 +51,7 @@ func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(attemptShare*float64(time.Until(deadline))))
 		defer cancel()
 	}
-	err := rt.vm.Do(ctx, func(L *lua.LState) error {
+	err := rt.VM.Do(ctx, func(L *lua.LState) error {
 		_, err := vm.Call(L, f)
 		return err
 	})
@@ -68,8 +68,8 @@ func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
 		L.Error(lua.LString(err.Error()), 0)
 	}
 	vs.failures = joinProblems(vs.failures, checks.OneLine(err.Error()))
-	if vs.rt.failed != nil {
-		vs.rt.failed("policy function of "+vs.view.Name, err)
+	if vs.rt.Failed != nil {
+		vs.rt.Failed("policy function of "+vs.view.Name, err)
 	}
 }
 

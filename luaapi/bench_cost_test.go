@@ -116,7 +116,7 @@ func TestTenThousandChecksAtOnce(t *testing.T) {
 	end } } }`, Options{})
 	release := make(chan struct{})
 	var parked, done sync.WaitGroup
-	L := p.rt.vm.State()
+	L := p.rt.VM.State()
 	L.G.Global.RawSetString("park", L.NewFunction(func(L *lua.LState) int {
 		vm.Wait(L, func(context.Context) { parked.Done(); <-release })
 		return 0

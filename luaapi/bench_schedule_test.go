@@ -32,7 +32,7 @@ virtual_server "192.0.2.1:80" (shop)`, servers)
 		b.Fatal(err)
 	}
 	runs := map[netip.Addr][]time.Time{} // guarded by the VM lock
-	L := p.rt.vm.State()
+	L := p.rt.VM.State()
 	L.G.Global.RawSetString("begin", L.NewFunction(func(L *lua.LState) int {
 		ip := netip.MustParseAddr(L.CheckString(1))
 		runs[ip] = append(runs[ip], time.Now())
@@ -47,7 +47,7 @@ virtual_server "192.0.2.1:80" (shop)`, servers)
 		b.Fatal(err)
 	}
 	time.Sleep(2 * time.Second)
-	p.rt.vm.Do(ctx, func(*lua.LState) error { clear(runs); return nil })
+	p.rt.VM.Do(ctx, func(*lua.LState) error { clear(runs); return nil })
 	began := processTime(b)
 	for b.Loop() {
 		time.Sleep(10 * time.Second)

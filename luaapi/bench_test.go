@@ -42,7 +42,7 @@ func benched(b *testing.B, check string) engine.Check {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { p.Close(context.Background()) })
-	L := p.rt.vm.State()
+	L := p.rt.VM.State()
 	L.G.Global.RawSetString("probe", L.NewFunction(func(L *lua.LState) int {
 		var r checks.Result
 		vm.Wait(L, func(ctx context.Context) { r = waiting(ctx) })

@@ -85,14 +85,14 @@ func withNameAsTable(f lua.LGFunction) lua.LGFunction {
 
 // check implements check.KIND {...}. Messages show usage as an example.
 func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int {
-	ld.requireLoading(L, what)
+	ld.rt.RequireLoading(L, what)
 	at := host.Here(L)
 	if ld.checkPlace != nil {
 		at = *ld.checkPlace
 	}
 	t, ok := L.Get(1).(*lua.LTable)
 	if !ok && L.Get(1) != lua.LNil {
-		ld.reportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
+		ld.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
 		L.Push(ld.rt.objects.checks.Object(L, &checkObject{}))
 		return 1
 	}
@@ -111,10 +111,10 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	ld.noteAll(at, f)
 	ld.checks = append(ld.checks, checkCall{object: c, what: what})
 	if c.script != nil {
-		ld.rt.vm.Hold(c, c.script)
+		ld.rt.VM.Hold(c, c.script)
 	}
 	if c.group != nil && c.group.combine != nil {
-		ld.rt.vm.Hold(c.group, c.group.combine)
+		ld.rt.VM.Hold(c.group, c.group.combine)
 	}
 	L.Push(ld.rt.objects.checks.Object(L, c))
 	return 1

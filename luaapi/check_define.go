@@ -48,16 +48,16 @@ func isKindName(name string) bool {
 // define implements check.define(NAME, DEFAULTS, PROBE [, MISTAKE]).
 func (ld *loader) define(L *lua.LState) int {
 	const what = "check.define"
-	ld.requireLoading(L, what)
+	ld.rt.RequireLoading(L, what)
 	k := &definedKind{name: object.ArgText(L, 1, what)}
 	k.builtIn = k.name == ld.definingKind
 	module := L.GetGlobal("check").(*lua.LTable)
 	switch {
 	case !isKindName(k.name):
-		ld.reportMisuse(L, "%s: want a name of small letters, digits and _ as the first argument, got %s", what, args.Show(L.Get(1)))
+		ld.rt.ReportMisuse(L, "%s: want a name of small letters, digits and _ as the first argument, got %s", what, args.Show(L.Get(1)))
 		return 0
 	case module.RawGetString(k.name) != lua.LNil && !ld.mayReplaceKind(k.name) || k.name != ld.definingKind && inLibrary("check."+k.name):
-		ld.reportMisuse(L, "%s: check.%s already exists; choose another name", what, k.name)
+		ld.rt.ReportMisuse(L, "%s: check.%s already exists; choose another name", what, k.name)
 		return 0
 	}
 	ld.readKind(L, k)
@@ -83,14 +83,14 @@ func (ld *loader) readKind(L *lua.LState, k *definedKind) {
 	k.probe, isFunction = L.Get(3).(*lua.LFunction)
 	k.mistake, _ = L.Get(4).(*lua.LFunction)
 	if !isTable {
-		ld.reportMisuse(L, "%s: want a table of defaults as the second argument ({} if there are none), got %s", what, args.Show(L.Get(2)))
+		ld.rt.ReportMisuse(L, "%s: want a table of defaults as the second argument ({} if there are none), got %s", what, args.Show(L.Get(2)))
 		k.defaults = L.NewTable()
 	}
 	if !isFunction {
-		ld.reportMisuse(L, "%s: want a function(rs, o) as the third argument, got %s", what, args.Show(L.Get(3)))
+		ld.rt.ReportMisuse(L, "%s: want a function(rs, o) as the third argument, got %s", what, args.Show(L.Get(3)))
 	}
 	if k.mistake == nil && L.Get(4) != lua.LNil {
-		ld.reportMisuse(L, "%s: want a function(o) as the fourth argument, or none, got %s", what, args.Show(L.Get(4)))
+		ld.rt.ReportMisuse(L, "%s: want a function(o) as the fourth argument, or none, got %s", what, args.Show(L.Get(4)))
 	}
 	common := commonFields(L)
 	k.defaults.ForEach(func(name, def lua.LValue) {
@@ -98,14 +98,14 @@ func (ld *loader) readKind(L *lua.LState, k *definedKind) {
 		_, isWords := def.(*lua.LTable)
 		switch {
 		case !isText:
-			ld.reportMisuse(L, "%s: a setting has a name, as in { user = \"\" }; got %s", what, args.Show(name))
+			ld.rt.ReportMisuse(L, "%s: a setting has a name, as in { user = \"\" }; got %s", what, args.Show(name))
 		case name.String() == "route" || common.Knows(name.String()):
-			ld.reportMisuse(L, "%s: every check has %s; a setting needs another name", what, args.Show(name))
+			ld.rt.ReportMisuse(L, "%s: every check has %s; a setting needs another name", what, args.Show(name))
 		case typeOfSetting(def) != "":
 		case isWords && def.(*lua.LTable).Len() < 2:
-			ld.reportMisuse(L, "%s: %s: want two words or more to choose from", what, args.Show(name))
+			ld.rt.ReportMisuse(L, "%s: %s: want two words or more to choose from", what, args.Show(name))
 		case !isWords && !lua.LVCanConvToString(def) && def.Type() != lua.LTBool:
-			ld.reportMisuse(L, "%s: %s: a default is a string, a number, true or false, or a list of words; got %s", what, args.Show(name), args.Show(def))
+			ld.rt.ReportMisuse(L, "%s: %s: a default is a string, a number, true or false, or a list of words; got %s", what, args.Show(name), args.Show(def))
 		}
 	})
 }

@@ -43,7 +43,7 @@ func TestALibraryCheckLoadsAtItsFirstUse(t *testing.T) {
 		t.Errorf("the check is %q", got)
 	}
 	for name, want := range map[string]bool{"redis": true, "own": true, "smtp": false} {
-		v := p.rt.vm.State().GetGlobal("check").(*lua.LTable).RawGetString(name)
+		v := p.rt.VM.State().GetGlobal("check").(*lua.LTable).RawGetString(name)
 		if got := v.String() != "nil"; got != want {
 			t.Errorf("check.%s is there: %v, want %v", name, got, want)
 		}

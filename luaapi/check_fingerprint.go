@@ -33,7 +33,7 @@ func (ld *loader) fingerprintScripts(ctx context.Context) error {
 	if ld.rt.Candidate.Group == nil {
 		return nil
 	}
-	return ld.rt.vm.Do(ctx, func(*lua.LState) error {
+	return ld.rt.VM.Do(ctx, func(*lua.LState) error {
 		hasher := fingerprint.New(ld.predefined, ld.required.values)
 		for _, call := range ld.checks {
 			switch c := call.object; {

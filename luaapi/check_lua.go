@@ -81,7 +81,7 @@ func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realSe
 	}
 	begun := false
 	ctx, progress := host.WithProgress(ctx)
-	err := rt.call(ctx, f, func(L *lua.LState) []lua.LValue {
+	err := rt.Call(ctx, f, func(L *lua.LState) []lua.LValue {
 		begun = true
 		return arguments(L, rt.objects.servers.Object(L, rs))
 	}, func(_ *lua.LState, results []lua.LValue) (err error) {
@@ -90,7 +90,7 @@ func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realSe
 	})
 	switch {
 	case err == nil:
-		rt.logEndIn(&rt.checkErrors, name, nil)
+		rt.LogResultIn(&rt.checkErrors, name, nil)
 		return result
 	case begun && errors.Is(ctx.Err(), context.DeadlineExceeded):
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: checks.OneLine(progress.TimeoutReason(ctx))}
@@ -99,9 +99,9 @@ func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realSe
 	}
 	var failed *host.Failure
 	if errors.As(err, &failed) {
-		rt.logEndIn(&rt.checkErrors, name, nil)
+		rt.LogResultIn(&rt.checkErrors, name, nil)
 		return failed.Result()
 	}
-	rt.logEndIn(&rt.checkErrors, name, err)
+	rt.LogResultIn(&rt.checkErrors, name, err)
 	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
 }

@@ -2,7 +2,6 @@ package luaapi
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"net/netip"
@@ -18,6 +17,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -76,7 +76,7 @@ func (ld *loader) readPolicyTable(L *lua.LState, f *args.Fields, d *declaredServ
 
 func (ld *loader) decider(f *lua.LFunction, base ipvs.Destination) *decider {
 	d := &decider{rt: ld.rt, f: f, base: base}
-	ld.rt.vm.Hold(d, f)
+	ld.rt.VM.Hold(d, f)
 	return d
 }
 
@@ -125,7 +125,7 @@ func (ld *loader) scheduleDecisions(key ipvs.ServiceKey, pause time.Duration) {
 // Decide implements [engine.Decider].
 func (d *decider) Decide(ctx context.Context, v *engine.ServiceView) (decision engine.Decision, err error) {
 	vs := &virtualServer{rt: d.rt, key: v.Spec.ServiceKey, view: v}
-	err = d.rt.call(ctx, d.f, func(L *lua.LState) []lua.LValue {
+	err = d.rt.Call(ctx, d.f, func(L *lua.LState) []lua.LValue {
 		return []lua.LValue{d.rt.objects.services.Object(L, vs)}
 	}, func(L *lua.LState, results []lua.LValue) (err error) {
 		decision, err = d.read(L, results, v)
@@ -133,7 +133,7 @@ func (d *decider) Decide(ctx context.Context, v *engine.ServiceView) (decision e
 		return err
 	})
 	if err != nil {
-		return engine.Decision{}, withCallPath(err)
+		return engine.Decision{}, script.WithCallPath(err)
 	}
 	return decision, nil
 }
@@ -166,15 +166,6 @@ func (d *decider) read(L *lua.LState, results []lua.LValue, v *engine.ServiceVie
 	return decision, nil
 }
 
-// withCallPath adds the chain of calls to a Lua error.
-func withCallPath(err error) error {
-	var e *vm.Error
-	if !errors.As(err, &e) || len(e.Traceback) < 2 {
-		return err
-	}
-	return fmt.Errorf("%w (%s)", err, strings.Join(e.Traceback, ", from "))
-}
-
 // members reads the list that a policy function returned.
 func (d *decider) members(L *lua.LState, list lua.LValue, v *engine.ServiceView) ([]ipvs.Destination, error) {
 	t, ok := list.(*lua.LTable)
@@ -198,15 +189,7 @@ func (d *decider) members(L *lua.LState, list lua.LValue, v *engine.ServiceView)
 			members = append(members, dest)
 		}
 	}
-	return members, joinMistakes(f.Done())
-}
-
-// joinMistakes returns all mistakes in a returned list as one error.
-func joinMistakes(mistakes []args.Mistake) error {
-	if len(mistakes) == 0 {
-		return nil
-	}
-	return fmt.Errorf("a policy function returned an invalid list: %s", args.Join(mistakes))
+	return members, script.InvalidList(f.Done())
 }
 
 // destination reads one member: a server object, an address, or a table with either

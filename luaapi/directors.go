@@ -69,7 +69,7 @@ func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
 
 // askFit returns a function of the policy as [vrrp.Spec.Fit].
 func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
-	rt.vm.Hold(f, f)
+	rt.VM.Hold(f, f)
 	return func(ctx context.Context) (fit bool, why string, err error) {
 		err = rt.callWithin(ctx, fitTimeout, name, f, func(*lua.LState) []lua.LValue { return nil }, func(_ *lua.LState, results []lua.LValue) error {
 			if len(results) == 0 || results[0].Type() == lua.LTNumber { // 0 would count as true
@@ -86,7 +86,7 @@ func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (
 
 // askRule returns a function of the policy as [share.Spec.Rule].
 func (rt *runtime) askRule(f *lua.LFunction) func(context.Context, []share.Opinion) (engine.State, error) {
-	rt.vm.Hold(f, f)
+	rt.VM.Hold(f, f)
 	return func(ctx context.Context, votes []share.Opinion) (state engine.State, err error) {
 		arguments := func(L *lua.LState) []lua.LValue { return []lua.LValue{sharing.VoteList(L, votes)} }
 		err = rt.callWithin(ctx, sharing.RuleTimeout, "rule of share", f, arguments, func(_ *lua.LState, results []lua.LValue) (err error) {
@@ -102,12 +102,12 @@ func (rt *runtime) callWithin(ctx context.Context, limit time.Duration, name str
 	arguments func(*lua.LState) []lua.LValue, read func(*lua.LState, []lua.LValue) error) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := rt.call(limited, f, arguments, read)
+	err := rt.Call(limited, f, arguments, read)
 	if limited.Err() != nil && ctx.Err() == nil {
 		err = fmt.Errorf("no answer within %v", limit)
 	}
 	if !rt.Handle.Over() {
-		rt.logEnd(func() string { return name }, err)
+		rt.LogResult(func() string { return name }, err)
 	}
 	return err
 }
@@ -142,5 +142,5 @@ func (ld *loader) declareShare(L *lua.LState) int {
 }
 
 func (rt *runtime) leader() sharing.Leader {
-	return sharing.Leader{Host: rt.Host, VM: rt.vm, Declare: rt.declare, Ended: rt.logEnd}
+	return sharing.Leader{Host: rt.Host, VM: rt.VM, Declare: rt.DeclareJob, Ended: rt.LogResult}
 }

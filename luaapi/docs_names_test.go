@@ -9,6 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/docs"
+	"luavs/luaapi/internal/jobs"
 	"luavs/luaapi/vm"
 )
 
@@ -40,7 +41,7 @@ func TestTheReferenceNamesNothingElse(t *testing.T) {
 	names, o := knownNames(t), newObjects()
 	objects := map[string][]string{
 		"vs": classNames(o.services), "ev": classNames(o.events),
-		"rs": classNames(o.servers), "job": classNames(o.jobs),
+		"rs": classNames(o.servers), "job": classNames(jobs.JobClass()),
 	}
 	notFunctions := []string{
 		"os.execute", "string.pack", // named to say that they are not there

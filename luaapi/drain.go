@@ -52,7 +52,7 @@ func (rs *realServer) mark(L *lua.LState, method string, kind engine.MarkKind) i
 			m.Owner = cmp.Or(m.Owner, model.OwnerRemedy)
 			err := r.noteMark(rs, m.Owner) // a full store must not prevent the drain
 			if !rs.rt.Handle.Over() {
-				rs.rt.logEnd(func() string { return "saving the drain of a remedy" }, err)
+				rs.rt.LogResult(func() string { return "saving the drain of a remedy" }, err)
 			}
 		}
 		return rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, m, keep)

@@ -67,7 +67,7 @@ func handlerClass() *object.Class[*handler] {
 
 // on implements on(EVENT, f).
 func (ld *loader) on(L *lua.LState) int {
-	ld.requireLoading(L, "on")
+	ld.rt.RequireLoading(L, "on")
 	h := &handler{at: host.Here(L)}
 	L.Push(ld.rt.objects.handlers.Object(L, h))
 	events := slices.Concat(policyEvents, serviceEvents, vipEvents)
@@ -75,11 +75,11 @@ func (ld *loader) on(L *lua.LState) int {
 	f, ok := L.Get(2).(*lua.LFunction)
 	switch {
 	case !named:
-		ld.reportMisuse(L, `on: want an event name as the first argument, as in on("down", f), got %s`, args.Show(L.Get(1)))
+		ld.rt.ReportMisuse(L, `on: want an event name as the first argument, as in on("down", f), got %s`, args.Show(L.Get(1)))
 	case !slices.Contains(events, string(name)):
-		ld.reportMisuse(L, "on: unknown event %s%s; known events: %s", args.Show(name), args.Hint(string(name), events), strings.Join(events, ", "))
+		ld.rt.ReportMisuse(L, "on: unknown event %s%s; known events: %s", args.Show(name), args.Hint(string(name), events), strings.Join(events, ", "))
 	case !ok:
-		ld.reportMisuse(L, "on: want a function as the second argument, got %s", args.Show(L.Get(2)))
+		ld.rt.ReportMisuse(L, "on: want a function as the second argument, got %s", args.Show(L.Get(2)))
 	default:
 		h.kind, h.f = engine.EventKind(name), f
 		ld.addHandler(h)
@@ -88,7 +88,7 @@ func (ld *loader) on(L *lua.LState) int {
 }
 
 func (ld *loader) addHandler(h *handler) {
-	ld.rt.vm.Hold(h, h.f)
+	ld.rt.VM.Hold(h, h.f)
 	ld.handlers[h.kind] = append(ld.handlers[h.kind], h)
 }
 
@@ -206,7 +206,7 @@ func (d *dispatcher) run(ctx context.Context, e engine.Event) {
 			continue
 		}
 		o := &eventObject{rt: d.rt, event: e}
-		err := d.rt.vm.Do(ctx, func(L *lua.LState) error {
+		err := d.rt.VM.Do(ctx, func(L *lua.LState) error {
 			_, err := vm.Call(L, h.f, d.rt.objects.events.Object(L, o))
 			return o.explain(err)
 		})
@@ -215,7 +215,7 @@ func (d *dispatcher) run(ctx context.Context, e engine.Event) {
 			d.noteCut(e)
 			d.mu.Unlock()
 		}
-		d.rt.logEnd(h.String, err)
+		d.rt.LogResult(h.String, err)
 	}
 }
 

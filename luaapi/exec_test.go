@@ -180,7 +180,7 @@ func TestExecMakesNoModuleThatTheTextDoesNotName(t *testing.T) {
 		"ipvs": lua.LTTable, "string": lua.LTTable, // any string leads to the second
 		"http": lua.LTBool, "json": lua.LTBool, "check": lua.LTBool, "coroutine": lua.LTBool, "math": lua.LTBool,
 	} {
-		if got := rt.vm.State().GetGlobal(name).Type(); got != want {
+		if got := rt.VM.State().GetGlobal(name).Type(); got != want {
 			t.Errorf("%s is a %s, want a %s", name, got, want)
 		}
 	}

@@ -125,7 +125,7 @@ func (fl *follower) readOrigin(f *args.Fields) {
 	}
 	fl.watch = f.Func("watch")
 	f.Raise()
-	fl.rt.vm.Hold(fl, fl.watch)
+	fl.rt.VM.Hold(fl, fl.watch)
 }
 
 // Followed returns the values that the policy has loaded with, and their items in effect. Pass them to its next load.
@@ -139,7 +139,7 @@ func (p *Policy) Followed() follow.Values {
 
 // failures returns the failed functions and items of the policy, for the status.
 func (p *Policy) failures() []string {
-	all := p.rt.lastErrors.all()
+	all := p.rt.Errors.All()
 	for _, fl := range p.followers {
 		for _, problem := range fl.problems {
 			all = append(all, fl.String()+": "+problem)

@@ -77,7 +77,7 @@ func (d *itemDeclarer) Reset() { d.ld.rollBack(d.start) }
 
 // call runs each as a task of its own, so that an item can exhaust only its own CPU budget.
 func (d *itemDeclarer) call(name string, item json.RawMessage) error {
-	err := d.ld.rt.vm.Do(d.ctx, func(L *lua.LState) error {
+	err := d.ld.rt.VM.Do(d.ctx, func(L *lua.LState) error {
 		value, err := stdlib.DecodeJSON(L, item)
 		if err != nil {
 			return fmt.Errorf("%v: %w", d.follower, err)

@@ -9,6 +9,7 @@ import (
 
 	"luavs/engine/feed"
 	"luavs/luaapi/internal/follow"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/stdlib"
 	"luavs/luaapi/vm"
 )
@@ -26,7 +27,7 @@ func (fl *follower) run(ctx context.Context) {
 	}
 	overdue := time.AfterFunc(firstValueWithin, func() {
 		if fl.value.JSON == nil {
-			fl.rt.logEnd(fl.String, fmt.Errorf("no value within %v", firstValueWithin))
+			fl.rt.LogResult(fl.String, fmt.Errorf("no value within %v", firstValueWithin))
 		}
 	})
 	defer overdue.Stop()
@@ -40,7 +41,7 @@ func (fl *follower) run(ctx context.Context) {
 			err = fl.receive(text)
 		}
 		if ctx.Err() == nil {
-			fl.rt.logEnd(fl.String, err)
+			fl.rt.LogResult(fl.String, err)
 		}
 	})
 }
@@ -50,7 +51,7 @@ func (fl *follower) run(ctx context.Context) {
 func (p *Policy) SimulateValue(name string, text []byte) bool {
 	for _, fl := range p.followers {
 		if fl.name == name {
-			fl.rt.logEnd(fl.String, fl.receive(text))
+			fl.rt.LogResult(fl.String, fl.receive(text))
 			return true
 		}
 	}
@@ -84,21 +85,16 @@ func (fl *follower) poll(ctx context.Context, publish func([]byte, error)) error
 
 // callWatch runs the function watch.
 func (fl *follower) callWatch(ctx context.Context, publish func([]byte, error)) error {
-	return fl.rt.runWatch(ctx, fl.watch, func(task context.Context) lua.LGFunction {
-		return func(L *lua.LState) int {
-			if task.Err() != nil {
-				L.RaiseError("publish: its watch function has ended")
-			}
-			text, err := encodePublished(L)
-			vm.Wait(L, func(context.Context) { publish(text, err) })
-			return 0
-		}
+	return fl.rt.CallWatch(ctx, fl.watch, func(L *lua.LState) int {
+		text, err := encodePublished(L)
+		vm.Wait(L, func(context.Context) { publish(text, err) })
+		return 0
 	})
 }
 
 // encodePublished reads the arguments of publish: a value, or nil and a reason.
 func encodePublished(L *lua.LState) ([]byte, error) {
-	if problem := failureOf(L.Get(1), L.Get(2)); problem != nil {
+	if problem := script.FailureOf(L.Get(1), L.Get(2)); problem != nil {
 		return nil, problem
 	}
 	text, err := stdlib.EncodeJSON(L, L.Get(1))

@@ -26,10 +26,10 @@ func (ld *loader) noteNames(ctx context.Context, failed bool) error {
 	if failed && slices.ContainsFunc(uses, mayDefineUnseen) {
 		return nil
 	}
-	return ld.rt.vm.Do(ctx, func(L *lua.LState) error {
+	return ld.rt.VM.Do(ctx, func(L *lua.LState) error {
 		defined := map[string]bool{}
 		for _, u := range uses {
-			defined[u.Name] = defined[u.Name] || L.G.Global.RawGetString(u.Name) != lua.LNil || ld.rt.vm.Declared(lua.LString(u.Name)) || u.Write && failed
+			defined[u.Name] = defined[u.Name] || L.G.Global.RawGetString(u.Name) != lua.LNil || ld.rt.VM.Declared(lua.LString(u.Name)) || u.Write && failed
 		}
 		optional := ld.optionalNames(L, uses, defined)
 		for _, u := range uses {

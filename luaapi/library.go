@@ -112,7 +112,7 @@ func (ld *loader) loadChecksOnUse(L *lua.LState, module *lua.LTable) {
 			L.Push(ld.reportUnknownName(L, undefined(module, "check", kind, libraryNames("check.")...)))
 			return 1
 		}
-		ld.requireLoading(L, "check."+kind)
+		ld.rt.RequireLoading(L, "check."+kind)
 		ld.definingKind = kind
 		defer func() { ld.definingKind = "" }()
 		runLibrary(L, "check."+kind)
@@ -128,7 +128,7 @@ func (ld *loader) reportUnknownName(L *lua.LState, complaint string) *lua.LFunct
 	if host.Here(L).Line == 0 {
 		L.RaiseError("%s", complaint)
 	}
-	ld.reportMisuse(L, "%s", complaint)
+	ld.rt.ReportMisuse(L, "%s", complaint)
 	return L.NewFunction(func(*lua.LState) int { return 0 })
 }
 

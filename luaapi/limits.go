@@ -23,12 +23,12 @@ const (
 func (ld *loader) limits(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "limits")
 	f := args.Optional(L, 1, "limits")
-	now, slots := ld.rt.vm.Limits(), ld.rt.Limits
+	now, slots := ld.rt.VM.Limits(), ld.rt.Limits
 	budget := f.Duration("budget", now.Budget, time.Millisecond)
 	if budget > maxBudget {
 		f.Mistake("budget", "want %v or shorter, got %v: all other code of the policy waits that long", maxBudget, budget)
 	}
-	ld.rt.vm.SetLimits(vm.Limits{
+	ld.rt.VM.SetLimits(vm.Limits{
 		Budget: budget,
 		Memory: f.Size("memory", now.Memory, minMemory, maxMemory),
 		Tasks:  f.Int("tasks", now.Tasks, 1, maxTasks),

@@ -116,7 +116,7 @@ func (l *live) lua(code string) string {
 		l.Fatal(err)
 	}
 	var text []string
-	err = l.policy.rt.vm.Do(l.Context(), func(L *lua.LState) error {
+	err = l.policy.rt.VM.Do(l.Context(), func(L *lua.LState) error {
 		results, err := vm.Call(L, L.NewFunctionFromProto(chunk.Proto()))
 		for _, v := range results {
 			text = append(text, L.ToStringMeta(v).String())

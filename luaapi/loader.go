@@ -91,6 +91,8 @@ type unfinished struct {
 	done bool
 }
 
+func (ld *loader) declareJob(j engine.Job) { ld.jobs = append(ld.jobs, j) }
+
 // note records a mistake at a field of the table that was passed to the call at a position.
 func (ld *loader) note(at host.Position, path []string, format string, values ...any) {
 	m := Mistake{File: ld.rt.Name, Text: fmt.Sprintf(format, values...)}
@@ -149,33 +151,16 @@ func (ld *loader) noteError(err error) {
 	ld.add(m, 0)
 }
 
-// requireLoading raises a Lua error unless the file is being loaded.
-func (ld *loader) requireLoading(L *lua.LState, what string) {
-	ld.rt.RequireDaemon(L, what)
-	if !ld.rt.Loading.Load() {
-		L.RaiseError("%s: can be called only while the policy loads", what)
-	}
-}
-
 // requireFirstCall notes a mistake if a function that may be called once is called
 // again. It returns the position of the call.
 func (ld *loader) requireFirstCall(L *lua.LState, what string) (at host.Position) {
-	ld.requireLoading(L, what)
+	ld.rt.RequireLoading(L, what)
 	at = host.Here(L)
 	if before := ld.called[what]; before > 0 {
 		ld.note(at, nil, "%s was already called in line %d", what, before)
 	}
 	ld.called[what] = at.Line
 	return at
-}
-
-// reportMisuse reports a wrong call: as a mistake while the policy loads, as a Lua
-// error later.
-func (ld *loader) reportMisuse(L *lua.LState, format string, values ...any) {
-	if !ld.rt.Loading.Load() {
-		L.RaiseError(format, values...)
-	}
-	ld.note(host.Here(L), nil, format, values...)
 }
 
 // noteRepeats notes fields that a table has twice: Lua would silently drop the first.

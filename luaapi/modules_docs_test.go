@@ -10,6 +10,7 @@ import (
 
 	"luavs/docs"
 	"luavs/ipvs"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/ipvslib"
 	"luavs/luaapi/object"
 	"luavs/luaapi/scripttest"
@@ -45,7 +46,7 @@ func TestFunctionsAreDocumentedAndHaveStubs(t *testing.T) {
 	stubs := moduleStubs(t)
 	b := scripttest.New(t)
 	real := map[string]bool{}
-	ld := &loader{rt: &runtime{Host: b.Host}}
+	ld := &loader{rt: &runtime{Env: &script.Env{Host: b.Host}}}
 	all := modules(ld.rt, b.VM.State())
 	all["data"] = ld.withFollow(b.VM.State(), all["data"])
 	for module, table := range all {

@@ -32,13 +32,13 @@ func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 
 // rejectNotifier notes a mistake that a notifier of the library has found, so that the file continues to load.
 func (ld *loader) rejectNotifier(L *lua.LState) int {
-	ld.reportMisuse(L, "%s", L.CheckString(1))
+	ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
 	return 0
 }
 
 // declareNotifier takes in a call such as notify.mail {...}.
 func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fields) {
-	ld.requireLoading(L, n.What)
+	ld.rt.RequireLoading(L, n.What)
 	gate := ld.readGate(f)
 	ld.noteAll(n.At, f)
 	rt := ld.rt
@@ -47,7 +47,7 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 		Name: n.String(), Schedule: engine.Every(n.Interval()),
 		Run: func(ctx context.Context) {
 			if gate.ClosedBy(time.Now()) == nil {
-				rt.logEnd(n.String, n.Run(ctx))
+				rt.LogResult(n.String, n.Run(ctx))
 			}
 		},
 	})

@@ -15,9 +15,7 @@ type objects struct {
 	servers  *object.Class[*realServer]
 	checks   *object.Class[*checkObject]
 	sources  *object.Class[*sourceSpec]
-	jobs     *object.Class[*job]
 	windows  *object.Class[*window]
-	tasks    *object.Class[*task]
 	handlers *object.Class[*handler]
 	vips     *object.Class[failover.VIP]
 	events   *object.Class[*eventObject]
@@ -42,9 +40,7 @@ func newObjects() objects {
 			Name:  "source",
 			Print: func(s *sourceSpec) string { return s.discovery.ID },
 		},
-		jobs:     jobClass(),
 		windows:  windowClass(),
-		tasks:    taskClass(),
 		handlers: handlerClass(),
 		vips:     failover.Class(),
 		events:   new(*eventTemplate),

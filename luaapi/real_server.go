@@ -17,7 +17,7 @@ import (
 // realServerCall implements real_server ADDR. Its table is read when a virtual server
 // lists it, because the virtual server has the defaults.
 func (ld *loader) realServerCall(L *lua.LState) int {
-	ld.requireLoading(L, "real_server")
+	ld.rt.RequireLoading(L, "real_server")
 	text, ok := L.Get(1).(lua.LString)
 	if !ok {
 		L.RaiseError(`real_server: want an address and port such as "192.168.0.1:80", got %s`, args.Show(L.Get(1)))
@@ -41,7 +41,7 @@ func (ld *loader) realServerCall(L *lua.LState) int {
 
 // realServerTable implements the table after real_server ADDR.
 func (ld *loader) realServerTable(L *lua.LState) int {
-	ld.requireLoading(L, "real_server")
+	ld.rt.RequireLoading(L, "real_server")
 	rs := ld.rt.objects.servers.Argument(L, 1, "real_server")
 	t, ok := L.Get(2).(*lua.LTable)
 	switch {

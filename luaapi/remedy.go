@@ -71,11 +71,11 @@ func (rt *runtime) isDeciding(L *lua.LState) int {
 func (rt *runtime) remedyEnded(L *lua.LState) int {
 	what := func() string { return "remedy at " + argPosition(L, 1).String() }
 	if L.Get(4) == lua.LNil {
-		rt.logEnd(what, nil)
+		rt.LogResult(what, nil)
 		return 0
 	}
 	o, text := rt.objects.events.Argument(L, 2, "ended"), L.CheckString(4)
-	rt.logEnd(what, errors.New(L.CheckString(3)+": "+text+o.hint(text)))
+	rt.LogResult(what, errors.New(L.CheckString(3)+": "+text+o.hint(text)))
 	return 0
 }
 

@@ -43,7 +43,7 @@ func (r repair) prefix() string { return repairPrefix + r.id + "/" }
 // spawnRepair implements repair(f, ...), which is spawn for a function whose drains belong to the remedy.
 func (rt *runtime) spawnRepair(L *lua.LState) int {
 	r := repair{id: rand.Text()}
-	return rt.spawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, func(err error) {
+	return rt.tasks.SpawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, func(err error) {
 		if rt.Handle.Over() || errors.Is(err, vm.ErrClosed) {
 			return
 		}

@@ -33,7 +33,7 @@ func newRequired() required { return required{files: map[string]bool{}} }
 func (ld *loader) loadedModules(L *lua.LState) *lua.LTable {
 	if ld.required.values == nil {
 		ld.required.values = L.NewTable()
-		ld.rt.vm.Hold(ld.required.values, ld.required.values)
+		ld.rt.VM.Hold(ld.required.values, ld.required.values)
 	}
 	return ld.required.values
 }

@@ -51,7 +51,7 @@ func (rt *runtime) declaredKeep(L *lua.LState) int {
 
 // checkRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which notes the errors in those fields.
 func (ld *loader) checkRoll(L *lua.LState) int {
-	ld.requireLoading(L, rollName)
+	ld.rt.RequireLoading(L, rollName)
 	at := argPosition(L, 1)
 	wantService := func(field string, v lua.LValue) {
 		if _, ok := ld.rt.objects.services.Value(v); !ok {

@@ -64,7 +64,7 @@ func (r explorer) walk(v lua.LValue, path string) {
 // reachable is all that the code of a policy can reach, and more: the registry
 // of its VM as well.
 func reachable(t *testing.T, name string) map[lua.LValue]string {
-	L := load(t, name, everything, Options{}).rt.vm.State()
+	L := load(t, name, everything, Options{}).rt.VM.State()
 	r := explorer{L, map[lua.LValue]string{}}
 	r.walk(L.G.Global, "_G")
 	r.walk(L.G.Registry, "the registry")

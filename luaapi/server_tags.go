@@ -38,7 +38,7 @@ func (rt *runtime) tagsIn(service ipvs.ServiceKey) *serviceTags {
 func (rt *runtime) keepTags(rs *realServer, table *lua.LTable) *serverTags {
 	tags := &serverTags{table: table}
 	rt.tagsIn(rs.service).servers[rs.dest.Addr] = tags
-	rt.vm.Hold(tags, table)
+	rt.VM.Hold(tags, table)
 	return tags
 }
 
@@ -109,7 +109,7 @@ func (rt *runtime) sweepTags(L *lua.LState, service ipvs.ServiceKey) {
 	for addr, tags := range all.servers {
 		if v.Server(addr) == nil {
 			delete(all.servers, addr)
-			rt.vm.Release(tags)
+			rt.VM.Release(tags)
 		}
 	}
 	all.sweepAt = max(minTagSweep, 2*len(all.servers))

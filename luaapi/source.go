@@ -69,10 +69,10 @@ const librarySources = "source."
 // librarySource implements source.KIND {...} for a kind in the library. The library also gets a function that notes
 // a mistake, so that the file continues to load.
 func (ld *loader) librarySource(L *lua.LState, kind string) int {
-	ld.requireLoading(L, librarySources+kind)
+	ld.rt.RequireLoading(L, librarySources+kind)
 	fields := L.Get(1)
 	reject := L.NewFunction(func(L *lua.LState) int {
-		ld.reportMisuse(L, "%s", L.CheckString(1))
+		ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
 		L.Push(ld.rt.objects.sources.Object(L, &sourceSpec{what: librarySources + kind}))
 		return 1
 	})
@@ -85,11 +85,11 @@ func (ld *loader) librarySource(L *lua.LState, kind string) int {
 
 // source implements source.KIND {...}.
 func (ld *loader) source(L *lua.LState, what string, kind sourceKind) int {
-	ld.requireLoading(L, what)
+	ld.rt.RequireLoading(L, what)
 	s := &sourceSpec{what: what, at: host.Here(L)}
 	t, ok := L.Get(1).(*lua.LTable)
 	if !ok {
-		ld.reportMisuse(L, "%s: want its table, as in %s, got %s", what, kind.usage, args.ShowType(L.Get(1)))
+		ld.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, kind.usage, args.ShowType(L.Get(1)))
 		s.used = true // one mistake is enough
 	} else {
 		f := args.Table(L, t, what)

@@ -13,6 +13,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/settings"
 )
 
@@ -58,7 +59,7 @@ func readEntriesWith(L *lua.LState, list lua.LValue, read func(lua.LValue) (sour
 		position, _ := strconv.Atoi(strings.Join(m.Path, "."))
 		return 1 <= position && position <= len(items) && items[position-1] == lua.LNil
 	}
-	return entries, joinMistakes(slices.DeleteFunc(f.Done(), isHole))
+	return entries, script.InvalidList(slices.DeleteFunc(f.Done(), isHole))
 }
 
 // ReadMembers reads the list that a test gives to a source. Every entry must be valid, and have an address.

@@ -26,7 +26,7 @@ func (ld *loader) readEtcdSource(f *args.Fields, s *sourceSpec) {
 		f.Mistake("prefix", `want one that has a key for each server, such as "/services/web/"`)
 	}
 	if decode := f.Func("decode"); decode != nil {
-		ld.rt.vm.Hold(decode, decode)
+		ld.rt.VM.Hold(decode, decode)
 		e.Decode = ld.rt.etcdDecoder(decode)
 	}
 	s.discovery.ID = "etcd " + e.Connection.Prefix + " @" + strings.Join(e.Connection.Endpoints, ",")
@@ -37,7 +37,7 @@ func (ld *loader) readEtcdSource(f *args.Fields, s *sourceSpec) {
 // and a reason.
 func (rt *runtime) etcdDecoder(decode *lua.LFunction) source.Decoder {
 	return func(ctx context.Context, key string, value []byte) (entry *source.Entry, err error) {
-		err = rt.vm.Do(ctx, func(L *lua.LState) error {
+		err = rt.VM.Do(ctx, func(L *lua.LState) error {
 			results, err := vm.Call(L, decode, lua.LString(key), lua.LString(value))
 			results = append(results, lua.LNil, lua.LNil)
 			switch {

@@ -11,6 +11,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/script"
 )
 
 const scriptSourceUsage = `source.lua { every = "30s", function() return { "192.168.0.1:80" } end }`
@@ -27,7 +28,7 @@ func readScriptSource(rt *runtime, f *args.Fields, s *sourceSpec) {
 		}
 		watcher := &scriptWatcher{rt, f.Func("watch"), names}
 		if watcher.f != nil {
-			rt.vm.Hold(watcher, watcher.f)
+			rt.VM.Hold(watcher, watcher.f)
 			s.newSource = func() engine.Source { return watcher }
 		}
 		return
@@ -69,9 +70,9 @@ type scriptSource struct {
 func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err error) {
 	var failure error
 	var entries source.Entries
-	err = s.rt.call(ctx, s.f, func(*lua.LState) []lua.LValue { return nil }, func(L *lua.LState, results []lua.LValue) (err error) {
+	err = s.rt.Call(ctx, s.f, func(*lua.LState) []lua.LValue { return nil }, func(L *lua.LState, results []lua.LValue) (err error) {
 		results = append(results, lua.LNil, lua.LNil)
-		if failure = failureOf(results[0], results[1]); failure != nil {
+		if failure = script.FailureOf(results[0], results[1]); failure != nil {
 			return nil
 		}
 		entries, err = readEntries(L, results[0])
@@ -81,7 +82,7 @@ func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err er
 		return listing, failure
 	}
 	if err != nil {
-		return listing, withCallPath(err)
+		return listing, script.WithCallPath(err)
 	}
 	entries.Names = s.names
 	return entries.Resolve(ctx), nil

@@ -33,7 +33,7 @@ func (ld *loader) readSerfSource(f *args.Fields, s *sourceSpec) {
 	slices.Sort(tags)
 	s.discovery.ID = "serf " + o.Agent.String() + strings.Join(tags, "")
 	s.discovery.Lenient = true
-	o.Skipped = func(err error) { rt.logEnd(func() string { return s.discovery.ID }, err) }
+	o.Skipped = func(err error) { rt.LogResult(func() string { return s.discovery.ID }, err) }
 	serf := source.NewSerf(o)
 	s.newSource, s.closer = func() engine.Source { return serf }, serf
 
@@ -42,12 +42,12 @@ func (ld *loader) readSerfSource(f *args.Fields, s *sourceSpec) {
 		on.Each(func(name string) {
 			if h := on.Func(name); h != nil {
 				handlers[name] = h
-				rt.vm.Hold(h, h)
+				rt.VM.Hold(h, h)
 			}
 		})
 	}
 	if rt.World == nil {
-		rt.declare(engine.Job{Name: s.discovery.ID, Schedule: engine.Every(time.Second), Run: func(ctx context.Context) {
+		rt.DeclareJob(engine.Job{Name: s.discovery.ID, Schedule: engine.Every(time.Second), Run: func(ctx context.Context) {
 			serf.Events(ctx, func(e source.SerfEvent) { rt.handleSerfEvent(ctx, s, e, handlers[e.Name]) })
 		}})
 	}
@@ -79,12 +79,12 @@ func (rt *runtime) handleSerfEvent(ctx context.Context, s *sourceSpec, e source.
 		}
 	}
 	if handler != nil {
-		err = errors.Join(err, rt.vm.Do(ctx, func(L *lua.LState) error {
+		err = errors.Join(err, rt.VM.Do(ctx, func(L *lua.LState) error {
 			_, err := vm.Call(L, handler, object.View(L, "serf event", e))
 			return err
 		}))
 	}
-	rt.logEnd(func() string { return "serf event " + e.Name }, err)
+	rt.LogResult(func() string { return "serf event " + e.Name }, err)
 }
 
 // pauseOrResume carries out an event for the member that its payload names. Any member can send one, so they

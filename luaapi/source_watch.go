@@ -2,7 +2,6 @@ package luaapi
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -15,7 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
-	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/vm"
 )
 
@@ -48,51 +47,14 @@ func (w *scriptWatcher) Watch(ctx context.Context, publish func(engine.Listing, 
 	resolver.Go(func() { resolveLists(ctx, running, &lists, publish) })
 	defer resolver.Wait()
 	defer ended()
-	return w.run(ctx, lists.Publish)
+	return w.rt.CallWatch(ctx, w.f, w.luaPublish(lists.Publish))
 }
 
-func (w *scriptWatcher) run(ctx context.Context, publish func(publishedList, error)) error {
-	return w.rt.runWatch(ctx, w.f, func(task context.Context) lua.LGFunction { return w.luaPublish(task, publish) })
-}
-
-// runWatch calls a watch function, which fails by returning nil and a reason, or through try.
-func (rt *runtime) runWatch(ctx context.Context, f *lua.LFunction, publishFor func(task context.Context) lua.LGFunction) error {
-	var returned error
-	err := rt.call(ctx, f, func(L *lua.LState) []lua.LValue {
-		return []lua.LValue{L.NewFunction(publishFor(vm.Context(L)))}
-	}, func(_ *lua.LState, results []lua.LValue) error {
-		results = append(results, lua.LNil, lua.LNil)
-		returned = failureOf(results[0], results[1])
-		return nil
-	})
-	if failure, ok := errors.AsType[*host.Failure](err); ok {
-		return errors.New(checks.OneLine(failure.Reason))
-	}
-	if errors.Is(err, vm.ErrClosed) {
-		return nil // the policy ends, and the registry is not at fault
-	}
-	if err != nil {
-		return withCallPath(err)
-	}
-	return returned
-}
-
-// failureOf returns the error for the Lua values nil and a reason, and nil for others.
-func failureOf(value, reason lua.LValue) error {
-	if lua.LVIsFalse(value) && lua.LVCanConvToString(reason) {
-		return errors.New(checks.OneLine(reason.String()))
-	}
-	return nil
-}
-
-// luaPublish returns the function publish(LIST [, OPTIONS]) or publish(nil, REASON) for the run of a task.
-func (w *scriptWatcher) luaPublish(task context.Context, publish func(publishedList, error)) lua.LGFunction {
+// luaPublish returns the function publish(LIST [, OPTIONS]) or publish(nil, REASON) for one run of the watch function.
+func (w *scriptWatcher) luaPublish(publish func(publishedList, error)) lua.LGFunction {
 	cache := entryCache{}
 	return func(L *lua.LState) int {
-		if task.Err() != nil {
-			L.RaiseError("publish: its watch function has ended")
-		}
-		if problem := failureOf(L.Get(1), L.Get(2)); problem != nil {
+		if problem := script.FailureOf(L.Get(1), L.Get(2)); problem != nil {
 			publish(publishedList{}, problem)
 			return 0
 		}

@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/luaapi/internal/jobs"
 	"luavs/luaapi/object"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
@@ -51,7 +52,7 @@ func registered(t *testing.T) []string {
 			usesTheLibrary += "\nprint(" + name + ")"
 		}
 	}
-	load(t, "policy.lua", usesTheLibrary, Options{}).rt.vm.State().G.Global.ForEach(func(k, v lua.LValue) {
+	load(t, "policy.lua", usesTheLibrary, Options{}).rt.VM.State().G.Global.ForEach(func(k, v lua.LValue) {
 		module, ok := v.(*lua.LTable)
 		switch {
 		case plain[k.String()]:
@@ -133,8 +134,8 @@ func TestEachFieldOfAnObjectHasAStubAndTheOtherWayRound(t *testing.T) {
 		"VirtualServer": classNames(o.services),
 		"RealServer":    classNames(o.servers),
 		"Event":         classNames(o.events),
-		"Job":           classNames(o.jobs),
-		"Task":          classNames(o.tasks),
+		"Job":           classNames(jobs.JobClass()),
+		"Task":          classNames(jobs.TaskClass()),
 		"Handler":       classNames(o.handlers),
 		"EventResult":   viewNames(eventResult{}),
 		"CheckState":    viewNames(checkState{}),

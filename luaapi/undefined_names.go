@@ -53,7 +53,7 @@ func (ld *loader) undefinedGlobal(L *lua.LState) int {
 		L.Push(ld.rollFunction(L))
 		return 1
 	}
-	if proto, _ := vm.Caller(L); proto == nil || !ld.required.files[proto.SourceName] || ld.rt.vm.Declared(L.Get(2)) {
+	if proto, _ := vm.Caller(L); proto == nil || !ld.required.files[proto.SourceName] || ld.rt.VM.Declared(L.Get(2)) {
 		return readUndefined(L, L.G.Global, "")
 	}
 	if v := ld.lua51(L).RawGet(L.Get(2)); v != lua.LNil {
@@ -66,7 +66,7 @@ func (ld *loader) undefinedGlobal(L *lua.LState) int {
 func (ld *loader) lua51(L *lua.LState) *lua.LTable {
 	if ld.required.lua51 == nil {
 		ld.required.lua51 = stdlib.Lua51(L, ld.loadedModules(L))
-		ld.rt.vm.Hold(ld.required.lua51, ld.required.lua51)
+		ld.rt.VM.Hold(ld.required.lua51, ld.required.lua51)
 		ld.required.lua51.ForEach(func(name, v lua.LValue) {
 			if module, ok := v.(*lua.LTable); ok {
 				raiseOnUndefined(L, module, name.String())

@@ -17,7 +17,7 @@ import (
 
 // virtualServer implements virtual_server ADDR {...} and virtual_server { fwmark = N }.
 func (ld *loader) virtualServer(L *lua.LState) int {
-	ld.requireLoading(L, "virtual_server")
+	ld.rt.RequireLoading(L, "virtual_server")
 	at := host.Here(L)
 	if L.GetTop() > 1 {
 		ld.note(at, nil, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
@@ -37,7 +37,7 @@ func (ld *loader) virtualServer(L *lua.LState) int {
 
 // finishVirtualServer implements the table after virtual_server ADDR.
 func (ld *loader) finishVirtualServer(L *lua.LState, u *unfinished) int {
-	ld.requireLoading(L, "virtual_server")
+	ld.rt.RequireLoading(L, "virtual_server")
 	t, ok := L.Get(1).(*lua.LTable)
 	if !ok {
 		L.RaiseError("virtual_server %q: want its table, got %s", u.addr, args.Show(L.Get(1)))

@@ -12,6 +12,7 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/jobs"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
 )
@@ -39,7 +40,7 @@ func windowClass() *object.Class[*window] {
 
 // declareWindow implements window {...}.
 func (ld *loader) declareWindow(L *lua.LState) int {
-	ld.requireLoading(L, windowGlobal)
+	ld.rt.RequireLoading(L, windowGlobal)
 	if err := ld.rt.Limits.Timers.Take(1); err != nil {
 		L.RaiseError("window: %v", err)
 	}
@@ -70,7 +71,7 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 // readWindowStarts reads cron and timezone. After a mistake, it returns a schedule that is never due.
 func readWindowStarts(f *args.Fields) engine.Schedule {
 	line := f.String("cron", "")
-	if zone := readJobZone(f, line); zone != nil {
+	if zone := jobs.ReadZone(f, line); zone != nil {
 		line = "CRON_TZ=" + zone.String() + " " + line
 	}
 	if !f.Has("cron") {

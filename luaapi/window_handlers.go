@@ -35,7 +35,7 @@ func (rt *runtime) readWindowHandlers(f *args.Fields, w *window) {
 	h := &windowHandlers{rt: rt, window: w, enter: f.Func("enter"), leave: f.Func("leave")}
 	for _, handler := range []*lua.LFunction{h.enter, h.leave} {
 		if handler != nil {
-			rt.vm.Hold(handler, handler)
+			rt.VM.Hold(handler, handler)
 			w.Follow = h.follow
 		}
 	}
@@ -56,14 +56,14 @@ func (h *windowHandlers) follow(ctx context.Context, active bool) {
 		notSaved = h.save(phase)
 	}
 	what := func() string { return fmt.Sprintf("%s of window %s at %s", name, h.window.Name, h.window.at) }
-	h.rt.logEnd(what, errors.Join(err, notSaved))
+	h.rt.LogResult(what, errors.Join(err, notSaved))
 }
 
 func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error {
 	if handler == nil {
 		return nil
 	}
-	return h.rt.vm.Do(ctx, func(L *lua.LState) error {
+	return h.rt.VM.Do(ctx, func(L *lua.LState) error {
 		_, err := vm.Call(L, handler, h.rt.objects.windows.Object(L, h.window))
 		return err
 	})

@@ -1,4 +1,4 @@
-package luaapi
+package jobs
 
 import (
 	"context"
@@ -18,13 +18,13 @@ import (
 	"luavs/luaapi/stdlib"
 )
 
-// fileWatch implements file.watch(path, f [, { every = }]), which calls f with the path
+// WatchFile implements file.watch(path, f [, { every = }]), which calls f with the path
 // when the file is created, changed or deleted. It also looks at the file at an
 // interval, because some file systems report no changes.
-func fileWatch(rt *runtime, L *lua.LState) int {
+func (s *Scheduler) WatchFile(L *lua.LState) int {
 	const what = "file.watch"
-	rt.RequireDaemon(L, what)
-	p, path := stdlib.ArgFile(rt.Host, L, what), object.ArgText(L, 1, what)
+	s.env.RequireDaemon(L, what)
+	p, path := stdlib.ArgFile(s.env.Host, L, what), object.ArgText(L, 1, what)
 	f, ok := L.Get(2).(*lua.LFunction)
 	if !ok {
 		L.RaiseError("%s: argument 2: want a function, got %s", what, args.Show(L.Get(2)))
@@ -32,7 +32,7 @@ func fileWatch(rt *runtime, L *lua.LState) int {
 	o := args.Optional(L, 3, what)
 	pause := o.Duration("every", time.Second, settings.MinInterval)
 	o.Raise()
-	j := &job{name: fmt.Sprintf("%s %s at %s", what, path, host.Here(L)), schedule: settings.NewGrid(pause, rt.Name+path), file: path}
+	j := &Job{name: fmt.Sprintf("%s %s at %s", what, path, host.Here(L)), schedule: settings.NewGrid(pause, s.env.Name+path), file: path}
 	w := &fileWatcher{AllowedFile: p}
 	call := L.NewClosure(func(L *lua.LState) int {
 		L.Push(f)
@@ -40,13 +40,13 @@ func fileWatch(rt *runtime, L *lua.LState) int {
 		L.Call(1, 0)
 		return 0
 	}, f) // as an upvalue, so that f counts towards the policy's memory
-	run := rt.jobRun(j, call)
-	rt.addJob(L, what, j, call, func(ctx context.Context) {
+	run := s.runner(j, call)
+	s.add(L, what, j, call, func(ctx context.Context) {
 		if w.changed() {
 			run(ctx)
 		}
 	})
-	L.Push(rt.objects.jobs.Object(L, j))
+	L.Push(s.class.Object(L, j))
 	return 1
 }
 

@@ -1,9 +1,10 @@
-package luaapi
+package jobs
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -11,12 +12,33 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
 
-// task is the object that spawn returns: a function that runs concurrently with its caller.
-type task struct {
+// Tasks are the tasks that one policy has started with spawn.
+type Tasks struct {
+	env     *script.Env
+	class   *object.Class[*Task]
+	running sync.WaitGroup
+}
+
+// NewTasks returns an empty set of tasks.
+func NewTasks(env *script.Env) *Tasks { return &Tasks{env: env, class: TaskClass()} }
+
+// Await waits until all tasks have ended, and interrupts them when ctx ends. It closes the VM.
+func (ts *Tasks) Await(ctx context.Context) error {
+	stop := context.AfterFunc(ctx, func() { ts.env.VM.Close(ctx) })
+	ts.running.Wait()
+	if stop() {
+		return ts.env.VM.Close(ctx)
+	}
+	return context.Cause(ctx)
+}
+
+// A Task is the object that spawn returns: a function that runs concurrently with its caller.
+type Task struct {
 	name    string
 	cancel  context.CancelFunc
 	waiting atomic.Int64 // how many tasks wait for it
@@ -26,20 +48,21 @@ type task struct {
 	err     error         // the function's error; valid once done is closed
 }
 
-func taskClass() *object.Class[*task] {
-	return &object.Class[*task]{
+// TaskClass returns the class of task objects for one VM.
+func TaskClass() *object.Class[*Task] {
+	return &object.Class[*Task]{
 		Name: "task",
-		Fields: map[string]func(*lua.LState, *task) lua.LValue{
-			"done": func(_ *lua.LState, t *task) lua.LValue { return lua.LBool(t.isDone()) },
+		Fields: map[string]func(*lua.LState, *Task) lua.LValue{
+			"done": func(_ *lua.LState, t *Task) lua.LValue { return lua.LBool(t.isDone()) },
 		},
-		Methods: map[string]func(*lua.LState, *task) int{
-			"cancel": func(_ *lua.LState, t *task) int { t.cancel(); return 0 },
+		Methods: map[string]func(*lua.LState, *Task) int{
+			"cancel": func(_ *lua.LState, t *Task) int { t.cancel(); return 0 },
 		},
-		Print: func(t *task) string { return t.name },
+		Print: func(t *Task) string { return t.name },
 	}
 }
 
-func (t *task) isDone() bool {
+func (t *Task) isDone() bool {
 	select {
 	case <-t.done:
 		return true
@@ -48,14 +71,14 @@ func (t *task) isDone() bool {
 	}
 }
 
-// sleep implements sleep(PAUSE).
-func (rt *runtime) sleep(L *lua.LState) int {
-	rt.RequireActive(L, "sleep")
+// Sleep implements sleep(PAUSE).
+func (ts *Tasks) Sleep(L *lua.LState) int {
+	ts.env.RequireActive(L, "sleep")
 	d, err := args.Duration(L.Get(1))
 	if err != nil {
 		L.RaiseError("sleep: %v", err)
 	}
-	if rt.World != nil {
+	if ts.env.World != nil {
 		d += 100 * time.Microsecond // as in life: what the engine does at the same instant comes first
 	}
 	vm.Wait(L, func(ctx context.Context) {
@@ -67,14 +90,14 @@ func (rt *runtime) sleep(L *lua.LState) int {
 	return 0
 }
 
-// spawn implements spawn(f, ...), which runs f concurrently with its caller.
-func (rt *runtime) spawn(L *lua.LState) int {
-	return rt.spawnIn(context.Background(), L, func(error) {})
+// Spawn implements spawn(f, ...), which runs f concurrently with its caller.
+func (ts *Tasks) Spawn(L *lua.LState) int {
+	return ts.SpawnIn(context.Background(), L, func(error) {})
 }
 
-// spawnIn is spawn for a task that has the values of a context. It calls ended with the task's error.
-func (rt *runtime) spawnIn(parent context.Context, L *lua.LState, ended func(error)) int {
-	rt.RequireActive(L, "spawn")
+// SpawnIn is spawn for a task that has the values of a context. It calls ended with the task's error.
+func (ts *Tasks) SpawnIn(parent context.Context, L *lua.LState, ended func(error)) int {
+	ts.env.RequireActive(L, "spawn")
 	f, ok := L.Get(1).(*lua.LFunction)
 	if !ok {
 		L.RaiseError("spawn: want a function, got %s", args.Show(L.Get(1)))
@@ -83,43 +106,43 @@ func (rt *runtime) spawnIn(parent context.Context, L *lua.LState, ended func(err
 	for i := 2; i <= L.GetTop(); i++ {
 		given = append(given, L.Get(i))
 	}
-	t := &task{name: "spawn at " + host.Here(L).String(), done: make(chan struct{})}
+	t := &Task{name: "spawn at " + host.Here(L).String(), done: make(chan struct{})}
 	ctx, cancel := context.WithCancel(parent)
 	t.cancel = cancel
-	rt.tasks.Add(1)
-	err := rt.vm.Go(ctx, func(L *lua.LState) (err error) {
+	ts.running.Add(1)
+	err := ts.env.VM.Go(ctx, func(L *lua.LState) (err error) {
 		t.results, err = vm.Call(L, f, given...)
 		return err
 	}, func(err error) {
-		defer rt.tasks.Done()
+		defer ts.running.Done()
 		defer cancel()
 		ended(err)
-		rt.finish(t, err)
+		ts.finish(t, err)
 	})
 	if err != nil {
-		rt.tasks.Done()
+		ts.running.Done()
 		cancel()
 		L.RaiseError("spawn: %v", err)
 	}
-	L.Push(rt.objects.tasks.Object(L, t))
+	L.Push(ts.class.Object(L, t))
 	return 1
 }
 
 // finish records how a task ended. It logs an error only if no other task waits for this
 // one, because wait returns the error.
-func (rt *runtime) finish(t *task, err error) {
+func (ts *Tasks) finish(t *Task, err error) {
 	t.err = err
 	if err == nil || t.waiting.Load() == 0 {
-		rt.logEnd(func() string { return t.name }, err)
+		ts.env.LogResult(func() string { return t.name }, err)
 	}
 	close(t.done)
 }
 
-// wait implements wait(TASK [, TIMEOUT]). It returns true and the results of the task's
+// Wait implements wait(TASK [, TIMEOUT]). It returns true and the results of the task's
 // function, or false and a reason.
-func (rt *runtime) wait(L *lua.LState) int {
-	rt.RequireActive(L, "wait")
-	t := rt.objects.tasks.Argument(L, 1, "wait")
+func (ts *Tasks) Wait(L *lua.LState) int {
+	ts.env.RequireActive(L, "wait")
+	t := ts.class.Argument(L, 1, "wait")
 	var timeout <-chan time.Time // nil never fires
 	if L.Get(2) != lua.LNil {
 		d, err := args.Duration(L.Get(2))
@@ -134,11 +157,11 @@ func (rt *runtime) wait(L *lua.LState) int {
 	t.waiting.Add(1)
 	vm.Wait(L, func(ctx context.Context) { ended = t.await(ctx, timeout) })
 	t.waiting.Add(-1)
-	return t.answer(L, ended)
+	return t.pushResults(L, ended)
 }
 
 // await waits for the task, and reports whether it ended in time.
-func (t *task) await(ctx context.Context, timeout <-chan time.Time) bool {
+func (t *Task) await(ctx context.Context, timeout <-chan time.Time) bool {
 	if t.isDone() {
 		return true
 	}
@@ -151,8 +174,8 @@ func (t *task) await(ctx context.Context, timeout <-chan time.Time) bool {
 	return false
 }
 
-// answer returns the results of wait to Lua.
-func (t *task) answer(L *lua.LState, ended bool) int {
+// pushResults returns the results of wait to Lua.
+func (t *Task) pushResults(L *lua.LState, ended bool) int {
 	switch {
 	case !ended:
 		return returnFalse(L, fmt.Sprintf("%s has not ended in time", t.name))

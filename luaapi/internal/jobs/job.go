@@ -1,0 +1,169 @@
+// Package jobs runs functions of a policy later or concurrently: every, cron, after and file.watch in a
+// [Scheduler], and spawn, wait and sleep in [Tasks]. The engine keeps the time of jobs.
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/engine/model"
+	"luavs/luaapi/args"
+	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
+	"luavs/luaapi/object"
+	"luavs/luaapi/settings"
+	"luavs/luaapi/vm"
+)
+
+// A Scheduler creates the jobs of one policy, and owns their names. The VM lock guards it.
+type Scheduler struct {
+	env        *script.Env
+	class      *object.Class[*Job]
+	ids, names numbering
+}
+
+// NewScheduler returns a scheduler without jobs.
+func NewScheduler(env *script.Env) *Scheduler {
+	return &Scheduler{env: env, class: JobClass(), ids: numbering{}, names: numbering{}}
+}
+
+// A Job is the object that every, cron and after return.
+type Job struct {
+	scheduler *Scheduler
+	name      string
+	schedule  engine.Schedule
+	file      string // it also runs when this file changes, if it is not empty
+	canceled  atomic.Bool
+	stop      func() // removes it from the engine; nil if it was declared while the policy loaded
+
+	// Only for cron and every:
+	tracking  *model.Tracking
+	timeout   time.Duration // zero: none
+	freeNames func()
+}
+
+// Next implements [engine.Schedule]. A cancelled job has no next time.
+func (j *Job) Next(after time.Time) time.Time {
+	if j.canceled.Load() {
+		return time.Time{}
+	}
+	return j.schedule.Next(after)
+}
+
+// JobClass returns the class of job objects for one VM.
+func JobClass() *object.Class[*Job] {
+	return &object.Class[*Job]{
+		Name: "job",
+		Methods: map[string]func(*lua.LState, *Job) int{
+			"cancel": func(L *lua.LState, j *Job) int {
+				j.scheduler.end(j)
+				if j.stop != nil {
+					vm.Wait(L, func(context.Context) { j.stop() })
+				}
+				return 0
+			},
+		},
+		Print: func(j *Job) string { return j.name },
+	}
+}
+
+// After implements after(PAUSE, f).
+func (s *Scheduler) After(L *lua.LState) int {
+	pause, err := args.Duration(L.Get(1))
+	if err != nil {
+		return s.reject(L, "after", err)
+	}
+	s.env.RequireDaemon(L, "after")
+	f, ok := L.Get(2).(*lua.LFunction)
+	if !ok {
+		return s.reject(L, "after", fmt.Errorf("want a function as the second argument, got %s", args.Show(L.Get(2))))
+	}
+	j := &Job{name: fmt.Sprintf("after %v at %s", pause, host.Here(L)), schedule: &settings.Delay{Pause: pause}}
+	s.add(L, "after", j, f, s.runner(j, f))
+	L.Push(s.class.Object(L, j))
+	return 1
+}
+
+// reject notes a wrong call, and returns a job object to Lua, so that the file
+// continues and later mistakes show too.
+func (s *Scheduler) reject(L *lua.LState, what string, err error) int {
+	s.env.ReportMisuse(L, "%s: %v", what, err)
+	L.Push(s.class.Object(L, &Job{scheduler: s, name: what}))
+	return 1
+}
+
+// add declares a job while the policy loads, and starts it immediately afterwards.
+// F is the function that it calls.
+func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, run func(context.Context)) {
+	if err := s.env.Limits.Timers.Take(1); err != nil {
+		L.RaiseError("%s: %v", what, err)
+	}
+	j.scheduler = s
+	s.env.VM.Hold(j, f)
+	if j.tracking != nil {
+		j.freeNames = s.reserveNames(j.tracking)
+	}
+	declared := engine.Job{Name: j.name, Schedule: j, Run: run, Tracking: j.tracking}
+	if j.file != "" {
+		declared.Files = []string{j.file}
+	}
+	if s.env.Loading.Load() {
+		s.env.DeclareJob(declared)
+		return
+	}
+	var err error
+	vm.Wait(L, func(ctx context.Context) { j.stop, err = s.env.Handle.Start(ctx, declared) })
+	if err != nil {
+		s.end(j)
+		L.RaiseError("%s: %v", what, err)
+	}
+}
+
+// end marks a job as ended and frees its slot. The caller holds the VM lock.
+func (s *Scheduler) end(j *Job) {
+	if !j.canceled.Swap(true) {
+		s.env.Limits.Timers.Free(1)
+		s.env.VM.Release(j)
+		if j.freeNames != nil {
+			j.freeNames()
+		}
+	}
+}
+
+// runner returns the function that runs a job once.
+func (s *Scheduler) runner(j *Job, f *lua.LFunction) func(context.Context) {
+	return func(ctx context.Context) { s.run(ctx, j, f) }
+}
+
+// run runs a job once and logs a new error. It returns the result for the job's record.
+func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
+	if j.canceled.Load() {
+		return nil
+	}
+	if j.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, j.timeout, fmt.Errorf("%w after %v", model.ErrJobTimeout, j.timeout))
+		defer cancel()
+	}
+	err := s.env.VM.Do(ctx, func(L *lua.LState) error {
+		if _, once := j.schedule.(*settings.Delay); once {
+			s.end(j)
+		}
+		_, err := vm.Call(L, f)
+		return err
+	})
+	if cause := context.Cause(ctx); err != nil && errors.Is(cause, model.ErrJobTimeout) {
+		err = cause // unlike other cancellations, this is a failure
+	}
+	s.env.LogResult(func() string { return j.name }, err)
+	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {
+		return model.ErrJobInterrupted
+	}
+	return err
+}

@@ -1,0 +1,85 @@
+package jobs
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/args"
+	"luavs/luaapi/checkspec"
+	"luavs/luaapi/host"
+)
+
+// options are the arguments of cron and every that follow the schedule.
+type options struct {
+	function                 lua.LValue
+	name                     string
+	zone                     *time.Location // nil: not set
+	jitter, timeout, catchUp time.Duration
+}
+
+// validName matches printable names without "#", which numbers unnamed jobs.
+var validName = regexp.MustCompile(`^[^\pC#]{1,100}$`)
+
+// readOptions reads (SCHEDULE, [OPTIONS,] f). The interval is 0 for cron.
+//
+// The options may also follow f. Errors in them are only warnings there, because released versions accept
+// any third argument.
+func (s *Scheduler) readOptions(L *lua.LState, what string, interval time.Duration) options {
+	o := options{function: L.Get(3)}
+	table, strict := L.Get(2).(*lua.LTable)
+	if !strict {
+		o.function = L.Get(2)
+		table, _ = L.Get(3).(*lua.LTable)
+	}
+	f := args.Table(L, table, what)
+	o.name = s.readName(f)
+	o.zone = ReadZone(f, L.Get(1).String())
+	o.jitter = max(0, checkspec.ReadJitter(f, interval))
+	o.timeout = f.Duration("timeout", 0, time.Millisecond)
+	o.catchUp = f.Duration("catch_up", 0, time.Second)
+	switch {
+	case !strict:
+		if mistakes := f.Done(); len(mistakes) > 0 {
+			s.env.Log().Warn("ignoring invalid job options", "at", host.Here(L).String(), "err", args.Join(mistakes))
+		}
+	case s.env.Loading.Load():
+		s.env.NoteAll(host.Here(L), f)
+	default:
+		f.Raise()
+	}
+	return o
+}
+
+func (s *Scheduler) readName(f *args.Fields) string {
+	name := f.String("name", "")
+	switch {
+	case name == "":
+	case !validName.MatchString(name):
+		f.Mistake("name", `want up to 100 printable characters other than "#"`)
+	case len(s.names[name]) > 0:
+		f.Mistake("name", "another job is already named %q", name)
+	default:
+		return name
+	}
+	return ""
+}
+
+// ReadZone reads the field timezone for a schedule. It returns nil if there is none.
+func ReadZone(f *args.Fields, schedule string) *time.Location {
+	name := f.String("timezone", "")
+	if name == "" {
+		return nil
+	}
+	if strings.Contains(schedule, "TZ=") {
+		f.Mistake("timezone", "cannot be combined with CRON_TZ")
+		return nil
+	}
+	zone, err := time.LoadLocation(name)
+	if err != nil {
+		f.Mistake("timezone", `unknown time zone %q; want a name such as "Europe/Berlin" or "UTC"`, name)
+	}
+	return zone
+}

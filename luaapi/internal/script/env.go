@@ -1,0 +1,51 @@
+// Package script has what a feature of the policy language needs of the policy that uses it: to declare and
+// to report mistakes while the file loads, and to call the policy's functions afterwards.
+//
+// A feature that gets an [Env] keeps its own state, and cannot see that of the loader or of other features.
+package script
+
+import (
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/luaapi/args"
+	"luavs/luaapi/host"
+	"luavs/luaapi/vm"
+)
+
+// An Env is one policy, or one script, as its features see it.
+type Env struct {
+	*host.Host
+	VM *vm.VM
+
+	// DeclareJob adds a job to the policy, while it loads.
+	DeclareJob func(engine.Job)
+
+	// Note records a mistake while the policy loads. The path leads to a field in the table of the call at a position.
+	Note func(at host.Position, path []string, format string, values ...any)
+
+	// NoteAll records the mistakes of a table while the policy loads, and reports whether there are none.
+	NoteAll func(at host.Position, f *args.Fields) bool
+
+	// Failed is called, in any goroutine, when a function of the policy has a new error. It may be nil.
+	Failed func(what string, err error)
+
+	// Errors has the errors that the status shows.
+	Errors ErrorLog
+}
+
+// RequireLoading raises a Lua error unless the file is being loaded.
+func (e *Env) RequireLoading(L *lua.LState, what string) {
+	e.RequireDaemon(L, what)
+	if !e.Loading.Load() {
+		L.RaiseError("%s: can be called only while the policy loads", what)
+	}
+}
+
+// ReportMisuse reports a wrong call: as a mistake while the policy loads, as a Lua error later.
+func (e *Env) ReportMisuse(L *lua.LState, format string, values ...any) {
+	if !e.Loading.Load() {
+		L.RaiseError(format, values...)
+	}
+	e.Note(host.Here(L), nil, format, values...)
+}

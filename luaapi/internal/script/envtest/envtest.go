@@ -1,0 +1,55 @@
+// Package envtest has a fake policy for the tests of features that work with a [script.Env].
+package envtest
+
+import (
+	"fmt"
+	"testing"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/luaapi/args"
+	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
+	"luavs/luaapi/scripttest"
+)
+
+// A Policy records what a feature declares. It has the standard modules, and no engine.
+type Policy struct {
+	*scripttest.Bench
+	Env *script.Env
+
+	Jobs     []engine.Job
+	Mistakes []string // as in "test.lua:1: TEXT"
+}
+
+// New returns a policy that is loading.
+func New(t testing.TB) *Policy {
+	p := &Policy{Bench: scripttest.New(t)}
+	p.Env = &script.Env{Host: p.Host, VM: p.VM, DeclareJob: p.declareJob, Note: p.note, NoteAll: p.noteAll}
+	p.Host.Loading.Store(true)
+	return p
+}
+
+// Activate ends the load.
+func (p *Policy) Activate() { p.Host.Loading.Store(false) }
+
+// Define defines global functions.
+func (p *Policy) Define(functions map[string]lua.LGFunction) {
+	L := p.VM.State()
+	L.SetFuncs(L.G.Global, functions)
+}
+
+func (p *Policy) declareJob(j engine.Job) { p.Jobs = append(p.Jobs, j) }
+
+func (p *Policy) note(at host.Position, _ []string, format string, values ...any) {
+	p.Mistakes = append(p.Mistakes, at.String()+": "+fmt.Sprintf(format, values...))
+}
+
+func (p *Policy) noteAll(at host.Position, f *args.Fields) bool {
+	mistakes := f.Done()
+	for _, m := range mistakes {
+		p.note(at, m.Path, "%s", m.Text)
+	}
+	return len(mistakes) == 0
+}

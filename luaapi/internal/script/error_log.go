@@ -1,0 +1,94 @@
+package script
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"luavs/checks"
+	"luavs/luaapi/host"
+	"luavs/luaapi/vm"
+)
+
+// An ErrorLog has the last error of each function of the policy. A function that keeps
+// failing is logged once, and again when its error changes.
+type ErrorLog struct {
+	n    atomic.Int64 // the size of last: without errors, clear takes no lock
+	mu   sync.Mutex
+	last map[string]string // by the name of the function
+}
+
+// isNew records a failure, and reports whether it differs from the last one.
+func (l *ErrorLog) isNew(what, text string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.last == nil {
+		l.last = map[string]string{}
+	}
+	before, known := l.last[what]
+	l.last[what] = text
+	l.n.Store(int64(len(l.last)))
+	return !known || before != text
+}
+
+// clear records a success, and reports whether the run before it had failed.
+func (l *ErrorLog) clear(what func() string) bool {
+	if l.n.Load() == 0 {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	name := what()
+	_, failed := l.last[name]
+	delete(l.last, name)
+	l.n.Store(int64(len(l.last)))
+	return failed
+}
+
+// All returns the functions that failed when they last ran, each with its error.
+func (l *ErrorLog) All() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lines := make([]string, 0, len(l.last))
+	for what, text := range l.last {
+		lines = append(lines, what+" failed: "+checks.OneLine(text))
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// LogResult logs how a function of the policy ended, if that has changed, and has the status show it
+// until the function has worked. What names the function. Being stopped is not an error.
+func (e *Env) LogResult(what func() string, err error) { e.LogResultIn(&e.Errors, what, err) }
+
+// LogResultIn is LogResult for functions with an ErrorLog of their own.
+func (e *Env) LogResultIn(last *ErrorLog, what func() string, err error) {
+	if err == nil {
+		if last.clear(what) {
+			e.Log().Info("recovered", "in", what())
+		}
+		return
+	}
+	name := what()
+	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {
+		e.Log().Debug("stopped", "in", name)
+		return
+	}
+	if text := host.Clip(err.Error()); last.isNew(name, text) {
+		e.Log().Error(text, append([]any{"in", name}, tracebackOf(err)...)...)
+		if e.Failed != nil {
+			e.Failed(name, err)
+		}
+	}
+}
+
+// tracebackOf returns the traceback of a Lua error as an attribute. One of a single call says no more
+// than the error itself, and is left out.
+func tracebackOf(err error) []any {
+	var e *vm.Error
+	if !errors.As(err, &e) || len(e.Traceback) < 2 {
+		return nil
+	}
+	return []any{"traceback", e.Traceback}
+}
