@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 )
 
@@ -57,7 +56,7 @@ listen agents
 	for i, tt := range agentCases {
 		// After two more connections HAProxy has judged the last line.
 		lines := len(agentLines(tt.lines))
-		checktest.Until(t, tt.name, func() bool { return asked[i]() > lines+1 })
+		servertest.Await(t, func() error { return servertest.Want(asked[i]() > lines+1, "%s: asked %d times", tt.name, asked[i]()) })
 	}
 	haproxy := haproxyServers(t, socket)
 	for i, tt := range agentCases {

@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 )
 
 func TestKernelInterface(t *testing.T) {
@@ -20,8 +21,9 @@ func TestKernelInterface(t *testing.T) {
 		{"ip link del track0", checktest.Fail(check.Verdict, "track0 does not exist")},
 	} {
 		runIP(t, "", step.command)
-		checktest.Until(t, step.want.Reason, func() bool {
-			return Interface{Name: "track0"}.Check(t.Context(), check.Target{}) == step.want
+		servertest.Await(t, func() error {
+			got := Interface{Name: "track0"}.Check(t.Context(), check.Target{})
+			return servertest.Want(got == step.want, "got %+v, want %+v", got, step.want)
 		})
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 )
 
 // startNamed starts a shell with a name, which waits for its input.
@@ -55,8 +55,9 @@ func TestProcess(t *testing.T) {
 		}
 	}
 	first.Process.Kill() // it stays a zombie until the test waits for it
-	checktest.Until(t, "the zombie does not count", func() bool {
-		return run(Process{Name: short, Min: 2, Max: NoMax}).Reason == "1 process named "+short+", want at least 2"
+	servertest.Await(t, func() error {
+		got := run(Process{Name: short, Min: 2, Max: NoMax})
+		return servertest.Want(got.Reason == "1 process named "+short+", want at least 2", "with a zombie: %+v", got)
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/servertest"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/ipvs"
@@ -45,7 +46,7 @@ func TestTCPChecksHaveResultsAcrossReloads(t *testing.T) {
 func awaitRuns(t *testing.T, e *Engine) {
 	t.Helper()
 	var first []uint64
-	for end := time.Now().Add(time.Minute); ; {
+	servertest.Await(t, func() error {
 		status, err := e.Status(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -57,11 +58,6 @@ func awaitRuns(t *testing.T, e *Engine) {
 			}
 			done = done && s.State == health.StateUp && s.Checks[0].Runs >= first[i]+3
 		}
-		if done {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatalf("not within 10 s: %+v", status)
-		}
-	}
+		return servertest.Want(done, "too few runs: %+v", status)
+	})
 }

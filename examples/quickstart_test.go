@@ -137,13 +137,6 @@ func (q *quickstart) untilLogged(text string) {
 
 func (q *quickstart) wait(what string, so func() bool) {
 	q.t.Helper()
-	deadline := time.Now().Add(5 * time.Minute)
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !so() {
-		if time.Now().After(deadline) {
-			q.t.Fatalf("not within five minutes: %s\n%s", what, q.out.String())
-		}
-		<-tick.C
-	}
+	const withBuild = 10 * time.Minute // make run compiles LuaVS first
+	servertest.AwaitWithin(q.t, withBuild, func() error { return servertest.Want(so(), "not so: %s\n%s", what, q.out.String()) })
 }

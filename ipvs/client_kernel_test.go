@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
 )
@@ -88,7 +89,7 @@ func TestKernelClientSurvivesAReloadOfTheModule(t *testing.T) {
 // until the kernel has deleted them.
 func unload(t *testing.T) {
 	t.Helper()
-	eventually(t, func() error {
+	servertest.Await(t, func() error {
 		loaded, err := os.ReadFile("/proc/modules")
 		if err != nil {
 			return err
@@ -105,25 +106,6 @@ func unload(t *testing.T) {
 		out, err := exec.Command("modprobe", append([]string{"-r"}, names...)...).CombinedOutput()
 		return fmt.Errorf("modprobe -r %v: %v: %s", names, err, out)
 	})
-}
-
-// eventually repeats check until it succeeds, because the kernel works in the background.
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	end := time.After(20 * time.Second)
-	again := time.NewTicker(20 * time.Millisecond)
-	defer again.Stop()
-	for {
-		err := check()
-		if err == nil {
-			return
-		}
-		select {
-		case <-end:
-			t.Fatal(err)
-		case <-again.C:
-		}
-	}
 }
 
 func TestKernelErrorsNameTheMissingPermission(t *testing.T) {
@@ -170,7 +152,7 @@ func TestKernelCountsConnectionsAndBytes(t *testing.T) {
 	if err != nil || len(list) != 1 || list[0].Active != 1 {
 		t.Fatal(list, err)
 	}
-	eventually(t, func() error { return counted(c, key, 1) })
+	servertest.Await(t, func() error { return counted(c, key, 1) })
 	if err := c.Zero(key); err != nil {
 		t.Fatal(err)
 	}

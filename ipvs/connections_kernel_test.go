@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
 )
@@ -192,13 +193,13 @@ func connecting(t *testing.T, c *ipvs.Client) {
 	}
 	printed(t, fmt.Sprintf(`%v +1 +1 `, server), "-Ln", "--persistent-conn")
 	counted := func() error { return sameCounters(onlyDestination(t, c, key)) }
-	eventually(t, counted)
+	servertest.Await(t, counted)
 	ipvstest.Command(t, "ipvsadm", "-Z")
 	if s := onlyDestination(t, c, key).Stats; s.Connections != 0 || s.InBytes != 0 {
 		t.Errorf("%+v", s)
 	}
 	connect(t, "tcp", "127.0.0.2:80", 0, "")
-	eventually(t, counted)
+	servertest.Await(t, counted)
 	if err := c.Zero(key); err != nil {
 		t.Fatal(err)
 	}

@@ -73,7 +73,7 @@ cd /usr/share/mysql
 exec `+mariadbd+` --user=nobody --bind-address=127.0.0.1 --port=PORT --socket=DIR/s --pid-file=DIR/p --ssl-cert=DIR/cert.pem --ssl-key=DIR/key.pem
 `)
 	d.Start("util-linux", "/usr/bin/unshare -m /bin/sh DIR/start", passes(t, d, `check.mysql {}`))
-	until(t, "the server has logged its start", func() bool { return strings.Contains(d.Output(), "ready for connections") })
+	awaitOutput(t, d, "ready for connections", 1)
 	return d, cert
 }
 
@@ -97,9 +97,24 @@ func TestProbeOfMySQL(t *testing.T) {
 		addr := d.Addr.String()
 		expectResult(t, addr, `check.mysql { user = "admin", query = "SET GLOBAL max_connections = 10" }`, "fail verdict: query: no row")
 		occupy(t, addr, 10, `check.mysql { user = "health", password = "s3cret", query = "SELECT SLEEP(600)" }`)
-		until(t, "the server is full", func() bool {
-			return strings.HasPrefix(describeResult(resultFrom(t, addr, `check.mysql { user = "health", password = "s3cret" }`)), "fail status: error 1040: ")
+		servertest.Await(t, func() error {
+			return hasResult(t, addr, `check.mysql { user = "health", password = "s3cret" }`, "fail status: error 1040: ")
 		})
+	})
+}
+
+// hasResult is the condition that the result of a check begins with want.
+func hasResult(t *testing.T, addr, check, want string) error {
+	got := describeResult(resultFrom(t, addr, check))
+	return servertest.Want(strings.HasPrefix(got, want), "%s: got %q, want %q", check, got, want)
+}
+
+// awaitOutput waits until a server has printed a text n times.
+func awaitOutput(t *testing.T, d *servertest.Server, text string, n int) {
+	t.Helper()
+	servertest.Await(t, func() error {
+		out := d.Output()
+		return servertest.Want(strings.Count(out, text) >= n, "the server has not printed %q %d times:\n%s", text, n, out)
 	})
 }
 
@@ -125,7 +140,7 @@ func expectNothingLogged(t *testing.T, d *servertest.Server, check, logged, word
 	mark := func() { // afterwards, all earlier lines have arrived
 		n := strings.Count(d.Output(), words)
 		resultFrom(t, d.Addr.String(), logged)
-		until(t, "the server logs "+words, func() bool { return strings.Count(d.Output(), words) > n })
+		awaitOutput(t, d, words, n+1)
 	}
 	mark()
 	before := len(d.Output())
@@ -160,8 +175,8 @@ func expectMySQLResults(t *testing.T, addr, roots string) {
 		`check.mysql { `+login+`, query = "SELECT * FROM shop.orders" }`, "fail status: error 1146: ",
 		`check.mysql { `+login+`, query = "SELECT REPEAT('x', 2000000)" }`, "fail protocol: answer: more than 1048576 bytes",
 		`check.mysql { timeout = "300ms", user = "health", password = "s3cret", query = "SELECT BENCHMARK(1e12, MD5('x'))" }`, "fail timeout: ")
-	until(t, "the server ends the query that timed out", func() bool {
-		return describeResult(resultFrom(t, addr, `check.mysql { user = "admin", query = "SELECT COUNT(*) = 0 FROM information_schema.processlist WHERE info LIKE 'SELECT BENCHMARK%'" }`)) == "pass"
+	servertest.Await(t, func() error { // the server ends the query that timed out
+		return hasResult(t, addr, `check.mysql { user = "admin", query = "SELECT COUNT(*) = 0 FROM information_schema.processlist WHERE info LIKE 'SELECT BENCHMARK%'" }`, "pass")
 	})
 }
 
@@ -219,9 +234,11 @@ func expectNeverBlocked(t *testing.T, addr string) {
 	for range 100 { // another client interrupts its logins, and is blocked
 		readGreeting(t, "127.0.0.3", addr)()
 	}
-	until(t, "the server blocks 127.0.0.3", func() bool { // a login that succeeds would make it count from 0 again
-		readGreeting(t, "127.0.0.3", addr)()
-		return strings.HasPrefix(describeResult(resultFrom(t, addr, `check.mysql { source = "127.0.0.3" }`)), "fail status: error 1129")
+	servertest.Await(t, func() error { // the server blocks 127.0.0.3; a login that succeeds would make it count from 0 again
+		for range 10 {
+			readGreeting(t, "127.0.0.3", addr)()
+		}
+		return hasResult(t, addr, `check.mysql { source = "127.0.0.3" }`, "fail status: error 1129")
 	})
 
 	// Such a server rejects logins without TLS.
@@ -282,8 +299,8 @@ host all all 127.0.0.1/32 trust
 		`check.postgresql { query = "SELECT repeat('x', 2000000)" }`, "fail protocol: ",
 		`check.postgresql { timeout = "300ms", query = "SELECT pg_sleep(600)" }`, "fail timeout: ",
 		`check.mysql { timeout = "300ms" }`, "fail timeout: ")
-	until(t, "the server ends the query that timed out", func() bool {
-		return describeResult(resultFrom(t, addr, `check.postgresql { query = "SELECT count(*) = 0 FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()" }`)) == "pass"
+	servertest.Await(t, func() error { // the server ends the query that timed out
+		return hasResult(t, addr, `check.postgresql { query = "SELECT count(*) = 0 FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()" }`, "pass")
 	})
 	if strings.Count(d.Output(), "password authentication failed") != 1 {
 		t.Errorf("the server logged other wrong passwords than that of the test:\n%s", d.Output())
@@ -299,15 +316,11 @@ host all all 127.0.0.1/32 trust
 
 	login := `check.postgresql { timeout = "5s", user = "scram", password = "s3cret" }`
 	occupy(t, addr, 7, `check.postgresql { user = "scram", password = "s3cret", query = "SELECT pg_sleep(600)" }`) // 3 are left for administrators
-	until(t, "the server is full", func() bool {
-		return strings.HasPrefix(describeResult(resultFrom(t, addr, login)), "fail status: 53300: ")
-	})
+	servertest.Await(t, func() error { return hasResult(t, addr, login, "fail status: 53300: ") })
 	if out, err := d.Command("postgresql", postgresBinary(t, "pg_ctl")+" -D DIR/data -W -m smart stop").CombinedOutput(); err != nil {
 		t.Fatalf("pg_ctl: %v\n%s", err, out)
 	}
-	until(t, "the server shuts down", func() bool {
-		return strings.HasPrefix(describeResult(resultFrom(t, addr, `check.postgresql {}`)), "fail status: 57P03: ")
-	})
+	servertest.Await(t, func() error { return hasResult(t, addr, `check.postgresql {}`, "fail status: 57P03: ") })
 }
 
 func TestProbeOfPgBouncer(t *testing.T) {

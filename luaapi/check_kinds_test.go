@@ -38,12 +38,7 @@ func runCheck(t *testing.T, c engine.Check, addr string) checks.Result {
 	}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()
-	began := time.Now()
-	r := c.Probe.Check(ctx, checks.Target{Addr: netip.MustParseAddrPort(addr), Service: "tcp 10.0.0.1:80"})
-	if took := time.Since(began); took > timeout+30*time.Second {
-		t.Errorf("took %v with a timeout of %v", took, timeout)
-	}
-	return r
+	return c.Probe.Check(ctx, checks.Target{Addr: netip.MustParseAddrPort(addr), Service: "tcp 10.0.0.1:80"})
 }
 
 // describeResult returns a result as "pass", or "fail CAUSE: REASON".

@@ -35,7 +35,7 @@ func TestProbeOfLDAP(t *testing.T) {
 		return
 	}
 	d := startSlapd(t, "")
-	until(t, "the server has logged the unbind", func() bool { return strings.Contains(d.Output(), "UNBIND") })
+	awaitOutput(t, d, "UNBIND", 1)
 	expectResults(t, d.Addr.String(),
 		`check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "s3cret" }`, "pass",
 		`check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "wrong" }`, "fail status: result code 49 (invalid credentials)",

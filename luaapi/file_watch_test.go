@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/logtest"
 	"luavs/luaapi/scripttest"
 )
@@ -38,7 +39,10 @@ func (f *flag) put(text string) {
 // expect waits until the policy has printed a line.
 func (f *flag) expect(line string) {
 	f.t.Helper()
-	until(f.t, line+" is printed", func() bool { return strings.Contains(f.said.String(), line+"\n") })
+	servertest.Await(f.t, func() error {
+		said := f.said.String()
+		return servertest.Want(strings.Contains(said, line+"\n"), "%q is not printed:\n%s", line, said)
+	})
 }
 
 // The interval is an hour, so the policy learns of the changes without polling.
@@ -55,10 +59,11 @@ on("start", function()
   file.watch("`+f.path+`", function(path) print("second " .. (file.read(path) or "gone")) end, { every = "1h" })
 end)`, f.options())
 	n := 0
-	until(t, "both have looked at it, and see a change", func() bool {
+	servertest.Await(t, func() error {
 		n++
 		f.put(strconv.Itoa(n))
-		return strings.Contains(f.said.String(), "first") && strings.Contains(f.said.String(), "second")
+		said := f.said.String()
+		return servertest.Want(strings.Contains(said, "first") && strings.Contains(said, "second"), "not both have seen a change:\n%s", said)
 	})
 	f.put("a")
 	f.expect("first a")

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/ipvs"
 )
@@ -49,18 +50,6 @@ func closeNow(t *testing.T, p *Policy) {
 	}
 }
 
-// until waits until a condition is true.
-func until(t *testing.T, what string, so func() bool) {
-	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); !so(); <-tick.C {
-		if time.Now().After(end) {
-			t.Fatalf("never: %s", what)
-		}
-	}
-}
-
 // TestAProgramInFlightEndsWithItsPolicy has a program start another one, which
 // must not outlive the policy either.
 func TestAProgramInFlightEndsWithItsPolicy(t *testing.T) {
@@ -70,14 +59,14 @@ every("10ms", function()
   exec.run { "/bin/sh", "-c", "trap '' TERM; sleep 1000 & echo $! > `+file+`.new; mv `+file+`.new `+file+`; wait", timeout = "1h" }
 end)`, Options{})
 	pid := 0
-	until(t, "the program runs", func() bool {
+	servertest.Await(t, func() error {
 		text, _ := os.ReadFile(file)
 		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
-		return pid > 0
+		return servertest.Want(pid > 0, "the program has written %q", text)
 	})
 	replace()
 	closeNow(t, p)
-	until(t, "the program's child is gone", func() bool { return gone(pid) })
+	servertest.Await(t, func() error { return servertest.Want(gone(pid), "the program's child %d runs", pid) })
 }
 
 // gone reports whether a process has ended, even if its parent has not waited for it.
@@ -123,9 +112,9 @@ end
 on("start", forever)
 every("50ms", forever)
 after(0, function() spawn(forever) end)`, Options{})
-	until(t, "the old code is at work", func() bool {
+	servertest.Await(t, func() error {
 		table, err := kernel.Table()
-		return err == nil && len(table) > 10
+		return servertest.Want(err == nil && len(table) > 10, "the old code has made %d services, %v", len(table), err)
 	})
 	replace()
 	before := kernel.String()

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"luavs/checks"
 	"luavs/checks/servertest"
@@ -58,13 +57,10 @@ func runPrimaryExample(t *testing.T, name, check string, a, b *servertest.Server
 // await waits until the write, read and plain virtual servers have these members and conditions.
 func (r replicated) await(want ...string) {
 	r.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(time.Minute); !slices.Equal(r.services(), want); <-tick.C {
-		if time.Now().After(end) {
-			r.Fatalf("got %q, want %q", r.services(), want)
-		}
-	}
+	servertest.Await(r, func() error {
+		got := r.services()
+		return servertest.Want(slices.Equal(got, want), "got %q, want %q", got, want)
+	})
 }
 
 func (r replicated) services() (all []string) {

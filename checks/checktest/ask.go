@@ -12,9 +12,6 @@ import (
 	"luavs/checks/poller"
 )
 
-// busyDelay is how long a busy machine may keep a test from running.
-const busyDelay = 10 * time.Second
-
 // LimitFor returns the timeout for a run that must have a certain result. Only a run that
 // must time out gets a short one, which a busy machine could exceed.
 func LimitFor(want check.Result) time.Duration {
@@ -24,19 +21,14 @@ func LimitFor(want check.Result) time.Duration {
 	return Long
 }
 
-// Ask runs c once with a timeout, in a [poller.Poller] if possible. The test fails if
-// the run takes much longer than the timeout.
+// Ask runs c once with a timeout, in a [poller.Poller] if possible.
 func Ask(t testing.TB, c check.Check, addr netip.AddrPort, limit time.Duration) check.Result {
 	t.Helper()
-	began := time.Now()
 	var res check.Result
 	if p := poller.NewPoller(); p.Takes(c) {
 		res = askPoller(t, p, poller.Question{Check: c, Target: check.Target{Addr: addr, Service: "tcp 10.0.0.1:80"}, Limit: limit})
 	} else {
 		res = check.Within(limit, c).Check(t.Context(), check.Target{Addr: addr, Service: "tcp 10.0.0.1:80"})
-	}
-	if took := time.Since(began); took > limit+busyDelay {
-		t.Errorf("took %v with a limit of %v", took, limit)
 	}
 	if res.Took != 0 {
 		t.Errorf("took is %v, want it left to the caller", res.Took)

@@ -1,11 +1,16 @@
 package checktest
 
 import (
+	"fmt"
 	"os"
 	"runtime"
 	"testing"
-	"time"
+
+	"luavs/checks/servertest"
 )
+
+// maxStacks is how many bytes of the goroutines' stacks a failure shows.
+const maxStacks = 64 << 10
 
 // LeavesNothing fails the test if there are more goroutines or open files after do than
 // before.
@@ -13,8 +18,14 @@ func LeavesNothing(t *testing.T, do func()) {
 	t.Helper()
 	goroutines, files := runtime.NumGoroutine(), OpenFiles(t)
 	do()
-	Until(t, "goroutines and descriptors are gone", func() bool {
-		return runtime.NumGoroutine() <= goroutines && OpenFiles(t) <= files
+	servertest.Await(t, func() error {
+		moreGoroutines, moreFiles := runtime.NumGoroutine()-goroutines, OpenFiles(t)-files
+		if moreGoroutines <= 0 && moreFiles <= 0 {
+			return nil
+		}
+		stacks := make([]byte, maxStacks)
+		stacks = stacks[:runtime.Stack(stacks, true)]
+		return fmt.Errorf("%d goroutines and %d descriptors are left:\n%s", moreGoroutines, moreFiles, stacks)
 	})
 }
 
@@ -28,18 +39,9 @@ func OpenFiles(t testing.TB) int {
 	return len(entries)
 }
 
-// patience is how long Until waits; a busy machine needs it.
-const patience = 30 * time.Second
-
 // Until waits until ok returns true. What names the condition if the test fails.
+// [servertest.Await] also shows the last state.
 func Until(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(patience); !ok(); <-tick.C {
-		if time.Now().After(end) {
-			buf := make([]byte, 64<<10)
-			t.Fatalf("%s: not within %v\n%s", what, patience, buf[:runtime.Stack(buf, true)])
-		}
-	}
+	servertest.Await(t, func() error { return servertest.Want(ok(), "not so: %s", what) })
 }

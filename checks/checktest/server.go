@@ -6,12 +6,13 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"runtime"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 
 	"golang.org/x/sys/unix"
 )
@@ -105,22 +106,24 @@ func AwaitAcknowledged(t testing.TB, c *net.TCPConn) {
 		t.Error(err)
 		return
 	}
-	for pending := -1; pending != 0; runtime.Gosched() {
+	err = servertest.Poll(servertest.Patience, nil, func() error {
+		var pending int
+		var failed error
 		var info *unix.TCPInfo
 		closed := raw.Control(func(fd uintptr) {
-			pending, err = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
+			pending, failed = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ)
 			info, _ = unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 		})
 		if closed != nil {
-			return // by the end of the test
+			return nil // by the end of the test
 		}
 		if info != nil && info.State == unix.BPF_TCP_CLOSE {
-			return // by a reset
+			return nil // by a reset
 		}
-		if err != nil {
-			t.Error(err)
-			return
-		}
+		return servertest.Want(failed == nil && pending == 0, "%d bytes are not acknowledged (error: %v)", pending, failed)
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
 

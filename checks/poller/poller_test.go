@@ -83,7 +83,9 @@ func TestTenThousandRunsAtOnce(t *testing.T) {
 			a.Ask(poller.Question{Check: checks.TCP{}, Target: check.Target{Addr: addr}, Limit: 3 * time.Second, For: i})
 		}
 		flush(a)
-		checktest.Until(t, "all are in flight", func() bool { return checktest.OpenFiles(t) > n })
+		servertest.Await(t, func() error {
+			return servertest.Want(checktest.OpenFiles(t) > n, "%d open files", checktest.OpenFiles(t))
+		})
 		if more := runtime.NumGoroutine() - before; more > 0 {
 			t.Errorf("%d more goroutines", more)
 		}
@@ -128,7 +130,9 @@ func TestAskerContinuesItsBatch(t *testing.T) {
 		if got := a.Answers(nil); len(got) > 0 {
 			t.Errorf("%d answers before that", len(got))
 		}
-		checktest.Until(t, "the near server has responded", func() bool { return responded.Load() == poller.BatchSize })
+		servertest.Await(t, func() error {
+			return servertest.Want(responded.Load() == poller.BatchSize, "the near server has responded %d times", responded.Load())
+		})
 		flush(a)
 		if got := len(a.Answers(nil)); got != poller.BatchSize {
 			t.Errorf("%d answers at that time, want %d", got, poller.BatchSize)
@@ -206,11 +210,11 @@ func TestEndOfAskerDropsItsRuns(t *testing.T) {
 		other.Ask(poller.Question{Check: unanswered, Target: check.Target{Addr: addr}, Limit: checktest.Long})
 		a.Flush()
 		other.Flush()
-		checktest.Until(t, "all are connected", func() bool { return opened.Load() == 6 })
+		servertest.Await(t, func() error { return servertest.Want(opened.Load() == 6, "%d are connected", opened.Load()) })
 		cancel()
 		a.Ask(poller.Question{Check: unanswered, Target: check.Target{Addr: addr}, Limit: time.Hour})
 		a.Flush()
-		checktest.Until(t, "its connections are closed", func() bool { return closed.Load() == 5 })
+		servertest.Await(t, func() error { return servertest.Want(closed.Load() == 5, "%d are closed", closed.Load()) })
 		if got := a.Answers(nil); len(got) > 0 {
 			t.Errorf("%d results after the end", len(got))
 		}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 )
 
 // untilFileExists returns a context that ends when the file exists, at the latest after
@@ -24,9 +24,10 @@ func untilFileExists(t *testing.T, path string) context.Context {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer expire()
-		for !exists(path) && ctx.Err() == nil {
-			runtime.Gosched()
-		}
+		servertest.Poll(checktest.Long, ctx.Done(), func() error {
+			_, err := os.Stat(path)
+			return err
+		})
 	})
 	t.Cleanup(wg.Wait)
 	return ctx
@@ -118,7 +119,7 @@ func expectNoProcess(t *testing.T, pids string) {
 		if i == 0 && syscall.Kill(pid, 0) != syscall.ESRCH {
 			t.Errorf("the program %d is still there, or a zombie", pid)
 		}
-		checktest.Until(t, "process "+field+" ends", func() bool { return !isRunning(pid) })
+		servertest.Await(t, func() error { return servertest.Want(!isRunning(pid), "process %d runs", pid) })
 	}
 }
 
@@ -182,7 +183,7 @@ func TestSignalToTheGroupOfAnEndedProgram(t *testing.T) {
 		t.Fatal("the child has ended too early to tell")
 	}
 	g.signal(syscall.SIGKILL)
-	checktest.Until(t, "the child ends", func() bool { return !isRunning(child) })
+	servertest.Await(t, func() error { return servertest.Want(!isRunning(child), "the child %d runs", child) })
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}

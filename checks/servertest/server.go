@@ -13,9 +13,6 @@ import (
 	"time"
 )
 
-// patience is how long a server may take to start on a busy machine.
-const patience = 5 * time.Minute
-
 // Users for a server. If the tests do not run as root, it runs as their user.
 const (
 	Root   = 0
@@ -125,27 +122,9 @@ func (s *Server) Start(debian, line string, ready func() error) {
 		<-ended
 	}
 	s.t.Cleanup(kill)
-	if err := await(ready, ended); err != nil {
+	if err := Poll(Patience, ended, ready); err != nil {
 		kill()
 		s.t.Fatalf("%s is not ready (%v): %v\n%s", line, cmd.ProcessState, err, s.Output())
-	}
-}
-
-// await waits until ready returns nil. When the server ends or time is up it returns
-// the last error of ready.
-func await(ready func() error, ended <-chan struct{}) error {
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for limit := time.Now().Add(patience); ; {
-		err := ready()
-		if err == nil || time.Now().After(limit) {
-			return err
-		}
-		select {
-		case <-ended:
-			return err
-		case <-tick.C:
-		}
 	}
 }
 

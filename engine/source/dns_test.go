@@ -53,19 +53,6 @@ func nsd(t *testing.T) netip.AddrPort {
 	return servertest.NSD(t, map[string]string{"example": text.String(), "broken.example": ""})
 }
 
-// eventually waits until so returns true.
-func eventually(t *testing.T, what string, so func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(time.Minute)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !so() {
-		if <-tick.C; time.Now().After(deadline) {
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
-}
-
 func write(t *testing.T, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {

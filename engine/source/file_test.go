@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/ipvs"
 )
@@ -55,7 +56,9 @@ func TestFileChanges(t *testing.T) {
 	kernel := ipvs.NewMemory()
 	holds := func(what, server string) {
 		t.Helper()
-		eventually(t, what+": the kernel holds "+server, func() bool { return strings.Contains(kernel.String(), "-r "+server+" ") })
+		servertest.Await(t, func() error {
+			return servertest.Want(strings.Contains(kernel.String(), "-r "+server+" "), "%s: the kernel lacks %s:\n%s", what, server, kernel)
+		})
 	}
 	key := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
 	runService(t, kernel, engine.Service{

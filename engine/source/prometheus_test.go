@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/ipvs"
 )
@@ -47,5 +48,7 @@ func TestDuplicateTargetsMerge(t *testing.T) {
 		Name: "web", Spec: ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80")), Scheduler: "wlc"},
 		Sources: []engine.Discovery{{ID: "file", Source: file, Every: time.Hour, Timeout: time.Minute}},
 	})
-	eventually(t, "the kernel holds the server", func() bool { return strings.Contains(kernel.String(), "-r 192.168.0.1:80 ") })
+	servertest.Await(t, func() error {
+		return servertest.Want(strings.Contains(kernel.String(), "-r 192.168.0.1:80 "), "the kernel lacks the server:\n%s", kernel)
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 )
 
@@ -148,9 +149,8 @@ func (l *lab) entry() ipvs.Entry {
 
 func (l *lab) await(what string, is func(ipvs.Entry) bool) {
 	l.t.Helper()
-	for end := time.Now().Add(time.Minute); !is(l.entry()); <-time.After(time.Millisecond) {
-		if time.Now().After(end) {
-			l.t.Fatalf("%s: got %+v", what, l.entry())
-		}
-	}
+	servertest.Await(l.t, func() error {
+		got := l.entry()
+		return servertest.Want(is(got), "%s: got %+v", what, got)
+	})
 }

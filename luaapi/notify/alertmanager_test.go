@@ -118,10 +118,10 @@ func TestRealAlertmanager(t *testing.T) {
 	var firing []postedAlert
 	expect := func(servers ...string) {
 		t.Helper()
-		eventually(t, fmt.Sprint("the alerts are those of ", servers), func() bool {
+		servertest.Await(t, func() error {
 			res, err := http.Get("http://" + am.Addr.String() + "/api/v2/alerts")
 			if err != nil {
-				return false
+				return err
 			}
 			defer res.Body.Close()
 			firing = nil
@@ -131,7 +131,7 @@ func TestRealAlertmanager(t *testing.T) {
 				got = append(got, a.Labels["server"])
 			}
 			slices.Sort(got)
-			return err == nil && slices.Equal(got, servers)
+			return servertest.Want(err == nil && slices.Equal(got, servers), "alerts for %q, want %q (error: %v)", got, servers, err)
 		})
 	}
 	// With this refresh, no alert expires while the test waits for it to be resolved.

@@ -175,14 +175,3 @@ func wantIn(t *testing.T, got any, want string) {
 		t.Errorf("got %v, want %q in it", got, want)
 	}
 }
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(2 * time.Minute)
-	for !holds() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain until %s", what)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-}

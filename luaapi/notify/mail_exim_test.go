@@ -69,10 +69,13 @@ func TestRealMailServer(t *testing.T) {
 	wantIn(t, d.policy.Notifiers()[0].Test(t.Context()), "535")
 	d.reload(policy("s3cret"))
 	d.fail("web1")
-	eventually(t, "the deferral is logged", func() bool { return strings.Contains(d.logged.String(), "to oncall@example.org: 451") })
+	servertest.Await(t, func() error {
+		log := d.logged.String()
+		return servertest.Want(strings.Contains(log, "to oncall@example.org: 451"), "no deferral is logged:\n%s", log)
+	})
 	exim.Write("open", "")
 	d.restart(policy("s3cret"))
-	eventually(t, "oncall has the mail", func() bool { return mails("oncall") == 1 })
+	servertest.Await(t, func() error { return servertest.Want(mails("oncall") == 1, "oncall has %d mails", mails("oncall")) })
 	if got := mails("ops"); got != 1 {
 		t.Errorf("ops got %d mails, want 1", got)
 	}

@@ -125,12 +125,10 @@ func TestNoPolicyHarmsAnother(t *testing.T) {
 				}
 			}
 			t.Logf("begun %d, late p99 %.1f ms, slowest %.1f ms", p.Figures.Checks, p.Figures.LateP99, slowest(p))
-			for end := time.Now().Add(time.Minute); runtime.NumGoroutine() > before+5; {
-				if time.Now().After(end) {
-					t.Fatalf("%d goroutines are left; there were %d before", runtime.NumGoroutine(), before)
-				}
-				runtime.Gosched()
-			}
+			servertest.Await(t, func() error {
+				left := runtime.NumGoroutine()
+				return servertest.Want(left <= before+5, "%d goroutines are left; there were %d before", left, before)
+			})
 		})
 	}
 }

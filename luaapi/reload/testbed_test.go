@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/logtest"
 	"luavs/engine/state"
@@ -189,22 +189,11 @@ func (d *testbed) problemsAre(texts ...string) {
 	})
 }
 
-// wait waits until ready reports true. It takes up to five minutes, because hostile policies exceed
-// some limits only after seconds of CPU time, and the machine may be busy.
+// wait waits until ready reports true. Last is the state that it saw.
 func (d *testbed) wait(what string, ready func() (last string, ok bool)) {
 	d.t.Helper()
-	deadline := time.After(5 * time.Minute)
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	servertest.Await(d.t, func() error {
 		last, ok := ready()
-		if ok {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-deadline:
-			d.t.Fatalf("never: %s; last: %s", what, last)
-		}
-	}
+		return servertest.Want(ok, "not so: %s; last: %s", what, last)
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/checks/servertest"
+
 	lua "github.com/yuin/gopher-lua"
 	"golang.org/x/sys/unix"
 )
@@ -137,9 +139,10 @@ func TestCancelEndsWhatPcallWouldCatch(t *testing.T) {
 		}
 	}
 	closeVM(t, v)
-	for n := runtime.NumGoroutine(); n > base; n = runtime.NumGoroutine() {
-		runtime.Gosched() // some goroutines have reported and not yet ended
-	}
+	servertest.Await(t, func() error { // some goroutines have reported and not yet ended
+		n := runtime.NumGoroutine()
+		return servertest.Want(n <= base, "%d goroutines, want %d", n, base)
+	})
 }
 
 func TestCancelEndsALoop(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -57,37 +57,23 @@ func (d *daemon) run(args ...string) string {
 // until waits until the JSON status of the daemon has a text.
 func (d *daemon) until(text string) {
 	d.t.Helper()
-	if err := awaitOutput(regexp.QuoteMeta(text), "status", "--json", "--listen", d.socket); err != nil {
-		d.t.Fatal(err)
-	}
+	servertest.Await(d.t, prints(regexp.QuoteMeta(text), "status", "--json", "--listen", d.socket))
 }
 
 // untilPrints waits until the status of the daemon, as people read it, matches a pattern.
 func (d *daemon) untilPrints(pattern string) {
 	d.t.Helper()
-	if err := awaitOutput(pattern, "status", "--listen", d.socket); err != nil {
-		d.t.Fatal(err)
-	}
+	servertest.Await(d.t, prints(pattern, "status", "--listen", d.socket))
 }
 
-// awaitOutput repeats a command of luavs until it succeeds and its output matches a pattern.
-func awaitOutput(pattern string, args ...string) error {
-	return await(func() error {
+// prints returns the condition that a command of luavs succeeds and its output matches a pattern.
+func prints(pattern string, args ...string) func() error {
+	return func() error {
 		out, err := exec.Command(luavs, args...).CombinedOutput()
 		if err != nil || !regexp.MustCompile(pattern).Match(out) {
-			return fmt.Errorf("luavs %s never printed %s:\n%s", strings.Join(args, " "), pattern, out)
+			return fmt.Errorf("luavs %s does not print %s:\n%s", strings.Join(args, " "), pattern, out)
 		}
 		return nil
-	})
-}
-
-// await waits until ready returns nil. When time is up it returns the last error.
-func await(ready func() error) error {
-	deadline := time.Now().Add(time.Minute)
-	for tick := time.Tick(20 * time.Millisecond); ; <-tick {
-		if err := ready(); err == nil || time.Now().After(deadline) {
-			return err
-		}
 	}
 }
 

@@ -104,13 +104,10 @@ type etcdCluster struct {
 
 func startEtcd(t *testing.T) *etcdCluster {
 	c := &etcdCluster{t: t, url: sharetest.Etcd(t, "http", "")}
-	err := await(func() (err error) {
+	servertest.Await(t, func() (err error) {
 		c.client, err = etcd.Dial(t.Context(), etcd.Config{Endpoints: []string{c.url}, Prefix: "/luavs/"})
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	t.Cleanup(func() { c.client.Close() })
 	return c
 }
@@ -150,13 +147,8 @@ func (c *etcdCluster) restore(dump []string) {
 // until waits until the cluster has these lines of [etcdFields].
 func (c *etcdCluster) until(fields []string) {
 	c.t.Helper()
-	err := await(func() error {
-		if gone := missing(fields, etcdFields(c.t, c.dump())); len(gone) > 0 {
-			return fmt.Errorf("etcd lacks what the release wrote:\n%s", strings.Join(gone, "\n"))
-		}
-		return nil
+	servertest.Await(c.t, func() error {
+		gone := missing(fields, etcdFields(c.t, c.dump()))
+		return servertest.Want(len(gone) == 0, "etcd lacks what the release wrote:\n%s", strings.Join(gone, "\n"))
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
 }

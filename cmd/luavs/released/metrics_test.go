@@ -1,11 +1,12 @@
 package released
 
 import (
-	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
+
+	"luavs/checks/servertest"
 )
 
 // Each metric keeps its name, its type and its labels. TestEtcdGetsTheSameKeys covers those that need etcd.
@@ -25,15 +26,10 @@ func TestMetrics(t *testing.T) {
 // later than its servers.
 func (d *daemon) untilMetrics(lines []string) {
 	d.t.Helper()
-	err := await(func() error {
-		if gone := missing(lines, families(d.run("status", "--metrics"))); len(gone) > 0 {
-			return fmt.Errorf("the daemon lacks metrics that users rely on: %q", gone)
-		}
-		return nil
+	servertest.Await(d.t, func() error {
+		gone := missing(lines, families(d.run("status", "--metrics")))
+		return servertest.Want(len(gone) == 0, "the daemon lacks metrics that users rely on: %q", gone)
 	})
-	if err != nil {
-		d.t.Fatal(err)
-	}
 }
 
 var (

@@ -89,7 +89,7 @@ func scriptExits(ts *testscript.TestScript, _ bool, args []string) {
 
 // scriptUntil is "until PATTERN". It waits for the status of the daemon at d.sock.
 func scriptUntil(ts *testscript.TestScript, _ bool, args []string) {
-	ts.Check(awaitOutput(args[0], "status", "--listen", ts.MkAbs("d.sock")))
+	ts.Check(servertest.Poll(servertest.Patience, nil, prints(args[0], "status", "--listen", ts.MkAbs("d.sock"))))
 }
 
 // scriptCapture is "capture NAME PATTERN". It sets a variable to the pattern's first group in the last output.

@@ -5,7 +5,8 @@ import (
 	"runtime"
 	"runtime/debug"
 	"testing"
-	"time"
+
+	"luavs/checks/servertest"
 )
 
 func TestPercentFor(t *testing.T) {
@@ -27,11 +28,10 @@ func TestTheMinimumHeapHoldsUntilTheEnd(t *testing.T) {
 	ofGroup := limit()
 	await := func(what string, holds func() bool) {
 		t.Helper()
-		for deadline := time.Now().Add(time.Minute); !holds(); runtime.GC() {
-			if time.Now().After(deadline) {
-				t.Fatalf("%s: %d percent, limit %d", what, percent(), limit())
-			}
-		}
+		servertest.Await(t, func() error {
+			runtime.GC()
+			return servertest.Want(holds(), "%s: %d percent, limit %d", what, percent(), limit())
+		})
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()

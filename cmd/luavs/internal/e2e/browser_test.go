@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // A browser is a page in Chromium, which is driven over its debugging pipes.
@@ -99,11 +101,12 @@ func (b *browser) eval(code string) any {
 
 func (b *browser) until(condition string) {
 	b.t.Helper()
-	for end := time.Now().Add(time.Minute); b.eval("new Promise(requestAnimationFrame).then(() => "+condition+")") != true; {
-		if time.Now().After(end) {
-			b.t.Fatalf("never %s:\n%v\n%v", condition, b.eval("document.body.innerText"), b.console)
+	servertest.Await(b.t, func() error {
+		if b.eval("new Promise(requestAnimationFrame).then(() => "+condition+")") == true {
+			return nil
 		}
-	}
+		return fmt.Errorf("not %s:\n%v\n%v", condition, b.eval("document.body.innerText"), b.console)
+	})
 }
 
 func (b *browser) shows(id, text string) {

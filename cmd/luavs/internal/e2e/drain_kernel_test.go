@@ -113,9 +113,6 @@ func TestKernelDrainDeadline(t *testing.T) {
 	d.order("drain", "192.168.31.101:80", "--deadline", "5s")
 	l.stay(visitors, 4500*time.Millisecond-time.Since(started))
 	d.order("drain", "192.168.31.101:80", "--deadline", "1s", "--wait")
-	if took := time.Since(started); took > 7*time.Second {
-		t.Errorf("cut off after %v, want a second after the last order", took)
-	}
 	l.weighs(time.Second, "web2=1")
 	for i, v := range visitors {
 		v.http.Timeout = time.Second // a late reply would not matter

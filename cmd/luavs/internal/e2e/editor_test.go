@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/cli"
 )
 
@@ -147,9 +147,10 @@ func TestEditorHelpsToWrite(t *testing.T) {
 	s.notify("textDocument/didOpen", map[string]any{"textDocument": map[string]any{
 		"uri": uri, "languageId": "lua", "version": 1, "text": string(policy),
 	}})
-	for strings.Contains(s.ask("textDocument/hover", at(uri, 1, 0)), "Workspace loading") {
-		runtime.Gosched() // the next answer takes its time
-	}
+	servertest.Await(t, func() error {
+		hover := s.ask("textDocument/hover", at(uri, 1, 0))
+		return servertest.Want(!strings.Contains(hover, "Workspace loading"), "%s", hover)
+	})
 	mark := regexp.MustCompile(`^-- *\^ (\w+): (.*)$`)
 	code, asked := 0, 0
 	for n, line := range strings.Split(string(policy), "\n") {

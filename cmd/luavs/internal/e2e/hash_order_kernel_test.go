@@ -22,16 +22,7 @@ func TestKernelHashOrderIsRestoredWithoutCuttingConnections(t *testing.T) {
 		return err == nil && strings.Contains(s.Policies[0].Services[0].Hint, "hash order")
 	}
 	atStart := listed()
-	var visitors []*visitor
-	eventually(t, time.Minute, "a client's random port is hashed to web3", func() bool {
-		v := l.visit()
-		if v.server != "web3" {
-			v.leave()
-			return false
-		}
-		visitors = append(visitors, v)
-		return true
-	})
+	visitors := l.visitors(1, "web3")
 
 	l.stop("web1")
 	l.holds(soon, "web2", "web3")

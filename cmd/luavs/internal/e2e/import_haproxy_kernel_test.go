@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/cli"
 	"luavs/engine"
 )
@@ -95,13 +96,12 @@ func TestKernelImportBalancesLikeHAProxy(t *testing.T) {
 		eventually(t, time.Minute, "both have noticed: "+step, func() bool { return l.haproxyKnowsHealth(stats) && d.knowsHealth() })
 		for i, backend := range haproxyBackends {
 			want := ofHAProxy[i].experience(n)
-			got := ofLuaVS[i].experience(n)
-			for end := time.Now().Add(soon); got != want && time.Now().Before(end); { // the kernel follows the status
-				<-time.After(soon / 20)
-				got = ofLuaVS[i].experience(n)
-			}
-			if got != want {
-				t.Errorf("after %q with %q:\nHAProxy: %s\nLuaVS:   %s", steps[:n+1], backend, want, got)
+			err := servertest.Poll(soon, nil, func() error { // the kernel follows the status
+				got := ofLuaVS[i].experience(n)
+				return servertest.Want(got == want, "\nHAProxy: %s\nLuaVS:   %s", want, got)
+			})
+			if err != nil {
+				t.Errorf("steps %q with %q: %v", steps[:n+1], backend, err)
 			}
 		}
 		if t.Failed() {

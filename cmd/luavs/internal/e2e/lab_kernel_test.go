@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // lab is the network of examples/dsas. The test runs on the director. The other hosts are network
@@ -222,18 +224,15 @@ func (l *lab) program(name, script string) string {
 	return path
 }
 
-// eventually waits until so returns true, and returns how long that took, with an error of up to a
-// tenth. It fails the test after a limit. The pauses grow, because most calls start a program, which
-// slows the guest down.
+// eventually waits until so returns true, and returns how long that took, with an error of up to a tenth.
+// A failure shows the IPVS table, and each daemon adds its log.
 func eventually(t *testing.T, within time.Duration, what string, so func() bool) time.Duration {
 	t.Helper()
 	started := time.Now()
-	for !so() {
-		took := time.Since(started)
-		if took > within {
-			t.Fatalf("not within %v: %s", within, what)
-		}
-		<-time.After(20*time.Millisecond + took/10)
+	err := servertest.Poll(within, nil, func() error { return servertest.Want(so(), "not so: %s", what) })
+	if err != nil {
+		table, _ := exec.Command("ipvsadm", "-Ln").CombinedOutput()
+		t.Fatalf("%v\n%s", err, table)
 	}
 	return time.Since(started)
 }

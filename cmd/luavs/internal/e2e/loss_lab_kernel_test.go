@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/ipvs"
 )
 
@@ -164,10 +165,9 @@ func (l *lossLab) failUnderTraffic(how serverFault, phase time.Duration, seed ui
 func (l *lossLab) lost(how serverFault, phase time.Duration, seed uint64) int {
 	l.t.Helper()
 	clients := l.failUnderTraffic(how, phase, seed)
-	end := time.Now().Add(longestOutage)
-	for time.Now().Before(end) && len(l.weights()) != len(lossHosts)-1 {
-		<-time.After(checkInterval / 4)
-	}
+	servertest.Poll(longestOutage, nil, func() error { // a server that stays is a result, too
+		return servertest.Want(len(l.weights()) == len(lossHosts)-1, "the server is in IPVS")
+	})
 	return clients.stop()
 }
 

@@ -5,10 +5,10 @@ import (
 	"os"
 	"regexp"
 	"testing"
-	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/cli"
 )
 
@@ -46,29 +46,19 @@ func TestScripts(t *testing.T) {
 
 // untilExists waits until a file exists.
 func untilExists(ts *testscript.TestScript, name string) {
-	deadline := time.Now().Add(time.Minute)
-	for tick := time.Tick(10 * time.Millisecond); ; <-tick {
+	ts.Check(servertest.Poll(servertest.Patience, nil, func() error {
 		_, err := os.Stat(ts.MkAbs(name))
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			ts.Fatalf("not within a minute: %v", err)
-		}
-	}
+		return err
+	}))
 }
 
 // untilStatus waits until the status of the daemon on $WORK/d.sock matches a
 // pattern, or does not.
 func untilStatus(ts *testscript.TestScript, pattern string, match bool) {
 	want := regexp.MustCompile(pattern)
-	deadline := time.Now().Add(time.Minute)
-	for {
+	ts.Check(servertest.Poll(servertest.Patience, nil, func() error {
 		err := ts.Exec("luavs", "status", "--listen", ts.MkAbs("d.sock"))
-		if text := ts.ReadFile("stdout"); err == nil && want.MatchString(text) == match {
-			return
-		} else if time.Now().After(deadline) {
-			ts.Fatalf("the status did not reach the state (%s: %v):\n%s", pattern, match, text)
-		}
-	}
+		text := ts.ReadFile("stdout")
+		return servertest.Want(err == nil && want.MatchString(text) == match, "the status (error: %v) is:\n%s", err, text)
+	}))
 }

@@ -77,25 +77,29 @@ func (s *sharingSite) survive(fault string, lasts, limit time.Duration, mend fun
 	s.t.Helper()
 	s.servers[0].Close()
 	began, out := time.Now(), map[*sharer]bool{}
-	watch := func(what string, limit time.Duration, so func() bool) time.Duration {
+	look := func() {
 		s.t.Helper()
-		for since, tick := time.Now(), time.Tick(time.Duration(len(s.lb))*pollPerDirector); ; <-tick {
-			for _, d := range s.lb {
-				in := d.inRotation()
-				if in|1 != allServers || out[d] && in == allServers || time.Since(since) > limit+s.delay() {
-					s.t.Fatalf("%s: waited %v until %s; %s has %012b\n%s", fault, time.Since(since), what, d.name, in, s.lb[len(s.lb)-1].command("status"))
-				}
-				if out != nil {
-					out[d] = in != allServers
-				}
+		for _, d := range s.lb {
+			in := d.inRotation()
+			if in|1 != allServers || out[d] && in == allServers {
+				s.t.Fatalf("%s: after %v, %s has %012b\n%s", fault, time.Since(began), d.name, in, s.lb[len(s.lb)-1].command("status"))
 			}
-			if so() {
-				return time.Since(since)
+			if out != nil {
+				out[d] = in != allServers
 			}
 		}
 	}
+	watch := func(what string, limit time.Duration, so func() bool) time.Duration {
+		s.t.Helper()
+		return eventually(s.t, limit+s.delay(), fault+": "+what, func() bool {
+			look()
+			return so()
+		})
+	}
 	took := watch("the server is out", limit, func() bool { return s.have(allServers - 1) })
-	watch("the fault ends", time.Hour, func() bool { return time.Since(began) > lasts })
+	for tick := time.Tick(time.Duration(len(s.lb)) * pollPerDirector); time.Since(began) < lasts; <-tick {
+		look()
+	}
 	mend()
 	whole := watch("all are back", time.Minute, s.isWhole)
 	watch("the tables are equal", time.Second, func() bool { return s.have(allServers - 1) })

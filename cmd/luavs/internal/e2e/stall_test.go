@@ -108,15 +108,14 @@ func upAfter(status engine.Status, runs uint64) bool {
 	return n == 20
 }
 
-// until waits until so returns true.
+// until waits until so returns true. A failure shows the log of the daemon.
 func until(t *testing.T, so func() bool, logFile string) {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(time.Minute); !so(); <-tick.C {
-		if time.Now().After(deadline) {
-			text, _ := os.ReadFile(logFile)
-			t.Fatalf("not within a minute; the log:\n%s", text)
+	servertest.Await(t, func() error {
+		if so() {
+			return nil
 		}
-	}
+		text, _ := os.ReadFile(logFile)
+		return fmt.Errorf("not so; the log:\n%s", text)
+	})
 }

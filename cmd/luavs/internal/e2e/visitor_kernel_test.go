@@ -83,7 +83,8 @@ func (v *visitor) leave() { v.http.CloseIdleConnections() }
 // visitors opens connections until a server has n of them, and returns those.
 func (l *lab) visitors(n int, server string) (there []*visitor) {
 	l.t.Helper()
-	for range 10 * n {
+	const tries = 100 // for each visitor, since a scheduler may choose by the random port
+	for range tries * n {
 		if v := l.visit(); v.server == server {
 			there = append(there, v)
 		} else {

@@ -11,16 +11,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/registrytest"
 	"luavs/engine"
 	"luavs/engine/logtest"
 	"luavs/luaapi"
 )
-
-// patience is how long a busy machine may take to follow a change.
-const patience = 2 * time.Minute
 
 // A director runs a policy with one virtual server on a simulated kernel. The policy has no checks, so nothing is sent
 // to the listed addresses.
@@ -113,15 +110,12 @@ func (d *director) source() (servers int, problem string) {
 // await waits until the kernel has these servers, and the problem contains a text. For "", there must be no problem.
 func (d *director) await(serving, problem string) {
 	d.t.Helper()
-	for limit := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
+	servertest.Await(d.t, func() error {
 		_, has := d.source()
-		if d.serving() == serving && strings.Contains(has, problem) && (has == "") == (problem == "") {
-			return
-		}
-		if time.Now().After(limit) {
-			d.t.Fatalf("serving %q with the problem %q, want %q and %q\n%s", d.serving(), has, serving, problem, d.logged)
-		}
-	}
+		got := d.serving()
+		holds := got == serving && strings.Contains(has, problem) && (has == "") == (problem == "")
+		return servertest.Want(holds, "serving %q with the problem %q, want %q and %q\n%s", got, has, serving, problem, d.logged)
+	})
 }
 
 func server(n byte, health registrytest.Health) registrytest.Server {

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
-	"time"
 
 	"luavs/checks/checktest"
 	"luavs/checks/servertest"
@@ -76,10 +75,9 @@ func (c *realCluster) restartEmpty() {
 // busy machine, so it is started again until the time is up.
 func (c *realCluster) restartServer() {
 	c.server.run(c.serverLine)
-	limit := time.Now().Add(patience)
-	c.server.await(func() error {
+	err := servertest.Poll(servertest.Patience, nil, func() error {
 		status, text, err := c.server.send(adminToken, http.MethodGet, "/readyz", nil)
-		if c.server.hasEnded() && time.Now().Before(limit) {
+		if c.server.hasEnded() {
 			c.server.run(c.serverLine)
 		}
 		if err == nil && status != http.StatusOK {
@@ -87,6 +85,7 @@ func (c *realCluster) restartServer() {
 		}
 		return err
 	})
+	c.server.check(err)
 	c.server.must(http.MethodGet, slicesPath, nil) // the status is 429 until the cache is filled, for which readyz does not wait
 }
 

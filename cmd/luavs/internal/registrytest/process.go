@@ -9,16 +9,11 @@ import (
 	"os"
 	"syscall"
 	"testing"
-	"time"
 
 	"luavs/checks/servertest"
 )
 
-const (
-	patience  = 5 * time.Minute // for a start or a response on a busy machine
-	pollEvery = 50 * time.Millisecond
-	maxLog    = 4 << 10 // how much of its log a failure shows, in bytes
-)
+const maxLog = 4 << 10 // how much of its log a failure shows, in bytes
 
 // An Object is a JSON object.
 type Object = map[string]any
@@ -38,7 +33,7 @@ func newProcess(t testing.TB, scheme, token string, transport *http.Transport) *
 	transport.DisableKeepAlives = true // no connection outlives a restart
 	p := &process{
 		Server: servertest.New(t, servertest.Root), t: t, scheme: scheme, token: token, kill: func() {},
-		client: &http.Client{Transport: transport, Timeout: patience},
+		client: &http.Client{Transport: transport, Timeout: servertest.Patience},
 	}
 	t.Cleanup(func() { p.kill() })
 	return p
@@ -72,13 +67,14 @@ func (p *process) run(line string) {
 
 // await repeats try until it succeeds. The test fails if the server exits or takes too long.
 func (p *process) await(try func() error) {
-	limit := time.Now().Add(patience)
-	for err := try(); err != nil; err = try() {
-		if p.hasEnded() || time.Now().After(limit) {
-			log, _ := os.ReadFile(p.Path("log"))
-			p.t.Fatalf("%v\n%s", err, log[max(0, len(log)-maxLog):])
-		}
-		time.Sleep(pollEvery)
+	p.check(servertest.Poll(servertest.Patience, p.ended, try))
+}
+
+// check fails the test with an error and the end of the log.
+func (p *process) check(err error) {
+	if err != nil {
+		log, _ := os.ReadFile(p.Path("log"))
+		p.t.Fatalf("%v\n%s", err, log[max(0, len(log)-maxLog):])
 	}
 }
 

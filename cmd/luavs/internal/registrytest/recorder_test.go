@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -43,7 +44,7 @@ func (r *recorder) Apply(changes []ipvs.Change) []error {
 func (r *recorder) nextAdded(t testing.TB) (a addition) {
 	select {
 	case a = <-r.added:
-	case <-time.After(patience):
+	case <-time.After(servertest.Patience):
 		t.Fatal("a server was not added")
 	}
 	return a

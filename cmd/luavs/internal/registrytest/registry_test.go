@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"luavs/checks/servertest"
 )
 
 // get returns the status and the first line of a reply, or the error as text. Consul's indentation is undone.
@@ -18,7 +20,7 @@ func get(t *testing.T, r *Registry, path string) string {
 	roots := x509.NewCertPool()
 	pem, _ := os.ReadFile(r.Roots)
 	roots.AppendCertsFromPEM(pem)
-	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	client := http.Client{Timeout: servertest.Patience, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots}}}
 	request, _ := http.NewRequest(http.MethodGet, r.URL+path, nil)
 	request.Header.Set("Authorization", "Bearer "+Token)
 	response, err := client.Do(request)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"luavs/checks/servertest"
 	. "luavs/cmd/luavs/internal/registrytest"
 	"luavs/engine/state"
 	"luavs/luaapi"
@@ -38,11 +38,10 @@ func (d *director) runSites(r *Registry) {
 // awaitSites waits until the kernel has these servers, and the log a text.
 func (d *director) awaitSites(serving, logged string) {
 	d.t.Helper()
-	for limit := time.Now().Add(patience); d.serving() != serving || !strings.Contains(d.logged.String(), logged); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(limit) {
-			d.t.Fatalf("serving %q, want %q and %q in the log\n%s", d.serving(), serving, logged, d.logged)
-		}
-	}
+	servertest.Await(d.t, func() error {
+		got, log := d.serving(), d.logged.String()
+		return servertest.Want(got == serving && strings.Contains(log, logged), "serving %q, want %q and %q in the log\n%s", got, serving, logged, log)
+	})
 }
 
 func TestSitesFromConsul(t *testing.T) {
