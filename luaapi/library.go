@@ -104,6 +104,31 @@ func (ld *loader) policyModule(L *lua.LState) *lua.LTable {
 	return module
 }
 
+// librarySources begins the names of the sources that are written in Lua.
+const librarySources = "source."
+
+// sourceModule returns the module source.
+func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
+	return ld.withLibraryKinds(L, ld.rt.sources.Table(L), librarySources, ld.rt.sources.Reject)
+}
+
+// withLibraryKinds adds to a module the kinds of source or notifier that are written in Lua. Each loads when it is
+// called. After its table it gets reject(TEXT), which notes a mistake, so that the file continues to load.
+func (ld *loader) withLibraryKinds(L *lua.LState, module *lua.LTable, prefix string, reject lua.LGFunction) *lua.LTable {
+	for _, kind := range libraryNames(prefix) {
+		module.RawSetString(kind, L.NewFunction(func(L *lua.LState) int {
+			ld.rt.RequireLoading(L, prefix+kind)
+			fields := L.Get(1)
+			L.Push(runLibrary(L, prefix+kind)[0])
+			L.Push(fields)
+			L.Push(L.NewFunction(reject))
+			L.Call(2, 1)
+			return 1
+		}))
+	}
+	return module
+}
+
 // loadChecksOnUse makes the checks of the library load at their first use.
 func (ld *loader) loadChecksOnUse(L *lua.LState, module *lua.LTable) {
 	module.Metatable.(*lua.LTable).RawSetString("__index", L.NewFunction(func(L *lua.LState) int {

@@ -51,7 +51,6 @@ type draft struct {
 	handlers   map[engine.EventKind][]*handler
 	checks     []checkCall // all, whether a server has them or not
 	inUse      map[*checkObject]bool
-	sources    []*sourceSpec // all, whether a virtual server has them or not
 	mustUse    []*mustUse
 	followers  []*follower
 	inItems    bool           // the file has run, and the items of followers are being declared
@@ -230,7 +229,7 @@ func (ld *loader) noteUnused() {
 		}
 	}
 	if clean {
-		ld.noteUnusedSources()
+		ld.rt.sources.NoteUnused()
 	}
 	if len(ld.mistakes.List)+len(ld.services)+len(ld.jobs)+len(ld.windows)+len(ld.vips)+len(ld.handlers) == 0 && ld.share == nil {
 		ld.add(Mistake{File: ld.rt.Name, Text: "declares nothing: no virtual_server, no on(), no schedule; to remove its services, delete the file (one that other files require belongs in a subdirectory)"}, 0)

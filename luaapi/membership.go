@@ -15,6 +15,7 @@ import (
 	"luavs/engine/source"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -67,7 +68,7 @@ func addedEntry(L *lua.LState, rt *runtime) source.Entry {
 	if entry.Mark, err = source.ParseState(f.String("state", "")); err != nil {
 		f.Mistake("state", "%v", err)
 	}
-	if entry.Tags, err = source.ParseTags(plainTags(f.Value("tags"))); err != nil {
+	if entry.Tags, err = source.ParseTags(sources.PlainTags(f.Value("tags"))); err != nil {
 		f.Mistake("tags", "%v", err)
 	}
 	f.Raise()

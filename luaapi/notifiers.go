@@ -14,20 +14,10 @@ import (
 // libraryNotifiers begins the names of the notifiers that are written in Lua.
 const libraryNotifiers = "notify."
 
-// notifyModule returns the module notify. The notifiers of the library load when they are called.
+// notifyModule returns the module notify.
 func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 	module := notify.Module(ld.rt.Host, L, ld.declareNotifier)
-	for _, kind := range libraryNames(libraryNotifiers) {
-		module.RawSetString(kind, L.NewFunction(func(L *lua.LState) int {
-			fields := L.Get(1)
-			L.Push(runLibrary(L, libraryNotifiers+kind)[0])
-			L.Push(fields)
-			L.Push(L.NewFunction(ld.rejectNotifier))
-			L.Call(2, 1)
-			return 1
-		}))
-	}
-	return module
+	return ld.withLibraryKinds(L, module, libraryNotifiers, ld.rejectNotifier)
 }
 
 // rejectNotifier notes a mistake that a notifier of the library has found, so that the file continues to load.

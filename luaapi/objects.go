@@ -14,7 +14,6 @@ type objects struct {
 	services *object.Class[*virtualServer]
 	servers  *object.Class[*realServer]
 	checks   *object.Class[*checkObject]
-	sources  *object.Class[*sourceSpec]
 	windows  *object.Class[*window]
 	handlers *object.Class[*handler]
 	vips     *object.Class[failover.VIP]
@@ -35,10 +34,6 @@ func newObjects() objects {
 		checks: &object.Class[*checkObject]{
 			Name:  "check",
 			Print: func(c *checkObject) string { return c.ID },
-		},
-		sources: &object.Class[*sourceSpec]{
-			Name:  "source",
-			Print: func(s *sourceSpec) string { return s.discovery.ID },
 		},
 		windows:  windowClass(),
 		handlers: handlerClass(),

@@ -9,6 +9,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/ipvs"
+	"luavs/luaapi/internal/sources"
 )
 
 // minTagSweep is how many tables of tags a virtual server has before those of former servers are dropped.
@@ -121,7 +122,7 @@ func declaredTags(servers []*realServer) (all map[netip.AddrPort]model.Tags) {
 		if rs.tags == nil {
 			continue
 		}
-		values := plainTags(rs.tags).(map[string]any)
+		values := sources.PlainTags(rs.tags).(map[string]any)
 		maps.DeleteFunc(values, func(_ string, value any) bool { return !isSelectable(value) })
 		if all == nil {
 			all = map[netip.AddrPort]model.Tags{}

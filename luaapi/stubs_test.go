@@ -13,6 +13,7 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/internal/jobs"
+	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/object"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
@@ -140,7 +141,7 @@ func TestEachFieldOfAnObjectHasAStubAndTheOtherWayRound(t *testing.T) {
 		"EventResult":   viewNames(eventResult{}),
 		"CheckState":    viewNames(checkState{}),
 		"Difference":    viewNames(difference{}),
-		"SourceState":   viewNames(sourceState{}),
+		"SourceState":   viewNames(sources.State{}),
 	} {
 		if diff := cmp.Diff(names, stubbedClass(t, class)); diff != "" {
 			t.Errorf("%s: has (-) and stubbed (+):\n%s", class, diff)

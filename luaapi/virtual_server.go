@@ -91,7 +91,7 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	d.service.NoDrain = defaults.recovery.noDrain
 	ld.readServers(f, d, defaults)
 	d.service.DeclaredTags = declaredTags(d.servers)
-	ld.readSources(f, d)
+	ld.rt.sources.ReadField(f, &d.service)
 	d.service.Join = ld.memberDeclarer(spec, defaults)
 	ld.readHandlers(f, d.at, spec.ServiceKey)
 }

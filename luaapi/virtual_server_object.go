@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine"
 	"luavs/ipvs"
+	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -78,7 +79,7 @@ func virtualServerClass() *object.Class[*virtualServer] {
 			"members": func(L *lua.LState, vs *virtualServer) lua.LValue {
 				return object.List(L, vs.current(L).Serving(), func(d ipvs.Destination) lua.LValue { return vs.member(L, d) })
 			},
-			"sources":    func(L *lua.LState, vs *virtualServer) lua.LValue { return sourceList(L, vs.current(L)) },
+			"sources":    func(L *lua.LState, vs *virtualServer) lua.LValue { return sources.States(L, vs.current(L)) },
 			"settled":    func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).Settled) },
 			"quorum":     func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(string(vs.current(L).Quorum)) },
 			"sorry_page": func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).SorryPage) },

@@ -1,4 +1,4 @@
-package luaapi
+package sources
 
 import (
 	"context"
@@ -14,10 +14,10 @@ import (
 	"luavs/luaapi/internal/script"
 )
 
-const scriptSourceUsage = `source.lua { every = "30s", function() return { "192.168.0.1:80" } end }`
+const scriptUsage = `source.lua { every = "30s", function() return { "192.168.0.1:80" } end }`
 
-func readScriptSource(rt *runtime, f *args.Fields, s *sourceSpec) {
-	s.readPauses(f, 30*time.Second, 10*time.Second)
+func readScript(env *script.Env, f *args.Fields, s *spec) {
+	s.readTiming(f, 30*time.Second, 10*time.Second)
 	readScriptID(f, s)
 	s.discovery.Lenient = true
 	names := readNames(f)
@@ -26,22 +26,22 @@ func readScriptSource(rt *runtime, f *args.Fields, s *sourceSpec) {
 		if len(items) > 0 || f.Has("every") {
 			f.Mistake("watch", "runs all the time, so it takes neither every nor a second function")
 		}
-		watcher := &scriptWatcher{rt, f.Func("watch"), names}
+		watcher := &scriptWatcher{env, f.Func("watch"), names}
 		if watcher.f != nil {
-			rt.VM.Hold(watcher, watcher.f)
+			env.VM.Hold(watcher, watcher.f)
 			s.newSource = func() engine.Source { return watcher }
 		}
 		return
 	}
 	if len(items) != 1 || items[0].Type() != lua.LTFunction {
-		f.Mistake("", "want one function, as in %s", scriptSourceUsage)
+		f.Mistake("", "want one function, as in %s", scriptUsage)
 		return
 	}
-	s.newSource = func() engine.Source { return &scriptSource{rt, items[0].(*lua.LFunction), names} }
+	s.newSource = func() engine.Source { return &scriptSource{env, items[0].(*lua.LFunction), names} }
 }
 
 // readScriptID reads the field id. Without it, a function is known only by its place, because it has no text to compare.
-func readScriptID(f *args.Fields, s *sourceSpec) {
+func readScriptID(f *args.Fields, s *spec) {
 	id := f.String("id", "lua")
 	if id == "" || id == model.OriginAdded || id == "declared" || id != checks.OneLine(id) {
 		f.Mistake("id", `want a short name on one line, other than "added" and "declared", got %q`, id)
@@ -49,8 +49,8 @@ func readScriptID(f *args.Fields, s *sourceSpec) {
 	s.discovery.ID, s.discovery.ByPlace = id, !f.Has("id")
 }
 
-// IsScriptSource reports whether a source runs Lua code, which reaches only the [host.World] in a test.
-func IsScriptSource(s engine.Source) bool {
+// IsScript reports whether a source runs Lua code, which reaches only the [host.World] in a test.
+func IsScript(s engine.Source) bool {
 	switch s.(type) {
 	case *scriptSource, *scriptWatcher:
 		return true
@@ -60,7 +60,7 @@ func IsScriptSource(s engine.Source) bool {
 
 // scriptSource calls a function of the policy for a list of servers.
 type scriptSource struct {
-	rt    *runtime
+	env   *script.Env
 	f     *lua.LFunction
 	names source.Names
 }
@@ -70,7 +70,7 @@ type scriptSource struct {
 func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err error) {
 	var failure error
 	var entries source.Entries
-	err = s.rt.Call(ctx, s.f, func(*lua.LState) []lua.LValue { return nil }, func(L *lua.LState, results []lua.LValue) (err error) {
+	err = s.env.Call(ctx, s.f, func(*lua.LState) []lua.LValue { return nil }, func(L *lua.LState, results []lua.LValue) (err error) {
 		results = append(results, lua.LNil, lua.LNil)
 		if failure = script.FailureOf(results[0], results[1]); failure != nil {
 			return nil

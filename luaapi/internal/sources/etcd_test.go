@@ -1,4 +1,4 @@
-package luaapi
+package sources
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestTheDecodeFunctionOfEtcd(t *testing.T) {
-	const policy = `virtual_server "10.0.0.1:80" { check = check.tcp {}, servers_from = source.etcd {
+	const policy = `use { servers_from = source.etcd {
 		etcd = "http://127.0.0.1:2379", insecure = true, prefix = "/web",
 		decode = function(key, value)
 			if value == "absent" then return nil end
@@ -18,7 +18,7 @@ func TestTheDecodeFunctionOfEtcd(t *testing.T) {
 			return { key, port = 80, state = value, tags = { "new", zone = "a", none = json.null } }
 		end,
 	} }`
-	d := load(t, "policy.lua", policy, Options{}).Config().Services[0].Sources[0]
+	d := load(t, policy).service.Sources[0]
 	if d.ID != "etcd /web/ @http://127.0.0.1:2379" || !d.Lenient {
 		t.Errorf("got %+v", d)
 	}
@@ -26,7 +26,7 @@ func TestTheDecodeFunctionOfEtcd(t *testing.T) {
 		"drain":  `192.168.0.1:80 drain {"new":true,"zone":"a"}`,
 		"absent": "<nil>",
 		"odd":    "too odd",
-		"raise":  "policy.lua:6: raised",
+		"raise":  "test.lua:6: raised",
 		"off":    `field "state": want "active"`,
 	} {
 		e, err := d.Source.(*source.Etcd).Decode(t.Context(), "192.168.0.1", []byte(value))

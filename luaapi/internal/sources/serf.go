@@ -1,4 +1,4 @@
-package luaapi
+package sources
 
 import (
 	"context"
@@ -17,15 +17,16 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
 
 const serfUsage = `source.serf { tags = { role = "web" }, from = "203.0.113.0/24" }`
 
-func (ld *loader) readSerfSource(f *args.Fields, s *sourceSpec) {
-	rt, o := ld.rt, readSerfOptions(f)
-	s.readPauses(f, time.Second, 5*time.Second)
+func readSerf(env *script.Env, f *args.Fields, s *spec) {
+	o := readSerfOptions(f)
+	s.readTiming(f, time.Second, 5*time.Second)
 	var tags []string
 	for name, value := range o.Tags {
 		tags = append(tags, " "+name+"="+value)
@@ -33,7 +34,7 @@ func (ld *loader) readSerfSource(f *args.Fields, s *sourceSpec) {
 	slices.Sort(tags)
 	s.discovery.ID = "serf " + o.Agent.String() + strings.Join(tags, "")
 	s.discovery.Lenient = true
-	o.Skipped = func(err error) { rt.LogResult(func() string { return s.discovery.ID }, err) }
+	o.Skipped = func(err error) { env.LogResult(func() string { return s.discovery.ID }, err) }
 	serf := source.NewSerf(o)
 	s.newSource, s.closer = func() engine.Source { return serf }, serf
 
@@ -42,13 +43,13 @@ func (ld *loader) readSerfSource(f *args.Fields, s *sourceSpec) {
 		on.Each(func(name string) {
 			if h := on.Func(name); h != nil {
 				handlers[name] = h
-				rt.VM.Hold(h, h)
+				env.VM.Hold(h, h)
 			}
 		})
 	}
-	if rt.World == nil {
-		rt.DeclareJob(engine.Job{Name: s.discovery.ID, Schedule: engine.Every(time.Second), Run: func(ctx context.Context) {
-			serf.Events(ctx, func(e source.SerfEvent) { rt.handleSerfEvent(ctx, s, e, handlers[e.Name]) })
+	if env.World == nil {
+		env.DeclareJob(engine.Job{Name: s.discovery.ID, Schedule: engine.Every(time.Second), Run: func(ctx context.Context) {
+			serf.Events(ctx, func(e source.SerfEvent) { handleSerfEvent(ctx, env, s, e, handlers[e.Name]) })
 		}})
 	}
 }
@@ -71,26 +72,26 @@ func readSerfOptions(f *args.Fields) source.SerfOptions {
 	return o
 }
 
-func (rt *runtime) handleSerfEvent(ctx context.Context, s *sourceSpec, e source.SerfEvent, handler *lua.LFunction) {
+func handleSerfEvent(ctx context.Context, env *script.Env, s *spec, e source.SerfEvent, handler *lua.LFunction) {
 	var err error
 	for _, key := range s.services {
 		if e.Name == "pause" || e.Name == "resume" {
-			err = errors.Join(err, rt.pauseOrResume(ctx, key, s.discovery.ID, e))
+			err = errors.Join(err, pauseOrResume(ctx, env, key, s.discovery.ID, e))
 		}
 	}
 	if handler != nil {
-		err = errors.Join(err, rt.VM.Do(ctx, func(L *lua.LState) error {
+		err = errors.Join(err, env.VM.Do(ctx, func(L *lua.LState) error {
 			_, err := vm.Call(L, handler, object.View(L, "serf event", e))
 			return err
 		}))
 	}
-	rt.LogResult(func() string { return "serf event " + e.Name }, err)
+	env.LogResult(func() string { return "serf event " + e.Name }, err)
 }
 
 // pauseOrResume carries out an event for the member that its payload names. Any member can send one, so they
 // take out at most half of the servers.
-func (rt *runtime) pauseOrResume(ctx context.Context, key ipvs.ServiceKey, origin string, e source.SerfEvent) error {
-	v, err := rt.Handle.View(key)
+func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, origin string, e source.SerfEvent) error {
+	v, err := env.Handle.View(key)
 	if err != nil {
 		return err
 	}
@@ -107,11 +108,11 @@ func (rt *runtime) pauseOrResume(ctx context.Context, key ipvs.ServiceKey, origi
 	case named == nil: // it may be a server of other directors
 		return nil
 	case e.Name == "resume":
-		return rt.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Owner: model.OwnerSerf})
+		return env.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Owner: model.OwnerSerf})
 	case slices.Contains(named.Owners(), model.OwnerSerf):
 		return nil
 	case 2*out > len(v.Servers):
 		return fmt.Errorf("%s stays in %s: more than half of its servers would be taken out", named.Name, v.Name)
 	}
-	return rt.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
+	return env.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
 }

@@ -1,4 +1,4 @@
-package luaapi
+package sources
 
 import (
 	"context"
@@ -11,13 +11,14 @@ import (
 	"luavs/engine"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/sharing"
 	"luavs/luaapi/vm"
 )
 
 const etcdUsage = `source.etcd { etcd = { "https://10.0.0.5:2379" }, prefix = "/services/web/" }`
 
-func (ld *loader) readEtcdSource(f *args.Fields, s *sourceSpec) {
+func readEtcd(env *script.Env, f *args.Fields, s *spec) {
 	s.discovery.Every = time.Minute // it is not polled, but every source has an interval
 	s.discovery.Timeout = f.Duration("timeout", 10*time.Second, time.Millisecond)
 	s.discovery.Lenient = true
@@ -26,8 +27,8 @@ func (ld *loader) readEtcdSource(f *args.Fields, s *sourceSpec) {
 		f.Mistake("prefix", `want one that has a key for each server, such as "/services/web/"`)
 	}
 	if decode := f.Func("decode"); decode != nil {
-		ld.rt.VM.Hold(decode, decode)
-		e.Decode = ld.rt.etcdDecoder(decode)
+		env.VM.Hold(decode, decode)
+		e.Decode = etcdDecoder(env, decode)
 	}
 	s.discovery.ID = "etcd " + e.Connection.Prefix + " @" + strings.Join(e.Connection.Endpoints, ",")
 	s.newSource = func() engine.Source { return e }
@@ -35,9 +36,9 @@ func (ld *loader) readEtcdSource(f *args.Fields, s *sourceSpec) {
 
 // etcdDecoder returns a decoder that calls a function of the policy. The function returns an entry, nil, or nil
 // and a reason.
-func (rt *runtime) etcdDecoder(decode *lua.LFunction) source.Decoder {
+func etcdDecoder(env *script.Env, decode *lua.LFunction) source.Decoder {
 	return func(ctx context.Context, key string, value []byte) (entry *source.Entry, err error) {
-		err = rt.VM.Do(ctx, func(L *lua.LState) error {
+		err = env.VM.Do(ctx, func(L *lua.LState) error {
 			results, err := vm.Call(L, decode, lua.LString(key), lua.LString(value))
 			results = append(results, lua.LNil, lua.LNil)
 			switch {

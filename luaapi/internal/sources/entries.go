@@ -1,4 +1,4 @@
-package luaapi
+package sources
 
 import (
 	"errors"
@@ -25,7 +25,7 @@ func readNames(f *args.Fields) source.Names {
 // readSelection reads the fields of a source that select from its list.
 func readSelection(f *args.Fields) source.Selection {
 	s := source.Selection{Port: uint16(f.Int("port", 0, 1, math.MaxUint16))}
-	tags, err := source.ParseTags(plainTags(f.Value("tags")))
+	tags, err := source.ParseTags(PlainTags(f.Value("tags")))
 	if err != nil {
 		f.Mistake("tags", "%v", err)
 	}
@@ -96,7 +96,7 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 	if err != nil {
 		f.Mistake("state", "%v", err)
 	}
-	tags, err := source.ParseTags(plainTags(f.Value("tags")))
+	tags, err := source.ParseTags(PlainTags(f.Value("tags")))
 	if err != nil {
 		f.Mistake("tags", "%v", err)
 	}
@@ -123,8 +123,8 @@ func readEntryAddr(v lua.LValue) (source.Entry, error) {
 	return source.ParseEntry(string(text))
 }
 
-// plainTags converts the tags of an entry for [source.ParseTags]. A table may have both names and values by name.
-func plainTags(v lua.LValue) any {
+// PlainTags converts the tags of an entry for [source.ParseTags]. A table may have both names and values by name.
+func PlainTags(v lua.LValue) any {
 	t, ok := v.(*lua.LTable)
 	if !ok {
 		return plainTag(v)

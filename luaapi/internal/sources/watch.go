@@ -1,4 +1,4 @@
-package luaapi
+package sources
 
 import (
 	"context"
@@ -23,7 +23,7 @@ const minResolveInterval = time.Second
 
 // A scriptWatcher runs the watch function of a source.lua. It implements [model.Watcher].
 type scriptWatcher struct {
-	rt    *runtime
+	env   *script.Env
 	f     *lua.LFunction
 	names source.Names
 }
@@ -47,7 +47,7 @@ func (w *scriptWatcher) Watch(ctx context.Context, publish func(engine.Listing, 
 	resolver.Go(func() { resolveLists(ctx, running, &lists, publish) })
 	defer resolver.Wait()
 	defer ended()
-	return w.rt.CallWatch(ctx, w.f, w.luaPublish(lists.Publish))
+	return w.env.CallWatch(ctx, w.f, w.luaPublish(lists.Publish))
 }
 
 // luaPublish returns the function publish(LIST [, OPTIONS]) or publish(nil, REASON) for one run of the watch function.
@@ -113,12 +113,12 @@ func (c entryCache) trim(listed int) {
 func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList], publish func(engine.Listing, error)) {
 	var list publishedList
 	var seen feed.Version
-	var keep time.Duration
+	var validFor time.Duration
 	for {
-		next, version, err := nextList(running, lists, seen, keep)
+		next, version, err := nextList(running, lists, seen, validFor)
 		switch {
 		case version > seen && err != nil:
-			seen, keep = version, 0
+			seen, validFor = version, 0
 			publish(engine.Listing{}, err)
 			continue
 		case version > seen:
@@ -128,19 +128,19 @@ func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList
 		}
 		listing := list.entries.Resolve(ctx)
 		listing.ReallyEmpty = list.allowEmpty && len(list.entries.List)+len(list.entries.Skipped) == 0
-		keep = listing.Keep
+		validFor = listing.Keep
 		if len(listing.Members) == 0 && len(list.entries.List) > 0 {
-			keep = minResolveInterval // the lookups ran out of time
+			validFor = minResolveInterval // the lookups ran out of time
 		}
 		publish(listing, nil)
 	}
 }
 
-// nextList waits for a result, but no longer than the last list is valid; a keep of zero is no limit.
-func nextList(ctx context.Context, lists *feed.Latest[publishedList], seen feed.Version, keep time.Duration) (publishedList, feed.Version, error) {
-	if keep > 0 {
+// nextList waits for a result, but no longer than the last list is valid; zero is no limit.
+func nextList(ctx context.Context, lists *feed.Latest[publishedList], seen feed.Version, validFor time.Duration) (publishedList, feed.Version, error) {
+	if validFor > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, max(keep, minResolveInterval))
+		ctx, cancel = context.WithTimeout(ctx, max(validFor, minResolveInterval))
 		defer cancel()
 	}
 	return lists.Next(ctx, seen)

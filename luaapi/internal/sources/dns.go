@@ -1,0 +1,38 @@
+package sources
+
+import (
+	"math"
+	"time"
+
+	"luavs/checks/dns"
+	"luavs/engine"
+	"luavs/engine/source"
+	"luavs/luaapi/args"
+	"luavs/luaapi/internal/script"
+	"luavs/luaapi/settings"
+)
+
+const dnsUsage = `source.dns { name = "web.example.org" }`
+
+func readDNS(_ *script.Env, f *args.Fields, s *spec) {
+	s.readTiming(f, time.Minute, 5*time.Second)
+	d := source.DNS{
+		Name:     f.String("name", ""),
+		Type:     f.Enum("type", "A", "A", "AAAA", "SRV"),
+		Port:     uint16(f.Int("port", 0, 1, math.MaxUint16)),
+		Family:   settings.ReadFamily(f), // of an SRV record's target
+		Resolver: settings.ReadNameServer(f, "resolver"),
+	}
+	if _, err := dns.NewName(d.Name); err != nil {
+		f.Mistake("name", `want the name of a domain such as "web.example.org", got %q`, d.Name)
+	}
+	if d.Type == "SRV" && f.Has("port") {
+		f.Mistake("port", "is for A and AAAA; SRV records contain the port")
+	}
+	if d.Type != "SRV" && f.Has("family") {
+		f.Mistake("family", "is for SRV, as the address family of its targets")
+	}
+	s.discovery.ID = "dns " + d.String()
+	s.discovery.Lenient = true
+	s.newSource = func() engine.Source { return d }
+}

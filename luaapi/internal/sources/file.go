@@ -1,0 +1,28 @@
+package sources
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/engine"
+	"luavs/engine/source"
+	"luavs/luaapi/args"
+	"luavs/luaapi/internal/script"
+	"luavs/luaapi/settings"
+)
+
+const fileUsage = `source.file { path = "/etc/luavs/web.yaml" }`
+
+func readFile(env *script.Env, f *args.Fields, s *spec) {
+	s.readTiming(f, 10*time.Second, 5*time.Second)
+	path := settings.ReadPath(f, "path")
+	extensions := []string{".json", ".yaml", ".yml", ".csv"}
+	if !f.Has("path") || filepath.IsAbs(path) && !slices.Contains(extensions, strings.ToLower(filepath.Ext(path))) {
+		f.Mistake("path", "want a file whose name ends in .json, .yaml, .yml or .csv, got %q", path)
+	}
+	file := source.PrivateFile{File: source.File{Path: path}, Open: env.OpenShown, Selection: readSelection(f), Names: readNames(f)}
+	s.discovery.ID = "file " + path + file.Selection.String()
+	s.newSource = func() engine.Source { return file }
+}
