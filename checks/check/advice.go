@@ -5,7 +5,6 @@ import (
 	"math"
 	"regexp"
 	"strconv"
-	"strings"
 )
 
 // MaxPercent is the largest part of the configured weight: it makes HAProxy's
@@ -52,20 +51,20 @@ func RoundWeight(weight float64) float64 {
 	return max(1, math.Round(weight))
 }
 
-// decimal matches a number without a sign or an exponent.
-var decimal = regexp.MustCompile(`^[0-9]*\.?[0-9]+$`)
+// plainWeight matches a number or a percentage without a sign or an exponent. A server that sends "+5%" means
+// something else than 5%.
+var plainWeight = regexp.MustCompile(`^[0-9]*\.?[0-9]+%?$`)
 
 // ParseAdvice reads a weight: a number from 0 to 2147483647, or a percentage of the configured weight up
 // to [MaxPercent], such as "50%". Fractions are rounded with [RoundWeight].
 func ParseAdvice(text string) (Advice, error) {
-	digits, percent := strings.CutSuffix(text, "%")
-	kind, most := SetWeight, math.MaxInt32
-	if percent {
-		kind, most = ScaleWeight, MaxPercent
+	if plainWeight.MatchString(text) {
+		if percent, ok := ParsePercent(text); ok && percent <= MaxPercent {
+			return Advice{ScaleWeight, int(RoundWeight(percent))}, nil
+		}
+		if weight, err := strconv.ParseFloat(text, 64); err == nil && weight <= math.MaxInt32 {
+			return Advice{SetWeight, int(RoundWeight(weight))}, nil
+		}
 	}
-	n, err := strconv.ParseFloat(digits, 64)
-	if err != nil || !decimal.MatchString(digits) || n > float64(most) {
-		return Advice{}, fmt.Errorf(`weight %s: want a whole number from 0 up, or a percentage from 0%% to %d%%`, Quote(text), MaxPercent)
-	}
-	return Advice{kind, int(RoundWeight(n))}, nil
+	return Advice{}, fmt.Errorf(`weight %s: want a whole number from 0 up, or a percentage from 0%% to %d%%`, Quote(text), MaxPercent)
 }

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
@@ -193,17 +194,15 @@ func (p *CheckPaths) compare(expected, found ipvs.Table, now time.Time) {
 	}
 	actual := plan.ByKey(found)
 	var first []plan.Difference
-	of, more := "", -1
+	var changed []ipvs.ServiceKey
 	for i := range expected {
 		key := expected[i].ServiceKey
 		if drift := plan.Differences(&expected[i], actual[key]); len(drift) > 0 {
-			if more++; more == 0 {
-				of, first = key.String(), drift
+			if len(changed) == 0 {
+				first = drift
 			}
+			changed = append(changed, key)
 		}
 	}
-	if more > 0 {
-		of = fmt.Sprintf("%s and %d more", of, more)
-	}
-	p.drift = p.drift.Record(p.log, of+", check path", first, now)
+	p.drift = p.drift.Record(p.log, check.ShortList(changed, 1, ", ")+", check path", first, now)
 }

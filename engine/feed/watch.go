@@ -1,7 +1,7 @@
 // Package feed runs functions that watch something outside, such as a registry, and passes their values to readers.
 //
 // A failed function is restarted with backoff and jitter. It never waits for a reader: a slow reader gets only the
-// latest value. The package imports no other package of LuaVS.
+// latest value. The package imports no other package of LuaVS, so all that retry can use its [Backoff].
 package feed
 
 import (
@@ -13,12 +13,9 @@ import (
 	"time"
 )
 
-// The delay before a restart doubles from minDelay to maxDelay. Jitter takes up to half of it away, so that directors
-// do not all return to a registry at the same moment.
-const (
-	minDelay = 500 * time.Millisecond
-	maxDelay = 10 * time.Second
-)
+// restarts spaces out the restarts of a watch. Jitter takes up to half of each delay away, so that directors do not
+// all return to a registry at the same moment.
+var restarts = Backoff{First: 500 * time.Millisecond, Max: 10 * time.Second}
 
 // A Watch publishes the complete value at its start and after each change, until it fails or ctx ends. Publishing an
 // error reports a problem that needs no restart. A published value must not be changed afterwards.
@@ -27,8 +24,7 @@ type Watch[T any] func(ctx context.Context, publish func(T, error)) error
 // Run runs a watch until ctx ends, and restarts it whenever it returns. It passes on all that the watch publishes, and
 // the errors that it returns.
 func Run[T any](ctx context.Context, watch Watch[T], publish func(T, error)) {
-	delay := minDelay
-	for {
+	for attempts := 1; ; attempts++ {
 		began := time.Now()
 		err := runOnce(ctx, watch, publish)
 		if ctx.Err() != nil {
@@ -38,15 +34,15 @@ func Run[T any](ctx context.Context, watch Watch[T], publish func(T, error)) {
 			var none T
 			publish(none, err)
 		}
-		if time.Since(began) > maxDelay {
-			delay = minDelay
+		if time.Since(began) > restarts.Max {
+			attempts = 1
 		}
+		delay := restarts.Delay(attempts)
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(delay - rand.N(delay/2)):
 		}
-		delay = min(2*delay, maxDelay)
 	}
 }
 

@@ -7,5 +7,5 @@
 //	weight.go      the weight by the advice of checks
 //
 // All functions are pure: they get the time as an argument, and keep nothing. The package must
-// not import another one of the engine.
+// not import another one of the engine, but feed for its Backoff.
 package health

@@ -1,6 +1,10 @@
 package health
 
-import "time"
+import (
+	"time"
+
+	"luavs/engine/feed"
+)
 
 // HoldDown keeps a flapping server down, each time for longer. The zero HoldDown never does.
 type HoldDown struct {
@@ -17,15 +21,5 @@ func (d HoldDown) Flaps(before int, up time.Duration) int {
 
 // Hold returns how long a server with a flap score is held down. The first time it is not.
 func (d HoldDown) Hold(flaps int) time.Duration {
-	if flaps < 2 {
-		return 0
-	}
-	hold := d.Base
-	for range flaps - 2 {
-		if hold >= d.Max/2 {
-			return d.Max
-		}
-		hold *= 2
-	}
-	return min(hold, d.Max)
+	return feed.Backoff{First: d.Base, Max: d.Max}.Delay(flaps - 1)
 }

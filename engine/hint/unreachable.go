@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
+	"luavs/checks/check"
 	"luavs/ipvs"
 )
 
@@ -20,13 +20,14 @@ func OfServers(of ipvs.Service, servers []ipvs.Destination) (all []string) {
 	})
 	if len(loopback) > 0 { // see ip_vs_nat_xmit in net/netfilter/ipvs/ip_vs_xmit.c
 		all = append(all, fmt.Sprintf("clients on other machines cannot reach %s: the kernel drops what NAT sends to a loopback address; write an address of this machine, such as %v",
-			names(loopback), netip.AddrPortFrom(vip.Addr(), loopback[0].Port())))
+			check.ShortList(loopback, maxNamed, ", "), netip.AddrPortFrom(vip.Addr(), loopback[0].Port())))
 	}
 	otherPort := addrsOf(servers, func(d ipvs.Destination) bool {
 		return (d.Forward == ipvs.Direct || d.Forward == ipvs.Tunnel) && of.FWMark == 0 && d.Addr.Port() != vip.Port()
 	})
 	if len(otherPort) > 0 {
-		all = append(all, fmt.Sprintf(`packets for %s arrive at port %d there: only NAT changes the port; write that port, or forward = "nat"`, names(otherPort), vip.Port()))
+		all = append(all, fmt.Sprintf(`packets for %s arrive at port %d there: only NAT changes the port; write that port, or forward = "nat"`,
+			check.ShortList(otherPort, maxNamed, ", "), vip.Port()))
 	}
 	return all
 }
@@ -39,16 +40,4 @@ func addrsOf(servers []ipvs.Destination, selects func(ipvs.Destination) bool) (a
 		}
 	}
 	return all
-}
-
-func names(addrs []netip.AddrPort) string {
-	var all []string
-	for i, addr := range addrs {
-		if i == maxNamed {
-			all = append(all, fmt.Sprintf("%d more", len(addrs)-i))
-			break
-		}
-		all = append(all, addr.String())
-	}
-	return strings.Join(all, ", ")
 }

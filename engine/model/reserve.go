@@ -3,8 +3,10 @@ package model
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
-	"strings"
+
+	"luavs/checks/check"
 )
 
 // ErrKeep matches the error of a drain or maintenance that was refused, because it would break a [Reserve].
@@ -19,14 +21,16 @@ type Reserve struct {
 
 const allPercent = 100
 
-// ParseReserve reads a number of servers such as "2", or a percentage such as "50%".
+// ParseReserve reads a number of servers such as "2", or a whole percentage such as "50%".
 func ParseReserve(text string) (Reserve, error) {
-	digits, isPercent := strings.CutSuffix(text, "%")
-	amount, err := strconv.ParseUint(digits, 10, 31)
-	if err != nil || isPercent && amount > allPercent {
+	if percent, ok := check.ParsePercent(text); ok && percent <= allPercent && percent == math.Trunc(percent) {
+		return Reserve{Amount: int(percent), IsPercent: true}, nil
+	}
+	amount, err := strconv.ParseUint(text, 10, 31)
+	if err != nil {
 		return Reserve{}, errors.New(`want a number of servers such as 2, or a percentage from "0%" to "100%"`)
 	}
-	return Reserve{Amount: int(amount), IsPercent: isPercent}, nil
+	return Reserve{Amount: int(amount)}, nil
 }
 
 // Of returns how many of a service's servers must stay. A percentage is rounded up.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/feed"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
@@ -15,7 +16,7 @@ import (
 const (
 	firstRetry   = time.Second
 	longestRetry = time.Minute // unless the check has its own interval for servers that are down
-	maxRetries   = 20          // counted, so that the doubled delay cannot overflow
+	maxRetries   = 20          // counted, so that the counter cannot overflow
 )
 
 // isCron reports whether the check runs at times of day.
@@ -42,7 +43,8 @@ func (m *Monitor) orRetry(due, now time.Time) time.Time {
 	if m.retries == 0 || m.health.Deciding() && m.check.Fast > 0 {
 		return due
 	}
-	delay := min(firstRetry<<(m.retries-1), cmp.Or(m.check.Slow, longestRetry))
+	backoff := feed.Backoff{First: firstRetry, Max: cmp.Or(m.check.Slow, longestRetry)}
+	delay := backoff.Delay(int(m.retries))
 	if outcome := m.last.Outcome; outcome == checks.Pass || outcome == checks.Degraded {
 		delay = firstRetry // it only has to reach rise
 	}

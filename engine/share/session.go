@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"luavs/checks"
+	"luavs/engine/feed"
 	"luavs/engine/journal"
 	"luavs/engine/share/etcd"
 )
@@ -36,7 +37,8 @@ type session struct {
 
 // run takes one lease after the other, until ctx ends.
 func (s *session) run(ctx context.Context) {
-	for retry := firstRetry; ctx.Err() == nil; retry = min(2*retry, lastRetry) {
+	backoff := feed.Backoff{First: firstRetry, Max: lastRetry}
+	for attempts := 1; ctx.Err() == nil; attempts++ {
 		began := time.Now()
 		err := s.holdLease(ctx)
 		s.g.change(func() {
@@ -45,9 +47,9 @@ func (s *session) run(ctx context.Context) {
 			}
 		})
 		if time.Since(began) > 2*s.Lease {
-			retry = firstRetry
+			attempts = 1
 		}
-		pause(ctx, retry)
+		pause(ctx, backoff.Delay(attempts))
 	}
 }
 

@@ -1,13 +1,13 @@
 package checkspec
 
 import (
-	"strconv"
 	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/luaapi/args"
 	"luavs/luaapi/settings"
@@ -100,22 +100,21 @@ func readDegraded(f *args.Fields) checks.Advice {
 func ReadJitter(f *args.Fields, every time.Duration) time.Duration {
 	const name = "jitter"
 	text, _ := f.Value(name).(lua.LString)
-	percent, isPart := strings.CutSuffix(string(text), "%")
-	if !isPart {
+	if !strings.HasSuffix(string(text), "%") {
 		d := f.Duration(name, 0, time.Millisecond)
 		if every > 0 && d >= every {
 			f.Mistake(name, "%v is not shorter than every = %v", d, every)
 		}
 		return d
 	}
-	n, err := strconv.ParseFloat(percent, 64)
+	percent, ok := check.ParsePercent(string(text))
 	switch {
-	case err != nil || !(n > 0 && n < 100):
+	case !ok || percent == 0 || percent >= 100:
 		f.Mistake(name, `want a share of every such as "10%%", above 0%% and below 100%%, or a duration, got %s`, args.Show(text))
 	case every == 0:
 		f.Mistake(name, "%s needs every; with cron, write a duration", text)
 	}
-	return time.Duration(float64(every) * n / 100)
+	return time.Duration(float64(every) * percent / 100)
 }
 
 // needOneResult lets one result change the verdict, unless rise or fall is set.

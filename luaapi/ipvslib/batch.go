@@ -2,11 +2,10 @@ package ipvslib
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/check"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/vm"
@@ -66,17 +65,9 @@ func (m *Module) apply(L *lua.LState, steps []*step) {
 	case len(steps) == 1:
 		L.RaiseError("%s", rejected[0])
 	default:
-		L.RaiseError("%s", rejectionText(rejected, len(steps)))
+		L.RaiseError("%d of %d changes were rejected, the others were applied: %s",
+			len(rejected), len(steps), check.ShortList(rejected, maxNamed, "; "))
 	}
-}
-
-// rejectionText returns the error for the rejected changes of a batch.
-func rejectionText(rejected []string, size int) string {
-	text := fmt.Sprintf("%d of %d changes were rejected, the others were applied: ", len(rejected), size)
-	if more := len(rejected) - maxNamed; more > 0 {
-		rejected = append(rejected[:maxNamed:maxNamed], fmt.Sprintf("and %d more", more))
-	}
-	return text + strings.Join(rejected, "; ")
 }
 
 // batch implements ipvs.batch(f), which sends the changes of f when f returns, and none

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/feed"
 )
 
 const (
@@ -25,15 +26,15 @@ const (
 
 // A backoff spaces out the attempts to deliver something. Its zero value means that nothing has failed.
 type backoff struct {
-	delay time.Duration
-	until time.Time
-	err   error
+	failures int
+	until    time.Time
+	err      error
 }
 
 // fail records a failed attempt. The next one is at most longest away, unless the receiver asks for more.
 func (b *backoff) fail(err error, longest time.Duration) {
-	b.delay = min(max(firstRetry, 2*b.delay), longest)
-	wait := b.delay
+	b.failures++
+	wait := feed.Backoff{First: firstRetry, Max: longest}.Delay(b.failures)
 	if response, ok := errors.AsType[*statusError](err); ok {
 		wait = max(wait, response.retryAfter)
 	}

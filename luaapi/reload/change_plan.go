@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/ipvs"
 )
@@ -102,7 +103,7 @@ func (c *changePlan) orphanError(file string, lost []ipvs.ServiceKey) error {
 		does = "was deleted and declared"
 	}
 	return fmt.Errorf("%s: %s virtual server %s, which may have moved to %s; waiting until that file is fixed or removed",
-		file, does, andMore(lost), andMore(slices.Sorted(maps.Keys(c.invalid))))
+		file, does, check.ShortList(lost, 1, ", "), check.ShortList(slices.Sorted(maps.Keys(c.invalid)), 1, ", "))
 }
 
 // result returns the configurations if all of next becomes active.
@@ -132,12 +133,4 @@ func (c *changePlan) owners() map[ipvs.ServiceKey]string {
 		}
 	}
 	return owner
-}
-
-// andMore returns the first element as text, and the number of others.
-func andMore[T any](all []T) string {
-	if len(all) == 1 {
-		return fmt.Sprint(all[0])
-	}
-	return fmt.Sprintf("%v and %d more", all[0], len(all)-1)
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"luavs/engine/feed"
 )
 
 // A policy that soon exceeds its memory limit again is restarted after a pause, which doubles
@@ -72,7 +74,7 @@ func (p *Policy) pause(now time.Time) time.Duration {
 	if p.restarts == 0 || age > stableAfter {
 		return 0
 	}
-	return min(firstPause<<min(p.restarts-1, 10), maxPause) - age
+	return feed.Backoff{First: firstPause, Max: maxPause}.Delay(p.restarts) - age
 }
 
 // restart loads the text of a policy again, in a new VM. The state of its servers is handed

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/engine/vrrp"
 )
@@ -46,7 +47,7 @@ func (c *changePlan) blockOrphanedVIPs() bool {
 		for _, vip := range c.active[file].VIPs {
 			if vip.Sync = ""; vip.Conflict(all) == nil {
 				c.blocked[file] = fmt.Errorf("%s: no longer declares %v, which may have moved to %s; waiting until that file is fixed or removed",
-					file, vip, andMore(slices.Sorted(maps.Keys(c.invalid))))
+					file, vip, check.ShortList(slices.Sorted(maps.Keys(c.invalid)), 1, ", "))
 				delete(c.next, file)
 				return true
 			}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
@@ -130,7 +131,7 @@ func (s *screen) list(columns int) (all []line) {
 		all = append(all, s.service(r, columns)...)
 	}
 	if s.view.More > 0 {
-		all = append(all, line{text: fmt.Sprintf("  and %d more", s.view.More)})
+		all = append(all, line{text: "  " + check.AndMore(s.view.More)})
 	}
 	return all
 }

@@ -53,6 +53,11 @@ function size(bytes) {
   return `${figure(bytes / 1000 ** power)} ${" kMGTPE"[power].trim()}B`;
 }
 
+// shortList joins the first names of so many, and counts the rest.
+function shortList(names, total) {
+  return names.join(", ") + (total > names.length ? ` and ${total - names.length} more` : "");
+}
+
 // age is as outlook.Age. Times of the daemon are compared with its own clock.
 function age(t, now) {
   const s = Math.max(0, (new Date(now) - new Date(t)) / 1000);

@@ -57,8 +57,8 @@ function orderForm(v, servers, key, before) {
   const addrs = new Set(servers.map((s) => s.addr)), resumes = Boolean(servers[0].mark), several = servers.length > 1;
   const serving = v.members.filter((m) => m.weight > 0 && !m.guest), left = serving.filter((m) => !addrs.has(m.addr)).length;
   const serves = !v.monitor && left < serving.length;
-  const listed = servers.slice(0, MAX_NAMES), more = servers.length - listed.length;
-  const names = named(listed.map((s) => s.name).join(", ") + (more ? ` and ${more} more` : ""));
+  const listed = servers.slice(0, MAX_NAMES);
+  const names = named(shortList(listed.map((s) => s.name), servers.length));
   const active = servers.reduce((sum, s) => sum + s.active_connections, 0);
   const input = (name, more) => el("input", { name, autocomplete: "off", ...more });
   const choice = (value, text, more) => el("label", "choice", input("do", { type: "radio", value, checked: value === (before?.do === "maintenance" ? before.do : "drain") }),

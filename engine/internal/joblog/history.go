@@ -4,15 +4,13 @@ import (
 	"fmt"
 	"time"
 
+	"luavs/engine/feed"
 	"luavs/engine/journal"
 	"luavs/engine/status"
 )
 
 // The first lost run is reported immediately. Further ones are summarised, at intervals that double.
-const (
-	firstSummary   = time.Minute
-	longestSummary = time.Hour
-)
+var summaries = feed.Backoff{First: time.Minute, Max: time.Hour}
 
 var kinds = map[status.JobResult]journal.Kind{
 	status.JobMissed:      journal.JobMissed,
@@ -43,7 +41,7 @@ func (s span) String() string {
 type losses struct {
 	pending    span // not reported yet
 	why        string
-	interval   time.Duration
+	reports    int
 	quietUntil time.Time
 }
 
@@ -55,7 +53,7 @@ func (r *Record) lose(result status.JobResult, runs span, why string, now time.T
 	r.runs[result] += runs.count
 	l := r.losses[result]
 	if l == nil {
-		l = &losses{interval: firstSummary}
+		l = &losses{}
 		r.losses[result] = l
 	}
 	if l.pending.count == 0 {
@@ -73,9 +71,9 @@ func (r *Record) reportDue(now time.Time) {
 		case now.Before(l.quietUntil):
 		case l.pending.count > 0:
 			r.report(result, l)
-			l.quietUntil = now.Add(l.interval)
-			l.interval = min(2*l.interval, longestSummary)
-		case now.Sub(l.quietUntil) > longestSummary:
+			l.reports++
+			l.quietUntil = now.Add(summaries.Delay(l.reports))
+		case now.Sub(l.quietUntil) > summaries.Max:
 			delete(r.losses, result)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/feed"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/monitor"
@@ -14,6 +15,9 @@ import (
 // maxPause is the longest time between two tests of a suspect. The first come sooner, since most false verdicts are
 // one lost packet.
 const maxPause = 2 * time.Second
+
+// retests spaces out the tests of a suspect.
+var retests = feed.Backoff{First: freshFor, Max: maxPause}
 
 // peerSearch is how long a case looks for a peer that passes, and how long one that has failed is passed over. Since
 // both are the same, no case tests a peer twice.
@@ -31,7 +35,7 @@ type inquiry struct {
 	giveUp  time.Time // the end of the search for a peer; zero before it has begun
 
 	verdict model.Suspension
-	pause   time.Duration
+	tests   int // since the verdict, with the one that led to it
 	retest  time.Time
 	timer   schedule.Func
 }
@@ -185,8 +189,8 @@ func (s *Set) askPeer(c *inquiry, now time.Time) {
 func (s *Set) convict(c *inquiry, reason string, patience time.Duration, now time.Time) {
 	c.runs = slices.DeleteFunc(c.runs, func(r *run) bool { return r.failure(patience, now) == "" })
 	c.verdict, c.control = model.Suspension{Since: now, Reason: reason}, nil
-	c.pause, c.retest = freshFor, now.Add(freshFor)
-	s.Queue.Schedule(&c.timer, c.retest)
+	c.tests = 0
+	s.planRetest(c, now)
 	s.Changed(c.server)
 	for _, r := range c.runs {
 		if m := r.probe.monitor; m != nil {
@@ -221,7 +225,12 @@ func (s *Set) retest(c *inquiry, now time.Time) {
 	for _, r := range c.runs {
 		s.start(r.probe, c.server, now)
 	}
-	c.pause = min(2*c.pause, maxPause)
-	c.retest = now.Add(c.pause)
+	s.planRetest(c, now)
+}
+
+// planRetest counts a test of a suspect, and plans the next.
+func (s *Set) planRetest(c *inquiry, now time.Time) {
+	c.tests++
+	c.retest = now.Add(retests.Delay(c.tests))
 	s.Queue.Schedule(&c.timer, c.retest)
 }

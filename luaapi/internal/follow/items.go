@@ -7,7 +7,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
+
+	"luavs/checks/check"
 )
 
 // maxShown is how many items a problem names.
@@ -42,12 +43,12 @@ func (v Value) Apply(d Declarer, maxRemove int) Outcome {
 		d.Reset()
 		outcome = v.declare(d, wanted)
 		refusal = append(refusal, fmt.Sprintf("%d virtual servers would go at once, and max_remove is %d; keeping %s; raise max_remove if this is intended",
-			lost, maxRemove, some(quoted(losers), ", ")))
+			lost, maxRemove, check.ShortList(quoted(losers), maxShown, ", ")))
 	}
 	invalid := slices.Concat(outcome.Problems, repeated)
 	outcome.Problems = refusal
 	if len(invalid) > 0 {
-		outcome.Problems = append(refusal, some(invalid, "; "))
+		outcome.Problems = append(refusal, check.ShortList(invalid, maxShown, "; "))
 	}
 	return outcome
 }
@@ -151,12 +152,4 @@ func quoted(names []string) (all []string) {
 		all = append(all, fmt.Sprintf("%.60q", name))
 	}
 	return all
-}
-
-// some joins the first few texts, and counts the others.
-func some(texts []string, separator string) string {
-	if len(texts) <= maxShown {
-		return strings.Join(texts, separator)
-	}
-	return fmt.Sprintf("%s%sand %d more", strings.Join(texts[:maxShown], separator), separator, len(texts)-maxShown)
 }

@@ -24,8 +24,8 @@ local ALL = 10000
 ---@param text any
 ---@return integer? share nil unless the text is a percentage from 0% to 100%
 local function parse_share(text)
-  if type(text) == "string" and text:match("^0+%.?0*%%$") then return 0 end
-  local percent = parts.percent(text)
+  local percent = parts.percent(text, true)
+  if percent == 0 then return 0 end
   return percent and math.max(1, math.floor(percent * ALL / 100 + 0.5))
 end
 

@@ -213,8 +213,12 @@ function parts.sooner(a, b)
 end
 
 -- Returns 30 for "30%"; nil for anything that is not above 0% and up to 100%.
-function parts.percent(text)
+---@param text any
+---@param or_zero? boolean true accepts "0%" too
+---@return number?
+function parts.percent(text, or_zero)
   local n = type(text) == "string" and tonumber(text:match("^(%d+%.?%d*)%%$"))
+  if n == 0 and or_zero == true then return 0 end
   return n and n > 0 and n <= 100 and n or nil
 end
 

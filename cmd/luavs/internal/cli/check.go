@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/engine"
 	"luavs/engine/hint"
@@ -110,12 +111,7 @@ func printHints(w io.Writer, c engine.Config, sysctls hint.Sysctls) {
 		}
 	}
 	for _, text := range texts[:min(len(texts), maxHints)] {
-		of := services[text]
-		fmt.Fprintf(w, "%s: HINT %s", c.Name, of[0])
-		if len(of) > 1 {
-			fmt.Fprintf(w, " and %d more", len(of)-1)
-		}
-		fmt.Fprintf(w, ": %s\n", text)
+		fmt.Fprintf(w, "%s: HINT %s: %s\n", c.Name, check.ShortList(services[text], 1, ", "), text)
 	}
 	if len(texts) > maxHints {
 		fmt.Fprintf(w, "%s: %s\n", c.Name, count(len(texts)-maxHints, "more hint"))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/luaapi"
@@ -154,10 +155,7 @@ func headingOf(f diagnosis.Finding) string {
 		heading += " " + string(f.Name)
 	}
 	if len(f.Services) > 0 {
-		heading += ": " + strings.Join(f.Services[:min(len(f.Services), maxNamed)], ", ")
-	}
-	if len(f.Services) > maxNamed {
-		heading += fmt.Sprintf(" and %d more", len(f.Services)-maxNamed)
+		heading += ": " + check.ShortList(f.Services, maxNamed, ", ")
 	}
 	return heading
 }

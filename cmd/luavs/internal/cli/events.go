@@ -9,12 +9,16 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine/journal"
 )
 
 // followBacklog is how many past events -f prints first.
 const followBacklog = 10
+
+// followEvery is how often -f asks for new events.
+const followEvery = time.Second
 
 type eventsOptions struct {
 	socket string
@@ -72,24 +76,21 @@ func (o *eventsOptions) run(_ []string, env Env) error {
 	if err := next(); err != nil || !o.follow {
 		return err
 	}
-	repeat(ctx, next, env.Err)
+	keepFollowing(ctx, next, env.Err)
 	return nil
 }
 
-// repeat calls f each second until ctx ends. It tells when f begins to fail, and goes on: the daemon may restart.
-func repeat(ctx context.Context, f func() error, w io.Writer) {
-	for failed := false; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
-		err := f()
+// keepFollowing calls next until ctx ends. It tells when next begins to fail, and goes on: the daemon may restart.
+func keepFollowing(ctx context.Context, next func() error, w io.Writer) {
+	failed := false
+	_ = poll.Until(ctx, followEvery, func() (bool, error) { // only the end of ctx ends it
+		err := next()
 		if err != nil && !failed && ctx.Err() == nil {
 			fmt.Fprintln(w, "luavs:", err)
 		}
 		failed = err != nil
-	}
+		return false, nil
+	})
 }
 
 func printEntry(w io.Writer, indent string, e journal.Entry) {

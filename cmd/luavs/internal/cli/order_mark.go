@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
 	"luavs/engine/admin"
 )
@@ -92,6 +93,7 @@ func (o *markOptions) sendFor(names []string, env Env) ([]engine.Ordered, error)
 type serverWait func(context.Context, *admin.Client, engine.Ordered) error
 
 // waitForAll carries out --wait, and prints each server that is done. Its error has all the others.
+// It outlasts a restart of the daemon.
 func (o *markOptions) waitForAll(servers []engine.Ordered, env Env, wait serverWait, done string) error {
 	if !o.wait && !o.waitCluster && o.timeout == 0 {
 		return nil
@@ -107,13 +109,22 @@ func (o *markOptions) waitForAll(servers []engine.Ordered, env Env, wait serverW
 		ctx, cancel = context.WithTimeout(ctx, o.timeout)
 		defer cancel()
 	}
-	var failures []error
-	for _, server := range servers {
-		if err := wait(ctx, client, server); err != nil {
-			failures = append(failures, err)
-			continue
-		}
-		fmt.Fprintln(env.Out, server.Server, done, server.Service)
+	daemon := poll.Reconnector{
+		IsReady: func(ctx context.Context) bool { return areSettled(ctx, client, servers) },
+		OnAway:  func() { fmt.Fprintln(env.Err, "waiting for the daemon") },
 	}
-	return errors.Join(failures...)
+	return daemon.Persist(ctx, func() error {
+		var unfinished []engine.Ordered
+		var failures []error
+		for _, server := range servers {
+			if err := wait(ctx, client, server); err != nil {
+				unfinished = append(unfinished, server)
+				failures = append(failures, err)
+				continue
+			}
+			fmt.Fprintln(env.Out, server.Server, done, server.Service)
+		}
+		servers = unfinished
+		return errors.Join(failures...)
+	})
 }

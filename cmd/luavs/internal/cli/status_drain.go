@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine"
 )
 
@@ -32,7 +33,7 @@ func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	hint := s.Hint
 	for i, d := range s.Draining {
 		if hint = d.Hint; i == maxMembers {
-			fmt.Fprintf(w, "  draining: and %d more\n", len(s.Draining)-i)
+			fmt.Fprintln(w, "  draining:", check.AndMore(len(s.Draining)-i))
 			break
 		}
 		fmt.Fprintf(w, "  draining: %s for %s, %d active connections, ", d.Addr, since(d.Since, now), d.Active)

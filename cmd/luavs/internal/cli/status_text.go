@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/outlook"
@@ -152,21 +153,15 @@ func printMembers(w io.Writer, s engine.ServiceStatus) {
 		fmt.Fprintln(w, "  no servers in rotation")
 		return
 	}
-	fmt.Fprint(w, "  in rotation:")
-	for i, m := range s.Members {
-		if i == maxMembers {
-			fmt.Fprintf(w, " and %d more", len(s.Members)-i)
-			break
-		}
-		if i > 0 {
-			fmt.Fprint(w, ",")
-		}
+	var members []string
+	for _, m := range s.Members {
+		text := fmt.Sprintf("%s %s weight %d", m.Addr, m.Forward, m.Weight)
 		if m.SorryPage {
-			fmt.Fprint(w, " sorry page")
+			text = "sorry page " + text
 		}
-		fmt.Fprintf(w, " %s %s weight %d", m.Addr, m.Forward, m.Weight)
+		members = append(members, text)
 	}
-	fmt.Fprintln(w)
+	fmt.Fprintln(w, "  in rotation:", check.ShortList(members, maxMembers, ", "))
 	if len(s.Kept) > 0 {
 		fmt.Fprintf(w, "  kept until a new server is up: %s\n", strings.Join(s.Kept[:min(len(s.Kept), maxMembers)], ", "))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/admin"
@@ -35,20 +36,18 @@ func waitInRotation(ctx context.Context, client *admin.Client, o engine.Ordered)
 // waitForServer polls the status until a server reaches a goal. It reads the status once even if ctx has
 // ended, so that its error always says what is missing.
 func waitForServer(ctx context.Context, client *admin.Client, o engine.Ordered, goal serverGoal) error {
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	pending, err := pollServer(context.WithoutCancel(ctx), client, o, goal)
-	for err == nil && pending != "" {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return stoppedWaiting(ctx, o, pending)
+	pending := ""
+	reading := context.WithoutCancel(ctx)
+	err := poll.Until(ctx, pollEvery, func() (bool, error) {
+		latest, err := pollServer(reading, client, o, goal)
+		reading = ctx
+		if err == nil {
+			pending = latest
 		}
-		before := pending
-		pending, err = pollServer(ctx, client, o, goal)
-		if err != nil && ctx.Err() != nil {
-			return stoppedWaiting(ctx, o, before)
-		}
+		return pending == "", err
+	})
+	if err != nil && pending != "" && ctx.Err() != nil {
+		return stoppedWaiting(ctx, o, pending)
 	}
 	return err
 }
@@ -76,6 +75,21 @@ func pollServer(ctx context.Context, client *admin.Client, o engine.Ordered, goa
 		return "", fmt.Errorf("%s in %s: %w", o.Server, o.Service, err)
 	}
 	return pending, nil
+}
+
+// areSettled reports whether the daemon responds, and has made a decision for the virtual server of each server.
+func areSettled(ctx context.Context, client *admin.Client, servers []engine.Ordered) bool {
+	status, err := client.Status(ctx)
+	if err != nil {
+		return false
+	}
+	settled := map[string]bool{}
+	for _, p := range status.Policies {
+		for _, s := range p.Services {
+			settled[s.Service] = s.Settled
+		}
+	}
+	return !slices.ContainsFunc(servers, func(o engine.Ordered) bool { return !settled[o.Service] })
 }
 
 // check applies the goal to a server in a status. A missing server is the zero one, because a source may

@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"errors"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -84,6 +85,39 @@ func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 		if err == nil || !strings.HasPrefix(err.Error(), "192.168.0.1:80 in tcp 10.0.0.1:80: stopped waiting: no luavs answers") {
 			t.Errorf("got %v", err)
 		}
+	}
+}
+
+func TestAWaitOutlastsARestart(t *testing.T) {
+	server := engine.Ordered{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}
+	serving := engine.ServiceStatus{
+		Service: server.Service, Settled: true,
+		Servers: []engine.ServerStatus{{Addr: server.Server, State: engine.StateUp}},
+		Members: []engine.MemberStatus{{Addr: server.Server, Weight: 1}},
+	}
+	var polls atomic.Int32
+	status := func(context.Context) (engine.Status, error) {
+		switch polls.Add(1) {
+		case 1:
+			return engine.Status{}, errors.New("stopping")
+		case 2:
+			return engine.Status{}, nil // it has not loaded its policies yet
+		}
+		return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{serving}}}}, nil
+	}
+	o := markOptions{orderOptions: &orderOptions{socket: filepath.Join(t.TempDir(), "s")}, wait: true}
+	listener, err := admin.Listen(o.socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { (&admin.Server{Status: status}).Serve(t.Context(), listener) })
+
+	var out bytes.Buffer
+	err = o.waitForAll([]engine.Ordered{server}, Env{Out: &out, Err: &out}, waitInRotation, "is in")
+	if want := "waiting for the daemon\n192.168.0.1:80 is in tcp 10.0.0.1:80\n"; err != nil || out.String() != want {
+		t.Errorf("got %q, %v; want %q", &out, err, want)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/outlook"
@@ -50,18 +51,19 @@ func (o *yieldOptions) run(args []string, env Env) error {
 	if _, err := client.Order(ctx, engine.Order{Do: engine.DoYield, Server: args[0], Why: o.why}); err != nil {
 		return err
 	}
-	for tick := time.Tick(yieldPollEvery); ; <-tick {
+	return poll.Until(ctx, yieldPollEvery, func() (bool, error) {
 		v, err := client.View(ctx, outlook.Query{Limit: 1})
 		if err != nil {
-			return err
+			return false, err
 		}
 		vip, _ := vrrp.Find(v.VIPs, args[0])
 		if vip.State == vrrp.Backup && !vip.Uncertain {
 			fmt.Fprintln(env.Out, terminal.Line(outlook.VIPText(vip, v.Now)))
-			return nil
+			return true, nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("yield: no director has taken over %v within %v; this one serves until one is fit, or until luavs resume %s", vip, o.timeout, vip.Name)
+			return false, fmt.Errorf("yield: no director has taken over %v within %v; this one serves until one is fit, or until luavs resume %s", vip, o.timeout, vip.Name)
 		}
-	}
+		return false, nil
+	})
 }

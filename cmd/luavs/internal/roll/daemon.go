@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
 )
 
@@ -21,44 +21,16 @@ type Daemon interface {
 	WaitHealthy(context.Context, engine.Ordered) error
 }
 
-const (
-	longestRestart = time.Minute // of the daemon
-	reconnectEvery = 500 * time.Millisecond
-)
-
-// persist calls a request, which must be safe to repeat. Its error counts only if it occurs again
-// right after the daemon has responded, because the daemon may have been restarting.
+// persist calls a request, which must be safe to repeat, and outlasts a restart of the daemon.
 func (r *roll) persist(ctx context.Context, request func() error) error {
-	err := request()
-	for isRetry := false; err != nil; isRetry = true {
-		wasAway, isBack := r.awaitDaemon(ctx)
-		if !isBack || isRetry && !wasAway {
-			return err
-		}
-		err = request()
-	}
-	return nil
+	daemon := poll.Reconnector{IsReady: r.isReady, OnAway: func() { r.printf("waiting for the daemon") }}
+	return daemon.Persist(ctx, request)
 }
 
-// awaitDaemon waits until the daemon responds and has loaded the virtual server.
-func (r *roll) awaitDaemon(ctx context.Context) (wasAway, isBack bool) {
-	ctx, cancel := context.WithTimeout(ctx, longestRestart)
-	defer cancel()
-	for ctx.Err() == nil {
-		at, err := r.read(ctx)
-		if err == nil && at.service.Settled {
-			return wasAway, true
-		}
-		if !wasAway && ctx.Err() == nil {
-			r.printf("waiting for the daemon")
-		}
-		wasAway = true
-		select {
-		case <-time.After(reconnectEvery):
-		case <-ctx.Done():
-		}
-	}
-	return wasAway, false
+// isReady reports whether the daemon responds and has loaded the virtual server.
+func (r *roll) isReady(ctx context.Context) bool {
+	at, err := r.read(ctx)
+	return err == nil && at.service.Settled
 }
 
 func (r *roll) read(ctx context.Context) (site, error) {

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"luavs/cmd/luavs/internal/poll"
 )
 
 // Options describe a roll.
@@ -138,31 +141,30 @@ func (r *roll) updateAll(ctx context.Context, planned []target) error {
 // watchEvery is how often the status is read during [Options.Delay].
 const watchEvery = time.Second
 
+var errDelayOver = errors.New("the delay is over")
+
 // watch waits for the delay, and fails as soon as an updated server is down. It does not drain that server:
 // if a shared database is the cause, all servers are down, and must be free to return.
 func (r *roll) watch(ctx context.Context, updated []target) error {
 	if r.Delay > 0 {
 		r.printf("watching the updated servers for %v", r.Delay)
-	}
-	ends := time.Now().Add(r.Delay)
-	for {
-		at, err := r.reread(ctx)
-		if err != nil {
+		delay, cancel := context.WithTimeoutCause(ctx, r.Delay, errDelayOver)
+		defer cancel()
+		err := poll.Until(delay, watchEvery, func() (bool, error) { return false, r.checkUpdated(ctx, updated) })
+		if !errors.Is(err, errDelayOver) {
 			return err
 		}
-		if err := at.checkNotDown(updated); err != nil {
-			return err
-		}
-		remaining := time.Until(ends)
-		if remaining <= 0 {
-			return nil
-		}
-		select {
-		case <-time.After(min(remaining, watchEvery)):
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
 	}
+	return r.checkUpdated(ctx, updated)
+}
+
+// checkUpdated fails if an updated server is down.
+func (r *roll) checkUpdated(ctx context.Context, updated []target) error {
+	at, err := r.reread(ctx)
+	if err != nil {
+		return err
+	}
+	return at.checkNotDown(updated)
 }
 
 // reread returns the present state, unless the roll must not continue.
