@@ -68,7 +68,17 @@ func (ld *loader) checkModule(L *lua.LState) *lua.LTable {
 	add("any", "check.any { check.tcp {}, check.http {} }", ld.readAny)
 	add("at_least", "check.at_least { 2, check.tcp {}, check.http {}, check.https {} }", ld.readAtLeast)
 	add("combine", "check.combine { check.tcp {}, check.http {}, function(results) return true end }", ld.readCombine)
-	return L.SetFuncs(L.CreateTable(0, len(functions)), functions)
+	module := L.SetFuncs(L.CreateTable(0, len(functions)), functions)
+	ld.loadOnUse(L, module, "check", ld.defineLibraryKind)
+	return module
+}
+
+// defineLibraryKind runs the file of a kind of check in the library, which calls check.define.
+func (ld *loader) defineLibraryKind(L *lua.LState, kind string) {
+	ld.rt.RequireLoading(L, "check."+kind)
+	ld.definingKind = kind
+	defer func() { ld.definingKind = "" }()
+	runLibrary(L, "check."+kind)
 }
 
 // withNameAsTable lets a function that takes { "NAME" } take "NAME" as well.

@@ -144,3 +144,5 @@ func (ld *loader) declareShare(L *lua.LState) int {
 func (rt *runtime) leader() sharing.Leader {
 	return sharing.Leader{Host: rt.Host, VM: rt.VM, Declare: rt.DeclareJob, Ended: rt.LogResult}
 }
+
+func (ld *loader) leaderModule(L *lua.LState) *lua.LTable { return ld.rt.leader().Module(L) }

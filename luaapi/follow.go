@@ -54,11 +54,11 @@ type follower struct {
 // String returns the name for messages.
 func (fl *follower) String() string { return "data.follow " + args.Show(lua.LString(fl.name)) }
 
-// withFollow adds data.follow to the constructor of the module data.
-func (ld *loader) withFollow(L *lua.LState, data func() *lua.LTable) func() *lua.LTable {
-	return func() *lua.LTable {
-		return L.SetFuncs(data(), map[string]lua.LGFunction{"follow": ld.named("data.follow", "sites", ld.declareFollower)})
-	}
+// dataModule returns the module data: that of package stdlib, with data.follow.
+func (ld *loader) dataModule(L *lua.LState) *lua.LTable {
+	module := ld.standardModules["data"]()
+	module.RawSetString("follow", L.NewFunction(ld.named("data.follow", "sites", ld.declareFollower)))
+	return module
 }
 
 // declareFollower implements data.follow NAME { ... }, which returns the last good value or nil. It never waits.

@@ -136,14 +136,14 @@ func (ld *loader) noteUse(L *lua.LState, u use, defined bool) {
 		ld.note(at, nil, "%q is a name of LuaVS: choose another, or write \"local %s\"", u.Name, u.Name)
 	case u.Write && !defined:
 		ld.note(at, nil, "%q would become a global variable while the policy runs: write \"local %s\", or set it while the file loads%s", u.Name, u.Name, similarIn(L.G.Global, u.Name))
-	case !defined && u.Name == prometheusName:
+	case !defined && findFallback(u.Name) != nil:
 		if u.Field == "" {
 			return
 		}
-		if err := readModule(L, prometheusModule(L), u.Field); err != nil {
+		if err := readModule(L, ld.fallback(L, findFallback(u.Name)), u.Field); err != nil {
 			ld.note(at, nil, "%s", err)
 		}
-	case !u.Write && !defined && !isOwn && u.Name != windowGlobal && u.Name != rollName:
+	case !u.Write && !defined && !isOwn:
 		ld.note(at, nil, "%s", undefined(L.G.Global, "", u.Name))
 	case !u.Write && u.Field != "" && L.G.Global.RawGetString(u.Name) == own:
 		err := readModule(L, own, u.Field)

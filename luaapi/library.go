@@ -75,10 +75,10 @@ func parseLibrary(name string) (*syntax.Chunk, error) {
 }
 
 // runLibrary runs a part of the library, and returns its results.
-func runLibrary(L *lua.LState, name string) (results []lua.LValue) {
+func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) (results []lua.LValue) {
 	chunk, err := parseLibrary(name)
 	if err == nil {
-		results, err = vm.Call(L, L.NewFunctionFromProto(chunk.Proto()))
+		results, err = vm.Call(L, L.NewFunctionFromProto(chunk.Proto()), arguments...)
 	}
 	if err != nil {
 		L.RaiseError("%s: %v", name, err)
@@ -86,30 +86,32 @@ func runLibrary(L *lua.LState, name string) (results []lua.LValue) {
 	return results
 }
 
-// policyModule returns the module policy. Each built-in policy loads at its first use,
-// so that files which use none of them load faster.
+// requiredFromLibrary reports whether require takes a name from the library instead of the policy's directory.
+func requiredFromLibrary(name string) bool {
+	first, _, _ := strings.Cut(name, ".")
+	g := findGlobal(first)
+	return inLibrary(name) && (g == nil || g.canBeRequired())
+}
+
+// policyModule returns the module policy.
 func (ld *loader) policyModule(L *lua.LState) *lua.LTable {
-	module, meta := L.CreateTable(0, 1), L.CreateTable(0, 2)
-	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
-		name := L.Get(2).String()
-		if !inLibrary("policy." + name) {
-			L.Push(ld.reportUnknownName(L, undefined(module, "policy", name, libraryNames("policy.")...)))
-			return 1
-		}
+	module := L.CreateTable(0, 1)
+	ld.loadOnUse(L, module, "policy", func(L *lua.LState, name string) {
 		module.RawSetString(name, ld.requireName(L, "policy."+name))
-		L.Push(module.RawGetString(name))
-		return 1
-	}))
-	module.Metatable = meta
+	})
 	return module
 }
 
-// librarySources begins the names of the sources that are written in Lua.
-const librarySources = "source."
+// prometheusModule returns the module prometheus.
+func (ld *loader) prometheusModule(L *lua.LState) *lua.LTable {
+	module := L.CreateTable(0, 1)
+	module.RawSetString("query", runLibrary(L, "prometheus.query")[0])
+	return module
+}
 
 // sourceModule returns the module source.
 func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
-	return ld.withLibraryKinds(L, ld.rt.sources.Table(L), librarySources, ld.rt.sources.Reject)
+	return ld.withLibraryKinds(L, ld.rt.sources.Table(L), "source.", ld.rt.sources.Reject)
 }
 
 // withLibraryKinds adds to a module the kinds of source or notifier that are written in Lua. Each loads when it is
@@ -129,21 +131,21 @@ func (ld *loader) withLibraryKinds(L *lua.LState, module *lua.LTable, prefix str
 	return module
 }
 
-// loadChecksOnUse makes the checks of the library load at their first use.
-func (ld *loader) loadChecksOnUse(L *lua.LState, module *lua.LTable) {
-	module.Metatable.(*lua.LTable).RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
-		kind := L.Get(2).String()
-		if !isKindName(kind) || !inLibrary("check."+kind) {
-			L.Push(ld.reportUnknownName(L, undefined(module, "check", kind, libraryNames("check.")...)))
+// loadOnUse makes the parts of the library that belong to a module load at their first use, so that files which use
+// none of them load faster. Load must add the field to the module.
+func (ld *loader) loadOnUse(L *lua.LState, module *lua.LTable, name string, load func(L *lua.LState, field string)) {
+	meta := L.CreateTable(0, 2)
+	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
+		field := L.Get(2).String()
+		if !isKindName(field) || !inLibrary(name+"."+field) {
+			L.Push(ld.reportUnknownName(L, undefined(module, name, field, libraryNames(name+".")...)))
 			return 1
 		}
-		ld.rt.RequireLoading(L, "check."+kind)
-		ld.definingKind = kind
-		defer func() { ld.definingKind = "" }()
-		runLibrary(L, "check."+kind)
-		L.Push(module.RawGetString(kind))
+		load(L, field)
+		L.Push(module.RawGetString(field))
 		return 1
 	}))
+	module.Metatable = meta
 }
 
 // reportUnknownName reports a name that the library does not have. While the policy

@@ -8,6 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/share"
@@ -22,13 +23,13 @@ import (
 // A loader is the state that the declaring functions of a policy share. The VM lock
 // guards it.
 type loader struct {
-	rt           *runtime
-	required     required
-	uses         func(name string) bool
-	predefined   map[string]lua.LValue // the names that are defined before the file runs
-	definingKind string                // the library's kind of check that is being defined
-	definedKinds []string              // the names that check.define has taken
-	sharedByFlag bool
+	rt              *runtime
+	required        required
+	standardModules map[string]func() *lua.LTable // the constructors of package stdlib
+	predefined      map[string]lua.LValue         // the names that the policy must not assign to
+	definingKind    string                        // the library's kind of check that is being defined
+	definedKinds    []string                      // the names that check.define has taken
+	sharedByFlag    bool
 	draft
 }
 
@@ -148,6 +149,26 @@ func (ld *loader) noteError(err error) {
 		m.File, m.Line, m.Text = e.File, e.Line, e.Message
 	}
 	ld.add(m, 0)
+}
+
+// named returns a Lua function that takes a name and then a table.
+func (ld *loader) named(what, example string, declare func(*lua.LState, host.Position, string, *args.Fields) lua.LValue) lua.LGFunction {
+	return func(L *lua.LState) int {
+		ld.rt.RequireLoading(L, what)
+		name, _ := L.Get(1).(lua.LString)
+		if name == "" || string(name) != checks.OneLine(string(name)) || L.GetTop() > 1 {
+			L.RaiseError("%s: want a short name on one line and then its table, as in %[1]s %q { ... }", what, example)
+		}
+		call := &mustUse{at: host.Here(L), text: what + " " + args.Show(name) + " has no table: write it behind the name"}
+		ld.mustUse = append(ld.mustUse, call)
+		L.Push(L.NewFunction(func(L *lua.LState) int {
+			ld.rt.RequireLoading(L, what)
+			call.used = true
+			L.Push(declare(L, call.at, string(name), args.Optional(L, 1, what)))
+			return 1
+		}))
+		return 1
+	}
 }
 
 // requireFirstCall notes a mistake if a function that may be called once is called

@@ -10,11 +10,12 @@ import (
 
 	"luavs/docs"
 	"luavs/ipvs"
-	"luavs/luaapi/internal/script"
+	"luavs/luaapi/host"
 	"luavs/luaapi/ipvslib"
 	"luavs/luaapi/object"
 	"luavs/luaapi/scripttest"
 	"luavs/luaapi/stdlib"
+	"luavs/luaapi/vm"
 )
 
 const kernelLevelPage = "reference/kernel-level.md"
@@ -44,17 +45,12 @@ func TestTheScriptsOfTheKernelLevelRun(t *testing.T) {
 func TestFunctionsAreDocumentedAndHaveStubs(t *testing.T) {
 	reference := docs.Page(t, "reference/modules.md") + docs.Page(t, kernelLevelPage)
 	stubs := moduleStubs(t)
-	b := scripttest.New(t)
+	modules := stdlib.Modules(&host.Host{Limits: host.DefaultLimits()}, vm.New(vm.Options{}).State(), nil)
 	real := map[string]bool{}
-	ld := &loader{rt: &runtime{Env: &script.Env{Host: b.Host}}}
-	all := modules(ld.rt, b.VM.State())
-	all["data"] = ld.withFollow(b.VM.State(), all["data"])
-	for module, table := range all {
-		table().ForEach(func(k, v lua.LValue) {
-			if _, ok := v.(*lua.LFunction); ok {
-				real[module+"."+k.String()] = true
-			}
-		})
+	for _, name := range registered(t) {
+		if module, _, _ := strings.Cut(name, "."); modules[module] != nil || module == "ipvs" {
+			real[name] = true
+		}
 	}
 	for name := range real {
 		if !strings.Contains(reference, name) {

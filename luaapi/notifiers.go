@@ -11,13 +11,10 @@ import (
 	"luavs/luaapi/notify"
 )
 
-// libraryNotifiers begins the names of the notifiers that are written in Lua.
-const libraryNotifiers = "notify."
-
 // notifyModule returns the module notify.
 func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 	module := notify.Module(ld.rt.Host, L, ld.declareNotifier)
-	return ld.withLibraryKinds(L, module, libraryNotifiers, ld.rejectNotifier)
+	return ld.withLibraryKinds(L, module, "notify.", ld.rejectNotifier)
 }
 
 // rejectNotifier notes a mistake that a notifier of the library has found, so that the file continues to load.

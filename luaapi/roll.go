@@ -7,26 +7,16 @@ import (
 	"luavs/luaapi/args"
 )
 
-// rollName is the name of the function roll, and of its part of the library. Older policies may use it
-// for a variable or a file, so it is resolved like [windowGlobal], and require does not find it.
-const rollName = "roll"
-
-// rollFunction returns the function roll, which is written in lib/roll.lua.
-func (ld *loader) rollFunction(L *lua.LState) lua.LValue {
-	chunk, err := parseLibrary(rollName)
-	if err != nil {
-		L.RaiseError("%s: %v", rollName, err)
-	}
-	L.Push(L.NewFunctionFromProto(chunk.Proto()))
-	L.Push(lua.LString(rollName))
-	L.Push(L.SetFuncs(ld.internals(L), map[string]lua.LGFunction{
+// roll implements roll {...}, which is written in lib/roll.lua.
+func (ld *loader) roll(L *lua.LState) int {
+	internals := L.SetFuncs(ld.internals(L), map[string]lua.LGFunction{
 		"director":      ld.rt.directorName,
 		"declared_keep": ld.rt.declaredKeep,
 		"check_roll":    ld.checkRoll,
-	}))
-	L.Call(2, 1)
-	defer L.Pop(1)
-	return L.Get(-1)
+	})
+	L.Insert(runLibrary(L, "roll", lua.LString("roll"), internals)[0], 1)
+	L.Call(L.GetTop()-1, 1)
+	return 1
 }
 
 // directorName implements director(), which returns the name of this director in a cluster, or nil.
@@ -51,7 +41,7 @@ func (rt *runtime) declaredKeep(L *lua.LState) int {
 
 // checkRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which notes the errors in those fields.
 func (ld *loader) checkRoll(L *lua.LState) int {
-	ld.rt.RequireLoading(L, rollName)
+	ld.rt.RequireLoading(L, "roll")
 	at := argPosition(L, 1)
 	wantService := func(field string, v lua.LValue) {
 		if _, ok := ld.rt.objects.services.Value(v); !ok {

@@ -45,9 +45,10 @@ func registered(t *testing.T) []string {
 	plain := map[string]bool{}
 	vm.New(vm.Options{}).State().G.Global.ForEach(func(k, _ lua.LValue) { plain[k.String()] = true })
 	var names []string
-	usesTheLibrary := "on('start', require)"      // which is run when it is first used, and may use all modules
-	usesTheLibrary += "\nprometheus = prometheus" // which is no global variable by itself
-	usesTheLibrary += "\nwindow = window\nroll = roll"
+	usesTheLibrary := "on('start', require)" // which is run when it is first used, and may use all modules
+	for _, name := range fallbackNames() {
+		usesTheLibrary += "\n" + name + " = " + name // which is no global variable by itself
+	}
 	for _, name := range Library() {
 		if module, _, _ := strings.Cut(name, "."); module == "policy" || module == "check" {
 			usesTheLibrary += "\nprint(" + name + ")"

@@ -25,10 +25,22 @@ func (ld *loader) rejectUndefined(L *lua.LState) map[string]lua.LValue {
 	return ours
 }
 
+// raiseOnUndefined makes reading an undefined field an error, unless the module handles that itself.
 func raiseOnUndefined(L *lua.LState, t *lua.LTable, module string) {
+	if t.Metatable != lua.LNil {
+		return
+	}
 	t.Metatable = L.SetFuncs(L.CreateTable(0, 2), map[string]lua.LGFunction{
 		"__index": func(L *lua.LState) int { return readUndefined(L, t, module) },
 	})
+}
+
+// raiseOnCall makes a call of the module itself an error that says what to write. The module has a metatable.
+func raiseOnCall(L *lua.LState, t *lua.LTable, module, usage string) {
+	t.Metatable.(*lua.LTable).RawSetString("__call", L.NewFunction(func(L *lua.LState) int {
+		L.RaiseError("%s is not a function: write %s", module, usage)
+		return 0
+	}))
 }
 
 func readUndefined(L *lua.LState, t *lua.LTable, module string) int {
@@ -41,16 +53,8 @@ func readUndefined(L *lua.LState, t *lua.LTable, module string) int {
 // undefinedGlobal reads a global variable that nothing has set. Required files get those of
 // [stdlib.Lua51]; the policy itself is told what LuaVS has instead, and may use their names.
 func (ld *loader) undefinedGlobal(L *lua.LState) int {
-	if name := L.Get(2); name == lua.LString(prometheusName) && !mayBeNil(L, "", name) {
-		L.Push(prometheusModule(L))
-		return 1
-	}
-	if name := L.Get(2); name == lua.LString(windowGlobal) && !mayBeNil(L, "", name) {
-		L.Push(L.NewFunction(ld.declareWindow))
-		return 1
-	}
-	if name := L.Get(2); name == lua.LString(rollName) && !mayBeNil(L, "", name) {
-		L.Push(ld.rollFunction(L))
+	if g := findFallback(L.Get(2).String()); g != nil && !mayBeNil(L, "", L.Get(2)) {
+		L.Push(ld.fallback(L, g))
 		return 1
 	}
 	if proto, _ := vm.Caller(L); proto == nil || !ld.required.files[proto.SourceName] || ld.rt.VM.Declared(L.Get(2)) {
@@ -110,6 +114,9 @@ func qualified(module, name string) string {
 // undefined returns the message for an undefined global variable, or field of a module, with a
 // suggestion from the names in the table and the other known ones.
 func undefined(t *lua.LTable, module, name string, known ...string) string {
+	if module == "" {
+		known = fallbackNames()
+	}
 	complaint, hint := "undefined name", args.Hint(name, append(known, namesIn(t)...))
 	instead, elsewhere := syntax.Counterpart(qualified(module, name))
 	if module != "" {

@@ -17,10 +17,6 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// windowGlobal is the name of the function window. It is not stored in _G, but resolved where reading an
-// undefined name would be an error, so that older code such as "window = window or 60" keeps its meaning.
-const windowGlobal = "window"
-
 // window is the object that window {...} returns.
 type window struct {
 	model.Window
@@ -40,11 +36,11 @@ func windowClass() *object.Class[*window] {
 
 // declareWindow implements window {...}.
 func (ld *loader) declareWindow(L *lua.LState) int {
-	ld.rt.RequireLoading(L, windowGlobal)
+	ld.rt.RequireLoading(L, "window")
 	if err := ld.rt.Limits.Timers.Take(1); err != nil {
 		L.RaiseError("window: %v", err)
 	}
-	f := args.Optional(L, 1, windowGlobal)
+	f := args.Optional(L, 1, "window")
 	w := &window{at: host.Here(L), Window: model.Window{
 		Name:        readOwnerName(f, "name", strconv.Itoa(len(ld.windows)+1)),
 		Starts:      readWindowStarts(f),
