@@ -10,6 +10,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 )
 
 // A checkObject is what check.KIND {...} returns. It never changes once the policy has loaded.
@@ -117,6 +118,7 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 		c.ViaService = !ld.rt.proxied() // a proxy connects to servers as any other check does
 	}
 	c.fingerprint = ld.fingerprintSettings(c.ID, t)
+	undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
 	ld.rt.roles.note(c.ID, what, f)
 	ld.noteAll(at, f)
 	ld.checks = append(ld.checks, checkCall{object: c, what: what})
@@ -134,9 +136,17 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 func (ld *loader) readChecks(f *args.Fields) []*checkObject {
 	all := ld.checksIn(f)
 	for _, c := range all {
-		ld.inUse[c] = true
+		ld.useCheck(c)
 	}
 	return all
+}
+
+// useCheck records that a server, a group or a track has a check.
+func (ld *loader) useCheck(c *checkObject) {
+	if !ld.inUse[c] {
+		undo.SaveEntry(ld.undo(), ld.inUse, c)
+		ld.inUse[c] = true
+	}
 }
 
 func (ld *loader) checksIn(f *args.Fields) []*checkObject {

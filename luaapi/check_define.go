@@ -62,6 +62,7 @@ func (ld *loader) define(L *lua.LState) int {
 	}
 	ld.readKind(L, k)
 	ld.definedKinds = append(ld.definedKinds, k.name)
+	ld.saveField(module, lua.LString(k.name))
 	module.RawSetString(k.name, L.NewFunction(func(L *lua.LState) int {
 		what := "check." + k.name
 		return ld.check(L, what, what+" {}", func(f *args.Fields, c *checkObject) { k.read(L, f, c) })

@@ -46,7 +46,7 @@ func (ld *loader) readParts(f *args.Fields, items []lua.LValue, before int) *che
 			f.Mistake(place, "check.combine alone decides whether its server is up, so it cannot be part of another check")
 		default:
 			g.parts = append(g.parts, part)
-			ld.inUse[part] = true
+			ld.useCheck(part)
 		}
 	}
 	if len(items) == 0 {

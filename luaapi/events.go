@@ -17,6 +17,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/notify"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
@@ -59,7 +60,12 @@ func handlerClass() *object.Class[*handler] {
 	return &object.Class[*handler]{
 		Name: "handler",
 		Methods: map[string]func(*lua.LState, *handler) int{
-			"cancel": func(_ *lua.LState, h *handler) int { h.canceled.Store(true); return 0 },
+			"cancel": func(L *lua.LState, h *handler) int {
+				if !h.canceled.Swap(true) {
+					vm.Of(L).Undo().Add(func() { h.canceled.Store(false) })
+				}
+				return 0
+			},
 		},
 		Print: (*handler).String,
 	}
@@ -89,6 +95,7 @@ func (ld *loader) on(L *lua.LState) int {
 
 func (ld *loader) addHandler(h *handler) {
 	ld.rt.VM.Hold(h, h.f)
+	undo.SaveEntry(ld.undo(), ld.handlers, h.kind)
 	ld.handlers[h.kind] = append(ld.handlers[h.kind], h)
 }
 
@@ -109,9 +116,10 @@ func (ld *loader) readHandlers(f *args.Fields, at host.Position, key ipvs.Servic
 // after another, in the order of the events; those of different servers run
 // concurrently. It owns the waiting events.
 type dispatcher struct {
-	rt       *runtime
-	handlers map[engine.EventKind][]*handler
-	tasks    sync.WaitGroup
+	rt        *runtime
+	handlers  map[engine.EventKind][]*handler
+	notifiers []*notify.Notifier
+	tasks     sync.WaitGroup
 
 	mu     sync.Mutex
 	closed bool
@@ -140,12 +148,12 @@ func queueOf(e engine.Event) queueKey {
 
 // Hears implements [engine.Observer].
 func (d *dispatcher) Hears(kind engine.EventKind, of ipvs.ServiceKey) bool {
-	return len(d.handlersFor(kind, of)) > 0 || len(d.rt.notifiers) > 0 && notify.Hears(kind) || d.rt.mustEndRepairs(kind)
+	return len(d.handlersFor(kind, of)) > 0 || len(d.notifiers) > 0 && notify.Hears(kind) || d.rt.mustEndRepairs(kind)
 }
 
 // Observe implements [engine.Observer].
 func (d *dispatcher) Observe(e engine.Event) {
-	for _, n := range d.rt.notifiers {
+	for _, n := range d.notifiers {
 		n.Observe(e.Kind)
 	}
 	key := queueOf(e)

@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/stdlib"
 	"luavs/luaapi/vm"
 )
@@ -45,7 +46,7 @@ type itemDeclarer struct {
 	ctx      context.Context
 	ld       *loader
 	follower *follower
-	start    checkpoint
+	start    undo.Checkpoint
 	fatal    error // set once the VM runs no more code
 }
 
@@ -54,26 +55,26 @@ func (d *itemDeclarer) Declare(name string, item json.RawMessage) (services []st
 	if d.fatal != nil {
 		return nil, d.fatal
 	}
-	before := d.ld.checkpoint()
+	before, checkpoint := d.ld.draft, d.ld.checkpoint()
 	if err := d.call(name, item); err != nil {
 		d.ld.noteError(err)
 	}
-	d.ld.noteTablelessServices(d.ld.unfinished[len(before.draft.unfinished):])
-	d.ld.noteStray(d.ld.mustUse[len(before.draft.mustUse):], d.ld.servers[len(before.draft.servers):])
-	for _, declared := range d.ld.services[len(before.draft.services):] {
+	d.ld.noteTablelessServices(d.ld.unfinished[len(before.unfinished):])
+	d.ld.noteStray(d.ld.mustUse[len(before.mustUse):], d.ld.servers[len(before.servers):])
+	for _, declared := range d.ld.services[len(before.services):] {
 		d.checkNetwork(declared)
 		services = append(services, declared.service.Spec.ServiceKey.String())
 	}
-	if mistakes := d.ld.mistakes.List[len(before.draft.mistakes.List):]; len(mistakes) > 0 {
+	if mistakes := d.ld.mistakes.List[len(before.mistakes.List):]; len(mistakes) > 0 {
 		err = errors.New(host.Clip(checks.OneLine(mistakes[0].String())))
-		d.ld.rollBack(before)
+		d.ld.undo().RollBack(checkpoint)
 		return nil, err
 	}
 	return services, nil
 }
 
 // Reset implements [follow.Declarer].
-func (d *itemDeclarer) Reset() { d.ld.rollBack(d.start) }
+func (d *itemDeclarer) Reset() { d.ld.undo().RollBack(d.start) }
 
 // call runs each as a task of its own, so that an item can exhaust only its own CPU budget.
 func (d *itemDeclarer) call(name string, item json.RawMessage) error {

@@ -94,3 +94,28 @@ func TestFollowRejectsWrongFields(t *testing.T) {
 		}
 	}
 }
+
+func TestAnItemWithANamedJobKeepsItsLastGoodVersion(t *testing.T) {
+	const text = `
+		data.follow "sites" { watch = print, networks = "10.0.0.0/24", each = function(site, name)
+			virtual_server "10.0.0.1:80" { real_server(site.server) }
+			every("1h", { name = "report " .. name }, print)
+		end }`
+	config := loadFollowing(t, text, `{"a": {"server": "192.168.0.1:80"}}`, `{"a": {"server": "192.168.0.300:80"}}`).Config()
+	if problem := strings.Join(config.Failures(), "\n"); len(config.Services) != 1 || !strings.Contains(problem, "keeps its last good version") {
+		t.Errorf("got %d virtual servers, and the problem %q", len(config.Services), problem)
+	}
+}
+
+func TestAnInvalidItemDoesNotMakeTheObjectsOfTheFileStray(t *testing.T) {
+	const text = `
+		local spare, web, db = real_server "192.168.0.1:80", virtual_server "10.0.0.1:80", monitor "db"
+		data.follow "sites" { watch = print, networks = "10.0.0.0/24", each = function()
+			web { spare }
+			db {}
+			error("no")
+		end }`
+	if got := loadFollowing(t, text, `["a"]`).Config().Failures(); len(got) != 1 || !strings.Contains(got[0], "is skipped") {
+		t.Errorf("got the problems %q", got)
+	}
+}

@@ -17,6 +17,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"hint":    hint,
 		"check":   ld.checkAt,
 		"expect":  ld.expect,
+		"set":     ld.setField,
 		"gate":    ld.gateAt,
 		"vip":     ld.declaredVIP,
 
@@ -69,7 +70,7 @@ func (ld *loader) forbidden(L *lua.LState) int {
 type mustUse struct {
 	at   host.Position
 	text string
-	used bool
+	used bool // even if that was rolled back
 }
 
 // expect implements expect(AT, TEXT), which returns a function. Unless that function is
@@ -79,6 +80,15 @@ func (ld *loader) expect(L *lua.LState) int {
 	ld.mustUse = append(ld.mustUse, m)
 	L.Push(L.NewFunction(func(*lua.LState) int { m.used = true; return 0 }))
 	return 1
+}
+
+// setField implements set(TABLE, KEY, VALUE). The library keeps what a declaration changes in its own tables with it,
+// so that a rollback takes that back too.
+func (ld *loader) setField(L *lua.LState) int {
+	t, key := L.CheckTable(1), L.CheckAny(2)
+	ld.saveField(t, key)
+	L.RawSet(t, key, L.Get(3))
+	return 0
 }
 
 // hint implements hint(WORD, WORDS), which suggests a similar word.

@@ -7,6 +7,7 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/vm"
 )
 
@@ -28,12 +29,14 @@ func (ld *loader) limits(L *lua.LState) int {
 	if budget > maxBudget {
 		f.Mistake("budget", "want %v or shorter, got %v: all other code of the policy waits that long", maxBudget, budget)
 	}
+	ld.undo().Add(func() { ld.rt.VM.SetLimits(now) })
 	ld.rt.VM.SetLimits(vm.Limits{
 		Budget: budget,
 		Memory: f.Size("memory", now.Memory, minMemory, maxMemory),
 		Tasks:  f.Int("tasks", now.Tasks, 1, maxTasks),
 	})
 	for _, s := range []*host.Slots{&slots.Servers, &slots.Timers, &slots.Sockets, &slots.Processes} {
+		undo.Save(ld.undo(), &s.Most)
 		s.Most = f.Int(s.Field, s.Most, 0, maxOfAKind)
 	}
 	ld.noteAll(at, f)

@@ -16,6 +16,8 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
+	"luavs/luaapi/notify"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -28,34 +30,38 @@ type loader struct {
 	standardModules map[string]func() *lua.LTable // the constructors of package stdlib
 	predefined      map[string]lua.LValue         // the names that the policy must not assign to
 	definingKind    string                        // the library's kind of check that is being defined
-	definedKinds    []string                      // the names that check.define has taken
 	sharedByFlag    bool
 	draft
 }
 
 // A draft has the declarations and mistakes of a policy file while it loads. It is
 // released once there is a policy, whose functions need only the rest of the loader.
+//
+// A checkpoint saves a shallow copy of it. Before you change a map, or an object that an earlier call
+// has made, save that too; see package undo.
 type draft struct {
 	chunks   []*syntax.Chunk // the policy's own file, then the required ones
 	mistakes Mistakes
 
-	unfinished []*unfinished // every virtual_server ADDR, with or without its table
-	services   []*declaredService
-	byKey      map[ipvs.ServiceKey]*declaredService
-	servers    []*realServer // all, whether a virtual server has them or not
-	jobs       []engine.Job
-	windows    []*window
-	vips       []vrrp.Spec
-	tracks     []model.Track
-	tracked    map[*checkObject]string // the checks in tracks, with the ID of each check.lua
-	share      *share.Spec
-	handlers   map[engine.EventKind][]*handler
-	checks     []checkCall // all, whether a server has them or not
-	inUse      map[*checkObject]bool
-	mustUse    []*mustUse
-	followers  []*follower
-	inItems    bool           // the file has run, and the items of followers are being declared
-	checkPlace *host.Position // the position to report for checks; nil for the call itself
+	unfinished   []*unfinished // every virtual_server ADDR, with or without its table
+	services     []*declaredService
+	byKey        map[ipvs.ServiceKey]*declaredService
+	servers      []*realServer // all, whether a virtual server has them or not
+	jobs         []engine.Job
+	windows      []*window
+	vips         []vrrp.Spec
+	tracks       []model.Track
+	tracked      map[*checkObject]string // the checks in tracks, with the ID of each check.lua
+	share        *share.Spec
+	handlers     map[engine.EventKind][]*handler
+	checks       []checkCall // all, whether a server has them or not
+	definedKinds []string    // the names that check.define has taken
+	inUse        map[*checkObject]bool
+	notifiers    []*notify.Notifier
+	mustUse      []*mustUse
+	followers    []*follower
+	inItems      bool           // the file has run, and the items of followers are being declared
+	checkPlace   *host.Position // the position to report for checks; nil for the call itself
 
 	maxProbes int // how many checks may run at once; 0 for the default
 
@@ -71,6 +77,26 @@ func newDraft(own *syntax.Chunk) draft {
 		handlers: map[engine.EventKind][]*handler{}, inUse: map[*checkObject]bool{}, called: map[string]int{},
 		tracked: map[*checkObject]string{},
 	}
+}
+
+func (ld *loader) undo() *undo.Log { return ld.rt.VM.Undo() }
+
+// checkpoint returns a moment to which the load can be rolled back.
+func (ld *loader) checkpoint() undo.Checkpoint {
+	log := ld.undo()
+	now := log.Checkpoint()
+	undo.Save(log, &ld.draft)
+	for _, slots := range []*host.Slots{&ld.rt.Limits.Servers, &ld.rt.Limits.Timers} {
+		taken := slots.Taken()
+		log.Add(func() { slots.Free(slots.Taken() - taken) })
+	}
+	return now
+}
+
+// saveField is [undo.SaveEntry] for a Lua table.
+func (ld *loader) saveField(t *lua.LTable, key lua.LValue) {
+	former := t.RawGet(key)
+	ld.undo().Add(func() { t.RawSet(key, former) })
 }
 
 // declaredService is a virtual server as the file declares it.
@@ -89,6 +115,7 @@ type unfinished struct {
 	at   host.Position
 	addr string
 	done bool
+	used bool // it got its table, even if that was rolled back
 }
 
 func (ld *loader) declareJob(j engine.Job) { ld.jobs = append(ld.jobs, j) }
@@ -179,6 +206,7 @@ func (ld *loader) requireFirstCall(L *lua.LState, what string) (at host.Position
 	if before := ld.called[what]; before > 0 {
 		ld.note(at, nil, "%s was already called in line %d", what, before)
 	}
+	undo.SaveEntry(ld.undo(), ld.called, what)
 	ld.called[what] = at.Line
 	return at
 }
@@ -216,7 +244,7 @@ func (ld *loader) noteUnfinished(failed bool) {
 
 func (ld *loader) noteTablelessServices(named []*unfinished) {
 	for _, u := range named {
-		if !u.done {
+		if !u.used {
 			ld.note(u.at, nil, "virtual_server %q has no table: write virtual_server %q { ... }", u.addr, u.addr)
 		}
 	}
@@ -230,9 +258,9 @@ func (ld *loader) noteStray(objects []*mustUse, servers []*realServer) {
 		}
 	}
 	for _, rs := range servers {
-		if !rs.adopted && rs.dest.Addr.IsValid() {
+		if !rs.used && rs.dest.Addr.IsValid() {
 			ld.note(rs.at, nil, "real_server %s does not belong to a virtual server", rs.dest.Addr)
-			ld.readServer(rs, serverDefaults{dest: ipvs.Destination{Weight: 1}})
+			ld.readServer(ld.rt.VM.State(), rs, serverDefaults{dest: ipvs.Destination{Weight: 1}})
 		}
 	}
 }

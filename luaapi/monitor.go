@@ -8,6 +8,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 )
 
 // declareMonitor implements monitor NAME {...}: servers that are checked and shown like those of a virtual server,
@@ -18,7 +19,9 @@ func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f
 		ld.note(at, nil, "monitor %q is already declared in %s; choose another name", twin.service.Name, twin.at.In(at.File))
 	}
 	d := &declaredService{at: at}
-	d.service.Name, d.service.Spec.ServiceKey, ld.byKey[key] = name, key, d
+	d.service.Name, d.service.Spec.ServiceKey = name, key
+	undo.SaveEntry(ld.undo(), ld.byKey, key)
+	ld.byKey[key] = d
 	ld.readMembership(f, d, ipvs.Destination{Weight: 1})
 	if f.Has("observe") {
 		f.Mistake("observe", "a monitor has no client traffic to observe; set it in a virtual_server")

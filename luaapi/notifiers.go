@@ -29,7 +29,7 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 	gate := ld.readGate(f)
 	ld.noteAll(n.At, f)
 	rt := ld.rt
-	rt.notifiers = append(rt.notifiers, n)
+	ld.notifiers = append(ld.notifiers, n)
 	ld.jobs = append(ld.jobs, engine.Job{
 		Name: n.String(), Schedule: engine.Every(n.Interval()),
 		Run: func(ctx context.Context) {
@@ -42,7 +42,7 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 
 // connectNotifiers gives the notifiers their virtual servers, once all are declared.
 func (ld *loader) connectNotifiers() {
-	for _, n := range ld.rt.notifiers {
+	for _, n := range ld.notifiers {
 		var services []engine.Service
 		for _, d := range ld.services {
 			services = append(services, d.service)
@@ -54,4 +54,4 @@ func (ld *loader) connectNotifiers() {
 }
 
 // Notifiers returns what the policy tells people with.
-func (p *Policy) Notifiers() []*notify.Notifier { return p.rt.notifiers }
+func (p *Policy) Notifiers() []*notify.Notifier { return p.events.notifiers }

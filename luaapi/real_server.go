@@ -11,6 +11,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
 )
 
@@ -52,7 +53,8 @@ func (ld *loader) realServerTable(L *lua.LState) int {
 	case rs.adopted:
 		L.RaiseError("real_server %q: its virtual server is already declared; write the table where you create the server", rs.dest.Addr)
 	}
-	rs.fields = args.Table(L, t, "real_server")
+	undo.Save(ld.undo(), &rs.fields)
+	rs.fields = t
 	L.Push(L.Get(1))
 	return 1
 }
@@ -87,11 +89,11 @@ func (d *serverDefaults) server(rs *realServer) engine.Server {
 
 // readServer returns the declaration of a real server: its own settings, and the
 // defaults for the others.
-func (ld *loader) readServer(rs *realServer, defaults serverDefaults) engine.Server {
+func (ld *loader) readServer(L *lua.LState, rs *realServer, defaults serverDefaults) engine.Server {
 	defaults.dest.Addr = rs.dest.Addr
 	rs.name, rs.clean = rs.dest.Addr.String(), true
 	if rs.fields != nil {
-		ld.readServerFields(rs, &defaults)
+		ld.readServerFields(L, rs, &defaults)
 	}
 	defaults.dest = settings.ForwardLocally(defaults.dest, rs.service)
 	rs.dest, rs.checks = defaults.dest, defaults.checks
@@ -106,8 +108,8 @@ func (ld *loader) readServer(rs *realServer, defaults serverDefaults) engine.Ser
 }
 
 // readServerFields reads the table of a real server into a copy of the defaults.
-func (ld *loader) readServerFields(rs *realServer, defaults *serverDefaults) {
-	f := rs.fields
+func (ld *loader) readServerFields(L *lua.LState, rs *realServer, defaults *serverDefaults) {
+	f := args.Table(L, rs.fields, "real_server")
 	settings.ReadDestination(f, &defaults.dest)
 	if defaults.dest.Forward != ipvs.Tunnel {
 		defaults.dest.Encapsulation = ipvs.Encapsulation{} // drops the virtual server's default
@@ -119,7 +121,7 @@ func (ld *loader) readServerFields(rs *realServer, defaults *serverDefaults) {
 	defaults.recovery = readRecovery(f, defaults.recovery)
 	if tags := f.Sub("tags"); tags != nil {
 		rs.tags = tags.All()
-		ld.rt.keepTags(rs, rs.tags)
+		ld.rt.setTags(rs, rs.tags)
 	}
 	rs.clean = ld.noteAll(rs.at, f)
 }

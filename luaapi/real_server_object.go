@@ -10,7 +10,6 @@ import (
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/ipvs"
-	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
 )
@@ -19,9 +18,10 @@ import (
 type realServer struct {
 	rt      *runtime
 	at      host.Position // of real_server
-	fields  *args.Fields  // its table, while the policy loads; nil if it has none
+	fields  *lua.LTable   // its table, while the policy loads; nil if it has none
 	clean   bool          // its table has no mistakes
 	adopted bool          // a virtual server has it
+	used    bool          // a virtual server has declared it, even if that was rolled back
 	service ipvs.ServiceKey
 
 	name string

@@ -33,7 +33,7 @@ func newRequired() required { return required{files: map[string]bool{}} }
 func (ld *loader) loadedModules(L *lua.LState) *lua.LTable {
 	if ld.required.values == nil {
 		ld.required.values = L.NewTable()
-		ld.rt.VM.Hold(ld.required.values, ld.required.values)
+		L.G.Registry.RawSetString("luavs.loaded", ld.required.values) // so that it counts as memory, even after a rollback
 	}
 	return ld.required.values
 }
@@ -93,6 +93,8 @@ func (ld *loader) requireName(L *lua.LState, name string) lua.LValue {
 	if requiredFromLibrary(name) {
 		L.Push(ld.internals(L))
 		given++
+	} else {
+		ld.saveField(loaded, lua.LString(name)) // a rollback takes back what the file declares, so it has to run again
 	}
 	L.Call(given, 1)
 	v := L.Get(-1)

@@ -10,6 +10,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/internal/sources"
+	"luavs/luaapi/internal/undo"
 )
 
 // minTagSweep is how many tables of tags a virtual server has before those of former servers are dropped.
@@ -30,15 +31,18 @@ type serverTags struct {
 // tagsIn returns the tags of a virtual server's servers.
 func (rt *runtime) tagsIn(service ipvs.ServiceKey) *serviceTags {
 	if rt.tags[service] == nil {
+		undo.SaveEntry(rt.VM.Undo(), rt.tags, service)
 		rt.tags[service] = &serviceTags{servers: map[netip.AddrPort]*serverTags{}, sweepAt: minTagSweep}
 	}
 	return rt.tags[service]
 }
 
-// keepTags makes a table the tags of a server.
-func (rt *runtime) keepTags(rs *realServer, table *lua.LTable) *serverTags {
+// setTags makes a table the tags of a server.
+func (rt *runtime) setTags(rs *realServer, table *lua.LTable) *serverTags {
 	tags := &serverTags{table: table}
-	rt.tagsIn(rs.service).servers[rs.dest.Addr] = tags
+	servers := rt.tagsIn(rs.service).servers
+	undo.SaveEntry(rt.VM.Undo(), servers, rs.dest.Addr)
+	servers[rs.dest.Addr] = tags
 	rt.VM.Hold(tags, table)
 	return tags
 }
@@ -51,7 +55,7 @@ func (rt *runtime) tagsOf(L *lua.LState, rs *realServer) lua.LValue {
 	tags := rt.tagsIn(rs.service).servers[rs.dest.Addr]
 	if tags == nil {
 		rt.sweepTags(L, rs.service)
-		tags = rt.keepTags(rs, L.CreateTable(0, 1)) // NewTable would take kilobytes for each server
+		tags = rt.setTags(rs, L.CreateTable(0, 1)) // NewTable would take kilobytes for each server
 		tags.update(rs.listed)
 	}
 	if listed, known := rs.listedTags(L); known {

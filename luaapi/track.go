@@ -15,6 +15,7 @@ import (
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/undo"
 )
 
 const maxTracks = 64 // in one vrrp or announce
@@ -146,7 +147,7 @@ func nameTrackItems(f *args.Fields, items []trackItem) {
 
 // newTrack returns the declaration of a track, whose checks run against the director itself.
 func (ld *loader) newTrack(item trackItem, of vrrp.Spec) model.Track {
-	ld.inUse[item.check] = true
+	ld.useCheck(item.check)
 	self := &realServer{rt: ld.rt, name: item.name, dest: ipvs.Destination{Addr: checks.ThisHost(), Weight: 1}, adopted: true, frozen: true, member: true, tracked: true}
 	set := newCheckSet(self, []*checkObject{item.check})
 	for i, c := range set.objects {
@@ -173,6 +174,7 @@ func (ld *loader) trackedID(c *checkObject, place, name string) string {
 	}
 	// Functions have no text to compare, so the place where one is first tracked identifies it.
 	if ld.tracked[c] == "" {
+		undo.SaveEntry(ld.undo(), ld.tracked, c)
 		ld.tracked[c] = c.ID + " " + place
 	}
 	return ld.tracked[c]
@@ -183,6 +185,7 @@ func (ld *loader) validateTracked(c *checkObject) {
 	if _, validated := ld.tracked[c]; validated {
 		return
 	}
+	undo.SaveEntry(ld.undo(), ld.tracked, c)
 	ld.tracked[c] = ""
 	file, _ := c.Probe.(checks.File)
 	switch {

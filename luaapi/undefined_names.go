@@ -70,7 +70,7 @@ func (ld *loader) undefinedGlobal(L *lua.LState) int {
 func (ld *loader) lua51(L *lua.LState) *lua.LTable {
 	if ld.required.lua51 == nil {
 		ld.required.lua51 = stdlib.Lua51(L, ld.loadedModules(L))
-		ld.rt.VM.Hold(ld.required.lua51, ld.required.lua51)
+		L.G.Registry.RawSetString("luavs.lua51", ld.required.lua51) // as in loadedModules
 		ld.required.lua51.ForEach(func(name, v lua.LValue) {
 			if module, ok := v.(*lua.LTable); ok {
 				raiseOnUndefined(L, module, name.String())

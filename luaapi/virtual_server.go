@@ -11,6 +11,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -45,7 +46,8 @@ func (ld *loader) finishVirtualServer(L *lua.LState, u *unfinished) int {
 	if u.done {
 		L.RaiseError("virtual_server %q: already has its table", u.addr)
 	}
-	u.done = true
+	undo.Save(ld.undo(), &u.done)
+	u.done, u.used = true, true
 	L.Push(ld.declare(L, u.at, t, u.addr))
 	return 1
 }
@@ -133,9 +135,11 @@ func (ld *loader) readServers(f *args.Fields, d *declaredService, defaults serve
 		case rs.adopted:
 			f.Mistake(strconv.Itoa(i+1), "real_server %s is already in a virtual server (%s); write real_server %q { ... } again", rs.dest.Addr, rs.at.In(d.at.File), rs.dest.Addr)
 		default:
+			rs.used = true
+			undo.Save(ld.undo(), rs) // the file may have made it for an item
 			rs.adopted, rs.service = true, d.service.Spec.ServiceKey
 			d.servers = append(d.servers, rs)
-			d.service.Servers = append(d.service.Servers, ld.readServer(rs, defaults))
+			d.service.Servers = append(d.service.Servers, ld.readServer(f.State(), rs, defaults))
 		}
 	}
 }
@@ -149,6 +153,7 @@ func (ld *loader) validate(d *declaredService) {
 	if twin := ld.byKey[key]; twin != nil {
 		ld.note(d.at, nil, "virtual_server %v is already declared in %s", key, twin.at.In(d.at.File))
 	} else {
+		undo.SaveEntry(ld.undo(), ld.byKey, key)
 		ld.byKey[key] = d
 	}
 	ld.validateService(d)

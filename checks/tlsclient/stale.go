@@ -30,6 +30,21 @@ func (c *Cache) Declare(set TLSSettings) {
 	c.declared[set.Files] = s
 }
 
+// IsDeclared reports whether [Cache.Declare] has added the files.
+func (c *Cache) IsDeclared(files Files) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, known := c.declared[files]
+	return known
+}
+
+// Retract undoes [Cache.Declare].
+func (c *Cache) Retract(files Files) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.declared, files)
+}
+
 // Stale reads the files that were declared or used, and describes those that clients cannot use now, each
 // in one line. It may repeat a line.
 func (c *Cache) Stale() (problems []string) {

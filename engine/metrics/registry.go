@@ -54,6 +54,10 @@ type Metric struct {
 	registry           *Registry
 	policy, name, help string
 	kind               Kind
+
+	// For Retract:
+	isNew      bool // the policy did not have the name
+	formerHelp string
 }
 
 // Declare declares a metric of a policy. It returns an error if the name is invalid or used with
@@ -67,11 +71,42 @@ func (r *Registry) Declare(policy, name, help string, kind Kind) (*Metric, error
 	case len(help) > MaxHelp:
 		return nil, fmt.Errorf("the help of %s is longer than %d bytes", name, MaxHelp)
 	}
-	m := &Metric{r, policy, name, help, kind}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	m := &Metric{registry: r, policy: policy, name: name, help: help, kind: kind, isNew: !r.names[policy][name]}
+	if f := r.families[name]; f != nil {
+		m.formerHelp = f.Help
+	}
 	_, err := m.family()
 	return m, err
+}
+
+// Retract undoes the declaration of a metric whose value was never changed.
+func (m *Metric) Retract() {
+	r := m.registry
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if m.isNew {
+		delete(r.names[m.policy], m.name)
+	}
+	f := r.families[m.name]
+	switch {
+	case f == nil:
+	case len(f.values) == 0 && !r.isDeclared(m.name):
+		delete(r.families, m.name)
+	case m.help != "" && f.Help == m.help:
+		f.Help = m.formerHelp
+	}
+}
+
+// isDeclared reports whether any policy has a metric. The caller must hold the lock.
+func (r *Registry) isDeclared(name string) bool {
+	for _, names := range r.names {
+		if names[name] {
+			return true
+		}
+	}
+	return false
 }
 
 // family returns the family of the metric, and creates it if necessary. The caller must hold the

@@ -235,7 +235,7 @@ function _G.virtual_server_group(name)
   local used = loader.expect(loader.caller(), ("virtual_server_group %q has no addresses"):format(name))
   return function(lines)
     used()
-    groups[name] = lines
+    loader.set(groups, name, lines)
   end
 end
 

@@ -53,17 +53,17 @@ local function watch(history, ev, pause, generation)
   end
 end
 
-local made = 0 -- numbers the remedies of a policy
+local made = { count = 0 } -- numbers the remedies of a policy
 
 return function(given)
-  made = made + 1
+  loader.set(made, "count", made.count + 1)
   local at = loader.caller()
   local o = options("remedy", given, {
     always, max = 3, within = "1h", backoff = "1m", at_once = 1, settle = "1m", only_if = always, once = false,
     during = false, except = false,
   })
   local is_allowed = loader.gate(at, { during = o.during or nil, except = o.except or nil })
-  local number = made
+  local number = made.count
   local prefix = (o.once and "remedy once/" or "remedy/") .. number .. "/" -- of this remedy's names in the store
   local histories, running = {}, 0
 

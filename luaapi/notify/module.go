@@ -13,7 +13,9 @@ import (
 	"luavs/engine/journal"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
 )
 
 // Module returns the module notify. declare gets each notifier, with the table that has its mistakes.
@@ -30,9 +32,11 @@ func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *a
 				gather: f.Duration("gather", 10*time.Second, time.Second), pause: f.Duration("pause", time.Minute, 0),
 			}
 			id := fmt.Sprintf("%s %08x", n.What, crc32.ChecksumIEEE(fmt.Append(nil, read(f, n), n.only)))
+			undo.SaveEntry(vm.Of(L).Undo(), seen, id)
 			seen[id]++
 			n.id = fmt.Sprint(id, " ", seen[id])
 			plainName := n.String()
+			undo.SaveEntry(vm.Of(L).Undo(), named, plainName)
 			named[plainName]++
 			n.ordinal = named[plainName]
 			declare(L, n, f)

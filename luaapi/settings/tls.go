@@ -7,8 +7,10 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/credential"
+	"luavs/checks/tlsclient"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/vm"
 )
 
 // tlsVersions are the words for versions of TLS.
@@ -32,8 +34,10 @@ func ReadTrust(f *args.Fields) checks.TLSSettings {
 	set.RootCAs = loadPEM(f, "roots", set.RootCAs, &set.Files.RootCAs)
 	set.Certificate = loadPEM(f, "certificate", set.Certificate, &set.Files.Certificate)
 	set.Key = loadPEM(f, "key", set.Key, &set.Files.Key)
-	if h := host.Of(f.State()); h != nil {
+	files := set.Files
+	if h := host.Of(f.State()); h != nil && files != (tlsclient.Files{}) && !h.TLS.IsDeclared(files) {
 		h.TLS.Declare(set)
+		vm.Of(f.State()).Undo().Add(func() { h.TLS.Retract(files) })
 	}
 	return set
 }

@@ -7,6 +7,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
 )
 
 // metricsModule is the module metrics.
@@ -36,6 +37,9 @@ func (m *metricsModule) declare(L *lua.LState, what string, kind metrics.Kind, c
 	metric, err := m.host.Metrics.Declare(m.host.Name, object.ArgText(L, 1, what), object.TextOr(L, 2, what, ""), kind)
 	if err != nil {
 		L.RaiseError("%s: %v", what, err)
+	}
+	if m.host.Loading.Load() {
+		vm.Of(L).Undo().AddExternal(metric.Retract)
 	}
 	L.Push(c.Object(L, metric))
 	return 1

@@ -25,5 +25,5 @@
 //
 // # Imports
 //
-// Package vm imports no other package of LuaVS; it knows nothing of policies.
+// Package vm knows nothing of policies. It only carries their undo log, because its lock guards that.
 package vm

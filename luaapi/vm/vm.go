@@ -8,6 +8,8 @@ import (
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/undo"
 )
 
 // Errors of tasks, for errors.Is. Errors of the script itself are [*Error].
@@ -72,6 +74,7 @@ type VM struct {
 	declared   map[string]bool // global variables that the policy has set
 	memory     memory
 	heldValues map[any]lua.LValue // values that Go code refers to, by owner
+	undo       undo.Log
 
 	mu       sync.Mutex // guards the fields below; may be taken while holding lock
 	limits   Limits
@@ -126,10 +129,19 @@ func (v *VM) State() *lua.LState { return v.main }
 // Hold registers a value that Go code refers to, so that it counts as memory of the VM,
 // until Release is called for the owner. The caller must hold the VM lock, unless nothing
 // has run yet.
-func (v *VM) Hold(owner any, value lua.LValue) { v.heldValues[owner] = value }
+func (v *VM) Hold(owner any, value lua.LValue) {
+	undo.SaveEntry(&v.undo, v.heldValues, owner)
+	v.heldValues[owner] = value
+}
 
 // Release removes the value that Hold registered for the owner.
-func (v *VM) Release(owner any) { delete(v.heldValues, owner) }
+func (v *VM) Release(owner any) {
+	undo.SaveEntry(&v.undo, v.heldValues, owner)
+	delete(v.heldValues, owner)
+}
+
+// Undo returns the log that takes back the declarations of a load. The caller must hold the VM lock.
+func (v *VM) Undo() *undo.Log { return &v.undo }
 
 // Name returns the policy's name.
 func (v *VM) Name() string { return v.opts.Name }

@@ -128,6 +128,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 // end marks a job as ended and frees its slot. The caller holds the VM lock.
 func (s *Scheduler) end(j *Job) {
 	if !j.canceled.Swap(true) {
+		s.env.VM.Undo().Add(func() { j.canceled.Store(false) })
 		s.env.Limits.Timers.Free(1)
 		s.env.VM.Release(j)
 		if j.freeNames != nil {

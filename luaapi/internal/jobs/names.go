@@ -5,12 +5,14 @@ import (
 	"slices"
 
 	"luavs/engine/model"
+	"luavs/luaapi/internal/undo"
 )
 
 // reserveNames makes the ID and the name of a job unique until free is called. The caller holds the VM lock.
 func (s *Scheduler) reserveNames(t *model.Tracking) (free func()) {
-	id, freeID := s.ids.take(t.ID)
-	name, freeName := s.names.take(t.Name)
+	log := s.env.VM.Undo()
+	id, freeID := s.ids.take(log, t.ID)
+	name, freeName := s.names.take(log, t.Name)
 	t.ID, t.Name = id, name
 	return func() {
 		freeID()
@@ -18,25 +20,38 @@ func (s *Scheduler) reserveNames(t *model.Tracking) (free func()) {
 	}
 }
 
-// numbering makes equal names unique: "a", "a#2". It records which numbers of each name are in use.
+// numbering makes equal names unique: "a", "a#2". It records which numbers of each name are in use, up to the highest.
 type numbering map[string][]bool
 
 // take returns the name with its lowest free number, and a function that frees the number.
-func (n numbering) take(name string) (unique string, free func()) {
+func (n numbering) take(log *undo.Log, name string) (unique string, free func()) {
 	i := slices.Index(n[name], false)
 	if i < 0 {
 		i = len(n[name])
-		n[name] = append(n[name], false)
 	}
-	n[name][i] = true
-	free = func() {
-		n[name][i] = false
-		if !slices.Contains(n[name], true) {
-			delete(n, name)
-		}
+	change := func(inUse bool) {
+		n.set(name, i, inUse)
+		log.Add(func() { n.set(name, i, !inUse) })
 	}
+	change(true)
+	free = func() { change(false) }
 	if i == 0 {
 		return name, free
 	}
 	return fmt.Sprintf("%s#%d", name, i+1), free
+}
+
+func (n numbering) set(name string, i int, inUse bool) {
+	numbers := n[name]
+	for len(numbers) <= i {
+		numbers = append(numbers, false)
+	}
+	numbers[i] = inUse
+	for len(numbers) > 0 && !numbers[len(numbers)-1] {
+		numbers = numbers[:len(numbers)-1]
+	}
+	n[name] = numbers
+	if len(numbers) == 0 {
+		delete(n, name)
+	}
 }

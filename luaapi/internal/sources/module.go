@@ -16,6 +16,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/object"
 )
 
@@ -78,6 +79,7 @@ func (m *Module) declare(L *lua.LState, what string, k kind) int {
 	s.discovery.AllowEmpty = f.Bool("allow_empty", false)
 	s.discovery.AtOnce = f.Bool("at_once", false)
 	m.env.NoteAll(s.at, f)
+	undo.Save(m.env.VM.Undo(), &m.declared)
 	m.declared = append(m.declared, s)
 	L.Push(m.class.Object(L, s))
 	return 1
@@ -104,7 +106,7 @@ func (m *Module) ReadField(f *args.Fields, service *engine.Service) {
 	const name = "servers_from"
 	v := f.Value(name)
 	if s, ok := m.class.Value(v); ok {
-		s.addTo(service, f, name)
+		m.add(s, service, f, name)
 		return
 	}
 	if _, ok := v.(*lua.LTable); !ok {
@@ -117,15 +119,16 @@ func (m *Module) ReadField(f *args.Fields, service *engine.Service) {
 	for i, item := range sub.List() {
 		place := strconv.Itoa(i + 1)
 		if s, ok := m.class.Value(item); ok {
-			s.addTo(service, sub, place)
+			m.add(s, service, sub, place)
 		} else if item != lua.LNil {
 			sub.Mistake(place, `want a source such as source.dns { name = "web.example.org" }, got %s`, args.Show(item))
 		}
 	}
 }
 
-// addTo adds the source to a virtual server.
-func (s *spec) addTo(service *engine.Service, f *args.Fields, field string) {
+// add adds a source to a virtual server.
+func (m *Module) add(s *spec, service *engine.Service, f *args.Fields, field string) {
+	undo.Save(m.env.VM.Undo(), &s.services)
 	s.services = append(s.services, service.Spec.ServiceKey)
 	decl := s.discovery
 	if decl.ByPlace { // functions have no text to compare

@@ -59,7 +59,7 @@ end
 ---@param commands fun(): keepalived.Command[]
 function scripts.at_stop(commands)
   if #last_commands == 0 then on("stop", run_last_commands) end
-  last_commands[#last_commands + 1] = commands
+  loader.set(last_commands, #last_commands + 1, commands)
 end
 
 ---Reads the scripts in a table, and reports its mistakes.
