@@ -21,6 +21,7 @@ local keepalived_stub = "luaapi/stubs/keepalived.d.lua"
 
 std = "lua51"
 read_globals = globals_in("$(ls luaapi/stubs/*.d.lua | grep -vx " .. keepalived_stub .. ")")
+read_globals.table = { fields = { "pack", "unpack" } } -- of Lua 5.2
 not_globals = { "debug", "dofile", "getfenv", "io", "loadfile", "loadstring", "module", "newproxy", "setfenv" }
 max_line_length = false
 unused_args = false -- a callback may name all of its arguments
