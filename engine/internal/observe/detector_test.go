@@ -90,3 +90,41 @@ func TestOnlyRefusalsPassTheFilter(t *testing.T) {
 		}
 	}
 }
+
+func serverAt(i int) netip.AddrPort { return netip.AddrPortFrom(netip.IPv6Loopback(), uint16(1+i)) }
+
+func TestWhichGrowthIsAJump(t *testing.T) {
+	type counts = [2]int
+	for name, c := range map[string]struct {
+		weights  counts
+		readings []counts // of active connections, after ten each
+		want     []Sign   // for the first server
+	}{
+		"one more":                  {counts{1, 1}, []counts{{11, 10}}, nil},
+		"two more":                  {counts{1, 1}, []counts{{12, 10}}, []Sign{Doubt}},
+		"reported once":             {counts{1, 1}, []counts{{14, 10}, {14, 10}}, []Sign{Doubt}},
+		"it keeps growing":          {counts{1, 1}, []counts{{13, 10}, {17, 10}}, []Sign{Doubt, Pileup}},
+		"it falls in between":       {counts{1, 1}, []counts{{13, 10}, {10, 10}, {17, 10}}, []Sign{Doubt, Doubt}},
+		"both grow":                 {counts{1, 1}, []counts{{30, 30}}, nil},
+		"both grow by their weight": {counts{3, 1}, []counts{{40, 20}}, nil},
+		"the peer shrinks":          {counts{1, 1}, []counts{{10, 0}}, nil},
+		"it has weight 0":           {counts{0, 1}, []counts{{30, 10}}, nil},
+		"the peer has weight 0":     {counts{1, 0}, []counts{{30, 10}}, nil},
+	} {
+		var d detector
+		var got []Sign
+		now := time.Unix(0, 0)
+		for _, active := range append([]counts{{10, 10}}, c.readings...) {
+			now = now.Add(readEvery)
+			loads := []ipvs.Load{{Addr: serverAt(0), Weight: c.weights[0], Active: active[0]}, {Addr: serverAt(1), Weight: c.weights[1], Active: active[1]}}
+			for _, s := range d.jumps(now, loads) {
+				if s.Server == serverAt(0) {
+					got = append(got, s.Sign)
+				}
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got signs %v, want %v", name, got, c.want)
+		}
+	}
+}
