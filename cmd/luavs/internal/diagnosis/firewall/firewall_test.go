@@ -49,7 +49,7 @@ var iptablesCases = map[string]Reach{
 
 func TestIptables(t *testing.T) {
 	for rules, want := range iptablesCases {
-		if got := worst(parseIptables("iptables", "ip", closedInput+rules)).Reach; got != want {
+		if got := worst(ParseIptables("iptables", "ip", closedInput+rules)).Reach; got != want {
 			t.Errorf("%s: got reach %d, want %d", rules, got, want)
 		}
 	}
@@ -125,7 +125,7 @@ func FuzzRules(f *testing.F) {
 	f.Add(`{"nftables":[{"chain":{"family":"ip","name":"a","hook":"input"}},{"rule":{"family":"ip","chain":"a","expr":[{"jump":{"target":"a"}}]}}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		rs, _ := parseNftables([]byte(text))
-		rs = append(rs, parseIptables("iptables", "ip", text)...)
+		rs = append(rs, ParseIptables("iptables", "ip", text)...)
 		rs.Marked(ipvs.MarkKey(1, ipvs.INET))
 		if o := worst(rs); o.Reach != passes && o.Text == "" {
 			t.Error("an obstacle has no evidence")

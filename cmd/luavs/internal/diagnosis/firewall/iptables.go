@@ -31,8 +31,8 @@ var iptablesPriorities = map[string]int{"raw": -300, "mangle": -150, "nat": -100
 
 var iptablesWord = regexp.MustCompile(`"(\\.|[^"\\])*"|\S+`)
 
-// parseIptables parses what the -save variant of a program prints.
-func parseIptables(program, family, text string) Ruleset {
+// ParseIptables parses what the -save variant of a program prints.
+func ParseIptables(program, family, text string) Ruleset {
 	var hooked Ruleset
 	current := table{program: program, family: family}
 	chains := map[string]*Chain{}

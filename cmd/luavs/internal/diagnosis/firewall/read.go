@@ -38,7 +38,7 @@ func readLegacy(run Runner, family string) (Ruleset, error) {
 	}
 	program := family + "tables-legacy"
 	text, err := run(program + "-save")
-	return parseIptables(program, family, string(text)), err
+	return ParseIptables(program, family, string(text)), err
 }
 
 // readNftables leaves the tables of iptables-nft to that program, since nft cannot list its extensions.
@@ -50,7 +50,7 @@ func readNftables(run Runner) (all Ruleset, err error) {
 	for _, family := range []string{"ip", "ip6"} {
 		program := family + "tables-nft"
 		text, _ := run(program + "-save") // if it fails, nft reads its tables
-		for _, c := range parseIptables(program, family, string(text)) {
+		for _, c := range ParseIptables(program, family, string(text)) {
 			all = append(all, c)
 			delete(unread, table{program: "nft", family: family, name: c.table.name})
 		}

@@ -1,0 +1,32 @@
+package diagnosis
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+func summaries(findings []Finding) (all []string) {
+	for _, f := range findings {
+		all = append(all, fmt.Sprintf("%s %s %v", f.Severity, f.Name, f.Services))
+	}
+	return all
+}
+
+func TestMergeAndSilence(t *testing.T) {
+	of := func(service string, severity Severity, name Name, evidence string) Finding {
+		return Finding{Name: name, Severity: severity, Evidence: evidence, Services: []string{service}}
+	}
+	merged := Merge([]Finding{
+		Gap("it", "no access"), of("web", Hint, PathMTU, "1"), of("db", Hint, PathMTU, "2"), of("api", Hint, PathMTU, "1"),
+		of("web", Hint, PathMTU, "1"), of("web", Problem, PathMTU, "1"), of("web", Hint, AcceptLocal, "1"),
+	})
+	want := []string{"problem mtu [web]", "hint accept-local [web]", "hint mtu [api web]", "hint mtu [db]", "unexamined not-examined []"}
+	if got := summaries(merged); !slices.Equal(got, want) {
+		t.Errorf("merged: got %q, want %q", got, want)
+	}
+	want = slices.Delete(want, 2, 4)
+	if got := summaries(Silence(merged, []Name{PathMTU})); !slices.Equal(got, want) {
+		t.Errorf("silenced: got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,138 @@
+package diagnosis
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"luavs/ipvs"
+)
+
+func TestWhichCountersShowWaitingClients(t *testing.T) {
+	sent := func(connections, packets, size uint64) counters {
+		return counters{connections: connections, in: volume{packets, packets * size}}
+	}
+	replied := func(size uint64) counters { return sent(1, 1, 60).plus(counters{out: volume{1, size}}) }
+	for name, c := range map[string]struct {
+		counters
+		family  ipvs.Family
+		forward ipvs.ForwardMethod
+		want    bool
+	}{
+		"half have retried":       {sent(2, 3, 60), ipvs.INET, ipvs.Direct, true},
+		"fewer have":              {sent(3, 4, 60), ipvs.INET, ipvs.Direct, false},
+		"five SYNs under NAT":     {sent(5, 5, 60), ipvs.INET, ipvs.NAT, true},
+		"four":                    {sent(4, 4, 60), ipvs.INET, ipvs.NAT, false},
+		"five under DR":           {sent(5, 5, 60), ipvs.INET, ipvs.Direct, false},
+		"Windows retries":         {sent(1, 3, 52), ipvs.INET, ipvs.Direct, true},
+		"a half-open check":       {sent(1, 2, 56), ipvs.INET, ipvs.Direct, false},
+		"a scanner":               {sent(9, 27, 44), ipvs.INET, ipvs.NAT, false},
+		"the largest SYN":         {sent(1, 12, 68), ipvs.INET, ipvs.Direct, true},
+		"payload":                 {sent(1, 3, 69), ipvs.INET, ipvs.Direct, false},
+		"too many for a SYN":      {sent(1, 13, 60), ipvs.INET, ipvs.Direct, false},
+		"IPv6":                    {sent(1, 3, 80), ipvs.INET6, ipvs.Direct, true},
+		"a reply":                 {replied(100), ipvs.INET, ipvs.NAT, false},
+		"ICMP errors of a tunnel": {replied(100), ipvs.INET, ipvs.Tunnel, true},
+	} {
+		if got := c.mayBeUnanswered(c.family, c.forward) && c.showFailures(c.family, c.forward); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+// A flow is the traffic of one server, which is read every five seconds.
+type flow struct {
+	Traffic
+	entry     ipvs.Entry
+	server    *ipvs.DestinationEntry
+	sample    Sample
+	now       time.Time
+	explained bool
+}
+
+func newFlow(forward ipvs.ForwardMethod) *flow {
+	s := newScene()
+	f := &flow{entry: s.table[s.service.ServiceKey], now: time.Unix(1000, 0)}
+	f.entry.Service, f.server = s.service.Service, &f.entry.Destinations[0]
+	f.server.Forward = forward
+	f.sample = Sample{attempts: map[netip.Addr][]attempt{}, own: []netip.Prefix{netip.MustParsePrefix("192.168.0.254/24")}}
+	return f
+}
+
+// connect adds a connection of three packets, which are SYNs if it stalls.
+func (f *flow) connect(from netip.Addr, stalls bool) {
+	f.now = f.now.Add(time.Second)
+	size := uint64(500)
+	if stalls {
+		size = usualSYN
+	}
+	f.server.Stats.Connections++
+	f.server.Stats.InPackets += 3
+	f.server.Stats.InBytes += 3 * size
+	host := f.server.Addr.Addr()
+	f.sample.attempts[host] = append(f.sample.attempts[host], attempt{client: from, virtual: f.entry.Addr, serverPort: 80, halfOpen: stalls, lastPacket: f.now})
+}
+
+func (f *flow) read() {
+	f.now = f.now.Add(5 * time.Second)
+	f.Count([]Reading{{Name: "web", Entry: &f.entry, At: f.now, Explained: func(netip.AddrPort) bool { return f.explained }}}, f.now)
+	if f.NeedsSample() {
+		f.Judge(&f.sample, Site{})
+	}
+}
+
+func TestFindingsFromTraffic(t *testing.T) {
+	type steps = []func(*flow)
+	neighbour := netip.MustParseAddr("192.168.0.9")
+	read := (*flow).read
+	stalls := func(f *flow) { f.connect(client, true) }
+	served := func(f *flow) { f.connect(client, false) }
+	near := func(f *flow) { f.connect(neighbour, true) }
+	wait := func(d time.Duration) func(*flow) { return func(f *flow) { f.now = f.now.Add(d) } }
+	restart := func(f *flow) {
+		faults := f.Faults()
+		f.Traffic = Traffic{}
+		clear(f.sample.attempts)
+		f.Restore(faults)
+	}
+	for name, c := range map[string]struct {
+		forward ipvs.ForwardMethod
+		steps   steps
+		want    Name
+	}{
+		"served":                      {ipvs.NAT, steps{served}, ""},
+		"NAT":                         {ipvs.NAT, steps{stalls}, NATReturnPath},
+		"DR":                          {ipvs.Direct, steps{stalls}, HandshakesIncomplete},
+		"a neighbour":                 {ipvs.NAT, steps{near}, ClientInServerSubnet},
+		"a neighbour under DR":        {ipvs.Direct, steps{near}, HandshakesIncomplete},
+		"three neighbours and others": {ipvs.NAT, steps{near, near, near, served}, ClientInServerSubnet},
+		"two neighbours and others":   {ipvs.NAT, steps{near, near, served}, ""},
+		"neighbours with source NAT":  {ipvs.NAT, steps{near, near, near, served, func(f *flow) { f.sample.maySNAT = true }}, ""},
+		"weight 0":                    {ipvs.NAT, steps{stalls, func(f *flow) { f.server.Weight = 0 }}, ""},
+		"UDP":                         {ipvs.NAT, steps{stalls, func(f *flow) { f.entry.Protocol = ipvs.UDP }}, ""},
+		"its check fails":             {ipvs.NAT, steps{stalls, func(f *flow) { f.explained = true }}, ""},
+		"its check failed just now":   {ipvs.NAT, steps{served, func(f *flow) { f.explained = true }, read, stalls, func(f *flow) { f.explained = false }}, ""},
+		"only half are in the table":  {ipvs.NAT, steps{stalls, func(f *flow) { clear(f.sample.attempts) }, stalls}, ""},
+
+		"a client gets through":     {ipvs.NAT, steps{stalls, read, served}, ""},
+		"but not an affected one":   {ipvs.NAT, steps{near, read, served}, ClientInServerSubnet},
+		"another forwarding method": {ipvs.NAT, steps{stalls, read, func(f *flow) { f.server.Forward = ipvs.Direct }}, ""},
+		"it leaves the rotation":    {ipvs.NAT, steps{stalls, read, func(f *flow) { f.server.Weight = 0 }}, ""},
+		"90 seconds later":          {ipvs.NAT, steps{stalls, read, wait(80 * time.Second)}, NATReturnPath},
+		"91 seconds later":          {ipvs.NAT, steps{stalls, read, wait(81 * time.Second)}, ""},
+		"after a restart":           {ipvs.NAT, steps{stalls, read, restart}, NATReturnPath},
+	} {
+		f := newFlow(c.forward)
+		for _, step := range append(c.steps, read) {
+			step(f)
+		}
+		var want []string
+		if c.want != "" {
+			want = []string{"problem " + string(c.want) + " [web]"}
+		}
+		if got := summaries(FromTraffic(f.Findings())); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
