@@ -1,0 +1,29 @@
+package checkspec
+
+import (
+	"testing"
+
+	"luavs/checks"
+)
+
+func TestWhatAFunctionMayReturn(t *testing.T) {
+	for values, want := range map[string]checks.Result{
+		`true`:                   {Outcome: checks.Pass},
+		`true, "ok", "timeout"`:  {Outcome: checks.Pass, Reason: "ok"},
+		`true, nil, 0`:           {Outcome: checks.Pass, Advice: checks.Advice{Kind: checks.SetWeight}},
+		`true, nil, "-5"`:        {Outcome: checks.Pass, Advice: checks.Advice{Kind: checks.AddWeight, Value: -5}},
+		`"degraded", "busy"`:     {Outcome: checks.Degraded, Cause: checks.Verdict, Reason: "busy"},
+		`nil, "late", "timeout"`: {Outcome: checks.Fail, Cause: checks.Timeout, Reason: "late"},
+	} {
+		_, returned := valuesOf(t, values)
+		if got, err := ParseResult(returned); got != want || err != nil {
+			t.Errorf("%s: got %+v, %v", values, got, err)
+		}
+	}
+	for _, values := range []string{``, `nil`, `1`, `"up"`, `true, nil, -5`, `false, "late", "slow"`} {
+		_, returned := valuesOf(t, values)
+		if got, err := ParseResult(returned); err == nil {
+			t.Errorf("%s: got %+v, want an error", values, got)
+		}
+	}
+}

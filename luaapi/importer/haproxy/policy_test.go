@@ -1,0 +1,180 @@
+package haproxy
+
+import (
+	"errors"
+	"net/netip"
+	"regexp"
+	"strings"
+	"testing"
+
+	"luavs/luaapi/importer/draft"
+)
+
+func resolve(name string) ([]netip.Addr, error) {
+	if name != "web1" {
+		return nil, errors.New("no such host")
+	}
+	return []netip.Addr{netip.MustParseAddr("fd00::7"), netip.MustParseAddr("192.168.0.7")}, nil
+}
+
+// A row is a file in which | ends a line, and a part of its policy.
+type row struct{ file, want string }
+
+// layout matches comments and white space.
+var layout = regexp.MustCompile(`(\s|-- .*)+`)
+
+// importAll imports each row. Either all need a decision, or none does.
+func importAll(t *testing.T, needDecision bool, rows []row) {
+	t.Helper()
+	machine := &draft.Machine{
+		Addresses: []netip.Addr{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("fd00::1")},
+		Env:       map[string]string{"PORT": "81"},
+	}
+	for _, r := range rows {
+		p := &draft.Policy{}
+		err := ImportFrom(machine)(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(r.file, "|", "\n")}}, resolve)
+		code := strings.ReplaceAll(layout.ReplaceAllString(p.Text(), " "), ", }", " }")
+		if err != nil || p.Complete() == needDecision || !strings.Contains(code, r.want) {
+			t.Errorf("%s: want %s, got %v\n%s", r.file, r.want, err, code)
+		}
+	}
+}
+
+const (
+	web     = "|listen web|bind 10.0.0.1:80|"
+	serverA = "|server a 192.168.0.1 "
+	serverB = "|server b 192.168.0.2 "
+	timing  = `rules = "haproxy", every = "2s"`
+)
+
+func TestInheritance(t *testing.T) {
+	importAll(t, false, []row{
+		{web + serverA, `name = "web", scheduler = "wrr", policy = policy.haproxy {}, real_server "192.168.0.1:80" { name = "a" }`},
+		{"defaults|default-server weight 5" + web + serverA, `{ name = "a", weight = 5 }`},
+		{"defaults|default-server check inter 5s|default-server rise 4" + web + "default-server fall 6" + serverA, `every = "5s", rise = 4, fall = 6 }`},
+		{"defaults|default-server weight 5" + web + "default-server weight 6" + serverA + serverB + "weight 7", `weight = 6 }, real_server "192.168.0.2:80" { name = "b", weight = 7 }`},
+		{web + serverA + "|default-server weight 6" + serverB, `{ name = "a" }, real_server "192.168.0.2:80" { name = "b", weight = 6 }`},
+		{web + serverA + "weight 6" + serverB, `{ name = "b" }`},
+		{web + "default-server check" + serverA + serverB + "no-check", `{ name = "b", check = {} }`},
+		{web + "default-server disabled" + serverA + "enabled" + serverB, `{ name = "a" }, real_server "192.168.0.2:80" { name = "b", weight = 0 }`},
+		{"defaults|default-server inter 5s" + web + "default-server rise 4", `every = "5s", rise = 4 }`},
+
+		{"defaults|balance leastconn" + web + serverA, `scheduler = "wlc"`},
+		{"defaults|balance leastconn" + web + "balance source|balance random" + serverA, `scheduler = "twos"`},
+		{"defaults|balance leastconn|defaults" + web + serverA, `scheduler = "wrr"`},
+		{"defaults x|balance leastconn|defaults y|listen web from x|bind 10.0.0.1:80" + serverA, `scheduler = "wlc"`},
+		{"defaults x|default-server weight 5 check|defaults y from x|default-server weight 6" + web + serverA, timing + ` }, policy = policy.haproxy {}, real_server "192.168.0.1:80" { name = "a", weight = 6 }`},
+		{"defaults|option httpchk" + web + "option redis-check" + serverA + "check", "check.redis {"},
+		{"defaults|option httpchk|http-check expect status 200" + web + "http-check expect status 204" + serverA + "check", "status = 204,"},
+		{"defaults|option allbackups" + web + serverA + serverB + "backup", `{ backups = { "192.168.0.2:80" }, all_backups = true }`},
+		{"defaults|option allbackups" + web + "no option allbackups" + serverA + serverB + "backup", `{ backups = { "192.168.0.2:80" } }`},
+		{"defaults|option allbackups" + web + serverA, "policy.haproxy {}"},
+	})
+}
+
+func TestUnitsAndTiming(t *testing.T) {
+	checked := func(options string) string { return web + serverA + "check " + options }
+	importAll(t, false, []row{
+		{checked(""), "check.tcp { " + timing + " }"},
+		{checked("inter 500"), `every = "500ms"`},
+		{checked("inter 250000us"), `every = "250ms"`},
+		{checked("inter 2m"), `every = "2m"`},
+		{checked("inter 1d"), `every = "24h0m"`},
+		{checked("fastinter 1999 downinter 9s"), `fastinter = "1.999s", downinter = "9s"`},
+		{checked("fastinter 2s"), timing + " }"},
+		{checked("init-state fully-down"), `initial = "fully-down"`},
+		{checked("|timeout check 3000"), `timeout = "3s"`},
+		{checked("|stick-table type ip size 1k expire 1h|stick on src"), "persistence = 3600,"},
+		{checked("|stick-table type ip size 1k expire 100|stick on src"), "persistence = 1,"},
+		{checked("slowstart 30s weight 9"), `weight = 900, slow_start = "30s"`},
+		{checked("slowstart 30s weight 10"), `weight = 10, slow_start = "30s"`},
+		{checked("slowstart 30s|balance source"), `{ name = "a" }`},
+		{checked("slowstart 30s|balance source|hash-type consistent"), `slow_start = "30s"`},
+	})
+}
+
+func TestChecks(t *testing.T) {
+	const http = "option httpchk|http-check "
+	with := func(directives, options string) string { return web + directives + serverA + "check " + options }
+	importAll(t, false, []row{
+		{with("option httpchk", ""), `check.http { method = "OPTIONS", path = "/", version = "1.0", rules`},
+		{with("option httpchk /up", ""), `method = "OPTIONS", path = "/up"`},
+		{with(`option httpchk GET /up HTTP/1.1\r\nHost:\ shop\r\nX-A:\ b`, ""), `method = "GET", path = "/up", version = "1.1", host = "shop", headers = { ["X-A"] = "b" }`},
+		{with(http+"send meth POST uri /up hdr host shop body hi", ""), `method = "POST", path = "/up", version = "1.0", host = "shop", request_body = "hi"`},
+		{with(http+"expect status 200,300-302", ""), `status = { 200, "300-302" }`},
+		{with(http+"expect ! rstatus ^5", ""), `status = "200-499"`},
+		{with(http+"expect rstatus ^2|http-check expect ! status 204", ""), `status = { "200-203", "205-299" }`},
+		{with(http+"expect string 'all ok'", ""), `body = "all ok", status = "200-599"`},
+		{with(http+"expect ! hdr name x-down", ""), `response_headers = { ["x-down"] = false }`},
+		{with(http+"disable-on-404", ""), "degraded_status = 404, degraded_weight = 0, rules"},
+		{with("option tcp-check|tcp-check expect string hi|tcp-check send-binary 0a|tcp-check expect rstring ^ok", ""), `steps = { { expect = "hi" }, { send_hex = "0a", expect_match = "^ok" } }`},
+		{with("option tcp-check|tcp-check connect|tcp-check connect port 82", "port 81"), "check.tcp { port = 81, " + timing + " }, check.tcp { port = 82, "},
+		{with("tcp-check expect string hi", ""), "check.tcp { rules"},
+		{with("option smtpchk", ""), "check.smtp { esmtp = false,"},
+		{with("option smtpchk EHLO lb", ""), `esmtp = true, helo = "lb"`},
+		{with("option pgsql-check user ops", ""), `check.postgresql { user = "ops"`},
+		{with("option external-check|external-check command /bin/up", ""), `check.exec { "/bin/up", convention = "haproxy"`},
+
+		{with("", "check-ssl"), "check.tls { verify = false,"},
+		{with("", "check-ssl ca-file /ca"), `verify_name = false, roots = "/ca", verify = true`},
+		{with("", "check-ssl ca-file /ca verify none"), "check.tls { verify = false,"},
+		{with("", "check-ssl ca-file /ca verifyhost a check-sni b"), `{ server_name = "b", roots = "/ca"`},
+		{with("option httpchk", "check-ssl check-alpn h2"), `check.https { method = "OPTIONS", path = "/", version = "2"`},
+		{with("", "check-send-proxy"), `proxy_protocol = "v1"`},
+		{web + serverA + "agent-check agent-port 97 agent-inter 5s addr 192.168.0.9", `check = check.agent { addr = "192.168.0.9", port = 97, every = "5s" }`},
+		{web + serverA + "track other/b|backend other|server b 192.168.0.2:81 check", `scheduler = "wrr", check = check.tcp { addr = "192.168.0.2", port = 81,`},
+		{web + serverA + "track other/b|backend other|server b 192.168.0.1:81 check port 82", `scheduler = "wrr", check = check.tcp { port = 82,`},
+	})
+}
+
+func TestAddressesAndRules(t *testing.T) {
+	const backends = "|backend x" + serverA + "|backend y" + serverB
+	front := func(rules string) string { return "frontend f|bind 10.0.0.1:80|default_backend x|" + rules + backends }
+	const toX, toY = `virtual_server "10.0.0.1:80" { name = "x"`, `virtual_server "10.0.0.1:80" { name = "y"`
+	importAll(t, false, []row{
+		{"listen web|bind *:80" + serverA, `virtual_server "10.0.0.1:80" { name = "web",`},
+		{"listen web|bind :::80 v6only|server a [fd00::2]", `virtual_server "[fd00::1]:80" { name = "web",`},
+		{"listen web|bind 10.0.0.1:80-81|server a 192.168.0.1:+1000", `real_server "192.168.0.1:1081"`},
+		{"listen any|bind :80" + serverB + web + serverA, `virtual_server "10.0.0.1:80" { name = "web"`},
+		{web + "server a web1:${PORT}", `real_server "192.168.0.7:81"`},
+		{web + "server a web1:${UNSET-82}", `real_server "192.168.0.7:82"`},
+		{"global|presetenv PORT 82" + web + "server a web1:$PORT", `real_server "192.168.0.7:81"`},
+		{"global|setenv PORT 82" + web + "server a web1:$PORT", `real_server "192.168.0.7:82"`},
+		{"resolvers r|nameserver n 10.0.0.53" + web + "server a web1:81 resolvers r", `source.dns { name = "web1", port = 81, resolver = "10.0.0.53:53" }`},
+		{web + "server-template a 3 _http._tcp.shop", `source.dns { name = "_http._tcp.shop", type = "SRV" }`},
+
+		{front("use_backend y if { dst_port 79:80 }"), toY},
+		{front("use_backend y if { dst_port gt 80 }"), toX},
+		{front("use_backend y if { dst_port lt 80 }"), toX},
+		{front("use_backend y unless { dst 10.0.0.0/24 }"), toX},
+		{front("acl p dst_port 81|acl p dst_port 80|use_backend y if p !FALSE"), toY},
+		{front("use_backend y if { dst_port 81 } { path / }"), toX},
+		{front("use_backend y if { dst_port 80 } or { path / }"), toY},
+		{front("use_backend y if { nbsrv(x) eq 0 }"), `backups = { "192.168.0.2:80" }, all_backups = true`},
+		{front("mode http|redirect location https://sorry/ if { nbsrv(x) lt 1 }"), `sorry_redirect = "https://sorry/"`},
+		{front("tcp-request connection reject unless { nbsrv(x) eq 1 }"), "only_one = true"},
+		{front(""), `monitor "y"`},
+		{web + "use-server a if { nbsrv(y) gt 1 }" + serverA + "|backend y" + serverB, `monitor = monitors["y"], at_least = 2`},
+	})
+}
+
+func TestWhatNeedsADecision(t *testing.T) {
+	importAll(t, true, []row{
+		{web + "bind 10.0.0.1:443 ssl" + serverA, "bind ssl"},
+		{web + "bind 10.0.0.1:82-81" + serverA, "a range such as"},
+		{web + "server a web2", "--resolve web2=IP"},
+		{web + "server a web1:$UNSET", "--env UNSET=VALUE"},
+		{web + "server a web1:-80", "0 is not a port"},
+		{web + serverA + "weight heavy", "want a number"},
+		{web + serverA + "check inter 2sec", "want a time"},
+		{web + serverA + "track web/a", "track: want an enabled server"},
+		{web + serverA + "source 10.0.0.2", "source: IPVS forwards"},
+		{"defaults|default-server ssl" + web + serverA + "check", "check.tls {"},
+		{web + serverA + "check ssl port 81", "check.tcp { port = 81,"},
+		{web + serverA + "check send-proxy-v2", `proxy_protocol = "v2"`},
+		{web + "option httpchk|http-check expect ! string down" + serverA + "check", "check.lua"},
+		{web + "option transparent" + serverA, "may change who gets traffic"},
+		{web + "mode http|http-request deny if { path /admin }" + serverA, "IPVS reads no requests"},
+		{"frontend f|bind 10.0.0.1:80|default_backend x", "no backend x"},
+	})
+}

@@ -1,0 +1,72 @@
+package keepalived
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
+	at := func(where, lines string) string {
+		return "virtual_server " + where + " {;" + lines + "; real_server 192.168.0.1 80 { }; };"
+	}
+	web := func(lines string) string { return at("10.0.0.1 80", "protocol TCP;"+lines) }
+	second := func(lines string) string { return ";real_server 192.168.0.2 80 {;" + lines + ";}" }
+	server := func(lines string) string { return web(second(lines)) }
+	group := func(line string) string { return "virtual_server_group g {;" + line + ";};" + at("group g", "") }
+	url := func(lines string) string { return server("HTTP_GET {; url {;" + lines + ";};}") }
+	file := func(lines string) string {
+		return "track_file f {; file /run/f; weight 2; };" + server("FILE_CHECK {; track_file f;"+lines+";}")
+	}
+	for _, tt := range []struct{ name, conf, want, without string }{
+		{"UDP by default", at("10.0.0.1 53", "ops"), `protocol "UDP", ops`, ""},
+		{"ops needs UDP", web("ops"), `protocol "TCP"`, "ops"},
+		{"a mark has no protocol", at("fwmark 7", ""), `virtual_server "fwmark 7"`, "protocol"},
+		{"port 0 is persistent", at("10.0.0.1 0", ""), "persistence_timeout (360)", ""},
+		{"with its own timeout", at("10.0.0.1", "persistence_timeout 9"), "persistence_timeout (9)", "360"},
+		{"the default timeout", web("persistence_timeout"), "persistence_timeout (360)", ""},
+		{"no persistence", web("persistence_timeout 0"), "", "persistence"},
+		{"the last alias counts", web("lb_algo rr; lvs_sched sed"), `lvs_sched "sed"`, `"rr"`},
+		{"a wrong value does not", web("lb_algo rr; lb_algo best"), `lb_algo "rr"`, "best"},
+		{"the first script counts", web("quorum_up /bin/a; quorum_up /bin/b"), "/bin/a", "/bin/b"},
+		{"a flag follows its scheduler", web("sh-port; lb_algo sh; sh-fallback; mh-port"), "sh_fallback", "_port"},
+		{"numbered flags", web("lb_algo mh; flag-2; flag-1"), "mh_port, mh_fallback", ""},
+		{"fractions of seconds", web("delay_loop 0.5; connect_timeout 0"), "delay_loop (0.5)", "connect_timeout"},
+
+		{"a quorum within reach", web("quorum 4" + second("weight 3")), "quorum (4)", ""},
+		{"a quorum out of reach", web("quorum 5" + second("weight 3")), "quorum (4)", ""},
+		{"servers inherit a weight", web("weight 5; quorum 9" + second("weight 3")), "quorum (8)", ""},
+		{"hysteresis below the quorum", web("quorum 2; hysteresis 2" + second("weight 2")), "hysteresis (1)", ""},
+		{"hysteresis out of reach", web("quorum 2; hysteresis 1" + second("")), "hysteresis (0)", ""},
+
+		{"weight 0", server("weight 0; uthreshold 0"), "weight (0)", "uthreshold"},
+		{"a flag that is off", server("inhibit_on_failure off"), "inhibit_on_failure = false", ""},
+		{"a server twice", web("real_server 192.168.0.1 80 {; weight 2; }"), "weight (2)", "{}"},
+		{"another family", web("real_server fd00::1 80 { }"), "192.168.0.1", "fd00"},
+		{"through a tunnel", web("lb_kind TUN; real_server fd00::1 80 { }"), "fd00::1", ""},
+		{"the server's method wins", web("lb_kind TUN; real_server fd00::1 80 {; lvs_method DR; }"), "192.168.0.1", "fd00"},
+		{"no servers", "virtual_server 10.0.0.2 80 {; };" + web(""), "10.0.0.1", "10.0.0.2"},
+
+		{"a short range", group("10.0.0.1-2 80"), `{ "10.0.0.1 80", "10.0.0.2 80" }`, ""},
+		{"a network", group("10.0.0.2/31 80"), `{ "10.0.0.2 80", "10.0.0.3 80" }`, ""},
+		{"a group of marks", group("fwmark 7"), `"fwmark 7"`, "protocol"},
+
+		{"a checker may have no retry", server("retry 0; TCP_CHECK {; retry 0; }"), `80" { TCP_CHECK { retry (0) }`, ""},
+		{"nb_get_retry", server("HTTP_GET {; nb_get_retry 2; url {; path /; };}"), "{ retry (2)", ""},
+		{"a checker without a url", server("HTTP_GET {; retry 2; }"), "192.168.0.2", "HTTP_GET"},
+		{"options of a regex", url("path /; regex ok; regex_options caseless dotall"), `regex "(?is)ok"`, ""},
+		{"a short digest", url("path /; digest abc"), `path "/"`, "digest"},
+		{"the weight of a file", file(""), `path = "/run/f", want = "number", weight = 2 }`, ""},
+		{"the checker's weight wins", file("weight -3 reverse"), "weight = -3, reverse = true", ""},
+
+		{"variables", "$W=3;$W=4;" + server("weight ${W}0"), "weight (40)", ""},
+		{"lines for other machines", server("@^other weight 3; @other weight 4"), "weight (3)", ""},
+		{"a sequence with a step", group("~SEQ(N, 1, 2, 4) 10.0.0.${N} 80"), `{ "10.0.0.1 80", "10.0.0.3 80" }`, ""},
+		{"a falling sequence", group("~SEQ(N, 2, 1) 10.0.0.${N} 80"), `{ "10.0.0.2 80", "10.0.0.1 80" }`, ""},
+	} {
+		p := importedVRRP(t, tt.conf)
+		code := codeOf(p)
+		if !p.Complete() || !strings.Contains(code, tt.want) || tt.without != "" && strings.Contains(code, tt.without) {
+			t.Errorf("%s: want %s without %q, got %s", tt.name, tt.want, tt.without, code)
+		}
+	}
+}
