@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"luavs/checks/check"
 	"luavs/checks/checktest"
@@ -158,11 +159,15 @@ func TestUnreachableAgent(t *testing.T) {
 			checktest.LeavesNothing(t, func() {
 				want := unknown
 				want.Cause, want.Reason = tt.cause, tt.reason
-				c := check.Within(checktest.LimitFor(want), Agent{})
-				checktest.Expect(t, c.Check(t.Context(), check.Target{Addr: tt.addr, Memory: memory}), want)
+				expect := func(target check.Target, want check.Result) {
+					t.Helper()
+					run := func(limit time.Duration) check.Result { return check.Within(limit, Agent{}).Check(t.Context(), target) }
+					checktest.Expect(t, checktest.WithTimeoutFor(want, run), want)
+				}
+				expect(check.Target{Addr: tt.addr, Memory: memory}, want)
 				before := checktest.Passing(tt.before)
 				before.NoReply = tt.cause == check.Timeout
-				checktest.Expect(t, c.Check(t.Context(), check.Target{Addr: tt.addr}), before)
+				expect(check.Target{Addr: tt.addr}, before)
 			})
 		})
 	}

@@ -3,13 +3,13 @@ package checks
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"io"
 	"net"
 	"net/netip"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
@@ -76,7 +76,7 @@ func TestDNSResponsesOverUDP(t *testing.T) {
 				s.WriteToUDPAddrPort(data, from)
 			})
 			checktest.LeavesNothing(t, func() {
-				checktest.ExpectBut(t, checktest.Ask(t, DNS{Name: "www.example"}, addr, checktest.LimitFor(tt.want)), tt.want)
+				checktest.ExpectBut(t, checktest.AskFor(t, DNS{Name: "www.example"}, addr, tt.want), tt.want)
 			})
 		})
 	}
@@ -115,7 +115,8 @@ func TestDNSTruncatedWithoutTheQuestion(t *testing.T) {
 func TestDNSTimeout(t *testing.T) {
 	addr := servertest.UDP(t, func(*net.UDPConn, netip.AddrPort, []byte) {})
 	checktest.LeavesNothing(t, func() {
-		checktest.Expect(t, checktest.Ask(t, DNS{}, addr, checktest.Short), checktest.Fail(check.Timeout, "no answer within 400ms (query sent)"))
+		late := checktest.Fail(check.Timeout, "no answer within 400ms (query sent)")
+		checktest.Expect(t, checktest.AskFor(t, DNS{}, addr, late), late)
 	})
 }
 
@@ -134,7 +135,6 @@ func TestDNSResponsesOverTCP(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
 		{"a valid response in pieces", func(c *net.TCPConn) {
@@ -143,23 +143,23 @@ func TestDNSResponsesOverTCP(t *testing.T) {
 				checktest.AwaitAcknowledged(t, c)
 			}
 			checktest.Hold(c)
-		}, checktest.Long, checktest.Passing("NOERROR, 0 records")},
+		}, checktest.Passing("NOERROR, 0 records")},
 		{"another ID", func(c *net.TCPConn) {
 			io.WriteString(c, withLength(reply(t, readQuery(c), func(m *dnsmessage.Message) { m.ID++ })))
 			checktest.Hold(c)
-		}, checktest.Long, checktest.Fail(check.Protocol, "an answer to another question")},
-		{"silence", checktest.Hold, checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (connected, query sent)")},
-		{"a length without data", checktest.Greets("\x00\x64", checktest.Hold), checktest.Short,
+		}, checktest.Fail(check.Protocol, "an answer to another question")},
+		{"silence", checktest.Hold, checktest.Fail(check.Timeout, "no answer within 400ms (connected, query sent)")},
+		{"a length without data", checktest.Greets("\x00\x64", checktest.Hold),
 			checktest.Fail(check.Timeout, "no answer within 400ms (connected, query sent, 0 of 100 bytes received)")},
-		{"a length, then a close", checktest.Answers("\x00\x64abc", checktest.Closes), checktest.Long, checktest.Fail(check.Protocol, "answer: the server closed before its end")},
-		{"a close without data", checktest.Answers("", checktest.Closes), checktest.Long, checktest.Fail(check.Protocol, "answer: the server closed before its end")},
-		{"a reset", checktest.Answers("", checktest.Reset), checktest.Long, checktest.Fail(check.Refused, "connection reset by peer (connected, query sent)")},
-		{"an empty answer", checktest.Answers("\x00\x00", checktest.Hold), checktest.Long, checktest.Fail(check.Protocol, "an answer to another question")},
-		{"an endless response", checktest.Endless("x"), checktest.Long, checktest.Fail(check.Protocol, "an answer to another question")},
+		{"a length, then a close", checktest.Answers("\x00\x64abc", checktest.Closes), checktest.Fail(check.Protocol, "answer: the server closed before its end")},
+		{"a close without data", checktest.Answers("", checktest.Closes), checktest.Fail(check.Protocol, "answer: the server closed before its end")},
+		{"a reset", checktest.Answers("", checktest.Reset), checktest.Fail(check.Refused, "connection reset by peer (connected, query sent)")},
+		{"an empty answer", checktest.Answers("\x00\x00", checktest.Hold), checktest.Fail(check.Protocol, "an answer to another question")},
+		{"an endless response", checktest.Endless("x"), checktest.Fail(check.Protocol, "an answer to another question")},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := checktest.Serve(t, tt.server)
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, DNS{TCP: true}, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, DNS{TCP: true}, addr, tt.want), tt.want) })
 		})
 	}
 }
@@ -167,15 +167,18 @@ func TestDNSResponsesOverTCP(t *testing.T) {
 // TestDNSFloodOfForgedResponses checks that a flood does not extend the run beyond its
 // timeout.
 func TestDNSFloodOfForgedResponses(t *testing.T) {
+	var forge atomic.Pointer[func()] // a response to the latest query
+	forge.Store(new(runtime.Gosched))
 	addr := servertest.UDP(t, func(s *net.UDPConn, from netip.AddrPort, data []byte) {
 		forged := reply(t, data, func(m *dnsmessage.Message) { m.ID++ })
-		for {
-			if _, err := s.WriteToUDPAddrPort(forged, from); errors.Is(err, net.ErrClosed) {
-				return
-			}
-		}
+		forge.Store(new(func() { s.WriteToUDPAddrPort(forged, from) }))
 	})
-	checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, DNS{}, addr, checktest.Short), otherIgnored) })
+	go func() {
+		for t.Context().Err() == nil {
+			(*forge.Load())()
+		}
+	}()
+	checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, DNS{}, addr, otherIgnored), otherIgnored) })
 }
 
 // FuzzDNSResponse checks that only messages with the ID of the query are judged, and

@@ -132,7 +132,7 @@ func TestGRPCResponses(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := checktest.Serve(t, checktest.Answers(tt.answer, checktest.Hold))
 			c := newGRPC(t, GRPC{})
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, c, addr, checktest.LimitFor(tt.want)), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, c, addr, tt.want), tt.want) })
 		})
 	}
 }

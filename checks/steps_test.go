@@ -44,32 +44,31 @@ func TestSteps(t *testing.T) {
 		name   string
 		steps  []string
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"an SMTP session", smtp, mail, checktest.Long, checktest.Passing("step 5 of 5 done")},
-		{"two responses in one packet", []string{"one", "two"}, checktest.Dialog("one two"), checktest.Long, checktest.Passing("step 2 of 2 done")},
-		{"one response does not match twice", []string{"one", "one"}, checktest.Greets("one ", checktest.Closes), checktest.Long,
+		{"an SMTP session", smtp, mail, checktest.Passing("step 5 of 5 done")},
+		{"two responses in one packet", []string{"one", "two"}, checktest.Dialog("one two"), checktest.Passing("step 2 of 2 done")},
+		{"one response does not match twice", []string{"one", "one"}, checktest.Greets("one ", checktest.Closes),
 			checktest.Fail(check.Body, `step 2: answer: "one" not found in 1 bytes, then the server closed`)},
-		{"responses in the wrong order", []string{"two", "one"}, checktest.Greets("one two", checktest.Closes), checktest.Long,
+		{"responses in the wrong order", []string{"two", "one"}, checktest.Greets("one two", checktest.Closes),
 			checktest.Fail(check.Body, `step 2: answer: "one" not found in 0 bytes, then the server closed`)},
-		{"bytes", []string{"#00 ff"}, checktest.Greets("x\x00\xff", checktest.Hold), checktest.Long, checktest.Passing("answer as expected")},
-		{"wildcards", []string{"#0a..4."}, checktest.Greets("x\n\n\xee\x4f", checktest.Hold), checktest.Long, checktest.Passing("answer as expected")},
-		{"other bytes", []string{"#0a..4."}, checktest.Greets("\x0a\x00\x50", checktest.Closes), checktest.Long,
+		{"bytes", []string{"#00 ff"}, checktest.Greets("x\x00\xff", checktest.Hold), checktest.Passing("answer as expected")},
+		{"wildcards", []string{"#0a..4."}, checktest.Greets("x\n\n\xee\x4f", checktest.Hold), checktest.Passing("answer as expected")},
+		{"other bytes", []string{"#0a..4."}, checktest.Greets("\x0a\x00\x50", checktest.Closes),
 			checktest.Fail(check.Body, `answer: bytes 0a..4. not found in 3 bytes, then the server closed`)},
-		{"a pattern that does not match", []string{"220", "~^ ok"}, checktest.Greets("220 no", checktest.Closes), checktest.Long,
+		{"a pattern that does not match", []string{"220", "~^ ok"}, checktest.Greets("220 no", checktest.Closes),
 			checktest.Fail(check.Body, `step 2: answer: no match of "^ ok" in 3 bytes, then the server closed`)},
-		{"silence after the second step", []string{"220 ", ">x", "250"}, checktest.Dialog("220 ", "<x"), checktest.Short, checktest.Fail(check.Timeout,
+		{"silence after the second step", []string{"220 ", ">x", "250"}, checktest.Dialog("220 ", "<x"), checktest.Fail(check.Timeout,
 			"no answer within 400ms (connected, step 2 of 3 done, 0 bytes received, not what is expected)")},
-		{"a reset after the first step", []string{"220 ", ">EHLO", "250"}, checktest.Dialog("220 ", "<HELO"), checktest.Long, checktest.Fail(check.Refused,
+		{"a reset after the first step", []string{"220 ", ">EHLO", "250"}, checktest.Dialog("220 ", "<HELO"), checktest.Fail(check.Refused,
 			"connection reset by peer (connected, step 2 of 3 done, 0 bytes received, not what is expected)")},
-		{"an endless second response", []string{"220", "250"}, func(c *net.TCPConn) { io.WriteString(c, "220"); checktest.Endless("x")(c) }, checktest.Long,
+		{"an endless second response", []string{"220", "250"}, func(c *net.TCPConn) { io.WriteString(c, "220"); checktest.Endless("x")(c) },
 			checktest.Fail(check.Body, `step 2: answer: "250" not found in the first 65536 bytes`)},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr, c := checktest.Serve(t, tt.server), TCP{Steps: stepsOf(t, tt.steps...)}
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, c, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, c, addr, tt.want), tt.want) })
 		})
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"syscall"
 	"testing"
 	"testing/iotest"
-	"time"
 
 	"luavs/checks/check"
 	"luavs/checks/checktest"
@@ -31,36 +30,35 @@ func TestTCP(t *testing.T) {
 		name   string
 		check  TCP
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"a connection", TCP{}, checktest.Hold, checktest.Long, checktest.Passing("connected")},
-		{"a connection that the server closes", TCP{}, checktest.Closes, checktest.Long, checktest.Pass},
-		{"the expected response", ping, checktest.Answers("+PONG\r\n", checktest.Hold), checktest.Long, checktest.Passing("answer as expected")},
-		{"the expected response among other text", ping, checktest.Answers("hello +PONG\r\nbye", checktest.Hold), checktest.Long, checktest.Pass},
-		{"a banner matches", banner, checktest.Greets("220 mail ESMTP\r\n", checktest.Hold), checktest.Long, checktest.Pass},
-		{"a banner does not match", banner, checktest.Greets("554 go away\r\n", checktest.Closes), checktest.Long,
+		{"a connection", TCP{}, checktest.Hold, checktest.Passing("connected")},
+		{"a connection that the server closes", TCP{}, checktest.Closes, checktest.Pass},
+		{"the expected response", ping, checktest.Answers("+PONG\r\n", checktest.Hold), checktest.Passing("answer as expected")},
+		{"the expected response among other text", ping, checktest.Answers("hello +PONG\r\nbye", checktest.Hold), checktest.Pass},
+		{"a banner matches", banner, checktest.Greets("220 mail ESMTP\r\n", checktest.Hold), checktest.Pass},
+		{"a banner does not match", banner, checktest.Greets("554 go away\r\n", checktest.Closes),
 			checktest.Fail(check.Body, `answer: no match of "^220 .*ESMTP" in 13 bytes, then the server closed`)},
-		{"text and pattern match", both, checktest.Greets("ok v1\n", checktest.Hold), checktest.Long, checktest.Pass},
-		{"the text matches and the pattern does not", both, checktest.Greets("ok v\n", checktest.Closes), checktest.Long,
+		{"text and pattern match", both, checktest.Greets("ok v1\n", checktest.Hold), checktest.Pass},
+		{"the text matches and the pattern does not", both, checktest.Greets("ok v\n", checktest.Closes),
 			checktest.Fail(check.Body, `answer: no match of "v\\d" in 5 bytes, then the server closed`)},
-		{"the pattern matches and the text does not", both, checktest.Greets("v1\n", checktest.Closes), checktest.Long,
+		{"the pattern matches and the text does not", both, checktest.Greets("v1\n", checktest.Closes),
 			checktest.Fail(check.Body, `answer: "ok" not found in 3 bytes, then the server closed`)},
-		{"a wrong response, and the connection stays open", ping, checktest.Answers("-ERR\r\n", checktest.Hold), checktest.Short, checktest.Fail(check.Timeout,
+		{"a wrong response, and the connection stays open", ping, checktest.Answers("-ERR\r\n", checktest.Hold), checktest.Fail(check.Timeout,
 			"no answer within 400ms (connected, 6 bytes sent, 6 bytes received, not what is expected)")},
-		{"no response", ping, checktest.Hold, checktest.Short, checktest.Fail(check.Timeout,
+		{"no response", ping, checktest.Hold, checktest.Fail(check.Timeout,
 			"no answer within 400ms (connected, 6 bytes sent, 0 bytes received, not what is expected)")},
-		{"a close without a response", ping, checktest.Answers("", checktest.Closes), checktest.Long,
+		{"a close without a response", ping, checktest.Answers("", checktest.Closes),
 			checktest.Fail(check.Body, `answer: "+PONG\r\n" not found in 0 bytes, then the server closed`)},
-		{"a reset", ping, checktest.Answers("", checktest.Reset), checktest.Long, checktest.Fail(check.Refused,
+		{"a reset", ping, checktest.Answers("", checktest.Reset), checktest.Fail(check.Refused,
 			"connection reset by peer (connected, 6 bytes sent, 0 bytes received, not what is expected)")},
-		{"an endless response", ping, checktest.Endless("x"), checktest.Long,
+		{"an endless response", ping, checktest.Endless("x"),
 			checktest.Fail(check.Body, `answer: "+PONG\r\n" not found in the first 65536 bytes`)},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := checktest.Serve(t, tt.server)
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, tt.check, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, tt.check, addr, tt.want), tt.want) })
 		})
 	}
 }
@@ -93,7 +91,7 @@ func TestTCPNotConnected(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, TCP{}, tt.addr, checktest.LimitFor(tt.want)), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, TCP{}, tt.addr, tt.want), tt.want) })
 		})
 	}
 }

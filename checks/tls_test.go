@@ -170,20 +170,19 @@ func TestTLSHandshakeFailures(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"stalls", checktest.Hold, checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (connected)")},
-		{"stalls within its first record", checktest.Answers("\x16\x03\x03\x40\x00\x02", checktest.Hold), checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (connected)")},
-		{"closes", checktest.Answers("", checktest.Closes), checktest.Long, checktest.Fail(check.TLS, "TLS handshake: the server closed")},
-		{"resets", checktest.Answers("", checktest.Reset), checktest.Long, checktest.Fail(check.Refused, "connection reset by peer (connected)")},
-		{"is a plain text server", checktest.Greets("220 mail ESMTP\r\n", checktest.Hold), checktest.Long,
+		{"stalls", checktest.Hold, checktest.Fail(check.Timeout, "no answer within 400ms (connected)")},
+		{"stalls within its first record", checktest.Answers("\x16\x03\x03\x40\x00\x02", checktest.Hold), checktest.Fail(check.Timeout, "no answer within 400ms (connected)")},
+		{"closes", checktest.Answers("", checktest.Closes), checktest.Fail(check.TLS, "TLS handshake: the server closed")},
+		{"resets", checktest.Answers("", checktest.Reset), checktest.Fail(check.Refused, "connection reset by peer (connected)")},
+		{"is a plain text server", checktest.Greets("220 mail ESMTP\r\n", checktest.Hold),
 			checktest.Fail(check.TLS, "TLS handshake: first record does not look like a TLS handshake")},
-		{"sends an endless record", checktest.Endless("\x16\x03\x03\x40\x00" + strings.Repeat("x", 1<<14)), checktest.Long, checktest.Fail(check.TLS, "TLS handshake: ")},
+		{"sends an endless record", checktest.Endless("\x16\x03\x03\x40\x00" + strings.Repeat("x", 1<<14)), checktest.Fail(check.TLS, "TLS handshake: ")},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			addr, c := checktest.Serve(t, tt.server), newHandshake(t, Handshake{})
-			checktest.LeavesNothing(t, func() { checktest.ExpectBut(t, checktest.Ask(t, c, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.ExpectBut(t, checktest.AskFor(t, c, addr, tt.want), tt.want) })
 		})
 	}
 	checktest.Expect(t, checktest.Ask(t, newHandshake(t, Handshake{}), servertest.Port(t), checktest.Long), checktest.Fail(check.Refused, "connection refused"))

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/checks/check"
 	"luavs/checks/checktest"
@@ -40,30 +39,29 @@ func TestUDP(t *testing.T) {
 		name   string
 		check  UDP
 		server func(*net.UDPConn, netip.AddrPort, []byte)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"an answer with the text", text, echoWith("> "), checktest.Long, checktest.Passing("answer of 6 bytes")},
-		{"an answer without it", UDP{Expect: []byte("pong")}, echoWith("ping"), checktest.Long, checktest.Fail(check.Body, `answer: "pong" not found in 4 bytes`)},
-		{"an answer that matches", UDP{Send: []byte("7"), ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Long, checktest.Pass},
-		{"an answer that does not", UDP{ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Long, checktest.Fail(check.Body, `answer: no match of "^v\\d$" in 1 bytes`)},
-		{"an answer with the bytes", UDP{Send: []byte{0xff}, ExpectHex: parseHex(t, "00f.")}, echoWith("\x00"), checktest.Long, checktest.Pass},
-		{"an answer with others", UDP{ExpectHex: parseHex(t, "00f.")}, echoWith("\x00\x0f"), checktest.Long, checktest.Fail(check.Body, "answer: bytes 00f. not found in 2 bytes")},
-		{"any answer, to an empty datagram", UDP{Reply: true}, echoWith("x"), checktest.Long, checktest.Passing("answer of 1 bytes")},
-		{"an empty answer", UDP{Reply: true}, echoWith(""), checktest.Long, checktest.Passing("answer of 0 bytes")},
-		{"an answer that is too short", UDP{MinLength: 5}, echoWith("four"), checktest.Long, checktest.Fail(check.Body, "answer: 4 bytes, want 5 or more")},
-		{"an answer that is too long", UDP{MaxLength: 3}, echoWith("four"), checktest.Long, checktest.Fail(check.Body, "answer: 4 bytes, want at most 3")},
-		{"an answer of another length", UDP{MinLength: 1, MaxLength: 3}, echoWith("four"), checktest.Long, checktest.Fail(check.Body, "answer: 4 bytes, want 1 to 3")},
-		{"the largest response", UDP{Reply: true, MaxLength: maxDatagram}, echoWith(strings.Repeat("x", maxDatagram)), checktest.Long, checktest.Passing("answer of 65507 bytes")},
-		{"no answer", text, silent, checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (4 bytes sent)")},
-		{"no response, and none is needed", UDP{}, silent, checktest.Short, check.Result{Outcome: check.Pass, NoReply: true, Reason: "not rejected"}},
-		{"a response, although none is needed", UDP{}, echoWith("x"), checktest.Long, checktest.Passing("answer of 1 bytes")},
-		{"an answer from another address", text, elsewhere, checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (4 bytes sent)")},
+		{"an answer with the text", text, echoWith("> "), checktest.Passing("answer of 6 bytes")},
+		{"an answer without it", UDP{Expect: []byte("pong")}, echoWith("ping"), checktest.Fail(check.Body, `answer: "pong" not found in 4 bytes`)},
+		{"an answer that matches", UDP{Send: []byte("7"), ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Pass},
+		{"an answer that does not", UDP{ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Fail(check.Body, `answer: no match of "^v\\d$" in 1 bytes`)},
+		{"an answer with the bytes", UDP{Send: []byte{0xff}, ExpectHex: parseHex(t, "00f.")}, echoWith("\x00"), checktest.Pass},
+		{"an answer with others", UDP{ExpectHex: parseHex(t, "00f.")}, echoWith("\x00\x0f"), checktest.Fail(check.Body, "answer: bytes 00f. not found in 2 bytes")},
+		{"any answer, to an empty datagram", UDP{Reply: true}, echoWith("x"), checktest.Passing("answer of 1 bytes")},
+		{"an empty answer", UDP{Reply: true}, echoWith(""), checktest.Passing("answer of 0 bytes")},
+		{"an answer that is too short", UDP{MinLength: 5}, echoWith("four"), checktest.Fail(check.Body, "answer: 4 bytes, want 5 or more")},
+		{"an answer that is too long", UDP{MaxLength: 3}, echoWith("four"), checktest.Fail(check.Body, "answer: 4 bytes, want at most 3")},
+		{"an answer of another length", UDP{MinLength: 1, MaxLength: 3}, echoWith("four"), checktest.Fail(check.Body, "answer: 4 bytes, want 1 to 3")},
+		{"the largest response", UDP{Reply: true, MaxLength: maxDatagram}, echoWith(strings.Repeat("x", maxDatagram)), checktest.Passing("answer of 65507 bytes")},
+		{"no answer", text, silent, checktest.Fail(check.Timeout, "no answer within 400ms (4 bytes sent)")},
+		{"no response, and none is needed", UDP{}, silent, check.Result{Outcome: check.Pass, NoReply: true, Reason: "not rejected"}},
+		{"a response, although none is needed", UDP{}, echoWith("x"), checktest.Passing("answer of 1 bytes")},
+		{"an answer from another address", text, elsewhere, checktest.Fail(check.Timeout, "no answer within 400ms (4 bytes sent)")},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := servertest.UDP(t, tt.server)
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, tt.check, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, tt.check, addr, tt.want), tt.want) })
 		})
 	}
 }
@@ -81,7 +79,8 @@ func TestUDPWithNSD(t *testing.T) {
 	checktest.Expect(t, checktest.Ask(t, c, addr, checktest.Long), checktest.Passing("answer of 101 bytes"))
 	c.ExpectHex = parseHex(t, "04d3")
 	checktest.Expect(t, checktest.Ask(t, c, addr, checktest.Long), checktest.Fail(check.Body, "answer: bytes 04d3 not found in 101 bytes"))
-	checktest.Expect(t, checktest.Ask(t, UDP{Send: []byte("no query"), Reply: true}, addr, checktest.Short), checktest.Fail(check.Timeout, "no answer within 400ms (8 bytes sent)"))
+	late := checktest.Fail(check.Timeout, "no answer within 400ms (8 bytes sent)")
+	checktest.Expect(t, checktest.AskFor(t, UDP{Send: []byte("no query"), Reply: true}, addr, late), late)
 }
 
 func TestUDPToAClosedPort(t *testing.T) {

@@ -32,10 +32,13 @@ func loadCheck(t *testing.T, addr, check string) engine.Check {
 // busy machine makes servers slow. Tests that expect a timeout use shorter ones.
 func runCheck(t *testing.T, c engine.Check, addr string) checks.Result {
 	t.Helper()
-	timeout := c.Timeout
-	if timeout >= time.Second {
-		timeout = time.Minute
+	if c.Timeout >= time.Second {
+		return runCheckWithin(t, c, addr, time.Minute)
 	}
+	return runCheckWithin(t, c, addr, c.Timeout)
+}
+
+func runCheckWithin(t *testing.T, c engine.Check, addr string, timeout time.Duration) checks.Result {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()
 	return c.Probe.Check(ctx, checks.Target{Addr: netip.MustParseAddrPort(addr), Service: "tcp 10.0.0.1:80"})

@@ -1,10 +1,15 @@
 package luaapi
 
 import (
+	"fmt"
 	"io"
 	"net"
 	"testing"
+	"time"
 
+	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/checktest"
 	"luavs/luaapi/scripttest"
 )
 
@@ -15,14 +20,18 @@ func TestReasonOfACheckThatIsLate(t *testing.T) {
 	})
 	silent := scripttest.DatagramServer(t, func([]byte) []byte { return nil })
 	for _, c := range []struct{ addr, check, want string }{
-		{mute, `check.nntp { timeout = "900ms" }`, "fail timeout: no answer within 900ms (connected to " + mute + ", 2 bytes received, not enough)"},
-		{mute, `check.lua { timeout = "900ms", function(rs) try(tcp.connect(rs.addr)):starttls { timeout = "1h" } end }`, "fail timeout: no answer within 900ms (connected to " + mute + ", no TLS handshake)"},
-		{silent, `check.ntp { timeout = "900ms" }`, "fail timeout: no answer within 900ms (nothing came from " + silent + ")"},
-		{mute, `check.lua { timeout = "900ms", function(rs) sleep("1h") end }`, "fail timeout: the check's function did not end in time"},
+		{mute, `check.nntp { timeout = %q }`, "no answer within 400ms (connected to " + mute + ", 2 bytes received, not enough)"},
+		{mute, `check.lua { timeout = %q, function(rs) try(tcp.connect(rs.addr)):starttls { timeout = "1h" } end }`, "no answer within 400ms (connected to " + mute + ", no TLS handshake)"},
+		{silent, `check.ntp { timeout = %q }`, "no answer within 400ms (nothing came from " + silent + ")"},
+		{mute, `check.lua { timeout = %q, function(rs) sleep("1h") end }`, "the check's function did not end in time"},
 	} {
 		t.Run(c.check, func(t *testing.T) {
 			t.Parallel()
-			expectResult(t, c.addr, c.check, c.want)
+			want := checktest.Fail(check.Timeout, c.want)
+			got := checktest.WithTimeoutFor(want, func(limit time.Duration) checks.Result {
+				return runCheckWithin(t, loadCheck(t, c.addr, fmt.Sprintf(c.check, limit)), c.addr, limit)
+			})
+			checktest.ExpectBut(t, got, want)
 		})
 	}
 }

@@ -15,7 +15,7 @@ import (
 // LimitFor returns the timeout for a run that must have a certain result. Only a run that
 // must time out gets a short one, which a busy machine could exceed.
 func LimitFor(want check.Result) time.Duration {
-	if want.Cause == check.Timeout {
+	if want.Cause == check.Timeout || want.NoReply {
 		return Short
 	}
 	return Long

@@ -98,41 +98,40 @@ func TestHTTPInvalidResponses(t *testing.T) {
 		name   string
 		set    HTTP
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"never responds", HTTP{}, checktest.Hold, checktest.Short,
+		{"never responds", HTTP{}, checktest.Hold,
 			checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent)")},
-		{"stops after one byte", HTTP{}, checktest.Answers("H", checktest.Hold), checktest.Short,
+		{"stops after one byte", HTTP{}, checktest.Answers("H", checktest.Hold),
 			checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent, 1 bytes of the header)")},
-		{"stops within the body", HTTP{}, checktest.Answers(checktest.StatusOK+"Content-Length: 9\r\n\r\nabc", checktest.Hold), checktest.Short,
+		{"stops within the body", HTTP{}, checktest.Answers(checktest.StatusOK+"Content-Length: 9\r\n\r\nabc", checktest.Hold),
 			checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent, status 200, 3 bytes of the body)")},
-		{"resets at once", HTTP{}, checktest.Answers("", checktest.Reset), checktest.Long,
+		{"resets at once", HTTP{}, checktest.Answers("", checktest.Reset),
 			checktest.Fail(check.Refused, "connection reset by peer (connected, request sent)")},
-		{"one endless header line", HTTP{}, checktest.Greets(checktest.StatusOK+"X: ", checktest.Endless("x")), checktest.Long,
+		{"one endless header line", HTTP{}, checktest.Greets(checktest.StatusOK+"X: ", checktest.Endless("x")),
 			checktest.Fail(check.Protocol, "header: more than 65536 bytes")},
-		{"endless headers", HTTP{}, checktest.Greets(checktest.StatusOK, checktest.Endless("X: y\r\n")), checktest.Long,
+		{"endless headers", HTTP{}, checktest.Greets(checktest.StatusOK, checktest.Endless("X: y\r\n")),
 			checktest.Fail(check.Protocol, "header: more than 65536 bytes")},
-		{"endless interim answers", HTTP{}, checktest.Endless("HTTP/1.1 100 Continue\r\n\r\n"), checktest.Long,
+		{"endless interim answers", HTTP{}, checktest.Endless("HTTP/1.1 100 Continue\r\n\r\n"),
 			checktest.Fail(check.Protocol, "header: more than 65536 bytes")},
-		{"an endless body", HTTP{}, checktest.Greets(checktest.StatusOK+"\r\n", checktest.Endless("x")), checktest.Long, checktest.Pass},
-		{"an endless body without the text", HTTP{BodyContains: "ready"}, checktest.Greets(checktest.StatusOK+"\r\n", checktest.Endless("x")), checktest.Long,
+		{"an endless body", HTTP{}, checktest.Greets(checktest.StatusOK+"\r\n", checktest.Endless("x")), checktest.Pass},
+		{"an endless body without the text", HTTP{BodyContains: "ready"}, checktest.Greets(checktest.StatusOK+"\r\n", checktest.Endless("x")),
 			checktest.Fail(check.Body, `body: "ready" not found in the first 65536 bytes`)},
 		{"endless chunks of one byte", HTTP{BodyContains: "ready"},
-			checktest.Greets(checktest.StatusOK+"Transfer-Encoding: chunked\r\n\r\n", checktest.Endless("1\r\nx\r\n")), checktest.Long,
+			checktest.Greets(checktest.StatusOK+"Transfer-Encoding: chunked\r\n\r\n", checktest.Endless("1\r\nx\r\n")),
 			checktest.Fail(check.Body, `body: "ready" not found in the first 65536 bytes`)},
 		{"an endless chunk header", HTTP{},
-			checktest.Greets(checktest.StatusOK+"Transfer-Encoding: chunked\r\n\r\n", checktest.Endless("0")), checktest.Long,
+			checktest.Greets(checktest.StatusOK+"Transfer-Encoding: chunked\r\n\r\n", checktest.Endless("0")),
 			checktest.Fail(check.Protocol, "body after 0 bytes: header line too long")},
 		{"endless trailers", HTTP{},
-			checktest.Greets(checktest.StatusOK+"Transfer-Encoding: chunked\r\n\r\n0\r\n", checktest.Endless("X: y\r\n")), checktest.Long,
+			checktest.Greets(checktest.StatusOK+"Transfer-Encoding: chunked\r\n\r\n0\r\n", checktest.Endless("X: y\r\n")),
 			checktest.Fail(check.Protocol, "body after 0 bytes: http: suspiciously long trailer after chunked body")},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := checktest.Serve(t, tt.server)
 			c := newHTTP(t, tt.set)
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, c, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, c, addr, tt.want), tt.want) })
 		})
 	}
 }
@@ -169,7 +168,7 @@ func TestHTTPTricklingServer(t *testing.T) {
 	})
 	c := newHTTP(t, HTTP{})
 	checktest.LeavesNothing(t, func() {
-		res := checktest.Ask(t, c, addr, checktest.Short)
+		res := checktest.AskFor(t, c, addr, checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent, "))
 		if res.Cause != check.Timeout || !strings.HasSuffix(res.Reason, " bytes of the header)") {
 			t.Errorf("got %+v", res)
 		}
@@ -192,7 +191,8 @@ func TestHTTPCanceled(t *testing.T) {
 func TestHTTPNoConnection(t *testing.T) {
 	c := newHTTP(t, HTTP{TLS: true})
 	checktest.Expect(t, checktest.Ask(t, c, servertest.Port(t), checktest.Long), checktest.Fail(check.Refused, "connection refused"))
-	checktest.Expect(t, checktest.Ask(t, c, checktest.Full(t), checktest.Short), checktest.Fail(check.Timeout, "no answer within 400ms (not connected)"))
+	late := checktest.Fail(check.Timeout, "no answer within 400ms (not connected)")
+	checktest.Expect(t, checktest.AskFor(t, c, checktest.Full(t), late), late)
 }
 
 // TestHTTPMemoryIsBounded has servers that send without end. Our limits must bound the

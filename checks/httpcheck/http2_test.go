@@ -105,50 +105,49 @@ func TestHTTP2InvalidResponses(t *testing.T) {
 	tests := []struct {
 		name   string
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"answers in HTTP/1", checktest.Answers("HTTP/1.1 400 Bad Request\r\n\r\n", checktest.Closes), checktest.Long,
+		{"answers in HTTP/1", checktest.Answers("HTTP/1.1 400 Bad Request\r\n\r\n", checktest.Closes),
 			checktest.Fail(check.Protocol, "header: HTTP/2: the server answers in HTTP/1")},
-		{"closes", checktest.Answers("", checktest.Closes), checktest.Long, checktest.Fail(check.Protocol, "the server closed without an answer")},
-		{"resets", checktest.Answers("", checktest.Reset), checktest.Long, checktest.Fail(check.Refused, "connection reset by peer (connected, request sent)")},
-		{"never responds", checktest.Hold, checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent)")},
-		{"stops after its settings", checktest.Answers(checktest.Frames(func(*http2.Framer, checktest.HeaderWriter) {}), checktest.Hold), checktest.Short,
+		{"closes", checktest.Answers("", checktest.Closes), checktest.Fail(check.Protocol, "the server closed without an answer")},
+		{"resets", checktest.Answers("", checktest.Reset), checktest.Fail(check.Refused, "connection reset by peer (connected, request sent)")},
+		{"never responds", checktest.Hold, checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent)")},
+		{"stops after its settings", checktest.Answers(checktest.Frames(func(*http2.Framer, checktest.HeaderWriter) {}), checktest.Hold),
 			checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent, 9 bytes of the header)")},
-		{"sends garbage", checktest.Answers("SSH-2.0-OpenSSH_9.2\r\n", checktest.Closes), checktest.Long,
+		{"sends garbage", checktest.Answers("SSH-2.0-OpenSSH_9.2\r\n", checktest.Closes),
 			checktest.Fail(check.Protocol, "header: HTTP/2: a frame of more than 16384 bytes")},
-		{"sends no settings", checktest.Answers("\x00\x00\x08\x06\x00\x00\x00\x00\x0012345678", checktest.Hold), checktest.Long,
+		{"sends no settings", checktest.Answers("\x00\x00\x08\x06\x00\x00\x00\x00\x0012345678", checktest.Hold),
 			checktest.Fail(check.Protocol, "header: HTTP/2: the first frame is not SETTINGS")},
-		{"sends endless settings", checktest.Endless("\x00\x00\x00\x04\x00\x00\x00\x00\x00"), checktest.Long,
+		{"sends endless settings", checktest.Endless("\x00\x00\x00\x04\x00\x00\x00\x00\x00"),
 			checktest.Fail(check.Protocol, "header: more than 65536 bytes")},
-		{"resets the stream", checktest.Answers(checktest.Frames(func(f *http2.Framer, _ checktest.HeaderWriter) { f.WriteRSTStream(1, http2.ErrCodeRefusedStream) }), checktest.Hold), checktest.Long,
+		{"resets the stream", checktest.Answers(checktest.Frames(func(f *http2.Framer, _ checktest.HeaderWriter) { f.WriteRSTStream(1, http2.ErrCodeRefusedStream) }), checktest.Hold),
 			checktest.Fail(check.Protocol, "header: HTTP/2: the server ends the stream: REFUSED_STREAM")},
-		{"goes away", checktest.Answers(checktest.Frames(func(f *http2.Framer, _ checktest.HeaderWriter) { f.WriteGoAway(0, http2.ErrCodeEnhanceYourCalm, nil) }), checktest.Hold), checktest.Long,
+		{"goes away", checktest.Answers(checktest.Frames(func(f *http2.Framer, _ checktest.HeaderWriter) { f.WriteGoAway(0, http2.ErrCodeEnhanceYourCalm, nil) }), checktest.Hold),
 			checktest.Fail(check.Protocol, "header: HTTP/2: the server ends the connection: ENHANCE_YOUR_CALM")},
-		{"has no status", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) { h(1, true, "server", "x") }), checktest.Hold), checktest.Long,
+		{"has no status", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) { h(1, true, "server", "x") }), checktest.Hold),
 			checktest.Fail(check.Protocol, "header: HTTP/2: status \"\"")},
-		{"answers another stream", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) { h(3, true, ":status", "200") }), checktest.Hold), checktest.Long,
+		{"answers another stream", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) { h(3, true, ":status", "200") }), checktest.Hold),
 			checktest.Fail(check.Protocol, "header: HTTP/2: a header on a stream that is not open")},
 		{"pushes", checktest.Answers(checktest.Frames(func(f *http2.Framer, _ checktest.HeaderWriter) {
 			f.WritePushPromise(http2.PushPromiseParam{StreamID: 1, PromiseID: 2, EndHeaders: true})
-		}), checktest.Hold), checktest.Long, checktest.Fail(check.Protocol, "header: HTTP/2: unexpected push from the server")},
-		{"ends after an interim answer", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) { h(1, true, ":status", "103") }), checktest.Hold), checktest.Long,
+		}), checktest.Hold), checktest.Fail(check.Protocol, "header: HTTP/2: unexpected push from the server")},
+		{"ends after an interim answer", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) { h(1, true, ":status", "103") }), checktest.Hold),
 			checktest.Fail(check.Protocol, "header: HTTP/2: nothing after status 103")},
 		{"stops within the body", checktest.Answers(checktest.Frames(func(f *http2.Framer, h checktest.HeaderWriter) {
 			h(1, false, ":status", "200")
 			f.WriteData(1, false, []byte("abc"))
-		}), checktest.Hold), checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent, status 200, 3 bytes of the body)")},
+		}), checktest.Hold), checktest.Fail(check.Timeout, "no answer within 400ms (connected, request sent, status 200, 3 bytes of the body)")},
 		{"closes within the body", checktest.Answers(checktest.Frames(func(f *http2.Framer, h checktest.HeaderWriter) {
 			h(1, false, ":status", "200")
 			f.WriteData(1, false, []byte("abc"))
-		}), checktest.Closes), checktest.Long, checktest.Passing("status 200")},
+		}), checktest.Closes), checktest.Passing("status 200")},
 		{"sends a second header", checktest.Answers(checktest.Frames(func(_ *http2.Framer, h checktest.HeaderWriter) {
 			h(1, false, ":status", "200")
 			h(1, false, ":status", "200")
-		}), checktest.Hold), checktest.Long, checktest.Fail(check.Protocol, "body after 0 bytes: HTTP/2: a second header")},
+		}), checktest.Hold), checktest.Fail(check.Protocol, "body after 0 bytes: HTTP/2: a second header")},
 		{"opens a window too far", checktest.Answers(checktest.Frames(func(f *http2.Framer, _ checktest.HeaderWriter) {
 			f.WriteWindowUpdate(0, 1<<31-1)
-		}), checktest.Hold), checktest.Long, checktest.Fail(check.Protocol, "header: HTTP/2: a window of more than 2147483647 bytes")},
+		}), checktest.Hold), checktest.Fail(check.Protocol, "header: HTTP/2: a window of more than 2147483647 bytes")},
 		{"sends frames that need no action", checktest.Answers(checktest.Frames(func(f *http2.Framer, h checktest.HeaderWriter) {
 			f.WritePing(false, [8]byte{1})
 			f.WriteSettingsAck()
@@ -156,13 +155,13 @@ func TestHTTP2InvalidResponses(t *testing.T) {
 			f.WritePing(true, [8]byte{1})
 			f.WriteGoAway(1, http2.ErrCodeNo, nil)
 			h(1, true, ":status", "200")
-		}), checktest.Closes), checktest.Long, checktest.Passing("status 200")},
+		}), checktest.Closes), checktest.Passing("status 200")},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := checktest.Serve(t, tt.server)
 			c := newHTTP(t, overHTTP2)
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, c, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, c, addr, tt.want), tt.want) })
 		})
 	}
 }

@@ -66,24 +66,23 @@ func TestHTTPSHandshakeFailures(t *testing.T) {
 	tests := []struct {
 		name   string
 		server func(*net.TCPConn)
-		limit  time.Duration
 		want   check.Result
 	}{
-		{"stalls after the ClientHello", checktest.Hold, checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (connected)")},
-		{"closes after the ClientHello", checktest.Answers("", checktest.Closes), checktest.Long, checktest.Fail(check.TLS, "TLS handshake: the server closed")},
-		{"resets after the ClientHello", checktest.Answers("", checktest.Reset), checktest.Long, checktest.Fail(check.Refused, "connection reset by peer (connected)")},
-		{"speaks HTTP", checktest.Answers("HTTP/1.1 400 Bad Request\r\n\r\n", checktest.Closes), checktest.Long,
+		{"stalls after the ClientHello", checktest.Hold, checktest.Fail(check.Timeout, "no answer within 400ms (connected)")},
+		{"closes after the ClientHello", checktest.Answers("", checktest.Closes), checktest.Fail(check.TLS, "TLS handshake: the server closed")},
+		{"resets after the ClientHello", checktest.Answers("", checktest.Reset), checktest.Fail(check.Refused, "connection reset by peer (connected)")},
+		{"speaks HTTP", checktest.Answers("HTTP/1.1 400 Bad Request\r\n\r\n", checktest.Closes),
 			checktest.Fail(check.TLS, "TLS handshake: first record does not look like a TLS handshake")},
-		{"sends an alert", checktest.Answers("\x15\x03\x01\x00\x02\x02\x28", checktest.Closes), checktest.Long,
+		{"sends an alert", checktest.Answers("\x15\x03\x01\x00\x02\x02\x28", checktest.Closes),
 			checktest.Fail(check.TLS, "TLS handshake: remote error: handshake failure")},
-		{"sends an endless handshake", checktest.Greets("", checktest.Endless("\x16\x03\x03\x40\x00"+strings.Repeat("x", 1<<14))), checktest.Long,
+		{"sends an endless handshake", checktest.Greets("", checktest.Endless("\x16\x03\x03\x40\x00"+strings.Repeat("x", 1<<14))),
 			checktest.Fail(check.TLS, "TLS handshake: handshake message of length 7895160 bytes exceeds maximum of 65536 bytes")},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			addr := checktest.Serve(t, tt.server)
 			c := newHTTP(t, HTTP{TLS: true})
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, c, addr, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, c, addr, tt.want), tt.want) })
 		})
 	}
 }

@@ -73,7 +73,7 @@ func TestProxyFailures(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			c, closed := newHTTP(t, HTTP{TLS: true, Through: checktest.Serve(t, tt.server)}), servertest.Port(t)
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, c, closed, checktest.LimitFor(tt.want)), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, c, closed, tt.want), tt.want) })
 		})
 	}
 }

@@ -134,9 +134,11 @@ func TestReuseRepeatsOnce(t *testing.T) {
 // must time out, and not connect again.
 func TestReuseStall(t *testing.T) {
 	stall := make(chan struct{})
+	ctx, expire := checktest.Deadline(t)
 	var count atomic.Int32
 	target := countingServer(t, &count, func(_, n int) string {
 		if n > 1 {
+			expire()
 			<-stall
 		}
 		return ready
@@ -145,7 +147,7 @@ func TestReuseStall(t *testing.T) {
 	defer c.Close()
 	defer close(stall)
 	checktest.Expect(t, checktest.Ask(t, c, target.Addr, checktest.Long), checktest.Pass)
-	checktest.Expect(t, checktest.Ask(t, c, target.Addr, checktest.Short), checktest.Fail(check.Timeout, "no answer within 400ms (connection reused, request sent)"))
+	checktest.Expect(t, c.Check(ctx, target), checktest.Fail(check.Timeout, "no answer in time (connection reused, request sent)"))
 	if count.Load() != 1 {
 		t.Errorf("%d connections, want 1", count.Load())
 	}

@@ -44,22 +44,24 @@ func TestPollerTakes(t *testing.T) {
 
 func TestPollOnceReturnsTheSameResult(t *testing.T) {
 	open, shut := checktest.Serve(t, checktest.Answers("hello", checktest.Closes)), servertest.Port(t)
+	unconnected := checktest.Fail(check.Timeout, "no answer within 400ms (not connected)")
 	for _, tt := range []struct {
-		check     check.Check
-		openLimit time.Duration
+		check check.Check
+		late  check.Result // the timeout at the open port, if there is one
 	}{
-		{checks.TCP{}, checktest.Long},
-		{checks.TCP{Expect: []byte("x")}, checktest.Short}, // the server waits for a request, so it times out
-		{checks.TCP{Send: []byte("a"), Expect: []byte("hello")}, checktest.Long},
-		{checktest.Made(t, httpcheck.NewHTTP, httpcheck.HTTP{}), checktest.Long},
+		{check: checks.TCP{}},
+		{checks.TCP{Expect: []byte("x")}, checktest.Fail(check.Timeout, "no answer within 400ms (connected")}, // the server waits for a request
+		{check: checks.TCP{Send: []byte("a"), Expect: []byte("hello")}},
+		{check: checktest.Made(t, httpcheck.NewHTTP, httpcheck.HTTP{})},
 	} {
 		c := tt.check
-		for addr, limit := range map[netip.AddrPort]time.Duration{open: tt.openLimit, shut: checktest.Long, checktest.Full(t): checktest.Short} {
+		for addr, late := range map[netip.AddrPort]check.Result{open: tt.late, shut: {}, checktest.Full(t): unconnected} {
 			t.Run(fmt.Sprint(c, " ", addr), func(t *testing.T) {
-				want := checktest.Ask(t, c, addr, limit)
-				checktest.LeavesNothing(t, func() {
-					checktest.Expect(t, check.Within(limit, c).Check(t.Context(), check.Target{Addr: addr}), want)
-				})
+				want := checktest.AskFor(t, c, addr, late)
+				alone := func(limit time.Duration) check.Result {
+					return check.Within(limit, c).Check(t.Context(), check.Target{Addr: addr})
+				}
+				checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.WithTimeoutFor(late, alone), want) })
 			})
 		}
 	}

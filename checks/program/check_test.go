@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/checks/check"
 	"luavs/checks/checktest"
@@ -27,29 +26,28 @@ var server = netip.MustParseAddrPort("192.0.2.1:80")
 
 func TestExec(t *testing.T) {
 	tests := []struct {
-		name  string
-		text  string
-		limit time.Duration
-		want  check.Result
+		name string
+		text string
+		want check.Result
 	}{
-		{"exit code 0", "echo fine", checktest.Long, checktest.Passing("exit code 0: fine")},
-		{"another exit code", "exit 1", checktest.Long, checktest.Fail(check.Exit, "exit code 1")},
-		{"the first line of the output is the reason", "echo; echo disk full; echo more; exit 2", checktest.Long,
+		{"exit code 0", "echo fine", checktest.Passing("exit code 0: fine")},
+		{"another exit code", "exit 1", checktest.Fail(check.Exit, "exit code 1")},
+		{"the first line of the output is the reason", "echo; echo disk full; echo more; exit 2",
 			checktest.Fail(check.Exit, "exit code 2: disk full")},
-		{"the errors are the reason if there is no output", "echo no disk >&2; exit 2", checktest.Long,
+		{"the errors are the reason if there is no output", "echo no disk >&2; exit 2",
 			checktest.Fail(check.Exit, "exit code 2: no disk")},
-		{"control characters are replaced", `printf '\033[2Jx\n'; exit 1`, checktest.Long, checktest.Fail(check.Exit, "exit code 1: .[2Jx")},
-		{"a long reason", "head -c 9999 /dev/zero | tr '\\0' x; exit 1", checktest.Long,
+		{"control characters are replaced", `printf '\033[2Jx\n'; exit 1`, checktest.Fail(check.Exit, "exit code 1: .[2Jx")},
+		{"a long reason", "head -c 9999 /dev/zero | tr '\\0' x; exit 1",
 			checktest.Fail(check.Exit, "exit code 1: "+strings.Repeat("x", 184)+"...")},
-		{"a missing program in a script", "nosuch", checktest.Long, checktest.Fail(check.Exit, "exit code 127: script: 1: nosuch: not found")},
-		{"killed", "echo bye; kill -SEGV $$", checktest.Long, checktest.Fail(check.Signal, "killed by SIGSEGV: bye")},
-		{"killed by its own SIGTERM", "kill $$", checktest.Long, checktest.Fail(check.Signal, "killed by SIGTERM")},
-		{"too slow", "sleep 1000", checktest.Short, checktest.Fail(check.Timeout, "no answer within 400ms (program stopped)")},
+		{"a missing program in a script", "nosuch", checktest.Fail(check.Exit, "exit code 127: script: 1: nosuch: not found")},
+		{"killed", "echo bye; kill -SEGV $$", checktest.Fail(check.Signal, "killed by SIGSEGV: bye")},
+		{"killed by its own SIGTERM", "kill $$", checktest.Fail(check.Signal, "killed by SIGTERM")},
+		{"too slow", "sleep 1000", checktest.Fail(check.Timeout, "no answer within 400ms (program stopped)")},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			e := newExec(t, Command{Args: []string{"/bin/sh", "-c", tt.text, "script"}})
-			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.Ask(t, e, server, tt.limit), tt.want) })
+			checktest.LeavesNothing(t, func() { checktest.Expect(t, checktest.AskFor(t, e, server, tt.want), tt.want) })
 		})
 	}
 }

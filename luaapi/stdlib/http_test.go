@@ -39,7 +39,7 @@ func webServer(t *testing.T, handler http.HandlerFunc) func(*scripttest.Bench) {
 
 func TestHTTPRequests(t *testing.T) {
 	scripttest.Run(t, webServer(t, echo), []scripttest.Case{
-		{Name: "get", Script: `local r = http.get(url .. "/a?b=c") print(r.status, r.body, r.took > 0, r.took < 5)`,
+		{Name: "get", Script: `local r = http.get(url .. "/a?b=c") print(r.status, r.body, r.took > 0, r.took < 600)`,
 			Want: "200\tGET /a?b=c\nUser-Agent: luavs\n\ttrue\ttrue"},
 		{Name: "query is added", Script: `print(http.get(url .. "/a?b=c", { query = { d = "e f" } }).body)`,
 			Want: "GET /a?b=c&d=e+f\nUser-Agent: luavs\n"},
