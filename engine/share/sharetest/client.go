@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -24,11 +23,19 @@ var (
 	errRestarted = errors.New("etcd has restarted")
 )
 
-// call runs f once etcd can be reached. Each way takes a random time, so answers and watches overtake each other.
+// travel takes the time of one way to etcd. It is random, so answers and watches overtake each other.
+func (c client) travel() {
+	const longest = 3 * time.Millisecond
+	c.mu.Lock()
+	way := time.Duration(c.random.Int64N(int64(longest)))
+	c.mu.Unlock()
+	time.Sleep(way)
+}
+
+// call runs f once etcd can be reached.
 func (c client) call(ctx context.Context, f func() error) error {
-	travel := func() { time.Sleep(rand.N(3 * time.Millisecond)) }
-	defer travel()
-	for travel(); ctx.Err() == nil; {
+	defer c.travel()
+	for c.travel(); ctx.Err() == nil; {
 		err := errNotYet
 		if c.mu.Lock(); !c.stopped && !c.cut[c.director] {
 			err = errRestarted

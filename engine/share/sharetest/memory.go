@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +24,7 @@ type Memory struct {
 	cut     map[string]bool
 	stopped bool
 	traffic Traffic
+	random  *rand.Rand
 
 	restores int
 }
@@ -37,7 +39,10 @@ type lease struct {
 
 // NewMemory returns an empty etcd.
 func NewMemory() *Memory {
-	return &Memory{changed: make(chan struct{}), keys: map[string]etcd.Entry{}, leases: map[etcd.Lease]*lease{}, cut: map[string]bool{}}
+	return &Memory{
+		changed: make(chan struct{}), keys: map[string]etcd.Entry{}, leases: map[etcd.Lease]*lease{}, cut: map[string]bool{},
+		random: rand.New(rand.NewPCG(1, 2)),
+	}
 }
 
 func (m *Memory) change(f func()) {
