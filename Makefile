@@ -1,6 +1,6 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found generated install uninstall deb dist test test-quick test-boot root setup lint unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
+.PHONY: help lua51 run build go go-found generated install uninstall deb dist test test-all test-quick test-boot root setup lint cross vulnerabilities unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -10,8 +10,14 @@ DIST         := build/dist
 ARCHS        := amd64 arm64
 KERNELEXEC   := $(CURDIR)/ipvs/testdata/kernelexec
 E2E          := ./cmd/luavs/internal/e2e
-KERNEL_FILES  = $(shell grep -rl --include='*_test.go' '^//go:build kernel' .)
 FUZZ_AMOUNT  := 10000x
+
+# $(call tagged,TAG) lists the test files with a build tag, and $(call packages,FILES) the packages of files.
+tagged   = $(shell grep -rl --include='*_test.go' '^//go:build $(1)' .)
+packages = $(sort $(patsubst %/,%,$(dir $(1))))
+
+# Tests whose names begin with TestExtended run only in make test-all, or with ALL=1.
+SKIP = $(if $(ALL),,TestExtended)
 
 # This only ends a package that hangs. Go's ten minutes are too few on a busy machine, where some tests compile LuaVS.
 TEST_TIMEOUT := 3h
@@ -98,16 +104,22 @@ dist: go-found ## make static binaries for amd64 and arm64 in build/dist, with c
 	for arch in $(ARCHS); do GOARCH=$$arch go build -ldflags=-s -o $(DIST)/luavs-linux-$$arch ./cmd/luavs || exit; done
 	cd $(DIST) && sha256sum luavs-linux-* >SHA256SUMS
 
-test: FUZZ_AMOUNT := 2000x
-test: export FUZZ_SEED := 1
-test: root setup lint race kernel fuzz ## install what is missing and run every test (as root on Debian or Ubuntu)
-	@echo "All passed: lint, unit tests, race detector, kernel tests, fuzzing."
+test: root ## install what is missing, then lint and test (as root on Debian or Ubuntu)
+	@.ci/stages setup 'race lint unit kernel'
+	@echo "Left to make test-all: coverage-guided fuzzing, the race detector in sequential packages and long simulations,"
+	@echo "the build for arm64, known vulnerabilities, and these tests of packaging and of variations on the kernel:"
+	@grep -rhoP --include='*_test.go' '^func \KTestExtended\w+' . | sort | fmt -w 120 | sed 's/^/  /'
+	@.ci/registries report
+
+test-all: export ALL := 1
+test-all: root ## make test and all that it leaves out: packaging, fuzzing, variations on the kernel
+	@.ci/stages setup 'race lint unit kernel cross vulnerabilities fuzz'
 	@.ci/registries report
 
 test-quick: go-found ## the tests that need neither root nor servers, in about a minute
 	LUAVS_TEST_ALL= $(GO_TEST) -short ./...
 	@echo "The quick tests passed. Left out: slow tests, tests that need root or an installed program,"
-	@echo "lint, the race detector, kernel tests and fuzzing. make test runs them all."
+	@echo "lint, the race detector and kernel tests. make test runs them."
 
 test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU, reboot, and send traffic (as root on Debian)
 	@.ci/setup boot
@@ -122,36 +134,50 @@ setup: ## install what the tests use and this machine lacks: Debian packages, Go
 	@.ci/setup
 	@.ci/registries install
 
-lint: ## formatting, vet, staticcheck, shell scripts, Lua, known vulnerabilities
+lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@files=$$(gofmt -l .) || exit; test -z "$$files" || { echo "lint: gofmt -w $$files"; exit 1; }
-	@! grep '^func Test' $(KERNEL_FILES) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
+	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
 	go vet -tags kernel,soak,editor ./...
 	go run $(STATICCHECK) -tags kernel,soak,editor ./...
-	GOARCH=arm64 go build ./checks/poller ./ipvs/proxy # system calls, which differ by processor
-	shellcheck .ci/run .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/deb cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
+	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/deb cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
-	.ci/vulnerabilities
 
-unit: ## unit tests, stories, examples, documentation
-	$(GO_TEST) ./...
+cross: ## build the system calls that differ by processor for arm64
+	GOARCH=arm64 go build ./checks/poller ./ipvs/proxy
 
-# Tests that the race detector makes slow or wrong, or that build LuaVS without it.
-UNRACED := TestCostlyListsAreRefusedCheaply|TestRandomProgramsDoWhatLua51Does|TestNoPolicyHarmsAnother|TestContainer|TestDebianPackage|TestDist$$|TestInstall|TestQuickstart
+vulnerabilities: ## look for calls of functions with known vulnerabilities
+	@.ci/vulnerabilities
 
-# The detector would make each luavs that a test starts wait for a second at its end.
-race: ## the same under the race detector, but for a few that run without it
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -skip '$(UNRACED)' ./...
-	go test -vet=off -timeout $(TEST_TIMEOUT) -run '$(UNRACED)' ./engine/source ./luaapi/syntax ./luaapi/reload ./cmd/luavs/internal/repotest ./examples
+# Each package with tests runs once: under the race detector if it starts goroutines or guards against them.
+GOROUTINES = ^\s*go [[:alnum:].]+[(]|\.Go[(]|AfterFunc|Mutex|atomic\.
+TESTED     = $(shell PATH='$(PATH)' go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./...)
+CONCURRENT = $(call packages,$(shell grep -lE '$(GOROUTINES)' $(TESTED:=/*.go)))
+RACED      = $(if $(ALL),$(TESTED),$(CONCURRENT))
+PLAIN      = $(filter-out $(RACED),$(TESTED))
 
-KERNEL_TEST = LUAVS_KERNELS=$$(nproc) LUAVS_KERNEL_TIMEOUT=3000 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
+# Test files that the detector would make wrong have the build constraint !race; those that it would make very slow,
+# because they simulate hours, have !race || extended.
+UNRACED_FILES = $(filter $(RACED:=/%),$(call tagged,!race))
+UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd '|')
+
+# Without this GORACE, each luavs that a test starts would wait for a second at its end.
+race: ## the tests of the packages with goroutines, under the race detector (ALL=1: of all packages)
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) -skip '$(SKIP)' $(RACED)
+
+unit: ## the tests that make race leaves out
+	@$(if $(PLAIN),$(GO_TEST) -skip '$(SKIP)' $(PLAIN))
+	@$(GO_TEST) -run '^($(UNRACED_TESTS))$$' -skip '$(SKIP)' $(call packages,$(UNRACED_FILES))
+
+KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=3000 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 
 # A cluster with its etcd, or a hundred clients a second, would overload one CPU of User Mode Linux, and miss timeouts.
 CROWDED       := KernelShare|KernelObserve
 CROWDED_SPEED := LUAVS_KERNEL_SPEED=4
 
-kernel: ## the tests that need a kernel with IPVS
-	$(KERNEL_TEST) -run Kernel -skip '$(CROWDED)' $(sort $(dir $(KERNEL_FILES)))
-	$(CROWDED_SPEED) $(KERNEL_TEST) -run '$(CROWDED)' $(E2E)
+kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
+	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel)))
+	@LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(CROWDED)$(SKIP:%=|%)' $(E2E)
+	@LUAVS_KERNELS=$$(nproc) $(CROWDED_SPEED) $(KERNEL_TEST) -run '$(CROWDED)' -skip '$(SKIP)' $(E2E)
 
 lua51: ## 40,000 random programs here and in lua5.1, which must do the same (unit: 2,000)
 	go test -count=1 -timeout 30m -run TestRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
@@ -201,7 +227,7 @@ chaos: ## ten minutes of chaos on a kernel with IPVS, fifty hours on the model o
 	LUAVS_CHAOS_ROUNDS=100 go test -count=1 -run Chaos ./engine
 	LUAVS_CHAOS=10m LUAVS_KERNEL=uml LUAVS_KERNEL_TIMEOUT=900 go test -count=1 -tags kernel -run KernelChaos -v -timeout 20m -exec '"$(KERNELEXEC)"' $(E2E)
 
-kills: ## the daemon killed at 100 moments by chance, and what is there afterwards (make kernel: 30, with the same seed each time)
+kills: ## the daemon killed at 100 moments by chance, and what is there afterwards (make test-all: 30, with the same seed each time)
 	LUAVS_KILLS=100 LUAVS_KERNEL_TIMEOUT=2400 go test -count=1 -tags kernel -run KernelKill9 -v -timeout 45m -exec '"$(KERNELEXEC)"' $(E2E)
 
 clean: ## remove what was built

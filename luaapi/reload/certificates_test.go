@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 )
 
 func TestAFailedRenewalIsReported(t *testing.T) {
@@ -25,7 +26,10 @@ func TestAFailedRenewalIsReported(t *testing.T) {
 			policy := fmt.Sprintf("local tls = { certificate = %q, key = %q }\n%s", used+".crt", used+".key", use)
 			d := newTestbed(t, map[string]string{"a.lua": policy}, "a.lua")
 			if name == "call" {
-				checktest.Until(t, "the call", func() bool { return strings.Contains(d.logged.String(), "called") })
+				servertest.Await(t, func() error {
+					log := d.logged.String()
+					return servertest.Want(strings.Contains(log, "called"), "no call is logged:\n%s", log)
+				})
 			}
 			poll := func(times int) {
 				for range times {

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/checks/checktest"
+	"luavs/checks/servertest"
 	"luavs/engine/logtest"
 )
 
@@ -63,7 +63,10 @@ virtual_server "10.0.0.1:80" {
 			var reading sync.WaitGroup
 			if read {
 				reading.Go(func() { io.Copy(&text, r) })
-				checktest.Until(t, "the waiting lines arrive", func() bool { return strings.Contains(text.String(), "server down") })
+				servertest.Await(t, func() error {
+					log := text.String()
+					return servertest.Want(strings.Contains(log, "server down"), "the waiting lines have not arrived:\n%.2000s", log)
+				})
 			}
 			cmd.Process.Signal(syscall.SIGTERM)
 			if err := cmd.Wait(); err != nil {

@@ -31,7 +31,7 @@ const chaosForeign = `ipvsadm -A -t 10.10.31.100:8081 -s sh -p 300
 ipvsadm -a -t 10.10.31.100:8081 -r 192.168.31.101:80 -m -w 7
 ipvsadm -A -f 9 -s rr`
 
-// TestKernelChaos causes random failures while clients send requests: servers die, freeze and come
+// TestExtendedKernelChaos causes random failures while clients send requests: servers die, freeze and come
 // back, are drained and resumed; policies fail; another program edits the service; the kernel module
 // is unloaded, and replies of the kernel are lost; the daemon is stopped and killed; the clock is set;
 // the disk of the saved state is full; the source of a server breaks.
@@ -42,7 +42,7 @@ ipvsadm -A -f 9 -s rr`
 //
 // The test runs for 45 s, or for LUAVS_CHAOS=10m (with LUAVS_KERNEL_TIMEOUT=900 and -timeout 20m), and
 // until each event has happened. LUAVS_CHAOS_SEED is a number, or "random".
-func TestKernelChaos(t *testing.T) {
+func TestExtendedKernelChaos(t *testing.T) {
 	if !inGuest(t) {
 		return
 	}

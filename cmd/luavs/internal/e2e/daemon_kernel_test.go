@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"time"
+
+	"luavs/engine/logtest"
 )
 
 // daemon is a running luavs.
@@ -90,6 +92,17 @@ func (d *daemon) launch() *daemon {
 		return err == nil && len(status.Policies) > 0
 	})
 	return d
+}
+
+// order runs a command of luavs against the daemon, and returns its output. The command must succeed. It runs in
+// this process: to start another one takes long in User Mode Linux.
+func (d *daemon) order(words ...string) string {
+	d.l.t.Helper()
+	var out logtest.Text
+	if code := run(append([]string{words[0], "--listen", d.socket}, words[1:]...), &out, &out); code != 0 {
+		d.l.t.Fatalf("luavs %v: exit code %d\n%s", words, code, out.String())
+	}
+	return out.String()
 }
 
 // end stops the daemon as systemd does, and checks that it succeeds.

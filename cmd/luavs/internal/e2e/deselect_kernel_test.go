@@ -19,45 +19,37 @@ virtual_server "10.10.31.100:%[1]d" {
 
 const withBackup = `real_server(web2), policy = policy.standard { backups = { web2 } },`
 
+const withSorry = `policy = policy.standard { sorry_server = web2 },`
+
+// A deselection is a policy under which web1 takes over from web2, and what a client of web2 must notice.
+type deselection struct {
+	fields string
+	expire int // net.ipv4.vs.expire_nodest_conn
+	client func(*daemon, *visitor)
+}
+
 func TestKernelDeselectedServerLeavesNoClientHanging(t *testing.T) {
+	deselect(t, []deselection{
+		{withBackup, 0, finishes},
+		{withBackup + `persistence = "5m"`, 1, reconnectsLater},
+		{withBackup + `drain = 0`, 1, reconnects},
+	})
+}
+
+func TestExtendedKernelDeselectionByOtherPolicies(t *testing.T) {
+	deselect(t, []deselection{
+		{withSorry, 0, finishes},
+		{`real_server(web2), policy = policy.blue_green { blue = { web1 }, green = { web2 }, active = "blue", fall_back = true }`, 1, reconnectsLater},
+		{withSorry + `persistence = "5m"`, 1, reconnects},
+		{`real_server(web2), policy = policy.primary { roles = false, failback = true }`, 1, reconnects},
+	})
+}
+
+func deselect(t *testing.T, cases []deselection) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")
-	finishes := func(d *daemon, v *visitor) {
-		l.weighs(soon, "web1=1 web2=0")
-		d.restart(syscall.SIGTERM)
-		l.stay([]*visitor{v}, 35*time.Second)
-		if got := l.askMany(5); got["web1"] != 5 {
-			t.Errorf("new clients reached %v, want web1", got)
-		}
-		v.leave()
-		l.weighs(soon, "web1=1")
-	}
-	reconnects := func(_ *daemon, v *visitor) {
-		l.weighs(switchWithin, "web1=1")
-		if name, err := v.ask(); name != "web1" {
-			t.Errorf("the client got %q, %v; want it to reconnect to web1", name, err)
-		}
-	}
-	reconnectsLater := func(d *daemon, v *visitor) {
-		l.stay([]*visitor{v}, 10*time.Second)
-		l.weighs(time.Minute, "web1=1")
-		reconnects(d, v)
-	}
-	const sorry = `policy = policy.standard { sorry_server = web2 },`
-	for _, tt := range []struct {
-		fields string
-		expire int
-		client func(*daemon, *visitor)
-	}{
-		{withBackup, 0, finishes},
-		{sorry, 0, finishes},
-		{`real_server(web2), policy = policy.blue_green { blue = { web1 }, green = { web2 }, active = "blue", fall_back = true }`, 1, reconnectsLater},
-		{withBackup + `persistence = "5m"`, 1, reconnectsLater},
-		{sorry + `persistence = "5m"`, 1, reconnects},
-		{withBackup + `drain = 0`, 1, reconnects},
-		{`real_server(web2), policy = policy.primary { roles = false, failback = true }`, 1, reconnects},
-	} {
+	for _, tt := range cases {
 		t.Log(tt.fields)
 		l.sh("ipvsadm -C; rm -rf %s/state; sysctl -qw net.ipv4.vs.expire_nodest_conn=%d", l.dir, tt.expire)
 		d := l.run(l.policy("web.lua", fmt.Sprintf(failback, 80, tt.fields)))
@@ -69,6 +61,31 @@ func TestKernelDeselectedServerLeavesNoClientHanging(t *testing.T) {
 		v.leave()
 		d.end()
 	}
+}
+
+func finishes(d *daemon, v *visitor) {
+	l := d.l
+	l.weighs(soon, "web1=1 web2=0")
+	d.restart(syscall.SIGTERM)
+	l.stay([]*visitor{v}, 35*time.Second)
+	if got := l.askMany(5); got["web1"] != 5 {
+		l.t.Errorf("new clients reached %v, want web1", got)
+	}
+	v.leave()
+	l.weighs(soon, "web1=1")
+}
+
+func reconnects(d *daemon, v *visitor) {
+	d.l.weighs(switchWithin, "web1=1")
+	if name, err := v.ask(); name != "web1" {
+		d.l.t.Errorf("the client got %q, %v; want it to reconnect to web1", name, err)
+	}
+}
+
+func reconnectsLater(d *daemon, v *visitor) {
+	d.l.stay([]*visitor{v}, 10*time.Second)
+	d.l.weighs(time.Minute, "web1=1")
+	reconnects(d, v)
 }
 
 func TestKernelDeselectedServerKeepsItsFlowsUntilTheyCanMove(t *testing.T) {

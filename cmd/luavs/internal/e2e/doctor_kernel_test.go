@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/diagnosis"
 )
 
@@ -186,19 +187,22 @@ func (c *clinic) diagnose(a ailment) []diagnosis.Finding {
 	if a.named {
 		args = append(args, "--client", "10.9.0.9", "--client", "fd09::9")
 	}
-	limit := time.Now().Add(time.Minute)
-	for {
+	var right []diagnosis.Finding
+	servertest.AwaitWithin(c.t, time.Minute, func() error {
 		all := c.examine(args...)
 		named := slices.DeleteFunc(slices.Clone(all), func(f diagnosis.Finding) bool { return f.Name != a.name })
-		right := slices.DeleteFunc(slices.Clone(named), func(f diagnosis.Finding) bool { return (f.Severity == diagnosis.Hint) != a.hint })
+		right = slices.DeleteFunc(slices.Clone(named), func(f diagnosis.Finding) bool { return (f.Severity == diagnosis.Hint) != a.hint })
 		if len(right) > 0 {
-			return right
+			return nil
 		}
-		if len(named) == 0 && !a.byRates || a.vip == "" || time.Now().After(limit) {
-			c.t.Fatalf("after %s, want %s (hint: %v), got %+v", a.cause, a.name, a.hint, all)
+		err := fmt.Errorf("after %s, want %s (hint: %v), got %+v", a.cause, a.name, a.hint, all)
+		if len(named) == 0 && !a.byRates || a.vip == "" {
+			c.t.Fatal(err)
 		}
 		c.askAt(a.vip)
-	}
+		return err
+	})
+	return right
 }
 
 const (

@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // draining is a policy with two healthy web servers, whose connections may finish when they are
@@ -31,16 +33,6 @@ func drainLab(t *testing.T, field string) (*lab, *daemon) {
 	d := l.run(l.policy("web.lua", fmt.Sprintf(draining, field)))
 	l.weighs(10*time.Second, "web1=3 web2=1")
 	return l, d
-}
-
-// order runs luavs drain, maintenance or resume, and returns its output.
-func (d *daemon) order(words ...string) string {
-	d.l.t.Helper()
-	out, err := luavs(append([]string{words[0], "--listen", d.socket}, words[1:]...)...).CombinedOutput()
-	if err != nil {
-		d.l.t.Fatalf("luavs %v: %v\n%s", words, err, out)
-	}
-	return string(out)
 }
 
 // weighs waits until ipvsadm shows the weights of the virtual server's destinations, such as "web1=0
@@ -78,9 +70,10 @@ func TestKernelDrain(t *testing.T) {
 	}
 	requests += l.stay(visitors, time.Second)
 	t.Logf("%d requests by 10 connections to the server that drains, none failed", requests)
-	eventually(t, 3*time.Second, "the status shows 10 connections", func() bool {
-		out, err := luavs("status", "--listen", d.socket).CombinedOutput()
-		return err == nil && strings.Contains(string(out), "draining: 192.168.31.101:80 for ") && strings.Contains(string(out), "10 active connections, cut off in ")
+	servertest.AwaitWithin(t, 3*time.Second, func() error {
+		out := d.order("status")
+		shown := strings.Contains(out, "draining: 192.168.31.101:80 for ") && strings.Contains(out, "10 active connections, cut off in ")
+		return servertest.Want(shown, "the status does not show 10 connections:\n%s", out)
 	})
 
 	// The last one to leave puts out the light.
@@ -177,9 +170,9 @@ func TestKernelDrainSurvivesRestarts(t *testing.T) {
 	l.weighs(soon, "web2=1")
 }
 
-// TestKernelDrainingServerFailsItsCheck has a program that reports "not ready" as soon as it begins to
+// TestExtendedKernelDrainingServerFailsItsCheck has a program that reports "not ready" as soon as it begins to
 // stop, and serves its connections to the end.
-func TestKernelDrainingServerFailsItsCheck(t *testing.T) {
+func TestExtendedKernelDrainingServerFailsItsCheck(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")
@@ -207,7 +200,7 @@ virtual_server "10.10.31.100:80" {
 	l.weighs(4*time.Second, "web2=1")
 }
 
-func TestKernelDrainOfRemovedPolicy(t *testing.T) {
+func TestExtendedKernelDrainOfRemovedPolicy(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")
@@ -257,10 +250,7 @@ func TestKernelDrainWithPersistence(t *testing.T) {
 	if said := d.order("drain", "192.168.31."+web[server]+":80"); !strings.Contains(said, hint) {
 		t.Errorf("luavs drain said %q, want also %q", said, hint)
 	}
-	hinted := func() bool {
-		out, err := luavs("status", "--listen", d.socket).CombinedOutput()
-		return err == nil && strings.Contains(string(out), hint)
-	}
+	hinted := func() bool { return strings.Contains(d.order("status"), hint) }
 	eventually(t, 3*time.Second, "the status says so", hinted)
 	if got := l.askMany(20); got[server] != 20 {
 		t.Errorf("a known client was sent to %v, want %s still", got, server)

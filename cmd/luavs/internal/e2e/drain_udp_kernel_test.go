@@ -130,10 +130,7 @@ virtual_server "10.10.31.100:53" {
 	if name := exchange(t, known); name != "" {
 		t.Errorf("%q replied to the known client; the kernel should drop datagrams to a removed server", name)
 	}
-	hinted := func() bool {
-		out, err := luavs("status", "--listen", d.socket).CombinedOutput()
-		return err == nil && strings.Contains(string(out), hint)
-	}
+	hinted := func() bool { return strings.Contains(d.order("status"), hint) }
 	if !hinted() {
 		t.Error("the status does not say so")
 	}

@@ -72,7 +72,7 @@ virtual_server { fwmark = 7, scheduler = "sh", persistence = "5m", real_server "
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	l.order(d, "drain", "192.168.31.102:80", "--service", "10.10.31.100:82")
+	d.order("drain", "192.168.31.102:80", "--service", "10.10.31.100:82")
 	const drains = "-a -t 10.10.31.100:82 -r 192.168.31.102:80 -m -w 0\n"
 	var table string
 	eventually(t, 10*time.Second, "all services are there, their paths too, and one drains", func() bool {

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// TestKernelThesisLoop runs examples/thesis-loop with real servers. Only its ssh is replaced, by a
+// TestExtendedKernelThesisLoop runs examples/thesis-loop with real servers. Only its ssh is replaced, by a
 // program that records its arguments.
-func TestKernelThesisLoop(t *testing.T) {
+func TestExtendedKernelThesisLoop(t *testing.T) {
 	l := newLab(t)
 	for name := range web {
 		l.start(name)
@@ -60,9 +60,9 @@ func TestKernelThesisService(t *testing.T) {
 	}
 }
 
-// TestKernelKeepalivedStyleWithoutServers runs examples/keepalived-style without any of its servers.
+// TestExtendedKernelKeepalivedStyleWithoutServers runs examples/keepalived-style without any of its servers.
 // After the first checks, one service has the sorry server, and the other has none.
-func TestKernelKeepalivedStyleWithoutServers(t *testing.T) {
+func TestExtendedKernelKeepalivedStyleWithoutServers(t *testing.T) {
 	l := newLab(t)
 	l.run("../../../../examples/keepalived-style/policy.lua")
 	const want = `-A -t 10.0.0.1:80 -s wlc -p 300

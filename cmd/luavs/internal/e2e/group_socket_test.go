@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"testing"
 
-	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 )
 
@@ -66,7 +65,7 @@ func TestAGroupReadsTheStatusOrReportsAndDoesNothingElse(t *testing.T) {
 			t.Errorf("%v\n%s", err, log.String())
 		}
 	}()
-	checktest.Until(t, "the daemon answers", func() bool { return luavs(0, "report", "--listen", socket, "web1", "pass").Run() == nil })
+	servertest.Await(t, func() error { return luavs(0, "report", "--listen", socket, "web1", "pass").Run() })
 	const nobody, daemonGroup, mail = 65534, 1, 8
 	for _, tt := range []struct {
 		command string

@@ -56,10 +56,10 @@ const (
 	firstBackendPort   = 7000
 )
 
-// TestKernelImportBalancesLikeHAProxy fails and recovers servers behind HAProxy and behind the imported policy.
+// TestExtendedKernelImportBalancesLikeHAProxy fails and recovers servers behind HAProxy and behind the imported policy.
 // After each step, new clients must reach the same servers, and the same sessions must still be open. A server
 // fails only its check, as a demoted database does, so that sessions can survive.
-func TestKernelImportBalancesLikeHAProxy(t *testing.T) {
+func TestExtendedKernelImportBalancesLikeHAProxy(t *testing.T) {
 	l := newLab(t)
 	l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=1; ip addr add %s/24 dev to-client", haproxyIP)
 	for name := range web {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/cli"
 )
@@ -82,7 +81,10 @@ func TestImportJudgesLikeHAProxy(t *testing.T) {
 			t.Errorf("case%d: up is %v in LuaVS\n%s", i, up, &plan)
 		}
 		want := map[bool]string{true: "3", false: "2"}[tt.up]
-		checktest.Until(t, "HAProxy agrees on "+tt.rules, func() bool { return haproxyResult(t, s, fmt.Sprint("case", i)) == want })
+		servertest.Await(t, func() error {
+			got := haproxyResult(t, s, fmt.Sprint("case", i))
+			return servertest.Want(got == want, "%s: HAProxy has %v, want %v", tt.rules, got, want)
+		})
 	}
 }
 

@@ -159,9 +159,9 @@ lb2 outer: is master; INSTANCE outer MASTER 100
 lb2 solo: INSTANCE solo MASTER 102`},
 }
 
-// TestKernelImportBehavesLikeKeepalived takes keepalived, the imported policy and a pair of both through the same
+// TestExtendedKernelImportBehavesLikeKeepalived takes keepalived, the imported policy and a pair of both through the same
 // failures.
-func TestKernelImportBehavesLikeKeepalived(t *testing.T) {
+func TestExtendedKernelImportBehavesLikeKeepalived(t *testing.T) {
 	for _, programs := range [][2]string{{"keepalived", "keepalived"}, {"LuaVS", "LuaVS"}, {"LuaVS", "keepalived"}} {
 		t.Run(programs[0]+" and "+programs[1], func(t *testing.T) {
 			p := newVRRPSite(t)

@@ -53,7 +53,7 @@ func TestKernelImportChangesNothing(t *testing.T) {
 	l.t = t
 }
 
-func TestKernelImportOfIpvsadmAndLdirectord(t *testing.T) {
+func TestExtendedKernelImportOfIpvsadmAndLdirectord(t *testing.T) {
 	l := newLab(t)
 	l.sh("ip addr add fd00:99::1/64 dev inner nodad; cd %s; ipvsadm -R <saved.rules; sh start.sh start", importSamples)
 	l.importChangesNothing(importSamples+"saved.rules", time.Second)

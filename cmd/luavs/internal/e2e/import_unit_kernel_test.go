@@ -58,7 +58,7 @@ systemctl stop luavs
 until grep 'STOP root' /etc/heard; do sleep 0.5; done
 `
 
-func TestImportedScriptsOnAKernelWithSystemd(t *testing.T) {
+func TestExtendedImportedScriptsOnAKernelWithSystemd(t *testing.T) {
 	if !servertest.Installed(t, "systemd") || !inGuest(t) {
 		return
 	}

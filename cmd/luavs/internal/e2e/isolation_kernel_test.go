@@ -46,10 +46,10 @@ virtual_server "10.10.31.100:8080" (farm())`))
 	}
 }
 
-// TestKernelRepeatedIsolation takes the link down three times, with a policy that takes a server down
+// TestExtendedKernelRepeatedIsolation takes the link down three times, with a policy that takes a server down
 // at its first failure, and holds it down at the second. During the third time, the daemon is
 // restarted.
-func TestKernelRepeatedIsolation(t *testing.T) {
+func TestExtendedKernelRepeatedIsolation(t *testing.T) {
 	l := newLab(t)
 	for name := range web {
 		l.start(name)

@@ -13,9 +13,9 @@ import (
 	"time"
 )
 
-// TestKernelKeepalivedRules runs keepalived and LuaVS with one configuration. Both must run the same
+// TestExtendedKernelKeepalivedRules runs keepalived and LuaVS with one configuration. Both must run the same
 // scripts at each start, and say the same to servers.
-func TestKernelKeepalivedRules(t *testing.T) {
+func TestExtendedKernelKeepalivedRules(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	heard := filepath.Join(l.dir, "heard")

@@ -30,14 +30,14 @@ type killings struct {
 	orders  struct{ answered, open, done int }
 }
 
-// TestKernelKill9 kills the daemon at random moments, 30 times or LUAVS_KILLS=100 (with
+// TestExtendedKernelKill9 kills the daemon at random moments, 30 times or LUAVS_KILLS=100 (with
 // LUAVS_KERNEL_TIMEOUT=2400 and -timeout 45m): during starts, reloads, changes of servers, drains, and
 // orders that it has not answered yet.
 //
 // After each start, the table must become exactly that of an uninterrupted daemon. Until then, servers
 // without an event never change, and connections to draining servers continue. No answered drain is
 // lost, nor its deadline, nor an added server.
-func TestKernelKill9(t *testing.T) {
+func TestExtendedKernelKill9(t *testing.T) {
 	times, seed := 30, uint64(1)
 	if text := os.Getenv("LUAVS_KILLS"); text != "" {
 		n, err := strconv.Atoi(text)

@@ -44,7 +44,7 @@ func TestKernelObserveSavesRequests(t *testing.T) {
 	}
 }
 
-func TestKernelObserveAcrossReloadAndRestart(t *testing.T) {
+func TestExtendedKernelObserveAcrossReloadAndRestart(t *testing.T) {
 	l := newLossLab(t, lossSetup{forward: "nat", scheduler: "wrr", observe: true, neverDown: true}).trial(t)
 	d := l.run(l.writePolicy(1))
 	failing, healthy := l.addrOf("web1"), l.addrOf("web2")

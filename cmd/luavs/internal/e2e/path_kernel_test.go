@@ -120,8 +120,8 @@ func TestKernelPathToDirectServerWithoutVirtualAddress(t *testing.T) {
 	d.serving(soon, "web1", "web2")
 }
 
-// TestKernelPathExample runs examples/dr-real-path, whose addresses are those of the lab.
-func TestKernelPathExample(t *testing.T) {
+// TestExtendedKernelPathExample runs examples/dr-real-path, whose addresses are those of the lab.
+func TestExtendedKernelPathExample(t *testing.T) {
 	l := pathLab(t)
 	l.direct("web1", "web2")
 	text, err := os.ReadFile("../../../../examples/dr-real-path/policy.lua")

@@ -16,9 +16,9 @@ virtual_server "10.10.31.100:80" {
   policy = policy.blue_green { blue = { "192.168.31.101:80" }, green = { "192.168.31.102:80" }, active = %q },
 }`
 
-// TestKernelBlueGreenSwitch switches between blue and green by editing the file, while clients send
+// TestExtendedKernelBlueGreenSwitch switches between blue and green by editing the file, while clients send
 // requests. None may fail.
-func TestKernelBlueGreenSwitch(t *testing.T) {
+func TestExtendedKernelBlueGreenSwitch(t *testing.T) {
 	const switches = 20
 	l := newLab(t)
 	l.start("web1")
@@ -33,9 +33,7 @@ func TestKernelBlueGreenSwitch(t *testing.T) {
 			colour, server = "blue", "web1"
 		}
 		l.policy("web.lua", fmt.Sprintf(colourPolicy, colour))
-		if out, err := luavs("reload", "--listen", d.socket).CombinedOutput(); err != nil {
-			t.Fatalf("luavs reload: %v\n%s", err, out)
-		}
+		d.order("reload")
 		h.sees(server)
 		c.hear(t, server, 20)
 	}
@@ -51,7 +49,7 @@ func TestKernelBlueGreenSwitch(t *testing.T) {
 	t.Logf("%d switches: %d tables; %d requests, answered by %v, %d failed", switches, h.served(), len(c.sent), count, failed)
 }
 
-func TestKernelCanaryShare(t *testing.T) {
+func TestExtendedKernelCanaryShare(t *testing.T) {
 	l := newLab(t)
 	for name := range web {
 		l.start(name)

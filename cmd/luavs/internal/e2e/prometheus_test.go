@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 )
 
@@ -45,14 +44,15 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 		}
 	}
 	for _, query := range queries {
-		checktest.Until(t, query, func() bool {
+		servertest.Await(t, func() error {
 			res, err := http.PostForm("http://"+s.Addr.String()+"/api/v1/query", url.Values{"query": {query}})
 			if err != nil {
-				return false
+				return err
 			}
 			defer res.Body.Close()
 			var answer struct{ Data struct{ Result []any } }
-			return json.NewDecoder(res.Body).Decode(&answer) == nil && len(answer.Data.Result) > 0
+			err = json.NewDecoder(res.Body).Decode(&answer)
+			return servertest.Want(err == nil && len(answer.Data.Result) > 0, "%s has no result (error: %v)", query, err)
 		})
 	}
 }

@@ -19,9 +19,9 @@ import (
 
 const poolSize = 30
 
-// TestKernelRollingReplacement replaces every server of a pool while a client sends requests. Each old server really
+// TestExtendedKernelRollingReplacement replaces every server of a pool while a client sends requests. Each old server really
 // stops, so a request that still reached it would fail.
-func TestKernelRollingReplacement(t *testing.T) {
+func TestExtendedKernelRollingReplacement(t *testing.T) {
 	for kind, source := range map[registrytest.Kind]string{
 		registrytest.Consul:     `source.consul { service = "web", address = %q, roots = %q, token = %q }`,
 		registrytest.Kubernetes: `source.kubernetes { service = "default/web", port = "http", server = %q, roots = %q, token = %q }`,

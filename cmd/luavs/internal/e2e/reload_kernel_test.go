@@ -27,10 +27,10 @@ var breakage = []func(text string) string{
 	func(string) string { return "" },
 }
 
-// TestKernelReloadsUnderLoad reloads a policy 50 times in 20 s while clients send requests. Every
+// TestExtendedKernelReloadsUnderLoad reloads a policy 50 times in 20 s while clients send requests. Every
 // second text has a mistake. Of the others, half change nothing, and half change a weight. No request
 // may fail, the table is never empty, and the new weights are the only changes that the kernel gets.
-func TestKernelReloadsUnderLoad(t *testing.T) {
+func TestExtendedKernelReloadsUnderLoad(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")
@@ -113,7 +113,7 @@ func TestKernelPolicyFilesAreRenamedUnderLoad(t *testing.T) {
 	path := l.policy("web.lua", strings.Replace(policyText(1), `real_server "192.168.31.101:80"`, `real_server "192.168.31.103:80", real_server "192.168.31.101:80"`, 1))
 	d := l.run(filepath.Dir(path))
 	d.serving(10*time.Second, "web1", "web2", "web3")
-	l.order(d, "drain", "192.168.31.103:80")
+	d.order("drain", "192.168.31.103:80")
 	d.serving(10*time.Second, "web1", "web2")
 	l.undisturbed(func(load *clients) {
 		for _, name := range []string{"api.lua", "www.lua", "web.lua"} {
@@ -178,9 +178,9 @@ func TestKernelAllServersAreReplacedUnderLoad(t *testing.T) {
 	t.Logf("%d requests", len(load.sent))
 }
 
-// TestKernelPolicyFilesSwapUnderLoad exchanges the virtual servers of two policies while clients send
+// TestExtendedKernelPolicyFilesSwapUnderLoad exchanges the virtual servers of two policies while clients send
 // requests. Whichever file the daemon reads first, no request may fail, and the kernel gets no change.
-func TestKernelPolicyFilesSwapUnderLoad(t *testing.T) {
+func TestExtendedKernelPolicyFilesSwapUnderLoad(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")

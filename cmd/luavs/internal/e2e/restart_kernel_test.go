@@ -59,7 +59,7 @@ func TestKernelUpgradeChangesNothing(t *testing.T) {
 	policy := l.policy("web.lua", restartPolicy)
 	d := l.run(policy)
 	d.serving(10*time.Second, "web1", "web2", "web3")
-	l.order(d, "drain", "192.168.31.102:80", "--why", "new disk")
+	d.order("drain", "192.168.31.102:80", "--why", "new disk")
 	d.serving(10*time.Second, "web1", "web3")
 	table, h := l.sh("ipvsadm -Sn"), l.history()
 	for _, how := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
@@ -91,16 +91,8 @@ func TestKernelUpgradeChangesNothing(t *testing.T) {
 			t.Errorf("after %v the states are\n%s\nwant\n%s", how, states, want)
 		}
 	}
-	l.order(d, "resume", "192.168.31.102:80")
+	d.order("resume", "192.168.31.102:80")
 	d.serving(10*time.Second, "web1", "web2", "web3")
-}
-
-// order sends an order, which must succeed.
-func (l *lab) order(d *daemon, verb string, args ...string) {
-	l.t.Helper()
-	if out, err := luavs(append([]string{verb, "--listen", d.socket}, args...)...).CombinedOutput(); err != nil {
-		l.t.Errorf("luavs %s %v: %v\n%s", verb, args, err, out)
-	}
 }
 
 // TestKernelBootWithABrokenPolicy resets a machine with three sites while one policy is being written.
@@ -207,7 +199,7 @@ end)`)
 	}
 	eventually(t, 10*time.Second, "the status tells of the disk", func() bool { return strings.Contains(problem(), "no space left") })
 
-	l.order(d, "drain", "192.168.31.102:80")
+	d.order("drain", "192.168.31.102:80")
 	d.serving(10*time.Second, "web1")
 
 	// Killed meanwhile, it starts on the full disk. The order is lost, as the
@@ -216,7 +208,7 @@ end)`)
 	d.cmd.Wait()
 	d = l.run(policy)
 	d.serving(10*time.Second, "web1", "web2")
-	l.order(d, "drain", "192.168.31.102:80")
+	d.order("drain", "192.168.31.102:80")
 	d.serving(10*time.Second, "web1")
 	l.sh("rm %s/filler", dir)
 	eventually(t, 10*time.Second, "the state file is written again", func() bool { return problem() == "" })

@@ -108,7 +108,7 @@ func (l *rollLab) restartServer(name string, isBroken bool) {
 	}
 }
 
-func TestKernelRoll(t *testing.T) {
+func TestExtendedKernelRoll(t *testing.T) {
 	l := newRollLab(t)
 	vip := netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort)
 

@@ -153,10 +153,10 @@ func (s *listers) table() string {
 	return text.String()
 }
 
-// TestKernelRestartWithoutSources restarts a daemon while none of the four sources works, and again
+// TestExtendedKernelRestartWithoutSources restarts a daemon while none of the four sources works, and again
 // while they are empty. The listed servers must stay in rotation, and be checked. Once the sources
 // work again, their lists apply.
-func TestKernelRestartWithoutSources(t *testing.T) {
+func TestExtendedKernelRestartWithoutSources(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")

@@ -107,7 +107,7 @@ func TestKernelChecksDirectTraffic(t *testing.T) {
 	l.askMany(5)
 }
 
-func TestKernelPolicyAddsASpareServer(t *testing.T) {
+func TestExtendedKernelPolicyAddsASpareServer(t *testing.T) {
 	l := newLab(t)
 	for name := range web {
 		l.start(name)
@@ -175,7 +175,7 @@ ipvsadm -A -f 9 -s rr`)
 	others("after the end")
 }
 
-func TestKernelBrokenPolicyChangesNothing(t *testing.T) {
+func TestExtendedKernelBrokenPolicyChangesNothing(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")

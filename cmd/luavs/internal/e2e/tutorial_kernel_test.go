@@ -48,8 +48,8 @@ for at in /run/luavs /var/lib /root; do mount -t tmpfs tmpfs $at; done
 echo ready
 exec sleep infinity`
 
-// tutorialTools stand for what has tests of its own: make install (TestInstallAndUninstall)
-// and the unit (TestUnitOnAKernelWithSystemd). $TOOLS is their directory.
+// tutorialTools stand for what has tests of its own: make install (TestExtendedInstallAndUninstall)
+// and the unit (TestExtendedUnitOnAKernelWithSystemd). $TOOLS is their directory.
 var tutorialTools = map[string]string{
 	"apt-get": ":",
 	"make":    `ln -s "$SELF" "$TOOLS/luavs" && exec "$CLONE/cmd/luavs/packaging/postinst" configure`,

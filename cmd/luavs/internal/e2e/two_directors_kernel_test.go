@@ -115,7 +115,7 @@ func TestKernelVRRPFollowsHealth(t *testing.T) {
 	eventually(t, soon, "an unfit director takes what no other has", func() bool { return master.holds() && !backup.holds() })
 }
 
-func TestKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
+func TestExtendedKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	service, _, _ := strings.Cut(docs.Snippet(t, failoverPage, "vrrp-policy"), "\n\n")
@@ -150,7 +150,7 @@ func TestKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
 	p.connect()
 }
 
-func TestKernelAnnounceByBIRD(t *testing.T) {
+func TestExtendedKernelAnnounceByBIRD(t *testing.T) {
 	p := newPair(t, "203.0.113.10")
 	p.addServers()
 	p.policy("web.lua", docs.Snippet(t, failoverPage, "announce-policy"))

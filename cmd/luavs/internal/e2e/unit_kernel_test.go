@@ -49,8 +49,8 @@ luavs status | grep 'served at'
 echo "after process $old: $(systemctl is-active luavs), process $(systemctl show --property MainPID --value luavs)"
 `
 
-// TestUnitOnAKernelWithSystemd installs the unit as docs/how-to/deploy.md says.
-func TestUnitOnAKernelWithSystemd(t *testing.T) {
+// TestExtendedUnitOnAKernelWithSystemd installs the unit as docs/how-to/deploy.md says.
+func TestExtendedUnitOnAKernelWithSystemd(t *testing.T) {
 	if !servertest.Installed(t, "systemd") || !inGuest(t) {
 		return
 	}

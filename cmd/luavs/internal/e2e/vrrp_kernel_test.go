@@ -119,7 +119,7 @@ func TestKernelVRRPSurvivesTheMaster(t *testing.T) {
 	})
 }
 
-func TestKernelVRRPSplitsAndBoots(t *testing.T) {
+func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 	withPairs(t, "1", func(p *pair) {
 		right := 0
 		for phase := range 20 {
@@ -145,7 +145,7 @@ func TestKernelVRRPSplitsAndBoots(t *testing.T) {
 	})
 }
 
-func TestKernelVRRPWithFastAdverts(t *testing.T) {
+func TestExtendedKernelVRRPWithFastAdverts(t *testing.T) {
 	withPairs(t, "0.1", func(p *pair) { p.cutMaster(500 * time.Millisecond) })
 }
 

@@ -76,7 +76,7 @@ func TestKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
 	move("the inner link fails", 0, func() { p.ip("", "link set lb1-inner down") })
 }
 
-func TestKernelVRRPOptionsBesideKeepalived(t *testing.T) {
+func TestExtendedKernelVRRPOptionsBesideKeepalived(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.lb[1].conf = "global_defs {\nvrrp_mcast_group4 224.0.0.81\n}\n" +
 		vrrpConf("10.0.0.1", "version 3\nvirtual_ipaddress_excluded {\n10.0.0.77\n}")

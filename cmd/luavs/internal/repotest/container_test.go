@@ -28,9 +28,9 @@ podman() {
 }
 `
 
-// TestContainer builds the image, and forwards traffic in a container without capabilities, as
+// TestExtendedContainer builds the image, and forwards traffic in a container without capabilities, as
 // docs/how-to/deploy.md says.
-func TestContainer(t *testing.T) {
+func TestExtendedContainer(t *testing.T) {
 	if !servertest.Installed(t, "busybox-static", "podman") || !servertest.AsRoot(t) {
 		return
 	}

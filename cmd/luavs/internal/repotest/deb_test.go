@@ -112,7 +112,7 @@ kernel | diff before -
 test "$DATAPLANE" = proxy || ask
 `
 
-func TestDebianPackage(t *testing.T) {
+func TestExtendedDebianPackage(t *testing.T) {
 	if !servertest.Installed(t, "busybox-static", "lintian", "make", "systemd") || !servertest.AsRoot(t) {
 		return
 	}

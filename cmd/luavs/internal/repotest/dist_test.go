@@ -13,8 +13,8 @@ import (
 	"luavs/checks/servertest"
 )
 
-// TestDist checks the binary that make dist builds for this machine. The others differ only in GOARCH.
-func TestDist(t *testing.T) {
+// TestExtendedDist checks the binary that make dist builds for this machine. The others differ only in GOARCH.
+func TestExtendedDist(t *testing.T) {
 	if !servertest.Installed(t, "make") {
 		return
 	}

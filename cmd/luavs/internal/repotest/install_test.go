@@ -14,9 +14,9 @@ import (
 	"luavs/cmd/luavs/internal/hosttest"
 )
 
-// TestInstallAndUninstall runs make install and make uninstall into a directory of its own, with the programs
+// TestExtendedInstallAndUninstall runs make install and make uninstall into a directory of its own, with the programs
 // of a fresh Debian and without the network.
-func TestInstallAndUninstall(t *testing.T) {
+func TestExtendedInstallAndUninstall(t *testing.T) {
 	if !servertest.Installed(t, "dpkg", "make", "busybox-static", "ipvsadm", "curl") {
 		return
 	}
@@ -69,8 +69,8 @@ func TestInstallAndUninstall(t *testing.T) {
 	}
 }
 
-// TestInstallChangesNothingWithoutATool has a Go that builds LuaVS, but lacks the module for man pages.
-func TestInstallChangesNothingWithoutATool(t *testing.T) {
+// TestExtendedInstallChangesNothingWithoutATool has a Go that builds LuaVS, but lacks the module for man pages.
+func TestExtendedInstallChangesNothingWithoutATool(t *testing.T) {
 	if !servertest.Installed(t, "make") {
 		return
 	}
