@@ -145,6 +145,8 @@ func (p *pool) expectRuns(want int32) {
 	}
 }
 
+func withoutChecks(s *model.Server) { s.Checks[0].OnDemand = false }
+
 const refusedByA = "a: the check failed: refused"
 
 func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
@@ -175,7 +177,7 @@ func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 
 		"refusals do not count":      {all{refuses, passes}, ignore(checks.Refused), ""},
 		"timeouts do not count":      {all{hangs, passes}, ignore(checks.Timeout), ""},
-		"the check has side effects": {all{refuses, passes}, func(s *model.Server) { s.Checks[0].OnDemand = false }, ""},
+		"the check has side effects": {all{refuses, passes}, withoutChecks, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, c.responses, c.change, func(p *pool) {
@@ -312,7 +314,6 @@ func (p ports) Check(ctx context.Context, t checks.Target) checks.Result {
 }
 
 func TestAPortCountsOnlyOnceItHasPassed(t *testing.T) {
-	withoutChecks := func(s *model.Server) { s.Checks[0].OnDemand = false }
 	for name, c := range map[string]struct {
 		atFirst    response
 		sign       Sign
@@ -340,6 +341,56 @@ func TestAPortCountsOnlyOnceItHasPassed(t *testing.T) {
 				p.apps[0].response.Store(&refuses)
 				p.signal(c.sign, time.Second)
 				p.expect(c.want)
+			})
+		})
+	}
+}
+
+func TestOurOwnProbeIsNoRefusedClient(t *testing.T) {
+	inPool(t, []response{refuses, passes}, withoutChecks, func(p *pool) {
+		p.service.Observe.Port = &model.Check{Probe: ports{p}, Timeout: time.Second}
+		p.Prepare(p.servers, time.Now())
+		p.run(10 * time.Millisecond)
+		p.signal(Refusal, 10*time.Millisecond)
+		p.expect("")
+		p.signal(Refusal, 10*time.Millisecond)
+		p.expect("a: a connection to port 1 failed: refused")
+	})
+}
+
+func TestTimeoutsOfScheduledChecksProlongOverload(t *testing.T) {
+	inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
+		p.signal(Doubt, strainTime/2)
+		p.monitors.Report(p.servers[0].Checks()[0], checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}, time.Now())
+		p.run(strainTime - time.Second)
+		p.signal(Doubt, time.Second)
+		p.expectRuns(1)
+	})
+}
+
+func TestWhichProbesAServerHas(t *testing.T) {
+	ofOtherPort := func(s *model.Server) { s.Checks[0].Probe = checks.TCP{Route: checks.Route{Port: 8080}} }
+	for name, c := range map[string]struct {
+		change func(*model.Server)
+		want   string
+	}{
+		"a check of its port":     {func(*model.Server) {}, "check"},
+		"a check of another port": {ofOtherPort, "check port"},
+		"through the service":     {func(s *model.Server) { ofOtherPort(s); s.Checks[0].ViaService = true }, "check"},
+		"no check on demand":      {withoutChecks, "port"},
+		"a server without a port": {func(s *model.Server) { withoutChecks(s); s.Destination.Addr = netip.MustParseAddrPort("[::1]:0") }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inPool(t, []response{passes}, nil, func(p *pool) {
+				c.change(p.servers[0].Declared())
+				p.service.Observe.Port = &model.Check{}
+				var got []string
+				for _, probe := range p.probesOf(p.servers[0], time.Now()) {
+					got = append(got, map[bool]string{true: "port", false: "check"}[probe.monitor == nil])
+				}
+				if strings.Join(got, " ") != c.want {
+					t.Errorf("got %q, want %q", got, c.want)
+				}
 			})
 		})
 	}

@@ -3,6 +3,7 @@ package observe
 import (
 	"errors"
 	"maps"
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -44,4 +45,18 @@ func TestSignalsGoToThePolicyThatHasTheService(t *testing.T) {
 			t.Errorf("got %v again, and the former policy %v", again, other)
 		}
 	})
+}
+
+func TestARefusalConcernsTheServicesThatGiveTheServerClients(t *testing.T) {
+	serves, drains := ipvs.MarkKey(1, ipvs.INET6), ipvs.MarkKey(2, ipvs.INET6)
+	w := NewWatcher(nil)
+	s := w.Subscribe()
+	s.Watch([]ipvs.ServiceKey{serves, drains})
+	w.followSubscriptions()
+	w.services[serves].loads = []ipvs.Load{{Addr: serverAt(0), Weight: 1}, {Addr: serverAt(1), Weight: 1}}
+	w.services[drains].loads = []ipvs.Load{{Addr: serverAt(0)}}
+	w.noteRefusals(map[netip.AddrPort]bool{serverAt(0): true})
+	if got, want := s.Take(), (map[Signal]bool{{serves, serverAt(0), Refusal}: true}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }

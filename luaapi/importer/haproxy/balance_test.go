@@ -36,6 +36,12 @@ func TestBalancingIsCarriedOver(t *testing.T) {
 		{"timeout server 1m\ntimeout tunnel 2h", "", "ipvsadm --set 7200 0 0"},
 		{"option persist", "", `scheduler = "wrr"`},
 		{"option redispatch", "", "IPVS tries no second server"},
+		{"balance random(1)", "", `scheduler = "wrr"`},
+		{"balance random(2)", "", `scheduler = "twos"`},
+		{"balance leastconn\nstick on dst", "weight 5", `{ name = "a" }`},
+		{"balance first", "backup maxconn 10", "first = true"},
+		{"timeout client 14m", "", "closes no idle connections"},
+		{"retries 3", "", "IPVS does not retry"},
 	} {
 		if p := importPair(t, tt.directives, tt.options); !p.Complete() || !strings.Contains(p.Text(), tt.want) {
 			t.Errorf("%q, %q: want %s and no decision, got\n%s", tt.directives, tt.options, tt.want, p.Text())

@@ -69,6 +69,9 @@ func TestInheritance(t *testing.T) {
 		{"defaults|option allbackups" + web + serverA + serverB + "backup", `{ backups = { "192.168.0.2:80" }, all_backups = true }`},
 		{"defaults|option allbackups" + web + "no option allbackups" + serverA + serverB + "backup", `{ backups = { "192.168.0.2:80" } }`},
 		{"defaults|option allbackups" + web + serverA, "policy.haproxy {}"},
+		{"defaults|disabled" + web + "enabled" + serverA + "|listen off|bind 10.0.0.1:80" + serverB, `name = "web"`},
+		{"defaults|stats enable" + web + "balance leastconn|listen page|bind 10.0.0.1:80", `scheduler = "wlc"`},
+		{web + "default-server on-marked-down shutdown-sessions" + serverA + serverB, "shutdown_sessions = true"},
 	})
 }
 
@@ -124,6 +127,15 @@ func TestChecks(t *testing.T) {
 		{web + serverA + "agent-check agent-port 97 agent-inter 5s addr 192.168.0.9", `check = check.agent { addr = "192.168.0.9", port = 97, every = "5s" }`},
 		{web + serverA + "track other/b|backend other|server b 192.168.0.2:81 check", `scheduler = "wrr", check = check.tcp { addr = "192.168.0.2", port = 81,`},
 		{web + serverA + "track other/b|backend other|server b 192.168.0.1:81 check port 82", `scheduler = "wrr", check = check.tcp { port = 82,`},
+		{web + serverA + "track b|server b 192.168.0.2:80 check", `check = check.tcp { addr = "192.168.0.2", port = 80,`},
+		{web + serverA + "track other/b|backend other|server b 192.168.0.2:81 check ssl send-proxy", `"wrr", check = check.tls { proxy_protocol = "v1", addr`},
+		{with("option ssl-hello-chk", ""), "check.tls { verify = false,"},
+		{with("option ldap-check", "check-ssl"), `check.ldap { tls = "implicit"`},
+		{with("option redis-check", "check-ssl"), `expect = "+PONG"`},
+		{with(http+"expect comment c rstring ^ok|http-check expect hdr name a value b", ""), `body_match = "^ok", response_headers = { ["a"] = "b" }`},
+		{with(http+"send hdr content-length 2 hdr a 5%%", ""), `headers = { ["a"] = "5%" }`},
+		{with(`option tcp-check|tcp-check send \x41 # b|tcp-check expect string a|tcp-check expect string b+`, ""), `check.tcp { send = "A", expect = "a", expect_match = "b\\+"`},
+		{with("option tcp-check|tcp-check expect binary 0a|tcp-check expect binary 0b", ""), `check.tcp { expect_hex = { "0a", "0b" }, rules`},
 	})
 }
 
@@ -155,10 +167,19 @@ func TestAddressesAndRules(t *testing.T) {
 		{front("tcp-request connection reject unless { nbsrv(x) eq 1 }"), "only_one = true"},
 		{front(""), `monitor "y"`},
 		{web + "use-server a if { nbsrv(y) gt 1 }" + serverA + "|backend y" + serverB, `monitor = monitors["y"], at_least = 2`},
+		{web + "use-server a if { srv_is_up(web/a) }" + serverA, `use_server = { { "192.168.0.1:80" } }`},
+		{front("use_backend y"), toY},
+		{front("use_backend y if { dst_port -m int le 80 } { dst_port ge 80 } ! { always_false }"), toY},
+		{"listen web ipv4@10.0.0.1:81" + serverA, `real_server "192.168.0.1:81"`},
+		{web + "server a web2:81 init-addr last,none", `source.dns { name = "web2"`},
+		{web + "server a web1:81 init-addr last,none", `real_server "192.168.0.7:81"`},
+		{"listen web|bind [fd00::1]:80|server-template a 3 shop:81", `type = "AAAA"`},
 	})
 }
 
 func TestWhatNeedsADecision(t *testing.T) {
+	const counts = web + "use-server a if { nbsrv(y) ge 1 }" + serverA + "|backend y" + serverB
+	const countsOthers = "declare those that should count"
 	importAll(t, true, []row{
 		{web + "bind 10.0.0.1:443 ssl" + serverA, "bind ssl"},
 		{web + "bind 10.0.0.1:82-81" + serverA, "a range such as"},
@@ -176,5 +197,33 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + "option transparent" + serverA, "may change who gets traffic"},
 		{web + "mode http|http-request deny if { path /admin }" + serverA, "IPVS reads no requests"},
 		{"frontend f|bind 10.0.0.1:80|default_backend x", "no backend x"},
+		{"frontend f|bind 10.0.0.1:80|use_backend x if { path /a }|backend x" + serverA, "use_backend: IPVS reads no requests"},
+		{"backend x" + serverA, "no frontend sends clients"},
+		{web + "bind 10.0.0.2:1-2000" + serverA, "more than 2000"},
+		{web + "bind 10.0.0.2:80 interface eth0" + serverA, "bind interface"},
+		{"global|unsetenv PORT" + web + "server a web1:$PORT", "--env PORT=VALUE"},
+		{web + ".if defined(A)" + serverA + "|.endif", "all branches"},
+		{web + "mode http|redirect scheme https" + serverA, "let the servers redirect"},
+		{web + "tcp-request content reject if { nbsrv(y) eq 0 }" + serverA + "|backend y" + serverB, "another backend"},
+		{web + "use_backend y if { nbsrv(web) eq 0 }" + serverA + "|backend y" + serverB + "backup", "cannot simply be backups"},
+		{web + "use-server a if { path /a }" + serverA, "use-server: choose"},
+		{web + "use-server a if { srv_is_up(b) }" + serverA + serverB, "use-server: choose"},
+		{web + "use-server a if { srv_is_up(a) }" + serverA + "weight 0", "use-server: choose"},
+		{web + "stick on src" + serverA + "on-marked-up shutdown-backup-sessions", "all servers alike"},
+		{web + "server-template a 3 192.168.0.1:80", "want a name in DNS"},
+		{web + "server-template a 3 a:80 check|server-template b 3 b:80", "the same checks"},
+		{web + "option mysql-check" + serverA + "check check-ssl", "does not use TLS"},
+		{web + "option external-check|external-check command up" + serverA + "check", "absolute path"},
+		{web + "option httpchk|http-check expect status 100" + serverA + "check", "no status from 200"},
+		{web + "option httpchk|http-check send hdr a %[src]" + serverA + "check", "check.lua"},
+		{web + serverA + "check check-ssl ca-file @system-ca", "server_name"},
+		{web + "use-server c if { srv_is_up(c) }" + serverA, "use-server: choose"},
+		{web + "stick on src|use-server a if { srv_is_up(a) }" + serverA, "use-server: choose"},
+		{counts + "backup", countsOthers},
+		{counts + "weight 0", countsOthers},
+		{counts + "agent-check agent-port 97", countsOthers},
+		{counts + serverA + "check", countsOthers},
+		{counts + "|server c 192.168.0.2", countsOthers},
+		{counts + "check|option httpchk|http-check disable-on-404", countsOthers},
 	})
 }

@@ -62,6 +62,18 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"lines for other machines", server("@^other weight 3; @other weight 4"), "weight (3)", ""},
 		{"a sequence with a step", group("~SEQ(N, 1, 2, 4) 10.0.0.${N} 80"), `{ "10.0.0.1 80", "10.0.0.3 80" }`, ""},
 		{"a falling sequence", group("~SEQ(N, 2, 1) 10.0.0.${N} 80"), `{ "10.0.0.2 80", "10.0.0.1 80" }`, ""},
+		{"a sequence from 1", group("~SEQ(N, 2) 10.0.0.${N} 80"), `{ "10.0.0.1 80", "10.0.0.2 80" }`, ""},
+		{"a hexadecimal sequence", group("~SEQx(N, 9, 10) fd00::${N} 80"), `{ "fd00::9 80", "fd00::a 80" }`, ""},
+		{"a list", group("~LST(N, 7, 3) 10.0.0.${N} 80"), `{ "10.0.0.7 80", "10.0.0.3 80" }`, ""},
+
+		{"any reply", server("UDP_CHECK {; payload; require_reply; }"), "{ require_reply }", "payload"},
+		{"a certain reply", server("UDP_CHECK {; payload 0g; require_reply 0a 0B; }"), `{ require_reply "0a 0B" }`, "payload"},
+		{"a type of record", server("DNS_CHECK {; type aaaa; }"), `type = "AAAA"`, ""},
+		{"a program's timeout", server("MISC_CHECK {; misc_path /bin/a; misc_timeout 0; }"), "/bin/a", "misc_timeout"},
+		{"a flag that is on", server("alpha on"), "{ alpha }", ""},
+		{"an unknown protocol", at("10.0.0.1 80", "protocol ICMP"), `protocol "UDP"`, "ICMP"},
+		{"an unknown group", at("group g", "") + web(""), "10.0.0.1", "group"},
+		{"an unknown file", server("FILE_CHECK {; track_file f; }"), "192.168.0.2", "check.file"},
 	} {
 		p := importedVRRP(t, tt.conf)
 		code := codeOf(p)

@@ -13,6 +13,10 @@ func vrrpConf(name, more string) string {
 	return "vrrp_instance " + name + " {; interface eth0; virtual_router_id 51; virtual_ipaddress { 10.0.0.1 };" + more + ";};"
 }
 
+func ipv6Conf(more string) string {
+	return strings.Replace(vrrpConf("web", more), "10.0.0.1", "fd00::1", 1)
+}
+
 func importedVRRP(t *testing.T, conf string) *draft.Policy {
 	t.Helper()
 	return imported(t, "keepalived.conf", strings.ReplaceAll(conf, ";", "\n"), Options{})
@@ -92,6 +96,13 @@ func TestVRRPCarriesOver(t *testing.T) {
 			`routes = { { "10.2.0.0/24", source = "10.0.0.1", via = "10.0.0.9", table = 254 } }, rules = { { from = "10.0.0.1", table = 7 } }`, ""},
 		{"no address", "vrrp_instance a {; interface eth0; virtual_router_id 1; }", `check.interface { "eth0"`, "addresses"},
 		{"a cable", "vrrp_instance a {; interface eth0; dont_track_primary; virtual_router_id 1; virtual_ipaddress { 10.0.0.1 dev eth1 }; }", "addresses", "track"},
+		{"IPv6", global("vrrp_mcast_group6 ff02::99") + ipv6Conf(""), `multicast = "ff02::99"`, "version"},
+		{"an address of the other family", web("virtual_ipaddress { fd00::1 }"), `addresses = { "10.0.0.1" }`, ""},
+		{"unicast_src_ip wins", web("unicast_src_ip 10.0.0.4; mcast_src_ip 10.0.0.2; unicast_peer { 10.0.0.3 max_ttl 255 }"), `peers = { "10.0.0.3", "10.0.0.4" }`, ""},
+		{"version 2 has whole seconds", web("advert_int 0.2"), `every = "1s"`, ""},
+		{"version 3 has fractions", global("vrrp_version 2") + web("version 3; advert_int 0.1;"+passwordConf), `every = "100ms"`, "password"},
+		{"a delay", web("preempt_delay 5"), `prefer = { true, after = "5s" }`, ""},
+		{"the owner preempts and accepts", web("state BACKUP; priority 255; nopreempt; no_accept"), "prefer = true", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := importedVRRP(t, tt.conf)
@@ -122,11 +133,30 @@ func TestVRRPNeedsADecision(t *testing.T) {
 		"static_ipaddress":     "static_ipaddress { 10.0.0.2/24 dev eth0 };" + vrrpConf("a", ""),
 		"init_file 1":          "track_file f {; file /run/f; init_file 1; };" + vrrpConf("a", "track_file { f }"),
 		"share their weights":  weightedConf + "vrrp_sync_group g {; group { a b }; global_tracking; };" + vrrpConf("a", tracksScript) + vrrpConf("b", ""),
+		"only with version 3":  ipv6Conf("version 2"),
+		"lower hop limit":      ipv6Conf("unicast_peer { fd00::3 }"),
+		"max_ttl":              vrrpConf("a", "unicast_peer { 10.0.0.3 max_ttl 254 }"),
+		"forbids unicast_peer": vrrpConf("a", "strict_mode; unicast_peer { 10.0.0.3 }"),
+		"it has no peer":       vrrpConf("a", "unicast_fault_no_peer"),
+		"advert_int 0.09":      vrrpConf("a", "version 3; advert_int 0.09"),
+		"from 1 to 255":        vrrpConf("a", "virtual_router_id 256"),
+		"standard MAC":         vrrpConf("a", "use_vmac v 02:00:00:00:00:01"),
+		"does not run it":      "vrrp_instance a {; interface eth0; virtual_router_id 1; version 3; }",
 	} {
 		p := importedVRRP(t, conf)
 		isAbout := func(n draft.Note) bool { return n.Level == draft.Impossible && strings.Contains(n.Text, line) }
 		if !slices.ContainsFunc(p.Notes, isAbout) {
 			t.Errorf("no decision about %s: %v", line, p.Notes)
+		}
+	}
+}
+
+func TestVRRPBesideVirtualServersIsImportedOnRequest(t *testing.T) {
+	text := strings.ReplaceAll(vrrpConf("web", ""), ";", "\n") + conf("")
+	for _, requested := range []bool{false, true} {
+		code := codeOf(imported(t, "keepalived.conf", text, Options{VRRP: requested}))
+		if strings.Contains(code, `vrrp "web"`) != requested || strings.Contains(code, "fit = always_fit") != requested {
+			t.Errorf("requested: %v; got %s", requested, code)
 		}
 	}
 }

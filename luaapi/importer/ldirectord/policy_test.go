@@ -77,6 +77,8 @@ func TestServicesAndServers(t *testing.T) {
 		{web + "real = 192.168.0.2:81 gate", `"192.168.0.2:80" { forward = "dr", check = check.http { path = "/", port = 81,`},
 		{web + "real = 192.168.0.2->192.168.0.3:81 masq", `real_server "192.168.0.2:81", real_server "192.168.0.3:81" }`},
 		{web + "real = web1:80 masq", `"192.168.0.7:80" { name = "web1" }`},
+		{web + "scheduler = mh| schedflags = mh-port", `scheduler_flags = { "mh-port" }`},
+		{"virtual = 7| fallbackcommand = f >log", `{ "/bin/sh", "-c", "f >log \"$@\"", "sh", "stop", "7", "fwm" }`},
 	})
 }
 
@@ -99,6 +101,13 @@ func TestChecks(t *testing.T) {
 		{web + "checktype = connect", "check.tcp { rules"},
 		{web + "checktype = connect| protocol = udp", "check.icmp { rules"},
 		{web + "checktype = external| checkcommand = /bin/up", `check.exec { "/bin/up", convention = "ldirectord"`},
+		{web + "service = ftp", `check.ftp { user = "anonymous"`},
+		{web + "service = ldap| login = cn=a", `check.ldap { bind_dn = "cn=a"`},
+		{web + "service = radius| secret = s", `check.radius { secret = "s"`},
+		{web + "service = submission", "check.smtp { rules"},
+		{web + "service = sip| login = a@b", `check.sip { transport = "tcp", from = "sip:a@b"`},
+		{web + `service = http_proxy| request = "http://shop/up"`, `proxy_for = "shop", path = "/up"`},
+		{"virtual = 10.0.0.1:81| real = 192.168.0.1 gate| service = pop", "check.pop3 { port = 110,"},
 	})
 }
 
@@ -117,5 +126,14 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + web, "declared in f:2 already"},
 		{"virtual = 7| protocol = tcp", "needs protocol = fwm"},
 		{"virtual = 7| real = 192.168.0.1 gate| checktype = connect", "has no port"},
+		{web + "real = 192.168.0.2:80", "want ADDRESS"},
+		{web + "persistent = 60| netmask = 24", "want a mask"},
+		{web + "checktype = external-perl", "#! line"},
+		{web + `service = ftp| request = "up"`, "fetches nothing"},
+		{web + `service = ldap| receive = "up"`, "fetches nothing"},
+		{web + `service = mysql| request = "show status"`, "any row was enough"},
+		{web + `service = http_proxy| request = "up"`, "needs a URL"},
+		{`callback = "/bin/a"` + web, "run the program"},
+		{`execute = "other.cf"` + web, "import that file"},
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/internal/diagnosis/firewall"
+	"luavs/cmd/luavs/internal/diagnosis/probe"
 	"luavs/ipvs"
 )
 
@@ -54,5 +55,6 @@ func TestRulesOfTheFirewall(t *testing.T) {
 		{"and clients wait", changes{untracked, clientsWait, masquerade("-o eth1.7")}, "problem snat-without-conntrack"},
 		{"it has conntrack", changes{tracked, masquerade("-o eth1.7")}, ""},
 		{"it is for the Internet", changes{untracked, masquerade("-s 192.168.0.0/24")}, ""},
+		{"it brings responses back", changes{tracked, masquerade("-o eth1.7"), probed(probe.Reply{}, probe.Reply{Accepted: true}, probe.Reply{})}, ""},
 	})
 }

@@ -73,6 +73,10 @@ func parked(s *scene) {
 	s.addresses[s.vip] = address{Prefix: hostPrefix(s.vip), link: link{name: "lo", loopback: true, up: true, carrier: true}}
 }
 
+func tunnel(e ipvs.Encapsulation) change {
+	return func(s *scene) { s.service.Servers[0].Forward, s.service.Servers[0].Encapsulation = ipvs.Tunnel, e }
+}
+
 func vrrpBackup(s *scene) { s.useVRRP(false) }
 func named(s *scene)      { s.site.Clients = []netip.Addr{client} }
 
@@ -198,6 +202,9 @@ func TestRulesOfTheVIP(t *testing.T) {
 		{"a DR server answers clients", changes{dr, oneNetwork, answerForVIP(serverMAC)}, "problem server-answers-arp: arp_ignore=1"},
 		{"a NAT server does", changes{oneNetwork, answerForVIP(serverMAC)}, "problem vip-conflict"},
 		{"a DR server answers elsewhere", changes{dr, serverAnswers}, "hint server-answers-arp"},
+		{"it answers a VRRP backup", changes{(*scene).serveAsBackup, vrrpBackup}, ""},
+		{"it answers a VRRP master", changes{(*scene).serveAsBackup, func(s *scene) { s.useVRRP(true) }}, "hint server-answers-arp"},
+		{"it answers a backup that has the VIP on eth0", changes{dr, serverAnswers, vrrpBackup}, "hint server-answers-arp"},
 	})
 }
 
@@ -217,11 +224,16 @@ func TestRulesOfRoutes(t *testing.T) {
 	noWayBack := func(s *scene) { s.routes[s.wayBack(s.vip, client)] = route{kind: noRoute} }
 	backThrough := func(name string) change {
 		return func(s *scene) {
-			s.routes[s.wayBack(s.vip, client)] = route{kind: unicast, link: map[string]link{"eth0": s.front, "eth1.7": s.back}[name]}
+			s.routes[s.wayBack(s.vip, client)] = route{kind: unicast, link: map[string]link{"eth0": s.front, "eth1.7": s.back, "unplugged": {up: true}}[name]}
 		}
 	}
 	oneNetwork := func(s *scene) { s.routes[lookup{to: remoteClient[ipvs.INET]}] = s.routeTo(s.server) }
 	redirects, off := set4("all", "send_redirects", 1), set4("eth1.7", "forwarding", 0)
+	onLink := func(up bool) change {
+		return func(s *scene) {
+			s.assign(address{Prefix: netip.MustParsePrefix("192.168.0.254/24"), link: link{index: 4, name: "eth2", up: up, carrier: up}})
+		}
+	}
 	examineAll(t, []ruleCase{
 		{"no route", changes{kind(noRoute)}, "problem no-route-to-server: there is no route"},
 		{"no route to the only server, which is down", changes{kind(noRoute), func(s *scene) { s.service.Servers[0].Weight = 0 }}, "problem no-route-to-server"},
@@ -257,6 +269,12 @@ func TestRulesOfRoutes(t *testing.T) {
 		{"redirects on two networks", changes{redirects, routerHas(otherMAC)}, ""},
 		{"redirects under DR", changes{redirects, oneNetwork, dr}, ""},
 		{"one network without redirects", changes{oneNetwork}, ""},
+		{"the subnet has lost its route", changes{onLink(true), kind(noRoute)}, "problem no-route-to-server: 192.168.0.0/24 dev eth2"},
+		{"its interface is down", changes{onLink(false), kind(noRoute)}, "problem interface-down: eth2 is down"},
+		{"a router stands in", changes{onLink(false), behindRouter}, "hint interface-down"},
+		{"but not for DR", changes{onLink(false), behindRouter, dr}, "problem interface-down"},
+		{"DR makes a detour", changes{onLink(true), behindRouter, dr}, "problem server-not-on-link: 192.168.0.1/32 dev eth2"},
+		{"no carrier to a client", changes{named, backThrough("unplugged")}, "problem interface-down"},
 	})
 }
 
@@ -281,9 +299,6 @@ func TestRulesOfServers(t *testing.T) {
 	active := counted(func(d *ipvs.DestinationEntry) { d.Active = 1 })
 	responds := counted(func(d *ipvs.DestinationEntry) { d.Stats.OutPacketRate = 1 })
 	mtu := func(n int) change { return toServer(func(r *route) { r.mtu = n }) }
-	tunnel := func(e ipvs.Encapsulation) change {
-		return func(s *scene) { s.service.Servers[0].Forward, s.service.Servers[0].Encapsulation = ipvs.Tunnel, e }
-	}
 	ipip, acceptsLocal := tunnel(ipvs.Encapsulation{}), set4("all", "accept_local", 1)
 	examineAll(t, []ruleCase{
 		{"NAT works", changes{probed(direct, direct, direct)}, ""},
@@ -363,5 +378,7 @@ func TestRulesOfTheNextBoot(t *testing.T) {
 		{"a pattern", changes{dr, accepts, boots(true, settings{pattern: "1"})}, ""},
 		{"a name overrides a pattern", changes{dr, accepts, boots(true, settings{pattern: "1", own: "0"})}, "hint sysctl-not-persistent"},
 		{"the module comes too late", changes{dr, set(vsConntrack, 1), boots(false, settings{vsConntrack: "1"})}, "hint sysctl-not-persistent: echo ip_vs"},
+		{"IPv6", changes{ipv6, set(ipv6Forward, 1), boots(true, nil)}, "hint sysctl-not-persistent: ipv6.conf.all.forwarding=1"},
+		{"one interface", changes{set(ipv4Forward, 0), set4("eth1.7", "forwarding", 1), boots(true, nil)}, "hint sysctl-not-persistent: eth1/7.forwarding=1"},
 	})
 }

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"iter"
 	"net/netip"
 	"slices"
 	"testing"
@@ -74,9 +75,13 @@ func (f *flow) connect(from netip.Addr, stalls bool) {
 	f.sample.attempts[host] = append(f.sample.attempts[host], attempt{client: from, virtual: f.entry.Addr, serverPort: 80, halfOpen: stalls, lastPacket: f.now})
 }
 
-func (f *flow) read() {
+func (f *flow) count() {
 	f.now = f.now.Add(5 * time.Second)
 	f.Count([]Reading{{Name: "web", Entry: &f.entry, At: f.now, Explained: func(netip.AddrPort) bool { return f.explained }}}, f.now)
+}
+
+func (f *flow) read() {
+	f.count()
 	if f.NeedsSample() {
 		f.Judge(&f.sample, Site{})
 	}
@@ -90,6 +95,7 @@ func TestFindingsFromTraffic(t *testing.T) {
 	served := func(f *flow) { f.connect(client, false) }
 	near := func(f *flow) { f.connect(neighbour, true) }
 	wait := func(d time.Duration) func(*flow) { return func(f *flow) { f.now = f.now.Add(d) } }
+	mark := func(f *flow) { f.entry.ServiceKey = ipvs.MarkKey(7, ipvs.INET) }
 	restart := func(f *flow) {
 		faults := f.Faults()
 		f.Traffic = Traffic{}
@@ -115,13 +121,18 @@ func TestFindingsFromTraffic(t *testing.T) {
 		"its check failed just now":   {ipvs.NAT, steps{served, func(f *flow) { f.explained = true }, read, stalls, func(f *flow) { f.explained = false }}, ""},
 		"only half are in the table":  {ipvs.NAT, steps{stalls, func(f *flow) { clear(f.sample.attempts) }, stalls}, ""},
 
-		"a client gets through":     {ipvs.NAT, steps{stalls, read, served}, ""},
-		"but not an affected one":   {ipvs.NAT, steps{near, read, served}, ClientInServerSubnet},
-		"another forwarding method": {ipvs.NAT, steps{stalls, read, func(f *flow) { f.server.Forward = ipvs.Direct }}, ""},
-		"it leaves the rotation":    {ipvs.NAT, steps{stalls, read, func(f *flow) { f.server.Weight = 0 }}, ""},
-		"90 seconds later":          {ipvs.NAT, steps{stalls, read, wait(80 * time.Second)}, NATReturnPath},
-		"91 seconds later":          {ipvs.NAT, steps{stalls, read, wait(81 * time.Second)}, ""},
-		"after a restart":           {ipvs.NAT, steps{stalls, read, restart}, NATReturnPath},
+		"a client gets through":              {ipvs.NAT, steps{stalls, read, served}, ""},
+		"but not an affected one":            {ipvs.NAT, steps{near, read, served}, ClientInServerSubnet},
+		"another forwarding method":          {ipvs.NAT, steps{stalls, read, func(f *flow) { f.server.Forward = ipvs.Direct }}, ""},
+		"it leaves the rotation":             {ipvs.NAT, steps{stalls, read, func(f *flow) { f.server.Weight = 0 }}, ""},
+		"90 seconds later":                   {ipvs.NAT, steps{stalls, read, wait(80 * time.Second)}, NATReturnPath},
+		"91 seconds later":                   {ipvs.NAT, steps{stalls, read, wait(81 * time.Second)}, ""},
+		"after a restart":                    {ipvs.NAT, steps{stalls, read, restart}, NATReturnPath},
+		"DR has served a client just before": {ipvs.Direct, steps{served, read, func(f *flow) { f.sample.attempts[f.server.Addr.Addr()][0].lastPacket = f.now }, stalls}, ""},
+		"the counters were zeroed":           {ipvs.NAT, steps{served, served, read, func(f *flow) { f.server.Stats = ipvs.Stats{} }, stalls}, NATReturnPath},
+		"clients of another virtual server":  {ipvs.NAT, steps{stalls, func(f *flow) { f.entry.Addr = netip.MustParseAddrPort("10.0.0.1:81") }}, ""},
+		"a mark, and two clients of a port":  {ipvs.NAT, steps{stalls, stalls, mark}, ""},
+		"a mark, and three":                  {ipvs.NAT, steps{stalls, stalls, stalls, mark}, NATReturnPath},
 	} {
 		f := newFlow(c.forward)
 		for _, step := range append(c.steps, read) {
@@ -133,6 +144,65 @@ func TestFindingsFromTraffic(t *testing.T) {
 		}
 		if got := summaries(FromTraffic(f.Findings())); !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
+// A connectionList is a [ConnectionTable] with the kernel's default settings.
+type connectionList struct {
+	*ipvs.Memory
+	all []ipvs.Connection
+}
+
+func (l connectionList) Connections(ipvs.ConnectionFilter) iter.Seq2[ipvs.Connection, error] {
+	return func(yield func(ipvs.Connection, error) bool) {
+		for _, c := range l.all {
+			if !yield(c, nil) {
+				return
+			}
+		}
+	}
+}
+
+func TestASampleHasTheTCPConnectionsOfClients(t *testing.T) {
+	now, own := time.Unix(1000, 0), netip.MustParsePrefix("192.168.0.254/24")
+	for name, c := range map[string]struct {
+		ipvs.Connection
+		idle time.Duration // zero: it is omitted
+	}{
+		"half-open":    {ipvs.Connection{Protocol: ipvs.TCP, State: "SYN_RECV", Expires: 55 * time.Second}, 5 * time.Second},
+		"established":  {ipvs.Connection{Protocol: ipvs.TCP, State: "ESTABLISHED", Expires: 14 * time.Minute}, time.Minute},
+		"closing":      {ipvs.Connection{Protocol: ipvs.TCP, State: "FIN_WAIT", Expires: time.Minute}, time.Minute},
+		"UDP":          {ipvs.Connection{Protocol: ipvs.UDP}, 0},
+		"a template":   {ipvs.Connection{Protocol: ipvs.TCP, Template: true}, 0},
+		"health check": {ipvs.Connection{Protocol: ipvs.TCP, Client: netip.AddrPortFrom(own.Addr(), 1)}, 0},
+	} {
+		s, err := ReadSample(connectionList{ipvs.NewMemory(), []ipvs.Connection{c.Connection}}, []netip.Prefix{own}, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var want []attempt
+		if c.idle > 0 {
+			want = []attempt{{halfOpen: c.State == "SYN_RECV", lastPacket: now.Add(-c.idle)}}
+		}
+		if got := s.attempts[c.Destination.Addr()]; !slices.Equal(got, want) || s.maySNAT || s.truncated {
+			t.Errorf("%s: got %+v, want %+v", name, s, want)
+		}
+	}
+}
+
+func TestHealthyTrafficIsSampledOnlyUnderNATAndForNewClients(t *testing.T) {
+	for forward, want := range map[ipvs.ForwardMethod]bool{ipvs.NAT: true, ipvs.Direct: false} {
+		f := newFlow(forward)
+		f.connect(client, false)
+		f.count()
+		if f.NeedsSample() != want {
+			t.Errorf("%v: it needs a sample: %v", forward, !want)
+		}
+		f.Judge(&f.sample, Site{})
+		f.count()
+		if f.NeedsSample() {
+			t.Errorf("%v: it needs a sample without new clients", forward)
 		}
 	}
 }

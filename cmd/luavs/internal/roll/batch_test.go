@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // recordingSite is a [Daemon] whose status never changes. It records the steps of a roll with batches of one.
@@ -104,5 +106,32 @@ func TestStepsOfARoll(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestWhatARollLeavesAlone(t *testing.T) {
+	for owner, want := range map[model.Owner]string{
+		"window backup":       "skipping 10.0.0.2:80: it is kept out by window backup",
+		"operator roll-other": "another roll has drained 10.0.0.2:80",
+		"operator " + Stopped: "would update 10.0.0.2:80\nwould update 10.0.0.1:80",
+	} {
+		www := serviceOf("www", "10.0.0.1:80", "10.0.0.2:80")
+		www.Servers[1].Mark = &model.Mark{Kind: model.MarkDrain, Owner: owner}
+		var progress strings.Builder
+		o := Options{Service: "www", Batch: 1, Unchecked: true, DryRun: true, Progress: &progress}
+		err := Run(t.Context(), &recordingSite{services: []engine.ServiceStatus{www}}, o)
+		if got := fmt.Sprint(progress.String(), err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", owner, got, want)
+		}
+	}
+}
+
+func TestRollsThatDoNotBegin(t *testing.T) {
+	daemon := &recordingSite{services: []engine.ServiceStatus{serviceOf("www", "10.0.0.1:80"), serviceOf("empty"), serviceOf("twice"), serviceOf("twice")}}
+	for service, want := range map[string]string{"www": "no health check", "empty": "has no servers", "twice": "matches several", "api": "unknown"} {
+		err := Run(t.Context(), daemon, Options{Service: service, Batch: 1, DryRun: true, Progress: io.Discard})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", service, err, want)
+		}
 	}
 }
