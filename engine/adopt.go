@@ -27,7 +27,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		return
 	}
 	s.applied = actual
-	l.markChanged(s)
+	l.changes.add(s, inputChanged)
 	kept := l.registry.take(s.key())
 	if kept != nil {
 		s.lastGood = kept.Decision
@@ -36,7 +36,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		s.quorum, s.quorumTold, s.change = kept.Quorum, kept.QuorumTold, restoreChange(kept.Step, now)
 		s.order.Managed = kept.OrderManaged
 	}
-	l.forgetMarks(s, kept)
+	s.forgetMarks(kept)
 	l.restoreDrains(s, kept, now)
 	if actual != nil {
 		s.members = plan.Exclude(plan.Destinations(actual), func(a netip.AddrPort) bool { return s.drains.StateOf(a) != drain.InRotation })
@@ -49,20 +49,14 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 }
 
-// restoreMarks restores the marks of a service from before a restart, and returns its saved servers
-// that no text declared.
-func (l *loop) restoreMarks(key ipvs.ServiceKey) []model.Added {
-	kept := l.registry.peek(key)
+// restoreMarks restores the marks of a service from its saved state, which may be nil, and returns its saved
+// servers that no text declared.
+func (l *loop) restoreMarks(s *service, kept *model.Kept) []model.Added {
 	if kept == nil {
 		return nil
 	}
-	l.recallMarks(key, kept)
-	return kept.Added
-}
-
-func (l *loop) recallMarks(key ipvs.ServiceKey, kept *model.Kept) {
 	now := time.Now()
-	l.absent.restore(key, kept.Absent, now)
+	s.restoreAbsences(kept.Absent, now)
 	for _, k := range kept.Servers {
 		if k.Mark == nil {
 			continue
@@ -73,19 +67,20 @@ func (l *loop) recallMarks(key ipvs.ServiceKey, kept *model.Kept) {
 			*m = restoredMark(*m, now)
 			m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
 		}
-		l.marks[serverKey{key, k.Addr}] = all
+		s.storeMarks(k.Addr, all)
 		l.watchExpiry(all)
 	}
+	return kept.Added
 }
 
 // forgetMarks drops the restored marks of servers that do not belong to the service any more.
-func (l *loop) forgetMarks(s *service, kept *model.Kept) {
+func (s *service) forgetMarks(kept *model.Kept) {
 	if kept == nil {
 		return
 	}
 	for _, k := range kept.Servers {
 		if k.Mark != nil && s.server(k.Addr) == nil {
-			delete(l.marks, serverKey{s.key(), k.Addr})
+			delete(s.marks, k.Addr)
 		}
 	}
 }
@@ -144,7 +139,7 @@ func (l *loop) restoreDrains(s *service, k *model.Kept, now time.Time) {
 		dr := model.Drain{Destination: e.Destination, Why: kept.Why}
 		dr.Destination.Weight = kept.Weight
 		dr.Since, dr.Until = clampToNow(kept.Since, kept.Until, now)
-		if end := l.markOf(s, kept.Addr).Until; !end.IsZero() {
+		if end := s.markOf(kept.Addr).Until; !end.IsZero() {
 			dr.Until = end
 		}
 		l.resumeDrain(s, dr, now)

@@ -35,9 +35,9 @@ func withoutIdleBackups(members []ipvs.Destination, servers []*model.ServerView)
 }
 
 // applyTiers is withoutIdleBackups for the present servers. It costs little if there are no backups.
-func (s *service) applyTiers(policy string, members []ipvs.Destination) (needed []ipvs.Destination, tier int) {
+func (s *service) applyTiers(members []ipvs.Destination) (needed []ipvs.Destination, tier int) {
 	if !s.servers.HasBackups() {
 		return members, 0
 	}
-	return withoutIdleBackups(members, s.newView(policy).Servers)
+	return withoutIdleBackups(members, s.newView().Servers)
 }

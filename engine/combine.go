@@ -22,7 +22,7 @@ func (l *loop) requestVerdict(srv *server.Server, s *service) {
 			}
 			first := srv.Combined(r, time.Now())
 			if l.updateServer(srv, s, time.Now()) || first {
-				l.markChanged(s)
+				l.changes.add(s, inputChanged)
 			}
 			if srv.CombineAgain() {
 				l.requestVerdict(srv, s)

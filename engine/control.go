@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"luavs/engine/internal/marks"
+	"luavs/engine/internal/replica"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -27,15 +28,15 @@ func (c *control) View(key ipvs.ServiceKey) (*model.ServiceView, error) {
 
 func (c *control) Start(ctx context.Context, j model.Job) (cancel func(), err error) {
 	err = c.do(ctx, func(l *loop) error {
-		started := l.jobs.start(j)
-		cancel = func() { l.send(func() { l.jobs.stop(started) }) }
+		started := l.jobs.Start(j)
+		cancel = func() { l.send(func() { l.jobs.Stop(started) }) }
 		return nil
 	})
 	return cancel, err
 }
 
 func (c *control) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
-	return c.order(ctx, serverKey{key, addr}, weightOrder, func(l *loop) error { return l.setWeight(key, addr, weight) })
+	return c.command(ctx, serverKey{key, addr}, replica.Weight, func(l *loop) error { return l.setWeight(key, addr, weight) })
 }
 
 func (c *control) Decide(ctx context.Context, key ipvs.ServiceKey) error {
@@ -44,7 +45,7 @@ func (c *control) Decide(ctx context.Context, key ipvs.ServiceKey) error {
 		if s == nil {
 			return model.ErrNotInForce
 		}
-		l.markChanged(s)
+		l.changes.add(s, inputChanged)
 		return nil
 	})
 }
@@ -54,41 +55,48 @@ func (c *control) Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.Addr
 }
 
 func (c *control) MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark, keep model.Reserve) error {
-	return c.order(ctx, serverKey{key, addr}, markOrder, func(l *loop) error {
-		if s := l.services.declared[key]; s != nil && keep.Amount > 0 {
+	return c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error {
+		if s := l.services.declared[key]; keep.Amount > 0 {
 			left := s.capacityWithout(map[netip.AddrPort]bool{addr: true})
 			if err := s.checkReserve(keep, left); err != nil {
 				return err
 			}
 		}
 		m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
-		m.By = cmp.Or(m.By, l.byPolicy())
+		if m.By == "" && l.group != nil {
+			m.By = model.ByPolicyOn + l.group.Name
+		}
 		return l.mark(serverKey{key, addr}, m)
 	})
 }
 
 func (c *control) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	return c.order(ctx, serverKey{key, addr}, markOrder, func(l *loop) error { return l.resume(serverKey{key, addr}, marks.Set.ResumedByPolicy) })
+	return c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error { return l.resume(serverKey{key, addr}, marks.Set.ResumedByPolicy) })
 }
 
 func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) error {
-	return c.order(ctx, serverKey{key, m.Addr}, addOrder, func(l *loop) error { return l.addMember(key, m) })
+	return c.command(ctx, serverKey{key, m.Addr}, replica.Membership, func(l *loop) error { return l.addMember(key, m) })
 }
 
 func (c *control) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	return c.order(ctx, serverKey{key, addr}, addOrder, func(l *loop) error { return l.removeMember(key, addr) })
+	return c.command(ctx, serverKey{key, addr}, replica.Membership, func(l *loop) error { return l.removeMember(key, addr) })
 }
 
-// order is do for changes that hold on all directors. It returns once a mark is on disk.
-func (c *control) order(ctx context.Context, key serverKey, kind orderKind, f func(*loop) error) error {
-	err := c.do(ctx, func(l *loop) (err error) {
-		before := l.marks[key]
-		if err = f(l); err == nil {
-			l.shareOrder(key, kind, before, "", "")
+// command is do for changes that hold on all directors. It returns once a mark is on disk.
+func (c *control) command(ctx context.Context, key serverKey, setting replica.Setting, f func(*loop) error) error {
+	err := c.do(ctx, func(l *loop) error {
+		s := l.services.declared[key.service]
+		if s == nil {
+			return model.ErrNotInForce
 		}
-		return err
+		before := s.marks[key.addr]
+		if err := f(l); err != nil {
+			return err
+		}
+		l.replicaOf(s).Publish(key.addr, setting, before, "", "")
+		return nil
 	})
-	if err == nil && kind == markOrder {
+	if err == nil && setting == replica.Marks {
 		c.l.registry.sync(ctx)
 	}
 	return err

@@ -24,14 +24,16 @@ func (l *loop) requestDecision(s *service) {
 		return
 	}
 	if s.phase == phaseStarting && !l.awaitFirstResults(s) {
-		s.phase, s.needsDecision = phaseChecked, true
+		s.phase = phaseChecked
+		l.changes.add(s, inputChanged)
 	}
 	switch {
 	case s.phase == phaseStarting:
 		l.admitEarly(s)
-	case !s.needsDecision || s.deciding:
+	case !s.pending.has(stepDecide) || s.deciding:
 	case s.decl.Decider == nil:
-		s.needsDecision, s.lastGood = false, nil
+		s.pending.clear(stepDecide)
+		s.lastGood = nil
 		l.applyDecision(s, model.Decision{Members: s.servers.Up()})
 	default:
 		l.callPolicy(s, func(v *model.ServiceView, d model.Decision, err error) { l.policyReturned(s, v, d, err) })
@@ -44,8 +46,9 @@ func (l *loop) requestDecision(s *service) {
 // callPolicy calls the policy function in the background, and then done in the loop, unless the policy
 // was replaced or the service has turned out to be foreign meanwhile.
 func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decision, error)) {
-	s.needsDecision, s.deciding = false, true
-	v := s.decisionView(l.name)
+	s.pending.clear(stepDecide)
+	s.deciding = true
+	v := s.decisionView()
 	decider, generation := s.decl.Decider, l.config.generation
 	l.inBackground(func(ctx context.Context) func() {
 		d, err := callDecider(ctx, decider, v)
@@ -57,7 +60,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 			if s.isRead() {
 				done(v, d, err)
 			}
-			l.changed[s] = true
+			l.changes.add(s, rotationChanged)
 		}
 	})
 }
@@ -66,7 +69,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision, err error) {
 	if err != nil {
 		l.reportFailure(s, err.Error())
-		l.applyDecision(s, s.fallback(l.name))
+		l.applyDecision(s, s.fallback())
 		return
 	}
 	s.decisionError = ""
@@ -97,8 +100,8 @@ func (l *loop) reportProblem(s *service, problem string) {
 
 // fallback returns the decision that applies while the policy function fails. If the function has never
 // succeeded, what is in rotation becomes its last good decision.
-func (s *service) fallback(policy string) model.Decision {
-	v := s.newView(policy)
+func (s *service) fallback() model.Decision {
+	v := s.newView()
 	if s.lastGood == nil {
 		isTemporary := func(a netip.AddrPort) bool { return s.isRemoved(a) || s.isSorryPage(a) }
 		s.lastGood = decision.Assume(v, plan.Exclude(plan.Union(s.members, s.initialMembers), isTemporary))
@@ -109,8 +112,8 @@ func (s *service) fallback(policy string) model.Decision {
 // decisionView returns the view that a policy function gets. Removed servers that are still in rotation
 // are no members. For the first decision only destinations that the kernel had in rotation at first are:
 // others were added without a decision.
-func (s *service) decisionView(policy string) *model.ServiceView {
-	v := s.currentView(policy)
+func (s *service) decisionView() *model.ServiceView {
+	v := s.currentView()
 	hidden := s.isRemoved
 	switch {
 	case !s.isSettled():
@@ -142,7 +145,7 @@ func (s *service) outdatedSince(v *model.ServiceView) map[netip.AddrPort]bool {
 func (l *loop) retryDecisions() {
 	for _, s := range l.services.declared {
 		if s.decisionError != "" || s.reported != "" {
-			l.markChanged(s)
+			l.changes.add(s, inputChanged)
 		}
 	}
 }
@@ -169,7 +172,6 @@ func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceVie
 
 // applyDecision puts the members of a decision in rotation, unless it has to wait for new servers.
 func (l *loop) applyDecision(s *service, d model.Decision) {
-	defer s.invalidateView()
 	l.reportProblem(s, d.Problem)
 	s.standby = d.Standby
 	if s.isObserved() && s.decisionError == "" {
@@ -178,14 +180,14 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	if s.decisionError == "" {
 		s.exclusive = d.Exclusive
 	}
-	needed, tier := s.applyTiers(l.name, d.Members)
+	needed, tier := s.applyTiers(d.Members)
 	d.Members = needed
 	if l.awaitReplacement(s, d, tier) {
 		return
 	}
 	members, quorum := l.withSorryPage(s, s.servable(d.Members), d.Quorum)
 	l.setMembers(s, members)
-	if s.decisionError == "" && !s.needsDecision {
+	if s.decisionError == "" && !s.pending.has(stepDecide) {
 		l.unmarkDrains(s, time.Now())
 	}
 	s.phase, s.initialMembers, s.removedEarly = phaseSettled, nil, nil

@@ -56,7 +56,7 @@ func (l *loop) admitEarly(s *service) {
 		return
 	}
 	l.setMembers(s, s.members) // marks do not wait for a decision
-	if !s.needsDecision || s.deciding || !s.mayDecideEarly() {
+	if !s.pending.has(stepDecide) || s.deciding || !s.mayDecideEarly() {
 		return
 	}
 	l.callPolicy(s, func(_ *model.ServiceView, d model.Decision, err error) {
@@ -78,4 +78,14 @@ func (s *service) mayDecideEarly() bool {
 	}
 	isOpen := func(srv *server.Server) bool { return !srv.Answered() && srv.Health() != health.StateUp }
 	return s.decl.DecidesEarly || !decision.Serves(s.members) && s.listed.Polled() && !slices.ContainsFunc(s.servers, isOpen)
+}
+
+// allSettled reports whether the checks of all declared services have a result.
+func (l *loop) allSettled() bool {
+	for _, s := range l.services.declared {
+		if !s.isSettled() {
+			return false
+		}
+	}
+	return true
 }

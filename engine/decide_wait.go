@@ -51,7 +51,7 @@ func (l *loop) beginWait(s *service, w *serverWait, limit time.Duration) {
 	w.since = time.Now()
 	w.deadline.Run = func(time.Time) {
 		w.expired = true
-		l.markChanged(s)
+		l.changes.add(s, inputChanged)
 	}
 	l.queue.Schedule(&w.deadline, w.since.Add(limit))
 }
@@ -68,11 +68,11 @@ func (l *loop) watchPending(s *service) {
 	}
 	timer.Run = func(time.Time) {
 		if s.decisionError != "" {
-			l.applyDecision(s, s.fallback(l.name))
+			l.applyDecision(s, s.fallback())
 		} else {
 			l.setMembers(s, s.liveMembers())
 		}
-		l.changed[s] = true
+		l.changes.add(s, rotationChanged)
 	}
 	l.queue.Schedule(timer, time.Now().Add(overdueAfter))
 }

@@ -61,7 +61,7 @@ func withDraining(members []ipvs.Destination, draining []model.Drain) []ipvs.Des
 // desiredEntry returns the entry that the kernel should hold now, which max_change may limit: the
 // actual one if nothing is to be changed.
 func (l *loop) desiredEntry(s *service, now time.Time) *ipvs.Entry {
-	v := s.summary(l.name)
+	v := s.summary()
 	desired := desiredFor(&v, s.actual)
 	if s.removing {
 		return desired

@@ -104,7 +104,7 @@ func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, no
 // drainsOf returns the destinations of a service that are being removed.
 func (l *loop) drainsOf(s *service) *drain.List {
 	if s.drains == nil {
-		s.drains = drain.NewList(&l.queue, func() { l.changed[s] = true })
+		s.drains = drain.NewList(&l.queue, func() { l.changes.add(s, rotationChanged) })
 	}
 	return s.drains
 }
@@ -126,7 +126,7 @@ func (l *loop) unmarkDrains(s *service, now time.Time) {
 
 // resumeDrain continues a drain that began before the process started.
 func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
-	l.drainsOf(s).Resume(d, l.markOf(s, d.Destination.Addr))
+	l.drainsOf(s).Resume(d, s.markOf(d.Destination.Addr))
 	l.watchDrains(now)
 	l.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr, "reason", d.Why, "deadline", timeText(d.Until))
 }
@@ -201,8 +201,8 @@ const drainEvery = time.Second
 // it is in rotation, it stays there until a decision without it applies, unless it is known to be down.
 func (l *loop) startServerRemoval(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
-	l.beginAbsence(s, srv, now)
-	delete(l.marks, serverKey{s.key(), addr})
+	s.beginAbsence(srv, now)
+	delete(s.marks, addr)
 	inRotation := plan.Has(s.members, addr)
 	if inRotation && (!s.isSettled() || !srv.IsMarked() && srv.Health() != health.StateDown) {
 		if s.removedEarly == nil {

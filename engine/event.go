@@ -102,15 +102,15 @@ func (l *eventLog) deliver() {
 		return
 	}
 	for _, e := range events {
-		l.observer.Observe(e.export(l.policy))
+		l.observer.Observe(e.export())
 	}
 }
 
 // export returns the event for an observer, with the present views.
-func (e event) export(policy string) model.Event {
+func (e event) export() model.Event {
 	out := model.Event{Kind: e.kind, At: e.at, Old: e.old, New: e.new, Result: e.result, Reason: e.why(), Changes: e.changes, Drift: e.drift}
 	if e.service != nil {
-		out.Service = e.service.currentView(policy)
+		out.Service = e.service.currentView()
 	}
 	switch {
 	case e.view != nil:

@@ -35,5 +35,5 @@ func (l *loop) ignoreForeign(s *service) {
 	s.members = nil
 	s.waits.stop(&l.queue)
 	l.saved.forget(key) // saved when we were about to create it
-	l.changed[s] = true
+	l.changes.add(s, rotationChanged)
 }

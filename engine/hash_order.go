@@ -19,7 +19,7 @@ func (l *loop) sortDestinations(s *service) {
 	}
 	if hashorder.Matters(s.decl.Spec) {
 		s.order.Managed = s.order.Managed || l.group != nil // other directors may have found another order
-		l.saved.stale[s] = true
+		l.changes.add(s, progressChanged)
 	}
 	hashed := s.actual
 	if l.pins.PinnedTo(s.key()).IsValid() {

@@ -2,12 +2,14 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
+	"luavs/engine/internal/jobs"
+	"luavs/engine/journal"
 	"luavs/engine/status"
 )
 
@@ -31,18 +33,14 @@ func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error
 		if err != nil {
 			return err
 		}
-		return l.do(ctx, func() error {
-			j := l.jobs.named(r.Name)
-			if j == nil {
-				return r.notFound()
-			}
-			if err := j.record.BeginManual(r.By, time.Now()); err != nil {
-				return err
-			}
-			result = j.runTracked()
-			return nil
+		return l.do(ctx, func() (err error) {
+			result, err = l.jobs.RunNow(r.Name, r.By)
+			return err
 		})
 	})
+	if errors.Is(err, jobs.ErrNotFound) {
+		return status.JobRun{}, r.notFound()
+	}
 	if err != nil {
 		return status.JobRun{}, err
 	}
@@ -59,7 +57,7 @@ func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, e
 	var policies []string
 	for name, l := range loops {
 		err := l.read(ctx, func() {
-			if r.SelectsPolicy(name) && l.jobs.named(r.Name) != nil {
+			if r.SelectsPolicy(name) && l.jobs.Has(r.Name) {
 				policies = append(policies, name)
 			}
 		})
@@ -69,7 +67,7 @@ func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, e
 	}
 	switch len(policies) {
 	case 0:
-		return nil, r.notFound()
+		return nil, jobs.ErrNotFound
 	case 1:
 		return loops[policies[0]], nil
 	}
@@ -84,12 +82,5 @@ func (r JobRequest) notFound() error {
 	return fmt.Errorf("there is no job %q; luavs jobs lists them", r.Name)
 }
 
-// named returns the listed job with a name, or nil.
-func (s *jobSet) named(name string) *job {
-	for _, j := range s.listed(time.Now()) {
-		if j.Tracking.Name == name {
-			return j
-		}
-	}
-	return nil
-}
+// UseJobKeeper preserves the schedules and last results of tracked jobs across restarts. Call it before Run.
+func (e *Engine) UseJobKeeper(k journal.Keeper) { e.registry.jobs.UseKeeper(k) }

@@ -33,7 +33,7 @@ func (l *loop) limitChange(s *service, desired *ipvs.Entry, now time.Time) *ipvs
 	c, before := s.change, len(s.change.Postponed)
 	c.ChangeStep, desired = c.Next(limit, plan.Wish{
 		Applied: s.applied, Actual: s.actual, Desired: desired, IsDown: s.servers.IsDown,
-		IsMarked: func(a netip.AddrPort) bool { return l.markOf(s, a).Kind != "" },
+		IsMarked: func(a netip.AddrPort) bool { return s.markOf(a).Kind != "" },
 	}, now)
 	if len(c.Postponed) == 0 {
 		return desired
@@ -41,7 +41,7 @@ func (l *loop) limitChange(s *service, desired *ipvs.Entry, now time.Time) *ipvs
 	if before == 0 {
 		l.log.Warn("max_change reached; keeping servers until the next step", "service", s.decl.Name, "held", len(c.Postponed), "next", limit.Within)
 	}
-	c.next.Run = func(time.Time) { l.markChanged(s) }
+	c.next.Run = func(time.Time) { l.changes.add(s, inputChanged) }
 	l.queue.Schedule(&c.next, c.Since.Add(limit.Within))
 	return desired
 }

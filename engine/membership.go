@@ -26,7 +26,7 @@ func (l *loop) addMember(key ipvs.ServiceKey, m model.Member) error {
 	}
 	changed, err := s.listed.Add(m)
 	if changed {
-		l.markMembershipStale(s)
+		l.changes.add(s, listingChanged)
 	}
 	return err
 }
@@ -43,7 +43,7 @@ func (l *loop) removeMember(key ipvs.ServiceKey, addr netip.AddrPort) error {
 		}
 		return fmt.Errorf("%v is not a server of this virtual server", addr)
 	}
-	l.markMembershipStale(s)
+	l.changes.add(s, listingChanged)
 	return nil
 }
 
@@ -62,14 +62,14 @@ func originText(srv *server.Server) string {
 func (l *loop) sourceListed(of *model.Service, isNews, changed bool) {
 	s := l.services.declared[of.Spec.ServiceKey]
 	if isNews {
-		l.markChanged(s)
+		l.changes.add(s, inputChanged)
 	}
 	if changed {
-		l.markMembershipStale(s)
+		l.changes.add(s, listingChanged)
 	} else {
-		l.followListedMarks(s) // a resume may have ended one
+		l.applyListedMarks(s) // a resume may have ended one
 	}
-	l.refreshView(s)
+	l.changes.add(s, countersChanged)
 	l.retainInRotation(s)
 }
 
@@ -81,7 +81,7 @@ func (l *loop) sourceFailed(of *model.Service, problem string) {
 // source fails now.
 func (l *loop) retainInRotation(s *service) {
 	if s.isRead() && !s.isSettled() && s.listed.RetainInRotation(s.actual) {
-		l.markMembershipStale(s)
+		l.changes.add(s, listingChanged)
 	}
 }
 
@@ -89,25 +89,25 @@ func (l *loop) retainInRotation(s *service) {
 // updated together, because finding shared monitors is costly. Servers are added before others are
 // removed, so that a check that both have goes on.
 func (l *loop) updateMembership() {
-	if len(l.membershipStale) == 0 {
+	if !l.changes.needs(stepMembers) {
 		return
 	}
 	var removed server.List
 	done := l.monitors.BeginAssign(false)
 	for _, key := range l.services.order {
-		if s := l.services.declared[key]; l.membershipStale[s] {
+		if s := l.services.declared[key]; s.pending.has(stepMembers) {
 			removed = append(removed, l.syncServers(s)...)
-			l.markChanged(s)
+			l.changes.add(s, inputChanged)
 		}
 	}
 	done()
-	for s := range l.membershipStale {
+	for s := range l.changes.needing(stepMembers) {
 		if l.services.declared[s.key()] == s {
-			l.followListedMarks(s)
-			l.followWindowsOf(s)
+			l.applyListedMarks(s)
+			l.applyWindowMarks(s)
 		}
 	}
-	clear(l.membershipStale)
+	l.changes.done(stepMembers)
 	for _, srv := range removed {
 		l.dropServer(srv, l.serviceOf(srv))
 	}

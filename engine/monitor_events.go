@@ -18,10 +18,10 @@ func (l *loop) Checked(e monitor.Checked) {
 	srv := e.Server.(*server.Server)
 	s := l.serviceOf(srv)
 	if e.Counted {
-		l.saved.stale[s] = true
+		l.changes.add(s, progressChanged)
 	}
 	if l.updateServer(srv, s, e.At) || e.First || e.Counted && len(s.kept) > 0 {
-		l.markChanged(s)
+		l.changes.add(s, inputChanged)
 	}
 	l.requestVerdict(srv, s)
 	if s.decl.Observe != nil {
@@ -38,7 +38,7 @@ func (l *loop) IsolationChanged(e monitor.IsolationChange) {
 	l.events.record(event{kind: kind})
 	l.revertFailures(e.LastReply, e.At)
 	for s := range l.observing.held {
-		l.changed[s] = true
+		l.changes.add(s, rotationChanged)
 	}
 }
 
@@ -61,8 +61,8 @@ func (l *loop) checkStall() {
 
 func (l *loop) handleStall(s stall.Stall, now time.Time) {
 	l.monitors.Stalled(s, now)
-	l.windows.update(now)
+	l.windows.Update(now)
 	if s.ClockShift != 0 {
-		l.jobs.clockSet(now)
+		l.jobs.ClockSet(now)
 	}
 }

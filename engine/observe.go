@@ -33,7 +33,7 @@ func (l *loop) newObserving(w *observe.Watcher) observing {
 			Rotation: func(of *server.Server) []*server.Server { return l.observedRotation(l.serviceOf(of)) },
 			Changed: func(srv *server.Server) {
 				if s := l.serviceOf(srv); s != nil {
-					l.changed[s] = true // the decision stays
+					l.changes.add(s, rotationChanged) // the decision stays
 				}
 			},
 		}),
@@ -160,7 +160,7 @@ func (l *loop) roomToChange(s *service, inRotation int, now time.Time) int {
 	case s.change == nil:
 		return limit.Allowed(inRotation)
 	}
-	isMarked := func(a netip.AddrPort) bool { return l.markOf(s, a).Kind != "" }
+	isMarked := func(a netip.AddrPort) bool { return s.markOf(a).Kind != "" }
 	return s.change.Room(limit, s.members, isMarked, inRotation, now)
 }
 
@@ -168,7 +168,6 @@ func (l *loop) suspend(s *service, srv *server.Server) {
 	verdict := l.observing.Verdict(srv)
 	srv.SetSuspension(verdict)
 	s.history.Suspensions++
-	s.invalidateView()
 	l.log.Info("server suspect; it has weight 0 until a check passes", "service", s.decl.Name, "server", srv.Name(), "reason", verdict.Reason)
 	l.events.record(event{kind: model.EventSuspect, service: s, server: srv, old: srv.State(), reason: verdict.Reason})
 }
@@ -176,7 +175,6 @@ func (l *loop) suspend(s *service, srv *server.Server) {
 // trust ends a suspension. That is no news if the server has left the rotation.
 func (l *loop) trust(s *service, srv *server.Server, inRotation bool) {
 	srv.SetSuspension(model.Suspension{})
-	s.invalidateView()
 	if !inRotation {
 		l.observing.Dismiss(srv)
 	}

@@ -56,7 +56,7 @@ func (r *orderRun) admit(l *policyLoop, targets []orderTarget) error {
 	}
 	leaving := map[ipvs.ServiceKey]map[netip.AddrPort]bool{}
 	for _, s := range targets {
-		if err := l.checkOwners(s.key, r.owner()); err != nil {
+		if err := l.services.declared[s.key.service].checkOwners(s.key.addr, r.owner()); err != nil {
 			return err
 		}
 		if leaving[s.key.service] == nil {
@@ -86,19 +86,20 @@ func (o Order) reserve(of *model.Service) model.Reserve {
 	return of.Keep
 }
 
-// apply carries out the order for one server, in its loop.
-func (o Order) apply(s orderTarget) error {
-	v := verbOf(o.Do)
-	if v.scope != newAddress && s.loop.serverOf(s.key) == nil {
-		return nil // it was removed a moment ago, and the order would have ended with it
+// apply carries out the command for one server, in its loop.
+func (o Order) apply(t orderTarget) error {
+	v, s := verbOf(o.Do), t.loop.services.declared[t.key.service]
+	if v.scope != newAddress && s.server(t.key.addr) == nil {
+		return nil // it was removed a moment ago, and the command would have ended with it
 	}
-	before := s.loop.marks[s.key]
-	if err := v.apply(o, v, s); err != nil {
+	before := s.marks[t.key.addr]
+	if err := v.apply(o, v, t); err != nil {
 		return err
 	}
-	s.loop.shareOrder(s.key, v.sets, before, o.By, checks.OneLine(o.Why))
+	cluster := t.loop.replicaOf(s)
+	cluster.Publish(t.key.addr, v.sets, before, o.By, checks.OneLine(o.Why))
 	if o.marks() {
-		s.loop.reaffirmMark(s.key, o.owner())
+		cluster.Reaffirm(t.key.addr, o.owner())
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/replica"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
 	"luavs/ipvs"
@@ -102,7 +103,7 @@ func (o Order) validateMarking(v verb) error {
 	_, keepErr := model.ParseReserve(o.Keep)
 	lasts, forErr := schedule.ParseDuration(o.For)
 	switch {
-	case v.sets != markOrder && (o.Servers != nil || o.Tags != nil || o.Owner != ""):
+	case v.sets != replica.Marks && (o.Servers != nil || o.Tags != nil || o.Owner != ""):
 		return errors.New("only drain, maintenance and resume take servers, tags or an owner")
 	case !o.marks() && (o.Keep != "" || o.For != ""):
 		return errors.New(`only drain and maintenance take "keep" or "for"`)
@@ -154,7 +155,7 @@ func (s orderTarget) current() Ordered {
 	var v *model.ServiceView
 	s.loop.read(context.Background(), func() {
 		if of := s.loop.services.declared[s.key.service]; of != nil {
-			v = of.currentView(s.loop.name)
+			v = of.currentView()
 		}
 	})
 	if v == nil {

@@ -33,7 +33,7 @@ func (l *policyLoop) orderTargets(wanted serverFilter) (all []orderTarget) {
 		for _, srv := range s.servers {
 			if wanted(srv.Addr(), srv.Name()) {
 				all = append(all, orderTarget{
-					serverRef: l.refOf(s, srv), key: serverKey{key, srv.Addr()}, mark: srv.Mark(), marks: l.marksOf(s, srv.Addr()),
+					serverRef: l.refOf(s, srv), key: serverKey{key, srv.Addr()}, mark: srv.Mark(), marks: s.marks[srv.Addr()],
 					tags: cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[srv.Addr()]), state: srv.State(),
 				})
 			}

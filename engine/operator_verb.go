@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/internal/marks"
+	"luavs/engine/internal/replica"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 )
@@ -29,19 +30,19 @@ type verb struct {
 	name  string
 	scope orderScope
 	takes orderFields
-	sets  orderKind                            // what other directors are told of
+	sets  replica.Setting                      // what other directors are told of
 	entry journal.Kind                         // how the journal records it
 	apply func(Order, verb, orderTarget) error // runs in the loop of the server
 }
 
 // verbs has each verb. The rows have no field names, so that one with a missing column does not compile.
 var verbs = []verb{
-	{DoDrain, everyMatch, takesDeadline, markOrder, journal.Drain, Order.applyMark},
-	{DoMaintenance, everyMatch, takesDeadline, markOrder, journal.Maintenance, Order.applyMark},
-	{DoResume, markedMatches, takesNothing, markOrder, journal.Resume, Order.applyResume},
-	{DoWeight, oneAddress, takesWeight | needsWeight, weightOrder, journal.Weight, Order.applyWeight},
-	{DoAdd, newAddress, takesWeight | takesName, addOrder, journal.Add, Order.applyAdd},
-	{DoRemove, oneAddress, takesNothing, addOrder, journal.Remove, Order.applyRemove},
+	{DoDrain, everyMatch, takesDeadline, replica.Marks, journal.Drain, Order.applyMark},
+	{DoMaintenance, everyMatch, takesDeadline, replica.Marks, journal.Maintenance, Order.applyMark},
+	{DoResume, markedMatches, takesNothing, replica.Marks, journal.Resume, Order.applyResume},
+	{DoWeight, oneAddress, takesWeight | needsWeight, replica.Weight, journal.Weight, Order.applyWeight},
+	{DoAdd, newAddress, takesWeight | takesName, replica.Membership, journal.Add, Order.applyAdd},
+	{DoRemove, oneAddress, takesNothing, replica.Membership, journal.Remove, Order.applyRemove},
 }
 
 // An orderScope says which of the servers that [Order.Server] matches an order is for.

@@ -128,7 +128,7 @@ func (l *loop) readingFailed(err error) {
 	l.reader.problem = err.Error()
 	for _, s := range l.services.all() {
 		s.kernelError = l.reader.problem
-		l.changed[s] = true
+		l.changes.add(s, rotationChanged)
 	}
 }
 
@@ -148,12 +148,12 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 		l.useSysctls(s, sysctls)
 		s.history.Observe(actual[key], now)
 		if hashorder.Matters(s.decl.Spec) {
-			l.changed[s] = true // a reading does not show the order, see sortDestinations
+			l.changes.add(s, rotationChanged) // a reading does not show the order, see sortDestinations
 		}
 		was := s.actual
 		if s.isStable() && plan.SameSettings(s.actual, actual[key]) {
 			if s.setActual(actual[key]) {
-				l.refreshView(s)
+				l.changes.add(s, countersChanged)
 			}
 			continue
 		}
@@ -171,7 +171,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 		s.drains.Observe(was, s.actual, s.servers.IsDown, s.isSticky(), now)
 		l.warnSticky(s)
 		l.retainInRotation(s)
-		l.changed[s] = true
+		l.changes.add(s, rotationChanged)
 	}
 }
 

@@ -13,18 +13,17 @@ import (
 
 // reconcile makes the kernel match the desired state of the services that changed.
 func (l *loop) reconcile() {
-	if l.reader.problem == "" && len(l.changed) > 0 {
+	if l.reader.problem == "" && l.changes.needs(stepReconcile) {
 		l.retryRejected(l.apply())
 	}
 	l.followRoles()
-	for s := range l.changed {
+	for s := range l.changes.needing(stepReconcile) {
 		l.finishDrains(s)
 		l.reportDrained(s)
 		l.sortDestinations(s)
 		l.forgetIfRemoved(s)
-		l.refreshView(s)
 	}
-	clear(l.changed)
+	l.changes.done(stepReconcile)
 }
 
 // apply makes the changed services match their desired state, and returns those for which the
@@ -33,7 +32,7 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 	var actual, desired ipvs.Table
 	now := time.Now()
 	entries := map[*service]*ipvs.Entry{}
-	for s := range l.changed {
+	for s := range l.changes.needing(stepReconcile) {
 		if !s.isRead() {
 			continue
 		}

@@ -19,7 +19,7 @@ func (l *loop) activate(c model.Config) {
 	first := l.config.generation == 0
 	l.startGeneration()
 	l.config.since, l.config.restarted, l.config.failures = time.Now(), c.Restarted, c.Failures
-	l.jobs.stopAll()
+	l.jobs.StopAll()
 	l.setHandle(c.Handle)
 	l.events.observer = c.Observer
 	l.monitors.Configure(c)
@@ -27,11 +27,11 @@ func (l *loop) activate(c model.Config) {
 	l.declare(c.Services)
 	l.tracks.Declare(c.Tracks, l.monitors, l.config.since)
 	assigned()
-	l.windows.declare(c.Windows, time.Now())
+	l.windows.Declare(c.Windows, time.Now())
 	l.declarePaths()
 	l.declareObserved()
 	for _, j := range c.Jobs {
-		l.jobs.start(j)
+		l.jobs.Start(j)
 	}
 	l.readAfterReload()
 	l.counted.Loads++
@@ -55,7 +55,7 @@ func (l *loop) declare(decls []model.Service) {
 	for _, key := range order {
 		s := l.services.declared[key]
 		l.updateServers(s, now)
-		l.markChanged(s)
+		l.changes.add(s, inputChanged)
 	}
 	l.services.order = order
 	hold := l.registry.isHolding()
@@ -73,8 +73,10 @@ func (l *loop) declareService(decl *model.Service) {
 	key := decl.Spec.ServiceKey
 	s, restored := l.services.declared[key], []model.Added(nil)
 	if s == nil {
-		if s, restored = l.takeBack(key); s == nil {
-			s, restored = &service{}, l.restoreMarks(key)
+		s, restored = l.takeBack(key)
+		if s == nil {
+			s = &service{policy: l.name}
+			restored = l.restoreMarks(s, l.registry.peek(key))
 		}
 		l.services.declared[key] = s
 		defer l.services.views.Store(key, s)
@@ -82,7 +84,7 @@ func (l *loop) declareService(decl *model.Service) {
 	l.redeclare(s, decl, restored)
 	l.restoreServers(s, l.config.since)
 	s.assumeDrainingUp()
-	s.invalidateView()
+	l.changes.add(s, countersChanged)
 }
 
 // updateServers updates each server of a service after its checks were declared again.

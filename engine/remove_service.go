@@ -1,13 +1,11 @@
 package engine
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"luavs/engine/drain"
 	"luavs/engine/health"
-	"luavs/engine/internal/marks"
 	"luavs/engine/membership"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -59,7 +57,7 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 	s.members, s.servers, s.removing = nil, nil, true
 	s.initialMembers, s.removedEarly, s.kept = nil, nil, nil
 	l.services.removing[key] = s
-	l.changed[s] = true
+	l.changes.add(s, rotationChanged)
 }
 
 // rememberState keeps the state of a service that is being removed, in case it is declared again. If
@@ -77,11 +75,13 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 	for _, key := range keys {
 		kept := l.registry.take(key)
 		l.saved.resume(key, kept)
-		l.recallMarks(key, kept)
-		l.services.removing[key] = &service{
+		s := &service{
+			policy:    l.name,
 			decl:      &model.Service{Name: kept.Name, Spec: ipvs.Service{ServiceKey: key}, Drain: kept.Drain},
 			lastSaved: kept, removing: true,
 		}
+		l.restoreMarks(s, kept)
+		l.services.removing[key] = s
 	}
 	l.reader.all = true
 }
@@ -121,7 +121,7 @@ func (l *loop) forgetIfRemoved(s *service) {
 	}
 }
 
-// forget stops the timers of a service, and drops its marks and its saved state. The kernel is not changed.
+// forget stops the timers of a service, and drops its saved state. The kernel is not changed.
 func (l *loop) forget(s *service) {
 	key := s.key()
 	l.pins.Forget(key)
@@ -129,10 +129,8 @@ func (l *loop) forget(s *service) {
 	delete(l.observing.held, s)
 	l.stopChange(s)
 	s.drains.Stop()
-	maps.DeleteFunc(l.marks, func(k serverKey, _ marks.Set) bool { return k.service == key })
-	delete(l.absent, key)
 	delete(l.services.removing, key)
-	delete(l.changed, s)
+	s.pending.clear(stepReconcile | stepView)
 	l.saved.forget(key)
 }
 
@@ -206,7 +204,7 @@ func (l *loop) restoreServers(s *service, now time.Time) {
 	if s.lastSaved == nil {
 		return
 	}
-	l.forgetMarks(s, s.lastSaved)
+	s.forgetMarks(s.lastSaved)
 	for _, srv := range s.servers {
 		l.restoreSettings(srv, s.lastSaved.Server(srv.Addr()), now)
 	}

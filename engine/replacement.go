@@ -58,7 +58,7 @@ func (s *service) expectsServers(w *serverWait) bool {
 	if w.servers == nil || replacedAgain || time.Since(w.since) < replacementIntake {
 		w.servers = s.servers
 	}
-	return slices.ContainsFunc(w.servers, isPending) || replaced && s.needsDecision && s.decisionError == ""
+	return slices.ContainsFunc(w.servers, isPending) || replaced && s.pending.has(stepDecide) && s.decisionError == ""
 }
 
 // isLeftOver reports whether a destination was in rotation at the start, and is not among the servers.

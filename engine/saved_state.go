@@ -11,11 +11,10 @@ import (
 	"luavs/ipvs"
 )
 
-// savedState knows what a loop has saved of its services, and what may have to be saved again.
+// savedState knows what a loop has saved of its services.
 type savedState struct {
 	registry *registry
 	last     map[ipvs.ServiceKey]*model.Kept // as last saved
-	stale    map[*service]bool               // services to save again, besides those that changed
 
 	// New services, which must not be created before it is on disk that we own them.
 	waiting map[ipvs.ServiceKey]bool
@@ -23,7 +22,7 @@ type savedState struct {
 }
 
 func newSavedState(r *registry) savedState {
-	return savedState{registry: r, last: map[ipvs.ServiceKey]*model.Kept{}, stale: map[*service]bool{}, waiting: map[ipvs.ServiceKey]bool{}}
+	return savedState{registry: r, last: map[ipvs.ServiceKey]*model.Kept{}, waiting: map[ipvs.ServiceKey]bool{}}
 }
 
 // save saves the state of a service if it has changed.
@@ -79,7 +78,7 @@ func (l *loop) ownershipPersisted() {
 	l.saved.syncing = false
 	for key := range l.saved.waiting {
 		if s := l.services.find(key); s != nil {
-			l.changed[s] = true
+			l.changes.add(s, rotationChanged)
 		}
 	}
 	clear(l.saved.waiting)
@@ -88,17 +87,16 @@ func (l *loop) ownershipPersisted() {
 // saveState saves the state of services that may have changed. It runs before the kernel is
 // reconciled, so that there is always saved state for the services we own.
 func (l *loop) saveState() {
-	defer clear(l.saved.stale)
-	if l.registry.keeper == nil || len(l.changed)+len(l.saved.stale) == 0 {
+	defer l.changes.done(stepSave)
+	if l.registry.keeper == nil || !l.changes.needs(stepSave) {
 		return
 	}
 	now := time.Now()
-	for s := range l.changed {
+	for s := range l.changes.needing(stepReconcile) {
 		l.prepareStep(s, now)
-		l.saved.stale[s] = true
 	}
 	var spare []model.KeptServer // of the last service, if its state was the same as before
-	for s := range l.saved.stale {
+	for s := range l.changes.needing(stepSave) {
 		key := s.key()
 		if !s.isRead() || l.services.find(key) != s || l.ownershipOpen(s, now) {
 			continue
@@ -129,7 +127,7 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	k := &model.Kept{
 		Policy: l.name, Name: s.decl.Name, Added: s.listed.Saved(), Drains: s.savedDrains(), Quorum: s.quorum, Step: s.savedChange(),
 		Drain: s.decl.Drain, QuorumTold: s.quorumTold, Servers: spare, Decision: s.lastGood,
-		OrderManaged: s.order.Managed, Absent: l.absent[s.key()],
+		OrderManaged: s.order.Managed, Absent: s.absent,
 	}
 	for i, srv := range s.servers {
 		k.Servers[i] = srv.Saved(spare[i].Checks)

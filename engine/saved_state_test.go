@@ -39,7 +39,7 @@ func TestUnchangedStateIsNotSavedAgain(t *testing.T) {
 	}
 	s := l.services.declared[tabletest.VIP(1)]
 	s.servers[0].SetWeight(s.servers[0].Weight()+1, time.Now())
-	l.saved.stale[s] = true
+	l.changes.add(s, progressChanged)
 	l.runCycle()
 	if k.records != first+1 {
 		t.Errorf("%d records more for one change", k.records-first)
@@ -55,7 +55,7 @@ func BenchmarkSaveState(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		for _, s := range l.services.declared {
-			l.saved.stale[s] = true
+			l.changes.add(s, progressChanged)
 		}
 		l.saveState()
 	}

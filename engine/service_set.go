@@ -42,13 +42,3 @@ func (s *serviceSet) find(key ipvs.ServiceKey) *service {
 func (l *loop) serviceOf(srv *server.Server) *service {
 	return l.services.declared[srv.Service().Spec.ServiceKey]
 }
-
-// markChanged notes that a service has changed: it gets a new view, another decision, and is
-// reconciled.
-func (l *loop) markChanged(s *service) {
-	s.needsDecision = true
-	l.changed[s] = true
-}
-
-// markMembershipStale has the next cycle find out which servers belong to a service now.
-func (l *loop) markMembershipStale(s *service) { l.membershipStale[s] = true }

@@ -22,6 +22,6 @@ func (l *loop) setWeight(key ipvs.ServiceKey, addr netip.AddrPort, weight int) e
 		return model.ErrNotInForce
 	}
 	srv.SetWeight(weight, time.Now())
-	l.markChanged(s)
+	l.changes.add(s, inputChanged)
 	return nil
 }

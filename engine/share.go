@@ -3,10 +3,12 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"luavs/engine/model"
 	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
@@ -29,10 +31,12 @@ func (e *Engine) UseGroup(ctx context.Context, g *share.Group) error {
 
 func (l *loop) useGroup(g *share.Group) {
 	l.group = g
-	clear(l.followed)
 	l.monitors.UseGroup(g)
+	for _, s := range l.services.all() {
+		s.replica = nil
+	}
 	for _, s := range l.services.declared {
-		l.changed[s] = true
+		l.changes.add(s, rotationChanged)
 	}
 }
 
@@ -60,7 +64,7 @@ func (e *Engine) passOnOrders() {
 		if l := e.claims[key].owner; l != nil {
 			l.send(func() {
 				if s := l.services.declared[key]; s != nil {
-					l.changed[s] = true
+					l.changes.add(s, rotationChanged)
 				}
 			})
 		}
@@ -73,4 +77,18 @@ func ShareConflict(c, other model.Config) error {
 		return nil
 	}
 	return fmt.Errorf("%s: share is already declared by policy %s, and applies to all; %w", c.Name, other.Name, ErrConflict)
+}
+
+// showClusterDrains adds to each marked server how far the directors are with its drain. The group may be nil.
+func showClusterDrains(s *status.ServiceStatus, g *share.Group) {
+	isMarked := func(srv status.ServerStatus) bool { return srv.Mark != nil }
+	if g == nil || !slices.ContainsFunc(s.Servers, isMarked) {
+		return
+	}
+	progress := g.DrainProgress(s.Service)
+	for i, srv := range s.Servers {
+		if srv.Mark != nil {
+			s.Servers[i].ClusterDrain = new(progress(srv.Addr))
+		}
+	}
 }

@@ -17,16 +17,14 @@ func TestTimesOfDayAreRescheduledWhenTheClockWasSetBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := idleLoop(t.Context())
 		now := time.Now()
-		l.activate(model.Config{Name: "jobs", Jobs: []model.Job{
-			{Name: "hourly", Schedule: hourly{}, Run: func(context.Context) {}},
-			{Name: "in a while", Schedule: model.Every(time.Minute), Run: func(context.Context) {}},
-		}})
+		job := l.jobs.Start(model.Job{Name: "hourly", Schedule: hourly{}, Run: func(context.Context) {}})
+		l.jobs.Start(model.Job{Name: "in a while", Schedule: model.Every(time.Minute), Run: func(context.Context) {}})
 		l.handleStall(stall.Stall{}, now.Add(-10*time.Hour))
-		if got, want := dueOf(l, "hourly"), (hourly{}).Next(now); !got.Equal(want) {
+		if got, want := l.queue.When(job), (hourly{}).Next(now); !got.Equal(want) {
 			t.Errorf("the clock was not set: hourly is due %v, want %v", got, want)
 		}
 		l.handleStall(stall.Stall{ClockShift: -10 * time.Hour}, now.Add(-10*time.Hour))
-		if got, want := dueOf(l, "hourly"), (hourly{}).Next(now.Add(-10*time.Hour)); !got.Equal(want) {
+		if got, want := l.queue.When(job), (hourly{}).Next(now.Add(-10*time.Hour)); !got.Equal(want) {
 			t.Errorf("hourly is due %v, want %v", got, want)
 		}
 	})
@@ -37,15 +35,6 @@ type hourly struct{}
 
 func (hourly) Next(after time.Time) time.Time {
 	return after.Round(0).Truncate(time.Hour).Add(time.Hour)
-}
-
-func dueOf(l *loop, job string) time.Time {
-	for j := range l.jobs.all {
-		if j.Name == job {
-			return l.queue.When(j)
-		}
-	}
-	return time.Time{}
 }
 
 // TestRunsAreSpreadAfterAStall has all checks of many servers become due at once.

@@ -50,7 +50,7 @@ func (l *loop) declaredSpec(key ipvs.ServiceKey) ipvs.Service {
 func (l *loop) followRoles() {
 	roles := l.registry.roles.Load()
 	if roles == l.pins.followed {
-		for s := range l.changed {
+		for s := range l.changes.needing(stepReconcile) {
 			l.followRole(s, roles)
 		}
 		return
@@ -89,7 +89,7 @@ func (l *loop) pinTo(s *service, local ipvs.Destination) error {
 		return nil
 	}
 	s.order.RecordWeight(old)
-	l.changed[s] = true // for its view, and for the hash order when the pin ends
+	l.changes.add(s, rotationChanged) // for its view, and for the hash order when the pin ends
 	if err := l.pins.Unpin(s.key()); err != nil {
 		return err
 	}

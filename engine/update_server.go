@@ -13,7 +13,7 @@ import (
 // updateServer updates the state and the weight of a server after a change of its checks or its mark.
 // It logs a new state, and reports whether anything changed.
 func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool {
-	all := l.marksOf(s, srv.Addr())
+	all := s.marks[srv.Addr()]
 	change := srv.Update(all.InEffect(), now)
 	srv.SetOtherMarks(all.Others())
 	if change.Turned {
@@ -80,7 +80,7 @@ func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
 		for _, other := range m.Servers() {
 			u := other.(*server.Server)
 			if of := l.serviceOf(u); of != s && of.isRead() && l.updateServer(u, of, now) {
-				l.markChanged(of)
+				l.changes.add(of, inputChanged)
 			}
 		}
 	}
@@ -96,7 +96,7 @@ func (l *loop) scheduleRecovery(srv *server.Server, now time.Time) {
 	if timer.Run == nil {
 		timer.Run = func(now time.Time) {
 			if s := l.serviceOf(srv); l.updateServer(srv, s, now) {
-				l.markChanged(s)
+				l.changes.add(s, inputChanged)
 			}
 			l.scheduleRecovery(srv, now)
 		}
@@ -122,9 +122,9 @@ func (l *loop) revertFailures(lastReply, now time.Time) {
 			if recovers {
 				l.scheduleRecovery(srv, now)
 			}
-			l.saved.stale[s] = true
+			l.changes.add(s, progressChanged)
 			if l.updateServer(srv, s, now) {
-				l.markChanged(s)
+				l.changes.add(s, inputChanged)
 			}
 		}
 	}

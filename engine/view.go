@@ -44,7 +44,7 @@ func (l *loop) view(ctx context.Context, key ipvs.ServiceKey) (v *model.ServiceV
 	show := func() error {
 		if s := l.services.declared[key]; s != nil {
 			s.cache.readOften = true
-			v = s.currentView(l.name)
+			v = s.currentView()
 		}
 		return nil
 	}
@@ -54,17 +54,27 @@ func (l *loop) view(ctx context.Context, key ipvs.ServiceKey) (v *model.ServiceV
 	return v
 }
 
-// invalidateView marks the view of a service as out of date.
-func (s *service) invalidateView() {
-	if s.cache.stale = true; !s.cache.readOften {
-		s.cache.view.Store(nil)
+// invalidate marks the view as out of date. Frequent readers get the old one until it is renewed.
+func (c *viewCache) invalidate() {
+	c.stale = true
+	if !c.readOften {
+		c.view.Store(nil)
 	}
 }
 
-// refreshView renews the view of a service if it is read often.
-func (l *loop) refreshView(s *service) {
-	if s.invalidateView(); s.cache.readOften {
-		s.currentView(l.name)
+// renewViews renews the views of the services that have changed.
+func (l *loop) renewViews() {
+	for s := range l.changes.needing(stepView) {
+		s.renewView()
+	}
+	l.changes.done(stepView)
+}
+
+// renewView makes a new view of the service if it is read often, and otherwise drops the old one.
+func (s *service) renewView() {
+	s.cache.invalidate()
+	if s.cache.readOften {
+		s.currentView()
 	}
 }
 
@@ -72,33 +82,34 @@ func (l *loop) refreshView(s *service) {
 // state, and drops the others.
 func (l *loop) refreshViews() {
 	for _, s := range l.services.all() {
-		if s.cache.readOften = s.cache.wasRead.Swap(false); !s.cache.readOften {
+		s.cache.readOften = s.cache.wasRead.Swap(false)
+		if !s.cache.readOften {
 			for _, srv := range s.servers {
 				srv.DropView()
 			}
 		}
-		l.refreshView(s)
+		s.renewView()
 	}
 }
 
 // currentView returns the present view of a service, and stores it for readers. Views of servers that
 // did not change are used again.
-func (s *service) currentView(policy string) *model.ServiceView {
+func (s *service) currentView() *model.ServiceView {
 	if v := s.cache.view.Load(); v != nil && !s.cache.stale {
 		return v
 	}
 	for _, srv := range s.servers {
 		srv.KeepView(s.actual)
 	}
-	v := s.newView(policy)
+	v := s.newView()
 	s.cache.view.Store(v)
 	s.cache.stale = false
 	return v
 }
 
 // newView returns a new view of the service.
-func (s *service) newView(policy string) *model.ServiceView {
-	v := s.summary(policy)
+func (s *service) newView() *model.ServiceView {
+	v := s.summary()
 	v.Hint = s.hint(v.Draining)
 	v.Servers = make([]*model.ServerView, len(s.servers))
 	for i, srv := range s.servers {
@@ -111,13 +122,13 @@ func (s *service) newView(policy string) *model.ServiceView {
 }
 
 // summary is a view of the service without its servers.
-func (s *service) summary(policy string) model.ServiceView {
+func (s *service) summary() model.ServiceView {
 	return model.ServiceView{
-		Policy:    policy,
+		Policy:    s.policy,
 		Name:      s.decl.Name,
 		Spec:      s.decl.Spec,
 		Settled:   s.isSettled(),
-		Deciding:  s.needsDecision || s.deciding || s.phase == phaseStarting,
+		Deciding:  s.pending.has(stepDecide) || s.deciding || s.phase == phaseStarting,
 		Basis:     model.DecisionBasis{Function: s.decl.Decider != nil, LastGood: s.lastGood, Error: s.decisionError},
 		Members:   s.members,
 		Kept:      s.kept,

@@ -66,7 +66,7 @@ func TestUnreadViewsAreDropped(t *testing.T) {
 		if s.cache.view.Load() != nil || views() != 0 {
 			t.Error("there is a view without a request")
 		}
-		s.currentView(l.name)
+		s.currentView()
 		s.cache.wasRead.Store(true)
 		if l.refreshViews(); views() != 2 || l.cachedView(tabletest.VIP(1)) == nil {
 			t.Errorf("%d views of servers after a request, want 2", views())
@@ -83,7 +83,7 @@ func TestServersOfLargeViewsAreFound(t *testing.T) {
 		l := idleLoop(t.Context())
 		c := sharingFarm(1, n, tcpCheck(0))
 		l.activate(c)
-		v := l.services.declared[c.Services[0].Spec.ServiceKey].currentView(l.name)
+		v := l.services.declared[c.Services[0].Spec.ServiceKey].currentView()
 		for i := range n {
 			if sv := v.Server(tabletest.RIP(i + 1)); sv != v.Servers[i] {
 				t.Errorf("%d servers: number %d is not found", n, i)
@@ -102,7 +102,7 @@ func BenchmarkViewServer(b *testing.B) {
 	l.activate(c)
 	s := l.services.declared[c.Services[0].Spec.ServiceKey]
 	for b.Loop() {
-		v := s.newView(l.name)
+		v := s.newView()
 		for _, srv := range s.servers {
 			if v.Server(srv.Addr()) == nil {
 				b.Fatal("not found")

@@ -48,7 +48,7 @@ func TestSettingTheClockDelaysNothing(t *testing.T) {
 			}
 			timer("from the disk", start.Add(10*time.Second).Round(0))
 			jobs := make(chan bool, 10)
-			job := l.jobs.start(model.Job{Name: "each ten seconds", Schedule: tens{}, Run: func(context.Context) { jobs <- true }})
+			job := l.jobs.Start(model.Job{Name: "each ten seconds", Schedule: tens{}, Run: func(context.Context) { jobs <- true }})
 			l.handleStall(stall.Stall{ClockShift: moved}, shiftClock(start.Add(time.Second), moved))
 			if due := l.queue.When(job).Sub(start); due > 11*time.Second {
 				t.Errorf("the job is due %v after the start, want at its next time of day", due)

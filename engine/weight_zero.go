@@ -44,7 +44,7 @@ func (s *service) isSorry(d ipvs.Destination, next []ipvs.Destination) bool {
 func (l *loop) useSysctls(s *service, now hint.Sysctls) {
 	if s.sysctls != now {
 		s.sysctls = now
-		l.markChanged(s) // other servers may stay with weight 0
+		l.changes.add(s, inputChanged) // other servers may stay with weight 0
 	}
 }
 

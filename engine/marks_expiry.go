@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"net/netip"
 	"time"
 
 	"luavs/engine/internal/marks"
@@ -23,34 +24,28 @@ func (l *loop) watchExpiry(all marks.Set) {
 
 // expireMarks ends the marks whose time is over, and waits for the next one.
 func (l *loop) expireMarks(now time.Time) {
-	for key, all := range l.marks {
-		for _, m := range all {
-			if !m.Expires.IsZero() && !m.Expires.After(now) {
-				l.expireMark(key, m)
+	for _, s := range l.services.all() {
+		for addr, all := range s.marks {
+			for _, m := range all {
+				if !m.Expires.IsZero() && !m.Expires.After(now) {
+					l.expireMark(s, addr, m)
+				}
 			}
+			l.watchExpiry(s.marks[addr])
 		}
-		l.watchExpiry(l.marks[key])
 	}
 }
 
-func (l *loop) expireMark(key serverKey, m model.Mark) {
-	before := l.marks[key]
+func (l *loop) expireMark(s *service, addr netip.AddrPort, m model.Mark) {
+	before := s.marks[addr]
 	after := before.With(model.Mark{Owner: m.Owner})
-	srv := l.serverOf(key)
+	srv := s.server(addr)
 	if srv == nil {
-		l.marks.set(key, after)
+		s.storeMarks(addr, after)
 		return
 	}
-	s := l.services.declared[key.service]
 	why := "the " + string(m.Kind) + " has expired"
 	l.events.journal.Add(l.name, s.subject(srv), journal.Resume, why, m.By)
-	l.setMarks(key, after)
-	if l.group == nil {
-		return
-	}
-	summary := orderSlot{l, s, key.addr, markOrder}
-	shared, at, _ := summary.ownedBy(m.Owner).shared()
-	if shared.isLike(orderOf(m, at)) { // otherwise a later order has replaced it
-		summary.publishMarks(l.group.Orders.Offer, before, m.By, why)
-	}
+	l.setMarks(s, addr, after)
+	l.replicaOf(s).PublishExpiry(addr, m, before, why)
 }

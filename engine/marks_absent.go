@@ -7,7 +7,6 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/server"
-	"luavs/ipvs"
 )
 
 // A registry drops a server that reboots, which is just when an operator has it in maintenance. So the
@@ -17,82 +16,69 @@ import (
 // maxAbsence is how long a mark waits for its server.
 const maxAbsence = time.Hour
 
-// absences has the servers of each service whose marks wait, once for each mark. The slices never change, because the saved state
-// shares them.
-type absences map[ipvs.ServiceKey][]model.Absent
-
-func (all absences) find(key serverKey) (found []model.Absent) {
-	for _, a := range all[key.service] {
-		if a.Addr == key.addr {
+// absencesOf returns the marks that wait for an address.
+func (s *service) absencesOf(addr netip.AddrPort) (found []model.Absent) {
+	for _, a := range s.absent {
+		if a.Addr == addr {
 			found = append(found, a)
 		}
 	}
 	return found
 }
 
-// drop forgets some absent servers of a service, and reports whether there were any.
-func (all absences) drop(service ipvs.ServiceKey, ends func(model.Absent) bool) bool {
-	if !slices.ContainsFunc(all[service], ends) {
-		return false
-	}
-	all[service] = slices.DeleteFunc(slices.Clone(all[service]), ends)
-	if len(all[service]) == 0 {
-		delete(all, service)
-	}
-	return true
+// dropAbsences forgets the marks that wait for an address.
+func (s *service) dropAbsences(addr netip.AddrPort) {
+	s.absent = slices.DeleteFunc(slices.Clone(s.absent), func(a model.Absent) bool { return a.Addr == addr })
 }
 
-// restore continues the absences of a service from its saved state.
-func (all absences) restore(service ipvs.ServiceKey, saved []model.Absent, now time.Time) {
-	delete(all, service)
+// restoreAbsences continues the absences of a service from its saved state.
+func (s *service) restoreAbsences(saved []model.Absent, now time.Time) {
 	for _, a := range saved {
 		a.Since, _ = clampToNow(a.Since, time.Time{}, now)
 		a.Mark = restoredMark(a.Mark, now)
-		all[service] = append(all[service], a)
+		s.absent = append(s.absent, a)
 	}
 }
 
 // beginAbsence keeps the operators' marks of a server that its source no longer lists.
-func (l *loop) beginAbsence(s *service, srv *server.Server, now time.Time) {
+func (s *service) beginAbsence(srv *server.Server, now time.Time) {
 	if srv.Origin() == "" || srv.Origin() == model.OriginAdded {
 		return
 	}
-	for _, mark := range l.marksOf(s, srv.Addr()) {
+	for _, mark := range s.marks[srv.Addr()] {
 		if mark.Owner.Kind() == model.OwnerOperator {
 			absent := model.Absent{Addr: srv.Addr(), Name: srv.Name(), Since: now, Mark: mark}
-			l.absent[s.key()] = append(slices.Clip(l.absent[s.key()]), absent)
+			s.absent = append(slices.Clip(s.absent), absent)
 		}
 	}
 }
 
 // endAbsence gives a new server the marks that have waited for it, if any.
 func (l *loop) endAbsence(s *service, addr netip.AddrPort, name string, now time.Time) {
-	key := serverKey{s.key(), addr}
-	waiting := l.absent.find(key)
-	l.absent.drop(key.service, func(a model.Absent) bool { return a.Addr == addr })
+	waiting := s.absencesOf(addr)
+	if len(waiting) == 0 {
+		return
+	}
+	s.dropAbsences(addr)
 	for _, absent := range slices.Backward(waiting) { // the newest comes last, and is in effect again
 		if absent.Name == name && now.Sub(absent.Since) < maxAbsence {
-			l.marks[key] = l.marks[key].With(absent.Mark).Drained(absent.Mark.Out)
-			l.watchExpiry(l.marks[key])
+			s.storeMarks(addr, s.marks[addr].With(absent.Mark).Drained(absent.Mark.Out))
+			l.watchExpiry(s.marks[addr])
 			continue
 		}
 		l.logMarkEnded(s, absent)
-		l.takeBackMark(s, addr, absent.Mark)
+		l.replicaOf(s).Retract(addr, absent.Mark)
 	}
 }
 
 // expireAbsences ends the marks that have waited for too long.
 func (l *loop) expireAbsences(now time.Time) {
-	for key := range l.absent {
-		s := l.services.declared[key]
-		if s == nil {
-			continue
-		}
-		for _, absent := range l.absent[key] {
+	for _, s := range l.services.declared {
+		for _, absent := range s.absent {
 			if now.Sub(absent.Since) >= maxAbsence {
-				l.absent.drop(key, func(a model.Absent) bool { return a.Addr == absent.Addr })
+				s.dropAbsences(absent.Addr)
 				l.logMarkEnded(s, absent)
-				l.changed[s] = true
+				l.changes.add(s, rotationChanged)
 			}
 		}
 	}

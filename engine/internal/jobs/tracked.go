@@ -1,0 +1,145 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"luavs/engine/schedule"
+	"luavs/engine/status"
+)
+
+// A run that catches up waits for the first results of the health checks, so that it sees which servers are up.
+const (
+	catchUpWait = 30 * time.Second
+	catchUpPoll = 100 * time.Millisecond
+)
+
+// track schedules a tracked job by its record.
+func (s *Set) track(j *Job, now time.Time) {
+	if j.isCancelled(now) {
+		s.Stop(j)
+		return
+	}
+	if cancelled := s.tracked[j.Tracking.ID]; cancelled != nil {
+		s.Stop(cancelled)
+	}
+	s.tracked[j.Tracking.ID] = j
+	j.record = s.env.Ledger.Claim(s.env.Policy, j.Job, now)
+	j.catchUpBy = now.Add(catchUpWait)
+	j.scheduleByRecord(now)
+}
+
+// untrack gives up the record of a job. The record is kept unless the policy has cancelled the job.
+func (s *Set) untrack(j *Job) {
+	delete(s.tracked, j.Tracking.ID)
+	if now := time.Now(); j.isCancelled(now) {
+		j.record.Forget()
+	} else {
+		j.record.Release(now)
+	}
+	j.record = nil
+}
+
+// Close gives up all records when the loop ends.
+func (s *Set) Close() {
+	for _, j := range s.tracked {
+		s.untrack(j)
+	}
+}
+
+func (j *Job) isCancelled(now time.Time) bool { return j.Schedule.Next(now).IsZero() }
+
+func (j *Job) scheduleByRecord(now time.Time) {
+	j.set.env.Queue.Schedule(j, schedule.Monotonic(j.record.Next(now), now))
+}
+
+func (j *Job) fireTracked(now time.Time) {
+	switch {
+	case j.isCancelled(now):
+		j.set.Stop(j)
+	case j.record.IsCatchingUp() && now.Before(j.catchUpBy) && !j.set.env.Settled():
+		j.set.env.Queue.Schedule(j, now.Add(catchUpPoll))
+	default:
+		if j.record.Begin(now) {
+			j.runTracked()
+		}
+		j.scheduleByRecord(now)
+	}
+}
+
+// runTracked carries out a run that the record has begun. The result arrives even if the loop ends.
+func (j *Job) runTracked() <-chan status.JobRun {
+	record, result := j.record, make(chan status.JobRun, 1)
+	j.set.env.Background(func(ctx context.Context) func() {
+		if j.Tracking.CatchUp > 0 {
+			j.set.env.Sync(ctx) // or a crash could repeat the run
+		}
+		err := j.Tracking.Run(ctx)
+		result <- record.End(err, time.Now())
+		return func() {}
+	})
+	return result
+}
+
+// listed returns the jobs that operators see, by name.
+func (s *Set) listed(now time.Time) (all []*Job) {
+	for _, j := range s.tracked {
+		if !j.isCancelled(now) {
+			all = append(all, j)
+		}
+	}
+	slices.SortFunc(all, func(a, b *Job) int { return cmp.Compare(a.Tracking.Name, b.Tracking.Name) })
+	return all
+}
+
+// Statuses returns the jobs that operators see, by name.
+func (s *Set) Statuses(now time.Time) (all []status.JobStatus) {
+	for _, j := range s.listed(now) {
+		all = append(all, j.record.Status())
+	}
+	return all
+}
+
+// FailuresBefore describes the jobs whose last run failed before a config became active. The config itself
+// reports only the failures of its own code.
+func FailuresBefore(activated time.Time, jobs []status.JobStatus) (texts []string) {
+	for _, j := range jobs {
+		failed := j.Last.Result == status.JobFailed || j.Last.Result == status.JobTimeout
+		if failed && j.Last.Started.Before(activated) {
+			texts = append(texts, fmt.Sprintf("job %s failed before the policy was loaded: %s; retry it with luavs jobs --run", j.Name, j.Last.Error))
+		}
+	}
+	return texts
+}
+
+// named returns the listed job with a name, or nil.
+func (s *Set) named(name string) *Job {
+	for _, j := range s.listed(time.Now()) {
+		if j.Tracking.Name == name {
+			return j
+		}
+	}
+	return nil
+}
+
+// Has reports whether operators see a job with a name.
+func (s *Set) Has(name string) bool { return s.named(name) != nil }
+
+// ErrNotFound is the error for a name that no job has.
+var ErrNotFound = errors.New("no such job")
+
+// RunNow starts a job outside its schedule, for an operator. The result arrives even if the loop ends.
+func (s *Set) RunNow(name, by string) (<-chan status.JobRun, error) {
+	j := s.named(name)
+	if j == nil {
+		return nil, ErrNotFound
+	}
+	if err := j.record.BeginManual(by, time.Now()); err != nil {
+		return nil, err
+	}
+	return j.runTracked(), nil
+}

@@ -1,0 +1,161 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"luavs/engine/internal/marks"
+	"luavs/engine/model"
+	"luavs/engine/plan"
+	"luavs/engine/server"
+	"luavs/ipvs"
+)
+
+// A mark is a drain or a maintenance. It ends with its server: when that is removed from the service, or the
+// service from the kernel. For the exception, see marks_absent.go.
+
+// serverKey names a server across reloads.
+type serverKey struct {
+	service ipvs.ServiceKey
+	addr    netip.AddrPort
+}
+
+// findServer returns the service of a declared server, or an error if there is no such server.
+func (l *loop) findServer(key serverKey) (*service, error) {
+	s := l.services.declared[key.service]
+	switch {
+	case s == nil:
+		return nil, model.ErrNotInForce
+	case s.server(key.addr) == nil:
+		return nil, fmt.Errorf("%v is not a server of this virtual server", key.addr)
+	}
+	return s, nil
+}
+
+// storeMarks stores the marks of a server, without acting on them.
+func (s *service) storeMarks(addr netip.AddrPort, all marks.Set) {
+	if len(all) == 0 {
+		delete(s.marks, addr)
+		return
+	}
+	if s.marks == nil {
+		s.marks = map[netip.AddrPort]marks.Set{}
+	}
+	s.marks[addr] = all
+}
+
+// markOf returns the mark that is in effect on a server.
+func (s *service) markOf(addr netip.AddrPort) model.Mark { return s.marks[addr].InEffect() }
+
+// excludeMarked returns the members without a mark: an operator's mark outranks every decision.
+func (l *loop) excludeMarked(s *service, members []ipvs.Destination) []ipvs.Destination {
+	if len(s.marks) == 0 {
+		return members
+	}
+	return plan.Exclude(members, func(a netip.AddrPort) bool { return s.markOf(a).Kind != "" })
+}
+
+// recordDrained records that a marked server is out of the kernel's table.
+func (l *loop) recordDrained(s *service, srv *server.Server) {
+	all := s.marks[srv.Addr()].Drained(time.Now())
+	srv.SetMark(all.InEffect())
+	srv.SetOtherMarks(all.Others())
+	s.storeMarks(srv.Addr(), all)
+	l.changes.add(s, progressChanged) // otherwise the event would come again after a restart
+}
+
+// maxOwners limits the marks on a server, because a policy can make up names of owners.
+const maxOwners = 32
+
+// checkOwners returns an error if a server has no room for the mark of an owner.
+func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
+	all := s.marks[addr]
+	isNamed := owner != owner.Kind()
+	if isNamed && all.Of(owner).Kind == "" && len(all) >= maxOwners {
+		return fmt.Errorf("%v already has %d owners; resume some of them first", addr, len(all))
+	}
+	return nil
+}
+
+// mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it
+// keeps that of a mark of the same kind.
+func (l *loop) mark(key serverKey, m model.Mark) error {
+	s, err := l.findServer(key)
+	if err != nil {
+		return err
+	}
+	if err := s.checkOwners(key.addr, m.Owner); err != nil && m.Kind != "" {
+		return err
+	}
+	all := s.marks[key.addr]
+	own := all.Of(m.Owner)
+	m.Since = time.Now()
+	if own.Kind == m.Kind {
+		m.Since = own.Since
+	}
+	if old := cmp.Or(own, all.InEffect()); old.Kind == m.Kind {
+		m.Until = cmp.Or(m.Until, old.Until)
+	}
+	l.setMarks(s, key.addr, all.With(m))
+	return nil
+}
+
+// resume ends marks of a server. The rule returns those that remain.
+func (l *loop) resume(key serverKey, rule func(marks.Set) marks.Set) error {
+	s, err := l.findServer(key)
+	if err != nil {
+		return err
+	}
+	before := s.marks[key.addr]
+	after := rule(before)
+	added, _ := s.listed.Added(key.addr)
+	if added.Mark != "" && after.Of(model.OwnerSource).Kind == "" {
+		after = before // only adding it again ends the state that it was added with
+	}
+	l.setMarks(s, key.addr, after)
+	return nil
+}
+
+// setMarks replaces the marks of a server. That takes effect immediately, even if the policy function takes
+// long for its next decision.
+func (l *loop) setMarks(s *service, addr netip.AddrPort, all marks.Set) {
+	l.watchExpiry(all)
+	srv := s.server(addr)
+	if srv == nil {
+		s.storeMarks(addr, all)
+		return
+	}
+	l.markServer(s, srv, all)
+	l.applyMarks(s)
+}
+
+// applyMarks takes the marked servers of a service out of rotation.
+func (l *loop) applyMarks(s *service) {
+	if s.isRead() {
+		l.setMembers(s, s.members)
+	}
+}
+
+// markServer is setMarks without applyMarks, which need follow only once for many servers.
+func (l *loop) markServer(s *service, srv *server.Server, all marks.Set) {
+	s.storeMarks(srv.Addr(), all)
+	before := srv.Mark()
+	if s.isRead() {
+		l.updateServer(srv, s, time.Now())
+	}
+	if srv.IsResuming() {
+		for _, m := range srv.Checks() {
+			m.RunNow()
+		}
+	}
+	if srv.Mark().Kind != before.Kind {
+		l.changes.add(s, inputChanged)
+		return
+	}
+	l.changes.add(s, rotationChanged)
+	if !srv.Mark().SameEffect(before) {
+		l.log.Info("drain deadline changed", "service", s.decl.Name, "server", srv.Name(), "deadline", s.deadlineText(srv))
+	}
+}

@@ -1,0 +1,88 @@
+package engine
+
+import (
+	"cmp"
+	"net/netip"
+
+	"luavs/engine/internal/marks"
+	"luavs/engine/internal/replica"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/server"
+	"luavs/engine/share"
+	"luavs/ipvs"
+)
+
+// replicaOf returns the replica of a service; nil if the director is not in a cluster.
+func (l *loop) replicaOf(s *service) *replica.Replica {
+	if s.replica == nil && l.group != nil {
+		s.replica = replica.New(l.group.Name, l.group.Orders, replicatedService{l, s})
+	}
+	return s.replica
+}
+
+// replicate makes the services that have changed agree with the commands of all directors. Added servers exist
+// only after the first round.
+func (l *loop) replicate() {
+	if l.group == nil {
+		return
+	}
+	for {
+		for s := range l.changes.needing(stepReconcile) {
+			l.syncReplica(s)
+		}
+		if !l.changes.needs(stepMembers) {
+			return
+		}
+		l.updateMembership()
+	}
+}
+
+func (l *loop) syncReplica(s *service) {
+	if !s.isRead() {
+		return
+	}
+	for _, err := range l.replicaOf(s).Sync() {
+		l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
+		l.events.note(s, journal.Failed, "order of another director: "+err.Error())
+	}
+}
+
+// reportDrained tells the other directors which servers are out of the kernel's table, and will stay out.
+func (l *loop) reportDrained(s *service) {
+	if l.group == nil {
+		return
+	}
+	var drained share.Revisions
+	if s.isRead() && !s.removing && !s.uncertain {
+		drained = l.replicaOf(s).Drained(s.actual)
+	}
+	l.group.ReportDrained(s.key().String(), drained)
+}
+
+// replicatedService is all that package replica can reach of a loop.
+type replicatedService struct {
+	l *loop
+	s *service
+}
+
+func (r replicatedService) Key() ipvs.ServiceKey                        { return r.s.key() }
+func (r replicatedService) IsLeaving() bool                             { return r.s.removing }
+func (r replicatedService) Servers() server.List                        { return r.s.servers }
+func (r replicatedService) Marks(a netip.AddrPort) marks.Set            { return r.s.marks[a] }
+func (r replicatedService) Absences(a netip.AddrPort) []model.Absent    { return r.s.absencesOf(a) }
+func (r replicatedService) Added(a netip.AddrPort) (model.Member, bool) { return r.s.listed.Added(a) }
+func (r replicatedService) SetMarks(a netip.AddrPort, all marks.Set)    { r.l.setMarks(r.s, a, all) }
+func (r replicatedService) Add(m model.Member) error                    { return r.l.addMember(r.Key(), m) }
+func (r replicatedService) Remove(a netip.AddrPort) error               { return r.l.removeMember(r.Key(), a) }
+
+func (r replicatedService) SetWeight(a netip.AddrPort, weight int) error {
+	return r.l.setWeight(r.Key(), a, weight)
+}
+
+func (r replicatedService) Note(e replica.Entry) {
+	subject := r.s.subject(r.s.server(e.Addr))
+	subject.Addr = e.Addr.String()
+	subject.Server = cmp.Or(subject.Server, e.Name, subject.Addr)
+	r.l.events.journal.Add(r.l.name, subject, e.Kind, e.Why, e.By)
+}
