@@ -515,7 +515,7 @@ components:
     Server:
       description: A real server.
       type: object
-      required: [name, addr, weight, effective_weight, state, since, reason, health, active_connections, inactive_connections, checks]
+      required: [name, addr, weight, effective_weight, state, since, reason, health, active_connections, inactive_connections, checks, serving, failed]
       properties:
         name: {type: string, description: "Its name."}
         addr: {type: string, description: "Its address and port."}
@@ -535,7 +535,13 @@ components:
         stats: {$ref: "#/components/schemas/Stats"}
         checks: {type: array, items: {$ref: "#/components/schemas/Check"}, description: "Its health checks."}
         tags: {type: object, additionalProperties: true, description: "The tags with which it was added or listed."}
+        declared_weight: {type: integer, description: "The weight that was declared or listed, if another one was set."}
+        serving: {type: boolean, description: "It gets new clients. In a monitor, it would."}
+        failed: {type: boolean, description: "Its checks have found it broken. This is false for a healthy standby."}
         standby: {type: boolean, description: "It is healthy, and the policy gives it no clients."}
+        starting: {type: boolean, description: "It is new or was resumed, and its checks have yet to pass or fail."}
+        degraded: {type: boolean, description: "It is up, but a check reports that it is impaired."}
+        unchecked: {type: boolean, description: "It has no checks, or one of them could not run."}
         suspect: {$ref: "#/components/schemas/Suspect"}
         cluster_drain: {$ref: "#/components/schemas/ClusterDrain"}
 

@@ -20,7 +20,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.enter(phaseStarting)
 	s.actual = actual
 	if actual != nil || !s.decl.RefuseExisting || l.registry.owns(s.key()) {
-		l.markOwned(s)
+		l.takeOwnership(s)
 	}
 	if s.removing {
 		l.adoptForRemoval(s, now)
@@ -28,22 +28,22 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 	s.applied = actual
 	l.changes.add(s, inputChanged)
-	kept := l.registry.take(s.key())
-	if kept != nil {
-		s.lastGood = kept.Decision
+	saved := l.registry.take(s.key())
+	if saved != nil {
+		s.lastGood = saved.Decision
 	}
-	if kept != nil && actual != nil {
-		s.quorum, s.quorumTold, s.change = kept.Quorum, kept.QuorumTold, restoreChange(kept.Step, now)
-		s.order.Managed = kept.OrderManaged
+	if saved != nil && actual != nil {
+		s.quorum, s.quorumTold, s.limit = saved.Quorum, saved.QuorumTold, restoreChange(saved.Step, now)
+		s.hashOrder.Managed = saved.OrderManaged
 	}
-	s.forgetMarks(kept)
-	l.restoreDrains(s, kept, now)
+	s.forgetMarks(saved)
+	l.restoreDrains(s, saved, now)
 	if actual != nil {
 		s.members = plan.Exclude(plan.Destinations(actual), func(a netip.AddrPort) bool { return s.drains.StateOf(a) != drain.InRotation })
 		s.initialMembers = s.members
 	}
 	for _, srv := range s.servers {
-		l.restore(srv, s, kept.Server(srv.Addr()), now)
+		l.restore(srv, s, saved.Server(srv.Addr()), now)
 		l.updateSharers(srv, s, now)
 		l.updateServer(srv, s, now)
 	}
@@ -51,13 +51,13 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 
 // restoreMarks restores the marks of a service from its saved state, which may be nil, and returns its saved
 // servers that no text declared.
-func (l *loop) restoreMarks(s *service, kept *model.Kept) []model.Added {
-	if kept == nil {
+func (l *loop) restoreMarks(s *service, saved *model.Kept) []model.Added {
+	if saved == nil {
 		return nil
 	}
 	now := time.Now()
-	s.restoreAbsences(kept.Absent, now)
-	for _, k := range kept.Servers {
+	s.restoreAbsences(saved.Absent, now)
+	for _, k := range saved.Servers {
 		if k.Mark == nil {
 			continue
 		}
@@ -70,15 +70,15 @@ func (l *loop) restoreMarks(s *service, kept *model.Kept) []model.Added {
 		s.storeMarks(k.Addr, all)
 		l.watchExpiry(all)
 	}
-	return kept.Added
+	return saved.Added
 }
 
 // forgetMarks drops the restored marks of servers that do not belong to the service any more.
-func (s *service) forgetMarks(kept *model.Kept) {
-	if kept == nil {
+func (s *service) forgetMarks(saved *model.Kept) {
+	if saved == nil {
 		return
 	}
-	for _, k := range kept.Servers {
+	for _, k := range saved.Servers {
 		if k.Mark != nil && s.server(k.Addr) == nil {
 			delete(s.marks, k.Addr)
 		}
@@ -131,21 +131,21 @@ func (l *loop) restoreDrains(s *service, k *model.Kept, now time.Time) {
 	if k == nil {
 		return
 	}
-	for _, kept := range k.Drains {
-		e := plan.DestinationAt(s.actual, kept.Addr)
+	for _, saved := range k.Drains {
+		e := plan.DestinationAt(s.actual, saved.Addr)
 		if e == nil || e.Weight > 0 {
 			continue
 		}
-		dr := model.Drain{Destination: e.Destination, Why: kept.Why}
-		dr.Destination.Weight = kept.Weight
-		dr.Since, dr.Until = clampToNow(kept.Since, kept.Until, now)
-		if end := s.markOf(kept.Addr).Until; !end.IsZero() {
+		dr := model.Drain{Destination: e.Destination, Why: saved.Why}
+		dr.Destination.Weight = saved.Weight
+		dr.Since, dr.Until = clampToNow(saved.Since, saved.Until, now)
+		if end := s.markOf(saved.Addr).Until; !end.IsZero() {
 			dr.Until = end
 		}
 		l.resumeDrain(s, dr, now)
-		isSorry := s.drains.IsDeselected(kept.Addr) && k.Server(kept.Addr) == nil && !s.removing
-		if s.server(kept.Addr) == nil && !isSorry {
-			l.ensureDeadline(s, kept.Addr, formerOf(k, s, dr.Destination), now)
+		isSorry := s.drains.IsDeselected(saved.Addr) && k.Server(saved.Addr) == nil && !s.removing
+		if s.server(saved.Addr) == nil && !isSorry {
+			l.ensureDeadline(s, saved.Addr, formerOf(k, s, dr.Destination), now)
 		}
 	}
 }

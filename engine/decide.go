@@ -9,12 +9,11 @@ import (
 
 	"luavs/engine/health"
 	"luavs/engine/internal/decision"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
-	"luavs/engine/sorrypage"
-	"luavs/ipvs"
 )
 
 // requestDecision makes a decision for a service if something changed. If its policy function is still
@@ -103,7 +102,7 @@ func (l *loop) reportProblem(s *service, problem string) {
 func (s *service) fallback() model.Decision {
 	v := s.newView()
 	if s.lastGood == nil {
-		isTemporary := func(a netip.AddrPort) bool { return s.isRemoved(a) || s.isSorryPage(a) }
+		isTemporary := func(a netip.AddrPort) bool { return s.isRemoved(a) || rotation.IsSorryPage(s.decl, a) }
 		s.lastGood = decision.Assume(v, plan.Exclude(plan.Union(s.members, s.initialMembers), isTemporary))
 	}
 	return decision.Fallback(s.lastGood, v, s.decl.Adds)
@@ -168,52 +167,6 @@ func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceVie
 	d.Members, d.Problem = members, server.Truncate(d.Problem)
 	d.Standby = slices.SortedFunc(slices.Values(d.Standby), netip.AddrPort.Compare)
 	return d, nil
-}
-
-// applyDecision puts the members of a decision in rotation, unless it has to wait for new servers.
-func (l *loop) applyDecision(s *service, d model.Decision) {
-	l.reportProblem(s, d.Problem)
-	s.standby = d.Standby
-	if s.isObserved() && s.decisionError == "" {
-		l.observing.floors[s.key()] = d.Floor
-	}
-	if s.decisionError == "" {
-		s.exclusive = d.Exclusive
-	}
-	needed, tier := s.applyTiers(d.Members)
-	d.Members = needed
-	if l.awaitReplacement(s, d, tier) {
-		return
-	}
-	members, quorum := l.withSorryPage(s, s.servable(d.Members), d.Quorum)
-	l.setMembers(s, members)
-	if s.decisionError == "" && !s.pending.has(stepDecide) {
-		l.unmarkDrains(s, time.Now())
-	}
-	s.phase, s.initialMembers, s.removedEarly = phaseSettled, nil, nil
-	s.waits.stop(&l.queue)
-	l.updateQuorum(s, quorum)
-}
-
-// withSorryPage adds the sorry page of a service to a decision that leaves no server in rotation. If
-// the policy does not say whether there is a quorum, that is when it is lost.
-func (l *loop) withSorryPage(s *service, members []ipvs.Destination, quorum model.Quorum) ([]ipvs.Destination, model.Quorum) {
-	if s.decl.SorryPage == nil {
-		return members, quorum
-	}
-	members = s.decl.SorryPage.Join(l.excludeMarked(s, members), s.key())
-	if quorum == "" {
-		quorum = model.QuorumGained
-		if slices.ContainsFunc(members, func(d ipvs.Destination) bool { return s.isSorryPage(d.Addr) }) {
-			quorum = model.QuorumLost
-		}
-	}
-	return members, quorum
-}
-
-// isSorryPage reports whether the sorry page of the service is at an address.
-func (s *service) isSorryPage(addr netip.AddrPort) bool {
-	return s.decl.SorryPage != nil && addr == sorrypage.Destination(s.key()).Addr
 }
 
 // updateQuorum stores whether a decision found a quorum, and reports when it is lost or gained again,

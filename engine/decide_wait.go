@@ -13,7 +13,7 @@ import (
 // decisionWaits bound everything that a decision of a service can wait for.
 type decisionWaits struct {
 	firstResults serverWait    // see awaitFirstResults
-	replacement  serverWait    // see awaitReplacement
+	replacement  serverWait    // see beginReplacement
 	overdue      schedule.Func // see watchPending
 }
 
@@ -86,4 +86,40 @@ func (s *service) liveMembers() []ipvs.Destination {
 		isDown := srv != nil && srv.Failed()
 		return d.Weight > 0 && isDown && !s.lastGood.Choice(d.Addr).IsGuarded()
 	})
+}
+
+const (
+	// replacementLimit is how long servers stay in rotation at most while their replacements are checked.
+	replacementLimit = 5 * time.Minute
+
+	// replacementIntake is how long after the start of that wait further new servers prolong it.
+	replacementIntake = 10 * time.Second
+)
+
+// beginReplacement begins the wait of a decision for new servers, unless it has begun.
+func (l *loop) beginReplacement(s *service) {
+	if w := &s.waits.replacement; !w.hasBegun() {
+		l.log.Info("servers stay in rotation until a new one is up", "service", s.decl.Name, "servers", len(s.standIns))
+		l.beginWait(s, w, replacementLimit)
+	}
+}
+
+// expectsServers updates which servers a replacement waits for, and reports whether one of them has not been checked.
+// After a replacement it also expects those that are on their way up, and a decision that has seen them.
+func (s *service) expectsServers() bool {
+	w := &s.waits.replacement
+	if w.expired {
+		return false
+	}
+	replaced := len(s.removedEarly) > 0 || slices.ContainsFunc(s.initialMembers, s.facts().IsLeftOver)
+	isPending := func(srv *server.Server) bool { return !srv.Answered() || replaced && srv.IsRising() }
+	if !s.listed.Polled() {
+		w.servers = nil
+		return true
+	}
+	replacedAgain := slices.ContainsFunc(w.servers, func(srv *server.Server) bool { return srv.Removed() && isPending(srv) })
+	if w.servers == nil || replacedAgain || time.Since(w.since) < replacementIntake {
+		w.servers = s.servers
+	}
+	return slices.ContainsFunc(w.servers, isPending) || replaced && s.pending.has(stepDecide) && s.decisionError == ""
 }

@@ -8,35 +8,40 @@
 //	                                ▼
 //	      read the kernel ▶ update members ▶ send events ▶ request decisions ▶ save ▶ reconcile
 //
-// Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs
-// without locks. Those that need little of the loop are packages:
+// Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs without locks.
+// A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
+// or interface. None of them may import this package.
 //
+//	rotation    the rules between a decision and the kernel, in their order
+//	model       types that policies and the engine share, and the assessment of a server
 //	server      state and weight of a server
 //	membership  which servers belong to a service
 //	monitor     runs checks, counts results, detects isolation
 //	observe     which servers are suspect, by their traffic and checks on demand
 //	drain       destinations that are being removed
-//	plan        desired against actual entries: steps, their order, max_change
+//	plan        desired against actual entries: steps and their order
 //	hashorder   the order of destinations that sh, mh and dh depend on
-//	health      rise and fall, hold-down, slow start: pure functions
-//	schedule    what is due, and when
-//	stall       times in which the process did not run
 //	standby     the table of a backup director that is also a real server
+//	jobs        runs a policy's jobs on their schedules
+//	window      which windows are active, and whom they keep out
+//	replica     makes commands hold on all directors of a cluster
 //	checkpath   private services for checks
-//	share       votes and orders of several directors
 //	status      the JSON form of the state
-//	model       types that policies and the engine share
 //
-// None of them may import this package. Files of this package call
-// each other in one direction:
+// What remains here shares the types loop and service, and its files call each other freely. They are grouped by name:
 //
-//	engine.go, load.go                the loops of all policies
-//	loop.go                           one loop, and the order of its cycle
-//	reconcile.go, reload.go           the kernel or the config changes
-//	read_kernel.go                    what the kernel holds
-//	remove_service.go, membership.go  services and servers come and go
-//	replacement.go                    which servers stay until others can take their place
-//	service.go and other state        no loop
+//	engine.go, load.go, claims.go     the loops of all policies
+//	loop.go, change.go                one loop, its cycle, and what that has to do
+//	reload.go, remove_service.go      services come and go
+//	membership.go, update_server.go   servers come, go and change their state
+//	decide*.go                        when a policy function is called, and what a decision waits for
+//	rotation.go, drain.go             runs the rules, and acts on their results
+//	read_kernel.go, reconcile.go      reads and changes the kernel
+//	marks*.go                         drains and maintenance
+//	command*.go, control.go           what operators and the policy's code request
+//	view.go, status.go, preview*.go   what others can read, and luavs plan
+//
+// Whatever changes a service says so with changeQueue.add, and the next cycle does the rest.
 //
 // # Ownership
 //
@@ -51,13 +56,13 @@
 // # The order of a cycle
 //
 // The kernel is read first, so that no decision uses old facts. Servers are added and removed
-// before a decision, so that it knows all of them. The orders of other directors come next, so that a
+// before a decision, so that it knows all of them. The commands of other directors come next, so that a
 // server that they have drained is never put in. Events are sent before a decision, so that a
 // handler learns of the cause before the effect. State is saved before the kernel is changed, so
 // that there is always saved state for the services we own. A new service waits until that is on
 // disk; the others do not.
 //
-// Nothing interrupts a cycle or a reload: orders and requests for the status wait for its end.
+// Nothing interrupts a cycle or a reload: commands and requests for the status wait for its end.
 //
 // # How a service goes from one policy to another
 //

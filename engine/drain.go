@@ -3,64 +3,54 @@ package engine
 import (
 	"log/slog"
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/engine/drain"
 	"luavs/engine/health"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
 	"luavs/ipvs"
 )
 
-// setMembers puts members in rotation, except marked ones, and drains all other destinations. A
-// draining destination that is a member again gets its weight back.
-func (l *loop) setMembers(s *service, members []ipvs.Destination) {
-	members = l.excludeMarked(s, members)
-	marked := slices.ContainsFunc(s.servers, func(srv *server.Server) bool { return srv.IsMarked() })
-	if !marked && s.drains.Len() == 0 && slices.Equal(members, s.members) {
+// drainDepartures starts the drains of members that leave the rotation.
+func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
+	if len(all) == 0 {
 		return
 	}
-	var now time.Time // for drains, which a new service mostly has none of
-	if marked || len(s.members) > 0 {
-		now = time.Now()
-	}
-	leaving := missingFrom(members, s.members)
-	for _, d := range leaving {
-		srv := s.serverOrRemoved(d.Addr)
-		if srv != nil || !s.isSorry(d, members) {
-			l.startDrain(s, d, srv, now)
+	now := time.Now()
+	var deselected []netip.AddrPort
+	for _, d := range all {
+		addr := d.Destination.Addr
+		if d.MayDrain {
+			l.startDrain(s, d.Destination, s.facts().ServerOrRemoved(addr), now)
+		}
+		if d.Deselected && s.drains.StateOf(addr) == drain.InRotation {
+			deselected = append(deselected, addr)
 		}
 	}
-	l.drainDeselected(s, leaving, members, now)
-	s.limitDeselected()
-	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(members, addr) })
-	if !slices.Equal(members, s.members) {
-		s.members = members
+	if len(deselected) > 0 {
+		l.drainDeselected(s, deselected, now)
 	}
-	for _, srv := range s.servers {
-		if srv.IsMarked() {
-			l.applyMark(s, srv, now)
+}
+
+// drainDeselected starts the drains of deselected members without a drain time, if they have connections.
+func (l *loop) drainDeselected(s *service, addrs []netip.AddrPort, now time.Time) {
+	counts := s.actual // seconds old, so it only stands in if the kernel cannot be read
+	if table, err := l.table.Table(s.key()); err == nil && len(table) == 1 {
+		counts = &table[0]
+	}
+	for _, addr := range addrs {
+		if e := plan.DestinationAt(counts, addr); e != nil && e.Active+e.Inactive > 0 { // a handshake counts as inactive
+			l.drainsOf(s).StartDeselected(e, now)
+			l.watchDrains(now)
 		}
 	}
 }
 
-// missingFrom returns the destinations of before whose addresses are not in next. Both are sorted by address.
-func missingFrom(next, before []ipvs.Destination) (missing []ipvs.Destination) {
-	for _, d := range before {
-		for len(next) > 0 && next[0].Addr.Compare(d.Addr) < 0 {
-			next = next[1:]
-		}
-		if len(next) == 0 || next[0].Addr != d.Addr {
-			missing = append(missing, d)
-		}
-	}
-	return missing
-}
-
-// applyMark drains a marked server as its mark says now.
-func (l *loop) applyMark(s *service, srv *server.Server, now time.Time) {
+// drainMarked drains a marked server as its mark says now.
+func (l *loop) drainMarked(s *service, srv *server.Server, now time.Time) {
 	isOut := s.drains.StateOf(srv.Addr()) == drain.InRotation && !srv.Mark().Out.IsZero()
 	if !isOut && !s.drains.FollowMark(srv.Addr(), srv.Mark()) {
 		l.startDrain(s, srv.Configured(), srv, now)
@@ -74,7 +64,7 @@ const pageDrain = 10 * time.Second
 // address belongs to the service.
 func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Removal {
 	r := drain.Removal{Spec: s.decl.Spec, InKernel: plan.DestinationAt(s.actual, addr) != nil, Drain: s.decl.Drain}
-	if s.isSorryPage(addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
+	if rotation.IsSorryPage(s.decl, addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
 		r.Drain = max(r.Drain, pageDrain)
 	}
 	if srv != nil {
@@ -211,7 +201,8 @@ func (l *loop) startServerRemoval(s *service, srv *server.Server, now time.Time)
 		s.removedEarly[addr] = srv
 		return
 	}
-	if l.drainServer(s, srv, now); inRotation {
+	l.drainServer(s, srv, now)
+	if inRotation {
 		s.members = plan.Exclude(s.members, func(a netip.AddrPort) bool { return a == addr })
 	}
 }

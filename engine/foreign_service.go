@@ -16,8 +16,8 @@ func (l *loop) isForeign(s *service, actual *ipvs.Entry) bool {
 	return s.isRead() || !l.registry.owns(s.key())
 }
 
-// markOwned records that we own a service.
-func (l *loop) markOwned(s *service) {
+// takeOwnership records that we own a service.
+func (l *loop) takeOwnership(s *service) {
 	if !s.owned {
 		s.owned = true
 		l.registry.own(s.key())

@@ -36,7 +36,7 @@ func (e *Engine) Forwarding(ctx context.Context) ([]Forwarding, error) {
 	for _, name := range slices.Sorted(maps.Keys(loops)) {
 		l := loops[name]
 		err := l.read(ctx, func() {
-			for _, key := range l.services.order {
+			for _, key := range l.services.sequence {
 				if s := l.services.declared[key]; !key.IsMonitor() && s.phase != phaseForeign {
 					all = append(all, s.forwarding())
 				}

@@ -7,6 +7,7 @@ import (
 	"luavs/engine/drain"
 	"luavs/engine/health"
 	"luavs/engine/internal/hashorder"
+	"luavs/engine/internal/standby"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
@@ -14,26 +15,26 @@ import (
 // sortDestinations restores the hash order of a service, or records why that has to wait.
 func (l *loop) sortDestinations(s *service) {
 	k, hasOrder := l.kernel.(hashorder.Kernel)
-	if !hasOrder || !s.isRead() || s.removing || s.kernelError != "" || l.observing.held[s] { // a suspect keeps its place
+	if !hasOrder || !s.isRead() || !l.arrangement(s, standby.Active).MaySort {
 		return
 	}
 	if hashorder.Matters(s.decl.Spec) {
-		s.order.Managed = s.order.Managed || l.group != nil // other directors may have found another order
+		s.hashOrder.Managed = s.hashOrder.Managed || l.group != nil // other directors may have found another order
 		l.changes.add(s, progressChanged)
 	}
 	hashed := s.actual
-	if l.pins.PinnedTo(s.key()).IsValid() {
+	if l.table.PinnedTo(s.key()).IsValid() {
 		hashed = nil // nothing is hashed until the pin ends, and a move would damage it
 	}
-	hintBefore := s.order.Hint()
-	moved, err := s.order.Sort(k, hashed, func(a netip.AddrPort) bool { return s.drains.StateOf(a) != drain.InRotation })
+	hintBefore := s.hashOrder.Hint()
+	moved, err := s.hashOrder.Sort(k, hashed, func(a netip.AddrPort) bool { return s.drains.StateOf(a) != drain.InRotation })
 	if err == nil {
 		if moved > 0 {
 			l.log.Info("hash order restored", "service", s.decl.Name, "moved", moved)
 		}
 		return
 	}
-	if s.order.Hint() != hintBefore {
+	if s.hashOrder.Hint() != hintBefore {
 		l.log.Warn("cannot restore the hash order; will retry", "service", s.decl.Name, "err", err)
 	}
 	s.uncertain, s.kernelError = true, err.Error()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -58,9 +59,9 @@ func (l *eventLog) noteSteps(s *service, steps []plan.Step, now time.Time) {
 	if len(steps) > maxSteps {
 		did = append(did, check.AndMore(len(steps)-maxSteps)+" steps")
 	}
-	serving := 0
-	for _, d := range plan.WithPostponed(suspend(s.members, s.suspects()), s.postponed()) {
-		serving += min(1, d.Weight)
+	serving, v := 0, model.ServiceView{Members: s.members, Held: s.postponed(), Suspects: s.facts().Suspects()}
+	for _, d := range v.Serving() {
+		serving += min(1, v.IntendedWeight(d.Addr))
 	}
 	l.journal.Did(now, l.policy, s.subject(nil), fmt.Sprintf("%s (%s has %d in rotation)", strings.Join(did, ", "), s.decl.Name, serving))
 }
@@ -69,7 +70,7 @@ func (s *service) stepText(step plan.Step) string {
 	name := step.Destination.Addr.String()
 	if srv := s.server(step.Destination.Addr); srv != nil {
 		name = srv.Name()
-	} else if s.isSorryPage(step.Destination.Addr) {
+	} else if rotation.IsSorryPage(s.decl, step.Destination.Addr) {
 		name = "the sorry page"
 	}
 	switch step.Op {

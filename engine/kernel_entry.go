@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"luavs/engine/hint"
 	"luavs/engine/internal/hashorder"
 	"luavs/engine/plan"
 	"luavs/ipvs"
@@ -14,12 +15,14 @@ type kernelEntry struct {
 	applied *ipvs.Entry       // the last one that we applied, or found at first; nil: none
 	drift   plan.DriftHistory // recent changes by other programs
 
-	removals removals
-	order    hashorder.Order
+	removals  removals
+	hashOrder hashorder.Order
 
-	uncertain   bool   // the kernel did not say whether it made our last change
-	kernelError string // why the entry is not as desired; empty if it is
-	loggedError string // the last rejection that was logged; repeating it at each retry would flood the log
+	sysctls      hint.Sysctls // at the last reading
+	stickyLogged bool         // it was logged that persistence returns clients to draining servers
+	uncertain    bool         // the kernel did not say whether it made our last change
+	kernelError  string       // why the entry is not as desired; empty if it is
+	loggedError  string       // the last rejection that was logged; repeating it at each retry would flood the log
 }
 
 // sameCounters reports whether two entries of the same settings do not differ in counters

@@ -8,7 +8,6 @@ import (
 
 	"luavs/engine/internal/marks"
 	"luavs/engine/model"
-	"luavs/engine/plan"
 	"luavs/engine/server"
 	"luavs/ipvs"
 )
@@ -48,14 +47,6 @@ func (s *service) storeMarks(addr netip.AddrPort, all marks.Set) {
 
 // markOf returns the mark that is in effect on a server.
 func (s *service) markOf(addr netip.AddrPort) model.Mark { return s.marks[addr].InEffect() }
-
-// excludeMarked returns the members without a mark: an operator's mark outranks every decision.
-func (l *loop) excludeMarked(s *service, members []ipvs.Destination) []ipvs.Destination {
-	if len(s.marks) == 0 {
-		return members
-	}
-	return plan.Exclude(members, func(a netip.AddrPort) bool { return s.markOf(a).Kind != "" })
-}
 
 // recordDrained records that a marked server is out of the kernel's table.
 func (l *loop) recordDrained(s *service, srv *server.Server) {

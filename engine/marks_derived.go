@@ -4,32 +4,42 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/internal/marks"
 	"luavs/engine/model"
+	"luavs/engine/server"
 )
 
 // Sources and windows give no commands. Their marks are derived from what holds now, whenever that may have changed.
 
 // applyListedMarks sets and removes the marks that the servers of a service are added or listed with.
 func (l *loop) applyListedMarks(s *service) {
-	servers, changed := s.servers.Index(), false
-	apply := func(origin string, members []model.Member) {
+	changed := false
+	s.updateListedMarks(func(srv *server.Server, all marks.Set) {
+		l.markServer(s, srv, all)
+		changed = true
+	})
+	if changed {
+		l.applyMarks(s)
+	}
+}
+
+// updateListedMarks calls set for each server whose marks differ from the state that it is added or listed in.
+func (s *service) updateListedMarks(set func(*server.Server, marks.Set)) {
+	servers := s.servers.Index()
+	update := func(origin string, members []model.Member) {
 		for i, m := range members {
 			all := s.marks[m.Addr]
 			if all.Of(model.OwnerSource).Kind == m.Mark {
 				continue
 			}
 			if srv := servers.Find(i, m.Addr); srv != nil && srv.Origin() == origin {
-				l.markServer(s, srv, all.With(listedMark(origin, m.Mark)))
-				changed = true
+				set(srv, all.With(listedMark(origin, m.Mark)))
 			}
 		}
 	}
-	apply(model.OriginAdded, s.listed.AllAdded())
+	update(model.OriginAdded, s.listed.AllAdded())
 	for _, src := range s.listed.Sources() {
-		apply(src.ID(), src.Members())
-	}
-	if changed {
-		l.applyMarks(s)
+		update(src.ID(), src.Members())
 	}
 }
 
@@ -45,7 +55,7 @@ func listedMark(origin string, kind model.MarkKind) model.Mark {
 // windowsChanged updates the marks of windows in all services. It requests new decisions, because policy
 // functions may read the state of a window.
 func (l *loop) windowsChanged() {
-	for _, key := range l.services.order {
+	for _, key := range l.services.sequence {
 		s := l.services.declared[key]
 		l.applyWindowMarks(s)
 		l.changes.add(s, inputChanged)

@@ -19,47 +19,42 @@ type limitedChange struct {
 	next schedule.Func
 }
 
-// limitChange returns what the kernel should hold of a service: the desired entry, or as much
-// of it as max_change allows now.
-func (l *loop) limitChange(s *service, desired *ipvs.Entry, now time.Time) *ipvs.Entry {
+// recordChangeStep stores the step of max_change that a service is in, and schedules the next one.
+func (l *loop) recordChangeStep(s *service, step plan.ChangeStep) {
 	limit := s.decl.MaxChange
-	if limit == (plan.MaxChange{}) {
+	if s.removing || limit == (plan.MaxChange{}) {
 		l.stopChange(s)
-		return desired
+		return
 	}
-	if s.change == nil {
-		s.change = &limitedChange{}
+	if s.limit == nil {
+		s.limit = &limitedChange{}
 	}
-	c, before := s.change, len(s.change.Postponed)
-	c.ChangeStep, desired = c.Next(limit, plan.Wish{
-		Applied: s.applied, Actual: s.actual, Desired: desired, IsDown: s.servers.IsDown,
-		IsMarked: func(a netip.AddrPort) bool { return s.markOf(a).Kind != "" },
-	}, now)
+	c, wasHolding := s.limit, len(s.limit.Postponed) > 0
+	c.ChangeStep = step
 	if len(c.Postponed) == 0 {
-		return desired
+		return
 	}
-	if before == 0 {
+	if !wasHolding {
 		l.log.Warn("max_change reached; keeping servers until the next step", "service", s.decl.Name, "held", len(c.Postponed), "next", limit.Within)
 	}
 	c.next.Run = func(time.Time) { l.changes.add(s, inputChanged) }
 	l.queue.Schedule(&c.next, c.Since.Add(limit.Within))
-	return desired
 }
 
 // stopChange ends the present step of a service.
 func (l *loop) stopChange(s *service) {
-	if s.change != nil {
-		l.queue.Remove(&s.change.next)
-		s.change = nil
+	if s.limit != nil {
+		l.queue.Remove(&s.limit.next)
+		s.limit = nil
 	}
 }
 
 // postponed returns the servers that stay in rotation until the next step.
 func (s *service) postponed() []ipvs.Destination {
-	if s.change == nil {
+	if s.limit == nil {
 		return nil
 	}
-	return s.change.Postponed
+	return s.limit.Postponed
 }
 
 // isPostponed reports whether the removal of a server is postponed.
@@ -69,10 +64,10 @@ func (s *service) isPostponed(addr netip.AddrPort) bool {
 
 // savedChange returns what is saved of the step; nil if there is none.
 func (s *service) savedChange() *model.KeptStep {
-	if s.change == nil || s.change.Since.IsZero() {
+	if s.limit == nil || s.limit.Since.IsZero() {
 		return nil
 	}
-	return &model.KeptStep{Since: s.change.Since, Began: addresses(s.change.Before), Held: addresses(s.change.Postponed)}
+	return &model.KeptStep{Since: s.limit.Since, Began: addresses(s.limit.Before), Held: addresses(s.limit.Postponed)}
 }
 
 func addresses(all []ipvs.Destination) []netip.AddrPort {
@@ -113,5 +108,5 @@ func (s *service) changeProblem() string {
 		addrs = append(addrs, d.Addr)
 	}
 	return fmt.Sprintf("max_change: %d of %d servers are due for removal but kept for now; next step within %v: %s",
-		len(postponed), len(s.change.Before), s.decl.MaxChange.Within, check.ShortList(addrs, maxListed, ", "))
+		len(postponed), len(s.limit.Before), s.decl.MaxChange.Within, check.ShortList(addrs, maxListed, ", "))
 }

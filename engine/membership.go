@@ -94,7 +94,7 @@ func (l *loop) updateMembership() {
 	}
 	var removed server.List
 	done := l.monitors.BeginAssign(false)
-	for _, key := range l.services.order {
+	for _, key := range l.services.sequence {
 		if s := l.services.declared[key]; s.pending.has(stepMembers) {
 			removed = append(removed, l.syncServers(s)...)
 			l.changes.add(s, inputChanged)
@@ -164,7 +164,7 @@ func (l *loop) dropServer(srv *server.Server, s *service) {
 // declarePaths requests the check paths that the servers of the policy need.
 func (l *loop) declarePaths() {
 	var requests checkpath.PathRequests
-	for _, key := range l.services.order {
+	for _, key := range l.services.sequence {
 		s := l.services.declared[key]
 		requests.AddService(&s.decl.Spec)
 		for _, srv := range s.servers {
@@ -172,4 +172,22 @@ func (l *loop) declarePaths() {
 		}
 	}
 	l.paths.Declare(l.name, requests)
+}
+
+// setWeight sets the weight of a server, as the policy's code does with rs.weight = 3:
+//
+//	luaapi ─▶ model.Handle ─▶ control.SetWeight ─▶ setWeight ─▶ server.SetWeight: the effective weight
+//	                                                  └─▶ the same cycle: requestDecision ─▶ reconcile ─▶ kernel
+func (l *loop) setWeight(key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
+	s := l.services.declared[key]
+	if s == nil {
+		return model.ErrNotInForce
+	}
+	srv := s.server(addr)
+	if srv == nil {
+		return model.ErrNotInForce
+	}
+	srv.SetWeight(weight, time.Now())
+	l.changes.add(s, inputChanged)
+	return nil
 }

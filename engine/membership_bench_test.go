@@ -24,7 +24,7 @@ func BenchmarkLargeListChanges(b *testing.B) {
 	l := idleLoop(b.Context())
 	l.activate(listingFarm(1, tcpCheck(0)))
 	l.runCycle()
-	s := l.services.declared[l.services.order[0]]
+	s := l.services.declared[l.services.sequence[0]]
 	follow := func() {
 		s.listed.Sources()[0].Receive(listing, nil, time.Now())
 		l.runCycle()

@@ -36,7 +36,7 @@ func TestACheckGoesOnWhenItsServerMovesToAnotherService(t *testing.T) {
 		l := idleLoop(t.Context())
 		l.activate(listingFarm(2, tcpCheck(0)))
 		l.runCycle()
-		from, to := l.services.declared[l.services.order[order[0]]], l.services.declared[l.services.order[order[1]]]
+		from, to := l.services.declared[l.services.sequence[order[0]]], l.services.declared[l.services.sequence[order[1]]]
 		l.listOnly(from, tabletest.RIP(1))
 		l.listOnly(to, tabletest.RIP(2))
 		l.runCycle()
@@ -66,7 +66,7 @@ func TestACheckThatIsDeclaredTwiceEndsWithItsServer(t *testing.T) {
 	}
 	l.activate(c)
 	l.runCycle()
-	s := l.services.declared[l.services.order[0]]
+	s := l.services.declared[l.services.sequence[0]]
 	l.listOnly(s, tabletest.RIP(1))
 	l.runCycle()
 	l.listOnly(s, tabletest.RIP(2))
@@ -98,7 +98,7 @@ func TestListsThatArriveTogetherAreAppliedTogether(t *testing.T) {
 	l.paths.Kernel = kernel
 	l.activate(listingFarm(services, c))
 	l.runCycle()
-	for i, key := range l.services.order {
+	for i, key := range l.services.sequence {
 		l.listOnly(l.services.declared[key], tabletest.RIP(i+1))
 	}
 	l.runCycle()
@@ -113,7 +113,7 @@ func BenchmarkListings(b *testing.B) {
 	l.activate(listingFarm(2000, tcpCheck(0)))
 	l.runCycle()
 	for n := 0; b.Loop(); n++ {
-		for i, key := range l.services.order {
+		for i, key := range l.services.sequence {
 			if l.listOnly(l.services.declared[key], tabletest.RIP(i+n%2+1)); i%maxBatch == 0 {
 				l.runCycle()
 			}

@@ -20,7 +20,7 @@ func (l *loop) Checked(e monitor.Checked) {
 	if e.Counted {
 		l.changes.add(s, progressChanged)
 	}
-	if l.updateServer(srv, s, e.At) || e.First || e.Counted && len(s.kept) > 0 {
+	if l.updateServer(srv, s, e.At) || e.First || e.Counted && len(s.standIns) > 0 {
 		l.changes.add(s, inputChanged)
 	}
 	l.requestVerdict(srv, s)

@@ -136,32 +136,23 @@ func (l *loop) chooseSuspects(s *service) {
 	}
 }
 
+// selectSuspects returns the indexes of those servers in rotation that get weight 0.
 func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Time) []int {
-	if len(rotation) == 0 {
+	isAccused := func(srv *server.Server) bool { return l.observing.Verdict(srv).Reason != "" }
+	if !slices.ContainsFunc(rotation, isAccused) {
 		return nil
 	}
-	weights := map[netip.AddrPort]int{}
-	for _, d := range s.members {
-		weights[d.Addr] = d.Weight
-	}
+	v := s.newView()
 	var all []observe.Candidate
 	for _, srv := range rotation {
-		all = append(all, observe.Candidate{Weight: weights[srv.Addr()], IsUp: srv.State() == health.StateUp, Verdict: l.observing.Verdict(srv)})
+		member, _ := plan.Find(s.members, srv.Addr())
+		a := v.Assess(srv.Addr())
+		isCleared := a.Suspect && !a.Failed // unless its verdict stands, it is about to serve again
+		all = append(all, observe.Candidate{Weight: member.Weight, IsUp: a.Dependable || isCleared, Verdict: l.observing.Verdict(srv)})
 	}
-	return observe.Select(all, observe.Limits{Percent: s.decl.Observe.Percent, Floor: l.observing.floors[s.key()], Room: l.roomToChange(s, len(rotation), now)})
-}
-
-// roomToChange returns how many more servers max_change lets leave the rotation in the present step.
-func (l *loop) roomToChange(s *service, inRotation int, now time.Time) int {
-	limit := s.decl.MaxChange
-	switch {
-	case limit == plan.MaxChange{}:
-		return inRotation
-	case s.change == nil:
-		return limit.Allowed(inRotation)
-	}
-	isMarked := func(a netip.AddrPort) bool { return s.markOf(a).Kind != "" }
-	return s.change.Room(limit, s.members, isMarked, inRotation, now)
+	facts := s.facts()
+	facts.Now = now
+	return observe.Select(all, observe.Limits{Percent: s.decl.Observe.Percent, Floor: l.observing.floors[s.key()], Room: facts.RoomToChange(len(rotation))})
 }
 
 func (l *loop) suspend(s *service, srv *server.Server) {
@@ -190,20 +181,6 @@ func (l *loop) trust(s *service, srv *server.Server, inRotation bool) {
 	}
 	l.log.Info("server no longer suspect", "service", s.decl.Name, "server", srv.Name(), "reason", reason)
 	l.events.record(event{kind: model.EventTrusted, service: s, server: srv, old: srv.State(), reason: reason})
-}
-
-// suspects returns the addresses of the servers that have weight 0 on suspicion.
-func (s *service) suspects() (all []netip.AddrPort) {
-	if s.decl.Observe == nil {
-		return nil
-	}
-	for _, srv := range s.servers {
-		if srv.Suspension().Reason != "" {
-			all = append(all, srv.Addr())
-		}
-	}
-	slices.SortFunc(all, netip.AddrPort.Compare)
-	return all
 }
 
 // observeHint says where observe cannot help a service; empty if it can.

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -461,6 +462,20 @@ func TestClientsCannotCauseAStormOfChecks(t *testing.T) {
 		const servers, probes, burst = 4, 2, 5
 		if provoked := count(func() { o.suspect(1, 2, 3, 4) }); provoked <= quiet || provoked > 2*quiet+servers*probes*burst {
 			t.Errorf("%d runs in ten minutes, and %d without suspicion", provoked, quiet)
+		}
+	})
+}
+
+func TestKeepDoesNotCountSuspects(t *testing.T) {
+	withObserved(t, nil, func(o *observed) {
+		o.set(o.health, silence, 2)
+		o.suspect(2)
+		o.expect(200*time.Millisecond, "1 0 1 1")
+		if _, err := o.engine.Order(o.Context(), Order{Do: DoMaintenance, Server: "1", Keep: "3"}); !errors.Is(err, model.ErrKeep) {
+			o.Errorf("two servers would serve, and keep is 3: got %v", err)
+		}
+		if _, err := o.engine.Order(o.Context(), Order{Do: DoMaintenance, Server: "2", Keep: "4"}); err != nil {
+			o.Errorf("the suspect gets no clients, so it may be repaired: got %v", err)
 		}
 	})
 }

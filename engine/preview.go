@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"sync"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/hint"
+	"luavs/engine/internal/marks"
+	"luavs/engine/internal/rotation"
+	"luavs/engine/internal/window"
 	"luavs/engine/membership"
 	"luavs/engine/model"
 	"luavs/engine/monitor"
@@ -22,8 +23,10 @@ import (
 // previewAtOnce is how many servers of a service a preview checks at once.
 const previewAtOnce = 64
 
-// Preview returns the steps that c would take on a kernel that holds have, and takes none. Each
-// server counts as up, and servers that sources list are those in the kernel. With probe each
+// Preview returns the steps that c would take on a kernel that holds have, and takes none. They lead to the
+// table that the daemon settles on, once drains and max_change have had their time.
+//
+// Each server counts as up, and servers that sources list are those in the kernel. With probe each
 // source and each check runs once; checks that use a check path count as passed. The error
 // names services whose policy function fails; their steps are left out. See [PreviewPaths] for
 // the steps of check paths.
@@ -36,6 +39,12 @@ type Previewer struct {
 	Sysctls hint.Sysctls // of the kernel
 	Probe   bool
 	Probed  func(*model.ServiceView) // gets the results of each service's sources and checks; may be nil
+
+	// Running is the daemon. What operators and policies have set there outlasts a reload, so it counts.
+	Running Running
+
+	// Noted gets a sentence for each server that does not get what the policy alone would give it; may be nil.
+	Noted func(string)
 }
 
 // Preview returns the steps that c would take, see [Preview].
@@ -43,75 +52,123 @@ func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table)
 	var before, desired ipvs.Table
 	var failed []error
 	kernel := plan.ByKey(have)
+	maintenance := window.MaintenanceAt(c.Windows, time.Now())
 	for _, decl := range c.Services {
-		actual := Unpinned(kernel[decl.Spec.ServiceKey], decl.Spec)
-		var sources []model.SourceView
-		decl.Servers, sources = membership.Preview(ctx, &decl, actual, p.Probe)
-		v := previewView(c.Name, decl, actual)
-		if v.Sources = sources; p.Probe {
-			probeView(ctx, decl, v)
-		}
-		if p.Probe && p.Probed != nil {
-			p.Probed(v)
-		}
-		members, err := previewDecision(ctx, decl, v)
+		s := &service{policy: c.Name, decl: &decl}
+		s.sysctls, s.actual = p.Sysctls, Unpinned(kernel[s.key()], decl.Spec)
+		v := p.prepare(ctx, s, maintenance)
+		entry, err := p.decide(ctx, s, v)
 		if err != nil {
 			failed = append(failed, fmt.Errorf("%s: virtual server %s: %w", c.Name, decl.Name, err))
 			continue
 		}
-		members, _ = withoutIdleBackups(members, v.Servers)
-		members = excludeLost(members, decl.Spec, p.Sysctls, func(addr netip.AddrPort) bool {
-			srv := v.Server(addr)
-			return srv != nil && srv.Health != health.StateDown
-		})
-		v.Members, v.Settled = decl.SorryPage.Join(members, decl.Spec.ServiceKey), true
-		before = append(before, plan.TableOf(actual)...)
-		desired = append(desired, plan.TableOf(desiredFor(v, actual))...)
+		before = append(before, plan.TableOf(s.actual)...)
+		desired = append(desired, plan.TableOf(entry)...)
 	}
 	return plan.Plan(before, desired), errors.Join(failed...)
 }
 
-// previewView returns a view of a service with all servers up.
-func previewView(policy string, decl model.Service, actual *ipvs.Entry) *model.ServiceView {
-	v := &model.ServiceView{Policy: policy, Name: decl.Name, Spec: decl.Spec, SorryPage: decl.SorryPage != nil}
-	if actual != nil {
-		for _, d := range actual.Destinations {
-			v.Members = append(v.Members, d.Destination)
-		}
+// prepare gives a service the servers, health and marks that it would have, and returns its view.
+func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.Maintenance) *model.ServiceView {
+	if s.actual != nil {
+		s.applied, s.members = s.actual, plan.Destinations(s.actual)
 	}
+	var sources []model.SourceView
+	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, p.Probe)
+	commands := p.Running.commands[s.key()]
+	commands.addServers(&s.listed)
+	all, _ := s.listed.Resolve()
+	for _, d := range all {
+		s.servers = append(s.servers, server.New(s.decl, d))
+	}
+	p.check(ctx, s)
+	if p.Probe && p.Probed != nil {
+		v := s.newView()
+		v.Sources = sources
+		p.Probed(v)
+	}
+	commands.restore(s)
+	s.updateListedMarks(func(srv *server.Server, all marks.Set) { s.storeMarks(srv.Addr(), all) })
 	now := time.Now()
-	for _, s := range decl.Servers {
-		v.Servers = append(v.Servers, &model.ServerView{
-			Service: decl.Spec.ServiceKey, Name: s.Name, Destination: s.Destination, Tags: s.Tags,
-			Configured: s.Destination.Weight, State: health.StateUp, Health: health.StateUp, Since: now, Reason: "assumed up",
-		})
+	for _, srv := range s.servers {
+		all := maintenance.Marks(s.subject(srv), s.marks[srv.Addr()], now)
+		srv.Update(all.InEffect(), now)
+		srv.SetOtherMarks(all.Others())
 	}
+	v := s.newView()
+	v.Sources = sources
 	return v
 }
 
-// probeView runs each check of a service once, and updates the view with the results.
-func probeView(ctx context.Context, decl model.Service, v *model.ServiceView) {
+// check gives the servers of a service their health: with Probe by one run of each check, and otherwise up.
+func (p Previewer) check(ctx context.Context, s *service) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, previewAtOnce)
-	for i, s := range decl.Servers {
+	for _, srv := range s.servers {
+		if !p.Probe {
+			srv.UseResults(ctx, nil)
+			continue
+		}
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			probeOnce(ctx, decl, s, v.Servers[i])
+			srv.UseResults(ctx, runChecks(ctx, s.decl, srv.Declared()))
 		})
 	}
 	wg.Wait()
 }
 
-// probeOnce runs each check of a server once, and updates its view.
-func probeOnce(ctx context.Context, decl model.Service, s model.Server, v *model.ServerView) {
-	target := monitor.TargetOf(&decl, &s, "")
-	var monitors []*monitor.Monitor
-	for i := range s.Checks {
-		c := &s.Checks[i]
-		monitors = append(monitors, monitor.FromResult(c, previewResult(ctx, c, target), time.Now()))
+// runChecks runs each check of a server once.
+func runChecks(ctx context.Context, of *model.Service, srv *model.Server) (results []*monitor.Monitor) {
+	target := monitor.TargetOf(of, srv, "")
+	for i := range srv.Checks {
+		c := &srv.Checks[i]
+		results = append(results, monitor.FromResult(c, previewResult(ctx, c, target), time.Now()))
 	}
-	*v = *server.Preview(ctx, &decl, &s, monitors)
+	return results
+}
+
+// decide returns the entry that the policy and the rules make of a service.
+func (p Previewer) decide(ctx context.Context, s *service, v *model.ServiceView) (*ipvs.Entry, error) {
+	d := model.Decision{Members: s.servers.Up()}
+	if s.decl.Decider != nil {
+		var err error
+		d, err = callDecider(ctx, s.decl.Decider, v)
+		if err != nil {
+			return nil, err
+		}
+	}
+	facts := s.facts()
+	facts.Now = time.Now()
+	r, members := rotation.ApplyAll(facts, d)
+	if p.Noted != nil {
+		after := *v
+		after.Members, after.Held, after.Settled = members, r.Step.Postponed, true
+		p.explain(&after, d)
+	}
+	return r.Desired, nil
+}
+
+// explain notes the servers that are kept out, and the addresses for which a rule overrides the decision.
+func (p Previewer) explain(v *model.ServiceView, d model.Decision) {
+	for _, srv := range v.Servers {
+		if a := v.Assess(srv.Destination.Addr); a.KeptOut {
+			p.Noted(fmt.Sprintf("%s: %s is kept out by %s (%s)", v.Name, srv.Name, a.KeptOutBy, srv.Mark.WhyText()))
+		}
+	}
+	override := rotation.Explainer(v)
+	for _, dest := range plan.Union(d.Members, v.Serving()) {
+		returned, selected := plan.Find(d.Members, dest.Addr)
+		why := override(model.Choice{Addr: dest.Addr, Selected: selected, Settings: returned})
+		if why == "" || v.Assess(dest.Addr).KeptOut {
+			continue
+		}
+		name := dest.Addr.String()
+		if srv := v.Server(dest.Addr); srv != nil {
+			name = srv.Name
+		}
+		p.Noted(fmt.Sprintf("%s: %s: %s", v.Name, name, why))
+	}
 }
 
 // previewResult runs a check. If it uses a check path, it counts as passed, because the path does not
@@ -122,24 +179,3 @@ func previewResult(ctx context.Context, c *model.Check, t checks.Target) checks.
 	}
 	return monitor.RunCheck(ctx, c, t)
 }
-
-// upServers returns the decision of a service without a policy function, by its view.
-func upServers(v *model.ServiceView) (up []ipvs.Destination) {
-	for _, sv := range v.Up() {
-		up = append(up, sv.Destination)
-	}
-	return plan.SortMembers(up)
-}
-
-// previewDecision returns the members that the policy function of a service selects.
-func previewDecision(ctx context.Context, decl model.Service, v *model.ServiceView) ([]ipvs.Destination, error) {
-	if decl.Decider == nil {
-		return upServers(v), nil
-	}
-	decision, err := callDecider(ctx, decl.Decider, v)
-	return decision.Members, err
-}
-
-// Rehearse keeps the engine from this machine: it reads none of its addresses, watches no traffic, and opens
-// no port for sorry pages. Call it before Run.
-func (e *Engine) Rehearse() { e.machine, e.pages.Listen, e.rehearses = nil, nil, true }

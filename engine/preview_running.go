@@ -2,22 +2,28 @@ package engine
 
 import (
 	"fmt"
+	"net/netip"
+	"slices"
+	"time"
 
+	"luavs/engine/internal/marks"
+	"luavs/engine/membership"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
-// Running says which services a running daemon owns, for a preview of other configs. The zero Running
+// Running says which services a running daemon owns and what was set in them, for a preview of other configs. The zero Running
 // is for no daemon.
 type Running struct {
-	policy map[ipvs.ServiceKey]string // of each service that the daemon owns
+	policy   map[ipvs.ServiceKey]string // of each service that the daemon owns
+	commands map[ipvs.ServiceKey]runningServers
 }
 
 // RunningOf returns the services that a daemon owns by its status.
 func RunningOf(s status.Status) (Running, error) {
-	r := Running{policy: map[ipvs.ServiceKey]string{}}
+	r := Running{policy: map[ipvs.ServiceKey]string{}, commands: map[ipvs.ServiceKey]runningServers{}}
 	for _, p := range s.Policies {
 		for _, service := range p.Services {
 			key, err := ipvs.ParseServiceKey(service.Service)
@@ -25,7 +31,7 @@ func RunningOf(s status.Status) (Running, error) {
 				return Running{}, fmt.Errorf("status of policy %s: %w", p.Name, err)
 			}
 			if !service.Foreign {
-				r.policy[key] = p.Name
+				r.policy[key], r.commands[key] = p.Name, commandedServers(service)
 			}
 		}
 	}
@@ -66,4 +72,48 @@ func (r Running) Gone(have ipvs.Table, of func(policy string) bool, configs ...m
 		}
 	}
 	return plan.Plan(gone, nil)
+}
+
+// runningServers are the servers of one service for which a command holds, in their order.
+type runningServers []status.ServerStatus
+
+func commandedServers(s status.ServiceStatus) runningServers {
+	return slices.DeleteFunc(slices.Clone(s.Servers), func(srv status.ServerStatus) bool {
+		return srv.Origin != model.OriginAdded && srv.Mark == nil && srv.DeclaredWeight == nil
+	})
+}
+
+// addServers adds the servers that were added. Like the daemon, it leaves out those that no longer fit.
+func (all runningServers) addServers(to *membership.List) {
+	for _, srv := range all {
+		addr, err := netip.ParseAddrPort(srv.Addr)
+		if err == nil && srv.Origin == model.OriginAdded {
+			tags, _ := model.NewTags(srv.Tags)
+			to.Add(model.Member{Addr: addr, Name: srv.Name, Weight: srv.Weight, Tags: tags, Mark: marksOf(srv).Of(model.OwnerSource).Kind})
+		}
+	}
+}
+
+// restore gives the servers of a service their marks, and the weights that were set. A weight that was set stays
+// until another one is declared.
+func (all runningServers) restore(s *service) {
+	index := s.servers.Index()
+	for i, running := range all {
+		addr, _ := netip.ParseAddrPort(running.Addr)
+		srv := index.Find(i, addr)
+		if srv == nil {
+			continue
+		}
+		s.storeMarks(addr, marksOf(running))
+		if declared := running.DeclaredWeight; declared != nil && *declared == srv.Declared().Destination.Weight {
+			srv.SetWeight(running.Weight, time.Now())
+		}
+	}
+}
+
+func marksOf(srv status.ServerStatus) marks.Set {
+	if srv.Mark == nil {
+		return nil
+	}
+	return append(marks.Set{*srv.Mark}, srv.OtherMarks...)
 }

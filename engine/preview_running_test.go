@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"luavs/engine/plan"
 	"luavs/engine/status"
 	"luavs/engine/tabletest"
+	"luavs/ipvs"
 )
 
 // runningServices reads the services of a daemon, such as "web:1 web:2! old:3": 1 and 2 of the policy
@@ -70,4 +72,35 @@ func TestAnInvalidStatusIsAnError(t *testing.T) {
 	if _, err := RunningOf(s); err == nil || !strings.Contains(err.Error(), `status of policy web: service "nonsense"`) {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestPreviewCountsWhatWasSetInTheDaemon(t *testing.T) {
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		c := farm(passes)
+		if err := e.Load(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+		for _, o := range []Order{
+			{Do: DoAdd, Server: "192.168.0.9:80", Weight: new(4)},
+			{Do: DoWeight, Server: "192.168.0.2:80", Weight: new(7)},
+			{Do: DoDrain, Server: "192.168.0.1:80"},
+		} {
+			if _, err := e.Order(t.Context(), o); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Minute)
+		status, _ := e.Status(t.Context())
+		running, _ := RunningOf(status)
+		have, _ := kernel.Table()
+		for declared, want := range map[int]string{3: "", 5: "~ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 5 (was nat weight 7)"} {
+			next := farm(passes)
+			next.Services[0].Servers[1].Destination.Weight = declared
+			steps, err := Previewer{Running: running}.Preview(t.Context(), next, have)
+			if got := strings.Join(plan.StepLines(steps), "\n"); err != nil || got != want {
+				t.Errorf("declared weight %d: got %q, %v; want %q", declared, got, err, want)
+			}
+		}
+	})
 }

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -200,5 +201,43 @@ func TestACheckWithAPathPassesInAPreview(t *testing.T) {
 	steps, err := Preview(t.Context(), model.Config{Name: "web", Services: []model.Service{s}}, have, true)
 	if err != nil || len(steps) != 0 {
 		t.Errorf("steps %v, %v; want none", steps, err)
+	}
+}
+
+func TestPreviewLeavesOutWhomTheDaemonKeepsOut(t *testing.T) {
+	window := func(start time.Duration) func(*model.Config) {
+		return func(c *model.Config) {
+			begins := model.Once(time.Now().Round(0).Add(start))
+			c.Windows = []*model.Window{{Name: "patching", Starts: begins, Duration: time.Hour, Maintenance: []string{"192.168.0.1"}}}
+		}
+	}
+	listedDraining := func(c *model.Config) {
+		list := listFunc(func() ([]model.Member, error) {
+			return []model.Member{{Addr: tabletest.RIP(8), Name: "old", Weight: 1, Mark: model.MarkDrain}}, nil
+		})
+		c.Services[0].Sources = []model.Discovery{{ID: "dns", Source: list, Timeout: time.Second}}
+	}
+	limited := func(c *model.Config) { c.Services[0].MaxChange = plan.MaxChange{Servers: 1, Within: time.Minute} }
+	for _, tt := range []struct {
+		name       string
+		change     func(*model.Config)
+		have, want string
+		note       string
+	}{
+		{"an active window", window(-time.Minute), "", "1 wrr: 2=3", "is kept out by window patching"},
+		{"a window that is to come", window(time.Minute), "", "1 wrr: 1=1 2=3", ""},
+		{"a source", listedDraining, "", "1 wrr: 1=1 2=3", "web: old is kept out by source"},
+		{"max_change", limited, "1 wrr: 1=1 2=3 7=1 8=1", "1 wrr: 1=1 2=3", "web: 192.168.0.8:80: max_change delays its removal"},
+	} {
+		c, notes := farm(passes), ""
+		tt.change(&c)
+		have := tabletest.Table(tt.have)
+		steps, err := Previewer{Probe: true, Noted: func(note string) { notes += note }}.Preview(t.Context(), c, have)
+		if want := plan.Plan(have, tabletest.Table(tt.want)); err != nil || !slices.Equal(plan.StepLines(steps), plan.StepLines(want)) {
+			t.Errorf("%s: got %q, %v; want %q", tt.name, plan.StepLines(steps), err, plan.StepLines(want))
+		}
+		if !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
+			t.Errorf("%s: the notes are %q, want %q", tt.name, notes, tt.note)
+		}
 	}
 }

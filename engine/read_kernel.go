@@ -7,6 +7,7 @@ import (
 	"luavs/engine/drain"
 	"luavs/engine/hint"
 	"luavs/engine/internal/hashorder"
+	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
@@ -106,7 +107,7 @@ func (l *loop) readKeys(keys []ipvs.ServiceKey) bool {
 	var table ipvs.Table
 	var err error
 	if asked := slices.DeleteFunc(slices.Clone(keys), ipvs.ServiceKey.IsMonitor); len(asked) > 0 {
-		table, err = l.pins.Table(asked...)
+		table, err = l.table.Table(asked...)
 	}
 	if err != nil {
 		l.readingFailed(err)
@@ -238,4 +239,23 @@ func (l *loop) readDrains() {
 	l.readKeys(keys)
 	now := time.Now()
 	l.queue.Schedule(&l.drainsDue, now.Add(max(drainEvery, drainShare*now.Sub(started))))
+}
+
+// useSysctls applies the variables of the kernel as they were just read. Others may change them at any
+// time.
+func (l *loop) useSysctls(s *service, now hint.Sysctls) {
+	if s.sysctls != now {
+		s.sysctls = now
+		l.changes.add(s, inputChanged) // other servers may stay with weight 0
+	}
+}
+
+// detectDrift reports the changes that other programs made to a service we own. The present cycle
+// restores it.
+func (l *loop) detectDrift(s *service, left, found *ipvs.Entry, now time.Time) {
+	drift := plan.Differences(left, found)
+	s.drift = s.drift.Record(l.log, s.decl.Name, drift, now)
+	if len(drift) > 0 {
+		l.events.record(event{kind: model.EventDrift, service: s, drift: drift, changes: plan.StepLines(plan.Plan(plan.TableOf(found), plan.TableOf(left)))})
+	}
 }

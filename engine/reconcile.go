@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine/checkpath"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/ipvs"
@@ -16,7 +17,7 @@ func (l *loop) reconcile() {
 	if l.reader.problem == "" && l.changes.needs(stepReconcile) {
 		l.retryRejected(l.apply())
 	}
-	l.followRoles()
+	l.updatePins()
 	for s := range l.changes.needing(stepReconcile) {
 		l.finishDrains(s)
 		l.reportDrained(s)
@@ -31,13 +32,13 @@ func (l *loop) reconcile() {
 func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 	var actual, desired ipvs.Table
 	now := time.Now()
-	entries := map[*service]*ipvs.Entry{}
+	placed := map[ipvs.ServiceKey]*rotation.Rotation{}
 	for s := range l.changes.needing(stepReconcile) {
 		if !s.isRead() {
 			continue
 		}
-		e := l.desiredEntry(s, now)
-		if e == s.actual {
+		r := l.place(s, now)
+		if r.Entry == s.actual {
 			if s.kernelError == "" {
 				s.loggedError = "" // the rejected change is not desired any more
 			}
@@ -46,26 +47,27 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 		if !l.saved.mayCreate(s.key()) {
 			continue
 		}
-		entries[s] = e
+		placed[s.key()] = new(r)
 		actual = append(actual, plan.TableOf(s.actual)...)
-		desired = append(desired, plan.TableOf(e)...)
+		desired = append(desired, plan.TableOf(r.Entry)...)
 	}
 	steps := plan.Plan(actual, desired)
 	if len(steps) == 0 {
 		return nil
 	}
-	r := l.applySteps(steps)
+	r := l.applySteps(steps, placed)
 	l.recordSteps(r)
 	partial := r.Partial()
-	for s, e := range entries {
-		if accepted, isPartial := partial[s.key()]; isPartial {
+	for key, to := range placed {
+		s := l.services.find(key)
+		if accepted, isPartial := partial[key]; isPartial {
 			s.acceptPart(accepted)
-			rejected = append(rejected, s.key())
+			rejected = append(rejected, key)
 		} else {
-			s.accept(e)
+			s.accept(to.Entry)
 		}
 		if s.actual != nil {
-			l.markOwned(s)
+			l.takeOwnership(s)
 		}
 	}
 	return rejected
@@ -92,7 +94,7 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 	now := time.Now()
 	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
 		s, steps := l.services.find(key), r.StepsAt(accepted[key])
-		s.order.Record(steps)
+		s.hashOrder.Record(steps)
 		l.events.noteSteps(s, steps, now)
 		if !l.events.isObserved(model.EventChange, key) {
 			delete(accepted, key)
@@ -101,7 +103,7 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 	if len(accepted) == 0 {
 		return
 	}
-	for _, key := range l.services.order {
+	for _, key := range l.services.sequence {
 		if places := accepted[key]; places != nil {
 			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: plan.StepLines(r.StepsAt(places))})
 		}

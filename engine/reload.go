@@ -45,19 +45,19 @@ func (l *loop) activate(c model.Config) {
 // declare replaces the declared services of the loop, and removes those that are not declared
 // any more.
 func (l *loop) declare(decls []model.Service) {
-	old, order := maps.Clone(l.services.declared), make([]ipvs.ServiceKey, len(decls))
+	old, sequence := maps.Clone(l.services.declared), make([]ipvs.ServiceKey, len(decls))
 	for i := range decls {
-		order[i] = decls[i].Spec.ServiceKey
-		delete(old, order[i])
+		sequence[i] = decls[i].Spec.ServiceKey
+		delete(old, sequence[i])
 		l.declareService(&decls[i])
 	}
 	now := time.Now()
-	for _, key := range order {
+	for _, key := range sequence {
 		s := l.services.declared[key]
 		l.updateServers(s, now)
 		l.changes.add(s, inputChanged)
 	}
-	l.services.order = order
+	l.services.sequence = sequence
 	hold := l.registry.isHolding()
 	for key, s := range old {
 		delete(l.services.declared, key)

@@ -55,7 +55,7 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 	}
 	s.listed.DropSources()
 	s.members, s.servers, s.removing = nil, nil, true
-	s.initialMembers, s.removedEarly, s.kept = nil, nil, nil
+	s.initialMembers, s.removedEarly, s.standIns = nil, nil, nil
 	l.services.removing[key] = s
 	l.changes.add(s, rotationChanged)
 }
@@ -73,14 +73,14 @@ func (l *loop) rememberState(s *service) {
 // removeOrphaned removes services that this process never declared.
 func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 	for _, key := range keys {
-		kept := l.registry.take(key)
-		l.saved.resume(key, kept)
+		saved := l.registry.take(key)
+		l.saved.resume(key, saved)
 		s := &service{
 			policy:    l.name,
-			decl:      &model.Service{Name: kept.Name, Spec: ipvs.Service{ServiceKey: key}, Drain: kept.Drain},
-			lastSaved: kept, removing: true,
+			decl:      &model.Service{Name: saved.Name, Spec: ipvs.Service{ServiceKey: key}, Drain: saved.Drain},
+			lastSaved: saved, removing: true,
 		}
-		l.restoreMarks(s, kept)
+		l.restoreMarks(s, saved)
 		l.services.removing[key] = s
 	}
 	l.reader.all = true
@@ -124,8 +124,8 @@ func (l *loop) forgetIfRemoved(s *service) {
 // forget stops the timers of a service, and drops its saved state. The kernel is not changed.
 func (l *loop) forget(s *service) {
 	key := s.key()
-	l.pins.Forget(key)
-	delete(l.pins.problems, key)
+	l.table.Forget(key)
+	delete(l.table.problems, key)
 	delete(l.observing.held, s)
 	l.stopChange(s)
 	s.drains.Stop()
@@ -166,7 +166,7 @@ func (l *loop) handOverServices(keys []ipvs.ServiceKey) {
 			l.removeService(s, true, time.Now())
 		}
 	}
-	l.services.order = slices.DeleteFunc(l.services.order, func(key ipvs.ServiceKey) bool { return !declared(key) })
+	l.services.sequence = slices.DeleteFunc(l.services.sequence, func(key ipvs.ServiceKey) bool { return !declared(key) })
 }
 
 // takeBack returns a service that is being removed and is declared again, with its marks, and its

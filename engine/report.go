@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/journal"
 	"luavs/engine/monitor"
 )
 
@@ -67,7 +69,7 @@ type reportTarget struct {
 // candidates returns the passive checks of the servers that a filter lets pass, as far as the report may
 // reach them.
 func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarget) {
-	for _, key := range l.services.order {
+	for _, key := range l.services.sequence {
 		s := l.services.declared[key]
 		for _, srv := range s.servers {
 			for _, m := range srv.Checks() {
@@ -146,3 +148,20 @@ func unknownName(kind, name string, all []reportTarget, of func(reportTarget) st
 	}
 	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, commaSeparated(known))
 }
+
+// trackReportTargets returns the passive checks of the tracks that a filter lets pass. A report names a
+// track in place of a server, and its vrrp in place of a service.
+func (l *policyLoop) trackReportTargets(wanted serverFilter) (all []reportTarget) {
+	for _, t := range l.tracks.All() {
+		ref := serverRef{l, journal.Subject{Service: t.Of(), Addr: t.Name(), Server: t.Name()}}
+		for _, m := range t.Checks() {
+			if check, ok := m.Passive(); ok && wanted(noServer, t.Name()) {
+				all = append(all, reportTarget{ref, m, check})
+			}
+		}
+	}
+	return all
+}
+
+// noServer is the address of no server. The zero AddrPort would not do: filters take it for any name.
+var noServer = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)

@@ -3,7 +3,7 @@ package engine
 import (
 	"slices"
 
-	"luavs/engine/health"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/plan"
 	"luavs/ipvs"
@@ -29,33 +29,22 @@ func (l *loop) noteRejection(step plan.Step, err error) bool {
 }
 
 // applySteps applies the steps of a plan: first those that add capacity, then those that remove it.
-// If the kernel rejects a new server or a higher weight, removals from that service are postponed
-// until it accepts that. Servers that are down or marked are removed all the same, and lower weights
-// above 0 are set.
-func (l *loop) applySteps(steps []plan.Step) (r plan.ApplyResult) {
+// If the kernel rejects a new server or a higher weight, the removals of healthy servers from that
+// service are postponed until it accepts that.
+func (l *loop) applySteps(steps []plan.Step, placed map[ipvs.ServiceKey]*rotation.Rotation) (r plan.ApplyResult) {
 	firstRemoval := slices.IndexFunc(steps, plan.Step.RemovesCapacity)
 	if firstRemoval < 0 {
 		firstRemoval = len(steps)
 	}
-	r.Apply(l.pins, steps[:firstRemoval])
+	r.Apply(l.table, steps[:firstRemoval])
 	lacking := r.FailedAdditions()
 	r.Deferred = map[ipvs.ServiceKey]bool{}
-	r.Apply(l.pins, slices.DeleteFunc(steps[firstRemoval:], func(s plan.Step) bool {
-		if key := s.Service.ServiceKey; lacking[key] && l.removesHealthy(s) {
+	r.Apply(l.table, slices.DeleteFunc(steps[firstRemoval:], func(s plan.Step) bool {
+		if key := s.Service.ServiceKey; lacking[key] && placed[key].MustWait(s) {
 			r.Deferred[key] = true
 			return true
 		}
 		return false
 	}))
 	return r
-}
-
-// removesHealthy reports whether a step takes a server out of rotation that may be healthy.
-func (l *loop) removesHealthy(step plan.Step) bool {
-	s, addr := l.services.find(step.Service.ServiceKey), step.Destination.Addr
-	if step.Op == ipvs.SetDestination && step.Destination.Weight > 0 || !plan.HasWeight(s.actual, addr) {
-		return false
-	}
-	srv := s.server(addr)
-	return srv == nil || srv.Health() != health.StateDown && !srv.IsMarked()
 }

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine/health"
+	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/server"
@@ -66,7 +68,15 @@ func TestNoServerIsRemovedUntilItsReplacementIsAccepted(t *testing.T) {
 					l.services.declared[e.ServiceKey] = &service{decl: &model.Service{Spec: e.Service}}
 				}
 			}
-			o := l.applySteps(plan.Plan(tabletest.Table(tt.have), tabletest.Table(tt.want)))
+			placed, wanted := map[ipvs.ServiceKey]*rotation.Rotation{}, plan.ByKey(tabletest.Table(tt.want))
+			for key, s := range l.services.declared {
+				s.removing = wanted[key] == nil
+				if !s.removing {
+					s.members = plan.Destinations(wanted[key])
+				}
+				placed[key] = new(s.placement(time.Now()))
+			}
+			o := l.applySteps(plan.Plan(tabletest.Table(tt.have), tabletest.Table(tt.want)), placed)
 			if diff := cmp.Diff(tabletest.Table(tt.holds).String(), k.String()); diff != "" {
 				t.Errorf("the kernel holds (-want +got):\n%s", diff)
 			}
@@ -88,7 +98,8 @@ func TestManyServicesAreChangedTogether(t *testing.T) {
 		want += fmt.Sprintf("%d rr: 2=1\n", n)
 	}
 	l, k := loopHolding(t, have, "", "", "")
-	if l.applySteps(plan.Plan(tabletest.Table(have), tabletest.Table(want))); k.Asked != 2 {
+	l.applySteps(plan.Plan(tabletest.Table(have), tabletest.Table(want)), nil)
+	if k.Asked != 2 {
 		t.Errorf("%d batches", k.Asked)
 	}
 	if diff := cmp.Diff(tabletest.Table(want).String(), k.String()); diff != "" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/engine/model"
+	"luavs/engine/plan"
 	"luavs/engine/server"
 	"luavs/ipvs"
 )
@@ -93,7 +94,9 @@ func (l *loop) saveState() {
 	}
 	now := time.Now()
 	for s := range l.changes.needing(stepReconcile) {
-		l.prepareStep(s, now)
+		if s.isRead() && s.decl.MaxChange != (plan.MaxChange{}) {
+			l.place(s, now) // so that the step of max_change is saved before the kernel takes it
+		}
 	}
 	var spare []model.KeptServer // of the last service, if its state was the same as before
 	for s := range l.changes.needing(stepSave) {
@@ -127,7 +130,7 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	k := &model.Kept{
 		Policy: l.name, Name: s.decl.Name, Added: s.listed.Saved(), Drains: s.savedDrains(), Quorum: s.quorum, Step: s.savedChange(),
 		Drain: s.decl.Drain, QuorumTold: s.quorumTold, Servers: spare, Decision: s.lastGood,
-		OrderManaged: s.order.Managed, Absent: s.absent,
+		OrderManaged: s.hashOrder.Managed, Absent: s.absent,
 	}
 	for i, srv := range s.servers {
 		k.Servers[i] = srv.Saved(spare[i].Checks)
@@ -148,5 +151,5 @@ func (s *service) savedDrains() (all []model.KeptDrain) {
 // ownershipOpen reports whether a service may still turn out to be foreign. Then its state must not be
 // saved: we would own it after a restart.
 func (l *loop) ownershipOpen(s *service, now time.Time) bool {
-	return s.decl.RefuseExisting && !s.owned && (l.reader.problem != "" || l.desiredEntry(s, now) == nil)
+	return s.decl.RefuseExisting && !s.owned && (l.reader.problem != "" || s.placement(now).Entry == nil)
 }

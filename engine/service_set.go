@@ -12,7 +12,7 @@ import (
 // removed.
 type serviceSet struct {
 	declared map[ipvs.ServiceKey]*service
-	order    []ipvs.ServiceKey            // of the declared ones
+	sequence []ipvs.ServiceKey            // of the declared ones, as in the policy
 	removing map[ipvs.ServiceKey]*service // not declared any more, but perhaps still in the kernel
 	views    sync.Map                     // ipvs.ServiceKey to the declared *service, for other goroutines, which use only its cache
 }

@@ -20,7 +20,7 @@ func (e *Engine) UseGroup(ctx context.Context, g *share.Group) error {
 			return nil
 		}
 		if g != nil {
-			g.Orders.OnChange(e.ordered.add)
+			g.Orders.OnChange(e.replicated.add)
 		}
 		for _, l := range loops {
 			l.send(func() { l.useGroup(g) })
@@ -40,13 +40,13 @@ func (l *loop) useGroup(g *share.Group) {
 	}
 }
 
-// orderedServices are those whose orders have changed in etcd. Any goroutine may use them.
-type orderedServices struct {
+// replicatedTopics name the services whose commands have changed in etcd. Any goroutine may use them.
+type replicatedTopics struct {
 	ready  chan struct{}
 	topics sync.Map
 }
 
-func (o *orderedServices) add(keys []share.Key) {
+func (o *replicatedTopics) add(keys []share.Key) {
 	for _, k := range keys {
 		o.topics.Store(k.Topic, nil)
 	}
@@ -56,10 +56,10 @@ func (o *orderedServices) add(keys []share.Key) {
 	}
 }
 
-// passOnOrders has the loops look at the services with new orders.
-func (e *Engine) passOnOrders() {
-	for topic := range e.ordered.topics.Range {
-		e.ordered.topics.Delete(topic)
+// wakeReplicas has the loops look at the services with new commands.
+func (e *Engine) wakeReplicas() {
+	for topic := range e.replicated.topics.Range {
+		e.replicated.topics.Delete(topic)
 		key, _ := ipvs.ParseServiceKey(topic.(string)) // no policy has an invalid one
 		if l := e.claims[key].owner; l != nil {
 			l.send(func() {

@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/engine/plan"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
@@ -173,4 +174,12 @@ func (s *story) job(policy string, every, takes time.Duration) model.Job {
 		case <-time.After(takes):
 		}
 	}}
+}
+
+// upServers returns the decision of a service without a policy function, by its view.
+func upServers(v *model.ServiceView) (up []ipvs.Destination) {
+	for _, sv := range v.Up() {
+		up = append(up, sv.Destination)
+	}
+	return plan.SortMembers(up)
 }

@@ -109,21 +109,7 @@ func (s *service) currentView() *model.ServiceView {
 
 // newView returns a new view of the service.
 func (s *service) newView() *model.ServiceView {
-	v := s.summary()
-	v.Hint = s.hint(v.Draining)
-	v.Servers = make([]*model.ServerView, len(s.servers))
-	for i, srv := range s.servers {
-		v.Servers[i] = srv.View(s.actual)
-	}
-	if len(v.Servers) >= model.IndexFrom {
-		v.Index = &model.Index{}
-	}
-	return &v
-}
-
-// summary is a view of the service without its servers.
-func (s *service) summary() model.ServiceView {
-	return model.ServiceView{
+	v := &model.ServiceView{
 		Policy:    s.policy,
 		Name:      s.decl.Name,
 		Spec:      s.decl.Spec,
@@ -131,7 +117,7 @@ func (s *service) summary() model.ServiceView {
 		Deciding:  s.pending.has(stepDecide) || s.deciding || s.phase == phaseStarting,
 		Basis:     model.DecisionBasis{Function: s.decl.Decider != nil, LastGood: s.lastGood, Error: s.decisionError},
 		Members:   s.members,
-		Kept:      s.kept,
+		Kept:      s.standIns,
 		Leaving:   s.removing,
 		Foreign:   s.phase == phaseForeign,
 		Draining:  s.drains.Draining(),
@@ -140,13 +126,25 @@ func (s *service) summary() model.ServiceView {
 		Standby:   s.standby,
 		SorryPage: s.decl.SorryPage != nil,
 		Held:      s.postponed(),
-		Suspects:  s.suspects(),
+		Suspects:  s.facts().Suspects(),
 		Sources:   s.listed.Views(),
 		Problem:   s.problem(),
 
 		Keep:         s.decl.Keep,
 		DeclaredTags: s.decl.DeclaredTags,
 	}
+	v.Hint = s.hint(v.Draining)
+	if s.kernelError != "" && !s.decl.Spec.IsMonitor() {
+		v.Rejected = cmp.Or(s.actual, &ipvs.Entry{})
+	}
+	v.Servers = make([]*model.ServerView, len(s.servers))
+	for i, srv := range s.servers {
+		v.Servers[i] = srv.View(s.actual)
+	}
+	if len(v.Servers) >= model.IndexFrom {
+		v.Index = &model.Index{}
+	}
+	return v
 }
 
 // problem says what is wrong with the service; empty if nothing is.

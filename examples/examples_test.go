@@ -5,6 +5,7 @@
 package examples
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"log/slog"
@@ -25,11 +26,7 @@ import (
 var update = flag.Bool("update", false, "write the golden plans anew")
 
 func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
-	policies, err := filepath.Glob("*/policy.lua")
-	if err != nil || len(policies) < 4 {
-		t.Fatalf("found %v: %v", policies, err)
-	}
-	for _, file := range policies {
+	for _, file := range policyFiles(t) {
 		t.Run(filepath.Dir(file), func(t *testing.T) {
 			golden := filepath.Join(filepath.Dir(file), "plan.golden")
 			got := planOf(t, file)
@@ -49,8 +46,15 @@ func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
 	}
 }
 
-// planOf returns the steps of a policy on an empty kernel with all servers up.
-func planOf(t *testing.T, file string) string {
+func policyFiles(t *testing.T) []string {
+	files, err := filepath.Glob("*/policy.lua")
+	if err != nil || len(files) < 4 {
+		t.Fatalf("found %v: %v", files, err)
+	}
+	return files
+}
+
+func loadExample(t *testing.T, file string) *reload.Policy {
 	t.Helper()
 	loaded, err := reload.Load(t.Context(), []string{file}, luaapi.Options{
 		Allow:  luaapi.Permissions{Programs: luaapi.Programs{Allowed: true}, Networks: []netip.Prefix{netip.MustParsePrefix("203.0.113.10/32")}},
@@ -59,8 +63,14 @@ func planOf(t *testing.T, file string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer loaded[0].Close(t.Context())
-	config := loaded[0].Config()
+	t.Cleanup(func() { loaded[0].Close(context.Background()) })
+	return loaded[0]
+}
+
+// planOf returns the steps of a policy on an empty kernel with all servers up.
+func planOf(t *testing.T, file string) string {
+	t.Helper()
+	config := loadExample(t, file).Config()
 	steps, err := engine.Preview(t.Context(), config, nil, false)
 	if err != nil {
 		t.Fatal(err)

@@ -36,6 +36,7 @@ type realServer struct {
 	member bool // comes from a decision, and is perhaps not declared
 	frozen bool // shows view and never newer data
 	view   *engine.ServerView
+	within *engine.ServiceView // that view is part of; nil for the newest state
 
 	tracked bool // stands for the director in a tracked check, and has no virtual server
 }
@@ -63,6 +64,17 @@ func fromView(read func(*lua.LState, *engine.ServerView) lua.LValue, otherwise l
 			return read(L, sv)
 		}
 		return otherwise
+	}
+}
+
+// assessed returns the reader of a part of the server's assessment.
+func assessed(part func(model.Assessment) bool) func(*lua.LState, *realServer) lua.LValue {
+	return func(L *lua.LState, rs *realServer) lua.LValue {
+		if rs.tracked {
+			return lua.LFalse
+		}
+		vs := virtualServer{rt: rs.rt, key: rs.service, view: rs.within}
+		return lua.LBool(part(vs.current(L).Assess(rs.dest.Addr)))
 	}
 }
 
@@ -156,9 +168,12 @@ func realServerFields() map[string]func(*lua.LState, *realServer) lua.LValue {
 		"held": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue {
 			return lua.LNumber(max(0, time.Until(sv.HeldUntil).Seconds()))
 		}, lua.LNil),
-		"stats":  fromView(func(L *lua.LState, sv *engine.ServerView) lua.LValue { return object.StatsView(L, sv.Stats) }, lua.LNil),
-		"checks": fromView(checkList, lua.LNil),
-		"owners": ownerList,
+		"stats":   fromView(func(L *lua.LState, sv *engine.ServerView) lua.LValue { return object.StatsView(L, sv.Stats) }, lua.LNil),
+		"checks":  fromView(checkList, lua.LNil),
+		"owners":  ownerList,
+		"serving": assessed(func(a model.Assessment) bool { return a.Serving }),
+		"failed":  assessed(func(a model.Assessment) bool { return a.Failed }),
+		"standby": assessed(func(a model.Assessment) bool { return a.Standby }),
 	}
 	for name, read := range fields {
 		fields[name] = func(L *lua.LState, rs *realServer) lua.LValue {

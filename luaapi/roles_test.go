@@ -163,10 +163,10 @@ func TestOnlyThePrimaryRoleMakesDecisionsExclusive(t *testing.T) {
 	check := engine.CheckView{ID: "role"}
 	check.Last.Outcome = checks.Pass
 	v := &engine.ServiceView{Servers: []*engine.ServerView{{Checks: []engine.CheckView{check}}}}
-	for r, want := range map[role]bool{primaryRole: true, sharedRole: false} {
-		d, err := roleWatcher{roles: roleChecks{check.ID: r}}.Decide(t.Context(), v)
+	for id, want := range map[string]bool{check.ID: true, "another": false} {
+		d, err := roleWatcher{roles: roleChecks{id: true}}.Decide(t.Context(), v)
 		if err != nil || d.Exclusive != want {
-			t.Errorf("role %d: exclusive is %v, %v", r, d.Exclusive, err)
+			t.Errorf("the check for the primary is %s: exclusive is %v, %v", id, d.Exclusive, err)
 		}
 	}
 }

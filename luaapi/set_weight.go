@@ -12,7 +12,7 @@ import (
 )
 
 // setWeight implements rs.weight = 3. The loop of the policy takes the weight
-// (engine/set_weight.go) and asks for a new decision; engine/plan makes changes of it, and
+// (engine/control.go) and asks for a new decision; engine/plan makes changes of it, and
 // ipvs.Client.Apply sends them to the kernel.
 func (rs *realServer) setWeight(L *lua.LState, value lua.LValue) {
 	weight, ok := args.Whole(roundWeight(value), 0, math.MaxInt32)

@@ -48,7 +48,7 @@ func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *engine.ServiceVi
 // server returns the object of one of its servers. If vs shows the state of a decision,
 // so does the server.
 func (vs *virtualServer) server(L *lua.LState, sv *engine.ServerView) lua.LValue {
-	rs := &realServer{rt: vs.rt, adopted: true, service: vs.key, name: sv.Name, dest: sv.Destination, listed: sv.Tags}
+	rs := &realServer{rt: vs.rt, adopted: true, service: vs.key, name: sv.Name, dest: sv.Destination, listed: sv.Tags, within: vs.view}
 	if vs.view != nil {
 		rs.view = sv
 	}
@@ -57,7 +57,7 @@ func (vs *virtualServer) server(L *lua.LState, sv *engine.ServerView) lua.LValue
 
 // member returns the object of a server with the settings of the last decision.
 func (vs *virtualServer) member(L *lua.LState, d ipvs.Destination) lua.LValue {
-	rs := &realServer{rt: vs.rt, adopted: true, service: vs.key, name: d.Addr.String(), dest: d, member: true}
+	rs := &realServer{rt: vs.rt, adopted: true, service: vs.key, name: d.Addr.String(), dest: d, member: true, within: vs.view}
 	if v := vs.current(L); vs.view != nil {
 		rs.view = v.Server(d.Addr)
 		rs.frozen = true

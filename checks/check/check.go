@@ -91,6 +91,7 @@ func FailCauses() []Cause {
 type Result struct {
 	Outcome Outcome
 	NoReply bool          // it is a pass although the server did not reply
+	Standby bool          // it is a fail only because the server, which is healthy, has another role than the check requires
 	Cause   Cause         // empty for a plain pass
 	Reason  string        // one line for a person, such as "status 503, want 200-299"
 	Took    time.Duration // set by the caller

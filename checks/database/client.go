@@ -44,12 +44,12 @@ func (c *client) run(ctx context.Context, t check.Target, talk func(*check.Run, 
 	server := &serverConn{Conn: conn, left: maxReceived, addr: c.set.Route.Address(t)}
 	server.password = password
 	if !c.set.TLS {
-		return r.Result(talk(r, server))
+		return resultOf(r, talk(r, server))
 	}
 	config, judgeExpiry := c.tls.DriverConfig(r, server.addr.Addr())
 	server.tls = config
 	if err := talk(r, server); err != nil {
-		return r.Failed(err)
+		return resultOf(r, err)
 	}
 	return r.Result(judgeExpiry())
 }
@@ -68,5 +68,5 @@ func (c *client) Simulate(ctx context.Context, _ check.Target, a check.Reply) ch
 		v.add(row{{column: c.set.Column, text: a.Text}})
 		err = v.conclude(r)
 	}
-	return r.Result(err)
+	return resultOf(r, err)
 }

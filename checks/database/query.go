@@ -114,6 +114,8 @@ func (v *verdict) judge(name string, c cell) {
 	switch {
 	case len(want) > 0 && (c.null || !isAmong(c.text, want)):
 		v.fault = check.Faultf(check.Verdict, "query: %s, want %s", shown, quoteChoices(want))
+	case len(want) == 0 && !c.null && !isTrue(c.text) && asksForRole(v.set.Query):
+		v.fault = otherRole{check.Faultf(check.Verdict, "query: %s", shown)}
 	case len(want) == 0 && (c.null || !isTrue(c.text)):
 		v.fault = check.Faultf(check.Verdict, "query: %s", shown)
 	case v.passed == "":

@@ -8,11 +8,21 @@ import (
 	"luavs/ipvs"
 )
 
-// Preview returns the servers that a service would have: declared ones and those that its sources
+// Preview returns the servers of a [PreviewList].
+func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server, sources []model.SourceView) {
+	l, sources := PreviewList(ctx, service, in, poll)
+	all, _ := l.Resolve()
+	for _, d := range all {
+		servers = append(servers, *d.Server)
+	}
+	return servers, sources
+}
+
+// PreviewList returns the list that a service would have: its declared servers and those that its sources
 // list. With poll, each source runs once, and has a view. A source that does not run, or fails, counts as
 // listing the servers that the kernel has in rotation.
-func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server, sources []model.SourceView) {
-	l := &List{service: service}
+func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (l List, sources []model.SourceView) {
+	l = List{service: service}
 	for _, decl := range service.Sources {
 		s := &Source{decl: decl, service: service}
 		if poll {
@@ -29,9 +39,5 @@ func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll b
 		l.sources = append(l.sources, s)
 	}
 	l.retain(inRotation(in))
-	all, _ := l.Resolve()
-	for _, d := range all {
-		servers = append(servers, *d.Server)
-	}
-	return servers, sources
+	return l, sources
 }

@@ -87,15 +87,16 @@ type Absent struct {
 
 // KeptCheck is the saved state of a check on a server.
 type KeptCheck struct {
-	ID     string        `json:"id,omitempty"`
-	State  health.State  `json:"state"`
-	Streak int32         `json:"streak,omitempty"`
-	Lean   int32         `json:"lean,omitempty"` // [health.Health.Progress]
-	Advice checks.Advice `json:"advice,omitzero"`
-	Reason string        `json:"reason,omitempty"`
-	Cause  checks.Cause  `json:"cause,omitempty"`
-	Memory string        `json:"memory,omitempty"` // what the last run left for the next one
-	At     time.Time     `json:"at,omitzero"`
+	ID      string        `json:"id,omitempty"`
+	State   health.State  `json:"state"`
+	Streak  int32         `json:"streak,omitempty"`
+	Lean    int32         `json:"lean,omitempty"` // [health.Health.Progress]
+	Advice  checks.Advice `json:"advice,omitzero"`
+	Reason  string        `json:"reason,omitempty"`
+	Cause   checks.Cause  `json:"cause,omitempty"`
+	Standby bool          `json:"standby,omitempty"` // see [checks.Result]
+	Memory  string        `json:"memory,omitempty"`  // what the last run left for the next one
+	At      time.Time     `json:"at,omitzero"`
 }
 
 // KeptDrain is the saved state of a [Drain].
@@ -157,12 +158,12 @@ func (m Mark) same(o Mark) bool {
 }
 
 func (k KeptCheck) same(o KeptCheck) bool {
-	return k.ID == o.ID && k.State == o.State && k.Streak == o.Streak && k.Lean == o.Lean && k.Advice == o.Advice
+	return k.ID == o.ID && k.State == o.State && k.Streak == o.Streak && k.Lean == o.Lean && k.Advice == o.Advice && k.Standby == o.Standby
 }
 
 // Result returns the saved result, as far as it was saved.
 func (k KeptCheck) Result() checks.Result {
-	r := checks.Result{Reason: k.Reason, Cause: k.Cause, Memory: k.Memory, Advice: k.Advice}
+	r := checks.Result{Reason: k.Reason, Cause: k.Cause, Standby: k.Standby, Memory: k.Memory, Advice: k.Advice}
 	switch k.State {
 	case health.StateUp:
 		r.Outcome = checks.Pass

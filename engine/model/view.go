@@ -72,6 +72,17 @@ type ServiceView struct {
 	// Suspects are the members that have weight 0 because of [Service.Observe], by address.
 	Suspects []netip.AddrPort
 
+	// Rejected is what the kernel holds while it rejects a change, or cannot be read; nil otherwise.
+	Rejected *ipvs.Entry
+
+	// PinnedTo is the server on this host that gets all new connections, because the director is a VRRP backup; zero:
+	// none. Only the view for a status has it. The other fields describe the table that a master would have.
+	PinnedTo netip.AddrPort
+
+	// Override says what came between the choice of a decision for an address and the kernel; empty if nothing did.
+	// Only the view for a status has it.
+	Override func(Choice) string
+
 	// Problem says why the last decision failed, or why the kernel does not hold what it should;
 	// empty if nothing is wrong.
 	Problem string
@@ -102,6 +113,10 @@ type ServerView struct {
 	Health health.State // as its checks have it
 	Mark   Mark
 	Checks []CheckView
+
+	WhyDown  DownReason     // of Health
+	Combined *checks.Result // the last one of its [Combiner]; nil: none
+	Declared int            // the weight as declared or listed
 
 	OtherMarks []Mark // of other owners than that of Mark; the next takes effect when Mark ends
 

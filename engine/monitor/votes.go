@@ -179,7 +179,7 @@ var plainPass = new(share.Vote)
 
 // nextVote returns the vote for a result. Another reason alone is not worth a write.
 func (m *Monitor) nextVote(r checks.Result) *share.Vote {
-	next := share.Vote{Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Cause: r.Cause, Advice: m.ownAdvice()}
+	next := share.Vote{Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Standby: r.Standby, Cause: r.Cause, Advice: m.ownAdvice()}
 	last := cmp.Or(m.voting.own, plainPass)
 	if next.Reason = last.Reason; next == *last {
 		return last
@@ -218,7 +218,7 @@ func (v *voting) standing() share.Standing {
 }
 
 func resultOf(v *share.Vote) checks.Result {
-	r := checks.Result{Outcome: checks.Pass, Cause: v.Cause, Advice: v.Advice, Reason: cmp.Or(v.Reason, "by the votes of other directors")}
+	r := checks.Result{Outcome: checks.Pass, Standby: v.Standby, Cause: v.Cause, Advice: v.Advice, Reason: cmp.Or(v.Reason, "by the votes of other directors")}
 	if v.Down {
 		r.Outcome = checks.Fail
 	} else if v.Degraded {

@@ -79,14 +79,3 @@ func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) (r chec
 	}
 	return r
 }
-
-// Preview returns a view of a server whose checks have run once.
-func Preview(ctx context.Context, service *model.Service, decl *model.Server, checks []*monitor.Monitor) *model.ServerView {
-	srv, now := New(service, Declaration{Server: decl}), time.Now()
-	srv.checks = checks
-	if srv.combined != nil {
-		srv.combined.update(Combine(ctx, decl.Combiner, srv.View(nil)), now)
-	}
-	srv.Update(model.Mark{}, time.Now())
-	return srv.View(nil)
-}

@@ -32,7 +32,7 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		k.Checks[i] = check
 	}
 	if c := srv.combined; c != nil {
-		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(c.result.Reason), Cause: c.result.Cause}
+		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(c.result.Reason), Cause: c.result.Cause, Standby: c.result.Standby}
 	}
 	return k
 }

@@ -29,11 +29,12 @@ type Server struct {
 	suspension *model.Suspension // nil: none
 	view       *model.ServerView // nil: out of date
 
-	health  health.State
-	state   health.State
-	failed  bool // it is down, and a check has failed since it was up
-	ready   bool // see [monitor.Server]
-	removed bool // from its service
+	health    health.State
+	state     health.State
+	failed    bool // it is down, and a check has failed since it was up
+	otherRole bool // it is down only because it is a standby
+	ready     bool // see [monitor.Server]
+	removed   bool // from its service
 
 	passedOver bool // it was up before the process started, and not in rotation
 }

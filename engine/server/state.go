@@ -13,7 +13,7 @@ import (
 
 // Change is what an update has changed.
 type Change struct {
-	Any    bool         // its state, health or weight changed
+	Any    bool         // its state, health, role or weight changed
 	Turned bool         // its state changed
 	Old    health.State // before the update
 }
@@ -22,12 +22,13 @@ type Change struct {
 func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	from, since, checked := transition{old: srv.state, failed: srv.failed}, srv.since, srv.health
 	turned := srv.updateState(mark, now) && srv.state != from.old
+	changedRole := srv.updateRole()
 	if turned {
 		from.lasted = now.Sub(since)
 		srv.startRecovery(from, now)
 	}
 	reweighted := srv.updateWeight(now)
-	return Change{Any: reweighted || turned || srv.health != checked, Turned: turned, Old: from.old}
+	return Change{Any: reweighted || turned || changedRole || srv.health != checked, Turned: turned, Old: from.old}
 }
 
 // updateState is the part of Update for the state. It reports whether a new state begins.

@@ -38,6 +38,8 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 		Since:       srv.since,
 		Reason:      srv.reason,
 		Health:      srv.health,
+		WhyDown:     srv.whyDown(),
+		Declared:    srv.decl.Destination.Weight,
 		Mark:        srv.Mark(),
 		Suspect:     srv.Suspension(),
 		PassedOver:  srv.passedOver,
@@ -48,6 +50,9 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 	}
 	if srv.mark != nil {
 		v.OtherMarks = srv.mark.others
+	}
+	if c := srv.combined; c != nil && c.answered {
+		v.Combined = new(c.result)
 	}
 	if r := srv.recovery; r != nil {
 		v.Flaps = r.flaps

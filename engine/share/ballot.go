@@ -15,6 +15,7 @@ import (
 type Vote struct {
 	Down     bool          `json:"down,omitempty"`
 	Degraded bool          `json:"degraded,omitempty"`
+	Standby  bool          `json:"standby,omitempty"` // see [checks.Result]; directors before 0.4.0 never set it
 	Advice   checks.Advice `json:"advice,omitzero"`
 	Cause    checks.Cause  `json:"cause,omitempty"`
 	Reason   string        `json:"reason,omitempty"`

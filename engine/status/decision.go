@@ -2,7 +2,7 @@ package status
 
 import (
 	"cmp"
-	"slices"
+	"net/netip"
 	"time"
 
 	"luavs/engine/health"
@@ -81,11 +81,8 @@ func (s *ServiceStatus) factsByAddress(choices []model.Choice) (all []*addressFa
 func (s *ServiceStatus) explain(f *addressFacts) ChoiceStatus {
 	c, seen := f.choice, f.choice.Addr.IsValid() && !f.choice.Guest
 	if !s.Basis.Function {
-		c = model.Choice{State: f.server.State, Weight: f.server.Serves, Selected: f.server.State == health.StateUp}
+		c = model.Choice{State: f.server.State, Weight: f.server.ownWeight(), Selected: f.server.State == health.StateUp}
 		seen = f.server.Addr != ""
-		if f.server.Suspect != nil {
-			c.Weight = f.server.Suspect.Weight
-		}
 	}
 	row := ChoiceStatus{Name: cmp.Or(f.server.Name, f.addr), Addr: f.addr, Weight: f.member.Weight}
 	if seen {
@@ -94,26 +91,61 @@ func (s *ServiceStatus) explain(f *addressFacts) ChoiceStatus {
 	if c.Selected {
 		row.Returned = new(c.ReturnedWeight())
 	}
-	if row.Weight != c.ReturnedWeight() {
-		row.Override = s.override(f)
+	row.Override = s.Overrides[f.addr]
+	if row.Override == "" && row.Weight != c.ReturnedWeight() {
+		row.Override = s.whyOutdated(f)
 	}
 	return row
 }
 
-// override says why an address does not have the weight that the function returned.
-func (s *ServiceStatus) override(f *addressFacts) string {
+// ownWeight returns the weight that a server would have if no rule overrode it.
+func (s ServerStatus) ownWeight() int {
+	switch {
+	case s.Suspect != nil:
+		return s.Suspect.Weight
+	case s.Standby:
+		return s.Weight
+	}
+	return s.Serves
+}
+
+// noteOverrides sets Overrides.
+func (s *ServiceStatus) noteOverrides(v *model.ServiceView) {
+	if v.Override == nil || v.Leaving {
+		return
+	}
+	note := func(addr netip.AddrPort, srv *model.ServerView) {
+		c := v.Basis.LastGood.Choice(addr)
+		if srv != nil && !v.Basis.Function {
+			c = model.Choice{Weight: srv.Destination.Weight, Selected: srv.State == health.StateUp}
+		}
+		c.Addr = addr
+		why := v.Override(c)
+		if why == "" {
+			return
+		}
+		if s.Overrides == nil {
+			s.Overrides = map[string]string{}
+		}
+		s.Overrides[addr.String()] = why
+	}
+	for _, srv := range v.Servers {
+		note(srv.Destination.Addr, srv)
+	}
+	for _, d := range v.Serving() {
+		if v.Server(d.Addr) == nil {
+			note(d.Addr, nil)
+		}
+	}
+}
+
+// whyOutdated says why an address does not have the weight that the function returned, although no rule overrides
+// that: things have changed since.
+func (s *ServiceStatus) whyOutdated(f *addressFacts) string {
 	out, declared := f.member.Weight == 0, f.server.Addr != ""
 	switch {
 	case s.Leaving:
 		return "the virtual server is being removed"
-	case f.member.SorryPage:
-		return "sorry page: no server is left"
-	case f.server.Suspect != nil:
-		return "suspect: " + f.server.Suspect.Reason
-	case slices.Contains(s.Kept, f.addr):
-		return "kept until a new server is up"
-	case slices.Contains(s.Postponed, f.addr):
-		return "max_change delays its removal"
 	case out && declared && f.server.State != health.StateUp:
 		return f.server.State.String() + ": " + f.server.Reason
 	case out && !declared && !f.choice.Guest:

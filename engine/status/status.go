@@ -96,6 +96,7 @@ type ServiceStatus struct {
 	Postponed []string            `json:"postponed,omitempty"` // addresses of members whose removal max_change delays
 	Decision  *DecisionStatus     `json:"decision,omitempty"`  // only after [ServiceStatus.Explain]
 	Basis     model.DecisionBasis `json:"-"`                   // what Explain needs
+	Overrides map[string]string   `json:"-"`                   // likewise: what the rules of rotation did, by address
 }
 
 // SourceStatus is the state of a server source.
@@ -154,7 +155,15 @@ type ServerStatus struct {
 
 	Tags map[string]any `json:"tags,omitempty"` // with which it was declared, added or listed
 
-	Standby bool `json:"standby,omitempty"` // it is healthy, and the policy gives it no clients
+	DeclaredWeight *int `json:"declared_weight,omitempty"` // only if another one was set
+
+	// See [model.Assessment].
+	Serving   bool `json:"serving"`
+	Failed    bool `json:"failed"`
+	Standby   bool `json:"standby,omitempty"`
+	Starting  bool `json:"starting,omitempty"`
+	Degraded  bool `json:"degraded,omitempty"`
+	Unchecked bool `json:"unchecked,omitempty"`
 
 	Suspect *SuspectStatus `json:"suspect,omitempty"` // it has weight 0 until a check passes; State does not show that
 }
@@ -214,8 +223,9 @@ func OfService(v *model.ServiceView) ServiceStatus {
 	if v.Keep != (model.Reserve{}) {
 		s.Keep = v.Keep.String()
 	}
-	s.showRotation(v)
+	s.showAssessments(v)
 	s.showSuspects(v)
+	s.noteOverrides(v)
 	return s
 }
 
@@ -234,6 +244,9 @@ func serverStatus(v *model.ServerView, declared model.Tags) ServerStatus {
 		Name: v.Name, Addr: v.Destination.Addr.String(), Origin: v.Origin, Weight: v.Configured, Serves: v.Destination.Weight,
 		State: v.State, Since: v.Since, Reason: v.Reason, Flaps: v.Flaps, Held: v.HeldUntil, Active: v.Active, Inactive: v.Inactive,
 		Health: v.Health, Stats: Stats(v.Stats), Checks: []CheckStatus{}, Tags: cmp.Or(v.Tags, declared).Values(),
+	}
+	if v.Declared != v.Configured {
+		s.DeclaredWeight = &v.Declared
 	}
 	if v.Mark.Kind != "" {
 		s.Mark = &v.Mark

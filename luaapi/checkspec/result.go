@@ -1,6 +1,7 @@
 package checkspec
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -15,9 +16,13 @@ import (
 	"luavs/luaapi/host"
 )
 
+// standby is what a function returns for a healthy server with another role than it requires.
+const standby = lua.LString("standby")
+
 // ParseResult converts the values that a check's function returned to a result:
 //
 //   - true or "degraded", optionally a reason, optionally a weight;
+//   - "standby", optionally a reason;
 //   - false or nil, a reason, optionally a cause.
 //
 // No value at all is an error: the function may have ended without return.
@@ -28,6 +33,9 @@ func ParseResult(results []lua.LValue) (checks.Result, error) {
 	results = append(results, lua.LNil, lua.LNil, lua.LNil)[:3]
 	reasoned := lua.LVCanConvToString(results[1])
 	switch {
+	case results[0] == standby:
+		reason := cmp.Or(lua.LVAsString(results[1]), "it is a standby")
+		return checks.Result{Outcome: checks.Fail, Standby: true, Cause: checks.Verdict, Reason: checks.OneLine(reason)}, nil
 	case results[0] == lua.LFalse && results[1] == lua.LNil:
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "the check's function returned false"}, nil
 	case (results[0] == lua.LFalse || results[0] == lua.LNil) && reasoned:

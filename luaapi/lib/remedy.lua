@@ -21,14 +21,15 @@ local _, loader = ...
 
 local function always() return true end
 
--- Reports whether this is the only server in rotation.
+-- Reports whether this is the only server that gets clients.
+---@param rs luavs.RealServer
+---@return boolean
 local function is_last_in_rotation(rs)
-  local alone = false
+  if not rs.serving then return false end
   for _, m in ipairs(rs.service.members) do
-    if m.weight > 0 and m.addr ~= rs.addr then return false end
-    alone = alone or m.weight > 0
+    if m.serving and m.addr ~= rs.addr then return false end
   end
-  return alone
+  return true
 end
 
 -- Reports whether the server is still in the state of the event. An event without a server

@@ -215,7 +215,7 @@ function check.interface(fields) end
 ---@param fields { ttl: luavs.duration, name?: string, initial?: string }
 ---@return luavs.Check
 function check.ttl(fields) end
----@param fields luavs.LocalCheckFields|{ [1]: fun(rs: luavs.RealServer): boolean|"degraded"|nil, string?, luavs.cause|integer|string|nil }
+---@param fields luavs.LocalCheckFields|{ [1]: fun(rs: luavs.RealServer): boolean|"degraded"|"standby"|nil, string?, luavs.cause|integer|string|nil }
 ---@return luavs.Check
 function check.lua(fields) end
 ---Defines a new kind of check, check.NAME {...}, with the settings that defaults names.
@@ -280,6 +280,6 @@ function check.any(checks) end
 ---@return luavs.Check
 function check.at_least(checks) end
 ---Your function decides from the results: `check.combine { a, b, function(results, rs) return true end }`.
----@param checks (luavs.Check|fun(results: luavs.CheckState[], rs: luavs.RealServer): boolean|"degraded"|nil, string?, luavs.cause|integer|string|nil)[]
+---@param checks (luavs.Check|fun(results: luavs.CheckState[], rs: luavs.RealServer): boolean|"degraded"|"standby"|nil, string?, luavs.cause|integer|string|nil)[]
 ---@return luavs.Check
 function check.combine(checks) end

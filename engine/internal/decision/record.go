@@ -18,8 +18,10 @@ func Record(before *model.DecisionRecord, v *model.ServiceView, d model.Decision
 		if c.Guest {
 			continue
 		}
-		c.State = v.Server(c.Addr).State
-		available := c.State == health.StateUp && c.Weight > 0 || slices.Contains(d.Standby, c.Addr)
+		srv := v.Server(c.Addr)
+		c.State = srv.State
+		isStandby := c.State == health.StateDown && srv.WhyDown == model.OtherRole || slices.Contains(d.Standby, c.Addr)
+		available := c.State == health.StateUp && c.Weight > 0 || isStandby
 		c.PassedOver = c.ReturnedWeight() == 0 && (available || before.Choice(c.Addr).PassedOver)
 	}
 	return r

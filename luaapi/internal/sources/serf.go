@@ -96,12 +96,9 @@ func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, or
 		return err
 	}
 	var named *engine.ServerView
-	out := 1
 	for _, srv := range v.Servers {
 		if srv.Origin == origin && srv.Name == strings.TrimSpace(e.Payload) {
 			named = srv
-		} else if srv.Mark.Kind != "" {
-			out++
 		}
 	}
 	switch {
@@ -111,8 +108,22 @@ func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, or
 		return env.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Owner: model.OwnerSerf})
 	case slices.Contains(named.Owners(), model.OwnerSerf):
 		return nil
-	case 2*out > len(v.Servers):
+	case !mayPause(v, named):
 		return fmt.Errorf("%s stays in %s: more than half of its servers would be taken out", named.Name, v.Name)
 	}
 	return env.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
+}
+
+// mayPause reports whether at most half of the servers would be out after a pause. Those that have failed or are
+// suspect count as out, unless the pause costs no capacity anyway.
+func mayPause(v *engine.ServiceView, named *engine.ServerView) bool {
+	costsCapacity := v.Assess(named.Destination.Addr).Dependable
+	out := 1
+	for _, srv := range v.Servers {
+		a := v.Assess(srv.Destination.Addr)
+		if srv != named && (a.KeptOut || costsCapacity && (a.Failed || a.Suspect)) {
+			out++
+		}
+	}
+	return 2*out <= len(v.Servers)
 }

@@ -33,7 +33,7 @@ check.define("redis", {
   local info = try(conn:receive(size))
   local role = try(info:match("role:(%a+)"), "INFO: no role", "protocol"):gsub("slave", "replica")
   local connected = role == "master" or info:match("master_link_status:up")
-  try(role == o.role, "role " .. role .. ", want " .. o.role .. (connected and "" or "; it is not connected to its master"))
   try(connected, "the replica is not connected to its master")
+  if role ~= o.role then return "standby", "role " .. role .. ", want " .. o.role end
   return true, role
 end)

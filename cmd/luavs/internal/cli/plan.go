@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/internal/daemon"
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/hint"
 	"luavs/ipvs"
@@ -81,7 +82,7 @@ func (o *planOptions) run(paths []string, env Env) error {
 	p := preview{have: have, sysctls: hint.Read(kernel), marks: o.marks, probe: o.probe, paths: paths}
 	if o.dataplane == daemon.Kernel { // each process has its own simulation
 		if p.running, err = runningAt(ctx, o.socket); err != nil {
-			fmt.Fprintf(env.Err, "luavs: services that were removed from the policies are not shown: %v\n", err)
+			fmt.Fprintf(env.Err, "luavs: services that were removed from the policies are not shown, and operator commands are not considered: %v\n", err)
 		}
 	}
 	return p.print(ctx, policies, env)
@@ -126,6 +127,8 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 			failed = append(failed, fmt.Errorf("%s: virtual server %s: the plan is incomplete, because a source failed or a check could not run", v.Policy, v.Name))
 		}
 	}}
+	previewer.Running = p.running
+	previewer.Noted = func(note string) { fmt.Fprintln(env.Err, terminal.Line(note)) }
 	for _, c := range configs {
 		c, refused := p.running.Refused(c, p.have)
 		for _, key := range refused {

@@ -21,10 +21,11 @@ import (
 
 // A serverStory is how a server came to its state. Its JSON form is what luavs why --json prints.
 type serverStory struct {
-	Service string              `json:"service"`
-	Name    string              `json:"name"`
-	Serving bool                `json:"in_rotation"`
-	Server  engine.ServerStatus `json:"server"`
+	Service  string              `json:"service"`
+	Name     string              `json:"name"`
+	Serving  bool                `json:"in_rotation"`
+	Server   engine.ServerStatus `json:"server"`
+	Override string              `json:"override,omitempty"` // why it does not have the weight that the policy gave it
 	journal.Found
 }
 
@@ -88,12 +89,24 @@ func findServers(status engine.Status, server, service string) (found []serverSt
 				it := journal.Subject{Service: s.Service, Name: s.Name, Server: srv.Name, Addr: srv.Addr}
 				if it.IsServer(server) && (service == "" || it.IsService(service)) {
 					serving := slices.ContainsFunc(s.Members, func(m engine.MemberStatus) bool { return m.Addr == srv.Addr && m.Weight > 0 })
-					found = append(found, serverStory{Service: s.Service, Name: s.Name, Serving: serving && !s.Monitor, Server: srv})
+					found = append(found, serverStory{Service: s.Service, Name: s.Name, Serving: serving && !s.Monitor, Server: srv, Override: overrideOf(s, srv.Addr)})
 				}
 			}
 		}
 	}
 	return found
+}
+
+func overrideOf(s engine.ServiceStatus, addr string) string {
+	if s.Decision == nil {
+		return ""
+	}
+	for _, choice := range s.Decision.Servers {
+		if choice.Addr == addr {
+			return choice.Override
+		}
+	}
+	return ""
 }
 
 func (s serverStory) print(w io.Writer, now time.Time) {
@@ -104,10 +117,13 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))
 	case srv.Suspect != nil:
 		fmt.Fprintf(w, "  It has been %v for %s, but a passive health check gives it weight 0 until it passes again.\n", srv.State, since(srv.Since, now))
-	case srv.Standby:
+	case srv.Standby && s.Override == "":
 		fmt.Fprintln(w, "  It is not in rotation. The policy does not select it.")
 	default:
 		fmt.Fprintln(w, "  It is not in rotation.")
+	}
+	if s.Override != "" && srv.Suspect == nil {
+		fmt.Fprintf(w, "  Override: %s\n", terminal.Line(s.Override))
 	}
 	explainOwners(w, srv, now)
 	fmt.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))

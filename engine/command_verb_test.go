@@ -39,7 +39,7 @@ func stringConstants(t *testing.T, path string) (values []string) {
 }
 
 func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
-	for _, do := range stringConstants(t, "operator_verb.go") {
+	for _, do := range stringConstants(t, "command_verb.go") {
 		if do == DoYield {
 			continue
 		}

@@ -14,8 +14,8 @@ import (
 	"luavs/engine/model"
 )
 
-// orderTarget is a server that an order may be for.
-type orderTarget struct {
+// commandTarget is a server that an order may be for.
+type commandTarget struct {
 	serverRef
 	key        serverKey
 	mark       model.Mark
@@ -25,24 +25,24 @@ type orderTarget struct {
 	undeclared bool // the policy function selected it, but it does not belong to the service
 }
 
-// orderTargets returns the servers of the loop that a filter lets pass, and such members that are not
+// commandTargets returns the servers of the loop that a filter lets pass, and such members that are not
 // declared.
-func (l *policyLoop) orderTargets(wanted serverFilter) (all []orderTarget) {
-	for _, key := range l.services.order {
+func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
+	for _, key := range l.services.sequence {
 		s := l.services.declared[key]
 		for _, srv := range s.servers {
 			if wanted(srv.Addr(), srv.Name()) {
-				all = append(all, orderTarget{
+				all = append(all, commandTarget{
 					serverRef: l.refOf(s, srv), key: serverKey{key, srv.Addr()}, mark: srv.Mark(), marks: s.marks[srv.Addr()],
 					tags: cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[srv.Addr()]), state: srv.State(),
 				})
 			}
 		}
 		for _, d := range s.members {
-			if wanted(d.Addr, "") && s.serverOrRemoved(d.Addr) == nil {
+			if wanted(d.Addr, "") && s.facts().ServerOrRemoved(d.Addr) == nil {
 				at := l.refOf(s, nil)
 				at.Addr = d.Addr.String()
-				all = append(all, orderTarget{serverRef: at, undeclared: true})
+				all = append(all, commandTarget{serverRef: at, undeclared: true})
 			}
 		}
 	}
@@ -50,7 +50,7 @@ func (l *policyLoop) orderTargets(wanted serverFilter) (all []orderTarget) {
 }
 
 // targets returns the servers that the order is for, each once. It fails if any of its names does.
-func (o Order) targets(ctx context.Context, loops loopSet) (all []orderTarget, err error) {
+func (o Order) targets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
 	if o.Server == "" && o.Servers == nil && o.hasTags() {
 		return o.taggedTargets(ctx, loops)
 	}
@@ -93,20 +93,20 @@ func (o Order) tagsText() string {
 }
 
 // visible returns the targets in the services that the order is restricted to.
-func (o Order) visible(all []orderTarget) []orderTarget {
+func (o Order) visible(all []commandTarget) []commandTarget {
 	if o.Within == nil {
 		return all
 	}
-	return slices.DeleteFunc(all, func(s orderTarget) bool { return !slices.ContainsFunc(*o.Within, s.IsService) })
+	return slices.DeleteFunc(all, func(s commandTarget) bool { return !slices.ContainsFunc(*o.Within, s.IsService) })
 }
 
 // taggedTargets returns the servers of an order that has tags instead of names.
-func (o Order) taggedTargets(ctx context.Context, loops loopSet) ([]orderTarget, error) {
-	all, err := collectWith(ctx, loops, everyServer, (*policyLoop).orderTargets)
+func (o Order) taggedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
+	all, err := collectWith(ctx, loops, everyServer, (*policyLoop).commandTargets)
 	if err != nil {
 		return nil, err
 	}
-	tagged := slices.DeleteFunc(o.visible(all), func(s orderTarget) bool {
+	tagged := slices.DeleteFunc(o.visible(all), func(s commandTarget) bool {
 		return o.Service != "" && !s.IsService(o.Service) || !s.tags.Match(*o.Tags)
 	})
 	switch {
@@ -119,12 +119,12 @@ func (o Order) taggedTargets(ctx context.Context, loops loopSet) ([]orderTarget,
 }
 
 // namedTargets returns the servers that [Order.Server] stands for.
-func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]orderTarget, error) {
-	candidates, resolve := (*policyLoop).orderTargets, o.resolve
+func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
+	candidates, resolve := (*policyLoop).commandTargets, o.resolve
 	if verbOf(o.Do).scope == newAddress {
 		candidates, resolve = (*policyLoop).serviceTargets, o.resolveNew
 	}
-	all, err := collect(ctx, loops, o.Server, func(l *policyLoop, wanted serverFilter) []orderTarget {
+	all, err := collect(ctx, loops, o.Server, func(l *policyLoop, wanted serverFilter) []commandTarget {
 		return o.visible(candidates(l, wanted))
 	})
 	if err != nil {
@@ -134,15 +134,15 @@ func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]orderTarget, 
 }
 
 // resolve returns the servers that the order names. The same address in several services is one server.
-func (o Order) resolve(all []orderTarget) ([]orderTarget, error) {
-	known := slices.DeleteFunc(slices.Clone(all), func(s orderTarget) bool { return !s.IsServer(o.Server) })
+func (o Order) resolve(all []commandTarget) ([]commandTarget, error) {
+	known := slices.DeleteFunc(slices.Clone(all), func(s commandTarget) bool { return !s.IsServer(o.Server) })
 	found := known
 	if o.Service != "" {
-		found = slices.DeleteFunc(slices.Clone(known), func(s orderTarget) bool { return !s.IsService(o.Service) })
+		found = slices.DeleteFunc(slices.Clone(known), func(s commandTarget) bool { return !s.IsService(o.Service) })
 	}
-	belong := slices.DeleteFunc(slices.Clone(found), func(s orderTarget) bool { return s.undeclared })
+	belong := slices.DeleteFunc(slices.Clone(found), func(s commandTarget) bool { return s.undeclared })
 	scope := verbOf(o.Do).scope
-	service := orderTarget.serviceLabel
+	service := commandTarget.serviceLabel
 	switch {
 	case len(known) == 0:
 		return nil, o.unknownServer(all)
@@ -151,19 +151,19 @@ func (o Order) resolve(all []orderTarget) ([]orderTarget, error) {
 	case len(belong) == 0:
 		return nil, fmt.Errorf("server %s is in %s only because the policy function returned it; declare it with real_server, or change the function",
 			o.Server, commaSeparated(names(found, service)))
-	case scope == oneAddress && !o.All && slices.ContainsFunc(belong, func(s orderTarget) bool { return s.Addr != belong[0].Addr }):
+	case scope == oneAddress && !o.All && slices.ContainsFunc(belong, func(s commandTarget) bool { return s.Addr != belong[0].Addr }):
 		return nil, fmt.Errorf("%s stands for several servers: %s; name one by its address and port or with --service, or add --all", o.Server,
-			commaSeparated(names(belong, func(s orderTarget) string { return s.serverLabel() + " in " + s.Name })))
+			commaSeparated(names(belong, func(s commandTarget) string { return s.serverLabel() + " in " + s.Name })))
 	}
 	return o.narrow(belong, "server "+o.Server)
 }
 
 // narrow returns those of some servers that have the order's tags and, for a resume, something that it can end.
 // Subject names the servers in errors.
-func (o Order) narrow(all []orderTarget, subject string) ([]orderTarget, error) {
-	tagged := slices.DeleteFunc(slices.Clone(all), func(s orderTarget) bool { return o.hasTags() && !s.tags.Match(*o.Tags) })
-	marked := slices.DeleteFunc(slices.Clone(tagged), func(s orderTarget) bool { return s.mark.Kind == "" })
-	owned := slices.DeleteFunc(slices.Clone(marked), func(s orderTarget) bool { return s.marks.Of(o.owner()).Kind == "" })
+func (o Order) narrow(all []commandTarget, subject string) ([]commandTarget, error) {
+	tagged := slices.DeleteFunc(slices.Clone(all), func(s commandTarget) bool { return o.hasTags() && !s.tags.Match(*o.Tags) })
+	marked := slices.DeleteFunc(slices.Clone(tagged), func(s commandTarget) bool { return s.mark.Kind == "" })
+	owned := slices.DeleteFunc(slices.Clone(marked), func(s commandTarget) bool { return s.marks.Of(o.owner()).Kind == "" })
 	switch {
 	case len(tagged) == 0:
 		return nil, fmt.Errorf("%s does not have the tags %s", subject, o.tagsText())
@@ -171,20 +171,20 @@ func (o Order) narrow(all []orderTarget, subject string) ([]orderTarget, error) 
 		return tagged, nil
 	case len(marked) == 0:
 		return nil, fmt.Errorf("%s is neither drained nor in maintenance in %s; it is %s", subject,
-			commaSeparated(names(tagged, orderTarget.serviceLabel)), commaSeparated(names(tagged, func(s orderTarget) string { return s.state.String() })))
+			commaSeparated(names(tagged, commandTarget.serviceLabel)), commaSeparated(names(tagged, func(s commandTarget) string { return s.state.String() })))
 	case o.Owner != "" && len(owned) == 0:
 		return nil, fmt.Errorf("%s has no drain or maintenance of the owner %q; it is kept out by %s", subject, o.Owner,
-			commaSeparated(names(marked, func(s orderTarget) string { return string(s.mark.Owner) })))
+			commaSeparated(names(marked, func(s commandTarget) string { return string(s.mark.Owner) })))
 	case o.Owner != "":
 		return owned, nil
-	case !slices.ContainsFunc(marked, func(s orderTarget) bool { return s.mark.Owner.Kind() != model.OwnerWindow }):
+	case !slices.ContainsFunc(marked, func(s commandTarget) bool { return s.mark.Owner.Kind() != model.OwnerWindow }):
 		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that ends, or change it in the policy", subject, marked[0].mark.Owner)
 	}
 	return marked, nil
 }
 
-func (o Order) unknownServer(all []orderTarget) error {
-	known := names(all, orderTarget.serverLabel)
+func (o Order) unknownServer(all []commandTarget) error {
+	known := names(all, commandTarget.serverLabel)
 	if len(known) == 0 {
 		return fmt.Errorf("unknown server %q: no policy declares any servers", checks.OneLine(o.Server))
 	}
@@ -192,19 +192,19 @@ func (o Order) unknownServer(all []orderTarget) error {
 }
 
 // serviceTargets returns a target without a server for each service of the loop.
-func (l *policyLoop) serviceTargets(serverFilter) []orderTarget {
-	all := make([]orderTarget, 0, len(l.services.declared))
+func (l *policyLoop) serviceTargets(serverFilter) []commandTarget {
+	all := make([]commandTarget, 0, len(l.services.declared))
 	for key, s := range l.services.declared {
-		all = append(all, orderTarget{serverRef: l.refOf(s, nil), key: serverKey{service: key}})
+		all = append(all, commandTarget{serverRef: l.refOf(s, nil), key: serverKey{service: key}})
 	}
 	return all
 }
 
 // resolveNew returns the server that the order adds to one of the services.
-func (o Order) resolveNew(services []orderTarget) ([]orderTarget, error) {
-	found := slices.DeleteFunc(slices.Clone(services), func(s orderTarget) bool { return o.Service != "" && !s.IsService(o.Service) })
+func (o Order) resolveNew(services []commandTarget) ([]commandTarget, error) {
+	found := slices.DeleteFunc(slices.Clone(services), func(s commandTarget) bool { return o.Service != "" && !s.IsService(o.Service) })
 	if len(found) != 1 {
-		return nil, fmt.Errorf("name one virtual server with --service: %s", commaSeparated(names(services, orderTarget.serviceLabel)))
+		return nil, fmt.Errorf("name one virtual server with --service: %s", commaSeparated(names(services, commandTarget.serviceLabel)))
 	}
 	s := &found[0]
 	addr, err := netip.ParseAddrPort(o.Server)

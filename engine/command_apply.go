@@ -9,22 +9,22 @@ import (
 	"luavs/ipvs"
 )
 
-// An orderRun carries out one order in the loops of its servers.
-type orderRun struct {
+// A commandRun carries out one order in the loops of its servers.
+type commandRun struct {
 	Order
-	applied []orderTarget
+	applied []commandTarget
 	emptied map[ipvs.ServiceKey]bool // services whose last server the order takes
 }
 
 // carryOut applies the order to all targets, or to none if one of their loops refuses it. Each loop waits between
 // its check and its change while the following ones do both, so nothing can come in between. That cannot
 // deadlock, because orders run one at a time and loops wait for each other nowhere else.
-func (r *orderRun) carryOut(ctx context.Context, targets []orderTarget) error {
+func (r *commandRun) carryOut(ctx context.Context, targets []commandTarget) error {
 	if len(targets) == 0 {
 		return nil
 	}
 	l := targets[0].loop
-	var own, others []orderTarget
+	var own, others []commandTarget
 	for _, s := range targets {
 		if s.loop == l {
 			own = append(own, s)
@@ -50,8 +50,8 @@ func (r *orderRun) carryOut(ctx context.Context, targets []orderTarget) error {
 }
 
 // admit returns why a loop refuses to take its targets out. It runs in that loop.
-func (r *orderRun) admit(l *policyLoop, targets []orderTarget) error {
-	if !r.marks() {
+func (r *commandRun) admit(l *policyLoop, targets []commandTarget) error {
+	if !r.takesOut() {
 		return nil
 	}
 	leaving := map[ipvs.ServiceKey]map[netip.AddrPort]bool{}
@@ -64,7 +64,7 @@ func (r *orderRun) admit(l *policyLoop, targets []orderTarget) error {
 		}
 		leaving[s.key.service][s.key.addr] = true
 	}
-	for _, key := range l.services.order {
+	for _, key := range l.services.sequence {
 		if leaving[key] == nil {
 			continue
 		}
@@ -87,7 +87,7 @@ func (o Order) reserve(of *model.Service) model.Reserve {
 }
 
 // apply carries out the command for one server, in its loop.
-func (o Order) apply(t orderTarget) error {
+func (o Order) apply(t commandTarget) error {
 	v, s := verbOf(o.Do), t.loop.services.declared[t.key.service]
 	if v.scope != newAddress && s.server(t.key.addr) == nil {
 		return nil // it was removed a moment ago, and the command would have ended with it
@@ -98,14 +98,14 @@ func (o Order) apply(t orderTarget) error {
 	}
 	cluster := t.loop.replicaOf(s)
 	cluster.Publish(t.key.addr, v.sets, before, o.By, checks.OneLine(o.Why))
-	if o.marks() {
+	if o.takesOut() {
 		cluster.Reaffirm(t.key.addr, o.owner())
 	}
 	return nil
 }
 
 // results returns the servers that the order has changed, as they are now.
-func (r *orderRun) results() (changed []Ordered) {
+func (r *commandRun) results() (changed []Ordered) {
 	for _, s := range r.applied {
 		now := s.current()
 		if r.emptied[s.key.service] {

@@ -28,11 +28,11 @@ const DoYield = "yield"
 // A verb is what the engine knows about one value of [Order.Do].
 type verb struct {
 	name  string
-	scope orderScope
-	takes orderFields
-	sets  replica.Setting                      // what other directors are told of
-	entry journal.Kind                         // how the journal records it
-	apply func(Order, verb, orderTarget) error // runs in the loop of the server
+	scope verbScope
+	takes verbFields
+	sets  replica.Setting                        // what other directors are told of
+	entry journal.Kind                           // how the journal records it
+	apply func(Order, verb, commandTarget) error // runs in the loop of the server
 }
 
 // verbs has each verb. The rows have no field names, so that one with a missing column does not compile.
@@ -45,29 +45,29 @@ var verbs = []verb{
 	{DoRemove, oneAddress, takesNothing, replica.Membership, journal.Remove, Order.applyRemove},
 }
 
-// An orderScope says which of the servers that [Order.Server] matches an order is for.
-type orderScope int
+// A verbScope says which of the servers that [Order.Server] matches an order is for.
+type verbScope int
 
 const (
-	oneAddress    orderScope = iota // several addresses are an error without [Order.All]
-	everyMatch                      // such as all ports of a machine
-	markedMatches                   // those that are drained or in maintenance
-	newAddress                      // a server that need not exist yet, in one service
+	oneAddress    verbScope = iota // several addresses are an error without [Order.All]
+	everyMatch                     // such as all ports of a machine
+	markedMatches                  // those that are drained or in maintenance
+	newAddress                     // a server that need not exist yet, in one service
 )
 
-// orderFields is a set of rules for the optional fields of an [Order].
-type orderFields uint
+// verbFields is a set of rules for the optional fields of an [Order].
+type verbFields uint
 
 const (
-	takesDeadline orderFields = 1 << iota
+	takesDeadline verbFields = 1 << iota
 	takesName
 	takesWeight
 	needsWeight
 
-	takesNothing orderFields = 0
+	takesNothing verbFields = 0
 )
 
-func (f orderFields) has(rule orderFields) bool { return f&rule != 0 }
+func (f verbFields) has(rule verbFields) bool { return f&rule != 0 }
 
 // Verbs returns the verbs that [Engine.Order] carries out.
 func Verbs() []string {
@@ -88,7 +88,7 @@ func verbOf(name string) verb {
 	return verb{}
 }
 
-func (o Order) applyMark(v verb, s orderTarget) error {
+func (o Order) applyMark(v verb, s commandTarget) error {
 	m := o.mark(time.Now())
 	if s.mark.Kind == m.Kind { // otherwise the journal has the new state
 		o.note(v, s)
@@ -96,7 +96,7 @@ func (o Order) applyMark(v verb, s orderTarget) error {
 	return s.loop.mark(s.key, m)
 }
 
-func (o Order) applyResume(v verb, s orderTarget) error {
+func (o Order) applyResume(v verb, s commandTarget) error {
 	o.note(v, s) // before the new state
 	if o.Owner != "" {
 		return s.loop.mark(s.key, model.Mark{Owner: o.owner()})
@@ -104,7 +104,7 @@ func (o Order) applyResume(v verb, s orderTarget) error {
 	return s.loop.resume(s.key, marks.Set.ResumedByOperator)
 }
 
-func (o Order) applyWeight(v verb, s orderTarget) error {
+func (o Order) applyWeight(v verb, s commandTarget) error {
 	if err := s.loop.setWeight(s.key.service, s.key.addr, *o.Weight); err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (o Order) applyWeight(v verb, s orderTarget) error {
 	return nil
 }
 
-func (o Order) applyAdd(v verb, s orderTarget) error {
+func (o Order) applyAdd(v verb, s commandTarget) error {
 	m := model.Member{Addr: s.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))}
 	if err := s.loop.addMember(s.key.service, m); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (o Order) applyAdd(v verb, s orderTarget) error {
 	return nil
 }
 
-func (o Order) applyRemove(v verb, s orderTarget) error {
+func (o Order) applyRemove(v verb, s commandTarget) error {
 	if err := s.loop.removeMember(s.key.service, s.key.addr); err != nil {
 		return err
 	}
@@ -130,6 +130,6 @@ func (o Order) applyRemove(v verb, s orderTarget) error {
 }
 
 // note adds the order to the journal.
-func (o Order) note(v verb, s orderTarget) {
+func (o Order) note(v verb, s commandTarget) {
 	s.loop.events.journal.Add(s.loop.name, s.Subject, v.entry, checks.OneLine(o.Why), o.By)
 }

@@ -52,12 +52,12 @@ type Ordered struct {
 	Warning string       `json:"warning,omitempty"`  // the order has taken the last server of the service out of rotation
 }
 
-// marks reports whether the order takes a server out until it is resumed.
-func (o Order) marks() bool {
+// takesOut reports whether the order takes a server out until it is resumed.
+func (o Order) takesOut() bool {
 	return o.Do == DoDrain || o.Do == DoMaintenance
 }
 
-// mark returns the mark of a valid order that [Order.marks].
+// mark returns the mark of a valid order that [Order.takesOut].
 func (o Order) mark(now time.Time) model.Mark {
 	m := model.Mark{Kind: model.MarkKind(o.Do), Owner: o.owner(), Why: checks.OneLine(o.Why), By: o.By}
 	if d, err := schedule.ParseDuration(o.Deadline); err == nil {
@@ -105,7 +105,7 @@ func (o Order) validateMarking(v verb) error {
 	switch {
 	case v.sets != replica.Marks && (o.Servers != nil || o.Tags != nil || o.Owner != ""):
 		return errors.New("only drain, maintenance and resume take servers, tags or an owner")
-	case !o.marks() && (o.Keep != "" || o.For != ""):
+	case !o.takesOut() && (o.Keep != "" || o.For != ""):
 		return errors.New(`only drain and maintenance take "keep" or "for"`)
 	case o.Servers != nil && (len(*o.Servers) == 0 || slices.Contains(*o.Servers, "")):
 		return errors.New("servers: want one or more addresses or names")
@@ -134,7 +134,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
-		run := orderRun{Order: o, emptied: map[ipvs.ServiceKey]bool{}}
+		run := commandRun{Order: o, emptied: map[ipvs.ServiceKey]bool{}}
 		err = run.carryOut(ctx, targets)
 		changed = run.results()
 		if err != nil {
@@ -150,7 +150,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 }
 
 // current returns the server as it is now, for the operator.
-func (s orderTarget) current() Ordered {
+func (s commandTarget) current() Ordered {
 	now := Ordered{Service: s.Service, Server: s.Addr}
 	var v *model.ServiceView
 	s.loop.read(context.Background(), func() {

@@ -12,13 +12,13 @@ import (
 	"luavs/engine/model"
 )
 
-// orderTargetsOf reads lines "SERVICE NAME SERVER ADDR STATE"; a server "-" is a member that does not
+// commandTargetsOf reads lines "SERVICE NAME SERVER ADDR STATE"; a server "-" is a member that does not
 // belong to the service.
-func orderTargetsOf(lines ...string) (all []orderTarget) {
+func commandTargetsOf(lines ...string) (all []commandTarget) {
 	states := map[string]health.State{"up": health.StateUp, "draining": health.StateDraining, "down": health.StateDown}
 	for _, line := range lines {
 		w := strings.Fields(line)
-		s := orderTarget{serverRef: serverRef{Subject: journal.Subject{Service: strings.ReplaceAll(w[0], "_", " "), Name: w[1], Server: strings.Trim(w[2], "-"), Addr: w[3]}}, state: states[w[4]], undeclared: w[2] == "-"}
+		s := commandTarget{serverRef: serverRef{Subject: journal.Subject{Service: strings.ReplaceAll(w[0], "_", " "), Name: w[1], Server: strings.Trim(w[2], "-"), Addr: w[3]}}, state: states[w[4]], undeclared: w[2] == "-"}
 		if s.state == health.StateDraining {
 			s.mark = model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator}
 		}
@@ -28,7 +28,7 @@ func orderTargetsOf(lines ...string) (all []orderTarget) {
 }
 
 func TestServersOfAnOrder(t *testing.T) {
-	all := orderTargetsOf(
+	all := commandTargetsOf(
 		"tcp_10.0.0.1:80 web a 192.168.0.1:80 up", "tcp_10.0.0.1:80 web b 192.168.0.2:80 draining", "tcp_10.0.0.1:80 web - 192.168.0.9:80 up",
 		"tcp_10.0.0.2:80 app a 192.168.0.1:80 down", "tcp_10.0.0.3:81 api c 192.168.0.1:81 draining",
 	)
@@ -64,7 +64,7 @@ func TestServersOfAnOrder(t *testing.T) {
 			t.Errorf("%+v: %v\n%s", c.order, err, diff)
 		}
 	}
-	namesakes := orderTargetsOf("tcp_10.0.0.1:80 web a 192.168.0.1:80 up", "tcp_10.0.0.1:443 tls a 192.168.0.1:443 up")
+	namesakes := commandTargetsOf("tcp_10.0.0.1:80 web a 192.168.0.1:80 up", "tcp_10.0.0.1:443 tls a 192.168.0.1:443 up")
 	if meant, err := (Order{Do: "drain", Server: "a"}).resolve(namesakes); len(meant) != 2 {
 		t.Errorf("one name for two addresses: %d servers, %v", len(meant), err)
 	}
@@ -96,7 +96,7 @@ func TestMarkOfAnOrder(t *testing.T) {
 		if (c.err == "") != (err == nil) || err != nil && err.Error() != c.err {
 			t.Errorf("%+v: %v", c.order, err)
 		}
-		if err == nil && c.order.marks() && got != c.want {
+		if err == nil && c.order.takesOut() && got != c.want {
 			t.Errorf("%+v: got %+v", c.order, got)
 		}
 	}

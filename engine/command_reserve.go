@@ -3,23 +3,18 @@ package engine
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/plan"
 )
 
-// A capacity counts the healthy servers of a service that get clients, before and after some are taken out.
+// A capacity counts the dependable servers of a service, before and after some are taken out.
 type capacity struct{ before, after int }
 
-// capacityWithout returns what taking some servers out would leave. Sorry servers and standbys never count.
+// capacityWithout returns what taking some servers out would leave.
 func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) {
-	suspects := s.suspects()
+	v := s.newView()
 	for _, srv := range s.servers {
-		member, _ := plan.Find(s.members, srv.Addr())
-		isServing := srv.State() == health.StateUp && !srv.IsMarked() && srv.Weight() > 0 && member.Weight > 0
-		if !isServing || slices.Contains(suspects, srv.Addr()) {
+		if !v.Assess(srv.Addr()).Dependable {
 			continue
 		}
 		c.before++

@@ -1,0 +1,87 @@
+package engine
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/engine/hint"
+	"luavs/engine/model"
+	"luavs/ipvs"
+)
+
+// warnSticky logs once per service that persistence returns clients to its draining servers.
+func (l *loop) warnSticky(s *service) {
+	if s.isSticky() && !s.stickyLogged {
+		s.stickyLogged = true
+		l.log.Warn("drain may never finish: "+s.sysctls.OfDrain(s.decl.Spec), "service", s.decl.Name)
+	}
+}
+
+// isSticky reports whether persistence returns known clients to draining servers. Then their connections
+// may never end.
+func (s *service) isSticky() bool { return s.drains.Len() > 0 && s.sysctls.ReturnsClients(s.decl.Spec) }
+
+// hint says which clients get no service now, lose it when the next server leaves, or may get another
+// server from other directors; empty if none do.
+func (s *service) hint(draining []model.Drain) string {
+	var all []string
+	hasWeightZero := len(draining) > 0 || slices.ContainsFunc(s.members, func(d ipvs.Destination) bool { return d.Weight == 0 })
+	if text := s.sysctls.OfDrain(s.decl.Spec); text != "" && hasWeightZero {
+		all = append(all, text)
+	}
+	if text := s.sysctls.OfRemoval(s.decl.Spec); text != "" {
+		all = append(all, text)
+	}
+	if text := s.sysctls.OfConnections(s.decl.Spec); text != "" && s.removals.affectClients(len(draining) > 0) {
+		all = append(all, text)
+	}
+	if text := s.hashOrder.Hint(); text != "" {
+		all = append(all, text)
+	}
+	if !s.sysctls.Proxy {
+		all = append(all, hint.OfServers(s.decl.Spec, slices.Concat(s.members, s.decl.Adds))...)
+	}
+	return strings.Join(all, "; ")
+}
+
+// strandedFor is how long clients can remain tied to a removed server: the kernel's default timeout for
+// established TCP connections.
+const strandedFor = 15 * time.Minute
+
+// removals tracks whether clients of a service may be tied to a server that has left it. It keeps the hint
+// about that away from idle and stable services.
+type removals struct {
+	hadClients bool
+	last       time.Time // when a server was last removed
+}
+
+// observe records a reading of the kernel.
+func (r *removals) observe(e *ipvs.Entry) {
+	if e != nil && e.Stats.Connections > 0 {
+		r.hadClients = true
+	}
+}
+
+// record records a change that was made in the kernel.
+func (r *removals) record(before, after *ipvs.Entry) {
+	if before != nil && after != nil && lacksServerOf(after, before) {
+		r.last = time.Now()
+	}
+}
+
+// lacksServerOf reports whether another entry has a destination that e has not. Both are sorted by address.
+func lacksServerOf(e, other *ipvs.Entry) bool {
+	wanted := other.Destinations
+	for i := range e.Destinations {
+		if len(wanted) > 0 && wanted[0].Addr == e.Destinations[i].Addr {
+			wanted = wanted[1:]
+		}
+	}
+	return len(wanted) > 0
+}
+
+// affectClients reports whether a service with clients has lost a server recently, or is about to.
+func (r *removals) affectClients(isDraining bool) bool {
+	return r.hadClients && (isDraining || time.Since(r.last) < strandedFor)
+}

@@ -1,0 +1,174 @@
+package examples
+
+import (
+	"context"
+	"log/slog"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine"
+	"luavs/engine/hint"
+	"luavs/engine/model"
+	"luavs/engine/plan"
+	"luavs/engine/tabletest"
+	"luavs/ipvs"
+	"luavs/luaapi/reload"
+)
+
+// standIn is a healthy server for every check, and a registry for every source.
+type standIn struct{ port uint16 }
+
+func (standIn) Check(context.Context, checks.Target) checks.Result {
+	return checks.Result{Outcome: checks.Pass}
+}
+
+func (s standIn) List(context.Context) (model.Listing, error) {
+	member := func(host byte) model.Member {
+		return model.Member{Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 51, 100, host}), s.port), Weight: 1}
+	}
+	backup, draining := member(3), member(4)
+	backup.Tags, _ = model.NewTags(map[string]any{"tier": 1})
+	draining.Mark = model.MarkDrain
+	return model.Listing{Members: []model.Member{member(1), member(2), backup, draining}}, nil
+}
+
+// isolated returns the config of an example without what a plan cannot foresee or a test must not reach: its jobs
+// and handlers, its servers and its registries.
+func isolated(p *reload.Policy) engine.Config {
+	c := p.Config()
+	c.Jobs, c.Observer, c.Tracks = nil, nil, nil
+	for _, w := range c.Windows {
+		w.Follow = nil
+	}
+	healthy := func(s engine.Server) engine.Server {
+		s.Checks = slices.Clone(s.Checks)
+		for i := range s.Checks {
+			s.Checks[i].Probe = standIn{}
+		}
+		return s
+	}
+	for i := range c.Services {
+		s := &c.Services[i]
+		for j := range s.Servers {
+			s.Servers[j] = healthy(s.Servers[j])
+		}
+		for j, d := range s.Sources {
+			s.Sources[j] = model.Discovery{ID: d.ID, Source: standIn{s.Spec.Addr.Port()}, Every: time.Minute, Timeout: time.Second}
+		}
+		if join := s.Join; join != nil {
+			s.Join = func(m model.Member) (engine.Server, error) {
+				joined, err := join(m)
+				return healthy(joined), err
+			}
+		}
+	}
+	return c
+}
+
+// A director is the engine with an example, in virtual time.
+type director struct {
+	*testing.T
+	engine *engine.Engine
+	kernel *ipvs.Memory
+	config engine.Config
+}
+
+// settleTime outlasts the slow starts, hold-downs and steps of max_change of all examples.
+const settleTime = 10 * time.Minute
+
+// plan returns what luavs plan --probe would change now.
+func (d director) plan() []engine.Step {
+	d.Helper()
+	status, err := d.engine.Status(d.Context())
+	if err != nil {
+		d.Fatal(err)
+	}
+	running, err := engine.RunningOf(status)
+	if err != nil {
+		d.Fatal(err)
+	}
+	have, _ := d.kernel.Table()
+	steps, err := engine.Previewer{Sysctls: hint.Read(d.kernel), Probe: true, Running: running}.Preview(d.Context(), d.config, have)
+	if err != nil {
+		d.Fatal(err)
+	}
+	return append(engine.PreviewPaths(have, engine.PathMarks, d.config), steps...)
+}
+
+// expectAgreement lets the daemon settle, after which the plan must find nothing to change.
+func (d director) expectAgreement(when string) {
+	d.Helper()
+	time.Sleep(settleTime)
+	if steps := d.plan(); len(steps) > 0 {
+		d.Errorf("%s, the daemon has\n%s\nbut the plan would change it:\n%s", when, d.kernel, strings.Join(plan.StepLines(steps), "\n"))
+	}
+}
+
+func TestThePlanAgreesWithTheDaemon(t *testing.T) {
+	for _, file := range policyFiles(t) {
+		t.Run(filepath.Dir(file), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				d := director{T: t, kernel: ipvs.NewMemory(), config: isolated(loadExample(t, file))}
+				d.engine = engine.New(d.kernel, slog.New(slog.DiscardHandler))
+				d.engine.Rehearse()
+				ctx, stop := context.WithCancel(t.Context())
+				var running sync.WaitGroup
+				running.Go(func() { d.engine.Run(ctx) })
+				defer running.Wait()
+				defer stop()
+
+				d.expectStart()
+				d.expectAgreementInWindows()
+				d.expectAgreementAfterCommands()
+			})
+		})
+	}
+}
+
+// expectStart compares the plan for an empty kernel with what the daemon makes of that.
+func (d director) expectStart() {
+	planned := ipvs.NewMemory()
+	tabletest.MustApply(d.T, planned, d.plan())
+	if err := d.engine.Load(d.Context(), d.config); err != nil {
+		d.Fatal(err)
+	}
+	d.expectAgreement("after the start")
+	if planned.String() != d.kernel.String() {
+		d.Errorf("the plan was\n%s\nbut the daemon has\n%s", planned, d.kernel)
+	}
+}
+
+func (d director) expectAgreementInWindows() {
+	for _, w := range d.config.Windows {
+		if active, start := w.At(time.Now()); !active {
+			time.Sleep(time.Until(start))
+		}
+		d.expectAgreement("in window " + w.Name)
+	}
+}
+
+func (d director) expectAgreementAfterCommands() {
+	for _, s := range d.config.Services {
+		if len(s.Servers) == 0 {
+			continue
+		}
+		first, last := s.Servers[0].Destination.Addr, s.Servers[len(s.Servers)-1].Destination.Addr
+		for _, o := range []engine.Order{
+			{Do: engine.DoWeight, Server: last.String(), Weight: new(7)},
+			{Do: engine.DoMaintenance, Server: first.String(), Keep: "0"},
+		} {
+			o.Service = s.Spec.ServiceKey.String()
+			if _, err := d.engine.Order(d.Context(), o); err != nil {
+				d.Fatal(err)
+			}
+			d.expectAgreement("after " + o.Do)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package sources
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"luavs/engine"
+	"luavs/engine/model"
+	"luavs/engine/tabletest"
+)
+
+func TestAPauseLeavesHalfOfTheServers(t *testing.T) {
+	for servers, want := range map[string]bool{ // the first is to be paused
+		"up up":                     true,
+		"up":                        false,
+		"up drained":                false,
+		"up drained up up":          true,
+		"up drained drained up":     false,
+		"up failed":                 false,
+		"up failed suspect up":      false,
+		"up failed up up":           true,
+		"up standby standby up":     true,
+		"failed failed failed up":   true,
+		"failed drained drained up": false,
+	} {
+		v := &engine.ServiceView{Settled: true}
+		for i, word := range strings.Fields(servers) {
+			srv := &engine.ServerView{Destination: tabletest.Dest(fmt.Sprint(i+1, "=1")), Configured: 1, State: engine.StateUp}
+			switch word {
+			case "up":
+				v.Members = append(v.Members, srv.Destination)
+			case "suspect":
+				v.Members, v.Suspects = append(v.Members, srv.Destination), append(v.Suspects, srv.Destination.Addr)
+			case "drained":
+				srv.State, srv.Mark.Kind = engine.StateDraining, engine.MarkDrain
+			case "failed":
+				srv.State, srv.WhyDown = engine.StateDown, model.CheckFailed
+			}
+			v.Servers = append(v.Servers, srv)
+		}
+		if got := mayPause(v, v.Servers[0]); got != want {
+			t.Errorf("%s: got %v", servers, got)
+		}
+	}
+}
