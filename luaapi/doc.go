@@ -3,14 +3,26 @@
 //
 // # Where to find things
 //
-//   - load.go: [Load] and [Exec]; loader.go: declarations and mistakes while a file loads;
-//   - virtual_server.go, real_server.go, check*.go, source*.go: what a policy declares;
-//     the files *_object.go and *_view.go are what its functions see later;
+// globals.go has a row for each name that a policy can use, which leads to its code.
+//
+// A feature that needs only a script.Env has its own package and state, and cannot see the rest:
+//
+//   - internal/jobs: every, cron, after, file.watch, spawn, wait and sleep;
+//   - internal/sources: the module source.
+//
+// What stays in this package shares two types. A loader (loader.go) has the declarations and mistakes while
+// a file loads; a runtime (runtime.go) has what the policy's functions need afterwards.
+//
+//   - load.go: [Load] and [Exec]; require.go and library*.go: other Lua code;
+//   - virtual_server.go, real_server.go, check*.go, window*.go, directors.go, track.go, notifiers.go: what a
+//     policy declares; the files *_object.go and *_view.go are what its functions see later;
+//   - follow*.go: data.follow, which rolls the loader back after an invalid item (see internal/undo);
 //   - set_weight.go, drain.go, membership.go: what its functions change;
-//   - decider.go: policy functions; events.go: on(...); jobs.go: every, cron and after;
-//   - package checkspec: the fields of each kind of check; package stdlib: the modules
-//     http, json and so on; package ipvslib: the module ipvs;
-//   - lib: checks and policies that are written in Lua; stubs: definitions for editors.
+//   - decider.go: policy functions; events.go: on(...); remedy*.go and roll.go: the Go half of those;
+//   - global_names.go, undefined_names.go: mistakes in names.
+//
+// Package checkspec has the fields of each kind of check, stdlib the modules http, json and so on, and ipvslib
+// the module ipvs. The directory lib has what is written in Lua, and stubs the definitions for editors.
 //
 // # Guarantees
 //

@@ -78,6 +78,19 @@ func readMark(L *lua.LState, method string) (engine.Mark, model.Reserve) {
 	return m, keep
 }
 
+// readKeep reads keep = 2 or keep = "50%".
+func readKeep(f *args.Fields) model.Reserve {
+	v := f.Value("keep")
+	if v == lua.LNil {
+		return model.Reserve{}
+	}
+	keep, err := model.ParseReserve(v.String())
+	if err != nil {
+		f.Mistake("keep", "%v, got %s", err, args.Show(v))
+	}
+	return keep
+}
+
 // readOwner reads the field owner. It returns "" if there is none.
 func readOwner(f *args.Fields) model.Owner {
 	if !f.Has("owner") {

@@ -122,11 +122,11 @@ func realServerClass() *object.Class[*realServer] {
 // cached returns a reader that reads a constant field once and keeps its Lua value.
 func cached(slot func(*realServer) *lua.LValue, read func(*lua.LState, *realServer) lua.LValue) func(*lua.LState, *realServer) lua.LValue {
 	return func(L *lua.LState, rs *realServer) lua.LValue {
-		kept := slot(rs)
-		if *kept == nil {
-			*kept = read(L, rs)
+		value := slot(rs)
+		if *value == nil {
+			*value = read(L, rs)
 		}
-		return *kept
+		return *value
 	}
 }
 

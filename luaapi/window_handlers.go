@@ -36,13 +36,13 @@ func (rt *runtime) readWindowHandlers(f *args.Fields, w *window) {
 	for _, handler := range []*lua.LFunction{h.enter, h.leave} {
 		if handler != nil {
 			rt.VM.Hold(handler, handler)
-			w.Follow = h.follow
+			w.Follow = h.apply
 		}
 	}
 }
 
-// follow implements the field Follow of the engine's window.
-func (h *windowHandlers) follow(ctx context.Context, active bool) {
+// apply implements the field Follow of the engine's window.
+func (h *windowHandlers) apply(ctx context.Context, active bool) {
 	name, handler, phase := "leave", h.leave, windowLeft
 	if active {
 		name, handler, phase = "enter", h.enter, windowEntered

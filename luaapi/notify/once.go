@@ -19,15 +19,16 @@ const sameLineWithin = time.Minute
 
 func (n *Notifier) job() string { return filepath.Base(n.host.Name) + " " + n.id }
 
-// followLeader finds out whether another director tells of the servers. Without etcd each does: a message too
+// checkLeader finds out whether another director tells of the servers. Without etcd each does: a message too
 // many is better than none. The one that takes over goes on from what was told.
-func (n *Notifier) followLeader(ctx context.Context) {
+func (n *Notifier) checkLeader(ctx context.Context) {
 	term, err := n.host.Candidate.Term(ctx, n.job())
-	follows := term == nil && !errors.Is(err, share.ErrAlone)
-	if n.follows && !follows {
+	isStandby := term == nil && !errors.Is(err, share.ErrAlone)
+	if n.isStandby && !isStandby {
 		n.Observe("")
 	}
-	if n.follows = follows; n.isShared() {
+	n.isStandby = isStandby
+	if n.isShared() {
 		n.told = nil
 	}
 }

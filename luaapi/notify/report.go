@@ -150,12 +150,12 @@ func (r *report) addService(v *engine.ServiceView) {
 		}
 	}
 	if !s.Settled {
-		r.keepAbsent(s.Name)
+		r.carryOverAbsent(s.Name)
 	}
 }
 
-// keepAbsent keeps the problems of servers open that a service lacks while it starts: its source may yet list them.
-func (r *report) keepAbsent(service string) {
+// carryOverAbsent keeps the problems of servers open that a service lacks while it starts: its source may yet list them.
+func (r *report) carryOverAbsent(service string) {
 	for id, a := range r.gone {
 		if a.Service != service {
 			continue

@@ -95,17 +95,17 @@ func (d *daemon) compare(s engine.ServiceStatus, key ipvs.ServiceKey, want map[s
 		}
 		wanted, listed := want[as]
 		delete(want, as)
-		mark := " "
+		sign := " "
 		switch {
 		case !listed && srv.weight > 0:
-			mark = "+"
+			sign = "+"
 		case listed && (!srv.inTable || wanted == anyWeight && srv.weight == 0):
-			mark = "-"
+			sign = "-"
 		case listed && wanted != anyWeight && wanted != srv.weight:
-			mark, srv.why = "!", fmt.Sprintf("want weight %d; %s", wanted, srv.why)
+			sign, srv.why = "!", fmt.Sprintf("want weight %d; %s", wanted, srv.why)
 		}
-		equal = equal && mark == " "
-		fmt.Fprintf(w, "%s %v\n", mark, srv)
+		equal = equal && sign == " "
+		fmt.Fprintf(w, "%s %v\n", sign, srv)
 	}
 	for _, name := range slices.Sorted(maps.Keys(want)) {
 		fmt.Fprintf(w, "- %v\n", standing{addr: name, why: "no server of " + s.Name})

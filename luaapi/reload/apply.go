@@ -100,7 +100,7 @@ func (s *Set) replace(ctx context.Context, d *draft) error {
 		}
 		s.active[file] = p
 		s.save(p)
-		s.inbox.keepOnly(file, p.src.followed)
+		s.inbox.prune(file, p.src.followed)
 		s.loaded.Add(1)
 	}
 	return nil
@@ -116,7 +116,7 @@ func (s *Set) remove(ctx context.Context, file string) error {
 	s.close(s.active[file])
 	delete(s.active, file)
 	delete(s.lastGood, file)
-	s.inbox.keepOnly(file, nil)
+	s.inbox.prune(file, nil)
 	if s.options.Metrics != nil {
 		s.options.Metrics.Forget(file)
 	}

@@ -66,8 +66,8 @@ func (in *inbox) latest(file string, inEffect follow.Values) follow.Values {
 	return inEffect
 }
 
-// keepOnly forgets what a file has received but no longer follows.
-func (in *inbox) keepOnly(file string, followed follow.Values) {
+// prune forgets what a file has received but no longer follows.
+func (in *inbox) prune(file string, followed follow.Values) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for name := range in.received[file] {

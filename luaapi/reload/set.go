@@ -106,7 +106,7 @@ func (s *Set) Run(ctx context.Context) error {
 	defer poll.Stop()
 	s.reload(ctx, false) // for what changed since Start, before there was a watch
 	for {
-		s.watcher.follow(s.watchedPaths())
+		s.watcher.setPaths(s.watchedPaths())
 		s.reportChange()
 		select {
 		case <-ctx.Done():

@@ -37,9 +37,9 @@ func newWatcher(log *slog.Logger) *watcher {
 	return w
 }
 
-// follow replaces the watched paths. It also watches all files in their directories, because
+// setPaths replaces the watched paths. It also watches all files in their directories, because
 // a policy may need a file that does not exist yet.
-func (w *watcher) follow(paths []string) {
+func (w *watcher) setPaths(paths []string) {
 	var whole []string
 	for _, path := range paths {
 		if path, err := filepath.Abs(path); err == nil {

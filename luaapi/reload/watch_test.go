@@ -59,7 +59,7 @@ func TestWatcherNoticesChanges(t *testing.T) {
 			}
 			w := newWatcher(slog.New(slog.NewTextHandler(t.Output(), nil)))
 			defer w.close()
-			w.follow([]string{filepath.Join(d.path, tt.path)})
+			w.setPaths([]string{filepath.Join(d.path, tt.path)})
 			wait := func(what string) {
 				t.Helper()
 				select {

@@ -14,11 +14,11 @@ import (
 // dnsRecords returns records for Lua: strings, and tables with fields. SRV and MX records
 // are in the order in which to try them.
 func dnsRecords(all []dnsmessage.Resource) (records []any) {
-	turns := make([]srvOrder, len(all))
+	turns := make([]rankedRecord, len(all))
 	for i, r := range all {
-		turns[i] = orderOf(r.Body)
+		turns[i] = rank(r.Body)
 	}
-	slices.SortStableFunc(turns, func(a, b srvOrder) int {
+	slices.SortStableFunc(turns, func(a, b rankedRecord) int {
 		return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.wait, b.wait))
 	})
 	for _, t := range turns {
@@ -27,23 +27,23 @@ func dnsRecords(all []dnsmessage.Resource) (records []any) {
 	return records
 }
 
-// A srvOrder is the place of a record in the order in which to try them.
-type srvOrder struct {
+// A rankedRecord is a record with its place in the order in which to try them.
+type rankedRecord struct {
 	priority uint16
 	wait     float64 // among those of its priority
 	body     dnsmessage.ResourceBody
 }
 
-// orderOf returns the place of a record. Within a priority, the order is random; SRV
+// rank gives a record its place. Within a priority, the order is random; SRV
 // records come first in proportion to their weights (RFC 2782).
-func orderOf(body dnsmessage.ResourceBody) srvOrder {
+func rank(body dnsmessage.ResourceBody) rankedRecord {
 	switch r := body.(type) {
 	case *dnsmessage.SRVResource:
-		return srvOrder{r.Priority, rand.ExpFloat64() / max(float64(r.Weight), 0.01), body}
+		return rankedRecord{r.Priority, rand.ExpFloat64() / max(float64(r.Weight), 0.01), body}
 	case *dnsmessage.MXResource:
-		return srvOrder{r.Pref, rand.Float64(), body}
+		return rankedRecord{r.Pref, rand.Float64(), body}
 	}
-	return srvOrder{body: body}
+	return rankedRecord{body: body}
 }
 
 // dnsRecord returns one record for Lua.

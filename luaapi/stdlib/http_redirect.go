@@ -29,8 +29,8 @@ func followRedirect(next *http.Request, via []*http.Request) error {
 	return nil
 }
 
-// keepRedirect makes a redirect the answer.
-func keepRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+// returnRedirect makes a redirect the answer.
+func returnRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 // leftOrigin reports whether one of the redirects that led to a request led to another origin.
 func leftOrigin(r *http.Request) bool {

@@ -123,7 +123,7 @@ func newHTTPClient(t transport, config *tls.Config) *resty.Client {
 	if t.proxy != nil {
 		wire.Proxy = http.ProxyURL(t.proxy)
 	}
-	redirect := keepRedirect
+	redirect := returnRedirect
 	if t.follow {
 		redirect = followRedirect
 	}

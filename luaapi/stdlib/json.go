@@ -28,8 +28,8 @@ type jsonCodec struct {
 // codecOf returns the codec of a VM, which it creates at the first call.
 func codecOf(L *lua.LState) *jsonCodec {
 	const registryKey = "luavs.json"
-	if kept, ok := L.G.Registry.RawGetString(registryKey).(*lua.LUserData); ok {
-		return kept.Value.(*jsonCodec)
+	if cached, ok := L.G.Registry.RawGetString(registryKey).(*lua.LUserData); ok {
+		return cached.Value.(*jsonCodec)
 	}
 	c := newJSONCodec(L)
 	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: c, Metatable: lua.LNil})

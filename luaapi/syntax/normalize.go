@@ -42,7 +42,7 @@ func (n *normalizer) function(stmts []ast.Stmt, line int) []ast.Stmt {
 	stmts = n.block(stmts)
 	n.funcs = n.funcs[:len(n.funcs)-1]
 	if f.gotos {
-		stmts = append([]ast.Stmt{gotoMark(line)}, stmts...)
+		stmts = append([]ast.Stmt{gotoSentinel(line)}, stmts...)
 	}
 	return stmts
 }

@@ -27,9 +27,9 @@ func repairCode(proto *lua.FunctionProto) {
 
 const gotoName = "(goto)"
 
-// gotoMark returns the declaration of a local variable that is the first statement of
+// gotoSentinel returns the declaration of a local variable that is the first statement of
 // functions with goto or labels.
-func gotoMark(line int) ast.Stmt {
+func gotoSentinel(line int) ast.Stmt {
 	s := &ast.LocalAssignStmt{Names: []string{gotoName}, Exprs: []ast.Expr{&ast.NilExpr{}}}
 	s.SetLine(line)
 	return s
@@ -39,7 +39,7 @@ func gotoMark(line int) ast.Stmt {
 // gopher-lua puts a CLOSE before the jump of every goto. It sets the first variable to
 // close only if one that a closure uses goes out of scope. Otherwise it leaves 0, which
 // cuts all variables of the function off from their closures: `goto continue` does that.
-// A correct 0 would mean that no variable stays in scope, but the one of gotoMark always
+// A correct 0 would mean that no variable stays in scope, but the one of gotoSentinel always
 // does.
 func repairGoto(code []uint32) {
 	for i, inst := range code {
