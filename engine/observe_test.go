@@ -479,3 +479,20 @@ func TestKeepDoesNotCountSuspects(t *testing.T) {
 		}
 	})
 }
+
+func TestTheStatusExplainsASuspect(t *testing.T) {
+	withObserved(t, nil, func(o *observed) {
+		o.set(o.health, refuses, 2)
+		o.suspect(2)
+		o.expect(200*time.Millisecond, "1 0 1 1")
+		all, err := o.engine.Status(o.Context())
+		if err != nil {
+			o.Fatal(err)
+		}
+		s := all.Policies[0].Services[0]
+		s.Explain()
+		if rows := s.Decision.Servers; rows[0].Override != "" || rows[1].Override != "suspect: "+s.Servers[1].Suspect.Reason {
+			o.Errorf("got %+v", rows)
+		}
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"sync/atomic"
 
+	"luavs/engine/internal/rotation"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -133,7 +134,7 @@ func (s *service) newView() *model.ServiceView {
 		Keep:         s.decl.Keep,
 		DeclaredTags: s.decl.DeclaredTags,
 	}
-	v.Hint = s.hint(v.Draining)
+	v.Hint, v.Override = s.hint(v.Draining), rotation.Explainer(v)
 	if s.kernelError != "" && !s.decl.Spec.IsMonitor() {
 		v.Rejected = cmp.Or(s.actual, &ipvs.Entry{})
 	}

@@ -80,7 +80,7 @@ type ServiceView struct {
 	PinnedTo netip.AddrPort
 
 	// Override says what came between the choice of a decision for an address and the kernel; empty if nothing did.
-	// Only the view for a status has it.
+	// It is nil in a view that the engine has not made.
 	Override func(Choice) string
 
 	// Problem says why the last decision failed, or why the kernel does not hold what it should;

@@ -28,6 +28,8 @@ func withSuspect(since time.Time) status.ServiceStatus {
 	}
 	v.Suspects = []netip.AddrPort{v.Members[0].Addr}
 	v.Servers[0].Suspect = model.Suspension{Since: since, Reason: "refused"}
+	overrides := map[netip.AddrPort]string{v.Suspects[0]: "suspect: refused"}
+	v.Override = func(c model.Choice) string { return overrides[c.Addr] }
 	return status.OfService(v)
 }
 
