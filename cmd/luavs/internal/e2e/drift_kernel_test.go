@@ -133,8 +133,8 @@ func TestKernelRejectedServerReplacesNone(t *testing.T) {
 	}
 }
 
-// TestKernelPlanWithADaemon checks that luavs plan uses the state of the running daemon.
-func TestKernelPlanWithADaemon(t *testing.T) {
+// TestExtendedKernelPlanWithADaemon checks that luavs plan uses the state of the running daemon.
+func TestExtendedKernelPlanWithADaemon(t *testing.T) {
 	l := newLab(t)
 	l.sh("ipvsadm -A -t 10.10.31.100:83 -s sh")
 	text := policyText(1) + `

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// TestKernelExistingServiceIsRefused declares a service that another program has created, with
+// TestExtendedKernelExistingServiceIsRefused declares a service that another program has created, with
 // existing = "refuse". After a restart, the daemon still owns its own services.
-func TestKernelExistingServiceIsRefused(t *testing.T) {
+func TestExtendedKernelExistingServiceIsRefused(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")

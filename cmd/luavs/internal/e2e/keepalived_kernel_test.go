@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// TestKernelKeepalivedTable runs keepalived with a configuration, and LuaVS with the same one in the
+// TestExtendedKernelKeepalivedTable runs keepalived with a configuration, and LuaVS with the same one in the
 // syntax of require "keepalived". Both must create the same table. web1 and web2 are up, web3 is down.
-func TestKernelKeepalivedTable(t *testing.T) {
+func TestExtendedKernelKeepalivedTable(t *testing.T) {
 	l := newLab(t)
 	l.sh("sysctl -qw net.ipv4.vs.expire_quiescent_template=1") // so that weight 0 is harmless with persistence
 	l.start("web1")

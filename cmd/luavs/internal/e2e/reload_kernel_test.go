@@ -103,9 +103,9 @@ func TestKernelChangedPolicyIsReloadedAtOnce(t *testing.T) {
 	}
 }
 
-// TestKernelPolicyFilesAreRenamedUnderLoad renames a policy file while clients send requests. No
+// TestExtendedKernelPolicyFilesAreRenamedUnderLoad renames a policy file while clients send requests. No
 // request may fail, the kernel gets no change, and a server in maintenance stays there.
-func TestKernelPolicyFilesAreRenamedUnderLoad(t *testing.T) {
+func TestExtendedKernelPolicyFilesAreRenamedUnderLoad(t *testing.T) {
 	l := newLab(t)
 	for name := range web {
 		l.start(name)

@@ -25,8 +25,8 @@ const (
 )
 
 // Three directors each check every server; five divide the checks.
-func TestKernelShareThreeDirectors(t *testing.T)        { newSharingSite(t, 3).breakEverything() }
-func TestExtendedKernelShareFiveDirectors(t *testing.T) { newSharingSite(t, 5).breakEverything() }
+func TestExtendedKernelShareThreeDirectors(t *testing.T) { newSharingSite(t, 3).breakEverything() }
+func TestExtendedKernelShareFiveDirectors(t *testing.T)  { newSharingSite(t, 5).breakEverything() }
 
 func (s *sharingSite) breakEverything() {
 	eventually(s.t, time.Minute, "the directors agree", func() bool { return s.isWhole() && s.have(allServers) })

@@ -82,10 +82,10 @@ func (d deaths) explain(r request) bool {
 // switches is how often the sorry server takes over and gives back.
 const switches = 50
 
-// TestKernelSorryServerSwitch checks that no request fails when the sorry server takes over or gives
+// TestExtendedKernelSorryServerSwitch checks that no request fails when the sorry server takes over or gives
 // back. Each switch adds and removes servers in one datagram, and a client that connects in between
 // must still find a server.
-func TestKernelSorryServerSwitch(t *testing.T) {
+func TestExtendedKernelSorryServerSwitch(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web3")

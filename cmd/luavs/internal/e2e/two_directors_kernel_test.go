@@ -90,7 +90,7 @@ func (p *pair) expectAlive(what string, all []net.Conn, want int) {
 	}
 }
 
-func TestKernelVRRPFollowsHealth(t *testing.T) {
+func TestExtendedKernelVRRPFollowsHealth(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	const service = `local web = virtual_server "10.0.0.1:80" {

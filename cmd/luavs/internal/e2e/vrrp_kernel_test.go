@@ -149,15 +149,27 @@ func TestExtendedKernelVRRPWithFastAdverts(t *testing.T) {
 	withPairs(t, "0.1", func(p *pair) { p.cutMaster(500 * time.Millisecond) })
 }
 
-// LuaVS runs what it has imported from the configuration of its partner.
+// A partner is the configuration of a keepalived.
+type partner struct{ name, vip, lines string }
+
 func TestKernelVRRPBesideKeepalived(t *testing.T) {
-	for _, c := range []struct{ name, vip, lines string }{
+	besideKeepalived(t, []partner{
+		{"v2 password", "10.0.0.1", "authentication {\nauth_type PASS\nauth_pass 123456789\n}"},
+		{"IPv6", "fd00::1", "version 3\nunicast_ttl 255\nunicast_src_ip fd00::3\nunicast_peer { fd00::2 }"},
+	})
+}
+
+func TestExtendedKernelVRRPBesideKeepalived(t *testing.T) {
+	besideKeepalived(t, []partner{
 		{"v3", "10.0.0.1", "version 3\nunicast_src_ip 10.0.0.3\nunicast_peer { 10.0.0.2 }"},
 		{"v2 multicast", "10.0.0.1", ""},
-		{"v2 password", "10.0.0.1", "authentication {\nauth_type PASS\nauth_pass 123456789\n}"},
 		{"IPv6 multicast", "fd00::1", "version 3"},
-		{"IPv6", "fd00::1", "version 3\nunicast_ttl 255\nunicast_src_ip fd00::3\nunicast_peer { fd00::2 }"},
-	} {
+	})
+}
+
+// besideKeepalived has LuaVS run what it has imported from the configuration of its partner.
+func besideKeepalived(t *testing.T, partners []partner) {
+	for _, c := range partners {
 		t.Run(c.name, func(t *testing.T) {
 			p := newPair(t, c.vip)
 			p.lb[1].conf = vrrpConf(c.vip, c.lines)
@@ -179,7 +191,7 @@ func (p *pair) importPolicy(conf string) {
 	p.policy("vrrp.lua", made.Text())
 }
 
-func TestKernelVRRPStaysWhereItIs(t *testing.T) {
+func TestExtendedKernelVRRPStaysWhereItIs(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	t.Setenv("GOMEMLIMIT", "120MiB") // User Mode Linux kills a process that has more pages than its host allows mappings
 	policy := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" } ` + vrrpPolicy("every = 0.1")
@@ -230,36 +242,35 @@ func (p *pair) sendWrongAdverts() {
 	})
 }
 
-func TestKernelVRRPOfALoneDirector(t *testing.T) {
-	for _, vip := range []string{"10.0.0.1", "fd00::1"} {
-		t.Run(vip, func(t *testing.T) {
-			p := newPair(t, vip)
-			p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, addresses = "`+vip+`", lifetime = 5 }`)
-			p.lb[0].boot()
-			p.lb[1].boot()
-			lone, gone := p.roles()
-			lone.says(`luavs_vip_peer{name="web"} 1`, "status", "--metrics")
-			gone.signal(syscall.SIGKILL)
-			lone.says("knows of no other director", "status")
-			<-time.After(time.Second) // the next renewal
-			for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
-				p.expect(s.String()+" for 9 s", p.observe(3*time.Second, func() {
-					lone.signal(s)
-					<-time.After(9 * time.Second)
-					lone.boot()
-				}), outcome{})
-			}
-			lone.says("no director has taken over", "yield", "web")
+func TestKernelVRRPOfALoneDirector(t *testing.T)                 { loneDirector(t, "10.0.0.1") }
+func TestExtendedKernelVRRPOfALoneDirectorWithIPv6(t *testing.T) { loneDirector(t, "fd00::1") }
 
-			lone.signal(syscall.SIGKILL)
-			gone.boot()
-			gone.says("answers for "+vip+" too", "status")
+func loneDirector(t *testing.T, vip string) {
+	p := newPair(t, vip)
+	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, addresses = "`+vip+`", lifetime = 5 }`)
+	p.lb[0].boot()
+	p.lb[1].boot()
+	lone, gone := p.roles()
+	lone.says(`luavs_vip_peer{name="web"} 1`, "status", "--metrics")
+	gone.signal(syscall.SIGKILL)
+	lone.says("knows of no other director", "status")
+	<-time.After(time.Second) // the next renewal
+	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
+		p.expect(s.String()+" for 9 s", p.observe(3*time.Second, func() {
+			lone.signal(s)
+			<-time.After(9 * time.Second)
 			lone.boot()
-			lone.says("This director has yielded. vrrp web, backup", "status")
-			gone.says("All is well", "status")
-
-			p.policy("web.lua", `monitor "other" {}`)
-			eventually(t, 10*time.Second, "an address that is not declared goes", func() bool { return !lone.holds() && !gone.holds() })
-		})
+		}), outcome{})
 	}
+	lone.says("no director has taken over", "yield", "web")
+
+	lone.signal(syscall.SIGKILL)
+	gone.boot()
+	gone.says("answers for "+vip+" too", "status")
+	lone.boot()
+	lone.says("This director has yielded. vrrp web, backup", "status")
+	gone.says("All is well", "status")
+
+	p.policy("web.lua", `monitor "other" {}`)
+	eventually(t, 10*time.Second, "an address that is not declared goes", func() bool { return !lone.holds() && !gone.holds() })
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestKernelVRRPOverADirectCable(t *testing.T) {
+func TestExtendedKernelVRRPOverADirectCable(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.ip("-n lb1", "link add hb up type veth peer name hb netns lb2\naddr add 10.2.0.2/24 dev hb")
 	p.ip("-n lb2", "addr add 10.2.0.3/24 dev hb\nlink set hb up")
@@ -49,7 +49,7 @@ func TestKernelVRRPAcrossARouterWithOnlyHandlers(t *testing.T) {
 	claims(backup, 0)
 }
 
-func TestKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
+func TestExtendedKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	p.ip("-n lb1", "link add uplink up type dummy\nlink add spare up type dummy")
