@@ -134,6 +134,8 @@ setup: ## install what the tests use and this machine lacks: Debian packages, Go
 	@.ci/setup
 	@.ci/registries install
 
+# With fewer garbage collections, the analysis takes a fifth less time.
+lint: export GOGC := 300
 lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@files=$$(gofmt -l .) || exit; test -z "$$files" || { echo "lint: gofmt -w $$files"; exit 1; }
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
@@ -156,7 +158,7 @@ RACED      = $(if $(ALL),$(TESTED),$(CONCURRENT))
 PLAIN      = $(filter-out $(RACED),$(TESTED))
 
 # Test files that the detector would make wrong have the build constraint !race; those that it would make very slow,
-# because they simulate hours, have !race || extended.
+# such as long simulations, have !race || extended.
 UNRACED_FILES = $(filter $(RACED:=/%),$(call tagged,!race))
 UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd '|')
 
