@@ -49,17 +49,29 @@ type Previewer struct {
 
 // Preview returns the steps that c would take, see [Preview].
 func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table) ([]plan.Step, error) {
-	var before, desired ipvs.Table
-	var failed []error
 	kernel := plan.ByKey(have)
 	maintenance := window.MaintenanceAt(c.Windows, time.Now())
+	var views previewViews
+	if c.Handle != nil {
+		defer c.Handle.ShowPreview(views.of)()
+	}
+	var plain, withFunction []*service
 	for _, decl := range c.Services {
 		s := &service{policy: c.Name, decl: &decl}
 		s.sysctls, s.actual = p.Sysctls, Unpinned(kernel[s.key()], decl.Spec)
-		v := p.prepare(ctx, s, maintenance)
-		entry, err := p.decide(ctx, s, v)
+		views.store(p.prepare(ctx, s, maintenance))
+		if decl.Decider == nil {
+			plain = append(plain, s)
+		} else {
+			withFunction = append(withFunction, s)
+		}
+	}
+	var before, desired ipvs.Table
+	var failed []error
+	for _, s := range append(plain, withFunction...) { // a policy function may read the others
+		entry, err := p.decide(ctx, s, &views)
 		if err != nil {
-			failed = append(failed, fmt.Errorf("%s: virtual server %s: %w", c.Name, decl.Name, err))
+			failed = append(failed, fmt.Errorf("%s: virtual server %s: %w", c.Name, s.decl.Name, err))
 			continue
 		}
 		before = append(before, plan.TableOf(s.actual)...)
@@ -68,15 +80,26 @@ func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table)
 	return plan.Plan(before, desired), errors.Join(failed...)
 }
 
+// previewViews has the latest view of each service of a preview. Policy functions read them too.
+type previewViews struct{ byKey sync.Map }
+
+func (p *previewViews) store(v *model.ServiceView) { p.byKey.Store(v.Spec.ServiceKey, v) }
+
+func (p *previewViews) of(key ipvs.ServiceKey) *model.ServiceView {
+	found, _ := p.byKey.Load(key)
+	v, _ := found.(*model.ServiceView)
+	return v
+}
+
 // prepare gives a service the servers, health and marks that it would have, and returns its view.
 func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.Maintenance) *model.ServiceView {
 	if s.actual != nil {
 		s.applied, s.members = s.actual, plan.Destinations(s.actual)
 	}
 	var sources []model.SourceView
-	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, p.Probe)
-	commands := p.Running.commands[s.key()]
-	commands.addServers(&s.listed)
+	running := p.Running.servers[s.key()]
+	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, running.listedIn(s.actual), p.Probe)
+	running.addServers(&s.listed)
 	all, _ := s.listed.Resolve()
 	for _, d := range all {
 		s.servers = append(s.servers, server.New(s.decl, d))
@@ -87,7 +110,7 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 		v.Sources = sources
 		p.Probed(v)
 	}
-	commands.restore(s)
+	running.restore(s)
 	s.updateListedMarks(func(srv *server.Server, all marks.Set) { s.storeMarks(srv.Addr(), all) })
 	now := time.Now()
 	for _, srv := range s.servers {
@@ -129,7 +152,8 @@ func runChecks(ctx context.Context, of *model.Service, srv *model.Server) (resul
 }
 
 // decide returns the entry that the policy and the rules make of a service.
-func (p Previewer) decide(ctx context.Context, s *service, v *model.ServiceView) (*ipvs.Entry, error) {
+func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) (*ipvs.Entry, error) {
+	v := views.of(s.key())
 	d := model.Decision{Members: s.servers.Up()}
 	if s.decl.Decider != nil {
 		var err error
@@ -141,9 +165,10 @@ func (p Previewer) decide(ctx context.Context, s *service, v *model.ServiceView)
 	facts := s.facts()
 	facts.Now = time.Now()
 	r, members := rotation.ApplyAll(facts, d)
+	after := *v
+	after.Members, after.Held, after.Standby, after.Quorum, after.Settled = members, r.Step.Postponed, d.Standby, r.Quorum, true
+	views.store(&after)
 	if p.Noted != nil {
-		after := *v
-		after.Members, after.Held, after.Settled = members, r.Step.Postponed, true
 		p.explain(&after, d)
 	}
 	return r.Desired, nil

@@ -1,9 +1,9 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/engine/internal/marks"
@@ -17,13 +17,13 @@ import (
 // Running says which services a running daemon owns and what was set in them, for a preview of other configs. The zero Running
 // is for no daemon.
 type Running struct {
-	policy   map[ipvs.ServiceKey]string // of each service that the daemon owns
-	commands map[ipvs.ServiceKey]runningServers
+	policy  map[ipvs.ServiceKey]string // of each service that the daemon owns
+	servers map[ipvs.ServiceKey]runningServers
 }
 
 // RunningOf returns the services that a daemon owns by its status.
 func RunningOf(s status.Status) (Running, error) {
-	r := Running{policy: map[ipvs.ServiceKey]string{}, commands: map[ipvs.ServiceKey]runningServers{}}
+	r := Running{policy: map[ipvs.ServiceKey]string{}, servers: map[ipvs.ServiceKey]runningServers{}}
 	for _, p := range s.Policies {
 		for _, service := range p.Services {
 			key, err := ipvs.ParseServiceKey(service.Service)
@@ -31,7 +31,7 @@ func RunningOf(s status.Status) (Running, error) {
 				return Running{}, fmt.Errorf("status of policy %s: %w", p.Name, err)
 			}
 			if !service.Foreign {
-				r.policy[key], r.commands[key] = p.Name, commandedServers(service)
+				r.policy[key], r.servers[key] = p.Name, service.Servers
 			}
 		}
 	}
@@ -74,24 +74,37 @@ func (r Running) Gone(have ipvs.Table, of func(policy string) bool, configs ...m
 	return plan.Plan(gone, nil)
 }
 
-// runningServers are the servers of one service for which a command holds, in their order.
+// runningServers are the servers that the daemon has in one service.
 type runningServers []status.ServerStatus
 
-func commandedServers(s status.ServiceStatus) runningServers {
-	return slices.DeleteFunc(slices.Clone(s.Servers), func(srv status.ServerStatus) bool {
-		return srv.Origin != model.OriginAdded && srv.Mark == nil && srv.DeclaredWeight == nil
-	})
+// listedIn returns the servers that sources list, as far as the kernel has them.
+func (all runningServers) listedIn(e *ipvs.Entry) (listed []model.Member) {
+	for _, srv := range all {
+		if srv.Origin == "" || srv.Origin == model.OriginAdded {
+			continue
+		}
+		if m := memberOf(srv); plan.DestinationAt(e, m.Addr) != nil {
+			listed = append(listed, m)
+		}
+	}
+	return listed
 }
 
 // addServers adds the servers that were added. Like the daemon, it leaves out those that no longer fit.
 func (all runningServers) addServers(to *membership.List) {
 	for _, srv := range all {
-		addr, err := netip.ParseAddrPort(srv.Addr)
-		if err == nil && srv.Origin == model.OriginAdded {
-			tags, _ := model.NewTags(srv.Tags)
-			to.Add(model.Member{Addr: addr, Name: srv.Name, Weight: srv.Weight, Tags: tags, Mark: marksOf(srv).Of(model.OwnerSource).Kind})
+		if srv.Origin == model.OriginAdded {
+			to.Add(memberOf(srv))
 		}
 	}
+}
+
+// memberOf returns a server as it was added or listed.
+func memberOf(srv status.ServerStatus) model.Member {
+	addr, _ := netip.ParseAddrPort(srv.Addr)
+	tags, _ := model.NewTags(srv.Tags)
+	weight := *cmp.Or(srv.DeclaredWeight, &srv.Weight)
+	return model.Member{Addr: addr, Name: srv.Name, Weight: weight, Tags: tags, Mark: marksOf(srv).Of(model.OwnerSource).Kind}
 }
 
 // restore gives the servers of a service their marks, and the weights that were set. A weight that was set stays

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/status"
 	"luavs/engine/tabletest"
@@ -101,6 +102,26 @@ func TestPreviewCountsWhatWasSetInTheDaemon(t *testing.T) {
 			if got := strings.Join(plan.StepLines(steps), "\n"); err != nil || got != want {
 				t.Errorf("declared weight %d: got %q, %v; want %q", declared, got, err, want)
 			}
+		}
+	})
+}
+
+func TestPreviewKnowsAListedServerOfWeightZero(t *testing.T) {
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		c := farm(passes)
+		list := listFunc(func() ([]model.Member, error) { return []model.Member{{Addr: tabletest.RIP(8)}}, nil })
+		c.Services[0].Sources = []model.Discovery{{ID: "dns", Source: list, Every: time.Minute, Timeout: time.Second}}
+		if err := e.Load(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		status, _ := e.Status(t.Context())
+		running, _ := RunningOf(status)
+		have, _ := kernel.Table()
+		steps, err := Previewer{Running: running}.Preview(t.Context(), c, have)
+		if err != nil || len(steps) > 0 || len(have[0].Destinations) != 3 {
+			t.Errorf("the daemon has\n%s\nand the plan is %q, %v", have, plan.StepLines(steps), err)
 		}
 	})
 }

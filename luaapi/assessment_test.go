@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine"
 	"luavs/engine/outlook"
 )
 
@@ -59,4 +60,18 @@ func TestAMonitorWarnsIfItHasOnlyStandbys(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestAPolicyFunctionReadsOtherServicesInAPlan(t *testing.T) {
+	const policy = `
+		local db
+		virtual_server "10.0.0.1:80" {
+			real_server "192.168.0.1:80",
+			policy = function(vs) return db.servers[1].serving and vs:up() or {} end,
+		}
+		db = monitor "db" { real_server "192.168.0.9:5432" }`
+	steps, err := engine.Preview(t.Context(), load(t, "policy.lua", policy, Options{}).Config(), nil, false)
+	if err != nil || len(steps) != 2 {
+		t.Errorf("got %v, %v; want the service with its server", steps, err)
+	}
 }

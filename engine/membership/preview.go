@@ -2,6 +2,7 @@ package membership
 
 import (
 	"context"
+	"slices"
 
 	"luavs/checks"
 	"luavs/engine/model"
@@ -10,7 +11,7 @@ import (
 
 // Preview returns the servers of a [PreviewList].
 func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (servers []model.Server, sources []model.SourceView) {
-	l, sources := PreviewList(ctx, service, in, poll)
+	l, sources := PreviewList(ctx, service, in, nil, poll)
 	all, _ := l.Resolve()
 	for _, d := range all {
 		servers = append(servers, *d.Server)
@@ -20,8 +21,8 @@ func Preview(ctx context.Context, service *model.Service, in *ipvs.Entry, poll b
 
 // PreviewList returns the list that a service would have: its declared servers and those that its sources
 // list. With poll, each source runs once, and has a view. A source that does not run, or fails, counts as
-// listing the servers that the kernel has in rotation.
-func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, poll bool) (l List, sources []model.SourceView) {
+// listing the known servers, and all others that the kernel has in rotation.
+func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, known []model.Member, poll bool) (l List, sources []model.SourceView) {
 	l = List{service: service}
 	for _, decl := range service.Sources {
 		s := &Source{decl: decl, service: service}
@@ -38,6 +39,6 @@ func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, po
 		}
 		l.sources = append(l.sources, s)
 	}
-	l.retain(inRotation(in))
+	l.retain(slices.Concat(members(known), inRotation(in)))
 	return l, sources
 }

@@ -33,8 +33,9 @@ type KeepingController interface {
 // A Handle lets the code of a policy reach its loop. Its methods return [ErrNotInForce] unless the
 // policy is active.
 type Handle struct {
-	To   atomic.Pointer[Controller] // nil: the policy is not active
-	over atomic.Bool
+	To      atomic.Pointer[Controller] // nil: the policy is not active
+	over    atomic.Bool
+	preview atomic.Pointer[PreviewViews]
 }
 
 // Over reports whether the policy was active and is not any more.
@@ -50,6 +51,16 @@ func (h *Handle) Connect(c Controller) {
 	h.To.Store(&c)
 }
 
+// PreviewViews returns the view that a preview has of a service, or nil. Any goroutine may call it.
+type PreviewViews func(ipvs.ServiceKey) *ServiceView
+
+// ShowPreview lets the code of a policy that is not active read its services, until end is called. It can still
+// change nothing.
+func (h *Handle) ShowPreview(views PreviewViews) (end func()) {
+	h.preview.Store(&views)
+	return func() { h.preview.Store(nil) }
+}
+
 // AtHand returns the present view of a service if there is one already, or nil. It never waits.
 func (h *Handle) AtHand(key ipvs.ServiceKey) *ServiceView {
 	if c := h.To.Load(); c != nil {
@@ -62,6 +73,11 @@ func (h *Handle) AtHand(key ipvs.ServiceKey) *ServiceView {
 func (h *Handle) View(key ipvs.ServiceKey) (*ServiceView, error) {
 	if c := h.To.Load(); c != nil {
 		return (*c).View(key)
+	}
+	if views := h.preview.Load(); views != nil {
+		if v := (*views)(key); v != nil {
+			return v, nil
+		}
 	}
 	return nil, ErrNotInForce
 }

@@ -117,6 +117,10 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))
 	case srv.Suspect != nil:
 		fmt.Fprintf(w, "  It has been %v for %s, but a passive health check gives it weight 0 until it passes again.\n", srv.State, since(srv.Since, now))
+	case srv.State == engine.StateUp && srv.Weight == 0 && srv.DeclaredWeight != nil:
+		fmt.Fprintf(w, "  It is not in rotation, because its weight was set to 0. Its declared weight is %d.\n", *srv.DeclaredWeight)
+	case srv.State == engine.StateUp && srv.Serves == 0 && !srv.Standby:
+		fmt.Fprintln(w, "  It is not in rotation, because its weight is 0.")
 	case srv.Standby && s.Override == "":
 		fmt.Fprintln(w, "  It is not in rotation. The policy does not select it.")
 	default:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -25,11 +26,13 @@ type serviceStory struct {
 	Decision *status.DecisionStatus `json:"decision"`
 }
 
+// findServices returns the virtual servers with a name or address, and those that have a sorry server with that address.
 func findServices(all engine.Status, name string) (found []serviceStory) {
 	for _, p := range all.Policies {
 		for _, s := range p.Services {
 			it := journal.Subject{Service: s.Service, Name: s.Name}
-			if it.IsService(name) && s.Decision != nil {
+			isGuest := func(m engine.MemberStatus) bool { return m.Guest && m.Addr == name }
+			if s.Decision != nil && (it.IsService(name) || slices.ContainsFunc(s.Members, isGuest)) {
 				found = append(found, serviceStory{
 					Service: s.Service, Name: s.Name, Policy: p.Name, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs, Decision: s.Decision,
 				})
