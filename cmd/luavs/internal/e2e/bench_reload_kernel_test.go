@@ -19,7 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
 )
@@ -224,18 +223,20 @@ func (f *longFarm) start(b *testing.B, cmd *exec.Cmd) *exec.Cmd {
 // awaitFarm waits until the kernel has all services, and all checks have run.
 func awaitFarm(b *testing.B, kernel *ipvs.Client, f *longFarm) {
 	b.Helper()
-	err := servertest.Poll(servertest.Patience, nil, func() error {
+	deadline := time.Now().Add(2 * time.Minute)
+	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
 		table, err := kernel.Table()
 		destinations := 0
 		for _, e := range table {
 			destinations += len(e.Destinations)
 		}
-		complete := err == nil && len(table) == f.services && destinations == f.services*farmEach
-		return servertest.Want(complete, "%d services, %d destinations, %v", len(table), destinations, err)
-	})
-	if err != nil {
-		log, _ := os.ReadFile(filepath.Join(f.dir, "log"))
-		b.Fatalf("%v\n%s", err, log[:min(len(log), 4000)])
+		if err == nil && len(table) == f.services && destinations == f.services*farmEach {
+			break
+		}
+		if time.Now().After(deadline) {
+			log, _ := os.ReadFile(filepath.Join(f.dir, "log"))
+			b.Fatalf("%d services, %d destinations, %v\n%s", len(table), destinations, err, log[:min(len(log), 4000)])
+		}
 	}
 }
 
@@ -244,22 +245,20 @@ func (f *longFarm) await(b *testing.B, kernel *ipvs.Client, within time.Duration
 	b.Helper()
 	key := ipvs.AddrKey(ipvs.TCP, netip.AddrPortFrom(netip.MustParseAddr(f.vip(f.changed)), 80))
 	addr := netip.AddrPortFrom(netip.MustParseAddr(f.server(f.changed, 0)), uint16(f.port))
-	err := servertest.Poll(within, nil, func() error {
+	deadline := time.Now().Add(within)
+	for tick := time.Tick(5 * time.Millisecond); ; <-tick {
 		destinations, err := kernel.Destinations(key)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			b.Fatal(err)
 		}
 		for _, d := range destinations {
 			if d.Addr == addr && d.Weight == f.weight && len(destinations) == farmEach {
-				return nil
+				return waited
 			}
 		}
-		waited = true
-		return fmt.Errorf("%v has no weight %d: %+v", addr, f.weight, destinations)
-	})
-	if err != nil {
-		log, _ := os.ReadFile(filepath.Join(f.dir, "log"))
-		b.Fatalf("%v\n%s", err, log[max(0, len(log)-4000):])
+		if waited = true; time.Now().After(deadline) {
+			log, _ := os.ReadFile(filepath.Join(f.dir, "log"))
+			b.Fatalf("no weight %d within %v\n%s", f.weight, within, log[max(0, len(log)-4000):])
+		}
 	}
-	return waited
 }

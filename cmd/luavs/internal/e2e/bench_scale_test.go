@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/outlook"
@@ -100,11 +99,10 @@ func (s *site) time(name string, args ...string) {
 func (s *site) start(services int) {
 	stop := func() { s.daemon.Process.Kill(); s.daemon.Wait() }
 	var began time.Time
-	await := func(so func(outlook.Totals) bool) float64 {
-		servertest.Await(s, func() error {
-			v, err := admin.NewClient(s.socket).View(s.Context(), outlook.Query{Limit: 1})
-			return servertest.Want(so(v.Outlook.Totals), "%+v, %v", v.Outlook.Totals, err)
-		})
+	await := func(pause time.Duration, so func(outlook.Totals) bool) float64 {
+		for v := (outlook.View{}); !so(v.Outlook.Totals); <-time.After(pause) {
+			v, _ = admin.NewClient(s.socket).View(s.Context(), outlook.Query{Limit: 1})
+		}
 		return float64(time.Since(began).Milliseconds())
 	}
 	active := make([]float64, 5)
@@ -116,12 +114,12 @@ func (s *site) start(services int) {
 		if err := s.daemon.Start(); err != nil {
 			s.Fatal(err)
 		}
-		active[i] = await(func(t outlook.Totals) bool { return t.Servers == 5*services })
+		active[i] = await(5*time.Millisecond, func(t outlook.Totals) bool { return t.Servers == 5*services })
 	}
 	s.Cleanup(stop)
 	slices.Sort(active)
 	s.ReportMetric(active[len(active)/2], "ms/active")
-	s.ReportMetric(await(func(t outlook.Totals) bool { return t.Up == 5*services }), "ms/all-up")
+	s.ReportMetric(await(100*time.Millisecond, func(t outlook.Totals) bool { return t.Up == 5*services }), "ms/all-up")
 	<-time.After(12 * time.Second) // it gives back the memory of its start
 	s.ReportMetric(s.memory("VmRSS:"), "MB/rest")
 }
