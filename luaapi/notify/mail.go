@@ -29,6 +29,7 @@ type mailer struct {
 	to             []string
 	from           mail.Address // its empty parts have defaults
 	server         string
+	helo           string // empty: see [greetingName]
 	user, password string
 	secure         tlsMode
 	tls            *tlsclient.Client
@@ -36,7 +37,7 @@ type mailer struct {
 }
 
 func readMail(f *args.Fields, n *Notifier) (identity string) {
-	m := &mailer{server: f.String("server", "127.0.0.1:25")}
+	m := &mailer{server: f.String("server", "127.0.0.1:25"), helo: readHelo(f)}
 	for _, text := range f.Strings("to") {
 		m.to = append(m.to, readAddress(f, "to", text).Address)
 	}

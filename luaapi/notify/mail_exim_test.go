@@ -31,7 +31,7 @@ recipient:
         !condition = ${if exists{DIR/open}}
   accept
 message:
-  accept logwrite = sender <$sender_address>, shown as $h_from:
+  accept logwrite = $sender_helo_name: sender <$sender_address>, shown as $h_from:
 begin authenticators
 login:
   driver = plaintext
@@ -62,7 +62,8 @@ func TestRealMailServer(t *testing.T) {
 	}
 	policy := func(password string) string {
 		return shop("web1") + fmt.Sprintf(`notify.mail { to = { "ops@example.org", "oncall@example.org" }, from = "Shop Één <lb@example.org>",
-			server = "%v", tls = "starttls", verify = false, user = "lb", password = %q, gather = "1s" }`, exim.Addr, password)
+			server = "%v", tls = "starttls", verify = false, user = "lb", password = %q, gather = "1s",
+			helo = "director.example.org" }`, exim.Addr, password)
 	}
 
 	d := newDirector(t, nil, policy("wrong"))
@@ -80,5 +81,5 @@ func TestRealMailServer(t *testing.T) {
 		t.Errorf("ops got %d mails, want 1", got)
 	}
 	log, _ := os.ReadFile(exim.Path("spool/mainlog"))
-	wantIn(t, string(log), `sender <lb@example.org>, shown as Shop \303\211\303\251n <lb@example.org>`) // Exim logs UTF-8 in octal
+	wantIn(t, string(log), `director.example.org: sender <lb@example.org>, shown as Shop \303\211\303\251n <lb@example.org>`) // Exim logs UTF-8 in octal
 }

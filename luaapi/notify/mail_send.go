@@ -44,7 +44,7 @@ func (m *mailer) send(ctx context.Context, message Message) error {
 	return m.deliver(c, message)
 }
 
-func (m *mailer) greet(conn net.Conn, as string) (*smtp.Client, error) {
+func (m *mailer) greet(conn net.Conn, host string) (*smtp.Client, error) {
 	if m.secure == implicitTLS {
 		conn = tls.Client(conn, m.tls.Config())
 	}
@@ -53,7 +53,8 @@ func (m *mailer) greet(conn net.Conn, as string) (*smtp.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Hello(mailDomain(as)); err != nil {
+	helo := cmp.Or(m.helo, greetingName(host, conn.LocalAddr()))
+	if err := c.Hello(helo); err != nil {
 		return nil, err
 	}
 	if m.secure == startTLS {

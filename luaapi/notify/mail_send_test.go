@@ -100,7 +100,7 @@ func TestMailKeepsItsTextAndHeaders(t *testing.T) {
 	subject := strings.Repeat("überlastet, ", 10) + "web1"
 	body := "grün\n.\n" + strings.Repeat("=", 2000)
 	commands, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb1", Policy: "shop.lua", Subject: subject + "\r\nBcc: other@example.org", Text: body})
-	wantText(t, commands, "EHLO lb1\nMAIL FROM:<luavs@lb1>\nRCPT TO:<ops@example.org>\nDATA\nQUIT\n")
+	wantText(t, commands, "EHLO [127.0.0.1]\nMAIL FROM:<luavs@lb1>\nRCPT TO:<ops@example.org>\nDATA\nQUIT\n")
 	got, err := mail.ReadMessage(strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
@@ -123,8 +123,22 @@ func TestMailIsSentByAHostWithoutAValidName(t *testing.T) {
 	r := new(relay)
 	_, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "(none)"})
 	wantText(t, text, "<luavs@(none)>")
-	commands, _ := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb_1"})
-	wantText(t, commands, "EHLO lb-1\nMAIL FROM:<luavs@lb-1>")
+	commands, _ := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb_1.example.org"})
+	wantText(t, commands, "EHLO lb-1.example.org\nMAIL FROM:<luavs@lb-1.example.org>")
+}
+
+func TestMailGreetsWithAFullNameOrAnAddress(t *testing.T) {
+	for _, c := range []struct{ host, local, want string }{
+		{"lb1.example.org", "192.0.2.1:1025", "lb1.example.org"},
+		{"lb1", "192.0.2.1:1025", "[192.0.2.1]"},
+		{"10.0.0.1", "192.0.2.1:1025", "[192.0.2.1]"},
+		{"(none)", "[2001:db8::1]:1025", "[IPv6:2001:db8::1]"},
+		{"", "[fe80::1%eth0]:1025", "[IPv6:fe80::1]"},
+	} {
+		if got := greetingName(c.host, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.local))); got != c.want {
+			t.Errorf("%q at %s: got %s, want %s", c.host, c.local, got, c.want)
+		}
+	}
 }
 
 func TestMailReachesTheRecipientsThatAreLeft(t *testing.T) {

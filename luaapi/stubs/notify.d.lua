@@ -51,6 +51,7 @@ notify = {}
 ---@field to string|string[]
 ---@field from? string
 ---@field server? string "127.0.0.1:25" by default
+---@field helo? string the name in EHLO; by default the host name if it is fully qualified, and otherwise the address
 ---@field tls? "none"|"starttls"|"implicit"
 ---@field user? string
 ---@field password? string
