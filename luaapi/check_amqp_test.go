@@ -1,11 +1,13 @@
 package luaapi
 
 import (
+	"crypto/tls"
 	"io"
 	"net"
 	"strings"
 	"testing"
 
+	"luavs/checks/checktest"
 	"luavs/luaapi/scripttest"
 )
 
@@ -59,4 +61,15 @@ func TestProbeOfAMQPLogsIn(t *testing.T) {
 	if got := <-closed; got != "\x32\x00\xc8\x00\x00\x00\x00\x00" {
 		t.Errorf("Close: got %q", got)
 	}
+}
+
+func TestProbeOfAMQPWithTLS(t *testing.T) {
+	t.Parallel()
+	server := checktest.ServeTLS(t, new(tls.Config), func(conn *tls.Conn) {
+		io.ReadFull(conn, make([]byte, 8))
+		amqpConn{conn}.send(10, "\x00\x09")
+	})
+	expectResults(t, server.String(),
+		`check.amqp { tls = "implicit", verify = false }`, "pass",
+		`check.amqp { tls = "implicit" }`, "fail tls: certificate: ")
 }

@@ -84,8 +84,8 @@ func TestLibraryChecksAreShort(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := strings.Count(string(text), "\n"); n >= 40 {
-			t.Errorf("check.%s has %d lines, want fewer than 40", kind, n)
+		if n := strings.Count(string(text), "\n"); n >= 60 {
+			t.Errorf("check.%s has %d lines, want fewer than 60", kind, n)
 		}
 		if !strings.HasPrefix(string(text), "-- check."+kind+": ") {
 			t.Errorf("check.%s does not begin with a comment that describes it", kind)

@@ -24,6 +24,9 @@ rootpw s3cret
 func startSlapd(t *testing.T, directives string) *servertest.Server {
 	d := servertest.New(t, servertest.Nobody)
 	d.Mkdir("db")
+	cert, key := scripttest.Certificate(t)
+	d.Write("cert.pem", cert)
+	d.Write("key.pem", key)
 	conf := d.Write("slapd.conf", directives+slapdConfig)
 	d.Start("slapd", "/usr/sbin/slapd -d stats -h ldap://127.0.0.1:PORT -f "+conf, passes(t, d, `check.ldap {}`))
 	return d
@@ -42,7 +45,21 @@ func TestProbeOfLDAP(t *testing.T) {
 		`check.ldap { bind_dn = "cn=`+strings.Repeat("long", 100)+`,dc=example,dc=org", password = "x" }`, "fail status: result code 49",
 		`check.ldap { bind_dn = "no dn", password = "x" }`, "fail status: result code 34",
 		`check.ldap { tls = "implicit" }`, "fail t", // tls, or timeout: it waits for more
+		`check.ldap { tls = "starttls" }`, "fail status: StartTLS: result code 2",
 		`check.imap {}`, "fail ")
+}
+
+func TestProbeOfLDAPWithStartTLS(t *testing.T) {
+	t.Parallel()
+	if !servertest.Installed(t, "slapd") {
+		return
+	}
+	d := startSlapd(t, "TLSCertificateFile DIR/cert.pem\nTLSCertificateKeyFile DIR/key.pem\nsecurity tls=1\n")
+	const login = `bind_dn = "cn=health,dc=example,dc=org", password = "s3cret"`
+	expectResults(t, d.Addr.String(),
+		`check.ldap { `+login+` }`, "fail status: result code 13",
+		`check.ldap { `+login+`, tls = "starttls", verify = false }`, "pass",
+		`check.ldap { `+login+`, tls = "starttls" }`, "fail tls: certificate: ")
 }
 
 // Many directories reject anonymous binds.

@@ -37,6 +37,11 @@ func TestProbesOfMail(t *testing.T) {
 			`check.`+kind+` { tls = "implicit" }`, "fail tls: ",
 			`check.nntp {}`, "fail protocol: ")
 	}
+	d.Mkdir("mail/broken")
+	if err := os.Chmod(d.Path("mail/broken"), 0); err != nil {
+		t.Fatal(err)
+	}
+	expectResult(t, pop, `check.pop3 { timeout = "10s", user = "broken", password = "s3cret" }`, "fail status: mailbox: -ERR")
 }
 
 const dovecotConfig = `base_dir = DIR/run
@@ -51,7 +56,7 @@ ssl_cert = <DIR/cert.pem
 ssl_key = <DIR/key.pem
 disable_plaintext_auth = no
 auth_failure_delay = 0
-mail_location = maildir:DIR/mail
+mail_location = maildir:DIR/mail/%u
 passdb {
   driver = static
   args = password=s3cret

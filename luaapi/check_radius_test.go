@@ -23,6 +23,8 @@ func TestProbeOfRADIUS(t *testing.T) {
 		`check.radius { secret = "testing123", user = "health" }`, "fail status: Access-Reject",
 		`check.radius { timeout = "300ms", secret = "wrong", user = "health", password = "s3cret" }`, "fail timeout: ",
 		`check.radius { secret = "testing123", user = "health", password = "s3cret", nas_identifier = "lb1" }`, "fail status: Access-Reject",
+		`check.radius { secret = "testing123", user = "nobody", allow_reject = true }`, "pass",
+		`check.radius { timeout = "300ms", secret = "wrong", user = "nobody", allow_reject = true }`, "fail timeout: ",
 		`check.ntp { timeout = "300ms" }`, "fail timeout: ")
 	expectResults(t, accounting.String(),
 		`check.radius { secret = "testing123" }`, "pass",

@@ -31,6 +31,8 @@ func TestUncommonResponsesOverTCP(t *testing.T) {
 		{"IMAP logged in, without TLS", `check.imap { tls = "starttls" }`, "* PREAUTH ready\r\na BAD too late\r\n", "fail status: STARTTLS: BAD"},
 		{"LDAP code of two bytes", `check.ldap {}`, "\x30\x0d\x02\x01\x01\x61\x08\x0a\x02\x10\x00\x04\x00\x04\x00", "fail status: result code 4096"},
 		{"LDAP code beyond a number", `check.ldap {}`, "\x30\x1b\x02\x01\x01\x61\x16\x0a\x14" + strings.Repeat("\x7f", 20), "fail "},
+		{"LDAP message ends early", `check.ldap {}`, "\x30\x05\x02\x01\x01\x61\x07", "fail protocol: the bind response is incomplete"},
+		{"POP3 mailbox in use", `check.pop3 { user = "u" }`, "+OK\r\n+OK\r\n+OK\r\n-ERR [IN-USE] locked\r\n", "pass"},
 		{"POP3 instead of Redis", `check.redis {}`, "+OK ready\r\n", "fail protocol: PING: got +OK ready"},
 		{"IMAP instead of Redis", `check.redis {}`, "* OK ready\r\n", "fail protocol: PING: got * OK ready"},
 		{"Redis is loading", `check.redis {}`, "-LOADING Redis is loading\r\n", "fail status: PING: LOADING"},

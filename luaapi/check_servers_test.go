@@ -48,6 +48,22 @@ func TestProbeOfRedis(t *testing.T) {
 	expectResults(t, replica.Addr.String(), `check.redis { password = "s3cret", role = "master" }`, "fail verdict: role replica, want master")
 }
 
+func TestProbeOfRedisWithTLS(t *testing.T) {
+	t.Parallel()
+	if !servertest.Installed(t, "redis-server") {
+		return
+	}
+	d := servertest.New(t, servertest.Nobody)
+	cert, key := scripttest.Certificate(t)
+	d.Write("cert.pem", cert)
+	d.Write("key.pem", key)
+	d.Start("redis-server", "/usr/bin/redis-server --bind 127.0.0.1 --port 0 --tls-port PORT --dir DIR --save  --tls-auth-clients no"+
+		" --tls-cert-file DIR/cert.pem --tls-key-file DIR/key.pem", d.Listening)
+	expectResults(t, d.Addr.String(),
+		`check.redis { role = "master", tls = "implicit", server_name = "mail.example.org", roots = [[`+cert+`]] }`, "pass",
+		`check.redis { tls = "implicit" }`, "fail tls: certificate: ")
+}
+
 func TestProbeOfRedisWithoutItsMaster(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "redis-server") {

@@ -224,7 +224,7 @@ function check.lua(fields) end
 ---@param probe fun(rs: luavs.RealServer, o: table): boolean?, string?, luavs.cause? o has the settings, and addr and route for tcp.connect and udp.connect
 ---@param mistake? fun(o: table): string|false|nil returns what is wrong with the settings, if anything
 function check.define(name, defaults, probe, mistake) end
----@param fields? luavs.ProtocolCheckFields|{ user?: string, password?: string, password_file?: string, vhost?: string }
+---@param fields? luavs.ProtocolCheckFields|{ user?: string, password?: string, password_file?: string, vhost?: string, tls?: "none"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
 ---@return luavs.Check
 function check.amqp(fields) end
 ---@param fields? luavs.ProtocolCheckFields|{ user?: string, password?: string, password_file?: string }
@@ -233,7 +233,7 @@ function check.ftp(fields) end
 ---@param fields? luavs.ProtocolCheckFields|{ user?: string, password?: string, password_file?: string, tls?: "none"|"starttls"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
 ---@return luavs.Check
 function check.imap(fields) end
----@param fields? luavs.ProtocolCheckFields|{ bind_dn?: string, password?: string, password_file?: string, tls?: "none"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
+---@param fields? luavs.ProtocolCheckFields|{ bind_dn?: string, password?: string, password_file?: string, tls?: "none"|"starttls"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
 ---@return luavs.Check
 function check.ldap(fields) end
 ---@param fields? luavs.ProtocolCheckFields
@@ -254,10 +254,10 @@ function check.pop3(fields) end
 ---@param fields? luavs.CheckFields|luavs.DatabaseCheckFields|luavs.TLSFields
 ---@return luavs.Check
 function check.postgresql(fields) end
----@param fields luavs.CheckFields|{ secret?: string, secret_file?: string, user?: string, password?: string, password_file?: string, nas_identifier?: string, proxy_protocol?: nil }
+---@param fields luavs.CheckFields|{ secret?: string, secret_file?: string, user?: string, password?: string, password_file?: string, nas_identifier?: string, allow_reject?: boolean, proxy_protocol?: nil }
 ---@return luavs.Check
 function check.radius(fields) end
----@param fields? luavs.ProtocolCheckFields|{ role?: "any"|"master"|"replica", user?: string, password?: string, password_file?: string }
+---@param fields? luavs.ProtocolCheckFields|{ role?: "any"|"master"|"replica", user?: string, password?: string, password_file?: string, tls?: "none"|"implicit", server_name?: string, verify?: boolean, verify_name?: boolean, roots?: string, certificate?: string, key?: string, min_version?: string }
 ---@return luavs.Check
 function check.redis(fields) end
 ---@param fields? luavs.ProtocolCheckFields|{ uri?: string, from?: string, transport?: "udp"|"tcp", status?: string }

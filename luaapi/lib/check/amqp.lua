@@ -1,9 +1,16 @@
 -- check.amqp: an AMQP 0-9-1 server, such as RabbitMQ, answers the protocol header. With a user,
 -- the login must succeed too, and the virtual host must be there.
 --
---   check.amqp { user = "health", password = "...", vhost = "/" }
-check.define("amqp", { user = "", password = { type = "secret" }, vhost = "/" }, function(rs, o)
+--   check.amqp { user = "health", password = "...", vhost = "/", tls = "implicit" }
+check.define("amqp", {
+  user     = "",
+  password = { type = "secret" },
+  vhost    = "/",
+  tls      = { "none", "implicit" },
+  secure   = { type = "tls" },
+}, function(rs, o)
   local conn = try(tcp.connect(o.addr, o.route))
+  if o.tls == "implicit" then try(conn:starttls(o.secure)) end
   try(conn:send("AMQP\0\0\9\1"))
 
   -- Frames with a method of the class Connection (10), and its arguments.

@@ -1,5 +1,5 @@
 -- check.pop3: the server sends its greeting. With a user and password, the login must succeed
--- too.
+-- too, and the mailbox must open.
 --
 --   check.pop3 { user = "health", password = "...", tls = "implicit", port = 995 }
 check.define("pop3", {
@@ -30,6 +30,11 @@ check.define("pop3", {
   if o.user ~= "" then
     ask("USER", o.user)
     ask("PASS", o.password)
+    -- Dovecot confirms the login before it opens the mailbox. One that is in use, as by the
+    -- check of another director, is no fault of the server (RFC 2449, 8.1.2).
+    conn:send("STAT\r\n") -- if the server has hung up, its last line says why
+    local line = try(conn:receive("line"))
+    try(line:match("^%+OK") or line:match("^%-ERR %[IN%-USE%]"), "mailbox: " .. line, "status")
   end
   conn:send("QUIT\r\n")
   return true, greeting

@@ -2,7 +2,15 @@
 -- Status-Server (RFC 5997), as accounting servers do too.
 --
 --   check.radius { secret = "...", user = "health", password = "..." }
-check.define("radius", { secret = { type = "secret" }, user = "", password = { type = "secret" }, nas_identifier = "luavs" }, function(rs, o)
+--
+-- With allow_reject, a signed Access-Reject passes too, so the user need not exist.
+check.define("radius", {
+  secret         = { type = "secret" },
+  user           = "",
+  password       = { type = "secret" },
+  nas_identifier = "luavs",
+  allow_reject   = false,
+}, function(rs, o)
   local sock = try(udp.connect(o.addr, o.route))
   local id, nonce = math.random(0, 255), hash.md5(math.random() .. o.addr)
 
@@ -30,8 +38,9 @@ check.define("radius", { secret = { type = "secret" }, user = "", password = { t
   try(its == id and size >= 20 and size <= #answer, "the answer is not RADIUS", "protocol")
   local expected = hash.md5(answer:sub(1, 4) .. nonce .. answer:sub(at, size) .. o.secret) -- the rest is padding
   try(digest == expected, "the signature of the answer does not match the secret", "protocol")
+  if got == 3 then return o.allow_reject, "Access-Reject", not o.allow_reject and "status" or nil end
   -- Accounting servers answer Status-Server with Accounting-Response, 5.
-  return got == 2 or got == 5 and code == 12, got == 3 and "Access-Reject" or "code " .. got, "status"
+  return got == 2 or got == 5 and code == 12, "code " .. got, "status"
 end, function(o)
   return o.secret == "" and o.secret_file == "" and "field \"secret\": is missing: the secret shared with the server"
     or (o.nas_identifier == "" or #o.nas_identifier > 253) and "field \"nas_identifier\": want 1 to 253 bytes"

@@ -1,14 +1,17 @@
 -- check.redis: the server accepts the login, has loaded its data, and has the given role.
 --
---   check.redis { role = "master", password = "...", user = "health" }
+--   check.redis { role = "master", password = "...", user = "health", tls = "implicit" }
 --
 -- A replica passes only while it is connected to its master.
 check.define("redis", {
   role     = { "any", "master", "replica" },
   user     = "",
   password = { type = "secret" },
+  tls      = { "none", "implicit" },
+  secure   = { type = "tls" },
 }, function(rs, o)
   local conn = try(tcp.connect(o.addr, o.route))
+  if o.tls == "implicit" then try(conn:starttls(o.secure)) end
 
   -- A command as an array of strings, and the first line of its answer.
   local function ask(...)
