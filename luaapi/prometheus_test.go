@@ -65,6 +65,15 @@ func TestPrometheusQueryWithAnotherServer(t *testing.T) {
 for _, body in ipairs { "<html>", "null", '{"data": null}', '{"data": {"resultType": "vector", "result": [null]}}' } do
   fails("protocol: ", prometheus.query(server, body))
 end
+local function warnings(list, options)
+  local body = '{"data": {"resultType": "vector", "result": []}, "warnings": ' .. list .. '}'
+  local result, text = prometheus.query(server, body, options)
+  assert(next(result) == nil)
+  return text
+end
+assert(warnings('["no store", "too\\nslow"]') == "Prometheus warns: no store; too slow")
+assert(warnings('["no store"]', { by = "job" }) == "Prometheus warns: no store")
+assert(not warnings "null" and not warnings "[]" and not warnings '["PromQL info: metric might not be a counter"]')
 fails("refused: ", prometheus.query("http://`+servertest.Port(t).String()+`", "up"))
 assert(select(2, pcall(prometheus.query, "up")):find "want a URL, an expression")`)
 	if err != nil {

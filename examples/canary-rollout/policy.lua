@@ -2,7 +2,7 @@
 -- reports too many errors. To start another rollout, change the release and save the file.
 --
 -- Only minutes with a good measurement count, so the rollout pauses while LuaVS or
--- Prometheus is down, or there is no data. Progress and rollbacks survive a restart.
+-- Prometheus is down, or the data is missing or partial. Progress and rollbacks survive a restart.
 
 local release          = "v2"
 local steps            = { "5%", "25%", "50%" }
@@ -45,12 +45,15 @@ every("1m", function()
   local rollout = progress()
   if rollout.rolled_back then return end
 
-  local errors = try(prometheus.query(prometheus_url, error_query))[1]
+  local samples, warnings = try(prometheus.query(prometheus_url, error_query))
+  local errors = samples[1]
   assert(errors, "the rollout is paused: Prometheus has no data for the canary")
 
   if errors.value > max_error_ratio then
     rollout.rolled_back = true
     log.error("canary rolled back", { release = release, error_ratio = errors.value })
+  elseif warnings then
+    error("the rollout is paused, because errors may be missing: " .. warnings)
   elseif shop:find("canary").state == "up" then
     rollout.good_minutes = rollout.good_minutes + 1
   end

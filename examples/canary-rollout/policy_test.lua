@@ -3,9 +3,11 @@ local at_25 = { web1 = 3, web2 = 3, canary = 2 }
 local at_50 = { web1 = 1, web2 = 1, canary = 2 }
 
 -- Makes Prometheus report an error ratio, or no data.
-local function error_ratio(t, ratio)
+local function error_ratio(t, ratio, warnings)
   local result = json.array { ratio and { metric = {}, value = { 0, ratio } } }
-  t:answer("http.get", { url = "/api/v1/query" }, { json = { status = "success", data = { resultType = "vector", result = result } } })
+  t:answer("http.get", { url = "/api/v1/query" }, {
+    json = { status = "success", data = { resultType = "vector", result = result }, warnings = warnings },
+  })
 end
 
 test("a good canary advances every ten minutes, not counting downtime", function(t)
@@ -40,6 +42,7 @@ end)
 for name, case in pairs {
   ["Prometheus is down"]         = { function(t) t:answer("http.get", {}, "refuses") end, error = "refused" },
   ["Prometheus has no data"]     = { function(t) error_ratio(t, nil) end, error = "no data" },
+  ["the result is partial"]      = { function(t) error_ratio(t, "0", { "no store" }) end, error = "no store" },
   ["the canary has no requests"] = { function(t) error_ratio(t, "NaN") end, error = "no data" },
 } do
   test("the rollout pauses while " .. name, function(t)

@@ -27,7 +27,8 @@ local web = virtual_server "10.0.0.1:80" {
 -- The query runs in a job, so decisions never wait for Prometheus, and luavs status shows
 -- its errors. Stored measurements survive a restart, and expire if Prometheus stays down.
 every("15s", function()
-  local idle = try(prometheus.query(prometheus_url, idle_query, { by = "instance" }))
+  local idle, warnings = try(prometheus.query(prometheus_url, idle_query, { by = "instance" }))
+  assert(not warnings, warnings) -- the result may be partial
   for _, rs in ipairs(web.servers) do
     local measured = idle[rs.ip .. ":9100"]
     if measured then try(store.set("idle " .. rs.ip, measured, { ttl = "5m" })) end

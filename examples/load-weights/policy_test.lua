@@ -30,3 +30,13 @@ test("servers leave and return while Prometheus hangs", function(t)
   t:expect("web", { "web1", "web2", "web3" }, { within = "10s" })
   t:expect_error "within 5s"
 end)
+
+test("a partial result changes no weight", function(t)
+  start(t)
+  t:answer("http.get", {}, { json = { status = "success", warnings = { "no store" }, data = { resultType = "vector", result = {
+    { metric = { instance = "192.168.0.1:9100" }, value = { 0, "0.2" } },
+  } } } })
+  t:wait "1m"
+  t:expect("web", { web1 = 80, web2 = 10, web3 = 50 })
+  t:expect_error "no store"
+end)

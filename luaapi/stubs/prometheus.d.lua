@@ -16,6 +16,6 @@ prometheus = {}
 ---@param expression string
 ---@param options? luavs.prometheus.options
 ---@return { [integer]: luavs.prometheus.sample, [string]: number }? result
----@return string? reason
+---@return string? reason with a result, the warnings of Prometheus: the result may be partial
 ---@return string? cause
 function prometheus.query(server, expression, options) end

@@ -7,18 +7,18 @@
 --   -- { web1 = 0.5, ... }
 --
 -- Other options are those of http.get. A query without data returns an empty table. A failed
--- query returns nil, a reason and a cause.
+-- query returns nil, a reason and a cause. If Prometheus warns that the result may be partial,
+-- the second value is the text of its warnings.
 
 local infinities = { ["+Inf"] = math.huge, ["-Inf"] = -math.huge }
 
 ---Returns the list of series in a response.
 ---@param res luavs.http.result
+---@param body table
 ---@return table[]? series
 ---@return string? reason
 ---@return string? cause
-local function series_of(res)
-  local body = res:json()
-  if type(body) ~= "table" then body = {} end
+local function series_of(res, body)
   if not res.ok or body.status == "error" then
     local detail = type(body.error) == "string" and ": " .. body.error:gsub("%s+", " ") or ""
     return nil, "Prometheus responded with status " .. res.status .. detail, "status"
@@ -31,6 +31,19 @@ local function series_of(res)
   if found.resultType == "vector" then return found.result end
   if found.resultType == "scalar" then return { { metric = {}, value = found.result } } end
   return nil, "the result is a " .. tostring(found.resultType) .. "; query an instant vector or a scalar", "body"
+end
+
+---Returns the warnings of a response as one line. Some versions of Prometheus mix them with
+---notes on the style of the query, which say nothing about the data.
+---@param body table
+---@return string? text nil if there are none
+local function warnings_of(body)
+  local texts = {}
+  for _, warning in ipairs(type(body.warnings) == "table" and body.warnings or {}) do
+    local text = tostring(warning):gsub("%s+", " ")
+    if not text:find("^PromQL info:") then texts[#texts + 1] = text end
+  end
+  return #texts > 0 and "Prometheus warns: " .. table.concat(texts, "; ") or nil
 end
 
 ---Converts series to samples. NaN, such as the error ratio of a server without requests, counts
@@ -76,7 +89,7 @@ end
 ---@param expression string
 ---@param given? luavs.prometheus.options
 ---@return table? result
----@return string? reason
+---@return string? reason with a result, the warnings
 ---@return string? cause
 return function(server, expression, given)
   given = given or {}
@@ -97,11 +110,16 @@ return function(server, expression, given)
   local res, reason, cause = http.get(server:gsub("/+$", "") .. "/api/v1/query", request)
   if not res then return nil, reason, cause end
 
-  local series, samples
-  series, reason, cause = series_of(res)
-  if not series then return nil, reason, cause end
-  samples, reason, cause = samples_of(series)
-  if not samples then return nil, reason, cause end
-  if given.by then return index_by(samples, given.by) end
-  return samples
+  local body = res:json()
+  if type(body) ~= "table" then body = {} end
+
+  local result
+  result, reason, cause = series_of(res, body)
+  if result then result, reason, cause = samples_of(result) end
+  if result and given.by then result, reason, cause = index_by(result, given.by) end
+  if not result then return nil, reason, cause end
+
+  local warnings = warnings_of(body)
+  if warnings then return result, warnings end
+  return result
 end
