@@ -80,7 +80,7 @@ func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realSe
 		return fmt.Sprintf("%s of %v in %v", what, rs.dest.Addr, rs.service)
 	}
 	begun := false
-	ctx, progress := host.WithProgress(ctx)
+	ctx, progress := host.WithProgress(host.WithCheckDeadline(ctx))
 	err := rt.Call(ctx, f, func(L *lua.LState) []lua.LValue {
 		begun = true
 		return arguments(L, rt.objects.servers.Object(L, rs))

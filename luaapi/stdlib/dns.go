@@ -56,7 +56,7 @@ func readQuestion(L *lua.LState, what string) dnsQuestion {
 		name:    object.ArgText(L, 1, what),
 		kind:    f.Enum("type", "A", "A", "AAAA", "SRV", "TXT", "PTR", "MX", "NS", "CNAME"),
 		server:  settings.ReadNameServer(f, "server"),
-		timeout: f.Duration("timeout", waitTimeout, minTimeout),
+		timeout: readTimeout(f),
 	}
 	if _, err := netip.ParseAddr(q.name); q.kind == "PTR" && err != nil {
 		f.Mistake("", `argument 1: want an address for type "PTR", got %q`, q.name)

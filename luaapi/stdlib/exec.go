@@ -54,7 +54,7 @@ func (m *execModule) commandFields(L *lua.LState, what string) *args.Fields {
 func (m *execModule) luaRun(L *lua.LState) int {
 	const what = "exec.run"
 	f := m.commandFields(L, what)
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
+	timeout := readTimeout(f)
 	command := m.host.Allow.Programs.Command(f, what)
 	f.Raise()
 	return m.run(L, command, timeout)
@@ -65,7 +65,7 @@ func (m *execModule) luaShell(L *lua.LState) int {
 	const what = "exec.shell"
 	m.host.RequireActive(L, what)
 	line, f := object.ArgText(L, 1, what), args.Optional(L, 2, what)
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
+	timeout := readTimeout(f)
 	command := m.host.Allow.Programs.Settings(f)
 	f.Raise()
 	command.Args = []string{host.Shell, "-c", line}

@@ -46,6 +46,7 @@ func (r HTTPResult) JSON(L *luar.LState) int {
 func newHTTP(h *host.Host, L *lua.LState, c *httpClients, codec *jsonCodec) *lua.LTable {
 	t := L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
 		"stream": newHTTPStream(h, c, codec),
+		"slot":   newHTTPSlot(h),
 		"request": func(L *lua.LState) int {
 			const what = "http.request"
 			h.RequireActive(L, what)

@@ -21,8 +21,6 @@ import (
 
 // Defaults and limits of http.
 const (
-	waitTimeout    = 5 * time.Second // the default of all modules
-	minTimeout     = time.Millisecond
 	defaultMaxBody = 1 << 20
 	largestMaxBody = 16 << 20
 )
@@ -47,7 +45,7 @@ func readRequest(h *host.Host, f *args.Fields, method, address string, clients *
 		url:     address,
 		headers: f.StringMap("headers"),
 		query:   readValues(f, "query"),
-		timeout: f.Duration("timeout", waitTimeout, minTimeout),
+		timeout: readTimeout(f),
 		maxBody: f.Int("max_body", defaultMaxBody, 1, largestMaxBody),
 	}
 	var err error

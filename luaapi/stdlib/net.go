@@ -36,7 +36,7 @@ type dialOptions struct {
 func readDialArguments(L *lua.LState, what string, read func(string, *args.Fields) dialOptions) dialOptions {
 	addr := argAddress(L, what)
 	if L.Get(2) == lua.LNil {
-		return dialOptions{addr: addr, timeout: waitTimeout}
+		return dialOptions{addr: addr, timeout: defaultTimeout(L)}
 	}
 	f := args.Optional(L, 2, what)
 	to := read(addr, f)
@@ -55,7 +55,7 @@ func argAddress(L *lua.LState, what string) string {
 
 // readDialOptions reads how to connect.
 func readDialOptions(addr string, f *args.Fields) dialOptions {
-	return dialOptions{addr: addr, timeout: f.Duration("timeout", waitTimeout, minTimeout), route: settings.ReadOutgoing(f)}
+	return dialOptions{addr: addr, timeout: readTimeout(f), route: settings.ReadOutgoing(f)}
 }
 
 // readTCPOptions reads how to connect over TCP.

@@ -58,21 +58,10 @@ func (m *tcpModule) connect(L *lua.LState) int {
 	return 1
 }
 
-// readTimeout reads argument n: an optional table with a timeout.
-func readTimeout(L *lua.LState, n int, what string) time.Duration {
-	if L.Get(n) == lua.LNil {
-		return waitTimeout
-	}
-	f := args.Optional(L, n, what)
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
-	f.Raise()
-	return timeout
-}
-
 func luaSend(L *lua.LState, s *stream) int {
 	const what = "connection:send"
 	data := object.ArgText(L, 2, what)
-	timeout := readTimeout(L, 3, what)
+	timeout := argTimeout(L, 3, what)
 	var err error
 	s.use(L, what, func(ctx context.Context) { err = s.send(ctx, []byte(data), timeout) })
 	if err != nil {
@@ -85,7 +74,7 @@ func luaSend(L *lua.LState, s *stream) int {
 func luaReceive(L *lua.LState, s *stream) int {
 	const what = "connection:receive"
 	find := readAmount(L, what)
-	return s.receive(L, what, find, maxBuffer, readTimeout(L, 3, what))
+	return s.receive(L, what, find, maxBuffer, argTimeout(L, 3, what))
 }
 
 // readAmount reads how much to receive: a number of bytes, "line" or "all".
@@ -108,10 +97,10 @@ func luaExpect(L *lua.LState, s *stream) int {
 	const what = "connection:expect"
 	text := object.ArgText(L, 2, what)
 	if find, err := findText(text, false); err == nil && L.Get(3) == lua.LNil {
-		return s.receive(L, what, find, maxBuffer, waitTimeout)
+		return s.receive(L, what, find, maxBuffer, defaultTimeout(L))
 	}
 	f := args.Optional(L, 3, what)
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
+	timeout := readTimeout(f)
 	most := f.Int("max", maxBuffer, 1, maxBuffer)
 	find, err := findText(text, f.Bool("re", false))
 	if err != nil {

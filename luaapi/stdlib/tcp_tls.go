@@ -20,7 +20,7 @@ func luaStartTLS(L *lua.LState, s *stream) int {
 	const what = "connection:starttls"
 	f := args.Optional(L, 2, what)
 	config := readTLSConfig(f, s.addr)
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
+	timeout := readTimeout(f)
 	f.Raise()
 	if s.secure {
 		L.RaiseError("%s: the connection already uses TLS", what)

@@ -75,7 +75,7 @@ func luaSendDatagram(L *lua.LState, s *datagramSocket) int {
 	if len(data) > maxDatagram {
 		L.RaiseError("%s: %d bytes do not fit in a datagram; the limit is %d", what, len(data), maxDatagram)
 	}
-	timeout := readTimeout(L, 3, what)
+	timeout := argTimeout(L, 3, what)
 	var err error
 	s.use(L, what, func(ctx context.Context) {
 		defer withDeadline(ctx, s.conn, timeout)()
@@ -91,7 +91,7 @@ func luaSendDatagram(L *lua.LState, s *datagramSocket) int {
 func luaReceiveDatagram(L *lua.LState, s *datagramSocket) int {
 	const what = "socket:receive"
 	f := args.Optional(L, 2, what)
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
+	timeout := readTimeout(f)
 	most := f.Int("max", maxDatagram, 1, maxDatagram)
 	f.Raise()
 	var data string

@@ -92,7 +92,7 @@ func (ts *Tasks) Sleep(L *lua.LState) int {
 
 // Spawn implements spawn(f, ...), which runs f concurrently with its caller.
 func (ts *Tasks) Spawn(L *lua.LState) int {
-	return ts.SpawnIn(context.Background(), L, func(error) {})
+	return ts.SpawnIn(host.Detached(vm.Context(L)), L, func(error) {})
 }
 
 // SpawnIn is spawn for a task that has the values of a context. It calls ended with the task's error.
