@@ -44,6 +44,8 @@ func TestWatchFunction(t *testing.T) {
 		l.step(`entry = { "192.168.0.1" } publish({ entry }, { immutable = true })`, one, "")
 		l.step(`entry[1] = "192.168.0.2" publish { entry }`, two, "")
 		l.step(`publish(nil, "no leader")`, two, "no leader")
+		l.step(`publish({ "192.168.0.1" }, { partial = true, warning = "some are hidden" })`, one+" "+two, "some are hidden")
+		l.step(`publish { "192.168.0.2" }`, two, "")
 		l.step(`publish {}`, two, "empty list")
 		l.step(`publish({}, { allow_empty = true })`, "", "")
 		l.expect("runs", l.lua("return runs"), "1")
@@ -75,6 +77,7 @@ func TestMistakesInWatchedSources(t *testing.T) {
 		`source.consul { service = "web", tag = "a" }`:                           `"tags"`,
 		`source.consul { service = "web", address = "http://a:b@c" }`:            "without credentials",
 		`source.consul { service = "web", token = "a", bearer_file = "/b" }`:     "not both",
+		`source.consul { service = "web", max_watches = 0 }`:                     "want an integer",
 		`source.kubernetes { service = "web" }`:                                  "a namespace and a name",
 		`source.kubernetes { service = "a/web", node_port = 30080 }`:             "either service or node_port",
 		`source.kubernetes { service = "a/web", bearer_file = "/b" }`:            "needs server",

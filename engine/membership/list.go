@@ -150,7 +150,7 @@ func (l *List) Polled() bool {
 // Views returns copies of what is known of the sources.
 func (l *List) Views() (views []model.SourceView) {
 	for _, s := range l.sources {
-		views = append(views, model.SourceView{Name: s.decl.ID, Servers: len(s.servers), At: s.at, Problem: cmp.Or(s.problem, s.skipped)})
+		views = append(views, model.SourceView{Name: s.decl.ID, Servers: len(s.servers), At: s.at, Problem: cmp.Or(s.problem, s.warning, s.skipped)})
 	}
 	return views
 }

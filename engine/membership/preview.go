@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -31,7 +32,7 @@ func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, kn
 			if err == nil {
 				s.servers, s.skipped, err = s.validate(listing)
 			}
-			v := model.SourceView{Name: decl.ID, Servers: len(s.servers), Problem: s.skipped}
+			v := model.SourceView{Name: decl.ID, Servers: len(s.servers), Problem: cmp.Or(checks.Printable(listing.Warning, maxProblem), s.skipped)}
 			if s.hasList = err == nil; err != nil {
 				v.Problem = checks.Printable(err.Error(), maxProblem)
 			}

@@ -41,6 +41,7 @@ type Source struct {
 	at      time.Time // of that list; zero: it is from before a restart, or there is none
 	problem string    // why its last run failed; empty if it did not
 	skipped string    // the entries that its last valid list has left out; empty if none
+	warning string    // of its last valid list; empty if none
 	polled  bool      // it has run once, with any result
 
 	joined map[netip.AddrPort]joined // see joining
@@ -111,7 +112,7 @@ func (s *Source) inherit(old []*Source, restored []model.Added) {
 	for _, o := range old {
 		if o.decl.ID == s.decl.ID {
 			s.servers, s.hasList, s.at, s.problem, s.polled = o.servers, o.hasList, o.at, o.problem, o.polled
-			s.skipped = o.skipped
+			s.skipped, s.warning = o.skipped, o.warning
 		}
 	}
 	for _, a := range restored {
@@ -199,8 +200,9 @@ func (s *Source) Receive(listing model.Listing, err error, now time.Time) {
 		}
 	}
 	skipsOthers := err == nil && s.setSkipped(skipped)
+	warnsAnew := err == nil && s.setWarning(listing.Warning)
 	changed := !slices.Equal(servers, s.servers)
-	isNews := changed || skipsOthers || problem != s.problem || !s.polled
+	isNews := changed || skipsOthers || warnsAnew || problem != s.problem || !s.polled
 	s.polled, s.servers, s.problem = true, servers, problem
 	s.latest = now.Add(s.pause(listing.Keep))
 	ss.Queue.Schedule(&s.due, s.latest)

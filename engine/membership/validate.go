@@ -58,8 +58,22 @@ func (s *Source) validate(listing model.Listing) (all members, skipped string, e
 	case len(all) == 0 && !s.decl.AllowEmpty && !listing.ReallyEmpty:
 		return nil, "", errors.New("returned an empty list; set allow_empty = true to accept that")
 	}
+	if listing.Partial {
+		all = append(all, s.unlisted(places)...)
+	}
+	if len(all) > model.MaxMembers {
+		return nil, "", fmt.Errorf("its partial lists add up to %d servers; the limit is %d", len(all), model.MaxMembers)
+	}
 	slices.SortFunc(all, func(a, b model.Member) int { return a.Addr.Compare(b.Addr) })
 	return all, describeSkipped(odd), nil
+}
+
+// unlisted returns the servers of the last list that have no place in the new one.
+func (s *Source) unlisted(places map[netip.AddrPort]int) members {
+	return slices.DeleteFunc(slices.Clone(s.servers), func(m model.Member) bool {
+		_, listed := places[m.Addr]
+		return listed
+	})
 }
 
 // complete returns an entry with the settings that come from the source and the service.
@@ -133,6 +147,18 @@ func (s *Source) setSkipped(skipped string) (changed bool) {
 	if changed && skipped != "" {
 		s.set.Log.Warn("server source has invalid entries; following the others", "service", s.service.Name, "source", s.decl.ID, "err", skipped)
 		s.set.Failed(s.service, s.decl.ID+": "+skipped)
+	}
+	return changed
+}
+
+// setWarning stores the warning of the last valid list. It reports whether that has changed, and logs it then.
+func (s *Source) setWarning(warning string) (changed bool) {
+	warning = checks.Printable(warning, maxProblem)
+	changed = warning != s.warning
+	s.warning = warning
+	if changed && warning != "" {
+		s.set.Log.Warn("server source reports a problem; following its list", "service", s.service.Name, "source", s.decl.ID, "err", warning)
+		s.set.Failed(s.service, s.decl.ID+": "+warning)
 	}
 	return changed
 }

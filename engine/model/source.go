@@ -45,6 +45,12 @@ type Listing struct {
 	// ReallyEmpty is true if the source knows that there are no servers, so that it needs no AllowEmpty.
 	ReallyEmpty bool
 
+	// Warning is a problem of the registry that does not keep this list from being followed. The status shows it.
+	Warning string
+
+	// Partial is true if the list may lack servers that exist. Those of the last list then stay.
+	Partial bool
+
 	// Lenient treats this list as [Discovery.Lenient] does, for a source that can tell only from its content.
 	Lenient bool
 }

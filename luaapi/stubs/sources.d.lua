@@ -52,7 +52,7 @@ source = {}
 ---@field id? string names the source, and identifies it across reloads and restarts
 
 ---Replaces the list of a source, or with nil and a reason reports a problem.
----@alias luavs.publish fun(list: (string|table)[]?, more?: string|{ allow_empty?: boolean, skipped?: string[], immutable?: boolean })
+---@alias luavs.publish fun(list: (string|table)[]?, more?: string|{ allow_empty?: boolean, skipped?: string[], warning?: string, partial?: boolean, immutable?: boolean })
 
 ---Reads servers from a file, again whenever it changes.
 ---@param fields luavs.FileSourceFields
@@ -133,6 +133,8 @@ function source.serf(fields) end
 ---@field datacenter? string the agent's by default
 ---@field tags? string[] instances must have all of these
 ---@field resolver? string the name server for instances with a host name
+---@field allow_filtered? boolean accept a list as complete although ACLs hide instances from the token
+---@field max_watches? integer blocking queries to the agent at a time, for all sources with this value; 80 by default
 
 ---Follows the instances of a service in Consul.
 ---@param fields luavs.ConsulSourceFields

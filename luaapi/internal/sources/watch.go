@@ -32,6 +32,8 @@ type scriptWatcher struct {
 type publishedList struct {
 	entries    source.Entries
 	allowEmpty bool
+	partial    bool
+	warning    string
 }
 
 // List returns the first list.
@@ -62,7 +64,12 @@ func (w *scriptWatcher) luaPublish(publish func(publishedList, error)) lua.LGFun
 			L.RaiseError(`publish: want a list of servers such as { "192.168.0.1:80" }, or nil and a reason, got %s`, args.Show(L.Get(1)))
 		}
 		f := args.Optional(L, 2, "publish")
-		list, skipped := publishedList{allowEmpty: f.Bool("allow_empty", false)}, f.Strings("skipped")
+		list := publishedList{
+			allowEmpty: f.Bool("allow_empty", false),
+			partial:    f.Bool("partial", false),
+			warning:    checks.OneLine(f.String("warning", "")),
+		}
+		skipped := f.Strings("skipped")
 		read := readEntry
 		if f.Bool("immutable", false) {
 			read = cache.read
@@ -128,6 +135,7 @@ func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList
 		}
 		listing := list.entries.Resolve(ctx)
 		listing.ReallyEmpty = list.allowEmpty && len(list.entries.List)+len(list.entries.Skipped) == 0
+		listing.Partial, listing.Warning = list.partial, list.warning
 		validFor = listing.Keep
 		if len(listing.Members) == 0 && len(list.entries.List) > 0 {
 			validFor = minResolveInterval // the lookups ran out of time

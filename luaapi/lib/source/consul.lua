@@ -5,16 +5,28 @@
 --   }
 --
 -- Unhealthy instances stay listed, so that they keep their connections and their administrative
--- state: a critical one is drained, and one with a warning gets its warning weight.
+-- state: a critical one is drained, and one with a warning gets its warning weight. If that
+-- would leave no server, instances whose only fault is that their agent has failed stay in use.
 --
 -- To change these rules, save this text as my_consul.lua, and call require "my_consul" { ... }.
 
 local WAIT = 60 -- seconds for which Consul holds a query if nothing changes
+local LONGEST_WAIT = WAIT + WAIT / 16 -- Consul adds that much jitter
 local MAX_BODY = 16 * 1024 * 1024
 local BATCH = 200 -- instances between two waits, to stay within the time budget
 
 -- Every change sends the whole list, so the interval between queries grows with its length.
 local MIN_INTERVAL, INTERVAL_PER_INSTANCE = 0.05, 0.0005
+
+-- An agent accepts 200 connections from one address, and counts a cancelled blocking query until
+-- it would have ended. These limits leave room for the queries from before a restart of LuaVS.
+local MAX_WATCHES, MAX_READS = 80, 24
+local POLL_DELAY = 2 -- seconds for which a source waits for a watch, before it reads without one
+local LIMIT_ADVICE = "; the agent may be at its limit of connections, limits.http_max_conns_per_client"
+local ADVICE = {
+  [403] = "; the token needs service:read and node:read",
+  [429] = LIMIT_ADVICE .. ", or at a rate limit",
+}
 
 local HTTP_FIELDS = { "bearer", "bearer_file", "roots", "certificate", "key", "server_name", "min_version", "proxy" }
 
@@ -53,26 +65,33 @@ local function tags_of(service)
   return tags
 end
 
----Returns the worst result of the checks of an instance and its node.
+---Returns the worst result of the checks of an instance and its node, apart from that of its agent.
 ---@param checks table[]
 ---@return "passing"|"warning"|"critical"|"maintenance"
+---@return boolean agent_failed
 local function health_of(checks)
-  local worst = "passing"
+  local worst, agent_failed = "passing", false
   for _, check in ipairs(checks) do
     local id, status = tostring(table_of(check).CheckID), table_of(check).Status
-    if id == "_node_maintenance" or id:find("^_service_maintenance:") then return "maintenance" end
-    if status == "critical" or status == "warning" and worst == "passing" then worst = status end
+    if id == "_node_maintenance" or id:find("^_service_maintenance:") then return "maintenance", false end
+    if id == "serfHealth" and status == "critical" then
+      agent_failed = true
+    elseif status == "critical" or status == "warning" and worst == "passing" then
+      worst = status
+    end
   end
-  return worst
+  return worst, agent_failed
 end
 
 local STATES = { critical = "drain", maintenance = "maintenance" }
 
 ---@param instance table an item of /v1/health/service
----@return table
+---@return table server
+---@return boolean agent_failed the server has the state that the agent last reported
 local function server_of(instance)
   local node, service = table_of(instance.Node), table_of(instance.Service)
-  local health, weights = health_of(table_of(instance.Checks)), table_of(service.Weights)
+  local health, agent_failed = health_of(table_of(instance.Checks))
+  local weights = table_of(service.Weights)
   local name = text_of(node.Node)
   if name and service.ID ~= service.Service then name = name .. "/" .. tostring(service.ID) end
   return {
@@ -82,33 +101,99 @@ local function server_of(instance)
     weight = health == "warning" and weights.Warning or weights.Passing,
     state = STATES[health],
     tags = tags_of(service),
-  }
+  }, agent_failed
 end
 
----Returns the instances once Consul's index is above the given one, or WAIT has passed.
+---Converts the instances. Those whose agent has failed are drained only while another one can
+---take the clients, because gossip can fail everywhere while the servers are fine.
+---@param instances table[]
+---@return table[] servers
+---@return boolean without_agents the clients depend on instances whose agent has failed
+local function servers_of(instances)
+  local servers, unconfirmed, has_usable = {}, {}, false
+  for i, instance in ipairs(instances) do
+    local server, agent_failed = server_of(table_of(instance))
+    servers[i] = server
+    if agent_failed and not server.state then
+      unconfirmed[#unconfirmed + 1] = server
+    elseif not server.state and server.weight ~= 0 then
+      has_usable = true
+    end
+    if i % BATCH == 0 then sleep(0) end
+  end
+  if not has_usable then return servers, #unconfirmed > 0 end
+  for _, server in ipairs(unconfirmed) do server.state = "drain" end
+  return servers, false
+end
+
+---Sends a query, which waits until Consul's index is above the given one, or WAIT has passed.
 ---@param o luavs.ConsulSourceFields
 ---@param index number 0 does not wait
----@return table[] instances
----@return number index
+---@return luavs.http.result? response one with the status 200
+---@return string? reason
 local function query(o, index)
   local request = { query = { dc = text_of(o.datacenter), tag = o.tags }, timeout = o.timeout, max_body = MAX_BODY }
   for _, name in ipairs(HTTP_FIELDS) do request[name] = text_of(o[name]) end
   request.verify, request.verify_name = o.verify, o.verify_name
+  request.headers = { Connection = "close" } -- the agent counts idle connections too, and each policy would keep some
   request.bearer = type(o.token) == "function" and try(o.token()) or text_of(o.token) or request.bearer
   if index > 0 then
     request.query.index, request.query.wait = ("%d"):format(index), WAIT .. "s"
-    request.timeout = o.timeout + WAIT + WAIT / 16 -- Consul adds that much jitter
+    request.timeout = o.timeout + LONGEST_WAIT
   end
 
-  local res = try(http.get(o.address .. "/v1/health/service/" .. url.escape(o.service), request))
-  if res.status ~= 200 then
-    local advice = res.status == 403 and "; the token needs service:read and node:read" or ""
-    try(nil, ("Consul responded with status %d: %s%s"):format(res.status, res.body:sub(1, 200):match("[^\r\n]*"), advice))
+  local res, reason = http.get(o.address .. "/v1/health/service/" .. url.escape(o.service), request)
+  if not res then -- older agents close a connection beyond their limit without a response
+    local closed = reason:find("EOF$") or reason:find("reset by peer") or reason:find("closed idle connection")
+    return nil, reason .. (closed and LIMIT_ADVICE or "")
   end
+  if res.status == 200 then return res end
+  local message = res.body:sub(1, 200):match("[^\r\n]*")
+  return nil, ("Consul responded with status %d: %s%s"):format(res.status, message, ADVICE[res.status] or "")
+end
+
+---Sends a blocking query if the agent has room for one, and otherwise an ordinary one.
+---@param o luavs.ConsulSourceFields
+---@param index number 0 does not wait
+---@return luavs.http.result
+local function query_within_limits(o, index)
+  local free = index > 0 and http.slot("watches of Consul at " .. o.address, o.max_watches, { timeout = POLL_DELAY, hold = LONGEST_WAIT })
+  if not free then
+    index = 0
+    free = try(http.slot("queries to Consul at " .. o.address, MAX_READS, { timeout = o.timeout }))
+  end
+  local res, reason = query(o, index)
+  free()
+  return (try(res, reason))
+end
+
+---@param o luavs.ConsulSourceFields
+---@param res luavs.http.result
+---@param publish luavs.publish
+---@return integer instances
+local function publish_response(o, res, publish)
   local instances, reason = res:json()
-  local new_index = tonumber(res.headers["x-consul-index"] or "")
-  try(type(instances) == "table" and new_index, "the response is not a list from Consul; check the address: " .. (reason or o.address))
-  return instances, new_index
+  try(type(instances) == "table", "the response is not a list from Consul; check the address: " .. (reason or o.address))
+  local servers, without_agents = servers_of(instances)
+  local partial = res.headers["x-consul-results-filtered-by-acls"] == "true" and not o.allow_filtered
+
+  local warnings = {}
+  if partial then
+    warnings[1] = "ACLs hide instances from the token, so no server is removed; give it service:read and node:read, or set allow_filtered = true"
+  end
+  if without_agents then
+    warnings[#warnings + 1] = "the Consul agents of all usable instances have failed (serfHealth), so their servers stay in use; repair the agents"
+  end
+  if res.headers["x-consul-knownleader"] == "false" then
+    warnings[#warnings + 1] = "Consul has no leader, so its list may be stale"
+  end
+
+  if #servers > 0 or o.allow_empty and not partial then
+    publish(servers, { partial = partial, warning = table.concat(warnings, "; ") })
+  else
+    publish(nil, warnings[1] or "Consul lists no instances; check the service, its tags and the token, or set allow_empty = true")
+  end
+  return #servers
 end
 
 ---Any failure ends the watch, and the next one starts without an index. A restarted Consul counts
@@ -118,19 +203,14 @@ end
 local function watch(o, publish)
   local index = 0
   while true do
-    local instances, new_index = query(o, index)
-    local servers = {}
-    for i, instance in ipairs(instances) do
-      servers[i] = server_of(table_of(instance))
-      if i % BATCH == 0 then sleep(0) end
-    end
-    if #servers > 0 or o.allow_empty then
-      publish(servers)
-    else
-      publish(nil, "Consul lists no instances; check the service, its tags and the token, or set allow_empty = true")
-    end
+    local res = query_within_limits(o, index)
+    local new_index = tonumber(res.headers["x-consul-index"] or "")
+    try(new_index, "the response is not a list from Consul; check the address: " .. o.address)
+    -- An agent that streams responds from its own copy, and does not say whether that is current.
+    if res.headers["x-consul-query-backend"] == "streaming" then res = query_within_limits(o, 0) end
+    local count = publish_response(o, res, publish)
 
-    local interval = math.max(MIN_INTERVAL, #servers * INTERVAL_PER_INSTANCE)
+    local interval = math.max(MIN_INTERVAL, count * INTERVAL_PER_INSTANCE)
     sleep(new_index > index and interval or math.max(interval, 1)) -- a proxy may not let queries block
     index = new_index < index and 0 or math.max(new_index, 1)
   end
@@ -161,6 +241,10 @@ local function mistake_in(o)
   end
   if o.token and o.bearer_file ~= "" then return "want one of token and bearer_file, not both" end
   if o.bearer ~= "" and (o.token or o.bearer_file ~= "") then return "want only one of token, bearer and bearer_file" end
+  if o.max_watches % 1 ~= 0 or o.max_watches < 1 or o.max_watches > 65535 then
+    return 'field "max_watches": want an integer from 1 to 65535'
+  end
+  if type(o.allow_filtered) ~= "boolean" then return 'field "allow_filtered": want true or false' end
   for key, tag in pairs(o.tags) do
     if type(key) ~= "number" or type(tag) ~= "string" then return 'field "tags": want a list such as { "production" }' end
   end
@@ -175,6 +259,7 @@ return function(fields, reject)
     roots = "", certificate = "", key = "", server_name = "", verify = true, verify_name = true,
     min_version = "", bearer = "", proxy = "",
     resolver = false, family = false, timeout = "10s", allow_empty = false, at_once = false,
+    allow_filtered = false, max_watches = MAX_WATCHES,
   })
   if not o.address:find("://") then o.address = "http://" .. o.address end -- as in CONSUL_HTTP_ADDR
   o.address = o.address:gsub("/+$", "")

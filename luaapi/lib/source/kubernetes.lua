@@ -9,13 +9,14 @@
 
 local PAGE = 25 -- objects in one response; a slice can have 1,000 endpoints
 local MAX_BODY = 16 * 1024 * 1024
-local WATCH_SECONDS = 60 -- after which the API server ends a watch, so that a dead connection is noticed
+local WATCH_SECONDS = 60 -- after which the API server ends a watch, so that a dead connection or etcd is noticed
 local RELIST_SECONDS = 300 -- a watch from a version that a restored cluster has not reached is silent
 local MAX_DELAY = 0.1 -- seconds for which further events may delay a list
 local GONE = 410 -- the version is too old
 
 local ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 local EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
+local DOOMED = "ToBeDeletedByClusterAutoscaler" -- a taint
 local HTTP_FIELDS = { "bearer", "bearer_file", "roots", "certificate", "key", "server_name", "min_version", "proxy" }
 
 ---Returns a JSON array or object, or an empty one in place of null.
@@ -66,6 +67,10 @@ local function from_kubeconfig(path, context_name)
   if type(user.exec or user["auth-provider"]) == "table" then
     try(nil, path .. " uses a credential plugin, which LuaVS does not run; use a token or a client certificate")
   end
+  local proxy = text_of(cluster["proxy-url"])
+  if proxy and not proxy:find("^https?://.") and not proxy:find("^socks5://.") then
+    try(nil, path .. " has a proxy-url that LuaVS cannot use; want one that starts with http://, https:// or socks5://")
+  end
   local token_file = absolute(text_of(user.tokenFile))
   return {
     server = try(text_of(cluster.server), path .. " has a cluster without a server"),
@@ -73,6 +78,7 @@ local function from_kubeconfig(path, context_name)
       roots = pem(cluster, "certificate-authority"),
       server_name = text_of(cluster["tls-server-name"]),
       verify = cluster["insecure-skip-tls-verify"] ~= true,
+      proxy = proxy,
       certificate = pem(user, "client-certificate"),
       key = pem(user, "client-key"),
       bearer_file = token_file,
@@ -115,6 +121,7 @@ end
 ---@class luavs.kubernetes.Part
 ---@field servers table[]
 ---@field last_resort table[] replaces servers if no server at all is ready
+---@field last_resort_warning string? the problem if it comes to that
 ---@field has_ready boolean?
 ---@field skipped string? why the object gives no servers
 ---@field other_family boolean? the object does not count
@@ -187,6 +194,16 @@ local function endpoint_slices(o)
   }
 end
 
+---Reports whether a Node's machine is about to be switched off.
+---@param node table
+---@return boolean
+local function is_doomed(node)
+  for _, taint in ipairs(table_of(table_of(node.spec).taints)) do
+    if table_of(taint).key == DOOMED then return true end
+  end
+  return text_of(node.metadata.deletionTimestamp) ~= nil
+end
+
 ---Cordoned nodes stay in rotation, because they still forward traffic.
 ---@param o luavs.KubernetesSourceFields
 ---@return luavs.kubernetes.Kind
@@ -207,12 +224,19 @@ local function nodes(o)
       return part
     end
 
+    if is_doomed(node) then
+      server.state = "drain"
+      part.servers[1], part.last_resort[1] = server, server
+      return part
+    end
+
     part.has_ready = true
     for _, condition in ipairs(table_of(status.conditions)) do
       if table_of(condition).type == "Ready" then part.has_ready = condition.status == "True" end
     end
     part.servers[1] = part.has_ready and server or merged(server, { state = "drain" })
     part.last_resort[1] = server
+    part.last_resort_warning = "no Node is ready, so those that are not ready stay in use; check the kubelets and the control plane"
     return part
   end
 
@@ -240,16 +264,18 @@ local function publish_parts(parts, kind, o, publish)
   table.sort(names)
 
   local servers, count, skipped = {}, 0, {}
+  local warning
   for _, name in ipairs(names) do
     local part = parts[name]
     local entries = has_ready and part.servers or part.last_resort
     for i = 1, #entries do servers[count + i] = entries[i] end
     count = count + #entries
     skipped[#skipped + 1] = part.skipped
+    if not has_ready then warning = warning or part.last_resort_warning end
   end
   if count == 0 and #skipped > 0 then return publish(nil, skipped[1]) end
   -- Slices without endpoints mean that there are no pods. Their addresses will be used for other pods.
-  publish(servers, { skipped = skipped, allow_empty = true, immutable = true })
+  publish(servers, { skipped = skipped, warning = warning, allow_empty = true, immutable = true })
 end
 
 -- List and watch --------------------------------------------------------------------------------
@@ -289,6 +315,18 @@ local function list(api, kind, timeout)
     end
   until not text_of(metadata.continue)
   return parts, metadata.resourceVersion
+end
+
+---Fails unless the API server can read the current state. One that has lost etcd keeps serving
+---watches from its cache, which stay silent, but a list without a version must be up to date.
+---@param api luavs.kubernetes.API
+---@param kind luavs.kubernetes.Kind
+---@param timeout number
+local function confirm_storage(api, kind, timeout)
+  local query = { labelSelector = kind.selector, limit = "1" }
+  local res, reason = http.get(url_of(api, kind), merged(api.request, { query = query, timeout = timeout, max_body = MAX_BODY }))
+  if not res then try(nil, api.server .. " serves watches but no list, and may have lost etcd: " .. reason) end
+  if res.status ~= 200 then fail(res.status, (res:json())) end
 end
 
 ---Applies the events after a version to parts, until the API server ends the watch.
@@ -344,11 +382,13 @@ local function watch(o, attempt, publish)
     if not parts then return end
     local function changed() publish_parts(parts, kind, o, publish) end
     local listed = time.now()
+    changed()
     repeat
-      changed()
       local began = time.now()
       version = follow(connect(o, attempt), kind, o.timeout, parts, version, changed)
       if not version then return end
+      changed()
+      confirm_storage(connect(o, attempt), kind, o.timeout)
       if time.now() - began < 1 then sleep(1) end -- a proxy may not let watches last
     until math.abs(time.now() - listed) >= RELIST_SECONDS
   end

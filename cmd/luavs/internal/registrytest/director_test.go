@@ -16,6 +16,7 @@ import (
 	"luavs/cmd/luavs/internal/registrytest"
 	"luavs/engine"
 	"luavs/engine/logtest"
+	"luavs/engine/status"
 	"luavs/luaapi"
 )
 
@@ -62,7 +63,11 @@ func (d *director) sourceOf(r *registrytest.Registry, service, more string) stri
 
 // follow runs the policy with a source until the test ends.
 func (d *director) follow(source string) {
-	text := `virtual_server "10.0.0.1:80" { drain = 0, servers_from = ` + source + ` }`
+	d.run(`virtual_server "10.0.0.1:80" { drain = 0, servers_from = ` + source + ` }`)
+}
+
+// run runs a policy until the test ends.
+func (d *director) run(text string) {
 	allow := luaapi.Permissions{Folders: []string{d.dir}}
 	policy, err := luaapi.Load(d.t.Context(), "policy.lua", []byte(text), luaapi.Options{Log: d.log(), Kernel: d.kernel.Memory, Allow: allow})
 	if err != nil {
@@ -99,12 +104,16 @@ func (d *director) serving() string {
 
 // source returns how many servers the source lists, and its problem.
 func (d *director) source() (servers int, problem string) {
-	status, err := d.engine.Status(d.t.Context())
+	source := d.sourceStatus()
+	return source.Servers, source.Problem
+}
+
+func (d *director) sourceStatus() status.SourceStatus {
+	all, err := d.engine.Status(d.t.Context())
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	source := status.Policies[0].Services[0].Sources[0]
-	return source.Servers, source.Problem
+	return all.Policies[0].Services[0].Sources[0]
 }
 
 // await waits until the kernel has these servers, and the problem contains a text. For "", there must be no problem.

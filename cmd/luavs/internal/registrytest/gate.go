@@ -17,6 +17,9 @@ type gate struct {
 	addr, to netip.AddrPort
 	cancel   context.CancelFunc // nil while it is closed
 	running  sync.WaitGroup
+
+	mu                   sync.Mutex
+	clients, mostClients int
 }
 
 func newGate(t testing.TB, to netip.AddrPort) *gate {
@@ -61,6 +64,8 @@ func (g *gate) close() {
 
 func (g *gate) forward(ctx context.Context, client net.Conn) {
 	defer client.Close()
+	g.countClients(1)
+	defer g.countClients(-1)
 	server, err := net.Dial("tcp", g.to.String())
 	if err != nil {
 		return
@@ -75,4 +80,13 @@ func (g *gate) forward(ctx context.Context, client net.Conn) {
 	g.running.Go(func() { pass(server, client) })
 	g.running.Go(func() { pass(client, server) })
 	<-ctx.Done()
+}
+
+// countClients changes the number of clients, and returns the highest that it has been.
+func (g *gate) countClients(change int) (most int) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.clients += change
+	g.mostClients = max(g.mostClients, g.clients)
+	return g.mostClients
 }

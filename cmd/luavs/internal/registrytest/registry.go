@@ -137,6 +137,9 @@ func (r *Registry) Deregister(service, name string) { r.backend.deregister(servi
 // Apply creates or replaces any object of Kubernetes, such as "/api/v1/nodes/a".
 func (r *Registry) Apply(path string, o Object) { r.backend.(*kubernetes).apply(path, o) }
 
+// MostConnections returns how many connections clients have had open at once.
+func (r *Registry) MostConnections() int { return r.gate.countClients(0) }
+
 // Stop closes the connections of clients and refuses new ones. The test can still change the registry.
 func (r *Registry) Stop() { r.gate.close() }
 

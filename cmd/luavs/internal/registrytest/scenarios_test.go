@@ -18,7 +18,7 @@ type scenario struct {
 }
 
 func TestSourceConsul(t *testing.T) {
-	play(t, Consul, scenario{"weights and tags", weightsAndTags})
+	play(t, Consul, scenario{"weights and tags", weightsAndTags}, scenario{"many sources", manySources})
 }
 
 func TestSourceKubernetes(t *testing.T) {

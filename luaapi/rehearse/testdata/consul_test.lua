@@ -1,0 +1,78 @@
+local ONE, TWO, THREE = "192.168.0.1:80", "192.168.0.2:80", "192.168.0.3:80"
+
+-- Returns an instance for which the named checks are critical.
+local function instance(n, ...)
+  local checks = json.array {}
+  for i, id in ipairs { ... } do checks[i] = { CheckID = id, Status = "critical" } end
+  return { Node = { Address = "192.168.0." .. n }, Service = { Port = 80 }, Checks = checks }
+end
+
+local function response(instances, headers)
+  headers = headers or {}
+  headers["X-Consul-Index"] = "7"
+  return { json = json.array(instances), headers = headers }
+end
+
+local function lists(t, instances, headers)
+  t:answer("http.get", {}, response(instances, headers))
+  t:wait "15s"
+end
+
+local function start(t)
+  t:answer("http.get", {}, response { instance(1), instance(2), instance(3) })
+  t:load "consul.lua"
+  t:wait "5s"
+  t:never_empty "web"
+end
+
+test("failed agents drain their servers, unless none is left", function(t)
+  start(t)
+  lists(t, { instance(1, "serfHealth"), instance(2), instance(3) })
+  t:expect("web", { TWO, THREE })
+  lists(t, { instance(1, "serfHealth"), instance(2, "serfHealth", "_node_maintenance"), instance(3, "serfHealth", "service:web") })
+  t:expect("web", { ONE })
+  t:expect_logged "agents of all usable instances have failed"
+end)
+
+test("a filtered list removes no server, even after a restart", function(t)
+  start(t)
+  lists(t, { instance(1), instance(2, "service:web") }, { ["X-Consul-Results-Filtered-By-ACLs"] = "true" })
+  t:expect("web", { ONE, THREE })
+  t:expect_logged "ACLs hide instances"
+  t:restart()
+  t:wait "15s"
+  t:expect("web", { ONE, THREE })
+  t:edit('service = "web"', 'service = "web", allow_filtered = true')
+  t:wait "15s"
+  t:expect("web", { ONE })
+end)
+
+test("a list that is filtered to nothing is not an empty one", function(t)
+  start(t)
+  t:edit('service = "web"', 'service = "web", allow_empty = true')
+  lists(t, {}, { ["X-Consul-Results-Filtered-By-ACLs"] = "true" })
+  t:expect("web", { ONE, TWO, THREE })
+  t:expect_logged "ACLs hide instances"
+end)
+
+test("a list without a leader is a problem", function(t)
+  start(t)
+  lists(t, { instance(1) }, { ["X-Consul-KnownLeader"] = "false" })
+  t:expect("web", { ONE })
+  t:expect_logged "Consul has no leader"
+end)
+
+test("a response of the streaming backend is read again", function(t)
+  start(t)
+  lists(t, { instance(2) })
+  t:answer("http.get", { url = "index=" }, response({ instance(1) }, { ["X-Consul-Query-Backend"] = "streaming" }))
+  t:wait "15s"
+  t:expect("web", { TWO })
+end)
+
+test("the limit of connections is named", function(t)
+  start(t)
+  t:answer("http.get", {}, { status = 429 })
+  t:wait "5s"
+  t:expect_logged "http_max_conns_per_client"
+end)
