@@ -81,7 +81,7 @@ type director struct {
 }
 
 // settleTime outlasts the slow starts, hold-downs and steps of max_change of all examples.
-const settleTime = 10 * time.Minute
+const settleTime = 3 * time.Minute
 
 // plan returns what luavs plan --probe would change now.
 func (d director) plan() []engine.Step {
@@ -116,6 +116,10 @@ func TestThePlanAgreesWithTheDaemon(t *testing.T) {
 		t.Run(filepath.Dir(file), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := director{T: t, kernel: ipvs.NewMemory(), config: isolated(loadExample(t, file))}
+				for _, w := range d.config.Windows { // days pass faster while no checks run
+					_, start := w.At(time.Now())
+					time.Sleep(time.Until(start) - 2*settleTime)
+				}
 				d.engine = engine.New(d.kernel, slog.New(slog.DiscardHandler))
 				d.engine.Rehearse()
 				ctx, stop := context.WithCancel(t.Context())
