@@ -59,6 +59,9 @@ func Blame(err error) (Cause, string) {
 	if IsConnectionError(err) && errors.Is(err, os.ErrDeadlineExceeded) {
 		return Timeout, "no answer in time"
 	}
+	if IsTLSError(err) {
+		return TLS, "TLS: " + trimTLS(err)
+	}
 	_, cause := classify(err)
 	return cause, PlainError(err)
 }

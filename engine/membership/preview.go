@@ -33,7 +33,9 @@ func PreviewList(ctx context.Context, service *model.Service, in *ipvs.Entry, kn
 				s.servers, s.skipped, err = s.validate(listing)
 			}
 			v := model.SourceView{Name: decl.ID, Servers: len(s.servers), Problem: cmp.Or(checks.Printable(listing.Warning, maxProblem), s.skipped)}
-			if s.hasList = err == nil; err != nil {
+			s.hasList = err == nil
+			v.Complete = s.hasList && s.skipped == "" && !listing.Partial
+			if err != nil {
 				v.Problem = checks.Printable(err.Error(), maxProblem)
 			}
 			sources = append(sources, v)

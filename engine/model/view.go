@@ -96,6 +96,9 @@ type SourceView struct {
 	Servers int       // how many it lists
 	At      time.Time // of the last valid list; zero: none yet
 	Problem string    // why the last list was invalid, or which entries were skipped; empty if neither
+
+	// Complete is true if a preview got the whole list. Problem is then only a warning.
+	Complete bool
 }
 
 // ServerView is a copy of what the loop knows of a server. It never changes.

@@ -351,7 +351,7 @@ local function follow(api, kind, timeout, parts, version, changed)
   while true do
     local line, reason = stream:line()
     if not line then
-      try(not reason, reason)
+      if reason then try(nil, "watch of the Kubernetes API server: " .. reason) end
       return version
     end
     local event = table_of(try(json.decode(line)))

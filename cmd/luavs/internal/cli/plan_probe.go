@@ -14,11 +14,14 @@ import (
 func printProbes(w io.Writer, v *engine.ServiceView) (complete bool) {
 	complete = true
 	for _, s := range v.Sources {
-		if s.Problem != "" {
+		switch {
+		case s.Problem == "":
+			fmt.Fprintf(w, "%s: %s: %s\n", v.Name, s.Name, count(s.Servers, "server"))
+		case s.Complete:
+			fmt.Fprintf(w, "%s: %s: %s, with a warning: %s\n", v.Name, s.Name, count(s.Servers, "server"), s.Problem)
+		default:
 			fmt.Fprintf(w, "%s: %s: failed: %s\n", v.Name, s.Name, s.Problem)
 			complete = false
-		} else {
-			fmt.Fprintf(w, "%s: %s: %s\n", v.Name, s.Name, count(s.Servers, "server"))
 		}
 	}
 	for _, s := range v.Servers {
