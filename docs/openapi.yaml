@@ -293,7 +293,9 @@ components:
         tags: {type: object, additionalProperties: {type: string}, description: "With the same commands, only servers that have all of these tags. Without a name, all such servers."}
         keep: {type: string, description: "With `drain` and `maintenance`, how many healthy servers must stay in rotation in each affected virtual server, such as `2` or `50%`. The default is the virtual server's `keep`. A server that gets no clients can always be taken out."}
         for: {type: string, description: "With `drain` and `maintenance`, the duration after which it ends by itself, such as `2h`."}
-        owner: {type: string, description: "A name of up to 64 bytes for a drain or maintenance. A `resume` with this name ends only that one."}
+        owner: {type: string, description: "A name of up to 64 bytes for a drain or maintenance. A `resume` with this name ends only that one. With an empty name, it ends only the one without a name."}
+        grace: {type: string, description: "With `drain` and `maintenance`, how long you will wait for the server after the resume, such as `5m`. Remedies leave it alone meanwhile."}
+        repeat: {type: boolean, description: "With `resume`, a server that has nothing to end is returned instead of being an error."}
 
     OrderReply:
       description: The result of an operator command.
@@ -473,6 +475,8 @@ components:
         became_suspect: {type: integer, description: "How often a server became suspect."}
         findings: {type: array, items: {type: string}, description: "The names of the diagnosed problems that affect it."}
         pinned_to: {type: string, description: "The local server that gets all new connections while the director is a VRRP backup."}
+        backup_of: {type: string, description: "The VIP through which its clients reach another director, such as `vrrp web`."}
+        absent: {type: array, items: {$ref: "#/components/schemas/Absent"}, description: "Drains and maintenance that wait for servers that a source has dropped."}
         postponed: {type: array, items: {type: string}, description: "Addresses of members whose removal `max_change` delays."}
         keep: {type: string, description: "How many healthy servers a drain or maintenance must leave in rotation, such as `2` or `50%`."}
         decision: {$ref: "#/components/schemas/Decision"}
@@ -543,7 +547,18 @@ components:
         degraded: {type: boolean, description: "It is up, but a check reports that it is impaired."}
         unchecked: {type: boolean, description: "It has no checks, or one of them could not run."}
         suspect: {$ref: "#/components/schemas/Suspect"}
+        returned: {type: string, format: date-time, description: "When it last became healthy after it had been new, failed or kept out."}
         cluster_drain: {$ref: "#/components/schemas/ClusterDrain"}
+
+    Absent:
+      description: An operator's drain or maintenance that applies again if a source lists its server within an hour.
+      type: object
+      required: [addr, name, since, mark]
+      properties:
+        addr: {type: string, description: "The server's address and port."}
+        name: {type: string, description: "The server's name."}
+        since: {type: string, format: date-time, description: "When the source dropped it."}
+        mark: {$ref: "#/components/schemas/Mark"}
 
     ClusterDrain:
       description: The progress of a drain or maintenance in a cluster. All directors have finished if it is an empty object.
@@ -564,6 +579,7 @@ components:
         since: {type: string, format: date-time, description: "When it was set."}
         until: {type: string, format: date-time, description: "The deadline for the remaining connections."}
         expires: {type: string, format: date-time, description: "When it ends by itself. It is absent if it lasts until a resume."}
+        grace: {type: integer, description: "How long its owner will wait for the server after the resume, in nanoseconds."}
         out: {type: string, format: date-time, description: "When the server left the kernel's table. It is absent while the server is still there."}
 
     Suspect:

@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/marks"
 	"luavs/engine/internal/replica"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
@@ -35,6 +36,11 @@ type Order struct {
 	Keep    string             `json:"keep,omitempty"`    // not of resume: such as "2" or "50%", see [model.Reserve]; empty: as the service declares
 	For     string             `json:"for,omitempty"`     // not of resume: such as "2h", after which it ends by itself
 	Owner   string             `json:"owner,omitempty"`   // a name; a resume with it ends only the drain or maintenance with that name
+	Grace   string             `json:"grace,omitempty"`   // not of resume: such as "5m", see [model.Mark.Grace]
+	Repeat  bool               `json:"repeat,omitempty"`  // of resume: servers that were resumed already are returned, and are no error
+
+	// OwnOnly restricts a resume without Owner to the drain or maintenance of the unnamed operator.
+	OwnOnly bool `json:"-"`
 
 	// Within restricts any order to some services, named as in Service. The servers of others do not exist for it. Nil: all.
 	Within *[]string `json:"-"`
@@ -49,7 +55,7 @@ type Ordered struct {
 	Active  uint32       `json:"active_connections"` // at the last reading
 	Until   time.Time    `json:"until,omitzero"`     // when those are cut off; zero: there is no deadline
 	Hint    string       `json:"hint,omitempty"`     // which clients lose their service by the order, and what to do
-	Warning string       `json:"warning,omitempty"`  // the order has taken the last server of the service out of rotation
+	Warning string       `json:"warning,omitempty"`  // the order has taken the last server of the service out of rotation, or overrides a source
 }
 
 // takesOut reports whether the order takes a server out until it is resumed.
@@ -66,6 +72,7 @@ func (o Order) mark(now time.Time) model.Mark {
 	if d, err := schedule.ParseDuration(o.For); err == nil {
 		m.Expires = now.Add(d)
 	}
+	m.Grace, _ = schedule.ParseDuration(o.Grace) // zero if there is none
 	return m
 }
 
@@ -75,6 +82,17 @@ func (o Order) owner() model.Owner {
 		return model.OwnerOperator
 	}
 	return model.OwnerOperator.Named(o.Owner)
+}
+
+// endsOwnOnly reports whether a resume leaves the marks of all other owners.
+func (o Order) endsOwnOnly() bool { return o.Owner != "" || o.OwnOnly }
+
+// resumed returns the marks that a resume leaves.
+func (o Order) resumed(all marks.Set) marks.Set {
+	if o.endsOwnOnly() {
+		return all.With(model.Mark{Owner: o.owner()})
+	}
+	return all.ResumedByOperator()
 }
 
 // validate returns what is wrong with the order itself.
@@ -102,11 +120,16 @@ func (o Order) validate() error {
 func (o Order) validateMarking(v verb) error {
 	_, keepErr := model.ParseReserve(o.Keep)
 	lasts, forErr := schedule.ParseDuration(o.For)
+	grace, graceErr := schedule.ParseDuration(o.Grace)
 	switch {
 	case v.sets != replica.Marks && (o.Servers != nil || o.Tags != nil || o.Owner != ""):
 		return errors.New("only drain, maintenance and resume take servers, tags or an owner")
 	case !o.takesOut() && (o.Keep != "" || o.For != ""):
 		return errors.New(`only drain and maintenance take "keep" or "for"`)
+	case !o.takesOut() && o.Grace != "", o.Do != DoResume && o.Repeat:
+		return errors.New(`only drain and maintenance take "grace", and only resume takes "repeat"`)
+	case o.Grace != "" && (graceErr != nil || grace < 0):
+		return fmt.Errorf(`grace %q: want a duration such as "5m"`, checks.OneLine(o.Grace))
 	case o.Servers != nil && (len(*o.Servers) == 0 || slices.Contains(*o.Servers, "")):
 		return errors.New("servers: want one or more addresses or names")
 	case o.Keep != "" && keepErr != nil:
@@ -134,7 +157,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
-		run := commandRun{Order: o, emptied: map[ipvs.ServiceKey]bool{}}
+		run := commandRun{Order: o, emptied: map[ipvs.ServiceKey]bool{}, overridden: map[serverKey]string{}}
 		err = run.carryOut(ctx, targets)
 		changed = run.results()
 		if err != nil {
@@ -163,6 +186,8 @@ func (s commandTarget) current() Ordered {
 	}
 	if sv := v.Server(s.key.addr); sv != nil {
 		now.State, now.Reason, now.Active, now.Until = sv.State, sv.Reason, sv.Active, sv.Mark.Until
+	} else if s.absent {
+		now.Reason = "its source does not list it at present"
 	}
 	for _, d := range v.Draining {
 		if d.Destination.Addr == s.key.addr {

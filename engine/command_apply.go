@@ -3,8 +3,11 @@ package engine
 import (
 	"context"
 	"net/netip"
+	"slices"
+	"time"
 
 	"luavs/checks"
+	"luavs/engine/internal/replica"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -14,6 +17,8 @@ type commandRun struct {
 	Order
 	applied []commandTarget
 	emptied map[ipvs.ServiceKey]bool // services whose last server the order takes
+
+	overridden map[serverKey]string // the sources whose marks the order has ended
 }
 
 // carryOut applies the order to all targets, or to none if one of their loops refuses it. Each loop waits between
@@ -87,14 +92,22 @@ func (o Order) reserve(of *model.Service) model.Reserve {
 }
 
 // apply carries out the command for one server, in its loop.
-func (o Order) apply(t commandTarget) error {
+func (r *commandRun) apply(t commandTarget) error {
+	o := r.Order
 	v, s := verbOf(o.Do), t.loop.services.declared[t.key.service]
 	if v.scope != newAddress && s.server(t.key.addr) == nil {
-		return nil // it was removed a moment ago, and the command would have ended with it
+		o.applyAbsent(v, s, t)
+		return nil
 	}
 	before := s.marks[t.key.addr]
+	if o.Repeat && len(o.resumed(before)) == len(before) {
+		return nil
+	}
 	if err := v.apply(o, v, t); err != nil {
 		return err
+	}
+	if before.Of(model.OwnerSource).Kind != "" && s.marks[t.key.addr].Of(model.OwnerSource).Kind == "" {
+		r.overridden[t.key] = s.server(t.key.addr).Origin()
 	}
 	cluster := t.loop.replicaOf(s)
 	cluster.Publish(t.key.addr, v.sets, before, o.By, checks.OneLine(o.Why))
@@ -104,12 +117,32 @@ func (o Order) apply(t commandTarget) error {
 	return nil
 }
 
+// applyAbsent changes the marks that wait for a server that its source has dropped. For any other server that was
+// removed a moment ago it does nothing, because the command would have ended with it.
+func (o Order) applyAbsent(v verb, s *service, t commandTarget) {
+	before := s.absentMarks(t.key.addr)
+	if v.sets != replica.Marks || len(before) == 0 {
+		return
+	}
+	after := o.resumed(before)
+	if o.takesOut() {
+		after = before.With(o.mark(time.Now()))
+	}
+	if !slices.Equal(before, after) {
+		o.note(v, t)
+		t.loop.setAbsentMarks(s, t.key.addr, after)
+	}
+}
+
 // results returns the servers that the order has changed, as they are now.
 func (r *commandRun) results() (changed []Ordered) {
 	for _, s := range r.applied {
 		now := s.current()
 		if r.emptied[s.key.service] {
 			now.Warning = "this takes the last healthy server of " + s.serviceLabel() + " out of rotation"
+		}
+		if source := r.overridden[s.key]; source != "" {
+			now.Warning = "this overrides " + source + ", which keeps " + s.serverLabel() + " out of rotation; its next list applies again"
 		}
 		changed = append(changed, now)
 	}

@@ -11,6 +11,7 @@ import (
 	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/internal/marks"
+	"luavs/engine/internal/replica"
 	"luavs/engine/model"
 )
 
@@ -23,10 +24,11 @@ type commandTarget struct {
 	tags       model.Tags
 	state      health.State
 	undeclared bool // the policy function selected it, but it does not belong to the service
+	absent     bool // its source has dropped it, and marks wait for it
 }
 
-// commandTargets returns the servers of the loop that a filter lets pass, and such members that are not
-// declared.
+// commandTargets returns the servers of the loop that a filter lets pass, such members that are not
+// declared, and such absent servers.
 func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 	for _, key := range l.services.sequence {
 		s := l.services.declared[key]
@@ -38,6 +40,7 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 				})
 			}
 		}
+		all = append(all, l.absentTargets(s, wanted)...)
 		for _, d := range s.members {
 			if wanted(d.Addr, "") && s.facts().ServerOrRemoved(d.Addr) == nil {
 				at := l.refOf(s, nil)
@@ -45,6 +48,21 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 				all = append(all, commandTarget{serverRef: at, undeclared: true})
 			}
 		}
+	}
+	return all
+}
+
+// absentTargets returns the servers for which marks wait.
+func (l *policyLoop) absentTargets(s *service, wanted serverFilter) (all []commandTarget) {
+	seen := map[netip.AddrPort]bool{}
+	for _, a := range s.absent {
+		if seen[a.Addr] || !wanted(a.Addr, a.Name) {
+			continue
+		}
+		seen[a.Addr] = true
+		at, waiting := l.refOf(s, nil), s.absentMarks(a.Addr)
+		at.Server, at.Addr = a.Name, a.Addr.String()
+		all = append(all, commandTarget{serverRef: at, key: serverKey{s.key(), a.Addr}, mark: waiting.InEffect(), marks: waiting, absent: true})
 	}
 	return all
 }
@@ -92,8 +110,11 @@ func (o Order) tagsText() string {
 	return commaSeparated(names(pairs, checks.OneLine))
 }
 
-// visible returns the targets in the services that the order is restricted to.
+// visible returns the targets in the services that the order is restricted to. Absent servers have only marks.
 func (o Order) visible(all []commandTarget) []commandTarget {
+	if verbOf(o.Do).sets != replica.Marks {
+		all = slices.DeleteFunc(all, func(s commandTarget) bool { return s.absent })
+	}
 	if o.Within == nil {
 		return all
 	}
@@ -167,15 +188,15 @@ func (o Order) narrow(all []commandTarget, subject string) ([]commandTarget, err
 	switch {
 	case len(tagged) == 0:
 		return nil, fmt.Errorf("%s does not have the tags %s", subject, o.tagsText())
-	case verbOf(o.Do).scope != markedMatches:
+	case verbOf(o.Do).scope != markedMatches, o.Repeat && (len(marked) == 0 || o.endsOwnOnly() && len(owned) == 0):
 		return tagged, nil
 	case len(marked) == 0:
 		return nil, fmt.Errorf("%s is neither drained nor in maintenance in %s; it is %s", subject,
 			commaSeparated(names(tagged, commandTarget.serviceLabel)), commaSeparated(names(tagged, func(s commandTarget) string { return s.state.String() })))
-	case o.Owner != "" && len(owned) == 0:
+	case o.endsOwnOnly() && len(owned) == 0:
 		return nil, fmt.Errorf("%s has no drain or maintenance of the owner %q; it is kept out by %s", subject, o.Owner,
 			commaSeparated(names(marked, func(s commandTarget) string { return string(s.mark.Owner) })))
-	case o.Owner != "":
+	case o.endsOwnOnly():
 		return owned, nil
 	case !slices.ContainsFunc(marked, func(s commandTarget) bool { return s.mark.Owner.Kind() != model.OwnerWindow }):
 		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that ends, or change it in the policy", subject, marked[0].mark.Owner)

@@ -98,7 +98,7 @@ func (o Order) applyMark(v verb, s commandTarget) error {
 
 func (o Order) applyResume(v verb, s commandTarget) error {
 	o.note(v, s) // before the new state
-	if o.Owner != "" {
+	if o.endsOwnOnly() {
 		return s.loop.mark(s.key, model.Mark{Owner: o.owner()})
 	}
 	return s.loop.resume(s.key, marks.Set.ResumedByOperator)

@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/internal/marks"
 	"luavs/engine/internal/replica"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -80,6 +81,17 @@ func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) 
 
 func (c *control) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	return c.command(ctx, serverKey{key, addr}, replica.Membership, func(l *loop) error { return l.removeMember(key, addr) })
+}
+
+func (c *control) Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error {
+	return c.do(ctx, func(l *loop) error {
+		var subject journal.Subject
+		if s := l.services.declared[key]; s != nil {
+			subject = s.subject(s.server(addr))
+		}
+		l.events.journal.Add(l.name, subject, kind, reason, "")
+		return nil
+	})
 }
 
 // command is do for changes that hold on all directors. It returns once a mark is on disk.

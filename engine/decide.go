@@ -105,7 +105,9 @@ func (s *service) fallback() model.Decision {
 		isTemporary := func(a netip.AddrPort) bool { return s.isRemoved(a) || rotation.IsSorryPage(s.decl, a) }
 		s.lastGood = decision.Assume(v, plan.Exclude(plan.Union(s.members, s.initialMembers), isTemporary))
 	}
-	return decision.Fallback(s.lastGood, v, s.decl.Adds)
+	d := decision.Fallback(s.lastGood, v, s.decl.Adds)
+	d.Standby = s.standby // otherwise healthy replicas would count as failed
+	return d
 }
 
 // decisionView returns the view that a policy function gets. Removed servers that are still in rotation

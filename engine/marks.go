@@ -136,7 +136,8 @@ func (l *loop) markServer(s *service, srv *server.Server, all marks.Set) {
 	if s.isRead() {
 		l.updateServer(srv, s, time.Now())
 	}
-	if srv.IsResuming() {
+	wasResumed := before.Kind != "" && !srv.IsMarked()
+	if srv.IsResuming() || wasResumed && srv.IsUnconfirmed() {
 		for _, m := range srv.Checks() {
 			m.RunNow()
 		}

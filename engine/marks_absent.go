@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
 
+	"luavs/engine/internal/marks"
 	"luavs/engine/model"
 	"luavs/engine/server"
 )
@@ -24,6 +26,34 @@ func (s *service) absencesOf(addr netip.AddrPort) (found []model.Absent) {
 		}
 	}
 	return found
+}
+
+// absentMarks is absencesOf as a set.
+func (s *service) absentMarks(addr netip.AddrPort) (all marks.Set) {
+	for _, a := range s.absencesOf(addr) {
+		all = append(all, a.Mark)
+	}
+	return all
+}
+
+// setAbsentMarks replaces the marks that wait for an address, of which there must be some.
+func (l *loop) setAbsentMarks(s *service, addr netip.AddrPort, all marks.Set) {
+	absence, before := s.absencesOf(addr)[0], s.absentMarks(addr)
+	s.dropAbsences(addr)
+	for _, m := range all {
+		absence.Mark = m
+		absence.Mark.Since = cmp.Or(m.Since, time.Now())
+		s.absent = append(s.absent, absence)
+		if m != before.Of(m.Owner) {
+			l.replicaOf(s).PublishAbsent(addr, m)
+		}
+	}
+	for _, m := range before {
+		if all.Of(m.Owner).Kind == "" {
+			l.replicaOf(s).PublishAbsent(addr, model.Mark{Owner: m.Owner})
+		}
+	}
+	l.changes.add(s, rotationChanged)
 }
 
 // dropAbsences forgets the marks that wait for an address.

@@ -137,6 +137,9 @@ func (l *loop) newServer(s *service, d server.Declaration, slowly bool, now time
 	if slowly && !plan.HasWeight(s.actual, srv.Addr()) {
 		srv.JoinSlowly()
 	}
+	if isFirstStart := l.config.generation == 1 && !s.isSettled(); !isFirstStart {
+		srv.BeginStartup(now)
+	}
 	l.endAbsence(s, srv.Addr(), srv.Name(), now)
 	if s.phase != phaseUnread {
 		srv.SetReady()

@@ -129,6 +129,7 @@ func (s *service) newView() *model.ServiceView {
 		Held:      s.postponed(),
 		Suspects:  s.facts().Suspects(),
 		Sources:   s.listed.Views(),
+		Absent:    s.absent,
 		Problem:   s.problem(),
 
 		Keep:         s.decl.Keep,

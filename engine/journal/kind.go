@@ -60,6 +60,13 @@ const (
 	JobStarted     Kind = "job_started" // by an operator
 )
 
+// What a remedy does.
+const (
+	Remedy        Kind = "remedy"
+	RemedySkipped Kind = "remedy_skipped"
+	RemedyFailed  Kind = "remedy_failed"
+)
+
 // What only the journal records.
 const (
 	Change   Kind = "change"   // of the kernel, if no other entry is its cause
@@ -117,6 +124,10 @@ var kinds = map[Kind]struct {
 	JobSkipped:     {text: "skipped", class: ofJobs},
 	JobInterrupted: {text: "interrupted", class: ofJobs},
 	JobStarted:     {text: "started manually", class: protected},
+
+	Remedy:        {text: "got a remedy"},
+	RemedySkipped: {text: "got no remedy"},
+	RemedyFailed:  {text: "had a remedy that failed"},
 
 	Change:   {text: "changed", class: ofChanges},
 	Refused:  {text: "not applied"},

@@ -28,6 +28,10 @@ type Assessment struct {
 	// another role than its checks require.
 	Standby bool
 
+	// Undecided is true while the policy has yet to see its state. Serving, Failed and Standby may then be wrong: a
+	// replica that only the policy recognises counts as failed.
+	Undecided bool
+
 	Starting  bool // it is new or was resumed, and its checks have yet to pass or fail
 	Degraded  bool // it is up, but a check says that it is impaired
 	Unchecked bool // it has no checks, or one of them could not run, so its state proves nothing
@@ -71,9 +75,16 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	a.Standby = isUnused && !a.KeptOut && (isPassedOver || srv.WhyDown == OtherRole)
 	a.Degraded = srv.Health == health.StateUp && srv.hasResult(checks.Degraded)
 	a.Unchecked = len(srv.Checks) == 0 || srv.hasResult(checks.Unknown)
-	hasNoVerdict := srv.State == health.StateUnknown || isDown && srv.WhyDown == NotYetUp
+	hasNoVerdict := srv.State == health.StateUnknown || isDown && srv.WhyDown == NotYetUp || isDown && a.Standby && srv.Unconfirmed
 	a.Starting = hasNoVerdict && !a.KeptOut && !a.Unchecked
+	a.Undecided = v.Deciding && !v.hasDecidedOn(srv)
 	return a
+}
+
+// hasDecidedOn reports whether the last decision knew the present state of a server. A policy function that fails
+// is not waited for.
+func (v *ServiceView) hasDecidedOn(srv *ServerView) bool {
+	return v.Settled && (v.Basis.Error != "" || v.Basis.LastGood.Choice(srv.Destination.Addr).State == srv.State)
 }
 
 // IntendedWeight returns the weight that an address should have in the kernel now; 0 if it is not in rotation.

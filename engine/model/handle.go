@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"sync/atomic"
 
+	"luavs/engine/journal"
 	"luavs/ipvs"
 )
 
@@ -28,6 +29,11 @@ type Controller interface {
 // A KeepingController is a Controller that can refuse a mark. The methods of Controller are released and cannot grow.
 type KeepingController interface {
 	MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, keep Reserve) error
+}
+
+// A RecordingController is a Controller that can add to the event history.
+type RecordingController interface {
+	Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error
 }
 
 // A Handle lets the code of a policy reach its loop. Its methods return [ErrNotInForce] unless the
@@ -151,4 +157,18 @@ func (h *Handle) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.Add
 		return (*c).Remove(ctx, key, addr)
 	}
 	return ErrNotInForce
+}
+
+// Record adds an entry to the event history. It is about a server, or about the service if the address is zero, or
+// about the policy if the key is zero too.
+func (h *Handle) Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error {
+	c := h.To.Load()
+	if c == nil {
+		return ErrNotInForce
+	}
+	recording, ok := (*c).(RecordingController)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	return recording.Record(ctx, key, addr, kind, reason)
 }

@@ -73,6 +73,11 @@ type KeptServer struct {
 	HeldUntil time.Time     `json:"held_until,omitzero"`
 	RampSince time.Time     `json:"ramp_since,omitzero"`
 
+	// See [ServerView].
+	Startup       *Startup  `json:"startup,omitempty"`
+	Returned      time.Time `json:"returned,omitzero"`
+	TakenByPolicy bool      `json:"taken_by_policy,omitempty"`
+
 	Checks   []KeptCheck `json:"checks,omitempty"`
 	Combined *KeptCheck  `json:"combined,omitempty"` // the verdict of the Combiner
 }
@@ -134,7 +139,15 @@ func (k KeptServer) same(o KeptServer) bool {
 	return k.Addr == o.Addr && k.State == o.State && k.Health == o.Health && k.Since.Equal(o.Since) && k.Failed == o.Failed && k.Serves == o.Serves &&
 		k.Weight == o.Weight && k.Declared == o.Declared && k.Drain == o.Drain &&
 		k.Flaps == o.Flaps && k.HeldUntil.Equal(o.HeldUntil) && k.RampSince.Equal(o.RampSince) &&
+		k.Startup.same(o.Startup) && k.Returned.Equal(o.Returned) && k.TakenByPolicy == o.TakenByPolicy &&
 		slices.EqualFunc(k.OtherMarks, o.OtherMarks, Mark.same) && slices.EqualFunc(k.Checks, o.Checks, KeptCheck.same)
+}
+
+func (s *Startup) same(o *Startup) bool {
+	if s == nil || o == nil {
+		return s == o
+	}
+	return s.Since.Equal(o.Since) && s.Awaited.Equal(o.Awaited)
 }
 
 func (a Absent) same(o Absent) bool {
@@ -154,7 +167,7 @@ func (k KeptDrain) same(o KeptDrain) bool {
 
 func (m Mark) same(o Mark) bool {
 	return m.Kind == o.Kind && m.Owner == o.Owner && m.Why == o.Why && m.By == o.By && m.Since.Equal(o.Since) && m.Until.Equal(o.Until) &&
-		m.Expires.Equal(o.Expires) && m.Out.Equal(o.Out)
+		m.Expires.Equal(o.Expires) && m.Grace == o.Grace && m.Out.Equal(o.Out)
 }
 
 func (k KeptCheck) same(o KeptCheck) bool {

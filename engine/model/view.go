@@ -21,6 +21,7 @@ type ServiceView struct {
 	Servers []*ServerView // declared ones in order, then the added ones
 
 	Sources []SourceView // in the order of their declarations
+	Absent  []Absent     // the marks that wait for servers that a source has dropped
 
 	Keep         Reserve                 // see [Service]
 	DeclaredTags map[netip.AddrPort]Tags // see [Service]
@@ -123,6 +124,15 @@ type ServerView struct {
 
 	OtherMarks []Mark // of other owners than that of Mark; the next takes effect when Mark ends
 
+	Startup     *Startup // nil: it has been healthy since it was last added or resumed
+	Unconfirmed bool     // it has a Startup, and the state of a check is older than that
+
+	// Returned is when it last became healthy after it had been new, failed or kept out; zero: never. A change between up
+	// and another role does not count.
+	Returned time.Time
+
+	TakenByPolicy bool // the policy has drained it, or put it in maintenance, at some time
+
 	// PassedOver is true if it was up already when the process started, and not in rotation. It
 	// stays out before the first decision.
 	PassedOver bool
@@ -138,6 +148,13 @@ type ServerView struct {
 	// server.
 	Active, Inactive uint32
 	Stats            ipvs.Stats
+}
+
+// A Startup is the time from adding or resuming a server until it is healthy. The servers with which a policy first
+// starts have none.
+type Startup struct {
+	Since   time.Time `json:"since"`
+	Awaited time.Time `json:"awaited,omitzero"` // until when whoever resumed it waits for it; see [Mark.Grace]
 }
 
 // CheckView is a copy of what the loop knows of a check on a server.

@@ -19,6 +19,9 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		Addr: srv.Addr(), State: srv.state, Health: srv.health, Since: srv.since, Reason: Truncate(srv.reason), Failed: srv.failed,
 		Weight: srv.weight, Declared: srv.decl.Destination.Weight, Drain: srv.decl.Drain, Checks: slices.Grow(spare[:0], len(srv.checks))[:len(srv.checks)],
 	}
+	if p := srv.past; p != nil {
+		k.Startup, k.Returned, k.TakenByPolicy = p.startup, p.returned, p.takenByPolicy
+	}
 	if srv.mark != nil {
 		k.Mark = new(srv.mark.inEffect)
 		k.OtherMarks = srv.mark.others
@@ -131,12 +134,13 @@ func (srv *Server) restoreHealth(k *model.KeptServer) {
 	}
 }
 
-// RestoreSettings restores the weight that was set, and the hold-down and slow start if they are
+// RestoreSettings restores the weight that was set, the startup, and the hold-down and slow start if they are
 // declared. If the clock was set back, no hold-down gets longer than its maximum.
 func (srv *Server) RestoreSettings(k *model.KeptServer, now time.Time) {
 	if k == nil {
 		return
 	}
+	srv.restorePast(k)
 	r := &recovery{flaps: k.Flaps, held: k.Held, heldUntil: schedule.Monotonic(k.HeldUntil, now), slowStartSince: schedule.Monotonic(k.RampSince, now)}
 	if latest := now.Add(srv.decl.HoldDown.Max); r.heldUntil.After(latest) {
 		r.heldUntil = latest

@@ -27,6 +27,7 @@ type Server struct {
 	mark       *marking          // nil: none
 	resumed    *time.Time        // when its mark ended; nil: it has one, or its checks have found it up or down since
 	suspension *model.Suspension // nil: none
+	past       *past             // nil: it was never new, marked or failed
 	view       *model.ServerView // nil: out of date
 
 	health    health.State

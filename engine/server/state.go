@@ -23,12 +23,13 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	from, since, checked := transition{old: srv.state, failed: srv.failed}, srv.since, srv.health
 	turned := srv.updateState(mark, now) && srv.state != from.old
 	changedRole := srv.updateRole()
+	confirmedDown := srv.updatePast(now) && srv.state == health.StateDown // the policy may have named it a standby by old results
 	if turned {
 		from.lasted = now.Sub(since)
 		srv.startRecovery(from, now)
 	}
 	reweighted := srv.updateWeight(now)
-	return Change{Any: reweighted || turned || changedRole || srv.health != checked, Turned: turned, Old: from.old}
+	return Change{Any: reweighted || turned || changedRole || confirmedDown || srv.health != checked, Turned: turned, Old: from.old}
 }
 
 // updateState is the part of Update for the state. It reports whether a new state begins.
@@ -42,6 +43,7 @@ func (srv *Server) updateState(mark model.Mark, now time.Time) bool {
 	srv.view = nil
 	state := mark.State(srv.health)
 	srv.updateResumed(mark, now)
+	srv.noteMarkChange(mark, now)
 	switch srv.SetMark(mark); {
 	case mark.Kind != "":
 		srv.reason = mark.Reason(srv.health, srv.reason)

@@ -54,6 +54,9 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 	if c := srv.combined; c != nil && c.answered {
 		v.Combined = new(c.result)
 	}
+	if p := srv.past; p != nil {
+		v.Startup, v.Unconfirmed, v.Returned, v.TakenByPolicy = p.startup, p.unconfirmed, p.returned, p.takenByPolicy
+	}
 	if r := srv.recovery; r != nil {
 		v.Flaps = r.flaps
 		v.HeldUntil = r.heldUntil

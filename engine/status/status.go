@@ -91,6 +91,12 @@ type ServiceStatus struct {
 	// is a VRRP backup. The other fields describe the table that it would have as master.
 	PinnedTo string `json:"pinned_to,omitempty"`
 
+	// BackupOf names a VIP, such as "vrrp web", if the clients of this virtual server reach another director through it.
+	// The daemon adds it.
+	BackupOf string `json:"backup_of,omitempty"`
+
+	Absent []model.Absent `json:"absent,omitempty"` // the marks that wait for servers that a source has dropped
+
 	Keep string `json:"keep,omitempty"` // as declared, such as "2" or "50%"
 
 	Postponed []string            `json:"postponed,omitempty"` // addresses of members whose removal max_change delays
@@ -151,6 +157,8 @@ type ServerStatus struct {
 
 	OtherMarks []model.Mark `json:"other_marks,omitempty"` // of other owners than that of Mark
 
+	Returned time.Time `json:"returned,omitzero"` // see [model.ServerView]
+
 	ClusterDrain *share.DrainProgress `json:"cluster_drain,omitempty"` // only with share and a Mark
 
 	Tags map[string]any `json:"tags,omitempty"` // with which it was declared, added or listed
@@ -193,7 +201,7 @@ func OfService(v *model.ServiceView) ServiceStatus {
 	s := ServiceStatus{
 		Name: v.Name, Service: v.Spec.ServiceKey.String(), Scheduler: v.Spec.Scheduler,
 		Settled: v.Settled, Quorum: v.Quorum, Problem: v.Problem, Hint: v.Hint, Monitor: v.Spec.IsMonitor(),
-		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{}, Basis: v.Basis,
+		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{}, Basis: v.Basis, Absent: v.Absent,
 		Members: make([]MemberStatus, 0, len(v.Members)), Servers: make([]ServerStatus, 0, len(v.Servers)),
 	}
 	for _, d := range v.Draining {
@@ -244,6 +252,7 @@ func serverStatus(v *model.ServerView, declared model.Tags) ServerStatus {
 		Name: v.Name, Addr: v.Destination.Addr.String(), Origin: v.Origin, Weight: v.Configured, Serves: v.Destination.Weight,
 		State: v.State, Since: v.Since, Reason: v.Reason, Flaps: v.Flaps, Held: v.HeldUntil, Active: v.Active, Inactive: v.Inactive,
 		Health: v.Health, Stats: Stats(v.Stats), Checks: []CheckStatus{}, Tags: cmp.Or(v.Tags, declared).Values(),
+		Returned: v.Returned,
 	}
 	if v.Declared != v.Configured {
 		s.DeclaredWeight = &v.Declared

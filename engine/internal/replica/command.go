@@ -14,6 +14,7 @@ type command struct {
 	Why      string         `json:"why,omitempty"`
 	Deadline time.Duration  `json:"deadline,omitempty"` // from the time of the record
 	For      time.Duration  `json:"for,omitempty"`      // from the time of the record until the mark expires
+	Grace    time.Duration  `json:"grace,omitempty"`
 	Weight   int            `json:"weight,omitempty"`
 	Declared int            `json:"declared,omitempty"` // the weight that Weight replaces
 	Name     string         `json:"name,omitempty"`
@@ -55,7 +56,7 @@ func (a command) isLike(b command) bool {
 	if isAbout(a.For, b.For) {
 		a.For = b.For
 	}
-	a.Summary = b.Summary
+	a.Summary, a.Grace = b.Summary, b.Grace // older directors repeat a command without its grace
 	return a == b
 }
 
@@ -64,7 +65,7 @@ func isAbout(a, b time.Duration) bool { return a != 0 && b != 0 && (a-b).Abs() <
 
 // commandOf returns a mark as a command that was given at a time.
 func commandOf(m model.Mark, at time.Time) command {
-	cmd := command{Do: verb(m.Kind), By: m.By, Why: m.Why}
+	cmd := command{Do: verb(m.Kind), By: m.By, Why: m.Why, Grace: m.Grace}
 	if !m.Until.IsZero() {
 		cmd.Deadline = cmp.Or(m.Until.Sub(at), 1)
 	}
@@ -76,7 +77,7 @@ func commandOf(m model.Mark, at time.Time) command {
 
 // mark is the reverse of commandOf.
 func (a command) mark(owner model.Owner, at time.Time) model.Mark {
-	m := model.Mark{Kind: model.MarkKind(a.Do), Owner: owner, By: a.By, Why: a.Why, Since: at}
+	m := model.Mark{Kind: model.MarkKind(a.Do), Owner: owner, By: a.By, Why: a.Why, Grace: a.Grace, Since: at}
 	if a.Deadline != 0 {
 		m.Until = at.Add(a.Deadline)
 	}

@@ -120,6 +120,13 @@ func (r *Replica) Reaffirm(addr netip.AddrPort, owner model.Owner) {
 	}
 }
 
+// PublishAbsent writes an owner's mark for a server that its source has dropped, or its end if it has no kind.
+func (r *Replica) PublishAbsent(addr netip.AddrPort, m model.Mark) {
+	if r != nil {
+		slot{r, addr, Marks}.ownedBy(m.Owner).write(r.records.Put, commandOf(m, time.Now()))
+	}
+}
+
 // Retract ends the command for a mark that has waited in vain for its server, unless a later one has replaced it.
 func (r *Replica) Retract(addr netip.AddrPort, m model.Mark) {
 	if r == nil {

@@ -201,6 +201,7 @@ func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all.Findings, all.Silenced = diagnosis.Findings, p.config.Silenced
 	listeners := sync.OnceValue(hint.ReadListeners)
 	return all.With(func(s *engine.ServiceStatus) bool {
+		s.ShowBackup(all.VIPs)
 		if p.config.Dataplane == Kernel {
 			addListenerHints(s, listeners())
 			s.Findings = diagnosis.ProblemsOf(s.Name, s.Service)
