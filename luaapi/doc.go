@@ -18,7 +18,7 @@
 //     policy declares; the files *_object.go and *_view.go are what its functions see later;
 //   - follow*.go: data.follow, which rolls the loader back after an invalid item (see internal/undo);
 //   - set_weight.go, drain.go, membership.go: what its functions change;
-//   - decider.go: policy functions; events.go: on(...); remedy*.go and roll.go: the Go half of those;
+//   - decider.go: policy functions; events.go: on(...); remedy*.go, roll.go and assessment.go: the Go half of those;
 //   - global_names.go, undefined_names.go: mistakes in names.
 //
 // Package checkspec has the fields of each kind of check, stdlib the modules http, json and so on, and ipvslib

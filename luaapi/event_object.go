@@ -42,6 +42,8 @@ type eventObject struct {
 	rt     *runtime
 	event  engine.Event
 	absent []string // fields that were read although the event does not have them
+
+	attempt int // of a remedy; 0 for other handlers
 }
 
 func eventClass() *object.Class[*eventObject] {
@@ -51,6 +53,12 @@ func eventClass() *object.Class[*eventObject] {
 			return lua.LNumber(float64(o.event.At.UnixNano()) / 1e9)
 		},
 		"reason": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Reason) },
+		"attempt": func(_ *lua.LState, o *eventObject) lua.LValue {
+			if o.attempt == 0 {
+				return lua.LNil
+			}
+			return lua.LNumber(o.attempt)
+		},
 	}
 	for name, read := range map[string]func(*lua.LState, *eventObject) lua.LValue{
 		"service": func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.objects.services.Object(L, o.subject()) },

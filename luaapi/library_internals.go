@@ -22,6 +22,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"vip":     ld.declaredVIP,
 
 		"forbidden": ld.forbidden,
+		"lacks_per": ld.lacksPer,
 	})
 	return L.SetFuncs(t, ld.rt.remedyInternals())
 }

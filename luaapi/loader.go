@@ -59,6 +59,7 @@ type draft struct {
 	inUse        map[*checkObject]bool
 	notifiers    []*notify.Notifier
 	mustUse      []*mustUse
+	lackingPer   []remedyCall
 	followers    []*follower
 	inItems      bool           // the file has run, and the items of followers are being declared
 	checkPlace   *host.Position // the position to report for checks; nil for the call itself

@@ -4,7 +4,10 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
+	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
+	"luavs/luaapi/sharing"
+	"luavs/luaapi/vm"
 )
 
 // roll implements roll {...}, which is written in lib/roll.lua.
@@ -13,6 +16,10 @@ func (ld *loader) roll(L *lua.LState) int {
 		"director":      ld.rt.directorName,
 		"declared_keep": ld.rt.declaredKeep,
 		"check_roll":    ld.checkRoll,
+		"keep_of":       keepOf,
+		"backup_of":     ld.rt.backupOf,
+
+		"drains_elsewhere": ld.rt.drainsElsewhere,
 	})
 	L.Insert(runLibrary(L, "roll", lua.LString("roll"), internals)[0], 1)
 	L.Call(L.GetTop()-1, 1)
@@ -36,6 +43,36 @@ func (rt *runtime) declaredKeep(L *lua.LState) int {
 		return 0
 	}
 	L.Push(lua.LString(keep.String()))
+	return 1
+}
+
+// keepOf implements keep_of(KEEP, SERVERS), which returns how many of so many servers a valid keep leaves.
+func keepOf(L *lua.LState) int {
+	keep, _ := model.ParseReserve(L.Get(1).String())
+	L.Push(lua.LNumber(keep.Of(L.CheckInt(2))))
+	return 1
+}
+
+// backupOf implements backup_of(VS), which names the VIP through which another director has the clients of a virtual
+// server, or returns nil. The leader of a cluster may roll from anywhere, because its drains reach the master.
+func (rt *runtime) backupOf(L *lua.LState) int {
+	key := rt.objects.services.Argument(L, 1, "backup_of").key
+	if rt.vips == nil || rt.Candidate.Group.IsDeclared() && sharing.IsLeading(vm.Context(L)) {
+		return 0
+	}
+	vip, isBackup := vrrp.BackupOf(rt.vips.Status(), key.Addr.Addr())
+	if !isBackup {
+		return 0
+	}
+	L.Push(lua.LString(vip.String()))
+	return 1
+}
+
+// drainsElsewhere implements drains_elsewhere(RS), which reports whether another director of the cluster is known to have
+// a drained server in its table still.
+func (rt *runtime) drainsElsewhere(L *lua.LState) int {
+	rs, g := rt.objects.servers.Argument(L, 1, "drains_elsewhere"), rt.Candidate.Group
+	L.Push(lua.LBool(g.IsDeclared() && len(g.DrainProgress(rs.service.String())(rs.dest.Addr.String()).Pending) > 0))
 	return 1
 }
 

@@ -17,7 +17,7 @@ announce "203.0.113.10/32" { fit = function() return #web:up() > 0, "no web serv
 
 -- Only the elected leader requests the restart.
 on("down", remedy {
-  once = true,
+  once = true, per = "machine",
   function(ev, token)
     try(http.post("https://ops.example.org/restart", { json = { host = ev.server.ip, token = token } }))
   end,

@@ -10,6 +10,7 @@ local function restart(rs)
 end
 
 on("down", remedy {
+  per = "machine", -- a restart affects all ports of a server
   max = 3, within = "1h", backoff = "2m", at_once = 1, settle = "5m",
   only_if = function(ev) return ev.cause == "timeout" or ev.cause == "status" end, -- hung, or returning errors
   function(ev) restart(ev.server) end,

@@ -1,27 +1,106 @@
--- remedy: repairs the server of an event, but not too often and not too many at a time.
+-- remedy: repairs servers that have failed, but not too often and not too many at a time.
 --
 --   on("down", remedy {
---     max     = 3, within = "1h",        -- at most this many runs for one server
+--     per     = "machine",               -- the ports of one IP share the limits; "server" by default
+--     max     = 3, within = "1h",        -- at most this many runs for one server or machine
+--     retry   = true,                    -- after giving up, it starts over once within has passed
 --     backoff = "1m",                    -- the pause after a run, doubled after each further one
+--     grace   = "1m",                    -- the time to start for a server that was added or resumed
 --     at_once = 1,                       -- for how many servers it may run at the same time
---     settle  = "1m",                    -- after this time up, the server's runs are forgotten
+--     settle  = "1m",                    -- after this time healthy, the server's runs are forgotten
 --     once    = true,                    -- on one of the directors that share, not on each
 --     except  = backup,                  -- it waits inside this window; during is the opposite
 --     only_if = function(ev) return ev.server.inactive_connections > 500 end,
 --     function(ev)
---       local run = try(exec.run { "ssh", ev.server.ip, "sudo", "systemctl", "restart", "httpd", timeout = "30s" })
+--       local command = ev.attempt < 3 and "systemctl restart httpd" or "reboot"
+--       local run = try(exec.run { "ssh", ev.server.ip, "sudo", command, timeout = "30s" })
 --       assert(run.ok, run.stderr)
 --     end,
 --   })
 --
--- The function runs again after each pause while the server stays in the state of the event,
--- such as down. It never runs for the only server in rotation. Other events do not wait for
--- it. The number of runs survives a reload and a restart, and a run that waits is not lost.
+-- An event only opens a case. One task then looks at each case every second, and decides by what is
+-- true at that moment: has the server failed, and may it be repaired? The number of runs survives a
+-- reload and a restart.
 local _, loader = ...
+
+local LOOK_EVERY = 1 -- seconds between two looks at the cases
+local LOOK_AGAIN = 0.1 -- the same while the policy has yet to decide on a server
+local ASK_EVERY = 5 -- seconds between two calls of only_if, and between two searches for failed servers
+local BATCH = 100 -- cases between two waits, to stay within the time budget
+local MIN_TTL = 3600 -- seconds for which the store keeps a case; it is saved again halfway
+
+---@class luavs.remedy.Alarm an event that may need a repair
+---@field ev luavs.Event
+---@field server luavs.RealServer?
+---@field state string? of the server, by the event
+---@field answered boolean? it has had its run, or will get none
+---@field skipped string? why it last got no run
+---@field ask_at number? when only_if may be asked again
+
+---@class luavs.remedy.Case a server or machine, with its limits
+---@field name string
+---@field alarms luavs.remedy.Alarm[]
+---@field runs number[] when they began
+---@field rest_until number
+---@field well_since number?
+---@field gave_up boolean?
+---@field has_server boolean?
+---@field is_running boolean?
+---@field is_changed boolean? since it was saved
+---@field expires number? of its saved form
 
 local function always() return true end
 
--- Reports whether this is the only server that gets clients.
+---For each event that reports a state, whether that state lasts.
+---@type table<string, fun(alarm: luavs.remedy.Alarm, now: table?): boolean?>
+local LASTS = {
+  down = function(_, now) return now and now.health ~= "up" end,
+  up = function(_, now) return now and now.state == "up" end,
+  suspect = function(alarm, now) return not alarm.answered and now and now.suspect end,
+  quorum_lost = function(alarm) return not alarm.answered and alarm.ev.service.quorum == "lost" end,
+}
+
+---@param alarm luavs.remedy.Alarm
+---@param now table? the assessment of its server
+local function lasts(alarm, now)
+  if LASTS[alarm.ev.kind] then return LASTS[alarm.ev.kind](alarm, now) end
+  return not alarm.answered or now and now.state == alarm.state
+end
+
+---Reports whether an alarm calls for a repair now. That of a healthy replica lasts, but does not.
+---@param alarm luavs.remedy.Alarm
+---@param now table?
+local function is_acute(alarm, now) return lasts(alarm, now) and (alarm.ev.kind ~= "down" or now.failed) end
+
+---@param alarm luavs.remedy.Alarm
+local function assess(alarm) return alarm.server and loader.assess(alarm.server) end
+
+---Gives up on an event that reports no state, because it cannot be asked about later.
+---@param alarm luavs.remedy.Alarm
+local function dismiss(alarm) alarm.answered = alarm.answered or not LASTS[alarm.ev.kind] end
+
+---Records why an alarm gets no run, once for each reason.
+---@param alarm luavs.remedy.Alarm
+---@param reason string
+local function skip(alarm, reason)
+  dismiss(alarm)
+  if alarm.skipped == reason then return end
+  alarm.skipped = reason
+  loader.record(alarm.ev, "remedy_skipped", reason)
+end
+
+---Returns who else is working on a server, or nil.
+---@param now table? its assessment
+---@param grace number
+---@return string?
+local function other_work(now, grace)
+  if not now then return nil end
+  if now.kept_out_by then return "it is kept out by " .. now.kept_out_by end
+  if now.awaited then return "a roll is waiting for it" end
+  if now.started_ago and now.started_ago < grace then return "it was just added or resumed, and gets time to start" end
+end
+
+---Reports whether this is the only server that gets clients.
 ---@param rs luavs.RealServer
 ---@return boolean
 local function is_last_in_rotation(rs)
@@ -32,188 +111,325 @@ local function is_last_in_rotation(rs)
   return true
 end
 
--- Reports whether the server is still in the state of the event. An event without a server
--- has no state, so its remedy runs once.
-local function still_applies(ev) return ev.server ~= nil and ev.server.state == ev.new end
+---One call of remedy: its options o, its cases, and how many runs are in progress.
+local Remedy = {}
+Remedy.__index = Remedy
 
--- Removes runs that are too old to count.
-local function forget_old(history, within)
-  while history.runs[1] and os.time() - history.runs[1] >= within do table.remove(history.runs, 1) end
+function Remedy:leads() return not self.o.once or loader.lead(self.number, always) end
+
+---Reads a case from the store, if that has news. Another director has saved it by its own clock.
+---@param case luavs.remedy.Case
+function Remedy:restore(case)
+  local key = self.prefix .. case.name
+  local kept, expires = store.get(key), loader.expires(key)
+  if not kept or kept.expires == case.expires then return end
+  local shift = expires and kept.expires and expires - kept.expires or 0
+  for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
+  case.runs, case.rest_until, case.well_since = kept.runs, kept.rest_until + shift, kept.well_since and kept.well_since + shift
+  case.gave_up, case.expires, case.saved_at = kept.gave_up, kept.expires, os.time()
 end
 
--- Waits until the server has recovered and records when it did, unless another event comes
--- first.
-local function watch(history, ev, pause, generation)
-  while history.generation == generation and ev.server do
-    local recovered_for = not still_applies(ev) and ev.server.since
-    if recovered_for then
-      history.well_since = os.time() - recovered_for
-      return
-    end
-    sleep(pause)
+---@param case luavs.remedy.Case
+function Remedy:save(case)
+  case.is_changed, case.saved_at = false, os.time()
+  local is_found_again = self.patrols and #case.runs == 0 and not case.expires
+  if is_found_again or not self:leads() then return end
+  local ttl, events = math.max(MIN_TTL, self.o.within, case.rest_until - os.time()), {}
+  for i, alarm in ipairs(case.alarms) do events[i] = loader.encode(alarm.ev) end
+  case.expires = os.time() + ttl
+  store.set(self.prefix .. case.name, {
+    runs = case.runs, rest_until = case.rest_until, well_since = case.well_since, gave_up = case.gave_up,
+    events = events, expires = case.expires,
+  }, { ttl = ttl })
+end
+
+---Sets whether the remedy has given up on a case, which is a problem.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm? nil if it has not
+function Remedy:set_gave_up(case, alarm)
+  if alarm and not case.gave_up then
+    log.error("remedy: run limit reached; giving up",
+      { server = case.name, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s" })
   end
+  local gave_up = alarm and true
+  if gave_up ~= case.gave_up then case.gave_up, case.is_changed = gave_up, true end
+  self:show(case, alarm)
+end
+
+---Raises the problem of a case for an alarm, or clears it.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm?
+function Remedy:show(case, alarm)
+  if case.shown == alarm then return end
+  case.shown = alarm
+  if alarm then skip(alarm, "it has given up after " .. self.o.max .. " attempts") end
+end
+
+---Reports whether a case has had all of its runs.
+---@param case luavs.remedy.Case
+function Remedy:is_exhausted(case)
+  while case.runs[1] and os.time() - case.runs[1] >= self.o.within do table.remove(case.runs, 1) end
+  if case.gave_up then return not self.o.retry or #case.runs > 0 end
+  return #case.runs >= self.o.max
+end
+
+---Begins the pause after a run. That after the last one only shows whether it has helped.
+---@param case luavs.remedy.Case
+function Remedy:rest(case)
+  local doublings = #case.runs < self.o.max and #case.runs - 1 or 0
+  case.rest_until = os.time() + self.o.backoff * 2 ^ doublings
+  self:save(case)
+end
+
+---Runs the function once. It runs in a task of its own, so that its errors end nothing else.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm
+---@param ev luavs.Event
+function Remedy:run(case, alarm, ev)
+  local o = self.o
+  local function as_leader() assert(loader.lead(self.number, function(token) o[1](ev, token) end)) end
+  self:rest(case) -- the run counts even if a reload cuts it off
+  log.info("remedy", { server = case.name, event = ev.kind, run = #case.runs, of = o.max })
+  loader.record(ev, "remedy", ("attempt %d of %s"):format(#case.runs, o.max))
+  local ok, err = wait(loader.repair(o.once and as_leader or o[1], ev))
+  loader.ended(self.at, ev, case.name, not ok and err or nil)
+  if not ok then loader.record(ev, "remedy_failed", err) end
+  alarm.answered, alarm.skipped = true, nil
+  self.running, case.is_running = self.running - 1, false
+  self:rest(case)
+  self:wake()
+end
+
+---Returns why a repair would do harm now, or nil.
+---@param alarm luavs.remedy.Alarm
+---@return string?
+function Remedy:harm(alarm)
+  if not self.is_allowed() then return "a window suspends the remedy" end
+  if not alarm.server then return nil end
+  for _, rs in ipairs(self.o.per == "machine" and loader.machine(alarm.server) or { alarm.server }) do
+    local work = alarm.ev.kind == "down" and other_work(loader.assess(rs), self.o.grace)
+    if work then return rs.addr == alarm.server.addr and work or rs.addr .. " is on the same machine, and " .. work end
+    if is_last_in_rotation(rs) then
+      local reason = "no other server is in rotation in " .. rs.service.name
+      if alarm.skipped ~= reason then
+        log.warn("remedy: skipped; no other server is in rotation", { server = rs.addr, event = alarm.ev.kind })
+      end
+      return reason
+    end
+  end
+end
+
+---Returns why only_if forbids a run, or nil. Like the function, it runs in a task of its own.
+---@param case luavs.remedy.Case
+---@param ev luavs.Event
+---@return string?
+function Remedy:veto(case, ev)
+  if self.o.only_if == always then return nil end
+  local ok, answer = wait(spawn(self.o.only_if, ev))
+  if ok then return not answer and "only_if is false" or nil end
+  loader.ended(self.at, ev, case.name, answer)
+  return "only_if has failed"
+end
+
+---Hints once at per = "machine" if another port of this machine has had a run too.
+---@param rs luavs.RealServer?
+function Remedy:hint_at_machine(rs)
+  if not self.may_hint or not rs then return end
+  for _, other in ipairs(loader.machine(rs)) do
+    if self.may_hint and other.addr ~= rs.addr and self.cases[other.addr] and #self.cases[other.addr].runs > 0 then
+      self.may_hint = false
+      log.warn('remedy: repairing several ports of one machine; set per = "machine" to share the limits', { machine = rs.ip })
+    end
+  end
+end
+
+---Starts a run for an alarm unless something forbids it, and reports whether it did.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm
+---@return boolean
+function Remedy:try_run(case, alarm)
+  if os.time() < (alarm.ask_at or 0) then return false end
+  local ev = loader.attempt(alarm.ev, #case.runs + 1)
+  local reason = self:harm(alarm) or self:veto(case, ev) or self:harm(alarm) -- only_if may take long
+  if reason then
+    alarm.ask_at = os.time() + ASK_EVERY
+    skip(alarm, reason)
+    return false
+  end
+  local now = assess(alarm)
+  if not is_acute(alarm, now) or now and now.undecided then return false end
+  self:hint_at_machine(alarm.server)
+  case.runs[#case.runs + 1] = os.time()
+  self.running, case.is_running = self.running + 1, true
+  spawn(self.run, self, case, alarm, ev)
+  return true
+end
+
+---Drops the alarms that are over. It returns those that call for a repair, or nil if it is too early to tell.
+---@param case luavs.remedy.Case
+---@return luavs.remedy.Alarm[]?
+function Remedy:triage(case)
+  local lasting, acute, is_open = {}, {}, false
+  for _, alarm in ipairs(case.alarms) do
+    local now = assess(alarm)
+    if lasts(alarm, now) then
+      lasting[#lasting + 1] = alarm
+      if is_acute(alarm, now) then acute[#acute + 1] = alarm else alarm.skipped = nil end
+      if now and now.undecided then is_open, self.pause = true, math.min(self.pause, LOOK_AGAIN) end
+      if now and now.health == "unknown" and alarm.ev.kind == "down" then is_open = true end
+    end
+  end
+  case.is_changed = case.is_changed or #lasting < #case.alarms
+  case.alarms = lasting
+  return not is_open and acute or nil
+end
+
+---Returns the alarms whose servers nobody else is working on.
+---@param alarms luavs.remedy.Alarm[]
+---@return luavs.remedy.Alarm[]
+function Remedy:unattended(alarms)
+  local left = {}
+  for _, alarm in ipairs(alarms) do
+    local work = alarm.ev.kind == "down" and other_work(assess(alarm), self.o.grace)
+    if work then skip(alarm, work) else left[#left + 1] = alarm end
+  end
+  return left
+end
+
+---Notes since when a case is healthy, and forgets its runs if it fails only after it has settled.
+---@param case luavs.remedy.Case
+---@param is_well boolean
+function Remedy:note_health(case, is_well)
+  if not case.has_server or is_well == (case.well_since ~= nil) then return end
+  if not is_well and os.time() - case.well_since >= self.o.settle then case.runs, case.rest_until = {}, 0 end
+  case.well_since, case.is_changed = is_well and os.time() or nil, true
+end
+
+---Does for a case what is due now.
+---@param case luavs.remedy.Case
+function Remedy:attend(case)
+  local acute = self:triage(case)
+  if not acute then return end
+  if #acute > 0 and not self:leads() then
+    for _, alarm in ipairs(acute) do alarm.answered = true end
+    return self:show(case, nil)
+  end
+  if self.o.once then self:restore(case) end
+  self:note_health(case, #acute == 0)
+  acute = self:unattended(acute)
+  if #acute == 0 then return self:set_gave_up(case, nil) end
+  if os.time() < case.rest_until then return end
+  if self:is_exhausted(case) then
+    for _, alarm in ipairs(acute) do dismiss(alarm) end
+    return self:set_gave_up(case, acute[1])
+  end
+  self:set_gave_up(case, nil)
+  for _, alarm in ipairs(acute) do
+    if self.running >= self.o.at_once or self:try_run(case, alarm) then return end
+  end
+end
+
+---Looks at each case once, oldest first, and closes those without alarms.
+function Remedy:look()
+  local i, looked = 1, 0
+  while self.queue[i] do
+    local case = self.queue[i]
+    if not case.is_running then self:attend(case) end
+    if case.is_changed or os.time() - case.saved_at >= MIN_TTL / 2 then self:save(case) end
+    if #case.alarms == 0 and not case.is_running then
+      self.cases[case.name] = nil
+      table.remove(self.queue, i)
+    else
+      i = i + 1
+    end
+    looked = looked + 1
+    if looked % BATCH == 0 then sleep(0) end
+  end
+end
+
+function Remedy:work()
+  while #self.queue > 0 do
+    self.pause = LOOK_EVERY
+    self:look()
+    if #self.queue > 0 then
+      self.nap = spawn(sleep, self.pause)
+      wait(self.nap)
+    end
+  end
+  self.worker = nil
+end
+
+---Makes the worker look now, or again if it is looking.
+function Remedy:wake()
+  self.pause = 0
+  if self.nap then self.nap:cancel() end
+  if #self.queue > 0 and (not self.worker or self.worker.done) then self.worker = spawn(self.work, self) end
+end
+
+---Opens a case for an event, or adds it to the open one.
+---@param ev luavs.Event
+function Remedy:open(ev)
+  local rs = ev.server
+  local name = rs and self.o.per == "machine" and rs.ip or (rs or ev.service or { addr = "policy" }).addr or "firewall mark"
+  local case = self.cases[name]
+  if not case then
+    case = { name = name, alarms = {}, runs = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
+    self.cases[name], self.queue[#self.queue + 1] = case, case
+    self:restore(case)
+  end
+  for _, alarm in ipairs(case.alarms) do
+    if alarm.ev.kind == ev.kind and alarm.server == rs and (not rs or alarm.server.service == rs.service) then return end
+  end
+  case.alarms[#case.alarms + 1], case.is_changed = { ev = ev, server = rs, state = rs and ev.new }, true
+  self:wake()
+end
+
+---Finds the failures that no event reports: those from before a reload or restart, and of servers that start as down.
+function Remedy:patrol()
+  while true do
+    for i, ev in ipairs(loader.failures(self.handle) or {}) do
+      self:open(ev)
+      if i % BATCH == 0 then sleep(0) end
+    end
+    sleep(ASK_EVERY)
+  end
+end
+
+---Goes on with the cases that a reload or a restart has cut off.
+function Remedy:go_on()
+  self.patrols = loader.failures(self.handle) ~= nil
+  for _, key in ipairs(store.keys(self.prefix)) do
+    local kept = store.get(key, {})
+    for _, text in ipairs(kept.events or { kept.event }) do -- versions before 0.4.0 save one event
+      local ev = loader.recall(text)
+      if ev and (kept.events or kept.busy or ev.kind == "down") then self:open(ev) end
+    end
+  end
+  if self.patrols then spawn(self.patrol, self) end
 end
 
 local made = { count = 0 } -- numbers the remedies of a policy
 
+---@param given luavs.Remedy
+---@return fun(ev: luavs.Event)
 return function(given)
   loader.set(made, "count", made.count + 1)
   local at = loader.caller()
   local o = options("remedy", given, {
-    always, max = 3, within = "1h", backoff = "1m", at_once = 1, settle = "1m", only_if = always, once = false,
-    during = false, except = false,
+    always, per = { "server", "machine" }, max = 3, within = "1h", retry = false, backoff = "1m", grace = "1m", at_once = 1,
+    settle = "1m", only_if = always, once = false, during = false, except = false,
   })
-  local is_allowed = loader.gate(at, { during = o.during or nil, except = o.except or nil })
-  local number = made.count
-  local prefix = (o.once and "remedy once/" or "remedy/") .. number .. "/" -- of this remedy's names in the store
-  local histories, running = {}, 0
+  local self = setmetatable({
+    o = o, at = at, number = made.count, cases = {}, queue = {}, running = 0,
+    prefix = (o.once and "remedy once/" or "remedy/") .. made.count .. "/", -- of its names in the store
+    is_allowed = loader.gate(at, { during = o.during or nil, except = o.except or nil }),
+    may_hint = type(given) == "table" and given.per == nil,
+  }, Remedy)
+  function self.handle(ev) self:open(ev) end
+  if self.may_hint then loader.lacks_per(at, self.handle) end
 
-  local function leads() return not o.once or loader.lead(number, always) end
-
-  local function save(history)
-    if not leads() then return end
-    local ttl = math.max(1, o.within, history.rest_until - os.time())
-    local kept = {
-      runs = history.runs, rest_until = history.rest_until, well_since = history.well_since,
-      event = history.event, busy = history.busy, expires = os.time() + ttl,
-    }
-    store.set(prefix .. history.name, kept, { ttl = ttl })
-  end
-
-  -- Reads the runs from the store. Another director has saved them by its own clock.
-  local function restore(history)
-    local kept, expires = store.get(prefix .. history.name, { runs = {}, rest_until = 0 }), loader.expires(prefix .. history.name)
-    local shift = expires and kept.expires and expires - kept.expires or 0
-    for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
-    history.runs, history.rest_until = kept.runs, kept.rest_until + shift
-    history.well_since = kept.well_since and kept.well_since + shift
-  end
-
-  local function rest(history)
-    history.rest_until = os.time() + o.backoff * 2 ^ (#history.runs - 1)
-    save(history)
-  end
-
-  -- Forgets the runs of a server that was up for long enough.
-  local function begin(history, ev)
-    if o.once then restore(history) end
-    if history.well_since and os.time() - history.well_since >= o.settle then
-      history.runs, history.rest_until = {}, 0
-    end
-    history.busy, history.generation, history.well_since = true, history.generation + 1, nil
-    history.event = loader.encode(ev)
-    save(history)
-  end
-
-  local function history_of(name)
-    if not histories[name] then
-      histories[name] = { name = name, generation = 0 }
-      restore(histories[name])
-    end
-    return histories[name]
-  end
-
-  local function repair_once(ev)
-    assert(loader.lead(number, function(token) o[1](ev, token) end))
-  end
-
-  local function run(history, ev, name)
-    running = running + 1
-    history.runs[#history.runs + 1] = os.time()
-    rest(history) -- it counts even if a reload cuts it off
-    log.info("remedy", { server = name, event = ev.kind, run = #history.runs, of = o.max })
-    local ok, err = wait(loader.repair(o.once and repair_once or o[1], ev)) -- in a task of its own, so that its errors end nothing else
-    loader.ended(at, ev, name, not ok and err or nil)
-    running = running - 1
-    rest(history)
-  end
-
-  -- Waits until the function may run, and reports whether that took any time. The decision that
-  -- follows the event comes first: until then the server is in rotation as if nothing had
-  -- happened. A policy function that is called all the time does not hold it up.
-  local function wait_for_turn(history, ev)
-    local waited, looks = false, 0
-    while true do
-      if os.time() < history.rest_until or running >= o.at_once or not is_allowed() then
-        sleep(math.max(1, history.rest_until - os.time()))
-      elseif ev.server and looks < 100 and loader.deciding(ev.server) then
-        looks = looks + 1
-        sleep("100ms")
-      else
-        return waited
-      end
-      waited = true
-    end
-  end
-
-  -- Waits while another director runs the remedy, and goes on from its runs.
-  local function stand_by(history, ev)
-    while still_applies(ev) and not leads() do sleep(1) end
-    if still_applies(ev) then begin(history, ev) end
-  end
-
-  -- Runs the function as often as it may.
-  local function run_until_recovered(history, ev, name)
-    repeat
-      forget_old(history, o.within)
-      if #history.runs >= o.max then
-        return log.error("remedy: run limit reached; giving up", { server = name, event = ev.kind, runs = #history.runs, within = o.within .. "s" })
-      end
-      local suspended = not is_allowed()
-      if wait_for_turn(history, ev) and ev.server and not still_applies(ev) then return end
-      if suspended and not ev.server and not loader.recall(history.event) then return end
-      if not leads() then
-        stand_by(history, ev)
-      elseif running >= o.at_once then -- another run began while this one asked for the leader
-        return run_until_recovered(history, ev, name)
-      elseif ev.server and is_last_in_rotation(ev.server) then
-        log.warn("remedy: skipped; no other server is in rotation", { server = name, event = ev.kind })
-        history.rest_until = os.time() + math.max(1, o.backoff)
-      elseif not o.only_if(ev) then
-        return
-      else
-        run(history, ev, name)
-      end
-    until not still_applies(ev)
-  end
-
-  -- Records when the server has recovered.
-  local function watch_recovery(history, ev)
-    watch(history, ev, math.min(math.max(1, o.settle), 10), history.generation)
-    if history.well_since then save(history) end
-  end
-
-  local function handle(ev)
-    local name = (ev.server or ev.service or { addr = "policy" }).addr or "firewall mark"
-    local history = history_of(name)
-    if history.busy then return end
-    begin(history, ev)
-    spawn(function()
-      local ok, err = wait(spawn(run_until_recovered, history, ev, name))
-      if not ok then loader.ended(at, ev, name, err) end
-      history.busy = false
-      save(history)
-      watch_recovery(history, ev)
-    end)
-  end
-
-  -- Goes on with what a reload or a restart has cut off.
-  local function go_on()
-    for _, key in ipairs(store.keys(prefix)) do
-      local history, kept = history_of(key:sub(#prefix + 1)), store.get(key, {})
-      local ev = kept.event and loader.recall(kept.event)
-      if ev and kept.busy then
-        handle(ev)
-      elseif ev then
-        spawn(watch_recovery, history, ev)
-      elseif not history.well_since then -- it has recovered meanwhile
-        history.well_since = os.time()
-        save(history)
-      end
-    end
-  end
+  local function go_on() self:go_on() end
   pcall(on, "start", go_on) -- fails for a remedy that is made later, which has nothing to go on with
   pcall(on, "reload", go_on)
-
-  return handle
+  return self.handle
 end

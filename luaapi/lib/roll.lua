@@ -15,13 +15,25 @@
 --
 -- Nobody watches a job, so it leaves nothing drained. After a failure, a reload or a restart, its
 -- server is resumed, and gets clients only if its checks pass. Each run begins with the unhealthy
--- servers, so a release that fails its checks never reaches a second one. The drains are the only state.
+-- servers, so a release that fails its checks never reaches a second one. Standbys follow, and a
+-- primary comes last. Of a pair of directors, only the master rolls.
 local _, loader = ...
 
 local DEFAULT_KEEP = "50%"
 local POLL = "1s"
 local POLICY = "policy " -- rs.owners has this before the name of an owner
 local RUNNING = "roll"
+local WHY = "rolling update"
+local STANDBY_AFTER = 3 -- seconds for which a server must stay a standby, because the policy may not have decided
+local LOST_TTL = "1h" -- how long a server that vanished during its update stops further runs
+
+-- The order of updates. Servers without clients come first, because a failure there costs no capacity.
+local LEFT_OUT, UNHEALTHY, STANDBY, SERVING = 1, 2, 3, 4
+
+---@class luavs.roll.Run one run of the job
+---@field o luavs.Roll
+---@field sizes table<string, integer> how many servers each virtual server had at the start
+---@field proofs table<string, { rs: luavs.RealServer, was: table }> the updated servers, as they were when they had recovered
 
 ---Returns the owner of this director's drains. In a cluster, a director that reloads must not
 ---resume the server that another one is updating.
@@ -31,7 +43,8 @@ local function own()
   return director and RUNNING .. " on " .. director or RUNNING
 end
 
----Returns the names with which rolls keep a server out of rotation, and one of its other owners.
+---Returns the names with which rolls keep a server out of rotation, and one of its other owners. A source
+---that drains a failed server is none: a registry with health checks only reports the failure.
 ---@param rs luavs.RealServer
 ---@return string[] rolls
 ---@return string? other
@@ -41,28 +54,35 @@ local function owners_of(rs)
     local name = owner:match("^" .. POLICY .. "(.*)") or ""
     if name == RUNNING or name:find("^" .. RUNNING .. " on ") then
       rolls[#rolls + 1] = name
-    else
+    elseif owner ~= "source" or not rs.failed or rs.state ~= "draining" then
       other = owner
     end
   end
   return rolls, other
 end
 
----Returns the servers in the order of their updates: those that a cancelled roll has left out, the
----unhealthy ones, and then the rest.
----@param service luavs.VirtualServer
----@return luavs.RealServer[]
-local function in_order(service)
-  local left_out, unhealthy, healthy = {}, {}, {}
-  for _, rs in ipairs(service.servers) do
-    local group = #owners_of(rs) > 0 and left_out or rs.state ~= "up" and unhealthy or healthy
-    group[#group + 1] = rs
-  end
-  for _, group in ipairs { unhealthy, healthy } do
-    for _, rs in ipairs(group) do left_out[#left_out + 1] = rs end
-  end
-  return left_out
+---@param rs luavs.RealServer
+---@return integer
+local function rank_of(rs)
+  if #owners_of(rs) > 0 then return LEFT_OUT end
+  return rs.standby and STANDBY or rs.state ~= "up" and UNHEALTHY or SERVING
 end
+
+---Removes and returns the server that is next by its present state, because the primary may have moved.
+---@param queue luavs.RealServer[]
+---@return luavs.RealServer
+local function take_next(queue)
+  local first, lowest = 1, math.huge
+  for i, rs in ipairs(queue) do
+    local rank = rank_of(rs)
+    if rank < lowest then first, lowest = i, rank end
+  end
+  return table.remove(queue, first)
+end
+
+---@param rs luavs.RealServer
+---@return string
+local function key_of(rs) return rs.addr .. " in " .. tostring(rs.service) end
 
 ---Returns a server, followed by those with its IP in other virtual servers.
 ---@param rs luavs.RealServer
@@ -78,6 +98,41 @@ local function machine_of(rs, services)
   return machine
 end
 
+---Returns the VIP through which another director has the clients, or nil.
+---@param o luavs.Roll
+---@return string?
+local function backup_of(o)
+  if o.anywhere then return nil end
+  for _, service in ipairs { o.service, unpack(o.also) } do
+    local vip = loader.backup_of(service)
+    if vip then return vip end
+  end
+end
+
+---Says what has happened to an updated server since it recovered, if anything.
+---@param rs luavs.RealServer
+---@param was table
+---@return string?
+local function lapse(rs, was)
+  local now = loader.assess(rs)
+  if not now then return "was dropped by its source after its update" end
+  if now.kept_out_by then return "was taken out after its update, by " .. now.kept_out_by end
+  if now.suspect or now.state == "down" and not now.standby then return "went down after its update: " .. (rs.reason or now.state) end
+  if now.state == "unknown" or now.returned > was.returned then return "was down or out of rotation for a while after its update" end
+  if was.serving and not now.serving and not now.standby then return "has lost its weight after its update" end
+end
+
+---Raises an error if the roll must not update another server.
+---@param run luavs.roll.Run
+local function check_may_continue(run)
+  for _, proof in pairs(run.proofs) do
+    local what = lapse(proof.rs, proof.was)
+    if what then error(proof.rs.name .. " " .. what, 0) end
+  end
+  local vip = backup_of(run.o)
+  if vip then error("this director is now a backup of " .. vip .. ", so another one has the clients", 0) end
+end
+
 ---Waits until all servers meet a condition, or raises an error that begins with a complaint.
 ---@param servers luavs.RealServer[]
 ---@param seconds number
@@ -87,9 +142,21 @@ local function await(servers, seconds, complaint, condition)
   local ends = os.time() + seconds
   for _, rs in ipairs(servers) do
     while not condition(rs) do
-      if os.time() >= ends then error(complaint .. ": " .. (rs.reason or rs.state), 0) end
+      if os.time() >= ends then error(complaint .. ": " .. (rs.origin and (rs.reason or rs.state) or "its source does not list it"), 0) end
       sleep(POLL)
     end
+  end
+end
+
+---Returns a condition for await: the server is serving, or has been a healthy standby for a moment.
+---@return fun(rs: luavs.RealServer): boolean
+local function has_recovered()
+  local idle_since = {}
+  return function(rs)
+    local now = loader.assess(rs)
+    local is_healthy = now and not now.undecided and not now.suspect and (now.state == "up" or now.standby and not now.starting)
+    idle_since[rs] = is_healthy and (idle_since[rs] or os.time()) or nil
+    return is_healthy and (now.state == "up" or os.time() - idle_since[rs] >= STANDBY_AFTER) or false
   end
 end
 
@@ -99,17 +166,40 @@ local function resume(servers, owner)
   for _, rs in ipairs(servers) do rs:resume { owner = owner } end
 end
 
+---Returns the keep of a drain. A percentage must not shrink when a source drops dead servers.
+---@param run luavs.roll.Run
+---@param service luavs.VirtualServer
+---@return string|integer
+local function keep_of(run, service)
+  local keep = run.o.keep or loader.declared_keep(service) or DEFAULT_KEEP
+  local initial = run.sizes[tostring(service)]
+  return #service.servers < initial and loader.keep_of(keep, initial) or keep
+end
+
 ---Drains all servers of a machine or, if that is refused, none.
+---@param run luavs.roll.Run
 ---@param machine luavs.RealServer[]
----@param o luavs.Roll
-local function drain(machine, o)
+local function drain(run, machine)
   for _, rs in ipairs(machine) do
-    local keep = o.keep or loader.declared_keep(rs.service) or DEFAULT_KEEP
-    local drained, refusal = rs:drain { why = "rolling update", owner = own(), keep = keep, deadline = o.deadline }
+    run.proofs[key_of(rs)] = nil -- with several ports of one IP, it may have had a turn already
+    local drained, refusal = rs:drain {
+      why = WHY, owner = own(), keep = keep_of(run, rs.service), deadline = run.o.deadline, grace = run.o.timeout,
+    }
     if not drained then
       resume(machine, own())
       error("roll: " .. machine[1].name .. " could not be drained: " .. refusal, 0)
     end
+  end
+end
+
+---Ends the drains of all rolls. A server that its source dropped and listed again during the update has lost
+---its drain. It gets a new one first, because only a resume discards the old results of its checks.
+---@param machine luavs.RealServer[]
+---@param o luavs.Roll
+local function release(machine, o)
+  for _, rs in ipairs(machine) do
+    if #owners_of(rs) == 0 then rs:drain { why = WHY, owner = own(), grace = o.timeout } end
+    for _, owner in ipairs((owners_of(rs))) do rs:resume { owner = owner } end
   end
 end
 
@@ -121,59 +211,107 @@ local function must_return(machine)
   local servers = {}
   for i, rs in ipairs(machine) do
     local _, other = owners_of(rs)
-    if i == 1 or not other and rs.state ~= "down" then servers[#servers + 1] = rs end
+    if i == 1 or not other and (rs.health ~= "down" or rs.standby) then servers[#servers + 1] = rs end
   end
   return servers
 end
 
+---Stops watching the updated standbys that have another role, and returns them. They fail while their primary restarts.
+---@param run luavs.roll.Run
+---@return luavs.RealServer[]
+local function take_replicas(run)
+  local replicas = {}
+  for key, proof in pairs(run.proofs) do
+    if proof.rs.service == run.o.service and proof.rs.standby and proof.rs.state == "down" then
+      replicas[#replicas + 1], run.proofs[key] = proof.rs, nil
+    end
+  end
+  return replicas
+end
+
+---The name in the store of the server that has the release, but has yet to recover.
+---@param o luavs.Roll
+local function trial_key(o) return "luavs roll/" .. tostring(o.service) end
+
 ---Takes a machine from the start of its drain back into rotation.
+---@param run luavs.roll.Run
 ---@param machine luavs.RealServer[]
 ---@param expected luavs.RealServer[]
----@param o luavs.Roll
-local function update(machine, expected, o)
-  await(machine, o.deadline + o.timeout, "it did not drain", function(rs) return rs.drained end)
-  o[1](machine[1])
-  for _, rs in ipairs(machine) do
-    for _, owner in ipairs((owners_of(rs))) do rs:resume { owner = owner } end
-  end
-  await(expected, o.timeout, "it did not come back", function(rs)
-    return rs.state == "up" and not rs.suspect and not loader.deciding(rs)
+---@param was_serving boolean
+local function update(run, machine, expected, was_serving)
+  local o = run.o
+  await(machine, o.deadline + o.timeout, "it did not drain", function(rs)
+    check_may_continue(run)
+    return rs.drained and not loader.drains_elsewhere(rs)
   end)
+  local replicas = was_serving and take_replicas(run) or {}
+  if machine[1].origin ~= "declared" then store.set(trial_key(o), machine[1].addr, { ttl = LOST_TTL }) end
+  o[1](machine[1])
+  release(machine, o)
+  await(expected, o.timeout, "it did not come back", has_recovered())
+  for _, rs in ipairs(expected) do run.proofs[key_of(rs)] = { rs = rs, was = loader.assess(rs) or { returned = 0 } } end
+  store.delete(trial_key(o))
+  await(replicas, o.timeout, "a replica did not recover", has_recovered())
 end
 
 ---Updates one server, or raises an error.
+---@param run luavs.roll.Run
 ---@param rs luavs.RealServer
----@param o luavs.Roll
----@return luavs.RealServer[] recovered
-local function roll_one(rs, o)
-  if #rs.checks == 0 and not o.unchecked then
+local function roll_one(run, rs)
+  if #rs.checks == 0 and not run.o.unchecked then
     error("roll: no health check would detect a broken release on " .. rs.name .. "; add a check, or set unchecked = true", 0)
   end
-  local machine = machine_of(rs, o.also)
-  local expected = must_return(machine)
-  drain(machine, o)
-  local ok, failure = pcall(update, machine, expected, o)
-  if ok then
-    log.info("roll: server updated", { server = rs.name })
-    return expected
+  local machine = machine_of(rs, run.o.also)
+  local expected, was_serving = must_return(machine), rank_of(rs) == SERVING
+  drain(run, machine)
+  local ok, failure = pcall(update, run, machine, expected, was_serving)
+  if not ok then
+    resume(machine, own())
+    error("roll: stopped at " .. rs.name .. ": " .. tostring(failure), 0)
   end
-  resume(machine, own())
-  error("roll: stopped at " .. rs.name .. ": " .. tostring(failure), 0)
+  log.info("roll: server updated", { server = rs.name })
 end
 
----Waits for a delay, and raises an error as soon as an updated server is down.
----@param updated luavs.RealServer[]
----@param seconds number
-local function watch(updated, seconds)
-  local ends = os.time() + seconds
+---Waits for the delay, and raises an error as soon as the roll must not continue.
+---@param run luavs.roll.Run
+local function watch(run)
+  local ends = os.time() + run.o.delay
   while true do
-    for _, rs in ipairs(updated) do
-      if rs.origin and rs.state == "down" then
-        error("roll: " .. rs.name .. " went down after its update: " .. (rs.reason or rs.state), 0)
-      end
-    end
+    local ok, failure = pcall(check_may_continue, run)
+    if not ok then error("roll: " .. tostring(failure), 0) end
     if os.time() >= ends then return end
     sleep(POLL)
+  end
+end
+
+---Raises an error if the last run stopped at a server that cannot be tried again. Going on would spread the release
+---that may have removed it.
+---@param o luavs.Roll
+local function check_none_lost(o)
+  local addr = store.get(trial_key(o))
+  if addr and not o.service:find(addr) then
+    error("roll: the last run stopped at " .. addr .. ", which its source no longer lists; repair it, or wait for an hour", 0)
+  end
+end
+
+---@param o luavs.Roll
+local function roll_all(o)
+  local vip = backup_of(o)
+  if vip then return log.info("roll: skipped; another director has the clients", { backup_of = vip }) end
+  check_none_lost(o)
+  local run, queue = { o = o, sizes = {}, proofs = {} }, {}
+  for _, service in ipairs { o.service, unpack(o.also) } do run.sizes[tostring(service)] = #service.servers end
+  for i, rs in ipairs(o.service.servers) do queue[i] = rs end
+  while #queue > 0 do
+    local rs = take_next(queue)
+    local _, other = owners_of(rs)
+    if other then
+      log.warn("roll: skipped a server that another owner keeps out", { server = rs.name, owner = other })
+    elseif rs.origin then -- otherwise it was removed meanwhile
+      roll_one(run, rs)
+      watch(run)
+    end
+    sleep(0) -- many servers in a row may be skipped
   end
 end
 
@@ -183,7 +321,7 @@ return function(given)
   local at = loader.caller()
   local o = options("roll", given, {
     function() end, service = false, also = {}, keep = false, deadline = "10m", timeout = "5m", delay = "0s",
-    unchecked = false,
+    unchecked = false, anywhere = false,
   })
   loader.check_roll(at, o.service, o.also, o.keep)
 
@@ -197,16 +335,5 @@ return function(given)
   on("start", resume_interrupted)
   on("reload", resume_interrupted)
 
-  return function()
-    local updated = {}
-    for _, rs in ipairs(in_order(o.service)) do
-      local _, other = owners_of(rs)
-      if other then
-        log.warn("roll: skipped a server that another owner keeps out", { server = rs.name, owner = other })
-      elseif rs.origin then -- otherwise it was removed meanwhile
-        for _, recovered in ipairs(roll_one(rs, o)) do updated[#updated + 1] = recovered end
-        watch(updated, o.delay)
-      end
-    end
-  end
+  return function() roll_all(o) end
 end

@@ -101,9 +101,15 @@ func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction
 	}
 }
 
+// inTerm is the context key of the tasks that leader.run starts.
+type inTerm struct{}
+
+// IsLeading reports whether ctx is that of a function that leader.run has called.
+func IsLeading(ctx context.Context) bool { return ctx.Value(inTerm{}) != nil }
+
 // call runs f in a task that ends with the term.
 func (l Leader) call(ctx context.Context, term *share.Term, f *lua.LFunction) (results []lua.LValue, err error) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(context.WithValue(ctx, inTerm{}, true))
 	defer cancel()
 	defer context.AfterFunc(term, cancel)()
 	err = l.VM.Do(ctx, func(L *lua.LState) (err error) {

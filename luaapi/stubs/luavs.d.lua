@@ -313,15 +313,15 @@ function VirtualServer:remove(server) end
 ---@field service luavs.VirtualServer
 local RealServer = {}
 ---Stops new connections to the server, and removes it when its last one ends. Returns true, or nil and a reason.
----@param why? string|{ why?: string, deadline?: luavs.duration, owner?: string, keep?: integer|string }
+---@param why? string|{ why?: string, deadline?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
 ---@return boolean?, string?
 function RealServer:drain(why) end
 ---Removes the server until `resume`, after its `drain` time if one is set. Returns true, or nil and a reason.
----@param why? string|{ why?: string, deadline?: luavs.duration, owner?: string, keep?: integer|string }
+---@param why? string|{ why?: string, deadline?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
 ---@return boolean?, string?
 function RealServer:maintenance(why) end
----Ends the policy's own drain or maintenance or, if it has none, an operator's. With `owner`, it ends only the one
----of that name. Returns true, or nil and a reason.
+---Ends the policy's own drain or maintenance or, if it has never set one, an operator's. With `owner`, it ends only the
+---one of that name. Returns true, or nil and a reason.
 ---@param options? { owner: string }
 ---@return boolean?, string?
 function RealServer:resume(options) end
@@ -352,6 +352,7 @@ local CheckState = {}
 ---@field new string?
 ---@field cause string?
 ---@field reason string why, in one line
+---@field attempt integer? in a remedy: the number of this run, from 1
 ---@field result luavs.EventResult? for up and down: the check result that changed the state
 ---@field changes string[] for change and drift: what LuaVS changed in the kernel, one line each
 ---@field drift luavs.Difference[] for drift: what was changed outside LuaVS

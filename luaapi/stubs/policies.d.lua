@@ -94,13 +94,16 @@ function policy.canary(fields) end
 ---@class luavs.Remedy
 ---@field [string] luavs.unknown_field
 ---@field [1] fun(ev: luavs.Event, token?: integer) repairs a server, for example by restarting a program
----@field max? integer maximum runs for one server within that time; 3 by default
+---@field per? "server"|"machine" what the limits apply to: an address with its port, which is the default, or all ports of an IP
+---@field max? integer maximum runs for one server or machine within that time; 3 by default
 ---@field within? luavs.duration "1h" by default
+---@field retry? boolean after giving up, it starts over once `within` has passed since the last run
+---@field grace? luavs.duration the time to start for a server that was added or resumed; "1m" by default
 ---@field backoff? luavs.duration the pause after a run, doubled after each further one; "1m" by default
 ---@field at_once? integer for how many servers it may run at the same time; 1 by default
----@field settle? luavs.duration after this time up, the server's runs are forgotten; "1m" by default
+---@field settle? luavs.duration after this time healthy, the server's runs are forgotten; "1m" by default
 ---@field once? boolean on one of the directors that share, not on each
----@field only_if? fun(ev: luavs.Event): boolean
+---@field only_if? fun(ev: luavs.Event): boolean is asked again while the failure lasts
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window
 
@@ -119,6 +122,7 @@ function remedy(fields) end
 ---@field timeout? luavs.duration for the drain after its deadline, and for the recovery; "5m" by default
 ---@field delay? luavs.duration after each server, to detect a release that crashes later; none by default
 ---@field unchecked? boolean accepts servers that have no health check
+---@field anywhere? boolean also runs on a director that is a VRRP backup
 
 ---Makes a job that updates servers one at a time, and stops at the first that fails.
 ---@param fields luavs.Roll

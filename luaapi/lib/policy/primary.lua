@@ -136,6 +136,22 @@ local function split_brain(vs, chosen)
     :format(table.concat(names, " and "), chosen.name)
 end
 
+-- Adds the healthy replicas to a report. An error for one server, such as a dead one, must not make the others
+-- count as failed, so it is raised only at the end.
+---@param vs luavs.VirtualServer
+---@param is_standby fun(rs: luavs.RealServer): boolean
+---@param report luavs.Decision
+local function name_standbys(vs, is_standby, report)
+  local failure
+  report.standby = {}
+  for _, rs in ipairs(vs:down()) do
+    local ok, answer = pcall(is_standby, rs)
+    if ok and answer then table.insert(report.standby, rs) end
+    if not ok then failure = failure or answer end
+  end
+  if failure then error(failure, 0) end
+end
+
 ---@param o luavs.PrimaryPolicy
 ---@return string?
 local function mistake(o)
@@ -164,7 +180,7 @@ return function(given)
       local unsaved = remember(vs, chosen)
       report.problem = o.roles and split_brain(vs, chosen) or unsaved
     end
-    vs:attempt("the standby function", function() report.standby = parts.split(vs:down(), o.standby) end)
+    vs:attempt("the standby function", function() name_standbys(vs, o.standby, report) end)
     return list, report
   end
 

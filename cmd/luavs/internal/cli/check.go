@@ -80,6 +80,9 @@ func (o *checkOptions) run(paths []string, env Env) error {
 			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
 		printHints(env.Out, c, hint.ReadLocal())
+		for _, text := range p.Hints() {
+			fmt.Fprintf(env.Out, "%s: HINT %s\n", c.Name, text)
+		}
 	}
 	return nil
 }

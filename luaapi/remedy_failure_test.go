@@ -1,0 +1,178 @@
+//go:build !race || extended
+
+package luaapi
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/engine"
+	"luavs/engine/journal"
+)
+
+// history returns what the event history says of the remedies for a server.
+func (l *live) history(server string) string {
+	var lines []string
+	for _, e := range l.engine.Journal().Find(journal.Query{Server: server}).Entries {
+		if strings.HasPrefix(string(e.Kind), string(journal.Remedy)) {
+			lines = append(lines, string(e.Kind)+": "+e.Reason)
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+func (l *live) order(o engine.Order) {
+	l.Helper()
+	if _, err := l.engine.Order(l.Context(), o); err != nil {
+		l.Fatal(err)
+	}
+}
+
+func TestARemedyRepairsAReplicaOnlyOnceItHasFailed(t *testing.T) {
+	const remedy = `ran = ""
+local repair = remedy { max = 1, function(ev) ran = ran .. ev.server.ip .. " " .. ev.reason end }
+`
+	for name, database := range map[string]string{
+		"by its role": `check = check.lua { every = "1s", fall = 1, function(rs)
+		  if rs.ip == "192.168.0.1" then return true end
+		  return not dead and "standby", dead and "dead" or "replica"
+		end }, policy = policy.primary {}`,
+		"by a slow function": `check = check.lua { every = "1s", fall = 1, function(rs) return rs.ip == "192.168.0.1", dead and "dead" or "replica" end },
+		  policy = policy.primary { standby = function() sleep(3) return not dead end }`,
+	} {
+		for _, handler := range []string{`on("down", repair)`, `on("down", function(ev) repair(ev) end)`} {
+			policy := "dead = false " + remedy + handler + `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80", ` + database + " }"
+			withActivePolicy(t, policy, func(l *live) {
+				l.pass(2 * time.Minute)
+				l.load(policy)
+				l.pass(time.Minute)
+				l.expect(name+", healthy", l.history("192.168.0.2"), "")
+				l.lua(`dead = true`)
+				l.pass(20 * time.Second)
+				l.expect(name+", "+handler, l.lua(`return ran`), "192.168.0.2 dead")
+			})
+		}
+	}
+}
+
+func TestAStandbyFunctionThatFailsForOneServerStillNamesTheOthers(t *testing.T) {
+	withActivePolicy(t, `health["192.168.0.1:80"], health["192.168.0.2:80"] = false, false
+db = virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
+  policy = policy.primary { standby = function(rs) return assert(rs.ip == "192.168.0.2", "refused") end } }`, func(l *live) {
+		l.pass(10 * time.Second)
+		l.expect("failed", l.lua(`return db.servers[1].failed, db.servers[2].failed`), "true false")
+	})
+}
+
+func TestARemedyAsksItsConditionAgain(t *testing.T) {
+	withActivePolicy(t, "allowed = false "+curedBy(`max = 1, only_if = function() return allowed end,`, `error("no route", 0)`), func(l *live) {
+		l.pass(3 * time.Second)
+		l.lua(`health["192.168.0.1:80"] = false`)
+		l.pass(5 * time.Minute)
+		l.lua(`allowed = true`)
+		l.pass(10 * time.Second)
+		l.expect("history", l.history("192.168.0.1"), "remedy_skipped: only_if is false\nremedy: attempt 1 of 1\nremedy_failed: policy.lua:7: no route")
+	})
+}
+
+func TestAServerGetsTimeToStart(t *testing.T) {
+	const server = "192.168.0.4:80"
+	for name, begin := range map[string]func(*live){
+		"added": func(l *live) { l.order(engine.Order{Do: engine.DoAdd, Server: server}) },
+		"declared": func(l *live) {
+			l.load(`health["` + server + `"] = false ` + strings.Replace(curedBy("", ""), "asked,", `asked, real_server "`+server+`",`, 1))
+		},
+		"resumed": func(l *live) {
+			l.order(engine.Order{Do: engine.DoAdd, Server: server})
+			l.order(engine.Order{Do: engine.DoMaintenance, Server: server})
+			l.pass(5 * time.Minute)
+			l.order(engine.Order{Do: engine.DoResume, Server: server})
+		},
+	} {
+		withActivePolicy(t, curedBy("", ""), func(l *live) {
+			l.pass(3 * time.Second)
+			l.lua(`health["` + server + `"] = false`)
+			begin(l)
+			l.pass(55 * time.Second)
+			l.expect(name+", while it starts", l.history(server), "remedy_skipped: it was just added or resumed, and gets time to start")
+			l.pass(10 * time.Second)
+			l.expect(name, l.lua(ran), "4@0")
+		})
+	}
+}
+
+func TestARemedyFindsAFailureFromBeforeItWasDeclared(t *testing.T) {
+	const fails = `health["192.168.0.1:80"] = false `
+	withActivePolicy(t, fails+`virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`, func(l *live) {
+		l.pass(10 * time.Second)
+		l.load(fails + curedBy("", ""))
+		l.pass(10 * time.Second)
+		l.expect("ran", l.lua(ran), "1@0")
+	})
+}
+
+const twoPorts = `
+ran = ""
+on("down", remedy { PER backoff = "10s", at_once = 2, function(ev) ran = ran .. ev.attempt end })
+virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+virtual_server "10.0.0.1:443" { check = asked, real_server "192.168.0.1:443", real_server "192.168.0.2:443" }`
+
+func TestThePortsOfAMachineShareItsLimits(t *testing.T) {
+	for per, want := range map[string]string{`per = "machine",`: "123", `per = "server",`: "112233", "": "112233"} {
+		withActivePolicy(t, strings.Replace(twoPorts, "PER", per, 1), func(l *live) {
+			l.pass(3 * time.Second)
+			l.lua(`health["192.168.0.1:80"], health["192.168.0.1:443"] = false, false`)
+			l.pass(3 * time.Minute)
+			l.expect(per, l.lua(`return ran`), want)
+			isLogged, isChecked := strings.Contains(l.logged.String(), "several ports of one machine"), len(l.policy.Hints()) == 1
+			if isLogged != (per == "") || isChecked != (per == "") {
+				t.Errorf("%s: hint in the log: %v, hints: %q", per, isLogged, l.policy.Hints())
+			}
+		})
+	}
+}
+
+func TestAMachineThatSomebodyWorksOnGetsNoRemedy(t *testing.T) {
+	withActivePolicy(t, strings.Replace(twoPorts, "PER", `per = "machine", max = 1,`, 1), func(l *live) {
+		l.pass(3 * time.Second)
+		l.order(engine.Order{Do: engine.DoDrain, Server: "192.168.0.1:80"})
+		l.lua(`health["192.168.0.1:443"] = false`)
+		l.pass(2 * time.Minute)
+		l.expect("history", l.history("192.168.0.1"), "remedy_skipped: 192.168.0.1:80 is on the same machine, and it is kept out by operator")
+		l.order(engine.Order{Do: engine.DoResume, Server: "192.168.0.1:80"})
+		l.pass(time.Minute)
+		l.expect("afterwards", l.lua(`return ran`), "1")
+	})
+}
+
+func TestARemedyWithRetryStartsOver(t *testing.T) {
+	withActivePolicy(t, curedBy(`max = 2, within = "5m", backoff = "10s", retry = true,`, `ran[#ran] = ran[#ran] .. "#" .. ev.attempt`), func(l *live) {
+		l.pass(3 * time.Second)
+		l.lua(`health["192.168.0.1:80"] = false`)
+		l.pass(8 * time.Minute)
+		l.expect("ran", l.lua(ran), "1@0#1 1@10#2 1@310#1 1@320#2")
+	})
+}
+
+func TestWhatABareResumeEnds(t *testing.T) {
+	const policy = `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+function take_out() web.servers[1]:drain() end
+function put_back() web.servers[1]:resume() end
+function switch(is_busy) if is_busy then web.servers[1]:drain() else web.servers[1]:resume() end end`
+	for _, c := range []struct{ before, after, want string }{
+		{"", "put_back()", "up"},
+		{"take_out() put_back()", "put_back()", "maintenance"},
+		{"take_out()", "put_back() put_back()", "maintenance"},
+		{"", "switch(false)", "maintenance"},
+	} {
+		withActivePolicy(t, policy, func(l *live) {
+			l.lua(c.before)
+			l.load(policy)
+			l.order(engine.Order{Do: engine.DoMaintenance, Server: "192.168.0.1:80"})
+			l.lua(c.after)
+			l.pass(time.Second)
+			l.expect(c.before+"; "+c.after, l.lua(`return web.servers[1].state`), c.want)
+		})
+	}
+}
