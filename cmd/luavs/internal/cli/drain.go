@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v3"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 	"luavs/engine/model"
 )
@@ -48,7 +49,7 @@ func (o *markOptions) drain(args []string, env Env) error {
 		return err
 	}
 	if o.waitCluster {
-		return o.waitForAll(servers, env, waitClusterDrained, "was removed on all directors from")
+		return o.waitForAll(servers, env, await.RemovedEverywhere, "was removed on all directors from")
 	}
-	return o.waitForAll(servers, env, waitRemoved, "was removed from")
+	return o.waitForAll(servers, env, await.Removed, "was removed from")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 	"luavs/engine/share"
 )
@@ -32,7 +33,7 @@ func TestClusterDrainGoalAndStatus(t *testing.T) {
 	} {
 		srv := engine.ServerStatus{Addr: "10.1.0.1:80", Mark: tt.mark, ClusterDrain: tt.progress}
 		s := engine.ServiceStatus{Servers: []engine.ServerStatus{srv}}
-		pending, err := outOfAllTables(s, srv)
+		pending, err := await.RemovedEverywhere(await.Server{ServerStatus: &srv, Service: &s, InCluster: true})
 		if pending != tt.pending || (err == nil) != (tt.err == "") || err != nil && err.Error() != tt.err {
 			t.Errorf("%s: got %q, %v", tt.name, pending, err)
 		}

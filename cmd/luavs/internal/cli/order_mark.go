@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,9 +9,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
-	"luavs/engine/admin"
 )
 
 // markOptions are the options of drain, maintenance and resume.
@@ -87,44 +84,4 @@ func (o *markOptions) sendFor(names []string, env Env) ([]engine.Ordered, error)
 		}
 	}
 	return servers, err
-}
-
-// A serverWait is [waitRemoved], [waitClusterDrained] or [waitInRotation].
-type serverWait func(context.Context, *admin.Client, engine.Ordered) error
-
-// waitForAll carries out --wait, and prints each server that is done. Its error has all the others.
-// It outlasts a restart of the daemon.
-func (o *markOptions) waitForAll(servers []engine.Ordered, env Env, wait serverWait, done string) error {
-	if !o.wait && !o.waitCluster && o.timeout == 0 {
-		return nil
-	}
-	client, err := newClient(o.socket)
-	if err != nil {
-		return err
-	}
-	ctx, stop := untilSignal()
-	defer stop()
-	if o.timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, o.timeout)
-		defer cancel()
-	}
-	daemon := poll.Reconnector{
-		IsReady: func(ctx context.Context) bool { return areSettled(ctx, client, servers) },
-		OnAway:  func() { fmt.Fprintln(env.Err, "waiting for the daemon") },
-	}
-	return daemon.Persist(ctx, func() error {
-		var unfinished []engine.Ordered
-		var failures []error
-		for _, server := range servers {
-			if err := wait(ctx, client, server); err != nil {
-				unfinished = append(unfinished, server)
-				failures = append(failures, err)
-				continue
-			}
-			fmt.Fprintln(env.Out, server.Server, done, server.Service)
-		}
-		servers = unfinished
-		return errors.Join(failures...)
-	})
 }

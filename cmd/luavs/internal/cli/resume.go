@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 )
 
@@ -17,7 +18,7 @@ func resumeCommand() command {
 			o.allFlag(),
 			tagFlag(&o.tags),
 			o.ownerFlag("end only the drain or maintenance with this `NAME`"),
-			boolFlag("wait", &o.wait, "wait until the server has passed its health checks and is in rotation"),
+			boolFlag("wait", &o.wait, "wait until the server has passed its health checks and is in rotation, even if it was resumed already"),
 			o.timeoutFlag(),
 		),
 		run: o.resume,
@@ -25,6 +26,7 @@ func resumeCommand() command {
 }
 
 func (o *markOptions) resume(args []string, env Env) error {
+	o.order.Repeat = o.waits()
 	servers, err := o.sendFor(args, env)
 	if err != nil {
 		return err
@@ -32,5 +34,5 @@ func (o *markOptions) resume(args []string, env Env) error {
 	if len(servers) == 0 { // the name is that of a vrrp or an announce
 		fmt.Fprintln(env.Out, o.order.Server, "no longer yields")
 	}
-	return o.waitForAll(servers, env, waitInRotation, "is in rotation in")
+	return o.waitForAll(servers, env, await.InRotation, "is in rotation in")
 }

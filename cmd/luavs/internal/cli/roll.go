@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"os/signal"
 	"strconv"
 	"syscall"
@@ -13,15 +11,12 @@ import (
 
 	"luavs/cmd/luavs/internal/roll"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
-	"luavs/engine/admin"
 )
 
 const defaultRollTimeout = 10 * time.Minute
 
 type rollOptions struct {
 	socket string
-	local  bool
 	roll.Options
 }
 
@@ -41,10 +36,10 @@ func rollCommand() command {
 			keepFlag(&o.Keep, "stop if fewer than this `AMOUNT` of healthy servers would stay in rotation, such as 2 (default: the virtual server's keep, or "+roll.DefaultKeep+")"),
 			stringFlag("deadline", &o.Deadline, "cut off a server's remaining connections after this `DURATION` (default: the virtual server's drain)"),
 			durationFlag("timeout", &o.Timeout, positiveDuration, "`DURATION` allowed for each step: the drain after its deadline, the command, and the recovery"),
-			durationFlag("delay", &o.Delay, positiveDuration, "wait this `DURATION` after each batch, and stop if an updated server goes down"),
+			durationFlag("delay", &o.Delay, positiveDuration, "wait this `DURATION` after each batch, and stop if an updated server stops serving"),
 			whyFlag(&o.Why),
 			boolFlag("service-only", &o.ServiceOnly, "do not drain the machines in other virtual servers"),
-			boolFlag("local", &o.local, "in a cluster, wait for the drain on this director only"),
+			boolFlag("local", &o.Local, "ignore other directors: roll on a VRRP backup, and in a cluster wait for the drain on this director only"),
 			boolFlag("unchecked", &o.Unchecked, "accept servers that have no health check"),
 			boolFlag("dry-run", &o.DryRun, "print the batches, and change nothing"),
 		},
@@ -75,39 +70,5 @@ func (o *rollOptions) run(args []string, env Env) error {
 	ctx, stopHangup := signal.NotifyContext(ctx, syscall.SIGHUP, syscall.SIGPIPE) // a lost terminal must not strand a drain
 	defer stopHangup()
 	o.Service, o.Update, o.Progress = args[0], program.Run, terminal.Writer{Writer: env.Out}
-	return roll.Run(ctx, rolledDaemon{Client: client, isLocal: o.local}, o.Options)
-}
-
-// rolledDaemon is a [roll.Daemon].
-type rolledDaemon struct {
-	*admin.Client
-	isLocal bool
-}
-
-func (d rolledDaemon) WaitDrained(ctx context.Context, o engine.Ordered) error {
-	if d.isLocal {
-		return waitRemoved(ctx, d.Client, o)
-	}
-	err := waitClusterDrained(ctx, d.Client, o)
-	if errors.Is(err, errDrainUnknown) {
-		return fmt.Errorf("%w; if only this director gets traffic, pass --local", err)
-	}
-	return err
-}
-
-// standbyAfter is how long a healthy server must stay without clients until a roll accepts it as a standby.
-// Any server looks like one until the policy function has decided.
-const standbyAfter = 3 * time.Second
-
-func (d rolledDaemon) WaitHealthy(ctx context.Context, o engine.Ordered) error {
-	lastActive := time.Now()
-	return waitForServer(ctx, d.Client, o, func(s engine.ServiceStatus, srv engine.ServerStatus) (string, error) {
-		isStandby := srv.State == engine.StateUp && srv.Suspect == nil && srv.Serves == 0
-		if !isStandby {
-			lastActive = time.Now()
-		} else if time.Since(lastActive) >= standbyAfter {
-			return "", nil
-		}
-		return inRotation(s, srv)
-	})
+	return roll.Run(ctx, client, o.Options)
 }

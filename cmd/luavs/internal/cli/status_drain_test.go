@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 )
 
@@ -68,7 +69,7 @@ func TestIsRemoved(t *testing.T) {
 	} {
 		server := engine.ServerStatus{Addr: o.Server, Mark: tt.mark}
 		status := engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{{Service: o.Service, Servers: []engine.ServerStatus{server}}}}}}
-		pending, err := serverGoal(outOfTable).check(status, o)
+		pending, err := await.Removed(await.Index(status)[await.Key{Service: o.Service, Addr: o.Server}])
 		got := pending == "" && err == nil
 		if got != tt.want || (err == nil) != (tt.err == "") || err != nil && err.Error() != tt.err {
 			t.Errorf("%s: got %v, %v", tt.name, got, err)

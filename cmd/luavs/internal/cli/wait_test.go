@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -13,8 +14,12 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/cmd/luavs/internal/await"
+	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/model"
+	"luavs/engine/share"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
@@ -46,7 +51,8 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 		t.Fatal(err)
 	}
 	first := engine.Ordered{Service: web.Spec.ServiceKey.String(), Server: tabletest.RIP(1).String()}
-	if err := waitInRotation(t.Context(), admin.NewClient(socket), first); err != nil {
+	o := markOptions{orderOptions: &orderOptions{socket: socket}, wait: true}
+	if err := o.waitForAll([]engine.Ordered{first}, Env{Out: io.Discard, Err: io.Discard}, await.InRotation, ""); err != nil {
 		t.Fatal(err)
 	}
 	return socket
@@ -70,9 +76,13 @@ func TestCommandsOfADeploy(t *testing.T) {
 	want("drain --tag rack=a", 1, "no server has the tags rack=a")
 	want("drain a b --keep 0 --wait", 0, "warning: this takes the last healthy server")
 	want("resume a b --wait", 0, "")
+	want("resume a b --wait", 0, "")
+	want("resume a --owner deploy --timeout 1m", 0, "")
+	want("resume a", 1, "neither drained nor in maintenance")
 	want("drain a b --keep 1", 1, "drain: refused: ")
 	want("drain a --keep 50% --owner deploy --for 2h --timeout 1m", 0, "")
 	want("maintenance a --why disk", 0, "")
+	want("resume a --owner deploy --wait", 1, "it is kept out by operator (disk)")
 	want("resume a --owner deploy --wait", 1, "it is kept out by operator (disk)")
 	broken.Store(true)
 	want("resume a --timeout 1ms", 1, "timed out; it")
@@ -80,8 +90,10 @@ func TestCommandsOfADeploy(t *testing.T) {
 
 func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 	client := admin.NewClient(filepath.Join(t.TempDir(), "gone"))
-	for _, wait := range []serverWait{waitRemoved, waitClusterDrained, waitInRotation} {
-		err := wait(t.Context(), client, engine.Ordered{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"})
+	servers := []await.Key{{Addr: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}}
+	for _, goal := range []await.Goal{await.Removed, await.RemovedEverywhere, await.InRotation} {
+		wait := await.Wait{Read: readerFor(client, servers), Goal: goal, Daemon: poll.Reconnector{IsReady: func(context.Context) bool { return true }}}
+		err := wait.For(t.Context(), servers).Of(servers)
 		if err == nil || !strings.HasPrefix(err.Error(), "192.168.0.1:80 in tcp 10.0.0.1:80: stopped waiting: no luavs answers") {
 			t.Errorf("got %v", err)
 		}
@@ -105,45 +117,42 @@ func TestAWaitOutlastsARestart(t *testing.T) {
 		}
 		return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{serving}}}}, nil
 	}
-	o := markOptions{orderOptions: &orderOptions{socket: filepath.Join(t.TempDir(), "s")}, wait: true}
-	listener, err := admin.Listen(o.socket)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var running sync.WaitGroup
-	t.Cleanup(running.Wait)
-	running.Go(func() { (&admin.Server{Status: status}).Serve(t.Context(), listener) })
-
+	o := markOptions{orderOptions: &orderOptions{socket: serveAdmin(t, &admin.Server{Status: status})}, wait: true}
 	var out bytes.Buffer
-	err = o.waitForAll([]engine.Ordered{server}, Env{Out: &out, Err: &out}, waitInRotation, "is in")
+	err := o.waitForAll([]engine.Ordered{server}, Env{Out: &out, Err: &out}, await.InRotation, "is in")
 	if want := "waiting for the daemon\n192.168.0.1:80 is in tcp 10.0.0.1:80\n"; err != nil || out.String() != want {
 		t.Errorf("got %q, %v; want %q", &out, err, want)
 	}
 }
 
-func TestWhatAResumeWaitsFor(t *testing.T) {
-	const addr = "192.168.0.1:80"
-	serving := engine.ServiceStatus{Members: []engine.MemberStatus{{Addr: addr, Weight: 1}}}
-	rejected := serving
-	rejected.Differs, rejected.Problem = []string{"+ tcp 10.0.0.1:80 -> " + addr + " nat"}, "no memory"
-	up := engine.ServerStatus{Addr: addr, State: engine.StateUp}
-	for _, tt := range []struct {
-		service engine.ServiceStatus
-		server  engine.ServerStatus
-		want    string
-	}{
-		{serving, up, ""},
-		{engine.ServiceStatus{Monitor: true}, up, ""},
-		{serving, engine.ServerStatus{Addr: addr, State: engine.StateDown, Reason: "status 500"}, "it is down: status 500"},
-		{engine.ServiceStatus{}, engine.ServerStatus{Addr: addr, State: engine.StateUp, Standby: true}, "it is up, but the policy gives it no clients"},
-		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 1, Outcome: "pass"}}}, "its health checks have no new result yet"},
-		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 2, Outcome: "fail", Reason: "refused"}}}, "its health check has not passed: refused"},
-		{engine.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
-		{rejected, up, "it is up, but the kernel has rejected the change: no memory"},
-		{engine.ServiceStatus{}, engine.ServerStatus{}, "it is no longer a server of this virtual server"},
-	} {
-		if got, err := inRotation(tt.service, tt.server); got != tt.want || err != nil {
-			t.Errorf("got %q, %v; want %q", got, err, tt.want)
-		}
+func TestYieldWarnsOfDrainsThatThePeerMayNotKnow(t *testing.T) {
+	drained := &engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerOperator}
+	service := engine.ServiceStatus{Name: "www", Servers: []engine.ServerStatus{
+		{Name: "local", Mark: drained},
+		{Name: "replicated", Mark: drained, ClusterDrain: &share.DrainProgress{}},
+		{Name: "unsent", Mark: drained, ClusterDrain: &share.DrainProgress{Unknown: []string{"etcd cannot be used"}}},
+		{Name: "derived", Mark: &engine.Mark{Kind: engine.MarkMaintenance, Owner: model.OwnerWindow}},
+		{Name: "serving"},
+	}}
+	socket := serveAdmin(t, &admin.Server{Status: func(context.Context) (engine.Status, error) {
+		return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{service}}}}, nil
+	}})
+	var out bytes.Buffer
+	warnOfLocalDrains(t.Context(), admin.NewClient(socket), &out)
+	if want := "in maintenance: local in www, unsent in www; give it"; !strings.Contains(out.String(), want) {
+		t.Errorf("got %q, want %q", &out, want)
 	}
+}
+
+// serveAdmin returns the socket of a server that runs until the test ends.
+func serveAdmin(t *testing.T, server *admin.Server) (socket string) {
+	socket = filepath.Join(t.TempDir(), "s")
+	listener, err := admin.Listen(socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { server.Serve(t.Context(), listener) })
+	return socket
 }

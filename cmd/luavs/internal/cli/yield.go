@@ -3,13 +3,18 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
+	"luavs/cmd/luavs/internal/await"
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
+	"luavs/engine/admin"
 	"luavs/engine/outlook"
 	"luavs/engine/vrrp"
 )
@@ -17,6 +22,7 @@ import (
 const (
 	defaultYieldTimeout = 5 * time.Second
 	yieldPollEvery      = 100 * time.Millisecond
+	maxDrainsListed     = 10
 )
 
 type yieldOptions struct {
@@ -47,6 +53,7 @@ func (o *yieldOptions) run(args []string, env Env) error {
 	if err != nil {
 		return err
 	}
+	warnOfLocalDrains(ctx, client, env.Err)
 	deadline := time.Now().Add(o.timeout)
 	if _, err := client.Order(ctx, engine.Order{Do: engine.DoYield, Server: args[0], Why: o.why}); err != nil {
 		return err
@@ -66,4 +73,27 @@ func (o *yieldOptions) run(args []string, env Env) error {
 		}
 		return false, nil
 	})
+}
+
+// warnOfLocalDrains names the servers that the next master may send clients to, although they are out of rotation here.
+func warnOfLocalDrains(ctx context.Context, client *admin.Client, w io.Writer) {
+	status, err := client.StatusOf(ctx, outlook.Query{Brief: true})
+	if err != nil {
+		return // a yield must work even if the status does not
+	}
+	var servers []string
+	for _, p := range status.Policies {
+		for _, s := range p.Services {
+			for _, srv := range s.Servers {
+				isCommanded := slices.ContainsFunc(await.OwnedMarks(srv), func(m engine.Mark) bool { return !m.Owner.IsDerived() })
+				if isShared := srv.ClusterDrain != nil && len(srv.ClusterDrain.Unknown) == 0; isCommanded && !isShared {
+					servers = append(servers, srv.Name+" in "+s.Name)
+				}
+			}
+		}
+	}
+	if len(servers) > 0 {
+		fmt.Fprintf(w, "warning: the other director may not know that these servers are drained or in maintenance: %s; give it the same commands\n",
+			terminal.Line(check.ShortList(servers, maxDrainsListed, ", ")))
+	}
 }

@@ -10,10 +10,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"luavs/checks/checktest"
+	"luavs/cmd/luavs/internal/registrytest"
 )
 
 const (
@@ -21,8 +23,9 @@ const (
 	rolledPort    = 8000
 	rollRate      = 30 // connections per second
 
-	// deployScript announces its server, and exits when the test has created a file with that name in $0.
-	deployScript = `echo "deploy $LUAVS_SERVER_NAME"; until [ -e "$0/$LUAVS_SERVER_NAME" ]; do sleep 0.3; done`
+	// deployScript announces its server, and exits when the test has created a file with that name in $0. Consul
+	// has the node before a slash.
+	deployScript = `name=${LUAVS_SERVER_NAME##*/}; echo "deploy $name"; until [ -e "$0/$name" ]; do sleep 0.3; done`
 )
 
 // A rollLab has six web servers that run in this process. Stopping one cuts off its connections.
@@ -31,11 +34,15 @@ type rollLab struct {
 	names   []string
 	running map[string]*lossServer
 	apiEnv  []string // leads commands to the API
+
+	onStop func(registrytest.Server) // is called when an update has stopped a server
+	listed map[string]registrytest.Server
 }
 
-func newRollLab(t *testing.T) *rollLab {
+// newRollLab declares the servers in the policy, or else registers them in Consul.
+func newRollLab(t *testing.T, consul *registrytest.Registry) *rollLab {
 	t.Helper()
-	l := &rollLab{lab: newLab(t), running: map[string]*lossServer{}}
+	l := &rollLab{lab: newLab(t), running: map[string]*lossServer{}, listed: map[string]registrytest.Server{}, onStop: func(registrytest.Server) {}}
 	policy := fmt.Sprintf(`virtual_server "10.10.31.100:%d" { name = "www", scheduler = "rr",
   check = check.http { port = %d, every = "1s", timeout = "10s", rise = 1, fall = 3 },`, rolledPort, healthPort)
 	for n := 1; n <= rolledServers; n++ {
@@ -46,7 +53,15 @@ func newRollLab(t *testing.T) *rollLab {
 		}
 		l.names = append(l.names, name)
 		l.running[name] = l.lossServer(name, rolledPort, false)
-		policy += fmt.Sprintf("\n  real_server '%s:%d' { name = %q },", ip, rolledPort, name)
+		l.listed[name] = registrytest.Server{Name: name, Addr: netip.AddrPortFrom(netip.MustParseAddr(ip), rolledPort)}
+		if consul != nil {
+			consul.Register("www", l.listed[name])
+		} else {
+			policy += fmt.Sprintf("\n  real_server '%s:%d' { name = %q },", ip, rolledPort, name)
+		}
+	}
+	if consul != nil {
+		policy += fmt.Sprintf("\n  servers_from = source.consul { service = 'www', address = %q, token = %q },", consul.URL, registrytest.Token)
 	}
 	l.runWithAPI(l.policy("www.lua", policy+"\n}"))
 	eventually(t, time.Minute, "all servers are in rotation", func() bool { return l.inRotation() == rolledServers })
@@ -102,6 +117,7 @@ func (l *rollLab) roll(isBroken bool, timeout string) (deployed []string, output
 func (l *rollLab) restartServer(name string, isBroken bool) {
 	const downtime = 500 * time.Millisecond // long enough to lose requests if the server still gets any
 	l.running[name].fail(serverKilled)
+	l.onStop(l.listed[name])
 	<-time.After(downtime)
 	if !isBroken {
 		l.running[name] = l.lossServer(name, rolledPort, false)
@@ -109,7 +125,7 @@ func (l *rollLab) restartServer(name string, isBroken bool) {
 }
 
 func TestExtendedKernelRoll(t *testing.T) {
-	l := newRollLab(t)
+	l := newRollLab(t, nil)
 	vip := netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort)
 
 	clients := l.arrive(vip, rollRate, 1)
@@ -131,6 +147,35 @@ func TestExtendedKernelRoll(t *testing.T) {
 		}
 	}
 	expectNoLoss(t, "a broken release", clients)
+}
+
+// Consul lists each restarting server as critical, or not at all, until two seconds after it is back.
+func TestExtendedKernelRollWithConsul(t *testing.T) {
+	const lag = 2500 * time.Millisecond
+	consul := registrytest.Real(t, registrytest.Consul)
+	if consul == nil {
+		consul = registrytest.Fake(t, registrytest.Consul)
+	}
+	l := newRollLab(t, consul)
+	var returns sync.WaitGroup
+	defer returns.Wait()
+	l.onStop = func(s registrytest.Server) {
+		if slices.Index(l.names, s.Name)%2 == 0 {
+			consul.Deregister("www", s.Name)
+		} else {
+			consul.Register("www", registrytest.Server{Name: s.Name, Addr: s.Addr, Health: registrytest.Critical})
+		}
+		returns.Go(func() {
+			<-time.After(lag)
+			consul.Register("www", s)
+		})
+	}
+	clients := l.arrive(netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort), rollRate, 1)
+	deployed, output, err := l.roll(false, "1m")
+	if err != nil || !slices.Equal(deployed, l.names) || l.inRotation() != rolledServers {
+		t.Errorf("%v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
+	}
+	expectNoLoss(t, "a good release", clients)
 }
 
 func expectNoLoss(t *testing.T, what string, clients *arrivals) {

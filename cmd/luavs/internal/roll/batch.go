@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 )
 
@@ -17,67 +19,120 @@ const cleanupTimeout = 10 * time.Second
 // updateBatch updates servers concurrently, and returns those that are healthy afterwards. The others
 // stay out of rotation.
 func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []target, err error) {
-	order := engine.Order{Owner: r.owner, Keep: r.Keep, Deadline: r.Deadline, Why: cmp.Or(r.Why, "rolling deploy")}
+	order := engine.Order{Owner: r.owner, Keep: r.Keep, Deadline: r.Deadline, Grace: r.Timeout.String(), Why: cmp.Or(r.Why, "rolling deploy")}
 	drained, err := r.drain(ctx, order, serversOf(batch))
-	if err == nil {
-		_, err = r.reread(ctx) // of two rolls that drain at the same moment, at least one sees the other
-	}
 	if err != nil {
-		return nil, r.abandon(ctx, batch, err)
+		return nil, r.abandon(ctx, batch, fmt.Errorf("%s could not be drained: %w", namesOf(batch), cmp.Or(context.Cause(ctx), err)))
 	}
-	var deadline time.Time // the latest at which connections are cut off
+	at, undrained, halt := r.awaitDrained(ctx, batch, r.drainTimeout(drained))
+	if halt != nil {
+		return nil, r.abandon(ctx, batch, halt)
+	}
+	failures := outcomes{}
+	failures.addWaits(batch, "it did not drain", undrained)
+	r.runUpdates(ctx, failures.spared(batch), failures)
+
+	updated := failures.spared(batch)
+	var replicas []await.Key
+	if len(updated) > 0 && batch[0].rank() == rankServing {
+		replicas = r.proofs.takeReplicas(at)
+	}
+	for _, t := range updated {
+		r.printf("%v: resuming, waiting for its health checks", t)
+	}
+	unhealthy := r.recover(ctx, updated, replicas)
+	failures.addWaits(updated, "it did not come back", unhealthy)
+
+	healthy = failures.spared(batch)
+	for _, t := range healthy {
+		r.printf("%v: healthy", t)
+	}
+	if len(failures) > 0 {
+		return healthy, r.stopAt(ctx, batch, failures)
+	}
+	if err := unhealthy.Of(replicas); err != nil {
+		return healthy, fmt.Errorf("a replica did not recover from the update of %s: %w", namesOf(batch), err)
+	}
+	return healthy, nil
+}
+
+// outcomes have the errors of the targets of a batch that have failed.
+type outcomes map[await.Key]error
+
+// addWaits adds the failures of a wait for the servers of some targets.
+func (o outcomes) addWaits(targets []target, complaint string, failures await.Failures) {
+	for _, t := range targets {
+		if err := failures.Of(keysOf(t.servers())); err != nil {
+			o[t.Key()] = fmt.Errorf("%s: %w", complaint, err)
+		}
+	}
+}
+
+// spared returns the targets that have not failed.
+func (o outcomes) spared(targets []target) []target {
+	return slices.DeleteFunc(slices.Clone(targets), func(t target) bool { return o[t.Key()] != nil })
+}
+
+// drainTimeout prints the warnings of drains, and returns how long to wait for them.
+func (r *roll) drainTimeout(drained []engine.Ordered) time.Duration {
+	var untilCutOff time.Duration
 	for _, d := range drained {
-		if d.Until.After(deadline) {
-			deadline = d.Until
+		if !d.Until.IsZero() {
+			untilCutOff = max(untilCutOff, time.Until(d.Until))
 		}
 		if d.Warning != "" {
 			r.printf("WARNING %s", d.Warning)
 		}
 	}
-
-	failures := make([]error, len(batch))
-	var updates sync.WaitGroup
-	for i, t := range batch {
-		updates.Go(func() { failures[i] = r.update(ctx, t, deadline) })
-	}
-	updates.Wait()
-
-	var failed []target
-	for i, t := range batch {
-		if failures[i] == nil {
-			healthy = append(healthy, t)
-			continue
-		}
-		failures[i] = fmt.Errorf("%v: %w", t, cmp.Or(context.Cause(ctx), failures[i]))
-		failed = append(failed, t)
-	}
-	if len(failed) > 0 {
-		failures = append(failures, r.leaveOut(ctx, failed))
-	}
-	return healthy, errors.Join(failures...)
+	return untilCutOff + r.Timeout
 }
 
-// update takes a server from the start of its drain back into rotation.
-func (r *roll) update(ctx context.Context, t target, deadline time.Time) error {
-	drainTimeout := max(0, time.Until(deadline)) + r.Timeout
-	if err := r.waitFor(ctx, r.daemon.WaitDrained, t.servers(), drainTimeout); err != nil {
-		return fmt.Errorf("it did not drain: %w", err)
+// awaitDrained waits until the servers can be stopped, and returns the last reading. A drain can take long, so each
+// reading also checks that the roll may continue; halt says why not. Of two rolls that drain at the same moment, at
+// least one thus sees the other.
+func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Duration) (at site, failures await.Failures, halt error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	read := func(ctx context.Context) (await.Reading, error) {
+		now, err := r.read(ctx)
+		if err != nil {
+			return nil, err
+		}
+		at, halt = now, r.checkMayContinue(now)
+		return at.reading, halt
 	}
-	r.printf("%v: drained, running the command", t)
-	if err := r.runUpdate(ctx, t); err != nil {
-		return fmt.Errorf("the command failed: %w", err)
+	failures = await.Wait{Read: read, Goal: r.drained, Daemon: r.reconnector()}.For(ctx, keysOf(serversOf(batch)))
+	return at, failures, halt
+}
+
+// drained is the goal of the roll's drains.
+func (r *roll) drained(s await.Server) (pending string, err error) {
+	if r.Local {
+		return await.Removed(s)
 	}
-	r.printf("%v: resuming, waiting for its health checks", t)
-	for _, owner := range []string{Stopped, r.owner} {
-		if err := r.release(ctx, owner, t.servers()); err != nil {
-			return fmt.Errorf("it could not be resumed: %w", err)
+	pending, err = await.RemovedEverywhere(s)
+	if errors.Is(err, await.ErrDrainUnknown) {
+		return "", fmt.Errorf("%w; if only this director gets traffic, pass --local", err)
+	}
+	return pending, err
+}
+
+// runUpdates runs the command for drained servers concurrently, and adds its failures.
+func (r *roll) runUpdates(ctx context.Context, drained []target, failures outcomes) {
+	errs := make([]error, len(drained))
+	var updates sync.WaitGroup
+	for _, t := range drained {
+		r.printf("%v: drained, running the command", t)
+	}
+	for i, t := range drained {
+		updates.Go(func() { errs[i] = r.runUpdate(ctx, t) })
+	}
+	updates.Wait()
+	for i, t := range drained {
+		if errs[i] != nil {
+			failures[t.Key()] = fmt.Errorf("the command failed: %w", errs[i])
 		}
 	}
-	if err := r.waitFor(ctx, r.daemon.WaitHealthy, t.mustReturn(), r.Timeout); err != nil {
-		return fmt.Errorf("it did not come back: %w", err)
-	}
-	r.printf("%v: healthy", t)
-	return nil
 }
 
 func (r *roll) runUpdate(ctx context.Context, t target) error {
@@ -89,20 +144,21 @@ func (r *roll) runUpdate(ctx context.Context, t target) error {
 	return nil
 }
 
-func (r *roll) waitFor(ctx context.Context, wait func(context.Context, engine.Ordered) error, servers []Server, timeout time.Duration) error {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	for _, s := range servers {
-		if err := r.persist(ctx, func() error { return wait(ctx, s.ordered()) }); err != nil {
-			return err
+// stopAt leaves the failed servers of a batch out of rotation, and returns the error that says so.
+func (r *roll) stopAt(ctx context.Context, batch []target, failures outcomes) error {
+	var failed []target
+	var errs []error
+	for _, t := range batch {
+		if err := failures[t.Key()]; err != nil {
+			failed = append(failed, t)
+			errs = append(errs, fmt.Errorf("%v: %w", t, cmp.Or(context.Cause(ctx), err)))
 		}
 	}
-	return nil
+	return errors.Join(append(errs, r.leaveOut(ctx, failed))...)
 }
 
-// abandon handles a drain that has failed. The daemon may have applied it although no reply arrived.
+// abandon resumes a batch that the command has not touched. The daemon may have applied a drain although no reply arrived.
 func (r *roll) abandon(ctx context.Context, batch []target, cause error) error {
-	cause = fmt.Errorf("%s could not be drained: %w", namesOf(batch), cmp.Or(context.Cause(ctx), cause))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	if err := r.release(ctx, r.owner, serversOf(batch)); err != nil {
@@ -116,8 +172,17 @@ func (r *roll) abandon(ctx context.Context, batch []target, cause error) error {
 func (r *roll) leaveOut(ctx context.Context, failed []target) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	servers := serversOf(failed)
-	_, err := r.drain(ctx, engine.Order{Owner: Stopped, Keep: "0", Why: "a roll stopped at this server"}, servers)
+	at, err := r.reread(ctx)
+	if err != nil {
+		return r.unknownState(failed, err)
+	}
+	owners := at.owners()
+	isForgotten := func(s Server) bool { return !at.reading[s.Key()].IsListed() && len(owners[s.Key()]) == 0 }
+	servers := slices.DeleteFunc(serversOf(failed), isForgotten)
+	if len(servers) == 0 {
+		return nil
+	}
+	_, err = r.drain(ctx, engine.Order{Owner: Stopped, Keep: "0", Why: "a roll stopped at this server"}, servers)
 	if err == nil {
 		err = r.release(ctx, r.owner, servers)
 	}

@@ -16,21 +16,21 @@ import (
 	"luavs/engine/model"
 )
 
-// recordingSite is a [Daemon] whose status never changes. It records the steps of a roll with batches of one.
+// recordingSite is a [Daemon] whose servers drain and recover at once. It records the steps of a roll.
 type recordingSite struct {
 	services []engine.ServiceStatus
-	fails    string // the step that does
+	fails    string // the step that does, or "drained SERVICE" or "healthy SERVICE" for a wait that never ends
 	steps    []string
 }
 
-// serviceOf reads servers such as "10.0.0.1:80" and "10.0.0.1:80 down".
+// serviceOf reads servers such as "10.0.0.1:80", "10.0.0.1:80 down" and "10.0.0.1:80 standby".
 func serviceOf(name string, servers ...string) engine.ServiceStatus {
 	service := engine.ServiceStatus{Service: name, Name: name, Settled: true}
 	for _, text := range servers {
-		addr, isDown := strings.CutSuffix(text, " down")
-		s := engine.ServerStatus{Name: addr, Addr: addr, State: engine.StateUp}
-		if isDown {
-			s.State = engine.StateDown
+		addr, state, _ := strings.Cut(text, " ")
+		s := engine.ServerStatus{Name: addr, Addr: addr, State: engine.StateUp, Health: engine.StateUp, Serves: 1, Serving: true}
+		if state != "" {
+			s.State, s.Health, s.Serving, s.Standby = engine.StateDown, engine.StateDown, false, state == "standby"
 		}
 		service.Servers = append(service.Servers, s)
 	}
@@ -47,22 +47,47 @@ func (d *recordingSite) step(words ...string) error {
 }
 
 func (d *recordingSite) Status(context.Context) (engine.Status, error) {
-	return engine.Status{Policies: []engine.PolicyStatus{{Services: d.services}}}, nil
+	services := slices.Clone(d.services)
+	for i := range services {
+		services[i].Servers = slices.Clone(services[i].Servers)
+	}
+	return engine.Status{Policies: []engine.PolicyStatus{{Services: services}}}, nil
 }
 
 func (d *recordingSite) Order(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
-	if o.Owner == Stopped {
-		return nil, d.step("leave out", o.Service)
+	words := []string{"resume", o.Service}
+	switch {
+	case o.Do == engine.DoDrain && o.Owner == Stopped:
+		words = []string{"leave out", o.Service}
+	case o.Do == engine.DoDrain:
+		words = []string{"drain", o.Service, "keep", o.Keep}
 	}
-	return nil, d.step("drain", o.Service, "keep", o.Keep)
+	if err := d.step(words...); err != nil {
+		return nil, err
+	}
+	for i := range d.services {
+		service := &d.services[i]
+		service.Servers = slices.Clone(service.Servers)
+		for j, s := range service.Servers {
+			if _, isMeant := slices.BinarySearch(*o.Servers, s.Addr); isMeant && service.Service == o.Service {
+				d.apply(o, &service.Servers[j])
+			}
+		}
+	}
+	return nil, nil
 }
 
-func (d *recordingSite) WaitDrained(_ context.Context, o engine.Ordered) error {
-	return d.step("drained", o.Service)
-}
-
-func (d *recordingSite) WaitHealthy(_ context.Context, o engine.Ordered) error {
-	return d.step("healthy", o.Service)
+func (d *recordingSite) apply(o engine.Order, s *engine.ServerStatus) {
+	s.Mark = nil
+	if o.Do == engine.DoDrain {
+		s.Mark = &model.Mark{Kind: model.MarkDrain, Owner: ownerNamed(o.Owner), Out: time.Now()}
+	}
+	switch {
+	case o.Do == engine.DoDrain && d.fails == "drained "+o.Service:
+		s.Mark.Out = time.Time{}
+	case o.Do == engine.DoResume && d.fails == "healthy "+o.Service:
+		s.State = engine.StateDown
+	}
 }
 
 func TestStepsOfARoll(t *testing.T) {
@@ -70,29 +95,34 @@ func TestStepsOfARoll(t *testing.T) {
 	www, api := serviceOf("www", "10.0.0.1:80"), serviceOf("api", "10.0.0.1:81", "10.0.0.2:81")
 	reserved := api
 	reserved.Keep = "1"
-	const alone, both = "drain www keep 50%, drained www, update 10.0.0.1:80, healthy www", "drain www keep 50%, drain api keep 50%, "
+	const (
+		alone, both = "drain www keep 50%, update 10.0.0.1:80, resume www", "drain www keep 50%, drain api keep 50%, "
+		bothUpdated = both + "update 10.0.0.1:80, resume www, resume api"
+		bothLeftOut = "leave out www, leave out api"
+	)
 	for name, c := range map[string]struct {
 		services    services
 		options     Options
 		fails, want string
 	}{
-		"the machine has another service": {services{www, api}, Options{}, "", both + "drained www, drained api, update 10.0.0.1:80, healthy www, healthy api"},
+		"the machine has another service": {services{www, api}, Options{}, "", bothUpdated},
 		"another machine has it":          {services{www, serviceOf("api", "10.0.0.2:80")}, Options{}, "", alone},
 		"only this service":               {services{www, api}, Options{ServiceOnly: true}, "", alone},
-		"the other service was down":      {services{www, serviceOf("api", "10.0.0.1:81 down")}, Options{}, "", both + "drained www, drained api, update 10.0.0.1:80, healthy www"},
-		"it does not drain":               {services{www, api}, Options{}, "drained api", both + "drained www, leave out www, leave out api"},
-		"the update fails":                {services{www}, Options{}, "update 10.0.0.1:80", "drain www keep 50%, drained www, leave out www"},
-		"the other does not come back":    {services{www, api}, Options{}, "healthy api", both + "drained www, drained api, update 10.0.0.1:80, healthy www, leave out www, leave out api"},
-		"each service has its keep":       {services{www, reserved}, Options{}, "drain api keep 1", "drain www keep 50%"},
-		"the option overrides it":         {services{www, reserved}, Options{Keep: "2"}, "drain api keep 2", "drain www keep 2"},
+		"the other service was down":      {services{www, serviceOf("api", "10.0.0.1:81 down")}, Options{}, "", bothUpdated},
+		"it does not drain":               {services{www, api}, Options{}, "drained api", both + bothLeftOut},
+		"the update fails":                {services{www}, Options{}, "update 10.0.0.1:80", "drain www keep 50%, leave out www"},
+		"the other does not come back":    {services{www, api}, Options{}, "healthy api", bothUpdated + ", " + bothLeftOut},
+		"each service has its keep":       {services{www, reserved}, Options{}, "drain api keep 1", "drain www keep 50%, resume www"},
+		"the option overrides it":         {services{www, reserved}, Options{Keep: "2"}, "drain api keep 2", "drain www keep 2, resume www"},
 		"a dry run":                       {services{www}, Options{DryRun: true}, "", ""},
 		"each port is an instance": {
-			services{serviceOf("www", "10.0.0.1:80", "10.0.0.1:81"), api}, Options{}, "update 10.0.0.1:81",
-			alone + ", " + both + "drained www, drained api, leave out www, leave out api",
+			services{serviceOf("www", "10.0.0.1:80", "10.0.0.1:81"), api}, Options{}, "update 10.0.0.1:81", alone + ", " + both + bothLeftOut,
 		},
 		"a server that is down goes first": {
-			services{serviceOf("www", "10.0.0.1:80", "10.0.0.2:80 down")}, Options{Batch: 2}, "update 10.0.0.2:80",
-			"drain www keep 50%, drained www, leave out www",
+			services{serviceOf("www", "10.0.0.1:80", "10.0.0.2:80 down")}, Options{Batch: 2}, "update 10.0.0.2:80", "drain www keep 50%, leave out www",
+		},
+		"a standby shares no batch with the primary": {
+			services{serviceOf("www", "10.0.0.1:80", "10.0.0.2:80 standby")}, Options{Batch: 2}, "update 10.0.0.2:80", "drain www keep 50%, leave out www",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -106,6 +136,32 @@ func TestStepsOfARoll(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// BenchmarkRoll reports the cost for each server, which must not grow with their number. A roll has four batches.
+func BenchmarkRoll(b *testing.B) {
+	for _, kind := range []string{"roll", "dry-run"} {
+		for _, size := range []int{500, 2000, 8000} {
+			b.Run(fmt.Sprintf("%s/servers=%d", kind, size), func(b *testing.B) {
+				var addrs []string
+				for n := range size {
+					addrs = append(addrs, fmt.Sprintf("10.1.%d.%d:80", n/250, n%250+1))
+				}
+				o := Options{Service: "www", Batch: size / 4, Timeout: time.Minute, Unchecked: true, Progress: io.Discard}
+				o.Update = func(context.Context, Server) error { return nil }
+				if kind == "dry-run" {
+					o.DryRun, o.Batch = true, 1
+				}
+				b.ReportAllocs()
+				for b.Loop() {
+					if err := Run(b.Context(), &recordingSite{services: []engine.ServiceStatus{serviceOf("www", addrs...)}}, o); err != nil {
+						b.Fatal(err)
+					}
+				}
+				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/server")
+			})
+		}
 	}
 }
 

@@ -3,28 +3,28 @@ package roll
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strconv"
 
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
+	"luavs/engine/model"
 )
 
-// A Daemon is what a roll needs of luavs run. Its methods may be called concurrently.
+// A Daemon is what a roll needs of luavs run.
 type Daemon interface {
 	Status(context.Context) (engine.Status, error)
 	Order(context.Context, engine.Order) ([]engine.Ordered, error)
+}
 
-	// WaitDrained returns when a drained server can be stopped.
-	WaitDrained(context.Context, engine.Ordered) error
-
-	// WaitHealthy returns when a resumed server has passed its checks. The error says why it has not.
-	WaitHealthy(context.Context, engine.Ordered) error
+func (r *roll) reconnector() poll.Reconnector {
+	return poll.Reconnector{IsReady: r.isReady, OnAway: func() { r.printf("waiting for the daemon") }}
 }
 
 // persist calls a request, which must be safe to repeat, and outlasts a restart of the daemon.
 func (r *roll) persist(ctx context.Context, request func() error) error {
-	daemon := poll.Reconnector{IsReady: r.isReady, OnAway: func() { r.printf("waiting for the daemon") }}
-	return daemon.Persist(ctx, request)
+	return r.reconnector().Persist(ctx, request)
 }
 
 // isReady reports whether the daemon responds and has loaded the virtual server.
@@ -41,6 +41,18 @@ func (r *roll) read(ctx context.Context) (site, error) {
 	return siteOf(status, r.Service)
 }
 
+// reread is read for a roll that has begun. It outlasts a restart of the daemon.
+func (r *roll) reread(ctx context.Context) (at site, err error) {
+	err = r.persist(ctx, func() (err error) {
+		at, err = r.read(ctx)
+		if err == nil && !at.service.Settled {
+			return fmt.Errorf("the policy has made no decision for %s yet", r.Service)
+		}
+		return err
+	})
+	return at, cmp.Or(context.Cause(ctx), err)
+}
+
 // drain takes servers out of rotation. Each virtual server gets an order of its own, because their values
 // of keep may differ.
 func (r *roll) drain(ctx context.Context, o engine.Order, servers []Server) (drained []engine.Ordered, err error) {
@@ -48,7 +60,7 @@ func (r *roll) drain(ctx context.Context, o engine.Order, servers []Server) (dra
 	for _, group := range byService(servers) {
 		service := group[0].Service
 		o.Do, o.Service, o.Servers = engine.DoDrain, service.Service, new(addrsOf(group))
-		o.Keep = cmp.Or(keep, service.Keep, DefaultKeep)
+		o.Keep = r.keepOf(service, cmp.Or(keep, service.Keep, DefaultKeep))
 		err := r.persist(ctx, func() error {
 			changed, err := r.daemon.Order(ctx, o)
 			drained = append(drained, changed...)
@@ -61,6 +73,15 @@ func (r *roll) drain(ctx context.Context, o engine.Order, servers []Server) (dra
 	return drained, nil
 }
 
+// keepOf returns the keep of a drain. A percentage must not shrink when a source drops dead servers.
+func (r *roll) keepOf(service *engine.ServiceStatus, keep string) string {
+	reserve, err := model.ParseReserve(keep)
+	if initial := r.sizes[service.Service]; err == nil && len(service.Servers) < initial {
+		return strconv.Itoa(reserve.Of(initial))
+	}
+	return keep
+}
+
 // release ends the drains that an owner has on servers, if any.
 func (r *roll) release(ctx context.Context, owner string, servers []Server) error {
 	return r.persist(ctx, func() error {
@@ -68,15 +89,19 @@ func (r *roll) release(ctx context.Context, owner string, servers []Server) erro
 		if err != nil {
 			return err
 		}
-		for _, s := range at.servers {
-			if !s.isHeldBy(owner) || !slices.ContainsFunc(servers, s.is) {
-				continue
-			}
-			resume := engine.Order{Do: engine.DoResume, Service: s.Service.Service, Server: s.Addr, Owner: owner}
-			if _, err := r.daemon.Order(ctx, resume); err != nil {
-				return err
-			}
-		}
-		return nil
+		return r.resume(ctx, at, owner, servers)
 	})
+}
+
+// resume is release by one reading of the status.
+func (r *roll) resume(ctx context.Context, at site, owner string, servers []Server) error {
+	owners := at.owners()
+	held := slices.DeleteFunc(slices.Clone(servers), func(s Server) bool { return !slices.Contains(owners[s.Key()], ownerNamed(owner)) })
+	for _, group := range byService(held) {
+		o := engine.Order{Do: engine.DoResume, Service: group[0].Service.Service, Servers: new(addrsOf(group)), Owner: owner}
+		if _, err := r.daemon.Order(ctx, o); err != nil {
+			return fmt.Errorf("it could not be resumed: %w", err)
+		}
+	}
+	return nil
 }

@@ -9,9 +9,9 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/cmd/luavs/internal/poll"
 )
 
@@ -27,6 +27,7 @@ type Options struct {
 	Why         string
 	ServiceOnly bool // other virtual servers keep using the machines
 	Unchecked   bool // servers without a health check are accepted
+	Local       bool // other directors are ignored
 	DryRun      bool
 
 	// Update updates a drained server. The calls for a batch are concurrent.
@@ -44,9 +45,11 @@ const ownerSuffix = 8
 
 type roll struct {
 	Options
-	daemon   Daemon
-	owner    string
-	printing sync.Mutex
+	daemon  Daemon
+	owner   string
+	sizes   map[string]int  // how many servers each virtual server had at the start
+	touched map[string]bool // the virtual servers in which it drains
+	proofs  proofs
 }
 
 // Run updates the servers. Its error says which are still out of rotation, and how to resume them.
@@ -57,6 +60,7 @@ func Run(ctx context.Context, daemon Daemon, o Options) error {
 		return err
 	}
 	targets := at.targets(o)
+	r.begin(at, targets)
 	if err := r.validate(at, targets); err != nil {
 		return err
 	}
@@ -67,8 +71,28 @@ func Run(ctx context.Context, daemon Daemon, o Options) error {
 	return r.updateAll(ctx, targets)
 }
 
+// begin remembers how the site was at the start.
+func (r *roll) begin(at site, targets []target) {
+	r.sizes, r.touched, r.proofs = map[string]int{}, map[string]bool{}, proofs{}
+	for _, s := range at.services {
+		r.sizes[s.Service] = len(s.Servers)
+	}
+	for _, s := range serversOf(targets) {
+		r.touched[s.Service.Service] = true
+	}
+}
+
+// checkMayContinue returns why the roll must not update another server.
+func (r *roll) checkMayContinue(at site) error {
+	err := cmp.Or(r.proofs.check(at), at.checkNoOtherRoll(r.owner))
+	if err != nil || r.Local {
+		return err
+	}
+	return at.checkHasClients(r.touched)
+}
+
 func (r *roll) validate(at site, targets []target) error {
-	if err := at.checkNoOtherRoll(r.owner); err != nil {
+	if err := cmp.Or(r.checkMayContinue(at), at.checkNoneLost()); err != nil {
 		return err
 	}
 	if len(targets) == 0 {
@@ -89,7 +113,7 @@ func (r *roll) validate(at site, targets []target) error {
 func (r *roll) describe(at site, targets []target) {
 	for len(targets) > 0 {
 		var batch []target
-		batch, targets = r.nextBatch(at, targets)
+		batch, targets = r.nextBatch(targets)
 		if len(batch) == 0 {
 			break
 		}
@@ -111,12 +135,12 @@ func (r *roll) updateAll(ctx context.Context, planned []target) error {
 		return fmt.Errorf("%w\nthe roll has stopped; it updated %d of %d servers", err, len(updated), len(planned))
 	}
 	for queue := planned; len(queue) > 0; {
-		at, err := r.reread(ctx)
+		at, err := r.look(ctx)
 		if err != nil {
 			return stopped(err)
 		}
 		var batch []target
-		batch, queue = r.nextBatch(at, queue)
+		batch, queue = r.nextBatch(r.refresh(at, queue))
 		if len(batch) == 0 {
 			break
 		}
@@ -126,13 +150,12 @@ func (r *roll) updateAll(ctx context.Context, planned []target) error {
 		if err != nil {
 			return stopped(err)
 		}
-		if err := r.watch(ctx, updated); err != nil {
+		if err := r.watch(ctx); err != nil {
 			return stopped(err)
 		}
 	}
 	r.printf("updated %d of %d servers", len(updated), len(planned))
-	skipped := slices.DeleteFunc(slices.Clone(planned), func(t target) bool { return slices.ContainsFunc(updated, t.is) })
-	if len(skipped) > 0 {
+	if skipped := without(planned, updated); len(skipped) > 0 {
 		r.printf("not updated: %s", namesOf(skipped))
 	}
 	return nil
@@ -143,61 +166,69 @@ const watchEvery = time.Second
 
 var errDelayOver = errors.New("the delay is over")
 
-// watch waits for the delay, and fails as soon as an updated server is down. It does not drain that server:
+// watch waits for the delay, and fails as soon as an updated server stops serving. It does not drain that server:
 // if a shared database is the cause, all servers are down, and must be free to return.
-func (r *roll) watch(ctx context.Context, updated []target) error {
+func (r *roll) watch(ctx context.Context) error {
+	look := func() (bool, error) {
+		_, err := r.look(ctx)
+		return false, err
+	}
 	if r.Delay > 0 {
 		r.printf("watching the updated servers for %v", r.Delay)
 		delay, cancel := context.WithTimeoutCause(ctx, r.Delay, errDelayOver)
 		defer cancel()
-		err := poll.Until(delay, watchEvery, func() (bool, error) { return false, r.checkUpdated(ctx, updated) })
-		if !errors.Is(err, errDelayOver) {
+		if err := poll.Until(delay, watchEvery, look); !errors.Is(err, errDelayOver) {
 			return err
 		}
 	}
-	return r.checkUpdated(ctx, updated)
+	_, err := look()
+	return err
 }
 
-// checkUpdated fails if an updated server is down.
-func (r *roll) checkUpdated(ctx context.Context, updated []target) error {
+// look returns the present state, unless the roll must not continue.
+func (r *roll) look(ctx context.Context) (site, error) {
 	at, err := r.reread(ctx)
 	if err != nil {
-		return err
+		return at, err
 	}
-	return at.checkNotDown(updated)
+	return at, r.checkMayContinue(at)
 }
 
-// reread returns the present state, unless the roll must not continue.
-func (r *roll) reread(ctx context.Context) (at site, err error) {
-	err = r.persist(ctx, func() (err error) {
-		at, err = r.read(ctx)
-		return err
-	})
-	return at, cmp.Or(context.Cause(ctx), err, at.checkNoOtherRoll(r.owner))
-}
-
-// nextBatch takes the next servers from the queue, in their present state, and reports those that it skips.
-func (r *roll) nextBatch(at site, queue []target) (batch, remaining []target) {
+// refresh returns the queue in its present state and order, because the primary may have moved. It reports the
+// servers that are gone.
+func (r *roll) refresh(at site, queue []target) []target {
 	present := at.targets(r.Options)
+	for _, t := range without(queue, present) {
+		r.printf("skipping %v: it is no longer among the selected servers", t)
+	}
+	return without(present, without(present, queue))
+}
+
+// without returns the targets that are not among others.
+func without(all, others []target) []target {
+	excluded := map[await.Key]bool{}
+	for _, t := range others {
+		excluded[t.Key()] = true
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(t target) bool { return excluded[t.Key()] })
+}
+
+// nextBatch takes the next servers from the queue, and reports those that it skips. The release has to prove itself
+// on broken servers before it reaches a standby, and on standbys before it reaches a server with clients.
+func (r *roll) nextBatch(queue []target) (batch, remaining []target) {
 	for ; len(queue) > 0 && len(batch) < r.Batch; queue = queue[1:] {
-		i := slices.IndexFunc(present, queue[0].is)
-		isRetry := len(batch) > 0 && batch[0].rank() != rankHealthy
-		switch {
-		case i < 0:
-			r.printf("skipping %v: it is no longer among the selected servers", queue[0])
-		case present[i].isTaken():
-			r.printf("skipping %v: it is kept out by %s", present[i], present[i].otherOwner())
-		case isRetry && present[i].rank() == rankHealthy:
-			return batch, queue // the release has yet to prove itself
+		switch t := queue[0]; {
+		case t.isTaken():
+			r.printf("skipping %v: it is kept out by %s", t, t.otherOwner())
+		case len(batch) > 0 && t.rank() >= rankStandby && t.rank() != batch[0].rank():
+			return batch, queue
 		default:
-			batch = append(batch, present[i])
+			batch = append(batch, t)
 		}
 	}
 	return batch, queue
 }
 
 func (r *roll) printf(format string, args ...any) {
-	r.printing.Lock()
-	defer r.printing.Unlock()
 	fmt.Fprintf(r.Progress, format+"\n", args...)
 }

@@ -1,67 +1,219 @@
+//go:build !race || extended
+
 package roll
 
 import (
-	"context"
+	"cmp"
 	"fmt"
-	"io"
+	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"luavs/engine"
 )
 
-// crashingSite is a [Daemon] whose servers recover after an update, and go down some time later.
-type crashingSite struct {
-	crashesAt map[string]time.Time // by name
+// The virtual servers of the scenarios. Machine 6 is a replica of 5.
+const (
+	declared   = `local pool = virtual_server "10.0.0.1:80" { name = "pool", check = answers(), server(1), server(2), server(3), server(4) }`
+	discovered = `local pool = virtual_server "10.0.0.1:80" { name = "pool", check = answers(), servers_from = registry() }`
+	byRole     = `local pool = virtual_server "10.0.0.1:80" { name = "pool", check = is_primary(), policy = policy.primary {}, server(5), server(6) }`
+	byFunction = `local pool = virtual_server "10.0.0.1:80" { name = "pool", server(5), server(6),
+  check = { answers(), checked(function(rs) return probe(number(rs)) == "up" end) },
+  policy = policy.primary { standby = function(rs) return rs.checks[1].state == "up" end } }`
+	withBackup = `local pool = virtual_server "10.0.0.1:80" { name = "pool", check = answers(), policy = policy.primary { roles = false }, server(1), server(2) }`
+
+	ofAPair    = "\n" + `announce "10.0.0.1/32" { fit = function() return is_master() end }`
+	withRemedy = "\n" + `on("down", remedy { function(ev) repair(number(ev.server)) end })`
+)
+
+// A scenario holds for luavs roll and for the roll of a policy.
+type scenario struct {
+	policy  string
+	keep    string
+	delay   time.Duration
+	isLocal bool
+	before  func(*world)
+	release func(w *world, n int) // what the update does to a machine; it begins when the command does
+
+	updated string // the machines that get the release
+	fails   string // a regular expression for the error; empty: the roll succeeds
+
+	retried, retryFails string // the same for a second roll with that release, if either is set
+	isRefused           bool   // the command fails at once, and the job does nothing
 }
 
-func (d crashingSite) Status(context.Context) (engine.Status, error) {
-	service := engine.ServiceStatus{Service: "tcp 10.0.0.1:80", Name: "www", Settled: true}
-	for i := 1; i <= 3; i++ {
-		s := engine.ServerStatus{Name: fmt.Sprint("web", i), Addr: fmt.Sprintf("192.168.0.%d:80", i), State: engine.StateUp}
-		if at, ok := d.crashesAt[s.Name]; ok && time.Now().After(at) {
-			s.State, s.Reason = engine.StateDown, "connection refused"
-		}
-		service.Servers = append(service.Servers, s)
+func restarts(takes time.Duration) func(*world, int) {
+	return func(w *world, n int) { w.restart(n, takes) }
+}
+
+func breaks(w *world, n int) { w.set(n, broken) }
+
+// listedAs is a good release during which the registry says something else, until after the command has ended.
+func listedAs(l listing, lasts time.Duration) func(*world, int) {
+	return func(w *world, n int) {
+		w.restart(n, 5*time.Second)
+		w.list(n, l)
+		w.after(lasts, func() { w.list(n, active) })
 	}
-	return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{service}}}}, nil
 }
 
-func (crashingSite) Order(context.Context, engine.Order) ([]engine.Ordered, error) { return nil, nil }
-func (crashingSite) WaitDrained(context.Context, engine.Ordered) error             { return nil }
-func (crashingSite) WaitHealthy(context.Context, engine.Ordered) error             { return nil }
+// crashes is a release that passes its checks at first. The registry notices before they do.
+func crashes(l listing) func(*world, int) {
+	return func(w *world, n int) {
+		w.after(updateTakes+20*time.Second, func() { w.list(n, l) })
+		w.after(updateTakes+22*time.Second, func() { w.set(n, broken) })
+	}
+}
 
-func TestRollStopsWhenAnUpdatedServerGoesDown(t *testing.T) {
-	const updateTakes = time.Minute
-	for name, c := range map[string]struct {
-		crashesAfter, delay time.Duration
-		wantUpdates         int
-	}{
-		"during the next update": {crashesAfter: updateTakes / 2, wantUpdates: 2},
-		"during the last update": {crashesAfter: updateTakes * 3 / 2, wantUpdates: 3},
-		"during the delay":       {crashesAfter: 5 * time.Minute, delay: 6 * time.Minute, wantUpdates: 1},
-	} {
+// during has something happen while a machine is updated.
+func during(machine int, f func(*world)) func(*world, int) {
+	return func(w *world, n int) {
+		if n == machine {
+			w.after(0, func() { f(w) })
+		}
+	}
+}
+
+func breaksAs(l listing) func(*world, int) {
+	return func(w *world, n int) {
+		w.set(n, broken)
+		w.list(n, l)
+	}
+}
+
+var scenarios = map[string]scenario{
+	"a good release":   {policy: declared, release: restarts(20 * time.Second), updated: "1 2 3 4"},
+	"a broken release": {policy: declared, release: breaks, updated: "1", fails: "did not come back.*refused", retried: "1", retryFails: "did not come back"},
+	"a dead server goes first": {
+		policy: declared, before: func(w *world) { w.set(3, crashed) }, release: restarts(time.Second), updated: "3 1 2 4",
+	},
+	"a remedy leaves a slow server to the roll": {policy: declared + withRemedy, release: restarts(150 * time.Second), updated: "1 2 3 4"},
+
+	"the registry lags":                  {policy: discovered, release: listedAs(critical, 30*time.Second), updated: "1 2 3 4"},
+	"a server registers again later":     {policy: discovered, release: listedAs(unlisted, 30*time.Second), updated: "1 2 3 4"},
+	"a server registers again early":     {policy: discovered, release: listedAs(unlisted, 6*time.Second), updated: "1 2 3 4"},
+	"the registry marks a broken one":    {policy: discovered, release: breaksAs(critical), updated: "1", fails: "did not come back", retried: "1", retryFails: "did not come back"},
+	"the registry drops a broken one":    {policy: discovered, release: breaksAs(unlisted), updated: "1", fails: "does not list it", retryFails: "no longer lists"},
+	"the registry marks a crashed one":   {policy: discovered, delay: time.Minute, release: crashes(critical), updated: "1", fails: "m1.* was taken out after its update, by source"},
+	"the registry drops a crashed one":   {policy: discovered, delay: time.Minute, release: crashes(unlisted), updated: "1", fails: "m1.* was dropped by its source"},
+	"a server that its source drains":    {policy: discovered, before: func(w *world) { w.list(2, critical) }, updated: "1 3 4"},
+	"a crash during the delay":           {policy: declared, delay: time.Minute, release: crashes(active), updated: "1", fails: "m1.* went down after its update: connection refused"},
+	"a crash during the next update":     {policy: declared, release: during(2, func(w *world) { w.set(1, crashed) }), updated: "1 2", fails: "m1.* went down after its update"},
+	"a crash during the last update":     {policy: declared, release: during(4, func(w *world) { w.set(1, crashed) }), updated: "1 2 3 4", fails: "m1.* went down after its update"},
+	"a crash from which it has returned": {policy: declared, release: during(2, func(w *world) { w.restart(1, 6*time.Second) }), updated: "1 2", fails: "m1.* for a while after its update"},
+	"an operator takes an updated one out": {
+		policy: declared, updated: "1 2", fails: "m1.* was taken out after its update, by operator",
+		release: during(2, func(w *world) { w.directors[0].mustOrder(engine.Order{Do: engine.DoMaintenance, Server: "m1"}) }),
+	},
+	"a percentage does not shrink": {
+		policy: discovered, updated: "1", fails: "m2.* could not be drained.*keep is 2",
+		release: during(1, func(w *world) { w.list(3, unlisted); w.list(4, unlisted) }),
+	},
+
+	"a replica goes first":          {policy: byRole + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
+	"so does one of a function":     {policy: byFunction + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
+	"so does an idle backup":        {policy: withBackup, keep: "0", release: restarts(20 * time.Second), updated: "2 1"},
+	"a release breaks the replica":  {policy: byRole, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
+	"or that of a function":         {policy: byFunction, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
+	"a replica follows its primary": {policy: byRole, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
+	"a replica does not follow it":  {policy: byRole, keep: "0", release: during(5, func(w *world) { w.set(6, broken) }), updated: "6 5", fails: "a replica did not recover"},
+
+	"on the master":        {policy: declared + ofAPair, updated: "1 2 3 4"},
+	"on the backup":        {policy: declared + ofAPair, before: (*world).failOver, isRefused: true, fails: "backup of announce 10.0.0.1/32.*\n.*--local"},
+	"on the backup anyway": {policy: declared + ofAPair, before: (*world).failOver, isLocal: true, updated: "1 2 3 4"},
+	"the VIP moves":        {policy: declared + ofAPair, release: during(2, (*world).failOver), updated: "1 2", fails: "backup of announce"},
+}
+
+// breaksLate stops a machine just before the command ends, so that its checks have not noticed yet.
+func breaksLate(w *world, n int) {
+	w.after(updateTakes-time.Millisecond, func() { w.set(n, broken) })
+}
+
+func TestBothRolls(t *testing.T) {
+	for name, s := range scenarios {
+		t.Run("command/"+name, func(t *testing.T) {
+			s.play(t, func(d *director) error {
+				return d.runCommand(Options{Service: "pool", Keep: s.keep, Delay: s.delay, Local: s.isLocal})
+			})
+		})
+		t.Run("job/"+name, func(t *testing.T) {
+			if s.isRefused {
+				s.fails = ""
+			}
+			s.play(t, func(d *director) error { return d.runJob("update") })
+		})
+	}
+}
+
+func (s scenario) play(t *testing.T, roll func(*director) error) {
+	job := fmt.Sprintf("\nrolls('update', { service = pool, keep = %q, delay = %q, anywhere = %v })", cmp.Or(s.keep, DefaultKeep), s.delay, s.isLocal)
+	inWorld(t, 1, s.policy+job, func(w *world) {
+		w.repair = func(n int) { w.Errorf("machine %d got a remedy", n) }
+		if s.release != nil {
+			w.release = func(n int) { s.release(w, n) }
+		}
+		if s.before != nil {
+			s.before(w)
+			time.Sleep(15 * time.Second)
+		}
+		w.expectRoll(roll(w.directors[0]), s.updated, s.fails)
+		if s.retried != "" || s.retryFails != "" {
+			w.expectRoll(roll(w.directors[0]), s.retried, s.retryFails)
+		}
+	})
+}
+
+func (w *world) expectRoll(err error, updated, fails string) {
+	w.Helper()
+	if got := w.takeUpdated(); got != updated {
+		w.Errorf("the release reached %q, want %q", got, updated)
+	}
+	if (err != nil) != (fails != "") || err != nil && !regexp.MustCompile(fails).MatchString(err.Error()) {
+		w.Errorf("got the error %v, want %q", err, fails)
+	}
+}
+
+func TestARollGoesOnWithoutALostServerOnceItIsResumed(t *testing.T) {
+	inWorld(t, 1, discovered, func(w *world) {
+		d, o := w.directors[0], Options{Service: "pool"}
+		w.release = func(n int) { breaksAs(unlisted)(w, n) }
+		w.expectRoll(d.runCommand(o), "1", "luavs resume --owner stopped-roll 192.168.0.1:80")
+		d.mustOrder(engine.Order{Do: engine.DoResume, Server: "192.168.0.1:80", Owner: Stopped})
+		w.release = func(int) {}
+		w.expectRoll(d.runCommand(o), "2 3 4", "")
+	})
+}
+
+func TestARollOutlastsRestartsOfTheDaemon(t *testing.T) {
+	for name, reboots := range map[string]bool{"with its table": false, "with an empty table": true} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				daemon := crashingSite{crashesAt: map[string]time.Time{}}
-				update := func(_ context.Context, s Server) error {
-					time.Sleep(updateTakes)
-					daemon.crashesAt[s.Name] = time.Now().Add(c.crashesAfter)
-					return nil
+			inWorld(t, 1, discovered, func(w *world) {
+				d := w.directors[0]
+				w.release = func(int) {
+					d.stop()
+					if reboots {
+						d.kernel.Flush()
+					}
+					d.start()
 				}
-				err := Run(t.Context(), daemon, Options{
-					Service: "www", Batch: 1, Timeout: time.Hour, Delay: c.delay, Unchecked: true, Update: update, Progress: io.Discard,
-				})
-				const want = "web1 (192.168.0.1:80) in www went down after its update: connection refused"
-				if err == nil || !strings.Contains(err.Error(), want) {
-					t.Errorf("got %v, want %q", err, want)
-				}
-				if got := len(daemon.crashesAt); got != c.wantUpdates {
-					t.Errorf("the release reached %d servers, want %d", got, c.wantUpdates)
-				}
+				w.expectRoll(d.runCommand(Options{Service: "pool"}), "1 2 3 4", "")
 			})
 		})
 	}
+}
+
+func TestAResumeThatOverridesASourceSaysSo(t *testing.T) {
+	inWorld(t, 1, discovered, func(w *world) {
+		w.list(1, critical)
+		time.Sleep(5 * time.Second)
+		d := w.directors[0]
+		d.mustOrder(engine.Order{Do: engine.DoDrain, Server: "m1"})
+		for _, overrides := range []bool{false, true} {
+			changed, err := d.Order(w.Context(), engine.Order{Do: engine.DoResume, Server: "m1"})
+			if err != nil || strings.HasPrefix(changed[0].Warning, "this overrides lua") != overrides {
+				w.Errorf("got %+v, %v; want a warning: %v", changed, err, overrides)
+			}
+		}
+	})
 }

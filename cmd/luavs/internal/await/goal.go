@@ -1,0 +1,78 @@
+package await
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"luavs/checks"
+	"luavs/cmd/luavs/internal/terminal"
+	"luavs/engine"
+)
+
+// A Goal says why a server has not reached a state yet; empty: it has. An error ends the wait for that server.
+type Goal func(Server) (pending string, err error)
+
+// ErrDrainUnknown matches the error of [RemovedEverywhere] if a director cannot be asked.
+var ErrDrainUnknown = errors.New("cannot know whether all directors have drained it")
+
+// Removed is the goal of a drain or maintenance: the server is out of the IPVS table.
+func Removed(s Server) (pending string, err error) {
+	switch {
+	case !s.IsListed() || s.Mark == nil:
+		return "", errors.New("it was resumed, or removed from the policy")
+	case !s.Mark.Out.IsZero():
+		return "", nil
+	case s.Active == 1:
+		return "the removal continues, with 1 active connection", nil
+	}
+	return fmt.Sprintf("the removal continues, with %d active connections", s.Active), nil
+}
+
+// RemovedEverywhere is [Removed] for all directors of a cluster. It fails as soon as that cannot be known.
+func RemovedEverywhere(s Server) (pending string, err error) {
+	pending, err = Removed(s)
+	if err != nil || !s.InCluster {
+		return pending, err
+	}
+	switch progress := s.ClusterDrain; {
+	case progress == nil:
+		return "", fmt.Errorf("%w: this daemon does not report drains; upgrade it", ErrDrainUnknown)
+	case len(progress.Unknown) > 0:
+		return "", fmt.Errorf("%w: %s", ErrDrainUnknown, terminal.Line(strings.Join(progress.Unknown, "; ")))
+	case len(progress.Pending) > 0:
+		return "the removal continues on " + strings.Join(progress.Pending, ", "), nil
+	}
+	return pending, nil
+}
+
+// InRotation is the goal of a resume. The engine keeps a resumed server out until new checks have passed.
+func InRotation(s Server) (pending string, err error) {
+	switch {
+	case !s.IsListed():
+		return "it is no longer a server of this virtual server", nil
+	case s.Mark != nil:
+		return "", errors.New("it is kept out by " + DescribeOwners(*s.ServerStatus))
+	case s.State == engine.StateUnknown:
+		return unconfirmed(s), nil
+	case s.State != engine.StateUp, s.Suspect != nil:
+		return "it is " + s.StateText() + ": " + s.StateReason(), nil
+	case s.Serving, s.Service.Monitor:
+		return "", nil
+	case s.Standby:
+		return "it is up, but the policy gives it no clients", nil
+	case len(s.Service.Differs) > 0:
+		return "it is up, but the kernel has rejected the change: " + s.Service.Problem, nil
+	}
+	return "it is up, but has no weight in the IPVS table", nil
+}
+
+// unconfirmed says why a server is neither up nor down. A check may have failed, but not yet often enough.
+func unconfirmed(s Server) string {
+	for _, c := range s.Checks {
+		if c.Runs > 0 && c.Outcome != checks.Pass.String() {
+			return "its health check has not passed: " + c.Reason
+		}
+	}
+	return "its health checks have no new result yet"
+}

@@ -1,0 +1,35 @@
+package await
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"luavs/cmd/luavs/internal/terminal"
+	"luavs/engine"
+)
+
+// OwnedMarks returns all marks of a server. It returns none if the daemon is too old to report owners.
+func OwnedMarks(srv engine.ServerStatus) []engine.Mark {
+	if srv.Mark == nil || srv.Mark.Owner == "" {
+		return nil
+	}
+	return append([]engine.Mark{*srv.Mark}, srv.OtherMarks...)
+}
+
+// DescribeOwners names the owners of a server, with their reasons.
+func DescribeOwners(srv engine.ServerStatus) string {
+	var owners []string
+	for _, m := range OwnedMarks(srv) {
+		owners = append(owners, fmt.Sprintf("%s (%s)%s", m.Owner, m.WhyText(), Expiry(m)))
+	}
+	return terminal.Line(strings.Join(owners, ", "))
+}
+
+// Expiry says when a mark ends by itself, if it does.
+func Expiry(m engine.Mark) string {
+	if m.Expires.IsZero() {
+		return ""
+	}
+	return " until " + m.Expires.Local().Format(time.DateTime)
+}

@@ -1,0 +1,56 @@
+package await
+
+import "luavs/engine"
+
+// A Key names a real server in one virtual server, across readings of the status.
+type Key struct{ Service, Addr string }
+
+func (k Key) String() string { return k.Addr + " in " + k.Service }
+
+// KeysOf returns the keys of the servers that an order has changed.
+func KeysOf(changed []engine.Ordered) (keys []Key) {
+	for _, o := range changed {
+		keys = append(keys, Key{o.Service, o.Server})
+	}
+	return keys
+}
+
+// A Server is a real server in one reading. The zero Server is one that the status does not have: a source may drop a
+// server while it restarts.
+type Server struct {
+	*engine.ServerStatus
+	Service   *engine.ServiceStatus
+	InCluster bool
+}
+
+// IsListed reports whether the status has the server.
+func (s Server) IsListed() bool { return s.ServerStatus != nil }
+
+// Key returns the key of a listed server.
+func (s Server) Key() Key { return Key{s.Service.Service, s.Addr} }
+
+// A Reading has the servers of one status.
+type Reading map[Key]Server
+
+// Index returns the servers of a status, which it keeps and completes.
+func Index(status engine.Status) Reading {
+	all := Reading{}
+	for _, p := range status.Policies {
+		for i := range p.Services {
+			all.add(&p.Services[i], status.Share != nil)
+		}
+	}
+	return all
+}
+
+func (r Reading) add(service *engine.ServiceStatus, inCluster bool) {
+	for i := range service.Servers {
+		s := Server{&service.Servers[i], service, inCluster}
+		r[s.Key()] = s
+	}
+	for _, m := range service.Members { // daemons before 0.4.0 do not say who is serving
+		if s := r[Key{service.Service, m.Addr}]; s.IsListed() && m.Weight > 0 && s.Suspect == nil && len(service.Differs) == 0 {
+			s.Serving = true
+		}
+	}
+}

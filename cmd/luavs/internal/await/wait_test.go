@@ -1,0 +1,106 @@
+package await
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/cmd/luavs/internal/poll"
+	"luavs/engine"
+	"luavs/engine/status"
+)
+
+const service = "tcp 10.0.0.1:80"
+
+var readyDaemon = poll.Reconnector{IsReady: func(context.Context) bool { return true }}
+
+func statusOf(s engine.ServiceStatus, servers ...engine.ServerStatus) engine.Status {
+	s.Service, s.Servers = service, servers
+	return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{s}}}}
+}
+
+// drained returns so many servers that have left the table.
+func drained(count int) (servers []engine.ServerStatus, keys []Key) {
+	for n := range count {
+		addr := fmt.Sprintf("10.1.%d.%d:80", n/250, n%250+1)
+		servers = append(servers, engine.ServerStatus{Addr: addr, Mark: &engine.Mark{Kind: engine.MarkDrain, Out: time.Now()}})
+		keys = append(keys, Key{service, addr})
+	}
+	return servers, keys
+}
+
+func TestEachLookReadsTheStatusOnceForAllServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		servers, keys := drained(50)
+		servers[0].Mark.Out, servers[1].Mark = time.Time{}, nil
+		reads, reached := 0, 0
+		wait := Wait{Goal: Removed, Daemon: readyDaemon, Reached: func(Server) { reached++ }, Read: func(context.Context) (Reading, error) {
+			reads++
+			return Index(statusOf(engine.ServiceStatus{}, servers...)), nil
+		}}
+		ctx, cancel := context.WithTimeout(t.Context(), 3*pollEvery-time.Millisecond)
+		defer cancel()
+		const want = "10.1.0.1:80 in tcp 10.0.0.1:80: timed out; the removal continues, with 0 active connections\n" +
+			"10.1.0.2:80 in tcp 10.0.0.1:80: it was resumed, or removed from the policy"
+		if err := wait.For(ctx, keys).Of(keys); err == nil || err.Error() != want || reads != 3 || reached != 48 {
+			t.Errorf("%d reads, %d servers are done, and the error is:\n%v", reads, reached, err)
+		}
+	})
+}
+
+func TestWhatAResumeWaitsFor(t *testing.T) {
+	const addr = "192.168.0.1:80"
+	serving := engine.ServiceStatus{Members: []engine.MemberStatus{{Addr: addr, Weight: 1}}}
+	rejected := serving
+	rejected.Differs, rejected.Problem = []string{"+ tcp 10.0.0.1:80 -> " + addr + " nat"}, "no memory"
+	up := engine.ServerStatus{Addr: addr, State: engine.StateUp}
+	for _, tt := range []struct {
+		service engine.ServiceStatus
+		server  engine.ServerStatus
+		want    string
+	}{
+		{serving, up, ""},
+		{rejected, engine.ServerStatus{Addr: addr, State: engine.StateUp, Serving: true}, ""},
+		{engine.ServiceStatus{Monitor: true}, up, ""},
+		{serving, engine.ServerStatus{Addr: addr, State: engine.StateDown, Reason: "status 500"}, "it is down: status 500"},
+		{engine.ServiceStatus{}, engine.ServerStatus{Addr: addr, State: engine.StateUp, Standby: true}, "it is up, but the policy gives it no clients"},
+		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 1, Outcome: "pass"}}}, "its health checks have no new result yet"},
+		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 2, Outcome: "fail", Reason: "refused"}}}, "its health check has not passed: refused"},
+		{engine.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
+		{rejected, up, "it is up, but the kernel has rejected the change: no memory"},
+		{engine.ServiceStatus{}, engine.ServerStatus{}, "it is no longer a server of this virtual server"},
+	} {
+		if got, err := InRotation(Index(statusOf(tt.service, tt.server))[Key{service, addr}]); got != tt.want || err != nil {
+			t.Errorf("got %q, %v; want %q", got, err, tt.want)
+		}
+	}
+}
+
+// BenchmarkWait waits for all servers of a status, which it decodes as the client does. The cost for each server must
+// not grow with their number.
+func BenchmarkWait(b *testing.B) {
+	for _, size := range []int{500, 2000, 8000} {
+		b.Run(fmt.Sprint("servers=", size), func(b *testing.B) {
+			servers, keys := drained(size)
+			text, err := json.Marshal(statusOf(engine.ServiceStatus{}, servers...))
+			if err != nil {
+				b.Fatal(err)
+			}
+			wait := Wait{Goal: Removed, Daemon: readyDaemon, Read: func(context.Context) (Reading, error) {
+				all, err := status.ReadJSON(strings.NewReader(string(text)))
+				return Index(all), err
+			}}
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := wait.For(b.Context(), keys).Of(keys); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/server")
+		})
+	}
+}
