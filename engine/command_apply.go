@@ -44,14 +44,28 @@ func (r *commandRun) carryOut(ctx context.Context, targets []commandTarget) erro
 		if err := r.carryOut(ctx, others); err != nil {
 			return err
 		}
-		for _, s := range own {
-			if err := r.apply(s); err != nil {
-				return err
-			}
-			r.applied = append(r.applied, s)
-		}
-		return nil
+		return r.applyAll(l, own)
 	})
+}
+
+// applyAll carries out the command for the targets of one loop, in that loop. Each service acts on its new marks once.
+func (r *commandRun) applyAll(l *policyLoop, targets []commandTarget) error {
+	marked := map[ipvs.ServiceKey]bool{}
+	defer func() {
+		for _, key := range l.services.sequence {
+			if marked[key] {
+				l.applyMarks(l.services.declared[key])
+			}
+		}
+	}()
+	for _, s := range targets {
+		if err := r.apply(s); err != nil {
+			return err
+		}
+		marked[s.key.service] = verbOf(r.Do).sets == replica.Marks
+		r.applied = append(r.applied, s)
+	}
+	return nil
 }
 
 // admit returns why a loop refuses to take its targets out. It runs in that loop.

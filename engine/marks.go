@@ -71,7 +71,7 @@ func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
 }
 
 // mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it
-// keeps that of a mark of the same kind.
+// keeps that of a mark of the same kind. Like resume, it leaves applyMarks to the caller, who may have many servers.
 func (l *loop) mark(key serverKey, m model.Mark) error {
 	s, err := l.findServer(key)
 	if err != nil {
@@ -89,7 +89,8 @@ func (l *loop) mark(key serverKey, m model.Mark) error {
 	if old := cmp.Or(own, all.InEffect()); old.Kind == m.Kind {
 		m.Until = cmp.Or(m.Until, old.Until)
 	}
-	l.setMarks(s, key.addr, all.With(m))
+	l.watchExpiry(marks.Set{m})
+	l.markServer(s, s.server(key.addr), all.With(m))
 	return nil
 }
 
@@ -105,7 +106,7 @@ func (l *loop) resume(key serverKey, rule func(marks.Set) marks.Set) error {
 	if added.Mark != "" && after.Of(model.OwnerSource).Kind == "" {
 		after = before // only adding it again ends the state that it was added with
 	}
-	l.setMarks(s, key.addr, after)
+	l.markServer(s, s.server(key.addr), after)
 	return nil
 }
 

@@ -1,9 +1,11 @@
 package reload
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"luavs/engine"
 	"luavs/engine/share"
 )
 
@@ -63,5 +65,42 @@ func TestShareExchangesMarksWithADirectorThatKnowsNoOwners(t *testing.T) {
 			}
 		}
 		s.wantNoWrites()
+	})
+}
+
+func TestShareReplicatesCommandsForAServerThatItsSourceHasDropped(t *testing.T) {
+	listed := strings.Replace(sharedWeb, `real_server "10.1.0.1:80",`,
+		`servers_from = source.lua { every = "1s", allow_empty = true, function() return probe("listing") and { "10.1.0.1:80" } or {} end },`, 1)
+	onSite(t, 2, listed, func(s *site) {
+		order := func(on int, do, owner string) {
+			_, err := s.lb[on].set.engine.Order(s.Context(), engine.Order{Do: do, Server: "10.1.0.1:80", Owner: owner})
+			must(s.lb[on], err)
+		}
+		s.after(5*time.Second, allSix)
+		order(0, engine.DoDrain, "first")
+		s.after(5*time.Second, withoutFirst)
+		s.answer("*:listing", "refused")
+		time.Sleep(5 * time.Second)
+		order(0, engine.DoDrain, "second")
+		order(0, engine.DoResume, "first")
+		s.forgetTables()
+		s.answer("*:listing", "")
+		s.only(time.Minute, withoutFirst)
+		order(1, engine.DoResume, "second")
+		s.after(5*time.Second, allSix)
+		s.wantNoWrites()
+	})
+}
+
+func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
+	onSite(t, 2, sharedWeb+`on("down", remedy { max = 1, function() did "ran" end })`, func(s *site) {
+		s.after(5*time.Second, allSix)
+		_, err := s.lb[0].set.engine.Order(s.Context(), engine.Order{Do: engine.DoDrain, Server: "10.1.0.1:80", Grace: "5m"})
+		must(s.lb[0], err)
+		s.answer("*:1", "refused")
+		s.wantDeeds(time.Minute, "")
+		s.lb[0].order("resume", 1)
+		s.wantDeeds(4*time.Minute, "")
+		s.wantDeeds(2*time.Minute, ". ran, . ran")
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -139,7 +140,7 @@ func TestStepsOfARoll(t *testing.T) {
 	}
 }
 
-// BenchmarkRoll reports the cost for each server, which must not grow with their number. A roll has four batches.
+// BenchmarkRoll reports the CPU time for each server, which must not grow with their number. A roll has four batches.
 func BenchmarkRoll(b *testing.B) {
 	for _, kind := range []string{"roll", "dry-run"} {
 		for _, size := range []int{500, 2000, 8000} {
@@ -154,15 +155,25 @@ func BenchmarkRoll(b *testing.B) {
 					o.DryRun, o.Batch = true, 1
 				}
 				b.ReportAllocs()
+				before := cpuTime(b)
 				for b.Loop() {
 					if err := Run(b.Context(), &recordingSite{services: []engine.ServiceStatus{serviceOf("www", addrs...)}}, o); err != nil {
 						b.Fatal(err)
 					}
 				}
-				b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*size), "ns/server")
+				b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N*size), "cpu-ns/server")
 			})
 		}
 	}
+}
+
+// cpuTime leaves out the pauses between the looks of a roll.
+func cpuTime(b *testing.B) time.Duration {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func TestWhatARollLeavesAlone(t *testing.T) {
