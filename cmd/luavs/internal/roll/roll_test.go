@@ -27,6 +27,10 @@ const (
 	withRemedy = "\n" + `on("down", remedy { function(ev) repair(number(ev.server)) end })`
 )
 
+// slowToFall goes on naming a dead replica a standby for ten seconds.
+var slowToFall = strings.Replace(byFunction, "answers()",
+	`check.lua { every = "2s", fall = 6, function(rs) return probe(number(rs)) ~= "down" end }`, 1)
+
 // A scenario holds for luavs roll and for the roll of a policy.
 type scenario struct {
 	policy  string
@@ -115,7 +119,7 @@ var scenarios = map[string]scenario{
 	"so does one of a function":     {policy: byFunction + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
 	"so does an idle backup":        {policy: withBackup, keep: "0", release: restarts(20 * time.Second), updated: "2 1"},
 	"a release breaks the replica":  {policy: byRole, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
-	"or that of a function":         {policy: byFunction, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
+	"or that of a function":         {policy: slowToFall, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
 	"a replica follows its primary": {policy: byRole, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
 	"a replica does not follow it":  {policy: byRole, keep: "0", release: during(5, func(w *world) { w.set(6, broken) }), updated: "6 5", fails: "a replica did not recover"},
 
