@@ -394,6 +394,7 @@ components:
         vips: {type: array, items: {$ref: "#/components/schemas/VIP"}, description: "Each `vrrp` and `announce`."}
         share: {$ref: "#/components/schemas/Cluster"}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: "The results of the continuous diagnosis, worst first."}
+        open_problems: {type: array, items: {$ref: "#/components/schemas/Problem"}, description: "The problems that are not about one virtual server."}
         silenced: {type: array, items: {type: string}, description: "The names of hints that `findings` omits."}
         now: {type: string, format: date-time, description: "The time on the director."}
         host: {type: string, description: "The director's host name."}
@@ -474,6 +475,7 @@ components:
         went_down: {type: integer, description: "How often a server went down."}
         became_suspect: {type: integer, description: "How often a server became suspect."}
         findings: {type: array, items: {type: string}, description: "The names of the diagnosed problems that affect it."}
+        open_problems: {type: array, items: {$ref: "#/components/schemas/Problem"}, description: "Its problems, and those of its real servers."}
         pinned_to: {type: string, description: "The local server that gets all new connections while the director is a VRRP backup."}
         backup_of: {type: string, description: "The VIP through which its clients reach another director, such as `vrrp web`."}
         absent: {type: array, items: {$ref: "#/components/schemas/Absent"}, description: "Drains and maintenance that wait for servers that a source has dropped."}
@@ -546,6 +548,7 @@ components:
         starting: {type: boolean, description: "It is new or was resumed, and its checks have yet to pass or fail."}
         degraded: {type: boolean, description: "It is up, but a check reports that it is impaired."}
         unchecked: {type: boolean, description: "It has no checks, or one of them could not run."}
+        no_checks: {type: boolean, description: "It has no checks."}
         suspect: {$ref: "#/components/schemas/Suspect"}
         returned: {type: string, format: date-time, description: "When it last became healthy after it had been new, failed or kept out."}
         cluster_drain: {$ref: "#/components/schemas/ClusterDrain"}
@@ -711,6 +714,7 @@ components:
         unfit: {type: string, description: "Why it is ineligible."}
         yield: {$ref: "#/components/schemas/Yield"}
         peer: {type: string, description: "The address of another director that is known to exist."}
+        lost_peer: {type: string, description: "The address of the director that was last known, while none is."}
         simulated: {type: boolean, description: "The dataplane is not the kernel, so no address is really set."}
         problems: {type: array, items: {type: string}, description: "What is wrong with it."}
         group: {type: string, description: "The group with which it fails over."}
@@ -771,6 +775,39 @@ components:
         abstains: {type: boolean, description: "It does not vote."}
         leads: {type: array, items: {type: string}, description: "The jobs of which it is the leader."}
 
+    Problem:
+      description: Something that needs attention. Without a subject, it is about the director.
+      type: object
+      required: [name, severity, effect, evidence]
+      properties:
+        <<: &problem
+          name: {type: string, description: "The kind of problem, such as `check-broken`."}
+          severity: {type: string, enum: [critical, warning], description: "`critical` if clients are affected."}
+          policy: {type: string, description: "The path of its policy."}
+          service: {type: string, description: "The protocol and address of its virtual server, or the fwmark."}
+          service_name: {type: string, description: "The name of that virtual server."}
+          server: {type: string, description: "The name of its real server."}
+          addr: {type: string, description: "The address of that real server."}
+          vip: {type: string, description: "Its `vrrp` or `announce`, such as `vrrp web`."}
+          services: {type: array, items: {type: string}, description: "The virtual servers that a finding affects."}
+          part: {type: string, description: "What tells it from other problems of the same kind and subject, such as a check."}
+          since: {type: string, format: date-time, description: "When it began."}
+          effect: {type: string, description: "What is wrong, worded to follow the subject."}
+          evidence: {type: string, description: "What was observed."}
+          fix: {type: array, items: {type: string}, description: "Shell commands that fix it, to run in this order as root."}
+          fix_on: {type: string, description: "The real server on which to run them. It is absent for the director."}
+          advice: {type: string, description: "What to do."}
+          silenced: {type: boolean, description: "The isolation of the director may be its cause, so it is not reported."}
+
+    ProblemGroup:
+      description: The problems of one kind that have the same evidence, with the fields of the first.
+      type: object
+      required: [name, severity, effect, evidence, count, text]
+      properties:
+        <<: *problem
+        count: {type: integer, description: "How many there are."}
+        text: {type: string, description: "All of them in one line."}
+
     Finding:
       description: A cause of trouble on the director or in its network.
       type: object
@@ -816,6 +853,7 @@ components:
         unfit: {type: string, description: "Why the director should not get clients, according to its checks."}
         vips: {type: array, items: {type: string}, description: "One line for each VIP."}
         share: {type: string, description: "One line about the cluster."}
+        open_problems: {type: array, items: {$ref: "#/components/schemas/ProblemGroup"}, description: "All problems, the critical ones first."}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: "The first diagnosed problems that affect clients."}
         hints: {type: array, items: {type: string}, description: "Diagnosed hints, as text."}
 
@@ -826,6 +864,7 @@ components:
       properties:
         servers: {type: integer, description: "Real servers."}
         up: {type: integer, description: "Real servers that are up or on standby."}
+        unchecked: {type: integer, description: "Those of `up` that have no checks, or a check that could not run."}
         connections: {type: integer, description: "Active connections."}
         rate: {type: number, description: "New connections per second."}
         byte_rate: {type: number, description: "Bytes per second in both directions."}
@@ -841,6 +880,7 @@ components:
         condition: {$ref: "#/components/schemas/Condition"}
         summary: {type: string, description: "What is wrong, worded to follow its name, such as `is on its sorry server`."}
         problem: {type: string, description: "The problem of the virtual server or of one of its sources."}
+        problems: {type: array, items: {$ref: "#/components/schemas/ProblemGroup"}, description: "Its problems, except those that `summary` and `troubles` show."}
         troubles: {type: array, items: {$ref: "#/components/schemas/Trouble"}, description: "Its servers that are out of rotation, grouped by reason."}
         monitor: {type: boolean, description: "Its servers are only checked."}
         starting: {type: boolean, description: "It waits for the first check results."}
@@ -848,6 +888,7 @@ components:
         diagnosed: {type: boolean, description: "Its condition is `bad` only because of findings."}
         servers: {type: integer, description: "Its real servers."}
         up: {type: integer, description: "Those that are up or on standby."}
+        unchecked: {type: integer, description: "Those of `up` that have no checks, or a check that could not run."}
         connections: {type: integer, description: "Active connections."}
         rate: {type: number, description: "New connections per second."}
         byte_rate: {type: number, description: "Bytes per second in both directions."}
@@ -863,6 +904,7 @@ components:
         since: {type: string, format: date-time, description: "When the first of them entered the state."}
         reason: {type: string, description: "The reason."}
         by: {type: string, description: "Who took them out."}
+        drained: {type: boolean, description: "They are draining, and have left the IPVS table."}
         did: {type: string, description: "What LuaVS did with them."}
 
     Event:

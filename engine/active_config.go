@@ -11,10 +11,11 @@ import (
 type activeConfig struct {
 	ctx        context.Context // ends when another config becomes active
 	cancel     context.CancelFunc
-	generation int             // counts configs; results for an earlier one are ignored
-	since      time.Time       // when it became active
-	restarted  string          // see [model.Config]
-	failures   func() []string // see [model.Config]
+	generation int                    // counts configs; results for an earlier one are ignored
+	since      time.Time              // when it became active
+	restarted  string                 // see [model.Config]
+	failures   func() []string        // see [model.Config]
+	problems   func() []model.Problem // likewise
 	handle     *model.Handle
 	control    *control // behind handle
 }

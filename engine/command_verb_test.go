@@ -76,7 +76,7 @@ func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
 
 func TestTheJournalKnowsEachKind(t *testing.T) {
 	names := stringConstants(t, "journal/kind.go")
-	notRecorded := []model.EventKind{model.EventStop, model.EventQuorumFound}
+	notRecorded := []model.EventKind{model.EventStop, model.EventQuorumFound, model.EventResolved} // the last is recorded as cleared
 	for _, event := range stringConstants(t, "model/event.go") {
 		if !slices.Contains(notRecorded, model.EventKind(event)) {
 			names = append(names, event)

@@ -26,6 +26,7 @@ type event struct {
 	reason   string
 	changes  []string
 	drift    []plan.Difference
+	problem  *model.Problem
 }
 
 // usualReason returns the reason of an event that has none of its own.
@@ -65,6 +66,7 @@ type eventLog struct {
 	observer model.Observer // nil: events are dropped
 	waiting  []event
 	journal  *journal.Journal // gets all events
+	happened chan<- struct{}  // is told of events without waiting
 	count    uint64
 }
 
@@ -74,10 +76,22 @@ func (l *eventLog) isObserved(kind model.EventKind, of ipvs.ServiceKey) bool {
 	return l.observer != nil && l.observer.Hears(kind, of)
 }
 
-// record holds an event that the observer wants until the next call of deliver.
+// record passes an event to the journal and to the observer, and brings the next survey of problems forward.
 func (l *eventLog) record(e event) {
 	l.count++
 	l.noteEvent(e)
+	l.hold(e)
+	if e.kind == model.EventChange { // weights that follow the load change all the time
+		return
+	}
+	select {
+	case l.happened <- struct{}{}:
+	default:
+	}
+}
+
+// hold holds an event that the observer wants until the next call of deliver.
+func (l *eventLog) hold(e event) {
 	var of ipvs.ServiceKey
 	if e.service != nil {
 		of = e.service.key()
@@ -108,7 +122,7 @@ func (l *eventLog) deliver() {
 
 // export returns the event for an observer, with the present views.
 func (e event) export() model.Event {
-	out := model.Event{Kind: e.kind, At: e.at, Old: e.old, New: e.new, Result: e.result, Reason: e.why(), Changes: e.changes, Drift: e.drift}
+	out := model.Event{Kind: e.kind, At: e.at, Old: e.old, New: e.new, Result: e.result, Reason: e.why(), Changes: e.changes, Drift: e.drift, Problem: e.problem}
 	if e.service != nil {
 		out.Service = e.service.currentView()
 	}

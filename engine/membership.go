@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
 	"net/netip"
 	"time"
@@ -118,19 +117,12 @@ func (l *loop) updateMembership() {
 // checks of the others go on.
 func (l *loop) syncServers(s *service) (removed server.List) {
 	all, rejected := s.listed.Resolve()
-	l.logRejected(s, rejected)
+	l.noteIgnored(s, rejected)
 	now, slowly := time.Now(), s.joinsSlowly(all)
 	s.servers, removed = s.servers.Match(all,
 		func(srv *server.Server, d server.Declaration) { srv.UpdateListing(d, now) },
 		func(d server.Declaration) *server.Server { return l.addServer(s, d, slowly, now) })
 	return removed
-}
-
-// logRejected logs the added or listed servers that do not fit their service any more.
-func (l *loop) logRejected(s *service, rejected []error) {
-	if err := errors.Join(rejected...); err != nil {
-		l.log.Error("added server no longer matches its virtual server; ignoring it", "service", s.decl.Name, "err", err)
-	}
 }
 
 // addServer returns a new server that was added to a service while its policy is active.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/engine/internal/joblog"
+	"luavs/engine/internal/problems"
 	"luavs/engine/internal/standby"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -22,6 +23,11 @@ type registry struct {
 	journal journal.Journal
 	jobs    *joblog.Ledger
 
+	// See survey.go.
+	problems problems.Tracker
+	happened chan struct{} // receives after an event
+	subjects func(context.Context) ([]journal.Subject, error)
+
 	mu        sync.Mutex
 	saved     map[ipvs.ServiceKey]*model.Kept
 	owned     map[ipvs.ServiceKey]bool
@@ -31,6 +37,7 @@ type registry struct {
 
 func newRegistry() *registry {
 	r := &registry{saved: map[ipvs.ServiceKey]*model.Kept{}, owned: map[ipvs.ServiceKey]bool{}, persisted: map[ipvs.ServiceKey]bool{}}
+	r.happened = make(chan struct{}, 1)
 	r.jobs = joblog.New(&r.journal)
 	return r
 }

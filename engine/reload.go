@@ -19,6 +19,7 @@ func (l *loop) activate(c model.Config) {
 	first := l.config.generation == 0
 	l.startGeneration()
 	l.config.since, l.config.restarted, l.config.failures = time.Now(), c.Restarted, c.Failures
+	l.config.problems = c.Problems
 	l.jobs.StopAll()
 	l.setHandle(c.Handle)
 	l.events.observer = c.Observer
@@ -104,7 +105,7 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 	now := l.config.since
 	l.sources.Declare(&s.listed, decl, s.servers, restored, now)
 	all, rejected := s.listed.Resolve()
-	l.logRejected(s, rejected)
+	l.noteIgnored(s, rejected)
 	slowly := s.joinsSlowly(all)
 	var removed server.List
 	s.servers, removed = s.servers.Match(all,

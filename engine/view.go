@@ -130,7 +130,7 @@ func (s *service) newView() *model.ServiceView {
 		Suspects:  s.facts().Suspects(),
 		Sources:   s.listed.Views(),
 		Absent:    s.absent,
-		Problem:   s.problem(),
+		Problem:   s.problems().firstEvidence(),
 
 		Keep:         s.decl.Keep,
 		DeclaredTags: s.decl.DeclaredTags,
@@ -147,15 +147,4 @@ func (s *service) newView() *model.ServiceView {
 		v.Index = &model.Index{}
 	}
 	return v
-}
-
-// problem says what is wrong with the service; empty if nothing is.
-func (s *service) problem() string {
-	switch {
-	case s.kernelError != "":
-		return s.kernelError
-	case s.decisionError != "":
-		return s.decisionError
-	}
-	return cmp.Or(s.reported, s.changeProblem(), s.drift.Problem())
 }

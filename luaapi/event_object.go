@@ -17,8 +17,10 @@ import (
 
 // eventFields returns the fields that an event has beside kind, at and reason. The others are nil, or
 // an empty list.
-func eventFields(kind engine.EventKind) []string {
-	switch kind {
+func eventFields(e *engine.Event) []string {
+	switch e.Kind {
+	case model.EventProblem, model.EventResolved:
+		return problemFields(e)
 	case engine.EventUp, engine.EventDown:
 		return []string{"service", "server", "old", "new", "cause", "result"}
 	case engine.EventAdded, engine.EventRemoved, engine.EventDrained:
@@ -35,6 +37,17 @@ func eventFields(kind engine.EventKind) []string {
 		return []string{"service", "changes", "drift"}
 	}
 	return nil // it is about the policy
+}
+
+// problemFields returns the fields of the event of a problem, which depend on its subject.
+func problemFields(e *engine.Event) []string {
+	switch {
+	case e.Server != nil:
+		return []string{"name", "severity", "service", "server"}
+	case e.Service != nil:
+		return []string{"name", "severity", "service"}
+	}
+	return []string{"name", "severity"}
 }
 
 // eventObject is an event as its handlers see it.
@@ -61,13 +74,15 @@ func eventClass() *object.Class[*eventObject] {
 		},
 	}
 	for name, read := range map[string]func(*lua.LState, *eventObject) lua.LValue{
-		"service": func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.objects.services.Object(L, o.subject()) },
-		"server":  func(L *lua.LState, o *eventObject) lua.LValue { return o.subject().server(L, o.event.Server) },
-		"vip":     func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.vipObject(L, o.event.VIP) },
-		"old":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Old.String()) },
-		"new":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Server.State.String()) },
-		"cause":   func(_ *lua.LState, o *eventObject) lua.LValue { return textOrNil(string(o.event.Result.Cause)) },
-		"result":  func(L *lua.LState, o *eventObject) lua.LValue { return o.result(L) },
+		"service":  func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.objects.services.Object(L, o.subject()) },
+		"server":   func(L *lua.LState, o *eventObject) lua.LValue { return o.subject().server(L, o.event.Server) },
+		"vip":      func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.vipObject(L, o.event.VIP) },
+		"name":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Name) },
+		"severity": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Severity) },
+		"old":      func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Old.String()) },
+		"new":      func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Server.State.String()) },
+		"cause":    func(_ *lua.LState, o *eventObject) lua.LValue { return textOrNil(string(o.event.Result.Cause)) },
+		"result":   func(L *lua.LState, o *eventObject) lua.LValue { return o.result(L) },
 		"changes": func(L *lua.LState, o *eventObject) lua.LValue {
 			return object.List(L, o.event.Changes, func(line string) lua.LValue { return lua.LString(line) })
 		},
@@ -75,7 +90,7 @@ func eventClass() *object.Class[*eventObject] {
 	} {
 		fields[name] = func(L *lua.LState, o *eventObject) lua.LValue {
 			switch {
-			case slices.Contains(eventFields(o.event.Kind), name):
+			case slices.Contains(eventFields(&o.event), name):
 				return read(L, o)
 			case name == "changes" || name == "drift":
 				return L.NewTable()

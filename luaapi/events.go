@@ -40,6 +40,7 @@ var (
 		string(engine.EventChange), string(engine.EventDrift),
 		string(engine.EventQuorumLost), string(engine.EventQuorumGained), string(engine.EventQuorumFound),
 		string(engine.EventAdded), string(engine.EventRemoved), string(engine.EventDrained),
+		string(model.EventProblem), string(model.EventResolved),
 	}
 )
 

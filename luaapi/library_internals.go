@@ -23,6 +23,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 
 		"forbidden": ld.forbidden,
 		"lacks_per": ld.lacksPer,
+		"problem":   ld.rt.setProblem,
 	})
 	return L.SetFuncs(t, ld.rt.remedyInternals())
 }

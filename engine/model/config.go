@@ -47,6 +47,10 @@ type Config struct {
 	// when it last ran. It must not block; it may be nil.
 	Failures func() []string
 
+	// Problems returns what is wrong with the policy's code, and what that has raised. Those about a virtual server
+	// or a real server have Service and Addr. It must not block; it may be nil.
+	Problems func() []Problem
+
 	// Handle lets the policy's code reach its loop; nil if it never does.
 	Handle *Handle
 }

@@ -32,6 +32,9 @@ const (
 	EventSuspect EventKind = "suspect" // a server that is up got weight 0; see [Observe]
 	EventTrusted EventKind = "trusted" // it has its weight again
 
+	EventProblem  EventKind = "problem"  // a [Problem] has lasted too long to be a blip
+	EventResolved EventKind = "resolved" // it is over
+
 	EventAdded   EventKind = "added"   // a server was added to a service while the policy is active
 	EventRemoved EventKind = "removed" // such a server was removed from its service
 )
@@ -47,6 +50,7 @@ type Event struct {
 	Result  checks.Result     // of up and down: the result that decided
 	Reason  string            // why it happened, for a person; never empty
 	VIP     string            // of master, backup, unfit and fit: the name of the vrrp or announce
+	Problem *Problem          // of problem and resolved; Service and Server are set if it has them, and they still exist
 	Drift   []plan.Difference // of drift: what was changed
 	Changes []string          // of change: what was changed; of drift: what restores the service; lines as plan prints them
 }

@@ -26,3 +26,14 @@ func (o Outcomes) String() string {
 	}
 	return string(text[i:])
 }
+
+// endWith reports whether the last n outcomes, or as many as are kept, were the same one.
+func (o Outcomes) endWith(last checks.Outcome, n int) bool {
+	for range min(n, outcomeBits/2) {
+		if o <= 1 || checks.Outcome(o&3) != last {
+			return false
+		}
+		o >>= 2
+	}
+	return true
+}

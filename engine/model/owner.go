@@ -20,6 +20,9 @@ const (
 	OwnerWindow   Owner = "window"
 )
 
+// OwnerStoppedRoll has the servers that luavs roll has left out of rotation.
+const OwnerStoppedRoll = OwnerOperator + " stopped-roll"
+
 // The values of [Mark.By] that do not name an operator.
 const (
 	BySource   = journal.BySource

@@ -176,6 +176,11 @@ type CheckView struct {
 	Votes  *share.Target // to ask for the present votes of the directors; nil: it has none
 }
 
+// IsBroken reports whether the check has not been able to run for as long as failures would take to bring it down.
+func (c CheckView) IsBroken() bool {
+	return c.Last.Outcome == checks.Unknown && c.Recent.endWith(checks.Unknown, max(1, c.Fall))
+}
+
 // IndexFrom is how many servers make it worth while to have an index of them.
 const IndexFrom = 32
 

@@ -169,3 +169,6 @@ func (i *isolationState) problem(now time.Time) string {
 	return fmt.Sprintf("no server has responded for %v, the director may have lost its network; servers stay in rotation for at most %v",
 		now.Sub(i.since).Round(time.Second), i.rule.Hold)
 }
+
+// HasGivenUpIsolation reports whether still no server responds, although failures count again.
+func (s *Set) HasGivenUpIsolation() bool { return s.isolation.holdExpired }

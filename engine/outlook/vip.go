@@ -41,18 +41,10 @@ func whyUnfit(s vrrp.Status) string {
 
 // VIPProblems returns what is wrong with a vrrp or an announce. A yield that has worked is no problem.
 func VIPProblems(s vrrp.Status) (all []string) {
-	switch {
-	case s.Unfit != "" && s.State == vrrp.Master:
-		all = append(all, "not fit, and no other director has taken over: "+s.Unfit)
-	case s.Unfit != "" && s.Yield.Since.IsZero():
-		all = append(all, "not fit: "+s.Unfit)
+	for _, p := range vipProblems(s) {
+		all = append(all, p.Evidence)
 	}
-	for _, t := range s.Tracked {
-		if failure := t.Failure(); failure != "" && failure != s.Unfit {
-			all = append(all, failure)
-		}
-	}
-	return append(all, s.Problems...)
+	return all
 }
 
 // unfit returns why the director should not get clients by its checks, or "".

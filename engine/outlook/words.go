@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -25,3 +26,26 @@ func Age(d time.Duration) string {
 	}
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
+
+// compareNames orders names as people do, with site-9 before site-109.
+func compareNames(a, b string) int {
+	for a != "" && b != "" {
+		partA, partB := firstPart(a), firstPart(b)
+		if isDigit(a[0]) && isDigit(b[0]) && len(partA) != len(partB) {
+			return len(partA) - len(partB)
+		}
+		if partA != partB {
+			break
+		}
+		a, b = a[len(partA):], b[len(partB):]
+	}
+	return strings.Compare(a, b)
+}
+
+// firstPart returns the digits that a text begins with, or else its first byte.
+func firstPart(text string) string {
+	digits := len(text) - len(strings.TrimLeft(text, "0123456789"))
+	return text[:max(1, digits)]
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }

@@ -208,3 +208,11 @@ func (srv *Server) Assume(state health.State, reason string) {
 func (srv *Server) IsFalling() bool {
 	return slices.ContainsFunc(srv.checks, (*monitor.Monitor).IsFalling)
 }
+
+// IsTroubled reports whether the server is anything but up and passing all its checks.
+func (srv *Server) IsTroubled() bool {
+	if srv.State() != health.StateUp || srv.suspension != nil || srv.combined != nil && srv.combined.result.Outcome != checks.Pass {
+		return true
+	}
+	return slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return m.Result().Outcome != checks.Pass })
+}

@@ -3,6 +3,8 @@ package status
 import (
 	"time"
 
+	"luavs/engine/health"
+	"luavs/engine/internal/marks"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 )
@@ -14,21 +16,44 @@ func (s *ServiceStatus) showAssessments(v *model.ServiceView) {
 		a, shown := v.Assess(srv.Destination.Addr), &s.Servers[i]
 		shown.Serving, shown.Failed, shown.Standby = a.Serving, a.Failed, a.Standby
 		shown.Starting, shown.Degraded, shown.Unchecked = a.Starting, a.Degraded, a.Unchecked
+		if !v.Leaving {
+			s.noteCheckProblems(srv, a)
+		}
 		if member, _ := plan.Find(members, srv.Destination.Addr); member.Weight > 0 || a.Standby {
 			shown.Serves = member.Weight
 		}
 	}
 }
 
-// StateText returns the state of the server for a person, which may be "standby" or "suspect".
+// StateText returns the state of the server for a person. Where "up", "down" or "draining" would mislead, it is
+// "suspect", "standby", "degraded", "unchecked" or "drained".
 func (s ServerStatus) StateText() string {
 	switch {
 	case s.Suspect != nil:
 		return "suspect"
 	case s.Standby:
 		return "standby"
+	case s.IsDrained():
+		return "drained"
+	case s.State == health.StateUp && s.Degraded:
+		return "degraded"
+	case s.State == health.StateUp && s.Unchecked && !s.NoChecks:
+		return "unchecked"
 	}
 	return s.State.String()
+}
+
+// IsDrained reports whether a drain has removed the server from the IPVS table.
+func (s ServerStatus) IsDrained() bool {
+	return s.State == health.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero()
+}
+
+// MarkOf returns the mark that an owner has on the server, or the zero Mark.
+func (s ServerStatus) MarkOf(owner model.Owner) model.Mark {
+	if s.Mark != nil && s.Mark.Owner == owner {
+		return *s.Mark
+	}
+	return marks.Set(s.OtherMarks).Of(owner)
 }
 
 // StateSince returns since when [ServerStatus.StateText] holds.

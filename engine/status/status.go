@@ -40,6 +40,14 @@ type Status struct {
 	Findings []Finding     `json:"findings,omitempty"` // of the daemon's diagnosis, worst first
 	Silenced []FindingName `json:"silenced,omitempty"` // hints that Findings omits
 
+	// Open has the problems that are not about one virtual server. The fields above have some of them as text.
+	Open []model.Problem `json:"open_problems,omitempty"`
+
+	// The daemon adds these for the list of problems.
+	Reported   []model.Problem `json:"-"` // those that no other field has
+	Director   string          `json:"-"` // its name in a cluster
+	Diagnosing bool            `json:"-"` // Findings may still be incomplete
+
 	Now     time.Time `json:"now,omitzero"` // by the clock of the daemon
 	Host    string    `json:"host,omitempty"`
 	Version string    `json:"version,omitempty"`
@@ -60,6 +68,9 @@ type PolicyStatus struct {
 	Isolated  bool   `json:"isolated,omitempty"` // no server responds
 
 	Jobs []JobStatus `json:"jobs,omitempty"` // by name
+
+	Reported  []model.Problem    `json:"-"` // by its code and its jobs
+	Undecided []model.ProblemKey `json:"-"` // problems that are absent, but not known to be over
 }
 
 // ServiceStatus is the state of a virtual server.
@@ -86,6 +97,10 @@ type ServiceStatus struct {
 	History
 
 	Findings []FindingName `json:"findings,omitempty"` // the problems in [Status.Findings] that list it
+
+	Open      []model.Problem    `json:"open_problems,omitempty"` // its own and those of its servers
+	Reported  []model.Problem    `json:"-"`                       // those of them that no other field shows
+	Undecided []model.ProblemKey `json:"-"`                       // problems that are absent, but not known to be over
 
 	// PinnedTo is the address of the server on this host that gets all new connections, because the director
 	// is a VRRP backup. The other fields describe the table that it would have as master.
@@ -172,6 +187,7 @@ type ServerStatus struct {
 	Starting  bool `json:"starting,omitempty"`
 	Degraded  bool `json:"degraded,omitempty"`
 	Unchecked bool `json:"unchecked,omitempty"`
+	NoChecks  bool `json:"no_checks,omitempty"` // that is why it is unchecked
 
 	Suspect *SuspectStatus `json:"suspect,omitempty"` // it has weight 0 until a check passes; State does not show that
 }
@@ -253,6 +269,7 @@ func serverStatus(v *model.ServerView, declared model.Tags) ServerStatus {
 		State: v.State, Since: v.Since, Reason: v.Reason, Flaps: v.Flaps, Held: v.HeldUntil, Active: v.Active, Inactive: v.Inactive,
 		Health: v.Health, Stats: Stats(v.Stats), Checks: []CheckStatus{}, Tags: cmp.Or(v.Tags, declared).Values(),
 		Returned: v.Returned,
+		NoChecks: len(v.Checks) == 0,
 	}
 	if v.Declared != v.Configured {
 		s.DeclaredWeight = &v.Declared

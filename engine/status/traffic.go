@@ -86,12 +86,15 @@ type Reading struct {
 	History History
 	Differs []plan.Step // what the kernel lacks
 
+	Problems []model.Problem // that only the loop knows of
+
 	PinnedTo netip.AddrPort // see [ServiceStatus.PinnedTo]; zero: none
 }
 
 // Status returns the status of the service.
 func (r Reading) Status() ServiceStatus {
 	s := OfService(r.View)
+	s.addReported(r.Problems)
 	if s.History = r.History; len(r.Differs) > 0 {
 		s.Differs = plan.StepLines(r.Differs)
 	}

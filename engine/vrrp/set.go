@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"os/exec"
 	"slices"
 	"strings"
@@ -57,7 +58,8 @@ type declared struct {
 	since   time.Time
 	verdict verdict
 	tracked []Tracked
-	told    event // the last state that the policy was told
+	peer    netip.Addr // the last one that was known
+	told    event      // the last state that the policy was told
 }
 
 func (d *declared) fitness() fitness { return d.verdict.withTracked(d.tracked, d.Spec.StrictTrack) }
@@ -215,6 +217,9 @@ func (s *Set) status(d *declared) Status {
 	v.Since, v.Reason = cmp.Or(v.Since, d.since), cmp.Or(v.Reason, "starting")
 	v.Unfit = cmp.Or(s.failure, v.Yield.text(), v.Unfit)
 	v.Fit = v.Fit && v.Unfit == ""
+	if !v.Peer.IsValid() && !v.Uncertain && !v.Stopping {
+		v.LostPeer = d.peer
+	}
 	return v
 }
 

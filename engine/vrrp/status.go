@@ -33,7 +33,8 @@ type Status struct {
 	Fit       bool       `json:"fit"`
 	Unfit     string     `json:"unfit,omitempty"` // why; empty before the first results, too
 	Yield     Yield      `json:"yield,omitzero"`
-	Peer      netip.Addr `json:"peer,omitzero"` // another director that is known to exist
+	Peer      netip.Addr `json:"peer,omitzero"`      // another director that is known to exist
+	LostPeer  netip.Addr `json:"lost_peer,omitzero"` // the last Peer, while there is none
 	Simulated bool       `json:"simulated,omitempty"`
 	Problems  []string   `json:"problems,omitempty"`
 	Group     string     `json:"group,omitempty"`

@@ -91,6 +91,9 @@ func (s *Set) note(all []standing) {
 	for _, v := range all {
 		name := v.Status.Name
 		s.reported[name] = v.Status
+		if d := s.declared[name]; d != nil {
+			d.peer = cmp.Or(v.Status.Peer, d.peer)
+		}
 		if s.claims[name] != v.Claimed {
 			s.claims[name] = v.Claimed
 			s.saveClaim(name, v.Claimed)

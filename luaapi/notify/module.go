@@ -98,7 +98,7 @@ func (n *Notifier) tell(L *lua.LState) int {
 		return 0
 	}
 	line := L.GetField(event, "kind").String()
-	if slices.Contains([]string{"up", "down", "quorum_lost", "quorum_gained", "isolated", "connected", "master", "unfit"}, line) {
+	if slices.Contains([]string{"up", "down", "quorum_lost", "quorum_gained", "isolated", "connected", "master", "unfit", "problem", "resolved"}, line) {
 		return 0 // it tells of these anyway
 	}
 	for _, field := range []string{"service", "server", "vip"} {

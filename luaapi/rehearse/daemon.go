@@ -87,11 +87,13 @@ func (d *daemon) load(paths ...string) error {
 		d.engine.Rehearse()
 		d.engine.UseKeeper(&d.saved)
 		d.engine.UseJobKeeper(&d.jobs)
-		d.tasks.Go(func() { d.engine.Run(d.ctx) })
 		d.options.VIPs = vrrp.NewSet(vrrp.Options{
 			Log: d.options.Log, Journal: d.engine.Journal(), Keeper: state.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health,
 		})
-		d.tasks.Go(func() { d.options.VIPs.Run(d.ctx) })
+		vips := d.options.VIPs
+		d.engine.UseDirector(func(s *engine.Status) { s.VIPs = vips.Status() })
+		d.tasks.Go(func() { d.engine.Run(d.ctx) })
+		d.tasks.Go(func() { vips.Run(d.ctx) })
 	}
 	defer pass(0)
 	d.engine.Hold()

@@ -103,6 +103,8 @@
 ---@field added? fun(ev: luavs.Event)
 ---@field removed? fun(ev: luavs.Event)
 ---@field drained? fun(ev: luavs.Event)
+---@field problem? fun(ev: luavs.Event)
+---@field resolved? fun(ev: luavs.Event)
 
 ---@alias luavs.Member luavs.RealServer|string|table
 
@@ -168,7 +170,7 @@ function isolation(when) end
 function limits(limits) end
 
 ---Calls f at each event of this kind, of all virtual servers in the file.
----@param event "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"master"|"backup"|"unfit"|"fit"
+---@param event "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"problem"|"resolved"|"master"|"backup"|"unfit"|"fit"
 ---@param f fun(ev: luavs.Event)
 ---@return luavs.Handler
 function on(event, f) end
@@ -343,11 +345,13 @@ function RealServer:resume(options) end
 local CheckState = {}
 
 ---@class luavs.Event
----@field kind "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"master"|"backup"|"unfit"|"fit"
+---@field kind "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"problem"|"resolved"|"master"|"backup"|"unfit"|"fit"
 ---@field at number seconds since 1970
 ---@field service luavs.VirtualServer?
 ---@field server luavs.RealServer?
 ---@field vip luavs.VIP? for master, backup, unfit and fit
+---@field name string? for problem and resolved: the kind of problem, such as "check-broken"
+---@field severity "critical"|"warning"? for problem and resolved
 ---@field old string?
 ---@field new string?
 ---@field cause string?

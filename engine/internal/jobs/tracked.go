@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/engine/schedule"
 	"luavs/engine/status"
 )
@@ -108,12 +109,36 @@ func (s *Set) Statuses(now time.Time) (all []status.JobStatus) {
 // reports only the failures of its own code.
 func FailuresBefore(activated time.Time, jobs []status.JobStatus) (texts []string) {
 	for _, j := range jobs {
-		failed := j.Last.Result == status.JobFailed || j.Last.Result == status.JobTimeout
-		if failed && j.Last.Started.Before(activated) {
-			texts = append(texts, fmt.Sprintf("job %s failed before the policy was loaded: %s; retry it with luavs jobs --run", j.Name, j.Last.Error))
+		if hasFailed(j) && j.Last.Started.Before(activated) {
+			texts = append(texts, failedBefore(j))
 		}
 	}
 	return texts
+}
+
+func hasFailed(j status.JobStatus) bool {
+	return j.Last.Result == status.JobFailed || j.Last.Result == status.JobTimeout
+}
+
+func failedBefore(j status.JobStatus) string {
+	return fmt.Sprintf("job %s failed before the policy was loaded: %s; retry it with luavs jobs --run", j.Name, j.Last.Error)
+}
+
+// WithProblems returns the problems of a config together with those of its jobs. The config knows a job only as a
+// function at some line, whereas the problem of a job stays the same across reloads.
+func (s *Set) WithProblems(ofConfig []model.Problem, activated, now time.Time) []model.Problem {
+	all := slices.Clone(ofConfig)
+	for _, j := range s.listed(now) {
+		last := j.record.Status()
+		at := slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == model.ProblemFunctionFailed && p.Part == j.Name })
+		switch {
+		case at >= 0:
+			all[at] = model.NewProblem(model.ProblemJobFailed, all[at].Evidence).About(j.Tracking.ID)
+		case hasFailed(last) && last.Last.Started.Before(activated):
+			all = append(all, model.NewProblem(model.ProblemJobFailed, failedBefore(last)).About(j.Tracking.ID))
+		}
+	}
+	return all
 }
 
 // named returns the listed job with a name, or nil.

@@ -2,11 +2,13 @@ package script
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"luavs/checks"
+	"luavs/engine/model"
 	"luavs/luaapi/host"
 	"luavs/luaapi/vm"
 )
@@ -52,11 +54,23 @@ func (l *ErrorLog) All() []string {
 	defer l.mu.Unlock()
 	lines := make([]string, 0, len(l.last))
 	for what, text := range l.last {
-		lines = append(lines, what+" failed: "+checks.OneLine(text))
+		lines = append(lines, failureLine(what, text))
 	}
 	slices.Sort(lines)
 	return lines
 }
+
+// Problems returns the same as problems, each about the name of its function. KindOf names the problem for that.
+func (l *ErrorLog) Problems(kindOf func(what string) model.ProblemName) (all []model.Problem) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, what := range slices.Sorted(maps.Keys(l.last)) {
+		all = append(all, model.NewProblem(kindOf(what), failureLine(what, l.last[what])).About(what))
+	}
+	return all
+}
+
+func failureLine(what, text string) string { return what + " failed: " + checks.OneLine(text) }
 
 // LogResult logs how a function of the policy ended, if that has changed, and has the status show it
 // until the function has worked. What names the function. Being stopped is not an error.

@@ -113,21 +113,20 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 	}
 	fmt.Fprintf(w, "%s\n\n", terminal.Line(o.String()))
 	makeSafe(reflect.ValueOf(&o))
-	printFindings(w, o.Findings, o.Hints)
+	printHintLines(w, o.Hints)
 	if o.Share != "" {
 		fmt.Fprintln(w, terminal.Line(o.Share))
 	}
 	for _, line := range o.VIPs {
 		fmt.Fprintln(w, terminal.Line(line))
 	}
-	for _, p := range o.Problems {
-		fmt.Fprintln(w, "PROBLEM", terminal.Line(p))
+	for _, g := range o.Open {
+		if !g.IsShownByState() {
+			printProblem(w, "", g.Problem, g.Text, v.Now)
+		}
 	}
 	for _, r := range v.Rows {
 		fmt.Fprintln(w, terminal.Line(r.Name), r.Summary)
-		if r.Problem != "" {
-			fmt.Fprintln(w, "  PROBLEM", terminal.Line(r.Problem))
-		}
 		for _, t := range r.Troubles {
 			fmt.Fprintf(w, "  %s; %s\n", terminal.Line(t.Text(v.Now)), t.Did)
 		}

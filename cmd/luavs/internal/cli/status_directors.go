@@ -8,12 +8,13 @@ import (
 
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
 )
 
-func printShare(w io.Writer, s *share.Status) {
+func printShare(w io.Writer, s *share.Status, problems []model.Problem, now time.Time) {
 	if s == nil {
 		return
 	}
@@ -23,9 +24,7 @@ func printShare(w io.Writer, s *share.Status) {
 			fmt.Fprintf(w, "  %s leads %s\n", d.Name, strings.Join(d.Leads, ", "))
 		}
 	}
-	for _, problem := range s.Problems {
-		fmt.Fprintln(w, "  PROBLEM", problem)
-	}
+	printProblems(w, "  ", problems, now, isOfCluster)
 	fmt.Fprintln(w)
 }
 
@@ -43,7 +42,7 @@ func votesText(srv engine.ServerStatus) (text string) {
 	return text
 }
 
-func printVIPs(w io.Writer, all []vrrp.Status, now time.Time) {
+func printVIPs(w io.Writer, all []vrrp.Status, problems []model.Problem, now time.Time) {
 	for _, vip := range all {
 		fmt.Fprintln(w, terminal.Line(outlook.VIPText(vip, now)))
 		for _, a := range vip.Addresses {
@@ -55,9 +54,7 @@ func printVIPs(w io.Writer, all []vrrp.Status, now time.Time) {
 		for _, t := range vip.Tracked {
 			fmt.Fprintln(w, "  tracks", terminal.Line(trackedText(t, vip.Priority)))
 		}
-		for _, problem := range outlook.VIPProblems(vip) {
-			fmt.Fprintln(w, "  PROBLEM", terminal.Line(problem))
-		}
+		printProblems(w, "  ", problems, now, func(p model.Problem) bool { return terminal.Line(p.VIP) == vip.String() })
 		fmt.Fprintln(w)
 	}
 }

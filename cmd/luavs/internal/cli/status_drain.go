@@ -23,9 +23,6 @@ func printPolicy(w io.Writer, p engine.PolicyStatus, now time.Time) {
 		fmt.Fprintf(w, ", 99 %% of checks start within %.3g ms of their due time", p.Figures.LateP99)
 	}
 	fmt.Fprintln(w)
-	if p.Restarted != "" {
-		fmt.Fprintf(w, "  RESTARTED %s\n", p.Restarted)
-	}
 }
 
 // printDraining prints the servers that are being drained, and what clients lose when servers leave.

@@ -60,11 +60,11 @@ func TestSuspectIsShown(t *testing.T) {
 	}
 }
 
-func TestOnlyLastingSuspicionIsAWarning(t *testing.T) {
-	for age, want := range map[time.Duration]outlook.Condition{0: outlook.Well, 2 * time.Minute: outlook.Warn} {
+func TestASuspectIsNoProofThatAllIsWell(t *testing.T) {
+	for age, want := range map[time.Duration]string{0: "web1 suspect: refused", 2 * time.Minute: "web1 suspect for over a minute, but not down: refused"} {
 		s := withSuspect(time.Now().Add(-age))
-		if got := outlook.RowOf("", &s).Condition; got != want {
-			t.Errorf("suspect for %v: got %s, want %s", age, got, want)
+		if got := outlook.RowOf("", &s); got.Condition != outlook.Warn || got.Problem != want {
+			t.Errorf("suspect for %v: got %s, %q; want a warning, %q", age, got.Condition, got.Problem, want)
 		}
 	}
 }

@@ -38,9 +38,12 @@ func TestStatusForAPerson(t *testing.T) {
 		},
 	}}}, now)
 	want := `NOT APPLIED a.lua:1: oops
+  (policy-rejected) Fix the file, and verify it with luavs check.
 policy web.lua, active for 3h12m, 99 % of checks start within 175 ms of their due time
-  RESTARTED 2 times in a row, at last because of a memory limit
   PROBLEM checks start 3s late
+    (checks-late) Raise at_once in probes, or use longer intervals.
+  RESTARTED 2 times in a row, at last because of a memory limit
+    (policy-restarted) Look for a memory leak in the policy. A reload ends this.
 
 tcp 10.0.0.3:80 wlc, quorum lost
   in rotation:` + strings.Repeat(" 192.168.0.1:80 nat weight 1,", maxMembers-1) + ` 192.168.0.1:80 nat weight 1 and 7 more
@@ -48,6 +51,7 @@ tcp 10.0.0.3:80 wlc, quorum lost
 
 tcp 10.0.0.1:80 wrr "web"
   PROBLEM web.lua:3: .[31mred ` + strings.Repeat("x", terminal.MaxLine-len("web.lua:3: .[31mred ...")) + `...
+    (decision-problem) Remove the cause that its policy function reports.
   in rotation: 192.168.0.1:80 nat weight 1
   SERVER               STATE  FOR    WEIGHT   ACTIVE  INACTIVE  REASON
   192.168.0.1:80       up     41s    5 of 10  0       0         status 200
@@ -55,6 +59,7 @@ tcp 10.0.0.1:80 wrr "web"
 
 tcp 10.0.0.2:80 wlc, waiting for first check results
   PROBLEM dns web.example.org A: no answer
+    (source-failed) Repair the source or its entries. Until then, the last good list applies.
   no servers in rotation
   SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
 `

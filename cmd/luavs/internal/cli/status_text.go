@@ -13,40 +13,22 @@ import (
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
 // printStatus prints a status as text.
 func printStatus(w io.Writer, status engine.Status, now time.Time) {
-	for _, p := range status.Problems {
-		lines := strings.Split(p, "\n")
-		for i := range lines {
-			lines[i] = terminal.Line(lines[i])
-		}
-		fmt.Fprintf(w, "NOT APPLIED %s\n", strings.Join(lines, "\n  "))
-	}
+	problems := outlook.DirectorProblems(status)
+	printProblems(w, "", problems, now, isOfDaemon)
 	makeSafe(reflect.ValueOf(&status))
-	if status.StateLoss != "" {
-		fmt.Fprintf(w, "PROBLEM state: %s\n", status.StateLoss)
-	}
-	if status.State != "" {
-		fmt.Fprintf(w, "PROBLEM state: %s\n", status.State)
-	}
-	for _, p := range status.TLSProblems {
-		fmt.Fprintf(w, "PROBLEM %s\n", p)
-	}
-	printFindings(w, status.Findings, outlook.HintLines(status.Findings))
-	printShare(w, status.Share)
-	printVIPs(w, status.VIPs, now)
+	printHintLines(w, outlook.HintLines(status.Findings))
+	printShare(w, status.Share, problems, now)
+	printVIPs(w, status.VIPs, problems, now)
 	for _, p := range status.Policies {
 		printPolicy(w, p, now)
-		if p.Problem != "" {
-			fmt.Fprintf(w, "  PROBLEM %s\n", p.Problem)
-		}
-		for _, failure := range p.Failures {
-			fmt.Fprintf(w, "  PROBLEM %s\n", failure)
-		}
+		printProblems(w, "  ", problems, now, func(of model.Problem) bool { return terminal.Line(of.Policy) == p.Name })
 		byCondition := map[outlook.Condition][]int{}
 		for i := range p.Services {
 			c := outlook.RowOf(p.Name, &p.Services[i]).Condition
@@ -60,18 +42,6 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 	}
 	if len(status.Policies) == 0 {
 		fmt.Fprintln(w, "no active policies")
-	}
-}
-
-// printFindings prints the problems among findings in full, and then the lines of hints.
-func printFindings(w io.Writer, findings []status.Finding, hints []string) {
-	for _, f := range findings {
-		if f.IsProblem() {
-			printFinding(w, f)
-		}
-	}
-	for _, line := range hints {
-		fmt.Fprintln(w, line)
 	}
 }
 
@@ -96,19 +66,11 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		fmt.Fprintf(w, ", served at %s", s.ServedAt)
 	}
 	fmt.Fprintln(w)
-	if s.Problem != "" {
-		fmt.Fprintf(w, "  PROBLEM %s\n", s.Problem)
-	}
-	if problem := outlook.SuspectProblem(&s); problem != "" {
-		fmt.Fprintf(w, "  PROBLEM %s\n", problem)
+	for _, g := range outlook.RowOf("", &s).Problems {
+		printProblem(w, "  ", g.Problem, g.Text, now)
 	}
 	for _, name := range s.Findings {
 		fmt.Fprintf(w, "  PROBLEM %s, see above\n", name)
-	}
-	for _, src := range s.Sources {
-		if src.Problem != "" {
-			fmt.Fprintf(w, "  PROBLEM %s: %s\n", src.Source, src.Problem)
-		}
 	}
 	if !s.Monitor {
 		printMembers(w, s)
@@ -139,7 +101,7 @@ func printServers(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		if s.ServedAt != "" {
 			counts += "\t" + trafficText(srv.Stats)
 		}
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), stateText(srv), since(srv.StateSince(), now), weight(srv), counts, srv.StateReason()+votesText(srv))
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), srv.StateText(), since(srv.StateSince(), now), weight(srv), counts, srv.StateReason()+votesText(srv))
 	}
 	t.Flush()
 }
@@ -165,15 +127,6 @@ func printMembers(w io.Writer, s engine.ServiceStatus) {
 	if len(s.Kept) > 0 {
 		fmt.Fprintf(w, "  kept until a new server is up: %s\n", strings.Join(s.Kept[:min(len(s.Kept), maxMembers)], ", "))
 	}
-}
-
-// stateText returns the state of a server, or "drained" once a drain has removed it from the
-// IPVS table.
-func stateText(s engine.ServerStatus) string {
-	if s.State == engine.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero() {
-		return "drained"
-	}
-	return s.StateText()
 }
 
 // weight returns the current weight, and the configured one if it differs.

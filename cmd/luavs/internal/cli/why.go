@@ -111,7 +111,7 @@ func overrideOf(s engine.ServiceStatus, addr string) string {
 
 func (s serverStory) print(w io.Writer, now time.Time) {
 	srv := s.Server
-	fmt.Fprintf(w, "%s in %s: %s for %s: %s\n", label(srv), s.Name, stateText(srv), since(srv.StateSince(), now), terminal.Line(srv.StateReason()))
+	fmt.Fprintf(w, "%s in %s: %s for %s: %s\n", label(srv), s.Name, srv.StateText(), since(srv.StateSince(), now), terminal.Line(srv.StateReason()))
 	switch {
 	case s.Serving:
 		fmt.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))

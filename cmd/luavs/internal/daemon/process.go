@@ -187,18 +187,23 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 	}
 }
 
-// status returns the status of the engine, with the problems of policy files and of the saved state.
+// describeDirector adds to a status what the engine does not know.
+func (p *process) describeDirector(s *status.Status) {
+	s.Problems = append(s.Problems, p.set.Problems()...)
+	s.TLSProblems = append(p.api.problems(), p.set.CertificateProblems()...)
+	s.State, s.StateLoss = p.store.Problem(), p.store.Loss()
+	s.Version, s.Director = p.config.Version, p.config.Director
+	s.VIPs, s.Share = p.vips.Status(), p.group.Status()
+	s.Host, _ = os.Hostname() // it is only shown
+	diagnosis := p.watcher.Diagnosis()
+	s.Findings, s.Silenced = diagnosis.Findings, p.config.Silenced
+	s.Diagnosing = p.config.Dataplane == Kernel && !diagnosis.Complete
+}
+
+// status returns the status of the engine, with what the data plane knows of each virtual server.
 func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all, err := p.engine.Stream(ctx)
-	all.Problems = append(all.Problems, p.set.Problems()...)
-	all.TLSProblems = append(p.api.problems(), p.set.CertificateProblems()...)
-	all.State = p.store.Problem()
-	all.StateLoss = p.store.Loss()
-	all.Version = p.config.Version
-	all.VIPs, all.Share = p.vips.Status(), p.group.Status()
-	all.Host, _ = os.Hostname() // it is only shown
-	diagnosis := p.watcher.Diagnosis()
-	all.Findings, all.Silenced = diagnosis.Findings, p.config.Silenced
+	diagnosis := status.Diagnosis{Findings: all.Findings}
 	listeners := sync.OnceValue(hint.ReadListeners)
 	return all.With(func(s *engine.ServiceStatus) bool {
 		s.ShowBackup(all.VIPs)

@@ -99,10 +99,12 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 	p.engine = engine.New(kernel, p.log)
 	p.engine.UsePathMarks(c.PathMarks)
 	p.engine.UseResync(c.Resync)
+	p.engine.UseDirector(p.describeDirector)
 	if p.store.Lasts() {
 		p.engine.UseKeeper(p.store)
 		p.engine.Journal().UseKeeper(p.store.Records("journal"))
 		p.engine.UseJobKeeper(p.store.Records("jobs"))
+		p.engine.UseProblemKeeper(p.store.Records("problems"))
 		noteLosses(p.store, p.engine.Journal())
 	}
 	if c.OnExit == Flush && c.Dataplane != Proxy { // the proxy closes its services itself
@@ -119,7 +121,7 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		Name: c.Director, Version: c.Version, Dial: share.DialEtcd,
 	})
 	p.watcher = watch.New(watch.Options{
-		Log: p.log, Journal: p.engine.Journal(), Keeper: p.store.Records("diagnosis"), Director: c.Director, Silenced: c.Silenced,
+		Log: p.log, Keeper: p.store.Records("diagnosis"), Director: c.Director, Silenced: c.Silenced,
 		Services: p.engine.Forwarding, VIPs: p.vips.Status, Table: kernel, Host: watch.LocalHost{},
 	})
 	p.set = reload.New(c.Policies, p.engine, luaapi.Options{

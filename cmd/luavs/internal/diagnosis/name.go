@@ -1,8 +1,7 @@
 package diagnosis
 
 import (
-	"slices"
-
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
@@ -54,15 +53,11 @@ const (
 	NotExamined      Name = "not-examined"
 )
 
-var names = []Name{
-	ModuleMissing, ServiceMissing, IPv6Disabled, VIPMissing, VIPTentative, VIPUnanswered,
-	VIPConflict, ServerAnswersARP, InterfaceDown, ReversePath, MarkNotSet, MarkNotLocal, MarkLoops,
-	FirewallDrops, FirewallDNAT, ConntrackFull, BackupOnly, DirectorsLoop, ClientsStuck, DefenseDrops, NoServer,
-	HashWeights, NoRouteToServer, ServerNotOnLink, NeighbourSilent, NeighbourWrong, NeighboursFull,
-	ServerAddress, ServerSilent, ServerRefuses, ServerIgnoresVIP, PathMTU, SNATUntracked, ServerGateway,
-	ForwardingOff, AcceptLocal, SendRedirects, NoRouteToClient, ClientOnDirector, NotPersistent, NotExamined,
-	NATReturnPath, ClientInServerSubnet, HandshakesIncomplete,
+// Names returns the names of all findings, sorted. They are kinds of problems, so a new one needs an entry in
+// engine/model/problem_kinds.go.
+func Names() (all []Name) {
+	for _, name := range model.FindingNames() {
+		all = append(all, Name(name))
+	}
+	return all
 }
-
-// Names returns the names of all findings, sorted.
-func Names() []Name { return slices.Sorted(slices.Values(names)) }

@@ -13,7 +13,6 @@ import (
 const (
 	savedKey       = "open"
 	maxSavedFaults = 100
-	eventSubject   = "the director"
 )
 
 // saved is what survives a restart.
@@ -22,16 +21,15 @@ type saved struct {
 	Faults   []diagnosis.Fault `json:"faults"`
 }
 
-// history writes the beginning and the end of each kind of problem to the log and the event history.
+// history writes the beginning and the end of each kind of problem to the log.
 type history struct {
-	log     *slog.Logger
-	journal *journal.Journal
-	keeper  journal.Keeper
-	saved   saved
+	log    *slog.Logger
+	keeper journal.Keeper
+	saved  saved
 }
 
 func recallHistory(o Options) *history {
-	h := &history{log: o.Log, journal: o.Journal, keeper: o.Keeper}
+	h := &history{log: o.Log, keeper: o.Keeper}
 	json.Unmarshal(o.Keeper.Recall()[savedKey], &h.saved) // without it, open problems are recorded again
 	return h
 }
@@ -45,7 +43,6 @@ func (h *history) record(d status.Diagnosis, faults []diagnosis.Fault) {
 			continue
 		}
 		h.log.Info("problem is no longer found", "finding", name)
-		h.journal.Add(eventSubject, journal.Subject{}, journal.Cleared, string(name), "")
 	}
 	for _, f := range d.Findings {
 		if !f.IsProblem() || slices.Contains(open, f.Name) {
@@ -53,7 +50,6 @@ func (h *history) record(d status.Diagnosis, faults []diagnosis.Fault) {
 		}
 		open = append(open, f.Name)
 		h.log.Warn("clients are affected; see luavs doctor", "finding", f.Name, "evidence", f.Evidence)
-		h.journal.Add(eventSubject, journal.Subject{}, journal.Problem, string(f.Name)+": "+f.Summary(), "")
 	}
 	if !slices.Equal(open, h.saved.Problems) || len(faults) > 0 || len(h.saved.Faults) > 0 {
 		h.saved = saved{Problems: open, Faults: faults[:min(len(faults), maxSavedFaults)]}

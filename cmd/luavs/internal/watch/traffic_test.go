@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/diagnosis"
-	"luavs/engine/journal"
 	"luavs/ipvs"
 )
 
@@ -78,7 +77,7 @@ func TestTrafficRules(t *testing.T) {
 				d.receive(clients, c.visits...)
 				d.pass(2 * interval)
 				if c.want == "" {
-					d.expectEvents()
+					d.expectLogged(0, 0)
 				} else {
 					d.expect(c.want)
 				}
@@ -108,7 +107,7 @@ func TestTrafficFindingSurvivesARestartAndExpires(t *testing.T) {
 	d.expect(diagnosis.NATReturnPath)
 	d.pass(diagnosis.FaultLifetime - time.Minute + interval)
 	d.expect()
-	d.expectEvents(journal.Problem, journal.Cleared)
+	d.expectLogged(1, 1)
 }
 
 func TestProblemOfTheHostIsNotBlamedOnServers(t *testing.T) {
@@ -132,7 +131,7 @@ func TestScanOfFilteredPortsBehindAMarkRaisesNothing(t *testing.T) {
 		d.connections[i].Virtual = netip.AddrPortFrom(vip.Addr(), uint16(1+i))
 	}
 	d.pass(2 * interval)
-	d.expectEvents()
+	d.expectLogged(0, 0)
 }
 
 func TestNATClientsThatGiveUpWithoutRetrying(t *testing.T) {
@@ -149,5 +148,5 @@ func TestNATClientsThatGiveUpWithoutRetrying(t *testing.T) {
 	d = newDirector(t, ipvs.NAT)
 	d.receive(100, scanner) // which the server's firewall may ignore
 	d.pass(2 * interval)
-	d.expectEvents()
+	d.expectLogged(0, 0)
 }

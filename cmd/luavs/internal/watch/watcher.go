@@ -38,9 +38,8 @@ type Options struct {
 	Table    diagnosis.ConnectionTable
 	Host     Host
 
-	Log     *slog.Logger
-	Journal *journal.Journal
-	Keeper  journal.Keeper
+	Log    *slog.Logger
+	Keeper journal.Keeper
 }
 
 // A Watcher keeps the diagnosis of a director up to date.

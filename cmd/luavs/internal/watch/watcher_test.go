@@ -8,12 +8,13 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine"
-	"luavs/engine/journal"
+	"luavs/engine/logtest"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
@@ -33,7 +34,7 @@ type director struct {
 	t       *testing.T
 	watcher *Watcher
 	now     time.Time
-	journal journal.Journal
+	logged  logtest.Text
 	records map[string][]byte
 
 	ofHost      []diagnosis.Finding
@@ -54,7 +55,7 @@ func newDirector(t *testing.T, forward ipvs.ForwardMethod) *director {
 func (d *director) start(silenced ...diagnosis.Name) {
 	d.watcher = New(Options{
 		Silenced: silenced, Services: d.services, VIPs: func() []vrrp.Status { return nil }, Table: d, Host: d,
-		Log: slog.New(slog.DiscardHandler), Journal: &d.journal, Keeper: d,
+		Log: slog.New(slog.NewTextHandler(&d.logged, nil)), Keeper: d,
 	})
 	d.watcher.started = d.now
 }
@@ -109,14 +110,12 @@ func (d *director) expect(want ...diagnosis.Name) {
 	}
 }
 
-func (d *director) expectEvents(want ...journal.Kind) {
+// expectLogged compares how often the beginning and the end of a problem were logged.
+func (d *director) expectLogged(began, ended int) {
 	d.t.Helper()
-	var got []journal.Kind
-	for _, e := range d.journal.Find(journal.Query{}).Entries {
-		got = append(got, e.Kind)
-	}
-	if !slices.Equal(got, want) {
-		d.t.Fatalf("the events are %v, want %v", got, want)
+	text := d.logged.String()
+	if strings.Count(text, "clients are affected") != began || strings.Count(text, "no longer found") != ended {
+		d.t.Fatalf("want %d beginnings and %d ends in:\n%s", began, ended, text)
 	}
 }
 
@@ -129,11 +128,11 @@ func TestProblemIsRecordedOnceAcrossRestarts(t *testing.T) {
 		d.expect(diagnosis.ForwardingOff)
 		d.pass(time.Minute)
 	}
-	d.expectEvents(journal.Problem)
+	d.expectLogged(1, 0)
 	d.ofHost = nil
 	d.pass(interval)
 	d.expect()
-	d.expectEvents(journal.Problem, journal.Cleared)
+	d.expectLogged(1, 1)
 }
 
 func TestMomentaryProblemIsIgnored(t *testing.T) {
@@ -142,7 +141,7 @@ func TestMomentaryProblemIsIgnored(t *testing.T) {
 	d.pass(shortInterval)
 	d.ofHost = nil
 	d.pass(time.Minute)
-	d.expectEvents()
+	d.expectLogged(0, 0)
 }
 
 func TestOnlyHintsAreSilenced(t *testing.T) {

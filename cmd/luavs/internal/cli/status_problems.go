@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+func isOfCluster(p model.Problem) bool {
+	return p.Name == model.ProblemClusterUnreachable || p.Name == model.ProblemClusterDisagrees
+}
+
+// isOfDaemon reports whether a problem has no other place in the status. The first line says all of some.
+func isOfDaemon(p model.Problem) bool {
+	isHeadline := p.Name == model.ProblemCutOff || p.Name == model.ProblemNoPolicy
+	return p.Policy == "" && p.VIP == "" && !isOfCluster(p) && !isHeadline
+}
+
+// printProblems prints the problems that belong to one place of the status.
+func printProblems(w io.Writer, indent string, all []model.Problem, now time.Time, belongs func(model.Problem) bool) {
+	for _, p := range all {
+		if belongs(p) && !p.Silenced {
+			printProblem(w, indent, p, p.Evidence, now)
+		}
+	}
+}
+
+// printProblem prints what is wrong, and below that the name of the problem, its age and what to do.
+func printProblem(w io.Writer, indent string, p model.Problem, text string, now time.Time) {
+	lines := []string{text}
+	if p.Name == model.ProblemPolicyRejected {
+		lines = strings.Split(text, "\n") // one for each error
+	}
+	p.Services, p.Fix = slices.Clone(p.Services), slices.Clone(p.Fix)
+	makeSafe(reflect.ValueOf(&p))
+	makeSafe(reflect.ValueOf(lines))
+	if p.Name.Kind().IsFinding {
+		printFinding(w, findingOf(p))
+		return
+	}
+	name := string(p.Name)
+	if !p.Since.IsZero() {
+		name += " for " + since(p.Since, now)
+	}
+	fmt.Fprintf(w, "%s%s %s\n", indent, headingWord(p.Name), strings.Join(lines, "\n  "))
+	fmt.Fprintf(w, "%s  (%s) %s\n", indent, name, p.Advice)
+}
+
+// headingWord returns what the line of a problem begins with. Scripts search for these words.
+func headingWord(name model.ProblemName) string {
+	switch name {
+	case model.ProblemPolicyRejected:
+		return "NOT APPLIED"
+	case model.ProblemPolicyRestarted:
+		return "RESTARTED"
+	case model.ProblemStateLost, model.ProblemStateUnwritable:
+		return "PROBLEM state:"
+	}
+	return "PROBLEM"
+}
+
+// findingOf returns a problem of the diagnosis in the form that luavs doctor prints.
+func findingOf(p model.Problem) status.Finding {
+	return status.Finding{
+		Name: status.FindingName(p.Name), Severity: status.SeverityProblem, Services: p.Services,
+		Effect: p.Effect + ".", Evidence: p.Evidence, Fix: p.Fix, FixOn: p.FixOn, Advice: p.Advice,
+	}
+}
+
+// printHintLines prints one line for each kind of hint of the diagnosis.
+func printHintLines(w io.Writer, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintln(w, line)
+	}
+}

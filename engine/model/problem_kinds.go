@@ -1,0 +1,293 @@
+package model
+
+import (
+	"slices"
+	"time"
+)
+
+// A ProblemName identifies a kind of problem. Operators select problems by name, so names never change.
+type ProblemName string
+
+// The names of the problems that are not findings.
+const (
+	// Real servers
+	ProblemServerDown          ProblemName = "server-down"
+	ProblemServerSuspect       ProblemName = "server-suspect"
+	ProblemServerDegraded      ProblemName = "server-degraded"
+	ProblemCertificateExpiring ProblemName = "certificate-expiring"
+	ProblemCheckBroken         ProblemName = "check-broken"
+	ProblemRollStopped         ProblemName = "roll-stopped"
+	ProblemRemedyGaveUp        ProblemName = "remedy-gave-up"
+
+	// Virtual servers
+	ProblemServiceAffected    ProblemName = "service-affected"
+	ProblemRoleMissing        ProblemName = "role-missing"
+	ProblemKernelRejected     ProblemName = "kernel-rejected"
+	ProblemServiceForeign     ProblemName = "service-foreign"
+	ProblemServiceContested   ProblemName = "service-contested"
+	ProblemDecisionFailed     ProblemName = "decision-failed"
+	ProblemDecisionProblem    ProblemName = "decision-problem"
+	ProblemRemovalsDelayed    ProblemName = "removals-delayed"
+	ProblemFailureUnconfirmed ProblemName = "failure-unconfirmed"
+	ProblemSourceFailed       ProblemName = "source-failed"
+	ProblemServerIgnored      ProblemName = "server-ignored"
+	ProblemSorryPageFailed    ProblemName = "sorry-page-failed"
+	ProblemPinFailed          ProblemName = "pin-failed"
+
+	// Policies
+	ProblemIsolated        ProblemName = "isolated"
+	ProblemChecksLate      ProblemName = "checks-late"
+	ProblemFunctionFailed  ProblemName = "function-failed"
+	ProblemJobFailed       ProblemName = "job-failed"
+	ProblemNotifierFailed  ProblemName = "notifier-failed"
+	ProblemDataStale       ProblemName = "data-stale"
+	ProblemPolicyRestarted ProblemName = "policy-restarted"
+
+	// VIPs and clusters
+	ProblemVIPUnfit           ProblemName = "vip-unfit"
+	ProblemTrackFailed        ProblemName = "track-failed"
+	ProblemVIPFault           ProblemName = "vip-fault"
+	ProblemPeerGone           ProblemName = "vrrp-peer-gone"
+	ProblemClusterUnreachable ProblemName = "cluster-unreachable"
+	ProblemClusterDisagrees   ProblemName = "cluster-disagrees"
+	ProblemCutOff             ProblemName = "cut-off"
+
+	// The daemon
+	ProblemPolicyRejected  ProblemName = "policy-rejected"
+	ProblemPolicyUnsaved   ProblemName = "policy-unsaved"
+	ProblemNoPolicy        ProblemName = "no-policy"
+	ProblemStateUnwritable ProblemName = "state-unwritable"
+	ProblemStateLost       ProblemName = "state-lost"
+	ProblemCommandUnsaved  ProblemName = "command-unsaved"
+	ProblemTLSFilesInvalid ProblemName = "tls-files-invalid"
+	ProblemKeyExpiring     ProblemName = "key-expiring"
+	ProblemDashboardFailed ProblemName = "dashboard-failed"
+	ProblemDiagnosisFailed ProblemName = "diagnosis-failed"
+)
+
+// A ProblemKind says how all problems of a name are treated.
+type ProblemKind struct {
+	Name           ProblemName
+	Severity       Severity
+	Effect, Advice string // see [Problem]
+
+	// After is how long it must last before the history, notifiers and policies hear of it. It is zero if its
+	// source already ignores blips, and then its end is reported immediately too.
+	After time.Duration
+
+	Shared           bool // all directors of a cluster agree on it, so one reports it; it is known right after a restart
+	FollowsIsolation bool // the isolation of the director silences it
+	HasOwnEvents     bool // the history has other entries for its beginning and its end
+	IsFinding        bool // the diagnosis finds it, and supplies the effect and the advice
+}
+
+// blip is how long a problem may last without anybody being told.
+const blip = 5 * time.Second
+
+// problemKinds has a row for each name above. docs/reference/problems.md lists them.
+var problemKinds = []ProblemKind{
+	{
+		Name: ProblemServerDown, Severity: Warning, Shared: true, FollowsIsolation: true, HasOwnEvents: true,
+		Effect: "down", Advice: "Repair the server. luavs why shows its checks.",
+	},
+	{
+		Name: ProblemServerSuspect, Severity: Warning, After: time.Minute, FollowsIsolation: true,
+		Effect: "suspect", Advice: "If this lasts, make its regular checks test what clients use.",
+	},
+	{
+		Name: ProblemServerDegraded, Severity: Warning, After: blip,
+		Effect: "degraded", Advice: "Relieve or repair the server.",
+	},
+	{
+		Name: ProblemCertificateExpiring, Severity: Warning, After: blip,
+		Effect: "needs a new certificate", Advice: "Renew the certificate before it expires.",
+	},
+	{
+		Name: ProblemCheckBroken, Severity: Warning, After: blip,
+		Effect: "cannot be checked", Advice: "Repair the check or what it reads. Until then, the server keeps its state.",
+	},
+	{
+		Name: ProblemRollStopped, Severity: Warning, After: blip, Shared: true,
+		Effect: "left out by a roll", Advice: "Repair the release and roll again, or end the drain with luavs resume.",
+	},
+	{
+		Name: ProblemRemedyGaveUp, Severity: Warning, After: blip,
+		Effect: "not repaired", Advice: "Repair it by hand. luavs events shows what the remedy has tried.",
+	},
+	{
+		Name: ProblemServiceAffected, Severity: Critical, Shared: true, FollowsIsolation: true,
+		Effect: "does not serve its clients", Advice: "Repair or resume its servers.",
+	},
+	{
+		Name: ProblemRoleMissing, Severity: Warning, After: blip, Shared: true, FollowsIsolation: true,
+		Effect: "has no server with the role that its checks require", Advice: "Promote a standby.",
+	},
+	{
+		Name: ProblemKernelRejected, Severity: Warning, After: blip,
+		Effect: "differs in the kernel", Advice: "Remove the cause. LuaVS keeps retrying.",
+	},
+	{
+		Name: ProblemServiceForeign, Severity: Warning, After: blip,
+		Effect: "belongs to another program", Advice: "Decide which program manages it.",
+	},
+	{
+		Name: ProblemServiceContested, Severity: Warning, After: blip,
+		Effect: "keeps being changed", Advice: "Stop the other program.",
+	},
+	{
+		Name: ProblemDecisionFailed, Severity: Warning, After: blip,
+		Effect: "has a failing policy function", Advice: "Fix the function. Until then, its last good decision applies.",
+	},
+	{
+		Name: ProblemDecisionProblem, Severity: Warning, After: blip,
+		Effect: "has a problem", Advice: "Remove the cause that its policy function reports.",
+	},
+	{
+		Name: ProblemRemovalsDelayed, Severity: Warning, After: blip,
+		Effect: "keeps servers that should leave", Advice: "Find out why so many servers leave at once.",
+	},
+	{
+		Name: ProblemFailureUnconfirmed, Severity: Warning, After: blip,
+		Effect: "may have a failed server", Advice: "Look at the server now.",
+	},
+	{
+		Name: ProblemSourceFailed, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "may have an outdated server list", Advice: "Repair the source or its entries. Until then, the last good list applies.",
+	},
+	{
+		Name: ProblemServerIgnored, Severity: Warning, After: blip,
+		Effect: "ignores an added server", Advice: "Add the server again with settings that fit, or remove it.",
+	},
+	{
+		Name: ProblemSorryPageFailed, Severity: Warning, After: blip,
+		Effect: "cannot serve its sorry page", Advice: "Stop the program that uses its port.",
+	},
+	{
+		Name: ProblemPinFailed, Severity: Warning, After: blip,
+		Effect: "does not follow the VRRP state", Advice: "Install the kernel module ip_vs_fo.",
+	},
+	{
+		Name: ProblemIsolated, Severity: Critical, HasOwnEvents: true,
+		Effect: "gets no response from any server", Advice: "Check the links and routes of the director.",
+	},
+	{
+		Name: ProblemChecksLate, Severity: Warning, After: blip,
+		Effect: "checks too slowly", Advice: "Raise at_once in probes, or use longer intervals.",
+	},
+	{
+		Name: ProblemFunctionFailed, Severity: Warning, After: blip,
+		Effect: "has a failing function", Advice: "Fix the function. This ends when it next succeeds.",
+	},
+	{
+		Name: ProblemJobFailed, Severity: Warning, After: blip,
+		Effect: "has a failed job", Advice: "Remove the cause, and retry with luavs jobs --run.",
+	},
+	{
+		Name: ProblemNotifierFailed, Severity: Warning, After: blip,
+		Effect: "cannot deliver notifications", Advice: "Repair the receiver, and try it with luavs notify --test.",
+	},
+	{
+		Name: ProblemDataStale, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "may have outdated data", Advice: "Repair what data.follow reads.",
+	},
+	{
+		Name: ProblemPolicyRestarted, Severity: Warning, After: blip,
+		Effect: "was restarted", Advice: "Look for a memory leak in the policy. A reload ends this.",
+	},
+	{
+		Name: ProblemVIPUnfit, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "cannot rely on this director", Advice: "Repair what makes the director ineligible.",
+	},
+	{
+		Name: ProblemTrackFailed, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "has a failed check", Advice: "Repair what the tracked check tests.",
+	},
+	{
+		Name: ProblemVIPFault, Severity: Warning, After: blip,
+		Effect: "has a fault", Advice: "Check the network, and compare the policies of the directors.",
+	},
+	{
+		Name: ProblemPeerGone, Severity: Warning, After: time.Minute, FollowsIsolation: true,
+		Effect: "has no other director", Advice: "Start or reconnect the other director. If it is gone for good, restart this one.",
+	},
+	{
+		Name: ProblemClusterUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "is out of its cluster", Advice: "Check etcd and the way to it.",
+	},
+	{
+		Name: ProblemClusterDisagrees, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "sees a director that disagrees", Advice: "Compare the policies and the networks of the directors.",
+	},
+	{
+		Name: ProblemCutOff, Severity: Critical, After: blip, FollowsIsolation: true,
+		Effect: "gets no response from most servers", Advice: "Check the links and routes of the director.",
+	},
+	{
+		Name: ProblemPolicyRejected, Severity: Warning, After: blip,
+		Effect: "has not applied a policy file", Advice: "Fix the file, and verify it with luavs check.",
+	},
+	{
+		Name: ProblemPolicyUnsaved, Severity: Warning, After: blip,
+		Effect: "has no saved version of a policy", Advice: "Split the policy, or load less data.",
+	},
+	{
+		Name: ProblemNoPolicy, Severity: Warning, After: blip,
+		Effect: "has no active policy", Advice: "Add a policy file.",
+	},
+	{
+		Name: ProblemStateUnwritable, Severity: Warning, After: blip,
+		Effect: "cannot save its state", Advice: "Repair the file system of --state before you restart LuaVS.",
+	},
+	{
+		Name: ProblemStateLost, Severity: Warning, After: blip,
+		Effect: "has lost saved state", Advice: "Repeat the commands that were forgotten.",
+	},
+	{
+		Name: ProblemCommandUnsaved, Severity: Warning, After: blip,
+		Effect: "would forget a command", Advice: "Repair the disk. If LuaVS restarts before that, repeat the command.",
+	},
+	{
+		Name: ProblemTLSFilesInvalid, Severity: Warning, After: blip,
+		Effect: "cannot use changed TLS files", Advice: "Fix the files before the previous certificate expires or LuaVS restarts.",
+	},
+	{
+		Name: ProblemKeyExpiring, Severity: Warning, After: blip,
+		Effect: "needs a new key", Advice: "Create a new key of the same name, or revoke this one.",
+	},
+	{
+		Name: ProblemDashboardFailed, Severity: Warning, After: blip,
+		Effect: "has no dashboard", Advice: "Free the port or choose another, and restart LuaVS.",
+	},
+	{
+		Name: ProblemDiagnosisFailed, Severity: Warning, After: blip,
+		Effect: "cannot diagnose its traffic", Advice: "Remove the cause, and run luavs doctor meanwhile.",
+	},
+}
+
+// findingNames are those of the diagnosis. docs/how-to/doctor.md lists them.
+var findingNames = []ProblemName{
+	"accept-local", "backup-only", "client-in-server-subnet", "client-on-director", "clients-stuck", "conntrack-full",
+	"directors-loop", "drop-packet", "firewall-dnat", "firewall-drops", "forwarding-off", "handshakes-incomplete",
+	"interface-down", "ipv6-disabled", "mark-loops", "mark-not-local", "mark-not-set", "module-missing", "mtu",
+	"nat-return-path", "neighbour-silent", "neighbour-table-full", "neighbour-wrong", "no-route-to-client",
+	"no-route-to-server", "no-server", "not-examined", "rp-filter", "send-redirects", "server-address",
+	"server-answers-arp", "server-gateway", "server-ignores-vip", "server-not-on-link", "server-refuses",
+	"server-silent", "service-missing", "sh-weights", "snat-without-conntrack", "sysctl-not-persistent",
+	"vip-conflict", "vip-dad-failed", "vip-missing", "vip-unanswered",
+}
+
+// ProblemKinds returns the kinds that are not findings.
+func ProblemKinds() []ProblemKind { return slices.Clone(problemKinds) }
+
+// FindingNames returns the names of the findings, sorted.
+func FindingNames() []ProblemName { return slices.Sorted(slices.Values(findingNames)) }
+
+// Kind returns the row of a name. A name without one is taken for a finding.
+func (n ProblemName) Kind() ProblemKind {
+	for i := range problemKinds {
+		if problemKinds[i].Name == n {
+			return problemKinds[i]
+		}
+	}
+	return ProblemKind{Name: n, Severity: Critical, IsFinding: true}
+}

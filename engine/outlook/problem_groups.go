@@ -1,0 +1,103 @@
+package outlook
+
+import (
+	"cmp"
+	"slices"
+
+	"luavs/engine/journal"
+	"luavs/engine/model"
+)
+
+const (
+	maxCauses   = 5 // of one kind of problem that are told apart
+	maxSubjects = 3 // that a group names
+	otherCauses = "other reasons"
+)
+
+// A ProblemGroup is the problems of one kind that have the same evidence. It has the fields of the first, and the
+// beginning of the oldest.
+type ProblemGroup struct {
+	model.Problem
+	Count int    `json:"count"`
+	Text  string `json:"text"` // all of them in one sentence
+
+	subjects, servers []string // the first ones
+}
+
+// problemGroups are groups in the order of their first problems.
+type problemGroups []ProblemGroup
+
+// GroupProblems returns the groups of the problems that are not silenced.
+func GroupProblems(all []model.Problem) []ProblemGroup {
+	var groups problemGroups
+	groups.add(all)
+	return groups
+}
+
+func (groups *problemGroups) add(all []model.Problem) {
+	for _, p := range all {
+		if !p.Silenced {
+			groups.groupFor(p).add(p)
+		}
+	}
+}
+
+// groupFor returns the group of a problem, which may be a new one.
+func (groups *problemGroups) groupFor(p model.Problem) *ProblemGroup {
+	causes := 0
+	for i := range *groups {
+		g := &(*groups)[i]
+		if g.Name != p.Name {
+			continue
+		}
+		if g.Effect == p.Effect && g.Evidence == p.Evidence || g.Evidence == otherCauses {
+			return g
+		}
+		causes++
+	}
+	if causes == maxCauses {
+		p.Effect, p.Evidence = cmp.Or(p.Name.Kind().Effect, p.Effect), otherCauses
+		p.Fix, p.FixOn = nil, ""
+	}
+	*groups = append(*groups, ProblemGroup{Problem: p})
+	return &(*groups)[len(*groups)-1]
+}
+
+func (g *ProblemGroup) add(p model.Problem) {
+	g.Count++
+	if p.Since.Before(g.Since) {
+		g.Since = p.Since
+	}
+	if len(g.subjects) < maxSubjects {
+		g.subjects, g.servers = append(g.subjects, p.Subject()), append(g.servers, p.Server)
+	}
+	if g.Name.Kind().IsFinding {
+		g.Text = AffectedText(g.Services) + ": " + g.Problem.Text()
+	} else {
+		g.Text = journal.List(slices.Compact(slices.Clone(g.subjects)), g.Count) + " " + g.Statement()
+	}
+}
+
+// Line returns the group in one line, for a place that already shows its policy, virtual server or VIP.
+func (g ProblemGroup) Line() string {
+	switch {
+	case g.Server != "":
+		return journal.List(g.servers, g.Count) + " " + g.Statement()
+	case g.Name == model.ProblemRoleMissing:
+		return g.Subject() + " " + g.Statement()
+	}
+	return g.Evidence
+}
+
+// IsShownByState reports whether the states of servers and the summary of their row already say all about the group.
+func (g ProblemGroup) IsShownByState() bool {
+	return g.Name == model.ProblemServerDown || g.Name == model.ProblemServiceAffected
+}
+
+// worstFirst returns the groups with the critical ones first.
+func (groups problemGroups) worstFirst() []ProblemGroup {
+	rank := func(g ProblemGroup) int {
+		return slices.Index([]model.Severity{model.Critical, model.Warning}, g.Severity)
+	}
+	return slices.SortedStableFunc(slices.Values(groups), func(a, b ProblemGroup) int { return rank(a) - rank(b) })
+}

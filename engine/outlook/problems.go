@@ -1,0 +1,210 @@
+package outlook
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"luavs/engine/health"
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/engine/status"
+	"luavs/engine/vrrp"
+)
+
+// This file makes the list of problems from the facts in a status. A status from the engine already has the list,
+// with the time at which each problem began. That of an older daemon does not.
+
+// DirectorProblems returns the problems that are not about one virtual server.
+func DirectorProblems(s status.Status) []model.Problem {
+	if s.Open != nil {
+		return s.Open
+	}
+	all := FindingProblems(s.Findings)
+	add := func(name model.ProblemName, evidence, part string) {
+		if evidence != "" {
+			all = append(all, model.NewProblem(name, evidence).About(part))
+		}
+	}
+	for _, text := range s.Problems {
+		add(model.ProblemPolicyRejected, text, fileOf(text))
+	}
+	add(model.ProblemStateLost, s.StateLoss, "")
+	add(model.ProblemStateUnwritable, s.State, "")
+	for _, text := range s.TLSProblems {
+		add(model.ProblemTLSFilesInvalid, text, text)
+	}
+	for _, vip := range s.VIPs {
+		all = append(all, vipProblems(vip)...)
+	}
+	all = append(all, clusterProblems(s.Share)...)
+	for _, p := range s.Policies {
+		all = append(all, policyProblems(p)...)
+	}
+	all = append(all, s.Reported...)
+	if len(s.Policies) == 0 {
+		add(model.ProblemNoPolicy, "LuaVS runs and changes nothing", "")
+	}
+	return all
+}
+
+// fileOf returns the file that an error such as "web.lua:3: oops" begins with.
+func fileOf(text string) string {
+	file, _, _ := strings.Cut(text, ":")
+	return file
+}
+
+// FindingProblems returns the findings that affect clients as problems.
+func FindingProblems(findings []status.Finding) (all []model.Problem) {
+	for _, f := range findings {
+		if f.IsProblem() {
+			all = append(all, model.Problem{
+				Name: model.ProblemName(f.Name), Severity: model.Critical, Services: f.Services,
+				Effect: strings.TrimSuffix(f.Effect, "."), Evidence: f.Evidence, Fix: f.Fix, FixOn: f.FixOn, Advice: f.Advice,
+			})
+		}
+	}
+	return all
+}
+
+// Remedy returns what to do about a problem, in one line.
+func Remedy(p model.Problem) string {
+	return status.Finding{Fix: p.Fix, FixOn: p.FixOn, Advice: p.Advice}.Remedy()
+}
+
+// vipProblems returns what is wrong with a vrrp or an announce. A yield that has worked is no problem.
+func vipProblems(s vrrp.Status) (all []model.Problem) {
+	add := func(name model.ProblemName, evidence, part string) {
+		p := model.NewProblem(name, evidence).About(part)
+		p.VIP = s.String()
+		all = append(all, p)
+	}
+	switch {
+	case s.Unfit != "" && s.State == vrrp.Master:
+		add(model.ProblemVIPUnfit, "not fit, and no other director has taken over: "+s.Unfit, "")
+	case s.Unfit != "" && s.Yield.Since.IsZero():
+		add(model.ProblemVIPUnfit, "not fit: "+s.Unfit, "")
+	}
+	for _, t := range s.Tracked {
+		if failure := t.Failure(); failure != "" && failure != s.Unfit {
+			add(model.ProblemTrackFailed, failure, t.Name)
+		}
+	}
+	for _, text := range s.Problems {
+		add(model.ProblemVIPFault, text, text)
+	}
+	if s.LostPeer.IsValid() {
+		add(model.ProblemPeerGone, fmt.Sprintf("%v is no longer heard, so no director could take over", s.LostPeer), "")
+	}
+	return all
+}
+
+func clusterProblems(s *share.Status) (all []model.Problem) {
+	if s == nil {
+		return nil
+	}
+	for _, text := range s.Problems {
+		if len(s.Directors) == 0 {
+			all = append(all, model.NewProblem(model.ProblemClusterUnreachable, text))
+		} else {
+			all = append(all, model.NewProblem(model.ProblemClusterDisagrees, text).About(text))
+		}
+	}
+	if s.CutOff {
+		all = append(all, model.NewProblem(model.ProblemCutOff, "Other directors reach them, so they stay in rotation"))
+	}
+	return all
+}
+
+func policyProblems(p status.PolicyStatus) (all []model.Problem) {
+	switch {
+	case p.Isolated:
+		all = append(all, model.NewProblem(model.ProblemIsolated, p.Problem))
+	case p.Problem != "":
+		all = append(all, model.NewProblem(model.ProblemChecksLate, p.Problem))
+	}
+	if p.Restarted != "" {
+		all = append(all, model.NewProblem(model.ProblemPolicyRestarted, p.Restarted))
+	}
+	all = append(all, p.Reported...)
+	for _, text := range p.Failures {
+		if !slices.ContainsFunc(p.Reported, func(named model.Problem) bool { return named.Evidence == text }) {
+			all = append(all, model.NewProblem(model.ProblemFunctionFailed, text).About(text))
+		}
+	}
+	for i := range all {
+		all[i].Policy = p.Name
+	}
+	return all
+}
+
+// serviceProblems returns the problems of a virtual server and of its real servers. The row has its totals and troubles.
+func (r *Row) serviceProblems(s *status.ServiceStatus) []model.Problem {
+	if s.Open != nil {
+		return s.Open
+	}
+	all := slices.Clone(s.Reported)
+	if len(all) == 0 && s.Problem != "" {
+		all = append(all, model.NewProblem(model.ProblemDecisionProblem, s.Problem)) // an older daemon does not name it
+	}
+	for _, src := range s.Sources {
+		if src.Problem != "" {
+			all = append(all, model.NewProblem(model.ProblemSourceFailed, src.Source+": "+src.Problem).About(src.Source))
+		}
+	}
+	all = append(all, r.outageProblems(s)...)
+	if !s.Leaving {
+		for i := range s.Servers {
+			all = append(all, serverProblems(&s.Servers[i])...)
+		}
+	}
+	for i := range all {
+		all[i].Policy, all[i].Service, all[i].ServiceName = r.Policy, s.Service, s.Name
+	}
+	return all
+}
+
+func (r *Row) outageProblems(s *status.ServiceStatus) []model.Problem {
+	if !s.Settled || s.Leaving || s.Foreign {
+		return nil
+	}
+	if s.Monitor {
+		if len(s.Members) == 0 && slices.ContainsFunc(s.Servers, isStandby) {
+			return []model.Problem{model.NewProblem(model.ProblemRoleMissing, "every healthy server is a standby")}
+		}
+		return nil
+	}
+	effect := r.outage(s)
+	if effect == "" {
+		return nil
+	}
+	p := model.NewProblem(model.ProblemServiceAffected, r.upText())
+	p.Effect = effect
+	return []model.Problem{p}
+}
+
+func serverProblems(srv *status.ServerStatus) (all []model.Problem) {
+	if srv.State == health.StateDown && !srv.Standby && !srv.Starting {
+		p := model.NewProblem(model.ProblemServerDown, srv.Reason)
+		p.Since = srv.Since
+		all = append(all, p)
+	}
+	if srv.Suspect != nil {
+		p := model.NewProblem(model.ProblemServerSuspect, srv.Suspect.Reason)
+		p.Since = srv.Suspect.Since
+		if srv.Suspect.Lasting {
+			p.Effect = lastingSuspicion
+		}
+		all = append(all, p)
+	}
+	if m := srv.MarkOf(model.OwnerStoppedRoll); m.Kind != "" {
+		p := model.NewProblem(model.ProblemRollStopped, cmp.Or(m.Why, "a roll stopped at this server"))
+		p.Since = m.Since
+		all = append(all, p)
+	}
+	for i := range all {
+		all[i].Server, all[i].Addr = srv.Name, srv.Addr
+	}
+	return all
+}

@@ -1,0 +1,95 @@
+package engine
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/model"
+	"luavs/engine/server"
+	"luavs/engine/sorrypage"
+	"luavs/ipvs"
+)
+
+// This file has the problems that only a loop knows of. Package outlook adds those that follow from the status.
+
+// A problemSet collects problems whose evidence is empty while there is none.
+type problemSet []model.Problem
+
+func (all *problemSet) add(name model.ProblemName, evidence string) {
+	if evidence != "" {
+		*all = append(*all, model.NewProblem(name, evidence))
+	}
+}
+
+// firstEvidence returns that of the most urgent problem, for the released fields that have room for one.
+func (all problemSet) firstEvidence() string {
+	if len(all) == 0 {
+		return ""
+	}
+	return all[0].Evidence
+}
+
+// problems returns what keeps the kernel from holding what the policy wants, the most urgent first.
+func (s *service) problems() (all problemSet) {
+	if s.phase == phaseForeign {
+		all.add(model.ProblemServiceForeign, s.kernelError)
+	} else {
+		all.add(model.ProblemKernelRejected, s.kernelError)
+	}
+	all.add(model.ProblemDecisionFailed, s.decisionError)
+	all.add(model.ProblemDecisionProblem, s.reported)
+	all.add(model.ProblemRemovalsDelayed, s.changeProblem())
+	all.add(model.ProblemServiceContested, s.drift.Problem())
+	return all
+}
+
+// serviceProblems returns the problems of a service as a whole, the most urgent first.
+func (l policyLoop) serviceProblems(s *service) problemSet {
+	all := s.problems()
+	all.add(model.ProblemPinFailed, l.table.problems[s.key()])
+	if s.decl.SorryPage != nil {
+		all.add(model.ProblemSorryPageFailed, l.pages.Problem(sorrypage.Destination(s.key()).Addr))
+	}
+	if !s.removing {
+		all.add(model.ProblemFailureUnconfirmed, s.servers.SlowFailure())
+		all.add(model.ProblemServerIgnored, s.ignored)
+	}
+	return all
+}
+
+// noteIgnored records and logs the added or listed servers that do not fit their service any more.
+func (l *loop) noteIgnored(s *service, rejected []error) {
+	s.ignored = ""
+	if err := errors.Join(rejected...); err != nil {
+		s.ignored = checks.OneLine(err.Error())
+		l.log.Error("added server no longer matches its virtual server; ignoring it", "service", s.decl.Name, "err", err)
+	}
+}
+
+// isTroubled reports whether a service may have a problem. It costs much less than finding out.
+func (l policyLoop) isTroubled(s *service) bool {
+	hasWeight := func(d ipvs.Destination) bool { return d.Weight > 0 }
+	serves := s.isSettled() && s.quorum != model.QuorumLost && slices.ContainsFunc(s.members, hasWeight)
+	return !serves || len(l.serviceProblems(s)) > 0 || s.listed.HasProblem() ||
+		slices.ContainsFunc(s.servers, (*server.Server).IsTroubled)
+}
+
+// raisedProblems returns the problems that the code of the policy has, by the keys of their virtual servers. Those of
+// the policy as a whole have the empty key.
+func (l policyLoop) raisedProblems() map[string][]model.Problem {
+	if l.config.problems == nil {
+		return nil
+	}
+	byService := map[string][]model.Problem{}
+	for _, p := range l.config.problems() {
+		byService[p.Service] = append(byService[p.Service], p)
+	}
+	return byService
+}
+
+// policyProblems returns the problems of the policy's code and jobs.
+func (l policyLoop) policyProblems(now time.Time) []model.Problem {
+	return l.jobs.WithProblems(l.raisedProblems()[""], l.config.since, now)
+}

@@ -1,0 +1,81 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/model"
+)
+
+// IsStarting reports whether the virtual server waits for its first results.
+func (s *ServiceStatus) IsStarting() bool { return !s.Settled && !s.Leaving && !s.Foreign }
+
+// noteCheckProblems adds what the results of a server's checks say beyond its state.
+func (s *ServiceStatus) noteCheckProblems(srv *model.ServerView, a model.Assessment) {
+	if a.KeptOut || a.Starting || srv.State == health.StateUnknown {
+		s.leaveUndecided(srv, "", model.ProblemServerDown, model.ProblemServerDegraded, model.ProblemCertificateExpiring)
+	}
+	for _, c := range srv.Checks {
+		switch {
+		case c.IsBroken() && !a.KeptOut:
+			s.addServerProblem(srv, model.NewProblem(model.ProblemCheckBroken, c.Last.Reason).About(c.ID))
+		case c.Last.Outcome == checks.Unknown:
+			s.leaveUndecided(srv, c.ID, model.ProblemCheckBroken)
+		}
+	}
+	if a.KeptOut {
+		return
+	}
+	if srv.Combined != nil && srv.Combined.Outcome == checks.Unknown {
+		s.addServerProblem(srv, model.NewProblem(model.ProblemCheckBroken, srv.Combined.Reason))
+	}
+	if a.Degraded {
+		s.noteDegradations(srv)
+	}
+}
+
+// noteDegradations adds one problem for each kind of impairment that the checks of a server report.
+func (s *ServiceStatus) noteDegradations(srv *model.ServerView) {
+	var expiring, impaired string
+	for _, c := range srv.Checks {
+		switch r := c.Last; {
+		case r.Outcome != checks.Degraded:
+		case r.Cause == checks.TLS:
+			expiring = cmp.Or(expiring, r.Reason)
+		default:
+			impaired = cmp.Or(impaired, r.Reason, "no reason given")
+		}
+	}
+	if expiring != "" {
+		s.addServerProblem(srv, model.NewProblem(model.ProblemCertificateExpiring, expiring))
+	}
+	if impaired != "" || expiring == "" {
+		s.addServerProblem(srv, model.NewProblem(model.ProblemServerDegraded, cmp.Or(impaired, srv.Reason)))
+	}
+}
+
+func (s *ServiceStatus) addServerProblem(srv *model.ServerView, p model.Problem) {
+	p.Server, p.Addr = srv.Name, srv.Destination.Addr.String()
+	s.Reported = append(s.Reported, p)
+}
+
+func (s *ServiceStatus) leaveUndecided(srv *model.ServerView, part string, names ...model.ProblemName) {
+	for _, name := range names {
+		s.Undecided = append(s.Undecided, model.ProblemKey{Name: name, Owner: s.Service, Addr: srv.Destination.Addr.String(), Part: part})
+	}
+}
+
+// addReported adds the problems that a loop has handed over. One of a server ends with that server.
+func (s *ServiceStatus) addReported(all []model.Problem) {
+	for _, p := range all {
+		at := slices.IndexFunc(s.Servers, func(srv ServerStatus) bool { return srv.Addr == p.Addr })
+		if at >= 0 {
+			p.Server = s.Servers[at].Name
+		}
+		if at >= 0 || p.Addr == "" {
+			s.Reported = append(s.Reported, p)
+		}
+	}
+}
