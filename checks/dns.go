@@ -159,7 +159,11 @@ func (c DNS) judgeRecords(r *check.Run, code string, records iter.Seq2[string, e
 	case count < c.MinAnswers:
 		return check.Faultf(check.Body, "answer: %d %s records, want %d", count, c.typeName(), c.MinAnswers)
 	}
-	r.AddStep("%s, %d records", code, count)
+	if count == 1 {
+		r.AddStep("%s, 1 record", code)
+	} else {
+		r.AddStep("%s, %d records", code, count)
+	}
 	return nil
 }
 

@@ -33,7 +33,7 @@ func TestDNSWithNSD(t *testing.T) {
 		{"PTR", records("PTR", "10.2.0.192.in-addr.example", "www.example"), checktest.Pass},
 		{"TXT with joined strings", records("TXT", "example", "v=spf1 -all"), checktest.Pass},
 		{"SOA", records("SOA", "example", "ns1.example admin.example 2026010101 3600 600 86400 300"), checktest.Pass},
-		{"SOA with a dot in the mailbox", DNS{Name: "dot.example"}, checktest.Passing("NOERROR, 1 records")},
+		{"SOA with a dot in the mailbox", DNS{Name: "dot.example"}, checktest.Passing("NOERROR, 1 record")},
 		{"the mailbox with its dot", records("SOA", "dot.example", `ns1.dot.example first\.last.dot.example 1 2 3 4 5`), checktest.Pass},
 		{"a serial that matches", DNS{Name: "example", AnswerMatch: regexp.MustCompile(` 2026\d{6} `)}, checktest.Pass},
 		{"a serial that does not", DNS{Name: "example", AnswerMatch: regexp.MustCompile(` 2027\d{6} `)},

@@ -834,10 +834,29 @@ components:
         rows: {type: array, items: {$ref: "#/components/schemas/Row"}, description: "The selected virtual servers."}
         more: {type: integer, description: "How many rows `limit` has left out."}
         service: {allOf: [{$ref: "#/components/schemas/Service"}], description: "The virtual server that the parameter `service` names."}
+        details: {$ref: "#/components/schemas/Details"}
         seen: {type: string, description: "A fingerprint of `service`, which changes with the states of its servers and with its members."}
         events: {type: array, items: {$ref: "#/components/schemas/Event"}, description: "Recent events, newest first."}
         jobs: {type: array, items: {$ref: "#/components/schemas/Job"}, description: "The jobs."}
         more_jobs: {type: integer, description: "How many jobs are left out."}
+
+    Details:
+      description: What the view shows of `service` beside its status.
+      type: object
+      required: [servers]
+      properties:
+        problems: {type: array, items: {$ref: "#/components/schemas/ProblemGroup"}, description: "Its problems, as in its row."}
+        servers: {type: object, additionalProperties: {$ref: "#/components/schemas/ServerDetails"}, description: "Its real servers by address."}
+
+    ServerDetails:
+      description: The words and figures of a real server that its status does not have.
+      type: object
+      required: [state, outages, downtime_seconds]
+      properties:
+        state: {type: string, description: "Its state as `luavs status` prints it, such as `standby` or `drained`."}
+        checks: {type: array, items: {type: string}, description: "The description of each check, with short durations."}
+        outages: {type: integer, description: "How often it was down in the last week, up to 50."}
+        downtime_seconds: {type: number, description: "How long those outages lasted together."}
 
     Outlook:
       description: The overall condition of the director.
@@ -940,9 +959,10 @@ components:
         reason: {type: string, description: "Why it happened."}
         by: {type: string, description: "The user or key that caused it."}
         count: {type: integer, description: "To how many subjects it happened."}
-        subjects: {type: array, items: {$ref: "#/components/schemas/Subject"}, description: "The first 20 subjects. It is absent for an event of a whole policy."}
+        subjects: {type: array, items: {$ref: "#/components/schemas/Subject"}, description: "Up to 20 subjects, beginning with those that the query names. It is absent for an event of a whole policy."}
         changes: {type: integer, description: "How many kernel changes it caused."}
         did: {type: array, items: {type: string}, description: "The first 20 of those changes."}
+        last: {type: string, description: "The last change, if there were more than 20."}
 
     Subject:
       description: A virtual server, or one of its real servers.

@@ -142,7 +142,9 @@ func (s *story) Decide(ctx context.Context, v *model.ServiceView) (model.Decisio
 }
 
 // Hears implements [model.Observer].
-func (s *story) Hears(model.EventKind, ipvs.ServiceKey) bool { return true }
+func (s *story) Hears(kind model.EventKind, _ ipvs.ServiceKey) bool {
+	return kind != model.EventProblem && kind != model.EventResolved // they would repeat what the stories tell
+}
 
 // Observe implements [model.Observer]: each event is a line for the command events.
 func (s *story) Observe(e model.Event) {

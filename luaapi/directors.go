@@ -117,7 +117,7 @@ func (d *dispatcher) connect(specs []vrrp.Spec) []vrrp.Spec {
 	for i, spec := range specs {
 		specs[i].Notify = func(event, reason string) {
 			for _, n := range d.notifiers {
-				if event == vrrp.Master || event == vrrp.Unfit { // of a backup, the new master tells
+				if event == vrrp.Master && !vrrp.IsReturn(reason) || event == vrrp.Unfit { // of a backup, the new master tells
 					n.Add(fmt.Sprintf("%v is %s: %s", spec, event, reason))
 				}
 			}

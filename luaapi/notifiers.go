@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -55,3 +56,12 @@ func (ld *loader) connectNotifiers() {
 
 // Notifiers returns what the policy tells people with.
 func (p *Policy) Notifiers() []*notify.Notifier { return p.events.notifiers }
+
+// IdleNotifiers returns the notifiers that would not tell of any outage, because their policy has no servers, and
+// gets none later.
+func (p *Policy) IdleNotifiers() []*notify.Notifier {
+	if len(p.followers) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(p.events.notifiers), func(n *notify.Notifier) bool { return !n.CoversNoServer() })
+}

@@ -1,8 +1,10 @@
 package check
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 )
@@ -53,4 +55,19 @@ func Shorten(text string, limit int) string {
 // Quote returns text in quotes, shortened for a reason.
 func Quote(text string) string {
 	return strconv.Quote(Shorten(text, 60))
+}
+
+// ShortDuration returns a duration without units that are zero at its end, such as 14d, 36h or 1h30m.
+func ShortDuration(d time.Duration) string {
+	const day = 24 * time.Hour
+	text := d.String()
+	switch {
+	case d == 0 || d%time.Minute != 0:
+		return text
+	case d%day == 0:
+		return fmt.Sprintf("%dd", d/day)
+	case d%time.Hour == 0:
+		return strings.TrimSuffix(text, "0m0s")
+	}
+	return strings.TrimSuffix(text, "0s")
 }

@@ -177,7 +177,7 @@ func inDays(d time.Duration) string {
 	if d >= 2*day {
 		return fmt.Sprintf("%d days", d/day)
 	}
-	return d.Round(time.Minute).String()
+	return check.ShortDuration(d.Round(time.Minute))
 }
 
 // JudgeReply judges the certificate of a simulated server. A nil client uses no TLS.

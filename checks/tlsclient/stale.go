@@ -1,6 +1,7 @@
 package tlsclient
 
 import (
+	"crypto/x509"
 	"fmt"
 	"maps"
 	"slices"
@@ -61,6 +62,20 @@ func (c *Cache) Stale() (problems []string) {
 		}
 	}
 	return problems
+}
+
+// OwnCertificates returns the client certificates that were declared or used and are in files, by their paths.
+func (c *Cache) OwnCertificates() map[string]*x509.Certificate {
+	all := map[string]*x509.Certificate{}
+	for files, s := range c.followed() {
+		if s.own == nil || files.Certificate == "" {
+			continue
+		}
+		if pair, _ := s.own.Current(); pair.Leaf != nil { // Stale reports files that cannot be used
+			all[files.Certificate] = pair.Leaf
+		}
+	}
+	return all
 }
 
 // followed returns a copy of the sources, so that no client waits for the cache while files are read.

@@ -42,17 +42,17 @@ type Keys struct {
 
 // An activeKey is a key with the limit of its requests to the API.
 type activeKey struct {
-	Key
+	savedKey
 	requests *rate.Limiter
 }
 
-func activate(key Key) activeKey { return activeKey{key, rate.NewLimiter(keyRate, keyBurst)} }
+func activate(key savedKey) activeKey { return activeKey{key, rate.NewLimiter(keyRate, keyBurst)} }
 
 // NewKeys returns the keys that a keeper has saved, for the dashboard at a URL.
 func NewKeys(url string, keeper journal.Keeper) *Keys {
 	k := &Keys{url: url, keeper: keeper, byHash: map[string]activeKey{}}
 	for hash, text := range keeper.Recall() {
-		var key Key
+		var key savedKey
 		if json.Unmarshal(text, &key) == nil {
 			k.byHash[hash] = activate(key)
 		}
@@ -177,8 +177,9 @@ func (k *Keys) add(key Key) (reply KeyReply, err error) {
 	if !k.noDashboard {
 		reply.URL = k.url + "#key=" + secret // browsers send no server what follows #
 	}
-	k.byHash[hash] = activate(key)
-	k.keeper.Keep(hash, key)
+	saved := savedKey{Key: key, Created: time.Now()}
+	k.byHash[hash] = activate(saved)
+	k.keeper.Keep(hash, saved)
 	return reply, nil
 }
 

@@ -72,7 +72,9 @@ func (s *Server) View(ctx context.Context, q outlook.Query) (outlook.View, error
 		return outlook.View{}, err
 	}
 	events := s.Journal.Find(journal.Query{Service: q.Service, Limit: cmp.Or(q.Events, 30), Within: visible.services})
-	return outlook.Look(visible.status, events.Entries, q)
+	v, err := outlook.Look(visible.status, events.Entries, q)
+	v.AddOutages(s.Journal.Outages)
+	return v, err
 }
 
 func (s *Server) view(w http.ResponseWriter, r *http.Request) {

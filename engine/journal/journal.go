@@ -32,18 +32,19 @@ type Keeper interface {
 type Journal struct {
 	mu       sync.Mutex
 	keeper   Keeper
-	entries  []*Entry     // by ID
+	entries  []*record    // by ID
 	counts   [classes]int // of the entries
+	details  int          // the size of those of all entries
 	revision uint64
 	outages  map[string][]Outage
 	pruned   time.Time
 
 	now      time.Time // of the present call
 	seed     maphash.Seed
-	opened   time.Time           // when the window began
-	open     map[cause]*Entry    // of the window
-	latest   map[uint64]uint64   // by the hash of a subject: the ID of its last entry in the window
-	awaiting map[string][]*Entry // by service: what its next change is for
+	opened   time.Time            // when the window began
+	open     map[cause]*record    // of the window
+	latest   map[uint64]uint64    // by the hash of a subject: the ID of its last entry in the window
+	awaiting map[string][]*record // by service: what its next change is for
 }
 
 // A cause is what subjects of one entry have in common.
@@ -57,7 +58,7 @@ type cause struct {
 func (j *Journal) UseKeeper(k Keeper) {
 	j.keeper, j.outages = k, map[string][]Outage{}
 	for key, text := range k.Recall() {
-		var e Entry
+		var e record
 		var outages []Outage
 		switch {
 		case strings.HasPrefix(key, outagePrefix) && json.Unmarshal(text, &outages) == nil && len(outages) > 0:
@@ -65,11 +66,12 @@ func (j *Journal) UseKeeper(k Keeper) {
 		case json.Unmarshal(text, &e) == nil && key == e.key():
 			j.entries, j.revision = append(j.entries, &e), max(j.revision, e.Revision)
 			j.counts[e.class()]++
+			j.details += e.size()
 		default:
 			k.Keep(key, nil)
 		}
 	}
-	slices.SortFunc(j.entries, func(a, b *Entry) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(j.entries, func(a, b *record) int { return cmp.Compare(a.ID, b.ID) })
 }
 
 func (e *Entry) key() string { return strconv.FormatUint(e.ID, 10) }
@@ -110,21 +112,22 @@ func (j *Journal) Did(now time.Time, policy string, service Subject, did string)
 		causes = append(causes, j.add(policy, service, cause{kind: Change}))
 	}
 	for _, e := range causes {
-		if e.Changes++; len(e.Did) < maxNamed {
-			e.Did = append(e.Did, did)
+		e.addChange(did)
+		if j.keepsDetails(e) {
+			e.Results = append(e.Results, result{service.Service, did})
 		}
 		j.save(e)
 	}
 }
 
 // isPast reports whether an entry takes nothing in any more.
-func (j *Journal) isPast(e *Entry) bool {
-	_, kept := slices.BinarySearchFunc(j.entries, e.ID, func(e *Entry, id uint64) int { return cmp.Compare(e.ID, id) })
+func (j *Journal) isPast(e *record) bool {
+	_, kept := slices.BinarySearchFunc(j.entries, e.ID, func(e *record, id uint64) int { return cmp.Compare(e.ID, id) })
 	return !kept || j.now.Sub(e.At) > window+time.Second
 }
 
 // add returns the entry that has the subject now. The entries of each subject stay in their order.
-func (j *Journal) add(policy string, to Subject, c cause) *Entry {
+func (j *Journal) add(policy string, to Subject, c cause) *record {
 	if j.now.Sub(j.opened) > window {
 		j.beginWindow()
 	}
@@ -133,13 +136,18 @@ func (j *Journal) add(policy string, to Subject, c cause) *Entry {
 	}
 	e, identity := j.open[c], maphash.Comparable(j.seed, cmp.Or(to, Subject{Name: policy}))
 	if e == nil || j.latest[identity] >= e.ID || j.isPast(e) {
-		e = &Entry{ID: j.revision + 1, At: j.now, Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}
+		e = &record{Entry: Entry{ID: j.revision + 1, At: j.now, Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}}
 		j.open[c] = e
 		j.append(e)
 	}
 	j.latest[identity] = e.ID
-	if e.Count++; e.Count <= maxNamed && to != (Subject{}) {
+	e.Count++
+	switch {
+	case to == Subject{}:
+	case e.Count <= maxNamed:
 		e.Subjects = append(e.Subjects, to)
+	case j.keepsDetails(e):
+		e.Others = append(e.Others, to)
 	}
 	return e
 }
@@ -147,7 +155,7 @@ func (j *Journal) add(policy string, to Subject, c cause) *Entry {
 func (j *Journal) beginWindow() {
 	before := j.awaiting
 	j.seed = maphash.MakeSeed()
-	j.opened, j.open, j.latest, j.awaiting = j.now, map[cause]*Entry{}, map[uint64]uint64{}, map[string][]*Entry{}
+	j.opened, j.open, j.latest, j.awaiting = j.now, map[cause]*record{}, map[uint64]uint64{}, map[string][]*record{}
 	for service, entries := range before {
 		if entries = slices.DeleteFunc(entries, j.isPast); len(entries) > 0 {
 			j.awaiting[service] = entries
@@ -166,7 +174,7 @@ func (j *Journal) Tidy() {
 	}
 }
 
-func (j *Journal) save(e *Entry) {
+func (j *Journal) save(e *record) {
 	j.revision++
 	e.Revision = j.revision
 	j.keep(e.key(), *e) // its lists only grow, so the copy never changes

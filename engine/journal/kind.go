@@ -45,7 +45,7 @@ const (
 	Unfit    Kind = "unfit"
 	Fit      Kind = "fit"
 	Problem  Kind = "problem"
-	Cleared  Kind = "cleared" // a problem that the diagnosis had found
+	Cleared  Kind = "cleared" // the end of a problem
 	Joined   Kind = "joined"
 	Left     Kind = "left"
 	Abstains Kind = "abstains"

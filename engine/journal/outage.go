@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -59,4 +60,13 @@ func (j *Journal) pruneOutages() {
 			j.keep(key, nil)
 		}
 	}
+}
+
+// Downtime returns how long outages have lasted together, in the week before now.
+func Downtime(all []Outage, now time.Time) (total time.Duration) {
+	for _, o := range all {
+		until := cmp.Or(o.Until, now)
+		total += min(until.Sub(o.Since), until.Sub(now.Add(-Week)))
+	}
+	return total
 }

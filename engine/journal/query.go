@@ -23,56 +23,59 @@ type Found struct {
 	Outages  []Outage `json:"outages,omitempty"` // of the last week, if the query has the key of a service and an address
 }
 
-// Find returns the entries that a query selects.
+// Find returns the entries that a query selects. If it names a server or a virtual server, each entry begins with that.
 func (j *Journal) Find(q Query) Found {
 	j.mu.Lock()
-	found := Found{Revision: j.revision, Entries: make([]Entry, 0, len(j.entries))}
+	found, records := Found{Revision: j.revision, Entries: []Entry{}}, make([]record, 0, len(j.entries))
 	if q.After > j.revision { // it is of a process that saved nothing
 		q.After = 0
 	}
 	for _, e := range j.entries {
 		if e.Revision > q.After && !e.At.Before(q.Since) {
-			found.Entries = append(found.Entries, *e)
+			records = append(records, *e)
 		}
 	}
-	found.Outages = slices.Clone(j.outages[outageKey(Subject{Service: q.Service, Addr: q.Server})])
 	j.mu.Unlock() // loops need not wait for the search
 
-	found.Outages = slices.DeleteFunc(found.Outages, Outage.isOld)
-	if q.Within != nil {
-		found = q.restrict(found)
+	for _, r := range slices.Backward(records) {
+		if q.Limit > 0 && len(found.Entries) == q.Limit {
+			break
+		}
+		if q.restrict(&r) && (q.Service == "" && q.Server == "" || r.focus(q.selects)) {
+			found.Entries = append(found.Entries, r.Entry)
+		}
 	}
-	if q.Service != "" || q.Server != "" {
-		found.Entries = slices.DeleteFunc(found.Entries, func(e Entry) bool { return !slices.ContainsFunc(e.Subjects, q.selects) })
-	}
-	if q.Limit > 0 {
-		found.Entries = slices.Clone(found.Entries[max(0, len(found.Entries)-q.Limit):])
+	slices.Reverse(found.Entries)
+	if q.Within == nil || slices.ContainsFunc(*q.Within, func(s Subject) bool { return s.Service == q.Service }) {
+		found.Outages = j.Outages(Subject{Service: q.Service, Addr: q.Server})
 	}
 	return found
+}
+
+// Outages returns those of the last week, of the server with the Service and the Addr of a subject.
+func (j *Journal) Outages(of Subject) []Outage {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(j.outages[outageKey(of)]), Outage.isOld)
 }
 
 func (q Query) selects(s Subject) bool {
 	return (q.Service == "" || s.IsService(q.Service)) && (q.Server == "" || s.IsServer(q.Server))
 }
 
-// restrict returns what the reader may see. An entry that is also about other virtual servers loses those,
-// and what may be theirs: the policy and the changes.
-func (q Query) restrict(all Found) Found {
+// restrict leaves of an entry what the reader may see, and reports whether that is anything. An entry that is also
+// about other virtual servers loses those, and what may be theirs: the policy and the changes.
+func (q Query) restrict(r *record) bool {
+	if q.Within == nil {
+		return true
+	}
 	isHidden := func(s Subject) bool { return !slices.Contains(*q.Within, Subject{Service: s.Service, Name: s.Name}) }
-	visible := Found{Revision: all.Revision, Entries: []Entry{}}
-	for _, e := range all.Entries {
-		e.Subjects = slices.DeleteFunc(slices.Clone(e.Subjects), isHidden)
-		if len(e.Subjects) == 0 {
-			continue
-		}
-		if len(e.Subjects) < e.Count {
-			e.Count = len(e.Subjects)
-			e.Policy, e.Changes, e.Did = "", 0, nil
-		}
-		visible.Entries = append(visible.Entries, e)
+	visible := slices.DeleteFunc(r.subjects(), isHidden)
+	if len(visible) < r.Count {
+		r.Count = len(visible)
+		r.Policy, r.Changes, r.Did, r.Last, r.Results = "", 0, nil, "", nil
 	}
-	if slices.ContainsFunc(*q.Within, func(s Subject) bool { return s.Service == q.Service }) {
-		visible.Outages = all.Outages
-	}
-	return visible
+	named := min(maxNamed, len(visible))
+	r.Subjects, r.Others = visible[:named], visible[named:]
+	return named > 0
 }

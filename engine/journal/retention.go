@@ -43,7 +43,7 @@ func (e *Entry) class() class {
 }
 
 // append adds an entry, and drops an old one if there are too many.
-func (j *Journal) append(e *Entry) {
+func (j *Journal) append(e *record) {
 	j.entries = append(j.entries, e)
 	j.counts[e.class()]++
 	switch {
@@ -57,8 +57,9 @@ func (j *Journal) append(e *Entry) {
 }
 
 func (j *Journal) dropOldest(among func(class) bool) {
-	i := slices.IndexFunc(j.entries, func(e *Entry) bool { return among(e.class()) })
+	i := slices.IndexFunc(j.entries, func(e *record) bool { return among(e.class()) })
 	j.counts[j.entries[i].class()]--
+	j.details -= j.entries[i].size()
 	j.keep(j.entries[i].key(), nil)
 	j.entries = slices.Delete(j.entries, i, i+1)
 }

@@ -49,6 +49,7 @@ type Store struct {
 	pending map[entry]any // values for the next write; nil deletes the entry
 	waiting []chan error  // calls of Sync
 	problem string
+	writes  uint64   // that have succeeded
 	losses  []string // not yet acknowledged; only Open and Run change them
 	ended   bool
 	values  map[string]*Values
@@ -102,6 +103,13 @@ func (s *Store) Problem() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.problem
+}
+
+// Writes returns how often all changes were written.
+func (s *Store) Writes() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.writes
 }
 
 // put adds a value to the next write.

@@ -117,6 +117,9 @@ func (s *Store) setProblem(err error) {
 	s.mu.Lock()
 	before := s.problem
 	s.problem = problem
+	if err == nil {
+		s.writes++
+	}
 	s.mu.Unlock()
 	switch {
 	case problem == before:

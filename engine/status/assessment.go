@@ -1,8 +1,10 @@
 package status
 
 import (
+	"regexp"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/internal/marks"
 	"luavs/engine/model"
@@ -70,4 +72,15 @@ func (s ServerStatus) StateReason() string {
 		return s.Suspect.Reason
 	}
 	return s.Reason
+}
+
+// wholeDuration matches a duration with zeros, such as 336h0m0s or 5m0s, as the value of a setting.
+var wholeDuration = regexp.MustCompile(`=(\d+h)?\d+m0s\b`)
+
+// Label returns the check for a person. Check itself identifies saved state, so it cannot be shortened.
+func (c CheckStatus) Label() string {
+	return wholeDuration.ReplaceAllStringFunc(c.Check, func(setting string) string {
+		d, _ := time.ParseDuration(setting[len("="):]) // it has matched
+		return "=" + check.ShortDuration(d)
+	})
 }

@@ -62,6 +62,9 @@ func (s *ServiceStatus) addServerProblem(srv *model.ServerView, p model.Problem)
 }
 
 func (s *ServiceStatus) leaveUndecided(srv *model.ServerView, part string, names ...model.ProblemName) {
+	if s.IsStarting() { // all its problems are
+		return
+	}
 	for _, name := range names {
 		s.Undecided = append(s.Undecided, model.ProblemKey{Name: name, Owner: s.Service, Addr: srv.Destination.Addr.String(), Part: part})
 	}

@@ -3,6 +3,7 @@ package vrrp
 import (
 	"fmt"
 	"net/netip"
+	"strings"
 	"time"
 )
 
@@ -28,6 +29,7 @@ type claim struct {
 type rivalry struct {
 	rival        netip.Addr // zero: there is none
 	since, until time.Time
+	overlapped   bool // it has advertised as a master, and not only said its last word
 
 	// The last word of the director that it has relieved is no news.
 	predecessor netip.Addr
@@ -83,12 +85,22 @@ func (m *machine) noteRival(now time.Time, a advert) {
 		r.since = now
 	}
 	r.rival, r.until = a.from, now.Add(a.every*3/2)
+	r.overlapped = r.overlapped || a.priority != unfitPriority
 }
+
+// returned follows the address of a former master in the reason why the present one repeats its event.
+const returned = " has returned as a backup"
+
+// IsReturn reports whether the reason of a master event says only that an earlier master is a backup now.
+func IsReturn(reason string) bool { return strings.HasSuffix(reason, returned) }
 
 // endRivalry waits until the rival is silent, so that a long split causes one event.
 func (m *machine) endRivalry(now time.Time) {
 	if r := m.rivalry; r.rival.IsValid() && !now.Before(r.until) {
-		m.reason = fmt.Sprintf("%v was master too, and has stepped back", r.rival)
+		m.reason = r.rival.String() + returned
+		if r.overlapped {
+			m.reason = fmt.Sprintf("%v was master too, and has stepped back", r.rival)
+		}
 		m.out.reclaim = true
 		m.rivalry = rivalry{}
 	}

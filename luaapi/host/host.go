@@ -57,7 +57,7 @@ type Host struct {
 
 	Candidate share.Candidate // for jobs that one director runs for all
 
-	Diagnosis func() status.Diagnosis // nil outside the daemon
+	Diagnosis func() status.Diagnosis // further findings for notifiers; may be nil
 
 	TLS tlsclient.Cache // the certificates that the policy has declared, or used in calls of modules
 

@@ -9,6 +9,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/luaapi/object"
 )
 
@@ -24,20 +25,16 @@ const (
 type severity string
 
 const (
-	critical severity = "critical" // clients are affected
-	warning  severity = "warning"
+	critical          = severity(model.Critical)
+	warning           = severity(model.Warning)
 	info     severity = "info"
 )
 
-// An alertName says what sort of thing an alert is about. The names of findings are alert names too.
+// An alertName says what sort of thing an alert is about. It is the name of a problem, or the kind of a remark.
 type alertName string
 
-const (
-	serverDown      alertName = "server-down"
-	serviceAffected alertName = "service-affected"
-	isolated        alertName = "isolated"
-	removed         alertName = "removed" // a resolved problem of which only the key was saved
-)
+// removed is the name of a resolved problem of which only the key was saved.
+const removed alertName = "removed"
 
 // An alert is one problem or note, in fields for programs. From the first message to the one that resolves
 // it, only Kind and Summary change.
@@ -63,7 +60,7 @@ type origin struct{ director, policy string }
 func sum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
 
 // identify gives an alert the key of the problem with an ID.
-func (o origin) identify(a alert, id uint32) alert {
+func (o origin) identify(a alert, id problemID) alert {
 	a.Key = fmt.Sprintf("luavs-%08x-%08x", sum(o.director+" "+o.policy), id)
 	a.Director = o.director
 	return a
@@ -71,14 +68,14 @@ func (o origin) identify(a alert, id uint32) alert {
 
 // remark returns the alert for a note or a test, which nothing resolves.
 func (o origin) remark(kind, text string) alert {
-	return o.identify(alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}, sum(kind+" "+text))
+	return o.identify(alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}, problemID(sum(kind+" "+text)))
 }
 
 // ownOrigin returns the origin of what concerns this director alone.
 func (n *Notifier) ownOrigin() origin {
 	o := origin{policy: filepath.Base(n.host.Name)}
-	if n.host.Diagnosis != nil {
-		o.director = n.host.Diagnosis().Director
+	if list := n.problemList(); list != nil {
+		o.director = list.Director
 	}
 	if o.director == "" {
 		o.director, _ = os.Hostname() // without one, the key is only less specific

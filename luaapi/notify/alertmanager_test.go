@@ -27,7 +27,7 @@ func TestAlertsAreRefreshedUntilResolved(t *testing.T) {
 				w.WriteHeader(http.StatusServiceUnavailable)
 			}
 		}}
-		const notifier = `notify.alertmanager { url = { "http://one", "http://two/" }, labels = { site = "ams" }, headers = { ["X-Team"] = "web" } }`
+		const notifier = `notify.alertmanager { url = { "http://one", "http://two/" }, labels = { site = "ams" }, headers = { ["X-Team"] = "web" }, ignore = "notifier-failed" }`
 		d := newDirector(t, s.world(), shop("web1")+notifier)
 		d.fail("web1")
 		pass(30 * time.Second)

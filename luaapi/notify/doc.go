@@ -1,6 +1,6 @@
 // Package notify is the Lua module notify: it tells people what is wrong, and when that is over.
 //
-// A [Notifier] keeps no queue of events. When things have become quiet, it compares what is wrong now with
+// A [Notifier] keeps no queue of events. When things have become quiet, it compares the list of problems with
 // what it has told, and sends the difference as one message. So ten thousand servers behind a dead switch are
 // one mail, a message that failed is made again from newer facts, and neither a reload nor a restart
 // repeats or loses one. Only what cannot be made again is saved until it is delivered: the policy's own lines,

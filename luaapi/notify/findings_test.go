@@ -7,10 +7,21 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/engine/model"
+	"luavs/engine/outlook"
 	"luavs/engine/state"
 	"luavs/engine/status"
 	"luavs/luaapi/host"
 )
+
+// listed is a running policy whose director has some problems.
+type listed struct {
+	model.Controller
+	model.SurveyingController
+	list *model.ProblemList
+}
+
+func (l listed) Problems() *model.ProblemList { return l.list }
 
 func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -19,8 +30,9 @@ func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 		expect := func(d status.Diagnosis, want ...string) {
 			t.Helper()
 			var got []string
-			n := &Notifier{gather: time.Second, resolved: true, names: map[string]bool{"shop": true, "blog": true}}
-			n.host = &host.Host{Name: "web.lua", Store: store, Diagnosis: func() status.Diagnosis { return d }}
+			n := &Notifier{gather: time.Second, resolved: true, coverage: coverage{names: map[string]bool{"shop": true, "blog": true}}}
+			n.host = &host.Host{Name: "web.lua", Store: store, Handle: &model.Handle{}}
+			n.host.Handle.Connect(listed{list: &model.ProblemList{Version: 1, Director: d.Director, Complete: d.Complete, Open: outlook.FindingProblems(d.Findings)}})
 			n.send = func(_ context.Context, m notice) error {
 				got = append(got, m.Subject)
 				return nil
@@ -48,5 +60,10 @@ func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 		expect(found("lb1", status.SeverityProblem, "blog", "shop"), "Clients of blog, shop are affected: no-route")
 		expect(status.Diagnosis{Director: "lb1", Complete: true}, "Resolved: no-route no longer found")
 		expect(status.Diagnosis{Director: "lb1", Complete: true})
+
+		store.Values("web.lua").Set(" findings of lb3", []byte(`{"no-route":1}`), time.Time{}) // as 0.3.0 saved it
+		expect(found("lb3", status.SeverityProblem, "shop"))
+		expect(status.Diagnosis{Director: "lb3", Complete: true}, "Resolved: no-route no longer found")
+		expect(status.Diagnosis{Director: "lb3", Complete: true})
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/luaapi/host"
 )
@@ -36,7 +37,8 @@ func TestEachRecipientGetsEachMailOnce(t *testing.T) {
 			}
 			return refused
 		}
-		h := &host.Host{Name: "web.lua", Store: state.Volatile()}
+		h := &host.Host{Name: "web.lua", Store: state.Volatile(), Handle: &model.Handle{}}
+		h.Handle.Connect(listed{list: &model.ProblemList{}})
 		var n *Notifier
 		reload := func() {
 			n = &Notifier{host: h, gather: time.Second}

@@ -9,8 +9,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
-	"luavs/engine/journal"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
@@ -28,10 +26,10 @@ func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *a
 			what := calledAs(L, "notify."+name)
 			f := args.Optional(L, 1, what)
 			n := &Notifier{
-				What: what, At: host.Here(L), host: h, only: f.Strings("services"), resolved: f.Bool("resolved", true),
+				What: what, At: host.Here(L), host: h, coverage: readCoverage(f), resolved: f.Bool("resolved", true),
 				gather: f.Duration("gather", 10*time.Second, time.Second), pause: f.Duration("pause", time.Minute, 0),
 			}
-			id := fmt.Sprintf("%s %08x", n.What, crc32.ChecksumIEEE(fmt.Append(nil, read(f, n), n.only)))
+			id := fmt.Sprintf("%s %08x", n.What, crc32.ChecksumIEEE(fmt.Append(nil, read(f, n), n.coverage.only)))
 			undo.SaveEntry(vm.Of(L).Undo(), seen, id)
 			seen[id]++
 			n.id = fmt.Sprint(id, " ", seen[id])
@@ -69,24 +67,6 @@ func readBatching(f *args.Fields, n *Notifier) {
 	if n.refresh > 0 && n.batch == 0 {
 		n.batch = maxAlerts
 	}
-}
-
-// Watch makes the notifier tell of the services of its policy, or of those that it names.
-func (n *Notifier) Watch(all []engine.Service) error {
-	unknown := slices.Clone(n.only)
-	n.names = map[string]bool{}
-	for _, s := range all {
-		is := journal.Subject{Service: s.Spec.ServiceKey.String(), Name: s.Name}.IsService
-		if unknown = slices.DeleteFunc(unknown, is); len(n.only) == 0 || slices.ContainsFunc(n.only, is) {
-			n.services = append(n.services, s.Spec.ServiceKey)
-			n.names[s.Name] = true
-			n.names[s.Spec.ServiceKey.String()] = true
-		}
-	}
-	if len(unknown) > 0 {
-		return fmt.Errorf("this file declares no virtual server %q", unknown[0])
-	}
-	return nil
 }
 
 // tell is the function that a notifier returns. It takes a text or an event.

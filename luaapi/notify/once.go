@@ -9,7 +9,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/share"
 	"luavs/luaapi/vm"
 )
@@ -29,7 +28,7 @@ func (n *Notifier) checkLeader(ctx context.Context) {
 	}
 	n.isStandby = isStandby
 	if n.isShared() {
-		n.told = nil
+		n.toldShared = nil
 	}
 }
 
@@ -45,14 +44,4 @@ func (n *Notifier) addOnce(L *lua.LState, line string) {
 	if first {
 		n.Add(line)
 	}
-}
-
-func isolationLine(kind engine.EventKind) string {
-	switch kind {
-	case engine.EventIsolated:
-		return "No server responds to this director"
-	case engine.EventConnected:
-		return "This director reaches servers again"
-	}
-	return ""
 }

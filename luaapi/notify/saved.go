@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"luavs/engine/model"
 )
 
 const (
@@ -45,30 +47,51 @@ func (n *Notifier) ownKey(name string) string {
 }
 
 // saveProblems saves the IDs of problems, and as many of their alerts as fit.
-func (n *Notifier) saveProblems(open problems) error {
+func (n *Notifier) saveProblems(key string, open problems) error {
 	var packed []byte
 	alerts, size := problems{}, 0
 	ids := slices.Sorted(maps.Keys(open))
 	for _, id := range ids[:min(len(ids), maxSaved)] {
-		packed = binary.BigEndian.AppendUint32(packed, id)
+		packed = binary.BigEndian.AppendUint32(packed, uint32(id))
 		text, _ := json.Marshal(open[id]) // strings always can be
 		size += len(text)
 		if size <= maxSavedAlerts {
 			alerts[id] = open[id]
 		}
 	}
-	return errors.Join(n.save(n.id, packed, len(open) == 0), n.save(n.id+" alerts", alerts, len(open) == 0))
+	return errors.Join(n.save(key, packed, len(open) == 0), n.save(key+" alerts", alerts, len(open) == 0))
 }
 
-func (n *Notifier) savedProblems() problems {
+func (n *Notifier) savedProblems(key string) problems {
 	var packed []byte
 	var alerts problems
-	n.load(n.id, &packed)
-	n.load(n.id+" alerts", &alerts)
+	n.load(key, &packed)
+	n.load(key+" alerts", &alerts)
 	told := problems{}
 	for ; len(packed) >= idSize; packed = packed[idSize:] {
-		id := binary.BigEndian.Uint32(packed)
+		id := problemID(binary.BigEndian.Uint32(packed))
 		told[id] = alerts[id]
+	}
+	return told
+}
+
+// ownProblemsKey returns the key of the problems that a director reports for itself.
+func (n *Notifier) ownProblemsKey(director string) string { return n.id + " problems of " + director }
+
+// savedOwnProblems returns what a director has told of itself. It takes over the findings, which versions before 0.4.0
+// saved apart, each with its reach.
+func (n *Notifier) savedOwnProblems(director string) problems {
+	told := n.savedProblems(n.ownProblemsKey(director))
+	oldKey := n.id + " findings of " + director
+	var reaches map[model.ProblemName]int
+	n.load(oldKey, &reaches)
+	for name, reach := range reaches {
+		p := model.Problem{Name: name, Severity: model.Critical}
+		id := idOf(p.Key())
+		told[id] = toldProblem{alert: n.ownOrigin().identify(alertOf(p), id), Reach: reach}
+	}
+	if len(reaches) > 0 && n.saveProblems(n.ownProblemsKey(director), told) == nil {
+		n.host.Store.Values(n.host.Name).Delete(oldKey)
 	}
 	return told
 }

@@ -84,8 +84,10 @@ func (s *Set) save(p *Policy) {
 	}
 	p.src.since = time.Now()
 	s.lastGood[file] = p.src
+	delete(s.unsaved, file)
 	if store := s.options.Store; store != nil && store.Lasts() {
 		if err := p.src.saveTo(store); err != nil {
+			s.unsaved[file] = err
 			s.log.Warn("policy is too large to be saved; if a restart finds a mistake in it, its services are not restored", "policy", file, "err", err)
 		}
 	}

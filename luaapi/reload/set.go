@@ -42,6 +42,7 @@ type Set struct {
 	lastGood        map[string]source        // by file, as saved by this run or an earlier one
 	rejected        map[string]*rejectedFile // by file
 	failed          map[string]problem       // by path
+	unsaved         map[string]error         // by file: why its last good version is not saved
 	lastFingerprint map[string]string        // state of the files at the last reload
 	watcher         *watcher
 
@@ -50,7 +51,8 @@ type Set struct {
 	lastReported changeSummary
 
 	problems   atomic.Pointer[[]string] // a copy of failed, for Problems
-	loaded     atomic.Uint64            // for Loads
+	otherFacts atomic.Pointer[otherFacts]
+	loaded     atomic.Uint64 // for Loads
 	rejections atomic.Uint64
 }
 
@@ -60,6 +62,7 @@ func New(paths []string, e *engine.Engine, o luaapi.Options) *Set {
 		paths: paths, engine: e, options: o, log: o.Log, overMemory: newOverMemory(), inbox: newInbox(),
 		requests: make(chan func(context.Context)), done: make(chan struct{}),
 		active: map[string]*Policy{}, lastGood: map[string]source{}, rejected: map[string]*rejectedFile{}, failed: map[string]problem{},
+		unsaved: map[string]error{},
 	}
 	s.loads = newLoads(s.load)
 	if o.Share != nil {
@@ -123,6 +126,7 @@ func (s *Set) Run(ctx context.Context) error {
 			s.reload(ctx, false)
 		case <-poll.C:
 			s.pollCertificates()
+			s.pollOtherFacts()
 			if s.stale() {
 				s.watcher.notify()
 			}

@@ -9,7 +9,7 @@ notify = {}
 
 ---@class luavs.Alert
 ---@field kind "problem"|"resolved"|"note"|"test"
----@field name string "server-down", "service-affected", "isolated", "removed", "note", "test" or the name of a finding
+---@field name string the name of a problem, such as "server-down", or "removed", "note" or "test"
 ---@field key string the same from the start of a problem until it is resolved
 ---@field severity luavs.Severity
 ---@field service string may be empty
@@ -31,7 +31,9 @@ notify = {}
 
 ---@class luavs.NotifyFields
 ---@field [string] luavs.unknown_field
----@field services? string|string[] only these virtual servers and monitors; all of the file by default
+---@field services? string|string[] only these virtual servers and monitors; all of the file by default, and "*" for all files
+---@field min_severity? "warning"|"critical" report only problems that are at least this severe
+---@field ignore? string|string[] the names of problems that it does not report
 ---@field gather? luavs.duration wait until nothing has happened for so long; "10s" by default
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window

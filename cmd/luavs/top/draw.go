@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
@@ -22,13 +23,13 @@ d m r        drain, maintenance, resume of the chosen server; asks for a reason
 space        hold the picture still
 q            end
 
-x down   ! trouble   v draining   = maintenance   - standby   ? unknown   . well`
+x down   ! trouble   v draining   = maintenance   - standby   ? unknown or unchecked   . well`
 
 // From sideFrom columns on, the journal stands beside a list of listWidth columns.
 const sideFrom, listWidth = 140, 90
 
-// maxFindings is how many problems, and how many hints, the header shows.
-const maxFindings = 2
+// The header shows so many problems and hints.
+const maxProblems, maxHints = 3, 2
 
 // draw returns s.height lines of s.width columns. paint gives a text a style.
 func (s *screen) draw(paint func(style, text string) string) []string {
@@ -67,12 +68,10 @@ func (s *screen) header() []line {
 	title := marked("", string(o.Condition), fit(o.Title, max(30, s.width-2-len(right)))+right)
 	title.style = cmp.Or(title.style, bold)
 	t := o.Totals
-	totals := fmt.Sprintf("  %d of %s up  %s  %.0f new/s", t.Up, outlook.Count(t.Servers, "server"), outlook.Count(t.Connections, "connection"), t.Rate)
+	totals := fmt.Sprintf("  %s  %s  %.0f new/s", t.ProvenText(), outlook.Count(t.Connections, "connection"), t.Rate)
 	all := []line{title, {text: "  " + o.Text}, {text: totals}}
-	for _, f := range o.Findings[:min(maxFindings, len(o.Findings))] {
-		all = append(all, marked("  ", "problem", string(f.Name)+": "+f.Evidence), line{text: "    " + f.Remedy()})
-	}
-	for _, hint := range o.Hints[:min(maxFindings, len(o.Hints))] {
+	all = append(all, problemLines(o.Open)...)
+	for _, hint := range o.Hints[:min(maxHints, len(o.Hints))] {
 		all = append(all, line{text: "  " + hint})
 	}
 	for _, vip := range o.VIPs[:min(3, len(o.VIPs))] {
@@ -82,6 +81,37 @@ func (s *screen) header() []line {
 		all = append(all, line{text: "  " + o.Share})
 	}
 	return append(all, line{})
+}
+
+// problemLines returns the first problems with what to do. Those of virtual servers are shown in their rows.
+func problemLines(open []outlook.ProblemGroup) (all []line) {
+	open = slices.DeleteFunc(slices.Clone(open), func(g outlook.ProblemGroup) bool { return g.Service != "" })
+	for _, g := range open[:min(maxProblems, len(open))] {
+		kind := "warn"
+		if g.Severity == model.Critical {
+			kind = "bad"
+		}
+		text := string(g.Name) + ": " + g.Evidence
+		if of := cmp.Or(g.VIP, g.Policy); of != "" {
+			text = string(g.Name) + " of " + of + ": " + g.Evidence
+		}
+		all = append(all, marked("  ", kind, text), line{text: "    " + outlook.Remedy(g.Problem)})
+	}
+	if len(open) > maxProblems {
+		all = append(all, line{text: "  " + check.AndMore(len(open)-maxProblems) + "; see luavs status"})
+	}
+	return all
+}
+
+// serviceProblems returns a line for each problem of a virtual server. An older daemon sends only the text of one.
+func serviceProblems(indent string, groups []outlook.ProblemGroup, only string) (all []line) {
+	for _, g := range groups {
+		all = append(all, marked(indent, "warn", g.Text))
+	}
+	if len(all) == 0 && only != "" {
+		all = append(all, marked(indent, "warn", only))
+	}
+	return all
 }
 
 func (s *screen) footer() line {
@@ -159,9 +189,7 @@ func (s *screen) service(r outlook.Row, columns int) []line {
 	all := []line{marked("", string(r.Condition), s.row(columns, r.Name, address, fmt.Sprintf("%d/%d", r.Up, r.Servers),
 		fmt.Sprint(r.Connections), fmt.Sprintf("%.0f", r.Rate), fmt.Sprintf("%.1f", r.ByteRate/1e6), graph(r.Traffic)))}
 	all[0].key = r.Service
-	if r.Problem != "" {
-		all = append(all, marked("  ", "warn", r.Problem))
-	}
+	all = append(all, serviceProblems("  ", r.Problems, r.Problem)...)
 	for _, t := range r.Troubles {
 		all = append(all, marked("  ", t.State.String(), t.Text(s.view.Now)+"; "+t.Did))
 	}
@@ -173,11 +201,13 @@ func (s *screen) servers(v *status.ServiceStatus) []line {
 		return fmt.Sprintf("%s %s %s %6v %6v", fit(name, 20), fit(address, 22), fit(state, 17), weight, connections)
 	}
 	all := []line{{text: "  " + row(v.Name, "ADDRESS", "STATE", "WEIGHT", "CONNS"), style: bold}}
-	if v.Problem != "" {
-		all = append(all, marked("", "warn", v.Problem))
-	}
+	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, v.Problem)...)
 	for _, srv := range v.Servers {
-		l := marked("", srv.StateText(), row(srv.Name, srv.Addr, srv.StateText()+" "+outlook.Age(s.view.Now.Sub(srv.StateSince())), srv.Serves, srv.Active))
+		kind := srv.StateText()
+		if kind == "up" && srv.Unchecked {
+			kind = "unknown"
+		}
+		l := marked("", kind, row(srv.Name, srv.Addr, srv.StateText()+" "+outlook.Age(s.view.Now.Sub(srv.StateSince())), srv.Serves, srv.Active))
 		l.key = srv.Addr
 		if all = append(all, l); srv.Mark != nil {
 			all = append(all, line{text: "    " + cmp.Or(srv.Mark.By, "the policy") + ": " + srv.Reason})
@@ -186,7 +216,7 @@ func (s *screen) servers(v *status.ServiceStatus) []line {
 			all = append(all, line{text: "    " + srv.Suspect.Reason})
 		}
 		for _, c := range srv.Checks {
-			all = append(all, line{text: fmt.Sprintf("    %s %s (%s)", c.Last, c.Reason, c.Check)})
+			all = append(all, line{text: fmt.Sprintf("    %s %s (%s)", c.Last, c.Reason, c.Label())})
 		}
 	}
 	for _, m := range v.Members {

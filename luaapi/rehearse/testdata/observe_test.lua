@@ -24,15 +24,17 @@ test("traffic alone changes nothing", function(t)
   t:expect("web", { "web1", "web2" })
 end)
 
-test("the probe finds a port that refuses, and no mail is sent", function(t)
+test("the probe finds a port that refuses, and a mail is sent once that lasts", function(t)
   local web1 = start(t)
   t:server("192.168.0.1:8080"):recovers()
   web1:refuses()
   web1:fails_clients()
+  t:wait "55s"
+  t:expect_called("notify.mail", {}, 0)
   t:wait "5m"
   t:expect("web", { web1 = 0, "web2" })
   assert(web1.suspect and web1.state == "up")
-  t:expect_called("notify.mail", {}, 0)
+  t:expect_called("notify.mail", { subject = "web1 in web suspect for over a minute" }, 1)
 end)
 
 test("minimum_up holds", function(t)

@@ -19,7 +19,7 @@ func addCommand() command {
 			stringFlag("name", &o.order.Name, "`NAME` of the server"),
 		),
 		run: func(args []string, env Env) error {
-			_, err := o.send(args[0], env.Out, describeState)
+			_, err := o.send(args[0], env, describeState)
 			return err
 		},
 	}

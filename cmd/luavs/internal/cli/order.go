@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
@@ -42,7 +41,7 @@ func whyFlag(reason *string) cli.Flag {
 }
 
 // send sends the order for a server, and prints each server that it has changed.
-func (o *orderOptions) send(server string, w io.Writer, describe func(engine.Ordered) string) ([]engine.Ordered, error) {
+func (o *orderOptions) send(server string, env Env, describe func(engine.Ordered) string) ([]engine.Ordered, error) {
 	o.order.Server = server
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
@@ -51,17 +50,26 @@ func (o *orderOptions) send(server string, w io.Writer, describe func(engine.Ord
 		return nil, err
 	}
 	servers, err := client.Order(ctx, o.order)
-	var hints []string
+	var hints, warnings []string
 	for _, server := range servers {
-		fmt.Fprintln(w, describe(server))
-		if server.Hint != "" && !slices.Contains(hints, server.Hint) {
-			hints = append(hints, server.Hint)
-		}
+		fmt.Fprintln(env.Out, describe(server))
+		hints, warnings = withNew(hints, server.Hint), withNew(warnings, server.Warning)
 	}
 	for _, hint := range hints {
-		fmt.Fprintln(w, "HINT", hint)
+		fmt.Fprintln(env.Out, "HINT", hint)
+	}
+	for _, warning := range warnings {
+		fmt.Fprintln(env.Err, "warning:", warning)
 	}
 	return servers, err
+}
+
+// withNew appends a text, unless it is empty or already there.
+func withNew(all []string, text string) []string {
+	if text == "" || slices.Contains(all, text) {
+		return all
+	}
+	return append(all, text)
 }
 
 func describeState(o engine.Ordered) string { return ordered(o, time.Now()) }

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -75,13 +74,5 @@ func (o *markOptions) sendFor(names []string, env Env) ([]engine.Ordered, error)
 	if o.lasts > 0 {
 		o.order.For = o.lasts.String()
 	}
-	servers, err := o.send(single, env.Out, describeState)
-	var warned []string
-	for _, server := range servers {
-		if server.Warning != "" && !slices.Contains(warned, server.Warning) {
-			warned = append(warned, server.Warning)
-			fmt.Fprintln(env.Err, "warning:", server.Warning)
-		}
-	}
-	return servers, err
+	return o.send(single, env, describeState)
 }

@@ -15,7 +15,7 @@ func removeCommand() command {
 		example:  "luavs remove web4",
 		flags:    o.flags(o.allFlag()),
 		run: func(args []string, env Env) error {
-			_, err := o.send(args[0], env.Out, func(s engine.Ordered) string {
+			_, err := o.send(args[0], env, func(s engine.Ordered) string {
 				return fmt.Sprintf("%s in %s: removed", s.Server, s.Service)
 			})
 			return err

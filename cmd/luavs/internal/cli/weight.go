@@ -21,7 +21,7 @@ func weightCommand() command {
 				return usagef("weight: expected an integer after the server, as in luavs weight web1 3")
 			}
 			o.order.Weight = &weight
-			_, err = o.send(args[0], env.Out, func(s engine.Ordered) string {
+			_, err = o.send(args[0], env, func(s engine.Ordered) string {
 				return fmt.Sprintf("%s in %s: weight %d", s.Server, s.Service, weight)
 			})
 			return err

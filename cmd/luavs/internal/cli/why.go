@@ -15,8 +15,8 @@ import (
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
-	"luavs/engine/schedule"
 )
 
 // A serverStory is how a server came to its state. Its JSON form is what luavs why --json prints.
@@ -26,6 +26,7 @@ type serverStory struct {
 	Serving  bool                `json:"in_rotation"`
 	Server   engine.ServerStatus `json:"server"`
 	Override string              `json:"override,omitempty"` // why it does not have the weight that the policy gave it
+	Problems []model.Problem     `json:"open_problems,omitempty"`
 	journal.Found
 }
 
@@ -89,7 +90,8 @@ func findServers(status engine.Status, server, service string) (found []serverSt
 				it := journal.Subject{Service: s.Service, Name: s.Name, Server: srv.Name, Addr: srv.Addr}
 				if it.IsServer(server) && (service == "" || it.IsService(service)) {
 					serving := slices.ContainsFunc(s.Members, func(m engine.MemberStatus) bool { return m.Addr == srv.Addr && m.Weight > 0 })
-					found = append(found, serverStory{Service: s.Service, Name: s.Name, Serving: serving && !s.Monitor, Server: srv, Override: overrideOf(s, srv.Addr)})
+					problems := slices.DeleteFunc(slices.Clone(s.Open), func(p model.Problem) bool { return p.Addr != srv.Addr })
+					found = append(found, serverStory{Problems: problems, Service: s.Service, Name: s.Name, Serving: serving && !s.Monitor, Server: srv, Override: overrideOf(s, srv.Addr)})
 				}
 			}
 		}
@@ -130,9 +132,14 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintf(w, "  Override: %s\n", terminal.Line(s.Override))
 	}
 	explainOwners(w, srv, now)
+	for _, g := range outlook.GroupProblems(s.Problems) {
+		if !g.IsShownByState() {
+			printProblem(w, "  ", g.Problem, g.Line(), now)
+		}
+	}
 	fmt.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
 	for _, c := range srv.Checks {
-		fmt.Fprintf(w, "\n  %s\n    %s %s after %.1fms, %s ago: %s\n", terminal.Line(c.Check), c.Last, c.Outcome, c.TookMS, since(c.At, now), terminal.Line(c.Reason))
+		fmt.Fprintf(w, "\n  %s\n    %s %s after %.1fms, %s ago: %s\n", terminal.Line(c.Label()), c.Last, c.Outcome, c.TookMS, since(c.At, now), terminal.Line(c.Reason))
 		switch {
 		case c.Next.IsZero():
 		case c.Retrying:
@@ -155,10 +162,7 @@ func outageText(all []journal.Outage, now time.Time) string {
 	if len(all) == 0 {
 		return "was never down"
 	}
-	var total time.Duration
-	for _, o := range all {
-		total += cmp.Or(o.Until, now).Sub(schedule.Latest(o.Since, now.Add(-journal.Week)))
-	}
+	total := journal.Downtime(all, now)
 	text := fmt.Sprintf("was down %s, for %s in all", count(len(all), "time"), since(now.Add(-total), now))
 	if len(all) == journal.MaxOutages {
 		text += ", or more"

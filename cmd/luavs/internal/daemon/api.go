@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"time"
 
 	"luavs/checks/credential"
 	"luavs/engine/admin"
+	"luavs/engine/model"
 )
 
 // APIConfig says where the daemon serves the HTTP API to holders of keys.
@@ -73,6 +75,18 @@ func (a apiPort) problems() []string {
 		return []string{fmt.Sprintf("--api-%v; the API keeps its previous certificate", stale)}
 	}
 	return nil
+}
+
+// expiry returns the problem of a certificate that expires soon.
+func (a apiPort) expiry(now time.Time) []model.Problem {
+	if a.pair == nil {
+		return nil
+	}
+	current, _ := a.pair.Current() // problems reports files that cannot be used
+	if current.Leaf == nil {
+		return nil
+	}
+	return model.ExpiryProblems(model.ProblemCertificateExpiring, "the certificate of the API", current.Leaf.NotBefore, current.Leaf.NotAfter, now)
 }
 
 func (a apiPort) serve(ctx context.Context, server *admin.Server) error {

@@ -8,6 +8,7 @@ import (
 
 	"luavs/engine/admin"
 	"luavs/engine/dashboard"
+	"luavs/engine/model"
 )
 
 // DashboardConfig says where the daemon serves the dashboard.
@@ -20,6 +21,7 @@ type DashboardConfig struct {
 type dashboardPort struct {
 	names    []string
 	listener net.Listener
+	problems []model.Problem // why there is no listener
 }
 
 // openDashboard opens the port. A director must start even if that is taken.
@@ -30,7 +32,7 @@ func openDashboard(c DashboardConfig, log *slog.Logger) *dashboardPort {
 	l, err := net.Listen("tcp", c.Addr.String())
 	if err != nil {
 		log.Warn("cannot serve the dashboard; running without it", "err", err)
-		return &dashboardPort{}
+		return &dashboardPort{problems: []model.Problem{model.NewProblem(model.ProblemDashboardFailed, "cannot serve the dashboard: "+err.Error())}}
 	}
 	return &dashboardPort{names: c.Names, listener: l}
 }

@@ -35,17 +35,20 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 	}
 	var site siteFigures
 	var tally outlook.Tally
+	var problems problemCounts
+	problems.add(outlook.DirectorProblems(all.Status))
 	services := map[string]int{}
 	err = all.Each(func(p *engine.PolicyStatus, s engine.ServiceStatus) {
 		row := outlook.RowOf(p.Name, &s)
 		tally.Add(row)
+		problems.add(row.Open)
 		site = append(site, figuresOf(&s, row, m.serverTraffic))
 		services[p.Name]++
 	})
 	custom := m.custom.Families()
 	return slices.Concat(
 		append(m.daemonMetrics(all.Status), verdictMetric(tally.Outlook(all.Status))), policyMetrics(all.Status, services), jobMetrics(all.Jobs()), findingMetrics(all.Findings),
-		site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics(), vipMetrics(all.VIPs), shareMetrics(all.Share),
+		problems.metrics(), site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics(), vipMetrics(all.VIPs), shareMetrics(all.Share),
 		withoutNamesOf(custom, processMetrics(m.started)), custom,
 	), err
 }
@@ -53,10 +56,13 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 // ofServices returns the metrics of the virtual servers in a status, and none of the director.
 func (m metricsSource) ofServices(all status.Stream) ([]metrics.Family, error) {
 	var site siteFigures
+	var problems problemCounts
 	err := all.Each(func(p *engine.PolicyStatus, s engine.ServiceStatus) {
-		site = append(site, figuresOf(&s, outlook.RowOf(p.Name, &s), m.serverTraffic))
+		row := outlook.RowOf(p.Name, &s)
+		problems.add(row.Open)
+		site = append(site, figuresOf(&s, row, m.serverTraffic))
 	})
-	return slices.Concat(site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics()), err
+	return slices.Concat(problems.metrics(), site.serviceMetrics(), site.serverMetrics(), site.trafficMetrics()), err
 }
 
 // listenMetrics listens on the address of --metrics. It returns nil if that is empty.

@@ -12,9 +12,23 @@ import (
 	"luavs/engine/vrrp"
 )
 
-// order carries out an order to a vrrp or an announce, and passes others to the engine. Only those return
-// servers.
+// order carries out an order, and warns if a restart would undo it.
 func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
+	servers, err := p.carryOut(ctx, o)
+	if err != nil && len(servers) == 0 {
+		return nil, err
+	}
+	if warning := p.unsaved.save(ctx, p.store, o); warning != "" {
+		for i := range servers {
+			servers[i].Warning = strings.TrimPrefix(servers[i].Warning+"; "+warning, "; ")
+		}
+	}
+	return servers, err
+}
+
+// carryOut carries out an order to a vrrp or an announce, and passes others to the engine. Only those return
+// servers.
+func (p *process) carryOut(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	all := p.vips.Status()
 	vip, isVIP := vrrp.Find(all, o.Server)
 	onlyServers := o.Within != nil || o.Servers != nil || o.Tags != nil || o.Owner != "" // the engine then refuses a yield

@@ -41,6 +41,7 @@ type process struct {
 	set        *reload.Set
 	watcher    *watch.Watcher
 	store      *state.Store
+	unsaved    unsavedCommands
 	listener   net.Listener
 	shared     []groupSocket
 	scrapes    net.Listener      // for Prometheus; nil for none
@@ -198,6 +199,7 @@ func (p *process) describeDirector(s *status.Status) {
 	diagnosis := p.watcher.Diagnosis()
 	s.Findings, s.Silenced = diagnosis.Findings, p.config.Silenced
 	s.Diagnosing = p.config.Dataplane == Kernel && !diagnosis.Complete
+	s.Reported = p.ownProblems(s.Now)
 }
 
 // status returns the status of the engine, with what the data plane knows of each virtual server.

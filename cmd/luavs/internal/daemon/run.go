@@ -126,6 +126,6 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 	})
 	p.set = reload.New(c.Policies, p.engine, luaapi.Options{
 		Kernel: kernel, Log: p.log, Metrics: p.custom, Allow: c.Allow,
-		Store: p.store, VIPs: p.vips, Group: p.group, Share: c.Share, Diagnosis: p.watcher.Diagnosis,
+		Store: p.store, VIPs: p.vips, Group: p.group, Share: c.Share,
 	})
 }

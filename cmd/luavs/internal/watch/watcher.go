@@ -11,6 +11,7 @@ import (
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
 )
@@ -46,15 +47,15 @@ type Options struct {
 type Watcher struct {
 	options Options
 	latest  atomic.Pointer[status.Diagnosis]
+	failure atomic.Pointer[error] // of the last sample of the traffic; nil: there is none
 	changed chan struct{}
 
 	// Only Run uses these.
-	started     time.Time
-	host        hostFindings
-	traffic     diagnosis.Traffic
-	sampling    pace
-	sampleError error
-	history     *history
+	started  time.Time
+	host     hostFindings
+	traffic  diagnosis.Traffic
+	sampling pace
+	history  *history
 }
 
 // New returns a watcher without findings. Call it before the keeper's store runs.
@@ -67,6 +68,14 @@ func New(o Options) *Watcher {
 
 // Diagnosis returns the latest result. It does not block.
 func (w *Watcher) Diagnosis() status.Diagnosis { return *w.latest.Load() }
+
+// Problems returns why the diagnosis is incomplete. It does not block.
+func (w *Watcher) Problems() []model.Problem {
+	if err := w.failure.Load(); err != nil {
+		return []model.Problem{model.NewProblem(model.ProblemDiagnosisFailed, "cannot diagnose the traffic: "+(*err).Error())}
+	}
+	return nil
+}
 
 // PoliciesChanged requests a round now. It does not block.
 func (w *Watcher) PoliciesChanged() {
@@ -127,14 +136,16 @@ func (w *Watcher) round(ctx context.Context, now time.Time) time.Duration {
 // sample reads the connection table if the counters call for it.
 func (w *Watcher) sample(site diagnosis.Site, now time.Time) {
 	if !w.traffic.NeedsSample() {
+		w.failure.Store(nil)
 		return
 	}
 	w.sampling.run(now, func() {
 		err := w.judgeTraffic(site, now)
-		if err != nil && w.sampleError == nil {
+		if err == nil {
+			w.failure.Store(nil)
+		} else if w.failure.Swap(&err) == nil {
 			w.options.Log.Warn("cannot diagnose the traffic; will retry", "err", err)
 		}
-		w.sampleError = err
 	})
 }
 

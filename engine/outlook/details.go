@@ -1,0 +1,46 @@
+package outlook
+
+import (
+	"time"
+
+	"luavs/engine/journal"
+	"luavs/engine/status"
+)
+
+// Details are what a view shows of its open virtual server, beside the status.
+type Details struct {
+	Problems []ProblemGroup           `json:"problems,omitempty"` // as in its [Row]
+	Servers  map[string]ServerDetails `json:"servers"`            // by address
+}
+
+// ServerDetails are the words and figures of one real server that its status does not have.
+type ServerDetails struct {
+	State    string   `json:"state"`            // see [status.ServerStatus.StateText]
+	Checks   []string `json:"checks,omitempty"` // see [status.CheckStatus.Label]
+	Outages  int      `json:"outages"`          // in the last week
+	Downtime float64  `json:"downtime_seconds"` // of those
+}
+
+func detailsOf(r Row, s *status.ServiceStatus) *Details {
+	d := &Details{Problems: r.Problems, Servers: make(map[string]ServerDetails, len(s.Servers))}
+	for _, srv := range s.Servers {
+		server := ServerDetails{State: srv.StateText()}
+		for _, c := range srv.Checks {
+			server.Checks = append(server.Checks, c.Label())
+		}
+		d.Servers[srv.Addr] = server
+	}
+	return d
+}
+
+// AddOutages counts the outages of each server of the open virtual server.
+func (v *View) AddOutages(outagesOf func(journal.Subject) []journal.Outage) {
+	if v.Details == nil {
+		return
+	}
+	for addr, server := range v.Details.Servers {
+		outages := outagesOf(journal.Subject{Service: v.Service.Service, Addr: addr})
+		server.Outages, server.Downtime = len(outages), journal.Downtime(outages, v.Now).Round(time.Second).Seconds()
+		v.Details.Servers[addr] = server
+	}
+}
