@@ -8,6 +8,12 @@ groups:
       - alert: DirectorInTrouble # for example a failed server, a policy error, a rejected IPVS change or isolation
         expr: sum without (condition) (luavs_verdict{condition=~"bad|warn"}) > 0
         for: 5m
+      - alert: CriticalProblem # for example isolation, or a finding of the diagnosis; ClientsAffected covers the rest
+        expr: luavs_open_problems{severity="critical", problem!="service-affected"} > 0
+        for: 10s
+      - alert: Problem # the label problem says which: a broken check, a failed source or job, an expiring certificate and so on
+        expr: luavs_open_problems{severity="warning"} > 0
+        for: 5m
       - alert: ChecksStartLate # set the threshold to a tenth of your shortest check interval
         expr: luavs_check_lateness_seconds{quantile="0.99"} > 0.2
         for: 5m

@@ -37,7 +37,11 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 		}
 		return append(attrs, more...)
 	}
-	l.events.journal.AddAt(now, l.name, s.subject(srv), journal.Kind(state.String()), srv.Reason(), srv.Mark().By)
+	if old == health.StateUnknown && state == health.StateUp {
+		l.events.journal.AddRoutine(now, l.name, s.subject(srv), journal.Up, srv.Reason())
+	} else {
+		l.events.journal.AddAt(now, l.name, s.subject(srv), journal.Kind(state.String()), srv.Reason(), srv.Mark().By)
+	}
 	switch state {
 	case health.StateUp:
 		s.history.Ups++

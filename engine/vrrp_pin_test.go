@@ -242,6 +242,9 @@ func TestAKernelWithoutFOIsAProblemAndKeepsBalancing(t *testing.T) {
 		if s := web(); !strings.Contains(s.Problem, "VRRP state") || s.PinnedTo != "" {
 			b.Errorf("without fo: %+v", s)
 		}
+		if open := web().Open; len(open) != 1 || open[0].Name != model.ProblemPinFailed {
+			b.Errorf("without fo, the problems are %+v", open)
+		}
 		if n := strings.Count(b.log.String(), "cannot adapt"); n != 1 {
 			b.Errorf("logged %d times, want once", n)
 		}

@@ -17,10 +17,10 @@ import (
 
 // eventFields returns the fields that an event has beside kind, at and reason. The others are nil, or
 // an empty list.
-func eventFields(e *engine.Event) []string {
-	switch e.Kind {
+func eventFields(kind engine.EventKind) []string {
+	switch kind {
 	case model.EventProblem, model.EventResolved:
-		return problemFields(e)
+		return []string{"name", "severity", "service", "server"}
 	case engine.EventUp, engine.EventDown:
 		return []string{"service", "server", "old", "new", "cause", "result"}
 	case engine.EventAdded, engine.EventRemoved, engine.EventDrained:
@@ -39,15 +39,10 @@ func eventFields(e *engine.Event) []string {
 	return nil // it is about the policy
 }
 
-// problemFields returns the fields of the event of a problem, which depend on its subject.
-func problemFields(e *engine.Event) []string {
-	switch {
-	case e.Server != nil:
-		return []string{"name", "severity", "service", "server"}
-	case e.Service != nil:
-		return []string{"name", "severity", "service"}
-	}
-	return []string{"name", "severity"}
+// hasField reports whether an event has one of the fields that not all have. That of a problem depends on its subject.
+func hasField(e *engine.Event, name string) bool {
+	lacksSubject := name == "service" && e.Service == nil || name == "server" && e.Server == nil
+	return !lacksSubject && slices.Contains(eventFields(e.Kind), name)
 }
 
 // eventObject is an event as its handlers see it.
@@ -90,7 +85,7 @@ func eventClass() *object.Class[*eventObject] {
 	} {
 		fields[name] = func(L *lua.LState, o *eventObject) lua.LValue {
 			switch {
-			case slices.Contains(eventFields(&o.event), name):
+			case hasField(&o.event, name):
 				return read(L, o)
 			case name == "changes" || name == "drift":
 				return L.NewTable()

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	lua "github.com/yuin/gopher-lua"
+
 	"luavs/engine/status"
 )
 
@@ -63,5 +65,29 @@ func TestAFailedJobIsAProblemUntilItSucceeds(t *testing.T) {
 		l.lua(`health.repaired = true`)
 		l.pass(time.Hour)
 		l.expect("after a success", failures(), "0")
+	})
+}
+
+func TestTheLibraryRaisesAndClearsAProblem(t *testing.T) {
+	const src = `web = virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" } }
+		on("problem", function(ev) heard = ev.name .. " " .. ev.server.name .. ": " .. ev.reason end)`
+	withActivePolicy(t, src, func(l *live) {
+		l.pass(time.Second)
+		l.policy.rt.VM.Do(l.Context(), func(L *lua.LState) error {
+			L.SetGlobal("problem", L.NewFunction(l.policy.rt.setProblem))
+			return nil
+		})
+		open := func() string { return fmt.Sprint(len(l.policyStatus().Services[0].Open)) }
+		l.lua(`problem("remedy-gave-up", web.servers[1], "3 runs in 1h")`)
+		l.expect("raised", open(), "1")
+		l.pass(15 * time.Second)
+		l.expect("the event", l.lua(`return heard`), "remedy-gave-up a: a in web not repaired: 3 runs in 1h")
+		l.lua(`problem("remedy-gave-up", web.servers[1], nil)`)
+		l.expect("cleared", open(), "0")
+		for code, want := range map[string]string{`problem("tired", nil, "x")`: "unknown name", `problem("remedy-gave-up", 7, "x")`: "want a real server"} {
+			if got := l.lua(code); !strings.Contains(got, want) {
+				l.Errorf("%s: got %q, want %q", code, got, want)
+			}
+		}
 	})
 }

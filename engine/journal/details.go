@@ -22,14 +22,14 @@ type result struct {
 type record struct {
 	Entry
 	details
+	isRoutine bool // it gets no details, which would displace those of outages
 }
 
 func (d *details) size() int { return len(d.Others) + len(d.Results) }
 
 // keepsDetails reports whether there is room for one more detail of an entry. It drops those of older entries for it.
-// Weights that follow the load get none, because they would displace those of outages.
 func (j *Journal) keepsDetails(r *record) bool {
-	if r.class() == ofChanges {
+	if r.isRoutine {
 		return false
 	}
 	if j.details >= maxDetails {

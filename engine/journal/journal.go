@@ -51,6 +51,7 @@ type Journal struct {
 type cause struct {
 	kind       Kind
 	reason, by string
+	isRoutine  bool // see [Journal.AddRoutine]
 }
 
 // UseKeeper goes on with what a keeper has saved. Call it before any other method. Records that cannot be
@@ -83,14 +84,24 @@ func (j *Journal) Add(policy string, to Subject, kind Kind, reason, by string) {
 
 // AddAt is Add for a caller that has read the clock a moment ago.
 func (j *Journal) AddAt(now time.Time, policy string, to Subject, kind Kind, reason, by string) {
+	j.addAt(now, policy, to, cause{kind: kind, reason: reason, by: by})
+}
+
+// AddRoutine is AddAt for what happens to every server at a start. Its entry knows only the subjects that it names.
+func (j *Journal) AddRoutine(now time.Time, policy string, to Subject, kind Kind, reason string) {
+	j.addAt(now, policy, to, cause{kind: kind, reason: reason, isRoutine: true})
+}
+
+func (j *Journal) addAt(now time.Time, policy string, to Subject, c cause) {
+	c.reason = checks.Printable(c.reason, maxReason)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.advance(now)
-	e := j.add(policy, to, cause{kind, checks.Printable(reason, maxReason), by})
-	if kinds[kind].leadsToChange && !slices.Contains(j.awaiting[to.Service], e) {
+	e := j.add(policy, to, c)
+	if kinds[c.kind].leadsToChange && !slices.Contains(j.awaiting[to.Service], e) {
 		j.awaiting[to.Service] = append(j.awaiting[to.Service], e)
 	}
-	j.countOutage(to, kind)
+	j.countOutage(to, c.kind)
 	j.save(e)
 }
 
@@ -109,7 +120,7 @@ func (j *Journal) Did(now time.Time, policy string, service Subject, did string)
 	causes := slices.DeleteFunc(j.awaiting[service.Service], j.isPast)
 	delete(j.awaiting, service.Service)
 	if len(causes) == 0 {
-		causes = append(causes, j.add(policy, service, cause{kind: Change}))
+		causes = append(causes, j.add(policy, service, cause{kind: Change, isRoutine: true}))
 	}
 	for _, e := range causes {
 		e.addChange(did)
@@ -136,7 +147,7 @@ func (j *Journal) add(policy string, to Subject, c cause) *record {
 	}
 	e, identity := j.open[c], maphash.Comparable(j.seed, cmp.Or(to, Subject{Name: policy}))
 	if e == nil || j.latest[identity] >= e.ID || j.isPast(e) {
-		e = &record{Entry: Entry{ID: j.revision + 1, At: j.now, Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}}
+		e = &record{Entry: Entry{ID: j.revision + 1, At: j.now, Policy: policy, Kind: c.kind, Reason: c.reason, By: c.by}, isRoutine: c.isRoutine}
 		j.open[c] = e
 		j.append(e)
 	}

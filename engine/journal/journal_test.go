@@ -3,7 +3,6 @@ package journal
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,12 +10,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-type disk map[string][]byte
+// A disk encodes only the last value of each key, as the state file does.
+type disk map[string]any
 
-func (d disk) Recall() map[string][]byte { return maps.Clone(d) }
+func (d disk) Recall() map[string][]byte {
+	all := map[string][]byte{}
+	for key, value := range d {
+		all[key], _ = json.Marshal(value)
+	}
+	return all
+}
 
 func (d disk) Keep(key string, value any) {
-	if d[key], _ = json.Marshal(value); value == nil {
+	if d[key] = value; value == nil {
 		delete(d, key)
 	}
 }
@@ -49,10 +55,44 @@ func TestOneCauseIsOneEntryAndEachServerKeepsItsOrder(t *testing.T) {
 		j.Add("p", web(1), Down, "refused", "")
 		time.Sleep(time.Minute)
 		j.Did(time.Now(), "p", shop, "gave web3 weight 2")
-		expect(t, j, Query{Server: "192.168.0.2"}, "web1, web2 in shop went down: refused|took out both")
+		expect(t, j, Query{Server: "192.168.0.2"}, "web2, web1 in shop went down: refused|took out both")
 		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed|gave web3 weight 2")
 		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed|gave web3 weight 2")
 	})
+}
+
+func TestEachServerOfALargeEntryIsFound(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		blog := Subject{Service: "tcp 10.0.0.2:80", Name: "blog"}
+		before, d := &Journal{}, disk{}
+		before.UseKeeper(d)
+		for n := range 30 {
+			before.Add("p", web(n), Down, "refused", "")
+			before.Did(time.Now(), "p", shop, fmt.Sprint("shop has ", 29-n))
+		}
+		before.Add("p", Subject{blog.Service, blog.Name, "db", "192.168.9.9:80"}, Down, "refused", "")
+		before.Did(time.Now(), "p", blog, "blog has 0")
+		j := &Journal{}
+		j.UseKeeper(d)
+		expect(t, j, Query{}, "web0 in shop, web1 in shop, web2 in shop and 28 more went down: refused|31 changes, the last: blog has 0")
+		expect(t, j, Query{Server: "web25"}, "web25 in shop, web0 in shop, web1 in shop and 28 more went down: refused|30 changes, the last: shop has 0")
+		expect(t, j, Query{Service: "blog"}, "db in blog, web0 in shop, web1 in shop and 28 more went down: refused|blog has 0")
+		expect(t, j, Query{Within: &[]Subject{blog}}, "db in blog went down: refused|")
+	})
+}
+
+func TestTheOldestDetailsMakeRoom(t *testing.T) { synctest.Test(t, testTheOldestDetailsMakeRoom) }
+
+func testTheOldestDetailsMakeRoom(t *testing.T) {
+	j := &Journal{}
+	for _, reason := range []string{"first", "second"} {
+		for n := range maxDetails * 3 / 4 {
+			j.Add("p", web(n), Draining, reason, "")
+		}
+	}
+	if found := j.Find(Query{Server: "web999"}).Entries; len(found) == 0 || found[0].Reason != "second" || j.details > maxDetails {
+		t.Errorf("with %d details, found %v", j.details, found)
+	}
 }
 
 func TestNeitherAStormNorRestlessWeightsPushTheNightOut(t *testing.T) {
@@ -84,7 +124,7 @@ func TestNeitherAStormNorRestlessWeightsPushTheNightOut(t *testing.T) {
 
 func TestARestartLosesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := disk{"7": []byte("damaged")}
+		d := disk{"7": "damaged"}
 		var j *Journal
 		for _, kind := range []Kind{Down, "up", Down, Down, "up"} {
 			time.Sleep(3 * 24 * time.Hour)

@@ -46,6 +46,7 @@ function graph(rates = []) {
 const numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
 const figure = (n) => numbers.format(n < 10 ? n : Math.round(n));
 const plural = (n, word) => `${figure(n)} ${word}${n === 1 ? "" : "s"}`;
+const took = (ms) => ms < 1000 ? `${figure(ms)}ms` : `${figure(ms / 1000)}s`;
 const clock = (t, length = 5) => new Date(t).toTimeString().slice(0, length);
 
 function size(bytes) {

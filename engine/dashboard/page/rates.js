@@ -17,5 +17,7 @@ function rateOf(s, counter, estimate) {
   return Math.max(0, count(last) - count(before)) / seconds; // counters restart when a server returns to the table
 }
 
-const ratesText = (s) => `${figure(rateOf(s, "connections", "connection_rate"))} new/s · ` +
+const connectionRate = (s) => rateOf(s, "connections", "connection_rate");
+
+const ratesText = (s) => `${figure(connectionRate(s))} new/s · ` +
   `${size(rateOf(s, "in_bytes", "in_byte_rate"))}/s in · ${size(rateOf(s, "out_bytes", "out_byte_rate"))}/s out`;

@@ -66,5 +66,5 @@ test("the table is restored once the kernel accepts it, and a drain survives a r
   t:restart "1m"
   t:wait "1m"
   t:expect("shop", { "web1" })
-  t:expect_called("notify.mail", { subject = "drift shop: " }, 1)
+  t:expect_called("notify.mail", { subject = "shop differs in the kernel", text = "drift shop: " }, 1)
 end)

@@ -26,20 +26,28 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 	s := servertest.New(t, servertest.Nobody)
 	s.Write("alerts.yml", string(alerts))
 	s.Write("prometheus.yml", fmt.Sprintf(`{global: {scrape_interval: 1s, evaluation_interval: 1s}, rule_files: [alerts.yml],
-  scrape_configs: [{job_name: luavs, static_configs: [{targets: ["%v"]}]}]}`, addr))
+  scrape_configs: [{job_name: luavs, static_configs: [{targets: ["%v"]}]}, {job_name: other, static_configs: [{targets: ["%v"]}]}]}`, addr, servertest.Port(t)))
 	s.Start("prometheus", "/usr/bin/prometheus --config.file DIR/prometheus.yml --storage.tsdb.path DIR/data --web.listen-address ADDR", s.Listening)
 
 	var board struct {
-		Panels []struct{ Targets []struct{ Expr string } }
+		Panels []struct {
+			Title   string
+			Targets []struct{ Expr string }
+		}
 	}
 	text, _ := os.ReadFile("../../../../docs/grafana.json")
 	if err := json.Unmarshal(text, &board); err != nil || len(board.Panels) < 20 {
 		t.Fatal(err, board)
 	}
 	queries := []string{`ALERTS{alertname="ClientsAffected",name="shop"}`, `ALERTS{alertname="DirectorInTrouble"}`}
+	queries = append(queries, `ALERTS{alertname="Problem",problem="server-down"}`, `up{job="other"} == 0`)
 	for _, panel := range board.Panels {
 		for _, target := range panel.Targets {
-			queries = append(queries, regexp.MustCompile(`\$\w+`).ReplaceAllString(strings.ReplaceAll(target.Expr, "$__rate_interval", "1m"), ".*"))
+			query := regexp.MustCompile(`\$\w+`).ReplaceAllString(strings.ReplaceAll(target.Expr, "$__rate_interval", "1m"), ".*")
+			if panel.Title == "Daemons that do not answer" {
+				query = "(" + query + ") == 0" // the dead target is not ours
+			}
+			queries = append(queries, query)
 			queries = append(queries, regexp.MustCompile(`luavs_\w+`).FindAllString(target.Expr, -1)...) // "or vector(0)" hides a wrong name
 		}
 	}
