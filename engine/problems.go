@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/engine/sorrypage"
@@ -55,26 +54,18 @@ func (l policyLoop) serviceProblems(s *service) problemSet {
 	}
 	if !s.removing {
 		all.add(model.ProblemFailureUnconfirmed, s.servers.SlowFailure())
-		all.add(model.ProblemServerIgnored, s.whyIgnored())
+		all.add(model.ProblemServerIgnored, l.ignored[s.key()])
 	}
 	return all
 }
 
 // noteIgnored records and logs the added or listed servers that do not fit their service any more.
 func (l *loop) noteIgnored(s *service, rejected []error) {
-	s.ignores = len(rejected) > 0
+	delete(l.ignored, s.key())
 	if err := errors.Join(rejected...); err != nil {
+		l.ignored[s.key()] = checks.OneLine(err.Error())
 		l.log.Error("added server no longer matches its virtual server; ignoring it", "service", s.decl.Name, "err", err)
 	}
-}
-
-// whyIgnored says why added or listed servers do not fit; empty if all do.
-func (s *service) whyIgnored() string {
-	if !s.ignores {
-		return ""
-	}
-	_, rejected := s.listed.Resolve()
-	return checks.OneLine(check.ShortList(rejected, maxListed, "; "))
 }
 
 // isTroubled reports whether a service may have a problem. It costs much less than finding out.

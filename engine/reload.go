@@ -62,6 +62,7 @@ func (l *loop) declare(decls []model.Service) {
 	hold := l.registry.isHolding()
 	for key, s := range old {
 		delete(l.services.declared, key)
+		delete(l.ignored, key)
 		for _, srv := range s.servers {
 			l.stopRecovery(srv)
 		}

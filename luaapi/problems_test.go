@@ -69,7 +69,7 @@ func TestAFailedJobIsAProblemUntilItSucceeds(t *testing.T) {
 }
 
 func TestTheLibraryRaisesAndClearsAProblem(t *testing.T) {
-	const src = `web = virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" } }
+	const src = `heard, web = false, virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" } }
 		on("problem", function(ev) heard = ev.name .. " " .. ev.server.name .. ": " .. ev.reason end)`
 	withActivePolicy(t, src, func(l *live) {
 		l.pass(time.Second)

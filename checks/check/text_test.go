@@ -3,6 +3,7 @@ package check_test
 import (
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"luavs/checks/check"
@@ -39,4 +40,14 @@ func FuzzOneLine(f *testing.F) {
 			t.Errorf("%q gives %q", text, line)
 		}
 	})
+}
+
+func TestShortDuration(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		0: "0s", 90 * time.Second: "1m30s", 10 * time.Minute: "10m", 90 * time.Minute: "1h30m", 30 * time.Hour: "30h", 336 * time.Hour: "14d",
+	} {
+		if got := ShortDuration(d); got != want {
+			t.Errorf("%v: got %q, want %q", d, got, want)
+		}
+	}
 }

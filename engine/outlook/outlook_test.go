@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -13,17 +14,24 @@ import (
 var now = time.Unix(1e9, 0)
 
 // service has a server for each of . (up), x (down), X (down, in rotation), 0 (down, with weight 0) and
-// v (draining). S is a sorry server, Q a lost quorum, M makes it a monitor, ? unsettled, ! has a problem.
+// v (draining), d (drained), m (maintenance) and u (unchecked).
+// S is a sorry server, Q a lost quorum, M makes it a monitor, ? unsettled, ! has a problem.
 func service(name, letters string) status.ServiceStatus {
 	s := status.ServiceStatus{Name: name, Service: "tcp " + name, Settled: true}
 	for i, c := range letters {
 		srv := status.ServerStatus{Name: fmt.Sprint(name, i+1), Addr: fmt.Sprint(i), State: health.StateDown, Reason: "refused", Since: now.Add(-4 * time.Minute)}
-		if weight, isMember := map[rune]int{'.': 1, 'X': 1, 'S': 1, '0': 0}[c]; isMember {
+		if weight, isMember := map[rune]int{'.': 1, 'u': 1, 'X': 1, 'S': 1, '0': 0}[c]; isMember {
 			s.Members = append(s.Members, status.MemberStatus{Addr: srv.Addr, Weight: weight, Guest: c == 'S'})
 		}
 		switch c {
 		case '.':
 			srv.State = health.StateUp
+		case 'u':
+			srv.State, srv.Unchecked = health.StateUp, true
+		case 'm':
+			srv.State, srv.Reason = health.StateMaintenance, "disk"
+		case 'd':
+			srv.State, srv.Reason, srv.Mark = health.StateDraining, "disk", &model.Mark{Out: now}
 		case 'v':
 			srv.State, srv.Reason, srv.Mark = health.StateDraining, "disk", &model.Mark{By: "maria"}
 		case 'Q', 'M', '?', '!', 'S':
@@ -50,24 +58,29 @@ func TestVerdicts(t *testing.T) {
 	isolated.Policies[0].Isolated, isolated.Policies[0].Problem = true, "none for 4s"
 	failing.Policies[0].Failures = []string{"f failed"}
 	for want, s := range map[string]status.Status{
-		"well: All is well. 3 of 3 servers up":                                                      site("..", "."),
-		"well: All is well. 0 of 0 servers up":                                                      site("S"),
-		"well: Starting. The first checks of 1 virtual server are under way":                        site("?"),
-		"hand: a has 1 of 2 servers up. a2 draining for 4m by maria: disk":                          site(".v"),
-		"warn: a has 1 of 3 servers up. a3 down for 4m: refused; a2 draining for 4m by maria: disk": site(".vx"),
-		"warn: 2 virtual servers work, but have trouble. 3 servers down for 4m: refused":            site(".x", ".xx"),
-		"warn: a has 0 of 1 server up. a1 down for 4m: refused":                                     site("xM"),
-		"warn: a has a problem. no memory":                                                          site(".!"),
-		"warn: 1 policy file not applied. p.lua:3: oops":                                            refused,
-		"warn: LuaVS has a problem. p.lua: f failed":                                                failing,
-		"warn: No policy is active. LuaVS runs and changes nothing":                                 {},
-		"bad: b is on its sorry server. b1, b2, b3 and 2 more down for 4m: refused":                 site(".x", "xxxxxS"),
-		"bad: a has no server in rotation. a1 down for 4m: refused":                                 site("0"),
-		"bad: a has no server in rotation. a1 draining for 4m by maria: disk":                       site("v"),
-		"bad: a has lost its quorum. a2 down for 4m: refused":                                       site(".xQ"),
-		"bad: a sends clients to servers that are down. a1 down for 4m: refused":                    site("X"),
-		"bad: Clients of 2 virtual servers are affected. 2 servers down for 4m: refused":            site("x", "xSQ"),
-		"bad: No server responds to this director. none for 4s":                                     isolated,
+		"well: All is well. 3 of 3 servers up":                                                                 site("..", "."),
+		"well: All is well. 0 of 0 servers up":                                                                 site("S"),
+		"well: All is well. 2 of 2 checked servers up, 1 unchecked":                                            site("..u"),
+		"well: All is well. 2 servers unchecked":                                                               site("uu"),
+		"hand: a has 1 of 2 servers up. a2 drained for 4m: disk":                                               site(".d"),
+		"hand: 2 virtual servers have servers taken out. 3 servers in maintenance for 4m: disk":                site(".m", ".mm"),
+		"bad: Clients of 2 virtual servers are affected. 2 servers down for 4m: refused; 2 other servers down": site("x", "x", ".xx"),
+		"well: Starting. The first checks of 1 virtual server are under way":                                   site("?"),
+		"hand: a has 1 of 2 servers up. a2 draining for 4m by maria: disk":                                     site(".v"),
+		"warn: a has 1 of 3 servers up. a3 down for 4m: refused; a2 draining for 4m by maria: disk":            site(".vx"),
+		"warn: 2 virtual servers work, but have trouble. 3 servers down for 4m: refused":                       site(".x", ".xx"),
+		"warn: a has 0 of 1 server up. a1 down for 4m: refused":                                                site("xM"),
+		"warn: a has a problem. no memory":                                                                     site(".!"),
+		"warn: 1 policy file not applied. p.lua:3: oops":                                                       refused,
+		"warn: LuaVS has a problem. p.lua: f failed":                                                           failing,
+		"warn: No policy is active. LuaVS runs and changes nothing":                                            {},
+		"bad: b is on its sorry server. b1, b2, b3 and 2 more down for 4m: refused":                            site(".x", "xxxxxS"),
+		"bad: a has no server in rotation. a1 down for 4m: refused":                                            site("0"),
+		"bad: a has no server in rotation. a1 draining for 4m by maria: disk":                                  site("v"),
+		"bad: a has lost its quorum. a2 down for 4m: refused":                                                  site(".xQ"),
+		"bad: a sends clients to servers that are down. a1 down for 4m: refused":                               site("X"),
+		"bad: Clients of 2 virtual servers are affected. 2 servers down for 4m: refused":                       site("x", "xSQ"),
+		"bad: No server responds to this director. none for 4s":                                                isolated,
 	} {
 		v, err := Look(status.StreamOf(s), nil, Query{})
 		if got := fmt.Sprintf("%s: %v", v.Outlook.Condition, v.Outlook); got != want || err != nil {
@@ -88,5 +101,27 @@ func TestRowsOfAQuery(t *testing.T) {
 		if got += fmt.Sprint("+", v.More); got != want || v.Outlook.Totals.Servers != 8 {
 			t.Errorf("%+v: got %s, want %s; %+v", q, got, want, v.Outlook.Totals)
 		}
+	}
+}
+
+func TestNamesAreInNaturalOrder(t *testing.T) {
+	want := []string{"a", "site", "site-9", "site-9a", "site-10", "site-109", "site-x", "z1"}
+	got := slices.Clone(want)
+	slices.Reverse(got)
+	if slices.SortFunc(got, compareNames); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestGroupsOfProblemsAreBounded(t *testing.T) {
+	var all []model.Problem
+	for i := range 100 {
+		p := model.NewProblem(model.ProblemCheckBroken, fmt.Sprint("error ", i/2))
+		p.Server, p.ServiceName = fmt.Sprint("web", i), "shop"
+		all = append(all, p)
+	}
+	groups := GroupProblems(append(all, model.NewProblem(model.ProblemStateLost, "all")))
+	if len(groups) != maxCauses+2 || groups[0].Line() != "web0, web1 cannot be checked: error 0" || groups[maxCauses].Count != 90 {
+		t.Errorf("got %+v", groups)
 	}
 }

@@ -1,0 +1,357 @@
+package daemon
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"luavs/checks"
+	"luavs/cmd/luavs/internal/roll"
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/model"
+	"luavs/engine/outlook"
+	"luavs/engine/share"
+	"luavs/engine/status"
+	"luavs/engine/vrrp"
+	"luavs/ipvs"
+)
+
+// A provocation makes a problem begin and end. It also sets what broken() returns in Lua.
+type provocation struct {
+	source string // after the listeners; by default a healthy shop
+	saves  bool   // it needs a state file
+
+	set    func(r *rig, isBroken bool)
+	result checks.Result // of the check on the servers in of, while it is broken
+	of     []string
+
+	// These stand in for parts that cannot run in virtual time, and that have tests of their own.
+	fact   func(*status.Status)
+	raised bool // the policy has it for web1
+}
+
+const (
+	healthy = `shop {}`
+	checked = `shop { check = check.tcp { every = "2s" } }`
+)
+
+// reloading loads one source while it is broken, and another afterwards.
+func reloading(broken, mended string) func(*rig, bool) {
+	return func(r *rig, isBroken bool) { r.load(map[bool]string{true: broken, false: mended}[isBroken]) }
+}
+
+func reported(name model.ProblemName) provocation {
+	return provocation{fact: func(s *status.Status) { s.Reported = append(s.Reported, model.NewProblem(name, "evidence")) }}
+}
+
+func removeState(r *rig, isBroken bool) {
+	if !isBroken {
+		r.must(os.Mkdir(r.dir, 0o700))
+		return
+	}
+	r.must(os.RemoveAll(r.dir))
+	warning := r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5)})[0].Warning
+	if !strings.Contains(warning, "a restart would undo it") {
+		r.Errorf("the command warns %q", warning)
+	}
+}
+
+var shopKey = ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
+
+var provocations = map[model.ProblemName]provocation{
+	model.ProblemServerDown:     {source: `shop { check = web1(function() return false, "full" end) }`},
+	model.ProblemServerSuspect:  {raised: true},
+	model.ProblemServerDegraded: {source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Reason: "busy"}},
+	model.ProblemCertificateExpiring: {
+		source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "certificate expires"},
+	},
+	model.ProblemCheckBroken: {source: `shop { check = web1(function() error "not JSON" end) }`},
+	model.ProblemRollStopped: {set: func(r *rig, isBroken bool) {
+		r.command(engine.Order{Do: map[bool]string{true: engine.DoDrain, false: engine.DoResume}[isBroken], Server: "web1", Owner: roll.Stopped})
+	}},
+	model.ProblemRemedyGaveUp: {raised: true},
+
+	model.ProblemServiceAffected: {source: `shop { check = check.lua { every = "2s", function() return not broken() end } }`},
+	model.ProblemRoleMissing: {source: `monitor "db" { real_server "192.168.0.1:80",
+		check = check.lua { every = "2s", function() return broken() and "standby" or true end } }`},
+	model.ProblemKernelRejected: {set: func(r *rig, isBroken bool) {
+		r.kernel.rejects.Store(isBroken)
+		r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5)})
+	}},
+	model.ProblemServiceForeign: {source: `-- none`, set: func(r *rig, isBroken bool) {
+		op := map[bool]ipvs.Op{true: ipvs.AddService, false: ipvs.DelService}[isBroken]
+		r.kernel.Apply([]ipvs.Change{{Op: op, Service: ipvs.Service{ServiceKey: shopKey, Scheduler: "rr"}}})
+		r.load(`shop { existing = "refuse" }`)
+	}},
+	model.ProblemServiceContested: {set: func(r *rig, isBroken bool) {
+		for i := 0; isBroken && i < 6; i++ {
+			r.kernel.Apply([]ipvs.Change{{Op: ipvs.SetService, Service: ipvs.Service{ServiceKey: shopKey, Scheduler: "sed"}}})
+			pass(5 * time.Second)
+		}
+	}},
+	model.ProblemDecisionFailed:  {set: reloading(`shop { policy = function() error "oops" end }`, healthy)},
+	model.ProblemDecisionProblem: {set: reloading(`shop { policy = function(vs) return vs:up(), { problem = "two primaries" } end }`, healthy)},
+	model.ProblemRemovalsDelayed: {source: `shop { max_change = { 1, within = "1h" }, check = check.lua { every = "2s", function() return not broken() end } }`},
+	model.ProblemFailureUnconfirmed: {
+		source: `shop { check = check.lua { every = "3m", fall = 10, function() return not broken() end } }`,
+		set:    func(*rig, bool) { pass(3 * time.Minute) },
+	},
+	model.ProblemSourceFailed: {source: `shop { servers_from = source.lua { every = "2s", function()
+		if broken() then return nil, "token refused" end
+		return { "192.168.0.3:80" } end } }`},
+	model.ProblemServerIgnored: {set: func(r *rig, isBroken bool) {
+		if isBroken {
+			r.command(engine.Order{Do: engine.DoAdd, Server: "192.168.0.3:81", Service: "shop"})
+		}
+		reloading(`shop { forward = "dr" }`, healthy)(r, isBroken)
+	}},
+	model.ProblemSorryPageFailed: {set: reloading(`shop { sorry_redirect = "https://status.example.org/" }`, healthy)},
+	model.ProblemPinFailed:       {raised: true},
+
+	model.ProblemIsolated: {
+		source: `isolation { hosts = 2, services = 1, hold = "1h" }` + checked, of: []string{"web1", "web2"},
+		result: checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no answer"},
+	},
+	model.ProblemChecksLate: {source: `probes { at_once = 1 }
+		shop { check = check.lua { every = "2s", timeout = "20s", function() sleep(broken() and 5 or 0) return true end } }`},
+	model.ProblemFunctionFailed: {source: healthy + `on("change", function() assert(not broken()) end)`, set: func(r *rig, isBroken bool) {
+		r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5 + boolCount(isBroken))})
+	}},
+	model.ProblemJobFailed: {source: `every("2s", function() assert(not broken()) end)`},
+	model.ProblemNotifierFailed: {source: `local say = notify.call { gather = "1s", refresh = "5s", function() return not broken() end }
+		every("5s", function() say "hello" end)`},
+	model.ProblemDataStale: {raised: true},
+	model.ProblemPolicyRestarted: {set: func(r *rig, isBroken bool) {
+		r.edit = func(c *engine.Config) { c.Restarted = map[bool]string{true: "once"}[isBroken] }
+		r.load(healthy)
+	}},
+
+	model.ProblemVIPUnfit: {source: healthy + `announce "203.0.113.10" { fit = function() return not broken(), "told so" end }`},
+	model.ProblemTrackFailed: {source: healthy + `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10",
+		track = { { check.lua { every = "2s", function() return not broken() end }, name = "proxy", weight = -20 } } }`},
+	model.ProblemVIPFault: {fact: func(s *status.Status) {
+		s.VIPs = []vrrp.Status{{Name: "web", ID: 1, Problems: []string{"eth0 is down"}}}
+	}},
+	model.ProblemPeerGone: {fact: func(s *status.Status) {
+		s.VIPs = []vrrp.Status{{Name: "web", ID: 1, LostPeer: netip.MustParseAddr("10.0.0.3")}}
+	}},
+	model.ProblemClusterUnreachable: {fact: func(s *status.Status) { s.Share = &share.Status{Problems: []string{"alone"}} }},
+	model.ProblemClusterDisagrees: {fact: func(s *status.Status) {
+		s.Share = &share.Status{Directors: []share.Director{{Name: "lb2"}}, Problems: []string{"lb2 abstains"}}
+	}},
+	model.ProblemCutOff: {fact: func(s *status.Status) { s.Share = &share.Status{CutOff: true} }},
+
+	model.ProblemPolicyRejected:  {fact: func(s *status.Status) { s.Problems = []string{"blog.lua:3: oops"} }},
+	model.ProblemPolicyUnsaved:   reported(model.ProblemPolicyUnsaved),
+	model.ProblemStateUnwritable: {saves: true, set: removeState},
+	model.ProblemStateLost:       {fact: func(s *status.Status) { s.StateLoss = "saved state was lost" }},
+	model.ProblemCommandUnsaved:  {saves: true, set: removeState},
+	model.ProblemTLSFilesInvalid: {fact: func(s *status.Status) { s.TLSProblems = []string{"key.pem: no key"} }},
+	model.ProblemKeyExpiring: {set: func(r *rig, isBroken bool) {
+		_, err := r.keys.Change(r.Context(), admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(90 * day)}})
+		r.must(err)
+		if isBroken {
+			r.fact = func(s *status.Status) { s.Reported = r.ownProblems(s.Now.Add(80 * day)) } // without 80 days of checks
+		}
+	}},
+	model.ProblemDashboardFailed: reported(model.ProblemDashboardFailed),
+	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed),
+
+	"forwarding-off": {fact: func(s *status.Status) {
+		s.Findings = []status.Finding{{Name: "forwarding-off", Severity: status.SeverityProblem, Effect: "No client is served.", Evidence: "it is 0", Advice: "Set it."}}
+	}},
+}
+
+const day = 24 * time.Hour
+
+// provoke runs f with a rig on which all is well, and a function that makes the problem begin or end.
+func provoke(t *testing.T, name model.ProblemName, f func(r *rig, set func(isBroken bool))) {
+	p := provocations[name]
+	other, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	r := &rig{kernel: &faultyKernel{Memory: ipvs.NewMemory(), taken: netip.MustParseAddrPort(other.Addr().String())}, fact: p.fact}
+	if p.saves {
+		r.dir = t.TempDir() + "/state"
+	}
+	r.edit = func(c *engine.Config) { p.editConfig(r, name, c) }
+	synctest.Test(t, func(t *testing.T) {
+		r.T = t
+		r.start()
+		defer func() { r.stop() }()
+		r.load(p.policy())
+		pass(time.Minute)
+		if all, health := r.open(); health.Condition != outlook.Well {
+			t.Fatalf("at first: %v; %+v", health, all)
+		}
+		f(r, func(isBroken bool) {
+			r.setBroken(isBroken)
+			if p.set != nil {
+				p.set(r, isBroken)
+			}
+		})
+	})
+}
+
+func (p provocation) policy() string {
+	if p.source == "" {
+		return healthy
+	}
+	return p.source
+}
+
+func (p provocation) editConfig(r *rig, name model.ProblemName, c *engine.Config) {
+	if p.raised {
+		c.Problems = func() []model.Problem {
+			raised := model.NewProblem(name, "evidence")
+			raised.Service, raised.Addr = shopKey.String(), "192.168.0.1:80"
+			return slices.Repeat([]model.Problem{raised}, boolCount(r.isBroken.Load()))
+		}
+	}
+	if p.of == nil {
+		return
+	}
+	for _, srv := range c.Services[0].Servers {
+		srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result {
+			if r.isBroken.Load() && slices.Contains(p.of, srv.Name) {
+				return p.result
+			}
+			return checks.Result{Outcome: checks.Pass}
+		})
+	}
+}
+
+func (r *rig) expect(when string, name model.ProblemName, shown, began, ended int) {
+	r.Helper()
+	want := map[string]int{
+		"status": shown, "overall health": shown, "metrics": shown,
+		"history": began, "alert": began, "event": began, "history ends": ended, "alert ends": ended, "event ends": ended,
+	}
+	if diff := cmp.Diff(want, r.seenBy(name)); diff != "" {
+		r.Fatalf("%s (-want +got):\n%s\nprinted:\n%s", when, diff, r.printed.String())
+	}
+}
+
+func TestEachKindOfProblemReachesEveryReader(t *testing.T) {
+	names := []model.ProblemName{"forwarding-off"}
+	for _, kind := range model.ProblemKinds() {
+		if kind.Name != model.ProblemNoPolicy { // see TestNoPolicyIsAProblem
+			names = append(names, kind.Name)
+		}
+	}
+	for _, name := range names {
+		t.Run(string(name), func(t *testing.T) {
+			if _, known := provocations[name]; !known {
+				t.Fatal("add a provocation for this kind of problem")
+			}
+			provoke(t, name, func(r *rig, set func(bool)) {
+				began := time.Now()
+				set(true)
+				pass(30*time.Second + name.Kind().After)
+				r.expect("while it lasts", name, 1, 1, 0)
+				r.expectComplete(name, began)
+				set(false)
+				pass(3 * time.Minute)
+				r.expect("afterwards", name, 0, 1, 1)
+				if all, health := r.open(); health.Condition != outlook.Well {
+					r.Errorf("afterwards: %v; %+v", health, all)
+				}
+			})
+		})
+	}
+}
+
+// expectComplete checks that a problem has all its parts, and decides the overall health.
+func (r *rig) expectComplete(name model.ProblemName, began time.Time) {
+	all, health := r.open()
+	p := all[slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == name })]
+	if p.Evidence == "" || p.Effect == "" || p.Advice == "" || p.Since.Before(began) || !p.Since.Before(time.Now()) {
+		r.Errorf("it lacks a part: %+v", p)
+	}
+	if health.Condition != outlook.Bad && (p.Severity == model.Critical || health.Condition != outlook.Warn) {
+		r.Errorf("with a %s problem, the overall health is %s", p.Severity, health.Condition)
+	}
+}
+
+// Without a policy there is neither a notifier nor a handler.
+func TestNoPolicyIsAProblem(t *testing.T) {
+	provoke(t, model.ProblemNoPolicy, func(r *rig, _ func(bool)) {
+		r.must(r.engine.Unload(r.Context(), rigPolicy))
+		pass(time.Minute)
+		if seen := r.seenBy(model.ProblemNoPolicy); seen["status"]+seen["overall health"]+seen["metrics"]+seen["history"] != 4 {
+			r.Errorf("seen by %v", seen)
+		}
+		r.load(healthy)
+		pass(time.Minute)
+		if seen := r.seenBy(model.ProblemNoPolicy); seen["status"]+seen["alert"] != 0 || seen["history ends"] != 1 {
+			r.Errorf("with a policy, seen by %v", seen)
+		}
+	})
+}
+
+func TestABlipIsNotReported(t *testing.T) {
+	provoke(t, model.ProblemPolicyRejected, func(r *rig, set func(bool)) {
+		for range 10 {
+			set(true)
+			pass(4 * time.Second)
+			set(false)
+			pass(7 * time.Second)
+		}
+		r.expect("after blips", model.ProblemPolicyRejected, 0, 0, 0)
+	})
+}
+
+func TestReloadsAndRestartsRepeatNoProblem(t *testing.T) {
+	for _, name := range []model.ProblemName{model.ProblemServerDown, model.ProblemCheckBroken, model.ProblemJobFailed, model.ProblemSourceFailed} {
+		t.Run(string(name), func(t *testing.T) {
+			provoke(t, name, func(r *rig, set func(bool)) {
+				source := provocations[name].policy()
+				r.stop()
+				r.dir = t.TempDir()
+				r.start()
+				r.load(source)
+				pass(time.Minute)
+				set(true)
+				pass(time.Minute)
+				r.load("\n\n" + source) // lines move
+				pass(time.Minute)
+				r.stop()
+				pass(time.Hour)
+				r.start()
+				r.load(source)
+				pass(2 * time.Minute)
+				r.expect("after a reload and a restart", name, 1, 1, 0)
+				set(false)
+				pass(2 * time.Minute)
+				r.expect("afterwards", name, 0, 1, 1)
+			})
+		})
+	}
+}
+
+func TestOneProblemHidesNoOtherButIsolationSilences(t *testing.T) {
+	provoke(t, model.ProblemIsolated, func(r *rig, set func(bool)) {
+		r.load(`isolation { hosts = 2, services = 1, hold = "1h" }
+			shop { check = check.tcp { every = "2s" }, policy = function() error "oops" end,
+			  servers_from = source.lua { every = "2s", allow_empty = true, function() return not broken() and {} or nil, "no route" end } }
+		`)
+		set(true)
+		pass(2 * time.Minute)
+		r.expect("isolation", model.ProblemIsolated, 1, 1, 0)
+		r.expect("what it cannot cause", model.ProblemDecisionFailed, 1, 1, 0)
+		if seen := r.seenBy(model.ProblemSourceFailed); seen["status"] != 1 || seen["overall health"]+seen["metrics"]+seen["alert"] != 0 {
+			r.Errorf("its consequence is seen by %v", seen)
+		}
+	})
+}

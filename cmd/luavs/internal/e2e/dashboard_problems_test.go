@@ -1,0 +1,85 @@
+package e2e
+
+import (
+	"encoding/base64"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"luavs/checks/servertest"
+	"luavs/engine"
+	"luavs/engine/admin"
+)
+
+// screenshot saves the page in the directory that LUAVS_TEST_SCREENSHOTS names, if it is set.
+func (b *browser) screenshot(name string) {
+	dir := os.Getenv("LUAVS_TEST_SCREENSHOTS")
+	if dir == "" {
+		return
+	}
+	image, err := base64.StdEncoding.DecodeString(b.call("Page.captureScreenshot", object{"captureBeyondViewport": true})["data"].(string))
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, name+".png"), image, 0o644)
+	}
+	if err != nil {
+		b.t.Error(err)
+	}
+}
+
+func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
+	if !servertest.Installed(t, "chromium") {
+		return
+	}
+	policy := writeTemp(t, `virtual_server "127.77.0.2:7023" { name = "shop", check = check.ttl { ttl = "14d", initial = "up" },
+		real_server "127.77.1.1:80" { name = "web10", weight = 3 }, real_server "127.77.1.2:80" { name = "web9", weight = 5 },
+		real_server "127.77.1.3:80" { name = "web2" }, real_server "127.77.1.4:80" { name = "web1" } }
+	virtual_server "127.77.0.2:7024" { name = "site-109", real_server "127.77.1.1:81" }
+	virtual_server "127.77.0.2:7025" { name = "site-9", real_server "127.77.1.1:82" }
+	every("1s", { name = "backup" }, function() error("the disk is full", 0) end)`)
+	daemon, _, _ := startProxy(t, policy, 4, "--dashboard", servertest.Port(t).String())
+	reportHealth(t, daemon, "pass", "", "web10", "web1")
+	reportHealth(t, daemon, "degraded", "the queue is long", "web9")
+	reportHealth(t, daemon, "fail", "status 503", "web2")
+	if _, err := daemon.Order(t.Context(), engine.Order{Do: engine.DoDrain, Server: "web1", Why: "new kernel"}); err != nil {
+		t.Fatal(err)
+	}
+	key, err := daemon.Keys(t.Context(), admin.KeyRequest{New: &admin.Key{Name: "maria", Until: time.Now().Add(time.Hour)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := newBrowser(t)
+	b.call("Page.navigate", object{"url": key.URL})
+	for _, want := range []string{"web2 in shop down: status 503", "web9 in shop degraded: the queue is long", "the disk is full", "job-failed for"} {
+		b.shows("problems", want)
+	}
+	b.shows("totals", "2of 4 checked servers up2unchecked")
+	b.shows("services", "web1 drained for")
+	wantTexts := func(selector, want string) {
+		t.Helper()
+		b.until(fmt.Sprintf(`[...document.querySelectorAll(%q)].map((e) => e.textContent.trim()).join(" ") === %q`, selector, want))
+	}
+	wantTexts(".service .name b", "shop site-9 site-109")
+	b.screenshot("overview")
+
+	b.enter(`a.service[data-key$=":7023"]`, "")
+	wantTexts("#servers tbody tr:first-child td:nth-child(3)", "up degraded down drained")
+	b.shows("servers", "ttl=14d")
+	for _, step := range [][2]string{
+		{"Server", "web1 web2 web9 web10"}, {"Server", "web10 web9 web2 web1"}, {"Outages", "web2 web1 web9 web10"}, {"State", "web2 web9 web1 web10"},
+	} {
+		b.enter(fmt.Sprintf("[data-column=%q]", step[0]), "")
+		wantTexts("#servers tbody b", step[1])
+	}
+	b.screenshot("servers")
+	b.resize(360)
+	b.until(`document.documentElement.scrollWidth <= 360`)
+	b.screenshot("phone")
+
+	b.eval(`location.hash = "service=tcp+127.77.0.2:7025"`)
+	wantTexts("#servers tbody tr:first-child td:nth-child(3)", "no checks")
+	if len(b.console) > 0 {
+		t.Error(b.console)
+	}
+}
