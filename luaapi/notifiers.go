@@ -2,7 +2,6 @@ package luaapi
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -57,11 +56,13 @@ func (ld *loader) connectNotifiers() {
 // Notifiers returns what the policy tells people with.
 func (p *Policy) Notifiers() []*notify.Notifier { return p.events.notifiers }
 
-// IdleNotifiers returns the notifiers that would not tell of any outage, because their policy has no servers, and
+// notifierHints names the notifiers that would not tell of any outage, because their policy has no servers, and
 // gets none later.
-func (p *Policy) IdleNotifiers() []*notify.Notifier {
-	if len(p.followers) > 0 {
-		return nil
+func (p *Policy) notifierHints() (hints []string) {
+	for _, n := range p.events.notifiers {
+		if n.CoversNoServer() && len(p.followers) == 0 {
+			hints = append(hints, n.String()+` covers no server, because this file declares none; add services = "*" to cover all files`)
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(p.events.notifiers), func(n *notify.Notifier) bool { return !n.CoversNoServer() })
+	return hints
 }

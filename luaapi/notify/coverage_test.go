@@ -70,7 +70,7 @@ func TestANotifierInAFileOfItsOwn(t *testing.T) {
 			}
 			d.fail("web1")
 			pass(2 * time.Minute)
-			if got, idle := alerts(t, s), len(p.IdleNotifiers()); got != want || (idle == 1) != (want == "[]") {
+			if got, idle := alerts(t, s), len(p.Hints()); got != want || (idle == 1) != (want == "[]") {
 				t.Errorf("%s: got %s and %d idle notifiers, want %s", fields, got, idle, want)
 			}
 		})
