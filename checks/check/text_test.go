@@ -46,7 +46,7 @@ func TestShortDuration(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 90 * time.Second: "1m30s", 10 * time.Minute: "10m", 90 * time.Minute: "1h30m", 30 * time.Hour: "30h", 336 * time.Hour: "14d",
 	} {
-		if got := ShortDuration(d); got != want {
+		if got := check.ShortDuration(d); got != want {
 			t.Errorf("%v: got %q, want %q", d, got, want)
 		}
 	}

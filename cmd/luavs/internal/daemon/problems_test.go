@@ -222,7 +222,9 @@ func (p provocation) editConfig(r *rig, name model.ProblemName, c *engine.Config
 	if p.of == nil {
 		return
 	}
-	for _, srv := range c.Services[0].Servers {
+	for i := range c.Services[0].Servers {
+		srv := &c.Services[0].Servers[i]
+		srv.Checks = slices.Clone(srv.Checks) // servers share them
 		srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result {
 			if r.isBroken.Load() && slices.Contains(p.of, srv.Name) {
 				return p.result

@@ -40,7 +40,7 @@ func TestCommandsThroughTheAPI(t *testing.T) {
 func writeSelfSigned(ts *testscript.TestScript, name string, ip net.IP) {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	ts.Check(err)
-	template := &x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{ip}}
+	template := &x509.Certificate{NotAfter: time.Now().AddDate(1, 0, 0), IPAddresses: []net.IP{ip}}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	ts.Check(err)
 	key, err := x509.MarshalPKCS8PrivateKey(private)
