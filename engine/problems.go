@@ -71,8 +71,9 @@ func (l *loop) noteIgnored(s *service, rejected []error) {
 // isTroubled reports whether a service may have a problem. It costs much less than finding out.
 func (l policyLoop) isTroubled(s *service) bool {
 	hasWeight := func(d ipvs.Destination) bool { return d.Weight > 0 }
+	hasProblem := func(source model.SourceView) bool { return source.Problem != "" }
 	serves := s.isSettled() && s.quorum != model.QuorumLost && slices.ContainsFunc(s.members, hasWeight)
-	return !serves || len(l.serviceProblems(s)) > 0 || s.listed.HasProblem() ||
+	return !serves || len(l.serviceProblems(s)) > 0 || slices.ContainsFunc(s.listed.Views(), hasProblem) ||
 		slices.ContainsFunc(s.servers, (*server.Server).IsTroubled)
 }
 

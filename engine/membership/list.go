@@ -155,10 +155,5 @@ func (l *List) Views() (views []model.SourceView) {
 	return views
 }
 
-// HasProblem reports whether a source has failed, or has skipped entries.
-func (l *List) HasProblem() bool {
-	return slices.ContainsFunc(l.sources, func(s *Source) bool { return s.problem != "" || s.skipped != "" })
-}
-
 // DropSources removes the sources, which must be stopped. Servers that were added stay.
 func (l *List) DropSources() { l.sources = nil }

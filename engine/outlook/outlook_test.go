@@ -60,7 +60,7 @@ func TestVerdicts(t *testing.T) {
 	for want, s := range map[string]status.Status{
 		"well: All is well. 3 of 3 servers up":                                                                 site("..", "."),
 		"well: All is well. 0 of 0 servers up":                                                                 site("S"),
-		"well: All is well. 2 of 2 checked servers up, 1 unchecked":                                            site("..u"),
+		"well: All is well. 2 of 3 servers up, 1 unchecked":                                                    site("..u"),
 		"well: All is well. 2 servers unchecked":                                                               site("uu"),
 		"hand: a has 1 of 2 servers up. a2 drained for 4m: disk":                                               site(".d"),
 		"hand: 2 virtual servers have servers taken out. 3 servers in maintenance for 4m: disk":                site(".m", ".mm"),

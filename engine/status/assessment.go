@@ -75,12 +75,12 @@ func (s ServerStatus) StateReason() string {
 }
 
 // wholeDuration matches a duration with zeros, such as 336h0m0s or 5m0s, as the value of a setting.
-var wholeDuration = regexp.MustCompile(`=(\d+h)?\d+m0s\b`)
+var wholeDuration = regexp.MustCompile(`[= ](\d+h)?\d+m0s\b`)
 
 // Label returns the check for a person. Check itself identifies saved state, so it cannot be shortened.
 func (c CheckStatus) Label() string {
 	return wholeDuration.ReplaceAllStringFunc(c.Check, func(setting string) string {
-		d, _ := time.ParseDuration(setting[len("="):]) // it has matched
-		return "=" + check.ShortDuration(d)
+		d, _ := time.ParseDuration(setting[1:]) // it has matched
+		return setting[:1] + check.ShortDuration(d)
 	})
 }

@@ -161,8 +161,12 @@ end
 ---@param alarm luavs.remedy.Alarm?
 function Remedy:show(case, alarm)
   if case.shown == alarm then return end
+  local function set(of, evidence) loader.problem("remedy-gave-up", of.server or of.ev.service, evidence, self.prefix) end
+  if case.shown then set(case.shown, nil) end
   case.shown = alarm
-  if alarm then skip(alarm, "it has given up after " .. self.o.max .. " attempts") end
+  if not alarm then return end
+  set(alarm, "the remedy has given up after " .. self.o.max .. " attempts")
+  skip(alarm, "it has given up after " .. self.o.max .. " attempts")
 end
 
 ---Reports whether a case has had all of its runs.

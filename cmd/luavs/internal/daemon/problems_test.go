@@ -78,7 +78,8 @@ var provocations = map[model.ProblemName]provocation{
 	model.ProblemRollStopped: {set: func(r *rig, isBroken bool) {
 		r.command(engine.Order{Do: map[bool]string{true: engine.DoDrain, false: engine.DoResume}[isBroken], Server: "web1", Owner: roll.Stopped})
 	}},
-	model.ProblemRemedyGaveUp: {raised: true},
+	model.ProblemRemedyGaveUp: {source: `shop { check = web1(function() return false end) }
+		on("down", remedy { max = 1, backoff = "2s", function() end })`},
 
 	model.ProblemServiceAffected: {source: `shop { check = check.lua { every = "2s", function() return not broken() end } }`},
 	model.ProblemRoleMissing: {source: `monitor "db" { real_server "192.168.0.1:80",
@@ -315,7 +316,7 @@ func TestABlipIsNotReported(t *testing.T) {
 }
 
 func TestReloadsAndRestartsRepeatNoProblem(t *testing.T) {
-	for _, name := range []model.ProblemName{model.ProblemServerDown, model.ProblemCheckBroken, model.ProblemJobFailed, model.ProblemSourceFailed} {
+	for _, name := range []model.ProblemName{model.ProblemServerDown, model.ProblemCheckBroken, model.ProblemJobFailed, model.ProblemSourceFailed, model.ProblemRemedyGaveUp} {
 		t.Run(string(name), func(t *testing.T) {
 			provoke(t, name, func(r *rig, set func(bool)) {
 				source := provocations[name].policy()

@@ -54,7 +54,7 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	for _, want := range []string{"web2 in shop down: status 503", "web9 in shop degraded: the queue is long", "the disk is full", "job-failed for"} {
 		b.shows("problems", want)
 	}
-	b.shows("totals", "2of 4 checked servers up2unchecked")
+	b.shows("totals", "2of 6 servers up2unchecked")
 	b.shows("services", "web1 drained for")
 	wantTexts := func(selector, want string) {
 		t.Helper()
@@ -65,7 +65,7 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 
 	b.enter(`a.service[data-key$=":7023"]`, "")
 	wantTexts("#servers tbody tr:first-child td:nth-child(3)", "up degraded down drained")
-	b.shows("servers", "ttl=14d")
+	b.shows("servers", "ttl 14d")
 	for _, step := range [][2]string{
 		{"Server", "web1 web2 web9 web10"}, {"Server", "web10 web9 web2 web1"}, {"Outages", "web2 web1 web9 web10"}, {"State", "web2 web9 web1 web10"},
 	} {
