@@ -74,7 +74,7 @@ func TestTheLibraryRaisesAndClearsAProblem(t *testing.T) {
 	withActivePolicy(t, src, func(l *live) {
 		l.pass(time.Second)
 		l.policy.rt.VM.Do(l.Context(), func(L *lua.LState) error {
-			L.SetGlobal("problem", L.NewFunction(l.policy.rt.setProblem))
+			L.G.Global.RawSetString("problem", L.NewFunction(l.policy.rt.setProblem))
 			return nil
 		})
 		open := func() string { return fmt.Sprint(len(l.policyStatus().Services[0].Open)) }

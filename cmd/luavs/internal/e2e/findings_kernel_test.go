@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/diagnosis"
 )
 
@@ -34,6 +35,15 @@ func (d *daemon) expectOutput(times int, text string, args ...string) {
 	if out := d.output(args...); strings.Count(out, text) != times {
 		d.l.t.Errorf("luavs %v: want %q %d times in\n%s", args, text, times, out)
 	}
+}
+
+// awaitEvents waits until the event history has a text so many times. It follows the status by some seconds.
+func (d *daemon) awaitEvents(times int, text string) {
+	d.l.t.Helper()
+	servertest.Await(d.l.t, func() error {
+		out := d.output("events")
+		return servertest.Want(strings.Count(out, text) == times, "want %q %d times in\n%s", text, times, out)
+	})
 }
 
 // expectNoAlarm lets the daemon evaluate the traffic so far, and checks that it has never found a problem.
@@ -123,7 +133,7 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	l.sh("echo 1 >/proc/sys/net/ipv4/ip_forward")
 	d.awaitProblems(time.Minute)
 	expectNotified(1, "Resolved: forwarding-off")
-	d.expectOutput(1, "no longer shows a problem: forwarding-off", "events")
+	d.awaitEvents(1, "no longer shows a problem: forwarding-off")
 
 	l.sh("ip -n web1 route del default")
 	l.expectConnections("client", vipAddr, false)
@@ -201,7 +211,7 @@ func TestKernelFindingsFromTraffic(t *testing.T) {
 		t.Fatalf("want half-open and UDP connections in\n%s", table)
 	}
 	<-time.After(2 * diagnosisDelay)
-	d.expectOutput(len(cases), "the director has a problem", "events")
+	d.awaitEvents(len(cases), "the director has a problem")
 	d.expectOutput(1, "All is well", "status")
 }
 
