@@ -24,9 +24,9 @@ type ProblemList struct {
 	// problems are undecided.
 	Starting map[string]bool
 
-	// Complete is false while the daemon starts. Only a problem of a [ProblemKind] that is Shared is known to be
-	// over before that.
-	Complete bool
+	// Complete is false while the daemon starts. Before that, only a problem of a [ProblemKind] that is Shared is known
+	// to be over, and a finding once Diagnosed is true.
+	Complete, Diagnosed bool
 }
 
 // A SurveyingController is a Controller that knows the problems of the whole director.

@@ -125,7 +125,8 @@ func (m *aftermath) isRemoved(id problemID, a alert) bool {
 }
 
 func (m *aftermath) isUndecided(id problemID, a alert) bool {
-	isKnownEarly := model.ProblemName(a.Name).Kind().Shared && !m.awaitsPolicies
+	kind := model.ProblemName(a.Name).Kind()
+	isKnownEarly := kind.Shared && !m.awaitsPolicies || a.Name != "" && kind.IsFinding && m.list.Diagnosed
 	return m.undecided[id] || m.list.Starting[a.Service] || !m.list.Complete && !isKnownEarly
 }
 

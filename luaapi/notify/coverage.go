@@ -115,7 +115,7 @@ func (n *Notifier) problemList() *model.ProblemList {
 		return list
 	}
 	d, extended := n.host.Diagnosis(), *list
-	extended.Director, extended.Complete = d.Director, list.Complete && d.Complete
+	extended.Director, extended.Diagnosed, extended.Complete = d.Director, d.Complete, list.Complete && d.Complete
 	extended.Open = append(outlook.FindingProblems(d.Findings), list.Open...)
 	extended.Version += uint64(sum(fmt.Sprint(d)))
 	return &extended

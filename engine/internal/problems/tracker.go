@@ -84,7 +84,7 @@ func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
 	}
 	list := model.ProblemList{
 		Director: s.Director, Policies: s.Policies, Starting: s.Starting, Undecided: map[model.ProblemKey]bool{},
-		Complete: now.Sub(t.started) >= linger && !s.Diagnosing,
+		Complete: now.Sub(t.started) >= linger && !s.Diagnosing, Diagnosed: !s.Diagnosing,
 	}
 	for _, key := range s.Undecided {
 		list.Undecided[key] = true
@@ -154,7 +154,8 @@ func (e *entry) isOver(list *model.ProblemList, now time.Time) bool {
 		e.last = now
 		return false
 	}
-	if !list.Complete && !(kind.Shared && list.Policies[p.Policy]) {
+	isKnownEarly := kind.Shared && list.Policies[p.Policy] || kind.IsFinding && list.Diagnosed
+	if !list.Complete && !isKnownEarly {
 		return false
 	}
 	return kind.After == 0 || now.Sub(e.last) >= linger
@@ -181,7 +182,7 @@ var versionSeed = maphash.MakeSeed()
 
 // versionOf returns a sum of all in a list that can make a problem begin, spread or end.
 func versionOf(list *model.ProblemList) uint64 {
-	version := maphash.Comparable(versionSeed, list.Complete)
+	version := maphash.Comparable(versionSeed, [...]bool{list.Complete, list.Diagnosed})
 	for _, p := range list.Open {
 		version += maphash.String(versionSeed, fmt.Sprint(p.Key(), p.Services))
 	}
