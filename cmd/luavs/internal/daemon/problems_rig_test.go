@@ -80,6 +80,7 @@ type rig struct {
 	isBroken atomic.Bool
 	fact     func(*status.Status) // edits each status while isBroken; may be nil
 	edit     func(*engine.Config) // edits each config; may be nil
+	ahead    time.Duration        // how much later it is for keys, to save days of simulation
 	printed  logtest.Text
 }
 
@@ -97,6 +98,7 @@ func (r *rig) start() {
 	p := r.process
 	p.engine.UseDirector(func(s *status.Status) {
 		p.describeDirector(s)
+		s.Reported = p.ownProblems(s.Now.Add(r.ahead))
 		if r.fact != nil && r.isBroken.Load() {
 			r.fact(s)
 		}

@@ -27,8 +27,9 @@ import (
 
 // A provocation makes a problem begin and end. It also sets what broken() returns in Lua.
 type provocation struct {
-	source string // after the listeners; by default a healthy shop
-	saves  bool   // it needs a state file
+	source string        // after the listeners; by default a healthy shop
+	saves  bool          // it needs a state file
+	ahead  time.Duration // see rig
 
 	set    func(r *rig, isBroken bool)
 	result checks.Result // of the check on the servers in of, while it is broken
@@ -157,12 +158,10 @@ var provocations = map[model.ProblemName]provocation{
 	model.ProblemStateLost:       {fact: func(s *status.Status) { s.StateLoss = "saved state was lost" }},
 	model.ProblemCommandUnsaved:  {saves: true, set: removeState},
 	model.ProblemTLSFilesInvalid: {fact: func(s *status.Status) { s.TLSProblems = []string{"key.pem: no key"} }},
-	model.ProblemKeyExpiring: {set: func(r *rig, isBroken bool) {
-		_, err := r.keys.Change(r.Context(), admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(90 * day)}})
+	model.ProblemKeyExpiring: {ahead: 80 * day, set: func(r *rig, isBroken bool) {
+		lifetime := map[bool]time.Duration{true: 90 * day, false: 180 * day}[isBroken]
+		_, err := r.keys.Change(r.Context(), admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(lifetime)}})
 		r.must(err)
-		if isBroken {
-			r.fact = func(s *status.Status) { s.Reported = r.ownProblems(s.Now.Add(80 * day)) } // without 80 days of checks
-		}
 	}},
 	model.ProblemDashboardFailed: reported(model.ProblemDashboardFailed),
 	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed),
@@ -182,7 +181,7 @@ func provoke(t *testing.T, name model.ProblemName, f func(r *rig, set func(isBro
 		t.Fatal(err)
 	}
 	defer other.Close()
-	r := &rig{kernel: &faultyKernel{Memory: ipvs.NewMemory(), taken: netip.MustParseAddrPort(other.Addr().String())}, fact: p.fact}
+	r := &rig{kernel: &faultyKernel{Memory: ipvs.NewMemory(), taken: netip.MustParseAddrPort(other.Addr().String())}, fact: p.fact, ahead: p.ahead}
 	if p.saves {
 		r.dir = t.TempDir() + "/state"
 	}
