@@ -28,7 +28,7 @@ func (m *Monitor) FilesChanged() { m.RunNow() }
 // RunNow runs the check now, or again when the present run has ended. A passive check cannot be run.
 func (m *Monitor) RunNow() {
 	if m.voting != nil {
-		m.voting.asked = true
+		m.voting.inquiry = &inquiry{since: time.Now()}
 	}
 	switch {
 	case m.stopped || m.check.ReportTimeout() > 0:

@@ -22,12 +22,22 @@ type voting struct {
 
 	spared  bool // other directors run the check
 	resting bool // so it is not due
-	asked   bool // it runs all the same, until it has a verdict
 	silent  bool // it got no reply, and has not recovered from that
 	behind  bool // a verdict came before its servers were ready
 
 	outvoted bool // a result has contradicted agreed, or was an error
+
+	inquiry *inquiry // nil: nobody is waiting for a new verdict
 }
+
+// An inquiry is a request for a verdict by new runs. The check does not rest until it is answered.
+type inquiry struct {
+	since   time.Time
+	dissent int // results since then that did not pass, although the votes say up
+}
+
+// voteLag is the time that a command is given to reach the other directors, and their votes to come back.
+const voteLag = 5 * time.Second
 
 // rest is when a resting monitor is due. It stays in the queue, because one that is not there is running.
 const rest = 24 * time.Hour
@@ -143,7 +153,7 @@ func (s *Set) rests(m *Monitor, now time.Time) bool {
 	if v.behind {
 		s.followVerdict(m, now)
 	}
-	if v.resting = v.spared && !v.asked && s.isolation.since.IsZero(); v.resting {
+	if v.resting = v.spared && v.inquiry == nil && s.isolation.since.IsZero(); v.resting {
 		s.adopt(m, v.agreed)
 		v.own, v.silent, v.outvoted, m.scheduledAt = nil, false, false, time.Time{}
 		m.cast()
@@ -158,14 +168,32 @@ func (m *Monitor) vote(r checks.Result) {
 	v.silent = evidenceOf(r) == noReply || v.silent && down && r.Outcome != checks.Fail
 	switch {
 	case r.Outcome == checks.Unknown || m.resultIgnored || m.health.State == health.StateUnknown:
-		v.own, v.asked = nil, m.rerun
+		v.own = nil
 	case down == (r.Outcome == checks.Fail):
-		if v.own, v.asked = m.nextVote(r), m.rerun; !v.decided {
+		if v.own = m.nextVote(r); !v.decided {
 			v.agreed = nil
 		}
 	}
 	v.outvoted = v.decided && m.contradicts(v.agreed, r)
+	m.updateInquiry(r)
 	m.cast()
+}
+
+// updateInquiry ends the inquiry if a result answers it. Votes do not say how old they are. So those for up count
+// against this director's own results only when the others have had the runs and the time to change them.
+func (m *Monitor) updateInquiry(r checks.Result) {
+	v := m.voting
+	if v.inquiry == nil || m.rerun { // that run began too early
+		return
+	}
+	isOpen := m.health.Deciding() && !m.resultIgnored
+	if passed := r.Outcome == checks.Pass || r.Outcome == checks.Degraded; !passed && v.agreed.State() == health.StateUp {
+		v.inquiry.dissent++
+		isOpen = isOpen || v.inquiry.dissent <= m.check.Limits.Fall || m.at.Sub(v.inquiry.since) < voteLag
+	}
+	if !isOpen {
+		v.inquiry = nil
+	}
 }
 
 // contradicts reports whether a result is an error, or confirms a health that differs from the verdict. A
