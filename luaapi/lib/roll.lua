@@ -35,6 +35,10 @@ local LEFT_OUT, UNHEALTHY, STANDBY, SERVING = 1, 2, 3, 4
 ---@field sizes table<string, integer> how many servers each virtual server had at the start
 ---@field proofs table<string, { rs: luavs.RealServer, was: table }> the updated servers, as they were when they had recovered
 
+---@class luavs.roll.Reserve how many servers of a virtual server must stay in rotation
+---@field service luavs.VirtualServer
+---@field keep integer
+
 ---Returns the owner of this director's drains. In a cluster, a director that reloads must not
 ---resume the server that another one is updating.
 ---@return string
@@ -176,6 +180,37 @@ local function keep_of(run, service)
   return #service.servers < initial and loader.keep_of(keep, initial) or keep
 end
 
+---Reports whether a server counts for keep.
+---@param rs luavs.RealServer
+local function is_in_rotation(rs) return rs.serving and rs.state == "up" end
+
+---Returns how many servers must stay in each virtual server in which a machine has clients.
+---@param run luavs.roll.Run
+---@param machine luavs.RealServer[]
+---@return luavs.roll.Reserve[]
+local function reserves_of(run, machine)
+  local reserves = {}
+  for _, rs in ipairs(machine) do
+    if is_in_rotation(rs) then
+      reserves[#reserves + 1] = { service = rs.service, keep = loader.keep_of(keep_of(run, rs.service), #rs.service.servers) }
+    end
+  end
+  return reserves
+end
+
+---Raises an error if too few servers are left, because others have failed during a drain.
+---@param reserve luavs.roll.Reserve
+local function check_keep(reserve)
+  local servers, left = reserve.service.servers, 0
+  for _, rs in ipairs(servers) do
+    if left >= reserve.keep then break end
+    if is_in_rotation(rs) then left = left + 1 end
+  end
+  if left >= reserve.keep then return end
+  error(("its update did not begin: %s has only %d of %d servers in rotation after the drain, but keep is %d")
+    :format(reserve.service.name, left, #servers, reserve.keep), 0)
+end
+
 ---Drains all servers of a machine or, if that is refused, none.
 ---@param run luavs.roll.Run
 ---@param machine luavs.RealServer[]
@@ -238,12 +273,14 @@ local function trial_key(o) return "luavs roll/" .. tostring(o.service) end
 ---@param machine luavs.RealServer[]
 ---@param expected luavs.RealServer[]
 ---@param was_serving boolean
-local function update(run, machine, expected, was_serving)
+---@param reserves luavs.roll.Reserve[]
+local function update(run, machine, expected, was_serving, reserves)
   local o = run.o
   await(machine, o.deadline + o.timeout, "it did not drain", function(rs)
     check_may_continue(run)
     return rs.drained and not loader.drains_elsewhere(rs)
   end)
+  for _, reserve in ipairs(reserves) do check_keep(reserve) end
   local replicas = was_serving and take_replicas(run) or {}
   if machine[1].origin ~= "declared" then store.set(trial_key(o), machine[1].addr, { ttl = LOST_TTL }) end
   o[1](machine[1])
@@ -263,8 +300,9 @@ local function roll_one(run, rs)
   end
   local machine = machine_of(rs, run.o.also)
   local expected, was_serving = must_return(machine), rank_of(rs) == SERVING
+  local reserves = reserves_of(run, machine)
   drain(run, machine)
-  local ok, failure = pcall(update, run, machine, expected, was_serving)
+  local ok, failure = pcall(update, run, machine, expected, was_serving, reserves)
   if not ok then
     resume(machine, own())
     error("roll: stopped at " .. rs.name .. ": " .. tostring(failure), 0)

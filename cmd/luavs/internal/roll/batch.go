@@ -11,6 +11,7 @@ import (
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // cleanupTimeout limits how long a roll that has stopped tries to record that in the daemon.
@@ -27,6 +28,9 @@ func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []targe
 	at, undrained, halt := r.awaitDrained(ctx, batch, r.drainTimeout(drained))
 	if halt != nil {
 		return nil, r.abandon(ctx, batch, halt)
+	}
+	if err := r.checkKeep(at, batch); err != nil {
+		return nil, r.abandon(ctx, batch, fmt.Errorf("the update of %s did not begin: %w", namesOf(batch), err))
 	}
 	failures := outcomes{}
 	failures.addWaits(batch, "it did not drain", undrained)
@@ -103,6 +107,25 @@ func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Du
 	}
 	failures = await.Wait{Read: read, Goal: r.drained, Daemon: r.reconnector()}.For(ctx, keysOf(serversOf(batch)))
 	return at, failures, halt
+}
+
+// checkKeep returns an error if too few servers are left, because others have failed while a batch was draining. As
+// for the drain, a virtual server in which the batch had no clients does not count.
+func (r *roll) checkKeep(at site, batch []target) error {
+	for _, group := range byService(serversOf(batch)) {
+		before := group[0].Service
+		now := at.find(before.Service)
+		if now == nil || !now.Settled || !slices.ContainsFunc(group, Server.isInRotation) {
+			continue
+		}
+		keep, _ := model.ParseReserve(r.keepOf(before, cmp.Or(r.Keep, before.Keep, DefaultKeep))) // the drain has accepted it
+		needed, left := keep.Of(len(before.Servers)), at.countInRotation(now)
+		if left < needed {
+			return fmt.Errorf("%s has only %d of %d servers in rotation after the drain, but keep is %d; repair the others, and run the roll again",
+				cmp.Or(now.Name, now.Service), left, len(now.Servers), needed)
+		}
+	}
+	return nil
 }
 
 // drained is the goal of the roll's drains.

@@ -5,12 +5,14 @@ package roll
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"luavs/engine"
+	"luavs/ipvs"
 )
 
 // The virtual servers of the scenarios. Machine 6 is a replica of 5.
@@ -45,6 +47,7 @@ type scenario struct {
 
 	retried, retryFails string // the same for a second roll with that release, if either is set
 	isRefused           bool   // the command fails at once, and the job does nothing
+	isPutBack           bool   // no server stays drained
 }
 
 func restarts(takes time.Duration) func(*world, int) {
@@ -110,6 +113,7 @@ var scenarios = map[string]scenario{
 		policy: declared, updated: "1 2", fails: "m1.* was taken out after its update, by operator",
 		release: during(2, func(w *world) { w.directors[0].mustOrder(engine.Order{Do: engine.DoMaintenance, Server: "m1"}) }),
 	},
+	"others die during the drain": {policy: declared, before: dieDuringDrain, fails: "1 of 4 servers in rotation.*keep is 2", isPutBack: true},
 	"a percentage does not shrink": {
 		policy: discovered, updated: "1", fails: "m2.* could not be drained.*keep is 2",
 		release: during(1, func(w *world) { w.list(3, unlisted); w.list(4, unlisted) }),
@@ -120,13 +124,26 @@ var scenarios = map[string]scenario{
 	"so does an idle backup":        {policy: withBackup, keep: "0", release: restarts(20 * time.Second), updated: "2 1"},
 	"a release breaks the replica":  {policy: byRole, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
 	"or that of a function":         {policy: slowToFall, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
-	"a replica follows its primary": {policy: byRole, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
+	"a replica follows its primary": {policy: byRole + withRemedy, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
 	"a replica does not follow it":  {policy: byRole, keep: "0", release: during(5, func(w *world) { w.set(6, broken) }), updated: "6 5", fails: "a replica did not recover"},
 
 	"on the master":        {policy: declared + ofAPair, updated: "1 2 3 4"},
 	"on the backup":        {policy: declared + ofAPair, before: (*world).failOver, isRefused: true, fails: "backup of announce 10.0.0.1/32.*\n.*--local"},
 	"on the backup anyway": {policy: declared + ofAPair, before: (*world).failOver, isLocal: true, updated: "1 2 3 4"},
 	"the VIP moves":        {policy: declared + ofAPair, release: during(2, (*world).failOver), updated: "1 2", fails: "backup of announce"},
+}
+
+// dieDuringDrain has a client hold up the drain of the first machine, while two others crash.
+func dieDuringDrain(w *world) {
+	connect := func(clients uint32) {
+		pool := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
+		if err := w.directors[0].kernel.SetConnections(pool, netip.MustParseAddrPort("192.168.0.1:80"), clients, 0); err != nil {
+			w.Error(err)
+		}
+	}
+	connect(1)
+	w.after(20*time.Second, func() { w.set(2, crashed); w.set(3, crashed) })
+	w.after(40*time.Second, func() { connect(0) })
 }
 
 // breaksLate stops a machine just before the command ends, so that its checks have not noticed yet.
@@ -162,10 +179,25 @@ func (s scenario) play(t *testing.T, roll func(*director) error) {
 			time.Sleep(15 * time.Second)
 		}
 		w.expectRoll(roll(w.directors[0]), s.updated, s.fails)
+		if s.isPutBack {
+			w.expectNoMarks()
+		}
 		if s.retried != "" || s.retryFails != "" {
 			w.expectRoll(roll(w.directors[0]), s.retried, s.retryFails)
 		}
 	})
+}
+
+func (w *world) expectNoMarks() {
+	all, err := w.directors[0].Status(w.Context())
+	if err != nil {
+		w.Fatal(err)
+	}
+	for _, s := range all.Policies[0].Services[0].Servers {
+		if s.Mark != nil {
+			w.Errorf("%s is kept out by %s", s.Name, s.Mark.Owner)
+		}
+	}
 }
 
 func (w *world) expectRoll(err error, updated, fails string) {

@@ -51,6 +51,25 @@ func (at site) serversOf(service *engine.ServiceStatus) (all []Server) {
 	return all
 }
 
+// find returns the virtual server with an address, or nil.
+func (at site) find(service string) *engine.ServiceStatus {
+	for _, s := range at.services {
+		if s.Service == service {
+			return s
+		}
+	}
+	return nil
+}
+
+func (at site) countInRotation(service *engine.ServiceStatus) (n int) {
+	for _, s := range at.serversOf(service) {
+		if s.isInRotation() {
+			n++
+		}
+	}
+	return n
+}
+
 // targets returns the servers that the options select, in the order of their updates.
 func (at site) targets(o Options) (all []target) {
 	own := at.serversOf(at.service)

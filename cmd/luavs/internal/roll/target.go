@@ -47,6 +47,9 @@ func (s Server) owners() (all []model.Owner) {
 	return all
 }
 
+// isInRotation reports whether the server counts for keep.
+func (s Server) isInRotation() bool { return s.Serving && s.State == engine.StateUp }
+
 func (s Server) isLeftOut() bool { return slices.Contains(s.owners(), ownerNamed(Stopped)) }
 
 // otherOwner returns who keeps the server out of rotation on purpose, or "". That excludes a stopped roll, and a
