@@ -40,8 +40,9 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t.RawSetString("returned", lua.LNumber(sv.Returned.UnixMilli()))
 	if sv.Startup != nil {
 		t.RawSetString("started_ago", lua.LNumber(time.Since(sv.Startup.Since).Seconds()))
-		t.RawSetString("awaited", lua.LBool(time.Now().Before(sv.Startup.Awaited)))
 	}
+	isAwaited := sv.Mark.Grace > 0 || sv.Startup != nil && time.Now().Before(sv.Startup.Awaited) // as a roll's drain has it
+	t.RawSetString("awaited", lua.LBool(isAwaited))
 	L.Push(t)
 	return 1
 }

@@ -106,9 +106,14 @@ func (rt *runtime) attemptEvent(L *lua.LState) int {
 	return 1
 }
 
-// recordEvent implements record(EVENT, KIND, REASON), which adds an entry about the subject of an event to the history.
+// recordEvent implements record(EVENT, KIND, REASON, [RS]), which adds an entry to the history: about a server, or else
+// about the subject of the event.
 func (rt *runtime) recordEvent(L *lua.LState) int {
 	about := queueOf(rt.objects.events.Argument(L, 1, "record").event)
+	if L.Get(4) != lua.LNil {
+		rs := rt.objects.servers.Argument(L, 4, "record")
+		about.service, about.server = rs.service, rs.dest.Addr
+	}
 	kind, reason := journal.Kind(L.CheckString(2)), checks.OneLine(L.CheckString(3))
 	vm.Wait(L, func(ctx context.Context) {
 		_ = rt.Handle.Record(ctx, about.service, about.server, kind, reason) // it fails only for a policy that has ended

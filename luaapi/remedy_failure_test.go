@@ -56,6 +56,29 @@ local repair = remedy { max = 1, function(ev) ran = ran .. ev.server.ip .. " " .
 	}
 }
 
+func TestARemedySparesAReplicaThatHasLostItsPrimary(t *testing.T) {
+	const policy = `ran = ""
+on("down", remedy { max = 1, function(ev) ran = ran .. ev.server.name end })
+virtual_server "10.0.0.1:80" { policy = policy.primary {}, real_server "192.168.0.1:80" { name = "P" }, real_server "192.168.0.2:80" { name = "R" },
+  check = check.lua { every = "1s", fall = 1, function(rs)
+    if rs.name == "P" then return not away end
+    return not lost and "standby", "replica"
+  end } }`
+	withActivePolicy(t, "away, lost = false, false "+policy, func(l *live) {
+		l.pass(10 * time.Second)
+		l.lua(`away, lost = true, true`)
+		l.pass(time.Minute)
+		l.expect("without a primary", l.lua(`return ran`), "P")
+		l.load("away, lost = true, true " + policy)
+		l.pass(2 * time.Minute)
+		l.lua(`away = false`)
+		l.pass(30 * time.Second)
+		l.expect("after a reload, while it may reconnect", l.lua(`return ran`), "")
+		l.pass(time.Minute)
+		l.expect("when it has not", l.lua(`return ran`), "R")
+	})
+}
+
 func TestAStandbyFunctionThatFailsForOneServerStillNamesTheOthers(t *testing.T) {
 	withActivePolicy(t, `health["192.168.0.1:80"], health["192.168.0.2:80"] = false, false
 db = virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
@@ -131,6 +154,18 @@ func TestThePortsOfAMachineShareItsLimits(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestEachPortOfAMachineHasItsAttemptsInTheHistoryOnce(t *testing.T) {
+	policy := `health["192.168.0.1:80"] = false ` + strings.Replace(twoPorts, "PER", `per = "machine", max = 1,`, 1)
+	withActivePolicy(t, policy, func(l *live) {
+		l.pass(time.Minute)
+		l.load(policy)
+		l.pass(time.Minute)
+		for _, port := range []string{"192.168.0.1:80", "192.168.0.1:443"} {
+			l.expect(port, l.history(port), "remedy: attempt 1 of 1\nremedy_skipped: it has given up after 1 attempts")
+		}
+	})
 }
 
 func TestAMachineThatSomebodyWorksOnGetsNoRemedy(t *testing.T) {

@@ -36,11 +36,13 @@ local MIN_TTL = 3600 -- seconds for which the store keeps a case; it is saved ag
 ---@field answered boolean? it has had its run, or will get none
 ---@field skipped string? why it last got no run
 ---@field ask_at number? when only_if may be asked again
+---@field orphaned_at number? when its server, a replica, was last seen without its primary
 
 ---@class luavs.remedy.Case a server or machine, with its limits
 ---@field name string
 ---@field alarms luavs.remedy.Alarm[]
 ---@field runs number[] when they began
+---@field replicas table<string, true> the servers that were standbys before they failed, by key_of
 ---@field rest_until number
 ---@field well_since number?
 ---@field gave_up boolean?
@@ -111,6 +113,34 @@ local function is_last_in_rotation(rs)
   return true
 end
 
+---@param rs luavs.RealServer
+---@return string
+local function key_of(rs) return rs.addr .. " in " .. tostring(rs.service) end
+
+---Reports whether the failure of a former standby may only mean that its primary is away: no server is up, and
+---either the standby still answers, or a roll is at another server.
+---@param alarm luavs.remedy.Alarm
+---@return boolean
+local function is_orphaned(alarm)
+  local is_rolled = false
+  for _, rs in ipairs(alarm.server.service.servers) do
+    local now = loader.assess(rs) or {}
+    if now.state == "up" then return false end
+    is_rolled = is_rolled or now.awaited
+  end
+  return is_rolled or loader.attempt(alarm.ev, 1).cause == "verdict"
+end
+
+---Notes whether the server of an alarm is a replica, or was one before it failed.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm
+---@param is_replica true?
+local function note_replica(case, alarm, is_replica)
+  if alarm.ev.kind ~= "down" or not alarm.server then return end
+  local key = key_of(alarm.server)
+  if case.replicas[key] ~= is_replica then case.replicas[key], case.is_changed = is_replica, true end
+end
+
 ---One call of remedy: its options o, its cases, and how many runs are in progress.
 local Remedy = {}
 Remedy.__index = Remedy
@@ -127,20 +157,30 @@ function Remedy:restore(case)
   for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
   case.runs, case.rest_until, case.well_since = kept.runs, kept.rest_until + shift, kept.well_since and kept.well_since + shift
   case.gave_up, case.expires, case.saved_at = kept.gave_up, kept.expires, os.time()
+  case.replicas = kept.replicas or {}
 end
 
 ---@param case luavs.remedy.Case
 function Remedy:save(case)
   case.is_changed, case.saved_at = false, os.time()
-  local is_found_again = self.patrols and #case.runs == 0 and not case.expires
+  local is_found_again = self.patrols and #case.runs == 0 and not next(case.replicas) and not case.expires
   if is_found_again or not self:leads() then return end
   local ttl, events = math.max(MIN_TTL, self.o.within, case.rest_until - os.time()), {}
   for i, alarm in ipairs(case.alarms) do events[i] = loader.encode(alarm.ev) end
   case.expires = os.time() + ttl
   store.set(self.prefix .. case.name, {
     runs = case.runs, rest_until = case.rest_until, well_since = case.well_since, gave_up = case.gave_up,
-    events = events, expires = case.expires,
+    events = events, replicas = case.replicas, expires = case.expires,
   }, { ttl = ttl })
+end
+
+---Adds an entry to the history of each server to which a run for an alarm applies.
+---@param alarm luavs.remedy.Alarm
+---@param kind string
+---@param reason string
+function Remedy:record(alarm, kind, reason)
+  if not alarm.server or self.o.per ~= "machine" then return loader.record(alarm.ev, kind, reason) end
+  for _, rs in ipairs(loader.machine(alarm.server)) do loader.record(alarm.ev, kind, reason, rs) end
 end
 
 ---Sets whether the remedy has given up on a case, which is a problem.
@@ -150,6 +190,7 @@ function Remedy:set_gave_up(case, alarm)
   if alarm and not case.gave_up then
     log.error("remedy: run limit reached; giving up",
       { server = case.name, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s" })
+    self:record(alarm, "remedy_skipped", "it has given up after " .. self.o.max .. " attempts")
   end
   local gave_up = alarm and true
   if gave_up ~= case.gave_up then case.gave_up, case.is_changed = gave_up, true end
@@ -164,9 +205,7 @@ function Remedy:show(case, alarm)
   local function set(of, evidence) loader.problem("remedy-gave-up", of.server or of.ev.service, evidence, self.prefix) end
   if case.shown then set(case.shown, nil) end
   case.shown = alarm
-  if not alarm then return end
-  set(alarm, "the remedy has given up after " .. self.o.max .. " attempts")
-  skip(alarm, "it has given up after " .. self.o.max .. " attempts")
+  if alarm then set(alarm, "the remedy has given up after " .. self.o.max .. " attempts") end
 end
 
 ---Reports whether a case has had all of its runs.
@@ -194,10 +233,10 @@ function Remedy:run(case, alarm, ev)
   local function as_leader() assert(loader.lead(self.number, function(token) o[1](ev, token) end)) end
   self:rest(case) -- the run counts even if a reload cuts it off
   log.info("remedy", { server = case.name, event = ev.kind, run = #case.runs, of = o.max })
-  loader.record(ev, "remedy", ("attempt %d of %s"):format(#case.runs, o.max))
+  self:record(alarm, "remedy", ("attempt %d of %s"):format(#case.runs, o.max))
   local ok, err = wait(loader.repair(o.once and as_leader or o[1], ev))
   loader.ended(self.at, ev, case.name, not ok and err or nil)
-  if not ok then loader.record(ev, "remedy_failed", err) end
+  if not ok then self:record(alarm, "remedy_failed", err) end
   alarm.answered, alarm.skipped = true, nil
   self.running, case.is_running = self.running - 1, false
   self:rest(case)
@@ -219,6 +258,22 @@ function Remedy:harm(alarm)
         log.warn("remedy: skipped; no other server is in rotation", { server = rs.addr, event = alarm.ev.kind })
       end
       return reason
+    end
+  end
+end
+
+---Returns why a replica must be left to wait for its primary, or nil. That holds in all of its virtual servers.
+---@param case luavs.remedy.Case
+---@param rs luavs.RealServer?
+---@return string?
+function Remedy:lack_of_primary(case, rs)
+  for _, alarm in ipairs(case.alarms) do
+    if rs and alarm.ev.kind == "down" and alarm.server and alarm.server.addr == rs.addr and case.replicas[key_of(alarm.server)] then
+      if is_orphaned(alarm) then
+        alarm.orphaned_at = os.time()
+        return "it is a replica, and its primary is away"
+      end
+      if alarm.orphaned_at and os.time() - alarm.orphaned_at < self.o.grace then return "it gets time to reconnect to its primary" end
     end
   end
 end
@@ -254,7 +309,8 @@ end
 function Remedy:try_run(case, alarm)
   if os.time() < (alarm.ask_at or 0) then return false end
   local ev = loader.attempt(alarm.ev, #case.runs + 1)
-  local reason = self:harm(alarm) or self:veto(case, ev) or self:harm(alarm) -- only_if may take long
+  local function harm() return self:harm(alarm) or self:lack_of_primary(case, alarm.server) end
+  local reason = harm() or self:veto(case, ev) or harm() -- only_if may take long
   if reason then
     alarm.ask_at = os.time() + ASK_EVERY
     skip(alarm, reason)
@@ -279,8 +335,11 @@ function Remedy:triage(case)
     if lasts(alarm, now) then
       lasting[#lasting + 1] = alarm
       if is_acute(alarm, now) then acute[#acute + 1] = alarm else alarm.skipped = nil end
+      if now and now.standby and not now.undecided then note_replica(case, alarm, true) end
       if now and now.undecided then is_open, self.pause = true, math.min(self.pause, LOOK_AGAIN) end
       if now and now.health == "unknown" and alarm.ev.kind == "down" then is_open = true end
+    else
+      note_replica(case, alarm, nil)
     end
   end
   case.is_changed = case.is_changed or #lasting < #case.alarms
@@ -377,7 +436,7 @@ function Remedy:open(ev)
   local name = rs and self.o.per == "machine" and rs.ip or (rs or ev.service or { addr = "policy" }).addr or "firewall mark"
   local case = self.cases[name]
   if not case then
-    case = { name = name, alarms = {}, runs = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
+    case = { name = name, alarms = {}, runs = {}, replicas = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
     self.cases[name], self.queue[#self.queue + 1] = case, case
     self:restore(case)
   end

@@ -76,11 +76,11 @@ type world struct {
 const prelude = `
 local function number(rs) return tonumber(rs.ip:match("%d+$")) end
 local function checked(ask) return check.lua { every = "2s", rise = 1, fall = 2, ask } end
-local answers = function() return checked(function(rs) return probe(number(rs)) ~= "down", "connection refused" end) end
+local answers = function() return checked(function(rs) return probe(number(rs)) ~= "down", "connection refused", "refused" end) end
 local is_primary = function()
   return checked(function(rs)
     local found = probe(number(rs))
-    return found == "replica" and "standby" or found == "up", found
+    return found == "replica" and "standby" or found == "up", found, "refused"
   end)
 end
 local function server(n, port) return real_server("192.168.0." .. n .. ":" .. (port or 80)) { name = "m" .. n } end
