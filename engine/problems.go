@@ -2,10 +2,15 @@ package engine
 
 import (
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/engine/sorrypage"
@@ -88,6 +93,29 @@ func (l policyLoop) raisedProblems() map[string][]model.Problem {
 		byService[p.Service] = append(byService[p.Service], p)
 	}
 	return byService
+}
+
+// flappingProblems returns the problems of the servers that flap, by the keys of their virtual servers.
+func flappingProblems(history *journal.Journal, now time.Time) map[string][]model.Problem {
+	servers := history.Flapping(now)
+	slices.SortFunc(servers, func(a, b journal.Subject) int { return strings.Compare(a.Addr, b.Addr) })
+	evidence := fmt.Sprintf("at least %d outages, at most %s apart", journal.FlapOutages, check.ShortDuration(journal.FlapGap))
+	byService := map[string][]model.Problem{}
+	for _, srv := range servers {
+		p := model.NewProblem(model.ProblemServerFlapping, evidence)
+		p.Addr = srv.Addr
+		byService[srv.Service] = append(byService[srv.Service], p)
+	}
+	return byService
+}
+
+// raisedProblemsAnd returns the raised problems together with others, which also are by the keys of virtual servers.
+func (l policyLoop) raisedProblemsAnd(others map[string][]model.Problem) map[string][]model.Problem {
+	all := maps.Clone(others)
+	for key, raised := range l.raisedProblems() {
+		all[key] = slices.Concat(raised, others[key])
+	}
+	return all
 }
 
 // policyProblems returns the problems of the policy's code and jobs.

@@ -26,7 +26,7 @@ type registry struct {
 	// See survey.go.
 	problems problems.Tracker
 	happened chan struct{} // receives after an event
-	subjects func(context.Context) ([]journal.Subject, error)
+	subjects func(ctx context.Context, policies map[string]bool) ([]journal.Subject, error)
 
 	mu        sync.Mutex
 	saved     map[ipvs.ServiceKey]*model.Kept

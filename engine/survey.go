@@ -116,13 +116,16 @@ func (l policyLoop) problemEvent(c problems.Change) event {
 	return e
 }
 
-// subjects returns the virtual servers and the real servers of all policies.
-func (e *Engine) subjects(ctx context.Context) (all []journal.Subject, err error) {
+// subjects returns the virtual servers and the real servers of some policies.
+func (e *Engine) subjects(ctx context.Context, policies map[string]bool) (all []journal.Subject, err error) {
 	loops, err := e.runningLoops(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, l := range loops {
+	for name, l := range loops {
+		if !policies[name] {
+			continue
+		}
 		err := l.read(ctx, func() {
 			for _, s := range l.services.declared {
 				all = append(all, s.subject(nil))
@@ -138,8 +141,8 @@ func (e *Engine) subjects(ctx context.Context) (all []journal.Subject, err error
 	return all, nil
 }
 
-func (c *control) Subjects(ctx context.Context) ([]journal.Subject, error) {
-	return c.l.registry.subjects(ctx)
+func (c *control) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
+	return c.l.registry.subjects(ctx, policies)
 }
 
 func (c *control) Problems() *model.ProblemList {

@@ -20,7 +20,18 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 		l.scheduleRecovery(srv, now)
 		l.recordTransition(srv, s, change.Old, now)
 	}
+	if change.ChangedRole {
+		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), "")
+	}
 	return change.Any
+}
+
+// historyKind returns the state of a server as the history has it. There, a standby is not down.
+func historyKind(srv *server.Server) journal.Kind {
+	if srv.State() == health.StateDown && srv.HasOtherRole() {
+		return journal.Standby
+	}
+	return journal.Kind(srv.State().String())
 }
 
 // recordTransition logs a new state, and records its event. It does neither for a server that starts
@@ -40,7 +51,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 	if old == health.StateUnknown && state == health.StateUp {
 		l.events.journal.AddRoutine(now, l.name, s.subject(srv), journal.Up, srv.Reason())
 	} else {
-		l.events.journal.AddAt(now, l.name, s.subject(srv), journal.Kind(state.String()), srv.Reason(), srv.Mark().By)
+		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), srv.Mark().By)
 	}
 	switch state {
 	case health.StateUp:

@@ -163,7 +163,7 @@ func TestEachPortOfAMachineHasItsAttemptsInTheHistoryOnce(t *testing.T) {
 		l.load(policy)
 		l.pass(time.Minute)
 		for _, port := range []string{"192.168.0.1:80", "192.168.0.1:443"} {
-			l.expect(port, l.history(port), "remedy: attempt 1 of 1\nremedy_skipped: it has given up after 1 attempts")
+			l.expect(port, l.history(port), "remedy: attempt 1 of 1\nremedy_skipped: it has given up after 1 attempt")
 		}
 	})
 }

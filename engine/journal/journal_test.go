@@ -183,3 +183,10 @@ func TestCommandsLeaveRoomForOtherEntries(t *testing.T) {
 		t.Errorf("%d entries, of which %d are commands", len(all), len(commands))
 	}
 }
+
+func TestTheVerbAgreesWithSeveralSubjects(t *testing.T) {
+	e := Entry{Kind: Problem, Count: 2, Subjects: []Subject{{Name: "shop"}, {Name: "blog"}}}
+	if got, want := e.Text(), "shop, blog have a problem"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

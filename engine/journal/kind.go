@@ -8,6 +8,7 @@ const (
 	Unknown     Kind = "unknown"
 	Up          Kind = "up"
 	Down        Kind = "down"
+	Standby     Kind = "standby" // down, but only because it has another role
 	Draining    Kind = "draining"
 	Maintenance Kind = "maintenance"
 )
@@ -79,6 +80,7 @@ const (
 // kinds says how the journal treats each kind.
 var kinds = map[Kind]struct {
 	text          string // follows the subject in a sentence
+	plural        string // replaces text after several subjects, if it differs
 	leadsToChange bool   // the next change of the service in the kernel is recorded with the entry
 	endsOutage    bool
 	class         class // unless the entry says who caused it
@@ -86,6 +88,7 @@ var kinds = map[Kind]struct {
 	Unknown:     {text: "not checked yet"},
 	Up:          {text: "came up", leadsToChange: true, endsOutage: true},
 	Down:        {text: "went down", leadsToChange: true},
+	Standby:     {text: "became a standby", plural: "became standbys", leadsToChange: true, endsOutage: true},
 	Draining:    {text: "draining", leadsToChange: true, endsOutage: true},
 	Maintenance: {text: "put in maintenance", leadsToChange: true, endsOutage: true},
 
@@ -107,18 +110,18 @@ var kinds = map[Kind]struct {
 	Added:        {text: "joined"},
 	Removed:      {text: "left", leadsToChange: true, endsOutage: true},
 	Suspect:      {text: "became suspect", leadsToChange: true},
-	Trusted:      {text: "is no longer suspect", leadsToChange: true},
+	Trusted:      {text: "is no longer suspect", plural: "are no longer suspect", leadsToChange: true},
 
-	Master:   {text: "is master"},
-	Backup:   {text: "is backup"},
-	Unfit:    {text: "is not fit"},
-	Fit:      {text: "is fit again"},
-	Problem:  {text: "has a problem"},
-	Cleared:  {text: "no longer shows a problem"},
+	Master:   {text: "is master", plural: "are master"},
+	Backup:   {text: "is backup", plural: "are backup"},
+	Unfit:    {text: "is not fit", plural: "are not fit"},
+	Fit:      {text: "is fit again", plural: "are fit again"},
+	Problem:  {text: "has a problem", plural: "have a problem"},
+	Cleared:  {text: "no longer shows a problem", plural: "no longer show a problem"},
 	Joined:   {text: "joined"},
 	Left:     {text: "left"},
-	Abstains: {text: "abstains"},
-	Votes:    {text: "votes again"},
+	Abstains: {text: "abstains", plural: "abstain"},
+	Votes:    {text: "votes again", plural: "vote again"},
 
 	JobMissed:      {text: "missed its schedule", class: ofJobs},
 	JobSkipped:     {text: "skipped", class: ofJobs},

@@ -190,7 +190,7 @@ func (s *Source) Receive(listing model.Listing, err error, now time.Time) {
 	if err != nil {
 		servers, problem = s.servers, checks.Printable(err.Error(), maxProblem)
 		if problem != s.problem {
-			ss.Log.Error("server source failed; keeping its last list", "service", s.service.Name, "source", s.decl.ID, "err", problem)
+			s.logFailure(problem)
 			ss.Failed(s.service, s.decl.ID+": "+problem)
 		}
 	} else {
@@ -207,6 +207,15 @@ func (s *Source) Receive(listing model.Listing, err error, now time.Time) {
 	s.latest = now.Add(s.pause(listing.Keep))
 	ss.Queue.Schedule(&s.due, s.latest)
 	ss.Listed(s.service, isNews, changed)
+}
+
+func (s *Source) logFailure(problem string) {
+	attrs := []any{"service", s.service.Name, "source", s.decl.ID, "err", problem}
+	if s.hasList {
+		s.set.Log.Error("server source failed; keeping its last list", attrs...)
+	} else {
+		s.set.Log.Error("server source failed; it has no list yet", attrs...)
+	}
 }
 
 // pause returns the time until the next run; keep is how long the last list is valid, or zero.

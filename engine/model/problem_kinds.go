@@ -12,6 +12,7 @@ type ProblemName string
 const (
 	// Real servers
 	ProblemServerDown          ProblemName = "server-down"
+	ProblemServerFlapping      ProblemName = "server-flapping"
 	ProblemServerSuspect       ProblemName = "server-suspect"
 	ProblemServerDegraded      ProblemName = "server-degraded"
 	ProblemCertificateExpiring ProblemName = "certificate-expiring"
@@ -91,6 +92,10 @@ var problemKinds = []ProblemKind{
 		Effect: "down", Advice: "Repair the server. luavs why shows its checks.",
 	},
 	{
+		Name: ProblemServerFlapping, Severity: Warning, Shared: true, FollowsIsolation: true,
+		Effect: "flapping", Advice: "Repair the server. luavs events shows why it fails, and hold_down keeps it out meanwhile.",
+	},
+	{
 		Name: ProblemServerSuspect, Severity: Warning, After: time.Minute, FollowsIsolation: true,
 		Effect: "suspect", Advice: "If this lasts, make its regular checks test what clients use.",
 	},
@@ -108,7 +113,7 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemRollStopped, Severity: Warning, After: blip, Shared: true,
-		Effect: "left out by a roll", Advice: "Repair the release and roll again, or end the drain with luavs resume.",
+		Effect: "out of rotation", Advice: "Repair the release and roll again, or end the drain with luavs resume.",
 	},
 	{
 		Name: ProblemRemedyGaveUp, Severity: Warning, After: blip,

@@ -32,7 +32,7 @@ type ProblemList struct {
 // A SurveyingController is a Controller that knows the problems of the whole director.
 type SurveyingController interface {
 	Problems() *ProblemList
-	Subjects(ctx context.Context) ([]journal.Subject, error)
+	Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error)
 }
 
 // Problems returns the problems of the director, or nil unless the policy is active and was surveyed. It never waits.
@@ -43,10 +43,10 @@ func (h *Handle) Problems() *ProblemList {
 	return nil
 }
 
-// Subjects returns the virtual servers and the real servers of all policies.
-func (h *Handle) Subjects(ctx context.Context) ([]journal.Subject, error) {
+// Subjects returns the virtual servers and the real servers of some policies, such as those of a [ProblemList].
+func (h *Handle) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
 	if c := h.surveying(); c != nil {
-		return c.Subjects(ctx)
+		return c.Subjects(ctx, policies)
 	}
 	return nil, ErrNotInForce
 }

@@ -150,7 +150,7 @@ func (r *Row) serviceProblems(s *status.ServiceStatus) []model.Problem {
 	}
 	for _, src := range s.Sources {
 		if src.Problem != "" {
-			all = append(all, model.NewProblem(model.ProblemSourceFailed, src.Source+": "+src.Problem).About(src.Source))
+			all = append(all, sourceProblem(src))
 		}
 	}
 	all = append(all, r.outageProblems(s)...)
@@ -163,6 +163,14 @@ func (r *Row) serviceProblems(s *status.ServiceStatus) []model.Problem {
 		all[i].Policy, all[i].Service, all[i].ServiceName = r.Policy, s.Service, s.Name
 	}
 	return all
+}
+
+func sourceProblem(src status.SourceStatus) model.Problem {
+	p := model.NewProblem(model.ProblemSourceFailed, src.Source+": "+src.Problem).About(src.Source)
+	if src.At.IsZero() && src.Servers == 0 {
+		p.Effect, p.Advice = "gets no servers from a source", "Repair the source or its entries."
+	}
+	return p
 }
 
 func (r *Row) outageProblems(s *status.ServiceStatus) []model.Problem {

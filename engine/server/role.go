@@ -41,6 +41,9 @@ func (srv *Server) countFailures() (standbys, failures int) {
 	return standbys, failures
 }
 
+// HasOtherRole reports whether its checks fail only because it is a healthy standby.
+func (srv *Server) HasOtherRole() bool { return srv.otherRole }
+
 func (srv *Server) whyDown() model.DownReason {
 	switch {
 	case srv.otherRole:

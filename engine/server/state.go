@@ -16,6 +16,8 @@ type Change struct {
 	Any    bool         // its state, health, role or weight changed
 	Turned bool         // its state changed
 	Old    health.State // before the update
+
+	ChangedRole bool // it stays down, but has become a standby or has failed as one
 }
 
 // Update updates state and weight after a change of the checks or the mark. The zero Mark is none.
@@ -23,13 +25,20 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	from, since, checked := transition{old: srv.state, failed: srv.failed}, srv.since, srv.health
 	turned := srv.updateState(mark, now) && srv.state != from.old
 	changedRole := srv.updateRole()
+	staysDown := !turned && srv.state == health.StateDown && srv.health == health.StateDown
+	if staysDown && changedRole && !srv.otherRole { // its time as a standby is no part of the outage
+		srv.since = now
+	}
 	confirmedDown := srv.updatePast(now) && srv.state == health.StateDown // the policy may have named it a standby by old results
 	if turned {
 		from.lasted = now.Sub(since)
 		srv.startRecovery(from, now)
 	}
 	reweighted := srv.updateWeight(now)
-	return Change{Any: reweighted || turned || changedRole || confirmedDown || srv.health != checked, Turned: turned, Old: from.old}
+	return Change{
+		Any:    reweighted || turned || changedRole || confirmedDown || srv.health != checked,
+		Turned: turned, Old: from.old, ChangedRole: staysDown && changedRole,
+	}
 }
 
 // updateState is the part of Update for the state. It reports whether a new state begins.

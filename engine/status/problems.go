@@ -14,8 +14,12 @@ func (s *ServiceStatus) IsStarting() bool { return !s.Settled && !s.Leaving && !
 
 // noteCheckProblems adds what the results of a server's checks say beyond its state.
 func (s *ServiceStatus) noteCheckProblems(srv *model.ServerView, a model.Assessment) {
-	if a.KeptOut || a.Starting || srv.State == health.StateUnknown {
-		s.leaveUndecided(srv, "", model.ProblemServerDown, model.ProblemServerDegraded, model.ProblemCertificateExpiring)
+	hasNoVerdict := a.KeptOut || a.Starting || srv.State == health.StateUnknown
+	if hasNoVerdict {
+		s.leaveUndecided(srv, "", model.ProblemServerDown)
+	}
+	if hasNoVerdict || a.Failed || slices.ContainsFunc(srv.Checks, hidesImpairment) {
+		s.leaveUndecided(srv, "", model.ProblemServerDegraded, model.ProblemCertificateExpiring)
 	}
 	for _, c := range srv.Checks {
 		switch {
@@ -34,6 +38,11 @@ func (s *ServiceStatus) noteCheckProblems(srv *model.ServerView, a model.Assessm
 	if a.Degraded {
 		s.noteDegradations(srv)
 	}
+}
+
+// hidesImpairment reports whether a check could not run, or has begun to fail. It then cannot say that an impairment is over.
+func hidesImpairment(c model.CheckView) bool {
+	return c.Last.Outcome == checks.Unknown || c.Last.Outcome == checks.Fail && c.State == health.StateUp
 }
 
 // noteDegradations adds one problem for each kind of impairment that the checks of a server report.

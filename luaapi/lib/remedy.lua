@@ -183,6 +183,10 @@ function Remedy:record(alarm, kind, reason)
   for _, rs in ipairs(loader.machine(alarm.server)) do loader.record(alarm.ev, kind, reason, rs) end
 end
 
+---@param count integer
+---@return string
+local function attempts_text(count) return count == 1 and "1 attempt" or count .. " attempts" end
+
 ---Sets whether the remedy has given up on a case, which is a problem.
 ---@param case luavs.remedy.Case
 ---@param alarm luavs.remedy.Alarm? nil if it has not
@@ -190,7 +194,7 @@ function Remedy:set_gave_up(case, alarm)
   if alarm and not case.gave_up then
     log.error("remedy: run limit reached; giving up",
       { server = case.name, event = alarm.ev.kind, runs = #case.runs, within = self.o.within .. "s" })
-    self:record(alarm, "remedy_skipped", "it has given up after " .. self.o.max .. " attempts")
+    self:record(alarm, "remedy_skipped", "it has given up after " .. attempts_text(self.o.max))
   end
   local gave_up = alarm and true
   if gave_up ~= case.gave_up then case.gave_up, case.is_changed = gave_up, true end
@@ -205,7 +209,7 @@ function Remedy:show(case, alarm)
   local function set(of, evidence) loader.problem("remedy-gave-up", of.server or of.ev.service, evidence, self.prefix) end
   if case.shown then set(case.shown, nil) end
   case.shown = alarm
-  if alarm then set(alarm, "the remedy has given up after " .. self.o.max .. " attempts") end
+  if alarm then set(alarm, "the remedy has given up after " .. attempts_text(self.o.max)) end
 end
 
 ---Reports whether a case has had all of its runs.

@@ -126,7 +126,8 @@ func (m *aftermath) isRemoved(id problemID, a alert) bool {
 
 func (m *aftermath) isUndecided(id problemID, a alert) bool {
 	kind := model.ProblemName(a.Name).Kind()
-	isKnownEarly := kind.Shared && !m.awaitsPolicies || a.Name != "" && kind.IsFinding && m.list.Diagnosed
+	_, isSurveyed := m.outages[id]
+	isKnownEarly := kind.Shared && (isSurveyed || !m.awaitsPolicies) || a.Name != "" && kind.IsFinding && m.list.Diagnosed
 	return m.undecided[id] || m.list.Starting[a.Service] || !m.list.Complete && !isKnownEarly
 }
 

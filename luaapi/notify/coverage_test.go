@@ -3,6 +3,7 @@ package notify_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -97,6 +98,30 @@ func TestAStandbyIsNoAlertButItsDeathIs(t *testing.T) {
 		d.mend("db2")
 		expect("[resolved server-down]")
 	})
+}
+
+func TestAFlappingServerIsReportedOnce(t *testing.T) {
+	for outages, want := range map[int]int{1: 0, 60: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &receiver{}
+			d := newDirector(t, s.world(), `virtual_server "10.0.0.1:80" { name = "shop",
+				real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" { name = "web2" },
+				check = check.lua { every = "1s", fall = 2, rise = 1, function(rs) return not store.get(rs.name) end } }
+				notify.webhook { url = "http://chat/" }`)
+			pass(time.Minute)
+			for range outages {
+				d.fail("web1")
+				pass(4 * time.Second)
+				d.mend("web1")
+				pass(3 * time.Second)
+			}
+			pass(7 * time.Minute)
+			got := alerts(t, s)
+			if strings.Count(got, "problem server-flapping") != want || strings.Count(got, "resolved server-flapping") != want {
+				t.Errorf("after %d outages: %s", outages, got)
+			}
+		})
+	}
 }
 
 func TestMistakesInTheChoiceOfProblems(t *testing.T) {

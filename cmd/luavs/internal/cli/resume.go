@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 
 	"luavs/cmd/luavs/internal/await"
@@ -33,6 +34,11 @@ func (o *markOptions) resume(args []string, env Env) error {
 	}
 	if len(servers) == 0 { // the name is that of a vrrp or an announce
 		fmt.Fprintln(env.Out, o.order.Server, "no longer yields")
+		client, err := newClient(o.socket)
+		if err != nil {
+			return err
+		}
+		warnIfUnsaved(context.Background(), client, env.Err)
 	}
 	return o.waitForAll(servers, env, await.InRotation, "is in rotation in")
 }

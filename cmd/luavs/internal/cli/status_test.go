@@ -59,7 +59,7 @@ tcp 10.0.0.1:80 wrr "web"
 
 tcp 10.0.0.2:80 wlc, waiting for first check results
   PROBLEM dns web.example.org A: no answer
-    (source-failed) Repair the source or its entries. Until then, the last good list applies.
+    (source-failed) Repair the source or its entries.
   no servers in rotation
   SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
 `

@@ -144,6 +144,19 @@ func TestYieldWarnsOfDrainsThatThePeerMayNotKnow(t *testing.T) {
 	}
 }
 
+func TestACommandToAVIPWarnsIfItIsNotSaved(t *testing.T) {
+	for name, warns := range map[model.ProblemName]bool{model.ProblemCommandUnsaved: true, model.ProblemStateLost: false} {
+		socket := serveAdmin(t, &admin.Server{Status: func(context.Context) (engine.Status, error) {
+			return engine.Status{Open: []model.Problem{model.NewProblem(name, "evidence")}}, nil
+		}})
+		var out bytes.Buffer
+		warnIfUnsaved(t.Context(), admin.NewClient(socket), &out)
+		if strings.Contains(out.String(), "a restart would undo it") != warns {
+			t.Errorf("with %s: got %q", name, &out)
+		}
+	}
+}
+
 // serveAdmin returns the socket of a server that runs until the test ends.
 func serveAdmin(t *testing.T, server *admin.Server) (socket string) {
 	socket = filepath.Join(t.TempDir(), "s")

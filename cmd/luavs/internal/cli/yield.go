@@ -15,6 +15,7 @@ import (
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/vrrp"
 )
@@ -58,6 +59,7 @@ func (o *yieldOptions) run(args []string, env Env) error {
 	if _, err := client.Order(ctx, engine.Order{Do: engine.DoYield, Server: args[0], Why: o.why}); err != nil {
 		return err
 	}
+	warnIfUnsaved(ctx, client, env.Err)
 	return poll.Until(ctx, yieldPollEvery, func() (bool, error) {
 		v, err := client.View(ctx, outlook.Query{Limit: 1})
 		if err != nil {
@@ -73,6 +75,18 @@ func (o *yieldOptions) run(args []string, env Env) error {
 		}
 		return false, nil
 	})
+}
+
+// warnIfUnsaved warns if a restart would undo the command that was just given to a vrrp or an announce. The reply to
+// that has no server to carry a warning.
+func warnIfUnsaved(ctx context.Context, client *admin.Client, w io.Writer) {
+	status, err := client.StatusOf(ctx, outlook.Query{Trouble: true, Brief: true})
+	if err != nil {
+		return // the command has worked even if the status does not
+	}
+	if slices.ContainsFunc(status.Open, func(p model.Problem) bool { return p.Name == model.ProblemCommandUnsaved }) {
+		fmt.Fprintln(w, "warning: the command is in effect but not saved, so a restart would undo it; see luavs status")
+	}
 }
 
 // warnOfLocalDrains names the servers that the next master may send clients to, although they are out of rotation here.

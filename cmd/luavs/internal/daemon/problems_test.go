@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"luavs/cmd/luavs/internal/roll"
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/share"
@@ -69,7 +71,22 @@ func removeState(r *rig, isBroken bool) {
 var shopKey = ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
 
 var provocations = map[model.ProblemName]provocation{
-	model.ProblemServerDown:     {source: `shop { check = web1(function() return false, "full" end) }`},
+	model.ProblemServerDown: {source: `shop { check = web1(function() return false, "full" end) }`},
+	model.ProblemServerFlapping: {
+		source: `shop { check = check.lua { every = "2s", fall = 1, rise = 1, function(rs) return not broken() or rs.name ~= "web1" end } }`,
+		set: func(r *rig, isBroken bool) {
+			if !isBroken {
+				pass(journal.FlapGap)
+				return
+			}
+			for range journal.FlapOutages {
+				r.setBroken(true)
+				pass(4 * time.Second)
+				r.setBroken(false)
+				pass(4 * time.Second)
+			}
+		},
+	},
 	model.ProblemServerSuspect:  {raised: true},
 	model.ProblemServerDegraded: {source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Reason: "busy"}},
 	model.ProblemCertificateExpiring: {
@@ -354,6 +371,70 @@ func TestOneProblemHidesNoOtherButIsolationSilences(t *testing.T) {
 		r.expect("what it cannot cause", model.ProblemDecisionFailed, 1, 1, 0)
 		if seen := r.seenBy(model.ProblemSourceFailed); seen["status"] != 1 || seen["overall health"]+seen["metrics"]+seen["alert"] != 0 {
 			r.Errorf("its consequence is seen by %v", seen)
+		}
+	})
+}
+
+func TestAProblemThatCannotBeSeenIsNotResolved(t *testing.T) {
+	provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
+		result := atomic.Pointer[checks.Result]{}
+		r.edit = func(c *engine.Config) {
+			srv := &c.Services[0].Servers[0]
+			srv.Checks = slices.Clone(srv.Checks) // servers share them
+			srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result { return *result.Load() })
+		}
+		for name, impaired := range map[model.ProblemName]checks.Result{
+			model.ProblemServerDegraded:      provocations[model.ProblemServerDegraded].result,
+			model.ProblemCertificateExpiring: provocations[model.ProblemCertificateExpiring].result,
+		} {
+			result.Store(&impaired)
+			r.load(`shop { check = web1(function() return true end) }`)
+			for _, next := range []checks.Result{impaired, {Outcome: checks.Fail}, impaired, {Outcome: checks.Unknown}, impaired} {
+				result.Store(&next)
+				pass(time.Minute)
+			}
+			r.expect("after an outage and a broken check", name, 1, 1, 0)
+			result.Store(&checks.Result{Outcome: checks.Pass})
+			pass(time.Minute)
+			r.expect("afterwards", name, 0, 1, 1)
+		}
+	})
+}
+
+func TestAnOutageEndsSoonAfterARestart(t *testing.T) {
+	const name = model.ProblemServerDown
+	provoke(t, name, func(r *rig, set func(bool)) {
+		restart := func() {
+			r.stop()
+			r.start()
+			r.load(provocations[name].policy())
+		}
+		r.dir = t.TempDir()
+		restart()
+		set(true)
+		pass(time.Minute)
+		set(false)
+		restart()
+		pass(15 * time.Second)
+		r.expect("after a restart", name, 0, 1, 1)
+	})
+}
+
+func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
+	provoke(t, model.ProblemServerDown, func(r *rig, set func(bool)) {
+		r.load(`shop { check = check.lua { every = "2s", function(rs) return rs.name == "web2" or not broken() and "standby" end } }`)
+		pass(time.Minute)
+		failed := time.Now()
+		set(true)
+		pass(time.Minute)
+		if all, _ := r.open(); len(all) != 1 || all[0].Since.Before(failed) {
+			r.Errorf("it failed at %v, and the problems are %+v", failed, all)
+		}
+		set(false)
+		pass(time.Minute)
+		outages := r.engine.Journal().Outages(journal.Subject{Service: shopKey.String(), Addr: "192.168.0.1:80"})
+		if len(outages) != 1 || outages[0].Since.Before(failed) || outages[0].Until.IsZero() {
+			r.Errorf("it failed at %v for a minute, and its outages are %+v", failed, outages)
 		}
 	})
 }
