@@ -162,9 +162,10 @@ PLAIN      = $(filter-out $(RACED),$(TESTED))
 UNRACED_FILES = $(filter $(RACED:=/%),$(call tagged,!race))
 UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd '|')
 
-# Without this GORACE, each luavs that a test starts would wait for a second at its end.
+# Without this GORACE, each luavs that a test starts would wait for a second at its end. Debugging information would
+# only slow down the build.
 race: ## the tests of the packages with goroutines, under the race detector (ALL=1: of all packages)
-	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) -skip '$(SKIP)' $(RACED)
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -gcflags=all=-dwarf=false $(if $(ALL),-tags extended) -skip '$(SKIP)' $(RACED)
 
 unit: ## the tests that make race leaves out
 	@$(if $(PLAIN),$(GO_TEST) -skip '$(SKIP)' $(PLAIN))

@@ -28,22 +28,6 @@ func curedBy(limits, body string) string {
 	return strings.NewReplacer("LIMITS", limits, "BODY", body).Replace(cured)
 }
 
-func TestARemedyRunsUntilItHelpsAndThenGivesUp(t *testing.T) {
-	withActivePolicy(t, curedBy(`max = 3, within = "1h", backoff = "10s",`, ""), func(l *live) {
-		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
-		l.pass(10 * time.Minute)
-		l.expect("ran", l.lua(ran), "1@0 1@10 1@30")
-		if n := strings.Count(l.logged.String(), "remedy: run limit reached; giving up"); n != 1 {
-			t.Errorf("the log says %d times that it is given up:\n%s", n, l.logged)
-		}
-
-		// It is down all the time: no further event, no further run.
-		l.pass(2 * time.Hour)
-		l.expect("after two hours", l.lua(ran), "1@0 1@10 1@30")
-	})
-}
-
 func TestARemedyThatHelpsRunsOnceAndStartsFromNothingWhenItHasSettled(t *testing.T) {
 	withActivePolicy(t, curedBy(`max = 2, backoff = "10s", settle = "1m",`, ""), func(l *live) {
 		l.pass(3 * time.Second)

@@ -1,0 +1,46 @@
+//go:build !race || extended
+
+package reload
+
+import (
+	"testing"
+	"time"
+)
+
+// Here most directors check only one or two servers.
+func TestShareADirectorDoesNotJudgeItsNetworkByASmallShare(t *testing.T) {
+	onSite(t, 10, sharedWeb, func(s *site) {
+		for _, d := range s.lb {
+			if d.set.options.Group.Status().Checked == 0 {
+				continue
+			}
+			for _, lost := range []string{"[12]", "[34]", "[56]"} {
+				s.answer(d.name+":"+lost, "timeout")
+				s.only(5*time.Second, allSix)
+				d.says("CutOff:false")
+				s.answer("*", "")
+				s.only(5*time.Second, allSix)
+			}
+			s.answer(d.name+":*", "timeout")
+			s.only(10*time.Second, allSix)
+			d.says("Abstains:true CutOff:true")
+			s.answer("*", "")
+			s.only(10*time.Second, allSix)
+		}
+		s.wantProbes(3 * 6)
+	})
+}
+
+func TestShareADirectorWithoutAnyNetworkKeepsItsTable(t *testing.T) {
+	onSite(t, 4, sharedWeb, func(s *site) {
+		s.answer("0:*", "timeout")
+		s.etcd.Cut("0", true)
+		s.only(50*time.Second, allSix)
+		s.lb[1].says("director 0 left")
+		s.etcd.Cut("0", false)
+		s.only(5*time.Minute, allSix)
+		s.answer("*", "")
+		s.only(time.Minute, allSix)
+		s.wantProbes(3 * 6)
+	})
+}
