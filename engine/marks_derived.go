@@ -29,11 +29,11 @@ func (s *service) updateListedMarks(set func(*server.Server, marks.Set)) {
 	update := func(origin string, members []model.Member) {
 		for i, m := range members {
 			all := s.marks[m.Addr]
-			if all.Of(model.OwnerSource).Kind == m.Mark {
+			if own := all.Of(model.OwnerSource); own.Kind == m.Mark && own.Failing == m.Failing {
 				continue
 			}
 			if srv := servers.Find(i, m.Addr); srv != nil && srv.Origin() == origin {
-				set(srv, all.With(listedMark(origin, m.Mark)))
+				set(srv, all.With(listedMark(origin, m)))
 			}
 		}
 	}
@@ -44,12 +44,15 @@ func (s *service) updateListedMarks(set func(*server.Server, marks.Set)) {
 }
 
 // listedMark returns the mark of a server that is added or listed in a state.
-func listedMark(origin string, kind model.MarkKind) model.Mark {
+func listedMark(origin string, m model.Member) model.Mark {
 	why := origin + " lists it so"
-	if origin == model.OriginAdded {
+	switch {
+	case origin == model.OriginAdded:
 		why = "added in this state"
+	case m.Failing:
+		why = origin + " lists it as failing"
 	}
-	return model.Mark{Kind: kind, Owner: model.OwnerSource, By: model.BySource, Why: why, Since: time.Now()}
+	return model.Mark{Kind: m.Mark, Owner: model.OwnerSource, By: model.BySource, Why: why, Since: time.Now(), Failing: m.Failing}
 }
 
 // windowsChanged updates the marks of windows in all services. It requests new decisions, because policy

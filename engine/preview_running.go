@@ -104,7 +104,8 @@ func memberOf(srv status.ServerStatus) model.Member {
 	addr, _ := netip.ParseAddrPort(srv.Addr)
 	tags, _ := model.NewTags(srv.Tags)
 	weight := *cmp.Or(srv.DeclaredWeight, &srv.Weight)
-	return model.Member{Addr: addr, Name: srv.Name, Weight: weight, Tags: tags, Mark: marksOf(srv).Of(model.OwnerSource).Kind}
+	listed := marksOf(srv).Of(model.OwnerSource)
+	return model.Member{Addr: addr, Name: srv.Name, Weight: weight, Tags: tags, Mark: listed.Kind, Failing: listed.Failing}
 }
 
 // restore gives the servers of a service their marks, and the weights that were set. A weight that was set stays

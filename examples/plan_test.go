@@ -56,6 +56,9 @@ func isolated(p *reload.Policy) engine.Config {
 	}
 	for i := range c.Services {
 		s := &c.Services[i]
+		if s.Observe != nil && s.Observe.Port != nil {
+			s.Observe.Port.Probe = standIn{}
+		}
 		for j := range s.Servers {
 			s.Servers[j] = healthy(s.Servers[j])
 		}

@@ -37,6 +37,7 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t.RawSetString("suspect", lua.LBool(a.Suspect))
 	t.RawSetString("undecided", lua.LBool(a.Undecided))
 	t.RawSetString("kept_out_by", textOrNil(string(a.KeptOutBy)))
+	t.RawSetString("worked_on_by", textOrNil(string(a.WorkedOnBy)))
 	t.RawSetString("returned", lua.LNumber(sv.Returned.UnixMilli()))
 	if sv.Startup != nil {
 		t.RawSetString("started_ago", lua.LNumber(time.Since(sv.Startup.Since).Seconds()))

@@ -45,8 +45,8 @@ func (rt *runtime) failures(L *lua.LState) int {
 		if err != nil {
 			continue
 		}
-		for _, sv := range v.Down() {
-			if v.Assess(sv.Destination.Addr).Failed {
+		for _, sv := range v.Servers {
+			if a := v.Assess(sv.Destination.Addr); a.Failed && a.WorkedOnBy == "" {
 				events.Append(rt.eventValue(L, failureOf(v, sv)))
 			}
 		}

@@ -39,6 +39,9 @@ type Assessment struct {
 
 	KeptOut   bool  // it is drained or in maintenance
 	KeptOutBy Owner // of the mark that is in effect
+
+	// WorkedOnBy is an owner that keeps it out on purpose; empty if only a registry's health check does.
+	WorkedOnBy Owner
 }
 
 // A DownReason says why the health of a server is down.
@@ -69,6 +72,7 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	isPassedOver := v.Settled && !v.Spec.IsMonitor() && (isNamedStandby || isUp && srv.Destination.Weight > 0)
 
 	a.KeptOut, a.KeptOutBy = srv.Mark.Kind != "", srv.Mark.Owner
+	a.WorkedOnBy = srv.workedOnBy()
 	a.Suspect = hasAddr(v.Suspects, addr)
 	a.Dependable = a.Serving && isUp && member.Weight > 0 && srv.Configured > 0
 	a.Failed = srv.WhyDown == CheckFailed && !isNamedStandby
@@ -102,6 +106,16 @@ func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
 func hasAddr(sorted []netip.AddrPort, addr netip.AddrPort) bool {
 	_, found := slices.BinarySearchFunc(sorted, addr, netip.AddrPort.Compare)
 	return found
+}
+
+func (v *ServerView) workedOnBy() Owner {
+	if !v.Mark.Failing {
+		return v.Mark.Owner
+	}
+	if len(v.OtherMarks) > 0 { // only the one mark of the source can be Failing
+		return v.OtherMarks[0].Owner
+	}
+	return ""
 }
 
 // hasResult reports whether the last run of one of its checks, or of its Combiner, had an outcome.

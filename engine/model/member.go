@@ -31,6 +31,9 @@ type Member struct {
 	// Mark lets a source take it out of rotation. A mark of an operator or of the policy comes first.
 	Mark MarkKind `json:"mark,omitempty"`
 
+	// Failing is true if Mark is no decision of anybody, but the result of the registry's own health check.
+	Failing bool `json:"failing,omitempty"`
+
 	Tags Tags `json:"tags,omitempty"`
 }
 

@@ -167,7 +167,7 @@ func (k KeptDrain) same(o KeptDrain) bool {
 
 func (m Mark) same(o Mark) bool {
 	return m.Kind == o.Kind && m.Owner == o.Owner && m.Why == o.Why && m.By == o.By && m.Since.Equal(o.Since) && m.Until.Equal(o.Until) &&
-		m.Expires.Equal(o.Expires) && m.Grace == o.Grace && m.Out.Equal(o.Out)
+		m.Expires.Equal(o.Expires) && m.Grace == o.Grace && m.Failing == o.Failing && m.Out.Equal(o.Out)
 }
 
 func (k KeptCheck) same(o KeptCheck) bool {

@@ -97,7 +97,7 @@ end
 ---@return string?
 local function other_work(now, grace)
   if not now then return nil end
-  if now.kept_out_by then return "it is kept out by " .. now.kept_out_by end
+  if now.worked_on_by then return "it is kept out by " .. now.worked_on_by end
   if now.awaited then return "a roll is waiting for it" end
   if now.started_ago and now.started_ago < grace then return "it was just added or resumed, and gets time to start" end
 end

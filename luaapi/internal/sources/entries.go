@@ -96,6 +96,7 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 	if err != nil {
 		f.Mistake("state", "%v", err)
 	}
+	failing := f.Bool("failing", false) && mark != ""
 	tags, err := source.ParseTags(PlainTags(f.Value("tags")))
 	if err != nil {
 		f.Mistake("tags", "%v", err)
@@ -104,7 +105,7 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 		return source.Entry{}, errors.New(mistakes[0].Text)
 	}
 	e, err := readEntryAddr(addr)
-	e.Name, e.Weight, e.Mark, e.Tags = name, weight, mark, tags
+	e.Name, e.Weight, e.Mark, e.Failing, e.Tags = name, weight, mark, failing, tags
 	if err != nil || port == 0 {
 		return e, err
 	}

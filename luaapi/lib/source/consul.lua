@@ -100,6 +100,7 @@ local function server_of(instance)
     name = name,
     weight = health == "warning" and weights.Warning or weights.Passing,
     state = STATES[health],
+    failing = health == "critical",
     tags = tags_of(service),
   }, agent_failed
 end
@@ -122,7 +123,7 @@ local function servers_of(instances)
     if i % BATCH == 0 then sleep(0) end
   end
   if not has_usable then return servers, #unconfirmed > 0 end
-  for _, server in ipairs(unconfirmed) do server.state = "drain" end
+  for _, server in ipairs(unconfirmed) do server.state, server.failing = "drain", true end
   return servers, false
 end
 

@@ -76,3 +76,16 @@ test("the limit of connections is named", function(t)
   t:wait "5s"
   t:expect_logged "http_max_conns_per_client"
 end)
+
+test("a remedy repairs a critical instance, but not one in maintenance", function(t)
+  t:answer("http.get", {}, response { instance(1), instance(2), instance(3) })
+  t:answer("http.post", {})
+  t:load "consul_remedy.lua"
+  t:wait "15s"
+  lists(t, { instance(1), instance(2, "service:web"), instance(3, "service:web", "_node_maintenance") })
+  t:server(TWO):refuses()
+  t:server(THREE):refuses()
+  t:wait "30s"
+  t:expect_called("http.post", { url = "http://repair.example.org/192.168.0.2" }, 1)
+  t:expect_called("http.post", { url = "http://repair.example.org/192.168.0.3" }, 0)
+end)
