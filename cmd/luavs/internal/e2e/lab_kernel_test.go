@@ -67,7 +67,8 @@ func newLab(t *testing.T) *lab {
 	l := &lab{t: t, dir: t.TempDir(), servers: map[string]*http.Server{}}
 	l.sh("echo 1 >/proc/sys/net/ipv4/ip_forward")
 	l.sh("modprobe ip_vs || true; sysctl -qw net.ipv4.vs.expire_nodest_conn=0 net.ipv4.vs.expire_quiescent_template=0") // as in a kernel that just started
-	l.sh("ip link add inner type bridge && ip addr add 192.168.31.1/24 dev inner && ip link set inner up")
+	// A bridge without an address of its own takes the lowest of its ports, and loses it when that server is cut off.
+	l.sh("ip link add inner address 02:00:00:00:31:01 type bridge && ip addr add 192.168.31.1/24 dev inner && ip link set inner up")
 	t.Cleanup(func() { l.sh("ip link del inner") })
 	l.host("client", "10.10.31.1/24", "10.10.31.100")
 	l.sh("ip addr add 10.10.31.100/24 dev to-client")
