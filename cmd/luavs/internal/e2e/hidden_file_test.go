@@ -26,7 +26,7 @@ END
 "$luavs" exec --dataplane memory --allow-files "$dir/tmp" -e "print(file.exists('$dir/tmp/web1')) print(file.read('$dir/tmp/web1'))"
 "$luavs" run --dataplane memory --listen "$dir/sock" "$dir/web.lua" 2>"$dir/log" &
 trap "kill $!; wait" EXIT
-until "$luavs" status --listen "$dir/sock" 2>/dev/null | grep web1; do sleep 0.1; done
+until "$luavs" status --listen "$dir/sock" 2>/dev/null | grep ' unknown .*web1'; do sleep 0.1; done
 `
 
 // TestAFileThatTheUnitHidesIsAMistake has a maintenance file that exists for everybody but LuaVS.
