@@ -105,7 +105,7 @@ dist: go-found ## make static binaries for amd64 and arm64 in build/dist, with c
 	cd $(DIST) && sha256sum luavs-linux-* >SHA256SUMS
 
 test: root ## install what is missing, then lint and test (as root on Debian or Ubuntu)
-	@.ci/stages setup 'race lint unit kernel'
+	@.ci/stages setup 'race kernel lint unit'
 	@echo "Left to make test-all: coverage-guided fuzzing, the race detector in sequential packages and long simulations,"
 	@echo "the build for arm64, known vulnerabilities, and these tests of packaging and of variations on the kernel:"
 	@grep -rhoP --include='*_test.go' '^func \KTestExtended\w+' . | sort | fmt -w 120 | sed 's/^/  /'
@@ -113,7 +113,7 @@ test: root ## install what is missing, then lint and test (as root on Debian or 
 
 test-all: export ALL := 1
 test-all: root ## make test and all that it leaves out: packaging, fuzzing, variations on the kernel
-	@.ci/stages setup 'race lint unit kernel cross vulnerabilities fuzz'
+	@.ci/stages setup 'race kernel lint unit cross vulnerabilities fuzz'
 	@.ci/registries report
 
 test-quick: go-found ## the tests that need neither root nor servers, in about a minute
