@@ -29,6 +29,10 @@ GO_TEST = go test -vet=off -timeout $(TEST_TIMEOUT) -p $$((2 * $$(nproc)))
 export CGO_ENABLED := 0
 export GOFLAGS := $(or $(GOFLAGS),$(shell cd / && go env GOFLAGS 2>/dev/null)) -trimpath
 
+# This halves the CPU time of a build: no information for debuggers, fewer garbage collections in the compiler, and
+# one thread for each package, since packages are compiled side by side.
+GOFLAGS += -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMAXPROCS=1'
+
 # .ci/go is the Go that `make setup` fetches where there is none that will do.
 export PATH := $(CURDIR)/.ci/go/bin:$(PATH):/usr/local/go/bin
 unexport GOROOT # every go knows its own
@@ -105,7 +109,7 @@ dist: go-found ## make static binaries for amd64 and arm64 in build/dist, with c
 	cd $(DIST) && sha256sum luavs-linux-* >SHA256SUMS
 
 test: root ## install what is missing, then lint and test (as root on Debian or Ubuntu)
-	@.ci/stages setup 'race kernel lint unit'
+	@.ci/stages setup 'race lint unit kernel'
 	@echo "Left to make test-all: coverage-guided fuzzing, the race detector in sequential packages and long simulations,"
 	@echo "the build for arm64, known vulnerabilities, and these tests of packaging and of variations on the kernel:"
 	@grep -rhoP --include='*_test.go' '^func \KTestExtended\w+' . | sort | fmt -w 120 | sed 's/^/  /'
@@ -113,7 +117,7 @@ test: root ## install what is missing, then lint and test (as root on Debian or 
 
 test-all: export ALL := 1
 test-all: root ## make test and all that it leaves out: packaging, fuzzing, variations on the kernel
-	@.ci/stages setup 'race kernel lint unit cross vulnerabilities fuzz'
+	@.ci/stages setup 'race lint unit kernel cross vulnerabilities fuzz'
 	@.ci/registries report
 
 test-quick: go-found ## the tests that need neither root nor servers, in about a minute
@@ -162,10 +166,9 @@ PLAIN      = $(filter-out $(RACED),$(TESTED))
 UNRACED_FILES = $(filter $(RACED:=/%),$(call tagged,!race))
 UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd '|')
 
-# Without this GORACE, each luavs that a test starts would wait for a second at its end. Debugging information would
-# only slow down the build.
+# Without this GORACE, each luavs that a test starts would wait for a second at its end.
 race: ## the tests of the packages with goroutines, under the race detector (ALL=1: of all packages)
-	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race -gcflags=all=-dwarf=false $(if $(ALL),-tags extended) -skip '$(SKIP)' $(RACED)
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) -skip '$(SKIP)' $(RACED)
 
 unit: ## the tests that make race leaves out
 	@$(if $(PLAIN),$(GO_TEST) -skip '$(SKIP)' $(PLAIN))
