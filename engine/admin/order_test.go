@@ -23,7 +23,8 @@ func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
 			return nil, nil
 		}}
 		postHandler("order", s.order)(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, orderPath, strings.NewReader(body)))
-		if got.By = ""; got != want {
+		got.By = ""
+		if got != want {
 			t.Errorf("%s: got %+v, want %+v", body, got, want)
 		}
 	}

@@ -179,7 +179,8 @@ func (j *Journal) beginWindow() {
 func (j *Journal) Tidy() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.now = time.Now(); j.now.Sub(j.opened) > window {
+	j.now = time.Now()
+	if j.now.Sub(j.opened) > window {
 		j.beginWindow()
 		j.opened = time.Time{} // the next entry begins one
 	}

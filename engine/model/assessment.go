@@ -67,13 +67,13 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	}
 	member, _ := plan.Find(v.Members, addr)
 	isUp, isDown := srv.State == health.StateUp, srv.Health == health.StateDown
-	isNamedStandby := hasAddr(v.Standby, addr)
+	isNamedStandby := plan.HasAddr(v.Standby, addr)
 	isUnused := !a.Serving && member.Weight == 0
 	isPassedOver := v.Settled && !v.Spec.IsMonitor() && (isNamedStandby || isUp && srv.Destination.Weight > 0)
 
 	a.KeptOut, a.KeptOutBy = srv.Mark.Kind != "", srv.Mark.Owner
 	a.WorkedOnBy = srv.workedOnBy()
-	a.Suspect = hasAddr(v.Suspects, addr)
+	a.Suspect = plan.HasAddr(v.Suspects, addr)
 	a.Dependable = a.Serving && isUp && member.Weight > 0 && srv.Configured > 0
 	a.Failed = srv.WhyDown == CheckFailed && !isNamedStandby
 	a.Standby = isUnused && !a.KeptOut && (isPassedOver || srv.WhyDown == OtherRole)
@@ -96,16 +96,11 @@ func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
 	if at := slices.IndexFunc(v.Held, func(d ipvs.Destination) bool { return d.Addr == addr }); at >= 0 {
 		return v.Held[at].Weight
 	}
-	if hasAddr(v.Suspects, addr) {
+	if plan.HasAddr(v.Suspects, addr) {
 		return 0
 	}
 	member, _ := plan.Find(v.Members, addr)
 	return member.Weight
-}
-
-func hasAddr(sorted []netip.AddrPort, addr netip.AddrPort) bool {
-	_, found := slices.BinarySearchFunc(sorted, addr, netip.AddrPort.Compare)
-	return found
 }
 
 func (v *ServerView) workedOnBy() Owner {

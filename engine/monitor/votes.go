@@ -44,7 +44,8 @@ const rest = 24 * time.Hour
 
 // UseGroup shares the checks with other directors. Nil ends that, and the verdicts stay.
 func (s *Set) UseGroup(g *share.Group) {
-	if s.voter = nil; g != nil {
+	s.voter = nil
+	if g != nil {
 		s.voter = g.NewVoter()
 	}
 	for _, m := range s.all {
@@ -105,7 +106,8 @@ func (s *Set) goOnFrom(m *Monitor, agreed *share.Vote, now time.Time) {
 
 func (s *Set) followVerdict(m *Monitor, now time.Time) {
 	v, next := m.voting, m.voting.target.Verdict()
-	if v.behind = !m.ready(); v.behind {
+	v.behind = !m.ready()
+	if v.behind {
 		return
 	}
 	if v.resting && !next.Spared || v.decided && next.Vote == nil || next.Observer && v.own == nil {
@@ -120,7 +122,8 @@ func (s *Set) followVerdict(m *Monitor, now time.Time) {
 		return
 	}
 	first := !m.answered
-	if v.agreed, m.answered = next.Vote, true; first || v.resting {
+	v.agreed, m.answered = next.Vote, true
+	if first || v.resting {
 		s.adopt(m, v.agreed)
 		m.at, m.took = now, 0
 	}
@@ -153,7 +156,8 @@ func (s *Set) rests(m *Monitor, now time.Time) bool {
 	if v.behind {
 		s.followVerdict(m, now)
 	}
-	if v.resting = v.spared && v.inquiry == nil && s.isolation.since.IsZero(); v.resting {
+	v.resting = v.spared && v.inquiry == nil && s.isolation.since.IsZero()
+	if v.resting {
 		s.adopt(m, v.agreed)
 		v.own, v.silent, v.outvoted, m.scheduledAt = nil, false, false, time.Time{}
 		m.cast()
@@ -170,7 +174,8 @@ func (m *Monitor) vote(r checks.Result) {
 	case r.Outcome == checks.Unknown || m.resultIgnored || m.health.State == health.StateUnknown:
 		v.own = nil
 	case down == (r.Outcome == checks.Fail):
-		if v.own = m.nextVote(r); !v.decided {
+		v.own = m.nextVote(r)
+		if !v.decided {
 			v.agreed = nil
 		}
 	}
@@ -209,10 +214,12 @@ var plainPass = new(share.Vote)
 func (m *Monitor) nextVote(r checks.Result) *share.Vote {
 	next := share.Vote{Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Standby: r.Standby, Cause: r.Cause, Advice: m.ownAdvice()}
 	last := cmp.Or(m.voting.own, plainPass)
-	if next.Reason = last.Reason; next == *last {
+	next.Reason = last.Reason
+	if next == *last {
 		return last
 	}
-	if next.Reason = ""; r.Outcome != checks.Pass {
+	next.Reason = ""
+	if r.Outcome != checks.Pass {
 		next.Reason = m.last.Reason
 	}
 	return new(next)

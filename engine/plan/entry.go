@@ -83,6 +83,12 @@ func Has(members []ipvs.Destination, addr netip.AddrPort) bool {
 	return found
 }
 
+// HasAddr reports whether sorted addresses contain one.
+func HasAddr(sorted []netip.AddrPort, addr netip.AddrPort) bool {
+	_, found := slices.BinarySearchFunc(sorted, addr, netip.AddrPort.Compare)
+	return found
+}
+
 // Find returns the one of sorted members that has an address, or the zero Destination.
 func Find(members []ipvs.Destination, addr netip.AddrPort) (d ipvs.Destination, found bool) {
 	at, found := slices.BinarySearchFunc(members, addr, func(d ipvs.Destination, a netip.AddrPort) int { return d.Addr.Compare(a) })

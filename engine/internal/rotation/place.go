@@ -19,7 +19,7 @@ func zeroSuspects(s Service, r Rotation) Rotation {
 	}
 	r.Members = slices.Clone(r.Members)
 	for i, d := range r.Members {
-		if contains(suspects, d.Addr) {
+		if plan.HasAddr(suspects, d.Addr) {
 			r.Members[i].Weight = 0
 		}
 	}
@@ -40,13 +40,8 @@ func (s Service) Suspects() (all []netip.AddrPort) {
 	return all
 }
 
-func contains(sorted []netip.AddrPort, addr netip.AddrPort) bool {
-	_, found := slices.BinarySearchFunc(sorted, addr, netip.AddrPort.Compare)
-	return found
-}
-
 func explainSuspect(c outcome) string {
-	if !contains(c.View.Suspects, c.Addr) {
+	if !plan.HasAddr(c.View.Suspects, c.Addr) {
 		return ""
 	}
 	return "suspect: " + c.View.Server(c.Addr).Suspect.Reason
@@ -134,7 +129,9 @@ func guardRemovals(s Service, r Rotation) Rotation {
 }
 
 // MustWait reports whether a step has to wait while the kernel rejects a new server or a higher weight.
-func (r Rotation) MustWait(step plan.Step) bool { return contains(r.Guarded, step.Destination.Addr) }
+func (r Rotation) MustWait(step plan.Step) bool {
+	return plan.HasAddr(r.Guarded, step.Destination.Addr)
+}
 
 func explainRejected(c outcome) string {
 	if c.View.Rejected == nil {
