@@ -23,9 +23,7 @@ import (
 type problemSet []model.Problem
 
 func (all *problemSet) add(name model.ProblemName, evidence string) {
-	if evidence != "" {
-		*all = append(*all, model.NewProblem(name, evidence))
-	}
+	*all = append(*all, model.ProblemIf(name, evidence)...)
 }
 
 // firstEvidence returns that of the most urgent problem, for the released fields that have room for one.
@@ -118,7 +116,33 @@ func (l policyLoop) raisedProblemsAnd(others map[string][]model.Problem) map[str
 	return all
 }
 
-// policyProblems returns the problems of the policy's code and jobs.
+// policyProblems returns the problems of the policy as a whole.
 func (l policyLoop) policyProblems(now time.Time) []model.Problem {
-	return l.jobs.WithProblems(l.raisedProblems()[""], l.config.since, now)
+	var all problemSet
+	if l.monitors.IsIsolated(now) { // it explains why checks are late
+		all.add(model.ProblemIsolated, l.monitors.Problem(now))
+	} else {
+		all.add(model.ProblemChecksLate, l.monitors.Problem(now))
+	}
+	all.add(model.ProblemPolicyRestarted, l.config.restarted)
+	all = append(all, l.jobs.WithProblems(l.codeProblems(), l.config.since, now)...)
+	for i := range all {
+		all[i].Policy = l.name
+	}
+	return all
+}
+
+// codeProblems returns the problems of the policy's code, with those that its config gives only as text.
+func (l policyLoop) codeProblems() []model.Problem {
+	all := l.raisedProblems()[""]
+	if l.config.failures == nil {
+		return all
+	}
+	named := model.FailuresOf(all)
+	for _, text := range l.config.failures() {
+		if !slices.Contains(named, text) {
+			all = append(all, model.NewProblem(model.ProblemFunctionFailed, text).About(text))
+		}
+	}
+	return all
 }

@@ -136,14 +136,3 @@ func (p *Policy) Followed() follow.Values {
 	}
 	return values
 }
-
-// failures returns the failed functions and items of the policy, for the status.
-func (p *Policy) failures() []string {
-	all := p.rt.Errors.All()
-	for _, fl := range p.followers {
-		for _, problem := range fl.problems {
-			all = append(all, fl.String()+": "+problem)
-		}
-	}
-	return all
-}

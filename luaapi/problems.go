@@ -25,6 +25,9 @@ func (p *Policy) problems() []model.Problem {
 	return append(all, p.rt.raised.all()...)
 }
 
+// failures returns the failed functions and items of the policy as text.
+func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }
+
 // problemOf returns the kind of problem that an error of a function is.
 func (p *Policy) problemOf(function string) model.ProblemName {
 	switch {

@@ -44,7 +44,8 @@ type Config struct {
 	Observer Observer
 
 	// Failures returns, for the status, what was wrong with each function of the policy that failed
-	// when it last ran. It must not block; it may be nil.
+	// when it last ran. It must not block; it may be nil. Problems replaces it: a text that is not the evidence of one of
+	// those becomes a [ProblemFunctionFailed].
 	Failures func() []string
 
 	// Problems returns what is wrong with the policy's code, and what that has raised. Those about a virtual server

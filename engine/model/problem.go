@@ -3,6 +3,7 @@ package model
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -47,6 +48,14 @@ type Problem struct {
 func NewProblem(name ProblemName, evidence string) Problem {
 	kind := name.Kind()
 	return Problem{Name: name, Severity: kind.Severity, Effect: kind.Effect, Evidence: evidence, Advice: kind.Advice}
+}
+
+// ProblemIf returns a problem of a kind, or none if there is no evidence.
+func ProblemIf(name ProblemName, evidence string) []Problem {
+	if evidence == "" {
+		return nil
+	}
+	return []Problem{NewProblem(name, evidence)}
 }
 
 // About returns the problem with a Part.
@@ -106,4 +115,19 @@ func ExpiryProblems(name ProblemName, what string, from, until, now time.Time) [
 		verb = "expired"
 	}
 	return []Problem{NewProblem(name, fmt.Sprintf("%s %s %s", what, verb, until.UTC().Format("2006-01-02 15:04 MST"))).About(what)}
+}
+
+// EvidenceOf returns the evidence of the problems that have one of some names.
+func EvidenceOf(all []Problem, names ...ProblemName) (texts []string) {
+	for _, p := range all {
+		if slices.Contains(names, p.Name) {
+			texts = append(texts, p.Evidence)
+		}
+	}
+	return texts
+}
+
+// FailuresOf returns the evidence of those problems of a policy that are failures of its functions.
+func FailuresOf(all []Problem) []string {
+	return EvidenceOf(all, ProblemFunctionFailed, ProblemJobFailed, ProblemNotifierFailed, ProblemDataStale)
 }

@@ -21,38 +21,15 @@ func DirectorProblems(s status.Status) []model.Problem {
 	if s.Open != nil {
 		return s.Open
 	}
-	all := FindingProblems(s.Findings)
-	add := func(name model.ProblemName, evidence, part string) {
-		if evidence != "" {
-			all = append(all, model.NewProblem(name, evidence).About(part))
-		}
-	}
-	for _, text := range s.Problems {
-		add(model.ProblemPolicyRejected, text, fileOf(text))
-	}
-	add(model.ProblemStateLost, s.StateLoss, "")
-	add(model.ProblemStateUnwritable, s.State, "")
-	for _, text := range s.TLSProblems {
-		add(model.ProblemTLSFilesInvalid, text, text)
-	}
+	all := slices.Concat(FindingProblems(s.Findings), s.Reported, s.ProblemsOfTexts())
 	for _, vip := range s.VIPs {
 		all = append(all, vipProblems(vip)...)
 	}
 	all = append(all, clusterProblems(s.Share)...)
-	for _, p := range s.Policies {
-		all = append(all, policyProblems(p)...)
-	}
-	all = append(all, s.Reported...)
 	if len(s.Policies) == 0 {
-		add(model.ProblemNoPolicy, "LuaVS runs and changes nothing", "")
+		all = append(all, model.NewProblem(model.ProblemNoPolicy, "LuaVS runs and changes nothing"))
 	}
 	return all
-}
-
-// fileOf returns the file that an error such as "web.lua:3: oops" begins with.
-func fileOf(text string) string {
-	file, _, _ := strings.Cut(text, ":")
-	return file
 }
 
 // FindingProblems returns the findings that affect clients as problems.
@@ -113,28 +90,6 @@ func clusterProblems(s *share.Status) (all []model.Problem) {
 	}
 	if s.CutOff {
 		all = append(all, model.NewProblem(model.ProblemCutOff, "Other directors reach them, so they stay in rotation"))
-	}
-	return all
-}
-
-func policyProblems(p status.PolicyStatus) (all []model.Problem) {
-	switch {
-	case p.Isolated:
-		all = append(all, model.NewProblem(model.ProblemIsolated, p.Problem))
-	case p.Problem != "":
-		all = append(all, model.NewProblem(model.ProblemChecksLate, p.Problem))
-	}
-	if p.Restarted != "" {
-		all = append(all, model.NewProblem(model.ProblemPolicyRestarted, p.Restarted))
-	}
-	all = append(all, p.Reported...)
-	for _, text := range p.Failures {
-		if !slices.ContainsFunc(p.Reported, func(named model.Problem) bool { return named.Evidence == text }) {
-			all = append(all, model.NewProblem(model.ProblemFunctionFailed, text).About(text))
-		}
-	}
-	for i := range all {
-		all[i].Policy = p.Name
 	}
 	return all
 }

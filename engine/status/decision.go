@@ -42,8 +42,9 @@ func (s *ServiceStatus) Explain() {
 	if last := s.Basis.LastGood; last != nil && !last.At.IsZero() {
 		d.At, d.Quorum, d.Problem, choices = last.At, last.Quorum, last.Problem, last.Choices
 	}
+	overrides := overridesOf(s.View)
 	for _, f := range s.factsByAddress(choices) {
-		d.Servers = append(d.Servers, s.explain(f))
+		d.Servers = append(d.Servers, s.explain(f, overrides[f.addr]))
 	}
 	s.Decision = d
 }
@@ -78,20 +79,19 @@ func (s *ServiceStatus) factsByAddress(choices []model.Choice) (all []*addressFa
 	return all
 }
 
-func (s *ServiceStatus) explain(f *addressFacts) ChoiceStatus {
+func (s *ServiceStatus) explain(f *addressFacts, override string) ChoiceStatus {
 	c, seen := f.choice, f.choice.Addr.IsValid() && !f.choice.Guest
 	if !s.Basis.Function {
 		c = model.Choice{State: f.server.State, Weight: f.server.ownWeight(), Selected: f.server.State == health.StateUp}
 		seen = f.server.Addr != ""
 	}
-	row := ChoiceStatus{Name: cmp.Or(f.server.Name, f.addr), Addr: f.addr, Weight: f.member.Weight}
+	row := ChoiceStatus{Name: cmp.Or(f.server.Name, f.addr), Addr: f.addr, Weight: f.member.Weight, Override: override}
 	if seen {
 		row.Saw = &SeenStatus{State: c.State, Weight: c.Weight}
 	}
 	if c.Selected {
 		row.Returned = new(c.ReturnedWeight())
 	}
-	row.Override = s.Overrides[f.addr]
 	if row.Override == "" && row.Weight != c.ReturnedWeight() {
 		row.Override = s.whyOutdated(f)
 	}
@@ -109,25 +109,19 @@ func (s ServerStatus) ownWeight() int {
 	return s.Serves
 }
 
-// noteOverrides sets Overrides.
-func (s *ServiceStatus) noteOverrides(v *model.ServiceView) {
-	if v.Override == nil || v.Leaving {
-		return
+// overridesOf returns what the rules of rotation did, by address. The view may be nil.
+func overridesOf(v *model.ServiceView) map[string]string {
+	if v == nil || v.Override == nil || v.Leaving {
+		return nil
 	}
+	overrides := map[string]string{}
 	note := func(addr netip.AddrPort, srv *model.ServerView) {
 		c := v.Basis.LastGood.Choice(addr)
 		if srv != nil && !v.Basis.Function {
 			c = model.Choice{Weight: srv.Destination.Weight, Selected: srv.State == health.StateUp}
 		}
 		c.Addr = addr
-		why := v.Override(c)
-		if why == "" {
-			return
-		}
-		if s.Overrides == nil {
-			s.Overrides = map[string]string{}
-		}
-		s.Overrides[addr.String()] = why
+		overrides[addr.String()] = v.Override(c)
 	}
 	for _, srv := range v.Servers {
 		note(srv.Destination.Addr, srv)
@@ -137,6 +131,7 @@ func (s *ServiceStatus) noteOverrides(v *model.ServiceView) {
 			note(d.Addr, nil)
 		}
 	}
+	return overrides
 }
 
 // whyOutdated says why an address does not have the weight that the function returned, although no rule overrides

@@ -21,17 +21,17 @@ type Status struct {
 	// Paths count for the private services of all policies.
 	Paths checkpath.PathFigures `json:"paths"`
 
-	// Problems say which policy files are not active as they are, and why. The engine does not
-	// know them: the loader of the files adds them.
+	// Problems say which policy files are not active as they are, and why. Like the next three fields, it derives
+	// from Open.
 	Problems []string `json:"problems"`
 
-	// State says why saving state fails; empty if it does not. The engine does not know it either.
+	// State says why saving state fails; empty if it does not.
 	State string `json:"state_problem,omitempty"`
 
 	// StateLoss says which saved state was forgotten, until an operator acknowledges it.
 	StateLoss string `json:"state_loss,omitempty"`
 
-	// TLSProblems say which changed certificate and key files cannot be used, and why. The daemon adds them.
+	// TLSProblems say which changed certificate and key files cannot be used, and why.
 	TLSProblems []string `json:"tls_problems,omitempty"`
 
 	VIPs  []vrrp.Status `json:"vips,omitempty"`  // the daemon adds them
@@ -40,11 +40,11 @@ type Status struct {
 	Findings []Finding     `json:"findings,omitempty"` // of the daemon's diagnosis, worst first
 	Silenced []FindingName `json:"silenced,omitempty"` // hints that Findings omits
 
-	// Open has the problems that are not about one virtual server. The fields above have some of them as text.
+	// Open has the problems that are not about one virtual server. See [Status.SetOpen].
 	Open []model.Problem `json:"open_problems,omitempty"`
 
-	// The daemon adds these for the list of problems.
-	Reported   []model.Problem `json:"-"` // those that no other field has
+	// The list of problems needs these.
+	Reported   []model.Problem `json:"-"` // by the daemon and the loops; the others follow from Findings, VIPs and Share
 	Director   string          `json:"-"` // its name in a cluster
 	Diagnosing bool            `json:"-"` // Findings may still be incomplete
 
@@ -69,7 +69,6 @@ type PolicyStatus struct {
 
 	Jobs []JobStatus `json:"jobs,omitempty"` // by name
 
-	Reported  []model.Problem    `json:"-"` // by its code and its jobs
 	Undecided []model.ProblemKey `json:"-"` // problems that are absent, but not known to be over
 }
 
@@ -117,7 +116,7 @@ type ServiceStatus struct {
 	Postponed []string            `json:"postponed,omitempty"` // addresses of members whose removal max_change delays
 	Decision  *DecisionStatus     `json:"decision,omitempty"`  // only after [ServiceStatus.Explain]
 	Basis     model.DecisionBasis `json:"-"`                   // what Explain needs
-	Overrides map[string]string   `json:"-"`                   // likewise: what the rules of rotation did, by address
+	View      *model.ServiceView  `json:"-"`                   // likewise; nil in a status that was read from JSON
 }
 
 // SourceStatus is the state of a server source.
@@ -217,7 +216,7 @@ func OfService(v *model.ServiceView) ServiceStatus {
 	s := ServiceStatus{
 		Name: v.Name, Service: v.Spec.ServiceKey.String(), Scheduler: v.Spec.Scheduler,
 		Settled: v.Settled, Quorum: v.Quorum, Problem: v.Problem, Hint: v.Hint, Monitor: v.Spec.IsMonitor(),
-		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{}, Basis: v.Basis, Absent: v.Absent,
+		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{}, Basis: v.Basis, View: v, Absent: v.Absent,
 		Members: make([]MemberStatus, 0, len(v.Members)), Servers: make([]ServerStatus, 0, len(v.Servers)),
 	}
 	for _, d := range v.Draining {
@@ -249,7 +248,6 @@ func OfService(v *model.ServiceView) ServiceStatus {
 	}
 	s.showAssessments(v)
 	s.showSuspects(v)
-	s.noteOverrides(v)
 	return s
 }
 

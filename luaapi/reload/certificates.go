@@ -16,14 +16,6 @@ type certificateReport struct {
 	reported atomic.Pointer[[]string]
 }
 
-// CertificateProblems describes the TLS files of the active policies that cannot be used, sorted.
-func (s *Set) CertificateProblems() (problems []string) {
-	for _, problem := range s.certificates.current() {
-		problems = append(problems, "keeping the previous certificates: "+problem)
-	}
-	return problems
-}
-
 // pollCertificates reads the files itself, because a client with an open connection does not.
 func (s *Set) pollCertificates() {
 	seen := s.certificates.flags.Stale()

@@ -9,19 +9,24 @@ import (
 	"luavs/engine/model"
 )
 
-// otherFacts are what [Set.OtherProblems] needs of the active policies. They never change.
-type otherFacts struct {
+// polledFacts are what [Set.OpenProblems] needs of the active policies. They never change.
+type polledFacts struct {
 	certificates map[string]*x509.Certificate // of clients, by path
 	unsaved      []model.Problem
 }
 
-// OtherProblems returns what is wrong beside [Set.Problems] and [Set.CertificateProblems], as of the last poll.
-func (s *Set) OtherProblems(now time.Time) []model.Problem {
-	facts := s.otherFacts.Load()
-	if facts == nil {
-		return nil
+// OpenProblems returns what is wrong with the policy files and their certificates. It does not wait for a running reload.
+func (s *Set) OpenProblems(now time.Time) []model.Problem {
+	all := s.rejectionProblems()
+	for _, text := range s.certificates.current() {
+		text = "keeping the previous certificates: " + text
+		all = append(all, model.NewProblem(model.ProblemTLSFilesInvalid, text).About(text))
 	}
-	all := slices.Clone(facts.unsaved)
+	facts := s.polledFacts.Load()
+	if facts == nil {
+		return all
+	}
+	all = append(all, facts.unsaved...)
 	for _, path := range slices.Sorted(maps.Keys(facts.certificates)) {
 		c := facts.certificates[path]
 		all = append(all, model.ExpiryProblems(model.ProblemCertificateExpiring, "the certificate "+path, c.NotBefore, c.NotAfter, now)...)
@@ -29,8 +34,26 @@ func (s *Set) OtherProblems(now time.Time) []model.Problem {
 	return all
 }
 
-func (s *Set) pollOtherFacts() {
-	facts := &otherFacts{certificates: s.certificates.flags.OwnCertificates()}
+// Problems returns the reasons why files are not active as they are, sorted. It does not wait
+// for a running reload.
+func (s *Set) Problems() []string {
+	return model.EvidenceOf(s.rejectionProblems(), model.ProblemPolicyRejected)
+}
+
+// CertificateProblems describes the TLS files of the active policies that cannot be used, sorted.
+func (s *Set) CertificateProblems() []string {
+	return model.EvidenceOf(s.OpenProblems(time.Now()), model.ProblemTLSFilesInvalid)
+}
+
+func (s *Set) rejectionProblems() []model.Problem {
+	if all := s.problems.Load(); all != nil {
+		return slices.Clone(*all)
+	}
+	return nil
+}
+
+func (s *Set) pollFacts() {
+	facts := &polledFacts{certificates: s.certificates.flags.OwnCertificates()}
 	for _, file := range slices.Sorted(maps.Keys(s.active)) {
 		maps.Copy(facts.certificates, s.active[file].OwnCertificates())
 		if err := s.unsaved[file]; err != nil {
@@ -39,5 +62,5 @@ func (s *Set) pollOtherFacts() {
 			facts.unsaved = append(facts.unsaved, p)
 		}
 	}
-	s.otherFacts.Store(facts)
+	s.polledFacts.Store(facts)
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/luaapi/beside"
 )
 
@@ -75,10 +76,10 @@ func (s *Set) logProblem(path string, err error) {
 
 // publish updates the result of Problems.
 func (s *Set) publish() {
-	problems := make([]string, 0, len(s.failed))
-	for _, p := range s.failed {
-		problems = append(problems, p.text)
+	problems := make([]model.Problem, 0, len(s.failed))
+	for path, p := range s.failed {
+		problems = append(problems, model.NewProblem(model.ProblemPolicyRejected, p.text).About(path))
 	}
-	slices.Sort(problems)
+	slices.SortFunc(problems, func(a, b model.Problem) int { return strings.Compare(a.Evidence, b.Evidence) })
 	s.problems.Store(&problems)
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 )
 
@@ -50,10 +51,10 @@ type Set struct {
 	onLoad       func() (done func()) // nil: no callback
 	lastReported changeSummary
 
-	problems   atomic.Pointer[[]string] // a copy of failed, for Problems
-	otherFacts atomic.Pointer[otherFacts]
-	loaded     atomic.Uint64 // for Loads
-	rejections atomic.Uint64
+	problems    atomic.Pointer[[]model.Problem] // those of failed
+	polledFacts atomic.Pointer[polledFacts]
+	loaded      atomic.Uint64 // for Loads
+	rejections  atomic.Uint64
 }
 
 // New returns a set for the policies in paths. It does not read them yet.
@@ -126,7 +127,7 @@ func (s *Set) Run(ctx context.Context) error {
 			s.reload(ctx, false)
 		case <-poll.C:
 			s.pollCertificates()
-			s.pollOtherFacts()
+			s.pollFacts()
 			if s.stale() {
 				s.watcher.notify()
 			}
@@ -142,15 +143,6 @@ func (s *Set) Reload(ctx context.Context) error {
 		err = s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, false) })
 	}
 	return err
-}
-
-// Problems returns the reasons why files are not active as they are, sorted. It does not wait
-// for a running reload.
-func (s *Set) Problems() []string {
-	if problems := s.problems.Load(); problems != nil {
-		return *problems
-	}
-	return nil
 }
 
 // Loads returns how many policy files became active and how many were rejected since the

@@ -154,7 +154,7 @@ func TestAFailureOutlastsAReload(t *testing.T) {
 		time.Sleep(time.Second)
 		l.StopAll()
 		l.Start(l.tracking(nil))
-		if got := FailuresBefore(time.Now(), l.Statuses(time.Now())); len(got) != 1 || !strings.Contains(got[0], "disk full") {
+		if got := l.WithProblems(nil, time.Now(), time.Now()); len(got) != 1 || !strings.Contains(got[0].Evidence, "disk full") {
 			l.t.Errorf("got %q", got)
 		}
 	})

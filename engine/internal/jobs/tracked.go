@@ -105,17 +105,6 @@ func (s *Set) Statuses(now time.Time) (all []status.JobStatus) {
 	return all
 }
 
-// FailuresBefore describes the jobs whose last run failed before a config became active. The config itself
-// reports only the failures of its own code.
-func FailuresBefore(activated time.Time, jobs []status.JobStatus) (texts []string) {
-	for _, j := range jobs {
-		if hasFailed(j) && j.Last.Started.Before(activated) {
-			texts = append(texts, failedBefore(j))
-		}
-	}
-	return texts
-}
-
 func hasFailed(j status.JobStatus) bool {
 	return j.Last.Result == status.JobFailed || j.Last.Result == status.JobTimeout
 }

@@ -75,8 +75,8 @@ func TestATimeoutIsAFailureOfTheJob(t *testing.T) {
 		p.Define(map[string]lua.LGFunction{"sleep": NewTasks(p.Env).Sleep})
 		p.Must(t, `every("1h", { timeout = "1m" }, function() sleep("2m") end)`)
 		p.Activate()
-		if err := p.Jobs[0].Tracking.Run(t.Context()); !errors.Is(err, model.ErrJobTimeout) || len(p.Env.Errors.All()) != 1 {
-			t.Errorf("got %v, and the status shows %q", err, p.Env.Errors.All())
+		if err := p.Jobs[0].Tracking.Run(t.Context()); !errors.Is(err, model.ErrJobTimeout) || len(p.Failures()) != 1 {
+			t.Errorf("got %v, and the status shows %q", err, p.Failures())
 		}
 	})
 }

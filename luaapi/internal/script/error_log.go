@@ -48,29 +48,15 @@ func (l *ErrorLog) clear(what func() string) bool {
 	return failed
 }
 
-// All returns the functions that failed when they last ran, each with its error.
-func (l *ErrorLog) All() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	lines := make([]string, 0, len(l.last))
-	for what, text := range l.last {
-		lines = append(lines, failureLine(what, text))
-	}
-	slices.Sort(lines)
-	return lines
-}
-
-// Problems returns the same as problems, each about the name of its function. KindOf names the problem for that.
+// Problems returns one for each function that failed when it last ran, about its name. KindOf names the problem for that.
 func (l *ErrorLog) Problems(kindOf func(what string) model.ProblemName) (all []model.Problem) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, what := range slices.Sorted(maps.Keys(l.last)) {
-		all = append(all, model.NewProblem(kindOf(what), failureLine(what, l.last[what])).About(what))
+		all = append(all, model.NewProblem(kindOf(what), what+" failed: "+checks.OneLine(l.last[what])).About(what))
 	}
 	return all
 }
-
-func failureLine(what, text string) string { return what + " failed: " + checks.OneLine(text) }
 
 // LogResult logs how a function of the policy ended, if that has changed, and has the status show it
 // until the function has worked. What names the function. Being stopped is not an error.

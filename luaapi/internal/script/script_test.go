@@ -23,11 +23,11 @@ func TestAnErrorIsReportedOnceAndShownUntilTheFunctionWorks(t *testing.T) {
 	if want := []string{"job: a", "job: b"}; !slices.Equal(reported, want) {
 		t.Errorf("reported %q, want %q", reported, want)
 	}
-	if got, want := p.Env.Errors.All(), []string{"job failed: b"}; !slices.Equal(got, want) {
+	if got, want := p.Failures(), []string{"job failed: b"}; !slices.Equal(got, want) {
 		t.Errorf("the status shows %q, want %q", got, want)
 	}
 	p.Env.LogResult(name, nil)
-	if got := p.Env.Errors.All(); len(got) > 0 || !strings.Contains(p.Logged.String(), "recovered") {
+	if got := p.Failures(); len(got) > 0 || !strings.Contains(p.Logged.String(), "recovered") {
 		t.Errorf("after a success, the status shows %q, and the log has:\n%s", got, &p.Logged)
 	}
 }

@@ -66,27 +66,20 @@ func (a apiPort) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return current, nil
 }
 
-// problems says why changed files of the certificate cannot be used.
-func (a apiPort) problems() []string {
+// problems says why changed files of the certificate cannot be used, and whether it expires soon.
+func (a apiPort) problems(now time.Time) (all []model.Problem) {
 	if a.pair == nil {
 		return nil
 	}
-	if _, stale := a.pair.Current(); stale != nil {
-		return []string{fmt.Sprintf("--api-%v; the API keeps its previous certificate", stale)}
+	current, stale := a.pair.Current()
+	if stale != nil {
+		text := fmt.Sprintf("--api-%v; the API keeps its previous certificate", stale)
+		all = append(all, model.NewProblem(model.ProblemTLSFilesInvalid, text).About(text))
 	}
-	return nil
-}
-
-// expiry returns the problem of a certificate that expires soon.
-func (a apiPort) expiry(now time.Time) []model.Problem {
-	if a.pair == nil {
-		return nil
+	if leaf := current.Leaf; leaf != nil {
+		all = append(all, model.ExpiryProblems(model.ProblemCertificateExpiring, "the certificate of the API", leaf.NotBefore, leaf.NotAfter, now)...)
 	}
-	current, _ := a.pair.Current() // problems reports files that cannot be used
-	if current.Leaf == nil {
-		return nil
-	}
-	return model.ExpiryProblems(model.ProblemCertificateExpiring, "the certificate of the API", current.Leaf.NotBefore, current.Leaf.NotAfter, now)
+	return all
 }
 
 func (a apiPort) serve(ctx context.Context, server *admin.Server) error {

@@ -13,10 +13,17 @@ import (
 	"luavs/engine/state"
 )
 
-// ownProblems returns the problems of the daemon that have no field of their own in the status.
+// ownProblems returns the problems that the parts of the daemon report, apart from the engine.
 func (p *process) ownProblems(now time.Time) []model.Problem {
 	return slices.Concat(
-		p.set.OtherProblems(now), p.unsaved.problems(p.store), p.api.expiry(now), p.keys.Problems(now), p.dashboard.problems, p.watcher.Problems(),
+		p.set.OpenProblems(now),
+		model.ProblemIf(model.ProblemStateLost, p.store.Loss()),
+		model.ProblemIf(model.ProblemStateUnwritable, p.store.Problem()),
+		p.unsaved.problems(p.store),
+		p.api.problems(now),
+		p.keys.Problems(now),
+		p.dashboard.problems,
+		p.watcher.Problems(),
 	)
 }
 

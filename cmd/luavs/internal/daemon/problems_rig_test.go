@@ -98,7 +98,9 @@ func (r *rig) start() {
 	p := r.process
 	p.engine.UseDirector(func(s *status.Status) {
 		p.describeDirector(s)
-		s.Reported = p.ownProblems(s.Now.Add(r.ahead))
+		if r.ahead > 0 {
+			s.Reported = append(s.Reported, p.keys.Problems(s.Now.Add(r.ahead))...)
+		}
 		if r.fact != nil && r.isBroken.Load() {
 			r.fact(s)
 		}

@@ -190,16 +190,13 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 
 // describeDirector adds to a status what the engine does not know.
 func (p *process) describeDirector(s *status.Status) {
-	s.Problems = append(s.Problems, p.set.Problems()...)
-	s.TLSProblems = append(p.api.problems(), p.set.CertificateProblems()...)
-	s.State, s.StateLoss = p.store.Problem(), p.store.Loss()
 	s.Version, s.Director = p.config.Version, p.config.Director
 	s.VIPs, s.Share = p.vips.Status(), p.group.Status()
 	s.Host, _ = os.Hostname() // it is only shown
 	diagnosis := p.watcher.Diagnosis()
 	s.Findings, s.Silenced = diagnosis.Findings, p.config.Silenced
 	s.Diagnosing = p.config.Dataplane == Kernel && !diagnosis.Complete
-	s.Reported = p.ownProblems(s.Now)
+	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
 }
 
 // status returns the status of the engine, with what the data plane knows of each virtual server.

@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
@@ -38,6 +39,11 @@ func (p *Policy) Activate() { p.Host.Loading.Store(false) }
 func (p *Policy) Define(functions map[string]lua.LGFunction) {
 	L := p.VM.State()
 	L.SetFuncs(L.G.Global, functions)
+}
+
+// Failures returns the errors of the functions that failed when they last ran.
+func (p *Policy) Failures() []string {
+	return model.FailuresOf(p.Env.Errors.Problems(func(string) model.ProblemName { return model.ProblemFunctionFailed }))
 }
 
 func (p *Policy) declareJob(j engine.Job) { p.Jobs = append(p.Jobs, j) }
