@@ -47,6 +47,15 @@ func (l *eventLog) noteEvent(e event) {
 	l.journal.Add(l.policy, to, journal.Kind(e.kind), e.why(), "")
 }
 
+// noteReaction tells the journal if a reconciled service has no reaction left to come. A change that max_change
+// or the kernel delays gets an entry of its own, because other changes may come first.
+func (l *loop) noteReaction(s *service) {
+	isPending := s.deciding || l.saved.waiting[s.key()]
+	if !isPending {
+		l.events.journal.Reacted(s.subject(nil))
+	}
+}
+
 // maxSteps is how many steps the journal names of one change.
 const maxSteps = 5
 

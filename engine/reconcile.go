@@ -19,6 +19,7 @@ func (l *loop) reconcile() {
 	}
 	l.updatePins()
 	for s := range l.changes.needing(stepReconcile) {
+		l.noteReaction(s)
 		l.finishDrains(s)
 		l.reportDrained(s)
 		l.sortDestinations(s)

@@ -131,6 +131,14 @@ func (j *Journal) Did(now time.Time, policy string, service Subject, did string)
 	}
 }
 
+// Reacted says that the kernel has all changes that follow from the entries about a service so far, perhaps none.
+// A later change is not recorded with them.
+func (j *Journal) Reacted(service Subject) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	delete(j.awaiting, service.Service)
+}
+
 // isPast reports whether an entry takes nothing in any more.
 func (j *Journal) isPast(e *record) bool {
 	_, kept := slices.BinarySearchFunc(j.entries, e.ID, func(e *record, id uint64) int { return cmp.Compare(e.ID, id) })

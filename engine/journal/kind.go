@@ -81,7 +81,7 @@ const (
 var kinds = map[Kind]struct {
 	text          string // follows the subject in a sentence
 	plural        string // replaces text after several subjects, if it differs
-	leadsToChange bool   // the next change of the service in the kernel is recorded with the entry
+	leadsToChange bool   // the reaction of the service in the kernel is recorded with the entry
 	endsOutage    bool
 	class         class // unless the entry says who caused it
 }{
