@@ -90,7 +90,7 @@ func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) (results []
 func requiredFromLibrary(name string) bool {
 	first, _, _ := strings.Cut(name, ".")
 	g := findGlobal(first)
-	return inLibrary(name) && (g == nil || g.canBeRequired())
+	return inLibrary(name) && (g == nil || g.canBeRequired(name))
 }
 
 // policyModule returns the module policy.

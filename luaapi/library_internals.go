@@ -20,12 +20,20 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"set":     ld.setField,
 		"gate":    ld.gateAt,
 		"vip":     ld.declaredVIP,
+		"part":    ld.libraryPart,
 
 		"forbidden": ld.forbidden,
 		"lacks_per": ld.lacksPer,
 		"problem":   ld.rt.setProblem,
 	})
 	return L.SetFuncs(t, ld.rt.remedyInternals())
+}
+
+// libraryPart implements part(NAME), which runs a file of the library that require does not find, and returns its value.
+func (ld *loader) libraryPart(L *lua.LState) int {
+	name := L.CheckString(1)
+	L.Push(runLibrary(L, name, lua.LString(name), ld.internals(L))[0])
+	return 1
 }
 
 // caller implements caller(), which returns the position from which the calling

@@ -22,12 +22,12 @@
 -- true at that moment: has the server failed, and may it be repaired? The number of runs survives a
 -- reload and a restart.
 local _, loader = ...
+local Saved = loader.part "remedy.saved"
 
 local LOOK_EVERY = 1 -- seconds between two looks at the cases
 local LOOK_AGAIN = 0.1 -- the same while the policy has yet to decide on a server
 local ASK_EVERY = 5 -- seconds between two calls of only_if, and between two searches for failed servers
 local BATCH = 100 -- cases between two waits, to stay within the time budget
-local MIN_TTL = 3600 -- seconds for which the store keeps a case; it is saved again halfway
 
 ---@class luavs.remedy.Alarm an event that may need a repair
 ---@field ev luavs.Event
@@ -147,31 +147,12 @@ Remedy.__index = Remedy
 
 function Remedy:leads() return not self.o.once or loader.lead(self.number, always) end
 
----Reads a case from the store, if that has news. Another director has saved it by its own clock.
----@param case luavs.remedy.Case
-function Remedy:restore(case)
-  local key = self.prefix .. case.name
-  local kept, expires = store.get(key), loader.expires(key)
-  if not kept or kept.expires == case.expires then return end
-  local shift = expires and kept.expires and expires - kept.expires or 0
-  for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
-  case.runs, case.rest_until, case.well_since = kept.runs, kept.rest_until + shift, kept.well_since and kept.well_since + shift
-  case.gave_up, case.expires, case.saved_at = kept.gave_up, kept.expires, os.time()
-  case.replicas = kept.replicas or {}
-end
-
 ---@param case luavs.remedy.Case
 function Remedy:save(case)
   case.is_changed, case.saved_at = false, os.time()
   local is_found_again = self.patrols and #case.runs == 0 and not next(case.replicas) and not case.expires
   if is_found_again or not self:leads() then return end
-  local ttl, events = math.max(MIN_TTL, self.o.within, case.rest_until - os.time()), {}
-  for i, alarm in ipairs(case.alarms) do events[i] = loader.encode(alarm.ev) end
-  case.expires = os.time() + ttl
-  store.set(self.prefix .. case.name, {
-    runs = case.runs, rest_until = case.rest_until, well_since = case.well_since, gave_up = case.gave_up,
-    events = events, replicas = case.replicas, expires = case.expires,
-  }, { ttl = ttl })
+  self.saved:write(case)
 end
 
 ---Adds an entry to the history of each server to which a run for an alarm applies.
@@ -381,7 +362,7 @@ function Remedy:attend(case)
     for _, alarm in ipairs(acute) do alarm.answered = true end
     return self:show(case, nil)
   end
-  if self.o.once then self:restore(case) end
+  if self.o.once then self.saved:restore(case) end
   self:note_health(case, #acute == 0)
   acute = self:unattended(acute)
   if #acute == 0 then return self:set_gave_up(case, nil) end
@@ -402,7 +383,7 @@ function Remedy:look()
   while self.queue[i] do
     local case = self.queue[i]
     if not case.is_running then self:attend(case) end
-    if case.is_changed or os.time() - case.saved_at >= MIN_TTL / 2 then self:save(case) end
+    if case.is_changed or Saved.is_ageing(case) then self:save(case) end
     if #case.alarms == 0 and not case.is_running then
       self.cases[case.name] = nil
       table.remove(self.queue, i)
@@ -442,7 +423,7 @@ function Remedy:open(ev)
   if not case then
     case = { name = name, alarms = {}, runs = {}, replicas = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
     self.cases[name], self.queue[#self.queue + 1] = case, case
-    self:restore(case)
+    self.saved:restore(case)
   end
   for _, alarm in ipairs(case.alarms) do
     if alarm.ev.kind == ev.kind and alarm.server == rs and (not rs or alarm.server.service == rs.service) then return end
@@ -465,13 +446,7 @@ end
 ---Goes on with the cases that a reload or a restart has cut off.
 function Remedy:go_on()
   self.patrols = loader.failures(self.handle) ~= nil
-  for _, key in ipairs(store.keys(self.prefix)) do
-    local kept = store.get(key, {})
-    for _, text in ipairs(kept.events or { kept.event }) do -- versions before 0.4.0 save one event
-      local ev = loader.recall(text)
-      if ev and (kept.events or kept.busy or ev.kind == "down") then self:open(ev) end
-    end
-  end
+  self.saved:each_event(function(ev) self:open(ev) end)
   if self.patrols then spawn(self.patrol, self) end
 end
 
@@ -486,9 +461,9 @@ return function(given)
     always, per = { "server", "machine" }, max = 3, within = "1h", retry = false, backoff = "1m", grace = "1m", at_once = 1,
     settle = "1m", only_if = always, once = false, during = false, except = false,
   })
+  local prefix = (o.once and "remedy once/" or "remedy/") .. made.count .. "/" -- of its names in the store
   local self = setmetatable({
-    o = o, at = at, number = made.count, cases = {}, queue = {}, running = 0,
-    prefix = (o.once and "remedy once/" or "remedy/") .. made.count .. "/", -- of its names in the store
+    o = o, at = at, number = made.count, cases = {}, queue = {}, running = 0, prefix = prefix, saved = Saved.new(prefix, o.within),
     is_allowed = loader.gate(at, { during = o.during or nil, except = o.except or nil }),
     may_hint = type(given) == "table" and given.per == nil,
   }, Remedy)
