@@ -190,7 +190,7 @@ func TestStatusIsACopyThatSurvivesJSON(t *testing.T) {
 		if err := json.Unmarshal(text, &again); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(all, again, cmpopts.IgnoreFields(status.ServiceStatus{}, "Undecided")); diff != "" { // only the survey reads it
+		if diff := cmp.Diff(all, again, cmpopts.IgnoreFields(status.ServiceStatus{}, "Undecided", "View")); diff != "" { // only the survey and Explain read them
 			t.Errorf("after JSON (-before +after):\n%s", diff)
 		}
 		if !strings.Contains(string(text), `"state":"down"`) {

@@ -490,6 +490,9 @@ func TestTheStatusExplainsASuspect(t *testing.T) {
 			o.Fatal(err)
 		}
 		s := all.Policies[0].Services[0]
+		if len(s.Open) != 1 || s.Open[0].Name != model.ProblemServerSuspect || s.Open[0].Server != "2" {
+			o.Errorf("the problems are %+v", s.Open)
+		}
 		s.Explain()
 		if rows := s.Decision.Servers; rows[0].Override != "" || rows[1].Override != "suspect: "+s.Servers[1].Suspect.Reason {
 			o.Errorf("got %+v", rows)

@@ -20,8 +20,11 @@ const (
 	OwnerWindow   Owner = "window"
 )
 
-// OwnerStoppedRoll has the servers that luavs roll has left out of rotation.
-const OwnerStoppedRoll = OwnerOperator + " stopped-roll"
+// The names of the operators that own the drains of luavs roll.
+const (
+	RunningRollPrefix = "roll-"        // followed by random text
+	StoppedRoll       = "stopped-roll" // has the servers that a roll has left out of rotation
+)
 
 // The values of [Mark.By] that do not name an operator.
 const (
@@ -40,6 +43,17 @@ func (o Owner) Named(name string) Owner { return o.Kind() + " " + Owner(name) }
 func (o Owner) Kind() Owner {
 	kind, _, _ := strings.Cut(string(o), " ")
 	return Owner(kind)
+}
+
+// Name returns the owner without its kind.
+func (o Owner) Name() string {
+	_, name, _ := strings.Cut(string(o), " ")
+	return name
+}
+
+// IsRunningRoll reports whether the owner is a luavs roll that has not said that it has stopped.
+func (o Owner) IsRunningRoll() bool {
+	return o.Kind() == OwnerOperator && strings.HasPrefix(o.Name(), RunningRollPrefix)
 }
 
 // IsDerived reports whether each director derives the marks of this owner from its own policy. Such marks

@@ -213,7 +213,7 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemPeerGone, Severity: Warning, After: time.Minute, FollowsIsolation: true,
-		Effect: "has no other director", Advice: "Start or reconnect the other director. If it is gone for good, restart this one.",
+		Effect: "has no other director", Advice: "Start or reconnect the other director. If it is gone for good, run luavs resume with the name of the vrrp.",
 	},
 	{
 		Name: ProblemClusterUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,

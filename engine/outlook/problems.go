@@ -1,7 +1,6 @@
 package outlook
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -159,11 +158,6 @@ func serverProblems(srv *status.ServerStatus) (all []model.Problem) {
 		if srv.Suspect.Lasting {
 			p.Effect = lastingSuspicion
 		}
-		all = append(all, p)
-	}
-	if m := srv.MarkOf(model.OwnerStoppedRoll); m.Kind != "" {
-		p := model.NewProblem(model.ProblemRollStopped, cmp.Or(m.Why, "a roll stopped at this server"))
-		p.Since = m.Since
 		all = append(all, p)
 	}
 	for i := range all {

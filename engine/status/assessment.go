@@ -6,7 +6,6 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine/health"
-	"luavs/engine/internal/marks"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 )
@@ -48,14 +47,6 @@ func (s ServerStatus) StateText() string {
 // IsDrained reports whether a drain has removed the server from the IPVS table.
 func (s ServerStatus) IsDrained() bool {
 	return s.State == health.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero()
-}
-
-// MarkOf returns the mark that an owner has on the server, or the zero Mark.
-func (s ServerStatus) MarkOf(owner model.Owner) model.Mark {
-	if s.Mark != nil && s.Mark.Owner == owner {
-		return *s.Mark
-	}
-	return marks.Set(s.OtherMarks).Of(owner)
 }
 
 // StateSince returns since when [ServerStatus.StateText] holds.

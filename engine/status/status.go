@@ -248,6 +248,7 @@ func OfService(v *model.ServiceView) ServiceStatus {
 	}
 	s.showAssessments(v)
 	s.showSuspects(v)
+	s.noteRollProblems(v, time.Now())
 	return s
 }
 

@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"encoding/json"
 	"net/netip"
 	"strings"
 	"testing"
@@ -9,12 +10,48 @@ import (
 
 func TestAPeerThatIsNoLongerHeardIsLost(t *testing.T) {
 	peer := netip.MustParseAddr("10.0.0.3")
-	s := &Set{declared: map[string]*declared{"web": {Spec: Spec{Name: "web", ID: 1}}}}
+	s := &Set{peers: recallPeers(nil), declared: map[string]*declared{"web": {Spec: Spec{Name: "web", ID: 1}}}}
 	for i, step := range []struct{ heard, wantLost netip.Addr }{{}, {heard: peer}, {wantLost: peer}, {wantLost: peer}, {heard: peer}} {
 		s.note([]standing{{Status: Status{Name: "web", Peer: step.heard}}})
 		if got := s.StatusOf("web").LostPeer; got != step.wantLost {
 			t.Errorf("step %d: the lost peer is %v, want %v", i, got, step.wantLost)
 		}
+	}
+}
+
+// A disk is a keeper that counts its writes.
+type disk struct {
+	records map[string][]byte
+	writes  int
+}
+
+func (d *disk) Recall() map[string][]byte { return d.records }
+
+func (d *disk) Keep(key string, value any) {
+	d.writes++
+	d.records[key], _ = json.Marshal(value)
+}
+
+func TestARestartRemembersThePeer(t *testing.T) {
+	first, second := netip.MustParseAddr("10.0.0.3"), netip.MustParseAddr("10.0.0.4")
+	saved := &disk{records: map[string][]byte{}}
+	lostAfter := func(priority uint8, heard ...netip.Addr) netip.Addr {
+		s := NewSet(Options{Keeper: forgetful{}, Peers: saved})
+		s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Priority: priority}}
+		for _, peer := range append(heard, netip.Addr{}) {
+			s.note([]standing{{Status: Status{Name: "web", Peer: peer}}})
+		}
+		return s.StatusOf("web").LostPeer
+	}
+	lostAfter(0, first, second, first, second)
+	if saved.writes != 2 {
+		t.Errorf("%d writes, want one for the first peer and one for the loss", saved.writes)
+	}
+	if got := lostAfter(0); got != second {
+		t.Errorf("after a restart the lost peer is %v, want %v", got, second)
+	}
+	if got := lostAfter(100); got.IsValid() {
+		t.Errorf("beside keepalived, whose backups are silent, the lost peer is %v", got)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/netip"
 	"os/exec"
 	"slices"
 	"strings"
@@ -24,6 +23,7 @@ type Options struct {
 	Journal *journal.Journal
 	Keeper  journal.Keeper   // saves yields
 	Claims  journal.Keeper   // saves that the director has been master; it may be nil
+	Peers   journal.Keeper   // saves which other directors exist; it may be nil
 	Kernel  ipvs.SyncDaemons // of a simulation; a worker opens its own
 
 	// Health returns what the checks say that count for a policy.
@@ -49,6 +49,7 @@ type Set struct {
 	ended    bool
 	yields   map[string]Yield
 	claims   map[string]bool // see [standing]
+	peers    lastPeers
 	reported map[string]Status
 	failure  string // of the worker
 }
@@ -58,8 +59,7 @@ type declared struct {
 	since   time.Time
 	verdict verdict
 	tracked []Tracked
-	peer    netip.Addr // the last one that was known
-	told    event      // the last state that the policy was told
+	told    event // the last state that the policy was told
 }
 
 func (d *declared) fitness() fitness { return d.verdict.withTracked(d.tracked, d.Spec.StrictTrack) }
@@ -69,6 +69,7 @@ func NewSet(o Options) *Set {
 	s := &Set{
 		Options: o, changed: make(chan struct{}, 1), declared: map[string]*declared{},
 		judges: map[string]context.CancelFunc{}, yields: map[string]Yield{}, claims: map[string]bool{},
+		peers: recallPeers(o.Peers),
 	}
 	for name, text := range o.Keeper.Recall() {
 		var y Yield
@@ -131,6 +132,11 @@ func (s *Set) Declare(specs []Spec) {
 		d.replace(spec)
 		s.declared[spec.Name] = d
 		s.track(d)
+	}
+	for name := range old {
+		if s.declared[name] == nil {
+			s.peers.forget(name)
+		}
 	}
 	s.assignJudges()
 	if differs {
@@ -217,8 +223,9 @@ func (s *Set) status(d *declared) Status {
 	v.Since, v.Reason = cmp.Or(v.Since, d.since), cmp.Or(v.Reason, "starting")
 	v.Unfit = cmp.Or(s.failure, v.Yield.text(), v.Unfit)
 	v.Fit = v.Fit && v.Unfit == ""
-	if !v.Peer.IsValid() && !v.Uncertain && !v.Stopping {
-		v.LostPeer = d.peer
+	hearsBackups := spec.Priority == 0 // those of keepalived are silent
+	if hearsBackups && !v.Peer.IsValid() && !v.Uncertain && !v.Stopping {
+		v.LostPeer = s.peers.last[spec.Name]
 	}
 	return v
 }

@@ -91,8 +91,8 @@ func (s *Set) note(all []standing) {
 	for _, v := range all {
 		name := v.Status.Name
 		s.reported[name] = v.Status
-		if d := s.declared[name]; d != nil {
-			d.peer = cmp.Or(v.Status.Peer, d.peer)
+		if s.declared[name] != nil {
+			s.peers.note(name, v.Status.Peer)
 		}
 		if s.claims[name] != v.Claimed {
 			s.claims[name] = v.Claimed

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"luavs/engine/model"
 	"luavs/engine/state"
 )
 
@@ -48,12 +49,13 @@ func (inv *inventory) policy(more string) string {
 		end }`, inv.url, more)
 }
 
-// failure waits until the failures of web.lua contain a text; for "", until there are none.
+// failure waits until the data-stale problems of web.lua contain a text; for "", until there are none.
 func (d *testbed) failure(text string) {
 	d.t.Helper()
 	d.wait("the failure "+text, func() (got string, ok bool) {
 		d.inRun(func(context.Context) error {
-			got = strings.Join(d.set.active[filepath.Join(d.dir, "web.lua")].Config().Failures(), "\n")
+			all := d.set.active[filepath.Join(d.dir, "web.lua")].Config().Problems()
+			got = strings.Join(model.EvidenceOf(all, model.ProblemDataStale), "\n")
 			return nil
 		})
 		return got, strings.Contains(got, text) && (got == "") == (text == "")

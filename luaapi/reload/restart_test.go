@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/engine/model"
 )
 
 // greedy is a policy that exceeds its memory limit. Before that it changes the declared weight of
@@ -29,6 +32,9 @@ func TestAPolicyOverItsMemoryLimitIsRestarted(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := status.Policies[1].Restarted
+			if got != "" && !slices.Contains(model.EvidenceOf(status.Open, model.ProblemPolicyRestarted), got) {
+				t.Errorf("the problems are %+v", status.Open)
+			}
 			// It has no line if the excess is found between two runs.
 			return got, strings.Contains(got, want) && strings.Contains(got, "the policy uses more than 8 MB of memory, which is its limit")
 		})

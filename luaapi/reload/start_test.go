@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
+	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/ipvs"
 )
@@ -220,6 +221,7 @@ func TestPoliciesThatAreTooLargeAreNotSaved(t *testing.T) {
 	d.wait("the log says so", func() (string, bool) {
 		return "", strings.Contains(d.logged.String(), `level=WARN msg="policy is too large to be saved`)
 	})
+	expectProblems(t, d.openAt(time.Now()), model.ProblemPolicyUnsaved)
 	d.end()
 	d.write("p/b.lua", "x =")
 	d.reboot()

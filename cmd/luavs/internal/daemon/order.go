@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -48,6 +49,12 @@ func (p *process) carryOut(ctx context.Context, o engine.Order) ([]engine.Ordere
 	}
 	servers, err := p.engine.Order(ctx, o)
 	if err != nil && isVIP && !onlyServers && o.Do == engine.DoResume {
+		if vip.LostPeer.IsValid() { // only now, because a server may have the same name
+			o.Why = cmp.Or(o.Why, fmt.Sprintf("%v is gone for good", vip.LostPeer))
+			note(journal.Resume)
+			p.vips.ForgetPeer(vip.Name)
+			return nil, nil
+		}
 		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 	}
 	hint := ""

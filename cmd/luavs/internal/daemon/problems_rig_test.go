@@ -78,6 +78,7 @@ type rig struct {
 	stop   func()
 
 	isBroken atomic.Bool
+	prepare  func(*process)       // opens more for each process; may be nil
 	fact     func(*status.Status) // edits each status while isBroken; may be nil
 	edit     func(*engine.Config) // edits each config; may be nil
 	ahead    time.Duration        // how much later it is for keys, to save days of simulation
@@ -94,6 +95,9 @@ func (r *rig) start() {
 	}
 	r.process = &process{config: Config{Dataplane: Memory, PathMarks: engine.PathMarks, Resync: 5 * time.Second}, log: log, store: store, dashboard: &dashboardPort{}}
 	r.keys = admin.NewKeysWithoutDashboard(store.Records("dashboard"))
+	if r.prepare != nil {
+		r.prepare(r.process)
+	}
 	r.assemble(r.kernel)
 	p := r.process
 	p.engine.UseDirector(func(s *status.Status) {
@@ -117,6 +121,16 @@ func (r *rig) start() {
 		r.policy = nil
 		stopSaving()
 	}
+}
+
+// restart starts another process with a policy. It calls meanwhile, which may be nil, while none runs.
+func (r *rig) restart(source string, meanwhile func()) {
+	r.stop()
+	if meanwhile != nil {
+		meanwhile()
+	}
+	r.start()
+	r.load(source)
 }
 
 func (r *rig) must(err error) {

@@ -15,6 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/checks"
+	"luavs/checks/checktest"
+	"luavs/checks/credential"
 	"luavs/cmd/luavs/internal/roll"
 	"luavs/engine"
 	"luavs/engine/admin"
@@ -23,7 +25,6 @@ import (
 	"luavs/engine/outlook"
 	"luavs/engine/share"
 	"luavs/engine/status"
-	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
 
@@ -37,9 +38,11 @@ type provocation struct {
 	result checks.Result // of the check on the servers in of, while it is broken
 	of     []string
 
-	// These stand in for parts that cannot run in virtual time, and that have tests of their own.
-	fact   func(*status.Status)
-	raised bool // the policy has it for web1
+	// These stand in for a source that needs real time or another director. SourceTest provokes that source, and
+	// sees the problem. It is a file and a function in it, such as "engine/a_test.go TestA".
+	fact       func(*status.Status)
+	raised     bool // the policy has it for web1
+	sourceTest string
 }
 
 const (
@@ -52,9 +55,32 @@ func reloading(broken, mended string) func(*rig, bool) {
 	return func(r *rig, isBroken bool) { r.load(map[bool]string{true: broken, false: mended}[isBroken]) }
 }
 
-func reported(name model.ProblemName) provocation {
-	return provocation{fact: func(s *status.Status) { s.Reported = append(s.Reported, model.NewProblem(name, "evidence")) }}
+func reported(name model.ProblemName, sourceTest string) provocation {
+	return provocation{sourceTest: sourceTest, fact: func(s *status.Status) { s.Reported = append(s.Reported, model.NewProblem(name, "evidence")) }}
 }
+
+func inCluster(s share.Status) provocation {
+	return provocation{sourceTest: "luaapi/reload/problems_test.go TestAClusterReportsItsProblems", fact: func(all *status.Status) { all.Share = &s }}
+}
+
+// spoilAPIKey gives the API a certificate, and then a key that does not belong to it.
+func spoilAPIKey(r *rig, isBroken bool) {
+	issue := func(name string) string {
+		template := checktest.CertificateFor("lb", time.Now(), time.Now().Add(90*day))
+		return checktest.NewAuthority(r.T).Issue(r.T, r.dir, name, template, true)
+	}
+	used := issue("used")
+	if !isBroken {
+		return
+	}
+	pair, err := credential.NewPair(credential.PEM{Path: used + ".crt"}, credential.PEM{Path: used + ".key"})
+	r.must(err)
+	r.prepare = func(p *process) { p.api.pair = pair }
+	r.restart(healthy, nil)
+	r.must(os.Rename(issue("other")+".key", used+".key"))
+}
+
+const pairedVIP = healthy + `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10" }`
 
 func removeState(r *rig, isBroken bool) {
 	if !isBroken {
@@ -87,7 +113,7 @@ var provocations = map[model.ProblemName]provocation{
 			}
 		},
 	},
-	model.ProblemServerSuspect:  {raised: true},
+	model.ProblemServerSuspect:  {raised: true, sourceTest: "engine/observe_test.go TestTheStatusExplainsASuspect"},
 	model.ProblemServerDegraded: {source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Reason: "busy"}},
 	model.ProblemCertificateExpiring: {
 		source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "certificate expires"},
@@ -134,7 +160,7 @@ var provocations = map[model.ProblemName]provocation{
 		reloading(`shop { forward = "dr" }`, healthy)(r, isBroken)
 	}},
 	model.ProblemSorryPageFailed: {set: reloading(`shop { sorry_redirect = "https://status.example.org/" }`, healthy)},
-	model.ProblemPinFailed:       {raised: true},
+	model.ProblemPinFailed:       {raised: true, sourceTest: "engine/vrrp_pin_test.go TestAKernelWithoutFOIsAProblemAndKeepsBalancing"},
 
 	model.ProblemIsolated: {
 		source: `isolation { hosts = 2, services = 1, hold = "1h" }` + checked, of: []string{"web1", "web2"},
@@ -148,42 +174,64 @@ var provocations = map[model.ProblemName]provocation{
 	model.ProblemJobFailed: {source: `every("2s", function() assert(not broken()) end)`},
 	model.ProblemNotifierFailed: {source: `local say = notify.call { gather = "1s", refresh = "5s", function() return not broken() end }
 		every("5s", function() say "hello" end)`},
-	model.ProblemDataStale: {raised: true},
-	model.ProblemPolicyRestarted: {set: func(r *rig, isBroken bool) {
-		r.edit = func(c *engine.Config) { c.Restarted = map[bool]string{true: "once"}[isBroken] }
-		r.load(healthy)
-	}},
+	model.ProblemDataStale: {raised: true, sourceTest: "luaapi/reload/followed_test.go TestFollowedDataDeclaresVirtualServers"},
+	model.ProblemPolicyRestarted: {
+		sourceTest: "luaapi/reload/restart_test.go TestAPolicyOverItsMemoryLimitIsRestarted",
+		set: func(r *rig, isBroken bool) {
+			r.edit = func(c *engine.Config) { c.Restarted = map[bool]string{true: "once"}[isBroken] }
+			r.load(healthy)
+		},
+	},
 
 	model.ProblemVIPUnfit: {source: healthy + `announce "203.0.113.10" { fit = function() return not broken(), "told so" end }`},
 	model.ProblemTrackFailed: {source: healthy + `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10",
 		track = { { check.lua { every = "2s", function() return not broken() end }, name = "proxy", weight = -20 } } }`},
-	model.ProblemVIPFault: {fact: func(s *status.Status) {
-		s.VIPs = []vrrp.Status{{Name: "web", ID: 1, Problems: []string{"eth0 is down"}}}
+	model.ProblemVIPFault: {set: func(r *rig, isBroken bool) {
+		r.kernel.SetInterfaces("eth0")
+		reloading(strings.Replace(pairedVIP, "id =", `sync = "eht1", id =`, 1), pairedVIP)(r, isBroken)
 	}},
-	model.ProblemPeerGone: {fact: func(s *status.Status) {
-		s.VIPs = []vrrp.Status{{Name: "web", ID: 1, LostPeer: netip.MustParseAddr("10.0.0.3")}}
-	}},
-	model.ProblemClusterUnreachable: {fact: func(s *status.Status) { s.Share = &share.Status{Problems: []string{"alone"}} }},
-	model.ProblemClusterDisagrees: {fact: func(s *status.Status) {
-		s.Share = &share.Status{Directors: []share.Director{{Name: "lb2"}}, Problems: []string{"lb2 abstains"}}
-	}},
-	model.ProblemCutOff: {fact: func(s *status.Status) { s.Share = &share.Status{CutOff: true} }},
+	model.ProblemPeerGone: {
+		source: pairedVIP, saves: true, sourceTest: "engine/vrrp/peer_test.go TestARestartRemembersThePeer",
+		set: func(r *rig, isBroken bool) {
+			if isBroken {
+				r.store.Records("peer").Keep("web", "10.0.0.3")
+			} else {
+				r.command(engine.Order{Do: engine.DoResume, Server: "web"})
+			}
+			r.restart(pairedVIP, nil)
+		},
+	},
+	model.ProblemClusterUnreachable: inCluster(share.Status{Problems: []string{"alone"}}),
+	model.ProblemClusterDisagrees:   inCluster(share.Status{Directors: []share.Director{{Name: "lb2"}}, Problems: []string{"lb2 abstains"}}),
+	model.ProblemCutOff:             inCluster(share.Status{CutOff: true}),
 
-	model.ProblemPolicyRejected:  {fact: func(s *status.Status) { s.Problems = []string{"blog.lua:3: oops"} }},
-	model.ProblemPolicyUnsaved:   reported(model.ProblemPolicyUnsaved),
+	model.ProblemPolicyRejected:  reported(model.ProblemPolicyRejected, "luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),
+	model.ProblemPolicyUnsaved:   reported(model.ProblemPolicyUnsaved, "luaapi/reload/start_test.go TestPoliciesThatAreTooLargeAreNotSaved"),
 	model.ProblemStateUnwritable: {saves: true, set: removeState},
-	model.ProblemStateLost:       {fact: func(s *status.Status) { s.StateLoss = "saved state was lost" }},
+	model.ProblemStateLost: {saves: true, set: func(r *rig, isBroken bool) {
+		if isBroken {
+			r.restart(healthy, func() { r.must(os.WriteFile(r.dir+"/state.db", []byte("damaged"), 0o600)) })
+		} else {
+			r.must(os.Remove(r.dir + "/lost"))
+		}
+	}},
 	model.ProblemCommandUnsaved:  {saves: true, set: removeState},
-	model.ProblemTLSFilesInvalid: {fact: func(s *status.Status) { s.TLSProblems = []string{"key.pem: no key"} }},
+	model.ProblemTLSFilesInvalid: {saves: true, set: spoilAPIKey},
 	model.ProblemKeyExpiring: {ahead: 80 * day, set: func(r *rig, isBroken bool) {
 		lifetime := map[bool]time.Duration{true: 90 * day, false: 180 * day}[isBroken]
 		_, err := r.keys.Change(r.Context(), admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(lifetime)}})
 		r.must(err)
 	}},
-	model.ProblemDashboardFailed: reported(model.ProblemDashboardFailed),
-	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed),
+	model.ProblemDashboardFailed: {saves: true, set: func(r *rig, isBroken bool) {
+		r.prepare = nil
+		if isBroken {
+			r.prepare = func(p *process) { p.dashboard = openDashboard(DashboardConfig{Addr: r.kernel.taken}, p.log) }
+		}
+		r.restart(healthy, nil)
+	}},
+	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed, "cmd/luavs/internal/watch/problems_test.go TestAnUnreadableConnectionTableIsAProblem"),
 
-	"forwarding-off": {fact: func(s *status.Status) {
+	"forwarding-off": {sourceTest: "cmd/luavs/internal/watch/watcher_test.go TestProblemIsRecordedOnceAcrossRestarts", fact: func(s *status.Status) {
 		s.Findings = []status.Finding{{Name: "forwarding-off", Severity: status.SeverityProblem, Effect: "No client is served.", Evidence: "it is 0", Advice: "Set it."}}
 	}},
 }
@@ -291,6 +339,67 @@ func TestEachKindOfProblemReachesEveryReader(t *testing.T) {
 	}
 }
 
+func TestEachInjectedProblemNamesATestOfItsSource(t *testing.T) {
+	for name, p := range provocations {
+		if p.fact == nil && !p.raised && p.sourceTest == "" {
+			continue
+		}
+		file, function, _ := strings.Cut(p.sourceTest, " ")
+		text, err := os.ReadFile("../../../../" + file)
+		if err != nil || !strings.Contains(string(text), "func "+function+"(") {
+			t.Errorf("%s: its sourceTest %q does not exist: %v", name, p.sourceTest, err)
+		}
+	}
+}
+
+// The released fields are filled from the list, and the list of an older daemon is made from them.
+func TestReleasedFieldsShowTheirProblems(t *testing.T) {
+	for _, name := range []model.ProblemName{
+		model.ProblemPolicyRejected, model.ProblemStateLost, model.ProblemStateUnwritable, model.ProblemTLSFilesInvalid,
+		model.ProblemIsolated, model.ProblemChecksLate, model.ProblemPolicyRestarted, model.ProblemFunctionFailed,
+	} {
+		s, p := status.Status{Policies: []status.PolicyStatus{{Name: "other.lua"}, {Name: rigPolicy}}}, model.NewProblem(name, "evidence")
+		p.Policy, s.Policies[1].Isolated = rigPolicy, name == model.ProblemIsolated
+		s.SetOpen([]model.Problem{p})
+		s.Open = nil
+		if got := outlook.DirectorProblems(s); len(got) != 1 || got[0].Name != name || got[0].Evidence != p.Evidence {
+			t.Errorf("%s: the fields give %+v", name, got)
+		}
+	}
+}
+
+func TestAKilledRollIsAProblem(t *testing.T) {
+	const name = model.ProblemRollStopped
+	provoke(t, name, func(r *rig, _ func(bool)) {
+		const owner = model.RunningRollPrefix + "abc"
+		r.command(engine.Order{Do: engine.DoDrain, Server: "web1", Owner: owner, Grace: "1m"})
+		pass(4 * time.Minute)
+		r.expect("while it may still run", name, 0, 0, 0)
+		pass(2 * time.Minute)
+		r.expect("after its time limits", name, 1, 1, 0)
+		if all, _ := r.open(); !strings.HasSuffix(all[0].Advice, "luavs resume --owner roll-abc 192.168.0.1:80") {
+			r.Errorf("the advice is %q", all[0].Advice)
+		}
+		r.command(engine.Order{Do: engine.DoResume, Server: "web1", Owner: owner})
+		pass(time.Minute)
+		r.expect("afterwards", name, 0, 1, 1)
+	})
+}
+
+func TestTheCertificateOfTheAPIExpires(t *testing.T) {
+	now := time.Now()
+	path := checktest.NewAuthority(t).Issue(t, t.TempDir(), "api", checktest.CertificateFor("lb", now, now.Add(90*day)), true)
+	pair, err := credential.NewPair(credential.PEM{Path: path + ".crt"}, credential.PEM{Path: path + ".key"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for after, want := range map[time.Duration]int{75 * day: 0, 77 * day: 1} {
+		if got := model.EvidenceOf(apiPort{pair: pair}.problems(now.Add(after)), model.ProblemCertificateExpiring); len(got) != want {
+			t.Errorf("after %v: %q", after, got)
+		}
+	}
+}
+
 // expectComplete checks that a problem has all its parts, and decides the overall health.
 func (r *rig) expectComplete(name model.ProblemName, began time.Time) {
 	all, health := r.open()
@@ -336,19 +445,14 @@ func TestReloadsAndRestartsRepeatNoProblem(t *testing.T) {
 		t.Run(string(name), func(t *testing.T) {
 			provoke(t, name, func(r *rig, set func(bool)) {
 				source := provocations[name].policy()
-				r.stop()
 				r.dir = t.TempDir()
-				r.start()
-				r.load(source)
+				r.restart(source, nil)
 				pass(time.Minute)
 				set(true)
 				pass(time.Minute)
 				r.load("\n\n" + source) // lines move
 				pass(time.Minute)
-				r.stop()
-				pass(time.Hour)
-				r.start()
-				r.load(source)
+				r.restart(source, func() { pass(time.Hour) })
 				pass(2 * time.Minute)
 				r.expect("after a reload and a restart", name, 1, 1, 0)
 				set(false)
@@ -404,11 +508,7 @@ func TestAProblemThatCannotBeSeenIsNotResolved(t *testing.T) {
 func TestAnOutageEndsSoonAfterARestart(t *testing.T) {
 	const name = model.ProblemServerDown
 	provoke(t, name, func(r *rig, set func(bool)) {
-		restart := func() {
-			r.stop()
-			r.start()
-			r.load(provocations[name].policy())
-		}
+		restart := func() { r.restart(provocations[name].policy(), nil) }
 		r.dir = t.TempDir()
 		restart()
 		set(true)
@@ -437,4 +537,28 @@ func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
 			r.Errorf("it failed at %v for a minute, and its outages are %+v", failed, outages)
 		}
 	})
+}
+
+func TestAChangeIsRecordedOnlyWithItsCause(t *testing.T) {
+	for name, policy := range map[string]string{"no function": "nil", "a slow function": "function(vs) sleep(0.5) return vs:up() end"} {
+		t.Run(name, func(t *testing.T) {
+			provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
+				r.load(`shop { policy = ` + policy + `, check = web1(function() return false end) }`)
+				r.command(engine.Order{Do: engine.DoDrain, Server: "web1"})
+				pass(time.Minute)
+				seen := r.engine.Journal().Find(journal.Query{}).Revision
+				r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(3)}) // it is out, so nothing changes
+				pass(2 * time.Second)
+				r.command(engine.Order{Do: engine.DoWeight, Server: "web2", Weight: new(5), Why: "faster"})
+				pass(2 * time.Second)
+				var got []string
+				for _, e := range r.engine.Journal().Find(journal.Query{After: seen}).Entries {
+					got = append(got, e.Subjects[0].Server+": "+e.DidText())
+				}
+				if diff := cmp.Diff([]string{"web1: ", "web2: gave web2 weight 5 (shop has 1 in rotation)"}, got); diff != "" {
+					r.Error(diff)
+				}
+			})
+		})
+	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/cmd/luavs/internal/poll"
+	"luavs/engine/model"
 )
 
 // Options describe a roll.
@@ -54,7 +55,7 @@ type roll struct {
 
 // Run updates the servers. Its error says which are still out of rotation, and how to resume them.
 func Run(ctx context.Context, daemon Daemon, o Options) error {
-	r := &roll{Options: o, daemon: daemon, owner: runningPrefix + strings.ToLower(rand.Text()[:ownerSuffix])}
+	r := &roll{Options: o, daemon: daemon, owner: model.RunningRollPrefix + strings.ToLower(rand.Text()[:ownerSuffix])}
 	at, err := r.read(ctx)
 	if err != nil {
 		return err

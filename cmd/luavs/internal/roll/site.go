@@ -118,9 +118,8 @@ func (at site) owners() map[await.Key][]model.Owner {
 func (at site) checkNoOtherRoll(own string) error {
 	check := func(server string, ip netip.Addr, owners ...model.Owner) error {
 		for _, owner := range owners {
-			name := strings.TrimPrefix(string(owner), string(ownerNamed("")))
-			if strings.HasPrefix(name, runningPrefix) && name != own {
-				return fmt.Errorf("another roll has drained %s; wait until it has finished, or if it was killed, run: %s", server, resumeLine(name, ip.String()))
+			if owner.IsRunningRoll() && owner.Name() != own {
+				return fmt.Errorf("another roll has drained %s; wait until it has finished, or if it was killed, run: %s", server, resumeLine(owner.Name(), ip.String()))
 			}
 		}
 		return nil

@@ -10,11 +10,8 @@ import (
 	"luavs/engine/model"
 )
 
-// The names of the owners of a roll's drains.
-const (
-	runningPrefix = "roll-"        // followed by random text
-	Stopped       = "stopped-roll" // has the servers that a roll has left out of rotation
-)
+// Stopped is the name of the owner that has the servers that a roll has left out of rotation.
+const Stopped = model.StoppedRoll
 
 func ownerNamed(name string) model.Owner { return model.OwnerOperator.Named(name) }
 

@@ -1,0 +1,80 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/schedule"
+)
+
+const (
+	// rollSteps is for how many steps a roll can keep a server out: the drain after its deadline, the update, and
+	// the recovery. The grace of its mark is the time limit of each.
+	rollSteps = 3
+
+	// rollSlack is how long a roll may take beyond that to end its command, outlast a restart, and say that it has stopped.
+	rollSlack = 2 * time.Minute
+)
+
+// noteRollProblems adds a problem for each server that luavs roll has left out of rotation. A roll that was killed
+// cannot say so, and is recognised by its time limits.
+func (s *ServiceStatus) noteRollProblems(v *model.ServiceView, now time.Time) {
+	if v.Leaving {
+		return
+	}
+	drainsEnd := lastDrainEnds(v)
+	for _, srv := range v.Servers {
+		for _, m := range marksOf(srv) {
+			limit := drainsEnd[m.Owner].Add(rollSteps*m.Grace + rollSlack)
+			switch {
+			case m.Owner == model.OwnerOperator.Named(model.StoppedRoll):
+				s.addServerProblem(srv, stoppedRoll(m))
+			case m.Owner.IsRunningRoll() && m.Grace > 0 && now.After(limit):
+				s.addServerProblem(srv, killedRoll(m, srv))
+			}
+		}
+	}
+}
+
+// lastDrainEnds returns for each running roll when the last of its drains has ended, or will at its deadline. The update
+// of a batch waits for that. A drain without a deadline counts with its beginning.
+func lastDrainEnds(v *model.ServiceView) map[model.Owner]time.Time {
+	ends := map[model.Owner]time.Time{}
+	extend := func(srv *model.ServerView, deadline time.Time) {
+		for _, m := range marksOf(srv) {
+			if m.Owner.IsRunningRoll() {
+				ends[m.Owner] = schedule.Latest(ends[m.Owner], schedule.Latest(deadline, cmp.Or(m.Out, m.Since)))
+			}
+		}
+	}
+	for _, srv := range v.Servers {
+		extend(srv, time.Time{})
+	}
+	for _, d := range v.Draining {
+		if srv := v.Server(d.Destination.Addr); srv != nil {
+			extend(srv, d.Until)
+		}
+	}
+	return ends
+}
+
+func marksOf(srv *model.ServerView) []model.Mark {
+	if srv.Mark.Kind == "" {
+		return nil
+	}
+	return append([]model.Mark{srv.Mark}, srv.OtherMarks...)
+}
+
+func stoppedRoll(m model.Mark) model.Problem {
+	p := model.NewProblem(model.ProblemRollStopped, cmp.Or(m.Why, "a roll stopped at this server"))
+	p.Since = m.Since
+	return p
+}
+
+func killedRoll(m model.Mark, srv *model.ServerView) model.Problem {
+	p := model.NewProblem(model.ProblemRollStopped, "a roll has exceeded its time limits at this server, and was probably killed")
+	p.Advice = fmt.Sprintf("Check its release, and end the drain with: luavs resume --owner %s %v", m.Owner.Name(), srv.Destination.Addr)
+	return p.About(m.Owner.Name())
+}
