@@ -35,12 +35,15 @@ return { name = name, size = sizes.small }
 return { small = 2 }
 -- nothing.lua --
 local x = 1
+-- remedy/saved.lua --
+return "its own"
 -- conf.d/web.lua --
 return "web"
 `
 	inFolder(t, files)
 	for _, tt := range []struct{ code, want string }{
 		{`return require("farm").name`, "farm is run, farm"},
+		{`return require("remedy.saved")`, "its own"}, // the library got that name later
 		{`return require("farm").size`, "farm is run, 2"},
 		{`return require("farm") == require("farm")`, "farm is run, true"},
 		{`return require("nothing")`, "true"},
