@@ -87,7 +87,7 @@ func (s *Set) reviewAll(p *probe, now time.Time) {
 
 // review takes the next step of a case, and plans the one after it.
 func (s *Set) review(c *inquiry, now time.Time) {
-	c.runs = slices.DeleteFunc(c.runs, (*run).isRefuted)
+	c.runs = slices.DeleteFunc(c.runs, func(r *run) bool { return r.isRefuted() || r.result != nil && c.excuses(r) })
 	switch {
 	case len(c.runs) == 0 || !s.hasPeers(c.server):
 		s.close(c)
@@ -107,7 +107,7 @@ func (s *Set) weigh(c *inquiry, now time.Time) {
 		}
 	}
 	patience := max(c.server.Service().Observe.Patience, peerLimit)
-	reason := firstFailure(c.runs, patience, now)
+	reason := c.firstFailure(patience, now)
 	if reason == "" {
 		s.wait(c, c.runs, patience, now)
 		return
@@ -137,9 +137,15 @@ func (s *Set) weigh(c *inquiry, now time.Time) {
 	}
 }
 
-func firstFailure(runs []*run, patience time.Duration, now time.Time) string {
-	for _, r := range runs {
-		if reason := r.failure(patience, now); reason != "" {
+// excuses reports whether a run shows only that a server with sticky clients is slow. To wait for it costs them less
+// than to move.
+func (c *inquiry) excuses(r *run) bool {
+	return r.wasTooSlow() && hasStickyClients(c.server.Service().Spec)
+}
+
+func (c *inquiry) firstFailure(patience time.Duration, now time.Time) string {
+	for _, r := range c.runs {
+		if reason := r.failure(patience, now); reason != "" && !c.excuses(r) {
 			return reason
 		}
 	}

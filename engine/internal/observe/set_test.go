@@ -17,6 +17,7 @@ import (
 	"luavs/engine/schedule"
 	"luavs/engine/server"
 	"luavs/engine/status"
+	"luavs/ipvs"
 )
 
 const patience = 200 * time.Millisecond
@@ -189,6 +190,46 @@ func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
+	for name, c := range map[string]struct {
+		spec    ipvs.Service
+		suspect bool
+	}{
+		"rr":                  {ipvs.Service{Scheduler: "rr"}, true},
+		"lblc":                {ipvs.Service{Scheduler: "lblc"}, true},
+		"mh with the port":    {ipvs.Service{Scheduler: "mh", SchedFlags: ipvs.SchedFlag1 | ipvs.SchedFlag2}, true},
+		"persistence":         {ipvs.Service{Scheduler: "rr", Persistence: 600}, false},
+		"a persistent fwmark": {ipvs.Service{ServiceKey: ipvs.ServiceKey{FWMark: 1}, Scheduler: "rr", Persistence: 600}, false},
+		"fo":                  {ipvs.Service{Scheduler: "fo"}, false},
+		"ovf":                 {ipvs.Service{Scheduler: "ovf"}, false},
+		"sh":                  {ipvs.Service{Scheduler: "sh", SchedFlags: ipvs.SchedFlag1}, false},
+		"mh":                  {ipvs.Service{Scheduler: "mh", SchedFlags: ipvs.SchedFlag1}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inPool(t, []response{hangs, passes}, nil, func(p *pool) {
+				p.service.Spec = c.spec
+				p.signal(Pileup, 3*time.Second) // beyond the timeout of the check
+				if got := p.changes > 0; got != c.suspect {
+					t.Errorf("it has been suspect: %v, want %v", got, c.suspect)
+				}
+			})
+		})
+	}
+}
+
+func TestAServerWithStickyClientsIsSuspectIfItRefusesAfterAStall(t *testing.T) {
+	inPool(t, []response{hangs, passes}, nil, func(p *pool) {
+		p.service.Spec.Persistence = 600
+		p.signal(Pileup, 3*time.Second)
+		p.apps[0].response.Store(&refuses)
+		p.signal(Refusal, 10*time.Millisecond)
+		p.expect(refusedByA)
+		p.apps[0].response.Store(&hangs) // only a pass clears it
+		p.run(time.Minute)
+		p.expect(refusedByA)
+	})
 }
 
 func TestServersOutOfRotationAreNeitherSuspectsNorPeers(t *testing.T) {
