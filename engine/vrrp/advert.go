@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"luavs/checks/check"
 )
 
 const (
@@ -33,6 +35,15 @@ func (p packet) id() uint8 {
 		return 0
 	}
 	return p.body[1]
+}
+
+// addresses returns those that a packet lists. It must be long enough for them.
+func (p packet) addresses() []netip.Addr {
+	all, size := make([]netip.Addr, p.body[3]), p.from.BitLen()/8
+	for i := range all {
+		all[i], _ = netip.AddrFromSlice(p.body[headerSize+i*size:][:size])
+	}
+	return all
 }
 
 // An advert is what counts of a valid packet.
@@ -95,7 +106,7 @@ func (s Spec) decode(p packet, on link) (advert, error) {
 	switch {
 	case a.every == 0:
 		return a, errors.New("its interval is 0")
-	case s.isMeant(b[headerSize:end], size):
+	case s.isMeant(p.addresses()):
 		return a, nil
 	case p.to.IsMulticast() && p.to != s.multicast():
 		return a, errOtherID
@@ -105,13 +116,8 @@ func (s Spec) decode(p packet, on link) (advert, error) {
 
 // isMeant reports whether the addresses of an advert are those of the spec. One in common is enough, because
 // directors get a changed policy one after the other.
-func (s Spec) isMeant(list []byte, size int) bool {
-	for raw := range slices.Chunk(list, size) {
-		if ip, _ := netip.AddrFromSlice(raw); s.has(ip) {
-			return true
-		}
-	}
-	return len(list) == 0 && len(s.Advertised()) == 0
+func (s Spec) isMeant(listed []netip.Addr) bool {
+	return slices.ContainsFunc(listed, s.has) || len(listed) == 0 && len(s.Advertised()) == 0
 }
 
 func (s Spec) checkHeader(p packet, on link) error {
@@ -147,6 +153,24 @@ func (s Spec) difference(p packet, a advert) string {
 		return fmt.Sprintf("%v advertises to %v, and this director to %v; set the same multicast group on both", a.from, p.to, s.multicast())
 	case p.checksum(s.Checksum) != 0:
 		return fmt.Sprintf("%v does not use the checksum %q, as this director does; set the same checksum on both", a.from, s.Checksum)
+	}
+	return s.addressDifference(p)
+}
+
+// addressDifference names the addresses that only one of two directors would hold as master, or returns "".
+func (s Spec) addressDifference(p packet) string {
+	const shown, remedy = 5, "declare the same addresses on both, or a failover loses some"
+	ours, theirs := s.Advertised(), p.addresses()
+	if slices.Equal(ours, theirs) {
+		return ""
+	}
+	onlyOurs := slices.DeleteFunc(ours, func(ip netip.Addr) bool { return slices.Contains(theirs, ip) })
+	onlyTheirs := slices.DeleteFunc(theirs, s.has)
+	switch {
+	case len(onlyTheirs) > 0:
+		return fmt.Sprintf("%v advertises %s, which this director lacks; %s", p.from, check.ShortList(onlyTheirs, shown, ", "), remedy)
+	case len(onlyOurs) > 0:
+		return fmt.Sprintf("%v does not advertise %s, which this director has; %s", p.from, check.ShortList(onlyOurs, shown, ", "), remedy)
 	}
 	return ""
 }

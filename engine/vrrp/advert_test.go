@@ -81,6 +81,7 @@ func TestAdvertsOnTheWire(t *testing.T) {
 
 func TestAPeerThatDiffersIsHeardAndNamed(t *testing.T) {
 	custom := netip.MustParseAddr("224.0.0.81")
+	extra := Address{Prefix: netip.PrefixFrom(host(77), 32)}
 	for want, differ := range map[string]func(ours, theirs *Spec){
 		"":                                  func(_, _ *Spec) {},
 		"every 2s, and this director every": func(_, theirs *Spec) { theirs.Every *= 2 },
@@ -88,6 +89,9 @@ func TestAPeerThatDiffersIsHeardAndNamed(t *testing.T) {
 		"10.0.0.2 advertises by unicast":    func(ours, _ *Spec) { ours.Peers = nil },
 		"this director to 224.0.0.81":       func(ours, theirs *Spec) { ours.Peers, theirs.Peers, ours.Multicast = nil, nil, custom },
 		`not use the checksum "keepalived"`: func(_, theirs *Spec) { theirs.Checksum = ChecksumRFC9568 },
+
+		"10.0.0.2 advertises 10.0.0.77, which this director lacks": func(_, theirs *Spec) { theirs.Addresses = append(theirs.Addresses, extra) },
+		"10.0.0.2 does not advertise 10.0.0.77,":                   func(ours, _ *Spec) { ours.Addresses = append(ours.Addresses, extra) },
 	} {
 		ours, theirs, to := testSpec(3), testSpec(3), host(3)
 		differ(&ours, &theirs)
@@ -99,6 +103,17 @@ func TestAPeerThatDiffersIsHeardAndNamed(t *testing.T) {
 		if got := ours.difference(p, a); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("got %q and %v, want %q", got, err, want)
 		}
+	}
+}
+
+func TestAddressesDifferNeitherByOrderNorByBeingLeftOutOfOurAdverts(t *testing.T) {
+	ours, theirs := testSpec(3), testSpec(3)
+	address := func(n byte) Address { return Address{Prefix: netip.PrefixFrom(host(n), 32)} }
+	theirs.Addresses = []Address{address(78), address(77), address(1)}
+	ours.Addresses = []Address{address(1), address(77), address(78), address(79)}
+	ours.Addresses[2].Excluded, ours.Addresses[3].Excluded = true, true
+	if got := ours.addressDifference(theirs.encode(host(2), host(3), 100)); got != "" {
+		t.Error(got)
 	}
 }
 

@@ -40,6 +40,7 @@ type fitness struct {
 
 	Weighted bool // tracked checks can change the priority
 	Weight   int  // by so much at present
+	Impaired bool // one of those checks is down
 }
 
 func (f fitness) isReady() bool { return f.Known && f.Unfit == "" && !f.Failing }

@@ -62,6 +62,7 @@ func (g *group) fitnessOf(in *instance) fitness {
 		f.Unproven = f.Unproven || o.Unproven
 		f.Weight += o.Weight
 		f.Weighted = f.Weighted || o.Weighted
+		f.Impaired = f.Impaired || o.Impaired
 		if f.Unfit == "" && o.Unfit != "" {
 			f.Unfit = fmt.Sprintf("%v of its group: %s", other.Spec, o.Unfit)
 		}

@@ -153,6 +153,8 @@ func (in *instance) beginToSpeak(now time.Time) {
 func (in *instance) holdWhileFit() {
 	m, f := &in.m, in.fitness
 	switch {
+	case in.loop.withdraws:
+		m.stop("the daemon stops, and deletes its virtual servers")
 	case f.Unfit != "":
 		m.stop(f.Unfit)
 	case f.Known:

@@ -23,6 +23,7 @@ type loop struct {
 	instances []*instance // the declared ones by name, then those that were removed
 	groups    []*group
 	leaving   bool
+	withdraws bool // see [Options.WithdrawAtEnd]
 
 	links       links
 	hasLinks    bool

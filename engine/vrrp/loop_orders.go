@@ -10,7 +10,7 @@ import (
 func (l *loop) follow(all orders) {
 	l.rewireAt = time.Now()
 	if all.Leave {
-		l.leaving = true
+		l.leaving, l.withdraws = true, all.Withdraw
 		for _, in := range l.instances {
 			in.end = max(in.end, exits)
 		}

@@ -15,6 +15,7 @@ type rules struct {
 	every     time.Duration
 	priority  uint8
 	preferred bool
+	favourite netip.Addr // the preferred director, if the policy names it
 	after     time.Duration
 
 	// A backup is silent in VRRP, so a master cannot know that it has one. Ours greet it with priority 0,
@@ -43,6 +44,7 @@ type machine struct {
 	unfit      bool
 	weighted   bool // tracked checks can change its priority
 	weight     int
+	impaired   bool      // a tracked check with a weight is down
 	readySince time.Time // zero: it takes over only if no director has the addresses
 	newcomer   bool      // it has heard no master since it began to listen
 	probation  time.Time // when the priority of a newcomer that took over is whole
@@ -55,6 +57,7 @@ type machine struct {
 	currentHeard   time.Time
 	peer           netip.Addr // the director that was heard last
 	heard, greeted time.Time
+	fellows        []fellow
 
 	claim   claim
 	rivalry rivalry
@@ -65,7 +68,7 @@ type machine struct {
 type wait struct {
 	cause     string
 	vacant    bool // the master is gone
-	outranked bool // the master has a lower priority, so its adverts do not extend the wait
+	outranked bool // the master is alive but should be relieved, so its adverts do not extend the wait
 	overdue   bool // running late does not extend it again
 }
 
@@ -79,6 +82,7 @@ type actions struct {
 func (m *machine) start(now time.Time) {
 	m.stop("listening for a master")
 	m.newcomer = true
+	m.restartReadiness(now)
 	m.await(now.Add(m.downAfter(m.every)), wait{cause: "no other director has the addresses", vacant: true})
 }
 
@@ -93,7 +97,15 @@ func (m *machine) resume(now time.Time, silence time.Duration) {
 	}
 	m.role, m.holds = backup, true
 	m.claim = claim{open: true}
+	m.restartReadiness(now)
 	m.await(now.Add(m.every*3/2), wait{cause: reason})
+}
+
+// restartReadiness makes a director that has been away wait for its whole delay before it preempts.
+func (m *machine) restartReadiness(now time.Time) {
+	if m.isReady() {
+		m.readySince = now
+	}
 }
 
 // stop gives up the addresses without a word.
@@ -130,7 +142,7 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 		m.readySince = now
 	}
 	wasUnfit := m.unfit
-	m.unfit, m.weighted, m.weight = f.Unfit != "", f.Weighted, f.Weight
+	m.unfit, m.weighted, m.weight, m.impaired = f.Unfit != "", f.Weighted, f.Weight, f.Impaired
 	if m.role != master || m.unfit == wasUnfit {
 		return
 	}
@@ -193,7 +205,12 @@ func (m *machine) next(now time.Time) time.Time {
 
 // hasPeer reports whether another director is known to exist.
 func (m *machine) hasPeer(now time.Time) bool {
-	return m.peer.IsValid() && (!m.greets || now.Sub(m.heard) < 3*m.greetEvery()+2*m.every)
+	return m.peer.IsValid() && (!m.greets || !m.hasFallenSilent(now, m.heard))
+}
+
+// hasFallenSilent reports whether a director that greets would have been heard again by now.
+func (m *machine) hasFallenSilent(now, heard time.Time) bool {
+	return now.Sub(heard) >= 3*m.greetEvery()+2*m.every
 }
 
 func (m *machine) greetEvery() time.Duration { return max(time.Second, m.every*3/2) }

@@ -5,11 +5,16 @@ import (
 	"time"
 )
 
+// keepalivedPause is the least time before a backup relieves a master that may run keepalived. That can hang if it
+// is preempted just after it has become master.
+const keepalivedPause = 100 * time.Millisecond
+
 func (m *machine) receive(now time.Time, a advert) {
 	if m.role == master && now.Sub(m.heard) > m.greetEvery()+m.every {
 		m.announce(now) // it may have been cut off while another one came and went
 	}
 	m.peer, m.heard = a.from, now
+	m.noteFellow(now, a.from)
 	switch {
 	case m.role == master:
 		m.receiveAsMaster(now, a)
@@ -47,30 +52,30 @@ func (m *machine) receiveResignation(now time.Time, a advert) {
 	if a.from != m.current {
 		return
 	}
-	until := m.soon(now, a)
+	delay := m.soon(a)
 	if !m.isReady() {
-		until = now.Add(a.every * 11 / 10) // after all that are, and after the next advert of a master that is only unfit
+		delay = a.every * 11 / 10 // after all that are, and after the next advert of a master that is only unfit
 	}
-	m.await(until, wait{cause: fmt.Sprintf("%v handed over", a.from), vacant: true})
+	m.await(now.Add(delay+m.turn(a)), wait{cause: fmt.Sprintf("%v handed over", a.from), vacant: true})
 }
 
 func (m *machine) receiveAsBackup(now time.Time, a advert) {
-	down := m.downAfter(a.every)
+	down := m.downAfter(a.every) + m.turn(a)
 	if m.isLastWord(now, a) {
 		m.deadline = now.Add(down)
 		return
 	}
-	isOutranked := m.wait.outranked && a.from == m.current
+	if a.from != m.current || m.holds {
+		m.wait.outranked = false // that was about an earlier master
+	}
 	m.follow(now, a)
 	switch {
 	case m.isReady() && a.priority == unfitPriority:
-		m.await(m.soon(now, a), wait{cause: fmt.Sprintf("%v is not fit", a.from)})
+		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is not fit", a.from))
 	case m.isReady() && m.preempts(now, a.priority):
-		m.await(m.soon(now, a), wait{cause: fmt.Sprintf("it is preferred to %v", a.from)})
-	case m.isReady() && m.outranks(a.priority):
-		if !isOutranked { // the whole wait, in which a greeting ends the master's probation
-			m.await(now.Add(down), wait{cause: fmt.Sprintf("its tracked checks outweigh those of %v", a.from), outranked: true})
-		}
+		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("it is preferred to %v", a.from))
+	case m.isReady() && m.outranks(a.priority): // the whole wait, in which a greeting ends the master's probation
+		m.relieve(now.Add(down), fmt.Sprintf("its tracked checks outweigh those of %v", a.from))
 	default:
 		m.await(now.Add(down), wait{cause: fmt.Sprintf("nothing heard from %v for %v", a.from, down.Round(centisecond)), vacant: true})
 	}
@@ -78,8 +83,24 @@ func (m *machine) receiveAsBackup(now time.Time, a advert) {
 
 func (m *machine) isReady() bool { return !m.readySince.IsZero() }
 
-// soon is when a backup takes over from a master that is alive. Backups keep the order of their priorities.
-func (m *machine) soon(now time.Time, a advert) time.Time { return now.Add(m.skew(a.every) / 4) }
+// relieve plans to take over from a master that goes on advertising, unless that is planned for an earlier time.
+func (m *machine) relieve(at time.Time, cause string) {
+	if m.wait.outranked {
+		at = earlier(at, m.deadline)
+	}
+	m.await(at, wait{cause: cause, outranked: true})
+}
+
+// soon is how long a backup waits to take over from a master that is alive. Backups keep the order of their priorities.
+func (m *machine) soon(a advert) time.Duration { return m.skew(a.every) / 4 }
+
+// preemptAfter is how long it waits if that master has not resigned.
+func (m *machine) preemptAfter(a advert) time.Duration {
+	if m.greets {
+		return m.soon(a) + m.turn(a)
+	}
+	return m.soon(a) + keepalivedPause
+}
 
 // follow accepts another director as master.
 func (m *machine) follow(now time.Time, a advert) {

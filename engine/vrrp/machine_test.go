@@ -143,11 +143,17 @@ func TestRulesOfRFC9568(t *testing.T) {
 		{"6.4.2 a lower priority with preemption: discard it", "it takes over soon, because prefer.after is the delay", func(x *trial) {
 			x.preferred = true
 			x.hear(lowerHost, 99, time.Second)
-			x.expect(backup, skew100/4)
+			x.expect(backup, keepalivedPause+skew100/4)
 		}},
 		{"6.4.2 priority 1", "a backup takes over even without preemption, because that master is unfit", func(x *trial) {
 			x.hear(lowerHost, 1, time.Second)
-			x.expect(backup, skew100/4)
+			x.expect(backup, keepalivedPause+skew100/4)
+		}},
+		{"6.4.2 backups with the same priority wait equally long", "those that know each other take turns, so that only one becomes master", func(x *trial) {
+			x.greets = true
+			x.hear(higherHost, 0, time.Second)
+			x.hear(lowerHost, 100, time.Second)
+			x.expect(backup, down100+time.Second/8, 0)
 		}},
 		{"6.4.2 a backup sends nothing", "without a priority it greets, so that the master knows of it", func(x *trial) {
 			x.greets = true
@@ -226,4 +232,22 @@ func TestTheOwnerIgnoresWeightsAndResignsWithPriorityZero(t *testing.T) {
 	x.expect(master, time.Second, ownerPriority)
 	x.resign("a check is down")
 	x.expect(backup, time.Second, noPriority)
+}
+
+func TestPreemptionLeavesANewKeepalivedMasterTime(t *testing.T) {
+	for _, every := range []time.Duration{100 * time.Millisecond, time.Second} {
+		for _, priority := range []uint8{unfitPriority, usualPriority} {
+			x := newBackup(t, ownerPriority)
+			x.preferred = true
+			x.hear(lowerHost, priority, every)
+			first := x.now
+			for x.role == backup && x.now.Sub(first) < time.Second { // further adverts must not postpone it
+				x.hear(lowerHost, priority, every)
+				x.tick(x.now)
+			}
+			if waited := x.now.Sub(first); waited < 100*time.Millisecond || waited > 110*time.Millisecond {
+				t.Errorf("a master with priority %d that advertises every %v was preempted after %v", priority, every, waited)
+			}
+		}
+	}
 }

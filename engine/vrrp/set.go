@@ -32,6 +32,10 @@ type Options struct {
 	// Changed is called after [Set.Status] may have changed. It must not block; it may be nil.
 	Changed func()
 
+	// WithdrawAtEnd has [Set.Run] remove the addresses of specs without VRRP when it ends. Otherwise they stay, and
+	// a routing daemon goes on attracting clients.
+	WithdrawAtEnd bool
+
 	// Worker returns a command that calls [Work] with its standard input and output. Without one, the set
 	// simulates a lone director: it sends nothing and changes no address.
 	Worker func() *exec.Cmd

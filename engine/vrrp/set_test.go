@@ -24,6 +24,7 @@ type lone struct {
 	*Set
 	t      *testing.T
 	kernel *ipvs.Memory
+	stop   context.CancelFunc
 
 	mu      sync.Mutex
 	events  []string
@@ -38,6 +39,7 @@ func withLoneDirector(t *testing.T, test func(*lone)) {
 			Health: func(context.Context, string) (Health, error) { return Health{}, nil }})
 		var running sync.WaitGroup
 		ctx, stop := context.WithCancel(t.Context())
+		l.stop = stop
 		running.Go(func() {
 			time.Sleep(time.Millisecond) // so that nothing is reported before the test first waits
 			l.Run(ctx)
@@ -67,6 +69,12 @@ func (l *lone) setTracked(all ...Tracked) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.tracked = all
+}
+
+func (l *lone) forgetEvents() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.events = nil
 }
 
 // settle lets a minute pass, and compares the events in it.
@@ -214,4 +222,17 @@ func TestStrictTrackTakesNoAddressesBeforeTheFirstResult(t *testing.T) {
 		l.setTracked(up, unknown) // as after a reload that adds a check
 		l.settle()
 	})
+}
+
+func TestOnlyAnnouncedAddressesAreWithdrawnAtTheEnd(t *testing.T) {
+	for withdraw, want := range map[bool][]string{false: nil, true: {"anycast backup"}} {
+		withLoneDirector(t, func(l *lone) {
+			l.WithdrawAtEnd = withdraw
+			l.Declare([]Spec{l.spec("anycast", 0), l.spec("web", 7)})
+			time.Sleep(time.Minute)
+			l.forgetEvents()
+			l.stop()
+			l.settle(want...)
+		})
+	}
 }

@@ -186,6 +186,7 @@ func (s Spec) Conflict(others []Spec) error {
 // rules returns the settings of the state machine on the director with an address.
 func (s Spec) rules(self netip.Addr) rules {
 	r := rules{self: self, every: s.Every, priority: cmp.Or(s.Priority, usualPriority), greets: s.Priority == 0, after: s.Prefer.After}
+	r.favourite = s.Prefer.Director
 	r.preferred = s.Prefer.This || self.IsValid() && s.Prefer.Director == self
 	if r.preferred {
 		r.priority = cmp.Or(s.Priority, preferredPriority)

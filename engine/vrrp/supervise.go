@@ -63,7 +63,7 @@ func (s *Set) converse(ctx context.Context, to io.WriteCloser, from io.Reader) {
 			select {
 			case <-s.changed:
 			case <-ctx.Done():
-				out.Encode(orders{Leave: true})
+				out.Encode(orders{Leave: true, Withdraw: s.WithdrawAtEnd})
 				return
 			}
 		}

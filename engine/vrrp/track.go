@@ -33,6 +33,7 @@ func (f fitness) withTracked(all []Tracked, strict bool) fitness {
 	for _, t := range all {
 		isDown := t.State == health.StateDown
 		f.Known = f.Known && t.State != health.StateUnknown
+		f.Impaired = f.Impaired || t.Weight != 0 && isDown
 		switch {
 		case t.Weight == 0:
 			f.Unfit = cmp.Or(f.Unfit, t.Failure())

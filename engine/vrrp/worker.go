@@ -12,6 +12,8 @@ import (
 type orders struct {
 	All   []order // by name
 	Leave bool    // hand all addresses over, and end
+
+	Withdraw bool // with Leave: see [Options.WithdrawAtEnd]
 }
 
 type order struct {

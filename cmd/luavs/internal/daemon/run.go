@@ -113,6 +113,7 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 	p.vips = vrrp.NewSet(vrrp.Options{
 		Log: p.log, Journal: p.engine.Journal(), Keeper: p.store.Records("yield"), Claims: p.store.Records("claim"),
 		Peers: p.store.Records("peer"), Kernel: kernel, Health: p.engine.Health, Worker: vrrpWorker(c.Dataplane),
+		WithdrawAtEnd: c.OnExit == Flush,
 	})
 	p.follower = newVIPFollower(p.engine, p.vips.Status)
 	p.vips.Changed = p.follower.notify
