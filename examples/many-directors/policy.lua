@@ -12,6 +12,10 @@ local web = virtual_server "203.0.113.10:80" {
   real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
 }
 
+-- Whenever a director leaves or joins, the routers move open connections to another one. Without this
+-- setting, that director would reset them.
+on("start", function() ipvs.sysctl("sloppy_tcp", true) end)
+
 -- BIRD or FRR advertises the VIP to the routers. This needs --allow-address=203.0.113.10.
 announce "203.0.113.10/32" { fit = function() return #web:up() > 0, "no web server is up" end }
 

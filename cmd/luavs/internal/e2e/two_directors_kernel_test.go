@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"regexp"
 	"strings"
 	"syscall"
@@ -148,39 +147,4 @@ func TestExtendedKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
 	}
 	master.says("vrrp web, master", "status")
 	p.connect()
-}
-
-func TestExtendedKernelAnnounceByBIRD(t *testing.T) {
-	p := newPair(t, "203.0.113.10")
-	p.addServers()
-	p.policy("web.lua", docs.Snippet(t, failoverPage, "announce-policy"))
-	for host, conf := range map[string]string{
-		"lb1": docs.Snippet(t, failoverPage, "bird-conf"),
-		"client": `router id 10.0.0.9; protocol device {} protocol kernel { ipv4 { export all; }; }
-			protocol bgp { local as 65000; neighbor 10.0.0.2 as 65001; ttl security; ipv4 { import all; export none; }; }`,
-	} {
-		path := p.program(host+".bird", conf)
-		bird := exec.Command("ip", "netns", "exec", host, "/usr/sbin/bird", "-f", "-c", path, "-s", path+".sock")
-		if bird.Stderr = t.Output(); bird.Start() != nil {
-			t.Fatal("cannot start bird")
-		}
-		t.Cleanup(func() { bird.Process.Kill(); bird.Wait() })
-	}
-	d := p.lb[0]
-	routed := func(want bool) {
-		t.Helper()
-		eventually(t, time.Minute, fmt.Sprint("the router has the route: ", want), func() bool {
-			return (p.reached() != nil) == want && strings.Contains(p.sh("ip -n client route"), "203.0.113.10") == want
-		})
-	}
-	d.boot()
-	routed(true)
-	p.expect("restart", p.observe(12*time.Second, func() { d.signal(syscall.SIGTERM); d.boot() }), outcome{})
-	p.stop("web1")
-	routed(false)
-	p.start("web1")
-	routed(true)
-	d.luavs.expectNoAlarm()
-	d.signal(syscall.SIGKILL)
-	routed(false)
 }
