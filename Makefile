@@ -1,9 +1,10 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found generated install uninstall deb dist test test-all test-quick test-boot root setup lint cross vulnerabilities unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
+.PHONY: help lua51 run build go go-found generated install uninstall staged deb rpm dist test test-all test-quick test-boot root setup lint cross vulnerabilities unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+NFPM         := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 PREFIX       := /usr/local
 DESTDIR      :=
 DIST         := build/dist
@@ -100,13 +101,39 @@ uninstall: ## remove what `make install` installed; policies, flags, saved state
 	-test -n "$(DESTDIR)" || test ! -d /run/systemd/system || systemctl disable --now luavs
 	rm -rf $(addprefix $(DESTDIR)$(PREFIX)/,$(INSTALLED))
 
-deb: ## make a Debian package in build/
-	cmd/luavs/packaging/deb
+VERSION  := $(shell sed -n 's/^var version = "\(.*\)"/\1/p' cmd/luavs/main.go)
+ARCH      = $$(go env GOARCH)
+PACKAGES := build
+STAGE    := build/package
 
-dist: go-found ## make static binaries for amd64 and arm64 in build/dist, with checksums
+# DEBFULLNAME and DEBEMAIL name who makes the packages. By default the address is one that nobody can have.
+MAINTAINER := $(or $(DEBFULLNAME),LuaVS) <$(or $(DEBEMAIL),luavs@luavs.invalid)>
+
+# The files of the packages, where nfpm.yaml expects them. Each format has its own place for the licence.
+staged:
+	rm -rf $(STAGE)
+	$(MAKE) --no-print-directory install PREFIX=/usr DESTDIR=$(STAGE)
+	GOARCH=$(ARCH) go build -ldflags='-s -X main.version=$(VERSION)' -o $(STAGE)/usr/bin/luavs ./cmd/luavs
+	rm $(STAGE)/usr/share/doc/luavs/LICENSE
+	gzip -9n $(STAGE)/usr/share/man/*/*
+	gzip -9n <CHANGELOG.md >$(STAGE)/changelog.gz
+	printf 'luavs (%s-1) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' '$(subst -,~,$(VERSION))' "$(MAINTAINER)" \
+		"$$(git log -1 --format=%aD 2>/dev/null || date -R)" | gzip -9n >$(STAGE)/changelog.Debian.gz
+	chmod -R u=rwX,go=rX $(STAGE)
+
+deb: ## make a package for Debian and Ubuntu in build/ (ARCH=arm64: for another processor)
+rpm: ## make a package for RHEL and its relatives in build/ (ARCH=arm64: for another processor)
+deb rpm: staged
+	VERSION=$(VERSION) ARCH=$(ARCH) MAINTAINER="$(MAINTAINER)" \
+		go run $(NFPM) package --config cmd/luavs/packaging/nfpm.yaml --packager $@ --target $(PACKAGES)
+
+dist: go-found ## make both packages and a static binary for amd64 and arm64 in build/dist, with checksums
 	@mkdir -p $(DIST)
-	for arch in $(ARCHS); do GOARCH=$$arch go build -ldflags=-s -o $(DIST)/luavs-linux-$$arch ./cmd/luavs || exit; done
-	cd $(DIST) && sha256sum luavs-linux-* >SHA256SUMS
+	rm -f $(DIST)/luavs[-_]*
+	for arch in $(ARCHS); do \
+		$(MAKE) --no-print-directory deb rpm ARCH=$$arch PACKAGES=$(DIST) && cp $(STAGE)/usr/bin/luavs $(DIST)/luavs-linux-$$arch || exit; \
+	done
+	cd $(DIST) && sha256sum luavs[-_]* >SHA256SUMS
 
 test: root ## install what is missing, then lint and test (as root on Debian or Ubuntu)
 	@.ci/stages setup 'race lint unit kernel'
@@ -128,7 +155,7 @@ test-quick: go-found ## the tests that need neither root nor servers, in about a
 test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU, reboot, and send traffic (as root on Debian)
 	@.ci/setup boot
 	rm -f build/luavs_*.deb
-	DPKG_DEB_COMPRESSOR_TYPE=gzip cmd/luavs/packaging/deb # xz is slow on an emulated CPU
+	$(MAKE) --no-print-directory deb
 	cmd/luavs/packaging/boottest/run build/kernel build/luavs_*.deb
 
 root:
@@ -145,7 +172,7 @@ lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
 	go vet -tags kernel,soak,editor ./...
 	go run $(STATICCHECK) -tags kernel,soak,editor ./...
-	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/deb cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
+	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 
 cross: ## build the system calls that differ by processor for arm64

@@ -43,6 +43,7 @@ func programs() map[string]string {
 		"postgresql":          "/usr/lib/postgresql/*/bin/postgres",
 		"prometheus":          "/usr/bin/prometheus",
 		"redis-server":        "/usr/bin/redis-server",
+		"rpm":                 "/usr/bin/rpm",
 		"serf":                "/usr/bin/serf",
 		"slapd":               "/usr/sbin/slapd",
 		"systemd":             "/usr/bin/systemd-analyze",

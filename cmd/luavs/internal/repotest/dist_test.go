@@ -13,20 +13,23 @@ import (
 	"luavs/checks/servertest"
 )
 
-// TestExtendedDist checks the binary that make dist builds for this machine. The others differ only in GOARCH.
+// TestExtendedDist checks what make dist builds for this machine. The others differ only in GOARCH.
 func TestExtendedDist(t *testing.T) {
-	if !servertest.Installed(t, "make") {
+	if !servertest.Installed(t, "make", "dpkg", "rpm") {
 		return
 	}
 	dir := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "make", "-C", "../../../..", "dist", "ARCHS="+runtime.GOARCH, "DIST="+dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	output(t, "make", "-C", "../../../..", "dist", "ARCHS="+runtime.GOARCH, "DIST="+dir)
+	sums := output(t, "env", "-C", dir, "sha256sum", "--check", "--strict", "SHA256SUMS")
+	if strings.Count(sums, ": OK\n") != 3 {
+		t.Errorf("want the checksums of a binary and two packages:\n%s", sums)
 	}
-	sums := exec.CommandContext(t.Context(), "sha256sum", "--check", "--strict", "SHA256SUMS")
-	sums.Dir = dir
-	if out, err := sums.CombinedOutput(); err != nil || string(out) != "luavs-linux-"+runtime.GOARCH+": OK\n" {
-		t.Errorf("%v\n%s", err, out)
-	}
+	version := strings.ReplaceAll(sourceVersion(t), "-", "~") + "-1"
+	deb := filepath.Join(dir, "luavs_"+version+"_"+runtime.GOARCH+".deb")
+	rpm := onlyFile(t, filepath.Join(dir, "luavs-"+version+".*.rpm"))
+	checkRPM(t, rpm)
+	checkPackagedFiles(t, deb, rpm)
+
 	binary := filepath.Join(dir, "luavs-linux-"+runtime.GOARCH)
 	if out, err := exec.CommandContext(t.Context(), binary, "version").CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "luavs "+sourceVersion(t)) {
 		t.Errorf("%v\n%s", err, out)
@@ -39,6 +42,43 @@ func TestExtendedDist(t *testing.T) {
 	for _, part := range file.Progs {
 		if part.Type == elf.PT_INTERP || part.Type == elf.PT_DYNAMIC {
 			t.Errorf("the binary is not static: it has %v", part.Type)
+		}
+	}
+}
+
+// checkRPM checks what rpm needs to know on RHEL, and that the package claims no directory of another one.
+func checkRPM(t *testing.T, rpm string) {
+	t.Helper()
+	for query, want := range map[string]string{
+		"--requires":     "shadow-utils\n",
+		"--configfiles":  "/etc/default/luavs\n",
+		"--licensefiles": "/usr/share/licenses/luavs/LICENSE\n",
+	} {
+		if got := output(t, "rpm", "--query", "--package", query, rpm); !strings.Contains(got, want) {
+			t.Errorf("%s: want %q in\n%s", query, want, got)
+		}
+	}
+	const format = "[%{FILEMODES:perms} %{FILEUSERNAME}:%{FILEGROUPNAME} %{FILENAMES}\n]"
+	own := regexp.MustCompile(`^(-rw-r--r--|[-d]rwxr-xr-x) root:root /.*luavs`)
+	for line := range strings.Lines(output(t, "rpm", "--query", "--package", "--queryformat", format, rpm)) {
+		if !own.MatchString(line) {
+			t.Errorf("the RPM has %s", line)
+		}
+	}
+}
+
+// checkPackagedFiles checks that both packages have every file that make install has staged for them.
+func checkPackagedFiles(t *testing.T, deb, rpm string) {
+	t.Helper()
+	inDeb := strings.ReplaceAll(output(t, "dpkg-deb", "--contents", deb), "zsh/vendor-completions", "zsh/site-functions")
+	inRPM := output(t, "rpm", "--query", "--package", "--list", rpm)
+	for _, top := range []string{"/etc/", "/usr/"} {
+		for _, name := range filesBelow(t, "../../../../build/package"+top) {
+			for format, list := range map[string]string{"deb": inDeb, "rpm": inRPM} {
+				if !strings.Contains(list, top+name+"\n") {
+					t.Errorf("the %s lacks %s", format, top+name)
+				}
+			}
 		}
 	}
 }
