@@ -12,6 +12,8 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
@@ -22,6 +24,7 @@ type serviceStory struct {
 	Policy   string                 `json:"policy"`
 	Settled  bool                   `json:"settled"`
 	Problem  string                 `json:"problem,omitempty"`
+	Open     []model.Problem        `json:"open_problems,omitempty"`
 	Differs  []string               `json:"differs,omitempty"`
 	Decision *status.DecisionStatus `json:"decision"`
 }
@@ -35,6 +38,7 @@ func findServices(all engine.Status, name string) (found []serviceStory) {
 			if s.Decision != nil && (it.IsService(name) || slices.ContainsFunc(s.Members, isGuest)) {
 				found = append(found, serviceStory{
 					Service: s.Service, Name: s.Name, Policy: p.Name, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs, Decision: s.Decision,
+					Open: outlook.RowOf(p.Name, &s).Open,
 				})
 			}
 		}
@@ -62,8 +66,10 @@ func (s serviceStory) print(w io.Writer, now time.Time) {
 	if d.Error != "" {
 		fmt.Fprintf(w, "  PROBLEM its latest call failed: %s\n", d.Error)
 	}
-	if s.Problem != "" && s.Problem != d.Error {
-		fmt.Fprintf(w, "  PROBLEM %s\n", s.Problem)
+	for _, g := range outlook.GroupProblems(s.Open) {
+		if !g.IsShownByState() && g.Evidence != d.Error {
+			printProblem(w, "  ", g.Problem, g.Line(), now)
+		}
 	}
 	for _, change := range s.Differs {
 		fmt.Fprintf(w, "  The kernel lacks this change: %s\n", change)

@@ -19,6 +19,8 @@ func (b *browser) screenshot(name string) {
 	if dir == "" {
 		return
 	}
+	// The browser draws rows only once they have been on the screen for a frame.
+	b.eval(`document.querySelectorAll(".service").forEach((row) => row.style.contentVisibility = "visible")`)
 	image, err := base64.StdEncoding.DecodeString(b.call("Page.captureScreenshot", object{"captureBeyondViewport": true})["data"].(string))
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, name+".png"), image, 0o644)
