@@ -35,9 +35,10 @@ func (d *disk) Keep(key string, value any) {
 func TestARestartRemembersThePeer(t *testing.T) {
 	first, second := netip.MustParseAddr("10.0.0.3"), netip.MustParseAddr("10.0.0.4")
 	saved := &disk{records: map[string][]byte{}}
+	var started time.Time
 	lostAfter := func(priority uint8, heard ...netip.Addr) netip.Addr {
 		s := NewSet(Options{Keeper: forgetful{}, Peers: saved})
-		s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Priority: priority}}
+		s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Priority: priority}, since: started}
 		for _, peer := range append(heard, netip.Addr{}) {
 			s.note([]standing{{Status: Status{Name: "web", Peer: peer}}})
 		}
@@ -52,6 +53,10 @@ func TestARestartRemembersThePeer(t *testing.T) {
 	}
 	if got := lostAfter(100); got.IsValid() {
 		t.Errorf("beside keepalived, whose backups are silent, the lost peer is %v", got)
+	}
+	started = time.Now().Add(time.Hour) // however slow the test is
+	if got := lostAfter(0); got.IsValid() {
+		t.Errorf("before it could be heard, the lost peer is %v", got)
 	}
 }
 

@@ -3,9 +3,14 @@ package vrrp
 import (
 	"encoding/json"
 	"net/netip"
+	"time"
 
 	"luavs/engine/journal"
 )
+
+// peerPatience is how long a new process listens before it misses the peer of the last one. It is short enough
+// that a problem which was open before the restart is not resolved meanwhile.
+const peerPatience = 10 * time.Second
 
 // lastPeers has for each vrrp, by name, the other director that was last known. It outlives a restart, which would
 // otherwise hide that this director has gone.

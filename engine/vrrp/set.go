@@ -228,7 +228,8 @@ func (s *Set) status(d *declared) Status {
 	v.Unfit = cmp.Or(s.failure, v.Yield.text(), v.Unfit)
 	v.Fit = v.Fit && v.Unfit == ""
 	hearsBackups := spec.Priority == 0 // those of keepalived are silent
-	if hearsBackups && !v.Peer.IsValid() && !v.Uncertain && !v.Stopping {
+	hasListened := time.Since(d.since) >= peerPatience
+	if hearsBackups && hasListened && !v.Peer.IsValid() && !v.Uncertain && !v.Stopping {
 		v.LostPeer = s.peers.last[spec.Name]
 	}
 	return v

@@ -368,6 +368,16 @@ func TestReleasedFieldsShowTheirProblems(t *testing.T) {
 	}
 }
 
+func TestARestartDoesNotResolveALostPeer(t *testing.T) {
+	provoke(t, model.ProblemPeerGone, func(r *rig, set func(bool)) {
+		set(true)
+		pass(2 * time.Minute)
+		r.restart(pairedVIP, nil)
+		pass(2 * time.Minute)
+		r.expect("after a restart", model.ProblemPeerGone, 1, 1, 0)
+	})
+}
+
 func TestAKilledRollIsAProblem(t *testing.T) {
 	const name = model.ProblemRollStopped
 	provoke(t, name, func(r *rig, _ func(bool)) {
