@@ -192,6 +192,66 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /v1/jobs/cancel:
+    post:
+      operationId: cancelWork
+      summary: End a run of a job, or other work
+      description: You can omit the number at the end of a name if only one matches.
+      x-role: socket
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/JobRequest"}}}
+      responses:
+        "200":
+          description: The work as it was.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Work"}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoKey"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /v1/eval:
+    post:
+      operationId: eval
+      summary: Run code in a policy
+      description: The code runs until it ends or you disconnect.
+      x-role: socket
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/EvalRequest"}}}
+      responses:
+        "200":
+          description: One object on a line for each call of `print`, as it happens, and then one with the result.
+          content: {application/json: {schema: {$ref: "#/components/schemas/EvalReply"}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoKey"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /v1/eval/complete:
+    post:
+      operationId: complete
+      summary: Complete a name in code for a policy
+      description: The code is a path such as `services.we`.
+      x-role: socket
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/EvalRequest"}}}
+      responses:
+        "200":
+          description: The candidates.
+          content: {application/json: {schema: {$ref: "#/components/schemas/CompleteReply"}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoKey"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /v1/keys:
     post:
       operationId: changeKeys
@@ -345,12 +405,34 @@ components:
         errors: {type: array, items: {type: string}, description: "Why policies were not applied. It is empty if all were. An element can have several lines."}
 
     JobRequest:
-      description: The job to run. Unknown keys are rejected.
+      description: The job to run, or the work to cancel. Unknown keys are rejected.
       type: object
       required: [name]
       properties:
         name: {type: string, description: "The name of the job."}
         policy: {type: string, description: "The path or file name of its policy, if several have a job of this name."}
+
+    EvalRequest:
+      description: Code for a policy. Unknown keys are rejected.
+      type: object
+      required: [code]
+      properties:
+        code: {type: string, description: "A Lua expression, or statements."}
+        policy: {type: string, description: "The path or file name of the policy, if there are several."}
+
+    EvalReply:
+      description: A printed line, or else the result.
+      type: object
+      properties:
+        print: {type: string, description: "What the code has printed."}
+        values: {type: array, items: {nullable: true}, description: "What it has returned."}
+        error: {type: string, description: "Why it failed."}
+
+    CompleteReply:
+      description: The names that can finish a path.
+      type: object
+      properties:
+        names: {type: array, items: {type: string}, description: "Up to 1,000 names, sorted, without the path before them."}
 
     KeyRequest:
       description: A change of the keys. An empty object only lists them. Unknown JSON keys are rejected.
@@ -423,6 +505,9 @@ components:
         restarted: {type: string, description: "How often and why the policy was restarted without a change to its file."}
         isolated: {type: boolean, description: "No server responds."}
         jobs: {type: array, items: {$ref: "#/components/schemas/Job"}, description: "Its jobs, ordered by name."}
+        work: {type: array, items: {$ref: "#/components/schemas/Work"}, description: "What is running, and then what is pending."}
+        windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "The windows."}
+        more_work: {type: integer, description: "How many entries of `work` are left out."}
 
     Figures:
       description: The counters of a policy. A reload does not reset them.
@@ -687,6 +772,31 @@ components:
         last_success: {type: string, format: date-time, description: "When the last successful run started."}
         runs: {type: object, additionalProperties: {type: integer}, description: "Runs since the daemon started, by result: `ok`, `failed`, `timeout`, `interrupted`, `skipped` or `missed`."}
 
+    Work:
+      description: A function of a policy that is running, or is due to run once.
+      type: object
+      required: [policy, name, kind, since]
+      properties:
+        policy: {type: string, description: "The path of its policy."}
+        name: {type: string, description: "The name of its job, or else a line and a number, such as `web.lua:7#12`."}
+        kind: {type: string, enum: [job, handler, remedy, task, after, eval], description: "What started it."}
+        about: {type: string, description: "Its subject, such as the event of a handler."}
+        since: {type: string, format: date-time, description: "When it started, or became pending."}
+        pending: {type: boolean, description: "It has not started."}
+        due: {type: string, format: date-time, description: "When a pending `after` will start."}
+        waits_at: {type: string, description: "The line at which it waits."}
+        waiting_since: {type: string, format: date-time, description: "When that wait began."}
+
+    Window:
+      description: A `window`.
+      type: object
+      required: [policy, name]
+      properties:
+        policy: {type: string, description: "The path of its policy."}
+        name: {type: string, description: "Its name."}
+        until: {type: string, format: date-time, description: "The end of the current period, if it is active."}
+        next: {type: string, format: date-time, description: "Its next start."}
+
     JobRun:
       description: A finished run of a job.
       type: object
@@ -840,6 +950,9 @@ components:
         events: {type: array, items: {$ref: "#/components/schemas/Event"}, description: "Recent events, newest first."}
         jobs: {type: array, items: {$ref: "#/components/schemas/Job"}, description: "The jobs."}
         more_jobs: {type: integer, description: "How many jobs are left out."}
+        work: {type: array, items: {$ref: "#/components/schemas/Work"}, description: "What is running, and then what is pending."}
+        windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "The windows."}
+        more_work: {type: integer, description: "How many entries of `work` and `windows` are left out."}
 
     Details:
       description: What the view shows of `service` beside its status.

@@ -16,6 +16,8 @@ type activeConfig struct {
 	restarted  string                 // see [model.Config]
 	failures   func() []string        // see [model.Config]
 	problems   func() []model.Problem // likewise
+	work       model.WorkList         // likewise
+	console    model.Console          // likewise
 	handle     *model.Handle
 	control    *control // behind handle
 }

@@ -13,7 +13,7 @@ import (
 	"luavs/engine/status"
 )
 
-// A JobRequest asks for a run of a job outside its schedule. Its JSON form is what the admin socket accepts.
+// A JobRequest names a job to run outside its schedule, or work to cancel. Its JSON form is what the admin socket accepts.
 type JobRequest struct {
 	Name   string `json:"name"`
 	Policy string `json:"policy,omitempty"` // path or file name; empty for any
@@ -21,8 +21,10 @@ type JobRequest struct {
 }
 
 // SelectsPolicy reports whether the request applies to the policy with a path.
-func (r JobRequest) SelectsPolicy(path string) bool {
-	return r.Policy == "" || r.Policy == path || r.Policy == filepath.Base(path)
+func (r JobRequest) SelectsPolicy(path string) bool { return selectsPolicy(r.Policy, path) }
+
+func selectsPolicy(given, path string) bool {
+	return given == "" || given == path || given == filepath.Base(path)
 }
 
 // RunJob runs a job now, and waits for the result. If ctx ends first, the run continues.

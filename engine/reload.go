@@ -17,9 +17,10 @@ func (l *loop) activate(c model.Config) {
 		l.log.Info("policy applied")
 	}
 	first := l.config.generation == 0
+	l.reportLostWork("the policy was reloaded or removed")
 	l.startGeneration()
 	l.config.since, l.config.restarted, l.config.failures = time.Now(), c.Restarted, c.Failures
-	l.config.problems = c.Problems
+	l.config.problems, l.config.work, l.config.console = c.Problems, c.Work, c.Console
 	l.jobs.StopAll()
 	l.setHandle(c.Handle)
 	l.events.observer = c.Observer

@@ -11,6 +11,7 @@ import (
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
+	"luavs/luaapi/settings"
 )
 
 // A checkObject is what check.KIND {...} returns. It never changes once the policy has loaded.
@@ -112,6 +113,9 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	read(f, c)
 	if c.group == nil {
 		c.gate = ld.readGate(f)
+		ld.hint(at, settings.CronHint(c.Check().Schedule))
+	} else {
+		ld.hintAtMissingChecks(at, what, "", f)
 	}
 	if c.ViaService {
 		c.ID += " via=service"

@@ -11,6 +11,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/fingerprint"
 	"luavs/luaapi/vm"
 )
 
@@ -42,17 +43,30 @@ func IsScript(probe checks.Check) bool {
 	return ok
 }
 
+// OwnScript names a probe whose function the policy has written, as in "check.lua at web.lua:3". It returns "" for the
+// checks of LuaVS.
+func OwnScript(probe checks.Check) string {
+	c, ok := probe.(*scriptCheck)
+	if !ok || !fingerprint.IsPolicyCode(c.f) {
+		return ""
+	}
+	return fmt.Sprintf("%s at %v", c.kind(), c.declared.at)
+}
+
+func (c *scriptCheck) kind() string {
+	if c.defined != nil {
+		return "check." + c.defined.kind
+	}
+	return "check.lua"
+}
+
 // Check implements [checks.Check].
 func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result {
-	what := "check.lua"
-	if c.defined != nil {
-		what = "check." + c.defined.kind
-	}
 	secrets, err := c.defined.currentSecrets()
 	if err != nil {
 		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: checks.OneLine(err.Error())}
 	}
-	return c.rs.rt.runCheckFunction(ctx, what, c.rs, c.f, func(L *lua.LState, rs lua.LValue) []lua.LValue {
+	return c.rs.rt.runCheckFunction(ctx, c.kind(), c.rs, c.f, func(L *lua.LState, rs lua.LValue) []lua.LValue {
 		if c.defined == nil {
 			return []lua.LValue{rs}
 		}

@@ -97,6 +97,9 @@ func readMark(L *lua.LState, method string) (engine.Mark, model.Reserve) {
 	if f.Has("deadline") {
 		m.Until = time.Now().Add(f.Duration("deadline", 0, 0))
 	}
+	if f.Has("duration") {
+		m.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
+	}
 	keep := readKeep(f)
 	f.Raise()
 	return m, keep

@@ -18,6 +18,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/notify"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
@@ -56,6 +57,11 @@ type handler struct {
 
 // String names the handler in messages.
 func (h *handler) String() string { return fmt.Sprintf(`on("%s") at %s`, h.kind, h.at) }
+
+// workFor describes a call of the handler.
+func (h *handler) workFor(e engine.Event) model.Work {
+	return work.At(model.WorkHandler, h.at, fmt.Sprintf("%s of %s", e.Kind, subjectName(e)))
+}
 
 func handlerClass() *object.Class[*handler] {
 	return &object.Class[*handler]{
@@ -124,8 +130,14 @@ type dispatcher struct {
 
 	mu     sync.Mutex
 	closed bool
-	queues map[queueKey][]engine.Event // waiting events; a key exists while handlers run for it
+	queues map[queueKey][]*queuedEvent // waiting events; a key exists while handlers run for it
 	cut    map[string]bool             // the vrrp and announce whose handlers the end of the policy has cancelled
+}
+
+// A queuedEvent waits for the handlers of earlier events.
+type queuedEvent struct {
+	engine.Event
+	pending *work.Item // nil if the policy has no handler for it
 }
 
 // queueKey identifies what an event is about: a server, a virtual server or the
@@ -174,7 +186,26 @@ func (d *dispatcher) Observe(e engine.Event) {
 		d.rt.Log().Error("event dropped; the handlers of earlier events are too slow",
 			"event", e.Kind, "of", subjectName(e), "waiting", maxWaiting)
 	default:
-		d.queues[key] = append(waiting, e)
+		d.queues[key] = append(waiting, d.newQueued(key, e))
+	}
+}
+
+// newQueued lists an event as the pending work of its first handler.
+func (d *dispatcher) newQueued(key queueKey, e engine.Event) *queuedEvent {
+	q := &queuedEvent{Event: e}
+	if handlers := d.handlersFor(e.Kind, key.service); len(handlers) > 0 {
+		q.pending = d.rt.Work.Expect(handlers[0].workFor(e), func() { d.drop(key, q) })
+	}
+	return q
+}
+
+// drop removes an event from its queue, unless its handlers have started.
+func (d *dispatcher) drop(key queueKey, q *queuedEvent) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i := slices.Index(d.queues[key], q); i >= 0 {
+		d.queues[key] = slices.Delete(d.queues[key], i, i+1)
+		q.pending.End()
 	}
 }
 
@@ -215,10 +246,12 @@ func (d *dispatcher) run(ctx context.Context, e engine.Event) {
 			continue
 		}
 		o := &eventObject{rt: d.rt, event: e}
-		err := d.rt.VM.Do(ctx, func(L *lua.LState) error {
+		call, item := d.rt.Work.Start(ctx, h.workFor(e))
+		err := d.rt.VM.Do(call, func(L *lua.LState) error {
 			_, err := vm.Call(L, h.f, d.rt.objects.events.Object(L, o))
 			return o.explain(err)
 		})
+		item.End()
 		if err != nil && d.rt.Handle.Over() {
 			d.mu.Lock()
 			d.noteCut(e)
@@ -254,7 +287,8 @@ func (d *dispatcher) next(key queueKey) (engine.Event, bool) {
 		return engine.Event{}, false
 	}
 	d.queues[key] = waiting[1:]
-	return waiting[0], true
+	waiting[0].pending.End()
+	return waiting[0].Event, true
 }
 
 func subjectName(e engine.Event) string {

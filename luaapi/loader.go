@@ -3,7 +3,9 @@ package luaapi
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -29,6 +31,7 @@ type loader struct {
 	required        required
 	standardModules map[string]func() *lua.LTable // the constructors of package stdlib
 	predefined      map[string]lua.LValue         // the names that the policy must not assign to
+	unusedModules   []string                      // the globals that were not made
 	definingKind    string                        // the library's kind of check that is being defined
 	sharedByFlag    bool
 	draft
@@ -42,6 +45,7 @@ type loader struct {
 type draft struct {
 	chunks   []*syntax.Chunk // the policy's own file, then the required ones
 	mistakes Mistakes
+	hints    []string
 
 	unfinished   []*unfinished // every virtual_server ADDR, with or without its table
 	services     []*declaredService
@@ -130,6 +134,16 @@ func (ld *loader) note(at host.Position, path []string, format string, values ..
 		m.Line, column = fieldPosition(chunk, at.Line, path)
 	}
 	ld.add(m, column)
+}
+
+// hint records what is valid but probably not intended, once for each line. It ignores an empty text.
+func (ld *loader) hint(at host.Position, text string) {
+	if text == "" || !ld.rt.Loading.Load() {
+		return
+	}
+	if line := at.In(ld.rt.Name) + ": " + text; !slices.Contains(ld.hints, line) {
+		ld.hints = append(ld.hints, line)
+	}
 }
 
 // fieldPosition returns the line and column of a field. If the text does not show the
@@ -273,8 +287,9 @@ func (ld *loader) noteUnused() {
 		return // its checks and sources may be for data that has not arrived
 	}
 	clean := len(ld.mistakes.List) == 0 // otherwise a misspelt field may be the reason
+	exported := sync.OnceValue(ld.exportedChecks)
 	for _, c := range ld.checks {
-		if clean && !ld.inUse[c.object] {
+		if clean && !ld.inUse[c.object] && exported()[c.object] == "" {
 			ld.note(c.object.at, nil, "%s is not used: assign it to the field check of a virtual server or a real server", c.what)
 		}
 	}

@@ -115,6 +115,7 @@ func (ld *loader) readServerFields(L *lua.LState, rs *realServer, defaults *serv
 		defaults.dest.Encapsulation = ipvs.Encapsulation{} // drops the virtual server's default
 	}
 	rs.name, rs.title = readName(f, rs.name), nil
+	ld.hintAtMissingChecks(rs.at, "real_server", "check", f)
 	if f.Has("check") {
 		defaults.checks, defaults.checkSet = ld.readChecks(f), nil
 	}

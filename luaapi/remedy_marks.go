@@ -15,6 +15,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/ipvs"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
@@ -40,10 +41,13 @@ type repairMark struct {
 
 func (r repair) prefix() string { return repairPrefix + r.id + "/" }
 
-// spawnRepair implements repair(f, ...), which is spawn for a function whose drains belong to the remedy.
+// spawnRepair implements repair(AT, NAME, f, ...), which is spawn for a function whose drains belong to the remedy.
 func (rt *runtime) spawnRepair(L *lua.LState) int {
 	r := repair{id: rand.Text()}
-	return rt.tasks.SpawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, func(err error) {
+	listedAs := work.At(model.WorkRemedy, argPosition(L, 1), L.CheckString(2))
+	L.Remove(1)
+	L.Remove(1)
+	return rt.tasks.SpawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, &listedAs, func(err error) {
 		if rt.Handle.Over() || errors.Is(err, vm.ErrClosed) {
 			return
 		}

@@ -110,6 +110,11 @@ func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f
 func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.Destination) {
 	spec := d.service.Spec
 	d.checks = ld.readChecks(f)
+	callee := "virtual_server"
+	if spec.IsMonitor() {
+		callee = "monitor"
+	}
+	ld.hintAtMissingChecks(d.at, callee, "check", f)
 	defaults := newServerDefaults(spec.ServiceKey, base, d.checks, readRecovery(f, recovery{}))
 	d.service.Drain = defaults.recovery.drain
 	d.service.NoDrain = defaults.recovery.noDrain

@@ -8,8 +8,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
@@ -50,6 +52,8 @@ func (h *windowHandlers) apply(ctx context.Context, active bool) {
 	if saved, _ := h.values().Get(h.key()); windowPhase(saved) == phase {
 		return
 	}
+	ctx, item := h.rt.Work.Start(ctx, work.At(model.WorkHandler, h.window.at, name+" of window "+h.window.Name))
+	defer item.End()
 	notSaved := h.save(windowChanging)
 	err := h.call(ctx, handler)
 	if !errors.Is(err, vm.ErrCanceled) && !errors.Is(err, vm.ErrClosed) {

@@ -16,21 +16,25 @@ import (
 	"luavs/docs"
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
 // jsonBodies has the types of each route's JSON. Nil means that it has no such body.
 var jsonBodies = map[string]struct{ request, reply any }{
-	"GET /v1/status":    {nil, status.Status{}},
-	"GET /v1/outlook":   {nil, outlook.View{}},
-	"GET /v1/journal":   {nil, journal.Found{}},
-	"GET /metrics":      {nil, nil},
-	"POST /v1/report":   {engine.Report{}, reportReply{}},
-	"POST /v1/order":    {engine.Order{}, orderReply{}},
-	"POST /v1/reload":   {nil, reloadReply{}},
-	"POST /v1/jobs/run": {engine.JobRequest{}, status.JobRun{}},
-	"POST /v1/keys":     {KeyRequest{}, KeyReply{}},
+	"GET /v1/status":         {nil, status.Status{}},
+	"GET /v1/outlook":        {nil, outlook.View{}},
+	"GET /v1/journal":        {nil, journal.Found{}},
+	"GET /metrics":           {nil, nil},
+	"POST /v1/report":        {engine.Report{}, reportReply{}},
+	"POST /v1/order":         {engine.Order{}, orderReply{}},
+	"POST /v1/reload":        {nil, reloadReply{}},
+	"POST /v1/jobs/run":      {engine.JobRequest{}, status.JobRun{}},
+	"POST /v1/jobs/cancel":   {engine.JobRequest{}, model.Work{}},
+	"POST /v1/eval":          {engine.EvalRequest{}, evalReply{}},
+	"POST /v1/eval/complete": {engine.EvalRequest{}, completeReply{}},
+	"POST /v1/keys":          {KeyRequest{}, KeyReply{}},
 }
 
 // documentedRoutes returns the operations of the OpenAPI file by their patterns.

@@ -36,6 +36,9 @@ func Routes() []Route {
 		{http.MethodPost, orderPath, RoleOperate, func(s *Server) http.Handler { return inTime(postHandler("order", s.order)) }},
 		{http.MethodPost, "/v1/reload", SocketOnly, func(s *Server) http.Handler { return inTime(s.reload) }},
 		{http.MethodPost, "/v1/jobs/run", SocketOnly, func(s *Server) http.Handler { return http.HandlerFunc(s.runJob) }},
+		{http.MethodPost, "/v1/jobs/cancel", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("job", s.cancelWork)) }},
+		{http.MethodPost, "/v1/eval", SocketOnly, func(s *Server) http.Handler { return http.HandlerFunc(s.eval) }},
+		{http.MethodPost, "/v1/eval/complete", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("eval", s.complete)) }},
 		{http.MethodPost, "/v1/keys", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("keys", s.Keys.Change)) }},
 	}
 }

@@ -50,6 +50,13 @@ type Server struct {
 	// RunJob runs a job now, and waits for its result.
 	RunJob func(context.Context, engine.JobRequest) (status.JobRun, error)
 
+	// CancelWork ends a run of a job, or other work of a policy.
+	CancelWork func(context.Context, engine.JobRequest) (model.Work, error)
+
+	// Eval runs code in a policy, and passes on what it prints. Complete returns the names that can finish such code.
+	Eval     func(ctx context.Context, r engine.EvalRequest, print func(line string)) (engine.EvalResult, error)
+	Complete func(context.Context, engine.EvalRequest) ([]string, error)
+
 	Journal *journal.Journal
 	Keys    *Keys // nil: there is no dashboard and no API
 }

@@ -53,12 +53,13 @@ const (
 	Votes    Kind = "votes"
 )
 
-// What happens to the runs of a job.
+// What happens to the runs of a job, and to other work of a policy.
 const (
 	JobMissed      Kind = "job_missed"
 	JobSkipped     Kind = "job_skipped"
 	JobInterrupted Kind = "job_interrupted"
-	JobStarted     Kind = "job_started" // by an operator
+	JobStarted     Kind = "job_started"   // by an operator
+	JobCancelled   Kind = "job_cancelled" // likewise
 )
 
 // What a remedy does.
@@ -75,6 +76,7 @@ const (
 	Rejected Kind = "rejected" // the kernel rejected a change
 	Failed   Kind = "failed"   // a policy function or a source
 	Lost     Kind = "lost"     // saved state
+	Eval     Kind = "eval"     // an operator ran code in a policy
 )
 
 // kinds says how the journal treats each kind.
@@ -127,6 +129,7 @@ var kinds = map[Kind]struct {
 	JobSkipped:     {text: "skipped", class: ofJobs},
 	JobInterrupted: {text: "interrupted", class: ofJobs},
 	JobStarted:     {text: "started manually", class: protected},
+	JobCancelled:   {text: "cancelled", class: protected},
 
 	Remedy:        {text: "got a remedy"},
 	RemedySkipped: {text: "got no remedy"},
@@ -137,6 +140,7 @@ var kinds = map[Kind]struct {
 	Rejected: {text: "not changed, the kernel rejected it"},
 	Failed:   {text: "had an error"},
 	Lost:     {text: "was lost", class: protected},
+	Eval:     {text: "ran code from luavs eval", class: protected},
 }
 
 // IsKnown reports whether k is one of the constants. Other kinds, such as those that a later version has

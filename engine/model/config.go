@@ -52,6 +52,10 @@ type Config struct {
 	// or a real server have Service and Addr. It must not block; it may be nil.
 	Problems func() []Problem
 
+	// Work and Console let operators see into the policy's code. Both are nil if it has none.
+	Work    WorkList
+	Console Console
+
 	// Handle lets the policy's code reach its loop; nil if it never does.
 	Handle *Handle
 }

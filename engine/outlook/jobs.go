@@ -3,10 +3,11 @@ package outlook
 import (
 	"slices"
 
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
-// maxJobs is how many jobs a view has.
+// maxJobs is how many jobs a view has. It has as much work, and as many windows.
 const maxJobs = 20
 
 // jobsToShow returns the jobs for a view, those whose last run went wrong first, and how many are left out.
@@ -22,4 +23,12 @@ func jobsToShow(s status.Status) (shown []status.JobStatus, more int) {
 	all := slices.Concat(failing, others)
 	shown = all[:min(len(all), maxJobs)]
 	return shown, len(all) - len(shown)
+}
+
+// workToShow returns the work and the windows for a view, and how many of both are left out.
+func workToShow(s status.Status) (work []model.Work, windows []status.WindowStatus, more int) {
+	work, more = s.Work()
+	windows = s.Windows()
+	more += max(0, len(work)-maxJobs) + max(0, len(windows)-maxJobs)
+	return work[:min(len(work), maxJobs)], windows[:min(len(windows), maxJobs)], more
 }

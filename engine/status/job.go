@@ -1,6 +1,10 @@
 package status
 
-import "time"
+import (
+	"time"
+
+	"luavs/engine/model"
+)
 
 // JobStatus is the state of a job that a policy created with cron or every.
 type JobStatus struct {
@@ -47,6 +51,30 @@ func (s Status) Jobs() []JobStatus {
 	all := []JobStatus{}
 	for _, p := range s.Policies {
 		all = append(all, p.Jobs...)
+	}
+	return all
+}
+
+// Work returns the work of all policies, and how much is left out.
+func (s Status) Work() (all []model.Work, more int) {
+	for _, p := range s.Policies {
+		all, more = append(all, p.Work...), more+p.MoreWork
+	}
+	return all, more
+}
+
+// WindowStatus is the state of a window.
+type WindowStatus struct {
+	Policy string    `json:"policy"`
+	Name   string    `json:"name"`
+	Until  time.Time `json:"until,omitzero"` // the end of the present period; zero: it is not active
+	Next   time.Time `json:"next,omitzero"`  // its next start; zero: never
+}
+
+// Windows returns the windows of all policies.
+func (s Status) Windows() (all []WindowStatus) {
+	for _, p := range s.Policies {
+		all = append(all, p.Windows...)
 	}
 	return all
 }

@@ -67,7 +67,10 @@ type PolicyStatus struct {
 	Restarted string `json:"restarted,omitempty"`
 	Isolated  bool   `json:"isolated,omitempty"` // no server responds
 
-	Jobs []JobStatus `json:"jobs,omitempty"` // by name
+	Jobs     []JobStatus    `json:"jobs,omitempty"`      // by name
+	Work     []model.Work   `json:"work,omitempty"`      // what is running, and then what is pending
+	MoreWork int            `json:"more_work,omitempty"` // how much Work leaves out
+	Windows  []WindowStatus `json:"windows,omitempty"`   // as declared
 
 	Undecided []model.ProblemKey `json:"-"` // problems that are absent, but not known to be over
 }

@@ -26,6 +26,19 @@ func (f *Fields) Value(name string) lua.LValue {
 // Has reports whether a field exists.
 func (f *Fields) Has(name string) bool { return f.Value(name) != lua.LNil }
 
+// Lacks reports whether a value is nil: that of a field, an item of the list in that field, or with an empty name an item
+// of the table itself. Items count from 1. It does not count as reading the field.
+func (f *Fields) Lacks(name string, item int) bool {
+	v := lua.LValue(f.table)
+	if name != "" {
+		v = f.table.RawGetString(name)
+	}
+	if list, ok := v.(*lua.LTable); ok && item > 0 {
+		v = list.RawGetInt(item)
+	}
+	return v == lua.LNil
+}
+
 // String returns a field that holds a string.
 func (f *Fields) String(name, def string) string {
 	v, ok := read[lua.LString](f, name, "a string", ShowType)

@@ -15,6 +15,7 @@ import (
 	"luavs/engine/status"
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
+	"luavs/luaapi/internal/work"
 )
 
 // A Kernel is the kernel of the module ipvs: an [ipvs.Client] or an [ipvs.Memory].
@@ -60,6 +61,8 @@ type Host struct {
 	Diagnosis func() status.Diagnosis // further findings for notifiers; may be nil
 
 	TLS tlsclient.Cache // the certificates that the policy has declared, or used in calls of modules
+
+	Work work.Registry
 
 	// Loading is true until the policy's file has run to its end.
 	Loading atomic.Bool

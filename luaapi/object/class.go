@@ -55,7 +55,8 @@ func (c *Class[T]) Argument(L *lua.LState, n int, what string) T {
 }
 
 func (c *Class[T]) metatable(L *lua.LState) *lua.LTable {
-	meta := L.CreateTable(0, 6)
+	meta := L.CreateTable(0, 7)
+	meta.RawSetString(classKey, &lua.LUserData{Value: c, Metatable: lua.LNil})
 	meta.RawSetString("__metatable", lua.LString(c.Name))
 	meta.RawSetString("__index", L.NewFunction(c.read))
 	meta.RawSetString("__newindex", L.NewFunction(c.set))
@@ -139,4 +140,30 @@ func (c *Class[T]) same(L *lua.LState) int {
 // Names returns the names of all fields and methods.
 func (c *Class[T]) Names() []string {
 	return slices.AppendSeq(slices.Collect(maps.Keys(c.Fields)), maps.Keys(c.Methods))
+}
+
+// classKey is where a metatable has its class.
+const classKey = "class"
+
+func (c *Class[T]) members() (fields, methods []string) {
+	return slices.Collect(maps.Keys(c.Fields)), slices.Collect(maps.Keys(c.Methods))
+}
+
+// Members returns the names that an object of a [Class] or a [View] has, in any order. Other values have none.
+func Members(v lua.LValue) (fields, methods []string) {
+	ud, ok := v.(*lua.LUserData)
+	if !ok {
+		return nil, nil
+	}
+	meta, ok := ud.Metatable.(*lua.LTable)
+	if !ok {
+		return nil, nil
+	}
+	if class, ok := meta.RawGetString(classKey).(*lua.LUserData); ok {
+		return class.Value.(interface{ members() (_, _ []string) }).members()
+	}
+	if meta.RawGetString("fields").Type() != lua.LTTable {
+		return nil, nil
+	}
+	return Keys(meta, "fields"), Keys(meta, "methods")
 }

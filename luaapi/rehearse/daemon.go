@@ -14,6 +14,7 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/regularfile"
 	"luavs/engine"
+	"luavs/engine/metrics"
 	"luavs/engine/state"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -40,6 +41,7 @@ type daemon struct {
 
 	// While it runs:
 	engine    *engine.Engine
+	metrics   *metrics.Registry
 	policies  map[string]*luaapi.Policy
 	ctx       context.Context
 	end       func()
@@ -84,6 +86,7 @@ func (d *daemon) load(paths ...string) error {
 	if d.engine == nil {
 		d.engine, d.policies = engine.New(d.kernel, d.options.Log), map[string]*luaapi.Policy{}
 		d.ctx, d.end = context.WithCancel(context.Background())
+		d.metrics = metrics.NewRegistry()
 		d.engine.Rehearse()
 		d.engine.UseKeeper(&d.saved)
 		d.engine.UseJobKeeper(&d.jobs)
@@ -100,6 +103,7 @@ func (d *daemon) load(paths ...string) error {
 	for _, path := range paths {
 		options := d.options
 		options.Folder = beside.Saved(path, maps.Clone(d.data))
+		options.Metrics = d.metrics
 		options.Following = d.following(path)
 		p, err := luaapi.Load(d.ctx, path, d.texts[path], options)
 		if err != nil {

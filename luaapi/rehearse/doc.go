@@ -5,6 +5,7 @@
 //
 //	suite.go, outage.go     what is played: the tests of a file, or an outage
 //	test_object.go, server_object.go, expect.go    what a test can say
+//	run_job.go, expect_status.go   jobs, problems and metrics
 //	fixtures.go, stats.go   files, stored values and traffic that a test sets up
 //	daemon.go, kernel.go    the engine with its policies, and the table
 //	watchers.go             sources that push their lists

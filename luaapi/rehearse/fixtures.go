@@ -96,6 +96,23 @@ func setStored(L *lua.LState, t *test) int {
 	return raise(L, what, t.flushStore())
 }
 
+// readStored implements t:stored(NAME).
+func readStored(L *lua.LState, t *test) int {
+	const what = "t:stored"
+	if t.policy == "" {
+		return raise(L, what, errNoPolicy)
+	}
+	text, found := t.options.Store.Values(t.policy).Get(object.ArgText(L, 2, what))
+	if !found {
+		L.Push(lua.LNil)
+		return 1
+	}
+	value, err := stdlib.DecodeJSON(L, text)
+	raise(L, what, err)
+	L.Push(value)
+	return 1
+}
+
 // flushStore applies the pending writes to the store of the current policy.
 func (t *test) flushStore() error {
 	values, writes := t.options.Store.Values(t.policy), t.unstored

@@ -3,6 +3,7 @@ package rehearse
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -51,4 +52,11 @@ func (d *daemon) awaitingData() (paths []string) {
 		}
 	}
 	return paths
+}
+
+// noteAwaitedData records the policies whose data.follow never got a value.
+func (d *daemon) noteAwaitedData() {
+	for _, path := range slices.Sorted(slices.Values(d.awaitingData())) {
+		d.gap("a data.follow of %s got no value, so its function was not evaluated; use t:follow", path)
+	}
 }

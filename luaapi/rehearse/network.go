@@ -43,14 +43,16 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 type conn struct {
 	net.Conn
 	reply check.Reply
-	sent  func(data string)
+	send  func(data string) error
 	end   func()
 }
 
 func (c conn) Handshake() error { return c.reply.Expired() }
 
 func (c conn) Write(data []byte) (int, error) {
-	c.sent(string(data))
+	if err := c.send(string(data)); err != nil {
+		return 0, err
+	}
 	return len(data), nil
 }
 
@@ -79,7 +81,11 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 		replies <- a
 	}
 	go speak(ctx, theirs, replies, network == "tcp")
-	return conn{ours, a, func(data string) {
+	return conn{ours, a, func(data string) error {
+		if ctx.Err() != nil {
+			w.gap("the connection to %s was used after it was closed; a connection ends with the function call that opened it", addr)
+			return net.ErrClosed
+		}
 		next, ok := w.byRule(ctx, call{name: network + ".send", fields: map[string]string{"addr": addr, "data": data}})
 		if !ok && network == "udp" {
 			next = a
@@ -88,6 +94,7 @@ func (w *world) dial(ctx context.Context, network, addr string) (net.Conn, error
 		case replies <- next:
 		default:
 		}
+		return nil
 	}, end}, nil
 }
 

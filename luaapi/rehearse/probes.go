@@ -109,7 +109,13 @@ func (p *probe) checkWith(ctx context.Context, t checks.Target, b behaviour) che
 	if luaapi.IsScript(p.real.Probe) {
 		run, giveUp := context.WithCancel(ctx)
 		defer giveUp()
-		if r := p.real.Probe.Check(context.WithValue(run, unansweredKey{}, giveUp), t); run.Err() == nil || ctx.Err() != nil {
+		unanswered := func(c call) {
+			if own := luaapi.OwnScript(p.real.Probe); own != "" {
+				p.world.gap("%s was not evaluated, and counted as passed: nothing answers its %s; use t:answer or t:server(NAME):answers", own, c.name)
+			}
+			giveUp()
+		}
+		if r := p.real.Probe.Check(context.WithValue(run, unansweredKey{}, unanswered), t); run.Err() == nil || ctx.Err() != nil {
 			return r
 		}
 	}
@@ -147,6 +153,12 @@ func (f sourceFunc) List(ctx context.Context) (engine.Listing, error) { return f
 
 var errNotAsked = errors.New("not asked in a rehearsal; in a test, t:source says what it lists")
 
+// notAsked returns the error of a source for which the story has no list.
+func (w *world) notAsked(source string) error {
+	w.gap("source %s was not queried, and listed no servers; use t:source before t:load", source)
+	return errNotAsked
+}
+
 // simulateSource replaces a source. Watchers has the stand-ins so far, so that a shared watcher stays shared.
 func (d *daemon) simulateSource(s *engine.Discovery, watchers map[model.Watcher]*simulatedWatcher) {
 	real, name, isScript := s.Source, s.ID, luaapi.IsScriptSource(s.Source)
@@ -168,7 +180,7 @@ func (d *daemon) simulateSource(s *engine.Discovery, watchers map[model.Watcher]
 			return engine.Listing{Members: l.members}, l.err
 		}
 		if !isFile && !isScript {
-			return engine.Listing{}, errNotAsked
+			return engine.Listing{}, d.notAsked(name)
 		}
 		found, err := real.List(source.WithoutLookups(ctx))
 		d.noteSourceError(ctx, name, err)

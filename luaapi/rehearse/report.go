@@ -33,6 +33,9 @@ func JUnit(results []Result) []byte {
 			first, _, _ := strings.Cut(r.Err.Error(), "\n")
 			fmt.Fprintf(&cases, `<failure message="%s">%s</failure>`, xmlText(first), xmlText(r.Report(false)))
 		}
+		if len(r.Gaps) > 0 {
+			fmt.Fprintf(&cases, "<system-out>%s</system-out>", xmlText(strings.Join(r.Gaps, "\n")))
+		}
 		cases.WriteString("</testcase>\n")
 	}
 	return fmt.Appendf(nil, `<?xml version="1.0" encoding="UTF-8"?>

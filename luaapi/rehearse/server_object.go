@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -73,7 +74,7 @@ func serverClass() object.Class[simulated] {
 	}
 	for _, do := range []string{engine.DoDrain, engine.DoMaintenance, engine.DoResume} {
 		methods[do] = func(L *lua.LState, s simulated) int {
-			o := engine.Order{Do: do, Server: s.name, Why: object.TextOr(L, 2, do, "")}
+			o := readOrder(L, engine.Order{Do: do, Server: s.name})
 			return s.command(L, do, func() error { _, err := s.engine.Order(s.ctx, o); return err })
 		}
 	}
@@ -81,6 +82,21 @@ func serverClass() object.Class[simulated] {
 		Name: "server", Methods: methods, Print: func(s simulated) string { return s.name },
 		Fields: map[string]func(*lua.LState, simulated) lua.LValue{"state": stateOf, "suspect": isSuspect},
 	}
+}
+
+// readOrder adds a reason to an order, or the fields of a table such as { owner = "deploy", duration = "1h" }.
+func readOrder(L *lua.LState, o engine.Order) engine.Order {
+	if L.Get(2).Type() != lua.LTTable {
+		o.Why = object.TextOr(L, 2, o.Do, "")
+		return o
+	}
+	f := args.Optional(L, 2, o.Do)
+	o.Why, o.Owner = f.String("why", ""), f.String("owner", "")
+	if o.Do != engine.DoResume && f.Has("duration") {
+		o.For = f.Duration("duration", 0, time.Millisecond).String()
+	}
+	f.Raise()
+	return o
 }
 
 func (s simulated) become(what string, b behaviour) int {

@@ -21,6 +21,7 @@ type timeline struct {
 	began  time.Time
 	lines  []string
 	faults []string // that fail the test, unless it expects them
+	gaps   []string // where the story says less about the daemon than it seems to
 }
 
 func (t *timeline) add(format string, args ...any) {
@@ -42,6 +43,18 @@ func (t *timeline) fault(text string) {
 	defer t.mu.Unlock()
 	if len(t.faults) < 100 && !slices.Contains(t.faults, text) {
 		t.faults = append(t.faults, text)
+	}
+}
+
+// maxGaps is how many gaps a story keeps.
+const maxGaps = 20
+
+// gap records that something is not as in the daemon, or was not tested.
+func (t *timeline) gap(format string, args ...any) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if text := checks.OneLine(fmt.Sprintf(format, args...)); len(t.gaps) < maxGaps && !slices.Contains(t.gaps, text) {
+		t.gaps = append(t.gaps, text)
 	}
 }
 

@@ -53,7 +53,7 @@ func (w *simulatedWatcher) watchUntilGiven(ctx context.Context, publish func(eng
 		w.daemon.noteSourceError(ctx, w.name, err)
 		cancel()
 	} else {
-		publish(engine.Listing{}, errNotAsked)
+		publish(engine.Listing{}, w.daemon.notAsked(w.name))
 	}
 	waiter.Wait()
 	return replaced, err

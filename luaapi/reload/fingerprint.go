@@ -11,6 +11,9 @@ import (
 
 // watchedPaths returns the paths of the policies and of the files that they read.
 func (s *Set) watchedPaths() []string {
+	if s.ignoresChanges {
+		return nil
+	}
 	paths := slices.Clone(s.paths)
 	for file := range s.active {
 		paths = append(paths, file)
@@ -39,12 +42,24 @@ type scan struct {
 	failed map[string]error  // by path
 }
 
+// scan returns the policy files with the latest values of data.follow.
 func (s *Set) scan() scan {
+	found := s.readFiles()
+	for file, src := range found.texts {
+		src.followed = s.inbox.latest(file, s.lastGood[file].followed)
+		found.texts[file] = src
+	}
+	return found
+}
+
+func (s *Set) readFiles() scan {
+	if s.snapshot != nil {
+		return s.snapshot.clone()
+	}
 	files, failed := findFiles(s.paths)
 	texts := make(map[string]source, len(files))
 	for _, file := range files {
 		if src, err := read(file, trust.Opened); err == nil {
-			src.followed = s.inbox.latest(file, s.lastGood[file].followed)
 			texts[file] = src
 		} else {
 			failed[file] = err
@@ -69,9 +84,17 @@ func (s *Set) fingerprint(found scan) map[string]string {
 	return seen
 }
 
-// stale reports whether a reload is due: a file has changed, or a rejected one should be
-// tried again.
+// stale reports whether a reload is due: a postponed one can be made, a file has changed, or a rejected one
+// should be tried again.
 func (s *Set) stale() bool {
+	for _, p := range s.active {
+		if p.owesReload() && s.failed[p.src.path].text == "" {
+			return true
+		}
+	}
+	if s.ignoresChanges {
+		return false
+	}
 	for _, r := range s.rejected {
 		if r.isDue() {
 			return true

@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"maps"
@@ -15,9 +16,10 @@ import (
 // A Policy is a loaded policy with its source text.
 type Policy struct {
 	*luaapi.Policy
-	src      source
-	loadedAt time.Time // when it was loaded
-	restarts int       // how often in a row it exceeded its memory limit
+	src       source
+	loadedAt  time.Time // when it was loaded
+	restarts  int       // how often in a row it exceeded its memory limit
+	postponed bool      // a reload waits for its work to end
 }
 
 // Load loads the policies in files and directories without activating them. The error has
@@ -61,5 +63,11 @@ func load(ctx context.Context, src source, o luaapi.Options, full func(*Policy, 
 
 // isCurrent reports whether neither the policy's file, nor any file or value that it read, has changed.
 func (p *Policy) isCurrent(now source) bool {
-	return p.src.sum == now.sum && p.src.followed.Current(now.followed) && !slices.ContainsFunc(p.Files(), beside.File.Changed)
+	if p.src.sum != now.sum || !p.src.followed.Current(now.followed) {
+		return false
+	}
+	if now.files != nil {
+		return maps.EqualFunc(p.src.files, now.files, bytes.Equal)
+	}
+	return !slices.ContainsFunc(p.Files(), beside.File.Changed)
 }

@@ -72,15 +72,21 @@ func (s *Set) reload(ctx context.Context, all bool) error {
 // move from one file to another stay in the kernel. If ctx ends, the active policies and the IPVS
 // table stay as they are.
 func (s *Set) update(ctx context.Context, all bool) *draft {
+	if all {
+		s.snapshot = nil
+	}
 	d := s.newDraft(ctx)
+	read := d.scan.clone()
 	if changed := s.changed(d, all); len(changed) > 0 {
 		if s.onLoad != nil {
 			defer s.onLoad()()
 		}
 		s.loadDraft(ctx, d, changed)
 	}
+	s.keepSnapshot(read, d.loaded)
 	s.loadLastGood(ctx, d)
 	s.loads.endUnwanted(s.close)
+	s.postponeBusy(d)
 	s.removeConflicts(d)
 	if ctx.Err() == nil {
 		s.apply(ctx, d)
@@ -147,7 +153,9 @@ func (s *Set) changed(d *draft, all bool) (changed []source) {
 		active, rejected := s.active[file], s.rejected[file]
 		isRejected := rejected.isUnchanged(src) // the active text can be too, if its certificate has changed
 		switch {
-		case !all && !isRejected && active != nil && active.isCurrent(src):
+		case s.snapshot != nil && rejected != nil && src.followed.Current(rejected.followed): // a retry would read the disk
+			d.failed[file] = rejected.err
+		case !all && !isRejected && active != nil && active.isCurrent(src) && !active.owesReload():
 			delete(s.rejected, file)
 		case !all && isRejected && !rejected.isDue():
 			d.failed[file] = rejected.err

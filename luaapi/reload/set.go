@@ -46,6 +46,8 @@ type Set struct {
 	unsaved         map[string]error         // by file: why its last good version is not saved
 	lastFingerprint map[string]string        // state of the files at the last reload
 	watcher         *watcher
+	ignoresChanges  bool
+	snapshot        *scan // nil: scans read the disk
 
 	onChange     func()               // nil: no callback
 	onLoad       func() (done func()) // nil: no callback
@@ -135,8 +137,8 @@ func (s *Set) Run(ctx context.Context) error {
 	}
 }
 
-// Reload reloads all policies, changed or not. The error names those that failed; their active
-// versions continue. If ctx ends, Reload returns, but the reload continues.
+// Reload reloads all policies. One that has not changed finishes its work first, for which Reload does not wait. The
+// error names those that failed; their active versions continue. If ctx ends, Reload returns, but the reload continues.
 func (s *Set) Reload(ctx context.Context) error {
 	err := s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, true) })
 	for awaitSlow(ctx, err) {

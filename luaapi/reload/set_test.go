@@ -294,13 +294,14 @@ on("reload", function() after("1h", function() end) sleep("1h") end)
 	d := newTestbed(t, map[string]string{"web.lua": service(1, 1) + busy}, "web.lua")
 	const times = 10
 	collected := make(chan bool, times)
-	for range times {
+	for i := range times {
 		d.inRun(func(context.Context) error {
 			for _, p := range d.set.active {
 				runtime.AddCleanup(p.Policy, func(bool) { collected <- true }, true)
 			}
 			return nil
 		})
+		d.write("web.lua", service(1, 1)+busy+fmt.Sprint("-- version ", i))
 		if err := d.set.Reload(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -38,6 +38,8 @@ type testbed struct {
 	// impatient makes a reload go on without a slow file, as in the daemon. Otherwise it waits, because on a
 	// busy machine any file can be slow.
 	impatient bool
+
+	ignoresChanges bool
 }
 
 // newTestbed starts a Set for paths in a new directory with these files.
@@ -88,6 +90,9 @@ func (d *testbed) start() error {
 		d.engine.UseKeeper(store)
 	}
 	d.set = New(d.paths, d.engine, luaapi.Options{Kernel: d.kernel, Log: log, Print: d.print, Store: store, Allow: d.allow})
+	if d.ignoresChanges {
+		d.set.IgnoreChanges()
+	}
 	if !d.impatient {
 		d.set.loads.patience = loadTimeout
 	}

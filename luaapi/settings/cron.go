@@ -24,6 +24,7 @@ const everyHour = 1<<24 - 1
 type cronLine struct {
 	fields cron.SpecSchedule // in UTC
 	zone   *time.Location    // time.Local: that of the time asked about
+	weeks  weekdayWeeks
 }
 
 // ParseCron reads a line of crontab(5), such as "0 3 * * *": five fields, six
@@ -40,12 +41,16 @@ func ParseCron(line string) (s engine.Schedule, err error) {
 	if strings.Contains(line, "@reboot") {
 		return nil, badCron(line, `write on("start", f) to run a function at startup`)
 	}
-	parsed, err := cronParser.Parse(normalizeCron(line))
+	plain, weeks, err := cutWeeks(line)
+	if err != nil {
+		return nil, badCron(line, err.Error())
+	}
+	parsed, err := cronParser.Parse(normalizeCron(plain))
 	if err != nil {
 		return nil, badCron(line, explainCronError(err))
 	}
 	fields := *parsed.(*cron.SpecSchedule) // only @every is another type
-	parsedLine := cronLine{fields: fields, zone: fields.Location}
+	parsedLine := cronLine{fields: fields, zone: fields.Location, weeks: weeks}
 	parsedLine.fields.Location = time.UTC
 	if parsedLine.Next(time.Now()).IsZero() {
 		return nil, badCron(line, "it never comes")
@@ -81,6 +86,19 @@ func (c cronLine) Next(after time.Time) time.Time {
 	if zone == time.Local {
 		zone = after.Location()
 	}
+	for range maxSkippedDays {
+		next := c.nextInAnyWeek(after, zone)
+		if next.IsZero() || c.weeks.has(next.In(zone)) {
+			return next
+		}
+		year, month, day := next.In(zone).Date()
+		midnight := firstTimeAt(time.Date(year, month, day+1, 0, 0, 0, 0, time.UTC), zone)
+		after = midnight.Add(-time.Nanosecond).In(after.Location())
+	}
+	return time.Time{}
+}
+
+func (c cronLine) nextInAnyWeek(after time.Time, zone *time.Location) time.Time {
 	if c.fields.Hour&everyHour == everyHour {
 		inZone := c.fields
 		inZone.Location = zone

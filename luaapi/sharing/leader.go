@@ -9,9 +9,11 @@ import (
 
 	"luavs/checks"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -50,9 +52,10 @@ func (l Leader) Run(L *lua.LState) int {
 		L.RaiseError("%s: %v", what, err)
 	}
 	title := fmt.Sprintf("%s %q at %s", what, name, host.Here(L))
+	listedAs := work.At(model.WorkTask, host.Here(L), what+" "+name)
 	l.VM.Hold(f, f)
 	l.Declare(engine.Job{Name: title, Schedule: &settings.Delay{}, Run: func(ctx context.Context) {
-		l.runInEachTerm(ctx, name, f, func(err error) { l.Ended(func() string { return title }, err) })
+		l.runInEachTerm(ctx, name, f, listedAs, func(err error) { l.Ended(func() string { return title }, err) })
 	}})
 	return 0
 }
@@ -81,7 +84,7 @@ func (l Leader) runNow(L *lua.LState, name string, f *lua.LFunction) int {
 	return 1 + len(results)
 }
 
-func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction, ended func(error)) {
+func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction, listedAs model.Work, ended func(error)) {
 	for ctx.Err() == nil {
 		term, err := l.Host.Candidate.AwaitTerm(ctx, name)
 		if term == nil {
@@ -89,7 +92,10 @@ func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction
 			return
 		}
 		var retry <-chan time.Time
-		if _, err = l.call(ctx, term, f); err != nil {
+		run, item := l.Host.Work.Start(ctx, listedAs)
+		_, err = l.call(run, term, f)
+		item.End()
+		if err != nil {
 			retry = time.After(retryPause)
 		}
 		ended(err)

@@ -36,11 +36,19 @@ func Load(L *lua.LState) int {
 		L.Push(lua.LString(err.Error()))
 		return 2
 	}
+	L.Push(Instantiate(L, chunk, env))
+	return 1
+}
+
+// Instantiate returns the function for a result of [syntax.ParseFunction], with env as its global variables.
+func Instantiate(L *lua.LState, chunk *syntax.Chunk, env *lua.LTable) *lua.LFunction {
 	L.Push(L.NewFunctionFromProto(chunk.Proto()))
 	L.Push(L.G.Global.RawGetString(bytecode.ConcatName))
 	L.Call(1, 1)
-	L.Get(-1).(*lua.LFunction).Env = env
-	return 1
+	f := L.Get(-1).(*lua.LFunction)
+	L.Pop(1)
+	f.Env = env
+	return f
 }
 
 // loadedText returns the first argument of load.

@@ -75,6 +75,9 @@ func logValue(L *lua.LState, v lua.LValue, codec *jsonCodec) any {
 	return logText(L, v, codec)
 }
 
+// Describe returns what the module log writes for a value.
+func Describe(L *lua.LState, v lua.LValue) string { return logText(L, v, codecOf(L)) }
+
 // logText returns a value as JSON if it is a plain table, and otherwise as a [description]. It cuts the text to
 // [host.MaxMessage].
 func logText(L *lua.LState, v lua.LValue, codec *jsonCodec) string {

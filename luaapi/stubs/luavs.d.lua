@@ -315,11 +315,11 @@ function VirtualServer:remove(server) end
 ---@field service luavs.VirtualServer
 local RealServer = {}
 ---Stops new connections to the server, and removes it when its last one ends. Returns true, or nil and a reason.
----@param why? string|{ why?: string, deadline?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
+---@param why? string|{ why?: string, deadline?: luavs.duration, duration?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
 ---@return boolean?, string?
 function RealServer:drain(why) end
 ---Removes the server until `resume`, after its `drain` time if one is set. Returns true, or nil and a reason.
----@param why? string|{ why?: string, deadline?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
+---@param why? string|{ why?: string, deadline?: luavs.duration, duration?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
 ---@return boolean?, string?
 function RealServer:maintenance(why) end
 ---Ends the policy's own drain or maintenance or, if it has never set one, an operator's. With `owner`, it ends only the

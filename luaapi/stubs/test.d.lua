@@ -82,6 +82,16 @@ function Test:file(path, text) end
 ---@param value any
 function Test:store(name, value) end
 
+---Returns a value from the policy's store, or nil.
+---@param name string
+---@return any
+function Test:stored(name) end
+
+---Runs a job, and lets time pass until it has ended, unless `wait` is false.
+---@param name string
+---@param options? { wait?: boolean }
+function Test:run(name, options) end
+
 ---Gives a data.follow of the most recently loaded policy a new value, which reloads the policy.
 ---@param name string
 ---@param value table
@@ -123,6 +133,22 @@ function Test:expect_logged(text) end
 ---Wants a function of the policy to have failed with this text.
 ---@param text string
 function Test:expect_error(text) end
+
+---Wants an open problem of this kind, with this text in its description.
+---@param name string such as "job-failed"
+---@param text? string
+function Test:expect_problem(name, text) end
+
+---Wants no open problem, or none of this kind and with this text.
+---@param name? string
+---@param text? string
+function Test:expect_no_problem(name, text) end
+
+---Wants the series of a policy's metric that have these labels to add up to a value.
+---@param name string
+---@param value number
+---@param labels? table<string, string|number>
+function Test:expect_metric(name, value, labels) end
 
 ---@class luavs.TestServer
 ---@field state? "up"|"down"|"unknown"|"draining"|"maintenance"
@@ -168,15 +194,15 @@ function TestServer:stats(stats) end
 function TestServer:reports(outcome, more) end
 
 ---As luavs drain.
----@param why? string
+---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
 function TestServer:drain(why) end
 
 ---As luavs maintenance.
----@param why? string
+---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
 function TestServer:maintenance(why) end
 
 ---As luavs resume.
----@param why? string
+---@param why? string|{ why?: string, owner?: string }
 function TestServer:resume(why) end
 
 ---@class luavs.TestTrack

@@ -24,6 +24,7 @@ type Chunk struct {
 	proto   *lua.FunctionProto
 	globals []Use
 	repeats []Repeat
+	lookups map[callSite][]Lookup
 
 	// Computed from the text on first use, because only messages and few modules need them.
 	lines       func() []string
@@ -68,7 +69,7 @@ func (c *Chunk) compile(text string, asFunction bool) Errors {
 	if errs = append(errs, found.errs...); len(errs) > 0 {
 		return Errors(errs).sorted()
 	}
-	c.repeats = found.repeats
+	c.repeats, c.lookups = found.repeats, lookupsIn(found.calls)
 	stmts, perr := parse.Parse(forParser(text), c.name)
 	if perr != nil {
 		return Errors{{Line: 1, Message: parserFailed + strings.TrimSpace(perr.Error())}}

@@ -7,6 +7,7 @@ type call struct {
 	line   int // of the start of the called expression, as gopher-lua reports it
 	tables []*table
 
+	first    string // the first token of the called expression
 	function string // "module.function"; empty for others
 	literals []literal
 }

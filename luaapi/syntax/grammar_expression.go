@@ -77,7 +77,7 @@ func (c *checker) suffixedExpr() (isCall bool) {
 		c.reportMissingValue(t)
 		return false
 	}
-	here := call{line: t.line}
+	here := call{line: t.line, first: t.text}
 	for first := c.at; !c.failing; {
 		switch n := c.token(); {
 		case n.is("."):

@@ -58,10 +58,11 @@ func moduleCall(arguments []literal) ModuleCall {
 	return m
 }
 
-// A literal is an expression that is a text or a table constructor. It is empty for all others, and
-// for a text with an escape sequence.
+// A literal is an expression that is a text, a table constructor or a path such as lib.web. It is empty for all
+// others, and for a text with an escape sequence.
 type literal struct {
 	text  string
+	path  string
 	table *table
 }
 
@@ -75,7 +76,7 @@ func (c *checker) value() ([]*table, literal) {
 	case first.is("{") && len(tables) == 1 && c.previous() == tables[0].close:
 		return tables, literal{table: tables[0]}
 	}
-	return tables, literal{}
+	return tables, literal{path: pathOf(c.tokens[from:c.at])}
 }
 
 // stringText returns the value of a string without escape sequences, in quotes or in [[ ]].

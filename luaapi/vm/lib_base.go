@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"context"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
@@ -8,6 +9,7 @@ import (
 
 func (v *VM) openBase() {
 	v.main.SetFuncs(v.main.G.Global, map[string]lua.LGFunction{
+		"assert":         baseAssert,
 		"collectgarbage": baseCollectgarbage,
 		"error":          baseError,
 		"getmetatable":   baseGetmetatable,
@@ -23,14 +25,39 @@ func (v *VM) openBase() {
 }
 
 func basePrint(L *lua.LState) int {
+	opts := &Of(L).opts
 	words := make([]string, L.GetTop())
 	for i := range words {
-		words[i] = toString(L, L.Get(i+1))
+		v := L.Get(i + 1)
+		if isCompound := v.Type() == lua.LTTable || v.Type() == lua.LTUserData; isCompound && opts.Describe != nil {
+			words[i] = opts.Describe(L, v)
+		} else {
+			words[i] = toString(L, v)
+		}
 	}
-	if print := Of(L).opts.Print; print != nil {
+	print, isRedirected := Context(L).Value(printKey{}).(func(string))
+	if !isRedirected {
+		print = opts.Print
+	}
+	if print != nil {
 		print(strings.Join(words, "\t"))
 	}
 	return 0
+}
+
+type printKey struct{}
+
+// WithPrint returns a context whose tasks call print instead of [Options.Print].
+func WithPrint(ctx context.Context, print func(line string)) context.Context {
+	return context.WithValue(ctx, printKey{}, print)
+}
+
+// baseAssert accepts a number as the message, which gopher-lua does not.
+func baseAssert(L *lua.LState) int {
+	if !lua.LVAsBool(L.CheckAny(1)) {
+		L.RaiseError("%s", optText(L, 2, "assertion failed!"))
+	}
+	return L.GetTop()
 }
 
 // baseError counts levels like Lua 5.1; gopher-lua is off by one from level 2 on.

@@ -11,7 +11,7 @@ import (
 // are removed, so that no policy can read files, start programs or load code this way.
 // Our own functions are added later.
 var allowed = map[string]string{
-	"_G": "_G _VERSION assert ipairs next pairs rawequal rawget rawset type",
+	"_G": "_G _VERSION ipairs next pairs rawequal rawget rawset type",
 	"math": "abs acos asin atan atan2 ceil cos cosh deg exp floor fmod frexp ldexp log log10 max min mod " +
 		"pi pow rad sin sinh sqrt tan tanh",
 	"os":    "clock difftime",
@@ -30,11 +30,11 @@ func (v *VM) openLibraries() {
 	v.openBase()
 	v.openConcat()
 	v.openString() // also for s:len()
-	for name, open := range map[string]func(){
-		"coroutine": v.openCoroutines, "math": v.openMath, "os": v.openOs, "table": v.openTable,
-	} {
+	v.unopened = map[string]func(){"coroutine": v.openCoroutines, "math": v.openMath, "os": v.openOs, "table": v.openTable}
+	for name, open := range v.unopened {
 		if v.opts.Uses == nil || v.opts.Uses(name) {
 			open()
+			delete(v.unopened, name)
 		} else {
 			L.SetGlobal(name, lua.LTrue) // so that lists of global names are complete
 		}
@@ -43,6 +43,21 @@ func (v *VM) openLibraries() {
 	if v.opts.Strict {
 		v.guardGlobals()
 	}
+}
+
+// OpenUnused opens the libraries that [Options.Uses] has left out, and returns their names. The caller holds the VM lock.
+func (v *VM) OpenUnused() (names []string) {
+	globals := v.main.G.Global
+	guard := globals.Metatable
+	globals.Metatable = lua.LNil // it would refuse new names
+	for name, open := range v.unopened {
+		globals.RawSetString(name, lua.LNil)
+		open()
+		names = append(names, name)
+	}
+	v.main.SetTop(0)
+	globals.Metatable, v.unopened = guard, nil
+	return names
 }
 
 // openAllowed opens a library of gopher-lua, reduced to the allowed functions.

@@ -50,6 +50,8 @@ type Options struct {
 	// Print is called for each line that the script prints, without the newline, with
 	// the VM lock held. nil discards the output.
 	Print func(line string)
+	// Describe returns what print shows for a table or an object. nil means tostring.
+	Describe func(*lua.LState, lua.LValue) string
 	// Seed makes math.random repeatable. 0 means a random seed.
 	Seed uint64
 	// Strict makes it an error to read an undefined global variable and, once the main
@@ -70,8 +72,9 @@ type VM struct {
 	idle       []*thread
 	coroutines coroutines
 	rand       *rand.Rand
-	loaded     bool            // the main chunk has run
-	declared   map[string]bool // global variables that the policy has set
+	unopened   map[string]func() // the libraries that the code does not use
+	loaded     bool              // the main chunk has run
+	declared   map[string]bool   // global variables that the policy has set
 	memory     memory
 	heldValues map[any]lua.LValue // values that Go code refers to, by owner
 	undo       undo.Log

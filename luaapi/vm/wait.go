@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"slices"
+	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 )
@@ -21,7 +23,14 @@ func Wait(L *lua.LState, w func(ctx context.Context)) {
 	}
 	t := th.task
 	t.raiseIfEnded(L)
+	watcher, isWatched := t.ctx.Value(waitWatcherKey{}).(WaitWatcher)
+	if isWatched {
+		watcher.Waits(t.position(L))
+	}
 	err := t.runUnlocked(w)
+	if isWatched && t.ctx.Err() == nil {
+		watcher.Continues()
+	}
 	L.G.CurrentThread = L
 	t.raiseIfEnded(L)
 	if err != nil {
@@ -65,4 +74,40 @@ func Context(L *lua.LState) context.Context {
 		return th.task.ctx
 	}
 	return context.Background()
+}
+
+// A WaitWatcher is told where a task waits. Its methods are called with the VM lock, and must not block.
+type WaitWatcher interface {
+	Waits(file string, line int)
+	Continues() // not called if the task was cancelled meanwhile
+}
+
+type waitWatcherKey struct{}
+
+// WithWaitWatcher returns a context whose tasks report their waits.
+func WithWaitWatcher(ctx context.Context, w WaitWatcher) context.Context {
+	return context.WithValue(ctx, waitWatcherKey{}, w)
+}
+
+// position returns the innermost line of the policy's own text that a task runs, or else that of a library.
+func (t *task) position(L *lua.LState) (file string, line int) {
+	threads := []*lua.LState{L} // it may be a coroutine
+	for _, th := range slices.Backward(t.threads) {
+		threads = append(threads, th.l)
+	}
+	for _, l := range threads {
+		for f := threadInternalsOf(l).currentFrame; f != nil; f = f.Parent {
+			if !f.runsLua() {
+				continue
+			}
+			source, at := f.Fn.Proto.SourceName, f.Fn.Proto.DbgSourcePositions[f.Pc-1]
+			if !strings.HasPrefix(source, "[") {
+				return source, at
+			}
+			if line == 0 {
+				file, line = source, at
+			}
+		}
+	}
+	return file, line
 }

@@ -11,6 +11,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/engine/schedule"
+	"luavs/engine/status"
 )
 
 // recheck is the longest time between two readings of the wall clock. Timers notify the monotonic
@@ -110,4 +111,16 @@ func (s *Set) Maintenance() (m Maintenance) {
 		}
 	}
 	return m
+}
+
+// Statuses returns the state of each window.
+func (s *Set) Statuses(policy string, now time.Time) (all []status.WindowStatus) {
+	for _, w := range s.all {
+		one := status.WindowStatus{Policy: policy, Name: w.Name, Next: w.Starts.Next(now)}
+		if active, end := w.At(now); active {
+			one.Until = end
+		}
+		all = append(all, one)
+	}
+	return all
 }

@@ -11,8 +11,10 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/stdlib"
@@ -33,6 +35,7 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	pause := o.Duration("every", time.Second, settings.MinInterval)
 	o.Raise()
 	j := &Job{name: fmt.Sprintf("%s %s at %s", what, path, host.Here(L)), schedule: settings.NewGrid(pause, s.env.Name+path), file: path}
+	j.listedAs = work.At(model.WorkHandler, host.Here(L), what+" "+path)
 	w := &fileWatcher{AllowedFile: p}
 	call := L.NewClosure(func(L *lua.LState) int {
 		L.Push(f)

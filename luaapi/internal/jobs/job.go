@@ -16,6 +16,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
@@ -41,6 +42,9 @@ type Job struct {
 	file      string // it also runs when this file changes, if it is not empty
 	canceled  atomic.Bool
 	stop      func() // removes it from the engine; nil if it was declared while the policy loaded
+
+	listedAs model.Work // each of its runs
+	pending  *work.Item // only for after, until it runs
 
 	// Only for cron and every:
 	tracking  *model.Tracking
@@ -84,7 +88,8 @@ func (s *Scheduler) After(L *lua.LState) int {
 	if !ok {
 		return s.reject(L, "after", fmt.Errorf("want a function as the second argument, got %s", args.Show(L.Get(2))))
 	}
-	j := &Job{name: fmt.Sprintf("after %v at %s", pause, host.Here(L)), schedule: &settings.Delay{Pause: pause}}
+	at := host.Here(L)
+	j := &Job{name: fmt.Sprintf("after %v at %s", pause, at), schedule: &settings.Delay{Pause: pause}, listedAs: work.At(model.WorkAfter, at, "")}
 	s.add(L, "after", j, f, s.runner(j, f))
 	L.Push(s.class.Object(L, j))
 	return 1
@@ -108,6 +113,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 	s.env.VM.Hold(j, f)
 	if j.tracking != nil {
 		j.freeNames = s.reserveNames(j.tracking)
+		j.listedAs = model.Work{Kind: model.WorkJob, Name: j.tracking.Name}
 	}
 	declared := engine.Job{Name: j.name, Schedule: j, Run: run, Tracking: j.tracking}
 	if j.file != "" {
@@ -117,6 +123,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 		s.env.DeclareJob(declared)
 		return
 	}
+	s.listIfPending(j)
 	var err error
 	vm.Wait(L, func(ctx context.Context) { j.stop, err = s.env.Handle.Start(ctx, declared) })
 	if err != nil {
@@ -125,12 +132,38 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 	}
 }
 
+// ListDeclared lists the calls of after among the jobs of a policy that has just loaded. Until then, they could be
+// rolled back.
+func (s *Scheduler) ListDeclared(declared []engine.Job) {
+	for _, d := range declared {
+		if j, ok := d.Schedule.(*Job); ok && !j.canceled.Load() {
+			s.listIfPending(j)
+		}
+	}
+}
+
+func (s *Scheduler) listIfPending(j *Job) {
+	delay, once := j.schedule.(*settings.Delay)
+	if !once {
+		return
+	}
+	w := j.listedAs
+	w.Due = time.Now().Add(delay.Pause)
+	j.pending = s.env.Work.Expect(w, func() {
+		_ = s.env.VM.Do(context.Background(), func(*lua.LState) error { // it fails if the policy can run no code, and so not the job
+			s.end(j)
+			return nil
+		})
+	})
+}
+
 // end marks a job as ended and frees its slot. The caller holds the VM lock.
 func (s *Scheduler) end(j *Job) {
 	if !j.canceled.Swap(true) {
 		s.env.VM.Undo().Add(func() { j.canceled.Store(false) })
 		s.env.Limits.Timers.Free(1)
 		s.env.VM.Release(j)
+		j.pending.End()
 		if j.freeNames != nil {
 			j.freeNames()
 		}
@@ -152,6 +185,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		ctx, cancel = context.WithTimeoutCause(ctx, j.timeout, fmt.Errorf("%w after %v", model.ErrJobTimeout, j.timeout))
 		defer cancel()
 	}
+	ctx, item := s.env.Work.Start(ctx, j.listedAs)
 	err := s.env.VM.Do(ctx, func(L *lua.LState) error {
 		if _, once := j.schedule.(*settings.Delay); once {
 			s.end(j)
@@ -159,12 +193,33 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		_, err := vm.Call(L, f)
 		return err
 	})
-	if cause := context.Cause(ctx); err != nil && errors.Is(cause, model.ErrJobTimeout) {
+	cause := context.Cause(ctx)
+	last := item.End()
+	if err != nil && errors.Is(cause, model.ErrJobTimeout) {
 		err = cause // unlike other cancellations, this is a failure
 	}
 	s.env.LogResult(func() string { return j.name }, err)
 	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {
-		return model.ErrJobInterrupted
+		return interruption{cause: cause, at: last.WaitsAt}
 	}
 	return err
+}
+
+// An interruption is the result of a run that was cancelled.
+type interruption struct {
+	cause error
+	at    string // where the run was waiting; may be empty
+}
+
+func (i interruption) Unwrap() error { return model.ErrJobInterrupted }
+
+func (i interruption) Error() string {
+	text := model.ErrJobInterrupted.Error()
+	if byOperator, ok := errors.AsType[work.Cancelled](i.cause); ok {
+		text = byOperator.Error()
+	}
+	if i.at != "" {
+		text += "; it was waiting at " + i.at
+	}
+	return text
 }

@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -90,13 +93,19 @@ func (ts *Tasks) Sleep(L *lua.LState) int {
 	return 0
 }
 
-// Spawn implements spawn(f, ...), which runs f concurrently with its caller.
+// Spawn implements spawn(f, ...), which runs f concurrently with its caller. The tasks of the library are not listed
+// as work: it starts them again in the next version of the policy.
 func (ts *Tasks) Spawn(L *lua.LState) int {
-	return ts.SpawnIn(host.Detached(vm.Context(L)), L, func(error) {})
+	var listedAs *model.Work
+	if caller, _ := vm.Caller(L); caller == nil || !strings.HasPrefix(caller.SourceName, host.LibraryPrefix) {
+		listedAs = new(work.At(model.WorkTask, host.Here(L), ""))
+	}
+	return ts.SpawnIn(host.Detached(vm.Context(L)), L, listedAs, func(error) {})
 }
 
-// SpawnIn is spawn for a task that has the values of a context. It calls ended with the task's error.
-func (ts *Tasks) SpawnIn(parent context.Context, L *lua.LState, ended func(error)) int {
+// SpawnIn is spawn for a task that has the values of a context, and is listed as work unless listedAs is nil.
+// It calls ended with the task's error.
+func (ts *Tasks) SpawnIn(parent context.Context, L *lua.LState, listedAs *model.Work, ended func(error)) int {
 	ts.env.RequireActive(L, "spawn")
 	f, ok := L.Get(1).(*lua.LFunction)
 	if !ok {
@@ -109,6 +118,10 @@ func (ts *Tasks) SpawnIn(parent context.Context, L *lua.LState, ended func(error
 	t := &Task{name: "spawn at " + host.Here(L).String(), done: make(chan struct{})}
 	ctx, cancel := context.WithCancel(parent)
 	t.cancel = cancel
+	var item *work.Item
+	if listedAs != nil {
+		ctx, item = ts.env.Work.Start(ctx, *listedAs)
+	}
 	ts.running.Add(1)
 	err := ts.env.VM.Go(ctx, func(L *lua.LState) (err error) {
 		t.results, err = vm.Call(L, f, given...)
@@ -116,11 +129,13 @@ func (ts *Tasks) SpawnIn(parent context.Context, L *lua.LState, ended func(error
 	}, func(err error) {
 		defer ts.running.Done()
 		defer cancel()
+		item.End()
 		ended(err)
 		ts.finish(t, err)
 	})
 	if err != nil {
 		ts.running.Done()
+		item.End()
 		cancel()
 		L.RaiseError("spawn: %v", err)
 	}

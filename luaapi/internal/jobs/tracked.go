@@ -50,6 +50,7 @@ func (s *Scheduler) Cron(L *lua.LState) int {
 	if err != nil {
 		return s.reject(L, "cron", err)
 	}
+	s.env.Hint(host.Here(L), settings.CronHint(schedule))
 	return s.startTracked(L, "cron", string(line), schedule, o)
 }
 

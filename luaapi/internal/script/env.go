@@ -27,6 +27,9 @@ type Env struct {
 	// NoteAll records the mistakes of a table while the policy loads, and reports whether there are none.
 	NoteAll func(at host.Position, f *args.Fields) bool
 
+	// Hint records what is valid but probably not intended, while the policy loads. It ignores an empty text.
+	Hint func(at host.Position, text string)
+
 	// Failed is called, in any goroutine, when a function of the policy has a new error. It may be nil.
 	Failed func(what string, err error)
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/admin"
@@ -19,22 +21,25 @@ import (
 )
 
 type jobsOptions struct {
-	socket  string
-	request engine.JobRequest
-	runFlag cli.Flag
-	asJSON  bool
+	socket     string
+	request    engine.JobRequest
+	runFlag    cli.Flag
+	cancelFlag cli.Flag
+	asJSON     bool
 }
 
 func jobsCommand() command {
 	o := &jobsOptions{}
 	o.runFlag = stringFlag("run", &o.request.Name, "run the job with this `NAME` now and wait for it; exit with 1 unless it succeeds")
+	o.cancelFlag = stringFlag("cancel", &o.request.Name, "end the running or pending work with this `NAME`; a job keeps its schedule")
 	return command{
 		name:    "jobs",
-		summary: "List scheduled jobs with their last and next runs, or run one",
+		summary: "List jobs, running work and windows, or run or cancel a job",
 		example: "luavs jobs --run nightly",
 		flags: []cli.Flag{
 			listenFlag(&o.socket),
 			o.runFlag,
+			o.cancelFlag,
 			stringFlag("policy", &o.request.Policy, "look only in this policy `FILE` (path or file name)"),
 			boolFlag("json", &o.asJSON, "print JSON"),
 		},
@@ -43,12 +48,18 @@ func jobsCommand() command {
 }
 
 func (o *jobsOptions) run(_ []string, env Env) error {
+	if o.runFlag.IsSet() && o.cancelFlag.IsSet() {
+		return usagef("jobs: either --run or --cancel, not both")
+	}
 	client, err := newClient(o.socket)
 	if err != nil {
 		return err
 	}
 	if o.runFlag.IsSet() {
 		return o.runJob(client, env.Out)
+	}
+	if o.cancelFlag.IsSet() {
+		return o.cancel(client, env.Out)
 	}
 	all, err := client.StatusOf(context.Background(), outlook.Query{Trouble: true, Brief: true}) // it needs no services
 	if err != nil {
@@ -62,6 +73,8 @@ func (o *jobsOptions) run(_ []string, env Env) error {
 		return json.NewEncoder(env.Out).Encode(all.Jobs())
 	}
 	printJobs(env.Out, all.Jobs(), all.Now)
+	printWork(env.Out, all)
+	printWindows(env.Out, all.Windows(), all.Now)
 	return nil
 }
 
@@ -79,6 +92,47 @@ func (o *jobsOptions) runJob(client *admin.Client, w io.Writer) error {
 		return fmt.Errorf("job %s: %s", o.request.Name, terminal.Line(run.Error))
 	}
 	return err
+}
+
+func (o *jobsOptions) cancel(client *admin.Client, w io.Writer) error {
+	work, err := client.CancelWork(context.Background(), o.request)
+	if err != nil {
+		return err
+	}
+	if o.asJSON {
+		return json.NewEncoder(w).Encode(work)
+	}
+	fmt.Fprintln(w, "cancelled", terminal.Line(work.Title()))
+	return nil
+}
+
+func printWork(w io.Writer, s status.Status) {
+	all, more := s.Work()
+	if len(all) == 0 {
+		return
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nWORK\tKIND\tAGE\tSTATE\tABOUT\tPOLICY")
+	for _, work := range all {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", terminal.Line(work.Name), work.Kind, since(work.Since, s.Now),
+			terminal.Line(work.Progress(s.Now)), terminal.Line(cmp.Or(work.About, "-")), terminal.Line(work.Policy))
+	}
+	table.Flush()
+	if more > 0 {
+		fmt.Fprintln(w, check.AndMore(more))
+	}
+}
+
+func printWindows(w io.Writer, windows []status.WindowStatus, now time.Time) {
+	if len(windows) == 0 {
+		return
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nWINDOW\tACTIVE UNTIL\tNEXT START\tPOLICY")
+	for _, window := range windows {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", terminal.Line(window.Name), upcoming(window.Until, now), upcoming(window.Next, now), terminal.Line(window.Policy))
+	}
+	table.Flush()
 }
 
 func printJobs(w io.Writer, jobs []status.JobStatus, now time.Time) {
@@ -112,5 +166,8 @@ func lastRunCells(j status.JobStatus, now time.Time) string {
 
 // upcoming returns a future time, and how far away it is.
 func upcoming(t, now time.Time) string {
+	if t.IsZero() {
+		return "-"
+	}
 	return fmt.Sprintf("%s (in %s)", t.Local().Format(time.DateTime), since(now, t))
 }

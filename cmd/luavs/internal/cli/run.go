@@ -24,6 +24,7 @@ var resyncRange = durationRange{time.Second, time.Minute, "1s to 1m"}
 type runOptions struct {
 	config  daemon.Config
 	share   []string
+	watch   bool
 	allowed luaapi.Permissions
 }
 
@@ -41,6 +42,7 @@ func runCommand() command {
 			listenFlag(&c.Socket),
 			stringFlag("state", &c.StateDir, "`DIR` for state that survives a restart, or none (default: "+daemon.DefaultStateDir+" with the kernel, otherwise none)"),
 			choiceFlag("on-exit", &c.OnExit, "`ACTION` on exit: keep the IPVS table so that traffic continues, or flush the services of LuaVS", daemon.Keep, daemon.Flush),
+			&cli.BoolFlag{Name: "watch", Value: true, Destination: &o.watch, Usage: "reload policies when their files change, which is the default; with --watch=false, only luavs reload and SIGHUP do"},
 			durationFlag("resync", &c.Resync, resyncRange, "`INTERVAL` between reads of the IPVS table, 1s to 1m; each read reverts changes made outside LuaVS"),
 			pathMarksFlag(&c.PathMarks),
 			silenceFlag(&c.Silenced),
@@ -77,6 +79,7 @@ func (o *runOptions) run(paths []string, env Env) error {
 	c.Version = env.Version
 	c.Build = versionText(env.Version)
 	c.Policies = paths
+	c.NoWatch = !o.watch
 	c.Socket = cmp.Or(c.Socket, defaultSocket)
 	c.Allow = permissions(o.allowed)
 	c.OpenKernel = env.OpenKernel

@@ -22,6 +22,7 @@ import (
 type testOptions struct {
 	only    *regexp.Regexp
 	verbose bool
+	strict  bool
 	timeout time.Duration
 	junit   string
 }
@@ -36,6 +37,7 @@ func testCommand() command {
 		flags: []cli.Flag{
 			funcFlag("run", "run only the tests whose names match this `REGEXP`", o.setOnly),
 			boolFlag("v", &o.verbose, "print the timeline of every test"),
+			boolFlag("strict", &o.strict, "fail a test that has a NOTE, such as one for a Lua check that it did not evaluate"),
 			durationFlag("timeout", &o.timeout, positiveDuration, "fail a test that takes longer than this `DURATION` of real time"),
 			stringFlag("junit", &o.junit, "also write the results to this `FILE` as JUnit XML"),
 		},
@@ -44,7 +46,7 @@ func testCommand() command {
 }
 
 func (o *testOptions) run(paths []string, env Env) error {
-	run := testRun{out: env.Out, only: o.only, verbose: o.verbose}
+	run := testRun{out: env.Out, only: o.only, verbose: o.verbose, strict: o.strict}
 	files, err := findTests(paths)
 	if err != nil {
 		return fmt.Errorf("test: %w", err)
@@ -93,6 +95,7 @@ type testRun struct {
 	out     io.Writer
 	only    *regexp.Regexp
 	verbose bool
+	strict  bool
 	results []rehearse.Result
 	failed  int
 }
@@ -112,12 +115,18 @@ func (t *testRun) file(path string, limit time.Duration) bool {
 }
 
 func (t *testRun) add(r rehearse.Result) (more bool) {
+	if t.strict && r.Err == nil && len(r.Gaps) > 0 {
+		r.Err = errors.New("--strict allows no NOTE")
+	}
 	verdict := "ok  "
 	t.results = append(t.results, r)
 	if r.Err != nil {
 		verdict, t.failed = "FAIL", t.failed+1
 	}
 	fmt.Fprintf(t.out, "%s %s: %s (%v played in %v)\n", verdict, r.File, terminal.Line(r.Name), r.Played, r.Took.Round(time.Millisecond))
+	for _, gap := range r.Gaps {
+		fmt.Fprintln(t.out, "    NOTE", terminal.Line(gap))
+	}
 	if r.Err != nil || t.verbose {
 		fmt.Fprint(t.out, r.Report(t.verbose))
 	}

@@ -17,6 +17,7 @@ type Config struct {
 	Build   string // the version with its commit, for the log
 
 	Policies []string // files and directories
+	NoWatch  bool     // only a requested reload reads them again
 	Allow    luaapi.Permissions
 
 	Dataplane     Dataplane

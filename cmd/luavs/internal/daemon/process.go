@@ -95,7 +95,8 @@ func (p *process) work(ctx context.Context) error {
 	source := metricsSource{status: p.status, set: p.set, custom: p.custom, started: time.Now(), serverTraffic: p.config.ServerMetrics}
 	server.Metrics = source.collect
 	server.ServiceMetrics = source.ofServices
-	server.RunJob = p.engine.RunJob
+	server.RunJob, server.CancelWork = p.engine.RunJob, p.engine.CancelWork
+	server.Eval, server.Complete = p.engine.Eval, p.engine.Complete
 	g.Go(func() error { return server.Serve(ctx, p.listener) })
 	for _, s := range p.shared {
 		g.Go(func() error { return server.ServeGroup(ctx, s.listener, s.part) })

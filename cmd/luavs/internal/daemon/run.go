@@ -129,4 +129,7 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		Kernel: kernel, Log: p.log, Metrics: p.custom, Allow: c.Allow,
 		Store: p.store, VIPs: p.vips, Group: p.group, Share: c.Share,
 	})
+	if c.NoWatch {
+		p.set.IgnoreChanges()
+	}
 }

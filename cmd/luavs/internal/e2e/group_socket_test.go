@@ -76,6 +76,7 @@ func TestAGroupReadsTheStatusOrReportsAndDoesNothingElse(t *testing.T) {
 		{"report web1 pass", map[uint32]bool{mail: true}},
 		{"drain web1", nil},
 		{"reload", nil},
+		{"eval 1", nil},
 	} {
 		for _, group := range []uint32{nobody, daemonGroup, mail} {
 			out, err := luavs(group, append(strings.Fields(tt.command), "--listen", socket)...).CombinedOutput()

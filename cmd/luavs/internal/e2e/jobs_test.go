@@ -13,7 +13,9 @@ func TestJobsInABrowser(t *testing.T) {
 	if !servertest.Installed(t, "chromium") {
 		return
 	}
-	policy := writeTemp(t, reportedShop+`cron("0 0 29 2 *", { name = "`+markup+`" }, function() error("`+markup+`", 0) end)`)
+	policy := writeTemp(t, reportedShop+`cron("0 0 29 2 *", { name = "`+markup+`" }, function() error("`+markup+`", 0) end)
+on("start", function() sleep "1h" end)
+window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)
 	daemon, _, _ := startProxy(t, policy, 3, "--dashboard", servertest.Port(t).String())
 	key, err := daemon.Keys(t.Context(), admin.KeyRequest{New: &admin.Key{Name: "maria", Until: time.Now().Add(time.Hour)}})
 	if err != nil {
@@ -22,6 +24,8 @@ func TestJobsInABrowser(t *testing.T) {
 	b := newBrowser(t)
 	b.call("Page.navigate", object{"url": key.URL})
 	b.shows("side", "no result yet · next run in")
+	b.shows("jobs", "waiting at policy.lua:")
+	b.shows("jobs", "next start in")
 	if _, err := daemon.RunJob(t.Context(), engine.JobRequest{Name: markup}); err != nil {
 		t.Fatal(err)
 	}

@@ -40,6 +40,7 @@ vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } }
 vrrp "bare" { interface = "eth0", id = 52 }
 cron("0 0 29 2 *", { name = "good" }, function() end)
 cron("0 0 29 2 *", { name = "bad" }, function() error "no luck" end)
+window { cron = "* * * * *", duration = "1h" }
 `
 
 func TestResponsesMatchOpenAPI(t *testing.T) {
@@ -75,6 +76,11 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	local.expect("POST /v1/jobs/run", `{"name": "good"}`, 200, `"ok"`)
 	local.expect("POST /v1/jobs/run", `{"name": "bad"}`, 200, "no luck")
 	local.expect("POST /v1/jobs/run", `{"name": "ugly"}`, 400, "ugly")
+	local.expect("POST /v1/eval", `{"code": "after('1h', print), nil, {}"}`, 200, `"values"`)
+	local.expect("POST /v1/eval", `{"code": "error 'no luck'"}`, 200, `"error"`)
+	local.expect("POST /v1/eval/complete", `{"code": "services."}`, 200, `"shop"`)
+	local.expect("GET /v1/outlook", "", 200, `"due"`, `"windows"`)
+	local.expect("POST /v1/jobs/cancel", `{"name": "eval:1"}`, 200, `"after"`)
 	local.expect("POST /v1/reload", "", 200, `"errors":[]`)
 	if err := os.WriteFile(policy, []byte("broken("), 0o644); err != nil {
 		t.Fatal(err)

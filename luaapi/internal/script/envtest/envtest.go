@@ -27,7 +27,7 @@ type Policy struct {
 // New returns a policy that is loading.
 func New(t testing.TB) *Policy {
 	p := &Policy{Bench: scripttest.New(t)}
-	p.Env = &script.Env{Host: p.Host, VM: p.VM, DeclareJob: p.declareJob, Note: p.note, NoteAll: p.noteAll}
+	p.Env = &script.Env{Host: p.Host, VM: p.VM, DeclareJob: p.declareJob, Note: p.note, NoteAll: p.noteAll, Hint: func(host.Position, string) {}}
 	p.Host.Loading.Store(true)
 	return p
 }

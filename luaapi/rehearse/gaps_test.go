@@ -1,0 +1,79 @@
+package rehearse
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// runStory runs one test against a policy.
+func runStory(t *testing.T, policy, story string) Result {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range map[string]string{"/p.lua": policy, "/p_test.lua": "test('it', function(t)\n" + story + "\nend)"} {
+		if err := os.WriteFile(dir+name, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r := runFile(t, dir+"/p_test.lua")[0]
+	if r.Err != nil {
+		t.Errorf("%s\n%s", story, r.Report(false))
+	}
+	return r
+}
+
+func TestAResultSaysWhatWasNotTested(t *testing.T) {
+	const (
+		web      = `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", `
+		luaCheck = web + `check = check.lua { function(rs) return try(http.get("http://" .. rs.addr)).status == 200 end } }`
+		fromDNS  = web + `servers_from = source.dns { name = "web.example.org", port = 80 } }`
+	)
+	for _, c := range []struct{ policy, mocks, want string }{
+		{luaCheck, ``, `^check.lua at \S+p.lua:1 was not evaluated, and counted as passed: nothing answers its http.get;[^\n]*$`},
+		{luaCheck, `t:answer("http.get", {}, {})`, `^$`},
+		{web + `check = check.smtp {} }`, ``, `^$`},
+		{fromDNS, ``, `^source dns .* was not queried`},
+		{fromDNS, `t:source("dns", { "192.168.0.2:80" })`, `^$`},
+		{`every("1s", function() http.get "http://a/" end)`, ``, `^http.get http://a/ failed only because`},
+		{`data.follow "sites" { url = "http://a/", networks = "10.0.0.0/8", each = print }`, ``, `data.follow .* got no value`},
+		{
+			`local c every("1s", function() if c then assert(not c:send "x") else c = tcp.connect "10.9.9.9:1" end end)`,
+			`t:answer("tcp.connect", {}, {})`, `^the connection to 10.9.9.9:1 was used after it was closed`,
+		},
+	} {
+		got := strings.Join(runStory(t, c.policy, c.mocks+` t:load "p.lua" t:wait "5s"`).Gaps, "\n")
+		if !regexp.MustCompile(c.want).MatchString(got) {
+			t.Errorf("%s\ngot %q, want %s", c.policy, got, c.want)
+		}
+	}
+}
+
+func TestATestRunsJobsReadsTheStoreAndActsAsAnOwner(t *testing.T) {
+	runStory(t, `virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" { name = "b" } }
+cron("0 0 29 2 *", { name = "count" }, function()
+  sleep "1m"
+  store.set("runs", { n = store.get("runs", { n = 0 }).n + 1 })
+end)
+cron("0 0 29 2 *", { name = "bad" }, function() error "oops" end)`, `
+t:load "p.lua"
+assert(t:stored "runs" == nil)
+t:run "count"
+assert(t:stored("runs").n == 1)
+t:run("count", { wait = false })
+t:reload()
+t:wait "2m"
+assert(t:stored("runs").n == 1)
+t:expect_logged "waiting at p.lua:3"
+
+t:run "bad"
+t:expect_error "oops"
+t:expect_problem("job-failed", "oops")
+t:expect_no_problem("job-failed", "something else")
+
+t:server("a"):drain { owner = "deploy" }
+t:server("a"):maintenance { owner = "disk", duration = "1m" }
+t:server("a"):resume { owner = "deploy" }
+t:expect("web", { "b" })
+t:expect("web", { "a", "b" }, { within = "61s" })`)
+}

@@ -1,0 +1,35 @@
+package rehearse
+
+import (
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine"
+	"luavs/luaapi/args"
+	"luavs/luaapi/object"
+)
+
+// runJob implements t:run(NAME [, { wait = false }]). An error of the job fails the test as any other of the policy.
+func runJob(L *lua.LState, t *test) int {
+	const what = "t:run"
+	request := engine.JobRequest{Name: object.ArgText(L, 2, what), Policy: t.policy, By: "the test"}
+	f := args.Optional(L, 3, what)
+	waits := f.Bool("wait", true)
+	f.Raise()
+	return t.do(L, what, func() error {
+		if t.engine == nil {
+			return errNoPolicy
+		}
+		t.add("test: job %s runs", request.Name)
+		running, ctx, ended := t.engine, t.ctx, make(chan error, 1)
+		t.tasks.Go(func() {
+			_, err := running.RunJob(ctx, request)
+			ended <- err
+		})
+		pass(0)
+		if !waits && len(ended) == 0 {
+			return nil
+		}
+		defer pass(0)
+		return <-ended
+	})
+}

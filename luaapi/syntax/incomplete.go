@@ -1,0 +1,34 @@
+package syntax
+
+import (
+	"slices"
+	"strings"
+)
+
+// IsIncomplete reports whether code that is being typed must go on in another line: it ends inside a block, a bracket
+// or a long string, or after a word that needs a value.
+func IsIncomplete(code string) bool {
+	tokens, errs := scan(code)
+	if len(errs) > 0 {
+		return strings.HasSuffix(errs[0].Hint, "]` is missing") // of a long string or comment
+	}
+	tokens = tokens[:len(tokens)-1]
+	var open []token
+	for _, t := range tokens {
+		last := len(open) - 1
+		switch {
+		case t.is("do") && last >= 0 && open[last].isOneOf("for while"):
+			open[last] = t
+		case t.isOneOf("for while do function if repeat ( [ {"):
+			open = append(open, t)
+		case !t.isOneOf("end until ) ] }"):
+		case last < 0:
+			return false
+		default:
+			open = open[:last]
+		}
+	}
+	return len(open) > 0 || len(tokens) > 0 && tokens[len(tokens)-1].isOneOf("and or not local until = , . : .. + - * / % ^ # == ~= < <= > >=")
+}
+
+func (t token) isOneOf(words string) bool { return slices.ContainsFunc(strings.Fields(words), t.is) }
