@@ -98,10 +98,7 @@ func withNameAsTable(f lua.LGFunction) lua.LGFunction {
 // check implements check.KIND {...}. Messages show usage as an example.
 func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int {
 	ld.rt.RequireLoading(L, what)
-	at := host.Here(L)
-	if ld.checkPlace != nil {
-		at = *ld.checkPlace
-	}
+	at := ld.here(L)
 	t, ok := L.Get(1).(*lua.LTable)
 	if !ok && L.Get(1) != lua.LNil {
 		ld.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
@@ -125,6 +122,7 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
 	ld.rt.roles.note(c.ID, what, f)
 	ld.noteAll(at, f)
+	ld.hintAtCheck(c, t)
 	ld.checks = append(ld.checks, checkCall{object: c, what: what})
 	if c.script != nil {
 		ld.rt.VM.Hold(c, c.script)

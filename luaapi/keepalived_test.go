@@ -1,6 +1,7 @@
 package luaapi
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -100,6 +101,110 @@ virtual_server "10.0.0.1 80" {
 		all := strings.Split(l.lua(heard), ", ")
 		if len(all) != 2 || !strings.Contains(strings.Join(all, ","), "quorum_up") {
 			t.Errorf("heard %q", all)
+		}
+	})
+}
+
+func TestBlocksInWordsTakeNativeFields(t *testing.T) {
+	const (
+		service = `observe = true, drain = "5m", keep = 1, slow_start = "30s", hold_down = "10s", max_change = "30%", existing = "refuse",
+			servers_from = source.dns { name = "web.test" }, check = check.tcp { port = 81 }, forward = "dr", scheduler = "rr",`
+		server = `tags = { zone = "a" }, slow_start = "1m", upper_threshold = 9,`
+		http   = `rise = 3, every = "1s", bearer = "token",`
+	)
+	describe := func(src string) string {
+		p, err := Load(t.Context(), "web.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer p.Close(t.Context())
+		s := p.Config().Services[0]
+		text := fmt.Sprintln(s.Spec, s.Observe != nil, s.Drain, s.Keep, s.MaxChange, s.RefuseExisting, s.Sources[0].ID, s.DeclaredTags)
+		for _, rs := range s.Servers {
+			c := rs.Checks[0]
+			text += fmt.Sprintln(rs.Destination, rs.SlowStart, rs.HoldDown, len(rs.Checks), c.ID, c.Limits, c.Schedule, c.Fast)
+		}
+		return text
+	}
+	got := describe(`require "keepalived"
+virtual_server "10.0.0.1 80" { lb_algo "rr", delay_loop (6), delay_before_retry (3), ` + service + `
+  real_server "192.168.0.1 80" { ` + server + ` HTTP_GET { ` + http + ` url { path "/a", body = "ok" } } },
+  real_server "192.168.0.2 80" {},
+}
+monitor "db" { real_server "192.168.0.3 5432" { TCP_CHECK {} } }
+virtual_server { fwmark = 7, lb_algo "rr", real_server "192.168.0.4 80" {} }`)
+	want := describe(`virtual_server "10.0.0.1:80" { ` + service + `
+  real_server "192.168.0.1:80" { ` + server + ` check = check.http { ` + http + ` path = "/a", body = "ok", rules = "keepalived", version = "1.0" } },
+  real_server "192.168.0.2:80",
+}`)
+	if got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
+
+func TestANativePolicyAndHandlersInWords(t *testing.T) {
+	inWords(t, `
+virtual_server "10.0.0.1 80" {
+  policy = policy.standard { backups = { "192.168.0.2:80" } }, on = { down = hear "own" }, inhibit_on_failure,
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = hear "down" },
+  real_server "192.168.0.2 80" { TCP_CHECK {}, inhibit_on_failure = false },
+}`, func(l *live) {
+		l.pass(3 * time.Second)
+		l.expect("the backup waits", l.members(shop), "192.168.0.1:80*1")
+		l.lua(`health["192.168.0.1:80"] = false`)
+		l.pass(3 * time.Second)
+		l.expect("the backup serves", l.members(shop), "192.168.0.1:80*0 192.168.0.2:80*1")
+		l.expect("both handlers", l.lua(heard), "down 192.168.0.1, own 192.168.0.1")
+	})
+}
+
+func TestNotifyScriptsAtTheStart(t *testing.T) {
+	for _, tt := range []struct{ mode, passes, want string }{
+		{"", "true", ""},
+		{"", "false", "down 192.168.0.1"},
+		{"alpha,", "true", "up 192.168.0.1"},
+		{"alpha,", "false", "down 192.168.0.1"},
+	} {
+		inWords(t, `
+check.tcp = function(fields) return check.lua { rules = "keepalived", every = 1, initial = fields.initial, function() return `+tt.passes+` end } end
+virtual_server "10.0.0.1 80" { `+tt.mode+`
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_up = hear "up", notify_down = hear "down" },
+  real_server "192.168.0.2 80" { check = asked },
+}`, func(l *live) {
+			l.pass(10 * time.Second)
+			l.expect(tt.mode+tt.passes, l.lua(heard), tt.want)
+		})
+	}
+}
+
+func TestHASuspendRunsScriptsOnlyWithTheAddress(t *testing.T) {
+	for _, tt := range []struct{ ip, mode, want string }{
+		{"127.0.0.1", "", "quorum_up, down 192.168.0.1"},
+		{"127.0.0.1", "alpha,", "quorum_up, down 192.168.0.1"},
+		{"192.0.2.77", "", "quorum_up"},
+		{"192.0.2.77", "alpha,", ""},
+	} {
+		inWords(t, `
+virtual_server "`+tt.ip+` 80" { ha_suspend, quorum_up = hear "quorum_up", `+tt.mode+`
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = hear "down" },
+  real_server "192.168.0.2 80" { TCP_CHECK {} },
+}`, func(l *live) {
+			l.pass(3 * time.Second)
+			l.lua(`health["192.168.0.1:80"] = false`)
+			l.pass(3 * time.Second)
+			l.expect(tt.ip+tt.mode, l.lua(heard), tt.want)
+		})
+	}
+}
+
+func TestALocalSorryServerBehindAFirewallMark(t *testing.T) {
+	inWords(t, `
+virtual_server "fwmark 3" { lb_kind "DR", sorry_server "127.0.0.1 80", real_server "192.168.0.1 80" { TCP_CHECK {} } }
+health["192.168.0.1:0"] = false`, func(l *live) {
+		l.pass(5 * time.Second)
+		table, err := l.kernel.Table()
+		if got := fmt.Sprint(table); err != nil || !strings.Contains(got, "-r 127.0.0.1:0 -g") {
+			t.Errorf("got %s, %v", got, err)
 		}
 	})
 }

@@ -1,8 +1,11 @@
 package luaapi
 
 import (
+	"net/netip"
+
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/syntax"
@@ -15,7 +18,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"caller":  caller,
 		"mistake": ld.mistakeAt,
 		"hint":    hint,
-		"check":   ld.checkAt,
+		"call":    ld.callAt,
 		"expect":  ld.expect,
 		"set":     ld.setField,
 		"gate":    ld.gateAt,
@@ -23,6 +26,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"part":    ld.libraryPart,
 
 		"forbidden": ld.forbidden,
+		"is_local":  isLocalTo(checks.NewMachine()),
 		"lacks_per": ld.lacksPer,
 		"problem":   ld.rt.setProblem,
 	})
@@ -109,15 +113,11 @@ func hint(L *lua.LState) int {
 	return 1
 }
 
-// checkAt implements check(AT, KIND, FIELDS), which calls check.KIND { FIELDS } as if
-// the call stood at a position.
-func (ld *loader) checkAt(L *lua.LState) int {
-	before := ld.checkPlace
-	at := argPosition(L, 1)
-	ld.checkPlace = &at
-	defer func() { ld.checkPlace = before }()
-	L.Push(L.GetField(L.GetGlobal("check"), L.CheckString(2)))
-	L.Push(L.Get(3))
-	L.Call(1, 1)
-	return 1
+// isLocalTo returns is_local(IP), which reports whether the director has an address.
+func isLocalTo(machine *checks.Machine) lua.LGFunction {
+	return func(L *lua.LState) int {
+		ip, _ := netip.ParseAddr(L.CheckString(1))
+		L.Push(lua.LBool(machine.Addrs()[ip]))
+		return 1
+	}
 }

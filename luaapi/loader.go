@@ -65,8 +65,10 @@ type draft struct {
 	mustUse      []*mustUse
 	lackingPer   []remedyCall
 	followers    []*follower
-	inItems      bool           // the file has run, and the items of followers are being declared
-	checkPlace   *host.Position // the position to report for checks; nil for the call itself
+	inItems      bool // the file has run, and the items of followers are being declared
+
+	place    *host.Position             // of the declaration that the library is translating; nil if there is none
+	keywords map[host.Position][]string // that the library reads in the table at a position
 
 	maxProbes int // how many checks may run at once; 0 for the default
 
@@ -80,7 +82,7 @@ func newDraft(own *syntax.Chunk) draft {
 	return draft{
 		chunks: []*syntax.Chunk{own}, isolationRule: defaultIsolation, byKey: map[ipvs.ServiceKey]*declaredService{},
 		handlers: map[engine.EventKind][]*handler{}, inUse: map[*checkObject]bool{}, called: map[string]int{},
-		tracked: map[*checkObject]string{},
+		tracked: map[*checkObject]string{}, keywords: map[host.Position][]string{},
 	}
 }
 
@@ -166,9 +168,10 @@ func fieldPosition(chunk *syntax.Chunk, call int, path []string) (line, column i
 
 // noteAll records the mistakes of a table, and reports whether there are none.
 func (ld *loader) noteAll(at host.Position, f *args.Fields) bool {
+	f.Suggest(ld.keywords[at])
 	mistakes := f.Done()
 	for _, m := range mistakes {
-		ld.note(at, m.Path, "%s", withFieldHint(m))
+		ld.note(at, m.Path, "%s", m.Text)
 	}
 	return len(mistakes) == 0
 }
@@ -176,6 +179,7 @@ func (ld *loader) noteAll(at host.Position, f *args.Fields) bool {
 func (ld *loader) add(m Mistake, column int) {
 	if chunk := ld.chunkOf(m.File); chunk != nil {
 		m.excerpt = chunk.Excerpt(m.Line, column)
+		m.Text += chunk.CommentHint(m.Line)
 	}
 	ld.mistakes.List = append(ld.mistakes.List, m)
 }

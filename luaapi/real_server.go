@@ -10,7 +10,6 @@ import (
 	"luavs/engine"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
-	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
 )
@@ -26,7 +25,7 @@ func (ld *loader) realServerCall(L *lua.LState) int {
 	if err := ld.rt.Limits.Servers.Take(1); err != nil {
 		L.RaiseError("real_server: %v", err)
 	}
-	rs := &realServer{rt: ld.rt, at: host.Here(L)}
+	rs := &realServer{rt: ld.rt, at: ld.here(L)}
 	if L.GetTop() > 1 {
 		ld.note(rs.at, nil, `write real_server "ADDR:PORT" { ... }, without a comma`)
 	}

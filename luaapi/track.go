@@ -10,6 +10,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/program"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
@@ -93,7 +94,7 @@ func (ld *loader) readTrackItems(f *args.Fields, of vrrp.Spec) (all []trackItem)
 	return all
 }
 
-// readTrackItem reads { CHECK, weight = ..., name = ... }.
+// readTrackItem reads { CHECK, weight = ..., name = ... }. An item that is left out has no check.
 func (ld *loader) readTrackItem(f *args.Fields, of vrrp.Spec) trackItem {
 	item := trackItem{weight: f.Int("weight", 0, -model.MaxTrackWeight, model.MaxTrackWeight)}
 	item.reverse = f.Bool("reverse", false)
@@ -115,6 +116,11 @@ func (ld *loader) readTrackItem(f *args.Fields, of vrrp.Spec) trackItem {
 		f.Mistake("weight", "the number in the file is the weight; to multiply it, set weight in check.file")
 	case item.reverse && item.check.advisesWeight():
 		f.Mistake("reverse", "the number in the file is the weight; to negate it, set reverse in check.file")
+	}
+	if f.Bool("optional", false) && item.check != nil && program.IsAbsent(item.check.cannotStart()) {
+		ld.useCheck(item.check)
+		ld.hint(item.check.at, of.String()+" does not track this optional check, until a reload finds its program")
+		return trackItem{}
 	}
 	return item
 }

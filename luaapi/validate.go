@@ -3,19 +3,21 @@ package luaapi
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/foreign"
 )
 
 // validateService notes settings of a service that the kernel would reject.
 func (ld *loader) validateService(d *declaredService) {
 	spec := d.service.Spec
 	if known := ipvs.Schedulers(); !slices.Contains(known, spec.Scheduler) {
-		ld.note(d.at, []string{"scheduler"}, `field "scheduler": unknown scheduler %q%s`, spec.Scheduler, args.Hint(spec.Scheduler, known))
+		ld.note(d.at, []string{"scheduler"}, `field "scheduler": unknown scheduler %q%s`, spec.Scheduler, schedulerHint(spec.Scheduler, known))
 	}
 	if known := []string{"sip"}; spec.PE != "" && !slices.Contains(known, spec.PE) {
 		ld.note(d.at, []string{"pe"}, `field "pe": unknown persistence engine %q%s; there is "sip"`, spec.PE, args.Hint(spec.PE, known))
@@ -23,6 +25,13 @@ func (ld *loader) validateService(d *declaredService) {
 	if d.clean {
 		ld.noteRejection(d.at, cmp.Or(spec.Validate(), ld.rt.unsupported(ipvs.Change{Op: ipvs.AddService, Service: spec})))
 	}
+}
+
+func schedulerHint(name string, known []string) string {
+	if counterpart, ok := foreign.HAProxySchedulers[name]; ok {
+		return fmt.Sprintf(" (write %q)", counterpart)
+	}
+	return args.Hint(name, known)
 }
 
 // A proxy is a data plane without the kernel. It cannot do all that IPVS can.

@@ -20,7 +20,7 @@ import (
 // virtualServer implements virtual_server ADDR {...} and virtual_server { fwmark = N }.
 func (ld *loader) virtualServer(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "virtual_server")
-	at := host.Here(L)
+	at := ld.here(L)
 	if L.GetTop() > 1 {
 		ld.note(at, nil, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
 	}
@@ -154,7 +154,7 @@ func (ld *loader) readServers(f *args.Fields, d *declaredService, defaults serve
 	items := f.List()
 	d.servers, d.service.Servers = make([]*realServer, 0, len(items)), make([]engine.Server, 0, len(items))
 	for i, item := range items {
-		rs, ok := ld.rt.objects.servers.Value(item)
+		rs, ok := ld.rt.objects.servers.Value(nativeServer(f.State(), item))
 		switch {
 		case item == lua.LNil:
 		case !ok:

@@ -2,6 +2,7 @@ package check
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net"
@@ -53,11 +54,22 @@ func TLSFault(err error) error {
 	case IsConnectionError(err):
 		return err
 	case errors.As(err, &cert):
-		return Faultf(TLS, "certificate: %v", cert.Err)
+		return Faultf(TLS, "certificate: %v%s", cert.Err, certificateAdvice(cert.Err))
 	case IsEOF(err):
 		return Faultf(TLS, "TLS handshake: the server closed")
 	}
 	return Faultf(TLS, "TLS handshake: %s", trimTLS(err))
+}
+
+// certificateAdvice names the setting that makes a certificate acceptable, if there is one.
+func certificateAdvice(err error) string {
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return "; set roots to the certificate of its CA"
+	case errors.As(err, new(x509.HostnameError)):
+		return "; set server_name to a name in the certificate"
+	}
+	return ""
 }
 
 func trimTLS(err error) string { return strings.Replace(err.Error(), "tls: ", "", 1) }

@@ -97,7 +97,8 @@ func (in *instance) obstacle() string {
 // isDeaf reports whether the instance runs without adverts. They have an interface of their own, such as a
 // direct cable, which loses its carrier when the other director loses power.
 func (in *instance) isDeaf() bool {
-	return in.site.mute != "" && in.site.down == "" && len(in.Spec.Addresses) > 0 && !in.Spec.hasAddressOn(in.Spec.Interface)
+	isDispensable := in.Spec.IgnoresLink || len(in.Spec.Addresses) > 0 && !in.Spec.hasAddressOn(in.Spec.Interface)
+	return in.site.mute != "" && in.site.down == "" && isDispensable
 }
 
 // decide passes all news to the machine.

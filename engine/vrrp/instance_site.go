@@ -20,7 +20,9 @@ func (in *instance) survey(all links, virtual map[netip.Addr]bool) {
 	spec := in.Spec
 	s := site{self: in.site.self}
 	for _, a := range spec.Addresses {
-		s.down = cmp.Or(s.down, all.trouble(a.Interface))
+		if a.Interface != spec.Interface || !spec.IgnoresLink {
+			s.down = cmp.Or(s.down, all.trouble(a.Interface))
+		}
 	}
 	if spec.ID != 0 {
 		s.mute = all.trouble(spec.Interface)

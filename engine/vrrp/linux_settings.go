@@ -96,6 +96,9 @@ func (r route) message() *rtnetlink.RouteMessage {
 	if r.To.Addr().Is6() { // with the usual metric, it would share the traffic with a route of the host
 		m.Attributes.Priority = cmp.Or(r.Metric, 1)
 	}
+	if r.OnLink {
+		m.Flags = unix.RTNH_F_ONLINK
+	}
 	if r.Blackhole {
 		m.Type = unix.RTN_BLACKHOLE
 	} else if !r.Via.IsValid() {

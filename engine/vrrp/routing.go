@@ -14,6 +14,7 @@ type Route struct {
 	Table     uint32 // zero: main
 	Metric    uint32
 	Blackhole bool
+	OnLink    bool // Via is on Interface, although no subnet there contains it
 }
 
 // String returns a text such as "route 10.2.0.0/24".

@@ -48,7 +48,7 @@ type Spec struct {
 	Every     time.Duration
 	Version   uint8  // 2 or 3
 	Password  string // up to 8 bytes; only for version 2
-	Priority  uint8  // 2 to 255 beside other programs; zero if all directors run LuaVS
+	Priority  uint8  // 1 to 255 beside other programs; zero if all directors run LuaVS
 	Prefer    Preference
 	Sync      string // the interface of the sync daemons; empty: none
 
@@ -56,6 +56,9 @@ type Spec struct {
 	Multicast  netip.Addr // zero: the group of the RFC
 	Checksum   Checksum
 	VirtualMAC bool // for the addresses on Interface
+
+	// IgnoresLink keeps the director fit while Interface is down, although it has addresses.
+	IgnoresLink bool
 }
 
 // A Checksum says what the checksum covers in an advert of version 3 for IPv4.

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/foreign"
 )
 
 // A Mistake is a mistake in a table. Its text names the field.
@@ -28,6 +30,7 @@ type Fields struct {
 	root  *Fields
 	subs  map[string]*Fields // nil if there is none
 	known []string           // names that were read, some more than once
+	also  []string           // see [Fields.Suggest]
 
 	list     bool // the list part has been read
 	anyName  bool // the user chooses the names
@@ -119,7 +122,7 @@ func (f *Fields) noteUnknown() {
 	}
 	for _, name := range f.unknownNames() {
 		path := f.at(name)
-		f.note(path, fmt.Sprintf("unknown field %q%s", dotted(path), Hint(name, f.known)))
+		f.note(path, fmt.Sprintf("unknown field %q%s", dotted(path), f.advice(name)))
 	}
 	if f.subs == nil {
 		return
@@ -127,6 +130,20 @@ func (f *Fields) noteUnknown() {
 	for _, name := range slices.Sorted(maps.Keys(f.subs)) {
 		f.subs[name].noteUnknown()
 	}
+}
+
+// Suggest adds names that an error may suggest in place of an unknown field, although they are not read here.
+func (f *Fields) Suggest(names []string) { f.also = names }
+
+// advice says, in parentheses, what to write in place of an unknown field. A keyword of another tool with a
+// counterpart in this table is no misspelling.
+func (f *Fields) advice(name string) string {
+	text, fits := foreign.Advise(name, f.known)
+	similar := Hint(name, slices.Concat(f.known, f.also))
+	if text == "" || similar != "" && !fits {
+		return similar
+	}
+	return " (" + text + ")"
 }
 
 // unknownNames returns the names that were never read. It records keys that are not names.

@@ -32,9 +32,9 @@ func ReadVRRP(name string, f *args.Fields, allow host.Permissions) vrrp.Spec {
 	}
 	s := vrrp.Spec{
 		Name: name, Interface: readInterface(f, "interface", ""), ID: uint8(f.Int("id", 1, 1, 255)), Sync: readInterface(f, "sync", ""),
-		Every: f.Duration("every", time.Second, 100*time.Millisecond), Priority: uint8(f.Int("priority", 0, 2, 255)),
-		StrictTrack: f.Bool("strict_track", false),
-		Version:     uint8(f.Int("version", 3, 2, 3)), Password: f.String("password", ""),
+		Every: f.Duration("every", time.Second, 100*time.Millisecond), Priority: uint8(f.Int("priority", 0, 1, 255)),
+		StrictTrack: f.Bool("strict_track", false), IgnoresLink: !f.Bool("track_link", true),
+		Version: uint8(f.Int("version", 3, 2, 3)), Password: f.String("password", ""),
 		Group: f.String("group", ""), VirtualMAC: f.Bool("virtual_mac", false), Checksum: readChecksum(f),
 	}
 	s.Lifetime = readLifetime(f, max(defaultLifetime, 5*s.Every), max(minLifetime, 5*s.Every))

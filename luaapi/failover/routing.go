@@ -53,6 +53,7 @@ func readRoute(f *args.Fields) vrrp.Route {
 	r := vrrp.Route{
 		Via: readIP(f, "via"), Source: readIP(f, "source"), Interface: readInterface(f, "interface", ""),
 		Table: readNumber(f, "table", 0), Metric: uint32(f.Int("metric", 0, 0, math.MaxInt32)), Blackhole: f.Bool("blackhole", false),
+		OnLink: f.Bool("onlink", false),
 	}
 	items := f.List()
 	switch {
@@ -70,6 +71,9 @@ func readRoute(f *args.Fields) vrrp.Route {
 	}
 	if hasWay := f.Has("via") || f.Has("interface"); hasWay == r.Blackhole {
 		f.Mistake("", "want via or interface, or else blackhole = true")
+	}
+	if r.OnLink && (!f.Has("via") || !f.Has("interface")) {
+		f.Mistake("onlink", "needs via and interface")
 	}
 	return r
 }

@@ -13,71 +13,31 @@
 --
 -- Write a word as a call, lb_algo "wrr", or as a field, lb_algo = "wrr". Lua needs parentheses
 -- around numbers, and a comma after each entry. docs/migration/keepalived.md lists all words.
+-- Each block also takes the fields of LuaVS, such as observe = true.
 local _, loader = ...
 local read, words = require "keepalived.read", require "keepalived.words"
 local checks_of = require "keepalived.checkers"
-local scripts = require "keepalived.scripts"
+local hooks = require "keepalived.hooks"
 local parts = require "policy.parts"
 local declare, declare_server = virtual_server, real_server
 
-local HOOK_WAIT = "5s" -- after it, a program runs on beside those of later events
+-- The words that decide about a field of a virtual or real server.
+local SOURCES = {
+  scheduler = { "lb_algo" }, scheduler_flags = { "sh_port", "sh_fallback", "mh_port", "mh_fallback", "flag_1", "flag_2", "flag_3" },
+  forward = { "lb_kind" }, tunnel = { "lb_kind" }, family = { "ip_family" }, one_packet = { "ops" },
+  persistence = { "persistence_timeout" }, persistence_netmask = { "persistence_granularity" }, pe = { "persistence_engine" },
+  upper_threshold = { "uthreshold" }, lower_threshold = { "lthreshold" },
+  policy = { "quorum", "hysteresis", "quorum_up", "quorum_down", "sorry_server", "sorry_server_inhibit", "healthcheck" },
+}
 
--- Runs a program that has a timeout of its own, and stops it after that.
-local function run_limited(hook)
-  local res, err = exec.run(hook)
-  if not res then error(err, 0) end
-  if not res.ok then error(("%s: exit code %d: %s"):format(hook[1], res.code, res.stderr), 0) end
-end
-
--- Runs the value of a word such as quorum_up or notify_down: a function, or a program. If that
--- fails in time, it raises an error, which the status shows.
-local function call(hook, ev)
-  if type(hook) == "function" then return hook(ev) end
-  if hook.timeout then return run_limited(hook) end
-  local ok, err = scripts.start(hook, HOOK_WAIT)
-  if not ok then error(err, 0) end
-end
-
-local function handler(hook)
-  return hook and function(ev) call(hook, ev) end or nil
-end
-
--- Returns the event handlers of a virtual server for notify_up and notify_down of its real
--- servers.
-local function notifier(hooks, kind)
-  return function(ev)
-    local hook = hooks[ev.server.addr] and hooks[ev.server.addr][kind]
-    if hook then call(hook, ev) end
-  end
-end
-
--- Calls a function when LuaVS ends, or adds a program to a list. An error must not keep the others from running.
-local function call_at_end(hook, ev, programs)
-  if type(hook) ~= "function" then return table.insert(programs, hook) end
-  ev.reason = "the policy ends"
-  local ok, err = pcall(hook, ev)
-  if not ok then log.error("keepalived: a hook failed", { event = ev.kind, err = tostring(err) }) end
-end
-
--- omega: when LuaVS ends, runs notify_down and quorum_down for what is up.
-local function on_stop(vs, values, hooks)
-  scripts.at_stop(function()
-    local programs = {}
-    for _, rs in ipairs(vs:up()) do
-      local hook = hooks[rs.addr] and hooks[rs.addr].notify_down
-      if hook then call_at_end(hook, { kind = "down", service = vs, server = rs }, programs) end
-    end
-    if values.quorum_down and vs.quorum == "gained" then
-      call_at_end(values.quorum_down, { kind = "quorum_lost", service = vs }, programs)
-    end
-    return programs
-  end)
-end
-
--- Returns the servers that stay with weight 0 when they are down.
-local function inhibiting(base, inhibited)
+-- Returns a policy in which servers stay with weight 0 when they are down. inhibited has the servers that differ
+-- from the usual setting.
+local function inhibiting(base, usually, inhibited)
   return parts.over(base, function(list, vs)
-    return parts.rest_at_zero(list, vs.servers, function(rs) return inhibited[rs.addr] end)
+    return parts.rest_at_zero(list, vs.servers, function(rs)
+      if inhibited[rs.addr] == nil then return usually end
+      return inhibited[rs.addr]
+    end)
   end)
 end
 
@@ -134,22 +94,27 @@ local function scheduler_flags(values)
   return #list > 0 and list or nil
 end
 
--- Returns the real server of a block, in a virtual server with the address where.
-local function real(block, vs, where, inhibited, hooks)
-  local rs, blocks = read.read(block, words.real_server)
+-- Returns the real server of a block, in a virtual server with the words vs and the address where. It notes the
+-- server in inhibited and notified, by its address.
+local function real(block, vs, where, inhibited, notified)
+  local rs, blocks, native = read.read(block, words.real_server)
   local kind = rs.lb_kind or {}
   local addr = destination(block.addr, rs.lb_kind or vs.lb_kind or {}, where)
   local port = tonumber(block.addr:match(":(%d+)$"))
   if addr ~= block.addr and port and port > 0 then rs.asked_port = port end -- by its checkers
-  local checks = checks_of(blocks, rs, vs)
+  local checks, is_alpha = checks_of(blocks, rs, vs)
   for _, check in ipairs(rs.check or {}) do checks[#checks + 1] = check end
-  local made = declare_server(addr) {
+  local fields = {
     name = rs.name, weight = rs.weight or vs.weight, forward = kind.forward, tunnel = kind.tunnel,
     upper_threshold = rs.uthreshold, lower_threshold = rs.lthreshold,
-    check = checks,
+    check = (#checks > 0 or rs.check) and checks or nil,
   }
-  if vs.inhibit_on_failure and rs.inhibit_on_failure == nil or rs.inhibit_on_failure then inhibited[made.addr] = true end
-  if rs.notify_up or rs.notify_down then hooks[made.addr] = { notify_up = rs.notify_up, notify_down = rs.notify_down } end
+  read.overlay(block, rs, native, fields, SOURCES)
+  local made = read.declare(block, words.real_server, native, declare_server, addr)(fields)
+  inhibited[made.addr] = rs.inhibit_on_failure
+  if rs.notify_up or rs.notify_down then
+    notified[made.addr] = { notify_up = rs.notify_up, notify_down = rs.notify_down, is_alpha = is_alpha }
+  end
   return made
 end
 
@@ -165,11 +130,34 @@ local function family(vs, blocks)
   return blocks[1].addr:sub(1, 1) == "[" and "inet6" or nil
 end
 
+local function assumes_quorum(vs, where) return vs.ha_suspend and where and not vs.alpha end
+
+-- Returns what runs the hooks of a virtual server.
+local function runner(vs, where, notified)
+  local ip = vs.ha_suspend and where and where:match("^%[?(.-)%]?:%d+$")
+  if not ip then return hooks.immediately end
+  return hooks.while_holding(ip, function(subject) return vs.alpha or notified[subject] and notified[subject].is_alpha end)
+end
+
+-- Returns the policy that the words of a virtual server make.
+local function policy_of(vs, where, run, state)
+  local sorry = vs.sorry_server and sorry_server(vs, where)
+  local function handler(hook)
+    return (vs.quorum_up or vs.quorum_down) and hooks.of_quorum(run, hook, assumes_quorum(vs, where))
+  end
+  local base = policy.keepalived {
+    quorum = vs.quorum, hysteresis = vs.hysteresis, sorry_server = sorry, sorry_server_inhibit = vs.sorry_server_inhibit,
+    quorum_up = handler(vs.quorum_up), quorum_down = handler(vs.quorum_down),
+  }
+  return vs.healthcheck and by_function(base, state, sorry) or base
+end
+
 -- Declares a virtual server for a block. where is its address, or nil for a firewall mark, which may
 -- have a family, inet.
 local function service(block, where, mark, inet)
-  local vs, blocks = read.read(block, words.virtual_server)
-  local kind, inhibited, hooks, state = vs.lb_kind or {}, {}, {}, {}
+  local vs, blocks, native = read.read(block, words.virtual_server)
+  local kind, inhibited, notified, state = vs.lb_kind or {}, {}, {}, {}
+  local run = runner(vs, where, notified)
   local fields = {
     name = vs.name, fwmark = mark, family = mark and (inet or family(vs, blocks)) or nil,
     protocol = not mark and vs.protocol and vs.protocol:lower() or nil,
@@ -177,17 +165,19 @@ local function service(block, where, mark, inet)
     forward = kind.forward, tunnel = kind.tunnel, pe = vs.persistence_engine,
     sorry_page = vs.sorry_page, sorry_redirect = vs.sorry_redirect,
     persistence = persistence(vs), persistence_netmask = vs.persistence_granularity,
+    policy = policy_of(vs, where, run, state),
   }
-  for i, inner in ipairs(blocks) do fields[i] = real(inner, vs, where, inhibited, hooks) end
-  local sorry = vs.sorry_server and sorry_server(vs, where)
-  local base = policy.keepalived {
-    quorum = vs.quorum, hysteresis = vs.hysteresis, sorry_server = sorry, sorry_server_inhibit = vs.sorry_server_inhibit,
-    quorum_up = handler(vs.quorum_up), quorum_down = handler(vs.quorum_down),
-  }
-  fields.policy = inhibiting(vs.healthcheck and by_function(base, state, sorry) or base, inhibited)
-  if next(hooks) then fields.on = { up = notifier(hooks, "notify_up"), down = notifier(hooks, "notify_down") } end
-  local made = where and declare(where)(fields) or declare(fields)
-  if vs.omega then on_stop(made, vs, hooks) end
+  read.overlay(block, vs, native, fields, SOURCES)
+  for i, inner in ipairs(blocks) do fields[i] = real(inner, vs, where, inhibited, notified) end
+  if not native.policy or vs.inhibit_on_failure or next(inhibited) then
+    fields.policy = inhibiting(fields.policy, vs.inhibit_on_failure, inhibited)
+  end
+  if next(notified) and type(fields.on or {}) == "table" then fields.on = hooks.of_servers(run, notified, fields.on) end
+  local made = read.declare(block, words.virtual_server, native, declare, where or fields)
+  if where then made = made(fields) end
+  if next(notified) then hooks.at_start(run, made, notified) end
+  if assumes_quorum(vs, where) then hooks.assume_quorum(made, vs.quorum_up) end
+  if vs.omega then hooks.at_stop(made, vs.quorum_down, notified) end
   if vs.healthcheck then run_healthcheck(made, vs, state) end
   return made
 end
@@ -228,6 +218,7 @@ function _G.virtual_server(where)
       return declare_all(read.block("virtual_server", at, fields), where)
     end
   end
+  if type(where) == "table" and where.fwmark then return service(read.block("virtual_server", at, where), nil, where.fwmark) end
   error('virtual_server: want an address and port such as "10.0.0.1 80", "fwmark 7" or "group NAME", got ' .. read.show(where), 2)
 end
 
@@ -239,6 +230,19 @@ function _G.virtual_server_group(name)
   end
 end
 
+local server_block = {}
+
+function server_block.__call(block, fields)
+  block.fields = read.place(fields)
+  return block
+end
+
+-- Returns the real server for a declaration that has no words, such as a monitor.
+function server_block.__server(block)
+  block.used()
+  return real(block, {}, nil, {}, {})
+end
+
 function _G.real_server(where)
   local block = read.block("real_server", loader.caller(), {})
   block.addr = words.endpoint(where)
@@ -246,10 +250,7 @@ function _G.real_server(where)
     error('real_server: want an address and port such as "192.168.0.1 80", got ' .. read.show(where), 2)
   end
   block.used = loader.expect(block.at, "real_server " .. block.addr .. " does not belong to a virtual server")
-  return setmetatable(block, { __call = function(_, fields)
-    block.fields = read.place(fields)
-    return block
-  end })
+  return setmetatable(block, server_block)
 end
 
 -- Defines a function for every word and every inner block.

@@ -18,9 +18,11 @@ func ForwardLocally(d ipvs.Destination, of ipvs.ServiceKey) ipvs.Destination {
 }
 
 // ForwardToDirector is ForwardLocally for a server that no check tests and no one names: with another
-// port, it is forwarded to the virtual address, which this machine has as well.
+// port, it is forwarded to the virtual address, which this machine has as well. A firewall mark has no such
+// address and needs none, because its packets arrive as they came.
 func ForwardToDirector(d ipvs.Destination, of ipvs.ServiceKey) ipvs.Destination {
-	if d = ForwardLocally(d, of); d.Forward != ipvs.Local && isUnreachable(d, of) {
+	d = ForwardLocally(d, of)
+	if d.Forward != ipvs.Local && of.FWMark == 0 && isUnreachable(d, of) {
 		d.Addr = netip.AddrPortFrom(of.Addr.Addr(), d.Addr.Port())
 		d.Forward, d.Encapsulation = ipvs.NAT, ipvs.Encapsulation{}
 	}

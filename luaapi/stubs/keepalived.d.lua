@@ -195,6 +195,9 @@ function alpha(value) end
 function omega(value) end
 ---@param value? boolean
 ---@return luavs.KeepalivedWord
+function ha_suspend(value) end
+---@param value? boolean
+---@return luavs.KeepalivedWord
 function inhibit_on_failure(value) end
 ---@param value? boolean
 ---@return luavs.KeepalivedWord

@@ -17,7 +17,7 @@ local VIP = {}
 ---@field interface? string
 ---@field lifetime? luavs.duration|false how long the addresses outlive LuaVS
 ---@field fit? fun(): boolean, string? whether this director should have the addresses, and if not, why
----@field track? luavs.Check|(luavs.Check|{ [1]: luavs.Check, weight?: integer, reverse?: boolean, name?: string })[] checks of the director itself; weight is only for vrrp
+---@field track? luavs.Check|(luavs.Check|{ [1]: luavs.Check, weight?: integer, reverse?: boolean, name?: string, optional?: boolean })[] checks of the director itself; weight is only for vrrp
 ---@field on? { master?: fun(ev: luavs.Event), backup?: fun(ev: luavs.Event), unfit?: fun(ev: luavs.Event), fit?: fun(ev: luavs.Event) }
 
 ---@class luavs.VRRPAddress
@@ -34,6 +34,7 @@ local VIP = {}
 ---@field table? integer
 ---@field metric? integer
 ---@field blackhole? boolean
+---@field onlink? boolean via is on interface, although no subnet there contains it
 
 ---@class luavs.VRRPRule
 ---@field from? string
@@ -52,6 +53,7 @@ local VIP = {}
 ---@field sync? string the interface on which the kernels copy connections
 ---@field priority? integer only beside keepalived
 ---@field strict_track? boolean true: no addresses while a tracked check without a weight is down, even on the last director
+---@field track_link? boolean false: the director stays eligible while interface is down
 ---@field version? 2|3
 ---@field password? string only for version 2
 ---@field group? string those of the same group move together

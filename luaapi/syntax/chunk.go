@@ -67,7 +67,7 @@ func (c *Chunk) compile(text string, asFunction bool) Errors {
 	tokens, errs := scan(text)
 	found := check(tokens)
 	if errs = append(errs, found.errs...); len(errs) > 0 {
-		return Errors(errs).sorted()
+		return explainComments(text, tokens, errs).sorted()
 	}
 	c.repeats, c.lookups = found.repeats, lookupsIn(found.calls)
 	stmts, perr := parse.Parse(forParser(text), c.name)

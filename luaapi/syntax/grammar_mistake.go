@@ -132,8 +132,6 @@ func (c *checker) reportMissingValue(t token) {
 		c.fail(was, "", "a value is missing after `,`")
 	case len(c.opened) > 0 && (t.kind == endToken || t.kind == keywordToken) && !t.is("then") && !t.is("do"):
 		c.reportUnclosed(c.opened[len(c.opened)-1], t)
-	case t.is("#") && t.first:
-		c.fail(t, "a comment begins with `--`", "a value is missing before `#`")
 	case t.is("}") || t.is(")") || t.is("]"):
 		c.reportStrayCloser(t)
 	case t.is("{"): // only at the start of a statement: a value can be a table

@@ -52,7 +52,7 @@ func TestMistakesAreExplained(t *testing.T) {
 		{"a field with a colon", "t = { a: 1 }", "1:8 `:` begins a method call, but no name follows (a field is written name = value)"},
 		{"a field with a colon and a name", "t = { a: b }", "1:8 `:` begins a method call, but no arguments follow (a field is read with `.`, a method is called with `:name(...)`)"},
 		{"a key in quotes", `t = { "x" = 1 }`, "1:11 `\"x\"` cannot stand before `=` in a table (a key that is not a plain name is written [\"key\"] = value)"},
-		{"a comment of a shell", "f()\n# comment", "2:1 a value is missing before `#` (a comment begins with `--`)"},
+		{"a comment of a shell", "f()\n# comment", "2:1 `#` does not begin a comment in Lua (a comment begins with `--`)"},
 		{"a brace too many", "f {} }", "1:6 `}` closes nothing: none is open here (one too many, or was it closed before?)"},
 		{"`end` is missing before a parenthesis", "f(function()\n  if x then\n    g()\n)", "2:3 `if` opened at line 2 is not closed: `)` follows at line 4 (`end` is missing)"},
 		{"JSON", `{ "a": 1 }`, "1:1 a table cannot stand alone (a block has no braces and ends with \"end\"; a policy is Lua, not JSON)"},

@@ -1,6 +1,7 @@
 package draft
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -68,5 +69,16 @@ the policy needs permissions: give luavs the flags '--allow-exec=/it'\''s; here'
 next step`
 	if got := strings.Join(p.Report(), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestFromPerl(t *testing.T) {
+	for text, want := range map[string]string{
+		`^ok$`: `^ok\n?$`, `(a$|b)`: `(a\n?$|b)`, `\\$`: `\\\n?$`,
+		`5\$`: "", `[]$][[:alpha:]$]`: "", `\Q$\E`: "", `(?im)^ok$`: "",
+	} {
+		if got := FromPerl(text); got != cmp.Or(want, text) {
+			t.Errorf("%s: got %s", text, got)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"luavs/ipvs"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/foreign"
 )
 
 // An algorithm is the argument of the directive balance.
@@ -76,15 +77,11 @@ func (b *backend) algorithm() algorithm {
 }
 
 func (a algorithm) scheduler() (string, ipvs.SchedFlags) {
-	switch a {
-	case leastConn:
-		return "wlc", 0
-	case random: // HAProxy too takes the less busy of two servers
-		return "twos", 0
-	case sourceHash:
-		return "mh", ipvs.SchedFlag1
+	name := cmp.Or(foreign.HAProxySchedulers[string(a)], foreign.HAProxySchedulers[string(roundRobin)])
+	if a == sourceHash {
+		return name, ipvs.SchedFlag1
 	}
-	return "wrr", 0
+	return name, 0
 }
 
 // isDynamic reports whether HAProxy changes weights while it runs, which slowstart depends on.

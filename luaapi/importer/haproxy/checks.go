@@ -10,6 +10,7 @@ import (
 
 	"luavs/ipvs"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/foreign"
 )
 
 // A connection is one of those that a check of HAProxy opens. Each becomes a check of its own.
@@ -19,10 +20,12 @@ type connection struct {
 }
 
 // checkMethods are the directives that say how servers are checked. The last one counts.
-var checkMethods = []string{
-	"option httpchk", "option tcp-check", "option smtpchk", "option mysql-check", "option pgsql-check",
-	"option redis-check", "option ldap-check", "option ssl-hello-chk", "option external-check",
-}
+var checkMethods = func() (all []string) {
+	for _, word := range foreign.HAProxyCheckOptions.Words() {
+		all = append(all, "option "+word)
+	}
+	return all
+}()
 
 // borrow returns a backend for use by another one, which has to take its remarks.
 func (c *converter) borrow(s *section) *backend {
@@ -36,9 +39,9 @@ func (c *converter) newBackend(s *section) *backend {
 	b.method = s.last(checkMethods...)
 	switch b.method.name {
 	case "option httpchk":
-		b.rules = s.all("http-check")
+		b.rules = s.httpRules()
 	case "option tcp-check":
-		b.rules = s.all("tcp-check")
+		b.rules = s.tcpRules()
 	}
 	if len(b.rules) > maxRules {
 		b.remarks.Note(b.rules[maxRules].at, draft.Impossible, "more than %d rules in one check", maxRules)
@@ -54,6 +57,8 @@ func (b *backend) connections() (all []connection) {
 	for _, l := range b.rules {
 		switch {
 		case among(l.arg(0), "comment disable-on-404"):
+		case l.arg(0) == "send-state":
+			b.remarks.Note(l.at, draft.Changed, "http-check send-state: the check does not tell servers their state")
 		case l.arg(0) == "connect":
 			all = append(all, connection{connect: l})
 		case len(all) == 0:
@@ -126,11 +131,11 @@ func (b *backend) check(c connection, first bool, o options) (kind string, f dra
 			kind = "https"
 		}
 	case "", "option tcp-check":
-		if kind, f = "tcp", b.tcpCheck(c.rules); r.tls != nil {
-			kind = "tls"
-		}
+		kind, f = r.streamKind(), b.tcpCheck(c.rules)
 	case "option ssl-hello-chk":
-		kind, r.tls = "tls", draft.Fields{"verify = false"}
+		kind, f = r.streamKind(), helloFields()
+	case "option pgsql-check":
+		kind, f = r.streamKind(), postgresFields(b.method.after("user"))
 	default:
 		kind, f = b.protocolCheck()
 		switch {
@@ -149,10 +154,14 @@ func (b *backend) check(c connection, first bool, o options) (kind string, f dra
 }
 
 func (b *backend) protocolCheck() (kind string, f draft.Fields) {
-	kind = strings.NewReplacer("option ", "", "-check", "", "chk", "", "pgsql", "postgresql").Replace(b.method.name)
+	kind = strings.NewReplacer("option ", "", "-check", "", "chk", "").Replace(b.method.name)
 	if kind == "smtp" {
-		f.Code("esmtp", b.method.arg(0) == "EHLO")
-		f.Text("helo", b.method.arg(1))
+		verb, domain := b.method.arg(0), b.method.arg(1)
+		if !among(verb, "EHLO HELO") || domain == "" {
+			verb, domain = "HELO", ""
+		}
+		f.Code("esmtp", verb == "EHLO")
+		f.Text("helo", domain)
 	} else if b.method.arg(0) == "user" {
 		f.Text("user", b.method.arg(1))
 	}
@@ -165,6 +174,14 @@ type route struct {
 	tls    draft.Fields // nil: without TLS
 	header string       // version of the PROXY protocol
 	http2  bool
+}
+
+// streamKind returns the kind of check for a conversation.
+func (r route) streamKind() string {
+	if r.tls != nil {
+		return "tls"
+	}
+	return "tcp"
 }
 
 func (b *backend) route(c connection, server options) (r route) {

@@ -18,22 +18,15 @@ type request struct {
 	headers                           map[string]string
 }
 
-// httpCheck returns the fields of check.http for the rules of one connection. The arguments of option
-// httpchk apply to the first one.
+// httpCheck returns the fields of check.http for the rules of one connection.
 func (b *backend) httpCheck(rules []*line, first, http2 bool) (f draft.Fields) {
-	r := request{headers: map[string]string{}}
-	if first {
-		r.readOption(b.method)
-	}
+	r := b.request(rules, first)
 	var expects []*line
 	for _, l := range rules {
 		switch l.arg(0) {
 		case "send":
-			b.readSend(&r, l)
 		case "expect":
 			expects = append(expects, l)
-		case "send-state":
-			b.remarks.Note(l.at, draft.Changed, "http-check send-state: the check does not tell servers their state")
 		default:
 			b.cannot(l, l.arg(0))
 		}
@@ -56,6 +49,26 @@ func (b *backend) httpCheck(rules []*line, first, http2 bool) (f draft.Fields) {
 	return append(f, b.httpExpectations(expects)...)
 }
 
+// request returns what the rules of one connection send. The arguments of option httpchk apply to the first
+// connection, unless its send rule is in another section. Where both lines set something, the later one wins.
+func (b *backend) request(rules []*line, first bool) request {
+	r := request{headers: map[string]string{}}
+	send := &line{}
+	applies, wins := true, false
+	if i := slices.IndexFunc(rules, func(l *line) bool { return l.arg(0) == "send" }); i >= 0 {
+		send = rules[i]
+		applies, wins = b.sharesSection(b.method, send)
+	}
+	if first && applies && !wins {
+		r.readOption(b.method)
+	}
+	b.readSend(&r, send)
+	if first && wins {
+		r.readOption(b.method)
+	}
+	return r
+}
+
 // readOption reads option httpchk [[METHOD] PATH [VERSION [HOST]]]. Older files hide headers and a body
 // behind the version.
 func (r *request) readOption(l *line) {
@@ -65,7 +78,8 @@ func (r *request) readOption(l *line) {
 	}
 	head, body, _ := strings.Cut(l.arg(2), "\r\n\r\n")
 	lines := strings.Split(head, "\r\n")
-	r.method, r.path, r.version, r.host, r.body = l.arg(0), l.arg(1), lines[0], l.arg(3), body
+	r.method, r.path, r.version = cmp.Or(l.arg(0), r.method), cmp.Or(l.arg(1), r.path), cmp.Or(lines[0], r.version)
+	r.host, r.body = cmp.Or(l.arg(3), r.host), cmp.Or(body, r.body)
 	for _, header := range lines[1:] {
 		if name, value, ok := strings.Cut(header, ":"); ok {
 			r.addHeader(name, strings.TrimSpace(value))

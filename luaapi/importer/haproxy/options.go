@@ -8,14 +8,8 @@ import (
 	"time"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/foreign"
 )
-
-// withValue are the options of servers and of connect rules that take a value.
-const withValue = "addr agent-addr agent-inter agent-port agent-send alpn ca-file check-alpn check-proto check-sni ciphers ciphersuites " +
-	"comment cookie crl-file crt downinter error-limit fall fastinter guid hash-key id init-addr init-state inter log-proto max-reuse " +
-	"maxconn maxqueue minconn namespace npn observe on-error on-marked-down on-marked-up pool-low-conn pool-max-conn pool-purge-delay " +
-	"port proto proxy-v2-options redir resolve-net resolve-opts resolve-prefer resolvers rise slowstart sni socks4 source usesrc " +
-	"interface ssl-max-ver ssl-min-ver tcp-ut track verify verifyhost weight ws"
 
 // maxOptions bounds the options that a line inherits.
 const maxOptions = 200
@@ -38,7 +32,7 @@ func (o options) with(at draft.Position, words []string) options {
 	maps.Copy(next.byName, o.byName)
 	for i := 0; i < len(words); i++ {
 		name, value := words[i], "yes"
-		if among(name, withValue) && i+1 < len(words) {
+		if foreign.HAProxyServerValues.Has(name) && i+1 < len(words) {
 			i++
 			value = words[i]
 		} else if plain, negated := strings.CutPrefix(name, "no-"); negated {

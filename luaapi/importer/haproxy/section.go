@@ -136,6 +136,11 @@ func (s *section) has(name string) bool {
 	return slices.ContainsFunc(s.lines, func(l *line) bool { return l.name == name })
 }
 
+// own returns the lines of the section itself with the name. It does not mark them as used.
+func (s *section) own(name string) []*line {
+	return slices.DeleteFunc(slices.Clone(s.lines), func(l *line) bool { return l.name != name })
+}
+
 // last returns the last line of [section.all], or an empty one.
 func (s *section) last(names ...string) *line {
 	found := s.all(names...)

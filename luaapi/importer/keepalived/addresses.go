@@ -14,8 +14,7 @@ const maxRange = 4096
 
 // endpoint returns an address and port as require "keepalived" reads them. Without a port, it is 0.
 func endpoint(ip, port string) (text string, addr netip.Addr, ok bool) {
-	ip, _, _ = strings.Cut(ip, "/") // keepalived ignores a prefix
-	addr, err := netip.ParseAddr(ip)
+	addr, err := netip.ParseAddr(withoutPrefix(ip))
 	if err != nil || addr.Zone() != "" {
 		return "", addr, false
 	}
@@ -24,6 +23,12 @@ func endpoint(ip, port string) (text string, addr netip.Addr, ok bool) {
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	return fmt.Sprintf("%s %d", addr, n), addr, err == nil
+}
+
+// withoutPrefix returns an address without the length of a prefix, which keepalived ignores in that of a host.
+func withoutPrefix(text string) string {
+	ip, _, _ := strings.Cut(text, "/")
+	return ip
 }
 
 // group writes the addresses of a virtual_server_group, unless they stand there already.

@@ -16,8 +16,8 @@ func connections() map[string]rule {
 	})
 }
 
-func (c *converter) checkerRules(kind string) map[string]rule {
-	switch kind {
+func (c *converter) checkerRules(block *entry) map[string]rule {
+	switch block.words[0] {
 	case "HTTP_GET", "SSL_GET":
 		return with(connections(), map[string]rule{
 			"nb_get_retry": func(e *entry) result {
@@ -37,8 +37,8 @@ func (c *converter) checkerRules(kind string) map[string]rule {
 		})
 	case "MISC_CHECK":
 		return with(timings(0), map[string]rule{
-			"misc_path": c.isMiscPath, "misc_timeout": isTimeout, "misc_dynamic": isFlag,
-			"user": c.isUser,
+			"misc_path":    func(e *entry) result { return c.isMiscPath(e, sectionOf(block).line("user").value(1)) },
+			"misc_timeout": isTimeout, "misc_dynamic": isFlag, "user": c.isUser,
 		})
 	case "UDP_CHECK":
 		return with(connections(), map[string]rule{
@@ -100,6 +100,7 @@ func urlRules(entries []*entry) map[string]rule {
 			if options != "" {
 				text = "(?" + options + ")" + text
 			}
+			text = draft.FromPerl(text)
 			if _, err := regexp.Compile(text); err != nil {
 				return impossible("LuaVS cannot read this expression: %v", err)
 			}
@@ -139,8 +140,14 @@ func (c *converter) checker(e *entry) {
 	case "FILE_CHECK":
 		c.fileCheck(e)
 		return
+	case "MISC_CHECK":
+		script := sectionOf(e).line("misc_path")
+		if command, _ := commandOf(script); len(command) > 0 && isShellLine(command) {
+			write(c.p, script, disabledShellLine)
+			return
+		}
 	}
-	rules := c.checkerRules(kind)
+	rules := c.checkerRules(e)
 	switch kind {
 	case "url":
 		rules = urlRules(e.inner)

@@ -99,7 +99,7 @@ func (c *converter) isScript(e *entry) result {
 }
 
 // isMiscPath reads the program of a MISC_CHECK, whose user has a line of its own.
-func (c *converter) isMiscPath(e *entry) result {
+func (c *converter) isMiscPath(e *entry, user string) result {
 	command, behind := commandOf(e)
 	if len(command) == 0 {
 		return leftOut(noCommand)
@@ -109,7 +109,7 @@ func (c *converter) isMiscPath(e *entry) result {
 	if len(behind) > 0 {
 		made.note = wordsIgnored
 	}
-	return made
+	return c.vetted(made, command, user)
 }
 
 // isUser reads the user of a MISC_CHECK.

@@ -1,6 +1,10 @@
 package keepalived
 
-import "strings"
+import (
+	"slices"
+
+	"luavs/luaapi/internal/foreign"
+)
 
 // A grammar has the words that a block knows, and the blocks in it.
 type grammar struct {
@@ -8,9 +12,9 @@ type grammar struct {
 	blocks map[string]*grammar
 }
 
-func block(words string, blocks map[string]*grammar) *grammar {
+func block(blocks map[string]*grammar, words ...[]string) *grammar {
 	g := &grammar{words: map[string]bool{}, blocks: blocks}
-	for _, word := range strings.Fields(words) {
+	for _, word := range slices.Concat(words...) {
 		g.words[word] = true
 	}
 	return g
@@ -29,41 +33,32 @@ func (g *grammar) all() (names []string) {
 	return names
 }
 
-const (
-	timing  = "alpha delay_loop warmup retry delay_before_retry "
-	connect = timing + "log_all_failures connect_timeout connect_ip connect_port bindto bind_port bind_if fwmark "
-)
-
 // grammars are those of a whole file and of blocks in it. In values, lines have no words of their own.
 type grammars struct{ file, virtualServer, realServer, values *grammar }
 
 var allGrammars = makeGrammars()
 
 func makeGrammars() grammars {
-	urlBlock := block("path digest status_code virtualhost regex regex_no_match regex_options regex_min_offset regex_max_offset regex_stack", nil)
-	httpBlock := block(connect+"nb_get_retry virtualhost http_protocol enable_sni fast_recovery tls_compliant", map[string]*grammar{"url": urlBlock})
+	timing, timeout := foreign.KeepalivedTiming.Words(), []string{"connect_timeout"}
+	connect := slices.Concat(timing, foreign.KeepalivedConnection.Words())
+	httpBlock := block(map[string]*grammar{"url": block(nil, foreign.KeepalivedURL.Words())}, connect, foreign.KeepalivedHTTP.Words())
 	checkers := map[string]*grammar{
 		"HTTP_GET":   httpBlock,
 		"SSL_GET":    httpBlock,
-		"TCP_CHECK":  block(connect, nil),
-		"SMTP_CHECK": block(connect+"helo_name", map[string]*grammar{"host": block(connect, nil)}),
-		"DNS_CHECK":  block(connect+"type name", nil),
-		"MISC_CHECK": block(timing+"log_all_failures misc_path misc_timeout misc_dynamic user", nil),
-		"UDP_CHECK":  block(connect+"payload require_reply min_reply_length max_reply_length", nil),
-		"PING_CHECK": block(connect, nil),
-		"FILE_CHECK": block("track_file weight", nil),
-		"BFD_CHECK":  block("name alpha", nil),
+		"TCP_CHECK":  block(nil, connect),
+		"SMTP_CHECK": block(map[string]*grammar{"host": block(nil, connect)}, connect, foreign.KeepalivedSMTP.Words()),
+		"DNS_CHECK":  block(nil, connect, foreign.KeepalivedDNS.Words()),
+		"MISC_CHECK": block(nil, timing, foreign.KeepalivedMisc.Words()),
+		"UDP_CHECK":  block(nil, connect, foreign.KeepalivedUDP.Words()),
+		"PING_CHECK": block(nil, connect),
+		"FILE_CHECK": block(nil, []string{"track_file", "weight"}),
+		"BFD_CHECK":  block(nil, []string{"name", "alpha"}),
 	}
+	realServer := block(checkers, timing, timeout, foreign.KeepalivedRealServer.Words())
+	virtualServer := block(map[string]*grammar{"real_server": realServer}, timing, timeout, foreign.KeepalivedVirtualServer.Words())
 
-	realServer := block(timing+"connect_timeout weight lvs_method uthreshold lthreshold inhibit_on_failure notify_up notify_down smtp_alert virtualhost snmp_name", checkers)
-	virtualServer := block(`ip_family retry delay_before_retry warmup connect_timeout delay_loop inhibit_on_failure
-		lb_algo lvs_sched hashed ops flag-1 flag-2 flag-3 sh-port sh-fallback mh-port mh-fallback lb_kind lvs_method
-		persistence_engine persistence_timeout persistence_granularity protocol ha_suspend smtp_alert virtualhost snmp_name
-		alpha omega quorum_up quorum_down quorum hysteresis weight sorry_server sorry_server_inhibit sorry_server_lvs_method`,
-		map[string]*grammar{"real_server": realServer})
-
-	values := block("", nil)
-	file := block("", map[string]*grammar{"virtual_server": virtualServer, "virtual_server_group": values})
+	values := block(nil)
+	file := block(map[string]*grammar{"virtual_server": virtualServer, "virtual_server_group": values})
 	return grammars{file, virtualServer, realServer, values}
 }
 

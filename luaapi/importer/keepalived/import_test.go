@@ -74,7 +74,7 @@ func TestNotes(t *testing.T) {
 		{"two values", conf("weight 2 3"), "weight 2 3: keepalived reads only weight 2", draft.LeftOut},
 		{"a value of a flag", strings.Replace(conf(""), "protocol", "alpha off\nprotocol", 1), "alpha off: keepalived reads only alpha", draft.LeftOut},
 		{"a quote in a command", conf("notify_up \"/bin/a 'b\""), "notify_up \"/bin/a 'b\": it names no program, or a quote is not closed; left out", draft.LeftOut},
-		{"a name", strings.Replace(conf(""), "real", "real_server web1 80 {\n}\nreal", 1), "real_server web1 80: keepalived ignores it, because it wants an IP address, a blank and a port", draft.LeftOut},
+		{"a name", strings.Replace(conf(""), "real", "real_server web1 80 {\n}\nreal", 1), "real_server web1 80: keepalived ignores it, because it wants an IP address, a blank and a port", draft.Changed},
 		{"no include", conf("") + "include none.conf", "include none.conf: no such file", draft.LeftOut},
 		{"an include elsewhere", "include /etc/hostname", "include /etc/hostname: " + errOutside.Error(), draft.Impossible},
 		{"a namespace", conf("") + "net_namespace blue", "net_namespace blue: run luavs in it: ip netns exec blue luavs run ...", draft.Changed},
@@ -88,6 +88,13 @@ func TestNotes(t *testing.T) {
 				t.Errorf("it is complete: %v", p.Complete())
 			}
 		})
+	}
+}
+
+func TestALostServerIsReported(t *testing.T) {
+	p := imported(t, "keepalived.conf", conf("real_server 192.168.0.2 80 {\nweight 3"), Options{})
+	if report := p.Report(); !strings.Contains(report[0], "real_server 192.168.0.2 80: keepalived passes over it, because a } is missing") {
+		t.Errorf("got %q", report)
 	}
 }
 

@@ -16,17 +16,21 @@ var mailedByNotifier = passedOver("notify.mail reports for the whole policy, if 
 
 // mail writes a notifier if keepalived sends mail.
 func (c *converter) mail(global section) {
-	server, alert := global.line("smtp_server"), c.firstAlert()
+	server := global.line("smtp_server")
 	var recipients []string
 	for _, e := range global.list("notification_email") {
 		recipients = append(recipients, e.words...)
 	}
-	if alert == nil || server.value(1) == "" || len(recipients) == 0 {
+	if !c.sendsMail(global) || server.value(1) == "" || len(recipients) == 0 {
 		return
 	}
 	c.p.Line("", "")
 	if slices.ContainsFunc(recipients, isNoMailbox) {
-		write(c.p, alert, result{note: "nobody gets mail; write notify.mail with recipients such as root@localhost", level: draft.Changed})
+		write(c.p, server, result{note: "nobody gets mail; write notify.mail with recipients such as root@localhost", level: draft.Changed})
+		return
+	}
+	if _, _, err := net.SplitHostPort(server.value(1)); err == nil || strings.ContainsAny(server.value(1), " \t") {
+		write(c.p, server, result{note: "nobody gets mail, because keepalived wants a host, a blank and a port; write notify.mail", level: draft.Changed})
 		return
 	}
 	var f draft.Fields
@@ -44,17 +48,16 @@ func isNoMailbox(text string) bool {
 	return err != nil
 }
 
-// firstAlert returns a line that turns mail on for something that is imported, or nil.
-func (c *converter) firstAlert() *entry {
-	lines := slices.Concat(c.blocks["global_defs"], c.blocks["virtual_server"])
-	if c.vrrp {
-		lines = slices.Concat(lines, c.blocks["vrrp_instance"], c.blocks["vrrp_sync_group"])
+// sendsMail reports whether keepalived mails about something that is imported. Only for real servers is that the default.
+func (c *converter) sendsMail(global section) bool {
+	alerts := func(block *entry, globalWord string, otherwise bool) bool {
+		return sectionOf(block).flag("smtp_alert", global.flag(globalWord, global.flag("smtp_alert", otherwise)))
 	}
-	for ; len(lines) > 0; lines = append(lines[1:], lines[0].inner...) {
-		e := lines[0]
-		if strings.HasPrefix(e.value(0), "smtp_alert") && slices.Contains([]string{"", "true", "on", "yes"}, e.value(1)) {
-			return e
-		}
+	ofServer := func(e *entry) bool { return e.isBlock && alerts(e, "smtp_alert_checker", true) }
+	ofService := func(e *entry) bool {
+		return alerts(e, "smtp_alert_checker", false) || slices.ContainsFunc(e.inner, ofServer)
 	}
-	return nil
+	ofVRRP := func(e *entry) bool { return c.vrrp && alerts(e, "smtp_alert_vrrp", false) }
+	return slices.ContainsFunc(c.blocks["virtual_server"], ofService) ||
+		slices.ContainsFunc(slices.Concat(c.blocks["vrrp_instance"], c.blocks["vrrp_sync_group"]), ofVRRP)
 }

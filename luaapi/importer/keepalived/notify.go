@@ -118,6 +118,9 @@ func (c *converter) script(e *entry) result {
 	if len(behind) > 0 && !isUserName(behind[0]) {
 		return impossible("keepalived never ran it, because it takes %s for a user; delete the line, or write program and arguments in one pair of quotes", behind[0])
 	}
+	if isShellLine(command) {
+		return disabledShellLine
+	}
 	c.allow(command)
 	made := remarkOn(command)
 	user := ""
@@ -131,5 +134,5 @@ func (c *converter) script(e *entry) result {
 		}
 	}
 	made.code = commandCode(command, user)
-	return made
+	return c.vetted(made, command, user)
 }

@@ -67,7 +67,7 @@ func isTunnel(vs, rs *entry) bool {
 // realServer writes a real server, or why keepalived has none.
 func (c *converter) realServer(e *entry, it server) {
 	if it.why != "" {
-		c.p.Note(e.at, draft.LeftOut, "%s: keepalived ignores it, because %s", e.text, it.why)
+		c.p.Note(e.at, draft.Changed, "%s: keepalived ignores it, because %s", e.text, it.why)
 		return
 	}
 	head := "real_server " + draft.Quote(it.address) + " {"

@@ -9,6 +9,8 @@ import (
 	"luavs/luaapi/importer/draft"
 )
 
+const execCheck = "check.exec"
+
 // processProbes are the commands that only ask whether a process has exactly the name that follows. Without -x, pgrep
 // and pkill also find a part of a name.
 var processProbes = []string{"killall -0", "killall -q -0", "killall -0 -q", "killall -s 0", "pidof", "pidof -s", "pgrep -x", "pkill -0 -x", "pkill -x -0"}
@@ -16,27 +18,25 @@ var processProbes = []string{"killall -0", "killall -q -0", "killall -0 -q", "ki
 var isProcessName = regexp.MustCompile(`^\w[\w-]*$`).MatchString
 
 // scriptCheck returns the check for the line "script" of a vrrp_script, such as "check.exec", and its first fields.
-// The user may be empty. If keepalived would run nothing, there is no check.
+// The user may be empty. The line has a command.
 func (c *converter) scriptCheck(e *entry, user string) (check string, f draft.Fields) {
 	command, behind := commandOf(e)
-	if len(command) == 0 {
-		return "", nil
-	}
 	made := remarkOn(command)
 	if len(behind) > 0 && made.note == "" {
 		made = result{note: wordsIgnored, level: draft.Changed}
 	}
-	write(c.p, e, made)
 	if name := probedProcess(command); name != "" {
+		write(c.p, e, made)
 		return "check.process", draft.Texts(name)
 	}
 	c.allow(command)
+	write(c.p, e, c.vetted(made, command, user))
 	f = draft.Texts(command...)
 	if user != "" {
 		c.p.Needs.User(user)
 		f.Text("user", user)
 	}
-	return "check.exec", f
+	return execCheck, f
 }
 
 // probedProcess returns the name of the process that a command looks for, or "" if it does something else.

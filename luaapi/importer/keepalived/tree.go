@@ -43,8 +43,8 @@ func (t *treeReader) file() []*entry { return t.block(allGrammars.file, nil) }
 
 // block reads the entries of a block up to its closing brace. head is nil for the file itself.
 func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
-	note := func(at draft.Position, format string, values ...any) {
-		all = append(all, &entry{at: at, note: fmt.Sprintf(format, values...)})
+	note := func(at draft.Position, level draft.Level, text string) {
+		all = append(all, &entry{at: at, note: text, level: level})
 	}
 	wantBrace := head != nil
 	for t.next < len(t.pieces) {
@@ -62,7 +62,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 				}
 				continue
 			}
-			note(head.at, "%s: the { behind it is missing", head.text)
+			note(head.at, draft.Changed, head.text+": the { behind it is missing")
 		}
 		e := &entry{at: p.at, text: p.text, words: words(p.text), comment: p.comment}
 		switch {
@@ -72,7 +72,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 			}
 			return all
 		case len(e.words) == 0:
-			note(p.at, "%s: its quote is not closed", p.text)
+			note(p.at, draft.LeftOut, p.text+": its quote is not closed")
 		case g == allGrammars.values:
 			all = append(all, e)
 		case g.blocks[e.words[0]] != nil:
@@ -86,11 +86,12 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 			e.inner = t.skip()
 			all = append(all, e)
 		default:
-			note(p.at, "%s", t.unknown(g, head, e))
+			text, level := t.unknown(g, head, e)
+			note(p.at, level, text)
 		}
 	}
 	if head != nil {
-		note(head.at, "%s: its closing brace is missing, so all that follows belongs to it", head.text)
+		note(head.at, draft.Changed, head.text+": its closing brace is missing, so all that follows belongs to it")
 	}
 	return all
 }
@@ -124,43 +125,40 @@ func (t *treeReader) skip() (all []*entry) {
 }
 
 // unknown tells about a word that a block does not know. keepalived passes over the word and over its
-// opening brace, so that the closing one ends the block around it.
-func (t *treeReader) unknown(g *grammar, head, e *entry) string {
+// opening brace, so that the closing one ends the block around it. Whatever moves a brace can lose servers, and is
+// more than left out.
+func (t *treeReader) unknown(g *grammar, head, e *entry) (string, draft.Level) {
 	word := e.words[0]
-	text := word
-	if word != "}" && word != "{" {
-		text = e.text
-	}
-	if head == nil {
-		from := e.at.Line
-		to := t.skipToNextBlock(from)
-		switch {
-		case allGrammars.virtualServer.knows(word) || allGrammars.realServer.knows(word) || word == "}" || word == "{":
-			text += ": stands outside of every virtual_server, because the braces above do not match"
-		default:
-			text += ": unknown word" + args.Hint(word, g.all())
-		}
-		if to > from {
-			return fmt.Sprintf("%s; keepalived passes over it and all up to line %d", text, to)
-		}
-		return text + "; keepalived passes over it"
-	}
-	if word == "{" {
-		return "{: keepalived passes over this brace, and takes its } for the end of " + head.text
-	}
-	if word == "virtual_server" || word == "real_server" {
-		return fmt.Sprintf("%s: keepalived passes over it, because a } is missing above: it stands in %s of line %d", text, head.words[0], head.at.Line)
-	}
-	if word == "laddr_group_name" {
-		return text + ": is of DPVS, not of Linux's IPVS; keepalived passes over it"
+	switch {
+	case head == nil:
+		return t.unknownAtTop(g, e)
+	case word == "{":
+		return "{: keepalived passes over this brace, and takes its } for the end of " + head.text, draft.Changed
+	case word == "virtual_server" || word == "real_server":
+		return fmt.Sprintf("%s: keepalived passes over it, because a } is missing above: it stands in %s of line %d", e.text, head.words[0], head.at.Line), draft.Changed
+	case word == "laddr_group_name":
+		return e.text + ": is of DPVS, not of Linux's IPVS; keepalived passes over it", draft.LeftOut
 	}
 	name, _, _ := strings.Cut(word, "=")
-	text += ": unknown word" + args.Hint(name, g.all()) + "; keepalived passes over it"
+	text := e.text + ": unknown word" + args.Hint(name, g.all()) + "; keepalived passes over it"
 	if t.next < len(t.pieces) && t.pieces[t.next].text == "{" {
 		t.next++
-		text += ", and takes its } for the end of " + head.text
+		return text + ", and takes its } for the end of " + head.text, draft.Changed
 	}
-	return text
+	return text, draft.LeftOut
+}
+
+// unknownAtTop is [treeReader.unknown] for a word outside of all blocks.
+func (t *treeReader) unknownAtTop(g *grammar, e *entry) (string, draft.Level) {
+	word := e.words[0]
+	text, level := e.text+": unknown word"+args.Hint(word, g.all()), draft.LeftOut
+	if allGrammars.virtualServer.knows(word) || allGrammars.realServer.knows(word) || word == "}" || word == "{" {
+		text, level = e.text+": stands outside of every virtual_server, because the braces above do not match", draft.Changed
+	}
+	if last := t.skipToNextBlock(e.at.Line); last > e.at.Line {
+		return fmt.Sprintf("%s; keepalived passes over it and all up to line %d", text, last), draft.Changed
+	}
+	return text + "; keepalived passes over it", level
 }
 
 // skipToNextBlock skips what stands at the top of the file up to a word that belongs there. It returns the last

@@ -68,7 +68,7 @@ func (c *converter) virtualServerRules() map[string]rule {
 		"quorum": isNumber(1, maxNumber), "hysteresis": isNumber(0, maxNumber),
 		"quorum_up": c.isScript, "quorum_down": c.isScript, "weight": isNumber(1, maxNumber),
 		"sorry_server": isEndpoint, "sorry_server_inhibit": isFlag, "sorry_server_lvs_method": isForwarding,
-		"ha_suspend": passedOver("LuaVS always checks servers, even while another machine has the address"),
+		"ha_suspend": isFlag,
 		"smtp_alert": mailedByNotifier, "snmp_name": passedOver("LuaVS has no SNMP"),
 	})
 }
@@ -122,6 +122,9 @@ func (c *converter) virtualServer(e *entry) {
 	v := settled(e.inner, results)
 	c.limitQuorum(v, results, servers)
 	schedulerFlags(e.inner, results)
+	if set := v["ha_suspend"]; set != nil {
+		results[set] = c.suspension(e, results[set])
+	}
 	c.p.Open("virtual_server "+draft.Quote(where)+" {", e.comment)
 	if len(e.words) > 3 {
 		c.p.Note(e.at, draft.LeftOut, "%s: keepalived passes over what stands behind the port", e.text)
@@ -137,6 +140,17 @@ func (c *converter) virtualServer(e *entry) {
 		}
 	}
 	c.p.Close("")
+}
+
+// suspension returns what becomes of ha_suspend in a virtual server.
+func (c *converter) suspension(vs *entry, made result) result {
+	switch {
+	case !c.hasAddress(vs):
+		return leftOut("keepalived ignores it for a firewall mark")
+	case slices.ContainsFunc(vs.inner, func(rs *entry) bool { return has(rs, "MISC_CHECK") }):
+		made.note, made.level = "LuaVS also runs the program of a MISC_CHECK on a director without the address; make sure that it does no harm there", draft.Impossible
+	}
+	return made
 }
 
 // settled returns the entries that have code, by their words.

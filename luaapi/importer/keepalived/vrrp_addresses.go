@@ -27,8 +27,7 @@ func (in *instance) readAddresses() {
 		in.is6 = strings.Contains(first[0].value(0), ":")
 	}
 	for i, e := range slices.Concat(advertised, in.list("virtual_ipaddress_excluded")) {
-		text, _, _ := strings.Cut(e.value(0), "/")
-		ip, err := netip.ParseAddr(text)
+		ip, err := netip.ParseAddr(withoutPrefix(e.value(0)))
 		if err != nil {
 			in.decide(e, "want an IP address")
 			continue

@@ -82,7 +82,7 @@ func (in *instance) readPriority() {
 		in.startsMaster = in.priority == ownerPriority
 	}
 	if in.priority == 1 {
-		in.decide(in.line("priority"), "in LuaVS, 1 marks an ineligible director; use 2, and keep the other directors above that")
+		in.notes.Note(in.line("priority").at, draft.Changed, "priority 1: LuaVS advertises at least 2; if another director has 2, raise that first, or it will not preempt")
 	}
 }
 
@@ -129,7 +129,7 @@ func (in *instance) transportFields() (f draft.Fields) {
 		source = in.line("unicast_src_ip")
 	}
 	if len(in.peers) > 0 {
-		f.Code("peers", in.unicastPeers(source.value(1)))
+		f.Code("peers", in.unicastPeers(withoutPrefix(source.value(1))))
 		return f
 	}
 	if in.has("unicast_fault_no_peer") {
@@ -153,7 +153,7 @@ func (in *instance) transportFields() (f draft.Fields) {
 
 func (in *instance) unicastPeers(own string) (peers draft.Fields) {
 	for _, e := range in.peers {
-		peers = append(peers, draft.Quote(e.value(0)))
+		peers = append(peers, draft.Quote(withoutPrefix(e.value(0))))
 		if i := slices.Index(e.words, "max_ttl"); i > 0 && e.value(i+1) != "255" {
 			in.decide(e, "first remove max_ttl on all directors; keepalived would ignore the adverts of LuaVS, which have TTL 255")
 		}

@@ -54,8 +54,8 @@ func route(e *entry) (f draft.Fields, err error) {
 		case routeFields[word] != "":
 			i++
 			err = addOption(&f, routeFields[word], e.value(i))
-		case word == "blackhole":
-			f.Code("blackhole", true)
+		case word == "blackhole", word == "onlink":
+			f.Code(word, true)
 		case word == "to", word == "unicast", word == "no_track":
 		case word == "scope" && slices.Contains([]string{"link", "global"}, e.value(i+1)): // it follows from via
 			i++

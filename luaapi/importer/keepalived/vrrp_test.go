@@ -102,6 +102,10 @@ func TestVRRPCarriesOver(t *testing.T) {
 		{"version 2 has whole seconds", web("advert_int 0.2"), `every = "1s"`, ""},
 		{"version 3 has fractions", global("vrrp_version 2") + web("version 3; advert_int 0.1;"+passwordConf), `every = "100ms"`, "password"},
 		{"a delay", web("preempt_delay 5"), `prefer = { true, after = "5s" }`, ""},
+		{"the lowest priority", web("priority 1"), "priority = 1,", ""},
+		{"an untracked link", web("dont_track_primary; virtual_ipaddress { 10.0.1.1 dev eth1 }"), "track_link = false", ""},
+		{"onlink", web("virtual_routes { 10.2.0.0/24 via 10.9.0.1 dev eth0 onlink }"), `interface = "eth0", onlink = true }`, ""},
+		{"peers with a prefix", web("unicast_src_ip 10.0.0.2/24; unicast_peer { 10.0.0.3/24 }"), `peers = { "10.0.0.3", "10.0.0.2" }`, ""},
 		{"the owner preempts and accepts", web("state BACKUP; priority 255; nopreempt; no_accept"), "prefer = true", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -117,7 +121,6 @@ func TestVRRPCarriesOver(t *testing.T) {
 func TestVRRPNeedsADecision(t *testing.T) {
 	for line, conf := range map[string]string{
 		"auth_type AH":         vrrpConf("a", "authentication {; auth_type AH; auth_pass x; }"),
-		"priority 1":           vrrpConf("a", "priority 1"),
 		"advert_int 60":        vrrpConf("a", "advert_int 60"),
 		"old_unicast_checksum": vrrpConf("a", "version 3; old_unicast_checksum; unicast_peer { 10.0.0.3 }"),
 		"unicast_ttl 255":      vrrpConf("a", "unicast_ttl 64; unicast_peer { 10.0.0.3 }"),
@@ -127,7 +130,6 @@ func TestVRRPNeedsADecision(t *testing.T) {
 		"track_scripts":        vrrpConf("a", "track_scripts { s }"),
 		"track_script s":       vrrpConf("a", "track_script s"),
 		"no mtu":               vrrpConf("a", "virtual_routes { 10.2.0.0/24 dev eth0 mtu 1400 }"),
-		"dont_track_primary":   vrrpConf("a", "dont_track_primary; virtual_ipaddress { 10.0.1.1 dev eth1 }"),
 		"while eth1 is down":   vrrpConf("a", "virtual_ipaddress { 10.0.1.1 dev eth1 no_track }"),
 		"while eth2 is down":   vrrpConf("a", "virtual_ipaddress { 10.0.1.1 dev eth2 no_track }; track_interface { eth2 weight -5 }"),
 		"static_ipaddress":     "static_ipaddress { 10.0.0.2/24 dev eth0 };" + vrrpConf("a", ""),

@@ -89,8 +89,6 @@ func (in *instance) settleTracks() {
 	devices := in.routedDevices()
 	if !in.has("dont_track_primary") {
 		devices = append(devices, in.device)
-	} else if in.hasAddressOn(in.device) {
-		in.noteUntrackedPrimary()
 	}
 	for _, device := range devices {
 		if device != "" && !in.hasAddressOn(device) { // vrrp watches the interfaces of its addresses
@@ -134,17 +132,6 @@ func (in *instance) inEffect(t track) (_ track, counts bool) {
 		return ignore("it has a weight, and the sync group lacks sync_group_tracking_weight")
 	}
 	return t, true
-}
-
-// noteUntrackedPrimary reports dont_track_primary for an interface that vrrp watches for its addresses.
-func (in *instance) noteUntrackedPrimary() {
-	e := in.line("dont_track_primary")
-	servesElsewhere := slices.ContainsFunc(in.addresses, func(a virtualAddress) bool { return a.device != in.device })
-	if servesElsewhere || in.group != nil && len(in.group.members) > 1 {
-		in.decide(e, "when this interface goes down, LuaVS gives up the addresses on the others too; to keep them, give them their own vrrp")
-		return
-	}
-	in.notes.Note(e.at, draft.Changed, "%s: while %s is down, the director is ineligible instead of a master that nobody reaches", e.text, in.device)
 }
 
 // noteUntrackedAddresses asks for a decision where no_track keeps a director master whose interface is down.
@@ -200,6 +187,9 @@ func (c *converter) trackFields(in *instance) (f draft.Fields) {
 	if canFault {
 		f.Code("strict_track", true)
 	}
+	if in.has("dont_track_primary") && in.hasAddressOn(in.device) {
+		f.Code("track_link", false)
+	}
 	return f
 }
 
@@ -230,6 +220,9 @@ func (c *converter) trackItem(t track) draft.Fields {
 	item.Number("weight", t.weight)
 	if t.reverse {
 		item.Code("reverse", true)
+	}
+	if t.tracker != nil && t.tracker.isOptional {
+		item.Code("optional", true)
 	}
 	return item
 }

@@ -33,10 +33,11 @@ const pollEvery = 500 * time.Millisecond
 // A tracker is a block that defines something to track.
 type tracker struct {
 	section
-	head     *entry
-	isUsed   bool
-	declared bool
-	local    string // the variable with its check; empty: it has none
+	head       *entry
+	isUsed     bool
+	declared   bool
+	isOptional bool   // its script is missing or not executable here, and keepalived disables such a script
+	local      string // the variable with its check; empty: it has none
 }
 
 type trackerName struct {
@@ -103,11 +104,18 @@ func (c *converter) trackedScript(t *tracker) string {
 		c.p.Note(script.at, draft.LeftOut, "%s: vrrp asks LuaVS by itself; to ask more, write fit", script.text)
 		return ""
 	}
-	constructor, f := c.scriptCheck(script, t.line("user").value(1))
-	if constructor == "" {
+	command, _ := commandOf(script)
+	switch {
+	case len(command) == 0:
 		c.p.Note(t.head.at, draft.LeftOut, "%s: keepalived ignores it, because it names no program", t.head.text)
 		return ""
+	case isShellLine(command):
+		write(c.p, script, disabledShellLine)
+		return ""
 	}
+	user := t.line("user").value(1)
+	constructor, f := c.scriptCheck(script, user)
+	t.isOptional = constructor == execCheck && c.mayLack(command, user)
 	interval := max(1, t.integer("interval", 1, 0, maxNumber))
 	f.Duration("every", time.Duration(interval)*time.Second)
 	f.Duration("timeout", time.Duration(max(1, t.integer("timeout", interval, 0, maxNumber)))*time.Second)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/foreign"
 )
 
 // A vocabulary says what becomes of the lines of a block that no field has come from. A line that is read
@@ -64,12 +65,6 @@ var (
 	})
 )
 
-// innerBlocks are the words of instances and groups that need braces.
-var innerBlocks = []string{
-	"virtual_ipaddress", "virtual_ipaddress_excluded", "virtual_routes", "virtual_rules", "unicast_peer", "authentication",
-	"track_script", "track_process", "track_file", "track_interface", "track_bfd", "group",
-}
-
 // noteRest writes the comments of a block, and what became of the lines that were not asked for.
 func (c *converter) noteRest(head *entry, s section, words vocabulary) {
 	for _, e := range s.lines {
@@ -81,7 +76,7 @@ func (c *converter) noteRest(head *entry, s section, words vocabulary) {
 			c.keepComment(e)
 		case len(e.words) == 0:
 			write(c.p, e, result{})
-		case slices.Contains(innerBlocks, word) && len(e.words) > 1:
+		case foreign.KeepalivedVRRPBlocks.Has(word) && len(e.words) > 1:
 			c.p.Note(e.at, draft.Impossible, "%s: keepalived wants these values in braces, and misreads the lines that follow", e.text)
 		case s.used[e]:
 			c.keepComment(e)

@@ -1,5 +1,6 @@
 -- keepalived.read: reads blocks. A block is a table with words, written lb_algo = "wrr" or
 -- lb_algo "wrr". A word without a value is a flag. Blocks can contain blocks.
+-- A field that is no word is one of LuaVS, which the declaration behind the block reads and judges.
 local _, loader = ...
 local read = {}
 
@@ -91,9 +92,9 @@ local function item(block, words, n, it, values, blocks)
   end
 end
 
--- Reads a block: the values of its words, and the blocks in it.
+-- Reads a block: the values of its words, the blocks in it, and its native fields.
 function read.read(block, words)
-  local values, blocks, fields = {}, {}, block.fields
+  local values, blocks, native, fields = {}, {}, {}, block.fields
   for n, it in ipairs(fields) do item(block, words, n, it, values, blocks) end
   for _, name in ipairs(sorted_names(fields)) do
     local value = fields[name]
@@ -103,11 +104,38 @@ function read.read(block, words)
       local path = { unpack(block.path) }
       path[#path + 1] = name
       blocks[#blocks + 1] = read.block(name, block.at, value, path)
-    else
+    elseif words[name] or words[1][name] then
       set(values, words, name, value, function(text) mistake(block, name, text) end)
+    else
+      native[name] = value
     end
   end
-  return values, blocks
+  return values, blocks, native
+end
+
+---Puts the native fields of a block over those that words have made, and reports each that contradicts a word of the block.
+---@param block table
+---@param values table<string, any> the words of the block
+---@param native table<string, any>
+---@param fields table<string, any> is changed
+---@param sources table<string, string[]> the words that decide about a field
+function read.overlay(block, values, native, fields, sources)
+  for name, value in pairs(native) do
+    for _, word in ipairs(value ~= fields[name] and sources[name] or {}) do
+      if values[word] then mistake(block, name, ("field %q contradicts %s in this block: keep one of them"):format(name, word)) end
+    end
+    fields[name] = value
+  end
+end
+
+---Calls virtual_server, real_server or a kind of check for a block, so that mistakes are reported there.
+---@param block table
+---@param words table those that the block can have
+---@param native table<string, any> its native fields, any of which may be a misspelt word
+---@param declare function
+---@param argument any
+function read.declare(block, words, native, declare, argument)
+  return loader.call(block.at, next(native) and sorted_names(words) or {}, declare, argument)
 end
 
 return read

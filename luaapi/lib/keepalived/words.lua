@@ -133,10 +133,9 @@ words.virtual_server = with(inherited { lvs_sched = "lb_algo", lvs_method = "lb_
   quorum = whole(1, 2147483647), hysteresis = whole(0, 2147483647), quorum_up = hook, quorum_down = hook,
   sorry_server = endpoint, sorry_server_inhibit = flag, sorry_server_lvs_method = forwarding,
   sorry_page = text, sorry_redirect = text,
-  inhibit_on_failure = flag, omega = flag,
+  inhibit_on_failure = flag, omega = flag, ha_suspend = flag,
   healthcheck = function(v) return type(v) == "function" and v or nil, "a function(service, dests)" end,
   real_server = read.inner,
-  ha_suspend = "LuaVS always checks servers, even while another machine has the address: leave it out",
   smtp_alert = mails, snmp_name = "LuaVS has no SNMP: use name, which the status shows",
   hashed = "write sh_port, sh_fallback, mh_port or mh_fallback",
   nat_mask = text, -- keepalived ignores it, too
@@ -191,7 +190,7 @@ end
 words.url = {
   {}, path = text, status_code = status, virtualhost = text, regex = text,
   digest = function(v) return type(v) == "string" and #v == 32 and v:match("^%x+$") and v:lower() or nil, "32 hexadecimal digits, the MD5 of the page" end,
-  regex_no_match = "LuaVS only looks for text that must be present: write a check.lua in a policy of LuaVS",
+  regex_no_match = "LuaVS only looks for text that must be present: write check = check.lua { ... }",
   regex_options = "write them into the expression, as in regex = \"(?i)ready\"",
   regex_stack = "LuaVS does not need it: leave it out",
   regex_min_offset = "LuaVS searches the whole page: leave it out", regex_max_offset = "LuaVS searches the whole page: leave it out",
@@ -202,7 +201,7 @@ words.elsewhere = {
   global_defs = "use the flags of luavs run instead", bfd_instance = "LuaVS does not support BFD",
   vrrp_instance = "write vrrp, which luavs import --vrrp makes of it", vrrp_sync_group = "write vrrp, which luavs import --vrrp makes of it",
   vrrp_script = "write vrrp, which luavs import --vrrp makes of it", static_ipaddress = "LuaVS sets only the addresses of vrrp and announce",
-  static_routes = "LuaVS does not set routes", SSL = "for client certificates, use check.https in a policy of LuaVS",
+  static_routes = "LuaVS does not set routes", SSL = "for client certificates, write certificate and key in SSL_GET",
 }
 
 words.endpoint, words.command = endpoint, command

@@ -9,5 +9,5 @@ real_server "192.168.0.1 80" { weight (1), TCP_CHECK {} } -- want: real_server 1
 local check = HTTP_GET { url { path "/" } }
 virtual_server "10.0.0.2 80" {
   real_server "192.168.0.2 80" { HTTP_GET = check },
-  real_server "192.168.0.3 80" { url = { path = "/" } }, -- want: unknown word "url"
+  real_server "192.168.0.3 80" { url = { path = "/" } }, -- want: unknown field "url"
 }

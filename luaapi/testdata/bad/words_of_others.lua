@@ -10,3 +10,15 @@ virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80" { scheduler = "rr" }, -- want: unknown field "scheduler" (is a field of the virtual server)
   real_server "192.168.0.2:80" { schedul = "rr" }, -- want: unknown field "schedul"
 }
+virtual_server "10.0.0.2:443" {
+  scheduler = "leastconn", -- want: unknown scheduler "leastconn" (write "wlc")
+  check = {
+    check.https { sni = "shop.test" }, -- want: unknown field "sni" (write server_name
+    check.https { virtualhost = "shop.test" }, -- want: unknown field "virtualhost" (write host
+    check.https { ca_file = "/etc/ca.pem" }, -- want: unknown field "ca_file" (write roots
+    check.http { expect = 200 }, -- want: unknown field "expect" (write status = 200 or body
+    check.icmp { expect = "pong" }, -- want: unknown field "expect" (this check reads no response
+    check.http { redirect = 3 }, -- want: unknown field "redirect" (did you mean "redirects"?)
+  },
+  real_server "192.168.0.1:443" { backup = true }, -- want: unknown field "backup" (write policy = policy.standard { backups
+}

@@ -10,12 +10,14 @@ import (
 
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/hint"
 	"luavs/engine/outlook"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
+	"luavs/luaapi/reload"
 	"luavs/luaapi/sharing"
 )
 
@@ -80,11 +82,19 @@ func (o *checkOptions) run(paths []string, env Env) error {
 			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
 		printHints(env.Out, c, hint.ReadLocal())
-		for _, text := range p.Hints() {
-			fmt.Fprintf(env.Out, "%s: HINT %s\n", c.Name, text)
-		}
+		printPolicyHints(env.Out, p)
 	}
 	return nil
+}
+
+// hintMark follows the name of the policy in a line with a hint.
+const hintMark = ": HINT "
+
+// printPolicyHints prints the hints about the code of a policy.
+func printPolicyHints(w io.Writer, p *reload.Policy) {
+	for _, text := range p.Hints() {
+		fmt.Fprintln(w, terminal.Line(p.Config().Name+hintMark+text))
+	}
 }
 
 // hintsOf returns the hints for a virtual server.
@@ -114,7 +124,7 @@ func printHints(w io.Writer, c engine.Config, sysctls hint.Sysctls) {
 		}
 	}
 	for _, text := range texts[:min(len(texts), maxHints)] {
-		fmt.Fprintf(w, "%s: HINT %s: %s\n", c.Name, check.ShortList(services[text], 1, ", "), text)
+		fmt.Fprintf(w, "%s%s: %s\n", c.Name+hintMark, check.ShortList(services[text], 1, ", "), text)
 	}
 	if len(texts) > maxHints {
 		fmt.Fprintf(w, "%s: %s\n", c.Name, count(len(texts)-maxHints, "more hint"))

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,7 @@ import (
 )
 
 // verifyImport runs luavs check on an imported policy, with only the flags that the import has named. It
-// prints the errors and warnings of that command.
+// prints the errors, warnings and hints of that command.
 func verifyImport(policy *draft.Policy, env Env) error {
 	dir, err := os.MkdirTemp("", "luavs-import-")
 	if err != nil {
@@ -25,9 +24,14 @@ func verifyImport(policy *draft.Policy, env Env) error {
 	if err != nil {
 		return fmt.Errorf("import: verify the policy: %w; set TMPDIR to a writable directory", err)
 	}
-	var complaints strings.Builder
+	var output, complaints strings.Builder
 	arguments := slices.Concat([]string{"check"}, policy.Needs.Arguments(), []string{path})
-	code := Main(arguments, Env{Out: io.Discard, Err: &complaints, OpenKernel: env.OpenKernel})
+	code := Main(arguments, Env{Out: &output, Err: &complaints, OpenKernel: env.OpenKernel})
+	for line := range strings.Lines(output.String()) {
+		if strings.HasPrefix(line, path+hintMark) {
+			complaints.WriteString(line)
+		}
+	}
 	fmt.Fprint(env.Err, strings.ReplaceAll(complaints.String(), dir+"/", ""))
 	if code != ExitOK {
 		return errors.New("import: luavs check rejects the policy; correct the errors above before you use it")

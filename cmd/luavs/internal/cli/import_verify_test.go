@@ -16,6 +16,7 @@ func TestImportsAreVerified(t *testing.T) {
 	}{
 		"with its flags":    {service, "/no/such", true, "warning: this machine lacks the directory /no/such"},
 		"without its flags": {service, "", false, "policy.lua:2: programs are not allowed"},
+		"with a hint":       {`virtual_server "10.0.0.1:80" { real_server "127.0.0.1:8080" }`, "", true, "policy.lua: HINT tcp 10.0.0.1:80: clients on other machines"},
 		"empty":             {"", "", false, "policy.lua"},
 	} {
 		var p draft.Policy

@@ -119,6 +119,7 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 	var configs []engine.Config
 	for _, policy := range policies {
 		configs = append(configs, policy.Config())
+		printPolicyHints(env.Err, policy)
 	}
 	all := engine.PreviewPaths(p.have, p.marks, configs...)
 	var failed []error

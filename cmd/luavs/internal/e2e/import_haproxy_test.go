@@ -44,6 +44,10 @@ var haproxyChecks = []struct {
 	{"option tcp-check\ntcp-check send GET\\ /\\ HTTP/1.0\\r\\n\ntcp-check send-binary 0d0a\ntcp-check expect rstring 2\\d\\d", true},
 	{"option tcp-check\ntcp-check send \"GET /500 HTTP/1.0\\r\\n\\r\\n\"\ntcp-check expect string 200\\ OK", false},
 	{"option tcp-check\ntcp-check connect\ntcp-check connect port 1", false},
+	{"option httpchk\nhttp-check send meth PUT body \"end\\n\"\nhttp-check expect rstring 'end$'", true},
+	{"http-check send meth GET uri /500\noption httpchk /200", true},
+	{"option ssl-hello-chk\ndefault-server port TLS", true},
+	{"option ssl-hello-chk", false},
 }
 
 func TestImportJudgesLikeHAProxy(t *testing.T) {

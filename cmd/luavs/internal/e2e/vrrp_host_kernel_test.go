@@ -35,7 +35,8 @@ func TestKernelVRRPLeavesTheHostAsItWas(t *testing.T) {
 	p.ip("-n lb1", "route add default via 10.0.0.9")
 	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, lifetime = 5,
 		addresses = { "fd00::1/64", "fd01::1/64", { "192.168.0.254/24", interface = "eth1", label = "eth1:gw" } },
-		routes = { { "default", via = "192.168.0.1" }, { "fd02::/64", via = "fd01::9", table = 100 }, { "10.7.0.0/16", blackhole = true } },
+		routes = { { "default", via = "192.168.0.1" }, { "fd02::/64", via = "fd01::9", table = 100 }, { "10.7.0.0/16", blackhole = true },
+			{ "10.8.0.0/16", via = "10.99.0.1", interface = "eth1", onlink = true } },
 		rules = { { from = "192.168.0.254", table = 100 }, { to = "fd02::/64", fwmark = 7, table = 100 } } }`)
 	master, backup := p.bootInTurn()
 	expectRouting := func(d *director, want bool) {
@@ -44,6 +45,7 @@ func TestKernelVRRPLeavesTheHostAsItWas(t *testing.T) {
 		d.shows(want, "-6 route show table all", "fd02::/64 via fd01::9")
 		d.shows(want, "-6 route", "fd01::/64")
 		d.shows(want, "route", "blackhole 10.7.0.0/16")
+		d.shows(want, "route", "10.8.0.0/16 via 10.99.0.1")
 		d.shows(want, "rule", "from 192.168.0.254 lookup 100")
 		d.shows(want, "-6 rule", "to fd02::/64 fwmark 0x7 lookup 100")
 		d.shows(want, "addr", "eth1:gw")

@@ -76,6 +76,20 @@ func TestExtendedKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
 	move("the inner link fails", 0, func() { p.ip("", "link set lb1-inner down") })
 }
 
+func TestExtendedKernelVRRPGroupWithAnUntrackedLink(t *testing.T) {
+	p := newPair(t, "10.0.0.1")
+	p.addServers()
+	p.policy("web.lua", `
+		vrrp "outer" { interface = "eth0", id = 51, group = "nat", addresses = "10.0.0.1" }
+		vrrp "inner" { interface = "eth1", id = 52, group = "nat", addresses = "192.168.0.254/24", track_link = false }`)
+	master, backup := p.bootInTurn()
+	p.roles()
+	p.expect("the inner link fails", p.observe(8*time.Second, func() { p.ip("", "link set lb1-inner down") }), outcome{})
+	backup.shows(false, "addr", "192.168.0.254/24")
+	p.expect("the inner link is back", p.observe(8*time.Second, func() { p.ip("", "link set lb1-inner up") }), outcome{})
+	master.shows(true, "addr", "192.168.0.254/24")
+}
+
 func TestExtendedKernelVRRPOptionsBesideKeepalived(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.lb[1].conf = "global_defs {\nvrrp_mcast_group4 224.0.0.81\n}\n" +

@@ -1,0 +1,178 @@
+-- keepalived.hooks: runs notify_up, notify_down, quorum_up and quorum_down when keepalived would.
+local _, loader = ...
+local scripts = require "keepalived.scripts"
+
+local HOOK_WAIT = "5s" -- after it, a program runs on beside those of later events
+local POLL = "500ms"
+
+---@alias keepalived.Hook keepalived.Command|fun(ev: luavs.Event)
+---@alias keepalived.ServerHooks { notify_up?: keepalived.Hook, notify_down?: keepalived.Hook, is_alpha: boolean }
+---@alias keepalived.Runner fun(subject: string, is_up: boolean, hook: keepalived.Hook?, ev: luavs.Event)
+
+local hooks = {}
+
+-- Runs a program that has a timeout of its own, and stops it after that.
+local function run_limited(hook)
+  local res, err = exec.run(hook)
+  if not res then error(err, 0) end
+  if not res.ok then error(("%s: exit code %d: %s"):format(hook[1], res.code, res.stderr), 0) end
+end
+
+-- Runs a hook, if there is one. If it fails in time, it raises an error, which the status shows.
+local function call(hook, ev)
+  if not hook then return end
+  if type(hook) == "function" then return hook(ev) end
+  if hook.timeout then return run_limited(hook) end
+  local ok, err = scripts.start(hook, HOOK_WAIT)
+  if not ok then error(err, 0) end
+end
+
+-- Like call, but an error is logged, so that other hooks still run.
+local function call_or_log(hook, ev)
+  local ok, err = pcall(call, hook, ev)
+  if not ok then log.error("keepalived: a hook failed", { event = ev.kind, err = tostring(err) }) end
+end
+
+---Runs each hook immediately.
+---@type keepalived.Runner
+function hooks.immediately(_, _, hook, ev) call(hook, ev) end
+
+---Returns the runner for ha_suspend. While the director lacks the address, keepalived checks nothing. It then
+---finds only the changes that have lasted, so two that undo each other run no hook. In alpha mode, each first
+---result runs one.
+---@param ip string
+---@param is_alpha fun(subject: string): boolean?
+---@return keepalived.Runner
+function hooks.while_holding(ip, is_alpha)
+  local waiting, is_watching = {}, false
+  local function run_when_held()
+    while next(waiting) do
+      local subject, change = next(waiting)
+      if loader.is_local(ip) then
+        waiting[subject] = nil
+        call_or_log(change.hook, change.ev)
+      else
+        sleep(POLL)
+      end
+    end
+    is_watching = false
+  end
+  return function(subject, is_up, hook, ev)
+    if waiting[subject] and waiting[subject].is_up ~= is_up and not is_alpha(subject) then
+      waiting[subject] = nil
+    elseif loader.is_local(ip) and not waiting[subject] then
+      call(hook, ev)
+    else
+      waiting[subject] = { is_up = is_up, hook = hook, ev = ev }
+      if not is_watching then
+        is_watching = true
+        spawn(run_when_held)
+      end
+    end
+  end
+end
+
+---Returns the handler for quorum_up or quorum_down of a virtual server.
+---@param run keepalived.Runner
+---@param hook? keepalived.Hook
+---@param is_assumed? boolean hooks.assume_quorum has taken the place of the event quorum_found
+---@return fun(ev: luavs.Event)
+function hooks.of_quorum(run, hook, is_assumed)
+  return function(ev)
+    if ev.kind ~= "quorum_found" or not is_assumed then run("quorum", ev.kind ~= "quorum_lost", hook, ev) end
+  end
+end
+
+---Runs quorum_up at the start, for which keepalived needs no check unless it is in alpha mode. The hook may add the
+---address for which ha_suspend waits.
+---@param vs luavs.VirtualServer
+---@param quorum_up? keepalived.Hook
+function hooks.assume_quorum(vs, quorum_up)
+  on("start", function() call(quorum_up, { kind = "quorum_found", service = vs, reason = "the policy starts" }) end)
+end
+
+-- Waits until a server that starts as down has failed a check, which it returns, or is in another state.
+---@param rs luavs.RealServer
+local function first_failure(rs)
+  while rs.state == "down" or rs.state == "unknown" do
+    for _, state in ipairs(rs.checks) do
+      if state.outcome == "fail" then return state end
+    end
+    sleep(POLL)
+  end
+end
+
+---In alpha mode, keepalived runs notify_down for a server that fails its first check. That is no event, because the
+---server was down already.
+---@param run keepalived.Runner
+---@param vs luavs.VirtualServer
+---@param servers table<string, keepalived.ServerHooks> by address
+function hooks.at_start(run, vs, servers)
+  local function watch(rs, hook)
+    local failure = first_failure(rs)
+    if failure then run(rs.addr, false, hook, { kind = "down", service = vs, server = rs, reason = failure.reason }) end
+  end
+  on("start", function()
+    for _, rs in ipairs(vs.servers) do
+      local server = servers[rs.addr]
+      if server and server.is_alpha and server.notify_down then spawn(watch, rs, server.notify_down) end
+    end
+  end)
+end
+
+-- Returns a handler that calls the policy's own one too, even after an error.
+local function before(own, handler)
+  if type(own) ~= "function" then return own or handler end
+  return function(ev)
+    local ok, err = pcall(handler, ev)
+    own(ev)
+    if not ok then error(err, 0) end
+  end
+end
+
+---Returns the field on of a virtual server, with notify_up and notify_down of its real servers. keepalived assumes
+---that a server is up at the start, or down in alpha mode, and runs no hook for that.
+---@param run keepalived.Runner
+---@param servers table<string, keepalived.ServerHooks> by address
+---@param own? luavs.Handlers
+---@return luavs.Handlers
+function hooks.of_servers(run, servers, own)
+  local handlers = {}
+  for kind, handler in pairs(own or {}) do handlers[kind] = handler end
+  handlers.up = before(handlers.up, function(ev)
+    local server = servers[ev.server.addr]
+    if server and (ev.old ~= "unknown" or server.is_alpha) then run(ev.server.addr, true, server.notify_up, ev) end
+  end)
+  handlers.down = before(handlers.down, function(ev)
+    local server = servers[ev.server.addr]
+    if server and (ev.old ~= "unknown" or not server.is_alpha) then run(ev.server.addr, false, server.notify_down, ev) end
+  end)
+  return handlers
+end
+
+-- Calls a function when LuaVS ends, or adds a program to a list.
+local function call_at_end(hook, ev, programs)
+  if type(hook) ~= "function" then return table.insert(programs, hook) end
+  ev.reason = "the policy ends"
+  call_or_log(hook, ev)
+end
+
+---omega: when LuaVS ends, runs notify_down and quorum_down for what is up.
+---@param vs luavs.VirtualServer
+---@param quorum_down? keepalived.Hook
+---@param servers table<string, keepalived.ServerHooks> by address
+function hooks.at_stop(vs, quorum_down, servers)
+  scripts.at_stop(function()
+    local programs = {}
+    for _, rs in ipairs(vs:up()) do
+      local hook = servers[rs.addr] and servers[rs.addr].notify_down
+      if hook then call_at_end(hook, { kind = "down", service = vs, server = rs }, programs) end
+    end
+    if quorum_down and vs.quorum == "gained" then
+      call_at_end(quorum_down, { kind = "quorum_lost", service = vs }, programs)
+    end
+    return programs
+  end)
+end
+
+return hooks
