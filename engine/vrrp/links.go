@@ -20,8 +20,15 @@ type link struct {
 	up      bool // and it has a carrier
 	mtu     uint32
 	mac     net.HardwareAddr
+	macvlan macvlan // zero for every other kind
 	addrs   []assigned
 	changes int // that the kernel has reported, such as a new carrier or another active port of a bond
+}
+
+// A macvlan is what an interface of that kind has besides.
+type macvlan struct {
+	parent  int // 0 if it is in another network namespace
+	bridged bool
 }
 
 type assigned struct {
@@ -56,6 +63,17 @@ func (all links) isOwn(mac net.HardwareAddr) bool {
 		}
 	}
 	return false
+}
+
+// findMacvlan returns the name of an interface on a parent that has a hardware address, or "". Of several, it
+// always returns the same.
+func (all links) findMacvlan(parent int, mac net.HardwareAddr) (found string) {
+	for name, l := range all.byName {
+		if parent != 0 && l.macvlan.parent == parent && bytes.Equal(l.mac, mac) && (found == "" || name < found) {
+			found = name
+		}
+	}
+	return found
 }
 
 // lastRenewal returns when one of some addresses was last renewed, by the kernel's clock, which wraps around.

@@ -17,15 +17,19 @@ import (
 const noLinkLocal = 1
 
 // addVirtualLink gives the interface no address of its own, so that it is silent if a crash leaves it behind.
-// In bridge mode, the parent still gets the broadcasts of another director with the same MAC.
+// In bridge mode, the parent still gets the broadcasts of another director with the same MAC. One that
+// keepalived has left is in private mode, and is changed in place.
 func (n *linux) addVirtualLink(v virtualLink) error {
 	l, err := n.lookUp(v.name)
-	if err != nil || l.up {
+	if err != nil || l.up && l.macvlan.bridged {
 		return err
 	}
-	if l.index == 0 {
+	if !l.macvlan.bridged {
 		info := &rtnetlink.LinkInfo{Kind: "macvlan", Data: &driver.Macvlan{Mode: new(driver.MacvlanModeBridge)}}
-		m := &rtnetlink.LinkMessage{Attributes: &rtnetlink.LinkAttributes{Name: v.name, Address: v.mac[:], Type: uint32(v.parent), Info: info}}
+		m := &rtnetlink.LinkMessage{Attributes: &rtnetlink.LinkAttributes{Name: v.name, Info: info}}
+		if l.index == 0 {
+			m.Attributes.Address, m.Attributes.Type = v.mac[:], uint32(v.parent)
+		}
 		if _, err := n.request(unix.RTM_NEWLINK, netlink.Create|netlink.Acknowledge, m); err != nil {
 			return err
 		}

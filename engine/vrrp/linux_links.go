@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"net/netip"
+	"slices"
 
 	"github.com/jsimonetti/rtnetlink/v2"
+	"github.com/jsimonetti/rtnetlink/v2/driver"
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 )
@@ -66,7 +68,36 @@ func parseLink(data []byte) (link, error) {
 			l.mtu = binary.NativeEndian.Uint32(a.Data)
 		}
 	}
+	l.macvlan = parseMacvlan(attributes)
 	return l, err
+}
+
+// parseMacvlan returns zero unless the attributes are those of a macvlan.
+func parseMacvlan(attributes []netlink.Attribute) macvlan {
+	parent := attributeAt(attributes, unix.IFLA_LINK)
+	kind := attributeAt(attributes, unix.IFLA_LINKINFO, unix.IFLA_INFO_KIND)
+	if unix.ByteSliceToString(kind) != "macvlan" || len(parent) != 4 {
+		return macvlan{}
+	}
+	mode := attributeAt(attributes, unix.IFLA_LINKINFO, unix.IFLA_INFO_DATA, unix.IFLA_MACVLAN_MODE)
+	m := macvlan{bridged: len(mode) == 4 && driver.MacvlanMode(binary.NativeEndian.Uint32(mode)) == driver.MacvlanModeBridge}
+	if attributeAt(attributes, unix.IFLA_LINK_NETNSID) == nil {
+		m.parent = int(binary.NativeEndian.Uint32(parent))
+	}
+	return m
+}
+
+// attributeAt returns the data at a path of nested types, from the outside in, or nil.
+func attributeAt(attributes []netlink.Attribute, path ...uint16) []byte {
+	i := slices.IndexFunc(attributes, func(a netlink.Attribute) bool { return a.Type&^netlink.Nested == path[0] })
+	if i < 0 {
+		return nil
+	}
+	if len(path) == 1 {
+		return attributes[i].Data
+	}
+	inner, _ := netlink.UnmarshalAttributes(attributes[i].Data) // what is malformed has none
+	return attributeAt(inner, path[1:]...)
 }
 
 // parseAddress returns the address in a message, the index of its interface, and whether it can be used.

@@ -2,6 +2,7 @@ package vrrp
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"net"
 )
@@ -61,6 +62,10 @@ func (s Spec) virtualLink(all links) virtualLink {
 	}
 	v.name = fmt.Sprintf("vrrp%d.%d.%x", version, s.ID, v.parent)
 	v.mac = [macSize]byte{2: 0x5e, 4: family, 5: s.ID}
+	if _, exists := all.byName[v.name]; s.VirtualMAC && !exists {
+		// keepalived may have left one under another name, and the kernel allows the address only once.
+		v.name = cmp.Or(all.findMacvlan(v.parent, v.mac[:]), v.name)
+	}
 	return v
 }
 

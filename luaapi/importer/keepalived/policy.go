@@ -135,7 +135,7 @@ func (c *converter) advise(notFor int) {
 		say("%s: leave them in keepalived.conf, and take the virtual_server blocks out of it", counted(c.others))
 	}
 	if c.vrrp {
-		say("stop keepalived on this director, and run luavs; keep priority for as long as any director runs keepalived")
+		say("switch to luavs as docs/migration/keepalived.md says, because stopping keepalived drops clients; keep priority for as long as any director runs keepalived")
 	} else if len(c.blocks["vrrp_instance"]) > 0 {
 		say("to move the addresses to LuaVS too, import that file again afterwards, or now with --vrrp")
 	}

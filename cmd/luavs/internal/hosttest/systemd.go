@@ -60,6 +60,18 @@ exit "$(cat mnt/ended)"
 // what it printed. The program kernel starts the machine, if it is given.
 func UnderSystemd(t *testing.T, steps string, files map[string]string, kernel ...string) string {
 	t.Helper()
+	return boot(t, steps, files, append(kernel, "unshare", "--mount", "--net"))
+}
+
+// UnderSystemdInThisNetwork is [UnderSystemd] for a kernel test, whose network namespace the machine shares.
+func UnderSystemdInThisNetwork(t *testing.T, steps string, files map[string]string) string {
+	t.Helper()
+	return boot(t, steps, files, []string{"unshare", "--mount"})
+}
+
+// boot starts the machine with a command that gives it namespaces.
+func boot(t *testing.T, steps string, files map[string]string, isolate []string) string {
+	t.Helper()
 	dir := t.TempDir()
 	for name, from := range files {
 		text, err := os.ReadFile(from)
@@ -73,7 +85,7 @@ func UnderSystemd(t *testing.T, steps string, files map[string]string, kernel ..
 	if err := os.WriteFile(filepath.Join(dir, "steps"), []byte(steps), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command := append(kernel, "unshare", "--mount", "--net", "sh", "-c", systemdMachine, "sh", dir)
+	command := append(isolate, "sh", "-c", systemdMachine, "sh", dir)
 	out, err := exec.CommandContext(t.Context(), command[0], command[1:]...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
