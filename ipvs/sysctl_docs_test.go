@@ -9,11 +9,11 @@ import (
 )
 
 func TestThePageListsEveryVariable(t *testing.T) {
-	table := docs.Snippet(t, "migration/ipvsadm.md", "sysctls")
+	table := docs.Snippet(t, "reference/sysctls.md", "sysctls")
 	for _, s := range sysctls {
 		row := fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", s.Name, takes(s), s.Default, s.Needs, s.About)
 		if !strings.Contains(table, row) {
-			t.Errorf("docs/migration/ipvsadm.md has no row\n%s", row)
+			t.Errorf("docs/reference/sysctls.md has no row\n%s", row)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestTheReferenceNamesNothingElse(t *testing.T) {
 		"keepalived.conf", // a file
 	}
 	inText := regexp.MustCompile("`([a-z_]+)([.:])([a-z_]+)(?:\\(|\\{| |`)")
-	differences := docs.Snippet(t, "reference/lua.md", "lua-differences") // lists missing functions
+	differences := docs.Snippet(t, "reference/lua-differences.md", "lua-differences") // lists missing functions
 	found := 0
 	for _, page := range docs.Pages() {
 		text := strings.Replace(docs.Page(t, page), differences, "", 1)

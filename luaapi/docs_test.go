@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -63,23 +64,24 @@ func TestDocsPolicyForIpvsadmRules(t *testing.T) {
 }
 
 func TestTheReferenceNamesEverything(t *testing.T) {
-	reference := docs.Page(t, "reference/lua.md")
+	reference := docs.Page(t, "reference/lua.md") + docs.Page(t, "reference/checks.md") + docs.Page(t, "reference/policies.md")
 	for _, name := range registered(t) {
 		module, _, _ := strings.Cut(name, ".")
-		if !strings.Contains(reference, "`"+module+"`") && !strings.Contains(reference, name) {
-			t.Errorf("%s is not in docs/reference/lua.md", name)
+		namedAsModule := module != "check" && module != "policy" && strings.Contains(reference, "`"+module+"`")
+		if !namedAsModule && !strings.Contains(reference, name) {
+			t.Errorf("%s is not in lua.md, checks.md or policies.md of docs/reference", name)
 		}
 	}
+	objects := newObjects()
 	fields := map[string][]string{
-		"virtual servers": classNames(newObjects().services),
-		"real servers":    classNames(newObjects().servers),
-		"events":          classNames(newObjects().events),
-		"checks":          viewNames(checkState{}),
+		"reference/objects.md": slices.Concat(classNames(objects.services), classNames(objects.servers), viewNames(checkState{})),
+		"reference/events.md":  classNames(objects.events),
 	}
-	for kind, names := range fields {
+	for page, names := range fields {
+		text := docs.Page(t, page)
 		for _, name := range names {
-			if !regexp.MustCompile("`[a-z]*[.:]?" + name + "\\b").MatchString(reference) {
-				t.Errorf("%s: %s is not in docs/reference/lua.md", kind, name)
+			if !regexp.MustCompile("`[a-z]*[.:]?" + name + "\\b").MatchString(text) {
+				t.Errorf("%s is not in docs/%s", name, page)
 			}
 		}
 	}

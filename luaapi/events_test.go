@@ -238,9 +238,9 @@ for _, d in ipairs(web.dests) do if d.addr == "192.168.0.1" then d.weight = 9 el
 	})
 }
 
-// TestTheReferenceSaysWhichEventHasWhichField compares the table in docs/reference/lua.md with eventFields.
+// TestTheReferenceSaysWhichEventHasWhichField compares the table in docs/reference/events.md with eventFields.
 func TestTheReferenceSaysWhichEventHasWhichField(t *testing.T) {
-	table := docs.Snippet(t, "reference/lua.md", "events")
+	table := docs.Snippet(t, "reference/events.md", "events")
 	row, quoted := regexp.MustCompile("(?m)^\\| (`\"[^|]*) \\|.*\\|([^|]*)\\|$"), regexp.MustCompile("`\"?([a-z_]+)\"?`")
 	words := func(text string) (all []string) {
 		for _, m := range quoted.FindAllStringSubmatch(text, -1) {
@@ -258,7 +258,7 @@ func TestTheReferenceSaysWhichEventHasWhichField(t *testing.T) {
 		kind := engine.EventKind(kind)
 		got, known := documented[kind]
 		if want := eventFields(kind); !known || !slices.Equal(got, want) {
-			t.Errorf("docs/reference/lua.md: %s has the fields %v, want %v", kind, got, want)
+			t.Errorf("docs/reference/events.md: %s has the fields %v, want %v", kind, got, want)
 		}
 	}
 }

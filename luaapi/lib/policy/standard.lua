@@ -17,7 +17,7 @@
 --
 -- Your own policies can use everything that it uses. To change it, write it to a file
 -- beside your policy with "luavs lib policy.standard", edit the file and require it.
--- docs/reference/lua.md describes what a policy can return.
+-- docs/reference/policy-functions.md describes what a policy can return.
 
 local parts = require "policy.parts"
 
