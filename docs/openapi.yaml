@@ -566,6 +566,7 @@ components:
         absent: {type: array, items: {$ref: "#/components/schemas/Absent"}, description: "Drains and maintenance that wait for servers that a source has dropped."}
         postponed: {type: array, items: {type: string}, description: "Addresses of members whose removal `max_change` delays."}
         keep: {type: string, description: "How many healthy servers a drain or maintenance must leave in rotation, such as `2` or `50%`."}
+        silence: {type: array, items: {type: string}, description: "The names of the problems and hints that are not reported for this virtual server."}
         decision: {$ref: "#/components/schemas/Decision"}
 
     Member:

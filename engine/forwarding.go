@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -16,6 +17,7 @@ type Forwarding struct {
 	Name    string
 	Spec    ipvs.Service
 	Settled bool
+	Silence model.Silence
 
 	// Servers are those in rotation or, if a decision has left none, all of its servers.
 	Servers []ipvs.Destination
@@ -50,7 +52,7 @@ func (e *Engine) Forwarding(ctx context.Context) ([]Forwarding, error) {
 }
 
 func (s *service) forwarding() Forwarding {
-	f := Forwarding{Name: s.decl.Name, Spec: s.decl.Spec, Settled: s.isSettled(), Kernel: s.actual, ReadAt: s.history.ReadAt}
+	f := Forwarding{Name: s.decl.Name, Spec: s.decl.Spec, Settled: s.isSettled(), Silence: s.decl.Silence, Kernel: s.actual, ReadAt: s.history.ReadAt}
 	f.Servers = slices.DeleteFunc(slices.Clone(s.members), func(d ipvs.Destination) bool { return d.Weight == 0 })
 	noneInRotation := f.Settled && len(f.Servers) == 0
 	for _, srv := range s.servers {

@@ -119,6 +119,7 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	d.service.Drain = defaults.recovery.drain
 	d.service.NoDrain = defaults.recovery.noDrain
 	ld.readServers(f, d, defaults)
+	d.service.Silence = readSilence(f)
 	d.service.DeclaredTags = declaredTags(d.servers)
 	ld.rt.sources.ReadField(f, &d.service)
 	d.service.Join = ld.memberDeclarer(spec, defaults)

@@ -106,6 +106,8 @@ type Service struct {
 
 	Observe *Observe // nil: traffic is not watched
 
+	Silence Silence
+
 	// SorryPage is in rotation while no server is; nil: nothing is then.
 	SorryPage *sorrypage.Page
 

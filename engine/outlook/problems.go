@@ -116,7 +116,7 @@ func (r *Row) serviceProblems(s *status.ServiceStatus) []model.Problem {
 	for i := range all {
 		all[i].Policy, all[i].Service, all[i].ServiceName = r.Policy, s.Service, s.Name
 	}
-	return all
+	return slices.DeleteFunc(all, s.Silence.Covers)
 }
 
 func sourceProblem(src status.SourceStatus) model.Problem {

@@ -103,6 +103,7 @@ type ServiceStatus struct {
 	Open      []model.Problem    `json:"open_problems,omitempty"` // its own and those of its servers
 	Reported  []model.Problem    `json:"-"`                       // those of them that no other field shows
 	Undecided []model.ProblemKey `json:"-"`                       // problems that are absent, but not known to be over
+	Silence   model.Silence      `json:"silence,omitempty"`       // what Open and Findings omit
 
 	// PinnedTo is the address of the server on this host that gets all new connections, because the director
 	// is a VRRP backup. The other fields describe the table that it would have as master.

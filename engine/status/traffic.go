@@ -87,6 +87,7 @@ type Reading struct {
 	Differs []plan.Step // what the kernel lacks
 
 	Problems []model.Problem // that only the loop knows of
+	Silence  model.Silence
 
 	PinnedTo netip.AddrPort // see [ServiceStatus.PinnedTo]; zero: none
 }
@@ -95,6 +96,7 @@ type Reading struct {
 func (r Reading) Status() ServiceStatus {
 	s := OfService(r.View)
 	s.addReported(r.Problems)
+	s.Silence = r.Silence
 	if s.History = r.History; len(r.Differs) > 0 {
 		s.Differs = plan.StepLines(r.Differs)
 	}

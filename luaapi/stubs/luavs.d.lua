@@ -74,6 +74,7 @@
 ---@field existing? "adopt"|"refuse" what to do if the service already exists in the kernel; "adopt" by default
 ---@field keep? integer|string how many healthy servers an operator's drain or maintenance must leave in rotation, such as 2 or "50%"
 ---@field max_change? string|integer|luavs.MaxChange how many servers may be removed per step: a share of those in rotation such as "30%", or a number
+---@field silence? string|string[] names of problems and hints that are not reported for this virtual server
 ---@field observe? boolean|luavs.Observe passive health checks: a server that fails under client traffic gets weight 0 before it is down
 ---@field on? luavs.Handlers
 ---@field [integer] luavs.RealServer

@@ -19,3 +19,11 @@ virtual_server "10.0.0.5:80" {
   maxchange = 3, -- want: unknown field "maxchange" (did you mean "max_change"?)
   real_server "192.168.0.1:80",
 }
+virtual_server "10.0.0.44:80" {
+  silence = "forwarding-of", -- want: no problem of a virtual server has the name "forwarding-of" (did you mean "forwarding-off"?)
+  real_server "192.168.0.1:80",
+}
+virtual_server "10.0.0.45:80" {
+  silence = { "server-down", "service-affected" }, -- want: "service-affected" cannot be silenced
+  real_server "192.168.0.1:80",
+}

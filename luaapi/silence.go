@@ -1,0 +1,31 @@
+package luaapi
+
+import (
+	"slices"
+
+	"luavs/engine/model"
+	"luavs/luaapi/args"
+)
+
+// readSilence reads the field silence of a virtual server.
+func readSilence(f *args.Fields) (silence model.Silence) {
+	for _, text := range f.Strings("silence") {
+		switch name := model.ProblemName(text); {
+		case name == model.ProblemServiceAffected:
+			f.Mistake("silence", "%q cannot be silenced, because an outage also decides on a failover; use ignore or services in the notifier", text)
+		case !slices.Contains(model.SilenceableNames(), name):
+			f.Mistake("silence", "no problem of a virtual server has the name %q%s; luavs status and luavs doctor print the names", text, similarSilence(text))
+		default:
+			silence = append(silence, name)
+		}
+	}
+	return silence
+}
+
+func similarSilence(text string) string {
+	var known []string
+	for _, name := range model.SilenceableNames() {
+		known = append(known, string(name))
+	}
+	return args.Hint(text, known)
+}
