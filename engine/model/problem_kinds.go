@@ -85,7 +85,7 @@ type ProblemKind struct {
 // blip is how long a problem may last without anybody being told.
 const blip = 5 * time.Second
 
-// problemKinds has a row for each name above. docs/reference/problems.md lists them.
+// problemKinds has a row for each name above, in the same groups. docs/reference/problems.md lists them.
 var problemKinds = []ProblemKind{
 	{
 		Name: ProblemServerDown, Severity: Warning, Shared: true, FollowsIsolation: true, HasOwnEvents: true,
@@ -279,6 +279,7 @@ var findingNames = []ProblemName{
 	"server-answers-arp", "server-gateway", "server-ignores-vip", "server-not-on-link", "server-refuses",
 	"server-silent", "service-missing", "sh-weights", "snat-without-conntrack", "sysctl-not-persistent",
 	"vip-conflict", "vip-dad-failed", "vip-missing", "vip-unanswered",
+	"dnat-without-conntrack", "firewall-drops-fin", "ftp-data", "one-packet-nat", "sloppy-tcp-off", "snat-under-dr",
 }
 
 // ProblemKinds returns the kinds that are not findings.

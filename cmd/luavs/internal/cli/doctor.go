@@ -97,7 +97,7 @@ func (o *doctorOptions) run(paths []string, env Env) error {
 		return context.Cause(ctx)
 	}
 	findings := diagnosis.Merge(append(diagnosis.Examine(d.site, facts), d.findings...))
-	findings = diagnosis.Silence(findings, slices.Concat(o.silenced, d.status.Silenced))
+	findings = diagnosis.Silence(diagnosis.WithoutGuesses(findings), slices.Concat(o.silenced, d.status.Silenced))
 	if o.asJSON {
 		err = json.NewEncoder(env.Out).Encode(map[string][]diagnosis.Finding{"findings": append([]diagnosis.Finding{}, findings...)})
 	} else {

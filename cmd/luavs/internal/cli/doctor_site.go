@@ -97,7 +97,7 @@ func (o *doctorOptions) loadActive(d *directorState, env Env) (all []engine.Conf
 		var c engine.Config
 		for _, s := range p.Services {
 			if key, err := ipvs.ParseServiceKey(s.Service); err == nil && !s.Leaving {
-				c.Services = append(c.Services, engine.Service{Name: s.Name, Spec: ipvs.Service{ServiceKey: key, Scheduler: s.Scheduler}})
+				c.Services = append(c.Services, engine.Service{Name: s.Name, Spec: ipvs.Service{ServiceKey: key, Scheduler: s.Scheduler}, Silence: s.Silence})
 			}
 		}
 		all = append(all, c)
@@ -113,7 +113,7 @@ func (d *directorState) describe(configs []engine.Config) {
 		for _, s := range c.Services {
 			if !s.Spec.IsMonitor() {
 				servers := serversToExamine(s, engine.Unpinned(installed[s.Spec.ServiceKey], s.Spec))
-				d.site.Services = append(d.site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: servers})
+				d.site.Services = append(d.site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: servers, Silence: s.Silence})
 			}
 		}
 		for _, vip := range c.VIPs {

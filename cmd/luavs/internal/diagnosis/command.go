@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"luavs/cmd/luavs/internal/diagnosis/firewall"
 	"luavs/ipvs"
 )
 
@@ -24,6 +25,15 @@ func command[T any](start string, args ...T) string {
 		words = append(words, word)
 	}
 	return strings.Join(words, " ")
+}
+
+func shellLine(words firewall.Command) string { return command(words[0], words[1:]...) }
+
+func shellLines(commands []firewall.Command) (all []string) {
+	for _, words := range commands {
+		all = append(all, shellLine(words))
+	}
+	return all
 }
 
 // ip returns a command of iproute2 for the family of an address.

@@ -5,4 +5,7 @@
 //
 // A rule reports a [Problem] only if the facts prove that clients suffer. What may be intended is a
 // [Hint], and a fact that could not be read is reported as [Unexamined].
+//
+// A fix is safe to run unread: it admits no client that was excluded, and breaks no other virtual server. Any other
+// command is part of the advice.
 package diagnosis

@@ -12,17 +12,23 @@ func Examine(site Site, facts *Facts) []Finding {
 	host.examineHost()
 	all := slices.Concat(facts.gaps, host.findings)
 	for _, s := range site.Services {
-		if s.IsMonitor() {
-			continue
-		}
-		e := &exam{Facts: facts, site: site, service: s}
-		e.examineService()
-		for _, f := range withoutRepeatedHints(e.findings) {
-			f.Services = []string{s.Name}
-			all = append(all, f)
+		for _, f := range withoutRepeatedHints(examineService(site, facts, s).findings) {
+			if !isSilenced(f, s.Silence) {
+				f.Services = []string{s.Name}
+				all = append(all, f)
+			}
 		}
 	}
+	guardTracking(all, site, facts)
 	return Merge(all)
+}
+
+func examineService(site Site, facts *Facts, s Service) *exam {
+	e := &exam{Facts: facts, site: site, service: s}
+	if !s.IsMonitor() {
+		e.applyServiceRules()
+	}
+	return e
 }
 
 // An exam applies the rules to the host, or to one service.
@@ -50,13 +56,16 @@ func (e *exam) examineHost() {
 	}
 }
 
-func (e *exam) examineService() {
+func (e *exam) applyServiceRules() {
 	if e.service.FWMark == 0 {
 		e.vipAssigned(e.service.Addr.Addr())
 	}
 	e.backupOnly()
 	e.directorsLoop()
 	e.hashWeights()
+	e.onePacket()
+	e.ftp()
+	e.sloppyTCP()
 	for _, d := range e.service.Servers {
 		e.routeToServer(d)
 		e.natForwarding(d)
@@ -73,6 +82,7 @@ func (e *exam) examineService() {
 		e.vipResolves(at.Addr.Addr())
 		e.vipOwners(at.Addr.Addr())
 		e.firewallBefore(at)
+		e.destinationNAT(at)
 		for _, client := range e.clientsOf(e.site, at) {
 			e.routeToClient(at.Addr.Addr(), client)
 		}
@@ -81,6 +91,7 @@ func (e *exam) examineService() {
 		e.firewallAfter(p)
 		e.nextHopAnswers(p.nextHop(), e.inRotation(p.server))
 		e.serverResponds(p)
+		e.responsesRouted(p)
 		e.packetSize(p)
 		e.redirects(p)
 		e.ownClients(p)

@@ -18,6 +18,7 @@ type Facts struct {
 	routes     map[lookup]route
 	rejects    []rejectRoute // read only if a lookup met one
 	syncBackup bool          // a backup sync daemon runs; read only under backup_only
+	ftpHelper  bool          // ip_vs_ftp is loaded
 	gaps       []Finding
 
 	*inspection // nil unless [Inspect] read the facts
@@ -48,8 +49,9 @@ type address struct {
 
 // A lookup is a question to the routing tables. Only to is required.
 type lookup struct {
-	to, from netip.Addr
-	mark     uint32
+	to, from  netip.Addr
+	mark      uint32
+	arrivesOn int // the index of a link, if the packet is another host's
 }
 
 // A routeKind is a type of route, named as in ip-route(8).
@@ -70,6 +72,7 @@ type route struct {
 	link            link
 	gateway, source netip.Addr
 	mtu             int
+	table           uint32
 }
 
 func (r route) rejects() bool {
@@ -126,6 +129,11 @@ func (f *Facts) wayBack(vip, client netip.Addr) lookup {
 		return lookup{to: client}
 	}
 	return lookup{to: client, from: vip}
+}
+
+// responseTo returns the lookup for a NAT server's response, which is routed before IPVS gives it the VIP.
+func (p path) responseTo(client netip.Addr) lookup {
+	return lookup{to: client, from: p.host(), arrivesOn: p.route.link.index}
 }
 
 // remoteServers returns the servers on other hosts to which there is a route.

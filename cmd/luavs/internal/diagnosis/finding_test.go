@@ -13,6 +13,19 @@ func summaries(findings []Finding) (all []string) {
 	return all
 }
 
+func TestACauseExplainsGuessesAndSymptoms(t *testing.T) {
+	got := summaries(WithoutGuesses([]Finding{
+		{Name: NATReturnPath, Severity: Problem, Services: []string{"api", "db", "mail", "web"}},
+		{Name: ServerGateway, Severity: Problem, Services: []string{"db", "web"}},
+		{Name: SNATUntracked, Severity: Problem, Services: []string{"web"}},
+		{Name: SNATUntracked, Severity: Hint, Services: []string{"api"}},
+	}))
+	want := []string{"problem nat-return-path [api mail]", "problem server-gateway [db]", "problem snat-without-conntrack [web]", "hint snat-without-conntrack [api]"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestMergeAndSilence(t *testing.T) {
 	of := func(service string, severity Severity, name Name, evidence string) Finding {
 		return Finding{Name: name, Severity: severity, Evidence: evidence, Services: []string{service}}

@@ -21,8 +21,8 @@ type inspection struct {
 	table          map[ipvs.ServiceKey]ipvs.Entry // nil if it could not be read
 	noIPVS         bool
 	waiting        map[ipvs.ServiceKey][]netip.Addr // some clients whose handshake is incomplete
-	awaited        map[[2]netip.AddrPort]bool       // the VIPs and servers of such handshakes
-	missingModules map[string]string                // why each cannot be loaded
+	connections    Sample
+	missingModules map[string]string // why each cannot be loaded
 	listeners      hint.Listeners
 	boot           *bootSettings
 
@@ -47,9 +47,9 @@ func Inspect(ctx context.Context, site Site, table ipvs.Table, tableErr error) *
 		for _, e := range table {
 			f.table[e.ServiceKey] = e
 		}
-		f.missed("the connection table", f.readWaiting())
+		f.missed("the connection table", f.readConnections())
 	}
-	f.readSysctls(vsConntrack, vsExpireNodest, vsExpireDrained, modulesDisabled, ipv4Neighbours, ipv6Neighbours)
+	f.readSysctls(vsConntrack, conntrackLoose, vsExpireNodest, vsExpireDrained, modulesDisabled, ipv4Neighbours, ipv6Neighbours)
 	f.inspectLink(allLinks)
 	for _, l := range f.links {
 		f.inspectLink(l)
@@ -128,7 +128,13 @@ func (f *Facts) inspectNetwork(site Site) error {
 		return err
 	}
 	defer socket.Close()
-	var lookups []lookup
+	var vips, lookups []lookup
+	for _, destinations := range f.marked {
+		for _, d := range destinations {
+			vips = append(vips, lookup{to: d.Example.Addr.Addr()})
+		}
+	}
+	errVIPs := f.readRoutes(socket, vips) // the way back depends on whether this host has them
 	for _, s := range site.Services {
 		lookups = append(lookups, lookup{to: remoteClient[s.Family]})
 		for _, d := range f.marked[s.ServiceKey] {
@@ -142,6 +148,13 @@ func (f *Facts) inspectNetwork(site Site) error {
 				lookups = append(lookups, f.wayBack(at.Addr.Addr(), client))
 			}
 		}
+		for _, p := range f.pathsOf(s) {
+			for _, client := range f.clientsOf(site, p.at) {
+				if p.server.Forward == ipvs.NAT {
+					lookups = append(lookups, p.responseTo(client))
+				}
+			}
+		}
 	}
 	filters, errFilters := socket.hasIngressFilters()
 	if filters {
@@ -149,36 +162,24 @@ func (f *Facts) inspectNetwork(site Site) error {
 		f.missed("tc filters", errors.New("an interface has an ingress or clsact qdisc"))
 	}
 	f.pinned, f.learned, err = socket.neighbours()
-	return errors.Join(err, errFilters, f.readRoutes(socket, lookups))
+	return errors.Join(err, errVIPs, errFilters, f.readRoutes(socket, lookups))
 }
 
-func (f *Facts) readWaiting() error {
-	const (
-		maxConnections = 10_000
-		maxClients     = 8 // of a service
-	)
+func (f *Facts) readConnections() error {
 	kernel, err := ipvs.Dial()
 	if err != nil {
 		return err
 	}
 	defer kernel.Close()
-	f.waiting = map[ipvs.ServiceKey][]netip.Addr{}
-	f.awaited = map[[2]netip.AddrPort]bool{}
-	seen := 0
-	for c, err := range kernel.Connections(ipvs.ConnectionFilter{}) {
-		seen++
-		if err != nil || seen > maxConnections {
-			return err
-		}
-		if c.State != "SYN_RECV" {
-			continue
-		}
-		f.awaited[[2]netip.AddrPort{c.Virtual, c.Destination}] = true
-		at := ipvs.AddrKey(c.Protocol, c.Virtual)
-		if known := f.waiting[at]; len(known) < maxClients && !slices.Contains(known, c.Client.Addr()) {
-			f.waiting[at] = append(known, c.Client.Addr())
-		}
+	var own []netip.Prefix
+	for _, a := range f.addresses {
+		own = append(own, a.Prefix)
 	}
+	sample, err := ReadSample(kernel, own, time.Now())
+	if err != nil {
+		return err
+	}
+	f.connections, f.waiting = *sample, sample.waitingClients()
 	return nil
 }
 

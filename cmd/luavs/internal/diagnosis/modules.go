@@ -20,6 +20,11 @@ func modulesOf(s ipvs.Service) (all []string) {
 	return all
 }
 
+func isLoaded(module string) bool {
+	_, err := os.Stat("/sys/module/" + module)
+	return err == nil
+}
+
 // readModules finds the modules that the kernel could not load on demand, without loading any.
 func (f *Facts) readModules(site Site, run firewall.Runner) {
 	f.missingModules = map[string]string{}
@@ -31,7 +36,7 @@ func (f *Facts) readModules(site Site, run firewall.Runner) {
 	}
 	for _, s := range site.Services {
 		for _, module := range modulesOf(s.Service) {
-			if _, err := os.Stat("/sys/module/" + module); err != nil && !settled[module] && !f.noIPVS {
+			if !isLoaded(module) && !settled[module] && !f.noIPVS {
 				settled[module] = true
 				f.missingModules[module] = f.whyNotLoadable(module, run)
 			}

@@ -103,11 +103,17 @@ var routeErrors = map[unix.Errno]routeKind{
 // route leaves the lookup to the kernel, so it respects routing rules and is cheap with a full BGP table.
 func (s routingSocket) route(q lookup, links map[int]link) (route, error) {
 	header := rtnetlink.RouteMessage{Family: uint8(ipvs.FamilyOf(q.to)), DstLength: uint8(q.to.BitLen()), SrcLength: uint8(q.from.BitLen())}
+	if q.to.Is4() {
+		header.Flags = unix.RTM_F_LOOKUP_TABLE
+	}
 	e := netlink.NewAttributeEncoder() // rtnetlink cannot encode a source
 	e.Bytes(unix.RTA_DST, q.to.AsSlice())
 	e.Uint32(unix.RTA_MARK, q.mark)
 	if q.from.IsValid() {
 		e.Bytes(unix.RTA_SRC, q.from.AsSlice())
+	}
+	if q.arrivesOn != 0 {
+		e.Uint32(unix.RTA_IIF, uint32(q.arrivesOn))
 	}
 	head, errHead := header.MarshalBinary()
 	tail, errTail := e.Encode()
@@ -126,7 +132,7 @@ func (s routingSocket) route(q lookup, links map[int]link) (route, error) {
 		return route{}, err
 	}
 	a := m.Attributes
-	r := route{kind: unicast, link: links[int(a.OutIface)], gateway: addrOf(a.Gateway), source: addrOf(a.Src)}
+	r := route{kind: unicast, link: links[int(a.OutIface)], gateway: addrOf(a.Gateway), source: addrOf(a.Src), table: a.Table}
 	r.mtu = r.link.mtu
 	if m.Type == unix.RTN_LOCAL {
 		r.kind = local

@@ -12,7 +12,8 @@ import (
 // Read returns the facts that are cheap to read. It starts no program and sends no packet.
 func Read(site Site) *Facts {
 	f := &Facts{sysctls: map[sysctl]int{}, addresses: map[netip.Addr]address{}, routes: map[lookup]route{}}
-	f.readSysctls(ipv4Forward, ipv6Forward, vsBackupOnly, vsDropPacket, conntrackCount, conntrackMax)
+	f.readSysctls(ipv4Forward, ipv6Forward, vsBackupOnly, vsDropPacket, vsSloppyTCP, conntrackCount, conntrackMax)
+	f.ftpHelper = isLoaded("ip_vs_ftp")
 	f.missed("interfaces and routes", f.readNetwork(site))
 	if f.sysctls[vsBackupOnly] != 0 {
 		f.missed("the sync daemons", f.readSyncDaemons())

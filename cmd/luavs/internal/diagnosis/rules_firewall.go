@@ -12,12 +12,21 @@ import (
 	"luavs/ipvs"
 )
 
+// The hooks that packets pass. IPVS takes a request after the filters of the input hook, and gives a NAT response
+// the VIP as its source after those of the forward hook.
+var (
+	beforeIPVS      = []firewall.Hook{firewall.Ingress, firewall.Prerouting, firewall.Input}
+	afterIPVS       = []firewall.Hook{firewall.Output, firewall.Postrouting}
+	backToIPVS      = []firewall.Hook{firewall.Ingress, firewall.Prerouting, firewall.Forward}
+	onlyPostrouting = []firewall.Hook{firewall.Postrouting}
+)
+
 // requests returns the first packets of the named clients, or that of an unknown one.
 func (e *exam) requests(at ipvs.ServiceKey) (all []firewall.Packet) {
 	vip := at.Addr.Addr()
 	p := firewall.Packet{
 		Family: at.Family, Protocol: at.Protocol, To: at.Addr, ToLocal: e.service.FWMark == 0 || e.holds(vip),
-		State: firewall.New, Flags: "syn",
+		State: firewall.New, Flags: firewall.SYN, AnyPort: at.Addr.Port() == 0, Diverted: len(e.firewall.DivertedTo(at)) > 0,
 	}
 	if vip.IsLoopback() {
 		p.In = "lo"
@@ -36,17 +45,13 @@ func (e *exam) requests(at ipvs.ServiceKey) (all []firewall.Packet) {
 	return all
 }
 
-func (e *exam) tracksConnections() bool { return e.sysctls[vsConntrack] != 0 }
-
-// firewallBefore follows requests up to IPVS, which comes after the filters of the input hook.
 func (e *exam) firewallBefore(at ipvs.ServiceKey) {
-	hooks := []firewall.Hook{firewall.Ingress, firewall.Prerouting, firewall.Input}
-	for _, p := range e.requests(at) {
-		e.trace(p, fmt.Sprintf("requests for %v", at.Addr), true, hooks...)
-		if at.Protocol == ipvs.TCP && !e.tracksConnections() && len(e.remoteServers(e.service)) > 0 {
-			p.Flags = "ack" // IPVS discards the tracked connection, so each packet is new
-			e.trace(p, fmt.Sprintf("requests for %v", at.Addr), true, hooks...)
+	paths := slices.DeleteFunc(e.pathsOf(e.service), func(p path) bool { return p.at != at })
+	for _, request := range e.requests(at) {
+		for _, o := range e.obstacles(request, beforeIPVS) {
+			e.report(e.blocked(o, fmt.Sprintf("requests for %v", at.Addr), o.certain))
 		}
+		e.laterPackets(request, beforeIPVS, paths)
 	}
 }
 
@@ -74,123 +79,131 @@ func (p path) forwarded(request firewall.Packet) firewall.Packet {
 
 func (e *exam) firewallAfter(p path) {
 	for _, request := range e.requests(p.at) {
-		out := p.forwarded(request)
-		if !e.tracksConnections() && p.server.Forward != ipvs.Tunnel {
+		out, tracked := p.forwarded(request), e.isTracked(request)
+		if !tracked && p.server.Forward != ipvs.Tunnel {
 			out.State = firewall.Untracked
 		}
-		e.trace(out, fmt.Sprintf("packets for the server %v", p.host()), e.inRotation(p.server), firewall.Output, firewall.Postrouting)
-		if p.server.Forward == ipvs.NAT && !p.vip().IsLoopback() {
+		for _, o := range e.obstacles(out, afterIPVS) {
+			e.report(e.blocked(o, fmt.Sprintf("packets for the server %v", p.host()), o.certain && e.inRotation(p.server)))
+		}
+		switch {
+		case p.server.Forward == ipvs.Direct && tracked:
+			e.laterPackets(out, afterIPVS, []path{p})
+			e.sourceNATUnderDR(p, request)
+		case p.server.Forward == ipvs.NAT && !p.vip().IsLoopback() && e.mayRespond():
 			e.sourceNAT(p, request)
 			e.firewallBack(p, request)
 		}
 	}
 }
 
-// firewallBack follows a NAT response. IPVS gives it the VIP as its source after the filters of the forward hook.
-func (e *exam) firewallBack(p path, request firewall.Packet) {
-	response := firewall.Packet{
+// response returns the first response of a NAT server as it arrives.
+func (p path) response(request firewall.Packet, tracked bool) firewall.Packet {
+	back := firewall.Packet{
 		Family: request.Family, Protocol: request.Protocol, From: p.target(), To: request.From,
-		In: p.route.link.name, Out: request.In, Flags: "syn,ack",
+		In: p.route.link.name, Out: request.In, Flags: firewall.SYNACK, AnyPort: request.AnyPort,
 	}
 	switch {
-	case e.tracksConnections():
-		response.State = firewall.Established
+	case tracked:
+		back.State = firewall.Established
 	case request.Protocol == ipvs.TCP:
-		response.State = firewall.Invalid
+		back.State = firewall.Invalid
+	case request.Protocol == ipvs.UDP:
+		back.State = firewall.New
 	}
-	e.trace(response, fmt.Sprintf("responses from %v", p.target()), e.inRotation(p.server), firewall.Ingress, firewall.Prerouting, firewall.Forward)
-	response.From = p.at.Addr
-	if !e.tracksConnections() {
-		response.State = firewall.Untracked
-	}
-	e.trace(response, fmt.Sprintf("responses from %v", p.at.Addr), true, firewall.Postrouting)
+	return back
 }
 
-func (e *exam) trace(p firewall.Packet, what string, inUse bool, hooks ...firewall.Hook) {
-	for _, o := range e.obstacles(p, hooks) {
-		if o.Action == firewall.SNAT {
-			continue
-		}
-		if o.Reach == firewall.Some {
-			e.report(Gap("a firewall rule that depends on the client (try --client), or on an unsupported match", o.Text))
-			continue
-		}
-		f := Finding{
-			Name: FirewallDrops, Severity: e.problemIf(inUse && o.Reach == firewall.All),
-			Effect:   "Clients cannot connect, because the firewall drops " + what + ".",
-			Evidence: o.Text,
-			Advice:   "The new rule precedes all others in its chain. Give it a suitable place in your firewall's configuration.",
-		}
-		if o.Action == firewall.DNAT { // the new destination may serve them
-			f.Name, f.Severity = FirewallDNAT, Hint
-			f.Effect = "Clients are diverted, because the firewall changes the destination of " + what + "."
-		}
-		if o.Reach == firewall.Rest {
-			f.Effect += " Some or all clients may be exempt; try --client."
-		}
-		admitted := e.ofAnyClient(p)
-		if admitted != p && !slices.Contains(e.firewall.Trace(admitted, hooks...), o) {
-			admitted = p
-			f.Advice += " It admits only this client, because the firewall treats others differently."
-		}
-		if words := o.Chain.Accept(admitted); words != nil {
-			f.Fix = []string{command(words[0], words[1:]...)}
+func (e *exam) firewallBack(p path, request firewall.Packet) {
+	tracked := e.isTracked(request)
+	response := p.response(request, tracked)
+	e.responsePasses(p, response, backToIPVS)
+	response.From = p.at.Addr
+	if !tracked {
+		response.State = firewall.Untracked
+	}
+	e.responsePasses(p, response, onlyPostrouting)
+}
+
+// responsePasses prints a fix only if it lets nobody open a connection, and does not undo the ban of a client.
+func (e *exam) responsePasses(p path, response firewall.Packet, hooks []firewall.Hook) {
+	tracked, ofAnyClient := response, response
+	tracked.State, ofAnyClient.To = firewall.Established, netip.AddrPort{}
+	for _, o := range e.obstacles(response, hooks) {
+		certain := o.certain && e.surelyResponds() || o.Reach == firewall.All && e.clientsWait(p)
+		f := e.blocked(o, fmt.Sprintf("responses from %v", response.From), certain && e.inRotation(p.server))
+		switch {
+		case f.Name != FirewallDrops:
+		case e.isOff(vsConntrack) && e.reachIn(o.Chain, tracked, hooks) <= firewall.Some:
+			f.Fix, f.Advice = []string{trackConnections}, ""
+		case response.Protocol == ipvs.TCP && e.reachIn(o.Chain, ofAnyClient, hooks) == firewall.All && !o.Chain.IsFirewalld():
+			f.Fix, f.Advice = shellLines(o.Chain.Exempt(ofAnyClient)), ""
 		}
 		e.report(f)
 	}
 }
 
-// obstacles also suspects a rule that stops the packet if clients use the most likely interface.
-func (e *exam) obstacles(p firewall.Packet, hooks []firewall.Hook) []firewall.Obstacle {
-	all := e.firewall.Trace(p, hooks...)
-	if len(all) == 0 {
+// An obstacle is a rule that stops a packet if clients use the most likely interface.
+type obstacle struct {
+	firewall.Obstacle
+	packet  firewall.Packet
+	certain bool // it stops all such packets, on any interface
+}
+
+func (e *exam) obstacles(p firewall.Packet, hooks []firewall.Hook) (all []obstacle) {
+	anywhere := e.firewall.Trace(p, hooks...)
+	if len(anywhere) == 0 {
 		return nil
 	}
-	front := e.likelyClientLink(e.service.ServiceKey).name
-	p.In, p.Out = cmp.Or(p.In, front), cmp.Or(p.Out, front)
-	for _, likely := range e.firewall.Trace(p, hooks...) {
-		for i, o := range all {
-			if o.Chain == likely.Chain && o.Reach == firewall.Some && likely.Reach != firewall.Some {
-				all[i].Rule, all[i].Reach = likely.Rule, firewall.Rest
-			}
+	likely, front := p, e.likelyClientLink(e.service.ServiceKey).name
+	likely.In, likely.Out = cmp.Or(p.In, front), cmp.Or(p.Out, front)
+	for _, o := range e.firewall.Trace(likely, hooks...) {
+		if o.Action != firewall.SNAT {
+			all = append(all, obstacle{o, p, o.Reach == firewall.All && slices.Contains(anywhere, o)})
 		}
 	}
 	return all
 }
 
-// ofAnyClient removes the address of a named client from a packet.
-func (e *exam) ofAnyClient(p firewall.Packet) firewall.Packet {
-	for _, end := range []*netip.AddrPort{&p.From, &p.To} {
-		if end.Port() == 0 && slices.Contains(e.site.Clients, end.Addr()) {
-			*end = netip.AddrPort{}
-			break
+// reachIn returns which packets like p a chain stops; zero if it stops none.
+func (e *exam) reachIn(c *firewall.Chain, p firewall.Packet, hooks []firewall.Hook) firewall.Reach {
+	for _, o := range e.obstacles(p, hooks) {
+		if o.Chain == c {
+			return o.Reach
 		}
 	}
-	return p
+	return 0
 }
 
-// sourceRules returns the SNAT rules that would apply to a forwarded request if it were tracked.
-func (e *exam) sourceRules(p path, request firewall.Packet) []firewall.Obstacle {
-	return slices.DeleteFunc(e.firewall.Trace(p.forwarded(request), firewall.Postrouting), func(o firewall.Obstacle) bool {
-		return o.Action != firewall.SNAT || o.Reach == firewall.Some && !o.MayTargetServers()
-	})
-}
-
-// translatesSource reports whether SNAT is meant to bring back the responses to all clients.
-func (e *exam) translatesSource(p path) bool {
-	return slices.ContainsFunc(e.sourceRules(p, e.requests(p.at)[0]), func(o firewall.Obstacle) bool { return o.Reach != firewall.Some })
-}
-
-func (e *exam) sourceNAT(p path, request firewall.Packet) {
-	if !e.isOff(vsConntrack) {
-		return
+// blocked returns the finding about an obstacle. The command that removes it is only advice, because it admits
+// packets that the operator may have excluded.
+func (e *exam) blocked(o obstacle, what string, certain bool) Finding {
+	if o.Reach == firewall.Some || o.Reach == firewall.Rest && e.hasServed() {
+		return Gap("a firewall rule that depends on the client (try --client), or on an unsupported match", o.Text)
 	}
-	for _, o := range e.sourceRules(p, request) {
-		e.report(Finding{
-			Name: SNATUntracked, Severity: e.problemIf(o.Reach == firewall.All && e.responsesMissing(p)),
-			Effect:   "Clients that depend on source NAT get no response, because it does not apply to the packets of IPVS.",
-			Evidence: e.show(vsConntrack) + ", which disables " + o.Text,
-			Fix:      []string{vsConntrack.set(1)},
-		})
+	f := Finding{
+		Name: FirewallDrops, Severity: e.problemIf(certain), Evidence: o.Text,
+		Effect: "Clients cannot connect, because the firewall drops " + what + ".",
+		Advice: "If that is not intended, change your firewall's configuration.",
 	}
+	switch {
+	case o.Action == firewall.DNAT: // the new destination may serve them
+		f.Name, f.Severity = FirewallDNAT, Hint
+		f.Effect = "The firewall changes the destination of " + what + "."
+	case o.Reach == firewall.Rest:
+		f.Effect = "The firewall drops " + what + " unless an earlier rule exempts them, and no client has been served yet."
+		f.Advice = "Pass --client ADDR to see whether a client is exempt."
+		return f
+	}
+	if words := o.Chain.Admit(o.packet); words != nil {
+		f.Advice += " This command lets them pass: " + shellLine(words)
+	}
+	return f
+}
+
+// hasServed reports whether the kernel has counted a packet that the firewall let through to a client or, where the
+// director sees no responses, from one.
+func (e *exam) hasServed() bool {
+	stats := e.table[e.service.ServiceKey].Stats
+	return stats.OutPackets > 0 || stats.Connections > 0 && !(e.usesNAT() && e.surelyResponds())
 }

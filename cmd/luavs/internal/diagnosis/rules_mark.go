@@ -35,7 +35,7 @@ func (e *exam) firewallMark() {
 // markLoops concerns tracked NAT packets, which a nat table routes again while they still have the mark.
 func (e *exam) markLoops(d ipvs.Destination) {
 	host, mark := d.Addr.Addr(), e.service.FWMark
-	if d.Forward == ipvs.NAT && e.tracksConnections() && e.routes[lookup{to: host, mark: mark}].kind == local {
+	if d.Forward == ipvs.NAT && e.sysctls[vsConntrack] != 0 && e.routes[lookup{to: host, mark: mark}].kind == local {
 		e.report(Finding{
 			Name: MarkLoops, Severity: Hint,
 			Effect:   "If the firewall has NAT rules, packets for this server return to the director, and clients cannot connect.",
@@ -46,7 +46,6 @@ func (e *exam) markLoops(d ipvs.Destination) {
 }
 
 func (e *exam) markDelivered(network netip.Prefix, vip netip.Addr) {
-	const firstTable = 1000 // clear of the reserved routing tables
 	mark := e.service.FWMark
 	_, floating := e.site.Floating[vip]
 	if floating || e.holds(vip) {

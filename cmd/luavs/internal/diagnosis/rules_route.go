@@ -115,19 +115,20 @@ func (e *exam) isInstalled() bool {
 func (e *exam) natForwarding(d ipvs.Destination) {
 	r := e.routeTo(d.Addr.Addr())
 	vip := e.service.Addr.Addr()
-	if d.Forward == ipvs.NAT && r.kind == unicast && d.Addr.Addr() != vip && !vip.IsLoopback() {
-		e.forwardsFrom(r.link, e.inRotation(d))
+	if d.Forward == ipvs.NAT && r.kind == unicast && d.Addr.Addr() != vip && !vip.IsLoopback() && e.mayRespond() {
+		e.forwardsFrom(r.link, e.inRotation(d) && e.surelyResponds())
 	}
 }
 
 func (e *exam) forwardsFrom(l link, certain bool) {
-	setting, advice := ipv4Forward, ""
+	setting, advice := ipv4Forward, "The director then routes between its networks, unless its firewall prevents that."
 	switch {
 	case e.service.Family == ipvs.INET6:
 		if !e.isOff(ipv6Forward) || e.sysctls[l.ipv6("force_forwarding")] != 0 {
 			return
 		}
-		setting, advice = ipv6Forward, "If an interface learns its routes from router advertisements, first set its accept_ra to 2."
+		setting = ipv6Forward
+		advice += " If an interface learns its routes from router advertisements, first set its accept_ra to 2."
 	case !e.isOff(l.ipv4("forwarding")):
 		return
 	case !e.isOff(ipv4Forward):
@@ -150,7 +151,7 @@ func (e *exam) routeToClient(vip, client netip.Addr) {
 	if vip.Is6() {
 		filter = 0
 	}
-	responds := slices.ContainsFunc(e.service.Servers, func(d ipvs.Destination) bool {
+	responds := e.mayRespond() && slices.ContainsFunc(e.service.Servers, func(d ipvs.Destination) bool {
 		return d.Forward == ipvs.NAT || e.holds(d.Addr.Addr())
 	})
 	switch {
@@ -158,6 +159,9 @@ func (e *exam) routeToClient(vip, client netip.Addr) {
 	case r.kind != unicast && (responds || filter != 0):
 		f := e.unroutable(client, r)
 		f.Effect = "This client gets no response."
+		if r.rejects() && f.Fix != nil {
+			f.Fix, f.Advice = nil, "If that is not a ban, delete the route: "+f.Fix[0]
+		}
 		if imagined {
 			f = Finding{
 				Effect:   "Only clients in networks to which the director has a route get a response.",
@@ -175,7 +179,7 @@ func (e *exam) routeToClient(vip, client netip.Addr) {
 			Name: ReversePath, Severity: Hint, // they may arrive on the other link
 			Effect:   fmt.Sprintf("Clients that are routed through %s get no response if they arrive on %s.", r.link.name, front.name),
 			Evidence: e.show(setting),
-			Fix:      []string{front.ipv4("rp_filter").set(looseFilter)},
+			Advice:   "If they do, loosen this defence against forged addresses: " + front.ipv4("rp_filter").set(looseFilter),
 		})
 	case filter == strictFilter && front.index == 0:
 		e.report(Gap("reverse path filtering", e.show(setting)+", and the interface on which clients arrive is unknown"))
@@ -187,6 +191,27 @@ func (e *exam) routeToClient(vip, client netip.Addr) {
 		e.linkDown(r.link, named)
 	}
 	e.nextHopAnswers(r.nextHop(client), named)
+}
+
+// responsesRouted concerns a route to clients that a rule selects by the VIP. A NAT response does not have that yet.
+func (e *exam) responsesRouted(p path) {
+	if !e.mayRespond() {
+		return
+	}
+	for _, client := range e.clientsOf(e.site, p.at) {
+		fromVIP := e.routes[e.wayBack(p.vip(), client)]
+		if fromVIP.kind != unicast || e.routes[p.responseTo(client)].kind != noRoute {
+			continue
+		}
+		suffers := slices.Contains(e.site.Clients, client) || slices.Contains(e.waiting[p.at], client) && e.clientsWait(p)
+		e.report(Finding{
+			Name: NoRouteToClient, Severity: e.problemIf(suffers && e.inRotation(p.server)),
+			Effect:   "Clients get no response, because the director routes a response before it gives it the VIP as its source.",
+			Evidence: fmt.Sprintf("table %d has a route to clients for packets from %v, but there is none for those from %v", fromVIP.table, p.vip(), p.host()),
+			Advice: "If all the server's packets may take that route, add a rule: " +
+				ip(client, "rule add from", p.host(), "table", fromVIP.table),
+		})
+	}
 }
 
 // ownClients concerns named clients on the director. The kernel gives their connections the VIP as the source,
@@ -215,7 +240,7 @@ func (e *exam) ownClients(p path) {
 func (e *exam) redirects(p path) {
 	l := p.route.link
 	setting, sends := e.effective(l, "send_redirects")
-	if p.server.Forward == ipvs.NAT && p.vip().Is4() && sends != 0 && !p.route.gateway.IsValid() && e.routeTo(remoteClient[ipvs.INET]).link == l {
+	if p.server.Forward == ipvs.NAT && e.mayRespond() && p.vip().Is4() && sends != 0 && !p.route.gateway.IsValid() && e.routeTo(remoteClient[ipvs.INET]).link == l {
 		e.report(Finding{
 			Name: SendRedirects, Severity: Hint,
 			Effect:   "Connections hang if a server obeys the director's ICMP redirects, and responds through the router.",

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
+	"strings"
 
 	"luavs/ipvs"
 )
@@ -21,6 +21,7 @@ func (e *exam) serverResponds(p path) {
 	switch {
 	case !sentNear && !sentFar:
 		e.report(Gap("the setup of some servers", "probes need a TCP port, an Ethernet next hop that answers, and a source address other than the VIP"))
+	case (!reply.Answered() || reply.Refused && p.server.Forward != ipvs.NAT) && e.servesClients(p): // its firewall admits only them
 	case reply.Refused && !far.Accepted:
 		e.report(Finding{
 			Name: ServerRefuses, Severity: e.problemIf(e.inRotation(p.server) && e.isInstalled()),
@@ -40,19 +41,17 @@ func (e *exam) serverResponds(p path) {
 	case p.server.Forward != ipvs.NAT && e.isServingBackup():
 		e.report(Gap("the setup of some servers", "the master may balance a probe back to this backup; run luavs doctor on the master"))
 	default:
-		e.serverIgnoresVIP(p, adjacent && sentNear)
+		e.serverIgnoresVIP(p)
 	}
 }
 
-// serverIgnoresVIP is certain only if no router was on the way, which may filter the reply to a probe, though
-// not those to clients.
-func (e *exam) serverIgnoresVIP(p path, probedDirectly bool) {
-	serves := e.entryOf(p).Active > 0 && !e.clientsWait(p)
+// serverIgnoresVIP is certain only if clients wait, since a firewall may admit them and not the director.
+func (e *exam) serverIgnoresVIP(p path) {
 	f := Finding{
-		Name: ServerIgnoresVIP, Severity: e.problemIf(e.inRotation(p.server) && probedDirectly && !serves),
-		Effect:   "Clients that are sent to this server get no response, although ordinary health checks pass.",
+		Name: ServerIgnoresVIP, Severity: e.problemIf(e.inRotation(p.server) && e.clientsWait(p)),
+		Effect:   "Clients that are sent to this server get no response, unless its firewall merely blocks the director.",
 		Evidence: fmt.Sprintf("%v answers at its own address, but not when packets for %v are forwarded to it", p.host(), p.target()),
-		FixOn:    p.host().String(), Fix: p.serverCommands(),
+		FixOn:    p.host().String(), Fix: p.vipCommands(),
 		Advice: "If that is already in place, check the server's firewall.",
 	}
 	if e.mayLoop() {
@@ -62,48 +61,39 @@ func (e *exam) serverIgnoresVIP(p path, probedDirectly bool) {
 	e.report(f)
 }
 
-func (e *exam) entryOf(p path) ipvs.DestinationEntry {
-	all := e.table[e.service.ServiceKey].Destinations
-	if i := slices.IndexFunc(all, func(d ipvs.DestinationEntry) bool { return d.Addr == p.server.Addr }); i >= 0 {
-		return all[i]
-	}
-	return ipvs.DestinationEntry{}
-}
-
-// clientsWait reports whether clients have incomplete handshakes with a server.
-func (e *exam) clientsWait(p path) bool {
-	return e.awaited[[2]netip.AddrPort{p.at.Addr, netip.AddrPortFrom(p.host(), p.target().Port())}]
-}
-
-// responsesMissing reports whether clients wait for a NAT server from which nothing comes back.
-func (e *exam) responsesMissing(p path) bool {
-	return e.clientsWait(p) && e.entryOf(p).Stats.OutPacketRate == 0 && e.inRotation(p.server)
-}
-
 func (e *exam) returnPath(p path, t trial) {
 	reply, sent := e.replies[t.outside]
-	throughDirector := reply.Answered() && reply.LastHop == t.outside.NextHop
-	adjacent := !p.route.gateway.IsValid()
+	isNAT := p.server.Forward == ipvs.NAT
 	switch {
-	case p.server.Forward == ipvs.NAT && (e.translatesSource(p) || e.entryOf(p).Stats.OutPacketRate > 0):
-	case p.server.Forward == ipvs.NAT && !e.holds(p.vip()) && e.service.FWMark == 0: // the master is the gateway
-	case !sent || !adjacent:
+	case isNAT && (e.translatesSource(p) || e.returnsHere(p) || e.servesClients(p)):
+	case isNAT && !e.holds(p.vip()) && e.service.FWMark == 0: // the master is the gateway
+	case !sent || p.route.gateway.IsValid():
 		e.report(Gap("the route from some servers to clients", "probes can follow it only from an adjacent server to an address of the director in another network"))
-	case p.server.Forward == ipvs.NAT && !throughDirector:
-		p.route = e.gatewayRoute(e.site, p.host())
-		e.report(Finding{
-			Name: ServerGateway, Severity: e.problemIf(e.responsesMissing(p)),
-			Effect:   "Clients get no response from this server, unless it has a route to them through the director.",
-			Evidence: fmt.Sprintf("%v does not use this director as its gateway to %v", p.host(), t.outside.From),
-			FixOn:    p.host().String(), Fix: p.serverCommands(),
-			Advice: floatingGateway,
-		})
-	case p.server.Forward != ipvs.NAT && throughDirector:
+	case isNAT:
+		e.serverGateway(p, t.outside.From)
+	case e.returnsHere(p):
 		e.forwardsFrom(p.route.link, false)
 		e.acceptsOwnSource(p)
-	case !reply.Answered():
+	case !reply.Answered() && !e.servesClients(p):
 		e.report(Gap("the route from a server to clients", fmt.Sprintf("the reply of %v to %v did not arrive; check its default route", p.host(), t.outside.From)))
 	}
+}
+
+// serverGateway has a fix only if clients suffer. Otherwise the server may have routes to just its clients.
+func (e *exam) serverGateway(p path, probed netip.Addr) {
+	p.route = e.gatewayRoute(e.site, p.host())
+	f := Finding{
+		Name: ServerGateway, Severity: e.problemIf(e.responsesMissing(p)),
+		Effect:   "Clients get no response from this server, unless it has a route to them through the director.",
+		Evidence: fmt.Sprintf("%v does not use this director as its gateway to %v", p.host(), probed),
+		Advice:   floatingGateway,
+	}
+	if commands := p.gatewayCommands(e.site); f.IsProblem() {
+		f.FixOn, f.Fix = p.host().String(), commands
+	} else {
+		f.Advice += " If the server has no such route, run there: " + strings.Join(commands, "; ")
+	}
+	e.report(f)
 }
 
 func (e *exam) acceptsOwnSource(p path) {
@@ -162,8 +152,11 @@ func (p path) mss() int { return p.mtu() - ipHeader(p.vip()) - tcpHeader }
 func (e *exam) packetSize(p path) {
 	largest := min(cmp.Or(e.clientLink(p.vip()).mtu, ethernetMTU), ethernetMTU)
 	t := e.trialOf(p)
-	offered := cmp.Or(e.replies[t.outside].MSS, e.replies[t.forwarded].MSS)
-	if p.mtu() >= largest || offered != 0 && offered <= p.mss() {
+	near, probed := e.replies[t.forwarded]
+	far := e.replies[t.outside]
+	offered := cmp.Or(far.MSS, near.MSS)
+	mayClamp := probed && !near.Accepted && !far.Accepted // its MSS is unknown
+	if p.mtu() >= largest || mayClamp || offered != 0 && offered <= p.mss() {
 		return
 	}
 	f := Finding{

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"luavs/cmd/luavs/internal/diagnosis/firewall"
 	"luavs/cmd/luavs/internal/diagnosis/probe"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -17,8 +19,8 @@ type (
 	changes = []change
 )
 
-// A ruleCase is a working director after some changes, and its findings. A finding may be followed by a
-// colon and a part of its evidence or its fix.
+// A ruleCase is a working director after some changes, and its findings. They may be followed by a colon and a
+// part of their evidence or their fixes, or by ": advice " and a part of the advice of findings that have no fix.
 type ruleCase struct {
 	name    string
 	changes changes
@@ -33,13 +35,18 @@ func examineAll(t *testing.T, cases []ruleCase) {
 			change(s)
 		}
 		var got, details []string
-		for _, f := range Examine(s.site, s.Facts) {
+		advice, hasFix := "", false
+		for _, f := range WithoutGuesses(Examine(s.site, s.Facts)) {
 			if f.Severity != Unexamined {
 				got = append(got, fmt.Sprintf("%s %s", f.Severity, f.Name))
 				details = slices.Concat(details, []string{f.Evidence}, f.Fix)
+				advice, hasFix = advice+f.Advice, hasFix || len(f.Fix) > 0
 			}
 		}
 		want, detail, _ := strings.Cut(c.want, ": ")
+		if part, isAdvice := strings.CutPrefix(detail, "advice "); isAdvice && !hasFix {
+			details, detail = []string{advice}, part
+		}
 		if strings.Join(got, ", ") != want || !strings.Contains(strings.Join(details, "\n"), detail) {
 			t.Errorf("%s: got %q with %q, want %q", c.name, got, details, c.want)
 		}
@@ -227,6 +234,13 @@ func TestRulesOfRoutes(t *testing.T) {
 			s.routes[s.wayBack(s.vip, client)] = route{kind: unicast, link: map[string]link{"eth0": s.front, "eth1.7": s.back, "unplugged": {up: true}}[name]}
 		}
 	}
+	banned := func(s *scene) {
+		s.routes[s.wayBack(s.vip, client)] = route{kind: blackhole}
+		s.rejects = []rejectRoute{{blackhole, netip.MustParsePrefix("172.16.0.0/24"), 254}}
+	}
+	fromServer := func(k routeKind) change {
+		return func(s *scene) { s.routes[s.pathsOf(*s.service)[0].responseTo(client)] = route{kind: k} }
+	}
 	oneNetwork := func(s *scene) { s.routes[lookup{to: remoteClient[ipvs.INET]}] = s.routeTo(s.server) }
 	redirects, off := set4("all", "send_redirects", 1), set4("eth1.7", "forwarding", 0)
 	onLink := func(up bool) change {
@@ -260,9 +274,12 @@ func TestRulesOfRoutes(t *testing.T) {
 		{"IPv6 forwarding forced", changes{ipv6, set(ipv6Forward, 0), set(link{name: "eth1.7"}.ipv6("force_forwarding"), 1)}, ""},
 
 		{"no route to a named client", changes{named, noWayBack}, "problem no-route-to-client"},
+		{"a banned one", changes{named, banned}, "problem no-route-to-client: advice route del blackhole 172.16.0.0/24"},
+		{"a route only from the VIP", changes{named, backThrough("eth0"), fromServer(noRoute)}, "problem no-route-to-client: advice rule add from 192.168.0.1"},
+		{"and from the server", changes{named, backThrough("eth0"), fromServer(unicast)}, ""},
 		{"DR needs none", changes{named, noWayBack, dr}, ""},
 		{"unless it filters", changes{named, noWayBack, dr, set4("eth0", "rp_filter", 2)}, "problem no-route-to-client: rp_filter is 2"},
-		{"a strict filter", changes{named, backThrough("eth1.7"), set4("all", "rp_filter", 1)}, "hint rp-filter: eth0.rp_filter=2"},
+		{"a strict filter", changes{named, backThrough("eth1.7"), set4("all", "rp_filter", 1)}, "hint rp-filter: advice eth0.rp_filter=2"},
 		{"the higher value counts", changes{named, backThrough("eth1.7"), set4("all", "rp_filter", 1), set4("eth0", "rp_filter", 2)}, ""},
 		{"a symmetric route", changes{named, backThrough("eth0"), set4("all", "rp_filter", 1)}, ""},
 
@@ -288,15 +305,40 @@ func probed(control, forwarded, outside probe.Reply) change {
 	}
 }
 
-func clientsWait(s *scene) {
-	s.awaited = map[[2]netip.AddrPort]bool{{s.service.Addr, s.service.Servers[0].Addr}: true}
+// connects adds the connections of some clients, later than all others.
+func connects(halfOpen bool, clients ...netip.Addr) change {
+	return func(s *scene) {
+		all := s.connections.attempts[s.server]
+		for _, from := range clients {
+			all = append(all, attempt{client: from, virtual: s.service.Addr, serverPort: 80, halfOpen: halfOpen, lastPacket: time.Unix(int64(len(all)), 0)})
+		}
+		s.connections.attempts = map[netip.Addr][]attempt{s.server: all}
+	}
 }
+
+var (
+	clientServed = connects(false, client)
+	clientWaits  = connects(true, client, client)
+	clientsWait  = connects(true, client, client.Next())
+)
+
+// also adds a virtual server on port 81 with the same server.
+func also(forward ipvs.ForwardMethod) change {
+	return func(s *scene) {
+		key := ipvs.AddrKey(ipvs.TCP, netip.AddrPortFrom(s.vip, 81))
+		d := ipvs.Destination{Addr: netip.AddrPortFrom(s.server, 81), Weight: 1, Forward: forward}
+		s.site.Services = append(s.site.Services, Service{Name: "other", Service: ipvs.Service{ServiceKey: key}, Servers: []ipvs.Destination{d}})
+		s.service = &s.site.Services[0]
+		s.table[key] = ipvs.Entry{Destinations: []ipvs.DestinationEntry{{Destination: d}}}
+	}
+}
+
+var alsoDR = also(ipvs.Direct)
 
 func TestRulesOfServers(t *testing.T) {
 	none, refused := probe.Reply{}, probe.Reply{Refused: true}
 	direct, around := probe.Reply{Accepted: true, LastHop: serverMAC}, probe.Reply{Accepted: true, LastHop: otherMAC}
 	offers := func(mss int) change { return probed(around, around, probe.Reply{Accepted: true, MSS: mss}) }
-	active := counted(func(d *ipvs.DestinationEntry) { d.Active = 1 })
 	responds := counted(func(d *ipvs.DestinationEntry) { d.Stats.OutPacketRate = 1 })
 	mtu := func(n int) change { return toServer(func(r *route) { r.mtu = n }) }
 	ipip, acceptsLocal := tunnel(ipvs.Encapsulation{}), set4("all", "accept_local", 1)
@@ -306,13 +348,19 @@ func TestRulesOfServers(t *testing.T) {
 		{"a spare refuses", changes{spare, probed(refused, refused, refused)}, "hint server-refuses"},
 		{"it refuses only the director", changes{probed(refused, refused, direct)}, ""},
 
-		{"no VIP", changes{dr, probed(direct, none, none)}, "problem server-ignores-vip: 10.0.0.1/32 dev lo"},
-		{"no VIP on a spare", changes{dr, spare, probed(direct, none, none)}, "hint server-ignores-vip"},
-		{"but it has clients", changes{dr, active, probed(direct, none, none)}, "hint server-ignores-vip"},
-		{"who wait", changes{dr, active, clientsWait, probed(direct, none, none)}, "problem server-ignores-vip"},
+		{"no VIP, or an allowlist", changes{dr, probed(direct, none, none)}, "hint server-ignores-vip: 10.0.0.1/32 dev lo"},
+		{"no VIP on a spare", changes{dr, spare, clientsWait, probed(direct, none, none)}, "hint server-ignores-vip"},
+		{"but it has clients", changes{dr, clientServed, probed(direct, none, none)}, ""},
+		{"it resets only the director", changes{dr, clientServed, probed(direct, refused, refused)}, ""},
+		{"one client waits", changes{dr, clientWaits, probed(direct, none, none)}, "hint server-ignores-vip"},
+		{"the named client waits", changes{dr, named, clientWaits, probed(direct, none, none)}, "problem server-ignores-vip"},
+		{"several wait", changes{dr, clientServed, clientsWait, probed(direct, none, none)}, "problem server-ignores-vip"},
 
-		{"another gateway", changes{probed(direct, direct, around)}, "hint server-gateway: default via 192.168.0.254"},
-		{"and clients wait", changes{clientsWait, probed(direct, direct, none)}, "problem server-gateway"},
+		{"another gateway", changes{probed(direct, direct, around)}, "hint server-gateway: advice default via 192.168.0.254"},
+		{"and clients wait", changes{clientsWait, probed(direct, direct, none)}, "problem server-gateway: default via 192.168.0.254"},
+		{"for a server that also serves DR", changes{clientsWait, alsoDR, probed(direct, direct, none)}, "problem server-gateway: 192.168.0.254 table 1000"},
+		{"for another reason", changes{clientsWait, (*scene).blockResponses, probed(direct, direct, none)}, "problem forwarding-off"},
+		{"but clients are served", changes{clientServed, probed(direct, direct, around)}, ""},
 		{"but responses pass", changes{responds, probed(direct, direct, none)}, ""},
 		{"the master is the gateway", changes{noVIP, vrrpBackup, probed(direct, direct, none)}, ""},
 
@@ -330,6 +378,7 @@ func TestRulesOfServers(t *testing.T) {
 		{"GUE", changes{tunnel(ipvs.Encapsulation{Type: ipvs.GUE, Flags: ipvs.TunnelChecksum})}, "hint mtu: only 1468"},
 		{"GUE with a remote checksum", changes{tunnel(ipvs.Encapsulation{Type: ipvs.GUE, Flags: ipvs.TunnelRemoteChecksum})}, "hint mtu: only 1460"},
 		{"the server clamps its MSS", changes{ipip, offers(1440)}, ""},
+		{"it does not say", changes{ipip, probed(direct, none, none)}, "hint server-ignores-vip"},
 		{"not enough", changes{ipip, offers(1441)}, "hint mtu"},
 	})
 }
@@ -380,5 +429,46 @@ func TestRulesOfTheNextBoot(t *testing.T) {
 		{"the module comes too late", changes{dr, set(vsConntrack, 1), boots(false, settings{vsConntrack: "1"})}, "hint sysctl-not-persistent: echo ip_vs"},
 		{"IPv6", changes{ipv6, set(ipv6Forward, 1), boots(true, nil)}, "hint sysctl-not-persistent: ipv6.conf.all.forwarding=1"},
 		{"one interface", changes{set(ipv4Forward, 0), set4("eth1.7", "forwarding", 1), boots(true, nil)}, "hint sysctl-not-persistent: eth1/7.forwarding=1"},
+	})
+}
+
+// on moves the virtual server to another protocol and port.
+func on(protocol ipvs.Protocol, port uint16) change {
+	return func(s *scene) {
+		s.service.ServiceKey, s.table = ipvs.AddrKey(protocol, netip.AddrPortFrom(s.vip, port)), nil
+		s.service.Servers[0].Addr = netip.AddrPortFrom(s.server, port)
+	}
+}
+
+func TestRulesOfProtocols(t *testing.T) {
+	dns, syslog, unknown, ftp := on(ipvs.UDP, 53), on(ipvs.UDP, 514), on(ipvs.UDP, 9999), on(ipvs.TCP, 21)
+	off := (*scene).blockResponses
+	onePacket := func(s *scene) { s.service.OnePacket = true }
+	inDaemon := func(s *scene) { s.inspection = nil }
+	helper := func(s *scene) { s.ftpHelper = true }
+	announced := func(s *scene) { s.site.Floating = map[netip.Addr]bool{s.vip: true} }
+	silenced := func(s *scene) { s.service.Silence = model.Silence{"forwarding-off"} }
+	examineAll(t, []ruleCase{
+		{"DNS without forwarding", changes{dns, off}, "problem forwarding-off"},
+		{"syslog needs none", changes{syslog, off, iptables("filter", "FORWARD", "-j DROP")}, ""},
+		{"another protocol may", changes{unknown, off}, "hint forwarding-off"},
+		{"a silenced problem", changes{off, silenced}, ""},
+		{"which another virtual server has too", changes{off, silenced, also(ipvs.NAT)}, "problem forwarding-off"},
+
+		{"one_packet for DNS", changes{dns, onePacket}, "problem one-packet-nat"},
+		{"without the firewall's rules", changes{dns, onePacket, inDaemon}, "hint one-packet-nat"},
+		{"for syslog", changes{syslog, onePacket}, ""},
+		{"under DR", changes{dns, onePacket, dr}, ""},
+		{"with a rule that translates", changes{dns, onePacket, iptables("nat", "POSTROUTING", "-p udp --sport 53 -j SNAT --to-source 10.0.0.1:53")}, ""},
+
+		{"FTP", changes{ftp}, "hint ftp-data: advice ip_vs_ftp"},
+		{"with its module", changes{ftp, helper}, ""},
+		{"which DR cannot use", changes{ftp, helper, dr}, "hint ftp-data"},
+		{"with persistence", changes{ftp, func(s *scene) { s.service.Persistence = time.Minute }}, ""},
+
+		{"ECMP", changes{announced, set(vsSloppyTCP, 0), inDaemon}, "hint sloppy-tcp-off: sloppy_tcp=1"},
+		{"with sloppy_tcp", changes{announced, set(vsSloppyTCP, 1)}, ""},
+		{"for UDP", changes{announced, dns, set(vsSloppyTCP, 0)}, ""},
+		{"VRRP", changes{func(s *scene) { s.useVRRP(true) }, set(vsSloppyTCP, 0)}, ""},
 	})
 }

@@ -11,6 +11,8 @@ import (
 const (
 	hideFromARP     = "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"
 	floatingGateway = "With several directors, the gateway must be an address that moves with the VIP."
+
+	firstTable = 1000 // clear of the reserved routing tables
 )
 
 // A Setup is what a real server needs. Fields are added to its JSON form, never renamed.
@@ -34,7 +36,7 @@ func ServerSetup(site Site, facts *Facts, host netip.Addr) (setup Setup, found b
 				setup.note("No firewall rule on this host names the VIPs of mark %d, so its commands are missing.", s.FWMark)
 			}
 			for _, at := range entrances {
-				setup.add(path{at: at, server: d, route: facts.gatewayRoute(site, host)})
+				setup.add(path{at: at, server: d, route: facts.gatewayRoute(site, host)}, site)
 			}
 		}
 	}
@@ -60,13 +62,20 @@ func (s *Setup) note(format string, args ...any) {
 	s.Notes = appendNew(s.Notes, fmt.Sprintf(format, args...))
 }
 
-func (s *Setup) add(p path) {
-	s.note("The application must listen on %v, or on all addresses.", p.target())
+func (s *Setup) add(p path, site Site) {
+	if p.at.Protocol == ipvs.UDP && site.servesWithoutNAT(p.host()) {
+		s.note("The application must bind to %v for UDP. If it listens on all addresses, it may respond from another, and clients discard that.", p.target())
+	} else {
+		s.note("The application must listen on %v, or on all addresses.", p.target())
+	}
 	if p.route.kind == local {
 		s.note("The server is this director, so it needs no network setup.")
 		return
 	}
-	commands := p.serverCommands()
+	commands := p.vipCommands()
+	if p.server.Forward == ipvs.NAT {
+		commands = p.gatewayCommands(site)
+	}
 	switch {
 	case len(commands) == 0:
 		s.note("The server is not adjacent to this host. Its responses must be routed through the director.")
@@ -87,14 +96,29 @@ func appendNew(list []string, items ...string) []string {
 	return list
 }
 
-// serverCommands set up the server. They can be repeated, and so also complete a partial setup.
-func (p path) serverCommands() (all []string) {
-	if p.server.Forward == ipvs.NAT {
-		if p.route.gateway.IsValid() || !p.route.source.IsValid() {
-			return nil
-		}
-		return []string{ip(p.host(), "route replace default via", p.route.source)}
+// gatewayCommands make a NAT server respond through the director. One that also responds from a VIP keeps its
+// default route for that, since the director would drop such responses.
+func (p path) gatewayCommands(site Site) []string {
+	if p.route.gateway.IsValid() || !p.route.source.IsValid() {
+		return nil
 	}
+	host := p.host()
+	if !site.servesWithoutNAT(host) {
+		return []string{ip(host, "route replace default via", p.route.source)}
+	}
+	responses := ip(host, "rule add from", host)
+	if port := p.target().Port(); port != 0 && p.at.Protocol != 0 {
+		responses = command(responses+" ipproto", int(p.at.Protocol)) + command(" sport", port)
+	}
+	return []string{ // the later rule comes first, and keeps the routes to nearer networks
+		ip(host, "route replace default via", p.route.source, "table", firstTable),
+		command(responses+" table", firstTable),
+		responses + " table main suppress_prefixlength 0",
+	}
+}
+
+// vipCommands set up a server without NAT. They can be repeated, and so also complete a partial setup.
+func (p path) vipCommands() (all []string) {
 	if p.vip().Is4() {
 		all = append(all, hideFromARP)
 	}

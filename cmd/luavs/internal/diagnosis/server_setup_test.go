@@ -20,6 +20,8 @@ func TestServerSetup(t *testing.T) {
 	}{
 		"NAT":                 {nil, "default via 192.168.0.254", "arp_ignore"},
 		"a floating gateway":  {changes{floats}, "default via 192.168.0.250", "192.168.0.254"},
+		"NAT and DR":          {changes{alsoDR}, "ip rule add from 192.168.0.1 ipproto 6 sport 80 table 1000", "192.168.0.254\n"},
+		"UDP under DR":        {changes{dr, (*scene).useUDP}, "must bind to 10.0.0.1:80", "or on all addresses"},
 		"NAT behind a router": {changes{behindRouter}, "not adjacent", "default via"},
 		"the director itself": {changes{dr, toServer(func(r *route) { r.kind = local })}, "needs no network setup", "dev lo"},
 		"DR":                  {changes{dr}, "arp_ignore=1", "TCPMSS"},

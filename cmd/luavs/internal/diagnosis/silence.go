@@ -1,8 +1,16 @@
 package diagnosis
 
-import "slices"
+import (
+	"slices"
 
-// Silence removes the hints with some names from findings. It keeps problems, because they affect clients.
+	"luavs/engine/model"
+)
+
+func isSilenced(f Finding, s model.Silence) bool {
+	return slices.Contains(s, model.ProblemName(f.Name))
+}
+
+// Silence removes the hints with some names from findings. It keeps problems, which only a virtual server can silence.
 func Silence(findings []Finding, silenced []Name) []Finding {
 	return slices.DeleteFunc(findings, func(f Finding) bool { return f.Severity == Hint && slices.Contains(silenced, f.Name) })
 }

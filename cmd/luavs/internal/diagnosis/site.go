@@ -2,7 +2,9 @@ package diagnosis
 
 import (
 	"net/netip"
+	"slices"
 
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -27,4 +29,11 @@ type Service struct {
 	Name string
 	ipvs.Service
 	Servers []ipvs.Destination // with weight 0 if they get no clients
+	Silence model.Silence
+}
+
+// servesWithoutNAT reports whether a server responds from a VIP, which it cannot do through the director.
+func (site Site) servesWithoutNAT(host netip.Addr) bool {
+	isSuch := func(d ipvs.Destination) bool { return d.Addr.Addr() == host && d.Forward != ipvs.NAT }
+	return slices.ContainsFunc(site.Services, func(s Service) bool { return slices.ContainsFunc(s.Servers, isSuch) })
 }

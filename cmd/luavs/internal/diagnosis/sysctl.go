@@ -20,6 +20,8 @@ const (
 	vsDropPacket    sysctl = "net/ipv4/vs/drop_packet"
 	vsExpireNodest  sysctl = "net/ipv4/vs/expire_nodest_conn"
 	vsExpireDrained sysctl = "net/ipv4/vs/expire_quiescent_template"
+	vsSloppyTCP     sysctl = "net/ipv4/vs/sloppy_tcp"
+	conntrackLoose  sysctl = "net/netfilter/nf_conntrack_tcp_loose"
 	conntrackCount  sysctl = "net/netfilter/nf_conntrack_count"
 	conntrackMax    sysctl = "net/netfilter/nf_conntrack_max"
 	modulesDisabled sysctl = "kernel/modules_disabled"

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -30,6 +31,8 @@ type Reading struct {
 
 	// Explained are the servers whose failures have a known cause, such as a failing health check.
 	Explained func(netip.AddrPort) bool
+
+	Silence model.Silence
 }
 
 // A Fault is a finding about one server. The daemon saves its JSON form across restarts.
@@ -52,6 +55,7 @@ type Traffic struct {
 type serverTraffic struct {
 	serverKey
 	name        string // of the virtual server
+	silence     model.Silence
 	destination ipvs.Destination
 	total       counters
 	readAt      time.Time
@@ -127,7 +131,7 @@ func (s *serverTraffic) count(r Reading, d ipvs.DestinationEntry, now time.Time)
 	if s.fault != nil && (changed || now.Sub(s.fault.At) > FaultLifetime) {
 		s.fault = nil
 	}
-	s.name, s.destination = r.Name, d.Destination
+	s.name, s.silence, s.destination = r.Name, r.Silence, d.Destination
 	s.total, s.readAt, s.countedAt = total, r.At, now
 }
 
@@ -142,14 +146,14 @@ func (t *Traffic) NeedsSample() bool {
 }
 
 func (s *serverTraffic) needsSample() bool {
-	return s.fault != nil || s.unanswered.showFailures(s.service.Family, s.destination.Forward) || s.newClients && s.destination.Forward == ipvs.NAT
+	return s.fault != nil || s.unanswered.showFailures(s.service.Family, true) || s.newClients && s.destination.Forward == ipvs.NAT
 }
 
 // Judge raises and clears findings by a sample of the connection table.
-func (t *Traffic) Judge(sample *Sample, site Site) {
+func (t *Traffic) Judge(sample *Sample) {
 	for _, s := range t.servers {
 		if s.needsSample() && len(sample.attempts[s.server.Addr()]) > 0 {
-			s.judge(sample, site)
+			s.judge(sample)
 		}
 		s.newClients = false
 	}
@@ -168,7 +172,7 @@ func (t *Traffic) Faults() (all []Fault) {
 // Findings returns the present findings, for [Merge].
 func (t *Traffic) Findings() (all []Finding) {
 	for _, s := range t.servers {
-		if s.fault != nil {
+		if s.fault != nil && !isSilenced(s.fault.Finding, s.silence) {
 			f := s.fault.Finding
 			f.Services = []string{s.name}
 			all = append(all, f)

@@ -13,8 +13,7 @@ const (
 // maxSYNs is how often a client sends the SYN of one connection at most.
 const maxSYNs = 12
 
-// enoughUnanswered is how many connections to a NAT server are evidence even if their clients gave up before
-// retrying. Under NAT, the director sees the reply to every SYN.
+// enoughUnanswered is how many connections are evidence even if their clients do not repeat the SYN.
 const enoughUnanswered = 5
 
 // A volume is the packets of one direction.
@@ -69,14 +68,15 @@ func (c counters) mayBeUnanswered(family ipvs.Family, forward ipvs.ForwardMethod
 }
 
 // showFailures reports whether unanswered packets were rejected, or look like retransmitted SYNs. That tells a
-// waiting client from a scanner or a half-open health check, which sends one SYN and at most a reset.
-func (c counters) showFailures(family ipvs.Family, forward ipvs.ForwardMethod) bool {
+// waiting client from a scanner or a half-open health check, which sends one SYN and at most a reset. If
+// singleSYNs is set, enough of those count too.
+func (c counters) showFailures(family ipvs.Family, singleSYNs bool) bool {
 	switch size := c.in.meanSize(family); {
 	case c.connections == 0 || c.in.packets > maxSYNs*c.connections:
 		return false
 	case c.out.packets > 0:
 		return true
-	case size >= usualSYN && forward == ipvs.NAT && c.connections >= enoughUnanswered:
+	case size >= usualSYN && singleSYNs && c.connections >= enoughUnanswered:
 		return true
 	case size >= usualSYN:
 		return 2*c.in.packets >= 3*c.connections // half of them have retried

@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/ipvs"
@@ -16,17 +15,10 @@ const (
 	HandshakesIncomplete Name = "handshakes-incomplete"
 )
 
-// FromTraffic returns those findings that only a daemon can make.
-func FromTraffic(findings []Finding) []Finding {
-	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool {
-		return f.Name != NATReturnPath && f.Name != ClientInServerSubnet && f.Name != HandshakesIncomplete
-	})
-}
-
 // enoughStalled is how many half-open connections count as evidence if they cannot be compared with counters.
 const enoughStalled = 3
 
-func (s *serverTraffic) judge(sample *Sample, site Site) {
+func (s *serverTraffic) judge(sample *Sample) {
 	isNAT := s.destination.Forward == ipvs.NAT
 	var subnet netip.Prefix
 	if isNAT {
@@ -46,9 +38,9 @@ func (s *serverTraffic) judge(sample *Sample, site Site) {
 		s.raise(clientInServerSubnet(subnet.Masked()), inside)
 	case !s.isConfirmedBy(outside, sample):
 	case isNAT:
-		s.raise(natReturnPath(s.server.Addr(), gatewayIn(subnet, site)), outside)
+		s.raise(natReturnPath(s.server.Addr()), outside)
 	default:
-		s.raise(handshakesIncomplete(s.destination, outside.latest().virtual), outside)
+		s.raise(handshakesIncomplete(s.destination, outside.latest().virtual, sample.tracked), outside)
 	}
 }
 
@@ -72,45 +64,32 @@ func (s *serverTraffic) isConfirmedBy(h handshakes, sample *Sample) bool {
 	if sample.truncated {
 		needed = min(needed, enoughStalled)
 	}
-	return s.unanswered.showFailures(s.service.Family, s.destination.Forward) && uint64(len(h.stalled)) >= needed
+	// Under NAT, the director sees the reply to every SYN. With tracking, its firewall may pass nothing but the SYN.
+	singleSYNs := s.destination.Forward == ipvs.NAT || sample.tracked
+	return s.unanswered.showFailures(s.service.Family, singleSYNs) && h.severalStall() && uint64(len(h.stalled)) >= needed
 }
 
 // onlyNeighboursFail reports whether clients in the server's subnet keep failing without source NAT, while the
 // traffic of other clients hides that in the counters.
 func (s *serverTraffic) onlyNeighboursFail(inside, outside handshakes, sample *Sample) bool {
-	return !sample.maySNAT && len(inside.stalled) >= enoughStalled && inside.lastServed.IsZero() && !outside.lastServed.IsZero()
+	return !sample.tracked && len(inside.stalled) >= enoughStalled && inside.severalStall() &&
+		inside.lastServed.IsZero() && !outside.lastServed.IsZero()
 }
 
 func (s *serverTraffic) raise(f Finding, h handshakes) {
 	s.fault = &Fault{Service: s.service.String(), Server: s.server, Finding: f, At: h.latest().lastPacket}
 }
 
-// gatewayIn returns the address that servers in a subnet should route to: one that fails over, if there is one.
-func gatewayIn(subnet netip.Prefix, site Site) netip.Addr {
-	var floating netip.Addr
-	for addr := range site.Floating {
-		if subnet.Contains(addr) && (!floating.IsValid() || addr.Less(floating)) {
-			floating = addr
-		}
-	}
-	if floating.IsValid() {
-		return floating
-	}
-	return subnet.Addr()
-}
+// Traffic shows that clients fail, but not why. So its findings have no fix that could do harm if the guess is wrong.
 
-func natReturnPath(server, gateway netip.Addr) Finding {
-	f := Finding{
+func natReturnPath(server netip.Addr) Finding {
+	return Finding{
 		Name: NATReturnPath, Severity: Problem,
 		Effect:   "Clients get no response, because the responses of a NAT server do not pass through the director.",
 		Evidence: fmt.Sprintf("clients send SYNs to %v, and no packet comes back", server),
-		Advice:   "If the server's route is right, check its firewall. luavs doctor examines the director's firewall and source NAT.",
+		Advice: "Run luavs doctor, which examines the server's gateway and the director's firewall. " +
+			"If it finds no cause, check the server's firewall and its route to the clients.",
 	}
-	if gateway.IsValid() {
-		f.Fix = []string{ip(server, "route replace default via", gateway)}
-		f.FixOn = server.String()
-	}
-	return f
 }
 
 func clientInServerSubnet(subnet netip.Prefix) Finding {
@@ -119,20 +98,23 @@ func clientInServerSubnet(subnet netip.Prefix) Finding {
 		Name: ClientInServerSubnet, Severity: Problem,
 		Effect:   "Clients in the subnet of the NAT servers cannot connect, because the servers reply to them directly.",
 		Evidence: fmt.Sprintf("connections from %v do not complete the handshake", subnet),
-		Fix: []string{
-			"sysctl -w net.ipv4.vs.conntrack=1",
-			fmt.Sprintf("%s -t nat -A POSTROUTING -s %v -d %[2]v -j MASQUERADE", iptables, subnet),
-		},
+		Advice: "If the servers may take these clients for the director, add source NAT, and then run luavs doctor again: " +
+			fmt.Sprintf("%s -t nat -A POSTROUTING -s %v -d %[2]v -m ipvs --vmethod MASQ -j MASQUERADE", iptables, subnet),
 	}
 }
 
-func handshakesIncomplete(d ipvs.Destination, vip netip.AddrPort) Finding {
+func handshakesIncomplete(d ipvs.Destination, vip netip.AddrPort, tracked bool) Finding {
 	p := path{at: ipvs.ServiceKey{Addr: vip}, server: d}
-	return Finding{
+	f := Finding{
 		Name: HandshakesIncomplete, Severity: Problem,
-		Effect:   "Clients cannot connect, because a server does not accept packets for the VIP or its responses are lost.",
+		Effect:   "Clients cannot connect, because a server does not accept packets for the VIP or packets are lost.",
 		Evidence: fmt.Sprintf("clients of %v are sent to %v, and no handshake completes", p.vip(), p.host()),
-		FixOn:    p.host().String(), Fix: p.serverCommands(),
+		FixOn:    p.host().String(), Fix: p.vipCommands(),
 		Advice: "If the server is already set up like this, check its firewall and its route to the clients.",
 	}
+	if tracked {
+		f.FixOn, f.Fix = "", nil
+		f.Advice = fmt.Sprintf("Run luavs doctor. Since %v is set, the cause may be a firewall that drops invalid packets.", vsConntrack)
+	}
+	return f
 }

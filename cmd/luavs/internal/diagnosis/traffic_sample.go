@@ -41,7 +41,7 @@ type Sample struct {
 	attempts  map[netip.Addr][]attempt // by real server
 	truncated bool
 	own       []netip.Prefix // the director's addresses
-	maySNAT   bool
+	tracked   bool           // net.ipv4.vs.conntrack is set
 }
 
 // An attempt is a TCP connection of a client.
@@ -60,7 +60,7 @@ func ReadSample(table ConnectionTable, own []netip.Prefix, now time.Time) (*Samp
 		return nil, err
 	}
 	conntrack, _ := table.Sysctl("conntrack") // absent if the kernel cannot do it
-	s := &Sample{attempts: map[netip.Addr][]attempt{}, own: own, maySNAT: conntrack != "" && conntrack != "0"}
+	s := &Sample{attempts: map[netip.Addr][]attempt{}, own: own, tracked: conntrack != "" && conntrack != "0"}
 	isOwn := map[netip.Addr]bool{}
 	for _, p := range own {
 		isOwn[p.Addr()] = true
@@ -109,6 +109,21 @@ func (s *Sample) subnetOf(server netip.Addr) (subnet netip.Prefix) {
 	return subnet
 }
 
+// waitingClients returns some of the clients of each VIP whose handshake is incomplete.
+func (s *Sample) waitingClients() map[ipvs.ServiceKey][]netip.Addr {
+	const maxClients = 8
+	all := map[ipvs.ServiceKey][]netip.Addr{}
+	for _, attempts := range s.attempts {
+		for _, a := range attempts {
+			at := ipvs.AddrKey(ipvs.TCP, a.virtual)
+			if known := all[at]; a.halfOpen && len(known) < maxClients && !slices.Contains(known, a.client) {
+				all[at] = append(known, a.client)
+			}
+		}
+	}
+	return all
+}
+
 // handshakes are the connections of a group of clients to one server.
 type handshakes struct {
 	lastServed time.Time // the last packet of any connection whose handshake has completed
@@ -151,6 +166,11 @@ func (h *handshakes) dropRarePorts() {
 // dropBefore ignores stalled connections that have had no packet after a time.
 func (h *handshakes) dropBefore(t time.Time) {
 	h.stalled = slices.DeleteFunc(h.stalled, func(a attempt) bool { return !a.lastPacket.After(t) })
+}
+
+// severalStall reports whether more than one client is stuck. A single one may be banned, or have a fault of its own.
+func (h *handshakes) severalStall() bool {
+	return slices.ContainsFunc(h.stalled, func(a attempt) bool { return a.client != h.stalled[0].client })
 }
 
 // latest returns the most recent stalled connection. There must be one.

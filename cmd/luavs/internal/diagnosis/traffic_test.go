@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -36,7 +37,7 @@ func TestWhichCountersShowWaitingClients(t *testing.T) {
 		"a reply":                 {replied(100), ipvs.INET, ipvs.NAT, false},
 		"ICMP errors of a tunnel": {replied(100), ipvs.INET, ipvs.Tunnel, true},
 	} {
-		if got := c.mayBeUnanswered(c.family, c.forward) && c.showFailures(c.family, c.forward); got != c.want {
+		if got := c.mayBeUnanswered(c.family, c.forward) && c.showFailures(c.family, c.forward == ipvs.NAT); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -50,6 +51,7 @@ type flow struct {
 	sample    Sample
 	now       time.Time
 	explained bool
+	silence   model.Silence
 }
 
 func newFlow(forward ipvs.ForwardMethod) *flow {
@@ -77,13 +79,13 @@ func (f *flow) connect(from netip.Addr, stalls bool) {
 
 func (f *flow) count() {
 	f.now = f.now.Add(5 * time.Second)
-	f.Count([]Reading{{Name: "web", Entry: &f.entry, At: f.now, Explained: func(netip.AddrPort) bool { return f.explained }}}, f.now)
+	f.Count([]Reading{{Name: "web", Entry: &f.entry, At: f.now, Silence: f.silence, Explained: func(netip.AddrPort) bool { return f.explained }}}, f.now)
 }
 
 func (f *flow) read() {
 	f.count()
 	if f.NeedsSample() {
-		f.Judge(&f.sample, Site{})
+		f.Judge(&f.sample)
 	}
 }
 
@@ -91,9 +93,12 @@ func TestFindingsFromTraffic(t *testing.T) {
 	type steps = []func(*flow)
 	neighbour := netip.MustParseAddr("192.168.0.9")
 	read := (*flow).read
-	stalls := func(f *flow) { f.connect(client, true) }
+	stall := func(from netip.Addr) func(*flow) { return func(f *flow) { f.connect(from, true) } }
+	one, other := stall(client), stall(client.Next())
+	stalls := func(f *flow) { one(f); other(f) }
 	served := func(f *flow) { f.connect(client, false) }
-	near := func(f *flow) { f.connect(neighbour, true) }
+	oneNear := stall(neighbour)
+	near := func(f *flow) { oneNear(f); f.connect(neighbour.Next(), true) }
 	wait := func(d time.Duration) func(*flow) { return func(f *flow) { f.now = f.now.Add(d) } }
 	mark := func(f *flow) { f.entry.ServiceKey = ipvs.MarkKey(7, ipvs.INET) }
 	restart := func(f *flow) {
@@ -109,12 +114,15 @@ func TestFindingsFromTraffic(t *testing.T) {
 	}{
 		"served":                      {ipvs.NAT, steps{served}, ""},
 		"NAT":                         {ipvs.NAT, steps{stalls}, NATReturnPath},
+		"one banned client":           {ipvs.NAT, steps{one, one, one, one, one}, ""},
+		"one banned neighbour":        {ipvs.NAT, steps{oneNear, oneNear, oneNear, served}, ""},
+		"silenced":                    {ipvs.NAT, steps{stalls, func(f *flow) { f.silence = model.Silence{"nat-return-path"} }}, ""},
 		"DR":                          {ipvs.Direct, steps{stalls}, HandshakesIncomplete},
 		"a neighbour":                 {ipvs.NAT, steps{near}, ClientInServerSubnet},
 		"a neighbour under DR":        {ipvs.Direct, steps{near}, HandshakesIncomplete},
-		"three neighbours and others": {ipvs.NAT, steps{near, near, near, served}, ClientInServerSubnet},
-		"two neighbours and others":   {ipvs.NAT, steps{near, near, served}, ""},
-		"neighbours with source NAT":  {ipvs.NAT, steps{near, near, near, served, func(f *flow) { f.sample.maySNAT = true }}, ""},
+		"three neighbours and others": {ipvs.NAT, steps{near, oneNear, served}, ClientInServerSubnet},
+		"two neighbours and others":   {ipvs.NAT, steps{near, served}, ""},
+		"neighbours with source NAT":  {ipvs.NAT, steps{near, near, near, served, func(f *flow) { f.sample.tracked = true }}, ""},
 		"weight 0":                    {ipvs.NAT, steps{stalls, func(f *flow) { f.server.Weight = 0 }}, ""},
 		"UDP":                         {ipvs.NAT, steps{stalls, func(f *flow) { f.entry.Protocol = ipvs.UDP }}, ""},
 		"its check fails":             {ipvs.NAT, steps{stalls, func(f *flow) { f.explained = true }}, ""},
@@ -131,8 +139,8 @@ func TestFindingsFromTraffic(t *testing.T) {
 		"DR has served a client just before": {ipvs.Direct, steps{served, read, func(f *flow) { f.sample.attempts[f.server.Addr.Addr()][0].lastPacket = f.now }, stalls}, ""},
 		"the counters were zeroed":           {ipvs.NAT, steps{served, served, read, func(f *flow) { f.server.Stats = ipvs.Stats{} }, stalls}, NATReturnPath},
 		"clients of another virtual server":  {ipvs.NAT, steps{stalls, func(f *flow) { f.entry.Addr = netip.MustParseAddrPort("10.0.0.1:81") }}, ""},
-		"a mark, and two clients of a port":  {ipvs.NAT, steps{stalls, stalls, mark}, ""},
-		"a mark, and three":                  {ipvs.NAT, steps{stalls, stalls, stalls, mark}, NATReturnPath},
+		"a mark, and two clients of a port":  {ipvs.NAT, steps{stalls, mark}, ""},
+		"a mark, and three":                  {ipvs.NAT, steps{stalls, one, mark}, NATReturnPath},
 	} {
 		f := newFlow(c.forward)
 		for _, step := range append(c.steps, read) {
@@ -185,7 +193,7 @@ func TestASampleHasTheTCPConnectionsOfClients(t *testing.T) {
 		if c.idle > 0 {
 			want = []attempt{{halfOpen: c.State == "SYN_RECV", lastPacket: now.Add(-c.idle)}}
 		}
-		if got := s.attempts[c.Destination.Addr()]; !slices.Equal(got, want) || s.maySNAT || s.truncated {
+		if got := s.attempts[c.Destination.Addr()]; !slices.Equal(got, want) || s.tracked || s.truncated {
 			t.Errorf("%s: got %+v, want %+v", name, s, want)
 		}
 	}
@@ -199,7 +207,7 @@ func TestHealthyTrafficIsSampledOnlyUnderNATAndForNewClients(t *testing.T) {
 		if f.NeedsSample() != want {
 			t.Errorf("%v: it needs a sample: %v", forward, !want)
 		}
-		f.Judge(&f.sample, Site{})
+		f.Judge(&f.sample)
 		f.count()
 		if f.NeedsSample() {
 			t.Errorf("%v: it needs a sample without new clients", forward)

@@ -63,8 +63,7 @@ func (l *lab) threadsOf(name string) func(func()) error {
 
 func startThread(name string) (thread, error) {
 	t, started := make(thread), make(chan error)
-	go func() { // never unlocks: the thread of the kernel ends with the goroutine
-		runtime.LockOSThread()
+	goOnOwnThread(func() {
 		ns, err := os.Open("/run/netns/" + name)
 		if err == nil {
 			err = unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET)
@@ -77,6 +76,24 @@ func startThread(name string) (thread, error) {
 		for f := range t {
 			f()
 		}
-	}()
+	})
 	return t, <-started
+}
+
+// goOnOwnThread starts f on a thread that ends with it. That is never the main thread, whose namespace is the one
+// that /proc/net shows to the whole process.
+func goOnOwnThread(f func()) {
+	locked := make(chan struct{})
+	go func() {
+		runtime.LockOSThread()
+		if unix.Gettid() == os.Getpid() {
+			goOnOwnThread(f)
+			runtime.UnlockOSThread()
+			close(locked)
+			return
+		}
+		close(locked)
+		f()
+	}()
+	<-locked
 }

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -69,8 +70,27 @@ func (d *daemon) awaitProblems(within time.Duration, want ...diagnosis.Name) (fo
 
 // expectConnections makes three concurrent connections from a host, and checks whether they succeed.
 func (l *lab) expectConnections(from, to string, succeed bool) {
+	l.expectConnectionsWith(l.dialWith(from, &net.Dialer{Timeout: clientPatience + time.Second}), to, succeed)
+}
+
+// expectClientsFail does the same from two addresses of a host, since one failing client is no evidence of a fault.
+func (l *lab) expectClientsFail(from, to string) {
+	second := map[string]string{"client": "10.10.31.2/24", "web2": "192.168.31.202/24"}[from]
+	if strings.HasPrefix(to, "[") {
+		second = "fd00:10::2/64 nodad preferred_lft 0"
+	}
+	l.sh("ip -n %s addr replace dev eth0 %s", from, second)
+	ip, _, _ := strings.Cut(second, "/")
+	dialer := &net.Dialer{Timeout: clientPatience + time.Second, LocalAddr: &net.TCPAddr{IP: net.ParseIP(ip)}}
 	var clients sync.WaitGroup
-	dial := l.dialWith(from, &net.Dialer{Timeout: 4 * time.Second})
+	dial := l.dialWith(from, dialer)
+	clients.Go(func() { l.expectConnectionsWith(dial, to, false) })
+	l.expectConnections(from, to, false)
+	clients.Wait()
+}
+
+func (l *lab) expectConnectionsWith(dial func(context.Context, string, string) (net.Conn, error), to string, succeed bool) {
+	var clients sync.WaitGroup
 	for range 3 {
 		clients.Go(func() {
 			c, err := dial(context.Background(), "tcp", to)
@@ -78,7 +98,7 @@ func (l *lab) expectConnections(from, to string, succeed bool) {
 				c.Close()
 			}
 			if succeed != (err == nil) {
-				l.t.Errorf("from %s to %s: want success %v, got the error %v", from, to, succeed, err)
+				l.t.Errorf("to %s: want success %v, got the error %v", to, succeed, err)
 			}
 		})
 	}
@@ -92,6 +112,7 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	l.sh("echo 0 >/proc/sys/net/ipv4/ip_forward")
 	const policy = `virtual_server "10.10.31.100:80" { name = "shop", check = check.tcp {}, real_server "192.168.31.101:80" }
 		virtual_server "10.10.31.99:80" { forward = "dr", scheduler = "sh", real_server "192.168.31.101:80" { weight = 300 }, real_server "192.168.31.102:80" }
+		virtual_server "10.10.31.100:81" { name = "hushed", silence = "forwarding-off", real_server "192.168.31.101:80" }
 		notify.call { gather = "1s", pause = "1s", function(m) print("notified: " .. m.subject) end }`
 	home, d := l.runWithoutRoot(policy, "+net_admin,+net_raw", "--silence", "vip-missing")
 	expectNotified := func(times int, subject string) {
@@ -136,9 +157,11 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	d.awaitEvents(1, "no longer shows a problem: forwarding-off")
 
 	l.sh("ip -n web1 route del default")
-	l.expectConnections("client", vipAddr, false)
+	l.expectClientsFail("client", vipAddr)
 	d.awaitProblems(time.Minute, diagnosis.NATReturnPath)
-	d.expectOutput(1, "PROBLEM nat-return-path", "doctor", path)
+	d.expectOutput(1, "PROBLEM nat-return-path", "doctor", "--passive", path)
+	d.expectOutput(1, "PROBLEM server-gateway", "doctor", path)
+	d.expectOutput(0, "nat-return-path", "doctor", path) // the cause explains it
 	l.sh("ip -n web1 route add default via 192.168.31.1")
 	d.awaitProblems(diagnosis.FaultLifetime + diagnosisDelay) // without any client
 	d.expectOutput(1, "All is well", "status")
@@ -167,7 +190,8 @@ addr add fd00:31::1/64 dev inner nodad`)
 ip -n web1 addr add fd00:31::101/64 dev eth0 nodad
 for host in web2 web3; do ip netns exec $host sysctl -qw net.ipv4.ip_forward=0; done
 echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
-iptables -t mangle -A PREROUTING -d 10.10.31.107 -j MARK --set-mark 7`)
+iptables -t mangle -A PREROUTING -d 10.10.31.107 -p tcp --dport 80 -j MARK --set-mark 7
+iptables -t mangle -A PREROUTING -d 10.10.31.107 -p udp -j MARK --set-mark 7`)
 	t.Cleanup(func() {
 		l.sh("iptables -t mangle -F; iptables -t nat -F; sysctl -qw net.ipv4.vs.conntrack=0 net.ipv6.conf.all.forwarding=0")
 	})
@@ -181,18 +205,28 @@ func TestKernelFindingsFromTraffic(t *testing.T) {
 	d.expectNoAlarm() // an idle site
 	cases := []struct {
 		from, to, fixOn, damage string
-		want                    diagnosis.Name
+		want, cause             diagnosis.Name // the doctor finds the cause, if the daemon has no fix
+		server                  string
+		advised                 bool
 	}{
-		{"client", "10.10.31.107:80", "web1", "ip -n web1 route del default", diagnosis.NATReturnPath},
-		{"client", "[fd00:10::100]:80", "web1", "", diagnosis.NATReturnPath},
-		{"client", "10.10.31.102:80", "web2", "", diagnosis.HandshakesIncomplete},
-		{"client", "10.10.31.103:80", "web3", "", diagnosis.HandshakesIncomplete},
-		{"web2", vipAddr, "", "", diagnosis.ClientInServerSubnet},
+		{from: "client", to: "10.10.31.107:80", fixOn: "web1", damage: "ip -n web1 route del default", want: diagnosis.NATReturnPath, cause: diagnosis.ServerGateway, server: "192.168.31.101"},
+		{from: "client", to: "[fd00:10::100]:80", fixOn: "web1", want: diagnosis.NATReturnPath, cause: diagnosis.ServerGateway, server: "fd00:31::101"},
+		{from: "client", to: "10.10.31.102:80", fixOn: "web2", want: diagnosis.HandshakesIncomplete},
+		{from: "client", to: "10.10.31.103:80", fixOn: "web3", want: diagnosis.HandshakesIncomplete},
+		{from: "web2", to: vipAddr, want: diagnosis.ClientInServerSubnet, advised: true, cause: diagnosis.SNATUntracked},
 	}
 	for _, c := range cases {
 		l.sh("%s", c.damage)
-		l.expectConnections(c.from, c.to, false)
-		fix := l.program("fix", "set -e\n"+strings.Join(d.awaitProblems(time.Minute, c.want)[0].Fix, "\n"))
+		l.expectClientsFail(c.from, c.to)
+		found := d.awaitProblems(time.Minute, c.want)[0]
+		if c.advised {
+			_, command, _ := strings.Cut(found.Advice, ": ")
+			l.sh("%s", command)
+		}
+		if found.Fix == nil {
+			found = d.doctorFinding(c.cause, c.server)
+		}
+		fix := l.program("fix", "set -e\n"+strings.Join(found.Fix, "\n"))
 		if c.fixOn != "" {
 			fix = "ip netns exec " + c.fixOn + " " + fix
 		}
@@ -213,6 +247,19 @@ func TestKernelFindingsFromTraffic(t *testing.T) {
 	<-time.After(2 * diagnosisDelay)
 	d.awaitEvents(len(cases), "the director has a problem")
 	d.expectOutput(1, "All is well", "status")
+}
+
+// doctorFinding returns the finding of luavs doctor with a name, whose fix is for a server or the director.
+func (d *daemon) doctorFinding(name diagnosis.Name, fixOn string) diagnosis.Finding {
+	d.l.t.Helper()
+	out := d.output("doctor", "--json")
+	var report struct{ Findings []diagnosis.Finding }
+	err := json.NewDecoder(strings.NewReader(out)).Decode(&report)
+	i := slices.IndexFunc(report.Findings, func(f diagnosis.Finding) bool { return f.Name == name && f.FixOn == fixOn })
+	if i < 0 {
+		d.l.t.Fatalf("want %s, got (%v) %s", name, err, out)
+	}
+	return report.Findings[i]
 }
 
 // scan leaves half-open connections, as a port scanner does: it answers the SYN-ACK with a reset.

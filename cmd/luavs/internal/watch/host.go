@@ -65,7 +65,7 @@ func siteOf(services []engine.Forwarding, vips []vrrp.Status) diagnosis.Site {
 	site := diagnosis.Site{Services: make([]diagnosis.Service, 0, len(services)), Floating: map[netip.Addr]bool{}}
 	site.Elected = map[netip.Addr]bool{}
 	for _, s := range services {
-		site.Services = append(site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: s.Servers})
+		site.Services = append(site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: s.Servers, Silence: s.Silence})
 	}
 	for _, vip := range vips {
 		for _, a := range vip.Addresses {

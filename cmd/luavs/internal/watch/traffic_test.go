@@ -23,11 +23,14 @@ var (
 	servedByNAT    = visit{outsider, "FIN_WAIT", []uint64{60, 52, 400, 52}, 1000}
 )
 
-// receive adds each visit a number of times.
+// receive adds each visit a number of times, from two addresses in turn.
 func (d *director) receive(times int, visits ...visit) {
 	stats := &d.entry.Destinations[0].Stats
-	for range times {
+	for i := range times {
 		for _, v := range visits {
+			if i%2 == 1 && v.from != ownAddr {
+				v.from = netip.AddrPortFrom(v.from.Addr().Next(), v.from.Port())
+			}
 			d.connections = append(d.connections, ipvs.Connection{
 				Protocol: d.entry.Protocol, Client: v.from, Virtual: vip, Destination: server, State: v.state, Expires: time.Minute,
 			})
@@ -86,9 +89,20 @@ func TestTrafficRules(t *testing.T) {
 	}
 }
 
+func TestFirewallThatPassesOnlySYNs(t *testing.T) {
+	d := newDirector(t, ipvs.Direct)
+	d.conntrack = "1"
+	d.receive(5, visit{outsider, "SYN_RECV", []uint64{60}, 0})
+	d.pass(2 * interval)
+	d.expect(diagnosis.HandshakesIncomplete)
+	if f := d.watcher.Diagnosis().Findings[0]; f.Fix != nil {
+		t.Errorf("the server is blamed: %+v", f)
+	}
+}
+
 func TestTrafficFindingEndsWhenAClientIsServed(t *testing.T) {
 	d := newDirector(t, ipvs.NAT)
-	d.receive(1, stuck)
+	d.receive(2, stuck)
 	d.pass(interval)
 	d.expect(diagnosis.NATReturnPath)
 	d.receive(1, servedByNAT)
@@ -100,7 +114,7 @@ func TestTrafficFindingSurvivesARestartAndExpires(t *testing.T) {
 	d := newDirector(t, ipvs.NAT)
 	d.receive(1, servedByNAT)
 	d.pass(interval)
-	d.receive(1, stuck)
+	d.receive(2, stuck)
 	d.pass(interval)
 	d.start()
 	d.pass(time.Minute)

@@ -113,7 +113,7 @@ func (w *Watcher) round(ctx context.Context, now time.Time) time.Duration {
 
 	w.host.update(w.options.Host, site, now)
 	w.traffic.Count(readingsOf(services, w.host.found), now)
-	w.sample(site, now)
+	w.sample(now)
 
 	found := slices.Concat(bounded(diagnosis.Merge(w.traffic.Findings())), w.host.confirmed) // only the latter have hints
 	d := status.Diagnosis{
@@ -134,13 +134,13 @@ func (w *Watcher) round(ctx context.Context, now time.Time) time.Duration {
 }
 
 // sample reads the connection table if the counters call for it.
-func (w *Watcher) sample(site diagnosis.Site, now time.Time) {
+func (w *Watcher) sample(now time.Time) {
 	if !w.traffic.NeedsSample() {
 		w.failure.Store(nil)
 		return
 	}
 	w.sampling.run(now, func() {
-		err := w.judgeTraffic(site, now)
+		err := w.judgeTraffic(now)
 		if err == nil {
 			w.failure.Store(nil)
 		} else if w.failure.Swap(&err) == nil {
@@ -149,7 +149,7 @@ func (w *Watcher) sample(site diagnosis.Site, now time.Time) {
 	})
 }
 
-func (w *Watcher) judgeTraffic(site diagnosis.Site, now time.Time) error {
+func (w *Watcher) judgeTraffic(now time.Time) error {
 	own, err := w.options.Host.Addresses()
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (w *Watcher) judgeTraffic(site diagnosis.Site, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	w.traffic.Judge(sample, site)
+	w.traffic.Judge(sample)
 	return nil
 }
 
@@ -178,7 +178,7 @@ func readingsOf(services []engine.Forwarding, ofHost []diagnosis.Finding) []diag
 		}
 		byHost, failing := hostWide || affected[s.Name], s.Failing
 		explained := func(server netip.AddrPort) bool { return byHost || slices.Contains(failing, server) }
-		all = append(all, diagnosis.Reading{Name: s.Name, Entry: s.Kernel, At: s.ReadAt, Explained: explained})
+		all = append(all, diagnosis.Reading{Name: s.Name, Entry: s.Kernel, At: s.ReadAt, Explained: explained, Silence: s.Silence})
 	}
 	return all
 }

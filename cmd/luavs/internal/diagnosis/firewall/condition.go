@@ -72,7 +72,7 @@ func (c condition) holds(p Packet) truth {
 func (p Packet) has(f field, value string) truth {
 	switch f {
 	case family:
-		return truthOf(value == familyNames[p.Family])
+		return truthOf(value == familyNames[p.Family] || value == longFamilyNames[p.Family])
 	case protocol:
 		if p.Protocol != 0 {
 			return truthOf(value == protocolNames[p.Protocol] || value == strconv.Itoa(int(p.Protocol)))
@@ -82,15 +82,15 @@ func (p Packet) has(f field, value string) truth {
 	case destination:
 		return addressIn(p.To.Addr(), value)
 	case sourcePort:
-		return portIn(p.From.Port(), value)
+		return p.portIn(p.From.Port(), value)
 	case destinationPort:
-		return portIn(p.To.Port(), value)
+		return p.portIn(p.To.Port(), value)
 	case inInterface:
 		return interfaceIs(p.In, value)
 	case outInterface:
 		return interfaceIs(p.Out, value)
 	case state:
-		if p.State != "" {
+		if p.State != "" && !(p.Diverted && strings.EqualFold(value, "dnat")) {
 			return truthOf(strings.EqualFold(value, string(p.State)))
 		}
 	case destinationType:
@@ -98,7 +98,7 @@ func (p Packet) has(f field, value string) truth {
 			return truthOf(strings.EqualFold(value, "local"))
 		}
 	case tcpFlags:
-		return flagsAre(p.Flags, value)
+		return flagsAre(string(p.Flags), value)
 	}
 	return maybe
 }
@@ -130,11 +130,11 @@ func addressIn(a netip.Addr, value string) truth {
 // firstClientPort is the lowest port that an unknown one is taken to be.
 const firstClientPort = 1024
 
-func portIn(port uint16, value string) truth {
+func (p Packet) portIn(port uint16, value string) truth {
 	from, to := bounds(value)
 	low, errLow := strconv.Atoi(from)
 	high, errHigh := strconv.Atoi(to)
-	if errLow != nil || errHigh != nil || port == 0 && high >= firstClientPort {
+	if errLow != nil || errHigh != nil || port == 0 && (p.AnyPort || high >= firstClientPort) {
 		return maybe
 	}
 	return truthOf(port != 0 && low <= int(port) && int(port) <= high)
@@ -177,5 +177,11 @@ func (r *Rule) required(f field) []string {
 // MayTargetServers is false for a rule that selects only by source, like one that gives a private network
 // access to the Internet.
 func (r *Rule) MayTargetServers() bool {
-	return r.required(destination) != nil || r.required(source) == nil
+	return r.required(destination) != nil || !r.SelectsSource()
 }
+
+// SelectsSource reports whether the rule lists the source addresses to which it applies.
+func (r *Rule) SelectsSource() bool { return r.required(source) != nil }
+
+// SelectsSourcePort reports whether the rule lists the source ports to which it applies.
+func (r *Rule) SelectsSourcePort() bool { return r.required(sourcePort) != nil }

@@ -1,6 +1,7 @@
 package firewall
 
 import (
+	"fmt"
 	"net/netip"
 	"os/exec"
 	"runtime"
@@ -80,8 +81,8 @@ func TestRealNftables(t *testing.T) {
 		if o.Reach != want {
 			t.Errorf("%s: got reach %d, want %d", rules, o.Reach, want)
 		}
-		if o.Reach != passes && worst(after(o.Chain.Accept(request)...)).Reach != passes {
-			t.Errorf("%s: %v does not help", rules, o.Chain.Accept(request))
+		if o.Reach != passes && worst(after(o.Chain.Admit(request)...)).Reach != passes {
+			t.Errorf("%s: %v does not help", rules, o.Chain.Admit(request))
 		}
 	}
 	load := func(rules string) Ruleset {
@@ -96,11 +97,26 @@ func TestRealNftables(t *testing.T) {
 		"tcp dport @web counter accept":                                                                          passes,
 		"ip daddr 10.0.0.0/24 tcp dport { 22, 70-90 } jump sub":                                                  passes,
 		"tcp dport vmap { 80 : goto sub }":                                                                       passes,
+		"ct status dnat accept; meta nfproto ipv6 accept":                                                        All,
+		"tcp flags & (fin|syn|rst|ack) != syn accept; tcp flags ! syn accept":                                    All,
+		"tcp flags & (syn|ack) == syn accept":                                                                    passes,
 		"ip daddr != 10.0.0.1 accept":                                                                            All,
 		"ip daddr . tcp dport { 10.0.0.1 . 80 } accept":                                                          Rest,
 		"ip saddr 10.9.0.9 drop; accept":                                                                         Some,
 	} {
 		expect(rules, load(rules), want)
+	}
+	for _, flags := range []Flags{FIN, SYNACK} {
+		later := request
+		later.Flags = flags
+		rs := after(worst(load("drop")).Chain.Exempt(later)[0]...)
+		if len(rs.Trace(later, Input)) > 0 || worst(rs).Reach != All {
+			t.Errorf("the exemption of %s does not help, or admits SYNs", flags)
+		}
+	}
+	diverts := after("nft", "add chain inet t nat { type nat hook prerouting priority 0; }; add rule inet t nat tcp dport 81 dnat ip to 10.0.0.1:80")
+	if got := diverts.DivertedTo(ipvs.AddrKey(ipvs.TCP, request.To)); len(got) != 1 || !got[0].NamesNewAddress() {
+		t.Errorf("the DNAT rules are %v", got)
 	}
 	rs := load("ip daddr 10.0.0.1 tcp dport 80 meta mark set 7")
 	if got, _ := rs.Marked(ipvs.MarkKey(7, ipvs.INET)); len(got) != 1 || got[0].Example != ipvs.AddrKey(ipvs.TCP, request.To) {
@@ -111,9 +127,30 @@ func TestRealNftables(t *testing.T) {
 	}
 }
 
+func TestCommandsOfFirewalldAndUfw(t *testing.T) {
+	const rules = "*filter\n:INPUT DROP [0:0]\n:ufw-before-input - [0:0]\n-A INPUT -j ufw-before-input\n"
+	ufw := ParseIptables("iptables", "ip", rules+"-A ufw-before-input -i lo -j ACCEPT")[0]
+	disabled := ParseIptables("iptables", "ip", rules)[0]
+	firewalld := &Chain{table: table{program: "nft", family: "inet", name: "firewalld"}, name: "filter_INPUT", hook: Input}
+	fin := request
+	fin.Flags = FIN
+	for want, got := range map[string]any{
+		"ufw allow proto tcp to 10.0.0.1 port 80":                                                   ufw.Admit(request),
+		"--tcp-flags SYN NONE -j ACCEPT -e $a COMMIT /etc/ufw/before.rules] [ufw reload]":           ufw.Exempt(fin),
+		"iptables -t filter -I INPUT":                                                               disabled.Exempt(fin),
+		"destination address=10.0.0.1 port port=80 protocol=tcp accept":                             firewalld.Admit(request),
+		"--permanent --direct --add-rule ipv4 raw PREROUTING 0 -p tcp -d 10.0.0.1 --dport 80 -j CT": UntrackInFirewalld(fin),
+		"[]": firewalld.Exempt(fin),
+	} {
+		if !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("want %q in %v", want, got)
+		}
+	}
+}
+
 func TestNamesAddNoNftCommands(t *testing.T) {
 	c := Chain{table: table{program: "nft", family: "ip", name: "t"}, name: "in; flush ruleset"}
-	if words := c.Accept(request); words != nil {
+	if words := c.Admit(request); words != nil {
 		t.Error(strings.Join(words, " "))
 	}
 }
@@ -127,6 +164,7 @@ func FuzzRules(f *testing.F) {
 		rs, _ := parseNftables([]byte(text))
 		rs = append(rs, ParseIptables("iptables", "ip", text)...)
 		rs.Marked(ipvs.MarkKey(1, ipvs.INET))
+		rs.DivertedTo(ipvs.AddrKey(ipvs.TCP, request.To))
 		if o := worst(rs); o.Reach != passes && o.Text == "" {
 			t.Error("an obstacle has no evidence")
 		}

@@ -110,6 +110,10 @@ func (r *Rule) parseTarget(name, options string) {
 		action = opaque
 	case name == "CT" && strings.Contains(options, "--notrack"):
 		action = untrack
+	case action == DNAT:
+		if words := strings.Fields(options); len(words) > 1 { // after --to-destination or --to-ports
+			r.parseNewDestination(words[1])
+		}
 	case name == "CONNMARK":
 		r.marks = strings.Contains(options, "--restore-mark")
 	case name == "MARK":

@@ -2,7 +2,6 @@ package firewall
 
 import (
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -18,21 +17,10 @@ type Destination struct {
 // Marked reports whether any rule may set the mark of a service. It also returns where the
 // marked packets go, as far as the rules name addresses.
 func (rs Ruleset) Marked(key ipvs.ServiceKey) (destinations []Destination, possible bool) {
-	chains := slices.Clone(rs)
-	queued := map[*Chain]bool{}
-	for i := 0; i < len(chains); i++ {
-		if !chains[i].table.sees(key.Family) {
-			continue
-		}
-		for _, r := range chains[i].rules {
-			if r.target != nil && !queued[r.target] {
-				queued[r.target] = true
-				chains = append(chains, r.target)
-			}
-			possible = possible || r.Action == opaque || r.marks && r.mark&^key.FWMark == 0
-			if r.mark == key.FWMark {
-				destinations = append(destinations, r.destinations(key.Family)...)
-			}
+	for _, r := range rs.rules(key.Family) {
+		possible = possible || r.Action == opaque || r.marks && r.mark&^key.FWMark == 0
+		if r.mark == key.FWMark {
+			destinations = append(destinations, r.destinations(key.Family)...)
 		}
 	}
 	return destinations, possible

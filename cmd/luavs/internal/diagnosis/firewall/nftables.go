@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"strings"
 )
 
@@ -117,6 +118,15 @@ func (p nftParser) setVerdict(o *nftObject, r *Rule, kind string, body json.RawM
 		err := json.Unmarshal(body, &to)
 		r.target = p.chains[o.sibling(to.Target)]
 		known = err == nil && r.target != nil
+	}
+	if action == DNAT {
+		var to struct {
+			Addr netip.Addr
+			Port uint16
+		}
+		if json.Unmarshal(body, &to) == nil { // a range or a map stays unknown
+			r.newAddress, r.newPort = to.Addr, to.Port
+		}
 	}
 	if !known || r.Action == opaque || bytes.Contains(body, []byte(`"map"`)) {
 		action = opaque

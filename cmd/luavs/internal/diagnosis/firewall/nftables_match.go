@@ -1,8 +1,10 @@
 package firewall
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -11,6 +13,7 @@ import (
 type nftOperand struct {
 	Payload  struct{ Protocol, Field string }
 	Meta, Ct struct{ Key string }
+	Masked   []json.RawMessage `json:"&"` // an operand and its mask
 }
 
 var (
@@ -18,14 +21,17 @@ var (
 		"saddr": source, "daddr": destination, "sport": sourcePort, "dport": destinationPort, "protocol": protocol, "nexthdr": protocol,
 	}
 	nftMetaFields = map[string]field{
-		"l4proto": protocol, "iif": inInterface, "iifname": inInterface, "oif": outInterface, "oifname": outInterface,
+		"nfproto": family, "l4proto": protocol, "iif": inInterface, "iifname": inInterface, "oif": outInterface, "oifname": outInterface,
 	}
 )
 
 // compare returns the conditions of a comparison, including the one that its header implies.
 func (o nftOperand) compare(operator string, right json.RawMessage) (all []condition) {
+	if flags, ok := o.compareFlags(operator, right); ok {
+		return []condition{{field: protocol, values: []string{"tcp"}}, flags}
+	}
 	f := nftMetaFields[o.Meta.Key]
-	if o.Ct.Key == "state" {
+	if o.Ct.Key == "state" || o.Ct.Key == "status" && string(right) == `"dnat"` { // iptables also takes that for a state
 		f = state
 	}
 	switch header := o.Payload.Protocol; header {
@@ -43,6 +49,24 @@ func (o nftOperand) compare(operator string, right json.RawMessage) (all []condi
 		f = unknownField
 	}
 	return append(all, condition{field: f, values: values, negated: operator == "!="})
+}
+
+var nftFlagName = regexp.MustCompile(`\b(fin|syn|rst|psh|ack|urg|ecn|cwr)\b`)
+
+// compareFlags returns the condition of a comparison of TCP flags, and whether it is one that is understood.
+func (o nftOperand) compareFlags(operator string, right json.RawMessage) (condition, bool) {
+	names := func(raw json.RawMessage) string { return strings.Join(nftFlagName.FindAllString(string(raw), -1), ",") }
+	mask, set := "", names(right)
+	switch {
+	case len(o.Masked) == 2 && (operator == "==" || operator == "!=") && (set != "" || string(right) == "0"):
+		mask = names(o.Masked[1])
+		_ = json.Unmarshal(o.Masked[0], &o) // otherwise it has no payload
+	case operator == "!":
+		mask, set = set, ""
+	}
+	isFlags := o.Payload.Protocol == "tcp" && o.Payload.Field == "flags"
+	understood := isFlags && mask != "" && !bytes.Contains(right, []byte(`"set"`))
+	return condition{field: tcpFlags, values: []string{mask + " " + set}, negated: operator == "!="}, understood
 }
 
 // nftValues flattens a value, prefix, range or set, and reports whether it understood all of it.

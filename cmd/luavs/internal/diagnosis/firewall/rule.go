@@ -6,6 +6,7 @@ package firewall
 
 import (
 	"net/netip"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -45,6 +46,22 @@ const (
 // A Ruleset is all chains that are attached to a hook, by priority.
 type Ruleset []*Chain
 
+// rules returns the rules that packets of a family may meet, including those of the chains that are called.
+func (rs Ruleset) rules(f ipvs.Family) (all []*Rule) {
+	chains := slices.DeleteFunc(slices.Clone(rs), func(c *Chain) bool { return !c.table.sees(f) })
+	queued := map[*Chain]bool{}
+	for i := 0; i < len(chains); i++ {
+		all = append(all, chains[i].rules...)
+		for _, r := range chains[i].rules {
+			if r.target != nil && !queued[r.target] {
+				queued[r.target] = true
+				chains = append(chains, r.target)
+			}
+		}
+	}
+	return all
+}
+
 // A Chain is a list of rules.
 type Chain struct {
 	table    table
@@ -67,7 +84,10 @@ var protocolNames = map[ipvs.Protocol]string{
 	ipvs.TCP: "tcp", ipvs.UDP: "udp", ipvs.SCTP: "sctp", unix.IPPROTO_IPIP: "ipencap", unix.IPPROTO_IPV6: "ipv6", unix.IPPROTO_GRE: "gre",
 }
 
-var familyNames = map[ipvs.Family]string{ipvs.INET: "ip", ipvs.INET6: "ip6"}
+var (
+	familyNames     = map[ipvs.Family]string{ipvs.INET: "ip", ipvs.INET6: "ip6"}
+	longFamilyNames = map[ipvs.Family]string{ipvs.INET: "ipv4", ipvs.INET6: "ipv6"}
+)
 
 func (t table) sees(f ipvs.Family) bool {
 	return t.family == familyNames[f] || t.family == "inet" || t.family == "netdev"
@@ -80,8 +100,10 @@ type Rule struct {
 
 	conditions []condition
 	target     *Chain
-	marks      bool   // it sets the firewall mark
-	mark       uint32 // zero if it is computed
+	marks      bool       // it sets the firewall mark
+	mark       uint32     // zero if it is computed
+	newAddress netip.Addr // of DNAT; zero if it stays, or is not named
+	newPort    uint16     // likewise
 }
 
 // A State is the state of a packet in connection tracking.
@@ -95,6 +117,17 @@ const (
 	Untracked   State = "untracked"
 )
 
+// Flags are the TCP flags of a packet.
+type Flags string
+
+// The flags of the packets of a connection, in their order.
+const (
+	SYN    Flags = "syn"
+	SYNACK Flags = "syn,ack"
+	ACK    Flags = "ack"
+	FIN    Flags = "fin,ack"
+)
+
 // A Packet is what is known about a packet. Zero fields are unknown, but an unknown interface is not lo.
 type Packet struct {
 	Family   ipvs.Family
@@ -102,6 +135,8 @@ type Packet struct {
 	From, To netip.AddrPort
 	In, Out  string
 	State    State
-	Flags    string // of TCP, such as "syn,ack"
-	ToLocal  bool   // the destination is known to be an address of this host
+	Flags    Flags
+	ToLocal  bool // the destination is known to be an address of this host
+	AnyPort  bool // an unknown port may be a well-known one
+	Diverted bool // DNAT may have given it its destination
 }

@@ -18,14 +18,22 @@ type Obstacle struct {
 }
 
 // Trace returns the obstacles that a packet meets at some hooks, at most one for each chain.
-func (rs Ruleset) Trace(p Packet, hooks ...Hook) []Obstacle {
-	var all []Obstacle
+func (rs Ruleset) Trace(p Packet, hooks ...Hook) []Obstacle { return rs.trace(&p, hooks) }
+
+// Untracks reports whether a rule is certain to hide a packet of another host from connection tracking.
+func (rs Ruleset) Untracks(p Packet) bool {
+	rs.trace(&p, []Hook{Prerouting})
+	return p.State == Untracked
+}
+
+// trace also changes the state of the packet as the rules do.
+func (rs Ruleset) trace(p *Packet, hooks []Hook) (all []Obstacle) {
 	for _, hook := range hooks {
 		for _, c := range rs {
 			if c.hook != hook || !c.table.sees(p.Family) || c.nat && p.State != New {
 				continue
 			}
-			t := tracer{packet: &p, walked: map[*Chain]outcome{}}
+			t := tracer{packet: p, walked: map[*Chain]outcome{}}
 			o := t.walk(c)
 			if c.policy != nil {
 				o.include(outcome{rule: c.policy, stops: yes}, o.returns)
@@ -64,8 +72,9 @@ func (o *outcome) reach(c *Chain) Reach {
 }
 
 type tracer struct {
-	packet *Packet
-	walked map[*Chain]outcome // so that each chain is walked once, even in a loop
+	packet  *Packet
+	walked  map[*Chain]outcome // so that each chain is walked once, even in a loop
+	doubted bool               // a doubtful condition has led here
 }
 
 func (t tracer) walk(c *Chain) outcome {
@@ -80,7 +89,9 @@ func (t tracer) walk(c *Chain) outcome {
 		if match == no || reached == no {
 			continue
 		}
-		ends, proceeds := t.apply(r)
+		inner := t
+		inner.doubted = t.doubted || min(reached, match) == maybe
+		ends, proceeds := inner.apply(r)
 		o.include(ends, min(reached, match))
 		if match == yes {
 			reached = min(reached, proceeds)
@@ -109,7 +120,11 @@ func (t tracer) apply(r *Rule) (ends outcome, proceeds truth) {
 		proceeds, ends.returns = ends.returns, no
 		return ends, proceeds
 	case untrack:
-		t.packet.State = "" // it may have been reached by a doubtful condition
+		if !t.doubted {
+			t.packet.State = Untracked
+		} else if t.packet.State != Untracked {
+			t.packet.State = ""
+		}
 	}
 	return outcome{}, yes
 }

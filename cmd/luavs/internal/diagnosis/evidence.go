@@ -1,0 +1,58 @@
+package diagnosis
+
+import (
+	"net/netip"
+	"slices"
+
+	"luavs/ipvs"
+)
+
+// This file says what traffic and probes show about a path. Rules need that to be certain of a fault, or to dismiss it.
+
+func (e *exam) handshakesOn(p path) handshakes {
+	_, all := e.connections.handshakesOf(serverKey{p.at, netip.AddrPortFrom(p.host(), p.target().Port())}, netip.Prefix{})
+	return all
+}
+
+// clientsWait reports whether several clients, or a named one, have been stuck in the handshake since any completed it.
+func (e *exam) clientsWait(p path) bool {
+	h := e.handshakesOn(p)
+	return h.severalStall() || slices.ContainsFunc(h.stalled, func(a attempt) bool { return slices.Contains(e.site.Clients, a.client) })
+}
+
+// servesClients reports whether the last clients have got past their SYNs. Under NAT, a refusal counts as that too.
+func (e *exam) servesClients(p path) bool {
+	h := e.handshakesOn(p)
+	return !h.lastServed.IsZero() && len(h.stalled) == 0
+}
+
+func (e *exam) entryOf(p path) ipvs.DestinationEntry {
+	all := e.table[e.service.ServiceKey].Destinations
+	if i := slices.IndexFunc(all, func(d ipvs.DestinationEntry) bool { return d.Addr == p.server.Addr }); i >= 0 {
+		return all[i]
+	}
+	return ipvs.DestinationEntry{}
+}
+
+// responsesMissing reports whether clients wait for a NAT server from which nothing comes back.
+func (e *exam) responsesMissing(p path) bool {
+	return e.clientsWait(p) && e.entryOf(p).Stats.OutPacketRate == 0 && e.inRotation(p.server)
+}
+
+// returnsHere reports whether the server is known to respond through the director.
+func (e *exam) returnsHere(p path) bool {
+	outside := e.trialOf(p).outside
+	reply := e.replies[outside]
+	return reply.Answered() && reply.LastHop == outside.NextHop || p.server.Forward == ipvs.NAT && e.entryOf(p).Stats.OutPacketRate > 0
+}
+
+// acceptsVIPAsSource reports whether the director could forward a response from the VIP.
+func (e *exam) acceptsVIPAsSource(p path) bool {
+	_, accepts := e.effective(p.route.link, "accept_local")
+	return p.vip().Is6() || accepts != 0 || !e.holds(p.vip())
+}
+
+// surelyBypasses reports whether the director cannot be forwarding the responses of a server without NAT.
+func (e *exam) surelyBypasses(p path) bool {
+	return !e.acceptsVIPAsSource(p) || e.replies[e.trialOf(p).outside].Answered() && !e.returnsHere(p)
+}
