@@ -1,6 +1,6 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found generated install uninstall staged deb rpm dist test test-all test-quick test-boot root setup lint cross vulnerabilities unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
+.PHONY: help lua51 run build go go-found generated install uninstall staged deb rpm dist test test-all test-quick test-boot test-nftables root setup lint cross vulnerabilities unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
@@ -158,6 +158,11 @@ test-boot: root ## install the Debian package on Linux 6.12 with systemd in QEMU
 	$(MAKE) --no-print-directory deb
 	cmd/luavs/packaging/boottest/run build/kernel build/luavs_*.deb
 
+test-nftables: root ## luavs doctor with nftables, firewalld and ufw on Linux 6.12 in QEMU (as root on Debian; ALL=1: with variations)
+	@.ci/setup nftables
+	cd $(E2E) && go test -vet=off -v -count=1 -timeout 1h -tags kernel,nftables -run KernelDoctor -skip 'Advice|GlobalSettings$(SKIP:%=|%)' \
+		-exec '"$(CURDIR)/cmd/luavs/packaging/boottest/exec" "$(CURDIR)/build/kernel" "$(CURDIR)/build/firewalls"'
+
 root:
 	@test "$$(id -u)" = 0 || { echo "test: as root, because it installs packages and opens privileged sockets"; exit 1; }
 
@@ -170,8 +175,8 @@ lint: export GOGC := 300
 lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@files=$$(gofmt -l .) || exit; test -z "$$files" || { echo "lint: gofmt -w $$files"; exit 1; }
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
-	go vet -tags kernel,soak,editor ./...
-	go run $(STATICCHECK) -tags kernel,soak,editor ./...
+	go vet -tags kernel,soak,editor,nftables ./...
+	go run $(STATICCHECK) -tags kernel,soak,editor,nftables ./...
 	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 

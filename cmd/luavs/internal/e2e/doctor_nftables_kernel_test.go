@@ -1,0 +1,73 @@
+//go:build kernel && nftables
+
+package e2e
+
+import (
+	"os/exec"
+	"testing"
+	"time"
+
+	"luavs/checks/servertest"
+	"luavs/cmd/luavs/internal/diagnosis"
+)
+
+// These tests need a kernel with both IPVS and nftables, and change /etc. make test-nftables runs them in a guest.
+
+func init() { iptablesVariant = "nft" }
+
+var fewServices = someServices(natVIP, drVIP, drVIP6)
+
+func TestKernelDoctorNftables(t *testing.T) {
+	const (
+		stateful = `iptables -F; ip6tables -F; nft -f - <<'RULES'
+table inet site {
+	chain input {
+		type filter hook input priority filter; policy drop
+		ct state vmap { established : accept, related : accept, invalid : drop }
+		meta l4proto ipv6-icmp accept
+		ip saddr 10.9.0.0/28 tcp dport 80 accept
+		ip6 saddr fd09::/122 tcp dport 80 accept
+	}
+	chain forward { type filter hook forward priority filter; }
+	chain prerouting { type nat hook prerouting priority dstnat; }
+	chain raw { type filter hook prerouting priority raw; }
+}
+RULES
+nft `
+		undo = "nft delete table inet site\n" + resetFirewall
+	)
+	openClinic(t, fewServices).see([]network{
+		{about: "untracked DR", undo: undo, setup: track + stateful + "'add rule inet site raw ip daddr 10.0.0.3 notrack; add rule inet site raw ip6 daddr fd00::3 notrack'"},
+	}, []network{
+		{about: "tracked DR", want: diagnosis.FirewallDrops, vip: drVIP6, undo: undo, setup: track + stateful + "list tables"},
+		{about: "untracked responses", want: diagnosis.FirewallDrops, vip: natVIP, undo: undo, setup: stateful + "add rule inet site forward ct state invalid drop"},
+		{about: "no forwarding at all", want: diagnosis.FirewallDrops, vip: natVIP, undo: undo, setup: stateful + "add rule inet site forward drop"},
+		{about: "a closed port", want: diagnosis.FirewallDrops, named: true, advised: true, vip: natVIP, undo: undo, setup: stateful + "insert rule inet site input ip daddr 10.0.0.1 drop"},
+		{want: diagnosis.DNATUntracked, vip: "10.0.0.1:8080", undo: undo, setup: stateful + "add rule inet site prerouting tcp dport 8080 dnat ip to 10.0.0.1:80"},
+	})
+}
+
+func TestKernelDoctorUfw(t *testing.T) {
+	c := openClinic(t, fewServices)
+	c.on("director", "iptables -F; ip6tables -F; ufw allow proto tcp from fd09::/122 to any port 80; ufw allow proto tcp from 10.9.0.0/28 to 10.0.0.3 port 80; ufw --force enable")
+	c.treat(network{about: "ufw", want: diagnosis.FirewallDrops, named: true, advised: true, vip: natVIP})
+	c.expectCorrect(network{about: "ufw after a reload", setup: "ufw reload", named: true})
+}
+
+func TestKernelDoctorFirewalld(t *testing.T) {
+	c := openClinic(t, fewServices)
+	c.on("director", "iptables -F; ip6tables -F")
+	firewalld := exec.Command("ip", "netns", "exec", "director", "firewalld", "--nofork", "--nopid")
+	if err := firewalld.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		firewalld.Process.Kill()
+		firewalld.Wait()
+	})
+	servertest.AwaitWithin(t, 10*time.Minute, func() error { return exec.Command("firewall-cmd", "--state").Run() })
+	const allow = `firewall-cmd --add-rich-rule 'rule family=ipv6 source address=fd09::/122 port port=80 protocol=tcp accept' ` +
+		`--add-rich-rule 'rule family=ipv4 source address=10.9.0.0/28 destination address=10.0.0.3 port port=80 protocol=tcp accept'`
+	c.treat(network{about: "firewalld", want: diagnosis.FirewallDrops, named: true, advised: true, vip: natVIP, setup: allow})
+	c.expectCorrect(network{about: "firewalld after the fixes", named: true})
+}
