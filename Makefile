@@ -78,8 +78,8 @@ generated: build
 	@rm -f build/luavs.* # they may belong to root
 	sed 's|/usr/local/bin/|$(PREFIX)/bin/|; /^#   /d' docs/luavs.service >build/luavs.service
 	for shell in bash zsh fish; do build/luavs completion $$shell >build/luavs.$$shell || exit; done
-	cmd/luavs/packaging/man 5 "the policy language of LuaVS" docs/reference/lua.md >build/luavs.5
-	cmd/luavs/packaging/man 8 "IPVS load balancing by Lua policies" docs/reference/commands.md docs/reference/operations.md >build/luavs.8
+	cmd/luavs/packaging/man cmd/luavs/packaging/luavs.5.md >build/luavs.5
+	cmd/luavs/packaging/man cmd/luavs/packaging/luavs.8.md >build/luavs.8
 
 install: generated ## install LuaVS on this machine, as root (PREFIX=/usr/local; DESTDIR=DIR: only the files, below DIR)
 	@mkdir -p $(addprefix $(DESTDIR)$(PREFIX)/,$(dir $(INSTALLED))) $(DESTDIR)$(PREFIX)/share/doc/luavs $(DESTDIR)/etc/default

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"luavs/docs"
 )
 
@@ -47,6 +49,24 @@ func TestDocsIndexListsEveryPage(t *testing.T) {
 		if name != "README.md" && !strings.Contains(index, "]("+name+")") {
 			t.Errorf("docs/README.md does not link to %s", name)
 		}
+	}
+}
+
+func TestTheManPagesIncludeTheWholeReference(t *testing.T) {
+	frames := prose(t, "../../packaging/luavs.5.md") + prose(t, "../../packaging/luavs.8.md")
+	var included, want []string
+	for _, m := range regexp.MustCompile(`(?m)^include (.*)$`).FindAllStringSubmatch(frames, -1) {
+		included = append(included, m[1])
+	}
+	for _, page := range docs.Pages() {
+		name, isReference := strings.CutPrefix(page, "reference/")
+		if isReference && name != "go.md" { // Go programmers have go doc
+			want = append(want, name)
+		}
+	}
+	slices.Sort(included)
+	if diff := cmp.Diff(want, included); diff != "" {
+		t.Errorf("cmd/luavs/packaging/luavs.5.md and luavs.8.md must include each page of the reference once (-want +got):\n%s", diff)
 	}
 }
 
