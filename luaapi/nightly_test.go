@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// nightly returns examples/nightly with an ssh that records its arguments and with checks whose
+// nightly returns examples/nightly-restart with an ssh that records its arguments and with checks whose
 // results the test sets. Its night begins after a minute.
 func nightly(t *testing.T) string {
 	t.Helper()
-	text := readFile(t, "../examples/nightly/policy.lua")
+	text := readFile(t, "../examples/nightly-restart/policy.lua")
 	for _, change := range [][2]string{
 		{`check.http { path = "/healthz", every = "2s", timeout = "1s" }`, "asked"},
 		{`cron("0 3 * * *"`, `after("1m"`},

@@ -21,7 +21,7 @@ import (
 	"luavs/ipvs"
 )
 
-// replicated runs examples/primary in real time against two real servers.
+// replicated runs examples/database-primary in real time against two real servers.
 type replicated struct {
 	*live
 	names *strings.Replacer // from addresses to "a" and "b"
@@ -30,7 +30,7 @@ type replicated struct {
 // runPrimaryExample runs one of the example's databases. It adds the virtual server "plain", which has a
 // role check but no policy.
 func runPrimaryExample(t *testing.T, name, check string, a, b *servertest.Server) replicated {
-	example, err := os.ReadFile("../examples/primary/policy.lua")
+	example, err := os.ReadFile("../examples/database-primary/policy.lua")
 	if err != nil {
 		t.Fatal(err)
 	}

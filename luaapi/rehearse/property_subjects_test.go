@@ -44,8 +44,8 @@ func exampleSubjects(t *testing.T) (all []subject) {
 		"consul-sites":     {needs: map[string]string{"sites": `{"shop": ["203.0.113.10:80"]}`}},
 		"keepalived":       {hasQuorum: true},
 		"keepalived-style": {hasQuorum: true},
-		"steady":           {guard: panicBelow(30)},
-		"thesis-loop":      {hasSorryServer: true},
+		"stop-flapping":    {guard: panicBelow(30)},
+		"control-loop":     {hasSorryServer: true},
 	}
 	paths, err := filepath.Glob("../../examples/*/policy.lua")
 	if err != nil || len(paths) < len(intents) {

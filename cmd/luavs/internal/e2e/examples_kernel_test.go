@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// TestExtendedKernelThesisLoop runs examples/thesis-loop with real servers. Only its ssh is replaced, by a
+// TestExtendedKernelControlLoopExample runs examples/control-loop with real servers. Only its ssh is replaced, by a
 // program that records its arguments.
-func TestExtendedKernelThesisLoop(t *testing.T) {
+func TestExtendedKernelControlLoopExample(t *testing.T) {
 	l := newLab(t)
 	for name := range web {
 		l.start(name)
 	}
-	text, err := os.ReadFile("../../../../examples/thesis-loop/policy.lua")
+	text, err := os.ReadFile("../../../../examples/control-loop/policy.lua")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,9 +45,9 @@ func TestExtendedKernelThesisLoop(t *testing.T) {
 	d.end()
 }
 
-func TestKernelThesisService(t *testing.T) {
+func TestKernelScriptExample(t *testing.T) {
 	l := newLab(t)
-	out, err := luavs("exec", "../../../../examples/thesis-service/service.lua").CombinedOutput()
+	out, err := luavs("exec", "../../../../examples/ipvs-script/service.lua").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

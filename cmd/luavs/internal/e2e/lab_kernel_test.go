@@ -17,7 +17,7 @@ import (
 	"luavs/checks/servertest"
 )
 
-// lab is the network of examples/dsas. The test runs on the director. The other hosts are network
+// lab is the network of examples/web-nat. The test runs on the director. The other hosts are network
 // namespaces:
 //
 //	client 10.10.31.1 ── 10.10.31.100 director 192.168.31.1 ─┬─ web1 192.168.31.101

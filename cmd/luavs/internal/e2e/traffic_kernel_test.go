@@ -17,7 +17,7 @@ import (
 	"luavs/engine/admin"
 )
 
-// switchWithin is how long a dead server of examples/dsas may still get requests: fall times the
+// switchWithin is how long a dead server of examples/web-nat may still get requests: fall times the
 // interval, and a second.
 const switchWithin = 3 * time.Second
 
@@ -74,7 +74,7 @@ func TestKernelChecksDirectTraffic(t *testing.T) {
 	for name := range web {
 		l.start(name)
 	}
-	d := l.run("../../../../examples/dsas/policy.lua")
+	d := l.run("../../../../examples/web-nat/policy.lua")
 	d.serving(10*time.Second, "web1", "web2")
 	if got := l.askMany(20); got["web1"] == 0 || got["web2"] == 0 || got["web3"] > 0 {
 		t.Errorf("both serve: answers came from %v", got)

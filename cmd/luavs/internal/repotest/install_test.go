@@ -48,7 +48,7 @@ func TestExtendedInstallAndUninstall(t *testing.T) {
 	if err != nil || !strings.Contains(string(text), "\nExecStart=/opt/lb/bin/luavs run ") {
 		t.Errorf("%v\n%s", err, text)
 	}
-	policy := filepath.Join(dir, "opt/lb/share/doc/luavs/examples/dsas/policy.lua")
+	policy := filepath.Join(dir, "opt/lb/share/doc/luavs/examples/web-nat/policy.lua")
 	if out, err := exec.CommandContext(t.Context(), filepath.Join(dir, "opt/lb/bin/luavs"), "check", policy).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -11,7 +11,7 @@ import (
 	"luavs/docs"
 )
 
-// director has two web servers for examples/dsas, and the functions of the scripts below.
+// director has two web servers for examples/web-nat, and the functions of the scripts below.
 const director = `
 for name in web1 web2; do
 	ip addr add "192.168.31.10${name#web}/32" dev lo
@@ -74,7 +74,7 @@ luavs check programs.lua
 luavs plan programs.lua
 
 : enable the example, and traffic flows
-install -m 640 -g luavs /usr/share/doc/luavs/examples/dsas/policy.lua programs.lua /etc/luavs/
+install -m 640 -g luavs /usr/share/doc/luavs/examples/web-nat/policy.lua programs.lua /etc/luavs/
 systemctl enable --now luavs
 wait_for eval '(ask)'
 wait_for shows 'exit code 0: luavs$'
@@ -194,7 +194,7 @@ dpkg-deb -Znone --build "$1/root" "$1/released.deb"`
 	onDirector(t, withDpkg+upgradeOfRelease, map[string]string{
 		"released":   filepath.Join(dir, "released.deb"),
 		"package":    current,
-		"policy.lua": "../../../../examples/dsas/policy.lua",
+		"policy.lua": "../../../../examples/web-nat/policy.lua",
 	})
 }
 

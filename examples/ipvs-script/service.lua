@@ -2,7 +2,7 @@
 -- Creates an IPVS service with two destinations, then raises the weight of one.
 -- Each change is a single kernel operation. Run it with:
 --
---   luavs exec examples/thesis-service/service.lua
+--   luavs exec examples/ipvs-script/service.lua
 
 local svc = ipvs.service { addr = "10.0.0.1:80", scheduler = "wrr" }
 svc:add()

@@ -80,7 +80,7 @@ func healthPage(t *testing.T, token, body string, status int, wait time.Duration
 // apiProbe is the check of the example for a server of the test's own name and
 // authority.
 func apiProbe(t *testing.T, roots string, latency time.Duration) checks.Check {
-	src, err := os.ReadFile("api/policy.lua")
+	src, err := os.ReadFile("json-health/policy.lua")
 	if err != nil {
 		t.Fatal(err)
 	}

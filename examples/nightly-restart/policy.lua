@@ -1,7 +1,7 @@
 -- A nightly rolling restart. Each server is drained and restarted, and must be
 -- healthy again before the next one is drained.
 --
--- luavs run --allow-exec --exec-user www examples/nightly
+-- luavs run --allow-exec --exec-user www examples/nightly-restart
 
 local web = virtual_server "10.0.0.1:80" {
   name      = "www",
