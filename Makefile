@@ -177,7 +177,7 @@ lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
 	go vet -tags kernel,soak,editor,nftables ./...
 	go run $(STATICCHECK) -tags kernel,soak,editor,nftables ./...
-	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/run.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
+	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 
 cross: ## build the system calls that differ by processor for arm64
@@ -229,7 +229,7 @@ fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-checks: build ## the CPU time of checks beside HAProxy's, on this machine
+bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, on this machine (three minutes)
 	checks/bench/run.sh build/luavs
 
 bench-failover: ## what clients notice when a director fails, and the cost of 200 instances, beside keepalived (five minutes)
