@@ -4,13 +4,16 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"sync"
 
 	"luavs/luaapi/args"
 )
 
 var (
-	// heloName matches what may follow EHLO: a host name, or an address in brackets.
-	heloName = regexp.MustCompile(`^([A-Za-z0-9._-]{1,255}|\[[A-Za-z0-9.:]{1,50}\])$`)
+	// heloName matches what may follow EHLO: a host name, or an address in brackets. It is costly to compile.
+	heloName = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([A-Za-z0-9._-]{1,255}|\[[A-Za-z0-9.:]{1,50}\])$`)
+	})
 
 	// fullName matches a fully qualified domain name, and no address.
 	fullName = regexp.MustCompile(`^([A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?\.)+[A-Za-z]([A-Za-z0-9-]*[A-Za-z0-9])?$`)
@@ -18,7 +21,7 @@ var (
 
 func readHelo(f *args.Fields) string {
 	name := f.String("helo", "")
-	if name != "" && !heloName.MatchString(name) {
+	if name != "" && !heloName().MatchString(name) {
 		f.Mistake("helo", `want a name such as "lb1.example.org" or an address such as "[192.0.2.1]", got %q`, name)
 	}
 	return name

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -20,8 +21,11 @@ type options struct {
 	jitter, timeout, catchUp time.Duration
 }
 
-// validName matches printable names without "#", which numbers unnamed jobs.
-var validName = regexp.MustCompile(`^[^\pC#]{1,100}$`)
+// validName matches printable names without "#", which numbers unnamed jobs. It has no bound on the length,
+// because compiling that would cost each start of the program 4 MB.
+var validName = regexp.MustCompile(`^[^\pC#]+$`)
+
+const maxName = 100 // characters
 
 // readOptions reads (SCHEDULE, [OPTIONS,] f). The interval is 0 for cron.
 //
@@ -57,8 +61,8 @@ func (s *Scheduler) readName(f *args.Fields) string {
 	name := f.String("name", "")
 	switch {
 	case name == "":
-	case !validName.MatchString(name):
-		f.Mistake("name", `want up to 100 printable characters other than "#"`)
+	case !validName.MatchString(name) || utf8.RuneCountInString(name) > maxName:
+		f.Mistake("name", `want up to %d printable characters other than "#"`, maxName)
 	case len(s.names[name]) > 0:
 		f.Mistake("name", "another job is already named %q", name)
 	default:
