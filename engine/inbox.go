@@ -22,12 +22,11 @@ type inbox struct {
 	afterCycle []func() // called at the end of the cycle
 }
 
-// take handles a message and those that wait behind it, so that one cycle serves all of them.
-func (b *inbox) take(m message) {
-	m()
+// takeWaiting handles the messages that wait, so that one cycle serves all of them.
+func (b *inbox) takeWaiting() {
 	for range maxBatch {
 		select {
-		case m = <-b.messages:
+		case m := <-b.messages:
 			m()
 		default:
 			return
