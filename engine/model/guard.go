@@ -10,7 +10,7 @@ import (
 // a time limit. If the code panics, that is its error. Code and result name the code and what
 // it should return, for messages such as "no answer within 1s", the cause of the timeout.
 func Guard(ctx context.Context, limit time.Duration, code, result string, run func(context.Context) error) (err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("no %s within %v", result, limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, overdue{result, limit})
 	defer cancel()
 	defer func() {
 		if p := recover(); p != nil {
@@ -19,3 +19,11 @@ func Guard(ctx context.Context, limit time.Duration, code, result string, run fu
 	}()
 	return run(ctx)
 }
+
+// overdue is the cause of a timeout. Nearly all runs end in time, so its text is made only on demand.
+type overdue struct {
+	result string
+	limit  time.Duration
+}
+
+func (o overdue) Error() string { return fmt.Sprintf("no %s within %v", o.result, o.limit) }

@@ -43,7 +43,7 @@ type Fields struct {
 // counts as an empty one.
 func Table(L *lua.LState, t *lua.LTable, what string) *Fields {
 	if t == nil {
-		t = L.NewTable()
+		t = L.CreateTable(0, 0) // NewTable reserves room for 64 entries
 	}
 	f := &Fields{state: L, table: t, what: what}
 	f.root = f

@@ -100,14 +100,24 @@ func isSuccess(status int) bool { return status >= 200 && status < 300 }
 // headerTable returns a table of header fields by name in lower case. It joins the values
 // of a repeated field with commas (RFC 9110, 5.3).
 func headerTable(L *lua.LState, header map[string][]string) *lua.LTable {
-	t, meta := L.NewTable(), L.NewTable()
+	t := L.CreateTable(0, len(header))
 	for name, values := range header {
 		t.RawSetString(strings.ToLower(name), lua.LString(strings.Join(values, ", ")))
 	}
+	t.Metatable = headerMetatable(L)
+	return t
+}
+
+// headerMetatable returns the metatable that makes a lookup ignore case. All headers of a VM share it.
+func headerMetatable(L *lua.LState) lua.LValue {
+	const registryKey = "luavs.headers"
+	if meta := L.GetTypeMetatable(registryKey); meta != lua.LNil {
+		return meta
+	}
+	meta := L.NewTypeMetatable(registryKey)
 	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
-		L.Push(t.RawGetString(strings.ToLower(lua.LVAsString(L.Get(2)))))
+		L.Push(L.CheckTable(1).RawGetString(strings.ToLower(lua.LVAsString(L.Get(2)))))
 		return 1
 	}))
-	t.Metatable = meta
-	return t
+	return meta
 }

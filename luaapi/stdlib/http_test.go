@@ -139,6 +139,7 @@ func TestHTTPAnswers(t *testing.T) {
 		{Name: "a body that is no json", Script: `print(http.get(url .. "/error"):json())`, Want: "nil\tline 1, column 1: invalid character 'b' looking for beginning of value"},
 		{Name: "an error status is an answer", Script: `local r = http.get(url .. "/error") print(r.status, r.body)`, Want: "500\tbroken\n"},
 		{Name: "headers ignore case", Script: `local h = http.get(url .. "/json").headers print(h["content-type"], h["Content-Type"], h.CONTENT_TYPE)`, Want: "application/json\tapplication/json\tnil"},
+		{Name: "each response has its own headers", Script: `local a, b = http.get(url .. "/moved").headers, http.get(url .. "/json").headers print(a.Location, b.Location)`, Want: "/json\tnil"},
 		{Name: "headers are a table", Script: `local n = 0 for k, v in pairs(http.get(url .. "/json").headers) do n = n + 1 end print(n)`, Want: "3"},
 		{Name: "a header that comes twice is joined", Script: `print(http.get(url .. "/cookie").headers["x-many"])`, Want: "1, 2"},
 		{Name: "cookies are not kept", Script: `http.get(url .. "/cookie") print(#http.get(url .. "/cookie").body)`, Want: "0"},

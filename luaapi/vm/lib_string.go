@@ -141,7 +141,8 @@ func stringFind(L *lua.LState) int {
 		L.Push(lua.LNumber(init + i + len(pat)))
 		return 2
 	}
-	m, b, e := search(L, s, pat, init)
+	m := newMatcher(L, s, pat)
+	b, e := m.search(init)
 	if e == none {
 		L.Push(lua.LNil)
 		return 1
@@ -153,7 +154,8 @@ func stringFind(L *lua.LState) int {
 
 func stringMatch(L *lua.LState) int {
 	s, pat := checkText(L, 1), checkText(L, 2)
-	m, b, e := search(L, s, pat, startOffset(L, 3, s))
+	m := newMatcher(L, s, pat)
+	b, e := m.search(startOffset(L, 3, s))
 	if e == none {
 		L.Push(lua.LNil)
 		return 1
@@ -163,17 +165,16 @@ func stringMatch(L *lua.LState) int {
 
 // search finds the first match from init on. It begins at b and ends at e; without a match
 // e is none.
-func search(L *lua.LState, s, pat string, init int) (m *matcher, b, e int) {
-	m = newMatcher(L, s, pat)
+func (m *matcher) search(init int) (b, e int) {
 	defer m.chargeSteps()
-	p, anchored := anchor(pat)
-	for b = init; b <= len(s); b++ {
+	p, anchored := anchor(m.pat)
+	for b = init; b <= len(m.src); b++ {
 		m.step()
 		if e = m.matchAt(b, p); e != none || anchored {
-			return m, b, e
+			return b, e
 		}
 	}
-	return m, b, none
+	return b, none
 }
 
 // anchor reports whether the pattern begins with "^", and returns the offset after that.
