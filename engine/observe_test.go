@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -187,6 +188,44 @@ func TestAJumpOfConnectionsSuspendsASilentServerUntilItPasses(t *testing.T) {
 		o.set(o.health, answer{}, 2)
 		o.expect(2100*time.Millisecond, "1 1 1 1")
 		o.expectEvents("suspect 2, trusted 2")
+	})
+}
+
+// A slowKernel takes a while to read its table.
+type slowKernel struct {
+	*ipvs.Memory
+	takes atomic.Int64 // nanoseconds
+}
+
+func (k *slowKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
+	time.Sleep(time.Duration(k.takes.Load()))
+	return k.Memory.Table(keys...)
+}
+
+func TestObserveThatCannotKeepUpIsAProblem(t *testing.T) {
+	kernel := &slowKernel{Memory: ipvs.NewMemory()}
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		s := model.Service{
+			Name: "web", Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"}, Observe: &model.Observe{},
+			Servers: []model.Server{{Name: "1", Destination: tabletest.Dest("1=1")}},
+		}
+		if err := e.Load(t.Context(), model.Config{Name: "web", Services: []model.Service{s}}); err != nil {
+			t.Fatal(err)
+		}
+		expect := func(when string, want ...string) {
+			t.Helper()
+			time.Sleep(20 * time.Second)
+			status, err := e.Status(t.Context())
+			if got := model.EvidenceOf(status.Open, model.ProblemObserveLate); err != nil || !slices.Equal(got, want) {
+				t.Errorf("%s: got %q, %v; want %q", when, got, err, want)
+			}
+		}
+		kernel.takes.Store(int64(30 * time.Millisecond))
+		expect("without traffic")
+		kernel.SetConnections(tabletest.VIP(1), tabletest.RIP(1), 1, 0)
+		expect("with traffic", "observe counts connections only every 950ms")
+		kernel.takes.Store(0)
+		expect("afterwards")
 	})
 }
 

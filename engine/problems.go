@@ -124,6 +124,7 @@ func (l policyLoop) policyProblems(now time.Time) []model.Problem {
 	} else {
 		all.add(model.ProblemChecksLate, l.monitors.Problem(now))
 	}
+	all.add(model.ProblemObserveLate, l.observing.traffic.Lateness())
 	all.add(model.ProblemPolicyRestarted, l.config.restarted)
 	all = append(all, l.jobs.WithProblems(l.codeProblems(), l.config.since, now)...)
 	for i := range all {

@@ -18,6 +18,9 @@ type Load struct {
 	NAT     bool
 	Weight  int
 	Active  int // connections, including those whose handshake is not complete
+
+	// Inactive connections are mostly those that have ended in the last two minutes.
+	Inactive int
 }
 
 // Loads calls visit for each destination of the TCP and firewall mark services, one service after the other. For
@@ -38,7 +41,7 @@ func readLoads(r io.Reader, visit func(Load)) error {
 	var service ServiceKey // zero: its destinations are skipped
 	lines := bufio.NewScanner(r)
 	for lines.Scan() {
-		var words [5][]byte
+		var words [6][]byte
 		n := 0
 		for word := range bytes.FieldsSeq(lines.Bytes()) {
 			if n < len(words) {
@@ -68,7 +71,7 @@ func readLoads(r io.Reader, visit func(Load)) error {
 	return lines.Err()
 }
 
-// visitLoad reads the address, the forwarding method, the weight and the active connections.
+// visitLoad reads the address, the forwarding method, the weight and the two counts of connections.
 func visitLoad(service ServiceKey, words [][]byte, visit func(Load)) (err error) {
 	if service == (ServiceKey{}) {
 		return nil
@@ -81,6 +84,9 @@ func visitLoad(service ServiceKey, words [][]byte, visit func(Load)) (err error)
 		return err
 	}
 	if l.Active, err = strconv.Atoi(string(words[3])); err != nil {
+		return err
+	}
+	if l.Inactive, err = strconv.Atoi(string(words[4])); err != nil {
 		return err
 	}
 	if service.FWMark != 0 {

@@ -23,9 +23,9 @@ FWM  0000001F mh
 func TestLoadsAreReadFromTheKernelsText(t *testing.T) {
 	var got []string
 	err := readLoads(strings.NewReader(loadsText), func(l Load) {
-		got = append(got, fmt.Sprint(l.Service.Addr.Port(), l.Service.FWMark, l.Service.Family == FamilyOf(l.Addr.Addr()), l.Addr, l.NAT, l.Weight, l.Active))
+		got = append(got, fmt.Sprint(l.Service.Addr.Port(), l.Service.FWMark, l.Service.Family == FamilyOf(l.Addr.Addr()), l.Addr, l.NAT, l.Weight, l.Active, l.Inactive))
 	})
-	want := []string{"80 0 true 192.168.0.1:8080 true 3 17", "443 0 true [fd00::2]:443 false 0 2", "0 31 true 192.168.0.2:0 false 1 5"}
+	want := []string{"80 0 true 192.168.0.1:8080 true 3 17 40", "443 0 true [fd00::2]:443 false 0 2 0", "0 31 true 192.168.0.2:0 false 1 5 0"}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v", got, err)
 	}

@@ -38,6 +38,7 @@ const (
 	// Policies
 	ProblemIsolated        ProblemName = "isolated"
 	ProblemChecksLate      ProblemName = "checks-late"
+	ProblemObserveLate     ProblemName = "observe-late"
 	ProblemFunctionFailed  ProblemName = "function-failed"
 	ProblemJobFailed       ProblemName = "job-failed"
 	ProblemNotifierFailed  ProblemName = "notifier-failed"
@@ -178,6 +179,10 @@ var problemKinds = []ProblemKind{
 	{
 		Name: ProblemChecksLate, Severity: Warning, After: blip,
 		Effect: "checks too slowly", Advice: "Raise at_once in probes, or use longer intervals.",
+	},
+	{
+		Name: ProblemObserveLate, Severity: Warning, After: blip,
+		Effect: "notices failed servers late", Advice: "Give the director more CPU time, or use observe on fewer busy virtual servers.",
 	},
 	{
 		Name: ProblemFunctionFailed, Severity: Warning, After: blip,

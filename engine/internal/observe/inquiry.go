@@ -33,6 +33,7 @@ type inquiry struct {
 	peer    *server.Server
 	control []*run    // of the peer
 	giveUp  time.Time // the end of the search for a peer; zero before it has begun
+	grace   time.Time // the end of the last wait for its runs; zero before the peer has passed
 
 	verdict model.Suspension
 	tests   int // since the verdict, with the one that led to it
@@ -98,7 +99,8 @@ func (s *Set) review(c *inquiry, now time.Time) {
 	}
 }
 
-// weigh compares a server with a peer. What both suffer is overload, or a fault of the director.
+// weigh compares a server with a peer. What both suffer is overload, or a fault of the director. If both are
+// only late, it waits for the peer: on a busy director, all runs are late now and then.
 func (s *Set) weigh(c *inquiry, now time.Time) {
 	var peerLimit time.Duration // beyond which the server is much slower than its peer
 	for _, r := range c.control {
@@ -116,25 +118,39 @@ func (s *Set) weigh(c *inquiry, now time.Time) {
 		s.askPeer(c, now)
 	}
 	isOpen := func(r *run) bool { return r.result == nil }
+	endedBadly := func(r *run) bool { return !isOpen(r) && !r.hasPassed() }
 	peerFailed := slices.ContainsFunc(c.control, func(r *run) bool { return r.hasFailed(patience, now) })
 	onlySlow := !slices.ContainsFunc(c.runs, func(r *run) bool { return !r.wasTooSlow() })
 	timedOutEarly := slices.ContainsFunc(c.runs, func(r *run) bool { return !isOpen(r) && r.result.Took < peerLimit })
 	switch {
 	case len(c.control) == 0:
 		s.close(c)
-	case onlySlow && (peerFailed || timedOutEarly):
+	case onlySlow && (timedOutEarly || slices.ContainsFunc(c.control, endedBadly)):
 		s.close(c)
 		s.noteStrain(c.server, now)
-	case peerFailed:
+	case peerFailed && !onlySlow:
 		failed := c.peer
 		c.peer, c.control = nil, nil
 		s.Queue.Schedule(&c.timer, now) // to ask the next one
 		s.Suspect(failed, Doubt, now)
 	case slices.ContainsFunc(c.control, isOpen):
 		s.wait(c, c.control, patience, now)
+	case onlySlow && c.hasGrace(now):
+		s.Queue.Schedule(&c.timer, c.grace)
 	default:
 		s.convict(c, reason, patience, now)
 	}
+}
+
+// hasGrace reports whether a late run may still end, although the peer has passed. After a stall of the director, results
+// come in any order. So it gets as long again as runs have lately taken, which is next to nothing on an idle director.
+func (c *inquiry) hasGrace(now time.Time) bool {
+	if c.grace.IsZero() {
+		for _, r := range slices.Concat(c.runs, c.control) {
+			c.grace = schedule.Latest(c.grace, now.Add(r.probe.usual))
+		}
+	}
+	return now.Before(c.grace)
 }
 
 // excuses reports whether a run shows only that a server with sticky clients is slow. To wait for it costs them less

@@ -70,7 +70,7 @@ func (s *Set) Suspect(srv *server.Server, sign Sign, now time.Time) {
 	}
 }
 
-// noteStrain is called when several servers of a service are slow at once. To spare one of them would overload the
+// noteStrain is called when a server and its peer are both too slow for their checks. To spare one of them would overload the
 // others sooner, and more checks would add to the load. So for a while, only a refusal casts suspicion.
 func (s *Set) noteStrain(srv *server.Server, now time.Time) {
 	s.strained[srv.Service().Spec.ServiceKey] = now.Add(strainTime)
@@ -93,7 +93,7 @@ func (s *Set) Checked(srv *server.Server, now time.Time) {
 			s.noteStrain(srv, now)
 		}
 		if m.IsFalling() && !m.ResultIgnored() {
-			s.Suspect(srv, Doubt, now)
+			s.Suspect(srv, FailedCheck, now)
 		} else if isPass(r.Outcome) && m.OnDemand(now) != nil {
 			p := s.probeFor(probeKey{monitor: m})
 			p.notePass(r.Took)
@@ -140,8 +140,11 @@ func (s *Set) Reloaded() {
 	}
 }
 
-// Hint says why a server of a rotation cannot be tested fully; empty if all can.
+// Hint says why the servers of a rotation cannot be tested fully; empty if they can.
 func (s *Set) Hint(rotation []*server.Server, now time.Time) string {
+	if len(rotation) > 0 && s.isStrained(rotation[0], now) {
+		return "observe heeds only refusals for now, because several servers are too slow for their checks"
+	}
 	for _, srv := range rotation {
 		probes := s.probesOf(srv, now)
 		if len(probes) == 0 {

@@ -301,6 +301,7 @@ func TestSignalsHaveABudget(t *testing.T) {
 		"doubts":                    {Doubt, 10, time.Second, 3},
 		"one more in two intervals": {Doubt, 11, time.Second, 4},
 		"pileups":                   {Pileup, 10, time.Second, 5},
+		"failed checks":             {FailedCheck, 10, time.Second, 5},
 		"refusals":                  {Refusal, 10, time.Second, 5},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -320,10 +321,10 @@ func TestAfterOverloadOnlyRefusalsCount(t *testing.T) {
 		sign  Sign
 		want  string
 	}{
-		"a doubt":                {19 * time.Second, Doubt, ""},
-		"a pileup":               {19 * time.Second, Pileup, ""},
-		"a refusal":              {19 * time.Second, Refusal, refusedByA},
-		"a doubt, a while later": {21 * time.Second, Doubt, refusedByA},
+		"a doubt":                {21 * time.Second, Doubt, ""},
+		"a pileup":               {21 * time.Second, Pileup, ""},
+		"a refusal":              {21 * time.Second, Refusal, refusedByA},
+		"a doubt, a while later": {23 * time.Second, Doubt, refusedByA},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
@@ -336,6 +337,65 @@ func TestAfterOverloadOnlyRefusalsCount(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOverloadIsHintedAt(t *testing.T) {
+	inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
+		p.signal(Doubt, 3*time.Second)
+		if hint := p.Hint(p.servers, time.Now()); !strings.Contains(hint, "only refusals") {
+			t.Errorf("the hint is %q", hint)
+		}
+		p.run(strainTime)
+		if hint := p.Hint(p.servers, time.Now()); hint != "" {
+			t.Errorf("afterwards, the hint is %q", hint)
+		}
+	})
+}
+
+// On a busy director, all runs are late now and then.
+func TestAMomentInWhichAllRunsAreLateHidesNoFrozenServer(t *testing.T) {
+	late := passesAfter(patience + 50*time.Millisecond)
+	t.Run("before the fault", func(t *testing.T) {
+		inPool(t, []response{passesAfter(3 * patience), late}, nil, func(p *pool) {
+			p.signal(Doubt, time.Second)
+			if p.changes > 0 {
+				t.Error("a healthy server was suspect")
+			}
+			p.apps[0].response.Store(&hangs)
+			p.apps[1].response.Store(&passes)
+			p.signal(Doubt, 3*time.Second)
+			p.expect("a: the check failed: timeout")
+		})
+	})
+	t.Run("during the case", func(t *testing.T) {
+		inPool(t, []response{hangs, late}, nil, func(p *pool) {
+			p.signal(Doubt, 1300*time.Millisecond)
+			p.expect("a: the check got no response within 1s")
+		})
+	})
+}
+
+func TestAPassJustAfterThatOfThePeerComesInTime(t *testing.T) {
+	const stall = 3 * patience / 4 // which a check of the peer has just suffered
+	inPool(t, []response{passesAfter(patience + stall/2), passes}, nil, func(p *pool) {
+		p.monitors.Report(p.servers[1].Checks()[0], checks.Result{Outcome: checks.Pass, Took: stall}, time.Now())
+		p.signal(Doubt, time.Second)
+		if p.changes > 0 {
+			t.Error("a healthy server was suspect")
+		}
+	})
+}
+
+func TestAFailedScheduledCheckCountsAfterChanceHasUsedUpTheBurst(t *testing.T) {
+	inPool(t, []response{passes, passes}, nil, func(p *pool) {
+		for range burst {
+			p.signal(Doubt, time.Second)
+		}
+		p.apps[0].response.Store(&refuses)
+		p.monitors.Report(p.servers[0].Checks()[0], refuses.result, time.Now())
+		p.run(time.Second)
+		p.expect(refusedByA)
+	})
 }
 
 func TestAReloadDropsOpenCases(t *testing.T) {

@@ -47,5 +47,13 @@ func (s *Subscription) Take() map[Signal]bool {
 	return all
 }
 
+// Lateness is [Watcher.Lateness], if the subscription has services.
+func (s *Subscription) Lateness() string {
+	if len(s.keys) == 0 {
+		return ""
+	}
+	return s.watcher.Lateness()
+}
+
 // Problem is [Watcher.Problem].
 func (s *Subscription) Problem() string { return s.watcher.Problem() }

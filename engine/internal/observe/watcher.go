@@ -3,9 +3,9 @@ package observe
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net/netip"
-	"slices"
 	"sync"
 	"time"
 
@@ -13,10 +13,8 @@ import (
 	"luavs/ipvs"
 )
 
-const (
-	readEvery  = 50 * time.Millisecond // at most
-	restFactor = 30                    // the pause is so many times as long as a reading, which keeps it to 3 % of a core
-)
+// maxGap is the longest time between two readings of a busy service that still counts as keeping up.
+const maxGap = 500 * time.Millisecond
 
 // A Signal says that the traffic of a server looks wrong.
 type Signal struct {
@@ -30,40 +28,30 @@ type Sign uint8
 
 // The signs.
 const (
-	Doubt   Sign = iota // its connections have jumped, or a check has failed
-	Pileup              // they have jumped again without falling in between, which chance rarely causes
-	Refusal             // it has refused a connection
+	Doubt       Sign = iota // its connections have jumped, or a test for another case has failed
+	Pileup                  // they have jumped again without falling in between, which chance rarely causes
+	FailedCheck             // it has failed a scheduled check
+	Refusal                 // it has refused a connection
 )
-
-// A loadReader is a kernel that forwards packets, and has a cheap way to count connections.
-type loadReader interface {
-	Loads(visit func(ipvs.Load)) error
-}
 
 // A Watcher watches the traffic of all policies. It does nothing while they observe no service.
 type Watcher struct {
-	kernel  plan.Kernel
 	changed chan struct{}
 
 	mu         sync.Mutex
 	subscribed map[ipvs.ServiceKey]*Subscription
-	unread     string // why connections cannot be counted
-	unheard    string // why refusals cannot be heard
+	unread     string        // why connections cannot be counted
+	unheard    string        // why refusals cannot be heard
+	gap        time.Duration // between the last two readings of busy services
 
 	// Only Run uses these.
-	services  map[ipvs.ServiceKey]*watched
+	sampler   sampler
 	listeners listeners
-	cost      time.Duration // of a reading
-}
-
-type watched struct {
-	detector
-	loads []ipvs.Load // at the last reading
 }
 
 // NewWatcher returns a watcher without subscriptions.
 func NewWatcher(kernel plan.Kernel) *Watcher {
-	return &Watcher{kernel: kernel, changed: make(chan struct{}, 1), subscribed: map[ipvs.ServiceKey]*Subscription{}}
+	return &Watcher{sampler: sampler{kernel: kernel}, changed: make(chan struct{}, 1), subscribed: map[ipvs.ServiceKey]*Subscription{}}
 }
 
 // Problem says which signals are missing, and why; empty if none is.
@@ -71,6 +59,16 @@ func (w *Watcher) Problem() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return cmp.Or(w.unread, w.unheard)
+}
+
+// Lateness says how the watcher fails to keep up with the traffic; empty if it does keep up.
+func (w *Watcher) Lateness() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.gap <= maxGap {
+		return ""
+	}
+	return fmt.Sprintf("observe counts connections only every %v", w.gap.Round(readEvery))
 }
 
 // Run sends signals until ctx ends.
@@ -98,76 +96,30 @@ func (w *Watcher) Run(ctx context.Context) {
 func (w *Watcher) followSubscriptions() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	old := w.services
-	w.services = make(map[ipvs.ServiceKey]*watched, len(w.subscribed))
-	for key := range w.subscribed {
-		w.services[key] = cmp.Or(old[key], &watched{})
-	}
+	w.sampler.follow(maps.Keys(w.subscribed))
 }
 
 // read takes a reading, and returns when the next one is due.
 func (w *Watcher) read() <-chan time.Time {
-	if len(w.services) == 0 {
-		w.listeners.keep(needs{})
-		return nil
+	r := w.sampler.read()
+	for _, signal := range r.signals {
+		w.send(signal)
 	}
-	began := time.Now()
-	for _, s := range w.services {
-		s.loads = s.loads[:0]
-	}
-	needed, err := w.readLoads()
-	unread := ""
-	if err != nil {
-		unread = "observe cannot count connections: " + err.Error()
-	}
-	for key, s := range w.services {
-		for _, signal := range s.jumps(began, s.loads) {
-			signal.Service = key
-			w.send(signal)
-		}
-	}
-	took := time.Since(began)
-	w.cost += (min(took, 2*w.cost+time.Millisecond) - w.cost) / 4 // a reading that was interrupted says little
-	unheard := w.listeners.keep(needed)
+	unheard := w.listeners.keep(w.sampler.needed)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.unread, w.unheard = unread, unheard
-	return time.After(max(readEvery, restFactor*w.cost))
-}
-
-// readLoads gives the services their loads, and returns the families whose refusals pass the director.
-func (w *Watcher) readLoads() (needed needs, err error) {
-	kernel, forwardsPackets := w.kernel.(loadReader)
-	if !forwardsPackets {
-		return needs{}, w.readTable()
+	w.unread, w.unheard, w.gap = "", unheard, r.gap
+	if r.err != nil {
+		w.unread = "observe cannot count connections: " + r.err.Error()
 	}
-	var s *watched
-	var key ipvs.ServiceKey
-	err = kernel.Loads(func(l ipvs.Load) {
-		if l.Service != key {
-			key, s = l.Service, w.services[l.Service]
-		}
-		if s != nil {
-			s.loads = append(s.loads, l)
-			needed.add(l)
-		}
-	})
-	return needed, err
-}
-
-func (w *Watcher) readTable() error {
-	table, err := w.kernel.Table(slices.Collect(maps.Keys(w.services))...)
-	for _, e := range table {
-		s := w.services[e.Service.ServiceKey]
-		for _, d := range e.Destinations {
-			s.loads = append(s.loads, ipvs.Load{Addr: d.Addr, Weight: d.Weight, Active: int(d.Active)})
-		}
+	if len(w.sampler.services) == 0 {
+		return nil
 	}
-	return err
+	return time.After(r.pause)
 }
 
 func (w *Watcher) noteRefusals(addrs map[netip.AddrPort]bool) {
-	for key, s := range w.services {
+	for key, s := range w.sampler.services {
 		for _, l := range s.loads {
 			if l.Weight > 0 && addrs[l.Addr] {
 				w.send(Signal{Service: key, Server: l.Addr, Sign: Refusal})

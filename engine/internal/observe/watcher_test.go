@@ -53,8 +53,8 @@ func TestARefusalConcernsTheServicesThatGiveTheServerClients(t *testing.T) {
 	s := w.Subscribe()
 	s.Watch([]ipvs.ServiceKey{serves, drains})
 	w.followSubscriptions()
-	w.services[serves].loads = []ipvs.Load{{Addr: serverAt(0), Weight: 1}, {Addr: serverAt(1), Weight: 1}}
-	w.services[drains].loads = []ipvs.Load{{Addr: serverAt(0)}}
+	w.sampler.services[serves].loads = []ipvs.Load{{Addr: serverAt(0), Weight: 1}, {Addr: serverAt(1), Weight: 1}}
+	w.sampler.services[drains].loads = []ipvs.Load{{Addr: serverAt(0)}}
 	w.noteRefusals(map[netip.AddrPort]bool{serverAt(0): true})
 	if got, want := s.Take(), (map[Signal]bool{{serves, serverAt(0), Refusal}: true}); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
