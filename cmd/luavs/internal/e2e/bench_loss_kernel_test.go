@@ -31,6 +31,9 @@ func TestKernelLossByFault(t *testing.T) {
 		{"observe, wrr", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "wrr", observe: true}},
 		{"observe, mh", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "mh", observe: true}},
 		{"observe, wlc", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "wlc", observe: true}},
+		{"observe, 1000 idle", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true, idleServices: 1000}},
+		{"observe, busy CPU", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true, busyCPU: true}},
+		{"keepalived, busy CPU", (*lossLab).startKeepalived, lossSetup{forward: "nat", scheduler: "rr", busyCPU: true}},
 		{"LuaVS, wlc", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "wlc"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -67,21 +70,25 @@ func (l *lossLab) medianLoss(start func(*lossLab), how serverFault) string {
 // TestKernelLossWhenHealthy sends the same arrivals to healthy servers, without and with observe.
 func TestKernelLossWhenHealthy(t *testing.T) {
 	capacity := float64(len(lossHosts)) / requestTime.Seconds() // of servers with one worker
+	plain := lossSetup{forward: "nat", scheduler: "rr"}
+	queueing := lossSetup{forward: "nat", scheduler: "rr", oneWorker: true}
 	printRow("Healthy servers", "Requests", "Failed without", "Failed with", "Checks without", "Checks with", "Suspensions")
 	for _, row := range []struct {
 		name  string
 		rate  float64
-		netem string // for packets from the director to the servers; without it, a server has one worker
+		setup lossSetup
+		netem string // for packets from the director to the servers
 	}{
-		{"70% of capacity", 0.7 * capacity, ""},
-		{"90% of capacity", 0.9 * capacity, ""},
-		{"100% of capacity", capacity, ""},
-		{"120% of capacity", 1.2 * capacity, ""},
-		{"50 ms delay", clientRate, "delay 50ms"},
-		{"1% packet loss", clientRate, "loss 1%"},
+		{"70% of capacity", 0.7 * capacity, queueing, ""},
+		{"90% of capacity", 0.9 * capacity, queueing, ""},
+		{"100% of capacity", capacity, queueing, ""},
+		{"120% of capacity", 1.2 * capacity, queueing, ""},
+		{"50 ms delay", clientRate, plain, "delay 50ms"},
+		{"1% packet loss", clientRate, plain, "loss 1%"},
+		{"busy CPU", clientRate, lossSetup{forward: "nat", scheduler: "rr", busyCPU: true}, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			l := newLossLab(t, lossSetup{forward: "nat", scheduler: "rr", oneWorker: row.netem == ""})
+			l := newLossLab(t, row.setup)
 			if row.netem != "" {
 				l.sh("tc qdisc add dev inner root netem %s", row.netem)
 			}
@@ -119,22 +126,25 @@ func (l *lossLab) checks() (n int) {
 	return n
 }
 
-// TestKernelLossCPU measures the machine's CPU time with 1,000 idle virtual servers that share three servers.
+// TestKernelLossCPU measures the machine's CPU time with 1,000 idle virtual servers, and one that is busy. That one has
+// a connection that stays open, because traffic would cost more than what is measured.
 func TestKernelLossCPU(t *testing.T) {
-	l := newLossLab(t, lossSetup{forward: "nat"})
-	printRow("1,000 virtual servers", "Share of a core")
+	l := newLossLab(t, lossSetup{forward: "nat", scheduler: "rr", idleServices: 1000})
+	printRow("1,000 idle virtual servers", "Share of a core")
 	for _, observe := range []bool{false, true} {
 		name := fmt.Sprint("observe = ", observe)
 		t.Run(name, func(t *testing.T) {
 			trial := l.trial(t)
-			d := trial.run(trial.policy("many.lua", fmt.Sprintf(`
-for port = 10001, 11000 do
-  virtual_server("10.10.31.100:" .. port) {
-    check = check.http { port = %d }, %s,
-    real_server %q, real_server %q, real_server %q,
-  }
-end`, healthPort, name, trial.addrOf("web1"), trial.addrOf("web2"), trial.addrOf("web3"))))
+			trial.observe = observe
+			d := trial.run(trial.writePolicy(1))
 			eventually(t, time.Minute, "all servers are in IPVS", func() bool { return len(trial.weights()) == len(lossHosts) })
+			sockets := &clientSockets{inside: trial.threadsOf("client"), to: trial.vip()}
+			defer sockets.close()
+			open, err := sockets.connect()
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer open.Close()
 			<-time.After(10 * time.Second) // the start has aftereffects
 			printRow(name, fmt.Sprintf("%.1f%%", 100*busyMinute().Minutes()))
 			if n := d.suspensions(); n > 0 {

@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -117,15 +116,9 @@ func reportReloads(b *testing.B, f *longFarm, start func(b *testing.B, f *longFa
 // busyMinute waits for a minute, and returns how long the machine has worked in it. User Mode Linux knows the
 // time of a process only in ticks, which are wrong by a factor of ten if it wakes in step with them.
 func busyMinute() time.Duration {
-	busy := func() time.Duration {
-		var up, idle float64
-		text, _ := os.ReadFile("/proc/uptime")
-		fmt.Sscan(string(text), &up, &idle)
-		return time.Duration((up*float64(runtime.NumCPU()) - idle) * float64(time.Second))
-	}
-	before := busy()
+	meter := startCPUMeter()
 	<-time.After(time.Minute)
-	return busy() - before
+	return time.Duration(meter.cores() * float64(time.Minute))
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

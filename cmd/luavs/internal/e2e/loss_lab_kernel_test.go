@@ -34,6 +34,8 @@ type lossSetup struct {
 	observe            bool
 	oneWorker          bool // see lossServer
 	neverDown          bool // the check tolerates failures for longer than a test lasts
+	idleServices       int  // so many other virtual servers have no clients, and do not use the first server
+	busyCPU            bool // see keepBusy
 }
 
 // A lossLab counts the requests that fail when a server does.
@@ -113,6 +115,15 @@ func (l *lossLab) addrOf(name string) netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(ipOf(name)), l.port)
 }
 
+// idlePolicy declares virtual servers with three real servers each, on ports that no trial uses.
+const idlePolicy = `for i = 1, %d do
+  virtual_server("10.10.31.100:" .. 20000 + i) {
+    check = check.http { port = %d }, observe = %v,
+    real_server %q, real_server %q, real_server "%s:%[2]d",
+  }
+end
+`
+
 // writePolicy writes the policy, with a weight for every server, and returns its path.
 func (l *lossLab) writePolicy(weight int) string {
 	fall := 3
@@ -131,7 +142,11 @@ func (l *lossLab) writePolicy(weight int) string {
 	for _, name := range lossHosts {
 		fmt.Fprintf(&text, "  real_server %q { weight = %d },\n", l.addrOf(name), weight)
 	}
-	return l.policy("loss.lua", text.String()+"}\n")
+	text.WriteString("}\n")
+	if l.idleServices > 0 {
+		fmt.Fprintf(&text, idlePolicy, l.idleServices, healthPort, l.observe, l.addrOf("web2"), l.addrOf("web3"), ipOf("web3"))
+	}
+	return l.policy("loss.lua", text.String())
 }
 
 // startTraffic starts clients just after a scheduled check of the first server, when all servers are up.
@@ -140,6 +155,9 @@ func (l *lossLab) startTraffic(rate float64, seed uint64) *arrivals {
 	const checksUntilUp = 3
 	for range checksUntilUp {
 		l.servers[0].nextCheck()
+	}
+	if l.busyCPU {
+		keepBusy(l.t, seed)
 	}
 	return l.arrive(l.vip(), rate, seed)
 }
@@ -171,7 +189,7 @@ func (l *lossLab) lost(how serverFault, phase time.Duration, seed uint64) int {
 	return clients.stop()
 }
 
-// weights returns the weights in IPVS by real server.
+// weights returns the weights of the virtual server in IPVS, by real server.
 func (l *lossLab) weights() map[netip.AddrPort]int {
 	l.t.Helper()
 	kernel, err := ipvs.Dial()
@@ -179,7 +197,7 @@ func (l *lossLab) weights() map[netip.AddrPort]int {
 		l.t.Fatal(err)
 	}
 	defer kernel.Close()
-	table, err := kernel.Table()
+	table, err := kernel.Table(ipvs.AddrKey(ipvs.TCP, l.vip()))
 	if err != nil {
 		l.t.Fatal(err)
 	}
