@@ -50,14 +50,15 @@ func (d *detector) jumps(now time.Time, all []ipvs.Load) (found []Signal) {
 		if l.Weight == 0 || weight == ownWeight {
 			continue
 		}
-		expected := max(0, growth-own) * ownWeight / (weight - ownWeight)
+		expected := (growth - own) * ownWeight / (weight - ownWeight)
 		sign := Doubt
 		if g.reported > 0 {
 			sign = Pileup
 		}
-		if g.isJump(own-expected, passed) {
+		if g.isJump(own - max(0, expected)) { // that the peers shrink is no jump
 			found = append(found, Signal{Server: l.Addr, Sign: sign})
 		}
+		g.learn(own-expected, passed) // and that all shrink together, as after a stall, is no noise
 	}
 	return found
 }
@@ -78,10 +79,18 @@ func (d *detector) follow(all []ipvs.Load) {
 	}
 }
 
+// limit returns the smallest excess that is a jump.
+func (g *gauge) limit() float64 { return max(minJump, deviations*math.Sqrt(g.variance)) }
+
+// learn notes how far the connections stray from those of the peers. A jump counts only up to the limit.
+func (g *gauge) learn(excess float64, passed time.Duration) {
+	noise := min(math.Abs(excess), g.limit())
+	g.variance += (noise*noise - g.variance) * share(passed, varianceMemory)
+}
+
 // isJump reports an excess once, and again whenever it has grown by as much.
-func (g *gauge) isJump(excess float64, passed time.Duration) bool {
-	limit := max(minJump, deviations*math.Sqrt(g.variance))
-	g.variance += (min(excess*excess, limit*limit) - g.variance) * share(passed, varianceMemory)
+func (g *gauge) isJump(excess float64) bool {
+	limit := g.limit()
 	if excess < limit/2 {
 		g.reported = 0
 	}

@@ -62,6 +62,22 @@ func TestTheDetectorFindsASilentServerAndNoLoad(t *testing.T) {
 	}
 }
 
+// When a stall of the director ends, the connections of all servers fall at once.
+func TestAStallOfAllServersDoesNotBlindTheDetector(t *testing.T) {
+	const usual = 20 * time.Millisecond
+	for seed := range uint64(10) {
+		f := &farm{now: time.Unix(0, 0), random: rand.New(rand.NewPCG(seed, 0))}
+		for range 5 {
+			f.run(time.Second, 100, func(int) time.Duration { return time.Second })
+			f.run(3*time.Second, 100, func(int) time.Duration { return usual })
+		}
+		jumps := f.run(time.Second, 100, func(server int) time.Duration { return []time.Duration{usual, time.Minute, usual}[server] })
+		if len(jumps[1]) == 0 || jumps[1][0] > 300*time.Millisecond {
+			t.Errorf("seed %d: server 1 is silent: %v", seed, jumps)
+		}
+	}
+}
+
 func TestOnlyRefusalsPassTheFilter(t *testing.T) {
 	v4 := []byte{0x46, 9: 6, 12: 192, 168, 0, 1, 23: 0} // with options
 	v6 := []byte{0x60, 6: 6, 8: 0xfd, 23: 1, 39: 0}
