@@ -13,7 +13,10 @@ type budget float64
 
 const (
 	fullBudget budget = 1.0 / 30 // for all readings together
-	halfBudget        = fullBudget / 2
+
+	// While few services are busy, they and the whole table share it. What is left pays for the wake-ups.
+	busyBudget = fullBudget / 2
+	idleBudget = fullBudget / 3
 )
 
 // A pace spaces out readings of one kind by what they cost.

@@ -81,7 +81,7 @@ func (s *sampler) read() (r reading) {
 	}
 	r.pause = time.Until(s.wholeDue)
 	if s.readsByName() {
-		r.pause = s.byName.pause(halfBudget)
+		r.pause = s.byName.pause(busyBudget)
 	}
 	return r
 }
@@ -105,11 +105,11 @@ func (s *sampler) readWhole(began time.Time) ([]Signal, error) {
 	signals := s.examine(keys, began)
 	s.busy = slices.DeleteFunc(keys, func(key ipvs.ServiceKey) bool { return began.After(s.services[key].busyUntil) })
 	s.whole.note(time.Since(began))
-	budget := fullBudget
+	allowed := fullBudget
 	if s.hasFewBusy() {
-		budget = halfBudget
+		allowed = idleBudget
 	}
-	s.wholeDue = time.Now().Add(s.whole.pause(budget))
+	s.wholeDue = time.Now().Add(s.whole.pause(allowed))
 	return signals, err
 }
 
