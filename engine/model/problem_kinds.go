@@ -274,7 +274,7 @@ var problemKinds = []ProblemKind{
 	},
 }
 
-// findingNames are those of the diagnosis. docs/how-to/doctor.md lists them.
+// findingNames are those of the diagnosis. docs/reference/findings.md lists them.
 var findingNames = []ProblemName{
 	"accept-local", "backup-only", "client-in-server-subnet", "client-on-director", "clients-stuck", "conntrack-full",
 	"directors-loop", "drop-packet", "firewall-dnat", "firewall-drops", "forwarding-off", "handshakes-incomplete",

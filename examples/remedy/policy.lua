@@ -1,6 +1,6 @@
 -- Restarts hung web servers over SSH: at most three times per hour, one server at
 -- a time, and never the last one that is up. To set up the SSH key, see
--- docs/how-to/deploy.md.
+-- docs/reference/permissions.md.
 --
 -- luavs run --allow-exec --exec-user www examples/remedy
 

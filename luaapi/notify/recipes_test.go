@@ -19,7 +19,7 @@ type pagerDutyEvent struct {
 }
 
 func TestPagerDutyRecipe(t *testing.T) {
-	recipe := docs.Snippet(t, "how-to/monitor.md", "pagerduty")
+	recipe := docs.Snippet(t, "reference/notify.md", "pagerduty")
 	synctest.Test(t, func(t *testing.T) {
 		s := &receiver{respond: func(w http.ResponseWriter, _ *http.Request, body string) {
 			if strings.Contains(body, "web1") {
@@ -70,7 +70,7 @@ type teamsMessage struct {
 }
 
 func TestTeamsRecipe(t *testing.T) {
-	recipe := docs.Snippet(t, "how-to/monitor.md", "teams")
+	recipe := docs.Snippet(t, "reference/notify.md", "teams")
 	synctest.Test(t, func(t *testing.T) {
 		s := &receiver{}
 		newDirector(t, s.world(), shop("web1")+recipe).fail("web1")

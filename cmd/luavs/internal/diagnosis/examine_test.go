@@ -250,7 +250,7 @@ func TestFixesMakeSysctlsPersistent(t *testing.T) {
 }
 
 func TestManualExplainsEveryName(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/how-to/doctor.md")
+	page, err := os.ReadFile("../../../../docs/reference/findings.md")
 	if err != nil {
 		t.Fatal(err)
 	}

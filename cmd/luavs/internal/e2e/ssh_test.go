@@ -35,14 +35,14 @@ trap "kill $!" EXIT
 until ssh-keyscan 192.168.0.1 2>/dev/null | grep -q .; do sleep 0.1; done
 `
 
-// TestProgramsOverSSHWorkAsThePageSays follows "Programs over ssh" in docs/how-to/deploy.md.
+// TestProgramsOverSSHWorkAsThePageSays follows "Programs over ssh" in docs/reference/permissions.md.
 func TestProgramsOverSSHWorkAsThePageSays(t *testing.T) {
 	if !servertest.Installed(t, "openssh-server") || !servertest.AsRoot(t) {
 		return
 	}
-	director := docs.Snippet(t, "how-to/deploy.md", "ssh-director")
-	server := docs.Snippet(t, "how-to/deploy.md", "ssh-server")
-	program := docs.Snippet(t, "how-to/deploy.md", "ssh-call")
+	director := docs.Snippet(t, "reference/permissions.md", "ssh-director")
+	server := docs.Snippet(t, "reference/permissions.md", "ssh-server")
+	program := docs.Snippet(t, "reference/permissions.md", "ssh-call")
 	script := sshMachine + director +
 		strings.NewReplacer("<<'END'", "<<END", "ssh-ed25519 AAAA...", "$(cat /etc/luavs/ssh/key.pub)").Replace(server) + `
 setpriv --no-new-privs "$2" exec --dataplane memory --allow-exec --exec-user luavs -e '

@@ -13,10 +13,10 @@ import (
 	"luavs/docs"
 )
 
-// TestKernelDirectorsAreRealServers sets up two hosts as docs/how-to/network.md says. No request may bounce
+// TestKernelDirectorsAreRealServers sets up two hosts as docs/reference/forwarding.md says. No request may bounce
 // between them, whichever is master.
 func TestKernelDirectorsAreRealServers(t *testing.T) {
-	const page = "how-to/network.md"
+	const page = "reference/forwarding.md"
 	p := newPair(t, "10.0.0.1")
 	p.lab.client = &http.Client{Timeout: soon, Transport: &http.Transport{DisableKeepAlives: true, DialContext: p.dialFrom("client")}}
 	p.ip("-n client", "addr add fd00::9/64 dev eth0 nodad")

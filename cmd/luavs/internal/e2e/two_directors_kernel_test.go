@@ -118,7 +118,7 @@ func TestExtendedKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	service, _, _ := strings.Cut(docs.Snippet(t, failoverPage, "vrrp-policy"), "\n\n")
-	conf := docs.Snippet(t, failoverPage, "keepalived-conf")
+	conf := docs.Snippet(t, "migration/keepalived.md", "keepalived-conf")
 	p.policy("web.lua", service)
 	for _, d := range p.lb {
 		d.startLuaVS()

@@ -245,10 +245,10 @@ func output(t *testing.T, program string, args ...string) string {
 	return string(out)
 }
 
-// userForPrograms returns a file with the settings of "A user for programs" in docs/how-to/deploy.md.
+// userForPrograms returns a file with the settings of "A user for programs" in docs/reference/permissions.md.
 func userForPrograms(t *testing.T) string {
 	t.Helper()
-	settings := docs.Snippet(t, "how-to/deploy.md", "program-user")
+	settings := docs.Snippet(t, "reference/permissions.md", "program-user")
 	file := filepath.Join(t.TempDir(), "user.conf")
 	if err := os.WriteFile(file, []byte(settings), 0o600); err != nil {
 		t.Fatal(err)

@@ -68,12 +68,12 @@ func TestPoliciesAreInstalledForLuaVSAlone(t *testing.T) {
 }
 
 // TestUnitClosesWhatLuaVSDoesNotNeed has systemd judge the unit, which must not be worse than
-// docs/how-to/deploy.md says.
+// docs/reference/installation.md says.
 func TestUnitClosesWhatLuaVSDoesNotNeed(t *testing.T) {
 	if !servertest.Installed(t, "systemd") {
 		return
 	}
-	exposure := regexp.MustCompile(`exposure (\d)\.(\d) of 10`).FindStringSubmatch(docs.Snippet(t, "how-to/deploy.md", "unit-exposure"))
+	exposure := regexp.MustCompile(`exposure (\d)\.(\d) of 10`).FindStringSubmatch(docs.Snippet(t, "reference/installation.md", "unit-exposure"))
 	if exposure == nil {
 		t.Fatal("the page has no exposure")
 	}
