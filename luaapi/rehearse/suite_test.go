@@ -114,7 +114,7 @@ func TestStoriesThatMustFail(t *testing.T) {
 }
 
 func TestStubsAndDocsHaveAllWords(t *testing.T) {
-	stubs, page := read(t, "../stubs/test.d.lua"), docs.Page(t, testingPage)
+	stubs, page := read(t, "../stubs/test.d.lua"), docs.Page(t, "reference/tests.md")
 	methods := slices.AppendSeq(slices.Collect(maps.Keys(testMethods())), maps.Keys(serverClass().Methods))
 	methods = slices.AppendSeq(methods, maps.Keys(trackClass().Methods))
 	for _, name := range methods {
