@@ -17,11 +17,12 @@ dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 trap 'exit 130' INT TERM
 
-# both measures LuaVS and the peer, and leaves the results in two files.
-both() { # KIND SERVERS SECONDS NAME
-	"$measure" "$peer" "$1" "$2" "$3" >"$dir/peer.$4" &
-	"$measure" "$luavs" "$1" "$2" "$3" >"$dir/luavs.$4"
+# both measures the peer and LuaVS, and prints their results in one line.
+both() { # SERVERS SECONDS
+	"$measure" "$peer" "$kind" "$1" "$2" >"$dir/peer" &
+	"$measure" "$luavs" "$kind" "$1" "$2" >"$dir/luavs"
 	wait $!
+	paste "$dir/peer" "$dir/luavs"
 }
 
 for kind; do
@@ -30,17 +31,18 @@ for kind; do
 	json) peer=nginx servers=300 ;;
 	*) peer=haproxy servers=300 ;;
 	esac
-	both "$kind" 1 1 one
-	both "$kind" "$servers" "$seconds" all
-	cat "$dir/peer.one" "$dir/peer.all" "$dir/luavs.one" "$dir/luavs.all" | awk -v kind="$kind" -v peer="$peer" -v servers="$servers" '
-		function show(name, one, all) {
-			printf "%s %s: %.1f us a check, %d checks a second, %d bytes a server\n",
-				name, kind, cost[all], rate[all], (memory[all] - memory[one]) / servers
-		}
-		{ cost[NR] = $1; rate[NR] = $2; memory[NR] = $3 }
-		END {
-			show(peer, 1, 2)
-			show("luavs", 3, 4)
-			printf "%s: %.2f of the CPU time of %s\n", kind, cost[4] / cost[2], peer
-		}'
+	all=$(both "$servers" "$seconds")
+	echo "$all" | awk -v kind="$kind" -v peer="$peer" -v servers="$servers" '{
+		printf "%s %s: %.1f us a check, %d checks a second\n", peer, kind, $1, $2
+		printf "luavs %s: %.1f us a check, %d checks a second\n", kind, $4, $5
+		if ($2 < 0.9 * servers || $5 < 0.9 * servers)
+			printf "%s: not comparable, because this machine cannot do %d checks a second twice\n", kind, servers
+		else
+			printf "%s: %.2f of the CPU time of %s\n", kind, $4 / $1, peer
+	}'
+	[ "$kind" = http ] || continue
+	one=$(both 1 2)
+	echo "$all $one" | awk -v peer="$peer" -v servers="$servers" '{
+		printf "memory: %d bytes a server, and %d with %s\n", ($6 - $12) / servers, ($3 - $9) / servers, peer
+	}'
 done
