@@ -787,6 +787,9 @@ components:
         due: {type: string, format: date-time, description: "When a pending `after` will start."}
         waits_at: {type: string, description: "The line at which it waits."}
         waiting_since: {type: string, format: date-time, description: "When that wait began."}
+        program: {type: string, description: "The program of `exec.start` for which it waits. Cancelling does not stop that."}
+        keeps_out: {type: array, items: {type: string}, description: "Up to 100 servers that it has taken out of rotation without a `duration`, and has not resumed."}
+        delays_reload_until: {type: string, format: date-time, description: "Until when a requested reload of its unchanged policy waits for it at most."}
 
     Window:
       description: A `window`.

@@ -47,7 +47,7 @@ func (l *loop) reportLostWork(why string) {
 		if isLast {
 			subject, progress = workSubject(l.name, "further work"), fmt.Sprintf("%d functions were running or pending", len(all)-i)
 		}
-		l.log.Warn("unfinished work was cancelled", "work", subject.Name, "state", progress, "because", why)
+		l.log.Warn("unfinished work was interrupted", "work", subject.Name, "progress", progress, "because", why)
 		if isLast || w.Kind != model.WorkJob { // a job's record reports its runs
 			l.events.journal.Add(l.name, subject, journal.JobInterrupted, why+"; "+progress, "")
 		}

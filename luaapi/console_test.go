@@ -51,7 +51,7 @@ func TestEval(t *testing.T) {
 			{`store.set("secret", { 1 }) sleep "1h" return store.get "secret"`, `[[1]]`},
 			{`print({ a = 1 }, services.web:up())`, "{\"a\":1}\t{real_server "},
 			{`services.web:find "a"`, `"state":"up"`},
-			{`{ services.web, 0/0, "\255", json.null, json.array {}, {}, { 1, x = 2 } }`, `[["virtual_server tcp 10.0.0.1:80","NaN","\"\\xff\"",null,[],{},{"1":1,"x":2}]]`},
+			{`{ services.web, 0/0, "\255", json.null, json.array {}, {}, { 1, x = 2 } }`, `[["virtual_server tcp 10.0.0.1:80","NaN","\\xff",null,[],{},{"1":1,"x":2}]]`},
 			{`local t = {} t.t = t return t`, `[{"t":"..."}]`},
 			{`_G`, `"count":5`},
 			{`for i = 1, 20 do print(("x"):rep(500000)) end return 1`, `[1]`},

@@ -3,6 +3,7 @@ package luaapi
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/bytecode"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -40,6 +42,7 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 		owners = []model.Owner{model.OwnerPolicy, model.OwnerRemedy}
 	}
 	return rs.change(L, "resume", func(ctx context.Context) error {
+		rs.noteOut(ctx, false)
 		if owners == nil {
 			return rs.rt.Handle.Resume(ctx, rs.service, rs.dest.Addr)
 		}
@@ -72,15 +75,25 @@ func (rs *realServer) mark(L *lua.LState, method string, kind engine.MarkKind) i
 	m, keep := readMark(L, method)
 	m.Kind = kind
 	return rs.change(L, method, func(ctx context.Context) error {
-		if r, ok := ctx.Value(inRemedy{}).(repair); ok {
+		r, isRepair := ctx.Value(inRemedy{}).(repair)
+		if isRepair {
 			m.Owner = cmp.Or(m.Owner, model.OwnerRemedy)
 			err := r.noteMark(rs, m.Owner) // a full store must not prevent the drain
 			if !rs.rt.Handle.Over() {
 				rs.rt.LogResult(func() string { return "saving the drain of a remedy" }, err)
 			}
 		}
-		return rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, m, keep)
+		if err := rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, m, keep); err != nil {
+			return err
+		}
+		rs.noteOut(ctx, m.Expires.IsZero() && !isRepair)
+		return nil
 	})
+}
+
+// noteOut notes whether the server would stay out of rotation if the calling work were cancelled.
+func (rs *realServer) noteOut(ctx context.Context, staysOut bool) {
+	work.NoteServer(ctx, fmt.Sprintf("%v in %v", rs.dest.Addr, rs.service), staysOut)
 }
 
 // readMark reads the arguments of rs:drain and rs:maintenance.

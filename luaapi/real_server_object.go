@@ -47,7 +47,7 @@ func (rs *realServer) current(L *lua.LState) *engine.ServerView {
 		return rs.view
 	}
 	if rs.rt.Loading.Load() {
-		L.RaiseError("real_server %s: its state is unknown while the policy loads; read it in a check, a policy function or an event's", rs.dest.Addr)
+		L.RaiseError("real_server %s: its state is unknown while the policy loads; read it in a check, a policy function, a job or an event handler", rs.dest.Addr)
 	}
 	v, err := rs.rt.view(L, rs.service)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -20,7 +21,8 @@ import (
 )
 
 // A remedy that is cancelled cannot resume the servers that it has drained. Its marks are therefore noted
-// in the store while it runs, and the next version of the policy ends those whose notes are left.
+// in the store while it runs, and those whose notes are left are ended: at once if an operator has cancelled it, and
+// otherwise by the next version of the policy.
 
 // repairPrefix begins the names of these notes. Like all names under remedy/, they stay on their director.
 const repairPrefix = "remedy/marks/"
@@ -42,13 +44,21 @@ type repairMark struct {
 func (r repair) prefix() string { return repairPrefix + r.id + "/" }
 
 // spawnRepair implements repair(AT, NAME, f, ...), which is spawn for a function whose drains belong to the remedy.
+// It also returns a function that reports whether an operator has cancelled the task.
 func (rt *runtime) spawnRepair(L *lua.LState) int {
 	r := repair{id: rand.Text()}
 	listedAs := work.At(model.WorkRemedy, argPosition(L, 1), L.CheckString(2))
 	L.Remove(1)
 	L.Remove(1)
-	return rt.tasks.SpawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, &listedAs, func(err error) {
+	var wasCancelled atomic.Bool
+	rt.tasks.SpawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, &listedAs, func(err error) {
 		if rt.Handle.Over() || errors.Is(err, vm.ErrClosed) {
+			return
+		}
+		if errors.As(err, new(work.Cancelled)) {
+			wasCancelled.Store(true)
+			rt.repairs.Delete(r)
+			rt.endRepairs(context.Background())
 			return
 		}
 		values := rt.Store.Values(rt.Name)
@@ -57,6 +67,11 @@ func (rt *runtime) spawnRepair(L *lua.LState) int {
 		}
 		rt.repairs.Delete(r)
 	})
+	L.Push(L.NewFunction(func(L *lua.LState) int {
+		L.Push(lua.LBool(wasCancelled.Load()))
+		return 1
+	}))
+	return 2
 }
 
 // noteMark must be called before the mark is set, so that both reach the disk together. A mark that the
@@ -86,7 +101,7 @@ func (rt *runtime) mustEndRepairs(kind engine.EventKind) bool {
 	return isActivation && len(rt.Store.Values(rt.Name).Names(repairPrefix)) > 0
 }
 
-// endRepairs ends the marks of the repairs that earlier versions of the policy did not finish.
+// endRepairs ends the marks of the repairs that were cut off.
 func (rt *runtime) endRepairs(ctx context.Context) {
 	values := rt.Store.Values(rt.Name)
 	for _, name := range values.Names(repairPrefix) {

@@ -1,6 +1,8 @@
 package luaapi
 
 import (
+	"context"
+
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
@@ -20,6 +22,7 @@ func (ld *loader) roll(L *lua.LState) int {
 		"backup_of":     ld.rt.backupOf,
 
 		"drains_elsewhere": ld.rt.drainsElsewhere,
+		"cancellation":     cancellation,
 	})
 	L.Insert(runLibrary(L, "roll", lua.LString("roll"), internals)[0], 1)
 	L.Call(L.GetTop()-1, 1)
@@ -73,6 +76,23 @@ func (rt *runtime) backupOf(L *lua.LState) int {
 func (rt *runtime) drainsElsewhere(L *lua.LState) int {
 	rs, g := rt.objects.servers.Argument(L, 1, "drains_elsewhere"), rt.Candidate.Group
 	L.Push(lua.LBool(g.IsDeclared() && len(g.DrainProgress(rs.service.String())(rs.dest.Addr.String()).Pending) > 0))
+	return 1
+}
+
+// cancellation implements cancellation(). It returns a function with which another task waits until the calling one is
+// cancelled, and learns why. The cancelled task itself can run no more code.
+func cancellation(L *lua.LState) int {
+	watched := vm.Context(L)
+	L.Push(L.NewFunction(func(L *lua.LState) int {
+		vm.Wait(L, func(ctx context.Context) {
+			select {
+			case <-watched.Done():
+			case <-ctx.Done():
+			}
+		})
+		L.Push(lua.LString(context.Cause(watched).Error()))
+		return 1
+	}))
 	return 1
 }
 

@@ -28,7 +28,7 @@ func (vs *virtualServer) current(L *lua.LState) *engine.ServiceView {
 		return vs.view
 	}
 	if vs.rt.Loading.Load() {
-		L.RaiseError("virtual_server %v: its state is unknown while the policy loads; read it in a check, a policy function or an event's", vs.key)
+		L.RaiseError("virtual_server %v: its state is unknown while the policy loads; read it in a check, a policy function, a job or an event handler", vs.key)
 	}
 	v, err := vs.rt.view(L, vs.key)
 	if err != nil {

@@ -71,12 +71,13 @@ const (
 
 // What only the journal records.
 const (
-	Change   Kind = "change"   // of the kernel, if no other entry is its cause
-	Refused  Kind = "refused"  // a policy file was not applied
-	Rejected Kind = "rejected" // the kernel rejected a change
-	Failed   Kind = "failed"   // a policy function or a source
-	Lost     Kind = "lost"     // saved state
-	Eval     Kind = "eval"     // an operator ran code in a policy
+	Change    Kind = "change"    // of the kernel, if no other entry is its cause
+	Refused   Kind = "refused"   // a policy file was not applied
+	Postponed Kind = "postponed" // the reload of an unchanged policy
+	Rejected  Kind = "rejected"  // the kernel rejected a change
+	Failed    Kind = "failed"    // a policy function or a source
+	Lost      Kind = "lost"      // saved state
+	Eval      Kind = "eval"      // an operator ran code in a policy
 )
 
 // kinds says how the journal treats each kind.
@@ -135,12 +136,13 @@ var kinds = map[Kind]struct {
 	RemedySkipped: {text: "got no remedy"},
 	RemedyFailed:  {text: "had a remedy that failed"},
 
-	Change:   {text: "changed", class: ofChanges},
-	Refused:  {text: "not applied"},
-	Rejected: {text: "not changed, the kernel rejected it"},
-	Failed:   {text: "had an error"},
-	Lost:     {text: "was lost", class: protected},
-	Eval:     {text: "ran code from luavs eval", class: protected},
+	Change:    {text: "changed", class: ofChanges},
+	Refused:   {text: "not applied"},
+	Postponed: {text: "will be reloaded later"},
+	Rejected:  {text: "not changed, the kernel rejected it"},
+	Failed:    {text: "had an error"},
+	Lost:      {text: "was lost", class: protected},
+	Eval:      {text: "ran code from luavs eval", class: protected},
 }
 
 // IsKnown reports whether k is one of the constants. Other kinds, such as those that a later version has

@@ -34,6 +34,12 @@ type Work struct {
 
 	WaitsAt      string    `json:"waits_at,omitempty"` // such as "web.lua:9"; empty while it does not wait
 	WaitingSince time.Time `json:"waiting_since,omitzero"`
+
+	// Cancelling it ends neither of these.
+	Program  string   `json:"program,omitempty"`   // of exec.start, while it waits for that
+	KeepsOut []string `json:"keeps_out,omitempty"` // servers that it has drained or put in maintenance without a duration
+
+	DelaysReloadUntil time.Time `json:"delays_reload_until,omitzero"` // at the latest; zero: no reload has waited for it
 }
 
 // Title returns the kind and the name, such as "job nightly".
@@ -46,6 +52,8 @@ func (w Work) Progress(now time.Time) string {
 		return fmt.Sprint("due in ", max(0, w.Due.Sub(now)).Round(time.Second))
 	case w.Pending:
 		return "queued"
+	case w.Program != "":
+		return fmt.Sprintf("waiting at %s for the program %s, which runs on to its end", w.WaitsAt, w.Program)
 	case w.WaitsAt != "":
 		return fmt.Sprintf("waiting at %s for %v", w.WaitsAt, now.Sub(w.WaitingSince).Round(time.Second))
 	}

@@ -219,9 +219,14 @@ function Remedy:run(case, alarm, ev)
   self:rest(case) -- the run counts even if a reload cuts it off
   log.info("remedy", { server = case.name, event = ev.kind, run = #case.runs, of = o.max })
   self:record(alarm, "remedy", ("attempt %d of %s"):format(#case.runs, o.max))
-  local ok, err = wait(loader.repair(self.at, case.name, o.once and as_leader or o[1], ev))
-  loader.ended(self.at, ev, case.name, not ok and err or nil)
-  if not ok then self:record(alarm, "remedy_failed", err) end
+  local task, was_cancelled = loader.repair(self.at, case.name, o.once and as_leader or o[1], ev)
+  local ok, err = wait(task)
+  if was_cancelled() then
+    self:record(alarm, "remedy_failed", "an operator has cancelled it")
+  else
+    loader.ended(self.at, ev, case.name, not ok and err or nil)
+    if not ok then self:record(alarm, "remedy_failed", err) end
+  end
   alarm.answered, alarm.skipped = true, nil
   self.running, case.is_running = self.running - 1, false
   self:rest(case)

@@ -291,6 +291,22 @@ local function update(run, machine, expected, was_serving, reserves)
   await(replicas, o.timeout, "a replica did not recover", has_recovered())
 end
 
+---Raises a problem for each server that a cancelled run has left out of rotation, until it is resumed.
+---@param machine luavs.RealServer[]
+---@param await_cancellation fun(): string
+local function report_if_cancelled(machine, await_cancellation)
+  local evidence = "the roll stopped at this server: " .. await_cancellation()
+  repeat
+    local is_any_out = false
+    for _, rs in ipairs(machine) do
+      local is_out = #owners_of(rs) > 0
+      loader.problem("roll-stopped", rs, is_out and evidence or nil)
+      is_any_out = is_any_out or is_out
+    end
+    sleep(POLL)
+  until not is_any_out
+end
+
 ---Updates one server, or raises an error.
 ---@param run luavs.roll.Run
 ---@param rs luavs.RealServer
@@ -302,7 +318,9 @@ local function roll_one(run, rs)
   local expected, was_serving = must_return(machine), rank_of(rs) == SERVING
   local reserves = reserves_of(run, machine)
   drain(run, machine)
+  local reporter = spawn(report_if_cancelled, machine, loader.cancellation())
   local ok, failure = pcall(update, run, machine, expected, was_serving, reserves)
+  reporter:cancel()
   if not ok then
     resume(machine, own())
     error("roll: stopped at " .. rs.name .. ": " .. tostring(failure), 0)

@@ -16,10 +16,10 @@ import (
 // A Policy is a loaded policy with its source text.
 type Policy struct {
 	*luaapi.Policy
-	src       source
-	loadedAt  time.Time // when it was loaded
-	restarts  int       // how often in a row it exceeded its memory limit
-	postponed bool      // a reload waits for its work to end
+	src      source
+	loadedAt time.Time // when it was loaded
+	restarts int       // how often in a row it exceeded its memory limit
+	reloadBy time.Time // the deadline of a reload that waits for its work; zero: none does
 }
 
 // Load loads the policies in files and directories without activating them. The error has

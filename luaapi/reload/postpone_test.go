@@ -29,6 +29,17 @@ on("reload", function() print "reloaded" end)`
 	})
 }
 
+func TestEndlessWorkDoesNotPostponeAReload(t *testing.T) {
+	const endless = `local function tick() after("1h", tick) end tick()`
+	d := newTestbed(t, map[string]string{"a.lua": service(1, 1) + endless}, ".")
+	_, err := d.engine.Eval(t.Context(), engine.EvalRequest{Code: `spawn(sleep, "1h")`}, nil)
+	must(t, err)
+	must(t, d.set.Reload(t.Context()))
+	if loaded, _ := d.set.Loads(); loaded != 2 {
+		t.Errorf("the policy was loaded %d times, want 2", loaded)
+	}
+}
+
 func TestAChangedPolicyDoesNotWaitForItsWork(t *testing.T) {
 	const pending = `after("1h", print)`
 	d := newTestbed(t, map[string]string{"a.lua": `require "lib.web" ` + pending, "lib/web.lua": service(1, 1)}, "a.lua")

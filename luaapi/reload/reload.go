@@ -86,7 +86,7 @@ func (s *Set) update(ctx context.Context, all bool) *draft {
 	s.keepSnapshot(read, d.loaded)
 	s.loadLastGood(ctx, d)
 	s.loads.endUnwanted(s.close)
-	s.postponeBusy(d)
+	s.postponeBusy(d, all)
 	s.removeConflicts(d)
 	if ctx.Err() == nil {
 		s.apply(ctx, d)

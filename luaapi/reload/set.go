@@ -137,8 +137,9 @@ func (s *Set) Run(ctx context.Context) error {
 	}
 }
 
-// Reload reloads all policies. One that has not changed finishes its work first, for which Reload does not wait. The
-// error names those that failed; their active versions continue. If ctx ends, Reload returns, but the reload continues.
+// Reload reloads all policies. One that has not changed may finish its running work first, for which Reload does
+// not wait. The error names those that failed; their active versions continue. If ctx ends, Reload returns, but the
+// reload continues.
 func (s *Set) Reload(ctx context.Context) error {
 	err := s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, true) })
 	for awaitSlow(ctx, err) {

@@ -39,7 +39,10 @@ func cutWeeks(line string) (plain string, weeks weekdayWeeks, err error) {
 	}
 	items := strings.Split(words[first+dayOfWeek], ",")
 	for i, item := range items {
-		name, number, _ := strings.Cut(item, "#")
+		name, number, hasWeek := strings.Cut(item, "#")
+		if !hasWeek {
+			return "", weeks, fmt.Errorf("weekdays with and without # cannot be mixed; give %.20q a cron expression of its own", item)
+		}
 		day, isDay := cronFields[dayOfWeek].value(name)
 		week, isWeek := parseWeek(number)
 		if !isDay || !isWeek {

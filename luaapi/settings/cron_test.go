@@ -34,7 +34,7 @@ func TestParseCron(t *testing.T) {
 		{"0 0 * feb sun#5", "2032-02-29 00:00:00"},
 		{"0 0 1-7 * wed#1", "the day of the month must be *"},
 		{"0 0 * * wed#6", `"wed#6" is not a weekday with #1 to #5`},
-		{"0 0 * * wed#1,fri", `"fri" is not a weekday with #1 to #5`},
+		{"0 0 * * wed#1,fri", `weekdays with and without # cannot be mixed`},
 		{"*/x * * * *", `"x" is not a number, or the name of a day or month (`},
 		{"17 * * * * root", `"root" is not a number, or the name of a day or month (`},
 		{"0 0 * * 1-", "a number is missing ("},

@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
@@ -22,6 +23,8 @@ func (m *execModule) luaStart(L *lua.LState) int {
 	command := m.host.Allow.Programs.Command(f, what)
 	f.Raise()
 
+	work.NoteProgram(vm.Context(L), command.Args[0])
+	defer work.NoteProgram(vm.Context(L), "")
 	var err error
 	vm.Wait(L, func(ctx context.Context) {
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })

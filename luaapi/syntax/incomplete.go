@@ -31,4 +31,12 @@ func IsIncomplete(code string) bool {
 	return len(open) > 0 || len(tokens) > 0 && tokens[len(tokens)-1].isOneOf("and or not local until = , . : .. + - * / % ^ # == ~= < <= > >=")
 }
 
+// JoinLines returns typed code as one line. It fails if that changes the meaning, as after a comment or in a long string.
+func JoinLines(code string) (line string, ok bool) {
+	line = strings.ReplaceAll(code, "\n", " ")
+	before, _ := scan(code)
+	after, _ := scan(line)
+	return line, slices.EqualFunc(before, after, func(a, b token) bool { return a.text == b.text })
+}
+
 func (t token) isOneOf(words string) bool { return slices.ContainsFunc(strings.Fields(words), t.is) }

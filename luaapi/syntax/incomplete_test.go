@@ -14,3 +14,11 @@ func TestIsIncomplete(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinLinesKeepsTheMeaning(t *testing.T) {
+	for code, want := range map[string]bool{"do\nf()\nend": true, "do -- why\nend": false, "s = [[a\nb]]": false} {
+		if _, ok := JoinLines(code); ok != want {
+			t.Errorf("%q: got %v, want %v", code, ok, want)
+		}
+	}
+}

@@ -77,7 +77,8 @@ func (e *exporter) value(v lua.LValue) any {
 
 func (e *exporter) text(v lua.LValue) (text string) {
 	if binary, ok := v.(lua.LString); ok {
-		text = strconv.QuoteToASCII(string(binary))
+		quoted := strconv.QuoteToASCII(string(binary))
+		text = quoted[1 : len(quoted)-1]
 	} else {
 		text = stdlib.Describe(e.state, v)
 	}

@@ -49,6 +49,7 @@ func At(kind model.WorkKind, line fmt.Stringer, about string) model.Work {
 func (r *Registry) Start(ctx context.Context, w model.Work) (context.Context, *Item) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	item := r.add(w, cancel)
+	ctx = context.WithValue(ctx, itemKey{}, item)
 	return vm.WithWaitWatcher(ctx, item), item
 }
 
@@ -126,13 +127,6 @@ func (r *Registry) list() []model.Work {
 		}
 	}
 	return append(running, pending...)
-}
-
-// IsEmpty reports whether nothing is running or pending.
-func (r *Registry) IsEmpty() bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.items) == 0
 }
 
 // Cancel implements [model.WorkList].

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v3"
 	"golang.org/x/term"
@@ -88,12 +90,19 @@ func (e evaluator) interact(in *os.File, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintln(e.out, "This code runs inside the live policy. Tab completes names, Ctrl-C cancels, and Ctrl-D exits.")
+	hintAtLocal := sync.OnceFunc(func() {
+		fmt.Fprintln(e.errs, `hint: a local variable ends with its entry; leave out "local" to keep it`)
+	})
 	return prompt.Run(in, out, prompt.Language{
 		IsIncomplete: syntax.IsIncomplete,
+		JoinLines:    syntax.JoinLines,
 		Complete:     e.complete,
 		Run: func(ctx context.Context, code string) {
 			if err := e.eval(ctx, code); err != nil {
 				fmt.Fprintln(e.errs, "error:", err)
+			}
+			if strings.HasPrefix(strings.TrimSpace(code), "local ") {
+				hintAtLocal()
 			}
 		},
 	})

@@ -103,6 +103,12 @@ func (o *jobsOptions) cancel(client *admin.Client, w io.Writer) error {
 		return json.NewEncoder(w).Encode(work)
 	}
 	fmt.Fprintln(w, "cancelled", terminal.Line(work.Title()))
+	for _, server := range work.KeepsOut {
+		fmt.Fprintln(w, terminal.Line(server), "stays out of rotation; luavs resume puts it back")
+	}
+	if work.Program != "" {
+		fmt.Fprintln(w, "the program", terminal.Line(work.Program), "runs on to its end")
+	}
 	return nil
 }
 

@@ -8,8 +8,16 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine/admin"
 	"luavs/engine/outlook"
+	"luavs/engine/schedule"
+)
+
+const (
+	maxAwaitedNamed = 3               // of each policy
+	noteTimeout     = 5 * time.Second // a daemon that did not answer the reload must not cost as much time again
 )
 
 func reloadCommand() command {
@@ -24,23 +32,33 @@ func reloadCommand() command {
 			if err != nil {
 				return err
 			}
-			began := time.Now()
-			if err := client.Reload(context.Background()); err != nil {
-				return err
+			err = client.Reload(context.Background())
+			if err == nil {
+				fmt.Fprintln(env.Out, "reloaded")
 			}
-			fmt.Fprintln(env.Out, "reloaded")
-			notePostponed(client, began, env.Err)
-			return nil
+			notePostponed(client, env.Err)
+			return err
 		},
 	}
 }
 
-// notePostponed names the policies that a successful reload has left running.
-func notePostponed(client *admin.Client, began time.Time, w io.Writer) {
-	all, _ := client.StatusOf(context.Background(), outlook.Query{Trouble: true, Brief: true}) // the reload has succeeded anyway
+// notePostponed names the work for which the reload of an unchanged policy waits.
+func notePostponed(client *admin.Client, w io.Writer) {
+	ctx, cancel := context.WithTimeout(context.Background(), noteTimeout)
+	defer cancel()
+	all, _ := client.StatusOf(ctx, outlook.Query{Trouble: true, Brief: true}) // the result of the reload matters more
 	for _, p := range all.Policies {
-		if p.Since.Before(began) && len(p.Work) > 0 {
-			fmt.Fprintf(w, "%s is unchanged, and is reloaded when its work has ended; luavs jobs lists that\n", p.Name)
+		var titles []string
+		var latest time.Time
+		for _, work := range p.Work {
+			if work.DelaysReloadUntil.After(all.Now) {
+				titles = append(titles, work.Title())
+				latest = schedule.Latest(latest, work.DelaysReloadUntil)
+			}
+		}
+		if len(titles) > 0 {
+			fmt.Fprintf(w, "%s is unchanged, so its reload waits up to %s for %s; luavs jobs --cancel ends that sooner\n",
+				terminal.Line(p.Name), since(all.Now, latest), terminal.Line(check.ShortList(titles, maxAwaitedNamed, ", ")))
 		}
 	}
 }

@@ -82,6 +82,8 @@ func TestThePromptOnARealTerminal(t *testing.T) {
 	p.press(ctrlC, "^C\r\n> ")
 	p.press("for i = 1, 2 do\r", "\n>> ")
 	p.press("\tprint(i * n)\rend\r", "\n22\r\n44\r\n> ")
+	p.press(up+"\r", "\n22\r\n44\r\n> ")
+	p.press("local a = 5\r", "leave out \"local\" to keep it\r\n> ")
 	p.press("nothing()\r", "undefined name \"nothing\"\r\n> ")
 	p.press("print(n + 1) sleep '1h'\r", "\n23\r\n")
 	p.press(ctrlC, "error: cancelled\r\n> ")

@@ -11,7 +11,7 @@ import (
 )
 
 // completionTimeout is how long Tab may hold up typing.
-const completionTimeout = 5 * time.Second
+const completionTimeout = 2 * time.Second
 
 // lastPath matches names with single dots or colons between them, at the end of a text. The second group has the last name.
 var lastPath = regexp.MustCompile(`((?:\w+[.:])*(\w*))$`)
@@ -36,6 +36,9 @@ func (s *session) onKey(line string, cursor int, key rune) (newLine string, newC
 	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	names, err := s.Complete(ctx, path)
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("the daemon has not answered within %v", completionTimeout)
+	}
 	if err != nil {
 		fmt.Fprintln(s.editor, "error:", terminal.Line(err.Error()))
 	}

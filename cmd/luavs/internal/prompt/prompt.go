@@ -21,6 +21,9 @@ import (
 type Language struct {
 	IsIncomplete func(code string) bool
 
+	// JoinLines returns code as one line for the history, unless that would change its meaning.
+	JoinLines func(code string) (line string, ok bool)
+
 	// Complete returns the sorted names that can finish a path such as "a.b:c", without "a.b:".
 	Complete func(ctx context.Context, path string) ([]string, error)
 
@@ -102,6 +105,9 @@ func (s *session) readCode() (string, error) {
 		var line string
 		line, err = s.editor.ReadLine()
 		code += "\n" + line
+	}
+	if line, ok := s.JoinLines(code); err == nil && ok && line != code {
+		s.editor.History.Add(line)
 	}
 	return code, err
 }

@@ -1,0 +1,40 @@
+package work
+
+import (
+	"context"
+	"slices"
+
+	"luavs/engine/model"
+)
+
+// Some effects of work outlast its cancellation. It notes them here, so that the report does not mislead.
+
+// itemKey is the context key of the item that a task belongs to.
+type itemKey struct{}
+
+// NoteProgram notes the program of exec.start for which the work of a context waits, or "" for none.
+func NoteProgram(ctx context.Context, program string) {
+	note(ctx, func(w *model.Work) { w.Program = program })
+}
+
+// NoteServer notes whether the work of a context keeps a server out of rotation until somebody resumes it.
+func NoteServer(ctx context.Context, server string, isOut bool) {
+	note(ctx, func(w *model.Work) {
+		// Earlier results of List share the slice.
+		w.KeepsOut = slices.DeleteFunc(slices.Clone(w.KeepsOut), func(s string) bool { return s == server })
+		if isOut && len(w.KeepsOut) < maxKeptOut {
+			w.KeepsOut = append(w.KeepsOut, server)
+		}
+	})
+}
+
+// maxKeptOut is how many servers are noted for one item.
+const maxKeptOut = 100
+
+func note(ctx context.Context, change func(*model.Work)) {
+	if i, isListed := ctx.Value(itemKey{}).(*Item); isListed {
+		i.registry.mu.Lock()
+		defer i.registry.mu.Unlock()
+		change(&i.work)
+	}
+}
