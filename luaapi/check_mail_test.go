@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -18,14 +19,9 @@ func TestProbesOfMail(t *testing.T) {
 	if !servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
 		return
 	}
-	d, pop := servertest.New(t, servertest.Nobody), servertest.Port(t).String()
-	_, popPort, _ := net.SplitHostPort(pop)
 	cert, key := scripttest.Certificate(t)
-	d.Write("cert.pem", cert)
-	d.Write("key.pem", key)
-	conf := d.Write("dovecot.conf", strings.ReplaceAll(dovecotConfig, "POP", popPort))
+	d, pop := startDovecot(t, cert, key, "")
 	secure := fmt.Sprintf(`tls = "starttls", server_name = "mail.example.org", roots = [[%s]]`, cert)
-	d.Start("dovecot-imapd dovecot-pop3d", "/usr/sbin/dovecot -F -c "+conf, passes(t, d, `check.imap {}`))
 	for addr, kind := range map[string]string{d.Addr.String(): "imap", pop: "pop3"} {
 		expectResults(t, addr,
 			`check.`+kind+` {}`, "pass",
@@ -42,6 +38,16 @@ func TestProbesOfMail(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectResult(t, pop, `check.pop3 { timeout = "10s", user = "broken", password = "s3cret" }`, "fail status: mailbox: -ERR")
+}
+
+// startDovecot returns a server for IMAP, and its address for POP3. Settings are added to its configuration.
+func startDovecot(t *testing.T, cert, key, settings string) (d *servertest.Server, pop string) {
+	d, popAddr := servertest.New(t, servertest.Nobody), servertest.Port(t)
+	d.Write("cert.pem", cert)
+	d.Write("key.pem", key)
+	conf := d.Write("dovecot.conf", strings.ReplaceAll(dovecotConfig, "POP", fmt.Sprint(popAddr.Port()))+settings)
+	d.Start("dovecot-imapd dovecot-pop3d", "/usr/sbin/dovecot -F -c "+conf, passes(t, d, `check.imap {}`))
+	return d, popAddr.String()
 }
 
 const dovecotConfig = `base_dir = DIR/run
@@ -98,9 +104,23 @@ func TestProbeOfSMTP(t *testing.T) {
 	if !servertest.Installed(t, "exim4-daemon-light") || !servertest.AsRoot(t) {
 		return
 	}
+	cert, key := scripttest.Certificate(t)
+	secure := fmt.Sprintf(`tls = "starttls", server_name = "mail.example.org", roots = [[%s]]`, cert)
+	expectResults(t, startExim(t, cert, key).String(),
+		`check.smtp { timeout = "5s" }`, "pass",
+		`check.smtp { timeout = "5s", esmtp = false }`, "pass",
+		`check.smtp { timeout = "5s", helo = "lb.example.org", `+secure+` }`, "pass",
+		`check.smtp { timeout = "5s", tls = "starttls" }`, "fail tls: certificate: ",
+		`check.smtp { timeout = "5s", helo = "junk_!" }`, "fail status: EHLO junk_!: 501",
+		`check.smtp { timeout = "5s", esmtp = false, helo = "junk_!" }`, "fail status: HELO junk_!: 501",
+		`check.smtp { timeout = "5s", tls = "implicit" }`, "fail tls: TLS handshake: ",
+		`check.nntp { timeout = "5s" }`, "fail status: greeting: 220 ",
+		`check.pop3 { timeout = "5s" }`, "fail protocol: ")
+}
+
+func startExim(t *testing.T, cert, key string) netip.AddrPort {
 	d := servertest.New(t, servertest.Root) // it accepts such a configuration only from root, and becomes Debian-exim
 	d.Mkdir("spool")
-	cert, key := scripttest.Certificate(t)
 	d.Write("cert.pem", key+cert)
 	for _, name := range []string{"", "spool", "cert.pem"} {
 		if err := os.Chmod(d.Path(name), 0o777); err != nil {
@@ -116,17 +136,7 @@ keep_environment =
 helo_accept_junk_hosts =
 `)
 	d.Start("exim4-daemon-light", "/usr/sbin/exim4 -C "+conf+" -bdf -oX 127.0.0.1.PORT -oP DIR/pid", passes(t, d, `check.smtp {}`))
-	secure := fmt.Sprintf(`tls = "starttls", server_name = "mail.example.org", roots = [[%s]]`, cert)
-	expectResults(t, d.Addr.String(),
-		`check.smtp { timeout = "5s" }`, "pass",
-		`check.smtp { timeout = "5s", esmtp = false }`, "pass",
-		`check.smtp { timeout = "5s", helo = "lb.example.org", `+secure+` }`, "pass",
-		`check.smtp { timeout = "5s", tls = "starttls" }`, "fail tls: certificate: ",
-		`check.smtp { timeout = "5s", helo = "junk_!" }`, "fail status: EHLO junk_!: 501",
-		`check.smtp { timeout = "5s", esmtp = false, helo = "junk_!" }`, "fail status: HELO junk_!: 501",
-		`check.smtp { timeout = "5s", tls = "implicit" }`, "fail tls: TLS handshake: ",
-		`check.nntp { timeout = "5s" }`, "fail status: greeting: 220 ",
-		`check.pop3 { timeout = "5s" }`, "fail protocol: ")
+	return d.Addr
 }
 
 // RabbitMQ is too large for a test, so a simple server sends its messages.

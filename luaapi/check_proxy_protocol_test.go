@@ -68,11 +68,9 @@ func TestProxyProtocolWithDovecot(t *testing.T) {
 	if !servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
 		return
 	}
-	d, pop, proxied := servertest.New(t, servertest.Nobody), servertest.Port(t), servertest.Port(t)
+	proxied := servertest.Port(t)
 	cert, key := scripttest.Certificate(t)
-	d.Write("cert.pem", cert)
-	d.Write("key.pem", key)
-	conf := d.Write("dovecot.conf", strings.ReplaceAll(dovecotConfig, "POP", fmt.Sprint(pop.Port()))+fmt.Sprintf(`
+	startDovecot(t, cert, key, fmt.Sprintf(`
 haproxy_trusted_networks = 127.0.0.1
 service imap-login {
   inet_listener proxied {
@@ -82,7 +80,6 @@ service imap-login {
   }
 }
 `, proxied.Port()))
-	d.Start("dovecot-imapd dovecot-pop3d", "/usr/sbin/dovecot -F -c "+conf, passes(t, d, `check.imap {}`))
 	expectResults(t, proxied.String(),
 		`check.imap { proxy_protocol = "v1", tls = "starttls", verify = false }`, "pass",
 		`check.imap { proxy_protocol = "v2" }`, "pass",

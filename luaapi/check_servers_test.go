@@ -3,6 +3,7 @@ package luaapi
 import (
 	"errors"
 	"net"
+	"net/netip"
 	"os"
 	"testing"
 
@@ -101,6 +102,14 @@ func TestProbeOfFTP(t *testing.T) {
 	if !servertest.Installed(t, "vsftpd") {
 		return
 	}
+	expectResults(t, startVsftpd(t).String(),
+		`check.ftp { user = "anonymous", password = "health@example.org" }`, "pass",
+		`check.ftp { user = "somebody", password = "wrong", timeout = "5s" }`, "fail status: ",
+		`check.smtp {}`, "fail status: EHLO localhost: 530",
+		`check.imap {}`, "fail protocol: greeting: got 220")
+}
+
+func startVsftpd(t *testing.T) netip.AddrPort {
 	d := servertest.New(t, servertest.Nobody)
 	conf := d.Write("vsftpd.conf", `listen=YES
 listen_address=127.0.0.1
@@ -118,11 +127,7 @@ delay_failed_login=0
 		t.Fatal(err)
 	}
 	d.Start("vsftpd", "/usr/sbin/vsftpd "+conf, passes(t, d, `check.ftp {}`))
-	expectResults(t, d.Addr.String(),
-		`check.ftp { user = "anonymous", password = "health@example.org" }`, "pass",
-		`check.ftp { user = "somebody", password = "wrong", timeout = "5s" }`, "fail status: ",
-		`check.smtp {}`, "fail status: EHLO localhost: 530",
-		`check.imap {}`, "fail protocol: greeting: got 220")
+	return d.Addr
 }
 
 func TestProbeOfSIP(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/checks/checktest"
 	"luavs/docs"
 	"luavs/engine"
 	"luavs/ipvs"
@@ -24,9 +25,13 @@ func TestDocsExamplesLoad(t *testing.T) {
 	delete(pages, "how-to/testing.md") // package rehearse runs its tests
 	allow := host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/etc/luavs"}, Env: []string{"SITE"}}
 	allow.Networks, allow.Routes = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}, true
+	ca := checktest.NewAuthority(t).Certificate()
 	for page, content := range pages {
 		for i, example := range docs.Blocks(content, "lua") {
 			t.Run(fmt.Sprintf("%s-%d", page, i+1), func(t *testing.T) {
+				if rootsField.MatchString(example) { // the file must exist
+					example = trusting(t, example, ca)
+				}
 				// A policy must declare something; some examples only show a function.
 				text := []byte(example + "on('start', function() end)")
 				p, err := Load(t.Context(), "testdata/docs/example.lua", text, Options{Log: quiet, Allow: allow})

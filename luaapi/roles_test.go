@@ -14,6 +14,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/servertest"
+	"luavs/docs"
 	"luavs/engine"
 	"luavs/engine/logtest"
 	"luavs/engine/outlook"
@@ -135,6 +136,10 @@ func TestSwitchoverOfPostgreSQL(t *testing.T) {
 	start(a)
 	run(b, "pg_basebackup", "-U health -N -R -c fast -h 127.0.0.1 -p "+a.Port())
 	start(b)
+	recipe := docs.Snippet(t, setupsPage, "primary")
+	expectRecipe(t, recipe, ports{5432: a.Addr}, "pass")
+	expectRecipe(t, recipe, ports{5432: b.Addr}, "fail verdict: ")
+
 	r := runPrimaryExample(t, "pg", `check.postgresql { user = "health", query = "select not pg_is_in_recovery();", every = "1s" }`, a, b)
 	r.await("a well", "b well", "a well")
 

@@ -29,8 +29,14 @@ type Authority struct {
 // NewAuthority returns an authority whose certificate is valid for an hour.
 func NewAuthority(t testing.TB) *Authority {
 	t.Helper()
+	return NewAuthorityFor(t, time.Hour)
+}
+
+// NewAuthorityFor returns an authority whose certificate expires after lifetime.
+func NewAuthorityFor(t testing.TB, lifetime time.Duration) *Authority {
+	t.Helper()
 	a := &Authority{key: newKey(t)}
-	template := CertificateFor("test authority", time.Now().Add(-time.Hour), time.Now().Add(time.Hour))
+	template := CertificateFor("test authority", time.Now().Add(-time.Hour), time.Now().Add(lifetime))
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign
 	a.Cert = parse(t, sign(t, template, template, a.key, a.key))

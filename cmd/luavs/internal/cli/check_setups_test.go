@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"luavs/checks/checktest"
+	"luavs/docs"
+	"luavs/engine/hint"
+	"luavs/luaapi"
+	"luavs/luaapi/reload"
+)
+
+func TestCommonSetupsGetNoHint(t *testing.T) {
+	page, ca := docs.Page(t, "how-to/common-setups.md"), filepath.Join(t.TempDir(), "ca.crt")
+	checktest.Write(t, ca, checktest.NewAuthority(t).Certificate())
+	caFile := regexp.MustCompile(`"/etc/luavs/[\w-]+\.crt"`)
+	allow := luaapi.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32"), netip.MustParsePrefix("192.168.0.254/32")}}
+	for _, text := range docs.Blocks(page, "lua") {
+		path := filepath.Join(t.TempDir(), "setup.lua")
+		checktest.Write(t, path, []byte(caFile.ReplaceAllLiteralString(text, strconv.Quote(ca))))
+		policies, err := reload.Load(t.Context(), []string{path}, luaapi.Options{Allow: permissions(allow)})
+		if err != nil {
+			t.Fatalf("%s%v", text, err)
+		}
+		// The package sets the first sysctl, and the page asks for the second where it uses persistence.
+		sysctls := hint.Sysctls{ExpireFlows: true, ExpireTemplates: strings.Contains(text, "persistence")}
+		var hints strings.Builder
+		printHints(&hints, policies[0].Config(), sysctls)
+		printPolicyHints(&hints, policies[0])
+		closePolicies(policies)
+		if hints.Len() > 0 {
+			t.Errorf("%s%s", text, hints.String())
+		}
+	}
+}
