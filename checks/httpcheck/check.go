@@ -45,7 +45,7 @@ type HTTP struct {
 	BodyMatch      *regexp.Regexp // the body must match this
 	JSON           []JSONWant     // what the body must say as JSON
 	BodyLimit      int            // bytes of the body that are read; 0 is DefaultLimit
-	PartialBody    bool           // a body that ends early is judged as far as it has arrived
+	PartialBody    bool           // the body is judged as far as it has arrived, even if it ends early or never
 
 	DegradedLatency time.Duration // a slower run is Degraded; 0 for no limit
 	MaxLatency      time.Duration // a slower run is a Fail; 0 for no limit

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"syscall"
 	"time"
 
@@ -17,7 +18,7 @@ func (c *HTTPCheck) judge(r *check.Run, response *http.Response) (whole bool, er
 	if err := c.judgeHeader(r, response); err != nil {
 		return false, err
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, int64(c.set.BodyLimit)))
+	body, err := c.readBody(io.LimitReader(response.Body, int64(c.set.BodyLimit)))
 	if endedEarly(err) && c.set.toleratesEarlyEnd() {
 		return false, c.judgeBody(body)
 	}
@@ -25,8 +26,32 @@ func (c *HTTPCheck) judge(r *check.Run, response *http.Response) (whole bool, er
 		r.AddStep("%d bytes of the body", len(body))
 		return false, check.ProtocolFault(fmt.Sprintf("body after %d bytes", len(body)), err)
 	}
-	return len(body) < c.set.BodyLimit, c.judgeBody(body)
+	return len(body) < c.set.BodyLimit && !c.set.stopsAtMatch(), c.judgeBody(body)
 }
+
+// readBody reads as much of a body as the check needs.
+func (c *HTTPCheck) readBody(from io.Reader) (body []byte, err error) {
+	if !c.set.stopsAtMatch() {
+		return io.ReadAll(from)
+	}
+	for err == nil && !c.want.MetBy(body) {
+		var n int
+		body = slices.Grow(body, bodyPiece)
+		n, err = from.Read(body[len(body):cap(body)])
+		body = body[:len(body)+n]
+	}
+	if errors.Is(err, io.EOF) {
+		return body, nil
+	}
+	return body, err
+}
+
+// bodyPiece is the least room for one read of a body, in bytes.
+const bodyPiece = 4 << 10
+
+// stopsAtMatch reports whether a run ends as soon as the response meets the conditions, as in HAProxy. JSON
+// and a connection that is used again need the whole body.
+func (set *HTTP) stopsAtMatch() bool { return set.PartialBody && len(set.JSON) == 0 && !set.Reuse }
 
 // judgeHeader judges the status and the headers.
 func (c *HTTPCheck) judgeHeader(r *check.Run, response *http.Response) error {

@@ -83,3 +83,21 @@ func TestHTTPLatency(t *testing.T) {
 		}
 	}
 }
+
+func TestAPartialBodyPassesWithoutItsEnd(t *testing.T) {
+	for name, set := range map[string]HTTP{
+		"the status":       {},
+		"a text":           {BodyContains: "OK"},
+		"a pattern":        {BodyMatch: regexp.MustCompile("^O.")},
+		"HTTP/1.0":         {Version: HTTP10},
+		"HTTP/1.0, a text": {Version: HTTP10, BodyContains: "OK"},
+	} {
+		set.PartialBody = true
+		for _, rest := range []string{"\r\nOK", "Content-Length: 50\r\n\r\nOK"} {
+			t.Run(name, func(t *testing.T) {
+				addr := checktest.Serve(t, checktest.Answers(checktest.StatusOK+rest, checktest.Hold))
+				checktest.Expect(t, checktest.Ask(t, newHTTP(t, set), addr, checktest.Long), checktest.Pass)
+			})
+		}
+	}
+}

@@ -86,8 +86,12 @@ func (s *session) Receive(data []byte) (next poller.Action, err error) {
 			return poller.ReceiveMore, err
 		}
 	}
-	if err := s.body.read(data); err != nil || !s.body.complete() {
+	if err := s.body.read(data); err != nil {
 		return poller.ReceiveMore, err
+	}
+	isEnough := s.body.complete() || s.check.set.stopsAtMatch() && s.check.want.MetBy(s.body.kept)
+	if !isEnough {
+		return poller.ReceiveMore, nil
 	}
 	return poller.Done, s.check.judgeBody(s.body.kept)
 }

@@ -72,7 +72,7 @@ func ldirectordRules(kind string, expects bool) checkDefaults {
 type answerRules struct {
 	status      string // empty: as LuaVS
 	redirects   int    // how many it follows
-	partialBody bool   // the expected text counts even if the body ends early
+	partialBody bool   // the expected text counts even if the body ends early, or never
 	anyPath     bool   // such as "OPTIONS/master", which guides to Patroni have
 }
 

@@ -148,7 +148,32 @@ func (b *backend) httpExpectations(rules []*line) (f draft.Fields) {
 	if len(rules) > 0 {
 		f.Code("status", b.acceptedStatus(rules[0], rejected))
 	}
+	if set["string"] || set["rstring"] {
+		f.Number("body_limit", b.bufferSize)
+	}
 	return f
+}
+
+// The default of tune.bufsize, and the largest body_limit.
+const defaultBufferSize, maxBodyLimit = 16 << 10, 16 << 20
+
+// bufferSize returns how many bytes of a response HAProxy searches.
+func bufferSize(sections []*section) int {
+	size := defaultBufferSize
+	for _, s := range sections {
+		for _, l := range s.lines {
+			if !s.is("global") || l.name != "tune.bufsize" {
+				continue
+			}
+			text := strings.ToLower(l.arg(0))
+			digits := strings.TrimRight(text, "km")
+			unit := map[string]int{"": 1, "k": 1 << 10, "m": 1 << 20}[text[len(digits):]]
+			if n, err := strconv.Atoi(digits); err == nil && n > 0 && unit > 0 {
+				size = min(n, maxBodyLimit/unit) * unit
+			}
+		}
+	}
+	return size
 }
 
 func (b *backend) disablesOn404() bool {

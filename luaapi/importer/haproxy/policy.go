@@ -17,6 +17,7 @@ type converter struct {
 	backends, resolvers map[string]*section // by name
 	monitors            map[*section]bool   // the backends that get no clients
 	listenerCount       int
+	bufferSize          int // in bytes
 }
 
 // A backend is a section with servers while it is converted.
@@ -42,7 +43,7 @@ func ImportFrom(m *draft.Machine) func(*draft.Policy, []draft.File, draft.Resolv
 			return err
 		}
 		c := &converter{
-			resolve: resolve, machine: m, needs: &p.Needs,
+			resolve: resolve, machine: m, needs: &p.Needs, bufferSize: bufferSize(sections),
 			backends: byName(sections, "backend listen"), resolvers: byName(sections, "resolvers"),
 		}
 		return c.write(p, sections)

@@ -23,6 +23,7 @@ virtual_server "10.0.6.1:8983" {
     version = "1.0",
     body_match = "(OK|ready)",
     status = "200-599",
+    body_limit = 16384,
     rules = "haproxy",
     every = "2s",
   },
