@@ -157,7 +157,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
-		run := commandRun{Order: o, emptied: map[ipvs.ServiceKey]bool{}, overridden: map[serverKey]string{}}
+		run := commandRun{Order: o, left: map[ipvs.ServiceKey]capacity{}, overridden: map[serverKey]string{}}
 		err = run.carryOut(ctx, targets)
 		changed = run.results()
 		if err != nil {

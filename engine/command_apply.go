@@ -16,7 +16,7 @@ import (
 type commandRun struct {
 	Order
 	applied []commandTarget
-	emptied map[ipvs.ServiceKey]bool // services whose last server the order takes
+	left    map[ipvs.ServiceKey]capacity // what the order leaves of the services that have clients
 
 	overridden map[serverKey]string // the sources whose marks the order has ended
 }
@@ -92,7 +92,9 @@ func (r *commandRun) admit(l *policyLoop, targets []commandTarget) error {
 		if err := s.checkReserve(r.reserve(s.decl), left); err != nil {
 			return err
 		}
-		r.emptied[key] = left.losesLast() && !s.decl.Spec.IsMonitor()
+		if !s.decl.Spec.IsMonitor() {
+			r.left[key] = left
+		}
 	}
 	return nil
 }
@@ -152,8 +154,8 @@ func (o Order) applyAbsent(v verb, s *service, t commandTarget) {
 func (r *commandRun) results() (changed []Ordered) {
 	for _, s := range r.applied {
 		now := s.current()
-		if r.emptied[s.key.service] {
-			now.Warning = "this takes the last healthy server of " + s.serviceLabel() + " out of rotation"
+		if warning := r.left[s.key.service].warning(s.serviceLabel()); warning != "" {
+			now.Warning = warning
 		}
 		if source := r.overridden[s.key]; source != "" {
 			now.Warning = "this overrides " + source + ", which keeps " + s.serverLabel() + " out of rotation; its next list applies again"

@@ -78,6 +78,14 @@ func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision
 	l.applyDecision(s, d)
 }
 
+// floor returns what the policy function wanted to keep in rotation when it last succeeded.
+func (s *service) floor() model.Floor {
+	if s.lastGood == nil {
+		return model.Floor{}
+	}
+	return s.lastGood.Floor
+}
+
 // reportFailure stores why the policy function failed, and logs each new error once.
 func (l *loop) reportFailure(s *service, problem string) {
 	if problem != s.decisionError {

@@ -21,13 +21,13 @@ import (
 type observing struct {
 	*observe.Set
 	traffic *observe.Subscription
-	floors  map[ipvs.ServiceKey]model.Floor // of every observed service, by its last decision
-	held    map[*service]bool               // that have suspects
+	keys    []ipvs.ServiceKey // of the observed services
+	held    map[*service]bool // that have suspects
 }
 
 func (l *loop) newObserving(w *observe.Watcher) observing {
 	return observing{
-		traffic: w.Subscribe(), floors: map[ipvs.ServiceKey]model.Floor{}, held: map[*service]bool{},
+		traffic: w.Subscribe(), held: map[*service]bool{},
 		Set: observe.NewSet(observe.Env{
 			Queue: &l.queue, Background: l.inBackground,
 			Rotation: func(of *server.Server) []*server.Server { return l.observedRotation(l.serviceOf(of)) },
@@ -60,14 +60,12 @@ func (s *service) isObserved() bool { return s.decl.Observe != nil && hint.CanOb
 // declareObserved makes the passive health checks follow a new config.
 func (l *loop) declareObserved() {
 	var keys []ipvs.ServiceKey
-	before := l.observing.floors
-	l.observing.floors = map[ipvs.ServiceKey]model.Floor{}
 	for key, s := range l.services.declared {
 		if s.isObserved() {
 			keys = append(keys, key)
-			l.observing.floors[key] = before[key]
 		}
 	}
+	l.observing.keys = keys
 	l.observing.traffic.Watch(keys)
 	l.observing.Reloaded()
 }
@@ -103,7 +101,7 @@ func (l *loop) noteSignal(signal observe.Signal) {
 
 // refreshObserved does the periodic work of the passive health checks.
 func (l *loop) refreshObserved(now time.Time) {
-	for key := range l.observing.floors {
+	for _, key := range l.observing.keys {
 		l.observing.Prepare(l.observedRotation(l.services.declared[key]), now)
 	}
 	l.observing.Sweep(now)
@@ -152,7 +150,7 @@ func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Ti
 	}
 	facts := s.facts()
 	facts.Now = now
-	return observe.Select(all, observe.Limits{Percent: s.decl.Observe.Percent, Floor: l.observing.floors[s.key()], Room: facts.RoomToChange(len(rotation))})
+	return observe.Select(all, observe.Limits{Percent: s.decl.Observe.Percent, Floor: s.floor(), Room: facts.RoomToChange(len(rotation))})
 }
 
 func (l *loop) suspend(s *service, srv *server.Server) {

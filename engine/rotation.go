@@ -35,9 +35,6 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	if s.decisionError == "" {
 		s.exclusive = d.Exclusive
 	}
-	if s.isObserved() && s.decisionError == "" {
-		l.observing.floors[s.key()] = d.Floor
-	}
 	facts := s.facts()
 	facts.ExpectsServers = s.expectsServers
 	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})

@@ -31,7 +31,8 @@ type Decision struct {
 	// have a drain time. A database must not have two writers.
 	Exclusive bool
 
-	Floor Floor // for [Service.Observe]
+	// Floor limits [Service.Observe]. With a Quorum, its weight also tells whether a drain would lose that.
+	Floor Floor
 }
 
 // DecisionTimeout bounds one call of a [Decider] or a [Combiner].

@@ -15,6 +15,7 @@ type DecisionRecord struct {
 	Quorum  Quorum    `json:"quorum,omitempty"`
 	Problem string    `json:"problem,omitempty"`
 	Choices []Choice  `json:"choices,omitempty"` // by address
+	Floor   Floor     `json:"-"`                 // zero after a restart, until the function has returned
 }
 
 // A Choice is the part of a [DecisionRecord] for one address.

@@ -41,6 +41,32 @@ func (d *director) give(o engine.Order, wantErr string) []engine.Ordered {
 	return changed
 }
 
+func TestKeepCountsWhatALostQuorumLeaves(t *testing.T) {
+	for _, tt := range []struct{ policy, refusal string }{
+		{`standard { quorum = 5, sorry_server = "10.1.0.9:80" }`, "would lose its quorum and have 0 of 6 servers in rotation"},
+		{`keepalived { quorum = 5, sorry_server = "10.1.0.9:80" }`, "would lose its quorum and have 0 of 6 servers in rotation"},
+		{`standard { quorum = 5 }`, ""}, // nothing replaces the servers that are left
+	} {
+		t.Run(tt.policy, func(t *testing.T) {
+			onSite(t, 1, taggedWeb(`keep = 1, policy = policy.`+tt.policy+`,`), func(s *site) {
+				d := s.lb[0]
+				s.after(10*time.Second, "1 2 3 4 5 6")
+				if got := d.give(engine.Order{Do: "drain", Servers: numbered(1)}, ""); got[0].Warning != "" {
+					s.Errorf("the quorum stays: %+v", got)
+				}
+				got := d.give(engine.Order{Do: "drain", Servers: numbered(2)}, tt.refusal)
+				if tt.refusal != "" {
+					s.after(time.Second, "2 3 4 5 6")
+					got = d.give(engine.Order{Do: "drain", Servers: numbered(2), Keep: "0"}, "")
+				}
+				if !strings.Contains(got[0].Warning, "below its quorum") {
+					s.Errorf("no warning: %+v", got)
+				}
+			})
+		})
+	}
+}
+
 func TestKeepCountsOnlyServersThatGetClients(t *testing.T) {
 	onSite(t, 1, taggedWeb(`keep = "30%", policy = policy.standard { sorry_server = "10.1.0.9:80" },`), func(s *site) {
 		d := s.lb[0]

@@ -12,7 +12,7 @@ import (
 
 // Record returns the record of a decision that was made for a view. Before is the previous record, or nil.
 func Record(before *model.DecisionRecord, v *model.ServiceView, d model.Decision, at time.Time) *model.DecisionRecord {
-	r := &model.DecisionRecord{At: at, Quorum: d.Quorum, Problem: d.Problem, Choices: choices(v, d.Members)}
+	r := &model.DecisionRecord{At: at, Quorum: d.Quorum, Problem: d.Problem, Choices: choices(v, d.Members), Floor: d.Floor}
 	for i := range r.Choices {
 		c := &r.Choices[i]
 		if c.Guest {

@@ -145,14 +145,29 @@ local function keep_by_count(list, decision)
   return copy
 end
 
+-- Returns a text that is the same for lists which give the same servers the same weights.
+---@param list luavs.Member[]
+---@return string
+local function weights_of(list)
+  local all = {}
+  for _, item in ipairs(list) do
+    if listed_weight(item) > 0 then all[#all + 1] = tostring(parts.address(item)) .. "*" .. listed_weight(item) end
+  end
+  return table.concat(all, " ")
+end
+
 -- Returns a policy that changes the list of another policy.
 function parts.over(base, change)
   if type(base) == "function" then base = { decide = base } end
   return {
     decide = function(vs)
       local list, more = base.decide(vs)
-      more = keep_by_count(list, more)
-      return change(list, vs), more
+      local by_count = keep_by_count(list, more)
+      if by_count == more then return change(list, vs), more end
+      local before = weights_of(list)
+      list = change(list, vs)
+      local is_unchanged = type(list) == "table" and weights_of(list) == before
+      return list, is_unchanged and more or by_count
     end,
     adds = base.adds, check = base.check, on = base.on, every = base.every,
   }
