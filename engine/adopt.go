@@ -15,7 +15,8 @@ import (
 )
 
 // adopt starts a service from its entry in the kernel and its saved state. Destinations in rotation
-// stay there, and count as up until a check says otherwise.
+// stay there, and count as up until a check says otherwise. Other servers wait for a check to pass,
+// unless the saved state knows better, or shows that they are new.
 func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.enter(phaseStarting)
 	s.actual = actual
@@ -29,6 +30,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.applied = actual
 	l.changes.add(s, inputChanged)
 	saved := l.registry.take(s.key())
+	s.takenOver = actual != nil && saved == nil
 	if saved != nil {
 		s.lastGood = saved.Decision
 	}
@@ -116,6 +118,14 @@ func (l *loop) restore(srv *server.Server, s *service, k *model.KeptServer, now 
 	} else {
 		srv.RestoreSuspended(k, now)
 	}
+	if s.wasLeftOut(srv) {
+		srv.AwaitPass()
+	}
+}
+
+// wasLeftOut reports whether the table that a starting service has taken over has a server out of rotation.
+func (s *service) wasLeftOut(srv *server.Server) bool {
+	return s.takenOver && !s.isSettled() && !plan.HasWeight(s.actual, srv.Addr())
 }
 
 // restoreSettings goes on with what was set of a server, and with its recovery.

@@ -21,6 +21,7 @@ type kernelEntry struct {
 	sysctls      hint.Sysctls // at the last reading
 	stickyLogged bool         // it was logged that persistence returns clients to draining servers
 	uncertain    bool         // the kernel did not say whether it made our last change
+	takenOver    bool         // the kernel had it at the start, and nothing was saved of it
 	kernelError  string       // why the entry is not as desired; empty if it is
 	loggedError  string       // the last rejection that was logged; repeating it at each retry would flood the log
 }

@@ -133,6 +133,8 @@ func (l *loop) addServer(s *service, d server.Declaration, slowly bool, now time
 		srv.Assume(health.StateUp, "in rotation before its first check (at_once)")
 	case !s.isSettled() && plan.HasWeight(s.actual, srv.Addr()):
 		srv.Assume(health.StateUp, server.WasInRotation)
+	case s.wasLeftOut(srv):
+		srv.AwaitPass()
 	}
 	l.log.Info("server added", "service", s.decl.Name, "server", srv.Name(), "origin", srv.Origin())
 	l.events.record(event{kind: model.EventAdded, service: s, server: srv, reason: originText(srv)})

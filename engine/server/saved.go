@@ -57,7 +57,8 @@ func Former(service *model.Service, d ipvs.Destination, k *model.KeptServer) *Se
 const WasInRotation = "in rotation when LuaVS started"
 
 // Restore starts the server from its saved state, which may be nil, or from the kernel's: a server in
-// rotation counts as up, unless it is there only because max_change postponed its removal.
+// rotation counts as up, unless it is there only because max_change postponed its removal. One that
+// was saved, and of which only the kernel tells that it is out of rotation, has to pass its checks.
 func (srv *Server) Restore(k *model.KeptServer, inRotation, postponed bool) {
 	switch chooseHealthSource(k, inRotation && !postponed) {
 	case fromKernel:
@@ -65,6 +66,21 @@ func (srv *Server) Restore(k *model.KeptServer, inRotation, postponed bool) {
 	case fromSaved:
 		srv.restoreHealth(k)
 		srv.passedOver = srv.health == health.StateUp && !inRotation
+	case fromNothing:
+		srv.unproven = k != nil
+	}
+}
+
+// AwaitPass keeps the server from counting as up until its checks have run and agree, whatever they start from.
+// It is for one that an adopted table has out of rotation: whoever managed that table may have found it dead.
+// The server remembers this, because it may share its checks with one that is in rotation elsewhere.
+func (srv *Server) AwaitPass() { srv.unproven = true }
+
+// requirePass is for an unproven server whose checks are up. It withholds that health while it is only assumed.
+func (srv *Server) requirePass() {
+	srv.unproven = !srv.isUpSince(time.Time{})
+	if srv.unproven {
+		srv.health, srv.reason = health.StateUnknown, "out of rotation when LuaVS started; its checks have to pass first"
 	}
 }
 

@@ -38,6 +38,7 @@ type Server struct {
 	removed   bool // from its service
 
 	passedOver bool // it was up before the process started, and not in rotation
+	unproven   bool // see [Server.AwaitPass]
 }
 
 // Declaration is how a server belongs to a service: declared, added by code or listed by a source.

@@ -45,6 +45,9 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 func (srv *Server) updateState(mark model.Mark, now time.Time) bool {
 	checked, result := srv.verdict()
 	srv.health, srv.reason = checked, result.Reason
+	if srv.unproven && checked == health.StateUp {
+		srv.requirePass()
+	}
 	if srv.health == health.StateUp && srv.recovery.isHeldDown(now) {
 		srv.health, srv.reason = health.StateDown, srv.recovery.reason(srv.reason)
 	}
