@@ -41,3 +41,32 @@ func TestHintsAtChecks(t *testing.T) {
 		p.Close(t.Context())
 	}
 }
+
+func TestHintsAtVirtualServers(t *testing.T) {
+	const listed = `servers_from = source.dns { name = "web.example.org", port = 80 }, `
+	const missing = `MISC_CHECK { misc_path "/no/such/check", optional = true }`
+	for _, tt := range []struct {
+		fields, server, hint string
+		checks               int
+	}{
+		{"slow_start = 30000", "", `slow_start = 30000 is in seconds, which makes 8h20m0s; write "30000ms"`, 0},
+		{"slow_start = 600", "", "", 0},
+		{listed, "TCP_CHECK {}", "the servers of servers_from have no health check", 1},
+		{listed + "check = check.tcp {}", "TCP_CHECK {}", "", 1},
+		{listed + "weight (10)", "", "weight 10 does not apply to the servers of servers_from", 0},
+		{"alpha", missing, "this optional check is left out", 0},
+		{"alpha", `MISC_CHECK { misc_path "true", optional = true }`, "", 1},
+	} {
+		src := `require "keepalived" virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { ` + tt.server + ` }, ` + tt.fields + ` }`
+		p, err := Load(t.Context(), "web.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet, Allow: scripttest.Everything})
+		if err != nil {
+			t.Error(err)
+			continue
+		}
+		hints, checks := strings.Join(p.Hints(), "\n"), len(p.Config().Services[0].Servers[0].Checks)
+		if !strings.Contains(hints, tt.hint) || tt.hint == "" && hints != "" || checks != tt.checks {
+			t.Errorf("%s: got %d checks, and the hints %q", src, checks, hints)
+		}
+		p.Close(t.Context())
+	}
+}

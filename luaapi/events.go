@@ -1,6 +1,7 @@
 package luaapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -90,7 +91,8 @@ func (ld *loader) on(L *lua.LState) int {
 	case !named:
 		ld.rt.ReportMisuse(L, `on: want an event name as the first argument, as in on("down", f), got %s`, args.Show(L.Get(1)))
 	case !slices.Contains(events, string(name)):
-		ld.rt.ReportMisuse(L, "on: unknown event %s%s; known events: %s", args.Show(name), args.Hint(string(name), events), strings.Join(events, ", "))
+		advice := cmp.Or(counterpart(string(name), events), args.Hint(string(name), events))
+		ld.rt.ReportMisuse(L, "on: unknown event %s%s; known events: %s", args.Show(name), advice, strings.Join(events, ", "))
 	case !ok:
 		ld.rt.ReportMisuse(L, "on: want a function as the second argument, got %s", args.Show(L.Get(2)))
 	default:

@@ -119,6 +119,7 @@ func (ld *loader) readServerFields(L *lua.LState, rs *realServer, defaults *serv
 		defaults.checks, defaults.checkSet = ld.readChecks(f), nil
 	}
 	defaults.recovery = readRecovery(f, defaults.recovery)
+	ld.hintAtRecovery(rs.at, f)
 	if tags := f.Sub("tags"); tags != nil {
 		rs.tags = tags.All()
 		ld.rt.setTags(rs, rs.tags)

@@ -10,7 +10,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/checks/program"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
@@ -117,9 +116,8 @@ func (ld *loader) readTrackItem(f *args.Fields, of vrrp.Spec) trackItem {
 	case item.reverse && item.check.advisesWeight():
 		f.Mistake("reverse", "the number in the file is the weight; to negate it, set reverse in check.file")
 	}
-	if f.Bool("optional", false) && item.check != nil && program.IsAbsent(item.check.cannotStart()) {
-		ld.useCheck(item.check)
-		ld.hint(item.check.at, of.String()+" does not track this optional check, until a reload finds its program")
+	if f.Bool("optional", false) && item.check.isAbsent() {
+		ld.omit(item.check, of.String()+" does not track this optional check")
 		return trackItem{}
 	}
 	return item

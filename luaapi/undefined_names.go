@@ -1,11 +1,13 @@
 package luaapi
 
 import (
+	"cmp"
 	"fmt"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/foreign"
 	"luavs/luaapi/stdlib"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
@@ -127,7 +129,27 @@ func undefined(t *lua.LTable, module, name string, known ...string) string {
 	if elsewhere {
 		hint = fmt.Sprintf(" (%s)", instead)
 	}
-	return fmt.Sprintf("%s %q%s", complaint, name, hint)
+	return fmt.Sprintf("%s %q%s", complaint, name, cmp.Or(hint, keywordAdvice(module, name)))
+}
+
+// keywordAdvice says, in parentheses, what to write for a keyword of another tool that is used as a global name or
+// as a kind of check. It is empty for other names.
+func keywordAdvice(module, name string) string {
+	if advice := foreign.AdviseName(name); advice != "" && module == "" {
+		return " (if you mean the keyword of keepalived or HAProxy: " + advice + ")"
+	}
+	if module == "check" {
+		return counterpart(name, []string{"check"})
+	}
+	return ""
+}
+
+// counterpart says, in parentheses, which of the known names stands for a keyword of another tool; empty if none does.
+func counterpart(name string, known []string) string {
+	if advice, fits := foreign.Advise(name, known); fits {
+		return " (" + advice + ")"
+	}
+	return ""
 }
 
 // foreignNames are names from other languages, and fields without their table, with what to write

@@ -122,6 +122,8 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	d.service.Silence = readSilence(f)
 	d.service.DeclaredTags = declaredTags(d.servers)
 	ld.rt.sources.ReadField(f, &d.service)
+	ld.hintAtRecovery(d.at, f)
+	ld.hintAtUncheckedSources(d, f)
 	d.service.Join = ld.memberDeclarer(spec, defaults)
 	ld.readHandlers(f, d.at, spec.ServiceKey)
 }

@@ -62,9 +62,15 @@ func Duration(v lua.LValue) (time.Duration, error) {
 	return 0, fmt.Errorf(`want a duration such as "5s" or a number of seconds, got %s`, Show(v))
 }
 
+// LikelyMilliseconds is the least number of seconds that looks like one of HAProxy's times.
+const LikelyMilliseconds = 500
+
 func parseDuration(s string) (time.Duration, error) {
 	d, err := schedule.ParseDuration(s)
-	if _, number := strconv.ParseFloat(s, 64); number == nil && s != "" && err != nil {
+	if n, number := strconv.ParseFloat(s, 64); number == nil && s != "" && err != nil {
+		if n >= LikelyMilliseconds {
+			return 0, fmt.Errorf(`want a duration with a unit, such as "%sms" or "%[1]ss", got %[1]q`, s)
+		}
 		return 0, fmt.Errorf(`want a duration with a unit, such as "%ss", got %q`, s, s)
 	}
 	if err != nil {

@@ -168,6 +168,9 @@ local function service(block, where, mark, inet)
     policy = policy_of(vs, where, run, state),
   }
   read.overlay(block, vs, native, fields, SOURCES)
+  if native.servers_from and (vs.weight or 1) ~= 1 then
+    loader.advise(block.at, ("weight %d does not apply to the servers of servers_from: they have the weight in their list, or 1"):format(vs.weight))
+  end
   for i, inner in ipairs(blocks) do fields[i] = real(inner, vs, where, inhibited, notified) end
   if not native.policy or vs.inhibit_on_failure or next(inhibited) then
     fields.policy = inhibiting(fields.policy, vs.inhibit_on_failure, inhibited)

@@ -19,6 +19,11 @@ func explainAddr(text string) error {
 	if ip, err := netip.ParseAddr(text); err == nil && ip.Zone() == "" {
 		return fmt.Errorf("want an address with a port such as %q, got %q", netip.AddrPortFrom(ip, 80).String(), text)
 	}
+	if before, after, hasSpace := strings.Cut(text, " "); hasSpace {
+		if addr, err := netip.ParseAddrPort(net.JoinHostPort(before, after)); err == nil {
+			return fmt.Errorf("want a colon before the port, such as %q, got %q", addr.String(), text)
+		}
+	}
 	host, port, err := net.SplitHostPort(text)
 	switch {
 	case err != nil && isName(text):

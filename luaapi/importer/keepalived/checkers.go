@@ -167,7 +167,19 @@ func (c *converter) checker(e *entry) {
 			write(c.p, inner, results[inner])
 		}
 	}
+	if kind == "MISC_CHECK" {
+		c.markOptional(e)
+	}
 	c.p.Close("")
+}
+
+// markOptional lets the director decide about a MISC_CHECK whose program this machine lacks.
+func (c *converter) markOptional(checker *entry) {
+	lines := sectionOf(checker)
+	command, _ := commandOf(lines.line("misc_path"))
+	if len(command) > 0 && c.mayLack(command, lines.line("user").value(1)) {
+		c.p.Entry("optional = true", "as in keepalived, off while the program is missing")
+	}
 }
 
 // fileCheck writes a FILE_CHECK with the path of the file that it names.

@@ -56,6 +56,8 @@ func TestScripts(t *testing.T) {
 		{name: "a line of shell in a checker", text: conf("MISC_CHECK {\nmisc_path \"exit 1\"\n}"), code: "never ran it", without: "MISC_CHECK"},
 		{name: "a missing script", text: tracked("/no/such/script"), code: "optional = true"},
 		{name: "a script that is not executable", text: tracked(script("plain", "#!/bin/sh\n", 0o644)), code: "optional = true"},
+		{name: "a missing program of a checker", text: conf("MISC_CHECK {\nmisc_path /no/such/script\n}"), code: "optional = true"},
+		{name: "a checker that runs", text: conf("MISC_CHECK {\nmisc_path " + script("check", "#!/bin/sh\n", 0o755) + "\n}"), without: "optional"},
 		{name: "a script that runs", text: tracked(script("good", "#!/bin/sh\n", 0o755)), without: "optional"},
 		{name: "a script without an interpreter", text: tracked(script("bare", "exit 0\n", 0o755)), code: "#!/bin/sh", decision: true},
 		{name: "a script that others can change", text: conf("notify_up " + script("open", "#!/bin/sh\n", 0o777)), decision: os.Geteuid() == 0},

@@ -132,15 +132,16 @@ func (c *converter) advise(notFor int) {
 		say("left out %s for other machines; --id NAME reads those of another one", count(notFor, "line"))
 	}
 	if len(c.others) > 0 {
-		say("%s: leave them in keepalived.conf, and take the virtual_server blocks out of it", counted(c.others))
+		say("%s: not imported; leave them in keepalived.conf", counted(c.others))
 	}
 	if c.vrrp {
 		say("switch to luavs as docs/migration/keepalived.md says, because stopping keepalived drops clients; keep priority for as long as any director runs keepalived")
 	} else if len(c.blocks["vrrp_instance"]) > 0 {
-		say("to move the addresses to LuaVS too, import that file again afterwards, or now with --vrrp")
+		say("keepalived keeps the addresses: switch as \"Move a pair\" in docs/migration/keepalived.md says, and change keepalived.conf only then; " +
+			"to move the addresses too, as a single director should, import with --vrrp")
 	}
 	c.adviseScripts()
-	say("with keepalived still running, luavs plan%s policy.lua must say \"nothing to change\"", &c.p.Needs)
+	say("with keepalived still running, luavs plan --probe%s policy.lua must say \"nothing to change\"", &c.p.Needs)
 }
 
 // counted returns "2 vrrp_instance, 1 global_defs".

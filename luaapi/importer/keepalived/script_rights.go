@@ -68,6 +68,8 @@ func (c *converter) adviseScripts() {
 		say("scripts run as %s; keepalived takes %s if the director has that user, and else root or, with enable_script_security, runs none",
 			c.scriptUser(), usualScriptUser)
 	}
+	say("scripts do not inherit the daemon's environment, as they did under keepalived: they get a standard PATH and LANG=C; " +
+		"if one reads another variable, such as HOME or one of keepalived's unit, set it in the script")
 	say("each script needs a #! line, and only root may be able to change one that runs as root; one that stops keepalived must run luavs yield instead")
 	say("the systemd unit lets no script change its user, write files or control services; to allow that, run: "+
 		`mkdir -p %[1]s && printf '%%s\n' '[Service]' %[2]s >%[1]s/scripts.conf && systemctl daemon-reload`,

@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -125,6 +126,9 @@ func (c *converter) virtualServer(e *entry) {
 	if set := v["ha_suspend"]; set != nil {
 		results[set] = c.suspension(e, results[set])
 	}
+	if set := v["sorry_server"]; set != nil && c.hasAddress(e) && movesToVIP(e, v) {
+		results[set] = result{code: results[set].code, note: sorryAtVIP, level: draft.Changed}
+	}
 	c.p.Open("virtual_server "+draft.Quote(where)+" {", e.comment)
 	if len(e.words) > 3 {
 		c.p.Note(e.at, draft.LeftOut, "%s: keepalived passes over what stands behind the port", e.text)
@@ -140,6 +144,17 @@ func (c *converter) virtualServer(e *entry) {
 		}
 	}
 	c.p.Close("")
+}
+
+const sorryAtVIP = "the kernel drops what other machines send to a loopback address, so LuaVS sends these clients to the virtual address " +
+	"with this port; let the sorry server listen there"
+
+// movesToVIP reports whether the sorry server of a virtual server with the settings v gets another address in the table.
+func movesToVIP(vs *entry, v map[string]*entry) bool {
+	sorry, method := v["sorry_server"], cmp.Or(v["sorry_server_lvs_method"], v["lb_kind"])
+	_, addr, _ := endpoint(sorry.value(1), sorry.value(2))
+	hasOwnPort := !slices.Contains([]string{"", "0", vs.value(2)}, sorry.value(2))
+	return addr.IsLoopback() && hasOwnPort && (method == nil || method.value(1) == "NAT")
 }
 
 // suspension returns what becomes of ha_suspend in a virtual server.

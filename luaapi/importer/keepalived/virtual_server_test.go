@@ -82,3 +82,25 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReportNamesWhatDiffers(t *testing.T) {
+	web := func(lines string) string { return strings.Replace(conf(""), "protocol", lines+"\nprotocol", 1) }
+	const moved = "LuaVS sends these clients to the virtual address"
+	for _, tt := range []struct {
+		text, phrase string
+		isReported   bool
+	}{
+		{web("sorry_server 127.0.0.1 8000"), moved, true},
+		{web("sorry_server 127.0.0.1 80"), moved, false},
+		{web("lb_kind DR\nsorry_server 127.0.0.1 8000"), moved, false},
+		{web("sorry_server 192.168.0.9 8000"), moved, false},
+		{web("quorum_up /a/b"), "do not inherit the daemon's environment", true},
+		{web("quorum_up /a/b"), "luavs plan --probe --allow-exec=/a ", true},
+		{"global_defs {\n}\n" + conf(""), "out of", false},
+	} {
+		report := strings.Join(imported(t, "keepalived.conf", tt.text, Options{}).Report(), "\n")
+		if strings.Contains(report, tt.phrase) != tt.isReported {
+			t.Errorf("%s: want %q: %v, got\n%s", tt.text, tt.phrase, tt.isReported, report)
+		}
+	}
+}

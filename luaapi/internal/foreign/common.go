@@ -4,6 +4,7 @@ package foreign
 const (
 	writeEvery    = `write every = "5s", a field of a check`
 	writeFall     = "write fall = 3, a field of a check"
+	writeRetries  = "write fall, a field of a check, which counts the first failure too: 3 retries are fall = 4"
 	writeTimeout  = `write timeout = "1s", a field of a check`
 	writeInitial  = `write initial = "down", a field of a check`
 	writeSlow     = `write slow_start = "30s", a field of the virtual server`
@@ -24,7 +25,8 @@ var misplaced = Terms{
 	{"path url body status status_code host headers", "", `is for check.http { path = "/", status = 200, host = "www.example.org", body = "ready" }`},
 	{"verify server_name roots tls ssl", "", "is for check.https"},
 	{"scheduler protocol policy persistence one_packet", "", ofService},
-	{"weight tags", "", ofServer},
+	{"weight", "", ofServer + `, or of an item in its own braces: track = { { check.process "haproxy", weight = -20 } }`},
+	{"tags", "", ofServer},
 	{"ip address addr port", "", `the address comes before the table: virtual_server "10.0.0.1:80" { ... }`},
 }
 

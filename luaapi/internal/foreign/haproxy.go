@@ -18,7 +18,7 @@ var (
 		{"init-state", "initial", writeInitial},
 		{"weight", "weight", ofServer},
 		{"slowstart", "slow_start", writeSlow},
-		{"maxconn", "upper_threshold", writeUpper},
+		{"maxconn", "upper_threshold", "IPVS has no queue, so let the server limit its connections; upper_threshold refuses clients, and counts closed connections too"},
 		{"agent-addr agent-inter agent-port agent-send", "check", writeAgent},
 		{"sni check-sni verifyhost", "server_name", writeSNI},
 		{"ca-file", "roots", `write roots = "/etc/ssl/ca.pem" in check.https or check.tls`},
@@ -59,6 +59,7 @@ var (
 	}
 
 	haproxyDirectives = Terms{
+		{"frontend backend listen", "", `write virtual_server "10.0.0.1:80" { ... }, with the servers in it`},
 		{"balance", "scheduler", `write scheduler = "wrr"`},
 		{"bind", "", `the address comes before the table: virtual_server "10.0.0.1:80" { ... }`},
 		{"mode", "", "IPVS works like mode tcp: leave it out"},

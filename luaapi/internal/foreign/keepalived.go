@@ -39,7 +39,7 @@ var (
 	// KeepalivedTiming is in virtual servers, real servers and checkers.
 	KeepalivedTiming = Terms{
 		{"delay_loop", "every", writeEvery},
-		{"retry", "fall", writeFall},
+		{"retry", "fall", writeRetries},
 		{"delay_before_retry", "fastinter", `write fastinter = "1s", a field of a check`},
 		{"alpha", "initial", writeInitial},
 		{"warmup", "slow_start", writeSlow},
@@ -57,7 +57,7 @@ var (
 	}
 
 	KeepalivedHTTP = Terms{
-		{"nb_get_retry", "fall", writeFall},
+		{"nb_get_retry", "fall", writeRetries},
 		{"virtualhost", "host", `write host = "www.example.org" in check.http`},
 		{"http_protocol", "version", `write version = "1.0" in check.http`},
 		{"enable_sni", "server_name", writeSNI},
@@ -106,6 +106,13 @@ var (
 		{"track_script track_process track_file track_interface", "track", "write track, with check.exec, check.process, check.file or check.interface"},
 		{"track_bfd", "", "LuaVS does not support BFD"},
 		{"group", "group", "is a field of vrrp"},
+	}
+
+	// keepalivedHooks are the keywords of scripts, where the name of an event is wanted.
+	keepalivedHooks = Terms{
+		{"notify_up notify_down", "down", `the events are "up" and "down"`},
+		{"quorum_up quorum_down", "quorum_lost", `the events are "quorum_gained" and "quorum_lost"`},
+		{"notify_master notify_backup notify_fault", "master", `the events are "master", "backup" and "unfit"`},
 	}
 
 	keepalivedVRRP = Terms{

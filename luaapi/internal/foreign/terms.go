@@ -42,12 +42,21 @@ var All = slices.Concat(
 	misplaced, common,
 	KeepalivedVirtualServer, KeepalivedRealServer, KeepalivedTiming, KeepalivedConnection, keepalivedCheckers,
 	KeepalivedHTTP, KeepalivedURL, KeepalivedSMTP, KeepalivedDNS, KeepalivedMisc, KeepalivedUDP,
-	KeepalivedVRRPBlocks, keepalivedVRRP,
+	KeepalivedVRRPBlocks, keepalivedVRRP, keepalivedHooks,
 	HAProxyServerValues, haproxyServerFlags, HAProxyCheckOptions, haproxyDirectives,
 )
 
 // declarations has a field of each kind of table that other tools have too: servers, checks and VRRP.
 var declarations = []string{"check", "rise", "track"}
+
+// AdviseName says what to write in place of an undefined global name. It is empty if the name is no keyword.
+func AdviseName(name string) string {
+	if misplaced.Has(name) { // a field of ours, or more likely a variable
+		return ""
+	}
+	advice, _ := Advise(name, []string{"check"})
+	return advice
+}
 
 // Advise says what to write in place of an unknown field, in a table with the known fields. The advice fits if it
 // is about one of those. It is empty if the name is no keyword.

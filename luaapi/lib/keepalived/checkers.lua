@@ -1,4 +1,5 @@
 -- keepalived.checkers: converts checkers to checks.
+local _, loader = ...
 local read, words = require "keepalived.read", require "keepalived.words"
 
 -- The words that decide about a field of a check.
@@ -138,18 +139,28 @@ local function mail(checker, rs, vs)
   return #list > 0 and list or { smtp() }
 end
 
+local program = one("exec", function(f, v, block)
+  if not v.misc_path then read.mistake(block, nil, "MISC_CHECK: misc_path is missing: the program to run") end
+  for i, word in ipairs(v.misc_path or { "true" }) do f[i] = word end
+  f.addr, f.port, f.source, f.interface, f.mark = nil, nil, nil, nil, nil
+  f.weight_from, f.user = v.misc_dynamic and "exit" or nil, v.user or v.misc_path and v.misc_path.user
+end)
+
+-- Returns the check of a MISC_CHECK, or none if it is optional and its program is missing.
+local function misc(checker, rs, vs)
+  local is_optional = checker.native.optional == true
+  if type(checker.native.optional) == "boolean" then checker.native.optional = nil end -- no field of check.exec
+  local list = program(checker, rs, vs)
+  return is_optional and loader.omit_absent(list[1]) and {} or list
+end
+
 local makers = {
   HTTP_GET = pages("http"),
   SSL_GET = pages("https"),
   TCP_CHECK = one("tcp"),
   SMTP_CHECK = mail,
   DNS_CHECK = one("dns", function(f, v) f.name, f.type = v.name, v.type end),
-  MISC_CHECK = one("exec", function(f, v, block)
-    if not v.misc_path then read.mistake(block, nil, "MISC_CHECK: misc_path is missing: the program to run") end
-    for i, word in ipairs(v.misc_path or { "true" }) do f[i] = word end
-    f.addr, f.port, f.source, f.interface, f.mark = nil, nil, nil, nil, nil
-    f.weight_from, f.user = v.misc_dynamic and "exit" or nil, v.user or v.misc_path and v.misc_path.user
-  end),
+  MISC_CHECK = misc,
   UDP_CHECK = one("udp", function(f, v)
     f.send_hex, f.min_length, f.max_length = v.payload, v.min_reply_length, v.max_reply_length
     if v.require_reply == true then f.reply = true else f.expect_hex = v.require_reply end
@@ -162,8 +173,10 @@ return function(blocks, rs, vs)
   local checks, is_alpha = {}, false
   for _, block in ipairs(blocks) do
     local checker = read_part(block, words.checkers[block.block])
-    is_alpha = is_alpha or first("alpha", checker.values, rs, vs) == true
-    for _, made in ipairs(makers[block.block](checker, rs, vs)) do checks[#checks + 1] = made end
+    for _, made in ipairs(makers[block.block](checker, rs, vs)) do
+      checks[#checks + 1] = made
+      is_alpha = is_alpha or first("alpha", checker.values, rs, vs) == true
+    end
   end
   return checks, is_alpha
 end

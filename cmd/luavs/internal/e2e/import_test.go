@@ -48,7 +48,7 @@ func TestImportSaysWhatItCouldNotDo(t *testing.T) {
 		flags       []string
 		code        int
 	}{
-		{"TCP_CHECK { }", "1 vrrp_instance: leave them in keepalived.conf", nil, cli.ExitOK},
+		{"TCP_CHECK { }", "1 vrrp_instance: not imported; leave them in keepalived.conf", nil, cli.ExitOK},
 		{"weigth 1", "left out without effect (see the comments in the policy): weigth", nil, cli.ExitOK},
 		{"BFD_CHECK {\nname a\n}", "LuaVS speaks no BFD", nil, cli.ExitFailed},
 		{"MISC_CHECK {\nmisc_path /bin/true\n}", "--allow-exec=/bin --exec-user root", nil, cli.ExitOK},
