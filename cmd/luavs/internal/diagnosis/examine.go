@@ -91,6 +91,7 @@ func (e *exam) applyServiceRules() {
 		e.firewallAfter(p)
 		e.nextHopAnswers(p.nextHop(), e.inRotation(p.server))
 		e.serverResponds(p)
+		e.loneClient(p)
 		e.responsesRouted(p)
 		e.packetSize(p)
 		e.redirects(p)

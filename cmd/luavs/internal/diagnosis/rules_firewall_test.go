@@ -2,6 +2,7 @@ package diagnosis
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -62,7 +63,13 @@ func TestRulesOfTheFirewall(t *testing.T) {
 		{"tracked responses", changes{tracked, forward(established, drop)}, ""},
 		{"DR has no responses", changes{dr, forward(drop)}, ""},
 
-		{"source NAT needs conntrack", changes{untracked, masquerade("-o eth1.7")}, "hint snat-without-conntrack: conntrack=1"},
+		{"source NAT needs conntrack", changes{untracked, masquerade("-o eth1.7")}, "hint snat-without-conntrack: advice conntrack=1"},
+		{"a general rule hides clients", changes{untracked, clientsWait, masquerade("")}, "problem snat-without-conntrack: advice hide the clients of web"},
+		{"the advice protects DR", changes{untracked, clientsWait, alsoDR, masquerade("")}, "problem snat-without-conntrack: advice --dport 81 -j ACCEPT; sysctl"},
+		{"a rule for the servers", changes{untracked, masquerade("-d 192.168.0.0/24")}, "hint snat-without-conntrack: conntrack=1"},
+		{"a rule for IPVS", changes{untracked, masquerade("-m ipvs --vaddr 10.0.0.1")}, "hint snat-without-conntrack: conntrack=1"},
+		{"one client waits", changes{untracked, clientWaits, masquerade("")}, "hint snat-without-conntrack"},
+		{"the named one", changes{untracked, named, clientWaits, alsoDR, masquerade("")}, "problem snat-without-conntrack"},
 		{"and clients wait", changes{untracked, clientsWait, masquerade("-o eth1.7")}, "problem snat-without-conntrack"},
 		{"it has conntrack", changes{tracked, masquerade("-o eth1.7")}, ""},
 		{"it is for the Internet", changes{untracked, masquerade("-s 192.168.0.0/24")}, ""},
@@ -107,4 +114,20 @@ func TestRulesOfConnectionTracking(t *testing.T) {
 		{"or stop packets for servers", changes{untracked, statefulForward, iptables("filter", "OUTPUT", "-m state --state NEW -j DROP")},
 			"problem firewall-drops: advice cause firewall-drops in web"},
 	})
+}
+
+func TestWhatTheOperatorMustJudgeIsSaid(t *testing.T) {
+	for want, changes := range map[string]changes{
+		"hide the clients of web": {set(vsConntrack, 0), iptables("nat", "POSTROUTING", "-d 192.168.0.1 -j MASQUERADE")},
+		"--client 172.16.0.1":     {clientWaits},
+	} {
+		s := newScene()
+		for _, change := range changes {
+			change(s)
+		}
+		got := Examine(s.site, s.Facts)
+		if !slices.ContainsFunc(got, func(f Finding) bool { return strings.Contains(f.Evidence+f.Advice, want) }) {
+			t.Errorf("want %q in %+v", want, got)
+		}
+	}
 }

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
+	"luavs/cmd/luavs/internal/diagnosis/firewall"
 	"luavs/ipvs"
 )
 
@@ -121,24 +123,50 @@ func (e *exam) natForwarding(d ipvs.Destination) {
 }
 
 func (e *exam) forwardsFrom(l link, certain bool) {
-	setting, advice := ipv4Forward, "The director then routes between its networks, unless its firewall prevents that."
+	setting, advice := ipv4Forward, ""
 	switch {
 	case e.service.Family == ipvs.INET6:
 		if !e.isOff(ipv6Forward) || e.sysctls[l.ipv6("force_forwarding")] != 0 {
 			return
 		}
 		setting = ipv6Forward
-		advice += " If an interface learns its routes from router advertisements, first set its accept_ra to 2."
+		advice = "If an interface learns its routes from router advertisements, first set its accept_ra to 2."
 	case !e.isOff(l.ipv4("forwarding")):
 		return
 	case !e.isOff(ipv4Forward):
 		setting = l.ipv4("forwarding")
 	}
-	e.report(Finding{
+	f := Finding{
 		Name: ForwardingOff, Severity: e.problemIf(certain),
 		Effect:   "Clients on other hosts get no response, because the director does not forward the servers' responses.",
 		Evidence: e.show(setting), Fix: []string{setting.set(1)}, Advice: advice,
-	})
+	}
+	if !e.guardsInnerNetworks(l) {
+		f.Fix = nil
+		f.Advice = strings.TrimSpace(advice + " Forwarding lets clients, even banned ones, reach the servers' network directly. " +
+			"Once your firewall prevents that, or if you accept it, run: " + setting.set(1))
+	}
+	e.report(f)
+}
+
+// guardsInnerNetworks reports whether the firewall is known to drop every new connection that would be forwarded from
+// the clients' link to that of the servers, or to a third one.
+func (e *exam) guardsInnerNetworks(servers link) bool {
+	if e.inspection == nil {
+		return false
+	}
+	front := e.likelyClientLink(e.service.ServiceKey)
+	dropsAll := func(o firewall.Obstacle) bool { return o.Action == firewall.Drop && o.Reach == firewall.All }
+	isGuarded := func(l link) bool {
+		p := firewall.Packet{Family: e.service.Family, In: front.name, Out: l.name, State: firewall.New, Flags: firewall.SYN, AnyPort: true}
+		return slices.ContainsFunc(e.firewall.Trace(p, firewall.Forward), dropsAll)
+	}
+	for _, l := range e.links {
+		if l.up && l != front && !l.onlyHolds() && !isGuarded(l) {
+			return false
+		}
+	}
+	return isGuarded(servers)
 }
 
 // routeToClient is certain only of clients that the operator named: others may be forged or blocked on purpose.

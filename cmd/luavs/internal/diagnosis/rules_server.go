@@ -45,6 +45,15 @@ func (e *exam) serverResponds(p path) {
 	}
 }
 
+// loneClient says why a fault is only a hint while the operator's own test fails.
+func (e *exam) loneClient(p path) {
+	stalled := e.handshakesOn(p).stalled
+	if len(stalled) > 0 && !e.clientsWait(p) && e.inRotation(p.server) {
+		e.report(Gap("whether clients fail, since only one has tried and it may be banned",
+			fmt.Sprintf("%v gets no response from %v; if it should be served, pass --client %[1]v", stalled[0].client, p.host())))
+	}
+}
+
 // serverIgnoresVIP is certain only if clients wait, since a firewall may admit them and not the director.
 func (e *exam) serverIgnoresVIP(p path) {
 	f := Finding{

@@ -243,6 +243,8 @@ func TestRulesOfRoutes(t *testing.T) {
 	}
 	oneNetwork := func(s *scene) { s.routes[lookup{to: remoteClient[ipvs.INET]}] = s.routeTo(s.server) }
 	redirects, off := set4("all", "send_redirects", 1), set4("eth1.7", "forwarding", 0)
+	guards := func(match string) change { return iptables("filter", "FORWARD", match+" -i eth0 -o eth1.7 -j DROP") }
+	thirdLink := func(s *scene) { s.links = map[int]link{4: {index: 4, name: "eth2", up: true}} }
 	onLink := func(up bool) change {
 		return func(s *scene) {
 			s.assign(address{Prefix: netip.MustParsePrefix("192.168.0.254/24"), link: link{index: 4, name: "eth2", up: up, carrier: up}})
@@ -267,10 +269,14 @@ func TestRulesOfRoutes(t *testing.T) {
 		{"a silent spare", changes{silent, spare}, "hint neighbour-silent"},
 		{"silent before any check", changes{silent, func(s *scene) { s.table = nil }}, "hint neighbour-silent"},
 
-		{"forwarding off on the interface", changes{off}, "problem forwarding-off: eth1/7.forwarding=1"},
-		{"forwarding off everywhere", changes{off, set(ipv4Forward, 0)}, "problem forwarding-off: ip_forward=1"},
+		{"forwarding off on the interface", changes{off}, "problem forwarding-off: advice eth1/7.forwarding=1"},
+		{"forwarding off everywhere", changes{off, set(ipv4Forward, 0)}, "problem forwarding-off: advice ip_forward=1"},
+		{"the daemon reads no firewall", changes{off, func(s *scene) { s.inspection = nil }}, "problem forwarding-off: advice banned"},
+		{"a firewall guards the servers", changes{off, guards("")}, "problem forwarding-off: forwarding=1"},
+		{"from some clients", changes{off, guards("-s 172.16.0.0/24")}, "problem forwarding-off: advice banned"},
+		{"but not a third network", changes{off, guards(""), thirdLink}, "problem forwarding-off: advice banned"},
 		{"forwarding on the interface alone", changes{set4("eth1.7", "forwarding", 1), set(ipv4Forward, 0)}, ""},
-		{"IPv6 forwarding off", changes{ipv6, set(ipv6Forward, 0)}, "problem forwarding-off: ipv6.conf.all.forwarding=1"},
+		{"IPv6 forwarding off", changes{ipv6, set(ipv6Forward, 0)}, "problem forwarding-off: advice ipv6.conf.all.forwarding=1"},
 		{"IPv6 forwarding forced", changes{ipv6, set(ipv6Forward, 0), set(link{name: "eth1.7"}.ipv6("force_forwarding"), 1)}, ""},
 
 		{"no route to a named client", changes{named, noWayBack}, "problem no-route-to-client"},

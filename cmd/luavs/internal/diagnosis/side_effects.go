@@ -1,9 +1,11 @@
 package diagnosis
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"luavs/cmd/luavs/internal/diagnosis/firewall"
 	"luavs/ipvs"
@@ -13,23 +15,39 @@ import (
 const trackConnections = "sysctl -w net.ipv4.vs.conntrack=1"
 
 // guardTracking makes that fix safe. It gets the commands that protect the other virtual servers or, if there are no
-// such commands, it becomes advice.
+// such commands or it would hide clients by accident, it becomes advice.
 func guardTracking(findings []Finding, site Site, facts *Facts) {
 	tracks := func(f Finding) bool { return slices.Contains(f.Fix, trackConnections) }
 	if !slices.ContainsFunc(findings, tracks) {
 		return
 	}
 	protection, harm := prepareTracking(site, facts)
+	hidden, intended := hiddenClients(site, facts)
+	var notes []string
+	if hidden != "" {
+		notes = append(notes, fmt.Sprintf("With %v=1, a source NAT rule will hide the clients of %s from its servers, "+
+			"which then admit those that they ban.", vsConntrack, hidden))
+	}
+	if len(protection) > 0 {
+		notes = append(notes, "The commands before the sysctl keep it from breaking other virtual servers.")
+	}
+	advice := strings.Join(notes, " ")
 	for i, f := range findings {
+		fix := slices.Concat(protection, f.Fix)
 		switch {
 		case !tracks(f):
+			continue
 		case harm != "":
-			findings[i].Fix = nil
-			findings[i].Advice = fmt.Sprintf("This needs %v=1, but first change the firewall, since that would %s.", vsConntrack, harm)
-		case len(protection) > 0:
-			findings[i].Fix = slices.Concat(protection, f.Fix)
-			findings[i].Advice = "The commands before the sysctl keep it from breaking other virtual servers."
+			f.Fix = nil
+			f.Advice = strings.TrimSpace(fmt.Sprintf("This needs %v=1, but first change the firewall, since that would %s. %s", vsConntrack, harm, advice))
+		case !intended:
+			f.Fix = nil
+			f.Advice = advice + " Servers whose gateway is the director need no source NAT, so you can exempt them from the rule. " +
+				"If you accept the effect, run: " + strings.Join(fix, "; ")
+		default:
+			f.Fix, f.Advice = fix, cmp.Or(advice, f.Advice)
 		}
+		findings[i] = f
 	}
 }
 
@@ -42,9 +60,6 @@ func prepareTracking(site Site, facts *Facts) (protection []string, harm string)
 	var fixes [][]string
 	for _, s := range site.Services {
 		now, then := examineService(site, facts, s), examineService(site, &tracking, s)
-		if now.wouldHideClients() {
-			return nil, "hide the clients of " + s.Name + " from its servers, through a source NAT rule"
-		}
 		for _, f := range then.findings {
 			isKnown := slices.ContainsFunc(now.findings, func(old Finding) bool { return old.Name == f.Name && old.Evidence == f.Evidence })
 			switch {
@@ -59,13 +74,28 @@ func prepareTracking(site Site, facts *Facts) (protection []string, harm string)
 	return slices.Concat(fixes...), ""
 }
 
-// wouldHideClients reports whether a dormant SNAT rule covers NAT servers that work without it. They could no longer
-// tell their clients apart, and would admit those that they ban.
-func (e *exam) wouldHideClients() bool {
-	isCertain := func(o firewall.Obstacle) bool { return o.Reach != firewall.Some }
-	isCovered := func(p path) bool {
-		return p.server.Forward == ipvs.NAT && slices.ContainsFunc(e.sourceRules(p, e.requests(p.at)[0]), isCertain)
+// hiddenClients returns the first virtual server whose servers would take clients for the director, because the sysctl
+// wakes an SNAT rule; empty if there is none. That is intended if all such rules were written for servers that need
+// them. Otherwise it returns one for which it is not.
+func hiddenClients(site Site, facts *Facts) (service string, intended bool) {
+	for _, s := range site.Services {
+		e := examineService(site, facts, s)
+		needsIt := slices.ContainsFunc(e.findings, func(f Finding) bool { return f.Name == SNATUntracked })
+		for _, o := range e.sourceRulesUnderNAT() {
+			if !o.SinglesOutServers() || o.Reach != firewall.Some && !needsIt {
+				return s.Name, false
+			}
+			service = cmp.Or(service, s.Name)
+		}
 	}
-	needsIt := slices.ContainsFunc(e.findings, func(f Finding) bool { return f.Name == SNATUntracked })
-	return !needsIt && slices.ContainsFunc(e.pathsOf(e.service), isCovered)
+	return service, true
+}
+
+func (e *exam) sourceRulesUnderNAT() (all []firewall.Obstacle) {
+	for _, p := range e.pathsOf(e.service) {
+		if p.server.Forward == ipvs.NAT {
+			all = append(all, e.sourceRules(p, e.requests(p.at)[0])...)
+		}
+	}
+	return all
 }

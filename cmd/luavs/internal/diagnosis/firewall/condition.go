@@ -180,6 +180,9 @@ func (r *Rule) MayTargetServers() bool {
 	return r.required(destination) != nil || !r.SelectsSource()
 }
 
+// SinglesOutServers reports whether the rule lists destinations or tests for IPVS, unlike a general one.
+func (r *Rule) SinglesOutServers() bool { return r.required(destination) != nil || r.testsIPVS }
+
 // SelectsSource reports whether the rule lists the source addresses to which it applies.
 func (r *Rule) SelectsSource() bool { return r.required(source) != nil }
 

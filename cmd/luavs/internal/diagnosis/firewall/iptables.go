@@ -76,6 +76,7 @@ func (r *Rule) parseOptions(words []string, chains map[string]*Chain) {
 		}
 		value := strings.Join(words[1:end], " ")
 		words = words[end:]
+		r.testsIPVS = r.testsIPVS || option == "-m" && value == "ipvs"
 		switch {
 		case option == "!", option == "--comment", option == "-m" && iptablesModules[value]:
 		case option == "-g" && chains[value] != nil:

@@ -100,6 +100,7 @@ type Rule struct {
 
 	conditions []condition
 	target     *Chain
+	testsIPVS  bool       // it has the ipvs match of iptables
 	marks      bool       // it sets the firewall mark
 	mark       uint32     // zero if it is computed
 	newAddress netip.Addr // of DNAT; zero if it stays, or is not named
