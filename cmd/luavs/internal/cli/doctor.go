@@ -102,6 +102,7 @@ func (o *doctorOptions) run(paths []string, env Env) error {
 		err = json.NewEncoder(env.Out).Encode(map[string][]diagnosis.Finding{"findings": append([]diagnosis.Finding{}, findings...)})
 	} else {
 		printDiagnosis(env.Out, findings, len(d.site.Services))
+		printOtherProblems(env.Out, d.otherProblems())
 	}
 	if err == nil && slices.ContainsFunc(findings, diagnosis.Finding.IsProblem) {
 		return errReported
@@ -135,6 +136,12 @@ func printDiagnosis(w io.Writer, findings []diagnosis.Finding, services int) {
 	}
 	fmt.Fprintf(w, "%s: %s, %s, %s not examined\n", count(services, "virtual server"),
 		count(counts[diagnosis.Problem], "problem"), count(counts[diagnosis.Hint], "hint"), count(counts[diagnosis.Unexamined], "item"))
+}
+
+func printOtherProblems(w io.Writer, n int) {
+	if n > 0 {
+		fmt.Fprintf(w, "The daemon has %s; see luavs status.\n", count(n, "other problem"))
+	}
 }
 
 func printFinding(w io.Writer, f diagnosis.Finding) {

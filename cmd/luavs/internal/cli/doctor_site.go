@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
+	"log/slog"
 	"maps"
 	"net/netip"
 	"path/filepath"
@@ -13,10 +13,12 @@ import (
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
+	"luavs/luaapi/reload"
 	"luavs/luaapi/sharing"
 )
 
@@ -50,7 +52,7 @@ func (o *doctorOptions) readDirector(ctx context.Context, paths []string, env En
 	case len(paths) > 0:
 		configs, err = o.load(paths, env)
 	case errDaemon == nil:
-		configs = o.loadActive(d, env)
+		configs = o.loadActive(d)
 	default:
 		configs, err = o.load([]string{defaultPolicies}, env)
 		if err != nil {
@@ -70,30 +72,70 @@ func readTable(env Env) (ipvs.Table, error) {
 	return kernel.Table()
 }
 
-func (o *doctorOptions) load(paths []string, env Env) (configs []engine.Config, err error) {
+func (o *doctorOptions) loadOptions() (luaapi.Options, error) {
 	spec, err := sharing.ReadFlags(o.share)
+	return luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed), Share: spec}, err
+}
+
+func (o *doctorOptions) load(paths []string, env Env) ([]engine.Config, error) {
+	options, err := o.loadOptions()
 	if err != nil {
 		return nil, err
 	}
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed), Share: spec}, env)
+	policies, err := loadInactive(paths, options, env)
 	defer closePolicies(policies)
+	return configsOf(policies), err
+}
+
+func configsOf(policies []*reload.Policy) (all []engine.Config) {
 	for _, p := range policies {
-		configs = append(configs, p.Config())
+		all = append(all, p.Config())
 	}
-	return configs, err
+	return all
+}
+
+var allNetworks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
+
+// loadRunning loads a policy that the daemon runs. It may declare any VIP and route, because nothing is applied here.
+// Files, variables and programs would be used with the operator's privileges, so they still need their flags.
+func (o *doctorOptions) loadRunning(path string) ([]engine.Config, error) {
+	if !filepath.IsAbs(path) {
+		return nil, fmt.Errorf("%s is a relative path; pass the file to luavs doctor", path)
+	}
+	options, err := o.loadOptions()
+	if err != nil {
+		return nil, err
+	}
+	options.Log = slog.New(slog.DiscardHandler)
+	options.Allow.Networks, options.Allow.Routes = allNetworks, true
+	policies, err := reload.Load(context.Background(), []string{path}, options)
+	defer closePolicies(policies)
+	if err != nil {
+		return nil, fmt.Errorf("the policy does not load in luavs doctor, which takes the same flags as the daemon: %w", err)
+	}
+	return configsOf(policies), nil
+}
+
+// otherProblems counts the daemon's problems that are not findings.
+func (d *directorState) otherProblems() int {
+	all := slices.Clone(d.status.Open)
+	for _, p := range d.status.Policies {
+		for _, s := range p.Services {
+			all = append(all, s.Open...)
+		}
+	}
+	return len(slices.DeleteFunc(all, func(p model.Problem) bool { return p.Silenced || p.Name.Kind().IsFinding }))
 }
 
 // loadActive returns the daemon's policies. For a file that does not load here, the status stands in.
-func (o *doctorOptions) loadActive(d *directorState, env Env) (all []engine.Config) {
-	env.Err = io.Discard
+func (o *doctorOptions) loadActive(d *directorState) (all []engine.Config) {
 	for _, p := range d.status.Policies {
-		if filepath.IsAbs(p.Name) {
-			if configs, err := o.load([]string{p.Name}, env); err == nil {
-				all = append(all, configs...)
-				continue
-			}
+		configs, err := o.loadRunning(p.Name)
+		if err == nil {
+			all = append(all, configs...)
+			continue
 		}
-		d.findings = append(d.findings, diagnosis.Gap("servers that are out of rotation", p.Name+" is a relative path or does not load; pass it to luavs doctor"))
+		d.findings = append(d.findings, diagnosis.Gap("servers that are out of rotation", err.Error()))
 		var c engine.Config
 		for _, s := range p.Services {
 			if key, err := ipvs.ParseServiceKey(s.Service); err == nil && !s.Leaving {

@@ -2,11 +2,16 @@ package cli
 
 import (
 	"bytes"
+	"encoding/json"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
 )
@@ -35,6 +40,42 @@ func TestDoctorWithoutIPVS(t *testing.T) {
 		args := append([]string{"doctor", "--passive", "--listen", filepath.Join(dir, "none"), dir}, strings.Fields(c.flags)...)
 		if code := Main(args, env); code != c.code || !strings.Contains(out.String(), c.want) {
 			t.Errorf("%s: want exit code %d and %q, got %d and\n%s", c.flags, c.code, c.want, code, &out)
+		}
+	}
+}
+
+func TestDoctorBesideADaemon(t *testing.T) {
+	const vip = `vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1" } }`
+	for _, c := range []struct {
+		policy, want, unwanted string
+		open                   model.ProblemName
+	}{
+		{policy: vip, unwanted: "out of rotation"},
+		{policy: `env.get("HOME")`, want: "--allow-env", unwanted: "relative"},
+		{policy: vip, open: model.ProblemVIPFault, want: "The daemon has 1 other problem; see luavs status."},
+		{policy: vip, open: "forwarding-off", unwanted: "luavs status"},
+	} {
+		dir := t.TempDir()
+		path, socket := filepath.Join(dir, "site.lua"), filepath.Join(dir, "s")
+		if err := os.WriteFile(path, []byte(c.policy), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		status := engine.Status{Policies: []engine.PolicyStatus{{Name: path}}}
+		if c.open != "" {
+			status.Open = []model.Problem{{Name: c.open}}
+		}
+		listener, err := net.Listen("unix", socket)
+		if err != nil {
+			t.Fatal(err)
+		}
+		daemon := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(status) })}
+		go daemon.Serve(listener)
+		var out bytes.Buffer
+		env := Env{Out: &out, Err: &out, OpenKernel: func() (luaapi.Kernel, func() error, error) { return nil, nil, ipvs.ErrUnavailable }}
+		code := Main([]string{"doctor", "--passive", "--listen", socket}, env)
+		daemon.Close()
+		if code != ExitOK || !strings.Contains(out.String(), c.want) || c.unwanted != "" && strings.Contains(out.String(), c.unwanted) {
+			t.Errorf("%+v: got exit code %d and\n%s", c, code, &out)
 		}
 	}
 }
