@@ -81,7 +81,31 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 			found.Starting[s.Name], found.Starting[s.Service] = true, true
 		}
 	})
+	if err != nil {
+		return found, err
+	}
+	found.Silences, err = e.silences(ctx) // last, so that it has each silence that has hidden a problem above
 	return found, err
+}
+
+// silences returns what the virtual servers of all policies silence.
+func (e *Engine) silences(ctx context.Context) (model.Silences, error) {
+	loops, err := e.runningLoops(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := model.Silences{}
+	for _, l := range loops {
+		err := l.read(ctx, func() {
+			for key, s := range l.services.declared {
+				all.Add(s.decl.Name, key, s.decl.Silence)
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
 }
 
 // reportProblems passes changes to the history, and to each policy that they concern.
@@ -106,7 +130,7 @@ func (e *Engine) reportProblems(ctx context.Context, changes []problems.Change) 
 
 // problemEvent returns the event for a change, with as much of its subject as still exists.
 func (l policyLoop) problemEvent(c problems.Change) event {
-	e := event{kind: c.Kind, reason: c.Problem.Text(), problem: &c.Problem}
+	e := event{kind: c.Kind, reason: c.Reason(), problem: &c.Problem}
 	key, _ := ipvs.ParseServiceKey(c.Problem.Service) // the zero key is that of no service
 	e.service = l.services.declared[key]
 	addr, err := netip.ParseAddrPort(c.Problem.Addr)

@@ -20,6 +20,9 @@ type ProblemList struct {
 	// Undecided are problems that are neither open nor known to be over. What was reported of them stays.
 	Undecided map[ProblemKey]bool
 
+	// Dismissed are the problems that ended because a [Silence] covers them. They may persist.
+	Dismissed map[ProblemKey]Problem
+
 	// Starting has the names and keys of the virtual servers that wait for their first results. All their
 	// problems are undecided.
 	Starting map[string]bool

@@ -89,6 +89,7 @@ func (b *book) absent() []problemID {
 type aftermath struct {
 	list      *model.ProblemList
 	undecided map[problemID]bool
+	dismissed map[problemID]bool
 	unwanted  map[problemID]bool          // open, but the notifier no longer covers them
 	outages   map[problemID]model.Problem // that each server and virtual server would have if it were down
 
@@ -98,10 +99,13 @@ type aftermath struct {
 func newAftermath(list *model.ProblemList, subjects []journal.Subject, allPolicies bool) *aftermath {
 	m := &aftermath{
 		list: list, undecided: map[problemID]bool{}, unwanted: map[problemID]bool{}, outages: map[problemID]model.Problem{},
-		awaitsPolicies: allPolicies && !list.Complete,
+		dismissed: map[problemID]bool{}, awaitsPolicies: allPolicies && !list.Complete,
 	}
 	for key := range list.Undecided {
 		m.undecided[idOf(key)] = true
+	}
+	for key := range list.Dismissed {
+		m.dismissed[idOf(key)] = true
 	}
 	for _, p := range list.Open {
 		m.unwanted[idOf(p.Key())] = true
@@ -150,6 +154,8 @@ func (r *report) addAbsent(b *book, m *aftermath) {
 			r.keep(b, id, a)
 		case m.unwanted[id] && a.Key != "":
 			r.resolve(b, id, a, line{name: model.ProblemName(a.Name), whom: end(a).whom, what: "no longer reported by this notifier"})
+		case m.dismissed[id] && a.Key != "":
+			r.resolve(b, id, a, dismissal(a))
 		case m.isRemoved(id, a):
 			r.resolveRemoved(b, id, a)
 		default:

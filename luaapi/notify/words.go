@@ -64,6 +64,16 @@ func end(a alert) line {
 	return line{name: name, whom: []string{string(name)}, what: "is over; it was: " + a.Summary}
 }
 
+// dismissal returns the line for a problem that a policy has silenced.
+func dismissal(a alert) line {
+	l := end(a)
+	l.what = "silenced, and may persist"
+	if !l.name.Kind().IsFinding {
+		l.what = "may still have " + string(l.name) + ", which was silenced"
+	}
+	return l
+}
+
 func (l line) text() string { return journal.List(l.whom, len(l.whom)) + " " + l.what }
 
 // rank orders the kinds of problems in a message: what clients feel comes first, then its likely causes.

@@ -20,6 +20,8 @@ func (c Change) Record(history *journal.Journal) {
 	}
 	policy := cmp.Or(p.Policy, "the director")
 	switch {
+	case c.Dismissed:
+		history.Add(policy, subject, journal.Cleared, string(p.Name)+" was silenced", "")
 	case c.Kind == model.EventResolved:
 		history.Add(policy, subject, journal.Cleared, string(p.Name), "")
 	case p.Name.Kind().IsFinding:

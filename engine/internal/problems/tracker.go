@@ -29,13 +29,24 @@ type Survey struct {
 	Present    []model.Problem
 	Undecided  []model.ProblemKey // absent, but not known to be over
 	Starting   map[string]bool    // see [model.ProblemList]
-	Diagnosing bool               // the diagnosis is not complete yet
+	Silences   model.Silences
+	Diagnosing bool // the diagnosis is not complete yet
 }
 
 // A Change is the beginning or the end of a problem.
 type Change struct {
 	Kind    model.EventKind // [model.EventProblem] or [model.EventResolved]
 	Problem model.Problem
+
+	Dismissed bool // it ends because a policy silences it
+}
+
+// Reason returns the change in one sentence.
+func (c Change) Reason() string {
+	if c.Dismissed {
+		return "silenced: " + c.Problem.Text()
+	}
+	return c.Problem.Text()
 }
 
 // A Tracker has the problems that have begun and not ended. One goroutine calls Update, and any may call List and
@@ -84,7 +95,7 @@ func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
 	}
 	list := model.ProblemList{
 		Director: s.Director, Policies: s.Policies, Starting: s.Starting, Undecided: map[model.ProblemKey]bool{},
-		Complete: now.Sub(t.started) >= linger && !s.Diagnosing, Diagnosed: !s.Diagnosing,
+		Complete: now.Sub(t.started) >= linger && !s.Diagnosing, Diagnosed: !s.Diagnosing, Dismissed: t.stillDismissed(s.Silences),
 	}
 	for _, key := range s.Undecided {
 		list.Undecided[key] = true
@@ -96,10 +107,11 @@ func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
 			continue
 		}
 		delete(absent, p.Key())
+		delete(list.Dismissed, p.Key())
 		e := t.see(p, now)
 		if !e.isReported && now.Sub(e.first) >= p.Name.Kind().After {
 			e.isReported = true
-			changes = append(changes, Change{model.EventProblem, p})
+			changes = append(changes, Change{Kind: model.EventProblem, Problem: p})
 		}
 		if e.isReported {
 			list.Open = append(list.Open, p)
@@ -114,7 +126,11 @@ func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
 			delete(t.entries, key)
 		case e.isOver(&list, now):
 			delete(t.entries, key)
-			changes = append(changes, Change{model.EventResolved, e.problem})
+			dismissed := s.Silences.Covers(e.problem)
+			if dismissed {
+				list.Dismissed[key] = e.problem
+			}
+			changes = append(changes, Change{Kind: model.EventResolved, Problem: e.problem, Dismissed: dismissed})
 		default:
 			list.Undecided[key] = true
 		}
@@ -124,6 +140,16 @@ func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
 		t.save()
 	}
 	return changes
+}
+
+// stillDismissed returns those of the last list that are still silenced. A notifier may read the list much later.
+func (t *Tracker) stillDismissed(silences model.Silences) map[model.ProblemKey]model.Problem {
+	all := map[model.ProblemKey]model.Problem{}
+	if last := t.List(); last != nil {
+		maps.Copy(all, last.Dismissed)
+	}
+	maps.DeleteFunc(all, func(_ model.ProblemKey, p model.Problem) bool { return !silences.Covers(p) })
+	return all
 }
 
 // start counts the problems of the last process as seen now.

@@ -11,7 +11,7 @@ import (
 )
 
 func silenceFlag(silenced *[]diagnosis.Name) cli.Flag {
-	return funcFlag("silence", "hide the hint with this `NAME`; problems are always shown (repeatable)", func(text string) error {
+	return funcFlag("silence", "hide the hint with this `NAME`; for a problem, use the field silence of its virtual server (repeatable)", func(text string) error {
 		name := diagnosis.Name(text)
 		if !slices.Contains(diagnosis.Names(), name) {
 			return errors.New("want the name of a finding: " + findingNames())

@@ -2,12 +2,15 @@ package daemon
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
+	"luavs/engine/status"
 )
 
 func TestASilencedProblemReachesNoReader(t *testing.T) {
@@ -49,4 +52,37 @@ func expectSilence(t *testing.T, names ...model.ProblemName) {
 			})
 		})
 	}
+}
+
+func TestSilencingAnOpenProblemIsNotCalledAFix(t *testing.T) {
+	const name = "forwarding-off"
+	const readers = `
+		notify.call { gather = "1s", pause = "1s", function(m) print("told " .. m.subject) end }
+		on("resolved", function(ev) print("reason " .. ev.reason) end)`
+	provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
+		policy := func(fields string) string {
+			return `virtual_server "10.0.0.9:80" { name = "loud", ` + fields + ` real_server "192.168.0.9:80" }
+				virtual_server "10.0.0.9:81" { silence = "forwarding-off", real_server "192.168.0.9:80" }` + readers
+		}
+		r.edit = nil
+		r.fact = func(s *status.Status) {
+			s.Findings = []status.Finding{{Name: name, Severity: status.SeverityProblem, Services: []string{"loud"}}}
+		}
+		for silenced, fields := range []string{"", `silence = "forwarding-off",`} {
+			r.load(policy(""))
+			r.setBroken(true)
+			pass(time.Minute)
+			r.load(policy(fields))
+			r.setBroken(false)
+			pass(time.Minute)
+			printed, recorded := r.printed.String(), 0
+			for _, e := range r.engine.Journal().Find(journal.Query{}).Entries {
+				recorded += boolCount(e.Kind == journal.Cleared && e.Reason == name+" was silenced")
+			}
+			if recorded != silenced || strings.Count(printed, "told Resolved: forwarding-off no longer found") != 1 ||
+				strings.Count(printed, "told Resolved: forwarding-off silenced") != silenced || strings.Count(printed, "reason silenced: ") != silenced {
+				r.Errorf("with %q, the history has %d silenced problems, and the policy printed:\n%s", fields, recorded, printed)
+			}
+		}
+	})
 }

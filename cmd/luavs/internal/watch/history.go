@@ -7,6 +7,8 @@ import (
 
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
@@ -26,6 +28,7 @@ type history struct {
 	log    *slog.Logger
 	keeper journal.Keeper
 	saved  saved
+	last   []diagnosis.Finding // of the previous round
 }
 
 func recallHistory(o Options) *history {
@@ -34,7 +37,7 @@ func recallHistory(o Options) *history {
 	return h
 }
 
-func (h *history) record(d status.Diagnosis, faults []diagnosis.Fault) {
+func (h *history) record(d status.Diagnosis, faults []diagnosis.Fault, site diagnosis.Site) {
 	present := problemNames(d.Findings)
 	var open []diagnosis.Name
 	for _, name := range h.saved.Problems {
@@ -42,8 +45,13 @@ func (h *history) record(d status.Diagnosis, faults []diagnosis.Fault) {
 			open = append(open, name)
 			continue
 		}
+		if h.wasSilenced(name, site) {
+			h.log.Info("problem was silenced", "finding", name)
+			continue
+		}
 		h.log.Info("problem is no longer found", "finding", name)
 	}
+	h.last = d.Findings
 	for _, f := range d.Findings {
 		if !f.IsProblem() || slices.Contains(open, f.Name) {
 			continue
@@ -55,4 +63,15 @@ func (h *history) record(d status.Diagnosis, faults []diagnosis.Fault) {
 		h.saved = saved{Problems: open, Faults: faults[:min(len(faults), maxSavedFaults)]}
 		h.keeper.Keep(savedKey, h.saved)
 	}
+}
+
+// wasSilenced reports whether a virtual server that had a problem in the previous round now silences it.
+func (h *history) wasSilenced(name diagnosis.Name, site diagnosis.Site) bool {
+	silences := model.Silences{}
+	for _, s := range site.Services {
+		silences.Add(s.Name, s.ServiceKey, s.Silence)
+	}
+	return slices.ContainsFunc(outlook.FindingProblems(h.last), func(p model.Problem) bool {
+		return p.Name == model.ProblemName(name) && silences.Covers(p)
+	})
 }

@@ -121,7 +121,7 @@ func (w *Watcher) round(ctx context.Context, now time.Time) time.Duration {
 		Findings: diagnosis.Silence(found, w.options.Silenced),
 		Complete: w.Diagnosis().Complete || running >= minStartup && !starting && !w.host.isUnconfirmed(),
 	}
-	w.history.record(d, w.traffic.Faults())
+	w.history.record(d, w.traffic.Faults(), site)
 	w.latest.Store(&d)
 
 	if starting || w.host.isUnconfirmed() {

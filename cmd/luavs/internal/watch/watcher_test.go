@@ -15,6 +15,7 @@ import (
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine"
 	"luavs/engine/logtest"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
@@ -40,6 +41,7 @@ type director struct {
 	ofHost      []diagnosis.Finding
 	entry       ipvs.Entry
 	failing     []netip.AddrPort
+	silence     model.Silence
 	connections []ipvs.Connection
 	conntrack   string
 }
@@ -61,7 +63,7 @@ func (d *director) start(silenced ...diagnosis.Name) {
 }
 
 func (d *director) services(context.Context) ([]engine.Forwarding, error) {
-	return []engine.Forwarding{{Name: "shop", Spec: d.entry.Service, Settled: true, Kernel: &d.entry, ReadAt: d.now, Failing: d.failing}}, nil
+	return []engine.Forwarding{{Name: "shop", Spec: d.entry.Service, Settled: true, Kernel: &d.entry, ReadAt: d.now, Failing: d.failing, Silence: d.silence}}, nil
 }
 
 func (d *director) Examine(diagnosis.Site) []diagnosis.Finding { return slices.Clone(d.ofHost) }
@@ -133,6 +135,18 @@ func TestProblemIsRecordedOnceAcrossRestarts(t *testing.T) {
 	d.pass(interval)
 	d.expect()
 	d.expectLogged(1, 1)
+}
+
+func TestSilencedProblemIsNotLoggedAsFixed(t *testing.T) {
+	d := newDirector(t, ipvs.NAT)
+	d.ofHost = []diagnosis.Finding{forwardingOff}
+	d.pass(time.Minute)
+	d.ofHost, d.silence = nil, model.Silence{"forwarding-off"}
+	d.pass(interval)
+	d.expectLogged(1, 0)
+	if text := d.logged.String(); !strings.Contains(text, "problem was silenced") {
+		t.Errorf("the log has only:\n%s", text)
+	}
 }
 
 func TestMomentaryProblemIsIgnored(t *testing.T) {
