@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"luavs/checks"
 	"luavs/engine/journal"
@@ -74,7 +75,17 @@ func dismissal(a alert) line {
 	return l
 }
 
-func (l line) text() string { return journal.List(l.whom, len(l.whom)) + " " + l.what }
+// plurals has the verbs with which a line can begin, for several subjects.
+var plurals = map[string]string{"has": "have", "is": "are", "sends": "send", "serves": "serve"}
+
+func (l line) text() string {
+	what := l.what
+	verb, rest, _ := strings.Cut(what, " ")
+	if plural, ok := plurals[verb]; ok && len(l.whom) > 1 {
+		what = strings.Replace(plural+" "+rest, " its ", " their ", 1)
+	}
+	return journal.List(l.whom, len(l.whom)) + " " + what
+}
 
 // rank orders the kinds of problems in a message: what clients feel comes first, then its likely causes.
 func rank(name model.ProblemName) int {

@@ -155,7 +155,7 @@ func TestAFailureOutlastsAReload(t *testing.T) {
 		l.StopAll()
 		l.Start(l.tracking(nil))
 		if got := l.WithProblems(nil, time.Now(), time.Now()); len(got) != 1 || !strings.Contains(got[0].Evidence, "disk full") {
-			l.t.Errorf("got %q", got)
+			l.t.Errorf("got %+v", got)
 		}
 	})
 }
