@@ -297,13 +297,13 @@ end
 local function report_if_cancelled(machine, await_cancellation)
   local evidence = "the roll stopped at this server: " .. await_cancellation()
   repeat
+    sleep(POLL) -- first, because a reload cancels the run just before it ends this task, and resumes the server
     local is_any_out = false
     for _, rs in ipairs(machine) do
       local is_out = #owners_of(rs) > 0
       loader.problem("roll-stopped", rs, is_out and evidence or nil)
       is_any_out = is_any_out or is_out
     end
-    sleep(POLL)
   until not is_any_out
 end
 
