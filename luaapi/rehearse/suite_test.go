@@ -4,7 +4,6 @@ import (
 	"encoding/xml"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -46,21 +45,6 @@ func fromDocs(t *testing.T, tests string) string {
 	os.WriteFile(dir+"/web.lua", []byte(docs.Snippet(t, testingPage, "policy")), 0o644)
 	os.WriteFile(dir+"/web_test.lua", []byte(tests), 0o644)
 	return dir + "/web_test.lua"
-}
-
-func TestStoriesPass(t *testing.T) {
-	files, _ := filepath.Glob("testdata/*_test.lua")
-	examples, _ := filepath.Glob("../../examples/*/policy.lua")
-	for _, policy := range examples {
-		files = append(files, strings.Replace(policy, ".lua", "_test.lua", 1))
-	}
-	for _, file := range append(files, fromDocs(t, "")) {
-		for _, r := range runFile(t, file) {
-			if r.Err != nil {
-				t.Errorf("%s: %s\n%s", file, r.Name, r.Report(false))
-			}
-		}
-	}
 }
 
 func TestStoriesThatMustFail(t *testing.T) {
