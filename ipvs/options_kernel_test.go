@@ -61,7 +61,7 @@ var otherOptions = map[string]func(*testing.T, *ipvs.Client){
 	"-c": connecting, "--stats": connecting, "--rate": connecting, "--exact": connecting, "--persistent-conn": connecting, "-Z": connecting,
 }
 
-func TestKernelEveryOptionOfIpvsadmGoesBothWays(t *testing.T) {
+func TestExtendedKernelEveryOptionOfIpvsadmGoesBothWays(t *testing.T) {
 	t.Run("of the table", func(t *testing.T) {
 		c := dial(t)
 		for option, lines := range tableOptions {

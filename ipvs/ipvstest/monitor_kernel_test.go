@@ -95,7 +95,7 @@ func TestKernelMonitorRecordsRejectedRequests(t *testing.T) {
 
 // After any requests, the monitor's model equals the kernel's table. The monitor itself checks
 // that at the end of the test.
-func TestKernelMonitorUnderstandsEveryRequest(t *testing.T) {
+func TestExtendedKernelMonitorUnderstandsEveryRequest(t *testing.T) {
 	for _, s := range scripts {
 		t.Run(s.name, func(t *testing.T) {
 			c, m := monitored(t)
