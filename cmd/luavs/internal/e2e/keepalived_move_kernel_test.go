@@ -102,6 +102,7 @@ systemctl is-enabled luavs
 luavs status
 luavs fit
 not grep -q vrrp_instance keepalived.conf || luavs status | grep 'vrrp web, master'
+not grep -q use_vmac keepalived.conf || ip -details link show vrrp.51 | grep 'mode bridge'
 ipvsadm -Sn | sort | diff table -
 
 . ./back-stop
@@ -139,6 +140,14 @@ func TestExtendedKernelMoveWithVRRP(t *testing.T) {
 		conf:    fmt.Sprintf(movingServers, "") + fmt.Sprintf(movingVIP, route),
 		ownAddr: "10.10.31.2/32",
 		prepare: []string{"back-vip", "back-route"},
+	})
+}
+
+func TestExtendedKernelMoveWithAVirtualMAC(t *testing.T) {
+	moveThereAndBack(t, movingDirector{
+		conf:    fmt.Sprintf(movingServers, "") + fmt.Sprintf(movingVIP, "use_vmac"),
+		ownAddr: "10.10.31.2/24",
+		prepare: []string{"back-vip", "back-vmac"},
 	})
 }
 
