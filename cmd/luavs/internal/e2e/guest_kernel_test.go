@@ -39,5 +39,6 @@ func inGuest(t *testing.T) bool {
 	return false
 }
 
-// unloadIPVS is a shell command that unloads IPVS, with whatever schedulers earlier tests have loaded in this guest.
-const unloadIPVS = `ipvsadm -C && modprobe -r $(grep -o '^ip_vs[a-z_]*' /proc/modules)`
+// unloadIPVS is a shell command that unloads IPVS, with the modules that depend on it and that earlier tests may have
+// loaded in this guest: schedulers, helpers and the match of iptables.
+const unloadIPVS = `ipvsadm -C && modprobe -r $(grep -oE '^(ip_vs[a-z_]*|xt_ipvs)' /proc/modules)`
