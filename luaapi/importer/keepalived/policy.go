@@ -141,7 +141,7 @@ func (c *converter) advise(notFor int) {
 			"to move the addresses too, as a single director should, import with --vrrp")
 	}
 	c.adviseScripts()
-	say("with keepalived still running, luavs plan --probe%s policy.lua must say \"nothing to change\"", &c.p.Needs)
+	say("with keepalived still running, luavs plan%s policy.lua --probe must say \"nothing to change\"", &c.p.Needs)
 }
 
 // counted returns "2 vrrp_instance, 1 global_defs".

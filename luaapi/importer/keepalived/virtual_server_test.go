@@ -95,7 +95,7 @@ func TestTheReportNamesWhatDiffers(t *testing.T) {
 		{web("lb_kind DR\nsorry_server 127.0.0.1 8000"), moved, false},
 		{web("sorry_server 192.168.0.9 8000"), moved, false},
 		{web("quorum_up /a/b"), "do not inherit the daemon's environment", true},
-		{web("quorum_up /a/b"), "luavs plan --probe --allow-exec=/a ", true},
+		{web("quorum_up /a/b"), "luavs plan --allow-exec=/a --exec-user root policy.lua --probe ", true},
 		{"global_defs {\n}\n" + conf(""), "out of", false},
 	} {
 		report := strings.Join(imported(t, "keepalived.conf", tt.text, Options{}).Report(), "\n")
