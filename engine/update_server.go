@@ -22,6 +22,7 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	}
 	if change.ChangedRole {
 		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), "")
+		l.logDown(srv, transitionAttrs(srv, s, change.Old))
 	}
 	return change.Any
 }
@@ -41,13 +42,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 	if old == health.StateUnknown && state == health.StateDown && !srv.Failed() {
 		return
 	}
-	attrs := func(more ...any) []any {
-		attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
-		if old == health.StateDraining || old == health.StateMaintenance { // otherwise a resumed server looks like a repaired one
-			attrs = append(attrs, "was", old)
-		}
-		return append(attrs, more...)
-	}
+	attrs := func(more ...any) []any { return append(transitionAttrs(srv, s, old), more...) }
 	if old == health.StateUnknown && state == health.StateUp {
 		l.events.journal.AddRoutine(now, l.name, s.subject(srv), journal.Up, srv.Reason())
 	} else {
@@ -62,7 +57,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 		l.events.record(event{kind: model.EventUp, service: s, server: srv, old: old})
 	case health.StateDown:
 		s.history.Downs++
-		l.log.Warn("server down", attrs("cause", srv.Result().Cause)...)
+		l.logDown(srv, attrs())
 		l.events.record(event{kind: model.EventDown, service: s, server: srv, old: old})
 	case health.StateDraining:
 		l.log.Info("server draining", attrs("deadline", s.deadlineText(srv))...)
@@ -71,6 +66,25 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 	default:
 		l.log.Info("server state is unknown", attrs()...)
 	}
+}
+
+// transitionAttrs returns the attributes that each line about the state of a server has.
+func transitionAttrs(srv *server.Server, s *service, old health.State) []any {
+	attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
+	if old == health.StateDraining || old == health.StateMaintenance { // otherwise a resumed server looks like a repaired one
+		attrs = append(attrs, "was", old)
+	}
+	return attrs
+}
+
+// logDown logs that a server is down. A healthy standby is no warning, but has the same message, which scripts match.
+func (l *loop) logDown(srv *server.Server, attrs []any) {
+	attrs = append(attrs, "cause", srv.Result().Cause)
+	if srv.HasOtherRole() {
+		l.log.Info("server down", append(attrs, "standby", true)...)
+		return
+	}
+	l.log.Warn("server down", attrs...)
 }
 
 // mayLogAssumed counts a server that is up before its first check, and reports whether it gets a line. At a

@@ -2,6 +2,8 @@ package luaapi
 
 import (
 	"fmt"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +44,22 @@ func TestLuaAndTheStatusHaveTheSameAssessment(t *testing.T) {
 				l.Errorf("the check returns %s: the status has %+v and %+v", step.second, first, second)
 			}
 		}
+	})
+}
+
+func TestAStandbyIsLoggedAsAWarningOnlyWhenItFails(t *testing.T) {
+	const policy = `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
+	serverDown := regexp.MustCompile(`level=(\w+) msg="server down".*?( standby=true)?\n`)
+	withActivePolicy(t, policy, func(l *live) {
+		for _, result := range []string{`"standby"`, `false`, `"standby"`, `true`, `false`} {
+			l.lua(`health["192.168.0.2:80"] = ` + result)
+			l.pass(5 * time.Second)
+		}
+		var got []string
+		for _, line := range serverDown.FindAllStringSubmatch(l.logged.String(), -1) {
+			got = append(got, line[1]+line[2])
+		}
+		l.expect("the lines", strings.Join(got, ", "), "INFO standby=true, WARN, INFO standby=true, WARN")
 	})
 }
 

@@ -101,9 +101,28 @@ func printServers(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		if s.ServedAt != "" {
 			counts += "\t" + trafficText(srv.Stats)
 		}
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), srv.StateText(), since(srv.StateSince(), now), weight(srv), counts, srv.StateReason()+votesText(srv))
+		reason := srv.StateReason() + votesText(srv) + failedChecksText(srv)
+		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), srv.StateText(), since(srv.StateSince(), now), weight(srv), counts, reason)
 	}
 	t.Flush()
+}
+
+// failedChecksText names the checks that have failed, if a server has several: a reason such as "status 503" does
+// not say whose it is. A healthy standby has none to name.
+func failedChecksText(srv engine.ServerStatus) string {
+	if len(srv.Checks) < 2 || srv.Standby {
+		return ""
+	}
+	var failed []string
+	for _, c := range srv.Checks {
+		if c.State == engine.StateDown && c.Outcome == checks.Fail.String() {
+			failed = append(failed, c.Label())
+		}
+	}
+	if failed == nil {
+		return ""
+	}
+	return " [failed: " + strings.Join(failed, "; ") + "]"
 }
 
 // maxMembers is how many servers of a virtual server are printed in one line.

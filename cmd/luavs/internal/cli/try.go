@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
 
+	"luavs/checks"
 	"luavs/checks/regularfile"
 	"luavs/checks/textfile"
 	"luavs/engine"
@@ -104,9 +106,21 @@ func probeServer(ctx context.Context, c engine.Config, server string, env Env) e
 	var failed error
 	_, err := engine.Previewer{Probe: true, Probed: func(v *engine.ServiceView) {
 		printProbes(env.Out, v)
+		printAdjustedWeights(env.Out, v)
 		if len(v.Up()) < len(v.Servers) {
 			failed = errReported
 		}
 	}}.Preview(ctx, c, nil)
 	return errors.Join(err, failed)
+}
+
+// printAdjustedWeights prints the weight of each server whose checks adjust it. It names the configured weight,
+// because a bare address gets the default, which is rarely that of the real server.
+func printAdjustedWeights(w io.Writer, v *engine.ServiceView) {
+	hasAdvice := func(c engine.CheckView) bool { return c.Advice != checks.Advice{} }
+	for _, srv := range v.Servers {
+		if srv.Destination.Weight != srv.Configured || slices.ContainsFunc(srv.Checks, hasAdvice) {
+			fmt.Fprintf(w, "%s: %s: weight %d, if its configured weight is %d\n", v.Name, srv.Name, srv.Destination.Weight, srv.Configured)
+		}
+	}
 }
