@@ -88,20 +88,20 @@ func (s *Set) reviewAll(p *probe, now time.Time) {
 
 // review takes the next step of a case, and plans the one after it.
 func (s *Set) review(c *inquiry, now time.Time) {
-	c.runs = slices.DeleteFunc(c.runs, func(r *run) bool { return r.isRefuted() || r.result != nil && c.excuses(r) })
+	evidence := c.sift()
 	switch {
 	case len(c.runs) == 0 || !s.hasPeers(c.server):
 		s.close(c)
 	case c.verdict.Reason != "":
 		s.retest(c, now)
 	default:
-		s.weigh(c, now)
+		s.weigh(c, evidence, now)
 	}
 }
 
 // weigh compares a server with a peer. What both suffer is overload, or a fault of the director. If both are
 // only late, it waits for the peer: on a busy director, all runs are late now and then.
-func (s *Set) weigh(c *inquiry, now time.Time) {
+func (s *Set) weigh(c *inquiry, evidence []*run, now time.Time) {
 	var peerLimit time.Duration // beyond which the server is much slower than its peer
 	for _, r := range c.control {
 		if r.hasPassed() {
@@ -109,7 +109,7 @@ func (s *Set) weigh(c *inquiry, now time.Time) {
 		}
 	}
 	patience := max(c.server.Service().Observe.Patience, peerLimit)
-	reason := c.firstFailure(patience, now)
+	reason := firstFailure(evidence, patience, now)
 	if reason == "" {
 		s.wait(c, c.runs, patience, now)
 		return
@@ -153,15 +153,21 @@ func (c *inquiry) hasGrace(now time.Time) bool {
 	return now.Before(c.grace)
 }
 
-// excuses reports whether a run shows only that a server with sticky clients is slow. To wait for it costs them less
-// than to move.
-func (c *inquiry) excuses(r *run) bool {
-	return r.wasTooSlow() && hasStickyClients(c.server.Service().Spec)
+// sift drops the runs that can no longer count against the server, and returns those that may count now. A server with
+// sticky clients is excused for being slow, because to wait for it costs them less than to move. Its open runs stay,
+// since they may still get a bad response.
+func (c *inquiry) sift() (evidence []*run) {
+	c.runs = slices.DeleteFunc(c.runs, (*run).isRefuted)
+	if !hasStickyClients(c.server.Service().Spec) {
+		return c.runs
+	}
+	c.runs = slices.DeleteFunc(c.runs, func(r *run) bool { return r.result != nil && r.wasTooSlow() })
+	return slices.DeleteFunc(slices.Clone(c.runs), (*run).wasTooSlow)
 }
 
-func (c *inquiry) firstFailure(patience time.Duration, now time.Time) string {
-	for _, r := range c.runs {
-		if reason := r.failure(patience, now); reason != "" && !c.excuses(r) {
+func firstFailure(runs []*run, patience time.Duration, now time.Time) string {
+	for _, r := range runs {
+		if reason := r.failure(patience, now); reason != "" {
 			return reason
 		}
 	}

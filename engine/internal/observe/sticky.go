@@ -2,6 +2,14 @@ package observe
 
 import "luavs/ipvs"
 
+// The schedulers that send a client to the same server each time.
+const (
+	sourceHashing = "sh"
+	maglevHashing = "mh"
+	failover      = "fo"
+	overflow      = "ovf"
+)
+
 // hashesPort is the scheduler flag sh-port or mh-port.
 const hashesPort = ipvs.SchedFlag2
 
@@ -11,8 +19,8 @@ func hasStickyClients(s ipvs.Service) bool {
 	switch {
 	case s.Persistence > 0:
 		return true
-	case s.Scheduler == "sh", s.Scheduler == "mh":
+	case s.Scheduler == sourceHashing, s.Scheduler == maglevHashing:
 		return s.SchedFlags&hashesPort == 0 // with it, each connection may go elsewhere anyway
 	}
-	return s.Scheduler == "fo" || s.Scheduler == "ovf"
+	return s.Scheduler == failover || s.Scheduler == overflow
 }
