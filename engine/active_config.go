@@ -16,8 +16,8 @@ type activeConfig struct {
 	restarted  string                 // see [model.Config]
 	failures   func() []string        // see [model.Config]
 	problems   func() []model.Problem // likewise
-	work       model.WorkList         // likewise
 	console    model.Console          // likewise
+	work       policyWork
 	handle     *model.Handle
 	control    *control // behind handle
 }

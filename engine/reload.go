@@ -17,10 +17,11 @@ func (l *loop) activate(c model.Config) {
 		l.log.Info("policy applied")
 	}
 	first := l.config.generation == 0
-	l.reportLostWork("the policy was reloaded or removed")
+	l.config.work.reportLost("the policy was reloaded or removed")
 	l.startGeneration()
 	l.config.since, l.config.restarted, l.config.failures = time.Now(), c.Restarted, c.Failures
-	l.config.problems, l.config.work, l.config.console = c.Problems, c.Work, c.Console
+	l.config.problems, l.config.console = c.Problems, c.Console
+	l.config.work = policyWork{policy: l.name, list: c.Work, log: l.log, journal: l.events.journal}
 	l.jobs.StopAll()
 	l.setHandle(c.Handle)
 	l.events.observer = c.Observer

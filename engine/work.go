@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -18,38 +19,47 @@ const (
 	maxWorkNamed    = 5    // in an error
 )
 
-func listWork(all model.WorkList) []model.Work {
-	if all == nil {
-		return nil
-	}
-	return all.List()
+// A policyWork is the running and pending functions of one config. The zero value has none.
+type policyWork struct {
+	policy  string
+	list    model.WorkList // may be nil
+	log     *slog.Logger
+	journal *journal.Journal
 }
 
-// workStatus returns the work of the policy, and how much of it is left out.
-func (l *loop) workStatus() (shown []model.Work, more int) {
-	all := listWork(l.config.work)
-	shown = all[:min(len(all), maxWorkInStatus)]
-	for i := range shown {
-		shown[i].Policy = l.name
+func (p policyWork) all() []model.Work {
+	if p.list == nil {
+		return nil
 	}
+	all := p.list.List()
+	for i := range all {
+		all[i].Policy = p.policy
+	}
+	return all
+}
+
+// status returns the work that the status shows, and how much of it is left out.
+func (p policyWork) status() (shown []model.Work, more int) {
+	all := p.all()
+	shown = all[:min(len(all), maxWorkInStatus)]
 	return shown, len(all) - len(shown)
 }
 
-// reportLostWork logs and records the work of the active config, which is about to be cancelled.
-func (l *loop) reportLostWork(why string) {
-	all, now := listWork(l.config.work), time.Now()
+// reportLost logs and records the work, which is about to be cancelled.
+func (p policyWork) reportLost(why string) {
+	all, now := p.all(), time.Now()
 	for i, w := range all {
-		subject, progress := workSubject(l.name, w.Title()), "it was "+w.Progress(now)
+		subject, progress := workSubject(p.policy, w.Title()), "it was "+w.Progress(now)
 		if w.About != "" {
 			progress += " (" + w.About + ")"
 		}
 		isLast := i == maxWorkReported
 		if isLast {
-			subject, progress = workSubject(l.name, "further work"), fmt.Sprintf("%d functions were running or pending", len(all)-i)
+			subject, progress = workSubject(p.policy, "further work"), fmt.Sprintf("%d functions were running or pending", len(all)-i)
 		}
-		l.log.Warn("unfinished work was interrupted", "work", subject.Name, "progress", progress, "because", why)
+		p.log.Warn("unfinished work was interrupted", "work", subject.Name, "progress", progress, "because", why)
 		if isLast || w.Kind != model.WorkJob { // a job's record reports its runs
-			l.events.journal.Add(l.name, subject, journal.JobInterrupted, why+"; "+progress, "")
+			p.journal.Add(p.policy, subject, journal.JobInterrupted, why+"; "+progress, "")
 		}
 		if isLast {
 			return
@@ -72,7 +82,7 @@ func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, erro
 	if err != nil {
 		return w, err
 	}
-	if err := configs[w.Policy].work.Cancel(w.Name, r.By); err != nil {
+	if err := configs[w.Policy].work.list.Cancel(w.Name, r.By); err != nil {
 		return w, fmt.Errorf("cancel %s: %w", w.Title(), err)
 	}
 	e.Journal().Add(w.Policy, workSubject(w.Policy, w.Title()), journal.JobCancelled, "it was "+w.Progress(time.Now()), r.By)
@@ -82,9 +92,8 @@ func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, erro
 // findWork returns the only work with a name.
 func findWork(configs map[string]activeConfig, name string) (model.Work, error) {
 	var exact, numbered []model.Work
-	for policy, c := range configs {
-		for _, w := range listWork(c.work) {
-			w.Policy = policy
+	for _, c := range configs {
+		for _, w := range c.work.all() {
 			switch {
 			case w.Name == name:
 				exact = append(exact, w)
