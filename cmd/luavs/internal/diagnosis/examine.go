@@ -11,16 +11,26 @@ func Examine(site Site, facts *Facts) []Finding {
 	host := &exam{Facts: facts, site: site}
 	host.examineHost()
 	all := slices.Concat(facts.gaps, host.findings)
+	var exams []*exam
+	var untracked []Finding
 	for _, s := range site.Services {
-		for _, f := range withoutRepeatedHints(examineService(site, facts, s).findings) {
-			if !isSilenced(f, s.Silence) {
-				f.Services = []string{s.Name}
-				all = append(all, f)
-			}
+		e := examineService(site, facts, s)
+		exams = append(exams, e)
+		all = append(all, s.shown(e.findings)...)
+		untracked = append(untracked, s.shown(e.untracked)...)
+	}
+	return Merge(append(all, guardTracking(untracked, exams)...))
+}
+
+// shown returns those of the service's findings that are neither repeated nor silenced, with its name.
+func (s Service) shown(findings []Finding) (all []Finding) {
+	for _, f := range withoutRepeatedHints(slices.Clone(findings)) {
+		if !isSilenced(f, s.Silence) {
+			f.Services = []string{s.Name}
+			all = append(all, f)
 		}
 	}
-	guardTracking(all, site, facts)
-	return Merge(all)
+	return all
 }
 
 func examineService(site Site, facts *Facts, s Service) *exam {
@@ -34,9 +44,10 @@ func examineService(site Site, facts *Facts, s Service) *exam {
 // An exam applies the rules to the host, or to one service.
 type exam struct {
 	*Facts
-	site     Site
-	service  Service
-	findings []Finding
+	site      Site
+	service   Service
+	findings  []Finding
+	untracked []Finding // further ones, which connection tracking would fix; see guardTracking
 }
 
 func (e *exam) examineHost() {

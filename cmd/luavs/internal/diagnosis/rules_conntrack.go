@@ -44,12 +44,12 @@ func (e *exam) laterPackets(first firewall.Packet, hooks []firewall.Hook, paths 
 			return e.inRotation(p.server) && (e.clientsWait(p) || o.certain && (!tracked || e.surelyBypasses(p)))
 		}
 		effect := "Clients hang after their first packet, because the firewall drops the later ones."
-		e.report(e.droppedLater(o, FirewallDrops, e.problemIf(slices.ContainsFunc(affected, suffers)), effect))
+		e.reportDroppedLater(o, FirewallDrops, e.problemIf(slices.ContainsFunc(affected, suffers)), effect)
 	}
 	for _, o := range e.dropsOnly(fin, first, hooks) {
 		if !slices.ContainsFunc(dropped, func(other obstacle) bool { return other.Chain == o.Chain }) {
 			effect := "Closed connections count as active until they time out, and delay a drain, because the firewall drops the clients' FINs."
-			e.report(e.droppedLater(o, FirewallDropsFIN, Hint, effect))
+			e.reportDroppedLater(o, FirewallDropsFIN, Hint, effect)
 		}
 	}
 }
@@ -63,19 +63,20 @@ func (e *exam) dropsOnly(later, first firewall.Packet, hooks []firewall.Hook) []
 	})
 }
 
-func (e *exam) droppedLater(o obstacle, name Name, severity Severity, effect string) Finding {
+func (e *exam) reportDroppedLater(o obstacle, name Name, severity Severity, effect string) {
 	f := Finding{
 		Name: name, Severity: severity, Effect: effect,
 		Evidence: fmt.Sprintf("%s, so their state is %s, and they meet %s", e.show(vsConntrack), o.packet.State, o.Text),
 		Fix:      e.exemption(o.Chain, o.packet),
 	}
 	if o.Chain.IsFirewalld() && e.usesNAT() && e.isOff(vsConntrack) {
-		f.Fix = []string{trackConnections}
+		e.reportUntracked(f)
+		return
 	}
 	if f.Fix == nil {
 		f.Advice = fmt.Sprintf("Accept TCP packets for %v that are not SYNs, whatever their state.", o.packet.To)
 	}
-	return f
+	e.report(f)
 }
 
 // exemption returns the commands that take the requests of all clients past a chain's rules about tracked connections.
@@ -109,11 +110,10 @@ func (e *exam) sourceNAT(p path, request firewall.Packet) {
 		if e.returnsHere(p) && !o.SelectsSource() { // the server does not need it
 			continue
 		}
-		e.report(Finding{
+		e.reportUntracked(Finding{
 			Name: SNATUntracked, Severity: e.problemIf(o.Reach == firewall.All && e.responsesMissing(p)),
 			Effect:   "Clients that depend on source NAT get no response, because it does not apply to the packets of IPVS.",
 			Evidence: e.show(vsConntrack) + ", which disables " + o.Text,
-			Fix:      []string{trackConnections},
 		})
 	}
 }
@@ -139,11 +139,10 @@ func (e *exam) destinationNAT(at ipvs.ServiceKey) {
 		return
 	}
 	for _, r := range e.firewall.DivertedTo(at) {
-		e.report(Finding{
+		e.reportUntracked(Finding{
 			Name: DNATUntracked, Severity: e.problemIf(r.NamesNewAddress() && e.surelyResponds()),
 			Effect:   "Clients that a NAT rule sends to this virtual server hang, because the responses are not translated back.",
 			Evidence: e.show(vsConntrack) + ", which breaks " + r.Text,
-			Fix:      []string{trackConnections},
 		})
 	}
 }

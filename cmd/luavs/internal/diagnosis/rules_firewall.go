@@ -135,7 +135,8 @@ func (e *exam) responsePasses(p path, response firewall.Packet, hooks []firewall
 		switch {
 		case f.Name != FirewallDrops:
 		case e.isOff(vsConntrack) && e.reachIn(o.Chain, tracked, hooks) <= firewall.Some:
-			f.Fix, f.Advice = []string{trackConnections}, ""
+			e.reportUntracked(f)
+			continue
 		case response.Protocol == ipvs.TCP && e.reachIn(o.Chain, ofAnyClient, hooks) == firewall.All && !o.Chain.IsFirewalld():
 			f.Fix, f.Advice = shellLines(o.Chain.Exempt(ofAnyClient)), ""
 		}

@@ -14,15 +14,20 @@ import (
 // trackConnections is a fix that changes how the firewall treats every virtual server of the host.
 const trackConnections = "sysctl -w net.ipv4.vs.conntrack=1"
 
-// guardTracking makes that fix safe. It gets the commands that protect the other virtual servers or, if there are no
-// such commands or it would hide clients by accident, it becomes advice.
-func guardTracking(findings []Finding, site Site, facts *Facts) {
-	tracks := func(f Finding) bool { return slices.Contains(f.Fix, trackConnections) }
-	if !slices.ContainsFunc(findings, tracks) {
-		return
+// reportUntracked reports a finding whose fix is trackConnections.
+func (e *exam) reportUntracked(f Finding) {
+	f.Fix, f.Advice = []string{trackConnections}, ""
+	e.untracked = append(e.untracked, f)
+}
+
+// guardTracking returns such findings with a fix that is safe. It gets the commands that protect the other virtual
+// servers or, if there are no such commands or it would hide clients by accident, it becomes advice.
+func guardTracking(untracked []Finding, exams []*exam) (guarded []Finding) {
+	if len(untracked) == 0 {
+		return nil
 	}
-	protection, harm := prepareTracking(site, facts)
-	hidden, intended := hiddenClients(site, facts)
+	protection, harm := prepareTracking(exams)
+	hidden, intended := hiddenClients(exams)
 	var notes []string
 	if hidden != "" {
 		notes = append(notes, fmt.Sprintf("With %v=1, a source NAT rule will hide the clients of %s from its servers, "+
@@ -32,11 +37,9 @@ func guardTracking(findings []Finding, site Site, facts *Facts) {
 		notes = append(notes, "The commands before the sysctl keep it from breaking other virtual servers.")
 	}
 	advice := strings.Join(notes, " ")
-	for i, f := range findings {
+	for _, f := range untracked {
 		fix := slices.Concat(protection, f.Fix)
 		switch {
-		case !tracks(f):
-			continue
 		case harm != "":
 			f.Fix = nil
 			f.Advice = strings.TrimSpace(fmt.Sprintf("This needs %v=1, but first change the firewall, since that would %s. %s", vsConntrack, harm, advice))
@@ -45,27 +48,28 @@ func guardTracking(findings []Finding, site Site, facts *Facts) {
 			f.Advice = advice + " Servers whose gateway is the director need no source NAT, so you can exempt them from the rule. " +
 				"If you accept the effect, run: " + strings.Join(fix, "; ")
 		default:
-			f.Fix, f.Advice = fix, cmp.Or(advice, f.Advice)
+			f.Fix, f.Advice = fix, advice
 		}
-		findings[i] = f
+		guarded = append(guarded, f)
 	}
+	return guarded
 }
 
-// prepareTracking examines the site as if the sysctl were set, and returns the fixes of what is new then, or else
+// prepareTracking examines the services again as if the sysctl were set, and returns the fixes of what is new then, or else
 // the harm that no command prevents.
-func prepareTracking(site Site, facts *Facts) (protection []string, harm string) {
-	tracking := *facts
-	tracking.sysctls = maps.Clone(facts.sysctls)
+func prepareTracking(exams []*exam) (protection []string, harm string) {
+	tracking := *exams[0].Facts // which all share
+	tracking.sysctls = maps.Clone(tracking.sysctls)
 	tracking.sysctls[vsConntrack] = 1
 	var fixes [][]string
-	for _, s := range site.Services {
-		now, then := examineService(site, facts, s), examineService(site, &tracking, s)
-		for _, f := range then.findings {
-			isKnown := slices.ContainsFunc(now.findings, func(old Finding) bool { return old.Name == f.Name && old.Evidence == f.Evidence })
+	for _, e := range exams {
+		known := slices.Concat(e.findings, e.untracked)
+		for _, f := range examineService(e.site, &tracking, e.service).findings {
+			isKnown := slices.ContainsFunc(known, func(old Finding) bool { return old.Name == f.Name && old.Evidence == f.Evidence })
 			switch {
 			case isKnown || f.Severity == Unexamined:
 			case len(f.Fix) == 0 || f.FixOn != "":
-				return nil, fmt.Sprintf("cause %s in %s (%s)", f.Name, s.Name, f.Evidence)
+				return nil, fmt.Sprintf("cause %s in %s (%s)", f.Name, e.service.Name, f.Evidence)
 			case !slices.ContainsFunc(fixes, func(fix []string) bool { return slices.Equal(fix, f.Fix) }):
 				fixes = append(fixes, f.Fix)
 			}
@@ -77,15 +81,14 @@ func prepareTracking(site Site, facts *Facts) (protection []string, harm string)
 // hiddenClients returns the first virtual server whose servers would take clients for the director, because the sysctl
 // wakes an SNAT rule; empty if there is none. That is intended if all such rules were written for servers that need
 // them. Otherwise it returns one for which it is not.
-func hiddenClients(site Site, facts *Facts) (service string, intended bool) {
-	for _, s := range site.Services {
-		e := examineService(site, facts, s)
-		needsIt := slices.ContainsFunc(e.findings, func(f Finding) bool { return f.Name == SNATUntracked })
+func hiddenClients(exams []*exam) (service string, intended bool) {
+	for _, e := range exams {
+		needsIt := slices.ContainsFunc(e.untracked, func(f Finding) bool { return f.Name == SNATUntracked })
 		for _, o := range e.sourceRulesUnderNAT() {
 			if !o.SinglesOutServers() || o.Reach != firewall.Some && !needsIt {
-				return s.Name, false
+				return e.service.Name, false
 			}
-			service = cmp.Or(service, s.Name)
+			service = cmp.Or(service, e.service.Name)
 		}
 	}
 	return service, true
