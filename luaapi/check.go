@@ -98,7 +98,7 @@ func withNameAsTable(f lua.LGFunction) lua.LGFunction {
 // check implements check.KIND {...}. Messages show usage as an example.
 func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int {
 	ld.rt.RequireLoading(L, what)
-	at := ld.here(L)
+	at := ld.translation.here(L)
 	t, ok := L.Get(1).(*lua.LTable)
 	if !ok && L.Get(1) != lua.LNil {
 		ld.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
@@ -110,9 +110,9 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	read(f, c)
 	if c.group == nil {
 		c.gate = ld.readGate(f)
-		ld.hint(at, settings.CronHint(c.Check().Schedule))
+		ld.hints.add(at, settings.CronHint(c.Check().Schedule))
 	} else {
-		ld.hintAtMissingChecks(at, what, "", f)
+		ld.hints.atMissingChecks(at, what, "", f)
 	}
 	if c.ViaService {
 		c.ID += " via=service"
@@ -122,7 +122,7 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
 	ld.rt.roles.note(c.ID, what, f)
 	ld.noteAll(at, f)
-	ld.hintAtCheck(c, t)
+	ld.hints.atCheck(c, t)
 	ld.checks = append(ld.checks, checkCall{object: c, what: what})
 	if c.script != nil {
 		ld.rt.VM.Hold(c, c.script)

@@ -18,14 +18,14 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"caller":  caller,
 		"mistake": ld.mistakeAt,
 		"hint":    hint,
-		"call":    ld.callAt,
+		"call":    ld.translation.call,
 		"expect":  ld.expect,
 		"set":     ld.setField,
 		"gate":    ld.gateAt,
 		"vip":     ld.declaredVIP,
 		"part":    ld.libraryPart,
 
-		"advise":      ld.adviseAt,
+		"advise":      ld.hints.advise,
 		"omit_absent": ld.omitAbsent,
 		"forbidden":   ld.forbidden,
 		"is_local":    isLocalTo(checks.NewMachine()),
@@ -64,24 +64,6 @@ func (ld *loader) mistakeAt(L *lua.LState) int {
 	}
 	ld.note(at, path, "%s", text)
 	return 0
-}
-
-// adviseAt implements advise(AT, TEXT), which records a hint of luavs check.
-func (ld *loader) adviseAt(L *lua.LState) int {
-	ld.hint(argPosition(L, 1), L.CheckString(2))
-	return 0
-}
-
-// omitAbsent implements omit_absent(CHECK). If the program of the check is absent, it returns true, and the
-// check needs no user.
-func (ld *loader) omitAbsent(L *lua.LState) int {
-	c, _ := ld.rt.objects.checks.Value(L.Get(1))
-	isAbsent := c.isAbsent()
-	if isAbsent {
-		ld.omit(c, "this optional check is left out")
-	}
-	L.Push(lua.LBool(isAbsent))
-	return 1
 }
 
 // forbidden implements forbidden(COMMAND), which returns why exec.run may not run a command, or nil.

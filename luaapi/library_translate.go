@@ -9,31 +9,43 @@ import (
 	"luavs/luaapi/internal/undo"
 )
 
-// callAt implements call(AT, KEYWORDS, F, ARGUMENT), with which the library translates a declaration in another
+// A translation lets the library declare things in another syntax, with mistakes reported at the policy's own lines.
+// The VM lock guards it.
+type translation struct {
+	undo     *undo.Log
+	place    *host.Position             // of the declaration that is being translated; nil if there is none
+	keywords map[host.Position][]string // that the library reads in the table at a position
+}
+
+func newTranslation(log *undo.Log) translation {
+	return translation{undo: log, keywords: map[host.Position][]string{}}
+}
+
+// call implements call(AT, KEYWORDS, F, ARGUMENT), with which the library translates a declaration in another
 // syntax. F is virtual_server, real_server or a kind of check, and reports mistakes as if it were called at the
 // position. For an unknown field, it may also suggest one of the keywords.
-func (ld *loader) callAt(L *lua.LState) int {
-	at, before := argPosition(L, 1), ld.place
-	L.CheckTable(2).ForEach(func(_, word lua.LValue) { ld.addKeyword(at, word.String()) })
-	ld.place = &at
-	defer func() { ld.place = before }()
+func (t *translation) call(L *lua.LState) int {
+	at, before := argPosition(L, 1), t.place
+	L.CheckTable(2).ForEach(func(_, word lua.LValue) { t.addKeyword(at, word.String()) })
+	t.place = &at
+	defer func() { t.place = before }()
 	L.Push(L.Get(3))
 	L.Push(L.Get(4))
 	L.Call(1, 1)
 	return 1
 }
 
-func (ld *loader) addKeyword(at host.Position, word string) {
-	if !slices.Contains(ld.keywords[at], word) {
-		undo.SaveEntry(ld.undo(), ld.keywords, at)
-		ld.keywords[at] = append(ld.keywords[at], word)
+func (t *translation) addKeyword(at host.Position, word string) {
+	if !slices.Contains(t.keywords[at], word) {
+		undo.SaveEntry(t.undo, t.keywords, at)
+		t.keywords[at] = append(t.keywords[at], word)
 	}
 }
 
 // here returns the position of the declaration that is being made.
-func (ld *loader) here(L *lua.LState) host.Position {
-	if ld.place != nil {
-		return *ld.place
+func (t *translation) here(L *lua.LState) host.Position {
+	if t.place != nil {
+		return *t.place
 	}
 	return host.Here(L)
 }

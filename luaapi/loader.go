@@ -3,7 +3,6 @@ package luaapi
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -34,6 +33,8 @@ type loader struct {
 	unusedModules   []string                      // the globals that were not made
 	definingKind    string                        // the library's kind of check that is being defined
 	sharedByFlag    bool
+	hints           hintList
+	translation     translation
 	draft
 }
 
@@ -45,7 +46,6 @@ type loader struct {
 type draft struct {
 	chunks   []*syntax.Chunk // the policy's own file, then the required ones
 	mistakes Mistakes
-	hints    []string
 
 	unfinished   []*unfinished // every virtual_server ADDR, with or without its table
 	services     []*declaredService
@@ -67,9 +67,6 @@ type draft struct {
 	followers    []*follower
 	inItems      bool // the file has run, and the items of followers are being declared
 
-	place    *host.Position             // of the declaration that the library is translating; nil if there is none
-	keywords map[host.Position][]string // that the library reads in the table at a position
-
 	maxProbes int // how many checks may run at once; 0 for the default
 
 	limitError error // set once there are too many servers and checks
@@ -82,7 +79,7 @@ func newDraft(own *syntax.Chunk) draft {
 	return draft{
 		chunks: []*syntax.Chunk{own}, isolationRule: defaultIsolation, byKey: map[ipvs.ServiceKey]*declaredService{},
 		handlers: map[engine.EventKind][]*handler{}, inUse: map[*checkObject]bool{}, called: map[string]int{},
-		tracked: map[*checkObject]string{}, keywords: map[host.Position][]string{},
+		tracked: map[*checkObject]string{},
 	}
 }
 
@@ -138,16 +135,6 @@ func (ld *loader) note(at host.Position, path []string, format string, values ..
 	ld.add(m, column)
 }
 
-// hint records what is valid but probably not intended, once for each line. It ignores an empty text.
-func (ld *loader) hint(at host.Position, text string) {
-	if text == "" || !ld.rt.Loading.Load() {
-		return
-	}
-	if line := at.In(ld.rt.Name) + ": " + text; !slices.Contains(ld.hints, line) {
-		ld.hints = append(ld.hints, line)
-	}
-}
-
 // fieldPosition returns the line and column of a field. If the text does not show the
 // field, it returns the position of the table around it, or of the call.
 func fieldPosition(chunk *syntax.Chunk, call int, path []string) (line, column int) {
@@ -168,7 +155,7 @@ func fieldPosition(chunk *syntax.Chunk, call int, path []string) (line, column i
 
 // noteAll records the mistakes of a table, and reports whether there are none.
 func (ld *loader) noteAll(at host.Position, f *args.Fields) bool {
-	f.Suggest(ld.keywords[at])
+	f.Suggest(ld.translation.keywords[at])
 	mistakes := f.Done()
 	for _, m := range mistakes {
 		ld.note(at, m.Path, "%s", m.Text)
@@ -291,7 +278,7 @@ func (ld *loader) noteUnused() {
 		return // its checks and sources may be for data that has not arrived
 	}
 	clean := len(ld.mistakes.List) == 0 // otherwise a misspelt field may be the reason
-	exported := sync.OnceValue(ld.exportedChecks)
+	exported := sync.OnceValue(func() map[*checkObject]string { return ld.required.exportedChecks(ld.rt) })
 	for _, c := range ld.checks {
 		if clean && !ld.inUse[c.object] && exported()[c.object] == "" {
 			ld.note(c.object.at, nil, "%s is not used: assign it to the field check of a virtual server or a real server", c.what)

@@ -25,7 +25,7 @@ func (ld *loader) realServerCall(L *lua.LState) int {
 	if err := ld.rt.Limits.Servers.Take(1); err != nil {
 		L.RaiseError("real_server: %v", err)
 	}
-	rs := &realServer{rt: ld.rt, at: ld.here(L)}
+	rs := &realServer{rt: ld.rt, at: ld.translation.here(L)}
 	if L.GetTop() > 1 {
 		ld.note(rs.at, nil, `write real_server "ADDR:PORT" { ... }, without a comma`)
 	}
@@ -114,12 +114,12 @@ func (ld *loader) readServerFields(L *lua.LState, rs *realServer, defaults *serv
 		defaults.dest.Encapsulation = ipvs.Encapsulation{} // drops the virtual server's default
 	}
 	rs.name, rs.title = readName(f, rs.name), nil
-	ld.hintAtMissingChecks(rs.at, "real_server", "check", f)
+	ld.hints.atMissingChecks(rs.at, "real_server", "check", f)
 	if f.Has("check") {
 		defaults.checks, defaults.checkSet = ld.readChecks(f), nil
 	}
 	defaults.recovery = readRecovery(f, defaults.recovery)
-	ld.hintAtRecovery(rs.at, f)
+	ld.hints.atRecovery(rs.at, f)
 	if tags := f.Sub("tags"); tags != nil {
 		rs.tags = tags.All()
 		ld.rt.setTags(rs, rs.tags)

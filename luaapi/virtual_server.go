@@ -20,7 +20,7 @@ import (
 // virtualServer implements virtual_server ADDR {...} and virtual_server { fwmark = N }.
 func (ld *loader) virtualServer(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "virtual_server")
-	at := ld.here(L)
+	at := ld.translation.here(L)
 	if L.GetTop() > 1 {
 		ld.note(at, nil, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
 	}
@@ -114,7 +114,7 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	if spec.IsMonitor() {
 		callee = "monitor"
 	}
-	ld.hintAtMissingChecks(d.at, callee, "check", f)
+	ld.hints.atMissingChecks(d.at, callee, "check", f)
 	defaults := newServerDefaults(spec.ServiceKey, base, d.checks, readRecovery(f, recovery{}))
 	d.service.Drain = defaults.recovery.drain
 	d.service.NoDrain = defaults.recovery.noDrain
@@ -122,8 +122,8 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	d.service.Silence = readSilence(f)
 	d.service.DeclaredTags = declaredTags(d.servers)
 	ld.rt.sources.ReadField(f, &d.service)
-	ld.hintAtRecovery(d.at, f)
-	ld.hintAtUncheckedSources(d, f)
+	ld.hints.atRecovery(d.at, f)
+	ld.hints.atUncheckedSources(d, f)
 	d.service.Join = ld.memberDeclarer(spec, defaults)
 	ld.readHandlers(f, d.at, spec.ServiceKey)
 }

@@ -58,7 +58,7 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 		f.Mistake("name", "another window is already named %q", w.Name)
 	}
 	ld.rt.readWindowHandlers(f, w)
-	ld.hint(w.at, settings.CronHint(w.Starts))
+	ld.hints.add(w.at, settings.CronHint(w.Starts))
 	ld.noteAll(w.at, f)
 	ld.windows = append(ld.windows, w)
 	L.Push(ld.rt.objects.windows.Object(L, w))
