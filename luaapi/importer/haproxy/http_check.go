@@ -22,9 +22,14 @@ type request struct {
 func (b *backend) httpCheck(rules []*line, first, http2 bool) (f draft.Fields) {
 	r := b.request(rules, first)
 	var expects []*line
+	hasSent := false
 	for _, l := range rules {
 		switch l.arg(0) {
 		case "send":
+			if hasSent {
+				b.cannot(l, "send for the same connection")
+			}
+			hasSent = true
 		case "expect":
 			expects = append(expects, l)
 		default:

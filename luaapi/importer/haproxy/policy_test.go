@@ -202,6 +202,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{web + serverA + "check ssl port 81", "check.tcp { port = 81,"},
 		{web + serverA + "check send-proxy-v2", `proxy_protocol = "v2"`},
 		{web + "option httpchk|http-check expect ! string down" + serverA + "check", "check.lua"},
+		{web + "option httpchk|http-check send meth GET|http-check send uri /b" + serverA + "check", "send for the same connection"},
 		{web + "option transparent" + serverA, "may change who gets traffic"},
 		{web + "mode http|http-request deny if { path /admin }" + serverA, "IPVS reads no requests"},
 		{"frontend f|bind 10.0.0.1:80|default_backend x", "no backend x"},

@@ -3,6 +3,7 @@ package keepalived
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"luavs/luaapi/importer/draft"
@@ -71,7 +72,7 @@ func isHex(e *entry) result {
 
 // urlRules are the rules of a url block, whose regex gets its options from their own line.
 func urlRules(entries []*entry) map[string]rule {
-	options, noMatch := "", false
+	options, noMatch, endOnly := "", false, false
 	for _, e := range entries {
 		if len(e.words) == 0 {
 			continue
@@ -80,6 +81,7 @@ func urlRules(entries []*entry) map[string]rule {
 		if e.words[0] == "regex_options" {
 			for _, word := range e.words[1:] {
 				options += map[string]string{"caseless": "i", "multiline": "m", "dotall": "s"}[word]
+				endOnly = endOnly || word == "dollar_endonly"
 			}
 		}
 	}
@@ -100,7 +102,9 @@ func urlRules(entries []*entry) map[string]rule {
 			if options != "" {
 				text = "(?" + options + ")" + text
 			}
-			text = draft.FromPerl(text)
+			if !endOnly {
+				text = draft.FromPerl(text)
+			}
 			if _, err := regexp.Compile(text); err != nil {
 				return impossible("LuaVS cannot read this expression: %v", err)
 			}
@@ -109,9 +113,22 @@ func urlRules(entries []*entry) map[string]rule {
 			}
 			return result{code: "regex " + draft.Quote(text)}
 		},
-		"regex_no_match": func(*entry) result { return result{} }, "regex_options": func(*entry) result { return result{} },
+		"regex_no_match": func(*entry) result { return result{} }, "regex_options": isRegexOptions,
 		"regex_stack": whole, "regex_min_offset": whole, "regex_max_offset": whole,
 	}
+}
+
+// foreignRegexOptions are the options of PCRE that change what matches, and that RE2 lacks.
+var foreignRegexOptions = []string{"allow_empty_class", "alt_bsux", "extended", "firstline", "ucp"}
+
+// isRegexOptions has no code, because the options are part of the regex.
+func isRegexOptions(e *entry) result {
+	for _, word := range e.words[1:] {
+		if slices.Contains(foreignRegexOptions, word) {
+			return impossible("LuaVS has no option %s: write the expression so that it does not need it", word)
+		}
+	}
+	return result{}
 }
 
 // needs has the word without which keepalived ignores a checker or a url.

@@ -67,6 +67,7 @@ func commandOf(e *entry) (command, behind []string) {
 		return nil, nil
 	case strings.HasPrefix(command[0], "<"): // such as </dev/tcp/127.0.0.1/80; the only line that a shell interprets
 		command = []string{"/bin/sh", "-c", given[1]}
+	case isShellLine(command): // its first word is no path
 	case strings.Contains(command[0], "/") && !filepath.IsAbs(command[0]): // a daemon works in /
 		command[0] = filepath.Join("/", command[0])
 	}

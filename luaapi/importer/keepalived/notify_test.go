@@ -54,6 +54,8 @@ func TestScripts(t *testing.T) {
 		{name: "no mail about VRRP", text: global(mail) + instance(""), without: "notify.mail {"},
 		{name: "a line of shell", text: tracked(`"[[ -f /run/down ]] && exit 1 || exit 0"`), code: "never ran it", without: "track ="},
 		{name: "a line of shell in a checker", text: conf("MISC_CHECK {\nmisc_path \"exit 1\"\n}"), code: "never ran it", without: "MISC_CHECK"},
+		{name: "a subshell with a path", text: tracked(`"(/a/b || exit 1)"`), code: "never ran it", without: "track ="},
+		{name: "an assignment of a path", text: conf(`notify_up "HOME=/a /a/b"`), code: "never ran it", without: "/HOME"},
 		{name: "a missing script", text: tracked("/no/such/script"), code: "optional = true"},
 		{name: "a script that is not executable", text: tracked(script("plain", "#!/bin/sh\n", 0o644)), code: "optional = true"},
 		{name: "a missing program of a checker", text: conf("MISC_CHECK {\nmisc_path /no/such/script\n}"), code: "optional = true"},

@@ -101,12 +101,22 @@ func (c *converter) where(e *entry) (text, why string) {
 }
 
 // hasAddress reports whether a virtual server has not only firewall marks.
-func (c *converter) hasAddress(e *entry) bool {
-	group := c.groups[e.value(2)]
-	if e.value(1) != "group" || group == nil {
-		return e.value(1) != "fwmark"
+func (c *converter) hasAddress(e *entry) bool { return len(c.ports(e)) > 0 }
+
+// ports returns the port of each address of a virtual server. It is empty for an address without one.
+func (c *converter) ports(e *entry) (all []string) {
+	switch e.value(1) {
+	case "fwmark":
+		return nil
+	case "group":
+		for _, line := range c.groups[e.value(2)].inner {
+			if len(line.words) > 0 && line.words[0] != "fwmark" {
+				all = append(all, line.value(1))
+			}
+		}
+		return all
 	}
-	return slices.ContainsFunc(group.inner, func(line *entry) bool { return len(line.words) > 0 && line.words[0] != "fwmark" })
+	return []string{e.value(2)}
 }
 
 func (c *converter) virtualServer(e *entry) {
@@ -126,7 +136,7 @@ func (c *converter) virtualServer(e *entry) {
 	if set := v["ha_suspend"]; set != nil {
 		results[set] = c.suspension(e, results[set])
 	}
-	if set := v["sorry_server"]; set != nil && c.hasAddress(e) && movesToVIP(e, v) {
+	if set := v["sorry_server"]; set != nil && c.movesToVIP(e, v) {
 		results[set] = result{code: results[set].code, note: sorryAtVIP, level: draft.Changed}
 	}
 	c.p.Open("virtual_server "+draft.Quote(where)+" {", e.comment)
@@ -150,10 +160,11 @@ const sorryAtVIP = "the kernel drops what other machines send to a loopback addr
 	"with this port; let the sorry server listen there"
 
 // movesToVIP reports whether the sorry server of a virtual server with the settings v gets another address in the table.
-func movesToVIP(vs *entry, v map[string]*entry) bool {
+func (c *converter) movesToVIP(vs *entry, v map[string]*entry) bool {
 	sorry, method := v["sorry_server"], cmp.Or(v["sorry_server_lvs_method"], v["lb_kind"])
 	_, addr, _ := endpoint(sorry.value(1), sorry.value(2))
-	hasOwnPort := !slices.Contains([]string{"", "0", vs.value(2)}, sorry.value(2))
+	differs := func(port string) bool { return !slices.Contains([]string{"", "0", port}, sorry.value(2)) }
+	hasOwnPort := slices.ContainsFunc(c.ports(vs), differs)
 	return addr.IsLoopback() && hasOwnPort && (method == nil || method.value(1) == "NAT")
 }
 

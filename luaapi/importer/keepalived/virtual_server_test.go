@@ -54,6 +54,8 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"nb_get_retry", server("HTTP_GET {; nb_get_retry 2; url {; path /; };}"), "{ retry (2)", ""},
 		{"a checker without a url", server("HTTP_GET {; retry 2; }"), "192.168.0.2", "HTTP_GET"},
 		{"options of a regex", url("path /; regex ok; regex_options caseless dotall"), `regex "(?is)ok"`, ""},
+		{"the end of a page", url("path /; regex ok$"), `regex "ok\\n?$"`, ""},
+		{"its very end", url("path /; regex ok$; regex_options dollar_endonly"), `regex "ok$"`, ""},
 		{"a short digest", url("path /; digest abc"), `path "/"`, "digest"},
 		{"the weight of a file", file(""), `path = "/run/f", want = "number", weight = 2 }`, ""},
 		{"the checker's weight wins", file("weight -3 reverse"), "weight = -3, reverse = true", ""},
@@ -85,6 +87,9 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 
 func TestTheReportNamesWhatDiffers(t *testing.T) {
 	web := func(lines string) string { return strings.Replace(conf(""), "protocol", lines+"\nprotocol", 1) }
+	group := func(lines string) string {
+		return "virtual_server_group g {\n" + lines + "\n}\nvirtual_server group g {\nsorry_server 127.0.0.1 80\nreal_server 192.168.0.1 80 {\n}\n}\n"
+	}
 	const moved = "LuaVS sends these clients to the virtual address"
 	for _, tt := range []struct {
 		text, phrase string
@@ -94,6 +99,9 @@ func TestTheReportNamesWhatDiffers(t *testing.T) {
 		{web("sorry_server 127.0.0.1 80"), moved, false},
 		{web("lb_kind DR\nsorry_server 127.0.0.1 8000"), moved, false},
 		{web("sorry_server 192.168.0.9 8000"), moved, false},
+		{group("10.0.0.1 80\nfwmark 7"), moved, false},
+		{group("10.0.0.1 80\n10.0.0.1 81"), moved, true},
+		{conf("HTTP_GET {\nurl {\npath /\nregex \"o k\"\nregex_options extended\n}\n}"), "no option extended", true},
 		{web("quorum_up /a/b"), "do not inherit the daemon's environment", true},
 		{web("quorum_up /a/b"), "luavs plan --allow-exec=/a --exec-user root policy.lua --probe ", true},
 		{"global_defs {\n}\n" + conf(""), "out of", false},

@@ -104,6 +104,7 @@ func TestVRRPCarriesOver(t *testing.T) {
 		{"a delay", web("preempt_delay 5"), `prefer = { true, after = "5s" }`, ""},
 		{"the lowest priority", web("priority 1"), "priority = 1,", ""},
 		{"an untracked link", web("dont_track_primary; virtual_ipaddress { 10.0.1.1 dev eth1 }"), "track_link = false", ""},
+		{"a route tracks it again", web("dont_track_primary; virtual_routes { 10.2.0.0/24 dev eth0 }"), "routes", "track_link"},
 		{"onlink", web("virtual_routes { 10.2.0.0/24 via 10.9.0.1 dev eth0 onlink }"), `interface = "eth0", onlink = true }`, ""},
 		{"peers with a prefix", web("unicast_src_ip 10.0.0.2/24; unicast_peer { 10.0.0.3/24 }"), `peers = { "10.0.0.3", "10.0.0.2" }`, ""},
 		{"the owner preempts and accepts", web("state BACKUP; priority 255; nopreempt; no_accept"), "prefer = true", ""},

@@ -187,7 +187,8 @@ func (c *converter) trackFields(in *instance) (f draft.Fields) {
 	if canFault {
 		f.Code("strict_track", true)
 	}
-	if in.has("dont_track_primary") && in.hasAddressOn(in.device) {
+	isRouted := slices.Contains(in.routedDevices(), in.device) // then keepalived tracks it for the route
+	if in.has("dont_track_primary") && in.hasAddressOn(in.device) && !isRouted {
 		f.Code("track_link", false)
 	}
 	return f

@@ -55,7 +55,7 @@ func guardTracking(untracked []Finding, exams []*exam) (guarded []Finding) {
 	return guarded
 }
 
-// prepareTracking examines the services again as if the sysctl were set, and returns the fixes of what is new then, or else
+// prepareTracking examines the services as if the sysctl were set, and returns the fixes of what is new then, or else
 // the harm that no command prevents.
 func prepareTracking(exams []*exam) (protection []string, harm string) {
 	tracking := *exams[0].Facts // which all share
