@@ -28,6 +28,7 @@ both() { # SERVERS SECONDS
 for kind; do
 	case $kind in
 	tcp | http) peer=haproxy servers=4000 ;;
+	https) peer=haproxy servers=100 ;; # HAProxy would need more than a core for 300
 	json) peer=nginx servers=300 ;;
 	*) peer=haproxy servers=300 ;;
 	esac

@@ -16,10 +16,10 @@ func (m *Monitor) next(now time.Time) time.Time {
 	}
 	switch {
 	case m.scheduledAt.IsZero():
-		m.scheduledAt, m.isSecond = m.schedule().Second(now), true
+		m.scheduledAt, m.isSecond = m.inBatch(m.schedule().Second(now)), true
 	case m.scheduledAt.After(now):
 	case m.isSecond:
-		m.scheduledAt, m.isSecond = m.schedule().Third(m.scheduledAt, now), false
+		m.scheduledAt, m.isSecond = m.inBatch(m.schedule().Third(m.scheduledAt, now)), false
 	default:
 		m.scheduledAt = m.schedule().Next(m.scheduledAt, now)
 	}
@@ -34,6 +34,17 @@ func (m *Monitor) next(now time.Time) time.Time {
 		return m.scheduledAt
 	}
 	return m.scheduledAt.Add(m.jitter())
+}
+
+// manyChecks is the number of checks from which longer steps save many wake-ups. Fewer checks stay further apart.
+const manyChecks = 100
+
+// inBatch returns the time of a run whose phase the later runs keep.
+func (m *Monitor) inBatch(due time.Time) time.Time {
+	if len(m.generation.set.all) < manyChecks {
+		return due
+	}
+	return m.schedule().OnLongStep(due)
 }
 
 // jitter returns the random delay of the next run.

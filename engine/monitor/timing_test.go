@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,4 +64,52 @@ func TestJitterStaysBelowItsLimitAndDoesNotAddUp(t *testing.T) {
 	if late := m.next(noon.Add(time.Hour)).Sub(noon.Add(time.Hour + time.Minute)); late < 0 || late >= jitter {
 		t.Errorf("a slow run is %v late, want less than %v", late, jitter)
 	}
+}
+
+func TestManyChecksStartInFewerBatches(t *testing.T) {
+	for _, tt := range []struct {
+		checks int
+		every  time.Duration
+		step   time.Duration // the shortest time between two batches
+	}{
+		{manyChecks - 1, time.Second, 20 * time.Millisecond},
+		{manyChecks, time.Second, 50 * time.Millisecond},
+		{manyChecks, 10 * time.Second, 50 * time.Millisecond},
+		{manyChecks, 100 * time.Millisecond, 5 * time.Millisecond},
+		{manyChecks, time.Minute, 240 * time.Millisecond},
+	} {
+		t.Run(fmt.Sprintf("%d every %v", tt.checks, tt.every), func(t *testing.T) {
+			check := tcpCheck(0)
+			check.Schedule = model.Every(tt.every)
+			servers := map[*fakeServer][]*Monitor{}
+			for i := range tt.checks {
+				servers[serverOf(destAt(fmt.Sprint("192.168.0.", i+1)), check)] = nil
+			}
+			s, _ := newSet(nil)
+			s.load(model.Config{}, servers)
+
+			var phases []time.Duration
+			for _, m := range s.all {
+				third := m.next(m.next(noon))
+				fourth := m.next(third)
+				if fourth.Sub(third) != tt.every {
+					t.Fatalf("two runs are %v apart", fourth.Sub(third))
+				}
+				phases = append(phases, fourth.Sub(noon)%tt.every)
+			}
+			if got := shortestGap(phases); got != tt.step {
+				t.Errorf("batches are %v apart, want %v", got, tt.step)
+			}
+		})
+	}
+}
+
+// shortestGap returns the least difference between two different times.
+func shortestGap(times []time.Duration) time.Duration {
+	times = slices.Compact(slices.Sorted(slices.Values(times)))
+	var gaps []time.Duration
+	for i, later := range times[1:] {
+		gaps = append(gaps, later-times[i])
+	}
+	return slices.Min(gaps)
 }

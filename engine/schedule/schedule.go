@@ -20,6 +20,13 @@ const (
 	maxSteps  = 250 // in an interval of up to a minute: longer ones have longer steps
 )
 
+// Many checks start in longer steps, because waking the process costs as much as several checks. Still longer
+// ones would save more, but the checks of one step delay each other.
+const (
+	longStep     = 50 * time.Millisecond
+	longStepPart = 20
+)
+
 // NextAfter returns the next time of a schedule after a run that was due at a time. No time of day comes
 // twice, even if the clock was set back by less than the stall detector notices.
 func NextAfter(s model.Schedule, due, now time.Time) time.Time {
@@ -79,7 +86,20 @@ func (r Runs) Third(last, now time.Time) time.Time {
 
 // onStep returns the last step before t. Times that are whole intervals later are on steps as well.
 func onStep(t time.Time, interval time.Duration) time.Time {
-	step := max(1, min(usualStep, interval/stepPart), min(interval, time.Minute)/maxSteps)
+	return stepBefore(t, max(1, min(usualStep, interval/stepPart), min(interval, time.Minute)/maxSteps))
+}
+
+// OnLongStep moves a run back to the last long step. It leaves a run alone whose usual steps are as long, or
+// that follows a cron line.
+func (r Runs) OnLongStep(due time.Time) time.Time {
+	e, ok := r.Schedule.(model.Every)
+	if !ok || time.Duration(e)/maxSteps >= longStep {
+		return due
+	}
+	return stepBefore(due, max(1, min(longStep, time.Duration(e)/longStepPart)))
+}
+
+func stepBefore(t time.Time, step time.Duration) time.Time {
 	return t.Add(-time.Duration(t.UnixNano() % int64(step)))
 }
 
