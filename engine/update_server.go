@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"log/slog"
 	"time"
 
 	"luavs/engine/health"
@@ -22,7 +23,7 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	}
 	if change.ChangedRole {
 		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), "")
-		l.logDown(srv, transitionAttrs(srv, s, change.Old))
+		logDown(l.log, srv, transitionAttrs(srv, s, change.Old))
 	}
 	return change.Any
 }
@@ -57,7 +58,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 		l.events.record(event{kind: model.EventUp, service: s, server: srv, old: old})
 	case health.StateDown:
 		s.history.Downs++
-		l.logDown(srv, attrs())
+		logDown(l.log, srv, attrs())
 		l.events.record(event{kind: model.EventDown, service: s, server: srv, old: old})
 	case health.StateDraining:
 		l.log.Info("server draining", attrs("deadline", s.deadlineText(srv))...)
@@ -78,13 +79,13 @@ func transitionAttrs(srv *server.Server, s *service, old health.State) []any {
 }
 
 // logDown logs that a server is down. A healthy standby is no warning, but has the same message, which scripts match.
-func (l *loop) logDown(srv *server.Server, attrs []any) {
+func logDown(log *slog.Logger, srv *server.Server, attrs []any) {
 	attrs = append(attrs, "cause", srv.Result().Cause)
 	if srv.HasOtherRole() {
-		l.log.Info("server down", append(attrs, "standby", true)...)
+		log.Info("server down", append(attrs, "standby", true)...)
 		return
 	}
-	l.log.Warn("server down", attrs...)
+	log.Warn("server down", attrs...)
 }
 
 // mayLogAssumed counts a server that is up before its first check, and reports whether it gets a line. At a
