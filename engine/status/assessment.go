@@ -49,7 +49,8 @@ func (s ServerStatus) IsDrained() bool {
 	return s.State == health.StateDraining && s.Mark != nil && !s.Mark.Out.IsZero()
 }
 
-// StateSince returns since when [ServerStatus.StateText] holds.
+// StateSince returns since when the server is suspect, or else in its State. The other words of
+// [ServerStatus.StateText] only describe that state, and have no time of their own.
 func (s ServerStatus) StateSince() time.Time {
 	if s.Suspect != nil {
 		return s.Suspect.Since
