@@ -44,9 +44,9 @@ func TestProbeOfLDAP(t *testing.T) {
 		`check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "wrong" }`, "fail status: result code 49 (invalid credentials)",
 		`check.ldap { bind_dn = "cn=`+strings.Repeat("long", 100)+`,dc=example,dc=org", password = "x" }`, "fail status: result code 49",
 		`check.ldap { bind_dn = "no dn", password = "x" }`, "fail status: result code 34",
-		`check.ldap { tls = "implicit" }`, "fail t", // tls, or timeout: it waits for more
+		`check.ldap { tls = "implicit", timeout = "300ms" }`, "fail t", // tls, or timeout: it waits for more
 		`check.ldap { tls = "starttls" }`, "fail status: StartTLS: result code 2",
-		`check.imap {}`, "fail ")
+		`check.imap { timeout = "300ms" }`, "fail ")
 }
 
 func TestProbeOfLDAPWithStartTLS(t *testing.T) {

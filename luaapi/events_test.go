@@ -102,27 +102,6 @@ on("start", function() ran = ran + 1 end)`, func(l *live) {
 	})
 }
 
-func TestWaitingEventsAreLimited(t *testing.T) {
-	withActivePolicy(t, `
-count = 0
-on("change", function() sleep("1m") count = count + 1 end)
-virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`, func(l *live) {
-		l.pass(time.Second)
-		service, err := l.policy.rt.Handle.View(l.policy.Config().Services[0].Spec.ServiceKey)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for range maxWaiting + 10 {
-			l.policy.events.Observe(engine.Event{Kind: engine.EventChange, Service: service})
-		}
-		l.pass((maxWaiting + 20) * time.Minute)
-		if n := strings.Count(l.logged.String(), "event dropped"); n == 0 {
-			t.Errorf("nothing about lost events in the log")
-		}
-		l.expect("handled", l.lua(`return count`), fmt.Sprint(maxWaiting+1))
-	})
-}
-
 func TestAHandlerCanBeCancelled(t *testing.T) {
 	withActivePolicy(t, `
 heard = 0

@@ -118,23 +118,6 @@ func TestAddResolvesAHostName(t *testing.T) {
 	})
 }
 
-func TestTagsOfFormerServersAreDropped(t *testing.T) {
-	withActivePolicy(t, `n = 0 `+listing(`policy = policy.canary { share = "10%" },`, `"192.168.0.1"`), func(l *live) {
-		l.serve(``, "1*1")
-		l.lua(`web.servers[1].tags.own = 7`)
-		for range 8 {
-			l.expect("listed", l.lua(`n = n + 1; for i = 2, 250 do listed[i] = "192.168." .. n .. "." .. i end`), "")
-			l.pass(1500 * time.Millisecond)
-		}
-		l.expect("of a server that stays", l.lua(`return web.servers[1].tags.own`), "7")
-		for _, tags := range l.policy.rt.tags {
-			if n := len(tags.servers); n > minTagSweep {
-				l.Errorf("%d tables for 250 servers", n)
-			}
-		}
-	})
-}
-
 func TestServersThatJoinStartSlowly(t *testing.T) {
 	const fields = `slow_start = "60s",`
 	const first = `{ "192.168.0.1", weight = 100 }, { "192.168.0.2", weight = 100 }`

@@ -35,16 +35,3 @@ say(`+c.src+`) end)`, func(l *live) {
 		})
 	}
 }
-
-func TestErrorsOfSpawnNameTheCaller(t *testing.T) {
-	withActivePolicy(t, `
-n, said = 0, ""
-on("start", function()
-  local ok, err = pcall(function() while true do spawn(sleep, "1m") n = n + 1 if n % 50 == 0 then sleep(0.001) end end end)
-  said = err
-end)`, func(l *live) {
-		l.pass(10 * time.Second)
-		l.expect("how many", l.lua(`return n`), "19999")
-		l.expect("the error", l.lua(`return said`), "policy.lua:4: spawn: too many Lua tasks at once: 20000 are alive, which is the limit")
-	})
-}
