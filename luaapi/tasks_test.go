@@ -35,3 +35,21 @@ say(`+c.src+`) end)`, func(l *live) {
 		})
 	}
 }
+
+func TestATaskThatWakesDuringAReloadIsNoError(t *testing.T) {
+	for _, call := range []string{`sleep("1s")`, `web.servers[1].weight = 2`, `store.set("n", 1)`} {
+		t.Run(call, func(t *testing.T) {
+			withActivePolicy(t, `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+task, returned = false, false
+on("start", function() task = spawn(function() sleep("1m") `+call+` returned = true end) end)`, func(l *live) {
+				l.pass(time.Second)
+				l.policy.rt.Handle.Connect(nil) // as the engine does, before the policy is closed
+				l.pass(2 * time.Minute)
+				l.expect("it has ended early", l.lua(`return task.done, returned`), "true false")
+				if log := l.logged.String(); strings.Contains(log, "level=ERROR") {
+					t.Errorf("logged:\n%s", log)
+				}
+			})
+		})
+	}
+}

@@ -71,7 +71,7 @@ func (e *Env) LogResultIn(last *ErrorLog, what func() string, err error) {
 		return
 	}
 	name := what()
-	if errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) {
+	if e.wasStopped(err) {
 		e.Log().Debug("stopped", "in", name)
 		return
 	}
@@ -81,6 +81,12 @@ func (e *Env) LogResultIn(last *ErrorLog, what func() string, err error) {
 			e.Failed(name, err)
 		}
 	}
+}
+
+// wasStopped reports whether a function has ended through no fault of its own. That includes any error after the
+// policy was replaced: its tasks run until it is closed a moment later, but most of their calls fail.
+func (e *Env) wasStopped(err error) bool {
+	return errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled) || e.Handle.Over()
 }
 
 // tracebackOf returns the traceback of a Lua error as an attribute. One of a single call says no more
