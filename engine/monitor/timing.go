@@ -36,12 +36,16 @@ func (m *Monitor) next(now time.Time) time.Time {
 	return m.scheduledAt.Add(m.jitter())
 }
 
-// manyChecks is the number of checks from which longer steps save many wake-ups. Fewer checks stay further apart.
-const manyChecks = 100
+// A policy of medium size starts its checks in long steps. Fewer checks would hardly share a wake-up. More fill the
+// usual steps well enough, and would only delay each other in long ones.
+const (
+	leastForLongSteps = 100
+	mostForLongSteps  = 1000
+)
 
 // inBatch returns the time of a run whose phase the later runs keep.
 func (m *Monitor) inBatch(due time.Time) time.Time {
-	if len(m.generation.set.all) < manyChecks {
+	if n := len(m.generation.set.all); n < leastForLongSteps || n > mostForLongSteps {
 		return due
 	}
 	return m.schedule().OnLongStep(due)

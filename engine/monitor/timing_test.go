@@ -66,24 +66,26 @@ func TestJitterStaysBelowItsLimitAndDoesNotAddUp(t *testing.T) {
 	}
 }
 
-func TestManyChecksStartInFewerBatches(t *testing.T) {
+func TestAPolicyOfMediumSizeStartsItsChecksInLongSteps(t *testing.T) {
 	for _, tt := range []struct {
 		checks int
 		every  time.Duration
 		step   time.Duration // the shortest time between two batches
 	}{
-		{manyChecks - 1, time.Second, 20 * time.Millisecond},
-		{manyChecks, time.Second, 50 * time.Millisecond},
-		{manyChecks, 10 * time.Second, 50 * time.Millisecond},
-		{manyChecks, 100 * time.Millisecond, 5 * time.Millisecond},
-		{manyChecks, time.Minute, 240 * time.Millisecond},
+		{leastForLongSteps - 1, time.Second, 20 * time.Millisecond},
+		{leastForLongSteps, time.Second, 50 * time.Millisecond},
+		{mostForLongSteps, time.Second, 50 * time.Millisecond},
+		{mostForLongSteps + 1, time.Second, 20 * time.Millisecond},
+		{leastForLongSteps, 10 * time.Second, 50 * time.Millisecond},
+		{leastForLongSteps, 100 * time.Millisecond, 5 * time.Millisecond},
+		{leastForLongSteps, time.Minute, 240 * time.Millisecond},
 	} {
 		t.Run(fmt.Sprintf("%d every %v", tt.checks, tt.every), func(t *testing.T) {
 			check := tcpCheck(0)
 			check.Schedule = model.Every(tt.every)
 			servers := map[*fakeServer][]*Monitor{}
 			for i := range tt.checks {
-				servers[serverOf(destAt(fmt.Sprint("192.168.0.", i+1)), check)] = nil
+				servers[serverOf(destAt(fmt.Sprintf("192.168.%d.%d", i/250, i%250+1)), check)] = nil
 			}
 			s, _ := newSet(nil)
 			s.load(model.Config{}, servers)

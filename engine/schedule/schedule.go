@@ -20,8 +20,8 @@ const (
 	maxSteps  = 250 // in an interval of up to a minute: longer ones have longer steps
 )
 
-// Many checks start in longer steps, because waking the process costs as much as several checks. Still longer
-// ones would save more, but the checks of one step delay each other.
+// Long steps are for checks that the usual ones would leave in small batches: waking the process costs as much as
+// several checks.
 const (
 	longStep     = 50 * time.Millisecond
 	longStepPart = 20
