@@ -77,7 +77,7 @@ func TestNothingIsDefinedOutsideTheTableOfGlobals(t *testing.T) {
 
 // A row that claims too early a release would take its name away from older policies.
 func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
-	for r, commit := range map[release]string{release01: "45d910f", release02: "c10fd6d", release03: "5be37a23"} {
+	for r, commit := range map[release]string{release01: "45d910f", release02: "c10fd6d", release03: "5be37a23", release04: "391782bf"} {
 		recorded := readFile(t, "../cmd/luavs/released/testdata/"+commit+"/lua.txt")
 		for _, g := range globals {
 			if g.since <= r && !regexp.MustCompile(`(?m)^`+g.name+`(\.|$)`).MatchString(recorded) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -54,6 +55,15 @@ func (d *daemon) run(args ...string) string {
 	return run(d.t, append(args, "--listen", d.socket)...)
 }
 
+// order sends a command as JSON, for the fields that the command line lacks.
+func (d *daemon) order(body string) {
+	d.t.Helper()
+	status, reply, err := request{addr: d.socket, method: http.MethodPost, path: "/v1/order", body: body}.send()
+	if status != http.StatusOK {
+		d.t.Fatalf("the command %s got status %d, %v: %s", body, status, err, reply)
+	}
+}
+
 // until waits until the JSON status of the daemon has a text.
 func (d *daemon) until(text string) {
 	d.t.Helper()
@@ -77,14 +87,18 @@ func prints(pattern string, args ...string) func() error {
 	}
 }
 
-// servers returns the status of all servers, by address.
-func (d *daemon) servers() map[string]engine.ServerStatus {
-	var status engine.Status
-	if err := json.Unmarshal([]byte(d.run("status", "--json")), &status); err != nil {
+func (d *daemon) status() (status engine.Status) {
+	err := json.Unmarshal([]byte(d.run("status", "--json")), &status)
+	if err != nil {
 		d.t.Fatal(err)
 	}
+	return status
+}
+
+// servers returns the status of all servers, by address.
+func (d *daemon) servers() map[string]engine.ServerStatus {
 	servers := map[string]engine.ServerStatus{}
-	for _, service := range status.Policies[0].Services {
+	for _, service := range d.status().Policies[0].Services {
 		for _, server := range service.Servers {
 			servers[server.Addr] = server
 		}

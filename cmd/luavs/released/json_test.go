@@ -26,7 +26,7 @@ func TestJSONKeys(t *testing.T) {
 		"status": engine.Status{}, "order": engine.Order{}, "ordered": engine.Ordered{}, "report": engine.Report{}, "kept": engine.Kept{},
 		"outlook": outlook.View{}, "journal": journal.Found{}, "key_request": admin.KeyRequest{}, "key_reply": admin.KeyReply{},
 		"webhook": notify.Message{}, "vote": share.Vote{}, "record": share.Record{},
-		"job_request": engine.JobRequest{}, "job_run": status.JobRun{},
+		"job_request": engine.JobRequest{}, "job_run": status.JobRun{}, "eval_request": engine.EvalRequest{},
 	} {
 		present = append(present, keys(name, reflect.TypeOf(value))...)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"luavs/checks/checktest"
 	"luavs/docs"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -56,6 +57,10 @@ func TestExamplesOfTheDocs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		// Examples name CA files that a policy reads while it loads.
+		roots := filepath.Join(t.TempDir(), "ca.crt")
+		write(t, roots, string(checktest.NewAuthority(t).Certificate()))
+		withRoots := strings.NewReplacer("/etc/luavs/ca.crt", roots, "/etc/luavs/kubernetes-ca.crt", roots)
 		for _, file := range all.Files {
 			t.Run(file.Name, func(t *testing.T) {
 				if strings.HasPrefix(file.Name, "script/") {
@@ -64,7 +69,7 @@ func TestExamplesOfTheDocs(t *testing.T) {
 					}
 					return
 				}
-				loads(t, filepath.Join(dir, "policy.lua"), string(file.Data))
+				loads(t, filepath.Join(dir, "policy.lua"), withRoots.Replace(string(file.Data)))
 			})
 		}
 	})

@@ -1,22 +1,26 @@
 package released
 
 import (
+	"encoding/json"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/state"
 )
 
-// site is a policy whose servers are down, in maintenance, drained and added by
-// code, and which keeps values, announces an address and leads a job. Directors vote on the servers of
-// "voted", whose check sends nothing.
+// site is a policy whose servers are down, a standby, in maintenance, drained and added by
+// code, and which keeps values, announces an address, leads a job and has one that fails. Directors vote on the
+// servers of "voted", whose check sends nothing.
 const site = `
 virtual_server "10.0.0.1:80" {
   name = "web", drain = "1h", max_change = 1,
@@ -31,12 +35,17 @@ local app = virtual_server "10.0.0.2:80" {
 }
 virtual_server "10.0.0.3:80" {
   name = "voted",
-  check = check.lua { every = "1s", timeout = "1s", function(server) return server.name == "passes", "by its name" end },
+  check = check.lua { every = "1s", timeout = "1s", function(server)
+    if server.name == "replica" then return "standby", "by its name" end
+    return server.name == "passes", "by its name"
+  end },
   real_server "192.0.2.1:80" { name = "passes" },
   real_server "192.0.2.2:80" { name = "fails" },
+  real_server "192.0.2.3:80" { name = "replica" },
 }
 announce "10.0.0.1/32" {}
 leader.run("job", function() sleep "1h" end)
+every("1s", { name = "report" }, function() error "no disk" end)
 local starts = metrics.counter("shop_starts_total", "How often it was put in force.")
 on("start", function()
   starts:add()
@@ -74,6 +83,7 @@ func (d *daemon) untilComplete() {
 func (d *daemon) giveOrders() {
 	d.untilComplete()
 	d.run("drain", "--why", "new kernel", "--deadline", century, "drained")
+	d.order(`{"do": "drain", "server": "drained", "why": "new kernel", "grace": "5m"}`)
 	d.run("drain", "--owner", "backup", "--for", century, "--why", "nightly backup", "maintained")
 	d.run("maintenance", "--why", "new disk", "maintained")
 	d.run("weight", "passes", "9")
@@ -90,12 +100,15 @@ func recordSite(t *testing.T, dir string) {
 	d.untilPrints(`\[old up`)
 	d.untilPrints(`\[old down`)
 	d.untilPrints("old leads job")
+	d.until(`"standby": true`)
+	servertest.Await(t, prints("has a problem.*job-failed|job-failed.*has a problem", "events", "--listen", d.socket))
 	writeLines(t, filepath.Join(dir, "etcd.txt"), cluster.dump())
 	d.run("yield", "--why", "new rack", "10.0.0.1")
 	_, key, _ := strings.Cut(d.run("dashboard", "--as", "operator", "--for", century), "#key=")
 	write(t, filepath.Join(dir, "dashboard-key.txt"), key)
 	secret := d.run("key", "create", "deploy", "--role", "operate", "--service", "web", "--for", century)
 	write(t, filepath.Join(dir, "api-key.txt"), apiSecret.FindString(secret)+"\n")
+	recordProblem(d, filepath.Join(dir, "problems.json"))
 	d.stop()
 	withStore(t, folder, func(s *state.Store) {
 		all := s.Recall()
@@ -116,4 +129,14 @@ func recordSite(t *testing.T, dir string) {
 	for _, name := range []string{"state.db", "key"} {
 		write(t, filepath.Join(dir, "state", name), read(t, filepath.Join(folder, name)))
 	}
+}
+
+// recordProblem records the problem of the job that fails.
+func recordProblem(d *daemon, path string) {
+	ofJob := slices.DeleteFunc(d.status().Open, func(p model.Problem) bool { return p.Name != model.ProblemJobFailed })
+	text, err := json.MarshalIndent(ofJob, "", "  ")
+	if err != nil || len(ofJob) == 0 {
+		d.t.Fatalf("no problem to record: %v", err)
+	}
+	write(d.t, path, string(text)+"\n")
 }

@@ -7,13 +7,16 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/checks/servertest"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/state"
 )
 
@@ -109,6 +112,38 @@ func TestOwnersTagsAndAPIKeysAreUsed(t *testing.T) {
 		if len(others) != 1 || others[0].Owner != "operator backup" || others[0].Expires.IsZero() {
 			t.Errorf("the drain of the second owner, which expires, has become %+v", others)
 		}
+	})
+}
+
+// Since 0.4.0 the state also has open problems and the grace of a mark. TestStateOpensWhole covers its standby,
+// because a daemon on an empty table does not trust saved health.
+func TestProblemsAndGraceAreUsed(t *testing.T) {
+	eachSite(t, "problems.json", func(t *testing.T, dir string) {
+		var recorded []model.Problem
+		err := json.Unmarshal([]byte(read(t, filepath.Join(dir, "problems.json"))), &recorded)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		d := start(t, dir, copiedState(t, dir))
+		d.untilComplete()
+
+		for _, p := range recorded {
+			d.untilProblem(p)
+		}
+		if mark := d.servers()["127.0.0.2:80"].Mark; mark.Grace != 5*time.Minute {
+			t.Errorf("the drain with a grace of 5 minutes has become %+v", mark)
+		}
+	})
+}
+
+// untilProblem waits until the daemon has a problem that belongs to no virtual server, with the same start time.
+func (d *daemon) untilProblem(want model.Problem) {
+	d.t.Helper()
+	servertest.Await(d.t, func() error {
+		open := d.status().Open
+		found := slices.ContainsFunc(open, func(p model.Problem) bool { return p.Key() == want.Key() && p.Since.Equal(want.Since) })
+		return servertest.Want(found, "want %+v among the problems %+v", want, open)
 	})
 }
 
