@@ -69,6 +69,7 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 	}
 	found := problems.Survey{
 		Director: all.Director, Diagnosing: all.Diagnosing, Present: all.Open, Policies: map[string]bool{}, Starting: map[string]bool{},
+		Startups: map[model.ProblemKey]model.Startup{},
 	}
 	for _, p := range all.Policies {
 		found.Policies[p.Name] = true
@@ -77,6 +78,12 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 	err = all.Each(func(_ *status.PolicyStatus, s status.ServiceStatus) {
 		found.Present = append(found.Present, s.Open...)
 		found.Undecided = append(found.Undecided, s.Undecided...)
+		for _, srv := range s.View.Servers {
+			if srv.Startup != nil {
+				down := model.ProblemKey{Name: model.ProblemServerDown, Owner: s.Service, Addr: srv.Destination.Addr.String()}
+				found.Startups[down] = *srv.Startup
+			}
+		}
 		if s.IsStarting() {
 			found.Starting[s.Name], found.Starting[s.Service] = true, true
 		}

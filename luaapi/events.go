@@ -163,14 +163,11 @@ func queueOf(e engine.Event) queueKey {
 
 // Hears implements [engine.Observer].
 func (d *dispatcher) Hears(kind engine.EventKind, of ipvs.ServiceKey) bool {
-	return len(d.handlersFor(kind, of)) > 0 || len(d.notifiers) > 0 && notify.Hears(kind) || d.rt.mustEndRepairs(kind)
+	return len(d.handlersFor(kind, of)) > 0 || d.rt.mustEndRepairs(kind)
 }
 
 // Observe implements [engine.Observer].
 func (d *dispatcher) Observe(e engine.Event) {
-	for _, n := range d.notifiers {
-		n.Observe(e.Kind)
-	}
 	key := queueOf(e)
 	if len(d.handlersFor(e.Kind, key.service)) == 0 && !d.rt.mustEndRepairs(e.Kind) {
 		return

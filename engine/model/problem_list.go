@@ -20,6 +20,9 @@ type ProblemList struct {
 	// Undecided are problems that are neither open nor known to be over. What was reported of them stays.
 	Undecided map[ProblemKey]bool
 
+	// Startups has the [ProblemServerDown] of each server that has not been healthy since it was added or resumed.
+	Startups map[ProblemKey]Startup
+
 	// Dismissed are the problems that ended because a [Silence] covers them. They may persist.
 	Dismissed map[ProblemKey]Problem
 

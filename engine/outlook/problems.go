@@ -141,7 +141,7 @@ func (r *Row) outageProblems(s *status.ServiceStatus) []model.Problem {
 	if effect == "" {
 		return nil
 	}
-	p := model.NewProblem(model.ProblemServiceAffected, r.upText())
+	p := model.NewProblem(model.ProblemServiceAffected, r.outageEvidence(s))
 	p.Effect = effect
 	return []model.Problem{p}
 }

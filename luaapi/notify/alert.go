@@ -49,8 +49,13 @@ type alert struct {
 	Summary  string    `json:"summary"`
 }
 
+// subject names what the alert is about, such as "web1 in shop".
+func (a alert) subject() string {
+	return model.Problem{ServiceName: a.Service, Server: a.Server}.Subject()
+}
+
 func (a alert) resolvedAs(summary string) alert {
-	a.Kind, a.Summary = resolvedKind, "Resolved: "+summary
+	a.Kind, a.Summary = resolvedKind, resolvedPrefix+summary
 	return a
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"luavs/engine/journal"
 	"luavs/engine/model"
-	"luavs/engine/outlook"
 )
 
 // A problemID is a sum of the key of a problem. It is saved, and is part of the keys of alerts, so it never changes.
@@ -32,6 +31,9 @@ func idOf(key model.ProblemKey) problemID {
 type toldProblem struct {
 	alert
 	Reach int `json:"reach,omitempty"` // of a finding: the most virtual servers that it has affected
+
+	// Owed is true for a critical problem that was due and has not been delivered. It is reported even if it ends meanwhile.
+	Owed bool `json:"owed,omitempty"`
 }
 
 type problems map[problemID]toldProblem
@@ -54,30 +56,34 @@ func (r *report) addOpen(b *book, p model.Problem) {
 	kept := toldProblem{alert: before.alert, Reach: max(before.Reach, len(p.Services))}
 	if kept.Key == "" {
 		kept.alert = b.from.identify(alertOf(p), id)
+		kept.Summary = r.summaryOf(p)
 	}
 	b.now[id] = kept
 	isNews := !was || kept.Reach > before.Reach
-	if isNews {
-		r.began.add(beginning(p))
+	isUrgentNews := isNews && isUrgent(p, r.urgentAge)
+	if isUrgentNews {
+		r.urgent = append(r.urgent, news{id, kept.Reach})
 	}
-	if isNews || r.refresh {
-		kept.Summary = summaryOf(p)
-		r.addChange(b, id, kept.alert)
+	if !isNews && !before.Owed && !r.refresh {
+		return
 	}
-}
-
-func alertOf(p model.Problem) alert {
-	return alert{Kind: problemKind, Name: alertName(p.Name), Severity: severity(p.Severity), Service: p.ServiceName, Server: p.Server, Summary: summaryOf(p)}
-}
-
-func (r *report) addChange(b *book, id problemID, a alert) {
-	r.changes = append(r.changes, change{a, func() {
-		if before, was := b.told[id]; was {
+	kept.Summary = r.summaryOf(p)
+	withhold := func() {
+		switch {
+		case isUrgentNews || before.Owed:
+			b.now[id] = toldProblem{alert: kept.alert, Reach: kept.Reach, Owed: true}
+		case was:
 			b.now[id] = before
-		} else {
+		default:
 			delete(b.now, id)
 		}
-	}})
+	}
+	r.changes = append(r.changes, change{alert: kept.alert, line: r.beginning(p), isOpen: true, withhold: withhold})
+}
+
+// alertOf returns the alert for a problem, without its key and its summary.
+func alertOf(p model.Problem) alert {
+	return alert{Kind: problemKind, Name: alertName(p.Name), Severity: severity(p.Severity), Service: p.ServiceName, Server: p.Server}
 }
 
 // absent returns the problems that were told and are not open.
@@ -121,11 +127,11 @@ func newAftermath(list *model.ProblemList, subjects []journal.Subject, allPolici
 	return m
 }
 
-// isRemoved reports whether a problem is an outage of something that no longer exists, or is known only by its ID.
+// isRemoved reports whether a problem is an outage of something that no longer exists.
 func (m *aftermath) isRemoved(id problemID, a alert) bool {
 	_, exists := m.outages[id]
 	name := model.ProblemName(a.Name)
-	return !exists && (name == "" || name == model.ProblemServerDown || name == model.ProblemServiceAffected)
+	return !exists && (name == model.ProblemServerDown || name == model.ProblemServiceAffected)
 }
 
 func (m *aftermath) isUndecided(id problemID, a alert) bool {
@@ -141,7 +147,9 @@ func (r *report) addAbsent(b *book, m *aftermath) {
 	for _, id := range ids {
 		alerts[id] = b.told[id].alert
 		if outage, exists := m.outages[id]; exists && alerts[id].Key == "" {
-			alerts[id] = b.from.identify(alertOf(outage), id)
+			a := b.from.identify(alertOf(outage), id)
+			a.Summary = outage.Subject() + " " + outage.Effect
+			alerts[id] = a
 		}
 	}
 	slices.SortStableFunc(ids, func(x, y problemID) int {
@@ -149,56 +157,59 @@ func (r *report) addAbsent(b *book, m *aftermath) {
 	})
 	for _, id := range ids {
 		a := alerts[id]
-		switch {
-		case m.isUndecided(id, a):
+		if m.isUndecided(id, a) {
 			r.keep(b, id, a)
-		case m.unwanted[id] && a.Key != "":
-			r.resolve(b, id, a, line{name: model.ProblemName(a.Name), whom: end(a).whom, what: "no longer reported by this notifier"})
-		case m.dismissed[id] && a.Key != "":
-			r.resolve(b, id, a, dismissal(a))
-		case m.isRemoved(id, a):
-			r.resolveRemoved(b, id, a)
-		default:
-			r.resolve(b, id, a, end(a))
+			continue
 		}
+		if b.told[id].Owed && !m.unwanted[id] {
+			r.addMissed(b, id, a)
+		}
+		l := m.ending(id, a)
+		if a.Key == "" {
+			a = b.from.identify(alert{Name: removed, Severity: warning}, id)
+		}
+		r.resolve(b, id, a, l)
 	}
+}
+
+// ending returns the line that says how a problem has ended.
+func (m *aftermath) ending(id problemID, a alert) line {
+	l := end(a)
+	switch {
+	case a.Key == "":
+		return unnamedEnd()
+	case m.unwanted[id]:
+		l.what = "no longer reported by this notifier"
+	case m.dismissed[id]:
+		return dismissal(a)
+	case m.isRemoved(id, a):
+		return removal(a)
+	case l.name == model.ProblemServerDown:
+		l.server = new(m.outages[id])
+	}
+	return l
 }
 
 func (r *report) keep(b *book, id problemID, a alert) {
 	b.now[id] = b.told[id]
-	if r.refresh && a.Key != "" {
-		r.addChange(b, id, a)
+	if r.refresh && a.Key != "" && !b.told[id].Owed {
+		r.changes = append(r.changes, change{alert: a, isOpen: true, withhold: func() {}})
 	}
+}
+
+// addMissed adds the beginning of a problem that is owed and over. Its end must follow.
+func (r *report) addMissed(b *book, id problemID, a alert) {
+	l := missed(a)
+	a.Summary = l.text()
+	r.changes = append(r.changes, change{alert: a, line: l, withhold: func() { b.now[id] = b.told[id] }})
 }
 
 func (r *report) resolve(b *book, id problemID, a alert, l line) {
-	r.ended.add(l)
-	r.addChange(b, id, a.resolvedAs(l.text()))
-}
-
-func (r *report) resolveRemoved(b *book, id problemID, a alert) {
-	summary := cmp.Or(a.Server, a.Service, "a server") + " was removed"
-	if a.Key == "" {
-		a = b.from.identify(alert{Name: removed, Severity: warning}, id)
+	withhold := func() {
+		_, isStillOwed := b.now[id]
+		if !isStillOwed {
+			b.now[id] = toldProblem{alert: b.told[id].alert, Reach: b.told[id].Reach}
+		}
 	}
-	if a.Name == removed && b == r.own {
-		summary = "a problem is over"
-		r.forgotten++
-	} else {
-		r.removed++
-	}
-	r.addChange(b, id, a.resolvedAs(summary))
-}
-
-// endedTexts returns the lines about the problems that are over.
-func (r *report) endedTexts() []string {
-	const prefix = "Resolved: "
-	texts := r.ended.texts(prefix)
-	if r.removed > 0 {
-		texts = append(texts, prefix+outlook.Count(r.removed, "problem")+" ended with servers that were removed")
-	}
-	if r.forgotten > 0 {
-		texts = append(texts, prefix+outlook.Count(r.forgotten, "other problem"))
-	}
-	return texts
+	r.changes = append(r.changes, change{alert: a.resolvedAs(l.text()), line: l, withhold: withhold})
 }

@@ -3,6 +3,7 @@ package notify
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"luavs/engine"
 	"luavs/engine/journal"
@@ -20,10 +21,11 @@ type coverage struct {
 	names        map[string]bool // of the covered virtual servers of its policy, and their keys
 	onlyCritical bool
 	ignored      []model.ProblemName
+	grace        time.Duration // for a server that was added or resumed
 }
 
 func readCoverage(f *args.Fields) coverage {
-	c := coverage{only: f.Strings("services")}
+	c := coverage{only: f.Strings("services"), grace: f.Duration("grace", defaultGrace, 0)}
 	c.onlyCritical = severity(f.Enum("min_severity", string(warning), string(warning), string(critical))) == critical
 	known := problemNames()
 	for _, name := range f.Strings("ignore") {

@@ -4,7 +4,7 @@
 // what it has told, and sends the difference as one message. So ten thousand servers behind a dead switch are
 // one mail, a message that failed is made again from newer facts, and neither a reload nor a restart
 // repeats or loses one. Only what cannot be made again is saved until it is delivered: the policy's own lines,
-// and mail for a recipient that the server has deferred while it accepted others.
+// a critical problem that may end meanwhile, and mail for a recipient that the server has deferred while it accepted others.
 //
 // It must not import luaapi, which runs its notifiers.
 package notify

@@ -19,6 +19,8 @@ const (
 	lastRetry     = 5 * time.Minute
 	maxRetryAfter = time.Hour
 
+	lastCriticalRetry = 30 * time.Second // replaces lastRetry while a critical problem is undelivered
+
 	maxErrorBody = 4 << 10 // bytes that are read of an error response
 	maxExcerpt   = 200     // bytes that are shown of it
 	minSecret    = 6       // bytes; shorter parts of a URL are words such as "api"
@@ -28,6 +30,7 @@ const (
 type backoff struct {
 	failures int
 	until    time.Time
+	demanded time.Time // the receiver wants no attempt before this
 	err      error
 }
 
@@ -37,10 +40,14 @@ func (b *backoff) fail(err error, longest time.Duration) {
 	wait := feed.Backoff{First: firstRetry, Max: longest}.Delay(b.failures)
 	if response, ok := errors.AsType[*statusError](err); ok {
 		wait = max(wait, response.retryAfter)
+		b.demanded = time.Now().Add(response.retryAfter)
 	}
 	b.until = time.Now().Add(wait)
 	b.err = fmt.Errorf("%w; will retry", err)
 }
+
+// hurry allows the next attempt as soon as the receiver does, and starts over with the shortest delay.
+func (b *backoff) hurry() { b.failures, b.until = 0, b.demanded }
 
 func (b *backoff) isWaiting() bool { return time.Now().Before(b.until) }
 
@@ -58,8 +65,14 @@ func (e *statusError) Error() string {
 	return fmt.Sprintf("status %d%s", e.status, e.excerpt)
 }
 
+// errMailRejected is part of the error for a mail that the server has refused for good after reading it.
+var errMailRejected = errors.New("the mail was rejected")
+
 // isAboutContent reports whether a receiver has rejected one message, and may accept others.
 func isAboutContent(err error) bool {
+	if errors.Is(err, errMailRejected) {
+		return true
+	}
 	response, ok := errors.AsType[*statusError](err)
 	if !ok || response.retryAfter > 0 {
 		return false

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/state"
@@ -22,6 +23,10 @@ type listed struct {
 }
 
 func (l listed) Problems() *model.ProblemList { return l.list }
+
+func (l listed) Subjects(context.Context, map[string]bool) ([]journal.Subject, error) {
+	return []journal.Subject{{Name: "shop", Service: "tcp 10.0.0.1:80"}}, nil
+}
 
 func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -53,11 +58,11 @@ func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 		}
 		expect(found("lb1", status.SeverityHint, "shop"))
 		expect(found("lb1", status.SeverityProblem, "unwatched"))
-		expect(found("lb1", status.SeverityProblem, "shop"), "Clients of shop are affected: no-route")
+		expect(found("lb1", status.SeverityProblem, "shop"), "Clients of shop are affected: no-route (tcp 10.0.0.1:80)")
 		expect(status.Diagnosis{Director: "lb1"})
 		expect(found("lb1", status.SeverityProblem, "shop"))
 		expect(found("lb2", status.SeverityProblem), "Clients are affected: no-route")
-		expect(found("lb1", status.SeverityProblem, "blog", "shop"), "Clients of blog, shop are affected: no-route")
+		expect(found("lb1", status.SeverityProblem, "blog", "shop"), "Clients of blog, shop are affected: no-route (tcp 10.0.0.1:80)")
 		expect(status.Diagnosis{Director: "lb1", Complete: true}, "Resolved: no-route no longer found")
 		expect(status.Diagnosis{Director: "lb1", Complete: true})
 

@@ -74,6 +74,8 @@ func (b *backlog) send(ctx context.Context, m notice) error {
 	}
 	if len(b.waiting) > 0 && b.retries.err == nil {
 		b.retries.fail(err, lastRetry)
+	} else if m.Kind == problemKind && m.Severity == critical {
+		b.retries.hurry()
 	}
 	b.save()
 	return nil

@@ -120,6 +120,9 @@ func (m *mailer) deliver(c *smtp.Client, message Message) error {
 	}
 	defer c.Quit()
 	err = w.Close()
+	if isPermanent(err) {
+		return fmt.Errorf("%w: %w", errMailRejected, err)
+	}
 	if err == nil && len(refused.reasons) > 0 {
 		return refused
 	}

@@ -41,6 +41,7 @@ func TestPagerDutyRecipe(t *testing.T) {
 		wantIn(t, web2.Payload, "web2 in shop down: "+hostile+" warning ")
 		wantIn(t, web2.Payload, " shop web2 server-down")
 		s.respondWith(nil)
+		d.reload(shop("web1", "web2") + recipe) // it was dropped by now
 		web1 := expectOne("trigger")
 		if web1.Key == web2.Key || web1.Payload.Source == "" {
 			t.Errorf("got %+v and %+v, want different keys and a source", web1, web2)

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 )
@@ -23,47 +25,63 @@ const (
 	maxLines   = 20  // of each part of a message
 	maxAlerts  = 100 // of a message
 	maxSummary = 500 // bytes
+	maxShort   = 100 // bytes of a summary that the receiver has rejected at its full length
 )
 
 // A report compares what is wrong now with what was told.
 type report struct {
-	own, shared  *book
-	refresh      bool     // it repeats the open problems
-	notes        []string // those that count as delivered
-	began, ended lines
-	changes      []change
+	own, shared *book
+	refresh     bool     // it repeats the open problems
+	notes       []string // those that count as delivered
+	changes     []change
 
-	removed   int // outages that ended with their servers
-	forgotten int // other problems that ended, and of which only the ID was saved
+	urgentAge time.Duration             // see [Notifier.urgentAge]
+	urgent    []news                    // that was not reported before
+	critical  map[model.ProblemKey]bool // the critical problems that were open when it was made
+	addresses map[string]string         // of virtual servers by name, if a finding needs them
+}
+
+// A news is a problem that has begun, or a finding that has spread.
+type news struct {
+	id    problemID
+	reach int
 }
 
 // A change is an alert to deliver.
 type change struct {
 	alert
+	line     line   // for a message that sums up
+	isOpen   bool   // it is about a problem that is not over
 	withhold func() // records in the report that it was not delivered, so that the next report has it again
 }
 
+func (c change) isCriticalProblem() bool { return c.Kind == problemKind && c.Severity == critical }
+
+// shortened returns a change for a receiver that has rejected it. That of a problem quotes no server any more.
+func (c change) shortened() change {
+	text := c.Summary
+	if c.Kind != noteKind {
+		text = fmt.Sprintf("%s: %s (shortened)", c.subject(), c.Name)
+	}
+	c.line = line{what: checks.Printable(text, maxShort)}
+	c.Summary = c.line.text()
+	if c.Kind == resolvedKind {
+		c.alert = c.resolvedAs(c.Summary)
+	}
+	return c
+}
+
 func (r *report) addNotes(notes []string) {
-	r.notes = notes
+	r.notes = slices.Clone(notes)
 	for _, note := range notes {
 		withhold := func() { r.notes = slices.DeleteFunc(r.notes, func(other string) bool { return other == note }) }
-		r.changes = append(r.changes, change{r.own.from.remark(noteKind, note), withhold})
+		r.changes = append(r.changes, change{alert: r.own.from.remark(noteKind, note), line: line{what: note}, withhold: withhold})
 	}
 }
 
-// A parcel is a message with the changes that it delivers.
-type parcel struct {
-	notice  notice
-	changes []change
-}
-
-// parcels returns the messages for the difference, the most urgent first. Each has at most batch alerts.
-// If batch is zero, one message sums up all.
-func (r *report) parcels(withResolved bool, batch int) (all []parcel) {
+// sortedChanges returns the changes to deliver, the most urgent first.
+func (r *report) sortedChanges(withResolved bool) []change {
 	changes := slices.DeleteFunc(slices.Clone(r.changes), func(c change) bool { return c.Kind == resolvedKind && !withResolved })
-	if len(changes) == 0 {
-		return nil
-	}
 	kinds, severities := []string{problemKind, noteKind, resolvedKind}, []severity{critical, warning, info}
 	slices.SortStableFunc(changes, func(a, b change) int {
 		return cmp.Or(
@@ -72,37 +90,41 @@ func (r *report) parcels(withResolved bool, batch int) (all []parcel) {
 			rank(model.ProblemName(a.Name))-rank(model.ProblemName(b.Name)),
 		)
 	})
-	if batch == 0 {
-		listed := alertsOf(changes[:min(len(changes), maxAlerts)])
-		return []parcel{{newNotice(r.message(withResolved), listed), changes}}
-	}
-	for part := range slices.Chunk(changes, batch) {
-		all = append(all, parcel{noticeOf(alertsOf(part)...), part})
-	}
-	return all
+	return changes
 }
 
-func alertsOf(changes []change) (alerts []alert) {
-	for _, c := range changes {
+// noticeOf returns the message for sorted changes. Its text either sums them up, or has a line for each.
+func (r *report) noticeOf(changes []change, sumUp bool) notice {
+	var alerts []alert
+	for _, c := range changes[:min(len(changes), maxAlerts)] {
 		alerts = append(alerts, c.alert)
 	}
-	return alerts
+	if !sumUp {
+		return noticeOf(alerts...)
+	}
+	return newNotice(r.sumUp(changes), alerts)
 }
 
-// message returns the message that sums up the difference.
-func (r *report) message(withResolved bool) (m Message) {
-	var ended []string
-	if withResolved {
-		ended = r.endedTexts()
-	}
-	var all []string
-	for _, part := range []struct {
-		kind  string
-		texts []string
-	}{{problemKind, r.began.texts("")}, {noteKind, r.notes}, {resolvedKind, ended}} {
-		if all = append(all, part.texts...); len(all) > 0 {
-			m.Kind, m.Subject = cmp.Or(m.Kind, part.kind), all[0]
+// sumUp returns a message with one line for each cause of some sorted changes.
+func (r *report) sumUp(changes []change) Message {
+	var began, ended []line
+	var notes []string
+	for _, c := range changes {
+		switch c.Kind {
+		case problemKind:
+			began = append(began, c.line)
+		case noteKind:
+			notes = append(notes, c.Summary)
+		default:
+			ended = append(ended, c.line)
 		}
+	}
+	endings := paragraph(resolvedPrefix, byMachine(ended, isUpAgain))
+	all := slices.Concat(paragraph("", byMachine(began, isDown)), notes, endings)
+	m := Message{Kind: changes[0].Kind, Subject: all[0]}
+	endsOutage := slices.ContainsFunc(changes, func(c change) bool { return c.Kind == resolvedKind && c.Severity == critical })
+	if endsOutage && m.Kind != resolvedKind { // a pager may show only the subject
+		m.Subject += "; " + endings[0]
 	}
 	if open := len(r.own.now) + len(r.shared.now); open > 0 {
 		all = append(all, "", fmt.Sprintf("Open now: %s. luavs status says more.", outlook.Count(open, "problem")))

@@ -52,12 +52,14 @@ func (n *Notifier) saveProblems(key string, open problems) error {
 	alerts, size := problems{}, 0
 	ids := slices.Sorted(maps.Keys(open))
 	for _, id := range ids[:min(len(ids), maxSaved)] {
-		packed = binary.BigEndian.AppendUint32(packed, uint32(id))
 		text, _ := json.Marshal(open[id]) // strings always can be
 		size += len(text)
 		if size <= maxSavedAlerts {
 			alerts[id] = open[id]
+		} else if open[id].Owed {
+			continue // its ID alone would say that it was delivered
 		}
+		packed = binary.BigEndian.AppendUint32(packed, uint32(id))
 	}
 	return errors.Join(n.save(key, packed, len(open) == 0), n.save(key+" alerts", alerts, len(open) == 0))
 }

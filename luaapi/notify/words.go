@@ -1,8 +1,7 @@
 package notify
 
 import (
-	"cmp"
-	"slices"
+	"fmt"
 	"strings"
 
 	"luavs/checks"
@@ -11,21 +10,21 @@ import (
 	"luavs/engine/outlook"
 )
 
-// A line is one thing that happened, with all that it happened to.
-type line struct {
-	name   model.ProblemName
-	what   string
-	whom   []string
-	detail []string // further lines, such as what to do
-}
+const (
+	resolvedPrefix = "Resolved: "
+	isDown         = "down"
+	isUpAgain      = "up again"
+)
 
 // beginning returns the line for a new problem.
-func beginning(p model.Problem) line {
-	l := line{name: p.Name, whom: []string{p.Subject()}, what: checks.Printable(p.Statement(), maxSummary)}
+func (r *report) beginning(p model.Problem) line {
+	l := line{name: p.Name, whom: []string{p.Subject()}, what: checks.Printable(p.Statement(), maxSummary), facts: r.whereAndWhen(p)}
 	switch {
 	case p.Name == model.ProblemServerDown:
+		l.server = &p
 	case p.Name == model.ProblemServiceAffected:
 		l.what = p.Effect
+		l.facts += ": " + checks.Printable(p.Evidence, maxSummary)
 	case p.Name == model.ProblemIsolated:
 		l.whom, l.what = []string{"No server"}, "responds to this director; LuaVS takes none out for now"
 	case p.Name.Kind().IsFinding:
@@ -37,22 +36,53 @@ func beginning(p model.Problem) line {
 	return l
 }
 
+// whereAndWhen returns the addresses and the start of a critical problem in parentheses, and nothing for a warning.
+func (r *report) whereAndWhen(p model.Problem) string {
+	if p.Severity != model.Critical {
+		return ""
+	}
+	var addresses, facts []string
+	if p.Service != "" {
+		addresses = append(addresses, p.Service)
+	}
+	for _, name := range p.Services {
+		if address, known := r.addresses[name]; known {
+			addresses = append(addresses, address)
+		}
+	}
+	if len(addresses) > 0 {
+		facts = append(facts, journal.List(addresses, len(addresses)))
+	}
+	if !p.Since.IsZero() {
+		facts = append(facts, "since "+p.Since.Local().Format("2006-01-02 15:04:05 MST"))
+	}
+	if len(facts) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (%s)", strings.Join(facts, ", "))
+}
+
 // summaryOf returns a problem in one line, for its alert.
-func summaryOf(p model.Problem) string {
-	text := beginning(p).text()
+func (r *report) summaryOf(p model.Problem) string {
+	text := r.beginning(p).text()
 	if p.Name.Kind().IsFinding {
-		text = outlook.AffectedText(p.Services) + ": " + p.Text() + " " + outlook.Remedy(p)
+		text = outlook.AffectedText(p.Services) + r.whereAndWhen(p) + ": " + p.Text() + " " + outlook.Remedy(p)
 	}
 	return checks.Printable(text, maxSummary)
+}
+
+// missed returns the line for a critical problem that has ended before it could be delivered.
+func missed(a alert) line {
+	return line{name: model.ProblemName(a.Name), what: checks.Printable("Delivered late, and over by now: "+a.Summary, maxSummary)}
 }
 
 // end returns the line for a problem that is over.
 func end(a alert) line {
 	name := model.ProblemName(a.Name)
-	subject := model.Problem{ServiceName: a.Service, Server: a.Server}.Subject()
+	subject := a.subject()
 	switch {
 	case name == model.ProblemServerDown:
-		return line{name: name, whom: []string{subject}, what: "up again"}
+		return line{name: name, whom: []string{subject}, what: isUpAgain}
 	case name == model.ProblemServiceAffected:
 		return line{name: name, whom: []string{subject}, what: "serves its clients again"}
 	case name == model.ProblemIsolated:
@@ -75,59 +105,12 @@ func dismissal(a alert) line {
 	return l
 }
 
-// plurals has the verbs with which a line can begin, for several subjects.
-var plurals = map[string]string{"has": "have", "is": "are", "sends": "send", "serves": "serve"}
-
-func (l line) text() string {
-	what := l.what
-	verb, rest, _ := strings.Cut(what, " ")
-	if plural, ok := plurals[verb]; ok && len(l.whom) > 1 {
-		what = strings.Replace(plural+" "+rest, " its ", " their ", 1)
-	}
-	return journal.List(l.whom, len(l.whom)) + " " + what
+// removal returns the line for an outage of a real server or a virtual server that no longer exists.
+func removal(a alert) line {
+	return line{name: model.ProblemName(a.Name), whom: []string{a.subject()}, what: "was removed"}
 }
 
-// rank orders the kinds of problems in a message: what clients feel comes first, then its likely causes.
-func rank(name model.ProblemName) int {
-	kind := name.Kind()
-	return slices.Index([]bool{
-		name == model.ProblemIsolated, kind.Severity == model.Critical && !kind.IsFinding, kind.IsFinding, name == model.ProblemServerDown, true,
-	}, true)
-}
-
-// lines have one line for each thing that happened. Beyond maxLines, each kind of problem gets one more.
-type lines []line
-
-func (all *lines) add(l line) {
-	find := func() int {
-		return slices.IndexFunc(*all, func(o line) bool { return o.name == l.name && o.what == l.what })
-	}
-	if len(*all) >= maxLines && find() < 0 && !l.name.Kind().IsFinding {
-		l.what = "affected by " + string(l.name) + ", for other reasons"
-		if l.name == model.ProblemServerDown {
-			l.what = "down, for other reasons"
-		}
-	}
-	if at := find(); at >= 0 {
-		(*all)[at].whom = append((*all)[at].whom, l.whom...)
-		return
-	}
-	*all = append(*all, l)
-}
-
-// texts returns the lines by rank. What to do about a kind of problem is said once.
-func (all lines) texts(prefix string) (texts []string) {
-	sorted := slices.SortedStableFunc(slices.Values(all), func(a, b line) int { return cmp.Compare(rank(a.name), rank(b.name)) })
-	explained := map[model.ProblemName]bool{}
-	for _, l := range sorted {
-		texts = append(texts, prefix+l.text())
-		if explained[l.name] {
-			continue
-		}
-		explained[l.name] = true
-		for _, detail := range l.detail {
-			texts = append(texts, "  "+detail)
-		}
-	}
-	return texts
+// unnamedEnd returns the line for problems that are over, and of which only the IDs were saved.
+func unnamedEnd() line {
+	return line{name: model.ProblemServerDown, what: "problems from before the last reload or restart are over, or their servers were removed; luavs events names them"}
 }

@@ -27,8 +27,9 @@ type Survey struct {
 	Director   string
 	Policies   map[string]bool
 	Present    []model.Problem
-	Undecided  []model.ProblemKey // absent, but not known to be over
-	Starting   map[string]bool    // see [model.ProblemList]
+	Undecided  []model.ProblemKey                 // absent, but not known to be over
+	Starting   map[string]bool                    // see [model.ProblemList]
+	Startups   map[model.ProblemKey]model.Startup // likewise
 	Silences   model.Silences
 	Diagnosing bool // the diagnosis is not complete yet
 }
@@ -94,7 +95,7 @@ func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
 		t.start(now)
 	}
 	list := model.ProblemList{
-		Director: s.Director, Policies: s.Policies, Starting: s.Starting, Undecided: map[model.ProblemKey]bool{},
+		Director: s.Director, Policies: s.Policies, Starting: s.Starting, Startups: s.Startups, Undecided: map[model.ProblemKey]bool{},
 		Complete: now.Sub(t.started) >= linger && !s.Diagnosing, Diagnosed: !s.Diagnosing, Dismissed: t.stillDismissed(s.Silences),
 	}
 	for _, key := range s.Undecided {

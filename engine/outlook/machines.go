@@ -1,0 +1,122 @@
+package outlook
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+
+	"luavs/checks/check"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+)
+
+// A Machine is an IP address whose real servers have a problem in several virtual servers. People see one failure in that.
+type Machine struct {
+	Name     string   // that of its real servers if they all have the same, and otherwise the address with their names
+	Services []string // the names of the virtual servers
+	Reason   string   // the evidence of the problems
+
+	servers int
+	since   time.Time // of the oldest problem
+}
+
+// FailedMachines returns the machines behind some problems of real servers, by the Addr of each of their problems.
+func FailedMachines(all []model.Problem) map[string]*Machine {
+	byIP := map[netip.Addr][]model.Problem{}
+	for _, p := range all {
+		if ip := machineOf(p); ip.IsValid() {
+			byIP[ip] = append(byIP[ip], p)
+		}
+	}
+	machines := map[string]*Machine{}
+	for ip, problems := range byIP {
+		m := newMachine(ip, problems)
+		if len(m.Services) == 1 {
+			continue
+		}
+		for _, p := range problems {
+			machines[p.Addr] = m
+		}
+	}
+	return machines
+}
+
+// machineOf returns the IP address of the real server that has a problem, or the zero Addr.
+func machineOf(p model.Problem) netip.Addr {
+	addr, _ := netip.ParseAddrPort(p.Addr)
+	return addr.Addr()
+}
+
+func newMachine(ip netip.Addr, problems []model.Problem) *Machine {
+	m := &Machine{Name: ip.String(), servers: len(problems), since: problems[0].Since}
+	var names, given, reasons []string
+	for _, p := range problems {
+		names, reasons, m.Services = append(names, p.Server), append(reasons, p.Evidence), append(m.Services, p.ServiceName)
+		if p.Server != p.Addr {
+			given = append(given, p.Server)
+		}
+		if p.Since.Before(m.since) {
+			m.since = p.Since
+		}
+	}
+	names, given = distinct(names), distinct(given)
+	m.Services, m.Reason = distinct(m.Services), check.ShortList(distinct(reasons), maxReasons, "; ")
+	switch {
+	case len(names) == 1:
+		m.Name = names[0]
+	case len(given) > 0:
+		m.Name += " (" + journal.List(given, len(given)) + ")"
+	}
+	return m
+}
+
+func distinct(texts []string) []string {
+	slices.SortFunc(texts, compareNames)
+	return slices.Compact(texts)
+}
+
+// text returns a sentence such as "web1 down in blog, shop for 4m: connection refused".
+func (m *Machine) text(now time.Time) string {
+	return fmt.Sprintf("%s down in %s for %s: %s", m.Name, journal.List(m.Services, len(m.Services)), Age(now.Sub(m.since)), m.Reason)
+}
+
+// downServers collects the servers that are down, as long as they are on so few machines that a verdict can name each.
+type downServers struct {
+	problems []model.Problem
+	ips      []netip.Addr
+}
+
+func (d *downServers) add(all []model.Problem) {
+	for _, p := range all {
+		if p.Name != model.ProblemServerDown || len(d.ips) > maxReasons {
+			continue
+		}
+		d.problems = append(d.problems, p)
+		if ip := machineOf(p); !slices.Contains(d.ips, ip) {
+			d.ips = append(d.ips, ip)
+		}
+	}
+}
+
+// sentences returns one for each machine and for each other server, and how many servers they name. It returns none
+// unless a machine is down in several virtual servers, and all that is down fits in a verdict.
+func (d *downServers) sentences(now time.Time) (texts []string, servers int) {
+	machines := FailedMachines(d.problems)
+	if len(machines) == 0 || len(d.ips) > maxReasons {
+		return nil, 0
+	}
+	var others []string
+	for _, p := range d.problems {
+		m := machines[p.Addr]
+		switch {
+		case m == nil && len(others) < maxReasons:
+			others = append(others, fmt.Sprintf("%s down for %s: %s", p.Subject(), Age(now.Sub(p.Since)), p.Evidence))
+			servers++
+		case m != nil && !slices.Contains(texts, m.text(now)):
+			texts = append(texts, m.text(now))
+			servers += m.servers
+		}
+	}
+	return append(texts, others...), servers
+}

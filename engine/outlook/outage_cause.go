@@ -1,0 +1,72 @@
+package outlook
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"luavs/engine/health"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+// outageEvidence returns how many servers are up, and why the others are not. It has no ages, so that it stays true in
+// a message that is read later.
+func (r *Row) outageEvidence(s *status.ServiceStatus) string {
+	parts := []string{r.upText()}
+	if isPlanned(s) {
+		parts[0] = "planned work leaves " + parts[0]
+	}
+	for _, t := range r.Troubles[:min(len(r.Troubles), maxReasons)] {
+		parts = append(parts, journal.List(t.Names, t.Count)+" "+t.stateText()+t.byText()+": "+t.Reason)
+	}
+	parts = append(parts, idleTexts(s)...)
+	if s.Problem != "" {
+		parts = append(parts, s.Problem)
+	}
+	for _, src := range s.Sources {
+		if src.Problem != "" {
+			parts = append(parts, src.Source+": "+src.Problem)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// isPlanned reports whether servers are out, and somebody has taken out each of them on purpose.
+func isPlanned(s *status.ServiceStatus) bool {
+	planned := false
+	for _, srv := range s.Servers {
+		switch {
+		case srv.Mark != nil && isPlannedWork(srv.Mark.Owner):
+			planned = true
+		case srv.State != health.StateUp && !srv.Standby:
+			return false
+		}
+	}
+	return planned
+}
+
+// isPlannedWork reports whether people have decided on the marks of an owner. Those of a policy, a remedy, a source or a
+// stopped roll may be the reaction to a failure.
+func isPlannedWork(o model.Owner) bool {
+	return o.Kind() == model.OwnerWindow || o.Kind() == model.OwnerOperator && o.Name() != model.StoppedRoll
+}
+
+// idleTexts names the servers that get no clients although they have not failed and are not kept out.
+func idleTexts(s *status.ServiceStatus) (texts []string) {
+	names, reasons := map[string][]string{}, map[string]string{}
+	for _, srv := range s.Servers {
+		isIdle := srv.Standby || srv.State == health.StateUp && !srv.Serving
+		if isIdle {
+			state := srv.StateText()
+			names[state] = append(names[state], srv.Name)
+			reasons[state] = cmp.Or(reasons[state], srv.StateReason())
+		}
+	}
+	for _, state := range slices.Sorted(maps.Keys(names)) {
+		texts = append(texts, journal.List(names[state], len(names[state]))+" "+state+" and given no clients: "+reasons[state])
+	}
+	return texts
+}
