@@ -32,6 +32,9 @@ type Programs struct {
 	// Users are the users that programs may run as. The first is the default. If there
 	// are none, programs run as the daemon's user, or as any user that the policy names.
 	Users []string
+
+	// Named receives each program that a policy names, so that luavs check can examine it. It may be nil.
+	Named func(checks.Command)
 }
 
 // AddFolder adds a directory whose programs policies may start. It fails unless the path
@@ -72,6 +75,7 @@ func (p Programs) Command(f *args.Fields, what string) checks.Command {
 	if len(command.Args) == 0 {
 		f.Mistake("", `no program: %s { "program", "argument", ... }`, what)
 	}
+	p.report(command)
 	return command
 }
 
@@ -134,6 +138,11 @@ func (p Programs) user(f *args.Fields) string {
 	if err := p.forbidsUser(name); err != nil {
 		f.Mistake("user", "%v", err)
 	}
+	return p.orDefaultUser(name)
+}
+
+// orDefaultUser replaces an empty name with that of the default user, if there is one.
+func (p Programs) orDefaultUser(name string) string {
 	if name == "" && len(p.Users) > 0 {
 		return p.Users[0]
 	}
@@ -153,5 +162,14 @@ func (p Programs) forbids(program, user string) error {
 	if err := p.forbidsUser(user); err != nil || program == "" {
 		return err
 	}
-	return checks.Command{Args: []string{program}, Folders: p.Folders}.Forbidden()
+	command := checks.Command{Args: []string{program}, User: p.orDefaultUser(user), Folders: p.Folders}
+	p.report(command)
+	return command.Forbidden()
+}
+
+// report passes a program to Named.
+func (p Programs) report(command checks.Command) {
+	if p.Named != nil {
+		p.Named(command)
+	}
 }

@@ -15,16 +15,24 @@ import (
 // maxLinks is how many symbolic links are followed, as in the kernel.
 const maxLinks = 40
 
+// root is the ID of the user root.
+const root = 0
+
 // File returns an error if another user could change the file at path, or replace it by changing a
 // directory or symbolic link on the way. Directories with the sticky bit are safe, because users
-// cannot replace files of others in them, and so are read-only file systems. File returns nil if
-// the process has no rights over the IPVS table (root, or CAP_NET_ADMIN): then its policies can do
-// no more than its user.
+// cannot replace files of others in them, and so are read-only volumes of Kubernetes and file systems
+// that are read-only for everyone. File returns nil if the process has no rights over the IPVS table
+// (root, or CAP_NET_ADMIN): then its policies can do no more than its user.
 func File(path string) error {
 	if !privileged() {
 		return nil
 	}
-	_, err := judge(path, uint32(os.Geteuid()))
+	return FileFor(path, uint32(os.Geteuid()))
+}
+
+// FileFor returns what [File] would return in a privileged daemon that runs as the user with this ID.
+func FileFor(path string, uid uint32) error {
+	_, err := judge(path, uid)
 	return err
 }
 
@@ -95,9 +103,8 @@ func split(path string) []string {
 	return strings.FieldsFunc(path, func(r rune) bool { return r == '/' })
 }
 
-// checkAccess returns an error if other users can change a file or directory that is not on a
-// read-only file system. Shared says that they may create files in this directory, but cannot
-// replace those of others.
+// checkAccess returns an error if other users can change a file or directory. Shared says that they
+// may create files in this directory, but cannot replace those of others.
 func checkAccess(path string, info fs.FileInfo, owner uint32) (shared bool, err error) {
 	if err := checkOwner(path, info, owner); err != nil {
 		return false, err
@@ -106,30 +113,24 @@ func checkAccess(path string, info fs.FileInfo, owner uint32) (shared bool, err 
 	switch {
 	case err != nil:
 		return false, fmt.Errorf("%s: its access control list: %w", path, err)
-	case !open || readOnly(path, info):
+	case !open:
 		return false, nil
 	case info.IsDir() && info.Mode()&fs.ModeSticky != 0:
 		return true, nil
+	case isSealed(path, info):
+		return false, nil
 	}
 	return false, fmt.Errorf("%s can be written by others (%v), which lets them control LuaVS; run chmod go-w %s", path, info.Mode(), path)
 }
 
-// checkOwner returns an error if a file belongs to another user than root and owner, and is not on
-// a read-only file system.
+// checkOwner returns an error if a file belongs to another user than root and owner, who can
+// change it.
 func checkOwner(path string, info fs.FileInfo, owner uint32) error {
-	uid := info.Sys().(*syscall.Stat_t).Uid
-	if uid == 0 || uid == owner || readOnly(path, info) {
+	uid := ownerOf(info)
+	if uid == root || uid == owner || isSealed(path, info) {
 		return nil
 	}
 	return fmt.Errorf("%s belongs to user %d, which lets that user control LuaVS; run chown -h root %s", path, uid, path)
 }
 
-// readOnly reports whether a file is on a read-only file system, such as those that Kubernetes
-// mounts.
-func readOnly(path string, info fs.FileInfo) bool {
-	if info.Mode().Type() == fs.ModeSymlink {
-		path = filepath.Dir(path) // Statfs would follow the link
-	}
-	var s unix.Statfs_t
-	return unix.Statfs(path, &s) == nil && s.Flags&unix.ST_RDONLY != 0
-}
+func ownerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }

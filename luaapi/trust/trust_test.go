@@ -143,17 +143,3 @@ func TestTheFileThatIsOpenIsJudged(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
-
-func TestReadOnlyMountsAreTrusted(t *testing.T) {
-	dir := tree(t, "p.lua")
-	info, err := os.Lstat(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if readOnly(dir, info) {
-		t.Error("a directory for tests is read only")
-	}
-	if readOnly("/nosuch", info) {
-		t.Error("what is not there is read only")
-	}
-}

@@ -66,8 +66,12 @@ func (o *checkOptions) run(paths []string, env Env) error {
 		return err
 	}
 	defer closeKernel()
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: permissions(o.allowed), Share: spec}, env)
+	ownership := newOwnershipReview(env.DaemonUser, o.allowed.Programs)
+	allowed := permissions(o.allowed)
+	allowed.Programs.Named = ownership.addProgram
+	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: allowed, Share: spec}, env)
 	defer closePolicies(policies)
+	ownership.print(env.Err, policies)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,11 @@ type Env struct {
 
 	// DaemonFlagsFile has the flags of the daemon under systemd, in a line LUAVS_FLAGS="...". It need not exist.
 	DaemonFlagsFile string
-	OpenKernel      daemon.KernelOpener
+
+	// DaemonUser is the user of the daemon under systemd. It need not exist.
+	DaemonUser string
+
+	OpenKernel daemon.KernelOpener
 }
 
 // SystemEnv returns the environment of this process.
@@ -41,6 +45,7 @@ func SystemEnv(version string) Env {
 		Out:             os.Stdout,
 		Err:             os.Stderr,
 		DaemonFlagsFile: "/etc/default/luavs",
+		DaemonUser:      "luavs",
 		OpenKernel:      daemon.OpenKernel,
 	}
 }

@@ -29,6 +29,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	env.Out = stdout
 	env.Err = stderr
 	env.DaemonFlagsFile = os.Getenv("LUAVS_TEST_FLAGS") // not that of this machine
+	env.DaemonUser = os.Getenv("LUAVS_TEST_USER")
 	breakDataplane(&env, os.Getenv(faultsVariable))
 	return cli.Main(args, env)
 }
