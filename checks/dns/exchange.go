@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync"
 	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
@@ -18,35 +19,75 @@ const attempts = 2
 // ErrSilent means that a server did not respond in time.
 var ErrSilent = errors.New("no answer")
 
-// exchange asks one server after another until one responds, and returns the records of
-// its answer section. There are none for a name that does not exist. All attempts share
-// the time that ctx leaves.
-func (r Resolver) exchange(ctx context.Context, q Query) (records []dnsmessage.Resource, err error) {
-	left := attempts * len(r.Servers)
-	for range attempts {
-		for _, to := range r.Servers {
-			one, cancel := withTimeShare(ctx, left)
-			records, err = r.askServer(one, to, q)
-			cancel()
-			if err == nil {
-				return records, nil
+// A reply is the outcome of one attempt.
+type reply struct {
+	attempt int
+	records []dnsmessage.Resource
+	err     error
+}
+
+// exchange asks one server after another until one responds, and returns the records of its
+// answer section. There are none for a name that does not exist. The next attempt starts when the
+// latest has failed or used its share of the time that ctx leaves, but a late response still counts.
+// The error is that of the last attempt.
+func (r Resolver) exchange(ctx context.Context, q Query) ([]dnsmessage.Resource, error) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	total := attempts * len(r.Servers)
+	replies := make(chan reply, total)
+	var started, failed int
+	var shareUsed <-chan time.Time
+	startNext := func() {
+		if started == total || started > 0 && ctx.Err() != nil {
+			return
+		}
+		attempt := started
+		running.Go(func() { replies <- r.attempt(ctx, attempt, q) })
+		shareUsed = afterShare(ctx, total-started)
+		started++
+	}
+
+	var lastErr error
+	startNext()
+	for failed < started {
+		select {
+		case <-shareUsed:
+			startNext()
+		case got := <-replies:
+			if got.err == nil {
+				return got.records, nil
 			}
-			err = fmt.Errorf("resolver %v: %w", to, err)
-			if left--; ctx.Err() != nil {
-				return nil, err
+			failed++
+			if got.attempt == started-1 {
+				lastErr = got.err
+				startNext()
 			}
 		}
 	}
-	return nil, err
+	return nil, lastErr
 }
 
-// withTimeShare returns a context for one of n equal parts of the time that is left.
-func withTimeShare(ctx context.Context, n int) (context.Context, context.CancelFunc) {
+// afterShare returns a channel that receives after one of n equal parts of the time that is left. Without a deadline,
+// it never does.
+func afterShare(ctx context.Context, n int) <-chan time.Time {
 	deadline, ok := ctx.Deadline()
 	if !ok {
-		return context.WithCancel(ctx)
+		return nil
 	}
-	return context.WithTimeout(ctx, time.Until(deadline)/time.Duration(n))
+	return time.After(time.Until(deadline) / time.Duration(n))
+}
+
+// attempt makes the attempt with a number. The servers take turns.
+func (r Resolver) attempt(ctx context.Context, n int, q Query) reply {
+	to := r.Servers[n%len(r.Servers)]
+	records, err := r.askServer(ctx, to, q)
+	if err != nil {
+		err = fmt.Errorf("resolver %v: %w", to, err)
+	}
+	return reply{n, records, err}
 }
 
 // askServer asks over UDP, and over TCP if the response is truncated or may be a part.

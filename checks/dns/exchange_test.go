@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"sync"
 	"testing"
 	"time"
 
@@ -122,6 +123,25 @@ func TestNextServerIsTried(t *testing.T) {
 				t.Errorf("got %s", got)
 			}
 		})
+	}
+}
+
+// The first server responds only after the second has been asked, which is after its share of the time.
+func TestALateResponseCounts(t *testing.T) {
+	t.Parallel()
+	secondAsked := make(chan struct{})
+	signal := sync.OnceFunc(func() { close(secondAsked) })
+	defer signal()
+	slow := forgingServer(t, func(n int, m *dnsmessage.Message) bool {
+		<-secondAsked
+		if n > 0 {
+			m.ID++ // so that only the response to the first attempt can count
+		}
+		return false
+	})
+	second := servertest.UDP(t, func(*net.UDPConn, netip.AddrPort, []byte) { signal() })
+	if got := summary(lookup(t, 6*time.Second, slow, second, silentServer(t))); got != "1 for 5s" {
+		t.Errorf("got %s", got)
 	}
 }
 
