@@ -94,7 +94,7 @@ func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realSe
 		return fmt.Sprintf("%s of %v in %v", what, rs.dest.Addr, rs.service)
 	}
 	begun := false
-	ctx, progress := host.WithProgress(host.WithCheckDeadline(ctx))
+	ctx, progress := host.WithProgress(withDeadlineFor(ctx, f))
 	err := rt.Call(ctx, f, func(L *lua.LState) []lua.LValue {
 		begun = true
 		return arguments(L, rt.objects.servers.Object(L, rs))
@@ -118,4 +118,13 @@ func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realSe
 	}
 	rt.LogResultIn(&rt.checkErrors, name, err)
 	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
+}
+
+// withDeadlineFor lets the calls of a check's function know its deadline. The checks of LuaVS fail as soon as a call
+// does, so they need no time after it.
+func withDeadlineFor(ctx context.Context, f *lua.LFunction) context.Context {
+	if fingerprint.IsPolicyCode(f) {
+		return host.WithScriptDeadline(ctx)
+	}
+	return host.WithCheckDeadline(ctx)
 }

@@ -38,8 +38,7 @@ func icmpPing(h *host.Host, L *lua.LState) int {
 		L.RaiseError(`%s: argument 1: want an address such as "10.0.0.1", got %s`, what, args.Show(L.Get(1)))
 	}
 	f := args.Optional(L, 2, what)
-	// A reply counts as lost after this time. With the rest of a check's time, one lost reply would fail the check.
-	timeout := f.Duration("timeout", waitTimeout, minTimeout)
+	timeout := f.Duration("timeout", pingTimeout, minTimeout)
 	count := f.Int("count", 1, 1, checks.MaxPings)
 	ping := checks.ICMP{
 		Route:    settings.ReadOutgoing(f),

@@ -11,21 +11,14 @@ import (
 )
 
 const (
-	waitTimeout = 5 * time.Second // the default of all modules outside a check
-	minTimeout  = time.Millisecond
+	minTimeout = time.Millisecond
 
-	// checkMargin lets a check expire before its call does, so that the reason always names the check's timeout.
-	checkMargin = 2 * time.Second
+	// pingTimeout is the default of icmp.ping, also in a check: with more, one lost reply would use up the check's time.
+	pingTimeout = 5 * time.Second
 )
 
-// defaultTimeout returns the time limit of a call that has none of its own. It never cuts a check short.
-func defaultTimeout(L *lua.LState) time.Duration {
-	deadline, inCheck := host.CheckDeadline(vm.Context(L))
-	if !inCheck {
-		return waitTimeout
-	}
-	return max(waitTimeout, time.Until(deadline).Truncate(time.Second)+checkMargin)
-}
+// defaultTimeout returns the time limit of a call that has none of its own.
+func defaultTimeout(L *lua.LState) time.Duration { return host.CallTimeout(vm.Context(L)) }
 
 // readTimeout reads the option timeout.
 func readTimeout(f *args.Fields) time.Duration {

@@ -19,7 +19,7 @@ http = {}
 ---@field auth? { user: string, password?: string, password_file?: string } HTTP basic authentication; cannot be used with bearer
 ---@field bearer? string a token for the Authorization header
 ---@field bearer_file? string the absolute path of a file with that token, read for each request; needs --allow-files
----@field timeout? luavs.duration for request and response together; default 5 s or the rest of a check's, at least 1 ms
+---@field timeout? luavs.duration for request and response together; default 5 s or most of a longer check's, at least 1 ms
 ---@field max_body? integer the largest response body in bytes; default 1 MiB, at most 16 MiB
 ---@field verify? boolean whether the certificate must be valid; default true
 ---@field verify_name? boolean false verifies the CA in roots, but not the name
@@ -147,7 +147,7 @@ tcp = {}
 
 ---@class luavs.outgoing
 ---@field [string] luavs.unknown_field
----@field timeout? luavs.duration default 5 s or the rest of a check's
+---@field timeout? luavs.duration default 5 s or most of a longer check's
 ---@field source? string the local IP to connect from
 ---@field interface? string the network interface to use
 ---@field mark? integer the firewall mark of the packets
@@ -160,7 +160,7 @@ tcp = {}
 
 ---@class luavs.tls.options
 ---@field [string] luavs.unknown_field
----@field timeout? luavs.duration default 5 s or the rest of a check's
+---@field timeout? luavs.duration default 5 s or most of a longer check's
 ---@field server_name? string the name for SNI, which the certificate must be valid for; default the host
 ---@field verify? boolean whether the certificate must be valid; default true
 ---@field verify_name? boolean false verifies the CA in roots, but not the name
@@ -182,7 +182,7 @@ local connection = {}
 function tcp.connect(addr, options) end
 
 ---@param data string
----@param options? { timeout?: luavs.duration } default 5 s or the rest of a check's
+---@param options? { timeout?: luavs.duration } default 5 s or most of a longer check's
 ---@return true?
 ---@return string? reason
 ---@return luavs.cause? cause
@@ -191,7 +191,7 @@ function connection:send(data, options) end
 ---Receives a number of bytes, a line without its end, or everything until the server closes
 ---the connection. After a failure, the next receive still gets the data that has arrived.
 ---@param amount integer|"line"|"all" 1 to 65536 bytes
----@param options? { timeout?: luavs.duration } default 5 s or the rest of a check's
+---@param options? { timeout?: luavs.duration } default 5 s or most of a longer check's
 ---@return string?
 ---@return string? reason
 ---@return luavs.cause? cause
@@ -199,7 +199,7 @@ function connection:receive(amount, options) end
 
 ---Receives everything up to and including a text, or a match of a regular expression (RE2) with re = true.
 ---@param text string
----@param options? { re?: boolean, timeout?: luavs.duration, max?: integer } 5 s or the rest of a check's, 65536 bytes
+---@param options? { re?: boolean, timeout?: luavs.duration, max?: integer } 5 s or most of a longer check's, 65536 bytes
 ---@return string?
 ---@return string? reason
 ---@return luavs.cause? cause
@@ -270,14 +270,14 @@ function udp.connect(addr, options) end
 
 ---Sends one datagram.
 ---@param data string at most 65535 bytes
----@param options? { timeout?: luavs.duration } default 5 s or the rest of a check's
+---@param options? { timeout?: luavs.duration } default 5 s or most of a longer check's
 ---@return true?
 ---@return string? reason
 ---@return luavs.cause? cause
 function socket:send(data, options) end
 
 ---Receives one datagram from the server.
----@param options? { timeout?: luavs.duration, max?: integer } 5 s or the rest of a check's, 65535 bytes
+---@param options? { timeout?: luavs.duration, max?: integer } 5 s or most of a longer check's, 65535 bytes
 ---@return string?
 ---@return string? reason
 ---@return luavs.cause? cause
@@ -294,7 +294,7 @@ dns = {}
 ---@field [string] luavs.unknown_field
 ---@field type? "A"|"AAAA"|"SRV"|"TXT"|"PTR"|"MX"|"NS"|"CNAME" default A
 ---@field server? string the address of a name server; those of /etc/resolv.conf by default
----@field timeout? luavs.duration default 5 s or the rest of a check's
+---@field timeout? luavs.duration default 5 s or most of a longer check's
 
 ---An SRV or MX record. Records of other types are strings.
 ---@class luavs.dns.record
