@@ -102,6 +102,7 @@ func (s *Set) inherit(m, old *Monitor, state health.State, now time.Time) {
 	switch {
 	case old != nil:
 		m.health, m.advice, m.last, m.took, m.at = old.health, old.advice, old.last, old.took, old.at
+		m.failure = old.failure
 		if !m.check.Limits.Equal(old.check.Limits) {
 			m.health = m.health.WithLimits(m.check.Limits)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/model"
 )
 
 func TestEqualResultsShareTheirMemory(t *testing.T) {
@@ -52,5 +53,27 @@ func TestReasonsOfCheckedServersAreOnePrintableLine(t *testing.T) {
 	m.storeResult(checks.Result{Outcome: checks.Fail, Reason: "\x1b[2Jdown\nforged" + strings.Repeat("x", 1000)}, time.Now(), resultCache{})
 	if got := m.Result().Reason; got != ".[2Jdown" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestACheckThatIsDownSavesItsFailure(t *testing.T) {
+	standby := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "a replica", Standby: true}
+	refused := checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
+	cancelled := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: "the policy was stopped"}
+	for name, tt := range map[string]struct {
+		later []checks.Result
+		want  checks.Result
+	}{
+		"after cancelled runs":         {[]checks.Result{cancelled, cancelled}, standby},
+		"while it rises":               {[]checks.Result{{Outcome: checks.Pass}}, standby},
+		"after the standby has failed": {[]checks.Result{refused, cancelled}, refused},
+	} {
+		m := FromResult(&model.Check{Limits: health.Limits{Rise: 2, Fall: 1}}, standby, noon)
+		for _, r := range tt.later {
+			m.storeResult(r, noon, resultCache{})
+		}
+		if got := m.Kept().Result(); got != tt.want {
+			t.Errorf("%s: saved %+v, want %+v", name, got, tt.want)
+		}
 	}
 }

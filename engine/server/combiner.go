@@ -15,6 +15,7 @@ import (
 type combinedVerdict struct {
 	state      health.State
 	result     checks.Result
+	failure    checks.Result // the latest failure before result
 	advice     checks.Advice
 	answered   bool      // the Combiner has returned once
 	inFlight   bool      // it is running
@@ -59,6 +60,9 @@ func (c *combinedVerdict) update(r checks.Result, now time.Time) {
 	if r.Outcome == checks.Fail && c.state == health.StateUp {
 		c.wentDownAt, c.previous = now, &combinedVerdict{result: c.result, advice: c.advice}
 	}
+	if c.result.Outcome == checks.Fail {
+		c.failure = c.result
+	}
 	c.answered, c.result = true, r
 	switch r.Outcome {
 	case checks.Pass, checks.Degraded:
@@ -66,6 +70,14 @@ func (c *combinedVerdict) update(r checks.Result, now time.Time) {
 	case checks.Fail:
 		c.state, c.advice = health.StateDown, checks.Advice{}
 	}
+}
+
+// resultToSave returns the latest failure if the verdict is down, because a later result can only be unknown.
+func (c *combinedVerdict) resultToSave() checks.Result {
+	if c.state == health.StateDown && c.result.Outcome == checks.Unknown && c.failure.Outcome == checks.Fail {
+		return c.failure
+	}
+	return c.result
 }
 
 // Combine calls a Combiner. If it panics, its result is unknown, and says nothing about the server.

@@ -35,7 +35,8 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		k.Checks[i] = check
 	}
 	if c := srv.combined; c != nil {
-		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(c.result.Reason), Cause: c.result.Cause, Standby: c.result.Standby}
+		r := c.resultToSave()
+		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(r.Reason), Cause: r.Cause, Standby: r.Standby}
 	}
 	return k
 }
