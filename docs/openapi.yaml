@@ -163,9 +163,11 @@ paths:
       summary: Reload all policies
       x-role: socket
       security: []
+      parameters:
+        - {name: now, in: query, schema: {type: boolean}, description: "Cancels the running work of unchanged policies instead of letting it finish first."}
       responses:
         "200":
-          description: The reload has finished. It has failed if `errors` is not empty.
+          description: The reload has finished, except for the policies in `postponed`. It has failed if `errors` is not empty.
           content: {application/json: {schema: {$ref: "#/components/schemas/ReloadReply"}}}
         "401": {$ref: "#/components/responses/NoKey"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -403,6 +405,7 @@ components:
       required: [errors]
       properties:
         errors: {type: array, items: {type: string}, description: "Why policies were not applied. It is empty if all were. An element can have several lines."}
+        postponed: {type: array, items: {type: string}, description: "The unchanged policies that will be reloaded when their running work has finished."}
 
     JobRequest:
       description: The job to run, or the work to cancel. Unknown keys are rejected.

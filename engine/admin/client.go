@@ -48,14 +48,25 @@ func (c *Client) Status(ctx context.Context) (engine.Status, error) {
 // Reload makes the daemon load all policies again. The error has the mistakes of those that it
 // did not activate.
 func (c *Client) Reload(ctx context.Context) error {
+	_, err := c.RequestReload(ctx, false)
+	return err
+}
+
+// RequestReload is like [Client.Reload], and also returns the unchanged policies whose reload waits for their running
+// work. With now, the daemon cancels that work instead.
+func (c *Client) RequestReload(ctx context.Context, now bool) (postponed []string, err error) {
+	path := "/v1/reload"
+	if now {
+		path += "?now=true"
+	}
 	var reply reloadReply
-	if err := c.exchange(ctx, http.MethodPost, "/v1/reload", nil, &reply); err != nil {
-		return err
+	if err := c.exchange(ctx, http.MethodPost, path, nil, &reply); err != nil {
+		return nil, err
 	}
 	if len(reply.Errors) > 0 {
-		return errors.New(strings.Join(reply.Errors, "\n"))
+		return reply.Postponed, errors.New(strings.Join(reply.Errors, "\n"))
 	}
-	return nil
+	return reply.Postponed, nil
 }
 
 // exchange sends a request with body as JSON, or without one if body is nil, and decodes the

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,6 +39,12 @@ type Server struct {
 	// Reload loads all policies again. Its error has the mistakes of those that are not active.
 	Reload func(context.Context) error
 
+	// ReloadNow is like Reload, but waits for no running work.
+	ReloadNow func(context.Context) error
+
+	// Postponed returns the policies whose reload waits for their running work. It may be nil.
+	Postponed func(context.Context) ([]string, error)
+
 	// Report passes a report to its checks, and returns their names.
 	Report func(context.Context, engine.Report) ([]string, error)
 
@@ -63,7 +70,8 @@ type Server struct {
 
 // reloadReply is the body of POST /v1/reload.
 type reloadReply struct {
-	Errors []string `json:"errors"`
+	Errors    []string `json:"errors"`
+	Postponed []string `json:"postponed,omitempty"`
 }
 
 // Listen opens a socket at path that only its owner may use. It creates missing directories.
@@ -120,8 +128,18 @@ func (s *Server) handler() http.Handler {
 }
 
 func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
+	reload := s.Reload
+	if r.URL.Query().Get("now") == "true" {
+		reload = s.ReloadNow
+	}
 	reply := reloadReply{Errors: []string{}}
-	if err := s.Reload(r.Context()); err != nil {
+	err := reload(r.Context())
+	if s.Postponed != nil {
+		var unknown error
+		reply.Postponed, unknown = s.Postponed(r.Context())
+		err = cmp.Or(err, unknown)
+	}
+	if err != nil {
 		reply.Errors = append(reply.Errors, err.Error())
 	}
 	writeJSON(w, reply)

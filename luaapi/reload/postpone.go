@@ -2,7 +2,9 @@ package reload
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"luavs/engine/journal"
@@ -18,7 +20,7 @@ const maxPostponement = 10 * time.Minute
 func (s *Set) postponeBusy(d *draft, isRequested bool) {
 	for file := range d.loaded {
 		active := s.active[file]
-		if active == nil || !active.isCurrent(d.texts[file]) {
+		if active == nil || !active.isCurrent(d.texts[file]) || active.isOverdue() {
 			continue
 		}
 		deadline := cmp.Or(active.reloadBy, time.Now().Add(maxPostponement))
@@ -40,4 +42,38 @@ func (s *Set) postponeBusy(d *draft, isRequested bool) {
 }
 
 // owesReload reports whether a postponed reload can be made now.
-func (p *Policy) owesReload() bool { return !p.reloadBy.IsZero() && !p.DelaysReload() }
+func (p *Policy) owesReload() bool {
+	return p.isOverdue() || !p.reloadBy.IsZero() && !p.DelaysReload()
+}
+
+// isOverdue reports whether the time for which a reload waits has run out.
+func (p *Policy) isOverdue() bool { return !p.reloadBy.IsZero() && !time.Now().Before(p.reloadBy) }
+
+// ReloadNow is like [Set.Reload], but cancels the running work of unchanged policies too.
+func (s *Set) ReloadNow(ctx context.Context) error {
+	return s.reloadAll(ctx, func(ctx context.Context) error {
+		for _, p := range s.active {
+			p.reloadBy = time.Now()
+		}
+		return s.reload(ctx, true)
+	})
+}
+
+// Postponed returns the files whose reload waits for their running work, sorted.
+func (s *Set) Postponed(ctx context.Context) ([]string, error) {
+	var files []string
+	err := s.do(ctx, func(context.Context) error {
+		for file, p := range s.active {
+			_, isRejected := s.failed[file]
+			if !p.reloadBy.IsZero() && !isRejected {
+				files = append(files, file)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(files)
+	return files, nil
+}

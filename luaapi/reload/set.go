@@ -141,7 +141,12 @@ func (s *Set) Run(ctx context.Context) error {
 // not wait. The error names those that failed; their active versions continue. If ctx ends, Reload returns, but the
 // reload continues.
 func (s *Set) Reload(ctx context.Context) error {
-	err := s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, true) })
+	return s.reloadAll(ctx, func(ctx context.Context) error { return s.reload(ctx, true) })
+}
+
+// reloadAll begins a reload in the goroutine of Run, and waits for the files that are slow to load.
+func (s *Set) reloadAll(ctx context.Context, begin func(context.Context) error) error {
+	err := s.do(ctx, begin)
 	for awaitSlow(ctx, err) {
 		err = s.do(ctx, func(ctx context.Context) error { return s.reload(ctx, false) })
 	}

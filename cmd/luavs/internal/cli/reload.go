@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -22,21 +23,28 @@ const (
 
 func reloadCommand() command {
 	var socket string
+	var now bool
 	return command{
 		name:    "reload",
 		summary: "Reload all policies, and print their errors",
 		example: "luavs reload",
-		flags:   []cli.Flag{listenFlag(&socket)},
+		flags: []cli.Flag{
+			boolFlag("now", &now, "cancel the running jobs and handlers of unchanged policies instead of letting them finish first"),
+			listenFlag(&socket),
+		},
 		run: func(_ []string, env Env) error {
 			client, err := newClient(socket)
 			if err != nil {
 				return err
 			}
-			err = client.Reload(context.Background())
-			if err == nil {
+			postponed, err := client.RequestReload(context.Background(), now)
+			switch {
+			case len(postponed) > 0:
+				fmt.Fprintln(env.Out, terminal.Line("postponed the reload of "+strings.Join(postponed, ", ")))
+				notePostponed(client, env.Err)
+			case err == nil:
 				fmt.Fprintln(env.Out, "reloaded")
 			}
-			notePostponed(client, env.Err)
 			return err
 		},
 	}
@@ -57,7 +65,7 @@ func notePostponed(client *admin.Client, w io.Writer) {
 			}
 		}
 		if len(titles) > 0 {
-			fmt.Fprintf(w, "%s is unchanged, so its reload waits up to %s for %s; luavs jobs --cancel ends that sooner\n",
+			fmt.Fprintf(w, "%s is unchanged, so its reload waits up to %s for %s; to cancel that and reload immediately, run luavs reload --now\n",
 				terminal.Line(p.Name), since(all.Now, latest), terminal.Line(check.ShortList(titles, maxAwaitedNamed, ", ")))
 		}
 	}

@@ -95,6 +95,7 @@ func (p *process) work(ctx context.Context) error {
 	source := metricsSource{status: p.status, set: p.set, custom: p.custom, started: time.Now(), serverTraffic: p.config.ServerMetrics}
 	server.Metrics = source.collect
 	server.ServiceMetrics = source.ofServices
+	server.ReloadNow, server.Postponed = p.set.ReloadNow, p.set.Postponed
 	server.RunJob, server.CancelWork = p.engine.RunJob, p.engine.CancelWork
 	server.Eval, server.Complete = p.engine.Eval, p.engine.Complete
 	g.Go(func() error { return server.Serve(ctx, p.listener) })
