@@ -23,7 +23,7 @@ type Candidate struct {
 }
 
 // Term returns the term if this director runs a job. Otherwise its error names the one that does, or is
-// [ErrAlone]. It waits up to two seconds for an election.
+// [ErrAlone], as always among peers. It waits up to two seconds for an election.
 func (c *Candidate) Term(ctx context.Context, name string) (term *Term, err error) {
 	g := c.Group
 	if g == nil {
@@ -38,7 +38,7 @@ func (c *Candidate) Term(ctx context.Context, name string) (term *Term, err erro
 			return true
 		}
 		err = ErrAlone
-		return g.failure != ""
+		return g.failure != "" || g.pair != nil
 	})
 	return term, err
 }

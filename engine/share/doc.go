@@ -1,4 +1,5 @@
-// Package share lets directors share checks, orders and jobs through etcd.
+// Package share lets directors share checks, orders and jobs through etcd, or only orders and values with
+// their peers.
 //
 //	monitors ──Cast──▶ votes ──┐              ┌──▶ votes ──count──▶ Voter: verdicts
 //	orders, store ──▶ Records ─┼─▶ etcd ─▶ watch ─▶ Records: changes
@@ -20,6 +21,9 @@
 //
 // Nothing is written while nothing changes. Clocks need not agree, see [Record]. A director that cannot renew its
 // lease stops using votes and leading jobs before etcd gives it up.
+//
+// With peers in place of etcd, a pair takes the place of the session. It exchanges the same [Records] through package
+// gossip. There are no votes and no leaders then, and revisions count only on their own director.
 //
 // The package knows neither servers nor policies: a target is a number, and a record is a text.
 package share

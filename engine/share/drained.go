@@ -33,6 +33,8 @@ type drainReports map[string]map[Key]drainReport
 
 // Revisions returns the revisions of the subjects in a topic.
 func (r *Records) Revisions(topic string) Revisions {
+	r.g.mu.Lock()
+	defer r.g.mu.Unlock()
 	all, _ := r.subjects(topic)
 	return all
 }
@@ -40,14 +42,17 @@ func (r *Records) Revisions(topic string) Revisions {
 // subjects also returns which subjects have a change that etcd lacks.
 func (r *Records) subjects(topic string) (revisions Revisions, unsent map[string]bool) {
 	revisions, unsent = Revisions{}, map[string]bool{}
-	r.g.locked(func() {
-		for name, s := range r.topics[topic] {
-			subject, _, _ := strings.Cut(name, "/")
-			revisions[subject] = max(revisions[subject], s.Revision)
-			unsent[subject] = unsent[subject] || s.Unsent != nil
-		}
-	})
+	for name, s := range r.topics[topic] {
+		subject := subjectOf(name)
+		revisions[subject] = max(revisions[subject], s.Revision)
+		unsent[subject] = unsent[subject] || s.Unsent != nil
+	}
 	return revisions, unsent
+}
+
+func subjectOf(order string) string {
+	subject, _, _ := strings.Cut(order, "/")
+	return subject
 }
 
 // ReportDrained replaces the subjects of a topic that this director has drained. Each has the revision that
@@ -68,6 +73,8 @@ func (g *Group) ReportDrained(topic string, drained Revisions) {
 // DrainProgress returns a function that tells the progress of the drain of a subject in a topic. It compares
 // with the orders as they are now.
 func (g *Group) DrainProgress(topic string) func(subject string) DrainProgress {
+	g.mu.Lock()
+	defer g.mu.Unlock()
 	revisions, unsent := g.Orders.subjects(topic)
 	return func(subject string) DrainProgress {
 		return g.drainProgress(Key{topic, subject}, revisions[subject], unsent[subject])
@@ -77,6 +84,9 @@ func (g *Group) DrainProgress(topic string) func(subject string) DrainProgress {
 func (g *Group) drainProgress(k Key, revision int64, isUnsent bool) (p DrainProgress) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.pair != nil {
+		return g.pair.drainProgress(k, revision, isUnsent)
+	}
 	if !g.isMember() {
 		return DrainProgress{Unknown: []string{g.Name + " is not connected to etcd"}}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/engine/journal"
+	"luavs/engine/share/internal/gossip"
 )
 
 // Options are what a [Group] works with.
@@ -19,10 +20,11 @@ type Options struct {
 	Journal *journal.Journal
 	Keeper  journal.Keeper // saves the records
 	Dial    func(context.Context, Connection) (Store, error)
+	Host    gossip.Host // through which it reaches peers; nil: this machine
 }
 
-// A Group is the directors that share an etcd and a prefix, as one of them sees it. Any goroutine may call
-// its methods.
+// A Group is the directors that share an etcd and a prefix, or that are each other's peers, as one of them sees it.
+// Any goroutine may call its methods.
 type Group struct {
 	Options
 	Orders, Values *Records
@@ -35,7 +37,7 @@ type Group struct {
 	spec       *Spec  // nil: nothing is shared
 	disconnect func() // ends the use of the present Connection
 	tried      bool   // the records were read through it, or that has failed
-	failure    string // why etcd cannot be used
+	failure    string // why etcd cannot be used, or the port for peers
 	id         string // see the key id
 	writes     uint64 // keys
 	presence
@@ -47,6 +49,8 @@ type Group struct {
 	jobs    map[string]*job
 	peers   map[string]peer
 	drained map[string]Revisions // by this director, for each topic
+	pair    *pair                // nil: the Connection has no peers
+	ledger  ledger
 }
 
 // A signal wakes one goroutine, and never blocks.
@@ -63,11 +67,15 @@ func (s signal) raise() {
 func New(o Options) *Group {
 	g := &Group{Options: o, toWrite: make(signal, 1), toCount: make(signal, 1), changed: make(chan struct{}), disconnect: func() {}, jobs: map[string]*job{}}
 	g.keyring = newKeyring()
+	if g.Host == nil {
+		g.Host = gossip.Machine{}
+	}
 	g.peers, g.drained = map[string]peer{}, map[string]Revisions{}
 	saved := o.Keeper.Recall()
 	json.Unmarshal(saved[idKey], &g.id) // without one, the records are offered to etcd
 	json.Unmarshal(saved[witnessKey], &g.witness.revision)
 	g.Orders, g.Values = newRecords(g, "orders/", saved), newRecords(g, "values/", saved)
+	g.ledger = newLedger(saved)
 	return g
 }
 
@@ -77,15 +85,15 @@ func (g *Group) Run(ctx context.Context) {
 	defer counting.Wait()
 	counting.Go(func() { g.keepCounting(ctx) })
 	for {
-		var c Connection
+		var talk func(context.Context)
 		declared, disconnect := context.WithCancel(ctx)
 		if g.await(ctx, func() bool {
 			if g.spec != nil {
-				c, g.disconnect = g.spec.Connection, disconnect
+				talk, g.disconnect = g.transport(), disconnect
 			}
 			return g.spec != nil
 		}) {
-			(&session{g: g, Connection: c}).run(declared)
+			talk(declared)
 		}
 		if disconnect(); ctx.Err() != nil {
 			return
@@ -93,7 +101,15 @@ func (g *Group) Run(ctx context.Context) {
 	}
 }
 
-// patience is how long a caller waits for etcd before it goes on without.
+// transport returns the function that talks to the other directors until its context ends.
+func (g *Group) transport() func(context.Context) {
+	if g.pair != nil {
+		return g.pair.run
+	}
+	return (&session{g: g, Connection: g.spec.Connection}).run
+}
+
+// patience is how long a caller waits for etcd or a peer before it goes on without.
 const patience = 2 * time.Second
 
 // Declare sets what is shared; nil is nothing. With a new connection it returns when the records were read
@@ -112,6 +128,7 @@ func (g *Group) Declare(ctx context.Context, spec *Spec) {
 			g.disconnect()
 			g.leave()
 			g.tried, g.failure = false, ""
+			g.pair = newPair(g, spec)
 		}
 		if spec == nil || old != nil && spec.Prefix != old.Prefix {
 			clear(g.peers) // they belong to another cluster
@@ -129,11 +146,22 @@ func (g *Group) IsDeclared() (declared bool) {
 	return declared
 }
 
-// IsAlone reports whether the director decides for itself, because it is not in touch with etcd.
+// Elects reports whether the directors vote on checks and elect leaders, which takes etcd. A nil Group does not.
+func (g *Group) Elects() (elects bool) {
+	if g != nil {
+		g.locked(func() { elects = g.spec != nil && g.pair == nil })
+	}
+	return elects
+}
+
+// IsAlone reports whether the director decides for itself, because it is not in touch with etcd. One with peers
+// needs nobody, and is never alone in this sense.
 func (g *Group) IsAlone() (alone bool) {
-	g.locked(func() { alone = !g.isMember() })
+	g.locked(func() { alone = g.isAlone() })
 	return alone
 }
+
+func (g *Group) isAlone() bool { return g.pair == nil && !g.isMember() }
 
 func (g *Group) locked(f func()) {
 	g.mu.Lock()

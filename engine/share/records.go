@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"luavs/engine/share/internal/gossip"
 )
 
 // A Record is a text that holds on all directors.
@@ -63,6 +65,8 @@ type slot struct {
 	Deleted int64  `json:"deleted,omitempty"` // the revision at which the key was deleted
 	Origin  origin `json:"origin,omitempty"`  // of Unsent
 	Base    int64  `json:"base,omitempty"`    // the stamp of the last version that Unsent is meant to replace
+
+	Version gossip.Version `json:"version,omitzero"` // of Stored among peers; zero: they do not know it
 
 	forced  bool      // Unsent replaces whatever etcd has
 	seen    int64     // older changes are ignored
@@ -190,8 +194,8 @@ func (r *Records) set(k Key, value []byte, ttl time.Duration, from origin) {
 	if s.Unsent == nil {
 		s.Base = s.Stored.Stamp
 	}
-	now := time.Now()
-	s.Unsent = &Record{Value: value, By: r.g.Name, TTL: ttl, At: now, Stamp: max(now.UnixMicro(), s.record().Stamp+1)}
+	stamp := max(r.g.Host.Now().UnixMicro(), s.record().Stamp+1)
+	s.Unsent = &Record{Value: value, By: r.g.Name, TTL: ttl, At: time.Now(), Stamp: stamp}
 	s.Origin, s.forced = from, from == put && r.g.isConnected()
 	r.save(k, s)
 	r.g.toWrite.raise()
@@ -209,9 +213,14 @@ func (r *Records) SetInUse(k Key, inUse bool) (was bool) {
 	return was
 }
 
-// Sync waits up to two seconds until etcd has the changes made so far, except those of PutSoon, and reports
-// whether it has.
+// Sync waits up to two seconds until etcd or all peers have the changes made so far, except those of PutSoon, and
+// reports whether they have.
 func (r *Records) Sync(ctx context.Context) (sent bool) {
+	var p *pair
+	r.g.locked(func() { p = r.g.pair })
+	if p != nil {
+		return p.sync(ctx)
+	}
 	asked := time.Now()
 	r.g.awaitBriefly(ctx, func() bool {
 		sent = true
@@ -223,7 +232,7 @@ func (r *Records) Sync(ctx context.Context) (sent bool) {
 	return sent
 }
 
-// Claim reports whether no other director has claimed a key within ttl. Without etcd, none has.
+// Claim reports whether no other director has claimed a key within ttl. One that cannot be reached has not.
 func (r *Records) Claim(ctx context.Context, k Key, ttl time.Duration) bool {
 	if r.g.IsAlone() {
 		return true

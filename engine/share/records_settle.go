@@ -7,7 +7,7 @@ import "time"
 func (r *Records) IsSettled(k Key) (settled bool) {
 	r.g.locked(func() {
 		s := r.topics[k.Topic][k.Name]
-		settled = s != nil && s.settled && r.g.isMember()
+		settled = s != nil && s.settled && !r.g.isAlone()
 	})
 	return settled
 }
@@ -15,7 +15,7 @@ func (r *Records) IsSettled(k Key) (settled bool) {
 // settle finds and reports the records that have settled. It looks at most once a second.
 func (r *Records) settle() {
 	r.g.locked(func() {
-		if !r.g.isMember() || time.Since(r.swept) < time.Second {
+		if r.g.isAlone() || time.Since(r.swept) < time.Second {
 			return
 		}
 		r.swept = time.Now()

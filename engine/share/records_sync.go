@@ -8,6 +8,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/share/etcd"
+	"luavs/engine/share/internal/gossip"
 )
 
 // storedRecord is a record in etcd. Its deadline is relative, because clocks may differ.
@@ -68,6 +69,7 @@ func (r *Records) store(s *slot, next Record, revision int64, exists bool) {
 	existed := s.Revision != 0
 	r.g.witness.noteChange(exists != existed)
 	s.Stored, s.seen, s.Revision, s.Deleted = next, revision, revision, 0
+	s.Version = gossip.Version{}
 	if !exists {
 		s.Stored.By, s.Revision, s.Deleted = "", 0, revision
 	}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"crypto/tls"
 	"io"
+	"net/netip"
 	"time"
 
 	"luavs/checks"
 	"luavs/checks/credential"
 	"luavs/engine/health"
 	"luavs/engine/share/etcd"
+	"luavs/engine/share/internal/gossip"
 )
 
 // A Spec is what share {...} declares. It is valid, and never changes.
@@ -31,6 +33,20 @@ type Connection struct {
 	PasswordFile   credential.SecretFile // in place of Password
 	Prefix         string                // it ends with "/"
 	Lease          time.Duration         // after which a silent director is given up; whole seconds, 3 or more
+
+	// Peers are all directors, including this one. With them there is no etcd, and of the fields above only Lease
+	// has an effect.
+	Peers      []netip.AddrPort
+	SecretFile string // the path of the secret that peers share
+}
+
+// DefaultPeerPort is the TCP and UDP port of a peer whose address has none.
+const DefaultPeerPort = 8849
+
+// CheckSecret returns why the secret of the peers cannot be used.
+func (c Connection) CheckSecret() error {
+	_, err := gossip.ReadKey(c.SecretFile)
+	return err
 }
 
 // A Store is an [etcd.Client], or a simulation of one.

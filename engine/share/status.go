@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"luavs/checks"
@@ -20,6 +21,9 @@ type Status struct {
 	CutOff    bool       `json:"cut_off,omitempty"` // see [Group.IsCutOff]
 	Writes    uint64     `json:"writes"`            // keys since the start
 	Problems  []string   `json:"problems,omitempty"`
+
+	Listen netip.AddrPort `json:"listen,omitzero"` // for peers, with TCP and UDP; zero: it does not listen
+	Peers  []Peer         `json:"peers,omitempty"` // only without etcd
 }
 
 // A Director is one that is there.
@@ -36,6 +40,9 @@ func (g *Group) Status() *Status {
 	defer g.mu.Unlock()
 	if g.spec == nil {
 		return nil
+	}
+	if g.pair != nil {
+		return g.pair.status()
 	}
 	s := &Status{Name: g.Name, Directors: []Director{}, Abstains: g.abstains, CutOff: g.isCutOff(), Writes: g.writes, Problems: g.problems()}
 	leads := map[string][]string{}

@@ -1,0 +1,173 @@
+package gossip
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/memberlist"
+)
+
+const (
+	maxPacket   = 2048                   // bytes; memberlist sends at most 1400
+	socketPause = 100 * time.Millisecond // after an error, such as a lack of file descriptors
+)
+
+// sockets are the [memberlist.Transport] of a node. Unlike the library's own, they talk only with the listed peers,
+// connect from the listed address, and close all connections when they shut down.
+type sockets struct {
+	host  Host
+	own   netip.AddrPort
+	peers []netip.AddrPort // the others
+
+	listener net.Listener
+	udp      net.PacketConn
+	streams  chan net.Conn
+	packets  chan *memberlist.Packet
+
+	open    context.Context
+	close   func()
+	readers sync.WaitGroup
+
+	mu         sync.Mutex
+	dialErrors map[netip.AddrPort]error // of the last attempt, because memberlist returns its errors only as text
+}
+
+// listen opens the first address that belongs to the host and is free, so that several daemons can share a host.
+func listen(host Host, all []netip.AddrPort) (*sockets, error) {
+	failure := fmt.Errorf("none of the peers %v is an address of this director", all)
+	for i, own := range all {
+		if !host.Has(own.Addr()) {
+			continue
+		}
+		listener, udp, err := host.Listen(own)
+		if err != nil {
+			failure = err
+			continue
+		}
+		s := &sockets{
+			host: host, own: own, peers: slices.Concat(all[:i], all[i+1:]), listener: listener, udp: udp,
+			streams: make(chan net.Conn), packets: make(chan *memberlist.Packet), dialErrors: map[netip.AddrPort]error{},
+		}
+		s.open, s.close = context.WithCancel(context.Background())
+		s.readers.Go(func() { s.repeat(s.accept) })
+		s.readers.Go(func() { s.repeat(s.receive) })
+		return s, nil
+	}
+	return nil, failure
+}
+
+func (s *sockets) repeat(read func() error) {
+	for s.open.Err() == nil {
+		if read() != nil {
+			sleep(s.open, socketPause)
+		}
+	}
+}
+
+func (s *sockets) accept() error {
+	conn, err := s.listener.Accept()
+	if err != nil {
+		return err
+	}
+	if !s.isOfPeer(conn.RemoteAddr()) {
+		return conn.Close()
+	}
+	select {
+	case s.streams <- s.track(conn):
+	case <-s.open.Done():
+	}
+	return nil
+}
+
+func (s *sockets) receive() error {
+	buf := make([]byte, maxPacket)
+	n, from, err := s.udp.ReadFrom(buf)
+	if err != nil || !s.isOfPeer(from) {
+		return err
+	}
+	select {
+	case s.packets <- &memberlist.Packet{Buf: buf[:n], From: from, Timestamp: time.Now()}:
+	case <-s.open.Done():
+	}
+	return nil
+}
+
+func (s *sockets) isOfPeer(remote net.Addr) bool {
+	from, _ := netip.ParseAddrPort(remote.String()) // an invalid one is no peer's
+	return slices.ContainsFunc(s.peers, func(p netip.AddrPort) bool { return p.Addr() == from.Addr() })
+}
+
+// peerAt parses the address of a peer. Another director may know members that this one does not list.
+func (s *sockets) peerAt(addr string) (netip.AddrPort, error) {
+	peer, _ := netip.ParseAddrPort(addr)
+	if !slices.Contains(s.peers, peer) {
+		return peer, fmt.Errorf("%s is not in peers", addr)
+	}
+	return peer, nil
+}
+
+// A trackedConn is closed with its sockets at the latest.
+type trackedConn struct {
+	net.Conn
+	forget func() bool
+}
+
+func (s *sockets) track(conn net.Conn) net.Conn {
+	return trackedConn{conn, context.AfterFunc(s.open, func() { conn.Close() })}
+}
+
+func (c trackedConn) Close() error {
+	c.forget()
+	return c.Conn.Close()
+}
+
+func (s *sockets) dialError(peer netip.AddrPort) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.dialErrors[peer]
+}
+
+func (s *sockets) DialTimeout(addr string, timeout time.Duration) (net.Conn, error) {
+	peer, err := s.peerAt(addr)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(s.open, timeout)
+	defer cancel()
+	conn, err := s.host.Dial(ctx, s.own.Addr(), peer)
+	s.mu.Lock()
+	s.dialErrors[peer] = err
+	s.mu.Unlock()
+	if err != nil {
+		return nil, err
+	}
+	return s.track(conn), nil
+}
+
+func (s *sockets) WriteTo(packet []byte, addr string) (time.Time, error) {
+	peer, err := s.peerAt(addr)
+	if err == nil {
+		_, err = s.udp.WriteTo(packet, net.UDPAddrFromAddrPort(peer))
+	}
+	return time.Now(), err
+}
+
+func (s *sockets) FinalAdvertiseAddr(string, int) (net.IP, int, error) {
+	return s.own.Addr().AsSlice(), int(s.own.Port()), nil
+}
+
+func (s *sockets) PacketCh() <-chan *memberlist.Packet { return s.packets }
+func (s *sockets) StreamCh() <-chan net.Conn           { return s.streams }
+
+func (s *sockets) Shutdown() error {
+	s.close()
+	err := errors.Join(s.listener.Close(), s.udp.Close())
+	s.readers.Wait()
+	return err
+}

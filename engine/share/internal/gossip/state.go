@@ -1,0 +1,130 @@
+package gossip
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/netip"
+	"time"
+)
+
+// MaxState limits an encoded [State], in bytes. It is below the 20 MiB at which memberlist stops reading a message.
+const MaxState = 16 << 20
+
+// A State is all that a director tells its peers. Different releases meet here, so fields are added, and never
+// renamed. A new kind of record needs a [Seen] of its own, because an older release would seem to have deleted them all.
+type State struct {
+	From     netip.AddrPort `json:"from"`
+	Name     string         `json:"name"`
+	Release  string         `json:"release"`
+	Writer   Writer         `json:"writer"`
+	Sequence uint64         `json:"sequence"` // orders the states of one writer
+	Stopping bool           `json:"stopping,omitempty"`
+
+	Seen   Seen     `json:"seen,omitempty"`
+	Orders []Record `json:"orders,omitempty"`
+	Values []Record `json:"values,omitempty"`
+
+	// Drained has, for each topic, the servers that the director has drained as the orders in this state demand.
+	Drained map[string][]string `json:"drained,omitempty"`
+}
+
+// A Record is a command or a stored value.
+type Record struct {
+	Key     []byte          `json:"key"` // not a string, because JSON would alter one that is not UTF-8
+	Value   json.RawMessage `json:"value"`
+	By      string          `json:"by"`
+	TTL     time.Duration   `json:"ttl,omitempty"`
+	Age     time.Duration   `json:"age,omitempty"` // relative, because clocks may differ
+	Stamp   int64           `json:"stamp"`
+	Version Version         `json:"version"`
+}
+
+// A Writer is one run of a daemon. Each run is a new one, so a director whose state was lost or restored from a
+// backup never uses a [Version] twice.
+type Writer string
+
+// A Version identifies one change of one record. The zero Version stands for no record.
+type Version struct {
+	Writer Writer `json:"writer"`
+	Number uint64 `json:"number"` // counts the changes of the writer
+	Rank   Rank   `json:"rank,omitempty"`
+}
+
+// A Rank decides between changes that knew nothing of each other. The higher one wins.
+type Rank uint8
+
+// The ranks.
+const (
+	Lapsed   Rank = iota // LuaVS has ended an order by itself
+	Offered              // LuaVS has repeated what it knew
+	Given                // somebody has stored a value or taken an order back
+	Override             // somebody has given an order
+)
+
+// Seen is a version vector: a director knows each writer's changes up to this number. A version that it has seen and
+// no longer has was replaced or deleted. So deletions need no tombstones, and hold however long a peer was away.
+type Seen map[Writer]uint64
+
+// Has reports whether a version was seen.
+func (s Seen) Has(v Version) bool { return v.Number <= s[v.Writer] }
+
+// HasAll reports whether all that another director has seen was seen.
+func (s Seen) HasAll(other Seen) bool {
+	for writer, number := range other {
+		if s[writer] < number {
+			return false
+		}
+	}
+	return true
+}
+
+// Add adds what another director has seen.
+func (s Seen) Add(other Seen) {
+	for writer, number := range other {
+		s[writer] = max(s[writer], number)
+	}
+}
+
+// A Side is what one director has for a key, and what it has seen. The Version is zero if it has no record.
+type Side struct {
+	Version Version
+	Stamp   int64
+	Seen    Seen
+}
+
+// Replaces reports whether a director must adopt what its peer has for a key, which may be nothing. A change
+// replaces those that its director had seen. Between others the rank decides, and then the stamp.
+func Replaces(theirs, ours Side) bool {
+	theyKnew, weKnew := theirs.Seen.Has(ours.Version), ours.Seen.Has(theirs.Version)
+	switch {
+	case theirs.Version == ours.Version:
+		return false
+	case theirs.Version == Version{}:
+		return theyKnew
+	case ours.Version == Version{}:
+		return !weKnew
+	case theyKnew != weKnew:
+		return theyKnew
+	}
+	return cmp.Or(
+		cmp.Compare(theirs.Version.Rank, ours.Version.Rank),
+		cmp.Compare(theirs.Stamp, ours.Stamp),
+		cmp.Compare(theirs.Version.Writer, ours.Version.Writer),
+	) > 0
+}
+
+// parseState decodes a state, and reports whether it is valid. It is used whole or not at all, because a record
+// that is left out would count as deleted.
+func parseState(text []byte) (s State, ok bool) {
+	if len(text) > MaxState || json.Unmarshal(text, &s) != nil {
+		return State{}, false
+	}
+	for _, records := range [][]Record{s.Orders, s.Values} {
+		for _, r := range records {
+			if r.Version.Number == 0 || r.Value == nil {
+				return State{}, false
+			}
+		}
+	}
+	return s, true
+}

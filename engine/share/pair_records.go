@@ -1,0 +1,151 @@
+package share
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"maps"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/share/internal/gossip"
+)
+
+const (
+	seenKey      = "seen" // in the saved state
+	writerLength = 12     // characters of 5 random bits each
+)
+
+// A ledger does for peers what etcd does for a cluster: it numbers the changes of the records.
+type ledger struct {
+	writer   gossip.Writer
+	seen     gossip.Seen
+	revision int64  // of the last change on this director
+	states   uint64 // how many were sent
+}
+
+func newLedger(saved map[string][]byte) ledger {
+	var seen gossip.Seen
+	json.Unmarshal(saved[seenKey], &seen) // without it, this director deletes nothing on its peers
+	l := ledger{writer: gossip.Writer(rand.Text()[:writerLength]), seen: gossip.Seen{}}
+	l.seen.Add(seen)
+	return l
+}
+
+// last returns the version of this director's last change.
+func (l *ledger) last() gossip.Version {
+	return gossip.Version{Writer: l.writer, Number: l.seen[l.writer]}
+}
+
+// saveSeen must follow the saving of the records. After a crash, one that was seen and not saved would count as deleted.
+func (g *Group) saveSeen() { g.Keeper.Keep(seenKey, maps.Clone(g.ledger.seen)) }
+
+// adoptRecords prepares the records for peers. Those that came from etcd are offered to them. If etcd is used again
+// later, it counts as a new one, because the revisions are no longer its own.
+func (g *Group) adoptRecords() {
+	g.id, g.listed = "", time.Now()
+	g.Keeper.Keep(idKey, nil)
+	for _, r := range []*Records{g.Orders, g.Values} {
+		for k, s := range r.all() {
+			g.ledger.revision = max(g.ledger.revision, s.Revision)
+			if s.Unsent == nil && s.Stored.Value != nil && s.Version == (gossip.Version{}) {
+				s.Unsent, s.Origin = new(s.Stored), offered
+				r.save(k, s)
+			}
+		}
+	}
+}
+
+// commit gives each unsent record a version.
+func (g *Group) commit() {
+	before := g.writes
+	for _, r := range []*Records{g.Orders, g.Values} {
+		for k, s := range r.unsent {
+			g.writes++
+			g.ledger.seen[g.ledger.writer]++
+			version := g.ledger.last()
+			version.Rank = r.rankOf(s)
+			r.replace(k, *s.Unsent, version)
+		}
+	}
+	if g.writes != before {
+		g.saveSeen()
+	}
+}
+
+// rankOf ranks an unsent record by the rules of [Records].
+func (r *Records) rankOf(s *slot) gossip.Rank {
+	isOrder := r == r.g.Orders
+	switch {
+	case s.Origin == put && isOrder && s.Unsent.TTL == 0:
+		return gossip.Override
+	case s.Origin == put, s.Origin == putSoon:
+		return gossip.Given
+	case isOrder && s.Unsent.TTL != 0:
+		return gossip.Lapsed
+	}
+	return gossip.Offered
+}
+
+// replace stores a version of a record, or its deletion if it has no value.
+func (r *Records) replace(k Key, next Record, version gossip.Version) {
+	r.g.ledger.revision++
+	s := r.slot(k)
+	*s = slot{Stored: next, InUse: s.InUse}
+	if next.Value != nil {
+		s.Version, s.Revision = version, r.g.ledger.revision
+	}
+	r.save(k, s)
+	r.changed = append(r.changed, k)
+}
+
+// export returns the records for a peer. All must be committed.
+func (r *Records) export() (all []gossip.Record) {
+	for k, s := range r.all() {
+		if own := s.Stored; own.Value != nil {
+			all = append(all, gossip.Record{
+				Key: []byte(r.path(k)), Value: own.Value, By: own.By, TTL: own.TTL,
+				Age: max(0, time.Since(own.At)), Stamp: own.Stamp, Version: s.Version,
+			})
+		}
+	}
+	return all
+}
+
+// merge adopts the changes of a peer. It returns the subjects about which the peer lacks orders.
+func (g *Group) merge(s gossip.State) (lacking map[Key]bool) {
+	g.commit() // first, because these changes knew nothing of the peer's
+	lacking = g.Orders.merge(s.Orders, s.Seen)
+	g.Values.merge(s.Values, s.Seen)
+	if !g.ledger.seen.HasAll(s.Seen) {
+		g.ledger.seen.Add(s.Seen)
+		g.saveSeen()
+	}
+	return lacking
+}
+
+func (r *Records) merge(records []gossip.Record, seen gossip.Seen) (lacking map[Key]bool) {
+	theirs := map[Key]gossip.Record{}
+	for k := range r.all() {
+		theirs[k] = gossip.Record{}
+	}
+	for _, record := range records {
+		if k, ok := r.parse(string(record.Key)); ok {
+			theirs[k] = record
+		}
+	}
+	lacking = map[Key]bool{}
+	for k, their := range theirs {
+		ours := gossip.Side{Seen: r.g.ledger.seen}
+		if s := r.topics[k.Topic][k.Name]; s != nil {
+			ours.Version, ours.Stamp = s.Version, s.Stored.Stamp
+		}
+		switch {
+		case gossip.Replaces(gossip.Side{Version: their.Version, Stamp: their.Stamp, Seen: seen}, ours):
+			next := Record{Value: their.Value, By: checks.OneLine(their.By), TTL: their.TTL, At: time.Now().Add(-their.Age), Stamp: their.Stamp}
+			r.replace(k, next, their.Version)
+		case their.Version != ours.Version:
+			lacking[Key{k.Topic, subjectOf(k.Name)}] = true
+		}
+	}
+	return lacking
+}
