@@ -880,8 +880,21 @@ components:
         undecided: {type: integer, description: "How many of them it decides alone."}
         abstains: {type: boolean, description: "This director does not vote."}
         cut_off: {type: boolean, description: "Most servers respond to other directors, but not to this one."}
-        writes: {type: integer, description: "Keys written to etcd since the daemon started."}
+        writes: {type: integer, description: "Keys written to etcd, or changes made for peers, since the daemon started."}
         problems: {type: array, items: {type: string}, description: "What is wrong with the cluster."}
+        listen: {type: string, description: "The address and port on which this director listens for peers, with TCP and UDP."}
+        peers: {type: array, items: {$ref: "#/components/schemas/Peer"}, description: "The other directors of `share { peers }`."}
+
+    Peer:
+      description: A director with which this one shares commands without etcd.
+      type: object
+      required: [address, state]
+      properties:
+        address: {type: string, description: "Its address and port."}
+        name: {type: string, description: "Its name, once it has been heard."}
+        version: {type: string, description: "Its version of LuaVS."}
+        state: {type: string, enum: [agrees, behind, stopped, unreachable, rejects], description: "`agrees` if it has all commands and stored values of this director."}
+        problem: {type: string, description: "Why commands do not reach it."}
 
     Director:
       description: A member of the cluster.

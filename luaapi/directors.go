@@ -142,7 +142,23 @@ func (ld *loader) declareShare(L *lua.LState) int {
 }
 
 func (rt *runtime) leader() sharing.Leader {
-	return sharing.Leader{Host: rt.Host, VM: rt.VM, Declare: rt.DeclareJob, Ended: rt.LogResult}
+	return sharing.Leader{Host: rt.Host, VM: rt.VM, Declare: rt.DeclareJob, Ended: rt.LogResult, HasPeers: func() bool { return rt.hasPeers }}
 }
 
-func (ld *loader) leaderModule(L *lua.LState) *lua.LTable { return ld.rt.leader().Module(L) }
+// leaderModule notes where the policy declares a job for the leader, because the call of share may follow.
+func (ld *loader) leaderModule(L *lua.LState) *lua.LTable {
+	leader := ld.rt.leader()
+	leader.Declare = func(job engine.Job) {
+		ld.leaderJob = new(host.Here(L))
+		ld.rt.DeclareJob(job)
+	}
+	return leader.Module(L)
+}
+
+// validateShare follows the last declaration.
+func (ld *loader) validateShare() {
+	ld.rt.hasPeers = ld.rt.hasPeers || ld.share != nil && len(ld.share.Peers) > 0
+	if ld.rt.hasPeers && ld.leaderJob != nil {
+		ld.note(*ld.leaderJob, nil, "leader.run: %v", sharing.ErrNoLeader)
+	}
+}

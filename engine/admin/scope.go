@@ -48,5 +48,9 @@ func membership(all *share.Status) *share.Status {
 	for _, d := range all.Directors {
 		visible.Directors = append(visible.Directors, share.Director{Name: d.Name, Version: d.Version, Abstains: d.Abstains})
 	}
+	for _, p := range all.Peers {
+		p.Problem = ""
+		visible.Peers = append(visible.Peers, p)
+	}
 	return visible
 }

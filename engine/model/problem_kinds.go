@@ -52,6 +52,7 @@ const (
 	ProblemPeerGone           ProblemName = "vrrp-peer-gone"
 	ProblemClusterUnreachable ProblemName = "cluster-unreachable"
 	ProblemClusterDisagrees   ProblemName = "cluster-disagrees"
+	ProblemPeerUnreachable    ProblemName = "peer-unreachable"
 	ProblemCutOff             ProblemName = "cut-off"
 
 	// The daemon
@@ -227,6 +228,10 @@ var problemKinds = []ProblemKind{
 	{
 		Name: ProblemClusterDisagrees, Severity: Warning, After: blip, FollowsIsolation: true,
 		Effect: "sees a director that disagrees", Advice: "Compare the policies and the networks of the directors.",
+	},
+	{
+		Name: ProblemPeerUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
+		Effect: "does not share commands with a peer", Advice: "Check that both directors run, have the same peers and secret, and can reach each other's port.",
 	},
 	{
 		Name: ProblemCutOff, Severity: Critical, After: blip, FollowsIsolation: true,

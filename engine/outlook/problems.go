@@ -81,10 +81,18 @@ func clusterProblems(s *share.Status) (all []model.Problem) {
 		return nil
 	}
 	for _, text := range s.Problems {
-		if len(s.Directors) == 0 {
-			all = append(all, model.NewProblem(model.ProblemClusterUnreachable, text))
-		} else {
+		switch {
+		case len(s.Directors) > 0:
 			all = append(all, model.NewProblem(model.ProblemClusterDisagrees, text).About(text))
+		case len(s.Peers) > 0:
+			all = append(all, model.NewProblem(model.ProblemPeerUnreachable, text))
+		default:
+			all = append(all, model.NewProblem(model.ProblemClusterUnreachable, text))
+		}
+	}
+	for _, peer := range s.Peers {
+		if peer.Problem != "" {
+			all = append(all, model.NewProblem(model.ProblemPeerUnreachable, peer.Problem).About(peer.Address.String()))
 		}
 	}
 	if s.CutOff {

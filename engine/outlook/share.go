@@ -1,6 +1,7 @@
 package outlook
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -12,6 +13,9 @@ func ShareText(s *share.Status) string {
 	if s == nil {
 		return ""
 	}
+	if len(s.Peers) > 0 {
+		return peersText(s)
+	}
 	var names []string
 	for _, d := range s.Directors {
 		names = append(names, d.Name)
@@ -22,6 +26,27 @@ func ShareText(s *share.Status) string {
 	}
 	if names != nil {
 		text += fmt.Sprintf("; %s: %s", Count(len(names), "director"), strings.Join(names, ", "))
+	}
+	return text
+}
+
+var peerStateTexts = map[share.PeerState]string{
+	share.PeerAgrees:      "agrees",
+	share.PeerBehind:      "is catching up",
+	share.PeerStopped:     "has stopped",
+	share.PeerUnreachable: "is unreachable",
+	share.PeerRejects:     "rejects this director",
+}
+
+// peersText returns a line such as "share: this is lb1; its peer lb2 at 10.0.0.3 agrees".
+func peersText(s *share.Status) string {
+	text := "share: this is " + s.Name
+	for _, p := range s.Peers {
+		who := strings.TrimSuffix(p.Address.String(), fmt.Sprint(":", share.DefaultPeerPort))
+		if p.Name != "" {
+			who = p.Name + " at " + who
+		}
+		text += fmt.Sprintf("; its peer %s %s", who, cmp.Or(peerStateTexts[p.State], string(p.State)))
 	}
 	return text
 }

@@ -171,12 +171,15 @@ func (p *pair) State() gossip.State {
 func (p *pair) Merge(s gossip.State) {
 	p.change(func() {
 		n := p.neighbourAt(s.From)
-		if n == nil || n.writer == s.Writer && n.sequence > s.Sequence {
+		if n == nil || p.node == nil || n.writer == s.Writer && n.sequence > s.Sequence {
 			return // a later state has overtaken it
 		}
 		lacking := p.g.merge(s)
-		if n.err != nil || n.writer != s.Writer {
+		if n.err != nil {
 			p.node.Greet(n.addr)
+		}
+		if n.writer != s.Writer || !n.stopped.IsZero() {
+			n.err = nil // that was before it started
 		}
 		n.name, n.release = checks.OneLine(s.Name), checks.OneLine(s.Release)
 		n.writer, n.sequence, n.seen = s.Writer, s.Sequence, s.Seen

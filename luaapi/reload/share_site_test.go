@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path"
 	"slices"
@@ -38,8 +39,9 @@ const allSix = "1 2 3 4 5 6"
 // A site is directors with policies and saved state, in virtual time.
 type site struct {
 	*testing.T
-	etcd *sharetest.Memory
-	lb   []*director
+	etcd    *sharetest.Memory
+	network *sharetest.Network // of peers
+	lb      []*director
 
 	mu      sync.Mutex
 	answers [][2]string // a pattern for "DIRECTOR:SERVER", and a cause or a weight; the last that matches counts
@@ -51,6 +53,7 @@ type director struct {
 	*site
 	*ipvs.Memory
 	name, dir string
+	ip        netip.Addr
 	set       *Set
 	group     *share.Group
 	stop      func() // nil: it does not run
@@ -60,10 +63,13 @@ type director struct {
 func onSite(t *testing.T, directors int, policy string, story func(*site)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &site{T: t, etcd: sharetest.NewMemory()}
+		s := &site{T: t, etcd: sharetest.NewMemory(), network: sharetest.NewNetwork()}
+		defer time.Sleep(time.Minute) // until the last probes of peers have timed out
 		for i := range directors {
 			d := &director{site: s, Memory: ipvs.NewMemory(), name: fmt.Sprint(i), dir: t.TempDir()}
+			d.ip = netip.AddrFrom4([4]byte{10, 0, 0, byte(2 + i)})
 			s.lb = append(s.lb, d)
+			d.useSecret("a")
 			d.load(policy)
 			d.start()
 			defer d.end()
@@ -75,6 +81,7 @@ func onSite(t *testing.T, directors int, policy string, story func(*site)) {
 }
 
 func (d *director) load(policy string) {
+	policy = strings.ReplaceAll(policy, "SECRET_FILE", d.dir+"/secret")
 	if must(d, os.WriteFile(d.dir+"/web.lua", []byte(policy), 0o644)); d.stop != nil {
 		must(d, d.set.reload(d.Context(), true))
 	}
@@ -86,7 +93,7 @@ func (d *director) start() {
 	must(d, err)
 	e := engine.New(d, log)
 	e.UseKeeper(store)
-	g := share.New(share.Options{Name: d.name, Log: log, Journal: e.Journal(), Keeper: store.Records("share"), Dial: d.etcd.Dialer(d.name)})
+	g := share.New(share.Options{Name: d.name, Log: log, Journal: e.Journal(), Keeper: store.Records("share"), Dial: d.etcd.Dialer(d.name), Host: d.network.Host(d.ip)})
 	d.group = g
 	d.set = New([]string{d.dir}, e, luaapi.Options{Log: log, Store: store, Group: g, Globals: map[string]lua.LGFunction{"probe": d.probe, "did": d.did}})
 	ctx, cancel := context.WithCancel(context.Background())
@@ -106,9 +113,19 @@ func (d *director) end() {
 }
 
 func (d *director) kill() {
-	d.etcd.Cut(d.name, true)
+	d.cut(true)
 	d.end()
-	d.etcd.Cut(d.name, false)
+	d.cut(false)
+}
+
+// cut separates the director from etcd and from its peers, or ends that.
+func (d *director) cut(isCut bool) {
+	d.etcd.Cut(d.name, isCut)
+	d.network.Cut(d.ip, isCut)
+}
+
+func (d *director) useSecret(letter string) {
+	must(d, os.WriteFile(d.dir+"/secret", []byte(strings.Repeat(letter, 32)+"\n"), 0o600))
 }
 
 func (s *site) locked(f func()) {

@@ -2,6 +2,7 @@ package sharing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -21,12 +22,23 @@ import (
 // retryPause is the pause before a declared job runs again after an error.
 const retryPause = 10 * time.Second
 
+// ErrNoLeader is the error of leader.run among peers, where two directors would lead during a partition.
+var ErrNoLeader = errors.New(`share { peers } elects no leader, which takes etcd; to act on one director, test vip.state == "master"`)
+
 // Leader is the module leader of one policy.
 type Leader struct {
 	Host    *host.Host
 	VM      *vm.VM
 	Declare func(engine.Job)
 	Ended   func(what func() string, err error) // of a declared job
+
+	HasPeers func() bool // the policy or a flag declares peers, which also counts in a test; it may be nil
+}
+
+// isAmongPeers also looks at the daemon, because another policy may have called share.
+func (l Leader) isAmongPeers() bool {
+	g := l.Host.Candidate.Group
+	return l.HasPeers != nil && l.HasPeers() || g.IsDeclared() && !g.Elects()
 }
 
 // Module returns the Lua table.
@@ -46,6 +58,9 @@ func (l Leader) Run(L *lua.LState) int {
 	}
 	if !l.Host.Loading.Load() {
 		l.Host.RequireActive(L, what)
+		if l.isAmongPeers() {
+			L.RaiseError("%s: %v", what, ErrNoLeader)
+		}
 		return l.runNow(L, name, f)
 	}
 	if err := l.Host.Limits.Timers.Take(1); err != nil {
@@ -86,6 +101,11 @@ func (l Leader) runNow(L *lua.LState, name string, f *lua.LFunction) int {
 
 func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction, listedAs model.Work, ended func(error)) {
 	for ctx.Err() == nil {
+		if l.isAmongPeers() {
+			ended(ErrNoLeader)
+			pause(ctx, retryPause)
+			continue
+		}
 		term, err := l.Host.Candidate.AwaitTerm(ctx, name)
 		if term == nil {
 			ended(err)
@@ -104,6 +124,13 @@ func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction
 		case <-term.Done():
 		case <-ctx.Done():
 		}
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
 	}
 }
 

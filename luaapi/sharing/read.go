@@ -17,13 +17,17 @@ import (
 
 const (
 	maxObservers = 99
+	defaultLease = 5 * time.Second
 	exampleURL   = "https://10.0.0.5:2379"
 )
 
 // Read reads the table of share, but for its rule.
 func Read(f *args.Fields) *share.Spec {
+	if f.Has("peers") || f.Has("secret_file") {
+		return readPeers(f)
+	}
 	s := &share.Spec{Observers: f.Int("observers", 3, 1, maxObservers), Connection: ReadConnection(f, "/luavs/")}
-	s.Lease = f.Duration("lease", 5*time.Second, 3*time.Second)
+	s.Lease = f.Duration("lease", defaultLease, 3*time.Second)
 	if s.DownIf = f.Int("down_if", s.Observers/2+1, 1, maxObservers); s.DownIf > s.Observers {
 		f.Mistake("down_if", "%d is more than observers = %d, so no server would go down", s.DownIf, s.Observers)
 	}
@@ -94,10 +98,9 @@ func ReadFlags(values []string) (*share.Spec, error) {
 	}
 	L := lua.NewState(lua.Options{SkipOpenLibs: true})
 	defer L.Close()
-	table, members := L.NewTable(), L.NewTable()
-	table.RawSetString("etcd", members)
+	table := L.NewTable()
 	for _, text := range values {
-		if err := setField(table, members, text); err != nil {
+		if err := setField(L, table, text); err != nil {
 			return nil, fmt.Errorf("--share: %w", err)
 		}
 	}
@@ -109,7 +112,7 @@ func ReadFlags(values []string) (*share.Spec, error) {
 	return spec, nil
 }
 
-func setField(table, members *lua.LTable, text string) error {
+func setField(L *lua.LState, table *lua.LTable, text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	n, notNumber := strconv.Atoi(value)
 	switch {
@@ -117,9 +120,14 @@ func setField(table, members *lua.LTable, text string) error {
 		return fmt.Errorf("want FIELD=VALUE, as in --share etcd=%s", exampleURL)
 	case name == "password":
 		return errors.New("all users can see a command line; use password_file=PATH")
-	case name == "password_file":
+	case name == "password_file", name == "secret_file":
 		table.RawSetString(name, lua.LString(value))
-	case name == "etcd":
+	case name == "etcd", name == "peers":
+		members, ok := table.RawGetString(name).(*lua.LTable)
+		if !ok {
+			members = L.NewTable()
+			table.RawSetString(name, members)
+		}
 		for member := range strings.SplitSeq(value, ",") {
 			members.Append(lua.LString(member))
 		}

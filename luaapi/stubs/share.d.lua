@@ -14,7 +14,9 @@
 
 ---@class luavs.ShareFields
 ---@field [string] luavs.unknown_field
----@field etcd string|string[] its members, such as "https://10.0.0.5:2379"
+---@field peers? string[] all directors, such as "10.0.0.2", which then share commands without etcd
+---@field secret_file? string with peers: the absolute path of a file with 32 or more random bytes of text
+---@field etcd? string|string[] its members, such as "https://10.0.0.5:2379"
 ---@field observers? integer how many directors run each check
 ---@field down_if? integer how many of them take a server down
 ---@field rule? fun(votes: luavs.Votes): "up"|"down"|nil in place of down_if
@@ -39,6 +41,7 @@ function share(fields) end
 leader = {}
 
 ---Runs a function on one of the directors. While the policy loads, it declares one that each new leader starts.
+---It needs etcd, and raises an error with `share { peers }`.
 ---@param name string
 ---@param f fun(token: integer): ...
 ---@return boolean ran

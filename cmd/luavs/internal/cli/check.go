@@ -82,7 +82,9 @@ func (o *checkOptions) run(paths []string, env Env) error {
 			fmt.Fprintf(env.Out, "%s: %v has %v\n", c.Name, vip, vip.Addresses)
 		}
 		printTracks(env.Out, c)
-		if c.Share != nil {
+		if c.Share != nil && len(c.Share.Peers) > 0 {
+			fmt.Fprintf(env.Out, "%s: all policies share with the peers %v\n", c.Name, c.Share.Peers)
+		} else if c.Share != nil {
 			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
 		printHints(env.Out, c, hint.ReadLocal())

@@ -13,7 +13,7 @@ import (
 )
 
 func isOfCluster(p model.Problem) bool {
-	return p.Name == model.ProblemClusterUnreachable || p.Name == model.ProblemClusterDisagrees
+	return p.Name == model.ProblemClusterUnreachable || p.Name == model.ProblemClusterDisagrees || p.Name == model.ProblemPeerUnreachable
 }
 
 // isOfDaemon reports whether a problem has no other place in the status. The first line says all of some.

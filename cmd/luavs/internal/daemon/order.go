@@ -10,6 +10,7 @@ import (
 	"luavs/checks"
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/share"
 	"luavs/engine/vrrp"
 )
 
@@ -57,14 +58,22 @@ func (p *process) carryOut(ctx context.Context, o engine.Order) ([]engine.Ordere
 		}
 		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 	}
-	hint := ""
-	if shared := p.group.IsDeclared(); shared && !p.group.Orders.Sync(ctx) {
-		hint = "etcd cannot be used: other directors learn of this when it is back"
-	} else if !shared && len(all) > 0 {
-		hint = "other directors do not know of this: give them the same command"
-	}
+	hint := replicationHint(ctx, p.group, len(all) > 0)
 	for i := range servers {
 		servers[i].Hint = strings.Trim(servers[i].Hint+"; "+hint, "; ")
 	}
 	return servers, err
+}
+
+// replicationHint waits briefly until the other directors have the last command, and says so if they do not.
+func replicationHint(ctx context.Context, g *share.Group, hasVIPs bool) string {
+	switch {
+	case !g.IsDeclared() && hasVIPs:
+		return "other directors do not know of this: give them the same command"
+	case !g.IsDeclared(), g.Orders.Sync(ctx):
+		return ""
+	case g.Elects():
+		return "etcd cannot be used: other directors learn of this when it is back"
+	}
+	return "a peer cannot be reached: it learns of this when it is back"
 }

@@ -201,7 +201,13 @@ var provocations = map[model.ProblemName]provocation{
 	},
 	model.ProblemClusterUnreachable: inCluster(share.Status{Problems: []string{"alone"}}),
 	model.ProblemClusterDisagrees:   inCluster(share.Status{Directors: []share.Director{{Name: "lb2"}}, Problems: []string{"lb2 abstains"}}),
-	model.ProblemCutOff:             inCluster(share.Status{CutOff: true}),
+	model.ProblemPeerUnreachable: {
+		sourceTest: "luaapi/reload/share_peers_test.go TestPeersReportWhoCannotBeReached",
+		fact: func(s *status.Status) {
+			s.Share = &share.Status{Peers: []share.Peer{{Problem: "lb2 cannot be reached"}}}
+		},
+	},
+	model.ProblemCutOff: inCluster(share.Status{CutOff: true}),
 
 	model.ProblemPolicyRejected:  reported(model.ProblemPolicyRejected, "luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),
 	model.ProblemPolicyUnsaved:   reported(model.ProblemPolicyUnsaved, "luaapi/reload/start_test.go TestPoliciesThatAreTooLargeAreNotSaved"),

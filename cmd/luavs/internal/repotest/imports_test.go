@@ -33,6 +33,7 @@ func fences() map[string][]string {
 		"layeh.com/gopher-luar":           {"luavs/luaapi"},
 		"github.com/mdlayher/netlink":     {"luavs/ipvs", "luavs/engine/vrrp", "luavs/cmd/luavs/internal/diagnosis"},
 		"github.com/hashicorp/serf":       {"luavs/engine/source"},
+		"github.com/hashicorp/memberlist": {"luavs/engine/share/internal/gossip"},
 		"github.com/mdlayher/genetlink":   {"luavs/ipvs"},
 		"github.com/fsnotify/fsnotify":    {"luavs/checks/filewatch"},
 		"github.com/go-sql-driver/mysql":  {"luavs/checks/database"},
