@@ -145,11 +145,11 @@ func (rt *runtime) leader() sharing.Leader {
 	return sharing.Leader{Host: rt.Host, VM: rt.VM, Declare: rt.DeclareJob, Ended: rt.LogResult, HasPeers: func() bool { return rt.hasPeers }}
 }
 
-// leaderModule notes where the policy declares a job for the leader, because the call of share may follow.
+// leaderModule notes that the policy declares a job for the leader, because the call of share may follow.
 func (ld *loader) leaderModule(L *lua.LState) *lua.LTable {
 	leader := ld.rt.leader()
 	leader.Declare = func(job engine.Job) {
-		ld.leaderJob = new(host.Here(L))
+		ld.leaderJob = job.Name
 		ld.rt.DeclareJob(job)
 	}
 	return leader.Module(L)
@@ -158,7 +158,7 @@ func (ld *loader) leaderModule(L *lua.LState) *lua.LTable {
 // validateShare follows the last declaration.
 func (ld *loader) validateShare() {
 	ld.rt.hasPeers = ld.rt.hasPeers || ld.share != nil && len(ld.share.Peers) > 0
-	if ld.rt.hasPeers && ld.leaderJob != nil {
-		ld.note(*ld.leaderJob, nil, "leader.run: %v", sharing.ErrNoLeader)
+	if ld.rt.hasPeers && ld.leaderJob != "" {
+		ld.note(host.Position{}, nil, "%s: %v", ld.leaderJob, sharing.ErrNoLeader)
 	}
 }

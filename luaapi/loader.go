@@ -57,7 +57,7 @@ type draft struct {
 	tracks       []model.Track
 	tracked      map[*checkObject]string // the checks in tracks, with the ID of each check.lua
 	share        *share.Spec
-	leaderJob    *host.Position // of the last leader.run while loading
+	leaderJob    string // the name of the last job that leader.run has declared
 	handlers     map[engine.EventKind][]*handler
 	checks       []checkCall // all, whether a server has them or not
 	definedKinds []string    // the names that check.define has taken

@@ -109,11 +109,11 @@ func (d *director) owners() string {
 	must(d, err)
 	var all []string
 	for _, srv := range status.Policies[0].Services[0].Servers {
-		for _, m := range srv.Marks {
-			all = append(all, fmt.Sprint(srv.Addr, " ", m.Kind, " ", m.Owner))
+		if srv.Mark == nil {
+			continue
 		}
-		if srv.Mark != nil {
-			all = append(all, fmt.Sprint(srv.Addr, " ", srv.Mark.Kind))
+		for _, m := range append(srv.OtherMarks, *srv.Mark) {
+			all = append(all, fmt.Sprint(srv.Addr, " ", m.Kind, " ", m.Owner))
 		}
 	}
 	slices.Sort(all)

@@ -272,7 +272,7 @@ func TestPeersRefuseLeaderRun(t *testing.T) {
 		s.lb[0].says("elects no leader")
 
 		must(s, os.WriteFile(s.lb[1].dir+"/web.lua", []byte(`leader.run("job", did) `+strings.Replace(sharePair, "SECRET_FILE", s.lb[1].dir+"/secret", 1)), 0o644))
-		if err := s.lb[1].set.reload(s.Context(), true); err == nil || !strings.Contains(err.Error(), "web.lua:1: leader.run: share { peers } elects no leader") {
+		if err := s.lb[1].set.reload(s.Context(), true); err == nil || !strings.Contains(err.Error(), "web.lua:1: share { peers } elects no leader") {
 			s.Fatalf("the policy has loaded with %v", err)
 		}
 	})
