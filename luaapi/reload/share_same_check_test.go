@@ -37,14 +37,14 @@ func TestShareAnOutvotedDirectorSaysSo(t *testing.T) {
 		for _, cause := range []string{"refused", "error"} {
 			s.answer("0:[1-3]", cause)
 			s.only(time.Minute, allSix)
-			s.lb[0].says("Problems:[]}")
+			s.lb[0].says("Problems:[] ")
 			s.answer("0:4", cause)
 			s.only(time.Minute, allSix)
 			s.lb[0].says("Problems:[0 is outvoted")
 			s.lb[1].says("Problems:[0 is outvoted")
 			s.answer("*", "")
 			s.only(time.Minute, allSix)
-			s.lb[0].says("Problems:[]}")
+			s.lb[0].says("Problems:[] ")
 		}
 	})
 }

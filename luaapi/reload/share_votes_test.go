@@ -59,7 +59,7 @@ func TestShareDirectorsThatAreCutOffAbstain(t *testing.T) {
 		s.only(byTheRules, "2 3 4 5 6")
 		s.answer("*", "")
 		s.only(10*time.Second, allSix)
-		s.lb[2].says("Problems:[]}")
+		s.lb[2].says("Problems:[] ")
 	})
 }
 
