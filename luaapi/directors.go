@@ -112,15 +112,10 @@ func (rt *runtime) callWithin(ctx context.Context, limit time.Duration, name str
 	return err
 }
 
-// connect returns specs whose events reach the handlers and the notifiers.
+// connect returns specs whose events reach the handlers.
 func (d *dispatcher) connect(specs []vrrp.Spec) []vrrp.Spec {
 	for i, spec := range specs {
 		specs[i].Notify = func(event, reason string) {
-			for _, n := range d.notifiers {
-				if event == vrrp.Master && !vrrp.IsReturn(reason) || event == vrrp.Unfit { // of a backup, the new master tells
-					n.Add(fmt.Sprintf("%v is %s: %s", spec, event, reason))
-				}
-			}
 			d.Observe(engine.Event{Kind: engine.EventKind(event), At: time.Now(), Reason: reason, VIP: spec.Name})
 		}
 		specs[i].Interrupted = func() bool { return d.rt.Handle.Over() && !d.hasHandled(spec.Name) }

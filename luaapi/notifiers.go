@@ -7,6 +7,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
 	"luavs/luaapi/notify"
 )
@@ -51,6 +52,21 @@ func (ld *loader) connectNotifiers() {
 			ld.note(n.At, []string{"services"}, `field "services": %v`, err)
 		}
 	}
+}
+
+// noteFailovers passes the changes of all VIPs to the notifiers while the policy is active, until stop is called.
+func (rt *runtime) noteFailovers(notifiers []*notify.Notifier) (stop func()) {
+	if rt.vips == nil || len(notifiers) == 0 {
+		return func() {}
+	}
+	return rt.vips.Watch(func(c vrrp.Change) {
+		if isActive := rt.Handle.To.Load() != nil; !isActive {
+			return
+		}
+		for _, n := range notifiers {
+			n.NoteFailover(c)
+		}
+	})
 }
 
 // Notifiers returns what the policy tells people with.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
+	"luavs/ipvs"
+	"luavs/luaapi/internal/charge"
 	"luavs/luaapi/vm"
 )
 
@@ -36,14 +36,30 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 	}
 }
 
-// leadRemedy implements lead(NUMBER, f), which is leader.run for a remedy. It first waits until other
-// directors have what was stored, so that a run counts even if this one dies of it.
+// leadRemedy implements lead(NUMBER, VS, f). It calls f if this director is in charge of the virtual server, which may be
+// nil, and returns what leader.run would.
 func (rt *runtime) leadRemedy(L *lua.LState) int {
-	if g := rt.Candidate.Group; g.IsDeclared() {
-		vm.Wait(L, func(ctx context.Context) { g.Values.Sync(ctx) })
+	job, f := fmt.Sprint("remedy ", L.Get(1)), L.CheckFunction(3)
+	if charge.IsCluster(rt.Host) {
+		// The other directors first get what was stored, so that a run counts even if this one dies of it.
+		vm.Wait(L, func(ctx context.Context) { rt.Candidate.Group.Values.Sync(ctx) })
+		L.Replace(1, lua.LString(rt.jobName(job)))
+		L.Replace(2, f)
+		return rt.leader().Run(L) // it cancels f when the term ends
 	}
-	L.Replace(1, lua.LString(checks.OneLine(fmt.Sprint("remedy ", L.Get(1), " of ", filepath.Base(rt.Name)))))
-	return rt.leader().Run(L)
+	var key ipvs.ServiceKey
+	if vs, ok := rt.objects.services.Value(L.Get(2)); ok {
+		key = vs.key
+	}
+	if rt.elections(L, job).For(key).Place != charge.Here {
+		L.Push(lua.LFalse)
+		L.Push(lua.LString("this director is not the VRRP master"))
+		return 2
+	}
+	const noToken = lua.LNumber(0)
+	L.CallByParam(lua.P{Fn: f}, noToken) // unprotected, so it raises the error of f
+	L.Push(lua.LTrue)
+	return 1
 }
 
 // expires implements expires(NAME), which returns when a shared value of the store expires, or nil.

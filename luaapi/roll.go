@@ -6,9 +6,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
-	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
-	"luavs/luaapi/sharing"
 	"luavs/luaapi/vm"
 )
 
@@ -56,18 +54,11 @@ func keepOf(L *lua.LState) int {
 	return 1
 }
 
-// backupOf implements backup_of(VS), which names the VIP through which another director has the clients of a virtual
-// server, or returns nil. The leader of a cluster may roll from anywhere, because its drains reach the master.
+// backupOf implements backup_of(VS), which names the VIP or the cluster through which another director is in charge of a
+// virtual server, or returns nil.
 func (rt *runtime) backupOf(L *lua.LState) int {
 	key := rt.objects.services.Argument(L, 1, "backup_of").key
-	if rt.vips == nil || rt.Candidate.Group.IsDeclared() && sharing.IsLeading(vm.Context(L)) {
-		return 0
-	}
-	vip, isBackup := vrrp.BackupOf(rt.vips.Status(), key.Addr.Addr())
-	if !isBackup {
-		return 0
-	}
-	L.Push(lua.LString(vip.String()))
+	L.Push(textOrNil(rt.elections(L, "rolls").BackupOf(key)))
 	return 1
 }
 

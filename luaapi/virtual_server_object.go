@@ -81,6 +81,7 @@ func virtualServerClass() *object.Class[*virtualServer] {
 			},
 			"sources":    func(L *lua.LState, vs *virtualServer) lua.LValue { return sources.States(L, vs.current(L)) },
 			"settled":    func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).Settled) },
+			"in_charge":  inCharge,
 			"quorum":     func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(string(vs.current(L).Quorum)) },
 			"sorry_page": func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).SorryPage) },
 			"problem":    func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(vs.current(L).Problem) },

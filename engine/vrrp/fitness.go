@@ -136,7 +136,7 @@ func (s *Set) readTracked(policy string) {
 			for _, t := range d.tracked {
 				wasDown := slices.ContainsFunc(before, func(b Tracked) bool { return b.Name == t.Name && b.State == t.State })
 				if t.Weight != 0 && !wasDown && t.Failure() != "" {
-					failures = append(failures, event{name, journal.Problem, t.Failure()})
+					failures = append(failures, event{Name: name, Kind: journal.Problem, Reason: t.Failure()})
 				}
 			}
 		}

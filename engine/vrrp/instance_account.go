@@ -91,9 +91,9 @@ func (in *instance) tellState() {
 	}
 	state := journal.Kind(in.state())
 	if state != in.told || m.out.reclaim {
-		in.record(state, m.reason)
+		in.loop.record(event{Name: in.Spec.Name, Kind: state, Reason: m.reason, IsReturn: state == in.told && m.out.sawReturn})
 	}
-	in.told, m.out.reclaim = state, false
+	in.told, m.out.reclaim, m.out.sawReturn = state, false, false
 }
 
 func (in *instance) state() string {
@@ -112,6 +112,9 @@ func (in *instance) standing(now time.Time) standing {
 	}
 	if in.speaks {
 		s.Priority = in.m.ownPriority()
+	}
+	if in.speaks && in.m.role == backup {
+		s.Master = in.m.current
 	}
 	s.BasePriority, s.FitPriority = in.m.priority, in.m.weightedPriority()
 	if in.m.hasPeer(now) {
@@ -132,5 +135,5 @@ func (in *instance) report(kind problemKind, text string) {
 }
 
 func (in *instance) record(kind journal.Kind, reason string) {
-	in.loop.record(event{in.Spec.Name, kind, reason})
+	in.loop.record(event{Name: in.Spec.Name, Kind: kind, Reason: reason})
 }

@@ -73,9 +73,10 @@ type wait struct {
 }
 
 type actions struct {
-	announce bool    // tell the neighbours that the addresses are here
-	reclaim  bool    // tell the policy again that this director is master
-	adverts  []uint8 // priorities
+	announce  bool    // tell the neighbours that the addresses are here
+	reclaim   bool    // tell the policy again that this director is master
+	sawReturn bool    // the only cause of reclaim is that a former master is a backup now
+	adverts   []uint8 // priorities
 }
 
 // start begins without the addresses.

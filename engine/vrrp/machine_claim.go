@@ -92,6 +92,8 @@ func (m *machine) noteRival(now time.Time, a advert) {
 const returned = " has returned as a backup"
 
 // IsReturn reports whether the reason of a master event says only that an earlier master is a backup now.
+//
+// Deprecated: use [Change.IsReturn], which does not depend on the wording.
 func IsReturn(reason string) bool { return strings.HasSuffix(reason, returned) }
 
 // endRivalry waits until the rival is silent, so that a long split causes one event.
@@ -101,7 +103,7 @@ func (m *machine) endRivalry(now time.Time) {
 		if r.overlapped {
 			m.reason = fmt.Sprintf("%v was master too, and has stepped back", r.rival)
 		}
-		m.out.reclaim = true
+		m.out.reclaim, m.out.sawReturn = true, !r.overlapped
 		m.rivalry = rivalry{}
 	}
 }

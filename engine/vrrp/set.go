@@ -55,6 +55,7 @@ type Set struct {
 	claims   map[string]bool // see [standing]
 	peers    lastPeers
 	reported map[string]Status
+	watchers map[*func(Change)]bool
 	failure  string // of the worker
 }
 
@@ -73,7 +74,7 @@ func NewSet(o Options) *Set {
 	s := &Set{
 		Options: o, changed: make(chan struct{}, 1), declared: map[string]*declared{},
 		judges: map[string]context.CancelFunc{}, yields: map[string]Yield{}, claims: map[string]bool{},
-		peers: recallPeers(o.Peers),
+		peers: recallPeers(o.Peers), watchers: map[*func(Change)]bool{},
 	}
 	for name, text := range o.Keeper.Recall() {
 		var y Yield

@@ -44,6 +44,8 @@ type Status struct {
 	BasePriority uint8 `json:"-"` // without the weights
 	FitPriority  uint8 `json:"-"` // what Priority is while the director is fit
 	Stopping     bool  `json:"-"` // the daemon ends
+
+	Master netip.Addr `json:"-"` // the other director that a backup has accepted as master; zero if it knows of none
 }
 
 // String returns a text such as "vrrp web".

@@ -135,7 +135,7 @@ func (s *Set) tell(e event) {
 	s.notify(e)
 }
 
-// notify passes an event to the policy. It keeps the lock, or a reload could come in between and lose the event.
+// notify passes an event to the policy and the watchers. It keeps the lock, or a reload could come in between and lose the event.
 func (s *Set) notify(e event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,5 +148,8 @@ func (s *Set) notify(e event) {
 	}
 	if d.Spec.Notify != nil {
 		d.Spec.Notify(string(e.Kind), e.Reason)
+	}
+	for watch := range s.watchers {
+		(*watch)(Change{Of: d.Spec.String(), Policy: d.Spec.Policy, Kind: e.Kind, Reason: e.Reason, IsReturn: e.IsReturn})
 	}
 }

@@ -38,6 +38,8 @@ type event struct {
 	Name   string
 	Kind   journal.Kind
 	Reason string
+
+	IsReturn bool // see [Change]
 }
 
 // Work is the main function of [Options.Worker]. If its input ends without the order to leave, the daemon has

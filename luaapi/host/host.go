@@ -13,6 +13,7 @@ import (
 	"luavs/engine/share"
 	"luavs/engine/state"
 	"luavs/engine/status"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
 	"luavs/luaapi/internal/work"
@@ -57,6 +58,8 @@ type Host struct {
 	World   *World // nil: the real one
 
 	Candidate share.Candidate // for jobs that one director runs for all
+
+	VIPs func() []vrrp.Status // of all policies; may be nil
 
 	Diagnosis func() status.Diagnosis // further findings for notifiers; may be nil
 

@@ -8,7 +8,7 @@
 --     grace   = "1m",                    -- the time to start for a server that was added or resumed
 --     at_once = 1,                       -- for how many servers it may run at the same time
 --     settle  = "1m",                    -- after this time healthy, the server's runs are forgotten
---     once    = true,                    -- on one of the directors that share, not on each
+--     once    = true,                    -- only on the director in charge, not on each
 --     except  = backup,                  -- it waits inside this window; during is the opposite
 --     only_if = function(ev) return ev.server.inactive_connections > 500 end,
 --     function(ev)
@@ -47,6 +47,7 @@ local BATCH = 100 -- cases between two waits, to stay within the time budget
 ---@field well_since number?
 ---@field gave_up boolean?
 ---@field has_server boolean?
+---@field service luavs.VirtualServer? with once, the director in charge of it runs the remedy
 ---@field is_running boolean?
 ---@field is_changed boolean? since it was saved
 ---@field expires number? of its saved form
@@ -145,13 +146,25 @@ end
 local Remedy = {}
 Remedy.__index = Remedy
 
-function Remedy:leads() return not self.o.once or loader.lead(self.number, always) end
+---Returns the virtual server whose director repairs the subject of an event. The same server may be behind VIPs with
+---different masters, so the first virtual server that has it decides.
+---@param ev luavs.Event
+---@return luavs.VirtualServer?
+function Remedy:deciding_service(ev)
+  for _, rs in ipairs(ev.server and loader.machine(ev.server) or {}) do
+    if self.o.per == "machine" or rs.addr == ev.server.addr then return rs.service end
+  end
+  return ev.service
+end
+
+---@param case luavs.remedy.Case
+function Remedy:leads(case) return not self.o.once or loader.lead(self.number, case.service, always) end
 
 ---@param case luavs.remedy.Case
 function Remedy:save(case)
   case.is_changed, case.saved_at = false, os.time()
   local is_found_again = self.patrols and #case.runs == 0 and not next(case.replicas) and not case.expires
-  if is_found_again or not self:leads() then return end
+  if is_found_again or not self:leads(case) then return end
   self.saved:write(case)
 end
 
@@ -215,7 +228,7 @@ end
 ---@param ev luavs.Event
 function Remedy:run(case, alarm, ev)
   local o = self.o
-  local function as_leader() assert(loader.lead(self.number, function(token) o[1](ev, token) end)) end
+  local function as_leader() assert(loader.lead(self.number, case.service, function(token) o[1](ev, token) end)) end
   self:rest(case) -- the run counts even if a reload cuts it off
   log.info("remedy", { server = case.name, event = ev.kind, run = #case.runs, of = o.max })
   self:record(alarm, "remedy", ("attempt %d of %s"):format(#case.runs, o.max))
@@ -363,7 +376,7 @@ end
 function Remedy:attend(case)
   local acute = self:triage(case)
   if not acute then return end
-  if #acute > 0 and not self:leads() then
+  if #acute > 0 and not self:leads(case) then
     for _, alarm in ipairs(acute) do alarm.answered = true end
     return self:show(case, nil)
   end
@@ -428,6 +441,7 @@ function Remedy:open(ev)
   if not case then
     case = { name = name, alarms = {}, runs = {}, replicas = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
     self.cases[name], self.queue[#self.queue + 1] = case, case
+    case.service = self.o.once and self:deciding_service(ev) or nil
     self.saved:restore(case)
   end
   for _, alarm in ipairs(case.alarms) do

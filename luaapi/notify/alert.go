@@ -10,6 +10,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
+	"luavs/luaapi/internal/charge"
 	"luavs/luaapi/object"
 )
 
@@ -45,7 +46,7 @@ type alert struct {
 	Severity severity  `json:"severity"`
 	Service  string    `json:"service"`
 	Server   string    `json:"server"`
-	Director string    `json:"director"` // empty if the alert is that of a whole cluster
+	Director string    `json:"director"` // empty if the alert is that of a whole cluster or pair
 	Summary  string    `json:"summary"`
 }
 
@@ -91,11 +92,14 @@ func (n *Notifier) ownOrigin() origin {
 // serversOrigin returns the origin of problems with servers, which any director of a cluster may resolve.
 func (n *Notifier) serversOrigin() origin {
 	o := n.ownOrigin()
-	if n.isShared() {
+	if charge.IsCluster(n.host) {
 		o.director = ""
 	}
 	return o
 }
+
+// pairOrigin returns the origin of the problems that a VRRP master reports. It is the same on all directors.
+func (n *Notifier) pairOrigin() origin { return origin{policy: n.ownOrigin().policy} }
 
 // A notice is a message with its alerts, and with the fields of the first, which the subject is about. Its JSON
 // form is what notify.webhook sends.

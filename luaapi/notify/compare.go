@@ -38,13 +38,18 @@ type toldProblem struct {
 
 type problems map[problemID]toldProblem
 
-// A book is the problems that one origin reports: this director, or its whole cluster.
+// A book is the problems that one origin reports: this director, its whole cluster, or its VRRP pair.
 type book struct {
 	from      origin
 	told, now problems // before and after the report
 }
 
 func newBook(from origin, told problems) *book { return &book{from: from, told: told, now: problems{}} }
+
+func (b *book) hasTold(id problemID) bool {
+	_, told := b.told[id]
+	return told
+}
 
 // addOpen adds a problem that is open now.
 func (r *report) addOpen(b *book, p model.Problem) {

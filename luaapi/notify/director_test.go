@@ -17,6 +17,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/logtest"
 	"luavs/engine/state"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/host"
@@ -44,6 +45,9 @@ type director struct {
 	engine  *engine.Engine
 	policy  *luaapi.Policy
 	stop    func()
+
+	name string               // as --director gives it
+	vips func() []vrrp.Status // stands in for VRRP; may be nil
 }
 
 // newDirector returns a running director. With a nil world, its messages really go out.
@@ -60,6 +64,7 @@ func newDirector(t *testing.T, world *host.World, source string) *director {
 
 func (d *director) start(source string) {
 	d.engine, d.policy = engine.New(d.options.Kernel, d.options.Log), nil
+	d.engine.UseDirector(func(s *engine.Status) { s.Director = d.name })
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { d.engine.Run(ctx) })
@@ -81,6 +86,9 @@ func (d *director) reload(source string) {
 	p, err := luaapi.Load(d.Context(), "shop.lua", []byte(source), d.options)
 	if err != nil {
 		d.Fatal(err)
+	}
+	for _, n := range p.Notifiers() {
+		n.UseVIPs(d.vips)
 	}
 	if err := d.engine.Load(d.Context(), p.Config()); err != nil {
 		d.Fatal(err)

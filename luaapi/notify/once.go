@@ -2,7 +2,6 @@ package notify
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -17,20 +16,6 @@ import (
 const sameLineWithin = time.Minute
 
 func (n *Notifier) job() string { return filepath.Base(n.host.Name) + " " + n.id }
-
-// checkLeader finds out whether another director tells of the servers. Without etcd each does: a message too
-// many is better than none. The one that takes over goes on from what was told.
-func (n *Notifier) checkLeader(ctx context.Context) {
-	term, err := n.host.Candidate.Term(ctx, n.job())
-	isStandby := term == nil && !errors.Is(err, share.ErrAlone)
-	if n.isStandby && !isStandby {
-		n.Observe("")
-	}
-	n.isStandby = isStandby
-	if n.isShared() {
-		n.toldShared = nil
-	}
-}
 
 func (n *Notifier) isShared() bool { return n.host.Candidate.Group.IsDeclared() }
 

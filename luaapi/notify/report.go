@@ -30,10 +30,10 @@ const (
 
 // A report compares what is wrong now with what was told.
 type report struct {
-	own, shared *book
-	refresh     bool     // it repeats the open problems
-	notes       []string // those that count as delivered
-	changes     []change
+	own, shared, pair *book
+	refresh           bool     // it repeats the open problems
+	notes             []string // those that count as delivered
+	changes           []change
 
 	urgentAge time.Duration             // see [Notifier.urgentAge]
 	urgent    []news                    // that was not reported before
@@ -126,7 +126,7 @@ func (r *report) sumUp(changes []change) Message {
 	if endsOutage && m.Kind != resolvedKind { // a pager may show only the subject
 		m.Subject += "; " + endings[0]
 	}
-	if open := len(r.own.now) + len(r.shared.now); open > 0 {
+	if open := len(r.own.now) + len(r.shared.now) + len(r.pair.now); open > 0 {
 		all = append(all, "", fmt.Sprintf("Open now: %s. luavs status says more.", outlook.Count(open, "problem")))
 	}
 	m.Text = strings.Join(all, "\n")

@@ -80,6 +80,11 @@ func (n *Notifier) savedProblems(key string) problems {
 // ownProblemsKey returns the key of the problems that a director reports for itself.
 func (n *Notifier) ownProblemsKey(director string) string { return n.id + " problems of " + director }
 
+// pairProblemsKey returns the key of the problems that a director has reported as a VRRP master.
+func (n *Notifier) pairProblemsKey(director string) string {
+	return n.id + " pair problems of " + director
+}
+
 // savedOwnProblems returns what a director has told of itself. It takes over the findings, which versions before 0.4.0
 // saved apart, each with its reach.
 func (n *Notifier) savedOwnProblems(director string) problems {

@@ -256,6 +256,7 @@ function options(what, given, defaults) end
 ---@field members luavs.RealServer[] the servers that the last decision selected
 ---@field sources luavs.SourceState[] the sources of servers_from
 ---@field settled boolean true once the first decision has been applied
+---@field in_charge boolean true on the leader of the cluster, or else on the VRRP master of its VIP, or else always
 ---@field quorum "lost"|"gained"|nil by the last decision; nil if the policy has no quorum
 ---@field sorry_page boolean whether it has a sorry page or redirect of its own
 ---@field problem string? why the last decision failed, or what the kernel rejected

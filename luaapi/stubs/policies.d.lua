@@ -102,7 +102,7 @@ function policy.canary(fields) end
 ---@field backoff? luavs.duration the pause after a run, doubled after each further one; "1m" by default
 ---@field at_once? integer for how many servers it may run at the same time; 1 by default
 ---@field settle? luavs.duration after this time healthy, the server's runs are forgotten; "1m" by default
----@field once? boolean on one of the directors that share, not on each
+---@field once? boolean only on the director in charge: the leader of the cluster, or else the VRRP master
 ---@field only_if? fun(ev: luavs.Event): boolean is asked again while the failure lasts
 ---@field during? luavs.Window it is suspended outside this window
 ---@field except? luavs.Window it is suspended inside this window
@@ -122,7 +122,7 @@ function remedy(fields) end
 ---@field timeout? luavs.duration for the drain after its deadline, and for the recovery; "5m" by default
 ---@field delay? luavs.duration after each server, to detect a release that crashes later; none by default
 ---@field unchecked? boolean accepts servers that have no health check
----@field anywhere? boolean also runs on a director that is a VRRP backup
+---@field anywhere? boolean also runs on a director that is not in charge, such as a VRRP backup
 
 ---Makes a job that updates servers one at a time, and stops at the first that fails.
 ---@param fields luavs.Roll

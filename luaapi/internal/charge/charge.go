@@ -1,0 +1,103 @@
+// Package charge answers which director is in charge of a virtual server: the leader of the cluster, or else the
+// VRRP master of its VIP, or else this director. Notifiers, remedies, rolls and policies all read this answer.
+package charge
+
+import (
+	"context"
+	"errors"
+
+	"luavs/engine/share"
+	"luavs/engine/vrrp"
+	"luavs/ipvs"
+	"luavs/luaapi/host"
+)
+
+// A Place says where the director in charge is.
+type Place uint8
+
+// The places. If it is Unknown, a director reports problems but changes no server: a duplicate message is better than
+// none, whereas a duplicate restart does harm.
+const (
+	Here Place = iota
+	Elsewhere
+	Unknown // etcd cannot be reached, or no master is heard
+)
+
+// A Basis says what has decided an [Answer].
+type Basis uint8
+
+// The bases.
+const (
+	Alone Basis = iota // there is no election, so each director is in charge of its own virtual server
+	VRRP
+	Cluster
+)
+
+// An Answer says who is in charge of one virtual server.
+type Answer struct {
+	Place Place
+	Basis Basis
+
+	Election string // names it in messages, such as "vrrp web"
+}
+
+// IsCluster reports whether the policy's director elects leaders through etcd.
+func IsCluster(h *host.Host) bool { return h.Candidate.Group.IsDeclared() }
+
+// Ask returns the present results of the elections. A cluster elects a leader for each job among the directors that ask
+// for it, so the one in charge is always able to do the job. Ask then waits up to two seconds for that election.
+func Ask(ctx context.Context, h *host.Host, job string) Results {
+	switch {
+	case IsCluster(h):
+		return Results{Leader: leaderOf(ctx, h, job)}
+	case h.VIPs != nil:
+		return Results{vips: h.VIPs()}
+	}
+	return Results{}
+}
+
+func leaderOf(ctx context.Context, h *host.Host, job string) Answer {
+	leader := Answer{Place: Elsewhere, Basis: Cluster, Election: "the cluster"}
+	term, err := h.Candidate.Term(ctx, job)
+	switch {
+	case term != nil:
+		leader.Place = Here
+	case errors.Is(err, share.ErrAlone):
+		leader.Place = Unknown
+	}
+	return leader
+}
+
+// Results are those of the elections at one moment. In the zero Results, this director is in charge of everything.
+type Results struct {
+	Leader Answer // it has the basis Alone outside a cluster
+	vips   []vrrp.Status
+}
+
+// For returns who is in charge of a virtual server. The zero key stands for the policy as a whole.
+func (r Results) For(key ipvs.ServiceKey) Answer {
+	vip, isElected := vrrp.ElectionOf(r.vips, key.Addr.Addr())
+	if !isElected {
+		return r.Leader
+	}
+	master := Answer{Place: Unknown, Basis: VRRP, Election: vip.String()}
+	switch {
+	case vip.State == vrrp.Master:
+		master.Place = Here
+	case vip.Master.IsValid():
+		master.Place = Elsewhere
+	}
+	return master
+}
+
+// BackupOf names what keeps this director from draining the servers of a virtual server, or returns "". It must be in
+// charge, and outside a cluster it must also get the clients, which it does not if it has withdrawn an announce.
+func (r Results) BackupOf(key ipvs.ServiceKey) string {
+	if who := r.For(key); who.Place != Here {
+		return who.Election
+	}
+	if vip, isBackup := vrrp.BackupOf(r.vips, key.Addr.Addr()); isBackup {
+		return vip.String()
+	}
+	return ""
+}
