@@ -378,7 +378,7 @@ components:
         active_connections: {type: integer, description: "Its active connections at the last reading of the kernel."}
         until: {type: string, format: date-time, description: "When its remaining connections are cut off. It is absent if there is no deadline."}
         hint: {type: string, description: "Side effects of the command, and what to do about them."}
-        warning: {type: string, description: "Set if the command took the last server of the virtual server out of rotation."}
+        warning: {type: string, description: "One warning on each line, such as that the command took the last server out of rotation, or ended the maintenance of someone else."}
 
     Report:
       description: The health of a server, for its `check.ttl`. Unknown keys are rejected.

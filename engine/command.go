@@ -55,7 +55,7 @@ type Ordered struct {
 	Active  uint32       `json:"active_connections"` // at the last reading
 	Until   time.Time    `json:"until,omitzero"`     // when those are cut off; zero: there is no deadline
 	Hint    string       `json:"hint,omitempty"`     // which clients lose their service by the order, and what to do
-	Warning string       `json:"warning,omitempty"`  // the order has taken the last server of the service out of rotation, or overrides a source
+	Warning string       `json:"warning,omitempty"`  // a line for each: the order has taken the last server out of rotation, or undoes what another owner has set
 }
 
 // takesOut reports whether the order takes a server out until it is resumed.
@@ -157,7 +157,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
-		run := commandRun{Order: o, left: map[ipvs.ServiceKey]capacity{}, overridden: map[serverKey]string{}}
+		run := commandRun{Order: o, left: map[ipvs.ServiceKey]capacity{}, warnings: map[serverKey][]string{}}
 		err = run.carryOut(ctx, targets)
 		changed = run.results()
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"luavs/checks"
@@ -18,7 +19,7 @@ type commandRun struct {
 	applied []commandTarget
 	left    map[ipvs.ServiceKey]capacity // what the order leaves of the services that have clients
 
-	overridden map[serverKey]string // the sources whose marks the order has ended
+	warnings map[serverKey][]string // what the order has undone of other owners
 }
 
 // carryOut applies the order to all targets, or to none if one of their loops refuses it. Each loop waits between
@@ -112,7 +113,7 @@ func (r *commandRun) apply(t commandTarget) error {
 	o := r.Order
 	v, s := verbOf(o.Do), t.loop.services.declared[t.key.service]
 	if v.scope != newAddress && s.server(t.key.addr) == nil {
-		o.applyAbsent(v, s, t)
+		r.warnings[t.key] = o.applyAbsent(v, s, t)
 		return nil
 	}
 	before := s.marks[t.key.addr]
@@ -122,8 +123,14 @@ func (r *commandRun) apply(t commandTarget) error {
 	if err := v.apply(o, v, t); err != nil {
 		return err
 	}
-	if before.Of(model.OwnerSource).Kind != "" && s.marks[t.key.addr].Of(model.OwnerSource).Kind == "" {
-		r.overridden[t.key] = s.server(t.key.addr).Origin()
+	after := s.marks[t.key.addr]
+	if v.sets == replica.Marks {
+		r.warnings[t.key] = o.displacementWarnings(t, before, after)
+	}
+	if before.Of(model.OwnerSource).Kind != "" && after.Of(model.OwnerSource).Kind == "" {
+		source := s.server(t.key.addr).Origin()
+		warning := "this overrides " + source + ", which keeps " + t.serverLabel() + " out of rotation; its next list applies again"
+		r.warnings[t.key] = append(r.warnings[t.key], warning)
 	}
 	cluster := t.loop.replicaOf(s)
 	cluster.Publish(t.key.addr, v.sets, before, o.By, checks.OneLine(o.Why))
@@ -135,10 +142,10 @@ func (r *commandRun) apply(t commandTarget) error {
 
 // applyAbsent changes the marks that wait for a server that its source has dropped. For any other server that was
 // removed a moment ago it does nothing, because the command would have ended with it.
-func (o Order) applyAbsent(v verb, s *service, t commandTarget) {
+func (o Order) applyAbsent(v verb, s *service, t commandTarget) (warnings []string) {
 	before := s.absentMarks(t.key.addr)
 	if v.sets != replica.Marks || len(before) == 0 {
-		return
+		return nil
 	}
 	after := o.resumed(before)
 	if o.takesOut() {
@@ -148,18 +155,18 @@ func (o Order) applyAbsent(v verb, s *service, t commandTarget) {
 		o.note(v, t)
 		t.loop.setAbsentMarks(s, t.key.addr, after)
 	}
+	return o.displacementWarnings(t, before, after)
 }
 
 // results returns the servers that the order has changed, as they are now.
 func (r *commandRun) results() (changed []Ordered) {
 	for _, s := range r.applied {
 		now := s.current()
-		if warning := r.left[s.key.service].warning(s.serviceLabel()); warning != "" {
-			now.Warning = warning
+		warnings := r.warnings[s.key]
+		if tooFew := r.left[s.key.service].warning(s.serviceLabel()); tooFew != "" {
+			warnings = slices.Insert(warnings, 0, tooFew)
 		}
-		if source := r.overridden[s.key]; source != "" {
-			now.Warning = "this overrides " + source + ", which keeps " + s.serverLabel() + " out of rotation; its next list applies again"
-		}
+		now.Warning = strings.Join(warnings, "\n")
 		changed = append(changed, now)
 	}
 	return changed

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/internal/marks"
 	"luavs/engine/internal/replica"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -98,10 +97,12 @@ func (o Order) applyMark(v verb, s commandTarget) error {
 
 func (o Order) applyResume(v verb, s commandTarget) error {
 	o.note(v, s) // before the new state
-	if o.endsOwnOnly() {
-		return s.loop.mark(s.key, model.Mark{Owner: o.owner()})
+	service, err := s.loop.findServer(s.key)
+	if err != nil {
+		return err
 	}
-	return s.loop.resume(s.key, marks.Set.ResumedByOperator)
+	s.loop.markServer(service, service.server(s.key.addr), service.resumedMarks(s.key.addr, o.resumed))
+	return nil
 }
 
 func (o Order) applyWeight(v verb, s commandTarget) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"time"
 
 	"luavs/engine/internal/marks"
 	"luavs/engine/internal/replica"
@@ -67,12 +68,57 @@ func (c *control) MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr net
 		if m.By == "" && l.group != nil {
 			m.By = model.ByPolicyOn + l.group.Name
 		}
-		return l.mark(serverKey{key, addr}, m)
+		renewed, isChange := l.services.declared[key].marks[addr].Renewed(m, time.Now())
+		if !isChange && m.Kind != "" {
+			return nil
+		}
+		return l.mark(serverKey{key, addr}, renewed)
 	})
 }
 
 func (c *control) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	return c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error { return l.resume(serverKey{key, addr}, marks.Set.ResumedByPolicy) })
+	_, err := c.ResumeMarks(ctx, key, addr, model.Resumption{})
+	return err
+}
+
+func (c *control) ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r model.Resumption) (remaining []model.Mark, err error) {
+	err = c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error {
+		s, err := l.findServer(serverKey{key, addr})
+		if err != nil {
+			return err
+		}
+		after := s.resumedMarks(addr, func(all marks.Set) marks.Set { return all.Resumed(r) })
+		remaining = after
+		reason := describeResume(s.marks[addr], after, r.Where)
+		if reason == "" {
+			return nil
+		}
+		by := journal.ByPolicy
+		if l.group != nil {
+			by = model.ByPolicyOn + l.group.Name
+		}
+		l.events.journal.Add(l.name, s.subject(s.server(addr)), journal.Resume, reason, by)
+		l.markServer(s, s.server(addr), after)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return remaining, nil
+}
+
+// describeResume says for the event history which marks a line of a policy has ended. It returns "" for none.
+func describeResume(before, after marks.Set, where string) string {
+	var ended []string
+	for _, m := range before {
+		if after.Of(m.Owner).Kind == "" {
+			ended = append(ended, describeMark(m))
+		}
+	}
+	if len(ended) == 0 {
+		return ""
+	}
+	return cmp.Or(where, "it") + " ended " + commaSeparated(ended)
 }
 
 func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) error {

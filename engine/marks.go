@@ -71,7 +71,7 @@ func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
 }
 
 // mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it
-// keeps that of a mark of the same kind. Like resume, it leaves applyMarks to the caller, who may have many servers.
+// keeps that of a mark of the same kind. It leaves applyMarks to the caller, who may have many servers.
 func (l *loop) mark(key serverKey, m model.Mark) error {
 	s, err := l.findServer(key)
 	if err != nil {
@@ -94,20 +94,16 @@ func (l *loop) mark(key serverKey, m model.Mark) error {
 	return nil
 }
 
-// resume ends marks of a server. The rule returns those that remain.
-func (l *loop) resume(key serverKey, rule func(marks.Set) marks.Set) error {
-	s, err := l.findServer(key)
-	if err != nil {
-		return err
-	}
-	before := s.marks[key.addr]
+// resumedMarks returns the marks that a resume leaves on a server, by the rule of whoever resumes it.
+func (s *service) resumedMarks(addr netip.AddrPort, rule func(marks.Set) marks.Set) marks.Set {
+	before := s.marks[addr]
 	after := rule(before)
-	added, _ := s.listed.Added(key.addr)
-	if added.Mark != "" && after.Of(model.OwnerSource).Kind == "" {
-		after = before // only adding it again ends the state that it was added with
+	added, _ := s.listed.Added(addr)
+	endsAddedState := added.Mark != "" && after.Of(model.OwnerSource) != before.Of(model.OwnerSource)
+	if endsAddedState {
+		return before // Only adding it again ends the state that it was added with.
 	}
-	l.markServer(s, s.server(key.addr), after)
-	return nil
+	return after
 }
 
 // setMarks replaces the marks of a server. That takes effect immediately, even if the policy function takes

@@ -98,20 +98,13 @@ func TestEvalEndsWithItsCallerOrItsPolicy(t *testing.T) {
 	})
 }
 
-func TestABareResumeInEvalActsAsInAFunctionOfThePolicy(t *testing.T) {
+func TestABareResumeInEvalEndsTheDrainOfAnOperator(t *testing.T) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
-		for _, step := range [][2]string{
-			{`services.web:find("a"):resume()`, `[{}]`},
-			{`local rs = services.web:find "a" if count < 0 then rs:drain() end rs:resume()`, `[["operator"]]`},
-			{`services.web:find("a"):drain()`, `[["policy","operator"]]`},
-			{`services.web:find("a"):resume()`, `[["operator"]]`},
-		} {
-			if _, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoDrain, Server: "a", By: "maria"}); err != nil {
-				t.Fatal(err)
-			}
-			l.eval(l.Context(), step[0])
-			l.expect(step[0], l.eval(l.Context(), `services.web:find("a").owners`), step[1])
-		}
+		l.order(engine.Order{Do: engine.DoDrain, Server: "a", By: "maria"})
+
+		l.eval(l.Context(), `services.web:find("a"):resume()`)
+
+		l.expect("owners", l.eval(l.Context(), `services.web:find("a").owners`), `[{}]`)
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -13,10 +12,8 @@ import (
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
-	"luavs/luaapi/bytecode"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
-	"luavs/luaapi/vm"
 )
 
 // drainServer implements rs:drain(why) and rs:drain { why = ..., deadline = ... }.
@@ -28,45 +25,6 @@ func drainServer(L *lua.LState, rs *realServer) int {
 // maintainServer implements rs:maintenance, with the arguments of rs:drain.
 func maintainServer(L *lua.LState, rs *realServer) int {
 	return rs.mark(L, "maintenance", engine.MarkMaintenance)
-}
-
-// resumeServer implements rs:resume() and rs:resume { owner = ... }. It returns true, or nil and a reason.
-func resumeServer(L *lua.LState, rs *realServer) int {
-	rs.rt.RequireActive(L, "resume")
-	var owners []model.Owner                                                        // whose marks end; none: as the engine sees fit
-	if t, ok := L.Get(2).(*lua.LTable); ok && t.RawGetString("owner") != lua.LNil { // released versions ignore any argument
-		f := args.Table(L, t, "resume")
-		owners = []model.Owner{readOwner(f)}
-		f.Raise()
-	} else if _, sv := rs.rt.findServer(L, rs.service, rs.dest.Addr); sv != nil && sv.TakenByPolicy || callerDrains(L) {
-		owners = []model.Owner{model.OwnerPolicy, model.OwnerRemedy}
-	}
-	return rs.change(L, "resume", func(ctx context.Context) error {
-		rs.noteOut(ctx, false)
-		if owners == nil {
-			return rs.rt.Handle.Resume(ctx, rs.service, rs.dest.Addr)
-		}
-		for _, owner := range owners {
-			if err := rs.rt.Handle.Mark(ctx, rs.service, rs.dest.Addr, engine.Mark{Owner: owner}); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// callerDrains reports whether the calling Lua function also has a call of :drain or :maintenance. A job that switches
-// between these and resume means its own drain, even before it has had a reason for the first one.
-func callerDrains(L *lua.LState) bool {
-	caller, _ := vm.Caller(L)
-	return caller != nil && slices.ContainsFunc(caller.Code, func(instruction uint32) bool {
-		constant := bytecode.C(instruction) - bytecode.FirstConstant
-		if bytecode.Operation(instruction) != lua.OP_SELF || constant < 0 {
-			return false
-		}
-		method := caller.Constants[constant]
-		return method == lua.LString("drain") || method == lua.LString("maintenance")
-	})
 }
 
 // mark requests a drain or maintenance of the server.

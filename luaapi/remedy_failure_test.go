@@ -22,13 +22,6 @@ func (l *live) history(server string) string {
 	return strings.Join(lines, "\n")
 }
 
-func (l *live) order(o engine.Order) {
-	l.Helper()
-	if _, err := l.engine.Order(l.Context(), o); err != nil {
-		l.Fatal(err)
-	}
-}
-
 func TestARemedyRepairsAReplicaOnlyOnceItHasFailed(t *testing.T) {
 	const remedy = `ran = ""
 local repair = remedy { max = 1, function(ev) ran = ran .. ev.server.ip .. " " .. ev.reason end }
@@ -188,28 +181,6 @@ func TestARemedyWithRetryStartsOver(t *testing.T) {
 		l.pass(8 * time.Minute)
 		l.expect("ran", l.lua(ran), "1@0#1 1@10#2 1@310#1 1@320#2")
 	})
-}
-
-func TestWhatABareResumeEnds(t *testing.T) {
-	const policy = `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
-function take_out() web.servers[1]:drain() end
-function put_back() web.servers[1]:resume() end
-function switch(is_busy) if is_busy then web.servers[1]:drain() else web.servers[1]:resume() end end`
-	for _, c := range []struct{ before, after, want string }{
-		{"", "put_back()", "up"},
-		{"take_out() put_back()", "put_back()", "maintenance"},
-		{"take_out()", "put_back() put_back()", "maintenance"},
-		{"", "switch(false)", "maintenance"},
-	} {
-		withActivePolicy(t, policy, func(l *live) {
-			l.lua(c.before)
-			l.load(policy)
-			l.order(engine.Order{Do: engine.DoMaintenance, Server: "192.168.0.1:80"})
-			l.lua(c.after)
-			l.pass(time.Second)
-			l.expect(c.before+"; "+c.after, l.lua(`return web.servers[1].state`), c.want)
-		})
-	}
 }
 
 func TestARemedyRunsUntilItHelpsAndThenGivesUp(t *testing.T) {

@@ -52,6 +52,7 @@ func (h *windowHandlers) apply(ctx context.Context, active bool) {
 	if saved, _ := h.values().Get(h.key()); windowPhase(saved) == phase {
 		return
 	}
+	ctx = work.WithScheduled(ctx, true)
 	ctx, item := h.rt.Work.Start(ctx, work.At(model.WorkHandler, h.window.at, name+" of window "+h.window.Name))
 	defer item.End()
 	notSaved := h.save(windowChanging)

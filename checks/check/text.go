@@ -2,6 +2,7 @@ package check
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -26,6 +27,16 @@ func OneLine(text string) string {
 // characters that cannot be printed, and at most limit bytes.
 func Printable(text string, limit int) string {
 	return Shorten(strings.Map(printable, Shorten(text, limit)), limit)
+}
+
+var plainShellWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// ShellWord returns text as one word of a printed command, quoted if necessary, so that pasting it runs nothing else.
+func ShellWord(text string) string {
+	if plainShellWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // printable replaces characters that do not take exactly one place on a line.

@@ -27,8 +27,9 @@ const (
 const (
 	BySource   = "its source"
 	BySerf     = "serf event"
-	ByPolicyOn = "the policy on " // followed by the name of a director
-	byWindow   = "window "        // followed by its name
+	ByPolicy   = "the policy"
+	ByPolicyOn = ByPolicy + " on " // followed by the name of a director
+	byWindow   = "window "         // followed by its name
 )
 
 // class depends only on fields that every version saves, so it also applies after a restart or an upgrade.
@@ -36,7 +37,7 @@ func (e *Entry) class() class {
 	switch {
 	case e.By == "":
 		return kinds[e.Kind].class
-	case e.By == BySource, e.By == BySerf, strings.HasPrefix(e.By, ByPolicyOn), strings.HasPrefix(e.By, byWindow):
+	case e.By == BySource, e.By == BySerf, e.By == ByPolicy, strings.HasPrefix(e.By, ByPolicyOn), strings.HasPrefix(e.By, byWindow):
 		return ordinary
 	}
 	return protected

@@ -36,6 +36,11 @@ type RecordingController interface {
 	Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error
 }
 
+// A resumingController is a Controller that can choose which marks a resume ends.
+type resumingController interface {
+	ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption) ([]Mark, error)
+}
+
 // A Handle lets the code of a policy reach its loop. Its methods return [ErrNotInForce] unless the
 // policy is active.
 type Handle struct {
@@ -141,6 +146,29 @@ func (h *Handle) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.Add
 		return (*c).Resume(ctx, key, addr)
 	}
 	return ErrNotInForce
+}
+
+// A Resumption says which marks of a server a policy ends. The first field that is set applies, and with none it ends
+// the same marks as [Handle.Resume].
+type Resumption struct {
+	Owner   Owner // only the mark of this owner
+	All     bool  // the same marks as an operator's resume
+	OwnOnly bool  // only the unnamed marks of the policy and its remedies
+
+	Where string // the line of the policy, for the event history
+}
+
+// ResumeMarks ends marks of a server, and returns those that remain once the change is saved.
+func (h *Handle) ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption) ([]Mark, error) {
+	c := h.To.Load()
+	if c == nil {
+		return nil, ErrNotInForce
+	}
+	resuming, ok := (*c).(resumingController)
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	return resuming.ResumeMarks(ctx, key, addr, r)
 }
 
 // Add adds a server to a service, or changes one that was added.

@@ -131,7 +131,7 @@ type ServerView struct {
 	// and another role does not count.
 	Returned time.Time
 
-	TakenByPolicy bool // the policy has drained it, or put it in maintenance, at some time
+	TakenByPolicy bool // the policy has taken it out at some time; only Go programs and 0.4.0 read this
 
 	// PassedOver is true if it was up already when the process started, and not in rotation. It
 	// stays out before the first decision.

@@ -324,9 +324,9 @@ function RealServer:drain(why) end
 ---@param why? string|{ why?: string, deadline?: luavs.duration, duration?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
 ---@return boolean?, string?
 function RealServer:maintenance(why) end
----Ends the policy's own drain or maintenance or, if it has never set one, an operator's. With `owner`, it ends only the
----one of that name. Returns true, or nil and a reason.
----@param options? { owner: string }
+---Ends the policy's own drain or maintenance; outside a job, if it has none, an operator's. With `owner`, it ends only the
+---one of that name, and with `all`, what `luavs resume` ends. Returns true and who still keeps the server out, or nil and a reason.
+---@param options? { owner?: string, all?: boolean }
 ---@return boolean?, string?
 function RealServer:resume(options) end
 

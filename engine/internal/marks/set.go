@@ -72,8 +72,21 @@ func (s Set) Drained(at time.Time) Set {
 // mark of the source. It never ends that of a window.
 func (s Set) ResumedByOperator() Set { return s.withoutFirstOf(isCommand, isSource) }
 
-// ResumedByPolicy returns what rs:resume() leaves. It ends the policy's own marks. Released policies
-// also use it to end those of others, so if there are none it acts as luavs resume, except on named owners.
+// Resumed returns what a resume of the policy leaves.
+func (s Set) Resumed(r model.Resumption) Set {
+	switch {
+	case r.Owner != "":
+		return s.With(model.Mark{Owner: r.Owner})
+	case r.All:
+		return s.ResumedByOperator()
+	case r.OwnOnly:
+		return s.Without(isPolicy)
+	}
+	return s.ResumedByPolicy()
+}
+
+// ResumedByPolicy returns what a bare rs:resume() leaves outside a job. It ends the policy's own marks. Released
+// policies also use it to end those of others, so if there are none it acts as luavs resume, except on named owners.
 func (s Set) ResumedByPolicy() Set { return s.withoutFirstOf(isPolicy, isUnnamedCommand, isSource) }
 
 // withoutFirstOf ends the marks of the first group of owners that has any.

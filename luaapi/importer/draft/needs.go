@@ -2,9 +2,10 @@ package draft
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
+
+	"luavs/checks/check"
 )
 
 // Needs are the permissions that a policy needs, as flags of luavs. The zero value needs none.
@@ -63,19 +64,9 @@ func (n *Needs) Arguments() (all []string) {
 func (n *Needs) String() string {
 	var text strings.Builder
 	for _, argument := range n.Arguments() {
-		text.WriteString(" " + shellWord(argument))
+		text.WriteString(" " + check.ShellWord(argument))
 	}
 	return text.String()
-}
-
-var isPlainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`).MatchString
-
-// shellWord quotes a text from the imported file, so that pasting the advice runs nothing.
-func shellWord(text string) string {
-	if isPlainWord(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // distinct returns the first of each text, in order.

@@ -100,7 +100,9 @@ func (ts *Tasks) Spawn(L *lua.LState) int {
 	if caller, _ := vm.Caller(L); caller == nil || !strings.HasPrefix(caller.SourceName, host.LibraryPrefix) {
 		listedAs = new(work.At(model.WorkTask, host.Here(L), ""))
 	}
-	return ts.SpawnIn(host.Detached(vm.Context(L)), L, listedAs, func(error) {})
+	parent := vm.Context(L)
+	ctx := work.WithScheduled(host.Detached(parent), work.IsScheduled(parent))
+	return ts.SpawnIn(ctx, L, listedAs, func(error) {})
 }
 
 // SpawnIn is spawn for a task that has the values of a context, and is listed as work unless listedAs is nil.

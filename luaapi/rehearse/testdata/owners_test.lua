@@ -22,11 +22,11 @@ test("an operator's resume ends the policy's drain too", function(t)
   t:expect("web", { "web1", "web2" }, { within = "5s" })
 end)
 
-test("a policy without a drain of its own ends the operator's", function(t)
+test("a job without a drain of its own leaves the operator's", function(t)
   start(t, "02:04")
   t:server("web1"):maintenance()
   t:wait "2m"
-  t:expect("web", { "web1", "web2" })
+  t:expect("web", { "web2" })
 end)
 
 test("a remedy owns its maintenance, and the policy can end it", function(t)

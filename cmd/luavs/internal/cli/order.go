@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -53,7 +54,10 @@ func (o *orderOptions) send(server string, env Env, describe func(engine.Ordered
 	var hints, warnings []string
 	for _, server := range servers {
 		fmt.Fprintln(env.Out, describe(server))
-		hints, warnings = withNew(hints, server.Hint), withNew(warnings, server.Warning)
+		hints = withNew(hints, server.Hint)
+		for warning := range strings.SplitSeq(server.Warning, "\n") {
+			warnings = withNew(warnings, warning)
+		}
 	}
 	for _, hint := range hints {
 		fmt.Fprintln(env.Out, "HINT", hint)

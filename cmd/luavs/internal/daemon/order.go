@@ -22,7 +22,7 @@ func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, 
 	}
 	if warning := p.unsaved.save(ctx, p.store, o); warning != "" {
 		for i := range servers {
-			servers[i].Warning = strings.TrimPrefix(servers[i].Warning+"; "+warning, "; ")
+			servers[i].Warning = strings.TrimPrefix(servers[i].Warning+"\n"+warning, "\n")
 		}
 	}
 	return servers, err

@@ -3,26 +3,20 @@ package diagnosis
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"strings"
 
+	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/diagnosis/firewall"
 	"luavs/ipvs"
 )
 
 var iptablesFor = map[ipvs.Family]string{ipvs.INET: "iptables", ipvs.INET6: "ip6tables"}
 
-var plainWord = regexp.MustCompile(`^[\w.,:/=@+-]+$`)
-
 // command returns a shell command. The start is copied, and each argument stays one word whatever it contains.
 func command[T any](start string, args ...T) string {
 	words := []string{start}
 	for _, arg := range args {
-		word := fmt.Sprint(arg)
-		if !plainWord.MatchString(word) {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		words = append(words, word)
+		words = append(words, check.ShellWord(fmt.Sprint(arg)))
 	}
 	return strings.Join(words, " ")
 }

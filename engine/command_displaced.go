@@ -1,0 +1,73 @@
+package engine
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"luavs/checks/check"
+	"luavs/engine/internal/marks"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+)
+
+// Operators who do not pass --owner share one mark for each server, and a plain resume ends the marks of all owners.
+// A command can therefore undo what someone else has set. It is carried out, but warns of that.
+
+// displacementWarnings describes each mark of someone else that the command has replaced or ended on a server.
+func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (warnings []string) {
+	for _, old := range before {
+		next := after.Of(old.Owner)
+		if !o.displaces(old, next) {
+			continue
+		}
+		effect := "replaces"
+		if next.Kind == "" {
+			effect = "ends"
+		}
+		warnings = append(warnings, fmt.Sprintf("this %s %s on %s; to restore it, run: %s",
+			effect, describeMark(old), t.serverLabel(), restoringCommand(t, old, time.Now())))
+	}
+	return warnings
+}
+
+// displaces reports whether the change of an owner's mark from old to next may surprise whoever set it.
+func (o Order) displaces(old, next model.Mark) bool {
+	isUntouched := next.Kind == old.Kind && next.Why == old.Why && next.Until.Equal(old.Until) && next.Expires.Equal(old.Expires)
+	isNamedByCommand := o.Owner != ""
+	if isUntouched || isNamedByCommand || old.Owner.IsDerived() {
+		return false
+	}
+	// Colleagues often share an account, so the same name does not prove that the mark was meant to expire.
+	gainsExpiry := old.Expires.IsZero() && !next.Expires.IsZero()
+	return gainsExpiry || old.Owner != o.owner() || old.By != o.By
+}
+
+// describeMark says whose a mark is and why it was set, as in "the maintenance by alice (bad disk)".
+func describeMark(m model.Mark) string {
+	who := cmp.Or(m.By, journal.ByPolicy)
+	if m.Owner.Name() != "" {
+		who += " as " + m.Owner.Name()
+	}
+	return fmt.Sprintf("the %s by %s (%s)", m.Kind, who, cmp.Or(m.Why, "no reason given"))
+}
+
+// restoringCommand returns the command line that takes a server out of rotation as a mark did.
+func restoringCommand(t commandTarget, m model.Mark, now time.Time) string {
+	words := []string{"luavs", string(m.Kind), t.Addr, "--service", t.Service}
+	if m.Owner.Kind() == model.OwnerOperator && m.Owner.Name() != "" {
+		words = append(words, "--owner", m.Owner.Name())
+	}
+	if !m.Expires.IsZero() {
+		remaining := max(m.Expires.Sub(now).Round(time.Second), time.Second)
+		words = append(words, "--for", remaining.String())
+	}
+	if m.Why != "" {
+		words = append(words, "--why", m.Why)
+	}
+	for i, word := range words {
+		words[i] = check.ShellWord(word)
+	}
+	return strings.Join(words, " ")
+}
