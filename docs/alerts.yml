@@ -1,22 +1,61 @@
-# Starter alerting rules for Prometheus. When one fires, run luavs status for details.
+# Alerting rules for Prometheus. They cover every kind of problem, and one fault fires one rule.
+# When one fires, run luavs status on the director for the cause.
 groups:
   - name: luavs
     rules:
-      - alert: ClientsAffected # no server is in rotation, the quorum is lost, or the sorry server is active
-        expr: luavs_condition{condition="bad"} == 1
+      - alert: ClientsAffected
+        expr: luavs_open_problems{problem="service-affected"} > 0
         for: 10s
-      - alert: DirectorInTrouble # for example a failed server, a policy error, a rejected IPVS change or isolation
-        expr: sum without (condition) (luavs_verdict{condition=~"bad|warn"}) > 0
-        for: 5m
-      - alert: CriticalProblem # for example isolation, or a finding of the diagnosis; ClientsAffected covers the rest
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} has no healthy server in rotation, is on its sorry server or has lost its quorum"
+
+      - alert: CriticalProblem # for example isolation, or a finding of the diagnosis
         expr: luavs_open_problems{severity="critical", problem!="service-affected"} > 0
         for: 10s
-      - alert: Problem # the label problem says which: a broken check, a failed source or job, an expiring certificate and so on
-        expr: luavs_open_problems{severity="warning"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has the critical problem {{ $labels.problem }}"
+
+      - alert: ServerDown # the first line omits silenced servers, and the last those of a larger outage
+        expr: >
+          luavs_server_failed and on (instance, service) luavs_open_problems{problem="server-down"}
+          unless on (instance, service) luavs_open_problems{problem=~"service-affected|server-flapping"}
         for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Server {{ $labels.server }} of {{ $labels.name }} has failed"
+
+      - alert: DirectorIneligible # unless another rule reports the cause
+        expr: >
+          luavs_open_problems{problem="vip-unfit"}
+          unless on (instance) (luavs_open_problems{severity="critical"} or luavs_open_problems{problem="track-failed"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not eligible to hold its VIP"
+
+      - alert: Problem # for example a broken check, a failed source or job, or an expiring certificate
+        expr: >
+          luavs_open_problems{severity="warning", problem!~"server-down|vip-unfit"}
+          unless on (instance, service) luavs_open_problems{problem="service-affected"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.name $labels.policy $labels.instance }} has the problem {{ $labels.problem }}"
+
       - alert: ChecksStartLate # set the threshold to a tenth of your shortest check interval
-        expr: luavs_check_lateness_seconds{quantile="0.99"} > 0.2
+        expr: >
+          luavs_check_lateness_seconds{quantile="0.99"} > 0.2
+          unless on (instance, policy) luavs_open_problems{problem="checks-late"}
         for: 5m
-      - alert: LuaVSDown # traffic continues, but failed servers remain in rotation
+        labels: {severity: warning}
+        annotations:
+          summary: "The health checks of {{ $labels.policy }} start late"
+
+      - alert: LuaVSDown
         expr: up{job="luavs"} == 0
         for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "LuaVS on {{ $labels.instance }} does not respond; traffic continues, but failed servers stay in rotation"

@@ -466,7 +466,7 @@ components:
         networks: {type: array, items: {type: string}, description: "The networks in which it can add servers and remove added ones, such as `192.168.0.0/24`. By default, none."}
 
     Status:
-      description: The state of the daemon, as `luavs status --json` prints it.
+      description: The state of the daemon. `luavs status --json` prints it, and adds the overall health from `/v1/outlook`.
       type: object
       required: [policies, paths, problems]
       properties:

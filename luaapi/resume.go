@@ -41,7 +41,10 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 // readResumption reads the options of rs:resume.
 func readResumption(L *lua.LState) model.Resumption {
 	// A job runs whatever an operator has done meanwhile, so it must not undo that unless it says so.
-	request := model.Resumption{OwnOnly: work.IsScheduled(vm.Context(L)), Where: host.Here(L).String()}
+	request := model.Resumption{OwnOnly: work.IsScheduled(vm.Context(L))}
+	if at := host.Here(L); at.Line > 0 { // A call through pcall or spawn has no line.
+		request.Where = at.String()
+	}
 	options, isTable := L.Get(2).(*lua.LTable)
 	hasOptions := isTable && (options.RawGetString("owner") != lua.LNil || options.RawGetString("all") != lua.LNil)
 	if !hasOptions {

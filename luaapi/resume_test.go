@@ -11,8 +11,17 @@ import (
 
 const resumable = `
 web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" }
-a = web.servers[1]
+a = false on("start", function() a = web:find "a" end)
 `
+
+// withResumable runs f once the policy resumable, with more code at its end, has started.
+func withResumable(t *testing.T, code string, f func(l *live)) {
+	t.Helper()
+	withActivePolicy(t, resumable+code, func(l *live) {
+		l.pass(time.Millisecond)
+		f(l)
+	})
+}
 
 var badDisk = engine.Order{Do: engine.DoMaintenance, Server: "a", Why: "bad disk", By: "alice"}
 
@@ -36,13 +45,13 @@ func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
 		"twice":          `every("1s", function() a:drain() a:resume() a:resume() end)`,
 		"a window's end": `window { name = "w", cron = "* * * * *", duration = "5s", leave = function() a:resume() end }`,
 	} {
-		withActivePolicy(t, resumable+job, func(l *live) {
+		withResumable(t, job, func(l *live) {
 			l.order(badDisk)
 
 			l.pass(70 * time.Second)
 
 			l.expect(name, l.lua(`return table.concat(a.owners, ", ")`), "operator")
-			const warning = `msg="resumed server stays out of rotation" service="tcp 10.0.0.1:80" server=192.168.0.1:80 owners="operator (bad disk)"`
+			const warning = `msg="resumed server stays out of rotation" policy=policy.lua service="tcp 10.0.0.1:80" server=192.168.0.1:80 owners="operator (bad disk)"`
 			if n := strings.Count(l.logged.String(), warning); n != 1 {
 				t.Errorf("%s: the log names the operator %d times, want once:\n%s", name, n, l.logged)
 			}
@@ -55,7 +64,7 @@ func TestAHandlerEndsTheDrainOfAnOperatorWhateverThePolicyDidBefore(t *testing.T
 		"directly": `on("drained", function(ev) if false then ev.server:drain() end ev.server:resume() end)`,
 		"later":    `on("drained", function(ev) after("1s", function() spawn(ev.server.resume, ev.server) end) end)`,
 	} {
-		withActivePolicy(t, resumable+handler, func(l *live) {
+		withResumable(t, handler, func(l *live) {
 			l.lua(`a:drain "nightly"`)
 			l.pass(5 * time.Second)
 
@@ -76,7 +85,7 @@ func TestWhatAResumeEndsAndReturns(t *testing.T) {
 		`return a:resume { owner = "x" }`:                        "true still kept out by operator (bad disk)",
 		`return a:resume { owner = "x", all = true }`:            `test:1: resume: field "all": it ends the drains of all owners, so it cannot be combined with owner`,
 	} {
-		withActivePolicy(t, resumable, func(l *live) {
+		withResumable(t, "", func(l *live) {
 			l.order(badDisk)
 
 			l.expect(code, l.lua(code), want)
@@ -85,7 +94,7 @@ func TestWhatAResumeEndsAndReturns(t *testing.T) {
 }
 
 func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
-	withActivePolicy(t, resumable+`every("1s", function() a:resume { all = true } end)`, func(l *live) {
+	withResumable(t, `every("1s", function() a:resume { all = true } end)`, func(l *live) {
 		l.order(badDisk)
 
 		l.pass(time.Minute)
@@ -102,7 +111,7 @@ func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
 }
 
 func TestARepeatedDrainReachesItsDeadline(t *testing.T) {
-	withActivePolicy(t, resumable, func(l *live) {
+	withResumable(t, "", func(l *live) {
 		l.connect("192.168.0.1:80", 3)
 
 		l.lua(`every("1s", function() a:drain { why = "backup", deadline = "5s" } end)`)
@@ -116,7 +125,7 @@ func TestARepeatedDrainReachesItsDeadline(t *testing.T) {
 }
 
 func TestARepeatedDrainDoesNotHideALaterMaintenance(t *testing.T) {
-	withActivePolicy(t, resumable+`every("1s", function() a:drain "backup" end)`, func(l *live) {
+	withResumable(t, `every("1s", function() a:drain "backup" end)`, func(l *live) {
 		l.pass(5 * time.Second)
 
 		l.order(badDisk)
@@ -140,7 +149,7 @@ func TestACommandWarnsOfWhatItUndoesOfOthers(t *testing.T) {
 		"a drain with an owner":  {engine.Order{Do: engine.DoDrain, By: "bob", Owner: "deploy", For: "3s"}, ""},
 		"the same command again": {engine.Order{Do: engine.DoMaintenance, By: "bob", Why: "bad disk"}, ""},
 	} {
-		withActivePolicy(t, resumable, func(l *live) {
+		withResumable(t, "", func(l *live) {
 			l.order(badDisk)
 			c.order.Server = "a"
 

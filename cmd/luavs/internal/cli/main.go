@@ -84,14 +84,22 @@ func (e usageError) Error() string { return e.text }
 // errReported is a failure that was already printed.
 var errReported = errors.New("reported")
 
+// An exitStatus is an exit code that a command has chosen, after it has printed its result.
+type exitStatus int
+
+func (e exitStatus) Error() string { return fmt.Sprint("exit status ", int(e)) }
+
 // exitCode prints an error and returns the exit code for it.
 func exitCode(err error, w io.Writer) int {
 	var misuse usageError
+	var chosen exitStatus
 	switch {
 	case err == nil:
 		return ExitOK
 	case errors.Is(err, errReported):
 		return ExitFailed
+	case errors.As(err, &chosen):
+		return int(chosen)
 	case errors.As(err, &misuse):
 		fmt.Fprintln(w, "luavs:", misuse)
 		return ExitUsage

@@ -26,6 +26,7 @@ type statusOptions struct {
 	all       bool
 	asJSON    bool
 	asMetrics bool
+	asPlugin  bool
 }
 
 func statusCommand() command {
@@ -41,6 +42,7 @@ func statusCommand() command {
 			boolFlag("all", &o.all, "show all virtual servers, even if they do not fit the terminal"),
 			boolFlag("json", &o.asJSON, "print JSON; later versions add fields, but never rename them"),
 			boolFlag("metrics", &o.asMetrics, "print the metrics in the Prometheus text format"),
+			boolFlag("nagios", &o.asPlugin, "act as a monitoring plugin: print one line with performance data, and exit with 0 to 3"),
 		},
 		run: o.run,
 	}
@@ -48,6 +50,9 @@ func statusCommand() command {
 
 func (o *statusOptions) run(args []string, env Env) error {
 	q := outlook.Query{Find: strings.Join(args, " "), Trouble: o.trouble}
+	if o.asPlugin {
+		return o.runAsPlugin(q, env.Out)
+	}
 	client, err := newClient(o.socket)
 	if err != nil {
 		return err
@@ -63,13 +68,7 @@ func (o *statusOptions) run(args []string, env Env) error {
 		out.Write(text)
 		return err
 	case o.asJSON:
-		found, err := client.StatusOf(ctx, q)
-		if err != nil {
-			return err
-		}
-		e := json.NewEncoder(out)
-		e.SetIndent("", "  ")
-		return e.Encode(found)
+		return printJSONStatus(ctx, out, client, q)
 	}
 	if _, height, err := term.GetSize(int(os.Stdout.Fd())); err == nil && !o.all && q == (outlook.Query{}) {
 		// After an error the whole status is asked for, which a daemon of any version has.
@@ -80,25 +79,75 @@ func (o *statusOptions) run(args []string, env Env) error {
 	return printSelected(ctx, out, client, q)
 }
 
-// printSelected prints the virtual servers that a query selects, below the verdict on all.
-func printSelected(ctx context.Context, w io.Writer, client *admin.Client, q outlook.Query) error {
-	found, err := client.StatusOf(ctx, outlook.Query{Find: q.Find, Trouble: q.Trouble, Brief: true})
+// A jsonStatus is what --json prints: the daemon's status, and what the first line of the text says.
+type jsonStatus struct {
+	Health jsonHealth `json:"health"`
+	status.Status
+}
+
+type jsonHealth struct {
+	Condition outlook.Condition `json:"condition"`
+	Title     string            `json:"title"`
+	Text      string            `json:"text"`
+}
+
+// printJSONStatus prints the virtual servers that a query selects, with the overall health of all.
+func printJSONStatus(ctx context.Context, w io.Writer, client *admin.Client, q outlook.Query) error {
+	found, err := client.StatusOf(ctx, q)
 	if err != nil {
 		return err
 	}
-	found.Now = time.Now()
-	v, _ := outlook.Look(status.StreamOf(found), nil, outlook.Query{}) // it reads nothing that could fail
-	if q.Find != "" && !q.Trouble && v.More == 0 {
-		return fmt.Errorf("status: no virtual server has %q in a name, an address or a reason", q.Find)
+	health, err := overallHealth(ctx, client, q, healthOf(found))
+	if err != nil {
+		return err
 	}
-	if q != (outlook.Query{}) {
-		if v, err = client.View(ctx, outlook.Query{Limit: 1}); err != nil {
-			return err
-		}
+	e := json.NewEncoder(w)
+	e.SetIndent("", "  ")
+	return e.Encode(jsonStatus{jsonHealth{health.Condition, health.Title, health.Text}, found})
+}
+
+// printSelected prints the virtual servers that a query selects, below the overall health of all.
+func printSelected(ctx context.Context, w io.Writer, client *admin.Client, q outlook.Query) error {
+	found, health, err := selectedStatus(ctx, client, q)
+	if err != nil {
+		return err
 	}
-	fmt.Fprintf(w, "%s\n\n", terminal.Line(v.Outlook.String()))
+	health, err = overallHealth(ctx, client, q, health)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "%s\n\n", terminal.Line(health.String()))
 	printStatus(w, found, found.Now)
 	return nil
+}
+
+// selectedStatus returns the virtual servers that a query selects, and their health. A name must match at least one.
+func selectedStatus(ctx context.Context, client *admin.Client, q outlook.Query) (status.Status, outlook.Outlook, error) {
+	found, err := client.StatusOf(ctx, outlook.Query{Find: q.Find, Trouble: q.Trouble, Brief: true})
+	if err != nil {
+		return status.Status{}, outlook.Outlook{}, err
+	}
+	found.Now = time.Now()
+	health := healthOf(found)
+	if q.Find != "" && !q.Trouble && len(health.Services) == 0 {
+		err = fmt.Errorf("status: no virtual server has %q in a name, an address or a reason", q.Find)
+	}
+	return found, health, err
+}
+
+// healthOf returns the health of a director that has only the virtual servers of a status.
+func healthOf(s status.Status) outlook.Outlook {
+	v, _ := outlook.Look(status.StreamOf(s), nil, outlook.Query{}) // It reads nothing that could fail.
+	return v.Outlook
+}
+
+// overallHealth returns the health of all virtual servers, given that of those which a query selects.
+func overallHealth(ctx context.Context, client *admin.Client, q outlook.Query, ofSelected outlook.Outlook) (outlook.Outlook, error) {
+	if q == (outlook.Query{}) {
+		return ofSelected, nil
+	}
+	v, err := client.View(ctx, outlook.Query{Limit: 1})
+	return v.Outlook, err
 }
 
 // printSummary prints the worst virtual servers in short, and reports true, if all would take more than so

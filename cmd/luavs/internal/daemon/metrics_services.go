@@ -25,7 +25,7 @@ type serverFigures struct {
 	addr, name               string // the name is empty if it has none
 	weight, active, inactive uint32
 	state                    engine.State
-	suspect                  bool
+	suspect, failed, standby bool
 	stats                    *status.Stats // with --metrics-servers
 }
 
@@ -33,6 +33,8 @@ func figuresOf(s *engine.ServiceStatus, row outlook.Row, serverTraffic bool) *se
 	f := &serviceFigures{row.Policy, s.Service, s.Name, row.Condition, !s.Leaving && !s.Monitor, len(s.Members), s.Ups, s.Downs, s.Suspensions, s.Stats, make([]serverFigures, len(s.Servers))}
 	for i, srv := range s.Servers {
 		f.servers[i] = serverFigures{addr: srv.Addr, weight: uint32(srv.Serves), active: srv.Active, inactive: srv.Inactive, state: srv.State, suspect: srv.Suspect != nil}
+		f.servers[i].failed = srv.Failed && srv.State == engine.StateDown // A server in maintenance is expected to fail.
+		f.servers[i].standby = srv.Standby
 		if srv.Name != srv.Addr {
 			f.servers[i].name = srv.Name
 		}
@@ -94,6 +96,16 @@ func (all siteFigures) serverMetrics() []metrics.Family {
 			}
 		})
 	}
+	// A flag has no sample where it is not set, so it adds few series to a large site.
+	flag := func(name, help string, isSet func(serverFigures) bool) metrics.Family {
+		return all.family(name, metrics.Gauge, help, func(s *serviceFigures, out *metrics.Series) {
+			for _, srv := range s.servers {
+				if isSet(srv) {
+					out.Add(1, "server", srv.addr)
+				}
+			}
+		})
+	}
 	return []metrics.Family{
 		gauge("luavs_server_up", "Whether the real server is up.", func(s serverFigures) float64 { return boolValue(s.state == engine.StateUp) }),
 		gauge("luavs_server_weight", "Weight of the real server while it is in rotation.", func(s serverFigures) float64 { return float64(s.weight) }),
@@ -104,13 +116,9 @@ func (all siteFigures) serverMetrics() []metrics.Family {
 				out.Add(float64(s.suspensions))
 			}
 		}),
-		all.family("luavs_server_suspect", metrics.Gauge, "1 while passive health checks give the real server weight 0.", func(s *serviceFigures, out *metrics.Series) {
-			for _, srv := range s.servers {
-				if srv.suspect {
-					out.Add(1, "server", srv.addr)
-				}
-			}
-		}),
+		flag("luavs_server_suspect", "1 while passive health checks give the real server weight 0.", func(s serverFigures) bool { return s.suspect }),
+		flag("luavs_server_failed", "1 while the real server is down because it has failed.", func(s serverFigures) bool { return s.failed }),
+		flag("luavs_server_standby", "1 while the real server is a healthy standby.", func(s serverFigures) bool { return s.standby }),
 		all.family("luavs_server_info", metrics.Gauge, "The name of a real server that has one.", func(s *serviceFigures, out *metrics.Series) {
 			for _, srv := range s.servers {
 				if srv.name != "" {

@@ -32,11 +32,13 @@ func oddStatus() engine.Status {
 	}
 	suspect := server("192.168.0.1:80", engine.StateUp)
 	suspect.Suspect = &status.SuspectStatus{}
+	failed, standby := server("[2001:db8::1]:80", engine.StateDown), server("192.168.0.3:80", engine.StateUp)
+	failed.Failed, standby.Standby = true, true
 	hint := status.Finding{Name: "vip-missing", Severity: status.SeverityHint}
 	return engine.Status{Paths: engine.PathFigures{Changes: 5, Refusals: 1}, Problems: []string{"a", "b"}, State: "disk full", Findings: []status.Finding{hint, hint}, Policies: []engine.PolicyStatus{
 		{Name: "web.lua", Since: time.Unix(1e9, 5e8), Figures: engine.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
 			Services: []engine.ServiceStatus{
-				{Name: `odd "name"\`, Service: "tcp 10.0.0.1:80", History: status.History{Suspensions: 6}, Servers: []engine.ServerStatus{suspect, server("[2001:db8::1]:80", engine.StateDown)}},
+				{Name: `odd "name"\`, Service: "tcp 10.0.0.1:80", History: status.History{Suspensions: 6}, Servers: []engine.ServerStatus{suspect, failed, standby}},
 				{Name: "empty", Service: "fwmark 7 inet6"},
 				{Name: "removed", Service: "tcp 10.0.0.9:80", Leaving: true},
 			}},
@@ -93,6 +95,8 @@ func TestMetricsFormat(t *testing.T) {
 		"luavs_servers{policy=\"web.lua\",service=\"fwmark 7 inet6\",name=\"empty\",state=\"up\"} 0\n",
 		`luavs_suspensions_total{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\"} 6`,
 		`luavs_server_suspect{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\",server="192.168.0.1:80"} 1`,
+		`luavs_server_failed{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\",server="[2001:db8::1]:80"} 1`,
+		`luavs_server_standby{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\",server="192.168.0.3:80"} 1`,
 		"server=\"[2001:db8::1]:80\"} 0\n",
 		"luavs_kernel_changes_total{policy=\"web.lua\"} 7\n", "luavs_kernel_changes_total{policy=\"\"} 5\n", "luavs_kernel_refusals_total{policy=\"\"} 1\n",
 	} {

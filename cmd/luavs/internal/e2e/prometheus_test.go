@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,8 +40,7 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 	if err := json.Unmarshal(text, &board); err != nil || len(board.Panels) < 20 {
 		t.Fatal(err, board)
 	}
-	queries := []string{`ALERTS{alertname="ClientsAffected",name="shop"}`, `ALERTS{alertname="DirectorInTrouble"}`}
-	queries = append(queries, `ALERTS{alertname="Problem",problem="server-down"}`, `up{job="other"} == 0`)
+	queries := []string{`ALERTS{alertname="ClientsAffected",name="shop"}`, `up{job="other"} == 0`}
 	for _, panel := range board.Panels {
 		for _, target := range panel.Targets {
 			query := regexp.MustCompile(`\$\w+`).ReplaceAllString(strings.ReplaceAll(target.Expr, "$__rate_interval", "1m"), ".*")
@@ -48,7 +48,9 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 				query = "(" + query + ") == 0" // the dead target is not ours
 			}
 			queries = append(queries, query)
-			queries = append(queries, regexp.MustCompile(`luavs_\w+`).FindAllString(target.Expr, -1)...) // "or vector(0)" hides a wrong name
+			// "or vector(0)" would hide a wrong name. This site has no standby.
+			names := regexp.MustCompile(`luavs_\w+`).FindAllString(target.Expr, -1)
+			queries = append(queries, slices.DeleteFunc(names, func(name string) bool { return name == "luavs_server_standby" })...)
 		}
 	}
 	for _, query := range queries {

@@ -1,0 +1,154 @@
+# For promtool test rules. Each test has the series of one fault, and expects exactly one alert.
+rule_files: [../../../../../docs/alerts.yml]
+tests:
+
+  - name: a server fails
+    interval: 1m
+    input_series:
+      - series: 'luavs_server_failed{instance="lb1",server="192.168.0.1:80",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="server-down",severity="warning",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+    promql_expr_test: &one_alert
+      - {expr: count(ALERTS), eval_time: 10m, exp_samples: [{value: 1}]}
+    alert_rule_test:
+      - alertname: ServerDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", server: "192.168.0.1:80", policy: "web.lua", name: "shop", service: "tcp 10.0.0.1:80", severity: "warning"}
+            exp_annotations: {summary: "Server 192.168.0.1:80 of shop has failed"}
+
+  - name: all servers fail
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="service-affected",severity="critical",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_server_failed{instance="lb1",server="192.168.0.1:80",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="server-down",severity="warning",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="source-failed",severity="warning",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="vip-unfit",severity="warning",policy="web.lua"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: ClientsAffected
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "service-affected", severity: "critical", policy: "web.lua", name: "shop", service: "tcp 10.0.0.1:80"}
+            exp_annotations: {summary: "shop has no healthy server in rotation, is on its sorry server or has lost its quorum"}
+
+  - name: a server flaps
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="server-flapping",severity="warning",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_server_failed{instance="lb1",server="192.168.0.1:80",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="server-down",severity="warning",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: Problem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "server-flapping", severity: "warning", policy: "web.lua", name: "shop", service: "tcp 10.0.0.1:80"}
+            exp_annotations: {summary: "shop has the problem server-flapping"}
+
+  - name: the director is isolated
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="isolated",severity="critical",policy="web.lua"}'
+        values: 1+0x10
+      - series: 'luavs_server_failed{instance="lb1",server="192.168.0.1:80",policy="web.lua",name="shop",service="tcp 10.0.0.1:80"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: CriticalProblem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "isolated", severity: "critical", policy: "web.lua"}
+            exp_annotations: {summary: "lb1 has the critical problem isolated"}
+
+  - name: the director is ineligible
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="vip-unfit",severity="warning",policy="web.lua"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: DirectorIneligible
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "vip-unfit", severity: "warning", policy: "web.lua"}
+            exp_annotations: {summary: "lb1 is not eligible to hold its VIP"}
+
+  - name: a tracked check fails
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="track-failed",severity="warning",policy="web.lua"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="lb1",problem="vip-unfit",severity="warning",policy="web.lua"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: Problem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "track-failed", severity: "warning", policy: "web.lua"}
+            exp_annotations: {summary: "web.lua has the problem track-failed"}
+
+  - name: saved state is lost
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="state-lost",severity="warning"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: Problem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "state-lost", severity: "warning"}
+            exp_annotations: {summary: "lb1 has the problem state-lost"}
+
+  - name: checks start a little late
+    interval: 1m
+    input_series:
+      - series: 'luavs_check_lateness_seconds{instance="lb1",quantile="0.99",policy="web.lua"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: ChecksStartLate
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", quantile: "0.99", policy: "web.lua", severity: "warning"}
+            exp_annotations: {summary: "The health checks of web.lua start late"}
+
+  - name: checks start very late
+    interval: 1m
+    input_series:
+      - series: 'luavs_open_problems{instance="lb1",problem="checks-late",severity="warning",policy="web.lua"}'
+        values: 1+0x10
+      - series: 'luavs_check_lateness_seconds{instance="lb1",quantile="0.99",policy="web.lua"}'
+        values: 1+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: Problem
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", problem: "checks-late", severity: "warning", policy: "web.lua"}
+            exp_annotations: {summary: "web.lua has the problem checks-late"}
+
+  - name: the daemon is down
+    interval: 1m
+    input_series:
+      - series: 'up{instance="lb1",job="luavs"}'
+        values: 0+0x10
+    promql_expr_test: *one_alert
+    alert_rule_test:
+      - alertname: LuaVSDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {instance: "lb1", job: "luavs", severity: "critical"}
+            exp_annotations: {summary: "LuaVS on lb1 does not respond; traffic continues, but failed servers stay in rotation"}
