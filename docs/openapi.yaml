@@ -670,7 +670,7 @@ components:
         by: {type: string, description: "The user or key that set it. It is absent if the policy did."}
         since: {type: string, format: date-time, description: "When it was set."}
         until: {type: string, format: date-time, description: "The deadline for the remaining connections."}
-        failing: {type: boolean, description: "A source has set it only because the health check of its registry fails."}
+        failing: {type: boolean, description: "Only from 0.4.0, which drained a server whose health check in a registry failed."}
         expires: {type: string, format: date-time, description: "When it ends by itself. It is absent if it lasts until a resume."}
         grace: {type: integer, description: "How long its owner will wait for the server after the resume, in nanoseconds."}
         out: {type: string, format: date-time, description: "When the server left the kernel's table. It is absent while the server is still there."}

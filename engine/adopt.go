@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"net/netip"
+	"slices"
 	"time"
 
 	"luavs/engine/drain"
@@ -64,6 +65,7 @@ func (l *loop) restoreMarks(s *service, saved *model.Kept) []model.Added {
 			continue
 		}
 		all := append(marks.Set{*k.Mark}, k.OtherMarks...)
+		all = slices.DeleteFunc(all, func(m model.Mark) bool { return m.Failing }) // the saved list has that result too
 		for i := range all {
 			m := &all[i]
 			*m = restoredMark(*m, now)

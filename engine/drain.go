@@ -69,7 +69,7 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	}
 	if srv != nil {
 		r.Mark, r.Drain = srv.Mark(), srv.Declared().Drain
-		if s.drains.StateOf(addr) == drain.InRotation {
+		if s.drains.StateOf(addr) == drain.InRotation && !srv.FailsOnlyInRegistry() {
 			r.Health = srv.Health()
 		}
 	}
@@ -105,11 +105,32 @@ func (l *loop) ensureDeadline(s *service, addr netip.AddrPort, srv *server.Serve
 }
 
 // unmarkDrains turns drains by a mark into ordinary ones, if the mark was removed and the decision
-// after that does not select the server. A server that is resuming stays as it is.
+// after that does not select the server. A server that is resuming, or that fails only in its registry, stays as it is.
 func (l *loop) unmarkDrains(s *service, now time.Time) {
 	for _, addr := range s.drains.Marked() {
-		if srv := s.server(addr); srv != nil && !srv.IsMarked() && !srv.IsResuming() && srv.Health() != health.StateUnknown {
+		srv := s.server(addr)
+		if srv == nil || srv.IsMarked() || srv.IsResuming() {
+			continue
+		}
+		if srv.Health() != health.StateUnknown && !srv.FailsOnlyInRegistry() {
 			s.drains.Unmark(addr, s.newRemoval(addr, srv), srv.Health() == health.StateDown, now)
+		}
+	}
+}
+
+// cannotServe reports whether the director's own checks have found the server with an address down.
+func (s *service) cannotServe(addr netip.AddrPort) bool {
+	srv := s.server(addr)
+	return srv != nil && srv.Health() == health.StateDown && !srv.FailsOnlyInRegistry()
+}
+
+// endDrainsOfFailed cuts off the connections of servers that left the rotation because their registry found a
+// failure, once their own checks have found it too. Had those been first, there would have been no drain.
+func (s *service) endDrainsOfFailed() {
+	for _, srv := range s.servers {
+		isDraining := srv.FailsInRegistry() && s.drains.StateOf(srv.Addr()) == drain.Draining
+		if isDraining && !srv.IsMarked() && s.cannotServe(srv.Addr()) {
+			s.drains.CutOff(srv.Addr(), "it is down")
 		}
 	}
 }

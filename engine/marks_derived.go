@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"luavs/engine/internal/marks"
@@ -11,10 +12,16 @@ import (
 
 // Sources and windows give no commands. Their marks are derived from what holds now, whenever that may have changed.
 
-// applyListedMarks sets and removes the marks that the servers of a service are added or listed with.
-func (l *loop) applyListedMarks(s *service) {
+// An entryFilter selects added or listed servers.
+type entryFilter func(model.Member) bool
+
+func everyEntry(model.Member) bool     { return true }
+func isLastResort(m model.Member) bool { return m.LastResort }
+
+// applyListedMarks sets and removes the marks that some servers of a service are added or listed with.
+func (l *loop) applyListedMarks(s *service, which entryFilter) {
 	changed := false
-	s.updateListedMarks(func(srv *server.Server, all marks.Set) {
+	s.updateListedMarks(which, func(srv *server.Server, all marks.Set) {
 		l.markServer(s, srv, all)
 		changed = true
 	})
@@ -23,17 +30,29 @@ func (l *loop) applyListedMarks(s *service) {
 	}
 }
 
-// updateListedMarks calls set for each server whose marks differ from the state that it is added or listed in.
-func (s *service) updateListedMarks(set func(*server.Server, marks.Set)) {
+// updateListedMarks calls set for each selected server whose marks differ from the state that it is added or listed in.
+func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, marks.Set)) {
 	servers := s.servers.Index()
+	relief := sync.OnceValue(s.findRelief)
 	update := func(origin string, members []model.Member) {
 		for i, m := range members {
-			all := s.marks[m.Addr]
-			if own := all.Of(model.OwnerSource); own.Kind == m.Mark && own.Failing == m.Failing {
+			if !which(m) {
 				continue
 			}
-			if srv := servers.Find(i, m.Addr); srv != nil && srv.Origin() == origin {
-				set(srv, all.With(listedMark(origin, m)))
+			all := s.marks[m.Addr]
+			before := all.Of(model.OwnerSource).Kind
+			if m.Mark == "" && before == "" {
+				continue
+			}
+			srv := servers.Find(i, m.Addr)
+			if srv == nil || srv.Origin() != origin {
+				continue
+			}
+			if m.Failing || m.LastResort && relief().needs(srv) {
+				m.Mark = ""
+			}
+			if m.Mark != before {
+				set(srv, all.With(listedMark(origin, m.Mark)))
 			}
 		}
 	}
@@ -44,15 +63,12 @@ func (s *service) updateListedMarks(set func(*server.Server, marks.Set)) {
 }
 
 // listedMark returns the mark of a server that is added or listed in a state.
-func listedMark(origin string, m model.Member) model.Mark {
+func listedMark(origin string, kind model.MarkKind) model.Mark {
 	why := origin + " lists it so"
-	switch {
-	case origin == model.OriginAdded:
+	if origin == model.OriginAdded {
 		why = "added in this state"
-	case m.Failing:
-		why = origin + " lists it as failing"
 	}
-	return model.Mark{Kind: m.Mark, Owner: model.OwnerSource, By: model.BySource, Why: why, Since: time.Now(), Failing: m.Failing}
+	return model.Mark{Kind: kind, Owner: model.OwnerSource, By: model.BySource, Why: why, Since: time.Now()}
 }
 
 // windowsChanged updates the marks of windows in all services. It requests new decisions, because policy

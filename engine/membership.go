@@ -66,7 +66,7 @@ func (l *loop) sourceListed(of *model.Service, isNews, changed bool) {
 	if changed {
 		l.changes.add(s, listingChanged)
 	} else {
-		l.applyListedMarks(s) // a resume may have ended one
+		l.applyListedMarks(s, everyEntry) // a resume may have ended one
 	}
 	l.changes.add(s, countersChanged)
 	l.retainInRotation(s)
@@ -102,8 +102,9 @@ func (l *loop) updateMembership() {
 	done()
 	for s := range l.changes.needing(stepMembers) {
 		if l.services.declared[s.key()] == s {
-			l.applyListedMarks(s)
+			l.applyListedMarks(s, everyEntry)
 			l.applyWindowMarks(s)
+			l.followRegistry(s, time.Now())
 		}
 	}
 	l.changes.done(stepMembers)

@@ -111,7 +111,7 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 		p.Probed(v)
 	}
 	running.restore(s)
-	s.updateListedMarks(func(srv *server.Server, all marks.Set) { s.storeMarks(srv.Addr(), all) })
+	s.updateListedMarks(everyEntry, func(srv *server.Server, all marks.Set) { s.storeMarks(srv.Addr(), all) })
 	now := time.Now()
 	for _, srv := range s.servers {
 		all := maintenance.Marks(s.subject(srv), s.marks[srv.Addr()], now)

@@ -169,7 +169,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 		}
 		s.setActual(actual[key])
 		s.kernelError, s.uncertain = "", false
-		s.drains.Observe(was, s.actual, s.servers.IsDown, s.isSticky(), now)
+		s.drains.Observe(was, s.actual, s.cannotServe, s.isSticky(), now)
 		l.warnSticky(s)
 		l.retainInRotation(s)
 		l.changes.add(s, rotationChanged)

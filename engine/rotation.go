@@ -60,6 +60,7 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	for _, addr := range s.drains.Deselected() {
 		s.drains.SetGrace(addr, s.facts().Grace(addr), time.Now())
 	}
+	s.endDrainsOfFailed()
 	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(r.Members, addr) })
 	if !slices.Equal(r.Members, s.members) { // otherwise views go on sharing the old slice
 		s.members = r.Members

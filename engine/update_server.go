@@ -28,6 +28,21 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	return change.Any
 }
 
+// followRegistry updates the servers of a service whose registry has a new result. Their own checks run now, to find the
+// cause of a failure or to confirm a recovery.
+func (l *loop) followRegistry(s *service, now time.Time) {
+	for _, srv := range s.servers {
+		if !s.isRead() || !srv.HasRegistryNews(now) {
+			continue
+		}
+		l.updateServer(srv, s, now)
+		l.changes.add(s, inputChanged)
+		for _, m := range srv.Checks() {
+			m.RunNow()
+		}
+	}
+}
+
 // historyKind returns the state of a server as the history has it. There, a standby is not down.
 func historyKind(srv *server.Server) journal.Kind {
 	if srv.State() == health.StateDown && srv.HasOtherRole() {
@@ -169,6 +184,9 @@ func (l *loop) newServer(s *service, d server.Declaration, slowly bool, now time
 	}
 	if isFirstStart := l.config.generation == 1 && !s.isSettled(); !isFirstStart {
 		srv.BeginStartup(now)
+	}
+	if s.isSettled() {
+		srv.AwaitRegistry(now)
 	}
 	l.endAbsence(s, srv.Addr(), srv.Name(), now)
 	if s.phase != phaseUnread {

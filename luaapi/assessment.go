@@ -32,12 +32,12 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t.RawSetString("health", lua.LString(sv.Health.String()))
 	t.RawSetString("serving", lua.LBool(a.Serving))
 	t.RawSetString("failed", lua.LBool(a.Failed))
+	t.RawSetString("disputed", lua.LBool(sv.Disputed))
 	t.RawSetString("standby", lua.LBool(a.Standby))
 	t.RawSetString("starting", lua.LBool(a.Starting))
 	t.RawSetString("suspect", lua.LBool(a.Suspect))
 	t.RawSetString("undecided", lua.LBool(a.Undecided))
 	t.RawSetString("kept_out_by", textOrNil(string(a.KeptOutBy)))
-	t.RawSetString("worked_on_by", textOrNil(string(a.WorkedOnBy)))
 	t.RawSetString("returned", lua.LNumber(sv.Returned.UnixMilli()))
 	if sv.Startup != nil {
 		t.RawSetString("started_ago", lua.LNumber(time.Since(sv.Startup.Since).Seconds()))

@@ -75,7 +75,7 @@ func (rt *runtime) recallEvent(L *lua.LState) int {
 func failureOf(v *engine.ServiceView, sv *engine.ServerView) engine.Event {
 	e := engine.Event{Kind: engine.EventDown, At: sv.Since, Service: v, Server: sv, New: engine.StateDown, Reason: sv.Reason}
 	e.Result = checks.Result{Outcome: checks.Fail, Reason: sv.Reason}
-	if sv.Combined != nil {
+	if sv.Combined != nil && sv.Combined.Outcome == checks.Fail {
 		e.Result = *sv.Combined
 		return e
 	}

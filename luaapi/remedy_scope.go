@@ -46,7 +46,7 @@ func (rt *runtime) failures(L *lua.LState) int {
 			continue
 		}
 		for _, sv := range v.Servers {
-			if a := v.Assess(sv.Destination.Addr); a.Failed && a.WorkedOnBy == "" {
+			if a := v.Assess(sv.Destination.Addr); a.Failed && !a.KeptOut {
 				events.Append(rt.eventValue(L, failureOf(v, sv)))
 			}
 		}

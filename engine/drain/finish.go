@@ -20,6 +20,9 @@ func (d *Drain) end(reason string) {
 	}
 }
 
+// CutOff ends a drain without waiting for its connections.
+func (l *List) CutOff(addr netip.AddrPort, reason string) { l.all[addr].end(reason) }
+
 // Observe updates the drains from the last two readings of the kernel, and ends those that have no
 // connection left. If another program gives a draining destination a weight, the drain goes on: it
 // would never end otherwise. If isSticky is true, persistence returns known clients to draining

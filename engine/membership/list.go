@@ -98,7 +98,7 @@ func (l *List) Resolve() (all []server.Declaration, rejected []error) {
 				continue
 			}
 			known[m.Addr] = true
-			all = append(all, server.Declaration{Server: decl, Origin: origin, AtOnce: m.AtOnce})
+			all = append(all, server.Declaration{Server: decl, Origin: origin, AtOnce: m.AtOnce, Failing: m.Failing && m.Mark != ""})
 		}
 	}
 	add(model.OriginAdded, l.added, func(m model.Member) (*model.Server, error) { return declare(l.service, m) })

@@ -15,9 +15,13 @@ func previous(servers server.List, restored []model.Added) members {
 	all := make(members, 0, len(servers)+len(restored))
 	for _, srv := range servers {
 		decl := srv.Declared()
-		all = append(all, model.Member{
+		m := model.Member{
 			Addr: srv.Addr(), Name: decl.Name, Weight: decl.Destination.Weight, Tags: decl.Tags, Mark: srv.MarkOf(model.OwnerSource).Kind,
-		})
+		}
+		if srv.FailsInRegistry() {
+			m.Mark, m.Failing = model.MarkDrain, true
+		}
+		all = append(all, m)
 	}
 	for _, a := range restored {
 		if a.Origin != model.OriginAdded {

@@ -109,13 +109,18 @@ func byPreference(a, b model.Member) int {
 		cmp.Compare(b.Weight, a.Weight),
 		cmp.Compare(a.Name, b.Name),
 		cmp.Compare(a.Tags, b.Tags),
+		cmp.Compare(a.Mark, b.Mark),
 	)
 }
 
 // idleness ranks how far an entry is from getting clients; zero if it gets them.
 func idleness(m model.Member) int {
-	const serving, weightless, draining, inMaintenance = 0, 1, 2, 3
+	const serving, weightless, lastResort, failing, draining, inMaintenance = 0, 1, 2, 3, 4, 5
 	switch {
+	case m.Mark != "" && m.Failing:
+		return failing
+	case m.Mark != "" && m.LastResort:
+		return lastResort
 	case m.Mark == model.MarkMaintenance:
 		return inMaintenance
 	case m.Mark == model.MarkDrain:

@@ -20,8 +20,8 @@ type Assessment struct {
 	// count these.
 	Dependable bool
 
-	// Failed is true if its checks have found it broken. That excludes a healthy standby, and a server that is down
-	// only because it has not passed yet.
+	// Failed is true if its checks or its registry have found it broken. That excludes a healthy standby, and a server
+	// that is down only because it has not passed yet.
 	Failed bool
 
 	// Standby is true if it is healthy, and gets no clients only because the policy does not need it or because it has
@@ -40,8 +40,7 @@ type Assessment struct {
 	KeptOut   bool  // it is drained or in maintenance
 	KeptOutBy Owner // of the mark that is in effect
 
-	// WorkedOnBy is an owner that keeps it out on purpose; empty if only a registry's health check does.
-	WorkedOnBy Owner
+	WorkedOnBy Owner // the same as KeptOutBy, because every mark is somebody's intention
 }
 
 // A DownReason says why the health of a server is down.
@@ -72,7 +71,7 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	isPassedOver := v.Settled && !v.Spec.IsMonitor() && (isNamedStandby || isUp && srv.Destination.Weight > 0)
 
 	a.KeptOut, a.KeptOutBy = srv.Mark.Kind != "", srv.Mark.Owner
-	a.WorkedOnBy = srv.workedOnBy()
+	a.WorkedOnBy = a.KeptOutBy
 	a.Suspect = plan.HasAddr(v.Suspects, addr)
 	a.Dependable = a.Serving && isUp && member.Weight > 0 && srv.Configured > 0
 	a.Failed = srv.WhyDown == CheckFailed && !isNamedStandby
@@ -80,7 +79,7 @@ func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
 	a.Degraded = srv.Health == health.StateUp && srv.hasResult(checks.Degraded)
 	a.Unchecked = len(srv.Checks) == 0 || srv.hasResult(checks.Unknown)
 	hasNoVerdict := srv.State == health.StateUnknown || isDown && srv.WhyDown == NotYetUp || isDown && a.Standby && srv.Unconfirmed
-	a.Starting = hasNoVerdict && !a.KeptOut && !a.Unchecked
+	a.Starting = hasNoVerdict && !a.KeptOut && !srv.hasResult(checks.Unknown)
 	a.Undecided = v.Deciding && !v.hasDecidedOn(srv)
 	return a
 }
@@ -101,16 +100,6 @@ func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
 	}
 	member, _ := plan.Find(v.Members, addr)
 	return member.Weight
-}
-
-func (v *ServerView) workedOnBy() Owner {
-	if !v.Mark.Failing {
-		return v.Mark.Owner
-	}
-	if len(v.OtherMarks) > 0 { // only the one mark of the source can be Failing
-		return v.OtherMarks[0].Owner
-	}
-	return ""
 }
 
 // hasResult reports whether the last run of one of its checks, or of its Combiner, had an outcome.

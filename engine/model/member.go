@@ -31,8 +31,12 @@ type Member struct {
 	// Mark lets a source take it out of rotation. A mark of an operator or of the policy comes first.
 	Mark MarkKind `json:"mark,omitempty"`
 
-	// Failing is true if Mark is no decision of anybody, but the result of the registry's own health check.
+	// Failing is true if Mark is no decision of anybody, but the result of the registry's own health check. The
+	// server then gets no mark, and is down as if one of its checks had failed.
 	Failing bool `json:"failing,omitempty"`
+
+	// LastResort is true if it can still serve, so that Mark applies only while another server is up.
+	LastResort bool `json:"last_resort,omitempty"`
 
 	Tags Tags `json:"tags,omitempty"`
 }

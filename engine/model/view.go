@@ -114,7 +114,7 @@ type ServerView struct {
 	State  health.State // as its mark has it, or else its checks
 	Since  time.Time    // when State began
 	Reason string       // why, for a person
-	Health health.State // as its checks have it
+	Health health.State // as its checks have it, including that of its registry
 	Mark   Mark
 	Checks []CheckView
 
@@ -126,6 +126,10 @@ type ServerView struct {
 
 	Startup     *Startup // nil: it has been healthy since it was last added or resumed
 	Unconfirmed bool     // it has a Startup, and the state of a check is older than that
+
+	// Disputed is true if it is down by the result of its registry, but its own checks are not. That result may be
+	// stale, or about its role or its registry's agent, so it justifies no repair.
+	Disputed bool
 
 	// Returned is when it last became healthy after it had been new, failed or kept out; zero: never. A change between up
 	// and another role does not count.

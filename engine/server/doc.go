@@ -1,6 +1,6 @@
 // Package server computes the state and the weight of real servers.
 //
-//	results of checks ─▶ verdict ─▶ hold-down ─▶ health ─▶ mark ─▶ state
+//	results of checks and of the registry ─▶ verdict ─▶ hold-down ─▶ health ─▶ mark ─▶ state
 //	weight as configured ─▶ advice of checks ─▶ slow start ─▶ effective weight
 //
 // A [Server] belongs to the loop of its policy, which alone calls it. Each method takes the

@@ -129,9 +129,14 @@ func (l List) AreFalling() (falling bool) {
 	return falling
 }
 
-// HasChecked reports whether the checks of a server give it a state.
+// HasChecked reports whether the director's own checks of a server give it a state.
 func (l List) HasChecked(state health.State) bool {
-	return slices.ContainsFunc(l, func(srv *Server) bool { return len(srv.checks) > 0 && srv.Health() == state })
+	return slices.ContainsFunc(l, func(srv *Server) bool {
+		if srv.FailsOnlyInRegistry() {
+			return len(srv.checks) > 0 && state == health.StateUp
+		}
+		return len(srv.checks) > 0 && srv.Health() == state
+	})
 }
 
 // SlowFailure describes the first server that stays up for long although a check has failed; empty if none does.

@@ -62,7 +62,8 @@ func (srv *Server) noteMarkChange(next model.Mark, now time.Time) {
 // updatePast ends the startup of a server that is healthy, and records when one returns. It reports whether the
 // checks have just confirmed its state.
 func (srv *Server) updatePast(now time.Time) (confirmed bool) {
-	isOut := srv.IsMarked() || srv.failed && !srv.otherRole
+	hasFailed := srv.failed && !srv.otherRole && !srv.registry.isUnexamined()
+	isOut := srv.IsMarked() || hasFailed
 	if !isOut && srv.past == nil {
 		return false
 	}

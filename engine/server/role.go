@@ -27,10 +27,11 @@ func (srv *Server) countFailures() (standbys, failures int) {
 		return 1, 1
 	}
 	for _, m := range srv.checks {
-		if m.State() != health.StateDown {
+		r := m.Result()
+		explainsRegistry := r.Standby && srv.FailsInRegistry() // the registry has confirmed it, so fall does not matter
+		if m.State() != health.StateDown && !explainsRegistry {
 			continue
 		}
-		r := m.Result()
 		if r.Outcome == checks.Fail {
 			failures++
 		}

@@ -158,6 +158,7 @@ func (srv *Server) RestoreSettings(k *model.KeptServer, now time.Time) {
 		return
 	}
 	srv.restorePast(k)
+	srv.restoreStart(k, now)
 	r := &recovery{flaps: k.Flaps, held: k.Held, heldUntil: schedule.Monotonic(k.HeldUntil, now), slowStartSince: schedule.Monotonic(k.RampSince, now)}
 	if latest := now.Add(srv.decl.HoldDown.Max); r.heldUntil.After(latest) {
 		r.heldUntil = latest

@@ -28,6 +28,7 @@ type Server struct {
 	resumed    *time.Time        // when its mark ended; nil: it has one, or its checks have found it up or down since
 	suspension *model.Suspension // nil: none
 	past       *past             // nil: it was never new, marked or failed
+	registry   *registryResult   // nil: its source has no objection
 	view       *model.ServerView // nil: out of date
 
 	health    health.State
@@ -46,6 +47,8 @@ type Declaration struct {
 	*model.Server
 	Origin string // see [model.ServerView]
 	AtOnce bool   // it enters rotation before its first check
+
+	Failing bool // the health check of its registry fails
 }
 
 func (d Declaration) origin() *string {
@@ -61,6 +64,7 @@ func New(service *model.Service, d Declaration) *Server {
 	if d.Combiner != nil {
 		srv.combined = &combinedVerdict{}
 	}
+	srv.setFailing(d.Failing, time.Now())
 	return srv
 }
 
@@ -70,7 +74,8 @@ func (srv *Server) Redeclare(service *model.Service, d Declaration) {
 	if d.Destination.Weight != srv.decl.Destination.Weight {
 		srv.weight = d.Destination.Weight
 	}
-	result := srv.Result()
+	_, result := srv.ownVerdict()
+	srv.setFailing(d.Failing, time.Now())
 	srv.service, srv.decl, srv.origin, srv.view = service, d.Server, d.origin(), nil
 	switch c := srv.combined; {
 	case d.Combiner == nil:
@@ -82,9 +87,10 @@ func (srv *Server) Redeclare(service *model.Service, d Declaration) {
 	}
 }
 
-// UpdateListing updates the name, the tags and the weight with which the server is listed. A weight that was set
-// stays until another one is listed.
+// UpdateListing updates the name, the tags, the health and the weight with which the server is listed. A weight that
+// was set stays until another one is listed.
 func (srv *Server) UpdateListing(d Declaration, now time.Time) {
+	srv.setFailing(d.Failing, now)
 	if srv.Origin() != d.Origin {
 		srv.origin, srv.view = d.origin(), nil
 	}

@@ -23,6 +23,7 @@ type Change struct {
 // Update updates state and weight after a change of the checks or the mark. The zero Mark is none.
 func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	from, since, checked := transition{old: srv.state, failed: srv.failed}, srv.since, srv.health
+	onlyRegistry := srv.FailsOnlyInRegistry()
 	turned := srv.updateState(mark, now) && srv.state != from.old
 	changedRole := srv.updateRole()
 	staysDown := !turned && srv.state == health.StateDown && srv.health == health.StateDown
@@ -35,15 +36,18 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 		srv.startRecovery(from, now)
 	}
 	reweighted := srv.updateWeight(now)
+	changedHealth := srv.health != checked || srv.FailsOnlyInRegistry() != onlyRegistry
 	return Change{
-		Any:    reweighted || turned || changedRole || confirmedDown || srv.health != checked,
+		Any:    reweighted || turned || changedRole || confirmedDown || changedHealth,
 		Turned: turned, Old: from.old, ChangedRole: staysDown && changedRole,
 	}
 }
 
 // updateState is the part of Update for the state. It reports whether a new state begins.
 func (srv *Server) updateState(mark model.Mark, now time.Time) bool {
-	checked, result := srv.verdict()
+	own, result := srv.ownVerdict()
+	srv.updateRegistry(own, result, now)
+	checked, result := srv.withRegistry(own, result)
 	srv.health, srv.reason = checked, result.Reason
 	if srv.unproven && checked == health.StateUp {
 		srv.requirePass()
@@ -52,6 +56,7 @@ func (srv *Server) updateState(mark model.Mark, now time.Time) bool {
 		srv.health, srv.reason = health.StateDown, srv.recovery.reason(srv.reason)
 	}
 	srv.failed = srv.health == health.StateDown && (srv.failed || result.Outcome == checks.Fail)
+	srv.compareWithRegistry(own)
 	srv.view = nil
 	state := mark.State(srv.health)
 	srv.updateResumed(mark, now)
@@ -77,7 +82,7 @@ func (srv *Server) State() health.State {
 	return srv.state
 }
 
-// Health returns its state by its checks and its hold-down.
+// Health returns its state by its checks, its registry and its hold-down.
 func (srv *Server) Health() health.State { return srv.health }
 
 // Reason returns why it has its state.
@@ -137,8 +142,11 @@ func (srv *Server) Result() checks.Result {
 	return result
 }
 
-// verdict returns the state by the checks, and the result that decides it.
-func (srv *Server) verdict() (health.State, checks.Result) {
+// verdict returns the state by the checks and the registry, and the result that decides it.
+func (srv *Server) verdict() (health.State, checks.Result) { return srv.withRegistry(srv.ownVerdict()) }
+
+// ownVerdict is verdict without the registry.
+func (srv *Server) ownVerdict() (health.State, checks.Result) {
 	switch {
 	case len(srv.checks) == 0:
 		return health.StateUp, checks.Result{Outcome: checks.Pass, Reason: "has no checks"}
@@ -192,9 +200,10 @@ func (srv *Server) IsRising() bool {
 	return slices.ContainsFunc(srv.checks, (*monitor.Monitor).IsRising)
 }
 
-// Answered reports whether each check has a result, and the Combiner if there is one.
+// Answered reports whether each check has a result, and the Combiner if there is one. Failures from before its
+// registry found it healthy do not count.
 func (srv *Server) Answered() bool {
-	return srv.allChecked() && (srv.combined == nil || srv.combined.answered)
+	return srv.allChecked() && (srv.combined == nil || srv.combined.answered) && !srv.registry.hasJustPassed()
 }
 
 func (srv *Server) allChecked() bool {

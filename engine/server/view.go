@@ -43,6 +43,7 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 		Mark:        srv.Mark(),
 		Suspect:     srv.Suspension(),
 		PassedOver:  srv.passedOver,
+		Disputed:    srv.FailsOnlyInRegistry() && len(srv.checks) > 0,
 		Checks:      make([]model.CheckView, len(srv.checks)),
 	}
 	if e := plan.DestinationAt(in, srv.Addr()); e != nil {

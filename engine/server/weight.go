@@ -31,6 +31,9 @@ func (srv *Server) updateWeight(now time.Time) bool {
 	}
 	old := srv.effectiveWeight
 	srv.effectiveWeight = sum.Weight()
+	if srv.registry.isStarting() {
+		srv.effectiveWeight = 0
+	}
 	if srv.effectiveWeight != old {
 		srv.view = nil
 	}

@@ -1,5 +1,5 @@
 -- Service discovery from Consul. An instance gets traffic once its health check passes, and is
--- drained while Consul reports it as critical. If Consul fails, LuaVS keeps its last list.
+-- down while Consul reports it as critical. If Consul fails, LuaVS keeps its last list.
 --
 -- Start the daemon with --allow-files=/etc/luavs/consul, so that it may read the token.
 virtual_server "10.0.0.1:80" {

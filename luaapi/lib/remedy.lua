@@ -70,10 +70,11 @@ local function lasts(alarm, now)
   return not alarm.answered or now and now.state == alarm.state
 end
 
----Reports whether an alarm calls for a repair now. That of a healthy replica lasts, but does not.
+---Reports whether an alarm calls for a repair now. That of a healthy replica lasts, but does not, and neither does
+---that of a server whose own checks pass.
 ---@param alarm luavs.remedy.Alarm
 ---@param now table?
-local function is_acute(alarm, now) return lasts(alarm, now) and (alarm.ev.kind ~= "down" or now.failed) end
+local function is_acute(alarm, now) return lasts(alarm, now) and (alarm.ev.kind ~= "down" or now.failed and not now.disputed) end
 
 ---@param alarm luavs.remedy.Alarm
 local function assess(alarm) return alarm.server and loader.assess(alarm.server) end
@@ -98,7 +99,7 @@ end
 ---@return string?
 local function other_work(now, grace)
   if not now then return nil end
-  if now.worked_on_by then return "it is kept out by " .. now.worked_on_by end
+  if now.kept_out_by then return "it is kept out by " .. now.kept_out_by end
   if now.awaited then return "a roll is waiting for it" end
   if now.started_ago and now.started_ago < grace then return "it was just added or resumed, and gets time to start" end
 end

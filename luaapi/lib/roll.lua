@@ -47,8 +47,7 @@ local function own()
   return director and RUNNING .. " on " .. director or RUNNING
 end
 
----Returns the names with which rolls keep a server out of rotation, and one of its other owners. A source
----that drains a failed server is none: a registry with health checks only reports the failure.
+---Returns the names with which rolls keep a server out of rotation, and one of its other owners.
 ---@param rs luavs.RealServer
 ---@return string[] rolls
 ---@return string? other
@@ -58,7 +57,7 @@ local function owners_of(rs)
     local name = owner:match("^" .. POLICY .. "(.*)") or ""
     if name == RUNNING or name:find("^" .. RUNNING .. " on ") then
       rolls[#rolls + 1] = name
-    elseif owner ~= "source" or not rs.failed or rs.state ~= "draining" then
+    else
       other = owner
     end
   end

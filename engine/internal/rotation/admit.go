@@ -46,9 +46,9 @@ type Departure struct {
 	// would continue to see a sorry page, or be refused.
 	MayDrain bool
 
-	// Deselected is true if it is healthy and leaves only because the policy prefers others. Its connections may
-	// then finish although no drain time is set, see [Service.Grace]. The kernel notifies no client when it deletes a
-	// destination, so they would hang.
+	// Deselected is true if it is healthy and leaves only because the policy prefers others, or if it fails only in
+	// its registry. Its connections may then finish although no drain time is set, see [Service.Grace]. The kernel
+	// notifies no client when it deletes a destination, so they would hang.
 	Deselected bool
 }
 
@@ -99,7 +99,7 @@ func (s Service) isDeselected(addr netip.AddrPort, next []ipvs.Destination) bool
 		return false
 	}
 	if srv := s.Servers.Find(addr); srv != nil {
-		return srv.State() == health.StateUp
+		return srv.State() == health.StateUp || srv.FailsOnlyInRegistry() && !srv.IsMarked()
 	}
 	isSorryServer := slices.ContainsFunc(s.Decl.Adds, func(d ipvs.Destination) bool { return d.Addr == addr })
 	return isSorryServer || s.Settled && s.serversReturn(next)
@@ -113,7 +113,11 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 		noDrain = srv.Declared().NoDrain
 	}
 	switch {
-	case noDrain, s.Exclusive, s.isDown(addr), spec.OnePacket, hint.RefusesClients(spec):
+	case noDrain, s.Exclusive, spec.OnePacket, hint.RefusesClients(spec):
+		return drain.NoGrace
+	case srv != nil && srv.FailsOnlyInRegistry() && model.Drains(spec): // such as a pod that is too busy to be ready
+		return drain.UntilClosed
+	case s.isDown(addr):
 		return drain.NoGrace
 	case srv == nil && s.Sysctls.KeepsClients(spec): // its clients would never leave the sorry server
 		return drain.NoGrace

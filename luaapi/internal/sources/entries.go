@@ -97,6 +97,7 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 		f.Mistake("state", "%v", err)
 	}
 	failing := f.Bool("failing", false) && mark != ""
+	lastResort := f.Bool("last_resort", false) && mark != ""
 	tags, err := source.ParseTags(PlainTags(f.Value("tags")))
 	if err != nil {
 		f.Mistake("tags", "%v", err)
@@ -105,7 +106,8 @@ func readEntry(item lua.LValue) (source.Entry, error) {
 		return source.Entry{}, errors.New(mistakes[0].Text)
 	}
 	e, err := readEntryAddr(addr)
-	e.Name, e.Weight, e.Mark, e.Failing, e.Tags = name, weight, mark, failing, tags
+	e.Name, e.Weight, e.Tags = name, weight, tags
+	e.Mark, e.Failing, e.LastResort = mark, failing, lastResort
 	if err != nil || port == 0 {
 		return e, err
 	}

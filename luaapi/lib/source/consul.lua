@@ -5,7 +5,7 @@
 --   }
 --
 -- Unhealthy instances stay listed, so that they keep their connections and their administrative
--- state: a critical one is drained, and one with a warning gets its warning weight. If that
+-- state: a critical one is down, and one with a warning gets its warning weight. If that
 -- would leave no server, instances whose only fault is that their agent has failed stay in use.
 --
 -- To change these rules, save this text as my_consul.lua, and call require "my_consul" { ... }.
@@ -105,7 +105,7 @@ local function server_of(instance)
   }, agent_failed
 end
 
----Converts the instances. Those whose agent has failed are drained only while another one can
+---Converts the instances. Those whose agent has failed count as failing only while another one can
 ---take the clients, because gossip can fail everywhere while the servers are fine.
 ---@param instances table[]
 ---@return table[] servers

@@ -17,6 +17,8 @@ local GONE = 410 -- the version is too old
 local ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 local EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
 local DOOMED = "ToBeDeletedByClusterAutoscaler" -- a taint
+local NOT_READY = { state = "drain", failing = true } -- a health result, and nobody's decision
+local NO_NODE_READY = "no Node is ready, so those that are not ready stay in use; check the kubelets and the control plane"
 local HTTP_FIELDS = { "bearer", "bearer_file", "roots", "certificate", "key", "server_name", "min_version", "proxy" }
 
 ---Returns a JSON array or object, or an empty one in place of null.
@@ -120,9 +122,8 @@ end
 ---The servers of one object.
 ---@class luavs.kubernetes.Part
 ---@field servers table[]
----@field last_resort table[] replaces servers if no server at all is ready
----@field last_resort_warning string? the problem if it comes to that
----@field has_ready boolean?
+---@field if_none_ready table[]? replaces servers if no Node at all is ready
+---@field has_ready boolean? it is a Node that is ready
 ---@field skipped string? why the object gives no servers
 ---@field other_family boolean? the object does not count
 
@@ -150,6 +151,14 @@ local function port_of(slice, o)
   return nil, "set port and protocol to one of its ports; it has " .. has
 end
 
+---Returns the state of an endpoint, as the fields of its server. An unknown condition means ready and serving.
+---@param conditions table
+---@return table?
+local function state_of(conditions)
+  if conditions.terminating == true then return { state = "drain", last_resort = conditions.serving ~= false } end
+  return conditions.ready == false and NOT_READY or nil
+end
+
 ---@param o luavs.KubernetesSourceFields
 ---@return luavs.kubernetes.Kind
 local function endpoint_slices(o)
@@ -157,7 +166,7 @@ local function endpoint_slices(o)
   local address_type = o.family == "inet6" and "IPv6" or "IPv4"
 
   local function read(slice)
-    local part, endpoints = { servers = {}, last_resort = {} }, table_of(slice.endpoints)
+    local part, endpoints = { servers = {} }, table_of(slice.endpoints)
     if slice.addressType ~= address_type then
       part.other_family = true
       return part
@@ -171,17 +180,14 @@ local function endpoint_slices(o)
 
     for i, endpoint in ipairs(endpoints) do
       endpoint = table_of(endpoint)
-      local conditions = table_of(endpoint.conditions)
-      local is_ready = conditions.ready ~= false and conditions.terminating ~= true -- unknown means ready
+      local state = state_of(table_of(endpoint.conditions))
       local server = {
         addr = table_of(endpoint.addresses)[1],
         port = port,
         name = text_of(table_of(endpoint.targetRef).name),
         tags = { service = service, node = text_of(endpoint.nodeName), zone = text_of(endpoint.zone) },
       }
-      part.servers[i] = is_ready and server or merged(server, { state = "drain" })
-      part.last_resort[i] = conditions.terminating == true and conditions.serving ~= false and server or part.servers[i]
-      part.has_ready = part.has_ready or is_ready
+      part.servers[i] = state and merged(server, state) or server
     end
     return part
   end
@@ -209,7 +215,7 @@ end
 ---@return luavs.kubernetes.Kind
 local function nodes(o)
   local function read(node)
-    local part, status = { servers = {}, last_resort = {} }, table_of(node.status)
+    local part, status = { servers = {} }, table_of(node.status)
     local server = {
       port = o.node_port,
       name = node.metadata.name,
@@ -226,7 +232,7 @@ local function nodes(o)
 
     if is_doomed(node) then
       server.state = "drain"
-      part.servers[1], part.last_resort[1] = server, server
+      part.servers[1] = server
       return part
     end
 
@@ -234,9 +240,8 @@ local function nodes(o)
     for _, condition in ipairs(table_of(status.conditions)) do
       if table_of(condition).type == "Ready" then part.has_ready = condition.status == "True" end
     end
-    part.servers[1] = part.has_ready and server or merged(server, { state = "drain" })
-    part.last_resort[1] = server
-    part.last_resort_warning = "no Node is ready, so those that are not ready stay in use; check the kubelets and the control plane"
+    part.servers[1] = part.has_ready and server or merged(server, NOT_READY)
+    part.if_none_ready = { server }
     return part
   end
 
@@ -249,7 +254,7 @@ local function nodes(o)
 end
 
 ---Publishes the servers of all objects. LuaVS merges entries with the same address, and one that
----is not drained wins.
+---has no state wins.
 ---@param parts table<string, luavs.kubernetes.Part> by the name of the object
 ---@param kind luavs.kubernetes.Kind
 ---@param o luavs.KubernetesSourceFields
@@ -267,11 +272,11 @@ local function publish_parts(parts, kind, o, publish)
   local warning
   for _, name in ipairs(names) do
     local part = parts[name]
-    local entries = has_ready and part.servers or part.last_resort
+    local entries = part.servers
+    if not has_ready and part.if_none_ready then entries, warning = part.if_none_ready, NO_NODE_READY end
     for i = 1, #entries do servers[count + i] = entries[i] end
     count = count + #entries
     skipped[#skipped + 1] = part.skipped
-    if not has_ready then warning = warning or part.last_resort_warning end
   end
   if count == 0 and #skipped > 0 then return publish(nil, skipped[1]) end
   -- Slices without endpoints mean that there are no pods. Their addresses will be used for other pods.

@@ -25,7 +25,7 @@ local function start(t)
   t:never_empty "web"
 end
 
-test("failed agents drain their servers, unless none is left", function(t)
+test("failed agents take out their servers, unless none is left", function(t)
   start(t)
   lists(t, { instance(1, "serfHealth"), instance(2), instance(3) })
   t:expect("web", { TWO, THREE })
@@ -77,12 +77,23 @@ test("the limit of connections is named", function(t)
   t:expect_logged "http_max_conns_per_client"
 end)
 
+test("a remedy relies on Consul if there is no other check", function(t)
+  t:answer("http.get", {}, response { instance(1), instance(2) })
+  t:answer("http.post", {})
+  t:load "consul_remedy.lua"
+  t:edit("check = check.tcp {},", "")
+  t:wait "15s"
+  lists(t, { instance(1), instance(2, "service:web") })
+  t:expect_called("http.post", { url = "http://repair.example.org/192.168.0.2" }, 1)
+end)
+
 test("a remedy repairs a critical instance, but not one in maintenance", function(t)
   t:answer("http.get", {}, response { instance(1), instance(2), instance(3) })
   t:answer("http.post", {})
   t:load "consul_remedy.lua"
   t:wait "15s"
   lists(t, { instance(1), instance(2, "service:web"), instance(3, "service:web", "_node_maintenance") })
+  t:expect_called("http.post", {}, 0) -- its own check still passes
   t:server(TWO):refuses()
   t:server(THREE):refuses()
   t:wait "30s"

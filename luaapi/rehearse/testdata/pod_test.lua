@@ -34,6 +34,22 @@ test("a pod uses its account, and a watch resumes from its bookmark", function(t
   t:expect("web", { "10.244.0.2:8080", "10.244.0.4:8080" })
 end)
 
+test("a pod that is not ready has failed, and a terminating one serves while it is the last", function(t)
+  local pods = slice("a", "1")
+  pods.endpoints = {
+    { addresses = { "10.244.0.1" }, conditions = { ready = false, serving = false, terminating = false } },
+    { addresses = { "10.244.0.2" }, conditions = { ready = false, serving = true, terminating = true } },
+    { addresses = { "10.244.0.3" }, conditions = { ready = false, serving = false, terminating = true } },
+  }
+  in_pod(t)
+  t:answer("http.get", { url = "limit=" }, list(pods))
+  t:load "pod.lua"
+  t:wait "10s"
+  t:expect("web", { "10.244.0.2:8080" })
+  t:expect_problem("server-down", "10.244.0.1")
+  t:expect_no_problem("server-down", "10.244.0.3")
+end)
+
 for name, case in pairs {
   ["an expired version"] = { answer = events { "ERROR", { code = 410 } }, within = "11s" },
   ["a silent watch"] = { answer = { body = "" }, within = "5m" },

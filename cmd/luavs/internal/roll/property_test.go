@@ -59,16 +59,17 @@ type mix struct {
 	maintained [machines + 1]atomic.Bool
 }
 
-// TestRepairsAndRollsDoNoHarm mixes remedies, both rolls, a primary, a window, a registry, reloads, restarts and
-// failovers. No healthy server is repaired, no failed one is forgotten, a broken release reaches one server only, and
-// nobody ends an operator's maintenance.
+// TestRepairsAndRollsDoNoHarm mixes remedies, both rolls, a primary that is switched, a window, a registry with health
+// checks, reloads, restarts and failovers. No healthy server is repaired, no failed one is forgotten, a broken release
+// reaches one server only, and nobody ends an operator's maintenance.
 func TestRepairsAndRollsDoNoHarm(t *testing.T) {
 	for seed := range *seeds {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			database := []string{byRole, byFunction}[seed%2]
+			database := []string{byRegistry, byFunction, byRole}[seed%3]
 			inWorld(t, 2, strings.Replace(mixed, "DATABASE", database, 1), func(w *world) {
 				m := &mix{world: w, random: rand.New(rand.NewPCG(seed, 1))}
 				w.repair = m.judgeRepair
+				w.checkInRegistry(pick(m, 0, noticeWithin-2*time.Second), isFit)
 				for range rounds {
 					for range stepsPerRound {
 						m.disturb()
@@ -108,7 +109,7 @@ func (m *mix) judgeRepair(n int) {
 }
 
 func (m *mix) disturb() {
-	pick(m, m.crash, m.crash, m.roll, m.roll, m.toggleMaintenance, m.toggleListing, m.reload, m.restartDaemon, m.moveVIP)()
+	pick(m, m.crash, m.crash, m.roll, m.roll, m.toggleMaintenance, m.toggleListing, m.switchOver, m.reload, m.restartDaemon, m.moveVIP)()
 	time.Sleep(pick(m, 3*time.Second, 12*time.Second, 40*time.Second))
 	for _, d := range m.directors {
 		for _, s := range m.serversOf(d) {
@@ -157,7 +158,7 @@ func (m *mix) toggleListing() {
 	n := 1 + m.random.IntN(4)
 	m.note("the registry changes machine %d, which was %s", n, m.machine(n).listing)
 	if m.machine(n).listing == active {
-		m.list(n, pick(m, critical, unlisted))
+		m.list(n, pick(m, critical, drained, unlisted))
 		return
 	}
 	m.relist(n)

@@ -102,9 +102,12 @@ var scenarios = map[string]scenario{
 	"a server registers again early":     {policy: discovered, release: listedAs(unlisted, 6*time.Second), updated: "1 2 3 4"},
 	"the registry marks a broken one":    {policy: discovered, release: breaksAs(critical), updated: "1", fails: "did not come back", retried: "1", retryFails: "did not come back"},
 	"the registry drops a broken one":    {policy: discovered, release: breaksAs(unlisted), updated: "1", fails: "does not list it", retryFails: "no longer lists"},
-	"the registry marks a crashed one":   {policy: discovered, delay: time.Minute, release: crashes(critical), updated: "1", fails: "m1.* was taken out after its update, by source"},
+	"the registry marks a crashed one":   {policy: discovered, delay: time.Minute, release: crashes(critical), updated: "1", fails: "m1.* went down after its update: .* lists it as failing"},
+	"the registry drains a crashed one":  {policy: discovered, delay: time.Minute, release: crashes(drained), updated: "1", fails: "m1.* was taken out after its update, by source"},
+	"the registry drains it meanwhile":   {policy: discovered, release: listedAs(drained, 30*time.Second), updated: "1 2 3 4"},
 	"the registry drops a crashed one":   {policy: discovered, delay: time.Minute, release: crashes(unlisted), updated: "1", fails: "m1.* was dropped by its source"},
-	"a server that its source drains":    {policy: discovered, before: func(w *world) { w.list(2, critical) }, updated: "1 3 4"},
+	"a server that its source drains":    {policy: discovered, before: func(w *world) { w.list(2, drained) }, updated: "1 3 4"},
+	"a critical server goes first":       {policy: discovered, before: func(w *world) { w.list(2, critical) }, release: listedAs(active, 0), updated: "2 1 3 4"},
 	"a crash during the delay":           {policy: declared, delay: time.Minute, release: crashes(active), updated: "1", fails: "m1.* went down after its update: connection refused"},
 	"a crash during the next update":     {policy: declared, release: during(2, func(w *world) { w.set(1, crashed) }), updated: "1 2", fails: "m1.* went down after its update"},
 	"a crash during the last update":     {policy: declared, release: during(4, func(w *world) { w.set(1, crashed) }), updated: "1 2 3 4", fails: "m1.* went down after its update"},
@@ -241,7 +244,7 @@ func TestARollOutlastsRestartsOfTheDaemon(t *testing.T) {
 
 func TestAResumeThatOverridesASourceSaysSo(t *testing.T) {
 	inWorld(t, 1, discovered, func(w *world) {
-		w.list(1, critical)
+		w.list(1, drained)
 		time.Sleep(5 * time.Second)
 		d := w.directors[0]
 		d.mustOrder(engine.Order{Do: engine.DoDrain, Server: "m1"})

@@ -49,13 +49,11 @@ func (s Server) isInRotation() bool { return s.Serving && s.State == engine.Stat
 
 func (s Server) isLeftOut() bool { return slices.Contains(s.owners(), ownerNamed(Stopped)) }
 
-// otherOwner returns who keeps the server out of rotation on purpose, or "". That excludes a stopped roll, and a
-// source that drains a broken server, as a registry with health checks does.
+// otherOwner returns who keeps the server out of rotation apart from a stopped roll, or "".
 func (s Server) otherOwner() model.Owner {
-	for _, m := range await.OwnedMarks(*s.ServerStatus) {
-		reportsFailure := m.Owner == model.OwnerSource && m.Kind == model.MarkDrain && (s.Failed || s.isLeftOut())
-		if m.Owner != ownerNamed(Stopped) && !reportsFailure {
-			return m.Owner
+	for _, owner := range s.owners() {
+		if owner != ownerNamed(Stopped) {
+			return owner
 		}
 	}
 	return ""

@@ -40,7 +40,8 @@ type listing string
 
 const (
 	active   listing = "active"
-	critical listing = "drain"
+	critical listing = "critical" // its health check fails
+	drained  listing = "drain"
 	unlisted listing = "unlisted"
 )
 
@@ -50,6 +51,15 @@ type machine struct {
 	since     time.Time
 	listing   listing
 	isReplica bool
+
+	failsInRegistry bool // it is critical instead of active; see checkInRegistry
+}
+
+func (m machine) listedAs() listing {
+	if m.listing == active && m.failsInRegistry {
+		return critical
+	}
+	return m.listing
 }
 
 const (
@@ -84,12 +94,14 @@ local is_primary = function()
   end)
 end
 local function server(n, port) return real_server("192.168.0." .. n .. ":" .. (port or 80)) { name = "m" .. n } end
-local function registry()
+local function registry(first, last)
   return source.lua { every = "1s", function()
     local list = {}
-    for n = 1, 4 do
-      local state = listing(n)
-      if state ~= "unlisted" then list[#list + 1] = { addr = "192.168.0." .. n .. ":80", name = "m" .. n, state = state == "drain" and state or nil } end
+    for n = first or 1, last or 4 do
+      local listed = listing(n)
+      local entry = { addr = "192.168.0." .. n .. ":80", name = "m" .. n, failing = listed == "critical" }
+      entry.state = listed ~= "active" and "drain" or nil
+      if listed ~= "unlisted" then list[#list + 1] = entry end
     end
     return list
   end, allow_empty = true }
@@ -248,7 +260,7 @@ func (d *director) globals() map[string]lua.LGFunction {
 			}
 			return "up"
 		}),
-		"listing": ofMachine(func(n int) string { return string(w.machine(n).listing) }),
+		"listing": ofMachine(func(n int) string { return string(w.machine(n).listedAs()) }),
 		"update":  ofMachine(func(n int) string { w.update(n); return "" }),
 		"repair":  ofMachine(func(n int) string { w.repair(n); return "" }),
 		"is_master": func(L *lua.LState) int {
