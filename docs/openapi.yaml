@@ -639,6 +639,7 @@ components:
         unchecked: {type: boolean, description: "It has no checks, or one of them could not run."}
         no_checks: {type: boolean, description: "It has no checks."}
         suspect: {$ref: "#/components/schemas/Suspect"}
+        in_slow_start: {type: boolean, description: "Its slow start has yet to give it its full weight."}
         returned: {type: string, format: date-time, description: "When it last became healthy after it had been new, failed or kept out."}
         cluster_drain: {$ref: "#/components/schemas/ClusterDrain"}
 

@@ -31,7 +31,7 @@ func (s *service) facts() rotation.Service {
 // applyDecision puts the members of a decision in rotation, unless it has to wait for new servers.
 func (l *loop) applyDecision(s *service, d model.Decision) {
 	l.reportProblem(s, d.Problem)
-	s.standby = d.Standby
+	s.noteStandbys(d.Standby)
 	if s.decisionError == "" {
 		s.exclusive = d.Exclusive
 	}
@@ -40,6 +40,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})
 	s.standIns = r.StandIns
 	l.setMembers(s, r.Members)
+	s.cutOffDemoted(d.Members)
 	if r.Waits() {
 		l.beginReplacement(s)
 		return
@@ -50,6 +51,25 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	s.phase, s.initialMembers, s.removedEarly = phaseSettled, nil, nil
 	s.waits.stop(&l.queue)
 	l.updateQuorum(s, r.Quorum)
+}
+
+// noteStandbys records which servers a decision has named as standbys.
+func (s *service) noteStandbys(named []netip.AddrPort) {
+	s.standby = named
+	for _, addr := range named {
+		if srv := s.server(addr); srv != nil {
+			srv.RememberStandby()
+		}
+	}
+}
+
+// cutOffDemoted ends the drains of the servers that have lost their role, whoever began them.
+func (s *service) cutOffDemoted(selected []ipvs.Destination) {
+	for _, d := range s.drains.Draining() {
+		if s.facts().IsDemoted(d.Destination.Addr, selected) {
+			s.drains.CutOff(d.Destination.Addr, "it has lost its role")
+		}
+	}
 }
 
 // setMembers puts members in rotation, except marked ones, and drains all other destinations. A draining

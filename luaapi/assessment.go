@@ -37,6 +37,7 @@ func (rt *runtime) assess(L *lua.LState) int {
 	t.RawSetString("starting", lua.LBool(a.Starting))
 	t.RawSetString("suspect", lua.LBool(a.Suspect))
 	t.RawSetString("undecided", lua.LBool(a.Undecided))
+	t.RawSetString("in_slow_start", lua.LBool(sv.InSlowStart))
 	t.RawSetString("kept_out_by", textOrNil(string(a.KeptOutBy)))
 	t.RawSetString("returned", lua.LNumber(sv.Returned.UnixMilli()))
 	if sv.Startup != nil {

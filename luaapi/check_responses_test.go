@@ -35,7 +35,8 @@ func TestUncommonResponsesOverTCP(t *testing.T) {
 		{"POP3 mailbox in use", `check.pop3 { user = "u" }`, "+OK\r\n+OK\r\n+OK\r\n-ERR [IN-USE] locked\r\n", "pass"},
 		{"POP3 instead of Redis", `check.redis {}`, "+OK ready\r\n", "fail protocol: PING: got +OK ready"},
 		{"IMAP instead of Redis", `check.redis {}`, "* OK ready\r\n", "fail protocol: PING: got * OK ready"},
-		{"Redis is loading", `check.redis {}`, "-LOADING Redis is loading\r\n", "fail status: PING: LOADING"},
+		{"Redis is loading", `check.redis {}`, "-LOADING Redis is loading\r\n$11\r\nrole:master\r\n", "fail status: PING: LOADING"},
+		{"a Redis replica is loading", `check.redis {}`, "-LOADING Redis is loading\r\n$10\r\nrole:slave\r\n", "fail status: the replica is not connected"},
 		{"memcached is full", `check.memcached {}`, "ERROR Too many open connections\r\n", "fail protocol: version: got ERROR"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

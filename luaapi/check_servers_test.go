@@ -74,6 +74,17 @@ func TestProbeOfRedisWithoutItsMaster(t *testing.T) {
 	_, gone, _ := net.SplitHostPort(servertest.Port(t).String())
 	replica.Start("redis-server", "/usr/bin/redis-server --bind 127.0.0.1 --port PORT --dir DIR --save  --replicaof 127.0.0.1 "+gone, passes(t, replica, `check.redis {}`))
 	expectResults(t, replica.Addr.String(), `check.redis { role = "replica" }`, "fail verdict: the replica is not connected to its master")
+	expectOrphan := func(roles ...string) {
+		for _, role := range roles {
+			r := resultFrom(t, replica.Addr.String(), `check.redis { timeout = "30s", role = "`+role+`" }`)
+			if !r.Orphan || r.Standby != (role == "master") {
+				t.Errorf("role %s: got %+v", role, r)
+			}
+		}
+	}
+	expectOrphan("master", "replica")
+	mustRun(t, replica.Command("redis-tools", "/usr/bin/redis-cli -e -p PORT CONFIG SET replica-serve-stale-data no"))
+	expectOrphan("master", "replica", "any")
 }
 
 func TestProbeOfMemcached(t *testing.T) {

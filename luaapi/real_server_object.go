@@ -161,6 +161,7 @@ func realServerFields() map[string]func(*lua.LState, *realServer) lua.LValue {
 		}, lua.LString(engine.StateUnknown.String())),
 		"drained":              fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LBool(!sv.Mark.Out.IsZero()) }, lua.LFalse),
 		"suspect":              fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LBool(!sv.Suspect.Since.IsZero()) }, lua.LFalse),
+		"was_standby":          fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LBool(sv.WasStandby) }, lua.LFalse),
 		"active_connections":   fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return number(sv.Active) }, lua.LNil),
 		"inactive_connections": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return number(sv.Inactive) }, lua.LNil),
 		"effective_weight":     weightBy(func(sv *engine.ServerView) int { return sv.Destination.Weight }),

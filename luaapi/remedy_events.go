@@ -80,7 +80,7 @@ func failureOf(v *engine.ServiceView, sv *engine.ServerView) engine.Event {
 		return e
 	}
 	for _, c := range sv.Checks {
-		if c.State == engine.StateDown && c.Last.Outcome == checks.Fail && !c.Last.Standby {
+		if c.State == engine.StateDown && c.Last.Outcome == checks.Fail && !c.Last.Standby && !c.Last.Orphan {
 			e.Result = c.Last
 			break
 		}

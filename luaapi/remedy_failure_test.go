@@ -3,6 +3,7 @@
 package luaapi
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -69,6 +70,50 @@ virtual_server "10.0.0.1:80" { policy = policy.primary {}, real_server "192.168.
 		l.expect("after a reload, while it may reconnect", l.lua(`return ran`), "")
 		l.pass(time.Minute)
 		l.expect("when it has not", l.lua(`return ran`), "R")
+	})
+}
+
+func TestARemedySparesAReplicaThatFailsBeforeItsPrimary(t *testing.T) {
+	withActivePolicy(t, `ran, away = "", false
+on("down", remedy { max = 1, function(ev) ran = ran .. ev.server.name end })
+virtual_server "10.0.0.1:80" { policy = policy.primary {},
+  real_server "192.168.0.1:80" { name = "P", check = check.lua { every = "1s", fall = 9, function() return not away end } },
+  real_server "192.168.0.2:80" { name = "R", check = check.lua { every = "1s", fall = 3, function() return not away and "standby" end } } }`, func(l *live) {
+		l.pass(10 * time.Second)
+		l.lua(`away = true`)
+		l.pass(time.Minute)
+		l.expect("ran", l.lua(`return ran`), "P")
+	})
+}
+
+func TestARemedyRepairsServersWithClientsOneAfterAnother(t *testing.T) {
+	const allFail = `for n = 1, 3 do health["192.168.0." .. n .. ":80"] = false end `
+	inPanic := func(limits string) string {
+		return strings.Replace(curedBy(`max = 1, grace = "30s", `+limits, ""), "check = asked,", `check = asked, policy = policy.standard { panic = "100%" },`, 1)
+	}
+	for _, c := range []struct {
+		policy string
+		want   [3]int // the number of repairs after 4, 20 and 50 seconds
+	}{
+		{inPanic(""), [3]int{1, 1, 2}},
+		{inPanic("at_once = 2,"), [3]int{2, 2, 3}},
+		{inPanic("") + "cures = true", [3]int{1, 3, 3}},
+		{curedBy("max = 1,", ""), [3]int{3, 3, 3}},
+	} {
+		withActivePolicy(t, c.policy, func(l *live) {
+			l.pass(3 * time.Second)
+			l.lua(allFail)
+			for i, d := range []time.Duration{4 * time.Second, 16 * time.Second, 30 * time.Second} {
+				l.pass(d)
+				l.expect(c.policy, l.lua(`return #ran`), strconv.Itoa(c.want[i]))
+			}
+		})
+	}
+	withActivePolicy(t, allFail+inPanic(""), func(l *live) {
+		l.pass(5 * time.Second)
+		l.load(allFail + inPanic(""))
+		l.pass(15 * time.Second)
+		l.expect("after a reload", l.lua(`return #ran`), "0")
 	})
 }
 

@@ -26,12 +26,11 @@ type roleChecks map[string]bool
 // note records whether a call such as check.redis { ... } requires the primary role.
 func (r roleChecks) note(id, call string, f *args.Fields) {
 	switch call {
-	case "check.redis":
-		if lua.LVAsString(f.Value("role")) == "master" {
-			r[id] = true
-		}
-	case "check.postgresql", "check.mysql":
-		if !f.Has("expect") && database.AsksForPrimary(lua.LVAsString(f.Value("query"))) { // expect may reverse its meaning
+	case "check.redis", "check.postgresql", "check.mysql":
+		role := lua.LVAsString(f.Value("role"))
+		isPrimaryQuery := call != "check.redis" && !f.Has("expect") && // expect may reverse its meaning
+			database.AsksForPrimary(lua.LVAsString(f.Value("query")))
+		if role == "primary" || role == "master" || isPrimaryQuery {
 			r[id] = true
 		}
 	}

@@ -29,7 +29,7 @@ type replicated struct {
 }
 
 // runPrimaryExample runs one of the example's databases. It adds the virtual server "plain", which has a
-// role check but no policy.
+// role check but no policy, and a remedy that only notes its servers in the table repaired.
 func runPrimaryExample(t *testing.T, name, check string, a, b *servertest.Server) replicated {
 	example, err := os.ReadFile("../examples/database-primary/policy.lua")
 	if err != nil {
@@ -44,6 +44,8 @@ func runPrimaryExample(t *testing.T, name, check string, a, b *servertest.Server
 	}
 	src = strings.ReplaceAll(src, "fall = 2", `fall = 2, timeout = "30s"`) // a busy machine must cause no failover
 	src += fmt.Sprintf(`virtual_server "10.0.0.3:1" { name = "plain", check = %s, real_server %q, real_server %q }`, check, a.Addr, b.Addr)
+	src += `repaired = {}
+on("down", remedy { only_if = function(ev) repaired[ev.server.addr] = true end, function() end })`
 
 	l := &live{T: t, kernel: ipvs.NewMemory(), logged: &logtest.Text{}, store: state.Volatile()}
 	l.engine = engine.New(l.kernel, slog.New(slog.NewTextHandler(t.Output(), nil)))
@@ -62,6 +64,16 @@ func (r replicated) await(want ...string) {
 		got := r.services()
 		return servertest.Want(slices.Equal(got, want), "got %q, want %q", got, want)
 	})
+}
+
+// awaitRepair waits until the remedy wants to repair one server, and expects that it has never wanted that for the other.
+func (r replicated) awaitRepair(failed, spared *servertest.Server) {
+	r.Helper()
+	isRepaired := func(s *servertest.Server) bool { return r.lua(fmt.Sprintf("return repaired[%q]", s.Addr)) == "true" }
+	servertest.Await(r, func() error { return servertest.Want(isRepaired(failed), "%v is not repaired", failed.Addr) })
+	if isRepaired(spared) {
+		r.Errorf("the replica %v was repaired", spared.Addr)
+	}
 }
 
 func (r replicated) services() (all []string) {
@@ -117,6 +129,31 @@ func TestSwitchoverOfRedis(t *testing.T) {
 
 	send(a, "SHUTDOWN NOSAVE")
 	r.await("b warn", "b warn", "b warn")
+	r.awaitRepair(a, b)
+}
+
+func TestExtendedFailoverBySentinel(t *testing.T) {
+	t.Parallel()
+	if !servertest.Installed(t, "redis-server") {
+		return
+	}
+	const line = "/usr/bin/redis-server --bind 127.0.0.1 --port PORT --dir DIR --repl-diskless-sync-delay 0"
+	a, b, sentinel := servertest.New(t, servertest.Nobody), servertest.New(t, servertest.Nobody), servertest.New(t, servertest.Nobody)
+	a.Start("redis-server", line, a.Listening)
+	b.Start("redis-server", line+" --replicaof 127.0.0.1 "+a.Port(), b.Listening)
+	r := runPrimaryExample(t, "redis", `check.redis { role = "master", every = "1s" }`, a, b)
+	r.await("a well", "b well", "a well")
+	sentinel.Write("sentinel.conf", "sentinel monitor db 127.0.0.1 "+a.Port()+" 1\nsentinel down-after-milliseconds db 8000\n")
+	sentinel.Start("redis-server", "/usr/bin/redis-server DIR/sentinel.conf --sentinel --bind 127.0.0.1 --port PORT --dir DIR", sentinel.Listening)
+	awaitOutput(t, sentinel, "+slave", 1)
+
+	mustRun(t, a.Command("redis-tools", "/usr/bin/redis-cli -e -p PORT SHUTDOWN NOSAVE"))
+	r.await("b warn", "b warn", "b warn")
+	r.awaitRepair(a, b)
+
+	a.Start("redis-server", line, a.Listening) // as a master, until Sentinel demotes it
+	r.await("b well", "a well", "b well")
+	r.awaitRepair(a, b)
 }
 
 func TestSwitchoverOfPostgreSQL(t *testing.T) {
@@ -145,6 +182,7 @@ func TestSwitchoverOfPostgreSQL(t *testing.T) {
 
 	run(a, "pg_ctl", "stop")
 	r.await("bad", "b warn", "bad")
+	r.awaitRepair(a, b)
 
 	run(b, "pg_ctl", "promote")
 	r.await("b warn", "b warn", "b warn")
@@ -176,10 +214,11 @@ func TestOnlyThePrimaryRoleMakesDecisionsExclusive(t *testing.T) {
 	}
 }
 
-func TestAQueryWithExpectIsNoRoleCheck(t *testing.T) {
-	for fields, want := range map[string]int{``: 1, `expect = false`: 0} {
+func TestWhichSQLChecksRequireThePrimary(t *testing.T) {
+	const query = `query = "SELECT NOT pg_is_in_recovery()"`
+	for fields, want := range map[string]int{query: 1, query + `, expect = false`: 0, `role = "primary"`: 1, `role = "master"`: 1, `role = "replica"`: 0} {
 		src := `virtual_server "10.0.0.1:5432" { real_server "192.168.0.1:5432",
-			check = check.postgresql { query = "SELECT NOT pg_is_in_recovery()", ` + fields + ` } }`
+			check = check.postgresql { ` + fields + ` } }`
 		if got := len(load(t, "policy.lua", src, Options{}).rt.roles); got != want {
 			t.Errorf("%s: %d role checks, want %d", src, got, want)
 		}

@@ -54,19 +54,47 @@ func (c *client) run(ctx context.Context, t check.Target, talk func(*check.Run, 
 	return r.Result(judgeExpiry())
 }
 
-// Simulate implements [check.Simulator]. The text of the reply is the value that the check evaluates.
+// A queryFunc runs a query in a session and passes on its rows. Its error is a fault.
+type queryFunc func(query string, each func(row)) error
+
+// examine asks a server that has accepted the login for its role, and runs the query.
+func (c *client) examine(r *check.Run, replicaQuery string, run queryFunc) error {
+	r.AddStep("logged in")
+	if c.set.Role != AnyRole {
+		if err := askRole(r, c.set.Role, replicaQuery, run); err != nil {
+			return err
+		}
+	}
+	if c.set.Query == "" {
+		return nil
+	}
+	v := &verdict{set: &c.set}
+	if err := run(c.set.Query, v.add); err != nil {
+		return err
+	}
+	return v.conclude(r)
+}
+
+// Simulate implements [check.Simulator]. The text of the reply is the role of the server, or the value that the
+// check evaluates.
 func (c *client) Simulate(ctx context.Context, _ check.Target, a check.Reply) check.Result {
 	r, err := a.Start(ctx)
+	if err == nil && c.set.TLS {
+		err = c.tls.JudgeReply(r, a)
+	}
 	if err != nil {
 		return r.Failed(err)
 	}
-	if c.set.TLS {
-		err = c.tls.JudgeReply(r, a)
-	}
-	if err == nil && c.set.Query != "" && a.Text != "" {
+	role := Role(a.Text)
+	switch {
+	case c.set.Role != AnyRole && (role == Primary || role == Replica):
+		err = judgeRole(r, role, c.set.Role)
+	case c.set.Query != "" && a.Text != "":
 		v := &verdict{set: &c.set}
 		v.add(row{{column: c.set.Column, text: a.Text}})
 		err = v.conclude(r)
+	case c.set.Role != AnyRole && a.Text != "":
+		err = check.Faultf(check.Protocol, "role %s, want %s or %s", check.Quote(a.Text), Primary, Replica)
 	}
 	return resultOf(r, err)
 }

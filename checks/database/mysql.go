@@ -23,7 +23,9 @@ type MySQL struct{ client }
 // own that begins with the setting's name in a policy.
 func NewMySQL(set Settings) (*MySQL, error) {
 	loginOnly := set.Password + set.PasswordFile.Path + set.Database + set.Query
-	err := errors.Join(set.mistakes(), check.MistakeUnless(set.User != "" || loginOnly == "", "user: want one, for password, database and query"))
+	err := errors.Join(set.mistakes(),
+		check.MistakeUnless(set.User != "" || loginOnly == "", "user: want one, for password, database and query"),
+		check.MistakeUnless(set.User != "" || set.Role == AnyRole, "role: needs a user"))
 	if err != nil {
 		return nil, err
 	}
@@ -50,17 +52,18 @@ func (c *MySQL) talk(r *check.Run, server *serverConn) error {
 		return mysqlFault(r, server, err)
 	}
 	defer session.Close()
-	r.AddStep("logged in")
-	if c.set.Query == "" {
+	return c.examine(r, mysqlReplicaQuery, func(query string, each func(row)) error {
+		hasRows := false
+		err := queryMySQL(r.Context, session, query, func(values row) {
+			hasRows = true
+			each(values)
+		})
+		isLongResult := hasRows && server.isExhausted() // its first rows decide
+		if err != nil && !isLongResult {
+			return mysqlFault(r, server, err)
+		}
 		return nil
-	}
-	v := &verdict{set: &c.set}
-	err = queryMySQL(r.Context, session, c.set.Query, v.add)
-	isLongResult := v.rows > 0 && server.isExhausted() // its first rows decide
-	if err != nil && !isLongResult {
-		return mysqlFault(r, server, err)
-	}
-	return v.conclude(r)
+	})
 }
 
 // servesNobody has the numbers of the errors with which a server refuses all ordinary users.

@@ -56,7 +56,7 @@ func (c *PostgreSQL) talk(r *check.Run, server *serverConn) error {
 	asksForPassword := err != nil && server.password == "" && strings.Contains(err.Error(), "authentication method requirement")
 	switch {
 	case err == nil:
-	case asksForPassword && c.set.Query != "":
+	case asksForPassword && (c.set.Query != "" || c.set.Role != AnyRole):
 		return check.Faultf(check.Status, "the server asks for a password, which the query needs")
 	case asksForPassword:
 		r.AddStep("asks for a password")
@@ -69,15 +69,12 @@ func (c *PostgreSQL) talk(r *check.Run, server *serverConn) error {
 		server.Close() // ends what the driver may still do after an error
 		<-session.CleanupDone()
 	}()
-	r.AddStep("logged in")
-	if c.set.Query == "" {
+	return c.examine(r, postgresqlReplicaQuery, func(query string, each func(row)) error {
+		if err := queryPostgreSQL(r.Context, session, query, each); err != nil {
+			return postgresqlFault(r, server, err)
+		}
 		return nil
-	}
-	v := &verdict{set: &c.set}
-	if err := queryPostgreSQL(r.Context, session, c.set.Query, v.add); err != nil {
-		return postgresqlFault(r, server, err)
-	}
-	return v.conclude(r)
+	})
 }
 
 // login logs in over a connection, which the driver closes after an error.

@@ -8,7 +8,47 @@ import (
 	"luavs/checks/check"
 )
 
-// Queries that ask for nothing but the role of a server, in lower case and without spaces.
+// A Role is the part that a server has in replication.
+type Role string
+
+// The roles that a check can require.
+const (
+	AnyRole Role = ""
+	Primary Role = "primary"
+	Replica Role = "replica"
+)
+
+// Queries that are true on a replica.
+const (
+	mysqlReplicaQuery      = "SELECT @@global.read_only"
+	postgresqlReplicaQuery = "SELECT pg_is_in_recovery()"
+)
+
+// askRole runs a query that is true on a replica, and returns a fault unless the server has the required role.
+func askRole(r *check.Run, want Role, query string, run queryFunc) error {
+	var answers []cell
+	if err := run(query, func(values row) { answers = append(answers, values[0]) }); err != nil {
+		return err
+	}
+	if len(answers) != 1 || answers[0].null {
+		return check.Faultf(check.Protocol, "%s: want one value", query)
+	}
+	if isTrue(answers[0].text) {
+		return judgeRole(r, Replica, want)
+	}
+	return judgeRole(r, Primary, want)
+}
+
+func judgeRole(r *check.Run, found, want Role) error {
+	if found != want {
+		return otherRole{check.Faultf(check.Verdict, "role %s, want %s", found, want)}
+	}
+	r.AddStep("role %s", found)
+	return nil
+}
+
+// Before there was [Settings.Role], these queries were the way to ask for a role, so they keep that meaning. They
+// are matched in lower case and without spaces.
 var (
 	primaryQuery = regexp.MustCompile(`^select(notpg_is_in_recovery\(\)|pg_is_in_recovery\(\)(=|is)false);?$`)
 	sharedQuery  = regexp.MustCompile(`^select(pg_is_in_recovery\(\)|(not)?@@(global\.)?(super_)?read_only(=[01])?);?$`)
@@ -24,7 +64,7 @@ func asksForRole(query string) bool {
 
 func squeeze(query string) string { return strings.ToLower(strings.Join(strings.Fields(query), "")) }
 
-// otherRole is the fault of a healthy server that does not have the role that the query asks for.
+// otherRole is the fault of a healthy server that does not have the role that the check requires.
 type otherRole struct{ error }
 
 func (e otherRole) Unwrap() error { return e.error }

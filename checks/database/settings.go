@@ -20,6 +20,7 @@ type Settings struct {
 	User     string // who logs in; empty for a check that needs no login to succeed
 	Password string
 	Database string // the database to use; it must exist
+	Role     Role   // that the server must have; Query runs only then
 	Query    string // must succeed, and return a value that passes; empty for none
 
 	Column string   // the name or position of the column with that value; empty to choose it by the result
@@ -42,6 +43,7 @@ func (set *Settings) mistakes() error {
 		errs = append(errs, check.MistakeUnless(!strings.Contains(field[1], "\x00"), "%s: has a zero byte", field[0]))
 	}
 	errs = append(errs,
+		check.MistakeUnless(set.Role == AnyRole || set.Role == Primary || set.Role == Replica, "role: want %q or %q", Primary, Replica),
 		check.MistakeUnless(set.Query != "" || set.Column == "", "column: needs a query"),
 		check.MistakeUnless(set.Query != "" || len(set.Expect) == 0, "expect: needs a query"))
 	return errors.Join(errs...)
@@ -56,6 +58,7 @@ func (set *Settings) identity(kind string) string {
 	id.Bytes("database", []byte(set.Database))
 	id.Digest("password", []byte(set.Password))
 	id.Field("password_file", set.PasswordFile.Path)
+	id.Field("role", string(set.Role))
 	id.Bytes("query", []byte(set.Query))
 	id.Field("column", set.Column)
 	if len(set.Expect) > 0 {

@@ -20,8 +20,8 @@ type Assessment struct {
 	// count these.
 	Dependable bool
 
-	// Failed is true if its checks or its registry have found it broken. That excludes a healthy standby, and a server
-	// that is down only because it has not passed yet.
+	// Failed is true if its checks or its registry have found it broken. That excludes a healthy standby, a replica that
+	// has only lost its primary, and a server that is down only because it has not passed yet.
 	Failed bool
 
 	// Standby is true if it is healthy, and gets no clients only because the policy does not need it or because it has
@@ -51,6 +51,7 @@ const (
 	NotYetUp    DownReason = iota // it starts as down; also the value for a server that is not down
 	CheckFailed                   // a check has failed since it was last up
 	OtherRole                     // all checks that fail say that it is a healthy standby
+	NoPrimary                     // they say that it is a replica that responds, but has lost its primary
 )
 
 // Assess returns how the server with an address is. Of an address that is not among the servers, such as a sorry

@@ -77,6 +77,7 @@ type KeptServer struct {
 	Startup       *Startup  `json:"startup,omitempty"`
 	Returned      time.Time `json:"returned,omitzero"`
 	TakenByPolicy bool      `json:"taken_by_policy,omitempty"`
+	WasStandby    bool      `json:"was_standby,omitempty"`
 
 	Checks   []KeptCheck `json:"checks,omitempty"`
 	Combined *KeptCheck  `json:"combined,omitempty"` // the verdict of the Combiner
@@ -100,6 +101,7 @@ type KeptCheck struct {
 	Reason  string        `json:"reason,omitempty"`
 	Cause   checks.Cause  `json:"cause,omitempty"`
 	Standby bool          `json:"standby,omitempty"` // see [checks.Result]
+	Orphan  bool          `json:"orphan,omitempty"`  // see [checks.Result]
 	Memory  string        `json:"memory,omitempty"`  // what the last run left for the next one
 	At      time.Time     `json:"at,omitzero"`
 }
@@ -139,7 +141,7 @@ func (k KeptServer) same(o KeptServer) bool {
 	return k.Addr == o.Addr && k.State == o.State && k.Health == o.Health && k.Since.Equal(o.Since) && k.Failed == o.Failed && k.Serves == o.Serves &&
 		k.Weight == o.Weight && k.Declared == o.Declared && k.Drain == o.Drain &&
 		k.Flaps == o.Flaps && k.HeldUntil.Equal(o.HeldUntil) && k.RampSince.Equal(o.RampSince) &&
-		k.Startup.same(o.Startup) && k.Returned.Equal(o.Returned) && k.TakenByPolicy == o.TakenByPolicy &&
+		k.Startup.same(o.Startup) && k.Returned.Equal(o.Returned) && k.TakenByPolicy == o.TakenByPolicy && k.WasStandby == o.WasStandby &&
 		slices.EqualFunc(k.OtherMarks, o.OtherMarks, Mark.same) && slices.EqualFunc(k.Checks, o.Checks, KeptCheck.same)
 }
 
@@ -171,12 +173,13 @@ func (m Mark) same(o Mark) bool {
 }
 
 func (k KeptCheck) same(o KeptCheck) bool {
-	return k.ID == o.ID && k.State == o.State && k.Streak == o.Streak && k.Lean == o.Lean && k.Advice == o.Advice && k.Standby == o.Standby
+	return k.ID == o.ID && k.State == o.State && k.Streak == o.Streak && k.Lean == o.Lean && k.Advice == o.Advice &&
+		k.Standby == o.Standby && k.Orphan == o.Orphan
 }
 
 // Result returns the saved result, as far as it was saved.
 func (k KeptCheck) Result() checks.Result {
-	r := checks.Result{Reason: k.Reason, Cause: k.Cause, Standby: k.Standby, Memory: k.Memory, Advice: k.Advice}
+	r := checks.Result{Reason: k.Reason, Cause: k.Cause, Standby: k.Standby, Orphan: k.Orphan, Memory: k.Memory, Advice: k.Advice}
 	switch k.State {
 	case health.StateUp:
 		r.Outcome = checks.Pass

@@ -135,6 +135,12 @@ type ServerView struct {
 	// and another role does not count.
 	Returned time.Time
 
+	// WasStandby is true if its checks or the policy have found it in another role since it was last up. Unlike
+	// WhyDown, that outlasts a failure: a replica whose check times out is still no primary.
+	WasStandby bool
+
+	InSlowStart bool // its slow start has yet to give it its full weight
+
 	TakenByPolicy bool // the policy has taken it out at some time; only Go programs and 0.4.0 read this
 
 	// PassedOver is true if it was up already when the process started, and not in rotation. It

@@ -24,9 +24,9 @@ func (m *Monitor) next(now time.Time) time.Time {
 		m.scheduledAt = m.schedule().Next(m.scheduledAt, now)
 	}
 	switch {
-	case m.health.Deciding() && m.check.Fast > 0:
+	case m.isDeciding() && m.check.Fast > 0:
 		return schedule.Earliest(m.scheduledAt, schedule.Latest(m.started().Add(m.check.Fast), now))
-	case m.health.Deciding():
+	case m.isDeciding():
 		return m.scheduledAt
 	case m.health.State == health.StateDown && m.check.Slow > 0:
 		return schedule.Latest(m.started().Add(m.check.Slow).Add(m.jitter()), now)

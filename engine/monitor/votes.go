@@ -191,7 +191,7 @@ func (m *Monitor) updateInquiry(r checks.Result) {
 	if v.inquiry == nil || m.rerun { // that run began too early
 		return
 	}
-	isOpen := m.health.Deciding() && !m.resultIgnored
+	isOpen := m.isDeciding() && !m.resultIgnored
 	if passed := r.Outcome == checks.Pass || r.Outcome == checks.Degraded; !passed && v.agreed.State() == health.StateUp {
 		v.inquiry.dissent++
 		isOpen = isOpen || v.inquiry.dissent <= m.check.Limits.Fall || m.at.Sub(v.inquiry.since) < voteLag
@@ -212,7 +212,10 @@ var plainPass = new(share.Vote)
 
 // nextVote returns the vote for a result. Another reason alone is not worth a write.
 func (m *Monitor) nextVote(r checks.Result) *share.Vote {
-	next := share.Vote{Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Standby: r.Standby, Cause: r.Cause, Advice: m.ownAdvice()}
+	next := share.Vote{
+		Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Standby: r.Standby, Orphan: r.Orphan,
+		Cause: r.Cause, Advice: m.ownAdvice(),
+	}
 	last := cmp.Or(m.voting.own, plainPass)
 	next.Reason = last.Reason
 	if next == *last {
@@ -253,7 +256,7 @@ func (v *voting) standing() share.Standing {
 }
 
 func resultOf(v *share.Vote) checks.Result {
-	r := checks.Result{Outcome: checks.Pass, Standby: v.Standby, Cause: v.Cause, Advice: v.Advice, Reason: cmp.Or(v.Reason, "by the votes of other directors")}
+	r := checks.Result{Outcome: checks.Pass, Standby: v.Standby, Orphan: v.Orphan, Cause: v.Cause, Advice: v.Advice, Reason: cmp.Or(v.Reason, "by the votes of other directors")}
 	if v.Down {
 		r.Outcome = checks.Fail
 	} else if v.Degraded {

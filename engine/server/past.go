@@ -17,6 +17,7 @@ type past struct {
 	returned      time.Time
 	unconfirmed   bool // only with a startup
 	takenByPolicy bool
+	wasStandby    bool
 	wasOut        bool // it has been new, marked or failed since it was last healthy
 }
 
@@ -94,7 +95,8 @@ func (srv *Server) IsUnconfirmed() bool { return srv.readPast().unconfirmed }
 
 func (srv *Server) restorePast(k *model.KeptServer) {
 	srv.past = nil
-	if p := (past{startup: k.Startup, returned: k.Returned, unconfirmed: k.Startup != nil, takenByPolicy: k.TakenByPolicy}); p != (past{}) {
+	p := past{startup: k.Startup, returned: k.Returned, unconfirmed: k.Startup != nil, takenByPolicy: k.TakenByPolicy, wasStandby: k.WasStandby}
+	if p != (past{}) {
 		srv.past = new(p)
 	}
 }

@@ -15,6 +15,7 @@ type recovery struct {
 	heldUntil      time.Time
 	slowStartSince time.Time     // zero: it has its full weight
 	isJoining      bool          // it gets a slow start when it is first up
+	lowersWeight   bool          // the slow start does; it cannot lower a weight of 1
 	due            schedule.Func // the end of the hold-down, or the next step of the slow start
 
 	// For RevertFailures.

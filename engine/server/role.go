@@ -4,43 +4,92 @@ import (
 	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
+	"luavs/engine/monitor"
 )
 
-// updateRole finds out whether the server is down only because it is a standby, and reports whether that has changed.
-// A result that is not a failure changes nothing: a standby that is promoted has not failed while it rises.
+// updateRole finds out whether the server is down only because it is a standby or has lost its primary, and reports
+// whether that has changed. A result that is not a failure changes nothing: a standby that is promoted has not failed
+// while it rises.
 func (srv *Server) updateRole() (changed bool) {
-	was := srv.otherRole
-	standbys, failures := srv.countFailures()
-	switch {
-	case srv.health != health.StateDown, failures > standbys:
-		srv.otherRole = false
-	case standbys > 0:
-		srv.otherRole = true
+	wasOtherRole, wasOrphan := srv.otherRole, srv.orphan
+	switch found := srv.findings(); {
+	case srv.health != health.StateDown, found.failure:
+		srv.otherRole, srv.orphan = false, false
+	case found.orphan:
+		srv.otherRole, srv.orphan = false, true
+	case found.standby:
+		srv.otherRole, srv.orphan = true, false
 	}
-	return srv.otherRole != was
+	return srv.otherRole != wasOtherRole || srv.orphan != wasOrphan
 }
 
-// countFailures counts the checks that are down and have failed their last run, and those of them that found a
-// standby. A Combiner that finds one outranks them.
-func (srv *Server) countFailures() (standbys, failures int) {
-	if srv.combined != nil && srv.combined.result.Standby {
-		return 1, 1
+// findings are the kinds of failed results that the checks of a server have.
+type findings struct{ standby, orphan, failure bool }
+
+// findings returns what the checks that are down have found in their last run. A Combiner that finds a standby or an
+// orphan outranks them.
+func (srv *Server) findings() (found findings) {
+	if c := srv.combined; c != nil && (c.result.Standby || c.result.Orphan) {
+		return findings{standby: c.result.Standby, orphan: c.result.Orphan}
 	}
 	for _, m := range srv.checks {
-		r := m.Result()
-		explainsRegistry := r.Standby && srv.FailsInRegistry() // the registry has confirmed it, so fall does not matter
-		if m.State() != health.StateDown && !explainsRegistry {
+		if !srv.isDownBy(m) {
 			continue
 		}
-		if r.Outcome == checks.Fail {
-			failures++
-		}
-		if r.Standby {
-			standbys++
+		switch r := m.Result(); {
+		case r.Orphan:
+			found.orphan = true
+		case r.Standby:
+			found.standby = true
+		case r.Outcome == checks.Fail:
+			found.failure = true
 		}
 	}
-	return standbys, failures
+	return found
 }
+
+// isDownBy reports whether the last result of a check explains why the server is down. If the registry has confirmed
+// that of a standby or an orphan, fall does not matter.
+func (srv *Server) isDownBy(m *monitor.Monitor) bool {
+	r := m.Result()
+	return m.State() == health.StateDown || (r.Standby || r.Orphan) && srv.FailsInRegistry()
+}
+
+// isDownByRole reports whether its role alone would keep the server down, whatever else fails.
+func (srv *Server) isDownByRole() bool {
+	if srv.combined != nil {
+		return srv.combined.result.Standby || srv.otherRole
+	}
+	state, _ := srv.judge(func(m *monitor.Monitor) health.State {
+		if m.Result().Standby && srv.isDownBy(m) {
+			return health.StateDown
+		}
+		return health.StateUp
+	})
+	return state == health.StateDown
+}
+
+// updateWasStandby remembers another role until the server is up, and reports whether that has changed.
+func (srv *Server) updateWasStandby() (changed bool) {
+	before := srv.WasStandby()
+	switch {
+	case srv.health == health.StateUp && before:
+		srv.past.wasStandby = false
+	case srv.health == health.StateDown && srv.isDownByRole():
+		srv.RememberStandby()
+	}
+	return srv.WasStandby() != before
+}
+
+// RememberStandby records that a server that is down has another role.
+func (srv *Server) RememberStandby() {
+	if srv.health == health.StateDown && !srv.WasStandby() {
+		srv.editPast().wasStandby, srv.view = true, nil
+	}
+}
+
+// WasStandby reports whether the server has had another role since it was last up.
+func (srv *Server) WasStandby() bool { return srv.readPast().wasStandby }
 
 // HasOtherRole reports whether its checks fail only because it is a healthy standby.
 func (srv *Server) HasOtherRole() bool { return srv.otherRole }
@@ -49,6 +98,8 @@ func (srv *Server) whyDown() model.DownReason {
 	switch {
 	case srv.otherRole:
 		return model.OtherRole
+	case srv.orphan:
+		return model.NoPrimary
 	case srv.failed:
 		return model.CheckFailed
 	}

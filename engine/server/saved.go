@@ -20,7 +20,7 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		Weight: srv.weight, Declared: srv.decl.Destination.Weight, Drain: srv.decl.Drain, Checks: slices.Grow(spare[:0], len(srv.checks))[:len(srv.checks)],
 	}
 	if p := srv.past; p != nil {
-		k.Startup, k.Returned, k.TakenByPolicy = p.startup, p.returned, p.takenByPolicy
+		k.Startup, k.Returned, k.TakenByPolicy, k.WasStandby = p.startup, p.returned, p.takenByPolicy, p.wasStandby
 	}
 	if srv.mark != nil {
 		k.Mark = new(srv.mark.inEffect)
@@ -36,7 +36,7 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 	}
 	if c := srv.combined; c != nil {
 		r := c.resultToSave()
-		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(r.Reason), Cause: r.Cause, Standby: r.Standby}
+		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(r.Reason), Cause: r.Cause, Standby: r.Standby, Orphan: r.Orphan}
 	}
 	return k
 }

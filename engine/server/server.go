@@ -35,6 +35,7 @@ type Server struct {
 	state     health.State
 	failed    bool // it is down, and a check has failed since it was up
 	otherRole bool // it is down only because it is a standby
+	orphan    bool // it is down only because it is a replica that has lost its primary
 	ready     bool // see [monitor.Server]
 	removed   bool // from its service
 

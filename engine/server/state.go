@@ -17,7 +17,7 @@ type Change struct {
 	Turned bool         // its state changed
 	Old    health.State // before the update
 
-	ChangedRole bool // it stays down, but has become a standby or has failed as one
+	ChangedRole bool // it stays down, but for another [model.DownReason]
 }
 
 // Update updates state and weight after a change of the checks or the mark. The zero Mark is none.
@@ -26,6 +26,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	onlyRegistry := srv.FailsOnlyInRegistry()
 	turned := srv.updateState(mark, now) && srv.state != from.old
 	changedRole := srv.updateRole()
+	changedWasStandby := srv.updateWasStandby()
 	staysDown := !turned && srv.state == health.StateDown && srv.health == health.StateDown
 	if staysDown && changedRole && !srv.otherRole { // its time as a standby is no part of the outage
 		srv.since = now
@@ -38,7 +39,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	reweighted := srv.updateWeight(now)
 	changedHealth := srv.health != checked || srv.FailsOnlyInRegistry() != onlyRegistry
 	return Change{
-		Any:    reweighted || turned || changedRole || confirmedDown || changedHealth,
+		Any:    reweighted || turned || changedRole || changedWasStandby || confirmedDown || changedHealth,
 		Turned: turned, Old: from.old, ChangedRole: staysDown && changedRole,
 	}
 }

@@ -57,10 +57,12 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 	}
 	if p := srv.past; p != nil {
 		v.Startup, v.Unconfirmed, v.Returned, v.TakenByPolicy = p.startup, p.unconfirmed, p.returned, p.takenByPolicy
+		v.WasStandby = p.wasStandby
 	}
 	if r := srv.recovery; r != nil {
 		v.Flaps = r.flaps
 		v.HeldUntil = r.heldUntil
+		v.InSlowStart = r.lowersWeight
 	}
 	for i, m := range srv.checks {
 		v.Checks[i] = m.View()

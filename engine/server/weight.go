@@ -23,6 +23,7 @@ func (srv *Server) updateWeight(now time.Time) bool {
 	if c := srv.combined; c != nil {
 		sum.Add(c.advice)
 	}
+	full := sum.Weight()
 	if r := srv.recovery; r != nil && !r.slowStartSince.IsZero() {
 		part := health.SlowStart(srv.decl.SlowStart, now.Sub(r.slowStartSince))
 		if sum.Scale *= part; part == 1 {
@@ -31,6 +32,9 @@ func (srv *Server) updateWeight(now time.Time) bool {
 	}
 	old := srv.effectiveWeight
 	srv.effectiveWeight = sum.Weight()
+	if r := srv.recovery; r != nil {
+		r.lowersWeight = srv.effectiveWeight < full
+	}
 	if srv.registry.isStarting() {
 		srv.effectiveWeight = 0
 	}

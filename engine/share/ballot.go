@@ -16,6 +16,7 @@ type Vote struct {
 	Down     bool          `json:"down,omitempty"`
 	Degraded bool          `json:"degraded,omitempty"`
 	Standby  bool          `json:"standby,omitempty"` // see [checks.Result]; directors before 0.4.0 never set it
+	Orphan   bool          `json:"orphan,omitempty"`  // see [checks.Result]; directors before 0.5.0 never set it
 	Advice   checks.Advice `json:"advice,omitzero"`
 	Cause    checks.Cause  `json:"cause,omitempty"`
 	Reason   string        `json:"reason,omitempty"`

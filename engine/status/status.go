@@ -192,6 +192,8 @@ type ServerStatus struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 	NoChecks  bool `json:"no_checks,omitempty"` // that is why it is unchecked
 
+	InSlowStart bool `json:"in_slow_start,omitempty"` // see [model.ServerView]
+
 	Suspect *SuspectStatus `json:"suspect,omitempty"` // it has weight 0 until a check passes; State does not show that
 }
 
@@ -271,7 +273,7 @@ func serverStatus(v *model.ServerView, declared model.Tags) ServerStatus {
 		Name: v.Name, Addr: v.Destination.Addr.String(), Origin: v.Origin, Weight: v.Configured, Serves: v.Destination.Weight,
 		State: v.State, Since: v.Since, Reason: v.Reason, Flaps: v.Flaps, Held: v.HeldUntil, Active: v.Active, Inactive: v.Inactive,
 		Health: v.Health, Stats: Stats(v.Stats), Checks: []CheckStatus{}, Tags: cmp.Or(v.Tags, declared).Values(),
-		Returned: v.Returned,
+		Returned: v.Returned, InSlowStart: v.InSlowStart,
 		NoChecks: len(v.Checks) == 0,
 	}
 	if v.Declared != v.Configured {

@@ -31,8 +31,8 @@ local function database(db)
   virtual_server(db.read_vip)(reads)
 end
 
-local function postgresql(query)
-  return check.postgresql { user = "health", password = "change-me", query = query, every = "1s", fall = 2 }
+local function postgresql(role)
+  return check.postgresql { user = "health", password = "change-me", role = role, every = "1s", fall = 2 }
 end
 
 database {
@@ -40,8 +40,8 @@ database {
   write_vip   = "10.0.0.1:5432",
   read_vip    = "10.0.0.2:5432",
   servers     = { "192.168.0.1:5432", "192.168.0.2:5432" },
-  is_primary  = postgresql("SELECT NOT pg_is_in_recovery()"),
-  is_readable = postgresql(), -- accepts the login
+  is_primary  = postgresql("primary"),
+  is_readable = postgresql("any"), -- accepts the login
 }
 
 database {

@@ -1,4 +1,4 @@
-local primary, replica = { text = "t" }, { text = "f" }
+local primary, replica = { text = "primary" }, { text = "replica" }
 
 test("writes follow a failover, and stay when the old primary returns", function(t)
   t:server("192.168.0.2:5432"):answers(replica)

@@ -20,6 +20,7 @@ func readDatabase(f *args.Fields, to Route) database.Settings {
 		User:        f.String("user", ""),
 		Password:    password,
 		Database:    f.String("database", ""),
+		Role:        readRole(f),
 		Query:       f.String("query", ""),
 		Column:      readColumn(f),
 		Expect:      readExpectedValues(f),
@@ -28,6 +29,17 @@ func readDatabase(f *args.Fields, to Route) database.Settings {
 
 		PasswordFile: passwordFile,
 	}
+}
+
+// readRole reads role. It also takes "master", which is what check.redis calls a primary.
+func readRole(f *args.Fields) database.Role {
+	switch f.Enum("role", "any", "any", "primary", "replica", "master") {
+	case "primary", "master":
+		return database.Primary
+	case "replica":
+		return database.Replica
+	}
+	return database.AnyRole
 }
 
 // readColumn reads the name or the position of a column.

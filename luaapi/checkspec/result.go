@@ -16,13 +16,18 @@ import (
 	"luavs/luaapi/host"
 )
 
-// standby is what a function returns for a healthy server with another role than it requires.
-const standby = lua.LString("standby")
+// What a function returns for a server that fails its check, but is not broken.
+const (
+	standby         = lua.LString("standby")          // it has another role than the function requires
+	orphan          = lua.LString("orphan")           // it is a replica that has lost its primary
+	orphanedStandby = lua.LString("orphaned standby") // both
+)
 
 // ParseResult converts the values that a check's function returned to a result:
 //
 //   - true or "degraded", optionally a reason, optionally a weight;
 //   - "standby", optionally a reason;
+//   - "orphan" or "orphaned standby", a reason, optionally a cause;
 //   - false or nil, a reason, optionally a cause.
 //
 // No value at all is an error: the function may have ended without return.
@@ -32,18 +37,21 @@ func ParseResult(results []lua.LValue) (checks.Result, error) {
 	}
 	results = append(results, lua.LNil, lua.LNil, lua.LNil)[:3]
 	reasoned := lua.LVCanConvToString(results[1])
+	isOrphan := results[0] == orphan || results[0] == orphanedStandby
 	switch {
 	case results[0] == standby:
 		reason := cmp.Or(lua.LVAsString(results[1]), "it is a standby")
 		return checks.Result{Outcome: checks.Fail, Standby: true, Cause: checks.Verdict, Reason: checks.OneLine(reason)}, nil
 	case results[0] == lua.LFalse && results[1] == lua.LNil:
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "the check's function returned false"}, nil
-	case (results[0] == lua.LFalse || results[0] == lua.LNil) && reasoned:
+	case (results[0] == lua.LFalse || results[0] == lua.LNil || isOrphan) && reasoned:
 		f, err := host.ReadFailure(results[1], results[2])
 		if err != nil {
 			return checks.Result{}, fmt.Errorf("a check's function returned a third value: %w", err)
 		}
-		return f.Result(), nil
+		r := f.Result()
+		r.Orphan, r.Standby = isOrphan, results[0] == orphanedStandby
+		return r, nil
 	}
 	return checks.Result{}, fmt.Errorf("a check's function returned %s, %s; want true, or false and a reason", args.Show(results[0]), args.Show(results[1]))
 }

@@ -5,8 +5,8 @@
 --     max     = 3, within = "1h",        -- at most this many runs for one server or machine
 --     retry   = true,                    -- after giving up, it starts over once within has passed
 --     backoff = "1m",                    -- the pause after a run, doubled after each further one
---     grace   = "1m",                    -- the time to start for a server that was added or resumed
---     at_once = 1,                       -- for how many servers it may run at the same time
+--     grace   = "1m",                    -- the time to start for a server that was added, resumed or repaired
+--     at_once = 1,                       -- how many servers it may repair at the same time
 --     settle  = "1m",                    -- after this time healthy, the server's runs are forgotten
 --     once    = true,                    -- only on the director in charge, not on each
 --     except  = backup,                  -- it waits inside this window; during is the opposite
@@ -42,8 +42,8 @@ local BATCH = 100 -- cases between two waits, to stay within the time budget
 ---@field name string
 ---@field alarms luavs.remedy.Alarm[]
 ---@field runs number[] when they began
----@field replicas table<string, true> the servers that were standbys before they failed, by key_of
 ---@field rest_until number
+---@field recovers_until number? when it has had its time, if it was repaired while it got clients
 ---@field well_since number?
 ---@field gave_up boolean?
 ---@field has_server boolean?
@@ -115,35 +115,31 @@ local function is_last_in_rotation(rs)
   return true
 end
 
+---Reports whether a check of a server has failed, but not yet often enough to take it down.
 ---@param rs luavs.RealServer
----@return string
-local function key_of(rs) return rs.addr .. " in " .. tostring(rs.service) end
+---@return boolean
+local function is_falling(rs)
+  for _, c in ipairs(rs.checks) do
+    if c.state == "up" and c.outcome == "fail" then return true end
+  end
+  return false
+end
 
----Reports whether the failure of a former standby may only mean that its primary is away: no server is up, and
----either the standby still answers, or a roll is at another server.
+---Reports whether the failure of a former standby may only mean that its primary is away: no server passes its checks,
+---and either the standby still answers, or a roll is at another server.
 ---@param alarm luavs.remedy.Alarm
 ---@return boolean
 local function is_orphaned(alarm)
   local is_rolled = false
   for _, rs in ipairs(alarm.server.service.servers) do
     local now = loader.assess(rs) or {}
-    if now.state == "up" then return false end
+    if now.state == "up" and not is_falling(rs) then return false end
     is_rolled = is_rolled or now.awaited
   end
   return is_rolled or loader.attempt(alarm.ev, 1).cause == "verdict"
 end
 
----Notes whether the server of an alarm is a replica, or was one before it failed.
----@param case luavs.remedy.Case
----@param alarm luavs.remedy.Alarm
----@param is_replica true?
-local function note_replica(case, alarm, is_replica)
-  if alarm.ev.kind ~= "down" or not alarm.server then return end
-  local key = key_of(alarm.server)
-  if case.replicas[key] ~= is_replica then case.replicas[key], case.is_changed = is_replica, true end
-end
-
----One call of remedy: its options o, its cases, and how many runs are in progress.
+---One call of remedy: its options o, its cases, how many runs are in progress, and the cases that may be recovering.
 local Remedy = {}
 Remedy.__index = Remedy
 
@@ -164,9 +160,22 @@ function Remedy:leads(case) return not self.o.once or loader.lead(self.number, c
 ---@param case luavs.remedy.Case
 function Remedy:save(case)
   case.is_changed, case.saved_at = false, os.time()
-  local is_found_again = self.patrols and #case.runs == 0 and not next(case.replicas) and not case.expires
+  local is_found_again = self.patrols and #case.runs == 0 and not case.expires
   if is_found_again or not self:leads(case) then return end
   self.saved:write(case)
+end
+
+---@param case luavs.remedy.Case
+function Remedy:restore(case)
+  self.saved:restore(case)
+  self.recovering[case] = case.recovers_until and true
+end
+
+---Returns the servers to which a run for an alarm applies.
+---@param alarm luavs.remedy.Alarm
+---@return luavs.RealServer[]
+function Remedy:servers_of(alarm)
+  return alarm.server and self.o.per == "machine" and loader.machine(alarm.server) or { alarm.server }
 end
 
 ---Adds an entry to the history of each server to which a run for an alarm applies.
@@ -215,10 +224,11 @@ function Remedy:is_exhausted(case)
   return #case.runs >= self.o.max
 end
 
----Begins the pause after a run. That after the last one only shows whether it has helped.
+---Begins the pause after a run, and the time to recover. The pause after the last one only shows whether it has helped.
 ---@param case luavs.remedy.Case
 function Remedy:rest(case)
   local doublings = #case.runs < self.o.max and #case.runs - 1 or 0
+  case.recovers_until = case.recovers_until and os.time() + self.o.grace
   case.rest_until = os.time() + self.o.backoff * 2 ^ doublings
   self:save(case)
 end
@@ -252,8 +262,7 @@ end
 ---@return string?
 function Remedy:harm(alarm)
   if not self.is_allowed() then return "a window suspends the remedy" end
-  if not alarm.server then return nil end
-  for _, rs in ipairs(self.o.per == "machine" and loader.machine(alarm.server) or { alarm.server }) do
+  for _, rs in ipairs(self:servers_of(alarm)) do
     local work = alarm.ev.kind == "down" and other_work(loader.assess(rs), self.o.grace)
     if work then return rs.addr == alarm.server.addr and work or rs.addr .. " is on the same machine, and " .. work end
     if is_last_in_rotation(rs) then
@@ -266,13 +275,40 @@ function Remedy:harm(alarm)
   end
 end
 
+---Reports whether a run for an alarm would restart a failed server that a policy such as panic keeps in rotation.
+---@param alarm luavs.remedy.Alarm
+---@return boolean
+function Remedy:takes_clients(alarm)
+  for _, rs in ipairs(alarm.ev.kind == "down" and self:servers_of(alarm) or {}) do
+    if rs.serving and rs.failed then return true end
+  end
+  return false
+end
+
+---Returns why such a server must wait for others, or nil. Their functions may have returned before they are back.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm
+---@return string?
+function Remedy:lack_of_capacity(case, alarm)
+  local away = 0
+  for other in pairs(self.recovering) do
+    local is_back = other.well_since or #other.alarms == 0
+    if not other.is_running and (is_back or os.time() >= other.recovers_until) then
+      self.recovering[other] = nil
+    elseif other ~= case then
+      away = away + 1
+    end
+  end
+  if away >= self.o.at_once and self:takes_clients(alarm) then return "it gets clients, and another server is recovering from its repair" end
+end
+
 ---Returns why a replica must be left to wait for its primary, or nil. That holds in all of its virtual servers.
 ---@param case luavs.remedy.Case
 ---@param rs luavs.RealServer?
 ---@return string?
 function Remedy:lack_of_primary(case, rs)
   for _, alarm in ipairs(case.alarms) do
-    if rs and alarm.ev.kind == "down" and alarm.server and alarm.server.addr == rs.addr and case.replicas[key_of(alarm.server)] then
+    if rs and alarm.ev.kind == "down" and alarm.server and alarm.server.addr == rs.addr and alarm.server.was_standby then
       if is_orphaned(alarm) then
         alarm.orphaned_at = os.time()
         return "it is a replica, and its primary is away"
@@ -313,7 +349,7 @@ end
 function Remedy:try_run(case, alarm)
   if os.time() < (alarm.ask_at or 0) then return false end
   local ev = loader.attempt(alarm.ev, #case.runs + 1)
-  local function harm() return self:harm(alarm) or self:lack_of_primary(case, alarm.server) end
+  local function harm() return self:harm(alarm) or self:lack_of_primary(case, alarm.server) or self:lack_of_capacity(case, alarm) end
   local reason = harm() or self:veto(case, ev) or harm() -- only_if may take long
   if reason then
     alarm.ask_at = os.time() + ASK_EVERY
@@ -324,6 +360,8 @@ function Remedy:try_run(case, alarm)
   if not is_acute(alarm, now) or now and now.undecided then return false end
   self:hint_at_machine(alarm.server)
   case.runs[#case.runs + 1] = os.time()
+  case.recovers_until = self:takes_clients(alarm) and os.time() + self.o.grace or nil
+  self.recovering[case] = case.recovers_until and true
   self.running, case.is_running = self.running + 1, true
   spawn(self.run, self, case, alarm, ev)
   return true
@@ -339,11 +377,8 @@ function Remedy:triage(case)
     if lasts(alarm, now) then
       lasting[#lasting + 1] = alarm
       if is_acute(alarm, now) then acute[#acute + 1] = alarm else alarm.skipped = nil end
-      if now and now.standby and not now.undecided then note_replica(case, alarm, true) end
       if now and now.undecided then is_open, self.pause = true, math.min(self.pause, LOOK_AGAIN) end
       if now and now.health == "unknown" and alarm.ev.kind == "down" then is_open = true end
-    else
-      note_replica(case, alarm, nil)
     end
   end
   case.is_changed = case.is_changed or #lasting < #case.alarms
@@ -381,7 +416,7 @@ function Remedy:attend(case)
     for _, alarm in ipairs(acute) do alarm.answered = true end
     return self:show(case, nil)
   end
-  if self.o.once then self.saved:restore(case) end
+  if self.o.once then self:restore(case) end
   self:note_health(case, #acute == 0)
   acute = self:unattended(acute)
   if #acute == 0 then return self:set_gave_up(case, nil) end
@@ -440,10 +475,10 @@ function Remedy:open(ev)
   local name = rs and self.o.per == "machine" and rs.ip or (rs or ev.service or { addr = "policy" }).addr or "firewall mark"
   local case = self.cases[name]
   if not case then
-    case = { name = name, alarms = {}, runs = {}, replicas = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
+    case = { name = name, alarms = {}, runs = {}, rest_until = 0, saved_at = os.time(), has_server = rs ~= nil }
     self.cases[name], self.queue[#self.queue + 1] = case, case
     case.service = self.o.once and self:deciding_service(ev) or nil
-    self.saved:restore(case)
+    self:restore(case)
   end
   for _, alarm in ipairs(case.alarms) do
     if alarm.ev.kind == ev.kind and alarm.server == rs and (not rs or alarm.server.service == rs.service) then return end
@@ -483,7 +518,8 @@ return function(given)
   })
   local prefix = (o.once and "remedy once/" or "remedy/") .. made.count .. "/" -- of its names in the store
   local self = setmetatable({
-    o = o, at = at, number = made.count, cases = {}, queue = {}, running = 0, prefix = prefix, saved = Saved.new(prefix, o.within),
+    o = o, at = at, number = made.count, cases = {}, queue = {}, running = 0, recovering = {},
+    prefix = prefix, saved = Saved.new(prefix, o.within),
     is_allowed = loader.gate(at, { during = o.during or nil, except = o.except or nil }),
     may_hint = type(given) == "table" and given.per == nil,
   }, Remedy)

@@ -99,6 +99,7 @@
 ---@field password? string without it, a PostgreSQL server that asks for one passes
 ---@field password_file? string the absolute path of a file with the password; needs --allow-files
 ---@field database? string the database to use
+---@field role? "any"|"primary"|"master"|"replica" the role that the server must have; with the other one, it is a standby
 ---@field query? string the value that it returns must be true, or as expect says
 ---@field column? string|integer the name or position of the column with that value
 ---@field expect? string|number|boolean|(string|number|boolean)[] the values that pass
@@ -215,7 +216,7 @@ function check.interface(fields) end
 ---@param fields { ttl: luavs.duration, name?: string, initial?: string }
 ---@return luavs.Check
 function check.ttl(fields) end
----@param fields luavs.LocalCheckFields|{ [1]: fun(rs: luavs.RealServer): boolean|"degraded"|"standby"|nil, string?, luavs.cause|integer|string|nil }
+---@param fields luavs.LocalCheckFields|{ [1]: fun(rs: luavs.RealServer): boolean|"degraded"|"standby"|"orphan"|"orphaned standby"|nil, string?, luavs.cause|integer|string|nil }
 ---@return luavs.Check
 function check.lua(fields) end
 ---Defines a new kind of check, check.NAME {...}, with the settings that defaults names.
@@ -280,6 +281,6 @@ function check.any(checks) end
 ---@return luavs.Check
 function check.at_least(checks) end
 ---Your function decides from the results: `check.combine { a, b, function(results, rs) return true end }`.
----@param checks (luavs.Check|fun(results: luavs.CheckState[], rs: luavs.RealServer): boolean|"degraded"|"standby"|nil, string?, luavs.cause|integer|string|nil)[]
+---@param checks (luavs.Check|fun(results: luavs.CheckState[], rs: luavs.RealServer): boolean|"degraded"|"standby"|"orphan"|"orphaned standby"|nil, string?, luavs.cause|integer|string|nil)[]
 ---@return luavs.Check
 function check.combine(checks) end

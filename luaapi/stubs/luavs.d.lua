@@ -299,8 +299,9 @@ function VirtualServer:remove(server) end
 ---@field health "up"|"down"|"unknown" what its checks say, even during drain and maintenance
 ---@field drained boolean its drain or maintenance is complete: it is no longer in the IPVS table
 ---@field serving boolean it gets new clients
----@field failed boolean its checks have found it broken; false for a standby, and for a server that has not been checked yet
+---@field failed boolean its checks have found it broken; false for a standby, a replica that has only lost its primary, and a server that has not been checked yet
 ---@field standby boolean it is healthy, but the policy does not need it, or it has another role than its checks require
+---@field was_standby boolean it has had another role since it was last up, even if it fails now
 ---@field suspect boolean `observe` has given it weight 0 until a check passes; its state does not change
 ---@field since number? seconds in this state
 ---@field reason string?

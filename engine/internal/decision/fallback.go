@@ -27,7 +27,7 @@ func Fallback(last *model.DecisionRecord, v *model.ServiceView, sorry []ipvs.Des
 		case srv == nil:
 		case canServe(v, srv):
 			healthy = append(healthy, destination(c, srv))
-		case srv.State == health.StateDown && c.IsGuarded():
+		case srv.State == health.StateDown && c.IsGuarded() && !srv.WasStandby:
 			guarded = append(guarded, destination(c, srv))
 		}
 	}

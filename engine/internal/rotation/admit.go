@@ -129,6 +129,17 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	return drain.ShortGrace
 }
 
+// IsDemoted reports whether a server has lost its role, so that its clients get only errors until they reconnect. If no
+// check tells roles apart, that holds for a server that is down and that an exclusive decision has replaced.
+func (s Service) IsDemoted(addr netip.AddrPort, selected []ipvs.Destination) bool {
+	srv := s.Servers.Find(addr)
+	if srv == nil || srv.Health() != health.StateDown {
+		return false
+	}
+	isReplaced := s.Exclusive && !plan.Has(selected, addr) && s.hasServerUp(selected)
+	return srv.WasStandby() || isReplaced
+}
+
 func explainDeparture(c outcome) string {
 	at, drains := slices.BinarySearchFunc(c.View.Draining, c.Addr, func(d model.Drain, a netip.AddrPort) int { return d.Destination.Addr.Compare(a) })
 	if !drains || c.Selected {

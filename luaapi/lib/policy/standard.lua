@@ -197,9 +197,9 @@ return function(given)
     local function is_backup(rs) return tier[rs.addr] end
     local able_backups, able = parts.split(parts.able(vs), is_backup)
     local gained = is_gained(is_lost(vs, tier, sorry), parts.weight(able), o)
-    -- Servers of weight 0 get no clients, so the guards do not count them.
+    -- Servers of weight 0 and those with another role get no clients, so the guards do not count them.
     local all = parts.split(servers, function(rs)
-      return parts.has_weight(rs) and not is_backup(rs) and not parts.is_marked(rs)
+      return parts.has_weight(rs) and not is_backup(rs) and not parts.is_marked(rs) and not rs.was_standby
     end)
     local serving, idle = parts.split(able, parts.has_weight)
     local list = fill_up(vs, serving, all, least(#all, o))

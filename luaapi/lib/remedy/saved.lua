@@ -27,7 +27,7 @@ function Saved:write(case)
   case.expires = os.time() + ttl
   store.set(self.prefix .. case.name, {
     runs = case.runs, rest_until = case.rest_until, well_since = case.well_since, gave_up = case.gave_up,
-    events = events, replicas = case.replicas, expires = case.expires,
+    events = events, recovers_until = case.recovers_until, expires = case.expires,
   }, { ttl = ttl })
 end
 
@@ -41,7 +41,7 @@ function Saved:restore(case)
   for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
   case.runs, case.rest_until, case.well_since = kept.runs, kept.rest_until + shift, kept.well_since and kept.well_since + shift
   case.gave_up, case.expires, case.saved_at = kept.gave_up, kept.expires, os.time()
-  case.replicas = kept.replicas or {}
+  case.recovers_until = kept.recovers_until and kept.recovers_until + shift
 end
 
 ---Calls a function for each event of the cases that a reload or a restart has cut off.
