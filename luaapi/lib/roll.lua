@@ -38,6 +38,13 @@ local LEFT_OUT, UNHEALTHY, STANDBY, SERVING = 1, 2, 3, 4
 ---@class luavs.roll.Reserve how many servers of a virtual server must stay in rotation
 ---@field service luavs.VirtualServer
 ---@field keep integer
+---@field without string the address of the server that leaves
+
+---@class luavs.roll.Turn the update of one machine
+---@field machine luavs.RealServer[] the server, followed by those with its IP in other virtual servers
+---@field expected luavs.RealServer[] those that must be healthy afterwards
+---@field reserves luavs.roll.Reserve[] of the virtual servers in which it has clients
+---@field is_touched boolean? the function has been called
 
 ---Returns the owner of this director's drains. In a cluster, a director that reloads must not
 ---resume the server that another one is updating.
@@ -179,7 +186,7 @@ local function keep_of(run, service)
   return #service.servers < initial and loader.keep_of(keep, initial) or keep
 end
 
----Reports whether a server counts for keep.
+---Reports whether a server is healthy and gets clients.
 ---@param rs luavs.RealServer
 local function is_in_rotation(rs) return rs.serving and rs.state == "up" end
 
@@ -191,23 +198,50 @@ local function reserves_of(run, machine)
   local reserves = {}
   for _, rs in ipairs(machine) do
     if is_in_rotation(rs) then
-      reserves[#reserves + 1] = { service = rs.service, keep = loader.keep_of(keep_of(run, rs.service), #rs.service.servers) }
+      local keep = loader.keep_of(keep_of(run, rs.service), #rs.service.servers)
+      reserves[#reserves + 1] = { service = rs.service, keep = keep, without = rs.addr }
     end
   end
   return reserves
 end
 
+---Counts the servers that stay in rotation, until there are enough at full weight.
+---@param reserve luavs.roll.Reserve
+---@return integer full those that count for keep
+---@return integer in_slow_start those that do not count yet
+local function count_left(reserve)
+  local full, in_slow_start = 0, 0
+  for _, rs in ipairs(reserve.service.servers) do
+    if full >= reserve.keep then break end
+    local now = rs.addr ~= reserve.without and is_in_rotation(rs) and loader.assess(rs)
+    if now and now.in_slow_start then
+      in_slow_start = in_slow_start + 1
+    elseif now then
+      full = full + 1
+    end
+  end
+  return full, in_slow_start
+end
+
+---Reports whether enough servers will be left without a machine, but only when some have finished their slow start.
+---@param run luavs.roll.Run
+---@param rs luavs.RealServer
+---@return boolean
+local function needs_slow_start(run, rs)
+  for _, reserve in ipairs(reserves_of(run, machine_of(rs, run.o.also))) do
+    local full, in_slow_start = count_left(reserve)
+    if full < reserve.keep and full + in_slow_start >= reserve.keep then return true end
+  end
+  return false
+end
+
 ---Raises an error if too few servers are left, because others have failed during a drain.
 ---@param reserve luavs.roll.Reserve
 local function check_keep(reserve)
-  local servers, left = reserve.service.servers, 0
-  for _, rs in ipairs(servers) do
-    if left >= reserve.keep then break end
-    if is_in_rotation(rs) then left = left + 1 end
-  end
-  if left >= reserve.keep then return end
-  error(("its update did not begin: %s has only %d of %d servers in rotation after the drain, but keep is %d")
-    :format(reserve.service.name, left, #servers, reserve.keep), 0)
+  local full = count_left(reserve)
+  if full >= reserve.keep then return end
+  error(("its update did not begin: %s has only %d of %d servers in rotation at full weight after the drain, but keep is %d")
+    :format(reserve.service.name, full, #reserve.service.servers, reserve.keep), 0)
 end
 
 ---Drains all servers of a machine or, if that is refused, none.
@@ -250,15 +284,20 @@ local function must_return(machine)
   return servers
 end
 
----Stops watching the updated standbys that have another role, and returns them. They fail while their primary restarts.
+---Stops watching the servers on the machines of replicas, and returns them. They may fail in any virtual server while
+---their primary restarts. A replica is a standby with another role where the machine of this turn had clients.
 ---@param run luavs.roll.Run
+---@param turn luavs.roll.Turn
 ---@return luavs.RealServer[]
-local function take_replicas(run)
-  local replicas = {}
+local function take_replicas(run, turn)
+  local had_clients, is_replica, replicas = {}, {}, {}
+  for _, reserve in ipairs(turn.reserves) do had_clients[tostring(reserve.service)] = true end
+  for _, proof in pairs(run.proofs) do
+    local rs = proof.rs
+    if rs.state == "down" and rs.standby and had_clients[tostring(rs.service)] then is_replica[rs.ip] = true end
+  end
   for key, proof in pairs(run.proofs) do
-    if proof.rs.service == run.o.service and proof.rs.standby and proof.rs.state == "down" then
-      replicas[#replicas + 1], run.proofs[key] = proof.rs, nil
-    end
+    if is_replica[proof.rs.ip] then replicas[#replicas + 1], run.proofs[key] = proof.rs, nil end
   end
   return replicas
 end
@@ -269,19 +308,17 @@ local function trial_key(o) return "luavs roll/" .. tostring(o.service) end
 
 ---Takes a machine from the start of its drain back into rotation.
 ---@param run luavs.roll.Run
----@param machine luavs.RealServer[]
----@param expected luavs.RealServer[]
----@param was_serving boolean
----@param reserves luavs.roll.Reserve[]
-local function update(run, machine, expected, was_serving, reserves)
-  local o = run.o
+---@param turn luavs.roll.Turn
+local function update(run, turn)
+  local o, machine, expected = run.o, turn.machine, turn.expected
   await(machine, o.deadline + o.timeout, "it did not drain", function(rs)
     check_may_continue(run)
     return rs.drained and not loader.drains_elsewhere(rs)
   end)
-  for _, reserve in ipairs(reserves) do check_keep(reserve) end
-  local replicas = was_serving and take_replicas(run) or {}
+  for _, reserve in ipairs(turn.reserves) do check_keep(reserve) end
+  local replicas = take_replicas(run, turn)
   if machine[1].origin ~= "declared" then store.set(trial_key(o), machine[1].addr, { ttl = LOST_TTL }) end
+  turn.is_touched = true
   o[1](machine[1])
   release(machine, o)
   await(expected, o.timeout, "it did not come back", has_recovered())
@@ -290,15 +327,17 @@ local function update(run, machine, expected, was_serving, reserves)
   await(replicas, o.timeout, "a replica did not recover", has_recovered())
 end
 
----Raises a problem for each server that a cancelled run has left out of rotation, until it is resumed.
----@param machine luavs.RealServer[]
+---Resumes the machine of a cancelled run if its update has not begun. Otherwise, it raises a problem for each server
+---that is left out of rotation, until that is resumed.
+---@param turn luavs.roll.Turn
 ---@param await_cancellation fun(): string
-local function report_if_cancelled(machine, await_cancellation)
+local function clean_up_if_cancelled(turn, await_cancellation)
   local evidence = "the roll stopped at this server: " .. await_cancellation()
+  if not turn.is_touched then return resume(turn.machine, own()) end
   repeat
     sleep(POLL) -- first, because a reload cancels the run just before it ends this task, and resumes the server
     local is_any_out = false
-    for _, rs in ipairs(machine) do
+    for _, rs in ipairs(turn.machine) do
       local is_out = #owners_of(rs) > 0
       loader.problem("roll-stopped", rs, is_out and evidence or nil)
       is_any_out = is_any_out or is_out
@@ -314,12 +353,11 @@ local function roll_one(run, rs)
     error("roll: no health check would detect a broken release on " .. rs.name .. "; add a check, or set unchecked = true", 0)
   end
   local machine = machine_of(rs, run.o.also)
-  local expected, was_serving = must_return(machine), rank_of(rs) == SERVING
-  local reserves = reserves_of(run, machine)
+  local turn = { machine = machine, expected = must_return(machine), reserves = reserves_of(run, machine) }
   drain(run, machine)
-  local reporter = spawn(report_if_cancelled, machine, loader.cancellation())
-  local ok, failure = pcall(update, run, machine, expected, was_serving, reserves)
-  reporter:cancel()
+  local cleaner = spawn(clean_up_if_cancelled, turn, loader.cancellation())
+  local ok, failure = pcall(update, run, turn)
+  cleaner:cancel()
   if not ok then
     resume(machine, own())
     error("roll: stopped at " .. rs.name .. ": " .. tostring(failure), 0)
@@ -327,14 +365,14 @@ local function roll_one(run, rs)
   log.info("roll: server updated", { server = rs.name })
 end
 
----Waits for the delay, and raises an error as soon as the roll must not continue.
+---Waits for a condition, and raises an error as soon as the roll must not continue.
 ---@param run luavs.roll.Run
-local function watch(run)
-  local ends = os.time() + run.o.delay
+---@param is_over fun(): boolean
+local function watch(run, is_over)
   while true do
     local ok, failure = pcall(check_may_continue, run)
     if not ok then error("roll: " .. tostring(failure), 0) end
-    if os.time() >= ends then return end
+    if is_over() then return end
     sleep(POLL)
   end
 end
@@ -362,9 +400,14 @@ local function roll_all(o)
     local _, other = owners_of(rs)
     if other then
       log.warn("roll: skipped a server that another owner keeps out", { server = rs.name, owner = other })
+    elseif needs_slow_start(run, rs) then
+      log.info("roll: waiting for the slow start of other servers", { server = rs.name })
+      watch(run, function() return not needs_slow_start(run, rs) end)
+      table.insert(queue, 1, rs) -- the order may have changed meanwhile
     elseif rs.origin then -- otherwise it was removed meanwhile
       roll_one(run, rs)
-      watch(run)
+      local ends = os.time() + o.delay
+      watch(run, function() return os.time() >= ends end)
     end
     sleep(0) -- many servers in a row may be skipped
   end

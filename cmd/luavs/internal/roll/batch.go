@@ -11,36 +11,31 @@ import (
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
-	"luavs/engine/model"
 )
 
 // cleanupTimeout limits how long a roll that has stopped tries to record that in the daemon.
 const cleanupTimeout = 10 * time.Second
 
 // updateBatch updates servers concurrently, and returns those that are healthy afterwards. The others
-// stay out of rotation.
+// stay out of rotation, unless the command has not run on them.
 func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []target, err error) {
 	order := engine.Order{Owner: r.owner, Keep: r.Keep, Deadline: r.Deadline, Grace: r.Timeout.String(), Why: cmp.Or(r.Why, "rolling deploy")}
 	drained, err := r.drain(ctx, order, serversOf(batch))
 	if err != nil {
 		return nil, r.abandon(ctx, batch, fmt.Errorf("%s could not be drained: %w", namesOf(batch), cmp.Or(context.Cause(ctx), err)))
 	}
-	at, undrained, halt := r.awaitDrained(ctx, batch, r.drainTimeout(drained))
-	if halt != nil {
-		return nil, r.abandon(ctx, batch, halt)
+	at, err := r.awaitDrained(ctx, batch, r.drainTimeout(drained))
+	if err != nil {
+		return nil, r.abandon(ctx, batch, err)
 	}
 	if err := r.checkKeep(at, batch); err != nil {
 		return nil, r.abandon(ctx, batch, fmt.Errorf("the update of %s did not begin: %w", namesOf(batch), err))
 	}
 	failures := outcomes{}
-	failures.addWaits(batch, "it did not drain", undrained)
-	r.runUpdates(ctx, failures.spared(batch), failures)
+	r.runUpdates(ctx, batch, failures)
 
 	updated := failures.spared(batch)
-	var replicas []await.Key
-	if len(updated) > 0 && batch[0].rank() == rankServing {
-		replicas = r.proofs.takeReplicas(at)
-	}
+	replicas := r.proofs.takeReplicas(at, serversOf(updated))
 	for _, t := range updated {
 		r.printf("%v: resuming, waiting for its health checks", t)
 	}
@@ -92,11 +87,12 @@ func (r *roll) drainTimeout(drained []engine.Ordered) time.Duration {
 }
 
 // awaitDrained waits until the servers can be stopped, and returns the last reading. A drain can take long, so each
-// reading also checks that the roll may continue; halt says why not. Of two rolls that drain at the same moment, at
-// least one thus sees the other.
-func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Duration) (at site, failures await.Failures, halt error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+// reading also checks that the roll may continue. Of two rolls that drain at the same moment, at least one thus sees
+// the other.
+func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Duration) (at site, err error) {
+	wait, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	var halt error
 	read := func(ctx context.Context) (await.Reading, error) {
 		now, err := r.read(ctx)
 		if err != nil {
@@ -105,27 +101,16 @@ func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Du
 		at, halt = now, r.checkMayContinue(now)
 		return at.reading, halt
 	}
-	failures = await.Wait{Read: read, Goal: r.drained, Daemon: r.reconnector()}.For(ctx, keysOf(serversOf(batch)))
-	return at, failures, halt
-}
-
-// checkKeep returns an error if too few servers are left, because others have failed while a batch was draining. As
-// for the drain, a virtual server in which the batch had no clients does not count.
-func (r *roll) checkKeep(at site, batch []target) error {
-	for _, group := range byService(serversOf(batch)) {
-		before := group[0].Service
-		now := at.find(before.Service)
-		if now == nil || !now.Settled || !slices.ContainsFunc(group, Server.isInRotation) {
-			continue
-		}
-		keep, _ := model.ParseReserve(r.keepOf(before, cmp.Or(r.Keep, before.Keep, DefaultKeep))) // the drain has accepted it
-		needed, left := keep.Of(len(before.Servers)), at.countInRotation(now)
-		if left < needed {
-			return fmt.Errorf("%s has only %d of %d servers in rotation after the drain, but keep is %d; repair the others, and run the roll again",
-				cmp.Or(now.Name, now.Service), left, len(now.Servers), needed)
-		}
+	keys := keysOf(serversOf(batch))
+	undrained := await.Wait{Read: read, Goal: r.drained, Daemon: r.reconnector()}.For(wait, keys).Of(keys)
+	if halt != nil || undrained == nil {
+		return at, halt
 	}
-	return nil
+	err = fmt.Errorf("%s did not drain, so the command was not run: %w", namesOf(batch), cmp.Or(context.Cause(ctx), undrained))
+	if errors.Is(wait.Err(), context.DeadlineExceeded) && r.Deadline == "" {
+		err = fmt.Errorf("%w\npass --deadline to cut off connections that stay open", err)
+	}
+	return at, err
 }
 
 // drained is the goal of the roll's drains.

@@ -38,6 +38,19 @@ func serviceOf(name string, servers ...string) engine.ServiceStatus {
 	return service
 }
 
+// withSpares tags the servers as rolled, and adds as many others, so that keep holds.
+func withSpares(services []engine.ServiceStatus) []engine.ServiceStatus {
+	services = slices.Clone(services)
+	for i, service := range services {
+		services[i].Servers = nil
+		for n, s := range service.Servers {
+			s.Tags = map[string]any{"rolled": "yes"}
+			services[i].Servers = append(services[i].Servers, s, serviceOf("", fmt.Sprintf("10.0.9.%d:80", n+1)).Servers[0])
+		}
+	}
+	return services
+}
+
 func (d *recordingSite) step(words ...string) error {
 	step := strings.Join(words, " ")
 	if step == d.fails {
@@ -110,7 +123,7 @@ func TestStepsOfARoll(t *testing.T) {
 		"another machine has it":          {services{www, serviceOf("api", "10.0.0.2:80")}, Options{}, "", alone},
 		"only this service":               {services{www, api}, Options{ServiceOnly: true}, "", alone},
 		"the other service was down":      {services{www, serviceOf("api", "10.0.0.1:81 down")}, Options{}, "", bothUpdated},
-		"it does not drain":               {services{www, api}, Options{}, "drained api", both + bothLeftOut},
+		"it does not drain":               {services{www, api}, Options{}, "drained api", both + "resume www, resume api"},
 		"the update fails":                {services{www}, Options{}, "update 10.0.0.1:80", "drain www keep 50%, leave out www"},
 		"the other does not come back":    {services{www, api}, Options{}, "healthy api", bothUpdated + ", " + bothLeftOut},
 		"each service has its keep":       {services{www, reserved}, Options{}, "drain api keep 1", "drain www keep 50%, resume www"},
@@ -128,7 +141,8 @@ func TestStepsOfARoll(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				daemon, o := &recordingSite{services: slices.Clone(c.services), fails: c.fails}, c.options
+				daemon, o := &recordingSite{services: withSpares(c.services), fails: c.fails}, c.options
+				o.Tags = map[string]string{"rolled": "yes"}
 				o.Service, o.Batch, o.Timeout, o.Unchecked, o.Progress = "www", cmp.Or(o.Batch, 1), time.Minute, true, io.Discard
 				o.Update = func(_ context.Context, s Server) error { return daemon.step("update", s.Addr) }
 				err := Run(t.Context(), daemon, o)

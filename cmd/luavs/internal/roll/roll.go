@@ -145,6 +145,13 @@ func (r *roll) updateAll(ctx context.Context, planned []target) error {
 		if len(batch) == 0 {
 			break
 		}
+		if r.needsSlowStart(at, batch) {
+			if err := r.awaitSlowStart(ctx, batch); err != nil {
+				return stopped(err)
+			}
+			queue = append(batch, queue...) // the order may have changed meanwhile
+			continue
+		}
 		r.printf("[%d/%d] draining %s", len(planned)-len(queue), len(planned), namesOf(batch))
 		healthy, err := r.updateBatch(ctx, batch)
 		updated = append(updated, healthy...)
@@ -162,7 +169,7 @@ func (r *roll) updateAll(ctx context.Context, planned []target) error {
 	return nil
 }
 
-// watchEvery is how often the status is read during [Options.Delay].
+// watchEvery is how often the status is read during [Options.Delay] or a slow start.
 const watchEvery = time.Second
 
 var errDelayOver = errors.New("the delay is over")

@@ -4,9 +4,12 @@ package roll
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"io"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +28,9 @@ const (
   policy = policy.primary { standby = function(rs) return rs.checks[1].state == "up" end } }`
 	withBackup = `local pool = virtual_server "10.0.0.1:80" { name = "pool", check = answers(), policy = policy.primary { roles = false }, server(1), server(2) }`
 
+	withReads = byRole + `
+local reads = virtual_server "10.0.0.2:80" { name = "reads", check = answers(), server(5, 81), server(6, 81) }`
+
 	ofAPair    = "\n" + `announce "10.0.0.1/32" { fit = function() return is_master() end }`
 	withRemedy = "\n" + `on("down", remedy { function(ev) repair(number(ev.server)) end })`
 )
@@ -38,6 +44,7 @@ type scenario struct {
 	policy  string
 	keep    string
 	delay   time.Duration
+	also    string // for the job; the command finds such virtual servers itself
 	isLocal bool
 	before  func(*world)
 	release func(w *world, n int) // what the update does to a machine; it begins when the command does
@@ -128,6 +135,7 @@ var scenarios = map[string]scenario{
 	"a release breaks the replica":  {policy: byRole, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
 	"or that of a function":         {policy: slowToFall, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
 	"a replica follows its primary": {policy: byRole + withRemedy, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
+	"also in a read VIP":            {policy: withReads, also: "reads", keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
 	"a replica does not follow it":  {policy: byRole, keep: "0", release: during(5, func(w *world) { w.set(6, broken) }), updated: "6 5", fails: "a replica did not recover"},
 
 	"on the master":        {policy: declared + ofAPair, updated: "1 2 3 4"},
@@ -136,17 +144,19 @@ var scenarios = map[string]scenario{
 	"the VIP moves":        {policy: declared + ofAPair, release: during(2, (*world).failOver), updated: "1 2", fails: "backup of announce"},
 }
 
+// connect sets how many clients the first machine has.
+func (w *world) connect(clients uint32) {
+	pool := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
+	if err := w.directors[0].kernel.SetConnections(pool, netip.MustParseAddrPort("192.168.0.1:80"), clients, 0); err != nil {
+		w.Error(err)
+	}
+}
+
 // dieDuringDrain has a client hold up the drain of the first machine, while two others crash.
 func dieDuringDrain(w *world) {
-	connect := func(clients uint32) {
-		pool := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
-		if err := w.directors[0].kernel.SetConnections(pool, netip.MustParseAddrPort("192.168.0.1:80"), clients, 0); err != nil {
-			w.Error(err)
-		}
-	}
-	connect(1)
+	w.connect(1)
 	w.after(20*time.Second, func() { w.set(2, crashed); w.set(3, crashed) })
-	w.after(40*time.Second, func() { connect(0) })
+	w.after(40*time.Second, func() { w.connect(0) })
 }
 
 // breaksLate stops a machine just before the command ends, so that its checks have not noticed yet.
@@ -171,7 +181,7 @@ func TestBothRolls(t *testing.T) {
 }
 
 func (s scenario) play(t *testing.T, roll func(*director) error) {
-	job := fmt.Sprintf("\nrolls('update', { service = pool, keep = %q, delay = %q, anywhere = %v })", cmp.Or(s.keep, DefaultKeep), s.delay, s.isLocal)
+	job := fmt.Sprintf("\nrolls('update', { service = pool, also = { %s }, keep = %q, delay = %q, anywhere = %v })", s.also, cmp.Or(s.keep, DefaultKeep), s.delay, s.isLocal)
 	inWorld(t, 1, s.policy+job, func(w *world) {
 		w.repair = func(n int) { w.Errorf("machine %d got a remedy", n) }
 		if s.release != nil {
@@ -210,6 +220,56 @@ func (w *world) expectRoll(err error, updated, fails string) {
 	}
 	if (err != nil) != (fails != "") || err != nil && !regexp.MustCompile(fails).MatchString(err.Error()) {
 		w.Errorf("got the error %v, want %q", err, fails)
+	}
+}
+
+func TestARollWaitsForSlowStart(t *testing.T) {
+	// The slow start is longer than the timeout of the roll.
+	policy := strings.Replace(declared, "check =", `scheduler = "wrr", slow_start = "4m", check =`, 1) + `
+on("start", function() for _, rs in ipairs(pool.servers) do rs.weight = 100 end end)
+rolls("update", { service = pool })`
+	for name, roll := range map[string]func(*director) error{
+		"command": func(d *director) error { return d.runCommand(Options{Service: "pool"}) },
+		"job":     func(d *director) error { return d.runJob("update") },
+	} {
+		inWorld(t, 1, policy, func(w *world) {
+			var full []int
+			w.release = func(n int) {
+				w.restart(n, 20*time.Second)
+				table, _ := w.directors[0].kernel.Table()
+				full = append(full, len(slices.DeleteFunc(table[0].Destinations, func(d ipvs.DestinationEntry) bool { return d.Weight < 100 })))
+			}
+			w.expectRoll(roll(w.directors[0]), "1 2 3 4", "")
+			if want := []int{3, 2, 2, 2}; !slices.Equal(full, want) {
+				t.Errorf("%s: %v servers had their full weight during the updates, want %v", name, full, want)
+			}
+		})
+	}
+}
+
+func TestAServerThatARollHasNotTouchedReturns(t *testing.T) {
+	const job = `cron("0 3 1 12 *", { name = "update", timeout = "1m" }, roll { service = pool, keep = 0, function(rs) update(number(rs)) end })`
+	for name, c := range map[string]struct {
+		roll  func(*director) error
+		fails string
+	}{
+		"the drain times out": {func(d *director) error { return d.runCommand(Options{Service: "pool", Keep: "0"}) }, "did not drain.*\n.*--deadline"},
+		"the command is interrupted": {func(d *director) error {
+			ctx, interrupt := context.WithCancel(context.Background())
+			d.world.after(time.Minute, interrupt)
+			return Run(ctx, d, Options{Service: "pool", Batch: 2, Timeout: rollTimeout, Progress: io.Discard})
+		}, "did not drain.*canceled"},
+		"the job is cancelled": {func(d *director) error { return d.runJob("update") }, "."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 1, declared+"\n"+job, func(w *world) {
+				w.connect(1)
+				time.Sleep(15 * time.Second)
+				w.expectRoll(c.roll(w.directors[0]), "", c.fails)
+				time.Sleep(5 * time.Second)
+				w.expectNoMarks()
+			})
+		})
 	}
 }
 

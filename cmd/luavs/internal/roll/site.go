@@ -61,15 +61,6 @@ func (at site) find(service string) *engine.ServiceStatus {
 	return nil
 }
 
-func (at site) countInRotation(service *engine.ServiceStatus) (n int) {
-	for _, s := range at.serversOf(service) {
-		if s.isInRotation() {
-			n++
-		}
-	}
-	return n
-}
-
 // targets returns the servers that the options select, in the order of their updates.
 func (at site) targets(o Options) (all []target) {
 	own := at.serversOf(at.service)

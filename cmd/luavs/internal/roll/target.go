@@ -44,7 +44,7 @@ func (s Server) owners() (all []model.Owner) {
 	return all
 }
 
-// isInRotation reports whether the server counts for keep.
+// isInRotation reports whether the server is healthy and gets clients.
 func (s Server) isInRotation() bool { return s.Serving && s.State == engine.StateUp }
 
 func (s Server) isLeftOut() bool { return slices.Contains(s.owners(), ownerNamed(Stopped)) }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -15,6 +15,7 @@ import (
 // A proof is how a server was when it had recovered from its update.
 type proof struct {
 	label    string // such as "web1 (192.168.0.1:80) in www"
+	ip       netip.Addr
 	serving  bool
 	returned time.Time
 }
@@ -24,7 +25,7 @@ type proofs map[await.Key]proof
 
 func (p proofs) add(s Server) {
 	label := fmt.Sprintf("%v in %s", s, cmp.Or(s.Service.Name, s.Service.Service))
-	p[s.Key()] = proof{label: label, serving: s.Serving, returned: s.Returned}
+	p[s.Key()] = proof{label: label, ip: s.ip(), serving: s.Serving, returned: s.Returned}
 }
 
 // check returns an error if anything has taken one of the servers out, even if it has returned since.
@@ -60,13 +61,25 @@ func (p proof) lapse(now await.Server) string {
 	return ""
 }
 
-// takeReplicas removes the standbys that have another role, and returns them. They fail while their primary restarts.
-func (p proofs) takeReplicas(at site) (replicas []await.Key) {
-	for _, key := range slices.SortedFunc(maps.Keys(p), func(a, b await.Key) int { return cmp.Compare(a.String(), b.String()) }) {
-		if s := at.reading[key]; s.IsListed() && s.Service == at.service && s.Standby && s.State == engine.StateDown {
+// takeReplicas removes the servers on the machines of replicas, and returns them. They may fail in any virtual server
+// while their primary restarts. A replica is a standby with another role where an updated server had clients.
+func (p proofs) takeReplicas(at site, updated []Server) (replicas []await.Key) {
+	hadClients := map[string]bool{}
+	for _, s := range updated {
+		hadClients[s.Service.Service] = hadClients[s.Service.Service] || s.isInRotation()
+	}
+	machines := map[netip.Addr]bool{}
+	for key, proof := range p {
+		if s := at.reading[key]; hadClients[key.Service] && s.IsListed() && s.Standby && s.State == engine.StateDown {
+			machines[proof.ip] = true
+		}
+	}
+	for key, proof := range p {
+		if machines[proof.ip] {
 			replicas = append(replicas, key)
 			delete(p, key)
 		}
 	}
+	slices.SortFunc(replicas, func(a, b await.Key) int { return cmp.Compare(a.String(), b.String()) })
 	return replicas
 }
