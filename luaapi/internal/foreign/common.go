@@ -28,6 +28,7 @@ var misplaced = Terms{
 	{"weight", "", ofServer + `, or of an item in its own braces: track = { { check.process "haproxy", weight = -20 } }`},
 	{"tags", "", ofServer},
 	{"ip address addr port", "", `the address comes before the table: virtual_server "10.0.0.1:80" { ... }`},
+	{"ip address", "addr", `write addr = "192.168.0.9"`},
 }
 
 // common are the keywords of ldirectord, and those that many tools have.
