@@ -10,6 +10,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
+	"luavs/checks/transcript"
 )
 
 // agentLimit is the largest length of an agent's line, in bytes.
@@ -74,6 +75,7 @@ func (c Agent) readState(r *check.Run, t check.Target) (line string, err error) 
 		if _, err := conn.Write(c.Send); err != nil {
 			return "", err
 		}
+		transcript.From(r.Context).Sent(c.Send)
 	}
 	return readLine(r, conn)
 }
@@ -83,6 +85,7 @@ func readLine(r *check.Run, conn *net.TCPConn) (string, error) {
 	buf := make([]byte, agentLimit)
 	for got := 0; ; {
 		n, err := conn.Read(buf[got:])
+		transcript.From(r.Context).Received(buf[got : got+n])
 		if end := bytes.IndexAny(buf[got:got+n], "\r\n"); end >= 0 {
 			return string(buf[:got+end]), nil
 		}

@@ -10,6 +10,7 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/checks/poller"
+	"luavs/checks/transcript"
 )
 
 // A Step is one exchange with a server: the check sends something, then waits for a
@@ -50,10 +51,12 @@ type stepsSession struct {
 	proxy connect.ProxyProtocol // the header that is sent first
 	from  netip.AddrPort        // the local address, for that header
 	steps []Step                // at least one
+	shown *transcript.Transcript
 
 	step     int    // index of the current step; len(steps) after the last
 	sent     bool   // the output of the step is sent
 	matched  bool   // the step expected something, which has arrived
+	answered bool   // data has arrived since the step began
 	received []byte // since the end of the last match
 }
 
@@ -87,12 +90,15 @@ func (c *stepsSession) AppendOutput(buf []byte, to netip.AddrPort) []byte {
 }
 
 func (c *stepsSession) Sent() (poller.Action, error) {
+	c.shown.Sent(c.steps[c.step].Send)
 	c.sent = true
 	return c.advance()
 }
 
 func (c *stepsSession) Receive(data []byte) (poller.Action, error) {
+	c.shown.Received(data)
 	c.received = append(c.received, data...)
+	c.answered = true
 	return c.advance()
 }
 
@@ -103,7 +109,7 @@ func (c *stepsSession) advance() (poller.Action, error) {
 		answer := c.received[:min(len(c.received), check.DefaultLimit)]
 		if !w.MetBy(answer) {
 			if len(answer) == check.DefaultLimit {
-				return poller.Done, c.fault(check.Body, "answer: %s", w.Missing(answer, check.DefaultLimit))
+				return poller.Done, c.fault(check.Body, "%s", describeMismatch(w, answer, check.DefaultLimit))
 			}
 			return poller.ReceiveMore, nil
 		}
@@ -115,7 +121,7 @@ func (c *stepsSession) advance() (poller.Action, error) {
 			return poller.Done, nil
 		}
 		c.step++
-		c.sent, c.matched = false, false
+		c.sent, c.matched, c.answered = false, false, false
 		if len(c.steps[c.step].Send) > 0 {
 			if c.steps[c.step-1].DiscardRest {
 				c.received = c.received[:0]
@@ -130,7 +136,27 @@ func (c *stepsSession) Closed(brokeOff bool) error {
 	if brokeOff {
 		return c.fault(check.Protocol, "answer: the server closed before its end")
 	}
-	return c.fault(check.Body, "answer: %s, then the server closed", c.steps[c.step].want().Missing(c.received, check.DefaultLimit))
+	return c.fault(check.Body, "%s, then the server closed", describeMismatch(c.steps[c.step].want(), c.received, check.DefaultLimit))
+}
+
+// WrongResponse says what the server has responded in place of what the current step expects; "" if nothing.
+func (c *stepsSession) WrongResponse() string {
+	if !c.answered || c.step == len(c.steps) {
+		return ""
+	}
+	return c.fault(check.Body, "%s", describeMismatch(c.steps[c.step].want(), c.received, check.DefaultLimit)).Error()
+}
+
+// maxQuotedResponse leaves room in a reason for what was expected.
+const maxQuotedResponse = 80
+
+// describeMismatch quotes the beginning of a response that lacks what is wanted.
+func describeMismatch(w check.Want, response []byte, limit int) string {
+	if len(response) == 0 {
+		return "answer: " + w.Missing(response, limit)
+	}
+	quoted := check.Shorten(check.Quote(string(response)), maxQuotedResponse)
+	return fmt.Sprintf("wrong response %s: %s", quoted, w.Missing(response, limit))
 }
 
 // fault returns an error that names the step if there are several.

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,21 +50,21 @@ func TestSteps(t *testing.T) {
 		{"an SMTP session", smtp, mail, checktest.Passing("step 5 of 5 done")},
 		{"two responses in one packet", []string{"one", "two"}, checktest.Dialog("one two"), checktest.Passing("step 2 of 2 done")},
 		{"one response does not match twice", []string{"one", "one"}, checktest.Greets("one ", checktest.Closes),
-			checktest.Fail(check.Body, `step 2: answer: "one" not found in 1 bytes, then the server closed`)},
+			checktest.Fail(check.Body, `step 2: wrong response " ": "one" not found in 1 bytes, then the server closed`)},
 		{"responses in the wrong order", []string{"two", "one"}, checktest.Greets("one two", checktest.Closes),
 			checktest.Fail(check.Body, `step 2: answer: "one" not found in 0 bytes, then the server closed`)},
 		{"bytes", []string{"#00 ff"}, checktest.Greets("x\x00\xff", checktest.Hold), checktest.Passing("answer as expected")},
 		{"wildcards", []string{"#0a..4."}, checktest.Greets("x\n\n\xee\x4f", checktest.Hold), checktest.Passing("answer as expected")},
 		{"other bytes", []string{"#0a..4."}, checktest.Greets("\x0a\x00\x50", checktest.Closes),
-			checktest.Fail(check.Body, `answer: bytes 0a..4. not found in 3 bytes, then the server closed`)},
+			checktest.Fail(check.Body, `wrong response "\n\x00P": bytes 0a..4. not found in 3 bytes, then the server closed`)},
 		{"a pattern that does not match", []string{"220", "~^ ok"}, checktest.Greets("220 no", checktest.Closes),
-			checktest.Fail(check.Body, `step 2: answer: no match of "^ ok" in 3 bytes, then the server closed`)},
+			checktest.Fail(check.Body, `step 2: wrong response " no": no match of "^ ok" in 3 bytes, then the server closed`)},
 		{"silence after the second step", []string{"220 ", ">x", "250"}, checktest.Dialog("220 ", "<x"), checktest.Fail(check.Timeout,
 			"no answer within 400ms (connected, step 2 of 3 done, 0 bytes received, not what is expected)")},
 		{"a reset after the first step", []string{"220 ", ">EHLO", "250"}, checktest.Dialog("220 ", "<HELO"), checktest.Fail(check.Refused,
 			"connection reset by peer (connected, step 2 of 3 done, 0 bytes received, not what is expected)")},
 		{"an endless second response", []string{"220", "250"}, func(c *net.TCPConn) { io.WriteString(c, "220"); checktest.Endless("x")(c) },
-			checktest.Fail(check.Body, `step 2: answer: "250" not found in the first 65536 bytes`)},
+			checktest.Fail(check.Body, `step 2: wrong response "`+strings.Repeat("x", 57)+`...": "250" not found in the first 65536 bytes`)},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -107,4 +108,12 @@ func TestOneSimulatedTextAnswersAllSteps(t *testing.T) {
 	if res := c.Simulate(t.Context(), check.Target{}, check.Reply{Text: "one two"}); res.Outcome != check.Pass {
 		t.Errorf("got %+v, want a pass", res)
 	}
+}
+
+func TestTheRestOfAnEarlierResponseIsNoWrongResponse(t *testing.T) {
+	t.Parallel()
+	c := TCP{Steps: []Step{{Expect: []byte("220")}, {Send: []byte("NOOP\n"), Expect: []byte("250")}}}
+	addr := checktest.Serve(t, checktest.Greets("220 ok", checktest.Hold))
+	want := checktest.Fail(check.Timeout, "no answer within 400ms (connected, step 1 of 2 done, 5 bytes sent, 3 bytes received, not what is expected)")
+	checktest.Expect(t, checktest.AskFor(t, c, addr, want), want)
 }

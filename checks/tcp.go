@@ -8,6 +8,7 @@ import (
 	"luavs/checks/check"
 	"luavs/checks/connect"
 	"luavs/checks/poller"
+	"luavs/checks/transcript"
 )
 
 // TCP passes when a connection opens and the server responds as expected. The zero TCP
@@ -40,7 +41,26 @@ func (c TCP) String() string {
 
 // Check implements [Check].
 func (c TCP) Check(ctx context.Context, t check.Target) check.Result {
-	return poller.PollOnce(ctx, c, t)
+	shown := transcript.From(ctx)
+	if shown == nil {
+		return poller.PollOnce(ctx, c, t)
+	}
+	shown.Connecting(c.Route.Address(t))
+	return poller.PollOnce(ctx, transcribedTCP{c, shown}, t)
+}
+
+// transcribedTCP is a [TCP] whose steps appear in a transcript.
+type transcribedTCP struct {
+	TCP
+	shown *transcript.Transcript
+}
+
+func (c transcribedTCP) NewSession() poller.Session {
+	session := c.TCP.NewSession()
+	if steps, ok := session.(*stepsSession); ok {
+		steps.shown = c.shown
+	}
+	return session
 }
 
 // NewSession implements [poller.Pollable].

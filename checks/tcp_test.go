@@ -38,14 +38,14 @@ func TestTCP(t *testing.T) {
 		{"the expected response among other text", ping, checktest.Answers("hello +PONG\r\nbye", checktest.Hold), checktest.Pass},
 		{"a banner matches", banner, checktest.Greets("220 mail ESMTP\r\n", checktest.Hold), checktest.Pass},
 		{"a banner does not match", banner, checktest.Greets("554 go away\r\n", checktest.Closes),
-			checktest.Fail(check.Body, `answer: no match of "^220 .*ESMTP" in 13 bytes, then the server closed`)},
+			checktest.Fail(check.Body, `wrong response "554 go away\r\n": no match of "^220 .*ESMTP" in 13 bytes, then the server closed`)},
 		{"text and pattern match", both, checktest.Greets("ok v1\n", checktest.Hold), checktest.Pass},
 		{"the text matches and the pattern does not", both, checktest.Greets("ok v\n", checktest.Closes),
-			checktest.Fail(check.Body, `answer: no match of "v\\d" in 5 bytes, then the server closed`)},
+			checktest.Fail(check.Body, `wrong response "ok v\n": no match of "v\\d" in 5 bytes, then the server closed`)},
 		{"the pattern matches and the text does not", both, checktest.Greets("v1\n", checktest.Closes),
-			checktest.Fail(check.Body, `answer: "ok" not found in 3 bytes, then the server closed`)},
+			checktest.Fail(check.Body, `wrong response "v1\n": "ok" not found in 3 bytes, then the server closed`)},
 		{"a wrong response, and the connection stays open", ping, checktest.Answers("-ERR\r\n", checktest.Hold), checktest.Fail(check.Timeout,
-			"no answer within 400ms (connected, 6 bytes sent, 6 bytes received, not what is expected)")},
+			`wrong response "-ERR\r\n": "+PONG\r\n" not found in 6 bytes before the timeout`)},
 		{"no response", ping, checktest.Hold, checktest.Fail(check.Timeout,
 			"no answer within 400ms (connected, 6 bytes sent, 0 bytes received, not what is expected)")},
 		{"a close without a response", ping, checktest.Answers("", checktest.Closes),
@@ -53,7 +53,7 @@ func TestTCP(t *testing.T) {
 		{"a reset", ping, checktest.Answers("", checktest.Reset), checktest.Fail(check.Refused,
 			"connection reset by peer (connected, 6 bytes sent, 0 bytes received, not what is expected)")},
 		{"an endless response", ping, checktest.Endless("x"),
-			checktest.Fail(check.Body, `answer: "+PONG\r\n" not found in the first 65536 bytes`)},
+			checktest.Fail(check.Body, `wrong response "`+strings.Repeat("x", 57)+`...": "+PONG\r\n" not found in the first 65536 bytes`)},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"luavs/checks/connect"
 	"luavs/checks/poller"
 	"luavs/checks/tlsclient"
+	"luavs/checks/transcript"
 )
 
 // Handshake holds the settings of a TLS check. Use [NewHandshake] to make a check of
@@ -80,6 +81,7 @@ func (c *HandshakeCheck) run(r *check.Run, t check.Target) error {
 	if len(c.set.Steps) > 0 {
 		d := newStepsSession(c.set.Route, "", c.set.Steps)
 		defer d.Free()
+		d.shown = transcript.From(r.Context)
 		return poller.RunSession(r, s, d, c.set.Route.Address(t))
 	}
 	if s.CertificateRequested && state.Version >= tls.VersionTLS13 {

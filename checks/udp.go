@@ -11,6 +11,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/checks/connect"
+	"luavs/checks/transcript"
 )
 
 // maxDatagram is the largest payload of UDP over IPv4.
@@ -81,6 +82,8 @@ func (c UDP) result(r *check.Run, answer []byte, err error) check.Result {
 
 // ask sends the datagram and returns the answer.
 func (c UDP) ask(r *check.Run, t check.Target) ([]byte, error) {
+	shown := transcript.From(r.Context)
+	shown.Connecting(c.Route.Address(t))
 	s, closeConn, err := openDatagrams(r, c.Route, c.Route.Address(t), unix.SOCK_DGRAM, 0)
 	if err != nil {
 		return nil, err
@@ -90,7 +93,10 @@ func (c UDP) ask(r *check.Run, t check.Target) ([]byte, error) {
 		return nil, err
 	}
 	r.AddStep("%d bytes sent", len(c.Send))
-	return s.receive()
+	shown.Sent(c.Send)
+	answer, err := s.receive()
+	shown.Received(answer)
+	return answer, err
 }
 
 func (c UDP) needsReply() bool {
@@ -103,7 +109,7 @@ func (c UDP) judge(r *check.Run, answer []byte) error {
 		return check.Faultf(check.Body, "answer: %d bytes, want %s", n, c.lengths())
 	}
 	if w := (check.Want{Text: c.Expect, Pattern: c.ExpectMatch, Hex: c.ExpectHex}); !w.MetBy(answer) {
-		return check.Faultf(check.Body, "answer: %s", w.Missing(answer, maxDatagram+1))
+		return check.Faultf(check.Body, "%s", describeMismatch(w, answer, maxDatagram+1))
 	}
 	r.AddStep("answer of %d bytes", len(answer))
 	return nil

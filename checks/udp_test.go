@@ -42,11 +42,11 @@ func TestUDP(t *testing.T) {
 		want   check.Result
 	}{
 		{"an answer with the text", text, echoWith("> "), checktest.Passing("answer of 6 bytes")},
-		{"an answer without it", UDP{Expect: []byte("pong")}, echoWith("ping"), checktest.Fail(check.Body, `answer: "pong" not found in 4 bytes`)},
+		{"an answer without it", UDP{Expect: []byte("pong")}, echoWith("ping"), checktest.Fail(check.Body, `wrong response "ping": "pong" not found in 4 bytes`)},
 		{"an answer that matches", UDP{Send: []byte("7"), ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Pass},
-		{"an answer that does not", UDP{ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Fail(check.Body, `answer: no match of "^v\\d$" in 1 bytes`)},
+		{"an answer that does not", UDP{ExpectMatch: regexp.MustCompile(`^v\d$`)}, echoWith("v"), checktest.Fail(check.Body, `wrong response "v": no match of "^v\\d$" in 1 bytes`)},
 		{"an answer with the bytes", UDP{Send: []byte{0xff}, ExpectHex: parseHex(t, "00f.")}, echoWith("\x00"), checktest.Pass},
-		{"an answer with others", UDP{ExpectHex: parseHex(t, "00f.")}, echoWith("\x00\x0f"), checktest.Fail(check.Body, "answer: bytes 00f. not found in 2 bytes")},
+		{"an answer with others", UDP{ExpectHex: parseHex(t, "00f.")}, echoWith("\x00\x0f"), checktest.Fail(check.Body, `wrong response "\x00\x0f": bytes 00f. not found in 2 bytes`)},
 		{"any answer, to an empty datagram", UDP{Reply: true}, echoWith("x"), checktest.Passing("answer of 1 bytes")},
 		{"an empty answer", UDP{Reply: true}, echoWith(""), checktest.Passing("answer of 0 bytes")},
 		{"an answer that is too short", UDP{MinLength: 5}, echoWith("four"), checktest.Fail(check.Body, "answer: 4 bytes, want 5 or more")},
@@ -78,7 +78,10 @@ func TestUDPWithNSD(t *testing.T) {
 	addr := nsd(t)
 	checktest.Expect(t, checktest.Ask(t, c, addr, checktest.Long), checktest.Passing("answer of 101 bytes"))
 	c.ExpectHex = parseHex(t, "04d3")
-	checktest.Expect(t, checktest.Ask(t, c, addr, checktest.Long), checktest.Fail(check.Body, "answer: bytes 04d3 not found in 101 bytes"))
+	got := checktest.Ask(t, c, addr, checktest.Long)
+	if got.Cause != check.Body || !regexp.MustCompile(`^wrong response "\\x04.*: bytes 04d3 not found in 101 bytes$`).MatchString(got.Reason) {
+		t.Errorf("got %+v", got)
+	}
 	late := checktest.Fail(check.Timeout, "no answer within 400ms (8 bytes sent)")
 	checktest.Expect(t, checktest.AskFor(t, UDP{Send: []byte("no query"), Reply: true}, addr, late), late)
 }

@@ -20,7 +20,7 @@ func TestReasonOfACheckThatIsLate(t *testing.T) {
 	})
 	silent := scripttest.DatagramServer(t, func([]byte) []byte { return nil })
 	for _, c := range []struct{ addr, check, want string }{
-		{mute, `check.nntp { timeout = %q }`, "no answer within 400ms (connected to " + mute + ", 2 bytes received, not enough)"},
+		{mute, `check.nntp { timeout = %q }`, "no answer within 400ms (connected to " + mute + ", 2 bytes received, not enough: \"22\")"},
 		{mute, `check.lua { timeout = %q, function(rs) try(tcp.connect(rs.addr)):starttls { timeout = "1h" } end }`, "no answer within 400ms (connected to " + mute + ", no TLS handshake)"},
 		{silent, `check.ntp { timeout = %q }`, "no answer within 400ms (nothing came from " + silent + ")"},
 		{mute, `check.lua { timeout = %q, function(rs) sleep("1h") end }`, "the check's function did not end in time"},

@@ -16,6 +16,10 @@ type Run struct {
 	Steps    []string  // what is done, for the reason of a failure
 	degraded *fault    // what keeps a pass from being a good one; nil for nothing
 	Expires  time.Time // when the server's certificate ends
+
+	// WrongResponse describes a response that is not the expected one, while the run waits for more. If the
+	// run then times out, it is the reason.
+	WrongResponse string
 }
 
 // Start returns a run that has done nothing yet. It ends with ctx.
@@ -94,6 +98,11 @@ func TimeoutResult(text string, steps []string) Result {
 	return FailResult(Timeout, "%s (%s)", text, stepsText(steps))
 }
 
+// WrongResponseResult returns the result of a run that timed out after a response that is not the expected one.
+func WrongResponseResult(description string) Result {
+	return FailResult(Timeout, "%s before the timeout", description)
+}
+
 // FailResult returns a fail with its cause and its reason. With the cause [Local] it
 // returns Unknown, because the server is not to blame.
 func FailResult(c Cause, format string, args ...any) Result {
@@ -115,6 +124,9 @@ func (r *Run) Stopped() Result {
 	why := context.Cause(r.Context)
 	if !errors.Is(r.Context.Err(), context.DeadlineExceeded) {
 		return FailResult(Local, "canceled: %v", why)
+	}
+	if r.WrongResponse != "" {
+		return WrongResponseResult(r.WrongResponse)
 	}
 	text := why.Error()
 	if why == context.DeadlineExceeded {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/checks/transcript"
 )
 
 // Dial opens a connection that ends with the context of the run. The caller calls
@@ -33,6 +34,7 @@ func Open(r *check.Run, route Route, t check.Target) (*net.TCPConn, error) {
 	if err != nil {
 		return nil, err
 	}
+	transcript.From(r.Context).Connecting(to)
 	c, err := route.Dialer().DialContext(r.Context, "tcp", to.String())
 	if err != nil {
 		return nil, err

@@ -4,5 +4,5 @@
 //
 // A connection ends with the context of its run. Data that the server sent last is read
 // before the close, so that the server sees no reset. The package judges no response.
-// Of LuaVS it must import package check only.
+// Of LuaVS it must import packages check and transcript only.
 package connect

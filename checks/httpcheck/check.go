@@ -11,6 +11,7 @@ import (
 	"luavs/checks/connect"
 	"luavs/checks/poller"
 	"luavs/checks/tlsclient"
+	"luavs/checks/transcript"
 )
 
 // HTTP holds the settings of an HTTP check. The zero HTTP requests "/" over plain
@@ -79,7 +80,7 @@ type HTTPCheck struct {
 
 // Check implements [Check].
 func (c *HTTPCheck) Check(ctx context.Context, t check.Target) check.Result {
-	if c.template != nil {
+	if c.template != nil && transcript.From(ctx) == nil { // the poller does not keep the header of a response
 		return poller.PollOnce(ctx, c, t)
 	}
 	r := check.Start(ctx)
@@ -134,6 +135,9 @@ func (c *HTTPCheck) runOne(r *check.Run, t check.Target, q *request, left int) (
 		return next, err
 	}
 	whole, err := c.judge(r, response)
+	if err != nil && transcript.From(r.Context) != nil {
+		c.showBody(r, conn, response)
+	}
 	if err != nil || !whole || !conn.canBeReused(response) || !c.idle.put(conn) {
 		conn.close()
 	}
@@ -173,11 +177,15 @@ func (c *HTTPCheck) sendReused(r *check.Run, conn *connection, q *request) (*htt
 
 // exchange sends a request, and closes the connection if there is no response.
 func exchange(r *check.Run, conn *connection, q *request) (*http.Response, error) {
+	shown := transcript.From(r.Context)
+	shown.Request(q.method, q.authority, q.path, q.header, int64(len(q.body)))
 	response, err := conn.http.exchange(r, q)
 	if err != nil {
 		conn.close()
+		return nil, err
 	}
-	return response, err
+	shown.Response(response)
+	return response, nil
 }
 
 // isPlain reports whether a [poller.Poller] can run the check: it sends one HTTP/1.1

@@ -288,6 +288,6 @@ func PollOnce(ctx context.Context, c Pollable, to check.Target) check.Result {
 		return r
 	}
 	r := check.Start(ctx)
-	p.runs.each(func(c *run) { r.Steps = c.steps() })
+	p.runs.each(func(c *run) { r.Steps, r.WrongResponse = c.steps(), wrongResponse(c.session) })
 	return r.Stopped()
 }

@@ -255,6 +255,8 @@ func (c *run) result(err error) check.Result {
 	switch {
 	case err == nil:
 		return check.Result{Outcome: check.Pass, Reason: c.session.PassReason()}
+	case err == errTimeout && wrongResponse(c.session) != "":
+		return check.WrongResponseResult(wrongResponse(c.session))
 	case err == errTimeout:
 		return check.TimeoutResult(fmt.Sprintf("no answer within %v", c.Limit), c.steps())
 	}

@@ -53,6 +53,15 @@ type SourceSession interface {
 	SetSource(from netip.AddrPort)
 }
 
+// wrongResponse returns what a session says of a response that it does not accept, although more data could
+// complete it; "" if there is none.
+func wrongResponse(s Session) string {
+	if expecting, ok := s.(interface{ WrongResponse() string }); ok {
+		return expecting.WrongResponse()
+	}
+	return ""
+}
+
 // An Action is what the caller of a [Session] does next.
 type Action uint8
 
@@ -82,7 +91,7 @@ var receiveBuffers = sync.Pool{New: func() any { return new([receiveSize]byte) }
 
 // RunSession runs a session to its end over a connection that may block.
 func RunSession(r *check.Run, conn io.ReadWriter, d Session, to netip.AddrPort) error {
-	defer func() { r.Steps = d.Progress(r.Steps) }()
+	defer func() { r.Steps, r.WrongResponse = d.Progress(r.Steps), wrongResponse(d) }()
 	buf := receiveBuffers.Get().(*[receiveSize]byte)
 	defer receiveBuffers.Put(buf)
 	for next := SendMore; ; {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/checks/transcript"
 )
 
 // A Client makes TLS connections with the same settings, and follows their files. It is safe for
@@ -72,6 +73,7 @@ func (c *Client) Handshake(r *check.Run, conn net.Conn, addr netip.Addr) (*Conn,
 		return nil, Fault(r, err)
 	}
 	r.AddStep("TLS handshake done")
+	transcript.From(r.Context).Secured(s.Conn)
 	return s, c.JudgeExpiry(r, end)
 }
 

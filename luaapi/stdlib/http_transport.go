@@ -127,7 +127,7 @@ func newHTTPClient(t transport, config *tls.Config) *resty.Client {
 	if t.follow {
 		redirect = followRedirect
 	}
-	return resty.NewWithClient(&http.Client{Transport: guardCertificate(wire)}).
+	return resty.NewWithClient(&http.Client{Transport: transcribingTransport{guardCertificate(wire)}}).
 		SetAllowGetMethodPayload(true).
 		SetDisableWarn(true).
 		SetHeader("User-Agent", userAgent).

@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/transcript"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
@@ -71,6 +72,7 @@ func (s *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 		return nil, nil, err
 	}
 	host.SetProgress(ctx, func() string { return "not connected to " + to.addr })
+	transcript.From(ctx).ConnectingTo(to.addr)
 	dialer := to.route.Dialer()
 	dialer.Timeout = to.timeout
 	if network == "udp" && to.route.Source.IsValid() {

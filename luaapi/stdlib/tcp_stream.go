@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/checks/transcript"
 	"luavs/luaapi/host"
 )
 
@@ -90,7 +92,7 @@ func (s *stream) take(ctx context.Context, find finder, most int, timeout time.D
 		if len(s.buf) > most {
 			return nil, &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received without it, which is the limit", most)}
 		}
-		if err := s.fill(timeout); err != nil {
+		if err := s.fill(ctx, timeout); err != nil {
 			return nil, err
 		}
 	}
@@ -98,11 +100,19 @@ func (s *stream) take(ctx context.Context, find finder, most int, timeout time.D
 
 // received describes the data in the buffer, for messages.
 func (s *stream) received() string {
-	return fmt.Sprintf("connected to %s, %d bytes received, not enough", s.addr, len(s.buf))
+	return fmt.Sprintf("connected to %s, %d bytes received, not enough%s", s.addr, len(s.buf), s.quoteBuffer())
+}
+
+// quoteBuffer returns the end of a message that shows the data in the buffer, which may be a wrong response.
+func (s *stream) quoteBuffer() string {
+	if len(s.buf) == 0 {
+		return ""
+	}
+	return ": " + check.Quote(string(s.buf))
 }
 
 // fill waits for more bytes.
-func (s *stream) fill(timeout time.Duration) error {
+func (s *stream) fill(ctx context.Context, timeout time.Duration) error {
 	if s.end != nil {
 		return s.endError()
 	}
@@ -110,11 +120,12 @@ func (s *stream) fill(timeout time.Duration) error {
 		s.buf = slices.Grow(s.buf, max(512, len(s.buf)))
 	}
 	n, err := s.conn.Read(s.buf[len(s.buf):min(cap(s.buf), maxBuffer+1)])
+	transcript.From(ctx).Received(s.buf[len(s.buf) : len(s.buf)+n])
 	s.buf = s.buf[:len(s.buf)+n]
 	switch {
 	case n > 0 || err == nil:
 	case isTimeout(err):
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes came", timeout, len(s.buf))}
+		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes came%s", timeout, len(s.buf), s.quoteBuffer())}
 	default:
 		s.end = err
 	}
@@ -132,6 +143,7 @@ func (s *stream) endError() error {
 func (s *stream) send(ctx context.Context, data []byte, timeout time.Duration) error {
 	host.SetProgress(ctx, s.received)
 	defer withDeadline(ctx, s.conn, timeout)()
+	transcript.From(ctx).Sent(data)
 	_, err := s.conn.Write(data)
 	return netFailure(err, timeout)
 }

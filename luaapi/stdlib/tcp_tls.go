@@ -10,6 +10,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/transcript"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/settings"
@@ -71,6 +72,7 @@ func (s *stream) startTLS(ctx context.Context, config *tls.Config, timeout time.
 		cause, reason := checks.BlameTLS(err)
 		return &host.Failure{Cause: cause, Reason: reason}
 	}
+	transcript.From(ctx).Secured(secure)
 	s.conn, s.secure = secure, true
 	return nil
 }

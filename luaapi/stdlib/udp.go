@@ -10,6 +10,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/transcript"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
@@ -79,6 +80,7 @@ func luaSendDatagram(L *lua.LState, s *datagramSocket) int {
 	var err error
 	s.use(L, what, func(ctx context.Context) {
 		defer withDeadline(ctx, s.conn, timeout)()
+		transcript.From(ctx).Sent(data)
 		_, err = s.conn.Write(data)
 	})
 	if err != nil {
@@ -114,6 +116,7 @@ func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Dur
 	buf := datagrams.Get().(*[maxDatagram + 1]byte)
 	defer datagrams.Put(buf)
 	n, err := s.conn.Read(buf[:most+1])
+	transcript.From(ctx).Received(buf[:n])
 	switch {
 	case err != nil:
 		return "", netFailure(err, timeout)

@@ -11,9 +11,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v3"
+
 	"luavs/checks"
 	"luavs/checks/regularfile"
 	"luavs/checks/textfile"
+	"luavs/checks/transcript"
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/source"
@@ -37,6 +40,7 @@ try_monitor "try" { check = tried, try_server "%v" }`
 
 type tryOptions struct {
 	allowed luaapi.Permissions
+	verbose bool
 }
 
 func tryCommand() command {
@@ -47,8 +51,10 @@ func tryCommand() command {
 		summary:    "Run a health check once: a kind such as http, Lua code, FILE.lua or FILE.lua:FUNCTION",
 		example:    `luavs try 'check.http { path = "/healthz" }' 192.168.0.1:80`,
 		likeDaemon: true,
-		flags:      allowFlags(&o.allowed),
-		run:        o.run,
+		flags: append([]cli.Flag{
+			boolFlag("verbose", &o.verbose, "show what the check sends and receives, with secrets redacted"),
+		}, allowFlags(&o.allowed)...),
+		run: o.run,
 	}
 }
 
@@ -67,6 +73,9 @@ func (o *tryOptions) run(args []string, env Env) error {
 	c := p.Config()
 	if own {
 		c.Services = c.Services[len(c.Services)-1:]
+	}
+	if o.verbose {
+		ctx = transcript.With(ctx, env.Out)
 	}
 	return probeServer(ctx, c, args[1], env)
 }
