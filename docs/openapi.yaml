@@ -214,6 +214,26 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /v1/notifiers/tested:
+    post:
+      operationId: notifierTested
+      summary: End the problem of a notifier that has delivered a test
+      description: "`luavs notify --test` sends this."
+      x-role: socket
+      security: []
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/TestedNotifier"}}}
+      responses:
+        "200":
+          description: The notifier.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TestedNotifier"}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/NoKey"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /v1/eval:
     post:
       operationId: eval
@@ -414,6 +434,13 @@ components:
       properties:
         name: {type: string, description: "The name of the job."}
         policy: {type: string, description: "The path or file name of its policy, if several have a job of this name."}
+
+    TestedNotifier:
+      description: A notifier. Unknown keys are rejected.
+      type: object
+      required: [id]
+      properties:
+        id: {type: string, description: "An opaque identifier, which follows from the name of its policy file and its destination."}
 
     EvalRequest:
       description: Code for a policy. Unknown keys are rejected.

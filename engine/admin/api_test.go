@@ -137,6 +137,8 @@ func TestEveryRouteWithEveryKey(t *testing.T) {
 			"POST /v1/eval":          {403, 403, 403, 403, 403, 403, 401, 401, 401},
 			"POST /v1/eval/complete": {403, 403, 403, 403, 403, 403, 401, 401, 401},
 			"POST /v1/keys":          {403, 403, 403, 403, 403, 403, 401, 401, 401},
+
+			"POST /v1/notifiers/tested": {403, 403, 403, 403, 403, 403, 401, 401, 401},
 		}
 		for _, route := range Routes() {
 			codes := want[route.pattern()]

@@ -35,6 +35,8 @@ var jsonBodies = map[string]struct{ request, reply any }{
 	"POST /v1/eval":          {engine.EvalRequest{}, evalReply{}},
 	"POST /v1/eval/complete": {engine.EvalRequest{}, completeReply{}},
 	"POST /v1/keys":          {KeyRequest{}, KeyReply{}},
+
+	"POST /v1/notifiers/tested": {testedRequest{}, testedRequest{}},
 }
 
 // documentedRoutes returns the operations of the OpenAPI file by their patterns.

@@ -60,6 +60,9 @@ type Server struct {
 	// CancelWork ends a run of a job, or other work of a policy.
 	CancelWork func(context.Context, engine.JobRequest) (model.Work, error)
 
+	// NoteNotifierTest ends the problem of a notifier that has delivered a test.
+	NoteNotifierTest func(ctx context.Context, id string) error
+
 	// Eval runs code in a policy, and passes on what it prints. Complete returns the names that can finish such code.
 	Eval     func(ctx context.Context, r engine.EvalRequest, print func(line string)) (engine.EvalResult, error)
 	Complete func(context.Context, engine.EvalRequest) ([]string, error)

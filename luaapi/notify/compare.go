@@ -103,6 +103,7 @@ type aftermath struct {
 	dismissed map[problemID]bool
 	unwanted  map[problemID]bool          // open, but the notifier no longer covers them
 	outages   map[problemID]model.Problem // that each server and virtual server would have if it were down
+	servers   map[string]*model.Problem   // those of the real servers, by their subjects
 
 	awaitsPolicies bool // it covers policies that may not be active yet
 }
@@ -110,7 +111,7 @@ type aftermath struct {
 func newAftermath(list *model.ProblemList, subjects []journal.Subject, allPolicies bool) *aftermath {
 	m := &aftermath{
 		list: list, undecided: map[problemID]bool{}, unwanted: map[problemID]bool{}, outages: map[problemID]model.Problem{},
-		dismissed: map[problemID]bool{}, awaitsPolicies: allPolicies && !list.Complete,
+		dismissed: map[problemID]bool{}, servers: map[string]*model.Problem{}, awaitsPolicies: allPolicies && !list.Complete,
 	}
 	for key := range list.Undecided {
 		m.undecided[idOf(key)] = true
@@ -128,6 +129,9 @@ func newAftermath(list *model.ProblemList, subjects []journal.Subject, allPolici
 		}
 		p.Service, p.ServiceName, p.Server, p.Addr = s.Service, s.Name, s.Server, s.Addr
 		m.outages[idOf(p.Key())] = p
+		if p.Addr != "" {
+			m.servers[p.Subject()] = &p
+		}
 	}
 	return m
 }
@@ -189,8 +193,8 @@ func (m *aftermath) ending(id problemID, a alert) line {
 		return dismissal(a)
 	case m.isRemoved(id, a):
 		return removal(a)
-	case l.name == model.ProblemServerDown:
-		l.server = new(m.outages[id])
+	default:
+		l.server, l.state = m.servers[a.subject()], l.what
 	}
 	return l
 }

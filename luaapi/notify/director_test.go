@@ -8,8 +8,10 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,8 +48,9 @@ type director struct {
 	policy  *luaapi.Policy
 	stop    func()
 
-	name string               // as --director gives it
-	vips func() []vrrp.Status // stands in for VRRP; may be nil
+	name       string               // as --director gives it
+	vips       func() []vrrp.Status // stands in for VRRP; may be nil
+	savesState bool                 // the engine continues where it stopped, as in the daemon
 }
 
 // newDirector returns a running director. With a nil world, its messages really go out.
@@ -65,6 +68,11 @@ func newDirector(t *testing.T, world *host.World, source string) *director {
 func (d *director) start(source string) {
 	d.engine, d.policy = engine.New(d.options.Kernel, d.options.Log), nil
 	d.engine.UseDirector(func(s *engine.Status) { s.Director = d.name })
+	if d.savesState {
+		d.engine.UseKeeper(d.options.Store)
+		d.engine.Journal().UseKeeper(d.options.Store.Records("journal"))
+		d.engine.UseProblemKeeper(d.options.Store.Records("problems"))
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { d.engine.Run(ctx) })
@@ -117,6 +125,7 @@ type receiver struct {
 	mu       sync.Mutex
 	respond  func(w http.ResponseWriter, r *http.Request, body string) // nil: it accepts all
 	requests []request
+	delay    atomic.Int64 // of each response, as a duration
 }
 
 type request struct {
@@ -128,6 +137,7 @@ type request struct {
 func (s *receiver) world() *host.World { return &host.World{HTTP: s} }
 
 func (s *receiver) RoundTrip(r *http.Request) (*http.Response, error) {
+	time.Sleep(time.Duration(s.delay.Load()))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var body []byte
@@ -176,6 +186,11 @@ func accepted[T any](t *testing.T, s *receiver) (all []T) {
 	}
 	return all
 }
+
+var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d [\w+-]+`)
+
+// withoutTimes replaces the times in a message, which depend on the time zone.
+func withoutTimes(text string) string { return timestamp.ReplaceAllString(text, "TIME") }
 
 func wantIn(t *testing.T, got any, want string) {
 	t.Helper()

@@ -8,8 +8,25 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A notifier that has failed is a problem until it has delivered a message, even if it has nothing left to send. The
+// A notifier that has failed is a problem until it has delivered a message or a test, even if it has nothing left to send. The
 // reason is saved, because neither a reload nor a restart proves that it works.
+
+// ID identifies the notifier among those of all policies. It is the same in each process that loads the policy.
+func (n *Notifier) ID() string { return n.job() }
+
+// NoteTest records that another process has delivered a test with this notifier. The next run ends its problem, and
+// retries what is undelivered. It does not block.
+func (n *Notifier) NoteTest() { n.wasTested.Store(true) }
+
+// acceptTest forgets the last failure if a test has been delivered since the last run.
+func (n *Notifier) acceptTest() error {
+	wasTested := n.wasTested.Swap(false)
+	if !wasTested {
+		return nil
+	}
+	n.retries.hurry()
+	return n.setLastFailure("")
+}
 
 // noteOutcome updates the last failure after a delivery.
 func (n *Notifier) noteOutcome(d *delivery) error {

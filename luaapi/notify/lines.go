@@ -16,10 +16,13 @@ import (
 type line struct {
 	name   model.ProblemName
 	what   string
-	whom   []string       // empty if what is a whole sentence
-	facts  string         // that apply to its subject alone, such as the address; they follow what
-	detail []string       // further lines, such as what to do
-	server *model.Problem // only if a real server has gone down or is up again
+	whom   []string // empty if what is a whole sentence
+	facts  string   // that apply to its subject alone, such as the address; they follow what
+	detail []string // further lines, such as what to do
+
+	// If the subject is a real server, server has it with the evidence, and state is what without the evidence.
+	server *model.Problem
+	state  string
 }
 
 // plurals has the verbs with which a line can begin, for several subjects.
@@ -40,33 +43,42 @@ func (l line) text() string {
 	return journal.List(l.whom, len(l.whom)) + " " + what + l.facts
 }
 
-// byMachine replaces the lines about the real servers of a machine that is behind several virtual servers by one
-// line, which says that the machine is in a state.
-func byMachine(all []line, state string) (merged []line) {
-	var servers []model.Problem
+// byMachine replaces the lines that say the same about one machine in several virtual servers by a single line.
+func byMachine(all []line) (merged []line) {
+	servers := map[string][]model.Problem{}
 	for _, l := range all {
 		if l.server != nil {
-			servers = append(servers, *l.server)
+			servers[l.state] = append(servers[l.state], *l.server)
 		}
 	}
-	machines, named := outlook.FailedMachines(servers), map[*outlook.Machine]bool{}
+	machines := map[string]map[string]*outlook.Machine{} // by state and address
+	for state, problems := range servers {
+		machines[state] = outlook.FailedMachines(problems)
+	}
+	named := map[*outlook.Machine]bool{}
 	for _, l := range all {
-		if l.server == nil || machines[l.server.Addr] == nil {
+		var m *outlook.Machine
+		if l.server != nil {
+			m = machines[l.state][l.server.Addr]
+		}
+		switch {
+		case m == nil:
 			merged = append(merged, l)
-			continue
+		case !named[m]:
+			named[m] = true
+			merged = append(merged, l.about(m))
 		}
-		m := machines[l.server.Addr]
-		if named[m] {
-			continue
-		}
-		named[m] = true
-		what := state + " in " + journal.List(m.Services, len(m.Services))
-		if m.Reason != "" {
-			what += ": " + m.Reason
-		}
-		merged = append(merged, line{name: l.name, whom: []string{m.Name}, what: checks.Printable(what, maxSummary)})
 	}
 	return merged
+}
+
+// about returns a line about a real server for its whole machine.
+func (l line) about(m *outlook.Machine) line {
+	what := l.state + " in " + journal.List(m.Services, len(m.Services))
+	if m.Reason != "" {
+		what += ": " + m.Reason
+	}
+	return line{name: l.name, whom: []string{m.Name}, what: checks.Printable(what, maxSummary), detail: l.detail}
 }
 
 // A group is the lines that say the same about different subjects.
@@ -117,7 +129,7 @@ const indent = "  "
 
 // paragraph returns the texts of lines by rank. What to do about a kind of problem is said once.
 func paragraph(prefix string, all []line) (texts []string) {
-	groups := groupsOf(all)
+	groups := groupsOf(byMachine(all))
 	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(rank(a[0].name), rank(b[0].name)) })
 	explained := map[model.ProblemName]bool{}
 	for _, g := range groups {

@@ -119,8 +119,8 @@ func (r *report) sumUp(changes []change) Message {
 			ended = append(ended, c.line)
 		}
 	}
-	endings := paragraph(resolvedPrefix, byMachine(ended, isUpAgain))
-	all := slices.Concat(paragraph("", byMachine(began, isDown)), notes, endings)
+	endings := paragraph(resolvedPrefix, ended)
+	all := slices.Concat(paragraph("", began), notes, endings)
 	m := Message{Kind: changes[0].Kind, Subject: all[0]}
 	endsOutage := slices.ContainsFunc(changes, func(c change) bool { return c.Kind == resolvedKind && c.Severity == critical })
 	if endsOutage && m.Kind != resolvedKind { // a pager may show only the subject

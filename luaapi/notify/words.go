@@ -10,18 +10,16 @@ import (
 	"luavs/engine/outlook"
 )
 
-const (
-	resolvedPrefix = "Resolved: "
-	isDown         = "down"
-	isUpAgain      = "up again"
-)
+const resolvedPrefix = "Resolved: "
 
 // beginning returns the line for a new problem.
 func (r *report) beginning(p model.Problem) line {
 	l := line{name: p.Name, whom: []string{p.Subject()}, what: checks.Printable(p.Statement(), maxSummary), facts: r.whereAndWhen(p)}
+	if p.Addr != "" {
+		l.server, l.state = &p, p.Effect
+	}
 	switch {
 	case p.Name == model.ProblemServerDown:
-		l.server = &p
 	case p.Name == model.ProblemServiceAffected:
 		l.what = p.Effect
 		l.facts += ": " + checks.Printable(p.Evidence, maxSummary)
@@ -82,7 +80,7 @@ func end(a alert) line {
 	subject := a.subject()
 	switch {
 	case name == model.ProblemServerDown:
-		return line{name: name, whom: []string{subject}, what: isUpAgain}
+		return line{name: name, whom: []string{subject}, what: "up again"}
 	case name == model.ProblemServiceAffected:
 		return line{name: name, whom: []string{subject}, what: "serves its clients again"}
 	case name == model.ProblemIsolated:

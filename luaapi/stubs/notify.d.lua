@@ -19,7 +19,7 @@ notify = {}
 
 ---@class luavs.Message
 ---@field kind "problem"|"resolved"|"note"|"test"
----@field subject string its first line
+---@field subject string one line: the first, and the end of a critical problem
 ---@field text string
 ---@field host string the director
 ---@field policy string

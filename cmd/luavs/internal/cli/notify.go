@@ -1,18 +1,21 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/engine/admin"
 	"luavs/ipvs"
 	"luavs/luaapi"
 )
 
 type notifyOptions struct {
 	test    bool
+	socket  string
 	allowed luaapi.Permissions
 }
 
@@ -26,6 +29,7 @@ func notifyCommand() command {
 		likeDaemon: true,
 		flags: append([]cli.Flag{
 			boolFlag("test", &o.test, "confirm that real messages are sent"),
+			listenFlag(&o.socket),
 		}, allowFlags(&o.allowed)...),
 		run: o.run,
 	}
@@ -48,6 +52,7 @@ func (o *notifyOptions) run(paths []string, env Env) error {
 				err = fmt.Errorf("%v: %w", n, err)
 			} else {
 				fmt.Fprintf(env.Out, "%v: sent\n", n)
+				o.tellDaemon(n.ID())
 			}
 			results = append(results, err)
 		}
@@ -56,4 +61,12 @@ func (o *notifyOptions) run(paths []string, env Env) error {
 		return errors.New(`notify: no policy tells anybody; add a line such as notify.mail { to = "ops@example.org" }`)
 	}
 	return errors.Join(results...)
+}
+
+// tellDaemon ends the problem that this machine's daemon may have with a notifier. It ignores errors, because a test
+// needs no daemon, and often comes before the daemon has the policy.
+func (o *notifyOptions) tellDaemon(id string) {
+	ctx, cancel := context.WithTimeout(context.Background(), noteTimeout)
+	defer cancel()
+	admin.NewClient(cmp.Or(o.socket, defaultSocket)).NoteNotifierTest(ctx, id)
 }

@@ -97,6 +97,7 @@ func (p *process) work(ctx context.Context) error {
 	server.ServiceMetrics = source.ofServices
 	server.ReloadNow, server.Postponed = p.set.ReloadNow, p.set.Postponed
 	server.RunJob, server.CancelWork = p.engine.RunJob, p.engine.CancelWork
+	server.NoteNotifierTest = p.set.NoteNotifierTest
 	server.Eval, server.Complete = p.engine.Eval, p.engine.Complete
 	g.Go(func() error { return server.Serve(ctx, p.listener) })
 	for _, s := range p.shared {

@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"net/mail"
 	"net/textproto"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -61,7 +62,7 @@ notify.webhook { url = "%s/hook", verify = false }
 notify.slack { url = "%[2]s/s3cret", verify = false }
 notify.slack { url = "%[2]s/s3cret" }`, checktest.Serve(t, submission(chat.TLS, mails)), chat.URL))
 	var out bytes.Buffer
-	code := run([]string{"notify", "--test", policy}, &out, &out)
+	code := run([]string{"notify", "--test", "--listen", filepath.Join(t.TempDir(), "none"), policy}, &out, &out)
 	if text := out.String(); code != cli.ExitFailed || strings.Count(text, ": sent") != 1 || !strings.Contains(text, "status 404") ||
 		!strings.Contains(text, "delivered to some recipients, but not to gone@example.org: 550") ||
 		!strings.Contains(text, "x509") || strings.Contains(text, "s3cret") || !strings.Contains(<-posts, `"kind":"test"`) {
@@ -81,4 +82,29 @@ notify.slack { url = "%[2]s/s3cret" }`, checktest.Serve(t, submission(chat.TLS, 
 	if !strings.Contains(subject, "web1 in shop down") || !strings.Contains(subject, "überlastet") || m.Header["Bcc"] != nil || !bytes.Contains(body, []byte("refused gone@")) {
 		t.Errorf("%v\n%s", m.Header, body)
 	}
+}
+
+func TestATestEndsTheProblemOfANotifier(t *testing.T) {
+	chat := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if !bytes.Contains(body, []byte(`"kind":"test"`)) { // so nothing else can end the problem
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
+	defer chat.Close()
+	policy := writeTemp(t, reportedShop+fmt.Sprintf(`on("start", notify.webhook { url = "%s", gather = "1s" })`, chat.URL))
+	daemon, process, log := startProxy(t, policy, 3)
+	awaitFailures := func(want int) {
+		until(t, func() bool {
+			status, err := daemon.Status(t.Context())
+			return err == nil && len(status.Policies[0].Failures) == want
+		}, log)
+	}
+	awaitFailures(1)
+
+	var out bytes.Buffer
+	if code := run([]string{"notify", "--test", "--listen", adminSocketOf(process), policy}, &out, &out); code != 0 {
+		t.Fatalf("exit code %d: %s", code, &out)
+	}
+	awaitFailures(0)
 }

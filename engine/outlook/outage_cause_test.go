@@ -1,0 +1,37 @@
+package outlook
+
+import (
+	"testing"
+
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+func TestAnOutageHasItsCause(t *testing.T) {
+	markedBy := func(owner model.Owner, by string) func(*status.ServiceStatus) {
+		return func(s *status.ServiceStatus) { s.Servers[0].Mark = &model.Mark{Owner: owner, By: by} }
+	}
+	for _, c := range []struct {
+		letters string
+		edit    func(*status.ServiceStatus)
+		want    string
+	}{
+		{"m", markedBy(model.OwnerOperator, "maria"), "planned work leaves 0 of 1 server up; a1 in maintenance by maria: disk"},
+		{"m", markedBy(model.OwnerWindow.Named("backup"), "window backup"), "planned work leaves 0 of 1 server up; a1 in maintenance by window backup: disk"},
+		{"m", markedBy(model.OwnerRemedy, ""), "0 of 1 server up; a1 in maintenance: disk"},
+		{"mx", markedBy(model.OwnerOperator, "maria"), "0 of 2 servers up; a2 down: refused; a1 in maintenance by maria: disk"},
+		{".", func(s *status.ServiceStatus) {
+			s.Members[0].Weight, s.Servers[0].Degraded, s.Servers[0].Reason = 0, true, "status 404"
+		}, "1 of 1 server up; a1 degraded and given no clients: status 404"},
+		{"", func(s *status.ServiceStatus) {
+			s.Sources = []status.SourceStatus{{Source: "dns", Problem: "no such host"}}
+		}, "0 of 0 servers up; dns: no such host"},
+	} {
+		s := service("a", c.letters)
+		c.edit(&s)
+		outage, _ := firstNamed(RowOf("p.lua", &s).Open, model.ProblemServiceAffected)
+		if outage.Evidence != c.want {
+			t.Errorf("got  %s\nwant %s", outage.Evidence, c.want)
+		}
+	}
+}
