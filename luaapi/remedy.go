@@ -40,9 +40,10 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 // nil, and returns what leader.run would.
 func (rt *runtime) leadRemedy(L *lua.LState) int {
 	job, f := fmt.Sprint("remedy ", L.Get(1)), L.CheckFunction(3)
+	if g := rt.Candidate.Group; g.IsDeclared() {
+		vm.Wait(L, func(ctx context.Context) { g.Values.Sync(ctx) }) // so that a run counts even if this director dies of it
+	}
 	if charge.IsCluster(rt.Host) {
-		// The other directors first get what was stored, so that a run counts even if this one dies of it.
-		vm.Wait(L, func(ctx context.Context) { rt.Candidate.Group.Values.Sync(ctx) })
 		L.Replace(1, lua.LString(rt.jobName(job)))
 		L.Replace(2, f)
 		return rt.leader().Run(L) // it cancels f when the term ends

@@ -13,6 +13,10 @@ import (
 // privatePrefix begins the names of values that stay on their director: the runs of remedies without once.
 const privatePrefix = "remedy/"
 
+// notifierPrefix begins the names of what notifiers have sent. The leaders of a cluster continue from that, whereas each
+// director of a pair keeps its own.
+const notifierPrefix = "notify."
+
 // WindowPrefix begins the names of values that record the last handler of a window. They too stay on their director.
 const WindowPrefix = "luavs window/"
 
@@ -43,13 +47,14 @@ func (s *Store) Share(g *share.Group, policies []string) {
 	all := slices.Collect(maps.Values(s.values))
 	s.mu.Unlock()
 	for _, v := range all {
-		v.share(records, topics[v])
+		v.share(records, topics[v], g.Elects())
 	}
 }
 
-func (v *Values) share(records *share.Records, topic string) {
+func (v *Values) share(records *share.Records, topic string, inCluster bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	v.inCluster = inCluster
 	before := v.topic
 	if v.records, v.topic = records, topic; topic != "" && topic != before {
 		for _, name := range slices.AppendSeq(records.Names(topic), maps.Keys(v.all)) {
@@ -67,7 +72,9 @@ func (v *Values) changed(name string) {
 }
 
 func (v *Values) key(name string) (k share.Key, shared bool) {
-	return share.Key{Topic: v.topic, Name: name}, v.topic != "" && !strings.HasPrefix(name, privatePrefix) && !strings.HasPrefix(name, WindowPrefix)
+	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
+	isPrivate := has(privatePrefix) || has(WindowPrefix) || has(notifierPrefix) && !v.inCluster
+	return share.Key{Topic: v.topic, Name: name}, v.topic != "" && !isPrivate
 }
 
 // follow takes over a value of the directors, or offers them one that they do not know. Each of them keeps

@@ -34,6 +34,8 @@ type Values struct {
 	size    int
 	records *share.Records
 	topic   string // in records; empty: the values are not shared
+
+	inCluster bool // they are shared through etcd
 }
 
 // value is a value with its expiry.

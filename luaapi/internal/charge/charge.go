@@ -42,7 +42,7 @@ type Answer struct {
 }
 
 // IsCluster reports whether the policy's director elects leaders through etcd.
-func IsCluster(h *host.Host) bool { return h.Candidate.Group.IsDeclared() }
+func IsCluster(h *host.Host) bool { return h.Candidate.Group.Elects() }
 
 // Ask returns the present results of the elections. A cluster elects a leader for each job among the directors that ask
 // for it, so the one in charge is always able to do the job. Ask then waits up to two seconds for that election.
