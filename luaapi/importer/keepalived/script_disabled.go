@@ -43,10 +43,17 @@ func (c *converter) mayLack(command []string, user string) bool {
 	return c.cannotStart(command, user) != nil
 }
 
-// vetted returns the result for a script, or a decision if this machine has it and LuaVS would refuse to run it.
+// vetted returns the result for a script, or a decision if this machine has it and LuaVS would refuse to run it, or if
+// it fails over by stopping keepalived.
 func (c *converter) vetted(made result, command []string, user string) result {
 	if err := c.refusal(command, user); err != nil {
 		made.note, made.level = "LuaVS will not run it: "+err.Error(), draft.Impossible
+	}
+	if !c.vrrp { // keepalived continues to hold the VIPs
+		return made
+	}
+	if where := c.whereKeepalivedIsStopped(command); where != "" {
+		made.note, made.level = where+" stops keepalived, which will no longer move the VIPs; "+c.yieldAdvice(), draft.Impossible
 	}
 	return made
 }
