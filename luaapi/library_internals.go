@@ -29,7 +29,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"omit_absent": ld.omitAbsent,
 		"forbidden":   ld.forbidden,
 		"is_local":    isLocalTo(checks.NewMachine()),
-		"lacks_per":   ld.lacksPer,
+		"note_remedy": ld.noteRemedy,
 		"problem":     ld.rt.setProblem,
 	})
 	return L.SetFuncs(t, ld.rt.remedyInternals())

@@ -64,7 +64,7 @@ type draft struct {
 	inUse        map[*checkObject]bool
 	notifiers    []*notify.Notifier
 	mustUse      []*mustUse
-	lackingPer   []remedyCall
+	remedyCalls  []remedyCall
 	followers    []*follower
 	inItems      bool // the file has run, and the items of followers are being declared
 

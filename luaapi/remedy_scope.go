@@ -74,18 +74,31 @@ func (rt *runtime) machine(L *lua.LState) int {
 	return 1
 }
 
-// A remedyCall is a remedy that does not say what its limits apply to.
+// A remedyCall is what the hints need to know of a remedy.
 type remedyCall struct {
-	at      host.Position
-	handler *lua.LFunction
+	at             host.Position
+	handler        *lua.LFunction
+	lacksPer       bool // it does not say what its limits apply to
+	runsEverywhere bool // it has neither once nor only_if
 }
 
-// lacksPer implements lacks_per(AT, HANDLER).
-func (ld *loader) lacksPer(L *lua.LState) int {
+// noteRemedy implements note_remedy(AT, HANDLER, LACKS_PER, RUNS_EVERYWHERE).
+func (ld *loader) noteRemedy(L *lua.LState) int {
 	if ld.rt.Loading.Load() {
-		ld.lackingPer = append(ld.lackingPer, remedyCall{argPosition(L, 1), L.CheckFunction(2)})
+		ld.remedyCalls = append(ld.remedyCalls, remedyCall{argPosition(L, 1), L.CheckFunction(2), L.ToBool(3), L.ToBool(4)})
 	}
 	return 0
+}
+
+// pairHints names the remedies that both directors of a pair would run.
+func pairHints(calls []remedyCall) (texts []string) {
+	for _, call := range calls {
+		if call.runsEverywhere {
+			texts = append(texts, fmt.Sprintf(
+				"remedy at %v runs on both directors of a VRRP pair, so a server would be repaired twice; set once = true, or once = false if that is intended", call.at))
+		}
+	}
+	return slices.Compact(texts)
 }
 
 // hints names the remedies that would repair a machine once for each of its ports.
@@ -93,7 +106,7 @@ func (s remedyScope) hints(calls []remedyCall, services []engine.Service) (texts
 	for _, call := range calls {
 		keys := s.servicesOf(call.handler)
 		covered := slices.DeleteFunc(slices.Clone(services), func(d engine.Service) bool { return !slices.Contains(keys, d.Spec.ServiceKey) })
-		if ip, found := ipWithSeveralPorts(covered); found {
+		if ip, found := ipWithSeveralPorts(covered); found && call.lacksPer {
 			texts = append(texts, fmt.Sprintf(
 				`remedy at %v: %v has several ports, and each would get its own runs; set per = "machine", or per = "server" if they are separate programs`, call.at, ip))
 		}

@@ -524,7 +524,8 @@ return function(given)
     may_hint = type(given) == "table" and given.per == nil,
   }, Remedy)
   function self.handle(ev) self:open(ev) end
-  if self.may_hint then loader.lacks_per(at, self.handle) end
+  local runs_everywhere = o.only_if == always and type(given) == "table" and given.once == nil
+  loader.note_remedy(at, self.handle, self.may_hint, runs_everywhere)
 
   local function go_on() self:go_on() end
   pcall(on, "start", go_on) -- fails for a remedy that is made later, which has nothing to go on with

@@ -14,6 +14,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/hint"
 	"luavs/engine/outlook"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
@@ -88,7 +89,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
 		printHints(env.Out, c, hint.ReadLocal())
-		printPolicyHints(env.Out, p)
+		printPolicyHints(env.Out, p, hasVRRP(policies))
 	}
 	return nil
 }
@@ -97,10 +98,20 @@ func (o *checkOptions) run(paths []string, env Env) error {
 const hintMark = ": HINT "
 
 // printPolicyHints prints the hints about the code of a policy.
-func printPolicyHints(w io.Writer, p *reload.Policy) {
-	for _, text := range p.Hints() {
+func printPolicyHints(w io.Writer, p *reload.Policy, isInPair bool) {
+	texts := p.Hints()
+	if isInPair {
+		texts = slices.Concat(texts, p.PairHints())
+	}
+	for _, text := range texts {
 		fmt.Fprintln(w, terminal.Line(p.Config().Name+hintMark+text))
 	}
+}
+
+func hasVRRP(policies []*reload.Policy) bool {
+	return slices.ContainsFunc(policies, func(p *reload.Policy) bool {
+		return slices.ContainsFunc(p.Config().VIPs, func(vip vrrp.Spec) bool { return vip.ID != 0 })
+	})
 }
 
 // hintsOf returns the hints for a virtual server.

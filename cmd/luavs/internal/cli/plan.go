@@ -14,6 +14,8 @@ import (
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/hint"
+	"luavs/engine/plan"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
@@ -81,26 +83,28 @@ func (o *planOptions) run(paths []string, env Env) error {
 	defer stop()
 	p := preview{have: have, sysctls: hint.Read(kernel), marks: o.marks, probe: o.probe, paths: paths}
 	if o.dataplane == daemon.Kernel { // each process has its own simulation
-		if p.running, err = runningAt(ctx, o.socket); err != nil {
+		if err := p.askDaemon(ctx, o.socket); err != nil {
 			fmt.Fprintf(env.Err, "luavs: services that were removed from the policies are not shown, and operator commands are not considered: %v\n", err)
 		}
 	}
 	return p.print(ctx, policies, env)
 }
 
-// runningAt returns the state of the daemon that listens on a socket.
-func runningAt(ctx context.Context, socket string) (engine.Running, error) {
+// askDaemon reads the state of the daemon that listens on a socket.
+func (p *preview) askDaemon(ctx context.Context, socket string) error {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	client, err := newClient(socket)
 	if err != nil {
-		return engine.Running{}, err
+		return err
 	}
 	status, err := client.Status(ctx)
 	if err != nil {
-		return engine.Running{}, err
+		return err
 	}
-	return engine.RunningOf(status)
+	p.vips, p.knowsVIPs = status.VIPs, true
+	p.running, err = engine.RunningOf(status)
+	return err
 }
 
 // preview calculates the changes of policies.
@@ -111,6 +115,9 @@ type preview struct {
 	probe   bool
 	paths   []string
 	running engine.Running
+
+	vips      []vrrp.Status // of the daemon
+	knowsVIPs bool
 }
 
 // print prints the steps of all policies in the order of the daemon: first their check paths, and
@@ -119,7 +126,7 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 	var configs []engine.Config
 	for _, policy := range policies {
 		configs = append(configs, policy.Config())
-		printPolicyHints(env.Err, policy)
+		printPolicyHints(env.Err, policy, hasVRRP(policies))
 	}
 	all := engine.PreviewPaths(p.have, p.marks, configs...)
 	var failed []error
@@ -139,12 +146,19 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 		all = append(all, steps...)
 		failed = append(failed, err)
 	}
-	all = append(all, p.running.Gone(p.have, func(policy string) bool { return p.replaces(policy, configs) }, configs...)...)
-	for _, step := range all {
-		fmt.Fprintln(env.Out, step)
+	isReplaced := func(policy string) bool { return p.replaces(policy, configs) }
+	all = append(all, p.running.Gone(p.have, isReplaced, configs...)...)
+	lines := plan.StepLines(all)
+	if p.knowsVIPs {
+		lines = append(lines, vipChanges(p.vips, isReplaced, configs)...)
+	} else if slices.ContainsFunc(configs, func(c engine.Config) bool { return len(c.VIPs) > 0 }) {
+		fmt.Fprintln(env.Err, "luavs: VIPs are not compared, because that needs the running daemon")
+	}
+	for _, line := range lines {
+		fmt.Fprintln(env.Out, line)
 	}
 	err := errors.Join(failed...)
-	if len(all) == 0 && err == nil {
+	if len(lines) == 0 && err == nil {
 		fmt.Fprintln(env.Out, "nothing to change")
 	}
 	return err
