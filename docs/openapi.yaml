@@ -861,6 +861,7 @@ components:
         yield: {$ref: "#/components/schemas/Yield"}
         peer: {type: string, description: "The address of another director that is known to exist."}
         lost_peer: {type: string, description: "The address of the director that was last known, while none is."}
+        missing: {type: array, items: {type: string}, description: "The addresses of the directors that are no longer heard, and have not stopped cleanly."}
         simulated: {type: boolean, description: "The dataplane is not the kernel, so no address is really set."}
         problems: {type: array, items: {type: string}, description: "What is wrong with it."}
         group: {type: string, description: "The group with which it fails over."}
@@ -908,6 +909,7 @@ components:
         undecided: {type: integer, description: "How many of them it decides alone."}
         abstains: {type: boolean, description: "This director does not vote."}
         cut_off: {type: boolean, description: "Most servers respond to other directors, but not to this one."}
+        missing: {type: array, items: {type: string}, description: "The directors that have left etcd without stopping cleanly."}
         writes: {type: integer, description: "Keys written to etcd, or changes made for peers, since the daemon started."}
         problems: {type: array, items: {type: string}, description: "What is wrong with the cluster."}
         listen: {type: string, description: "The address and port on which this director listens for peers, with TCP and UDP."}

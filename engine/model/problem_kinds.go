@@ -53,6 +53,7 @@ const (
 	ProblemClusterUnreachable ProblemName = "cluster-unreachable"
 	ProblemClusterDisagrees   ProblemName = "cluster-disagrees"
 	ProblemPeerUnreachable    ProblemName = "peer-unreachable"
+	ProblemDirectorGone       ProblemName = "director-gone"
 	ProblemCutOff             ProblemName = "cut-off"
 
 	// The daemon
@@ -232,6 +233,10 @@ var problemKinds = []ProblemKind{
 	{
 		Name: ProblemPeerUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
 		Effect: "does not share commands with a peer", Advice: "Check that both directors run, have the same peers and secret, and can reach each other's port.",
+	},
+	{
+		Name: ProblemDirectorGone, Severity: Warning, After: time.Minute, Shared: true, FollowsIsolation: true,
+		Effect: "misses a director of its cluster", Advice: "Start or reconnect that director. If it is gone for good, run luavs resume with its name.",
 	},
 	{
 		Name: ProblemCutOff, Severity: Critical, After: blip, FollowsIsolation: true,

@@ -73,6 +73,12 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 	if s.LostPeer.IsValid() {
 		add(model.ProblemPeerGone, fmt.Sprintf("%v is no longer heard, so no director could take over", s.LostPeer), "")
 	}
+	for _, peer := range s.Missing {
+		if peer != s.LostPeer {
+			add(model.ProblemPeerGone, fmt.Sprintf("%v is no longer heard, and has not stopped cleanly", peer), peer.String())
+			all[len(all)-1].Effect = "has lost one of its directors"
+		}
+	}
 	return all
 }
 
@@ -94,6 +100,9 @@ func clusterProblems(s *share.Status) (all []model.Problem) {
 		if peer.Problem != "" {
 			all = append(all, model.NewProblem(model.ProblemPeerUnreachable, peer.Problem).About(peer.Address.String()))
 		}
+	}
+	for _, name := range s.Missing {
+		all = append(all, model.NewProblem(model.ProblemDirectorGone, name+" has left etcd without stopping cleanly").About(name))
 	}
 	if s.CutOff {
 		all = append(all, model.NewProblem(model.ProblemCutOff, "Other directors reach them, so they stay in rotation"))
@@ -151,6 +160,9 @@ func (r *Row) outageProblems(s *status.ServiceStatus) []model.Problem {
 	}
 	p := model.NewProblem(model.ProblemServiceAffected, r.outageEvidence(s))
 	p.Effect = effect
+	if isRefusedByKernel(s) {
+		p.Evidence = s.Problem
+	}
 	return []model.Problem{p}
 }
 

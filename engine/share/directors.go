@@ -24,7 +24,8 @@ type presence struct {
 	leaders   map[string]etcd.Entry
 	reports   drainReports
 	roster    roster
-	isMixed   bool // a director runs 0.2.0
+	runList
+	isMixed bool // a director runs 0.2.0
 }
 
 // A director is the value of a key in directors/.

@@ -14,6 +14,7 @@
 //	drained/NAME/SERVICE/SERVER  it has finished a drain    on its lease
 //	orders/SERVICE/ORDER  an owner's drain, a weight, an added server
 //	values/POLICY/NAME    a value of the module store
+//	running/NAME          a director that has not stopped cleanly
 //	witnesses/NAME        shows a director whether etcd was restored
 //	id                    tells this data from that of a new or emptied etcd
 //

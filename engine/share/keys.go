@@ -26,6 +26,7 @@ func (g *Group) restart(all []etcd.Entry, revision int64) (err error) {
 		g.restartRecords(g.newListing(all, revision))
 		g.directors, g.leaders, g.ballots = map[string]director{}, map[string]etcd.Entry{}, map[string]*[buckets]ballot{}
 		g.id, g.announced, g.reports = "", nil, drainReports{}
+		g.runList = newRunList()
 		g.read(all)
 		g.updateRoster()
 		g.resendAll()
@@ -81,6 +82,8 @@ func (g *Group) read(entries []etcd.Entry) (directors bool) {
 			}
 		case "drained":
 			g.readDrainReport(name, e.Value)
+		case "running":
+			g.noteRunning(name, len(e.Value) > 0)
 		case "witnesses":
 			g.readWitness(name, e)
 		case "orders":
@@ -136,6 +139,7 @@ func (g *Group) wanted() *batch {
 	}
 	if g.isMember() {
 		g.writeLeaders(b)
+		g.writeRunning(b)
 		g.writeWitness(b)
 		g.writeBallots(b)
 	}

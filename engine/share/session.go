@@ -197,9 +197,11 @@ func (s *session) signOff(store Store) {
 	ctx, cancel := within(context.Background(), leaveTimeout)
 	defer cancel()
 	s.g.change(s.g.leave)
-	if s.write(ctx, store) == nil { // otherwise they stay in the saved state
-		store.Revoke(ctx, s.lease)
+	if s.write(ctx, store) != nil {
+		return // the records stay in the saved state
 	}
+	s.g.markStopped(ctx, store)
+	store.Revoke(ctx, s.lease)
 }
 
 func within(ctx context.Context, limit time.Duration) (context.Context, func()) {

@@ -21,6 +21,7 @@ type Status struct {
 	CutOff    bool       `json:"cut_off,omitempty"` // see [Group.IsCutOff]
 	Writes    uint64     `json:"writes"`            // keys since the start
 	Problems  []string   `json:"problems,omitempty"`
+	Missing   []string   `json:"missing,omitempty"` // directors that have left etcd without stopping cleanly
 
 	Listen netip.AddrPort `json:"listen,omitzero"` // for peers, with TCP and UDP; zero: it does not listen
 	Peers  []Peer         `json:"peers,omitempty"` // only without etcd
@@ -45,6 +46,7 @@ func (g *Group) Status() *Status {
 		return g.pair.status()
 	}
 	s := &Status{Name: g.Name, Directors: []Director{}, Abstains: g.abstains, CutOff: g.isCutOff(), Writes: g.writes, Problems: g.problems()}
+	s.Missing = g.missing()
 	leads := map[string][]string{}
 	for _, job := range slices.Sorted(maps.Keys(g.leaders)) {
 		name := leaderName(g.leaders[job])

@@ -46,6 +46,15 @@ func (p packet) addresses() []netip.Addr {
 	return all
 }
 
+// isFarewell reports whether a valid packet has the [farewellMark] after its addresses and its password.
+func (p packet) isFarewell() bool {
+	end := headerSize + int(p.body[3])*p.from.BitLen()/8
+	if p.body[0]>>4 == 2 {
+		end += passwordSize
+	}
+	return end < len(p.body) && string(p.body[end:]) == farewellMark
+}
+
 // An advert is what counts of a valid packet.
 type advert struct {
 	from     netip.Addr
@@ -63,7 +72,19 @@ func standardGroup(is6 bool) netip.Addr {
 	return netip.AddrFrom4([4]byte{224, 0, 0, 18})
 }
 
+// farewellMark follows the last advert of a director that stops cleanly, which has priority 0. VRRP has no such message.
+// Only directors that greet send it, and earlier versions of LuaVS take it for a greeting.
+const farewellMark = "bye!"
+
 func (s Spec) encode(from, to netip.Addr, priority uint8) packet {
+	return s.encodeWith(from, to, priority, "")
+}
+
+func (s Spec) encodeFarewell(from, to netip.Addr) packet {
+	return s.encodeWith(from, to, noPriority, farewellMark)
+}
+
+func (s Spec) encodeWith(from, to netip.Addr, priority uint8, trailer string) packet {
 	addrs := s.Advertised()
 	b := []byte{s.Version<<4 | advertType, s.ID, priority, byte(len(addrs)), 0, 0, 0, 0}
 	for _, a := range addrs {
@@ -75,8 +96,8 @@ func (s Spec) encode(from, to netip.Addr, priority uint8) packet {
 	} else {
 		binary.BigEndian.PutUint16(b[4:], uint16(s.Every/centisecond))
 	}
-	p := packet{from, to, hopLimit, b}
-	binary.BigEndian.PutUint16(b[6:], p.checksum(s.Checksum))
+	p := packet{from, to, hopLimit, append(b, trailer...)}
+	binary.BigEndian.PutUint16(p.body[6:], p.checksum(s.Checksum))
 	return p
 }
 
@@ -86,9 +107,9 @@ func (s Spec) paddedPassword() []byte {
 	return append([]byte(s.Password), make([]byte, passwordSize)...)[:passwordSize]
 }
 
-// decode returns the advert in a packet that came in on a link, or why it does not count.
-func (s Spec) decode(p packet, on link) (advert, error) {
-	if err := s.checkHeader(p, on); err != nil {
+// decode returns the advert in a packet, or why it does not count.
+func (s Spec) decode(p packet) (advert, error) {
+	if err := s.checkHeader(p); err != nil {
 		return advert{}, err
 	}
 	b, size := p.body, p.from.BitLen()/8
@@ -99,7 +120,7 @@ func (s Spec) decode(p packet, on link) (advert, error) {
 	a := advert{p.from, b[2], time.Duration(binary.BigEndian.Uint16(b[4:])&intervalMask) * centisecond}
 	if s.Version == 2 {
 		a.every = time.Duration(b[5]) * time.Second
-		if b[4] != s.authType() || s.Password != "" && !bytes.Equal(b[end:], s.paddedPassword()) {
+		if b[4] != s.authType() || s.Password != "" && !bytes.HasPrefix(b[end:], s.paddedPassword()) {
 			return a, errors.New("it has another password")
 		}
 	}
@@ -120,8 +141,8 @@ func (s Spec) isMeant(listed []netip.Addr) bool {
 	return slices.ContainsFunc(listed, s.has) || len(listed) == 0 && len(s.Advertised()) == 0
 }
 
-func (s Spec) checkHeader(p packet, on link) error {
-	isRouted := len(s.Peers) > 0 && !p.to.IsMulticast() && !on.isNeighbour(p.from)
+func (s Spec) checkHeader(p packet) error {
+	mayBeRouted := len(s.Peers) > 0 && !p.to.IsMulticast() // even within one subnet, as in a private VLAN
 	switch b := p.body; {
 	case len(b) < headerSize:
 		return errors.New("it is too short")
@@ -129,7 +150,7 @@ func (s Spec) checkHeader(p packet, on link) error {
 		return errOtherID
 	case len(s.Peers) > 0 && !slices.Contains(s.Peers, p.from):
 		return errors.New("its sender is not in peers")
-	case p.hops != hopLimit && !isRouted:
+	case p.hops != hopLimit && !mayBeRouted:
 		return fmt.Errorf("its hop limit is %d, not %d", p.hops, hopLimit)
 	case b[0] != s.Version<<4|advertType:
 		return fmt.Errorf("it is version %d type %d, not version %d type 1", b[0]>>4, b[0]&15, s.Version)

@@ -10,8 +10,6 @@ import (
 
 func host(n byte) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, n}) }
 
-var subnet = link{index: 1, up: true, addrs: []assigned{{prefix: netip.PrefixFrom(host(3), 24)}}}
-
 func testSpec(version uint8) Spec {
 	return Spec{ID: 51, Version: version, Every: time.Second, Peers: []netip.Addr{host(2), host(3)}, Addresses: []Address{{Prefix: netip.PrefixFrom(host(1), 32)}}}
 }
@@ -19,11 +17,11 @@ func testSpec(version uint8) Spec {
 func TestOnlyRightAdvertsCount(t *testing.T) {
 	for _, version := range []uint8{2, 3} {
 		s := testSpec(version)
-		if a, err := s.decode(s.encode(host(2), host(3), 7), subnet); err != nil || a != (advert{host(2), 7, time.Second}) {
+		if a, err := s.decode(s.encode(host(2), host(3), 7)); err != nil || a != (advert{host(2), 7, time.Second}) {
 			t.Errorf("version %d: %v, %v", version, a, err)
 		}
 		for want, spoil := range map[string]func(*packet){
-			"hop limit is 254": func(p *packet) { p.hops-- },
+			"hop limit is 254": func(p *packet) { p.hops, p.to = p.hops-1, s.multicast() },
 			"checksum":         func(p *packet) { p.body[2]++ },
 			"not in peers":     func(p *packet) { p.from = host(9) },
 			"too short":        func(p *packet) { p.body = p.body[:7] },
@@ -54,9 +52,13 @@ func TestOnlyAListedPeerMayBeBehindARouter(t *testing.T) {
 	expectIgnored(t, s, p, "not in peers")
 	s.Peers = nil
 	expectIgnored(t, s, p, "hop limit")
-	s.Peers = []netip.Addr{far}
-	if _, err := s.decode(p, subnet); err != nil {
-		t.Error(err)
+	for _, peer := range []netip.Addr{far, host(2)} {
+		s.Peers = []netip.Addr{peer}
+		p := s.encode(peer, host(3), 100)
+		p.hops--
+		if _, err := s.decode(p); err != nil {
+			t.Errorf("from %v: %v", peer, err)
+		}
 	}
 }
 
@@ -73,7 +75,7 @@ func TestAdvertsOnTheWire(t *testing.T) {
 		if got := hex.EncodeToString(p.body); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
-		if _, err := s.decode(p, subnet); err != nil {
+		if _, err := s.decode(p); err != nil {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
@@ -99,7 +101,7 @@ func TestAPeerThatDiffersIsHeardAndNamed(t *testing.T) {
 			to = theirs.multicast()
 		}
 		p := theirs.encode(host(2), to, 100)
-		a, err := ours.decode(p, subnet)
+		a, err := ours.decode(p)
 		if got := ours.difference(p, a); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("got %q and %v, want %q", got, err, want)
 		}
@@ -119,7 +121,7 @@ func TestAddressesDifferNeitherByOrderNorByBeingLeftOutOfOurAdverts(t *testing.T
 
 func expectIgnored(t *testing.T, s Spec, p packet, why string) {
 	t.Helper()
-	if _, err := s.decode(p, subnet); err == nil || !strings.Contains(err.Error(), why) {
+	if _, err := s.decode(p); err == nil || !strings.Contains(err.Error(), why) {
 		t.Errorf("version %d: got %v, want %q", s.Version, err, why)
 	}
 }
@@ -135,7 +137,7 @@ func FuzzAdvert(f *testing.F) {
 			body[6], body[7] = byte(sum>>8), byte(sum)
 		}
 		for _, version := range []uint8{2, 3} {
-			if a, err := testSpec(version).decode(p, subnet); err == nil && a.every <= 0 {
+			if a, err := testSpec(version).decode(p); err == nil && a.every <= 0 {
 				t.Errorf("accepted %v", a)
 			}
 		}

@@ -24,6 +24,9 @@ type Health struct {
 	NoneUp   bool   // servers are down, and none is up
 	Failing  bool   // all servers of a virtual server that are still up have failed their last check
 	Changes  uint64 // differs when something has happened
+
+	// The kernel has rejected some or all of the virtual servers, so that it would refuse their clients.
+	SomeRejected, AllRejected bool
 }
 
 // fitness says whether the director should have the addresses. While that is not known, it neither gives
@@ -34,6 +37,9 @@ type fitness struct {
 
 	// Directors notice one after the other that all servers are gone. The later one must not take over.
 	Failing bool
+
+	// The kernel lacks some virtual servers. The others may lack them too, so it relieves a master that is not fit, but no other.
+	Incomplete bool
 
 	Barred   bool // it must not have the addresses, even as the last director; see [Spec.StrictTrack]
 	Unproven bool // a tracked check that can bar it has no result yet
@@ -109,6 +115,8 @@ func (s Spec) judgeHealth(h Health) (why string, final bool) {
 	switch {
 	case h.Isolated:
 		return "no server responds", true
+	case h.AllRejected:
+		return "the kernel has rejected its virtual servers", true
 	case s.Fit == nil && h.NoneUp && s.ID != 0: // a small site is never isolated; an announce would lose its sorry page
 		return "no server is up", true
 	}
@@ -116,7 +124,7 @@ func (s Spec) judgeHealth(h Health) (why string, final bool) {
 }
 
 func (s *Set) setVerdict(d *declared, unfit string, h Health) {
-	if f := (fitness{Known: true, Unfit: unfit, Failing: h.Failing}); f != d.verdict.fitness {
+	if f := (fitness{Known: true, Unfit: unfit, Failing: h.Failing, Incomplete: h.SomeRejected}); f != d.verdict.fitness {
 		d.verdict.fitness = f
 		s.reorder()
 	}

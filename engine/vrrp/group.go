@@ -58,6 +58,7 @@ func (g *group) fitnessOf(in *instance) fitness {
 		o := other.ownFitness()
 		f.Known = f.Known && o.Known
 		f.Failing = f.Failing || o.Failing
+		f.Incomplete = f.Incomplete || o.Incomplete
 		f.Barred = f.Barred || o.Barred
 		f.Unproven = f.Unproven || o.Unproven
 		f.Weight += o.Weight

@@ -41,6 +41,7 @@ type instance struct {
 	m       machine
 	speaks  bool // m is running
 	lookout lookout
+	company company
 
 	wishes  chan wish // nil until the holder runs
 	wished  wish
@@ -174,6 +175,9 @@ func (in *instance) act(now time.Time) {
 		in.lookAround(now)
 		in.wish(now)
 		in.advertise(now)
+		if in.closed {
+			in.sayFarewell()
+		}
 	}
 	in.giveAccount(now)
 }
@@ -248,13 +252,9 @@ func (in *instance) advertise(now time.Time) {
 	if in.socket == nil {
 		return
 	}
-	receivers := in.Spec.Peers
-	if len(receivers) == 0 {
-		receivers = []netip.Addr{in.Spec.multicast()}
-	}
-	problem := ""
+	self, problem := in.site.self, ""
 	for _, priority := range priorities {
-		problem = in.socket.sendTo(receivers, in.Spec, in.site.self, priority)
+		problem = in.socket.sendTo(in.Spec, self, func(to netip.Addr) packet { return in.Spec.encode(self, to, priority) })
 	}
 	in.sent = now
 	in.report(sendProblem, problem)

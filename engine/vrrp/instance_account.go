@@ -120,7 +120,7 @@ func (in *instance) standing(now time.Time) standing {
 	if in.m.hasPeer(now) {
 		s.Peer = in.m.peer
 	}
-	return standing{s, in.m.claim.open}
+	return standing{Status: s, Claimed: in.m.claim.open, Others: in.attendance(now)}
 }
 
 // report sets or, with an empty text, clears a problem. A new one is an event.

@@ -21,7 +21,7 @@ func (in *instance) receive(now time.Time, p packet) bool {
 	if p.from == in.site.self {
 		return false
 	}
-	a, err := in.Spec.decode(p, in.loop.links.get(in.Spec.Interface))
+	a, err := in.Spec.decode(p)
 	if err != nil {
 		if !errors.Is(err, errOtherID) && !now.Before(in.ignored.until) {
 			in.ignored = complaint{p.from, now.Add(complainEvery)}
@@ -31,7 +31,10 @@ func (in *instance) receive(now time.Time, p packet) bool {
 		return false
 	}
 	in.noteDifference(now, a.from, in.Spec.difference(p, a))
-	in.inbox = append(in.inbox, a)
+	in.company.hear(now, a.from, p.isFarewell())
+	if !p.isFarewell() {
+		in.inbox = append(in.inbox, a)
+	}
 	in.wakeUp()
 	return true
 }

@@ -102,11 +102,6 @@ func (l link) has(ip netip.Addr) bool {
 	return found
 }
 
-// isNeighbour reports whether a host is in a subnet of the link.
-func (l link) isNeighbour(ip netip.Addr) bool {
-	return ip.IsLinkLocalUnicast() || slices.ContainsFunc(l.addrs, func(a assigned) bool { return a.prefix.Contains(ip) })
-}
-
 // source returns the director's own address on a link: the one in peers, or else the first that reaches them
 // and is not among the virtual ones.
 func (s Spec) source(l link, virtual map[netip.Addr]bool) (found netip.Addr) {

@@ -42,6 +42,7 @@ type machine struct {
 	out    actions
 
 	unfit      bool
+	incomplete bool // see [fitness]
 	weighted   bool // tracked checks can change its priority
 	weight     int
 	impaired   bool      // a tracked check with a weight is down
@@ -144,6 +145,7 @@ func (m *machine) setFitness(now time.Time, f fitness) {
 	}
 	wasUnfit := m.unfit
 	m.unfit, m.weighted, m.weight, m.impaired = f.Unfit != "", f.Weighted, f.Weight, f.Impaired
+	m.incomplete = f.Incomplete
 	if m.role != master || m.unfit == wasUnfit {
 		return
 	}

@@ -69,12 +69,13 @@ func (m *machine) receiveAsBackup(now time.Time, a advert) {
 		m.wait.outranked = false // that was about an earlier master
 	}
 	m.follow(now, a)
+	mayPreempt := m.isReady() && !m.incomplete
 	switch {
 	case m.isReady() && a.priority == unfitPriority:
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is not fit", a.from))
-	case m.isReady() && m.preempts(now, a.priority):
+	case mayPreempt && m.preempts(now, a.priority):
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("it is preferred to %v", a.from))
-	case m.isReady() && m.outranks(a.priority): // the whole wait, in which a greeting ends the master's probation
+	case mayPreempt && m.outranks(a.priority): // the whole wait, in which a greeting ends the master's probation
 		m.relieve(now.Add(down), fmt.Sprintf("its tracked checks outweigh those of %v", a.from))
 	default:
 		m.await(now.Add(down), wait{cause: fmt.Sprintf("nothing heard from %v for %v", a.from, down.Round(centisecond)), vacant: true})

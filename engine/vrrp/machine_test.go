@@ -251,3 +251,13 @@ func TestPreemptionLeavesANewKeepalivedMasterTime(t *testing.T) {
 		}
 	}
 }
+
+func TestABackupThatLacksAVirtualServerRelievesOnlyAnUnfitMaster(t *testing.T) {
+	x := newBackup(t, 100)
+	x.preferred = true
+	x.setFitness(x.now, fitness{Known: true, Incomplete: true})
+	x.hear(lowerHost, 99, time.Second)
+	x.expect(backup, down100)
+	x.hear(lowerHost, unfitPriority, time.Second)
+	x.expect(backup, keepalivedPause+skew100/4)
+}

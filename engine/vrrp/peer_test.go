@@ -2,20 +2,76 @@ package vrrp
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestAPeerThatIsNoLongerHeardIsLost(t *testing.T) {
-	peer := netip.MustParseAddr("10.0.0.3")
+func TestADirectorIsMissedUnlessItHasStoppedCleanly(t *testing.T) {
+	a, b := host(3), host(4)
+	alive := func(all ...netip.Addr) attendance { return attendance{Alive: all} }
 	s := &Set{peers: recallPeers(nil), declared: map[string]*declared{"web": {Spec: Spec{Name: "web", ID: 1}}}}
-	for i, step := range []struct{ heard, wantLost netip.Addr }{{}, {heard: peer}, {wantLost: peer}, {wantLost: peer}, {heard: peer}} {
-		s.note([]standing{{Status: Status{Name: "web", Peer: step.heard}}})
-		if got := s.StatusOf("web").LostPeer; got != step.wantLost {
-			t.Errorf("step %d: the lost peer is %v, want %v", i, got, step.wantLost)
+	for _, step := range []struct {
+		name    string
+		others  attendance
+		missing []netip.Addr
+		lost    netip.Addr
+	}{
+		{name: "alone from the start"},
+		{name: "three directors", others: alive(a, b)},
+		{name: "one crashes", others: alive(a), missing: []netip.Addr{b}},
+		{name: "the other too", missing: []netip.Addr{b, a}, lost: a},
+		{name: "both return", others: alive(a, b)},
+		{name: "one stops", others: attendance{Alive: []netip.Addr{a}, Stopped: []netip.Addr{b}}},
+		{name: "the other stops too", others: attendance{Stopped: []netip.Addr{a, b}}},
+		{name: "the worker restarts"},
+	} {
+		s.note([]standing{{Status: Status{Name: "web"}, Others: step.others}})
+		if got := s.StatusOf("web"); got.LostPeer != step.lost || !slices.Equal(got.Missing, step.missing) {
+			t.Errorf("%s: misses %v and has lost %v, want %v and %v", step.name, got.Missing, got.LostPeer, step.missing, step.lost)
 		}
+	}
+}
+
+// A wire is a conn that passes what is sent to an instance.
+type wire struct {
+	silentConn
+	to *instance
+}
+
+func (w wire) send(p packet) error {
+	w.to.receive(time.Now(), p)
+	return nil
+}
+
+func TestAFarewellTellsACleanStopFromACrash(t *testing.T) {
+	withPassword := testSpec(2)
+	withPassword.Password = "1234" + farewellMark
+	for _, spec := range []Spec{testSpec(3), testSpec(2), withPassword} {
+		director := func(self netip.Addr) *instance {
+			in := newInstance(newLoop(simulated{}), order{Spec: spec})
+			in.site.self, in.m.rules, in.group = self, spec.rules(self), &group{}
+			in.adopted, in.wishes = true, make(chan wish, 1)
+			return in
+		}
+		leaver, survivor := director(host(2)), director(host(3))
+		leaver.socket = &sharedSocket{conn: wire{to: survivor}}
+		expect := func(when string, later time.Duration, want string) {
+			t.Helper()
+			if got := fmt.Sprint(survivor.attendance(time.Now().Add(later))); got != want {
+				t.Errorf("version %d, %s: alive and stopped are %s, want %s", spec.Version, when, got, want)
+			}
+		}
+		leaver.m.send(noPriority)
+		leaver.act(time.Now())
+		expect("after a greeting", -time.Hour, "{[10.0.0.2] []}")
+		expect("after a silence", time.Minute, "{[] []}")
+		leaver.end = exits
+		leaver.act(time.Now())
+		expect("after a clean stop", time.Minute, "{[] [10.0.0.2]}")
 	}
 }
 
@@ -36,20 +92,25 @@ func TestARestartRemembersThePeer(t *testing.T) {
 	first, second := netip.MustParseAddr("10.0.0.3"), netip.MustParseAddr("10.0.0.4")
 	saved := &disk{records: map[string][]byte{}}
 	var started time.Time
-	lostAfter := func(priority uint8, heard ...netip.Addr) netip.Addr {
+	lostAfter := func(priority uint8, heard ...[]netip.Addr) netip.Addr {
 		s := NewSet(Options{Keeper: forgetful{}, Peers: saved})
 		s.declared["web"] = &declared{Spec: Spec{Name: "web", ID: 1, Priority: priority}, since: started}
-		for _, peer := range append(heard, netip.Addr{}) {
-			s.note([]standing{{Status: Status{Name: "web", Peer: peer}}})
+		for _, alive := range append(heard, nil) {
+			s.note([]standing{{Status: Status{Name: "web"}, Others: attendance{Alive: alive}}})
 		}
 		return s.StatusOf("web").LostPeer
 	}
-	lostAfter(0, first, second, first, second)
-	if saved.writes != 2 {
-		t.Errorf("%d writes, want one for the first peer and one for the loss", saved.writes)
+	both := []netip.Addr{first, second}
+	lostAfter(0, both, both)
+	if saved.writes != 1 {
+		t.Errorf("%d writes, want one", saved.writes)
 	}
 	if got := lostAfter(0); got != second {
 		t.Errorf("after a restart the lost peer is %v, want %v", got, second)
+	}
+	saved.records["web"] = []byte(`"10.0.0.3"`)
+	if got := lostAfter(0); got != first {
+		t.Errorf("by the record of 0.4.0 the lost peer is %v, want %v", got, first)
 	}
 	if got := lostAfter(100); got.IsValid() {
 		t.Errorf("beside keepalived, whose backups are silent, the lost peer is %v", got)

@@ -53,7 +53,7 @@ type Set struct {
 	ended    bool
 	yields   map[string]Yield
 	claims   map[string]bool // see [standing]
-	peers    lastPeers
+	peers    knownPeers
 	reported map[string]Status
 	watchers map[*func(Change)]bool
 	failure  string // of the worker
@@ -230,8 +230,8 @@ func (s *Set) status(d *declared) Status {
 	v.Fit = v.Fit && v.Unfit == ""
 	hearsBackups := spec.Priority == 0 // those of keepalived are silent
 	hasListened := time.Since(d.since) >= peerPatience
-	if hearsBackups && hasListened && !v.Peer.IsValid() && !v.Uncertain && !v.Stopping {
-		v.LostPeer = s.peers.last[spec.Name]
+	if hearsBackups && hasListened && !v.Uncertain && !v.Stopping {
+		v.Missing, v.LostPeer = s.peers.missing(spec)
 	}
 	return v
 }

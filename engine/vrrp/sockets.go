@@ -80,13 +80,17 @@ func (s *sharedSocket) deliver(now time.Time) (flooded bool) {
 	return flooded
 }
 
-// sendTo sends an advert to all receivers but the director itself, and returns what went wrong.
-func (s *sharedSocket) sendTo(receivers []netip.Addr, spec Spec, self netip.Addr, priority uint8) (problem string) {
+// sendTo sends an advert to the other directors of a spec, and returns what went wrong.
+func (s *sharedSocket) sendTo(spec Spec, self netip.Addr, encode func(to netip.Addr) packet) (problem string) {
+	receivers := spec.Peers
+	if len(receivers) == 0 {
+		receivers = []netip.Addr{spec.multicast()}
+	}
 	for _, to := range receivers {
 		if to == self {
 			continue
 		}
-		if err := s.send(spec.encode(self, to, priority)); err != nil {
+		if err := s.send(encode(to)); err != nil {
 			problem = fmt.Sprintf("send an advert to %v: %v", to, err)
 		}
 	}

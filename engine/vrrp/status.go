@@ -34,12 +34,15 @@ type Status struct {
 	Unfit     string     `json:"unfit,omitempty"` // why; empty before the first results, too
 	Yield     Yield      `json:"yield,omitzero"`
 	Peer      netip.Addr `json:"peer,omitzero"`      // another director that is known to exist
-	LostPeer  netip.Addr `json:"lost_peer,omitzero"` // the last Peer, while there is none
+	LostPeer  netip.Addr `json:"lost_peer,omitzero"` // the last of Missing, while no director is heard
 	Simulated bool       `json:"simulated,omitempty"`
 	Problems  []string   `json:"problems,omitempty"`
 	Group     string     `json:"group,omitempty"`
 	Priority  uint8      `json:"priority,omitempty"` // with the weights of tracked checks
 	Tracked   []Tracked  `json:"tracked,omitempty"`
+
+	// Missing are the directors that are no longer heard, and have not stopped cleanly.
+	Missing []netip.Addr `json:"missing,omitempty"`
 
 	BasePriority uint8 `json:"-"` // without the weights
 	FitPriority  uint8 `json:"-"` // what Priority is while the director is fit

@@ -91,8 +91,8 @@ func (s *Set) note(all []standing) {
 	for _, v := range all {
 		name := v.Status.Name
 		s.reported[name] = v.Status
-		if s.declared[name] != nil {
-			s.peers.note(name, v.Status.Peer)
+		if d := s.declared[name]; d != nil {
+			s.peers.note(d.Spec, v.Others)
 		}
 		if s.claims[name] != v.Claimed {
 			s.claims[name] = v.Claimed

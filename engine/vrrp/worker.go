@@ -32,6 +32,7 @@ type report struct {
 type standing struct {
 	Status  Status
 	Claimed bool // the director has been master, and no other master is known to have learnt that
+	Others  attendance
 }
 
 type event struct {

@@ -64,6 +64,6 @@ func TestAClusterReportsItsProblems(t *testing.T) {
 		s.etcd.Cut("0", true)
 		s.only(30*time.Second, allSix)
 		expectProblems(s, problemsOf(s.lb[0]), model.ProblemClusterUnreachable)
-		expectProblems(s, problemsOf(s.lb[1]))
+		expectProblems(s, problemsOf(s.lb[1]), model.ProblemDirectorGone)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/share"
@@ -49,9 +50,13 @@ func (p *process) carryOut(ctx context.Context, o engine.Order) ([]engine.Ordere
 		return nil, p.vips.Yield(o.Server, vrrp.Yield{})
 	}
 	servers, err := p.engine.Order(ctx, o)
-	if err != nil && isVIP && !onlyServers && o.Do == engine.DoResume {
-		if vip.LostPeer.IsValid() { // only now, because a server may have the same name
-			o.Why = cmp.Or(o.Why, fmt.Sprintf("%v is gone for good", vip.LostPeer))
+	resumesNoServer := err != nil && !onlyServers && o.Do == engine.DoResume // only now, because a server may have the same name
+	if resumesNoServer && p.forgetDirector(o) {
+		return nil, nil
+	}
+	if resumesNoServer && isVIP {
+		if len(vip.Missing) > 0 {
+			o.Why = cmp.Or(o.Why, "gone for good: "+check.ShortList(vip.Missing, len(vip.Missing), ", "))
 			note(journal.Resume)
 			p.vips.ForgetPeer(vip.Name)
 			return nil, nil
@@ -63,6 +68,16 @@ func (p *process) carryOut(ctx context.Context, o engine.Order) ([]engine.Ordere
 		servers[i].Hint = strings.Trim(servers[i].Hint+"; "+hint, "; ")
 	}
 	return servers, err
+}
+
+// forgetDirector ends the wait for the missing director of the cluster that a command names, and reports whether there is one.
+func (p *process) forgetDirector(o engine.Order) bool {
+	if !p.group.Forget(o.Server) {
+		return false
+	}
+	director := journal.Subject{Service: o.Server, Name: "director " + o.Server}
+	p.engine.Journal().Add("", director, journal.Resume, cmp.Or(checks.OneLine(o.Why), "gone for good"), o.By)
+	return true
 }
 
 // replicationHint waits briefly until the other directors have the last command, and says so if they do not.

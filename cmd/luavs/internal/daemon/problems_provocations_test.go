@@ -207,6 +207,10 @@ var provocations = map[model.ProblemName]provocation{
 			s.Share = &share.Status{Peers: []share.Peer{{Problem: "lb2 cannot be reached"}}}
 		},
 	},
+	model.ProblemDirectorGone: {
+		sourceTest: "luaapi/reload/share_crash_test.go TestShareReportsACrashButNoCleanStop",
+		fact:       func(all *status.Status) { all.Share = &share.Status{Missing: []string{"lb2"}} },
+	},
 	model.ProblemCutOff: inCluster(share.Status{CutOff: true}),
 
 	model.ProblemPolicyRejected:  reported(model.ProblemPolicyRejected, "luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),

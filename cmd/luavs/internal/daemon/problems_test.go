@@ -250,3 +250,29 @@ func TestAnOutageEndsSoonAfterARestart(t *testing.T) {
 		r.expect("after a restart", name, 0, 1, 1)
 	})
 }
+
+func TestADirectorWhoseKernelRejectsItsVirtualServerIsIneligible(t *testing.T) {
+	provoke(t, model.ProblemKernelRejected, func(r *rig, _ func(bool)) {
+		const vip = `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10" } `
+		const second = `virtual_server "10.0.0.1:443" { name = "tls", real_server "192.168.0.1:443" }`
+		expect := func(when string, wantUnfit ...string) {
+			t.Helper()
+			pass(30 * time.Second)
+			stream, err := r.status(r.Context())
+			r.must(err)
+			view, err := outlook.Look(stream, nil, outlook.Query{Limit: 2})
+			r.must(err)
+			unfit := slices.DeleteFunc([]string{"web", "tls"}, func(name string) bool { why, _ := view.WhyUnfit(name); return why == "" })
+			if !slices.Equal(unfit, wantUnfit) {
+				t.Errorf("%s: ineligible for %q, want %q", when, unfit, wantUnfit)
+			}
+		}
+		r.kernel.rejects.Store(true)
+		r.load(vip + healthy + second)
+		expect("one of two is rejected", "tls")
+		r.load(vip + second)
+		expect("the only one is rejected", "web", "tls")
+		r.kernel.rejects.Store(false)
+		expect("the kernel accepts it")
+	})
+}
