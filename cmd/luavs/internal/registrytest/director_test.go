@@ -108,12 +108,14 @@ func (d *director) source() (servers int, problem string) {
 	return source.Servers, source.Problem
 }
 
-func (d *director) sourceStatus() status.SourceStatus {
+func (d *director) sourceStatus() status.SourceStatus { return d.service().Sources[0] }
+
+func (d *director) service() status.ServiceStatus {
 	all, err := d.engine.Status(d.t.Context())
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	return all.Policies[0].Services[0].Sources[0]
+	return all.Policies[0].Services[0]
 }
 
 // await waits until the kernel has these servers, and the problem contains a text. For "", there must be no problem.

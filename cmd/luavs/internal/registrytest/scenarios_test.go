@@ -49,6 +49,9 @@ func changes(t *testing.T, d *director, r *Registry) {
 		if listed, _ := d.source(); listed != 2 {
 			t.Errorf("%d servers are listed while one is %s, want both", listed, out)
 		}
+		if srv := d.service().Servers[1]; srv.Failed != (out == Critical) || (srv.Mark != nil) != (out == Leaving) {
+			t.Errorf("a server that is %s is shown as %v (failed: %v): %s", out, srv.State, srv.Failed, srv.Reason)
+		}
 		r.Register("changes", server(2, Passing))
 		d.await("1*1 2*1", "")
 	}
