@@ -17,8 +17,8 @@ type relief uint8
 
 const (
 	reliefMissing relief = iota // none of them is up
-	reliefDue                   // one is up, but the policy function has yet to put it in rotation
-	reliefPresent               // one is up, and is in rotation unless the policy has passed it over
+	reliefDue                   // one is up, but none is in rotation yet, and a decision or a first result is pending
+	reliefPresent               // one is in rotation, or the policy will select it once the last resorts are out
 )
 
 // findRelief looks at the servers that are not last resorts.
@@ -31,19 +31,26 @@ func (s *service) findRelief() relief {
 			}
 		}
 	}
-	isDeciding := s.decl.Decider != nil && (s.deciding || s.pending.has(stepDecide))
-	found := reliefMissing
+	hasUp := false
+	mayChange := s.decl.Decider != nil && (s.deciding || s.pending.has(stepDecide))
 	for _, srv := range s.servers {
-		if srv.State() != health.StateUp || srv.Destination().Weight == 0 || lastResorts[srv.Addr()] {
+		if lastResorts[srv.Addr()] || srv.IsMarked() {
 			continue
 		}
-		member, _ := plan.Find(s.members, srv.Addr())
-		if member.Weight > 0 || !isDeciding {
+		isUp := srv.State() == health.StateUp && srv.Destination().Weight > 0
+		if member, _ := plan.Find(s.members, srv.Addr()); isUp && member.Weight > 0 {
 			return reliefPresent
 		}
-		found = reliefDue
+		hasUp = hasUp || isUp
+		mayChange = mayChange || !srv.Answered()
 	}
-	return found
+	switch {
+	case !hasUp:
+		return reliefMissing
+	case mayChange:
+		return reliefDue
+	}
+	return reliefPresent
 }
 
 // needs reports whether a last resort has to serve. One that is drained already does not return for the moment that a

@@ -132,6 +132,22 @@ for _, fields in ipairs { STANDARD, "", 'policy = policy.standard { sorry_server
   end
 end
 
+test("an idle server is no reason to drain a terminating pod before its successor is up", function(t)
+  local idle = { THREE, tags = { slot = "green" } }
+  local blue = { slot = "blue" }
+  start(t, 'policy = policy.blue_green { blue = { tags = { slot = "blue" } }, green = { tags = { slot = "green" } }, active = "blue" },',
+    { ONE, tags = blue }, idle)
+  t:never_empty "web"
+  lists(t, { ONE, tags = blue, state = "drain", last_resort = true }, { TWO, tags = blue }, idle)
+  t:expect("web", { TWO }, { within = "5s" })
+end)
+
+test("a policy that stays with its server leaves one that terminates", function(t)
+  start(t, "policy = policy.primary { roles = false },", ONE)
+  lists(t, terminating(ONE), TWO)
+  t:expect("web", { TWO }, { within = "5s" })
+end)
+
 test("a terminating pod serves only while no other is up", function(t)
   start(t, STANDARD, ONE, TWO)
   lists(t, terminating(ONE), TWO)
