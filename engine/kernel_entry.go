@@ -11,12 +11,12 @@ import (
 
 // kernelEntry is what is known of a service's entry in the kernel.
 type kernelEntry struct {
-	actual  *ipvs.Entry       // at the last reading, with our changes since; nil: there is none
-	applied *ipvs.Entry       // the last one that we applied, or found at first; nil: none
-	drift   plan.DriftHistory // recent changes by other programs
+	actual  *ipvs.Entry // at the last reading, with our changes since; nil: there is none
+	applied *ipvs.Entry // the last one that we applied, or found at first; nil: none
 
-	removals  removals
-	hashOrder hashorder.Order
+	interference *interference
+	removals     removals
+	hashOrder    hashorder.Order
 
 	sysctls      hint.Sysctls // at the last reading
 	stickyLogged bool         // it was logged that persistence returns clients to draining servers

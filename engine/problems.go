@@ -44,7 +44,7 @@ func (s *service) problems() (all problemSet) {
 	all.add(model.ProblemDecisionFailed, s.decisionError)
 	all.add(model.ProblemDecisionProblem, s.reported)
 	all.add(model.ProblemRemovalsDelayed, s.changeProblem())
-	all.add(model.ProblemServiceContested, s.drift.Problem())
+	all.add(model.ProblemServiceContested, s.interference.problem())
 	return all
 }
 

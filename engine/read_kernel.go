@@ -179,7 +179,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 // isStable reports whether nothing of a service is under way, so that a reading without changes
 // needs no action.
 func (s *service) isStable() bool {
-	return s.isRead() && !s.removing && s.kernelError == "" && s.drains.Len()+len(s.drift) == 0
+	return s.isRead() && !s.removing && s.kernelError == "" && s.drains.Len() == 0 && s.interference == nil
 }
 
 // setActual stores what the kernel holds of a service, and reports whether that has changed.
@@ -254,7 +254,7 @@ func (l *loop) useSysctls(s *service, now hint.Sysctls) {
 // restores it.
 func (l *loop) detectDrift(s *service, left, found *ipvs.Entry, now time.Time) {
 	drift := plan.Differences(left, found)
-	s.drift = s.drift.Record(l.log, s.decl.Name, drift, now)
+	s.interference = s.interference.after(drift, l.log, s.decl.Name, now)
 	if len(drift) > 0 {
 		l.events.record(event{kind: model.EventDrift, service: s, drift: drift, changes: plan.StepLines(plan.Plan(plan.TableOf(found), plan.TableOf(left)))})
 	}

@@ -122,6 +122,7 @@ func (e *Engine) reportProblems(ctx context.Context, changes []problems.Change) 
 	}
 	for _, c := range changes {
 		c.Record(e.Journal())
+		c.Log(e.log)
 	}
 	loops, _ := e.runningLoops(ctx) // it fails only if the engine stops
 	for _, l := range loops {

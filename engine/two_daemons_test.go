@@ -82,7 +82,7 @@ func TestTwoDaemonsWithOneServiceReportTheConflict(t *testing.T) {
 			}
 		}
 		second.stop()
-		time.Sleep(plan.RecurringWindow + 2*plan.ResyncEvery)
+		time.Sleep(deletionGap + 2*plan.ResyncEvery)
 		synctest.Wait()
 		want := "-A -t 10.0.0.1:80 -s rr\n-a -t 10.0.0.1:80 -r 192.168.0.2:80 -m -w 1\n" +
 			"-A -t 10.0.0.2:80 -s rr\n-a -t 10.0.0.2:80 -r 192.168.0.2:80 -m -w 1\n" +
