@@ -154,8 +154,10 @@ func (d *directorState) describe(configs []engine.Config) {
 	for _, c := range configs {
 		for _, s := range c.Services {
 			if !s.Spec.IsMonitor() {
-				servers := serversToExamine(s, engine.Unpinned(installed[s.Spec.ServiceKey], s.Spec))
-				d.site.Services = append(d.site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: servers, Silence: s.Silence})
+				entry := engine.Unpinned(installed[s.Spec.ServiceKey], s.Spec)
+				d.site.Services = append(d.site.Services, diagnosis.Service{
+					Name: s.Name, Service: s.Spec, Servers: serversToExamine(s, entry), Load: diagnosis.LoadOf(entry), Silence: s.Silence,
+				})
 			}
 		}
 		for _, vip := range c.VIPs {

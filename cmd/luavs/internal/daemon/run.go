@@ -123,7 +123,7 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 	})
 	p.watcher = watch.New(watch.Options{
 		Log: p.log, Keeper: p.store.Records("diagnosis"), Director: c.Director, Silenced: c.Silenced,
-		Services: p.engine.Forwarding, VIPs: p.vips.Status, Table: kernel, Host: watch.LocalHost{},
+		Services: p.engine.Forwarding, VIPs: p.vips.Status, Table: kernel, Host: &watch.LocalHost{},
 	})
 	p.set = reload.New(c.Policies, p.engine, luaapi.Options{
 		Kernel: kernel, Log: p.log, Metrics: p.custom, Allow: c.Allow,

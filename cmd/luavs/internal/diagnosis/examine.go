@@ -71,6 +71,8 @@ func (e *exam) applyServiceRules() {
 	if e.service.FWMark == 0 {
 		e.vipAssigned(e.service.Addr.Addr())
 	}
+	e.markSet()
+	e.connectionLimits()
 	e.backupOnly()
 	e.directorsLoop()
 	e.hashWeights()

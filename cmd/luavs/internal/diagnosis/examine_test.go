@@ -40,9 +40,9 @@ func newScene() *scene {
 			{to: s.server}: {kind: unicast, link: s.back, source: netip.MustParseAddr("192.168.0.254")},
 			{to: s.vip}:    {kind: unicast, link: s.front},
 		},
+		owners: map[neighbour][]probe.MAC{{s.back.index, s.server}: {{1}}},
 		inspection: &inspection{
-			table:  map[ipvs.ServiceKey]ipvs.Entry{key: {Destinations: []ipvs.DestinationEntry{{Destination: d}}}},
-			owners: map[neighbour][]probe.MAC{{s.back.index, s.server}: {{1}}},
+			table: map[ipvs.ServiceKey]ipvs.Entry{key: {Destinations: []ipvs.DestinationEntry{{Destination: d}}}},
 		},
 	}
 	s.assign(address{Prefix: netip.PrefixFrom(s.vip, 24), link: s.front})
@@ -98,7 +98,7 @@ func (s *scene) loseForwardedProbes() {
 
 func (s *scene) useMark() {
 	s.service.ServiceKey = ipvs.MarkKey(7, ipvs.INET)
-	s.table = nil
+	s.table, s.unmarked = nil, map[ipvs.ServiceKey]bool{s.service.ServiceKey: true}
 }
 
 // The kernel test in package e2e covers the findings that a command fixes.
@@ -164,6 +164,7 @@ func TestExamine(t *testing.T) {
 	} {
 		s := newScene()
 		c.change(s)
+		s.compareWithDaemon(t, c.name)
 		var got []string
 		for _, f := range Examine(s.site, s.Facts) {
 			if f.Severity != Unexamined {

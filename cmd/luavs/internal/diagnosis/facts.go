@@ -21,6 +21,10 @@ type Facts struct {
 	ftpHelper  bool          // ip_vs_ftp is loaded
 	gaps       []Finding
 
+	// These are costly to find out, so an [Examiner] has them only where it has followed up.
+	owners   map[neighbour][]probe.MAC // other hosts that answered; absent if none was asked
+	unmarked map[ipvs.ServiceKey]bool  // the firewall was read, and no rule may set the mark
+
 	*inspection // nil unless [Inspect] read the facts
 }
 

@@ -21,9 +21,9 @@ func certaintyOf(f Finding) certainty {
 	return cause
 }
 
-// FromTraffic returns those findings that only a daemon can make.
+// FromTraffic returns those of the daemon's findings that need more than one reading of the kernel's counters.
 func FromTraffic(findings []Finding) []Finding {
-	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return certaintyOf(f) != symptom })
+	return slices.DeleteFunc(slices.Clone(findings), func(f Finding) bool { return certaintyOf(f) != symptom && f.Name != NoServer })
 }
 
 // WithoutGuesses removes the findings of each virtual server that a more certain problem explains, so that nobody

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/netip"
-	"os/exec"
 	"slices"
 	"time"
 
@@ -28,11 +26,10 @@ type inspection struct {
 
 	firewall      firewall.Ruleset
 	hiddenFilters bool                                       // something that was not read may mark or drop packets
-	marked        map[ipvs.ServiceKey][]firewall.Destination // absent if no rule may set the mark
+	marked        map[ipvs.ServiceKey][]firewall.Destination // where the packets with each mark go
 
 	pinned  map[neighbour]probe.MAC
 	learned map[ipvs.Family]int
-	owners  map[neighbour][]probe.MAC // other hosts that answered; absent if none was asked
 	replies map[probe.SYN]probe.Reply
 }
 
@@ -54,8 +51,8 @@ func Inspect(ctx context.Context, site Site, table ipvs.Table, tableErr error) *
 	for _, l := range f.links {
 		f.inspectLink(l)
 	}
-	run := func(program string, args ...string) ([]byte, error) { return outputOf(ctx, program, args) }
-	f.readFirewall(site, run)
+	run := operatorRunner(ctx)
+	f.readFilters(site, run)
 	f.readModules(site, run)
 	f.missed("neighbours and routes to clients", f.inspectNetwork(site))
 	boot, err := readBootSettings("/")
@@ -67,29 +64,49 @@ func Inspect(ctx context.Context, site Site, table ipvs.Table, tableErr error) *
 func (f *Facts) inspectLink(l link) {
 	f.readSysctls(l.ipv4("rp_filter"), l.ipv4("arp_ignore"), l.ipv4("accept_local"), l.ipv4("send_redirects"),
 		l.ipv6("disable_ipv6"), l.ipv6("proxy_ndp"))
-	if l.xdp {
-		f.hiddenFilters = true
-		f.missed("XDP programs", fmt.Errorf("%s has one", l.name))
-	}
 	if l.vrf {
 		f.missed("routing within VRFs", fmt.Errorf("%s is one", l.name))
 	}
 }
 
-func (f *Facts) readFirewall(site Site, run firewall.Runner) {
+// readFilters reads the firewall, and notes what else may mark or drop packets.
+func (f *Facts) readFilters(site Site, run firewall.Runner) {
 	rules, err := firewall.Read(run)
-	f.missed("the whole firewall", err)
 	f.firewall = rules
-	f.hiddenFilters = f.hiddenFilters || err != nil
-	f.marked = map[ipvs.ServiceKey][]firewall.Destination{}
-	for _, s := range site.Services {
-		if s.FWMark == 0 {
-			continue
-		}
-		if destinations, possible := rules.Marked(s.ServiceKey); possible {
-			f.marked[s.ServiceKey] = destinations
+	f.missedFilters("the whole firewall", err)
+	f.missedFilters("tc filters", ruleOutIngressFilters())
+	for _, l := range f.links {
+		if l.xdp {
+			f.missedFilters("XDP programs", fmt.Errorf("%s has one", l.name))
 		}
 	}
+	f.marked, f.unmarked = map[ipvs.ServiceKey][]firewall.Destination{}, map[ipvs.ServiceKey]bool{}
+	for _, s := range site.Services {
+		if s.FWMark != 0 {
+			destinations, possible := rules.Marked(s.ServiceKey)
+			f.marked[s.ServiceKey], f.unmarked[s.ServiceKey] = destinations, !possible
+		}
+	}
+}
+
+// missedFilters records that some filters could not be read, if err is not nil.
+func (f *Facts) missedFilters(what string, err error) {
+	f.missed(what, err)
+	f.hiddenFilters = f.hiddenFilters || err != nil
+}
+
+// ruleOutIngressFilters returns an error unless it is certain that no interface has tc filters for incoming packets.
+func ruleOutIngressFilters() error {
+	socket, err := dialRouting()
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	hasFilters, err := socket.hasIngressFilters()
+	if hasFilters {
+		return errors.New("an interface has an ingress or clsact qdisc")
+	}
+	return err
 }
 
 // entrances returns where clients send the packets of a service. For a firewall mark, these are the
@@ -156,13 +173,8 @@ func (f *Facts) inspectNetwork(site Site) error {
 			}
 		}
 	}
-	filters, errFilters := socket.hasIngressFilters()
-	if filters {
-		f.hiddenFilters = true
-		f.missed("tc filters", errors.New("an interface has an ingress or clsact qdisc"))
-	}
 	f.pinned, f.learned, err = socket.neighbours()
-	return errors.Join(err, errVIPs, errFilters, f.readRoutes(socket, lookups))
+	return errors.Join(err, errVIPs, f.readRoutes(socket, lookups))
 }
 
 func (f *Facts) readConnections() error {
@@ -181,32 +193,4 @@ func (f *Facts) readConnections() error {
 	}
 	f.connections, f.waiting = *sample, sample.waitingClients()
 	return nil
-}
-
-// outputOf runs a program with the privileges of this process.
-func outputOf(ctx context.Context, program string, args []string) ([]byte, error) {
-	const (
-		timeout   = 30 * time.Second
-		maxOutput = 64 << 20
-	)
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, program, args...)
-	pipe, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, err
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	context.AfterFunc(ctx, func() { pipe.Close() })
-	output, err := io.ReadAll(io.LimitReader(pipe, maxOutput))
-	if len(output) == maxOutput {
-		err = errors.New("its output is too long")
-		cancel()
-	}
-	if err := errors.Join(err, cmd.Wait()); err != nil {
-		return nil, fmt.Errorf("running %s: %w", program, err)
-	}
-	return output, nil
 }

@@ -42,31 +42,24 @@ func (f *Facts) Probe(ctx context.Context, site Site) {
 
 func (f *Facts) probeNeighbours(ctx context.Context, site Site) error {
 	questions := map[neighbour]probe.Question{}
-	ask := func(n neighbour, from netip.Addr) {
-		if l := f.links[n.link]; l.resolves() && from.BitLen() == n.addr.BitLen() {
-			questions[n] = probe.Question{Link: n.link, Addr: n.addr, From: from, FromMAC: l.mac}
+	ask := func(q probe.Question, canAsk bool) {
+		if canAsk {
+			questions[neighbour{q.Link, q.Addr}] = q
 		}
-	}
-	askForVIP := func(l link, vip netip.Addr) {
-		from := netip.IPv4Unspecified()
-		if vip.Is6() {
-			from = f.otherAddress(l, vip)
-		}
-		ask(neighbour{l.index, vip}, from)
 	}
 	for _, r := range f.routes {
 		if r.gateway.IsValid() {
-			ask(r.nextHop(r.gateway), f.otherAddress(r.link, r.gateway))
+			ask(f.question(r.nextHop(r.gateway), f.otherAddress(r.link, r.gateway)))
 		}
 	}
 	for _, s := range site.Services {
 		for _, at := range f.entrances(s) {
-			askForVIP(f.clientLink(at.Addr.Addr()), at.Addr.Addr())
+			ask(f.questionForVIP(f.clientLink(at.Addr.Addr()), at.Addr.Addr()))
 		}
 		for _, p := range f.pathsOf(s) {
-			ask(p.nextHop(), p.route.source)
+			ask(f.question(p.nextHop(), p.route.source))
 			if p.server.Forward != ipvs.NAT {
-				askForVIP(p.route.link, p.vip())
+				ask(f.questionForVIP(p.route.link, p.vip()))
 			}
 		}
 	}
@@ -83,6 +76,20 @@ func (f *Facts) probeNeighbours(ctx context.Context, site Site) error {
 		f.owners[neighbour{q.Link, q.Addr}] = macs
 	}
 	return err
+}
+
+// question returns the request for the MAC address of a neighbour, and whether its link can carry it.
+func (f *Facts) question(n neighbour, from netip.Addr) (q probe.Question, canAsk bool) {
+	l := f.links[n.link]
+	return probe.Question{Link: n.link, Addr: n.addr, From: from, FromMAC: l.mac}, l.resolves() && from.BitLen() == n.addr.BitLen()
+}
+
+func (f *Facts) questionForVIP(l link, vip netip.Addr) (q probe.Question, canAsk bool) {
+	from := netip.IPv4Unspecified()
+	if vip.Is6() {
+		from = f.otherAddress(l, vip)
+	}
+	return f.question(neighbour{l.index, vip}, from)
 }
 
 // otherAddress returns an address of a link that has the family of another, preferably from its subnet.

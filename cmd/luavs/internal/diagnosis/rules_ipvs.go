@@ -11,9 +11,6 @@ import (
 func (e *exam) installed() {
 	entry, exists := e.table[e.service.ServiceKey]
 	hasWeight := func(d ipvs.DestinationEntry) bool { return d.Weight > 0 }
-	hasRoom := func(d ipvs.DestinationEntry) bool {
-		return d.Weight > 0 && (d.UpperThreshold == 0 || d.Active+d.Inactive < d.UpperThreshold)
-	}
 	switch {
 	case e.table == nil:
 	case !exists:
@@ -23,17 +20,24 @@ func (e *exam) installed() {
 			Evidence: "the virtual server is not in the IPVS table",
 			Advice:   "Start LuaVS with this policy. If it is running, luavs status says why the policy is not applied.",
 		})
-	case !slices.ContainsFunc(entry.Destinations, hasRoom):
-		f := Finding{
+	case !slices.ContainsFunc(entry.Destinations, hasWeight):
+		e.report(Finding{
 			Name: NoServer, Severity: e.problemIf(true),
 			Effect:   "New clients are refused.",
 			Evidence: "the IPVS table has no server with a weight above 0",
 			Advice:   "Run " + command("luavs why", e.service.Name) + " to see the reason.",
-		}
-		if slices.ContainsFunc(entry.Destinations, hasWeight) {
-			f.Evidence, f.Advice = "every server has reached its connection limit", "Raise the limits, or add servers."
-		}
-		e.report(f)
+		})
+	}
+}
+
+func (e *exam) connectionLimits() {
+	if e.service.Load.Full {
+		e.report(Finding{
+			Name: NoServer, Severity: e.problemIf(true),
+			Effect:   "New clients are refused.",
+			Evidence: "every server has reached its connection limit",
+			Advice:   "Raise upper_threshold, which also counts recently closed connections, or add servers.",
+		})
 	}
 }
 

@@ -7,20 +7,28 @@ import (
 	"luavs/ipvs"
 )
 
+// markSet is not certain while clients arrive, because sockets and BPF programs can set marks too. Nor is it on a
+// backup, which may get the rule when it becomes master.
+func (e *exam) markSet() {
+	s := e.service
+	if !e.unmarked[s.ServiceKey] {
+		return
+	}
+	mayBeHidden := e.inspection != nil && e.hiddenFilters
+	e.report(Finding{
+		Name: MarkNotSet, Severity: e.problemIf(!mayBeHidden && !s.Load.Busy && !e.site.isBackup()),
+		Effect:   "Clients do not reach the virtual server unless their packets get its firewall mark.",
+		Evidence: fmt.Sprintf("no firewall rule was found that sets mark %d for %v", s.FWMark, s.Family),
+		Advice:   fmt.Sprintf("Add one for your VIP: %s -t mangle -A PREROUTING -d VIP -j MARK --set-mark %d", iptablesFor[s.Family], s.FWMark),
+	})
+}
+
 func (e *exam) firewallMark() {
 	s := e.service
 	if s.FWMark == 0 {
 		return
 	}
-	destinations, possible := e.marked[s.ServiceKey]
-	if !possible { // sockets and BPF programs can set marks too
-		e.report(Finding{
-			Name: MarkNotSet, Severity: e.problemIf(!e.hiddenFilters && e.table[s.ServiceKey].Stats.Connections == 0),
-			Effect:   "Clients do not reach the virtual server unless their packets get its firewall mark.",
-			Evidence: fmt.Sprintf("no firewall rule was found that sets mark %d for %v", s.FWMark, s.Family),
-			Advice:   fmt.Sprintf("Add one for your VIP: %s -t mangle -A PREROUTING -d VIP -j MARK --set-mark %d", iptablesFor[s.Family], s.FWMark),
-		})
-	}
+	destinations := e.marked[s.ServiceKey]
 	if len(e.entrances(s)) < max(len(destinations), 1) {
 		e.report(Gap("the VIPs, filters and servers of a firewall mark", "its rules do not name single destination addresses"))
 	}

@@ -34,6 +34,7 @@ func examineAll(t *testing.T, cases []ruleCase) {
 		for _, change := range c.changes {
 			change(s)
 		}
+		s.compareWithDaemon(t, c.name)
 		var got, details []string
 		advice, hasFix := "", false
 		for _, f := range WithoutGuesses(Examine(s.site, s.Facts)) {
@@ -117,7 +118,13 @@ func toServer(edit func(*route)) change {
 var behindRouter = toServer(func(r *route) { r.gateway = netip.MustParseAddr("192.168.0.253") })
 
 func inKernel(all ...ipvs.DestinationEntry) change {
-	return func(s *scene) { s.table[s.service.ServiceKey] = ipvs.Entry{Destinations: all} }
+	return func(s *scene) {
+		entry := ipvs.Entry{Destinations: slices.Clone(all)}
+		for i := range all {
+			entry.Destinations[i].Addr = netip.AddrPortFrom(s.server, uint16(80+i))
+		}
+		s.table[s.service.ServiceKey], s.service.Load = entry, LoadOf(&entry)
+	}
 }
 
 func counted(edit func(*ipvs.DestinationEntry)) change {
@@ -394,20 +401,18 @@ func TestRulesOfFirewallMarks(t *testing.T) {
 	marks := func(network string) change {
 		return func(s *scene) {
 			d := firewall.Destination{Network: netip.MustParsePrefix(network), Example: ipvs.AddrKey(ipvs.TCP, netip.AddrPortFrom(other, 80))}
-			s.marked = map[ipvs.ServiceKey][]firewall.Destination{s.service.ServiceKey: {d}}
+			s.marked, s.unmarked = map[ipvs.ServiceKey][]firewall.Destination{s.service.ServiceKey: {d}}, nil
 		}
 	}
 	routes := func(to netip.Addr, kind routeKind) change {
 		return func(s *scene) { s.routes[lookup{to: to, mark: 7}] = route{kind: kind} }
 	}
-	hasClients := func(s *scene) {
-		s.table = map[ipvs.ServiceKey]ipvs.Entry{s.service.ServiceKey: {
-			Stats: ipvs.Stats{Connections: 1}, Destinations: []ipvs.DestinationEntry{{Destination: s.service.Servers[0]}},
-		}}
-	}
+	hasClients := func(s *scene) { s.service.Load.Busy = true }
 	network, loops := marks("10.9.0.0/24"), routes(newScene().server, local)
 	examineAll(t, []ruleCase{
 		{"no rule, but clients", changes{marked, hasClients}, "hint mark-not-set"},
+		{"no rule on a backup", changes{marked, vrrpBackup}, "hint mark-not-set"},
+		{"no rule on a master", changes{marked, func(s *scene) { s.useVRRP(true) }}, "problem mark-not-set"},
 		{"no local route", changes{marked, network, routes(other, unicast)}, "hint mark-not-local: fwmark 7 table 1007"},
 		{"a local route", changes{marked, network, routes(other, local)}, ""},
 		{"an own address in the network", changes{marked, marks("10.0.0.0/8"), routes(other, unicast)}, ""},

@@ -54,14 +54,10 @@ func (e *exam) vipAbsent(vip netip.Addr) {
 		return
 	}
 	l := e.clientLink(vip)
-	orphaned := false
-	if e.inspection != nil {
-		owners, asked := e.owners[neighbour{l.index, vip}]
-		if len(owners) > 0 {
-			e.report(Gap("the director that has the VIP", fmt.Sprintf("%v answers for %v; run luavs doctor there", owners[0], vip)))
-			return
-		}
-		orphaned = asked
+	owners, orphaned := e.owners[neighbour{l.index, vip}]
+	if len(owners) > 0 {
+		e.report(Gap("the director that has the VIP", fmt.Sprintf("%v answers for %v; run luavs doctor there", owners[0], vip)))
+		return
 	}
 	if vip.Is6() {
 		e.ipv6Enabled()

@@ -29,7 +29,18 @@ type Service struct {
 	Name string
 	ipvs.Service
 	Servers []ipvs.Destination // with weight 0 if they get no clients
+	Load    Load
 	Silence model.Silence
+}
+
+// isBackup reports whether LuaVS manages addresses, and this director is the master of none.
+func (site Site) isBackup() bool {
+	for _, isMaster := range site.Floating {
+		if isMaster {
+			return false
+		}
+	}
+	return len(site.Floating) > 0
 }
 
 // servesWithoutNAT reports whether a server responds from a VIP, which it cannot do through the director.

@@ -17,6 +17,8 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/diagnosis"
+	"luavs/docs"
+	"luavs/engine/model"
 )
 
 // The virtual servers of the clinic.
@@ -62,7 +64,7 @@ type clinic struct {
 	*lab
 	site     string
 	services map[string]string // the fields of the virtual servers, by VIP
-	daemon   *daemon
+	daemon   *daemon           // nil while none is running
 	asClient func(func()) error
 }
 
@@ -76,7 +78,7 @@ func newClinic(t *testing.T, services map[string]string) *clinic {
 	})
 	const forward = "sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv6.conf.all.keep_addr_on_down=1"
 	c.on("router", forward)
-	c.on("director", forward+"; iptables -t mangle -A PREROUTING -d 10.7.0.1 -p tcp --dport 80 -j MARK --set-mark 7")
+	c.on("director", forward+"; "+markPackets)
 	c.ip("-n client", "addr add fd09::9/64 dev eth2 nodad\nroute add default via 10.9.0.253\nroute add ::/0 via fd09::253")
 	for _, who := range []clinicClient{secondClient, outsider} {
 		c.ip("-n client", "addr add 10.9.0.%s/24 dev eth2\naddr add fd09::%[1]s/64 dev eth2 nodad preferred_lft 0", who)
@@ -202,6 +204,7 @@ func (c *clinic) see(correct, broken []network) {
 	}
 	c.daemon.expectNoAlarm()
 	c.daemon.end() // the table stays
+	c.daemon = nil
 	for _, n := range correct {
 		if n.policy != "" {
 			c.expectCorrect(n)
@@ -230,14 +233,15 @@ func (c *clinic) expectCorrect(n network) {
 	c.on(host, n.undo)
 }
 
-// treat breaks the network, sees clients fail, and applies every printed fix. Then all virtual servers must serve
-// their clients, and none the outsider.
+// treat breaks the network, sees clients fail, compares the doctor with the daemon, and applies every printed fix. Then
+// all virtual servers must serve their clients, and none the outsider.
 func (c *clinic) treat(n network) {
 	c.t.Helper()
 	host := cmp.Or(n.host, "director")
 	c.on(host, n.setup)
 	eventually(c.t, 2*soon, "clients fail: "+n.String(), func() bool { return c.try(n) != nil })
 	findings := c.diagnose(n)
+	c.compareWithDaemon(n, findings)
 	c.applyFixes(findings)
 	if n.advised {
 		c.followAdvice(findings, n.want)
@@ -291,12 +295,42 @@ func (c *clinic) expectOutsiderExcluded(n network) {
 	attempts.Wait()
 }
 
+// policyOf returns the file with the virtual servers of a network.
+func (c *clinic) policyOf(n network) string {
+	if n.policy == "" {
+		return c.site
+	}
+	return c.policy("other.lua", n.policy)
+}
+
+// compareWithDaemon checks that a daemon reports each problem of the doctor, unless the manual says that it does not.
+func (c *clinic) compareWithDaemon(n network, ofDoctor []diagnosis.Finding) {
+	c.t.Helper()
+	needDoctor := docs.Snippet(c.t, "reference/findings.md", "need-doctor")
+	expected := slices.DeleteFunc(slices.Clone(ofDoctor), func(f diagnosis.Finding) bool {
+		return !f.IsProblem() || strings.Contains(needDoctor, "`"+string(f.Name)+"`")
+	})
+	if len(expected) == 0 {
+		return
+	}
+	d := c.daemon
+	if d == nil {
+		socket := filepath.Join(c.dir, "compared.sock")
+		d = c.watch(luavsOn("director", "run", "--listen", socket, "--state", "none", c.policyOf(n)), socket)
+		defer d.end()
+	}
+	for _, f := range expected {
+		isSame := func(p model.Problem) bool { return p.Name == model.ProblemName(f.Name) }
+		eventually(c.t, time.Minute, fmt.Sprintf("%v: the daemon reports %s too", n, f.Name), func() bool {
+			status, err := d.status()
+			return err == nil && slices.ContainsFunc(status.Open, isSame)
+		})
+	}
+}
+
 func (c *clinic) examineNetwork(n network) []diagnosis.Finding {
 	c.t.Helper()
-	args := []string{c.site}
-	if n.policy != "" {
-		args[0] = c.policy("other.lua", n.policy)
-	}
+	args := []string{c.policyOf(n)}
 	if n.named {
 		args = append(args, "--client", "10.9.0.9", "--client", "fd09::9")
 	}

@@ -16,6 +16,7 @@ import (
 // Parts of networks.
 const (
 	track          = "sysctl -w net.ipv4.vs.conntrack=1\n"
+	markPackets    = "iptables -t mangle -A PREROUTING -d 10.7.0.1 -p tcp --dport 80 -j MARK --set-mark 7"
 	forgetDirector = "ip -n router neigh flush dev eth0"
 	wrongGateway   = "ip -n web1 route replace default via 192.168.0.253; ipvsadm -Z\n" // rates take seconds to fall to zero
 	rightGateway   = "ip -n web1 route replace default via 192.168.0.254\n"
@@ -79,6 +80,7 @@ var brokenNetworks = []network{
 	{about: "source routing", want: diagnosis.NoRouteToClient, named: true, advised: true, vip: natVIP,
 		setup: "ip route add default via 10.0.0.253 table 100; ip rule add from 10.0.0.1 table 100; ip rule add from 10.7.0.1 table 100; ip route del default",
 		undo:  "ip route add default via 10.0.0.253; ip route flush table 100"},
+	{want: diagnosis.MarkNotSet, vip: markedVIP, setup: "iptables -t mangle -F; ipvsadm -Z", byHand: markPackets},
 	{want: diagnosis.MarkNotLocal, hint: true, vip: markedVIP, setup: "ip route del local 10.7.0.1 dev lo"},
 }
 
@@ -117,6 +119,10 @@ var moreBrokenNetworks = []network{
 	{want: diagnosis.OnePacketNAT, policy: `virtual_server "10.0.0.1:53" { protocol = "udp", one_packet = true, real_server "192.168.0.1:53" }`,
 		setup: "ipvsadm -A -u 10.0.0.1:53 --ops; ipvsadm -a -u 10.0.0.1:53 -r 192.168.0.1 -m", byHand: "ipvsadm -E -u 10.0.0.1:53 -s wlc",
 		undo: "ipvsadm -D -u 10.0.0.1:53", client: func(c *clinic) error { return c.sendDatagram("53", true) }},
+	{about: "connection limits", want: diagnosis.NoServer, vip: "10.0.0.2:80",
+		policy: `virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" { upper_threshold = 1 } }`,
+		setup:  "ipvsadm -A -t 10.0.0.2:80; ipvsadm -a -t 10.0.0.2:80 -r 192.168.0.1 -m -x 1",
+		byHand: "ipvsadm -e -t 10.0.0.2:80 -r 192.168.0.1 -m -x 0", undo: "ipvsadm -D -t 10.0.0.2:80"},
 	{want: diagnosis.FTPData, hint: true, policy: `virtual_server "10.0.0.1:21" { real_server "192.168.0.1:21" }`,
 		setup: "ipvsadm -A -t 10.0.0.1:21; ipvsadm -a -t 10.0.0.1:21 -r 192.168.0.1 -m", byHand: "ipvsadm -E -t 10.0.0.1:21 -s wlc -p 300",
 		undo: "ipvsadm -D -t 10.0.0.1:21", client: (*clinic).openPassiveFTP},
@@ -219,9 +225,10 @@ func TestKernelDoctorGlobalSettings(t *testing.T) {
 	t.Cleanup(func() { c.sh("ip netns del director; sysctl -w kernel.modprobe=%s", loader) })
 
 	c.sh("modprobe -r ip_vs_nq; echo >/proc/sys/kernel/modprobe")
-	d := c.run(c.site, "--resync", "1s")
+	c.daemon = c.run(c.site, "--resync", "1s")
 	c.treat(network{want: diagnosis.ModuleMissing, client: asks, undo: "sysctl -w kernel.modprobe=" + loader})
-	d.end()
+	c.daemon.end()
+	c.daemon = nil
 
 	c.on("director", "iptables -A INPUT -m state --state NEW; sysctl -w net.ipv4.vs.conntrack=1")
 	t.Cleanup(func() { c.on("director", "iptables -F; sysctl -w net.ipv4.vs.conntrack=0") })

@@ -111,7 +111,7 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	l.start("web1")
 	l.sh("echo 0 >/proc/sys/net/ipv4/ip_forward")
 	const policy = `virtual_server "10.10.31.100:80" { name = "shop", check = check.tcp {}, real_server "192.168.31.101:80" }
-		virtual_server "10.10.31.99:80" { forward = "dr", scheduler = "sh", real_server "192.168.31.101:80" { weight = 300 }, real_server "192.168.31.102:80" }
+		virtual_server "10.99.0.1:80" { forward = "dr", scheduler = "sh", real_server "192.168.31.101:80" { weight = 300 }, real_server "192.168.31.102:80" }
 		virtual_server "10.10.31.100:81" { name = "hushed", silence = "forwarding-off", real_server "192.168.31.101:80" }
 		notify.call { gather = "1s", pause = "1s", function(m) print("notified: " .. m.subject) end }`
 	home, d := l.runWithoutRoot(policy, "+net_admin,+net_raw", "--silence", "vip-missing")
@@ -165,6 +165,27 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	l.sh("ip -n web1 route add default via 192.168.31.1")
 	d.awaitProblems(diagnosis.FaultLifetime + diagnosisDelay) // without any client
 	d.expectOutput(1, "All is well", "status")
+}
+
+// TestKernelFindingsThatNeedAFollowUp takes away a VIP and a firewall rule while the daemon runs as it does in the unit.
+func TestKernelFindingsThatNeedAFollowUp(t *testing.T) {
+	l := newLab(t)
+	const markPackets = "iptables-legacy -t mangle -A PREROUTING -d 10.10.31.100 -p tcp --dport 81 -j MARK --set-mark 7"
+	l.sh("ip addr add 10.10.31.99/32 dev to-client; " + markPackets)
+	t.Cleanup(func() { l.sh("iptables-legacy -t mangle -F") })
+	_, d := l.runWithoutRoot(`virtual_server "10.10.31.99:80" { real_server "192.168.31.101:80" }
+		virtual_server { fwmark = 7, real_server "192.168.31.101:80" }`, "+net_admin,+net_raw")
+
+	l.sh("ip addr del 10.10.31.99/32 dev to-client")
+	<-time.After(3 * time.Second) // as long as a failover of keepalived takes
+	l.sh("ip -n client addr add 10.10.31.99/32 dev eth0")
+	<-time.After(diagnosisDelay)
+	d.expectNoAlarm()
+
+	l.sh("ip -n client addr del 10.10.31.99/32 dev eth0; iptables-legacy -t mangle -F")
+	d.awaitProblems(2*time.Minute, diagnosis.MarkNotSet, diagnosis.VIPMissing)
+	l.sh("ip addr add 10.10.31.99/32 dev to-client; " + markPackets)
+	d.awaitProblems(2 * time.Minute)
 }
 
 const trafficPolicy = `

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -10,24 +11,21 @@ import (
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/engine"
 	"luavs/engine/vrrp"
+	"luavs/ipvs"
 )
 
-// A Host is the machine of a director.
+// A Host is the machine of a director. See [diagnosis.Examiner] for its first two methods.
 type Host interface {
 	Examine(diagnosis.Site) []diagnosis.Finding
+	FollowUp(context.Context, time.Time) (again bool)
 	Addresses() ([]netip.Prefix, error)
 }
 
 // LocalHost is this machine.
-type LocalHost struct{}
-
-// Examine returns the findings that need neither a program nor a packet.
-func (LocalHost) Examine(site diagnosis.Site) []diagnosis.Finding {
-	return diagnosis.Examine(site, diagnosis.Read(site))
-}
+type LocalHost struct{ diagnosis.Examiner }
 
 // Addresses returns the addresses of all interfaces.
-func (LocalHost) Addresses() (all []netip.Prefix, err error) {
+func (*LocalHost) Addresses() (all []netip.Prefix, err error) {
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
 		return nil, fmt.Errorf("list the addresses of this host: %w", err)
@@ -46,9 +44,10 @@ type hostFindings struct {
 	pace      pace
 	found     []diagnosis.Finding
 	confirmed []diagnosis.Finding
+	followsUp bool // the host is confirming a fault that is not among the findings yet
 }
 
-func (h *hostFindings) update(host Host, site diagnosis.Site, now time.Time) {
+func (h *hostFindings) update(ctx context.Context, host Host, site diagnosis.Site, now time.Time) {
 	h.pace.run(now, func() {
 		before := problemNames(h.found)
 		examined := slices.DeleteFunc(host.Examine(site), func(f diagnosis.Finding) bool { return f.Severity == diagnosis.Unexamined })
@@ -57,15 +56,33 @@ func (h *hostFindings) update(host Host, site diagnosis.Site, now time.Time) {
 			return f.IsProblem() && !slices.Contains(before, f.Name)
 		})
 	})
+	h.followsUp = host.FollowUp(ctx, now) // it mostly waits, so it must not count for the pace
 }
 
-func (h *hostFindings) isUnconfirmed() bool { return len(h.confirmed) < len(h.found) }
+func (h *hostFindings) isUnconfirmed() bool { return h.followsUp || len(h.confirmed) < len(h.found) }
 
-func siteOf(services []engine.Forwarding, vips []vrrp.Status) diagnosis.Site {
+// loadMeters has a meter for each virtual server.
+type loadMeters map[ipvs.ServiceKey]*diagnosis.LoadMeter
+
+// forServices returns the meters of some virtual servers. Those that had one keep it.
+func (meters loadMeters) forServices(services []engine.Forwarding) loadMeters {
+	next := make(loadMeters, len(services))
+	for _, s := range services {
+		key := s.Spec.ServiceKey
+		next[key] = meters[key]
+		if next[key] == nil {
+			next[key] = &diagnosis.LoadMeter{}
+		}
+	}
+	return next
+}
+
+func siteOf(services []engine.Forwarding, vips []vrrp.Status, meters loadMeters) diagnosis.Site {
 	site := diagnosis.Site{Services: make([]diagnosis.Service, 0, len(services)), Floating: map[netip.Addr]bool{}}
 	site.Elected = map[netip.Addr]bool{}
 	for _, s := range services {
-		site.Services = append(site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: s.Servers, Silence: s.Silence})
+		load := meters[s.Spec.ServiceKey].Measure(s.Kernel, s.ReadAt)
+		site.Services = append(site.Services, diagnosis.Service{Name: s.Name, Service: s.Spec, Servers: s.Servers, Load: load, Silence: s.Silence})
 	}
 	for _, vip := range vips {
 		for _, a := range vip.Addresses {

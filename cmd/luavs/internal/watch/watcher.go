@@ -53,6 +53,7 @@ type Watcher struct {
 	// Only Run uses these.
 	started  time.Time
 	host     hostFindings
+	meters   loadMeters
 	traffic  diagnosis.Traffic
 	sampling pace
 	history  *history
@@ -107,11 +108,12 @@ func (w *Watcher) round(ctx context.Context, now time.Time) time.Duration {
 		return interval // the daemon is stopping
 	}
 	replaceAmbiguousNames(services)
-	site := siteOf(services, w.options.VIPs())
+	w.meters = w.meters.forServices(services)
+	site := siteOf(services, w.options.VIPs(), w.meters)
 	running := now.Sub(w.started)
 	starting := running < maxStartup && slices.ContainsFunc(services, func(s engine.Forwarding) bool { return !s.Settled })
 
-	w.host.update(w.options.Host, site, now)
+	w.host.update(ctx, w.options.Host, site, now)
 	w.traffic.Count(readingsOf(services, w.host.found), now)
 	w.sample(now)
 

@@ -39,6 +39,8 @@ type director struct {
 	records map[string][]byte
 
 	ofHost      []diagnosis.Finding
+	examined    diagnosis.Site
+	followsUp   bool
 	entry       ipvs.Entry
 	failing     []netip.AddrPort
 	silence     model.Silence
@@ -66,10 +68,15 @@ func (d *director) services(context.Context) ([]engine.Forwarding, error) {
 	return []engine.Forwarding{{Name: "shop", Spec: d.entry.Service, Settled: true, Kernel: &d.entry, ReadAt: d.now, Failing: d.failing, Silence: d.silence}}, nil
 }
 
-func (d *director) Examine(diagnosis.Site) []diagnosis.Finding { return slices.Clone(d.ofHost) }
-func (d *director) Keep(key string, value any)                 { d.records[key], _ = json.Marshal(value) }
-func (d *director) Recall() map[string][]byte                  { return d.records }
-func (d *director) Sysctl(string) (string, error)              { return d.conntrack, nil }
+func (d *director) Examine(site diagnosis.Site) []diagnosis.Finding {
+	d.examined = site
+	return slices.Clone(d.ofHost)
+}
+
+func (d *director) FollowUp(context.Context, time.Time) bool { return d.followsUp }
+func (d *director) Keep(key string, value any)               { d.records[key], _ = json.Marshal(value) }
+func (d *director) Recall() map[string][]byte                { return d.records }
+func (d *director) Sysctl(string) (string, error)            { return d.conntrack, nil }
 
 func (d *director) Timeouts() (ipvs.Timeouts, error) {
 	return ipvs.Timeouts{TCP: time.Minute, TCPFIN: time.Minute}, nil
@@ -180,6 +187,29 @@ func TestManyFindingsAreBoundedAndLoseNoService(t *testing.T) {
 	for i := range 100 {
 		if got := d.watcher.Diagnosis().ProblemsOf(fmt.Sprint(i), ""); len(got) != 1 {
 			t.Errorf("service %d has the problems %v", i, got)
+		}
+	}
+}
+
+func TestARestartResolvesNoProblemThatIsBeingConfirmed(t *testing.T) {
+	d := newDirector(t, ipvs.NAT)
+	d.ofHost = []diagnosis.Finding{forwardingOff}
+	d.pass(time.Minute)
+	d.start()
+	d.ofHost, d.followsUp = nil, true
+	d.pass(2 * minStartup)
+	d.expectLogged(1, 0)
+}
+
+func TestTheLoadIsMeasuredAcrossRounds(t *testing.T) {
+	d := newDirector(t, ipvs.NAT)
+	only := &d.entry.Destinations[0]
+	only.UpperThreshold = 100
+	for _, connections := range []uint32{100, 99} {
+		only.Active = connections
+		d.pass(interval)
+		if !d.examined.Services[0].Load.Full {
+			t.Errorf("it is not full with %d connections", connections)
 		}
 	}
 }

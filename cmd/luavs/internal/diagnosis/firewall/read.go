@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"slices"
@@ -33,11 +34,36 @@ func readLegacy(run Runner, family string) (Ruleset, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
+	if errors.Is(err, fs.ErrPermission) && isLoadedModule(family+"_tables") {
+		return readLegacyModules(run, family)
+	}
 	if len(tables) == 0 {
 		return nil, err
 	}
+	return saveLegacy(run, family)
+}
+
+// readLegacyModules reads the tables whose modules are loaded. Only root may list the tables, but the daemon's
+// capabilities are enough to read each by name.
+func readLegacyModules(run Runner, family string) (all Ruleset, err error) {
+	for _, name := range slices.Sorted(maps.Keys(iptablesPriorities)) {
+		if isLoadedModule(family + "table_" + name) {
+			chains, errTable := saveLegacy(run, family, "-t", name)
+			all, err = append(all, chains...), errors.Join(err, errTable)
+		}
+	}
+	return all, err
+}
+
+// isLoadedModule is false for code that is built into the kernel.
+func isLoadedModule(name string) bool {
+	_, err := os.Stat("/sys/module/" + name + "/initstate")
+	return err == nil
+}
+
+func saveLegacy(run Runner, family string, args ...string) (Ruleset, error) {
 	program := family + "tables-legacy"
-	text, err := run(program + "-save")
+	text, err := run(program+"-save", args...)
 	return ParseIptables(program, family, string(text)), err
 }
 
