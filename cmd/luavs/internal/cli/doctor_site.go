@@ -160,6 +160,7 @@ func (d *directorState) describe(configs []engine.Config) {
 				})
 			}
 		}
+		d.site.Routers = append(d.site.Routers, c.VIPs...)
 		for _, vip := range c.VIPs {
 			d.float(vip.Addresses, vip.ID, false)
 		}

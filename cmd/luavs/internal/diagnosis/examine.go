@@ -51,6 +51,9 @@ type exam struct {
 }
 
 func (e *exam) examineHost() {
+	if e.inspection != nil {
+		e.examineDirectors()
+	}
 	if len(e.site.Services) == 0 {
 		return
 	}

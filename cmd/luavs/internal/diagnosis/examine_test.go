@@ -82,7 +82,9 @@ func (s *scene) useVRRP(master bool) {
 	s.site.Floating, s.site.Elected = map[netip.Addr]bool{s.vip: master}, map[netip.Addr]bool{s.vip: true}
 }
 
-func (s *scene) useBackupOnly() { s.sysctls[vsBackupOnly], s.syncBackup = 1, true }
+func (s *scene) useBackupOnly() {
+	s.sysctls[vsBackupOnly], s.syncDaemons = 1, []ipvs.Daemon{{Role: ipvs.Backup}}
+}
 
 // serveAsBackup leaves the VIP on a dummy interface, and lets the other server answer for it.
 func (s *scene) serveAsBackup() {

@@ -11,15 +11,15 @@ import (
 
 // Facts describe a host. What could not be read is absent, and has an entry in gaps.
 type Facts struct {
-	sysctls    map[sysctl]int
-	links      map[int]link // by index
-	addresses  map[netip.Addr]address
-	subnets    []address // those with neighbours, longest prefix first
-	routes     map[lookup]route
-	rejects    []rejectRoute // read only if a lookup met one
-	syncBackup bool          // a backup sync daemon runs; read only under backup_only
-	ftpHelper  bool          // ip_vs_ftp is loaded
-	gaps       []Finding
+	sysctls     map[sysctl]int
+	links       map[int]link // by index
+	addresses   map[netip.Addr]address
+	subnets     []address // those with neighbours, longest prefix first
+	routes      map[lookup]route
+	rejects     []rejectRoute // read only if a lookup met one
+	syncDaemons []ipvs.Daemon // read only under backup_only, or for an inspection
+	ftpHelper   bool          // ip_vs_ftp is loaded
+	gaps        []Finding
 
 	// These are costly to find out, so an [Examiner] has them only where it has followed up.
 	owners   map[neighbour][]probe.MAC // other hosts that answered; absent if none was asked
@@ -145,6 +145,10 @@ func (f *Facts) remoteServers(s Service) []ipvs.Destination {
 	return slices.DeleteFunc(slices.Clone(s.Servers), func(d ipvs.Destination) bool {
 		return d.Forward == ipvs.Local || f.routeTo(d.Addr.Addr()).kind != unicast
 	})
+}
+
+func (f *Facts) runsSyncBackup() bool {
+	return slices.ContainsFunc(f.syncDaemons, func(d ipvs.Daemon) bool { return d.Role == ipvs.Backup })
 }
 
 // missed records that something could not be read, if err is not nil.

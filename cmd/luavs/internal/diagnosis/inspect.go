@@ -45,6 +45,7 @@ func Inspect(ctx context.Context, site Site, table ipvs.Table, tableErr error) *
 			f.table[e.ServiceKey] = e
 		}
 		f.missed("the connection table", f.readConnections())
+		f.missed("the sync daemons", f.readSyncDaemons())
 	}
 	f.readSysctls(vsConntrack, conntrackLoose, vsExpireNodest, vsExpireDrained, modulesDisabled, ipv4Neighbours, ipv6Neighbours)
 	f.inspectLink(allLinks)
@@ -152,6 +153,9 @@ func (f *Facts) inspectNetwork(site Site) error {
 		}
 	}
 	errVIPs := f.readRoutes(socket, vips) // the way back depends on whether this host has them
+	for _, peer := range site.SharePeers {
+		lookups = append(lookups, lookup{to: peer.Addr()})
+	}
 	for _, s := range site.Services {
 		lookups = append(lookups, lookup{to: remoteClient[s.Family]})
 		for _, d := range f.marked[s.ServiceKey] {

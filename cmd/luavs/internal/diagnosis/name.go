@@ -59,6 +59,13 @@ const (
 	NotExamined      Name = "not-examined"
 )
 
+// The names of findings about the traffic between directors.
+const (
+	FirewallDropsVRRP  Name = "firewall-drops-vrrp"
+	FirewallDropsSync  Name = "firewall-drops-sync"
+	FirewallDropsShare Name = "firewall-drops-share"
+)
+
 // Names returns the names of all findings, sorted. They are kinds of problems, so a new one needs an entry in
 // engine/model/problem_kinds.go.
 func Names() (all []Name) {

@@ -89,7 +89,6 @@ func (f *Facts) readSyncDaemons() error {
 		return err
 	}
 	defer kernel.Close()
-	daemons, err := kernel.Daemons()
-	f.syncBackup = slices.ContainsFunc(daemons, func(d ipvs.Daemon) bool { return d.Role == ipvs.Backup })
+	f.syncDaemons, err = kernel.Daemons()
 	return err
 }

@@ -185,7 +185,7 @@ func (e *exam) blocked(o obstacle, what string, certain bool) Finding {
 	f := Finding{
 		Name: FirewallDrops, Severity: e.problemIf(certain), Evidence: o.Text,
 		Effect: "Clients cannot connect, because the firewall drops " + what + ".",
-		Advice: "If that is not intended, change your firewall's configuration.",
+		Advice: adviceToAdmit(o.Chain, o.packet),
 	}
 	switch {
 	case o.Action == firewall.DNAT: // the new destination may serve them
@@ -194,12 +194,17 @@ func (e *exam) blocked(o obstacle, what string, certain bool) Finding {
 	case o.Reach == firewall.Rest:
 		f.Effect = "The firewall drops " + what + " unless an earlier rule exempts them, and no client has been served yet."
 		f.Advice = "Pass --client ADDR to see whether a client is exempt."
-		return f
-	}
-	if words := o.Chain.Admit(o.packet); words != nil {
-		f.Advice += " This command lets them pass: " + shellLine(words)
 	}
 	return f
+}
+
+// adviceToAdmit says how to let packets like p pass a chain.
+func adviceToAdmit(c *firewall.Chain, p firewall.Packet) string {
+	advice := "If that is not intended, change your firewall's configuration."
+	if words := c.Admit(p); words != nil {
+		advice += " This command lets them pass: " + shellLine(words)
+	}
+	return advice
 }
 
 // hasServed reports whether the kernel has counted a packet that the firewall let through to a client or, where the

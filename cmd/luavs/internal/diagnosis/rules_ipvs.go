@@ -43,7 +43,7 @@ func (e *exam) connectionLimits() {
 
 // backupOnly follows the kernel, which ignores the sysctl unless a backup sync daemon runs.
 func (e *exam) backupOnly() {
-	if !e.syncBackup || e.sysctls[vsBackupOnly] == 0 {
+	if !e.runsSyncBackup() || e.sysctls[vsBackupOnly] == 0 {
 		return
 	}
 	vip := e.service.Addr.Addr()

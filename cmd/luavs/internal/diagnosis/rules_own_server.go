@@ -30,7 +30,7 @@ func (e *exam) isServingBackup() bool {
 	if !assigned || !a.link.onlyHolds() || e.site.Floating[vip] {
 		return false
 	}
-	forwardsNothing := e.syncBackup && e.sysctls[vsBackupOnly] != 0
+	forwardsNothing := e.runsSyncBackup() && e.sysctls[vsBackupOnly] != 0
 	return e.site.Elected[vip] || forwardsNothing && e.ownServer().IsValid()
 }
 

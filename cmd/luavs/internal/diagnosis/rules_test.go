@@ -142,7 +142,7 @@ func TestRulesOfTheTable(t *testing.T) {
 	neighbours := func(family ipvs.Family, n int) change {
 		return func(s *scene) { s.learned = map[ipvs.Family]int{family: n} }
 	}
-	syncs := func(s *scene) { s.syncBackup = true }
+	syncs := func(s *scene) { s.syncDaemons = []ipvs.Daemon{{Role: ipvs.Backup}} }
 	backupOnly := (*scene).useBackupOnly
 	examineAll(t, []ruleCase{
 		{"only weight 0", changes{inKernel(drained, drained)}, "problem no-server: weight above 0"},

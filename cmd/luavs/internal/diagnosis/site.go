@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"luavs/engine/model"
+	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
 
@@ -18,6 +19,11 @@ type Site struct {
 
 	// Elected has those of them that vrrp manages.
 	Elected map[netip.Addr]bool
+
+	// Routers are the declarations of vrrp and announce, and SharePeers are the directors that share lists, including
+	// this one. Only an inspection uses them.
+	Routers    []vrrp.Spec
+	SharePeers []netip.AddrPort
 
 	// Clients are addresses that the operator expects to be served. Without any, the rules speak of a
 	// client behind the default route.

@@ -42,6 +42,8 @@ func (c *Chain) ufwEntry() string {
 func (c *Chain) Admit(p Packet) Command {
 	isRequest := c.hook == Input && p.Protocol != 0 && p.To.Port() != 0
 	switch {
+	case c.hook == Input && p.Protocol == VRRP && c.IsFirewalld():
+		return Command{"firewall-cmd", "--add-protocol=vrrp"}
 	case isRequest && c.IsFirewalld():
 		rule := "rule family=" + longFamilyNames[p.Family]
 		if p.From.IsValid() {

@@ -97,6 +97,9 @@ func (p Packet) has(f field, value string) truth {
 		if p.ToLocal {
 			return truthOf(strings.EqualFold(value, "local"))
 		}
+		if p.To.Addr().IsMulticast() {
+			return truthOf(strings.EqualFold(value, "multicast"))
+		}
 	case tcpFlags:
 		return flagsAre(string(p.Flags), value)
 	}

@@ -79,9 +79,13 @@ type table struct {
 	name    string
 }
 
+// VRRP is the protocol number of VRRP.
+const VRRP ipvs.Protocol = 112
+
 // protocolNames are those of /etc/protocols.
 var protocolNames = map[ipvs.Protocol]string{
 	ipvs.TCP: "tcp", ipvs.UDP: "udp", ipvs.SCTP: "sctp", unix.IPPROTO_IPIP: "ipencap", unix.IPPROTO_IPV6: "ipv6", unix.IPPROTO_GRE: "gre",
+	VRRP: "vrrp",
 }
 
 var (

@@ -1,0 +1,57 @@
+//go:build kernel
+
+package e2e
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"luavs/cmd/luavs/internal/diagnosis"
+)
+
+// TestExtendedKernelDoctorBetweenDirectors closes the firewall of a backup, and opens it again as the doctor advises.
+func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
+	p := newPair(t, "10.0.0.1")
+	p.addServers()
+	p.policy("web.lua", `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+		vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1", { "192.168.0.254/24", interface = "eth1" } }, sync = "eth1" }`)
+	p.bootBoth()
+	_, backup := p.roles()
+	doctor := func() string {
+		out, _ := luavsOn(backup.name, "doctor", "--passive", "--listen", backup.luavs.socket).CombinedOutput()
+		return string(out)
+	}
+	followAdvice := func(name diagnosis.Name) {
+		t.Helper()
+		out := doctor()
+		advice := regexp.MustCompile(`(?s)HINT ` + string(name) + `\n.*?lets them pass: ([^\n]*)`).FindStringSubmatch(out)
+		if advice == nil {
+			t.Fatalf("want %s with a command in\n%s", name, out)
+		}
+		p.sh("ip netns exec %s %s", backup.name, advice[1])
+	}
+	hasConnections := func() bool {
+		return strings.Contains(p.sh("ip netns exec %s cat /proc/net/ip_vs_conn", backup.name), "ESTABLISHED")
+	}
+
+	p.sh("ip netns exec %s iptables-legacy -P INPUT DROP", backup.name)
+	backup.says("vrrp web, master", "status")
+	followAdvice(diagnosis.FirewallDropsVRRP)
+	master, _ := p.roles()
+	if master == backup {
+		backup.says("vrrp web, backup", "yield", "web")
+	}
+	p.connect()
+	if hasConnections() {
+		t.Fatal("connections are synchronised through a closed firewall")
+	}
+	followAdvice(diagnosis.FirewallDropsSync)
+	p.connect()
+	if !hasConnections() {
+		t.Error("no connection is synchronised after the advice")
+	}
+	if out := doctor(); strings.Contains(out, "firewall-drops-vrrp") || strings.Contains(out, "firewall-drops-sync") {
+		t.Errorf("after the advice:\n%s", out)
+	}
+}
