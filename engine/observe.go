@@ -181,10 +181,10 @@ func (l *loop) trust(s *service, srv *server.Server, inRotation bool) {
 	l.events.record(event{kind: model.EventTrusted, service: s, server: srv, old: srv.State(), reason: reason})
 }
 
-// observeHint says where observe cannot help a service; empty if it can.
+// observeHint says why observe cannot help a service at present; empty if it can.
 func (l *loop) observeHint(s *service) string {
-	if s.decl.Observe == nil {
+	if !s.isObserved() {
 		return ""
 	}
-	return cmp.Or(hint.OfObserve(s.decl.Spec), l.observing.traffic.Problem(), l.observing.Hint(l.observedRotation(s), time.Now()))
+	return cmp.Or(l.observing.traffic.Problem(), l.observing.Hint(l.observedRotation(s), time.Now()))
 }

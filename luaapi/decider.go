@@ -64,6 +64,8 @@ func (ld *loader) readPolicyTable(L *lua.LState, f *args.Fields, d *declaredServ
 	view := d.view(ld.rt.Name)
 	ld.readHandlers(f, d.at, view.Spec.ServiceKey)
 	d.service.DecidesEarly = f.Bool("early", false)
+	d.service.DeciderTraits.SetsWeights = f.Bool("sets_weights", false)
+	d.service.DeciderTraits.SelectsOne = f.Bool("selects_one", false)
 	d.every = f.Duration("every", 0, settings.MinInterval)
 	if adds := f.Sub("adds"); adds != nil {
 		d.service.Adds = readDestinations(ld.rt, adds, view, base)

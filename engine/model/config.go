@@ -89,6 +89,8 @@ type Service struct {
 	// then enter the rotation if they are up, unless it reports a lost quorum.
 	DecidesEarly bool
 
+	DeciderTraits DeciderTraits
+
 	// Adds are others that Decider may select, such as a sorry server; it need not name all. They get the
 	// clients if Decider fails and no server is left.
 	Adds []ipvs.Destination
@@ -118,6 +120,12 @@ type Service struct {
 	// virtual server. The loop calls it, and it must not block. Its error says why the server
 	// does not fit. Nil: added servers have no checks.
 	Join func(Member) (Server, error)
+}
+
+// DeciderTraits say what a policy function is known to do. They only serve to find settings that have no effect with it.
+type DeciderTraits struct {
+	SetsWeights bool // it works by giving servers different weights
+	SelectsOne  bool // it gives at most one server a weight
 }
 
 // Server is a declared real server. One without checks is always up.

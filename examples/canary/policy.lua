@@ -18,7 +18,7 @@ virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80" { weight = 100 },
   real_server "192.168.0.2:80" { weight = 100 },
   real_server "192.168.0.3:80" { weight = 200 }, -- has twice the capacity
-  real_server "192.168.0.4:80" { weight = 100, tags = { canary = true }, slow_start = "1m" },
+  real_server "192.168.0.4:80" { weight = 100, tags = { canary = true } },
 }
 
 -- The other servers mask a failed canary, so log it as an error.

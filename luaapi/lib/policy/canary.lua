@@ -128,5 +128,6 @@ return function(given)
   end
 
   made.every = parts.sooner(made.every, o.every or is_dynamic and "5s")
+  made.sets_weights = true
   return made
 end

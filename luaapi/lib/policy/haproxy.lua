@@ -215,6 +215,7 @@ return function(given)
 
   return {
     decide = decide,
+    selects_one = o.first == true or o.stick == true or o.only_one == true,
     early = not (o.backups or o.first or o.stick or o.only_one or o.use_server), -- otherwise the fastest check would choose the server
     check = function(vs) return mistake(vs, o) end,
   }

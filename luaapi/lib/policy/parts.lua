@@ -170,6 +170,7 @@ function parts.over(base, change)
       return list, is_unchanged and more or by_count
     end,
     adds = base.adds, check = base.check, on = base.on, every = base.every,
+    sets_weights = base.sets_weights, selects_one = base.selects_one,
   }
 end
 

@@ -186,6 +186,7 @@ return function(given)
 
   return {
     decide = decide,
+    selects_one = true,
     every = "1s", -- a standby that dies, or another director's choice, changes no server's state
     adds = { o.sorry_server or nil },
     check = function() return mistake(o) end,

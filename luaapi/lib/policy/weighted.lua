@@ -78,5 +78,6 @@ return function(given)
   end)
   made.every = o.every or made.every
   made.early = not o.over or type(o.over) == "table" and o.over.early
+  made.sets_weights = true
   return made
 end

@@ -8,11 +8,13 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/hint"
+	"luavs/engine/monitor"
 	"luavs/engine/outlook"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -76,6 +78,8 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	if err != nil {
 		return err
 	}
+	director := checkedDirector{sysctls: hint.ReadLocal(), machine: checks.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
+	director.sysctls.Proxy = o.dataplane == daemon.Proxy
 	for _, p := range policies {
 		c := p.Config()
 		fmt.Fprintf(env.Out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))
@@ -88,10 +92,21 @@ func (o *checkOptions) run(paths []string, env Env) error {
 		} else if c.Share != nil {
 			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
-		printHints(env.Out, c, hint.ReadLocal())
+		printHints(env.Out, c, director)
 		printPolicyHints(env.Out, p, hasVRRP(policies))
 	}
 	return nil
+}
+
+// A checkedDirector is what hints assume of the director: that it is this machine, and runs all policies.
+type checkedDirector struct {
+	sysctls hint.Sysctls
+	machine monitor.Machine
+	syncs   bool
+}
+
+func declaresSync(p *reload.Policy) bool {
+	return slices.ContainsFunc(p.Config().VIPs, func(s vrrp.Spec) bool { return s.Sync != "" })
 }
 
 // hintMark follows the name of the policy in a line with a hint.
@@ -126,14 +141,15 @@ func hintsOf(s engine.Service, sysctls hint.Sysctls) []string {
 // maxHints is how many hints are printed for a policy.
 const maxHints = 20
 
-// printHints says once per policy which clients get no service, or lose it when a server leaves, and what
-// to do.
-func printHints(w io.Writer, c engine.Config, sysctls hint.Sysctls) {
+// printHints says once per policy which clients get no service or lose it when a server leaves, which settings have no
+// effect, and what to do.
+func printHints(w io.Writer, c engine.Config, director checkedDirector) {
 	var texts []string
 	services := map[string][]string{}
 	gaps := cronGaps{}
 	for _, s := range c.Services {
-		for _, text := range slices.Concat(hintsOf(s, sysctls), observeHints(s), gaps.hints(s), windowHints(s, c.Windows)) {
+		ineffective := engine.IneffectiveSettings(&s, director.sysctls, director.machine, director.syncs)
+		for _, text := range slices.Concat(hintsOf(s, director.sysctls), ineffective, gaps.hints(s), windowHints(s, c.Windows)) {
 			if services[text] == nil {
 				texts = append(texts, text)
 			}

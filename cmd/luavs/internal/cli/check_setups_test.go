@@ -31,7 +31,7 @@ func TestCommonSetupsGetNoHint(t *testing.T) {
 		// The package sets the first sysctl, and the page asks for the second where it uses persistence.
 		sysctls := hint.Sysctls{ExpireFlows: true, ExpireTemplates: strings.Contains(text, "persistence")}
 		var hints strings.Builder
-		printHints(&hints, policies[0].Config(), sysctls)
+		printHints(&hints, policies[0].Config(), checkedDirector{sysctls: sysctls})
 		printPolicyHints(&hints, policies[0], hasVRRP(policies))
 		closePolicies(policies)
 		if hints.Len() > 0 {

@@ -1,0 +1,18 @@
+package ineffective
+
+import (
+	"strings"
+	"testing"
+
+	"luavs/docs"
+)
+
+// The hints themselves are tested with real policies, in cmd/luavs/internal/cli/check_settings_test.go.
+func TestTheManualListsEachSetting(t *testing.T) {
+	table := docs.Snippet(t, "reference/virtual-servers.md", "without-effect")
+	for _, r := range rules {
+		if !strings.Contains(table, "`"+string(r.setting)+"`") {
+			t.Errorf("the manual does not say when %s has no effect", r.setting)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+// Package ineffective has the table of settings that a policy may contain, but that do nothing, or not what they say,
+// with its other settings. luavs check and the status both show its hints.
+//
+// Its functions are pure. A combination that can be an error without breaking a released policy is one, and is not here.
+package ineffective
+
+import (
+	"net/netip"
+	"slices"
+
+	"luavs/checks/check"
+	"luavs/engine/hint"
+	"luavs/engine/model"
+)
+
+// A Director is what the table needs to know of the machine.
+type Director struct {
+	Sysctls hint.Sysctls
+	Syncs   bool                  // a vrrp synchronises connections
+	Has     func(netip.Addr) bool // whether an address is its own
+}
+
+// A Server is a real server with the weight that it has after a slow start.
+type Server struct {
+	*model.Server
+	Weight int
+}
+
+// A subject is the virtual server to which the rules are applied.
+type subject struct {
+	*model.Service
+	Director
+	servers []Server
+}
+
+// Hints says which settings of a virtual server have no effect, and what to do. Its servers are passed separately,
+// because a running one has more than it declares.
+func Hints(service *model.Service, servers []Server, director Director) (all []string) {
+	if service.Spec.IsMonitor() {
+		return nil
+	}
+	s := subject{service, director, servers}
+	hinted := map[setting]bool{}
+	for _, r := range rules {
+		if hinted[r.setting] {
+			continue
+		}
+		if text := r.hint(s); text != "" {
+			hinted[r.setting] = true
+			all = append(all, text)
+		}
+	}
+	return all
+}
+
+// anyServer reports whether a server meets a condition.
+func (s subject) anyServer(meets func(Server) bool) bool {
+	return slices.ContainsFunc(s.servers, meets)
+}
+
+// namesOf lists the first servers that meet a condition; empty if none does.
+func (s subject) namesOf(meets func(Server) bool) string {
+	const maxNamed = 3
+	var names []string
+	for _, srv := range s.servers {
+		if meets(srv) {
+			names = append(names, srv.Name)
+		}
+	}
+	return check.ShortList(names, maxNamed, ", ")
+}
+
+func (s subject) schedulerIs(names ...string) bool { return slices.Contains(names, s.Spec.Scheduler) }
+
+// ignoresWeights reports whether the scheduler only asks whether a weight is above 0.
+func (s subject) ignoresWeights() bool { return s.schedulerIs("rr", "lc", "dh") }
+
+// hasAllServers reports whether no source can bring more servers.
+func (s subject) hasAllServers() bool { return len(s.Sources) == 0 }
+
+// hasOneInRotation reports whether clients never have more than one server to go to.
+func (s subject) hasOneInRotation() bool {
+	return s.DeciderTraits.SelectsOne || s.hasAllServers() && len(s.servers) == 1
+}
+
+func (srv Server) startsSlowly() bool { return srv.SlowStart > 0 }
