@@ -160,6 +160,9 @@ func (d *directorState) describe(configs []engine.Config) {
 				})
 			}
 		}
+		if c.Share != nil {
+			d.site.SharePeers = c.Share.Peers
+		}
 		d.site.Routers = append(d.site.Routers, c.VIPs...)
 		for _, vip := range c.VIPs {
 			d.float(vip.Addresses, vip.ID, false)
@@ -167,6 +170,12 @@ func (d *directorState) describe(configs []engine.Config) {
 	}
 	for _, vip := range d.status.VIPs {
 		d.float(vip.Addresses, vip.ID, vip.State == vrrp.Master)
+	}
+	if cluster := d.status.Share; cluster != nil && cluster.Listen.IsValid() { // the daemon may have its peers from --share
+		d.site.SharePeers = []netip.AddrPort{cluster.Listen}
+		for _, peer := range cluster.Peers {
+			d.site.SharePeers = append(d.site.SharePeers, peer.Address)
+		}
 	}
 }
 

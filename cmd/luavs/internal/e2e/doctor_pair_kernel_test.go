@@ -3,10 +3,13 @@
 package e2e
 
 import (
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"luavs/checks/checktest"
 	"luavs/cmd/luavs/internal/diagnosis"
 )
 
@@ -14,8 +17,11 @@ import (
 func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
+	secret := filepath.Join(p.dir, "pair.secret")
+	checktest.Write(t, secret, []byte(strings.Repeat("secret", 6)))
 	p.policy("web.lua", `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
-		vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1", { "192.168.0.254/24", interface = "eth1" } }, sync = "eth1" }`)
+		vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1", { "192.168.0.254/24", interface = "eth1" } }, sync = "eth1" }
+		share { peers = { "10.0.0.2", "10.0.0.3" }, secret_file = "`+secret+`" }`)
 	p.bootBoth()
 	_, backup := p.roles()
 	doctor := func() string {
@@ -51,7 +57,13 @@ func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 	if !hasConnections() {
 		t.Error("no connection is synchronised after the advice")
 	}
-	if out := doctor(); strings.Contains(out, "firewall-drops-vrrp") || strings.Contains(out, "firewall-drops-sync") {
+
+	backup.says("peer-unreachable", "status")
+	for range 3 { // UDP, and TCP in each direction
+		followAdvice(diagnosis.FirewallDropsShare)
+	}
+	eventually(t, 2*time.Minute, "the peer is reachable", func() bool { return !strings.Contains(backup.command("status"), "peer-unreachable") })
+	if out := doctor(); regexp.MustCompile(`firewall-drops-(vrrp|sync|share)`).MatchString(out) {
 		t.Errorf("after the advice:\n%s", out)
 	}
 }
