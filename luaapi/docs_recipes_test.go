@@ -98,6 +98,13 @@ func trusting(t *testing.T, policy string, ca []byte) string {
 	return tlsCheck.ReplaceAllStringFunc(policy, func(start string) string { return start + " " + field + "," })
 }
 
+// withSecret makes a policy with peers use a secret that exists.
+func withSecret(t *testing.T, policy string) string {
+	path := filepath.Join(t.TempDir(), "pair.secret")
+	checktest.Write(t, path, []byte(strings.Repeat("s", 32)))
+	return strings.ReplaceAll(policy, "/etc/luavs/pair.secret", path)
+}
+
 // A webSite is what nginx serves under the names of the recipes.
 type webSite struct {
 	http, https string        // directives for each port

@@ -32,6 +32,7 @@ func TestDocsExamplesLoad(t *testing.T) {
 				if rootsField.MatchString(example) { // the file must exist
 					example = trusting(t, example, ca)
 				}
+				example = withSecret(t, example)
 				// A policy must declare something; some examples only show a function.
 				text := []byte(example + "on('start', function() end)")
 				p, err := Load(t.Context(), "testdata/docs/example.lua", text, Options{Log: quiet, Allow: allow})

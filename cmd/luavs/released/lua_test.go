@@ -57,10 +57,10 @@ func TestExamplesOfTheDocs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Examples name CA files that a policy reads while it loads.
+		// Examples name CA files and a secret that a policy reads while it loads.
 		roots := filepath.Join(t.TempDir(), "ca.crt")
 		write(t, roots, string(checktest.NewAuthority(t).Certificate()))
-		withRoots := strings.NewReplacer("/etc/luavs/ca.crt", roots, "/etc/luavs/kubernetes-ca.crt", roots)
+		withRoots := strings.NewReplacer("/etc/luavs/ca.crt", roots, "/etc/luavs/kubernetes-ca.crt", roots, "/etc/luavs/pair.secret", roots)
 		for _, file := range all.Files {
 			t.Run(file.Name, func(t *testing.T) {
 				if strings.HasPrefix(file.Name, "script/") {

@@ -23,6 +23,7 @@ func TestCommonSetupsGetNoHint(t *testing.T) {
 	allow := luaapi.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32"), netip.MustParsePrefix("192.168.0.254/32")}}
 	for _, text := range docs.Blocks(page, "lua") {
 		path := filepath.Join(t.TempDir(), "setup.lua")
+		text = strings.ReplaceAll(text, "/etc/luavs/pair.secret", ca) // any long text will do
 		checktest.Write(t, path, []byte(caFile.ReplaceAllLiteralString(text, strconv.Quote(ca))))
 		policies, err := reload.Load(t.Context(), []string{path}, luaapi.Options{Allow: permissions(allow)})
 		if err != nil {

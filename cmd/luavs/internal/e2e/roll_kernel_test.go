@@ -86,10 +86,11 @@ func (l *rollLab) inRotation() int { return strings.Count(l.sh("ipvsadm -Sn"), "
 
 // roll deploys a release from the client's host, and returns the servers that got it and the output.
 // A broken release does not start.
-func (l *rollLab) roll(isBroken bool, timeout string) (deployed []string, output string, err error) {
+func (l *rollLab) roll(isBroken bool, timeout string, flags ...string) (deployed []string, output string, err error) {
 	l.t.Helper()
 	done := l.t.TempDir()
-	cmd := luavsOn("client", "roll", "www", "--timeout", timeout, "--", "sh", "-c", deployScript, done)
+	cmd := luavsOn("client", "roll", "www", "--timeout", timeout)
+	cmd.Args = slices.Concat(cmd.Args, flags, []string{"--", "sh", "-c", deployScript, done})
 	cmd.Env = append(cmd.Env, l.apiEnv...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {

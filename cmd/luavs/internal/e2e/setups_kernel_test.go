@@ -118,7 +118,7 @@ isolate_network=NO
 func TestExtendedKernelSetupOfAPair(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
-	p.policy("web.lua", docs.Snippet(t, setupsPage, "pair"))
+	p.policy("web.lua", p.withSecret(docs.Snippet(t, setupsPage, "pair")))
 	p.bootBoth()
 	master, _ := p.roles()
 	conns := p.connect()

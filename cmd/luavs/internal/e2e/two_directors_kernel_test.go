@@ -21,7 +21,8 @@ import (
 const failoverPage = "how-to/failover.md"
 
 func TestKernelVRRPKeepsConnections(t *testing.T) {
-	p, policy := newPair(t, "10.0.0.1"), docs.Snippet(t, failoverPage, "vrrp-policy")
+	p := newPair(t, "10.0.0.1")
+	policy := p.withSecret(docs.Snippet(t, failoverPage, "vrrp-policy"))
 	p.addServers()
 	p.policy("web.lua", policy)
 	p.bootBoth()
@@ -39,7 +40,7 @@ func TestKernelVRRPKeepsConnections(t *testing.T) {
 	backup.mend("inner")
 	backup.mend("outer")
 
-	p.policy("web.lua", strings.Replace(policy, "  sync", "--sync", 1))
+	p.policy("web.lua", strings.NewReplacer("  sync", "--sync", "share {", "--share {").Replace(policy))
 	master, backup = p.roles()
 	backup.says("exit 0", "fit", "web")
 	conns = p.connect()

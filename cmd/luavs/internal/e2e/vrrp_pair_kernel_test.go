@@ -58,6 +58,15 @@ func (p *pair) addServers() {
 	}
 }
 
+// withSecret makes a policy of the manual use a secret that exists.
+func (p *pair) withSecret(policy string) string {
+	path := filepath.Join(p.dir, "pair.secret")
+	if err := os.WriteFile(path, []byte(strings.Repeat("s", 32)), 0o600); err != nil {
+		p.t.Fatal(err)
+	}
+	return strings.ReplaceAll(policy, "/etc/luavs/pair.secret", path)
+}
+
 func (p *pair) udpSocket(host string, number int) (fd int) {
 	if p.vip.Is6() {
 		p.ip("-n "+host, "addr add fd00::%d/64 dev eth0 nodad", number)
@@ -176,7 +185,7 @@ func (d *director) signal(s syscall.Signal) {
 
 func (d *director) startLuaVS() {
 	socket := filepath.Join(d.dir, d.name+".sock")
-	cmd := luavsOn(d.name, "run", "--listen", socket, "--state", filepath.Join(d.dir, d.name), "--allow-address=0.0.0.0/0", "--allow-address=::/0", "--allow-routes", filepath.Join(d.dir, "policies"))
+	cmd := luavsOn(d.name, "run", "--director", d.name, "--listen", socket, "--state", filepath.Join(d.dir, d.name), "--allow-address=0.0.0.0/0", "--allow-address=::/0", "--allow-routes", filepath.Join(d.dir, "policies"))
 	cmd.Args = append(cmd.Args, filepath.Dir(d.policy(d.name+"/own.lua", `on("stop", print)`))) // for this director alone
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	d.luavs = d.watch(cmd, socket)

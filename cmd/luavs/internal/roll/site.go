@@ -11,6 +11,8 @@ import (
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/engine/vrrp"
 )
 
 // A site is one reading of the status.
@@ -23,6 +25,9 @@ type site struct {
 
 // siteOf finds the virtual server with a name or an address.
 func siteOf(status engine.Status, name string) (site, error) {
+	if isPairWithoutPeer(status) {
+		status.Share = nil
+	}
 	at := site{reading: await.Index(status), inCluster: status.Share != nil}
 	var matches []string
 	for _, p := range status.Policies {
@@ -42,6 +47,14 @@ func siteOf(status engine.Status, name string) (site, error) {
 		return at, fmt.Errorf("%q matches several virtual servers; name one of %s", name, strings.Join(matches, ", "))
 	}
 	return at, nil
+}
+
+// isPairWithoutPeer reports whether commands do not reach a peer, and VRRP says which director has the clients. A roll
+// then works as it does without share.
+func isPairWithoutPeer(status engine.Status) bool {
+	isAway := func(p share.Peer) bool { return p.State != share.PeerAgrees && p.State != share.PeerBehind }
+	isElected := func(vip vrrp.Status) bool { return vip.ID != 0 }
+	return status.Share != nil && slices.ContainsFunc(status.Share.Peers, isAway) && slices.ContainsFunc(status.VIPs, isElected)
 }
 
 func (at site) serversOf(service *engine.ServiceStatus) (all []Server) {
@@ -145,7 +158,7 @@ func (at site) checkHasClients(services map[string]bool) error {
 	for _, s := range at.services {
 		if s.BackupOf != "" && services[s.Service] && !at.inCluster {
 			return fmt.Errorf("this director is a backup of %s, so another one has the clients of %s and would not drain its servers\n"+
-				"run the roll on the master, declare share, or pass --local to roll here anyway", s.BackupOf, cmp.Or(s.Name, s.Service))
+				"run the roll on the master, connect the directors with share, or pass --local to roll here anyway", s.BackupOf, cmp.Or(s.Name, s.Service))
 		}
 	}
 	return nil

@@ -1,0 +1,38 @@
+package roll
+
+import (
+	"testing"
+
+	"luavs/engine"
+	"luavs/engine/share"
+	"luavs/engine/vrrp"
+)
+
+func TestAPairWithoutItsPeerRollsOnlyOnTheMaster(t *testing.T) {
+	const service = "tcp 10.0.0.1:80"
+	ofVRRP, ofAnnounce := []vrrp.Status{{ID: 51}}, []vrrp.Status{{}}
+	for name, c := range map[string]struct {
+		peer             share.PeerState
+		vips             []vrrp.Status
+		backupOf         string
+		waits, isRefused bool
+	}{
+		"a backup with its peer":    {peer: share.PeerBehind, vips: ofVRRP, backupOf: "vrrp web", waits: true},
+		"a backup without":          {peer: share.PeerUnreachable, vips: ofVRRP, backupOf: "vrrp web", isRefused: true},
+		"a master with its peer":    {peer: share.PeerAgrees, vips: ofVRRP, waits: true},
+		"a master without":          {peer: share.PeerRejects, vips: ofVRRP},
+		"the peer may have clients": {peer: share.PeerUnreachable, vips: ofAnnounce, waits: true},
+	} {
+		services := []engine.ServiceStatus{{Service: service, Name: "web", BackupOf: c.backupOf, Servers: []engine.ServerStatus{{Addr: "10.1.0.1:80"}}}}
+		at, err := siteOf(engine.Status{
+			Policies: []engine.PolicyStatus{{Services: services}}, VIPs: c.vips, Share: &share.Status{Peers: []share.Peer{{State: c.peer}}},
+		}, "web")
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = at.checkHasClients(map[string]bool{service: true})
+		if waits := at.serversOf(at.service)[0].InCluster; waits != c.waits || (err != nil) != c.isRefused {
+			t.Errorf("%s: it waits for the peer: %v; the error is %v", name, waits, err)
+		}
+	}
+}
