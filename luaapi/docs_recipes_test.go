@@ -144,7 +144,7 @@ func TestWebRecipes(t *testing.T) {
 	} {
 		for _, marker := range markers {
 			t.Run(page+"/"+marker, func(t *testing.T) {
-				policy := trusting(t, docs.Snippet(t, page, marker), ca.Certificate())
+				policy := trusting(t, withSecret(t, docs.Snippet(t, page, marker)), ca.Certificate())
 				expectRecipe(t, policy, healthy, "pass")
 				expectRecipe(t, policy, failing, "fail status: status 503")
 			})

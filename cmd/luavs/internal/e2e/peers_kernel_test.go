@@ -20,7 +20,8 @@ import (
 func newSharingPair(t *testing.T) (*pair, *rollLab) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
-	l := &rollLab{lab: p.lab, names: []string{"web1", "web2"}, running: map[string]*lossServer{}, onStop: func(registrytest.Server) {}}
+	l := &rollLab{lab: p.lab, names: []string{"web1", "web2"}, running: map[string]*lossServer{}}
+	l.onStop = func(registrytest.Server) { <-time.After(3 * time.Second) } // long enough for an alert
 	for _, name := range l.names {
 		l.running[name] = l.lossServer(name, rolledPort, false)
 	}
@@ -29,7 +30,7 @@ func newSharingPair(t *testing.T) (*pair, *rollLab) {
   check = check.http { port = %[2]d, every = "150ms", timeout = "10s", rise = 1, fall = 1 },
   real_server "192.168.0.1:%[1]d" { name = "web1" }, real_server "192.168.0.2:%[1]d" { name = "web2" },
 }
-notify.call { gather = "100ms", pause = "1s", function(m) print("ALERT " .. json.encode(m)) end }
+notify.call { gather = "1s", pause = "1s", function(m) print("ALERT " .. json.encode(m)) end }
 `, rolledPort, healthPort)+failover)
 	p.bootBoth()
 	for _, d := range p.lb {
