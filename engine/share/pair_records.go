@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/share/etcd"
 	"luavs/engine/share/internal/gossip"
 )
 
@@ -55,11 +56,18 @@ func (g *Group) adoptRecords() {
 	}
 }
 
-// commit gives each unsent record a version.
+// commit gives each unsent record a version. Those of PutSoon wait for their budget, or else two policies that compute
+// different weights would correct each other as fast as they can.
 func (g *Group) commit() {
 	before := g.writes
 	for _, r := range []*Records{g.Orders, g.Values} {
 		for k, s := range r.unsent {
+			if s.Origin == putSoon && !r.budget.isLeft() {
+				continue
+			}
+			if s.Origin == putSoon {
+				r.budget.spend(etcd.Write{Key: r.path(k), Value: s.Unsent.Value})
+			}
 			g.writes++
 			g.ledger.seen[g.ledger.writer]++
 			version := g.ledger.last()
@@ -98,7 +106,7 @@ func (r *Records) replace(k Key, next Record, version gossip.Version) {
 	r.changed = append(r.changed, k)
 }
 
-// export returns the records for a peer. All must be committed.
+// export returns the committed records for a peer.
 func (r *Records) export() (all []gossip.Record) {
 	for k, s := range r.all() {
 		if own := s.Stored; own.Value != nil {

@@ -172,3 +172,18 @@ func TestPeersReportTheirDrains(t *testing.T) {
 		s.lb[0].drainOfFirst(2*time.Minute, "", "")
 	})
 }
+
+func TestPeersBoundTheChangesOfComputedWeights(t *testing.T) {
+	onSite(t, 2, idlePair, func(s *site) {
+		s.lb[0].load(idlePair + `local n = 1 every("100ms", function() n = n + 1 for i = 1, 3 do web.servers[i].weight = n end end)`)
+		time.Sleep(30 * time.Second)
+		if writes := s.lb[0].group.Status().Writes; writes < 100 || writes > 400 {
+			s.Fatalf("%d of 900 weights were sent", writes)
+		}
+		s.lb[0].order("drain", 4)
+		time.Sleep(200 * time.Millisecond)
+		if table := s.lb[1].table(); slices.Contains(strings.Fields(table), "4") {
+			s.Fatalf("a drain waits behind the weights: %s", table)
+		}
+	})
+}

@@ -39,11 +39,11 @@ notify.call { gather = "1s", pause = "1s", function(m) print("ALERT " .. json.en
 	return p, l
 }
 
-// alerts returns the messages that both directors have sent about the servers.
-func (p *pair) alerts() (all []string) {
+// alerts returns the messages of both directors that contain a text.
+func (p *pair) alerts(text string) (all []string) {
 	for _, d := range p.lb {
 		for line := range strings.Lines(d.luavs.logged()) {
-			if strings.Contains(line, "ALERT") && strings.Contains(line, "192.168.0.") {
+			if strings.Contains(line, "ALERT") && strings.Contains(line, text) {
 				all = append(all, line)
 			}
 		}
@@ -64,7 +64,7 @@ func TestKernelPeersShareRollsAndDrains(t *testing.T) {
 	eventually(t, time.Minute, "the last server gets clients", func() bool { return l.running["web2"].served.Load() > 0 })
 	expectNoLoss(t, "a roll on the backup", clients)
 	<-time.After(6 * time.Second) // a problem would have been reported by now
-	if alerts := p.alerts(); len(alerts) > 0 {
+	if alerts := p.alerts(`\"kind\":\"problem`); len(alerts) > 0 {
 		t.Errorf("a good roll has sent %q", alerts)
 	}
 
@@ -87,5 +87,5 @@ func TestKernelPeersShareRollsAndDrains(t *testing.T) {
 	backup.says("a peer cannot be reached", "resume", "web1")
 
 	other.fail(serverKilled)
-	eventually(t, time.Minute, "a real failure is reported", func() bool { return len(p.alerts()) > 0 })
+	eventually(t, time.Minute, "a real failure is reported", func() bool { return len(p.alerts(`\"kind\":\"problem\",\"name\":\"server-down`)) > 0 })
 }
