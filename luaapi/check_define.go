@@ -11,6 +11,7 @@ import (
 	"luavs/checks/credential"
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
@@ -63,10 +64,11 @@ func (ld *loader) define(L *lua.LState) int {
 	ld.readKind(L, k)
 	ld.definedKinds = append(ld.definedKinds, k.name)
 	ld.saveField(module, lua.LString(k.name))
-	module.RawSetString(k.name, L.NewFunction(func(L *lua.LState) int {
+	declare := L.NewFunction(func(L *lua.LState) int {
 		what := "check." + k.name
 		return ld.check(L, what, what+" {}", func(f *args.Fields, c *checkObject) { k.read(L, f, c) })
-	}))
+	})
+	module.RawSetString(k.name, surplus.Limit(L, "check."+k.name, 1, declare))
 	return 0
 }
 

@@ -4,6 +4,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/internal/console"
+	"luavs/luaapi/internal/surplus"
 )
 
 // newConsole returns the console of a policy. Its code can also use the modules that the policy does not.
@@ -23,7 +24,7 @@ func (ld *loader) newConsole(p *Policy) *console.Console {
 func (ld *loader) openUnusedModules(L *lua.LState) {
 	globals := L.G.Global
 	for _, name := range ld.rt.VM.OpenUnused() {
-		ld.predefined[name] = globals.RawGetString(name)
+		ld.predefined[name] = surplus.Guard(L, name, globals.RawGetString(name))
 		raiseOnUndefined(L, globals.RawGetString(name).(*lua.LTable), name)
 	}
 	for _, name := range ld.unusedModules {

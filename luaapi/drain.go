@@ -12,11 +12,12 @@ import (
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 )
 
-// drainServer implements rs:drain(why) and rs:drain { why = ..., deadline = ... }.
+// drainServer implements rs:drain(why [, options]) and rs:drain { why = ..., deadline = ... }.
 // It returns true, or nil and a reason.
 func drainServer(L *lua.LState, rs *realServer) int {
 	return rs.mark(L, "drain", engine.MarkDrain)
@@ -54,16 +55,29 @@ func (rs *realServer) noteOut(ctx context.Context, staysOut bool) {
 	work.NoteServer(ctx, fmt.Sprintf("%v in %v", rs.dest.Addr, rs.service), staysOut)
 }
 
-// readMark reads the arguments of rs:drain and rs:maintenance.
+// A markRequest is what the arguments of rs:drain and rs:maintenance ask for.
+type markRequest struct {
+	mark engine.Mark
+	keep model.Reserve
+}
+
+// readMark reads the arguments of rs:drain and rs:maintenance: a reason, a table, or both.
 func readMark(L *lua.LState, method string) (engine.Mark, model.Reserve) {
+	first := L.CreateTable(0, 1)
 	switch v := L.Get(2).(type) {
 	case lua.LString:
-		return engine.Mark{Why: checks.OneLine(string(v))}, model.Reserve{}
-	case *lua.LTable, *lua.LNilType:
+		first.RawSetString("why", v)
+	case *lua.LTable:
+		first = v
+	case *lua.LNilType:
 	default:
 		L.RaiseError(`%s: want a reason, or a table such as { why = "new kernel", deadline = "5m" }, got %s`, method, args.Show(v))
 	}
-	f := args.Optional(L, 2, method)
+	request := surplus.ReadWithOptions(L, method, first, 3, readMarkFields)
+	return request.mark, request.keep
+}
+
+func readMarkFields(f *args.Fields) markRequest {
 	m := engine.Mark{Why: checks.OneLine(f.String("why", "")), Owner: readOwner(f), Grace: f.Duration("grace", 0, 0)}
 	if f.Has("deadline") {
 		m.Until = time.Now().Add(f.Duration("deadline", 0, 0))
@@ -71,9 +85,7 @@ func readMark(L *lua.LState, method string) (engine.Mark, model.Reserve) {
 	if f.Has("duration") {
 		m.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
 	}
-	keep := readKeep(f)
-	f.Raise()
-	return m, keep
+	return markRequest{mark: m, keep: readKeep(f)}
 }
 
 // readKeep reads keep = 2 or keep = "50%".

@@ -8,6 +8,7 @@ import (
 	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/syntax"
 )
 
@@ -24,6 +25,7 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"gate":    ld.gateAt,
 		"vip":     ld.declaredVIP,
 		"part":    ld.libraryPart,
+		"guard":   guard,
 
 		"advise":      ld.hints.advise,
 		"omit_absent": ld.omitAbsent,
@@ -39,6 +41,12 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 func (ld *loader) libraryPart(L *lua.LState) int {
 	name := L.CheckString(1)
 	L.Push(runLibrary(L, name, lua.LString(name), ld.internals(L))[0])
+	return 1
+}
+
+// guard implements guard(NAME, f), which returns a function that also warns of surplus arguments.
+func guard(L *lua.LState) int {
+	L.Push(surplus.Guard(L, L.CheckString(1), L.CheckFunction(2)))
 	return 1
 }
 

@@ -1,6 +1,11 @@
 package luaapi
 
-import "embed"
+import (
+	"embed"
+	"sync"
+
+	"luavs/luaapi/internal/surplus"
+)
 
 //go:embed stubs/*.d.lua
 var stubs embed.FS
@@ -21,3 +26,13 @@ func Stubs() (map[string][]byte, error) {
 	}
 	return all, nil
 }
+
+// signatures returns how many arguments each function takes, according to the definitions.
+var signatures = sync.OnceValue(func() surplus.Signatures {
+	all := surplus.Signatures{}
+	files, _ := Stubs() // Reading an embedded file cannot fail.
+	for _, text := range files {
+		all.Read(string(text))
+	}
+	return all
+})

@@ -212,7 +212,7 @@ local function declare_all(block, where)
   return made
 end
 
-function _G.virtual_server(where)
+local function virtual_server_block(where)
   local at = loader.caller()
   if type(where) == "string" then
     local used = loader.expect(at, ("virtual_server %q has no table: write virtual_server %q { ... }"):format(where, where))
@@ -225,7 +225,7 @@ function _G.virtual_server(where)
   error('virtual_server: want an address and port such as "10.0.0.1 80", "fwmark 7" or "group NAME", got ' .. read.show(where), 2)
 end
 
-function _G.virtual_server_group(name)
+local function group_block(name)
   local used = loader.expect(loader.caller(), ("virtual_server_group %q has no addresses"):format(name))
   return function(lines)
     used()
@@ -246,7 +246,7 @@ function server_block.__server(block)
   return real(block, {}, nil, {}, {})
 end
 
-function _G.real_server(where)
+local function real_server_block(where)
   local block = read.block("real_server", loader.caller(), {})
   block.addr = words.endpoint(where)
   if not block.addr then
@@ -255,6 +255,15 @@ function _G.real_server(where)
   block.used = loader.expect(block.at, "real_server " .. block.addr .. " does not belong to a virtual server")
   return setmetatable(block, server_block)
 end
+
+-- Defines a global function, or replaces that of LuaVS.
+---@param name string
+---@param f function
+local function define_global(name, f) rawset(_G, name, loader.guard(name, f)) end
+
+define_global("virtual_server", virtual_server_block)
+define_global("virtual_server_group", group_block)
+define_global("real_server", real_server_block)
 
 -- Defines a function for every word and every inner block.
 local function define(list)
@@ -270,14 +279,17 @@ define(words.real_server)
 define(words.url)
 for name, list in pairs(words.checkers) do
   define(list)
-  rawset(_G, name, function(fields) return read.part(name, loader.caller(), fields or {}) end)
+  define_global(name, function(fields) return read.part(name, loader.caller(), fields or {}) end)
 end
 for _, name in ipairs { "BFD_CHECK", "FILE_CHECK", "host" } do
-  rawset(_G, name, function(fields) return read.part(name, loader.caller(), fields or {}) end)
+  define_global(name, function(fields) return read.part(name, loader.caller(), fields or {}) end)
 end
 rawset(_G, "url", setmetatable({}, {
   __index = url,
-  __call = function(_, fields) return read.part("url", loader.caller(), fields) end,
+  __call = function(_, fields, surplus)
+    if surplus ~= nil then loader.advise(loader.caller(), "url: takes only 1 argument") end
+    return read.part("url", loader.caller(), fields)
+  end,
 }))
 for name, why in pairs(words.elsewhere) do
   rawset(_G, name, function()

@@ -11,6 +11,7 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
@@ -38,7 +39,7 @@ func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *a
 			named[plainName]++
 			n.ordinal = named[plainName]
 			declare(L, n, f)
-			L.Push(L.NewFunction(n.tell))
+			L.Push(surplus.Limit(L, what, 1, L.NewFunction(n.tell)))
 			return 1
 		}
 	}

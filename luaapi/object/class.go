@@ -7,6 +7,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/surplus"
 )
 
 // A Class describes Lua objects whose fields and methods run Go code. It belongs to one
@@ -85,7 +86,7 @@ func (c *Class[T]) self(L *lua.LState, method string) T {
 
 // reader reads one name of an object: a method or a field.
 type reader[T any] struct {
-	method *lua.LFunction
+	method lua.LValue
 	field  func(*lua.LState, T) lua.LValue
 }
 
@@ -95,7 +96,8 @@ func (c *Class[T]) newReaders(L *lua.LState) map[string]reader[T] {
 		readers[name] = reader[T]{field: field}
 	}
 	for name, method := range c.Methods {
-		readers[name] = reader[T]{method: L.NewFunction(func(L *lua.LState) int { return method(L, c.self(L, name)) })}
+		f := L.NewFunction(func(L *lua.LState) int { return method(L, c.self(L, name)) })
+		readers[name] = reader[T]{method: surplus.GuardMethod(L, c.Name, name, f)}
 	}
 	return readers
 }

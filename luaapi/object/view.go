@@ -12,6 +12,7 @@ import (
 
 	"luavs/ipvs"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/surplus"
 )
 
 // View returns a read-only Lua value with the exported fields and methods of a Go struct,
@@ -27,6 +28,7 @@ func View(L *lua.LState, name string, v any) lua.LValue {
 	meta := ud.Metatable.(*lua.LTable)
 	if meta.RawGetString("__newindex") == lua.LNil {
 		closeView(L, meta, name)
+		guardMethods(L, meta, name)
 	}
 	return ud
 }
@@ -79,6 +81,14 @@ func closeView(L *lua.LState, meta *lua.LTable, name string) {
 		L.Push(lua.LString(text))
 		return 1
 	}))
+}
+
+// guardMethods makes the methods of a view warn of surplus arguments.
+func guardMethods(L *lua.LState, meta *lua.LTable, class string) {
+	methods := meta.RawGetString("methods").(*lua.LTable)
+	methods.ForEach(func(name, method lua.LValue) {
+		methods.RawSet(name, surplus.GuardMethod(L, class, name.String(), method))
+	})
 }
 
 // UnprintedFields returns the sorted field names of a view for which tostring prints only its kind, such as

@@ -14,6 +14,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/object"
 )
 
@@ -84,19 +85,21 @@ func serverClass() object.Class[simulated] {
 	}
 }
 
-// readOrder adds a reason to an order, or the fields of a table such as { owner = "deploy", duration = "1h" }.
-func readOrder(L *lua.LState, o engine.Order) engine.Order {
-	if L.Get(2).Type() != lua.LTTable {
-		o.Why = object.TextOr(L, 2, o.Do, "")
+// readOrder adds to an order a reason, the fields of a table such as { owner = "deploy", duration = "1h" }, or both.
+func readOrder(L *lua.LState, order engine.Order) engine.Order {
+	first, isTable := L.Get(2).(*lua.LTable)
+	if !isTable {
+		first = L.CreateTable(0, 1)
+		first.RawSetString("why", lua.LString(object.TextOr(L, 2, order.Do, "")))
+	}
+	return surplus.ReadWithOptions(L, order.Do, first, 3, func(f *args.Fields) engine.Order {
+		o := order
+		o.Why, o.Owner = f.String("why", ""), f.String("owner", "")
+		if o.Do != engine.DoResume && f.Has("duration") {
+			o.For = f.Duration("duration", 0, time.Millisecond).String()
+		}
 		return o
-	}
-	f := args.Optional(L, 2, o.Do)
-	o.Why, o.Owner = f.String("why", ""), f.String("owner", "")
-	if o.Do != engine.DoResume && f.Has("duration") {
-		o.For = f.Duration("duration", 0, time.Millisecond).String()
-	}
-	f.Raise()
-	return o
+	})
 }
 
 func (s simulated) become(what string, b behaviour) int {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/luaapi/internal/surplus"
 )
 
 // maxRecorded bounds the lines and the calls that a story keeps: the newest ones.
@@ -90,5 +91,8 @@ func (t *timeline) Handle(_ context.Context, r slog.Record) error {
 		text += fmt.Sprintf(" %s=%q", a.Key, a.Value)
 	}
 	t.add("%s", text)
+	if r.Message == surplus.Message {
+		t.gap("%s", text)
+	}
 	return nil
 }

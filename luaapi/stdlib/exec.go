@@ -13,6 +13,7 @@ import (
 	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -41,23 +42,28 @@ func newExec(h *host.Host, L *lua.LState) *lua.LTable {
 	})
 }
 
-// commandFields returns the argument of a function that starts a program.
-func (m *execModule) commandFields(L *lua.LState, what string) *args.Fields {
-	m.host.RequireActive(L, what)
-	if _, ok := L.Get(1).(*lua.LTable); !ok {
-		L.RaiseError(`%s: argument 1: want a list such as { "systemctl", "restart", "nginx" }, got %s`, what, args.Show(L.Get(1)))
-	}
-	return args.Optional(L, 1, what)
+// A timedCommand is a program to start, with the time for which its caller waits.
+type timedCommand struct {
+	checks.Command
+	wait time.Duration
 }
 
-// luaRun implements exec.run { program, argument, ... }.
+// readCommand reads the arguments of a function that starts a program: a list, and optionally more options.
+func (m *execModule) readCommand(L *lua.LState, what string, readWait func(*args.Fields) time.Duration) timedCommand {
+	m.host.RequireActive(L, what)
+	list, ok := L.Get(1).(*lua.LTable)
+	if !ok {
+		L.RaiseError(`%s: argument 1: want a list such as { "systemctl", "restart", "nginx" }, got %s`, what, args.Show(L.Get(1)))
+	}
+	return surplus.ReadWithOptions(L, what, list, 2, func(f *args.Fields) timedCommand {
+		return timedCommand{wait: readWait(f), Command: m.host.Allow.Programs.Command(f, what)}
+	})
+}
+
+// luaRun implements exec.run({ program, argument, ... } [, options]).
 func (m *execModule) luaRun(L *lua.LState) int {
-	const what = "exec.run"
-	f := m.commandFields(L, what)
-	timeout := readTimeout(f)
-	command := m.host.Allow.Programs.Command(f, what)
-	f.Raise()
-	return m.run(L, command, timeout)
+	command := m.readCommand(L, "exec.run", readTimeout)
+	return m.run(L, command.Command, command.wait)
 }
 
 // luaShell implements exec.shell(line [, options]).

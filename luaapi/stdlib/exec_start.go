@@ -9,19 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 
 	"luavs/checks"
+	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
-// luaStart implements exec.start { program, argument, ... }. A failure goes to the caller while that waits, and
-// otherwise to the log.
+// luaStart implements exec.start({ program, argument, ... } [, options]). A failure goes to the caller while that
+// waits, and otherwise to the log.
 func (m *execModule) luaStart(L *lua.LState) int {
-	const what = "exec.start"
-	f := m.commandFields(L, what)
-	patience := f.Duration("wait", 0, 0)
-	command := m.host.Allow.Programs.Command(f, what)
-	f.Raise()
+	command := m.readCommand(L, "exec.start", func(f *args.Fields) time.Duration { return f.Duration("wait", 0, 0) })
 
 	work.NoteProgram(vm.Context(L), command.Args[0])
 	defer work.NoteProgram(vm.Context(L), "")
@@ -29,8 +26,8 @@ func (m *execModule) luaStart(L *lua.LState) int {
 	vm.Wait(L, func(ctx context.Context) {
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
 		var ended <-chan error
-		if ended, err = m.start(command); err == nil {
-			err = m.await(ctx, ended, patience)
+		if ended, err = m.start(command.Command); err == nil {
+			err = m.await(ctx, ended, command.wait)
 		}
 	})
 	if err != nil {

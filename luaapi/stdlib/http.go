@@ -10,6 +10,7 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -50,12 +51,14 @@ func newHTTP(h *host.Host, L *lua.LState, c *httpClients, codec *jsonCodec) *lua
 		"request": func(L *lua.LState) int {
 			const what = "http.request"
 			h.RequireActive(L, what)
-			if _, ok := L.Get(1).(*lua.LTable); !ok {
+			request, ok := L.Get(1).(*lua.LTable)
+			if !ok {
 				L.RaiseError(`%s: argument 1: want a table such as { method = "GET", url = "http://..." }, got %s`, what, args.ShowType(L.Get(1)))
 			}
-			f := args.Optional(L, 1, what)
-			method := strings.ToUpper(f.String("method", "GET"))
-			return exchange(h, L, codec, readRequest(h, f, method, f.String("url", ""), c, codec))
+			return exchange(h, L, codec, surplus.ReadWithOptions(L, what, request, 2, func(f *args.Fields) *httpRequest {
+				method := strings.ToUpper(f.String("method", "GET"))
+				return requestOf(h, f, method, f.String("url", ""), c, codec)
+			}))
 		},
 	})
 	for _, name := range []string{"get", "head", "post", "put", "patch", "delete"} {

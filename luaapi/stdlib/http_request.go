@@ -38,8 +38,15 @@ type httpRequest struct {
 	client      *resty.Client
 }
 
-// readRequest reads a request from its table.
+// readRequest reads a request from its table, and raises a Lua error if that is invalid.
 func readRequest(h *host.Host, f *args.Fields, method, address string, clients *httpClients, codec *jsonCodec) *httpRequest {
+	r := requestOf(h, f, method, address, clients, codec)
+	f.Raise()
+	return r
+}
+
+// requestOf reads a request from its table, and leaves the mistakes there.
+func requestOf(h *host.Host, f *args.Fields, method, address string, clients *httpClients, codec *jsonCodec) *httpRequest {
 	r := &httpRequest{
 		method:  method,
 		url:     address,
@@ -60,7 +67,6 @@ func readRequest(h *host.Host, f *args.Fields, method, address string, clients *
 	checkHeaders(f, r.headers)
 	r.readBody(f, codec)
 	r.auth = settings.ReadStrictAuth(f)
-	f.Raise()
 	return r
 }
 

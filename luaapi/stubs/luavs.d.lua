@@ -188,16 +188,18 @@ function on(event, f) end
 ---Runs f at this interval.
 ---@param pause luavs.duration
 ---@param f fun()
+---@param options? luavs.JobOptions
 ---@return luavs.Job
 ---@overload fun(pause: luavs.duration, options: luavs.JobOptions, f: fun()): luavs.Job
-function every(pause, f) end
+function every(pause, f, options) end
 
 ---Runs f on a crontab schedule: five fields such as "0 3 * * *", six with seconds first, or a word such as "@hourly".
 ---@param line string
 ---@param f fun()
+---@param options? luavs.JobOptions
 ---@return luavs.Job
 ---@overload fun(line: string, options: luavs.JobOptions, f: fun()): luavs.Job
-function cron(line, f) end
+function cron(line, f, options) end
 
 ---Runs f once, after this time.
 ---@param pause luavs.duration
@@ -234,9 +236,10 @@ function require(name) end
 ---@param value T?
 ---@param reason? string
 ---@param cause? luavs.cause
+---@param ... any
 ---@return T
 ---@return ...
-function try(value, reason, cause) end
+function try(value, reason, cause, ...) end
 
 ---Reads the table that your own function was called with: fills in defaults, and
 ---reports unknown names and wrong types to its caller.
@@ -289,6 +292,8 @@ function VirtualServer:add(addr, fields) end
 ---@return string? reason
 function VirtualServer:remove(server) end
 
+---@alias luavs.DrainOptions { why?: string, deadline?: luavs.duration, duration?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
+
 ---@class luavs.RealServer
 ---@field addr string
 ---@field ip string
@@ -320,13 +325,15 @@ function VirtualServer:remove(server) end
 ---@field service luavs.VirtualServer
 local RealServer = {}
 ---Stops new connections to the server, and removes it when its last one ends. Returns true, or nil and a reason.
----@param why? string|{ why?: string, deadline?: luavs.duration, duration?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
+---@param why? string|luavs.DrainOptions
+---@param options? luavs.DrainOptions
 ---@return boolean?, string?
-function RealServer:drain(why) end
+function RealServer:drain(why, options) end
 ---Removes the server until `resume`, after its `drain` time if one is set. Returns true, or nil and a reason.
----@param why? string|{ why?: string, deadline?: luavs.duration, duration?: luavs.duration, owner?: string, keep?: integer|string, grace?: luavs.duration }
+---@param why? string|luavs.DrainOptions
+---@param options? luavs.DrainOptions
 ---@return boolean?, string?
-function RealServer:maintenance(why) end
+function RealServer:maintenance(why, options) end
 ---Ends the policy's own drain or maintenance; outside a job, if it has none, an operator's. With `owner`, it ends only the
 ---one of that name, and with `all`, what `luavs resume` ends. Returns true and who still keeps the server out, or nil and a reason.
 ---@param options? { owner?: string, all?: boolean }

@@ -31,9 +31,10 @@ exec = {}
 ---@field output_limit? integer bytes to keep of stdout and of stderr; default 65536, up to 16 MiB
 
 ---@param command luavs.exec.command
+---@param options? table more fields of the command
 ---@return luavs.exec.result?
 ---@return string? reason why the program could not start, or that it ran too long
-function exec.run(command) end
+function exec.run(command, options) end
 
 ---@class luavs.exec.start
 ---@field [integer] string the program and its arguments
@@ -45,9 +46,10 @@ function exec.run(command) end
 
 ---Starts a program that runs to its end, even across a reload. A failure after `wait` is logged.
 ---@param command luavs.exec.start
+---@param options? table more fields of the command
 ---@return true?
 ---@return string? reason why the program could not start, or failed within `wait`
-function exec.start(command) end
+function exec.start(command, options) end
 
 ---Runs a command line with /bin/sh.
 ---@param line string quote any text from outside with exec.quote

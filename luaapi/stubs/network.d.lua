@@ -46,12 +46,12 @@ http = {}
 ---@field body string as it was sent, not decompressed
 ---@field headers table<string, string> names in lower case; a lookup ignores case
 ---@field took number seconds
-local result = {}
+local HTTPResult = {}
 
 ---The body decoded as json.decode does.
 ---@return any value nil if the text is not valid JSON
 ---@return string? reason
-function result:json() end
+function HTTPResult:json() end
 
 ---@class luavs.http.stream_options: luavs.http.options
 ---@field method? string default "GET"
@@ -64,15 +64,15 @@ function result:json() end
 ---@field status integer
 ---@field headers table<string, string> names in lower case; a lookup ignores case
 ---@field pending boolean another line has already arrived
-local stream = {}
+local HTTPStream = {}
 
 ---Waits for the next line.
 ---@return string? line without its end; nil at the end of the body, and after a failure
 ---@return string? reason
 ---@return luavs.cause? cause
-function stream:line() end
+function HTTPStream:line() end
 
-function stream:close() end
+function HTTPStream:close() end
 
 ---Sends a request, and returns once the header has arrived; timeout covers only that.
 ---@param url string
@@ -93,10 +93,11 @@ function http.stream(url, options) end
 function http.slot(name, count, options) end
 
 ---@param request luavs.http.request
+---@param options? table more fields of the request
 ---@return luavs.http.result?
 ---@return string? reason
 ---@return luavs.cause? cause
-function http.request(request) end
+function http.request(request, options) end
 
 ---@param url string
 ---@param options? luavs.http.options

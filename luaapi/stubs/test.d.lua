@@ -153,78 +153,81 @@ function Test:expect_metric(name, value, labels) end
 ---@class luavs.TestServer
 ---@field state? "up"|"down"|"unknown"|"draining"|"maintenance"
 ---@field suspect boolean `observe` has given it weight 0 in some virtual server
-local TestServer = {}
+local Server = {}
 
 ---Its checks judge this answer from now on.
 ---@param answer luavs.Answer
-function TestServer:answers(answer) end
+function Server:answers(answer) end
 
 ---It accepts connections, and says nothing.
-function TestServer:hangs() end
+function Server:hangs() end
 
 ---Nothing listens, but the machine answers pings.
-function TestServer:refuses() end
+function Server:refuses() end
 
 ---No packet comes back.
-function TestServer:dies() end
+function Server:dies() end
 
 ---Clients notice a failure: `observe` suspects the server and runs its checks now.
-function TestServer:fails_clients() end
+function Server:fails_clients() end
 
 ---It is well again.
-function TestServer:recovers() end
+function Server:recovers() end
 
 ---Its checks fail, or those with a text in their name.
 ---@param reason? string
 ---@param check? string
-function TestServer:fails(reason, check) end
+function Server:fails(reason, check) end
 
 ---Sets what the kernel counts.
 ---@param active integer
 ---@param inactive? integer
-function TestServer:connections(active, inactive) end
+function Server:connections(active, inactive) end
 
 ---Sets the rates and totals of rs.stats, such as { connection_rate = 100 }. Omitted ones are 0.
 ---@param stats table<string, integer>
-function TestServer:stats(stats) end
+function Server:stats(stats) end
 
 ---As luavs report; it stops reporting by itself.
 ---@param outcome "pass"|"degraded"|"fail"
 ---@param more? { text: string?, weight: string?, check: string? }
-function TestServer:reports(outcome, more) end
+function Server:reports(outcome, more) end
 
 ---As luavs drain.
 ---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
-function TestServer:drain(why) end
+---@param options? { owner?: string, duration?: luavs.duration }
+function Server:drain(why, options) end
 
 ---As luavs maintenance.
 ---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
-function TestServer:maintenance(why) end
+---@param options? { owner?: string, duration?: luavs.duration }
+function Server:maintenance(why, options) end
 
 ---As luavs resume.
 ---@param why? string|{ why?: string, owner?: string }
-function TestServer:resume(why) end
+---@param options? { owner?: string }
+function Server:resume(why, options) end
 
 ---@class luavs.TestTrack
 ---@field state "up"|"down"|"unknown"
 ---@field reason string why it is down; empty if it is not
 ---@field weight integer
-local TestTrack = {}
+local Track = {}
 
 ---Its checks evaluate this response from now on.
 ---@param answer luavs.Answer
-function TestTrack:answers(answer) end
+function Track:answers(answer) end
 
 ---Its checks time out.
-function TestTrack:hangs() end
+function Track:hangs() end
 
 ---Nothing listens, no process runs, or the interface has no carrier.
-function TestTrack:refuses() end
+function Track:refuses() end
 
 ---It is healthy again.
-function TestTrack:recovers() end
+function Track:recovers() end
 
 ---Its checks fail, or those with a string in their name.
 ---@param reason? string
 ---@param check? string
-function TestTrack:fails(reason, check) end
+function Track:fails(reason, check) end

@@ -11,6 +11,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 )
 
 // options are the arguments of cron and every that follow the schedule.
@@ -36,7 +37,7 @@ func (s *Scheduler) readOptions(L *lua.LState, what string, interval time.Durati
 	table, strict := L.Get(2).(*lua.LTable)
 	if !strict {
 		o.function = L.Get(2)
-		table, _ = L.Get(3).(*lua.LTable)
+		table = surplus.LastTable(L, what, 3)
 	}
 	f := args.Table(L, table, what)
 	o.name = s.readName(f)

@@ -11,10 +11,10 @@ read.inner = {}
 
 -- Returns the function of a word, which records its value and its position.
 function read.word(name)
-  local function f(value)
+  local f = loader.guard(name, function(value)
     local at = loader.caller()
     return { word = name, value = value, at = at, used = loader.expect(at, name .. ": must be in a block, such as virtual_server") }
-  end
+  end)
   word_of[f] = name
   return f
 end

@@ -1,0 +1,53 @@
+package surplus
+
+import (
+	"strings"
+)
+
+// Signatures has the number of parameters of each function that does not take any number of them.
+type Signatures map[signatureKey]int
+
+// A signatureKey names a function. Its owner is the module or the class, and is empty for a global function.
+type signatureKey struct {
+	owner, name string
+	isMethod    bool
+}
+
+// methodKey ignores case and spaces in the class, which is "RealServer" in the definitions and "real server" in messages.
+func methodKey(class, name string) signatureKey {
+	return signatureKey{owner: strings.ToLower(strings.ReplaceAll(class, " ", "")), name: name, isMethod: true}
+}
+
+// Read adds the functions of a file of editor definitions, such as "function http.get(url, options) end".
+func (s Signatures) Read(definitions string) {
+	for line := range strings.Lines(definitions) {
+		declaration, isFunction := strings.CutPrefix(line, "function ")
+		if !isFunction {
+			continue
+		}
+		name, rest, _ := strings.Cut(declaration, "(")
+		parameters, _, _ := strings.Cut(rest, ")")
+		if !strings.HasSuffix(parameters, "...") {
+			s[keyOf(name)] = len(strings.Fields(parameters))
+		}
+	}
+}
+
+// keyOf returns the key for a name such as "on", "http.get" or "RealServer:drain".
+func keyOf(name string) signatureKey {
+	if class, method, isMethod := strings.Cut(name, ":"); isMethod {
+		return methodKey(class, method)
+	}
+	if module, field, inModule := strings.Cut(name, "."); inModule {
+		return signatureKey{owner: module, name: field}
+	}
+	return signatureKey{name: name}
+}
+
+// String returns the name of the function in a warning.
+func (k signatureKey) String() string {
+	if k.owner == "" || k.isMethod {
+		return k.name
+	}
+	return k.owner + "." + k.name
+}
