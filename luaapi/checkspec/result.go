@@ -28,7 +28,7 @@ const (
 //   - true or "degraded", optionally a reason, optionally a weight;
 //   - "standby", optionally a reason;
 //   - "orphan" or "orphaned standby", a reason, optionally a cause;
-//   - false or nil, a reason, optionally a cause.
+//   - false, or nil and a reason, optionally with a cause or a weight.
 //
 // No value at all is an error: the function may have ended without return.
 func ParseResult(results []lua.LValue) (checks.Result, error) {
@@ -42,18 +42,38 @@ func ParseResult(results []lua.LValue) (checks.Result, error) {
 	case results[0] == standby:
 		reason := cmp.Or(lua.LVAsString(results[1]), "it is a standby")
 		return checks.Result{Outcome: checks.Fail, Standby: true, Cause: checks.Verdict, Reason: checks.OneLine(reason)}, nil
-	case results[0] == lua.LFalse && results[1] == lua.LNil:
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "the check's function returned false"}, nil
-	case (results[0] == lua.LFalse || results[0] == lua.LNil || isOrphan) && reasoned:
-		f, err := host.ReadFailure(results[1], results[2])
-		if err != nil {
-			return checks.Result{}, fmt.Errorf("a check's function returned a third value: %w", err)
-		}
-		r := f.Result()
+	case results[0] == lua.LFalse, (results[0] == lua.LNil || isOrphan) && reasoned:
+		r := readFailure(results[1], results[2]).Result()
 		r.Orphan, r.Standby = isOrphan, results[0] == orphanedStandby
 		return r, nil
 	}
 	return checks.Result{}, fmt.Errorf("a check's function returned %s, %s; want true, or false and a reason", args.Show(results[0]), args.Show(results[1]))
+}
+
+// readFailure converts the values after false. None of them can make the failure an error, which would keep the
+// server in rotation.
+func readFailure(reason, third lua.LValue) *host.Failure {
+	if caught, isObject := reason.(*lua.LUserData); isObject { // as in "return pcall(f)", where f calls try
+		if f, isFailure := caught.Value.(*host.Failure); isFailure {
+			return f
+		}
+	}
+	if !lua.LVCanConvToString(reason) {
+		return &host.Failure{Cause: checks.Verdict, Reason: "the check's function returned false"}
+	}
+	if isWeight(third) { // "return healthy, reason, weight" has a weight also if healthy is false
+		third = lua.LNil
+	}
+	f, err := host.ReadFailure(reason, third)
+	if err != nil {
+		return &host.Failure{Cause: checks.Verdict, Reason: fmt.Sprintf("%s; the check's function also returned an %v", reason, err)}
+	}
+	return f
+}
+
+func isWeight(v lua.LValue) bool {
+	_, err := readAdvice(v)
+	return err == nil || v.Type() == lua.LTNumber
 }
 
 // parsePass converts the returned values if they are a pass or degraded; otherwise ok is
