@@ -120,3 +120,25 @@ func TestCompletion(t *testing.T) {
 		}
 	})
 }
+
+func TestTheSizeLimitOfEvalAppliesToAllResultsTogether(t *testing.T) {
+	p := load(t, "policy.lua", `on("start", print) limits { budget = "1s" }`, Options{})
+	for _, item := range []string{"text", "{ text }"} {
+		code := `local text, all = ("x"):rep(2^20), {} for i = 1, 20 do all[i] = ` + item + ` end return unpack(all)`
+		values, err := p.Config().Console.Eval(t.Context(), code, "root", func(string) {})
+		if err != nil || len(values) != 5 || values[4] != "..." {
+			t.Errorf("%s: got %d results and %v, want 4 and a mark for the rest", item, len(values), err)
+		}
+	}
+}
+
+func TestEvalCallsAFunctionThatThePolicyDoesNotUse(t *testing.T) {
+	p := load(t, "policy.lua", `on("start", print) function report() return 7 end`, Options{})
+	values, err := p.Config().Console.Eval(t.Context(), "assert(report() == 7)", "root", func(string) {})
+	if err != nil {
+		t.Errorf("got %v, %v", values, err)
+	}
+	if hints := p.Hints(); len(hints) != 1 || !strings.Contains(hints[0], `"report"; remove it unless it is meant for luavs eval`) {
+		t.Errorf("got the hints %q", hints)
+	}
+}

@@ -3,6 +3,7 @@ package luaapi
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	lua "github.com/yuin/gopher-lua"
@@ -91,8 +92,8 @@ func (ld *loader) unknowableNames(uses []use, defined map[string]bool) map[fileN
 	return optional
 }
 
-// noteOwn notes global variables of the policy that are probably unintended: those
-// that only functions set, which all functions share, and functions that nothing uses.
+// noteOwn notes global variables of the policy that are probably unintended: those that only functions set, which
+// all functions share. A function that nothing uses gets only a hint, because luavs eval can call it.
 func (ld *loader) noteOwn(L *lua.LState, uses []use) {
 	outside, read, noted := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, u := range uses {
@@ -109,7 +110,7 @@ func (ld *loader) noteOwn(L *lua.LState, uses []use) {
 		case !outside[u.Name]:
 			ld.note(at, nil, "%q is a global variable that only functions set, and all of them share: write \"local %s\", or set it outside of functions first", u.Name, u.Name)
 		case !read[u.Name] && value.Type() == lua.LTFunction:
-			ld.note(at, nil, "nothing uses the function %q: remove it, or write \"local function %s\"", u.Name, u.Name)
+			ld.hints.add(at, fmt.Sprintf("the policy does not use the function %q; remove it unless it is meant for luavs eval", u.Name))
 		default:
 			continue
 		}

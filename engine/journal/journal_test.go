@@ -150,6 +150,23 @@ func TestJobsDoNotDisplaceOtherEntries(t *testing.T) {
 	}
 }
 
+func TestEvalsNeitherDisplaceOtherEntriesNorAreDisplaced(t *testing.T) {
+	var j Journal
+	j.Add("p", web(0), Down, "refused", "")
+	for range maxEntries {
+		j.Add("p", Subject{}, Eval, "", "maria")
+	}
+	if all := j.Find(Query{}).Entries; len(all) != 1+maxEvals || all[0].Kind != Down {
+		t.Errorf("%d entries, the first is %+v", len(all), all[0])
+	}
+	for range maxEntries {
+		j.Add("p", Subject{}, Reload, "", "")
+	}
+	if all := j.Find(Query{}).Entries; all[0].Kind != Eval || all[maxEvals-1].Kind != Eval {
+		t.Errorf("the first entries are %+v", all[:2])
+	}
+}
+
 func TestCommandsOutlastFlappingAndRestarts(t *testing.T) {
 	j, d := &Journal{}, disk{}
 	j.UseKeeper(d)

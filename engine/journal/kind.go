@@ -142,7 +142,7 @@ var kinds = map[Kind]struct {
 	Rejected:  {text: "not changed, the kernel rejected it"},
 	Failed:    {text: "had an error"},
 	Lost:      {text: "was lost", class: protected},
-	Eval:      {text: "ran code from luavs eval", class: protected},
+	Eval:      {text: "ran code from luavs eval", class: ofEvals},
 }
 
 // IsKnown reports whether k is one of the constants. Other kinds, such as those that a later version has

@@ -9,6 +9,7 @@ const (
 	maxEntries   = 2000
 	maxChanges   = 500 // entries of kind Change: weights that follow the load change all the time
 	maxOfJobs    = 500 // entries about jobs, which must not displace those about servers
+	maxEvals     = 100 // entries of kind Eval: a script may poll a value with luavs eval
 	minProtected = 500 // the newest protected entries, which no other class displaces
 )
 
@@ -19,6 +20,7 @@ const (
 	ordinary class = iota
 	ofChanges
 	ofJobs
+	ofEvals
 	protected // operators' commands, and losses of saved state
 	classes   // their number
 )
@@ -35,7 +37,7 @@ const (
 // class depends only on fields that every version saves, so it also applies after a restart or an upgrade.
 func (e *Entry) class() class {
 	switch {
-	case e.By == "":
+	case e.By == "", e.Kind == Eval:
 		return kinds[e.Kind].class
 	case e.By == BySource, e.By == BySerf, e.By == ByPolicy, strings.HasPrefix(e.By, ByPolicyOn), strings.HasPrefix(e.By, byWindow):
 		return ordinary
@@ -52,9 +54,19 @@ func (j *Journal) append(e *record) {
 		j.dropOldest(func(c class) bool { return c == ofChanges })
 	case j.counts[ofJobs] > maxOfJobs:
 		j.dropOldest(func(c class) bool { return c == ofJobs })
+	case j.counts[ofEvals] > maxEvals:
+		j.dropOldest(func(c class) bool { return c == ofEvals })
 	case len(j.entries) > maxEntries:
-		j.dropOldest(func(c class) bool { return c != protected || j.counts[protected] > minProtected })
+		j.dropOldest(j.mayBeDisplaced)
 	}
+}
+
+// mayBeDisplaced reports whether a class gives way to other entries. What operators have done must remain traceable.
+func (j *Journal) mayBeDisplaced(c class) bool {
+	if c == protected {
+		return j.counts[protected] > minProtected
+	}
+	return c != ofEvals
 }
 
 func (j *Journal) dropOldest(among func(class) bool) {

@@ -57,9 +57,7 @@ func (c *Console) Eval(ctx context.Context, code, by string, print func(line str
 		err = c.do(ctx, func(L *lua.LState) {
 			L.Push(stdlib.Instantiate(L, chunk, c.variables))
 			L.Call(0, lua.MultRet)
-			for i := range L.GetTop() {
-				values = append(values, export(L, L.Get(i+1)))
-			}
+			values = export(L)
 		})
 	}()
 	out.forward(print)

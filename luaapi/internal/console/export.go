@@ -12,10 +12,10 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// Limits of one result.
+// Limits of the results of one evaluation.
 const (
 	maxDepth = 20      // levels of tables
-	maxSize  = 4 << 20 // bytes, approximately
+	maxSize  = 4 << 20 // bytes of all results together, approximately
 
 	valueSize = 64 // what each value counts beside its text
 	valueWork = 20 // Lua instructions that take as long as exporting a value
@@ -24,17 +24,28 @@ const (
 // omitted stands for what exceeds a limit, and for a table inside itself.
 const omitted = "..."
 
-// export returns a value in a form that JSON can hold. An object shows its fields. Objects inside it or inside a
-// table, and other values that JSON lacks, become strings.
-func export(L *lua.LState, v lua.LValue) any {
+// export returns the values on the stack. If they exceed the size limit, the last one says that the rest is omitted.
+func export(L *lua.LState) (values []any) {
 	e := &exporter{state: L}
+	for i := range L.GetTop() {
+		if e.size > maxSize {
+			return append(values, omitted)
+		}
+		values = append(values, e.result(L.Get(i+1)))
+	}
+	return values
+}
+
+// result returns a value in a form that JSON can hold. An object shows its fields. Objects inside it or inside a
+// table, and other values that JSON lacks, become strings.
+func (e *exporter) result(v lua.LValue) any {
 	fields, _ := object.Members(v)
 	if len(fields) == 0 {
 		return e.value(v)
 	}
 	all := map[string]any{}
 	for _, name := range fields {
-		if field := readField(L, v, name); field != lua.LNil {
+		if field := readField(e.state, v, name); field != lua.LNil {
 			all[name] = e.value(field)
 		}
 	}

@@ -1,7 +1,5 @@
 failures = 0
 
-function helper() end -- want: nothing uses the function "helper": remove it, or write "local function helper"
-
 local function note(n)
   noted = n -- want: "noted" is a global variable that only functions set
   failures = n
