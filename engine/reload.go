@@ -9,6 +9,11 @@ import (
 	"luavs/ipvs"
 )
 
+// A successor is an observer that continues from that of the config which it replaces. TakeOver must not block.
+type successor interface {
+	TakeOver(previous model.Observer)
+}
+
 // activate makes a config active. The state of services, servers and checks is kept if the config
 // declares them again: services with the same key, servers with the same address, checks with the
 // same ID. Code of the last config can change nothing any more.
@@ -24,6 +29,9 @@ func (l *loop) activate(c model.Config) {
 	l.config.work = policyWork{policy: l.name, list: c.Work, log: l.log, journal: l.events.journal}
 	l.jobs.StopAll()
 	l.setHandle(c.Handle)
+	if next, ok := c.Observer.(successor); ok && !first {
+		next.TakeOver(l.events.observer)
+	}
 	l.events.observer = c.Observer
 	l.monitors.Configure(c)
 	assigned := l.monitors.BeginAssign(true)

@@ -39,7 +39,7 @@ func (ld *loader) vip(what, example string, read func(string, *args.Fields, host
 		if on := f.Sub("on"); on != nil {
 			for _, kind := range vipEvents {
 				if h := on.Func(kind); h != nil {
-					ld.addHandler(&handler{kind: engine.EventKind(kind), f: h, vip: spec.Name, at: at})
+					ld.addHandler(&handler{kinds: []engine.EventKind{engine.EventKind(kind)}, f: h, vip: spec.Name, at: at})
 				}
 			}
 		}

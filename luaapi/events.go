@@ -3,9 +3,11 @@ package luaapi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +20,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/notify"
@@ -46,9 +49,9 @@ var (
 	}
 )
 
-// handler is a Lua function that is called for one kind of event.
+// handler is a Lua function that is called for some kinds of event.
 type handler struct {
-	kind     engine.EventKind
+	kinds    []engine.EventKind
 	f        *lua.LFunction
 	service  *ipvs.ServiceKey // only events of this service; nil for all
 	vip      string           // only events of this one; empty for all
@@ -57,7 +60,17 @@ type handler struct {
 }
 
 // String names the handler in messages.
-func (h *handler) String() string { return fmt.Sprintf(`on("%s") at %s`, h.kind, h.at) }
+func (h *handler) String() string {
+	var quoted []string
+	for _, kind := range h.kinds {
+		quoted = append(quoted, strconv.Quote(string(kind)))
+	}
+	events := strings.Join(quoted, ", ")
+	if len(h.kinds) > 1 {
+		events = "{ " + events + " }"
+	}
+	return fmt.Sprintf("on(%s) at %s", events, h.at)
+}
 
 // workFor describes a call of the handler.
 func (h *handler) workFor(e engine.Event) model.Work {
@@ -79,33 +92,66 @@ func handlerClass() *object.Class[*handler] {
 	}
 }
 
-// on implements on(EVENT, f).
+// on implements on(EVENT, f) and on({ EVENT, ... }, f).
 func (ld *loader) on(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "on")
 	h := &handler{at: host.Here(L)}
 	L.Push(ld.rt.objects.handlers.Object(L, h))
-	events := slices.Concat(policyEvents, serviceEvents, vipEvents)
-	name, named := L.Get(1).(lua.LString)
+	kinds, err := readEvents(L, L.Get(1))
 	f, ok := L.Get(2).(*lua.LFunction)
 	switch {
-	case !named:
-		ld.rt.ReportMisuse(L, `on: want an event name as the first argument, as in on("down", f), got %s`, args.Show(L.Get(1)))
-	case !slices.Contains(events, string(name)):
-		advice := cmp.Or(counterpart(string(name), events), args.Hint(string(name), events))
-		ld.rt.ReportMisuse(L, "on: unknown event %s%s; known events: %s", args.Show(name), advice, strings.Join(events, ", "))
+	case err != nil:
+		ld.rt.ReportMisuse(L, "on: %v", err)
 	case !ok:
 		ld.rt.ReportMisuse(L, "on: want a function as the second argument, got %s", args.Show(L.Get(2)))
 	default:
-		h.kind, h.f = engine.EventKind(name), f
+		h.kinds, h.f = kinds, f
 		ld.addHandler(h)
 	}
 	return 1
 }
 
+// readEvents reads the first argument of on: the name of an event, or a list of them.
+func readEvents(L *lua.LState, v lua.LValue) (kinds []engine.EventKind, err error) {
+	names := []lua.LValue{v}
+	if list, isList := v.(*lua.LTable); isList && list.Len() > 0 {
+		f := args.Table(L, list, "on")
+		names = f.List()
+		if mistakes := f.Done(); len(mistakes) > 0 {
+			return nil, errors.New(args.Join(mistakes))
+		}
+	}
+	for _, name := range names {
+		kind, err := readEvent(name)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds, nil
+}
+
+func readEvent(v lua.LValue) (engine.EventKind, error) {
+	name, isText := v.(lua.LString)
+	if !isText {
+		return "", fmt.Errorf(`want an event name as the first argument, as in on("down", f), or a list of names, got %s`, args.Show(v))
+	}
+	events := slices.Concat(policyEvents, serviceEvents, vipEvents)
+	if !slices.Contains(events, string(name)) {
+		advice := cmp.Or(counterpart(string(name), events), args.Hint(string(name), events))
+		return "", fmt.Errorf("unknown event %s%s; known events: %s", args.Show(name), advice, strings.Join(events, ", "))
+	}
+	return engine.EventKind(name), nil
+}
+
 func (ld *loader) addHandler(h *handler) {
 	ld.rt.VM.Hold(h, h.f)
-	undo.SaveEntry(ld.undo(), ld.handlers, h.kind)
-	ld.handlers[h.kind] = append(ld.handlers[h.kind], h)
+	for _, kind := range h.kinds {
+		undo.SaveEntry(ld.undo(), ld.handlers, kind)
+		ld.handlers[kind] = append(ld.handlers[kind], h)
+	}
 }
 
 // readHandlers reads the field on of a virtual server.
@@ -116,7 +162,7 @@ func (ld *loader) readHandlers(f *args.Fields, at host.Position, key ipvs.Servic
 	}
 	for _, kind := range serviceEvents {
 		if h := on.Func(kind); h != nil {
-			ld.addHandler(&handler{kind: engine.EventKind(kind), f: h, service: &key, at: at})
+			ld.addHandler(&handler{kinds: []engine.EventKind{engine.EventKind(kind)}, f: h, service: &key, at: at})
 		}
 	}
 }
@@ -127,6 +173,7 @@ func (ld *loader) readHandlers(f *args.Fields, at host.Position, key ipvs.Servic
 type dispatcher struct {
 	rt        *runtime
 	handlers  map[engine.EventKind][]*handler
+	others    []script.Handler // of windows and of file.watch, which only [dispatcher.TakeOver] needs
 	notifiers []*notify.Notifier
 	tasks     sync.WaitGroup
 

@@ -17,6 +17,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/notify"
 	"luavs/luaapi/syntax"
@@ -67,6 +68,8 @@ type draft struct {
 	remedyCalls  []remedyCall
 	followers    []*follower
 	inItems      bool // the file has run, and the items of followers are being declared
+
+	otherHandlers []script.Handler // of windows and of file.watch
 
 	maxProbes int // how many checks may run at once; 0 for the default
 

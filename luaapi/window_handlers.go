@@ -11,6 +11,7 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
@@ -35,9 +36,10 @@ type windowHandlers struct {
 // readWindowHandlers reads enter and leave.
 func (rt *runtime) readWindowHandlers(f *args.Fields, w *window) {
 	h := &windowHandlers{rt: rt, window: w, enter: f.Func("enter"), leave: f.Func("leave")}
-	for _, handler := range []*lua.LFunction{h.enter, h.leave} {
+	for field, handler := range map[string]*lua.LFunction{"enter": h.enter, "leave": h.leave} {
 		if handler != nil {
 			rt.VM.Hold(handler, handler)
+			rt.DeclareHandler(script.Handler{Name: h.describe(field), Trigger: field + " of window " + w.Name, Func: handler})
 			w.Follow = h.apply
 		}
 	}
@@ -60,8 +62,12 @@ func (h *windowHandlers) apply(ctx context.Context, active bool) {
 	if !errors.Is(err, vm.ErrCanceled) && !errors.Is(err, vm.ErrClosed) {
 		notSaved = h.save(phase)
 	}
-	what := func() string { return fmt.Sprintf("%s of window %s at %s", name, h.window.Name, h.window.at) }
-	h.rt.LogResult(what, errors.Join(err, notSaved))
+	h.rt.LogResult(func() string { return h.describe(name) }, errors.Join(err, notSaved))
+}
+
+// describe names the handler enter or leave in messages.
+func (h *windowHandlers) describe(field string) string {
+	return fmt.Sprintf("%s of window %s at %s", field, h.window.Name, h.window.at)
 }
 
 func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error {

@@ -14,7 +14,7 @@ local web = virtual_server "203.0.113.10:80" {
 
 -- Whenever a director leaves or joins, the routers move open connections to another one. Without this
 -- setting, that director would reset them.
-on("start", function() ipvs.sysctl("sloppy_tcp", true) end)
+on({ "start", "reload" }, function() ipvs.sysctl("sloppy_tcp", true) end)
 
 -- BIRD or FRR advertises the VIP to the routers. This needs --allow-address=203.0.113.10.
 announce "203.0.113.10/32" { fit = function() return #web:up() > 0, "no web server is up" end }

@@ -98,7 +98,7 @@ func (h *Host) RequireActive(L *lua.LState, what string) {
 	case h.Handle.Over():
 		L.RaiseError("%s: this policy is no longer active", what)
 	case h.Loading.Load():
-		L.RaiseError(`%s: a policy only declares while it loads; call this from on("start", f), every(), a check or a policy function`, what)
+		L.RaiseError(`%s: a policy only declares while it loads; call this from on({ "start", "reload" }, f), every(), a check or a policy function`, what)
 	}
 }
 

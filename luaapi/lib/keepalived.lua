@@ -78,8 +78,7 @@ local function run_healthcheck(vs, values, state)
     state.healthy = values.healthcheck(vs, vs.servers)
     vs:decide()
   end
-  on("start", run)
-  on("reload", run)
+  on({ "start", "reload" }, run)
   every(values.delay_loop or 60, run)
 end
 

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"luavs/docs"
 )
 
 // runStory runs one test against a policy.
@@ -76,4 +78,16 @@ t:server("a"):maintenance { owner = "disk", duration = "1m" }
 t:server("a"):resume { owner = "deploy" }
 t:expect("web", { "b" })
 t:expect("web", { "a", "b" }, { within = "61s" })`)
+}
+
+func TestTheManualWarmsAServerUpDuringItsDrain(t *testing.T) {
+	runStory(t, docs.Snippet(t, "reference/events.md", "warm-up"), `t:load "p.lua" t:wait "10s"
+t:answer("exec.run", {}, function() t:server("web1"):refuses() return {} end)
+t:run("restart", { wait = false })
+t:wait "2m"
+t:expect("web", { "web2" })
+t:expect_called("http.get", { url = "/search" }, 0)
+t:server("web1"):recovers()
+t:expect("web", { "web1", "web2" }, { within = "1m" })
+t:expect_called("http.get", { url = "/search" }, 1)`)
 }

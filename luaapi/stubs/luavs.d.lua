@@ -172,8 +172,10 @@ function isolation(when) end
 ---@param limits luavs.Limits
 function limits(limits) end
 
----Calls f at each event of this kind, of all virtual servers in the file.
----@param event "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"problem"|"resolved"|"master"|"backup"|"unfit"|"fit"
+---@alias luavs.EventName "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"problem"|"resolved"|"master"|"backup"|"unfit"|"fit"
+
+---Calls f at each event of these kinds, of all virtual servers in the file.
+---@param event luavs.EventName|luavs.EventName[]
 ---@param f fun(ev: luavs.Event)
 ---@return luavs.Handler
 function on(event, f) end
@@ -357,7 +359,7 @@ function RealServer:resume(options) end
 local CheckState = {}
 
 ---@class luavs.Event
----@field kind "start"|"reload"|"stop"|"isolated"|"connected"|"up"|"down"|"suspect"|"trusted"|"change"|"drift"|"quorum_lost"|"quorum_gained"|"quorum_found"|"added"|"removed"|"drained"|"problem"|"resolved"|"master"|"backup"|"unfit"|"fit"
+---@field kind luavs.EventName
 ---@field at number seconds since 1970
 ---@field service luavs.VirtualServer?
 ---@field server luavs.RealServer?

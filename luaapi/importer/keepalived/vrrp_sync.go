@@ -102,5 +102,5 @@ func (c *converter) syncDaemon(d syncDaemon) {
 	c.p.Line("    ipvs.ensure_daemon "+append(f, d.options...).String(), "")
 	c.p.Line("  end", "")
 	c.p.Line("end", "")
-	c.p.Line(`on("start", start_sync_daemons)`, "")
+	c.p.Line(`on({ "start", "reload" }, start_sync_daemons)`, "")
 }

@@ -130,5 +130,5 @@ func (c *converter) timeouts(e *entry) {
 	c.p.Line("local function set_timeouts()", e.comment)
 	c.p.Line("  ipvs.timeouts "+f.String(), "")
 	c.p.Line("end", "")
-	c.p.Line(`on("start", set_timeouts)`, "")
+	c.p.Line(`on({ "start", "reload" }, set_timeouts)`, "")
 }

@@ -66,6 +66,17 @@ func (h *Hasher) Of(values ...lua.LValue) string {
 	return string(sum.Sum(nil))
 }
 
+// OfCode returns the fingerprint of the text of a function, without the values that it refers to. It reads nothing
+// that can change, so it needs no VM lock. All Go functions have the same one.
+func OfCode(f *lua.LFunction) string {
+	if f.IsG {
+		return ""
+	}
+	sum := sha256.New()
+	New(nil, nil).writeCode(sum, f.Proto, &lua.LTable{})
+	return string(sum.Sum(nil))
+}
+
 // IsPolicyCode reports whether a value is a function that the policy or one of its files defines.
 func IsPolicyCode(v lua.LValue) bool {
 	f, ok := v.(*lua.LFunction)

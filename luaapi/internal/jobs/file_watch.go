@@ -14,6 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
@@ -36,6 +37,9 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	o.Raise()
 	j := &Job{name: fmt.Sprintf("%s %s at %s", what, path, host.Here(L)), schedule: settings.NewGrid(pause, s.env.Name+path), file: path}
 	j.listedAs = work.At(model.WorkHandler, host.Here(L), what+" "+path)
+	if s.env.Loading.Load() {
+		s.env.DeclareHandler(script.Handler{Name: j.name, Trigger: what + " " + path, Func: f})
+	}
 	w := &fileWatcher{AllowedFile: p}
 	call := L.NewClosure(func(L *lua.LState) int {
 		L.Push(f)

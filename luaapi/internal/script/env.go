@@ -21,6 +21,9 @@ type Env struct {
 	// DeclareJob adds a job to the policy, while it loads.
 	DeclareJob func(engine.Job)
 
+	// DeclareHandler makes the failure of a handler outlast a reload. Call it while the policy loads.
+	DeclareHandler func(Handler)
+
 	// Note records a mistake while the policy loads. The path leads to a field in the table of the call at a position.
 	Note func(at host.Position, path []string, format string, values ...any)
 

@@ -18,25 +18,41 @@ import (
 type ErrorLog struct {
 	n    atomic.Int64 // the size of last: without errors, clear takes no lock
 	mu   sync.Mutex
-	last map[string]string // by the name of the function
+	last map[string]failure // by the name of the function
 }
+
+// A failure is the last error of a function.
+type failure struct {
+	text        string
+	isInherited bool // it happened in an earlier version of the policy
+}
+
+// HasErrors reports whether any function failed when it last ran.
+func (l *ErrorLog) HasErrors() bool { return l.n.Load() > 0 }
 
 // isNew records a failure, and reports whether it differs from the last one.
 func (l *ErrorLog) isNew(what, text string) bool {
+	now := failure{text: text}
+	before, known := l.swap(what, now)
+	return !known || before != now
+}
+
+// swap records a failure, and returns the one before it.
+func (l *ErrorLog) swap(what string, now failure) (before failure, known bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.last == nil {
-		l.last = map[string]string{}
+		l.last = map[string]failure{}
 	}
-	before, known := l.last[what]
-	l.last[what] = text
+	before, known = l.last[what]
+	l.last[what] = now
 	l.n.Store(int64(len(l.last)))
-	return !known || before != text
+	return before, known
 }
 
 // clear records a success, and reports whether the run before it had failed.
 func (l *ErrorLog) clear(what func() string) bool {
-	if l.n.Load() == 0 {
+	if !l.HasErrors() {
 		return false
 	}
 	l.mu.Lock()
@@ -53,7 +69,7 @@ func (l *ErrorLog) Problems(kindOf func(what string) model.ProblemName) (all []m
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, what := range slices.Sorted(maps.Keys(l.last)) {
-		all = append(all, model.NewProblem(kindOf(what), what+" failed: "+checks.OneLine(l.last[what])).About(what))
+		all = append(all, model.NewProblem(kindOf(what), what+" failed: "+checks.OneLine(l.last[what].text)).About(what))
 	}
 	return all
 }

@@ -28,6 +28,7 @@ type Policy struct {
 func New(t testing.TB) *Policy {
 	p := &Policy{Bench: scripttest.New(t)}
 	p.Env = &script.Env{Host: p.Host, VM: p.VM, DeclareJob: p.declareJob, Note: p.note, NoteAll: p.noteAll, Hint: func(host.Position, string) {}}
+	p.Env.DeclareHandler = func(script.Handler) {}
 	p.Host.Loading.Store(true)
 	return p
 }
