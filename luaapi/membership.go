@@ -15,6 +15,7 @@ import (
 	"luavs/engine/source"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
+	"luavs/luaapi/host"
 	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
@@ -90,13 +91,20 @@ func (vs *virtualServer) resolve(ctx context.Context, entry source.Entry) ([]eng
 	return listing.Members, nil
 }
 
-// removeServer implements vs:remove(ADDR or server). It returns true, or nil and a reason.
+// removeServer implements vs:remove(ADDR, NAME or server). It returns true, or nil and a reason.
 func removeServer(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "remove")
-	addr := serverArgument(L, vs.rt, "remove")
-	return vs.change(L, "remove", func(ctx context.Context) error { return vs.rt.Handle.Remove(ctx, vs.key, addr) }, func() lua.LValue {
-		return lua.LTrue
-	})
+	addrs := vs.addressesOf(L, "remove")
+	if len(addrs) == 0 {
+		return host.ReturnError(L, fmt.Errorf("%v has no server named %s", vs.key, args.Show(L.Get(2))))
+	}
+	remove := func(ctx context.Context) (err error) {
+		for _, addr := range addrs {
+			err = errors.Join(err, vs.rt.Handle.Remove(ctx, vs.key, addr))
+		}
+		return err
+	}
+	return vs.change(L, "remove", remove, func() lua.LValue { return lua.LTrue })
 }
 
 // change has the engine change the virtual server. It returns the value of done to

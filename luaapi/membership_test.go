@@ -91,3 +91,12 @@ virtual_server "10.0.0.1:80" {
 		l.expect("called now and then", l.lua(`return calls < 30`), "true")
 	})
 }
+
+func TestRemoveTakesAName(t *testing.T) {
+	withActivePolicy(t, `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "declared" } }`, func(l *live) {
+		l.lua(`web:add("192.168.0.2:80", { name = "extra" })`)
+		l.expect("an added server", l.lua(`return web:remove "extra", web:find "192.168.0.2:80"`), "true nil")
+		l.expect("an unknown name", l.lua(`return web:remove "extra"`), `nil tcp 10.0.0.1:80 has no server named "extra"`)
+		l.expect("a declared server", l.lua(`return (web:remove "declared")`), "nil")
+	})
+}

@@ -112,22 +112,32 @@ func findServer(L *lua.LState, vs *virtualServer) int {
 	return 1
 }
 
-// lookUp returns the server that the argument of find refers to, or nil. An address wins over a name.
+// lookUp returns the first server that the argument of find refers to, or nil.
 func (vs *virtualServer) lookUp(L *lua.LState) *engine.ServerView {
 	view := vs.current(L)
+	addrs := vs.addressesOf(L, "find")
+	if len(addrs) == 0 {
+		return nil
+	}
+	return view.Server(addrs[0])
+}
+
+// addressesOf returns the addresses that the first argument of a method refers to: a server, an address or a name.
+// An address wins over a name. Several servers share a name if a host name with several addresses was added.
+func (vs *virtualServer) addressesOf(L *lua.LState, method string) (addrs []netip.AddrPort) {
 	text, isText := L.Get(2).(lua.LString)
 	name := string(text)
 	if _, err := netip.ParseAddrPort(name); isText && err != nil {
-		for _, sv := range view.Servers {
+		for _, sv := range vs.current(L).Servers {
 			if sv.Name == name {
-				return sv
+				addrs = append(addrs, sv.Destination.Addr)
 			}
 		}
-		if _, err := netip.ParseAddr(name); err != nil { // an IP without its port is reported below
-			return nil
+		if _, err := netip.ParseAddr(name); err != nil || len(addrs) > 0 { // an IP without its port is reported below
+			return addrs
 		}
 	}
-	return view.Server(serverArgument(L, vs.rt, "find"))
+	return []netip.AddrPort{serverArgument(L, vs.rt, method)}
 }
 
 // decideAgain implements vs:decide(), which runs the policy function again.

@@ -86,6 +86,8 @@ func expectMetric(L *lua.LState, t *test) int {
 		}
 		L.RaiseError("%s: the policy declares no metric %q%s; those of LuaVS itself do not exist in a test", what, name, args.Hint(name, names))
 	}
+	t.labels.expect(name, labels)
+	t.labels.confirm(families)
 	got, series := 0.0, ""
 	for _, sample := range families[at].Samples {
 		series += fmt.Sprintf("got %v: %v\n", sample.Labels, sample.Value)

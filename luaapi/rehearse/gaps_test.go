@@ -51,6 +51,37 @@ func TestAResultSaysWhatWasNotTested(t *testing.T) {
 	}
 }
 
+func TestAResultSaysWhenATestProvesNothing(t *testing.T) {
+	const policy = `local runs = metrics.counter "runs_total"
+every("1m", function() runs:add(1, { job = "a" }) end)`
+	for story, want := range map[string]string{
+		``:                   `^the test is empty`,
+		`t:wait "1m"`:        `^the test is empty`,
+		`assert(1 + 1 == 2)`: `^$`,
+		`t:load "p.lua"`:     `^$`,
+		`t:load "p.lua" t:wait "90s" t:expect_metric("runs_total", 0, { jbo = "a" })`: `^t:expect_metric: no series of runs_total has had the label "jbo"`,
+		`t:load "p.lua" t:wait "90s" t:expect_metric("runs_total", 0, { job = "b" })`: `^$`,
+		`t:load "p.lua" t:expect_metric("runs_total", 0, { job = "a" }) t:wait "90s"`: `^$`,
+	} {
+		if got := strings.Join(runStory(t, policy, story).Gaps, "\n"); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("%s\ngot %q, want %s", story, got, want)
+		}
+	}
+}
+
+func TestATestAddsAndRemovesAServer(t *testing.T) {
+	runStory(t, `virtual_server "10.0.0.1:80" { name = "web", check = check.tcp {}, real_server "192.168.0.1:80" { name = "a" } }`, `
+t:load "p.lua"
+t:add("web", "192.168.0.2:80", { name = "b", weight = 3 })
+t:expect("web", { "a", b = 3 }, { within = "30s" })
+t:restart()
+t:server("b"):refuses()
+t:expect("web", { "a" }, { within = "30s" })
+t:server("b"):remove()
+assert(t:server("b").state == nil)
+assert(not pcall(function() t:add("web", "web3.example.org:80") end))`)
+}
+
 func TestATestRunsJobsReadsTheStoreAndActsAsAnOwner(t *testing.T) {
 	runStory(t, `virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" { name = "b" } }
 cron("0 0 29 2 *", { name = "count" }, function()

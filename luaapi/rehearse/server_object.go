@@ -3,6 +3,7 @@ package rehearse
 import (
 	"fmt"
 	"maps"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -66,7 +67,7 @@ func serverClass() object.Class[simulated] {
 		"fails": func(L *lua.LState, s simulated) int {
 			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "the test has it fail"), only: object.TextOr(L, 3, "fails", "")})
 		},
-		"connections": setConnections, "stats": setStats, "reports": sendReport, "fails_clients": failClients,
+		"connections": setConnections, "stats": setStats, "reports": sendReport, "fails_clients": failClients, "remove": removeServer,
 	}
 	for name, reach := range map[string]check.Reach{"recovers": check.Answers, "hangs": check.Hangs, "refuses": check.Refuses, "dies": check.Dead} {
 		methods[name] = func(_ *lua.LState, s simulated) int {
@@ -75,8 +76,7 @@ func serverClass() object.Class[simulated] {
 	}
 	for _, do := range []string{engine.DoDrain, engine.DoMaintenance, engine.DoResume} {
 		methods[do] = func(L *lua.LState, s simulated) int {
-			o := readOrder(L, engine.Order{Do: do, Server: s.name})
-			return s.command(L, do, func() error { _, err := s.engine.Order(s.ctx, o); return err })
+			return s.order(L, do, readOrder(L, engine.Order{Do: do, Server: s.name}))
 		}
 	}
 	return object.Class[simulated]{
@@ -115,14 +115,37 @@ func (s simulated) is(addr netip.AddrPort) bool {
 }
 
 // command does what an operator would with luavs.
-func (s simulated) command(L *lua.LState, what string, send func() error) int {
-	return s.do(L, what, func() error {
-		if s.engine == nil {
+func (t *test) command(L *lua.LState, what string, send func() error) int {
+	return t.do(L, what, func() error {
+		if t.engine == nil {
 			return errNoPolicy
 		}
 		defer pass(0)
 		return send()
 	})
+}
+
+// order sends an operator command to the engine.
+func (t *test) order(L *lua.LState, what string, o engine.Order) int {
+	return t.command(L, what, func() error { _, err := t.engine.Order(t.ctx, o); return err })
+}
+
+// addServer implements t:add(SERVICE, ADDR [, options]), which is luavs add.
+func addServer(L *lua.LState, t *test) int {
+	const what = "t:add"
+	o := engine.Order{Do: engine.DoAdd, Service: object.ArgText(L, 2, what), Server: object.ArgText(L, 3, what)}
+	f := args.Optional(L, 4, what)
+	o.Name, o.Weight = f.String("name", ""), new(f.Int("weight", 1, 0, math.MaxInt32))
+	f.Raise()
+	if _, err := source.ParseAddr(o.Server); err != nil {
+		L.RaiseError(`%s: want an address such as "192.168.0.3:80", because tests resolve no names, got %q`, what, o.Server)
+	}
+	return t.order(L, what, o)
+}
+
+// removeServer implements s:remove(), which is luavs remove.
+func removeServer(L *lua.LState, s simulated) int {
+	return s.order(L, engine.DoRemove, engine.Order{Do: engine.DoRemove, Server: s.name})
 }
 
 func sendReport(L *lua.LState, s simulated) int {

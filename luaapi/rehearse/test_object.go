@@ -29,13 +29,14 @@ type test struct {
 	trackObjects object.Class[simulatedTrack]
 
 	unstored []storeWrite // made before the first t:load, which decides whose store they are for
+	labels   expectedLabels
 }
 
 // testMethods returns the methods of t.
 func testMethods() map[string]func(*lua.LState, *test) int {
 	return map[string]func(*lua.LState, *test) int{
 		"clock": setClock, "load": loadPolicy, "reload": reloadPolicy, "edit": editPolicy, "restart": restart, "wait": wait,
-		"server": findServer, "track": findTrack, "answer": addRule, "source": setList, "file": setFile, "env": setVariable, "store": setStored,
+		"add": addServer, "server": findServer, "track": findTrack, "answer": addRule, "source": setList, "file": setFile, "env": setVariable, "store": setStored,
 		"follow": setFollowed, "ipvsadm": runIpvsadm, "kernel_rejects": setRejects, "stored": readStored, "run": runJob,
 		"expect_problem": expectProblem, "expect_no_problem": expectNoProblem, "expect_metric": expectMetric,
 		"expect": expectServers, "never_empty": neverEmpty, "expect_called": expectCalled, "expect_logged": expectLogged, "expect_error": expectError,

@@ -289,7 +289,7 @@ function VirtualServer:attempt(name, f) end
 ---@return string? reason
 function VirtualServer:add(addr, fields) end
 ---Removes a server that `add` added; returns nil and a reason if that is not possible.
----@param server luavs.RealServer|string the server, or "ADDR:PORT"
+---@param server luavs.RealServer|string the server, its name or "ADDR:PORT"
 ---@return true?
 ---@return string? reason
 function VirtualServer:remove(server) end

@@ -50,6 +50,12 @@ function Test:restart(pause) end
 ---@param time luavs.duration
 function Test:wait(time) end
 
+---As luavs add.
+---@param service string the name or the address of a virtual server
+---@param addr string
+---@param options? { name?: string, weight?: integer }
+function Test:add(service, addr, options) end
+
 ---Returns the server with a name or an address.
 ---@param name string
 ---@return luavs.TestServer
@@ -192,6 +198,9 @@ function Server:stats(stats) end
 ---@param outcome "pass"|"degraded"|"fail"
 ---@param more? { text: string?, weight: string?, check: string? }
 function Server:reports(outcome, more) end
+
+---As luavs remove.
+function Server:remove() end
 
 ---As luavs drain.
 ---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
