@@ -31,13 +31,15 @@ exec = {}
 ---@field output_limit? integer bytes to keep of stdout and of stderr; default 65536, up to 16 MiB
 
 ---@param command luavs.exec.command
----@param options? table more fields of the command
+---@param options? luavs.exec.options
 ---@return luavs.exec.result?
 ---@return string? reason why the program could not start, or that it ran too long
 function exec.run(command, options) end
 
----@class luavs.exec.start
+---@class luavs.exec.start: luavs.exec.start_options
 ---@field [integer] string the program and its arguments
+
+---@class luavs.exec.start_options
 ---@field wait? luavs.duration how long to wait for its end; by default, not at all
 ---@field stdin? string
 ---@field env? table<string, string>
@@ -46,7 +48,7 @@ function exec.run(command, options) end
 
 ---Starts a program that runs to its end, even across a reload. A failure after `wait` is logged.
 ---@param command luavs.exec.start
----@param options? table more fields of the command
+---@param options? luavs.exec.start_options
 ---@return true?
 ---@return string? reason why the program could not start, or failed within `wait`
 function exec.start(command, options) end

@@ -93,7 +93,7 @@ function http.stream(url, options) end
 function http.slot(name, count, options) end
 
 ---@param request luavs.http.request
----@param options? table more fields of the request
+---@param options? luavs.http.options|{ method?: string, url?: string }
 ---@return luavs.http.result?
 ---@return string? reason
 ---@return luavs.cause? cause
