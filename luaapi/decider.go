@@ -18,6 +18,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -44,8 +45,8 @@ func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, 
 	case *lua.LNilType:
 		return nil
 	case *lua.LFunction:
-		if !v.IsG && strings.HasPrefix(v.Proto.SourceName, host.LibraryPrefix) {
-			f.Mistake("policy", "%s is a function to call: policy = %[1]s {}", strings.Trim(v.Proto.SourceName, "[]"))
+		if code := surplus.CodeOf(v); code != nil && strings.HasPrefix(code.SourceName, host.LibraryPrefix) {
+			f.Mistake("policy", "%s is a function to call: policy = %[1]s {}", strings.Trim(code.SourceName, "[]"))
 		}
 		return ld.decider(v, base)
 	case *lua.LTable:

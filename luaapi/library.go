@@ -13,7 +13,6 @@ import (
 
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
-	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -98,7 +97,7 @@ func requiredFromLibrary(name string) bool {
 func (ld *loader) policyModule(L *lua.LState) *lua.LTable {
 	module := L.CreateTable(0, 1)
 	ld.loadOnUse(L, module, "policy", func(L *lua.LState, name string) {
-		module.RawSetString(name, surplus.Guard(L, "policy."+name, ld.requireName(L, "policy."+name)))
+		module.RawSetString(name, ld.requireName(L, "policy."+name))
 	})
 	return module
 }

@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -104,6 +105,9 @@ func (ld *loader) requireName(L *lua.LState, name string) lua.LValue {
 	}
 	if v == lua.LNil {
 		v = lua.LTrue
+	}
+	if requiredFromLibrary(name) {
+		v = surplus.Guard(L, name, v)
 	}
 	loaded.RawSetString(name, v)
 	return v

@@ -11,6 +11,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
@@ -45,14 +46,15 @@ func readResumption(L *lua.LState) model.Resumption {
 	if at := host.Here(L); at.Line > 0 { // A call through pcall or spawn has no line.
 		request.Where = at.String()
 	}
-	options, isTable := L.Get(2).(*lua.LTable)
-	hasOptions := isTable && (options.RawGetString("owner") != lua.LNil || options.RawGetString("all") != lua.LNil)
-	if !hasOptions {
-		return request // Released versions accept any other argument.
-	}
-	f := args.Table(L, options, "resume")
+	f := args.Table(L, surplus.LastTable(L, "resume", 2), "resume")
 	request.Owner = readOwner(f)
 	request.All = f.Bool("all", false)
+	if !f.Has("owner") && !f.Has("all") {
+		if mistakes := f.Done(); len(mistakes) > 0 { // Released versions accept any other table.
+			surplus.Warn(L, "resume", args.Join(mistakes))
+		}
+		return request
+	}
 	if request.All && request.Owner != "" {
 		f.Mistake("all", "it ends the drains of all owners, so it cannot be combined with owner")
 	}

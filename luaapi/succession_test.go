@@ -1,7 +1,6 @@
 package luaapi
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -56,20 +55,14 @@ func TestAReloadWarnsOfAStartHandlerThatHasNotRun(t *testing.T) {
 }
 
 func TestTheFailureOfAHandlerOutlastsAReload(t *testing.T) {
-	file := t.TempDir() + "/watched"
 	const work = `function() assert(store.get "repaired", "undone") end`
 	for name, policy := range map[string]string{
 		"start":          `on("start", ` + work + `)`,
 		"event":          `on("up", ` + work + `) virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`,
 		"virtual server": `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", on = { up = ` + work + ` } }`,
 		"window":         `window { name = "w", cron = "0 0 * * *", duration = "1h", enter = ` + work + ` }`,
-		"file":           `file.watch("` + file + `", ` + work + `)`,
 	} {
 		withActivePolicy(t, policy, func(l *live) {
-			l.pass(2 * time.Second)
-			if err := os.WriteFile(file, []byte(name), 0o600); err != nil {
-				t.Fatal(err)
-			}
 			expectFailures := func(when string, want int) {
 				l.pass(2 * time.Second)
 				if got := l.policy.failures(); strings.Count(strings.Join(got, "\n"), "undone") != want {

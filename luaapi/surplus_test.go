@@ -37,6 +37,8 @@ func TestOnlyAWrittenSurplusArgumentIsReportedAndOnlyOnce(t *testing.T) {
 		`say("text", { server = "a" })`:                      "notify.call: takes only 1 argument",
 		`every("1h", print, "a"):cancel()`:                   "every: want a table of options as the last argument, got a string",
 		`web.servers[1]:drain("why", "2s")`:                  "drain: want a table of options as the last argument, got a string",
+		`web.servers[1]:resume "backup"`:                     "resume: want a table of options as the last argument, got a string",
+		`web.servers[1]:resume { ower = "backup" }`:          `resume: unknown field "ower" (did you mean "owner"?)`,
 		`json.decode("1", nil)`:                              "",
 		`json.decode(("1 "):gsub(" ", ""))`:                  "",
 		`return json.decode(("1 "):gsub(" ", ""))`:           "",

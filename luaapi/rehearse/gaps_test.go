@@ -122,3 +122,16 @@ t:server("web1"):recovers()
 t:expect("web", { "web1", "web2" }, { within = "1m" })
 t:expect_called("http.get", { url = "/search" }, 1)`)
 }
+
+func TestTheFailureOfAFileHandlerOutlastsAReload(t *testing.T) {
+	runStory(t, `file.watch("/etc/routes", function(path) assert(file.read(path) == "good", "undone") end)`, `
+t:load "p.lua" t:wait "2s"
+t:file("/etc/routes", "bad") t:wait "2s"
+t:expect_error "undone"
+t:reload() t:wait "2s"
+t:expect_problem("function-failed", "undone")
+t:file("/etc/routes", "bad again") t:wait "2s"
+t:expect_error "undone"
+t:file("/etc/routes", "good") t:wait "2s"
+t:expect_no_problem()`)
+}

@@ -70,6 +70,16 @@ func callerOf(L *lua.LState, f *lua.LFunction) *lua.LFunction {
 	}, f)
 }
 
+// CodeOf returns the Lua code of a function, whether it is guarded or not. It returns nil for one written in Go.
+func CodeOf(f *lua.LFunction) *lua.FunctionProto {
+	if f.IsG && len(f.Upvalues) == 1 {
+		if called, isFunction := f.Upvalues[0].Value().(*lua.LFunction); isFunction {
+			return called.Proto
+		}
+	}
+	return f.Proto
+}
+
 func describeLimit(parameters int) string {
 	switch parameters {
 	case 0:
