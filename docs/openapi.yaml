@@ -534,6 +534,7 @@ components:
         services: {type: array, items: {$ref: "#/components/schemas/Service"}, description: "Its virtual servers."}
         restarted: {type: string, description: "How often and why the policy was restarted without a change to its file."}
         isolated: {type: boolean, description: "No server responds."}
+        hints: {type: array, items: {type: string}, description: "What a reload has left undone, such as a new `start` handler, and what to do."}
         jobs: {type: array, items: {$ref: "#/components/schemas/Job"}, description: "Its jobs, ordered by name."}
         work: {type: array, items: {$ref: "#/components/schemas/Work"}, description: "What is running, and then what is pending."}
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "The windows."}

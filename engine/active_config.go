@@ -17,6 +17,7 @@ type activeConfig struct {
 	failures   func() []string        // see [model.Config]
 	problems   func() []model.Problem // likewise
 	console    model.Console          // likewise
+	hints      []string               // see [successor]
 	work       policyWork
 	handle     *model.Handle
 	control    *control // behind handle

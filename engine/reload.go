@@ -9,9 +9,10 @@ import (
 	"luavs/ipvs"
 )
 
-// A successor is an observer that continues from that of the config which it replaces. TakeOver must not block.
+// A successor is an observer that continues from that of the config which it replaces. TakeOver must not block. It
+// returns hints about what the reload has left undone.
 type successor interface {
-	TakeOver(previous model.Observer)
+	TakeOver(previous model.Observer) (hints []string)
 }
 
 // activate makes a config active. The state of services, servers and checks is kept if the config
@@ -29,8 +30,9 @@ func (l *loop) activate(c model.Config) {
 	l.config.work = policyWork{policy: l.name, list: c.Work, log: l.log, journal: l.events.journal}
 	l.jobs.StopAll()
 	l.setHandle(c.Handle)
+	l.config.hints = nil
 	if next, ok := c.Observer.(successor); ok && !first {
-		next.TakeOver(l.events.observer)
+		l.config.hints = next.TakeOver(l.events.observer)
 	}
 	l.events.observer = c.Observer
 	l.monitors.Configure(c)

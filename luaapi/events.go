@@ -176,6 +176,7 @@ type dispatcher struct {
 	others    []script.Handler // of windows and of file.watch, which only [dispatcher.TakeOver] needs
 	notifiers []*notify.Notifier
 	tasks     sync.WaitGroup
+	unrun     []string // the fingerprints of the handlers for start that came with a reload; only the engine's loop uses it
 
 	mu     sync.Mutex
 	closed bool

@@ -14,21 +14,33 @@ import (
 // A reload repeats no event, so the new version of a policy has to know what its handlers have missed. It recognises
 // a handler by its events and its code, because line numbers change with each edit.
 
-// TakeOver is called by the engine when this version of the policy replaces another. It runs no Lua code.
-func (d *dispatcher) TakeOver(observer model.Observer) {
+// unrunStartFix says what to do about a handler for start that a reload has brought.
+const unrunStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
+
+// TakeOver is called by the engine when this version of the policy replaces another. It returns hints for the status,
+// and runs no Lua code.
+func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	previous, isPolicy := observer.(*dispatcher)
 	if !isPolicy {
-		return
+		return nil
 	}
 	if previous.rt.Errors.HasErrors() {
 		d.rt.Errors.Inherit(&previous.rt.Errors, previous.recognisable(), d.recognisable())
 	}
 	for _, h := range d.handlersFor(engine.EventStart, ipvs.ServiceKey{}) {
-		if fingerprint.IsPolicyCode(h.f) && !d.runsCodeOf(h, engine.EventReload) && !previous.runsCodeOf(h, engine.EventStart) {
-			d.rt.Log().Warn("start handler has not run; a reload does not run it", "at", h.at.String(),
-				"fix", `write on({ "start", "reload" }, f), or restart LuaVS`)
+		if !fingerprint.IsPolicyCode(h.f) || d.runsCodeOf(h, engine.EventReload) {
+			continue
+		}
+		isNew := !previous.runsCodeOf(h, engine.EventStart)
+		if isNew {
+			d.rt.Log().Warn("start handler has not run; a reload does not run it", "at", h.at.String(), "fix", unrunStartFix)
+		}
+		if code := fingerprint.OfCode(h.f); isNew || slices.Contains(previous.unrun, code) {
+			d.unrun = append(d.unrun, code)
+			hints = append(hints, fmt.Sprintf("%v has not run, because it came with a reload; %s", h, unrunStartFix))
 		}
 	}
+	return slices.Compact(hints) // A loop may register several handlers in one line.
 }
 
 // runsCodeOf reports whether an event of the policy runs the same code as a handler has.

@@ -46,6 +46,10 @@ func TestAReloadWarnsOfAStartHandlerThatHasNotRun(t *testing.T) {
 			if wantsWarning {
 				want = 1
 			}
+			status, err := l.engine.Status(l.Context())
+			if err != nil || len(status.Policies[0].Hints) != want {
+				t.Errorf("%s\nwant %d hints, got %+v, %v", next, want, status.Policies, err)
+			}
 			log := l.logged.String()
 			if strings.Count(log, "start handler has not run") != want || strings.Count(log, "at=policy.lua:2") != want {
 				t.Errorf("%s\nwant %d warnings, got:\n%s", next, want, log)

@@ -67,6 +67,8 @@ type PolicyStatus struct {
 	Restarted string `json:"restarted,omitempty"`
 	Isolated  bool   `json:"isolated,omitempty"` // no server responds
 
+	Hints []string `json:"hints,omitempty"` // what a reload has left undone, and what to do
+
 	Jobs     []JobStatus    `json:"jobs,omitempty"`      // by name
 	Work     []model.Work   `json:"work,omitempty"`      // what is running, and then what is pending
 	MoreWork int            `json:"more_work,omitempty"` // how much Work leaves out

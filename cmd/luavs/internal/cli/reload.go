@@ -41,21 +41,25 @@ func reloadCommand() command {
 			switch {
 			case len(postponed) > 0:
 				fmt.Fprintln(env.Out, terminal.Line("postponed the reload of "+strings.Join(postponed, ", ")))
-				notePostponed(client, env.Err)
 			case err == nil:
 				fmt.Fprintln(env.Out, "reloaded")
 			}
+			noteUndone(client, env.Err)
 			return err
 		},
 	}
 }
 
-// notePostponed names the work for which the reload of an unchanged policy waits.
-func notePostponed(client *admin.Client, w io.Writer) {
+// noteUndone prints what the reload has left undone: the hints of each policy, and the work for which the reload of an
+// unchanged one waits.
+func noteUndone(client *admin.Client, w io.Writer) {
 	ctx, cancel := context.WithTimeout(context.Background(), noteTimeout)
 	defer cancel()
 	all, _ := client.StatusOf(ctx, outlook.Query{Trouble: true, Brief: true}) // the result of the reload matters more
 	for _, p := range all.Policies {
+		for _, text := range p.Hints {
+			fmt.Fprintln(w, terminal.Line(p.Name+hintMark+text))
+		}
 		var titles []string
 		var latest time.Time
 		for _, work := range p.Work {

@@ -28,6 +28,9 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 	printVIPs(w, status.VIPs, problems, now)
 	for _, p := range status.Policies {
 		printPolicy(w, p, now)
+		for _, text := range p.Hints {
+			fmt.Fprintf(w, "  HINT %s\n", text)
+		}
 		printProblems(w, "  ", problems, now, func(of model.Problem) bool { return terminal.Line(of.Policy) == p.Name })
 		byCondition := map[outlook.Condition][]int{}
 		for i := range p.Services {
