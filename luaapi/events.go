@@ -136,7 +136,7 @@ func readEvents(L *lua.LState, v lua.LValue) (kinds []engine.EventKind, err erro
 func readEvent(v lua.LValue) (engine.EventKind, error) {
 	name, isText := v.(lua.LString)
 	if !isText {
-		return "", fmt.Errorf(`want an event name as the first argument, as in on("down", f), or a list of names, got %s`, args.Show(v))
+		return "", fmt.Errorf(`want an event name or a list of them as the first argument, as in on("down", f), got %s`, args.Show(v))
 	}
 	events := slices.Concat(policyEvents, serviceEvents, vipEvents)
 	if !slices.Contains(events, string(name)) {

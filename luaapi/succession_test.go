@@ -66,6 +66,7 @@ func TestTheFailureOfAHandlerOutlastsAReload(t *testing.T) {
 		"virtual server": `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", on = { up = ` + work + ` } }`,
 		"window":         `window { name = "w", cron = "0 0 * * *", duration = "1h", enter = ` + work + ` }`,
 	} {
+		policy = "\n" + policy // The first line has a handler of the test itself.
 		withActivePolicy(t, policy, func(l *live) {
 			expectFailures := func(when string, want int) {
 				l.pass(2 * time.Second)
@@ -85,7 +86,7 @@ func TestTheFailureOfAHandlerOutlastsAReload(t *testing.T) {
 }
 
 func TestAnInheritedFailureEndsWhenTheWorkIsDone(t *testing.T) {
-	const work = `local function work() assert(store.get "repaired", "undone") end `
+	const work = `local function work() assert(store.get "repaired", "undone") end` + "\n"
 	for _, handlers := range []string{
 		`on({ "start", "reload" }, work)`,
 		`on("start", work) on("reload", work)`,

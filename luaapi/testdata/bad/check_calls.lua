@@ -8,5 +8,5 @@ virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80",
   scheduler = "rr",
   scheduler_flags = "sh-port", -- want: scheduler flag "sh-port" is not one of flag-1, flag-2, flag-3, which are those of rr
 }
-on(function() end) -- want: on: want an event name as the first argument, as in on("down", f), got a function
+on(function() end) -- want: on: want an event name or a list of them as the first argument, as in on("down", f), got a function
 virtual_server "10.0.0.2:80" { check = check { type = "tcp" } } -- want: check is not a function: write check.tcp {}
