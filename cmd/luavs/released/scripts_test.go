@@ -65,6 +65,8 @@ func TestScripts(t *testing.T) {
 				env.Setenv(name, servertest.Port(t).String())
 			}
 			env.Setenv("CERTIFICATE", certificate)
+			// A command without --listen must not reach a daemon that runs on this machine.
+			env.Setenv("LUAVS_API", "http://"+env.Getenv("CLOSED"))
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){

@@ -1,14 +1,12 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v3"
 
-	"luavs/engine/admin"
 	"luavs/ipvs"
 	"luavs/luaapi"
 )
@@ -63,10 +61,14 @@ func (o *notifyOptions) run(paths []string, env Env) error {
 	return errors.Join(results...)
 }
 
-// tellDaemon ends the problem that this machine's daemon may have with a notifier. It ignores errors, because a test
+// tellDaemon ends the problem that the daemon may have with a notifier. It ignores errors, because a test
 // needs no daemon, and often comes before the daemon has the policy.
 func (o *notifyOptions) tellDaemon(id string) {
+	client, err := newClient(o.socket)
+	if err != nil {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), noteTimeout)
 	defer cancel()
-	admin.NewClient(cmp.Or(o.socket, defaultSocket)).NoteNotifierTest(ctx, id)
+	client.NoteNotifierTest(ctx, id)
 }
