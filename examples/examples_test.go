@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine"
+	"luavs/engine/hint"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
@@ -43,6 +44,17 @@ func TestPlansAreAsInTheirGoldenFiles(t *testing.T) {
 				t.Errorf("the plan differs (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestEachSettingHasAnEffect(t *testing.T) {
+	sysctls := hint.Sysctls{ExpireFlows: true, ExpireTemplates: true}
+	for _, file := range policyFiles(t) {
+		for _, s := range loadExample(t, file).Config().Services {
+			for _, text := range engine.IneffectiveSettings(&s, sysctls, nil, false) {
+				t.Errorf("%s: %s: %s", file, s.Name, text)
+			}
+		}
 	}
 }
 
