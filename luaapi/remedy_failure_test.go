@@ -88,6 +88,7 @@ virtual_server "10.0.0.1:80" { policy = policy.primary {},
 
 func TestARemedyRepairsServersWithClientsOneAfterAnother(t *testing.T) {
 	const allFail = `for n = 1, 3 do health["192.168.0." .. n .. ":80"] = false end `
+	const strict = `virtual_server "10.0.0.2:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80" } `
 	inPanic := func(limits string) string {
 		return strings.Replace(curedBy(`max = 1, grace = "30s", `+limits, ""), "check = asked,", `check = asked, policy = policy.standard { panic = "100%" },`, 1)
 	}
@@ -96,6 +97,7 @@ func TestARemedyRepairsServersWithClientsOneAfterAnother(t *testing.T) {
 		want   [3]int // the number of repairs after 4, 20 and 50 seconds
 	}{
 		{inPanic(""), [3]int{1, 1, 2}},
+		{strings.Replace(inPanic(""), "virtual_server", strict+"virtual_server", 1), [3]int{1, 1, 2}},
 		{inPanic("at_once = 2,"), [3]int{2, 2, 3}},
 		{inPanic("") + "cures = true", [3]int{1, 3, 3}},
 		{curedBy("max = 1,", ""), [3]int{3, 3, 3}},

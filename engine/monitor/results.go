@@ -31,9 +31,7 @@ func (c resultCache) intern(r checks.Result) *checks.Result {
 func (m *Monitor) storeResult(r checks.Result, at time.Time, cache resultCache) {
 	m.took, r.Took = r.Took, 0
 	m.answered, m.at = true, at
-	if m.last != nil && m.last.Outcome == checks.Fail {
-		m.failure = m.last
-	}
+	m.failure = m.latestFailure()
 	if m.last == nil || *m.last != r {
 		r.Reason = checks.OneLine(r.Reason) // it may quote the server
 		m.last = cache.intern(r)

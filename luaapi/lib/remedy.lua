@@ -115,6 +115,17 @@ local function is_last_in_rotation(rs)
   return true
 end
 
+---Reports whether a case has a failed server that a policy such as panic keeps in rotation, in any virtual server.
+---@param case luavs.remedy.Case
+---@return boolean
+local function has_clients(case)
+  for _, alarm in ipairs(case.alarms) do
+    local now = assess(alarm)
+    if now and now.serving and now.failed then return true end
+  end
+  return false
+end
+
 ---Reports whether a check of a server has failed, but not yet often enough to take it down.
 ---@param rs luavs.RealServer
 ---@return boolean
@@ -169,13 +180,6 @@ end
 function Remedy:restore(case)
   self.saved:restore(case)
   self.recovering[case] = case.recovers_until and true
-end
-
----Returns the servers to which a run for an alarm applies.
----@param alarm luavs.remedy.Alarm
----@return luavs.RealServer[]
-function Remedy:servers_of(alarm)
-  return alarm.server and self.o.per == "machine" and loader.machine(alarm.server) or { alarm.server }
 end
 
 ---Adds an entry to the history of each server to which a run for an alarm applies.
@@ -262,7 +266,8 @@ end
 ---@return string?
 function Remedy:harm(alarm)
   if not self.is_allowed() then return "a window suspends the remedy" end
-  for _, rs in ipairs(self:servers_of(alarm)) do
+  if not alarm.server then return nil end
+  for _, rs in ipairs(self.o.per == "machine" and loader.machine(alarm.server) or { alarm.server }) do
     local work = alarm.ev.kind == "down" and other_work(loader.assess(rs), self.o.grace)
     if work then return rs.addr == alarm.server.addr and work or rs.addr .. " is on the same machine, and " .. work end
     if is_last_in_rotation(rs) then
@@ -275,21 +280,10 @@ function Remedy:harm(alarm)
   end
 end
 
----Reports whether a run for an alarm would restart a failed server that a policy such as panic keeps in rotation.
----@param alarm luavs.remedy.Alarm
----@return boolean
-function Remedy:takes_clients(alarm)
-  for _, rs in ipairs(alarm.ev.kind == "down" and self:servers_of(alarm) or {}) do
-    if rs.serving and rs.failed then return true end
-  end
-  return false
-end
-
----Returns why such a server must wait for others, or nil. Their functions may have returned before they are back.
+---Returns why a case with clients must wait for others, or nil. Their functions may have returned before they are back.
 ---@param case luavs.remedy.Case
----@param alarm luavs.remedy.Alarm
 ---@return string?
-function Remedy:lack_of_capacity(case, alarm)
+function Remedy:lack_of_capacity(case)
   local away = 0
   for other in pairs(self.recovering) do
     local is_back = other.well_since or #other.alarms == 0
@@ -299,7 +293,7 @@ function Remedy:lack_of_capacity(case, alarm)
       away = away + 1
     end
   end
-  if away >= self.o.at_once and self:takes_clients(alarm) then return "it gets clients, and another server is recovering from its repair" end
+  if away >= self.o.at_once and has_clients(case) then return "it gets clients, and another server is recovering from its repair" end
 end
 
 ---Returns why a replica must be left to wait for its primary, or nil. That holds in all of its virtual servers.
@@ -349,7 +343,7 @@ end
 function Remedy:try_run(case, alarm)
   if os.time() < (alarm.ask_at or 0) then return false end
   local ev = loader.attempt(alarm.ev, #case.runs + 1)
-  local function harm() return self:harm(alarm) or self:lack_of_primary(case, alarm.server) or self:lack_of_capacity(case, alarm) end
+  local function harm() return self:harm(alarm) or self:lack_of_primary(case, alarm.server) or self:lack_of_capacity(case) end
   local reason = harm() or self:veto(case, ev) or harm() -- only_if may take long
   if reason then
     alarm.ask_at = os.time() + ASK_EVERY
@@ -360,7 +354,7 @@ function Remedy:try_run(case, alarm)
   if not is_acute(alarm, now) or now and now.undecided then return false end
   self:hint_at_machine(alarm.server)
   case.runs[#case.runs + 1] = os.time()
-  case.recovers_until = self:takes_clients(alarm) and os.time() + self.o.grace or nil
+  case.recovers_until = has_clients(case) and os.time() + self.o.grace or nil
   self.recovering[case] = case.recovers_until and true
   self.running, case.is_running = self.running + 1, true
   spawn(self.run, self, case, alarm, ev)
