@@ -80,8 +80,11 @@ func failureOf(v *engine.ServiceView, sv *engine.ServerView) engine.Event {
 		return e
 	}
 	for _, c := range sv.Checks {
-		if c.State == engine.StateDown && c.Last.Outcome == checks.Fail && !c.Last.Standby && !c.Last.Orphan {
-			e.Result = c.Last
+		if c.State != engine.StateDown || c.Last.Outcome != checks.Fail {
+			continue
+		}
+		e.Result = c.Last
+		if !c.Last.Standby && !c.Last.Orphan { // a real failure outranks the others
 			break
 		}
 	}

@@ -37,6 +37,17 @@ func TestAReplicaThatHasLostItsPrimaryIsNeverRepaired(t *testing.T) {
 	}
 }
 
+func TestACrashedPrimaryIsRepairedAlthoughItIsAStandbyForReads(t *testing.T) {
+	withActivePolicy(t, replicaSet(`policy = policy.primary {}`)+`
+virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" { name = "a" },
+  check = check.lua { every = "1s", fall = 9, function() return found.a and "standby", "as found", "refused" end } }`, func(l *live) {
+		l.pass(10 * time.Second)
+		l.lua(`found = { a = false, b = "orphaned standby", c = "orphaned standby" }`)
+		l.pass(6 * time.Second)
+		l.expect("repaired", l.lua(`return ran`), "a")
+	})
+}
+
 func TestAStandbyNeedsFallResultsToFail(t *testing.T) {
 	const standby, orphan, failed = "true false", "false false", "false true"
 	for results, want := range map[string]string{
