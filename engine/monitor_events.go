@@ -18,7 +18,7 @@ func (l *loop) Checked(e monitor.Checked) {
 	srv := e.Server.(*server.Server)
 	s := l.serviceOf(srv)
 	if e.Counted {
-		l.changes.add(s, progressChanged)
+		l.changes.add(s, progressChanged|countersChanged) // a remedy looks at checks that are about to fail
 	}
 	if l.updateServer(srv, s, e.At) || e.First || e.Counted && len(s.standIns) > 0 {
 		l.changes.add(s, inputChanged)

@@ -42,7 +42,7 @@ type Checked struct {
 	Server  Server
 	At      time.Time
 	First   bool // the check had no result before
-	Counted bool // the check's health changed, though perhaps not its state
+	Counted bool // the check's health changed, or that of a standby, though perhaps not its state
 }
 
 // IsolationChange describes the beginning or the end of isolation.
