@@ -430,8 +430,7 @@ return function(given)
       end
     end
   end
-  on("start", resume_interrupted)
-  on("reload", resume_interrupted)
+  on({ "start", "reload" }, resume_interrupted)
 
   return function() roll_all(o) end
 end
