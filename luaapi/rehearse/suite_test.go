@@ -106,7 +106,7 @@ func TestStubsAndDocsHaveAllWords(t *testing.T) {
 			t.Errorf("the stubs or the page lack %s", name)
 		}
 	}
-	if n := len(regexp.MustCompile(`\nfunction \w+:`).FindAllString(stubs, -1)); n != len(methods) {
+	if n := strings.Count(stubs, "\nfunction Test"); n != len(methods) {
 		t.Errorf("%d stubs for %d methods", n, len(methods))
 	}
 }

@@ -58,9 +58,9 @@ const (
 		`local Handler = on("stop", print) local counter, gauge = metrics.counter "c_total", metrics.gauge "g" ` +
 		`after(0, function() local RealServer, Job, Task = VirtualServer.servers[1], after("1h", print), spawn(print) ` +
 		`local service = ipvs.service { addr = "10.0.0.2:80" } ` +
-		`local HTTPResult, HTTPStream = try(http.get "http://a/"), try(http.stream "http://a/") ` +
+		`local result, stream = try(http.get "http://a/"), try(http.stream "http://a/") ` +
 		`local connection, socket = try(tcp.connect "192.168.0.1:80"), try(udp.connect "192.168.0.1:80") `
-	objectsOfATest = `local Test, Server, Track = t, t:server "192.168.0.1:80", t:track "a" `
+	objectsOfATest = `local Test, TestServer, TestTrack = t, t:server "192.168.0.1:80", t:track "a" `
 )
 
 func TestEachFunctionUsesOrReportsAnArgumentTooMany(t *testing.T) {

@@ -36,10 +36,8 @@ exec = {}
 ---@return string? reason why the program could not start, or that it ran too long
 function exec.run(command, options) end
 
----@class luavs.exec.start: luavs.exec.start_options
+---@class luavs.exec.start
 ---@field [integer] string the program and its arguments
-
----@class luavs.exec.start_options
 ---@field wait? luavs.duration how long to wait for its end; by default, not at all
 ---@field stdin? string
 ---@field env? table<string, string>
@@ -48,7 +46,7 @@ function exec.run(command, options) end
 
 ---Starts a program that runs to its end, even across a reload. A failure after `wait` is logged.
 ---@param command luavs.exec.start
----@param options? luavs.exec.start_options
+---@param options? luavs.exec.start
 ---@return true?
 ---@return string? reason why the program could not start, or failed within `wait`
 function exec.start(command, options) end

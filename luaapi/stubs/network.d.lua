@@ -46,12 +46,12 @@ http = {}
 ---@field body string as it was sent, not decompressed
 ---@field headers table<string, string> names in lower case; a lookup ignores case
 ---@field took number seconds
-local HTTPResult = {}
+local result = {}
 
 ---The body decoded as json.decode does.
 ---@return any value nil if the text is not valid JSON
 ---@return string? reason
-function HTTPResult:json() end
+function result:json() end
 
 ---@class luavs.http.stream_options: luavs.http.options
 ---@field method? string default "GET"
@@ -64,15 +64,15 @@ function HTTPResult:json() end
 ---@field status integer
 ---@field headers table<string, string> names in lower case; a lookup ignores case
 ---@field pending boolean another line has already arrived
-local HTTPStream = {}
+local stream = {}
 
 ---Waits for the next line.
 ---@return string? line without its end; nil at the end of the body, and after a failure
 ---@return string? reason
 ---@return luavs.cause? cause
-function HTTPStream:line() end
+function stream:line() end
 
-function HTTPStream:close() end
+function stream:close() end
 
 ---Sends a request, and returns once the header has arrived; timeout covers only that.
 ---@param url string

@@ -159,84 +159,84 @@ function Test:expect_metric(name, value, labels) end
 ---@class luavs.TestServer
 ---@field state? "up"|"down"|"unknown"|"draining"|"maintenance"
 ---@field suspect boolean `observe` has given it weight 0 in some virtual server
-local Server = {}
+local TestServer = {}
 
 ---Its checks judge this answer from now on.
 ---@param answer luavs.Answer
-function Server:answers(answer) end
+function TestServer:answers(answer) end
 
 ---It accepts connections, and says nothing.
-function Server:hangs() end
+function TestServer:hangs() end
 
 ---Nothing listens, but the machine answers pings.
-function Server:refuses() end
+function TestServer:refuses() end
 
 ---No packet comes back.
-function Server:dies() end
+function TestServer:dies() end
 
 ---Clients notice a failure: `observe` suspects the server and runs its checks now.
-function Server:fails_clients() end
+function TestServer:fails_clients() end
 
 ---It is well again.
-function Server:recovers() end
+function TestServer:recovers() end
 
 ---Its checks fail, or those with a text in their name.
 ---@param reason? string
 ---@param check? string
-function Server:fails(reason, check) end
+function TestServer:fails(reason, check) end
 
 ---Sets what the kernel counts.
 ---@param active integer
 ---@param inactive? integer
-function Server:connections(active, inactive) end
+function TestServer:connections(active, inactive) end
 
 ---Sets the rates and totals of rs.stats, such as { connection_rate = 100 }. Omitted ones are 0.
 ---@param stats table<string, integer>
-function Server:stats(stats) end
+function TestServer:stats(stats) end
 
 ---As luavs report; it stops reporting by itself.
 ---@param outcome "pass"|"degraded"|"fail"
 ---@param more? { text: string?, weight: string?, check: string? }
-function Server:reports(outcome, more) end
+function TestServer:reports(outcome, more) end
 
 ---As luavs remove.
-function Server:remove() end
+function TestServer:remove() end
 
 ---As luavs drain.
 ---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
 ---@param options? { owner?: string, duration?: luavs.duration }
-function Server:drain(why, options) end
+function TestServer:drain(why, options) end
 
 ---As luavs maintenance.
 ---@param why? string|{ why?: string, owner?: string, duration?: luavs.duration }
 ---@param options? { owner?: string, duration?: luavs.duration }
-function Server:maintenance(why, options) end
+function TestServer:maintenance(why, options) end
 
 ---As luavs resume.
 ---@param why? string|{ why?: string, owner?: string }
 ---@param options? { owner?: string }
-function Server:resume(why, options) end
+function TestServer:resume(why, options) end
 
 ---@class luavs.TestTrack
 ---@field state "up"|"down"|"unknown"
 ---@field reason string why it is down; empty if it is not
 ---@field weight integer
-local Track = {}
+local TestTrack = {}
 
 ---Its checks evaluate this response from now on.
 ---@param answer luavs.Answer
-function Track:answers(answer) end
+function TestTrack:answers(answer) end
 
 ---Its checks time out.
-function Track:hangs() end
+function TestTrack:hangs() end
 
 ---Nothing listens, no process runs, or the interface has no carrier.
-function Track:refuses() end
+function TestTrack:refuses() end
 
 ---It is healthy again.
-function Track:recovers() end
+function TestTrack:recovers() end
 
 ---Its checks fail, or those with a string in their name.
 ---@param reason? string
 ---@param check? string
-function Track:fails(reason, check) end
+function TestTrack:fails(reason, check) end

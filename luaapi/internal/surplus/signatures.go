@@ -1,6 +1,7 @@
 package surplus
 
 import (
+	"cmp"
 	"strings"
 )
 
@@ -12,6 +13,9 @@ type signatureKey struct {
 	owner, name string
 	isMethod    bool
 }
+
+// classesInMessages has the classes that the definitions call by another word than messages do.
+var classesInMessages = map[string]string{"result": "http result", "stream": "http stream", "TestServer": "server", "TestTrack": "track"}
 
 // methodKey ignores case and spaces in the class, which is "RealServer" in the definitions and "real server" in messages.
 func methodKey(class, name string) signatureKey {
@@ -36,7 +40,7 @@ func (s Signatures) Read(definitions string) {
 // keyOf returns the key for a name such as "on", "http.get" or "RealServer:drain".
 func keyOf(name string) signatureKey {
 	if class, method, isMethod := strings.Cut(name, ":"); isMethod {
-		return methodKey(class, method)
+		return methodKey(cmp.Or(classesInMessages[class], class), method)
 	}
 	if module, field, inModule := strings.Cut(name, "."); inModule {
 		return signatureKey{owner: module, name: field}

@@ -17,7 +17,7 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// Message is the message of the warning in the log.
+// Message is the message that [Warn] logs, for readers of the log.
 const Message = "ignoring an argument"
 
 // maxWarnings limits the warnings of one version of a policy, because load can make new lines without end.
@@ -66,7 +66,7 @@ func Warn(L *lua.LState, function, why string) {
 		w.warned = map[callSite]bool{}
 	}
 	w.warned[site] = true
-	w.host.Log().Warn(Message, "at", site.at.String(), "err", function+": "+why)
+	w.host.Log().Warn("ignoring an argument", "at", site.at.String(), "err", function+": "+why)
 }
 
 // isWritten reports whether the policy has written out one of the arguments from the first to the last, with a value
