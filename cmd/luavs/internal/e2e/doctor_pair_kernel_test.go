@@ -13,7 +13,7 @@ import (
 	"luavs/cmd/luavs/internal/diagnosis"
 )
 
-// TestExtendedKernelDoctorBetweenDirectors closes the firewall of a backup, and opens it again as the doctor advises.
+// TestExtendedKernelDoctorBetweenDirectors lets a backup admit only clients, and opens its firewall as the doctor advises.
 func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
@@ -41,12 +41,14 @@ func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 		return strings.Contains(p.sh("ip netns exec %s cat /proc/net/ip_vs_conn", backup.name), "ESTABLISHED")
 	}
 
+	p.sh("ip netns exec %s iptables-legacy -A INPUT -d 10.0.0.1 -j ACCEPT", backup.name)
 	p.sh("ip netns exec %s iptables-legacy -P INPUT DROP", backup.name)
 	backup.says("vrrp web, master", "status")
 	followAdvice(diagnosis.FirewallDropsVRRP)
 	master, _ := p.roles()
 	if master == backup {
 		backup.says("vrrp web, backup", "yield", "web")
+		p.roles()
 	}
 	p.connect()
 	if hasConnections() {
