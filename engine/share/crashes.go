@@ -58,8 +58,8 @@ func (g *Group) missing() []string {
 	})
 }
 
-// Forget makes all directors stop waiting for one in [Status.Missing]. It reports whether the name is among those.
-func (g *Group) Forget(name string) (wasMissing bool) {
+// ForgetDirector makes all directors stop waiting for one in [Status.Missing]. It reports whether the name is among those.
+func (g *Group) ForgetDirector(name string) (wasMissing bool) {
 	g.change(func() {
 		wasMissing = slices.Contains(g.missing(), name)
 		if wasMissing {

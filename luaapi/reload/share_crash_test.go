@@ -22,7 +22,7 @@ func TestShareReportsACrashButNoCleanStop(t *testing.T) {
 		s.lb[0].misses("[2]")
 		s.lb[1].start()
 		s.lb[1].misses("[2]") // although it was away
-		if s.lb[1].group.Forget("0") || !s.lb[1].group.Forget("2") {
+		if s.lb[1].group.ForgetDirector("0") || !s.lb[1].group.ForgetDirector("2") {
 			t.Error("only a missing director can be forgotten")
 		}
 		s.lb[0].misses("[]")

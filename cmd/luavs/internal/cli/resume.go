@@ -6,6 +6,8 @@ import (
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
+	"luavs/engine/outlook"
+	"luavs/engine/vrrp"
 )
 
 func resumeCommand() command {
@@ -32,11 +34,16 @@ func (o *markOptions) resume(args []string, env Env) error {
 	if err != nil {
 		return err
 	}
-	if len(servers) == 0 { // the name is that of a vrrp or an announce
-		fmt.Fprintln(env.Out, o.order.Server, "no longer yields")
+	if len(servers) == 0 { // the name is that of a vrrp, an announce or a missing director
 		client, err := newClient(o.socket)
 		if err != nil {
 			return err
+		}
+		v, err := client.View(context.Background(), outlook.Query{})
+		if _, isVIP := vrrp.Find(v.VIPs, o.order.Server); isVIP || err != nil { // the command has succeeded in any case
+			fmt.Fprintln(env.Out, o.order.Server, "no longer yields")
+		} else {
+			fmt.Fprintln(env.Out, "the cluster no longer waits for", o.order.Server)
 		}
 		warnIfUnsaved(context.Background(), client, env.Err)
 	}

@@ -72,7 +72,7 @@ func (p *process) carryOut(ctx context.Context, o engine.Order) ([]engine.Ordere
 
 // forgetDirector ends the wait for the missing director of the cluster that a command names, and reports whether there is one.
 func (p *process) forgetDirector(o engine.Order) bool {
-	if !p.group.Forget(o.Server) {
+	if !p.group.ForgetDirector(o.Server) {
 		return false
 	}
 	director := journal.Subject{Service: o.Server, Name: "director " + o.Server}
