@@ -124,15 +124,11 @@ func (s *service) cannotServe(addr netip.AddrPort) bool {
 	return srv != nil && srv.Health() == health.StateDown && !srv.FailsOnlyInRegistry()
 }
 
-// endDrainsOfFailed cuts off the connections of servers that left the rotation because their registry found a
-// failure, once their own checks have found it too. Had those been first, there would have been no drain.
-func (s *service) endDrainsOfFailed() {
-	for _, srv := range s.servers {
-		isDraining := srv.FailsInRegistry() && s.drains.StateOf(srv.Addr()) == drain.Draining
-		if isDraining && !srv.IsMarked() && s.cannotServe(srv.Addr()) {
-			s.drains.CutOff(srv.Addr(), "it is down")
-		}
-	}
+// hasFailedInBoth reports whether a server that nobody drains has failed in its registry and in its own checks. If
+// those had been first, it would have lost its connections at once.
+func (s *service) hasFailedInBoth(addr netip.AddrPort) bool {
+	srv := s.server(addr)
+	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.cannotServe(addr)
 }
 
 // resumeDrain continues a drain that began before the process started.

@@ -40,7 +40,7 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})
 	s.standIns = r.StandIns
 	l.setMembers(s, r.Members)
-	s.cutOffDemoted(d.Members)
+	s.cutOffUnusable(d.Members)
 	if r.Waits() {
 		l.beginReplacement(s)
 		return
@@ -63,11 +63,15 @@ func (s *service) noteStandbys(named []netip.AddrPort) {
 	}
 }
 
-// cutOffDemoted ends the drains of the servers that have lost their role, whoever began them.
-func (s *service) cutOffDemoted(selected []ipvs.Destination) {
+// cutOffUnusable ends the drains of the servers that have lost their role, whoever began them, and of those whose own
+// checks have confirmed a failure that their registry found first.
+func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 	for _, d := range s.drains.Draining() {
-		if s.facts().IsDemoted(d.Destination.Addr, selected) {
-			s.drains.CutOff(d.Destination.Addr, "it has lost its role")
+		switch addr := d.Destination.Addr; {
+		case s.facts().IsDemoted(addr, selected):
+			s.drains.CutOff(addr, "it has lost its role")
+		case s.hasFailedInBoth(addr):
+			s.drains.CutOff(addr, "it is down")
 		}
 	}
 }
@@ -80,7 +84,6 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	for _, addr := range s.drains.Deselected() {
 		s.drains.SetGrace(addr, s.facts().Grace(addr), time.Now())
 	}
-	s.endDrainsOfFailed()
 	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(r.Members, addr) })
 	if !slices.Equal(r.Members, s.members) { // otherwise views go on sharing the old slice
 		s.members = r.Members

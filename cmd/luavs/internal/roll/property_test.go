@@ -164,9 +164,9 @@ func (m *mix) toggleListing() {
 	m.relist(n)
 }
 
-// relist has a machine boot, and register before it answers.
+// relist has a machine boot, and register before it answers. A false alarm of the registry just ends.
 func (m *mix) relist(n int) {
-	if m.machine(n).condition != broken {
+	if was := m.machine(n); was.condition != broken && was.listing != critical {
 		m.restart(n, 20*time.Second)
 	}
 	m.list(n, active)
