@@ -63,7 +63,7 @@ func (srv *Server) noteMarkChange(next model.Mark, now time.Time) {
 // updatePast ends the startup of a server that is healthy, and records when one returns. It reports whether the
 // checks have just confirmed its state.
 func (srv *Server) updatePast(now time.Time) (confirmed bool) {
-	hasFailed := srv.failed && !srv.otherRole && !srv.registry.isUnexamined()
+	hasFailed := srv.failed && !srv.HasOtherRole() && !srv.registry.isUnexamined()
 	isOut := srv.IsMarked() || hasFailed
 	if !isOut && srv.past == nil {
 		return false
@@ -75,7 +75,7 @@ func (srv *Server) updatePast(now time.Time) (confirmed bool) {
 	switch {
 	case isOut:
 		p.wasOut = true
-	case srv.State() == health.StateUp, srv.otherRole:
+	case srv.State() == health.StateUp, srv.HasOtherRole():
 		if p.wasOut {
 			p.returned, p.wasOut = now, false
 		}

@@ -7,20 +7,23 @@ import (
 	"luavs/engine/monitor"
 )
 
+// noExcuse is the excuse of a server that is not down, or not only because of its role or its primary.
+const noExcuse model.DownReason = 0
+
 // updateRole finds out whether the server is down only because it is a standby or has lost its primary, and reports
 // whether that has changed. A result that is not a failure changes nothing: a standby that is promoted has not failed
 // while it rises.
 func (srv *Server) updateRole() (changed bool) {
-	wasOtherRole, wasOrphan := srv.otherRole, srv.orphan
+	before := srv.excuse
 	switch found := srv.findings(); {
 	case srv.health != health.StateDown, found.failure:
-		srv.otherRole, srv.orphan = false, false
+		srv.excuse = noExcuse
 	case found.orphan:
-		srv.otherRole, srv.orphan = false, true
+		srv.excuse = model.NoPrimary
 	case found.standby:
-		srv.otherRole, srv.orphan = true, false
+		srv.excuse = model.OtherRole
 	}
-	return srv.otherRole != wasOtherRole || srv.orphan != wasOrphan
+	return srv.excuse != before
 }
 
 // findings are the kinds of failed results that the checks of a server have.
@@ -58,7 +61,7 @@ func (srv *Server) isDownBy(m *monitor.Monitor) bool {
 // isDownByRole reports whether its role alone would keep the server down, whatever else fails.
 func (srv *Server) isDownByRole() bool {
 	if srv.combined != nil {
-		return srv.combined.result.Standby || srv.otherRole
+		return srv.combined.result.Standby || srv.HasOtherRole()
 	}
 	state, _ := srv.judge(func(m *monitor.Monitor) health.State {
 		if m.Result().Standby && srv.isDownBy(m) {
@@ -92,14 +95,12 @@ func (srv *Server) RememberStandby() {
 func (srv *Server) WasStandby() bool { return srv.readPast().wasStandby }
 
 // HasOtherRole reports whether its checks fail only because it is a healthy standby.
-func (srv *Server) HasOtherRole() bool { return srv.otherRole }
+func (srv *Server) HasOtherRole() bool { return srv.excuse == model.OtherRole }
 
 func (srv *Server) whyDown() model.DownReason {
 	switch {
-	case srv.otherRole:
-		return model.OtherRole
-	case srv.orphan:
-		return model.NoPrimary
+	case srv.excuse != noExcuse:
+		return srv.excuse
 	case srv.failed:
 		return model.CheckFailed
 	}

@@ -31,13 +31,12 @@ type Server struct {
 	registry   *registryResult   // nil: its source has no objection
 	view       *model.ServerView // nil: out of date
 
-	health    health.State
-	state     health.State
-	failed    bool // it is down, and a check has failed since it was up
-	otherRole bool // it is down only because it is a standby
-	orphan    bool // it is down only because it is a replica that has lost its primary
-	ready     bool // see [monitor.Server]
-	removed   bool // from its service
+	health  health.State
+	state   health.State
+	failed  bool             // it is down, and a check has failed since it was up
+	excuse  model.DownReason // OtherRole or NoPrimary if it is down only for that; otherwise noExcuse
+	ready   bool             // see [monitor.Server]
+	removed bool             // from its service
 
 	passedOver bool // it was up before the process started, and not in rotation
 	unproven   bool // see [Server.AwaitPass]

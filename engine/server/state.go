@@ -28,7 +28,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	changedRole := srv.updateRole()
 	changedWasStandby := srv.updateWasStandby()
 	staysDown := !turned && srv.state == health.StateDown && srv.health == health.StateDown
-	if staysDown && changedRole && !srv.otherRole { // its time as a standby is no part of the outage
+	if staysDown && changedRole && !srv.HasOtherRole() { // its time as a standby is no part of the outage
 		srv.since = now
 	}
 	confirmedDown := srv.updatePast(now) && srv.state == health.StateDown // the policy may have named it a standby by old results
