@@ -8,7 +8,7 @@ import (
 )
 
 func TestAFailedMachineIsNamedOnce(t *testing.T) {
-	const several = "5 virtual servers work, but have trouble. "
+	const several = "5 virtual servers need attention. "
 	for want, place := range map[string]func(i int) (name, addr string){
 		"web1 down in a, b, c and 2 more for 4m: refused": func(i int) (string, string) {
 			return "web1", fmt.Sprint("192.168.0.1:808", i)

@@ -66,7 +66,7 @@ func idleTexts(s *status.ServiceStatus) (texts []string) {
 		}
 	}
 	for _, state := range slices.Sorted(maps.Keys(names)) {
-		texts = append(texts, journal.List(names[state], len(names[state]))+" "+state+" and given no clients: "+reasons[state])
+		texts = append(texts, journal.List(names[state], len(names[state]))+" "+state+" and receiving no traffic: "+reasons[state])
 	}
 	return texts
 }

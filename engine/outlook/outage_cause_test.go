@@ -22,7 +22,7 @@ func TestAnOutageHasItsCause(t *testing.T) {
 		{"mx", markedBy(model.OwnerOperator, "maria"), "0 of 2 servers up; a2 down: refused; a1 in maintenance by maria: disk"},
 		{".", func(s *status.ServiceStatus) {
 			s.Members[0].Weight, s.Servers[0].Degraded, s.Servers[0].Reason = 0, true, "status 404"
-		}, "1 of 1 server up; a1 degraded and given no clients: status 404"},
+		}, "1 of 1 server up; a1 degraded and receiving no traffic: status 404"},
 		{"", func(s *status.ServiceStatus) {
 			s.Sources = []status.SourceStatus{{Source: "dns", Problem: "no such host"}}
 		}, "0 of 0 servers up; dns: no such host"},

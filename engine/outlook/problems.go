@@ -26,7 +26,7 @@ func DirectorProblems(s status.Status) []model.Problem {
 	}
 	all = append(all, clusterProblems(s.Share)...)
 	if len(s.Policies) == 0 {
-		all = append(all, model.NewProblem(model.ProblemNoPolicy, "LuaVS runs and changes nothing"))
+		all = append(all, model.NewProblem(model.ProblemNoPolicy, "LuaVS is running, but manages no virtual servers"))
 	}
 	return all
 }
@@ -58,9 +58,9 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 	}
 	switch {
 	case s.Unfit != "" && s.State == vrrp.Master:
-		add(model.ProblemVIPUnfit, "not fit, and no other director has taken over: "+s.Unfit, "")
+		add(model.ProblemVIPUnfit, "this director is ineligible, but no other has taken over: "+s.Unfit, "")
 	case s.Unfit != "" && s.Yield.Since.IsZero():
-		add(model.ProblemVIPUnfit, "not fit: "+s.Unfit, "")
+		add(model.ProblemVIPUnfit, "this director is ineligible: "+s.Unfit, "")
 	}
 	for _, t := range s.Tracked {
 		if failure := t.Failure(); failure != "" && failure != s.Unfit {
@@ -71,11 +71,11 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 		add(model.ProblemVIPFault, text, text)
 	}
 	if s.LostPeer.IsValid() {
-		add(model.ProblemPeerGone, fmt.Sprintf("%v is no longer heard, so no director could take over", s.LostPeer), "")
+		add(model.ProblemPeerGone, fmt.Sprintf("lost contact with %v, so no other director can take over", s.LostPeer), "")
 	}
 	for _, peer := range s.Missing {
 		if peer != s.LostPeer {
-			add(model.ProblemPeerGone, fmt.Sprintf("%v is no longer heard, and has not stopped cleanly", peer), peer.String())
+			add(model.ProblemPeerGone, fmt.Sprintf("lost contact with %v, which did not shut down cleanly", peer), peer.String())
 			all[len(all)-1].Effect = "has lost one of its directors"
 		}
 	}
@@ -139,7 +139,7 @@ func (r *Row) serviceProblems(s *status.ServiceStatus) []model.Problem {
 func sourceProblem(src status.SourceStatus) model.Problem {
 	p := model.NewProblem(model.ProblemSourceFailed, src.Source+": "+src.Problem).About(src.Source)
 	if src.At.IsZero() && src.Servers == 0 {
-		p.Effect, p.Advice = "gets no servers from a source", "Repair the source or its entries."
+		p.Effect, p.Advice = "gets no servers from a source", "Check that the source is reachable and that its entries are valid."
 	}
 	return p
 }

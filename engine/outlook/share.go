@@ -22,7 +22,7 @@ func ShareText(s *share.Status) string {
 	}
 	text := fmt.Sprintf("share: %s runs %d of %s", s.Name, s.Checked, Count(s.Targets, "check"))
 	if s.Undecided > 0 {
-		text += fmt.Sprintf(" and decides %d alone", s.Undecided)
+		text += fmt.Sprintf(" and decides %d without a vote", s.Undecided)
 	}
 	if names != nil {
 		text += fmt.Sprintf("; %s: %s", Count(len(names), "director"), strings.Join(names, ", "))

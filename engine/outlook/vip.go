@@ -13,23 +13,23 @@ import (
 
 const starting = "waiting for the first results"
 
-// VIPText returns a line such as "vrrp web, master for 3h: 10.0.0.3 handed over; fit; knows of 10.0.0.3".
+// VIPText returns a line such as "vrrp web, master for 3h: 10.0.0.3 handed over; this director is eligible; peer 10.0.0.3".
 func VIPText(s vrrp.Status, now time.Time) string {
 	text := fmt.Sprintf("%v, %s for %s: %s", s, s.State, Age(now.Sub(s.Since)), s.Reason)
 	if s.ID != 0 && s.Unfit != "" {
-		text += "; not fit: " + s.Unfit
+		text += "; this director is ineligible: " + s.Unfit
 	} else if s.ID != 0 {
-		text += "; " + cmp.Or(whyUnfit(s), "fit")
+		text += "; " + cmp.Or(whyUnfit(s), "this director is eligible")
 	}
 	switch {
 	case s.Simulated:
-		return text + "; only simulated"
+		return text + "; simulated, so no address is configured"
 	case s.ID == 0 || s.State == vrrp.Backup:
 		return text
 	case s.Peer.IsValid():
-		return fmt.Sprintf("%s; knows of %v", text, s.Peer)
+		return fmt.Sprintf("%s; peer %v", text, s.Peer)
 	}
-	return text + "; knows of no other director"
+	return text + "; no peer seen"
 }
 
 func whyUnfit(s vrrp.Status) string {

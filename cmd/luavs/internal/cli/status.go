@@ -39,7 +39,7 @@ func statusCommand() command {
 		flags: []cli.Flag{
 			listenFlag(&o.socket),
 			boolFlag("trouble", &o.trouble, "show only the virtual servers that are not healthy"),
-			boolFlag("all", &o.all, "show all virtual servers, even if they do not fit the terminal"),
+			boolFlag("all", &o.all, "show all virtual servers even if they do not fit the terminal, and list all servers in rotation"),
 			boolFlag("json", &o.asJSON, "print JSON; later versions add fields, but never rename them"),
 			boolFlag("metrics", &o.asMetrics, "print the metrics in the Prometheus text format"),
 			boolFlag("nagios", &o.asPlugin, "act as a monitoring plugin: print one line with performance data, and exit with 0 to 3"),
@@ -76,7 +76,7 @@ func (o *statusOptions) run(args []string, env Env) error {
 			return nil
 		}
 	}
-	return printSelected(ctx, out, client, q)
+	return o.printSelected(ctx, out, client, q)
 }
 
 // A jsonStatus is what --json prints: the daemon's status, and what the first line of the text says.
@@ -107,7 +107,7 @@ func printJSONStatus(ctx context.Context, w io.Writer, client *admin.Client, q o
 }
 
 // printSelected prints the virtual servers that a query selects, below the overall health of all.
-func printSelected(ctx context.Context, w io.Writer, client *admin.Client, q outlook.Query) error {
+func (o *statusOptions) printSelected(ctx context.Context, w io.Writer, client *admin.Client, q outlook.Query) error {
 	found, health, err := selectedStatus(ctx, client, q)
 	if err != nil {
 		return err
@@ -117,8 +117,15 @@ func printSelected(ctx context.Context, w io.Writer, client *admin.Client, q out
 		return err
 	}
 	fmt.Fprintf(w, "%s\n\n", terminal.Line(health.String()))
-	printStatus(w, found, found.Now)
+	printStatus(w, found, found.Now, o.rotationStyle())
 	return nil
+}
+
+func (o *statusOptions) rotationStyle() rotationStyle {
+	if o.all {
+		return listAllMembers
+	}
+	return countManyMembers
 }
 
 // selectedStatus returns the virtual servers that a query selects, and their health. A name must match at least one.
@@ -130,7 +137,7 @@ func selectedStatus(ctx context.Context, client *admin.Client, q outlook.Query) 
 	found.Now = time.Now()
 	health := healthOf(found)
 	if q.Find != "" && !q.Trouble && len(health.Services) == 0 {
-		err = fmt.Errorf("status: no virtual server has %q in a name, an address or a reason", q.Find)
+		err = fmt.Errorf("status: no virtual server matches %q by name, address or reason", q.Find)
 	}
 	return found, health, err
 }
@@ -180,6 +187,6 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 			fmt.Fprintf(w, "  %s; %s\n", terminal.Line(t.Text(v.Now)), t.Did)
 		}
 	}
-	fmt.Fprintf(w, "%d of %s are well. For more: luavs status NAME, --trouble or --all\n", o.Services[outlook.Well], count(services, "virtual server"))
+	fmt.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n", o.Services[outlook.Well], count(services, "virtual server"))
 	return true
 }

@@ -49,7 +49,7 @@ func printVIPs(w io.Writer, all []vrrp.Status, problems []model.Problem, now tim
 			fmt.Fprintln(w, " ", terminal.Line(a.String()))
 		}
 		if vip.Group != "" {
-			fmt.Fprintln(w, "  moves with group", terminal.Line(vip.Group))
+			fmt.Fprintln(w, "  fails over with group", terminal.Line(vip.Group))
 		}
 		for _, t := range vip.Tracked {
 			fmt.Fprintln(w, "  tracks", terminal.Line(trackedText(t, vip.Priority)))

@@ -15,25 +15,28 @@ const notableLateness = 100
 // printPolicy prints the first line of a policy.
 func printPolicy(w io.Writer, p engine.PolicyStatus, now time.Time) {
 	if p.Removed {
-		fmt.Fprintf(w, "policy %s, removed %s ago, draining its services\n", p.Name, since(p.Since, now))
+		fmt.Fprintf(w, "policy %s, removed %s ago, draining its virtual servers\n", p.Name, since(p.Since, now))
 		return
 	}
 	fmt.Fprintf(w, "policy %s, active for %s", p.Name, since(p.Since, now))
 	if p.Figures.LateP99 >= notableLateness {
-		fmt.Fprintf(w, ", 99 %% of checks start within %.3g ms of their due time", p.Figures.LateP99)
+		fmt.Fprintf(w, ", checks start up to %.0f ms late (99th percentile)", p.Figures.LateP99)
 	}
 	fmt.Fprintln(w)
 }
+
+// maxDraining is how many draining servers of a virtual server get a line each.
+const maxDraining = 100
 
 // printDraining prints the servers that are being drained, and what clients lose when servers leave.
 func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	hint := s.Hint
 	for i, d := range s.Draining {
-		if hint = d.Hint; i == maxMembers {
+		if hint = d.Hint; i == maxDraining {
 			fmt.Fprintln(w, "  draining:", check.AndMore(len(s.Draining)-i))
 			break
 		}
-		fmt.Fprintf(w, "  draining: %s for %s, %d active connections, ", d.Addr, since(d.Since, now), d.Active)
+		fmt.Fprintf(w, "  draining: %s for %s, %s, ", d.Addr, since(d.Since, now), count(int(d.Active), "active connection"))
 		if d.Until.IsZero() {
 			fmt.Fprint(w, "no deadline")
 		} else {

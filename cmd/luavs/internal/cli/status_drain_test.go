@@ -24,13 +24,13 @@ func TestStatusOfDrains(t *testing.T) {
 				{Addr: "192.168.0.2:80", Why: "disks", Since: since, Active: 1, Hint: "a sysctl helps"},
 			},
 		}},
-	}}}, now)
-	want := `policy web.lua, removed 12s ago, draining its services
+	}}}, now, countManyMembers)
+	want := `policy web.lua, removed 12s ago, draining its virtual servers
 
-tcp 10.0.0.1:80 wrr "web", being removed: deleted once drained
+tcp 10.0.0.1:80 wrr "web", will be deleted once its connections have drained
   no servers in rotation
   draining: 192.168.0.1:80 for 12s, 3 active connections, cut off in 4m48s: removed. from rotation
-  draining: 192.168.0.2:80 for 12s, 1 active connections, no deadline: disks
+  draining: 192.168.0.2:80 for 12s, 1 active connection, no deadline: disks
   HINT a sysctl helps
 `
 	if diff := cmp.Diff(want, b.String()); diff != "" {

@@ -38,7 +38,7 @@ func TestSuspectIsShown(t *testing.T) {
 	s := withSuspect(now.Add(-2 * time.Minute))
 	s.Explain()
 	var out strings.Builder
-	printService(&out, s, now)
+	printService(&out, s, now, countManyMembers)
 	serverStory{Name: s.Name, Server: s.Servers[0]}.print(&out, now)
 	printChoices(&out, s.Decision.Servers)
 	if err := json.NewEncoder(&out).Encode(s.Servers[0]); err != nil {

@@ -14,7 +14,7 @@ import (
 func TestStatusForAPerson(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	member := engine.MemberStatus{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}
-	many := make([]engine.MemberStatus, maxMembers+7)
+	many := make([]engine.MemberStatus, 107)
 	for i := range many {
 		many[i] = member
 	}
@@ -36,17 +36,17 @@ func TestStatusForAPerson(t *testing.T) {
 			}},
 			{Name: "tcp 10.0.0.3:80", Service: "tcp 10.0.0.3:80", Scheduler: "wlc", Settled: true, Quorum: engine.QuorumLost, Members: many},
 		},
-	}}}, now)
+	}}}, now, countManyMembers)
 	want := `NOT APPLIED a.lua:1: oops
   (policy-rejected) Fix the file, and verify it with luavs check.
-policy web.lua, active for 3h12m, 99 % of checks start within 175 ms of their due time
+policy web.lua, active for 3h12m, checks start up to 175 ms late (99th percentile)
   PROBLEM checks start 3s late
     (checks-late) Raise at_once in probes, or use longer intervals.
   RESTARTED 2 times in a row, at last because of a memory limit
     (policy-restarted) Look for a memory leak in the policy. A reload ends this.
 
 tcp 10.0.0.3:80 wlc, quorum lost
-  in rotation:` + strings.Repeat(" 192.168.0.1:80 nat weight 1,", maxMembers-1) + ` 192.168.0.1:80 nat weight 1 and 7 more
+  in rotation: 107 servers (--all lists them)
   SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
 
 tcp 10.0.0.1:80 wrr "web"
@@ -59,7 +59,7 @@ tcp 10.0.0.1:80 wrr "web"
 
 tcp 10.0.0.2:80 wlc, waiting for first check results
   PROBLEM dns web.example.org A: no answer
-    (source-failed) Repair the source or its entries.
+    (source-failed) Check that the source is reachable and that its entries are valid.
   no servers in rotation
   SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
 `

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/model"
@@ -19,7 +18,7 @@ import (
 )
 
 // printStatus prints a status as text.
-func printStatus(w io.Writer, status engine.Status, now time.Time) {
+func printStatus(w io.Writer, status engine.Status, now time.Time, style rotationStyle) {
 	problems := outlook.DirectorProblems(status)
 	printProblems(w, "", problems, now, isOfDaemon)
 	makeSafe(reflect.ValueOf(&status))
@@ -39,7 +38,7 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 		}
 		for _, c := range outlook.Conditions {
 			for _, i := range byCondition[c] {
-				printService(w, p.Services[i], now)
+				printService(w, p.Services[i], now, style)
 			}
 		}
 	}
@@ -48,7 +47,7 @@ func printStatus(w io.Writer, status engine.Status, now time.Time) {
 	}
 }
 
-func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
+func printService(w io.Writer, s engine.ServiceStatus, now time.Time, style rotationStyle) {
 	if s.Monitor {
 		fmt.Fprint(w, "\nmonitor")
 	} else {
@@ -58,15 +57,15 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		fmt.Fprintf(w, " %q", s.Name)
 	}
 	if s.Leaving {
-		fmt.Fprint(w, ", being removed: deleted once drained")
+		fmt.Fprint(w, ", will be deleted once its connections have drained")
 	} else if !s.Settled {
 		fmt.Fprint(w, ", waiting for first check results")
 	}
-	if s.Quorum != "" {
-		fmt.Fprintf(w, ", quorum %s", s.Quorum)
+	if s.Quorum == model.QuorumLost {
+		fmt.Fprint(w, ", quorum lost")
 	}
 	if s.ServedAt != "" {
-		fmt.Fprintf(w, ", served at %s", s.ServedAt)
+		fmt.Fprintf(w, ", proxy listening on %s", s.ServedAt)
 	}
 	fmt.Fprintln(w)
 	for _, g := range outlook.RowOf("", &s).Problems {
@@ -76,11 +75,11 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		fmt.Fprintf(w, "  PROBLEM %s, see above\n", name)
 	}
 	if !s.Monitor {
-		printMembers(w, s)
+		printRotation(w, s, style)
 		printOwners(w, s)
 	}
 	if s.PinnedTo != "" {
-		fmt.Fprintf(w, "  VRRP backup: the master balances, so the IPVS table here gives all new connections to this host, %s\n", s.PinnedTo)
+		fmt.Fprintf(w, "  VRRP backup: the master balances the traffic, so this director sends new connections only to its local server, %s\n", s.PinnedTo)
 	}
 	if t := s.Stats; t.Connections > 0 {
 		fmt.Fprintf(w, "  traffic: %s, %g new/s, %s in, %s out\n", count(int(t.Connections), "connection"), s.Rate(), byteSize(t.InBytes), byteSize(t.OutBytes))
@@ -126,29 +125,6 @@ func failedChecksText(srv engine.ServerStatus) string {
 		return ""
 	}
 	return " [failed: " + strings.Join(failed, "; ") + "]"
-}
-
-// maxMembers is how many servers of a virtual server are printed in one line.
-const maxMembers = 100
-
-// printMembers prints the servers in rotation. That may be others than those that are up.
-func printMembers(w io.Writer, s engine.ServiceStatus) {
-	if len(s.Members) == 0 {
-		fmt.Fprintln(w, "  no servers in rotation")
-		return
-	}
-	var members []string
-	for _, m := range s.Members {
-		text := fmt.Sprintf("%s %s weight %d", m.Addr, m.Forward, m.Weight)
-		if m.SorryPage {
-			text = "sorry page " + text
-		}
-		members = append(members, text)
-	}
-	fmt.Fprintln(w, "  in rotation:", check.ShortList(members, maxMembers, ", "))
-	if len(s.Kept) > 0 {
-		fmt.Fprintf(w, "  kept until a new server is up: %s\n", strings.Join(s.Kept[:min(len(s.Kept), maxMembers)], ", "))
-	}
 }
 
 // weight returns the current weight, and the configured one if it differs.

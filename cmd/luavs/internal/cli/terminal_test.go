@@ -26,7 +26,7 @@ func TestTextOfOthersMakesNoRowInTheStatus(t *testing.T) {
 			Sources:  []engine.SourceStatus{{Source: hostile(), Problem: hostile()}},
 			Servers:  []engine.ServerStatus{{Name: hostile(), Addr: hostile(), Reason: hostile()}},
 		}},
-	}}}, time.Now())
+	}}}, time.Now(), listAllMembers)
 	for line := range strings.Lines(b.String()) {
 		if strings.HasPrefix(line, "  10.6.6.6:80") && !strings.Contains(b.String(), "NOT APPLIED a.lua:1: web1.[2J\n"+line) {
 			t.Errorf("forged: %s", line)

@@ -66,7 +66,7 @@ func (o *whyOptions) run(args []string, env Env) error {
 		if services := findServices(status, args[0]); len(services) > 0 && o.service == "" {
 			return o.printServices(env.Out, services, status.Now)
 		}
-		return fmt.Errorf("why: %s has no server %q; luavs status lists them, and luavs events --server tells of one that was removed", cmp.Or(o.service, "LuaVS"), args[0])
+		return fmt.Errorf("why: %s has no server %q; run luavs status to list the servers, or luavs events --server for the history of a removed one", cmp.Or(o.service, "LuaVS"), args[0])
 	}
 	for i, story := range stories {
 		stories[i].Found, err = client.Journal(context.Background(), journal.Query{Service: story.Service, Server: story.Server.Addr, Limit: 20})
@@ -163,7 +163,7 @@ func outageText(all []journal.Outage, now time.Time) string {
 		return "was never down"
 	}
 	total := journal.Downtime(all, now)
-	text := fmt.Sprintf("was down %s, for %s in all", count(len(all), "time"), since(now.Add(-total), now))
+	text := fmt.Sprintf("was down %s, for %s in total", count(len(all), "time"), since(now.Add(-total), now))
 	if len(all) == journal.MaxOutages {
 		text += ", or more"
 	}

@@ -64,7 +64,7 @@ func (s serviceStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintln(w, "  It is waiting for first check results.")
 	}
 	if d.Error != "" {
-		fmt.Fprintf(w, "  PROBLEM its latest call failed: %s\n", d.Error)
+		fmt.Fprintf(w, "  PROBLEM the last call of the policy function failed: %s\n", d.Error)
 	}
 	for _, g := range outlook.GroupProblems(s.Open) {
 		if !g.IsShownByState() && g.Evidence != d.Error {
@@ -72,7 +72,7 @@ func (s serviceStory) print(w io.Writer, now time.Time) {
 		}
 	}
 	for _, change := range s.Differs {
-		fmt.Fprintf(w, "  The kernel lacks this change: %s\n", change)
+		fmt.Fprintf(w, "  Not yet applied to the IPVS table: %s\n", change)
 	}
 	fmt.Fprintln(w)
 	printChoices(w, d.Servers)
@@ -87,15 +87,15 @@ func decisionText(d *status.DecisionStatus, now time.Time) string {
 		return "the policy function has made no decision yet"
 	}
 	text := fmt.Sprintf("the policy function decided %s ago", since(d.At, now))
-	if d.Quorum != "" {
-		text += fmt.Sprintf(", quorum %s", d.Quorum)
+	if d.Quorum == model.QuorumLost {
+		text += ", quorum lost"
 	}
 	return text
 }
 
 func printChoices(w io.Writer, choices []status.ChoiceStatus) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "  SERVER\tSAW\tRETURNED\tIN ROTATION\tOVERRIDE")
+	fmt.Fprintln(t, "  SERVER\tPOLICY INPUT\tPOLICY RESULT\tIN ROTATION\tOVERRIDE")
 	for _, c := range choices {
 		saw, returned, serving := "-", "-", "no"
 		if c.Saw != nil {

@@ -51,14 +51,14 @@ func TestKernelOneOutageAcrossAFailoverIsOneIncident(t *testing.T) {
 		t.Errorf("the new master has sent %q, want %q", got, want)
 	}
 
-	backup.says("is no longer heard", "status")
+	backup.says("lost contact with", "status")
 	master.mend("outer")
 	master.boot()
-	backup.says("knows of 10.0.0.", "status")
+	backup.says("; peer 10.0.0.", "status")
 	p.roles()
 	master.signal(syscall.SIGTERM)
-	backup.says("knows of no other director", "status")
-	if out := backup.command("status"); strings.Contains(out, "is no longer heard") {
+	backup.says("no peer seen", "status")
+	if out := backup.command("status"); strings.Contains(out, "lost contact with") {
 		t.Errorf("a clean stop is a problem: %s", out)
 	}
 }

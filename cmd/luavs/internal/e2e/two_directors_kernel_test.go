@@ -108,8 +108,8 @@ func TestExtendedKernelVRRPFollowsHealth(t *testing.T) {
 	master.says("All is well", "status")
 	p.roles()
 	p.expect("all servers stop", p.observe(time.Minute, func() { p.stop("web1"); p.stop("web2") }), outcome{})
-	master.says("PROBLEM not fit: none is up", "status")
-	backup.says("PROBLEM not fit, and no other director has taken over: none is up", "status")
+	master.says("PROBLEM this director is ineligible: none is up", "status")
+	backup.says("PROBLEM this director is ineligible, but no other has taken over: none is up", "status")
 
 	p.ip("", "link set %s-outer down", backup.name)
 	eventually(t, soon, "an unfit director takes what no other has", func() bool { return master.holds() && !backup.holds() })

@@ -45,7 +45,7 @@ systemctl restart luavs
 old=$(systemctl show --property MainPID --value luavs)
 systemctl kill --kill-who=main --signal=USR2 luavs
 while kill -0 "$old"; do sleep 0.1; done 2>/dev/null
-luavs status | grep 'served at'
+luavs status | grep 'proxy listening on'
 echo "after process $old: $(systemctl is-active luavs), process $(systemctl show --property MainPID --value luavs)"
 `
 

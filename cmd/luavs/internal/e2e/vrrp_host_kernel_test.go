@@ -25,7 +25,7 @@ func (p *pair) bootInTurn() (master, backup *director) {
 	master.boot()
 	master.says(", master", "status")
 	backup.boot()
-	backup.says("is master; fit", "status")
+	backup.says("is master; this director is eligible", "status")
 	return master, backup
 }
 
@@ -72,7 +72,7 @@ func TestKernelVRRPLeavesTheHostAsItWas(t *testing.T) {
 	master.shows(true, "route", "default via 10.0.0.9")
 	master.shows(true, "-6 route", "fd00::/64 dev eth0 proto kernel metric 256 pref")
 
-	master.says("is master; fit", "status")
+	master.says("is master; this director is eligible", "status")
 	backup.says("vrrp web, backup", "yield", "web")
 	backup.shows(false, "-6 route", "fd01::/64")
 	backup.shows(true, "-6 route", "fd00::/64 dev eth0 proto kernel metric 256 pref")
@@ -109,7 +109,7 @@ func TestKernelVRRPFollowsItsInterfaces(t *testing.T) {
 	conns := p.connect()
 
 	p.sh("ip netns exec lb1 sysctl -qw net.ipv6.conf.eth0.disable_ipv6=1")
-	master.says("not fit: cannot add fd00::1/128 on eth0", "status")
+	master.says("ineligible: cannot add fd00::1/128 on eth0", "status")
 	backup.shows(true, "addr", "fd00::1/128")
 	p.expect("the master stays unable", p.observe(12*time.Second, func() {}), outcome{})
 	p.expectAlive("after a new sync interface", conns, 20)

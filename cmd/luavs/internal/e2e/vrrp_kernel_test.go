@@ -253,7 +253,7 @@ func loneDirector(t *testing.T, vip string) {
 	lone, gone := p.roles()
 	lone.says(`luavs_vip_peer{name="web"} 1`, "status", "--metrics")
 	gone.signal(syscall.SIGKILL)
-	lone.says("knows of no other director", "status")
+	lone.says("no peer seen", "status")
 	<-time.After(time.Second) // the next renewal
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		p.expect(s.String()+" for 9 s", p.observe(3*time.Second, func() {
