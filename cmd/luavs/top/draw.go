@@ -10,23 +10,22 @@ import (
 	"luavs/checks/check"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
-	"luavs/engine/status"
 )
 
-const helpText = `up down j k, page up and down, home end   move
-enter, esc   open a virtual server, go back
-/            find in names, addresses and reasons
-t            trouble only
-s            sort by condition, name, connections, new per second
-g            group by policy
-d m r        drain, maintenance, resume of the chosen server; asks for a reason
-space        hold the picture still
-q            end
+const helpText = `arrows, j, k   move (also page up, page down, home and end)
+enter, esc     open a virtual server, go back
+/              search names, addresses and reasons
+t              show only virtual servers that are not healthy
+s              sort by health, name, connections or new connections per second
+g              group by policy
+d, m, r        drain, start maintenance of, or resume the selected server
+space          pause updates
+q              quit
 
-x down   ! trouble   v draining   = maintenance   - standby   ? unknown or unchecked   . well`
+x down   ! warning   v draining   = maintenance   - standby   ? unknown   . up`
 
-// From sideFrom columns on, the journal stands beside a list of listWidth columns.
-const sideFrom, listWidth = 140, 90
+// From sideFrom columns on, the event history is to the right of the list instead of below it.
+const sideFrom = 140
 
 // The header shows so many problems and hints.
 const maxProblems, maxHints = 3, 2
@@ -41,14 +40,15 @@ func (s *screen) draw(paint func(style, text string) string) []string {
 		}
 	}
 	add(s.header()...)
-	room := max(2, s.height-len(all)-1)
+	height := max(2, s.height-len(all)-1)
 	if s.width >= sideFrom {
-		side := fill(s.journal(true), room)
-		for i, l := range fill(s.scrolled(s.list(listWidth), room), room) {
+		listWidth := s.width * 2 / 3
+		side := fill(s.journal(true), height)
+		for i, l := range fill(s.scrolled(s.list(listWidth), height), height) {
 			all = append(all, cell(l, listWidth)+" | "+cell(side[i], s.width-listWidth-3))
 		}
 	} else {
-		add(fill(slices.Concat(s.scrolled(s.list(s.width), room-room/3), []line{{}}, s.journal(false)), room)...)
+		add(fill(slices.Concat(s.scrolled(s.list(s.width), height-height/3), []line{{}}, s.journal(false)), height)...)
 	}
 	all = all[:min(len(all), max(0, s.height-1))]
 	add(s.footer())
@@ -60,16 +60,21 @@ func fill(lines []line, n int) []line { return append(lines, make([]line, n)...)
 func (s *screen) header() []line {
 	o, state := s.view.Outlook, "live"
 	if s.lost != nil {
-		o.Condition, o.Title, o.Text, state = outlook.Bad, "No word from LuaVS", s.lost.Error(), "as it was at"
+		o.Condition, o.Title, o.Text, state = outlook.Bad, "No response from LuaVS", s.lost.Error(), "last update"
 	} else if s.held {
-		state = "held at"
+		state = "paused at"
 	}
 	right := fmt.Sprintf(" %.20s %s %s", s.view.Host, state, s.view.Now.Format(time.TimeOnly))
 	title := marked("", string(o.Condition), fit(o.Title, max(30, s.width-2-len(right)))+right)
 	title.style = cmp.Or(title.style, bold)
 	t := o.Totals
 	totals := fmt.Sprintf("  %s  %s  %.0f new/s", t.ProvenText(), outlook.Count(t.Connections, "connection"), t.Rate)
-	all := []line{title, {text: "  " + o.Text}, {text: totals}}
+	all := []line{title}
+	hasOwnLines := len(o.Open) > 0 && s.lost == nil // Each problem is shown below, and should appear only once.
+	if !hasOwnLines {
+		all = append(all, line{text: "  " + o.Text}.wrapped(s.width)...)
+	}
+	all = append(all, line{text: totals})
 	all = append(all, problemLines(o.Open)...)
 	for _, hint := range o.Hints[:min(maxHints, len(o.Hints))] {
 		all = append(all, line{text: "  " + hint})
@@ -103,13 +108,13 @@ func problemLines(open []outlook.ProblemGroup) (all []line) {
 	return all
 }
 
-// serviceProblems returns a line for each problem of a virtual server. An older daemon sends only the text of one.
-func serviceProblems(indent string, groups []outlook.ProblemGroup, only string) (all []line) {
+// serviceProblems returns the lines for the problems of a virtual server. An older daemon sends only the text of one.
+func serviceProblems(indent string, groups []outlook.ProblemGroup, only string, columns int) (all []line) {
 	for _, g := range groups {
-		all = append(all, marked(indent, "warn", g.Text))
+		all = append(all, marked(indent, "warn", g.Text).wrapped(columns)...)
 	}
 	if len(all) == 0 && only != "" {
-		all = append(all, marked(indent, "warn", only))
+		all = append(all, marked(indent, "warn", only).wrapped(columns)...)
 	}
 	return all
 }
@@ -122,25 +127,25 @@ func (s *screen) footer() line {
 	case s.message != "":
 		return line{text: s.message, style: bold}
 	case s.opened() != nil:
-		return line{text: "esc back  d drain  m maintenance  r resume  ? help  q end"}
+		return line{text: "esc back  d drain  m maintenance  r resume  ? help  q quit"}
 	}
-	text := "enter open  / find"
+	text := "enter open  / search"
 	if s.query.Find != "" {
 		text += " [" + s.query.Find + "]"
 	}
-	return line{text: fmt.Sprintf("%s  t show [%s]  s sort [%s]  ? help  q end", text,
-		map[bool]string{false: "all", true: "trouble"}[s.query.Trouble], cmp.Or(s.query.Sort, "condition"))}
+	return line{text: fmt.Sprintf("%s  t show [%s]  s sort [%s]  ? help  q quit", text,
+		map[bool]string{false: "all", true: "unhealthy"}[s.query.Trouble], cmp.Or(s.query.Sort, "health"))}
 }
 
 // scrolled returns the heading of a list, and as many of its lines around the chosen one as there is room for.
-func (s *screen) scrolled(lines []line, room int) []line {
+func (s *screen) scrolled(lines []line, height int) []line {
 	keys, at := s.choices()
 	chosen := slices.IndexFunc(lines, func(l line) bool { return len(keys) > 0 && l.key == keys[at] })
 	if chosen >= 0 {
 		lines[chosen].style = reverse
 	}
-	skipped := max(0, min(chosen-room/2, len(lines)-room))
-	return slices.Delete(lines, 1, 1+skipped)[:min(room, len(lines)-skipped)]
+	skipped := max(0, min(chosen-height/2, len(lines)-height))
+	return slices.Delete(lines, 1, 1+skipped)[:min(height, len(lines)-skipped)]
 }
 
 func (s *screen) list(columns int) (all []line) {
@@ -151,80 +156,9 @@ func (s *screen) list(columns int) (all []line) {
 		return all
 	}
 	if v := s.opened(); v != nil {
-		return s.servers(v)
+		return s.servers(v, columns)
 	}
-	all = []line{{text: "  " + s.row(columns, "SERVICE", "ADDRESS", "UP", "CONNS", "NEW/S", "MB/S", "LAST 10 MIN"), style: bold}}
-	for i, r := range s.view.Rows {
-		if s.query.Sort == "policy" && (i == 0 || r.Policy != s.view.Rows[i-1].Policy) {
-			all = append(all, line{text: r.Policy, style: bold})
-		}
-		all = append(all, s.service(r, columns)...)
-	}
-	if s.view.More > 0 {
-		all = append(all, line{text: "  " + check.AndMore(s.view.More)})
-	}
-	return all
-}
-
-// row returns the cells that fit: the address goes first, then the graph.
-func (s *screen) row(columns int, name, address, up, connections, rate, megabytes, graph string) string {
-	text := fit(name, 20)
-	if columns >= 80 {
-		text += " " + fit(address, 22)
-	}
-	if text += fmt.Sprintf(" %7s %6s %6s", up, connections, rate); columns >= listWidth {
-		text += fmt.Sprintf(" %7s", megabytes)
-	}
-	if s.graphs && columns >= 60 {
-		text += " " + graph
-	}
-	return text
-}
-
-func (s *screen) service(r outlook.Row, columns int) []line {
-	address := r.Service
-	if r.Monitor {
-		address = "only watched"
-	}
-	all := []line{marked("", string(r.Condition), s.row(columns, r.Name, address, fmt.Sprintf("%d/%d", r.Up, r.Servers),
-		fmt.Sprint(r.Connections), fmt.Sprintf("%.0f", r.Rate), fmt.Sprintf("%.1f", r.ByteRate/1e6), graph(r.Traffic)))}
-	all[0].key = r.Service
-	all = append(all, serviceProblems("  ", r.Problems, r.Problem)...)
-	for _, t := range r.Troubles {
-		all = append(all, marked("  ", t.State.String(), t.Text(s.view.Now)+"; "+t.Did))
-	}
-	return all
-}
-
-func (s *screen) servers(v *status.ServiceStatus) []line {
-	row := func(name, address, state string, weight, connections any) string {
-		return fmt.Sprintf("%s %s %s %6v %6v", fit(name, 20), fit(address, 22), fit(state, 17), weight, connections)
-	}
-	all := []line{{text: "  " + row(v.Name, "ADDRESS", "STATE", "WEIGHT", "CONNS"), style: bold}}
-	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, v.Problem)...)
-	for _, srv := range v.Servers {
-		kind := srv.StateText()
-		if kind == "up" && srv.Unchecked {
-			kind = "unknown"
-		}
-		l := marked("", kind, row(srv.Name, srv.Addr, srv.StateText()+" "+outlook.Age(s.view.Now.Sub(srv.StateSince())), srv.Serves, srv.Active))
-		l.key = srv.Addr
-		if all = append(all, l); srv.Mark != nil {
-			all = append(all, line{text: "    " + cmp.Or(srv.Mark.By, "the policy") + ": " + srv.Reason})
-		}
-		if srv.Suspect != nil {
-			all = append(all, line{text: "    " + srv.Suspect.Reason})
-		}
-		for _, c := range srv.Checks {
-			all = append(all, line{text: fmt.Sprintf("    %s %s (%s)", c.Last, c.Reason, c.Label())})
-		}
-	}
-	for _, m := range v.Members {
-		if m.Guest {
-			all = append(all, line{text: "> " + row("", m.Addr, "in rotation", m.Weight, m.Active)})
-		}
-	}
-	return all
+	return s.services(columns)
 }
 
 func (s *screen) journal(narrow bool) []line {

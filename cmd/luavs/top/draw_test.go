@@ -1,10 +1,12 @@
 package top
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"luavs/engine/health"
+	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
@@ -18,8 +20,7 @@ func TestAStandbyLooksNeitherLiveNorDown(t *testing.T) {
 	}}
 	expect := func(want string) {
 		t.Helper()
-		drawn := strings.Join(s.draw(func(_, text string) string { return text }), "\n")
-		if !strings.Contains(strings.Join(strings.Fields(drawn), " "), want) {
+		if drawn := drawnText(&s); !strings.Contains(drawn, want) {
 			t.Errorf("want %q in\n%s", want, drawn)
 		}
 	}
@@ -29,4 +30,49 @@ func TestAStandbyLooksNeitherLiveNorDown(t *testing.T) {
 	expect("x dead down 0s 0")
 	s.press("?")
 	expect("- standby")
+}
+
+// drawnText returns the screen with one space between words.
+func drawnText(s *screen) string {
+	return strings.Join(strings.Fields(strings.Join(s.draw(func(_, text string) string { return text }), " ")), " ")
+}
+
+func longName(n int) string { return fmt.Sprintf("shop-%d.fra1.production.example.net", n) }
+
+func TestFailedServersComeFirstWithTheirWholeNames(t *testing.T) {
+	shop := &status.ServiceStatus{Name: "shop"}
+	for n := range 120 {
+		shop.Servers = append(shop.Servers, status.ServerStatus{Name: longName(n), Addr: fmt.Sprintf("10.1.0.%d:80", n), State: health.StateUp})
+	}
+	shop.Servers[50].State = health.StateMaintenance
+	shop.Servers[60].Degraded = true
+	shop.Servers[117].State, shop.Servers[117].Reason = health.StateDown, "refused"
+	for _, width := range []int{80, 120, 200} {
+		s := &screen{width: width, height: 24, view: outlook.View{Service: shop}}
+		drawn := drawnText(s)
+		rest := drawn
+		for _, want := range []string{"x " + longName(117), "refused", "! " + longName(60), "= " + longName(50), ". " + longName(0), ". " + longName(5)} {
+			var found bool
+			_, rest, found = strings.Cut(rest, want)
+			if !found {
+				t.Fatalf("%d columns: %q is missing or out of order in\n%s", width, want, drawn)
+			}
+		}
+		s.press("down")
+		s.press("d")
+		if !strings.Contains(s.prompt.question, longName(60)) {
+			t.Errorf("%d columns: the second server is selected, but top asks %q", width, s.prompt.question)
+		}
+	}
+}
+
+func TestLongNamesDoNotHideTheReason(t *testing.T) {
+	down := outlook.Trouble{State: health.StateDown, Names: []string{longName(1), longName(2), longName(3)}, Count: 7, Reason: "refused"}
+	row := outlook.Row{Name: "checkout.production.example.net", Service: "tcp 10.0.0.1:80", Troubles: []outlook.Trouble{down}}
+	drawn := drawnText(&screen{width: 80, height: 24, view: outlook.View{Rows: []outlook.Row{row}}})
+	for _, want := range []string{row.Name + " " + row.Service, longName(3) + " and 4 more down for 0s: refused"} {
+		if !strings.Contains(drawn, want) {
+			t.Errorf("want %q in\n%s", want, drawn)
+		}
+	}
 }

@@ -57,6 +57,34 @@ func fit(text string, columns int) string {
 	return b.String() + strings.Repeat(" ", max(0, columns))
 }
 
+// maxWrapped is how many lines one text may take. The rest of it is cut off.
+const maxWrapped = 3
+
+// wrapped breaks a line between words, so that the reason at its end stays visible after long names.
+func (l line) wrapped(columns int) []line {
+	text := strings.TrimLeft(l.text, " ")
+	indent := l.text[:len(l.text)-len(text)]
+	words := strings.Split(text, " ")
+	all := []line{{text: indent + words[0], style: l.style}}
+	for _, word := range words[1:] {
+		last := &all[len(all)-1]
+		if len(all) == maxWrapped || widthOf(last.text+" "+word) <= columns {
+			last.text += " " + word
+		} else {
+			all = append(all, line{text: indent + "  " + word, style: l.style})
+		}
+	}
+	return all
+}
+
+// widthOf returns how many columns a text takes.
+func widthOf(text string) (columns int) {
+	for _, r := range text {
+		columns += columnsOf(r)
+	}
+	return columns
+}
+
 func columnsOf(r rune) int {
 	if kind := width.LookupRune(r).Kind(); kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
 		return 2

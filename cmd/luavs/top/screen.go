@@ -50,7 +50,7 @@ func (s *screen) opened() *status.ServiceStatus {
 // choices returns what the user can choose, and the index of what is chosen.
 func (s *screen) choices() (keys []string, at int) {
 	if v := s.opened(); v != nil {
-		for _, srv := range v.Servers {
+		for _, srv := range worstFirst(v.Servers) {
 			keys = append(keys, srv.Addr)
 		}
 	} else {
@@ -103,7 +103,7 @@ func (s *screen) command(key string) {
 		}
 		s.chosen, q.Service = q.Service, ""
 	case "/":
-		s.prompt = &prompt{"Find", q.Find, func(text string) { q.Find, q.Service = text, "" }}
+		s.prompt = &prompt{"Search", q.Find, func(text string) { q.Find, q.Service = text, "" }}
 	case "t":
 		q.Trouble = !q.Trouble
 	case "s":
@@ -141,22 +141,22 @@ func (s *screen) edit(key string) {
 func (s *screen) ask(do string) {
 	v := s.opened()
 	if v == nil || len(v.Servers) == 0 {
-		s.message = "Open a virtual server with enter, and choose one of its servers."
+		s.message = "Press enter to open a virtual server, then select one of its servers."
 		return
 	}
 	_, at := s.choices()
-	srv := v.Servers[at]
+	srv := worstFirst(v.Servers)[at]
 	o := &order{engine.Order{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
 	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m status.MemberStatus) bool { return m.Guest || m.Weight == 0 })
 	send := func(sure bool) {
-		if s.message = "Nothing was done."; sure {
+		if s.message = "Cancelled."; sure {
 			s.message, s.order = "", o
 		}
 	}
-	s.prompt = &prompt{question: do + " " + srv.Name + " in " + v.Name + ", because", done: func(why string) {
+	s.prompt = &prompt{question: "Reason for " + do + " of " + srv.Name + " in " + v.Name, done: func(why string) {
 		o.Why = why
 		if why != "" && len(serving) == 1 && serving[0].Addr == srv.Addr && do != engine.DoResume {
-			s.prompt = &prompt{question: "It is the last server. To go on, type " + v.Name, done: func(name string) { send(name == v.Name) }}
+			s.prompt = &prompt{question: "This is the last server in rotation. To confirm, type " + v.Name, done: func(name string) { send(name == v.Name) }}
 		} else {
 			send(why != "")
 		}

@@ -55,7 +55,7 @@ func Run(ctx context.Context, d Daemon, in, out *os.File) error {
 	}
 	before, err := term.MakeRaw(int(in.Fd()))
 	if err != nil {
-		return fmt.Errorf("top: use the terminal: %w; with ssh, add -t, or use --once", err)
+		return fmt.Errorf("top: the input is not a terminal: %w; use ssh -t, or luavs top --once", err)
 	}
 	defer term.Restore(int(in.Fd()), before)
 	io.WriteString(out, "\x1b[?1049h\x1b[?25l\x1b[?7l") // the other screen, no cursor, no wrapping
@@ -93,8 +93,10 @@ func (s *screen) exchange(ctx context.Context, d Daemon) {
 	if s.order = nil; o == nil {
 		return
 	}
-	if err != nil || view.Seen != o.seen {
-		s.message = "Nothing was done: the servers have changed meanwhile, or LuaVS does not answer."
+	if err != nil {
+		s.message = "The command was not sent, because LuaVS does not respond."
+	} else if view.Seen != o.seen {
+		s.message = "The command was not sent, because the servers changed in the meantime."
 	} else if _, err := d.Order(ctx, o.Order); err != nil {
 		s.message = err.Error()
 	} else {

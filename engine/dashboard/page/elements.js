@@ -5,7 +5,7 @@ const $ = (id) => document.getElementById(id);
 
 // el returns an element with attributes, or with a class. Children that are false or empty are left out.
 function el(tag, attributes, ...children) {
-  const e = ["svg", "use", "polygon"].includes(tag) ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag);
+  const e = ["svg", "use", "polygon", "rect"].includes(tag) ? document.createElementNS("http://www.w3.org/2000/svg", tag) : document.createElement(tag);
   for (const [name, value] of Object.entries(typeof attributes === "string" ? { class: attributes } : attributes)) {
     if (value) e.setAttribute(name, value);
   }
@@ -41,6 +41,17 @@ function graph(rates = []) {
   const top = Math.max(...rates, 0.1), left = 60 - rates.length;
   const points = rates.map((rate, i) => { const y = (20 - 19 * rate / top).toFixed(1); return `${left + i},${y} ${left + i + 1},${y}`; });
   return el("svg", { class: "spark", viewBox: "0 0 60 20", "aria-hidden": "true" }, el("polygon", { points: `${left},20 ${points.join(" ")} 60,20` }));
+}
+
+// gauge returns a bar in which each part, a state with a count, has its exact share of the total.
+function gauge(parts, total) {
+  const bar = el("svg", { class: "gauge", viewBox: `0 0 ${total} 1`, preserveAspectRatio: "none", "aria-hidden": "true" });
+  let x = 0;
+  for (const { state, count } of parts.filter((part) => part.count)) {
+    bar.append(el("rect", { class: state, x, width: count, height: 1 }));
+    x += count;
+  }
+  return bar;
 }
 
 const numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });

@@ -20,14 +20,14 @@ function ask({ view, key }, addrs, before) {
   form.oninput = () => {
     const o = order(), words = ["luavs", o.do, ...o.servers, "--service", o.service, "--why", o.why, ...o.deadline ? ["--deadline", o.deadline] : []];
     form.querySelector("pre").textContent = words.map(quote).join(" ");
-    go.textContent = `${{ drain: "Drain", maintenance: "Take out", resume: "Put back" }[o.do]} ${servers.length > 1 ? plural(servers.length, "server") : servers[0].name}`;
+    go.textContent = `${{ drain: "Drain", maintenance: "Start maintenance of", resume: "Resume" }[o.do]} ${servers.length > 1 ? plural(servers.length, "server") : servers[0].name}`;
     go.disabled = sending || key.see_only || !o.why.trim() || sure && sure.value !== v.name;
   };
   form.onsubmit = async (event) => {
     event.preventDefault();
     if (go.disabled) return;
     go.disabled = sending = true;
-    form.querySelector("[role=alert]").textContent = await send(order()).catch(() => "LuaVS does not answer. Look whether the order has arrived.");
+    form.querySelector("[role=alert]").textContent = await send(order()).catch(() => "LuaVS did not respond. Check the server's state before you try again.");
     sending = false;
     form.oninput();
   };
@@ -65,21 +65,21 @@ function orderForm(v, servers, key, before) {
     " ", el("b", "", text), " ", el("span", "soft", more));
   const states = Object.entries(Object.groupBy(v.servers, (s) => s.state)).map(([state, list]) => `${list.length} ${state}`).join(", ");
   return el("form", "",
-    el("h2", "", resumes ? ["Put ", names, " back into "] : ["Take ", names, " out of "], named(v.name)),
+    el("h2", "", resumes ? ["Resume ", names, " in "] : ["Take ", names, " out of "], named(v.name)),
     resumes ? [
       listed.map((s) => el("p", "", `${s.mark.by ?? "The policy"} took ${several ? s.name : "it"} out at ${clock(s.mark.since)}: ${s.reason}.`)),
-      el("p", "", `${several ? "Each" : "It"} gets clients again once its checks pass.`),
+      el("p", "", `${several ? "Each" : "It"} returns to rotation once its checks pass.`),
     ] : [
-      choice("drain", "Drain", `no new connections; ${several ? "their" : "its"} ${active} may end by themselves`),
-      choice("maintenance", "Maintenance", "out at once, or after the drain time of the policy"),
-      serves ? el("p", left < 2 ? "warn" : "", icon(left < 2 ? "warn" : "up"), ` New connections then go to ${left || "none"} of ${plural(v.servers.length, "server")}.`)
-        : el("p", "", icon("up"), ` ${several ? "They get" : "It gets"} no clients now, so nothing changes for clients.`),
+      choice("drain", "Drain", `Stop new connections, and let existing ones finish (${figure(active)} active).`),
+      choice("maintenance", "Maintenance", "Remove from rotation now, or after the drain time if the policy sets one."),
+      serves ? el("p", left < 2 ? "warn" : "", icon(left < 2 ? "warn" : "up"), ` New connections will go to ${left || "none"} of ${plural(v.servers.length, "server")}.`)
+        : el("p", "", icon("up"), ` ${several ? "They are" : "It is"} not in rotation, so new connections are not affected.`),
     ],
-    el("label", "", `Reason; it is shown with “${key.name}”, the name that was given for your key`, input("why", { value: resumes === (before?.do === "resume") && before?.why })),
-    !resumes && el("label", "", "Cut off what is left after", input("deadline", { placeholder: "a time such as 10m", value: before?.deadline })),
-    serves && !left && el("label", "warn", `${several ? "No other server is" : "It is the last server"} in rotation. To go on, type `,
+    el("label", "", `Reason (recorded under the name “${key.name}”)`, input("why", { value: resumes === (before?.do === "resume") && before?.why })),
+    !resumes && el("label", "", "Close remaining connections after (optional)", input("deadline", { placeholder: "for example, 10m", value: before?.deadline })),
+    serves && !left && el("label", "warn", `${several ? "No other server is" : "It is the last server"} in rotation. To confirm, type `,
       named(v.name), input("sure")),
-    el("div", "", el("small", "", key.see_only ? "Your key may only look. In a terminal on the director:" : "The same in a terminal"), el("pre", "")),
-    el("p", { class: "bad", role: "alert" }, before && `Nothing was done, because the servers have changed meanwhile. Now: ${states}.`),
+    el("div", "", el("small", "", key.see_only ? "Your key is read-only. Run this on the director instead:" : "Equivalent command"), el("pre", "")),
+    el("p", { class: "bad", role: "alert" }, before && `The command was not applied, because the servers changed in the meantime. They are now: ${states}.`),
     el("div", "end", button("act", "cancel", "Cancel"), el("button", { class: "go", name: "go", hidden: key.see_only })));
 }

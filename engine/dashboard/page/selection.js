@@ -8,9 +8,9 @@ const selected = (v, isOut) => v.servers.filter((s) => selection.has(s.addr) && 
 
 const checkbox = (label, action, addr) => el("input", { type: "checkbox", "aria-label": label, "data-action": action, "data-select": addr });
 
-function selectionBar(v) {
+function selectionButtons(v) {
   const action = (name, text, n) => el("button", { class: "act", type: "button", "data-action": name, disabled: !n }, n ? `${text} ${n}…` : `${text}…`);
-  return el("div", { id: "selection", "data-key": "selection" }, el("label", "soft", checkbox("Select all servers", "selectAll"), "Select all"),
+  return el("div", { id: "selection", "data-key": "selection" },
     action("takeOutSelected", "Take out", selected(v, false).length), action("resumeSelected", "Resume", selected(v, true).length));
 }
 

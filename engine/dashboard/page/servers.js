@@ -10,22 +10,37 @@ const STATE_SHAPES = {
 const checkTime = (s) => Math.max(0, ...s.checks.map((c) => c.took_ms));
 const stateSince = (s) => (s.suspect ?? s).since;
 
-// Each column has the value that sorts it, and its cell. Numbers begin with the largest.
+const stateReason = (s) => s.suspect?.reason ?? (s.mark?.by ? `by ${s.mark.by}: ${s.reason}` : s.reason);
+const isHealthy = (s) => ["up", "standby", "no checks"].includes(s.shown);
+const stateRank = (s) => Object.keys(STATE_SHAPES).indexOf(s.shown);
+
+// Each column has the value that sorts it, and its cell. Numbers begin with the largest. The style sheet uses the class
+// to leave out the less important columns on a narrow screen.
 const COLUMNS = {
-  Server: { value: (s) => s.name, cell: (s) => [named(s.name), s.addr !== s.name && el("small", "", s.addr)] },
-  State: { value: (s) => Object.keys(STATE_SHAPES).indexOf(s.shown), cell: (s) => [icon(STATE_SHAPES[s.shown]), " ", s.shown] },
-  Since: { isNumber: true, value: (s) => Date.parse(stateSince(s)), cell: (s, now) => age(stateSince(s), now) },
-  Weight: { isNumber: true, value: (s) => s.effective_weight, cell: (s) => figure(s.effective_weight) },
-  Connections: { isNumber: true, value: (s) => s.active_connections, cell: (s) => figure(s.active_connections) },
-  "New/s": { isNumber: true, value: connectionRate, cell: (s) => figure(connectionRate(s)) },
-  Check: { isNumber: true, value: checkTime, cell: (s) => s.checks.length ? took(checkTime(s)) : "–" },
+  Server: { class: "server", value: (s) => s.name, cell: (s) => discloser(s.addr, named(s.name)) },
+  Address: { class: "address laptop", value: (s) => s.addr, cell: (s) => s.addr !== s.name && s.addr },
+  State: { class: "state", value: stateRank, cell: (s) => [icon(STATE_SHAPES[s.shown]), " ", s.shown] },
+  For: { class: "tablet", isNumber: true, value: (s) => -Date.parse(stateSince(s)), cell: (s, now) => age(stateSince(s), now) },
+  Reason: { class: "reason tablet", value: stateReason, cell: stateReason },
+  Weight: { class: "tablet", isNumber: true, value: (s) => s.effective_weight, cell: (s) => figure(s.effective_weight) },
+  Active: {
+    class: "tablet", title: "Active connections", isNumber: true, value: (s) => s.active_connections, cell: (s) => figure(s.active_connections),
+  },
+  "New/s": { class: "laptop", title: "New connections per second", isNumber: true, value: connectionRate, cell: (s) => figure(connectionRate(s)) },
+  Check: {
+    class: "laptop", title: "Duration of the slowest health check", isNumber: true, value: checkTime,
+    cell: (s) => s.checks.length ? took(checkTime(s)) : "–",
+  },
   Outages: {
-    isNumber: true, value: (s) => s.outages + s.downtime_seconds / (s.downtime_seconds + 1), // the time only breaks ties
-    cell: (s) => [figure(s.outages), s.outages && el("small", "", age(0, s.downtime_seconds * 1000))],
+    class: "laptop", title: "Outages in the last 7 days", isNumber: true,
+    value: (s) => s.outages + s.downtime_seconds / (s.downtime_seconds + 1), // the time only breaks ties
+    cell: (s) => figure(s.outages),
   },
 };
 
-const sorting = { column: "", reversed: false }; // without a column, servers are in the order of the policy
+const classOf = (column) => column.isNumber ? `number ${column.class}` : column.class;
+
+const sorting = { column: "", reversed: false }; // without a column, the worst come first, and then the order is the policy's
 const collator = new Intl.Collator("en", { numeric: true });
 
 function sortBy(column) {
@@ -36,8 +51,8 @@ function sortBy(column) {
 
 const isDescending = () => Boolean(COLUMNS[sorting.column].isNumber) !== sorting.reversed;
 
-function sorted(servers, shown) {
-  if (!sorting.column) return servers.length > shown ? servers.toSorted((a, b) => (a.shown === "up") - (b.shown === "up")) : servers;
+function sorted(servers) {
+  if (!sorting.column) return servers.filter((s) => !isHealthy(s)).sort((a, b) => stateRank(a) - stateRank(b)).concat(servers.filter(isHealthy));
   const { value } = COLUMNS[sorting.column], direction = isDescending() ? -1 : 1;
   const compare = (a, b) => typeof a === "string" ? collator.compare(a, b) : a - b;
   return servers.toSorted((a, b) => direction * compare(value(a), value(b)) || collator.compare(a.name, b.name));
@@ -48,35 +63,38 @@ function serverTable({ service, details, now }, shown) {
     const { state, checks: labels, outages, downtime_seconds } = details.servers[s.addr];
     return { ...s, shown: state === "up" && s.no_checks ? "no checks" : state, labels, outages, downtime_seconds };
   });
-  const heading = ([name, { isNumber }]) => el("th",
-    { scope: "col", class: isNumber && "number", "aria-sort": name === sorting.column && (isDescending() ? "descending" : "ascending") },
-    el("button", { type: "button", "data-action": "sort", "data-column": name, title: name === "Outages" && "In the last 7 days" }, name));
+  const heading = ([name, column]) => el("th",
+    { scope: "col", class: classOf(column), "aria-sort": name === sorting.column && (isDescending() ? "descending" : "ascending") },
+    el("button", { type: "button", "data-action": "sort", "data-column": name, title: column.title }, name));
+  const headings = el("tr", "", el("td", "", checkbox("Select all servers", "selectAll")), Object.entries(COLUMNS).map(heading), el("td", "tablet"));
   return el("div", { "data-key": service.service },
-    el("div", "scrolls", el("table", { id: "servers" }, el("thead", "", el("tr", "", el("td", ""), Object.entries(COLUMNS).map(heading), el("td", ""))),
-      sorted(servers, shown).slice(0, shown).map((s) => serverRows(s, now)))),
-    servers.length > shown && button("plain", "servers", `${figure(servers.length - shown)} more`));
+    el("table", { id: "servers" }, el("thead", "", headings), sorted(servers).slice(0, shown).map((s) => serverRows(s, now))),
+    servers.length > shown && button("plain", "servers", `Show more (${figure(servers.length - shown)} hidden)`));
 }
 
+// serverRows returns the line of a server, and below it the details if the user has opened them.
 function serverRows(s, now) {
   const columns = Object.values(COLUMNS);
-  return el("tbody", { "data-key": s.addr },
-    el("tr", "", el("td", "", checkbox(`Select ${s.name}`, "select", s.addr)), columns.map((c) => el("td", c.isNumber ? "number" : "", c.cell(s, now))),
-      el("td", "number", button("act", "ask", s.mark ? "Resume…" : "Take out…", s.addr))),
-    el("tr", "", el("td", ""), el("td", { colspan: columns.length + 1 }, el("div", "reasons", reasons(s)))));
+  return el("tbody", { "data-key": s.addr, "data-shape": STATE_SHAPES[s.shown] },
+    el("tr", "", el("td", "", checkbox(`Select ${s.name}`, "select", s.addr)), columns.map((c) => el("td", classOf(c), c.cell(s, now))),
+      el("td", "number tablet", button("plain", "ask", s.mark ? "Resume…" : "Take out…", s.addr))),
+    expanded.has(s.addr) && el("tr", "", el("td", ""), el("td", { class: "details", colspan: columns.length + 1 }, serverDetails(s, now))));
 }
 
-// reasons returns why a server has its state, the results of its checks, and its traffic.
-function reasons(s) {
+// serverDetails returns in full what the line of a server may cut off, with the results of its checks and its traffic.
+function serverDetails(s, now) {
   const outcomes = { ".": "pass", x: "fail", "~": "degraded" }, m = s.mark;
   return [
-    s.suspect && el("p", "", s.suspect.reason),
-    m && el("p", "", `${s.shown}${m.by ? ` by ${m.by}` : ""}: ${s.reason}`, m.until && `, cut off at ${clock(m.until)}`),
+    el("p", "", s.name !== s.addr && `${s.name} at `, `${s.addr} · ${s.shown} for ${age(stateSince(s), now)} · ${stateReason(s)}`,
+      m?.until && `; remaining connections are closed at ${clock(m.until)}`),
+    el("p", "soft", `Weight ${s.effective_weight} · ${plural(s.active_connections, "active connection")} · ${plural(s.outages, "outage")} in the last 7 days`,
+      s.outages && `, down for ${age(0, s.downtime_seconds * 1000)} in total`),
     s.cluster_drain?.pending && el("p", "soft", `The drain is pending on ${s.cluster_drain.pending.join(", ")}.`),
     s.cluster_drain?.unknown && el("p", "warn", `The drain is unconfirmed: ${s.cluster_drain.unknown.join("; ")}.`),
     s.checks.map((c, i) => el("p", "soft", el("span", "checks", [...c.last ?? ""].map((o) => el("i", outcomes[o] ?? ""))), s.labels[i],
       c.reason && `: ${c.reason}`, c.votes && el("span", "votes", c.votes.map(vote)))),
     el("p", { class: "soft", hidden: !s.stats }, el("span", "rates", ratesText(s)),
-      s.stats && ` · ${plural(s.stats.connections, "connection")} and ${size(s.stats.in_bytes + s.stats.out_bytes)} in all`),
+      s.stats && ` · ${plural(s.stats.connections, "connection")} and ${size(s.stats.in_bytes + s.stats.out_bytes)} in total`),
   ];
 }
 

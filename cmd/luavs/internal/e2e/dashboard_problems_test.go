@@ -53,9 +53,10 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	}
 	b := newBrowser(t)
 	b.call("Page.navigate", object{"url": key.URL})
-	for _, want := range []string{"web2 in shop down: status 503", "web9 in shop degraded: the queue is long", "the disk is full", "job-failed for"} {
-		b.shows("problems", want)
-	}
+	b.shows("problems", "the disk is full")
+	b.shows("problems", "job-failed for")
+	b.shows("services", "web9 degraded: the queue is long")
+	b.shows("services", "web2 down for")
 	b.shows("totals", "2of 6 servers up2unchecked")
 	b.shows("services", "web1 drained for")
 	wantTexts := func(selector, want string) {
@@ -66,7 +67,9 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	b.screenshot("overview")
 
 	b.enter(`a.service[data-key$=":7023"]`, "")
-	wantTexts("#servers tbody tr:first-child td:nth-child(3)", "up degraded down drained")
+	wantTexts("#servers tbody tr:first-child .state", "down degraded drained up")
+	b.shows("side", "server-degraded")
+	b.enter("#servers .discloser", "")
 	b.shows("servers", "ttl 14d")
 	for _, step := range [][2]string{
 		{"Server", "web1 web2 web9 web10"}, {"Server", "web10 web9 web2 web1"}, {"Outages", "web2 web1 web9 web10"}, {"State", "web2 web9 web1 web10"},
@@ -80,7 +83,7 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 	b.screenshot("phone")
 
 	b.eval(`location.hash = "service=tcp+127.77.0.2:7025"`)
-	wantTexts("#servers tbody tr:first-child td:nth-child(3)", "no checks")
+	wantTexts("#servers tbody tr:first-child .state", "no checks")
 	if len(b.console) > 0 {
 		t.Error(b.console)
 	}

@@ -28,7 +28,8 @@ func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
 	b.call("Page.navigate", object{"url": key.URL})
 
 	b.enter(`a.service[data-key$=":7021"]`, "")
-	b.shows("side", "web2")
+	b.enter(`[data-details="127.77.1.2:80"]`, "")
+	b.enter("#servers .discloser", "")
 	const idle = "0 new/s · 0 B/s in · 0 B/s out"
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
 	until(t, func() bool {
@@ -41,6 +42,7 @@ func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
 	b.until(fmt.Sprintf(`document.querySelector(".rates").textContent === %q`, idle))
 
 	b.toggle("[data-action=selectAll]")
+	b.enter(".bar a", "")
 	b.enter(`a.service[data-key$=":7022"]`, "")
 	b.shows("side", "api3")
 	b.until(`!document.querySelector("#side :checked")`) // both have a server at one address
@@ -71,7 +73,7 @@ func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
 	b.resize(360)
 	b.until(`document.documentElement.scrollWidth <= 360`)
 	b.enter("[data-action=resumeSelected]", "")
-	b.shows("order", "Put api1, api3 back into api")
+	b.shows("order", "Resume api1, api3 in api")
 	b.enter("[name=why]", "done")
 	wantStates("up up up")
 	if len(b.console) > 0 {

@@ -48,7 +48,7 @@ func TestDashboardInABrowser(t *testing.T) {
 	}
 	b := newBrowser(t)
 	b.call("Page.navigate", object{"url": "http://" + addr})
-	b.shows("verdict", "needs a key")
+	b.shows("verdict", "needs an access key")
 	b.call("Page.navigate", object{"url": key.URL})
 	b.until(`document.title === "All is well – LuaVS" && !location.hash`)
 
@@ -59,9 +59,10 @@ func TestDashboardInABrowser(t *testing.T) {
 	reportHealth(t, daemon, "fail", markup, markup)
 	b.shows("services", markup+" down for")
 	b.enter("[name=why]", "it's the disk")
-	b.shows("order", "Nothing was done, because the servers have changed meanwhile. Now: 2 up, 1 down.")
+	b.shows("order", "The command was not applied, because the servers changed in the meantime. They are now: 2 up, 1 down.")
 	b.shows("order", `luavs drain 127.77.1.1:80 --service 'tcp 127.77.0.2:7020' --why 'it'\''s the disk'`)
 	b.eval(`for (const _ of [1, 2]) document.querySelector(".go").click()`)
+	b.enter("[data-details=history]", "")
 	b.shows("side", "web1 in shop draining, by maria: it's the disk")
 
 	b.enter(`[data-server="127.77.1.2:80"]`, "")
@@ -69,14 +70,15 @@ func TestDashboardInABrowser(t *testing.T) {
 	b.until(`$("order").open && document.querySelector(".go").disabled`)
 	b.enter("[name=sure]", "shop")
 	b.until(`document.title === "✖ shop is on its sorry server – LuaVS"`)
-	if found, _ := daemon.Journal(t.Context(), journal.Query{}); strings.Count(fmt.Sprint(found), "maria") != 2 {
+	if found, _ := daemon.Journal(t.Context(), journal.Query{}); strings.Count(fmt.Sprintf("%+v", found), "By:maria") != 2 {
 		t.Errorf("want two orders: %+v", found)
 	}
 	b.resize(360)
 	b.until(`document.documentElement.scrollWidth <= 360 && !document.querySelector("img")`)
+	b.resize(1280)
 
 	process.Process.Signal(syscall.SIGKILL)
-	b.shows("verdict", "No word from LuaVS")
+	b.shows("verdict", "No response from LuaVS")
 	startProxy(t, policy, 1, flags...)
 	b.shows("live", "live") // with the same key
 	b.enter(`[data-server="127.77.1.1:80"]`, "")
@@ -112,13 +114,13 @@ func TestTopInATerminal(t *testing.T) {
 		}, filepath.Join(dir, "screen"))
 	}
 	press("", "! shop has 2 of 3 servers up")
-	press("Enter Down d", "drain web2 in shop, because: _")
-	press("Enter", "Nothing was done.")
+	press("Enter End d", "Reason for drain of web2 in shop: _")
+	press("Enter", "Cancelled.")
 	press("m disk Enter", "= web2")
-	press("Up d too Enter", "It is the last server. To go on, type shop")
+	press("End d too Enter", "This is the last server in rotation. To confirm, type shop")
 	press("shop Enter", "x shop is on its sorry server")
-	press("Escape", "full.[2J; taken out")
+	press("Escape", "full.[2J; out of")
 	process.Process.Kill()
-	press("", "x No word from LuaVS")
+	press("", "x No response from LuaVS")
 	press("q", "restored")
 }

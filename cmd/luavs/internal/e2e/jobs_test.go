@@ -31,6 +31,7 @@ window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)
 	}
 	b.shows("jobs", "failed")
 	b.shows("jobs", markup+" · next run in")
+	b.enter("[data-details=history]", "")
 	b.shows("side", "job "+markup+" started manually")
 	b.resize(360)
 	b.until(`document.documentElement.scrollWidth <= 360 && !document.querySelector("img")`)

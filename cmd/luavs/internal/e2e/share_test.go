@@ -36,9 +36,10 @@ func TestThePageShowsDirectorsAndVotes(t *testing.T) {
 	b.call("Page.navigate", object{"url": key.URL})
 	b.shows("verdict", "lb2 runs 1 of 1 check; 3 directors: lb0, lb1, lb2")
 	b.enter("a.service", "")
+	b.enter("#servers .discloser", "")
 	b.shows("side", "lb0 votes up")
 	b.shows("side", "lb2 votes down: "+markup)
-	b.shows("verdict", "lb2 is outvoted on most of its checks")
+	b.shows("problems", "lb2 is outvoted on most of its checks")
 
 	socket := processes[0].Args[5]
 	drain := []string{"drain", "127.77.1.1:80", "--wait-cluster", "--listen", socket}

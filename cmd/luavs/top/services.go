@@ -1,0 +1,70 @@
+package top
+
+import (
+	"fmt"
+
+	"luavs/checks/check"
+	"luavs/engine/outlook"
+)
+
+// A serviceLayout is the widths of the columns in the list of virtual servers. A column of width 0 is left out.
+type serviceLayout struct {
+	name, address, throughput, graph int
+}
+
+const (
+	serviceFiguresWidth = len(" 120/120  CONNS  NEW/S")
+	throughputWidth     = len("   MB/S")
+)
+
+// layOutServices gives the names all the width that they need, and adds each other column that still fits.
+func (s *screen) layOutServices(columns int) serviceLayout {
+	name, address := widthOf("SERVICE"), widthOf("ADDRESS")
+	for _, r := range s.view.Rows {
+		name, address = max(name, widthOf(r.Name)), max(address, widthOf(addressOf(r)))
+	}
+	left := room(columns - markWidth - serviceFiguresWidth)
+	l := serviceLayout{name: left.upTo(name)}
+	if s.graphs {
+		l.graph = left.column(graphWidth)
+	}
+	l.address = left.column(address)
+	l.throughput = left.column(throughputWidth)
+	return l
+}
+
+func (l serviceLayout) row(name, address, up, connections, rate, megabytes, graph string) string {
+	figures := fmt.Sprintf(" %7s %6s %6s", up, connections, rate)
+	megabytes = fmt.Sprintf("%*s", l.throughput, megabytes)
+	return fit(name, l.name) + optional(address, l.address) + figures + optional(megabytes, l.throughput) + optional(graph, l.graph)
+}
+
+func addressOf(r outlook.Row) string {
+	if r.Monitor {
+		return "monitor only"
+	}
+	return r.Service
+}
+
+// services returns the list of virtual servers below its heading.
+func (s *screen) services(columns int) []line {
+	layout := s.layOutServices(columns)
+	all := []line{{text: "  " + layout.row("SERVICE", "ADDRESS", "UP", "CONNS", "NEW/S", "MB/S", "LAST 10 MIN"), style: bold}}
+	for i, r := range s.view.Rows {
+		if s.query.Sort == "policy" && (i == 0 || r.Policy != s.view.Rows[i-1].Policy) {
+			all = append(all, line{text: r.Policy, style: bold})
+		}
+		l := marked("", string(r.Condition), layout.row(r.Name, addressOf(r), fmt.Sprintf("%d/%d", r.Up, r.Servers),
+			fmt.Sprint(r.Connections), fmt.Sprintf("%.0f", r.Rate), fmt.Sprintf("%.1f", r.ByteRate/1e6), graph(r.Traffic)))
+		l.key = r.Service
+		all = append(all, l)
+		all = append(all, serviceProblems("  ", r.Problems, r.Problem, columns)...)
+		for _, t := range r.Troubles {
+			all = append(all, marked("  ", t.State.String(), t.Text(s.view.Now)+"; "+t.Did).wrapped(columns)...)
+		}
+	}
+	if s.view.More > 0 {
+		all = append(all, line{text: "  " + check.AndMore(s.view.More)})
+	}
+	return all
+}
