@@ -47,12 +47,12 @@ func (r *httpRequest) do(ctx context.Context) (httpResponse, error) {
 
 // send sends a request and waits for the header of the response. The caller must close the body.
 func (r *httpRequest) send(ctx context.Context) (*http.Response, error) {
-	host.SetProgress(ctx, func() string { return "no complete answer of " + r.host() })
+	host.SetProgress(ctx, func() string { return "no complete answer of " + r.host() + r.lookup.note() })
 	auth, err := r.auth.Current()
 	if err != nil {
 		return nil, &host.Failure{Cause: checks.Local, Reason: err.Error()}
 	}
-	res, err := r.prepare(ctx, auth).Execute(r.method, r.url)
+	res, err := r.prepare(r.lookup.attach(ctx), auth).Execute(r.method, r.url)
 	if err != nil {
 		return nil, r.reason(err)
 	}
@@ -93,7 +93,7 @@ func (r *httpRequest) reason(err error) error {
 		err = outer.Err
 	}
 	if errors.Is(err, context.DeadlineExceeded) || isTimeout(err) {
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no complete answer within %v", r.timeout)}
+		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no complete answer within %v%s", r.timeout, r.lookup.note())}
 	}
 	return &host.Failure{Cause: httpCause(err), Reason: err.Error()}
 }

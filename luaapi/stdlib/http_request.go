@@ -36,6 +36,7 @@ type httpRequest struct {
 	timeout     time.Duration
 	maxBody     int
 	client      *resty.Client
+	lookup      lookupWatch
 }
 
 // readRequest reads a request from its table, and raises a Lua error if that is invalid.

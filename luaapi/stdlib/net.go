@@ -71,19 +71,23 @@ func (s *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 	if err := s.Take(1); err != nil {
 		return nil, nil, err
 	}
-	host.SetProgress(ctx, func() string { return "not connected to " + to.addr })
+	var lookup lookupWatch
+	host.SetProgress(ctx, func() string { return "not connected to " + to.addr + lookup.note() })
 	transcript.From(ctx).ConnectingTo(to.addr)
 	dialer := to.route.Dialer()
 	dialer.Timeout = to.timeout
 	if network == "udp" && to.route.Source.IsValid() {
 		dialer.LocalAddr = &net.UDPAddr{IP: to.route.Source.AsSlice()}
 	}
-	conn, err = connect(ctx, s.world, dialer, network, to.addr)
+	conn, err = connect(lookup.attach(ctx), s.world, dialer, network, to.addr)
 	if err == nil {
 		err = s.sendProxyHeader(ctx, conn, to)
 	}
 	if err != nil {
 		s.Free(1)
+		if isTimeout(err) {
+			return nil, nil, noAnswer(to.timeout, lookup.note())
+		}
 		return nil, nil, netFailure(err, to.timeout)
 	}
 	closing := sync.OnceFunc(func() {
@@ -127,13 +131,18 @@ func withDeadline(ctx context.Context, conn net.Conn, timeout time.Duration) (re
 	}
 }
 
+// noAnswer returns the failure of a call that has timed out. The note is appended to its reason.
+func noAnswer(timeout time.Duration, note string) error {
+	return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v%s", timeout, note)}
+}
+
 // netFailure returns the error of a connection as one line, with its cause.
 func netFailure(err error, timeout time.Duration) error {
 	switch {
 	case err == nil:
 		return nil
 	case isTimeout(err):
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v", timeout)}
+		return noAnswer(timeout, "")
 	case errors.Is(err, net.ErrClosed):
 		return &host.Failure{Cause: checks.Local, Reason: "the connection is closed"}
 	case errors.Is(err, io.EOF):
