@@ -26,8 +26,13 @@ func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (w
 		if next.Kind == "" {
 			effect = "ends"
 		}
-		warnings = append(warnings, fmt.Sprintf("this %s %s on %s; to restore it, run: %s",
-			effect, describeMark(old), t.serverLabel(), restoringCommand(t, old, time.Now())))
+		advice := "to restore it"
+		if old.Owner.Kind() != model.OwnerOperator {
+			// The command sets a mark of the operator, which the former owner would never end.
+			advice = "only its owner can restore it; to take the server out yourself"
+		}
+		warnings = append(warnings, fmt.Sprintf("this %s %s on %s; %s, run: %s",
+			effect, describeMark(old), t.serverLabel(), advice, restoringCommand(t, old, time.Now())))
 	}
 	return warnings
 }
@@ -59,6 +64,9 @@ func restoringCommand(t commandTarget, m model.Mark, now time.Time) string {
 	if m.Owner.Kind() == model.OwnerOperator && m.Owner.Name() != "" {
 		words = append(words, "--owner", m.Owner.Name())
 	}
+	if !m.Until.IsZero() {
+		words = append(words, "--deadline", restoredDeadline(m, now).String())
+	}
 	if !m.Expires.IsZero() {
 		remaining := max(m.Expires.Sub(now).Round(time.Second), time.Second)
 		words = append(words, "--for", remaining.String())
@@ -70,4 +78,14 @@ func restoringCommand(t commandTarget, m model.Mark, now time.Time) string {
 		words[i] = check.ShellWord(word)
 	}
 	return strings.Join(words, " ")
+}
+
+// restoredDeadline returns what remains of a mark's deadline. If that has passed, clients that have connected since
+// get as much time as the earlier ones.
+func restoredDeadline(m model.Mark, now time.Time) time.Duration {
+	start := now
+	if !m.Until.After(now) {
+		start = m.Since
+	}
+	return max(m.Until.Sub(start).Round(time.Second), time.Second)
 }

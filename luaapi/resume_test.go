@@ -162,3 +162,38 @@ func TestACommandWarnsOfWhatItUndoesOfOthers(t *testing.T) {
 		})
 	}
 }
+
+func TestTheWarningOfAResumeHasTheDeadline(t *testing.T) {
+	for elapsed, want := range map[time.Duration]string{4 * time.Second: "6s", time.Minute: "10s"} {
+		withResumable(t, "", func(l *live) {
+			l.order(engine.Order{Do: engine.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
+			l.pass(elapsed)
+
+			warning := l.resumeAsBob()
+
+			_, command, _ := strings.Cut(warning, "run: ")
+			l.expect("command", command, "luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --deadline "+want)
+		})
+	}
+}
+
+func TestNoCommandIsSaidToRestoreADrainOfThePolicy(t *testing.T) {
+	withResumable(t, "", func(l *live) {
+		l.lua(`a:drain("backup")`)
+
+		warning := l.resumeAsBob()
+
+		l.expect("warning", warning, "this ends the drain by the policy (backup) on 192.168.0.1:80 (a); only its owner can restore it; "+
+			"to take the server out yourself, run: luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --why backup")
+	})
+}
+
+// resumeAsBob resumes the server a, and returns the warning of that command.
+func (l *live) resumeAsBob() string {
+	l.Helper()
+	changed, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoResume, Server: "a", By: "bob"})
+	if err != nil {
+		l.Fatal(err)
+	}
+	return changed[0].Warning
+}
