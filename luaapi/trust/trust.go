@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"luavs/checks/check"
 )
 
 // maxLinks is how many symbolic links are followed, as in the kernel.
@@ -120,7 +122,7 @@ func checkAccess(path string, info fs.FileInfo, owner uint32) (shared bool, err 
 	case isSealed(path, info):
 		return false, nil
 	}
-	return false, fmt.Errorf("%s can be written by others (%v), which lets them control LuaVS; run chmod go-w %s", path, info.Mode(), path)
+	return false, fmt.Errorf("%s can be written by others (%v), which lets them control LuaVS; run chmod go-w %s", path, info.Mode(), check.ShellWord(path))
 }
 
 // checkOwner returns an error if a file belongs to another user than root and owner, who can
@@ -130,7 +132,7 @@ func checkOwner(path string, info fs.FileInfo, owner uint32) error {
 	if uid == root || uid == owner || isSealed(path, info) {
 		return nil
 	}
-	return fmt.Errorf("%s belongs to user %d, which lets that user control LuaVS; run chown -h root %s", path, uid, path)
+	return fmt.Errorf("%s belongs to user %d, which lets that user control LuaVS; run chown -h root %s", path, uid, check.ShellWord(path))
 }
 
 func ownerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }

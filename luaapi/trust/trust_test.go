@@ -44,6 +44,7 @@ func TestWhoCanWriteAPolicy(t *testing.T) {
 	}{
 		{"a file of ours", []string{"a/", "a/p.lua"}, nil, "a/p.lua", ""},
 		{"a file that others can write", []string{"p.lua"}, map[string]fs.FileMode{"p.lua": 0o666}, "p.lua", "/p.lua can be written by others (-rw-rw-rw-), which lets them control LuaVS; run chmod go-w /"},
+		{"a name that the shell would split", []string{"a b.lua"}, map[string]fs.FileMode{"a b.lua": 0o666}, "a b.lua", "/a b.lua'"},
 		{"a folder that others can write", []string{"a/", "a/p.lua"}, map[string]fs.FileMode{"a": 0o777}, "a/p.lua", "/a can be written by others (drwxrwxrwx)"},
 		{"a folder far above", []string{"a/", "a/b/", "a/b/p.lua"}, map[string]fs.FileMode{"a": 0o777}, "a/b/p.lua", "/a can be written by others"},
 		{"a folder where nobody can replace another's file", []string{"a/", "a/p.lua"}, map[string]fs.FileMode{"a": 0o777 | fs.ModeSticky}, "a/p.lua", ""},

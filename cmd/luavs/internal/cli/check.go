@@ -69,7 +69,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 		return err
 	}
 	defer closeKernel()
-	ownership := newOwnershipReview(env.DaemonUser, o.allowed.Programs)
+	ownership := newOwnershipReview(env.DaemonUser, o.allowed)
 	allowed := permissions(o.allowed)
 	allowed.Programs.Named = ownership.addProgram
 	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: allowed, Share: spec}, env)

@@ -20,15 +20,18 @@ import (
 // warnings and not errors, because policies are also checked in a working copy.
 type ownershipReview struct {
 	daemon       *user.User // of the systemd unit; nil if this machine lacks it
-	hasExecUsers bool       // --exec-user is set
+	hasExecUsers bool       // --exec-user is set or implied
 	programs     []checks.Command
 }
 
 // newOwnershipReview predicts the daemon that runs as a user. If this machine lacks that user, it predicts a daemon
 // with the privileges of this process.
-func newOwnershipReview(daemonUser string, flags luaapi.Programs) *ownershipReview {
+func newOwnershipReview(daemonUser string, flags luaapi.Permissions) *ownershipReview {
 	daemon, _ := user.Lookup(daemonUser)
-	return &ownershipReview{daemon: daemon, hasExecUsers: len(flags.Users) > 0}
+	if daemon == nil {
+		flags = permissions(flags) // a daemon that is root runs programs as nobody
+	}
+	return &ownershipReview{daemon: daemon, hasExecUsers: len(flags.Programs.Users) > 0}
 }
 
 // addProgram notes a program that a policy names, if it may run with the privileges of the daemon.

@@ -38,6 +38,7 @@ chown 12345 shared.lua probe; chown daemon own.lua`
 		{"under the unit", "daemon", "", "p.lua shared.lua interpreter probe"},
 		{"with the daemon's user for programs", "daemon", "--exec-user daemon", "p.lua shared.lua interpreter probe"},
 		{"with another user for programs", "daemon", "--exec-user nobody", "p.lua shared.lua"},
+		{"as root, whose programs run as nobody", "no-such-user", "", "own.lua p.lua shared.lua"},
 		{"without the unit's user", "no-such-user", "--exec-user root", "own.lua p.lua shared.lua interpreter probe"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
