@@ -102,7 +102,7 @@ paths:
     get:
       operationId: getMetrics
       summary: Get the metrics
-      description: The address of `--metrics` serves this route too, without a key. See reference/operations.md for the metrics.
+      description: The address of `--metrics` serves this route too, without a key. See reference/metrics.md for the metrics.
       x-role: read
       responses:
         "200":

@@ -43,7 +43,7 @@ func TestTheScriptsOfTheKernelLevelRun(t *testing.T) {
 // Every function of a module is in the documentation and in the stubs, and the
 // stubs have no other.
 func TestFunctionsAreDocumentedAndHaveStubs(t *testing.T) {
-	reference := docs.Page(t, "reference/modules.md") + docs.Page(t, kernelLevelPage)
+	reference := modulePages(t)
 	stubs := moduleStubs(t)
 	modules := stdlib.Modules(&host.Host{Limits: host.DefaultLimits()}, vm.New(vm.Options{}).State(), nil)
 	real := map[string]bool{}
@@ -69,7 +69,7 @@ func TestFunctionsAreDocumentedAndHaveStubs(t *testing.T) {
 
 // Every field and method of an object is in the documentation and in the stubs.
 func TestFieldsAreDocumentedAndHaveStubs(t *testing.T) {
-	reference := docs.Page(t, "reference/modules.md") + docs.Page(t, kernelLevelPage)
+	reference := modulePages(t)
 	stubs := moduleStubs(t)
 	b := scripttest.New(t)
 	L := b.VM.State()
@@ -88,6 +88,16 @@ func TestFieldsAreDocumentedAndHaveStubs(t *testing.T) {
 			t.Errorf("%s is not in stubs/", field)
 		}
 	}
+}
+
+// modulePages are the pages of the reference that describe modules.
+func modulePages(t *testing.T) string {
+	t.Helper()
+	text := docs.Page(t, kernelLevelPage)
+	for _, name := range []string{"network", "system", "data", "text"} {
+		text += docs.Page(t, "reference/modules-"+name+".md")
+	}
+	return text
 }
 
 // moduleStubs are the definitions of all modules.

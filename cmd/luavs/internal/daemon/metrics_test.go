@@ -121,18 +121,18 @@ func TestNoServingMetricForRemovedServices(t *testing.T) {
 }
 
 func TestMetricsAreDocumented(t *testing.T) {
-	table := docs.Snippet(t, "reference/operations.md", "metrics")
+	table := docs.Snippet(t, "reference/metrics.md", "metrics")
 	all := oddStatus()
 	all.VIPs, all.Share = []vrrp.Status{{Name: "web"}}, &share.Status{}
 	families, text := metricsOf(t, all)
 	for _, f := range families {
 		if !strings.Contains(table, f.Name) {
-			t.Errorf("%s is not in docs/reference/operations.md", f.Name)
+			t.Errorf("%s is not in docs/reference/metrics.md", f.Name)
 		}
 	}
 	for _, name := range regexp.MustCompile("`((?:luavs|process)_[a-z_]+)").FindAllStringSubmatch(table, -1) {
 		if !strings.Contains(text, "# TYPE "+name[1]+" ") {
-			t.Errorf("docs/reference/operations.md names %s, which does not exist", name[1])
+			t.Errorf("docs/reference/metrics.md names %s, which does not exist", name[1])
 		}
 	}
 }
