@@ -26,7 +26,7 @@ func (s *service) ineffectiveSettings(machine monitor.Machine) []string {
 	}
 	servers := make([]ineffective.Server, len(s.servers))
 	for i, srv := range s.servers {
-		servers[i] = ineffective.Server{Server: srv.Declared(), Weight: max(srv.Weight(), srv.Destination().Weight)}
+		servers[i] = ineffective.Server{Server: srv.Declared(), Weight: max(srv.Weight(), srv.Destination().Weight), Advice: srv.Advice()}
 	}
 	return ineffective.Hints(s.decl, servers, ineffective.Director{Sysctls: s.sysctls, Has: ownerOf(machine)})
 }

@@ -88,6 +88,8 @@ func (v Sysctls) OfDrain(s ipvs.Service) string {
 	}
 	switch {
 	case !RefusesClients(s):
+	case s.Scheduler == "dh" && s.FWMark == 0: // lblc would hash the one VIP too.
+		all = append(all, "dh refuses the clients of a draining server; the scheduler mh sends them elsewhere")
 	case s.Scheduler == "dh":
 		all = append(all, "dh refuses the clients of a draining server; the scheduler lblc sends them elsewhere")
 	default:

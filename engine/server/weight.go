@@ -3,6 +3,7 @@ package server
 import (
 	"time"
 
+	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 )
@@ -13,15 +14,28 @@ func (srv *Server) SetWeight(weight int, now time.Time) {
 	srv.updateWeight(now)
 }
 
+// Advice returns the adjustments of the weight that its checks make now. Without any, it allocates nothing.
+func (srv *Server) Advice() (all []checks.Advice) {
+	add := func(advice checks.Advice) {
+		if advice.Kind != checks.NoAdvice {
+			all = append(all, advice)
+		}
+	}
+	for _, m := range srv.checks {
+		add(m.Advice())
+	}
+	if c := srv.combined; c != nil {
+		add(c.advice)
+	}
+	return all
+}
+
 // updateWeight computes the effective weight from the configured one, the advice of the checks
 // and the slow start, and reports whether it changed.
 func (srv *Server) updateWeight(now time.Time) bool {
 	sum := health.NewWeightSum(srv.weight)
-	for _, m := range srv.checks {
-		sum.Add(m.Advice())
-	}
-	if c := srv.combined; c != nil {
-		sum.Add(c.advice)
+	for _, advice := range srv.Advice() {
+		sum.Add(advice)
 	}
 	full := sum.Weight()
 	if r := srv.recovery; r != nil && !r.slowStartSince.IsZero() {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"luavs/checks"
 	"luavs/engine/hint"
 	"luavs/engine/model"
 	"luavs/ipvs"
@@ -26,13 +25,14 @@ var rules = []rule{
 	{"scheduler", connectionCountUnderOnePacket},
 	{"scheduler", activeCountOfUDP},
 	{"scheduler_flags", unknownSchedulerFlags},
-	{"pe", engineWithoutPersistence},
 	{"pe", sipWithoutUDP},
+	{"pe", engineWithoutPersistence},
 
 	{"policy", policyWeightsIgnored},
 	{"weight", weightsIgnored},
 	{"degraded_weight", degradedWeightIgnored},
 	{"degraded_weight", degradedShareOfWeightOne},
+	{"check", checkShareOfWeightOne},
 	{"slow_start", slowStartAlone},
 	{"slow_start", slowStartIgnored},
 	{"slow_start", slowStartAtWeightOne},
@@ -97,7 +97,20 @@ func sipWithoutUDP(s subject) string {
 
 // becauseOfScheduler is the hint for whatever needs a scheduler that uses weights.
 func (s subject) becauseOfScheduler(what string) string {
-	return fmt.Sprintf("%s has no effect, because the scheduler %s treats all weights above 0 alike; use wrr or wlc", what, s.Spec.Scheduler)
+	instead := "wrr or wlc"
+	if s.Spec.OnePacket {
+		instead = "wrr" // wlc would have no connections to count.
+	}
+	return fmt.Sprintf("%s has no effect, because the scheduler %s treats all weights above 0 alike; use %s", what, s.Spec.Scheduler, instead)
+}
+
+// andLargerWeights completes that hint for a setting that lowers the weight of the servers that have it, so that the
+// operator needs one attempt.
+func (s subject) andLargerWeights(has func(Server) bool) string {
+	if !s.anyServer(func(srv Server) bool { return srv.Weight == 1 && has(srv) }) {
+		return ""
+	}
+	return ", and weights above 1, such as weight = 100"
 }
 
 func policyWeightsIgnored(s subject) string {
@@ -126,15 +139,17 @@ func degradedWeightIgnored(s subject) string {
 	if !s.ignoresWeights() || !s.anyServer(isAffected) {
 		return ""
 	}
-	return s.becauseOfScheduler("degraded_weight")
+	return s.becauseOfScheduler("degraded_weight") + s.andLargerWeights(Server.degradesByShare)
 }
 
 func degradedShareOfWeightOne(s subject) string {
-	const all = 100 // percent
-	isShare := func(c model.Check) bool {
-		return c.Degraded.Kind == checks.ScaleWeight && c.Degraded.Value > 0 && c.Degraded.Value < all
-	}
-	return s.becauseOfWeightOne("degraded_weight", func(srv Server) bool { return slices.ContainsFunc(srv.Checks, isShare) })
+	return s.becauseOfWeightOne("degraded_weight", Server.degradesByShare)
+}
+
+// checkShareOfWeightOne spares a server with a degraded_weight, whose hint has the same fix.
+func checkShareOfWeightOne(s subject) string {
+	hasShare := func(srv Server) bool { return slices.ContainsFunc(srv.Advice, isShare) && !srv.degradesByShare() }
+	return s.becauseOfWeightOne("the percentage from a check", hasShare)
 }
 
 // becauseOfWeightOne is the hint for a setting that lowers the weight of the servers that have it.
@@ -158,7 +173,7 @@ func slowStartIgnored(s subject) string {
 	if !s.ignoresWeights() || !s.anyServer(Server.startsSlowly) {
 		return ""
 	}
-	return s.becauseOfScheduler("slow_start")
+	return s.becauseOfScheduler("slow_start") + s.andLargerWeights(Server.startsSlowly)
 }
 
 func slowStartAtWeightOne(s subject) string {

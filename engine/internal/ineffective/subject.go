@@ -24,6 +24,7 @@ type Director struct {
 type Server struct {
 	*model.Server
 	Weight int
+	Advice []check.Advice // how its checks adjust the weight now
 }
 
 // A subject is the virtual server to which the rules are applied.
@@ -84,3 +85,13 @@ func (s subject) hasOneInRotation() bool {
 }
 
 func (srv Server) startsSlowly() bool { return srv.SlowStart > 0 }
+
+func (srv Server) degradesByShare() bool {
+	return slices.ContainsFunc(srv.Checks, func(c model.Check) bool { return isShare(c.Degraded) })
+}
+
+// isShare reports whether an adjustment is a percentage that keeps a part of the weight.
+func isShare(a check.Advice) bool {
+	const all = 100 // percent
+	return a.Kind == check.ScaleWeight && a.Value > 0 && a.Value < all
+}
