@@ -26,7 +26,7 @@ web = virtual_server "10.0.0.1:80" {
 			{`"degraded", "busy"`, "up degraded 4 busy"},
 			{`"degraded", "busy", "80%"`, "up degraded 8 busy"},
 			// what is no weight is a mistake of the script: it changes nothing
-			{`true, nil, -3`, `up unknown 8 policy.lua:4: weight "-3": want a whole number`},
+			{`true, nil, -3`, `up unknown 8 policy.lua:4: weight -3 is negative; return 0 for no clients, or the string "-3" to subtract`},
 			{`true, nil, {}`, `up unknown 8 policy.lua:4: want a weight such as 5 or "50%", got a table`},
 			{`true, nil, "much"`, `up unknown 8 policy.lua:4: weight "much": want`},
 			{`"degrated"`, `up unknown 8 policy.lua:4: a check's function returned "degrated"`},

@@ -63,6 +63,8 @@ func TestEval(t *testing.T) {
 			{`assert(env.get "HOME")`, `--allow-env`},
 			{`while true do pcall(function() end) end`, `ran longer than its budget`},
 			{`count`, `[5]`},
+			{`#services.web:up(1)`, "eval:1: ignoring an argument: up: takes no arguments\n[2]"},
+			{`print "a" for i = 1, 2 do services.web:up(i) end print "b"`, "a\neval:1: ignoring an argument: up: takes no arguments\nb"},
 		} {
 			l.expectIn(step[0], l.eval(l.Context(), step[0]), step[1])
 		}

@@ -61,6 +61,24 @@ every("1s", function() f(1, 2) end)`, func(l *live) {
 	}
 }
 
+func TestAnErrorAboutAFurtherResultSaysWhereItCameFrom(t *testing.T) {
+	const advice = "put that call in parentheses"
+	for code, isFurther := range map[string]bool{
+		`log.info(("a"):gsub("a", "b"))`:               true,
+		`log.info(pcall(tostring, 1))`:                 true,
+		`json.encode(("a"):gsub("a", "b"))`:            true,
+		`base64.encode(("a"):gsub("a", "b"))`:          true,
+		`log.info("a", 1)`:                             false,
+		`json.encode("a", ("a"):gsub("a", ""))`:        false,
+		`(function(...) json.encode(...) end)("a", 1)`: false,
+	} {
+		err := Exec(t.Context(), "script.lua", []byte(code), Options{Log: quiet})
+		if err == nil || strings.Contains(err.Error(), advice) != isFurther {
+			t.Errorf("%s: got %v", code, err)
+		}
+	}
+}
+
 func TestURLHintsAtASurplusArgument(t *testing.T) {
 	p := load(t, "policy.lua", `require "keepalived"
 virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { HTTP_GET { url({ path "/" }, { status_code = 200 }) } } }`, Options{})

@@ -10,6 +10,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/luaapi/internal/callsite"
 	"luavs/luaapi/internal/foreign"
 )
 
@@ -59,7 +60,7 @@ func Optional(L *lua.LState, n int, what string) *Fields {
 	case *lua.LNilType:
 		return Table(L, nil, what)
 	default:
-		L.RaiseError("%s: argument %d: want a table, got %s", what, n, ShowType(v))
+		L.RaiseError("%s: argument %d: want a table, got %s%s", what, n, ShowType(v), callsite.Explain(L, n))
 		return nil
 	}
 }

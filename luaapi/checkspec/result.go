@@ -95,8 +95,10 @@ func parsePass(results []lua.LValue) (r checks.Result, ok bool, err error) {
 		return r, true, nil // "return ok, reason, cause" has a cause also if ok is true
 	}
 	weight, isNumber := results[2].(lua.LNumber)
-	isNegative := weight < 0 // readAdvice rejects it, because "-5" may be meant
-	if isNumber && !isNegative {
+	if isNumber && weight < 0 {
+		return r, true, fmt.Errorf(`weight %v is negative; return 0 for no clients, or the string "%[1]v" to subtract`, weight)
+	}
+	if isNumber {
 		return withWeight(r, float64(weight)), true, nil
 	}
 	r.Advice, err = readAdvice(results[2])

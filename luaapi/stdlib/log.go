@@ -11,6 +11,7 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/callsite"
 	"luavs/luaapi/vm"
 )
 
@@ -37,7 +38,7 @@ func newLog(h *host.Host, L *lua.LState, codec *jsonCodec) *lua.LTable {
 func logFields(L *lua.LState, what string, codec *jsonCodec) []slog.Attr {
 	t, ok := L.Get(2).(*lua.LTable)
 	if !ok && L.Get(2) != lua.LNil {
-		L.RaiseError("%s: argument 2: want a table of fields, got %s", what, args.Show(L.Get(2)))
+		L.RaiseError("%s: argument 2: want a table of fields, got %s%s", what, args.Show(L.Get(2)), callsite.Explain(L, 2))
 	}
 	if !ok {
 		return nil

@@ -13,6 +13,7 @@ import (
 
 	"luavs/engine/model"
 	"luavs/luaapi/internal/script"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/stdlib"
 	"luavs/luaapi/syntax"
@@ -50,7 +51,8 @@ func (c *Console) Eval(ctx context.Context, code, by string, print func(line str
 		return nil, err
 	}
 	out := newOutput()
-	ctx, item := c.env.Work.Start(vm.WithPrint(ctx, out.add), model.Work{Kind: model.WorkEval, Name: chunkName, About: "by " + by})
+	ctx = surplus.WithPrint(vm.WithPrint(ctx, out.add), out.add)
+	ctx, item := c.env.Work.Start(ctx, model.Work{Kind: model.WorkEval, Name: chunkName, About: "by " + by})
 	defer item.End()
 	go func() {
 		defer out.close()

@@ -8,12 +8,14 @@
 package surplus
 
 import (
+	"context"
+	"fmt"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/luaapi/bytecode"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/callsite"
 	"luavs/luaapi/vm"
 )
 
@@ -29,7 +31,32 @@ const registryKey = "luavs.surplus"
 type watcher struct {
 	host       *host.Host
 	signatures Signatures
-	warned     map[callSite]bool
+	warned     callSites
+}
+
+// callSites are the lines that have had their warning.
+type callSites map[callSite]bool
+
+// add reports whether a line is to get a warning, and remembers that it has.
+func (s callSites) add(site callSite) bool {
+	if s[site] || len(s) == maxWarnings {
+		return false
+	}
+	s[site] = true
+	return true
+}
+
+// A printer shows warnings to the person who has typed the code. The VM lock guards it.
+type printer struct {
+	print  func(line string)
+	warned callSites
+}
+
+type printerKey struct{}
+
+// WithPrint returns a context whose tasks print their warnings instead of logging them.
+func WithPrint(ctx context.Context, print func(line string)) context.Context {
+	return context.WithValue(ctx, printerKey{}, printer{print, callSites{}})
 }
 
 // A callSite is a line that calls a function.
@@ -40,7 +67,7 @@ type callSite struct {
 
 // Watch turns the warnings on for a VM. Call it before anything is guarded.
 func Watch(L *lua.LState, h *host.Host, signatures Signatures) {
-	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: &watcher{host: h, signatures: signatures}, Metatable: lua.LNil})
+	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: &watcher{host: h, signatures: signatures, warned: callSites{}}, Metatable: lua.LNil})
 }
 
 // watcherOf returns nil for a VM without warnings.
@@ -59,14 +86,17 @@ func Warn(L *lua.LState, function, why string) {
 		return
 	}
 	site := callSite{host.Here(L), function}
-	if w.warned[site] || len(w.warned) == maxWarnings {
+	if p, isRedirected := vm.Context(L).Value(printerKey{}).(printer); isRedirected {
+		isNew := p.warned.add(site)
+		if isNew {
+			p.print(fmt.Sprintf("%v: %s: %s: %s", site.at, Message, function, why))
+		}
 		return
 	}
-	if w.warned == nil {
-		w.warned = map[callSite]bool{}
+	isNew := w.warned.add(site)
+	if isNew {
+		w.host.Log().Warn("ignoring an argument", "at", site.at.String(), "err", function+": "+why)
 	}
-	w.warned[site] = true
-	w.host.Log().Warn("ignoring an argument", "at", site.at.String(), "err", function+": "+why)
 }
 
 // isWritten reports whether the policy has written out one of the arguments from the first to the last, with a value
@@ -83,22 +113,9 @@ func isWritten(L *lua.LState, first, last int) bool {
 // writtenArguments returns how many arguments the text of the running call has, including the object before a colon.
 // It returns 0 unless the policy's own code makes the call.
 func writtenArguments(L *lua.LState) int {
-	caller, pc := vm.Caller(L)
-	if caller == nil || strings.HasPrefix(caller.SourceName, host.LibraryPrefix) {
+	call := callsite.Of(L)
+	if strings.HasPrefix(call.Source, host.LibraryPrefix) {
 		return 0
 	}
-	call := caller.Code[pc]
-	if op := bytecode.Operation(call); op != lua.OP_CALL && op != lua.OP_TAILCALL {
-		return 0 // The function is a metamethod or an iterator.
-	}
-	if hasFixedCount := bytecode.B(call) > 0; hasFixedCount {
-		return bytecode.B(call) - 1
-	}
-	// The last argument is a call or "...", whose instruction comes just before and names its first register.
-	last := caller.Code[pc-1]
-	written := bytecode.A(last) - bytecode.A(call)
-	if bytecode.Operation(last) == lua.OP_VARARG {
-		return written - 1
-	}
-	return written
+	return call.Written
 }
