@@ -45,16 +45,60 @@ func TestTheManualHasEachKindOfProblem(t *testing.T) {
 	}
 }
 
+// otherWarnings are the beginnings of log messages that are no problem, because a problem is a state that
+// lasts and that an operator can end.
+var otherWarnings = []string{
+	// LuaVS has already repaired it, or continues as well in another way.
+	"service was changed outside LuaVS",
+	"state file was changed outside LuaVS",
+	"connection to etcd failed",
+	"etcd was restored",
+	"process stalled or clock changed",
+	"cannot watch",
+	"last good version of a policy was saved with another key",
+	"state file could be written by other users",
+	"replaced policy is still running",
+
+	// It happens once, and leaves no state that could end.
+	"event dropped",
+	"unfinished work was interrupted",
+	"log lines dropped",
+	"log reader is too slow",
+	"program failed",
+	"notification rejected",
+	"order given without etcd is dropped",
+	"order of another director does not fit",
+	"cannot notify the service manager",
+	"not handing over",
+	"the installed version does not serve clients",
+
+	// It may be intended.
+	"virtual address is only simulated",
+	"no server has the canary tag",
+	"drain may never finish",
+	"resumed server stays out of rotation",
+	"ignoring invalid job options",
+	"an unprivileged process holds the luavs lock",
+	"director left",
+	"ignoring an argument",
+	"start handler has not run",
+
+	// The daemon is exiting.
+	"scripts or checks did not stop in time",
+	"stopped before the state file was complete",
+}
+
 func TestEachWarningIsAProblemOrSaysWhyNot(t *testing.T) {
 	explained := []string{"clients are affected"} // each finding
-	for _, row := range append(cells(t, "kinds"), cells(t, "other-warnings")...) {
+	explained = append(explained, otherWarnings...)
+	for _, row := range cells(t, "kinds") {
 		for _, found := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(row[len(row)-1], -1) {
 			explained = append(explained, found[1])
 		}
 	}
 	for _, text := range append(messages(t, "Warn", "Error", "NewRecord"), policyMessages(t)...) {
 		if !slices.ContainsFunc(explained, func(start string) bool { return strings.HasPrefix(text, start) }) {
-			t.Errorf("make the warning %q a kind of problem, or say in docs/%s why it is none", text, problemsPage)
+			t.Errorf("make the warning %q a kind of problem in docs/%s, or say in otherWarnings why it is none", text, problemsPage)
 		}
 	}
 }
