@@ -4,4 +4,6 @@
 // No process outlives its run, no program gets the daemon's environment or ambient
 // capabilities, and what it wrote before it ended is read to the last byte, up to a
 // limit. Of LuaVS the package must import package check only.
+//
+// A program inherits neither the daemon's terminal nor its open files.
 package program

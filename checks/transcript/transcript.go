@@ -3,6 +3,8 @@
 //
 // Whatever a check sends may be a secret, so only its structure is shown; see package secret. Everything is
 // escaped, so a server cannot control the terminal.
+//
+// Recording a transcript never changes the result of a check.
 package transcript
 
 import (

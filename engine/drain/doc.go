@@ -14,4 +14,6 @@
 //
 // A List belongs to the loop of its policy, which alone calls it. It must not know servers,
 // decisions or events: a [Removal] says how a destination is removed.
+//
+// The connections of a healthy server are not cut before the deadline.
 package drain

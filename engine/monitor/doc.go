@@ -14,4 +14,6 @@
 // decides what a result means for a server.
 //
 // Where directors share their checks, a monitor votes with its health and goes by their verdict: see votes.go.
+//
+// A stall of the process or the isolation of the director takes no server down.
 package monitor

@@ -26,5 +26,7 @@
 // With peers in place of etcd, a pair takes the place of the session. It exchanges the same [Records] through package
 // gossip. There are no votes and no leaders then, and revisions count only on their own director.
 //
+// Data that etcd loses is written again.
+//
 // The package knows neither servers nor policies: a target is a number, and a record is a text.
 package share

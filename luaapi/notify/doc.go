@@ -6,5 +6,7 @@
 // repeats or loses one. Only what cannot be made again is saved until it is delivered: the policy's own lines,
 // a critical problem that may end meanwhile, and mail for a recipient that the server has deferred while it accepted others.
 //
+// Only what was delivered counts as reported, and nothing holds back a critical problem.
+//
 // It must not import luaapi, which runs its notifiers.
 package notify

@@ -7,4 +7,6 @@
 // runs as, are trusted.
 //
 // The package imports no other package of LuaVS.
+//
+// It keeps no state. A read-only mount alone proves nothing, because others may write to the same files elsewhere.
 package trust

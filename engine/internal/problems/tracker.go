@@ -3,6 +3,8 @@
 //
 // What is wrong now is a function of the status, see package outlook. A [Tracker] gets that as a [Survey], and makes
 // the list from which the history, notifiers and the events of policies derive.
+//
+// A brief problem is not reported, and neither a reload nor a restart reports a problem twice.
 package problems
 
 import (

@@ -3,6 +3,8 @@
 //
 // A command is carried out locally first, and then published. [Replica.Sync] carries out those of other directors.
 // Neither waits for etcd. The package sees a virtual server only through [Service], and belongs to its loop.
+//
+// Owners never replace each other's marks.
 package replica
 
 import (

@@ -3,6 +3,8 @@
 // The monitors of the policy run and count these checks like any other, and a [server.Server] combines
 // those of one track. That server belongs to no service of the loop, so it has no events, marks or
 // saved state, and appears in no status.
+//
+// The results of tracked checks are never shared with other directors.
 package track
 
 import (

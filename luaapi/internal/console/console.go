@@ -2,6 +2,8 @@
 //
 // The code is a task like any other, with the policy's permissions and limits. Its new variables last as long as this
 // version of the policy, whose own code cannot see them.
+//
+// A slow reader of its output never delays the policy.
 package console
 
 import (

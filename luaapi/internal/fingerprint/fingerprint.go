@@ -1,6 +1,8 @@
 // Package fingerprint hashes Lua values with everything that they refer to: the code of functions, their
 // upvalues, and the global variables that they read. Comments, layout, file names and the names of local
 // variables do not count. It runs no code of the policy.
+//
+// Fingerprints cover secrets, so they never leave the process; see engine/share/ballot_key.go.
 package fingerprint
 
 import (

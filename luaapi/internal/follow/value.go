@@ -2,6 +2,8 @@
 //
 // A value is an input of a load, like a file: the running policy receives it, and the next load reads it. Values are
 // immutable once passed on. The package runs no Lua.
+//
+// An invalid item neither blocks the others nor loses its last good version.
 package follow
 
 import (

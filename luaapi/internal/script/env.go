@@ -2,6 +2,8 @@
 // to report mistakes while the file loads, and to call the policy's functions afterwards.
 //
 // A feature that gets an [Env] keeps its own state, and cannot see that of the loader or of other features.
+//
+// An error that a function repeats is logged once.
 package script
 
 import (

@@ -2,6 +2,8 @@
 // them, and a reload knows what it would lose.
 //
 // Checks, sources and policy functions are not listed: the next version of the policy repeats them.
+//
+// Reading the list never waits for Lua code.
 package work
 
 import (

@@ -1,4 +1,6 @@
 // Package poll is how commands wait for the daemon: [Until] repeats a request, and a [Reconnector] outlasts a restart.
+//
+// It asks at least once, and waits at most a minute for a restart.
 package poll
 
 import (

@@ -1,6 +1,8 @@
 // Package prompt is the interactive prompt of luavs eval, on the line editor of golang.org/x/term.
 //
 // Its history is never written to disk, because code may hold secrets.
+//
+// The terminal is in raw mode only while the user types.
 package prompt
 
 import (

@@ -2,6 +2,8 @@
 //
 // It uses packet sockets, so it needs no entry in the IPVS table, and sees replies that the director's
 // firewall or source validation would drop. It needs CAP_NET_RAW.
+//
+// It changes no settings and completes no connection.
 package probe
 
 import (
