@@ -26,7 +26,7 @@ type converter struct {
 	others  []string            // blocks that stay keepalived's
 	blocks  map[string][]*entry // at the top of the file, by their word
 	vrrp    bool                // vrrp_instance is imported
-	isCopy  bool                // the files come from another machine
+	root    string              // has the files of another machine; empty: they are this machine's
 
 	failover   *failover // nil unless vrrp
 	hasFit     bool      // the policy has the function always_fit
@@ -56,7 +56,7 @@ func importLines(p *draft.Policy, files []draft.File, o Options, most int) error
 			return err
 		}
 	}
-	c := &converter{p: p, files: map[string]*entry{}, groups: map[string]*entry{}, blocks: map[string][]*entry{}, isCopy: o.Root != ""}
+	c := &converter{p: p, files: map[string]*entry{}, groups: map[string]*entry{}, blocks: map[string][]*entry{}, root: o.Root}
 	entries := (&treeReader{pieces: r.pieces}).file()
 	p.Line(`require "keepalived"`, "")
 	p.Line("", "")

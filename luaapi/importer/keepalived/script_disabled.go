@@ -32,7 +32,7 @@ func isShellLine(command []string) bool {
 
 // cannotStart returns why a script would not start on this machine. The user may be empty.
 func (c *converter) cannotStart(command []string, user string) error {
-	if c.isCopy {
+	if c.root != "" {
 		return fs.ErrNotExist
 	}
 	return program.Command{Args: command, User: cmp.Or(user, c.scriptUser())}.CannotStart()

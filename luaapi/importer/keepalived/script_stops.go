@@ -35,11 +35,8 @@ func (c *converter) whereKeepalivedIsStopped(command []string) string {
 	if lineThatStopsKeepalived(strings.Join(command, " ")) > 0 {
 		return "this command"
 	}
-	if c.isCopy {
-		return ""
-	}
 	for _, path := range scriptsOf(command) {
-		text, err := regularfile.Read(path, maxScriptSize)
+		text, err := regularfile.Read(filepath.Join(c.root, filepath.Clean(path)), maxScriptSize)
 		if isText := err == nil && !bytes.Contains(text, []byte{0}); !isText {
 			continue // the advice for all scripts covers it
 		}

@@ -50,4 +50,10 @@ func TestAScriptThatStopsKeepalivedNeedsADecision(t *testing.T) {
 			t.Errorf("no decision that names the script and its replacement:\n%s", p.Text())
 		}
 	}
+
+	root, name := filepath.Split(path)
+	p := imported(t, "keepalived.conf", instance("notify_fault /"+name), Options{VRRP: true, Root: root})
+	if !strings.Contains(p.Text(), "line 2 of /"+name) {
+		t.Errorf("no decision about the script in a copy of the files:\n%s", p.Text())
+	}
 }
