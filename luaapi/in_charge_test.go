@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
 
@@ -50,5 +52,19 @@ func TestARemedyRunsOnceInAPair(t *testing.T) {
 		mastered.Store(1)
 		l.pass(time.Minute)
 		l.expect("after a failover", l.lua(ran), "1@0")
+	})
+}
+
+func TestARemedyDoesNotFailOfAFailover(t *testing.T) {
+	withActivePolicy(t, curedBy(`once = true, only_if = function() sleep "50s" return true end,`, ""), func(l *live) {
+		mastered := l.joinPair()
+		mastered.Store(1)
+		l.lua(`health["192.168.0.1:80"] = false`)
+		l.pass(30 * time.Second)
+		mastered.Store(2)
+		l.pass(time.Minute)
+		l.expect("runs", l.lua(ran), "")
+		l.expect("failures", l.entries(journal.RemedyFailed)+l.problemsNamed(model.ProblemFunctionFailed), "")
+		l.expectIn("history", l.history("192.168.0.1"), "remedy_skipped: this director is not the VRRP master")
 	})
 }

@@ -243,7 +243,16 @@ end
 ---@param ev luavs.Event
 function Remedy:run(case, alarm, ev)
   local o = self.o
-  local function as_leader() assert(loader.lead(self.number, case.service, function(token) o[1](ev, token) end)) end
+  local function as_leader()
+    local has_begun = false
+    local ok, reason = loader.lead(self.number, case.service, function(token)
+      has_begun = true
+      o[1](ev, token)
+    end)
+    -- A failover just before the run is no fault of the function. The next director in charge continues the remedy.
+    if not has_begun then return self:record(alarm, "remedy_skipped", reason) end
+    assert(ok, reason)
+  end
   self:rest(case) -- the run counts even if a reload cuts it off
   log.info("remedy", { server = case.name, event = ev.kind, run = #case.runs, of = o.max })
   self:record(alarm, "remedy", ("attempt %d of %s"):format(#case.runs, o.max))
