@@ -24,7 +24,7 @@ func DirectorProblems(s status.Status) []model.Problem {
 	for _, vip := range s.VIPs {
 		all = append(all, vipProblems(vip)...)
 	}
-	all = append(all, clusterProblems(s.Share)...)
+	all = append(all, clusterProblems(s.Share, s.VIPs)...)
 	if len(s.Policies) == 0 {
 		all = append(all, model.NewProblem(model.ProblemNoPolicy, "LuaVS is running, but manages no virtual servers"))
 	}
@@ -82,7 +82,22 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 	return all
 }
 
-func clusterProblems(s *share.Status) (all []model.Problem) {
+// peerProblem returns why commands do not reach a peer that needs them, or "". Only VRRP can tell a peer that is still
+// stopped from one that has returned without share.
+func peerProblem(peer share.Peer, vips []vrrp.Status) string {
+	if peer.State != share.PeerStopped {
+		return peer.Problem
+	}
+	addr := peer.Address.Addr()
+	for _, vip := range vips {
+		if vip.Master == addr || slices.Contains(vip.Heard, addr) {
+			return fmt.Sprintf("%v takes part in %v, but does not call share or cannot be reached on port %d", addr, vip, peer.Address.Port())
+		}
+	}
+	return ""
+}
+
+func clusterProblems(s *share.Status, vips []vrrp.Status) (all []model.Problem) {
 	if s == nil {
 		return nil
 	}
@@ -97,8 +112,8 @@ func clusterProblems(s *share.Status) (all []model.Problem) {
 		}
 	}
 	for _, peer := range s.Peers {
-		if peer.Problem != "" {
-			all = append(all, model.NewProblem(model.ProblemPeerUnreachable, peer.Problem).About(peer.Address.String()))
+		if text := peerProblem(peer, vips); text != "" {
+			all = append(all, model.NewProblem(model.ProblemPeerUnreachable, text).About(peer.Address.String()))
 		}
 	}
 	for _, name := range s.Missing {

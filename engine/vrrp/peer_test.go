@@ -33,6 +33,9 @@ func TestADirectorIsMissedUnlessItHasStoppedCleanly(t *testing.T) {
 		if got := s.StatusOf("web"); got.LostPeer != step.lost || !slices.Equal(got.Missing, step.missing) {
 			t.Errorf("%s: misses %v and has lost %v, want %v and %v", step.name, got.Missing, got.LostPeer, step.missing, step.lost)
 		}
+		if got := s.StatusOf("web").Heard; !slices.Equal(got, step.others.Alive) {
+			t.Errorf("%s: hears %v, want %v", step.name, got, step.others.Alive)
+		}
 	}
 }
 

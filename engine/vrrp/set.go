@@ -228,6 +228,7 @@ func (s *Set) status(d *declared) Status {
 	v.Since, v.Reason = cmp.Or(v.Since, d.since), cmp.Or(v.Reason, "starting")
 	v.Unfit = cmp.Or(s.failure, v.Yield.text(), v.Unfit)
 	v.Fit = v.Fit && v.Unfit == ""
+	v.Heard = s.peers.alive[spec.Name]
 	hearsBackups := spec.Priority == 0 // those of keepalived are silent
 	hasListened := time.Since(d.since) >= peerPatience
 	if hearsBackups && hasListened && !v.Uncertain && !v.Stopping {

@@ -44,6 +44,9 @@ type Status struct {
 	// Missing are the directors that are no longer heard, and have not stopped cleanly.
 	Missing []netip.Addr `json:"missing,omitempty"`
 
+	// Heard are the other directors that run now. Backups beside keepalived are silent, and never among them.
+	Heard []netip.Addr `json:"-"`
+
 	BasePriority uint8 `json:"-"` // without the weights
 	FitPriority  uint8 `json:"-"` // what Priority is while the director is fit
 	Stopping     bool  `json:"-"` // the daemon ends

@@ -90,5 +90,5 @@ func replicationHint(ctx context.Context, g *share.Group, hasVIPs bool) string {
 	case g.Elects():
 		return "etcd cannot be used: other directors learn of this when it is back"
 	}
-	return "a peer cannot be reached: it learns of this when it is back"
+	return "a peer cannot be reached: it learns of this when it is back; see luavs status"
 }
