@@ -51,6 +51,7 @@ type Group struct {
 	drained map[string]Revisions // by this director, for each topic
 	pair    *pair                // nil: the Connection has no peers
 	ledger  ledger
+	stops   peerStops
 }
 
 // A signal wakes one goroutine, and never blocks.
@@ -75,7 +76,7 @@ func New(o Options) *Group {
 	json.Unmarshal(saved[idKey], &g.id) // without one, the records are offered to etcd
 	json.Unmarshal(saved[witnessKey], &g.witness.revision)
 	g.Orders, g.Values = newRecords(g, "orders/", saved), newRecords(g, "values/", saved)
-	g.ledger = newLedger(saved)
+	g.ledger, g.stops = newLedger(saved), newPeerStops(o.Keeper, saved)
 	return g
 }
 

@@ -45,7 +45,7 @@ func (p *pair) useNode(node *gossip.Node) {
 	p.node, p.neighbours = node, nil
 	for _, addr := range p.Peers {
 		if node == nil || addr != node.Addr() {
-			p.neighbours = append(p.neighbours, &neighbour{addr: addr})
+			p.neighbours = append(p.neighbours, &neighbour{addr: addr, stopped: p.g.stops.at[addr]})
 		}
 	}
 }
@@ -185,6 +185,7 @@ func (p *pair) Merge(s gossip.State) {
 		n.writer, n.sequence, n.seen = s.Writer, s.Sequence, s.Seen
 		n.drained = p.g.reportsIn(s, lacking)
 		n.setStopping(s.Stopping)
+		p.g.stops.note(n.addr, n.stopped)
 		p.tell(n)
 	})
 	p.deliver()

@@ -65,3 +65,19 @@ func TestPeersContinueFromTheSavedStateOfAnEarlierRelease(t *testing.T) {
 		}
 	})
 }
+
+// The fixture never changes.
+func TestAPeerStaysStoppedInTheSavedStateOfAnEarlierRelease(t *testing.T) {
+	var saved savedState
+	text, _ := os.ReadFile("testdata/stopped-peer-0.5.0.json")
+	if err := json.Unmarshal(text, &saved); err != nil {
+		t.Fatal(err)
+	}
+	g := share.New(share.Options{Name: "lb1", Keeper: saved})
+	ended, cancel := context.WithCancel(t.Context())
+	cancel() // the group does not run, so Declare must not wait for it
+	g.Declare(ended, &share.Spec{Connection: share.Connection{Peers: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.3:8849")}}})
+	if peers := g.Status().Peers; len(peers) != 1 || peers[0].State != share.PeerStopped {
+		t.Errorf("the peers are %+v", peers)
+	}
+}

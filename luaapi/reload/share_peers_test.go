@@ -219,3 +219,41 @@ func TestPeersRefuseLeaderRun(t *testing.T) {
 		}
 	})
 }
+
+func TestPeersKeepAMarkThatWasSetWithoutShare(t *testing.T) {
+	onSite(t, 2, idlePair, func(s *site) {
+		s.lb[0].order("drain", 1)
+		s.lb[0].order("drain", 2)
+		s.after(time.Second, "3 4 5 6")
+		s.lb[0].order("resume", 1)
+		s.after(5*time.Second, "1 3 4 5 6")
+
+		s.lb[1].load(strings.TrimPrefix(idlePair, sharePair))
+		s.lb[1].order("maintenance", 1)
+		s.lb[0].order("resume", 2)
+		time.Sleep(time.Second)
+		s.lb[1].load(idlePair)
+		s.after(5*time.Second, "2 3 4 5 6")
+		s.lb[0].order("resume", 1)
+		s.after(5*time.Second, allSix)
+	})
+}
+
+func TestPeersRememberACleanStop(t *testing.T) {
+	onSite(t, 2, idlePair, func(s *site) {
+		restartFirst := func() {
+			s.lb[0].end()
+			s.lb[0].start()
+			time.Sleep(10 * time.Second)
+		}
+		s.lb[1].end()
+		restartFirst()
+		s.lb[0].seesPeer(share.PeerStopped)
+
+		s.lb[1].start()
+		time.Sleep(5 * time.Second)
+		s.lb[1].kill()
+		restartFirst()
+		s.lb[0].seesPeer(share.PeerUnreachable, model.ProblemPeerUnreachable)
+	})
+}

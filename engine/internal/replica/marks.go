@@ -33,6 +33,12 @@ func (o slot) ownedBy(owner model.Owner) slot {
 // commands returns the marks of the server that are replicated.
 func (o slot) commands() marks.Set { return o.service.Marks(o.addr).Without(model.Owner.IsDerived) }
 
+// isMarkedAfter reports whether the slot is that of an owner whose mark on this director began after a time.
+func (o slot) isMarkedAfter(at time.Time) bool {
+	owner, isOwned := o.setting.owner()
+	return isOwned && o.service.Marks(o.addr).Of(owner).Since.After(at)
+}
+
 // publishMarks writes the marks that differ from before, and then the summary, whose slot o is.
 func (o slot) publishMarks(to recordWriter, before marks.Set, by, why string) {
 	after := o.commands()

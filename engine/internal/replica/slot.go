@@ -72,8 +72,13 @@ func (o slot) sync() error {
 		o.write(o.records.Offer, command{Why: "the server was removed in the meantime"})
 	case !known:
 	case shared.Do == retracted || o.fits(shared):
-		o.records.SetInUse(o.key(), shared.Do != retracted)
+		wasInUse := o.records.SetInUse(o.key(), shared.Do != retracted)
 		if local.isLike(shared) {
+			return nil
+		}
+		if shared.Do == retracted && !wasInUse && o.isMarkedAfter(at) {
+			// The mark was set while this director did not share, so the earlier resume does not apply to it.
+			o.write(o.records.Put, o.local(time.Now()))
 			return nil
 		}
 		if err := o.apply(shared, at); err != nil {

@@ -1,0 +1,39 @@
+package share
+
+import (
+	"encoding/json"
+	"maps"
+	"net/netip"
+	"time"
+
+	"luavs/engine/journal"
+)
+
+const stopsKey = "stopped_peers" // in the saved state
+
+// peerStops has the peers that have shut down cleanly, and when. It outlives a restart of this director, which would
+// otherwise report them as crashed.
+type peerStops struct {
+	keeper journal.Keeper
+	at     map[netip.AddrPort]time.Time
+}
+
+func newPeerStops(keeper journal.Keeper, saved map[string][]byte) peerStops {
+	var at map[netip.AddrPort]time.Time
+	json.Unmarshal(saved[stopsKey], &at) // without it, a stopped peer counts as unreachable
+	s := peerStops{keeper: keeper, at: map[netip.AddrPort]time.Time{}}
+	maps.Copy(s.at, at)
+	return s
+}
+
+// note records when a peer has stopped. The zero time says that it runs.
+func (s peerStops) note(peer netip.AddrPort, at time.Time) {
+	if at.Equal(s.at[peer]) {
+		return
+	}
+	s.at[peer] = at
+	if at.IsZero() {
+		delete(s.at, peer)
+	}
+	s.keeper.Keep(stopsKey, maps.Clone(s.at))
+}
