@@ -49,12 +49,15 @@ type Output struct {
 // written until then.
 //
 // The program has a session and process group of its own. When ctx ends, the group gets SIGTERM,
-// and SIGKILL 2 s later. When the program has ended, SIGKILL ends the rest of the
-// group, and Run returns everything that was written until then. It does not wait for a
+// and SIGKILL 2 s later. When the program has ended, its children get half a second to end or leave the
+// group. SIGKILL ends the rest, and Run returns everything that was written. It does not wait for a
 // process that left the group and keeps the output open. A process that cannot be
 // killed, because it waits for a dead network file system, keeps Run waiting: otherwise
 // such processes would pile up.
-func (c Command) Run(ctx context.Context) (Output, error) {
+func (c Command) Run(ctx context.Context) (Output, error) { return c.run(ctx, detachGrace) }
+
+// run is Run with the time that children get to leave the group.
+func (c Command) run(ctx context.Context, grace time.Duration) (Output, error) {
 	cmd, err := c.prepare()
 	if err != nil {
 		return Output{}, err
@@ -76,19 +79,22 @@ func (c Command) Run(ctx context.Context) (Output, error) {
 	if err := launch(cmd); err != nil {
 		return Output{}, err
 	}
-	return c.wait(ctx, cmd, stdout, stderr)
-}
-
-// wait reads the output of a started program until the program has ended.
-func (c Command) wait(ctx context.Context, cmd *exec.Cmd, stdout, stderr *outputPipe) (Output, error) {
 	stdout.start()
 	stderr.start()
-	ended := groupOf(cmd).runUntil(ctx)
+	err = c.wait(ctx, cmd, grace)
+	return output(cmd, stdout.finish(), stderr.finish()), err
+}
+
+// wait returns when a started program has ended, and the rest of its group is killed.
+func (c Command) wait(ctx context.Context, cmd *exec.Cmd, grace time.Duration) error {
+	g := groupOf(cmd)
+	ended := g.runUntil(ctx)
 	err := waitError(cmd.Wait(), c.Args[0])
 	if !ended {
-		err = stoppedError(ctx, c.Args[0])
+		return stoppedError(ctx, c.Args[0])
 	}
-	return output(cmd, stdout.finish(), stderr.finish()), err
+	g.killRest(ctx, grace)
+	return err
 }
 
 func stoppedError(ctx context.Context, program string) error {

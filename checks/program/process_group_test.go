@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 )
@@ -153,6 +155,24 @@ func TestDetachedProcessMayHoldTheOutput(t *testing.T) {
 	}
 	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestADaemonMayDetachAfterItsParentHasEnded has a child that leaves the group only when the program is gone, as
+// happens to a daemon that the scheduler runs late.
+func TestADaemonMayDetachAfterItsParentHasEnded(t *testing.T) {
+	c := script(t, `(while kill -0 $$; do :; done; exec setsid sleep 1000) >/dev/null 2>&1 & echo $!`)
+	out, err := c.run(t.Context(), checktest.Long)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pid, err := strconv.Atoi(strings.TrimSpace(string(out.Stdout)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Kill(pid, syscall.SIGKILL)
+	if session, err := unix.Getsid(pid); session != pid {
+		t.Errorf("the daemon %d has the session %d, %v", pid, session, err)
 	}
 }
 
