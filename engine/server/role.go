@@ -22,6 +22,8 @@ func (srv *Server) updateRole() (changed bool) {
 		srv.excuse = model.NoPrimary
 	case found.standby:
 		srv.excuse = model.OtherRole
+	case srv.FailsInRegistry() && srv.FailsOnlyInRegistry(): // it has the right role by now
+		srv.excuse = noExcuse
 	}
 	return srv.excuse != before
 }

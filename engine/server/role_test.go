@@ -44,3 +44,21 @@ func TestAServerIsAStandbyOnlyIfNothingElseFails(t *testing.T) {
 		}
 	}
 }
+
+func TestAPromotedStandbyThatFailsInItsRegistryHasFailed(t *testing.T) {
+	srv := New(&model.Service{}, Declaration{Server: &model.Server{}})
+	srv.setFailing(true, time.Now())
+	for _, step := range []struct {
+		own  checks.Result
+		want model.DownReason
+	}{
+		{checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true}, model.OtherRole},
+		{checks.Result{Outcome: checks.Pass}, model.CheckFailed},
+	} {
+		srv.checks = []*monitor.Monitor{monitor.FromResult(&model.Check{Limits: health.Limits{Rise: 1, Fall: 1}}, step.own, time.Now())}
+		srv.Update(model.Mark{}, time.Now())
+		if got := srv.View(nil).WhyDown; got != step.want {
+			t.Errorf("after %+v: reason %d, want %d", step.own, got, step.want)
+		}
+	}
+}
