@@ -111,6 +111,14 @@ func TestARemedyRepairsServersWithClientsOneAfterAnother(t *testing.T) {
 			}
 		})
 	}
+	withActivePolicy(t, strings.Replace(inPanic(""), "100%", "50%", 1), func(l *live) {
+		l.pass(3 * time.Second)
+		l.lua(`health["192.168.0.1:80"] = false`)
+		l.pass(4 * time.Second)
+		l.lua(allFail)
+		l.pass(15 * time.Second)
+		l.expect("the first was repaired before the panic", l.lua(`return #ran`), "1")
+	})
 	withActivePolicy(t, allFail+inPanic(""), func(l *live) {
 		l.pass(5 * time.Second)
 		l.load(allFail + inPanic(""))

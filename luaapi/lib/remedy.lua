@@ -43,7 +43,7 @@ local BATCH = 100 -- cases between two waits, to stay within the time budget
 ---@field alarms luavs.remedy.Alarm[]
 ---@field runs number[] when they began
 ---@field rest_until number
----@field recovers_until number? when it has had its time, if it was repaired while it got clients
+---@field recovers_until number? when it has had its time to recover from its last repair
 ---@field well_since number?
 ---@field gave_up boolean?
 ---@field has_server boolean?
@@ -232,7 +232,7 @@ end
 ---@param case luavs.remedy.Case
 function Remedy:rest(case)
   local doublings = #case.runs < self.o.max and #case.runs - 1 or 0
-  case.recovers_until = case.recovers_until and os.time() + self.o.grace
+  case.recovers_until = os.time() + self.o.grace
   case.rest_until = os.time() + self.o.backoff * 2 ^ doublings
   self:save(case)
 end
@@ -300,6 +300,7 @@ function Remedy:lack_of_capacity(case)
       self.recovering[other] = nil
     elseif other ~= case then
       away = away + 1
+      if away >= self.o.at_once then break end
     end
   end
   if away >= self.o.at_once and has_clients(case) then return "it gets clients, and another server is recovering from its repair" end
@@ -363,8 +364,7 @@ function Remedy:try_run(case, alarm)
   if not is_acute(alarm, now) or now and now.undecided then return false end
   self:hint_at_machine(alarm.server)
   case.runs[#case.runs + 1] = os.time()
-  case.recovers_until = has_clients(case) and os.time() + self.o.grace or nil
-  self.recovering[case] = case.recovers_until and true
+  self.recovering[case] = true
   self.running, case.is_running = self.running + 1, true
   spawn(self.run, self, case, alarm, ev)
   return true
