@@ -28,7 +28,8 @@ local STANDBY_AFTER = 3 -- seconds for which a server must stay a standby, becau
 local LOST_TTL = "1h" -- how long a server that vanished during its update stops further runs
 
 -- The order of updates. Servers without clients come first, because a failure there costs no capacity.
-local LEFT_OUT, UNHEALTHY, STANDBY, SERVING = 1, 2, 3, 4
+-- A machine on which a virtual server depends comes last, such as a primary, even in a roll of its read VIP.
+local LEFT_OUT, UNHEALTHY, STANDBY, SERVING, SOLE_STANDBY, SOLE_SERVING = 1, 2, 3, 4, 5, 6
 
 ---@class luavs.roll.Run one run of the job
 ---@field o luavs.Roll
@@ -71,20 +72,47 @@ local function owners_of(rs)
   return rolls, other
 end
 
+---Reports whether a server is healthy and gets clients.
 ---@param rs luavs.RealServer
+local function is_in_rotation(rs) return rs.serving and rs.state == "up" end
+
+---Returns the only server in rotation, or nil if there are none or several.
+---@param service luavs.VirtualServer
+---@return luavs.RealServer?
+local function sole_server(service)
+  local found
+  for _, rs in ipairs(service.servers) do
+    if is_in_rotation(rs) then
+      if found then return nil end
+      found = rs
+    end
+  end
+  return found
+end
+
+---@param rs luavs.RealServer
+---@param is_sole boolean? its machine is the only one in rotation in some virtual server
 ---@return integer
-local function rank_of(rs)
+local function rank_of(rs, is_sole)
   if #owners_of(rs) > 0 then return LEFT_OUT end
-  return rs.standby and STANDBY or rs.state ~= "up" and UNHEALTHY or SERVING
+  if rs.standby then return is_sole and SOLE_STANDBY or STANDBY end
+  if rs.state ~= "up" then return UNHEALTHY end
+  return is_sole and SOLE_SERVING or SERVING
 end
 
 ---Removes and returns the server that is next by its present state, because the primary may have moved.
 ---@param queue luavs.RealServer[]
+---@param o luavs.Roll
 ---@return luavs.RealServer
-local function take_next(queue)
+local function take_next(queue, o)
+  local is_sole = {}
+  for _, service in ipairs { o.service, unpack(o.also) } do
+    local rs = sole_server(service)
+    if rs then is_sole[rs.ip] = true end
+  end
   local first, lowest = 1, math.huge
   for i, rs in ipairs(queue) do
-    local rank = rank_of(rs)
+    local rank = rank_of(rs, is_sole[rs.ip])
     if rank < lowest then first, lowest = i, rank end
   end
   return table.remove(queue, first)
@@ -185,10 +213,6 @@ local function keep_of(run, service)
   local initial = run.sizes[tostring(service)]
   return #service.servers < initial and loader.keep_of(keep, initial) or keep
 end
-
----Reports whether a server is healthy and gets clients.
----@param rs luavs.RealServer
-local function is_in_rotation(rs) return rs.serving and rs.state == "up" end
 
 ---Returns how many servers must stay in each virtual server in which a machine has clients.
 ---@param run luavs.roll.Run
@@ -396,7 +420,7 @@ local function roll_all(o)
   for _, service in ipairs { o.service, unpack(o.also) } do run.sizes[tostring(service)] = #service.servers end
   for i, rs in ipairs(o.service.servers) do queue[i] = rs end
   while #queue > 0 do
-    local rs = take_next(queue)
+    local rs = take_next(queue, o)
     local _, other = owners_of(rs)
     if other then
       log.warn("roll: skipped a server that another owner keeps out", { server = rs.name, owner = other })

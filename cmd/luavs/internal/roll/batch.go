@@ -115,12 +115,16 @@ func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Du
 
 // drained is the goal of the roll's drains.
 func (r *roll) drained(s await.Server) (pending string, err error) {
+	goal := await.RemovedEverywhere
 	if r.Local {
-		return await.Removed(s)
+		goal = await.Removed
 	}
-	pending, err = await.RemovedEverywhere(s)
+	pending, err = goal(s)
 	if errors.Is(err, await.ErrDrainUnknown) {
 		return "", fmt.Errorf("%w; if only this director gets traffic, pass --local", err)
+	}
+	if pending != "" && s.Active > 0 { // unlike luavs drain, a roll ends the drain when it gives up
+		pending = fmt.Sprintf("its active connections (%d) have not closed", s.Active)
 	}
 	return pending, err
 }

@@ -30,6 +30,9 @@ const (
 
 	withReads = byRole + `
 local reads = virtual_server "10.0.0.2:80" { name = "reads", check = answers(), server(5, 81), server(6, 81) }`
+	ofReaders = `local writes = virtual_server "10.0.0.2:80" { name = "writes", check = answers(), server(1, 81) }
+local pool = virtual_server "10.0.0.1:80" { name = "pool", server(1), server(2), server(3),
+  check = checked(function(rs) return number(rs) == 1 and "standby" or probe(number(rs)) ~= "down" end) }`
 
 	ofAPair    = "\n" + `announce "10.0.0.1/32" { fit = function() return is_master() end }`
 	withRemedy = "\n" + `on("down", remedy { function(ev) repair(number(ev.server)) end })`
@@ -129,14 +132,15 @@ var scenarios = map[string]scenario{
 		release: during(1, func(w *world) { w.list(3, unlisted); w.list(4, unlisted) }),
 	},
 
-	"a replica goes first":          {policy: byRole + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
-	"so does one of a function":     {policy: byFunction + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
-	"so does an idle backup":        {policy: withBackup, keep: "0", release: restarts(20 * time.Second), updated: "2 1"},
-	"a release breaks the replica":  {policy: byRole, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
-	"or that of a function":         {policy: slowToFall, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
-	"a replica follows its primary": {policy: byRole + withRemedy, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
-	"also in a read VIP":            {policy: withReads, also: "reads", keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
-	"a replica does not follow it":  {policy: byRole, keep: "0", release: during(5, func(w *world) { w.set(6, broken) }), updated: "6 5", fails: "a replica did not recover"},
+	"a replica goes first":            {policy: byRole + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
+	"so does one of a function":       {policy: byFunction + withRemedy, keep: "0", release: restarts(20 * time.Second), updated: "6 5"},
+	"so does an idle backup":          {policy: withBackup, keep: "0", release: restarts(20 * time.Second), updated: "2 1"},
+	"a release breaks the replica":    {policy: byRole, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
+	"or that of a function":           {policy: slowToFall, keep: "0", release: breaksLate, updated: "6", fails: "did not come back"},
+	"a replica follows its primary":   {policy: byRole + withRemedy, keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
+	"also in a read VIP":              {policy: withReads, also: "reads", keep: "0", release: during(5, func(w *world) { w.restart(6, 30*time.Second) }), updated: "6 5"},
+	"a primary is last in a read VIP": {policy: ofReaders, also: "writes", keep: "0", updated: "2 3 1"},
+	"a replica does not follow it":    {policy: byRole, keep: "0", release: during(5, func(w *world) { w.set(6, broken) }), updated: "6 5", fails: "a replica did not recover"},
 
 	"on the master":        {policy: declared + ofAPair, updated: "1 2 3 4"},
 	"on the backup":        {policy: declared + ofAPair, before: (*world).failOver, isRefused: true, fails: "backup of announce 10.0.0.1/32.*\n.*--local"},
@@ -253,7 +257,7 @@ func TestAServerThatARollHasNotTouchedReturns(t *testing.T) {
 		roll  func(*director) error
 		fails string
 	}{
-		"the drain times out": {func(d *director) error { return d.runCommand(Options{Service: "pool", Keep: "0"}) }, "did not drain.*\n.*--deadline"},
+		"the drain times out": {func(d *director) error { return d.runCommand(Options{Service: "pool", Keep: "0"}) }, "did not drain.*have not closed\n.*--deadline"},
 		"the command is interrupted": {func(d *director) error {
 			ctx, interrupt := context.WithCancel(context.Background())
 			d.world.after(time.Minute, interrupt)

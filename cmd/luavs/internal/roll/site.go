@@ -89,16 +89,31 @@ func (at site) targets(o Options) (all []target) {
 			elsewhere[s.ip()] = append(elsewhere[s.ip()], s)
 		}
 	}
+	sole := at.soleServers()
 	for _, s := range own {
 		if !s.hasTags(o.Tags) {
 			continue
 		}
 		// If the virtual server has several ports of an IP, each is a separate instance, and only the same port counts.
 		isOtherInstance := func(other Server) bool { return ports[s.ip()] > 1 && other.Addr != s.Addr }
-		all = append(all, target{Server: s, elsewhere: slices.DeleteFunc(slices.Clone(elsewhere[s.ip()]), isOtherInstance)})
+		t := target{Server: s, elsewhere: slices.DeleteFunc(slices.Clone(elsewhere[s.ip()]), isOtherInstance)}
+		t.isSole = slices.ContainsFunc(t.servers(), func(s Server) bool { return sole[s.Key()] })
+		all = append(all, t)
 	}
 	slices.SortStableFunc(all, func(a, b target) int { return cmp.Compare(a.rank(), b.rank()) })
 	return all
+}
+
+// soleServers returns the servers that are the only ones in rotation in their virtual servers.
+func (at site) soleServers() map[await.Key]bool {
+	sole := map[await.Key]bool{}
+	for _, service := range at.services {
+		serving := slices.DeleteFunc(at.serversOf(service), func(s Server) bool { return !s.isInRotation() })
+		if len(serving) == 1 {
+			sole[serving[0].Key()] = true
+		}
+	}
+	return sole
 }
 
 // owners returns who keeps each server out of rotation, including the servers that their source has dropped.

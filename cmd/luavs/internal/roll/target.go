@@ -68,6 +68,7 @@ func (s Server) hasTags(tags map[string]string) bool {
 type target struct {
 	Server
 	elsewhere []Server // the same machine in other virtual servers
+	isSole    bool     // one of these servers is the only one in rotation in its virtual server
 }
 
 func (t target) servers() []Server { return append([]Server{t.Server}, t.elsewhere...) }
@@ -85,7 +86,7 @@ func (t target) mustReturn() []Server {
 }
 
 // A rank says when a server is updated. Those that serve no clients come first, because a failure there costs no
-// capacity. So a primary comes last.
+// capacity. A machine on which a virtual server depends comes last, such as a primary, even in a roll of its read VIP.
 type rank int
 
 const (
@@ -93,16 +94,22 @@ const (
 	rankUnhealthy
 	rankStandby
 	rankServing
+	rankSoleStandby
+	rankSoleServing
 )
 
 func (t target) rank() rank {
 	switch {
 	case t.isLeftOut():
 		return rankLeftOut
+	case t.Standby && t.isSole:
+		return rankSoleStandby
 	case t.Standby:
 		return rankStandby
 	case t.State != engine.StateUp:
 		return rankUnhealthy
+	case t.isSole:
+		return rankSoleServing
 	}
 	return rankServing
 }
