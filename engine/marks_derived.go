@@ -64,7 +64,7 @@ func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, 
 
 // listedMark returns the mark of a server that is added or listed in a state.
 func listedMark(origin string, kind model.MarkKind) model.Mark {
-	why := origin + " lists it so"
+	why := origin + " lists it with the state " + string(kind)
 	if origin == model.OriginAdded {
 		why = "added in this state"
 	}
