@@ -100,7 +100,7 @@ func TestHAProxyFrontendsThatNeedADecision(t *testing.T) {
 		{webSite + "frontend g :81\ndefault_backend nowhere", "no backend nowhere"},
 		{webSite + "frontend g\nbind :::81 v6only\ndefault_backend web", "--address IP"},
 		{webSite + "frontend g :81\nuse_backend web if { nbsrv(web) eq 0 }", "only during an outage"},
-		{webSite + "bind :1000-9000", "more than 2000"},
+		{webSite + "bind :1000-29000", "more than 20000"},
 		{webSite + "bind /run/x.sock", "an IP address with a port"},
 		{webSite + "bind :$NONE", "--env NONE=VALUE"},
 		{webSite + "rate-limit sessions 10", "rate-limit: it has no counterpart"},

@@ -16,10 +16,8 @@ import (
 	"luavs/luaapi/importer/ipvsadm"
 	"luavs/luaapi/importer/keepalived"
 	"luavs/luaapi/importer/ldirectord"
+	"luavs/luaapi/internal/capacity"
 )
-
-// maxFile bounds each file that is imported, in bytes.
-const maxFile = 4 << 20
 
 // Options are the flags of luavs import.
 type Options struct {
@@ -97,7 +95,7 @@ func Import(paths []string, o Options) (*draft.Policy, error) {
 	}
 	var files []draft.File
 	for _, path := range paths {
-		text, err := regularfile.Read(path, maxFile)
+		text, err := regularfile.Read(path, capacity.ImportedFile)
 		if err != nil {
 			return nil, fmt.Errorf("import: %w", err)
 		}

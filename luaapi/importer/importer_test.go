@@ -112,7 +112,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{ldirectord.Import, virtual + "\tpasswd=\"a#b\"", "# begins a comment"},
 		{ldirectord.Import, virtual + "\tservice=oracle", "no such check"},
 		{ldirectord.Import, virtual + "\treal=192.168.0.2 nat", "want gate, masq or ipip"},
-		{ldirectord.Import, virtual + "\treal=1.0.0.0->9.0.0.0 gate", "more than 20000 real servers"},
+		{ldirectord.Import, virtual + "\treal=1.0.0.0->9.0.0.0 gate", "more than 100000 real servers"},
 		{ldirectord.Import, virtual + "\tservice=ftp\n\trequest=\"ok.txt\"", "fetches nothing"},
 		{ldirectord.Import, virtual + "\tservice=mysql\n\tlogin=\"a\"\n\trequest=\"SHOW STATUS\"", "any row was enough"},
 		{ldirectord.Import, virtual + "\tchecktype=external-perl", "make it executable"},

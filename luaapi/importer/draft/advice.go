@@ -29,12 +29,10 @@ func (p *Policy) AdvisePrograms(dirs []string, users ...string) (flags string) {
 // Report returns the lines for the user, the most important first: decisions, changes of behaviour, one
 // line for all that is irrelevant, and the next steps.
 func (p *Policy) Report() (lines []string) {
-	for _, note := range p.notesOf(Impossible) {
-		lines = append(lines, note.String()+" [decide]")
+	for _, line := range grouped(p.notesOf(Impossible)) {
+		lines = append(lines, line+" [decide]")
 	}
-	for _, note := range p.notesOf(Changed) {
-		lines = append(lines, note.String())
-	}
+	lines = append(lines, grouped(p.notesOf(Changed))...)
 	if irrelevant := p.notesOf(LeftOut); len(irrelevant) > 0 {
 		lines = append(lines, summary(irrelevant))
 	}
@@ -46,6 +44,33 @@ func (p *Policy) Report() (lines []string) {
 
 func (p *Policy) notesOf(level Level) []Note {
 	return slices.DeleteFunc(slices.Clone(p.Notes), func(n Note) bool { return n.Level != level })
+}
+
+// grouped returns one line for all notes that say the same about the same directive, whatever its values. By
+// convention, a note has the form "directive values: explanation". The policy has every note in its place.
+func grouped(notes []Note) (lines []string) {
+	type kind struct{ directive, explanation string }
+	var kinds []kind
+	alike := map[kind][]Note{}
+	for _, note := range notes {
+		subject, explanation, found := strings.Cut(note.Text, ": ")
+		k := kind{subject, explanation}
+		if found {
+			k.directive, _, _ = strings.Cut(subject, " ")
+		}
+		if alike[k] == nil {
+			kinds = append(kinds, k)
+		}
+		alike[k] = append(alike[k], note)
+	}
+	for _, k := range kinds {
+		line := alike[k][0].String()
+		if more := len(alike[k]) - 1; more > 0 {
+			line += fmt.Sprintf(" (and %d more like it, marked in the policy)", more)
+		}
+		lines = append(lines, line)
+	}
+	return lines
 }
 
 // summary names what notes are about. By convention, that is their first word.

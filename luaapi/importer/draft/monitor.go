@@ -3,6 +3,8 @@ package draft
 import (
 	"net/netip"
 	"slices"
+
+	"luavs/luaapi/internal/capacity"
 )
 
 // Monitor writes servers that are checked, but get no traffic. Of what a [Service] and a [Server] have for
@@ -28,7 +30,7 @@ func (p *Policy) monitor(assignment string, s Service) error {
 	seen := map[netip.AddrPort]bool{}
 	for _, server := range s.Servers {
 		p.Remarks(server.Remarks)
-		if seen[server.Addr] || p.text.Len() > maxPolicy {
+		if seen[server.Addr] || p.text.Len() > capacity.PolicyFile {
 			continue
 		}
 		seen[server.Addr] = true

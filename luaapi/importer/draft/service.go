@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"luavs/ipvs"
+	"luavs/luaapi/internal/capacity"
 )
 
 // A Service is a virtual server of a plain policy.
@@ -62,7 +63,7 @@ func (p *Policy) Service(s Service) error {
 		}
 		seen[server.Addr] = true
 		p.server(server, shared, s.Service)
-		if p.text.Len() > maxPolicy {
+		if p.text.Len() > capacity.PolicyFile {
 			break
 		}
 	}
@@ -71,14 +72,11 @@ func (p *Policy) Service(s Service) error {
 }
 
 func (p *Policy) checkSize(at Position) error {
-	if p.text.Len() > maxPolicy {
-		return fmt.Errorf("%v: the policy would be larger than %d bytes, which LuaVS does not load: import the configuration in parts", at, maxPolicy)
+	if p.text.Len() > capacity.PolicyFile {
+		return fmt.Errorf("%v: the policy would be larger than %d bytes, which LuaVS does not load: import the configuration in parts", at, capacity.PolicyFile)
 	}
 	return nil
 }
-
-// maxPolicy is the size of the largest policy file that LuaVS loads, in bytes.
-const maxPolicy = 1 << 20
 
 func (p *Policy) validate(s Service) {
 	if first, twice := p.services[s.ServiceKey]; twice {

@@ -13,7 +13,7 @@ import (
 )
 
 // maxListeners bounds the addresses and ports of all bind lines, each of which becomes a virtual server.
-const maxListeners = 2000
+const maxListeners = 20_000
 
 // A listener is an address and port at which a frontend accepts clients.
 type listener struct {

@@ -10,6 +10,7 @@ import (
 
 // An entrance is an address whose clients go to one backend.
 type entrance struct {
+	frontend *section
 	listener
 	usual   outcome
 	outage  outcome // while the usual backend has no server that is up
@@ -45,7 +46,7 @@ func (c *converter) entrances(sections []*section) map[*section][]entrance {
 }
 
 func (c *converter) entrance(s *section, l listener) entrance {
-	e := entrance{listener: l}
+	e := entrance{listener: l, frontend: s}
 	asked := map[string]bool{}
 	usual := situation{addr: l.addr, asked: asked, up: someUp}
 	e.onlyOne = rejectsSeveral(s, l.addr, asked)

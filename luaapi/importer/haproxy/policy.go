@@ -63,6 +63,7 @@ func byName(sections []*section, kinds string) map[string]*section {
 func (c *converter) write(p *draft.Policy, sections []*section) error {
 	entrances := c.entrances(sections)
 	standIns := standIns(entrances)
+	moveFrontendComments(sections, entrances)
 	c.monitors = map[*section]bool{}
 	for _, s := range sections {
 		c.monitors[s] = len(entrances[s]) == 0 && s.is("backend listen") && s.hasServers() && !s.disabled() && !standIns[s]
@@ -82,6 +83,7 @@ func (c *converter) write(p *draft.Policy, sections []*section) error {
 			err = c.newBackend(s).writeMonitor(p)
 		default:
 			others = append(others, s)
+			writeComments(p, s.takeComments())
 		}
 		if err != nil {
 			return err
@@ -98,6 +100,27 @@ func (c *converter) write(p *draft.Policy, sections []*section) error {
 	p.Advise("IPVS forwards packets: the servers need the director as their gateway (docs/how-to/network.md), or run luavs with --dataplane proxy")
 	p.Advise("luavs plan --probe --dataplane memory%s policy.lua runs the checks: it must add the servers that are up in HAProxy", &p.Needs)
 	return nil
+}
+
+// moveFrontendComments puts the comments of each frontend above the first virtual server that it becomes.
+func moveFrontendComments(sections []*section, entrances map[*section][]entrance) {
+	for _, s := range sections {
+		var comments draft.Remarks
+		for _, e := range entrances[s] {
+			if e.frontend.is("frontend") {
+				comments = append(comments, e.frontend.takeComments()...)
+			}
+		}
+		s.remarks = append(comments, s.remarks...)
+	}
+}
+
+// writeComments writes comments as a paragraph of their own.
+func writeComments(p *draft.Policy, comments draft.Remarks) {
+	if len(comments) > 0 && p.Text() != "" {
+		p.Line("", "")
+	}
+	p.Remarks(comments)
 }
 
 // writeOthers tells what became of the sections that are neither virtual servers nor monitors.

@@ -208,7 +208,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{"frontend f|bind 10.0.0.1:80|default_backend x", "no backend x"},
 		{"frontend f|bind 10.0.0.1:80|use_backend x if { path /a }|backend x" + serverA, "use_backend: IPVS reads no requests"},
 		{"backend x" + serverA, "no frontend sends clients"},
-		{web + "bind 10.0.0.2:1-2000" + serverA, "more than 2000"},
+		{web + "bind 10.0.0.2:1-20001" + serverA, "more than 20000"},
 		{web + "bind 10.0.0.2:80 interface eth0" + serverA, "bind interface"},
 		{"global|unsetenv PORT" + web + "server a web1:$PORT", "--env PORT=VALUE"},
 		{web + ".if defined(A)" + serverA + "|.endif", "all branches"},

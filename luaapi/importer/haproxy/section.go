@@ -41,7 +41,7 @@ const sectionKinds = "global defaults frontend backend listen resolvers peers us
 	"http-errors log-forward fcgi-app crt-store traces acme"
 
 // maxLines bounds the directives of all files, and maxDefaults those of all defaults, which each backend reads.
-const maxLines, maxDefaults = 20_000, 1000
+const maxLines, maxDefaults = 300_000, 1000
 
 // readSections returns the sections of files that are read one after the other.
 func readSections(files []draft.File, env environment) ([]*section, error) {
@@ -51,14 +51,15 @@ func readSections(files []draft.File, env environment) ([]*section, error) {
 	var comments draft.Remarks
 	for at, text := range draft.Lines(files...) {
 		words, comment, err := split(text, env)
-		comments.Comment(comment)
 		if len(words) == 0 {
+			comments.Comment(comment)
 			continue
 		}
 		if lines[in.is("defaults")]++; lines[true] > maxDefaults || lines[false] > maxLines {
 			return nil, fmt.Errorf("%v: more than %d directives, or %d in defaults: import the configuration in parts", at, maxLines, maxDefaults)
 		}
 		l := newLine(words)
+		comments.Comment(l.label(comment))
 		l.at, l.err, l.comments = at, err, comments.Take()
 		env.expandAddress(l)
 		if in.is("global") {
@@ -68,7 +69,10 @@ func readSections(files []draft.File, env environment) ([]*section, error) {
 			in.add(l)
 			continue
 		}
-		in = &section{head: l, remarks: l.comments}
+		in = &section{head: l}
+		if in.is("backend listen") {
+			in.remarks = l.comments.Take()
+		}
 		if l.arg(1) == "from" {
 			in.defaults = defaults[l.arg(2)]
 		} else if !in.is("defaults") {
@@ -92,6 +96,24 @@ func newLine(words []string) *line {
 		n = 2
 	}
 	return &line{name: strings.Join(words[:n], " "), args: words[n:], negated: negated}
+}
+
+// label returns the comment at the end of a line. It names the directive if the policy has no line for that.
+func (l *line) label(comment string) string {
+	comment = strings.Trim(comment, "# \t")
+	if comment == "" || l.name == "server" || among(l.name, sectionKinds) {
+		return comment
+	}
+	return l.name + ": " + comment
+}
+
+// takeComments removes the comments of a section and of its lines, and returns them. Its notes stay.
+func (s *section) takeComments() draft.Remarks {
+	all := s.head.comments.Take()
+	for _, l := range s.lines {
+		all = append(all, l.comments.Take()...)
+	}
+	return all
 }
 
 // after returns the argument that follows a word, or "".

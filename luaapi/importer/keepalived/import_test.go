@@ -136,7 +136,7 @@ func TestInputThatGrowsIsRefused(t *testing.T) {
 		if err := os.WriteFile(self, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		err := Import(&draft.Policy{}, []draft.File{{Path: self, Text: text}}, Options{})
+		err := importLines(&draft.Policy{}, []draft.File{{Path: self, Text: text}}, Options{}, 2*maxSequence)
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %v", name, err)
 		}

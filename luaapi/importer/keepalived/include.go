@@ -12,10 +12,8 @@ import (
 	"luavs/checks/regularfile"
 	"luavs/checks/textfile"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/capacity"
 )
-
-// maxIncluded bounds each included file, in bytes.
-const maxIncluded = 4 << 20
 
 var includeOf = regexp.MustCompile(`^include[rmwba]?[ \t]+(.*)$`)
 
@@ -122,7 +120,7 @@ func (r *lineReader) open(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return regularfile.ReadAll(file, maxIncluded)
+	return regularfile.ReadAll(file, capacity.ImportedFile)
 }
 
 // alternatives returns the patterns that one with braces stands for: a{b,c} is ab and ac.

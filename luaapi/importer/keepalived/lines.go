@@ -5,13 +5,15 @@ import (
 	"strings"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/capacity"
 )
 
-// maxLines bounds the lines of all files together, with those that variables and sequences add.
-const maxLines = 100_000
+// maxLines bounds the lines of all files together, with those that variables and sequences add. It allows
+// ten lines for each of the 100,000 servers that the daemon accepts by default.
+const maxLines = 1_000_000
 
 // maxWork bounds the bytes of all lines that are read, with those that variables and sequences add.
-const maxWork = 16 << 20
+const maxWork = capacity.ImportedFile
 
 // maxDepth bounds how deep includes and variables may stand in each other.
 const maxDepth = 32
@@ -32,7 +34,9 @@ type lineReader struct {
 	dirs      []string // directories from which files may be included
 	variables variables
 	pieces    []piece
-	most      int // pieces
+	most      int // of lines, and of braces
+	lines     int
+	braces    int
 	notFor    int // lines for other machines
 	depth     int
 	work      int // bytes
@@ -73,7 +77,7 @@ func (r *lineReader) line(at draft.Position, code, comment string) (open string,
 	}
 	defer func() { r.depth-- }()
 	if r.work += len(code); r.work > maxWork {
-		return "", fmt.Errorf("%s: variables and sequences make more than %d bytes", at, maxWork)
+		return "", fmt.Errorf("%s: the configuration has more than %d bytes once includes, variables and sequences are expanded", at, maxWork)
 	}
 	for strings.HasPrefix(code, "@") {
 		var ours bool
@@ -127,27 +131,44 @@ func (r *lineReader) split(at draft.Position, code, comment string) error {
 			from = i + 1
 		}
 	}
-	parts = append(parts, code[from:])
+	r.braces += len(parts) / 2
+	if r.braces > r.most {
+		return r.tooMany(at, "braces")
+	}
+	return r.add(piecesOf(at, append(parts, code[from:]), comment)...)
+}
+
+// piecesOf returns the pieces for the parts of a line. The last one gets the comment.
+func piecesOf(at draft.Position, parts []string, comment string) (all []piece) {
 	for _, part := range parts {
-		if part = strings.TrimSpace(part); part == "" {
-			continue
-		}
-		if err := r.add(piece{at: at, text: part}); err != nil {
-			return err
+		part = strings.TrimSpace(part)
+		remark, isRemark := strings.CutPrefix(part, slashes)
+		switch {
+		case isRemark:
+			comment = strings.TrimSpace(remark + " " + comment)
+		case part != "":
+			all = append(all, piece{at: at, text: part})
 		}
 	}
-	if len(r.pieces) > 0 {
-		r.pieces[len(r.pieces)-1].comment = comment
+	if len(all) == 0 {
+		return []piece{{at: at, comment: comment}}
 	}
+	all[len(all)-1].comment = comment
+	return all
+}
+
+// add adds the pieces of one line.
+func (r *lineReader) add(line ...piece) error {
+	r.lines++
+	if r.lines > r.most {
+		return r.tooMany(line[0].at, "lines")
+	}
+	r.pieces = append(r.pieces, line...)
 	return nil
 }
 
-func (r *lineReader) add(p piece) error {
-	if len(r.pieces) == r.most {
-		return fmt.Errorf("%s: more than %d lines", p.at, r.most)
-	}
-	r.pieces = append(r.pieces, p)
-	return nil
+func (r *lineReader) tooMany(at draft.Position, what string) error {
+	return fmt.Errorf("%s: the configuration has more than %d %s once includes, variables and sequences are expanded; import it in parts", at, r.most, what)
 }
 
 // splitComment splits a line at the # or ! that begins its comment.

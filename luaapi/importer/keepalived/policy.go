@@ -28,6 +28,7 @@ type converter struct {
 	vrrp    bool                // vrrp_instance is imported
 	root    string              // has the files of another machine; empty: they are this machine's
 
+	scripts    scriptSurvey
 	failover   *failover // nil unless vrrp
 	hasFit     bool      // the policy has the function always_fit
 	hasScripts bool      // the policy has required keepalived.scripts
@@ -57,6 +58,7 @@ func importLines(p *draft.Policy, files []draft.File, o Options, most int) error
 		}
 	}
 	c := &converter{p: p, files: map[string]*entry{}, groups: map[string]*entry{}, blocks: map[string][]*entry{}, root: o.Root}
+	c.scripts.isReadable = map[string]bool{}
 	entries := (&treeReader{pieces: r.pieces}).file()
 	p.Line(`require "keepalived"`, "")
 	p.Line("", "")

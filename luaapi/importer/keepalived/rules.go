@@ -146,6 +146,8 @@ func convert(entries []*entry, rules map[string]rule) map[*entry]result {
 
 // write writes an entry of a block: what became of it, a comment or a note.
 func write(p *draft.Policy, e *entry, made result) {
+	writeComments(p, e.above)
+	e.above = nil // a line may be written more than once
 	switch {
 	case len(e.words) == 0 && e.note != "":
 		p.Note(e.at, e.level, "%s", e.note)

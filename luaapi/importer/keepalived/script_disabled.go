@@ -46,6 +46,7 @@ func (c *converter) mayLack(command []string, user string) bool {
 // vetted returns the result for a script, or a decision if this machine has it and LuaVS would refuse to run it, or if
 // it fails over by stopping keepalived.
 func (c *converter) vetted(made result, command []string, user string) result {
+	c.survey(command, user)
 	if err := c.refusal(command, user); err != nil {
 		made.note, made.level = "LuaVS will not run it: "+err.Error(), draft.Impossible
 	}

@@ -5,7 +5,6 @@ import (
 	"os/user"
 	"path/filepath"
 	"regexp"
-	"strings"
 )
 
 // usualScriptUser runs the scripts that name no user, if it exists.
@@ -16,14 +15,6 @@ var isUserName = regexp.MustCompile(`^[\pL\d_][\pL\d_.@\\ -]*\$?$`).MatchString
 
 // programDirs are where LuaVS looks for a program without a directory, in order.
 var programDirs = []string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}
-
-// unconfined are the settings with which the shipped unit gives scripts the rights that they had under keepalived.
-var unconfined = []string{
-	"User=root", "Group=root", "CapabilityBoundingSet=~", "NoNewPrivileges=no", "RestrictSUIDSGID=no", "KillMode=process",
-	"ProtectSystem=no", "ProtectHome=no", "PrivateTmp=no", "PrivateDevices=no", "ReadWritePaths=",
-	"ProtectKernelTunables=no", "ProtectKernelModules=no", "ProtectKernelLogs=no", "ProtectClock=no", "ProtectHostname=no",
-	"ProtectControlGroups=no", "RestrictNamespaces=no", "SystemCallFilter=",
-}
 
 // scriptUser returns the user of the scripts that name none. With enable_script_security, keepalived does not
 // fall back to root.
@@ -56,22 +47,4 @@ func dirsOf(program string) []string {
 		}
 	}
 	return programDirs
-}
-
-// adviseScripts says what scripts need beside the flags.
-func (c *converter) adviseScripts() {
-	if !c.p.Needs.RunsPrograms() {
-		return
-	}
-	say := c.p.Advise
-	if c.section("global_defs", "").line("script_user").text == "" {
-		say("scripts run as %s; keepalived takes %s if the director has that user, and else root or, with enable_script_security, runs none",
-			c.scriptUser(), usualScriptUser)
-	}
-	say("scripts do not inherit the daemon's environment, as they did under keepalived: they get a standard PATH and LANG=C; " +
-		"if one reads another variable, such as HOME or one of keepalived's unit, set it in the script")
-	say("each script needs a #! line, and only root may be able to change one that runs as root; one that stops keepalived must run luavs yield instead")
-	say("the systemd unit lets no script change its user, write files or control services; to allow that, run: "+
-		`mkdir -p %[1]s && printf '%%s\n' '[Service]' %[2]s >%[1]s/scripts.conf && systemctl daemon-reload`,
-		"/etc/systemd/system/luavs.service.d", "'"+strings.Join(unconfined, "' '")+"'")
 }

@@ -38,7 +38,7 @@ func (c *converter) whereKeepalivedIsStopped(command []string) string {
 	for _, path := range scriptsOf(command) {
 		text, err := regularfile.Read(filepath.Join(c.root, filepath.Clean(path)), maxScriptSize)
 		if isText := err == nil && !bytes.Contains(text, []byte{0}); !isText {
-			continue // the advice for all scripts covers it
+			continue // the advice for unread scripts covers it
 		}
 		if line := lineThatStopsKeepalived(string(text)); line > 0 {
 			return fmt.Sprintf("line %d of %s", line, path)

@@ -9,6 +9,9 @@ import (
 	"luavs/luaapi/importer/draft"
 )
 
+// maxSequence bounds the numbers of one ~SEQ.
+const maxSequence = 100_000
+
 var (
 	sequenceOf = regexp.MustCompile(`^~SEQ(x?)[ \t]*\([ \t]*(\w+)[ \t]*,([^)]*)\)[ \t]*(.*)$`)
 	listOf     = regexp.MustCompile(`^~LST[ \t]*\(([^)]*)\)[ \t]*(.*)$`)
@@ -17,8 +20,8 @@ var (
 // repeat reads a line that begins with ~SEQ or ~LST once for each value of its variables.
 func (r *lineReader) repeat(at draft.Position, code string) error {
 	names, sets, text := r.values(code, at)
-	if len(r.pieces)+len(sets) > r.most {
-		return fmt.Errorf("%s: more than %d lines", at, r.most)
+	if r.lines+len(sets) > r.most {
+		return r.tooMany(at, "lines")
 	}
 	if len(sets) == 0 {
 		return r.add(piece{at: at, note: "keepalived does not understand this sequence: " + code})
@@ -90,7 +93,7 @@ func sequence(words []string) (all []int64) {
 	if len(n) < 3 && first > last {
 		step = -1
 	}
-	if step == 0 || (last-first)*step < 0 || (last-first)/step >= maxLines {
+	if step == 0 || (last-first)*step < 0 || (last-first)/step >= maxSequence {
 		return nil
 	}
 	for i := first; (last-i)*step >= 0; i += step {

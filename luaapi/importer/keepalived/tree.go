@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,12 +17,14 @@ type entry struct {
 	text    string   // as it stands there
 	words   []string // the word and its values; none for a comment or a note
 	comment string
+	above   []string // in a block without a grammar: the comments on the lines before it
 	note    string
 	level   draft.Level
 
 	isBlock bool
 	inner   []*entry
-	within  string // in a block without a grammar: the word of the inner block that has it
+	below   []string // of a block without a grammar: the comments after its last line
+	within  string   // in a block without a grammar: the word of the inner block that has it
 }
 
 // value returns value n of an entry, counted from 1, or nothing.
@@ -64,7 +67,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 			}
 			note(head.at, draft.Changed, head.text+": the { behind it is missing")
 		}
-		e := &entry{at: p.at, text: p.text, words: words(p.text), comment: p.comment}
+		e := entryOf(p, "")
 		switch {
 		case p.text == "}" && head != nil:
 			if p.comment != "" {
@@ -83,7 +86,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 			all = append(all, e)
 		case head == nil && slices.Contains(others, e.words[0]):
 			e.isBlock = true
-			e.inner = t.skip()
+			e.inner = t.skip(e)
 			all = append(all, e)
 		default:
 			text, level := t.unknown(g, head, e)
@@ -96,31 +99,41 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 	return all
 }
 
-// skip reads a block without a grammar as one list.
-func (t *treeReader) skip() (all []*entry) {
-	depth, head := 0, ""
-	for t.next < len(t.pieces) {
+// skip reads a block without a grammar as one list. A comment on a line of its own belongs to the next entry, or at the
+// end of an inner block, to that block.
+func (t *treeReader) skip(block *entry) (all []*entry) {
+	depth, head := 0, block // head is the last line of the block itself, which may open an inner one
+	var comments []string
+	for ; t.next < len(t.pieces); t.next++ {
 		p := t.pieces[t.next]
 		switch {
 		case p.text == "{":
 			depth++
+			head.comment = cmp.Or(head.comment, p.comment)
 		case depth == 0 && p.text != "":
 			return all // it has no block
+		case p.text == "}" && depth == 1:
+			t.next++
+			block.below = comments
+			return all
 		case p.text == "}":
 			depth--
+			head.above, comments = append(head.above, comments...), nil
+		case p.text != "" && depth == 1:
+			head = entryOf(p, "")
+			head.above, comments = comments, nil
+			all = append(all, head)
 		case p.text != "":
-			e := &entry{at: p.at, text: p.text, words: words(p.text), comment: p.comment, within: head}
-			if all = append(all, e); depth == 1 {
-				head, e.within = e.value(0), ""
-			}
-		case depth > 0 && (p.comment != "" || p.note != ""):
-			all = append(all, &entry{at: p.at, comment: p.comment, note: p.note, level: p.level})
-		}
-		t.next++
-		if depth == 0 && p.text == "}" {
-			return all
+			e := entryOf(p, head.value(0))
+			e.above, comments = comments, nil
+			all = append(all, e)
+		case depth > 0 && p.note != "":
+			all = append(all, &entry{at: p.at, note: p.note, level: p.level})
+		case depth > 0 && p.comment != "":
+			comments = append(comments, p.comment)
 		}
 	}
+	block.below = comments
 	return all
 }
 

@@ -152,8 +152,18 @@ func (c *converter) virtualServer(e *entry) {
 		} else {
 			write(c.p, inner, results[inner])
 		}
+		if inner == v["lb_algo"] && lacksDefaultFlag(inner.value(1), v, results) {
+			c.p.Entry("scheduler_flags = {}", "as in keepalived; without this line, LuaVS sets "+inner.value(1)+"-fallback")
+		}
 	}
 	c.p.Close("")
+}
+
+// lacksDefaultFlag reports whether keepalived sets no flag for a scheduler to which LuaVS would then add one.
+func lacksDefaultFlag(scheduler string, v map[string]*entry, results map[*entry]result) bool {
+	isSet := func(flag string) bool { return results[v[flag]].code != "" }
+	flags := []string{"sh-port", "sh-fallback", "mh-port", "mh-fallback", "flag-1", "flag-2", "flag-3"}
+	return (scheduler == "sh" || scheduler == "mh") && !slices.ContainsFunc(flags, isSet)
 }
 
 const sorryAtVIP = "the kernel drops what other machines send to a loopback address, so LuaVS sends these clients to the virtual address " +

@@ -29,6 +29,10 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"a wrong value does not", web("lb_algo rr; lb_algo best"), `lb_algo "rr"`, "best"},
 		{"the first script counts", web("quorum_up /bin/a; quorum_up /bin/b"), "/bin/a", "/bin/b"},
 		{"a flag follows its scheduler", web("sh-port; lb_algo sh; sh-fallback; mh-port"), "sh_fallback", "_port"},
+		{"sh gains no flag", web("lb_algo sh"), "scheduler_flags = {}", ""},
+		{"nor does mh, whose flag is ignored", web("mh-port; lvs_sched mh"), "scheduler_flags = {}", ""},
+		{"a flag replaces the default", web("lb_algo sh; sh-port"), "sh_port", "scheduler_flags"},
+		{"wrr has no default flag", web("lb_algo sh; lb_algo wrr"), "wrr", "scheduler_flags"},
 		{"numbered flags", web("lb_algo mh; flag-2; flag-1"), "mh_port, mh_fallback", ""},
 		{"fractions of seconds", web("delay_loop 0.5; connect_timeout 0"), "delay_loop (0.5)", "connect_timeout"},
 
@@ -102,7 +106,7 @@ func TestTheReportNamesWhatDiffers(t *testing.T) {
 		{group("10.0.0.1 80\nfwmark 7"), moved, false},
 		{group("10.0.0.1 80\n10.0.0.1 81"), moved, true},
 		{conf("HTTP_GET {\nurl {\npath /\nregex \"o k\"\nregex_options extended\n}\n}"), "no option extended", true},
-		{web("quorum_up /a/b"), "do not inherit the daemon's environment", true},
+		{web("quorum_up /a/b"), "only PATH and LANG", true},
 		{web("quorum_up /a/b"), "luavs plan --allow-exec=/a --exec-user root policy.lua --probe ", true},
 		{"global_defs {\n}\n" + conf(""), "out of", false},
 	} {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"luavs/luaapi/importer/draft"
@@ -100,26 +99,17 @@ func (c *converter) instance(in *instance) {
 	c.separate()
 	c.p.Open("vrrp "+draft.Quote(in.name())+" {", in.head.comment)
 	c.p.Remarks(in.notes)
+	fields := in.withComments(f)
 	c.noteRest(in.head, in.section, instanceWords)
-	for _, field := range f {
-		name, _, _ := strings.Cut(field, " ")
-		c.p.Entry(field, in.commentOf(name))
+	for _, field := range fields {
+		writeComments(c.p, field.above)
+		c.p.Entry(field.code, field.comment)
 	}
+	writeComments(c.p, in.head.below)
 	c.p.Close("")
 	if c.failover.sync.owner == in {
 		c.syncDaemon(c.failover.sync)
 	}
-}
-
-// fieldWords are the words from which fields come.
-var fieldWords = map[string]string{"interface": "interface", "id": "virtual_router_id", "every": "advert_int", "priority": "priority"}
-
-// commentOf returns the comment of the line from which a field comes.
-func (in *instance) commentOf(field string) string {
-	if word, ok := fieldWords[field]; ok {
-		return in.line(word).comment
-	}
-	return ""
 }
 
 // transportFields say where adverts go.

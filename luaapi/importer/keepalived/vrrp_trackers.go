@@ -78,6 +78,7 @@ func (c *converter) declare(t *tracker) {
 		c.noteInitFile(t)
 	}
 	c.noteRest(t.head, t.section, trackerWords)
+	writeComments(c.p, t.head.below)
 	if check != "" {
 		t.local = c.failover.newLocal("track_" + t.head.value(1))
 		c.separate()

@@ -1,7 +1,6 @@
 package keepalived
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -71,30 +70,23 @@ func (c *converter) noteRest(head *entry, s section, words vocabulary) {
 		word := e.value(0)
 		made, isKnown := words[word]
 		switch {
-		case isNotifyWord(word) && e.within == "":
-		case e.within != "":
-			c.keepComment(e)
+		case slices.Contains(notifyWords, word) && e.within == "": // its comments go with the script
+		case isNotifyWord(word), e.within != "":
+			writeComments(c.p, e.takeComments())
 		case len(e.words) == 0:
 			write(c.p, e, result{})
 		case foreign.KeepalivedVRRPBlocks.Has(word) && len(e.words) > 1:
 			c.p.Note(e.at, draft.Impossible, "%s: keepalived wants these values in braces, and misreads the lines that follow", e.text)
+		case word == "script": // its check shows the comments
 		case s.used[e]:
-			c.keepComment(e)
+			writeComments(c.p, e.takeComments())
 		case isKnown:
 			write(c.p, e, made)
 		case slices.ContainsFunc(s.lines, func(inner *entry) bool { return inner.within == word }):
 			c.p.Note(e.at, draft.Impossible, "%s: unknown word; keepalived takes its } for the end of %s", e.text, head.text)
 		default:
-			c.p.Note(e.at, draft.LeftOut, "%s: unknown word; keepalived passes over it", e.text)
+			write(c.p, e, result{note: "unknown word; keepalived passes over it"})
 		}
-	}
-}
-
-// keepComment writes the comment of a line that is merged into a field, unless that field or a check shows it.
-func (c *converter) keepComment(e *entry) {
-	word := e.value(0)
-	if e.comment != "" && word != "script" && !slices.Contains(slices.Collect(maps.Values(fieldWords)), word) {
-		c.p.Line("", word+": "+e.comment)
 	}
 }
 

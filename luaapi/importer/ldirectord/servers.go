@@ -14,7 +14,7 @@ import (
 )
 
 // maxServers bounds the real servers that ranges make.
-const maxServers = 20_000
+const maxServers = 100_000
 
 // realLine has address, method, weight, request, receive, and the lower and upper threshold.
 var realLine = regexp.MustCompile(`^(\S+)\s+(\w+)(?:\s+(\d{1,9}))?(?:\s+"(.*)"[, ]\s*"(.*)")?(?:\s+l:(\d{1,9}))?(?:\s+u:(\d{1,9}))?$`)
