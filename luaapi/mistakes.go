@@ -36,11 +36,36 @@ type Mistakes struct {
 	Files []beside.File
 }
 
-// Error returns one line for each mistake.
+// maxRepeats is how often a file can have the same error before only the first one is printed.
+const maxRepeats = 5
+
+// printed returns the errors to print. One that a file repeats many times, as a generated file does, appears once
+// with a count, so that it does not hide the others.
+func (m *Mistakes) printed() (list []Mistake) {
+	type kind struct{ file, text string }
+	counts, isPrinted := map[kind]int{}, map[kind]bool{}
+	for _, mistake := range m.List {
+		counts[kind{mistake.File, mistake.Text}]++
+	}
+	for _, mistake := range m.List {
+		k := kind{mistake.File, mistake.Text}
+		if isPrinted[k] {
+			continue
+		}
+		if counts[k] > maxRepeats {
+			mistake.Text += fmt.Sprintf(" (the same error occurs %d more times)", counts[k]-1)
+			isPrinted[k] = true
+		}
+		list = append(list, mistake)
+	}
+	return list
+}
+
+// Error returns one line for each mistake, or for all that repeat it many times.
 func (m *Mistakes) Error() string {
-	lines := make([]string, len(m.List))
-	for i, mistake := range m.List {
-		lines[i] = mistake.String()
+	var lines []string
+	for _, mistake := range m.printed() {
+		lines = append(lines, mistake.String())
 	}
 	return strings.Join(lines, "\n")
 }
@@ -49,7 +74,7 @@ func (m *Mistakes) Error() string {
 // the wrong part.
 func (m *Mistakes) Excerpts() string {
 	var b strings.Builder
-	for i, mistake := range m.List {
+	for i, mistake := range m.printed() {
 		if i > 0 {
 			b.WriteString("\n")
 		}

@@ -90,8 +90,8 @@ func TestHAProxyFrontends(t *testing.T) {
 
 func TestHAProxyFrontendsThatNeedADecision(t *testing.T) {
 	for _, tt := range []struct{ text, want string }{
-		{webSite + "redirect location http://x.example/ if { nbsrv(web) lt 2 }", "redirect: IPVS reads no requests"},
-		{webSite + "redirect location http://x.example/ if { nbsrv(web) eq 0 } { path /a }", "redirect: IPVS reads no requests"},
+		{webSite + "redirect location http://x.example/ if { nbsrv(web) lt 2 }", "redirect: IPVS does not inspect requests"},
+		{webSite + "redirect location http://x.example/ if { nbsrv(web) eq 0 } { path /a }", "redirect: IPVS does not inspect requests"},
 		{webSite + "redirect location http://x.example/ if { nbsrv(other) eq 0 }", "another backend"},
 		{webSite + "redirect location /sorry if { nbsrv(web) eq 0 }", "needs a fixed URL"},
 		{webSite + "redirect scheme https", "let the servers redirect"},
@@ -103,9 +103,9 @@ func TestHAProxyFrontendsThatNeedADecision(t *testing.T) {
 		{webSite + "bind :1000-29000", "more than 20000"},
 		{webSite + "bind /run/x.sock", "an IP address with a port"},
 		{webSite + "bind :$NONE", "--env NONE=VALUE"},
-		{webSite + "rate-limit sessions 10", "rate-limit: it has no counterpart"},
-		{"listen a :80\nserver a 192.168.0.1 ssl verify none", "IPVS begins no TLS"},
-		{"listen a :80\nserver a 192.168.0.1 track a", "track: want an enabled server"},
+		{webSite + "rate-limit sessions 10", "rate-limit: LuaVS has no equivalent"},
+		{"listen a :80\nserver a 192.168.0.1 ssl verify none", "IPVS does not add TLS"},
+		{"listen a :80\nserver a 192.168.0.1 track a", "track: expected an enabled server"},
 		{"listen a :80\nserver a db2", "--resolve db2=IP"},
 		{preferring + "{ srv_is_up(c) }", "use-server: choose"},
 		{preferring + "{ srv_is_up(b) } || { src 10.0.0.9 }", "use-server: choose"},

@@ -124,5 +124,5 @@ func choose(name string, files []draft.File) (format, error) {
 			}
 		}
 	}
-	return format{}, fmt.Errorf("import: cannot tell what kind of file %s is; say it with --from %s", files[0].Path, strings.Join(Formats(), "|"))
+	return format{}, fmt.Errorf("import: cannot tell what kind of file %s is; specify the format with --from %s", files[0].Path, strings.Join(Formats(), "|"))
 }

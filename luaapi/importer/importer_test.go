@@ -106,12 +106,12 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{ipvsadm.Import, rule + "for i in 1 2; do\nipvsadm -a -t 10.0.0.1:80 -r 192.168.0.$i\ndone", "only a shell can tell"},
 		{ipvsadm.Import, "true && ipvsadm " + rule, "only a shell can tell"},
 		{ipvsadm.Import, "ipvsadm -C; ipvsadm " + rule, "only a shell can tell"},
-		{ldirectord.Import, virtual + "\tsheduler=rr", `f:3: sheduler: ldirectord knows no such word below virtual (did you mean "scheduler"?)`},
+		{ldirectord.Import, virtual + "\tsheduler=rr", `f:3: sheduler: ldirectord has no such keyword below virtual (did you mean "scheduler"?)`},
 		{ldirectord.Import, virtual + "emailalert=root", "f:3: emailalert"},
 		{ldirectord.Import, virtual + "\treceive=\"(?!x)\"", "RE2"},
 		{ldirectord.Import, virtual + "\tpasswd=\"a#b\"", "# begins a comment"},
 		{ldirectord.Import, virtual + "\tservice=oracle", "no such check"},
-		{ldirectord.Import, virtual + "\treal=192.168.0.2 nat", "want gate, masq or ipip"},
+		{ldirectord.Import, virtual + "\treal=192.168.0.2 nat", "expected gate, masq or ipip"},
 		{ldirectord.Import, virtual + "\treal=1.0.0.0->9.0.0.0 gate", "more than 100000 real servers"},
 		{ldirectord.Import, virtual + "\tservice=ftp\n\trequest=\"ok.txt\"", "fetches nothing"},
 		{ldirectord.Import, virtual + "\tservice=mysql\n\tlogin=\"a\"\n\trequest=\"SHOW STATUS\"", "any row was enough"},
@@ -119,7 +119,7 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{ldirectord.Import, virtual + virtual, "is declared in f:1 already"},
 		{haproxy.Import, listen + "bind *:81", "f:4: bind *:81: IPVS needs one address"},
 		{haproxy.Import, listen + "bind 10.0.0.1:443 ssl crt x", "the servers must speak TLS"},
-		{haproxy.Import, listen + "mode http\nhttp-request deny if { path /a }", "IPVS reads no requests"},
+		{haproxy.Import, listen + "mode http\nhttp-request deny if { path /a }", "IPVS does not inspect requests"},
 		{haproxy.Import, listen + "option httpchk\nhttp-check expect ! string x", "f:5: http-check expect ! string: no field"},
 		{haproxy.Import, listen + "server b 192.168.0.2 send-proxy", "IPVS sends no header"},
 		{haproxy.Import, listen + `option httpchk "${PAGE}"`, "variable of HAProxy's environment"},
@@ -127,6 +127,52 @@ func TestWhatNeedsADecision(t *testing.T) {
 		p, err := withoutNames(tt.read, tt.text)
 		if err != nil || p.Complete() || !strings.Contains(fmt.Sprint(p.Notes), tt.want) {
 			t.Errorf("%s\ngot %v, %v; want %s", tt.text, p.Notes, err, tt.want)
+		}
+	}
+}
+
+func TestHeadingsOfHAProxyStayInPlace(t *testing.T) {
+	p, err := withoutNames(haproxy.Import, `# The site
+global
+# Public
+frontend www
+  bind 10.0.0.1:80 # the VIP
+  default_backend web
+# Shop
+backend web
+  server a 192.168.0.1:80`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := "-- The site\n\n-- Public\n-- bind: the VIP\n-- Shop\n"; !strings.HasPrefix(p.Text(), want) {
+		t.Errorf("got\n%s\nwant\n%s", p.Text(), want)
+	}
+}
+
+func TestExtendedALargeSiteIsImported(t *testing.T) {
+	const services, servers = 3000, 5
+	var keepalivedConf, haproxyConf strings.Builder
+	for i := range services {
+		vip := fmt.Sprintf("10.0.%d.%d", i/250, i%250+1)
+		fmt.Fprintf(&keepalivedConf, "virtual_server %s 80 {\nprotocol TCP\n", vip)
+		fmt.Fprintf(&haproxyConf, "listen web%d\nbind %s:80\n", i, vip)
+		for n := 1; n <= servers; n++ {
+			fmt.Fprintf(&keepalivedConf, "real_server 192.168.0.%d 80 {\nweight 2\nTCP_CHECK {\nconnect_timeout 3\n}\n}\n", n)
+			fmt.Fprintf(&haproxyConf, "server s%d 192.168.0.%[1]d:80 check\n", n)
+		}
+		keepalivedConf.WriteString("}\n")
+	}
+	for _, text := range []string{keepalivedConf.String(), haproxyConf.String()} {
+		path := filepath.Join(t.TempDir(), "large.conf")
+		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		p, err := Import([]string{path}, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Count(p.Text(), "real_server "); got != services*servers || !p.Complete() {
+			t.Errorf("%.20s: %d real servers; %q", text, got, p.Report())
 		}
 	}
 }

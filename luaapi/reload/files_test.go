@@ -54,7 +54,7 @@ func TestReadRejectsUnusableFiles(t *testing.T) {
 	for path, want := range map[string]string{
 		pipe:                            "not a regular file",
 		dir:                             "not a regular file",
-		big:                             "larger than 1048576 bytes",
+		big:                             "larger than 16777216 bytes",
 		filepath.Join(dir, "none.lua"):  "no such file",
 		filepath.Join(os.DevNull, "no"): "not a directory",
 		os.DevNull:                      "not a regular file",

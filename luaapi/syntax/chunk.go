@@ -13,10 +13,11 @@ import (
 	"github.com/yuin/gopher-lua/parse"
 
 	"luavs/checks/textfile"
+	"luavs/luaapi/internal/capacity"
 )
 
 // MaxSize is the size of the largest file in bytes.
-const MaxSize = 1 << 20
+const MaxSize = capacity.PolicyFile
 
 // A Chunk is a compiled Lua file. It is immutable, so any number of VMs can share it.
 type Chunk struct {

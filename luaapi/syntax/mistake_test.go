@@ -121,7 +121,7 @@ func TestLimits(t *testing.T) {
 		fmt.Fprintf(&constants, "f(%d) ", i)
 	}
 	for _, tt := range []struct{ name, src, want string }{
-		{"a large file", strings.Repeat(" ", MaxSize+1), "1:0 the file has 1048577 bytes; the limit is 1048576"},
+		{"a large file", strings.Repeat(" ", MaxSize+1), "1:0 the file has 16777217 bytes; the limit is 16777216"},
 		{"nested tables", deep("{", "1", "}"), "nested more than 200 levels deep"},
 		{"nested parentheses", deep("(", "1", ")"), "nested more than 200 levels deep"},
 		{"nested functions", deep("function() return ", "1", " end"), "nested more than 200 levels deep"},

@@ -27,7 +27,7 @@ func (resolve Resolver) IP(host string, family ipvs.Family, at Position, notes *
 		return netip.Addr{}, fmt.Errorf("cannot resolve %q on this machine: give its address with --resolve %s=IP", host, host)
 	}
 	ip := all[max(0, slices.IndexFunc(all, func(ip netip.Addr) bool { return ipvs.FamilyOf(ip) == family }))].Unmap()
-	notes.Note(at, Changed, "%s is %v now; the policy has the address, and only source.dns follows a name", host, ip)
+	notes.Note(at, Changed, "%s is %v now; the policy contains this fixed address; use source.dns to follow changes in DNS", host, ip)
 	return ip, nil
 }
 
@@ -54,7 +54,7 @@ func SplitPort(text string, otherwise uint16) (host string, port uint16, err err
 	}
 	n, err := net.LookupPort("ip", name) // of TCP or UDP
 	if err != nil || name[0] == '+' {
-		return "", 0, fmt.Errorf("%q is neither a port nor a name of /etc/services", name)
+		return "", 0, fmt.Errorf("%q is neither a port nor a name in /etc/services", name)
 	}
 	return host, uint16(n), nil
 }

@@ -72,6 +72,19 @@ next step`
 	}
 }
 
+func TestSimilarNotesAreReportedOnce(t *testing.T) {
+	p := &Policy{}
+	for line := 1; line <= 203; line++ {
+		p.Note(Position{"f", line}, Impossible, "server web%d: it has no port", line)
+	}
+	p.Note(Position{"f", 204}, Impossible, "bind *: it has no port")
+	want := `f:1: server web1: it has no port (and 202 more like it, marked in the policy) [decide]
+f:204: bind *: it has no port [decide]`
+	if got := strings.Join(p.Report(), "\n"); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
 func TestFromPerl(t *testing.T) {
 	for text, want := range map[string]string{
 		`^ok$`: `^ok\n?$`, `(a$|b)`: `(a\n?$|b)`, `\\$`: `\\\n?$`,

@@ -28,7 +28,7 @@ func (m *Machine) AddHost(text string) error {
 	name, address, _ := strings.Cut(text, "=")
 	ip, err := hostIP(address)
 	if name == "" || err != nil {
-		return errors.New("want a host name and its address, such as db1=192.168.0.1")
+		return errors.New("expected a host name and its address, such as db1=192.168.0.1")
 	}
 	if m.hosts == nil {
 		m.hosts = map[string][]netip.Addr{}
@@ -41,7 +41,7 @@ func (m *Machine) AddHost(text string) error {
 func (m *Machine) AddEnv(text string) error {
 	name, value, ok := strings.Cut(text, "=")
 	if name == "" || !ok {
-		return errors.New("want a variable and its value, such as PORT=5432")
+		return errors.New("expected a variable and its value, such as PORT=5432")
 	}
 	if m.Env == nil {
 		m.Env = map[string]string{}
@@ -58,7 +58,7 @@ func hostKey(name string) string { return strings.ToLower(strings.TrimSuffix(nam
 func hostIP(text string) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.Trim(text, "[]"))
 	if ip = ip.Unmap(); err != nil || ip.Zone() != "" || ip.IsUnspecified() {
-		return netip.Addr{}, errors.New("want one IP address without a port, such as 10.0.0.1 or 2001:db8::1")
+		return netip.Addr{}, errors.New("expected one IP address without a port, such as 10.0.0.1 or 2001:db8::1")
 	}
 	return ip, nil
 }

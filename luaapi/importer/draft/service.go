@@ -58,7 +58,7 @@ func (p *Policy) Service(s Service) error {
 	for _, server := range s.Servers {
 		p.Remarks(server.Remarks)
 		if seen[server.Addr] {
-			p.Note(server.At, Changed, "%v is in this virtual server twice; the first one counts", server.Addr)
+			p.Note(server.At, Changed, "%v is in this virtual server twice; only the first one is used", server.Addr)
 			continue
 		}
 		seen[server.Addr] = true

@@ -77,9 +77,9 @@ func (b *backend) source(l *line, o options, family ipvs.Family) string {
 	case err != nil:
 		b.remarks.Note(l.at, draft.Impossible, "%s: %v", l.name, err)
 	case name == "" || isIP(name) || portOffset.MatchString(l.arg(l.firstOption()-1)):
-		b.remarks.Note(l.at, draft.Impossible, "%s: want a name in DNS and a fixed port; for servers that a program adds, use source.file", l.name)
+		b.remarks.Note(l.at, draft.Impossible, "%s: expected a name in DNS and a fixed port; for servers that a program adds, use source.file", l.name)
 	case l.name == "server":
-		b.remarks.Note(l.at, draft.Changed, "server %s: source.dns follows %s, and makes a server of each of its addresses", l.arg(0), name)
+		b.remarks.Note(l.at, draft.Changed, "server %s: source.dns follows %s, and adds a server for each of its addresses", l.arg(0), name)
 	}
 	var f draft.Fields
 	f.Text("name", name)
@@ -107,7 +107,7 @@ func (b *backend) nameserver(o options) string {
 	const dnsPort = 53
 	all := s.all("nameserver")
 	if len(all) > 1 {
-		b.remarks.Note(all[1].at, draft.Changed, "nameserver: source.dns asks only the first one; without its field resolver, it asks those of /etc/resolv.conf")
+		b.remarks.Note(all[1].at, draft.Changed, "nameserver: source.dns queries only the first one; remove its field resolver to query those in /etc/resolv.conf")
 	}
 	addr, err := b.resolve.Address(withoutFamily(all[0].arg(1)), ipvs.INET, dnsPort, all[0].at, &b.remarks)
 	if err != nil {

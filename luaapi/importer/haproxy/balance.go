@@ -66,7 +66,7 @@ func (b *backend) algorithm() algorithm {
 	case algo == sourceHash, algo == "hash" && l.arg(1) == "src":
 		b.remarks.Note(l.at, draft.Changed, "balance %s: each client still keeps one server, but the hash function differs", algo)
 		if factor := b.last("hash-balance-factor"); factor.name != "" && factor.arg(0) != "0" {
-			b.remarks.Note(factor.at, draft.Impossible, "hash-balance-factor: IPVS moves no clients away from a busy server; remove it, or use leastconn")
+			b.remarks.Note(factor.at, draft.Impossible, "hash-balance-factor: IPVS does not move clients away from a busy server; remove it, or use leastconn")
 		}
 		return sourceHash
 	case slices.Contains([]algorithm{roundRobin, staticRR, leastConn, random, firstAvailable}, algo):

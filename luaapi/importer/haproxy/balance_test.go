@@ -35,12 +35,12 @@ func TestBalancingIsCarriedOver(t *testing.T) {
 		{"timeout client 2h\ntimeout server 1h", "", "ipvsadm --set 3600 0 0"},
 		{"timeout server 1m\ntimeout tunnel 2h", "", "ipvsadm --set 7200 0 0"},
 		{"option persist", "", `scheduler = "wrr"`},
-		{"option redispatch", "", "IPVS tries no second server"},
+		{"option redispatch", "", "IPVS does not retry on another server"},
 		{"balance random(1)", "", `scheduler = "wrr"`},
 		{"balance random(2)", "", `scheduler = "twos"`},
 		{"balance leastconn\nstick on dst", "weight 5", `{ name = "a" }`},
 		{"balance first", "backup maxconn 10", "first = true"},
-		{"timeout client 14m", "", "closes no idle connections"},
+		{"timeout client 14m", "", "does not close idle connections"},
 		{"retries 3", "", "IPVS does not retry"},
 	} {
 		if p := importPair(t, tt.directives, tt.options); !p.Complete() || !strings.Contains(p.Text(), tt.want) {
@@ -60,12 +60,12 @@ func TestBalancingThatNeedsADecision(t *testing.T) {
 		{"stick on dst if TRUE", "", "no conditions"},
 		{"stick on src table other", "", "shared tables"},
 		{"stick match dst", "", "no conditions"},
-		{"stick on req.ssl_sni", "", "reads no requests"},
+		{"stick on req.ssl_sni", "", "does not inspect requests"},
 		{"stick-table type ip size 1\nstick on src", "", "only the last client"},
 		{"stick on src", "backup non-stick", "all servers alike"},
-		{"stick on dst\nbalance source", "", "by chance"},
+		{"stick on dst\nbalance source", "", "at random"},
 		{"stick on dst\noption persist", "", "option persist"},
-		{"mode http\ncookie S insert", "", "reads no cookies"},
+		{"mode http\ncookie S insert", "", "does not inspect cookies"},
 		{"", "observe layer7", "no HTTP errors"},
 	} {
 		if p := importPair(t, tt.directives, tt.options); p.Complete() || !strings.Contains(p.Text(), tt.want) {

@@ -119,7 +119,7 @@ func (b *backend) timing(o options) (f draft.Fields) {
 func (b *backend) check(c connection, first bool, o options) (kind string, f draft.Fields) {
 	if b.method.name == "option external-check" {
 		if !filepath.IsAbs(b.command.arg(0)) {
-			b.remarks.Note(b.command.at, draft.Impossible, "external-check command: want the absolute path of a program")
+			b.remarks.Note(b.command.at, draft.Impossible, "external-check command: expected the absolute path of a program")
 		}
 		b.needs.Programs(filepath.Dir(b.command.arg(0)))
 		return "exec", append(draft.Texts(b.command.arg(0)), `convention = "haproxy"`)
@@ -145,7 +145,7 @@ func (b *backend) check(c connection, first bool, o options) (kind string, f dra
 		case kind == "redis":
 			kind, f = "tls", draft.Fields{`send = "PING\r\n"`, `expect = "+PONG"`}
 		default:
-			b.remarks.Note(b.method.at, draft.Impossible, "%s: the check does not use TLS now; see docs/reference/checks.md for its field tls", b.method.name)
+			b.remarks.Note(b.method.at, draft.Impossible, "%s: the check no longer uses TLS; see docs/reference/checks.md for its field tls", b.method.name)
 			r.tls = nil
 		}
 	}
@@ -258,7 +258,7 @@ func (b *backend) expectation(l *line) (match string, patterns []string) {
 		case len(words) == 1: // the pattern, whatever it says
 			words = append(words, word)
 		case among(word, "comment min-recv ok-status error-status tout-status on-success on-error status-code"):
-			b.remarks.Note(l.at, draft.LeftOut, "%s: left out; the check has its own way to wait and to report", word)
+			b.remarks.Note(l.at, draft.LeftOut, "%s: left out; LuaVS checks handle waiting and reporting themselves", word)
 			i++
 		case len(words) == 0 && strings.HasPrefix(word, "!"):
 			match, words = "! ", strings.Fields(word[1:])

@@ -65,7 +65,7 @@ func (c *converter) entrance(s *section, l listener) entrance {
 			s.remarks.Note(s.head.at, draft.Impossible, "nbsrv: the clients of %s depend on the servers of another backend: write a policy function", e.usual.backend.name())
 		}
 	case e.usual.rule != nil && e.usual.rule.redirects():
-		s.remarks.Note(e.usual.rule.at, draft.Impossible, "%s: IPVS reads no requests; let the servers redirect, or keep HAProxy for %v", e.usual.rule.name, l.addr)
+		s.remarks.Note(e.usual.rule.at, draft.Impossible, "%s: IPVS does not inspect requests; let the servers redirect, or keep HAProxy for %v", e.usual.rule.name, l.addr)
 	case e.outage.backend != nil:
 		s.remarks.Note(s.head.at, draft.Impossible, "nbsrv: %v leads to a backend only during an outage: write a policy function", l.addr)
 	default:
@@ -102,7 +102,7 @@ func (c *converter) follow(s *section, at situation) outcome {
 	case rule.name == "" && s.is("frontend"):
 		return outcome{}
 	case target == nil:
-		s.remarks.Note(rule.at, draft.Impossible, "%s: the files have no backend %s", rule.name, rule.arg(0))
+		s.remarks.Note(rule.at, draft.Impossible, "%s: the imported files have no backend %s", rule.name, rule.arg(0))
 		return outcome{}
 	case target.disabled() || target.isPage():
 		return outcome{}
@@ -157,13 +157,13 @@ func (s *section) noteRule(l *line) {
 	l.noted = true
 	switch {
 	case l.servesMetrics():
-		s.remarks.Note(l.at, draft.Changed, "%s use-service: the servers get these requests now; LuaVS has its own metrics", l.name)
+		s.remarks.Note(l.at, draft.Changed, "%s use-service: these requests now go to the servers; LuaVS has its own metrics", l.name)
 	case among(l.arg(0), "set-header add-header") && strings.HasPrefix(strings.ToLower(l.arg(1)), "x-forwarded-"):
-		s.remarks.Note(l.at, draft.Changed, "%s: no header is added now; servers see the address of the client itself", l.arg(1))
+		s.remarks.Note(l.at, draft.Changed, "%s: the header is no longer added; servers see the client's address directly", l.arg(1))
 	case l.name == "use-server":
 		s.remarks.Note(l.at, draft.Impossible, "use-server: choose the server in a policy function, which can count the servers of a monitor, or with policy.primary")
 	default:
-		s.remarks.Note(l.at, draft.Impossible, "%s: IPVS reads no requests; move this rule to the servers or the firewall, or keep HAProxy behind LuaVS", l.name)
+		s.remarks.Note(l.at, draft.Impossible, "%s: IPVS does not inspect requests; move this rule to the servers or the firewall, or keep HAProxy behind LuaVS", l.name)
 	}
 }
 

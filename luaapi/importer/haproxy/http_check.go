@@ -200,7 +200,7 @@ func (b *backend) statusMatcher(l *line, match, pattern string) func(code int) b
 		first, err1 := strconv.Atoi(from)
 		last, err2 := strconv.Atoi(cmp.Or(to, from))
 		if err1 != nil || err2 != nil {
-			b.remarks.Note(l.at, draft.Impossible, "http-check expect status: want codes such as 200,300-310, got %q", part)
+			b.remarks.Note(l.at, draft.Impossible, "http-check expect status: expected codes such as 200,300-310, got %q", part)
 		}
 		for code := first; code <= min(last, maxStatus); code++ {
 			listed[code] = true

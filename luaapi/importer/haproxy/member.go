@@ -33,7 +33,7 @@ func readMember(at draft.Position, addr netip.AddrPort, o options) member {
 		shutsDown:        o.text("on-marked-down") == "shutdown-sessions",
 		shutsDownBackups: o.text("on-marked-up") == "shutdown-backup-sessions",
 	}
-	o.note("cookie", draft.LeftOut, "left out; IPVS reads no cookies")
+	o.note("cookie", draft.LeftOut, "left out; IPVS does not inspect cookies")
 	// The thresholds of IPVS are no counterpart: they count closed connections too, and refuse clients.
 	if m.maxConn > 0 {
 		o.note("maxconn", draft.Changed, "IPVS has no queue, so the server must limit its connections itself")

@@ -8,7 +8,7 @@ import (
 // writeMonitor writes a backend that gets no clients. HAProxy still checks its servers, and nothing else in
 // the section has an effect.
 func (b *backend) writeMonitor(p *draft.Policy) error {
-	b.remarks.Note(b.head.at, draft.LeftOut, "%s %s: no address leads here, so its servers are only checked", b.head.name, b.name())
+	b.remarks.Note(b.head.at, draft.LeftOut, "%s %s: no frontend uses it, so its servers are only checked", b.head.name, b.name())
 	return p.Monitor(b.monitor())
 }
 
@@ -22,7 +22,7 @@ func (b *backend) monitor() draft.Service {
 		}
 		addr, err := b.serverAddress(l, ipvs.ServiceKey{Family: ipvs.INET})
 		if err != nil {
-			b.remarks.Note(l.at, draft.Changed, "server %s is not checked now: %v", l.arg(0), err)
+			b.remarks.Note(l.at, draft.Changed, "server %s is no longer checked: %v", l.arg(0), err)
 			continue
 		}
 		server := draft.Server{At: l.at, Name: l.arg(0), Remarks: l.comments.Take(), Checks: b.checks(o)}

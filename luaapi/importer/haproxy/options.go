@@ -59,7 +59,7 @@ func (o options) has(name string) bool { return o.text(name) != "" && o.text(nam
 func (o options) number(name string) int {
 	n, err := strconv.ParseUint(o.text(name), 10, 31)
 	if err != nil {
-		o.note(name, draft.Impossible, "want a number")
+		o.note(name, draft.Impossible, "expected a number")
 		return 0
 	}
 	return int(n)
@@ -77,7 +77,7 @@ func duration(at draft.Position, text string, remarks *draft.Remarks) time.Durat
 		"us": time.Microsecond, "": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
 	}[text[len(digits):]]
 	if text != "" && (err != nil || unit == 0) {
-		remarks.Note(at, draft.Impossible, "want a time such as 2s, got %q", text)
+		remarks.Note(at, draft.Impossible, "expected a duration such as 2s, got %q", text)
 	}
 	return time.Duration(n) * unit
 }

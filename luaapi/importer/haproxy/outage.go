@@ -41,7 +41,7 @@ func (b *backend) addRedirect(s *draft.Service, l *line) {
 		return
 	}
 	if l.after("prefix") != "" {
-		b.remarks.Note(l.at, draft.Changed, "redirect prefix: the path of the request is not added now")
+		b.remarks.Note(l.at, draft.Changed, "redirect prefix: the request path is no longer appended")
 	}
 	if code := l.after("code"); code != "" && code != "302" {
 		b.remarks.Note(l.at, draft.Changed, "redirect code %s: the status is 302 now", code)

@@ -138,7 +138,7 @@ func (c *converter) writeOthers(p *draft.Policy, sections []*section, standIns m
 		case isProxy:
 			s.remarks.Note(s.head.at, draft.LeftOut, "backend %s: left out; it has neither clients nor servers", s.name())
 		case s.is("log-forward"):
-			s.remarks.Note(s.head.at, draft.Impossible, "log-forward: LuaVS relays no logs; declare a virtual server for them, or keep HAProxy")
+			s.remarks.Note(s.head.at, draft.Impossible, "log-forward: LuaVS does not relay logs; declare a virtual server for them, or keep HAProxy")
 		default:
 			s.remarks.Note(s.head.at, draft.LeftOut, "%s: left out; these are settings of HAProxy itself", s.head.name)
 			s.noteConditions()
@@ -153,7 +153,7 @@ func (b *backend) write(p *draft.Policy, entrances []entrance) error {
 		p.Advise("%s has no servers yet: add them with luavs add, or let them register themselves with source.serf (docs/reference/sources.md)", b.name())
 	}
 	if mode := b.last("mode"); mode.arg(0) == "http" {
-		b.remarks.Note(mode.at, draft.Changed, "mode http: all requests of a connection go to one server now")
+		b.remarks.Note(mode.at, draft.Changed, "mode http: all requests on a connection now go to the same server")
 	}
 	for _, e := range entrances {
 		s := draft.Service{At: b.head.at, Name: b.name()}

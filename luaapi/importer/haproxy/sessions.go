@@ -20,7 +20,7 @@ func (b *backend) noteIdleTimeout() {
 		b.remarks.Note(l.at, draft.Changed, "%s: IPVS forgets a connection that is idle for 15 minutes; use TCP keepalives, or run ipvsadm --set %d 0 0",
 			l.name, int(idle.Seconds()))
 	case idle < ipvsIdleTimeout:
-		b.remarks.Note(l.at, draft.Changed, "%s: IPVS closes no idle connections, and forgets them after 15 minutes", l.name)
+		b.remarks.Note(l.at, draft.Changed, "%s: IPVS does not close idle connections, but forgets them after 15 minutes", l.name)
 	}
 }
 
@@ -45,7 +45,7 @@ func (b *backend) noteRetries() {
 	switch {
 	case retries.arg(0) == "0":
 	case redispatch.name != "":
-		b.remarks.Note(redispatch.at, draft.Changed, "option redispatch: IPVS tries no second server, so clients fail until a check notices; observe = true shortens that")
+		b.remarks.Note(redispatch.at, draft.Changed, "option redispatch: IPVS does not retry on another server, so clients fail until a check notices; observe = true shortens that")
 	case retries.name != "":
 		b.remarks.Note(retries.at, draft.Changed, "retries: IPVS does not retry; a client that is refused must connect again")
 	}

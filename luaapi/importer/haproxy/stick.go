@@ -41,7 +41,7 @@ func (b *backend) stickiness() stickiness {
 		b.noteSingleEntry()
 		return stickToOne
 	default:
-		b.remarks.Note(at, draft.Impossible, "stick on %s: IPVS reads no requests; set persistence to keep clients by address", sample)
+		b.remarks.Note(at, draft.Impossible, "stick on %s: IPVS does not inspect requests; set persistence to keep clients by address", sample)
 	}
 	return noSticking
 }
@@ -83,7 +83,7 @@ func (b *backend) weighForSticking(s *draft.Service, algo algorithm) {
 		}
 	case sourceHash, random:
 		b.remarks.Note(b.last("balance").at, draft.Impossible,
-			"balance %s: HAProxy chose the one server by chance; declare the server that has the clients now first", algo)
+			"balance %s: HAProxy chose the single server at random; declare the server that has the clients now first", algo)
 	}
 }
 
@@ -118,7 +118,7 @@ func (b *backend) noteCookies() {
 	switch {
 	case l.name == "":
 	case b.speaksHTTP():
-		b.remarks.Note(l.at, draft.Impossible, `%s: IPVS reads no cookies; persistence = "30m" keeps clients with their server by address`, l.name)
+		b.remarks.Note(l.at, draft.Impossible, `%s: IPVS does not inspect cookies; persistence = "30m" keeps clients with their server by address`, l.name)
 	default:
 		b.remarks.Note(l.at, draft.LeftOut, "%s: left out; it has no effect in mode tcp", l.name)
 	}

@@ -44,7 +44,7 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 			continue
 		}
 		if taken[field] {
-			b.cannot(l, what+" for the same answer")
+			b.cannot(l, what+" for the same response")
 			continue
 		}
 		taken[field] = true

@@ -33,7 +33,7 @@ func (b *backend) trackedChecks(tracker options, own netip.Addr) draft.Fields {
 		b.remarks = append(b.remarks, owner.remarks...)
 		return checks
 	}
-	tracker.note("track", draft.Impossible, "want an enabled server with checks and a fixed address; give this server the check of the other one, with its addr and port")
+	tracker.note("track", draft.Impossible, "expected an enabled server with checks and a fixed address; give this server the check of the other one, with its addr and port")
 	return nil
 }
 

@@ -38,12 +38,12 @@ func (s *section) noteUnused() {
 		case l.used && l.err != nil && !among(l.name, "bind stats server server-template"):
 			s.remarks.Note(l.at, draft.Impossible, "%s: %v", l.name, l.err)
 		case among(l.name, "stats monitor-uri") && s.is("frontend listen backend"):
-			s.remarks.Note(s.head.at, draft.Changed, "%s: the servers get the requests for this page now; see luavs status, the dashboard and the metrics", l.name)
+			s.remarks.Note(s.head.at, draft.Changed, "%s: requests for this page now go to the servers; see luavs status, the dashboard and the metrics", l.name)
 		case l.used, l.negated, among(l.name, "stats monitor-uri acl"):
 		case l.name == "option forwardfor" && s.speaksHTTP(), l.name == "reqadd" && strings.HasPrefix(strings.ToLower(l.arg(0)), "x-forwarded-"):
-			s.remarks.Note(l.at, draft.Changed, "%s: no header is added now; servers see the address of the client itself", l.name)
+			s.remarks.Note(l.at, draft.Changed, "%s: the header is no longer added; servers see the client's address directly", l.name)
 		case l.name == "email-alert":
-			s.remarks.Note(l.at, draft.Changed, "email-alert: nobody gets mail until you add notify.mail")
+			s.remarks.Note(l.at, draft.Changed, "email-alert: no mail will be sent until you add notify.mail")
 		case s.ignores(l), l.isIn(harmless), l.isIn("option_*") && !l.isIn(decisiveOptions):
 			others = append(others, l.name)
 		case l.isIn("use-server http-request tcp-request tcp-response redirect block req*"):
@@ -51,7 +51,7 @@ func (s *section) noteUnused() {
 		case l.isIn("http-response http-after-response rsp*"):
 			s.remarks.Note(l.at, draft.Changed, "%s: clients get the response as the server sends it", l.name)
 		case !l.isIn(".if .elif .else .endif"):
-			s.remarks.Note(l.at, draft.Impossible, "%s: it has no counterpart, and may change who gets traffic; remove it if it does not", l.name)
+			s.remarks.Note(l.at, draft.Impossible, "%s: LuaVS has no equivalent, and may change who gets traffic; remove it if it does not", l.name)
 		}
 	}
 	if len(others) > 0 {
@@ -81,9 +81,9 @@ const decisiveServerOptions = "redir source usesrc interface socks4 namespace se
 
 // noteUnusedOptions tells what became of the options that neither the server nor its checks have.
 func noteUnusedOptions(o options) {
-	o.note("ssl", draft.Impossible, "IPVS begins no TLS, so the server gets what clients send; let them speak TLS, or use a port without it")
+	o.note("ssl", draft.Impossible, "IPVS does not add TLS, so the server receives what clients send; let the clients use TLS, or use a port without it")
 	for _, name := range []string{"send-proxy", "send-proxy-v2"} {
-		o.note(name, draft.Impossible, "IPVS sends no header, as servers see the address of the client; switch the PROXY protocol off there and in the check")
+		o.note(name, draft.Impossible, "IPVS sends no header, because servers see the client's address; turn off the PROXY protocol on the server and in the check")
 	}
 	for name := range strings.FieldsSeq(decisiveServerOptions) {
 		o.note(name, draft.Impossible, "IPVS forwards the client's own packets to the server; remove this option if the server accepts them")

@@ -81,7 +81,7 @@ func (c *converter) command(at draft.Position, code string, words []string) erro
 		c.remarks.Note(at, draft.Changed, "%s: not part of the IPVS table; keep the command, or see docs/migration/ipvsadm.md for the same in Lua", code)
 		return nil
 	case is("-C --clear -D --delete-service -d --delete-server") && c.script.branches:
-		c.remarks.Note(at, draft.LeftOut, "%s: left out, as the part of a script that cleans up", code)
+		c.remarks.Note(at, draft.LeftOut, "%s: left out, because it belongs to the cleanup part of the script", code)
 		return nil
 	case is("-C --clear"):
 		return c.kernel.Flush()

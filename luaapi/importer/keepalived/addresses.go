@@ -36,7 +36,7 @@ func (c *converter) group(e *entry) {
 	name := e.value(1)
 	if c.groups[name] != nil {
 		if c.groups[name] != e {
-			c.p.Note(e.at, draft.LeftOut, "%s: line %d has this group already", e.text, c.groups[name].at.Line)
+			c.p.Note(e.at, draft.LeftOut, "%s: line %d already declares this group", e.text, c.groups[name].at.Line)
 		}
 		return
 	}
@@ -55,7 +55,7 @@ func (c *converter) group(e *entry) {
 func groupLine(e *entry) result {
 	if e.words[0] == "fwmark" {
 		if _, err := strconv.ParseUint(e.value(1), 10, 32); err != nil {
-			return leftOut("keepalived wants a number")
+			return leftOut("keepalived expects a number")
 		}
 		return result{code: draft.Quote(strings.TrimSpace("fwmark " + e.value(1) + " " + e.value(2)))}
 	}

@@ -13,7 +13,7 @@ import (
 func connections() map[string]rule {
 	return with(timings(0), map[string]rule{
 		"connect_ip": isText, "connect_port": isNumber(1, 65535), "bindto": isText, "bind_if": isText,
-		"fwmark": isNumber(1, 1<<32-1), "bind_port": passedOver("checks take any free port"),
+		"fwmark": isNumber(1, 1<<32-1), "bind_port": passedOver("checks use any free source port"),
 	})
 }
 
@@ -27,7 +27,7 @@ func (c *converter) checkerRules(block *entry) map[string]rule {
 				return made
 			},
 			"virtualhost": isText, "http_protocol": isText, "enable_sni": isTruth, "tls_compliant": isFlag,
-			"fast_recovery": passedOver("LuaVS checks each url by itself"),
+			"fast_recovery": passedOver("LuaVS checks each url separately"),
 		})
 	case "SMTP_CHECK":
 		return with(connections(), map[string]rule{"helo_name": isText})
@@ -52,7 +52,7 @@ func (c *converter) checkerRules(block *entry) map[string]rule {
 // isTimeout reads the time limit of a program, which is delay_loop without one.
 func isTimeout(e *entry) result {
 	if e.value(1) == "0" {
-		return leftOut("0 is delay_loop")
+		return leftOut("0 means the value of delay_loop")
 	}
 	return isNumber(1, maxNumber)(e)
 }
@@ -65,7 +65,7 @@ func isHex(e *entry) result {
 	case strings.ContainsAny(text, "xX"):
 		return impossible("LuaVS compares whole bytes, so X cannot stand for any digit")
 	case text == "" || strings.Trim(text, "0123456789abcdefABCDEF \t") != "":
-		return leftOut("keepalived wants hexadecimal digits")
+		return leftOut("keepalived expects hexadecimal digits")
 	}
 	return result{code: e.name() + " " + draft.Quote(text)}
 }
@@ -93,7 +93,7 @@ func urlRules(entries []*entry) map[string]rule {
 		},
 		"digest": func(e *entry) result {
 			if len(e.value(1)) != 32 || strings.Trim(e.value(1), "0123456789abcdefABCDEF") != "" {
-				return leftOut("keepalived wants 32 hexadecimal digits")
+				return leftOut("keepalived expects 32 hexadecimal digits")
 			}
 			return isText(e)
 		},
@@ -109,7 +109,7 @@ func urlRules(entries []*entry) map[string]rule {
 				return impossible("LuaVS cannot read this expression: %v", err)
 			}
 			if noMatch {
-				return impossible("LuaVS only looks for text that must be there: write a check.lua that looks for text that must not")
+				return impossible("LuaVS cannot negate a match; write a check.lua that fails if the text is present")
 			}
 			return result{code: "regex " + draft.Quote(text)}
 		},
@@ -152,7 +152,7 @@ func (c *converter) checker(e *entry) {
 	}
 	switch kind {
 	case "BFD_CHECK":
-		c.p.Note(e.at, draft.Impossible, "BFD_CHECK: LuaVS speaks no BFD; add TCP_CHECK, or leave this virtual server to keepalived")
+		c.p.Note(e.at, draft.Impossible, "BFD_CHECK: LuaVS does not support BFD; add TCP_CHECK, or leave this virtual server to keepalived")
 		return
 	case "FILE_CHECK":
 		c.fileCheck(e)

@@ -51,7 +51,7 @@ func unescaped(c byte) byte {
 
 const (
 	noCommand    = "it names no program, or a quote is not closed"
-	wordsIgnored = "keepalived runs it without the words behind it, because no quotes are around all"
+	wordsIgnored = "keepalived runs it without its arguments, because the whole command is not in quotes"
 )
 
 // commandOf returns the program of a line with its arguments, which keepalived wants in quotes, and the words
@@ -81,11 +81,11 @@ func remarkOn(command []string) result {
 	}
 	switch {
 	case strings.Contains(strings.Join(command, " "), "ipvsadm"):
-		return impossible("LuaVS reverts what it changes in the policy's virtual servers: declare that in the policy, or keep the script if it changes none")
+		return impossible("LuaVS reverts changes that ipvsadm makes to the policy's virtual servers; declare them in the policy, or keep the script if it changes none of them")
 	case has("keepalived", "keepalived.service"):
-		return impossible("keepalived will not run any more; name luavs instead, or use luavs yield")
+		return impossible("keepalived will no longer be running; refer to luavs instead, or use luavs yield")
 	case has("|", "||", "&&", ";", ">", ">>", "&>", "2>&1", ">/dev/null"):
-		return result{note: "as with keepalived, no shell reads this line, so all its words are arguments", level: draft.Changed}
+		return result{note: "as with keepalived, no shell interprets this line, so pipes and redirections are passed as arguments", level: draft.Changed}
 	}
 	return result{}
 }

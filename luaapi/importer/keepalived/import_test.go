@@ -61,23 +61,23 @@ func TestNotes(t *testing.T) {
 		name, text, want string
 		level            draft.Level
 	}{
-		{"misspelt", conf("weigth 1"), `weigth 1: unknown word (did you mean "weight"?); keepalived passes over it`, draft.LeftOut},
-		{"an equals sign", conf("weight=1"), `weight=1: unknown word (did you mean "weight"?); keepalived passes over it`, draft.LeftOut},
+		{"misspelt", conf("weigth 1"), `weigth 1: unknown keyword (did you mean "weight"?); keepalived ignores it`, draft.LeftOut},
+		{"an equals sign", conf("weight=1"), `weight=1: unknown keyword (did you mean "weight"?); keepalived ignores it`, draft.LeftOut},
 		{"a quote", conf("virtualhost \"a"), `virtualhost "a: it has no value; left out`, draft.LeftOut},
 		{
 			"a quorum out of reach", strings.Replace(conf("weight 2"), "protocol", "quorum 2\nhysteresis 1\nprotocol", 1),
-			"hysteresis 1: all servers together weigh less than quorum and hysteresis, so keepalived never uses them; LuaVS does", draft.Changed,
+			"hysteresis 1: the weights of all servers add up to less than quorum plus hysteresis, so keepalived never uses them; LuaVS does", draft.Changed,
 		},
-		{"BFD", conf("BFD_CHECK {\nname a\n}"), "BFD_CHECK: LuaVS speaks no BFD; add TCP_CHECK, or leave this virtual server to keepalived", draft.Impossible},
-		{"DPVS", "virtual_server 10.0.0.1 80 {\nprotocol TCP\nlb_kind FNAT\nreal_server 1.1.1.1 80 { }\n}", "lb_kind FNAT: FNAT is of DPVS, not of Linux's IPVS", draft.Impossible},
+		{"BFD", conf("BFD_CHECK {\nname a\n}"), "BFD_CHECK: LuaVS does not support BFD; add TCP_CHECK, or leave this virtual server to keepalived", draft.Impossible},
+		{"DPVS", "virtual_server 10.0.0.1 80 {\nprotocol TCP\nlb_kind FNAT\nreal_server 1.1.1.1 80 { }\n}", "lb_kind FNAT: FNAT exists only in DPVS, not in Linux IPVS", draft.Impossible},
 		{"any digit", conf("UDP_CHECK {\nrequire_reply 0X\n}"), "require_reply 0X: LuaVS compares whole bytes, so X cannot stand for any digit", draft.Impossible},
 		{"two values", conf("weight 2 3"), "weight 2 3: keepalived reads only weight 2", draft.LeftOut},
 		{"a value of a flag", strings.Replace(conf(""), "protocol", "alpha off\nprotocol", 1), "alpha off: keepalived reads only alpha", draft.LeftOut},
 		{"a quote in a command", conf("notify_up \"/bin/a 'b\""), "notify_up \"/bin/a 'b\": it names no program, or a quote is not closed; left out", draft.LeftOut},
-		{"a name", strings.Replace(conf(""), "real", "real_server web1 80 {\n}\nreal", 1), "real_server web1 80: keepalived ignores it, because it wants an IP address, a blank and a port", draft.Changed},
+		{"a name", strings.Replace(conf(""), "real", "real_server web1 80 {\n}\nreal", 1), "real_server web1 80: keepalived ignores it, because it expects an IP address and a port, separated by a space", draft.Changed},
 		{"no include", conf("") + "include none.conf", "include none.conf: no such file", draft.LeftOut},
 		{"an include elsewhere", "include /etc/hostname", "include /etc/hostname: " + errOutside.Error(), draft.Impossible},
-		{"a namespace", conf("") + "net_namespace blue", "net_namespace blue: run luavs in it: ip netns exec blue luavs run ...", draft.Changed},
+		{"a namespace", conf("") + "net_namespace blue", "net_namespace blue: run luavs in this namespace: ip netns exec blue luavs run ...", draft.Changed},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			p := imported(t, filepath.Join(t.TempDir(), "keepalived.conf"), tt.text, Options{})
@@ -93,7 +93,7 @@ func TestNotes(t *testing.T) {
 
 func TestALostServerIsReported(t *testing.T) {
 	p := imported(t, "keepalived.conf", conf("real_server 192.168.0.2 80 {\nweight 3"), Options{})
-	if report := p.Report(); !strings.Contains(report[0], "real_server 192.168.0.2 80: keepalived passes over it, because a } is missing") {
+	if report := p.Report(); !strings.Contains(report[0], "real_server 192.168.0.2 80: keepalived ignores it, because a } is missing") {
 		t.Errorf("got %q", report)
 	}
 }
@@ -140,6 +140,18 @@ func TestInputThatGrowsIsRefused(t *testing.T) {
 		if err == nil || errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestTheLimitCountsLines(t *testing.T) {
+	const lines = 7
+	files := []draft.File{{Path: "f", Text: conf("TCP_CHECK { }") + "\n"}}
+	if err := importLines(&draft.Policy{}, files, Options{}, lines); err != nil {
+		t.Error(err)
+	}
+	err := importLines(&draft.Policy{}, files, Options{}, lines-1)
+	if err == nil || !strings.HasPrefix(err.Error(), "f:7: the configuration has more than 6 lines") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -60,7 +60,7 @@ func (r *lineReader) include(at draft.Position, pattern, comment string) error {
 	return nil
 }
 
-var errOutside = errors.New("is outside of the directory of keepalived.conf: name a directory that has it with --root, such as --root /")
+var errOutside = errors.New("is outside the directory of keepalived.conf; pass a directory that contains it with --root, such as --root /")
 
 // find returns the files that match a pattern, as they are called on this machine.
 func (r *lineReader) find(at draft.Position, pattern string) ([]string, error) {

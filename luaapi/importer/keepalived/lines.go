@@ -73,7 +73,7 @@ func (r *lineReader) file(path, text string) error {
 // the name.
 func (r *lineReader) line(at draft.Position, code, comment string) (open string, err error) {
 	if r.depth++; r.depth > maxDepth {
-		return "", fmt.Errorf("%s: more than %d includes or variables in each other", at, maxDepth)
+		return "", fmt.Errorf("%s: more than %d levels of nested includes or variables", at, maxDepth)
 	}
 	defer func() { r.depth-- }()
 	if r.work += len(code); r.work > maxWork {

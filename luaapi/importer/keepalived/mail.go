@@ -26,11 +26,11 @@ func (c *converter) mail(global section) {
 	}
 	c.p.Line("", "")
 	if slices.ContainsFunc(recipients, isNoMailbox) {
-		write(c.p, server, result{note: "nobody gets mail; write notify.mail with recipients such as root@localhost", level: draft.Changed})
+		write(c.p, server, result{note: "no mail will be sent; add notify.mail with recipients such as root@localhost", level: draft.Changed})
 		return
 	}
 	if _, _, err := net.SplitHostPort(server.value(1)); err == nil || strings.ContainsAny(server.value(1), " \t") {
-		write(c.p, server, result{note: "nobody gets mail, because keepalived wants a host, a blank and a port; write notify.mail", level: draft.Changed})
+		write(c.p, server, result{note: "no mail will be sent, because keepalived expects a host and a port, separated by a space; write notify.mail", level: draft.Changed})
 		return
 	}
 	var f draft.Fields

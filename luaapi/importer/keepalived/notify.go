@@ -15,7 +15,7 @@ var (
 	// unmatchedScripts run at events that LuaVS does not have.
 	unmatchedScripts = map[string]string{
 		"notify_deleted":             "LuaVS runs no script when a reload removes a vrrp; run it yourself then",
-		"notify_master_rx_lower_pri": `LuaVS repeats the event "master" after a split brain; start the script in a handler of that`,
+		"notify_master_rx_lower_pri": `LuaVS repeats the event "master" after a split brain; start the script from a handler for that event`,
 	}
 )
 
@@ -83,7 +83,7 @@ func (c *converter) scriptTable(call string, members []string, lines []*entry, w
 	holds := map[string]*entry{}
 	for _, e := range scripts {
 		if first := holds[e.value(0)]; first != nil {
-			write(c.p, e, leftOut("line %d has it already, which holds", first.at.Line))
+			write(c.p, e, leftOut("line %d already sets this, and keepalived uses the first", first.at.Line))
 			continue
 		}
 		made := c.script(e)
@@ -91,7 +91,7 @@ func (c *converter) scriptTable(call string, members []string, lines []*entry, w
 			made.code, holds[e.value(0)] = e.name()+" = "+made.code, e
 		}
 		if e.value(0) == "startup_script" && made.note == "" {
-			made.note, made.level = "LuaVS does not wait for it; if it must end first, use ExecStartPre in the unit", draft.Changed
+			made.note, made.level = "LuaVS does not wait for it; if it must finish first, use ExecStartPre in the unit", draft.Changed
 		}
 		write(c.p, e, made)
 	}
@@ -104,7 +104,7 @@ func (c *converter) noteFIFOs(global section) {
 	for _, e := range global.lines {
 		word := e.value(0)
 		if word == "notify_fifo" || word == "vrrp_notify_fifo" && c.vrrp || word == "lvs_notify_fifo" && hasServers {
-			write(c.p, e, impossible("LuaVS writes to no FIFO; let a notify script or an event handler do the work of its reader"))
+			write(c.p, e, impossible("LuaVS does not write to FIFOs; let a notify script or an event handler do the work of its reader"))
 		}
 	}
 }

@@ -117,9 +117,9 @@ func (c *converter) file(entries []*entry) {
 			c.vrrpBlock(e)
 			blank = strings.HasSuffix(c.p.Text(), "\n\n")
 		case e.words[0] == "SSL":
-			c.p.Note(e.at, draft.Changed, "SSL: SSL_GET shows no client certificate now; for one, write check = check.https { certificate = ... }")
+			c.p.Note(e.at, draft.Changed, "SSL: SSL_GET no longer presents a client certificate; to present one, write check = check.https { certificate = ... }")
 		case strings.HasPrefix(e.words[0], "net_namespace"):
-			c.p.Note(e.at, draft.Changed, "%s: run luavs in it: ip netns exec %s luavs run ...", e.text, e.value(1))
+			c.p.Note(e.at, draft.Changed, "%s: run luavs in this namespace: ip netns exec %s luavs run ...", e.text, e.value(1))
 		default:
 			c.others = append(c.others, e.words[0])
 			blank = true // it leaves no gap
@@ -131,16 +131,16 @@ func (c *converter) file(entries []*entry) {
 func (c *converter) advise(notFor int) {
 	say := c.p.Advise
 	if notFor > 0 {
-		say("left out %s for other machines; --id NAME reads those of another one", count(notFor, "line"))
+		say("left out %s for other machines; use --id NAME to import the lines of another machine", count(notFor, "line"))
 	}
 	if len(c.others) > 0 {
 		say("%s: not imported; leave them in keepalived.conf", counted(c.others))
 	}
 	if c.vrrp {
-		say("switch to luavs as docs/migration/keepalived.md says, because stopping keepalived drops clients; keep priority for as long as any director runs keepalived")
+		say("switch to luavs as docs/migration/keepalived.md says, because stopping keepalived drops clients; keep the field priority as long as any director runs keepalived")
 	} else if len(c.blocks["vrrp_instance"]) > 0 {
-		say("keepalived keeps the addresses: switch as \"Move a pair\" in docs/migration/keepalived.md says, and change keepalived.conf only then; " +
-			"to move the addresses too, as a single director should, import with --vrrp")
+		say("keepalived continues to hold the VIPs: switch as \"Move a pair\" in docs/migration/keepalived.md says, and change keepalived.conf only then; " +
+			"to move the VIPs to LuaVS too, which is best for a single director, import with --vrrp")
 	}
 	c.adviseScripts()
 	say("with keepalived still running, luavs plan%s policy.lua --probe must say \"nothing to change\"", &c.p.Needs)

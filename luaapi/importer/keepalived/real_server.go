@@ -9,7 +9,7 @@ import (
 
 func isThreshold(e *entry) result {
 	if e.value(1) == "0" {
-		return leftOut("0 is no threshold")
+		return leftOut("0 disables the threshold")
 	}
 	return isNumber(1, maxNumber)(e)
 }
@@ -39,11 +39,11 @@ func realServers(e *entry) map[*entry]server {
 		text, addr, ok := endpoint(inner.value(1), inner.value(2))
 		switch line := seen[text]; {
 		case !ok:
-			servers[inner] = server{why: "it wants an IP address, a blank and a port"}
+			servers[inner] = server{why: "it expects an IP address and a port, separated by a space"}
 		case family.IsValid() && addr.Is4() != family.Is4() && !isTunnel(e, inner):
-			servers[inner] = server{why: "the virtual server has addresses of the other kind, which only TUN can have"}
+			servers[inner] = server{why: "the virtual server has a different address family, which only TUN allows"}
 		case line > 0:
-			servers[inner] = server{why: fmt.Sprintf("line %d has it already", line)}
+			servers[inner] = server{why: fmt.Sprintf("line %d already declares it", line)}
 		default:
 			seen[text] = inner.at.Line
 			servers[inner] = server{address: text}

@@ -49,7 +49,7 @@ func isTruth(e *entry) result {
 	case "false", "off", "no":
 		return e.reads(2, e.name()+" = false")
 	}
-	return leftOut("keepalived wants true or false")
+	return leftOut("keepalived expects true or false")
 }
 
 func isText(e *entry) result {
@@ -64,7 +64,7 @@ func isNumber(low, high uint64) rule {
 	return func(e *entry) result {
 		n, err := strconv.ParseUint(e.value(1), 10, 64)
 		if err != nil || n < low || n > high {
-			return leftOut("keepalived wants a whole number from %d to %d", low, high)
+			return leftOut("keepalived expects an integer from %d to %d", low, high)
 		}
 		return e.reads(2, fmt.Sprintf("%s (%d)", e.name(), n))
 	}
@@ -75,7 +75,7 @@ func isSeconds(above float64) rule {
 	return func(e *entry) result {
 		n, err := strconv.ParseFloat(e.value(1), 64)
 		if err != nil || !(n >= above && n < 1e9) || strings.Trim(e.value(1), "0123456789.") != "" {
-			return leftOut("keepalived wants a number of seconds")
+			return leftOut("keepalived expects a number of seconds")
 		}
 		return e.reads(2, e.name()+" ("+strconv.FormatFloat(n, 'f', -1, 64)+")")
 	}
@@ -90,7 +90,7 @@ func timings(retries uint64) map[string]rule {
 	return map[string]rule{
 		"delay_loop": isSeconds(0.000001), "delay_before_retry": isSeconds(0), "connect_timeout": isSeconds(0.000001),
 		"retry": isNumber(retries, 999), "alpha": isTruth,
-		"warmup":           passedOver("LuaVS spreads the first checks by itself"),
+		"warmup":           passedOver("LuaVS staggers the first checks automatically"),
 		"log_all_failures": passedOver("LuaVS logs each change with its reason"),
 	}
 }
@@ -122,7 +122,7 @@ func convert(entries []*entry, rules map[string]rule) map[*entry]result {
 		}
 		rule, ok := rules[e.words[0]]
 		if !ok {
-			rule = passedOver("it has no counterpart")
+			rule = passedOver("LuaVS has no equivalent")
 		}
 		made := rule(e)
 		results[e] = made
@@ -135,9 +135,9 @@ func convert(entries []*entry, rules map[string]rule) map[*entry]result {
 		case before == nil:
 			holds[word] = e
 		case slices.Contains(firstHolds, word):
-			results[e] = leftOut("line %d has it already, which holds", before.at.Line)
+			results[e] = leftOut("line %d already sets this, and keepalived uses the first", before.at.Line)
 		default:
-			results[before] = leftOut("line %d has it again, which holds", e.at.Line)
+			results[before] = leftOut("line %d sets this again, and keepalived uses the last", e.at.Line)
 			holds[word] = e
 		}
 	}

@@ -21,7 +21,7 @@ var shellWords = []string{"[[", "!", "{", ".", "if", "for", "while", "until", "c
 var isSubshellOrAssignment = regexp.MustCompile(`^(\(|\$\(|` + "`" + `|\w+=)`).MatchString
 
 var disabledShellLine = result{
-	note:  "keepalived never ran it, because it is a line of shell and not a program; left out. To use it, put it in a file",
+	note:  "keepalived never ran it, because it is shell syntax and not a program; left out. To use it, put it in a file",
 	level: draft.Changed,
 }
 

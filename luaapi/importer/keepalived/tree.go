@@ -65,7 +65,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 				}
 				continue
 			}
-			note(head.at, draft.Changed, head.text+": the { behind it is missing")
+			note(head.at, draft.Changed, head.text+": its opening brace is missing")
 		}
 		e := entryOf(p, "")
 		switch {
@@ -94,7 +94,7 @@ func (t *treeReader) block(g *grammar, head *entry) (all []*entry) {
 		}
 	}
 	if head != nil {
-		note(head.at, draft.Changed, head.text+": its closing brace is missing, so all that follows belongs to it")
+		note(head.at, draft.Changed, head.text+": its closing brace is missing, so everything that follows belongs to it")
 	}
 	return all
 }
@@ -146,17 +146,17 @@ func (t *treeReader) unknown(g *grammar, head, e *entry) (string, draft.Level) {
 	case head == nil:
 		return t.unknownAtTop(g, e)
 	case word == "{":
-		return "{: keepalived passes over this brace, and takes its } for the end of " + head.text, draft.Changed
+		return "{: keepalived ignores this brace, so the matching } closes " + head.text, draft.Changed
 	case word == "virtual_server" || word == "real_server":
-		return fmt.Sprintf("%s: keepalived passes over it, because a } is missing above: it stands in %s of line %d", e.text, head.words[0], head.at.Line), draft.Changed
+		return fmt.Sprintf("%s: keepalived ignores it, because a } is missing above, which puts it inside %s of line %d", e.text, head.words[0], head.at.Line), draft.Changed
 	case word == "laddr_group_name":
-		return e.text + ": is of DPVS, not of Linux's IPVS; keepalived passes over it", draft.LeftOut
+		return e.text + ": this is a DPVS keyword; keepalived ignores it", draft.LeftOut
 	}
 	name, _, _ := strings.Cut(word, "=")
-	text := e.text + ": unknown word" + args.Hint(name, g.all()) + "; keepalived passes over it"
+	text := e.text + ": unknown keyword" + args.Hint(name, g.all()) + "; keepalived ignores it"
 	if t.next < len(t.pieces) && t.pieces[t.next].text == "{" {
 		t.next++
-		return text + ", and takes its } for the end of " + head.text, draft.Changed
+		return text + ", so its } closes " + head.text, draft.Changed
 	}
 	return text, draft.LeftOut
 }
@@ -164,14 +164,14 @@ func (t *treeReader) unknown(g *grammar, head, e *entry) (string, draft.Level) {
 // unknownAtTop is [treeReader.unknown] for a word outside of all blocks.
 func (t *treeReader) unknownAtTop(g *grammar, e *entry) (string, draft.Level) {
 	word := e.words[0]
-	text, level := e.text+": unknown word"+args.Hint(word, g.all()), draft.LeftOut
+	text, level := e.text+": unknown keyword"+args.Hint(word, g.all()), draft.LeftOut
 	if allGrammars.virtualServer.knows(word) || allGrammars.realServer.knows(word) || word == "}" || word == "{" {
-		text, level = e.text+": stands outside of every virtual_server, because the braces above do not match", draft.Changed
+		text, level = e.text+": this is outside any virtual_server, because the braces above do not match", draft.Changed
 	}
 	if last := t.skipToNextBlock(e.at.Line); last > e.at.Line {
-		return fmt.Sprintf("%s; keepalived passes over it and all up to line %d", text, last), draft.Changed
+		return fmt.Sprintf("%s; keepalived ignores it and everything up to line %d", text, last), draft.Changed
 	}
-	return text + "; keepalived passes over it", level
+	return text + "; keepalived ignores it", level
 }
 
 // skipToNextBlock skips what stands at the top of the file up to a word that belongs there. It returns the last

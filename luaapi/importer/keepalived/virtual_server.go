@@ -18,7 +18,7 @@ var schedulers = []string{
 
 func isScheduler(e *entry) result {
 	if !slices.Contains(schedulers, e.value(1)) {
-		return leftOut("keepalived does not know this scheduler; it takes wlc if no line names another")
+		return leftOut("keepalived does not know this scheduler; it uses wlc unless another line sets one")
 	}
 	return isText(e)
 }
@@ -28,9 +28,9 @@ func isForwarding(e *entry) result {
 	case "NAT", "DR", "TUN":
 		return result{code: e.name() + " " + draft.Quote(strings.Join(e.words[1:], " "))}
 	case "FNAT":
-		return impossible("FNAT is of DPVS, not of Linux's IPVS")
+		return impossible("FNAT exists only in DPVS, not in Linux IPVS")
 	}
-	return result{note: "keepalived does not know this method, and takes NAT if no line names another", level: draft.Changed}
+	return result{note: "keepalived does not know this method, and uses NAT unless another line sets one", level: draft.Changed}
 }
 
 func isProtocol(e *entry) result {
@@ -46,7 +46,7 @@ func isPersistence(e *entry) result {
 		return result{code: "persistence_timeout (360)"}
 	}
 	if strings.Trim(e.value(1), "0") == "" {
-		return leftOut("0 is no persistence")
+		return leftOut("0 disables persistence")
 	}
 	return isNumber(1, 86400*31)(e)
 }
@@ -64,7 +64,7 @@ func (c *converter) virtualServerRules() map[string]rule {
 		"ip_family": isText, "lb_algo": isScheduler, "lvs_sched": isScheduler, "lb_kind": isForwarding, "lvs_method": isForwarding,
 		"protocol": isProtocol, "persistence_timeout": isPersistence, "persistence_engine": isText, "persistence_granularity": isText,
 		"ops": isFlag, "sh-port": isFlag, "sh-fallback": isFlag, "mh-port": isFlag, "mh-fallback": isFlag,
-		"flag-1": isFlag, "flag-2": isFlag, "flag-3": isFlag, "hashed": passedOver("keepalived passes over it"),
+		"flag-1": isFlag, "flag-2": isFlag, "flag-3": isFlag, "hashed": passedOver("keepalived ignores it"),
 		"alpha": isFlag, "omega": isFlag, "inhibit_on_failure": isFlag, "virtualhost": isText,
 		"quorum": isNumber(1, maxNumber), "hysteresis": isNumber(0, maxNumber),
 		"quorum_up": c.isScript, "quorum_down": c.isScript, "weight": isNumber(1, maxNumber),
@@ -89,13 +89,13 @@ func (c *converter) where(e *entry) (text, why string) {
 	case "fwmark":
 		n, err := strconv.ParseUint(e.value(2), 10, 32)
 		if err != nil {
-			return "", "keepalived wants a number"
+			return "", "keepalived expects a number"
 		}
 		return fmt.Sprintf("fwmark %d", n), ""
 	}
 	text, _, ok := endpoint(e.value(1), e.value(2))
 	if !ok {
-		return "", "keepalived cannot read this address: it wants an IP address, a blank and a port"
+		return "", "keepalived cannot read this address: it expects an IP address and a port, separated by a space"
 	}
 	return text, ""
 }
@@ -141,7 +141,7 @@ func (c *converter) virtualServer(e *entry) {
 	}
 	c.p.Open("virtual_server "+draft.Quote(where)+" {", e.comment)
 	if len(e.words) > 3 {
-		c.p.Note(e.at, draft.LeftOut, "%s: keepalived passes over what stands behind the port", e.text)
+		c.p.Note(e.at, draft.LeftOut, "%s: keepalived ignores everything after the port", e.text)
 	}
 	if c.hasAddress(e) {
 		c.complete(e, v, results, strings.HasSuffix(where, " 0"))
@@ -166,7 +166,7 @@ func lacksDefaultFlag(scheduler string, v map[string]*entry, results map[*entry]
 	return (scheduler == "sh" || scheduler == "mh") && !slices.ContainsFunc(flags, isSet)
 }
 
-const sorryAtVIP = "the kernel drops what other machines send to a loopback address, so LuaVS sends these clients to the virtual address " +
+const sorryAtVIP = "the kernel drops what other machines send to a loopback address, so LuaVS sends these clients to the VIP " +
 	"with this port; let the sorry server listen there"
 
 // movesToVIP reports whether the sorry server of a virtual server with the settings v gets another address in the table.
@@ -206,11 +206,11 @@ func (c *converter) complete(e *entry, v map[string]*entry, results map[*entry]r
 	if set := v["protocol"]; set != nil {
 		protocol = strings.ToUpper(set.value(1))
 	} else {
-		c.p.Note(e.at, draft.Changed, "%s: without the word protocol, keepalived makes it UDP", e.text)
+		c.p.Note(e.at, draft.Changed, "%s: it has no protocol line, so keepalived uses UDP", e.text)
 		c.p.Entry(`protocol "UDP"`, "")
 	}
 	if set := v["ops"]; set != nil && protocol != "UDP" {
-		results[set] = leftOut("keepalived has it for UDP only")
+		results[set] = leftOut("keepalived supports it only for UDP")
 	}
 	if anyPort && v["persistence_timeout"] == nil && v["persistence_granularity"] == nil {
 		c.p.Note(e.at, draft.Changed, "%s: without a port, keepalived makes it persistent", e.text)
@@ -237,7 +237,7 @@ func (c *converter) limitQuorum(v map[string]*entry, results map[*entry]result, 
 	quorum := number(v["quorum"], 1)
 	if set := v["quorum"]; set != nil && quorum > max(sum, 1) {
 		quorum = max(sum, 1)
-		results[set] = result{code: fmt.Sprintf("quorum (%d)", quorum), note: fmt.Sprintf("all servers together weigh %d, so keepalived takes that", sum)}
+		results[set] = result{code: fmt.Sprintf("quorum (%d)", quorum), note: fmt.Sprintf("the weights of all servers add up to %d, so keepalived lowers the quorum to that", sum)}
 	}
 	set := v["hysteresis"]
 	if set == nil {
@@ -248,7 +248,7 @@ func (c *converter) limitQuorum(v map[string]*entry, results map[*entry]result, 
 	made := result{note: "keepalived keeps it below the quorum"}
 	if quorum+hysteresis > max(sum, quorum) {
 		hysteresis = 0
-		made = result{note: "all servers together weigh less than quorum and hysteresis, so keepalived never uses them; LuaVS does", level: draft.Changed}
+		made = result{note: "the weights of all servers add up to less than quorum plus hysteresis, so keepalived never uses them; LuaVS does", level: draft.Changed}
 	}
 	if hysteresis != given {
 		made.code = fmt.Sprintf("hysteresis (%d)", hysteresis)
@@ -270,7 +270,7 @@ func schedulerFlags(entries []*entry, results map[*entry]result) {
 		case word == "lb_algo" || word == "lvs_sched":
 			scheduler = e.value(1)
 		case (of == "sh" || of == "mh") && of != scheduler:
-			results[e] = leftOut("keepalived takes it only behind lb_algo %s", of)
+			results[e] = leftOut("keepalived accepts it only after lb_algo %s", of)
 		case word == "flag-1" && (scheduler == "sh" || scheduler == "mh"):
 			results[e] = result{code: scheduler + "_fallback"}
 		case word == "flag-2" && (scheduler == "sh" || scheduler == "mh"):

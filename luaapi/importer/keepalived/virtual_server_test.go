@@ -94,7 +94,7 @@ func TestTheReportNamesWhatDiffers(t *testing.T) {
 	group := func(lines string) string {
 		return "virtual_server_group g {\n" + lines + "\n}\nvirtual_server group g {\nsorry_server 127.0.0.1 80\nreal_server 192.168.0.1 80 {\n}\n}\n"
 	}
-	const moved = "LuaVS sends these clients to the virtual address"
+	const moved = "LuaVS sends these clients to the VIP"
 	for _, tt := range []struct {
 		text, phrase string
 		isReported   bool

@@ -29,7 +29,7 @@ func (in *instance) readAddresses() {
 	for i, e := range slices.Concat(advertised, in.list("virtual_ipaddress_excluded")) {
 		ip, err := netip.ParseAddr(withoutPrefix(e.value(0)))
 		if err != nil {
-			in.decide(e, "want an IP address")
+			in.decide(e, "expected an IP address")
 			continue
 		}
 		if i < len(advertised) && ip.Is6() != in.is6 {
@@ -65,7 +65,7 @@ func (in *instance) readAddressOptions(a *virtualAddress) {
 			in.noteRestored(e)
 		case "nodad", "-nodad":
 		default:
-			in.decide(e, "an address of vrrp has no "+word+"; do without it, or leave the address to keepalived")
+			in.decide(e, "vrrp addresses do not support "+word+"; remove it, or leave the address to keepalived")
 			return
 		}
 	}
@@ -124,7 +124,7 @@ func (in *instance) noteAccept() {
 	switch {
 	case in.priority == ownerPriority:
 	case refuses:
-		in.decide(in.line("no_accept"), "LuaVS adds no firewall rules; drop packets to the addresses in your own")
+		in.decide(in.line("no_accept"), "LuaVS adds no firewall rules; drop packets to the VIPs in your own firewall")
 	case in.strict && (!accepts || in.version == 2):
 		in.notes.Note(in.head.at, draft.Changed, "%s: in strict mode, keepalived drops packets to the addresses; LuaVS adds no firewall rules", in.head.text)
 	}

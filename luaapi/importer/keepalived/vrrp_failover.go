@@ -94,6 +94,7 @@ func (c *converter) vrrpBlock(e *entry) {
 		g := c.failover.groups[e]
 		c.p.Remarks(g.notes)
 		c.noteRest(e, g.section, groupWords)
+		writeComments(c.p, e.below)
 	case "vrrp_script", "vrrp_track_process", "vrrp_track_file", "track_file":
 		c.declare(c.failover.trackers[e])
 	case "global_defs":

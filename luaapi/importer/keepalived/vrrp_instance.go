@@ -57,7 +57,7 @@ func readInstance(e *entry, global section) *instance {
 	in.version = in.integer("version", global.integer("vrrp_version", 2, 2, 3), 2, 3)
 	if in.is6 {
 		if in.line("version").value(1) == "2" && !in.strict {
-			in.decide(in.line("version"), "LuaVS has IPv6 only with version 3; first set that on all directors")
+			in.decide(in.line("version"), "LuaVS supports IPv6 only with VRRP version 3; first set that on all directors")
 		}
 		in.version = 3
 	}
@@ -200,7 +200,7 @@ func (in *instance) password() string {
 	case kind.text == "":
 		in.notes.Note(secret.at, draft.LeftOut, "auth_pass: keepalived sends no password without auth_type PASS; left out")
 	case kind.value(1) == "AH":
-		in.decide(kind, "vrrp does not have this; first change all directors to PASS, or leave the address to keepalived")
+		in.decide(kind, "LuaVS does not support this; first change all directors to PASS, or leave the address to keepalived")
 	default:
 		return password[:min(maxPassword, len(password))]
 	}

@@ -64,7 +64,7 @@ func route(e *entry) (f draft.Fields, err error) {
 		case destination == "" && (word == "default" || strings.ContainsAny(word, ".:")):
 			destination = word
 		default:
-			err = fmt.Errorf("a route of vrrp has no %s; do without it, or add the route in a handler", word)
+			err = fmt.Errorf("vrrp routes do not support %s; remove it, or add the route in a handler", word)
 		}
 	}
 	return append(draft.Texts(destination), f...), err
@@ -80,7 +80,7 @@ func routingRule(e *entry) (f draft.Fields, err error) {
 			err = addOption(&f, ruleFields[word], e.value(i))
 		case word == "no_track":
 		default:
-			err = fmt.Errorf("a rule of vrrp has no %s; do without it, or add the rule in a handler", word)
+			err = fmt.Errorf("vrrp rules do not support %s; remove it, or add the rule in a handler", word)
 		}
 	}
 	return f, err

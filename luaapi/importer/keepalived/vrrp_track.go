@@ -127,7 +127,7 @@ func (in *instance) inEffect(t track) (_ track, counts bool) {
 	case t.kind == trackInterface && isTied, t.kind == trackFile && t.weight == 1:
 		t.weight = 0
 	case isOwner:
-		return ignore("priority 255 takes no weight")
+		return ignore("weights do not apply to priority 255")
 	default:
 		return ignore("it has a weight, and the sync group lacks sync_group_tracking_weight")
 	}

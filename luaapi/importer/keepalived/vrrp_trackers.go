@@ -102,7 +102,7 @@ func (f *failover) newLocal(wanted string) string {
 func (c *converter) trackedScript(t *tracker) string {
 	script := t.line("script")
 	if words := strings.Fields(script.value(1)); len(words) > 1 && filepath.Base(words[0]) == "luavs" && words[1] == "fit" {
-		c.p.Note(script.at, draft.LeftOut, "%s: vrrp asks LuaVS by itself; to ask more, write fit", script.text)
+		c.p.Note(script.at, draft.LeftOut, "%s: vrrp already tracks whether the director is eligible; set its field fit to add conditions", script.text)
 		return ""
 	}
 	command, _ := commandOf(script)

@@ -25,8 +25,8 @@ func vocabularyOf(lists map[string]result) vocabulary {
 
 var (
 	noEffect   = leftOut("it does not affect which director is master")
-	neighbours = leftOut("LuaVS tells the neighbours whenever they may be wrong")
-	noBFD      = impossible("LuaVS speaks no BFD; track another check, or leave the address to keepalived")
+	neighbours = leftOut("LuaVS sends gratuitous ARP automatically when it is needed")
+	noBFD      = impossible("LuaVS does not support BFD; track another check, or leave the address to keepalived")
 
 	instanceWords = vocabularyOf(map[string]result{
 		"preempt_delay down_timer_adverts v3_checksum_as_v2 mcast_dst_ip unicast_ttl old_unicast_checksum unicast_fault_no_peer": {},
@@ -38,7 +38,7 @@ var (
 		"garp_master_delay garp_master_refresh garp_master_repeat garp_master_refresh_repeat": neighbours,
 		"garp_lower_prio_delay garp_lower_prio_repeat garp_extra_if vmac_garp_intvl":          neighbours,
 
-		"use_ipvlan use_vmac_addr vrf track_src_ip owner_ignore_adverts fault_init_exit_delay": impossible("vrrp does not have this; do without it, or leave the address to keepalived"),
+		"use_ipvlan use_vmac_addr vrf track_src_ip owner_ignore_adverts fault_init_exit_delay": impossible("LuaVS does not support this; remove it, or leave the address to keepalived"),
 
 		"track_bfd": noBFD,
 	})
@@ -76,16 +76,16 @@ func (c *converter) noteRest(head *entry, s section, words vocabulary) {
 		case len(e.words) == 0:
 			write(c.p, e, result{})
 		case foreign.KeepalivedVRRPBlocks.Has(word) && len(e.words) > 1:
-			c.p.Note(e.at, draft.Impossible, "%s: keepalived wants these values in braces, and misreads the lines that follow", e.text)
+			c.p.Note(e.at, draft.Impossible, "%s: keepalived expects these values in braces, and misreads the lines that follow", e.text)
 		case word == "script": // its check shows the comments
 		case s.used[e]:
 			writeComments(c.p, e.takeComments())
 		case isKnown:
 			write(c.p, e, made)
 		case slices.ContainsFunc(s.lines, func(inner *entry) bool { return inner.within == word }):
-			c.p.Note(e.at, draft.Impossible, "%s: unknown word; keepalived takes its } for the end of %s", e.text, head.text)
+			c.p.Note(e.at, draft.Impossible, "%s: unknown keyword; keepalived treats its } as the end of %s", e.text, head.text)
 		default:
-			write(c.p, e, result{note: "unknown word; keepalived passes over it"})
+			write(c.p, e, result{note: "unknown keyword; keepalived ignores it"})
 		}
 	}
 }

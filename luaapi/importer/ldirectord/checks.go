@@ -47,7 +47,7 @@ func (v *virtual) check(t target) (kind string, f draft.Fields) {
 	case word == "off":
 		return "lua", draft.Fields{`function() return false, "checktype = off" end`}
 	case strings.Trim(word, "0123456789") == "":
-		v.remarks.Note(line.at, draft.Changed, "checktype = %s: each run negotiates now; none only connects", word)
+		v.remarks.Note(line.at, draft.Changed, "checktype = %s: every check now negotiates, instead of sometimes only connecting", word)
 		return v.negotiate(t)
 	case word == "negotiate":
 		return v.negotiate(t)
@@ -64,7 +64,7 @@ func (v *virtual) check(t target) (kind string, f draft.Fields) {
 		kind, f = "exec", v.program(cmp.Or(v.text("checkcommand"), "/bin/true"))
 		f.Text("convention", "ldirectord")
 	default:
-		v.reject(line, "want connect, negotiate, on, off, ping, external, external-perl or a number")
+		v.reject(line, "expected connect, negotiate, on, off, ping, external, external-perl or a number")
 	}
 	f.Duration("timeout", v.seconds(v.get("checktimeout", "negotiatetimeout")))
 	return kind, f

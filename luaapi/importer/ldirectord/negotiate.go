@@ -106,7 +106,7 @@ func (v *virtual) query(t target) string {
 		return "SELECT EXISTS (" + request + ")"
 	}
 	if request != "" {
-		v.remarks.Note(v.get("request").at, draft.Impossible, "request: any row was enough; now its value must not be NULL, 0, false, off or empty; accept that, or set column and expect")
+		v.remarks.Note(v.get("request").at, draft.Impossible, "request: any row was enough for ldirectord; now its value must not be NULL, 0, false, off or empty; accept that, or set column and expect")
 	}
 	return request
 }

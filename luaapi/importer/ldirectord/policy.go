@@ -120,7 +120,7 @@ func (v *virtual) netmask(s *setting) netip.Addr {
 		mask, _ = netip.AddrFromSlice(net.CIDRMask(v.number(s), 128))
 	}
 	if !mask.IsValid() {
-		v.reject(s, "want a mask such as 255.255.255.0, or for IPv6 the length of a prefix")
+		v.reject(s, "expected a mask such as 255.255.255.0, or for IPv6 the length of a prefix")
 	}
 	return mask
 }

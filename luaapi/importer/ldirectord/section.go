@@ -73,7 +73,7 @@ func (v *section) add(s *setting) {
 	}
 	v.remarks = append(v.remarks, s.comments...)
 	if !slices.Contains(known, s.name) {
-		v.remarks.Note(s.at, draft.Impossible, "%s: ldirectord knows no such word %s%s", s.name, place, args.Hint(s.name, known))
+		v.remarks.Note(s.at, draft.Impossible, "%s: ldirectord has no such keyword %s%s", s.name, place, args.Hint(s.name, known))
 		return
 	}
 	if end := strings.LastIndexByte(s.value, '"'); end > 0 && s.value[0] == '"' {
@@ -104,7 +104,7 @@ func (v *section) text(name string) string { return v.get(name).value }
 func (v *section) number(s *setting) int {
 	n, err := strconv.ParseUint(strings.TrimSuffix(s.value, "s"), 10, 31)
 	if err != nil && s.name != "" {
-		v.reject(s, "want a number")
+		v.reject(s, "expected a number")
 		return 0
 	}
 	return int(n)
@@ -113,7 +113,7 @@ func (v *section) number(s *setting) int {
 func (v *section) yes(name string) bool {
 	s := v.get(name)
 	if s.name != "" && s.value != "yes" && s.value != "no" {
-		v.reject(s, "want yes or no")
+		v.reject(s, "expected yes or no")
 	}
 	return s.value == "yes"
 }
@@ -130,7 +130,7 @@ func (v *section) noteUnused() {
 		}
 		level, why := whyUnused(s)
 		if v.last[s.name] != s && s.name != "execute" {
-			level, why = draft.LeftOut, "set again later, and the last one counts"
+			level, why = draft.LeftOut, "set again later, and the last value is used"
 		}
 		v.remarks.Note(s.at, level, "%s: %s", s.name, why) // the value may be a password
 	}
@@ -139,15 +139,15 @@ func (v *section) noteUnused() {
 func whyUnused(s *setting) (draft.Level, string) {
 	switch s.name {
 	case "emailalert":
-		return draft.Impossible, "nobody gets mail now; write notify.mail { to = " + draft.Quote(s.value) + " }"
+		return draft.Impossible, "no mail will be sent; add notify.mail { to = " + draft.Quote(s.value) + " }"
 	case "callback":
 		return draft.Impossible, `run the program in on("reload", f)`
 	case "execute":
 		return draft.Impossible, "import that file too; one LuaVS runs many policies"
 	case "monitorfile":
-		return draft.Changed, "LuaVS touches no file; watch the metric luavs_checks_total"
+		return draft.Changed, "LuaVS does not update this file; watch the metric luavs_checks_total"
 	case "cleanstop":
-		return draft.Changed, "the services stay when LuaVS ends, unless it runs with --on-exit flush"
+		return draft.Changed, "the services stay in the kernel when LuaVS exits, unless it runs with --on-exit flush"
 	case "readdquiescent":
 		return draft.Changed, "LuaVS always restores a server that another program has removed"
 	case "autoreload":

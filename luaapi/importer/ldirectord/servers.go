@@ -23,7 +23,7 @@ var realLine = regexp.MustCompile(`^(\S+)\s+(\w+)(?:\s+(\d{1,9}))?(?:\s+"(.*)"[,
 func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
 	m := realLine.FindStringSubmatch(line.value)
 	if m == nil {
-		return nil, errors.New(`want ADDRESS[->ADDRESS][:PORT] gate|masq|ipip [WEIGHT] ["REQUEST", "RECEIVE"] [l:N] [u:N]`)
+		return nil, errors.New(`expected ADDRESS[->ADDRESS][:PORT] gate|masq|ipip [WEIGHT] ["REQUEST", "RECEIVE"] [l:N] [u:N]`)
 	}
 	number := func(digits string) int { n, _ := strconv.Atoi(digits); return n } // 0 for none
 	d := ipvs.Destination{Weight: number(cmp.Or(m[3], "1")), LowerThreshold: uint32(number(m[6])), UpperThreshold: uint32(number(m[7]))}
@@ -71,7 +71,7 @@ func (v *virtual) addresses(hosts string, line *setting) (all []netip.Addr, err 
 		return nil, err
 	}
 	if last.Less(first) || first.Is4() != last.Is4() {
-		return nil, errors.New("the range does not lead from its first address to its last")
+		return nil, errors.New("the range must go from a lower to a higher address of the same family")
 	}
 	for ip := first; ip.IsValid() && !last.Less(ip); ip = ip.Next() {
 		if v.made++; v.made > maxServers {
@@ -85,7 +85,7 @@ func (v *virtual) addresses(hosts string, line *setting) (all []netip.Addr, err 
 func forwardMethod(word string) (ipvs.ForwardMethod, error) {
 	method, ok := map[string]ipvs.ForwardMethod{"gate": ipvs.Direct, "masq": ipvs.NAT, "ipip": ipvs.Tunnel}[word]
 	if !ok {
-		return 0, fmt.Errorf("want gate, masq or ipip, got %q", word)
+		return 0, fmt.Errorf("expected gate, masq or ipip, got %q", word)
 	}
 	return method, nil
 }
@@ -94,7 +94,7 @@ func forwardMethod(word string) (ipvs.ForwardMethod, error) {
 func (v *virtual) fallback(line *setting) (item draft.Fields, err error) {
 	words := append(strings.Fields(line.value), "gate")
 	if len(words) < 2 || len(words) > 3 {
-		return nil, errors.New("want ADDRESS[:PORT] [gate|masq|ipip]")
+		return nil, errors.New("expected ADDRESS[:PORT] [gate|masq|ipip]")
 	}
 	var d ipvs.Destination
 	if d.Forward, err = forwardMethod(words[1]); err != nil {

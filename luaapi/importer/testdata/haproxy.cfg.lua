@@ -1,8 +1,8 @@
 -- the shop
--- testdata/haproxy.cfg:17: cookie: left out; IPVS reads no cookies
+-- testdata/haproxy.cfg:17: cookie: left out; IPVS does not inspect cookies
 -- testdata/haproxy.cfg:13: cookie: left out; it has no effect in mode tcp
--- testdata/haproxy.cfg:4: timeout client: IPVS closes no idle connections, and forgets them after
--- 15 minutes
+-- testdata/haproxy.cfg:4: timeout client: IPVS does not close idle connections, but forgets them
+-- after 15 minutes
 virtual_server "10.0.5.1:80" {
   name = "web",
   scheduler = "wlc",
@@ -79,8 +79,8 @@ virtual_server "10.0.5.1:3306" {
     fall = 2,
   },
   policy = policy.haproxy {},
-  -- testdata/haproxy.cfg:30: localhost is 127.0.0.1 now; the policy has the address, and only
-  -- source.dns follows a name
+  -- testdata/haproxy.cfg:30: localhost is 127.0.0.1 now; the policy contains this fixed address;
+  -- use source.dns to follow changes in DNS
   real_server "127.0.0.1:3306" { name = "db1" },
 }
 

@@ -29,8 +29,8 @@ virtual_server "10.0.4.1:443" {
       "tcp",
     }) end,
   },
-  -- testdata/protocols.cf:5: localhost is 127.0.0.1 now; the policy has the address, and only
-  -- source.dns follows a name
+  -- testdata/protocols.cf:5: localhost is 127.0.0.1 now; the policy contains this fixed address;
+  -- use source.dns to follow changes in DNS
   real_server "127.0.0.1:443" { name = "localhost" },
 }
 
@@ -105,7 +105,8 @@ virtual_server "10.0.4.1:995" {
   real_server "192.168.0.1:995",
 }
 
--- testdata/protocols.cf:29: checktype = 5: each run negotiates now; none only connects
+-- testdata/protocols.cf:29: checktype = 5: every check now negotiates, instead of sometimes only
+-- connecting
 -- testdata/protocols.cf:30: passwd: has no effect with the other settings; left out
 virtual_server "10.0.4.1:25" {
   scheduler = "wrr",

@@ -12,8 +12,8 @@ virtual_server "10.0.1.1:53" {
   scheduler_flags = {},
   one_packet = true,
   forward = "dr",
-  -- testdata/saved.rules:5: localhost is 127.0.0.1 now; the policy has the address, and only
-  -- source.dns follows a name
+  -- testdata/saved.rules:5: localhost is 127.0.0.1 now; the policy contains this fixed address; use
+  -- source.dns to follow changes in DNS
   real_server "127.0.0.1:53",
 }
 

@@ -1,5 +1,5 @@
 -- servers register themselves
--- testdata/site.cfg:2: mode http: all requests of a connection go to one server now
+-- testdata/site.cfg:2: mode http: all requests on a connection now go to the same server
 virtual_server "10.0.6.1:80" {
   name = "shop",
   scheduler = "wrr",
@@ -31,7 +31,7 @@ virtual_server "10.0.6.1:8983" {
   real_server "192.168.0.1:8983" { name = "s1" },
 }
 
--- testdata/site.cfg:16: backend queues: no address leads here, so its servers are only checked
+-- testdata/site.cfg:16: backend queues: no frontend uses it, so its servers are only checked
 monitor "queues" {
   check = check.tcp { rules = "haproxy", every = "2s" },
   real_server "192.168.0.5:5672" { name = "q1" },

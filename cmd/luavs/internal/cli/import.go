@@ -40,7 +40,7 @@ func importCommand() command {
 
 func (o *importOptions) run(paths []string, env Env) error {
 	if o.From != "" && !slices.Contains(importer.Formats(), o.From) {
-		return usagef("import: --from %s: want %s", o.From, strings.Join(importer.Formats(), ", "))
+		return usagef("import: --from %s: expected %s", o.From, strings.Join(importer.Formats(), ", "))
 	}
 	if o.ID == "" {
 		o.ID, _ = os.Hostname() // without one, no line for a certain machine is read

@@ -50,7 +50,7 @@ func TestImportSaysWhatItCouldNotDo(t *testing.T) {
 	}{
 		{"TCP_CHECK { }", "1 vrrp_instance: not imported; leave them in keepalived.conf", nil, cli.ExitOK},
 		{"weigth 1", "left out without effect (see the comments in the policy): weigth", nil, cli.ExitOK},
-		{"BFD_CHECK {\nname a\n}", "LuaVS speaks no BFD", nil, cli.ExitFailed},
+		{"BFD_CHECK {\nname a\n}", "LuaVS does not support BFD", nil, cli.ExitFailed},
 		{"MISC_CHECK {\nmisc_path /bin/true\n}", "--allow-exec=/bin --exec-user root", nil, cli.ExitOK},
 		{"", "--from nginx: want keepalived", []string{"--from", "nginx"}, cli.ExitUsage},
 		{"@lb9 weight 7", "left out 1 line for other machines", []string{"--id", "lb1"}, cli.ExitOK},

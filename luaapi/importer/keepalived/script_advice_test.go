@@ -1,0 +1,34 @@
+package keepalived
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestAdviceAboutScriptsAppearsWhereItApplies(t *testing.T) {
+	const environment, unread = "from the environment", "could not be inspected"
+	for script, want := range map[string]string{
+		"":                                   unread, // the file is missing
+		"LOG=/tmp/log; echo $1 $PATH >>$LOG": "",
+		"for IP in a b; do ping $IP; done":   "",
+		"cat ${HOME}/token # not $USER":      "read HOME " + environment,
+	} {
+		path := filepath.Join(t.TempDir(), "up.sh")
+		if script != "" {
+			if err := os.WriteFile(path, []byte("#!/bin/sh\n"+script), 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		advice := strings.Join(imported(t, "keepalived.conf", conf("notify_up "+path), Options{}).Advice, "\n")
+		if !strings.Contains(advice, want) {
+			t.Errorf("%q: want %q in\n%s", script, want, advice)
+		}
+		for _, phrase := range []string{environment, unread, "stops keepalived"} {
+			if strings.Contains(advice, phrase) && !strings.Contains(want, phrase) {
+				t.Errorf("%q: %q does not apply:\n%s", script, phrase, advice)
+			}
+		}
+	}
+}
