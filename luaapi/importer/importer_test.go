@@ -157,8 +157,8 @@ func TestExtendedALargeSiteIsImported(t *testing.T) {
 		fmt.Fprintf(&keepalivedConf, "virtual_server %s 80 {\nprotocol TCP\n", vip)
 		fmt.Fprintf(&haproxyConf, "listen web%d\nbind %s:80\n", i, vip)
 		for n := 1; n <= servers; n++ {
-			fmt.Fprintf(&keepalivedConf, "real_server 192.168.0.%d 80 {\nweight 2\nTCP_CHECK {\nconnect_timeout 3\n}\n}\n", n)
-			fmt.Fprintf(&haproxyConf, "server s%d 192.168.0.%[1]d:80 check\n", n)
+			fmt.Fprintf(&keepalivedConf, "real_server 192.168.0.%d %d {\nweight 2\nTCP_CHECK {\nconnect_timeout 3\n}\n}\n", n, i+1)
+			fmt.Fprintf(&haproxyConf, "server s%d 192.168.0.%[1]d:%d check\n", n, i+1)
 		}
 		keepalivedConf.WriteString("}\n")
 	}
@@ -173,6 +173,9 @@ func TestExtendedALargeSiteIsImported(t *testing.T) {
 		}
 		if got := strings.Count(p.Text(), "real_server "); got != services*servers || !p.Complete() {
 			t.Errorf("%.20s: %d real servers; %q", text, got, p.Report())
+		}
+		if _, err := syntax.Parse("policy.lua", []byte(p.Text())); err != nil {
+			t.Error(err)
 		}
 	}
 }

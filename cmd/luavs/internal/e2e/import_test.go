@@ -52,7 +52,7 @@ func TestImportSaysWhatItCouldNotDo(t *testing.T) {
 		{"weigth 1", "left out without effect (see the comments in the policy): weigth", nil, cli.ExitOK},
 		{"BFD_CHECK {\nname a\n}", "LuaVS does not support BFD", nil, cli.ExitFailed},
 		{"MISC_CHECK {\nmisc_path /bin/true\n}", "--allow-exec=/bin --exec-user root", nil, cli.ExitOK},
-		{"", "--from nginx: want keepalived", []string{"--from", "nginx"}, cli.ExitUsage},
+		{"", "--from nginx: expected keepalived", []string{"--from", "nginx"}, cli.ExitUsage},
 		{"@lb9 weight 7", "left out 1 line for other machines", []string{"--id", "lb1"}, cli.ExitOK},
 	} {
 		policy, told, code := imports(t, fmt.Sprintf(conf, tt.inner), tt.flags...)
