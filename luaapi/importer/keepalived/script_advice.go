@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -44,7 +45,9 @@ func (c *converter) survey(command []string, user string) {
 	s := &c.scripts
 	s.usesDefaultUser = s.usesDefaultUser || user == ""
 	paths := scriptsOf(command)
-	if c.isCopy || len(paths) > 0 && !slices.ContainsFunc(paths, s.read) {
+	read := func(path string) bool { return s.read(filepath.Join(c.root, filepath.Clean(path))) }
+	isMissing := len(paths) > 0 && !slices.ContainsFunc(paths, read)
+	if isMissing || c.root != "" { // a copy does not show who owns the original
 		s.hasUnread = true
 	}
 }
