@@ -65,6 +65,21 @@ func TestSettingTheClockDelaysNothing(t *testing.T) {
 	}
 }
 
+// TestAJobKeepsItsIntervalAfterTheClockWasSetBack covers jobs such as those of notifiers.
+func TestAJobKeepsItsIntervalAfterTheClockWasSetBack(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	l := idleLoop(ctx)
+	defer l.tasks.Wait()
+	defer stop()
+	job := l.jobs.Start(model.Job{Name: "notifier", Schedule: model.Every(10 * time.Second), Run: func(context.Context) {}})
+	due := l.queue.When(job)
+	l.handleStall(stall.Stall{ClockShift: -time.Hour}, shiftClock(due.Add(-time.Second), -time.Hour))
+	l.queue.FireDue(shiftClock(due, -time.Hour))
+	if pause := l.queue.When(job).Sub(due); pause != 10*time.Second {
+		t.Errorf("the job is due again after %v, want 10s", pause)
+	}
+}
+
 // tens is a schedule of times of day.
 type tens struct{}
 

@@ -28,12 +28,15 @@ const (
 )
 
 // NextAfter returns the next time of a schedule after a run that was due at a time. No time of day comes
-// twice, even if the clock was set back by less than the stall detector notices.
+// twice, even if the clock was set back by less than the stall detector notices. A pause, which follows the
+// monotonic clock, does not depend on the time of day.
 func NextAfter(s model.Schedule, due, now time.Time) time.Time {
-	if due.Round(0).After(now.Round(0)) {
-		return Monotonic(s.Next(due.Round(0)), now)
+	next := s.Next(now)
+	isPause := next != next.Round(0)
+	if !isPause && due.Round(0).After(now.Round(0)) {
+		next = s.Next(due.Round(0))
 	}
-	return Monotonic(s.Next(now), now)
+	return Monotonic(next, now)
 }
 
 // Runs says when one check of one server runs. Each has its own phase within the interval,
