@@ -32,13 +32,24 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 	rt := ld.rt
 	ld.notifiers = append(ld.notifiers, n)
 	ld.jobs = append(ld.jobs, engine.Job{
-		Name: n.String(), Schedule: engine.Every(n.Interval()),
+		Name: n.String(), Schedule: ticks(n.Interval()),
 		Run: func(ctx context.Context) {
 			if gate.ClosedBy(time.Now()) == nil {
 				rt.LogResult(n.String, n.Run(ctx))
 			}
 		},
 	})
+}
+
+// ticks is a schedule of equal pauses whose times do not depend on when it began. Unlike [engine.Every], it is not
+// postponed by a reload, so a policy that is reloaded all the time still sends its messages.
+type ticks time.Duration
+
+// Next implements [engine.Schedule].
+func (t ticks) Next(after time.Time) time.Time {
+	interval := time.Duration(t)
+	elapsed := after.Sub(after.Truncate(interval))
+	return after.Add(interval - elapsed) // unlike Truncate, Add keeps the monotonic clock
 }
 
 // connectNotifiers gives the notifiers their virtual servers, once all are declared.

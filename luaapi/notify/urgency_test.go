@@ -154,3 +154,20 @@ func TestAnOutageThatWasDueIsReportedAfterItsEnd(t *testing.T) {
 		})
 	}
 }
+
+func TestFrequentReloadsDoNotHoldBackACriticalProblem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &receiver{}
+		source := pool("shop", 1, "web1") + `notify.webhook { url = "http://chat/" }`
+		d := newDirector(t, s.world(), source)
+		pass(15 * time.Second)
+		d.fail("web1")
+		for range 7 {
+			pass(2 * time.Second)
+			d.reload(source)
+		}
+		if got := alerts(t, s); strings.Count(got, "problem service-affected") != 1 {
+			t.Errorf("the receiver got %s", got)
+		}
+	})
+}
