@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
@@ -31,6 +32,33 @@ func AffectedText(services []string) string {
 		return "Clients are affected"
 	}
 	return "Clients of " + journal.List(services, len(services)) + " are affected"
+}
+
+// affectedBy returns the virtual servers that some findings affect, and none if one of them is about the whole host.
+func affectedBy(findings []model.Problem) (services []string) {
+	for _, p := range findings {
+		if len(p.Services) == 0 {
+			return nil
+		}
+		services = append(services, p.Services...)
+	}
+	return distinct(services)
+}
+
+// findingsText explains the first of some findings, and names the other kinds.
+func findingsText(findings []model.Problem) string {
+	first := findings[0]
+	var others []string
+	for _, p := range findings {
+		if p.Name != first.Name {
+			others = append(others, string(p.Name))
+		}
+	}
+	if len(others) == 0 {
+		return first.Text()
+	}
+	others = distinct(others)
+	return first.Text() + "; also found: " + journal.List(others, len(others))
 }
 
 // diagnosedSummary is the summary of a virtual server with such problems.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
+	"luavs/engine/status"
 )
 
 // A pluginState is the result of a monitoring plugin for Nagios, Icinga or Zabbix. Its value is the exit code.
@@ -59,8 +61,32 @@ func (o *statusOptions) selectedHealth(q outlook.Query) (outlook.Outlook, error)
 	if err != nil {
 		return outlook.Outlook{}, err
 	}
-	_, health, err := selectedStatus(context.Background(), client, q)
-	return health, err
+	found, health, err := selectedStatus(context.Background(), client, q)
+	if err != nil || q.Find == "" {
+		return health, err
+	}
+	return healthOf(withOwnProblems(found)), nil
+}
+
+// withOwnProblems limits the director's problems to the virtual servers that a status has. A status of some virtual
+// servers still has the findings about all others.
+func withOwnProblems(s status.Status) status.Status {
+	selected := map[string]bool{}
+	for _, policy := range s.Policies {
+		for _, service := range policy.Services {
+			selected[service.Name], selected[service.Service] = true, true
+		}
+	}
+	own := []model.Problem{} // with nil, the problems would be derived from the findings again
+	for _, p := range outlook.DirectorProblems(s) {
+		isAboutHost := len(p.Services) == 0
+		p.Services = slices.DeleteFunc(slices.Clone(p.Services), func(name string) bool { return !selected[name] })
+		if isAboutHost || len(p.Services) > 0 {
+			own = append(own, p)
+		}
+	}
+	s.Open = own
+	return s
 }
 
 // pluginLine returns the state and a text on one line. A bar in the text would start the performance data.
