@@ -196,7 +196,7 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemNotifierFailed, Severity: Warning, After: blip,
-		Effect: "cannot deliver notifications", Advice: "Repair the receiver, and try it with luavs notify --test.",
+		Effect: "has a failing notifier", Advice: "Repair the receiver, and try it with luavs notify --test.",
 	},
 	{
 		Name: ProblemDataStale, Severity: Warning, After: blip, FollowsIsolation: true,

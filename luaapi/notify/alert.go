@@ -110,6 +110,8 @@ type notice struct {
 	Service  string   `json:"service"`
 	Server   string   `json:"server"`
 	Alerts   []alert  `json:"alerts"`
+
+	headline string // the subject without addresses, times and causes of critical problems; may be empty
 }
 
 func newNotice(m Message, alerts []alert) notice {

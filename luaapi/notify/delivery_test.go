@@ -1,6 +1,7 @@
 package notify_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -9,7 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/luaapi"
+	"luavs/luaapi/host"
 	"luavs/luaapi/scripttest"
 )
 
@@ -92,9 +95,24 @@ func TestRetryAfterIsHonoured(t *testing.T) {
 					t.Errorf("%s, %q: retried after %v, want %v", notifier, header, delay, want)
 				}
 				wantIn(t, d.logged.String(), "status 429; will retry")
+				if want == time.Hour {
+					wantIn(t, d.logged.String(), "will retry after 1h, as the receiver asks")
+				}
 			})
 		}
 	}
+}
+
+func TestAReceiverThatHangsIsSaidNotToRespond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hang := func(ctx context.Context, _ string, _ map[string]string) (check.Reply, error) {
+			<-ctx.Done()
+			return check.Reply{}, ctx.Err()
+		}
+		d := newDirector(t, &host.World{Call: hang}, `on("start", notify.mail { to = "ops@example.org" })`)
+		pass(45 * time.Second)
+		wantIn(t, d.logged.String(), "the receiver did not respond within 30s; will retry")
+	})
 }
 
 func TestUndeliveredMessagesSurviveReloadAndRestart(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/feed"
 )
 
@@ -38,12 +39,15 @@ type backoff struct {
 func (b *backoff) fail(err error, longest time.Duration) {
 	b.failures++
 	wait := feed.Backoff{First: firstRetry, Max: longest}.Delay(b.failures)
+	b.err = fmt.Errorf("%w; will retry", err)
 	if response, ok := errors.AsType[*statusError](err); ok {
-		wait = max(wait, response.retryAfter)
 		b.demanded = time.Now().Add(response.retryAfter)
+		if response.retryAfter > wait {
+			wait = response.retryAfter
+			b.err = fmt.Errorf("%w after %s, as the receiver asks", b.err, check.ShortDuration(wait.Round(time.Second)))
+		}
 	}
 	b.until = time.Now().Add(wait)
-	b.err = fmt.Errorf("%w; will retry", err)
 }
 
 // hurry allows the next attempt as soon as the receiver does, and starts over with the shortest delay.

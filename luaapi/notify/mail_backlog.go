@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,7 @@ type backlog struct {
 
 // send delivers a message or keeps it for later, for each recipient. After an error, it has done neither for any.
 func (b *backlog) send(ctx context.Context, m notice) error {
+	m.Subject = cmp.Or(m.headline, m.Subject) // a list of mails shows little, and the text has the rest
 	if m.Kind == testKind {
 		return b.sendTo(ctx, b.recipients, m.Message)
 	}

@@ -145,7 +145,7 @@ func (m *mailer) compose(from string, message Message) *gomail.Msg {
 	msg := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
 	msg.FromMailAddress(&mail.Address{Name: cmp.Or(m.from.Name, "LuaVS"), Address: from})
 	msg.ToMailAddress(m.recipients()...)
-	msg.Subject(checks.OneLine("[" + message.Host + "] " + message.Subject))
+	msg.Subject(checks.Printable(checks.OneLine("["+message.Host+"] "+message.Subject), maxMailSubject))
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")
 	msg.SetBodyString(gomail.TypeTextPlain, fmt.Sprintf("%s\n\nSent by %s on %s.\n", message.Text, message.Policy, message.Host))
 	return msg

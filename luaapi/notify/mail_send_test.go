@@ -95,9 +95,21 @@ func wantText(t *testing.T, got any, want string) {
 	}
 }
 
+func TestALongSubjectIsShortened(t *testing.T) {
+	r := new(relay)
+	_, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb1", Subject: strings.Repeat("web1, ", 50)})
+	got, err := mail.ReadMessage(strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if subject := got.Header.Get("Subject"); len(subject) > 120 || !strings.HasSuffix(subject, "...") {
+		t.Errorf("the subject is %q", subject)
+	}
+}
+
 func TestMailKeepsItsTextAndHeaders(t *testing.T) {
 	r := new(relay)
-	subject := strings.Repeat("überlastet, ", 10) + "web1"
+	subject := strings.Repeat("überlastet, ", 8) + "web1"
 	body := "grün\n.\n" + strings.Repeat("=", 2000)
 	commands, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb1", Policy: "shop.lua", Subject: subject + "\r\nBcc: other@example.org", Text: body})
 	wantText(t, commands, "EHLO [127.0.0.1]\nMAIL FROM:<luavs@lb1>\nRCPT TO:<ops@example.org>\nDATA\nQUIT\n")

@@ -1,12 +1,15 @@
 package notify_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine"
+	"luavs/luaapi/host"
 )
 
 func TestFlappingReplacesDownAndUp(t *testing.T) {
@@ -101,6 +104,23 @@ func TestAMessageNamesWhatHasEnded(t *testing.T) {
 		d.reload(shop() + notifier)
 		pass(time.Minute)
 		wantIn(t, accepted[message](t, s), "[{resolved Resolved: web1 in shop was removed ")
+	})
+}
+
+func TestTheSubjectOfAMailLeavesTheDetailsToItsText(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mails := make(chan map[string]string, 1)
+		receive := func(_ context.Context, _ string, mail map[string]string) (check.Reply, error) {
+			mails <- mail
+			return check.Reply{}, nil
+		}
+		d := newDirector(t, &host.World{Call: receive}, pool("shop", 1, "web1")+`notify.mail { to = "ops@example.org" }`)
+		d.fail("web1")
+		mail := <-mails
+		if want := "shop has no server in rotation"; mail["subject"] != want {
+			t.Errorf("the subject is %q, want %q", mail["subject"], want)
+		}
+		wantIn(t, withoutTimes(mail["text"]), "(tcp 10.0.1.1:80, since TIME): 0 of 1 server up; web1 down: connection refused")
 	})
 }
 

@@ -26,6 +26,8 @@ const (
 	maxAlerts  = 100 // of a message
 	maxSummary = 500 // bytes
 	maxShort   = 100 // bytes of a summary that the receiver has rejected at its full length
+
+	maxMailSubject = 120 // bytes
 )
 
 // A report compares what is wrong now with what was told.
@@ -102,7 +104,17 @@ func (r *report) noticeOf(changes []change, sumUp bool) notice {
 	if !sumUp {
 		return noticeOf(alerts...)
 	}
-	return newNotice(r.sumUp(changes), alerts)
+	m := newNotice(r.sumUp(changes), alerts)
+	m.headline = r.sumUp(withoutFacts(changes)).Subject
+	return m
+}
+
+func withoutFacts(changes []change) []change {
+	changes = slices.Clone(changes)
+	for i := range changes {
+		changes[i].line.facts = ""
+	}
+	return changes
 }
 
 // sumUp returns a message with one line for each cause of some sorted changes.
