@@ -119,6 +119,8 @@ func newNotice(m Message, alerts []alert) notice {
 	return notice{Message: m, Key: first.Key, Severity: first.Severity, Service: first.Service, Server: first.Server, Alerts: alerts}
 }
 
+func (m notice) beginsCriticalProblem() bool { return m.Kind == problemKind && m.Severity == critical }
+
 // noticeOf returns a notice with one line for each alert.
 func noticeOf(alerts ...alert) notice {
 	var texts []string

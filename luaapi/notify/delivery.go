@@ -112,7 +112,7 @@ func (d *delivery) admit(changes []change) (admitted []change) {
 // attempt sends one message. Any error but a rejection of its content stops the delivery.
 func (d *delivery) attempt(ctx context.Context, changes []change) error {
 	n := d.notifier
-	err := n.transmit(ctx, d.report.noticeOf(changes, n.batch == 0))
+	err := n.transmit(ctx, d.report, d.report.noticeOf(changes, n.batch == 0))
 	switch {
 	case err == nil:
 		d.delivered, d.rejectedInARow = true, 0

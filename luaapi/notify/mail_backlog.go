@@ -76,7 +76,7 @@ func (b *backlog) send(ctx context.Context, m notice) error {
 	}
 	if len(b.waiting) > 0 && b.retries.err == nil {
 		b.retries.fail(err, lastRetry)
-	} else if m.Kind == problemKind && m.Severity == critical {
+	} else if m.beginsCriticalProblem() {
 		b.retries.hurry()
 	}
 	b.save()

@@ -1,8 +1,11 @@
 package notify
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"luavs/engine"
@@ -15,7 +18,11 @@ import (
 const (
 	maxGathers    = 6 // the longest wait if it never becomes quiet, in units of gather
 	runsPerGather = 4
+
+	minPatience = 5 * time.Second // a receiver has this long to respond before a critical problem takes precedence
 )
+
+var errOvertaken = errors.New("the receiver had not responded when a critical problem became due")
 
 // Interval returns how often Run wants to be called.
 func (n *Notifier) Interval() time.Duration {
@@ -131,6 +138,29 @@ func (n *Notifier) isOvertaken(r *report) bool {
 		}
 	}
 	return false
+}
+
+// untilOvertaken returns a context that ends when a report is overtaken, but not within minPatience. A message that
+// hangs would otherwise delay an outage until its timeout, and hide one that is over by then.
+func (n *Notifier) untilOvertaken(ctx context.Context, r *report) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		for wait := minPatience; ; wait = n.Interval() {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(wait):
+			}
+			if n.isOvertaken(r) {
+				cancel(errOvertaken)
+			}
+		}
+	})
+	return ctx, func() {
+		cancel(nil)
+		watcher.Wait()
+	}
 }
 
 // reschedule decides when the next message may follow a delivery.

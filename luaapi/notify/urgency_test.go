@@ -1,6 +1,7 @@
 package notify_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -8,7 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine"
+	"luavs/luaapi/host"
 )
 
 // A message has the fields of a webhook's request that tests read.
@@ -168,6 +171,28 @@ func TestFrequentReloadsDoNotHoldBackACriticalProblem(t *testing.T) {
 		}
 		if got := alerts(t, s); strings.Count(got, "problem service-affected") != 1 {
 			t.Errorf("the receiver got %s", got)
+		}
+	})
+}
+
+func TestAnUnansweredWarningDoesNotHideAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		subjects := make(chan string, 10)
+		hangOnWarnings := func(ctx context.Context, _ string, mail map[string]string) (check.Reply, error) {
+			subjects <- mail["subject"]
+			if strings.HasPrefix(mail["subject"], "web1") {
+				<-ctx.Done()
+			}
+			return check.Reply{}, ctx.Err()
+		}
+		d := newDirector(t, &host.World{Call: hangOnWarnings}, pool("shop", 1, "web1", "web2")+`notify.mail { to = "ops@example.org" }`)
+		d.fail("web1")
+		wantIn(t, <-subjects, "web1 in shop down")
+		d.fail("web2")
+		began := time.Now()
+		wantIn(t, <-subjects, "shop has no server in rotation")
+		if delay := time.Since(began); delay > 15*time.Second {
+			t.Errorf("the outage was reported after %v", delay)
 		}
 	})
 }
