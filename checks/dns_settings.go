@@ -88,7 +88,7 @@ func canonicalAnswer(kind, text string) (string, error) {
 			}
 			fields[i] = strings.ToLower(name.String())
 		} else if n, err := strconv.ParseUint(field, 10, 32); err != nil {
-			return "", fmt.Errorf("%q: want a whole number", field)
+			return "", fmt.Errorf("%q: want an integer", field)
 		} else {
 			fields[i] = strconv.FormatUint(n, 10)
 		}

@@ -25,7 +25,7 @@ func TestDNSMistakes(t *testing.T) {
 		{`answer "::1": want an address of type A`, DNS{Type: "A", Answers: []string{"::1"}}},
 		{`answer "192.0.2.1": want an address of type AAAA`, DNS{Type: "AAAA", Answers: []string{"192.0.2.1"}}},
 		{`answer "mail.example": want 2 words for MX`, DNS{Type: "MX", Answers: []string{"mail.example"}}},
-		{`answer "x mail.example": "x": want a whole number`, DNS{Type: "MX", Answers: []string{"x mail.example"}}},
+		{`answer "x mail.example": "x": want an integer`, DNS{Type: "MX", Answers: []string{"x mail.example"}}},
 		{`answer "a..b": label`, DNS{Type: "NS", Answers: []string{"a..b"}}},
 		{`interface `, DNS{Route: connect.Route{Interface: strings.Repeat("x", 16)}}},
 	} {

@@ -50,7 +50,7 @@ func (c File) readNumber() (int64, error) {
 	}
 	n, err := parseNumber(string(textfile.Decode(text)))
 	if err != nil && !shown {
-		err = errors.New("does not begin with a whole number from -2147483648 to 2147483647")
+		err = errors.New("does not begin with an integer from -2147483648 to 2147483647")
 	}
 	return n, err
 }
@@ -59,7 +59,7 @@ func parseNumber(text string) (int64, error) {
 	line, _, _ := strings.Cut(text, "\n")
 	n, err := strconv.ParseInt(strings.TrimSpace(line), 10, 32)
 	if err != nil {
-		return 0, fmt.Errorf("holds %s, want a whole number from -2147483648 to 2147483647", check.Quote(line))
+		return 0, fmt.Errorf("holds %s, want an integer from -2147483648 to 2147483647", check.Quote(line))
 	}
 	return n, nil
 }

@@ -173,7 +173,7 @@ func (o Order) resolve(all []commandTarget) ([]commandTarget, error) {
 		return nil, fmt.Errorf("server %s is in %s only because the policy function returned it; declare it with real_server, or change the function",
 			o.Server, commaSeparated(names(found, service)))
 	case scope == oneAddress && !o.All && slices.ContainsFunc(belong, func(s commandTarget) bool { return s.Addr != belong[0].Addr }):
-		return nil, fmt.Errorf("%s stands for several servers: %s; name one by its address and port or with --service, or add --all", o.Server,
+		return nil, fmt.Errorf("%s matches several servers: %s; name one by its address and port or with --service, or add --all", o.Server,
 			commaSeparated(names(belong, func(s commandTarget) string { return s.serverLabel() + " in " + s.Name })))
 	}
 	return o.narrow(belong, "server "+o.Server)
@@ -199,7 +199,7 @@ func (o Order) narrow(all []commandTarget, subject string) ([]commandTarget, err
 	case o.endsOwnOnly():
 		return owned, nil
 	case !slices.ContainsFunc(marked, func(s commandTarget) bool { return s.mark.Owner.Kind() != model.OwnerWindow }):
-		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that ends, or change it in the policy", subject, marked[0].mark.Owner)
+		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that expires, or change it in the policy", subject, marked[0].mark.Owner)
 	}
 	return marked, nil
 }

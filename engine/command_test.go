@@ -41,7 +41,7 @@ func TestServersOfAnOrder(t *testing.T) {
 		{Order{Do: "drain", Server: "192.168.0.1"}, "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81", ""},
 		{Order{Do: "maintenance", Server: "192.168.0.1"}, "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81", ""},
 		{Order{Do: "weight", Server: "192.168.0.1", All: true}, "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81", ""},
-		{Order{Do: "remove", Server: "192.168.0.1"}, "", "192.168.0.1 stands for several servers: 192.168.0.1:80 (a) in app, 192.168.0.1:80 (a) in web, " +
+		{Order{Do: "remove", Server: "192.168.0.1"}, "", "192.168.0.1 matches several servers: 192.168.0.1:80 (a) in app, 192.168.0.1:80 (a) in web, " +
 			"192.168.0.1:81 (c) in api; name one by its address and port or with --service, or add --all"},
 		{Order{Do: "drain", Server: "192.168.0.1", Service: "api"}, "api 192.168.0.1:81", ""},
 		{Order{Do: "drain", Server: "192.168.0.1", All: true}, "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81", ""},

@@ -90,14 +90,14 @@ func (s *service) stepText(step plan.Step) string {
 	case ipvs.DelService:
 		return "deleted the service"
 	case ipvs.DelDestination:
-		return "took out " + name
+		return "removed " + name
 	}
 	switch weight := step.Destination.Weight; {
 	case step.Op == ipvs.AddDestination && weight > 0:
-		return "put in " + name
+		return "added " + name
 	case step.Op == ipvs.SetDestination && weight == step.Was.Destination.Weight:
 		return "changed " + name
 	default:
-		return fmt.Sprintf("gave %s weight %d", name, weight)
+		return fmt.Sprintf("set %s to weight %d", name, weight)
 	}
 }

@@ -44,7 +44,7 @@ func (l *loop) syncReplica(s *service) {
 	}
 	for _, err := range l.replicaOf(s).Sync() {
 		l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
-		l.events.note(s, journal.Failed, "order of another director: "+err.Error())
+		l.events.note(s, journal.Failed, "command from another director: "+err.Error())
 	}
 }
 

@@ -117,7 +117,7 @@ func findWork(configs map[string]activeConfig, name string) (model.Work, error) 
 		names = append(names, w.Name+" of "+w.Policy)
 	}
 	slices.Sort(names)
-	return model.Work{}, fmt.Errorf("%q matches %s; give the whole name, and --policy if necessary", name, check.ShortList(names, maxWorkNamed, ", "))
+	return model.Work{}, fmt.Errorf("%q matches %s; give the full name, and --policy if necessary", name, check.ShortList(names, maxWorkNamed, ", "))
 }
 
 // selectConfigs returns the active configs by policy: those with a path or file name, or all if that is empty.

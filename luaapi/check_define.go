@@ -55,7 +55,7 @@ func (ld *loader) define(L *lua.LState) int {
 	module := L.GetGlobal("check").(*lua.LTable)
 	switch {
 	case !isKindName(k.name):
-		ld.rt.ReportMisuse(L, "%s: want a name of small letters, digits and _ as the first argument, got %s", what, args.Show(L.Get(1)))
+		ld.rt.ReportMisuse(L, "%s: want a name of lowercase letters, digits and _ as the first argument, got %s", what, args.Show(L.Get(1)))
 		return 0
 	case module.RawGetString(k.name) != lua.LNil && !ld.mayReplaceKind(k.name) || k.name != ld.definingKind && inLibrary("check."+k.name):
 		ld.rt.ReportMisuse(L, "%s: check.%s already exists; choose another name", what, k.name)
@@ -106,7 +106,7 @@ func (ld *loader) readKind(L *lua.LState, k *definedKind) {
 			ld.rt.ReportMisuse(L, "%s: every check has %s; a setting needs another name", what, args.Show(name))
 		case typeOfSetting(def) != "":
 		case isWords && def.(*lua.LTable).Len() < 2:
-			ld.rt.ReportMisuse(L, "%s: %s: want two words or more to choose from", what, args.Show(name))
+			ld.rt.ReportMisuse(L, "%s: %s: want two or more values to choose from", what, args.Show(name))
 		case !isWords && !lua.LVCanConvToString(def) && def.Type() != lua.LTBool:
 			ld.rt.ReportMisuse(L, "%s: %s: a default is a string, a number, true or false, or a list of words; got %s", what, args.Show(name), args.Show(def))
 		}

@@ -20,7 +20,7 @@ func TestWhatACheckFunctionReturns(t *testing.T) {
 		{"a reason is short", `return false, ("x"):rep(1000000)`, "down fail verdict " + strings.Repeat("x", 197) + "..."},
 		{"an error is short", `error(("x"):rep(1000000))`, "unknown unknown script policy.lua:2: " + strings.Repeat("x", 183) + "..."},
 		{"an error is no answer", `error("oops")`, "unknown unknown script policy.lua:2: oops"},
-		{"too slow", `sleep("3s") return true`, "down fail timeout the check's function did not end in time"},
+		{"too slow", `sleep("3s") return true`, "down fail timeout the check's function did not finish in time"},
 		{"it may wait", `sleep("100ms") return true`, "up pass  "},
 		{"it knows the server", `return rs.addr == "192.168.0.1:80" and rs.state ~= nil, rs.addr`, "up pass  192.168.0.1:80"},
 		{"a cause of its own", `return false, "busy", "status"`, "down fail status busy"},

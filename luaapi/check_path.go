@@ -81,7 +81,7 @@ func (ld *loader) validateViaRoute(c *checkObject, key ipvs.ServiceKey) {
 	r := c.Route
 	switch {
 	case key.FWMark > 0 && !r.Addr.IsValid():
-		ld.note(c.at, nil, `via = "service" needs addr here: virtual server %v is a firewall mark, which has no address to ask`, key)
+		ld.note(c.at, nil, `via = "service" needs addr here: virtual server %v is a firewall mark, which has no address to check`, key)
 	case key.FWMark == 0 && r.Addr.IsValid():
 		ld.note(c.at, []string{"addr"}, `field "addr": via = "service" uses the address of the virtual server, %v; leave out addr`, key)
 	}

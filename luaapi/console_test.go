@@ -57,7 +57,7 @@ func TestEval(t *testing.T) {
 			{`for i = 1, 20 do print(("x"):rep(500000)) end return 1`, `[1]`},
 			{`hidden`, `eval:1: undefined name "hidden"`},
 			{`services.wbe`, `did you mean "web"`},
-			{`http = 1`, `"http" is a name of LuaVS`},
+			{`http = 1`, `"http" is a built-in name`},
 			{`#1 +`, `eval:1:`},
 			{`assert(false, 503)`, `eval:1: 503`},
 			{`assert(env.get "HOME")`, `--allow-env`},

@@ -151,7 +151,7 @@ func (ld *loader) validateDrain(d *declaredService) {
 	if engine.Drains(spec) {
 		return
 	}
-	const text = `field "drain": connections of %s are not drained, its servers are removed at once; leave out drain`
+	const text = `field "drain": connections of %s are not drained, its servers are removed immediately; leave out drain`
 	of := spec.Protocol.String()
 	if spec.OnePacket {
 		of = "a one-packet service"

@@ -134,7 +134,7 @@ func (ld *loader) noteUse(L *lua.LState, u use, defined bool) {
 	own, isOwn := ld.predefined[u.Name]
 	switch {
 	case u.Write && isOwn:
-		ld.note(at, nil, "%q is a name of LuaVS: choose another, or write \"local %s\"", u.Name, u.Name)
+		ld.note(at, nil, "%q is a built-in name: choose another, or write \"local %s\"", u.Name, u.Name)
 	case u.Write && !defined:
 		ld.note(at, nil, "%q would become a global variable while the policy runs: write \"local %s\", or set it while the file loads%s", u.Name, u.Name, similarIn(L.G.Global, u.Name))
 	case !defined && findFallback(u.Name) != nil:

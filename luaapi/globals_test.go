@@ -56,7 +56,7 @@ func TestEachGlobalReachesEveryReader(t *testing.T) {
 			if err := loadError(t, g.name+".unheard_of()"); g.module != nil && !strings.Contains(err, g.name+" has no") {
 				t.Errorf("an unknown function gives %q", err)
 			}
-			if err := loadError(t, g.name+" = 1"); strings.Contains(err, "is a name of LuaVS") != g.isReserved() {
+			if err := loadError(t, g.name+" = 1"); strings.Contains(err, "is a built-in name") != g.isReserved() {
 				t.Errorf("an assignment gives %q", err)
 			}
 			if err := loadError(t, fmt.Sprintf("%s = %[1]s or 60 assert(%[1]s == 60)", g.name)); g.isFallback() && err != "" {

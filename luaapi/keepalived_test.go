@@ -274,7 +274,7 @@ virtual_server "10.0.0.1 80" {
 func TestAWholeKeepalivedConfIsOneMistake(t *testing.T) {
 	conf := "! The shop\nglobal_defs {\n  router_id a\n}\nvirtual_server 10.0.0.1 80 {\n  lb_algo rr\n}\n"
 	_, err := Load(t.Context(), "web.conf", []byte(conf), Options{Kernel: ipvs.NewMemory(), Log: quiet})
-	want := "web.conf:2: this is a keepalived.conf, and not a policy: make one with luavs import web.conf >web.lua"
+	want := "web.conf:2: this is a keepalived.conf, not a policy: convert it with luavs import web.conf >web.lua"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}

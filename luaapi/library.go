@@ -50,7 +50,7 @@ func LibraryText(name string) ([]byte, error) {
 	}
 	kind, _ := strings.CutPrefix(name, "check.")
 	if _, ok := checkspec.Kinds(&host.Host{})[kind]; ok {
-		return nil, fmt.Errorf("%s is written in Go and has no Lua text; docs/reference/checks.md describes it", name)
+		return nil, fmt.Errorf("%s is written in Go and has no Lua source; docs/reference/checks.md describes it", name)
 	}
 	return nil, fmt.Errorf("%q is not in the library; luavs lib lists the names", name)
 }

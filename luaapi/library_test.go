@@ -7,8 +7,8 @@ import (
 
 func TestTextOfTheLibrary(t *testing.T) {
 	for name, want := range map[string]string{
-		"check.mysql":      "check.mysql is written in Go and has no Lua text; docs/reference/checks.md describes it",
-		"check.postgresql": "check.postgresql is written in Go and has no Lua text; docs/reference/checks.md describes it",
+		"check.mysql":      "check.mysql is written in Go and has no Lua source; docs/reference/checks.md describes it",
+		"check.postgresql": "check.postgresql is written in Go and has no Lua source; docs/reference/checks.md describes it",
 		"check.mysq":       `"check.mysq" is not in the library; luavs lib lists the names`,
 	} {
 		if _, err := LibraryText(name); err == nil || err.Error() != want {

@@ -196,7 +196,7 @@ func (ld *loader) named(what, example string, declare func(*lua.LState, host.Pos
 		if name == "" || string(name) != checks.OneLine(string(name)) || L.GetTop() > 1 {
 			L.RaiseError("%s: want a short name on one line and then its table, as in %[1]s %q { ... }", what, example)
 		}
-		call := &mustUse{at: host.Here(L), text: what + " " + args.Show(name) + " has no table: write it behind the name"}
+		call := &mustUse{at: host.Here(L), text: what + " " + args.Show(name) + " has no table: write it after the name"}
 		ld.mustUse = append(ld.mustUse, call)
 		L.Push(L.NewFunction(func(L *lua.LState) int {
 			ld.rt.RequireLoading(L, what)

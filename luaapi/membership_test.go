@@ -57,7 +57,7 @@ func TestRejectedAddAndRemove(t *testing.T) {
 		{`web:add("web2")`, `add: want an address and port such as "10.0.0.1:80", got "web2": names are not resolved`},
 		{`web:add()`, `add: want an address and port such as "192.168.0.1:80", got nil`},
 		{`web:add("192.168.0.2:80", { wieght = 1 })`, `add: unknown field "wieght" (did you mean "weight"?)`},
-		{`web:add("192.168.0.2:80", { weight = -1 })`, `add: field "weight": want a whole number from 0 to 2147483647, got -1`},
+		{`web:add("192.168.0.2:80", { weight = -1 })`, `add: field "weight": want an integer from 0 to 2147483647, got -1`},
 		{`web:add("192.168.0.2:80", 3)`, `add: argument 3: want a table, got a number`},
 		{`web:remove({})`, `remove: want an address and port such as "192.168.0.1:80", got a table`},
 	} {

@@ -83,7 +83,7 @@ func TestWritingAWeightReachesTheKernel(t *testing.T) {
 		l.expect("members", l.members(shop), "192.168.0.1:80*5 192.168.0.2:80*1")
 		l.expect("read back", l.lua(`return web.servers[1].weight`), "5")
 		for code, want := range map[string]string{
-			`web.servers[1].weight = -1`:    "want a whole number from 0 to 2147483647, got -1",
+			`web.servers[1].weight = -1`:    "want an integer from 0 to 2147483647, got -1",
 			`web.servers[1].weight = "a"`:   `got "a"`,
 			`web.servers[1].state = "down"`: "state cannot be written; weight can",
 			`web.servers[1].waight = 1`:     `has no field "waight" to write (did you mean "weight"?)`,

@@ -22,8 +22,8 @@ func TestReasonOfACheckThatIsLate(t *testing.T) {
 	for _, c := range []struct{ addr, check, want string }{
 		{mute, `check.nntp { timeout = %q }`, "no answer within 400ms (connected to " + mute + ", 2 bytes received, not enough: \"22\")"},
 		{mute, `check.lua { timeout = %q, function(rs) try(tcp.connect(rs.addr)):starttls { timeout = "1h" } end }`, "no answer within 400ms (connected to " + mute + ", no TLS handshake)"},
-		{silent, `check.ntp { timeout = %q }`, "no answer within 400ms (nothing came from " + silent + ")"},
-		{mute, `check.lua { timeout = %q, function(rs) sleep("1h") end }`, "the check's function did not end in time"},
+		{silent, `check.ntp { timeout = %q }`, "no answer within 400ms (no response from " + silent + ")"},
+		{mute, `check.lua { timeout = %q, function(rs) sleep("1h") end }`, "the check's function did not finish in time"},
 	} {
 		t.Run(c.check, func(t *testing.T) {
 			t.Parallel()

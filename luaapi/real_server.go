@@ -133,7 +133,7 @@ func readName(f *args.Fields, def string) string {
 	if !utf8.ValidString(name) {
 		f.Mistake("name", "%q is not UTF-8, but perhaps Latin-1 or Windows-1252: save the file as UTF-8", name)
 	} else if name == "" || name != checks.OneLine(name) {
-		f.Mistake("name", "want a short text on one line, got %s", args.Show(lua.LString(name)))
+		f.Mistake("name", "want a short string on one line, got %s", args.Show(lua.LString(name)))
 	}
 	return name
 }

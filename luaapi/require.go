@@ -40,7 +40,7 @@ func (ld *loader) loadedModules(L *lua.LState) *lua.LTable {
 }
 
 // errNoted ends the run of a policy after a mistake that has been recorded.
-var errNoted = errors.New("a required file has a mistake")
+var errNoted = errors.New("a required file has an error")
 
 // require implements require(NAME). It runs a module at its first use, and returns its
 // value.

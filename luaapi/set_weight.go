@@ -17,7 +17,7 @@ import (
 func (rs *realServer) setWeight(L *lua.LState, value lua.LValue) {
 	weight, ok := args.Whole(roundWeight(value), 0, math.MaxInt32)
 	if !ok {
-		L.RaiseError("weight: want a whole number from 0 to %d, got %s", math.MaxInt32, args.Show(value))
+		L.RaiseError("weight: want an integer from 0 to %d, got %s", math.MaxInt32, args.Show(value))
 	}
 	rs.rt.RequireActive(L, "weight")
 	var err error

@@ -13,7 +13,7 @@ func TestWait(t *testing.T) {
 		{"one that has ended", `(function() local t = spawn(function() return 7 end) sleep("5s") return wait(t, "1s") end)()`, "true 7 at 5"},
 		{"an error", `wait(spawn(function() error("oops") end))`, "false policy.lua:3: oops at 0"},
 		{"an error value", `wait(spawn(function() error({ message = "no" }) end))`, "false policy.lua:3: no at 0"},
-		{"too long", `wait(spawn(function() sleep("1h") end), "5s")`, "false spawn at policy.lua:3 has not ended in time at 5"},
+		{"too long", `wait(spawn(function() sleep("1h") end), "5s")`, "false spawn at policy.lua:3 did not finish in time at 5"},
 		{"cancelled by itself", `(function() local t t = spawn(function() t:cancel() sleep("1s") end) return wait(t) end)()`, "false spawn at policy.lua:3 was canceled at 0"},
 		{"cancelled by its maker", `(function() local t = spawn(function() while true do pcall(sleep, "1s") end end) sleep("3s") t:cancel() return wait(t) end)()`, "false spawn at policy.lua:3 was canceled at 3"},
 		{"done", `(function() local t = spawn(sleep, "1s") local before = t.done wait(t) return before, t.done, tostring(t) end)()`, "false true spawn at policy.lua:3 at 1"},

@@ -77,7 +77,7 @@ func TestTrackFailsIfItsCheckCannotRun(t *testing.T) {
 	for check, reason := range map[string]string{
 		`check.exec { "/nosuch" }`:                                                   "no such file",
 		`check.lua { function() error "oops" end }`:                                  "oops",
-		`check.lua { function() sleep "1h" end }`:                                    "did not end in time",
+		`check.lua { function() sleep "1h" end }`:                                    "did not finish in time",
 		`check.combine { check.interface "lo", function() error "oops" end }`:        "oops",
 		`check.all { check.interface "lo", check.interface "nosuch0" }`:              "nosuch0 does not exist",
 		`check.ttl { ttl = "5s" }`:                                                   "no report within 5s",

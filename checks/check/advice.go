@@ -66,5 +66,5 @@ func ParseAdvice(text string) (Advice, error) {
 			return Advice{SetWeight, int(RoundWeight(weight))}, nil
 		}
 	}
-	return Advice{}, fmt.Errorf(`weight %s: want a whole number from 0 up, or a percentage from 0%% to %d%%`, Quote(text), MaxPercent)
+	return Advice{}, fmt.Errorf(`weight %s: want an integer from 0 up, or a percentage from 0%% to %d%%`, Quote(text), MaxPercent)
 }

@@ -139,7 +139,7 @@ func (c *chunkParser) line() error {
 	switch c.state {
 	case chunkEnd:
 		if want := []byte("\r\n"); !bytes.HasPrefix(want, c.partial) {
-			return check.Faultf(check.Protocol, "no line end behind a chunk")
+			return check.Faultf(check.Protocol, "no line end after a chunk")
 		} else if len(c.partial) < len(want) {
 			return nil
 		}

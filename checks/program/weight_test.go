@@ -35,10 +35,10 @@ func TestWeightSources(t *testing.T) {
 		{"output: the largest number", "echo 2147483647", OutputWeight, weigh(checktest.Passing("exit code 0: 2147483647"), check.SetWeight, 2147483647)},
 		{"output: a percentage", "echo 50%", OutputWeight, weigh(checktest.Passing("exit code 0: 50%"), check.ScaleWeight, 50)},
 		{"output: a word and a percentage", "printf 'weight 150%%'", OutputWeight, weigh(checktest.Passing("exit code 0: weight 150%"), check.ScaleWeight, 150)},
-		{"output: nothing", "exit 0", OutputWeight, checktest.Passing(`no weight in its output: weight "": want a whole number from 0 up, or a percentage from 0% to 25600%`)},
-		{"output: too large", "echo 2147483648", OutputWeight, checktest.Passing(`no weight in its output: weight "2147483648": want a whole number from 0 up, or a percentage from 0% to 25600%`)},
-		{"output: below zero", "echo weight -1", OutputWeight, checktest.Passing(`no weight in its output: weight "-1": want a whole number from 0 up, or a percentage from 0% to 25600%`)},
-		{"output: on stderr", "echo 50 >&2", OutputWeight, checktest.Passing(`no weight in its output: weight "": want a whole number from 0 up, or a percentage from 0% to 25600%`)},
+		{"output: nothing", "exit 0", OutputWeight, checktest.Passing(`no weight in its output: weight "": want an integer from 0 up, or a percentage from 0% to 25600%`)},
+		{"output: too large", "echo 2147483648", OutputWeight, checktest.Passing(`no weight in its output: weight "2147483648": want an integer from 0 up, or a percentage from 0% to 25600%`)},
+		{"output: below zero", "echo weight -1", OutputWeight, checktest.Passing(`no weight in its output: weight "-1": want an integer from 0 up, or a percentage from 0% to 25600%`)},
+		{"output: on stderr", "echo 50 >&2", OutputWeight, checktest.Passing(`no weight in its output: weight "": want an integer from 0 up, or a percentage from 0% to 25600%`)},
 		{"output: of a fail", "echo weight 50; exit 2", OutputWeight, checktest.Fail(check.Exit, "exit code 2: weight 50")},
 	}
 	for _, tt := range tests {

@@ -48,7 +48,7 @@ func newAPIBed(t *testing.T) *apiBed {
 	history := &journal.Journal{}
 	history.Add("hidden.lua", hidden, journal.Down, "refused", "")
 	history.Add("web.lua", web, journal.Down, "refused", "") // joins that entry
-	history.Did(time.Now(), "hidden.lua", hidden, "took out hidden1")
+	history.Did(time.Now(), "hidden.lua", hidden, "removed hidden1")
 	history.Add("hidden.lua", journal.Subject{}, journal.Refused, "hidden.lua:1: error", "")
 	all := status.Status{
 		Problems: []string{"hidden.lua:1: error"},

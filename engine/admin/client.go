@@ -129,7 +129,7 @@ func (c *Client) do(ctx context.Context, method, path string, body []byte) (*htt
 // refusal returns the error for a response other than 200. The daemon's own explanation comes first.
 func (c *Client) refusal(res *http.Response, explanation string) error {
 	if strings.HasPrefix(res.Header.Get("Content-Type"), "text/html") { // the daemon's errors are plain text
-		return fmt.Errorf("%s from a proxy or another web server at %s; check that it reaches the address of --api, and that `luavs run` is up", res.Status, c.path)
+		return fmt.Errorf("%s from a proxy or another web server at %s; check that it reaches the address of --api, and that `luavs run` is running", res.Status, c.path)
 	}
 	switch res.StatusCode {
 	case http.StatusBadRequest, http.StatusConflict:
@@ -157,7 +157,7 @@ func (c *Client) explain(err error) error {
 	case c.remote != nil && !errors.Is(err, io.EOF):
 		return explainRemote(c.path, err)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("no luavs answers on %s; is `luavs run` up, with the same --listen?", c.path)
+		return fmt.Errorf("cannot connect to the daemon at %s; check that `luavs run` is running with the same --listen", c.path)
 	case errors.Is(err, io.EOF):
 		return fmt.Errorf("the daemon at %s closed the connection without a result; check that it is still running, and see `luavs events`", c.path)
 	case errors.Is(err, fs.ErrPermission):

@@ -118,7 +118,7 @@ func (k Key) networksText() string {
 func (k Key) Permissions() string {
 	switch {
 	case k.Role == "" && k.SeeOnly:
-		return "may only look"
+		return "is read-only"
 	case k.Role == "":
 		return "may change servers"
 	}

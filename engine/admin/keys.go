@@ -163,7 +163,7 @@ func (k *Keys) add(key Key) (reply KeyReply, err error) {
 		return reply, err
 	}
 	if len(k.byHash) >= maxKeys {
-		return reply, fmt.Errorf("there are %d keys already; end some with luavs key revoke NAME", maxKeys)
+		return reply, fmt.Errorf("there are %d keys already; revoke some with luavs key revoke NAME", maxKeys)
 	}
 	random := make([]byte, 32)
 	rand.Read(random)

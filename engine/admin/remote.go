@@ -81,7 +81,7 @@ func (r *remote) do(req *http.Request, timeout time.Duration) (*http.Response, e
 func explainRemote(address string, err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("no luavs answers on %s; is `luavs run` up, with --api?", address)
+		return fmt.Errorf("cannot connect to the daemon at %s; check that `luavs run` is running with --api", address)
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("daemon at %s: its certificate is from an unknown CA; set LUAVS_ROOTS to the file of that CA", address)
 	}

@@ -36,5 +36,5 @@ func (r Removal) Deadline(now time.Time) (until time.Time, atOnce string) {
 	case r.Mark.Kind == model.MarkDrain:
 		return time.Time{}, ""
 	}
-	return now, "no drain time is set"
+	return now, "removed immediately, because the virtual server sets no drain time"
 }

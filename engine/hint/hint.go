@@ -104,7 +104,7 @@ func (v Sysctls) OfRemoval(s ipvs.Service) string {
 	if v.ExpireFlows || !hasFlows(s) {
 		return ""
 	}
-	return "clients that keep their port get no answer for minutes after their server is removed; sysctl -w net.ipv4.vs.expire_nodest_conn=1 sends them elsewhere"
+	return "clients that keep their port get no response for minutes after their server is removed; sysctl -w net.ipv4.vs.expire_nodest_conn=1 sends them elsewhere"
 }
 
 // OfConnections is OfRemoval for TCP, and for firewall marks, which may carry it. It applies to nearly every

@@ -80,5 +80,5 @@ func (l Listeners) Of(of ipvs.ServiceKey, addr netip.AddrPort, forward ipvs.Forw
 	if at.Port() == 0 || l.Accepts(at) {
 		return ""
 	}
-	return fmt.Sprintf("no program listens at %v, where the packets for %v arrive; have it listen on all addresses", at, addr)
+	return fmt.Sprintf("no program listens at %v, where the packets for %v arrive; make the application listen on all addresses", at, addr)
 }

@@ -49,15 +49,15 @@ func TestOneCauseIsOneEntryAndEachServerKeepsItsOrder(t *testing.T) {
 		j := &Journal{}
 		j.Add("p", web(1), Down, "refused", "")
 		j.Add("p", web(2), Down, "refused", "")
-		j.Did(time.Now(), "p", shop, "took out both")
+		j.Did(time.Now(), "p", shop, "removed both")
 		seen := j.Find(Query{}).Revision
 		j.Add("p", web(1), "up", "ok", "")
 		j.Add("p", web(1), Down, "refused", "")
 		time.Sleep(time.Minute)
-		j.Did(time.Now(), "p", shop, "gave web3 weight 2")
-		expect(t, j, Query{Server: "192.168.0.2"}, "web2, web1 in shop went down: refused|took out both")
-		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed|gave web3 weight 2")
-		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed|gave web3 weight 2")
+		j.Did(time.Now(), "p", shop, "set web3 to weight 2")
+		expect(t, j, Query{Server: "192.168.0.2"}, "web2, web1 in shop went down: refused|removed both")
+		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed|set web3 to weight 2")
+		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed|set web3 to weight 2")
 	})
 }
 
@@ -74,8 +74,8 @@ func TestEachServerOfALargeEntryIsFound(t *testing.T) {
 		before.Did(time.Now(), "p", blog, "blog has 0")
 		j := &Journal{}
 		j.UseKeeper(d)
-		expect(t, j, Query{}, "web0 in shop, web1 in shop, web2 in shop and 28 more went down: refused|31 changes, the last: blog has 0")
-		expect(t, j, Query{Server: "web25"}, "web25 in shop, web0 in shop, web1 in shop and 28 more went down: refused|30 changes, the last: shop has 0")
+		expect(t, j, Query{}, "web0 in shop, web1 in shop, web2 in shop and 28 more went down: refused|31 changes, most recently: blog has 0")
+		expect(t, j, Query{Server: "web25"}, "web25 in shop, web0 in shop, web1 in shop and 28 more went down: refused|30 changes, most recently: shop has 0")
 		expect(t, j, Query{Service: "blog"}, "db in blog, web0 in shop, web1 in shop and 28 more went down: refused|blog has 0")
 		expect(t, j, Query{Within: &[]Subject{blog}}, "db in blog went down: refused|")
 	})
@@ -184,7 +184,7 @@ func TestCommandsOutlastFlappingAndRestarts(t *testing.T) {
 		}
 	}
 	expect(t, j, Query{Server: "web0"}, "web0 in shop put in maintenance, by maria: disk|",
-		"web0 in shop given another weight|", "web0 in shop started manually, by maria|")
+		"web0 in shop had its weight changed|", "web0 in shop started manually, by maria|")
 }
 
 func TestCommandsLeaveRoomForOtherEntries(t *testing.T) {

@@ -95,9 +95,9 @@ var kinds = map[Kind]struct {
 	Draining:    {text: "draining", leadsToChange: true, endsOutage: true},
 	Maintenance: {text: "put in maintenance", leadsToChange: true, endsOutage: true},
 
-	Drain:  {text: "drain", class: protected},
+	Drain:  {text: "set to drain", class: protected},
 	Resume: {text: "resumed", class: protected},
-	Weight: {text: "given another weight", class: protected, leadsToChange: true},
+	Weight: {text: "had its weight changed", plural: "had their weights changed", class: protected, leadsToChange: true},
 	Add:    {text: "added", class: protected},
 	Remove: {text: "removed", class: protected},
 	Yield:  {text: "yielded", class: protected},
@@ -117,8 +117,8 @@ var kinds = map[Kind]struct {
 
 	Master:   {text: "is master", plural: "are master"},
 	Backup:   {text: "is backup", plural: "are backup"},
-	Unfit:    {text: "is not fit", plural: "are not fit"},
-	Fit:      {text: "is fit again", plural: "are fit again"},
+	Unfit:    {text: "is ineligible", plural: "are ineligible"},
+	Fit:      {text: "is eligible again", plural: "are eligible again"},
 	Problem:  {text: "has a problem", plural: "have a problem"},
 	Cleared:  {text: "no longer shows a problem", plural: "no longer show a problem"},
 	Joined:   {text: "joined"},

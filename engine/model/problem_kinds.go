@@ -92,19 +92,19 @@ const blip = 5 * time.Second
 var problemKinds = []ProblemKind{
 	{
 		Name: ProblemServerDown, Severity: Warning, Shared: true, FollowsIsolation: true, HasOwnEvents: true,
-		Effect: "down", Advice: "Repair the server. luavs why shows its checks.",
+		Effect: "down", Advice: "Run luavs why with the server's name to see its recent check results.",
 	},
 	{
 		Name: ProblemServerFlapping, Severity: Warning, Shared: true, FollowsIsolation: true,
-		Effect: "flapping", Advice: "Repair the server. luavs events shows why it fails, and hold_down keeps it out meanwhile.",
+		Effect: "flapping", Advice: "luavs events shows each failure. Set hold_down to keep a flapping server out for longer.",
 	},
 	{
 		Name: ProblemServerSuspect, Severity: Warning, After: time.Minute, FollowsIsolation: true,
-		Effect: "suspect", Advice: "If this lasts, make its regular checks test what clients use.",
+		Effect: "suspect", Advice: "If this persists, make its health checks test the port and path that clients use.",
 	},
 	{
 		Name: ProblemServerDegraded, Severity: Warning, After: blip,
-		Effect: "degraded", Advice: "Relieve or repair the server.",
+		Effect: "degraded", Advice: "Run luavs why with the server's name to see which check reports this.",
 	},
 	{
 		Name: ProblemCertificateExpiring, Severity: Warning, After: blip,
@@ -112,19 +112,19 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemCheckBroken, Severity: Warning, After: blip,
-		Effect: "cannot be checked", Advice: "Repair the check or what it reads. Until then, the server keeps its state.",
+		Effect: "cannot be checked", Advice: "Fix the check, or the file or program that it uses. Until then, the server keeps its state.",
 	},
 	{
 		Name: ProblemRollStopped, Severity: Warning, After: blip, Shared: true,
-		Effect: "out of rotation", Advice: "Repair the release and roll again, or end the drain with luavs resume.",
+		Effect: "out of rotation", Advice: "Fix the release and roll again, or end the drain with luavs resume.",
 	},
 	{
 		Name: ProblemRemedyGaveUp, Severity: Warning, After: blip,
-		Effect: "not repaired", Advice: "Repair it by hand. luavs events shows what the remedy has tried.",
+		Effect: "not repaired", Advice: "The server needs manual repair. luavs events shows what the remedy has tried.",
 	},
 	{
 		Name: ProblemServiceAffected, Severity: Critical, Shared: true, FollowsIsolation: true,
-		Effect: "does not serve its clients", Advice: "Repair or resume its servers.",
+		Effect: "does not serve its clients", Advice: "Run luavs why with the virtual server's name to see what keeps its servers out.",
 	},
 	{
 		Name: ProblemRoleMissing, Severity: Warning, After: blip, Shared: true, FollowsIsolation: true,
@@ -132,15 +132,15 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemKernelRejected, Severity: Warning, After: blip,
-		Effect: "differs in the kernel", Advice: "Remove the cause. LuaVS keeps retrying.",
+		Effect: "differs in the kernel", Advice: "LuaVS keeps retrying. Run luavs doctor to check for missing kernel modules.",
 	},
 	{
 		Name: ProblemServiceForeign, Severity: Warning, After: blip,
-		Effect: "belongs to another program", Advice: "Decide which program manages it.",
+		Effect: "belongs to another program", Advice: "Remove it from either the policy or the other program.",
 	},
 	{
 		Name: ProblemServiceContested, Severity: Warning, After: blip,
-		Effect: "keeps being changed", Advice: "Stop the other program.",
+		Effect: "keeps being changed", Advice: "Stop the other program that manages IPVS, or exclude this virtual server from it.",
 	},
 	{
 		Name: ProblemDecisionFailed, Severity: Warning, After: blip,
@@ -148,23 +148,23 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemDecisionProblem, Severity: Warning, After: blip,
-		Effect: "has a problem", Advice: "Remove the cause that its policy function reports.",
+		Effect: "has a problem", Advice: "This clears when its policy function no longer reports it.",
 	},
 	{
 		Name: ProblemRemovalsDelayed, Severity: Warning, After: blip,
-		Effect: "keeps servers that should leave", Advice: "Find out why so many servers leave at once.",
+		Effect: "keeps servers that are due for removal", Advice: "Look for a common cause, such as a broken check or source. If the removals are intended, raise max_change.",
 	},
 	{
 		Name: ProblemFailureUnconfirmed, Severity: Warning, After: blip,
-		Effect: "may have a failed server", Advice: "Look at the server now.",
+		Effect: "may have a failed server", Advice: "Check the server now, or set fastinter to recheck it sooner.",
 	},
 	{
 		Name: ProblemSourceFailed, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "may have an outdated server list", Advice: "Repair the source or its entries. Until then, the last good list applies.",
+		Effect: "may have an outdated server list", Advice: "Fix the source or its entries. Until then, the last good list applies.",
 	},
 	{
 		Name: ProblemServerIgnored, Severity: Warning, After: blip,
-		Effect: "ignores an added server", Advice: "Add the server again with settings that fit, or remove it.",
+		Effect: "ignores an added server", Advice: "Add the server again with settings that match the virtual server, or remove it.",
 	},
 	{
 		Name: ProblemSorryPageFailed, Severity: Warning, After: blip,
@@ -188,31 +188,31 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemFunctionFailed, Severity: Warning, After: blip,
-		Effect: "has a failing function", Advice: "Fix the function. This ends when it next succeeds.",
+		Effect: "has a failing function", Advice: "Fix the function. The problem clears when it next succeeds.",
 	},
 	{
 		Name: ProblemJobFailed, Severity: Warning, After: blip,
-		Effect: "has a failed job", Advice: "Remove the cause, and retry with luavs jobs --run.",
+		Effect: "has a failed job", Advice: "Retry it with luavs jobs --run, or wait for its next run.",
 	},
 	{
 		Name: ProblemNotifierFailed, Severity: Warning, After: blip,
-		Effect: "has a failing notifier", Advice: "Repair the receiver, and try it with luavs notify --test.",
+		Effect: "has a failing notifier", Advice: "Check the receiver and its address, then verify with luavs notify --test.",
 	},
 	{
 		Name: ProblemDataStale, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "may have outdated data", Advice: "Repair what data.follow reads.",
+		Effect: "may have outdated data", Advice: "Check the URL or watch function of data.follow.",
 	},
 	{
 		Name: ProblemPolicyRestarted, Severity: Warning, After: blip,
-		Effect: "was restarted", Advice: "Look for a memory leak in the policy. A reload ends this.",
+		Effect: "was restarted", Advice: "Look for a memory leak in the policy. A reload clears this problem.",
 	},
 	{
 		Name: ProblemVIPUnfit, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "cannot rely on this director", Advice: "Repair what makes the director ineligible.",
+		Effect: "cannot rely on this director", Advice: "Check that another director holds the VIPs. After a yield, run luavs resume with the name of the vrrp.",
 	},
 	{
 		Name: ProblemTrackFailed, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "has a failed check", Advice: "Repair what the tracked check tests.",
+		Effect: "has a failed check", Advice: "Check the process, interface or file that the director tracks.",
 	},
 	{
 		Name: ProblemVIPFault, Severity: Warning, After: blip,
@@ -224,7 +224,7 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemClusterUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "is out of its cluster", Advice: "Check etcd and the way to it.",
+		Effect: "is disconnected from its cluster", Advice: "Check that etcd is healthy and reachable from this director.",
 	},
 	{
 		Name: ProblemClusterDisagrees, Severity: Warning, After: blip, FollowsIsolation: true,
@@ -232,11 +232,11 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemPeerUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "does not share commands with a peer", Advice: "Check that both directors run, have the same peers and secret, and can reach each other's port.",
+		Effect: "does not share commands with a peer", Advice: "Check that both directors are running, have the same peers and secret, and can reach each other's port.",
 	},
 	{
 		Name: ProblemDirectorGone, Severity: Warning, After: time.Minute, Shared: true, FollowsIsolation: true,
-		Effect: "misses a director of its cluster", Advice: "Start or reconnect that director. If it is gone for good, run luavs resume with its name.",
+		Effect: "has lost contact with another director", Advice: "Start or reconnect that director. If it is gone for good, run luavs resume with its name.",
 	},
 	{
 		Name: ProblemCutOff, Severity: Critical, After: blip, FollowsIsolation: true,
@@ -256,15 +256,15 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemStateUnwritable, Severity: Warning, After: blip,
-		Effect: "cannot save its state", Advice: "Repair the file system of --state before you restart LuaVS.",
+		Effect: "cannot save its state", Advice: "Check the free space and permissions of the --state directory before you restart LuaVS.",
 	},
 	{
 		Name: ProblemStateLost, Severity: Warning, After: blip,
-		Effect: "has lost saved state", Advice: "Repeat the commands that were forgotten.",
+		Effect: "has lost saved state", Advice: "Repeat the drains and other commands that were lost.",
 	},
 	{
 		Name: ProblemCommandUnsaved, Severity: Warning, After: blip,
-		Effect: "would forget a command", Advice: "Repair the disk. If LuaVS restarts before that, repeat the command.",
+		Effect: "has an unsaved command", Advice: "Check the disk of the --state directory. If LuaVS restarts before it is saved, repeat the command.",
 	},
 	{
 		Name: ProblemTLSFilesInvalid, Severity: Warning, After: blip,
@@ -280,7 +280,7 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemDiagnosisFailed, Severity: Warning, After: blip,
-		Effect: "cannot diagnose its traffic", Advice: "Remove the cause, and run luavs doctor meanwhile.",
+		Effect: "cannot diagnose its traffic", Advice: "LuaVS keeps retrying. Until then, run luavs doctor to examine the traffic.",
 	},
 }
 

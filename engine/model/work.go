@@ -53,7 +53,7 @@ func (w Work) Progress(now time.Time) string {
 	case w.Pending:
 		return "queued"
 	case w.Program != "":
-		return fmt.Sprintf("waiting at %s for the program %s, which runs on to its end", w.WaitsAt, w.Program)
+		return fmt.Sprintf("waiting at %s for the program %s, which continues until it exits", w.WaitsAt, w.Program)
 	case w.WaitsAt != "":
 		return fmt.Sprintf("waiting at %s for %v", w.WaitsAt, now.Sub(w.WaitingSince).Round(time.Second))
 	}

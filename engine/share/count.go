@@ -109,7 +109,7 @@ func (p *poll) verdict(state health.State) Verdict {
 	}
 	agree := slices.DeleteFunc(p.votes, func(v *Vote) bool { return v.State() != state })
 	if len(agree) == 0 {
-		agree = append(agree, &Vote{Down: state == health.StateDown, Reason: "the rule of share says so"})
+		agree = append(agree, &Vote{Down: state == health.StateDown, Reason: "decided by the rule function of share"})
 	}
 	slices.SortStableFunc(agree, func(a, b *Vote) int {
 		return cmp.Or(cmp.Compare(a.Advice.Kind, b.Advice.Kind), cmp.Compare(a.Advice.Value, b.Advice.Value), cmp.Compare(a.Cause, b.Cause))

@@ -79,7 +79,7 @@ func (n *neighbour) problem() string {
 	}
 	switch reach := n.reach(); {
 	case reach == PeerRejects:
-		return fmt.Sprintf("%s %v; it has another secret or other peers, or hangs", who, n.err)
+		return fmt.Sprintf("%s %v; it has a different secret or peer list, or is not responding", who, n.err)
 	case reach != PeerUnreachable, !n.isTried:
 		return ""
 	case n.err == nil:

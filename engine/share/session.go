@@ -76,7 +76,7 @@ func (s *session) holdLease(declared context.Context) error {
 	renewed := func(asked time.Time) {
 		until := asked.Add(s.Lease * 4 / 5)
 		if expiry == nil {
-			expiry = time.AfterFunc(s.Lease, func() { end(fmt.Errorf("etcd gave no answer for %v", s.Lease*4/5)) })
+			expiry = time.AfterFunc(s.Lease, func() { end(fmt.Errorf("etcd did not respond for %v", s.Lease*4/5)) })
 		}
 		expiry.Reset(time.Until(until))
 		s.g.change(func() { s.g.lease, s.g.until = s.lease, until })
@@ -205,7 +205,7 @@ func (s *session) signOff(store Store) {
 }
 
 func within(ctx context.Context, limit time.Duration) (context.Context, func()) {
-	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("etcd gave no answer within %v", limit))
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("etcd did not respond within %v", limit))
 }
 
 // pause waits, and reports whether ctx goes on.

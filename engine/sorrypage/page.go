@@ -34,7 +34,7 @@ func Destination(of ipvs.ServiceKey) ipvs.Destination {
 func Check(of ipvs.Service) error {
 	switch port := of.Addr.Port(); {
 	case of.FWMark > 0:
-		return errors.New("a firewall mark has no address to serve it at; use a web server, as in policy = policy.standard { sorry_server = ... }")
+		return errors.New("a firewall mark has no address to serve the page on; use a web server, as in policy = policy.standard { sorry_server = ... }")
 	case of.Protocol != ipvs.TCP:
 		return fmt.Errorf("is for HTTP over TCP, not for %v", of.Protocol)
 	case port == 443:
@@ -50,7 +50,7 @@ func CheckRedirect(text string) error {
 	u, err := url.Parse(text)
 	odd := func(r rune) bool { return r <= ' ' || r > '~' }
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.ContainsFunc(text, odd) {
-		return errors.New(`want the whole address of a page, such as "https://status.example.org/", in ASCII and without spaces`)
+		return errors.New(`want the full URL of a page, such as "https://status.example.org/", in ASCII and without spaces`)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func ParseTags(value any) (model.Tags, error) {
 			case string, bool, int, int64, uint64, float64:
 				values[name] = item
 			default:
-				return "", fmt.Errorf("%.60q: want a text, a number or a boolean, got %s", name, show(item))
+				return "", fmt.Errorf("%.60q: want a string, a number or a boolean, got %s", name, show(item))
 			}
 		}
 	default:

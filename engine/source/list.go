@@ -177,18 +177,18 @@ func parseObject(o map[string]any) (e Entry, err error) {
 	}
 	if value, there := o["weight"]; there {
 		if e.Weight, ok = wholeNumber(value, math.MaxInt32); !ok {
-			return e, fmt.Errorf("field weight: want a whole number from 0 to %d, got %s", math.MaxInt32, show(value))
+			return e, fmt.Errorf("field weight: want an integer from 0 to %d, got %s", math.MaxInt32, show(value))
 		}
 	}
 	if value, there := o["name"]; there {
 		if e.Name, ok = value.(string); !ok {
-			return e, fmt.Errorf("field name: want a text, got %s", show(value))
+			return e, fmt.Errorf("field name: want a string, got %s", show(value))
 		}
 	}
 	if value, there := o["state"]; there {
 		text, ok := value.(string)
 		if !ok {
-			return e, fmt.Errorf("field state: want a text, got %s", show(value))
+			return e, fmt.Errorf("field state: want a string, got %s", show(value))
 		}
 		if e.Mark, err = ParseState(text); err != nil {
 			return e, fmt.Errorf("field state: %w", err)

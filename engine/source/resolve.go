@@ -98,7 +98,7 @@ func (n Names) findAll(ctx context.Context, list []Entry, now time.Time) (map[st
 		}
 	}
 	if len(names) > 0 && ctx.Value(noLookups{}) != nil {
-		return nil, errors.New("host names are not resolved in a rehearsal; in a test, t:source says what it lists")
+		return nil, errors.New("host names are not resolved in a simulation; in a test, set the servers with t:source")
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)

@@ -90,7 +90,7 @@ func TestANameThatIsGoneLosesItsAddresses(t *testing.T) {
 func TestWithoutLookups(t *testing.T) {
 	server := &nameServer{}
 	_, err := fileWith(t, `["web.example:80"]`, server.start(t)).List(WithoutLookups(t.Context()))
-	compare(t, "", err, "! not resolved in a rehearsal")
+	compare(t, "", err, "! not resolved in a simulation")
 	if n := server.queries.Load(); n != 0 {
 		t.Errorf("%d queries", n)
 	}

@@ -86,7 +86,7 @@ func (s *Serf) List(ctx context.Context) (found engine.Listing, err error) {
 	members, err := s.session.Members()
 	if err != nil {
 		s.disconnect()
-		return found, fmt.Errorf("ask the agent for its members: %w", err)
+		return found, fmt.Errorf("query the agent for its members: %w", err)
 	}
 	if len(members) < 2 { // as after its restart
 		return found, errors.New("the agent knows no other member; let it join them, with the same key")
@@ -134,7 +134,7 @@ func (s *Serf) server(m client.Member) (engine.Member, error) {
 	case !slices.ContainsFunc(s.From, func(p netip.Prefix) bool { return p.Contains(ip.Unmap()) }):
 		return server, fmt.Errorf("%v is not in from", ip.Unmap())
 	case !isPort || !isWeight:
-		return server, fmt.Errorf("tags port and weight: want whole numbers, got %.20q and %.20q", m.Tags["port"], m.Tags["weight"])
+		return server, fmt.Errorf("tags port and weight: want integers, got %.20q and %.20q", m.Tags["port"], m.Tags["weight"])
 	case server.Mark != "" && server.Mark != engine.MarkDrain && server.Mark != engine.MarkMaintenance:
 		return server, fmt.Errorf("tag state: want drain, maintenance or no such tag, got %.20q", server.Mark)
 	}

@@ -37,7 +37,7 @@ func (s *Serf) connect(ctx context.Context) (_ *serfSession, err error) {
 	defer cancel()
 	c := &serfSession{}
 	if c.agent, err = new(net.Dialer).DialContext(ctx, "tcp", s.Agent.String()); err != nil {
-		return nil, fmt.Errorf("%w; does serf agent run?", err)
+		return nil, fmt.Errorf("%w; is the serf agent running?", err)
 	}
 	if c.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
 		return nil, errors.Join(err, c.agent.Close())
@@ -53,7 +53,7 @@ func (s *Serf) connect(ctx context.Context) (_ *serfSession, err error) {
 
 func (c *serfSession) greet(o SerfOptions) (err error) {
 	if c.RPCClient, err = client.ClientFromConfig(&client.Config{Addr: c.listener.Addr().String(), AuthKey: o.Auth}); err != nil {
-		return fmt.Errorf("greet the agent: %w", err)
+		return fmt.Errorf("handshake with the agent: %w", err)
 	}
 	stats, err := c.Stats()
 	if err == nil && stats["serf"]["encrypted"] != "true" && !o.Insecure {

@@ -39,7 +39,7 @@ func (s *Store) KeepVersion(policy string, v *Version) error {
 	}
 	text, err := json.Marshal(v)
 	if err == nil && !s.setVersionSize(policy, len(text)) {
-		err = fmt.Errorf("the texts of all policies, with the files that they read, would be over %d bytes", MaxVersions)
+		err = fmt.Errorf("the sources of all policies, with the files that they read, would be over %d bytes", MaxVersions)
 	}
 	if err != nil {
 		s.put(e, nil)

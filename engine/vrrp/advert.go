@@ -63,7 +63,7 @@ type advert struct {
 }
 
 // errOtherID is no fault: several groups of directors may share a network.
-var errOtherID = errors.New("it has another id")
+var errOtherID = errors.New("it has a different id")
 
 func standardGroup(is6 bool) netip.Addr {
 	if is6 {
@@ -121,7 +121,7 @@ func (s Spec) decode(p packet) (advert, error) {
 	if s.Version == 2 {
 		a.every = time.Duration(b[5]) * time.Second
 		if b[4] != s.authType() || s.Password != "" && !bytes.HasPrefix(b[end:], s.paddedPassword()) {
-			return a, errors.New("it has another password")
+			return a, errors.New("it has a different password")
 		}
 	}
 	switch {

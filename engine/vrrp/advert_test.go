@@ -32,12 +32,12 @@ func TestOnlyRightAdvertsCount(t *testing.T) {
 		}
 	}
 	for want, spoil := range map[string]func(*Spec){
-		"another id":       func(s *Spec) { s.ID++ },
-		"is version 3":     func(s *Spec) { s.Version = 3 },
-		"another password": func(s *Spec) { s.Password = "1111" },
-		"interval is 0":    func(s *Spec) { s.Every = 0 },
-		"other addresses":  func(s *Spec) { s.Addresses[0].Prefix = netip.PrefixFrom(host(8), 32) },
-		"for other":        func(s *Spec) { s.Addresses = nil },
+		"different id":       func(s *Spec) { s.ID++ },
+		"is version 3":       func(s *Spec) { s.Version = 3 },
+		"different password": func(s *Spec) { s.Password = "1111" },
+		"interval is 0":      func(s *Spec) { s.Every = 0 },
+		"other addresses":    func(s *Spec) { s.Addresses[0].Prefix = netip.PrefixFrom(host(8), 32) },
+		"for other":          func(s *Spec) { s.Addresses = nil },
 	} {
 		other := testSpec(2)
 		spoil(&other)

@@ -96,7 +96,7 @@ func (s *Set) assess(ctx context.Context, d *declared, h Health) {
 	ask := d.Spec.Fit
 	s.running.Go(func() {
 		fit, why, err := ask(ctx)
-		why = cmp.Or(why, "the function fit says no")
+		why = cmp.Or(why, "the fit function returned false")
 		if fit {
 			why = ""
 		}

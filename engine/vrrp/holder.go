@@ -179,7 +179,7 @@ func (h *holder) announce(w wish) {
 			continue
 		}
 		if err := h.net.announce(on, a.Prefix.Addr()); err != nil {
-			h.unheard = fmt.Sprintf("tell the neighbours of %v: %v; LuaVS needs CAP_NET_RAW and AF_PACKET", a, err)
+			h.unheard = fmt.Sprintf("announce %v to the neighbours: %v; LuaVS needs CAP_NET_RAW and AF_PACKET", a, err)
 		}
 	}
 }

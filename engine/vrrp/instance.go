@@ -92,7 +92,7 @@ func (in *instance) obstacle() string {
 	case in.site.mute != "":
 		return in.site.mute
 	}
-	return "it cannot send adverts"
+	return "it cannot send advertisements"
 }
 
 // isDeaf reports whether the instance runs without adverts. They have an interface of their own, such as a
@@ -156,11 +156,11 @@ func (in *instance) holdWhileFit() {
 	m, f := &in.m, in.fitness
 	switch {
 	case in.loop.withdraws:
-		m.stop("the daemon stops, and deletes its virtual servers")
+		m.stop("the daemon is stopping and deleting its virtual servers")
 	case f.Unfit != "":
 		m.stop(f.Unfit)
 	case f.Known:
-		m.role, m.holds, m.reason = master, true, "it is fit"
+		m.role, m.holds, m.reason = master, true, "it is eligible"
 	default:
 		m.role, m.reason = backup, awaitsResults
 	}

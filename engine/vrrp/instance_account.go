@@ -59,7 +59,7 @@ func (in *instance) reportProblems(now time.Time) {
 	in.report(linkProblem, in.loop.linkProblem)
 	deaf, stuck, sync := "", "", ""
 	if in.isDeaf() {
-		deaf = in.site.mute + ", so no adverts pass; the director holds the addresses only while no other host answers for them"
+		deaf = in.site.mute + ", so no advertisements pass; the director holds the VIPs only while no other host answers for them"
 	}
 	if in.speaks && in.m.isStuck(now) {
 		stuck = "it hears no master, but another member of its group does, so it cannot take over; check the network of " + in.Spec.Interface

@@ -103,6 +103,6 @@ func (in *instance) noteRival(now time.Time, t target, mac net.HardwareAddr) {
 		m.seeHolder(now, sighting)
 		l.sightings = 0
 	case !l.deaf:
-		in.report(rivalProblem, sighting+" too, and sends no valid advert: does LuaVS run there, and is IP protocol 112 let through?")
+		in.report(rivalProblem, sighting+" too, and sends no valid advertisement; check that LuaVS is running there, and that IP protocol 112 is allowed")
 	}
 }

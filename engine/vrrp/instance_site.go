@@ -31,7 +31,7 @@ func (in *instance) survey(all links, virtual map[netip.Addr]bool) {
 		self := spec.source(l, virtual)
 		s.self = cmp.Or(self, s.self)
 		if !self.IsValid() {
-			s.mute = "interface " + spec.Interface + " has no address to send adverts from"
+			s.mute = "interface " + spec.Interface + " has no source address for advertisements"
 			s.lacksOwnAddress = slices.ContainsFunc(spec.Advertised(), l.has)
 		}
 	}

@@ -85,13 +85,13 @@ func (m *machine) start(now time.Time) {
 	m.stop("listening for a master")
 	m.newcomer = true
 	m.restartReadiness(now)
-	m.await(now.Add(m.downAfter(m.every)), wait{cause: "no other director has the addresses", vacant: true})
+	m.await(now.Add(m.downAfter(m.every)), wait{cause: "no other director holds the VIPs", vacant: true})
 }
 
 // resume begins with addresses that no director has advertised for a time. If a backup may have taken over
 // meanwhile, it listens first.
 func (m *machine) resume(now time.Time, silence time.Duration) {
-	const reason = "it still had the addresses"
+	const reason = "it still held the VIPs"
 	m.current = netip.Addr{}
 	if silence < m.downAfter(m.every) {
 		m.takeOver(now, reason)

@@ -101,7 +101,7 @@ func (m *machine) endRivalry(now time.Time) {
 	if r := m.rivalry; r.rival.IsValid() && !now.Before(r.until) {
 		m.reason = r.rival.String() + returned
 		if r.overlapped {
-			m.reason = fmt.Sprintf("%v was master too, and has stepped back", r.rival)
+			m.reason = fmt.Sprintf("%v was also master, and has stepped down", r.rival)
 		}
 		m.out.reclaim, m.out.sawReturn = true, !r.overlapped
 		m.rivalry = rivalry{}

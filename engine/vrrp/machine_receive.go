@@ -72,13 +72,13 @@ func (m *machine) receiveAsBackup(now time.Time, a advert) {
 	mayPreempt := m.isReady() && !m.incomplete
 	switch {
 	case m.isReady() && a.priority == unfitPriority:
-		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is not fit", a.from))
+		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is ineligible", a.from))
 	case mayPreempt && m.preempts(now, a.priority):
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("it is preferred to %v", a.from))
 	case mayPreempt && m.outranks(a.priority): // the whole wait, in which a greeting ends the master's probation
 		m.relieve(now.Add(down), fmt.Sprintf("its tracked checks outweigh those of %v", a.from))
 	default:
-		m.await(now.Add(down), wait{cause: fmt.Sprintf("nothing heard from %v for %v", a.from, down.Round(centisecond)), vacant: true})
+		m.await(now.Add(down), wait{cause: fmt.Sprintf("no advertisement from %v for %v", a.from, down.Round(centisecond)), vacant: true})
 	}
 }
 
@@ -122,5 +122,5 @@ func (m *machine) follow(now time.Time, a advert) {
 // seeHolder tells a backup that cannot hear adverts that another host has the addresses.
 func (m *machine) seeHolder(now time.Time, reason string) {
 	m.reason = reason
-	m.await(now.Add(m.downAfter(m.every)), wait{cause: "no other host answers for the addresses", vacant: true})
+	m.await(now.Add(m.downAfter(m.every)), wait{cause: "no other host answers for the VIPs", vacant: true})
 }

@@ -129,7 +129,7 @@ func TestALastWordIsNoSplitBrain(t *testing.T) {
 		m, now := &machine{}, time.Now()
 		m.noteRival(now, advert{from: netip.MustParseAddr("10.0.0.3"), priority: priority, every: time.Second})
 		m.endRivalry(now.Add(2 * time.Second))
-		if !m.out.reclaim || m.out.sawReturn == overlapped || strings.Contains(m.reason, "master too") != overlapped {
+		if !m.out.reclaim || m.out.sawReturn == overlapped || strings.Contains(m.reason, "also master") != overlapped {
 			t.Errorf("after an advert with priority %d: %q, repeats its event: %v", priority, m.reason, m.out.reclaim)
 		}
 	}

@@ -91,7 +91,7 @@ func (s *sharedSocket) sendTo(spec Spec, self netip.Addr, encode func(to netip.A
 			continue
 		}
 		if err := s.send(encode(to)); err != nil {
-			problem = fmt.Sprintf("send an advert to %v: %v", to, err)
+			problem = fmt.Sprintf("send an advertisement to %v: %v", to, err)
 		}
 	}
 	return problem

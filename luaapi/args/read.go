@@ -71,7 +71,7 @@ func (f *Fields) Int(name string, def, low, high int) int {
 	}
 	n, ok := Whole(v, low, high)
 	if !ok {
-		f.Mistake(name, "want a whole number from %d to %d, got %s", low, high, Show(v))
+		f.Mistake(name, "want an integer from %d to %d, got %s", low, high, Show(v))
 		return def
 	}
 	return n

@@ -25,10 +25,10 @@ func readHeaderWants(f *args.Fields) []checks.HeaderWant {
 		case *lua.LTable:
 			w.Match = readMatch(sub.Sub(name))
 		default:
-			sub.Mistake(name, `want a text, true, false or { match = "..." }, got %s`, args.Show(v))
+			sub.Mistake(name, `want a string, true, false or { match = "..." }, got %s`, args.Show(v))
 		}
 		if w.Equal == "" && sub.Value(name) == lua.LString("") {
-			sub.Mistake(name, "is empty: want a text, true, or false for no such header")
+			sub.Mistake(name, "is empty: want a string, true, or false for no such header")
 		}
 		wants = append(wants, w)
 	}
@@ -59,7 +59,7 @@ func readJSONWants(f *args.Fields) []checks.JSONWant {
 		case *lua.LTable:
 			readConditions(sub.Sub(path), &w)
 		default:
-			sub.Mistake(path, "want a text, a number, true, false or a table such as { max = 100 }, got %s", args.Show(v))
+			sub.Mistake(path, "want a string, a number, true, false or a table such as { max = 100 }, got %s", args.Show(v))
 		}
 		wants = append(wants, w)
 	}

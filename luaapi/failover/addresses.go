@@ -44,7 +44,7 @@ func readAddresses(f *args.Fields, on string, allow host.Permissions) (all []vrr
 		}
 		a.Prefix = readPrefix(list, place, item, allow)
 		if a.Prefix.IsValid() && slices.ContainsFunc(all, func(b vrrp.Address) bool { return b.Prefix == a.Prefix && b.Interface == a.Interface }) {
-			list.Mistake(place, "%v is there twice", a)
+			list.Mistake(place, "%v is listed twice", a)
 		}
 		if a.Label != "" && a.Prefix.Addr().Is6() {
 			list.Mistake(place, "only an IPv4 address can have a label")
@@ -67,7 +67,7 @@ func validateAddresses(f *args.Fields, s vrrp.Spec) {
 	wantsAdvert := slices.ContainsFunc(s.Addresses, func(a vrrp.Address) bool { return !a.Excluded })
 	switch {
 	case advertised > maxAdvertised:
-		f.Mistake("addresses", "an advert holds %d addresses, got %d; give the others advertise = false", maxAdvertised, advertised)
+		f.Mistake("addresses", "an advertisement holds %d addresses, got %d; give the others advertise = false", maxAdvertised, advertised)
 	case advertised == 0 && wantsAdvert && len(s.Peers) > 0:
 		f.Mistake("peers", "want peers of the family of the addresses")
 	case advertised == 0 && wantsAdvert:

@@ -35,7 +35,7 @@ func (p AllowedFile) open() (*os.File, error) {
 	file, err := beside.Open(p.folder, p.Name)
 	if err == nil && isEnvironment(file) {
 		file.Close()
-		return nil, fmt.Errorf("%s: has variables of the environment; start luavs with --allow-env=NAME and call env.get", file.Name())
+		return nil, fmt.Errorf("%s: contains environment variables; start luavs with --allow-env=NAME and call env.get", file.Name())
 	}
 	return file, regularfile.Explain(filepath.Join(p.folder, p.Name), err)
 }

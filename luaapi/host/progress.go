@@ -28,7 +28,7 @@ func SetProgress(ctx context.Context, how func() string) {
 // TimeoutReason returns the reason for a check that ran into its timeout.
 func (p *progress) TimeoutReason(ctx context.Context) string {
 	if p.how == nil {
-		return "the check's function did not end in time"
+		return "the check's function did not finish in time"
 	}
 	return fmt.Sprintf("%v (%s)", context.Cause(ctx), p.how())
 }

@@ -83,7 +83,7 @@ func argKey(L *lua.LState, what string) ipvs.ServiceKey {
 		return key
 	}
 	if _, ok := L.Get(1).(*lua.LTable); !ok {
-		L.RaiseError(`%s: argument 1: want a text such as "10.0.0.1:80" or a table such as { addr = "10.0.0.1:80" }, got %s`, what, args.Show(L.Get(1)))
+		L.RaiseError(`%s: argument 1: want a string such as "10.0.0.1:80" or a table such as { addr = "10.0.0.1:80" }, got %s`, what, args.Show(L.Get(1)))
 	}
 	f := args.Optional(L, 1, what)
 	key := settings.ReadKey(f)

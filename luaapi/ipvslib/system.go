@@ -91,6 +91,6 @@ func sysctlText(L *lua.LState, what string) string {
 			return strconv.FormatInt(int64(v), 10)
 		}
 	}
-	L.RaiseError("%s: argument 2: want a whole number, a text, true or false, got %s", what, args.Show(L.Get(2)))
+	L.RaiseError("%s: argument 2: want an integer, a string, true or false, got %s", what, args.Show(L.Get(2)))
 	return ""
 }

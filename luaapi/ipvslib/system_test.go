@@ -54,7 +54,7 @@ func TestMisuseOfSettingsIsExplained(t *testing.T) {
 		{`ipvs.timeouts { tcp = "1500ms" }`, "tcp timeout 1.5s is not in whole seconds"},
 		{`ipvs.sysctl("expire_nodest_con")`, "expire_nodest_con"},
 		{`ipvs.sysctl("drop_entry", 4)`, "4"},
-		{`ipvs.sysctl("drop_entry", 1.5)`, "want a whole number, a text, true or false, got 1.5"},
+		{`ipvs.sysctl("drop_entry", 1.5)`, "want an integer, a string, true or false, got 1.5"},
 		{`ipvs.start_daemon { interface = "lo" }`, `field "role": is missing: "master" or "backup"`},
 		{`ipvs.start_daemon { role = "slave", interface = "lo" }`, `want "master" or "backup", got "slave"`},
 		{`ipvs.start_daemon { role = "master" }`, `field "interface": is missing`},
@@ -65,7 +65,7 @@ func TestMisuseOfSettingsIsExplained(t *testing.T) {
 		{`ipvs.connections { state = "ESTABLISHD" }`, `(did you mean "ESTABLISHED"?)`},
 		{`ipvs.connections { client = "10.0.0.0/40" }`, "want an address or a network"},
 		{`ipvs.connections { virtual = "here:80" }`, "want an address"},
-		{`ipvs.connections { limit = 0 }`, "want a whole number from 1 to 100000"},
+		{`ipvs.connections { limit = 0 }`, "want an integer from 1 to 100000"},
 		{`ipvs.info().versions()`, `info has no field "versions" (did you mean "version"?)`},
 	} {
 		b := scripttest.New(t)

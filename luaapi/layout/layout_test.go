@@ -91,18 +91,18 @@ func TestValuesOutOfRange(t *testing.T) {
 		values []any
 		want   string
 	}{
-		{"B", list("256"), "value 1: want a whole number from 0 to 255, got 256"},
-		{"B", list("-1"), "value 1: want a whole number from 0 to 255, got -1"},
-		{"B b", list("1 128"), "value 2: want a whole number from -128 to 127, got 128"},
-		{"B", list("1.5"), "value 1: want a whole number from 0 to 255, got 1.5"},
-		{"I8", list("1e16"), "value 1: want a whole number from 0 to 9007199254740992, got 1e+16"},
+		{"B", list("256"), "value 1: want an integer from 0 to 255, got 256"},
+		{"B", list("-1"), "value 1: want an integer from 0 to 255, got -1"},
+		{"B b", list("1 128"), "value 2: want an integer from -128 to 127, got 128"},
+		{"B", list("1.5"), "value 1: want an integer from 0 to 255, got 1.5"},
+		{"I8", list("1e16"), "value 1: want an integer from 0 to 9007199254740992, got 1e+16"},
 		{"B", list("text"), "value 1: want a number, got a string"},
 		{"z", list("1"), "value 1: want a string, got a number"},
 		{"BB", list("1"), "value 2 is missing"},
 		{"B", list("1 2"), "got 2 values, want 1 for this format"},
-		{"z", []any{"a\x00b"}, "value 1: the text contains a zero byte, which would end it"},
-		{"s1", []any{long}, "value 1: a text of 256 bytes: its length does not fit in 1 bytes"},
-		{"c2", list("abc"), "value 1: a text of 3 bytes does not fit in 2"},
+		{"z", []any{"a\x00b"}, "value 1: the string contains a zero byte, which would end it"},
+		{"s1", []any{long}, "value 1: a string of 256 bytes: its length does not fit in 1 bytes"},
+		{"c2", list("abc"), "value 1: a string of 3 bytes does not fit in 2"},
 	} {
 		items, err := Parse(c.format)
 		if err != nil {
@@ -122,9 +122,9 @@ func TestDataThatIsTooShort(t *testing.T) {
 	for _, c := range []struct{ format, data, want string }{
 		{"B", "", "byte 1: 0 bytes are left, want 1"},
 		{">I2 I4", "\x00\x01\x00", "byte 3: 1 bytes are left, want 4"},
-		{"s1", "\x05abc", "byte 1: a text of 5 bytes, and 3 are left"},
-		{"s8", "\xff\xff\xff\xff\xff\xff\xff\xff", "byte 1: a text of 18446744073709551615 bytes, and 0 are left"},
-		{"z", "abc", "byte 1: the text has no end in 3 bytes"},
+		{"s1", "\x05abc", "byte 1: a string of 5 bytes, and 3 are left"},
+		{"s8", "\xff\xff\xff\xff\xff\xff\xff\xff", "byte 1: a string of 18446744073709551615 bytes, and 0 are left"},
+		{"z", "abc", "byte 1: the string is not terminated within 3 bytes"},
 		{"x4", "abc", "byte 1: 3 bytes are left, want 4"},
 		{"c4", "abc", "byte 1: 3 bytes are left, want 4"},
 		{"I8", "\xff\xff\xff\xff\xff\xff\xff\xff", "byte 1: the number 18446744073709551615 is too large"},

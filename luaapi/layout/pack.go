@@ -61,7 +61,7 @@ func (it Item) pack(data []byte, value any) ([]byte, error) {
 func (it Item) packWhole(data []byte, n float64) ([]byte, error) {
 	low, high := it.bounds()
 	if n != math.Trunc(n) || n < low || n > high {
-		return nil, fmt.Errorf("want a whole number from %.0f to %.0f, got %v", low, high, n)
+		return nil, fmt.Errorf("want an integer from %.0f to %.0f, got %v", low, high, n)
 	}
 	return it.append(data, uint64(int64(n))), nil
 }
@@ -79,17 +79,17 @@ func (it Item) packText(data []byte, text string) ([]byte, error) {
 	switch it.letter {
 	case 'z':
 		if strings.IndexByte(text, 0) >= 0 {
-			return nil, errors.New("the text contains a zero byte, which would end it")
+			return nil, errors.New("the string contains a zero byte, which would end it")
 		}
 		return append(append(data, text...), 0), nil
 	case 's':
 		if it.size < 8 && len(text) >= 1<<(8*it.size) {
-			return nil, fmt.Errorf("a text of %d bytes: its length does not fit in %d bytes", len(text), it.size)
+			return nil, fmt.Errorf("a string of %d bytes: its length does not fit in %d bytes", len(text), it.size)
 		}
 		return append(it.append(data, uint64(len(text))), text...), nil
 	}
 	if len(text) > it.size {
-		return nil, fmt.Errorf("a text of %d bytes does not fit in %d", len(text), it.size)
+		return nil, fmt.Errorf("a string of %d bytes does not fit in %d", len(text), it.size)
 	}
 	return append(append(data, text...), make([]byte, it.size-len(text))...), nil
 }

@@ -30,7 +30,7 @@ func (it Item) unpack(data string) (value any, size int, err error) {
 	if it.letter == 'z' {
 		end := strings.IndexByte(data, 0)
 		if end < 0 {
-			return nil, 0, fmt.Errorf("the text has no end in %d bytes", len(data))
+			return nil, 0, fmt.Errorf("the string is not terminated within %d bytes", len(data))
 		}
 		return data[:end], end + 1, nil
 	}
@@ -52,7 +52,7 @@ func (it Item) unpack(data string) (value any, size int, err error) {
 func (it Item) unpackText(data string) (any, int, error) {
 	length := it.read(data[:it.size])
 	if rest := uint64(len(data) - it.size); length > rest {
-		return nil, 0, fmt.Errorf("a text of %d bytes, and %d are left", length, rest)
+		return nil, 0, fmt.Errorf("a string of %d bytes, and %d are left", length, rest)
 	}
 	size := it.size + int(length)
 	return data[it.size:size], size, nil

@@ -136,7 +136,7 @@ local function is_falling(rs)
   return false
 end
 
----Reports whether the failure of a former standby may only mean that its primary is away: no server passes its checks,
+---Reports whether the failure of a former standby may only mean that its primary is unavailable: no server passes its checks,
 ---and either the standby still answers, or a roll is at another server.
 ---@param alarm luavs.remedy.Alarm
 ---@return boolean
@@ -315,7 +315,7 @@ function Remedy:lack_of_primary(case, rs)
     if rs and alarm.ev.kind == "down" and alarm.server and alarm.server.addr == rs.addr and alarm.server.was_standby then
       if is_orphaned(alarm) then
         alarm.orphaned_at = os.time()
-        return "it is a replica, and its primary is away"
+        return "it is a replica, and its primary is unavailable"
       end
       if alarm.orphaned_at and os.time() - alarm.orphaned_at < self.o.grace then return "it gets time to reconnect to its primary" end
     end

@@ -35,6 +35,6 @@ func TestAnOwedProblemAndAFailureOpenAsVersion050SavesThem(t *testing.T) {
 		if err := n.Run(t.Context()); err != nil {
 			t.Error(err)
 		}
-		wantText(t, fmt.Sprint(sent), "[Delivered late, and over by now: No server responds]")
+		wantText(t, fmt.Sprint(sent), "[Delivered late, and already resolved: No server responds]")
 	})
 }

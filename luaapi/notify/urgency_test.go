@@ -153,7 +153,7 @@ func TestAnOutageThatWasDueIsReportedAfterItsEnd(t *testing.T) {
 			if fmt.Sprint(kinds) != c.want {
 				t.Fatalf("%q: got %v, want %s", c.fields, got, c.want)
 			}
-			wantIn(t, got[0].Subject, "Delivered late, and over by now: shop has no server in rotation (tcp 10.0.1.1:80, since ")
+			wantIn(t, got[0].Subject, "Delivered late, and already resolved: shop has no server in rotation (tcp 10.0.1.1:80, since ")
 		})
 	}
 }

@@ -24,7 +24,7 @@ func (r *report) beginning(p model.Problem) line {
 		l.what = p.Effect
 		l.facts += ": " + checks.Printable(p.Evidence, maxSummary)
 	case p.Name == model.ProblemIsolated:
-		l.whom, l.what = []string{"No server"}, "responds to this director; LuaVS takes none out for now"
+		l.whom, l.what = []string{"No server"}, "responds to this director; LuaVS keeps them in rotation for now"
 	case p.Name.Kind().IsFinding:
 		l.whom, l.what = []string{outlook.AffectedText(p.Services) + ":"}, string(p.Name)
 		l.detail = []string{p.Text(), outlook.Remedy(p)}
@@ -71,7 +71,7 @@ func (r *report) summaryOf(p model.Problem) string {
 
 // missed returns the line for a critical problem that has ended before it could be delivered.
 func missed(a alert) line {
-	return line{name: model.ProblemName(a.Name), what: checks.Printable("Delivered late, and over by now: "+a.Summary, maxSummary)}
+	return line{name: model.ProblemName(a.Name), what: checks.Printable("Delivered late, and already resolved: "+a.Summary, maxSummary)}
 }
 
 // end returns the line for a problem that is over.
@@ -90,7 +90,7 @@ func end(a alert) line {
 	case a.Service != "":
 		return line{name: name, whom: []string{subject}, what: "no longer affected by " + string(name)}
 	}
-	return line{name: name, whom: []string{string(name)}, what: "is over; it was: " + a.Summary}
+	return line{name: name, whom: []string{string(name)}, what: "is resolved; it was: " + a.Summary}
 }
 
 // dismissal returns the line for a problem that a policy has silenced.
@@ -110,5 +110,5 @@ func removal(a alert) line {
 
 // unnamedEnd returns the line for problems that are over, and of which only the IDs were saved.
 func unnamedEnd() line {
-	return line{name: model.ProblemServerDown, what: "problems from before the last reload or restart are over, or their servers were removed; luavs events names them"}
+	return line{name: model.ProblemServerDown, what: "problems from before the last reload or restart are resolved, or their servers were removed; see luavs events"}
 }

@@ -43,7 +43,7 @@ func CountOr(L *lua.LState, n int, what string, def int) int {
 	}
 	count, ok := args.Whole(L.Get(n), 1, math.MaxInt32)
 	if !ok {
-		L.RaiseError("%s: argument %d: want a whole number from 1 up, got %s", what, n, args.Show(L.Get(n)))
+		L.RaiseError("%s: argument %d: want an integer from 1 up, got %s", what, n, args.Show(L.Get(n)))
 	}
 	return count
 }

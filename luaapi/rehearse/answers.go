@@ -136,7 +136,7 @@ func setList(L *lua.LState, t *test) int {
 	const what = "t:source"
 	l := list{source: object.ArgText(L, 2, what)}
 	if L.Get(3) == lua.LNil {
-		l.err = errors.New(object.TextOr(L, 4, what, "the test has it fail"))
+		l.err = errors.New(object.TextOr(L, 4, what, "failure simulated by the test"))
 	} else {
 		var err error
 		l.members, err = luaapi.ReadMembers(L, L.CheckTable(3))

@@ -23,7 +23,7 @@ type kernel struct {
 func (k *kernel) Apply(changes []ipvs.Change) []error {
 	return ipvs.ApplyEach(changes, func(c ipvs.Change) error {
 		if k.rejects.Load() {
-			return fmt.Errorf("%v: the test has the kernel reject it", c)
+			return fmt.Errorf("%v: rejection simulated by the test", c)
 		}
 		name, watched := k.neverEmpty.Load(c.Service.ServiceKey)
 		served := watched && k.serves(c.Service.ServiceKey)

@@ -151,7 +151,7 @@ type sourceFunc func(context.Context) (engine.Listing, error)
 
 func (f sourceFunc) List(ctx context.Context) (engine.Listing, error) { return f(ctx) }
 
-var errNotAsked = errors.New("not asked in a rehearsal; in a test, t:source says what it lists")
+var errNotAsked = errors.New("not queried in a simulation; in a test, set the servers with t:source")
 
 // notAsked returns the error of a source for which the story has no list.
 func (w *world) notAsked(source string) error {

@@ -65,7 +65,7 @@ func serverClass() object.Class[simulated] {
 			return s.become("answers", behaviour{Reply: s.argReply(L, 2, "answers"), spoken: true})
 		},
 		"fails": func(L *lua.LState, s simulated) int {
-			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "the test has it fail"), only: object.TextOr(L, 3, "fails", "")})
+			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "failure simulated by the test"), only: object.TextOr(L, 3, "fails", "")})
 		},
 		"connections": setConnections, "stats": setStats, "reports": sendReport, "fails_clients": failClients, "remove": removeServer,
 	}

@@ -61,7 +61,7 @@ func (t *test) do(L *lua.LState, what string, step func() error) int {
 		err = step()
 	})
 	if mistakes, ok := errors.AsType[*luaapi.Mistakes](err); ok {
-		t.detail, err = mistakes.Excerpts(), errors.New("the policy has mistakes")
+		t.detail, err = mistakes.Excerpts(), errors.New("the policy has errors")
 	}
 	return raise(L, what, err)
 }

@@ -125,7 +125,7 @@ func trackClass() object.Class[simulatedTrack] {
 			return s.become("answers", behaviour{Reply: s.argReply(L, 2, "answers")})
 		},
 		"fails": func(L *lua.LState, s simulatedTrack) int {
-			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "the test has it fail"), only: object.TextOr(L, 3, "fails", "")})
+			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "failure simulated by the test"), only: object.TextOr(L, 3, "fails", "")})
 		},
 	}
 	for name, reach := range map[string]check.Reach{"recovers": check.Answers, "hangs": check.Hangs, "refuses": check.Refuses} {

@@ -11,7 +11,7 @@ import (
 
 // ErrTooLong is the error of a story that has not ended within its real time. It cannot be stopped, so no
 // other one may follow.
-var ErrTooLong = errors.New("the story takes too much real time: wait less in it, or raise --timeout")
+var ErrTooLong = errors.New("the simulation takes too much real time: simulate a shorter time, or raise --timeout")
 
 // inVirtualTime runs f where time passes as soon as all goroutines wait, and returns when all have ended.
 //
@@ -24,7 +24,7 @@ func inVirtualTime(limit time.Duration, f func() error) error {
 		var err error
 		defer func() {
 			if stuck := recover(); stuck != nil {
-				err = errors.Join(err, fmt.Errorf("the story is stuck: %v", stuck))
+				err = errors.Join(err, fmt.Errorf("the simulation is stuck: %v", stuck))
 			}
 			ended <- err
 		}()

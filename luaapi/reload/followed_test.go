@@ -81,7 +81,7 @@ func TestFollowedDataDeclaresVirtualServers(t *testing.T) {
 	d.failure(`item "d" is skipped`)
 
 	inv.set(`{"e": [5, 1]}`)
-	d.failure(`2 virtual servers would go at once, and max_remove is 1; keeping "a", "b"`)
+	d.failure(`2 virtual servers would be removed together, and max_remove is 1; keeping "a", "b"`)
 	d.stays("1=1 2=7 5=1")
 
 	d.write("web.lua", strings.Replace(inv.policy(""), "drain", "drian", 1))

@@ -90,7 +90,7 @@ func (s *Set) restart(ctx context.Context, file string, old *Policy, why error) 
 		fresh.restarts += old.restarts
 	}
 	config := fresh.Config()
-	config.Restarted = fmt.Sprintf("%d times in a row, at last because %v", fresh.restarts, why)
+	config.Restarted = fmt.Sprintf("%d times in a row, most recently because %v", fresh.restarts, why)
 	if err := s.activate(ctx, config); err != nil {
 		s.close(fresh)
 		return err

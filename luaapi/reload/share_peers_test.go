@@ -139,7 +139,7 @@ func TestPeersReportWhoCannotBeReached(t *testing.T) {
 		s.after(20*time.Second, allSix, 0)
 		for _, d := range s.lb {
 			d.seesPeer(share.PeerRejects, model.ProblemPeerUnreachable)
-			d.says("another secret")
+			d.says("a different secret")
 		}
 
 		s.lb[1].useSecret("a")
@@ -162,7 +162,7 @@ func TestPeersIgnoreADirectorThatIsNotListed(t *testing.T) {
 		s.lb[1].load(idlePair)
 		s.lb[2].order("drain", 1)
 		s.after(20*time.Second, allSix, 0, 1)
-		s.lb[2].says("other peers")
+		s.lb[2].says("peer list")
 	})
 }
 

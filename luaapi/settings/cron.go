@@ -36,7 +36,7 @@ func ParseCron(line string) (s engine.Schedule, err error) {
 		}
 	}()
 	if strings.Contains(line, "@every") {
-		return nil, badCron(line, `write every = "5s" for equal pauses`)
+		return nil, badCron(line, `write every = "5s" for a fixed interval`)
 	}
 	if strings.Contains(line, "@reboot") {
 		return nil, badCron(line, `write on("start", f) to run a function at startup`)
@@ -53,7 +53,7 @@ func ParseCron(line string) (s engine.Schedule, err error) {
 	parsedLine := cronLine{fields: fields, zone: fields.Location, weeks: weeks}
 	parsedLine.fields.Location = time.UTC
 	if parsedLine.Next(time.Now()).IsZero() {
-		return nil, badCron(line, "it never comes")
+		return nil, badCron(line, "it never matches")
 	}
 	return parsedLine, nil
 }

@@ -23,7 +23,7 @@ import (
 const retryPause = 10 * time.Second
 
 // ErrNoLeader is the error of leader.run among peers, where two directors would lead during a partition.
-var ErrNoLeader = errors.New(`share { peers } elects no leader, which takes etcd; to act on one director, test vip.state == "master"`)
+var ErrNoLeader = errors.New(`share { peers } elects no leader, because that needs etcd; to act on one director, test vip.state == "master"`)
 
 // Leader is the module leader of one policy.
 type Leader struct {

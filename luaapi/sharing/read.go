@@ -72,7 +72,7 @@ func readEndpoints(f *args.Fields) []string {
 func checkSecurity(f *args.Fields, c share.Connection) {
 	_, err := c.TLS.Config()
 	settings.NoteSettings(f, err)
-	const risk = "all that can write to etcd can take servers out and add their own. To accept that, set insecure = true"
+	const risk = "anyone who can write to etcd can take servers out and add their own. To accept that, set insecure = true"
 	plain := strings.Contains(strings.Join(c.Endpoints, " "), "http://")
 	switch insecure := f.Bool("insecure", false); {
 	case f.Has("password") && c.User == "":
@@ -119,7 +119,7 @@ func setField(L *lua.LState, table *lua.LTable, text string) error {
 	case !ok:
 		return fmt.Errorf("want FIELD=VALUE, as in --share etcd=%s", exampleURL)
 	case name == "password":
-		return errors.New("all users can see a command line; use password_file=PATH")
+		return errors.New("the command line is visible to all users; use password_file=PATH")
 	case name == "password_file", name == "secret_file":
 		table.RawSetString(name, lua.LString(value))
 	case name == "etcd", name == "peers":

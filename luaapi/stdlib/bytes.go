@@ -84,7 +84,7 @@ func luaXOR(L *lua.LState) int {
 	const what = "bytes.xor"
 	a, b := object.ArgText(L, 1, what), object.ArgText(L, 2, what)
 	if len(a) != len(b) {
-		L.RaiseError("%s: want two texts of the same length, got %d and %d bytes", what, len(a), len(b))
+		L.RaiseError("%s: want two strings of the same length, got %d and %d bytes", what, len(a), len(b))
 	}
 	result := make([]byte, len(a))
 	subtle.XORBytes(result, []byte(a), []byte(b))

@@ -157,7 +157,7 @@ func (s *httpStream) whyEnded(err error) error {
 	case s.ctx.Err() != nil:
 		return context.Cause(s.ctx)
 	}
-	return &host.Failure{Cause: httpCause(err), Reason: "the stream broke off: " + err.Error()}
+	return &host.Failure{Cause: httpCause(err), Reason: "the stream was interrupted: " + err.Error()}
 }
 
 // next waits for a line. At the end of the body, ok is false.

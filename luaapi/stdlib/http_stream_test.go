@@ -37,7 +37,7 @@ func TestHTTPStream(t *testing.T) {
 		{Name: "a line before the end", Script: open + `local s = open("/open", "a\n") print(s:line(), s.pending) s:close() print(s:line())`,
 			Want: "a\tfalse\nnil\tthe stream is closed\tlocal"},
 		{Name: "half a line is no line", Script: open + `local s = open("/broken", "a\nb") print(s:line(), s:line())`,
-			Want: "a\tnil\tthe stream broke off: unexpected EOF\tprotocol"},
+			Want: "a\tnil\tthe stream was interrupted: unexpected EOF\tprotocol"},
 		{Name: "idle", Script: open + `print(open("/open", "", { idle_timeout = "10ms" }):line())`, Want: "nil\tno line within 10ms\ttimeout"},
 		{Name: "no header", Script: `print(http.stream(url .. "/mute", { timeout = "10ms" }))`, Want: "nil\tno complete answer within 10ms\ttimeout"},
 		{Name: "the longest line", Script: open + `print(#open("/long", ""):line())`, Want: "2097152"},

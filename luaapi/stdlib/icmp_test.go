@@ -22,6 +22,6 @@ func TestPingWithoutAnAnswer(t *testing.T) {
 	scripttest.Run(t, nil, []scripttest.Case{
 		{Name: "nobody is there", Script: `local p, why, cause = icmp.ping("192.0.2.1", { source = "127.0.0.1", timeout = "50ms" }) print(p, #why > 0, cause ~= nil)`, Want: "nil\ttrue\ttrue"},
 		{Name: "a name", Script: `icmp.ping("localhost")`, Err: `icmp.ping: argument 1: want an address such as "10.0.0.1", got "localhost"`},
-		{Name: "misuse", Script: `icmp.ping("127.0.0.1", { count = 1000, ttl = 300 })`, Err: `field "count": want a whole number from 1 to 100, got 1000; field "ttl"`},
+		{Name: "misuse", Script: `icmp.ping("127.0.0.1", { count = 1000, ttl = 300 })`, Err: `field "count": want an integer from 1 to 100, got 1000; field "ttl"`},
 	})
 }

@@ -58,7 +58,7 @@ func loadedText(L *lua.LState) string {
 	}
 	f, ok := L.Get(1).(*lua.LFunction)
 	if !ok {
-		L.RaiseError("load: want a text, or a function that returns its parts, got %s", args.Show(L.Get(1)))
+		L.RaiseError("load: want a string, or a function that returns its parts, got %s", args.Show(L.Get(1)))
 	}
 	var text strings.Builder
 	for text.Len() <= syntax.MaxSize {

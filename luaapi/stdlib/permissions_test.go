@@ -108,7 +108,7 @@ func TestTheEnvironmentCannotBeReadAsAFile(t *testing.T) {
 		for _, path := range []string{"/proc/self/environ", "/proc/thread-self/environ"} {
 			b.Set("path", path)
 			got := b.Must(t, `local text, why = file.read(path) print(text or why)`)
-			if want := path + ": has variables of the environment; start luavs with --allow-env=NAME and call env.get"; got != want {
+			if want := path + ": contains environment variables; start luavs with --allow-env=NAME and call env.get"; got != want {
 				t.Errorf("%s with --allow-files=%s: %q", path, folder, got)
 			}
 		}

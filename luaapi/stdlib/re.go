@@ -63,7 +63,7 @@ func (cache expressions) argument(L *lua.LState, what string) *expression {
 		L.RaiseError("%s: argument 2: %v", what, err)
 	}
 	if size := len(object.ArgText(L, 1, what)); size*e.size > maxSearch {
-		L.RaiseError("%s: the expression is too large for a text of %d bytes", what, size)
+		L.RaiseError("%s: the expression is too large for a string of %d bytes", what, size)
 	}
 	vm.Work(L, len(object.ArgText(L, 1, what))*e.size/16)
 	return e
@@ -127,7 +127,7 @@ func (e *expression) all(L *lua.LState, text string, most int) [][]int {
 			return found
 		}
 		if threadTime()-began > searchWithin {
-			L.RaiseError("re: the expression %q takes too long on a text of %d bytes", e, len(text))
+			L.RaiseError("re: the expression %q takes too long on a string of %d bytes", e, len(text))
 		}
 	}
 }

@@ -23,11 +23,11 @@ func TestRegularExpressions(t *testing.T) {
 		{Name: "a mistake", Script: `re.match("x", "(")`, Err: "test.lua:1: re.match: argument 2: error parsing regexp: missing closing ): `(`"},
 		{Name: "too long", Script: `re.match("x", ("x"):rep(10000))`, Err: "the expression is longer than 8192 bytes"},
 		{Name: "repeats too much", Script: `re.match("x", ("a{1000}"):rep(12))`, Err: "the expression repeats too much: it has more than 10000 steps"},
-		{Name: "too large together", Script: `re.match(("x"):rep(100000), "a{500}")`, Err: "the expression is too large for a text of 100000 bytes"},
+		{Name: "too large together", Script: `re.match(("x"):rep(100000), "a{500}")`, Err: "the expression is too large for a string of 100000 bytes"},
 		{Name: "too many", Script: `re.find_all(("x"):rep(600), ("("):rep(31) .. "." .. (")"):rep(31))`, Err: `" matches more than 512 times`},
-		{Name: "too slow", Script: `re.find_all(("a"):rep(200000), ".*b|a")`, Err: `re: the expression ".*b|a" takes too long on a text of 200000 bytes`},
+		{Name: "too slow", Script: `re.find_all(("a"):rep(200000), ".*b|a")`, Err: `re: the expression ".*b|a" takes too long on a string of 200000 bytes`},
 		{Name: "too large a result", Script: `re.replace(("a"):rep(2000), "a", ("b"):rep(1000))`, Err: "re.replace: the result is longer than 1048576 bytes"},
-		{Name: "a wrong count", Script: `re.split("a", "b", 0)`, Err: "re.split: argument 3: want a whole number from 1 up, got 0"},
+		{Name: "a wrong count", Script: `re.split("a", "b", 0)`, Err: "re.split: argument 3: want an integer from 1 up, got 0"},
 	})
 }
 

@@ -56,7 +56,7 @@ func findEnd(came []byte, ended bool) (int, int, bool) { return len(came), len(c
 // expression matches.
 func findText(text string, re bool) (finder, error) {
 	if text == "" {
-		return nil, errors.New("want a text to wait for, got an empty one")
+		return nil, errors.New("want a string to wait for, got an empty one")
 	}
 	if !re {
 		return func(came []byte, _ bool) (int, int, bool) {
@@ -125,7 +125,7 @@ func (s *stream) fill(ctx context.Context, timeout time.Duration) error {
 	switch {
 	case n > 0 || err == nil:
 	case isTimeout(err):
-		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes came%s", timeout, len(s.buf), s.quoteBuffer())}
+		return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v; %d bytes received%s", timeout, len(s.buf), s.quoteBuffer())}
 	default:
 		s.end = err
 	}
@@ -135,7 +135,7 @@ func (s *stream) fill(ctx context.Context, timeout time.Duration) error {
 // endError returns why no more data will arrive.
 func (s *stream) endError() error {
 	if s.end == io.EOF {
-		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("the server closed the connection; %d bytes came", len(s.buf))}
+		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("the server closed the connection; %d bytes received", len(s.buf))}
 	}
 	return netFailure(s.end, 0)
 }

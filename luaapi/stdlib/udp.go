@@ -111,7 +111,7 @@ var datagrams = sync.Pool{New: func() any { return new([maxDatagram + 1]byte) }}
 
 // receive waits for one datagram of at most most bytes.
 func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Duration) (string, error) {
-	host.SetProgress(ctx, func() string { return "nothing came from " + s.addr })
+	host.SetProgress(ctx, func() string { return "no response from " + s.addr })
 	defer withDeadline(ctx, s.conn, timeout)()
 	buf := datagrams.Get().(*[maxDatagram + 1]byte)
 	defer datagrams.Put(buf)
@@ -121,7 +121,7 @@ func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Dur
 	case err != nil:
 		return "", netFailure(err, timeout)
 	case n > most:
-		return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("a datagram of more than %d bytes came, which is the limit", most)}
+		return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("a datagram of more than %d bytes received, which is the limit", most)}
 	}
 	return string(buf[:n]), nil
 }

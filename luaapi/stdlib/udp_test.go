@@ -25,7 +25,7 @@ func TestUDP(t *testing.T) {
 		{Name: "a datagram larger than there are", Script: `udp.connect(parrot):send(("x"):rep(65536))`, Err: "socket:send: 65536 bytes do not fit in a datagram; the limit is 65535"},
 		{Name: "an answer of the size that is taken", Script: `local s = udp.connect(parrot) s:send("abcd") print(s:receive { max = 4 })`, Want: "abcd"},
 		{Name: "an answer that is too large", Script: `local s = udp.connect(parrot) s:send("abcde") print(s:receive { max = 4 })`,
-			Want: "nil\ta datagram of more than 4 bytes came, which is the limit\tprotocol"},
+			Want: "nil\ta datagram of more than 4 bytes received, which is the limit\tprotocol"},
 		{Name: "a server that is silent", Script: `local s = udp.connect(mute) s:send("x") print(s:receive { timeout = "50ms" })`, Want: "nil\tno answer within 50ms\ttimeout"},
 		{Name: "a closed port", Script: `local s = udp.connect("127.0.0.1:1") s:send("x") print(s:receive())`, Want: "nil\tconnection refused\trefused"},
 		{Name: "a source", Script: `print(tostring(udp.connect(parrot, { source = "127.0.0.9" })):match("^socket to 127"))`, Want: "socket to 127"},

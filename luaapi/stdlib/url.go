@@ -108,7 +108,7 @@ func urlBuild(L *lua.LState) int {
 		f.Mistake("password", "needs user")
 	}
 	if u.Host != "" && u.Path != "" && !strings.HasPrefix(u.Path, "/") {
-		f.Mistake("path", "want a path that begins with a slash behind a host, got %q", u.Path)
+		f.Mistake("path", "want a path that begins with a slash when there is a host, got %q", u.Path)
 	}
 	f.Raise()
 	text := u.String()

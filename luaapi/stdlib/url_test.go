@@ -22,7 +22,7 @@ func TestURL(t *testing.T) {
 		{Name: "escaped", Script: `print(url.escape("a b/c?d+é"), url.unescape("a%20b%2Fc+d"))`, Want: "a%20b%2Fc%3Fd%2B%C3%A9\ta b/c+d"},
 		{Name: "no escape", Script: `print(url.unescape("%4"))`, Want: "nil\tinvalid URL escape \"%4\""},
 		{Name: "a wrong host", Script: `url.build { host = "a/b" }`, Err: `field "host": want a name or an address, got "a/b"`},
-		{Name: "a path behind a host", Script: `url.build { host = "h", path = "x" }`, Err: `field "path": want a path that begins with a slash behind a host, got "x"`},
+		{Name: "a path behind a host", Script: `url.build { host = "h", path = "x" }`, Err: `field "path": want a path that begins with a slash when there is a host, got "x"`},
 		{Name: "parts of no use", Script: `url.build { port = 1, password = "x" }`, Err: `field "port": needs host; field "password": needs user`},
 		{Name: "misuse", Script: `url.build { hots = "x" }`, Err: `did you mean "host"?`},
 		{Name: "no table", Script: `url.build("x")`, Err: `url.build: argument 1: want a table`},

@@ -57,7 +57,7 @@ var counterparts = map[string]string{
 	"os.remove":     "exec.run can run rm",
 	"os.rename":     "exec.run can run mv",
 	"os.tmpname":    "store keeps values",
-	"os.setlocale":  "texts are always in English",
+	"os.setlocale":  "messages are always in English",
 	"string.pack":   "bytes.pack does this",
 	"string.unpack": "bytes.unpack does this",
 

@@ -53,7 +53,7 @@ func (c *checker) missingNameHint(t token) string {
 	was := c.previous()
 	switch {
 	case t.kind == keywordToken:
-		return t.quoted() + " is a word of the language"
+		return t.quoted() + " is a Lua keyword"
 	case t.is("(") && was.is("for"):
 		return "a loop is written for i = 1, 3 do ... end"
 	case t.is("(") && was.is("function"):

@@ -133,7 +133,7 @@ func (c *checker) arguments() (tables []*table, literals []literal) {
 		tables = []*table{c.table()}
 		literals = []literal{{table: tables[0]}}
 	case t.first:
-		c.fail(t, "put `;` before it, or move it to the line before", "this `(` could go on with the line before or begin a statement")
+		c.fail(t, "put `;` before it, or move it to the line before", "this `(` could continue the previous line or begin a statement")
 	default:
 		c.bracket(")", func() {
 			if c.token().is(")") {

@@ -94,7 +94,7 @@ func (c *checker) reportMissingSeparator(open, t token) {
 	was := c.previous()
 	switch {
 	case t.is("="):
-		c.fail(t, `a key that is not a plain name is written ["key"] = value`, "%s cannot stand before `=` in a table", was.quoted())
+		c.fail(t, `a key that is not a plain name is written ["key"] = value`, "%s cannot appear before `=` in a table", was.quoted())
 	case t.is(":"):
 		c.fail(t, "a field is written name = value", "`:` does not belong here")
 	case was.kind == nameToken && t.kind == numberToken && !t.first:

@@ -224,11 +224,11 @@ func (s *scanner) number(col int) {
 	hint := ""
 	switch {
 	case strings.Contains(lit, ".."):
-		hint = "a blank is missing before `..`; a range is written for i = 1, 3 do"
+		hint = "a space is missing before `..`; a range is written for i = 1, 3 do"
 	case strings.Count(lit, ".") > 1:
-		hint = "an address is text: put it in quotes"
+		hint = "an address is a string: put it in quotes"
 	case strings.HasSuffix(lit, "s") || strings.HasSuffix(lit, "m") || strings.HasSuffix(lit, "h"):
-		hint = "a duration is text: \"" + lit + "\""
+		hint = "a duration is a string: \"" + lit + "\""
 	}
 	s.fail(s.line, col, "`"+lit+"` is not a number", hint)
 }

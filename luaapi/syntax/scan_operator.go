@@ -19,7 +19,7 @@ var foreignOperators = []struct{ text, is, hint string }{
 	{"|", "*", "Lua has no bitwise operators"},
 	{"?", "", "a ? b : c is written a and b or c"},
 	{"~", "", "\"not equal\" is written `~=`; Lua has no bitwise operators"},
-	{"\u00a0", "", "this is a no-break space, which only looks like a blank"},
+	{"\u00a0", "", "this is a no-break space, which only looks like a normal space"},
 	{"\ufeff", "", "this is a byte order mark, which does not belong here"},
 }
 

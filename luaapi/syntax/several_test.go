@@ -21,8 +21,8 @@ func TestAllMistakesAreReported(t *testing.T) {
 		{"fields of a table", "virtual_server \"a\" {\n  scheduler = \"wrr\"\n  forward = \"nat\",\n  check = check.http { path: \"/\", every = 5s },\n  \"x\" = 1,\n  weight = 1\n  real_server \"b\" {},\n}\nx += 1\n", `
 3:3 , or } is missing before forward; the { was opened at line 1 (a comma between fields, or the } of the table?)
 4:28 : begins a method call, but no name follows (a field is written name = value)
-4:43 5s is not a number (a duration is text: "5s")
-5:7 "x" cannot stand before = in a table (a key that is not a plain name is written ["key"] = value)
+4:43 5s is not a number (a duration is a string: "5s")
+5:7 "x" cannot appear before = in a table (a key that is not a plain name is written ["key"] = value)
 7:3 , or } is missing before real_server; the { was opened at line 1 (a comma between fields, or the } of the table?)
 9:3 Lua has no += (write x = x + ...)`},
 		{"statements of a function among arguments", "on(\"down\", function(ev)\n  local n = ev.x\n  n += 1\n  if n = 2 then\n    f()\n  end\n  g(\n    1,\n    2 3\n  )\n  return n\nend)\nx++\n", `
@@ -38,7 +38,7 @@ func TestAllMistakesAreReported(t *testing.T) {
 1:5 the string that begins here is not closed on its line (" is missing)
 2:5 the string that begins here is not closed on its line (' is missing)
 4:5 the string that begins here is not closed on its line (" is missing)
-7:7 10.0.0.1 is not a number (an address is text: put it in quotes)
+7:7 10.0.0.1 is not a number (an address is a string: put it in quotes)
 9:2 Lua has no ++ (write x = x + 1)`},
 		{"a string that is not closed and takes the table along", "virtual_server \"10.0.0.1:80 {\n  scheduler = \"wrr\",\n  real_server \"b\" {},\n}\nx++\n", `
 1:16 the string that begins here is not closed on its line (" is missing)

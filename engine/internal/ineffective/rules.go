@@ -67,7 +67,7 @@ func activeCountOfUDP(s subject) string {
 	if s.Spec.Protocol != ipvs.UDP || !s.schedulerIs("sed", "nq", "ovf") || s.hasOneInRotation() {
 		return ""
 	}
-	return fmt.Sprintf("the scheduler %s sends all clients to one server, because it counts active connections, and those of UDP never are; use wlc or wrr", s.Spec.Scheduler)
+	return fmt.Sprintf("the scheduler %s sends all clients to one server, because it counts active connections, and UDP connections never count as active; use wlc or wrr", s.Spec.Scheduler)
 }
 
 func unknownSchedulerFlags(s subject) string {
@@ -85,7 +85,7 @@ func engineWithoutPersistence(s subject) string {
 	if s.Spec.PE == "" || s.Spec.Persistence > 0 {
 		return ""
 	}
-	return `pe keeps no call on its server without persistence; add persistence = "2m"`
+	return `pe does not keep a call on one server without persistence; add persistence = "2m"`
 }
 
 func sipWithoutUDP(s subject) string {

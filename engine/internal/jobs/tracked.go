@@ -110,7 +110,7 @@ func hasFailed(j status.JobStatus) bool {
 }
 
 func failedBefore(j status.JobStatus) string {
-	return fmt.Sprintf("job %s failed before the policy was loaded: %s; retry it with luavs jobs --run", j.Name, j.Last.Error)
+	return fmt.Sprintf("job %s failed in its last run, before the latest reload or restart: %s; retry it with luavs jobs --run %[1]s", j.Name, j.Last.Error)
 }
 
 // WithProblems returns the problems of a config together with those of its jobs. The config knows a job only as a

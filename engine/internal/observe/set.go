@@ -143,7 +143,7 @@ func (s *Set) Reloaded() {
 // Hint says why the servers of a rotation cannot be tested fully; empty if they can.
 func (s *Set) Hint(rotation []*server.Server, now time.Time) string {
 	if len(rotation) > 0 && s.isStrained(rotation[0], now) {
-		return "observe heeds only refusals for now, because several servers are too slow for their checks"
+		return "observe counts only refused connections for now, because several servers are too slow for their checks"
 	}
 	for _, srv := range rotation {
 		probes := s.probesOf(srv, now)

@@ -342,7 +342,7 @@ func TestAfterOverloadOnlyRefusalsCount(t *testing.T) {
 func TestOverloadIsHintedAt(t *testing.T) {
 	inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
 		p.signal(Doubt, 3*time.Second)
-		if hint := p.Hint(p.servers, time.Now()); !strings.Contains(hint, "only refusals") {
+		if hint := p.Hint(p.servers, time.Now()); !strings.Contains(hint, "only refused connections") {
 			t.Errorf("the hint is %q", hint)
 		}
 		p.run(strainTime)

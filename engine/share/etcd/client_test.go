@@ -175,8 +175,8 @@ func TestDialSaysWhatIsWrong(t *testing.T) {
 	web.Start()
 	defer web.Close()
 	for want, url := range map[string]string{
-		"connection refused":             "http://" + servertest.Port(t).String(),
-		"the answer is not that of etcd": web.URL,
+		"connection refused":            "http://" + servertest.Port(t).String(),
+		"the response is not from etcd": web.URL,
 	} {
 		_, err := Dial(patient(t), config(url))
 		wantError(t, err, "etcd "+url+": connect: "+want)

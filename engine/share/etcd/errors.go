@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-var errNotEtcd = errors.New("the answer is not that of etcd")
+var errNotEtcd = errors.New("the response is not from etcd")
 
 // failure says where and in which attempt an error has occurred. It returns nil for nil.
 func (c *Client) failure(attempt string, err error) error {
@@ -58,9 +58,9 @@ func (c *Client) withAdvice(err error) error {
 	case strings.HasSuffix(c.endpoint, ":2380"):
 		advice = "port 2380 is usually for the members of etcd, and 2379 for clients"
 	case wasClosed && strings.HasPrefix(c.endpoint, "https:"):
-		advice = "see whether etcd has TLS at this port, and accepts this director's certificate"
+		advice = "check that etcd uses TLS on this port, and accepts this director's certificate"
 	case wasClosed:
-		advice = "if etcd has TLS at this port, write https://"
+		advice = "if etcd uses TLS on this port, write https://"
 	default:
 		return err
 	}

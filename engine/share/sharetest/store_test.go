@@ -134,7 +134,7 @@ func TestTheRoleOfTheManualIsEnough(t *testing.T) {
 	plain := Etcd(t, "http", "")
 	for want, c := range map[string]share.Connection{
 		"write https://":                    {Endpoints: []string{strings.Replace(url, "https", "http", 1)}, Prefix: "/"},
-		"whether etcd has TLS":              {Endpoints: []string{strings.Replace(plain, "http", "https", 1)}, Prefix: "/"},
+		"check that etcd uses TLS":          {Endpoints: []string{strings.Replace(plain, "http", "https", 1)}, Prefix: "/"},
 		"etcdctl auth enable":               {Endpoints: []string{plain}, User: "maria", Password: "s3cret", Prefix: "/"},
 		"read and write the prefix /other/": as("luavs", "", "", "/other/"),
 		"a source only needs to read it":    as("luavs", "", "", "/other/"),

@@ -120,7 +120,7 @@ func (c *Console) assign(L *lua.LState) int {
 	_, isReserved := c.names.Reserved[name.String()]
 	switch {
 	case isReserved:
-		L.RaiseError("%q is a name of LuaVS: choose another", name.String())
+		L.RaiseError("%q is a built-in name: choose another", name.String())
 	case c.env.VM.Declared(name):
 		L.G.Global.RawSet(name, value)
 	default:

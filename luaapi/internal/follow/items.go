@@ -42,7 +42,7 @@ func (v Value) Apply(d Declarer, maxRemove int) Outcome {
 		}
 		d.Reset()
 		outcome = v.declare(d, wanted)
-		refusal = append(refusal, fmt.Sprintf("%d virtual servers would go at once, and max_remove is %d; keeping %s; raise max_remove if this is intended",
+		refusal = append(refusal, fmt.Sprintf("%d virtual servers would be removed together, and max_remove is %d; keeping %s; raise max_remove if this is intended",
 			lost, maxRemove, check.ShortList(quoted(losers), maxShown, ", ")))
 	}
 	invalid := slices.Concat(outcome.Problems, repeated)

@@ -195,7 +195,7 @@ func (t *Task) await(ctx context.Context, timeout <-chan time.Time) bool {
 func (t *Task) pushResults(L *lua.LState, ended bool) int {
 	switch {
 	case !ended:
-		return returnFalse(L, fmt.Sprintf("%s has not ended in time", t.name))
+		return returnFalse(L, fmt.Sprintf("%s did not finish in time", t.name))
 	case errors.Is(t.err, vm.ErrCanceled):
 		return returnFalse(L, t.name+" was canceled")
 	case t.err != nil:

@@ -13,7 +13,7 @@ func TestWaitReturnsHowATaskEnded(t *testing.T) {
 	for code, want := range map[string]string{
 		`print(wait(spawn(function(n) return n + 1, "b" end, 1)))`: "true\t2\tb",
 		`print(wait(spawn(function() error("oops") end)))`:         "false\ttest.lua:1: oops",
-		`print(wait(spawn(sleep, "1m"), "1s"))`:                    "false\tspawn at test.lua:1 has not ended in time",
+		`print(wait(spawn(sleep, "1m"), "1s"))`:                    "false\tspawn at test.lua:1 did not finish in time",
 		`local t = spawn(sleep, "1m") t:cancel() print(wait(t))`:   "false\tspawn at test.lua:1 was canceled",
 	} {
 		synctest.Test(t, func(t *testing.T) {

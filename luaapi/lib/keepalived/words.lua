@@ -16,7 +16,7 @@ end
 local function whole(low, high)
   return function(v)
     local n = tonumber(v)
-    return n and n % 1 == 0 and n >= low and n <= high and n or nil, ("a whole number from %d to %d"):format(low, high)
+    return n and n % 1 == 0 and n >= low and n <= high and n or nil, ("an integer from %d to %d"):format(low, high)
   end
 end
 
@@ -76,7 +76,7 @@ local function command(v)
   if type(v) == "table" and type(v[1]) == "string" then return v end
   local list = {}
   for word in (type(v) == "string" and v or ""):gmatch("%S+") do
-    if word:find("[\"'\\]") then return nil, 'a list of words if one contains blanks or quotes, such as { "/bin/check", "two words" }' end
+    if word:find("[\"'\\]") then return nil, 'a list of words if one contains spaces or quotes, such as { "/bin/check", "two words" }' end
     list[#list + 1] = word
   end
   return #list > 0 and list or nil, 'a program such as "/usr/local/bin/check arg"'
@@ -199,8 +199,8 @@ words.url = {
 -- Blocks of keepalived that have nothing to do with load balancing.
 words.elsewhere = {
   global_defs = "use the flags of luavs run instead", bfd_instance = "LuaVS does not support BFD",
-  vrrp_instance = "write vrrp, which luavs import --vrrp makes of it", vrrp_sync_group = "write vrrp, which luavs import --vrrp makes of it",
-  vrrp_script = "write vrrp, which luavs import --vrrp makes of it", static_ipaddress = "LuaVS sets only the addresses of vrrp and announce",
+  vrrp_instance = "write vrrp; luavs import --vrrp converts it", vrrp_sync_group = "write vrrp; luavs import --vrrp converts it",
+  vrrp_script = "write vrrp; luavs import --vrrp converts it", static_ipaddress = "LuaVS sets only the addresses of vrrp and announce",
   static_routes = "LuaVS does not set routes", SSL = "for client certificates, write certificate and key in SSL_GET",
 }
 

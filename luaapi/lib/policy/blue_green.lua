@@ -60,7 +60,7 @@ local function mistake(vs, o)
     return 'active: want "blue", "green", or a function that returns one of them, got ' .. tostring(o.active)
   end
   if not parts.is_whole(o.minimum_up, 1) then
-    return "minimum_up: want a whole number from 1, got " .. tostring(o.minimum_up)
+    return "minimum_up: want an integer from 1, got " .. tostring(o.minimum_up)
   end
 end
 

@@ -150,13 +150,13 @@ local function mistake(vs, o, backups)
   end
   local tier = tiers(vs.servers, backups)
   if not parts.is_whole(o.quorum, 1) then
-    return "quorum: want a whole number from 1, got " .. tostring(o.quorum)
+    return "quorum: want an integer from 1, got " .. tostring(o.quorum)
   end
   if not parts.is_whole(o.hysteresis, 0) or o.hysteresis >= o.quorum then
-    return "hysteresis: want a whole number from 0 to below quorum, got " .. tostring(o.hysteresis)
+    return "hysteresis: want an integer from 0 to below quorum, got " .. tostring(o.hysteresis)
   end
   if not parts.is_whole(o.minimum_up, 0) then
-    return "minimum_up: want a whole number from 0, got " .. tostring(o.minimum_up)
+    return "minimum_up: want an integer from 0, got " .. tostring(o.minimum_up)
   end
   local wrong = share_mistake("panic", o.panic) or share_mistake("max_ejection", o.max_ejection) or backup_mistake(vs, o, tier)
   if wrong then return wrong end

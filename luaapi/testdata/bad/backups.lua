@@ -24,7 +24,7 @@ virtual_server "10.0.0.6:80" {
 }
 virtual_server "10.0.0.7:80" {
   real_server "192.168.0.1:80",
-  policy = policy.standard { minimum_up = -1 }, -- want: minimum_up: want a whole number from 0, got -1
+  policy = policy.standard { minimum_up = -1 }, -- want: minimum_up: want an integer from 0, got -1
 }
 virtual_server "10.0.0.8:80" {
   real_server "192.168.0.1:80",

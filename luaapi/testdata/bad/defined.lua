@@ -1,5 +1,5 @@
 local function probe(rs, o) return true end
-check.define("Gopher", {}, probe) -- want: check.define: want a name of small letters, digits and _ as the first argument, got "Gopher"
+check.define("Gopher", {}, probe) -- want: check.define: want a name of lowercase letters, digits and _ as the first argument, got "Gopher"
 check.define("tcp", {}, probe) -- want: check.define: check.tcp already exists; choose another name
 check.define("redis", {}, probe) -- want: check.define: check.redis already exists
 check.define("define", {}, probe) -- want: check.define: check.define already exists
@@ -10,7 +10,7 @@ check.define("d", { timeout = "1s" }, probe) -- want: check.define: every check 
 check.define("e", { route = "x" }, probe) -- want: every check has "route"
 check.define("f", { port = 70 }, probe) -- want: every check has "port"
 check.define("g", { "word" }, probe) -- want: a setting has a name, as in { user = "" }; got 1
-check.define("h", { words = { "one" } }, probe) -- want: "words": want two words or more to choose from
+check.define("h", { words = { "one" } }, probe) -- want: "words": want two or more values to choose from
 check.define("i", { f = probe }, probe) -- want: "f": a default is a string, a number, true or false, or a list of words; got a function
 check.define("gopher", { selector = "", lines = 3, quick = false, mode = { "old", "new" } }, probe, function(o)
   return o.lines > 5 and "lines: want 5 or fewer"
@@ -23,7 +23,7 @@ virtual_server "10.0.0.1:70" {
     check.gopher { quick = "yes" }, -- want: field "quick": want true or false, got "yes"
     check.gopher { mode = "odd" }, -- want: field "mode": want "old" or "new", got "odd"
     check.gopher { lines = 6 }, -- want: lines: want 5 or fewer
-    check.gopher { rise = 0 }, -- want: field "rise": want a whole number
+    check.gopher { rise = 0 }, -- want: field "rise": want an integer
     check.gopher { addr = "here" }, -- want: field "addr": want an address
     check.gopher "x", -- want: check.gopher: want its table, as in check.gopher {}, got a string
     check.sour {}, -- want: lemon

@@ -6,7 +6,7 @@ virtual_server "10.0.0.1:80" {
 }
 virtual_server "10.0.0.1:53" {
   protocol = "udp",
-  drain = "5m", -- want: field "drain": connections of udp are not drained, its servers are removed at once; leave out drain
+  drain = "5m", -- want: field "drain": connections of udp are not drained, its servers are removed immediately; leave out drain
   real_server "192.168.0.1:53",
   real_server "192.168.0.2:53" { drain = "1m" }, -- want: field "drain": connections of udp are not drained
 }

@@ -1,4 +1,4 @@
-isolation { hosts = 0 } -- want: field "hosts": want a whole number from 1
+isolation { hosts = 0 } -- want: field "hosts": want an integer from 1
 isolation { servers = 3 } -- want: isolation was already called in line 1 && unknown field "servers"
 isolation { hold = "0s" } -- want: isolation was already called && want 1s or longer
 isolation() -- want: isolation was already called && want isolation { hosts = 3, services = 2, hold = "1m" }, or isolation(false), got nil

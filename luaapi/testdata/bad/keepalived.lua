@@ -8,7 +8,7 @@ virtual_server "10.0.0.1 80" {
   hashed, -- want: hashed: write sh_port
   smtp_alert = true, -- want: smtp_alert: mail is set up once
   lvs_method = "DR",
-  quorum (0), -- want: quorum: want a whole number from 1 to
+  quorum (0), -- want: quorum: want an integer from 1 to
   lvs_sched "sorted", -- want: lb_algo: want
   "fast", -- want: want a word with its value, such as lb_algo "wrr", or a block, got "fast"
   TCP_CHECK {}, -- want: TCP_CHECK: belongs in a real_server
@@ -27,7 +27,7 @@ virtual_server "10.0.0.1 80" {
       warmup = 3, -- want: warmup: LuaVS spreads the first checks itself: leave it out
     },
     DNS_CHECK { type "A" }, -- want: type "A" calls a function of Lua: write type = "A"
-    MISC_CHECK { misc_path "/bin/check 'two words'" }, -- want: misc_path: want a list of words if one contains blanks or quotes && misc_path is missing
+    MISC_CHECK { misc_path "/bin/check 'two words'" }, -- want: misc_path: want a list of words if one contains spaces or quotes && misc_path is missing
     UDP_CHECK { payload = "xyz" }, -- want: payload: want hexadecimal digits, got "xyz"
   },
 }
@@ -40,4 +40,4 @@ virtual_server "10.0.0.2 80" {
 virtual_server "group web" { real_server "192.168.0.7 80" {} } -- want: no virtual_server_group "web" above it
 virtual_server "10.0.0.3 http" {} -- want: want an address and port
 real_server "192.168.0.9 80" {} -- want: real_server 192.168.0.9:80 does not belong to a virtual server
-vrrp_instance "VI_1" {} -- want: vrrp_instance: write vrrp, which luavs import
+vrrp_instance "VI_1" {} -- want: vrrp_instance: write vrrp; luavs import

@@ -2,7 +2,7 @@ virtual_server "10.0.0:80" { -- want: got "10.0.0"
   sorry_redirect = "http://example.org/", persistence = 5, persistence_netmask = "255.255.255.0",
   real_server "192.168.0.1:80",
 }
-virtual_server { fwmark = "x", -- want: want a whole number
+virtual_server { fwmark = "x", -- want: want an integer
   policy = policy.ldirectord { fallback = "127.0.0.1:80" },
 }
 virtual_server "10.0.0.1:80" {

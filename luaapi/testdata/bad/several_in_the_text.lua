@@ -11,4 +11,4 @@ on("down", function(ev)
     print(ev.reason)
   end
 end)
-every(10s, function() print "up" end) -- want: a duration is text
+every(10s, function() print "up" end) -- want: a duration is a string

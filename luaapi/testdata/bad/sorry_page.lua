@@ -7,11 +7,11 @@ virtual_server "10.0.0.2:80" {
   real_server "192.168.0.1:80",
 }
 virtual_server "10.0.0.3:80" {
-  sorry_redirect = "status.example.org", -- want: want the whole address of a page, such as "https://status.example.org/"
+  sorry_redirect = "status.example.org", -- want: want the full URL of a page, such as "https://status.example.org/"
   real_server "192.168.0.1:80",
 }
 virtual_server "10.0.0.4:80" {
-  sorry_redirect = "https://status.example.org/\r\nSet-Cookie: a=b", -- want: want the whole address of a page
+  sorry_redirect = "https://status.example.org/\r\nSet-Cookie: a=b", -- want: want the full URL of a page
   real_server "192.168.0.1:80",
 }
 virtual_server "10.0.0.5:80" {
@@ -28,7 +28,7 @@ virtual_server "10.0.0.7:53" { protocol = "udp",
   real_server "192.168.0.1:53",
 }
 virtual_server { fwmark = 7,
-  sorry_redirect = "https://status.example.org/", -- want: a firewall mark has no address to serve it at
+  sorry_redirect = "https://status.example.org/", -- want: a firewall mark has no address to serve the page on
   real_server "192.168.0.1:80",
 }
 virtual_server "10.0.0.8:0" { persistence = 60,

@@ -11,7 +11,7 @@ virtual_server "10.0.0.1:80" {
     source.http { url = "web.example.org" }, -- want: field "url": want an address such as
     source.http { url = "http://me:secret@127.0.0.1/" }, -- want: field "url": has a password
     source.dns { name = "web..example.org" }, -- want: field "name": want the name of a domain
-    source.dns { name = "a.example.org", port = 0, every = "10ms" }, -- want: field "port": want a whole number from 1 to 65535 && field "every": want 1s or longer
+    source.dns { name = "a.example.org", port = 0, every = "10ms" }, -- want: field "port": want an integer from 1 to 65535 && field "every": want 1s or longer
     source.dns { name = "b.example.org", type = "SRV", port = 80 }, -- want: field "port": is for A and AAAA
     source.dns { name = "c.example.org", type = "MX" }, -- want: field "type": want "A", "AAAA" or "SRV", got "MX"
     source.dns { name = "d.example.org", family = "inet6" }, -- want: field "family": is for SRV

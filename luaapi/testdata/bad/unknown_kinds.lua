@@ -4,6 +4,6 @@ virtual_server "10.0.0.1:80" {
   check  = { check.tcp {}, check.htp {} }, -- want: check has no "htp" (did you mean "http"?)
   policy = policy.standart {}, -- want: policy has no "standart" (did you mean "standard"?)
   real_server "192.168.0.1:80" {
-    weight = -3, -- want: field "weight": want a whole number from 0 to 2147483647, got -3
+    weight = -3, -- want: field "weight": want an integer from 0 to 2147483647, got -3
   },
 }

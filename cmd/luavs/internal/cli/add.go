@@ -12,7 +12,7 @@ func addCommand() command {
 	return command{
 		name:     "add",
 		operands: oneServer,
-		summary:  "Add a server to a virtual server, whose health checks it gets",
+		summary:  "Add a server to a virtual server; it inherits the health checks",
 		example:  "luavs add 192.168.0.4:80 --service web --name web4",
 		flags: o.flags(
 			&cli.IntFlag{Name: "weight", Value: 1, Destination: o.order.Weight, Usage: "`WEIGHT` of the server"},

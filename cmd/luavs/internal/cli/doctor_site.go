@@ -56,7 +56,7 @@ func (o *doctorOptions) readDirector(ctx context.Context, paths []string, env En
 	default:
 		configs, err = o.load([]string{defaultPolicies}, env)
 		if err != nil {
-			err = fmt.Errorf("no daemon answers on %s, and %w; name the policies: luavs doctor PATH", socket, err)
+			err = fmt.Errorf("no daemon is running at %s, and %w; name the policies: luavs doctor PATH", socket, err)
 		}
 	}
 	d.describe(configs)

@@ -91,7 +91,7 @@ func (e evaluator) interact(in *os.File, out io.Writer) error {
 	}
 	fmt.Fprintln(e.out, "This code runs inside the live policy. Tab completes names, Ctrl-C cancels, and Ctrl-D exits.")
 	hintAtLocal := sync.OnceFunc(func() {
-		fmt.Fprintln(e.errs, `hint: a local variable ends with its entry; leave out "local" to keep it`)
+		fmt.Fprintln(e.errs, `hint: a local variable lasts for one input only; leave out "local" to keep it`)
 	})
 	return prompt.Run(in, out, prompt.Language{
 		IsIncomplete: syntax.IsIncomplete,

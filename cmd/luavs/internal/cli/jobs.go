@@ -31,7 +31,7 @@ type jobsOptions struct {
 func jobsCommand() command {
 	o := &jobsOptions{}
 	o.runFlag = stringFlag("run", &o.request.Name, "run the job with this `NAME` now and wait for it; exit with 1 unless it succeeds")
-	o.cancelFlag = stringFlag("cancel", &o.request.Name, "end the running or pending work with this `NAME`; a job keeps its schedule")
+	o.cancelFlag = stringFlag("cancel", &o.request.Name, "cancel the running or pending work with this `NAME`; a job keeps its schedule")
 	return command{
 		name:    "jobs",
 		summary: "List jobs, running work and windows, or run or cancel a job",
@@ -107,7 +107,7 @@ func (o *jobsOptions) cancel(client *admin.Client, w io.Writer) error {
 		fmt.Fprintln(w, terminal.Line(server), "stays out of rotation; luavs resume puts it back")
 	}
 	if work.Program != "" {
-		fmt.Fprintln(w, "the program", terminal.Line(work.Program), "runs on to its end")
+		fmt.Fprintln(w, "the program", terminal.Line(work.Program), "continues until it exits")
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func writeEditorSettings(dir string, out io.Writer) error {
 	path := filepath.Join(filepath.Dir(dir), ".luarc.json")
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		fmt.Fprintf(out, "%s stays as it is; its workspace.library must have %q\n", path, filepath.Base(dir))
+		fmt.Fprintf(out, "%s was not changed; its workspace.library must include %q\n", path, filepath.Base(dir))
 		return nil
 	}
 	if err != nil {

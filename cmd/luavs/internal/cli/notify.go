@@ -35,7 +35,7 @@ func notifyCommand() command {
 
 func (o *notifyOptions) run(paths []string, env Env) error {
 	if !o.test {
-		return usagef("notify: this sends messages to people; say so with --test")
+		return usagef("notify: this sends real messages; confirm with --test")
 	}
 	policies, err := loadInactive(paths, luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed)}, env)
 	defer closePolicies(policies)
@@ -56,7 +56,7 @@ func (o *notifyOptions) run(paths []string, env Env) error {
 		}
 	}
 	if len(results) == 0 {
-		return errors.New(`notify: no policy tells anybody; add a line such as notify.mail { to = "ops@example.org" }`)
+		return errors.New(`notify: no policy declares a notifier; add a line such as notify.mail { to = "ops@example.org" }`)
 	}
 	return errors.Join(results...)
 }

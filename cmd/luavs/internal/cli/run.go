@@ -52,7 +52,7 @@ func runCommand() command {
 			boolFlag("metrics-servers", &c.ServerMetrics, "add the connections, packets and bytes of each real server to the metrics"),
 			funcFlag("dashboard", "serve the dashboard on this loopback `ADDRESS`, such as 127.0.0.1:9755, or none", o.setDashboard),
 			funcFlag("dashboard-name", "host `NAME` of a reverse proxy in front of the dashboard (repeatable)", o.addDashboardName),
-			funcFlag("api", "serve the HTTP API to holders of keys on this `ADDRESS`, such as 127.0.0.1:9756; beyond loopback it needs TLS", o.setAPI),
+			funcFlag("api", "serve the HTTP API to holders of keys on this `ADDRESS`, such as 127.0.0.1:9756; TLS is required except on loopback", o.setAPI),
 			stringFlag("api-certificate", &c.API.Certificate, "PEM `FILE` with the TLS certificate of the API, optionally followed by its CA chain"),
 			stringFlag("api-key", &c.API.Key, "PEM `FILE` with the private key of that certificate (default: the key in --api-certificate)"),
 			stringFlag("status-group", &c.StatusGroup, "`GROUP` that may read the status and the metrics, and nothing else"),
@@ -101,7 +101,7 @@ func (o *runOptions) setLogLevel(text string) error {
 func (o *runOptions) setDashboard(text string) error {
 	addr, _ := netip.ParseAddrPort(strings.Replace(text, "localhost:", "127.0.0.1:", 1))
 	if text != "none" && !addr.Addr().IsLoopback() {
-		return errors.New("want an address on loopback such as 127.0.0.1:9755; from another machine, use ssh -L 9755:127.0.0.1:9755 DIRECTOR")
+		return errors.New("want a loopback address such as 127.0.0.1:9755; from another machine, use ssh -L 9755:127.0.0.1:9755 DIRECTOR")
 	}
 	o.config.Dashboard.Addr = addr
 	return nil

@@ -21,7 +21,7 @@ func TestStatusForAPerson(t *testing.T) {
 	var b strings.Builder
 	printStatus(&b, engine.Status{Problems: []string{"a.lua:1: oops"}, Policies: []engine.PolicyStatus{{
 		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Problem: "checks start 3s late",
-		Restarted: "2 times in a row, at last because of a memory limit", Figures: engine.Figures{LateP99: 175},
+		Restarted: "2 times in a row, most recently because of a memory limit", Figures: engine.Figures{LateP99: 175},
 		Services: []engine.ServiceStatus{
 			{
 				Name: "web", Service: "tcp 10.0.0.1:80", Scheduler: "wrr", Settled: true,
@@ -42,8 +42,8 @@ func TestStatusForAPerson(t *testing.T) {
 policy web.lua, active for 3h12m, checks start up to 175 ms late (99th percentile)
   PROBLEM checks start 3s late
     (checks-late) Raise at_once in probes, or use longer intervals.
-  RESTARTED 2 times in a row, at last because of a memory limit
-    (policy-restarted) Look for a memory leak in the policy. A reload ends this.
+  RESTARTED 2 times in a row, most recently because of a memory limit
+    (policy-restarted) Look for a memory leak in the policy. A reload clears this problem.
 
 tcp 10.0.0.3:80 wlc, quorum lost
   in rotation: 107 servers (--all lists them)
@@ -51,7 +51,7 @@ tcp 10.0.0.3:80 wlc, quorum lost
 
 tcp 10.0.0.1:80 wrr "web"
   PROBLEM web.lua:3: .[31mred ` + strings.Repeat("x", terminal.MaxLine-len("web.lua:3: .[31mred ...")) + `...
-    (decision-problem) Remove the cause that its policy function reports.
+    (decision-problem) This clears when its policy function no longer reports it.
   in rotation: 192.168.0.1:80 nat weight 1
   SERVER               STATE  FOR    WEIGHT   ACTIVE  INACTIVE  REASON
   192.168.0.1:80       up     41s    5 of 10  0       0         status 200

@@ -123,7 +123,7 @@ func (t *testRun) add(r rehearse.Result) (more bool) {
 	if r.Err != nil {
 		verdict, t.failed = "FAIL", t.failed+1
 	}
-	fmt.Fprintf(t.out, "%s %s: %s (%v played in %v)\n", verdict, r.File, terminal.Line(r.Name), r.Played, r.Took.Round(time.Millisecond))
+	fmt.Fprintf(t.out, "%s %s: %s (%v simulated in %v)\n", verdict, r.File, terminal.Line(r.Name), r.Played, r.Took.Round(time.Millisecond))
 	for _, gap := range r.Gaps {
 		fmt.Fprintln(t.out, "    NOTE", terminal.Line(gap))
 	}

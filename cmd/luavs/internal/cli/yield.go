@@ -37,7 +37,7 @@ func yieldCommand() command {
 	return command{
 		name:     "yield",
 		operands: operands{syntax: "NAME", min: 1, max: 1, noun: "vrrp or announce"},
-		summary:  "Fail the VIPs of a vrrp or an announce over to another director",
+		summary:  "Move the VIPs of a vrrp or an announce to another director",
 		example:  `luavs yield public --why "kernel upgrade"`,
 		flags: []cli.Flag{
 			listenFlag(&o.socket),
@@ -71,7 +71,7 @@ func (o *yieldOptions) run(args []string, env Env) error {
 			return true, nil
 		}
 		if time.Now().After(deadline) {
-			return false, fmt.Errorf("yield: no director has taken over %v within %v; this one serves until one is fit, or until luavs resume %s", vip, o.timeout, vip.Name)
+			return false, fmt.Errorf("yield: no director has taken over %v within %v; this director keeps the VIPs until another is eligible; to cancel the yield, run luavs resume %s", vip, o.timeout, vip.Name)
 		}
 		return false, nil
 	})

@@ -73,7 +73,7 @@ func claimMarks(marks engine.Marks, log *slog.Logger) (*claim, error) {
 		}
 		return nil, fmt.Errorf("kernel: another luavs (%v) manages IPVS in this network namespace; stop it first, or give this one its own --path-marks, --state and --listen, and virtual servers that the other does not declare", holder)
 	}
-	return nil, fmt.Errorf("kernel: the socket %s was taken by processes that ended at once; try again", name)
+	return nil, fmt.Errorf("kernel: the socket %s was held by processes that exited immediately; try again", name)
 }
 
 // checkOverlap returns an error if another luavs has claimed a range that overlaps this one.

@@ -147,7 +147,7 @@ func startNext(program string, p *proxy.Proxy, v *supervisor, signals <-chan os.
 	}()
 	alive := time.NewTicker(startLimit / 10)
 	defer alive.Stop()
-	reason := errors.New("it ended or took too long; see its own messages")
+	reason := errors.New("it exited or timed out; see its log")
 	for {
 		select {
 		case s := <-signals:

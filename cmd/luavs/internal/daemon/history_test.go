@@ -46,7 +46,7 @@ func TestAChangeIsRecordedOnlyWithItsCause(t *testing.T) {
 				for _, e := range r.engine.Journal().Find(journal.Query{After: seen}).Entries {
 					got = append(got, e.Subjects[0].Server+": "+e.DidText())
 				}
-				if diff := cmp.Diff([]string{"web1: ", "web2: gave web2 weight 5 (shop has 1 in rotation)"}, got); diff != "" {
+				if diff := cmp.Diff([]string{"web1: ", "web2: set web2 to weight 5 (shop has 1 in rotation)"}, got); diff != "" {
 					r.Error(diff)
 				}
 			})

@@ -141,7 +141,7 @@ func policyMetrics(status engine.Status, servicesOf map[string]int) []metrics.Fa
 }
 
 func durationMetric(policies []engine.PolicyStatus) metrics.Family {
-	return metrics.Family{Name: "luavs_check_duration_seconds", Help: "How long runs of checks took.", Kind: metrics.Histogram, More: func(out *metrics.Series) {
+	return metrics.Family{Name: "luavs_check_duration_seconds", Help: "Duration of health check runs.", Kind: metrics.Histogram, More: func(out *metrics.Series) {
 		for _, p := range policies {
 			out.Under("policy", p.Name)
 			runs := 0.0
@@ -156,7 +156,7 @@ func durationMetric(policies []engine.PolicyStatus) metrics.Family {
 }
 
 func verdictMetric(o outlook.Outlook) metrics.Family {
-	f := metrics.Family{Name: "luavs_verdict", Help: "1 for the condition of the director, as the first line of luavs status has it.", Kind: metrics.Gauge}
+	f := metrics.Family{Name: "luavs_verdict", Help: "1 for the condition of the director, as in the first line of luavs status.", Kind: metrics.Gauge}
 	for _, c := range outlook.Conditions {
 		f.Add(boolValue(c == o.Condition), "condition", string(c))
 	}

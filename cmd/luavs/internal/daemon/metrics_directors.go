@@ -8,10 +8,10 @@ import (
 
 func vipMetrics(all []vrrp.Status) []metrics.Family {
 	families := []metrics.Family{
-		{Name: "luavs_vip_master", Help: "Whether the director has the addresses of a vrrp or an announce.", Kind: metrics.Gauge},
-		{Name: "luavs_vip_fit", Help: "Whether the director is fit for them.", Kind: metrics.Gauge},
-		{Name: "luavs_vip_peer", Help: "Whether another director is known for them.", Kind: metrics.Gauge},
-		{Name: "luavs_vip_moves_total", Help: "Times that the director took them or gave them up.", Kind: metrics.Counter},
+		{Name: "luavs_vip_master", Help: "Whether the director holds the VIPs of a vrrp or an announce.", Kind: metrics.Gauge},
+		{Name: "luavs_vip_fit", Help: "Whether the director is eligible to hold the VIPs.", Kind: metrics.Gauge},
+		{Name: "luavs_vip_peer", Help: "Whether another director is known for the VIPs.", Kind: metrics.Gauge},
+		{Name: "luavs_vip_moves_total", Help: "Times that the director acquired or released the VIPs.", Kind: metrics.Counter},
 	}
 	for _, vip := range all {
 		for i, value := range []float64{boolValue(vip.State == vrrp.Master), boolValue(vip.Fit), boolValue(vip.Peer.IsValid()), float64(vip.Moves)} {

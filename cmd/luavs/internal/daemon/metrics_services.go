@@ -62,7 +62,7 @@ func (all siteFigures) family(name string, kind metrics.Kind, help string, of fu
 
 func (all siteFigures) serviceMetrics() []metrics.Family {
 	return []metrics.Family{
-		all.family("luavs_condition", metrics.Gauge, "How a virtual server is for clients: bad, warn, hand or well.", func(s *serviceFigures, out *metrics.Series) {
+		all.family("luavs_condition", metrics.Gauge, "Condition of a virtual server for its clients: bad, warn, hand or well.", func(s *serviceFigures, out *metrics.Series) {
 			out.Add(1, "condition", string(s.condition))
 		}),
 		all.family("luavs_serving", metrics.Gauge, "Destinations in rotation for a virtual server, sorry servers included.", func(s *serviceFigures, out *metrics.Series) {

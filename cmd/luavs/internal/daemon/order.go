@@ -84,11 +84,11 @@ func (p *process) forgetDirector(o engine.Order) bool {
 func replicationHint(ctx context.Context, g *share.Group, hasVIPs bool) string {
 	switch {
 	case !g.IsDeclared() && hasVIPs:
-		return "other directors do not know of this: give them the same command"
+		return "this command applies only to this director; repeat it on the others"
 	case !g.IsDeclared(), g.Orders.Sync(ctx):
 		return ""
 	case g.Elects():
-		return "etcd cannot be used: other directors learn of this when it is back"
+		return "etcd is unavailable; the other directors get this command when it is back"
 	}
-	return "a peer cannot be reached: it learns of this when it is back; see luavs status"
+	return "a peer is unreachable; it gets this command when it is back; see luavs status"
 }

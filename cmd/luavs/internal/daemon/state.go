@@ -69,7 +69,7 @@ func noteLosses(store *state.Store, history *journal.Journal) {
 func exitSummary(dataplane Dataplane, onExit ExitAction) string {
 	switch {
 	case dataplane == Proxy:
-		return "traffic has ended with this process"
+		return "traffic is no longer forwarded"
 	case onExit == Flush:
 		return "the services of the policies are deleted"
 	}

@@ -19,7 +19,7 @@ func TestHintsAboutServersThatAcceptNoConnections(t *testing.T) {
 	for i := range status.Policies[0].Services {
 		addListenerHints(&status.Policies[0].Services[i], hint.Listeners{netip.MustParseAddrPort("127.0.0.1:80"): true})
 	}
-	const want = "no program listens at 10.0.0.1:80, where the packets for 127.0.0.1:80 arrive; have it listen on all addresses"
+	const want = "no program listens at 10.0.0.1:80, where the packets for 127.0.0.1:80 arrive; make the application listen on all addresses"
 	for i, want := range []string{want, "another; " + want, "", ""} {
 		if got := status.Policies[0].Services[i].Hint; got != want {
 			t.Errorf("%d: got %q, want %q", i, got, want)

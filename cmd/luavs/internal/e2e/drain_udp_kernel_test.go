@@ -117,7 +117,7 @@ virtual_server "10.10.31.100:53" {
 	known := l.flowTo("web1")
 
 	// Its flow is as fresh as can be, and an order has a minute to spare.
-	const hint = "HINT clients that keep their port get no answer for minutes after their server is removed; sysctl -w net.ipv4.vs.expire_nodest_conn=1"
+	const hint = "HINT clients that keep their port get no response for minutes after their server is removed; sysctl -w net.ipv4.vs.expire_nodest_conn=1"
 	if said := d.order("drain", "192.168.31.101:53", "--deadline", "1m"); !strings.Contains(said, hint) {
 		t.Errorf("luavs drain said %q, want also %q", said, hint)
 	}

@@ -84,7 +84,7 @@ func TestKernelPeersShareRollsAndDrains(t *testing.T) {
 	}
 	backup.says("its peer "+master.name+" at 10.0.0.", "status")
 	backup.says("cannot be reached", "status")
-	backup.says("a peer cannot be reached", "resume", "web1")
+	backup.says("a peer is unreachable", "resume", "web1")
 
 	other.fail(serverKilled)
 	eventually(t, time.Minute, "a real failure is reported", func() bool { return len(p.alerts(`\"kind\":\"problem\",\"name\":\"server-down`)) > 0 })

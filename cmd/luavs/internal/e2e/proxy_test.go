@@ -69,7 +69,7 @@ func TestProxyForwardsRequests(t *testing.T) {
 	}
 	process.Process.Signal(os.Interrupt)
 	err = process.Wait()
-	if text, reading := os.ReadFile(logFile); err != nil || reading != nil || !strings.Contains(string(text), "stopped; traffic has ended with this process") {
+	if text, reading := os.ReadFile(logFile); err != nil || reading != nil || !strings.Contains(string(text), "stopped; traffic is no longer forwarded") {
 		t.Errorf("%v; log:\n%s", err, text)
 	}
 }

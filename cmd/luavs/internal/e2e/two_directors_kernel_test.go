@@ -48,11 +48,11 @@ func TestKernelVRRPKeepsConnections(t *testing.T) {
 	p.expectAlive("without sync", conns, 0)
 	master.says("not fit: yielded by root: reboot\nexit 1", "fit")
 	master.says("web no longer yields", "resume", "web")
-	master.says("vrrp web is not fit: yielded by root: reboot", "events")
+	master.says("vrrp web is ineligible: yielded by root: reboot", "events")
 	backup.says(`luavs_vip_master{name="web"} 1`, "status", "--metrics")
 	master.luavs.expectNoAlarm()
 	backup.luavs.expectNoAlarm()
-	backup.says("other directors do not know", "drain", "192.168.0.1")
+	backup.says("applies only to this director", "drain", "192.168.0.1")
 }
 
 // connect returns 20 connections of the client that are 10 s old.
@@ -100,7 +100,7 @@ func TestExtendedKernelVRRPFollowsHealth(t *testing.T) {
 	p.bootBoth()
 	master, backup := p.roles()
 	p.expect("master loses its servers", p.observe(7*time.Second, func() { master.cut("inner") }), outcome{unnoticed, unnoticed, 1})
-	if !backup.holds() || !regexp.MustCompile(`web is master because \S+ is not fit`).MatchString(backup.luavs.logged()) {
+	if !backup.holds() || !regexp.MustCompile(`web is master because \S+ is ineligible`).MatchString(backup.luavs.logged()) {
 		t.Error("no take-over within fall times every, and a second")
 	}
 	master.mend("inner")

@@ -83,7 +83,7 @@ func TestKernelVRRPNeverTakesTheOnlyAddress(t *testing.T) {
 	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, addresses = "10.0.0.2/24" }`)
 	d := p.lb[0]
 	d.boot()
-	d.says("has no address to send adverts from", "status")
+	d.says("has no source address for advertisements", "status")
 	if d.signal(syscall.SIGTERM); !d.holds() {
 		t.Error("the director has lost its own address")
 	}

@@ -37,7 +37,7 @@ func (s *session) onKey(line string, cursor int, key rune) (newLine string, newC
 	defer cancel()
 	names, err := s.Complete(ctx, path)
 	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("the daemon has not answered within %v", completionTimeout)
+		err = fmt.Errorf("the daemon did not respond within %v", completionTimeout)
 	}
 	if err != nil {
 		fmt.Fprintln(s.editor, "error:", terminal.Line(err.Error()))

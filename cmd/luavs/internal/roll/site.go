@@ -160,7 +160,7 @@ func (at site) checkNoOtherRoll(own string) error {
 func (at site) checkNoneLost() error {
 	for _, a := range at.service.Absent {
 		if a.Mark.Owner == ownerNamed(Stopped) {
-			return fmt.Errorf("the last roll stopped at %s, which its source no longer lists; repair it, or to go on without it, run: %s",
+			return fmt.Errorf("the last roll stopped at %s, which its source no longer lists; repair it, or to continue without it, run: %s",
 				a.Name, resumeLine(Stopped, a.Addr.Addr().String()))
 		}
 	}
