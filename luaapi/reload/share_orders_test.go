@@ -17,7 +17,7 @@ func TestShareOrdersHoldEverywhere(t *testing.T) {
 		s.lb[2].order("weight", 3, 5)
 		s.lb[3].order("add", 7, 2)
 		s.after(2*time.Second, "3=5 4 5 6 7=2")
-		for _, text := range []string{"draining, by maria on 0", "maintenance, by maria on 1", "weight, by maria on 2", "added, by maria on 3"} {
+		for _, text := range []string{"draining, by maria on 0", "maintenance, by maria on 1", "weight changed, by maria on 2", "added, by maria on 3"} {
 			s.lb[4].says(text)
 		}
 		s.lb[4].order("resume", 1)
