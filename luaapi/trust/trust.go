@@ -108,16 +108,19 @@ func split(path string) []string {
 // checkAccess returns an error if other users can change a file or directory. Shared says that they
 // may create files in this directory, but cannot replace those of others.
 func checkAccess(path string, info fs.FileInfo, owner uint32) (shared bool, err error) {
-	if err := checkOwner(path, info, owner); err != nil {
-		return false, err
-	}
 	open, err := othersCanWrite(path, info, owner)
+	isSticky := info.IsDir() && info.Mode()&fs.ModeSticky != 0
+	wrongOwner := checkOwner(path, info, owner)
 	switch {
+	case wrongOwner != nil && open && !isSticky:
+		return false, fmt.Errorf("%w && chmod go-w %s", wrongOwner, check.ShellWord(path))
+	case wrongOwner != nil:
+		return false, wrongOwner
 	case err != nil:
 		return false, fmt.Errorf("%s: its access control list: %w", path, err)
 	case !open:
 		return false, nil
-	case info.IsDir() && info.Mode()&fs.ModeSticky != 0:
+	case isSticky:
 		return true, nil
 	case isSealed(path, info):
 		return false, nil
@@ -126,7 +129,7 @@ func checkAccess(path string, info fs.FileInfo, owner uint32) (shared bool, err 
 }
 
 // checkOwner returns an error if a file belongs to another user than root and owner, who can
-// change it.
+// change it. The error ends with the command that corrects the owner.
 func checkOwner(path string, info fs.FileInfo, owner uint32) error {
 	uid := ownerOf(info)
 	if uid == root || uid == owner || isSealed(path, info) {

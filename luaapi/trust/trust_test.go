@@ -116,6 +116,31 @@ func TestWhatAnotherUserOwnsIsNotTrusted(t *testing.T) {
 	}
 }
 
+func TestOneCommandCorrectsOwnerAndMode(t *testing.T) {
+	for mode, wantsChmod := range map[fs.FileMode]bool{0o755: false, 0o777: true, 0o777 | fs.ModeSticky: false} {
+		dir := t.TempDir()
+		if err := os.Chmod(dir, mode); err != nil {
+			t.Fatal(err)
+		}
+		if os.Geteuid() == root { // any other user is already a stranger to root
+			if err := os.Chown(dir, another, another); err != nil {
+				t.Fatal(err)
+			}
+		}
+		info, err := os.Stat(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := "run chown -h root " + dir
+		if wantsChmod {
+			want += " && chmod go-w " + dir
+		}
+		if _, err := checkAccess(dir, info, root); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("mode %v: got %v, want %q", mode, err, want)
+		}
+	}
+}
+
 // TestAPathIsFollowedAsTheKernelDoes has a ".." behind a link to a directory.
 func TestAPathIsFollowedAsTheKernelDoes(t *testing.T) {
 	dir := tree(t, "good/", "good/p.lua", "loose/", "loose/below/", "loose/p.lua", "good/link->../loose/below", "p.lua->good/link/../p.lua")
