@@ -102,11 +102,14 @@ func (r *roll) awaitDrained(ctx context.Context, batch []target, timeout time.Du
 		return at.reading, halt
 	}
 	keys := keysOf(serversOf(batch))
-	undrained := await.Wait{Read: read, Goal: r.drained, Daemon: r.reconnector()}.For(wait, keys).Of(keys)
+	failures := await.Wait{Read: read, Goal: r.drained, Daemon: r.reconnector()}.For(wait, keys)
+	undrained := failures.Of(keys)
 	if halt != nil || undrained == nil {
 		return at, halt
 	}
-	err = fmt.Errorf("%s did not drain, so the command was not run: %w", namesOf(batch), cmp.Or(context.Cause(ctx), undrained))
+	hasDrained := func(t target) bool { return failures.Of(keysOf(t.servers())) == nil }
+	late := slices.DeleteFunc(slices.Clone(batch), hasDrained)
+	err = fmt.Errorf("%s did not drain, so the command was not run: %w", namesOf(late), cmp.Or(context.Cause(ctx), undrained))
 	if errors.Is(wait.Err(), context.DeadlineExceeded) && r.Deadline == "" {
 		err = fmt.Errorf("%w\npass --deadline to cut off connections that stay open", err)
 	}

@@ -258,6 +258,9 @@ func TestAServerThatARollHasNotTouchedReturns(t *testing.T) {
 		fails string
 	}{
 		"the drain times out": {func(d *director) error { return d.runCommand(Options{Service: "pool", Keep: "0"}) }, "did not drain.*have not closed\n.*--deadline"},
+		"one drain of a batch times out": {func(d *director) error {
+			return d.runCommand(Options{Service: "pool", Keep: "0", Batch: 2})
+		}, `^[^,]*192\.168\.0\.1:80[^,]* did not drain`},
 		"the command is interrupted": {func(d *director) error {
 			ctx, interrupt := context.WithCancel(context.Background())
 			d.world.after(time.Minute, interrupt)
