@@ -14,9 +14,9 @@ func (c Change) Log(log *slog.Logger) {
 	switch {
 	case c.Dismissed:
 	case p.Name == model.ProblemServiceAffected && begins:
-		log.Warn("virtual server does not serve its clients", "problem", p.Effect, "reason", p.Evidence)
+		log.Warn("clients of virtual server are affected", "problem", p.Effect, "reason", p.Evidence)
 	case p.Name == model.ProblemServiceAffected:
-		log.Info("outage of virtual server has ended")
+		log.Info("clients of virtual server are no longer affected")
 	case p.Name == model.ProblemServerDegraded && begins:
 		log.Warn("server degraded", "server", p.Server, "reason", p.Evidence)
 	case p.Name == model.ProblemServerDegraded:
