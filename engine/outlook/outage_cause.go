@@ -15,7 +15,7 @@ import (
 // outageEvidence returns how many servers are up, and why the others are not. It has no ages, so that it stays true in
 // a message that is read later.
 func (r *Row) outageEvidence(s *status.ServiceStatus) string {
-	parts := []string{r.upText()}
+	parts := []string{passingText(s)}
 	if isPlanned(s) {
 		parts[0] = "planned work leaves " + parts[0]
 	}
@@ -32,6 +32,18 @@ func (r *Row) outageEvidence(s *status.ServiceStatus) string {
 		}
 	}
 	return strings.Join(parts, "; ")
+}
+
+// passingText says how many servers are up. Unlike [Totals], it leaves out a standby that fails its checks, such as a
+// replica behind a write VIP, because that server cannot end the outage.
+func passingText(s *status.ServiceStatus) string {
+	t := Totals{Servers: len(s.Servers)}
+	for _, srv := range s.Servers {
+		if srv.State == health.StateUp {
+			t.Up++
+		}
+	}
+	return t.upText()
 }
 
 // isPlanned reports whether servers are out, and somebody has taken out each of them on purpose.

@@ -23,6 +23,12 @@ func TestAnOutageHasItsCause(t *testing.T) {
 		{".", func(s *status.ServiceStatus) {
 			s.Members[0].Weight, s.Servers[0].Degraded, s.Servers[0].Reason = 0, true, "status 404"
 		}, "1 of 1 server up; a1 degraded and receiving no traffic: status 404"},
+		{"xx", func(s *status.ServiceStatus) {
+			s.Servers[1].Standby, s.Servers[1].Reason = true, "role replica"
+		}, "0 of 2 servers up; a1 down: refused; a2 standby and receiving no traffic: role replica"},
+		{"x.Q", func(s *status.ServiceStatus) {
+			s.Members, s.Servers[1].Standby, s.Servers[1].Reason = nil, true, "status 200"
+		}, "1 of 2 servers up; a1 down: refused; a2 standby and receiving no traffic: status 200"},
 		{"", func(s *status.ServiceStatus) {
 			s.Sources = []status.SourceStatus{{Source: "dns", Problem: "no such host"}}
 		}, "0 of 0 servers up; dns: no such host"},
