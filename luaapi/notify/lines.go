@@ -20,6 +20,8 @@ type line struct {
 	facts  string   // that apply to its subject alone, such as the address; they follow what
 	detail []string // further lines, such as what to do
 
+	isBrief bool // long names must leave room for what, since the end of the text may be cut off
+
 	// If the subject is a real server, server has it with the evidence, and state is what without the evidence.
 	server *model.Problem
 	state  string
@@ -40,7 +42,11 @@ func (l line) text() string {
 	if plural, ok := plurals[verb]; ok && len(l.whom) > 1 {
 		what = strings.Replace(plural+" "+rest, " its ", " their ", 1)
 	}
-	return journal.List(l.whom, len(l.whom)) + " " + what + l.facts
+	names := journal.List(l.whom, len(l.whom))
+	if l.isBrief && len(names) > maxBriefNames {
+		names = journal.List(l.whom[:1], len(l.whom))
+	}
+	return names + " " + what + l.facts
 }
 
 // byMachine replaces the lines that say the same about one machine in several virtual servers by a single line.
@@ -111,7 +117,7 @@ func (g group) texts() []string {
 	if len(g) == 1 {
 		return []string{g[0].text()}
 	}
-	together := line{what: g[0].what}
+	together := line{what: g[0].what, isBrief: g[0].isBrief}
 	var apart []string
 	for _, l := range g {
 		together.whom = append(together.whom, l.whom...)

@@ -28,6 +28,7 @@ const (
 	maxShort   = 100 // bytes of a summary that the receiver has rejected at its full length
 
 	maxMailSubject = 120 // bytes
+	maxBriefNames  = maxMailSubject / 2
 )
 
 // A report compares what is wrong now with what was told.
@@ -105,14 +106,15 @@ func (r *report) noticeOf(changes []change, sumUp bool) notice {
 		return noticeOf(alerts...)
 	}
 	m := newNotice(r.sumUp(changes), alerts)
-	m.headline = r.sumUp(withoutFacts(changes)).Subject
+	m.headline = r.sumUp(inBrief(changes)).Subject
 	return m
 }
 
-func withoutFacts(changes []change) []change {
+// inBrief returns changes whose lines suit the subject of a mail.
+func inBrief(changes []change) []change {
 	changes = slices.Clone(changes)
 	for i := range changes {
-		changes[i].line.facts = ""
+		changes[i].line.facts, changes[i].line.isBrief = "", true
 	}
 	return changes
 }
