@@ -127,6 +127,9 @@ func (r *commandRun) apply(t commandTarget) error {
 	if v.sets == replica.Marks {
 		r.warnings[t.key] = o.displacementWarnings(t, before, after)
 	}
+	if o.Do == DoResume && len(after) > 0 {
+		r.warnings[t.key] = append(r.warnings[t.key], remainingWarning(t, after))
+	}
 	if before.Of(model.OwnerSource).Kind != "" && after.Of(model.OwnerSource).Kind == "" {
 		source := s.server(t.key.addr).Origin()
 		warning := "this overrides " + source + ", which keeps " + t.serverLabel() + " out of rotation; its next list applies again"

@@ -37,6 +37,15 @@ func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (w
 	return warnings
 }
 
+// remainingWarning says who still keeps a server out of rotation after a resume.
+func remainingWarning(t commandTarget, remaining marks.Set) string {
+	var holders []string
+	for _, m := range remaining {
+		holders = append(holders, describeMark(m))
+	}
+	return t.serverLabel() + " stays out of rotation because of " + commaSeparated(holders)
+}
+
 // displaces reports whether the change of an owner's mark from old to next may surprise whoever set it.
 func (o Order) displaces(old, next model.Mark) bool {
 	isUntouched := next.Kind == old.Kind && next.Why == old.Why && next.Until.Equal(old.Until) && next.Expires.Equal(old.Expires)
@@ -52,7 +61,7 @@ func (o Order) displaces(old, next model.Mark) bool {
 // describeMark says whose a mark is and why it was set, as in "the maintenance by alice (bad disk)".
 func describeMark(m model.Mark) string {
 	who := cmp.Or(m.By, journal.ByPolicy)
-	if m.Owner.Name() != "" {
+	if m.Owner.Name() != "" && !m.Owner.IsDerived() {
 		who += " as " + m.Owner.Name()
 	}
 	return fmt.Sprintf("the %s by %s (%s)", m.Kind, who, cmp.Or(m.Why, "no reason given"))

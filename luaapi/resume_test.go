@@ -197,3 +197,17 @@ func (l *live) resumeAsBob() string {
 	}
 	return changed[0].Warning
 }
+
+func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
+	withResumable(t, "", func(l *live) {
+		l.order(badDisk)
+		l.order(engine.Order{Do: engine.DoDrain, Server: "a", Owner: "deploy"})
+
+		changed, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoResume, Server: "a", Owner: "deploy"})
+
+		if err != nil {
+			l.Fatal(err)
+		}
+		l.expect("warning", changed[0].Warning, "192.168.0.1:80 (a) stays out of rotation because of the maintenance by alice (bad disk)")
+	})
+}

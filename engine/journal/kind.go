@@ -132,9 +132,9 @@ var kinds = map[Kind]struct {
 	JobStarted:     {text: "started manually", class: protected},
 	JobCancelled:   {text: "cancelled", class: protected},
 
-	Remedy:        {text: "got a remedy"},
-	RemedySkipped: {text: "got no remedy"},
-	RemedyFailed:  {text: "had a remedy that failed"},
+	Remedy:        {text: "is being repaired by a remedy", plural: "are being repaired by a remedy"},
+	RemedySkipped: {text: "was skipped by a remedy", plural: "were skipped by a remedy"},
+	RemedyFailed:  {text: "could not be repaired"},
 
 	Change:    {text: "changed", class: ofChanges},
 	Refused:   {text: "not applied"},

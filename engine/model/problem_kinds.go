@@ -188,7 +188,7 @@ var problemKinds = []ProblemKind{
 	},
 	{
 		Name: ProblemFunctionFailed, Severity: Warning, After: blip,
-		Effect: "has a failing function", Advice: "Fix the function. The problem clears when it next succeeds.",
+		Effect: "has a failing function", Advice: "Fix the cause of the error. The problem clears when the function next succeeds.",
 	},
 	{
 		Name: ProblemJobFailed, Severity: Warning, After: blip,

@@ -89,7 +89,7 @@ function serverDetails(s, now) {
       m?.until && `; remaining connections are closed at ${clock(m.until)}`),
     el("p", "soft", `Weight ${s.effective_weight} · ${plural(s.active_connections, "active connection")} · ${plural(s.outages, "outage")} in the last 7 days`,
       s.outages && `, down for ${age(0, s.downtime_seconds * 1000)} in total`),
-    s.cluster_drain?.pending && el("p", "soft", `The drain is pending on ${s.cluster_drain.pending.join(", ")}.`),
+    s.cluster_drain?.pending && el("p", "soft", `The drain is still in progress on ${s.cluster_drain.pending.join(", ")}.`),
     s.cluster_drain?.unknown && el("p", "warn", `The drain is unconfirmed: ${s.cluster_drain.unknown.join("; ")}.`),
     s.checks.map((c, i) => el("p", "soft", el("span", "checks", [...c.last ?? ""].map((o) => el("i", outcomes[o] ?? ""))), s.labels[i],
       c.reason && `: ${c.reason}`, c.votes && el("span", "votes", c.votes.map(vote)))),

@@ -16,7 +16,7 @@ func printClusterDrains(w io.Writer, s engine.ServiceStatus) {
 			continue
 		}
 		if pending := srv.ClusterDrain.Pending; len(pending) > 0 {
-			fmt.Fprintf(w, "  drain of %s is pending on %s\n", srv.Addr, terminal.Line(strings.Join(pending, ", ")))
+			fmt.Fprintf(w, "  drain of %s is still in progress on %s\n", srv.Addr, terminal.Line(strings.Join(pending, ", ")))
 		}
 		if unknown := srv.ClusterDrain.Unknown; len(unknown) > 0 {
 			fmt.Fprintf(w, "  drain of %s is unconfirmed: %s\n", srv.Addr, terminal.Line(strings.Join(unknown, "; ")))

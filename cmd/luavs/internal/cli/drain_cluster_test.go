@@ -24,7 +24,7 @@ func TestClusterDrainGoalAndStatus(t *testing.T) {
 		{name: "old daemon", mark: out, err: unknown + "this daemon does not report drains; upgrade it"},
 		{
 			name: "pending", mark: out, progress: &share.DrainProgress{Pending: []string{"lb2", "lb3"}},
-			pending: "the removal continues on lb2, lb3", shown: "  drain of 10.1.0.1:80 is pending on lb2, lb3\n",
+			pending: "the removal continues on lb2, lb3", shown: "  drain of 10.1.0.1:80 is still in progress on lb2, lb3\n",
 		},
 		{
 			name: "unknown", mark: out, progress: &share.DrainProgress{Unknown: []string{"lb2 has left"}},

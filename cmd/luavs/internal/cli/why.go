@@ -163,7 +163,11 @@ func outageText(all []journal.Outage, now time.Time) string {
 		return "was never down"
 	}
 	total := journal.Downtime(all, now)
-	text := fmt.Sprintf("was down %s, for %s in total", count(len(all), "time"), since(now.Add(-total), now))
+	duration := since(now.Add(-total), now)
+	if len(all) == 1 {
+		return "was down once, for " + duration
+	}
+	text := fmt.Sprintf("was down %d times, for %s in total", len(all), duration)
 	if len(all) == journal.MaxOutages {
 		text += ", or more"
 	}

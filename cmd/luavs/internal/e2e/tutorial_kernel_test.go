@@ -48,11 +48,14 @@ for at in /run/luavs /var/lib /root; do mount -t tmpfs tmpfs $at; done
 echo ready
 exec sleep infinity`
 
+// expireNodestConn is the sysctl that the installation sets where systemd runs, which it does not here.
+const expireNodestConn = "/proc/sys/net/ipv4/vs/expire_nodest_conn"
+
 // tutorialTools stand for what has tests of its own: make install (TestExtendedInstallAndUninstall)
 // and the unit (TestExtendedUnitOnAKernelWithSystemd). $TOOLS is their directory.
 var tutorialTools = map[string]string{
 	"apt-get": ":",
-	"make":    `ln -s "$SELF" "$TOOLS/luavs" && exec "$CLONE/cmd/luavs/packaging/postinst" configure`,
+	"make":    `ln -s "$SELF" "$TOOLS/luavs" && echo 1 >` + expireNodestConn + ` && exec "$CLONE/cmd/luavs/packaging/postinst" configure`,
 	"systemctl": `case $1 in
 enable) luavs run /etc/luavs >/dev/null 2>&1 & echo $! >/run/luavs/pid ;;
 disable) kill "$(cat /run/luavs/pid)" ;;
@@ -87,6 +90,10 @@ func startTutorial(t *testing.T) *tutorial {
 	r := &tutorial{t: t, dir: "/", env: []string{
 		"HOME=/root", "PATH=" + tools + ":" + hosttest.FreshDebian(t), "TOOLS=" + tools, "SELF=" + self, "CLONE=" + clone,
 	}}
+	before, err := os.ReadFile(expireNodestConn)
+	if err != nil {
+		t.Fatal(err)
+	}
 	r.machine = exec.Command("unshare", "-m", "sh", "-ec", tutorialMachine)
 	ready, err := r.machine.StdoutPipe()
 	if err != nil {
@@ -99,6 +106,7 @@ func startTutorial(t *testing.T) *tutorial {
 		r.pressCtrlC()
 		r.machine.Process.Kill()
 		r.machine.Wait()
+		os.WriteFile(expireNodestConn, before, 0o644)
 	})
 	if _, err := ready.Read(make([]byte, 1)); err != nil {
 		t.Fatalf("a mount namespace: %v", err)

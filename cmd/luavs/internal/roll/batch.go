@@ -204,7 +204,7 @@ func (r *roll) leaveOut(ctx context.Context, failed []target) error {
 	if err != nil {
 		return r.unknownState(failed, err)
 	}
-	return fmt.Errorf("still out of rotation: %s\nrun the roll again, which begins there, or: %s", namesOf(failed), resumeLine(Stopped, addrsOf(servers)...))
+	return fmt.Errorf("still out of rotation: %s\nrun the roll again to retry these servers first, or release them with: %s", namesOf(failed), resumeLine(Stopped, addrsOf(servers)...))
 }
 
 func (r *roll) unknownState(batch []target, cause error) error {
