@@ -26,10 +26,10 @@ type interference struct {
 }
 
 // after returns the interference after a reading that has found some drift, or none. It logs the drift.
-func (before *interference) after(drift []plan.Difference, log *slog.Logger, service string, now time.Time) *interference {
+func (i *interference) after(drift []plan.Difference, log *slog.Logger, service string, now time.Time) *interference {
 	var next interference
-	if before != nil {
-		next = *before
+	if i != nil {
+		next = *i
 	}
 	next.changes = next.changes.Record(log, service, drift, now)
 	if now.Sub(next.lastDeletion) > deletionGap {
