@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"luavs/checks"
 	"luavs/checks/check"
@@ -208,6 +209,11 @@ func (o Order) unknownServer(all []commandTarget) error {
 	known := names(all, commandTarget.serverLabel)
 	if len(known) == 0 {
 		return fmt.Errorf("unknown server %q: no policy declares any servers", checks.OneLine(o.Server))
+	}
+	similar := slices.DeleteFunc(slices.Clone(all), func(s commandTarget) bool { return !strings.HasPrefix(s.Server, o.Server+".") })
+	if len(similar) > 0 {
+		fullNames := names(similar, func(s commandTarget) string { return s.Server })
+		return fmt.Errorf("unknown server %q; use the full name: %s", checks.OneLine(o.Server), commaSeparated(fullNames))
 	}
 	return fmt.Errorf("unknown server %q; known servers: %s", checks.OneLine(o.Server), commaSeparated(known))
 }

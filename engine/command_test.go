@@ -68,6 +68,10 @@ func TestServersOfAnOrder(t *testing.T) {
 	if meant, err := (Order{Do: "drain", Server: "a"}).resolve(namesakes); len(meant) != 2 {
 		t.Errorf("one name for two addresses: %d servers, %v", len(meant), err)
 	}
+	hosts := commandTargetsOf("tcp_10.0.0.1:80 web shop-1.example.net 192.168.0.1:80 up", "tcp_10.0.0.1:80 web shop-17.example.net 192.168.0.17:80 up")
+	if _, err := (Order{Do: "drain", Server: "shop-1"}).resolve(hosts); err == nil || err.Error() != `unknown server "shop-1"; use the full name: shop-1.example.net` {
+		t.Errorf("a host name without its domain: %v", err)
+	}
 	if _, err := (Order{Server: "x"}).resolve(nil); err == nil || err.Error() != `unknown server "x": no policy declares any servers` {
 		t.Errorf("without servers: %v", err)
 	}

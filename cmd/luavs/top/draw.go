@@ -96,9 +96,10 @@ func problemLines(open []outlook.ProblemGroup) (all []line) {
 		if g.Severity == model.Critical {
 			kind = "bad"
 		}
-		text := string(g.Name) + ": " + g.Evidence
+		evidence := strings.ReplaceAll(g.Evidence, "\n", "; ")
+		text := string(g.Name) + ": " + evidence
 		if of := cmp.Or(g.VIP, g.Policy); of != "" {
-			text = string(g.Name) + " of " + of + ": " + g.Evidence
+			text = string(g.Name) + " of " + of + ": " + evidence
 		}
 		all = append(all, marked("  ", kind, text), line{text: "    " + outlook.Remedy(g.Problem)})
 	}

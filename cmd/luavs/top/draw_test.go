@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
@@ -74,5 +75,13 @@ func TestLongNamesDoNotHideTheReason(t *testing.T) {
 		if !strings.Contains(drawn, want) {
 			t.Errorf("want %q in\n%s", want, drawn)
 		}
+	}
+}
+
+func TestTheLinesOfAProblemStayApart(t *testing.T) {
+	s := screen{width: 80, height: 24}
+	s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: model.Problem{Evidence: "a.lua:1: typo\nb.lua:2: typo"}}}
+	if drawn, want := drawnText(&s), "a.lua:1: typo; b.lua:2: typo"; !strings.Contains(drawn, want) {
+		t.Errorf("want %q in\n%s", want, drawn)
 	}
 }

@@ -33,13 +33,22 @@ func (p *Policy) Report() (lines []string) {
 		lines = append(lines, line+" [decide]")
 	}
 	lines = append(lines, grouped(p.notesOf(Changed))...)
-	if irrelevant := p.notesOf(LeftOut); len(irrelevant) > 0 {
+	if irrelevant := p.irrelevantNotes(); len(irrelevant) > 0 {
 		lines = append(lines, summary(irrelevant))
 	}
 	if flags := p.Needs.String(); flags != "" {
 		lines = append(lines, oneLine("the policy needs permissions: give luavs the flags"+flags))
 	}
 	return append(lines, p.Advice...)
+}
+
+// irrelevantNotes returns the notes on what was left out. A subject that also needs a decision is not without effect.
+func (p *Policy) irrelevantNotes() []Note {
+	undecided := map[string]bool{}
+	for _, note := range p.notesOf(Impossible) {
+		undecided[subjectOf(note)] = true
+	}
+	return slices.DeleteFunc(p.notesOf(LeftOut), func(note Note) bool { return undecided[subjectOf(note)] })
 }
 
 func (p *Policy) notesOf(level Level) []Note {
@@ -73,12 +82,17 @@ func grouped(notes []Note) (lines []string) {
 	return lines
 }
 
-// summary names what notes are about. By convention, that is their first word.
+// subjectOf returns what a note is about. By convention, that is its first word.
+func subjectOf(note Note) string {
+	word, _, _ := strings.Cut(note.Text, " ")
+	return strings.TrimRight(word, ":,")
+}
+
+// summary names what notes are about.
 func summary(notes []Note) string {
 	var subjects []string
 	for _, note := range notes {
-		word, _, _ := strings.Cut(note.Text, " ")
-		subjects = append(subjects, strings.TrimRight(word, ":,"))
+		subjects = append(subjects, subjectOf(note))
 	}
 	subjects = distinct(subjects)
 	if len(subjects) > maxSubjects {

@@ -58,6 +58,7 @@ func TestReportIsRanked(t *testing.T) {
 	p.Note(Position{"f", 3}, LeftOut, "log: left out")
 	p.Note(Position{"f", 4}, Impossible, "impossible")
 	p.Note(Position{"f", 5}, LeftOut, "daemon: left out")
+	p.Note(Position{"f", 6}, LeftOut, "impossible: left out here too")
 	p.Needs.Programs("/it's; here")
 	p.Needs.User("root")
 	p.Needs.User("nobody")

@@ -63,8 +63,10 @@ func (o *eventsOptions) run(_ []string, env Env) error {
 	if err != nil {
 		return err
 	}
+	shown := 0
 	next := func() error {
 		found, err := client.Journal(ctx, q)
+		shown += len(found.Entries)
 		for _, e := range found.Entries {
 			show(e)
 		}
@@ -73,10 +75,16 @@ func (o *eventsOptions) run(_ []string, env Env) error {
 		}
 		return err
 	}
-	if err := next(); err != nil || !o.follow {
+	if err := next(); err != nil {
 		return err
 	}
-	keepFollowing(ctx, next, env.Err)
+	isFiltered := q.Server != "" || q.Service != ""
+	switch {
+	case o.follow:
+		keepFollowing(ctx, next, env.Err)
+	case shown == 0 && isFiltered && !o.asJSON: // Silence after a misspelt name would suggest that nothing has happened.
+		fmt.Fprintln(env.Err, "no events match; --server and --service need the full name or address, as luavs status shows it")
+	}
 	return nil
 }
 

@@ -25,8 +25,12 @@ func printOwners(w io.Writer, s engine.ServiceStatus) {
 func explainOwners(w io.Writer, srv engine.ServerStatus, now time.Time) {
 	for _, m := range await.OwnedMarks(srv) {
 		owner := string(m.Owner)
-		if m.Owner.Kind() == model.OwnerOperator && m.By != "" {
+		switch {
+		case m.By == "" || m.Owner.Kind() != model.OwnerOperator:
+		case m.Owner == model.OwnerOperator:
 			owner += " " + m.By
+		default: // The owner has a name of its own, which must not run into that of the user.
+			owner += " (set by " + m.By + ")"
 		}
 		why := cmp.Or(m.Why, "no reason given")
 		fmt.Fprintf(w, "  Kept out by %s for %s (%s)%s: %s\n", terminal.Line(owner), since(m.Since, now), m.Kind, await.Expiry(m), terminal.Line(why))

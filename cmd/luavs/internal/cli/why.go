@@ -66,7 +66,7 @@ func (o *whyOptions) run(args []string, env Env) error {
 		if services := findServices(status, args[0]); len(services) > 0 && o.service == "" {
 			return o.printServices(env.Out, services, status.Now)
 		}
-		return fmt.Errorf("why: %s has no server %q; run luavs status to list the servers, or luavs events --server for the history of a removed one", cmp.Or(o.service, "LuaVS"), args[0])
+		return fmt.Errorf("why: %s has no server %q; %s", cmp.Or(o.service, "LuaVS"), args[0], adviceOnUnknown(status, args[0]))
 	}
 	for i, story := range stories {
 		stories[i].Found, err = client.Journal(context.Background(), journal.Query{Service: story.Service, Server: story.Server.Addr, Limit: 20})
@@ -97,6 +97,20 @@ func findServers(status engine.Status, server, service string) (found []serverSt
 		}
 	}
 	return found
+}
+
+// adviceOnUnknown says how to find a server that has no such name. Users often leave out the domain of a host name.
+func adviceOnUnknown(status engine.Status, name string) string {
+	for _, p := range status.Policies {
+		for _, s := range p.Services {
+			for _, srv := range s.Servers {
+				if strings.HasPrefix(srv.Name, name+".") {
+					return "use the full name, such as " + terminal.Line(srv.Name)
+				}
+			}
+		}
+	}
+	return "run luavs status to list the servers, or luavs events --server for the history of a removed one"
 }
 
 func overrideOf(s engine.ServiceStatus, addr string) string {

@@ -34,7 +34,9 @@ func findServices(all engine.Status, name string) (found []serviceStory) {
 	for _, p := range all.Policies {
 		for _, s := range p.Services {
 			it := journal.Subject{Service: s.Service, Name: s.Name}
-			isGuest := func(m engine.MemberStatus) bool { return m.Guest && m.Addr == name }
+			isGuest := func(m engine.MemberStatus) bool {
+				return m.Guest && journal.Subject{Addr: m.Addr, Server: m.Addr}.IsServer(name)
+			}
 			if s.Decision != nil && (it.IsService(name) || slices.ContainsFunc(s.Members, isGuest)) {
 				found = append(found, serviceStory{
 					Service: s.Service, Name: s.Name, Policy: p.Name, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs, Decision: s.Decision,

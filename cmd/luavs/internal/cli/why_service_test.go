@@ -22,3 +22,21 @@ func TestWhyShowsEachProblemOfAVirtualServer(t *testing.T) {
 		}
 	}
 }
+
+func TestWhyFindsASorryServerByItsIP(t *testing.T) {
+	shop := status.ServiceStatus{Name: "shop", Decision: &status.DecisionStatus{}, Members: []status.MemberStatus{{Addr: "192.168.0.9:80", Guest: true}}}
+	all := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{shop}}}}
+	for name, want := range map[string]int{"192.168.0.9": 1, "192.168.0.9:80": 1, "192.168.0.9:81": 0} {
+		if got := len(findServices(all, name)); got != want {
+			t.Errorf("%s: found %d virtual servers, want %d", name, got, want)
+		}
+	}
+}
+
+func TestWhySuggestsTheFullHostName(t *testing.T) {
+	shop := status.ServiceStatus{Servers: []status.ServerStatus{{Name: "shop-17.example.net"}, {Name: "shop-1.example.net"}}}
+	all := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{shop}}}}
+	if got, want := adviceOnUnknown(all, "shop-1"), "use the full name, such as shop-1.example.net"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
