@@ -14,6 +14,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
+	"luavs/engine/journal"
 	"luavs/engine/logtest"
 	"luavs/engine/state"
 	"luavs/ipvs"
@@ -154,4 +155,15 @@ func (l *live) expect(what, got, want string) {
 	if got != want {
 		l.Errorf("%s: got %q, want %q", what, got, want)
 	}
+}
+
+// history returns what the event history says of the remedies for a server.
+func (l *live) history(server string) string {
+	var lines []string
+	for _, e := range l.engine.Journal().Find(journal.Query{Server: server}).Entries {
+		if strings.HasPrefix(string(e.Kind), string(journal.Remedy)) {
+			lines = append(lines, string(e.Kind)+": "+e.Reason)
+		}
+	}
+	return strings.Join(lines, "\n")
 }

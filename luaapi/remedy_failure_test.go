@@ -9,19 +9,7 @@ import (
 	"time"
 
 	"luavs/engine"
-	"luavs/engine/journal"
 )
-
-// history returns what the event history says of the remedies for a server.
-func (l *live) history(server string) string {
-	var lines []string
-	for _, e := range l.engine.Journal().Find(journal.Query{Server: server}).Entries {
-		if strings.HasPrefix(string(e.Kind), string(journal.Remedy)) {
-			lines = append(lines, string(e.Kind)+": "+e.Reason)
-		}
-	}
-	return strings.Join(lines, "\n")
-}
 
 func TestARemedyRepairsAReplicaOnlyOnceItHasFailed(t *testing.T) {
 	const remedy = `ran = ""

@@ -149,9 +149,11 @@ func (s *screen) ask(do string) {
 	o := &order{engine.Order{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
 	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m status.MemberStatus) bool { return m.Guest || m.Weight == 0 })
 	send := func(sure bool) {
-		if s.message = "Cancelled."; sure {
-			s.message, s.order = "", o
+		if !sure {
+			s.message = "Cancelled."
+			return
 		}
+		s.message, s.order = "", o
 	}
 	s.prompt = &prompt{question: "Reason for " + do + " of " + srv.Name + " in " + v.Name, done: func(why string) {
 		o.Why = why
