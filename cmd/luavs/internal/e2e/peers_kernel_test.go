@@ -51,7 +51,7 @@ func (p *pair) alerts(text string) (all []string) {
 	return all
 }
 
-func TestKernelPeersShareRollsAndDrains(t *testing.T) {
+func TestExtendedKernelPeersShareRollsAndDrains(t *testing.T) {
 	p, l := newSharingPair(t)
 	master, backup := p.roles()
 	vip := netip.AddrPortFrom(p.vip, rolledPort)
