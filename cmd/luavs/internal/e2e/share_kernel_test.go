@@ -61,7 +61,7 @@ func (s *sharingSite) breakEverything() {
 		s.killEtcd(n)
 	}
 	s.survive("etcd gone for a minute", time.Minute, shareLease+byTheRules, func() {
-		d.says("HINT etcd cannot be used", "weight", "192.168.0.11", "7")
+		d.says("HINT etcd is unavailable", "weight", "192.168.0.11", "7")
 		for n := range s.etcd {
 			s.startEtcd(n)
 		}
