@@ -103,8 +103,10 @@ func TestPeersMergeTheCommandsOfAPartition(t *testing.T) {
 				s.after(20*time.Second, "1 2 3 5 6", 0)
 				s.lb[0].cut(false)
 				s.after(5*time.Second, "3 5=7 6")
-				if slices.ContainsFunc(s.lb[1].tables[1:], func(table string) bool { return strings.Contains(table, "1") }) {
-					s.Fatalf("a server in maintenance has returned for a moment: %q", s.lb[1].tables)
+				var tables []string
+				s.locked(func() { tables = slices.Clone(s.lb[1].tables) })
+				if slices.ContainsFunc(tables[1:], func(table string) bool { return strings.Contains(table, "1") }) {
+					s.Fatalf("a server in maintenance has returned for a moment: %q", tables)
 				}
 			})
 		})
