@@ -144,8 +144,10 @@ func TestPeersReviveNothingAfterAWeek(t *testing.T) {
 		s.forgetTables()
 		s.lb[0].start()
 		s.after(10*time.Second, "1 2 4 5 6")
-		if len(s.lb[0].tables) > 1 {
-			s.Fatalf("the director that stayed has had %q", s.lb[0].tables)
+		var tables []string
+		s.locked(func() { tables = slices.Clone(s.lb[0].tables) })
+		if len(tables) > 1 {
+			s.Fatalf("the director that stayed has had %q", tables)
 		}
 	})
 }
