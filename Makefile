@@ -1,9 +1,10 @@
 # Everything a person types stands here; `make` alone lists it.
 .DEFAULT_GOAL := help
-.PHONY: help lua51 run build go go-found generated install uninstall staged deb rpm dist test test-all test-quick test-boot test-nftables root setup lint cross vulnerabilities unit race kernel editor fuzz bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
+.PHONY: help lua51 run build go go-found generated install uninstall staged deb rpm dist test test-all test-quick test-boot test-nftables root setup lint cross vulnerabilities unit race kernel editor fuzz mutate bench bench-checks bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share soak chaos kills clean
 .NOTPARALLEL: # setup comes first, and the tests use all processors by themselves
 
 STATICCHECK  := honnef.co/go/tools/cmd/staticcheck@v0.8.2
+GREMLINS     := github.com/go-gremlins/gremlins/cmd/gremlins@v0.6.0
 NFPM         := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 PREFIX       := /usr/local
 DESTDIR      :=
@@ -177,7 +178,7 @@ lint: ## formatting, vet, staticcheck, shell scripts, Lua
 	@! grep '^func Test' $(call tagged,kernel) | grep -v 'func Test.*Kernel.*(' || { echo "lint: to be run by make kernel, these need Kernel in their names"; exit 1; }
 	go vet -tags kernel,soak,editor,nftables ./...
 	go run $(STATICCHECK) -tags kernel,soak,editor,nftables ./...
-	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
+	shellcheck .ci/run .ci/stages .ci/setup .ci/registries .ci/fuzz .ci/mutate .ci/vulnerabilities ipvs/testdata/kernelexec checks/bench/*.sh examples/quickstart/*.sh cmd/luavs/packaging/man cmd/luavs/packaging/p* cmd/luavs/packaging/boottest/*
 	luacheck --quiet .
 
 cross: ## build the system calls that differ by processor for arm64
@@ -225,6 +226,13 @@ editor: ## what editors show and mark in policies (needs lua-language-server in 
 
 fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
 	@.ci/fuzz $(FUZZ_AMOUNT)
+
+# These packages decide where clients go, who is notified and what may run.
+MUTATE := engine/internal/rotation engine/plan engine/server engine/model engine/health engine/internal/marks \
+	engine/internal/problems luaapi/notify luaapi/trust
+
+mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=engine/plan: of one)
+	@.ci/mutate $(GREMLINS) $(MUTATE)
 
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
