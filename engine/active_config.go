@@ -37,7 +37,8 @@ func (l *loop) setHandle(h *model.Handle) {
 		l.config.handle.Connect(nil)
 	}
 	l.config.control = nil
-	if l.config.handle = h; h != nil {
+	l.config.handle = h
+	if h != nil {
 		l.config.control = &control{l: l}
 		h.Connect(l.config.control)
 	}

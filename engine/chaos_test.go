@@ -110,7 +110,8 @@ func (c *chaos) minute() {
 		}
 		time.Sleep(250 * time.Millisecond)
 		synctest.Wait()
-		if c.checkAll(); c.Failed() {
+		c.checkAll()
+		if c.Failed() {
 			text := c.log.Take()
 			c.Fatalf("the end of the log:\n%s", text[max(0, len(text)-20_000):])
 		}

@@ -97,7 +97,8 @@ func Conflicts(configs ...model.Config) error {
 	var vips []vrrp.Spec
 	var sharing model.Config
 	for _, c := range configs {
-		if found = append(found, ShareConflict(c, sharing)); c.Share != nil {
+		found = append(found, ShareConflict(c, sharing))
+		if c.Share != nil {
 			sharing = c
 		}
 		found, vips = append(found, VIPConflict(c, vips)), append(vips, c.VIPs...)

@@ -97,7 +97,8 @@ func TestClaimsFollowTheServices(t *testing.T) {
 				got := map[int]string{}
 				for n := range 4 {
 					if c, ok := e.claims[tabletest.VIP(n)]; ok {
-						if got[n] = c.owner.name; c.removing {
+						got[n] = c.owner.name
+						if c.removing {
 							got[n] += " removes"
 						}
 					}

@@ -100,7 +100,8 @@ func (e *Engine) reapLoops(ctx context.Context, loops loopSet) error {
 		if len(removing[l]) > 0 {
 			removed, err := l.noLongerOwned(ctx, removing[l])
 			failed = append(failed, err)
-			if e.claims.drop(removed); len(removed) < len(removing[l]) {
+			e.claims.drop(removed)
+			if len(removed) < len(removing[l]) {
 				continue
 			}
 		}

@@ -85,7 +85,8 @@ func restoreChange(k *model.KeptStep, now time.Time) *limitedChange {
 		return nil
 	}
 	c := &limitedChange{}
-	if c.Since = schedule.Monotonic(k.Since, now); c.Since.After(now) {
+	c.Since = schedule.Monotonic(k.Since, now)
+	if c.Since.After(now) {
 		c.Since = now
 	}
 	for _, addr := range k.Began {

@@ -114,7 +114,8 @@ func BenchmarkListings(b *testing.B) {
 	l.runCycle()
 	for n := 0; b.Loop(); n++ {
 		for i, key := range l.services.sequence {
-			if l.listOnly(l.services.declared[key], tabletest.RIP(i+n%2+1)); i%maxBatch == 0 {
+			l.listOnly(l.services.declared[key], tabletest.RIP(i+n%2+1))
+			if i%maxBatch == 0 {
 				l.runCycle()
 			}
 		}

@@ -130,7 +130,8 @@ func TestManyServicesAreReadSomeAtATime(t *testing.T) {
 		}
 		for _, what := range k.trace {
 			if n := 0; strings.HasPrefix(what, "read") {
-				if fmt.Sscanf(what, "read %d", &n); n > readAtOnce {
+				fmt.Sscanf(what, "read %d", &n)
+				if n > readAtOnce {
 					t.Errorf("%s at once", what)
 				}
 			}

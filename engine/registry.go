@@ -127,7 +127,8 @@ func (r *registry) unclaimed() map[string][]ipvs.ServiceKey {
 // save passes the state of a service to the keeper; nil: we do not own it any more.
 func (r *registry) save(key ipvs.ServiceKey, k *model.Kept) {
 	r.mu.Lock()
-	if r.owned[key] = true; k == nil {
+	r.owned[key] = true
+	if k == nil {
 		delete(r.owned, key)
 		delete(r.persisted, key)
 	}

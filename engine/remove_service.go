@@ -65,7 +65,10 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 func (l *loop) rememberState(s *service) {
 	if s.isRead() {
 		s.lastSaved = l.stateToSave(s, nil)
-	} else if s.lastSaved = l.registry.take(s.key()); s.lastSaved != nil {
+		return
+	}
+	s.lastSaved = l.registry.take(s.key())
+	if s.lastSaved != nil {
 		l.saved.resume(s.key(), s.lastSaved)
 	}
 }

@@ -28,7 +28,8 @@ func newSavedState(r *registry) savedState {
 
 // save saves the state of a service if it has changed.
 func (s *savedState) save(key ipvs.ServiceKey, k *model.Kept) (changed bool) {
-	if changed = !k.Same(s.last[key]); changed {
+	changed = !k.Same(s.last[key])
+	if changed {
 		s.last[key] = k
 		s.registry.save(key, k)
 	}

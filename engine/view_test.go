@@ -68,11 +68,13 @@ func TestUnreadViewsAreDropped(t *testing.T) {
 		}
 		s.currentView()
 		s.cache.wasRead.Store(true)
-		if l.refreshViews(); views() != 2 || l.cachedView(tabletest.VIP(1)) == nil {
+		l.refreshViews()
+		if views() != 2 || l.cachedView(tabletest.VIP(1)) == nil {
 			t.Errorf("%d views of servers after a request, want 2", views())
 		}
 		l.refreshViews()
-		if l.refreshViews(); views() != 0 || s.cache.view.Load() != nil {
+		l.refreshViews()
+		if views() != 0 || s.cache.view.Load() != nil {
 			t.Errorf("%d views of servers without any further request", views())
 		}
 	})

@@ -13,7 +13,8 @@ func tunnels(types ...TunnelType) []Change {
 	changes := adds(len(types))
 	for i, typ := range types {
 		changes[i].Destination.Forward = Tunnel
-		if changes[i].Destination.Encapsulation.Type = typ; typ == GUE {
+		changes[i].Destination.Encapsulation.Type = typ
+		if typ == GUE {
 			changes[i].Destination.Encapsulation.Port = 6080
 		}
 	}

@@ -85,7 +85,8 @@ func (l *connectionLine) number(word []byte, base uint64, size int) uint64 {
 	n := uint64(0)
 	for _, c := range word {
 		digit := uint64(strings.IndexByte("0123456789ABCDEF", c))
-		if n = n*base + digit; digit >= base || n >= 1<<size {
+		n = n*base + digit
+		if digit >= base || n >= 1<<size {
 			l.fail("%q is not a number of %d bits", word, size)
 			return 0
 		}

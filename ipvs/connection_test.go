@@ -100,7 +100,8 @@ func collect(seq iter.Seq2[Connection, error]) (list []Connection, last error) {
 		if last != nil {
 			panic("something came behind an error")
 		}
-		if last = err; err == nil {
+		last = err
+		if err == nil {
 			list = append(list, c)
 		}
 	}
@@ -187,7 +188,8 @@ func TestFilters(t *testing.T) {
 				got = append(got, name)
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			t.Errorf("%+v: %q", filter, got)
 		}
 	}
@@ -224,7 +226,8 @@ func TestMemoryListsTheConnectionsThatWereSet(t *testing.T) {
 	m.SetConnections(testService.ServiceKey, testDestination(0).Addr, 1<<31, 1<<31)
 	n := 0
 	for range m.Connections(ConnectionFilter{}) {
-		if n++; n == 3 {
+		n++
+		if n == 3 {
 			break // however many there are
 		}
 	}

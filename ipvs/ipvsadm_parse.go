@@ -60,7 +60,8 @@ func ParseChange(line string) (Change, error) {
 	p.change = Change{Op: op, Service: Service{Scheduler: "wlc"}, Destination: Destination{Forward: Direct, Weight: 1}}
 	for len(p.words) > 0 && p.err == nil {
 		word := p.next()
-		if p.err = p.option(word); p.err != nil {
+		p.err = p.option(word)
+		if p.err != nil {
 			p.err = fmt.Errorf("%s: %w", word, p.err)
 		}
 	}

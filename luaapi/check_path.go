@@ -27,7 +27,8 @@ func (ld *loader) validatePorts(d *declaredService) {
 			if noted[c] || c.ViaService || !c.takesPortOfServer() {
 				continue
 			}
-			switch noted[c] = true; {
+			noted[c] = true
+			switch {
 			case rs.dest.Addr.IsValid() && rs.dest.Addr.Port() == 0:
 				ld.note(c.at, nil, "this check needs port: real_server %s stands for all ports; write the one to check, such as port = 80", rs.dest.Addr)
 			case d.service.Spec.Protocol == ipvs.SCTP:

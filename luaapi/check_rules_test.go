@@ -95,7 +95,8 @@ func TestRulesOfHAProxyAndLdirectord(t *testing.T) {
 		o    checks.Outcome
 		want engine.State
 	}{{checks.Pass, engine.StateUp}, {checks.Fail, engine.StateDown}, {checks.Pass, engine.StateUp}} {
-		if h = h.Observe(tt.o, checks.NoCause, ldirectord.Limits); h.State != tt.want {
+		h = h.Observe(tt.o, checks.NoCause, ldirectord.Limits)
+		if h.State != tt.want {
 			t.Errorf("ldirectord: answer %d: %v, want %v", i+1, h.State, tt.want)
 		}
 	}

@@ -75,7 +75,8 @@ func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (
 			if len(results) == 0 || results[0].Type() == lua.LTNumber { // 0 would count as true
 				return errors.New("want true or false, as in return #web:up() > 0")
 			}
-			if fit = lua.LVAsBool(results[0]); len(results) > 1 {
+			fit = lua.LVAsBool(results[0])
+			if len(results) > 1 {
 				why = checks.OneLine(lua.LVAsString(results[1]))
 			}
 			return nil
@@ -130,7 +131,8 @@ func (ld *loader) declareShare(L *lua.LState) int {
 	if rule := f.Func("rule"); rule != nil {
 		ld.share.Rule = ld.rt.askRule(rule)
 	}
-	if ld.noteAll(at, f); ld.sharedByFlag {
+	ld.noteAll(at, f)
+	if ld.sharedByFlag {
 		ld.note(at, nil, "share: the daemon has the flag --share; remove one of the two")
 	}
 	return 0

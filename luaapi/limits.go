@@ -50,7 +50,8 @@ const maxAtOnce = 1_000_000
 func (ld *loader) probes(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "probes")
 	f := args.Optional(L, 1, "probes")
-	if ld.maxProbes = f.Int("at_once", 0, 1, maxAtOnce); !f.Has("at_once") {
+	ld.maxProbes = f.Int("at_once", 0, 1, maxAtOnce)
+	if !f.Has("at_once") {
 		f.Mistake("", "want probes { at_once = 1000 }")
 	}
 	ld.noteAll(at, f)

@@ -100,7 +100,8 @@ func (ld *loader) readServer(L *lua.LState, rs *realServer, defaults serverDefau
 		return engine.Server{}
 	}
 	server := defaults.server(rs)
-	if ld.limitError = ld.rt.Limits.Servers.Take(len(server.Checks)); ld.limitError != nil {
+	ld.limitError = ld.rt.Limits.Servers.Take(len(server.Checks))
+	if ld.limitError != nil {
 		ld.note(rs.at, nil, "%v", ld.limitError)
 	}
 	return server

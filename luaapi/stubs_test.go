@@ -89,7 +89,8 @@ func TestTheFunctionsOfOSHaveStubs(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^function os\.(\w+)\(`).FindAllStringSubmatch(readFile(t, "stubs/lua.d.lua"), -1) {
 		stubbed = append(stubbed, m[1])
 	}
-	if slices.Sort(real); !slices.Equal(real, stubbed) {
+	slices.Sort(real)
+	if !slices.Equal(real, stubbed) {
 		t.Errorf("os has %q, and the stubs %q", real, stubbed)
 	}
 }

@@ -39,7 +39,8 @@ func (vs *virtualServer) current(L *lua.LState) *engine.ServiceView {
 
 // view returns the newest state of a virtual server.
 func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *engine.ServiceView, err error) {
-	if v = rt.Handle.AtHand(key); v == nil {
+	v = rt.Handle.AtHand(key)
+	if v == nil {
 		vm.Uncounted(L, func() { v, err = rt.Handle.View(key) })
 	}
 	return v, err

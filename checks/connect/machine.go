@@ -49,7 +49,8 @@ func (m *Machine) addrs(now time.Time) map[netip.Addr]bool {
 		return m.own
 	}
 	all, err := m.addresses()
-	if m.addrsRead = now; err != nil {
+	m.addrsRead = now
+	if err != nil {
 		return m.own
 	}
 	m.own = make(map[netip.Addr]bool, len(all))

@@ -22,7 +22,8 @@ type fakeMachine struct {
 func newFakeMachine(text string) *fakeMachine {
 	m := &fakeMachine{text: text}
 	m.addresses = func() (all []net.Addr, err error) {
-		if m.addrsReads++; m.text == "?" {
+		m.addrsReads++
+		if m.text == "?" {
 			return nil, errors.New("no buffer space available")
 		}
 		for word := range strings.FieldsSeq(m.text) {

@@ -58,7 +58,8 @@ func decode(text []byte) ([]*pem.Block, error) {
 	var blocks []*pem.Block
 	for {
 		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
+		block, rest = pem.Decode(rest)
+		if block == nil {
 			break
 		}
 		blocks = append(blocks, block)

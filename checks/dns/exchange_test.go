@@ -60,7 +60,8 @@ func lookup(t *testing.T, limit time.Duration, servers ...netip.AddrPort) (Answe
 func TestForgedResponsesAreIgnored(t *testing.T) {
 	sent := 0
 	server := forgingServer(t, func(_ int, m *dnsmessage.Message) bool {
-		switch sent++; sent {
+		sent++
+		switch sent {
 		case 1:
 			m.ID++
 		case 2:

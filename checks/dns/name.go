@@ -78,7 +78,8 @@ func isInvisible(r rune) bool { return r <= ' ' || r >= 0x7f }
 // 3.5; RFC 3596, 2.5).
 func Reverse(ip netip.Addr) string {
 	var labels strings.Builder
-	if ip = ip.Unmap(); ip.Is4() {
+	ip = ip.Unmap()
+	if ip.Is4() {
 		b := ip.As4()
 		return fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa.", b[3], b[2], b[1], b[0])
 	}

@@ -72,7 +72,8 @@ func (r Resolver) candidates(text string) []string {
 	}
 	all := []string{text}
 	for _, domain := range r.Search {
-		if domain = strings.Trim(domain, "."); domain != "" {
+		domain = strings.Trim(domain, ".")
+		if domain != "" {
 			all = append(all, text+"."+domain)
 		}
 	}

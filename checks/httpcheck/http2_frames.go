@@ -90,7 +90,8 @@ func (l *http2Conn) receiveWindowUpdate(f *http2.WindowUpdateFrame) error {
 	if f.StreamID == h2Stream {
 		window = &l.window
 	}
-	if *window += int64(f.Increment); *window > math.MaxInt32 {
+	*window += int64(f.Increment)
+	if *window > math.MaxInt32 {
 		return errors.New("a window of more than 2147483647 bytes")
 	}
 	return nil

@@ -46,7 +46,8 @@ func nextJSONStep(text string, first bool) (jsonStep, int) {
 	}
 	name := text
 	if !first {
-		if name, _ = strings.CutPrefix(text, "."); len(name) == len(text) {
+		name, _ = strings.CutPrefix(text, ".")
+		if len(name) == len(text) {
 			return jsonStep{}, 0
 		}
 	}
@@ -100,7 +101,8 @@ func (p JSONPath) find(v any) any {
 	for _, s := range p {
 		switch at := v.(type) {
 		case map[string]any:
-			if v = at[s.name]; s.index >= 0 {
+			v = at[s.name]
+			if s.index >= 0 {
 				return nil
 			}
 		case []any:

@@ -115,7 +115,8 @@ func (c *chunkParser) read(data []byte, to *bodyParser) error {
 			n := min(uint64(len(data)), c.left)
 			to.add(data[:n])
 			data = data[n:]
-			if c.left -= n; c.left == 0 {
+			c.left -= n
+			if c.left == 0 {
 				c.state = chunkEnd
 			}
 			continue

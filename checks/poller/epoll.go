@@ -56,7 +56,8 @@ func (e *epoll) create() (err error) {
 	}
 	e.look = func(uintptr) bool {
 		n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(e.fd), uintptr(unsafe.Pointer(&e.events[0])), uintptr(len(e.events)), 0, 0, 0)
-		if e.got = int(n); errno != 0 {
+		e.got = int(n)
+		if errno != 0 {
 			e.got = 0
 		}
 		return e.got > 0

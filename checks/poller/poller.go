@@ -151,7 +151,8 @@ func (p *Poller) lookAtUnwatched(a *Asker) {
 		c := p.runs.at(slot)
 		c.unwatched = false
 		c.extendDeadline(now)
-		if p.continueRun(c, 0); p.runs.at(slot) == c && c.events == 0 {
+		p.continueRun(c, 0)
+		if p.runs.at(slot) == c && c.events == 0 {
 			p.watch(c, unix.EPOLLIN|unix.EPOLLRDHUP)
 		}
 	}

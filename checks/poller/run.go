@@ -95,7 +95,8 @@ func (p *Poller) sendNext(c *run) bool {
 			p.finish(c, err)
 			return false
 		}
-		if c.sending = next == SendMore; !c.sending {
+		c.sending = next == SendMore
+		if !c.sending {
 			return p.watch(c, unix.EPOLLIN|unix.EPOLLRDHUP)
 		}
 		p.text = c.session.AppendOutput(p.text[:0], c.to)
@@ -154,7 +155,8 @@ func (p *Poller) read(c *run, end bool) {
 			p.finish(c, err)
 			return
 		}
-		if c.sending = next == SendMore; c.sending && !p.sendOutput(c) {
+		c.sending = next == SendMore
+		if c.sending && !p.sendOutput(c) {
 			return
 		}
 		if !c.unread && !end {
@@ -186,7 +188,8 @@ func (p *Poller) watch(c *run, events uint32) bool {
 // lookLater leaves the run to the next Flush of its asker.
 func (c *run) lookLater() {
 	a, look := c.asker, c.lookAt()
-	if a.unwatched = append(a.unwatched, c.slot); a.lookAt.IsZero() || look.Before(a.lookAt) {
+	a.unwatched = append(a.unwatched, c.slot)
+	if a.lookAt.IsZero() || look.Before(a.lookAt) {
 		a.lookAt = look
 	}
 	c.unwatched = true
@@ -216,7 +219,8 @@ var errTimeout = errors.New("no answer in time")
 func (p *Poller) expire(now time.Time) {
 	for c := p.deadlines.expired(now); c != nil; c = p.deadlines.expired(now) {
 		slot := c.slot
-		if p.continueRun(c, 0); p.runs.at(slot) == c {
+		p.continueRun(c, 0)
+		if p.runs.at(slot) == c {
 			c.unread = true
 			p.finish(c, errTimeout)
 		}

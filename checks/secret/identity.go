@@ -40,7 +40,8 @@ func Identity(text string) string {
 	var arguments []string // of a program
 	for rest != "" {
 		var i item
-		if i, rest = cutItem(rest); kind == "exec" && i.name == "" && len(words) > 1 {
+		i, rest = cutItem(rest)
+		if kind == "exec" && i.name == "" && len(words) > 1 {
 			arguments = append(arguments, i.String())
 		} else {
 			words = append(words, i.shown(kind, len(words)))
@@ -66,7 +67,8 @@ func cutItem(text string) (i item, rest string) {
 	if at := strings.LastIndexByte(word, '='); at >= 0 {
 		i.name, word = word[:at], word[at+1:]
 	}
-	if i.value = word; !strings.HasPrefix(text[end:], `"`) {
+	i.value = word
+	if !strings.HasPrefix(text[end:], `"`) {
 		return i, strings.TrimPrefix(text[end:], " ")
 	}
 	quoted, err := strconv.QuotedPrefix(text[end:])

@@ -36,7 +36,8 @@ func Path(text string) string {
 	fields := strings.Split(query, "&")
 	for i, field := range fields {
 		name, value, _ := strings.Cut(field, "=")
-		if fields[i] = part(name); value != "" {
+		fields[i] = part(name)
+		if value != "" {
 			fields[i] += "=" + Mark(value)
 		}
 	}

@@ -45,7 +45,8 @@ func utf16Order(raw []byte) binary.ByteOrder {
 func CheckUTF8(text []byte) error {
 	n := 0
 	for line := range bytes.Lines(text) {
-		if n++; !utf8.Valid(line) {
+		n++
+		if !utf8.Valid(line) {
 			return fmt.Errorf("line %d is not UTF-8, but perhaps Latin-1 or Windows-1252: save the file as UTF-8", n)
 		}
 	}

@@ -89,7 +89,8 @@ func (s *scrapes) join(ctx context.Context) (*scrape, error) {
 func (s *scrapes) leave(one *scrape) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if one.readers--; one.readers == 0 && s.last == one {
+	one.readers--
+	if one.readers == 0 && s.last == one {
 		s.last = nil
 	}
 }

@@ -61,7 +61,8 @@ func NewPaths(kernel plan.Kernel, log *slog.Logger, marks Marks) *CheckPaths {
 func (p *CheckPaths) Declare(policy string, r PathRequests) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.requests[policy] = r; len(r.paths)+len(r.marks) == 0 {
+	p.requests[policy] = r
+	if len(r.paths)+len(r.marks) == 0 {
 		delete(p.requests, policy)
 	}
 	p.sync()
@@ -113,7 +114,8 @@ func (p *CheckPaths) sync() {
 		return
 	}
 	if !p.isRead {
-		if p.read(); !p.isRead {
+		p.read()
+		if !p.isRead {
 			return
 		}
 	}
@@ -136,7 +138,8 @@ func (p *CheckPaths) read() ipvs.Table {
 		keys = nil
 	}
 	table, err := p.Kernel.Table(keys...)
-	if p.readErr = err; err == nil { // otherwise Mark returns the error to the checks
+	p.readErr = err
+	if err == nil { // otherwise Mark returns the error to the checks
 		p.store(table)
 	}
 	return table

@@ -126,7 +126,8 @@ type noDestinations struct{ *ipvs.Memory }
 func (k noDestinations) Apply(changes []ipvs.Change) []error {
 	errs := make([]error, len(changes))
 	for i, c := range changes {
-		if errs[i] = errors.New("no room"); c.Op == ipvs.AddService {
+		errs[i] = errors.New("no room")
+		if c.Op == ipvs.AddService {
 			errs[i] = errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
 		}
 	}

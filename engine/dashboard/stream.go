@@ -96,7 +96,8 @@ func (s *Server) stream(w http.ResponseWriter, r *http.Request, key admin.Key) {
 			return
 		}
 		control.SetWriteDeadline(time.Now().Add(writeTimeout))
-		if fmt.Fprintf(w, "data: %s\n\n", text); control.Flush() != nil {
+		fmt.Fprintf(w, "data: %s\n\n", text)
+		if control.Flush() != nil {
 			return
 		}
 		select {

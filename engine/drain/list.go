@@ -118,7 +118,8 @@ func (l *List) EnsureDeadline(addr netip.AddrPort, r Removal, now time.Time) {
 	r.Mark, d.mark = model.Mark{}, model.Mark{}
 	until, reason := r.Deadline(now)
 	d.Until = until
-	if l.queue.Schedule(&d.due, until); reason != "" {
+	l.queue.Schedule(&d.due, until)
+	if reason != "" {
 		d.end(reason)
 	}
 }
@@ -132,7 +133,8 @@ func (l *List) Marked() []netip.AddrPort {
 // not a member.
 func (l *List) Unmark(addr netip.AddrPort, r Removal, isDown bool, now time.Time) {
 	d := l.all[addr]
-	if d.mark = (model.Mark{}); isDown {
+	d.mark = (model.Mark{})
+	if isDown {
 		d.end("it is down")
 	}
 	l.EnsureDeadline(addr, r, now)

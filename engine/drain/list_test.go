@@ -56,7 +56,8 @@ func TestHowADrainEnds(t *testing.T) {
 			var q schedule.Queue
 			l := NewList(&q, func() {})
 			d := l.Start(server, removalInAMinute, noon)
-			if tt.run(&q, l); l.StateOf(server.Addr) != tt.want || d.Reason() != tt.why {
+			tt.run(&q, l)
+			if l.StateOf(server.Addr) != tt.want || d.Reason() != tt.why {
 				t.Errorf("state %d because %q, want %d because %q", l.StateOf(server.Addr), d.Reason(), tt.want, tt.why)
 			}
 			if drained := l.Finish(entry(0, 0)); len(drained) > 0 {

@@ -176,7 +176,8 @@ func (j *Journal) beginWindow() {
 	j.seed = maphash.MakeSeed()
 	j.opened, j.open, j.latest, j.awaiting = j.now, map[cause]*record{}, map[uint64]uint64{}, map[string][]*record{}
 	for service, entries := range before {
-		if entries = slices.DeleteFunc(entries, j.isPast); len(entries) > 0 {
+		entries = slices.DeleteFunc(entries, j.isPast)
+		if len(entries) > 0 {
 			j.awaiting[service] = entries
 		}
 	}

@@ -22,7 +22,8 @@ func (d disk) Recall() map[string][]byte {
 }
 
 func (d disk) Keep(key string, value any) {
-	if d[key] = value; value == nil {
+	d[key] = value
+	if value == nil {
 		delete(d, key)
 	}
 }

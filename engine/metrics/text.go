@@ -91,14 +91,16 @@ func (s *Series) Add(value float64, labels ...string) { s.AddPart("", value, lab
 // AddPart writes a sample whose name has a suffix, such as "_bucket".
 func (s *Series) AddPart(suffix string, value float64, labels ...string) {
 	if f := &s.family; !s.begun {
-		if s.begun = true; f.Help != "" {
+		s.begun = true
+		if f.Help != "" {
 			s.w.WriteString("# HELP " + f.Name + " " + escape(f.Help, false) + "\n")
 		}
 		s.w.WriteString("# TYPE " + f.Name + " " + string(f.Kind) + "\n")
 	}
 	line := append(append(s.w.AvailableBuffer(), s.family.Name...), suffix...)
 	name := len(line)
-	if line = appendLabels(append(line, s.common...), labels...); len(line) > name {
+	line = appendLabels(append(line, s.common...), labels...)
+	if len(line) > name {
 		line[name] = '{'
 		line = append(line, '}')
 	}

@@ -40,7 +40,8 @@ func (r *Rule) Judge(all func(check int) health.State) (health.State, int) {
 				firstDown = which
 			}
 		default:
-			if unknown++; firstUnknown < 0 {
+			unknown++
+			if firstUnknown < 0 {
 				firstUnknown = which
 			}
 		}

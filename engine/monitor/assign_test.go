@@ -24,7 +24,8 @@ func TestARunThatAReloadCancelledStartsAgain(t *testing.T) {
 	if servers[srv][0] != m || l.queue.When(m).IsZero() {
 		t.Error("the check is not due again")
 	}
-	if l.messages[0](); m.answered || s.limiter.running != 0 {
+	l.messages[0]()
+	if m.answered || s.limiter.running != 0 {
 		t.Errorf("a result for the last config counts: %v; %d run", m.answered, s.limiter.running)
 	}
 }

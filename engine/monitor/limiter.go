@@ -77,7 +77,8 @@ func (l *probeLimiter) acquire(m *Monitor, due time.Time) bool {
 func (l *probeLimiter) release() (next waitingRun, ok bool) {
 	l.add(-1)
 	for l.hasRoom() && len(l.queues) > 0 {
-		if next = l.next(); !next.stopped {
+		next = l.next()
+		if !next.stopped {
 			l.add(1)
 			return next, true
 		}

@@ -36,7 +36,8 @@ func (s *Set) refreshLocalAddrs() {
 // updateLocal records whether a check tests only the director. A missing reply says nothing about the
 // network then.
 func (m *Monitor) updateLocal(own map[netip.Addr]bool) {
-	if m.local = m.isLocal(own); m.local {
+	m.local = m.isLocal(own)
+	if m.local {
 		m.outage = nil
 	}
 }

@@ -27,7 +27,8 @@ func TestEqualResultsShareTheirMemory(t *testing.T) {
 	}
 	for i := range 10 * maxResults {
 		r := checks.Result{Outcome: checks.Fail, Reason: fmt.Sprint(i)}
-		if b.storeResult(r, noon, all); b.Result() != r {
+		b.storeResult(r, noon, all)
+		if b.Result() != r {
 			t.Fatalf("got %+v, want %+v", b.Result(), r)
 		}
 	}

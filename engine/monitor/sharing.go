@@ -54,7 +54,8 @@ func (x index) of(c *model.Check) byTarget {
 	all := x.byCheck[c]
 	if all == nil {
 		key := sharingKeyOf(c)
-		if all = x.byKey[key]; all == nil {
+		all = x.byKey[key]
+		if all == nil {
 			all = byTarget{}
 			x.byKey[key] = all
 		}

@@ -98,7 +98,8 @@ func TestRowsOfAQuery(t *testing.T) {
 		for _, r := range v.Rows {
 			got += r.Name
 		}
-		if got += fmt.Sprint("+", v.More); got != want || v.Outlook.Totals.Servers != 8 {
+		got += fmt.Sprint("+", v.More)
+		if got != want || v.Outlook.Totals.Servers != 8 {
 			t.Errorf("%+v: got %s, want %s; %+v", q, got, want, v.Outlook.Totals)
 		}
 	}
@@ -108,7 +109,8 @@ func TestNamesAreInNaturalOrder(t *testing.T) {
 	want := []string{"a", "site", "site-9", "site-9a", "site-10", "site-109", "site-x", "z1"}
 	got := slices.Clone(want)
 	slices.Reverse(got)
-	if slices.SortFunc(got, compareNames); !slices.Equal(got, want) {
+	slices.SortFunc(got, compareNames)
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

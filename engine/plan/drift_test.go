@@ -44,10 +44,12 @@ func TestDriftRecursAfterManyChangesInAShortTime(t *testing.T) {
 	if !f.IsRecurring() || f.Problem() == "" {
 		t.Errorf("not recurring after %d changes", plan.RecurringCount)
 	}
-	if f = f.Prune(start.Add(plan.RecurringWindow + time.Second)); f.IsRecurring() {
+	f = f.Prune(start.Add(plan.RecurringWindow + time.Second))
+	if f.IsRecurring() {
 		t.Error("still recurring although the first change is long ago")
 	}
-	if f = f.Prune(start.Add(time.Hour)); len(f) > 0 {
+	f = f.Prune(start.Add(time.Hour))
+	if len(f) > 0 {
 		t.Errorf("%d changes are left after an hour", len(f))
 	}
 }

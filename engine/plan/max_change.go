@@ -65,7 +65,8 @@ func (c ChangeStep) Next(limit MaxChange, w Wish, now time.Time) (ChangeStep, *i
 	if c.Since.IsZero() {
 		c.Since = now
 	}
-	if c.Postponed = limit.postpone(before, present, desired, w.IsDown); len(c.Postponed) == 0 {
+	c.Postponed = limit.postpone(before, present, desired, w.IsDown)
+	if len(c.Postponed) == 0 {
 		return c, w.Desired
 	}
 	return c, NewEntry(w.Desired.Service, WithPostponed(desired, c.Postponed), w.Actual)

@@ -22,7 +22,8 @@ func (l *StepLog) Add(r ApplyResult, again time.Duration, isNews func(Step, erro
 		err, key := r.Errs[i], step.Service.ServiceKey
 		if err == nil {
 			accepted++
-			if l.accepted++; l.accepted <= MaxLogged {
+			l.accepted++
+			if l.accepted <= MaxLogged {
 				l.Log.Info("kernel updated", "change", step)
 			}
 			continue
@@ -33,7 +34,8 @@ func (l *StepLog) Add(r ApplyResult, again time.Duration, isNews func(Step, erro
 		if !first || !isNews(step, err) {
 			continue
 		}
-		if l.warned++; l.warned <= MaxLogged {
+		l.warned++
+		if l.warned <= MaxLogged {
 			l.Log.Warn("kernel rejected a change; will retry", "every", again, "change", step, "err", err)
 		}
 	}

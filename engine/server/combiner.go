@@ -47,7 +47,8 @@ func (srv *Server) StartCombiner() bool {
 func (srv *Server) Combined(r checks.Result, now time.Time) (first bool) {
 	c := srv.combined
 	first, void := !c.answered, c.ignoreNext
-	if c.inFlight, c.ignoreNext = false, false; !void {
+	c.inFlight, c.ignoreNext = false, false
+	if !void {
 		c.update(r, now)
 	}
 	return first

@@ -121,7 +121,8 @@ func (l List) Match(all []Declaration, keep func(*Server, Declaration), create f
 func (l List) AreFalling() (falling bool) {
 	for _, srv := range l {
 		if srv.State() == health.StateUp {
-			if falling = srv.IsFalling(); !falling {
+			falling = srv.IsFalling()
+			if !falling {
 				break
 			}
 		}

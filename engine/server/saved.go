@@ -145,7 +145,8 @@ func (srv *Server) restoreHealth(k *model.KeptServer) {
 		m.Restore(k.Checks, checked, k.Reason)
 	}
 	if c := srv.combined; c != nil && !c.answered {
-		if c.state, c.result.Reason = k.Health, k.Reason; k.Combined != nil {
+		c.state, c.result.Reason = k.Health, k.Reason
+		if k.Combined != nil {
 			c.state, c.advice, c.result = k.Combined.State, k.Combined.Advice, k.Combined.Result()
 		}
 	}

@@ -62,7 +62,8 @@ func (srv *Server) updateState(mark model.Mark, now time.Time) bool {
 	state := mark.State(srv.health)
 	srv.updateResumed(mark, now)
 	srv.noteMarkChange(mark, now)
-	switch srv.SetMark(mark); {
+	srv.SetMark(mark)
+	switch {
 	case mark.Kind != "":
 		srv.reason = mark.Reason(srv.health, srv.reason)
 	case srv.IsResuming():

@@ -40,7 +40,8 @@ func (srv *Server) updateWeight(now time.Time) bool {
 	full := sum.Weight()
 	if r := srv.recovery; r != nil && !r.slowStartSince.IsZero() {
 		part := health.SlowStart(srv.decl.SlowStart, now.Sub(r.slowStartSince))
-		if sum.Scale *= part; part == 1 {
+		sum.Scale *= part
+		if part == 1 {
 			r.slowStartSince = time.Time{}
 		}
 	}

@@ -193,7 +193,8 @@ func (t *Target) setVerdict(v Verdict) {
 		t.bucket().unsent = true
 		t.voter.toWrite.raise()
 	}
-	if t.verdict = v; !t.queued {
+	t.verdict = v
+	if !t.queued {
 		t.queued, t.voter.changed = true, append(t.voter.changed, t)
 		t.voter.ready.raise()
 	}

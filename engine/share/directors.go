@@ -129,7 +129,8 @@ func (g *Group) updateRoster() {
 			g.buckets[i].unsent = true
 		}
 	}
-	if g.names = names; !slices.Equal(next, g.roster) {
+	g.names = names
+	if !slices.Equal(next, g.roster) {
 		g.roster = next
 		g.recountAll()
 	}

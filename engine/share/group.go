@@ -96,7 +96,8 @@ func (g *Group) Run(ctx context.Context) {
 		}) {
 			talk(declared)
 		}
-		if disconnect(); ctx.Err() != nil {
+		disconnect()
+		if ctx.Err() != nil {
 			return
 		}
 	}
@@ -118,7 +119,8 @@ const patience = 2 * time.Second
 func (g *Group) Declare(ctx context.Context, spec *Spec) {
 	g.change(func() {
 		old := g.spec
-		if g.spec = spec; spec == nil {
+		g.spec = spec
+		if spec == nil {
 			g.Orders.forgetDeleted(0) // orders that are given from now on are newer
 			g.Values.forgetDeleted(0)
 		}
@@ -184,7 +186,8 @@ func (g *Group) change(f func()) {
 func (g *Group) await(ctx context.Context, so func() bool) (ok bool) {
 	for {
 		var changed <-chan struct{}
-		if g.locked(func() { ok, changed = so(), g.changed }); ok {
+		g.locked(func() { ok, changed = so(), g.changed })
+		if ok {
 			return true
 		}
 		select {

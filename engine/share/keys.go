@@ -77,7 +77,8 @@ func (g *Group) read(entries []etcd.Entry) (directors bool) {
 		case "votes":
 			g.readBallot(name, e.Value)
 		case "leaders":
-			if g.leaders[name] = e; len(e.Value) == 0 {
+			g.leaders[name] = e
+			if len(e.Value) == 0 {
 				delete(g.leaders, name)
 			}
 		case "drained":

@@ -130,7 +130,8 @@ func (r *Records) slot(k Key) *slot {
 
 // save follows each change of a slot.
 func (r *Records) save(k Key, s *slot) {
-	if r.unsent[k] = s; s.Unsent == nil {
+	r.unsent[k] = s
+	if s.Unsent == nil {
 		delete(r.unsent, k)
 	}
 	s.since, s.settled = time.Now(), false
@@ -143,7 +144,8 @@ func (r *Records) OnChange(f func([]Key)) { r.g.locked(func() { r.onChange = f }
 func (r *Records) deliver() {
 	var keys []Key
 	var f func([]Key)
-	if r.g.locked(func() { keys, f, r.changed = r.changed, r.onChange, nil }); len(keys) > 0 {
+	r.g.locked(func() { keys, f, r.changed = r.changed, r.onChange, nil })
+	if len(keys) > 0 {
 		f(keys)
 	}
 }
@@ -205,7 +207,8 @@ func (r *Records) set(k Key, value []byte, ttl time.Duration, from origin) {
 func (r *Records) SetInUse(k Key, inUse bool) (was bool) {
 	r.g.locked(func() {
 		if s := r.topics[k.Topic][k.Name]; s != nil {
-			if was, s.InUse = s.InUse, inUse; was != inUse {
+			was, s.InUse = s.InUse, inUse
+			if was != inUse {
 				r.save(k, s)
 			}
 		}

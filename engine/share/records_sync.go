@@ -169,7 +169,8 @@ func (r *Records) tidy() {
 func (r *Records) forgetDeleted(after time.Duration) {
 	for k, s := range r.all() {
 		if s.Unsent == nil && s.Revision == 0 && time.Since(s.since) >= after {
-			if delete(r.topics[k.Topic], k.Name); len(r.topics[k.Topic]) == 0 {
+			delete(r.topics[k.Topic], k.Name)
+			if len(r.topics[k.Topic]) == 0 {
 				delete(r.topics, k.Topic)
 			}
 			r.g.Keeper.Keep(r.path(k), nil)

@@ -47,7 +47,8 @@ func (s *site) config(director int) engine.Config {
 	probe := checks.Func(func(_ context.Context, t checks.Target) checks.Result {
 		ip := t.Addr.Addr().As4()
 		n := int(ip[1])<<16 | int(ip[2])<<8 | int(ip[3])
-		if s.checked[n].Or(1 << director); int64(n) < s.dead.Load() {
+		s.checked[n].Or(1 << director)
+		if int64(n) < s.dead.Load() {
 			return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
 		}
 		return checks.Result{Outcome: checks.Pass}
@@ -108,7 +109,8 @@ func (s *site) pass(what string, d time.Duration) (checked []uint32, keys int) {
 }
 
 func (s *site) atMost(what string, got, limit int) {
-	if s.Helper(); got > limit {
+	s.Helper()
+	if got > limit {
 		s.Errorf("%s: %d, want at most %d", what, got, limit)
 	}
 }
@@ -121,7 +123,8 @@ func (s *site) rest() []uint32 {
 	for d := range s.kernels {
 		n := 0.0
 		for _, by := range checked {
-			if n += float64(by >> d & 1); bits.OnesCount32(by) != 3 {
+			n += float64(by >> d & 1)
+			if bits.OnesCount32(by) != 3 {
 				s.Fatalf("a target is checked by %010b", by)
 			}
 		}

@@ -42,7 +42,8 @@ func (s *session) run(ctx context.Context) {
 		began := time.Now()
 		err := s.holdLease(ctx)
 		s.g.change(func() {
-			if s.g.leave(); ctx.Err() == nil {
+			s.g.leave()
+			if ctx.Err() == nil {
 				s.g.fail(err)
 			}
 		})
@@ -84,7 +85,8 @@ func (s *session) holdLease(declared context.Context) error {
 	for {
 		limited, cancel := within(ctx, s.Lease)
 		store, err := s.g.Dial(limited, s.Connection)
-		if cancel(); err == nil {
+		cancel()
+		if err == nil {
 			if err = s.converse(ctx, store, expiry == nil, renewed); declared.Err() != nil {
 				s.signOff(store)
 			}
@@ -157,7 +159,8 @@ func (s *session) keepRenewing(ctx context.Context, store leases, renewed func(t
 		limited, cancel := within(ctx, s.timeout())
 		asked := time.Now()
 		err := store.Renew(limited, s.lease)
-		if cancel(); err != nil {
+		cancel()
+		if err != nil {
 			return err
 		}
 		renewed(asked)
@@ -180,7 +183,8 @@ func (s *session) keepWriting(ctx context.Context, store keys) (err error) {
 // write makes one batch of the writes that are wanted.
 func (s *session) write(ctx context.Context, store keys) error {
 	b := s.g.wanted()
-	if s.keys = len(b.writes); s.keys == 0 {
+	s.keys = len(b.writes)
+	if s.keys == 0 {
 		return nil
 	}
 	ctx, cancel := within(ctx, s.timeout())

@@ -44,7 +44,8 @@ func (s *silence) move(host netip.Addr, from, to Reach) {
 		}
 		s.hosts[host]++
 	case from >= Silent && to < Silent:
-		if s.hosts[host]--; s.hosts[host] == 0 {
+		s.hosts[host]--
+		if s.hosts[host] == 0 {
 			delete(s.hosts, host)
 		}
 	}

@@ -58,7 +58,8 @@ func (g *Group) Status() *Status {
 	}
 	for i := range g.buckets {
 		for _, t := range g.buckets[i].targets {
-			if s.Targets++; !t.verdict.Spared {
+			s.Targets++
+			if !t.verdict.Spared {
 				s.Checked++
 			}
 			if t.verdict.Vote == nil {

@@ -157,7 +157,8 @@ func (g *Group) withdrawAll() {
 func (g *Group) resendAll() {
 	for i := range g.buckets {
 		b := &g.buckets[i]
-		if b.sent, b.unsent = nil, true; g.joined != 0 {
+		b.sent, b.unsent = nil, true
+		if g.joined != 0 {
 			b.sent = g.ballotOf(g.Name, i).text()
 		}
 	}

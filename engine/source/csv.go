@@ -78,7 +78,8 @@ func parseHeader(cells []string) (columns []string, err error) {
 		columns = append(columns, field)
 	}
 	if i := slices.Index(columns, "host"); i >= 0 { // people put either there
-		if columns[i] = "name"; !slices.Contains(columns, "addr") {
+		columns[i] = "name"
+		if !slices.Contains(columns, "addr") {
 			columns[i] = "addr"
 		}
 	}

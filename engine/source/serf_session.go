@@ -67,7 +67,8 @@ func (c *serfSession) greet(o SerfOptions) (err error) {
 
 func (c *serfSession) relay() {
 	inner, err := c.listener.Accept()
-	if c.listener.Close(); err != nil {
+	c.listener.Close()
+	if err != nil {
 		return
 	}
 	defer inner.Close()

@@ -40,7 +40,8 @@ func oldFiles(t *testing.T) (all []oldFile) {
 		e := oldFile{dir: dir}
 		readStrict(t, filepath.Join(dir, "services.json"), &e.services)
 		readStrict(t, filepath.Join(dir, "values.json"), &e.values)
-		if e.versions = map[string]Version{}; dir != "testdata/v0.1" { // it has no versions
+		e.versions = map[string]Version{}
+		if dir != "testdata/v0.1" { // it has no versions
 			readStrict(t, filepath.Join(dir, "versions.json"), &e.versions)
 		}
 		all = append(all, e)

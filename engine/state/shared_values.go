@@ -56,7 +56,8 @@ func (v *Values) share(records *share.Records, topic string, inCluster bool) {
 	defer v.mu.Unlock()
 	v.inCluster = inCluster
 	before := v.topic
-	if v.records, v.topic = records, topic; topic != "" && topic != before {
+	v.records, v.topic = records, topic
+	if topic != "" && topic != before {
 		for _, name := range slices.AppendSeq(records.Names(topic), maps.Keys(v.all)) {
 			v.follow(name)
 		}

@@ -115,7 +115,8 @@ func TestValuesFreeTheirSize(t *testing.T) {
 			t.Fatal("did not exist")
 		}
 	}
-	if v.Delete("name"); v.size != 0 || v.Delete("name") {
+	v.Delete("name")
+	if v.size != 0 || v.Delete("name") {
 		t.Errorf("size %d after all is deleted", v.size)
 	}
 }

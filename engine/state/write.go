@@ -86,7 +86,8 @@ func (s *Store) save(changed []entry) error {
 			return nil
 		}
 		err := s.disk.update(s.desired, changed)
-		if s.needsRewrite = err != nil; !errors.Is(err, errFault) {
+		s.needsRewrite = err != nil
+		if !errors.Is(err, errFault) {
 			return err
 		}
 		s.requireRewrite(err)

@@ -79,15 +79,18 @@ func (s Stream) WriteJSON(to io.Writer) error {
 	// No text of a user can look like this, because its quotes are escaped. Findings have the same key, but
 	// follow the policies.
 	for i, part := range bytes.SplitAfterN(head, []byte(`"services":[`), len(s.Policies)+1) {
-		if w.Write(part); i == len(s.Policies) {
+		w.Write(part)
+		if i == len(s.Policies) {
 			break
 		}
 		separator := ""
 		for service, err := range s.Services(s.Policies[i].Name) {
-			if w.WriteString(separator); err == nil {
+			w.WriteString(separator)
+			if err == nil {
 				err = encoder.Encode(&service)
 			}
-			if separator = ","; err != nil {
+			separator = ","
+			if err != nil {
 				return err
 			}
 		}

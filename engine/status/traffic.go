@@ -97,7 +97,8 @@ func (r Reading) Status() ServiceStatus {
 	s := OfService(r.View)
 	s.addReported(r.Problems)
 	s.Silence = r.Silence
-	if s.History = r.History; len(r.Differs) > 0 {
+	s.History = r.History
+	if len(r.Differs) > 0 {
 		s.Differs = plan.StepLines(r.Differs)
 	}
 	if r.PinnedTo.IsValid() {

@@ -31,7 +31,8 @@ func badFilters(t *testing.T, k Kernel) {
 	} {
 		n := 0
 		for _, err := range k.Connections(f) {
-			if n++; !answers(err, syscall.EINVAL) {
+			n++
+			if !answers(err, syscall.EINVAL) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -206,7 +206,8 @@ func (m *Monitor) verify() {
 			return
 		}
 		all := m.Moments()
-		if known, held = all[len(all)-1].Table.String(), table.String(); known == held {
+		known, held = all[len(all)-1].Table.String(), table.String()
+		if known == held {
 			break
 		}
 	}

@@ -138,7 +138,8 @@ func (w *worker) greet(c *connection, client netip.AddrPort) {
 	if c.attempt != nil {
 		first = append(first, c.attempt.request...)
 	}
-	if w.drop(&c.client); len(first) > 0 {
+	w.drop(&c.client)
+	if len(first) > 0 {
 		c.client.held = &held{bytes: first}
 	}
 }

@@ -88,7 +88,8 @@ func (w *worker) step(s, to *side) step {
 	case s.finished && s == &s.connection.server && !s.connection.settled:
 		return w.endedEarly(s.connection)
 	case s.finished:
-		if s.told = true; !to.told { // else both are closed now, which tells it as well
+		s.told = true
+		if !to.told { // else both are closed now, which tells it as well
 			finish(to.fd)
 		}
 		return moved
@@ -117,7 +118,8 @@ func (w *worker) copy(s, to *side) step {
 	}
 	sent := 0
 	if to.writable {
-		if sent, errno = to.send(w.buffer[:n]); errno != 0 {
+		sent, errno = to.send(w.buffer[:n])
+		if errno != 0 {
 			if to.wroteNothing(errno) == broken {
 				return broken
 			}
@@ -147,7 +149,8 @@ func (w *worker) sendHeld(s, to *side) step {
 	if errno != 0 {
 		return to.wroteNothing(errno)
 	}
-	if s.held.bytes = s.held.bytes[n:]; len(s.held.bytes) == 0 {
+	s.held.bytes = s.held.bytes[n:]
+	if len(s.held.bytes) == 0 {
 		s.held.bytes = nil
 	}
 	return moved
@@ -185,7 +188,8 @@ func (s *side) send(b []byte) (int, unix.Errno) {
 // noDelay makes the kernel send small segments at once, from the second write on: the first never waits.
 func (s *side) noDelay() {
 	if s.writes < 2 && s == &s.connection.server { // clients inherit the option
-		if s.writes++; s.writes == 2 {
+		s.writes++
+		if s.writes == 2 {
 			setOption(s.fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1)
 		}
 	}

@@ -99,7 +99,8 @@ func byChance(usable []*destination) *destination {
 	}
 	at := rand.IntN(total)
 	for _, d := range usable {
-		if at -= d.Weight; at < 0 {
+		at -= d.Weight
+		if at < 0 {
 			return d
 		}
 	}

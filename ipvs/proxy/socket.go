@@ -51,7 +51,8 @@ func openFlow(to netip.AddrPort) (fd int32, errno unix.Errno) {
 		return -1, errno
 	}
 	raw, size := rawAddr(to)
-	if _, _, errno = unix.RawSyscall(unix.SYS_CONNECT, r, uintptr(unsafe.Pointer(&raw)), size); errno != 0 {
+	_, _, errno = unix.RawSyscall(unix.SYS_CONNECT, r, uintptr(unsafe.Pointer(&raw)), size)
+	if errno != 0 {
 		closeNow(int32(r))
 	}
 	return int32(r), errno

@@ -212,7 +212,8 @@ func (f *Fields) List() []lua.LValue {
 	}
 	items := make([]lua.LValue, size)
 	for i := range items {
-		if items[i] = f.table.RawGetInt(i + 1); items[i] == lua.LNil {
+		items[i] = f.table.RawGetInt(i + 1)
+		if items[i] == lua.LNil {
 			f.Mistake(fmt.Sprint(i+1), "is nil (a name that is not defined?)")
 		}
 	}

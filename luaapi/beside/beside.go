@@ -121,7 +121,8 @@ func (f *Folder) load(name string) ([]byte, error) {
 }
 
 func (f *Folder) remember(name string, text []byte) {
-	if f.size += len(text); f.size > maxContents {
+	f.size += len(text)
+	if f.size > maxContents {
 		f.contents = nil
 		return
 	}

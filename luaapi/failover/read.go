@@ -135,7 +135,8 @@ func readPreference(f *args.Fields, peers []netip.Addr) (p vrrp.Preference) {
 			preferred = items[0]
 		}
 	}
-	if p.This = preferred == lua.LTrue; p.This || lua.LVIsFalse(preferred) {
+	p.This = preferred == lua.LTrue
+	if p.This || lua.LVIsFalse(preferred) {
 		return p
 	}
 	var err error

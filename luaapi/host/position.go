@@ -43,7 +43,8 @@ func Outward(L *lua.LState, functions int) Position {
 		if _, err := L.GetInfo("Sl", dbg, lua.LNil); err != nil || dbg.CurrentLine <= 0 {
 			continue
 		}
-		if functions--; functions >= 0 || strings.HasPrefix(dbg.Source, LibraryPrefix) {
+		functions--
+		if functions >= 0 || strings.HasPrefix(dbg.Source, LibraryPrefix) {
 			continue
 		}
 		return Position{File: dbg.Source, Line: dbg.CurrentLine}

@@ -28,7 +28,8 @@ func Pack(items []Item, values []any, limit int) ([]byte, error) {
 		if data, err = item.pack(data, values[n]); err != nil {
 			return nil, fmt.Errorf("value %d: %w", n+1, err)
 		}
-		if n++; len(data) > limit {
+		n++
+		if len(data) > limit {
 			return nil, fmt.Errorf("the result is longer than %d bytes", limit)
 		}
 	}

@@ -32,7 +32,8 @@ func (d *daemon) findService(name string) (s engine.ServiceStatus, key ipvs.Serv
 	}
 	var names []string
 	for _, s := range all {
-		if names = append(names, s.Name); !(journal.Subject{Service: s.Service, Name: s.Name}).IsService(name) {
+		names = append(names, s.Name)
+		if !(journal.Subject{Service: s.Service, Name: s.Name}).IsService(name) {
 			continue
 		}
 		if key, err = ipvs.ParseServiceKey(s.Service); s.Monitor {
@@ -146,7 +147,8 @@ func (d *daemon) standings(s engine.ServiceStatus, key ipvs.ServiceKey) (all []s
 	}
 	for _, addr := range slices.SortedFunc(maps.Keys(weights), netip.AddrPort.Compare) {
 		other := standing{addr: addr.String(), inTable: true, weight: weights[addr], why: "not checked"}
-		if d.locked(func() { other.name = d.known[addr] }); addr == sorrypage.Destination(key).Addr {
+		d.locked(func() { other.name = d.known[addr] })
+		if addr == sorrypage.Destination(key).Addr {
 			other.name = "sorry page"
 		}
 		all = append(all, other)

@@ -117,7 +117,8 @@ func speak(ctx context.Context, to net.Conn, replies <-chan check.Reply, closes 
 			if a.Text == "" {
 				continue
 			}
-			if io.WriteString(to, a.Text); closes {
+			io.WriteString(to, a.Text)
+			if closes {
 				idle = time.After(linger)
 			}
 		}

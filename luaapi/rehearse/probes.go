@@ -132,7 +132,8 @@ type fileProbe struct {
 func (fileProbe) Files(checks.Target) []string { return nil }
 
 func (p fileProbe) Check(ctx context.Context, t checks.Target) checks.Result {
-	if p.real.Path = p.root + p.real.Path; p.real.Folder != "" {
+	p.real.Path = p.root + p.real.Path
+	if p.real.Folder != "" {
 		p.real.Folder = p.root + p.real.Folder
 	}
 	r := p.real.Check(ctx, t)

@@ -85,7 +85,8 @@ func TestStoriesThatMustFail(t *testing.T) {
 		`while true do end`:                                                             `without waiting`,
 	} {
 		r := runFile(t, fromDocs(t, "test('it', function(t) t:load 'web.lua' t:wait '5s'\n"+story+"\nend)"))[0]
-		if all = append(all, r); r.Err == nil || !regexp.MustCompile(want).MatchString(r.Report(false)) || strings.Contains(r.Err.Error(), "stuck") {
+		all = append(all, r)
+		if r.Err == nil || !regexp.MustCompile(want).MatchString(r.Report(false)) || strings.Contains(r.Err.Error(), "stuck") {
 			t.Errorf("%s\nwant %s, got\n%s", story, want, r.Report(false))
 		}
 	}

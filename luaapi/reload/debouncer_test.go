@@ -68,13 +68,15 @@ func TestWaitQuiet(t *testing.T) {
 			time.Sleep(quietTime / 2)
 			d.notify()
 		}()
-		if d.waitQuiet(t.Context()); time.Since(begin) != quietTime/2+quietTime {
+		d.waitQuiet(t.Context())
+		if time.Since(begin) != quietTime/2+quietTime {
 			t.Errorf("waited for %v", time.Since(begin))
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		stop()
 		begin = time.Now()
-		if d.waitQuiet(ctx); time.Since(begin) != 0 {
+		d.waitQuiet(ctx)
+		if time.Since(begin) != 0 {
 			t.Errorf("waited for %v after ctx ended", time.Since(begin))
 		}
 		time.Sleep(time.Minute)

@@ -58,7 +58,8 @@ func TestStaleFindsChanges(t *testing.T) {
 		for _, tt := range changes {
 			d.set.reload(ctx, false)
 			d.set.reload(ctx, false) // knows the files that the first one has read
-			if tt.do(); d.set.stale() != tt.stale {
+			tt.do()
+			if d.set.stale() != tt.stale {
 				t.Errorf("%s: stale is %v", tt.name, !tt.stale)
 			}
 		}

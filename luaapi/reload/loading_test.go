@@ -34,7 +34,8 @@ func TestFilesLoadSideBySideUnlessTheyHaveMetrics(t *testing.T) {
 				files = append(files, source{path: strconv.Itoa(i), text: []byte(text)})
 			}
 			began := time.Now()
-			if s.loadDraft(t.Context(), d, files); len(d.loaded) != len(files) || time.Since(began) != want {
+			s.loadDraft(t.Context(), d, files)
+			if len(d.loaded) != len(files) || time.Since(began) != want {
 				t.Errorf("%s: %d files after %v, want all after %v", text, len(d.loaded), time.Since(began), want)
 			}
 		})

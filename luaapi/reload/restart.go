@@ -86,7 +86,8 @@ func (s *Set) restart(ctx context.Context, file string, old *Policy, why error) 
 	if err != nil {
 		return err
 	}
-	if fresh.restarts = 1; time.Since(old.loadedAt) <= stableAfter {
+	fresh.restarts = 1
+	if time.Since(old.loadedAt) <= stableAfter {
 		fresh.restarts += old.restarts
 	}
 	config := fresh.Config()

@@ -23,7 +23,8 @@ func (s *Set) declareShare(ctx context.Context, next ...engine.Config) error {
 	for _, c := range all {
 		spec = cmp.Or(spec, c.Share)
 	}
-	if group.Declare(ctx, spec); spec == nil {
+	group.Declare(ctx, spec)
+	if spec == nil {
 		group = nil
 	}
 	s.options.Store.Share(group, slices.Collect(maps.Keys(all)))

@@ -30,7 +30,8 @@ func TestShareChaos(t *testing.T) {
 				s.etcd.Stop(false)
 				for _, d := range s.lb {
 					s.etcd.Cut(d.name, false)
-					if d.load(sharedWeb); d.stop == nil {
+					d.load(sharedWeb)
+					if d.stop == nil {
 						d.start()
 					}
 				}
@@ -54,7 +55,8 @@ func TestShareChaos(t *testing.T) {
 func (d *director) disturb(r *rand.Rand) {
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
 	do, server := pick("drain", "maintenance", "resume", "resume", "weight", "add", "remove", "kill", "end", "cut", "etcd", "load", "answer"), pick("1", "2", "3", "7")
-	switch d.Log(time.Now(), d.name, do, server); {
+	d.Log(time.Now(), d.name, do, server)
+	switch {
 	case d.stop == nil:
 		d.start()
 	case do == "kill":

@@ -155,7 +155,8 @@ func TestShareHasOneLeaderAtATime(t *testing.T) {
 			s.Helper()
 			for _, deed := range s.deedsIn(20 * time.Second) {
 				var on, token int
-				if fmt.Sscan(deed, &on, &token); token < last || token == last && d != nil && d != s.lb[on] {
+				fmt.Sscan(deed, &on, &token)
+				if token < last || token == last && d != nil && d != s.lb[on] {
 					s.Fatalf("%s after token %d", deed, last)
 				}
 				d, last, changes = s.lb[on], token, changes-min(1, token-last)

@@ -43,7 +43,8 @@ func (s *site) disturbPeers(r *rand.Rand, policy string) {
 		d := s.lb[r.IntN(len(s.lb))]
 		do := pick("drain", "maintenance", "resume", "resume", "weight", "add", "remove", "kill", "end", "lose", "cut", "cut", "clock", "load")
 		server := pick("1", "2", "3", "7")
-		switch d.Log(time.Now(), d.name, do, server); {
+		d.Log(time.Now(), d.name, do, server)
+		switch {
 		case d.stop == nil:
 			d.start()
 		case do == "lose" && d == forgetful:

@@ -87,7 +87,8 @@ func TestShareADirectorThatWasAwayDoesNotUndoLaterOrders(t *testing.T) {
 				s.lb[1].order("maintenance", 1)
 				time.Sleep(time.Second)
 				s.etcd.Cut("1", true)
-				if restore(); loss == "emptied" {
+				restore()
+				if loss == "emptied" {
 					s.etcd.Empty()
 				}
 				s.lb[0].start()

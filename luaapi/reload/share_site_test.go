@@ -82,7 +82,8 @@ func onSite(t *testing.T, directors int, policy string, story func(*site)) {
 
 func (d *director) load(policy string) {
 	policy = strings.ReplaceAll(policy, "SECRET_FILE", d.dir+"/secret")
-	if must(d, os.WriteFile(d.dir+"/web.lua", []byte(policy), 0o644)); d.stop != nil {
+	must(d, os.WriteFile(d.dir+"/web.lua", []byte(policy), 0o644))
+	if d.stop != nil {
 		must(d, d.set.reload(d.Context(), true))
 	}
 }
@@ -148,7 +149,8 @@ func (d *director) probe(L *lua.LState) int {
 			}
 		}
 	})
-	if L.Push(lua.LBool(len(how) < 2)); how == "" {
+	L.Push(lua.LBool(len(how) < 2))
+	if how == "" {
 		return 1
 	}
 	L.Push(lua.LString(how))
@@ -212,7 +214,8 @@ func (s *site) only(wait time.Duration, want string) {
 	s.after(wait, want)
 	for _, d := range s.lb {
 		var had []string
-		if s.locked(func() { had, d.tables = d.tables, nil }); len(had) > 1 || len(had) == 1 && had[0] != want {
+		s.locked(func() { had, d.tables = d.tables, nil })
+		if len(had) > 1 || len(had) == 1 && had[0] != want {
 			s.Fatalf("director %s has had %q, want only %q", d.name, had, want)
 		}
 	}
@@ -223,7 +226,8 @@ func (s *site) wantProbes(perSecond int) {
 	n := 0
 	s.locked(func() { s.probes = 0 })
 	time.Sleep(20 * time.Second)
-	if s.locked(func() { n = s.probes }); (n+10)/20 != perSecond {
+	s.locked(func() { n = s.probes })
+	if (n+10)/20 != perSecond {
 		s.Fatalf("%d probes in 20 s, want %d a second", n, perSecond)
 	}
 }

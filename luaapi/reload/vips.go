@@ -45,7 +45,8 @@ func (c *changePlan) blockOrphanedVIPs() bool {
 	all := c.vips()
 	for file := range c.next {
 		for _, vip := range c.active[file].VIPs {
-			if vip.Sync = ""; vip.Conflict(all) == nil {
+			vip.Sync = ""
+			if vip.Conflict(all) == nil {
 				c.blocked[file] = fmt.Errorf("%s: no longer declares %v, which may have moved to %s; waiting until that file is fixed or removed",
 					file, vip, check.ShortList(slices.Sorted(maps.Keys(c.invalid)), 1, ", "))
 				delete(c.next, file)

@@ -25,7 +25,8 @@ func TestAVirtualAddressHasOneFile(t *testing.T) {
 		"it stays beside such a file":       {files{"a": with("a")}, map[string]error{"b": errors.New("wrong")}, 1},
 	} {
 		c := changePlan{active: files{"a": with("a")}, next: tt.next, invalid: tt.invalid, blocked: map[string]error{}}
-		if c.resolve(); len(c.next) != tt.applied {
+		c.resolve()
+		if len(c.next) != tt.applied {
 			t.Errorf("%s: %d files are applied, want %d: %v %v", name, len(c.next), tt.applied, c.invalid, c.blocked)
 		}
 	}

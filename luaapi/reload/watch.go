@@ -47,7 +47,8 @@ func (w *watcher) setPaths(paths []string) {
 		}
 	}
 	slices.Sort(whole)
-	if whole = slices.Compact(whole); !slices.Equal(whole, w.paths) {
+	whole = slices.Compact(whole)
+	if !slices.Equal(whole, w.paths) {
 		w.paths = whole
 		w.files.Follow(struct{}{}, whole)
 	}

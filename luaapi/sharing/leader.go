@@ -81,8 +81,10 @@ func (l Leader) runNow(L *lua.LState, name string, f *lua.LFunction) int {
 	var notRun, failure error
 	vm.Wait(L, func(ctx context.Context) {
 		var term *share.Term
-		if term, notRun = l.Host.Candidate.Term(ctx, name); notRun == nil {
-			if results, failure = l.call(ctx, term, f); failure != nil && term.Err() != nil {
+		term, notRun = l.Host.Candidate.Term(ctx, name)
+		if notRun == nil {
+			results, failure = l.call(ctx, term, f)
+			if failure != nil && term.Err() != nil {
 				notRun = fmt.Errorf("this director has stopped leading %s", name)
 			}
 		}

@@ -28,7 +28,8 @@ func Read(f *args.Fields) *share.Spec {
 	}
 	s := &share.Spec{Observers: f.Int("observers", 3, 1, maxObservers), Connection: ReadConnection(f, "/luavs/")}
 	s.Lease = f.Duration("lease", defaultLease, 3*time.Second)
-	if s.DownIf = f.Int("down_if", s.Observers/2+1, 1, maxObservers); s.DownIf > s.Observers {
+	s.DownIf = f.Int("down_if", s.Observers/2+1, 1, maxObservers)
+	if s.DownIf > s.Observers {
 		f.Mistake("down_if", "%d is more than observers = %d, so no server would go down", s.DownIf, s.Observers)
 	}
 	if s.Lease%time.Second != 0 || s.Lease > time.Hour {
@@ -62,7 +63,8 @@ func readEndpoints(f *args.Fields) []string {
 			continue
 		}
 		u, _ := url.Parse(text)
-		if all[i] = (&url.URL{Scheme: u.Scheme, Host: u.Host}).String(); !strings.EqualFold(all[i], strings.TrimSuffix(text, "/")) {
+		all[i] = (&url.URL{Scheme: u.Scheme, Host: u.Host}).String()
+		if !strings.EqualFold(all[i], strings.TrimSuffix(text, "/")) {
 			f.Mistake("etcd", "want only %s; there are the fields user, password and prefix for the rest", all[i])
 		}
 	}

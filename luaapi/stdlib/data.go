@@ -68,7 +68,8 @@ func dataLoad(h *host.Host, L *lua.LState, codec *jsonCodec) int {
 func csvRows(L *lua.LState, text string) (lua.LValue, error) {
 	names, rows, items := []string(nil), L.NewTable(), 0
 	for row, err := range textfile.Rows([]byte(text)) {
-		switch items += len(row.Cells); {
+		items += len(row.Cells)
+		switch {
 		case err != nil:
 			return nil, err
 		case names == nil:
@@ -120,7 +121,8 @@ func csvRow(L *lua.LState, names, row []string) *lua.LTable {
 func textLines(L *lua.LState, text string) *lua.LTable {
 	lines := L.NewTable()
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '#' {
 			lines.Append(lua.LString(line))
 		}
 	}

@@ -83,7 +83,8 @@ func luaQuote(L *lua.LState) int {
 	const what = "exec.quote"
 	words, size := make([]string, L.GetTop()), 0
 	for i := range words {
-		if size += len(object.ArgText(L, i+1, what)); size > vm.MaxString {
+		size += len(object.ArgText(L, i+1, what))
+		if size > vm.MaxString {
 			L.RaiseError("%s: the result is longer than %d bytes", what, vm.MaxString)
 		}
 		words[i] = "'" + strings.ReplaceAll(object.ArgText(L, i+1, what), "'", `'\''`) + "'"

@@ -90,7 +90,8 @@ func (r *jsonReader) value(depth int) (lua.LValue, error) {
 
 // of returns the value that begins with a token.
 func (r *jsonReader) of(token json.Token, depth int) (lua.LValue, error) {
-	if r.items++; r.items > r.maxItems {
+	r.items++
+	if r.items > r.maxItems {
 		return nil, fmt.Errorf("more than %d values", r.maxItems)
 	}
 	switch token := token.(type) {
@@ -101,7 +102,8 @@ func (r *jsonReader) of(token json.Token, depth int) (lua.LValue, error) {
 	case bool:
 		return lua.LBool(token), nil
 	case json.Delim:
-		if depth++; depth > maxJSONDepth {
+		depth++
+		if depth > maxJSONDepth {
 			return nil, fmt.Errorf("more than %d levels of arrays and objects", maxJSONDepth)
 		}
 		if token == '[' {

@@ -18,7 +18,8 @@ import (
 // return its parts. The text has the limits of the policy.
 func Load(L *lua.LState) int {
 	text, name := loadedText(L), ""
-	if name = text; L.Get(2) != lua.LNil {
+	name = text
+	if L.Get(2) != lua.LNil {
 		name = object.ArgText(L, 2, "load")
 	}
 	env := L.G.Global
@@ -65,7 +66,8 @@ func loadedText(L *lua.LState) string {
 		L.Push(f)
 		L.Call(0, 1)
 		part, _ := L.Get(-1).(lua.LString)
-		if L.Pop(1); part == "" {
+		L.Pop(1)
+		if part == "" {
 			break
 		}
 		text.WriteString(string(part))

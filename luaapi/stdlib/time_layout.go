@@ -55,7 +55,8 @@ func goLayout(text string) (string, error) {
 			b.WriteByte(text[i])
 			continue
 		}
-		if i++; i == len(text) {
+		i++
+		if i == len(text) {
 			return "", errors.New("the layout ends with a single %")
 		}
 		if text[i] == 'f' && !strings.HasSuffix(b.String(), ".") {

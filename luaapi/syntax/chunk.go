@@ -67,7 +67,8 @@ func newChunk(name string, src []byte, asFunction bool) (*Chunk, error) {
 func (c *Chunk) compile(text string, asFunction bool) Errors {
 	tokens, errs := scan(text)
 	found := check(tokens)
-	if errs = append(errs, found.errs...); len(errs) > 0 {
+	errs = append(errs, found.errs...)
+	if len(errs) > 0 {
 		return explainComments(text, tokens, errs).sorted()
 	}
 	c.repeats, c.lookups = found.repeats, lookupsIn(found.calls)

@@ -85,7 +85,8 @@ func (c *checker) skipToEnd() {
 // enter increases the depth of nesting. It reports a mistake and returns false if that
 // is too deep.
 func (c *checker) enter() bool {
-	if c.depth++; c.depth > maxNesting {
+	c.depth++
+	if c.depth > maxNesting {
 		c.fail(c.token(), "", "nested more than %d levels deep", maxNesting)
 		return false
 	}

@@ -31,7 +31,8 @@ func lookupsIn(calls []call) map[callSite][]Lookup {
 	}
 	for _, call := range calls {
 		if site := call.site(); all[site] != nil {
-			if counts[site]++; counts[site] > 1 {
+			counts[site]++
+			if counts[site] > 1 {
 				delete(all, site)
 			}
 		}

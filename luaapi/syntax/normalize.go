@@ -49,7 +49,8 @@ func (n *normalizer) function(stmts []ast.Stmt, line int) []ast.Stmt {
 
 // enter increases the depth. It returns false if that is too deep, or after a mistake.
 func (n *normalizer) enter(at ast.PositionHolder) bool {
-	if n.depth++; n.depth > maxTreeDepth {
+	n.depth++
+	if n.depth > maxTreeDepth {
 		n.fail(at, "this is too long for one statement: split it")
 	}
 	return n.err == nil

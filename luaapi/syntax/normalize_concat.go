@@ -17,13 +17,15 @@ func (n *normalizer) concat(e *ast.StringConcatOpExpr) ast.Expr {
 	for rest := ast.Expr(e); rest != nil && len(operands) <= maxOperands; {
 		operand := rest
 		chain, more := rest.(*ast.StringConcatOpExpr)
-		if rest = nil; more {
+		rest = nil
+		if more {
 			operand, rest = chain.Lhs, chain.Rhs
 		}
 		operand = n.singleExpr(operand)
 		operands = append(operands, operand)
 		s, isString := operand.(*ast.StringExpr)
-		if constant = constant && isString; constant {
+		constant = constant && isString
+		if constant {
 			text += s.Value
 		}
 	}

@@ -109,7 +109,8 @@ func TestOneMistakeIsReportedOnce(t *testing.T) {
 			if err == nil {
 				continue
 			}
-			if total++; len(err.(Errors)) > 1 {
+			total++
+			if len(err.(Errors)) > 1 {
 				several++
 				t.Logf("%s without %s at line %d:\n%v", file, tok.quoted(), tok.line, err)
 			}

@@ -82,7 +82,8 @@ func judge(path string, owner uint32) (fs.FileInfo, error) {
 			at = next
 			continue
 		}
-		if links++; links > maxLinks {
+		links++
+		if links > maxLinks {
 			return nil, fmt.Errorf("%s: more than %d symbolic links", path, maxLinks)
 		}
 		if shared {

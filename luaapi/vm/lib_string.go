@@ -170,7 +170,8 @@ func (m *matcher) search(init int) (b, e int) {
 	p, anchored := anchor(m.pat)
 	for b = init; b <= len(m.src); b++ {
 		m.step()
-		if e = m.matchAt(b, p); e != none || anchored {
+		e = m.matchAt(b, p)
+		if e != none || anchored {
 			return b, e
 		}
 	}

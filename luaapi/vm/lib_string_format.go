@@ -26,7 +26,8 @@ func stringFormat(L *lua.LState) int {
 			b.WriteByte(f[i])
 			continue
 		}
-		if i++; i < len(f) && f[i] == '%' {
+		i++
+		if i < len(f) && f[i] == '%' {
 			b.WriteByte('%')
 			continue
 		}

@@ -126,7 +126,8 @@ func tableSort(L *lua.LState) int {
 	}
 	compared := 0
 	slices.SortFunc(entries, func(a, b lua.LValue) int {
-		if compared++; compared%sortCheckEvery == 0 {
+		compared++
+		if compared%sortCheckEvery == 0 {
 			checkLimits(L)
 		}
 		switch {

@@ -40,7 +40,8 @@ func (m *memory) due() bool {
 	if m.full != nil {
 		return true
 	}
-	if m.skip--; m.skip > 0 {
+	m.skip--
+	if m.skip > 0 {
 		return false
 	}
 	m.skip = allocationCheckEvery

@@ -93,7 +93,8 @@ func baseXpcall(L *lua.LState) int {
 		return n
 	}
 	L.Replace(1, handler)
-	if pcall(L, 2); L.Get(1) == lua.LFalse {
+	pcall(L, 2)
+	if L.Get(1) == lua.LFalse {
 		L.Replace(2, lua.LString("error in error handling"))
 	}
 	L.Replace(1, lua.LFalse)

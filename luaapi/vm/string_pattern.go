@@ -42,7 +42,8 @@ func (m *matcher) matchAt(s, p int) int {
 
 // step counts the work. It raises an error if the task is over its budget.
 func (m *matcher) step() {
-	if m.steps++; m.steps%stepsPerTest == 0 {
+	m.steps++
+	if m.steps%stepsPerTest == 0 {
 		checkBudget(m.l)
 	}
 }
@@ -52,7 +53,8 @@ func (m *matcher) chargeSteps() { Work(m.l, m.steps%stepsPerTest/4) }
 
 // match is matchAt within a match that has begun.
 func (m *matcher) match(s, p int) int {
-	if m.depth++; m.depth > maxRecursion {
+	m.depth++
+	if m.depth > maxRecursion {
 		m.l.RaiseError("pattern too complex")
 	}
 	end := m.items(s, p)
@@ -75,7 +77,8 @@ func (m *matcher) items(s, p int) int {
 			}
 			return none
 		case c == '%' && p+1 < len(m.pat) && strings.IndexByte("bf0123456789", m.pat[p+1]) >= 0:
-			if s, p = m.special(s, p+1); s == none {
+			s, p = m.special(s, p+1)
+			if s == none {
 				return none
 			}
 		default:
@@ -118,7 +121,8 @@ func (m *matcher) balance(s, p int) int {
 		m.step()
 		switch m.src[i] {
 		case m.pat[p+1]:
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				return i + 1
 			}
 		case m.pat[p]:

@@ -36,7 +36,8 @@ func lastBackReference(pat string) int {
 	last := none
 	for i := 0; i+1 < len(pat); i++ {
 		if pat[i] == '%' {
-			if i++; isDigit(pat[i]) {
+			i++
+			if isDigit(pat[i]) {
 				last = i
 			}
 		}

@@ -24,7 +24,8 @@ func (th *thread) Err() error                  { return th.task.budget.endReason
 // Done is called before each Lua instruction.
 func (th *thread) Done() <-chan struct{} {
 	t := th.task
-	if t.budget.untilCheck--; t.budget.untilCheck > 0 {
+	t.budget.untilCheck--
+	if t.budget.untilCheck > 0 {
 		return nil
 	}
 	return t.checkLimits(th.l)

@@ -67,7 +67,8 @@ func (s *screen) move(by int) {
 		return
 	}
 	at = min(max(0, at+by), len(keys)-1)
-	if s.chosen = keys[at]; s.opened() == nil && s.view.More > 0 && at+s.height > len(keys) {
+	s.chosen = keys[at]
+	if s.opened() == nil && s.view.More > 0 && at+s.height > len(keys) {
 		s.query.Limit = 2 * len(keys)
 	}
 }
@@ -76,7 +77,8 @@ func (s *screen) move(by int) {
 func (s *screen) press(key string) {
 	const far = 1 << 20
 	moves := map[string]int{"up": -1, "k": -1, "down": 1, "j": 1, "page up": -s.height / 2, "page down": s.height / 2, "home": -far, "end": far}
-	switch s.message = ""; {
+	s.message = ""
+	switch {
 	case key == "interrupt":
 		s.ended = true
 	case s.prompt != nil:
@@ -94,7 +96,8 @@ func (s *screen) command(key string) {
 	q := &s.query
 	switch key {
 	case "enter":
-		if s.move(0); s.opened() == nil {
+		s.move(0)
+		if s.opened() == nil {
 			q.Service = s.chosen
 		}
 	case "esc":

@@ -69,7 +69,8 @@ func Run(ctx context.Context, d Daemon, in, out *os.File) error {
 		}
 		for _, key := range keys {
 			query := s.query
-			if s.press(key); s.order != nil || s.query != query {
+			s.press(key)
+			if s.order != nil || s.query != query {
 				s.exchange(ctx, d)
 			}
 		}
@@ -86,11 +87,13 @@ func (s *screen) exchange(ctx context.Context, d Daemon) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	view, err := d.View(ctx, s.query)
-	if s.lost = err; err == nil {
+	s.lost = err
+	if err == nil {
 		s.view = view
 	}
 	o := s.order
-	if s.order = nil; o == nil {
+	s.order = nil
+	if o == nil {
 		return
 	}
 	if err != nil {

@@ -135,7 +135,8 @@ func TestJumpsAreFoundInBusyAndIdleServices(t *testing.T) {
 		if err := k.SetConnections(idle, serverAt(1), 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		if sampleFor(t, s, busyFor+time.Second); len(s.busy) > 0 {
+		sampleFor(t, s, busyFor+time.Second)
+		if len(s.busy) > 0 {
 			t.Errorf("%v stays busy without connections", s.busy)
 		}
 	})

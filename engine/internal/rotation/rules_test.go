@@ -188,7 +188,8 @@ func TestTheManualListsTheRulesInTheirOrder(t *testing.T) {
 	rest := strings.ToLower(strings.ReplaceAll(string(text), "`", ""))
 	for _, rule := range rules {
 		var found bool
-		if _, rest, found = strings.Cut(rest, "| "+strings.ToLower(rule.name)+" |"); !found {
+		_, rest, found = strings.Cut(rest, "| "+strings.ToLower(rule.name)+" |")
+		if !found {
 			t.Fatalf("docs/design.md lacks a row for %s in its place", rule.name)
 		}
 	}

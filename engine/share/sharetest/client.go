@@ -37,14 +37,16 @@ func (c client) call(ctx context.Context, f func() error) error {
 	defer c.travel()
 	for c.travel(); ctx.Err() == nil; {
 		err := errNotYet
-		if c.mu.Lock(); !c.stopped && !c.cut[c.director] {
+		c.mu.Lock()
+		if !c.stopped && !c.cut[c.director] {
 			err = errRestarted
 			if c.restored == c.restores {
 				err = f()
 			}
 		}
 		changed := c.changed
-		if c.mu.Unlock(); err != errNotYet {
+		c.mu.Unlock()
+		if err != errNotYet {
 			return err
 		}
 		select {
@@ -69,7 +71,8 @@ func (c client) Watch(ctx context.Context, after int64, changed func([]etcd.Entr
 	for err == nil {
 		var news []etcd.Entry
 		if err = c.call(ctx, func() error {
-			if news, after = slices.Concat(c.history[after:]...), c.revision(); news == nil {
+			news, after = slices.Concat(c.history[after:]...), c.revision()
+			if news == nil {
 				return errNotYet
 			}
 			return nil
@@ -84,7 +87,8 @@ func (c client) Write(ctx context.Context, writes []etcd.Write) (done []bool, re
 	err = c.call(ctx, func() error {
 		size := 0
 		for _, w := range writes {
-			if size += len(w.Key) + len(w.Value); w.Lease != 0 && c.leases[w.Lease] == nil {
+			size += len(w.Key) + len(w.Value)
+			if w.Lease != 0 && c.leases[w.Lease] == nil {
 				return errors.New("requested lease not found")
 			}
 		}

@@ -65,7 +65,8 @@ func (m *Memory) Stop(stopped bool) {
 	m.change(func() {
 		m.stopped = stopped
 		for _, l := range m.leases {
-			if l.timer.Stop(); !stopped {
+			l.timer.Stop()
+			if !stopped {
 				l.timer.Reset(l.ttl)
 			}
 		}
@@ -121,10 +122,12 @@ func (m *Memory) write(writes []etcd.Write) (done []bool) {
 	for i, w := range writes {
 		old, exists := m.keys[w.Key]
 		e := etcd.Entry{Key: w.Key, Revision: m.revision() + 1}
-		if done = append(done, w.If == nil || *w.If == old.Revision); !done[i] || !exists && len(w.Value) == 0 {
+		done = append(done, w.If == nil || *w.If == old.Revision)
+		if !done[i] || !exists && len(w.Value) == 0 {
 			continue
 		}
-		if delete(m.keys, w.Key); len(w.Value) > 0 {
+		delete(m.keys, w.Key)
+		if len(w.Value) > 0 {
 			e.Value, e.Lease, e.Created = w.Value, w.Lease, cmp.Or(old.Created, e.Revision)
 			m.keys[w.Key] = e
 		}

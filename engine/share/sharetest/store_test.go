@@ -73,7 +73,8 @@ func behavesAsEtcd(t *testing.T, s share.Store) {
 	var got []etcd.Entry
 	want := []etcd.Entry{{Key: "b", Value: two, Created: first, Revision: first + 1, Lease: lease}, {Key: "a", Revision: first + 2}, {Key: "b", Revision: first + 3}}
 	err = s.Watch(ctx, first, func(changes []etcd.Entry) error {
-		if got = append(got, changes...); len(got) >= len(want) {
+		got = append(got, changes...)
+		if len(got) >= len(want) {
 			return io.EOF
 		}
 		return nil

@@ -57,7 +57,8 @@ func hostKey(name string) string { return strings.ToLower(strings.TrimSuffix(nam
 
 func hostIP(text string) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.Trim(text, "[]"))
-	if ip = ip.Unmap(); err != nil || ip.Zone() != "" || ip.IsUnspecified() {
+	ip = ip.Unmap()
+	if err != nil || ip.Zone() != "" || ip.IsUnspecified() {
 		return netip.Addr{}, errors.New("expected one IP address without a port, such as 10.0.0.1 or 2001:db8::1")
 	}
 	return ip, nil

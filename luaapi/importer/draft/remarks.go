@@ -11,7 +11,8 @@ type Remarks []Note
 
 // Comment adds a comment of the original, unless it is empty.
 func (r *Remarks) Comment(text string) {
-	if text = strings.Trim(text, "# \t\r\n"); text != "" {
+	text = strings.Trim(text, "# \t\r\n")
+	if text != "" {
 		*r = append(*r, Note{Text: text})
 	}
 }

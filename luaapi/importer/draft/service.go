@@ -152,7 +152,8 @@ func (p *Policy) server(s, shared Server, of ipvs.Service) {
 		f.Code("check", s.Checks.OneOrList())
 	}
 	code := "real_server " + Quote(s.Addr.String())
-	if f = append(f, s.Fields...); len(f) > 0 {
+	f = append(f, s.Fields...)
+	if len(f) > 0 {
 		code += " " + f.String()
 	}
 	p.Entry(code, "")

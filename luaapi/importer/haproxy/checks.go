@@ -127,7 +127,8 @@ func (b *backend) check(c connection, first bool, o options) (kind string, f dra
 	r := b.route(c, o)
 	switch b.method.name {
 	case "option httpchk":
-		if kind, f = "http", b.httpCheck(c.rules, first, r.http2); r.tls != nil {
+		kind, f = "http", b.httpCheck(c.rules, first, r.http2)
+		if r.tls != nil {
 			kind = "https"
 		}
 	case "", "option tcp-check":
@@ -201,11 +202,13 @@ func (b *backend) route(c connection, server options) (r route) {
 		header = header || server.has("check-send-proxy") || likeTraffic && (server.has("send-proxy") || server.has("send-proxy-v2"))
 		name, protocols = cmp.Or(name, server.text("check-sni")), cmp.Or(protocols, server.text("check-alpn")+server.text("check-proto"))
 	}
-	if r.http2 = protocols == "h2"; secure {
+	r.http2 = protocols == "h2"
+	if secure {
 		r.tls = tlsFields(server, name)
 	}
 	if header {
-		if r.header = "v1"; server.has("send-proxy-v2") {
+		r.header = "v1"
+		if server.has("send-proxy-v2") {
 			r.header = "v2"
 		}
 	}

@@ -40,7 +40,8 @@ func (o options) with(at draft.Position, words []string) options {
 		} else if name == "enabled" {
 			name, value = "disabled", "no"
 		}
-		if next.byName[name] = (option{at, value}); len(next.byName) > maxOptions {
+		next.byName[name] = (option{at, value})
+		if len(next.byName) > maxOptions {
 			o.remarks.Note(at, draft.Impossible, "more than %d options", maxOptions)
 			return o
 		}

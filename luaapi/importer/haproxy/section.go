@@ -55,7 +55,8 @@ func readSections(files []draft.File, env environment) ([]*section, error) {
 			comments.Comment(comment)
 			continue
 		}
-		if lines[in.is("defaults")]++; lines[true] > maxDefaults || lines[false] > maxLines {
+		lines[in.is("defaults")]++
+		if lines[true] > maxDefaults || lines[false] > maxLines {
 			return nil, fmt.Errorf("%v: more than %d directives, or %d in defaults: import the configuration in parts", at, maxLines, maxDefaults)
 		}
 		l := newLine(words)
@@ -78,7 +79,8 @@ func readSections(files []draft.File, env environment) ([]*section, error) {
 		} else if !in.is("defaults") {
 			in.defaults = defaults[""]
 		}
-		if all = append(all, in); in.is("defaults") {
+		all = append(all, in)
+		if in.is("defaults") {
 			defaults[""], defaults[l.arg(0)] = in, in
 		}
 	}

@@ -25,7 +25,8 @@ func split(line string, env environment) (words []string, comment string, err er
 		case quote != 0 && c == quote:
 			quote = 0
 		case quote == 0 && (c == '"' || c == '\''):
-			if quote = c; word == nil {
+			quote = c
+			if word == nil {
 				word = []byte{}
 			}
 		case quote == 0 && c == '#':
@@ -49,7 +50,8 @@ func split(line string, env environment) (words []string, comment string, err er
 			word = append(word, c)
 		}
 	}
-	if end(); quote != 0 {
+	end()
+	if quote != 0 {
 		err = errors.New("a quote is not closed")
 	}
 	return words, comment, err

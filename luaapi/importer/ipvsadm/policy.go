@@ -42,7 +42,8 @@ func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 			c.remarks.Comment(comment)
 		}
 		code, more := strings.CutSuffix(code, `\`)
-		if continued.WriteString(code); !more {
+		continued.WriteString(code)
+		if !more {
 			c.line(at, strings.TrimSpace(continued.String()))
 			continued.Reset()
 		}

@@ -18,7 +18,8 @@ func endpoint(ip, port string) (text string, addr netip.Addr, ok bool) {
 	if err != nil || addr.Zone() != "" {
 		return "", addr, false
 	}
-	if port = strings.TrimLeft(port, "0"); port == "" {
+	port = strings.TrimLeft(port, "0")
+	if port == "" {
 		port = "0"
 	}
 	n, err := strconv.ParseUint(port, 10, 16)

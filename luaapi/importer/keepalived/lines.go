@@ -51,7 +51,8 @@ func (r *lineReader) file(path, text string) error {
 		line = strings.TrimRight(line, "\r\n")
 		code, comment := splitComment(line)
 		if name != "" {
-			if name = r.variables.extend(name, code); name != "" || code != "" {
+			name = r.variables.extend(name, code)
+			if name != "" || code != "" {
 				continue
 			}
 		}
@@ -72,16 +73,19 @@ func (r *lineReader) file(path, text string) error {
 // line reads a line without its comment. If the line begins a variable of several lines, it returns
 // the name.
 func (r *lineReader) line(at draft.Position, code, comment string) (open string, err error) {
-	if r.depth++; r.depth > maxDepth {
+	r.depth++
+	if r.depth > maxDepth {
 		return "", fmt.Errorf("%s: more than %d levels of nested includes or variables", at, maxDepth)
 	}
 	defer func() { r.depth-- }()
-	if r.work += len(code); r.work > maxWork {
+	r.work += len(code)
+	if r.work > maxWork {
 		return "", fmt.Errorf("%s: the configuration has more than %d bytes once includes, variables and sequences are expanded", at, maxWork)
 	}
 	for strings.HasPrefix(code, "@") {
 		var ours bool
-		if code, ours = forMachine(code, r.id); !ours {
+		code, ours = forMachine(code, r.id)
+		if !ours {
 			r.notFor++
 			return "", nil
 		}
@@ -199,13 +203,15 @@ func words(line string) (all []string) {
 	for line = strings.TrimLeft(line, " \t"); line != ""; line = strings.TrimLeft(line, " \t") {
 		end := 0
 		if line[0] == '"' {
-			if end = strings.IndexByte(line[1:], '"'); end < 0 {
+			end = strings.IndexByte(line[1:], '"')
+			if end < 0 {
 				return all // keepalived drops it
 			}
 			all, line = append(all, line[1:end+1]), line[end+2:]
 			continue
 		}
-		if end = strings.IndexAny(line, " \t\""); end < 0 {
+		end = strings.IndexAny(line, " \t\"")
+		if end < 0 {
 			end = len(line)
 		}
 		all, line = append(all, line[:end]), line[end:]

@@ -46,7 +46,8 @@ func (v variables) define(name, value string) (open string) {
 // extend adds a line to a variable. It returns the name if the value goes on in the next line.
 func (v variables) extend(name, code string) (open string) {
 	line, more := strings.CutSuffix(code, `\`)
-	if line = strings.TrimSpace(line); line != "" || !more && len(v[name].lines) == 0 {
+	line = strings.TrimSpace(line)
+	if line != "" || !more && len(v[name].lines) == 0 {
 		v[name] = variable{lines: append(v[name].lines, line)}
 	}
 	if more {

@@ -74,7 +74,8 @@ func (v *virtual) addresses(hosts string, line *setting) (all []netip.Addr, err 
 		return nil, errors.New("the range must go from a lower to a higher address of the same family")
 	}
 	for ip := first; ip.IsValid() && !last.Less(ip); ip = ip.Next() {
-		if v.made++; v.made > maxServers {
+		v.made++
+		if v.made > maxServers {
 			return nil, fmt.Errorf("more than %d real servers", maxServers)
 		}
 		all = append(all, ip)

@@ -72,7 +72,8 @@ func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err er
 	var entries source.Entries
 	err = s.env.Call(ctx, s.f, func(*lua.LState) []lua.LValue { return nil }, func(L *lua.LState, results []lua.LValue) (err error) {
 		results = append(results, lua.LNil, lua.LNil)
-		if failure = script.FailureOf(results[0], results[1]); failure != nil {
+		failure = script.FailureOf(results[0], results[1])
+		if failure != nil {
 			return nil
 		}
 		entries, err = readEntries(L, results[0])

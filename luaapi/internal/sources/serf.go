@@ -57,12 +57,14 @@ func readSerf(env *script.Env, f *args.Fields, s *spec) {
 func readSerfOptions(f *args.Fields) source.SerfOptions {
 	o := source.SerfOptions{Tags: f.StringMap("tags"), Auth: f.String("auth", ""), Insecure: f.Bool("insecure", false)}
 	agent := f.String("agent", "127.0.0.1:7373")
-	if o.Agent, _ = netip.ParseAddrPort(agent); !o.Agent.Addr().IsLoopback() {
+	o.Agent, _ = netip.ParseAddrPort(agent)
+	if !o.Agent.Addr().IsLoopback() {
 		f.Mistake("agent", `want an address on loopback such as "127.0.0.1:7373", because its RPC is not encrypted; got %q`, agent)
 	}
 	for _, text := range f.Strings("from") {
 		network, err := host.ParseNetwork(text)
-		if o.From = append(o.From, network); err != nil {
+		o.From = append(o.From, network)
+		if err != nil {
 			f.Mistake("from", "%v", err)
 		}
 	}

@@ -32,7 +32,8 @@ const maxDraining = 100
 func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	hint := s.Hint
 	for i, d := range s.Draining {
-		if hint = d.Hint; i == maxDraining {
+		hint = d.Hint
+		if i == maxDraining {
 			fmt.Fprintln(w, "  draining:", check.AndMore(len(s.Draining)-i))
 			break
 		}

@@ -69,10 +69,12 @@ func (s *asyncWriter) run() {
 		if _, err := s.to.Write(text); err != nil {
 			lost += linesIn(text)
 		}
-		if missed += lost; missed > 0 && s.reportLost(missed) == nil {
+		missed += lost
+		if missed > 0 && s.reportLost(missed) == nil {
 			missed = 0
 		}
-		if free = text[:0]; cap(free) > maxFreeLog {
+		free = text[:0]
+		if cap(free) > maxFreeLog {
 			free = nil
 		}
 	}

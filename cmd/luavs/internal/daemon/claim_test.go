@@ -24,7 +24,8 @@ func TestClaimKernel(t *testing.T) {
 		if err == nil {
 			c.release()
 		}
-		if want = fmt.Sprintf(want, os.Getpid()); err == nil || !strings.Contains(err.Error(), want) {
+		want = fmt.Sprintf(want, os.Getpid())
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, want an error with %q", marks, err, want)
 		}
 	}

@@ -100,7 +100,8 @@ func handOver(p *proxy.Proxy, v *supervisor, log *slog.Logger) error {
 				return nil
 			}
 		case err := <-finished:
-			if finished = nil; err != nil || v.listens() {
+			finished = nil
+			if err != nil || v.listens() {
 				return err
 			}
 		case err := <-ended:

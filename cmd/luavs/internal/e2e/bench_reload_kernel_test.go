@@ -90,7 +90,8 @@ func reportReloads(b *testing.B, f *longFarm, start func(b *testing.B, f *longFa
 	}
 	b.ReportMetric(ms(complete.Sub(started)), "ms/start")
 	b.ReportMetric(0, "ns/op")
-	if awaitFarm(b, kernel, f); f.checked {
+	awaitFarm(b, kernel, f)
+	if f.checked {
 		return
 	}
 	<-time.After(time.Minute)
@@ -249,7 +250,8 @@ func (f *longFarm) await(b *testing.B, kernel *ipvs.Client, within time.Duration
 				return waited
 			}
 		}
-		if waited = true; time.Now().After(deadline) {
+		waited = true
+		if time.Now().After(deadline) {
 			log, _ := os.ReadFile(filepath.Join(f.dir, "log"))
 			b.Fatalf("no weight %d within %v\n%s", f.weight, within, log[max(0, len(log)-4000):])
 		}

@@ -93,7 +93,8 @@ func TestProxyFailsNoRequest(t *testing.T) {
 		first = webServerAt(t, "web1", first.Addr().String())
 	}
 	done, err := clients.stop()
-	if t.Logf("%d requests", done); err != nil || done < 100 {
+	t.Logf("%d requests", done)
+	if err != nil || done < 100 {
 		log, _ := os.ReadFile(logFile)
 		t.Errorf("%v\n%s", err, log)
 	}

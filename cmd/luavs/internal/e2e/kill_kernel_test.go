@@ -167,7 +167,8 @@ func (k *killings) randomEvent() string {
 // toggle starts a web server, or stops it with all its connections.
 func (k *killings) toggle(s *killServer) string {
 	s.touched = true
-	if s.runs = !s.runs; s.runs {
+	s.runs = !s.runs
+	if s.runs {
 		k.l.start(s.name)
 		return s.name + " starts"
 	}

@@ -26,7 +26,8 @@ func submission(config *tls.Config, got chan<- []byte) func(*net.TCPConn) {
 		c, secure, known := textproto.NewConn(raw), false, false
 		for reply := "220 ready"; reply == "" || c.PrintfLine("%s", reply) == nil; {
 			line, err := c.ReadLine()
-			switch reply = "250 ok"; {
+			reply = "250 ok"
+			switch {
 			case err != nil, line == "QUIT":
 				return
 			case strings.HasPrefix(line, "EHLO"):

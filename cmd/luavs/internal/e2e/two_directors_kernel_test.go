@@ -85,7 +85,8 @@ func (p *pair) expectAlive(what string, all []net.Conn, want int) {
 			alive++
 		}
 	}
-	if p.t.Logf("| %-28s | %d of %d connections live |", what, alive, len(all)); alive != want {
+	p.t.Logf("| %-28s | %d of %d connections live |", what, alive, len(all))
+	if alive != want {
 		p.t.Errorf("want %d", want)
 	}
 }

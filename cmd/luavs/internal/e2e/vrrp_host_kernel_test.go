@@ -84,7 +84,8 @@ func TestKernelVRRPNeverTakesTheOnlyAddress(t *testing.T) {
 	d := p.lb[0]
 	d.boot()
 	d.says("has no source address for advertisements", "status")
-	if d.signal(syscall.SIGTERM); !d.holds() {
+	d.signal(syscall.SIGTERM)
+	if !d.holds() {
 		t.Error("the director has lost its own address")
 	}
 }

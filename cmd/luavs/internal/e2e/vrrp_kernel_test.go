@@ -59,7 +59,8 @@ func withPairs(t *testing.T, every string, test func(*pair)) {
 
 func (p *pair) bootBoth() {
 	o := p.observe(4*time.Second, func() { p.lb[0].boot(); p.lb[1].boot() })
-	if p.expect("both boot", o, outcome{anyTime, 1100 * time.Millisecond, 2}); p.lb[0].holds() == p.lb[1].holds() && p.lb[1].conf == "" {
+	p.expect("both boot", o, outcome{anyTime, 1100 * time.Millisecond, 2})
+	if p.lb[0].holds() == p.lb[1].holds() && p.lb[1].conf == "" {
 		p.t.Error("not one master after 4 s")
 	}
 }
@@ -93,7 +94,8 @@ func TestKernelVRRPSurvivesTheMaster(t *testing.T) {
 			master.boot()
 		}), outcome{})
 
-		if master, _ = p.roles(); master.conf == "" {
+		master, _ = p.roles()
+		if master.conf == "" {
 			p.expect("its worker is killed", p.observe(6*time.Second, func() { p.sh("pkill -9 -P %d", master.luavs.cmd.Process.Pid) }), outcome{})
 		}
 
@@ -132,7 +134,8 @@ func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 				right++
 			}
 		}
-		if p.t.Logf("| after a split, %d of 20 clients reach the master |", right); right < 20 && p.lb[0].conf == "" {
+		p.t.Logf("| after a split, %d of 20 clients reach the master |", right)
+		if right < 20 && p.lb[0].conf == "" {
 			p.t.Fail()
 		}
 		for range repetitions(1, 19) {

@@ -120,13 +120,16 @@ func (p *pair) observe(after time.Duration, action func()) (o outcome) {
 			case <-tick:
 			}
 			passed, d := time.Since(last), p.reached()
-			if last, silence = last.Add(passed), silence+passed; d != nil {
-				if silence = 0; at != nil && d != at {
+			last, silence = last.Add(passed), silence+passed
+			if d != nil {
+				silence = 0
+				if at != nil && d != at {
 					o.moves++
 				}
 				at = d
 			}
-			if o.gap = max(o.gap, silence); p.lb[0].holds() && p.lb[1].holds() {
+			o.gap = max(o.gap, silence)
+			if p.lb[0].holds() && p.lb[1].holds() {
 				o.both += passed
 			}
 		}
@@ -178,7 +181,8 @@ func (d *director) signal(s syscall.Signal) {
 	if d.conf == "" && s == syscall.SIGKILL {
 		pid = -pid // its worker has to notice
 	}
-	if syscall.Kill(pid, s); s == syscall.SIGTERM || s == syscall.SIGKILL {
+	syscall.Kill(pid, s)
+	if s == syscall.SIGTERM || s == syscall.SIGKILL {
 		cmd.Wait()
 	}
 }

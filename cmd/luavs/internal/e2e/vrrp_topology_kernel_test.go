@@ -64,7 +64,8 @@ func TestExtendedKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
 		p.expect(what, p.observe(8*time.Second, action), outcome{gap, unnoticed, 1})
 		master, backup = backup, master
 		master.shows(true, "addr", "192.168.0.254/24")
-		if backup.shows(false, "addr", "192.168.0.254/24"); !master.holds() {
+		backup.shows(false, "addr", "192.168.0.254/24")
+		if !master.holds() {
 			t.Fatalf("%s: the outer address has not moved", what)
 		}
 	}
