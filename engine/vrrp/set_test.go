@@ -236,3 +236,17 @@ func TestOnlyAnnouncedAddressesAreWithdrawnAtTheEnd(t *testing.T) {
 		})
 	}
 }
+
+// A reload can race with the shutdown. Its declaration must start nothing, because nobody would stop it.
+func TestASetThatHasStoppedIgnoresDeclarations(t *testing.T) {
+	withLoneDirector(t, func(l *lone) {
+		l.stop()
+		l.settle()
+
+		l.Declare([]Spec{l.spec("web", 7)})
+
+		if got := l.Status(); len(got) != 0 {
+			t.Errorf("got the instances %v, want none", got)
+		}
+	})
+}

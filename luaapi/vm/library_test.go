@@ -68,8 +68,19 @@ func TestLibraries(t *testing.T) {
 		{"a coroutine resumes itself", "local co co = coroutine.create(function() return coroutine.resume(co) end) print(coroutine.resume(co))", "true\tfalse\tcannot resume running coroutine"},
 		{"a dead coroutine", "local f = coroutine.wrap(function() end) f() print(pcall(f))", "false\tcannot resume dead coroutine"},
 		{"an error in a coroutine", "print(coroutine.resume(coroutine.create(function() error('e') end))) print(type(select(2, pcall(coroutine.wrap(function() error({1}) end)))))", "false\tt.lua:1: e; table"},
-		{"a yield that cannot be", "print(pcall(coroutine.yield)) print(coroutine.wrap(function() return pcall(coroutine.yield) end)()) print(coroutine.wrap(function() local t = setmetatable({}, {__index = function() coroutine.yield() end}) return pcall(function() return t.x end) end)())",
-			"false\tattempt to yield from outside a coroutine; false\tattempt to yield across pcall, a metamethod, an iterator or a callback; false\tt.lua:1: attempt to yield across pcall, a metamethod, an iterator or a callback"},
+		{"a yield outside a coroutine", "print(pcall(coroutine.yield))", "false\tattempt to yield from outside a coroutine"},
+		{
+			"a yield across pcall",
+			"print(coroutine.wrap(function() return pcall(coroutine.yield) end)())",
+			"false\tattempt to yield across pcall, a metamethod, an iterator or a callback",
+		},
+		{
+			// A pcall around the metamethod would make the yield fail for another reason.
+			"a yield across a metamethod",
+			"local t = setmetatable({}, { __index = function() coroutine.yield() end }) " +
+				"print(coroutine.resume(coroutine.create(function() return t.x end)))",
+			"false\tt.lua:1: attempt to yield across pcall, a metamethod, an iterator or a callback",
+		},
 		{"coroutines inside each other are bounded", "local function f() return coroutine.wrap(f)() end print(pcall(f))", "false\tt.lua:1: stack overflow (more than 190 protected calls or coroutines inside each other)"},
 		{"pcall inside pcall is bounded", "local n = 0 local function f() n = n + 1 local ok, e = pcall(f) if not ok then error(e, 0) end end print(pcall(f)) print(n)", "false\tt.lua:1: stack overflow (more than 190 protected calls or coroutines inside each other); 190"},
 		{"recursion is bounded", "local function f() return 1 + f() end print(pcall(f))", "false\tt.lua:1: stack overflow (more than 20000 calls inside each other: does a function call itself without end?)"},

@@ -1,0 +1,57 @@
+package charge
+
+import (
+	"net/netip"
+	"testing"
+
+	"luavs/engine/vrrp"
+	"luavs/ipvs"
+	"luavs/luaapi/host"
+)
+
+func TestWhoIsInChargeWithoutACluster(t *testing.T) {
+	service := ipvs.ServiceKey{Addr: netip.MustParseAddrPort("10.0.0.1:80")}
+	ownVIP := []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.1/24")}}
+	otherVIP := []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.2/24")}}
+	peer := netip.MustParseAddr("10.0.0.12")
+	tests := []struct {
+		name     string
+		vip      vrrp.Status
+		place    Place
+		basis    Basis
+		isBackup bool
+	}{
+		{"the master of the VIP", vrrp.Status{ID: 1, Addresses: ownVIP, State: vrrp.Master}, Here, VRRP, false},
+		{"a backup", vrrp.Status{ID: 1, Addresses: ownVIP, State: vrrp.Backup, Master: peer}, Elsewhere, VRRP, true},
+		{"a backup that hears no master", vrrp.Status{ID: 1, Addresses: ownVIP, State: vrrp.Backup}, Unknown, VRRP, true},
+		{"the master of another VIP", vrrp.Status{ID: 1, Addresses: otherVIP, State: vrrp.Master}, Here, Alone, false},
+		{"an announced VIP", vrrp.Status{Addresses: ownVIP, State: vrrp.Master}, Here, Alone, false},
+		{"a withdrawn VIP", vrrp.Status{Addresses: ownVIP, State: vrrp.Backup}, Here, Alone, true},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			director := &host.Host{VIPs: func() []vrrp.Status { return []vrrp.Status{test.vip} }}
+
+			results := Ask(t.Context(), director, "job")
+
+			answer := results.For(service)
+			if answer.Place != test.place {
+				t.Errorf("got the place %v, want %v", answer.Place, test.place)
+			}
+			if answer.Basis != test.basis {
+				t.Errorf("got the basis %v, want %v", answer.Basis, test.basis)
+			}
+			if isBackup := results.BackupOf(service) != ""; isBackup != test.isBackup {
+				t.Errorf("is a backup: got %v, want %v", isBackup, test.isBackup)
+			}
+		})
+	}
+}
+
+func TestADirectorWithoutVIPsIsInChargeOfEverything(t *testing.T) {
+	got := Ask(t.Context(), &host.Host{}, "job").For(ipvs.ServiceKey{})
+
+	if want := (Answer{Place: Here, Basis: Alone}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
