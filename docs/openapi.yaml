@@ -393,6 +393,7 @@ components:
       properties:
         service: {type: string, description: "The virtual server, such as `tcp 10.0.0.1:80`."}
         server: {type: string, description: "The server's address and port."}
+        name: {type: string, description: "The server's name, or else its address."}
         state: {$ref: "#/components/schemas/State"}
         reason: {type: string, description: "Why it has this state."}
         active_connections: {type: integer, description: "Its active connections at the last reading of the kernel."}

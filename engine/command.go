@@ -50,6 +50,7 @@ type Order struct {
 type Ordered struct {
 	Service string       `json:"service"`
 	Server  string       `json:"server"` // its address
+	Name    string       `json:"name,omitempty"`
 	State   health.State `json:"state"`
 	Reason  string       `json:"reason"`
 	Active  uint32       `json:"active_connections"` // at the last reading
@@ -174,7 +175,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 
 // current returns the server as it is now, for the operator.
 func (s commandTarget) current() Ordered {
-	now := Ordered{Service: s.Service, Server: s.Addr}
+	now := Ordered{Service: s.Service, Server: s.Addr, Name: s.Server}
 	var v *model.ServiceView
 	s.loop.read(context.Background(), func() {
 		if of := s.loop.services.declared[s.key.service]; of != nil {

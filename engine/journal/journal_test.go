@@ -77,7 +77,8 @@ func TestEachServerOfALargeEntryIsFound(t *testing.T) {
 		j.UseKeeper(d)
 		expect(t, j, Query{}, "web0 in shop, web1 in shop, web2 in shop and 28 more went down: refused|31 changes, most recently: blog has 0")
 		expect(t, j, Query{Server: "web25"}, "web25 in shop, web0 in shop, web1 in shop and 28 more went down: refused|30 changes, most recently: shop has 0")
-		expect(t, j, Query{Service: "blog"}, "db in blog, web0 in shop, web1 in shop and 28 more went down: refused|blog has 0")
+		expect(t, j, Query{Service: "blog"}, "db in blog went down: refused|blog has 0")
+		expect(t, j, Query{Service: "shop"}, "web0 in shop, web1 in shop, web2 in shop and 27 more went down: refused|30 changes, most recently: shop has 0")
 		expect(t, j, Query{Within: &[]Subject{blog}}, "db in blog went down: refused|")
 	})
 }

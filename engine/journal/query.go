@@ -41,7 +41,9 @@ func (j *Journal) Find(q Query) Found {
 		if q.Limit > 0 && len(found.Entries) == q.Limit {
 			break
 		}
+		whole := r // focus shortens the lists of r.
 		if q.restrict(&r) && (q.Service == "" && q.Server == "" || r.focus(q.selects)) {
+			q.dropOtherServices(&r, whole)
 			found.Entries = append(found.Entries, r.Entry)
 		}
 	}
@@ -78,4 +80,15 @@ func (q Query) restrict(r *record) bool {
 	named := min(maxNamed, len(visible))
 	r.Subjects, r.Others = visible[:named], visible[named:]
 	return named > 0
+}
+
+// dropOtherServices removes the subjects of other virtual servers than the one in the query from a focused record. It
+// counts the remaining ones in the whole record, because an entry names only its first subjects.
+func (q Query) dropOtherServices(focused *record, whole record) {
+	isOther := func(s Subject) bool { return !s.IsService(q.Service) }
+	if q.Service == "" || !slices.ContainsFunc(whole.subjects(), isOther) {
+		return
+	}
+	focused.Subjects = slices.DeleteFunc(focused.Subjects, isOther)
+	focused.Count = len(slices.DeleteFunc(whole.subjects(), isOther))
 }

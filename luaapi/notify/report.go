@@ -141,7 +141,7 @@ func (r *report) sumUp(changes []change) Message {
 		m.Subject += "; " + endings[0]
 	}
 	if open := len(r.own.now) + len(r.shared.now) + len(r.pair.now); open > 0 {
-		all = append(all, "", fmt.Sprintf("Still open: %s. Run luavs status for details.", outlook.Count(open, "problem")))
+		all = append(all, "", fmt.Sprintf("LuaVS now has %s in total. Run luavs status for details.", outlook.Count(open, "open problem")))
 	}
 	m.Text = strings.Join(all, "\n")
 	return m

@@ -73,10 +73,10 @@ var days = []struct {
 		w.order(engine.Order{Do: engine.DoMaintenance, Server: "wiki1", By: "maria", Why: "new disk", For: "2m"})
 	}, `
 2m55s chat: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME): planned work leaves 0 of 1 server up; wiki1 in maintenance by maria: new disk
-  Still open: 1 problem. Run luavs status for details.
+  LuaVS now has 1 open problem in total. Run luavs status for details.
 4m58s chat: Resolved: wiki serves its clients again
 2m55s pager: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME): planned work leaves 0 of 1 server up; wiki1 in maintenance by maria: new disk
-  Still open: 1 problem. Run luavs status for details.
+  LuaVS now has 1 open problem in total. Run luavs status for details.
 4m58s pager: Resolved: wiki serves its clients again`},
 
 	{"Wednesday: a server flaps for eight minutes", func(w week) {
@@ -88,13 +88,13 @@ var days = []struct {
 		}
 	}, `
 18s chat: web2 down in api, www: connection refused
-  Still open: 2 problems. Run luavs status for details.
+  LuaVS now has 2 open problems in total. Run luavs status for details.
 1m18s chat: Resolved: web2 up again in api, www
 2m18s chat: web2 down in api, www: connection refused
-  Still open: 2 problems. Run luavs status for details.
+  LuaVS now has 2 open problems in total. Run luavs status for details.
 3m18s chat: web2 flapping in api, www: at least 5 outages, at most 5m apart
     (server-flapping) luavs events shows each failure. Set hold_down to keep a flapping server out for longer.
-  Still open: 4 problems. Run luavs status for details.
+  LuaVS now has 4 open problems in total. Run luavs status for details.
 12m40s chat: Resolved: web2 up again in api, www
   Resolved: web2 no longer affected by server-flapping in api, www`},
 
@@ -112,7 +112,7 @@ var days = []struct {
 		w.mend("web3")
 	}, `
 18s chat: web3 down in api, www: connection refused
-  Still open: 2 problems. Run luavs status for details.
+  LuaVS now has 2 open problems in total. Run luavs status for details.
 4m15s chat: Resolved: web3 up again in api, www`},
 
 	{"Saturday: the chat is down, and misses a short outage of the wiki", func(w week) {
@@ -130,7 +130,7 @@ var days = []struct {
 5m13s chat: Delivered late, and already resolved: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME): 0 of 1 server up; wiki1 down: connection refused
   Resolved: wiki serves its clients again
 13s pager: wiki has no server in rotation (tcp 10.0.0.2:80, since TIME): 0 of 1 server up; wiki1 down: connection refused
-  Still open: 1 problem. Run luavs status for details.
+  LuaVS now has 1 open problem in total. Run luavs status for details.
 1m15s pager: Resolved: wiki serves its clients again`},
 
 	{"Sunday: a machine fails, and the others collapse under its load", func(w week) {
@@ -143,18 +143,18 @@ var days = []struct {
 		w.mend("web3")
 	}, `
 18s chat: web1 down in api, www: connection refused
-  Still open: 2 problems. Run luavs status for details.
+  LuaVS now has 2 open problems in total. Run luavs status for details.
 40s chat: www, api have no server in rotation
     www has no server in rotation (tcp 10.0.0.1:80, since TIME): 0 of 3 servers up; web1, web2, web3 down: connection refused
     api has no server in rotation (tcp 10.0.0.1:8080, since TIME): 0 of 3 servers up; web1, web2, web3 down: connection refused
   web2, web3 down in api, www: connection refused
-  Still open: 8 problems. Run luavs status for details.
+  LuaVS now has 8 open problems in total. Run luavs status for details.
 3m40s chat: Resolved: api, www serve their clients again
   Resolved: web1, web2, web3 up again in api, www
 40s pager: www, api have no server in rotation
     www has no server in rotation (tcp 10.0.0.1:80, since TIME): 0 of 3 servers up; web1, web2, web3 down: connection refused
     api has no server in rotation (tcp 10.0.0.1:8080, since TIME): 0 of 3 servers up; web1, web2, web3 down: connection refused
-  Still open: 2 problems. Run luavs status for details.
+  LuaVS now has 2 open problems in total. Run luavs status for details.
 3m40s pager: Resolved: api, www serve their clients again`},
 }
 

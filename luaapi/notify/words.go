@@ -90,7 +90,7 @@ func end(a alert) line {
 	case a.Service != "":
 		return line{name: name, whom: []string{subject}, what: "no longer affected by " + string(name)}
 	}
-	return line{name: name, whom: []string{string(name)}, what: "is resolved; it was: " + a.Summary}
+	return line{name: name, whom: []string{string(name)}, what: "has cleared. The alert was: " + a.Summary}
 }
 
 // dismissal returns the line for a problem that a policy has silenced.

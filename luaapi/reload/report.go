@@ -53,7 +53,7 @@ func (s *Set) withActiveVersion(path string, err error) error {
 	if p == nil {
 		return err
 	}
-	return fmt.Errorf("%w\n%s: the version of %s stays active", err, path, p.src.since.Format("2006-01-02 15:04:05 MST"))
+	return fmt.Errorf("%w\n%s: still running the last good version, loaded %s", err, path, p.src.since.Format("2006-01-02 15:04:05 MST"))
 }
 
 // logProblem logs each line of the error of a path.

@@ -92,7 +92,7 @@ func TestStartUsesTheLastGoodVersion(t *testing.T) {
 				}
 			}
 			err := d.set.Reload(t.Context())
-			want := "b.lua: the version of " + since.Format(time.DateTime)
+			want := "b.lua: still running the last good version, loaded " + since.Format(time.DateTime)
 			if err == nil || !strings.Contains(err.Error(), tt.problem) || !strings.Contains(err.Error(), want) {
 				t.Errorf("Reload: got %v, want %q and %q", err, tt.problem, want)
 			}

@@ -130,7 +130,7 @@ func weightsIgnored(s subject) string {
 	if !s.anyServer(differs) {
 		return ""
 	}
-	return s.becauseOfScheduler("the difference in weight")
+	return s.becauseOfScheduler("giving servers different weights")
 }
 
 func degradedWeightIgnored(s subject) string {

@@ -159,3 +159,13 @@ func TestAFailureOutlastsAReload(t *testing.T) {
 		}
 	})
 }
+
+func TestAFailedJobIsDescribedByItsName(t *testing.T) {
+	job := status.JobStatus{Name: "report"}
+	job.Last.Error = "site.lua:25: no disk"
+	ofFunction := model.NewProblem(model.ProblemFunctionFailed, "every report at site.lua:25 failed: site.lua:25: no disk")
+
+	if got, want := failureText(job, ofFunction), "job report failed: site.lua:25: no disk"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -109,6 +109,15 @@ func hasFailed(j status.JobStatus) bool {
 	return j.Last.Result == status.JobFailed || j.Last.Result == status.JobTimeout
 }
 
+// failureText describes the failure of a job by its name. The problem of its function names it by file and line, which
+// the error repeats.
+func failureText(j status.JobStatus, ofFunction model.Problem) string {
+	if j.Last.Error == "" {
+		return ofFunction.Evidence
+	}
+	return fmt.Sprintf("job %s failed: %s", j.Name, j.Last.Error)
+}
+
 func failedBefore(j status.JobStatus) string {
 	return fmt.Sprintf("job %s failed in its last run, before the latest reload or restart: %s; retry it with luavs jobs --run %[1]s", j.Name, j.Last.Error)
 }
@@ -122,7 +131,7 @@ func (s *Set) WithProblems(ofConfig []model.Problem, activated, now time.Time) [
 		at := slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == model.ProblemFunctionFailed && p.Part == j.Name })
 		switch {
 		case at >= 0:
-			all[at] = model.NewProblem(model.ProblemJobFailed, all[at].Evidence).About(j.Tracking.ID)
+			all[at] = model.NewProblem(model.ProblemJobFailed, failureText(last, all[at])).About(j.Tracking.ID)
 		case hasFailed(last) && last.Last.Started.Before(activated):
 			all = append(all, model.NewProblem(model.ProblemJobFailed, failedBefore(last)).About(j.Tracking.ID))
 		}

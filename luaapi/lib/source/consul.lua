@@ -28,6 +28,10 @@ local ADVICE = {
   [429] = LIMIT_ADVICE .. ", or at a rate limit",
 }
 
+-- The sources whose last request was closed without a response. Older agents do that to every connection beyond their
+-- limit, whereas an agent that stops does it once, so only a repetition gets LIMIT_ADVICE.
+local was_closed = {}
+
 local HTTP_FIELDS = { "bearer", "bearer_file", "roots", "certificate", "key", "server_name", "min_version", "proxy" }
 
 ---Returns a JSON array or object, or an empty one in place of null.
@@ -144,10 +148,10 @@ local function query(o, index)
   end
 
   local res, reason = http.get(o.address .. "/v1/health/service/" .. url.escape(o.service), request)
-  if not res then -- older agents close a connection beyond their limit without a response
-    local closed = reason:find("EOF$") or reason:find("reset by peer") or reason:find("closed idle connection")
-    return nil, reason .. (closed and LIMIT_ADVICE or "")
-  end
+  local closed = not res and (reason:find("EOF$") or reason:find("reset by peer") or reason:find("closed idle connection"))
+  local closed_again = closed and was_closed[o]
+  was_closed[o] = closed or nil
+  if not res then return nil, reason .. (closed_again and LIMIT_ADVICE or "") end
   if res.status == 200 then return res end
   local message = res.body:sub(1, 200):match("[^\r\n]*")
   return nil, ("Consul responded with status %d: %s%s"):format(res.status, message, ADVICE[res.status] or "")

@@ -16,7 +16,7 @@ test("one message for one cause, and one when it is over, also after a reload an
   t:wait "5m"
   t:server("web1"):recovers()
   t:wait "30s"
-  t:expect_called("notify.mail", { subject = "Resolved: shop serves its clients again", text = "Still open: 1 problem" }, 1)
+  t:expect_called("notify.mail", { subject = "Resolved: shop serves its clients again", text = "LuaVS now has 1 open problem in total" }, 1)
   t:expect_called("notify.mail", {}, 2)
   t:expect_called("http.post", {}, 1)
   t:expect_logged "called with a resolved"

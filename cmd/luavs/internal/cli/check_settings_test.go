@@ -67,7 +67,7 @@ func TestSettingsWithoutEffect(t *testing.T) {
 		`scheduler = "rr", policy = policy.canary { share = "0%" }, one(), two()`:                              "weighting by the policy",
 		`scheduler = "lc", policy = policy.weighted(function() return 1 end), one(), two()`:                    "weighting by the policy",
 		`policy = policy.weighted(function() return 1 end), one(), two()`:                                      "",
-		`scheduler = "rr", one(heavy), two()`:                                                                  "difference in weight",
+		`scheduler = "rr", one(heavy), two()`:                                                                  "giving servers different weights has no effect",
 		`scheduler = "rr", one { weight = 0 }, two(heavy)`:                                                     "",
 		`scheduler = "rr", policy = policy.haproxy { stick = true }, one(heavy), two()`:                        "",
 		`scheduler = "rr", check = slow "50%", one(heavy), two(heavy)`:                                         "degraded_weight has no effect, because the scheduler rr",

@@ -135,7 +135,7 @@ func TestKernelBootWithABrokenPolicy(t *testing.T) {
 		return err == nil && len(status.Problems) > 0
 	})
 	out, err := luavs("status", "--listen", d.socket).CombinedOutput()
-	for _, want := range []string{"NOT APPLIED", "b.lua:2: ", "b.lua: the version of 20", "d.lua:1: "} {
+	for _, want := range []string{"NOT APPLIED", "b.lua:2: ", "b.lua: still running the last good version, loaded 20", "d.lua:1: "} {
 		if err != nil || !strings.Contains(string(out), want) {
 			t.Errorf("the status lacks %q: %v\n%s", want, err, out)
 		}
