@@ -991,6 +991,7 @@ components:
       required: [host, now, outlook, rows, more, events]
       properties:
         host: {type: string, description: "The director's host name."}
+        director: {type: string, description: "The value of `--director`."}
         now: {type: string, format: date-time, description: "The time on the director."}
         outlook: {$ref: "#/components/schemas/Outlook"}
         vips: {type: array, items: {$ref: "#/components/schemas/VIP"}, description: "Each `vrrp` and `announce`."}
@@ -1087,6 +1088,7 @@ components:
         names: {type: array, items: {type: string}, description: "The names of the first three."}
         count: {type: integer, description: "How many there are."}
         since: {type: string, format: date-time, description: "When the first of them entered the state."}
+        latest: {type: string, format: date-time, description: "When the last of them got this state."}
         reason: {type: string, description: "The reason."}
         by: {type: string, description: "Who took them out."}
         drained: {type: boolean, description: "They are draining, and have left the IPVS table."}
@@ -1101,6 +1103,7 @@ components:
         at: {type: string, format: date-time, description: "When it happened."}
         kind: {$ref: "#/components/schemas/EventKind"}
         text: {type: string, description: "What happened and why."}
+        brief: {type: string, description: "`text` with only the first of several subjects."}
         did: {type: string, description: "What LuaVS changed in the kernel."}
 
     History:

@@ -23,6 +23,7 @@ func (s *Server) scopeOf(ctx context.Context, names *[]string) (scope, error) {
 	}
 	// This lists what is visible, so that a new field of the status stays hidden until it is added here.
 	visible := status.Status{Policies: []status.PolicyStatus{}, Problems: []string{}, Share: membership(all.Share), Now: all.Now, Host: all.Host, Version: all.Version}
+	visible.Director = all.Director
 	var subjects []journal.Subject
 	err = all.Each(func(p *status.PolicyStatus, service status.ServiceStatus) {
 		subject := journal.Subject{Service: service.Service, Name: service.Name}

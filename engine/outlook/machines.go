@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/health"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 )
@@ -19,6 +20,7 @@ type Machine struct {
 
 	servers int
 	since   time.Time // of the oldest problem
+	latest  time.Time // of the newest problem
 }
 
 // FailedMachines returns the machines behind some problems of real servers, by the Addr of each of their problems.
@@ -59,6 +61,7 @@ func newMachine(ip netip.Addr, problems []model.Problem) *Machine {
 		if p.Since.Before(m.since) {
 			m.since = p.Since
 		}
+		m.latest = later(m.latest, p.Since)
 	}
 	names, given = distinct(names), distinct(given)
 	m.Services, m.Reason = distinct(m.Services), check.ShortList(distinct(reasons), maxReasons, "; ")
@@ -78,7 +81,29 @@ func distinct(texts []string) []string {
 
 // text returns a sentence such as "web1 down in blog, shop for 4m: connection refused".
 func (m *Machine) text(now time.Time) string {
-	return fmt.Sprintf("%s down in %s for %s: %s", m.Name, journal.List(m.Services, len(m.Services)), Age(now.Sub(m.since)), m.Reason)
+	return fmt.Sprintf("%s down in %s for %s: %s", m.Name, journal.List(m.Services, len(m.Services)), ageRange(m.since, m.latest, now), m.Reason)
+}
+
+// A machineCounter has the IP address of each server that is down, by the reason.
+type machineCounter map[string][]netip.Addr
+
+func (c machineCounter) add(all []model.Problem) {
+	for _, p := range all {
+		if ip := machineOf(p); p.Name == model.ProblemServerDown && ip.IsValid() {
+			c[p.Evidence] = append(c[p.Evidence], ip)
+		}
+	}
+}
+
+// serversText counts the servers of a trouble, and also their machines if those are fewer: a machine is one server
+// in each of its virtual servers.
+func (c machineCounter) serversText(t Trouble) string {
+	ips := c[t.Reason]
+	machines := len(slices.Compact(slices.SortedFunc(slices.Values(ips), netip.Addr.Compare)))
+	if t.State != health.StateDown || len(ips) != t.Count || machines == t.Count {
+		return Count(t.Count, "server")
+	}
+	return Count(t.Count, "server") + " on " + Count(machines, "machine")
 }
 
 // downServers collects the servers that are down, as long as they are on so few machines that a verdict can name each.

@@ -22,6 +22,9 @@ func TestAFailedMachineIsNamedOnce(t *testing.T) {
 		"web0 down in a, b, c and 1 more for 4m: refused; web1 in e down for 4m: refused": func(i int) (string, string) {
 			return fmt.Sprint("web", i/4), fmt.Sprintf("192.168.0.%d:80", i/4)
 		},
+		"5 servers on 4 machines down for 4m: refused": func(i int) (string, string) {
+			return fmt.Sprint("web", i%4), fmt.Sprintf("192.168.0.%d:80", i%4)
+		},
 		"5 servers down for 4m: refused": func(i int) (string, string) {
 			return fmt.Sprint("web", i), fmt.Sprintf("192.168.0.%d:80", i)
 		},

@@ -77,7 +77,7 @@ func TestVerdicts(t *testing.T) {
 		"bad: b is on its sorry server. b1, b2, b3 and 2 more down for 4m: refused":                             site(".x", "xxxxxS"),
 		"bad: a has no server in rotation. a1 down for 4m: refused":                                             site("0"),
 		"bad: a has no server in rotation. a1 draining for 4m by maria: disk":                                   site("v"),
-		"bad: a has lost its quorum. a2 down for 4m: refused":                                                   site(".xQ"),
+		"bad: a has too few servers up. a2 down for 4m: refused":                                                site(".xQ"),
 		"bad: a sends clients to servers that are down. a1 down for 4m: refused":                                site("X"),
 		"bad: Clients of 2 virtual servers are affected. 2 servers down for 4m: refused":                        site("x", "xSQ"),
 		"bad: No server responds to this director. none for 4s":                                                 isolated,
@@ -125,5 +125,21 @@ func TestGroupsOfProblemsAreBounded(t *testing.T) {
 	groups := GroupProblems(append(all, model.NewProblem(model.ProblemStateLost, "all")))
 	if len(groups) != maxCauses+2 || groups[0].Line() != "web0, web1 cannot be checked: error 0" || groups[maxCauses].Count != 90 {
 		t.Errorf("got %+v", groups)
+	}
+}
+
+func TestServersThatFailedAtDifferentTimesGetARangeOfAges(t *testing.T) {
+	for want, s := range map[string]status.Status{
+		"a2, a3 down for 4s to 4m: refused":    site(".xx"),
+		"3 servers down for 4s to 4m: refused": site(".x", ".xx"),
+	} {
+		services := s.Policies[0].Services
+		services[len(services)-1].Servers[2].Since = now.Add(-4 * time.Second)
+
+		v, _ := Look(status.StreamOf(s), nil, Query{})
+
+		if got := v.Outlook.Text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -31,14 +31,14 @@ func ShareText(s *share.Status) string {
 }
 
 var peerStateTexts = map[share.PeerState]string{
-	share.PeerAgrees:      "agrees",
+	share.PeerAgrees:      "is in sync",
 	share.PeerBehind:      "is catching up",
 	share.PeerStopped:     "has stopped",
 	share.PeerUnreachable: "is unreachable",
 	share.PeerRejects:     "rejects this director",
 }
 
-// peersText returns a line such as "share: this is lb1; its peer lb2 at 10.0.0.3 agrees".
+// peersText returns a line such as "share: this is lb1; its peer lb2 at 10.0.0.3 is in sync".
 func peersText(s *share.Status) string {
 	text := "share: this is " + s.Name
 	for _, p := range s.Peers {

@@ -27,6 +27,24 @@ func Age(d time.Duration) string {
 	return fmt.Sprintf("%dd", d/(24*time.Hour))
 }
 
+// ageRange returns how long several things have lasted, such as "4s to 87s". It gives only the age of the earliest if
+// the latest is within a tenth of that, or is unknown because an older daemon does not send it.
+func ageRange(earliest, latest, now time.Time) string {
+	longest, shortest := now.Sub(earliest), now.Sub(latest)
+	isAlike := Age(shortest) == Age(longest) || longest-shortest <= longest/10
+	if latest.IsZero() || isAlike {
+		return Age(longest)
+	}
+	return Age(shortest) + " to " + Age(longest)
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
 // compareNames orders names as people do, with site-9 before site-109.
 func compareNames(a, b string) int {
 	for a != "" && b != "" {

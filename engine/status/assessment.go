@@ -55,7 +55,15 @@ func (s ServerStatus) StateSince() time.Time {
 	if s.Suspect != nil {
 		return s.Suspect.Since
 	}
+	hasOlderMark := s.Mark != nil && !s.Mark.Since.IsZero() && s.Mark.Since.Before(s.Since)
+	if hasOlderMark && s.isKeptOut() {
+		return s.Mark.Since // A drain or maintenance outlasts a restart, whereas Since begins anew.
+	}
 	return s.Since
+}
+
+func (s ServerStatus) isKeptOut() bool {
+	return s.State == health.StateDraining || s.State == health.StateMaintenance
 }
 
 // StateReason returns the reason for [ServerStatus.StateText].

@@ -30,9 +30,12 @@ const sideFrom = 140
 // The header shows so many problems and hints.
 const maxProblems, maxHints = 3, 2
 
+// With fewer than roomyFrom lines, the header leaves advice and hints to luavs status, so that the list has room.
+const roomyFrom = 32
+
 // draw returns s.height lines of s.width columns. paint gives a text a style.
 func (s *screen) draw(paint func(style, text string) string) []string {
-	cell := func(l line, columns int) string { return paint(l.style, fit(l.text, columns)) }
+	cell := func(l line, columns int) string { return paint(l.style, fit(shorten(l.text, columns), columns)) }
 	var all []string
 	add := func(lines ...line) {
 		for _, l := range lines {
@@ -43,12 +46,12 @@ func (s *screen) draw(paint func(style, text string) string) []string {
 	height := max(2, s.height-len(all)-1)
 	if s.width >= sideFrom {
 		listWidth := s.width * 2 / 3
-		side := fill(s.journal(true), height)
+		side := fill(s.journal(s.width-listWidth-3), height)
 		for i, l := range fill(s.scrolled(s.list(listWidth), height), height) {
 			all = append(all, cell(l, listWidth)+" | "+cell(side[i], s.width-listWidth-3))
 		}
 	} else {
-		add(fill(slices.Concat(s.scrolled(s.list(s.width), height-height/3), []line{{}}, s.journal(false)), height)...)
+		add(fill(slices.Concat(s.scrolled(s.list(s.width), height-height/3), []line{{}}, s.journal(s.width)), height)...)
 	}
 	all = all[:min(len(all), max(0, s.height-1))]
 	add(s.footer())
@@ -64,7 +67,7 @@ func (s *screen) header() []line {
 	} else if s.held {
 		state = "paused at"
 	}
-	right := fmt.Sprintf(" %.20s %s %s", s.view.Host, state, s.view.Now.Format(time.TimeOnly))
+	right := fmt.Sprintf(" %.20s %s %s", cmp.Or(s.view.Director, s.view.Host), state, s.view.Now.Format(time.TimeOnly))
 	title := marked("", string(o.Condition), fit(o.Title, max(30, s.width-2-len(right)))+right)
 	title.style = cmp.Or(title.style, bold)
 	t := o.Totals
@@ -75,9 +78,13 @@ func (s *screen) header() []line {
 		all = append(all, line{text: "  " + o.Text}.wrapped(s.width)...)
 	}
 	all = append(all, line{text: totals})
-	all = append(all, problemLines(o.Open)...)
-	for _, hint := range o.Hints[:min(maxHints, len(o.Hints))] {
-		all = append(all, line{text: "  " + hint})
+	isRoomy := s.height >= roomyFrom
+	problems := problemLines(o.Open, isRoomy)
+	all = append(all, problems...)
+	if isRoomy || len(problems) == 0 {
+		for _, hint := range o.Hints[:min(maxHints, len(o.Hints))] {
+			all = append(all, line{text: "  " + hint})
+		}
 	}
 	for _, vip := range o.VIPs[:min(3, len(o.VIPs))] {
 		all = append(all, line{text: "  " + vip})
@@ -88,8 +95,8 @@ func (s *screen) header() []line {
 	return append(all, line{})
 }
 
-// problemLines returns the first problems with what to do. Those of virtual servers are shown in their rows.
-func problemLines(open []outlook.ProblemGroup) (all []line) {
+// problemLines returns the first problems. Those of virtual servers are shown in their rows.
+func problemLines(open []outlook.ProblemGroup, withAdvice bool) (all []line) {
 	open = slices.DeleteFunc(slices.Clone(open), func(g outlook.ProblemGroup) bool { return g.Service != "" })
 	for _, g := range open[:min(maxProblems, len(open))] {
 		kind := "warn"
@@ -101,7 +108,10 @@ func problemLines(open []outlook.ProblemGroup) (all []line) {
 		if of := cmp.Or(g.VIP, g.Policy); of != "" {
 			text = string(g.Name) + " of " + of + ": " + evidence
 		}
-		all = append(all, marked("  ", kind, text), line{text: "    " + outlook.Remedy(g.Problem)})
+		all = append(all, marked("  ", kind, text))
+		if withAdvice {
+			all = append(all, line{text: "    " + outlook.Remedy(g.Problem)})
+		}
 	}
 	if len(open) > maxProblems {
 		all = append(all, line{text: "  " + check.AndMore(len(open)-maxProblems) + "; see luavs status"})
@@ -162,7 +172,9 @@ func (s *screen) list(columns int) (all []line) {
 	return s.services(columns)
 }
 
-func (s *screen) journal(narrow bool) []line {
+// journal returns the event history. An event that does not fit its line names only its first server and is wrapped,
+// so that what has happened stays visible after long names.
+func (s *screen) journal(columns int) []line {
 	const layout = "Monday 2 January"
 	all, day := []line{{text: "WHAT HAPPENED", style: bold}}, s.view.Now.Format(layout)
 	for _, e := range s.view.Events {
@@ -170,8 +182,13 @@ func (s *screen) journal(narrow bool) []line {
 			day = e.At.Format(layout)
 			all = append(all, line{text: day})
 		}
-		all = append(all, line{text: marked(e.At.Format("15:04 "), string(e.Kind), e.Text).text})
-		if e.Did != "" && narrow {
+		prefix := marked(e.At.Format("15:04 "), string(e.Kind), "").text
+		text := e.Text
+		if widthOf(prefix+text) > columns {
+			text = cmp.Or(e.Brief, text)
+		}
+		all = append(all, line{text: prefix + text}.wrapped(columns)...)
+		if e.Did != "" && s.width >= sideFrom {
 			all = append(all, line{text: "        " + e.Did})
 		} else if e.Did != "" {
 			all[len(all)-1].text += "; " + e.Did

@@ -85,3 +85,25 @@ func TestTheLinesOfAProblemStayApart(t *testing.T) {
 		t.Errorf("want %q in\n%s", want, drawn)
 	}
 }
+
+func TestASmallTerminalShowsWhatMatters(t *testing.T) {
+	s := screen{width: 80, height: 24}
+	s.view.Host, s.view.Director = "machine7", "lb1"
+	problem := model.Problem{Name: "job-failed", Evidence: strings.Repeat("failure ", 20), Advice: "Retry it."}
+	s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: problem}}
+	s.view.Events = []outlook.Event{{
+		Text:  longName(1) + ", " + longName(2) + " in shop went down: connection refused",
+		Brief: longName(1) + " in shop and 1 more went down: connection refused",
+	}}
+
+	drawn := drawnText(&s)
+
+	for _, want := range []string{"lb1 live", "failure ...", "and 1 more went down: connection refused"} {
+		if !strings.Contains(drawn, want) {
+			t.Errorf("want %q in\n%s", want, drawn)
+		}
+	}
+	if strings.Contains(drawn, problem.Advice) {
+		t.Errorf("advice takes a line from the list:\n%s", drawn)
+	}
+}

@@ -57,6 +57,20 @@ func fit(text string, columns int) string {
 	return b.String() + strings.Repeat(" ", max(0, columns))
 }
 
+// shorten cuts a text that is too wide after a word, and marks the cut. It leaves a single long word to [fit].
+func shorten(text string, columns int) string {
+	const ellipsis = "..."
+	if widthOf(strings.TrimRight(text, " ")) <= columns {
+		return text
+	}
+	start := fit(text, columns-len(ellipsis))
+	end := strings.LastIndexByte(start, ' ')
+	if end < len(start)/2 {
+		return text
+	}
+	return start[:end+1] + ellipsis
+}
+
 // maxWrapped is how many lines one text may take. The rest of it is cut off.
 const maxWrapped = 3
 

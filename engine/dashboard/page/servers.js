@@ -8,7 +8,8 @@ const STATE_SHAPES = {
 };
 
 const checkTime = (s) => Math.max(0, ...s.checks.map((c) => c.took_ms));
-const stateSince = (s) => (s.suspect ?? s).since;
+const hasOlderMark = (s) => s.mark && new Date(s.mark.since) < new Date(s.since); // A mark outlasts a restart.
+const stateSince = (s) => (s.suspect ?? (hasOlderMark(s) ? s.mark : s)).since;
 
 const stateReason = (s) => s.suspect?.reason ?? (s.mark?.by ? `by ${s.mark.by}: ${s.reason}` : s.reason);
 const isHealthy = (s) => ["up", "standby", "no checks"].includes(s.shown);

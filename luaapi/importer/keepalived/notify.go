@@ -122,6 +122,7 @@ func (c *converter) script(e *entry) result {
 		return disabledShellLine
 	}
 	c.allow(command)
+	c.scripts.hasHooks = true
 	made := remarkOn(command)
 	user := ""
 	if len(behind) > 0 {

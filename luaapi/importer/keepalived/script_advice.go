@@ -38,6 +38,7 @@ type scriptSurvey struct {
 	variables       []string        // of the environment, which scripts seem to read
 	hasUnread       bool            // this machine lacks a script, or cannot read it
 	usesDefaultUser bool
+	hasHooks        bool // a script reacts to events, and so probably changes the system
 }
 
 // survey records the facts about a command. The user may be empty.
@@ -111,6 +112,11 @@ func (c *converter) adviseScripts() {
 	}
 	if s.hasUnread && c.vrrp {
 		say("if a script stops keepalived to fail over, %s", c.yieldAdvice())
+	}
+	if !s.hasHooks {
+		say("the systemd unit does not let scripts change their user; omit --exec-user if the checks need no privileges, " +
+			`or else see "A user for programs" in reference/permissions.md`)
+		return
 	}
 	say("the systemd unit does not let scripts change their user, write files or control services; to allow that, run: "+
 		`mkdir -p %[1]s && printf '%%s\n' '[Service]' %[2]s >%[1]s/scripts.conf && systemctl daemon-reload`,

@@ -32,3 +32,13 @@ func TestAdviceAboutScriptsAppearsWhereItApplies(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyHooksGetTheDropInThatLiftsAllLimits(t *testing.T) {
+	for setting, want := range map[string]bool{"notify_up /bin/true": true, "MISC_CHECK {\nmisc_path /bin/true\n}": false} {
+		advice := strings.Join(imported(t, "keepalived.conf", conf(setting), Options{}).Advice, "\n")
+
+		if got := strings.Contains(advice, "scripts.conf"); got != want {
+			t.Errorf("%q: got the drop-in %v, want %v:\n%s", setting, got, want, advice)
+		}
+	}
+}

@@ -81,13 +81,21 @@ func (w Wait) poll(ctx context.Context, servers []Key) Failures {
 	return failures
 }
 
+// A Timeout is the failure of a server that has not reached its goal in time.
+type Timeout struct {
+	Key
+	Pending string // the last result of the [Goal]
+}
+
+func (t Timeout) Error() string { return fmt.Sprintf("%v: timed out; %s", t.Key, t.Pending) }
+
 // stopped tells a failed wait from a refused command, which would otherwise have the same error.
 func stopped(ctx context.Context, k Key, missing string, err error) error {
 	switch {
 	case missing == "" || ctx.Err() == nil:
 		return fmt.Errorf("%v: stopped waiting: %w", k, err)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return fmt.Errorf("%v: timed out; %s", k, terminal.Line(missing))
+		return Timeout{k, terminal.Line(missing)}
 	}
 	return fmt.Errorf("%v: stopped waiting; %s", k, terminal.Line(missing))
 }

@@ -11,7 +11,7 @@ func addCommand() command {
 	o.order.Weight = new(int)
 	return command{
 		name:     "add",
-		operands: oneServer,
+		operands: operands{syntax: "ADDR", min: 1, max: 1, noun: "server"},
 		summary:  "Add a server to a virtual server; it inherits the health checks",
 		example:  "luavs add 192.168.0.4:80 --service web --name web4",
 		flags: o.flags(

@@ -61,6 +61,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	if err != nil {
 		return err
 	}
+	sysctls := o.dataplane.AssumedSysctls()
 	if o.dataplane == daemon.Kernel { // checking needs neither IPVS nor root
 		o.dataplane = daemon.Memory
 	}
@@ -78,8 +79,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	if err != nil {
 		return err
 	}
-	director := checkedDirector{sysctls: hint.ReadLocal(), machine: checks.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
-	director.sysctls.Proxy = o.dataplane == daemon.Proxy
+	director := checkedDirector{sysctls: sysctls, machine: checks.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
 	for _, p := range policies {
 		c := p.Config()
 		fmt.Fprintf(env.Out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))

@@ -89,8 +89,8 @@ const unlimited = math.MaxInt
 
 var (
 	policyPaths = operands{syntax: "PATH...", min: 1, max: unlimited, noun: "policy"}
-	someServers = operands{syntax: "[ADDR...]", max: unlimited}
-	oneServer   = operands{syntax: "ADDR", min: 1, max: 1, noun: "server"}
+	someServers = operands{syntax: "[SERVER...]", max: unlimited}
+	oneServer   = operands{syntax: "SERVER", min: 1, max: 1, noun: "server"}
 )
 
 // checkOperands returns a usage error if the command has too few or too many operands.

@@ -12,6 +12,7 @@ import (
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine/journal"
+	"luavs/engine/outlook"
 )
 
 // followBacklog is how many past events -f prints first.
@@ -67,6 +68,9 @@ func (o *eventsOptions) run(_ []string, env Env) error {
 	next := func() error {
 		found, err := client.Journal(ctx, q)
 		shown += len(found.Entries)
+		if !o.asJSON {
+			found.Entries = outlook.MergeEchoes(found.Entries)
+		}
 		for _, e := range found.Entries {
 			show(e)
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"strings"
 
 	"luavs/engine"
@@ -15,7 +14,7 @@ import (
 
 // loadInactive loads policies that will not be activated, and prints their mistakes.
 func loadInactive(paths []string, o luaapi.Options, env Env) ([]*reload.Policy, error) {
-	o.Log = slog.New(slog.NewTextHandler(env.Err, nil))
+	o.Log = newLoadLog(env.Err)
 	policies, err := reload.Load(context.Background(), paths, o)
 	var configs []engine.Config
 	for _, p := range policies {

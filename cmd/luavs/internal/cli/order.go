@@ -78,17 +78,22 @@ func withNew(all []string, text string) []string {
 
 func describeState(o engine.Ordered) string { return ordered(o, time.Now()) }
 
+// orderedLabel names a server as the status does, and its virtual server. An older daemon sends only the address.
+func orderedLabel(o engine.Ordered) string {
+	return label(engine.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + o.Service
+}
+
 // ordered describes a server after an order.
 func ordered(o engine.Ordered, now time.Time) string {
-	text := fmt.Sprintf("%s in %s: %s", o.Server, o.Service, o.State)
+	text := fmt.Sprintf("%s: %s", orderedLabel(o), o.State)
 	if o.State != engine.StateDraining && o.State != engine.StateMaintenance {
 		if o.Reason == "" {
 			return text
 		}
 		return text + ", " + terminal.Line(o.Reason)
 	}
-	text += fmt.Sprintf(", %d active connections", o.Active)
-	if !o.Until.IsZero() {
+	text += ", " + count(int(o.Active), "active connection")
+	if o.Active > 0 && !o.Until.IsZero() {
 		text += ", " + cutOff(o.Until, now)
 	}
 	return text

@@ -62,7 +62,7 @@ func (o *markOptions) sendFor(names []string, env Env) ([]engine.Ordered, error)
 	single := ""
 	switch {
 	case len(names) == 0 && o.tags == nil:
-		return nil, usagef("%s: no server given; usage: luavs %[1]s ADDR..., or luavs %[1]s --tag KEY=VALUE", o.order.Do)
+		return nil, usagef("%s: no server given; usage: luavs %[1]s SERVER..., or luavs %[1]s --tag KEY=VALUE", o.order.Do)
 	case len(names) == 1 && names[0] != "":
 		single = names[0] // which older daemons understand too
 	case len(names) > 0:

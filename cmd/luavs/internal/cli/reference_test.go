@@ -26,7 +26,7 @@ A flag that several commands share is described with the first of them.
 
 - Flags take one dash or two, and may come before or after the arguments. After '--', the next word is an argument even if
   it begins with a dash.
-- 'ADDR' is [the address or the name](operations.md#commands) of a real server. 'PATH' is a policy file or a directory of them.
+- 'SERVER' is [the address or the name](operations.md#commands) of a real server. 'PATH' is a policy file or a directory of them.
 - Durations are written as in policies: '500ms', '90s', '2h', '1d12h'.
 - The [exit code](operations.md#exit-codes) is 0 for success, 1 for a failure or an error in a policy, and 2 for an invalid command line.
 `

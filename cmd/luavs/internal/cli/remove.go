@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"fmt"
-
 	"luavs/engine"
 )
 
@@ -16,7 +14,7 @@ func removeCommand() command {
 		flags:    o.flags(o.allFlag()),
 		run: func(args []string, env Env) error {
 			_, err := o.send(args[0], env, func(s engine.Ordered) string {
-				return fmt.Sprintf("%s in %s: removed", s.Server, s.Service)
+				return orderedLabel(s) + ": removed"
 			})
 			return err
 		},

@@ -19,7 +19,7 @@ func reportCommand() command {
 	o := &reportOptions{}
 	return command{
 		name:     "report",
-		operands: operands{syntax: "ADDR pass|degraded|fail [TEXT]", min: 2, max: unlimited, noun: "server"},
+		operands: operands{syntax: "SERVER pass|degraded|fail [TEXT]", min: 2, max: unlimited, noun: "server"},
 		summary:  "Report the health of a server to its check.ttl",
 		example:  `luavs report web1 fail "disk full"`,
 		flags: []cli.Flag{

@@ -177,12 +177,15 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 		fmt.Fprintln(w, terminal.Line(line))
 	}
 	for _, g := range o.Open {
-		if !g.IsShownByState() {
+		if g.Service == "" { // The problems of a virtual server follow its name.
 			printProblem(w, "", g.Problem, g.Text, v.Now)
 		}
 	}
 	for _, r := range v.Rows {
 		fmt.Fprintln(w, terminal.Line(r.Name), r.Summary)
+		for _, g := range r.Problems {
+			printProblem(w, "  ", g.Problem, g.Text, v.Now)
+		}
 		for _, t := range r.Troubles {
 			fmt.Fprintf(w, "  %s; %s\n", terminal.Line(t.Text(v.Now)), t.Did)
 		}

@@ -37,11 +37,13 @@ func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
 			fmt.Fprintln(w, "  draining:", check.AndMore(len(s.Draining)-i))
 			break
 		}
-		fmt.Fprintf(w, "  draining: %s for %s, %s, ", d.Addr, since(d.Since, now), count(int(d.Active), "active connection"))
-		if d.Until.IsZero() {
-			fmt.Fprint(w, "no deadline")
-		} else {
-			fmt.Fprint(w, cutOff(d.Until, now))
+		fmt.Fprintf(w, "  draining: %s for %s, %s", d.Addr, since(d.Since, now), count(int(d.Active), "active connection"))
+		switch {
+		case d.Active == 0: // There is nothing to cut off.
+		case d.Until.IsZero():
+			fmt.Fprint(w, ", no deadline")
+		default:
+			fmt.Fprint(w, ", "+cutOff(d.Until, now))
 		}
 		fmt.Fprintf(w, ": %s\n", d.Why)
 	}

@@ -43,6 +43,8 @@ func TestOrdered(t *testing.T) {
 	o := engine.Ordered{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: engine.StateDraining, Active: 7}
 	for want, change := range map[string]func(*engine.Ordered){
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections":                  func(*engine.Ordered) {},
+		"web1 192.168.0.1:80 in tcp 10.0.0.1:80: draining, 1 active connection":              func(o *engine.Ordered) { o.Name, o.Active = "web1", 1 },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 0 active connections":                  func(o *engine.Ordered) { o.Active, o.Until = 0, now.Add(time.Minute) },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections, cut off in 1m0s": func(o *engine.Ordered) { o.Until = now.Add(time.Minute) },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: maintenance, 7 active connections, cut off now":  func(o *engine.Ordered) { o.State, o.Until = engine.StateMaintenance, now },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: down, refused":                                   func(o *engine.Ordered) { o.State, o.Reason = engine.StateDown, "refused\n" },

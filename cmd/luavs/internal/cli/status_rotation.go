@@ -30,7 +30,7 @@ func printRotation(w io.Writer, s engine.ServiceStatus, style rotationStyle) {
 		fmt.Fprintln(w, "  in rotation:", rotationSummary(s))
 	default:
 		for members := range slices.Chunk(s.Members, membersPerLine) {
-			fmt.Fprintln(w, "  in rotation:", strings.Join(memberTexts(members), ", "))
+			fmt.Fprintln(w, "  in rotation:", strings.Join(memberTexts(s, members), ", "))
 		}
 	}
 	if len(s.Kept) > 0 {
@@ -65,14 +65,18 @@ func rotationSummary(s engine.ServiceStatus) string {
 		text += fmt.Sprintf(", %d of them down", down)
 	}
 	if len(guests) > 0 {
-		text += ", including " + check.ShortList(memberTexts(guests), membersPerLine, ", ")
+		text += ", including " + check.ShortList(memberTexts(s, guests), membersPerLine, ", ")
 	}
 	return text + " (--all lists them)"
 }
 
-func memberTexts(members []engine.MemberStatus) (texts []string) {
+func memberTexts(s engine.ServiceStatus, members []engine.MemberStatus) (texts []string) {
 	for _, m := range members {
-		text := fmt.Sprintf("%s %s weight %d", m.Addr, m.Forward, m.Weight)
+		forward := m.Forward
+		if s.ServedAt != "" { // The proxy ignores the forwarding method of the policy.
+			forward = "proxy"
+		}
+		text := fmt.Sprintf("%s %s weight %d", m.Addr, forward, m.Weight)
 		if m.SorryPage {
 			text = "sorry page " + text
 		}

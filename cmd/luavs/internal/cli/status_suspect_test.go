@@ -40,7 +40,7 @@ func TestSuspectIsShown(t *testing.T) {
 	var out strings.Builder
 	printService(&out, s, now, countManyMembers)
 	serverStory{Name: s.Name, Server: s.Servers[0]}.print(&out, now)
-	printChoices(&out, s.Decision.Servers)
+	serviceStory{Decision: s.Decision}.printChoices(&out)
 	if err := json.NewEncoder(&out).Encode(s.Servers[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestSuspectIsShown(t *testing.T) {
 	for _, want := range []string{
 		"PROBLEM web1 suspect for over a minute, but not down: refused",
 		"192.168.0.1:80 nat weight 0, 192.168.0.2:80 nat weight 5",
-		"web1 192.168.0.1:80 suspect 2m0s 0 of 5 0 0 refused",
+		"web1 192.168.0.1:80 suspect 2m0s 0 (configured 5) 0 0 refused",
 		"in web: suspect for 2m0s: refused It has been up for 1h2m",
 		"no suspect: refused",
 		`"effective_weight":0,"state":"up"`,

@@ -45,7 +45,7 @@ policy web.lua, active for 3h12m, checks start up to 175 ms late (99th percentil
   RESTARTED 2 times in a row, most recently because of a memory limit
     (policy-restarted) Look for a memory leak in the policy. A reload clears this problem.
 
-tcp 10.0.0.3:80 wlc, quorum lost
+tcp 10.0.0.3:80 wlc, too few servers up
   in rotation: 107 servers (--all lists them)
   SERVER  STATE  FOR  WEIGHT  ACTIVE  INACTIVE  REASON
 
@@ -53,9 +53,9 @@ tcp 10.0.0.1:80 wrr "web"
   PROBLEM web.lua:3: .[31mred ` + strings.Repeat("x", terminal.MaxLine-len("web.lua:3: .[31mred ...")) + `...
     (decision-problem) This clears when its policy function no longer reports it.
   in rotation: 192.168.0.1:80 nat weight 1
-  SERVER               STATE  FOR    WEIGHT   ACTIVE  INACTIVE  REASON
-  192.168.0.1:80       up     41s    5 of 10  0       0         status 200
-  web2 192.168.0.2:80  down   1m30s  3        0       0         connection refused
+  SERVER               STATE  FOR    WEIGHT             ACTIVE  INACTIVE  REASON
+  192.168.0.1:80       up     41s    5 (configured 10)  0       0         status 200
+  web2 192.168.0.2:80  down   1m30s  3                  0       0         connection refused
 
 tcp 10.0.0.2:80 wlc, waiting for first check results
   PROBLEM dns web.example.org A: no answer

@@ -62,7 +62,7 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time, style rota
 		fmt.Fprint(w, ", waiting for first check results")
 	}
 	if s.Quorum == model.QuorumLost {
-		fmt.Fprint(w, ", quorum lost")
+		fmt.Fprint(w, ", too few servers up")
 	}
 	if s.ServedAt != "" {
 		fmt.Fprintf(w, ", proxy listening on %s", s.ServedAt)
@@ -132,7 +132,7 @@ func weight(s engine.ServerStatus) string {
 	if s.Serves == s.Weight {
 		return strconv.Itoa(s.Weight)
 	}
-	return fmt.Sprintf("%d of %d", s.Serves, s.Weight)
+	return fmt.Sprintf("%d (configured %d)", s.Serves, s.Weight)
 }
 
 // maxColumn is how many bytes of a name stand in a table: one long name would push the other columns out
@@ -141,7 +141,7 @@ const maxColumn = 80
 
 // label returns the name of a server, followed by its address if that differs.
 func label(s engine.ServerStatus) string {
-	if s.Name == s.Addr {
+	if s.Name == s.Addr || s.Name == "" {
 		return s.Addr
 	}
 	return checks.Printable(s.Name, maxColumn) + " " + s.Addr

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
@@ -31,5 +32,43 @@ func TestTheStatusNamesWhichOfSeveralChecksFailed(t *testing.T) {
 		if want := "the reason" + c.want + "\n"; !strings.HasSuffix(out.String(), want) {
 			t.Errorf("%s: got\n%swant it to end in %q", name, &out, want)
 		}
+	}
+}
+
+func TestTheProxyIsNotCalledNAT(t *testing.T) {
+	member := engine.MemberStatus{Addr: "127.0.0.1:8081", Forward: "nat", Weight: 1}
+	var out strings.Builder
+
+	printRotation(&out, engine.ServiceStatus{ServedAt: "127.0.0.1:8080", Members: []engine.MemberStatus{member}}, listAllMembers)
+
+	if got, want := out.String(), "  in rotation: 127.0.0.1:8081 proxy weight 1\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTheSummaryHasAProblemBelowItsVirtualServer(t *testing.T) {
+	workers := engine.ServiceStatus{Name: "workers", Service: "tcp 10.0.0.1:80", Settled: true, Problem: "no memory"}
+	workers.Members = []engine.MemberStatus{{Weight: 1}}
+	all := engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{workers}}}}
+	v, _ := outlook.Look(status.StreamOf(all), nil, outlook.Query{Limit: 1})
+	var out strings.Builder
+
+	printSummary(&out, v, 0)
+
+	if want := "\n\nworkers has a problem\n  PROBLEM no memory\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("got\n%swant %q in it", &out, want)
+	}
+}
+
+func TestMaintenanceKeepsItsAgeAcrossARestart(t *testing.T) {
+	now := time.Now()
+	srv := engine.ServerStatus{State: engine.StateMaintenance, Since: now.Add(-5 * time.Second)}
+	srv.Mark = &engine.Mark{Since: now.Add(-5 * time.Minute)}
+	var out strings.Builder
+
+	serverStory{Server: srv}.print(&out, now)
+
+	if want := "maintenance for 5m0s"; !strings.Contains(out.String(), want) {
+		t.Errorf("got\n%swant %q in it", &out, want)
 	}
 }

@@ -11,7 +11,7 @@ func weightCommand() command {
 	o := newOrder(engine.DoWeight)
 	return command{
 		name:     "weight",
-		operands: operands{syntax: "ADDR WEIGHT", min: 2, max: 2, noun: "server"},
+		operands: operands{syntax: "SERVER WEIGHT", min: 2, max: 2, noun: "server"},
 		summary:  "Override the weight of a server until its policy declares a different one",
 		example:  "luavs weight web1 3",
 		flags:    o.flags(o.allFlag()),
@@ -22,7 +22,7 @@ func weightCommand() command {
 			}
 			o.order.Weight = &weight
 			_, err = o.send(args[0], env, func(s engine.Ordered) string {
-				return fmt.Sprintf("%s in %s: weight %d", s.Server, s.Service, weight)
+				return fmt.Sprintf("%s: weight %d", orderedLabel(s), weight)
 			})
 			return err
 		},

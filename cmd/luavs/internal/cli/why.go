@@ -40,7 +40,7 @@ func whyCommand() command {
 	o := &whyOptions{}
 	return command{
 		name:     "why",
-		operands: operands{syntax: "ADDR|SERVICE", min: 1, max: 1, noun: "server"},
+		operands: operands{syntax: "SERVER|SERVICE", min: 1, max: 1, noun: "server"},
 		summary:  "Explain a server's state, or a virtual server's last decision",
 		example:  "luavs why web1",
 		flags: []cli.Flag{
@@ -110,7 +110,7 @@ func adviceOnUnknown(status engine.Status, name string) string {
 			}
 		}
 	}
-	return "run luavs status to list the servers, or luavs events --server for the history of a removed one"
+	return "run luavs status to list the servers, or luavs events --server for the history of a removed one; a sorry server is known only while it is in rotation"
 }
 
 func overrideOf(s engine.ServiceStatus, addr string) string {
@@ -137,6 +137,8 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintf(w, "  It is not in rotation, because its weight was set to 0. Its declared weight is %d.\n", *srv.DeclaredWeight)
 	case srv.State == engine.StateUp && srv.Serves == 0 && !srv.Standby:
 		fmt.Fprintln(w, "  It is not in rotation, because its weight is 0.")
+	case srv.Standby && srv.State == engine.StateDown:
+		fmt.Fprintln(w, "  It is not in rotation. It has another role, so its check fails here although the server is healthy.")
 	case srv.Standby && s.Override == "":
 		fmt.Fprintln(w, "  It is not in rotation. The policy does not select it.")
 	default:
@@ -166,7 +168,7 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 		}
 	}
 	fmt.Fprintln(w)
-	for _, e := range s.Entries {
+	for _, e := range outlook.MergeEchoes(s.Entries) {
 		printEntry(w, "  ", e)
 	}
 	fmt.Fprintln(w)

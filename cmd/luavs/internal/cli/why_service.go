@@ -27,6 +27,9 @@ type serviceStory struct {
 	Open     []model.Problem        `json:"open_problems,omitempty"`
 	Differs  []string               `json:"differs,omitempty"`
 	Decision *status.DecisionStatus `json:"decision"`
+
+	fallback string          // the address that was asked about, if it is in rotation without being a real server
+	standbys map[string]bool // by address
 }
 
 // findServices returns the virtual servers with a name or address, and those that have a sorry server with that address.
@@ -37,15 +40,29 @@ func findServices(all engine.Status, name string) (found []serviceStory) {
 			isGuest := func(m engine.MemberStatus) bool {
 				return m.Guest && journal.Subject{Addr: m.Addr, Server: m.Addr}.IsServer(name)
 			}
-			if s.Decision != nil && (it.IsService(name) || slices.ContainsFunc(s.Members, isGuest)) {
-				found = append(found, serviceStory{
-					Service: s.Service, Name: s.Name, Policy: p.Name, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs, Decision: s.Decision,
-					Open: outlook.RowOf(p.Name, &s).Open,
-				})
+			switch {
+			case s.Decision == nil:
+			case it.IsService(name):
+				found = append(found, storyOf(p.Name, &s))
+			case slices.ContainsFunc(s.Members, isGuest):
+				story := storyOf(p.Name, &s)
+				story.fallback = name
+				found = append(found, story)
 			}
 		}
 	}
 	return found
+}
+
+func storyOf(policy string, s *engine.ServiceStatus) serviceStory {
+	story := serviceStory{
+		Service: s.Service, Name: s.Name, Policy: policy, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs,
+		Decision: s.Decision, Open: outlook.RowOf(policy, s).Open, standbys: map[string]bool{},
+	}
+	for _, srv := range s.Servers {
+		story.standbys[srv.Addr] = srv.Standby
+	}
+	return story
 }
 
 func (o *whyOptions) printServices(w io.Writer, stories []serviceStory, now time.Time) error {
@@ -61,6 +78,9 @@ func (o *whyOptions) printServices(w io.Writer, stories []serviceStory, now time
 
 func (s serviceStory) print(w io.Writer, now time.Time) {
 	d := s.Decision
+	if s.fallback != "" {
+		fmt.Fprintf(w, "%s is not a real server of %s, but a fallback in its rotation, such as a sorry server.\n", s.fallback, s.Name)
+	}
 	fmt.Fprintf(w, "%s in %s: %s\n", s.Name, s.Policy, decisionText(d, now))
 	if !s.Settled {
 		fmt.Fprintln(w, "  It is waiting for first check results.")
@@ -77,7 +97,7 @@ func (s serviceStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintf(w, "  Not yet applied to the IPVS table: %s\n", change)
 	}
 	fmt.Fprintln(w)
-	printChoices(w, d.Servers)
+	s.printChoices(w)
 	fmt.Fprintln(w)
 }
 
@@ -90,18 +110,22 @@ func decisionText(d *status.DecisionStatus, now time.Time) string {
 	}
 	text := fmt.Sprintf("the policy function decided %s ago", since(d.At, now))
 	if d.Quorum == model.QuorumLost {
-		text += ", quorum lost"
+		text += " that too few servers are up"
 	}
 	return text
 }
 
-func printChoices(w io.Writer, choices []status.ChoiceStatus) {
+func (s serviceStory) printChoices(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "  SERVER\tPOLICY INPUT\tPOLICY RESULT\tIN ROTATION\tOVERRIDE")
-	for _, c := range choices {
+	for _, c := range s.Decision.Servers {
 		saw, returned, serving := "-", "-", "no"
 		if c.Saw != nil {
-			saw = fmt.Sprintf("%v, weight %d", c.Saw.State, c.Saw.Weight)
+			state := c.Saw.State.String()
+			if c.Saw.State == engine.StateDown && s.standbys[c.Addr] { // It is healthy, but has another role.
+				state = "standby"
+			}
+			saw = fmt.Sprintf("%s, weight %d", state, c.Saw.Weight)
 		}
 		if c.Returned != nil {
 			returned = fmt.Sprintf("weight %d", *c.Returned)

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"luavs/engine"
+	"luavs/engine/hint"
 	"luavs/engine/sorrypage"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
@@ -52,6 +53,18 @@ func (d Dataplane) Open(openKernel KernelOpener, o proxy.Options) (luaapi.Kernel
 	return nil, nil, fmt.Errorf("unknown data plane %q", d)
 }
 
+// AssumedSysctls returns the kernel settings that hints assume for a data plane that is not running. Only those of
+// IPVS are worth advice.
+func (d Dataplane) AssumedSysctls() hint.Sysctls {
+	switch d {
+	case Proxy:
+		return hint.Sysctls{ExpireFlows: true, ExpireTemplates: true, Proxy: true}
+	case Memory:
+		return hint.Sysctls{ExpireFlows: true}
+	}
+	return hint.ReadLocal()
+}
+
 // claim returns an error if another luavs manages the same services. Only the kernel is shared between processes.
 func (d Dataplane) claim(marks engine.Marks, log *slog.Logger) (release func(), err error) {
 	if d != Kernel {
@@ -62,6 +75,15 @@ func (d Dataplane) claim(marks engine.Marks, log *slog.Logger) (release func(), 
 		return nil, err
 	}
 	return c.release, nil
+}
+
+// applyPackageSettings gives a simulated table the kernel setting that the package installs. Hints would otherwise
+// advise a sysctl command, which cannot change that table.
+func applyPackageSettings(kernel luaapi.Kernel) error {
+	if memory, isSimulated := kernel.(*ipvs.Memory); isSimulated {
+		return memory.SetSysctl("expire_nodest_conn", "1")
+	}
+	return nil
 }
 
 // proxyOptions returns the options of --dataplane proxy for the daemon.

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"log/slog"
@@ -87,6 +88,10 @@ func clipAttr(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
+// plainMessages replace messages in the short format. Programs match the originals in the other formats, but they
+// mislead a person: every policy has a quorum, which is one server unless it declares another.
+var plainMessages = map[string]string{"quorum lost": "too few servers up", "quorum gained": "enough servers up again"}
+
 // newShortHandler returns a handler for lines that people read while LuaVS runs: with colours on a
 // terminal, the time of day, and without paths and the level of ordinary lines.
 func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
@@ -99,7 +104,7 @@ func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
 				return slog.Attr{}
 			}
 			if a.Key == slog.MessageKey { // tint does not quote it
-				a.Value = slog.StringValue(terminal.Line(a.Value.String()))
+				a.Value = slog.StringValue(terminal.Line(cmp.Or(plainMessages[a.Value.String()], a.Value.String())))
 			}
 			return clipAttr(groups, a)
 		},

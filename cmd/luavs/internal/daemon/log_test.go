@@ -3,6 +3,7 @@ package daemon
 import (
 	"bytes"
 	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 )
@@ -17,6 +18,18 @@ func TestALogLineIsBounded(t *testing.T) {
 		<-out.done
 		if b.Len() > 40_000 || b.Len() == 0 || strings.Count(b.String(), "\n") != 1 || strings.ContainsAny(b.String(), "\x1b\u009b\u202e") {
 			t.Errorf("%s: %d bytes: %.200s", format, b.Len(), &b)
+		}
+	}
+}
+
+func TestOnlyTheShortFormatRewordsTheQuorum(t *testing.T) {
+	for format, want := range map[LogFormat]string{LogText: `msg="quorum lost"`, LogShort: "too few servers up"} {
+		var b bytes.Buffer
+
+		slog.New(LogConfig{Format: format}.formatter(&b)).Warn("quorum lost")
+
+		if !strings.Contains(b.String(), want) {
+			t.Errorf("%s: got %q, want %q in it", format, &b, want)
 		}
 	}
 }

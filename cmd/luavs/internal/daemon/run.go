@@ -40,6 +40,9 @@ func Run(ctx context.Context, c Config) error {
 		return err
 	}
 	defer closeKernel()
+	if err := applyPackageSettings(kernel); err != nil {
+		return err
+	}
 	release, err := c.Dataplane.claim(c.PathMarks, log)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ notify.call { gather = "1s", pause = "1s", function(m) print("ALERT " .. json.en
 `, rolledPort, healthPort)+failover)
 	p.bootBoth()
 	for _, d := range p.lb {
-		d.says(" agrees", "status")
+		d.says(" is in sync", "status")
 	}
 	return p, l
 }

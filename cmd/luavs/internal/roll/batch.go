@@ -40,7 +40,7 @@ func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []targe
 		r.printf("%v: resuming, waiting for its health checks", t)
 	}
 	unhealthy := r.recover(ctx, updated, replicas)
-	failures.addWaits(updated, "it did not come back", unhealthy)
+	failures.addWaits(updated, unhealthy)
 
 	healthy = failures.spared(batch)
 	for _, t := range healthy {
@@ -58,13 +58,29 @@ func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []targe
 // outcomes have the errors of the targets of a batch that have failed.
 type outcomes map[await.Key]error
 
-// addWaits adds the failures of a wait for the servers of some targets.
-func (o outcomes) addWaits(targets []target, complaint string, failures await.Failures) {
+// addWaits adds the failures of a wait for the recovery of the servers of some targets.
+func (o outcomes) addWaits(targets []target, failures await.Failures) {
 	for _, t := range targets {
-		if err := failures.Of(keysOf(t.servers())); err != nil {
-			o[t.Key()] = fmt.Errorf("%s: %w", complaint, err)
+		var all []error
+		for _, k := range keysOf(t.servers()) {
+			all = append(all, explainWait(failures[k]))
+		}
+		if err := errors.Join(all...); err != nil {
+			o[t.Key()] = err
 		}
 	}
+}
+
+// explainWait returns the failure of a wait for one server, to follow the name of that server. It returns nil for nil.
+func explainWait(failure error) error {
+	var timeout await.Timeout
+	switch {
+	case failure == nil:
+		return nil
+	case errors.As(failure, &timeout):
+		return fmt.Errorf("it did not come back before the timeout; in %s %s", timeout.Service, timeout.Pending)
+	}
+	return fmt.Errorf("it did not come back: %w", failure)
 }
 
 // spared returns the targets that have not failed.

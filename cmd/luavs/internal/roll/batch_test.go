@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 	"luavs/engine/model"
 )
@@ -214,5 +215,15 @@ func TestRollsThatDoNotBegin(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", service, err, want)
 		}
+	}
+}
+
+func TestATimeoutIsOneSentence(t *testing.T) {
+	timeout := await.Timeout{Key: await.Key{Service: "tcp 10.0.0.1:80"}, Pending: "it is down: connection refused"}
+
+	got := explainWait(timeout).Error()
+
+	if want := "it did not come back before the timeout; in tcp 10.0.0.1:80 it is down: connection refused"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -1,0 +1,52 @@
+package outlook
+
+import (
+	"slices"
+	"time"
+
+	"luavs/engine/journal"
+)
+
+func eventOf(e journal.Entry) Event {
+	event := Event{ID: e.ID, At: e.At, Kind: e.Kind, Text: e.Text(), Did: e.DidText()}
+	if len(e.Subjects) > 1 {
+		e.Subjects = e.Subjects[:1]
+		event.Brief = e.Text()
+	}
+	return event
+}
+
+// commandBehind has the operator command that causes each kind of event about membership.
+var commandBehind = map[journal.Kind]journal.Kind{journal.Added: journal.Add, journal.Removed: journal.Remove}
+
+// maxEchoDelay is how far apart a command and its event can be. One step of a policy's loop records both.
+const maxEchoDelay = time.Second
+
+// MergeEchoes returns entries for people to read. The history records both an operator's add or remove command and the
+// event that it causes, because programs match either kind. Here the command stands for both, with the changes that
+// were made in the kernel.
+func MergeEchoes(entries []journal.Entry) []journal.Entry {
+	merged := slices.Clone(entries)
+	echoes := map[uint64]bool{}
+	for _, event := range entries {
+		if commandBehind[event.Kind] == "" {
+			continue
+		}
+		at := slices.IndexFunc(merged, func(command journal.Entry) bool { return isEcho(event, command) })
+		if at < 0 {
+			continue
+		}
+		command := &merged[at]
+		command.Changes, command.Did, command.Last = event.Changes, event.Did, event.Last
+		echoes[event.ID] = true
+	}
+	return slices.DeleteFunc(merged, func(e journal.Entry) bool { return echoes[e.ID] })
+}
+
+// isEcho reports whether an event only repeats what a command has done.
+func isEcho(event, command journal.Entry) bool {
+	isSameServer := func(a, b journal.Subject) bool { return a.Service == b.Service && a.Addr == b.Addr }
+	return command.Kind == commandBehind[event.Kind] && command.Count == event.Count &&
+		event.At.Sub(command.At).Abs() <= maxEchoDelay &&
+		slices.EqualFunc(command.Subjects, event.Subjects, isSameServer)
+}
