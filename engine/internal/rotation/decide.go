@@ -12,136 +12,166 @@ import (
 	"luavs/ipvs"
 )
 
-// dropIdleBackups leaves out the backups behind the lowest tier that has a selected server which can take clients.
-// Tiers thus hold under every policy function, including one that knows nothing of them.
+// This file has the rules of the Decide stage, which correct the list of destinations that the policy has selected
+// (the members). Each rule is followed by the function that explains its effect for luavs why.
+
+// dropIdleBackups removes the backup servers that are not needed. Ordinary servers have tier 0 and backups a higher
+// one, and only the lowest tier with a usable member gets clients. Because this is enforced here, tiers work with
+// every policy function, including one that ignores them.
 func dropIdleBackups(s Service, r Rotation) Rotation {
 	if !s.Servers.HasBackups() {
 		return r
 	}
-	find := s.finder()
-	var usable []int
+
+	findServer := s.serverFinder()
+	var usableTiers []int
 	for _, d := range r.Members {
-		srv := find(d.Addr)
-		if srv != nil && d.Weight > 0 && !srv.IsMarked() && srv.Health() != health.StateDown {
-			usable = append(usable, srv.Declared().Tags.Tier())
+		srv := findServer(d.Addr)
+		if srv != nil && d.Weight > 0 && mayServe(srv) {
+			usableTiers = append(usableTiers, srv.Declared().Tags.Tier())
 		}
 	}
-	if len(usable) == 0 {
+	if len(usableTiers) == 0 {
 		return r
 	}
-	r.Tier = slices.Min(usable)
-	r.Members = slices.DeleteFunc(slices.Clone(r.Members), func(d ipvs.Destination) bool {
-		srv := find(d.Addr)
+	r.Tier = slices.Min(usableTiers)
+
+	isIdleBackup := func(d ipvs.Destination) bool {
+		srv := findServer(d.Addr)
 		return srv != nil && d.Weight > 0 && srv.Declared().Tags.Tier() > r.Tier
-	})
+	}
+	r.Members = slices.DeleteFunc(slices.Clone(r.Members), isIdleBackup)
 	return r
 }
 
-func explainIdleBackup(c outcome) string {
-	srv := c.View.Server(c.Addr)
-	if !c.isDropped() || srv == nil || srv.State != health.StateUp || srv.Tags.Tier() == 0 {
+func explainIdleBackup(o outcome) string {
+	backup := o.View.Server(o.Addr)
+	isHealthyBackup := backup != nil && backup.State == health.StateUp && backup.Tags.Tier() != 0
+	if !isHealthyBackup || !o.isDropped() {
 		return ""
 	}
-	for _, d := range c.View.Members {
-		if other := c.View.Server(d.Addr); other != nil && d.Weight > 0 && other.Tags.Tier() < srv.Tags.Tier() {
-			return fmt.Sprintf("backup of tier %d: not needed while %s is in rotation", srv.Tags.Tier(), other.Name)
+
+	tier := backup.Tags.Tier()
+	for _, d := range o.View.Members {
+		other := o.View.Server(d.Addr)
+		if other != nil && d.Weight > 0 && other.Tags.Tier() < tier {
+			return fmt.Sprintf("backup of tier %d: not needed while %s is in rotation", tier, other.Name)
 		}
 	}
 	return ""
 }
 
-// awaitReplacement sets a decision aside if it would leave the service without a server that is up, without its
-// quorum, or with backups, but new servers have not been checked yet. The present members stay, unless they are down.
+// awaitReplacement prevents a gap in service while old servers are replaced by new ones that have not been checked
+// yet. It sets a decision aside if that would leave no healthy server, lose the quorum or fall back to backups. The
+// current members then stay, except those that are down.
 func awaitReplacement(s Service, r Rotation) Rotation {
 	losesQuorum := r.Quorum == model.QuorumLost && s.Quorum != model.QuorumLost
-	isEnough := s.hasServerUp(r.Members) && !losesQuorum && r.Tier == 0
-	if isEnough || s.ExpectsServers == nil || !s.ExpectsServers() {
+	needsBackups := r.Tier != 0
+	isSufficient := s.hasServerUp(r.Members) && !losesQuorum && !needsBackups
+	if isSufficient || s.ExpectsServers == nil {
 		return r
 	}
-	healthy := plan.Exclude(s.Members, s.isDown)
-	standIns := slices.DeleteFunc(plan.RemovedFrom(healthy, r.Members), func(d ipvs.Destination) bool {
-		return s.ServerOrRemoved(d.Addr) == nil && !s.IsLeftOver(d)
-	})
-	if len(standIns) > 0 {
-		r.Members, r.StandIns = healthy, standIns
+
+	// The call also updates the engine's record of the awaited servers, so it is made only when its result matters.
+	expectsServers := s.ExpectsServers()
+	if !expectsServers {
+		return r
 	}
+
+	// Only a real server is worth keeping against the decision, whereas a sorry server is not.
+	isNotAServer := func(d ipvs.Destination) bool { return s.ServerOrRemoved(d.Addr) == nil && !s.IsLeftOver(d) }
+	kept := plan.Exclude(s.Members, s.isDown)
+	deselected := plan.RemovedFrom(kept, r.Members)
+	standIns := slices.DeleteFunc(deselected, isNotAServer)
+	if len(standIns) == 0 {
+		return r
+	}
+
+	r.Members = kept
+	r.StandIns = standIns
 	return r
 }
 
-func (s Service) hasServerUp(members []ipvs.Destination) bool {
-	return slices.ContainsFunc(members, func(d ipvs.Destination) bool {
-		srv := s.Servers.Find(d.Addr)
-		return d.Weight > 0 && srv != nil && srv.Health() == health.StateUp
-	})
-}
-
-// IsLeftOver reports whether a destination was in rotation at the start, and is not among the servers.
+// IsLeftOver reports whether a destination was getting clients when LuaVS took over the virtual server, but is not
+// among the servers now. It is presumably a server of the configuration before the restart.
 func (s Service) IsLeftOver(d ipvs.Destination) bool {
-	return d.Weight > 0 && plan.Has(s.Initial, d.Addr) && s.Servers.Find(d.Addr) == nil && !IsSorryPage(s.Decl, d.Addr)
+	wasInRotation := d.Weight > 0 && plan.Has(s.Initial, d.Addr)
+	return wasInRotation && s.Servers.Find(d.Addr) == nil && !IsSorryPage(s.Decl, d.Addr)
 }
 
-// Waits reports whether the decision is set aside until new servers have been checked.
-func (r Rotation) Waits() bool { return len(r.StandIns) > 0 }
-
-func explainReplacement(c outcome) string {
-	if !plan.Has(c.View.Kept, c.Addr) {
+func explainReplacement(o outcome) string {
+	if !plan.Has(o.View.Kept, o.Addr) {
 		return ""
 	}
 	return "kept until a new server is up"
 }
 
-// dropUnusableZeros leaves out members with weight 0 that cannot serve, if the kernel would still give them clients:
-// servers that are down, and those that nobody checks, such as a sorry server that is not needed.
+// dropUnusableZeros removes members with weight 0 that cannot serve, if the kernel would keep sending them clients,
+// as it does with persistence. Such members are servers that are down, and addresses without health checks, such as
+// a sorry server that is not needed.
 func dropUnusableZeros(s Service, r Rotation) Rotation {
 	if r.Waits() || !s.Sysctls.KeepsClients(s.Decl.Spec) {
 		return r
 	}
-	find := s.finder()
-	r.Members = slices.DeleteFunc(slices.Clone(r.Members), func(d ipvs.Destination) bool {
+
+	findServer := s.serverFinder()
+	isUnusableZero := func(d ipvs.Destination) bool {
 		if d.Weight > 0 {
 			return false
 		}
-		srv := find(d.Addr)
+		srv := findServer(d.Addr)
 		return srv == nil || srv.Health() == health.StateDown
-	})
+	}
+	r.Members = slices.DeleteFunc(slices.Clone(r.Members), isUnusableZero)
 	return r
 }
 
-func explainUnusableZero(c outcome) string {
-	srv := c.View.Server(c.Addr)
+func explainUnusableZero(o outcome) string {
+	// While the policy function fails, the members are not the result of its recorded choice.
+	if o.View.Basis.Error != "" {
+		return ""
+	}
+
+	srv := o.View.Server(o.Addr)
 	isUnusable := srv == nil || srv.State == health.StateDown
-	isDropped := c.Selected && c.ReturnedWeight() == 0 && !plan.Has(c.View.Members, c.Addr)
-	if !isUnusable || !isDropped || c.View.Basis.Error != "" {
+	wasSelectedAtZero := o.Selected && o.ReturnedWeight() == 0
+	if !isUnusable || !wasSelectedAtZero || o.isMember() {
 		return ""
 	}
 	return "removed, because the kernel would still send it clients at weight 0"
 }
 
-// addSorryPage adds the sorry page of a service if no server would be in rotation. If the policy does not say
-// whether there is a quorum, that is when it is lost.
+// addSorryPage adds the virtual server's sorry page, which LuaVS serves itself, if no other member would get clients.
+// Unless the policy defines a quorum, the quorum counts as lost exactly while the page is in rotation.
 func addSorryPage(s Service, r Rotation) Rotation {
 	if r.Waits() || s.Decl.SorryPage == nil {
 		return r
 	}
-	r.Members = s.Decl.SorryPage.Join(dropMarked(s, r).Members, s.Decl.Spec.ServiceKey)
+
+	// Drained servers are normally removed in the next stage, but they must not keep the page out.
+	r = dropMarked(s, r)
+	key := s.Decl.Spec.ServiceKey
+	r.Members = s.Decl.SorryPage.Join(r.Members, key)
+
 	if r.Quorum != "" {
 		return r
 	}
-	r.Quorum = model.QuorumGained
-	if plan.Has(r.Members, sorrypage.Destination(s.Decl.Spec.ServiceKey).Addr) {
+	if plan.Has(r.Members, sorrypage.Destination(key).Addr) {
 		r.Quorum = model.QuorumLost
+	} else {
+		r.Quorum = model.QuorumGained
 	}
 	return r
 }
 
-// IsSorryPage reports whether the sorry page of a service is at an address.
-func IsSorryPage(of *model.Service, addr netip.AddrPort) bool {
-	return of.SorryPage != nil && addr == sorrypage.Destination(of.Spec.ServiceKey).Addr
+// IsSorryPage reports whether an address is that of the virtual server's sorry page.
+func IsSorryPage(decl *model.Service, addr netip.AddrPort) bool {
+	return decl.SorryPage != nil && addr == sorrypage.Destination(decl.Spec.ServiceKey).Addr
 }
 
-func explainSorryPage(c outcome) string {
-	isPage := c.View.SorryPage && c.Addr == sorrypage.Destination(c.View.Spec.ServiceKey).Addr
-	if !isPage || !plan.Has(c.View.Members, c.Addr) {
+func explainSorryPage(o outcome) string {
+	isPage := o.View.SorryPage && o.Addr == sorrypage.Destination(o.View.Spec.ServiceKey).Addr
+	if !isPage || !o.isMember() {
 		return ""
 	}
 	return "sorry page: no server is left"

@@ -4,19 +4,23 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
 
-// zeroSuspects gives weight 0 to the members that passive health checks suspect. It comes after the decision, so
-// suspicion costs no quorum and brings in no sorry server.
+// This file has the rules of the Place stage, which turn the selected destinations (the members) into the entry that
+// the IPVS table should hold. A rule that can override the policy is followed by the function that explains its effect
+// for luavs why.
+
+// zeroSuspects gives weight 0 to the members that passive health checks suspect of failing their clients. It runs
+// after the decision, so that a mere suspicion neither costs the quorum nor brings in a sorry server.
 func zeroSuspects(s Service, r Rotation) Rotation {
 	suspects := s.Suspects()
 	if len(suspects) == 0 {
 		return r
 	}
+
 	r.Members = slices.Clone(r.Members)
 	for i, d := range r.Members {
 		if plan.HasAddr(suspects, d.Addr) {
@@ -26,121 +30,157 @@ func zeroSuspects(s Service, r Rotation) Rotation {
 	return r
 }
 
-// Suspects returns the addresses of the servers that have weight 0 on suspicion, sorted.
-func (s Service) Suspects() (all []netip.AddrPort) {
+// Suspects returns the sorted addresses of the servers that passive health checks have suspended.
+func (s Service) Suspects() []netip.AddrPort {
 	if s.Decl.Observe == nil {
 		return nil
 	}
+
+	var suspects []netip.AddrPort
 	for _, srv := range s.Servers {
 		if srv.Suspension().Reason != "" {
-			all = append(all, srv.Addr())
+			suspects = append(suspects, srv.Addr())
 		}
 	}
-	slices.SortFunc(all, netip.AddrPort.Compare)
-	return all
+	slices.SortFunc(suspects, netip.AddrPort.Compare)
+	return suspects
 }
 
-func explainSuspect(c outcome) string {
-	if !plan.HasAddr(c.View.Suspects, c.Addr) {
+func explainSuspect(o outcome) string {
+	if !plan.HasAddr(o.View.Suspects, o.Addr) {
 		return ""
 	}
-	return "suspect: " + c.View.Server(c.Addr).Suspect.Reason
+	srv := o.View.Server(o.Addr)
+	return "suspect: " + srv.Suspect.Reason
 }
 
-// makeEntry turns the members into an entry for the kernel, in which draining destinations stay with weight 0. A
-// service is created with its first member, or at its first decision. A monitor never is.
+// makeEntry builds the table entry from the members and the draining destinations.
 func makeEntry(s Service, r Rotation) Rotation {
-	all := withDraining(r.Members, s.Draining)
-	isUnwanted := len(all) == 0 && (s.Leaving || !s.Settled && s.Actual == nil)
+	destinations := withDraining(r.Members, s.Draining)
 	switch {
-	case s.Decl.Spec.IsMonitor() || isUnwanted:
+	case !s.needsEntry(destinations):
 		r.Desired = nil
-	case holds(s.Actual, s.Decl.Spec, all):
+	case entryEquals(s.Actual, s.Decl.Spec, destinations):
 		r.Desired = s.Actual
 	default:
-		r.Desired = plan.NewEntry(s.Decl.Spec, all, s.Actual)
+		r.Desired = plan.NewEntry(s.Decl.Spec, destinations, s.Actual)
 	}
 	r.Entry = r.Desired
 	return r
 }
 
-// withDraining returns the members and, with weight 0, the draining destinations.
-func withDraining(members []ipvs.Destination, draining []model.Drain) []ipvs.Destination {
-	if len(draining) == 0 {
+// needsEntry reports whether the virtual server should exist in the kernel. It is created with its first destination
+// or at the first decision. Once it is no longer declared, it is deleted when its last destination has drained.
+func (s Service) needsEntry(destinations []ipvs.Destination) bool {
+	// A monitor only checks its servers, and has no address on which to accept clients.
+	if s.Decl.Spec.IsMonitor() {
+		return false
+	}
+	if len(destinations) > 0 {
+		return true
+	}
+	if s.Leaving {
+		return false
+	}
+	return s.Settled || s.Actual != nil
+}
+
+// withDraining returns the members together with the draining destinations, which get weight 0.
+func withDraining(members []ipvs.Destination, drains []model.Drain) []ipvs.Destination {
+	if len(drains) == 0 {
 		return members
 	}
-	all := slices.Clone(members)
-	for _, dr := range draining {
-		d := dr.Destination
+
+	destinations := slices.Clone(members)
+	for _, drain := range drains {
+		d := drain.Destination
 		d.Weight = 0
-		all = append(all, d)
+		destinations = append(destinations, d)
 	}
-	return plan.SortMembers(all)
+	return plan.SortMembers(destinations)
 }
 
-// holds reports whether the kernel holds exactly what is desired.
-func holds(actual *ipvs.Entry, spec ipvs.Service, members []ipvs.Destination) bool {
-	return actual != nil && actual.Service == spec &&
-		slices.EqualFunc(actual.Destinations, members, func(a ipvs.DestinationEntry, d ipvs.Destination) bool { return a.Destination == d })
+// entryEquals reports whether an entry has exactly these settings and destinations. Its traffic counters are ignored.
+func entryEquals(entry *ipvs.Entry, spec ipvs.Service, destinations []ipvs.Destination) bool {
+	if entry == nil || entry.Service != spec {
+		return false
+	}
+	isSame := func(have ipvs.DestinationEntry, want ipvs.Destination) bool { return have.Destination == want }
+	return slices.EqualFunc(entry.Destinations, destinations, isSame)
 }
 
-// limitChange keeps the servers in the entry whose removal would exceed max_change in the present step.
+// limitChange enforces the policy's max_change setting, which limits how many servers may leave the rotation within
+// a time window. The servers beyond that limit stay in the entry until the next window.
 func limitChange(s Service, r Rotation) Rotation {
-	if s.Leaving || s.Decl.MaxChange == (plan.MaxChange{}) {
+	if s.Leaving || !s.hasMaxChange() {
 		return r
 	}
-	wish := plan.Wish{Applied: s.Applied, Actual: s.Actual, Desired: r.Desired, IsDown: s.Servers.IsDown, IsMarked: s.markTest()}
+
+	wish := plan.Wish{
+		Applied:  s.Applied,
+		Actual:   s.Actual,
+		Desired:  r.Desired,
+		IsDown:   s.Servers.IsDown,
+		IsMarked: s.isMarkedFunc(),
+	}
 	r.Step, r.Entry = s.Step.Next(s.Decl.MaxChange, wish, s.Now)
 	return r
 }
 
-// RoomToChange returns how many more of so many servers in rotation max_change lets leave in the present step.
+// RoomToChange returns how many more servers max_change allows to leave in the current time window, given the number
+// of servers in rotation. Without that setting, all of them may leave.
 func (s Service) RoomToChange(inRotation int) int {
-	if s.Decl.MaxChange == (plan.MaxChange{}) {
+	if !s.hasMaxChange() {
 		return inRotation
 	}
-	return s.Step.Room(s.Decl.MaxChange, s.Members, s.markTest(), inRotation, s.Now)
+	return s.Step.Room(s.Decl.MaxChange, s.Members, s.isMarkedFunc(), inRotation, s.Now)
 }
 
-func explainPostponed(c outcome) string {
-	if !slices.ContainsFunc(c.View.Held, func(d ipvs.Destination) bool { return d.Addr == c.Addr }) {
+func (s Service) hasMaxChange() bool { return s.Decl.MaxChange != plan.MaxChange{} }
+
+func explainPostponed(o outcome) string {
+	isPostponed := slices.ContainsFunc(o.View.Held, func(d ipvs.Destination) bool { return d.Addr == o.Addr })
+	if !isPostponed {
 		return ""
 	}
 	return "max_change delays its removal"
 }
 
-// guardRemovals finds the destinations that the entry takes out of rotation although they may be healthy. Servers
-// that are down or marked go whatever happens.
+// guardRemovals lists the destinations that the new entry takes out of rotation although they may be healthy. They
+// stay if the kernel rejects their replacements. Servers that are down, drained or in maintenance leave regardless.
 func guardRemovals(s Service, r Rotation) Rotation {
 	r.Guarded = nil
 	if s.Actual == nil || r.Entry == s.Actual {
 		return r
 	}
-	find := s.finder()
+
+	findServer := s.serverFinder()
 	for _, d := range s.Actual.Destinations {
-		if d.Weight == 0 || plan.HasWeight(r.Entry, d.Addr) {
+		leavesRotation := d.Weight != 0 && !plan.HasWeight(r.Entry, d.Addr)
+		if !leavesRotation {
 			continue
 		}
-		if srv := find(d.Addr); srv == nil || srv.Health() != health.StateDown && !srv.IsMarked() {
+		srv := findServer(d.Addr)
+		if srv == nil || mayServe(srv) {
 			r.Guarded = append(r.Guarded, d.Addr)
 		}
 	}
 	return r
 }
 
-// MustWait reports whether a step has to wait while the kernel rejects a new server or a higher weight.
-func (r Rotation) MustWait(step plan.Step) bool {
-	return plan.HasAddr(r.Guarded, step.Destination.Addr)
-}
-
-func explainRejected(c outcome) string {
-	if c.View.Rejected == nil {
+func explainRejected(o outcome) string {
+	// The view has the kernel's entry only while the kernel rejects a change.
+	actual := o.View.Rejected
+	if actual == nil {
 		return ""
 	}
-	switch has, wanted := plan.HasWeight(c.View.Rejected, c.Addr), c.View.IntendedWeight(c.Addr) > 0; {
-	case has && !wanted:
+
+	getsClients := plan.HasWeight(actual, o.Addr)
+	shouldGetClients := o.View.IntendedWeight(o.Addr) > 0
+	switch {
+	case getsClients && !shouldGetClients:
 		return "still gets clients, because the kernel has rejected a change"
-	case wanted && !has:
+	case shouldGetClients && !getsClients:
 		return "gets no clients yet, because the kernel has rejected a change"
 	}
 	return ""

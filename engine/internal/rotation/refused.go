@@ -6,14 +6,17 @@ import (
 	"luavs/ipvs"
 )
 
-// RefusesClients reports whether the kernel refuses all clients of a virtual server because it has rejected a change: it
-// lacks the virtual server, or has no server with a weight although the decision has one. The entry is what the kernel
-// holds instead, and is nil or the zero Entry if it holds nothing.
-func RefusesClients(entry *ipvs.Entry, members []ipvs.Destination) bool {
-	if entry == nil || entry.ServiceKey == (ipvs.ServiceKey{}) {
+// RefusesClients reports whether a change that the kernel has rejected causes an outage. That is the case if the
+// kernel lacks the virtual server, or has no destination with a positive weight although one is among the members
+// (the destinations that it should have).
+//
+// Pass the entry that the kernel holds as actual. If it holds none, pass nil or the zero Entry.
+func RefusesClients(actual *ipvs.Entry, members []ipvs.Destination) bool {
+	if actual == nil || actual.ServiceKey == (ipvs.ServiceKey{}) {
 		return true
 	}
-	isWanted := slices.ContainsFunc(members, func(d ipvs.Destination) bool { return d.Weight > 0 })
-	isServed := slices.ContainsFunc(entry.Destinations, func(d ipvs.DestinationEntry) bool { return d.Weight > 0 })
-	return isWanted && !isServed
+
+	shouldServe := slices.ContainsFunc(members, func(d ipvs.Destination) bool { return d.Weight > 0 })
+	serves := slices.ContainsFunc(actual.Destinations, func(d ipvs.DestinationEntry) bool { return d.Weight > 0 })
+	return shouldServe && !serves
 }

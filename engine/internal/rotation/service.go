@@ -14,55 +14,117 @@ import (
 	"luavs/ipvs"
 )
 
-// A Service is what the rules know of a virtual server. They change none of it.
+// A Service is the input of the rules: a snapshot of one virtual server. The rules never modify it.
 type Service struct {
-	Decl    *model.Service
+	// Decl is the virtual server as the policy declares it.
+	Decl *model.Service
+
+	// Servers are its real servers, with their health.
 	Servers server.List
-	Removed map[netip.AddrPort]*server.Server // servers that stay in rotation until the next decision applies
+
+	// Removed has the servers that are no longer declared or discovered, but stay in rotation until the policy's next
+	// decision is applied.
+	Removed map[netip.AddrPort]*server.Server
+
+	// Sysctls are the kernel settings that determine what happens to clients when their server leaves the rotation.
 	Sysctls hint.Sysctls
-	Now     time.Time
 
-	// Of the decisions so far.
-	Members   []ipvs.Destination // sorted by address
-	Initial   []ipvs.Destination // in rotation when the kernel was first read; until the first decision
-	Quorum    model.Quorum
-	Settled   bool // the first one was made
-	Exclusive bool // see [model.Decision]
-	Leaving   bool // the service is no longer declared
+	// Now is needed only for the time window of the policy's max_change setting.
+	Now time.Time
 
-	// ExpectsServers reports whether a decision may still wait for the checks of new servers. Nil: it may not.
+	// Members are the destinations that are currently selected, sorted by address.
+	Members []ipvs.Destination
+
+	// Initial are the members that LuaVS found in the kernel when it took over the virtual server. They are
+	// forgotten once the first decision has been applied.
+	Initial []ipvs.Destination
+
+	// Quorum says whether enough servers were up at the last decision.
+	Quorum model.Quorum
+
+	// Settled is true once the policy's first decision has been applied.
+	Settled bool
+
+	// Exclusive is true if the last decision forbids deselected servers to finish their connections, as is needed
+	// for a database that must not have two writers.
+	Exclusive bool
+
+	// Leaving is true if the policy no longer declares the virtual server, so that it is being deleted.
+	Leaving bool
+
+	// ExpectsServers reports whether new servers are still being checked and are worth waiting for. If it is nil, no
+	// decision waits.
 	ExpectsServers func() bool
 
-	// Of the kernel.
-	Actual   *ipvs.Entry // nil: it does not have the service
-	Applied  *ipvs.Entry // see [plan.Wish]
-	Draining []model.Drain
-	Step     plan.ChangeStep
-	Rejected bool // it has rejected the last change
+	// Actual is the entry that the kernel holds, or nil if it does not have the virtual server.
+	Actual *ipvs.Entry
 
-	// BackupAt has the addresses of this host if it is a VRRP backup for the VIP, and is nil otherwise.
+	// Applied is the entry that LuaVS last wrote. It differs from Actual if another program has changed the table.
+	Applied *ipvs.Entry
+
+	// Draining are the former members that stay in the table with weight 0 until their connections finish.
+	Draining []model.Drain
+
+	// Step records the removals that count towards max_change in the current time window.
+	Step plan.ChangeStep
+
+	// Rejected is true if the kernel has rejected the last change.
+	Rejected bool
+
+	// BackupAt has the addresses of this host while it is a VRRP backup for the virtual server's address. It is nil
+	// otherwise.
 	BackupAt map[netip.Addr]bool
 }
 
-// ServerOrRemoved returns the server with an address, which may be one that was removed and is still in
-// rotation, or nil.
+// ServerOrRemoved returns the server with an address, even if it has been removed and is only still in rotation.
+// It returns nil if the address does not belong to a server.
 func (s Service) ServerOrRemoved(addr netip.AddrPort) *server.Server {
 	return cmp.Or(s.Servers.Find(addr), s.Removed[addr])
 }
 
-// isDown reports whether a server is known to be down, or was when it was removed.
+// isDown reports whether the server with an address is known to be down, or was down when it was removed.
 func (s Service) isDown(addr netip.AddrPort) bool {
 	srv := s.ServerOrRemoved(addr)
 	return srv != nil && srv.Health() == health.StateDown
 }
 
-// hasServer reports whether some members give clients to a server, and not only to a sorry server.
+// hasServer reports whether one of the members is a real server with a positive weight. A sorry server, which only
+// stands in during an outage, does not count.
 func (s Service) hasServer(members []ipvs.Destination) bool {
-	return slices.ContainsFunc(members, func(d ipvs.Destination) bool { return d.Weight > 0 && s.ServerOrRemoved(d.Addr) != nil })
+	return slices.ContainsFunc(members, func(d ipvs.Destination) bool {
+		return d.Weight > 0 && s.ServerOrRemoved(d.Addr) != nil
+	})
 }
 
-// finder returns a function that finds servers by address, for a rule that looks up many.
-func (s Service) finder() func(netip.AddrPort) *server.Server {
+// hasServerUp reports whether one of the members is a healthy server with a positive weight.
+func (s Service) hasServerUp(members []ipvs.Destination) bool {
+	return slices.ContainsFunc(members, func(d ipvs.Destination) bool {
+		srv := s.Servers.Find(d.Addr)
+		return d.Weight > 0 && srv != nil && srv.Health() == health.StateUp
+	})
+}
+
+// serverFinder returns a function that finds a server by its address, or returns nil. It uses an index, so a rule
+// that looks up every member does not take quadratic time.
+func (s Service) serverFinder() func(netip.AddrPort) *server.Server {
+	// The index tries one position before it builds a map, which is enough if there is only one server.
+	const likelyPosition = 0
+
 	index := s.Servers.Index()
-	return func(addr netip.AddrPort) *server.Server { return index.Find(0, addr) }
+	return func(addr netip.AddrPort) *server.Server { return index.Find(likelyPosition, addr) }
+}
+
+// isMarkedFunc returns a function that reports whether the server with an address is drained or in maintenance.
+func (s Service) isMarkedFunc() func(netip.AddrPort) bool {
+	findServer := s.serverFinder()
+	return func(addr netip.AddrPort) bool {
+		srv := findServer(addr)
+		return srv != nil && srv.IsMarked()
+	}
+}
+
+// mayServe reports whether a server is neither down nor drained nor in maintenance. That includes a server that has
+// not been checked yet.
+func mayServe(srv *server.Server) bool {
+	return srv.Health() != health.StateDown && !srv.IsMarked()
 }
