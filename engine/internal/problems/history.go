@@ -8,25 +8,41 @@ import (
 	"luavs/engine/model"
 )
 
-// Record adds the change to the event history.
+// Record adds the change to the event history, which luavs events prints.
 func (c Change) Record(history *journal.Journal) {
-	p := c.Problem
-	if p.Name.Kind().HasOwnEvents {
+	// A server that goes down, for example, is already recorded when its state changes.
+	if c.Problem.Name.Kind().HasOwnEvents {
 		return
 	}
-	subject := journal.Subject{Service: p.Service, Name: p.ServiceName, Server: p.Server, Addr: p.Addr}
-	if _, name, isVIP := strings.Cut(p.VIP, " "); isVIP {
-		subject = journal.Subject{Service: name, Name: p.VIP}
-	}
-	policy := cmp.Or(p.Policy, "the director")
+
+	const noOperator = ""
+	policy := cmp.Or(c.Problem.Policy, "the director")
+	kind, reason := c.historyEntry()
+	history.Add(policy, historySubject(c.Problem), kind, reason, noOperator)
+}
+
+// historyEntry returns the kind and the text of the change's entry in the event history.
+func (c Change) historyEntry() (kind journal.Kind, reason string) {
+	name := string(c.Problem.Name)
 	switch {
 	case c.Dismissed:
-		history.Add(policy, subject, journal.Cleared, string(p.Name)+" was silenced", "")
-	case c.Kind == model.EventResolved:
-		history.Add(policy, subject, journal.Cleared, string(p.Name), "")
-	case p.Name.Kind().IsFinding:
-		history.Add(policy, subject, journal.Problem, string(p.Name)+": "+p.Text(), "")
-	default:
-		history.Add(policy, subject, journal.Problem, string(p.Name)+": "+p.Evidence, "")
+		return journal.Cleared, name + " was silenced"
+	case !c.isBeginning():
+		return journal.Cleared, name
+	case c.Problem.Name.Kind().IsFinding:
+		// A finding of the network diagnosis has its own description of the effect, which its name does not convey.
+		return journal.Problem, name + ": " + c.Problem.Text()
 	}
+	return journal.Problem, name + ": " + c.Problem.Evidence
+}
+
+// historySubject returns the subject under which the event history files a problem.
+func historySubject(p model.Problem) journal.Subject {
+	// A virtual IP is filed like a virtual server, so that users can search for it by the name "web". Problems are
+	// saved and published with only the form "vrrp web", so the name has to be taken from that.
+	_, vipName, isAboutVIP := strings.Cut(p.VIP, " ")
+	if isAboutVIP {
+		return journal.Subject{Service: vipName, Name: p.VIP}
+	}
+	return journal.Subject{Service: p.Service, Name: p.ServiceName, Server: p.Server, Addr: p.Addr}
 }

@@ -6,20 +6,29 @@ import (
 	"luavs/engine/model"
 )
 
-// Log writes the change to the log if clients may feel it, and no other line would give its cause. A server can lose its
-// weight without changing its state, and so a virtual server can lose all its servers without a line about any of them.
+// Log logs the change if it can affect clients and no other log line would give the cause. That applies to two kinds
+// of problem: a degraded server can lose its weight while it stays up, and a virtual server can thus lose all its
+// servers without any of them being logged as down.
 func (c Change) Log(log *slog.Logger) {
-	p, begins := c.Problem, c.Kind == model.EventProblem
+	// A silenced problem may persist, so the log must not claim that it is over.
+	if c.Dismissed {
+		return
+	}
+
+	p := c.Problem
 	log = log.With("policy", p.Policy, "service", p.ServiceName)
-	switch {
-	case c.Dismissed:
-	case p.Name == model.ProblemServiceAffected && begins:
-		log.Warn("clients of virtual server are affected", "problem", p.Effect, "reason", p.Evidence)
-	case p.Name == model.ProblemServiceAffected:
-		log.Info("clients of virtual server are no longer affected")
-	case p.Name == model.ProblemServerDegraded && begins:
-		log.Warn("server degraded", "server", p.Server, "reason", p.Evidence)
-	case p.Name == model.ProblemServerDegraded:
-		log.Info("server no longer degraded", "server", p.Server)
+	switch p.Name {
+	case model.ProblemServiceAffected:
+		if c.isBeginning() {
+			log.Warn("clients of virtual server are affected", "problem", p.Effect, "reason", p.Evidence)
+		} else {
+			log.Info("clients of virtual server are no longer affected")
+		}
+	case model.ProblemServerDegraded:
+		if c.isBeginning() {
+			log.Warn("server degraded", "server", p.Server, "reason", p.Evidence)
+		} else {
+			log.Info("server no longer degraded", "server", p.Server)
+		}
 	}
 }

@@ -8,29 +8,40 @@ import (
 )
 
 const (
+	// savedKey names the record with the open problems. It is part of the state file's format and must not change.
 	savedKey = "open"
 
-	// maxSaved is how many problems survive a restart. The others begin again.
+	// maxSaved limits the size of that record. The oldest problems are saved, and any others are reported again after
+	// a restart.
 	maxSaved = 1000
 )
 
-// UseKeeper continues with the problems that the last process has reported. Call it before any other method.
-func (t *Tracker) UseKeeper(k journal.Keeper) {
-	t.keeper, t.entries = k, map[model.ProblemKey]*entry{}
+// UseKeeper makes the tracker save its open problems, and restores those that the previous process saved, so that
+// they are not reported again. Call it before any other method.
+func (t *Tracker) UseKeeper(keeper journal.Keeper) {
+	t.keeper = keeper
+
+	// The error is ignored, because a missing or damaged record only means that open problems are reported again.
 	var saved []model.Problem
-	json.Unmarshal(k.Recall()[savedKey], &saved) // without them, open problems begin again
+	_ = json.Unmarshal(keeper.Recall()[savedKey], &saved)
+
+	t.entries = map[model.ProblemKey]*entry{}
 	for _, p := range saved {
-		t.entries[p.Key()] = &entry{problem: p, first: p.Since, isReported: true}
+		t.entries[p.Key()] = &entry{problem: p, firstSeen: p.Since, isReported: true}
 	}
+
+	// Publishing lets Date return the original start times even before the first survey.
 	t.publish(model.ProblemList{})
 }
 
+// save stores the problems that have been reported and not resolved.
 func (t *Tracker) save() {
 	if t.keeper == nil {
 		return
 	}
+
 	var open []model.Problem
-	for _, e := range inOrder(t.entries) {
+	for _, e := range oldestFirst(t.entries) {
 		if e.isReported && len(open) < maxSaved {
 			open = append(open, e.problem)
 		}

@@ -1,16 +1,7 @@
-// Package problems follows the problems of a director over time: since when each is present, when it has lasted long
-// enough to be reported, and when it is over.
-//
-// What is wrong now is a function of the status, see package outlook. A [Tracker] gets that as a [Survey], and makes
-// the list from which the history, notifiers and the events of policies derive.
-//
-// A brief problem is not reported, and neither a reload nor a restart reports a problem twice.
 package problems
 
 import (
 	"cmp"
-	"fmt"
-	"hash/maphash"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -20,206 +11,234 @@ import (
 	"luavs/engine/model"
 )
 
-// linger is how long a problem that waits out blips must be absent before it is over. So one that comes and goes is
-// reported once, and so is one that a reload or a restart hides for a moment.
-const linger = 30 * time.Second
+const (
+	// resolveDelay is how long a problem must be absent before it is resolved. A problem that comes and goes is thus
+	// reported once, and so is one that a reload hides for a moment. The delay applies only to the kinds of problem
+	// whose beginning is also reported with a delay ([model.ProblemKind.After]).
+	resolveDelay = 30 * time.Second
 
-// A Survey is what is wrong with a director at one moment.
-type Survey struct {
-	Director   string
-	Policies   map[string]bool
-	Present    []model.Problem
-	Undecided  []model.ProblemKey                 // absent, but not known to be over
-	Starting   map[string]bool                    // see [model.ProblemList]
-	Startups   map[model.ProblemKey]model.Startup // likewise
-	Silences   model.Silences
-	Diagnosing bool // the diagnosis is not complete yet
-}
+	// warmUp is how long the daemon may need after a start to find its problems again. Until then, the absence of a
+	// problem does not prove that it is over.
+	warmUp = 30 * time.Second
+)
 
-// A Change is the beginning or the end of a problem.
-type Change struct {
-	Kind    model.EventKind // [model.EventProblem] or [model.EventResolved]
-	Problem model.Problem
-
-	Dismissed bool // it ends because a policy silences it
-}
-
-// Reason returns the change in one sentence.
-func (c Change) Reason() string {
-	if c.Dismissed {
-		return "silenced: " + c.Problem.Text()
-	}
-	return c.Problem.Text()
-}
-
-// A Tracker has the problems that have begun and not ended. One goroutine calls Update, and any may call List and
-// Date. The zero Tracker saves nothing.
+// A Tracker compares successive surveys to find the problems that have begun or ended. Only one goroutine may call
+// Update, but any may call List and Date. The zero Tracker is ready to use, and saves nothing across restarts.
 type Tracker struct {
-	keeper  journal.Keeper
+	keeper journal.Keeper
+
+	// started is the time of the first survey.
 	started time.Time
+
+	// entries has the problems that have been seen and have not ended.
 	entries map[model.ProblemKey]*entry
-	latest  atomic.Pointer[published]
+
+	latest atomic.Pointer[snapshot]
 }
 
+// An entry is the state of one tracked problem.
 type entry struct {
-	problem     model.Problem
-	first, last time.Time // when it was seen; last is also when it was undecided
-	isReported  bool
+	// problem is the most recent description of the problem.
+	problem model.Problem
+
+	firstSeen time.Time
+
+	// lastSeen is the time of the last survey that found the problem, or that could not rule it out.
+	lastSeen time.Time
+
+	// isReported is true once Update has returned the beginning of the problem.
+	isReported bool
 }
 
-type published struct {
-	list  model.ProblemList
-	since map[model.ProblemKey]time.Time
-}
-
-// List returns the result of the last survey, or nil before the first.
-func (t *Tracker) List() *model.ProblemList {
-	if p := t.latest.Load(); p != nil {
-		return &p.list
-	}
-	return nil
-}
-
-// Date gives each problem that does not know its beginning the time at which a survey first found it, or else now.
-func (t *Tracker) Date(all []model.Problem, now time.Time) {
-	var since map[model.ProblemKey]time.Time
-	if p := t.latest.Load(); p != nil {
-		since = p.since
-	}
-	for i, p := range all {
-		all[i].Since = cmp.Or(p.Since, since[p.Key()], now)
-	}
-}
-
-// Update takes in a survey, and returns what has begun and ended.
-func (t *Tracker) Update(s Survey, now time.Time) (changes []Change) {
+// Update processes a survey and publishes the resulting list. It returns the problems that have now lasted long enough
+// to be reported, followed by those that have ended.
+func (t *Tracker) Update(survey Survey, now time.Time) []Change {
 	if t.started.IsZero() {
 		t.start(now)
 	}
-	list := model.ProblemList{
-		Director: s.Director, Policies: s.Policies, Starting: s.Starting, Startups: s.Startups, Undecided: map[model.ProblemKey]bool{},
-		Complete: now.Sub(t.started) >= linger && !s.Diagnosing, Diagnosed: !s.Diagnosing, Dismissed: t.stillDismissed(s.Silences),
-	}
-	for _, key := range s.Undecided {
-		list.Undecided[key] = true
-	}
-	absent := maps.Clone(t.entries)
-	for _, p := range s.Present {
-		if p.Silenced {
-			list.Undecided[p.Key()] = true
-			continue
-		}
-		delete(absent, p.Key())
-		delete(list.Dismissed, p.Key())
-		e := t.see(p, now)
-		if !e.isReported && now.Sub(e.first) >= p.Name.Kind().After {
-			e.isReported = true
-			changes = append(changes, Change{Kind: model.EventProblem, Problem: p})
-		}
-		if e.isReported {
-			list.Open = append(list.Open, p)
-		} else {
-			list.Undecided[p.Key()] = true
-		}
-	}
-	for _, e := range inOrder(absent) {
-		key := e.problem.Key()
-		switch {
-		case !e.isReported:
-			delete(t.entries, key)
-		case e.isOver(&list, now):
-			delete(t.entries, key)
-			dismissed := s.Silences.Covers(e.problem)
-			if dismissed {
-				list.Dismissed[key] = e.problem
-			}
-			changes = append(changes, Change{Kind: model.EventResolved, Problem: e.problem, Dismissed: dismissed})
-		default:
-			list.Undecided[key] = true
-		}
-	}
+
+	list := t.newList(survey, now)
+	begun := t.trackPresent(survey, &list, now)
+	ended := t.trackAbsent(survey, &list, now)
 	t.publish(list)
+
+	changes := append(begun, ended...)
 	if len(changes) > 0 {
 		t.save()
 	}
 	return changes
 }
 
-// stillDismissed returns those of the last list that are still silenced. A notifier may read the list much later.
-func (t *Tracker) stillDismissed(silences model.Silences) map[model.ProblemKey]model.Problem {
-	all := map[model.ProblemKey]model.Problem{}
-	if last := t.List(); last != nil {
-		maps.Copy(all, last.Dismissed)
-	}
-	maps.DeleteFunc(all, func(_ model.ProblemKey, p model.Problem) bool { return !silences.Covers(p) })
-	return all
-}
-
-// start counts the problems of the last process as seen now.
+// start prepares for the first survey. Problems that were restored from the previous process count as seen now,
+// because nothing is known about the time in between.
 func (t *Tracker) start(now time.Time) {
 	t.started = now
 	if t.entries == nil {
 		t.entries = map[model.ProblemKey]*entry{}
 	}
 	for _, e := range t.entries {
-		e.last = now
+		e.lastSeen = now
 	}
 }
 
-func (t *Tracker) see(p model.Problem, now time.Time) *entry {
+// newList returns the list for a survey, still without the tracked problems.
+func (t *Tracker) newList(survey Survey, now time.Time) model.ProblemList {
+	undecided := map[model.ProblemKey]bool{}
+	for _, key := range survey.Undecided {
+		undecided[key] = true
+	}
+
+	isWarm := now.Sub(t.started) >= warmUp
+	return model.ProblemList{
+		Director:  survey.Director,
+		Policies:  survey.Policies,
+		Starting:  survey.Starting,
+		Startups:  survey.Startups,
+		Undecided: undecided,
+		Dismissed: t.stillDismissed(survey.Silences),
+		Diagnosed: !survey.Diagnosing,
+		Complete:  isWarm && !survey.Diagnosing,
+	}
+}
+
+// stillDismissed returns the problems that were ended by a silence that still applies. They are carried from list to
+// list, because a notifier may skip many lists and must still learn that the problem was silenced rather than fixed.
+func (t *Tracker) stillDismissed(silences model.Silences) map[model.ProblemKey]model.Problem {
+	dismissed := map[model.ProblemKey]model.Problem{}
+	previous := t.List()
+	if previous == nil {
+		return dismissed
+	}
+
+	for key, p := range previous.Dismissed {
+		if silences.Covers(p) {
+			dismissed[key] = p
+		}
+	}
+	return dismissed
+}
+
+// absentFrom returns the tracked problems that a survey has not confirmed, the oldest first.
+func (t *Tracker) absentFrom(survey Survey) []*entry {
+	absent := maps.Clone(t.entries)
+	for _, p := range survey.Present {
+		if !p.Silenced {
+			delete(absent, p.Key())
+		}
+	}
+	return oldestFirst(absent)
+}
+
+// trackPresent adds the problems that a survey has found to the list, and returns those that must be reported now.
+func (t *Tracker) trackPresent(survey Survey, list *model.ProblemList, now time.Time) []Change {
+	var begun []Change
+	for _, p := range survey.Present {
+		key := p.Key()
+
+		// The director has lost its own network, which may be the real cause. The problem neither begins nor ends.
+		if p.Silenced {
+			list.Undecided[key] = true
+			continue
+		}
+
+		delete(list.Dismissed, key)
+		e := t.markSeen(p, now)
+		if !e.isReported && now.Sub(e.firstSeen) >= p.Name.Kind().After {
+			e.isReported = true
+			begun = append(begun, Change{Kind: model.EventProblem, Problem: p})
+		}
+
+		if e.isReported {
+			list.Open = append(list.Open, p)
+		} else {
+			list.Undecided[key] = true
+		}
+	}
+	return begun
+}
+
+// markSeen records that a problem is present, and returns its entry.
+func (t *Tracker) markSeen(p model.Problem, now time.Time) *entry {
 	e := t.entries[p.Key()]
 	if e == nil {
-		e = &entry{first: now}
+		e = &entry{firstSeen: now}
 		t.entries[p.Key()] = e
 	}
-	e.problem, e.last = p, now
+	e.problem = p
+	e.lastSeen = now
 	return e
 }
 
-// isOver reports whether a problem that is absent has ended.
-func (e *entry) isOver(list *model.ProblemList, now time.Time) bool {
-	p, kind := e.problem, e.problem.Name.Kind()
-	if list.Undecided[p.Key()] || list.Starting[p.Service] {
-		e.last = now
-		return false
+// trackAbsent returns the changes for the absent problems that have ended, and stops tracking those. It adds the others
+// to the list as undecided.
+func (t *Tracker) trackAbsent(survey Survey, list *model.ProblemList, now time.Time) []Change {
+	var ended []Change
+	for _, e := range t.absentFrom(survey) {
+		key := e.problem.Key()
+
+		// Nobody has been notified of this problem, so its end is not reported either.
+		if !e.isReported {
+			delete(t.entries, key)
+			continue
+		}
+
+		mayPersist := list.Undecided[key] || list.Starting[e.problem.Service]
+		if mayPersist {
+			e.lastSeen = now
+		}
+		if mayPersist || !e.hasEnded(list, now) {
+			list.Undecided[key] = true
+			continue
+		}
+
+		delete(t.entries, key)
+		isDismissed := survey.Silences.Covers(e.problem)
+		if isDismissed {
+			list.Dismissed[key] = e.problem
+		}
+		ended = append(ended, Change{Kind: model.EventResolved, Problem: e.problem, Dismissed: isDismissed})
 	}
-	isKnownEarly := kind.Shared && list.Policies[p.Policy] || kind.IsFinding && list.Diagnosed
-	if !list.Complete && !isKnownEarly {
-		return false
-	}
-	return kind.After == 0 || now.Sub(e.last) >= linger
+	return ended
 }
 
-// inOrder returns entries, the oldest first.
-func inOrder(entries map[model.ProblemKey]*entry) []*entry {
+// hasEnded reports whether a problem that is absent from the survey can be declared over.
+func (e *entry) hasEnded(list *model.ProblemList, now time.Time) bool {
+	if !wouldHaveFound(list, e.problem) {
+		return false
+	}
+	resolvesImmediately := e.problem.Name.Kind().After == 0
+	return resolvesImmediately || now.Sub(e.lastSeen) >= resolveDelay
+}
+
+// wouldHaveFound reports whether the survey behind a list would have found a problem if it still existed. That is in
+// doubt only while the list is incomplete, as it is after a start of the daemon.
+func wouldHaveFound(list *model.ProblemList, p model.Problem) bool {
+	kind := p.Name.Kind()
+	switch {
+	case list.Complete:
+		return true
+	case kind.IsFinding:
+		// Findings come from the network diagnosis, and depend on nothing else.
+		return list.Diagnosed
+	case kind.Shared:
+		// These kinds follow from the state of servers, which is known as soon as their policy runs.
+		return list.Policies[p.Policy]
+	}
+	return false
+}
+
+// oldestFirst returns the entries in the order in which they were first seen. Ties are broken by the problems' keys,
+// so that reports have a reproducible order.
+func oldestFirst(entries map[model.ProblemKey]*entry) []*entry {
 	return slices.SortedFunc(maps.Values(entries), func(a, b *entry) int {
-		p, q := a.problem.Key(), b.problem.Key()
-		return cmp.Or(a.first.Compare(b.first), cmp.Compare(p.Name, q.Name), cmp.Compare(p.Owner, q.Owner), cmp.Compare(p.Addr, q.Addr), cmp.Compare(p.Part, q.Part))
+		keyA := a.problem.Key()
+		keyB := b.problem.Key()
+		return cmp.Or(
+			a.firstSeen.Compare(b.firstSeen),
+			cmp.Compare(keyA.Name, keyB.Name),
+			cmp.Compare(keyA.Owner, keyB.Owner),
+			cmp.Compare(keyA.Addr, keyB.Addr),
+			cmp.Compare(keyA.Part, keyB.Part),
+		)
 	})
-}
-
-func (t *Tracker) publish(list model.ProblemList) {
-	list.Version = versionOf(&list)
-	since := make(map[model.ProblemKey]time.Time, len(t.entries))
-	for key, e := range t.entries {
-		since[key] = e.problem.Since
-	}
-	t.latest.Store(&published{list, since})
-}
-
-var versionSeed = maphash.MakeSeed()
-
-// versionOf returns a sum of all in a list that can make a problem begin, spread or end.
-func versionOf(list *model.ProblemList) uint64 {
-	version := maphash.Comparable(versionSeed, [...]bool{list.Complete, list.Diagnosed})
-	for _, p := range list.Open {
-		version += maphash.String(versionSeed, fmt.Sprint(p.Key(), p.Services))
-	}
-	for key := range list.Undecided {
-		version += maphash.Comparable(versionSeed, key)
-	}
-	for name := range list.Starting {
-		version += maphash.String(versionSeed, name)
-	}
-	return version
 }

@@ -1,0 +1,123 @@
+package problems
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+
+	"luavs/engine/journal"
+	"luavs/engine/model"
+)
+
+func beginningOf(p model.Problem) Change { return Change{Kind: model.EventProblem, Problem: p} }
+func endOf(p model.Problem) Change       { return Change{Kind: model.EventResolved, Problem: p} }
+
+func dismissalOf(p model.Problem) Change {
+	return Change{Kind: model.EventResolved, Problem: p, Dismissed: true}
+}
+
+func TestTheReasonSaysThatAProblemWasSilenced(t *testing.T) {
+	const text = "web1 in shop down: status 503"
+
+	if got := endOf(down).Reason(); got != text {
+		t.Errorf("for a resolved problem: got %q, want %q", got, text)
+	}
+	if got, want := dismissalOf(down).Reason(), "silenced: "+text; got != want {
+		t.Errorf("for a silenced problem: got %q, want %q", got, want)
+	}
+}
+
+// recorded returns the entries that a change adds to an empty event history.
+func recorded(c Change) []journal.Entry {
+	var history journal.Journal
+	c.Record(&history)
+	return history.Find(journal.Query{}).Entries
+}
+
+func TestWhatTheHistoryRecords(t *testing.T) {
+	entry := func(policy string, kind journal.Kind, reason string) []string {
+		return []string{fmt.Sprintf("%s: %v: %s", policy, kind, reason)}
+	}
+	for _, tt := range []struct {
+		name   string
+		change Change
+		want   []string
+	}{
+		{"a beginning", beginningOf(degraded), entry(shopPolicy, journal.Problem, "server-degraded: status 503")},
+		{"an end", endOf(degraded), entry(shopPolicy, journal.Cleared, "server-degraded")},
+		{"a silence", dismissalOf(degraded), entry(shopPolicy, journal.Cleared, "server-degraded was silenced")},
+		{"a kind that has its own events", beginningOf(down), nil},
+		{
+			"a finding", beginningOf(finding),
+			entry("the director", journal.Problem, "rp-filter: replies are dropped (rp_filter is 1)"),
+		},
+	} {
+		var got []string
+		for _, e := range recorded(tt.change) {
+			got = append(got, entry(e.Policy, e.Kind, e.Reason)...)
+		}
+
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestTheHistoryFilesAProblemUnderItsSubject(t *testing.T) {
+	vipFault := model.Problem{Name: model.ProblemVIPFault, VIP: "vrrp web"}
+	for _, tt := range []struct {
+		problem model.Problem
+		want    journal.Subject
+	}{
+		{degraded, journal.Subject{Service: shopKey, Name: "shop", Server: "web1", Addr: "192.168.0.1:80"}},
+		{vipFault, journal.Subject{Service: "web", Name: "vrrp web"}},
+	} {
+		var got []journal.Subject
+		for _, e := range recorded(beginningOf(tt.problem)) {
+			got = append(got, e.Subjects...)
+		}
+
+		if !slices.Equal(got, []journal.Subject{tt.want}) {
+			t.Errorf("%s: got %+v, want only %+v", tt.problem.Name, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyChangesThatNoOtherLineExplainsAreLogged(t *testing.T) {
+	const subject = " policy=shop.lua service=shop"
+	affected := serverProblem(model.ProblemServiceAffected)
+	affected.Effect = "down"
+
+	for _, tt := range []struct {
+		name   string
+		change Change
+		want   string
+	}{
+		{
+			"clients are affected", beginningOf(affected),
+			`WARN msg="clients of virtual server are affected"` + subject + ` problem=down reason="status 503"`,
+		},
+		{
+			"clients are served again", endOf(affected),
+			`INFO msg="clients of virtual server are no longer affected"` + subject,
+		},
+		{
+			"a server is degraded", beginningOf(degraded),
+			`WARN msg="server degraded"` + subject + ` server=web1 reason="status 503"`,
+		},
+		{"a server has recovered", endOf(degraded), `INFO msg="server no longer degraded"` + subject + " server=web1"},
+		{"a silence is no recovery", dismissalOf(degraded), ""},
+		{"a server that is down is logged elsewhere", beginningOf(down), ""},
+	} {
+		var output strings.Builder
+
+		tt.change.Log(slog.New(slog.NewTextHandler(&output, nil)))
+
+		_, got, _ := strings.Cut(strings.TrimSpace(output.String()), " level=")
+		if got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}

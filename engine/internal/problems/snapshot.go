@@ -1,0 +1,71 @@
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"hash/maphash"
+	"time"
+
+	"luavs/engine/model"
+)
+
+// A snapshot is the state of a [Tracker] after one survey. It is immutable, so any goroutine may read it.
+type snapshot struct {
+	list model.ProblemList
+
+	// since has the start time of every tracked problem, including those that are too recent to be reported.
+	since map[model.ProblemKey]time.Time
+}
+
+// List returns the result of the last survey. Before the first one, the result is nil or an empty list.
+func (t *Tracker) List() *model.ProblemList {
+	latest := t.latest.Load()
+	if latest == nil {
+		return nil
+	}
+	return &latest.list
+}
+
+// Date fills in the start time of each problem that lacks one. A problem that is already tracked keeps the time that
+// it had in the last survey, and a new one starts now.
+func (t *Tracker) Date(problems []model.Problem, now time.Time) {
+	var since map[model.ProblemKey]time.Time
+	if latest := t.latest.Load(); latest != nil {
+		since = latest.since
+	}
+
+	for i, p := range problems {
+		problems[i].Since = cmp.Or(p.Since, since[p.Key()], now)
+	}
+}
+
+// publish makes a list, and the start times of the tracked problems, visible to List and Date.
+func (t *Tracker) publish(list model.ProblemList) {
+	list.Version = versionOf(&list)
+
+	since := make(map[model.ProblemKey]time.Time, len(t.entries))
+	for key, e := range t.entries {
+		since[key] = e.problem.Since
+	}
+	t.latest.Store(&snapshot{list: list, since: since})
+}
+
+// versionSeed differs in each process, so versions must not be saved or sent to another director.
+var versionSeed = maphash.MakeSeed()
+
+// versionOf hashes the parts of a list that can make a notifier send a message: those that say that a problem has
+// begun, affects other virtual servers, or is over. Notifiers use it to skip a list that has nothing new. The hashes
+// are added up, so the order of the problems does not matter.
+func versionOf(list *model.ProblemList) uint64 {
+	version := maphash.Comparable(versionSeed, [...]bool{list.Complete, list.Diagnosed})
+	for _, p := range list.Open {
+		version += maphash.String(versionSeed, fmt.Sprint(p.Key(), p.Services))
+	}
+	for key := range list.Undecided {
+		version += maphash.Comparable(versionSeed, key)
+	}
+	for service := range list.Starting {
+		version += maphash.String(versionSeed, service)
+	}
+	return version
+}
