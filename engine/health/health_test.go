@@ -193,3 +193,44 @@ func TestProgressUnderOtherLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestNewLimitsKeepTheProgressOfAnInitialState(t *testing.T) {
+	for _, initial := range []Initial{InitialUnknown, InitialUp, InitialDown, InitialFullyUp, InitialFullyDown} {
+		want := Start(initial)
+
+		got := want.WithLimits(Limits{Rise: 5, Fall: 5})
+
+		if got != want {
+			t.Errorf("initial state %d: got %+v, want %+v", initial, got, want)
+		}
+	}
+}
+
+func TestProgressStaysIncompleteUntilAResultChangesTheState(t *testing.T) {
+	h := Start(InitialFullyUp).Observe(checks.Fail, checks.Refused, Limits{Rise: 1, Fall: 2})
+
+	h = h.WithLimits(Limits{Rise: 1, Fall: 1})
+
+	if h.Progress >= FullProgress {
+		t.Errorf("got the progress %d, want less than %d", h.Progress, FullProgress)
+	}
+}
+
+func TestLimitsAreEqualOnlyIfAllTheirNumbersAre(t *testing.T) {
+	timeouts := func(n int) map[checks.Cause]int { return map[checks.Cause]int{checks.Timeout: n} }
+	limits := Limits{Rise: 2, Fall: 3, Causes: timeouts(5)}
+	for _, tt := range []struct {
+		other Limits
+		want  bool
+	}{
+		{Limits{Rise: 2, Fall: 3, Causes: timeouts(5)}, true},
+		{Limits{Rise: 1, Fall: 3, Causes: timeouts(5)}, false},
+		{Limits{Rise: 2, Fall: 1, Causes: timeouts(5)}, false},
+		{Limits{Rise: 2, Fall: 3, Causes: timeouts(1)}, false},
+		{Limits{Rise: 2, Fall: 3}, false},
+	} {
+		if got := limits.Equal(tt.other); got != tt.want {
+			t.Errorf("%+v equals %+v: %v, want %v", limits, tt.other, got, tt.want)
+		}
+	}
+}

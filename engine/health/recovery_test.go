@@ -46,3 +46,23 @@ func TestSlowStartIsLinearFromOnePercent(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowStartHasTwentyStepsOfAtLeast100Milliseconds(t *testing.T) {
+	for slowStart, want := range map[time.Duration]time.Duration{
+		time.Minute:     3 * time.Second,
+		2 * time.Second: 100 * time.Millisecond,
+		time.Second:     100 * time.Millisecond,
+	} {
+		if got := SlowStartStep(slowStart); got != want {
+			t.Errorf("a slow start of %v has steps of %v, want %v", slowStart, got, want)
+		}
+	}
+}
+
+func TestWithoutSlowStartAServerHasItsFullWeightImmediately(t *testing.T) {
+	const slowStart, upFor = 0, 0
+
+	if got := SlowStart(slowStart, upFor); got != 1 {
+		t.Errorf("got the factor %v, want 1", got)
+	}
+}

@@ -23,6 +23,7 @@ func TestWeightFromAdvice(t *testing.T) {
 		{"a weight of its own", 5, []checks.Advice{set(70)}, 70},
 		{"the least of two", 5, []checks.Advice{set(70), set(30)}, 30},
 		{"set to nothing", 5, []checks.Advice{set(0)}, 0},
+		{"zero is the least of two", 5, []checks.Advice{set(0), set(30)}, 0},
 		{"keepalived: exit code 5 and weight 10: 5 - 2 - 10 is added", 10, []checks.Advice{add(-7)}, 3},
 		{"keepalived: contributions are summed", 10, []checks.Advice{add(-7), add(20), add(-3)}, 20},
 		{"a sum below zero is zero", 10, []checks.Advice{add(-7), add(-7)}, 0},

@@ -1,17 +1,14 @@
 package plan_test
 
 import (
-	"net/netip"
-	"strings"
 	"testing"
 	"time"
 
 	"luavs/engine/plan"
 	"luavs/engine/tabletest"
-	"luavs/ipvs"
 )
 
-func TestMaxChangeOfASize(t *testing.T) {
+func TestAPercentageIsRoundedDownButAllowsOneServer(t *testing.T) {
 	for _, c := range []struct {
 		limit      plan.MaxChange
 		inRotation int
@@ -32,38 +29,135 @@ func TestMaxChangeOfASize(t *testing.T) {
 	}
 }
 
-func TestMaxChangePostponesRemovalsBeyondIt(t *testing.T) {
-	two := plan.MaxChange{Servers: 2, Within: time.Minute}
-	for name, c := range map[string]struct {
-		before, actual, desired, down string
-		postponed                     string
+var twoPerMinute = plan.MaxChange{Servers: 2, Within: time.Minute}
+
+// wishOf returns the wish to change the destinations of a service, in which no server is down or marked.
+func wishOf(actual, desired string) plan.Wish {
+	return plan.Wish{
+		Applied:  entryOf("1 rr: " + actual),
+		Actual:   entryOf("1 rr: " + actual),
+		Desired:  entryOf("1 rr: " + desired),
+		IsDown:   isAmong(""),
+		IsMarked: isAmong(""),
+	}
+}
+
+func TestMaxChangePostponesRemovalsBeyondTheLimit(t *testing.T) {
+	const three, four = "1=1 2=1 3=1", "1=1 2=1 3=1 4=1"
+	for name, tt := range map[string]struct {
+		// before are the servers that were in rotation when the step began.
+		before, actual, desired string
+		down, marked            string
+		want                    string
 	}{
-		"no server is removed":                       {"1=1 2=1 3=1", "1=1 2=1 3=1", "1=1 2=1 3=1", "", ""},
-		"as many as the limit":                       {"1=1 2=1 3=1", "1=1 2=1 3=1", "3=1", "", ""},
-		"one more than the limit":                    {"1=1 2=1 3=1", "1=1 2=1 3=1", "", "", "3=1"},
-		"servers that are down come first":           {"1=1 2=1 3=1", "1=1 2=1 3=1", "", "192.168.0.3:80 192.168.0.2:80", "1=1"},
-		"weight 0 counts as removed":                 {"1=1 2=1 3=1", "1=1 2=1 3=1", "1=0 2=0 3=0", "", "3=1"},
-		"a lower weight does not":                    {"1=9 2=9 3=9", "1=9 2=9 3=9", "1=1 2=1 3=1", "", ""},
-		"a server that was removed in this step":     {"1=1 2=1 3=1 4=1", "2=1 3=1 4=1", "4=1", "", "3=1"},
-		"a server that came back in this step":       {"1=1 2=1 3=1 4=1", "1=1 2=1 3=1 4=1", "1=1 4=1", "", ""},
-		"the limit was reached before":               {"1=1 2=1 3=1", "3=1", "", "", "3=1"},
-		"servers with weight 0 do not count":         {"1=0 2=0 3=1", "1=0 2=0 3=1", "", "", ""},
-		"new servers do not make up for others":      {"1=1 2=1 3=1", "1=1 2=1 3=1", "7=1 8=1 9=1", "", "3=1"},
-		"a postponed server keeps its actual weight": {"1=1 2=1 3=1", "1=1 2=1 3=5", "", "", "3=5"},
+		"no server is removed":                  {before: three, actual: three, desired: three},
+		"as many as the limit":                  {before: three, actual: three, desired: "3=1"},
+		"one more than the limit":               {before: three, actual: three, want: "3=1"},
+		"servers that are down leave first":     {before: three, actual: three, down: "2 3", want: "1=1"},
+		"the others leave by address":           {before: four, actual: four, down: "3", want: "2=1 4=1"},
+		"marked servers do not count":           {before: four, actual: four, marked: "4", want: "3=1"},
+		"weight 0 counts as removed":            {before: three, actual: three, desired: "1=0 2=0 3=0", want: "3=1"},
+		"a lower weight does not":               {before: "1=9 2=9 3=9", actual: "1=9 2=9 3=9", desired: three},
+		"earlier removals count":                {before: four, actual: "2=1 3=1 4=1", desired: "4=1", want: "3=1"},
+		"a server that got weight 0 stays out":  {before: three, actual: "1=1 2=1 3=0", want: "2=1"},
+		"a server that returned does not count": {before: four, actual: four, desired: "1=1 4=1"},
+		"the limit was reached before":          {before: three, actual: "3=1", want: "3=1"},
+		"servers with weight 0 do not count":    {before: "1=0 2=0 3=1", actual: "1=0 2=0 3=1"},
+		"new servers do not make up for others": {before: three, actual: three, desired: "7=1 8=1 9=1", want: "3=1"},
+		"a postponed server keeps its weight":   {before: three, actual: "1=1 2=1 3=5", want: "3=5"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			isDown := func(a netip.AddrPort) bool { return strings.Contains(c.down, a.String()) }
-			entry := func(members string) *ipvs.Entry {
-				return plan.NewEntry(ipvs.Service{}, tabletest.Members(members), nil)
-			}
-			step, now := plan.ChangeStep{Since: time.Now(), Before: tabletest.Members(c.before)}, time.Now()
-			step, _ = step.Next(two, plan.Wish{
-				Applied: entry(c.actual), Actual: entry(c.actual), Desired: entry(c.desired),
-				IsDown: isDown, IsMarked: func(netip.AddrPort) bool { return false },
-			}, now)
-			if got := tabletest.MembersText(step.Postponed); got != c.postponed {
-				t.Errorf("got %q, want %q", got, c.postponed)
-			}
-		})
+		now := time.Now()
+		step := plan.ChangeStep{Since: now, Before: tabletest.Members(tt.before)}
+		wish := wishOf(tt.actual, tt.desired)
+		wish.IsDown = isAmong(tt.down)
+		wish.IsMarked = isAmong(tt.marked)
+
+		step, _ = step.Next(twoPerMinute, wish, now)
+
+		if got := tabletest.MembersText(step.Postponed); got != tt.want {
+			t.Errorf("%s: %q are postponed, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestEachStepBeginsWithARemovalAndLastsForItsTime(t *testing.T) {
+	const all, desired = "1=1 2=1 3=1 4=1 5=1", "5=0 6=1"
+	start := time.Now()
+	actual := all
+	var step plan.ChangeStep
+
+	for _, tt := range []struct {
+		after         time.Duration
+		desired, want string
+	}{
+		{0, all, all},
+		{30 * time.Second, desired, "3=1 4=1 5=1 6=1"},
+		{90*time.Second - 1, desired, "3=1 4=1 5=1 6=1"},
+		{90 * time.Second, desired, "5=1 6=1"},
+		{150 * time.Second, desired, desired},
+	} {
+		next, entry := step.Next(twoPerMinute, wishOf(actual, tt.desired), start.Add(tt.after))
+
+		step = next
+		actual = tabletest.MembersText(plan.Destinations(entry))
+		if actual != tt.want {
+			t.Fatalf("after %v: the kernel gets %q, want %q", tt.after, actual, tt.want)
+		}
+	}
+}
+
+func TestAPercentageCountsOnlyServersInRotation(t *testing.T) {
+	half := plan.MaxChange{Percent: 50, Within: time.Minute}
+
+	step, _ := plan.ChangeStep{}.Next(half, wishOf("1=1 2=1 3=0 4=0", ""), time.Now())
+
+	if got, want := tabletest.MembersText(step.Postponed), "2=1"; got != want {
+		t.Errorf("%q are postponed, want %q", got, want)
+	}
+}
+
+func TestMaxChangeKeepsOnlyServersThatWeAppliedAndTheKernelStillHas(t *testing.T) {
+	for name, change := range map[string]func(*plan.Wish){
+		"the service is being deleted":     func(w *plan.Wish) { w.Desired = nil },
+		"we have not applied anything yet": func(w *plan.Wish) { w.Applied = nil },
+		"the kernel lacks the service":     func(w *plan.Wish) { w.Actual = nil },
+		"another program deleted a server": func(w *plan.Wish) { w.Actual = entryOf("1 rr: 1=1 2=1") },
+		"another program added a server":   func(w *plan.Wish) { w.Applied = entryOf("1 rr: 1=1 2=1") },
+	} {
+		wish := wishOf("1=1 2=1 3=1", "")
+		change(&wish)
+
+		_, got := plan.ChangeStep{}.Next(twoPerMinute, wish, time.Now())
+
+		if got != wish.Desired {
+			t.Errorf("%s: the kernel gets %+v, want %+v", name, got, wish.Desired)
+		}
+	}
+}
+
+func TestRoomIsTheLimitLessTheRemovalsOfTheStep(t *testing.T) {
+	const inRotation = 3
+	now := time.Now()
+	before := tabletest.Members("1=1 2=1 3=1")
+	running := plan.ChangeStep{Since: now, Before: before}
+	over := plan.ChangeStep{Since: now.Add(-time.Minute), Before: before, Postponed: tabletest.Members("3=1")}
+
+	for _, tt := range []struct {
+		name            string
+		step            plan.ChangeStep
+		members, marked string
+		want            int
+	}{
+		{"no step has begun", plan.ChangeStep{}, "1=1 2=1 3=1", "", 2},
+		{"one server has left", running, "2=1 3=1", "", 1},
+		{"a marked server has left", running, "2=1 3=1", "1", 2},
+		{"two servers have left", running, "3=1", "", 0},
+		{"a postponed server will leave in the next step", over, "", "", 1},
+	} {
+		got := tt.step.Room(twoPerMinute, tabletest.Members(tt.members), isAmong(tt.marked), inRotation, now)
+
+		if got != tt.want {
+			t.Errorf("%s: got %d, want %d", tt.name, got, tt.want)
+		}
 	}
 }

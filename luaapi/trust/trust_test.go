@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -167,5 +168,25 @@ func TestTheFileThatIsOpenIsJudged(t *testing.T) {
 	}
 	if err := Opened(file); privileged() && (err == nil || !strings.Contains(err.Error(), "was replaced while it was opened")) {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAsManyLinksAreFollowedAsInTheKernel(t *testing.T) {
+	// The file named N is reached through N symbolic links.
+	words := []string{"0"}
+	for n := 1; n <= 41; n++ {
+		words = append(words, fmt.Sprintf("%d->%d", n, n-1))
+	}
+	dir, err := filepath.EvalSymlinks(tree(t, words...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	user := uint32(os.Geteuid())
+
+	if err := FileFor(filepath.Join(dir, "40"), user); err != nil {
+		t.Errorf("with 40 links: got %v, want no error", err)
+	}
+	if err := FileFor(filepath.Join(dir, "41"), user); err == nil {
+		t.Error("with 41 links: got no error, want one")
 	}
 }

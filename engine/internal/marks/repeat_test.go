@@ -37,3 +37,21 @@ func TestARepeatedCallKeepsItsDeadline(t *testing.T) {
 		}
 	}
 }
+
+func TestADeadlineMayExceedTheFirstByItsDeliveryTime(t *testing.T) {
+	start := time.Unix(1000, 0)
+	now := start.Add(20 * time.Second)
+	first := model.Mark{Kind: model.MarkDrain, Owner: model.OwnerPolicy, Since: start, Until: start.Add(time.Minute)}
+	for requested, want := range map[time.Duration]bool{
+		time.Minute + deliveryTime:     false,
+		time.Minute + deliveryTime + 1: true,
+	} {
+		call := model.Mark{Kind: first.Kind, Owner: first.Owner, Until: now.Add(requested)}
+
+		_, got := Set{first}.Renewed(call, now)
+
+		if got != want {
+			t.Errorf("a deadline in %v is a change: %v, want %v", requested, got, want)
+		}
+	}
+}

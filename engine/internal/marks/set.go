@@ -48,7 +48,7 @@ func (s Set) With(m model.Mark) Set {
 		return rest
 	case isWindow(m.Owner):
 		return append(rest, m)
-	case m.Owner == model.OwnerSource, m.Owner == model.OwnerSerf:
+	case isDiscovery(m.Owner):
 		return slices.Insert(rest, len(rest.Without(isWindow)), m)
 	}
 	return slices.Insert(rest, 0, m)
@@ -103,6 +103,7 @@ func isCommand(o model.Owner) bool        { return !o.IsDerived() }
 func isUnnamedCommand(o model.Owner) bool { return isCommand(o) && o == o.Kind() }
 func isWindow(o model.Owner) bool         { return o.Kind() == model.OwnerWindow }
 func isSource(o model.Owner) bool         { return o == model.OwnerSource }
+func isDiscovery(o model.Owner) bool      { return isSource(o) || o == model.OwnerSerf }
 
 // isPolicy includes remedies, because a policy may drain in a remedy and resume in a handler, or the reverse.
 func isPolicy(o model.Owner) bool { return o == model.OwnerPolicy || o == model.OwnerRemedy }
