@@ -10,6 +10,7 @@ type step uint8
 
 const (
 	stepMembers   step = 1 << iota // find out which servers belong to it
+	stepMarks                      // take its marked servers out of rotation
 	stepDecide                     // it stays pending beyond the cycle while the policy function runs
 	stepSave                       // save its state
 	stepReconcile                  // make the kernel match
@@ -24,6 +25,7 @@ const (
 	progressChanged = change(stepSave)                            // state that only a restart needs
 	rotationChanged = change(stepSave | stepReconcile | stepView) // what the kernel holds, or should hold
 	inputChanged    = rotationChanged | change(stepDecide)        // what a decision depends on
+	marksChanged    = rotationChanged | change(stepMarks)         // which servers are drained or in maintenance
 	listingChanged  = change(stepMembers)                         // which servers were added or are listed
 )
 

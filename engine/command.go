@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -190,10 +191,11 @@ func (s commandTarget) current() Ordered {
 	} else if s.absent {
 		now.Reason = "its source does not list it at present"
 	}
-	for _, d := range v.Draining {
-		if d.Destination.Addr == s.key.addr {
-			now.Until = d.Until
-		}
+	at, isDraining := slices.BinarySearchFunc(v.Draining, s.key.addr, func(d model.Drain, addr netip.AddrPort) int {
+		return d.Destination.Addr.Compare(addr)
+	})
+	if isDraining {
+		now.Until = v.Draining[at].Until
 	}
 	if now.State == health.StateDraining || now.State == health.StateMaintenance {
 		now.Hint = v.Hint

@@ -45,25 +45,16 @@ func (r *commandRun) carryOut(ctx context.Context, targets []commandTarget) erro
 		if err := r.carryOut(ctx, others); err != nil {
 			return err
 		}
-		return r.applyAll(l, own)
+		return r.applyAll(own)
 	})
 }
 
-// applyAll carries out the command for the targets of one loop, in that loop. Each service acts on its new marks once.
-func (r *commandRun) applyAll(l *policyLoop, targets []commandTarget) error {
-	marked := map[ipvs.ServiceKey]bool{}
-	defer func() {
-		for _, key := range l.services.sequence {
-			if marked[key] {
-				l.applyMarks(l.services.declared[key])
-			}
-		}
-	}()
+// applyAll carries out the command for the targets of one loop, in that loop.
+func (r *commandRun) applyAll(targets []commandTarget) error {
 	for _, s := range targets {
 		if err := r.apply(s); err != nil {
 			return err
 		}
-		marked[s.key.service] = verbOf(r.Do).sets == replica.Marks
 		r.applied = append(r.applied, s)
 	}
 	return nil

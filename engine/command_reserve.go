@@ -37,7 +37,8 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 // weightWithout returns the total weight of the members that would stay.
 func (s *service) weightWithout(leaving map[netip.AddrPort]bool) (sum int) {
 	for _, d := range s.members {
-		if !leaving[d.Addr] {
+		isMarked := len(s.marks[d.Addr]) > 0 // It stays a member until the cycle applies its mark.
+		if !leaving[d.Addr] && !isMarked {
 			sum += d.Weight
 		}
 	}

@@ -43,7 +43,7 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 		}
 		all = append(all, l.absentTargets(s, wanted)...)
 		for _, d := range s.members {
-			if wanted(d.Addr, "") && s.facts().ServerOrRemoved(d.Addr) == nil {
+			if wanted(d.Addr, "") && s.serverOrRemoved(d.Addr) == nil {
 				at := l.refOf(s, nil)
 				at.Addr = d.Addr.String()
 				all = append(all, commandTarget{serverRef: at, undeclared: true})

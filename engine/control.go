@@ -151,9 +151,6 @@ func (c *control) command(ctx context.Context, key serverKey, setting replica.Se
 		if err := f(l); err != nil {
 			return err
 		}
-		if setting == replica.Marks {
-			l.applyMarks(s)
-		}
 		l.replicaOf(s).Publish(key.addr, setting, before, "", "")
 		return nil
 	})

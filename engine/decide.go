@@ -22,7 +22,6 @@ func (l *loop) requestDecision(s *service) {
 	if s.removing || !s.isRead() {
 		return
 	}
-	l.applyListedMarks(s, isLastResort) // whether they apply depends on the other servers
 	if s.phase == phaseStarting && !l.awaitFirstResults(s) {
 		s.phase = phaseChecked
 		l.changes.add(s, inputChanged)

@@ -24,7 +24,7 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 	for _, d := range all {
 		addr := d.Destination.Addr
 		if d.MayDrain {
-			l.startDrain(s, d.Destination, s.facts().ServerOrRemoved(addr), now)
+			l.startDrain(s, d.Destination, s.serverOrRemoved(addr), now)
 		}
 		if d.Deselected && s.drains.StateOf(addr) == drain.InRotation {
 			deselected = append(deselected, addr)

@@ -71,7 +71,7 @@ func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
 }
 
 // mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it
-// keeps that of a mark of the same kind. It leaves applyMarks to the caller, who may have many servers.
+// keeps that of a mark of the same kind.
 func (l *loop) mark(key serverKey, m model.Mark) error {
 	s, err := l.findServer(key)
 	if err != nil {
@@ -106,8 +106,7 @@ func (s *service) resumedMarks(addr netip.AddrPort, rule func(marks.Set) marks.S
 	return after
 }
 
-// setMarks replaces the marks of a server. That takes effect immediately, even if the policy function takes
-// long for its next decision.
+// setMarks replaces the marks of an address, which need not belong to a server yet.
 func (l *loop) setMarks(s *service, addr netip.AddrPort, all marks.Set) {
 	l.watchExpiry(all)
 	srv := s.server(addr)
@@ -116,17 +115,18 @@ func (l *loop) setMarks(s *service, addr netip.AddrPort, all marks.Set) {
 		return
 	}
 	l.markServer(s, srv, all)
-	l.applyMarks(s)
 }
 
-// applyMarks takes the marked servers of a service out of rotation.
+// applyMarks takes the marked servers of a service out of rotation, without waiting for the policy function. It goes
+// through the whole pool, so it is a step of the cycle, which runs once however many marks have changed.
 func (l *loop) applyMarks(s *service) {
-	if s.isRead() {
+	if s.pending.has(stepMarks) && s.isRead() {
 		l.setMembers(s, s.members)
 	}
+	s.pending.clear(stepMarks)
 }
 
-// markServer is setMarks without applyMarks, which need follow only once for many servers.
+// markServer replaces the marks of a server and updates its state. The rotation follows in applyMarks.
 func (l *loop) markServer(s *service, srv *server.Server, all marks.Set) {
 	s.storeMarks(srv.Addr(), all)
 	before := srv.Mark()
@@ -139,11 +139,11 @@ func (l *loop) markServer(s *service, srv *server.Server, all marks.Set) {
 			m.RunNow()
 		}
 	}
+	l.changes.add(s, marksChanged)
 	if srv.Mark().Kind != before.Kind {
 		l.changes.add(s, inputChanged)
 		return
 	}
-	l.changes.add(s, rotationChanged)
 	if !srv.Mark().SameEffect(before) {
 		l.log.Info("drain deadline changed", "service", s.decl.Name, "server", srv.Name(), "deadline", s.deadlineText(srv))
 	}

@@ -20,13 +20,13 @@ func isLastResort(m model.Member) bool { return m.LastResort }
 
 // applyListedMarks sets and removes the marks that some servers of a service are added or listed with.
 func (l *loop) applyListedMarks(s *service, which entryFilter) {
-	changed := false
-	s.updateListedMarks(which, func(srv *server.Server, all marks.Set) {
-		l.markServer(s, srv, all)
-		changed = true
-	})
-	if changed {
-		l.applyMarks(s)
+	s.updateListedMarks(which, func(srv *server.Server, all marks.Set) { l.markServer(s, srv, all) })
+}
+
+// applyLastResortMarks updates the marks of last resorts, which depend on the state of the other servers.
+func (l *loop) applyLastResortMarks(s *service) {
+	if s.isRead() && !s.removing {
+		l.applyListedMarks(s, isLastResort)
 	}
 }
 

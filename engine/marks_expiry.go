@@ -25,19 +25,13 @@ func (l *loop) watchExpiry(all marks.Set) {
 // expireMarks ends the marks whose time is over, and waits for the next one.
 func (l *loop) expireMarks(now time.Time) {
 	for _, s := range l.services.all() {
-		hasExpired := false
 		for addr, all := range s.marks {
 			for _, m := range all {
 				if !m.Expires.IsZero() && !m.Expires.After(now) {
 					l.expireMark(s, addr, m)
-					hasExpired = true
 				}
 			}
 			l.watchExpiry(s.marks[addr])
-		}
-		// This goes through all servers, so it runs once however many marks have expired.
-		if hasExpired {
-			l.applyMarks(s)
 		}
 	}
 }

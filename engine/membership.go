@@ -117,12 +117,14 @@ func (l *loop) updateMembership() {
 // syncServers updates the server list of a service, and returns the servers that were removed. The
 // checks of the others go on.
 func (l *loop) syncServers(s *service) (removed server.List) {
+	l.applyMarks(s) // A server that is about to be removed still drains as its new mark says.
 	all, rejected := s.listed.Resolve()
 	l.noteIgnored(s, rejected)
 	now, slowly := time.Now(), s.joinsSlowly(all)
-	s.servers, removed = s.servers.Match(all,
+	next, removed := s.servers.Match(all,
 		func(srv *server.Server, d server.Declaration) { srv.UpdateListing(d, now) },
 		func(d server.Declaration) *server.Server { return l.addServer(s, d, slowly, now) })
+	s.setServers(next)
 	return removed
 }
 
@@ -181,6 +183,9 @@ func (l *loop) setWeight(key ipvs.ServiceKey, addr netip.AddrPort, weight int) e
 	srv := s.server(addr)
 	if srv == nil {
 		return model.ErrNotInForce
+	}
+	if srv.Weight() == weight {
+		return nil
 	}
 	srv.SetWeight(weight, time.Now())
 	l.changes.add(s, inputChanged)

@@ -101,9 +101,11 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, running.listedIn(s.actual), p.Probe)
 	running.addServers(&s.listed)
 	all, _ := s.listed.Resolve()
+	var servers server.List
 	for _, d := range all {
-		s.servers = append(s.servers, server.New(s.decl, d))
+		servers = append(servers, server.New(s.decl, d))
 	}
+	s.setServers(servers)
 	p.check(ctx, s)
 	if p.Probe && p.Probed != nil {
 		v := s.newView()

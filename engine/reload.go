@@ -120,10 +120,10 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 	all, rejected := s.listed.Resolve()
 	l.noteIgnored(s, rejected)
 	slowly := s.joinsSlowly(all)
-	var removed server.List
-	s.servers, removed = s.servers.Match(all,
+	next, removed := s.servers.Match(all,
 		func(srv *server.Server, d server.Declaration) { l.redeclareServer(s, srv, d, now) },
 		func(d server.Declaration) *server.Server { return l.newServer(s, d, slowly, now) })
+	s.setServers(next)
 	for _, srv := range removed {
 		srv.Remove()
 		l.stopRecovery(srv)

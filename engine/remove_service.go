@@ -54,7 +54,8 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 		s.drains.SetGrace(addr, drain.NoGrace, now)
 	}
 	s.listed.DropSources()
-	s.members, s.servers, s.removing = nil, nil, true
+	s.setServers(nil)
+	s.members, s.removing = nil, true
 	s.initialMembers, s.removedEarly, s.standIns = nil, nil, nil
 	l.services.removing[key] = s
 	l.changes.add(s, rotationChanged)
@@ -133,7 +134,7 @@ func (l *loop) forget(s *service) {
 	l.stopChange(s)
 	s.drains.Stop()
 	delete(l.services.removing, key)
-	s.pending.clear(stepReconcile | stepView)
+	s.pending.clear(stepMarks | stepReconcile | stepView)
 	l.saved.forget(key)
 }
 

@@ -72,8 +72,11 @@ func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarg
 	for _, key := range l.services.sequence {
 		s := l.services.declared[key]
 		for _, srv := range s.servers {
+			if !wanted(srv.Addr(), srv.Name()) {
+				continue
+			}
 			for _, m := range srv.Checks() {
-				if check, ok := m.Passive(); ok && wanted(srv.Addr(), srv.Name()) {
+				if check, ok := m.Passive(); ok {
 					all = append(all, reportTarget{l.refOf(s, srv), m, check})
 				}
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"luavs/engine/health"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/internal/standby"
 	"luavs/engine/model"
@@ -67,7 +68,12 @@ func (s *service) noteStandbys(named []netip.AddrPort) {
 // checks have confirmed a failure that their registry found first.
 func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 	for _, d := range s.drains.Draining() {
-		switch addr := d.Destination.Addr; {
+		addr := d.Destination.Addr
+		srv := s.server(addr)
+		if srv == nil || srv.Health() != health.StateDown {
+			continue
+		}
+		switch {
 		case s.facts().IsDemoted(addr, selected):
 			s.drains.CutOff(addr, "it has lost its role")
 		case s.hasFailedInBoth(addr):

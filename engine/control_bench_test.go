@@ -1,0 +1,120 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"testing"
+
+	"luavs/engine/internal/marks"
+	"luavs/engine/model"
+	"luavs/engine/tabletest"
+	"luavs/ipvs"
+)
+
+// discardingKeeper makes the engine build its saved state, and keeps the disk out of the measurement.
+type discardingKeeper struct{}
+
+func (discardingKeeper) Recall() map[ipvs.ServiceKey]*model.Kept { return nil }
+func (discardingKeeper) Keep(ipvs.ServiceKey, *model.Kept)       {}
+func (discardingKeeper) Sync(context.Context) error              { return nil }
+
+// A runningPool is a running engine with the service of poolConfig.
+type runningPool struct {
+	engine *Engine
+	handle *model.Handle
+	key    ipvs.ServiceKey
+	size   int
+}
+
+func poolAddr(n int) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 1, byte(n >> 8), byte(n)}), 80)
+}
+
+// poolConfig declares one service with servers that have no checks. Every second server has the tag half=0.
+func poolConfig(size int) model.Config {
+	web := model.Service{Name: "web", Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "wrr"}}
+	for n := range size {
+		web.Servers = append(web.Servers, model.Server{
+			Name:        fmt.Sprint("web-", n),
+			Destination: ipvs.Destination{Addr: poolAddr(n), Weight: 1},
+			Tags:        model.Tags(fmt.Sprintf(`{"half":"%d"}`, n%2)),
+		})
+	}
+	return model.Config{Name: "farm", Handle: &model.Handle{}, Services: []model.Service{web}}
+}
+
+func startPool(b *testing.B, size int) runningPool {
+	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
+	e.UseKeeper(discardingKeeper{})
+	go e.Run(b.Context())
+	b.Cleanup(func() { <-e.done })
+
+	config := poolConfig(size)
+	if err := e.Load(b.Context(), config); err != nil {
+		b.Fatal(err)
+	}
+	return runningPool{engine: e, handle: config.Handle, key: tabletest.VIP(1), size: size}
+}
+
+// BenchmarkCommands measures how the cost of commands grows with the size of the pool.
+func BenchmarkCommands(b *testing.B) {
+	drain := model.Mark{Kind: model.MarkDrain}
+	commands := []struct {
+		name string
+		run  func(context.Context, runningPool) error
+	}{
+		{"DrainAndResumeOne", func(ctx context.Context, p runningPool) error {
+			last := poolAddr(p.size - 1)
+			return errors.Join(p.handle.Mark(ctx, p.key, last, drain), p.handle.Resume(ctx, p.key, last))
+		}},
+		{"RepeatDrain", func(ctx context.Context, p runningPool) error {
+			return p.handle.Mark(ctx, p.key, poolAddr(p.size-1), drain)
+		}},
+		{"RepeatResume", func(ctx context.Context, p runningPool) error {
+			return p.handle.Resume(ctx, p.key, poolAddr(p.size-1))
+		}},
+		{"RepeatWeight", func(ctx context.Context, p runningPool) error {
+			return p.handle.SetWeight(ctx, p.key, poolAddr(p.size-1), 2)
+		}},
+		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
+			half := &map[string]string{"half": "0"}
+			_, drainErr := p.engine.Order(ctx, Order{Do: DoDrain, Tags: half})
+			_, resumeErr := p.engine.Order(ctx, Order{Do: DoResume, Tags: half})
+			return errors.Join(drainErr, resumeErr)
+		}},
+	}
+	for _, command := range commands {
+		for _, size := range []int{500, 5000} {
+			b.Run(fmt.Sprintf("%s/%d", command.name, size), func(b *testing.B) {
+				pool := startPool(b, size)
+				for b.Loop() {
+					if err := command.run(b.Context(), pool); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
+		}
+	}
+}
+
+// BenchmarkMarksOfOtherDirectors measures a director that follows a drain and a resume of half of the pool. Windows
+// set their marks in the same way.
+func BenchmarkMarksOfOtherDirectors(b *testing.B) {
+	for _, size := range []int{500, 5000} {
+		b.Run(fmt.Sprint(size), func(b *testing.B) {
+			l, s := idlePool(b, size)
+			replicated := replicatedService{l, s}
+			for b.Loop() {
+				for _, next := range []marks.Set{operatorDrain, nil} {
+					for n := 0; n < size; n += 2 {
+						replicated.SetMarks(poolAddr(n), next)
+					}
+					l.runCycle()
+				}
+			}
+		})
+	}
+}

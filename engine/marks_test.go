@@ -1,0 +1,73 @@
+package engine
+
+import (
+	"net/netip"
+	"testing"
+
+	"luavs/engine/internal/marks"
+	"luavs/engine/model"
+	"luavs/engine/plan"
+	"luavs/engine/tabletest"
+)
+
+// idlePool returns a loop that does not run, and its only service, whose servers are all in rotation.
+func idlePool(t testing.TB, size int) (*loop, *service) {
+	l := idleLoop(t.Context())
+	l.activate(poolConfig(size))
+	l.runCycle()
+	return l, l.services.declared[tabletest.VIP(1)]
+}
+
+var operatorDrain = marks.Set{{Kind: model.MarkDrain, Owner: model.OwnerOperator}}
+
+func TestMarksTakeEffectInTheNextCycleWhileADecisionIsPending(t *testing.T) {
+	l, s := idlePool(t, 2*model.IndexFrom)
+	s.deciding = true
+
+	l.setMarks(s, poolAddr(1), operatorDrain)
+	l.runCycle()
+
+	if plan.HasWeight(s.actual, poolAddr(1)) {
+		t.Error("the drained server has a weight in the kernel, want none")
+	}
+	if !plan.HasWeight(s.actual, poolAddr(2)) {
+		t.Error("another server has no weight in the kernel, want it to stay in rotation")
+	}
+}
+
+func TestAServerThatWasJustMarkedDoesNotCountForTheQuorum(t *testing.T) {
+	l, s := idlePool(t, 3)
+
+	l.setMarks(s, poolAddr(0), operatorDrain)
+	got := s.weightWithout(map[netip.AddrPort]bool{poolAddr(1): true})
+
+	if got != 1 {
+		t.Errorf("remaining weight: got %d, want 1", got)
+	}
+}
+
+func TestSettingTheSameWeightRequestsNoDecision(t *testing.T) {
+	l, s := idlePool(t, 3)
+
+	if err := l.setWeight(s.key(), poolAddr(0), 1); err != nil {
+		t.Fatal(err)
+	}
+
+	if s.pending.has(stepDecide) {
+		t.Error("a decision is pending, want none")
+	}
+}
+
+func TestALargePoolFindsItsServersAfterAReload(t *testing.T) {
+	const size = 2 * model.IndexFrom
+	l, s := idlePool(t, size)
+	if s.server(poolAddr(size)) != nil {
+		t.Fatal("found a server that is not declared yet")
+	}
+
+	l.activate(poolConfig(size + 1))
+
+	if s.server(poolAddr(size)) == nil {
+		t.Error("the server that the reload has added was not found")
+	}
+}
