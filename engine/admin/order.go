@@ -2,10 +2,12 @@ package admin
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 
 	"luavs/engine"
+	"luavs/engine/outlook"
 )
 
 // orderReply is the body of POST /v1/order.
@@ -36,12 +38,54 @@ func (s *Server) order(ctx context.Context, request orderRequest) (orderReply, e
 }
 
 // Order makes the daemon drain or resume servers, or put them in maintenance, and returns them.
+//
+// A daemon before 0.4.0 rejects Grace and Repeat. The order is still useful without them, so it is sent again, and the
+// warning of the first server, or the error, says what was left out.
 func (c *Client) Order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
+	servers, err := c.sendOrder(ctx, o)
+	newer := newerOptions(o)
+	if err == nil || len(newer) == 0 || !c.lacksNewerOptions(ctx) {
+		return servers, err
+	}
+
+	o.Grace = ""
+	o.Repeat = false
+	note := "the daemon is older than 0.4.0, so " + strings.Join(newer, ", and ") + "; restart it to upgrade"
+	servers, err = c.sendOrder(ctx, o)
+	if err != nil {
+		return servers, fmt.Errorf("%w (%s)", err, note)
+	}
+	if len(servers) > 0 {
+		servers[0].Warning = strings.TrimSpace(servers[0].Warning + "\n" + note)
+	}
+	return servers, nil
+}
+
+func (c *Client) sendOrder(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	var reply orderReply
 	err := c.exchange(ctx, http.MethodPost, "/v1/order", o, &reply)
-	if err != nil && (o.Grace != "" || o.Repeat) && strings.Contains(err.Error(), "json: unknown field") {
-		o.Grace, o.Repeat = "", false // daemons before 0.4.0 reject them, and the order is still useful
-		return c.Order(ctx, o)
-	}
 	return reply.Servers, err
+}
+
+// newerOptions describes the loss of each option of an order that daemons before 0.4.0 lack.
+func newerOptions(o engine.Order) (losses []string) {
+	if o.Grace != "" {
+		losses = append(losses, "it ignores the grace period of "+o.Grace)
+	}
+	if o.Repeat {
+		losses = append(losses, "it cannot repeat a resume")
+	}
+	return losses
+}
+
+// lacksNewerOptions reports whether the daemon is known to be older than 0.4.0. The first release reports no version.
+func (c *Client) lacksNewerOptions(ctx context.Context) bool {
+	const firstMinor = 4
+	s, err := c.StatusOf(ctx, outlook.Query{Trouble: true, Brief: true})
+	if err != nil {
+		return false
+	}
+	var minor int
+	_, err = fmt.Sscanf(s.Version, "0.%d", &minor)
+	return s.Version == "" || (err == nil && minor < firstMinor)
 }

@@ -30,21 +30,52 @@ func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
 	}
 }
 
-func TestAnOlderDaemonGetsAnOrderWithoutTheNewerFields(t *testing.T) {
+// strictDaemon returns the client of a daemon that reports a version, and rejects the newer options of an order.
+func strictDaemon(t *testing.T, version string) *Client {
 	type oldOrder struct{ Do, Server string }
 	socket := filepath.Join(t.TempDir(), "s")
 	listener, err := Listen(socket)
 	if err != nil {
 		t.Fatal(err)
 	}
-	old := &http.Server{Handler: postHandler("order", func(_ context.Context, o oldOrder) (orderReply, error) {
+	routes := http.NewServeMux()
+	routes.HandleFunc("/v1/status", func(w http.ResponseWriter, _ *http.Request) {
+		writeJSON(w, engine.Status{Policies: []engine.PolicyStatus{}, Version: version})
+	})
+	routes.Handle(orderPath, postHandler("order", func(_ context.Context, o oldOrder) (orderReply, error) {
 		return orderReply{[]engine.Ordered{{Server: o.Server}}}, nil
-	})}
-	defer old.Close()
-	go old.Serve(listener)
-	for _, o := range []engine.Order{{Do: engine.DoDrain, Server: "a", Grace: "5m"}, {Do: engine.DoResume, Server: "a", Repeat: true}} {
-		if changed, err := NewClient(socket).Order(t.Context(), o); err != nil || len(changed) != 1 {
-			t.Errorf("%s: got %v, %v", o.Do, changed, err)
+	}))
+	server := &http.Server{Handler: routes}
+	t.Cleanup(func() { server.Close() })
+	go server.Serve(listener)
+	return NewClient(socket)
+}
+
+func TestAnOptionThatAnOlderDaemonLacksIsDroppedWithAWarning(t *testing.T) {
+	for _, version := range []string{"", "0.3.0"} {
+		client := strictDaemon(t, version)
+		for want, o := range map[string]engine.Order{
+			"grace period of 5m": {Do: engine.DoDrain, Server: "a", Grace: "5m"},
+			"repeat a resume":    {Do: engine.DoResume, Server: "a", Repeat: true},
+		} {
+			changed, err := client.Order(t.Context(), o)
+
+			if err != nil {
+				t.Fatalf("version %q: %v", version, err)
+			}
+			if got := changed[0].Warning; !strings.Contains(got, want) {
+				t.Errorf("version %q: got the warning %q, want %q in it", version, got, want)
+			}
+		}
+	}
+}
+
+func TestNoOptionIsDroppedForACurrentDaemon(t *testing.T) {
+	for _, version := range []string{"0.4.0", "0.10.0-dev", "1.0.0"} {
+		_, err := strictDaemon(t, version).Order(t.Context(), engine.Order{Do: engine.DoDrain, Server: "a", Grace: "5m"})
+
+		if err == nil {
+			t.Errorf("version %s: got no error, want the daemon's refusal", version)
 		}
 	}
 }
