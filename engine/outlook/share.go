@@ -42,7 +42,10 @@ var peerStateTexts = map[share.PeerState]string{
 func peersText(s *share.Status) string {
 	text := "share: this is " + s.Name
 	for _, p := range s.Peers {
-		who := strings.TrimSuffix(p.Address.String(), fmt.Sprint(":", share.DefaultPeerPort))
+		who := p.Address.String()
+		if p.Address.Port() == share.DefaultPeerPort {
+			who = p.Address.Addr().String()
+		}
 		if p.Name != "" {
 			who = p.Name + " at " + who
 		}

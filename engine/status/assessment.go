@@ -1,10 +1,8 @@
 package status
 
 import (
-	"regexp"
 	"time"
 
-	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -72,15 +70,4 @@ func (s ServerStatus) StateReason() string {
 		return s.Suspect.Reason
 	}
 	return s.Reason
-}
-
-// wholeDuration matches a duration with zeros, such as 336h0m0s or 5m0s, as the value of a setting.
-var wholeDuration = regexp.MustCompile(`[= ](\d+h)?\d+m0s\b`)
-
-// Label returns the check for a person. Check itself identifies saved state, so it cannot be shortened.
-func (c CheckStatus) Label() string {
-	return wholeDuration.ReplaceAllStringFunc(c.Check, func(setting string) string {
-		d, _ := time.ParseDuration(setting[1:]) // it has matched
-		return setting[:1] + check.ShortDuration(d)
-	})
 }

@@ -10,8 +10,16 @@ func (s *ServiceStatus) ShowBackup(vips []vrrp.Status) {
 	if len(vips) == 0 {
 		return
 	}
-	key, _ := ipvs.ParseServiceKey(s.Service) // the engine has formatted it
-	if vip, isBackup := vrrp.BackupOf(vips, key.Addr.Addr()); isBackup {
+	if vip, isBackup := vrrp.BackupOf(vips, s.key().Addr.Addr()); isBackup {
 		s.BackupOf = vip.String()
 	}
+}
+
+// key returns the key of the virtual server. Only a status that was read from JSON lacks the typed value.
+func (s *ServiceStatus) key() ipvs.ServiceKey {
+	if s.View != nil {
+		return s.View.Spec.ServiceKey
+	}
+	key, _ := ipvs.ParseServiceKey(s.Service) // An invalid key has no address, and so belongs to no VIP.
+	return key
 }
