@@ -13,9 +13,11 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/diagnosis"
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/luaapi"
 )
 
@@ -144,13 +146,19 @@ func printOtherProblems(w io.Writer, n int) {
 	}
 }
 
+// maxCommand limits a command of a fix, in bytes. It is generous, because half a command may do harm.
+const maxCommand = 64 << 10
+
 func printFinding(w io.Writer, f diagnosis.Finding) {
-	fmt.Fprintf(w, "%s\n  %s\n  Evidence: %s\n", headingOf(f), f.Effect, strings.ReplaceAll(f.Evidence, "\n", "; "))
+	terminal.Fprintf(w, "%s\n  %s\n  Evidence: %s\n", headingOf(f), f.Effect, strings.ReplaceAll(f.Evidence, "\n", "; "))
 	if len(f.Fix) > 0 {
-		fmt.Fprintf(w, "  Fix, on %s:\n    %s\n", cmp.Or(f.FixOn, "this director"), strings.Join(f.Fix, "\n    "))
+		terminal.Fprintf(w, "  Fix, on %s:\n", cmp.Or(f.FixOn, "this director"))
+	}
+	for _, command := range f.Fix {
+		fmt.Fprintln(w, "   ", checks.Printable(command, maxCommand))
 	}
 	if f.Advice != "" {
-		fmt.Fprintf(w, "  %s\n", f.Advice)
+		terminal.Fprintf(w, "  %s\n", f.Advice)
 	}
 	fmt.Fprintln(w)
 }

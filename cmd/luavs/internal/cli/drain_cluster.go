@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 	"strings"
 
@@ -16,10 +15,10 @@ func printClusterDrains(w io.Writer, s engine.ServiceStatus) {
 			continue
 		}
 		if pending := srv.ClusterDrain.Pending; len(pending) > 0 {
-			fmt.Fprintf(w, "  drain of %s is still in progress on %s\n", srv.Addr, terminal.Line(strings.Join(pending, ", ")))
+			terminal.Fprintf(w, "  drain of %s is still in progress on %s\n", srv.Addr, strings.Join(pending, ", "))
 		}
 		if unknown := srv.ClusterDrain.Unknown; len(unknown) > 0 {
-			fmt.Fprintf(w, "  drain of %s is unconfirmed: %s\n", srv.Addr, terminal.Line(strings.Join(unknown, "; ")))
+			terminal.Fprintf(w, "  drain of %s is unconfirmed: %s\n", srv.Addr, strings.Join(unknown, "; "))
 		}
 	}
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"time"
 
@@ -16,7 +15,7 @@ import (
 func printOwners(w io.Writer, s engine.ServiceStatus) {
 	for _, srv := range s.Servers {
 		if len(await.OwnedMarks(srv)) > 0 {
-			fmt.Fprintf(w, "  kept out: %s by %s\n", label(srv), await.DescribeOwners(srv))
+			terminal.Fprintf(w, "  kept out: %s by %s\n", label(srv), await.DescribeOwners(srv))
 		}
 	}
 }
@@ -33,6 +32,6 @@ func explainOwners(w io.Writer, srv engine.ServerStatus, now time.Time) {
 			owner += " (set by " + m.By + ")"
 		}
 		why := cmp.Or(m.Why, "no reason given")
-		fmt.Fprintf(w, "  Kept out by %s for %s (%s)%s: %s\n", terminal.Line(owner), since(m.Since, now), m.Kind, await.Expiry(m), terminal.Line(why))
+		terminal.Fprintf(w, "  Kept out by %s for %s (%s)%s: %s\n", owner, since(m.Since, now), m.Kind, await.Expiry(m), why)
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"reflect"
 	"strings"
 	"time"
 
@@ -116,7 +115,7 @@ func (o *statusOptions) printSelected(ctx context.Context, w io.Writer, client *
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "%s\n\n", terminal.Line(health.String()))
+	terminal.Fprintf(w, "%s\n\n", health.String())
 	printStatus(w, found, found.Now, o.rotationStyle())
 	return nil
 }
@@ -167,14 +166,13 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 	if 4*services+o.Totals.Servers <= lines {
 		return false
 	}
-	fmt.Fprintf(w, "%s\n\n", terminal.Line(o.String()))
-	makeSafe(reflect.ValueOf(&o))
+	terminal.Fprintf(w, "%s\n\n", o.String())
 	printHintLines(w, o.Hints)
 	if o.Share != "" {
-		fmt.Fprintln(w, terminal.Line(o.Share))
+		terminal.Fprintln(w, o.Share)
 	}
 	for _, line := range o.VIPs {
-		fmt.Fprintln(w, terminal.Line(line))
+		terminal.Fprintln(w, line)
 	}
 	for _, g := range o.Open {
 		if g.Service == "" { // The problems of a virtual server follow its name.
@@ -182,14 +180,14 @@ func printSummary(w io.Writer, v outlook.View, lines int) bool {
 		}
 	}
 	for _, r := range v.Rows {
-		fmt.Fprintln(w, terminal.Line(r.Name), r.Summary)
+		terminal.Fprintln(w, r.Name, r.Summary)
 		for _, g := range r.Problems {
 			printProblem(w, "  ", g.Problem, g.Text, v.Now)
 		}
 		for _, t := range r.Troubles {
-			fmt.Fprintf(w, "  %s; %s\n", terminal.Line(t.Text(v.Now)), t.Did)
+			terminal.Fprintf(w, "  %s; %s\n", t.Text(v.Now), t.Did)
 		}
 	}
-	fmt.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n", o.Services[outlook.Well], count(services, "virtual server"))
+	terminal.Fprintf(w, "%d of %s healthy. For details, run luavs status with a NAME, --trouble or --all.\n", o.Services[outlook.Well], count(services, "virtual server"))
 	return true
 }

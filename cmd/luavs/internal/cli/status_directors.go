@@ -18,10 +18,10 @@ func printShare(w io.Writer, s *share.Status, problems []model.Problem, now time
 	if s == nil {
 		return
 	}
-	fmt.Fprintln(w, outlook.ShareText(s))
+	terminal.Fprintln(w, outlook.ShareText(s))
 	for _, d := range s.Directors {
 		if len(d.Leads) > 0 {
-			fmt.Fprintf(w, "  %s leads %s\n", d.Name, strings.Join(d.Leads, ", "))
+			terminal.Fprintf(w, "  %s leads %s\n", d.Name, strings.Join(d.Leads, ", "))
 		}
 	}
 	printProblems(w, "  ", problems, now, isOfCluster)
@@ -44,17 +44,17 @@ func votesText(srv engine.ServerStatus) (text string) {
 
 func printVIPs(w io.Writer, all []vrrp.Status, problems []model.Problem, now time.Time) {
 	for _, vip := range all {
-		fmt.Fprintln(w, terminal.Line(outlook.VIPText(vip, now)))
+		terminal.Fprintln(w, outlook.VIPText(vip, now))
 		for _, a := range vip.Addresses {
-			fmt.Fprintln(w, " ", terminal.Line(a.String()))
+			terminal.Fprintln(w, " ", a.String())
 		}
 		if vip.Group != "" {
-			fmt.Fprintln(w, "  fails over with group", terminal.Line(vip.Group))
+			terminal.Fprintln(w, "  fails over with group", vip.Group)
 		}
 		for _, t := range vip.Tracked {
-			fmt.Fprintln(w, "  tracks", terminal.Line(trackedText(t, vip.Priority)))
+			terminal.Fprintln(w, "  tracks", trackedText(t, vip.Priority))
 		}
-		printProblems(w, "  ", problems, now, func(p model.Problem) bool { return terminal.Line(p.VIP) == vip.String() })
+		printProblems(w, "  ", problems, now, func(p model.Problem) bool { return p.VIP == vip.String() })
 		fmt.Fprintln(w)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 )
 
@@ -15,12 +16,12 @@ const notableLateness = 100
 // printPolicy prints the first line of a policy.
 func printPolicy(w io.Writer, p engine.PolicyStatus, now time.Time) {
 	if p.Removed {
-		fmt.Fprintf(w, "policy %s, removed %s ago, draining its virtual servers\n", p.Name, since(p.Since, now))
+		terminal.Fprintf(w, "policy %s, removed %s ago, draining its virtual servers\n", p.Name, since(p.Since, now))
 		return
 	}
-	fmt.Fprintf(w, "policy %s, active for %s", p.Name, since(p.Since, now))
+	terminal.Fprintf(w, "policy %s, active for %s", p.Name, since(p.Since, now))
 	if p.Figures.LateP99 >= notableLateness {
-		fmt.Fprintf(w, ", checks start up to %.0f ms late (99th percentile)", p.Figures.LateP99)
+		terminal.Fprintf(w, ", checks start up to %.0f ms late (99th percentile)", p.Figures.LateP99)
 	}
 	fmt.Fprintln(w)
 }
@@ -34,10 +35,10 @@ func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	for i, d := range s.Draining {
 		hint = d.Hint
 		if i == maxDraining {
-			fmt.Fprintln(w, "  draining:", check.AndMore(len(s.Draining)-i))
+			terminal.Fprintln(w, "  draining:", check.AndMore(len(s.Draining)-i))
 			break
 		}
-		fmt.Fprintf(w, "  draining: %s for %s, %s", d.Addr, since(d.Since, now), count(int(d.Active), "active connection"))
+		terminal.Fprintf(w, "  draining: %s for %s, %s", d.Addr, since(d.Since, now), count(int(d.Active), "active connection"))
 		switch {
 		case d.Active == 0: // There is nothing to cut off.
 		case d.Until.IsZero():
@@ -45,9 +46,9 @@ func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
 		default:
 			fmt.Fprint(w, ", "+cutOff(d.Until, now))
 		}
-		fmt.Fprintf(w, ": %s\n", d.Why)
+		terminal.Fprintf(w, ": %s\n", d.Why)
 	}
 	if hint != "" {
-		fmt.Fprintf(w, "  HINT %s\n", hint)
+		terminal.Fprintf(w, "  HINT %s\n", hint)
 	}
 }

@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"fmt"
 	"io"
-	"reflect"
-	"slices"
 	"strings"
 	"time"
 
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -37,9 +35,6 @@ func printProblem(w io.Writer, indent string, p model.Problem, text string, now 
 	if p.Name == model.ProblemPolicyRejected {
 		lines = strings.Split(text, "\n") // one for each error
 	}
-	p.Services, p.Fix = slices.Clone(p.Services), slices.Clone(p.Fix)
-	makeSafe(reflect.ValueOf(&p))
-	makeSafe(reflect.ValueOf(lines))
 	if p.Name.Kind().IsFinding {
 		printFinding(w, findingOf(p))
 		return
@@ -48,8 +43,11 @@ func printProblem(w io.Writer, indent string, p model.Problem, text string, now 
 	if !p.Since.IsZero() {
 		name += " for " + since(p.Since, now)
 	}
-	fmt.Fprintf(w, "%s%s %s\n", indent, headingWord(p.Name), strings.Join(lines, "\n  "))
-	fmt.Fprintf(w, "%s  (%s) %s\n", indent, name, p.Advice)
+	terminal.Fprintf(w, "%s%s %s\n", indent, headingWord(p.Name), lines[0])
+	for _, line := range lines[1:] {
+		terminal.Fprintf(w, "  %s\n", strings.TrimSpace(line))
+	}
+	terminal.Fprintf(w, "%s  (%s) %s\n", indent, name, p.Advice)
 }
 
 // headingWord returns what the line of a problem begins with. Scripts search for these words.
@@ -76,6 +74,6 @@ func findingOf(p model.Problem) status.Finding {
 // printHintLines prints one line for each kind of hint of the diagnosis.
 func printHintLines(w io.Writer, lines []string) {
 	for _, line := range lines {
-		fmt.Fprintln(w, line)
+		terminal.Fprintln(w, line)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"luavs/checks/check"
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 )
 
@@ -27,14 +28,14 @@ func printRotation(w io.Writer, s engine.ServiceStatus, style rotationStyle) {
 	case len(s.Members) == 0:
 		fmt.Fprintln(w, "  no servers in rotation")
 	case len(s.Members) > membersPerLine && style == countManyMembers:
-		fmt.Fprintln(w, "  in rotation:", rotationSummary(s))
+		terminal.Fprintln(w, "  in rotation:", rotationSummary(s))
 	default:
 		for members := range slices.Chunk(s.Members, membersPerLine) {
-			fmt.Fprintln(w, "  in rotation:", strings.Join(memberTexts(s, members), ", "))
+			terminal.Fprintln(w, "  in rotation:", strings.Join(memberTexts(s, members), ", "))
 		}
 	}
 	if len(s.Kept) > 0 {
-		fmt.Fprintln(w, "  kept until a new server is up:", check.ShortList(s.Kept, membersPerLine, ", "))
+		terminal.Fprintln(w, "  kept until a new server is up:", check.ShortList(s.Kept, membersPerLine, ", "))
 	}
 }
 

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"reflect"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -21,16 +20,15 @@ import (
 func printStatus(w io.Writer, status engine.Status, now time.Time, style rotationStyle) {
 	problems := outlook.DirectorProblems(status)
 	printProblems(w, "", problems, now, isOfDaemon)
-	makeSafe(reflect.ValueOf(&status))
 	printHintLines(w, outlook.HintLines(status.Findings))
 	printShare(w, status.Share, problems, now)
 	printVIPs(w, status.VIPs, problems, now)
 	for _, p := range status.Policies {
 		printPolicy(w, p, now)
 		for _, text := range p.Hints {
-			fmt.Fprintf(w, "  HINT %s\n", text)
+			terminal.Fprintf(w, "  HINT %s\n", text)
 		}
-		printProblems(w, "  ", problems, now, func(of model.Problem) bool { return terminal.Line(of.Policy) == p.Name })
+		printProblems(w, "  ", problems, now, func(of model.Problem) bool { return of.Policy == p.Name })
 		byCondition := map[outlook.Condition][]int{}
 		for i := range p.Services {
 			c := outlook.RowOf(p.Name, &p.Services[i]).Condition
@@ -51,10 +49,10 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time, style rota
 	if s.Monitor {
 		fmt.Fprint(w, "\nmonitor")
 	} else {
-		fmt.Fprintf(w, "\n%s %s", s.Service, s.Scheduler)
+		terminal.Fprintf(w, "\n%s %s", s.Service, s.Scheduler)
 	}
 	if s.Name != s.Service {
-		fmt.Fprintf(w, " %q", s.Name)
+		terminal.Fprintf(w, " %q", s.Name)
 	}
 	if s.Leaving {
 		fmt.Fprint(w, ", will be deleted once its connections have drained")
@@ -65,24 +63,24 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time, style rota
 		fmt.Fprint(w, ", too few servers up")
 	}
 	if s.ServedAt != "" {
-		fmt.Fprintf(w, ", proxy listening on %s", s.ServedAt)
+		terminal.Fprintf(w, ", proxy listening on %s", s.ServedAt)
 	}
 	fmt.Fprintln(w)
 	for _, g := range outlook.RowOf("", &s).Problems {
 		printProblem(w, "  ", g.Problem, g.Text, now)
 	}
 	for _, name := range s.Findings {
-		fmt.Fprintf(w, "  PROBLEM %s, see above\n", name)
+		terminal.Fprintf(w, "  PROBLEM %s, see above\n", name)
 	}
 	if !s.Monitor {
 		printRotation(w, s, style)
 		printOwners(w, s)
 	}
 	if s.PinnedTo != "" {
-		fmt.Fprintf(w, "  VRRP backup: the master balances the traffic, so this director sends new connections only to its local server, %s\n", s.PinnedTo)
+		terminal.Fprintf(w, "  VRRP backup: the master balances the traffic, so this director sends new connections only to its local server, %s\n", s.PinnedTo)
 	}
 	if t := s.Stats; t.Connections > 0 {
-		fmt.Fprintf(w, "  traffic: %s, %g new/s, %s in, %s out\n", count(int(t.Connections), "connection"), s.Rate(), byteSize(t.InBytes), byteSize(t.OutBytes))
+		terminal.Fprintf(w, "  traffic: %s, %g new/s, %s in, %s out\n", count(int(t.Connections), "connection"), s.Rate(), byteSize(t.InBytes), byteSize(t.OutBytes))
 	}
 	printDraining(w, s, now)
 	printClusterDrains(w, s)
@@ -93,18 +91,18 @@ func printService(w io.Writer, s engine.ServiceStatus, now time.Time, style rota
 
 func printServers(w io.Writer, s engine.ServiceStatus, now time.Time) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	columns := "ACTIVE\tINACTIVE"
+	fmt.Fprint(t, "  SERVER\tSTATE\tFOR\tWEIGHT\tACTIVE\tINACTIVE\t")
 	if s.ServedAt != "" {
-		columns += "\tTOTAL\tIN\tOUT"
+		fmt.Fprint(t, "TOTAL\tIN\tOUT\t")
 	}
-	fmt.Fprintf(t, "  SERVER\tSTATE\tFOR\tWEIGHT\t%s\tREASON\n", columns)
+	fmt.Fprintln(t, "REASON")
 	for _, srv := range s.Servers {
-		counts := fmt.Sprintf("%d\t%d", srv.Active, srv.Inactive)
+		terminal.Fprintf(t, "  %s\t%s\t%s\t", label(srv), srv.StateText(), since(srv.StateSince(), now))
+		terminal.Fprintf(t, "%s\t%d\t%d\t", weight(srv), srv.Active, srv.Inactive)
 		if s.ServedAt != "" {
-			counts += "\t" + trafficText(srv.Stats)
+			fmt.Fprint(t, trafficText(srv.Stats)+"\t")
 		}
-		reason := srv.StateReason() + votesText(srv) + failedChecksText(srv)
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\t%s\n", label(srv), srv.StateText(), since(srv.StateSince(), now), weight(srv), counts, reason)
+		terminal.Fprintf(t, "%s%s%s\n", srv.StateReason(), votesText(srv), failedChecksText(srv))
 	}
 	t.Flush()
 }
@@ -161,28 +159,6 @@ func since(t, now time.Time) string {
 		return fmt.Sprintf("%dh%dm", d/time.Hour, d%time.Hour/time.Minute)
 	}
 	return fmt.Sprintf("%dd%dh", d/(24*time.Hour), d%(24*time.Hour)/time.Hour)
-}
-
-// makeSafe makes all texts in a value safe to print.
-func makeSafe(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.String:
-		if v.CanSet() {
-			v.SetString(terminal.Line(v.String()))
-		}
-	case reflect.Pointer:
-		if !v.IsNil() {
-			makeSafe(v.Elem())
-		}
-	case reflect.Slice:
-		for i := range v.Len() {
-			makeSafe(v.Index(i))
-		}
-	case reflect.Struct:
-		for i := range v.NumField() {
-			makeSafe(v.Field(i))
-		}
-	}
 }
 
 // trafficText returns the columns TOTAL, IN and OUT of a server.

@@ -127,14 +127,14 @@ func overrideOf(s engine.ServiceStatus, addr string) string {
 
 func (s serverStory) print(w io.Writer, now time.Time) {
 	srv := s.Server
-	fmt.Fprintf(w, "%s in %s: %s for %s: %s\n", label(srv), s.Name, srv.StateText(), since(srv.StateSince(), now), terminal.Line(srv.StateReason()))
+	terminal.Fprintf(w, "%s in %s: %s for %s: %s\n", label(srv), s.Name, srv.StateText(), since(srv.StateSince(), now), srv.StateReason())
 	switch {
 	case s.Serving:
-		fmt.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))
+		terminal.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))
 	case srv.Suspect != nil:
-		fmt.Fprintf(w, "  It has been %v for %s, but a passive health check gives it weight 0 until it passes again.\n", srv.State, since(srv.Since, now))
+		terminal.Fprintf(w, "  It has been %v for %s, but a passive health check gives it weight 0 until it passes again.\n", srv.State, since(srv.Since, now))
 	case srv.State == engine.StateUp && srv.Weight == 0 && srv.DeclaredWeight != nil:
-		fmt.Fprintf(w, "  It is not in rotation, because its weight was set to 0. Its declared weight is %d.\n", *srv.DeclaredWeight)
+		terminal.Fprintf(w, "  It is not in rotation, because its weight was set to 0. Its declared weight is %d.\n", *srv.DeclaredWeight)
 	case srv.State == engine.StateUp && srv.Serves == 0 && !srv.Standby:
 		fmt.Fprintln(w, "  It is not in rotation, because its weight is 0.")
 	case srv.Standby && srv.State == engine.StateDown:
@@ -145,7 +145,7 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 		fmt.Fprintln(w, "  It is not in rotation.")
 	}
 	if s.Override != "" && srv.Suspect == nil {
-		fmt.Fprintf(w, "  Override: %s\n", terminal.Line(s.Override))
+		terminal.Fprintf(w, "  Override: %s\n", s.Override)
 	}
 	explainOwners(w, srv, now)
 	for _, g := range outlook.GroupProblems(s.Problems) {
@@ -153,18 +153,18 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 			printProblem(w, "  ", g.Problem, g.Line(), now)
 		}
 	}
-	fmt.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
+	terminal.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
 	for _, c := range srv.Checks {
-		fmt.Fprintf(w, "\n  %s\n    %s %s after %.1fms, %s ago: %s\n", terminal.Line(c.Label()), c.Last, c.Outcome, c.TookMS, since(c.At, now), terminal.Line(c.Reason))
+		terminal.Fprintf(w, "\n  %s\n    %s %s after %.1fms, %s ago: %s\n", c.Label(), c.Last, c.Outcome, c.TookMS, since(c.At, now), c.Reason)
 		switch {
 		case c.Next.IsZero():
 		case c.Retrying:
-			fmt.Fprintf(w, "    next run: %s, retrying until it passes\n", upcoming(c.Next, now))
+			terminal.Fprintf(w, "    next run: %s, retrying until it passes\n", upcoming(c.Next, now))
 		default:
-			fmt.Fprintf(w, "    next run: %s\n", upcoming(c.Next, now))
+			terminal.Fprintf(w, "    next run: %s\n", upcoming(c.Next, now))
 		}
 		for _, v := range c.Votes {
-			fmt.Fprintln(w, "   ", terminal.Line(strings.TrimSuffix(fmt.Sprintf("%s votes %v: %s", v.Director, v.State, v.Reason), ": ")))
+			terminal.Fprintln(w, "   ", strings.TrimSuffix(fmt.Sprintf("%s votes %v: %s", v.Director, v.State, v.Reason), ": "))
 		}
 	}
 	fmt.Fprintln(w)

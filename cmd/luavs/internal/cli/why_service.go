@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"reflect"
 	"slices"
 	"text/tabwriter"
 	"time"
 
+	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -69,7 +69,6 @@ func (o *whyOptions) printServices(w io.Writer, stories []serviceStory, now time
 	if o.asJSON {
 		return json.NewEncoder(w).Encode(stories)
 	}
-	makeSafe(reflect.ValueOf(stories))
 	for _, story := range stories {
 		story.print(w, now)
 	}
@@ -79,14 +78,14 @@ func (o *whyOptions) printServices(w io.Writer, stories []serviceStory, now time
 func (s serviceStory) print(w io.Writer, now time.Time) {
 	d := s.Decision
 	if s.fallback != "" {
-		fmt.Fprintf(w, "%s is not a real server of %s, but a fallback in its rotation, such as a sorry server.\n", s.fallback, s.Name)
+		terminal.Fprintf(w, "%s is not a real server of %s, but a fallback in its rotation, such as a sorry server.\n", s.fallback, s.Name)
 	}
-	fmt.Fprintf(w, "%s in %s: %s\n", s.Name, s.Policy, decisionText(d, now))
+	terminal.Fprintf(w, "%s in %s: %s\n", s.Name, s.Policy, decisionText(d, now))
 	if !s.Settled {
 		fmt.Fprintln(w, "  It is waiting for first check results.")
 	}
 	if d.Error != "" {
-		fmt.Fprintf(w, "  PROBLEM the last call of the policy function failed: %s\n", d.Error)
+		terminal.Fprintf(w, "  PROBLEM the last call of the policy function failed: %s\n", d.Error)
 	}
 	for _, g := range outlook.GroupProblems(s.Open) {
 		if !g.IsShownByState() && g.Evidence != d.Error {
@@ -94,7 +93,7 @@ func (s serviceStory) print(w io.Writer, now time.Time) {
 		}
 	}
 	for _, change := range s.Differs {
-		fmt.Fprintf(w, "  Not yet applied to the IPVS table: %s\n", change)
+		terminal.Fprintf(w, "  Not yet applied to the IPVS table: %s\n", change)
 	}
 	fmt.Fprintln(w)
 	s.printChoices(w)
@@ -134,7 +133,7 @@ func (s serviceStory) printChoices(w io.Writer) {
 			serving = fmt.Sprintf("weight %d", c.Weight)
 		}
 		name := label(engine.ServerStatus{Name: c.Name, Addr: c.Addr})
-		fmt.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\n", name, saw, returned, serving, cmp.Or(c.Override, "-"))
+		terminal.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\n", name, saw, returned, serving, cmp.Or(c.Override, "-"))
 	}
 	t.Flush()
 }

@@ -2,6 +2,7 @@
 package terminal
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -36,4 +37,28 @@ func withoutControl(r rune) rune {
 		return '.'
 	}
 	return r
+}
+
+// Fprintf is [fmt.Fprintf] for arguments that come from policies, servers and lists. Each argument is printed on one
+// line, without control characters and with at most [MaxLine] bytes, so only the format can begin a row or a column.
+func Fprintf(w io.Writer, format string, args ...any) { fmt.Fprintf(w, format, fieldsOf(args)...) }
+
+// Fprintln is [fmt.Fprintln] with the guarantee of [Fprintf].
+func Fprintln(w io.Writer, args ...any) { fmt.Fprintln(w, fieldsOf(args)...) }
+
+// A field is an argument that is made safe after it has been formatted, whatever its type.
+type field struct{ value any }
+
+func fieldsOf(args []any) []any {
+	fields := make([]any, len(args))
+	for i, arg := range args {
+		fields[i] = field{arg}
+	}
+	return fields
+}
+
+// Format keeps spaces at the ends of the text, because they may be indentation.
+func (f field) Format(out fmt.State, verb rune) {
+	text := fmt.Sprintf(fmt.FormatString(out, verb), f.value)
+	io.WriteString(out, checks.Printable(strings.Trim(text, "\r\n\t"), MaxLine))
 }
