@@ -58,6 +58,13 @@ func TestAConnectionThatConsulClosesNamesItsLimit(t *testing.T) {
 	d := newDirector(t)
 	d.follow(fmt.Sprintf(`source.consul { service = "web", address = "%v" }`, full))
 	d.await("", "http_max_conns_per_client")
+
+	// An agent that is killed also closes a connection, but only once.
+	_, failures, _ := strings.Cut(d.logged.String(), "source failed")
+	first, _, _ := strings.Cut(failures, "\n")
+	if first == "" || strings.Contains(first, "http_max_conns_per_client") {
+		t.Errorf("got the first failure %q, want one without advice about the limit", first)
+	}
 }
 
 func TestTheProxyOfAKubeconfigIsUsedOrRefused(t *testing.T) {
