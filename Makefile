@@ -237,7 +237,7 @@ mutate: go-found ## the share of planted bugs that the central packages' own qui
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, on this machine (three minutes)
+bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30, 300 and 3,000 servers, or SERVERS=N (four minutes)
 	checks/bench/run.sh build/luavs
 
 bench-failover: ## what clients notice when a director fails, and the cost of 200 instances, beside keepalived (five minutes)

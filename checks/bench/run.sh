@@ -1,15 +1,16 @@
 #!/bin/sh
 # run.sh LUAVS [SECONDS [KIND...]] compares the CPU time of checks with that of a peer.
 #
-# The kinds are those of measure.sh; the default is all of them, for 15 seconds each. LuaVS and
-# its peer run at the same time, so that a machine whose speed varies affects both alike.
+# The kinds are those of measure.sh; the default is all of them. Each is measured for SECONDS,
+# by default 10, with each number of servers in the variable SERVERS, by default "30 300 3000".
+# LuaVS and its peer run at the same time, so that a machine whose speed varies affects both alike.
 #
 # Needs the Debian packages haproxy, nginx, libnginx-mod-http-lua, lua-cjson, redis-server,
 # openssl and curl.
 set -eu
 measure=$(dirname "$0")/measure.sh
 luavs=$(realpath "$1")
-seconds=${2:-15}
+seconds=${2:-10}
 shift $(($# < 2 ? $# : 2))
 [ $# -gt 0 ] || set -- tcp http https redis json
 
@@ -25,25 +26,36 @@ both() { # SERVERS SECONDS
 	paste "$dir/peer" "$dir/luavs"
 }
 
-for kind; do
-	case $kind in
-	tcp | http) peer=haproxy servers=4000 ;;
-	https) peer=haproxy servers=100 ;; # HAProxy would need more than a core for 300
-	json) peer=nginx servers=300 ;;
-	*) peer=haproxy servers=300 ;;
-	esac
-	all=$(both "$servers" "$seconds")
-	echo "$all" | awk -v kind="$kind" -v peer="$peer" -v servers="$servers" '{
-		printf "%s %s: %.1f us a check, %d checks a second\n", peer, kind, $1, $2
-		printf "luavs %s: %.1f us a check, %d checks a second\n", kind, $4, $5
+# print_cpu prints the CPU time for each check from the results of both.
+print_cpu() { # RESULTS
+	echo "$1" | awk -v kind="$kind" -v peer="$peer" -v servers="$servers" '{
+		printf "%s, %d servers: luavs %.0f us a check, %s %.0f us, ", kind, servers, $4, peer, $1
 		if ($2 < 0.9 * servers || $5 < 0.9 * servers)
-			printf "%s: not comparable, because this machine cannot do %d checks a second twice\n", kind, servers
+			printf "not comparable: they did only %d and %d checks a second\n", $5, $2
 		else
-			printf "%s: %.2f of the CPU time of %s\n", kind, $4 / $1, peer
+			printf "ratio %.2f\n", $4 / $1
 	}'
-	[ "$kind" = http ] || continue
-	one=$(both 1 2)
-	echo "$all $one" | awk -v peer="$peer" -v servers="$servers" '{
-		printf "memory: %d bytes a server, and %d with %s\n", ($6 - $12) / servers, ($3 - $9) / servers, peer
+}
+
+# print_memory prints the memory for each server, from the results of both for many servers and for one.
+print_memory() { # RESULTS RESULTS-FOR-ONE
+	echo "$1 $2" | awk -v peer="$peer" -v servers="$servers" '{
+		printf "memory, %d servers: luavs %d bytes a server, %s %d\n", servers, ($6 - $12) / servers, peer, ($3 - $9) / servers
 	}'
+}
+
+for kind; do
+	peer=haproxy sizes='30 300 3000'
+	case $kind in
+	https) sizes='30 100' ;; # HAProxy would need more than a core for 300
+	json) peer=nginx ;;
+	esac
+	for servers in ${SERVERS:-$sizes}; do
+		results=$(both "$servers" "$seconds")
+		print_cpu "$results"
+	done
+	if [ "$kind" = http ]; then
+		results_for_one=$(both 1 2)
+		print_memory "$results" "$results_for_one"
+	fi
 done
