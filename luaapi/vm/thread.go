@@ -41,7 +41,7 @@ func threadOf(L *lua.LState) *thread {
 }
 
 const (
-	maxIdle     = 256  // idle threads that are kept
+	maxIdle     = 1024 // idle threads that are kept, enough for a batch of checks that start together
 	maxUses     = 1000 // uses of a thread, because gopher-lua keeps data in it
 	maxRegistry = 4096 // stack slots of a thread that is kept
 )

@@ -4,6 +4,26 @@
 --
 -- With a role, a replica passes only while it is connected to its master. Otherwise it is an orphan, which
 -- no remedy restarts: it may have the only copy of the data.
+
+-- Sends a command as an array of strings, and returns the first line of the response.
+local function send(conn, ...)
+  local request = "*" .. select("#", ...) .. "\r\n"
+  for _, word in ipairs { ... } do request = request .. "$" .. #word .. "\r\n" .. word .. "\r\n" end
+  try(conn:send(request))
+  return try(conn:receive("line"))
+end
+
+-- Fails the check because of the response to a command.
+local function reject(command, line)
+  try(not line:match("^%-"), command .. ": " .. line:sub(2), "status")
+  try(false, command .. ": got " .. line, "protocol")
+end
+
+local function ask(conn, command, ...)
+  local line = send(conn, command, ...)
+  return line:match("^[+*$]") and line or reject(command, line)
+end
+
 check.define("redis", {
   role     = { "any", "master", "replica" },
   user     = "",
@@ -14,36 +34,18 @@ check.define("redis", {
   local conn = try(tcp.connect(o.addr, o.route))
   if o.tls == "implicit" then try(conn:starttls(o.secure)) end
 
-  -- Sends a command as an array of strings, and returns the first line of the response.
-  local function send(...)
-    local words = { "*" .. select("#", ...) .. "\r\n" }
-    for _, word in ipairs { ... } do
-      words[#words + 1] = "$" .. #word .. "\r\n" .. word .. "\r\n"
-    end
-    try(conn:send(table.concat(words)))
-    return try(conn:receive("line"))
-  end
+  if o.user ~= "" then ask(conn, "AUTH", o.user, o.password)
+  elseif o.password ~= "" then ask(conn, "AUTH", o.password) end
 
-  local function accept(command, line)
-    try(not line:match("^%-"), command .. ": " .. line:sub(2), "status")
-    try(line:match(command == "PING" and "^%+PONG$" or "^[+*$]"), command .. ": got " .. line, "protocol")
-    return line
-  end
-
-  local function ask(command, ...) return accept(command, send(command, ...)) end
-
-  if o.user ~= "" then ask("AUTH", o.user, o.password)
-  elseif o.password ~= "" then ask("AUTH", o.password) end
+  local pong = send(conn, "PING")
+  local is_ready = pong == "+PONG"
+  if is_ready and o.role == "any" then return true end
 
   -- A replica refuses PING while it loads its master's data, and without a master if it serves no stale data.
-  local pong = send("PING")
   local may_be_orphan = pong:match("^%-LOADING") or pong:match("^%-MASTERDOWN")
-  if not may_be_orphan then
-    accept("PING", pong)
-    if o.role == "any" then return true end
-  end
+  if not is_ready and not may_be_orphan then reject("PING", pong) end
 
-  local size = tonumber(ask("INFO", "replication"):match("^%$(%d+)$"))
+  local size = tonumber(ask(conn, "INFO", "replication"):match("^%$(%d+)$"))
   try(size and size > 0 and size < 65536, "INFO: the answer is too long or empty", "protocol")
   local info = try(conn:receive(size))
   local role = try(info:match("role:(%a+)"), "INFO: no role", "protocol"):gsub("slave", "replica")
@@ -51,7 +53,7 @@ check.define("redis", {
     local result = o.role == "master" and "orphaned standby" or "orphan"
     return result, "the replica is not connected to its master", may_be_orphan and "status" or "verdict"
   end
-  accept("PING", pong)
+  if not is_ready then reject("PING", pong) end
   if role ~= o.role then return "standby", "role " .. role .. ", want " .. o.role end
   return true, role
 end)
