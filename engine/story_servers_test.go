@@ -24,6 +24,10 @@ func (s *story) result(args []string) error {
 
 // Check implements [checks.Check] with the results of the command result.
 func (s *story) Check(ctx context.Context, t checks.Target) checks.Result {
+	// Checks that start in the same batch would end in a random order. This makes higher addresses respond first.
+	lastByte := t.Addr.Addr().As16()[15]
+	time.Sleep(time.Duration(^lastByte))
+
 	name := tabletest.ServerName(t.Addr)
 	s.mu.Lock()
 	s.runs[name]++

@@ -9,147 +9,241 @@ import (
 	"luavs/engine/schedule"
 )
 
-// BeginAssign must be called before Assign, and done after Assign was called for all servers. After
-// that of a new config, done stops the monitors that it does not declare.
+// BeginAssign starts a series of calls to [Set.Assign], and the returned function ends it.
+//
+// With newConfig, the series must cover all servers of a new version of the policy, and done stops the monitors that
+// none of them declares. Otherwise the series only adds or changes some servers.
 func (s *Set) BeginAssign(newConfig bool) (done func()) {
-	s.shared = newIndex()
-	if newConfig { // monitors are added to shared once they are declared again
+	s.shareable = newSharingIndex()
+	if newConfig {
+		// The index starts empty, because only monitors that the new version has declared may be shared.
 		return s.stopUndeclared
 	}
 	for _, m := range s.all {
-		s.shared.add(m, m.addr())
+		s.shareable.add(m, m.addr())
 	}
-	return func() { s.shared = index{} }
+	return func() { s.shareable = sharingIndex{} }
 }
 
 func (s *Set) stopUndeclared() {
-	s.shared = index{}
+	s.shareable = sharingIndex{}
 	for i := 0; i < len(s.all); {
-		if m := s.all[i]; m.generation != s.generation {
-			s.stop(m) // which moves the last monitor here
-		} else {
+		m := s.all[i]
+		if s.isDeclared(m) {
 			i++
+			continue
 		}
+		// This moves the last monitor to position i, which must therefore be examined again.
+		s.stop(m)
 	}
 }
 
-// Assign returns the monitors for the checks of a server. Monitors that it had before go on if their
-// checks are declared again. A new check starts from the state of the server.
-func (s *Set) Assign(srv Server, before []*Monitor, state health.State, now time.Time) []*Monitor {
-	declared := srv.Declared().Checks
-	all := make([]*Monitor, len(declared))
+// isDeclared reports whether the current version of the policy has declared the check of a monitor so far.
+func (s *Set) isDeclared(m *Monitor) bool { return m.generation == s.generation }
+
+// Assign returns a monitor for each check of a server. The monitors that the server had before keep their history if
+// their checks are declared again. A new check starts in the given state of the server, so a reload changes no state.
+func (s *Set) Assign(server Server, before []*Monitor, state health.State, now time.Time) []*Monitor {
+	declared := server.Declared().Checks
+	monitors := make([]*Monitor, len(declared))
 	for i := range declared {
-		all[i] = s.monitorFor(srv, &declared[i], before, state, now)
+		check := &declared[i]
+		old := s.findMonitor(before, check.ID)
+		monitors[i] = s.monitorFor(server, check, old, state, now)
 	}
-	return all
+	return monitors
 }
 
-// monitorFor returns the monitor for a check of a server: one that it can share, or else the one that
-// the server had before, or else a new one.
-func (s *Set) monitorFor(srv Server, c *model.Check, before []*Monitor, state health.State, now time.Time) *Monitor {
-	m, old := s.shared.find(c, srv.Declared().Destination.Addr), s.findMonitor(c.ID, before)
-	switch {
-	case m != nil:
-		m.servers = append(m.servers, srv)
-		if !m.answered && m != old {
-			s.inherit(m, old, state, now)
+// findMonitor returns the monitor with a check ID, or nil. If a server has the same check twice, it prefers the monitor
+// that has not been reused yet.
+func (s *Set) findMonitor(monitors []*Monitor, checkID string) *Monitor {
+	var found *Monitor
+	for _, m := range monitors {
+		if m.check.ID != checkID {
+			continue
 		}
-		return m
-	case old != nil && old.generation != s.generation:
-		m = old
-		s.continueMonitor(m, srv, c, now)
-	default:
-		m = s.newMonitor(srv, c, now)
-		s.inherit(m, old, state, now)
-	}
-	s.shared.add(m, m.addr())
-	return m
-}
-
-// findMonitor returns the monitor with a check ID, or nil. Of several it prefers one that is not
-// declared again yet.
-func (s *Set) findMonitor(id string, before []*Monitor) (found *Monitor) {
-	for _, m := range before {
-		if m.check.ID == id && (found == nil || m.generation != s.generation) {
+		if found == nil || !s.isDeclared(m) {
 			found = m
 		}
 	}
 	return found
 }
 
-// continueMonitor gives a monitor the new declaration of the same check.
-func (s *Set) continueMonitor(m *Monitor, srv Server, c *model.Check, now time.Time) {
-	clear(m.servers)
-	before := m.check
-	m.check, m.servers, m.generation = c, append(m.servers[:0], srv), s.generation
-	m.polled, m.rerun = s.polls(c.Probe), false
-	if !c.Limits.Equal(before.Limits) {
-		m.health = m.health.WithLimits(c.Limits)
+// monitorFor returns the monitor for one check of a server. In order of preference, that is a monitor that the server
+// can share, its old monitor, or a new one. Old is nil if the server did not have the check.
+func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state health.State, now time.Time) *Monitor {
+	if shared := s.shareable.find(check, server.Declared().Destination.Addr); shared != nil {
+		shared.servers = append(shared.servers, server)
+		if !shared.hasResult && shared != old {
+			s.inherit(shared, old, state, now)
+		}
+		return shared
 	}
-	due := s.nextAfterReload(m, m, before, now)
-	if due != s.Queue.When(m) || m.isCron() && m.scheduledAt.After(now) {
+
+	if old != nil && !s.isDeclared(old) {
+		s.reuseMonitor(old, server, check, now)
+		s.shareable.add(old, old.addr())
+		return old
+	}
+
+	m := s.newMonitor(server, check, now)
+	s.inherit(m, old, state, now)
+	s.shareable.add(m, m.addr())
+	return m
+}
+
+// newMonitor adds a monitor to the set, and schedules its first run.
+func (s *Set) newMonitor(server Server, check *model.Check, now time.Time) *Monitor {
+	m := &Monitor{
+		check:      check,
+		servers:    []Server{server},
+		generation: s.generation,
+		usesPoller: s.canPoll(check.Probe),
+		setIndex:   int32(len(s.all)),
+	}
+	s.all = append(s.all, m)
+
+	if initial := health.Start(check.Initial); initial.State != health.StateUnknown {
+		m.assumeHealth(initial, "assumed "+initial.State.String()+" until its first result")
+	}
+
+	// The phase of a shared check must not depend on which virtual server happens to declare it first.
+	serviceName := ""
+	if !check.Shared {
+		serviceName = server.Service().Spec.ServiceKey.String()
+	}
+	m.phase = schedule.Phase(serviceName, m.addr().String(), check.ID)
+	if m.isPassive() {
+		s.Queue.Schedule(m, now.Add(check.ReportTimeout()))
+	} else {
+		s.Queue.Schedule(m, m.schedule().First(now))
+	}
+
+	s.applyDeclaration(m, now)
+	return m
+}
+
+// reuseMonitor gives a monitor the new declaration of the same check. Other servers that shared the monitor are
+// dropped, and join it again if they still declare the check.
+func (s *Set) reuseMonitor(m *Monitor, server Server, check *model.Check, now time.Time) {
+	oldCheck := m.check
+	m.check = check
+	m.generation = s.generation
+	m.usesPoller = s.canPoll(check.Probe)
+	m.rerunRequested = false
+	clear(m.servers)
+	m.servers = append(m.servers[:0], server)
+	m.adaptHealthFrom(oldCheck.Limits)
+
+	// The times of a cron check may have changed even if its next run stays, because that run may be a retry.
+	due := s.dueAfterReload(m, m, oldCheck, now)
+	hasCronTime := m.isCron() && m.scheduledAt.After(now)
+	if hasCronTime || due != s.Queue.When(m) {
 		m.restartSchedule(now)
 	}
 	s.Queue.Schedule(m, due)
-	m.updateLocal(s.addrs)
+
+	s.applyDeclaration(m, now)
+}
+
+// applyDeclaration updates everything outside the schedule that depends on how a check is declared.
+func (s *Set) applyDeclaration(m *Monitor, now time.Time) {
+	m.updateLocal(s.localAddrs)
 	s.watchFiles(m)
-	s.updateTarget(m, now)
+	s.updateVoting(m, now)
 }
 
-// inherit copies the history of the old monitor of the same check, which goes on for other servers. A
-// new check starts from the server's state, so that a reload changes no verdict.
+// adaptHealthFrom converts the progress towards another state if a reload has changed the rise and fall limits.
+func (m *Monitor) adaptHealthFrom(oldLimits health.Limits) {
+	if !m.check.Limits.Equal(oldLimits) {
+		m.health = m.health.WithLimits(m.check.Limits)
+	}
+}
+
+// inherit gives a monitor without results the history of old, which ran the same check for the server before. If old
+// is nil, the monitor starts in the state of the server.
 func (s *Set) inherit(m, old *Monitor, state health.State, now time.Time) {
-	switch {
-	case old != nil:
-		m.health, m.advice, m.last, m.took, m.at = old.health, old.advice, old.last, old.took, old.at
-		m.failure = old.failure
-		if !m.check.Limits.Equal(old.check.Limits) {
-			m.health = m.health.WithLimits(m.check.Limits)
+	if old == nil {
+		if state != health.StateUnknown {
+			m.health = health.Health{State: state}
 		}
-		m.outage, m.resultIgnored = old.outage, old.resultIgnored
-		m.runs, m.errors, m.answered = old.runs, old.errors, old.answered
-		m.retries = old.retries
-		m.restartSchedule(now)
-		s.Queue.Schedule(m, s.nextAfterReload(m, old, old.check, now))
-		if old.voting != nil {
-			s.goOnFrom(m, old.agreed(), now)
-		}
-	case state != health.StateUnknown:
-		m.health = health.Health{State: state}
+		return
+	}
+
+	m.copyHistory(old)
+	m.adaptHealthFrom(old.check.Limits)
+	m.restartSchedule(now)
+	s.Queue.Schedule(m, s.dueAfterReload(m, old, old.check, now))
+	if old.voting != nil {
+		s.resumeFromVerdict(m, old.verdict(), now)
 	}
 }
 
-// nextAfterReload returns when a monitor is due that continues an old one: when that would have been
-// due if the schedule is the same, or soon if it has changed. A first run is never postponed, and a
-// cancelled run is repeated immediately, because a delay would begin again with each reload.
-func (s *Set) nextAfterReload(m, old *Monitor, before *model.Check, now time.Time) time.Time {
-	interval, isEvery := m.check.Schedule.(model.Every)
-	earlier, wasEvery := before.Schedule.(model.Every)
+func (m *Monitor) copyHistory(old *Monitor) {
+	m.health = old.health
+	m.advice = old.advice
+	m.last = old.last
+	m.earlierFailure = old.earlierFailure
+	m.took = old.took
+	m.endedAt = old.endedAt
+	m.outage = old.outage
+	m.resultIgnored = old.resultIgnored
+	m.runs = old.runs
+	m.errors = old.errors
+	m.retries = old.retries
+	m.hasResult = old.hasResult
+}
+
+// dueAfterReload returns when a monitor is due that continues old, which ran oldCheck and may be the same monitor. The
+// time stays if the schedule is unchanged, and is soon otherwise.
+//
+// A first run is never postponed, and a cancelled run is repeated immediately. Otherwise frequent reloads could keep a
+// check from ever finishing.
+func (s *Set) dueAfterReload(m, old *Monitor, oldCheck *model.Check, now time.Time) time.Time {
+	interval, hasInterval := m.check.Schedule.(model.Every)
+	oldInterval, hadInterval := oldCheck.Schedule.(model.Every)
+	hasIntervalChanged := hasInterval != hadInterval || interval != oldInterval
 	switch {
-	case m.check.ReportTimeout() > 0:
+	case m.isPassive():
 		return s.Queue.When(old)
-	case !old.due.Taken():
+	case !old.isQueued():
 		return now
-	case !old.answered:
+	case !old.hasResult:
 		return schedule.Earliest(s.Queue.When(old), m.schedule().First(now))
-	case isEvery != wasEvery || interval != earlier:
+	case hasIntervalChanged:
 		return m.schedule().First(now)
-	case isEvery:
+	case hasInterval:
 		return s.Queue.When(old)
 	}
-	return s.nextCronAfterReload(m, old, before, now)
+	return s.cronDueAfterReload(m, old, oldCheck, now)
 }
 
-// Release stops the monitors of a server. A shared one goes on for the others.
-func (s *Set) Release(srv Server, monitors []*Monitor) {
-	isIt := func(other Server) bool { return other == srv }
+// Release stops the monitors of a server, except for those that other servers share.
+func (s *Set) Release(server Server, monitors []*Monitor) {
+	isReleased := func(other Server) bool { return other == server }
+	isRemaining := func(other Server) bool { return other != server }
 	for _, m := range monitors {
-		switch {
-		case m.stopped:
-		case slices.ContainsFunc(m.servers, func(other Server) bool { return other != srv }):
-			m.servers = slices.DeleteFunc(m.servers, isIt)
-		default:
+		if m.stopped {
+			continue
+		}
+		if slices.ContainsFunc(m.servers, isRemaining) {
+			m.servers = slices.DeleteFunc(m.servers, isReleased)
+		} else {
 			s.stop(m)
 		}
 	}
+}
+
+// stop removes a monitor from the set, and moves the last monitor to its position.
+func (s *Set) stop(m *Monitor) {
+	lastIndex := len(s.all) - 1
+	moved := s.all[lastIndex]
+	moved.setIndex = m.setIndex
+	s.all[m.setIndex] = moved
+	s.all = slices.Delete(s.all, lastIndex, lastIndex+1)
+
+	m.stopped = true
+	s.UnwatchFiles(m)
+	s.updateVoting(m, time.Now())
+	s.Queue.Remove(m)
 }

@@ -3,29 +3,53 @@ package monitor
 import (
 	"context"
 	"testing"
-	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
-// TestARunThatAReloadCancelledStartsAgain has a result arrive after a reload.
-func TestARunThatAReloadCancelledStartsAgain(t *testing.T) {
-	s, l := newSet(nil)
-	passes := checks.Func(func(context.Context, checks.Target) checks.Result { return checks.Result{Outcome: checks.Pass} })
-	srv := serverOf(destAt("192.168.0.1"), model.Check{ID: "passes", Probe: passes, Schedule: model.Every(time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: 1}})
-	servers := map[*fakeServer][]*Monitor{srv: nil}
-	s.load(model.Config{}, servers)
-	m := servers[srv][0]
-	l.queue.Remove(m)
+func TestAReloadDiscardsARunInProgressAndRepeatsIt(t *testing.T) {
+	probe := checks.Func(func(context.Context, checks.Target) checks.Result { return passed })
+	server := newServer("192.168.0.1", sharedCheck(probe))
+	loop := newLoop()
+	loop.load(model.Config{}, server)
+	m := server.monitors[0]
+	loop.queue.Remove(m)
 	m.Fire(noon, noon)
-	s.load(model.Config{}, servers)
-	if servers[srv][0] != m || l.queue.When(m).IsZero() {
-		t.Error("the check is not due again")
+
+	loop.load(model.Config{}, server)
+	loop.finishedRuns[0]()
+
+	if server.monitors[0] != m {
+		t.Error("the reload replaced the monitor, want it reused")
 	}
-	l.messages[0]()
-	if m.answered || s.limiter.running != 0 {
-		t.Errorf("a result for the last config counts: %v; %d run", m.answered, s.limiter.running)
+	if !m.isQueued() {
+		t.Error("the check is not scheduled, want it to run again")
+	}
+	if m.Answered() {
+		t.Error("the result from before the reload was counted, want it discarded")
+	}
+	if got := loop.set.limiter.running; got != 0 {
+		t.Errorf("got %d running checks, want 0", got)
+	}
+}
+
+func TestASharedMonitorStopsWithItsLastServer(t *testing.T) {
+	first := newServer("192.168.0.1", tcpCheck())
+	second := newServer("192.168.0.1", tcpCheck())
+	loop := newLoop()
+	loop.load(model.Config{}, first, second)
+
+	loop.set.Release(first, first.monitors)
+	if got := loop.queue.Len(); got != 1 {
+		t.Errorf("got %d scheduled checks while one server is left, want 1", got)
+	}
+
+	loop.set.Release(second, second.monitors)
+	if got := loop.queue.Len(); got != 0 {
+		t.Errorf("got %d scheduled checks without servers, want 0", got)
+	}
+	if got := len(loop.set.all); got != 0 {
+		t.Errorf("got %d monitors without servers, want 0", got)
 	}
 }

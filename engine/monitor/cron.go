@@ -11,58 +11,70 @@ import (
 	"luavs/engine/schedule"
 )
 
-// A cron check also runs outside its schedule, for example at startup and when its server is resumed. The
-// next scheduled run may be days away, so such a run is retried until the check passes and is up.
+// A cron check also runs outside its schedule, for example at startup and when its server is resumed. The next
+// scheduled run may be days away, so such an extra run is retried, with a growing delay, until the check is up.
 const (
-	firstRetry   = time.Second
-	longestRetry = time.Minute // unless the check has its own interval for servers that are down
-	maxRetries   = 20          // counted, so that the counter cannot overflow
+	firstRetryDelay = time.Second
+
+	// maxRetryDelay applies unless the check has a Slow interval for the time in which it is down.
+	maxRetryDelay = time.Minute
+
+	// maxCountedRetries keeps the counter from overflowing. The retries continue beyond it.
+	maxCountedRetries = 20
 )
 
 // isCron reports whether the check runs at times of day.
-func (m *Monitor) isCron() bool {
-	_, isEvery := m.check.Schedule.(model.Every)
-	return !isEvery && m.check.ReportTimeout() == 0
-}
+func (m *Monitor) isCron() bool { return !m.hasInterval() && !m.isPassive() }
 
-// countRetry starts, continues or ends the retries after a result, before the schedule advances.
-func (m *Monitor) countRetry(outcome checks.Outcome, first bool, now time.Time) {
-	passed := outcome == checks.Pass || outcome == checks.Degraded
-	scheduled := !m.scheduledAt.IsZero() && !m.scheduledAt.After(now)
-	pacedBySlow := m.check.Slow > 0 && m.health.State == health.StateDown && !m.health.Deciding() && !first
-	switch {
-	case !m.isCron() || passed && m.health.State == health.StateUp:
+// countRetry starts, continues or ends the retries after a result. Call it before the schedule advances, because it
+// recognises a scheduled run by scheduledAt.
+func (m *Monitor) countRetry(outcome checks.Outcome, isFirst bool, now time.Time) {
+	isHealthy := isPassing(outcome) && m.health.State == health.StateUp
+	if isHealthy || !m.isCron() {
 		m.retries = 0
-	case m.retries > 0 || !scheduled && !pacedBySlow:
-		m.retries = min(m.retries+1, maxRetries)
+		return
+	}
+
+	wasScheduled := !m.scheduledAt.IsZero() && !m.scheduledAt.After(now)
+	staysDown := !isFirst && m.health.State == health.StateDown && !m.health.Deciding()
+	followsSlowInterval := staysDown && m.check.Slow > 0
+	wasExtraRun := !wasScheduled && !followsSlowInterval
+	if wasExtraRun || m.retries > 0 {
+		m.retries = min(m.retries+1, maxCountedRetries)
 	}
 }
 
-// orRetry returns the time of the next retry if there is one before due, or else due.
-func (m *Monitor) orRetry(due, now time.Time) time.Time {
-	if m.retries == 0 || m.health.Deciding() && m.check.Fast > 0 {
+// retryBefore returns the time of the next retry if there is one before due. Otherwise it returns due.
+func (m *Monitor) retryBefore(due, now time.Time) time.Time {
+	followsFastInterval := m.health.Deciding() && m.check.Fast > 0
+	if m.retries == 0 || followsFastInterval {
 		return due
 	}
-	backoff := feed.Backoff{First: firstRetry, Max: cmp.Or(m.check.Slow, longestRetry)}
-	delay := backoff.Delay(int(m.retries))
-	if outcome := m.last.Outcome; outcome == checks.Pass || outcome == checks.Degraded {
-		delay = firstRetry // it only has to reach rise
+	return schedule.Earliest(due, now.Add(m.retryDelay()))
+}
+
+func (m *Monitor) retryDelay() time.Duration {
+	if isPassing(m.last.Outcome) {
+		// The server has recovered, and only needs enough further passes to come up.
+		return firstRetryDelay
 	}
-	return schedule.Earliest(due, now.Add(delay))
+	backoff := feed.Backoff{First: firstRetryDelay, Max: cmp.Or(m.check.Slow, maxRetryDelay)}
+	return backoff.Delay(int(m.retries))
 }
 
 // hasExtraRun reports whether a cron check is waiting for a run outside its schedule.
 func (s *Set) hasExtraRun(m *Monitor) bool {
-	return !m.answered || m.retries > 0 || s.Queue.When(m).Before(m.scheduledAt)
+	return !m.hasResult || m.retries > 0 || s.Queue.When(m).Before(m.scheduledAt)
 }
 
-// nextCronAfterReload is nextAfterReload for cron checks. It keeps a pending retry or delayed run.
-func (s *Set) nextCronAfterReload(m, old *Monitor, before *model.Check, now time.Time) time.Time {
+// cronDueAfterReload is [Set.dueAfterReload] for cron checks. It keeps a pending retry or a delayed run.
+func (s *Set) cronDueAfterReload(m, old *Monitor, oldCheck *model.Check, now time.Time) time.Time {
 	next := m.check.Schedule.Next(now)
+	hasNewSlowInterval := m.health.State == health.StateDown && m.check.Slow != oldCheck.Slow
 	switch {
-	case m.health.State == health.StateDown && m.check.Slow != before.Slow:
+	case hasNewSlowInterval:
 		return m.schedule().First(now)
-	case next.Equal(before.Schedule.Next(now)):
+	case next.Equal(oldCheck.Schedule.Next(now)):
 		return s.Queue.When(old)
 	case s.hasExtraRun(old):
 		return schedule.Earliest(next, s.Queue.When(old))
@@ -70,19 +82,19 @@ func (s *Set) nextCronAfterReload(m, old *Monitor, before *model.Check, now time
 	return next
 }
 
-// restartSchedule forgets the position in the schedule. A cron check always needs its next time, to
-// recognise a scheduled run.
+// restartSchedule forgets the position in the regular schedule. A cron check gets its next time straight away, because
+// [Monitor.countRetry] needs that to distinguish a scheduled run from an extra one.
 func (m *Monitor) restartSchedule(now time.Time) {
 	m.scheduledAt = time.Time{}
-	if m.isCron() && m.answered {
+	if m.isCron() && m.hasResult {
 		m.scheduledAt = m.schedule().Second(now)
 	}
 }
 
-// nextCronRun returns when a cron check runs next on this director; zero if that is not known.
+// nextCronRun returns when this director runs a cron check next, or the zero time if that is not known.
 func (m *Monitor) nextCronRun() time.Time {
-	if !m.due.Taken() || !m.isCron() || m.voting != nil && m.voting.resting {
+	if !m.isQueued() || !m.isCron() || m.isResting() {
 		return time.Time{}
 	}
-	return m.generation.set.Queue.When(m)
+	return m.set().Queue.When(m)
 }

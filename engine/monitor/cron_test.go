@@ -4,26 +4,33 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/stall"
 )
 
+// checkOnceAt returns a check that runs at a time of day. Like that of a cron line, the time has no monotonic reading.
+func checkOnceAt(at time.Time) model.Check {
+	check := tcpCheck()
+	check.Schedule = model.Once(at.Round(0))
+	return check
+}
+
 func TestARetrySurvivesAClockChangeAndANewSchedule(t *testing.T) {
 	now := time.Now()
-	check := tcpCheck(0)
-	check.Schedule = model.Once(now.Add(24 * time.Hour).Round(0))
-	srv := serverOf(destAt("192.168.0.1"), check)
-	servers := map[*fakeServer][]*Monitor{srv: nil}
-	s, _ := newSet(nil)
-	s.load(model.Config{}, servers)
-	s.Report(servers[srv][0], checks.Result{Outcome: checks.Fail, Cause: checks.Refused}, now)
+	server := newServer("192.168.0.1", checkOnceAt(now.Add(24*time.Hour)))
+	loop := newLoop()
+	loop.load(model.Config{}, server)
+	loop.set.Report(server.monitors[0], refused, now)
 
-	s.Stalled(stall.Stall{ClockShift: -time.Hour}, now)
-	check.Schedule = model.Once(now.Add(48 * time.Hour).Round(0))
-	srv.decl.Checks = []model.Check{check}
-	s.load(model.Config{}, servers)
-	if v := servers[srv][0].View(); !v.Retrying || v.Next.Sub(now) != firstRetry {
-		t.Errorf("retrying: %v, in %v", v.Retrying, v.Next.Sub(now))
+	loop.set.Stalled(stall.Stall{ClockShift: -time.Hour}, now)
+	server.declared.Checks = []model.Check{checkOnceAt(now.Add(48 * time.Hour))}
+	loop.load(model.Config{}, server)
+
+	view := server.monitors[0].View()
+	if !view.Retrying {
+		t.Error("the check follows its schedule, want it to retry")
+	}
+	if got := view.Next.Sub(now); got != firstRetryDelay {
+		t.Errorf("the next run is in %v, want %v", got, firstRetryDelay)
 	}
 }

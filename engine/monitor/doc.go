@@ -1,4 +1,4 @@
-// Package monitor runs the checks of a policy, and counts their results.
+// Package monitor runs the health checks of a policy, and turns their results into an up or down state.
 //
 //	Assign ──▶ Monitor ──▶ Queue ──▶ limiter ──▶ run: poller or goroutine
 //	              ▲                                       │
@@ -8,12 +8,13 @@
 //	                                    ▼
 //	                       Owner: Checked, IsolationChanged
 //
-// A [Monitor] is one check running against one address, for each server that shares it.
-// A [Set] has those of one policy. It belongs to the policy's loop, which alone calls it, and is
-// called back at once with each result. It does not know members, decisions or the kernel: the loop
-// decides what a result means for a server.
+// A [Monitor] is one check of one address. Servers that declare the same check of the same address share a monitor.
+// A [Set] holds the monitors of one policy. It belongs to the policy's event loop, which is its only caller, and which
+// it calls back synchronously with each result. The loop decides what a result means for a server and for the kernel.
 //
-// Where directors share their checks, a monitor votes with its health and goes by their verdict: see votes.go.
+// A director is a machine that runs LuaVS. Two faults of the director make healthy servers look dead, so neither takes
+// a server down: a stall of the process (stall.go), and the loss of its own network, called isolation (isolation.go).
 //
-// A stall of the process or the isolation of the director takes no server down.
+// In a cluster, the directors divide the checks among themselves and vote on the results. A monitor then reports the
+// verdict of the cluster instead of its own state (votes.go).
 package monitor

@@ -5,10 +5,13 @@ import (
 	"luavs/engine/health"
 )
 
-// A check can be down although its server has not failed, because the server is a standby or a replica that has lost
-// its primary. The health of such a check cannot count the results that take this excuse away, as it is down already.
+// A database check can be down although its server has not failed. The server may be a standby, or an orphan, which is
+// a replica that has lost its primary. Such a reason is called an excuse.
+//
+// One lost packet must not turn an excused server into a failed one. But the health of the check cannot count those
+// failures, because the check is down already, so Monitor.worsening counts them.
 
-// A severity says how bad a failed result is.
+// A severity orders failed results from the best excuse to none.
 type severity uint8
 
 const (
@@ -17,46 +20,41 @@ const (
 	severityFailure
 )
 
-func severityOf(r checks.Result) severity {
+func severityOf(result checks.Result) severity {
 	switch {
-	case r.Orphan:
+	case result.Orphan:
 		return severityOrphan
-	case r.Standby:
+	case result.Standby:
 		return severityStandby
 	}
 	return severityFailure
 }
 
-// applyExcuse returns a new result as it counts. A worse failure than the latest keeps the excuse of that one, with its
-// own reason, until there have been as many in a row as would take down a server that is up.
-func (m *Monitor) applyExcuse(r checks.Result) checks.Result {
-	if r.Outcome == checks.Unknown {
-		return r
+// applyExcuse returns a new result in the form in which it counts. A failure that is more severe than the previous one
+// keeps the previous excuse, until there have been as many in a row as would take down a server that is up.
+func (m *Monitor) applyExcuse(result checks.Result) checks.Result {
+	if result.Outcome == checks.Unknown {
+		return result
 	}
-	before := m.latestFailure()
-	isWorse := r.Outcome == checks.Fail && before != nil && severityOf(r) > severityOf(*before)
+	previous := m.latestFailure()
+	isWorse := result.Outcome == checks.Fail && previous != nil && severityOf(result) > severityOf(*previous)
 	if m.health.State != health.StateDown || !isWorse {
 		m.worsening = 0
-		return r
+		return result
 	}
+
 	asIfUp := health.Health{State: health.StateUp, Progress: m.worsening}
 	if !m.resultIgnored {
-		asIfUp = asIfUp.Observe(r.Outcome, r.Cause, m.check.Limits)
+		asIfUp = asIfUp.Observe(result.Outcome, result.Cause, m.check.Limits)
 	}
 	m.worsening = asIfUp.Progress
 	if asIfUp.State == health.StateUp {
-		r.Standby, r.Orphan = before.Standby, before.Orphan
+		result.Standby = previous.Standby
+		result.Orphan = previous.Orphan
 	}
-	return r
+	return result
 }
 
-// latestFailure returns the latest result that was a failure, or nil.
-func (m *Monitor) latestFailure() *checks.Result {
-	if m.last != nil && m.last.Outcome == checks.Fail {
-		return m.last
-	}
-	return m.failure
-}
-
-// isDeciding reports whether the next results may change the state of the check, or take its excuse away.
+// isDeciding reports whether recent results contradict the state of the check or its excuse, but not yet often enough
+// to change it.
 func (m *Monitor) isDeciding() bool { return m.health.Deciding() || m.worsening > 0 }

@@ -1,31 +1,99 @@
 package monitor
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/model"
 )
 
-func TestWhatAResultSaysOfTheNetwork(t *testing.T) {
-	for name, c := range map[string]struct {
+func TestWhatAResultSaysAboutTheNetwork(t *testing.T) {
+	failure := func(cause checks.Cause) checks.Result { return checks.Result{Outcome: checks.Fail, Cause: cause} }
+	tests := []struct {
+		name   string
 		result checks.Result
 		want   evidence
 	}{
-		"a pass":                   {checks.Result{Outcome: checks.Pass}, replied},
-		"a pass without a reply":   {checks.Result{Outcome: checks.Pass, NoReply: true}, inconclusive},
-		"a degraded result":        {checks.Result{Outcome: checks.Degraded, Cause: checks.Status}, replied},
-		"a refusal":                {checks.Result{Outcome: checks.Fail, Cause: checks.Refused}, replied},
-		"a wrong status":           {checks.Result{Outcome: checks.Fail, Cause: checks.Status}, replied},
-		"a bad certificate":        {checks.Result{Outcome: checks.Fail, Cause: checks.TLS}, replied},
-		"a timeout":                {checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}, noReply},
-		"no route":                 {checks.Result{Outcome: checks.Fail, Cause: checks.Unreachable}, noReply},
-		"a program's exit code":    {checks.Result{Outcome: checks.Fail, Cause: checks.Exit}, inconclusive},
-		"a function's verdict":     {checks.Result{Outcome: checks.Fail, Cause: checks.Verdict}, inconclusive},
-		"an error on the director": {checks.Result{Cause: checks.Local}, inconclusive},
-		"a program that was ended": {checks.Result{Outcome: checks.Fail, Cause: checks.Signal}, inconclusive},
-	} {
-		if got := evidenceOf(c.result); got != c.want {
-			t.Errorf("%s: got %d, want %d", name, got, c.want)
+		{"a pass", passed, replied},
+		{"a degraded result", checks.Result{Outcome: checks.Degraded, Cause: checks.Status}, replied},
+		{"a refused connection", failure(checks.Refused), replied},
+		{"a wrong status", failure(checks.Status), replied},
+		{"a bad certificate", failure(checks.TLS), replied},
+		{"a timeout", failure(checks.Timeout), noReply},
+		{"no route", failure(checks.Unreachable), noReply},
+		{"a pass without a reply", checks.Result{Outcome: checks.Pass, NoReply: true}, inconclusive},
+		{"a program's exit code", failure(checks.Exit), inconclusive},
+		{"a program that was killed", failure(checks.Signal), inconclusive},
+		{"a function's verdict", failure(checks.Verdict), inconclusive},
+		{"an error on the director", checks.Result{Cause: checks.Local}, inconclusive},
+	}
+	for _, tt := range tests {
+		if got := evidenceOf(tt.result); got != tt.want {
+			t.Errorf("%s: got evidence %d, want %d", tt.name, got, tt.want)
 		}
+	}
+}
+
+// newIsolatedLoop returns a loop with four servers that pass at noon, and then time out one after the other. The first
+// two go down, and the third begins isolation.
+func newIsolatedLoop() *fakeLoop {
+	var servers []*fakeServer
+	for i := range 4 {
+		servers = append(servers, newServer(fmt.Sprintf("192.168.0.%d", i+1), tcpCheck()))
+	}
+	rule := model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}
+	loop := newLoop()
+	loop.load(model.Config{Services: make([]model.Service, len(servers)), Isolation: rule}, servers...)
+
+	for _, m := range loop.set.all {
+		loop.set.Report(m, passed, noon)
+	}
+	for i, m := range loop.set.all {
+		loop.set.Report(m, timedOut, noon.Add(time.Duration(i+1)*time.Second))
+	}
+	return loop
+}
+
+func TestIsolationBeginsWhenEnoughHostsAreSilent(t *testing.T) {
+	loop := newIsolatedLoop()
+
+	if got := len(loop.isolationChanges); got != 1 {
+		t.Fatalf("got %d changes of isolation, want 1", got)
+	}
+	want := IsolationChange{Isolated: true, LastReply: noon, At: noon.Add(3 * time.Second)}
+	if got := loop.isolationChanges[0]; got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if got := loop.set.all[3].State(); got != health.StateUp {
+		t.Errorf("a server that timed out during isolation is %v, want up", got)
+	}
+}
+
+func TestFailuresThatLedToIsolationCanBeReverted(t *testing.T) {
+	m := newIsolatedLoop().set.all[0]
+
+	since := m.RevertFailures(noon)
+
+	if want := noon.Add(time.Second); !since.Equal(want) {
+		t.Errorf("the outage began at %v, want %v", since, want)
+	}
+	if got := m.State(); got != health.StateUp {
+		t.Errorf("the check is %v, want up", got)
+	}
+}
+
+func TestARefusedConnectionEndsIsolation(t *testing.T) {
+	loop := newIsolatedLoop()
+
+	loop.set.Report(loop.set.all[0], refused, noon.Add(time.Minute))
+
+	if got := len(loop.isolationChanges); got != 2 {
+		t.Fatalf("got %d changes of isolation, want 2", got)
+	}
+	if got := loop.isolationChanges[1]; got.Isolated {
+		t.Errorf("got %+v, want the end of isolation", got)
 	}
 }

@@ -6,47 +6,57 @@ import (
 )
 
 const (
-	// lateAfter is how late a run may start without a warning.
-	lateAfter = time.Second
+	// maxStartDelay is how late a run may start without a warning.
+	maxStartDelay = time.Second
 
-	// onTimeAfter is how long all runs must start on time before the schedule counts as met again.
-	onTimeAfter = 30 * time.Second
+	// recoveryTime is how long all runs must start on time before the warning ends.
+	recoveryTime = 30 * time.Second
 )
 
-// lateness says whether runs start on time.
+// lateness describes the last run that started too late. It is zero while runs start on time.
 type lateness struct {
-	by   time.Duration // how late the last late run was; zero: runs start on time
-	last time.Time     // when that was
+	delay     time.Duration
+	startedAt time.Time
 }
 
-// recordLateness records how late a run starts, and logs the first one that is too late.
-func (s *Set) recordLateness(by time.Duration, now time.Time) {
-	if by <= lateAfter || now.Sub(s.lastStall.Ended) <= lateAfter { // a stall is logged once, not by each policy
+func (l lateness) isLate() bool { return l.delay > 0 }
+
+// recordLateness records the delay with which a run starts. Only the first late run of a series is logged.
+func (s *Set) recordLateness(delay time.Duration, now time.Time) {
+	if delay <= maxStartDelay {
 		return
 	}
-	if s.lateness.by == 0 {
-		s.Log.Warn("checks start late; the schedule cannot be met", "late", by.Round(time.Millisecond),
+	// A stall of the process has been logged already, and every policy would otherwise add a warning of its own.
+	isCausedByStall := now.Sub(s.lastStall.Ended) <= maxStartDelay
+	if isCausedByStall {
+		return
+	}
+
+	if !s.lateness.isLate() {
+		s.Log.Warn("checks start late; the schedule cannot be met", "late", delay.Round(time.Millisecond),
 			"running", s.limiter.running, "limit", s.limiter.limit, "waiting", s.limiter.waiting)
 	}
-	s.lateness = lateness{by: by, last: now}
+	s.lateness = lateness{delay: delay, startedAt: now}
 }
 
-// clearLateness logs once that runs start on time again.
+// clearLateness ends the warning once runs have started on time for long enough.
 func (s *Set) clearLateness(now time.Time) {
-	if s.lateness.by > 0 && now.Sub(s.lateness.last) >= onTimeAfter {
+	if s.lateness.isLate() && now.Sub(s.lateness.startedAt) >= recoveryTime {
 		s.lateness = lateness{}
 		s.Log.Info("checks start on time again")
 	}
 }
 
-// latenessProblem says how late runs start; empty if they are on time.
+// latenessProblem describes for the status how late runs start. It returns "" if they are on time.
 func (s *Set) latenessProblem() string {
-	if s.lateness.by == 0 {
+	if !s.lateness.isLate() {
 		return ""
 	}
-	text := fmt.Sprintf("checks start %v late: %d running, %d waiting", s.lateness.by.Round(time.Millisecond), s.limiter.running, s.limiter.waiting)
+	problem := fmt.Sprintf("checks start %v late: %d running, %d waiting",
+		s.lateness.delay.Round(time.Millisecond), s.limiter.running, s.limiter.waiting)
 	if s.limiter.lackedFiles {
-		text += fmt.Sprintf("; LuaVS may open only %d files: raise LimitNOFILE in systemd, or ulimit -Hn", s.limiter.files.limit)
+		problem += fmt.Sprintf("; LuaVS may open only %d files: raise LimitNOFILE in systemd, or ulimit -Hn",
+			s.limiter.files.limit)
 	}
-	return text
+	return problem
 }

@@ -8,102 +8,124 @@ import (
 	"luavs/engine/model"
 )
 
-// probesAtOnce is how many checks run at once unless the policy sets a limit.
-const probesAtOnce = 4096
+const (
+	// defaultConcurrency is how many checks may run concurrently unless the policy sets a limit.
+	defaultConcurrency = 4096
 
-// probeLimiter limits how many checks run at once. The others wait in a queue for each service, and the
-// queues take turns, so that a service with many hanging servers delays others by one turn only. Checks
-// that are up have a queue of their own.
-type probeLimiter struct {
-	limit       int // above zero
-	running     int
-	waiting     int
-	queues      []*serviceQueue // in the order of their turns; none is empty
-	byService   map[queueKey]*serviceQueue
-	files       *OpenFiles
-	lackedFiles bool // that is why a run waited last
+	// guaranteedConcurrency is how many checks a policy may run even if other policies use up all file descriptors.
+	guaranteedConcurrency = 4
+)
+
+// A limiter bounds how many checks of a policy run concurrently.
+//
+// The other runs wait in queues that take turns. Each virtual server has one queue for checks that are up and one for
+// the rest, so that many hanging servers delay the checks of healthy ones by only one turn.
+type limiter struct {
+	limit   int
+	running int
+	waiting int
+
+	// queues holds the non-empty queues in the order of their turns, and byKey indexes them.
+	queues []*waitQueue
+	byKey  map[queueKey]*waitQueue
+
+	files *OpenFiles
+
+	// lackedFiles is true if the last run that had to wait did so because of files rather than limit.
+	lackedFiles bool
 }
 
 type queueKey struct {
 	service *model.Service
-	up      bool
+	isUp    bool
 }
 
-// serviceQueue has the waiting runs of one service, in the order in which they were due.
-type serviceQueue struct {
-	key     queueKey
-	waiting []waitingRun
+// A waitQueue holds runs in the order in which they became due.
+type waitQueue struct {
+	key  queueKey
+	runs []waitingRun
 }
 
-// waitingRun is a monitor that waits, and when it was due.
 type waitingRun struct {
-	*Monitor
-	due time.Time
+	monitor *Monitor
+	due     time.Time
 }
 
-func newProbeLimiter(limit int) probeLimiter {
-	return probeLimiter{limit: limit, byService: map[queueKey]*serviceQueue{}}
+// newLimiter returns a limiter for a limit above zero.
+func newLimiter(limit int) limiter {
+	return limiter{limit: limit, byKey: map[queueKey]*waitQueue{}}
 }
 
-func (l *probeLimiter) hasRoom() bool {
-	return l.running < l.limit && (l.running < alwaysRunning || !l.files.areUsedUp())
-}
-
-func (l *probeLimiter) add(running int) {
-	l.running += running
-	l.files.add(running)
-}
-
-// acquire reports whether a monitor that was due at a time may start; else it waits.
-func (l *probeLimiter) acquire(m *Monitor, due time.Time) bool {
+// acquire reports whether a run may start now. If not, the run waits until [limiter.release] returns it.
+func (l *limiter) acquire(m *Monitor, due time.Time) bool {
 	if l.hasRoom() {
-		l.add(1)
+		l.addRunning(1)
 		return true
 	}
 	l.lackedFiles = l.running < l.limit
-	s := queueKey{m.servers[0].Service(), m.State() == health.StateUp}
-	q := l.byService[s]
-	if q == nil {
-		q = &serviceQueue{key: s}
-		l.byService[s] = q
-		l.queues = append(l.queues, q)
-	}
-	q.waiting = append(q.waiting, waitingRun{m, due})
-	l.waiting++
+	l.enqueue(waitingRun{monitor: m, due: due})
 	return false
 }
 
-// release records that a run has ended, and returns the one that may start in its place, if any waits.
-func (l *probeLimiter) release() (next waitingRun, ok bool) {
-	l.add(-1)
+// release records that a run has ended. If another run is waiting, it returns that run, which the caller must start.
+func (l *limiter) release() (next waitingRun, ok bool) {
+	l.addRunning(-1)
 	for l.hasRoom() && len(l.queues) > 0 {
-		next = l.next()
-		if !next.stopped {
-			l.add(1)
+		next = l.dequeue()
+		if !next.monitor.stopped {
+			l.addRunning(1)
 			return next, true
 		}
 	}
 	return waitingRun{}, false
 }
 
-// next takes the first run of the queue whose turn it is.
-func (l *probeLimiter) next() waitingRun {
-	q := l.queues[0]
-	l.queues = slices.Delete(l.queues, 0, 1)
-	first := q.waiting[0]
-	q.waiting = q.waiting[1:]
-	l.waiting--
-	if len(q.waiting) == 0 {
-		delete(l.byService, q.key)
-	} else {
-		l.queues = append(l.queues, q)
-	}
-	return first
+// reset sets a new limit and drops all waiting runs. Runs in progress still count.
+func (l *limiter) reset(limit int) {
+	fresh := newLimiter(limit)
+	fresh.running = l.running
+	fresh.files = l.files
+	*l = fresh
 }
 
-// reset sets a new limit, and drops all waiting runs. Those under way go on.
-func (l *probeLimiter) reset(limit int) {
-	running, files := l.running, l.files
-	*l = newProbeLimiter(limit)
-	l.running, l.files = running, files
+func (l *limiter) hasRoom() bool {
+	if l.running >= l.limit {
+		return false
+	}
+	return l.running < guaranteedConcurrency || !l.files.areUsedUp()
+}
+
+func (l *limiter) addRunning(delta int) {
+	l.running += delta
+	l.files.addRunning(delta)
+}
+
+func (l *limiter) enqueue(run waitingRun) {
+	m := run.monitor
+	key := queueKey{service: m.servers[0].Service(), isUp: m.State() == health.StateUp}
+	queue := l.byKey[key]
+	if queue == nil {
+		queue = &waitQueue{key: key}
+		l.byKey[key] = queue
+		l.queues = append(l.queues, queue)
+	}
+	queue.runs = append(queue.runs, run)
+	l.waiting++
+}
+
+// dequeue takes the first run of the queue whose turn it is, and sends that queue to the back.
+func (l *limiter) dequeue() waitingRun {
+	queue := l.queues[0]
+	l.queues = slices.Delete(l.queues, 0, 1)
+
+	run := queue.runs[0]
+	queue.runs = queue.runs[1:]
+	l.waiting--
+
+	if len(queue.runs) == 0 {
+		delete(l.byKey, queue.key)
+	} else {
+		l.queues = append(l.queues, queue)
+	}
+	return run
 }

@@ -3,59 +3,90 @@ package monitor
 import (
 	"strings"
 	"testing"
-	"time"
+	"unicode"
 )
 
-func TestLimiterIsFair(t *testing.T) {
-	servers := map[byte]Server{'a': serverOf(destAt("10.0.0.9")), 'b': serverOf(destAt("10.0.0.9")), 'c': serverOf(destAt("10.0.0.9"))}
-	for _, tt := range []struct {
-		name    string
-		most    int
-		enter   string // the service of each run; upper case: it is stopped while it waits
-		started string
+func TestVirtualServersTakeTurnsAtTheLimiter(t *testing.T) {
+	// Each letter is a run of a check of the virtual server with that name. A capital letter is a run whose monitor
+	// stops while it waits.
+	tests := []struct {
+		name        string
+		limit       int
+		due         string
+		wantStarted string
 	}{
-		{"all fit", 3, "abc", "abc"},
-		{"first come first served", 1, "abc", "abc"},
-		{"services take turns", 1, "aaaaabbc", "aabcabaa"},
-		{"also with several at once", 2, "aaaaabbc", "aaabcaba"},
+		{"all runs fit", 3, "abc", "abc"},
+		{"runs start in order", 1, "abc", "abc"},
+		{"virtual servers take turns", 1, "aaaaabbc", "aabcabaa"},
+		{"they take turns with concurrent runs", 2, "aaaaabbc", "aaabcaba"},
 		{"stopped runs take no turn", 1, "aAaAb", "aba"},
 		{"only stopped runs wait", 1, "aA", "a"},
-	} {
-		g := newProbeLimiter(tt.most)
-		started, letter := "", map[*Monitor]string{}
-		for _, c := range tt.enter {
-			low := strings.ToLower(string(c))
-			m := &Monitor{servers: []Server{servers[low[0]]}, stopped: string(c) != low}
-			letter[m] = low
-			if g.acquire(m, time.Time{}) {
-				started += low
+	}
+	servers := map[rune]Server{}
+	for _, name := range "abc" {
+		server := newServer("192.168.0.1")
+		server.service.Name = string(name)
+		servers[name] = server
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			l := newLimiter(tt.limit)
+			var started strings.Builder
+			start := func(m *Monitor) {
+				started.WriteString(m.servers[0].Service().Name)
+				if l.running > tt.limit {
+					t.Errorf("got %d concurrent runs, want at most %d", l.running, tt.limit)
+				}
 			}
-		}
-		for g.running > 0 {
-			if next, ok := g.release(); ok {
-				started += letter[next.Monitor]
+
+			for _, letter := range tt.due {
+				m := &Monitor{servers: []Server{servers[unicode.ToLower(letter)]}, stopped: unicode.IsUpper(letter)}
+				mayStart := l.acquire(m, noon)
+				if mayStart {
+					start(m)
+				}
 			}
-			if g.running > tt.most {
-				t.Fatalf("%s: %d run at once", tt.name, g.running)
+			for l.running > 0 {
+				next, ok := l.release()
+				if ok {
+					start(next.monitor)
+				}
 			}
-		}
-		if started != tt.started || g.waiting != 0 || len(g.byService) != 0 {
-			t.Errorf("%s: started %s, want %s; %d wait", tt.name, started, tt.started, g.waiting)
-		}
+
+			if got := started.String(); got != tt.wantStarted {
+				t.Errorf("started %q, want %q", got, tt.wantStarted)
+			}
+			if l.waiting != 0 {
+				t.Errorf("got %d waiting runs, want 0", l.waiting)
+			}
+			if got := len(l.byKey); got != 0 {
+				t.Errorf("got %d queues, want 0", got)
+			}
+		})
 	}
 }
 
 func TestANewLimitDropsWaitingRuns(t *testing.T) {
-	g := newProbeLimiter(1)
-	srv := serverOf(destAt("10.0.0.9"))
+	m := &Monitor{servers: []Server{newServer("192.168.0.1")}}
+	l := newLimiter(1)
 	for range 3 {
-		g.acquire(&Monitor{servers: []Server{srv}}, time.Time{})
+		l.acquire(m, noon)
 	}
-	g.reset(2)
-	if g.running != 1 || g.waiting != 0 || !g.acquire(&Monitor{servers: []Server{srv}}, time.Time{}) {
-		t.Errorf("after reset: %d run, %d wait", g.running, g.waiting)
+
+	l.reset(2)
+
+	if l.running != 1 {
+		t.Errorf("got %d running, want 1", l.running)
 	}
-	if _, ok := g.release(); ok {
-		t.Error("a dropped run started")
+	if l.waiting != 0 {
+		t.Errorf("got %d waiting, want 0", l.waiting)
+	}
+	mayStart := l.acquire(m, noon)
+	if !mayStart {
+		t.Error("a second run has to wait, want it to start under the new limit")
+	}
+	_, hasNext := l.release()
+	if hasNext {
+		t.Error("a dropped run started, want none")
 	}
 }

@@ -5,74 +5,86 @@ import (
 	"net/netip"
 
 	"luavs/checks"
-	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-// Machine is the director: a [checks.Machine].
+// Machine describes the network configuration of the director. [checks.Machine] implements it.
 type Machine interface {
-	// Addrs returns its addresses. The map does not change afterwards.
+	// Addrs returns the director's addresses. The returned map never changes.
 	Addrs() map[netip.Addr]bool
 
-	// Unheard says why the director receives no packets from an address; empty if it does.
+	// Unheard returns why the director's kernel drops incoming packets with a source address, or "" if it accepts them.
 	Unheard(from netip.Addr) string
 }
 
-// refreshLocalAddrs finds out which checks test only the director, if its addresses have changed.
+// refreshLocalAddrs determines again which checks are local if the director's addresses have changed. Only the
+// detection of isolation needs to know that.
 func (s *Set) refreshLocalAddrs() {
-	if s.Machine == nil || s.isolation.rule == (model.Isolation{}) {
+	if s.Machine == nil || !s.isolation.isEnabled() {
 		return
 	}
-	own := s.Machine.Addrs()
-	if maps.Equal(own, s.addrs) {
+	addrs := s.Machine.Addrs()
+	if maps.Equal(addrs, s.localAddrs) {
 		return
 	}
-	s.addrs = own
+	s.localAddrs = addrs
 	for _, m := range s.all {
-		m.updateLocal(own)
+		m.updateLocal(addrs)
 	}
 }
 
-// updateLocal records whether a check tests only the director. A missing reply says nothing about the
-// network then.
-func (m *Monitor) updateLocal(own map[netip.Addr]bool) {
-	m.local = m.isLocal(own)
+// updateLocal records whether a check is local. The outage of a local check is dropped, because it says nothing about
+// the network.
+func (m *Monitor) updateLocal(localAddrs map[netip.Addr]bool) {
+	m.local = m.isLocal(localAddrs)
 	if m.local {
 		m.outage = nil
 	}
 }
 
-// isLocal reports whether a check tests only the director, which has the addresses own.
-func (m *Monitor) isLocal(own map[netip.Addr]bool) bool {
-	if m.staysOnDirector() {
+// isLocal reports whether a check sends nothing over the network.
+func (m *Monitor) isLocal(localAddrs map[netip.Addr]bool) bool {
+	if m.isLocalByKind() {
 		return true
 	}
-	to := m.targetAddr()
-	if m.servers[0].Declared().Destination.Forward == ipvs.Local && to == m.addr().Addr() {
+
+	host := m.targetAddr()
+	isServerLocal := m.servers[0].Declared().Destination.Forward == ipvs.Local
+	if isServerLocal && host == m.addr().Addr() {
 		return true
 	}
-	to = to.Unmap().WithZone("")
-	return to.IsLoopback() || own[to]
+	host = host.Unmap().WithZone("")
+	return host.IsLoopback() || localAddrs[host]
 }
 
-// staysOnDirector reports whether a check is tracked, reads a file or waits for reports.
-func (m *Monitor) staysOnDirector() bool {
-	_, isFile := m.check.Probe.(fileBased)
-	return m.check.Tracked || isFile || m.check.ReportTimeout() > 0
+// isLocalByKind reports whether a check counts as local whatever its address is. That is so if it monitors the director
+// itself, reads a file or waits for reports.
+func (m *Monitor) isLocalByKind() bool {
+	_, readsFiles := m.check.Probe.(fileProbe)
+	return m.check.Tracked || readsFiles || m.isPassive()
 }
 
-// ignoreBlockedReply makes the result of a check by a check path unknown, if it got no reply and the
-// director would have dropped one.
-func (s *Set) ignoreBlockedReply(m *Monitor, r checks.Result) checks.Result {
-	if !m.check.ViaService || r.Cause != checks.Timeout || s.Machine == nil {
-		return r
+// ignoreBlockedReply turns a timeout into an unknown outcome if the director itself would have dropped the reply.
+//
+// This concerns checks that go through IPVS with direct routing or a tunnel. The server then replies from the virtual
+// IP, and by default Linux drops packets whose source is one of its own addresses.
+func (s *Set) ignoreBlockedReply(m *Monitor, result checks.Result) checks.Result {
+	timedOutThroughIPVS := m.check.ViaService && result.Cause == checks.Timeout
+	if !timedOutThroughIPVS || s.Machine == nil {
+		return result
 	}
-	srv := m.servers[0]
-	if f := srv.Declared().Destination.Forward; f != ipvs.Direct && f != ipvs.Tunnel {
-		return r
+	server := m.servers[0]
+	forward := server.Declared().Destination.Forward
+	repliesFromVIP := forward == ipvs.Direct || forward == ipvs.Tunnel
+	if !repliesFromVIP {
+		return result
 	}
-	if why := s.Machine.Unheard(srv.Service().Spec.Addr.Addr()); why != "" {
-		r.Outcome, r.Cause, r.Reason = checks.Unknown, checks.Local, why
+
+	vip := server.Service().Spec.Addr.Addr()
+	if reason := s.Machine.Unheard(vip); reason != "" {
+		result.Outcome = checks.Unknown
+		result.Cause = checks.Local
+		result.Reason = reason
 	}
-	return r
+	return result
 }

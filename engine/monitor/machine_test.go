@@ -2,121 +2,135 @@ package monitor
 
 import (
 	"net/netip"
-	"strings"
 	"testing"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-type machineWith string
+const droppedReason = "replies from own addresses are dropped"
 
-func (m machineWith) Addrs() map[netip.Addr]bool {
-	own := map[netip.Addr]bool{}
-	for word := range strings.FieldsSeq(string(m)) {
-		own[netip.MustParseAddr(word)] = true
+// fakeMachine is a director with a list of addresses. Like Linux, it drops packets that come from one of them.
+type fakeMachine []string
+
+func (m fakeMachine) Addrs() map[netip.Addr]bool {
+	addrs := map[netip.Addr]bool{}
+	for _, addr := range m {
+		addrs[netip.MustParseAddr(addr)] = true
 	}
-	return own
+	return addrs
 }
 
-func (m machineWith) Unheard(from netip.Addr) string {
+func (m fakeMachine) Unheard(from netip.Addr) string {
 	if m.Addrs()[from] {
-		return "replies from own addresses are dropped"
+		return droppedReason
 	}
 	return ""
 }
 
-// monitorOf returns a monitor of a server.
-func monitorOf(d ipvs.Destination, c model.Check) *Monitor {
-	return &Monitor{check: &c, servers: []Server{serverOf(d)}}
+// monitorOf returns a monitor that belongs to no set.
+func monitorOf(ip string, forward ipvs.ForwardMethod, check model.Check) *Monitor {
+	server := newServer(ip)
+	server.declared.Destination.Forward = forward
+	return &Monitor{check: &check, servers: []Server{server}}
 }
 
-func TestChecksOfThisMachineSayNothingOfTheNetwork(t *testing.T) {
-	local := destAt("192.168.0.1")
-	local.Forward = ipvs.Local
-	tcpTo := func(addr string) model.Check {
-		return model.Check{Probe: checks.TCP{Route: checks.Route{Addr: netip.MustParseAddr(addr)}}}
+func TestWhichChecksAreLocal(t *testing.T) {
+	const remote = "192.168.0.1"
+	director := fakeMachine{"10.0.0.1", "fe80::7"}
+	plain := model.Check{Probe: checks.Func(nil)}
+	checkOf := func(ip string) model.Check {
+		return model.Check{Probe: checks.TCP{Route: checks.Route{Addr: netip.MustParseAddr(ip)}}}
 	}
-	via := tcpTo("10.0.0.1")
-	via.ViaService = true
-	for name, c := range map[string]struct {
-		to    ipvs.Destination
-		check model.Check
-		want  bool
+	throughIPVS := checkOf("10.0.0.1")
+	throughIPVS.ViaService = true
+
+	tests := []struct {
+		name    string
+		server  string
+		forward ipvs.ForwardMethod
+		check   model.Check
+		want    bool
 	}{
-		"a server on the network":                             {destAt("192.168.0.1"), model.Check{Probe: checks.Func(nil)}, false},
-		"one on the loopback":                                 {destAt("127.0.0.1"), model.Check{Probe: checks.Func(nil)}, true},
-		"one on an address of this machine":                   {destAt("10.0.0.1"), model.Check{Probe: checks.Func(nil)}, true},
-		"one on an IPv6 address of this machine":              {destAt("fe80::7%eth0"), model.Check{Probe: checks.Func(nil)}, true},
-		"one that is forwarded to locally":                    {local, model.Check{Probe: checks.Func(nil)}, true},
-		"one on the network, checked on the loopback":         {destAt("192.168.0.1"), tcpTo("127.0.0.1"), true},
-		"one on the loopback, checked elsewhere":              {destAt("127.0.0.1"), tcpTo("192.168.0.9"), false},
-		"one that is forwarded to locally, checked elsewhere": {local, tcpTo("192.168.0.9"), false},
-		"one on the network, checked by a check path":         {destAt("192.168.0.1"), via, false},
-		"a file":          {destAt("192.168.0.1"), model.Check{Probe: &checks.File{Path: "/run/x"}}, true},
-		"a passive check": {destAt("192.168.0.1"), model.Check{Probe: checks.TTL{Limit: time.Second}}, true},
-	} {
-		if got := monitorOf(c.to, c.check).isLocal(machineWith("10.0.0.1 fe80::7").Addrs()); got != c.want {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		{"a remote server", remote, ipvs.Direct, plain, false},
+		{"a loopback address", "127.0.0.1", ipvs.Direct, plain, true},
+		{"an address of the director", "10.0.0.1", ipvs.Direct, plain, true},
+		{"an IPv6 address of the director", "fe80::7%eth0", ipvs.Direct, plain, true},
+		{"local forwarding", remote, ipvs.Local, plain, true},
+		{"a remote server that is checked on the loopback", remote, ipvs.Direct, checkOf("127.0.0.1"), true},
+		{"a loopback server that is checked elsewhere", "127.0.0.1", ipvs.Direct, checkOf("192.168.0.9"), false},
+		{"local forwarding with a check elsewhere", remote, ipvs.Local, checkOf("192.168.0.9"), false},
+		{"a remote server that is checked through IPVS", remote, ipvs.Direct, throughIPVS, false},
+		{"a file", remote, ipvs.Direct, model.Check{Probe: &checks.File{Path: "/run/x"}}, true},
+		{"a passive check", remote, ipvs.Direct, model.Check{Probe: checks.TTL{Limit: time.Second}}, true},
+	}
+	for _, tt := range tests {
+		m := monitorOf(tt.server, tt.forward, tt.check)
+		if got := m.isLocal(director.Addrs()); got != tt.want {
+			t.Errorf("%s: isLocal = %v, want %v", tt.name, got, tt.want)
 		}
 	}
 }
 
-// TestAddressesOfThisMachineComeAndGo has the director get the address of a real server that does not
-// respond, and lose it again.
-func TestAddressesOfThisMachineComeAndGo(t *testing.T) {
-	s, _ := newSet(machineWith("10.0.0.1"))
-	s.Cancel(t.Context())
-	s.Configure(model.Config{Isolation: model.Isolation{Hosts: 2, Services: 1, Hold: time.Minute}})
-	done := s.BeginAssign(true)
-	m := s.Assign(serverOf(destAt("192.168.0.1"), tcpCheck(0)), nil, health.StateUnknown, noon)[0]
-	done()
-	s.Report(m, checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}, noon)
-	if m.local || m.outage == nil {
-		t.Errorf("on the network: local %v, outage %v", m.local, m.outage)
+func TestACheckIsLocalOnlyWhileTheDirectorHasItsAddress(t *testing.T) {
+	const ip = "192.168.0.1"
+	server := newServer(ip, tcpCheck())
+	loop := newLoop()
+	loop.load(model.Config{Isolation: model.Isolation{Hosts: 2, Services: 1, Hold: time.Minute}}, server)
+	set := loop.set
+	m := server.monitors[0]
+
+	set.Report(m, timedOut, noon)
+	if m.outage == nil {
+		t.Error("a timeout of a remote server began no outage, want one")
 	}
-	s.Machine = machineWith("10.0.0.1 192.168.0.1")
-	s.Refresh(noon)
-	s.Report(m, checks.Result{Outcome: checks.Pass}, noon)
-	if !m.local || m.outage != nil || !s.isolation.lastReply.IsZero() {
-		t.Errorf("on this machine: local %v, outage %v, last reply %v", m.local, m.outage, s.isolation.lastReply)
+
+	set.Machine = fakeMachine{ip}
+	set.Refresh(noon)
+	set.Report(m, passed, noon)
+	if m.outage != nil {
+		t.Errorf("a local check has the outage %+v, want none", m.outage)
 	}
-	s.Machine = machineWith("10.0.0.1")
-	s.Refresh(noon)
-	s.Report(m, checks.Result{Outcome: checks.Pass}, noon)
-	if m.local || s.isolation.lastReply.IsZero() {
-		t.Errorf("on the network again: local %v, last reply %v", m.local, s.isolation.lastReply)
+	if got := set.isolation.lastReply; !got.IsZero() {
+		t.Errorf("after a local pass the last reply is at %v, want none", got)
+	}
+
+	set.Machine = fakeMachine{}
+	set.Refresh(noon)
+	set.Report(m, passed, noon)
+	if got := set.isolation.lastReply; !got.Equal(noon) {
+		t.Errorf("after a remote pass the last reply is at %v, want %v", got, noon)
 	}
 }
 
-func TestOnlyMissingRepliesThatWeCauseAreIgnored(t *testing.T) {
-	timeout := checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no reply"}
-	refused := checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
-	direct := destAt("192.168.0.1")
-	direct.Forward = ipvs.Direct
-	for name, tt := range map[string]struct {
-		via     bool
-		to      ipvs.Destination
-		result  checks.Result
-		machine machineWith
-		excused bool
+func TestATimeoutIsIgnoredOnlyIfTheDirectorDropsTheReply(t *testing.T) {
+	withVIP := fakeMachine{"10.0.0.1"}
+	withoutVIP := fakeMachine{"10.0.0.2"}
+	throughIPVS := model.Check{ViaService: true}
+	ignored := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: droppedReason}
+
+	tests := []struct {
+		name     string
+		check    model.Check
+		forward  ipvs.ForwardMethod
+		director fakeMachine
+		result   checks.Result
+		want     checks.Result
 	}{
-		"a check of the server itself": {false, direct, timeout, "10.0.0.1", false},
-		"by NAT":                       {true, destAt("192.168.0.1"), timeout, "10.0.0.1", false},
-		"another virtual address":      {true, direct, timeout, "10.0.0.2", false},
-		"a refused connection":         {true, direct, refused, "10.0.0.1", false},
-		"a reply that is dropped":      {true, direct, timeout, "10.0.0.1", true},
-	} {
-		want := tt.result
-		if tt.excused {
-			want = checks.Result{Cause: checks.Local, Reason: "replies from own addresses are dropped"}
-		}
-		s := &Set{Env: Env{Machine: tt.machine}}
-		if got := s.ignoreBlockedReply(monitorOf(tt.to, model.Check{ViaService: tt.via}), tt.result); got != want {
-			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		{"direct routing", throughIPVS, ipvs.Direct, withVIP, timedOut, ignored},
+		{"a tunnel", throughIPVS, ipvs.Tunnel, withVIP, timedOut, ignored},
+		{"NAT", throughIPVS, ipvs.NAT, withVIP, timedOut, timedOut},
+		{"a check of the server's own address", model.Check{}, ipvs.Direct, withVIP, timedOut, timedOut},
+		{"a director without the VIP", throughIPVS, ipvs.Direct, withoutVIP, timedOut, timedOut},
+		{"a refused connection", throughIPVS, ipvs.Direct, withVIP, refused, refused},
+	}
+	for _, tt := range tests {
+		set := &Set{Env: Env{Machine: tt.director}}
+		m := monitorOf("192.168.0.1", tt.forward, tt.check)
+		if got := set.ignoreBlockedReply(m, tt.result); got != tt.want {
+			t.Errorf("%s: got %+v, want %+v", tt.name, got, tt.want)
 		}
 	}
 }

@@ -7,33 +7,36 @@ import (
 	"luavs/engine/model"
 )
 
-// OnDemand returns the check if it may run now, outside its schedule; otherwise nil.
+// When client traffic suggests that a server has failed, the engine runs the server's checks on demand to find out.
+// Those runs are in addition to the scheduled ones, and the monitor does not count their results.
+
+// OnDemand returns the check if it may run on demand now, and nil otherwise.
 func (m *Monitor) OnDemand(now time.Time) *model.Check {
-	_, hasInterval := m.check.Schedule.(model.Every)
-	if m.stopped || !m.check.OnDemand || !hasInterval || m.IsSuspended(now) {
+	isSuitable := m.check.OnDemand && m.hasInterval()
+	if !isSuitable || m.stopped || m.IsSuspended(now) {
 		return nil
 	}
 	return m.check
 }
 
-// OwnRun returns the result of a run by this director that ended at a time, even if other directors outvote it.
-func (m *Monitor) OwnRun(ended time.Time) (r checks.Result, ok bool) {
-	isLeftToOthers := m.voting != nil && m.voting.resting
-	if isLeftToOthers || !m.at.Equal(ended) {
-		return checks.Result{}, false
-	}
-	return m.ownResult(), true
-}
-
-// PrepareRun returns what [RunCheck] needs for a run on demand; a nil check if there can be none. The monitor learns
-// nothing of that run.
+// PrepareRun returns the arguments of [RunCheck] for a run on demand. The check is nil if it cannot run now.
 func (m *Monitor) PrepareRun(now time.Time) (*model.Check, checks.Target) {
 	if m.OnDemand(now) == nil {
 		return nil, checks.Target{}
 	}
-	target, err := m.generation.set.targetWithPath(m)
-	if err != nil { // the scheduled runs report it
+	target, err := m.set().targetWithPath(m)
+	if err != nil {
+		// The scheduled runs meet the same error, and report it.
 		return nil, checks.Target{}
 	}
 	return m.check, target
+}
+
+// OwnRun returns the result of the run that this director finished at the given time, even if the other directors of a
+// cluster outvote it. It returns false if the last run ended at another time, or if other directors run the check.
+func (m *Monitor) OwnRun(endedAt time.Time) (result checks.Result, ok bool) {
+	if m.isResting() || !m.endedAt.Equal(endedAt) {
+		return checks.Result{}, false
+	}
+	return m.ownResult(), true
 }

@@ -7,33 +7,39 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// alwaysRunning is how many checks a policy may run even if those of others use all open files.
-const alwaysRunning = 4
+// checksFilePercent is the share of the file descriptors that checks may use. The rest is reserved for policy files,
+// the admin socket and the connection to the kernel.
+const checksFilePercent = 75
 
-// OpenFiles limits the running checks of all policies to three quarters of the files that the process may
-// open. The rest is for policy files, the admin socket and the kernel. Nil has no limit.
+// OpenFiles keeps the running checks of all policies from using up the file descriptors of the process. It assumes one
+// descriptor for each check. It is safe for concurrent use, and a nil *OpenFiles imposes no limit.
 type OpenFiles struct {
 	limit   int64
 	running atomic.Int64
 }
 
-// NewOpenFiles reads the limit, which Go has raised as far as the system allows.
+// NewOpenFiles reads the limit of the process, which the Go runtime has already raised as far as the system allows.
 func NewOpenFiles() *OpenFiles {
-	files := unix.Rlimit{Cur: math.MaxInt32}
-	unix.Getrlimit(unix.RLIMIT_NOFILE, &files)
-	return &OpenFiles{limit: int64(min(files.Cur, math.MaxInt32))}
+	var rlimit unix.Rlimit
+	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &rlimit); err != nil {
+		return &OpenFiles{limit: math.MaxInt32}
+	}
+	return &OpenFiles{limit: int64(min(rlimit.Cur, math.MaxInt32))}
 }
 
-func (f *OpenFiles) areUsedUp() bool { return f != nil && f.running.Load() >= f.limit*3/4 }
+func (f *OpenFiles) areUsedUp() bool {
+	return f != nil && f.running.Load() >= f.limit*checksFilePercent/100
+}
 
-func (f *OpenFiles) add(checks int) {
+func (f *OpenFiles) addRunning(delta int) {
 	if f != nil {
-		f.running.Add(int64(checks))
+		f.running.Add(int64(delta))
 	}
 }
 
-// LimitFiles makes the checks of the set count against a limit, until done is called after its last use.
-func (s *Set) LimitFiles(f *OpenFiles) (done func()) {
-	s.limiter.files = f
-	return func() { f.add(-s.limiter.running) }
+// LimitFiles makes the checks of the set count against a limit that all sets share. Call done after the last use of the
+// set, to return the share of the runs whose results it will never see.
+func (s *Set) LimitFiles(files *OpenFiles) (done func()) {
+	s.limiter.files = files
+	return func() { files.addRunning(-s.limiter.running) }
 }

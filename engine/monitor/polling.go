@@ -7,44 +7,62 @@ import (
 	"luavs/checks"
 )
 
-// polling has the runs of a set in the engine's [checks.Poller].
+// polling tracks the runs that a set has passed to the engine's [checks.Poller], which runs simple checks on
+// non-blocking sockets instead of in a goroutine each.
 type polling struct {
-	asker    *checks.Asker // nil: there is no poller
-	inFlight int           // runs without a result yet
-	flushAt  time.Time     // when to call flush again; zero: never
-	answers  []checks.Answer
+	// client is the set's handle on the poller. It is nil if there is no poller.
+	client *checks.Asker
+
+	// inFlight counts the runs whose results have not been collected.
+	inFlight int
+
+	// answers is kept only to reuse its memory.
+	answers []checks.Answer
 }
 
-// begin cancels the runs under way, and returns how many there were. Later runs end with ctx.
-func (p *polling) begin(ctx context.Context, poller *checks.Poller) (dropped int) {
+// restart abandons the runs in flight, and returns how many there were. Later runs end with ctx.
+func (p *polling) restart(ctx context.Context, poller *checks.Poller) (dropped int) {
 	if poller == nil {
 		return 0
 	}
-	dropped, p.inFlight, p.flushAt = p.inFlight, 0, time.Time{}
-	p.asker = poller.Asker(ctx)
+	dropped = p.inFlight
+	p.inFlight = 0
+	p.client = poller.Asker(ctx)
 	return dropped
 }
 
-// polls reports whether the poller runs a probe.
-func (s *Set) polls(c checks.Check) bool { return s.Poller != nil && s.Poller.Takes(c) }
-
-// ask gives a run to the poller, which starts it with the next flush.
-func (p *polling) ask(m *Monitor, t checks.Target) {
+// enqueue passes a run to the poller, which starts it during the next [Set.Flush].
+func (p *polling) enqueue(m *Monitor, target checks.Target) {
 	p.inFlight++
-	p.asker.Ask(checks.Question{Check: m.check.Probe, Target: t, Limit: m.timeout(), For: m})
+	p.client.Ask(checks.Question{Check: m.check.Probe, Target: target, Limit: m.timeout(), For: m})
 }
 
-// flush starts the runs that were given to the poller.
-func (p *polling) flush() {
-	if p.asker != nil {
-		p.flushAt = p.asker.Flush()
+func (s *Set) canPoll(probe checks.Check) bool { return s.Poller != nil && s.Poller.Takes(probe) }
+
+// Flush has the poller start the runs that have become due. It returns when Flush must be called again, or the zero
+// time if there is no need.
+func (s *Set) Flush() (again time.Time) {
+	if s.polling.client == nil {
+		return time.Time{}
 	}
+	return s.polling.client.Flush()
 }
 
-// ready returns a channel that receives when there are results; nil without a poller.
-func (p *polling) ready() <-chan struct{} {
-	if p.asker == nil {
+// Ready returns a channel that receives a value when [Set.Collect] has results to handle. It is nil without a poller.
+func (s *Set) Ready() <-chan struct{} {
+	if s.polling.client == nil {
 		return nil
 	}
-	return p.asker.Ready()
+	return s.polling.client.Ready()
+}
+
+// Collect handles the results of the poller.
+func (s *Set) Collect() {
+	p := &s.polling
+	p.answers = p.client.Answers(p.answers)
+	p.inFlight -= len(p.answers)
+	for i := range p.answers {
+		answer := &p.answers[i]
+		s.runEnded(answer.For.(*Monitor), answer.Result, answer.At)
+	}
 }

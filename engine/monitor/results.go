@@ -1,70 +1,143 @@
 package monitor
 
 import (
+	"context"
+	"log/slog"
 	"time"
 
 	"luavs/checks"
 	"luavs/engine/health"
 )
 
-// maxResults is the size of a resultCache.
-const maxResults = 64
+// handleResult counts a result, schedules the next run and notifies the owner.
+func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
+	isFirst := !m.hasResult
+	healthBefore := m.health
+	worseningBefore := m.worsening
 
-// resultCache has recent results, without Took. Most servers have equal results, which share their
-// memory in this way.
-type resultCache map[checks.Result]*checks.Result
-
-// intern returns a pointer to an equal result, which never changes.
-func (c resultCache) intern(r checks.Result) *checks.Result {
-	known := c[r]
-	if known == nil {
-		if len(c) == maxResults {
-			clear(c)
-		}
-		known = &r
-		c[r] = known
+	result = s.ignoreBlockedReply(m, result)
+	if m.check.Tracked {
+		result = AsTracked(result)
 	}
-	return known
+	counts := s.updateIsolation(m, result, now)
+	m.resultIgnored = !counts
+	result = m.applyExcuse(result)
+	m.storeResult(result, now, s.results)
+	m.countResult(result)
+
+	m.countRetry(result.Outcome, isFirst, now)
+	due := m.advanceSchedule(now)
+	s.Queue.Schedule(m, m.retryBefore(due, now))
+	s.rerunIfRequested(m, now)
+
+	hasChanged := m.health != healthBefore || m.worsening != worseningBefore
+	s.notifyOwner(m, Checked{At: now, First: isFirst, Counted: hasChanged})
+	s.logResult(m, result)
 }
 
-// storeResult keeps the result of a run.
-func (m *Monitor) storeResult(r checks.Result, at time.Time, cache resultCache) {
-	m.took, r.Took = r.Took, 0
-	m.answered, m.at = true, at
-	m.failure = m.latestFailure()
-	if m.last == nil || *m.last != r {
-		r.Reason = checks.OneLine(r.Reason) // it may quote the server
-		m.last = cache.intern(r)
+// countResult updates the counters, the health, the advice and the vote of a monitor.
+func (m *Monitor) countResult(result checks.Result) {
+	m.runs++
+	if result.Outcome == checks.Unknown {
+		m.errors++
+	}
+	m.recent = m.recent.With(result.Outcome)
+
+	if !m.resultIgnored {
+		m.health = m.healthAfter(result)
+	}
+	m.applyAdvice(result)
+	m.vote(result)
+}
+
+// notifyOwner reports an event once for each server that shares the monitor.
+func (s *Set) notifyOwner(m *Monitor, event Checked) {
+	for _, server := range m.servers {
+		event.Server = server
+		s.owner.Checked(event)
 	}
 }
 
-// assumeHealth sets the health of a monitor that has no result yet, with the reason.
-func (m *Monitor) assumeHealth(health health.Health, reason string) {
-	r := m.Result()
-	r.Reason = reason
-	m.health, m.last = health, &r
+func (s *Set) logResult(m *Monitor, result checks.Result) {
+	// The arguments would be allocated for each result, even if the logger discards them.
+	if !s.Log.Enabled(context.Background(), slog.LevelDebug) {
+		return
+	}
+	server := m.servers[0]
+	s.Log.Debug("check", "service", server.Service().Name, "server", server.Declared().Name, "of", len(m.servers),
+		"check", m.check.ID, "outcome", result.Outcome, "cause", result.Cause, "reason", m.last.Reason,
+		"took", result.Took)
 }
 
-// applyAdvice updates the advice on the weight after a result. The advice of a pass applies until the
-// next pass, or until the check is down.
-func (m *Monitor) applyAdvice(r checks.Result) {
+// storeResult makes a result the monitor's last one.
+func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache resultCache) {
+	m.hasResult = true
+	m.endedAt = endedAt
+	m.took = result.Took
+	m.earlierFailure = m.latestFailure()
+
+	result.Took = 0
+	if m.last != nil && *m.last == result {
+		return
+	}
+	// The reason may quote the server, which could otherwise forge log lines or send escape sequences to a terminal.
+	result.Reason = checks.OneLine(result.Reason)
+	m.last = cache.intern(result)
+}
+
+// latestFailure returns the latest result that was a failure, or nil.
+func (m *Monitor) latestFailure() *checks.Result {
+	if m.last != nil && m.last.Outcome == checks.Fail {
+		return m.last
+	}
+	return m.earlierFailure
+}
+
+// applyAdvice updates the suggested weight after a result. The advice of a passing result applies until the next
+// passing result, or until the check is down.
+func (m *Monitor) applyAdvice(result checks.Result) {
+	needsDefault := result.Outcome == checks.Degraded && result.Advice.Kind == checks.NoAdvice
 	switch {
 	case m.health.State == health.StateDown:
 		m.setAdvice(checks.Advice{})
-	case r.Outcome == checks.Degraded && r.Advice.Kind == checks.NoAdvice:
+	case needsDefault:
 		m.setAdvice(m.check.Degraded)
-	case r.Outcome == checks.Pass || r.Outcome == checks.Degraded:
-		m.setAdvice(r.Advice)
+	case isPassing(result.Outcome):
+		m.setAdvice(result.Advice)
 	}
 }
 
-// setAdvice sets the advice that applies now.
-func (m *Monitor) setAdvice(a checks.Advice) {
-	switch {
-	case a == (checks.Advice{}):
+// setAdvice never writes through the old pointer, because an outage or another monitor may share it.
+func (m *Monitor) setAdvice(advice checks.Advice) {
+	if advice == (checks.Advice{}) {
 		m.advice = nil
-	case m.advice == nil || *m.advice != a:
-		m.advice = new(checks.Advice)
-		*m.advice = a
+		return
 	}
+	if advice != m.ownAdvice() {
+		m.advice = new(advice)
+	}
+}
+
+// isPassing reports whether an outcome supports the state up.
+func isPassing(outcome checks.Outcome) bool {
+	return outcome == checks.Pass || outcome == checks.Degraded
+}
+
+// maxCachedResults bounds a resultCache, because reasons that quote a server can all be different.
+const maxCachedResults = 64
+
+// A resultCache holds recent results. Most servers have equal results, so their monitors can share one copy.
+type resultCache map[checks.Result]*checks.Result
+
+// intern returns a pointer to an equal result. The caller must not write through it.
+func (c resultCache) intern(result checks.Result) *checks.Result {
+	if cached := c[result]; cached != nil {
+		return cached
+	}
+	if len(c) == maxCachedResults {
+		clear(c)
+	}
+	cached := new(result)
+	c[result] = cached
+	return cached
 }

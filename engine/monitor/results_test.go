@@ -1,80 +1,88 @@
 package monitor
 
 import (
-	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
-func TestEqualResultsShareTheirMemory(t *testing.T) {
-	all := resultCache{}
-	ok := checks.Result{Outcome: checks.Pass, Reason: "status 200", Took: time.Second}
-	slow := ok
+func TestResultsThatDifferOnlyInDurationShareTheirMemory(t *testing.T) {
+	fast := checks.Result{Outcome: checks.Pass, Reason: "status 200", Took: time.Second}
+	slow := fast
 	slow.Took = time.Minute
-	var a, b Monitor
-	a.storeResult(ok, noon, all)
-	b.storeResult(slow, noon, all)
-	if a.last != b.last {
-		t.Error("two results that differ only in Took are stored twice")
+	cache := resultCache{}
+	var first, second Monitor
+
+	first.storeResult(fast, noon, cache)
+	second.storeResult(slow, noon, cache)
+
+	if first.last != second.last {
+		t.Error("the result is stored twice, want one copy")
 	}
-	if a.Result() != ok || b.Result() != slow {
-		t.Errorf("got %+v and %+v, want the stored results", a.Result(), b.Result())
+	if got := first.Result(); got != fast {
+		t.Errorf("first monitor: got %+v, want %+v", got, fast)
 	}
-	for i := range 10 * maxResults {
-		r := checks.Result{Outcome: checks.Fail, Reason: fmt.Sprint(i)}
-		b.storeResult(r, noon, all)
-		if b.Result() != r {
-			t.Fatalf("got %+v, want %+v", b.Result(), r)
-		}
-	}
-	if len(all) > maxResults || a.Result() != ok {
-		t.Errorf("%d results are stored, want at most %d; the first is %+v", len(all), maxResults, a.Result())
+	if got := second.Result(); got != slow {
+		t.Errorf("second monitor: got %+v, want %+v", got, slow)
 	}
 }
 
-func TestAnAssumedStateIsNotShared(t *testing.T) {
-	all := resultCache{}
-	var a, b Monitor
-	a.storeResult(checks.Result{Outcome: checks.Pass}, noon, all)
-	b.storeResult(checks.Result{Outcome: checks.Pass}, noon, all)
-	a.assumeHealth(health.Health{State: health.StateUp}, "assumed")
-	if a.Result().Reason != "assumed" || b.Result().Reason != "" {
-		t.Errorf("got %q and %q, want the reason with the first only", a.Result().Reason, b.Result().Reason)
+func TestTheResultCacheIsBoundedAndLosesNoResult(t *testing.T) {
+	cache := resultCache{}
+	var steady, changing Monitor
+	steady.storeResult(passed, noon, cache)
+
+	for i := range 10 * maxCachedResults {
+		want := checks.Result{Outcome: checks.Fail, Reason: strconv.Itoa(i)}
+		changing.storeResult(want, noon, cache)
+		if got := changing.Result(); got != want {
+			t.Fatalf("got %+v, want %+v", got, want)
+		}
+	}
+
+	if got := len(cache); got > maxCachedResults {
+		t.Errorf("the cache has %d results, want at most %d", got, maxCachedResults)
+	}
+	if got := steady.Result(); got != passed {
+		t.Errorf("a result that has left the cache is %+v, want %+v", got, passed)
 	}
 }
 
-// Go code that uses the engine may bring checks of its own.
-func TestReasonsOfCheckedServersAreOnePrintableLine(t *testing.T) {
-	m := new(Monitor)
-	m.storeResult(checks.Result{Outcome: checks.Fail, Reason: "\x1b[2Jdown\nforged" + strings.Repeat("x", 1000)}, time.Now(), resultCache{})
-	if got := m.Result().Reason; got != ".[2Jdown" {
-		t.Errorf("got %q", got)
+// Go programs that embed the engine may bring their own checks, so the monitor cannot rely on the check for this.
+func TestAReasonIsReducedToOnePrintableLine(t *testing.T) {
+	hostile := checks.Result{Outcome: checks.Fail, Reason: "\x1b[2Jdown\nforged" + strings.Repeat("x", 1000)}
+	var m Monitor
+
+	m.storeResult(hostile, noon, resultCache{})
+
+	const want = ".[2Jdown"
+	if got := m.Result().Reason; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestACheckThatIsDownSavesItsFailure(t *testing.T) {
-	standby := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "a replica", Standby: true}
-	refused := checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
-	cancelled := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: "the policy was stopped"}
-	for name, tt := range map[string]struct {
-		later []checks.Result
-		want  checks.Result
-	}{
-		"after cancelled runs":         {[]checks.Result{cancelled, cancelled}, standby},
-		"while it rises":               {[]checks.Result{{Outcome: checks.Pass}}, standby},
-		"after the standby has failed": {[]checks.Result{refused, cancelled}, refused},
-	} {
-		m := FromResult(&model.Check{Limits: health.Limits{Rise: 2, Fall: 1}}, standby, noon)
-		for _, r := range tt.later {
-			m.storeResult(r, noon, resultCache{})
-		}
-		if got := m.Kept().Result(); got != tt.want {
-			t.Errorf("%s: saved %+v, want %+v", name, got, tt.want)
-		}
+func TestEachResultIsReportedForEachServerThatSharesTheCheck(t *testing.T) {
+	first := newServer("192.168.0.1", tcpCheck())
+	second := newServer("192.168.0.1", tcpCheck())
+	loop := newLoop()
+	loop.load(model.Config{}, first, second)
+	later := noon.Add(time.Second)
+
+	loop.set.Report(first.monitors[0], passed, noon)
+	loop.set.Report(first.monitors[0], passed, later)
+
+	want := []Checked{
+		{Server: first, At: noon, First: true, Counted: true},
+		{Server: second, At: noon, First: true, Counted: true},
+		{Server: first, At: later},
+		{Server: second, At: later},
+	}
+	if !slices.Equal(loop.checked, want) {
+		t.Errorf("got %+v, want %+v", loop.checked, want)
 	}
 }

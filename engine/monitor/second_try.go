@@ -5,23 +5,36 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/schedule"
 )
 
-// secondTry is the longest second try of a first run. A sorry server waits for it if all servers are
-// silent.
-const secondTry = time.Second
+// maxSecondTryTimeout keeps the second try short. If all servers are silent at startup, clients reach the fallback
+// (sorry) server only after it.
+const maxSecondTryTimeout = time.Second
 
-// needsSecondTry reports whether the first run of a check does not count, because it got no reply and
-// would take the check down alone. One lost packet, or one late answer on a busy machine, says little.
-func (m *Monitor) needsSecondTry(r checks.Result) bool {
-	return !m.answered && !m.triedTwice && evidenceOf(r) == noReply && m.health.State != health.StateDown &&
-		m.health.Observe(r.Outcome, r.Cause, m.check.Limits).State == health.StateDown
+// needsSecondTry reports whether to discard the first result of a check, because it got no reply and would take the
+// check down by itself. One lost packet, or one slow response on a busy machine, is too little evidence for that.
+func (m *Monitor) needsSecondTry(result checks.Result) bool {
+	isFirstRun := !m.hasResult && !m.triedTwice
+	if !isFirstRun || evidenceOf(result) != noReply {
+		return false
+	}
+	return m.health.State != health.StateDown && m.healthAfter(result).State == health.StateDown
 }
 
-// timeout returns the limit for the next run.
+// scheduleSecondTry repeats a first run. If that run failed quickly, for example for lack of a route, the second try
+// waits until its own timeout has passed since the first one began, to give the fault time to clear.
+func (s *Set) scheduleSecondTry(m *Monitor, first checks.Result, now time.Time) {
+	m.triedTwice = true
+	due := now.Add(m.timeout() - first.Took)
+	s.Queue.Schedule(m, schedule.Latest(now, due))
+}
+
+// timeout returns the time limit of the next run.
 func (m *Monitor) timeout() time.Duration {
-	if m.triedTwice && !m.answered {
-		return min(m.check.Timeout, secondTry)
+	isSecondTry := m.triedTwice && !m.hasResult
+	if isSecondTry {
+		return min(m.check.Timeout, maxSecondTryTimeout)
 	}
 	return m.check.Timeout
 }

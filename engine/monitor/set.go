@@ -16,124 +16,127 @@ import (
 	"luavs/engine/status"
 )
 
-// Server is what monitors may know of a server.
+// Server is the part of a real server that its monitors need.
 type Server interface {
-	Service() *model.Service // as declared
+	// Service and Declared return the virtual server and the real server as the policy declares them.
+	Service() *model.Service
 	Declared() *model.Server
-	Weight() int // as it was last set
 
-	// Ready reports whether its checks may run. They must not before the kernel was read, because
-	// the server's first state depends on that.
+	// Weight returns the weight that was last set, which may differ from the declared one.
+	Weight() int
+
+	// Ready reports whether the server's checks may run. They must wait until the kernel's table has been read, because
+	// the server's initial state depends on whether it is already in that table.
 	Ready() bool
 }
 
-// Owner handles what monitors find: the loop. Its methods are called while a result is handled.
+// Owner receives the findings of a [Set]. It is the policy's event loop, and is called while a result is being handled.
 type Owner interface {
-	// Checked is called after a new result of a check, for each of its servers.
+	// Checked is called after each result of a check, once for each server that shares the check.
 	Checked(Checked)
 
-	// IsolationChanged is called when isolation begins or ends. Failures since the last reply do not
-	// count: see [Monitor.RevertFailures].
+	// IsolationChanged is called when the director seems to have lost its network, and when it has it back. In the
+	// first case the owner should undo the failures since the last reply with [Monitor.RevertFailures].
 	IsolationChanged(IsolationChange)
 }
 
 // Checked describes a new result of a check of a server.
 type Checked struct {
-	Server  Server
-	At      time.Time
-	First   bool // the check had no result before
-	Counted bool // the check's health changed, or that of a standby, though perhaps not its state
+	Server Server
+	At     time.Time
+
+	// First is true if the check had no result before.
+	First bool
+
+	// Counted is true if the result changed the check's state, or its progress towards another state. For a standby, it
+	// is also true if the result changed the progress towards being considered failed.
+	Counted bool
 }
 
-// IsolationChange describes the beginning or the end of isolation.
+// IsolationChange describes the beginning or the end of a time in which no server replies to the director.
 type IsolationChange struct {
-	Isolated  bool
-	LastReply time.Time // the last one before At
+	Isolated bool
+
+	// LastReply is when a server last replied before At.
+	LastReply time.Time
 	At        time.Time
 }
 
-// Env has what monitors need of their loop and the engine.
+// Env holds what a [Set] needs from its event loop and from the engine.
 type Env struct {
 	Log      *slog.Logger
 	Queue    *schedule.Queue
 	Paths    *checkpath.CheckPaths
 	Counters *status.Counters
-	Poller   *checks.Poller // nil: each run has a goroutine
-	Machine  Machine        // nil: no check counts as local
 
-	// Background runs work in a goroutine, and then the function that it returns in the loop.
+	// Poller runs simple checks without a goroutine for each. If it is nil, every run gets a goroutine.
+	Poller *checks.Poller
+
+	// Machine describes the director's network configuration. If it is nil, the director's addresses are unknown.
+	Machine Machine
+
+	// Background calls work in a new goroutine, and then calls the returned function in the event loop.
 	Background func(work func(ctx context.Context) (done func()))
 
-	// WatchFiles calls FilesChanged when files change, until UnwatchFiles is called.
+	// WatchFiles has [Monitor.FilesChanged] called whenever one of the files changes, until UnwatchFiles is called.
 	WatchFiles   func(*Monitor, []string)
 	UnwatchFiles func(*Monitor)
 
-	// UntilRead returns when to look again whether a server is ready.
+	// UntilRead returns how long to wait before testing again whether a server is ready.
 	UntilRead func() time.Duration
 }
 
-// Set has the monitors of one policy. It runs their checks when they are due, counts the results and
-// informs its owner. Only the loop calls it. It never blocks.
+// Set holds the monitors of one policy. It runs their checks when they are due, counts the results and notifies its
+// owner. Only the policy's event loop may call its methods, and none of them blocks.
 type Set struct {
 	Env
 	owner Owner
 
-	all        []*Monitor
-	generation *generation
-	services   int   // number of services in the config
-	shared     index // used between BeginAssign and done
-	results    resultCache
-	limiter    probeLimiter
-	lateness   lateness
-	polling    polling
-	stuck      stuckRuns
-	isolation  isolationState
-	addrs      map[netip.Addr]bool // of the director, at the last refresh
-	lastStall  stall.Stall
-	voter      *share.Voter // nil: nothing is shared with other directors
+	all          []*Monitor
+	generation   *generation
+	serviceCount int
+
+	// shareable is valid only during an assignment. See [Set.BeginAssign].
+	shareable sharingIndex
+
+	results   resultCache
+	limiter   limiter
+	lateness  lateness
+	polling   polling
+	stuck     stuckRuns
+	isolation isolation
+	lastStall stall.Stall
+
+	// localAddrs are the addresses that the director had at the last refresh.
+	localAddrs map[netip.Addr]bool
+
+	// voter is nil unless the director is part of a cluster.
+	voter *share.Voter
 }
 
-// generation identifies a config. Results of runs that were started for an earlier one are ignored.
+// A generation identifies one version of the policy by its address. It also leads from a monitor to the set, which
+// saves each monitor a pointer.
 type generation struct{ set *Set }
 
-// New returns a set without monitors. Poller and Machine may be set before its first config.
+// New returns a set without monitors. The caller may set Poller and Machine until it first calls [Set.Cancel].
 func New(owner Owner, env Env) *Set {
-	return &Set{Env: env, owner: owner, results: resultCache{}, limiter: newProbeLimiter(probesAtOnce)}
+	return &Set{Env: env, owner: owner, results: resultCache{}, limiter: newLimiter(defaultConcurrency)}
 }
 
-// Cancel cancels the runs under way, and ignores their results. Later runs end with ctx.
+// Cancel begins a new version of the policy, and discards the results of all runs in progress. Runs that the poller
+// starts from now on end with ctx.
 func (s *Set) Cancel(ctx context.Context) {
-	s.generation = &generation{s}
-	s.limiter.add(-s.polling.begin(ctx, s.Poller))
+	s.generation = &generation{set: s}
+	dropped := s.polling.restart(ctx, s.Poller)
+	s.limiter.addRunning(-dropped)
 }
 
-// Configure applies the settings of a config.
-func (s *Set) Configure(c model.Config) {
-	s.services = len(c.Services)
-	s.setIsolation(c.Isolation)
+// Configure applies the settings of a policy that concern all of its checks.
+func (s *Set) Configure(config model.Config) {
+	s.serviceCount = len(config.Services)
+	s.setIsolationRule(config.Isolation)
 	s.refreshLocalAddrs()
-	s.limiter.reset(cmp.Or(c.ProbesAtOnce, probesAtOnce))
-}
-
-// Ready returns a channel that receives when there are results to collect.
-func (s *Set) Ready() <-chan struct{} { return s.polling.ready() }
-
-// Collect handles the results of the poller.
-func (s *Set) Collect() {
-	p := &s.polling
-	p.answers = p.asker.Answers(p.answers)
-	p.inFlight -= len(p.answers)
-	for i := range p.answers {
-		a := &p.answers[i]
-		s.runEnded(a.For.(*Monitor), a.Result, a.At)
-	}
-}
-
-// Flush has the poller start the runs that it was given, and returns when to call Flush again; the zero
-// time is never.
-func (s *Set) Flush() (again time.Time) {
-	s.polling.flush()
-	return s.polling.flushAt
+	s.limiter.reset(cmp.Or(config.ProbesAtOnce, defaultConcurrency))
 }
 
 // Refresh does periodic work. Call it every few seconds.
@@ -142,18 +145,18 @@ func (s *Set) Refresh(now time.Time) {
 	s.clearLateness(now)
 }
 
-// Report handles a result that was reported to a check.
-func (s *Set) Report(m *Monitor, r checks.Result, now time.Time) {
-	if m.stopped || s.suspend(m, now) {
+// Report counts a result that was reported from outside, as the results of passive checks are.
+func (s *Set) Report(m *Monitor, result checks.Result, now time.Time) {
+	if m.stopped {
 		return
 	}
-	s.handleResult(m, r, now)
+	isSuspended := s.suspendDuringWindow(m, now)
+	if !isSuspended {
+		s.handleResult(m, result, now)
+	}
 }
 
-// Problem says what is wrong with all checks at once; empty if nothing is.
+// Problem describes a fault that affects all checks of the policy. It returns "" if there is none.
 func (s *Set) Problem(now time.Time) string {
 	return cmp.Or(s.isolation.problem(now), s.latenessProblem())
 }
-
-// IsIsolated reports whether no server responds, so that failures do not count.
-func (s *Set) IsIsolated(now time.Time) bool { return s.isolation.problem(now) != "" }

@@ -10,71 +10,93 @@ import (
 	"luavs/engine/model"
 )
 
-// sharingKey is what two checks of the same address must have in common to share a monitor:
-// what they test, when, and how results are counted.
+// A sharingKey holds what two checks of the same address must have in common to share a monitor: what they test, when
+// they run, and how their results are counted.
 type sharingKey struct {
-	id                 string
-	schedule           model.Schedule
-	gate               model.Gate
-	fast, slow, jitter time.Duration
-	timeout            time.Duration
-	rise, fall         int
-	private, tracked   bool
-	causes             string
-	initial            health.Initial
-	degraded           checks.Advice
+	id       string
+	schedule model.Schedule
+	gate     model.Gate
+	fast     time.Duration
+	slow     time.Duration
+	jitter   time.Duration
+	timeout  time.Duration
+	rise     int
+	fall     int
+	private  bool
+	tracked  bool
+	initial  health.Initial
+	degraded checks.Advice
+
+	// causes is the printed form of Limits.Causes, because a map cannot be part of a key. Package fmt sorts the map.
+	causes string
 }
 
-func sharingKeyOf(c *model.Check) sharingKey {
+func sharingKeyOf(check *model.Check) sharingKey {
 	key := sharingKey{
-		id: c.ID, schedule: c.Schedule, gate: c.Gate, fast: c.Fast, slow: c.Slow, jitter: c.Jitter, timeout: c.Timeout,
-		rise: c.Limits.Rise, fall: c.Limits.Fall, initial: c.Initial, degraded: c.Degraded, private: c.Private, tracked: c.Tracked,
+		id:       check.ID,
+		schedule: check.Schedule,
+		gate:     check.Gate,
+		fast:     check.Fast,
+		slow:     check.Slow,
+		jitter:   check.Jitter,
+		timeout:  check.Timeout,
+		rise:     check.Limits.Rise,
+		fall:     check.Limits.Fall,
+		private:  check.Private,
+		tracked:  check.Tracked,
+		initial:  check.Initial,
+		degraded: check.Degraded,
 	}
-	if len(c.Limits.Causes) > 0 {
-		key.causes = fmt.Sprint(c.Limits.Causes)
+	if len(check.Limits.Causes) > 0 {
+		key.causes = fmt.Sprint(check.Limits.Causes)
 	}
 	return key
 }
 
-// index finds the monitor that a server can share. It exists only while servers get their monitors.
-type index struct {
-	byCheck map[*model.Check]byTarget // spares most calls of sharingKeyOf: thousands of servers may share one declaration
-	byKey   map[sharingKey]byTarget
+// A sharingIndex finds the monitor that a server can share. It exists only while monitors are being assigned.
+type sharingIndex struct {
+	byKey map[sharingKey]monitorsByAddr
+
+	// byCheck caches the lookups in byKey, because thousands of servers may point to one declaration.
+	byCheck map[*model.Check]monitorsByAddr
 }
 
-// byTarget has monitors of equal checks by the address that they test.
-type byTarget map[netip.AddrPort]*Monitor
+// monitorsByAddr holds the monitors of equal checks, by the address that each one tests.
+type monitorsByAddr map[netip.AddrPort]*Monitor
 
-func newIndex() index {
-	return index{byCheck: map[*model.Check]byTarget{}, byKey: map[sharingKey]byTarget{}}
+func newSharingIndex() sharingIndex {
+	return sharingIndex{byKey: map[sharingKey]monitorsByAddr{}, byCheck: map[*model.Check]monitorsByAddr{}}
 }
 
-// of returns the monitors of equal checks.
-func (x index) of(c *model.Check) byTarget {
-	all := x.byCheck[c]
-	if all == nil {
-		key := sharingKeyOf(c)
-		all = x.byKey[key]
-		if all == nil {
-			all = byTarget{}
-			x.byKey[key] = all
-		}
-		x.byCheck[c] = all
-	}
-	return all
-}
-
-// find returns the monitor that a server with an address can share, or nil.
-func (x index) find(c *model.Check, addr netip.AddrPort) *Monitor {
-	if !c.Shared {
+// find returns the monitor that a server can share for a check, or nil.
+func (x sharingIndex) find(check *model.Check, serverAddr netip.AddrPort) *Monitor {
+	if !check.Shared {
 		return nil
 	}
-	return x.of(c)[c.Target(addr)]
+	monitors := x.monitorsLike(check)
+	return monitors[check.Target(serverAddr)]
 }
 
-// add adds a monitor, if its check can be shared.
-func (x index) add(m *Monitor, addr netip.AddrPort) {
-	if m.check.Shared {
-		x.of(m.check)[m.check.Target(addr)] = m
+// add offers a monitor to other servers, if its check can be shared.
+func (x sharingIndex) add(m *Monitor, serverAddr netip.AddrPort) {
+	if !m.check.Shared {
+		return
 	}
+	monitors := x.monitorsLike(m.check)
+	monitors[m.check.Target(serverAddr)] = m
+}
+
+// monitorsLike returns the monitors of all checks that equal the given one. The caller may add to the map.
+func (x sharingIndex) monitorsLike(check *model.Check) monitorsByAddr {
+	if monitors := x.byCheck[check]; monitors != nil {
+		return monitors
+	}
+	key := sharingKeyOf(check)
+	monitors := x.byKey[key]
+	if monitors == nil {
+		monitors = monitorsByAddr{}
+		x.byKey[key] = monitors
+	}
+	x.byCheck[check] = monitors
+	return monitors
 }

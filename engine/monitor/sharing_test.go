@@ -10,54 +10,79 @@ import (
 	"luavs/engine/model"
 )
 
-func TestWhichChecksAreShared(t *testing.T) {
-	const a, b = "192.168.0.1:80", "192.168.0.1:443"
-	plain, port := tcpCheck(0), tcpCheck(8080)
-	changed := func(change func(*model.Check)) model.Check {
-		c := tcpCheck(0)
-		change(&c)
-		return c
-	}
-	for _, tt := range []struct {
-		name  string
-		one   model.Check
-		at    string
-		other model.Check
-		on    string
-		same  bool
+var (
+	webServer    = netip.MustParseAddrPort("192.168.0.1:80")
+	secureServer = netip.MustParseAddrPort("192.168.0.1:443")
+)
+
+// sharesMonitor reports whether a server would share the monitor that webServer has for webCheck.
+func sharesMonitor(webCheck, check model.Check, server netip.AddrPort) bool {
+	m := &Monitor{check: &webCheck}
+	index := newSharingIndex()
+	index.add(m, webServer)
+	return index.find(&check, server) == m
+}
+
+func TestServersShareACheckThatTestsTheSameAddress(t *testing.T) {
+	tests := []struct {
+		name   string
+		probe  checks.Check
+		server netip.AddrPort
+		want   bool
 	}{
-		{"the same", plain, a, tcpCheck(0), a, true},
-		{"another server", plain, a, plain, b, false},
-		{"another server, and the check has a port of its own", port, a, port, b, true},
-		{"another server, and the check has no port", changed(func(c *model.Check) { c.Probe = checks.ICMP{} }), a, changed(func(c *model.Check) { c.Probe = checks.ICMP{} }), b, true},
-		{"another interval", plain, a, changed(func(c *model.Check) { c.Schedule = model.Every(time.Minute) }), a, false},
-		{"another timeout", plain, a, changed(func(c *model.Check) { c.Timeout++ }), a, false},
-		{"another limit", plain, a, changed(func(c *model.Check) { c.Limits.Fall++ }), a, false},
-		{"another limit for a cause", plain, a, changed(func(c *model.Check) { c.Limits.Causes = map[checks.Cause]int{checks.TLS: 2} }), a, false},
-		{"another initial state", plain, a, changed(func(c *model.Check) { c.Initial = health.InitialUp }), a, false},
-		{"another weight when degraded", plain, a, changed(func(c *model.Check) { c.Degraded = checks.Advice{Kind: checks.SetWeight} }), a, false},
-		{"another interval while down", plain, a, changed(func(c *model.Check) { c.Slow = time.Minute }), a, false},
-	} {
-		all := newIndex()
-		one := &Monitor{check: &tt.one}
-		all.add(one, netip.MustParseAddrPort(tt.at))
-		if same := all.find(&tt.other, netip.MustParseAddrPort(tt.on)) == one; same != tt.same {
-			t.Errorf("%s: shared %v, want %v", tt.name, same, tt.same)
+		{"the same server", checks.TCP{}, webServer, true},
+		{"another port", checks.TCP{}, secureServer, false},
+		{"another port, but the check has its own", checks.TCP{Route: checks.Route{Port: 8080}}, secureServer, true},
+		{"another port, but the check uses none", checks.ICMP{}, secureServer, true},
+	}
+	for _, tt := range tests {
+		check := sharedCheck(tt.probe)
+		if got := sharesMonitor(check, check, tt.server); got != tt.want {
+			t.Errorf("%s: shared = %v, want %v", tt.name, got, tt.want)
 		}
 	}
 }
 
-func TestASharedProbeKnowsNoService(t *testing.T) {
-	for shared, want := range map[bool]string{true: "", false: "tcp 10.0.0.1:80"} {
-		s, _ := newSet(nil)
-		c := tcpCheck(0)
-		c.Shared = shared
-		srv := serverOf(destAt("192.168.0.1"), c)
-		s.Cancel(t.Context())
-		defer s.BeginAssign(true)()
-		got := s.Assign(srv, nil, health.StateUnknown, noon)[0].target()
-		if got.Service != want || got.Addr != srv.decl.Destination.Addr {
-			t.Errorf("shared %v: service %q at %v, want %q", shared, got.Service, got.Addr, want)
+func TestChecksWithDifferentSettingsAreNotShared(t *testing.T) {
+	changes := map[string]func(*model.Check){
+		"interval":            func(c *model.Check) { c.Schedule = model.Every(time.Minute) },
+		"interval while down": func(c *model.Check) { c.Slow = time.Minute },
+		"timeout":             func(c *model.Check) { c.Timeout++ },
+		"fall":                func(c *model.Check) { c.Limits.Fall++ },
+		"fall for a cause":    func(c *model.Check) { c.Limits.Causes = map[checks.Cause]int{checks.TLS: 2} },
+		"initial state":       func(c *model.Check) { c.Initial = health.InitialUp },
+		"degraded weight":     func(c *model.Check) { c.Degraded = checks.Advice{Kind: checks.SetWeight} },
+	}
+	for setting, change := range changes {
+		changed := tcpCheck()
+		change(&changed)
+		if sharesMonitor(tcpCheck(), changed, webServer) {
+			t.Errorf("checks with a different %s are shared, want separate monitors", setting)
+		}
+	}
+}
+
+func TestOnlyAnUnsharedCheckSeesItsVirtualServer(t *testing.T) {
+	tests := []struct {
+		shared      bool
+		wantService string
+	}{
+		{shared: true, wantService: ""},
+		{shared: false, wantService: "tcp 10.0.0.1:80"},
+	}
+	for _, tt := range tests {
+		check := tcpCheck()
+		check.Shared = tt.shared
+		server := newServer("192.168.0.1", check)
+		newLoop().load(model.Config{}, server)
+
+		target := server.monitors[0].target()
+
+		if target.Service != tt.wantService {
+			t.Errorf("shared = %v: got the service %q, want %q", tt.shared, target.Service, tt.wantService)
+		}
+		if target.Addr != webServer {
+			t.Errorf("shared = %v: got the address %v, want %v", tt.shared, target.Addr, webServer)
 		}
 	}
 }

@@ -4,56 +4,63 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/model"
 	"luavs/engine/stall"
 )
 
+// A stall is a time in which the process did not run, for example because its virtual machine was paused. Checks that
+// were in progress then time out through no fault of their servers.
 const (
-	// stallGrace is how long after a stall failures do not count: the network may take longer to come
+	// stallGrace is how long after a stall failures still do not count, because the network may take longer to come
 	// back than the process.
 	stallGrace = time.Second
 
-	// maxIgnored is how many failures of a check in a row are ignored, so that servers can go down on
-	// a machine that stalls again and again.
-	maxIgnored = 5
+	// maxIgnoredFailures is how many consecutive failures of a check are ignored. Without a limit, no server could go
+	// down on a machine that stalls repeatedly.
+	maxIgnoredFailures = 5
 )
 
-// Stalled reschedules all checks after a stall. Those that became due meanwhile are spread as after a
-// start. Those that wait for a time of day follow the clock, if it was set.
+// Stalled reschedules all checks after a stall or a change of the system clock. Checks that became due meanwhile are
+// spread out as at startup, and cron checks follow the new time of day.
 func (s *Set) Stalled(last stall.Stall, now time.Time) {
 	s.lastStall = last
 	for _, m := range s.all {
-		s.reschedule(m, now)
+		s.rescheduleAfterStall(m, now)
 	}
 }
 
-func (s *Set) reschedule(m *Monitor, now time.Time) {
-	_, isEvery := m.check.Schedule.(model.Every)
-	clockSet := !isEvery && s.lastStall.ClockShift != 0
-	extraRun := s.hasExtraRun(m)
-	if clockSet {
+func (s *Set) rescheduleAfterStall(m *Monitor, now time.Time) {
+	followsNewClock := s.lastStall.ClockShift != 0 && !m.hasInterval()
+
+	// This depends on the position in the schedule, so it must be determined before the schedule restarts.
+	hasExtraRun := s.hasExtraRun(m)
+	if followsNewClock {
 		m.restartSchedule(now)
 	}
-	if !m.due.Taken() { // it is running
+	if !m.isQueued() {
 		return
 	}
-	if m.check.ReportTimeout() > 0 {
+	if m.isPassive() {
+		// No report could arrive during the stall, so the check gets its full time again.
 		s.Queue.Schedule(m, now.Add(m.check.ReportTimeout()))
 		return
 	}
-	if clockSet && !extraRun {
+
+	if followsNewClock && !hasExtraRun {
 		s.Queue.ClockSet(m, m.check.Schedule, now)
 	}
-	if m.due.Taken() && !s.Queue.When(m).After(now) {
+	isOverdue := m.isQueued() && !s.Queue.When(m).After(now)
+	if isOverdue {
 		s.Queue.Schedule(m, m.schedule().First(now))
 	}
 }
 
-// isSpoiledByStall reports whether a failure does not count, because its run began before a stall ended
-// or soon after.
-func (s *Set) isSpoiledByStall(m *Monitor, r checks.Result, now time.Time) bool {
-	stalled := s.lastStall.Number > 0 && now.Add(-r.Took).Before(s.lastStall.Ended.Add(stallGrace))
-	if r.Outcome != checks.Fail || !stalled || m.ignoredFailures == maxIgnored {
+// ignoreAfterStall reports whether to ignore a result, and counts it if so. A failure is ignored if its run began
+// before the last stall ended, or soon afterwards.
+func (s *Set) ignoreAfterStall(m *Monitor, result checks.Result, now time.Time) bool {
+	startedAt := now.Add(-result.Took)
+	overlapsStall := s.lastStall.Number > 0 && startedAt.Before(s.lastStall.Ended.Add(stallGrace))
+	isUnreliable := result.Outcome == checks.Fail && overlapsStall
+	if !isUnreliable || m.ignoredFailures == maxIgnoredFailures {
 		m.ignoredFailures = 0
 		return false
 	}

@@ -8,25 +8,43 @@ import (
 	"luavs/engine/stall"
 )
 
-func TestPassesCountAfterAStall(t *testing.T) {
-	s := &Set{}
-	now := time.Now()
-	m, fail := &Monitor{}, checks.Result{Outcome: checks.Fail, Took: time.Minute}
-	if s.isSpoiledByStall(m, fail, now) {
-		t.Error("a failure is ignored without a stall")
+var stallUntilNoon = stall.Stall{Number: 1, Ended: noon}
+
+func TestOnlyFailuresThatOverlapAStallAreIgnored(t *testing.T) {
+	tests := []struct {
+		name      string
+		stall     stall.Stall
+		result    checks.Result
+		startedAt time.Time
+		want      bool
+	}{
+		{"a failure without a stall", stall.Stall{}, timedOut, noon, false},
+		{"a failure that began during the stall", stallUntilNoon, timedOut, noon.Add(-time.Minute), true},
+		{"a failure that began within the grace", stallUntilNoon, timedOut, noon.Add(stallGrace / 2), true},
+		{"a failure that began after the grace", stallUntilNoon, timedOut, noon.Add(stallGrace), false},
+		{"a pass that began during the stall", stallUntilNoon, passed, noon.Add(-time.Minute), false},
 	}
-	s.lastStall = stall.Stall{Number: 1, Ended: now}
-	if !s.isSpoiledByStall(m, fail, now) || s.isSpoiledByStall(m, checks.Result{Outcome: checks.Pass, Took: time.Minute}, now) {
-		t.Error("want failures to be ignored, and passes to count")
+	for _, tt := range tests {
+		set := &Set{lastStall: tt.stall}
+		result := tt.result
+		result.Took = 2 * time.Minute
+
+		got := set.ignoreAfterStall(&Monitor{}, result, tt.startedAt.Add(result.Took))
+
+		if got != tt.want {
+			t.Errorf("%s: ignored = %v, want %v", tt.name, got, tt.want)
+		}
 	}
-	ignored := 0
-	for s.isSpoiledByStall(m, fail, now) {
-		ignored++
-	}
-	if ignored != maxIgnored {
-		t.Errorf("%d failures in a row are ignored, want %d", ignored, maxIgnored)
-	}
-	if s.isSpoiledByStall(m, fail, now.Add(stallGrace+time.Minute)) {
-		t.Error("a failure long after the stall is ignored")
+}
+
+func TestStallsCannotHideFailuresForever(t *testing.T) {
+	set := &Set{lastStall: stallUntilNoon}
+	m := &Monitor{}
+
+	for failure := 1; failure <= maxIgnoredFailures+1; failure++ {
+		got := set.ignoreAfterStall(m, timedOut, noon)
+		if want := failure <= maxIgnoredFailures; got != want {
+			t.Errorf("failure %d: ignored = %v, want %v", failure, got, want)
+		}
 	}
 }

@@ -8,13 +8,13 @@ import (
 	"luavs/engine/model"
 )
 
-// TargetOf returns the target of a check on a server of a service; memory is what its last run left.
-func TargetOf(of *model.Service, s *model.Server, memory string) checks.Target {
-	key := of.Spec.ServiceKey
+// TargetOf returns the target for a check of a real server. Memory is the Memory field of the check's previous result.
+func TargetOf(service *model.Service, server *model.Server, memory string) checks.Target {
+	key := service.Spec.ServiceKey
 	return checks.Target{
-		Addr:    s.Destination.Addr,
-		Name:    s.Name,
-		Weight:  s.Destination.Weight,
+		Addr:    server.Destination.Addr,
+		Name:    server.Name,
+		Weight:  server.Destination.Weight,
 		Service: key.String(),
 		VIP:     key.Addr,
 		FWMark:  key.FWMark,
@@ -22,40 +22,45 @@ func TargetOf(of *model.Service, s *model.Server, memory string) checks.Target {
 	}
 }
 
-// target returns the target of the next run. A shared check gets only the address that its servers have
-// in common.
+// target returns the target of the next run.
 func (m *Monitor) target() checks.Target {
-	srv := m.servers[0]
-	if m.polled { // the poller needs no more, and making names of services costs memory
-		return checks.Target{Addr: m.addr(), VIP: srv.Service().Spec.Addr}
+	server := m.servers[0]
+	if m.usesPoller {
+		// The poller needs only addresses, and formatting the name of the virtual server would allocate for each run.
+		return checks.Target{Addr: m.addr(), VIP: server.Service().Spec.Addr}
 	}
+
+	memory := m.ownResult().Memory
 	if m.check.Shared {
-		return checks.Target{Addr: m.addr(), Memory: m.ownResult().Memory}
+		// The result applies to several servers, so the check must not see the name or the weight of one of them.
+		return checks.Target{Addr: m.addr(), Memory: memory}
 	}
-	t := TargetOf(srv.Service(), srv.Declared(), m.ownResult().Memory)
-	t.Weight = srv.Weight()
-	return t
+	target := TargetOf(server.Service(), server.Declared(), memory)
+	target.Weight = server.Weight()
+	return target
 }
 
-// targetWithPath is target, with the mark of the check path if the check has one.
-func (s *Set) targetWithPath(m *Monitor) (t checks.Target, err error) {
-	t = m.target()
-	if m.check.ViaService {
-		t.PathMark, err = s.Paths.Mark(m.path())
+// targetWithPath returns the target of the next run. If the check goes through IPVS, as client traffic does, the target
+// includes the firewall mark that steers its packets to the one server. Package checkpath maintains these marks.
+func (s *Set) targetWithPath(m *Monitor) (checks.Target, error) {
+	target := m.target()
+	if !m.check.ViaService {
+		return target, nil
 	}
-	return t, err
+
+	// Such a check is never shared, so the first server is the only one.
+	server := m.servers[0]
+	path := checkpath.PathTo(server.Service().Spec.ServiceKey, server.Declared().Destination)
+	mark, err := s.Paths.Mark(path)
+	target.PathMark = mark
+	return target, err
 }
 
-// targetAddr returns the address from which the reply to a check comes.
+// targetAddr returns the address of the host that replies to the check.
 func (m *Monitor) targetAddr() netip.Addr {
-	if m.check.ViaService { // it connects to the virtual address, but the server replies
+	if m.check.ViaService {
+		// The check connects to the virtual IP, but it is the real server that replies.
 		return m.addr().Addr()
 	}
 	return m.check.Target(m.addr()).Addr()
-}
-
-// path returns the check path of a monitor with ViaService, which is never shared.
-func (m *Monitor) path() checkpath.CheckPath {
-	srv := m.servers[0]
-	return checkpath.PathTo(srv.Service().Spec.ServiceKey, srv.Declared().Destination)
 }

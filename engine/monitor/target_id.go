@@ -3,6 +3,7 @@ package monitor
 import (
 	"crypto/rand"
 	"fmt"
+	"net/netip"
 	"os"
 	"sync"
 
@@ -11,39 +12,58 @@ import (
 	"luavs/engine/share"
 )
 
-// targetID returns the number by which all directors know what the monitor tests. Those of all versions must
-// agree on it, or each checks for itself.
+// targetID returns the number under which the directors of a cluster vote on this check. The text that is hashed must
+// stay the same across releases, or directors with different versions would no longer vote together.
 //
-// Secrets and code are no part of it, but of the fingerprint. A check that has secrets,
-// or that depends on more than an address, is told from others by its place in a virtual server.
+// The text contains neither secrets nor code, which the check's Fingerprint covers. A check that has secrets, or that
+// depends on more than an address, is identified by its position in its virtual server instead.
 func (m *Monitor) targetID() uint64 {
-	c, srv := m.check, m.servers[0]
-	id := secret.WithoutMarks(c.ID)
-	every, _ := c.Schedule.(model.Every)
-	name := fmt.Sprintf("%v %s %d %d %d %d %v %v", c.Target(m.addr()), id, every, c.Timeout, c.Limits.Rise, c.Limits.Fall, c.Limits.Causes, c.Degraded)
-	for i := range srv.Declared().Checks {
-		if &srv.Declared().Checks[i] == c && (!c.Shared || id != c.ID) {
-			name += fmt.Sprintf(" %v %v %d", srv.Service().Spec.ServiceKey, m.addr(), i)
-		}
+	check := m.check
+	publicID := secret.WithoutMarks(check.ID)
+	interval, _ := check.Schedule.(model.Every)
+	identity := fmt.Sprintf("%v %s %d %d %d %d %v %v", check.Target(m.addr()), publicID, interval, check.Timeout,
+		check.Limits.Rise, check.Limits.Fall, check.Limits.Causes, check.Degraded)
+
+	hasSecrets := publicID != check.ID
+	if hasSecrets || !check.Shared {
+		identity += m.declaredPosition()
 	}
-	if w := c.Gate.During; w != nil {
-		name += " during " + w.Name
+	if window := check.Gate.During; window != nil {
+		identity += " during " + window.Name
 	}
-	if w := c.Gate.Except; w != nil {
-		name += " except " + w.Name
+	if window := check.Gate.Except; window != nil {
+		identity += " except " + window.Name
 	}
-	if m.isLocal(nil) {
-		name += thisNetwork()
+
+	// A loopback address is a different server on each director. The director's other addresses are left out, because
+	// they mean the same server to all directors.
+	var noLocalAddrs map[netip.Addr]bool
+	if m.isLocal(noLocalAddrs) {
+		identity += networkNamespaceID()
 	}
-	return share.Hash(name)
+	return share.Hash(identity)
 }
 
-// thisNetwork returns a text that only daemons with the same loopback have in common.
-var thisNetwork = sync.OnceValue(func() string {
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+// declaredPosition returns the part of an identity that names the virtual server, the real server and the index among
+// that server's checks. It returns "" if the check was declared by a server that has since been removed.
+func (m *Monitor) declaredPosition() string {
+	server := m.servers[0]
+	declared := server.Declared().Checks
+	for i := range declared {
+		if &declared[i] == m.check {
+			return fmt.Sprintf(" %v %v %d", server.Service().Spec.ServiceKey, m.addr(), i)
+		}
+	}
+	return ""
+}
+
+// networkNamespaceID returns a string that is equal only for daemons that share a loopback interface. If /proc cannot
+// be read, the string is random, so that the daemon shares its local checks with nobody.
+var networkNamespaceID = sync.OnceValue(func() string {
+	bootID, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	namespace, _ := os.Readlink("/proc/self/ns/net")
-	if len(boot) == 0 || namespace == "" {
+	if len(bootID) == 0 || namespace == "" {
 		return rand.Text()
 	}
-	return string(boot) + namespace
+	return string(bootID) + namespace
 })

@@ -3,9 +3,6 @@ package monitor_test
 import (
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
-
 	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/monitor"
@@ -13,19 +10,29 @@ import (
 	"luavs/ipvs"
 )
 
-func TestACheckKnowsItsServer(t *testing.T) {
-	s := model.Server{Name: "web1", Destination: tabletest.Dest("2=3")}
+func TestATargetDescribesTheRealAndTheVirtualServer(t *testing.T) {
+	server := model.Server{Name: "web1", Destination: ipvs.Destination{Addr: tabletest.RIP(2), Weight: 3}}
+	common := checks.Target{Addr: tabletest.RIP(2), Name: "web1", Weight: 3, Memory: "remembered"}
+
+	withVIP := common
+	withVIP.Service = "tcp 10.0.0.1:80"
+	withVIP.VIP = tabletest.VIP(1).Addr
+
+	withMark := common
+	withMark.Service = "fwmark 5 inet"
+	withMark.FWMark = 5
+
 	tests := []struct {
 		key  ipvs.ServiceKey
 		want checks.Target
 	}{
-		{tabletest.VIP(1), checks.Target{Addr: tabletest.RIP(2), Name: "web1", Weight: 3, Service: "tcp 10.0.0.1:80", VIP: tabletest.VIP(1).Addr, Memory: "m"}},
-		{ipvs.MarkKey(5, ipvs.INET), checks.Target{Addr: tabletest.RIP(2), Name: "web1", Weight: 3, Service: "fwmark 5 inet", FWMark: 5, Memory: "m"}},
+		{tabletest.VIP(1), withVIP},
+		{ipvs.MarkKey(5, ipvs.INET), withMark},
 	}
 	for _, tt := range tests {
-		got := monitor.TargetOf(&model.Service{Spec: ipvs.Service{ServiceKey: tt.key}}, &s, "m")
-		if diff := cmp.Diff(tt.want, got, cmpopts.EquateComparable(tt.want.Addr)); diff != "" {
-			t.Errorf("%v (-want +got):\n%s", tt.key, diff)
+		service := model.Service{Spec: ipvs.Service{ServiceKey: tt.key}}
+		if got := monitor.TargetOf(&service, &server, "remembered"); got != tt.want {
+			t.Errorf("%v: got %+v, want %+v", tt.key, got, tt.want)
 		}
 	}
 }

@@ -5,53 +5,64 @@ import (
 	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/schedule"
 )
 
-// next returns when the check is due again after a result. Fast and Slow count from the start of the
-// last run, and do not shift the schedule.
-func (m *Monitor) next(now time.Time) time.Time {
-	if limit := m.check.ReportTimeout(); limit > 0 {
-		return now.Add(limit)
+func (m *Monitor) schedule() schedule.Runs {
+	return schedule.Runs{Schedule: m.check.Schedule, Phase: m.phase}
+}
+
+// hasInterval reports whether the check runs at a fixed interval, as opposed to times of day.
+func (m *Monitor) hasInterval() bool {
+	_, ok := m.check.Schedule.(model.Every)
+	return ok
+}
+
+// advanceSchedule returns when the check is due again after a result. The zero time means never.
+//
+// A check may have a Fast interval for the time in which results contradict its state, and a Slow one for the time in
+// which it is down. Both count from the start of the last run, and neither shifts the regular schedule.
+func (m *Monitor) advanceSchedule(now time.Time) time.Time {
+	if m.isPassive() {
+		return now.Add(m.check.ReportTimeout())
 	}
-	switch {
-	case m.scheduledAt.IsZero():
-		m.scheduledAt, m.isSecond = m.inBatch(m.schedule().Second(now)), true
-	case m.scheduledAt.After(now):
-	case m.isSecond:
-		m.scheduledAt, m.isSecond = m.inBatch(m.schedule().Third(m.scheduledAt, now)), false
-	default:
-		m.scheduledAt = m.schedule().Next(m.scheduledAt, now)
+	m.advanceRegularSchedule(now)
+
+	if m.isDeciding() {
+		if m.check.Fast <= 0 {
+			return m.scheduledAt
+		}
+		fast := schedule.Latest(m.startedAt().Add(m.check.Fast), now)
+		return schedule.Earliest(m.scheduledAt, fast)
 	}
-	switch {
-	case m.isDeciding() && m.check.Fast > 0:
-		return schedule.Earliest(m.scheduledAt, schedule.Latest(m.started().Add(m.check.Fast), now))
-	case m.isDeciding():
-		return m.scheduledAt
-	case m.health.State == health.StateDown && m.check.Slow > 0:
-		return schedule.Latest(m.started().Add(m.check.Slow).Add(m.jitter()), now)
-	case m.scheduledAt.IsZero():
-		return m.scheduledAt
+	if m.health.State == health.StateDown && m.check.Slow > 0 {
+		slow := m.startedAt().Add(m.check.Slow + m.jitter())
+		return schedule.Latest(slow, now)
+	}
+	if m.scheduledAt.IsZero() {
+		return time.Time{}
 	}
 	return m.scheduledAt.Add(m.jitter())
 }
 
-// A policy of medium size starts its checks in long steps. Fewer checks would hardly share a wake-up. More fill the
-// usual steps well enough, and would only delay each other in long ones.
-const (
-	leastForLongSteps = 100
-	mostForLongSteps  = 1000
-)
-
-// inBatch returns the time of a run whose phase the later runs keep.
-func (m *Monitor) inBatch(due time.Time) time.Time {
-	if n := len(m.generation.set.all); n < leastForLongSteps || n > mostForLongSteps {
-		return due
+// advanceRegularSchedule moves scheduledAt to the first regular run after now.
+func (m *Monitor) advanceRegularSchedule(now time.Time) {
+	switch {
+	case m.scheduledAt.IsZero():
+		m.scheduledAt = m.schedule().Second(now)
+		m.isBeforeThirdRun = true
+	case m.scheduledAt.After(now):
+		// The run was an extra one, and the regular run is still to come.
+	case m.isBeforeThirdRun:
+		m.scheduledAt = m.schedule().Third(m.scheduledAt, now)
+		m.isBeforeThirdRun = false
+	default:
+		m.scheduledAt = m.schedule().Next(m.scheduledAt, now)
 	}
-	return m.schedule().OnLongStep(due)
 }
 
-// jitter returns the random delay of the next run.
+// jitter returns a random delay for the next run.
 func (m *Monitor) jitter() time.Duration {
 	if m.check.Jitter == 0 {
 		return 0
@@ -59,11 +70,15 @@ func (m *Monitor) jitter() time.Duration {
 	return rand.N(m.check.Jitter)
 }
 
-// slowRecheck is the delay from which a failure that has not reached fall yet is worth reporting.
+// slowRecheck is the delay of the next run above which a failure is worth reporting before it has taken the check down.
 const slowRecheck = 2 * time.Minute
 
-// IsFallingSlowly reports whether the check is up despite a failure, and does not run again soon.
+// IsFallingSlowly reports whether the check is still up after a failure, and will not run again soon.
 func (m *Monitor) IsFallingSlowly() bool {
-	hasFailed := m.IsFalling() && m.health.Streak > 0 && m.answered
-	return hasFailed && m.due.Taken() && m.generation.set.Queue.When(m).Sub(m.at) > slowRecheck
+	hasFailed := m.hasResult && m.IsFalling() && m.health.Streak > 0
+	if !hasFailed || !m.isQueued() {
+		return false
+	}
+	due := m.set().Queue.When(m)
+	return due.Sub(m.endedAt) > slowRecheck
 }

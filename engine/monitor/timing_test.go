@@ -8,110 +8,135 @@ import (
 
 	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/schedule"
 )
 
-func TestNextRunOfAMonitor(t *testing.T) {
-	const every, fast, slow = 10 * time.Second, time.Second, time.Minute
-	steady, deciding := health.Health{State: health.StateUp}, health.Health{State: health.StateUp, Progress: 1}
-	down, rising := health.Health{State: health.StateDown}, health.Health{State: health.StateDown, Progress: 1}
-	for _, tt := range []struct {
+func TestTheStateOfACheckChoosesItsNextRun(t *testing.T) {
+	const (
+		every = 10 * time.Second
+		fast  = time.Second
+		slow  = time.Minute
+		quick = 100 * time.Millisecond
+	)
+	up := health.Health{State: health.StateUp}
+	falling := health.Health{State: health.StateUp, Progress: 1}
+	down := health.Health{State: health.StateDown}
+	rising := health.Health{State: health.StateDown, Progress: 1}
+	fastAndSlow := model.Check{Fast: fast, Slow: slow}
+
+	// Each run is due at noon and starts on time. The next one is expected so long after noon.
+	tests := []struct {
 		name   string
 		check  model.Check
 		health health.Health
-		took   time.Duration // of the run that started at noon, when it was due
-		want   time.Duration // after noon
+		took   time.Duration
+		want   time.Duration
 	}{
-		{"up: by the schedule", model.Check{Fast: fast, Slow: slow}, steady, time.Second, every},
-		{"failing: Fast after the start of the run", model.Check{Fast: fast, Slow: slow}, deciding, 100 * time.Millisecond, fast},
-		{"failing: not before the end of the run", model.Check{Fast: fast, Slow: slow}, deciding, 5 * time.Second, 5 * time.Second},
-		{"failing: not later than by the schedule", model.Check{Fast: 11 * time.Second}, deciding, time.Second, every},
-		{"failing, without Fast", model.Check{Slow: slow}, deciding, time.Second, every},
-		{"down: Slow", model.Check{Fast: fast, Slow: slow}, down, time.Second, slow},
-		{"down, without Slow", model.Check{Fast: fast}, down, time.Second, every},
-		{"rising: Fast", model.Check{Fast: fast, Slow: slow}, rising, 100 * time.Millisecond, fast},
-		{"rising, without Fast", model.Check{Slow: slow}, rising, time.Second, every},
-		{"down, with Slow shorter than the interval", model.Check{Slow: fast}, down, 100 * time.Millisecond, fast},
-		{"a run longer than the interval", model.Check{}, steady, 25 * time.Second, 30 * time.Second},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			tt.check.Schedule = model.Every(every)
-			m := &Monitor{check: &tt.check, health: tt.health, took: tt.took, at: noon.Add(tt.took), scheduledAt: noon, phase: schedule.Phase("x")}
-			if got := m.next(noon.Add(tt.took)).Sub(noon); got != tt.want {
-				t.Errorf("got %v after it started, want %v", got, tt.want)
-			}
-		})
+		{"up follows the schedule", fastAndSlow, up, quick, every},
+		{"up skips the runs that a long run has missed", model.Check{}, up, 25 * time.Second, 3 * every},
+		{"falling counts Fast from the start of the run", fastAndSlow, falling, quick, fast},
+		{"falling waits for the end of the run", fastAndSlow, falling, 5 * time.Second, 5 * time.Second},
+		{"falling is never later than the schedule", model.Check{Fast: 2 * every}, falling, quick, every},
+		{"falling without Fast follows the schedule", model.Check{Slow: slow}, falling, quick, every},
+		{"down uses Slow", fastAndSlow, down, quick, slow},
+		{"down uses a Slow that is shorter than the interval", model.Check{Slow: fast}, down, quick, fast},
+		{"down without Slow follows the schedule", model.Check{Fast: fast}, down, quick, every},
+		{"rising uses Fast", fastAndSlow, rising, quick, fast},
+		{"rising without Fast follows the schedule", model.Check{Slow: slow}, rising, quick, every},
+	}
+	for _, tt := range tests {
+		tt.check.Schedule = model.Every(every)
+		endedAt := noon.Add(tt.took)
+		m := &Monitor{check: &tt.check, health: tt.health, took: tt.took, endedAt: endedAt, scheduledAt: noon}
+
+		got := m.advanceSchedule(endedAt).Sub(noon)
+
+		if got != tt.want {
+			t.Errorf("%s: the next run is after %v, want %v", tt.name, got, tt.want)
+		}
 	}
 }
 
 func TestJitterStaysBelowItsLimitAndDoesNotAddUp(t *testing.T) {
-	const every, jitter = 10 * time.Second, 3 * time.Second
-	m := &Monitor{check: &model.Check{Schedule: model.Every(every), Jitter: jitter}, health: health.Health{State: health.StateUp}, scheduledAt: noon, phase: schedule.Phase("x")}
-	latest := time.Duration(0)
-	for i := range 1000 {
-		due := noon.Add(time.Duration(i+1) * every)
-		late := m.next(due.Add(time.Millisecond - every)).Sub(due)
-		if late < 0 || late >= jitter {
-			t.Fatalf("run %d is %v late, want less than %v", i, late, jitter)
-		}
-		latest = max(latest, late)
+	check := model.Check{Schedule: model.Every(10 * time.Second), Jitter: 3 * time.Second}
+	m := &Monitor{check: &check, health: health.Health{State: health.StateUp}, scheduledAt: noon}
+
+	var delays []time.Duration
+	scheduled := noon
+	for range 1000 {
+		due := m.advanceSchedule(scheduled)
+		scheduled = scheduled.Add(10 * time.Second)
+		delays = append(delays, due.Sub(scheduled))
 	}
-	if latest < jitter/2 {
-		t.Errorf("the latest of 1000 runs was only %v late", latest)
+
+	if got := slices.Min(delays); got < 0 {
+		t.Errorf("the shortest delay is %v, want no early run", got)
 	}
-	m.check.Slow, m.health = time.Minute, health.Health{State: health.StateDown}
-	m.at = noon.Add(time.Hour)
-	if late := m.next(noon.Add(time.Hour)).Sub(noon.Add(time.Hour + time.Minute)); late < 0 || late >= jitter {
-		t.Errorf("a slow run is %v late, want less than %v", late, jitter)
+	if got := slices.Max(delays); got < check.Jitter/2 || got >= check.Jitter {
+		t.Errorf("the longest delay is %v, want it just below %v", got, check.Jitter)
 	}
 }
 
-func TestAPolicyOfMediumSizeStartsItsChecksInLongSteps(t *testing.T) {
-	for _, tt := range []struct {
-		checks int
-		every  time.Duration
-		step   time.Duration // the shortest time between two batches
-	}{
-		{leastForLongSteps - 1, time.Second, 20 * time.Millisecond},
-		{leastForLongSteps, time.Second, 50 * time.Millisecond},
-		{mostForLongSteps, time.Second, 50 * time.Millisecond},
-		{mostForLongSteps + 1, time.Second, 20 * time.Millisecond},
-		{leastForLongSteps, 10 * time.Second, 50 * time.Millisecond},
-		{leastForLongSteps, 100 * time.Millisecond, 5 * time.Millisecond},
-		{leastForLongSteps, time.Minute, 240 * time.Millisecond},
-	} {
-		t.Run(fmt.Sprintf("%d every %v", tt.checks, tt.every), func(t *testing.T) {
-			check := tcpCheck(0)
-			check.Schedule = model.Every(tt.every)
-			servers := map[*fakeServer][]*Monitor{}
-			for i := range tt.checks {
-				servers[serverOf(destAt(fmt.Sprintf("192.168.%d.%d", i/250, i%250+1)), check)] = nil
-			}
-			s, _ := newSet(nil)
-			s.load(model.Config{}, servers)
+func TestJitterAlsoDelaysTheRunsOfACheckThatIsDown(t *testing.T) {
+	check := model.Check{Schedule: model.Every(10 * time.Second), Slow: time.Minute, Jitter: 3 * time.Second}
+	m := &Monitor{check: &check, health: health.Health{State: health.StateDown}, scheduledAt: noon, endedAt: noon}
 
-			var phases []time.Duration
-			for _, m := range s.all {
-				third := m.next(m.next(noon))
-				fourth := m.next(third)
-				if fourth.Sub(third) != tt.every {
-					t.Fatalf("two runs are %v apart", fourth.Sub(third))
-				}
-				phases = append(phases, fourth.Sub(noon)%tt.every)
+	delay := m.advanceSchedule(noon).Sub(noon.Add(check.Slow))
+
+	if delay < 0 || delay >= check.Jitter {
+		t.Errorf("the run is delayed by %v, want from 0 to %v", delay, check.Jitter)
+	}
+}
+
+func TestOnlyTheIntervalDeterminesTheTimeBetweenBatches(t *testing.T) {
+	tests := []struct {
+		servers int
+		every   time.Duration
+		want    time.Duration
+	}{
+		{30, time.Second, 50 * time.Millisecond},
+		{300, time.Second, 50 * time.Millisecond},
+		{3000, time.Second, 50 * time.Millisecond},
+		{300, 100 * time.Millisecond, 5 * time.Millisecond},
+		{300, 10 * time.Second, 50 * time.Millisecond},
+		{300, time.Minute, 240 * time.Millisecond},
+	}
+	for _, tt := range tests {
+		t.Run(fmt.Sprintf("%d every %v", tt.servers, tt.every), func(t *testing.T) {
+			check := tcpCheck()
+			check.Schedule = model.Every(tt.every)
+			var servers []*fakeServer
+			for i := range tt.servers {
+				servers = append(servers, newServer(fmt.Sprintf("192.168.%d.%d", i/250, i%250+1), check))
 			}
-			if got := shortestGap(phases); got != tt.step {
-				t.Errorf("batches are %v apart, want %v", got, tt.step)
+			loop := newLoop()
+			loop.load(model.Config{}, servers...)
+
+			// A check reaches its final position in the interval with its third run.
+			var positions []time.Duration
+			for _, m := range loop.set.all {
+				second := m.advanceSchedule(noon)
+				third := m.advanceSchedule(second)
+				fourth := m.advanceSchedule(third)
+				if got := fourth.Sub(third); got != tt.every {
+					t.Fatalf("two runs are %v apart, want %v", got, tt.every)
+				}
+				positions = append(positions, third.Sub(noon)%tt.every)
+			}
+
+			if got := shortestGap(positions); got != tt.want {
+				t.Errorf("batches are %v apart, want %v", got, tt.want)
 			}
 		})
 	}
 }
 
-// shortestGap returns the least difference between two different times.
-func shortestGap(times []time.Duration) time.Duration {
-	times = slices.Compact(slices.Sorted(slices.Values(times)))
+// shortestGap returns the smallest difference between two unequal positions. It reorders its argument.
+func shortestGap(positions []time.Duration) time.Duration {
+	slices.Sort(positions)
+	positions = slices.Compact(positions)
 	var gaps []time.Duration
-	for i, later := range times[1:] {
-		gaps = append(gaps, later-times[i])
+	for i := 1; i < len(positions); i++ {
+		gaps = append(gaps, positions[i]-positions[i-1])
 	}
 	return slices.Min(gaps)
 }

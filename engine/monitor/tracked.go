@@ -10,45 +10,59 @@ import (
 	"luavs/engine/model"
 )
 
-// stuckAfter is how long after its timeout a run of a tracked check is abandoned. It is longer than a
-// program has between SIGTERM and SIGKILL.
-const stuckAfter = 3 * time.Second
+// A tracked check monitors the director itself instead of a real server, for example to decide whether the director may
+// hold a virtual IP. See [model.Track].
 
-// AsTracked returns a result as it counts for a tracked check. One that could not run says nothing about
-// a server, but it is a failure of the director.
-func AsTracked(r checks.Result) checks.Result {
-	if r.Outcome == checks.Unknown {
-		r.Outcome = checks.Fail
+// stuckGrace is how long after its timeout a run of a tracked check is abandoned. It is longer than the time that an
+// external program gets between SIGTERM and SIGKILL.
+const stuckGrace = 3 * time.Second
+
+// AsTracked returns a result as it counts for a tracked check. A check that could not run says nothing about a real
+// server, but it does show that something is wrong with the director, so an unknown outcome becomes a failure.
+func AsTracked(result checks.Result) checks.Result {
+	if result.Outcome == checks.Unknown {
+		result.Outcome = checks.Fail
 	}
-	return r
+	return result
 }
 
-// stuckRuns has the monitors whose last run was abandoned, and has not returned yet. A read from a file
-// system that hangs cannot be interrupted. Any goroutine may use it.
+// stuckRuns holds the monitors whose last run was abandoned and has not returned yet. That can happen because a read
+// from a hanging file system cannot be interrupted. It is safe for concurrent use.
 type stuckRuns struct{ monitors sync.Map }
 
-// run is RunCheck. For a tracked check it returns even if the probe does not, and fails without starting
-// another run until the probe has.
-func (s *stuckRuns) run(ctx context.Context, m *Monitor, c *model.Check, t checks.Target) checks.Result {
-	if !c.Tracked {
-		return RunCheck(ctx, c, t)
+// run is like [RunCheck], but for a tracked check it returns a failure even if the probe never returns. Until that
+// probe has returned, further runs fail without starting, so that blocked goroutines do not pile up.
+func (s *stuckRuns) run(ctx context.Context, m *Monitor, check *model.Check, target checks.Target) checks.Result {
+	if !check.Tracked {
+		return RunCheck(ctx, check, target)
 	}
-	stuck := checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: fmt.Sprintf("no answer within %v (the check is stuck)", c.Timeout)}
 	if _, isStuck := s.monitors.Load(m); isStuck {
-		return stuck
+		return stuckResult(check)
 	}
+
 	ended := make(chan checks.Result, 1)
-	go func() { ended <- RunCheck(ctx, c, t) }()
+	go func() { ended <- RunCheck(ctx, check, target) }()
+	limit := check.Timeout + stuckGrace
 	select {
-	case r := <-ended:
-		return r
-	case <-time.After(c.Timeout + stuckAfter):
+	case result := <-ended:
+		return result
+	case <-time.After(limit):
 	}
+
 	s.monitors.Store(m, true)
 	go func() {
 		<-ended
 		s.monitors.Delete(m)
 	}()
-	stuck.Took = c.Timeout + stuckAfter
-	return stuck
+	result := stuckResult(check)
+	result.Took = limit
+	return result
+}
+
+func stuckResult(check *model.Check) checks.Result {
+	return checks.Result{
+		Outcome: checks.Fail,
+		Cause:   checks.Timeout,
+		Reason:  fmt.Sprintf("no answer within %v (the check is stuck)", check.Timeout),
+	}
 }

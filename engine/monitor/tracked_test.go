@@ -10,44 +10,57 @@ import (
 	"luavs/engine/model"
 )
 
-func TestTrackedChecksAreLocal(t *testing.T) {
-	tracked := tcpCheck(0)
-	tracked.Tracked = true
-	track, srv := serverOf(destAt("192.168.0.1"), tracked), serverOf(destAt("192.168.0.1"), tcpCheck(0))
-	servers := map[*fakeServer][]*Monitor{track: nil, srv: nil}
-	s, _ := newSet(nil)
-	s.load(model.Config{}, servers)
-	m := servers[track][0]
-	if m == servers[srv][0] {
-		t.Error("a track shares its monitor with a server")
+func trackedCheck(probe checks.Check) model.Check {
+	check := sharedCheck(probe)
+	check.Tracked = true
+	return check
+}
+
+func TestATrackedCheckIsNeitherSharedNorRemote(t *testing.T) {
+	tracked := newServer("192.168.0.1", trackedCheck(checks.TCP{}))
+	ordinary := newServer("192.168.0.1", tcpCheck())
+
+	newLoop().load(model.Config{}, tracked, ordinary)
+
+	m := tracked.monitors[0]
+	if m == ordinary.monitors[0] {
+		t.Error("the tracked check shares its monitor with a real server, want its own")
 	}
-	if !m.local || !m.staysOnDirector() {
-		t.Error("a tracked check counts for isolation, or is voted on")
+	if !m.local {
+		t.Error("the tracked check counts as evidence about the network, want it local")
+	}
+	if !m.isLocalByKind() {
+		t.Error("a cluster would vote on the tracked check, want it local")
 	}
 }
 
 func TestAStuckTrackedCheckFailsAndDoesNotPileUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var runs atomic.Int32
-		release := make(chan struct{})
-		c := tcpCheck(0)
-		c.Tracked = true
-		c.Probe = checks.Func(func(context.Context, checks.Target) checks.Result {
-			runs.Add(1)
-			<-release
-			return checks.Result{Outcome: checks.Pass}
-		})
+		var started atomic.Int32
+		unblock := make(chan struct{})
+		check := trackedCheck(checks.Func(func(context.Context, checks.Target) checks.Result {
+			started.Add(1)
+			<-unblock
+			return passed
+		}))
 		var stuck stuckRuns
 		m := &Monitor{}
+
 		for range 3 {
-			if r := stuck.run(t.Context(), m, &c, checks.Target{}); r.Outcome != checks.Fail || runs.Load() != 1 {
-				t.Errorf("got %+v after %d runs, want a failure after one", r, runs.Load())
+			result := stuck.run(t.Context(), m, &check, checks.Target{})
+			if result.Outcome != checks.Fail {
+				t.Errorf("got %+v while the probe is stuck, want a failure", result)
 			}
 		}
-		close(release)
+		if got := started.Load(); got != 1 {
+			t.Errorf("the probe was started %d times, want 1", got)
+		}
+
+		close(unblock)
 		synctest.Wait()
-		if r := stuck.run(t.Context(), m, &c, checks.Target{}); r.Outcome != checks.Pass {
-			t.Errorf("got %+v once the probe has returned", r)
+		result := stuck.run(t.Context(), m, &check, checks.Target{})
+		if result.Outcome != checks.Pass {
+			t.Errorf("got %+v after the probe has returned, want a pass", result)
 		}
 	})
 }

@@ -10,257 +10,224 @@ import (
 	"luavs/engine/share"
 )
 
-// voting is what a monitor has beside its own health while directors share their checks.
+// In a cluster, a few directors run each check and vote on its state. Package share counts the votes, and the outcome
+// is called the verdict. This file applies verdicts to monitors, and own_vote.go casts the votes of this director.
+
+// voting is the additional state of a monitor in a cluster.
 type voting struct {
+	// target represents the check in package share.
 	target *share.Target
-	own    *share.Vote // nil: it has no result that supports its health
 
-	// agreed takes the place of its health. When the votes stop deciding, it stays until the check itself has
-	// come to a verdict.
-	agreed  *share.Vote
-	decided bool
+	// ownVote is the vote of this director. It is nil while no result supports the monitor's health.
+	ownVote *share.Vote
 
-	spared  bool // other directors run the check
-	resting bool // so it is not due
-	silent  bool // it got no reply, and has not recovered from that
-	behind  bool // a verdict came before its servers were ready
+	// verdict overrides the monitor's health unless it is nil. If the cluster no longer has a verdict, the last one
+	// stays until a result of this director can replace it.
+	verdict *share.Vote
 
-	outvoted bool // a result has contradicted agreed, or was an error
+	// isDecided is true while the cluster has a verdict.
+	isDecided bool
 
-	inquiry *inquiry // nil: nobody is waiting for a new verdict
+	// isSpared is true if enough other directors run the check, so that this one need not.
+	isSpared bool
+
+	// isResting is true once this director has stopped running the check because it is spared.
+	isResting bool
+
+	// isSilent is true if a run got no reply and the check has not recovered since.
+	isSilent bool
+
+	// hasPendingVerdict is true if a verdict arrived before any of the monitor's servers was ready for it.
+	hasPendingVerdict bool
+
+	// isOutvoted is true if the last result contradicted the verdict or was an error.
+	isOutvoted bool
+
+	// inquiry is nil unless a caller of [Monitor.RunNow] is waiting for a fresh verdict.
+	inquiry *inquiry
 }
 
-// An inquiry is a request for a verdict by new runs. The check does not rest until it is answered.
-type inquiry struct {
-	since   time.Time
-	dissent int // results since then that did not pass, although the votes say up
-}
+// restInterval is how far ahead a resting monitor is scheduled. It cannot leave the queue, because a monitor that is
+// not in the queue is taken to be running.
+const restInterval = 24 * time.Hour
 
-// voteLag is the time that a command is given to reach the other directors, and their votes to come back.
-const voteLag = 5 * time.Second
-
-// rest is when a resting monitor is due. It stays in the queue, because one that is not there is running.
-const rest = 24 * time.Hour
-
-// UseGroup shares the checks with other directors. Nil ends that, and the verdicts stay.
-func (s *Set) UseGroup(g *share.Group) {
+// UseGroup shares the checks with the other directors of a group. A nil group ends the sharing, and each monitor then
+// continues from its last verdict.
+func (s *Set) UseGroup(group *share.Group) {
 	s.voter = nil
-	if g != nil {
-		s.voter = g.NewVoter()
+	if group != nil {
+		s.voter = group.NewVoter()
 	}
 	for _, m := range s.all {
-		s.updateTarget(m, time.Now())
+		s.updateVoting(m, time.Now())
 	}
 }
 
-// Voted returns a channel that receives when there are verdicts to collect.
+// Voted returns a channel that receives a value when [Set.CollectVerdicts] has verdicts to apply.
 func (s *Set) Voted() <-chan struct{} { return s.voter.Ready() }
 
-// CollectVerdicts handles the verdicts of the directors.
+// CollectVerdicts applies the verdicts that have changed.
 func (s *Set) CollectVerdicts() {
 	now := time.Now()
-	for _, t := range s.voter.Changed() {
-		if m := t.Owner.(*Monitor); m.sharedTarget() == t {
-			s.followVerdict(m, now)
+	for _, target := range s.voter.Changed() {
+		// A reload may have given the monitor another target since the verdict changed.
+		m := target.Owner.(*Monitor)
+		if m.votingTarget() == target {
+			s.applyVerdict(m, now)
 		}
 	}
 }
 
-func (m *Monitor) sharedTarget() *share.Target {
+// votingTarget returns nil if no cluster votes on the check.
+func (m *Monitor) votingTarget() *share.Target {
 	if m.voting == nil {
 		return nil
 	}
 	return m.voting.target
 }
 
-func (m *Monitor) agreed() *share.Vote {
-	if m.voting == nil {
-		return nil
-	}
-	return m.voting.agreed
-}
+// isResting reports whether this director currently leaves the check to the others.
+func (m *Monitor) isResting() bool { return m.voting != nil && m.voting.isResting }
 
-// updateTarget gives a monitor the target that it has by its declaration, or none.
-func (s *Set) updateTarget(m *Monitor, now time.Time) {
-	id, wanted := uint64(0), s.voter != nil && !m.stopped && !m.check.Private && !m.staysOnDirector()
-	if wanted {
+// updateVoting makes a monitor join, leave or change its vote, according to the current declaration of its check.
+func (s *Set) updateVoting(m *Monitor, now time.Time) {
+	shouldVote := s.voter != nil && !m.stopped && !m.check.Private && !m.isLocalByKind()
+	var id uint64
+	if shouldVote {
 		id = m.targetID()
 	}
-	if old := m.sharedTarget(); old != nil && (old.ID() != id || old.Fingerprint() != m.check.Fingerprint) {
+
+	if old := m.votingTarget(); old != nil {
+		isUnchanged := old.ID() == id && old.Fingerprint() == m.check.Fingerprint
+		if isUnchanged {
+			return
+		}
 		old.Remove()
-		s.goOnFrom(m, m.agreed(), now)
+		s.resumeFromVerdict(m, m.verdict(), now)
 		m.voting = nil
 	}
-	if wanted && m.voting == nil {
-		m.voting = &voting{target: s.voter.AddWithFingerprint(id, m.check.Fingerprint, m.targetAddr(), m)}
+	if shouldVote {
+		target := s.voter.AddWithFingerprint(id, m.check.Fingerprint, m.targetAddr(), m)
+		m.voting = &voting{target: target}
 	}
 }
 
-// goOnFrom has a monitor run soon, and start from a verdict if there is one.
-func (s *Set) goOnFrom(m *Monitor, agreed *share.Vote, now time.Time) {
-	if agreed != nil && agreed.State() != m.health.State {
-		s.adopt(m, agreed)
+// resumeFromVerdict makes a monitor that has left a vote run soon. Until then it has the state of the last verdict,
+// which may be nil.
+func (s *Set) resumeFromVerdict(m *Monitor, verdict *share.Vote, now time.Time) {
+	if verdict != nil && verdict.State() != m.health.State {
+		s.adoptVerdict(m, verdict)
 	}
 	s.wake(m, now)
 }
 
-func (s *Set) followVerdict(m *Monitor, now time.Time) {
-	v, next := m.voting, m.voting.target.Verdict()
-	v.behind = !m.ready()
-	if v.behind {
+// applyVerdict brings a monitor up to date with the cluster, and notifies the owner of a new verdict.
+func (s *Set) applyVerdict(m *Monitor, now time.Time) {
+	v := m.voting
+	latest := v.target.Verdict()
+	v.hasPendingVerdict = !m.hasReadyServer()
+	if v.hasPendingVerdict {
 		return
 	}
-	if v.resting && !next.Spared || v.decided && next.Vote == nil || next.Observer && v.own == nil {
+
+	if v.needsRun(latest) {
 		s.wake(m, now)
 	}
-	v.decided, v.spared = next.Vote != nil, next.Spared
-	if v.outvoted && next.Vote.State() != v.agreed.State() {
-		v.outvoted = false
-		m.cast()
+	v.isDecided = latest.Vote != nil
+	v.isSpared = latest.Spared
+	if v.isOutvoted && latest.Vote.State() != v.verdict.State() {
+		v.isOutvoted = false
+		m.publishVote()
 	}
-	if !v.decided || v.agreed != nil && *v.agreed == *next.Vote {
+	if !v.isDecided {
 		return
 	}
-	first := !m.answered
-	v.agreed, m.answered = next.Vote, true
-	if first || v.resting {
-		s.adopt(m, v.agreed)
-		m.at, m.took = now, 0
+	if v.verdict != nil && *v.verdict == *latest.Vote {
+		return
 	}
-	m.cast()
-	for _, srv := range m.servers {
-		s.owner.Checked(Checked{Server: srv, At: now, First: first, Counted: true})
+
+	isFirst := !m.hasResult
+	m.hasResult = true
+	v.verdict = latest.Vote
+	if isFirst || v.isResting {
+		// The monitor has no current result of its own, so the verdict takes the place of one.
+		s.adoptVerdict(m, v.verdict)
+		m.endedAt = now
+		m.took = 0
 	}
+	m.publishVote()
+	s.notifyOwner(m, Checked{At: now, First: isFirst, Counted: true})
 }
 
-// adopt makes a verdict the monitor's own health.
-func (s *Set) adopt(m *Monitor, agreed *share.Vote) {
-	m.health, m.last = health.Health{State: agreed.State()}, s.results.intern(resultOf(agreed))
-	m.outage, m.resultIgnored = nil, false
-	m.setAdvice(agreed.Advice)
+// needsRun reports whether a change in the cluster calls for a result from this director soon.
+func (v *voting) needsRun(latest share.Verdict) bool {
+	isNoLongerSpared := v.isResting && !latest.Spared
+	hasLostVerdict := v.isDecided && latest.Vote == nil
+	owesVote := latest.Observer && v.ownVote == nil
+	return isNoLongerSpared || hasLostVerdict || owesVote
 }
 
+// adoptVerdict makes a verdict the monitor's own health, result and advice.
+func (s *Set) adoptVerdict(m *Monitor, verdict *share.Vote) {
+	m.health = health.Health{State: verdict.State()}
+	m.last = s.results.intern(resultOf(verdict))
+	m.outage = nil
+	m.resultIgnored = false
+	m.setAdvice(verdict.Advice)
+}
+
+// wake makes a monitor run soon, unless it is running already. The runs of many monitors are spread as at startup.
 func (s *Set) wake(m *Monitor, now time.Time) {
 	if m.voting != nil {
-		m.voting.resting = false
+		m.voting.isResting = false
 	}
-	if m.due.Taken() {
-		s.Queue.Schedule(m, schedule.Earliest(s.Queue.When(m), m.schedule().First(now)))
+	if m.isQueued() {
+		soon := m.schedule().First(now)
+		s.Queue.Schedule(m, schedule.Earliest(s.Queue.When(m), soon))
 	}
 }
 
-// rests reports whether a run that is due is left to other directors. An isolated director runs all checks:
-// its share may just be the servers that are gone.
-func (s *Set) rests(m *Monitor, now time.Time) bool {
+// leaveToOtherDirectors skips a run that the cluster does not need, and reports whether it did. An isolated director
+// skips none, because any reply would end its isolation.
+func (s *Set) leaveToOtherDirectors(m *Monitor, now time.Time) bool {
 	v := m.voting
-	if v.behind {
-		s.followVerdict(m, now)
+	if v == nil {
+		return false
 	}
-	v.resting = v.spared && v.inquiry == nil && s.isolation.since.IsZero()
-	if v.resting {
-		s.adopt(m, v.agreed)
-		v.own, v.silent, v.outvoted, m.scheduledAt = nil, false, false, time.Time{}
-		m.cast()
-		s.Queue.Schedule(m, now.Add(rest))
+	if v.hasPendingVerdict {
+		s.applyVerdict(m, now)
 	}
-	return v.resting
+	v.isResting = v.isSpared && v.inquiry == nil && !s.isolation.isActive()
+	if !v.isResting {
+		return false
+	}
+
+	s.adoptVerdict(m, v.verdict)
+	v.ownVote = nil
+	v.isSilent = false
+	v.isOutvoted = false
+	m.publishVote()
+
+	m.scheduledAt = time.Time{}
+	s.Queue.Schedule(m, now.Add(restInterval))
+	return true
 }
 
-// vote updates the vote of a monitor after a result was counted.
-func (m *Monitor) vote(r checks.Result) {
-	v, down := m.voting, m.health.State == health.StateDown
-	v.silent = evidenceOf(r) == noReply || v.silent && down && r.Outcome != checks.Fail
+// resultOf returns the check result that a verdict stands for.
+func resultOf(verdict *share.Vote) checks.Result {
+	outcome := checks.Pass
 	switch {
-	case r.Outcome == checks.Unknown || m.resultIgnored || m.health.State == health.StateUnknown:
-		v.own = nil
-	case down == (r.Outcome == checks.Fail):
-		v.own = m.nextVote(r)
-		if !v.decided {
-			v.agreed = nil
-		}
+	case verdict.Down:
+		outcome = checks.Fail
+	case verdict.Degraded:
+		outcome = checks.Degraded
 	}
-	v.outvoted = v.decided && m.contradicts(v.agreed, r)
-	m.updateInquiry(r)
-	m.cast()
-}
-
-// updateInquiry ends the inquiry if a result answers it. Votes do not say how old they are. So those for up count
-// against this director's own results only when the others have had the runs and the time to change them.
-func (m *Monitor) updateInquiry(r checks.Result) {
-	v := m.voting
-	if v.inquiry == nil || m.rerun { // that run began too early
-		return
+	return checks.Result{
+		Outcome: outcome,
+		Standby: verdict.Standby,
+		Orphan:  verdict.Orphan,
+		Cause:   verdict.Cause,
+		Advice:  verdict.Advice,
+		Reason:  cmp.Or(verdict.Reason, "by the votes of other directors"),
 	}
-	isOpen := m.isDeciding() && !m.resultIgnored
-	if passed := r.Outcome == checks.Pass || r.Outcome == checks.Degraded; !passed && v.agreed.State() == health.StateUp {
-		v.inquiry.dissent++
-		isOpen = isOpen || v.inquiry.dissent <= m.check.Limits.Fall || m.at.Sub(v.inquiry.since) < voteLag
-	}
-	if !isOpen {
-		v.inquiry = nil
-	}
-}
-
-// contradicts reports whether a result is an error, or confirms a health that differs from the verdict. A
-// director that merely follows the others a moment later has no such result.
-func (m *Monitor) contradicts(agreed *share.Vote, r checks.Result) bool {
-	fails := r.Outcome == checks.Fail
-	return r.Outcome == checks.Unknown || fails != agreed.Down && m.health.State != agreed.State()
-}
-
-var plainPass = new(share.Vote)
-
-// nextVote returns the vote for a result. Another reason alone is not worth a write.
-func (m *Monitor) nextVote(r checks.Result) *share.Vote {
-	next := share.Vote{
-		Down: r.Outcome == checks.Fail, Degraded: r.Outcome == checks.Degraded, Standby: r.Standby, Orphan: r.Orphan,
-		Cause: r.Cause, Advice: m.ownAdvice(),
-	}
-	last := cmp.Or(m.voting.own, plainPass)
-	next.Reason = last.Reason
-	if next == *last {
-		return last
-	}
-	next.Reason = ""
-	if r.Outcome != checks.Pass {
-		next.Reason = m.last.Reason
-	}
-	return new(next)
-}
-
-func (m *Monitor) cast() {
-	v, reach := m.voting, share.Untested
-	switch {
-	case m.State() != health.StateUp:
-	case v.resting:
-		reach = share.Resting
-	case !v.silent:
-		reach = share.Replies
-	case v.decided && (m.health.State == health.StateDown || m.resultIgnored):
-		reach = share.Lost
-	default:
-		reach = share.Silent
-	}
-	v.target.Cast(v.own, reach)
-	v.target.SetStanding(v.standing())
-}
-
-func (v *voting) standing() share.Standing {
-	switch {
-	case v.resting:
-		return share.Unchecked
-	case v.outvoted:
-		return share.Outvoted
-	}
-	return share.Uncontested
-}
-
-func resultOf(v *share.Vote) checks.Result {
-	r := checks.Result{Outcome: checks.Pass, Standby: v.Standby, Orphan: v.Orphan, Cause: v.Cause, Advice: v.Advice, Reason: cmp.Or(v.Reason, "by the votes of other directors")}
-	if v.Down {
-		r.Outcome = checks.Fail
-	} else if v.Degraded {
-		r.Outcome = checks.Degraded
-	}
-	return r
 }

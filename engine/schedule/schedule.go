@@ -11,20 +11,17 @@ import (
 // checks everything at once nor anything late.
 const firstWindow = 2 * time.Second
 
-// Checks with the same interval start together, in steps of usualStep, or of a part of the interval
-// if that is less. This costs less, because the process wakes less often, and no check starts later for
-// it. Such a step is too short to matter for an even spread.
+// Checks with the same interval start together, in steps, because waking the process costs as much as several checks.
+// A run is moved back to its step, so no check starts later for it. See [step].
 const (
-	usualStep = 20 * time.Millisecond
-	stepPart  = 50
-	maxSteps  = 250 // in an interval of up to a minute: longer ones have longer steps
-)
+	usualStep = 50 * time.Millisecond
 
-// Long steps are for checks that the usual ones would leave in small batches: waking the process costs as much as
-// several checks.
-const (
-	longStep     = 50 * time.Millisecond
-	longStepPart = 20
+	// minSteps is the least number of steps in an interval. It keeps checks with a short interval evenly spread.
+	minSteps = 20
+
+	// maxSteps is the greatest number of steps in an interval of up to a minute. It keeps the batches of checks with a
+	// long interval from becoming small.
+	maxSteps = 250
 )
 
 // NextAfter returns the next time of a schedule after a run that was due at a time. No time of day comes
@@ -87,23 +84,29 @@ func (r Runs) Third(last, now time.Time) time.Time {
 	return r.Next(last, now)
 }
 
-// onStep returns the last step before t. Times that are whole intervals later are on steps as well.
-func onStep(t time.Time, interval time.Duration) time.Time {
-	return stepBefore(t, max(1, min(usualStep, interval/stepPart), min(interval, time.Minute)/maxSteps))
+// step returns the time between two batches of the checks with an interval. It depends on nothing else, so checks share
+// their wake-ups whichever policy declares them.
+func step(interval time.Duration) time.Duration {
+	shortest := min(interval, time.Minute) / maxSteps
+	longest := interval / minSteps
+	return max(time.Nanosecond, shortest, min(usualStep, longest))
 }
 
-// OnLongStep moves a run back to the last long step. It leaves a run alone whose usual steps are as long, or
-// that follows a cron line.
+// onStep returns the last step that is not after t.
+func onStep(t time.Time, interval time.Duration) time.Time {
+	sinceStep := time.Duration(t.UnixNano()) % step(interval)
+	return t.Add(-sinceStep)
+}
+
+// OnLongStep moves a run back to the last step. It does not move a run that follows a cron line.
+//
+// Deprecated: [Runs.Second] and [Runs.Third] already return times that are on a step.
 func (r Runs) OnLongStep(due time.Time) time.Time {
-	e, ok := r.Schedule.(model.Every)
-	if !ok || time.Duration(e)/maxSteps >= longStep {
+	interval, hasInterval := r.Schedule.(model.Every)
+	if !hasInterval {
 		return due
 	}
-	return stepBefore(due, max(1, min(longStep, time.Duration(e)/longStepPart)))
-}
-
-func stepBefore(t time.Time, step time.Duration) time.Time {
-	return t.Add(-time.Duration(t.UnixNano() % int64(step)))
+	return onStep(due, time.Duration(interval))
 }
 
 // Next returns when the next run is due after one that was due at last. Missed runs are skipped.

@@ -67,7 +67,7 @@ func TestSecondRunComesWithinOneInterval(t *testing.T) {
 
 func TestRunsFallTogether(t *testing.T) {
 	for interval, want := range map[time.Duration]int{
-		10 * time.Second: 500, time.Second: 50, 100 * time.Millisecond: 50, 20 * time.Nanosecond: 20,
+		time.Minute: 250, 10 * time.Second: 200, time.Second: 20, 100 * time.Millisecond: 20, 20 * time.Nanosecond: 20,
 	} {
 		times := map[time.Time]int{}
 		for i := range 10_000 {

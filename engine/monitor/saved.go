@@ -1,0 +1,73 @@
+package monitor
+
+import (
+	"slices"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/model"
+)
+
+// Kept returns the state of the check that is saved across restarts. A check that is down is restored as failed, so it
+// saves its latest failure, even if a later run has passed or was cancelled by the shutdown.
+func (m *Monitor) Kept() model.KeptCheck {
+	last := m.Result()
+	explanation := last
+	needsEarlierFailure := m.State() == health.StateDown && last.Outcome != checks.Fail
+	if needsEarlierFailure && m.earlierFailure != nil {
+		explanation = *m.earlierFailure
+	}
+	return model.KeptCheck{
+		ID:      m.check.ID,
+		State:   m.State(),
+		Streak:  m.health.Streak,
+		Lean:    m.health.Progress,
+		Advice:  m.Advice(),
+		Reason:  explanation.Reason,
+		Cause:   explanation.Cause,
+		Standby: explanation.Standby,
+		Orphan:  explanation.Orphan,
+		Memory:  last.Memory,
+		At:      m.endedAt,
+	}
+}
+
+// Restore gives a monitor the saved state of the same check, or else the given state. It does nothing once the monitor
+// has a result.
+func (m *Monitor) Restore(saved []model.KeptCheck, state health.State, reason string) {
+	if m.hasResult {
+		return
+	}
+	i := slices.IndexFunc(saved, func(kept model.KeptCheck) bool { return kept.ID == m.check.ID })
+	if i < 0 {
+		m.Assume(state, reason)
+		return
+	}
+
+	// The numbers come from a file, so they are clamped to their valid ranges.
+	kept := saved[i]
+	m.health = health.Health{
+		State:    kept.State,
+		Streak:   max(kept.Streak, 0),
+		Progress: min(max(kept.Lean, 0), health.FullProgress-1),
+	}
+	m.last = new(kept.Result())
+	m.endedAt = kept.At
+	m.setAdvice(kept.Advice)
+}
+
+// Assume sets the state of a monitor, and the reason that the status shows for it. It does nothing once the monitor has
+// a result.
+func (m *Monitor) Assume(state health.State, reason string) {
+	if !m.hasResult {
+		m.assumeHealth(health.Health{State: state}, reason)
+	}
+}
+
+// assumeHealth sets a health that no result supports. It copies the last result, which other monitors may share.
+func (m *Monitor) assumeHealth(assumed health.Health, reason string) {
+	result := m.Result()
+	result.Reason = reason
+	m.last = &result
+	m.health = assumed
+}
