@@ -7,94 +7,140 @@ import (
 	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/plan"
-	"luavs/ipvs"
 )
 
-// An Assessment answers the question "how is this server?" for everything that acts on servers or shows them.
-// Its parts are independent unless they say otherwise: a policy can keep a failed server serving.
+// An Assessment describes the condition of a real server. Everything that acts on servers or displays them reads it
+// instead of comparing states, because a server that is down has not necessarily failed. The fields are independent
+// unless they say otherwise: for example, a policy can keep sending clients to a failed server.
 type Assessment struct {
-	// Serving is true if it gets new clients. In a monitor, which has none, it is true if it would.
+	// Serving is true if the server gets new clients. A service that only monitors its servers has no clients, and
+	// there it is true if the server would get them.
 	Serving bool
 
-	// Dependable is true if it is serving, up, and not due to leave. Guards that keep enough servers in rotation
-	// count these.
+	// Dependable is true if the server is serving, is up, and is not about to be removed. The guards that keep enough
+	// servers in rotation count only dependable ones.
 	Dependable bool
 
-	// Failed is true if its checks or its registry have found it broken. That excludes a healthy standby, a replica that
-	// has only lost its primary, and a server that is down only because it has not passed yet.
+	// Failed is true if a health check or the server's registry has found it broken. It is false for a healthy
+	// standby, for a replica that has only lost its primary, and for a server that has not passed its first check yet.
 	Failed bool
 
-	// Standby is true if it is healthy, and gets no clients only because the policy does not need it or because it has
-	// another role than its checks require.
+	// Standby is true if the server is healthy, and gets no clients only because the policy does not need it or
+	// because it does not have the role that its checks require.
 	Standby bool
 
-	// Undecided is true while the policy has yet to see its state. Serving, Failed and Standby may then be wrong: a
-	// replica that only the policy recognises counts as failed.
+	// Undecided is true until the policy function has seen the server's current state. Serving, Failed and Standby
+	// may be wrong meanwhile: a replica that only the policy recognises counts as failed.
 	Undecided bool
 
-	Starting  bool // it is new or was resumed, and its checks have yet to pass or fail
-	Degraded  bool // it is up, but a check says that it is impaired
-	Unchecked bool // it has no checks, or one of them could not run, so its state proves nothing
-	Suspect   bool // passive health checks give it weight 0
+	// Starting is true if the server is new or was resumed, and its checks have yet to pass or fail.
+	Starting bool
 
-	KeptOut   bool  // it is drained or in maintenance
-	KeptOutBy Owner // of the mark that is in effect
+	// Degraded is true if the server is up, but a check reports that it is impaired.
+	Degraded bool
 
-	WorkedOnBy Owner // the same as KeptOutBy, because every mark is somebody's intention
+	// Unchecked is true if the server has no checks or one of them could not run, so that its state proves nothing.
+	Unchecked bool
+
+	// Suspect is true while passive health checks give the server weight 0. See [Observe].
+	Suspect bool
+
+	// KeptOut is true if the server is drained or in maintenance.
+	KeptOut bool
+
+	// KeptOutBy is the owner of the [Mark] that keeps the server out.
+	KeptOutBy Owner
+
+	// WorkedOnBy always equals KeptOutBy. It remains for programs written against earlier releases.
+	WorkedOnBy Owner
 }
 
 // A DownReason says why the health of a server is down.
 type DownReason uint8
 
-// The reasons.
 const (
-	NotYetUp    DownReason = iota // it starts as down; also the value for a server that is not down
-	CheckFailed                   // a check has failed since it was last up
-	OtherRole                     // all checks that fail say that it is a healthy standby
-	NoPrimary                     // they say that it is a replica that responds, but has lost its primary
+	// NotYetUp means that the server started as down and has not passed its checks yet. It is also the value for a
+	// server that is not down.
+	NotYetUp DownReason = iota
+
+	// CheckFailed means that a check has failed since the server was last up.
+	CheckFailed
+
+	// OtherRole means that every failing check has found a healthy standby.
+	OtherRole
+
+	// NoPrimary means that the checks have found a replica that responds, but has lost its primary.
+	NoPrimary
 )
 
-// Assess returns how the server with an address is. Of an address that is not among the servers, such as a sorry
-// server, it only knows whether it is serving.
+// Assess returns the condition of the server at addr. For an address that is not among v.Servers, such as that of a
+// sorry server, only Serving is set.
 func (v *ServiceView) Assess(addr netip.AddrPort) Assessment {
-	a := Assessment{Serving: v.IntendedWeight(addr) > 0}
-	if v.Rejected != nil {
-		a.Serving = plan.HasWeight(v.Rejected, addr)
-	}
+	a := Assessment{Serving: v.isServing(addr)}
 	srv := v.Server(addr)
 	if srv == nil {
 		return a
 	}
-	member, _ := plan.Find(v.Members, addr)
-	isUp, isDown := srv.State == health.StateUp, srv.Health == health.StateDown
-	isNamedStandby := plan.HasAddr(v.Standby, addr)
-	isUnused := !a.Serving && member.Weight == 0
-	isPassedOver := v.Settled && !v.Spec.IsMonitor() && (isNamedStandby || isUp && srv.Destination.Weight > 0)
 
-	a.KeptOut, a.KeptOutBy = srv.Mark.Kind != "", srv.Mark.Owner
-	a.WorkedOnBy = a.KeptOutBy
+	a.KeptOut = srv.Mark.Kind != ""
+	a.KeptOutBy = srv.Mark.Owner
+	a.WorkedOnBy = srv.Mark.Owner
+
+	member, _ := plan.Find(v.Members, addr)
+	isSelected := member.Weight > 0
+	isUnused := !a.Serving && !isSelected && !a.KeptOut
+	a.Dependable = a.Serving && isSelected && srv.State == health.StateUp && srv.Configured > 0
+	a.Standby = isUnused && (srv.WhyDown == OtherRole || v.couldSelect(srv))
+	a.Failed = srv.WhyDown == CheckFailed && !plan.HasAddr(v.Standby, addr)
+
+	hasBrokenCheck := srv.hasOutcome(checks.Unknown)
+	a.Unchecked = len(srv.Checks) == 0 || hasBrokenCheck
+	a.Degraded = srv.Health == health.StateUp && srv.hasOutcome(checks.Degraded)
+	a.Starting = srv.awaitsResults(a.Standby) && !a.KeptOut && !hasBrokenCheck
+
 	a.Suspect = plan.HasAddr(v.Suspects, addr)
-	a.Dependable = a.Serving && isUp && member.Weight > 0 && srv.Configured > 0
-	a.Failed = srv.WhyDown == CheckFailed && !isNamedStandby
-	a.Standby = isUnused && !a.KeptOut && (isPassedOver || srv.WhyDown == OtherRole)
-	a.Degraded = srv.Health == health.StateUp && srv.hasResult(checks.Degraded)
-	a.Unchecked = len(srv.Checks) == 0 || srv.hasResult(checks.Unknown)
-	hasNoVerdict := srv.State == health.StateUnknown || isDown && srv.WhyDown == NotYetUp || isDown && a.Standby && srv.Unconfirmed
-	a.Starting = hasNoVerdict && !a.KeptOut && !srv.hasResult(checks.Unknown)
 	a.Undecided = v.Deciding && !v.hasDecidedOn(srv)
 	return a
 }
 
-// hasDecidedOn reports whether the last decision knew the present state of a server. A policy function that fails
-// is not waited for.
-func (v *ServiceView) hasDecidedOn(srv *ServerView) bool {
-	return v.Settled && (v.Basis.Error != "" || v.Basis.LastGood.Choice(srv.Destination.Addr).State == srv.State)
+// isServing reports whether addr gets new clients. While the kernel rejects a change, its actual table counts instead
+// of the intended one.
+func (v *ServiceView) isServing(addr netip.AddrPort) bool {
+	if v.Rejected != nil {
+		return plan.HasWeight(v.Rejected, addr)
+	}
+	return v.IntendedWeight(addr) > 0
 }
 
-// IntendedWeight returns the weight that an address should have in the kernel now; 0 if it is not in rotation.
+// couldSelect reports whether the policy had srv available when it decided: the server is up and has a weight, or
+// the policy itself has named it a standby. If such a server gets no clients, that is on purpose.
+func (v *ServiceView) couldSelect(srv *ServerView) bool {
+	if !v.Settled || v.Spec.IsMonitor() {
+		return false
+	}
+	isAvailable := srv.State == health.StateUp && srv.Destination.Weight > 0
+	return isAvailable || plan.HasAddr(v.Standby, srv.Destination.Addr)
+}
+
+// hasDecidedOn reports whether the last decision saw the current state of srv. It is also true while the policy
+// function fails, so that callers do not wait for a decision that may never come.
+func (v *ServiceView) hasDecidedOn(srv *ServerView) bool {
+	if !v.Settled {
+		return false
+	}
+	if v.Basis.Error != "" {
+		return true
+	}
+	seen := v.Basis.LastGood.Choice(srv.Destination.Addr)
+	return seen.State == srv.State
+}
+
+// IntendedWeight returns the weight that addr should have in the kernel now, or 0 if it is not in rotation.
 func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
-	if at := slices.IndexFunc(v.Held, func(d ipvs.Destination) bool { return d.Addr == addr }); at >= 0 {
-		return v.Held[at].Weight
+	for _, held := range v.Held {
+		if held.Addr == addr {
+			return held.Weight
+		}
 	}
 	if plan.HasAddr(v.Suspects, addr) {
 		return 0
@@ -103,10 +149,23 @@ func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
 	return member.Weight
 }
 
-// hasResult reports whether the last run of one of its checks, or of its Combiner, had an outcome.
-func (v *ServerView) hasResult(o checks.Outcome) bool {
-	if v.Combined != nil && v.Combined.Outcome == o {
+// awaitsResults reports whether the checks have yet to show the server's condition since it was added or resumed.
+func (v *ServerView) awaitsResults(isStandby bool) bool {
+	if v.State == health.StateUnknown {
 		return true
 	}
-	return slices.ContainsFunc(v.Checks, func(c CheckView) bool { return !c.At.IsZero() && c.Last.Outcome == o })
+	// A standby may have been restarted while it was out of rotation, so results from before then prove nothing.
+	isUnconfirmedStandby := isStandby && v.Unconfirmed
+	return v.Health == health.StateDown && (v.WhyDown == NotYetUp || isUnconfirmedStandby)
+}
+
+// hasOutcome reports whether the last run of any of the server's checks, or of its [Combiner], ended with outcome.
+func (v *ServerView) hasOutcome(outcome checks.Outcome) bool {
+	if v.Combined != nil && v.Combined.Outcome == outcome {
+		return true
+	}
+	return slices.ContainsFunc(v.Checks, func(c CheckView) bool {
+		hasRun := !c.At.IsZero()
+		return hasRun && c.Last.Outcome == outcome
+	})
 }

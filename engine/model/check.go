@@ -8,111 +8,95 @@ import (
 	"luavs/engine/health"
 )
 
-// Check is a declared check: what to test on a server, how often, and how results are counted.
+// Check is a declared health check: what to test on a server, how often, and how the results are counted.
 type Check struct {
-	// ID identifies the check over reloads: its kind and all settings of Probe.
-	ID    string
+	// ID identifies the check across reloads. It consists of the kind of Probe and all its settings.
+	ID string
+
+	// Probe performs one run of the check.
 	Probe checks.Check
 
-	// Fingerprint is a hash of what ID does not show, such as code and secrets; empty if there is nothing.
-	// Directors vote together only if it is the same. It must never be shown or saved.
+	// Fingerprint is a hash of the settings that ID hides, such as code and secrets, or empty if there are none. The
+	// directors of a cluster vote on a check together only if its fingerprints match. It derives from secrets, so it
+	// must never be shown or saved.
 	Fingerprint string
 
-	// Shared is true if the result depends only on the address that is tested. Then checks with the
-	// same ID, timing and limits share one monitor, also across services. Its probe gets only the
-	// address of its target. Its Schedule must be comparable.
+	// Shared is true if the result depends only on the address that is tested. Shared checks with the same ID, timing
+	// and limits run once for all servers with that address, even across services. Probe then gets only the address
+	// of its target, and Schedule must be comparable.
 	Shared bool
 
-	// Private has each director run the check and decide for itself, even if they share their checks.
+	// Private makes each director of a cluster run the check and decide for itself instead of voting.
 	Private bool
 
-	// Tracked is true for a check of a [Track]. It is never shared with real servers or other directors,
-	// says nothing about isolation, and fails if it cannot run.
+	// Tracked is true if the check belongs to a [Track], and so tests the director itself. It is never shared with
+	// real servers or other directors, does not count towards [Isolation], and fails if it cannot run.
 	Tracked bool
 
-	// OnDemand is true if it may also run when traffic casts suspicion on its server, beside a scheduled
-	// run: it is cheap, and has no side effects. That needs a Schedule of type [Every].
+	// OnDemand is true if the check is cheap and has no side effects, so that [Observe] may run it outside its
+	// schedule, even concurrently with a scheduled run. It requires a Schedule of type [Every].
 	OnDemand bool
 
-	// ViaService sends the traffic of Probe to the virtual server's address, by a check path to
-	// this server alone that forwards packets as the service does: see [checks.Target.PathMark].
-	// For a firewall mark the probe itself sets the address and the port. Such a check is not
-	// Shared.
+	// ViaService sends the traffic of Probe to the virtual server's address, through a private IPVS service that
+	// forwards it to this server alone; see [checks.Target.PathMark]. If the virtual server is a firewall mark, Probe
+	// itself sets the address and the port. Such a check cannot be Shared.
 	ViaService bool
 
-	// Schedule says when it runs; the first run follows soon after the start,
-	// whatever the schedule says.
+	// Schedule says when the check runs. The first run follows soon after the start, whatever the schedule says.
 	Schedule Schedule
 
-	// Gate suspends the check while it is closed, unless the check is down.
+	// Gate suspends the check while the gate is closed. A check that is down keeps running, so that it can recover.
 	Gate Gate
 
-	// Fast is the time between runs while results contradict the verdict, if the schedule is
-	// slower. Zero: the schedule always applies.
+	// Fast is the interval while results contradict the check's state, unless Schedule is faster. Zero disables it.
 	Fast time.Duration
 
-	// Slow is the time between runs while the verdict is down and results agree with it. Zero:
-	// the schedule applies.
+	// Slow is the interval while the check is down and keeps failing. Zero disables it.
 	Slow time.Duration
 
-	// Jitter delays each run by a random time below this, except while results contradict the
-	// verdict. Zero: no delay.
+	// Jitter is the upper bound of a random delay before each run. It does not apply while results contradict the
+	// check's state.
 	Jitter time.Duration
 
-	Timeout time.Duration // above zero
-	Limits  health.Limits
-	Initial health.Initial // the health before the first result
+	// Timeout limits one run. It must be positive.
+	Timeout time.Duration
 
-	// Degraded is the weight advice of degraded results that have none of their own.
+	// Limits say how many results in a row change the check's state.
+	Limits health.Limits
+
+	// Initial is the check's health before its first result.
+	Initial health.Initial
+
+	// Degraded adjusts the server's weight after a degraded result that carries no adjustment of its own.
 	Degraded checks.Advice
 }
 
-// A Schedule says when something is due next: after the given time, or the
-// zero time for never again. A parsed cron line is one.
-type Schedule interface {
-	Next(after time.Time) time.Time
-}
-
-// asks is implemented by probes that test another address than the server's.
-type asks interface {
+// redirectingProbe is implemented by probes that test an address other than that of their server.
+type redirectingProbe interface {
+	// Asks returns the address that the probe tests for a server.
 	Asks(server netip.AddrPort) netip.AddrPort
 }
 
-// Target returns the address that a check of a server tests.
+// Target returns the address that the check tests for the server at addr.
 func (c *Check) Target(addr netip.AddrPort) netip.AddrPort {
-	if a, ok := c.Probe.(asks); ok {
-		return a.Asks(addr)
+	if probe, ok := c.Probe.(redirectingProbe); ok {
+		return probe.Asks(addr)
 	}
 	return addr
 }
 
-// PassiveCheck is a probe that waits for reports instead of connecting, for the given time.
+// PassiveCheck is implemented by probes that wait for results to be reported instead of connecting to the server.
 type PassiveCheck interface {
+	// Awaits returns the name under which results are reported, and how long the probe waits for one.
 	Awaits() (name string, limit time.Duration)
 }
 
-// ReportTimeout returns how long a passive check waits for a report; zero for any other check.
+// ReportTimeout returns how long a [PassiveCheck] waits for a report. It returns zero for any other check.
 func (c *Check) ReportTimeout() time.Duration {
-	if a, ok := c.Probe.(PassiveCheck); ok {
-		_, limit := a.Awaits()
-		return limit
+	probe, ok := c.Probe.(PassiveCheck)
+	if !ok {
+		return 0
 	}
-	return 0
-}
-
-// Every is a schedule of equal pauses. It must be above zero.
-type Every time.Duration
-
-// Next implements [Schedule].
-func (e Every) Next(after time.Time) time.Time { return after.Add(time.Duration(e)) }
-
-// Once is a schedule of one time.
-type Once time.Time
-
-// Next implements [Schedule].
-func (o Once) Next(after time.Time) time.Time {
-	if t := time.Time(o); t.After(after) {
-		return t
-	}
-	return time.Time{}
+	_, limit := probe.Awaits()
+	return limit
 }

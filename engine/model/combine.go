@@ -7,57 +7,69 @@ import (
 	"luavs/engine/health"
 )
 
-// A Rule makes one verdict from those of a server's checks: it is up if enough of its parts are up.
-// A Rule never changes once it is declared.
+// A Rule combines the states of a server's checks into one: the server is up if enough of the parts are up.
+// A Rule is immutable once it is declared.
 type Rule struct {
-	Least int // how many parts must be up; 1 or more
+	// Least is how many parts must be up. It is at least 1.
+	Least int
+
 	Parts []Part
 }
 
-// A Part is a check of the server, or a rule for some of them.
+// A Part of a [Rule] is either one check of the server or a nested rule.
 type Part struct {
-	Check int   // its place in [Server.Checks]; ignored if there is a rule
-	Rule  *Rule // nil for a check
+	// Check is an index into [Server.Checks]. It is ignored if Rule is set.
+	Check int
+
+	Rule *Rule
 }
 
-// A Combiner makes one verdict from those of a server's checks by rules of its own: pass is up,
-// fail is down, unknown changes nothing. It is called after every result once each check has
-// one, but never twice at once for one server.
+// A Combiner combines the results of a server's checks with custom code, where a [Rule] is not enough.
 type Combiner interface {
+	// Combine returns a pass if the server is up, a failure if it is down, or an unknown result to leave its state
+	// unchanged. Once every check has a result, it is called after each new one, but never concurrently for one server.
 	Combine(ctx context.Context, v *ServerView) checks.Result
 }
 
-// Judge returns the state by the rule, and which check decided, or -1 for up. The state is unknown as
-// long as checks without a result could make a difference.
-func (r *Rule) Judge(all func(check int) health.State) (health.State, int) {
-	up, unknown, firstDown, firstUnknown := 0, 0, -1, -1
-	for _, p := range r.Parts {
-		switch state, which := p.judge(all); state {
+// noCheck takes the place of the index of a check where no single check is responsible for a state.
+const noCheck = -1
+
+// Judge evaluates the rule, calling stateOf for the state of each check. The result is unknown as long as checks
+// without a state could change it. Judge also returns the index of the first check that is responsible for a down or
+// unknown result, or -1 if the result is up.
+func (r *Rule) Judge(stateOf func(check int) health.State) (health.State, int) {
+	var up, unknown int
+	firstDown, firstUnknown := noCheck, noCheck
+	for _, part := range r.Parts {
+		state, check := part.evaluate(stateOf)
+		switch state {
 		case health.StateUp:
 			up++
 		case health.StateDown:
-			if firstDown < 0 {
-				firstDown = which
+			if firstDown == noCheck {
+				firstDown = check
 			}
 		default:
 			unknown++
-			if firstUnknown < 0 {
-				firstUnknown = which
+			if firstUnknown == noCheck {
+				firstUnknown = check
 			}
 		}
 	}
-	switch {
-	case up >= r.Least:
-		return health.StateUp, -1
-	case up+unknown < r.Least:
+
+	if up >= r.Least {
+		return health.StateUp, noCheck
+	}
+	if up+unknown < r.Least {
 		return health.StateDown, firstDown
 	}
 	return health.StateUnknown, firstUnknown
 }
 
-func (p Part) judge(all func(check int) health.State) (health.State, int) {
+// evaluate returns the state of the part, and the index of the check that is responsible for it.
+func (p Part) evaluate(stateOf func(check int) health.State) (health.State, int) {
 	if p.Rule != nil {
-		return p.Rule.Judge(all)
+		return p.Rule.Judge(stateOf)
 	}
-	return all(p.Check), p.Check
+	return stateOf(p.Check), p.Check
 }

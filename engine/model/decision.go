@@ -8,41 +8,44 @@ import (
 	"luavs/ipvs"
 )
 
-// A Decider selects the members of a service. It is called after every change, never twice at
-// once for one service. Its decision is final: it may select servers that are down or not
-// declared. Only backups that are not needed are left out, see [Tags.Tier].
+// A Decider is a policy function: it selects the destinations of a service that get clients.
 type Decider interface {
+	// Decide is called after every change of the service, but never concurrently for one service. It may select
+	// servers that are down or not declared. Backups that are not needed are left out afterwards; see [Tags.Tier].
 	Decide(ctx context.Context, v *ServiceView) (Decision, error)
 }
 
-// A Decision is the result of a Decider: the members, each address once.
+// A Decision is the result of a [Decider].
 type Decision struct {
+	// Members are the destinations to put in rotation. No address may appear twice.
 	Members []ipvs.Destination
-	Quorum  Quorum
 
-	// Problem is what an operator should know although the decision applies; empty if nothing is wrong.
+	Quorum Quorum
+
+	// Problem is a warning for the operator, or empty. The decision applies in either case.
 	Problem string
 
-	// Standby are healthy servers that are left out on purpose. They are no trouble even if their checks
-	// fail, as those of a replica do.
+	// Standby lists healthy servers that are left out on purpose. They are not reported as failed even if their checks
+	// fail, as a check for the primary does on a replica.
 	Standby []netip.AddrPort
 
-	// Exclusive denies healthy servers that are left out the time to finish their connections, unless they
-	// have a drain time. A database must not have two writers.
+	// Exclusive cuts off the connections of healthy servers that are left out, unless they have a drain time. It is
+	// meant for databases, which must never have two writers.
 	Exclusive bool
 
-	// Floor limits [Service.Observe]. With a Quorum, its weight also tells whether a drain would lose that.
+	// Floor is the capacity that passive health checks must leave in rotation. If Quorum is set, the weight of Floor
+	// is also used to predict whether a drain would lose the quorum.
 	Floor Floor
 }
 
-// DecisionTimeout bounds one call of a [Decider] or a [Combiner].
+// DecisionTimeout limits one call of a [Decider] or a [Combiner].
 const DecisionTimeout = 10 * time.Second
 
-// Quorum says whether enough servers are up, as the policy function defines it. It is empty if the
-// function does not define a quorum.
+// Quorum says whether enough servers are up, by the policy function's own definition. It is empty if the function
+// does not define a quorum.
 type Quorum string
 
-// The values besides the empty one.
+// A policy function that defines a quorum reports one of these values with every decision.
 const (
 	QuorumLost   Quorum = "lost"
 	QuorumGained Quorum = "gained"

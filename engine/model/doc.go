@@ -1,8 +1,15 @@
-// Package model has the types that policies and the engine share: what a policy declares
-// ([Config]), what it sees (views, [Event]), how its code reaches the engine ([Handle]), and what
-// outlives the process ([Kept]).
+// Package model defines the types that policies and the engine share. A policy is the user's program that declares
+// virtual servers and decides which real servers get their clients. The engine runs one goroutine for each policy,
+// called its loop, which runs the health checks and programs the kernel's IPVS table.
 //
-// Configs, views and saved states never change once they were handed over, so any goroutine may
-// read them. The package has no state of its own. It must not import the engine, nor the
-// packages of its parts, but for the pure ones: health and plan.
+// The main types are:
+//
+//   - [Config], which is everything that a policy declares;
+//   - [ServiceView], [ServerView] and [Event], which are the snapshots that a policy sees;
+//   - [Handle], through which the code of a policy calls its loop;
+//   - [Kept], which is the state that survives a restart;
+//   - [Problem], which is something that needs an operator's attention.
+//
+// Configs, views and saved states are immutable once they have been handed over, so any goroutine may read them.
+// The package has no state of its own, and must not import package engine or any package that acts for a loop.
 package model

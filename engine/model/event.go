@@ -6,51 +6,120 @@ import (
 	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/plan"
+	"luavs/ipvs"
 )
 
-// An EventKind is the name of an event, as policies write it in on().
+// An EventKind is the name of an event, as a Lua policy passes it to on() to register a handler.
 type EventKind string
 
-// The events.
+// These events concern a whole policy.
 const (
-	EventStart   EventKind = "start"   // the policy is active for the first time
-	EventReload  EventKind = "reload"  // the policy has replaced an older one of its name
-	EventStop    EventKind = "stop"    // the policy or the daemon ends; sent by the caller of the engine
-	EventUp      EventKind = "up"      // a server came up
-	EventDown    EventKind = "down"    // a server went down
-	EventChange  EventKind = "change"  // the engine changed a service in the kernel
-	EventDrift   EventKind = "drift"   // another program changed a service that we own
-	EventDrained EventKind = "drained" // a drained destination was deleted from the kernel
+	// EventStart is sent when the policy becomes active for the first time.
+	EventStart EventKind = "start"
 
-	EventIsolated  EventKind = "isolated"  // no server responds any more; see [Isolation]
-	EventConnected EventKind = "connected" // a server responds again
+	// EventReload is sent when the policy has replaced an earlier version of itself.
+	EventReload EventKind = "reload"
 
-	EventQuorumLost   EventKind = "quorum_lost"   // by the policy function of a service; see [Quorum]
-	EventQuorumGained EventKind = "quorum_gained" // after it was lost
-	EventQuorumFound  EventKind = "quorum_found"  // it was there from the first decision since the process started
+	// EventStop is sent when the policy or the daemon stops. The program that runs the engine sends it.
+	EventStop EventKind = "stop"
 
-	EventSuspect EventKind = "suspect" // a server that is up got weight 0; see [Observe]
-	EventTrusted EventKind = "trusted" // it has its weight again
+	// EventIsolated is sent when no server responds any more; see [Isolation].
+	EventIsolated EventKind = "isolated"
 
-	EventProblem  EventKind = "problem"  // a [Problem] has lasted too long to be a blip
-	EventResolved EventKind = "resolved" // it is over
-
-	EventAdded   EventKind = "added"   // a server was added to a service while the policy is active
-	EventRemoved EventKind = "removed" // such a server was removed from its service
+	// EventConnected is sent when a server responds again after EventIsolated.
+	EventConnected EventKind = "connected"
 )
 
-// Event is something that happened to a policy, a service or a server.
+// These events concern a virtual server.
+const (
+	// EventChange is sent when the engine has changed the service in the kernel.
+	EventChange EventKind = "change"
+
+	// EventDrift is sent when another program has changed a service that the engine owns.
+	EventDrift EventKind = "drift"
+
+	// EventQuorumLost is sent when the policy function reports that too few servers are up; see [Quorum].
+	EventQuorumLost EventKind = "quorum_lost"
+
+	// EventQuorumGained is sent when a lost quorum is regained.
+	EventQuorumGained EventKind = "quorum_gained"
+
+	// EventQuorumFound is sent if the first decision after the process started already has a quorum.
+	EventQuorumFound EventKind = "quorum_found"
+)
+
+// These events concern a real server.
+const (
+	// EventUp and EventDown are sent when the server enters that state.
+	EventUp   EventKind = "up"
+	EventDown EventKind = "down"
+
+	// EventDrained is sent when a destination has finished draining, and was deleted from the kernel.
+	EventDrained EventKind = "drained"
+
+	// EventSuspect is sent when passive health checks give weight 0 to a server that is up; see [Observe].
+	EventSuspect EventKind = "suspect"
+
+	// EventTrusted is sent when a suspect server gets its weight back.
+	EventTrusted EventKind = "trusted"
+
+	// EventAdded is sent when a server joins a service while the policy is active.
+	EventAdded EventKind = "added"
+
+	// EventRemoved is sent when a server that had joined leaves its service.
+	EventRemoved EventKind = "removed"
+)
+
+// These events concern a [Problem].
+const (
+	// EventProblem is sent when a problem has lasted long enough to be reported; see [ProblemKind.After].
+	EventProblem EventKind = "problem"
+
+	// EventResolved is sent when a reported problem is over.
+	EventResolved EventKind = "resolved"
+)
+
+// Event is something that has happened to a policy, a virtual server or a real server.
 type Event struct {
-	Kind    EventKind
-	At      time.Time
-	Service *ServiceView      // nil for what happens to the policy
-	Server  *ServerView       // of up, down, suspect, trusted, added, removed and drained; a drained one may not belong to the service
-	Old     health.State      // of up and down: what it was before
-	New     health.State      // of up and down: what it is now
-	Result  checks.Result     // of up and down: the result that decided
-	Reason  string            // why it happened, for a person; never empty
-	VIP     string            // of master, backup, unfit and fit: the name of the vrrp or announce
-	Problem *Problem          // of problem and resolved; Service and Server are set if it has them, and they still exist
-	Drift   []plan.Difference // of drift: what was changed
-	Changes []string          // of change: what was changed; of drift: what restores the service; lines as plan prints them
+	Kind EventKind
+	At   time.Time
+
+	// Service is nil if the event concerns the whole policy.
+	Service *ServiceView
+
+	// Server is set if the event concerns a real server. That of an [EventDrained] may have left Service already.
+	Server *ServerView
+
+	// Old and New are the server's states before and after an [EventUp] or an [EventDown], and Result is the check
+	// result that caused the change.
+	Old    health.State
+	New    health.State
+	Result checks.Result
+
+	// Reason explains the event to a person. It is never empty.
+	Reason string
+
+	// VIP is the name of the vrrp or announce declaration, for an event that concerns a virtual IP.
+	VIP string
+
+	// Problem is set for [EventProblem] and [EventResolved]. Service and Server are then set if the problem concerns
+	// them and they still exist.
+	Problem *Problem
+
+	// Drift lists what the other program has changed, for an [EventDrift].
+	Drift []plan.Difference
+
+	// Changes lists what the engine has changed for an [EventChange], or what it changes to undo an [EventDrift].
+	// The lines are formatted as "luavs plan" prints them.
+	Changes []string
+}
+
+// An Observer receives the events of a policy. The policy's loop calls it, so its methods must not block.
+type Observer interface {
+	// Hears reports whether the observer wants a kind of event for a service. The zero key stands for the policy
+	// itself. Unwanted events are never built, and so cost nothing.
+	Hears(kind EventKind, of ipvs.ServiceKey) bool
+
+	// Observe is called for each wanted event, in the order in which they happened.
+	Observe(Event)
 }

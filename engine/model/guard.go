@@ -6,12 +6,15 @@ import (
 	"time"
 )
 
-// Guard runs code outside the engine's control, such as a check or a policy function, within
-// a time limit. If the code panics, that is its error. Code and result name the code and what
-// it should return, for messages such as "no answer within 1s", the cause of the timeout.
+// Guard calls run, which is code outside the engine's control, such as a check or a policy function. The context that
+// run gets is cancelled after limit, and a panic in run is returned as an error.
+//
+// The arguments code and result are nouns for error messages. With "check" and "answer", a panic gives the error
+// "check panicked: ...", and the cause of the context's timeout is "no answer within 1s".
 func Guard(ctx context.Context, limit time.Duration, code, result string, run func(context.Context) error) (err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, overdue{result, limit})
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, timeoutError{result: result, limit: limit})
 	defer cancel()
+
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%s panicked: %v", code, p)
@@ -20,10 +23,11 @@ func Guard(ctx context.Context, limit time.Duration, code, result string, run fu
 	return run(ctx)
 }
 
-// overdue is the cause of a timeout. Nearly all runs end in time, so its text is made only on demand.
-type overdue struct {
+// timeoutError is the cause of a timeout in [Guard]. Nearly all calls finish in time, so it formats its message only
+// on demand.
+type timeoutError struct {
 	result string
 	limit  time.Duration
 }
 
-func (o overdue) Error() string { return fmt.Sprintf("no %s within %v", o.result, o.limit) }
+func (e timeoutError) Error() string { return fmt.Sprintf("no %s within %v", e.result, e.limit) }

@@ -10,10 +10,14 @@ import (
 	"luavs/ipvs"
 )
 
-// ErrNotInForce is the error of a Handle whose policy is not active yet or has been replaced.
+// ErrNotInForce is returned by a [Handle] whose policy is not active yet, or has been replaced.
 var ErrNotInForce = errors.New("this policy is not active")
 
-// A Controller is the running policy behind a Handle.
+// A Controller is the running loop of a policy, to which a [Handle] forwards its calls. Each method is documented at
+// the method of Handle with the same name.
+//
+// Other programs may implement this interface, so it cannot gain methods. Later additions are optional interfaces,
+// such as [KeepingController].
 type Controller interface {
 	AtHand(key ipvs.ServiceKey) *ServiceView
 	View(key ipvs.ServiceKey) (*ServiceView, error)
@@ -26,175 +30,219 @@ type Controller interface {
 	Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error
 }
 
-// A KeepingController is a Controller that can refuse a mark. The methods of Controller are released and cannot grow.
+// A KeepingController is a [Controller] that supports [Handle.MarkKeeping].
 type KeepingController interface {
 	MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, keep Reserve) error
 }
 
-// A RecordingController is a Controller that can add to the event history.
+// A RecordingController is a [Controller] that supports [Handle.Record].
 type RecordingController interface {
 	Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error
 }
 
-// A resumingController is a Controller that can choose which marks a resume ends.
+// A resumingController is a [Controller] that supports [Handle.ResumeMarks].
 type resumingController interface {
 	ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption) ([]Mark, error)
 }
 
-// A Handle lets the code of a policy reach its loop. Its methods return [ErrNotInForce] unless the
-// policy is active.
+// A Handle lets the code of a policy call the policy's loop from any goroutine. Its methods return [ErrNotInForce]
+// unless the policy is active, so code that is still running after a reload can change nothing.
 type Handle struct {
-	To      atomic.Pointer[Controller] // nil: the policy is not active
-	over    atomic.Bool
-	preview atomic.Pointer[PreviewViews]
+	// To is nil while the policy is not active. Set it with Connect.
+	To atomic.Pointer[Controller]
+
+	disconnected atomic.Bool
+	preview      atomic.Pointer[PreviewViews]
 }
 
-// Over reports whether the policy was active and is not any more.
-func (h *Handle) Over() bool { return h.over.Load() }
-
-// Connect has calls reach the running policy; nil ends that for good.
+// Connect forwards all further calls to c. A nil c disconnects the handle, which marks the policy as stopped.
 func (h *Handle) Connect(c Controller) {
 	if c == nil {
-		h.over.Store(true)
+		h.disconnected.Store(true)
 		h.To.Store(nil)
 		return
 	}
 	h.To.Store(&c)
 }
 
-// PreviewViews returns the view that a preview has of a service, or nil. Any goroutine may call it.
+// Over reports whether the policy has been stopped or replaced, as opposed to not being active yet.
+func (h *Handle) Over() bool { return h.disconnected.Load() }
+
+// controller returns the connected controller, or nil if the policy is not active.
+func (h *Handle) controller() Controller {
+	c := h.To.Load()
+	if c == nil {
+		return nil
+	}
+	return *c
+}
+
+// PreviewViews returns the view of a service during a dry run of its policy, or nil if there is no such service.
+// Any goroutine may call it.
 type PreviewViews func(ipvs.ServiceKey) *ServiceView
 
-// ShowPreview lets the code of a policy that is not active read its services, until end is called. It can still
-// change nothing.
+// ShowPreview makes [Handle.View] answer from views until end is called. That lets the code of an inactive policy
+// read its services during a dry run, while it can still change nothing.
 func (h *Handle) ShowPreview(views PreviewViews) (end func()) {
 	h.preview.Store(&views)
 	return func() { h.preview.Store(nil) }
 }
 
-// AtHand returns the present view of a service if there is one already, or nil. It never waits.
+// AtHand returns the current view of a service if the loop has one ready, and nil otherwise. It never blocks.
 func (h *Handle) AtHand(key ipvs.ServiceKey) *ServiceView {
-	if c := h.To.Load(); c != nil {
-		return (*c).AtHand(key)
+	c := h.controller()
+	if c == nil {
+		return nil
 	}
-	return nil
+	return c.AtHand(key)
 }
 
-// View returns the present view of a service. It may wait for the loop.
+// View returns the current view of a service. It may have to wait for the loop to build one.
 func (h *Handle) View(key ipvs.ServiceKey) (*ServiceView, error) {
-	if c := h.To.Load(); c != nil {
-		return (*c).View(key)
+	if c := h.controller(); c != nil {
+		return c.View(key)
 	}
-	if views := h.preview.Load(); views != nil {
-		if v := (*views)(key); v != nil {
-			return v, nil
-		}
+
+	previewOf := h.preview.Load()
+	if previewOf == nil {
+		return nil, ErrNotInForce
 	}
-	return nil, ErrNotInForce
+	view := (*previewOf)(key)
+	if view == nil {
+		return nil, ErrNotInForce
+	}
+	return view, nil
 }
 
-// Start schedules a job, which ends with the policy, or when cancel is called.
+// Start schedules a job until the policy stops or cancel is called.
 func (h *Handle) Start(ctx context.Context, j Job) (cancel func(), err error) {
-	if c := h.To.Load(); c != nil {
-		return (*c).Start(ctx, j)
+	c := h.controller()
+	if c == nil {
+		return nil, ErrNotInForce
 	}
-	return nil, ErrNotInForce
+	return c.Start(ctx, j)
 }
 
-// SetWeight sets the weight of a server, as rs.weight = 3 does in Lua. It returns once the kernel was
-// given the change, unless a policy function has yet to decide.
+// SetWeight sets the configured weight of a server. It returns once the change has been sent to the kernel, but does
+// not wait for a policy function that has to decide first.
 func (h *Handle) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
-	if c := h.To.Load(); c != nil {
-		return (*c).SetWeight(ctx, key, addr, weight)
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
 	}
-	return ErrNotInForce
+	return c.SetWeight(ctx, key, addr, weight)
 }
 
-// Decide requests a new decision for a service.
+// Decide requests a new call of the service's policy function.
 func (h *Handle) Decide(ctx context.Context, key ipvs.ServiceKey) error {
-	if c := h.To.Load(); c != nil {
-		return (*c).Decide(ctx, key)
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
 	}
-	return ErrNotInForce
+	return c.Decide(ctx, key)
 }
 
-// Mark sets the mark of m.Owner on a server, or ends it if m has no kind. It returns once that is saved.
+// Mark drains a server or puts it in maintenance on behalf of m.Owner. If m has no Kind, it removes that owner's
+// [Mark] instead. It returns once the change is saved.
 func (h *Handle) Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark) error {
-	if c := h.To.Load(); c != nil {
-		return (*c).Mark(ctx, key, addr, m)
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
 	}
-	return ErrNotInForce
+	return c.Mark(ctx, key, addr, m)
 }
 
-// MarkKeeping is Mark, but changes nothing and returns an error that matches [ErrKeep] if too few servers would stay.
-func (h *Handle) MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, keep Reserve) error {
-	c := h.To.Load()
-	if c == nil || keep == (Reserve{}) {
-		return h.Mark(ctx, key, addr, m)
+// MarkKeeping is like [Handle.Mark], but if fewer servers than keep would stay in rotation, it changes nothing and
+// returns an error that matches [ErrKeep].
+func (h *Handle) MarkKeeping(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m Mark, keep Reserve,
+) error {
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
 	}
-	keeping, ok := (*c).(KeepingController)
+	if keep == (Reserve{}) {
+		return c.Mark(ctx, key, addr, m)
+	}
+
+	keeping, ok := c.(KeepingController)
 	if !ok {
 		return errors.ErrUnsupported
 	}
 	return keeping.MarkKeeping(ctx, key, addr, m, keep)
 }
 
-// Resume ends the policy's own mark on a server or, if it has none, that of an operator or a source.
-// It returns once that is saved.
+// Resume removes the policy's own mark from a server. If there is none, it removes that of an operator or a source.
+// It returns once the change is saved.
 func (h *Handle) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	if c := h.To.Load(); c != nil {
-		return (*c).Resume(ctx, key, addr)
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
 	}
-	return ErrNotInForce
+	return c.Resume(ctx, key, addr)
 }
 
-// A Resumption says which marks of a server a policy ends. The first field that is set applies, and with none it ends
-// the same marks as [Handle.Resume].
+// A Resumption selects the marks that [Handle.ResumeMarks] removes. The first of Owner, All and OwnOnly that is set
+// applies. If none is set, it selects the same marks as [Handle.Resume].
 type Resumption struct {
-	Owner   Owner // only the mark of this owner
-	All     bool  // the same marks as an operator's resume
-	OwnOnly bool  // only the unnamed marks of the policy and its remedies
+	// Owner selects only the mark of this owner.
+	Owner Owner
 
-	Where string // the line of the policy, for the event history
+	// All selects the marks that an operator's "luavs resume" would remove.
+	All bool
+
+	// OwnOnly selects only the marks of [OwnerPolicy] and [OwnerRemedy] that have no name.
+	OwnOnly bool
+
+	// Where is the position of the call in the policy's source, which the event history shows.
+	Where string
 }
 
-// ResumeMarks ends marks of a server, and returns those that remain once the change is saved.
-func (h *Handle) ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption) ([]Mark, error) {
-	c := h.To.Load()
+// ResumeMarks removes the selected marks from a server. Once the change is saved, it returns the remaining marks.
+func (h *Handle) ResumeMarks(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r Resumption,
+) ([]Mark, error) {
+	c := h.controller()
 	if c == nil {
 		return nil, ErrNotInForce
 	}
-	resuming, ok := (*c).(resumingController)
+
+	resuming, ok := c.(resumingController)
 	if !ok {
 		return nil, errors.ErrUnsupported
 	}
 	return resuming.ResumeMarks(ctx, key, addr, r)
 }
 
-// Add adds a server to a service, or changes one that was added.
+// Add adds a server to a service, or updates one that was added before.
 func (h *Handle) Add(ctx context.Context, key ipvs.ServiceKey, m Member) error {
-	if c := h.To.Load(); c != nil {
-		return (*c).Add(ctx, key, m)
-	}
-	return ErrNotInForce
-}
-
-// Remove removes a server that was added.
-func (h *Handle) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	if c := h.To.Load(); c != nil {
-		return (*c).Remove(ctx, key, addr)
-	}
-	return ErrNotInForce
-}
-
-// Record adds an entry to the event history. It is about a server, or about the service if the address is zero, or
-// about the policy if the key is zero too.
-func (h *Handle) Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error {
-	c := h.To.Load()
+	c := h.controller()
 	if c == nil {
 		return ErrNotInForce
 	}
-	recording, ok := (*c).(RecordingController)
+	return c.Add(ctx, key, m)
+}
+
+// Remove removes a server that [Handle.Add] has added.
+func (h *Handle) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
+	}
+	return c.Remove(ctx, key, addr)
+}
+
+// Record adds an entry about a server to the event history. If addr is zero, the entry is about the service, and if
+// key is zero too, it is about the policy.
+func (h *Handle) Record(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string,
+) error {
+	c := h.controller()
+	if c == nil {
+		return ErrNotInForce
+	}
+
+	recording, ok := c.(RecordingController)
 	if !ok {
 		return errors.ErrUnsupported
 	}

@@ -6,22 +6,45 @@ import (
 	"time"
 )
 
-// Tracking makes a [Job] visible to operators, and preserves its schedule and last result across reloads
-// and restarts. The job's schedule must depend on the wall clock alone. It returns the zero time only once
-// the job is cancelled.
+// A Job is a function of a policy that runs on a schedule. Its runs never overlap.
+type Job struct {
+	Name     string
+	Schedule Schedule
+
+	// Files are absolute paths. The job also runs whenever one of these files may have changed.
+	Files []string
+
+	// Run performs one run, and is responsible for reporting its own errors.
+	Run func(ctx context.Context)
+
+	// Tracking is nil for an internal timer, which operators do not see and whose schedule restarts at each reload.
+	Tracking *Tracking
+}
+
+// Tracking makes a [Job] visible to operators, and preserves its schedule and last result across reloads and restarts.
+// The job's schedule must therefore depend on the wall clock alone, and may return the zero time only once the job is
+// cancelled.
 type Tracking struct {
-	ID   string // identifies the job across edits; unique in its policy
-	Name string // for operators; unique in its policy
-	When string // the schedule as text, such as "cron 0 3 * * *"
+	// ID identifies the job across edits of its policy. It is unique within the policy.
+	ID string
 
-	Jitter  time.Duration // each run is delayed by a random time below this
-	CatchUp time.Duration // a run that a restart missed is made up if it is no older than this
+	// Name is how operators refer to the job. It is unique within the policy.
+	Name string
 
-	// Run is called instead of [Job.Run], and also returns the result.
+	// When describes the schedule to operators, as in "cron 0 3 * * *".
+	When string
+
+	// Jitter is the upper bound of a random delay before each run.
+	Jitter time.Duration
+
+	// CatchUp is how long after its due time a run that was missed during a restart is still started.
+	CatchUp time.Duration
+
+	// Run is called instead of [Job.Run]. Its error is recorded as the result of the run.
 	Run func(ctx context.Context) error
 }
 
-// Errors of [Tracking.Run] wrap these if the run was stopped.
+// If a run is stopped before it finishes, the error of [Tracking.Run] wraps one of these.
 var (
 	ErrJobTimeout     = errors.New("timed out")
 	ErrJobInterrupted = errors.New("the policy was reloaded or stopped")

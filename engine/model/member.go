@@ -9,73 +9,78 @@ import (
 	"luavs/ipvs"
 )
 
-// MaxMembers is how many servers code may add to a service, and how many one source may list.
+// MaxMembers limits how many servers a policy's code may add to a service, and how many one source may list.
 const MaxMembers = 10000
 
-// OriginAdded is the origin of servers that the policy's code has added. That
-// of servers that a source lists is the ID of its [Discovery]; that of declared
-// ones is empty.
+// OriginAdded is the origin of a server that the policy's code has added. The origin of a server that a source lists
+// is the ID of the source's [Discovery], and that of a declared server is empty.
 const OriginAdded = "added"
 
-// Member is a server that belongs to a service though the policy's text does not declare it.
-// Its other settings are those of the virtual server; see [Service.Join].
+// Member is a real server that joins a service at run time, because code adds it or a [Source] lists it. Settings that
+// are not given here come from the virtual server; see [Service.Join].
 type Member struct {
-	Addr   netip.AddrPort `json:"addr"`
-	Name   string         `json:"name,omitempty"` // for display; the address if empty
-	Weight int            `json:"weight"`         // 0 to 2147483647
+	Addr netip.AddrPort `json:"addr"`
 
-	// AtOnce puts it in rotation before its first check. Otherwise its state is unknown until
-	// its checks have results.
+	// Name is shown to operators. If it is empty, the address is shown.
+	Name string `json:"name,omitempty"`
+
+	// Weight is between 0 and 2147483647, the kernel's maximum.
+	Weight int `json:"weight"`
+
+	// AtOnce puts the server in rotation before its first check. Otherwise its state is unknown until its checks have
+	// results.
 	AtOnce bool `json:"at_once,omitempty"`
 
-	// Mark lets a source take it out of rotation. A mark of an operator or of the policy comes first.
+	// Mark lets a source drain the server or put it in maintenance. A mark of an operator or of the policy takes
+	// precedence.
 	Mark MarkKind `json:"mark,omitempty"`
 
-	// Failing is true if Mark is no decision of anybody, but the result of the registry's own health check. The
-	// server then gets no mark, and is down as if one of its checks had failed.
+	// Failing is true if Mark only reflects a failed health check of the registry, and not anybody's intention. The
+	// server then gets no mark, but is down as if one of its own checks had failed.
 	Failing bool `json:"failing,omitempty"`
 
-	// LastResort is true if it can still serve, so that Mark applies only while another server is up.
+	// LastResort is true if the server can still serve clients, so that Mark applies only while another server is up.
 	LastResort bool `json:"last_resort,omitempty"`
 
 	Tags Tags `json:"tags,omitempty"`
 }
 
-// Added is a Member and its origin, as it is saved.
+// Added is a [Member] as it is saved.
 type Added struct {
-	Origin string `json:"origin"` // OriginAdded, or the ID of the Discovery that listed it last
+	// Origin is [OriginAdded], or the ID of the [Discovery] that listed the server last.
+	Origin string `json:"origin"`
+
 	Member
 }
 
-// Named returns m with a name that fits a column of a table: one printable line, as the names that
-// policies declare. Names from lists and name servers may contain anything.
+// Named returns m with its name reduced to one printable line. Names from registries and name servers may contain
+// anything, and would otherwise break the tables that show them.
 func (m Member) Named() Member {
 	m.Name = checks.OneLine(m.Name)
 	return m
 }
 
-// Joining returns the declaration of a member, or an error if it does not fit the service.
-func (decl *Service) Joining(m Member) (Server, error) {
-	m = m.Named()
-	if decl.Join != nil {
-		server, err := decl.Join(m)
-		server.Tags = m.Tags
-		return server, err
+// Joining returns the declaration that m gets in the service, or an error if m is not valid for the service.
+func (s *Service) Joining(m Member) (Server, error) {
+	join := s.Join
+	if join == nil {
+		join = s.joinWithoutChecks
 	}
-	server := Server{Name: cmp.Or(m.Name, m.Addr.String()), Destination: ipvs.Destination{Addr: m.Addr, Weight: m.Weight}, Drain: decl.Drain, NoDrain: decl.NoDrain}
+	server, err := join(m.Named())
 	server.Tags = m.Tags
-	if err := server.Destination.Validate(decl.Spec); err != nil {
+	return server, err
+}
+
+// joinWithoutChecks is the default for [Service.Join].
+func (s *Service) joinWithoutChecks(m Member) (Server, error) {
+	server := Server{
+		Name:        cmp.Or(m.Name, m.Addr.String()),
+		Destination: ipvs.Destination{Addr: m.Addr, Weight: m.Weight},
+		Drain:       s.Drain,
+		NoDrain:     s.NoDrain,
+	}
+	if err := server.Destination.Validate(s.Spec); err != nil {
 		return server, fmt.Errorf("server %v: %w", m.Addr, err)
 	}
 	return server, nil
-}
-
-// Declares reports whether the text of a service declares an address.
-func (decl *Service) Declares(addr netip.AddrPort) bool {
-	for _, d := range decl.Servers {
-		if d.Destination.Addr == addr {
-			return true
-		}
-	}
-	return false
 }

@@ -2,26 +2,32 @@ package model
 
 import "time"
 
-// Observe says how traffic is watched for servers that fail between two checks. A server that is suspected
-// and then fails a check gets weight 0, until the check passes.
+// Observe configures passive health checks, which watch client traffic for servers that fail between two scheduled
+// checks. When the traffic of a server looks wrong, the server is checked immediately. If that check fails, the server
+// is suspect: it has weight 0 until the check passes.
 type Observe struct {
-	// Patience is the least time in which a suspected server may answer a check; above zero.
+	// Patience is the minimum time that a server is given to respond to such a check. It must be positive.
 	Patience time.Duration
 
-	// Percent of the servers in rotation may be suspect at once, rounded down; above 0, and at most 50.
+	// Percent limits the share of the servers in rotation that may be suspect at the same time. The resulting number
+	// is rounded down. Percent must be above 0, and at most 50.
 	Percent float64
 
-	// Port tests the port of a server that no check with OnDemand covers; nil: nothing does. It needs no Schedule.
+	// Port is the check for servers that have none with [Check.OnDemand] for their port. It needs no Schedule, and
+	// may be nil.
 	Port *Check
 }
 
-// A Floor is what must stay in rotation, however many servers are suspect. The zero Floor asks for nothing.
+// A Floor is the capacity that must stay in rotation, however many servers are suspect. The zero Floor requires none.
 type Floor struct {
+	// Servers is the minimum number of servers.
 	Servers int
-	Weight  int // their sum
+
+	// Weight is the minimum sum of their weights.
+	Weight int
 }
 
-// A Suspension is why a server that is up has weight 0. The zero Suspension is none.
+// A Suspension records since when and why a server is suspect. It is zero for a server that is not.
 type Suspension struct {
 	Since  time.Time
 	Reason string

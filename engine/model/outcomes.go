@@ -2,38 +2,64 @@ package model
 
 import "luavs/checks"
 
-// Outcomes are the last 30 outcomes of a check: two bits each, behind a first bit that is set.
+// Outcomes is the history of the last 30 runs of a check, packed into one integer because every check has one. Each
+// outcome takes two bits, and the newest is in the lowest bits. A single set bit above the oldest outcome marks where
+// the history begins. The zero value is an empty history.
 type Outcomes uint64
 
-const outcomeBits = 2 * 30
+const (
+	maxOutcomes    = 30
+	bitsPerOutcome = 2
+	outcomeMask    = 0b11
 
-// With returns the outcomes after another run.
+	// emptyHistory consists of the marker bit alone.
+	emptyHistory Outcomes = 1
+
+	// fullMarker is the marker bit of a history that holds maxOutcomes.
+	fullMarker = emptyHistory << (maxOutcomes * bitsPerOutcome)
+
+	// outcomeSymbols has a character for each value of [checks.Outcome].
+	outcomeSymbols = "?.x~"
+)
+
+// With returns the history after one more run. If the history is full, its oldest outcome is dropped.
 func (o Outcomes) With(last checks.Outcome) Outcomes {
-	o = max(o, 1)<<2 | Outcomes(last&3)
-	if o >= 2<<outcomeBits {
-		o = o&(1<<outcomeBits-1) | 1<<outcomeBits
+	wasFull := o >= fullMarker
+
+	o = max(o, emptyHistory) << bitsPerOutcome
+	o |= Outcomes(last & outcomeMask)
+	if wasFull {
+		o &= fullMarker - 1
+		o |= fullMarker
 	}
 	return o
 }
 
-// String returns a character for each, the oldest first: . pass, x fail, ~ degraded, ? unknown.
+// String returns one character for each outcome, oldest first: "." for a pass, "x" for a failure, "~" for a degraded
+// result and "?" for an unknown one.
 func (o Outcomes) String() string {
-	var text [outcomeBits / 2]byte
-	i := len(text)
-	for ; o > 1 && i > 0; o >>= 2 {
-		i--
-		text[i] = "?.x~"[o&3]
+	var text [maxOutcomes]byte
+	start := len(text)
+	for !o.isEmpty() && start > 0 {
+		start--
+		text[start] = outcomeSymbols[o.newest()]
+		o >>= bitsPerOutcome
 	}
-	return string(text[i:])
+	return string(text[start:])
 }
 
-// endWith reports whether the last n outcomes, or as many as are kept, were the same one.
-func (o Outcomes) endWith(last checks.Outcome, n int) bool {
-	for range min(n, outcomeBits/2) {
-		if o <= 1 || checks.Outcome(o&3) != last {
+// endsWith reports whether the last n runs all had the given outcome. If n exceeds what a history can hold, a full
+// history of that outcome is enough.
+func (o Outcomes) endsWith(outcome checks.Outcome, n int) bool {
+	for range min(n, maxOutcomes) {
+		if o.isEmpty() || o.newest() != outcome {
 			return false
 		}
-		o >>= 2
+		o >>= bitsPerOutcome
 	}
 	return true
 }
+
+func (o Outcomes) isEmpty() bool { return o <= emptyHistory }
+
+func (o Outcomes) newest() checks.Outcome { return checks.Outcome(o & outcomeMask) }

@@ -6,34 +6,50 @@ import (
 	"luavs/engine/journal"
 )
 
-// An Owner is who keeps a server out of rotation with a [Mark]. Each owner has at most one mark on a
-// server, and the server is out until all marks have ended. Its text is a kind, and optionally a space and a name.
+// An Owner is whoever keeps a server out of rotation with a [Mark]. Each owner has at most one mark on a server, and
+// the server stays out until all marks are removed, so one owner cannot undo the drain of another by accident.
+//
+// An Owner consists of a kind, optionally followed by a space and a name, as in "window backup". It is saved, and sent
+// to other directors, in this form.
 type Owner string
 
-// The kinds of owners.
 const (
+	// OwnerOperator owns the marks that are set with the command line or the HTTP API.
 	OwnerOperator Owner = "operator"
-	OwnerPolicy   Owner = "policy"
-	OwnerRemedy   Owner = "remedy"
-	OwnerSerf     Owner = "serf" // the Serf event pause
-	OwnerSource   Owner = "source"
-	OwnerWindow   Owner = "window"
+
+	// OwnerPolicy owns the marks that the policy's code sets.
+	OwnerPolicy Owner = "policy"
+
+	// OwnerRemedy owns the mark of a server that is being repaired automatically.
+	OwnerRemedy Owner = "remedy"
+
+	// OwnerSerf owns the marks that the Serf user event "pause" sets.
+	OwnerSerf Owner = "serf"
+
+	// OwnerSource owns the marks that a [Source] lists; see [Member.Mark].
+	OwnerSource Owner = "source"
+
+	// OwnerWindow owns the marks of a maintenance [Window].
+	OwnerWindow Owner = "window"
 )
 
-// The names of the operators that own the drains of luavs roll.
+// The command "luavs roll" deploys to one server after another. It drains them as an operator with one of these names.
 const (
-	RunningRollPrefix = "roll-"        // followed by random text
-	StoppedRoll       = "stopped-roll" // has the servers that a roll has left out of rotation
+	// RunningRollPrefix is followed by random text, so that each running roll is a separate owner.
+	RunningRollPrefix = "roll-"
+
+	// StoppedRoll takes over the servers that a roll leaves out of rotation when it stops early.
+	StoppedRoll = "stopped-roll"
 )
 
-// The values of [Mark.By] that do not name an operator.
+// These values of [Mark.By] do not name an operator. ByPolicyOn is a prefix, which the name of a director follows.
 const (
 	BySource   = journal.BySource
 	BySerf     = journal.BySerf
-	ByPolicyOn = journal.ByPolicyOn // followed by the name of a director
+	ByPolicyOn = journal.ByPolicyOn
 )
 
-// MaxOwnerName is the length limit for the name of an owner, in bytes.
+// MaxOwnerName is the maximum length of the name of an owner, in bytes.
 const MaxOwnerName = 64
 
 // Named returns a separate owner of the same kind, such as "window backup".
@@ -45,35 +61,42 @@ func (o Owner) Kind() Owner {
 	return Owner(kind)
 }
 
-// Name returns the owner without its kind.
+// Name returns the name of the owner, which is empty if it has only a kind.
 func (o Owner) Name() string {
 	_, name, _ := strings.Cut(string(o), " ")
 	return name
 }
 
-// IsRunningRoll reports whether the owner is a luavs roll that has not said that it has stopped.
+// IsRunningRoll reports whether the owner is a "luavs roll" that has not reported that it has stopped.
 func (o Owner) IsRunningRoll() bool {
 	return o.Kind() == OwnerOperator && strings.HasPrefix(o.Name(), RunningRollPrefix)
 }
 
-// IsDerived reports whether each director derives the marks of this owner from its own policy. Such marks
-// are not replicated. All others are set by a command.
-func (o Owner) IsDerived() bool { return o.Kind() == OwnerSource || o.Kind() == OwnerWindow }
+// IsDerived reports whether each director derives the marks of this owner from its own policy, so that they need not
+// be replicated. All other marks are set by a command.
+func (o Owner) IsDerived() bool {
+	kind := o.Kind()
+	return kind == OwnerSource || kind == OwnerWindow
+}
 
-// OwnerBy returns the owner that a value of [Mark.By] implies. Versions before 0.3.0 record no owner.
+// OwnerBy returns the owner that a value of [Mark.By] implies. It is for marks from versions before 0.3.0, which did
+// not record an owner.
 func OwnerBy(by string) Owner {
-	switch {
-	case by == "", strings.HasPrefix(by, ByPolicyOn):
+	if strings.HasPrefix(by, ByPolicyOn) {
 		return OwnerPolicy
-	case by == BySource:
+	}
+	switch by {
+	case "":
+		return OwnerPolicy
+	case BySource:
 		return OwnerSource
-	case by == BySerf:
+	case BySerf:
 		return OwnerSerf
 	}
 	return OwnerOperator
 }
 
-// Owners returns who keeps the server out of rotation.
+// Owners returns the owners of all marks on the server, beginning with that of the mark in effect.
 func (v *ServerView) Owners() []Owner {
 	if v.Mark.Kind == "" {
 		return nil

@@ -7,50 +7,71 @@ import (
 	"time"
 )
 
-// Severity says how urgent a problem is. The words are those of PagerDuty and of most Prometheus rules.
+// Severity says how urgent a problem is. Its values are the ones that PagerDuty and most Prometheus rules use.
 type Severity string
 
-// The severities.
 const (
-	Critical Severity = "critical" // clients are affected
-	Warning  Severity = "warning"
+	// Critical means that clients are affected.
+	Critical Severity = "critical"
+
+	// Warning means that something needs attention, although clients are still served.
+	Warning Severity = "warning"
 )
 
-// A Problem is something that needs attention. Without a subject, it is about the director. Fields are added to its
-// JSON form, never renamed.
+// A Problem is something that needs an operator's attention. Scripts read its JSON form, so fields may be added but
+// never renamed.
 type Problem struct {
 	Name     ProblemName `json:"name"`
 	Severity Severity    `json:"severity"`
 
-	Policy      string   `json:"policy,omitempty"`
-	Service     string   `json:"service,omitempty"` // the key of a virtual server
-	ServiceName string   `json:"service_name,omitempty"`
-	Server      string   `json:"server,omitempty"` // the name of a real server
-	Addr        string   `json:"addr,omitempty"`
-	VIP         string   `json:"vip,omitempty"`      // such as "vrrp web"
-	Services    []string `json:"services,omitempty"` // of a finding: the virtual servers that it affects
+	// Policy and the fields up to VIP identify the subject of the problem. If all are empty, it is the director.
+	Policy string `json:"policy,omitempty"`
 
-	// Part tells apart the problems of one kind that a subject can have at once, such as those of two checks.
+	// Service is the formatted key of a virtual server, and ServiceName is its name.
+	Service     string `json:"service,omitempty"`
+	ServiceName string `json:"service_name,omitempty"`
+
+	// Server is the name of a real server, and Addr is its address.
+	Server string `json:"server,omitempty"`
+	Addr   string `json:"addr,omitempty"`
+
+	// VIP names the declaration of a virtual IP, as in "vrrp web".
+	VIP string `json:"vip,omitempty"`
+
+	// Services lists the virtual servers that a finding affects; see [ProblemKind.IsFinding].
+	Services []string `json:"services,omitempty"`
+
+	// Part distinguishes problems of one kind that a subject can have at the same time, such as those of two checks.
 	Part string `json:"part,omitempty"`
 
-	Since    time.Time `json:"since,omitzero"`
-	Effect   string    `json:"effect"` // follows the subject in a sentence; that of a finding is a sentence itself
-	Evidence string    `json:"evidence"`
-	Fix      []string  `json:"fix,omitempty"`    // shell commands, to run in this order as root
-	FixOn    string    `json:"fix_on,omitempty"` // the real server on which to run them; empty for the director
-	Advice   string    `json:"advice,omitempty"`
+	Since time.Time `json:"since,omitzero"`
 
-	// Silenced is true while the isolation of the director may be its cause. It is not reported then.
+	// Effect is a phrase that follows the subject, such as "cannot be checked". For a finding it is a whole sentence.
+	Effect string `json:"effect"`
+
+	// Evidence is what was observed, such as an error message.
+	Evidence string `json:"evidence"`
+
+	// Fix lists shell commands that solve the problem when they are run in order as root.
+	Fix []string `json:"fix,omitempty"`
+
+	// FixOn is the real server on which to run those commands. It is empty if they are meant for the director.
+	FixOn string `json:"fix_on,omitempty"`
+
+	// Advice tells the operator what to do next.
+	Advice string `json:"advice,omitempty"`
+
+	// Silenced is true while the problem may be caused by the director's [Isolation]. It is not reported meanwhile.
 	Silenced bool `json:"silenced,omitempty"`
 }
 
-// NewProblem returns a problem of a kind, without a subject.
+// NewProblem returns a problem with the severity, effect and advice of its kind. The caller sets the subject.
 func NewProblem(name ProblemName, evidence string) Problem {
 	kind := name.Kind()
 	return Problem{Name: name, Severity: kind.Severity, Effect: kind.Effect, Evidence: evidence, Advice: kind.Advice}
 }
 
-// ProblemIf returns a problem of a kind, or none if there is no evidence.
+// ProblemIf returns a slice with one new problem, or nil if evidence is empty.
 func ProblemIf(name ProblemName, evidence string) []Problem {
 	if evidence == "" {
 		return nil
@@ -58,23 +79,28 @@ func ProblemIf(name ProblemName, evidence string) []Problem {
 	return []Problem{NewProblem(name, evidence)}
 }
 
-// About returns the problem with a Part.
+// About returns a copy of the problem with its Part set.
 func (p Problem) About(part string) Problem {
 	p.Part = part
 	return p
 }
 
-// A ProblemKey identifies a problem from its beginning to its end, also across reloads and restarts.
+// A ProblemKey identifies a problem for as long as it lasts, even across reloads and restarts.
 type ProblemKey struct {
-	Name  ProblemName
-	Owner string // the key of a virtual server, a VIP or a policy; empty for the director
-	Addr  string
-	Part  string
+	Name ProblemName
+
+	// Owner is the problem's Service, VIP or Policy, whichever is set first. It is empty for the director.
+	Owner string
+
+	Addr string
+	Part string
 }
 
-// Key returns the identity of the problem. A virtual server keeps its problems when it moves to another policy.
+// Key returns the identity of the problem. It leaves out the policy of a virtual server, so that the virtual server
+// keeps its problems when it moves to another policy.
 func (p Problem) Key() ProblemKey {
-	return ProblemKey{Name: p.Name, Owner: cmp.Or(p.Service, p.VIP, p.Policy), Addr: p.Addr, Part: p.Part}
+	owner := cmp.Or(p.Service, p.VIP, p.Policy)
+	return ProblemKey{Name: p.Name, Owner: owner, Addr: p.Addr, Part: p.Part}
 }
 
 // Subject names what the problem is about, such as "web1 in shop".
@@ -85,10 +111,10 @@ func (p Problem) Subject() string {
 	return cmp.Or(p.ServiceName, p.VIP, p.Policy, "the director")
 }
 
-// Statement returns the effect and the evidence, to follow the subject.
+// Statement returns the effect and the evidence as a phrase that can follow the subject.
 func (p Problem) Statement() string { return p.Effect + ": " + p.Evidence }
 
-// Text returns the problem in one sentence.
+// Text describes the problem in one sentence.
 func (p Problem) Text() string {
 	if p.Name.Kind().IsFinding {
 		return p.Effect + " (" + p.Evidence + ")"
@@ -97,37 +123,44 @@ func (p Problem) Text() string {
 }
 
 const (
-	// A credential is about to expire when this much time is left, or less if its lifetime is short: those are
-	// renewed by programs, and late.
-	expiryNotice = 14 * 24 * time.Hour
+	// maxExpiryNotice is how long before its expiry a long-lived credential is reported.
+	maxExpiryNotice = 14 * 24 * time.Hour
 
-	// expiryShare is the last part of a short lifetime: a fifth.
-	expiryShare = 5
+	// expiryNoticeDivisor limits the notice to the last fifth of a credential's lifetime. Short-lived credentials are
+	// renewed automatically shortly before they expire, and would otherwise be reported all the time.
+	expiryNoticeDivisor = 5
 )
 
-// ExpiryProblems returns the problem of a credential that is valid in a period, if that ends soon or has ended.
+// ExpiryProblems returns one problem if a credential expires soon or has expired, and nil otherwise. The credential is
+// valid between from and until, and what describes it to the operator.
 func ExpiryProblems(name ProblemName, what string, from, until, now time.Time) []Problem {
-	if until.Sub(now) > min(expiryNotice, until.Sub(from)/expiryShare) {
+	lifetime := until.Sub(from)
+	notice := min(maxExpiryNotice, lifetime/expiryNoticeDivisor)
+	if until.Sub(now) > notice {
 		return nil
 	}
-	verb := "expires"
-	if !until.After(now) {
-		verb = "expired"
+
+	verb := "expired"
+	if until.After(now) {
+		verb = "expires"
 	}
-	return []Problem{NewProblem(name, fmt.Sprintf("%s %s %s", what, verb, until.UTC().Format("2006-01-02 15:04 MST"))).About(what)}
+	date := until.UTC().Format("2006-01-02 15:04 MST")
+	problem := NewProblem(name, fmt.Sprintf("%s %s %s", what, verb, date))
+	return []Problem{problem.About(what)}
 }
 
-// EvidenceOf returns the evidence of the problems that have one of some names.
-func EvidenceOf(all []Problem, names ...ProblemName) (texts []string) {
-	for _, p := range all {
+// EvidenceOf returns the evidence of each problem that has one of the given names.
+func EvidenceOf(problems []Problem, names ...ProblemName) []string {
+	var evidence []string
+	for _, p := range problems {
 		if slices.Contains(names, p.Name) {
-			texts = append(texts, p.Evidence)
+			evidence = append(evidence, p.Evidence)
 		}
 	}
-	return texts
+	return evidence
 }
 
-// FailuresOf returns the evidence of those problems of a policy that are failures of its functions.
-func FailuresOf(all []Problem) []string {
-	return EvidenceOf(all, ProblemFunctionFailed, ProblemJobFailed, ProblemNotifierFailed, ProblemDataStale)
+// FailuresOf returns the evidence of each problem that stands for a failed function of a policy.
+func FailuresOf(problems []Problem) []string {
+	return EvidenceOf(problems, ProblemFunctionFailed, ProblemJobFailed, ProblemNotifierFailed, ProblemDataStale)
 }

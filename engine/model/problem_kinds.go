@@ -8,9 +8,8 @@ import (
 // A ProblemName identifies a kind of problem. Operators select problems by name, so names never change.
 type ProblemName string
 
-// The names of the problems that are not findings.
+// These problems concern a real server.
 const (
-	// Real servers
 	ProblemServerDown          ProblemName = "server-down"
 	ProblemServerFlapping      ProblemName = "server-flapping"
 	ProblemServerSuspect       ProblemName = "server-suspect"
@@ -19,8 +18,10 @@ const (
 	ProblemCheckBroken         ProblemName = "check-broken"
 	ProblemRollStopped         ProblemName = "roll-stopped"
 	ProblemRemedyGaveUp        ProblemName = "remedy-gave-up"
+)
 
-	// Virtual servers
+// These problems concern a virtual server.
+const (
 	ProblemServiceAffected    ProblemName = "service-affected"
 	ProblemRoleMissing        ProblemName = "role-missing"
 	ProblemKernelRejected     ProblemName = "kernel-rejected"
@@ -34,8 +35,10 @@ const (
 	ProblemServerIgnored      ProblemName = "server-ignored"
 	ProblemSorryPageFailed    ProblemName = "sorry-page-failed"
 	ProblemPinFailed          ProblemName = "pin-failed"
+)
 
-	// Policies
+// These problems concern a policy.
+const (
 	ProblemIsolated        ProblemName = "isolated"
 	ProblemChecksLate      ProblemName = "checks-late"
 	ProblemObserveLate     ProblemName = "observe-late"
@@ -44,8 +47,10 @@ const (
 	ProblemNotifierFailed  ProblemName = "notifier-failed"
 	ProblemDataStale       ProblemName = "data-stale"
 	ProblemPolicyRestarted ProblemName = "policy-restarted"
+)
 
-	// VIPs and clusters
+// These problems concern a virtual IP or a cluster of directors.
+const (
 	ProblemVIPUnfit           ProblemName = "vip-unfit"
 	ProblemTrackFailed        ProblemName = "track-failed"
 	ProblemVIPFault           ProblemName = "vip-fault"
@@ -55,8 +60,10 @@ const (
 	ProblemPeerUnreachable    ProblemName = "peer-unreachable"
 	ProblemDirectorGone       ProblemName = "director-gone"
 	ProblemCutOff             ProblemName = "cut-off"
+)
 
-	// The daemon
+// These problems concern the daemon itself.
+const (
 	ProblemPolicyRejected  ProblemName = "policy-rejected"
 	ProblemPolicyUnsaved   ProblemName = "policy-unsaved"
 	ProblemNoPolicy        ProblemName = "no-policy"
@@ -69,222 +76,295 @@ const (
 	ProblemDiagnosisFailed ProblemName = "diagnosis-failed"
 )
 
-// A ProblemKind says how all problems of a name are treated.
+// A ProblemKind says how all problems with one name are treated.
 type ProblemKind struct {
-	Name           ProblemName
-	Severity       Severity
-	Effect, Advice string // see [Problem]
+	Name ProblemName
 
-	// After is how long it must last before the history, notifiers and policies hear of it. It is zero if its
-	// source already ignores blips, and then its end is reported immediately too.
+	// Severity, Effect and Advice are copied into each new [Problem] of this kind.
+	Severity       Severity
+	Effect, Advice string
+
+	// After is how long a problem must last before it is reported to the event history, to notifiers and to policies.
+	// It is zero if the source of the problem already ignores brief faults, as a check does by waiting for several
+	// failures. The end of such a problem is reported immediately too.
 	After time.Duration
 
-	Shared           bool // all directors of a cluster agree on it, so one reports it; it is known right after a restart
-	FollowsIsolation bool // the isolation of the director silences it
-	HasOwnEvents     bool // the history has other entries for its beginning and its end
-	IsFinding        bool // the diagnosis finds it, and supplies the effect and the advice
+	// Shared is true if all directors of a cluster agree on the problem, so that only one of them needs to report it.
+	// Whether such a problem exists is known immediately after a restart.
+	Shared bool
+
+	// FollowsIsolation is true if the director's [Isolation] can cause the problem, and therefore silences it.
+	FollowsIsolation bool
+
+	// HasOwnEvents is true if the event history already records the beginning and the end of the problem as other
+	// events, such as "down" and "up".
+	HasOwnEvents bool
+
+	// IsFinding is true if the problem comes from the network diagnosis that "luavs doctor" also runs. The diagnosis
+	// supplies the effect and the advice.
+	IsFinding bool
 }
 
-// blip is how long a problem may last without anybody being told.
-const blip = 5 * time.Second
+// debounce is the usual value of [ProblemKind.After]. A fault that clears sooner is not worth a report.
+const debounce = 5 * time.Second
 
-// problemKinds has a row for each name above, in the same groups. docs/reference/problems.md lists them.
-var problemKinds = []ProblemKind{
+// problemKinds has a row for each of the names above. They are documented in docs/reference/problems.md.
+var problemKinds = slices.Concat(serviceProblemKinds, directorProblemKinds)
+
+// serviceProblemKinds are the kinds that concern a virtual server or one of its real servers.
+var serviceProblemKinds = []ProblemKind{
 	{
 		Name: ProblemServerDown, Severity: Warning, Shared: true, FollowsIsolation: true, HasOwnEvents: true,
-		Effect: "down", Advice: "Run luavs why with the server's name to see its recent check results.",
+		Effect: "down",
+		Advice: "Run luavs why with the server's name to see its recent check results.",
 	},
 	{
 		Name: ProblemServerFlapping, Severity: Warning, Shared: true, FollowsIsolation: true,
-		Effect: "flapping", Advice: "luavs events shows each failure. Set hold_down to keep a flapping server out for longer.",
+		Effect: "flapping",
+		Advice: "luavs events shows each failure. Set hold_down to keep a flapping server out for longer.",
 	},
 	{
 		Name: ProblemServerSuspect, Severity: Warning, After: time.Minute, FollowsIsolation: true,
-		Effect: "suspect", Advice: "If this persists, make its health checks test the port and path that clients use.",
+		Effect: "suspect",
+		Advice: "If this persists, make its health checks test the port and path that clients use.",
 	},
 	{
-		Name: ProblemServerDegraded, Severity: Warning, After: blip,
-		Effect: "degraded", Advice: "Run luavs why with the server's name to see which check reports this.",
+		Name: ProblemServerDegraded, Severity: Warning, After: debounce,
+		Effect: "degraded",
+		Advice: "Run luavs why with the server's name to see which check reports this.",
 	},
 	{
-		Name: ProblemCertificateExpiring, Severity: Warning, After: blip,
-		Effect: "needs a new certificate", Advice: "Renew the certificate before it expires.",
+		Name: ProblemCertificateExpiring, Severity: Warning, After: debounce,
+		Effect: "needs a new certificate",
+		Advice: "Renew the certificate before it expires.",
 	},
 	{
-		Name: ProblemCheckBroken, Severity: Warning, After: blip,
-		Effect: "cannot be checked", Advice: "Fix the check, or the file or program that it uses. Until then, the server keeps its state.",
+		Name: ProblemCheckBroken, Severity: Warning, After: debounce,
+		Effect: "cannot be checked",
+		Advice: "Fix the check, or the file or program that it uses. Until then, the server keeps its state.",
 	},
 	{
-		Name: ProblemRollStopped, Severity: Warning, After: blip, Shared: true,
-		Effect: "out of rotation", Advice: "Fix the release and roll again, or end the drain with luavs resume.",
+		Name: ProblemRollStopped, Severity: Warning, After: debounce, Shared: true,
+		Effect: "out of rotation",
+		Advice: "Fix the release and roll again, or end the drain with luavs resume.",
 	},
 	{
-		Name: ProblemRemedyGaveUp, Severity: Warning, After: blip,
-		Effect: "not repaired", Advice: "The server needs manual repair. luavs events shows what the remedy has tried.",
+		Name: ProblemRemedyGaveUp, Severity: Warning, After: debounce,
+		Effect: "not repaired",
+		Advice: "The server needs manual repair. luavs events shows what the remedy has tried.",
 	},
 	{
 		Name: ProblemServiceAffected, Severity: Critical, Shared: true, FollowsIsolation: true,
-		Effect: "does not serve its clients", Advice: "Run luavs why with the virtual server's name to see what keeps its servers out.",
+		Effect: "does not serve its clients",
+		Advice: "Run luavs why with the virtual server's name to see what keeps its servers out.",
 	},
 	{
-		Name: ProblemRoleMissing, Severity: Warning, After: blip, Shared: true, FollowsIsolation: true,
-		Effect: "has no server with the role that its checks require", Advice: "Promote a standby.",
+		Name: ProblemRoleMissing, Severity: Warning, After: debounce, Shared: true, FollowsIsolation: true,
+		Effect: "has no server with the role that its checks require",
+		Advice: "Promote a standby.",
 	},
 	{
-		Name: ProblemKernelRejected, Severity: Warning, After: blip,
-		Effect: "differs in the kernel", Advice: "LuaVS keeps retrying. Run luavs doctor to check for missing kernel modules.",
+		Name: ProblemKernelRejected, Severity: Warning, After: debounce,
+		Effect: "differs in the kernel",
+		Advice: "LuaVS keeps retrying. Run luavs doctor to check for missing kernel modules.",
 	},
 	{
-		Name: ProblemServiceForeign, Severity: Warning, After: blip,
-		Effect: "belongs to another program", Advice: "Remove it from either the policy or the other program.",
+		Name: ProblemServiceForeign, Severity: Warning, After: debounce,
+		Effect: "belongs to another program",
+		Advice: "Remove it from either the policy or the other program.",
 	},
 	{
-		Name: ProblemServiceContested, Severity: Warning, After: blip,
-		Effect: "keeps being changed", Advice: "Stop the other program that manages IPVS, or exclude this virtual server from it.",
+		Name: ProblemServiceContested, Severity: Warning, After: debounce,
+		Effect: "keeps being changed",
+		Advice: "Stop the other program that manages IPVS, or exclude this virtual server from it.",
 	},
 	{
-		Name: ProblemDecisionFailed, Severity: Warning, After: blip,
-		Effect: "has a failing policy function", Advice: "Fix the function. Until then, its last good decision applies.",
+		Name: ProblemDecisionFailed, Severity: Warning, After: debounce,
+		Effect: "has a failing policy function",
+		Advice: "Fix the function. Until then, its last good decision applies.",
 	},
 	{
-		Name: ProblemDecisionProblem, Severity: Warning, After: blip,
-		Effect: "has a problem", Advice: "This clears when its policy function no longer reports it.",
+		Name: ProblemDecisionProblem, Severity: Warning, After: debounce,
+		Effect: "has a problem",
+		Advice: "This clears when its policy function no longer reports it.",
 	},
 	{
-		Name: ProblemRemovalsDelayed, Severity: Warning, After: blip,
-		Effect: "keeps servers that are due for removal", Advice: "Look for a common cause, such as a broken check or source. If the removals are intended, raise max_change.",
+		Name: ProblemRemovalsDelayed, Severity: Warning, After: debounce,
+		Effect: "keeps servers that are due for removal",
+		Advice: "Look for a common cause, such as a broken check or source. " +
+			"If the removals are intended, raise max_change.",
 	},
 	{
-		Name: ProblemFailureUnconfirmed, Severity: Warning, After: blip,
-		Effect: "may have a failed server", Advice: "Check the server now, or set fastinter to recheck it sooner.",
+		Name: ProblemFailureUnconfirmed, Severity: Warning, After: debounce,
+		Effect: "may have a failed server",
+		Advice: "Check the server now, or set fastinter to recheck it sooner.",
 	},
 	{
-		Name: ProblemSourceFailed, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "may have an outdated server list", Advice: "Fix the source or its entries. Until then, the last good list applies.",
+		Name: ProblemSourceFailed, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "may have an outdated server list",
+		Advice: "Fix the source or its entries. Until then, the last good list applies.",
 	},
 	{
-		Name: ProblemServerIgnored, Severity: Warning, After: blip,
-		Effect: "ignores an added server", Advice: "Add the server again with settings that match the virtual server, or remove it.",
+		Name: ProblemServerIgnored, Severity: Warning, After: debounce,
+		Effect: "ignores an added server",
+		Advice: "Add the server again with settings that match the virtual server, or remove it.",
 	},
 	{
-		Name: ProblemSorryPageFailed, Severity: Warning, After: blip,
-		Effect: "cannot serve its sorry page", Advice: "Stop the program that uses its port.",
+		Name: ProblemSorryPageFailed, Severity: Warning, After: debounce,
+		Effect: "cannot serve its sorry page",
+		Advice: "Stop the program that uses its port.",
 	},
 	{
-		Name: ProblemPinFailed, Severity: Warning, After: blip,
-		Effect: "does not follow the VRRP state", Advice: "Install the kernel module ip_vs_fo.",
-	},
-	{
-		Name: ProblemIsolated, Severity: Critical, HasOwnEvents: true,
-		Effect: "gets no response from any server", Advice: "Check the links and routes of the director.",
-	},
-	{
-		Name: ProblemChecksLate, Severity: Warning, After: blip,
-		Effect: "checks too slowly", Advice: "Raise at_once in probes, or use longer intervals.",
-	},
-	{
-		Name: ProblemObserveLate, Severity: Warning, After: blip,
-		Effect: "notices failed servers late", Advice: "Give the director more CPU time, or use observe on fewer busy virtual servers.",
-	},
-	{
-		Name: ProblemFunctionFailed, Severity: Warning, After: blip,
-		Effect: "has a failing function", Advice: "Fix the cause of the error. The problem clears when the function next succeeds.",
-	},
-	{
-		Name: ProblemJobFailed, Severity: Warning, After: blip,
-		Effect: "has a failed job", Advice: "Retry it with luavs jobs --run, or wait for its next run.",
-	},
-	{
-		Name: ProblemNotifierFailed, Severity: Warning, After: blip,
-		Effect: "has a failing notifier", Advice: "Check the receiver and its address, then verify with luavs notify --test.",
-	},
-	{
-		Name: ProblemDataStale, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "may have outdated data", Advice: "Check the URL or watch function of data.follow.",
-	},
-	{
-		Name: ProblemPolicyRestarted, Severity: Warning, After: blip,
-		Effect: "was restarted", Advice: "Look for a memory leak in the policy. A reload clears this problem.",
-	},
-	{
-		Name: ProblemVIPUnfit, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "cannot rely on this director", Advice: "Check that another director holds the VIPs. After a yield, run luavs resume with the name of the vrrp.",
-	},
-	{
-		Name: ProblemTrackFailed, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "has a failed check", Advice: "Check the process, interface or file that the director tracks.",
-	},
-	{
-		Name: ProblemVIPFault, Severity: Warning, After: blip,
-		Effect: "has a fault", Advice: "Check the network, and compare the policies of the directors.",
-	},
-	{
-		Name: ProblemPeerGone, Severity: Warning, After: time.Minute, FollowsIsolation: true,
-		Effect: "has no other director", Advice: "Start or reconnect the other director. If it is gone for good, run luavs resume with the name of the vrrp.",
-	},
-	{
-		Name: ProblemClusterUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "is disconnected from its cluster", Advice: "Check that etcd is healthy and reachable from this director.",
-	},
-	{
-		Name: ProblemClusterDisagrees, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "sees a director that disagrees", Advice: "Compare the policies and the networks of the directors.",
-	},
-	{
-		Name: ProblemPeerUnreachable, Severity: Warning, After: blip, FollowsIsolation: true,
-		Effect: "does not share commands with a peer", Advice: "Check that both directors are running, have the same peers and secret, and can reach each other's port.",
-	},
-	{
-		Name: ProblemDirectorGone, Severity: Warning, After: time.Minute, Shared: true, FollowsIsolation: true,
-		Effect: "has lost contact with another director", Advice: "Start or reconnect that director. If it is gone for good, run luavs resume with its name.",
-	},
-	{
-		Name: ProblemCutOff, Severity: Critical, After: blip, FollowsIsolation: true,
-		Effect: "gets no response from most servers", Advice: "Check the links and routes of the director.",
-	},
-	{
-		Name: ProblemPolicyRejected, Severity: Warning, After: blip,
-		Effect: "has not applied a policy file", Advice: "Fix the file, and verify it with luavs check.",
-	},
-	{
-		Name: ProblemPolicyUnsaved, Severity: Warning, After: blip,
-		Effect: "has no saved version of a policy", Advice: "Split the policy, or load less data.",
-	},
-	{
-		Name: ProblemNoPolicy, Severity: Warning, After: blip,
-		Effect: "has no active policy", Advice: "Add a policy file.",
-	},
-	{
-		Name: ProblemStateUnwritable, Severity: Warning, After: blip,
-		Effect: "cannot save its state", Advice: "Check the free space and permissions of the --state directory before you restart LuaVS.",
-	},
-	{
-		Name: ProblemStateLost, Severity: Warning, After: blip,
-		Effect: "has lost saved state", Advice: "Repeat the drains and other commands that were lost.",
-	},
-	{
-		Name: ProblemCommandUnsaved, Severity: Warning, After: blip,
-		Effect: "has an unsaved command", Advice: "Check the disk of the --state directory. If LuaVS restarts before it is saved, repeat the command.",
-	},
-	{
-		Name: ProblemTLSFilesInvalid, Severity: Warning, After: blip,
-		Effect: "cannot use changed TLS files", Advice: "Fix the files before the previous certificate expires or LuaVS restarts.",
-	},
-	{
-		Name: ProblemKeyExpiring, Severity: Warning, After: blip,
-		Effect: "needs a new key", Advice: "Create a new key of the same name, or revoke this one.",
-	},
-	{
-		Name: ProblemDashboardFailed, Severity: Warning, After: blip,
-		Effect: "has no dashboard", Advice: "Free the port or choose another, and restart LuaVS.",
-	},
-	{
-		Name: ProblemDiagnosisFailed, Severity: Warning, After: blip,
-		Effect: "cannot diagnose its traffic", Advice: "LuaVS keeps retrying. Until then, run luavs doctor to examine the traffic.",
+		Name: ProblemPinFailed, Severity: Warning, After: debounce,
+		Effect: "does not follow the VRRP state",
+		Advice: "Install the kernel module ip_vs_fo.",
 	},
 }
 
-// findingNames are those of the diagnosis. docs/reference/findings.md lists them.
+// directorProblemKinds are the kinds that concern a policy, a virtual IP, the cluster or the daemon.
+var directorProblemKinds = []ProblemKind{
+	{
+		Name: ProblemIsolated, Severity: Critical, HasOwnEvents: true,
+		Effect: "gets no response from any server",
+		Advice: "Check the links and routes of the director.",
+	},
+	{
+		Name: ProblemChecksLate, Severity: Warning, After: debounce,
+		Effect: "checks too slowly",
+		Advice: "Raise at_once in probes, or use longer intervals.",
+	},
+	{
+		Name: ProblemObserveLate, Severity: Warning, After: debounce,
+		Effect: "notices failed servers late",
+		Advice: "Give the director more CPU time, or use observe on fewer busy virtual servers.",
+	},
+	{
+		Name: ProblemFunctionFailed, Severity: Warning, After: debounce,
+		Effect: "has a failing function",
+		Advice: "Fix the cause of the error. The problem clears when the function next succeeds.",
+	},
+	{
+		Name: ProblemJobFailed, Severity: Warning, After: debounce,
+		Effect: "has a failed job",
+		Advice: "Retry it with luavs jobs --run, or wait for its next run.",
+	},
+	{
+		Name: ProblemNotifierFailed, Severity: Warning, After: debounce,
+		Effect: "has a failing notifier",
+		Advice: "Check the receiver and its address, then verify with luavs notify --test.",
+	},
+	{
+		Name: ProblemDataStale, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "may have outdated data",
+		Advice: "Check the URL or watch function of data.follow.",
+	},
+	{
+		Name: ProblemPolicyRestarted, Severity: Warning, After: debounce,
+		Effect: "was restarted",
+		Advice: "Look for a memory leak in the policy. A reload clears this problem.",
+	},
+	{
+		Name: ProblemVIPUnfit, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "cannot rely on this director",
+		Advice: "Check that another director holds the VIPs. " +
+			"After a yield, run luavs resume with the name of the vrrp.",
+	},
+	{
+		Name: ProblemTrackFailed, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "has a failed check",
+		Advice: "Check the process, interface or file that the director tracks.",
+	},
+	{
+		Name: ProblemVIPFault, Severity: Warning, After: debounce,
+		Effect: "has a fault",
+		Advice: "Check the network, and compare the policies of the directors.",
+	},
+	{
+		Name: ProblemPeerGone, Severity: Warning, After: time.Minute, FollowsIsolation: true,
+		Effect: "has no other director",
+		Advice: "Start or reconnect the other director. " +
+			"If it is gone for good, run luavs resume with the name of the vrrp.",
+	},
+	{
+		Name: ProblemClusterUnreachable, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "is disconnected from its cluster",
+		Advice: "Check that etcd is healthy and reachable from this director.",
+	},
+	{
+		Name: ProblemClusterDisagrees, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "sees a director that disagrees",
+		Advice: "Compare the policies and the networks of the directors.",
+	},
+	{
+		Name: ProblemPeerUnreachable, Severity: Warning, After: debounce, FollowsIsolation: true,
+		Effect: "does not share commands with a peer",
+		Advice: "Check that both directors are running, have the same peers and secret, " +
+			"and can reach each other's port.",
+	},
+	{
+		Name: ProblemDirectorGone, Severity: Warning, After: time.Minute, Shared: true, FollowsIsolation: true,
+		Effect: "has lost contact with another director",
+		Advice: "Start or reconnect that director. If it is gone for good, run luavs resume with its name.",
+	},
+	{
+		Name: ProblemCutOff, Severity: Critical, After: debounce, FollowsIsolation: true,
+		Effect: "gets no response from most servers",
+		Advice: "Check the links and routes of the director.",
+	},
+	{
+		Name: ProblemPolicyRejected, Severity: Warning, After: debounce,
+		Effect: "has not applied a policy file",
+		Advice: "Fix the file, and verify it with luavs check.",
+	},
+	{
+		Name: ProblemPolicyUnsaved, Severity: Warning, After: debounce,
+		Effect: "has no saved version of a policy",
+		Advice: "Split the policy, or load less data.",
+	},
+	{
+		Name: ProblemNoPolicy, Severity: Warning, After: debounce,
+		Effect: "has no active policy",
+		Advice: "Add a policy file.",
+	},
+	{
+		Name: ProblemStateUnwritable, Severity: Warning, After: debounce,
+		Effect: "cannot save its state",
+		Advice: "Check the free space and permissions of the --state directory before you restart LuaVS.",
+	},
+	{
+		Name: ProblemStateLost, Severity: Warning, After: debounce,
+		Effect: "has lost saved state",
+		Advice: "Repeat the drains and other commands that were lost.",
+	},
+	{
+		Name: ProblemCommandUnsaved, Severity: Warning, After: debounce,
+		Effect: "has an unsaved command",
+		Advice: "Check the disk of the --state directory. If LuaVS restarts before it is saved, repeat the command.",
+	},
+	{
+		Name: ProblemTLSFilesInvalid, Severity: Warning, After: debounce,
+		Effect: "cannot use changed TLS files",
+		Advice: "Fix the files before the previous certificate expires or LuaVS restarts.",
+	},
+	{
+		Name: ProblemKeyExpiring, Severity: Warning, After: debounce,
+		Effect: "needs a new key",
+		Advice: "Create a new key of the same name, or revoke this one.",
+	},
+	{
+		Name: ProblemDashboardFailed, Severity: Warning, After: debounce,
+		Effect: "has no dashboard",
+		Advice: "Free the port or choose another, and restart LuaVS.",
+	},
+	{
+		Name: ProblemDiagnosisFailed, Severity: Warning, After: debounce,
+		Effect: "cannot diagnose its traffic",
+		Advice: "LuaVS keeps retrying. Until then, run luavs doctor to examine the traffic.",
+	},
+}
+
+// findingNames are the names of the problems that the network diagnosis can find. They are documented in
+// docs/reference/findings.md.
 var findingNames = []ProblemName{
 	"accept-local", "backup-only", "client-in-server-subnet", "client-on-director", "clients-stuck", "conntrack-full",
 	"directors-loop", "drop-packet", "firewall-dnat", "firewall-drops", "forwarding-off", "handshakes-incomplete",
@@ -298,13 +378,13 @@ var findingNames = []ProblemName{
 	"firewall-drops-share", "firewall-drops-sync", "firewall-drops-vrrp",
 }
 
-// ProblemKinds returns the kinds that are not findings.
+// ProblemKinds returns all kinds of problems except findings.
 func ProblemKinds() []ProblemKind { return slices.Clone(problemKinds) }
 
 // FindingNames returns the names of the findings, sorted.
 func FindingNames() []ProblemName { return slices.Sorted(slices.Values(findingNames)) }
 
-// Kind returns the row of a name. A name without one is taken for a finding.
+// Kind returns how problems with this name are treated. Any name that is not in the table counts as a finding.
 func (n ProblemName) Kind() ProblemKind {
 	for i := range problemKinds {
 		if problemKinds[i].Name == n {

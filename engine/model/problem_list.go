@@ -6,62 +6,63 @@ import (
 	"luavs/engine/journal"
 )
 
-// A ProblemList is what was wrong at the last survey of the director, for those who report changes. It never changes.
+// A ProblemList is an immutable snapshot of the director's problems. The engine collects them every few seconds, which
+// is called a survey. Notifiers compare the list with what they have already reported.
 type ProblemList struct {
-	// Version differs between lists that call for different reports.
+	// Version changes whenever the list changes in a way that may need to be reported.
 	Version uint64
 
-	Director string          // its name in a cluster; may be empty
-	Policies map[string]bool // that were surveyed
+	// Director is the name of this director in its cluster. It may be empty.
+	Director string
 
-	// Open are the problems that are present, and have lasted too long to be a blip.
+	// Policies is the set of the names of the policies that the survey covered.
+	Policies map[string]bool
+
+	// Open lists the current problems that have lasted long enough to be reported; see [ProblemKind.After].
 	Open []Problem
 
-	// Undecided are problems that are neither open nor known to be over. What was reported of them stays.
+	// Undecided is the set of problems that are neither open nor known to be over. A notifier neither reports nor
+	// resolves them.
 	Undecided map[ProblemKey]bool
 
-	// Startups has the [ProblemServerDown] of each server that has not been healthy since it was added or resumed.
+	// Startups has an entry for each server that has not been healthy since it was added or resumed. The key is that
+	// of the server's [ProblemServerDown].
 	Startups map[ProblemKey]Startup
 
-	// Dismissed are the problems that ended because a [Silence] covers them. They may persist.
+	// Dismissed holds the problems that were closed because a [Silence] now covers them. Their cause may persist.
 	Dismissed map[ProblemKey]Problem
 
-	// Starting has the names and keys of the virtual servers that wait for their first results. All their
-	// problems are undecided.
+	// Starting holds the names and the keys of the virtual servers that are waiting for their first check results.
+	// All their problems count as undecided.
 	Starting map[string]bool
 
-	// Complete is false while the daemon starts. Before that, only a problem of a [ProblemKind] that is Shared is known
-	// to be over, and a finding once Diagnosed is true.
+	// Complete is false while the daemon starts, and a problem that is missing from the list may then still exist.
+	// There are two exceptions: a missing problem whose [ProblemKind] is Shared is over, and so is a missing finding
+	// once Diagnosed is true.
 	Complete, Diagnosed bool
 }
 
-// A SurveyingController is a Controller that knows the problems of the whole director.
+// A SurveyingController is a [Controller] that supports [Handle.Problems] and [Handle.Subjects].
 type SurveyingController interface {
 	Problems() *ProblemList
 	Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error)
 }
 
-// Problems returns the problems of the director, or nil unless the policy is active and was surveyed. It never waits.
+// Problems returns the problems of the whole director, without blocking. It returns nil if the policy is not active,
+// or if no survey has covered it yet.
 func (h *Handle) Problems() *ProblemList {
-	if c := h.surveying(); c != nil {
-		return c.Problems()
-	}
-	return nil
-}
-
-// Subjects returns the virtual servers and the real servers of some policies, such as those of a [ProblemList].
-func (h *Handle) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
-	if c := h.surveying(); c != nil {
-		return c.Subjects(ctx, policies)
-	}
-	return nil, ErrNotInForce
-}
-
-func (h *Handle) surveying() SurveyingController {
-	c := h.To.Load()
-	if c == nil {
+	surveying, ok := h.controller().(SurveyingController)
+	if !ok {
 		return nil
 	}
-	surveying, _ := (*c).(SurveyingController)
-	return surveying
+	return surveying.Problems()
+}
+
+// Subjects returns the virtual servers and the real servers of a set of policies, such as [ProblemList.Policies].
+func (h *Handle) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
+	surveying, ok := h.controller().(SurveyingController)
+	if !ok {
+		return nil, ErrNotInForce
+	}
+	return surveying.Subjects(ctx, policies)
 }

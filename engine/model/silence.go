@@ -6,39 +6,40 @@ import (
 	"luavs/ipvs"
 )
 
-// A Silence has the names of the problems and hints that an operator does not want reported for a virtual server.
+// A Silence lists the names of the problems and hints that an operator does not want reported for a virtual server.
 type Silence []ProblemName
 
-// Covers reports whether a problem is not to be reported.
+// Covers reports whether s lists the name of p.
 func (s Silence) Covers(p Problem) bool { return slices.Contains(s, p.Name) }
 
-// Silences has the [Silence] of each virtual server that has one, by its name and by its key.
+// Silences maps virtual servers to their [Silence]. Each is stored under both its name and its formatted key, because
+// a problem may refer to it by either.
 type Silences map[string]Silence
 
-// Add adds that of a virtual server.
-func (all Silences) Add(name string, key ipvs.ServiceKey, s Silence) {
-	if len(s) > 0 {
-		all[name], all[key.String()] = s, s
+// Add stores the silence of a virtual server, unless it is empty.
+func (s Silences) Add(name string, key ipvs.ServiceKey, silence Silence) {
+	if len(silence) == 0 {
+		return
 	}
+	s[name] = silence
+	s[key.String()] = silence
 }
 
-// Covers reports whether a virtual server that had a problem silences it.
-func (all Silences) Covers(p Problem) bool {
-	covers := func(service string) bool { return all[service].Covers(p) }
-	return covers(p.Service) || slices.ContainsFunc(p.Services, covers)
+// Covers reports whether any virtual server that p concerns has silenced it.
+func (s Silences) Covers(p Problem) bool {
+	isSilencedBy := func(service string) bool { return s[service].Covers(p) }
+	return isSilencedBy(p.Service) || slices.ContainsFunc(p.Services, isSilencedBy)
 }
 
-// SilenceableNames returns the names that a [Silence] may have: those of findings, and of the problems of a virtual
-// server and its real servers. An outage is not among them, because it also decides whether the director is eligible.
+// SilenceableNames returns the problem names that a [Silence] may list: those of findings, and those of the problems
+// of a virtual server and its real servers. [ProblemServiceAffected] cannot be silenced, because it also decides
+// whether the director is eligible to hold a virtual IP.
 func SilenceableNames() []ProblemName {
-	all := FindingNames()
-	for _, kind := range problemKinds {
-		if kind.Name == ProblemIsolated { // the first of those that are not about a virtual server
-			break
-		}
+	names := FindingNames()
+	for _, kind := range serviceProblemKinds {
 		if kind.Name != ProblemServiceAffected {
-			all = append(all, kind.Name)
+			names = append(names, kind.Name)
 		}
 	}
-	return all
+	return names
 }

@@ -6,76 +6,89 @@ import (
 	"time"
 )
 
-// A Source lists servers of a service besides those that its text declares: a file, a name
-// server, code of the policy. List is never called twice at once. A source that reads files may
-// have a method Files that returns their paths: then it also runs when they have changed and
-// have been quiet for [filewatch.Quiet], and a list is ignored if they changed while it was
-// made.
+// A Source provides service discovery: it lists real servers from a file, a name server, a registry or the policy's
+// code. The engine polls it, and never calls List concurrently.
+//
+// A source that reads files may also have a method Files that returns their paths. It is then polled as soon as the
+// files have changed and have been left alone for [filewatch.Quiet]. A list is discarded if the files changed while it
+// was being read.
 type Source interface {
 	List(ctx context.Context) (Listing, error)
 }
 
-// A Watcher is a Source that pushes its lists, and is not polled. List serves previews, and returns the first list.
+// A Watcher is a [Source] that pushes its lists instead of being polled. Its List method is used only for dry runs,
+// and returns the first list. The Timeout of its [Discovery] is how long the first list may take before that is
+// reported as a problem.
 //
-// Watch publishes the whole list at its start and after each change, until it fails or ctx ends. Publishing an error
-// reports a problem that needs no restart. Publish never waits, and a published list must not be changed. When Watch
-// returns, it is restarted with backoff, and the last list stays.
-//
-// A Watcher must be a pointer. Services that have the same one share one run of it. The Timeout of its [Discovery] is
-// the time after which a missing first list is a problem.
+// A Watcher must be a pointer, because services that have the same one share a single call of Watch.
 type Watcher interface {
 	Source
+
+	// Watch publishes the whole list when it starts and after each change, until it fails or ctx is cancelled. It may
+	// publish an error to report a problem that needs no restart. The function publish never blocks, and a list must
+	// not be modified once it is published. If Watch returns, it is restarted with backoff, and the last list remains
+	// in use.
 	Watch(ctx context.Context, publish func(Listing, error)) error
 }
 
 // Listing is the result of a [Source].
 type Listing struct {
-	// Members in any order, each address once. A port of zero stands for the service's. AtOnce
-	// is ignored.
+	// Members may be in any order, but no address may appear twice. Port 0 stands for the port of the service.
+	// [Member.AtOnce] is ignored in favour of [Discovery.AtOnce].
 	Members []Member
 
-	// Keep is how long the list is valid, if that is shorter than the interval of its Discovery;
-	// zero: no limit.
+	// Keep is how long the list is valid, like the TTL of a DNS record. If it is positive and shorter than
+	// [Discovery.Every], the source is polled sooner.
 	Keep time.Duration
 
-	// Skipped says, for each entry that the source has left out, which one it is and why. The other entries are
-	// followed, and the status names these.
+	// Skipped has a message for each entry that the source has left out, saying which one and why. The status shows
+	// the messages, and the rest of the list is still applied.
 	Skipped []string
 
-	// ReallyEmpty is true if the source knows that there are no servers, so that it needs no AllowEmpty.
+	// ReallyEmpty is true if the source is certain that there are no servers. The empty list is then applied even
+	// without [Discovery.AllowEmpty].
 	ReallyEmpty bool
 
-	// Warning is a problem of the registry that does not keep this list from being followed. The status shows it.
+	// Warning describes a problem of the registry that does not prevent the list from being applied. The status
+	// shows it.
 	Warning string
 
-	// Partial is true if the list may lack servers that exist. Those of the last list then stay.
+	// Partial is true if the list may lack servers that exist. No server of the previous list is removed then.
 	Partial bool
 
-	// Lenient treats this list as [Discovery.Lenient] does, for a source that can tell only from its content.
+	// Lenient enables [Discovery.Lenient] for this list alone. It is for a source that can tell only from the content
+	// whether a person has written it.
 	Lenient bool
 }
 
-// Discovery is a source of a service, and how it runs. If a list is invalid, the last valid one
-// stays.
+// Discovery attaches a [Source] to a service, and says how it is polled. If a list is invalid, the last valid one
+// remains in use.
 type Discovery struct {
-	// ID identifies the source within its service, and is shown as the origin of servers: its
-	// kind and its settings, without secrets. A source with the same ID is the same one after a
-	// reload or a restart.
-	ID      string
-	ByPlace bool // the ID is only its position: after a reload another source may have it
+	// ID identifies the source within its service, across reloads and restarts. It consists of the source's kind and
+	// settings. It is shown as the origin of the listed servers, so it must not contain secrets.
+	ID string
 
-	Source  Source
-	Every   time.Duration // between two runs; above zero
-	Timeout time.Duration // above zero
+	// ByPlace is true if ID is only the position of the source in the policy. After a reload, a different source may
+	// then have the same ID.
+	ByPlace bool
 
-	// Lenient is for registries, whose lists no person edits: duplicates merge, and an entry that does not fit the
-	// service is skipped. Otherwise either makes the whole list invalid.
+	Source Source
+
+	// Every is the interval between two polls, and Timeout limits one poll. Both must be positive.
+	Every   time.Duration
+	Timeout time.Duration
+
+	// Lenient merges duplicate entries, and skips those that are not valid for the service. Without it, either makes
+	// the whole list invalid. It is meant for registries, whose lists no person can correct.
 	Lenient bool
 
-	AllowEmpty bool // an empty list is valid
-	AtOnce     bool // listed servers enter rotation before their first check
+	// AllowEmpty makes an empty list valid. By default it is not, so that a broken source cannot remove every server.
+	AllowEmpty bool
+
+	// AtOnce puts listed servers in rotation before their first check.
+	AtOnce bool
 }
 
-// ErrShort is part of the error of a source that got replies all the time, and needs a longer
-// timeout for the whole list.
+// ErrShort is wrapped by the error of a source that timed out although it kept getting responses, and so only needs a
+// longer timeout to finish its list.
 var ErrShort = errors.New("raise timeout")

@@ -6,34 +6,41 @@ import (
 	"luavs/engine/vrrp"
 )
 
-// MaxTrackWeight is the most that a tracked check adds to a priority, or subtracts from it.
+// MaxTrackWeight is the most that a [Track] may add to a VRRP priority, or subtract from it.
 const MaxTrackWeight = 253
 
-// A Track is an item in the track list of a vrrp or announce: checks of the director itself.
+// A Track is a health check of the director itself, like a track_script in keepalived. Its state influences whether
+// the director holds a virtual IP.
 type Track struct {
-	// Of names the vrrp, as in "vrrp web". With the name of Server, it identifies the track across reloads.
+	// Of names the declaration of the virtual IP, as in "vrrp web". Together with the name of Server, it identifies
+	// the track across reloads.
 	Of string
 
-	// Server stands for the director. Its checks are Tracked.
+	// Server stands for the director, so that the track is checked like a real server. All its checks have
+	// [Check.Tracked] set.
 	Server Server
 
-	Weight int // see [vrrp.Tracked]
+	// Weight says how the track changes the director's priority; see [vrrp.Tracked].
+	Weight int
 
 	// Reverse makes the track down while its checks are up, and up while they are down.
 	Reverse bool
 
-	// WeightAdvised takes the weight from the advice of the only check, such as the number in a file.
+	// WeightAdvised takes the weight from the result of the track's only check, such as a number read from a file.
 	WeightAdvised bool
 
+	// State is where the engine publishes the state of the track.
 	State *TrackState
 }
 
-// A TrackState passes the state of a track from its loop to any goroutine. It is up to date when
-// the config has become active, and stays as it is once the config is replaced. A track that is new to its
-// policy starts from the state that was set before.
-type TrackState struct{ last atomic.Pointer[vrrp.Tracked] }
+// A TrackState passes the state of a [Track] from the policy's loop to any other goroutine. It is up to date by the
+// time that its [Config] is active, and stops changing once that is replaced. A track that is new to its policy starts
+// from whatever state was set here before.
+type TrackState struct {
+	current atomic.Pointer[vrrp.Tracked]
+}
 
-// NewTrackState returns the state of a track without a result.
+// NewTrackState returns the state of a track that has no result yet.
 func NewTrackState(name string, weight int) *TrackState {
 	s := &TrackState{}
 	s.Set(vrrp.Tracked{Name: name, Weight: weight})
@@ -41,7 +48,7 @@ func NewTrackState(name string, weight int) *TrackState {
 }
 
 // Get returns the state. It never blocks.
-func (s *TrackState) Get() vrrp.Tracked { return *s.last.Load() }
+func (s *TrackState) Get() vrrp.Tracked { return *s.current.Load() }
 
 // Set replaces the state.
-func (s *TrackState) Set(t vrrp.Tracked) { s.last.Store(&t) }
+func (s *TrackState) Set(t vrrp.Tracked) { s.current.Store(&t) }

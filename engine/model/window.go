@@ -6,36 +6,47 @@ import (
 	"time"
 )
 
-// A Window is a recurring period of time. Whether it is active depends on the wall clock alone, so no
-// restart, reload or clock change can make that wrong.
+// A Window is a recurring period of time, such as a nightly maintenance window. Whether it is active is computed from
+// the wall clock alone, so a restart, a reload or a change of the clock cannot leave it in the wrong state.
 type Window struct {
-	Name     string        // unique within its policy
-	Starts   Schedule      // times of day
-	Duration time.Duration // elapsed time; periods that touch or overlap merge
+	// Name is unique within the policy.
+	Name string
 
-	// Maintenance has the names or addresses of the servers that are in maintenance while it is active.
+	// Starts gives the wall-clock times at which a period begins.
+	Starts Schedule
+
+	// Duration is the length of each period, in elapsed time. Periods that touch or overlap merge into one.
+	Duration time.Duration
+
+	// Maintenance lists the names or addresses of the servers that are in maintenance while the window is active.
 	Maintenance []string
 
-	// Services limits Maintenance to the services with these names or addresses; empty for all of the policy.
+	// Services restricts Maintenance to the services with these names or addresses. If it is empty, Maintenance
+	// applies to all services of the policy.
 	Services []string
 
-	// Follow is called with the state when the policy becomes active, and after each change. Calls do not
-	// overlap, and ctx ends when the state changes again. It may be nil.
+	// Follow is called with the state of the window when the policy becomes active, and after each change. Calls never
+	// overlap, and ctx is cancelled when the state changes again. Follow may be nil.
 	Follow func(ctx context.Context, active bool)
 }
 
-// Owner returns the owner of the window's marks.
+// Owner returns the owner of the marks with which the window puts servers in maintenance.
 func (w *Window) Owner() Owner { return OwnerWindow.Named(w.Name) }
 
-// Holds reports whether the window puts a server in maintenance. The functions match a name or an address.
+// Holds reports whether the window's maintenance applies to a server. The functions isService and isServer report
+// whether a name or an address refers to the server's service, and to the server itself.
 func (w *Window) Holds(isService, isServer func(name string) bool) bool {
-	inService := len(w.Services) == 0 || slices.ContainsFunc(w.Services, isService)
-	return inService && slices.ContainsFunc(w.Maintenance, isServer)
+	coversService := len(w.Services) == 0 || slices.ContainsFunc(w.Services, isService)
+	return coversService && slices.ContainsFunc(w.Maintenance, isServer)
 }
 
-// At reports whether the window is active at a time, and when that can change next; zero: never.
+// At reports whether the window is active at now, and returns the next time at which that can change. That time is
+// zero if the window will never be active again.
 func (w *Window) At(now time.Time) (active bool, next time.Time) {
+	// Round(0) strips the monotonic clock reading, so that the comparisons follow the wall clock.
 	now = now.Round(0)
+
+	// A period that includes now must have begun less than Duration ago.
 	start := w.Starts.Next(now.Add(-w.Duration))
 	if start.IsZero() || start.After(now) {
 		return false, start
@@ -43,21 +54,22 @@ func (w *Window) At(now time.Time) (active bool, next time.Time) {
 	return true, start.Add(w.Duration)
 }
 
-// IsActive reports whether the window is active at a time.
+// IsActive reports whether the window is active at now.
 func (w *Window) IsActive(now time.Time) bool {
 	active, _ := w.At(now)
 	return active
 }
 
-// A Gate limits something to the time inside one window and outside another. Either may be nil.
+// A Gate restricts when something may run. It is open while During is active and Except is not. Either may be nil,
+// and the zero Gate is always open.
 type Gate struct{ During, Except *Window }
 
-// ClosedBy returns the window that closes the gate at a time, or nil if it is open.
+// ClosedBy returns the window that keeps the gate closed at now, or nil if the gate is open.
 func (g Gate) ClosedBy(now time.Time) *Window {
-	switch {
-	case g.During != nil && !g.During.IsActive(now):
+	if g.During != nil && !g.During.IsActive(now) {
 		return g.During
-	case g.Except != nil && g.Except.IsActive(now):
+	}
+	if g.Except != nil && g.Except.IsActive(now) {
 		return g.Except
 	}
 	return nil

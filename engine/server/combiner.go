@@ -11,84 +11,129 @@ import (
 	"luavs/engine/monitor"
 )
 
-// combinedVerdict is the verdict of a [model.Combiner] on a server.
+// combinedVerdict is what a server's [model.Combiner] has decided, and the progress of the current call. A Combiner is
+// user code, so the loop calls it in another goroutine, and check results can arrive while it runs.
 type combinedVerdict struct {
-	state      health.State
-	result     checks.Result
-	failure    checks.Result // the latest failure before result
-	advice     checks.Advice
-	answered   bool      // the Combiner has returned once
-	inFlight   bool      // it is running
-	askAgain   bool      // a check has a new result since it was called
-	ignoreNext bool      // the verdict that it will return does not count
-	calledAt   time.Time // when it was last called
+	state  health.State
+	advice checks.Advice
 
-	// For RevertFailures.
-	wentDownAt time.Time        // when its verdict last took the server down
-	previous   *combinedVerdict // the verdict before that one; nil: none
+	// result is the latest result of the Combiner, and lastFailure is the latest failure before that one.
+	result      checks.Result
+	lastFailure checks.Result
+
+	// hasResult is true once the Combiner has returned for the first time.
+	hasResult bool
+
+	// isRunning is true during a call, and calledAt is when the latest call began.
+	isRunning bool
+	calledAt  time.Time
+
+	// needsRerun is true if a check has got a new result during the call.
+	needsRerun bool
+
+	// discardNext is true if the running call was given failures that have since been reverted.
+	discardNext bool
+
+	// wentDownAt is when the Combiner last took the server down, and previous is the verdict that it replaced then.
+	// [Server.RevertFailures] uses them to undo that.
+	wentDownAt time.Time
+	previous   *combinedVerdict
 }
 
-// StartCombiner reports whether to call the Combiner of the server now: each check has a result that
-// counts, and the Combiner is not running. If it is, [Server.CombineAgain] has it called once more.
+// StartCombiner reports whether the caller should now call the server's Combiner, and then pass the result to
+// [Server.Combined]. That requires a valid result of every check. If a call is already running, StartCombiner returns
+// false and makes [Server.CombineAgain] report true.
 func (srv *Server) StartCombiner() bool {
 	c := srv.combined
-	switch {
-	case c == nil || !srv.allChecked() || slices.ContainsFunc(srv.checks, (*monitor.Monitor).ResultIgnored):
-		return false
-	case c.inFlight:
-		c.askAgain = true
+	if c == nil || !srv.allChecksHaveRun() {
 		return false
 	}
-	c.inFlight, c.askAgain, c.calledAt = true, false, time.Now()
+	if slices.ContainsFunc(srv.checks, (*monitor.Monitor).ResultIgnored) {
+		return false
+	}
+	if c.isRunning {
+		c.needsRerun = true
+		return false
+	}
+
+	c.isRunning = true
+	c.needsRerun = false
+	c.calledAt = time.Now()
 	return true
 }
 
-// Combined handles the verdict of the Combiner, and reports whether it is the first one.
+// Combined records the result of a call of the Combiner, and reports whether the Combiner had no result before.
 func (srv *Server) Combined(r checks.Result, now time.Time) (first bool) {
 	c := srv.combined
-	first, void := !c.answered, c.ignoreNext
-	c.inFlight, c.ignoreNext = false, false
-	if !void {
+	first = !c.hasResult
+	if !c.discardNext {
 		c.update(r, now)
 	}
+	c.isRunning = false
+	c.discardNext = false
 	return first
 }
 
-// CombineAgain reports whether a check has a new result since the Combiner was called.
-func (srv *Server) CombineAgain() bool { return srv.combined.askAgain }
+// CombineAgain reports whether the Combiner must be called again, because a check got a new result while it ran.
+func (srv *Server) CombineAgain() bool { return srv.combined.needsRerun }
 
+// update applies a result of the Combiner. An unknown result leaves the state and the advice as they are.
 func (c *combinedVerdict) update(r checks.Result, now time.Time) {
-	if r.Outcome == checks.Fail && c.state == health.StateUp {
-		c.wentDownAt, c.previous = now, &combinedVerdict{result: c.result, advice: c.advice}
+	goesDown := r.Outcome == checks.Fail && c.state == health.StateUp
+	if goesDown {
+		c.wentDownAt = now
+		c.previous = &combinedVerdict{result: c.result, advice: c.advice}
 	}
 	if c.result.Outcome == checks.Fail {
-		c.failure = c.result
+		c.lastFailure = c.result
 	}
-	c.answered, c.result = true, r
+
+	c.hasResult = true
+	c.result = r
 	switch r.Outcome {
 	case checks.Pass, checks.Degraded:
-		c.state, c.advice = health.StateUp, r.Advice
+		c.state = health.StateUp
+		c.advice = r.Advice
 	case checks.Fail:
-		c.state, c.advice = health.StateDown, checks.Advice{}
+		c.state = health.StateDown
+		c.advice = checks.Advice{}
 	}
 }
 
-// resultToSave returns the latest failure if the verdict is down, because a later result can only be unknown.
+// assume sets the initial state of the verdict, unless the Combiner already has a result.
+func (c *combinedVerdict) assume(state health.State, reason string) {
+	if !c.hasResult {
+		c.state = state
+		c.result.Reason = reason
+	}
+}
+
+// forgetCall gives up on a running call, because the loop ignores the result of a call from before a reload.
+func (c *combinedVerdict) forgetCall() {
+	c.isRunning = false
+	c.needsRerun = false
+	c.discardNext = false
+}
+
+// resultToSave returns the result that explains the state. A verdict that is down is restored as a failure, so it is
+// saved with the reason of its last failure, and not with that of a later call that could not decide.
 func (c *combinedVerdict) resultToSave() checks.Result {
-	if c.state == health.StateDown && c.result.Outcome == checks.Unknown && c.failure.Outcome == checks.Fail {
-		return c.failure
+	isDownUnexplained := c.state == health.StateDown && c.result.Outcome == checks.Unknown
+	if isDownUnexplained && c.lastFailure.Outcome == checks.Fail {
+		return c.lastFailure
 	}
 	return c.result
 }
 
-// Combine calls a Combiner. If it panics, its result is unknown, and says nothing about the server.
-func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) (r checks.Result) {
+// Combine calls a Combiner with a time limit. A panic is no evidence about the server, so it gives an unknown result.
+func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) checks.Result {
+	var result checks.Result
 	err := model.Guard(ctx, model.DecisionTimeout, "combine function", "verdict", func(ctx context.Context) error {
-		r = c.Combine(ctx, v)
+		result = c.Combine(ctx, v)
 		return nil
 	})
 	if err != nil {
-		return checks.Result{Cause: checks.Local, Reason: err.Error()}
+		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: err.Error()}
 	}
-	return r
+	return result
 }

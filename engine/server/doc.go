@@ -1,10 +1,13 @@
 // Package server computes the state and the weight of real servers.
 //
 //	results of checks and of the registry ─▶ verdict ─▶ hold-down ─▶ health ─▶ mark ─▶ state
-//	weight as configured ─▶ advice of checks ─▶ slow start ─▶ effective weight
+//	configured weight ─▶ advice of checks ─▶ slow start ─▶ effective weight
 //
-// A [Server] belongs to the loop of its policy, which alone calls it. Each method takes the
-// time as an argument, and none of them starts a timer, logs or sends an event: the loop does so
-// by what they return. The package must not know members, decisions or the loop. Of the kernel it
-// sees only the entry that a view takes its counters from.
+// The verdict is what the server's health checks and its registry, such as Consul, say together. The health is the
+// verdict, except that a hold-down keeps a flapping server down for longer. The state is the health, unless a mark,
+// which is a drain or a maintenance, overrides it.
+//
+// A [Server] is not safe for concurrent use. It belongs to the loop, the one goroutine that the engine runs for each
+// policy. No method starts a timer, logs or sends an event: the loop does that, based on what the methods return.
+// The package knows nothing of which servers are in rotation, and reads the kernel's table only for a view's counters.
 package server

@@ -10,10 +10,10 @@ import (
 	"luavs/ipvs"
 )
 
-// List is the server list of a service: declared servers in their order, then the others.
+// List holds the servers of a service: the declared ones in their order, followed by the added and listed ones.
 type List []*Server
 
-// Find returns the server with an address, or nil.
+// Find returns the server at addr, or nil. To look up many servers, use [List.Index].
 func (l List) Find(addr netip.AddrPort) *Server {
 	for _, srv := range l {
 		if srv.Addr() == addr {
@@ -23,68 +23,76 @@ func (l List) Find(addr netip.AddrPort) *Server {
 	return nil
 }
 
-// IsDown reports whether the server with an address is known to be down.
+// IsDown reports whether there is a server at addr, and its health is down.
 func (l List) IsDown(addr netip.AddrPort) bool {
 	srv := l.Find(addr)
 	return srv != nil && srv.health == health.StateDown
 }
 
-// Up returns the destinations of the servers that are up, by address. This is the decision for a
-// service without a policy function.
+// Up returns the destinations of the servers that are up, sorted by address. They are what a service without a policy
+// function puts in rotation.
 func (l List) Up() []ipvs.Destination {
-	return plan.SortMembers(l.destinations(func(srv *Server) bool { return srv.state == health.StateUp }))
+	up := l.destinations(func(srv *Server) bool { return srv.state == health.StateUp })
+	return plan.SortMembers(up)
 }
 
-// Early returns the destinations that may enter rotation before the first decision: of servers that
-// are up, except backups and those that the last decision before the start did not select.
+// Early returns the destinations that may enter rotation before the policy has made its first decision. Those are the
+// servers that are up, except the ones that it will probably not select: backups, and those that it had left out
+// before the restart.
 func (l List) Early() []ipvs.Destination {
-	return l.destinations(func(srv *Server) bool { return srv.state == health.StateUp && !srv.passedOver && !srv.IsBackup() })
+	return l.destinations(func(srv *Server) bool {
+		return srv.state == health.StateUp && !srv.passedOver && !srv.IsBackup()
+	})
 }
 
-// HasBackups reports whether a server is a backup by its tags.
+// destinations returns the destinations of the servers for which include is true. The result can live for a long
+// time, so the servers are counted first to allocate no more than is needed.
+func (l List) destinations(include func(*Server) bool) []ipvs.Destination {
+	count := 0
+	for _, srv := range l {
+		if include(srv) {
+			count++
+		}
+	}
+
+	destinations := make([]ipvs.Destination, 0, count)
+	for _, srv := range l {
+		if include(srv) {
+			destinations = append(destinations, srv.Destination())
+		}
+	}
+	return destinations
+}
+
+// HasBackups reports whether any server is a backup; see [Server.IsBackup].
 func (l List) HasBackups() bool { return slices.ContainsFunc(l, (*Server).IsBackup) }
 
-// KeepsOneUp reports whether a server that is up is among new declarations.
-func (l List) KeepsOneUp(all []Declaration) bool {
-	known := l.Index()
-	for i, d := range all {
-		if srv := known.Find(i, d.Destination.Addr); srv != nil && srv.State() == health.StateUp {
+// KeepsOneUp reports whether a server that is up now would remain if decls replaced the list.
+func (l List) KeepsOneUp(decls []Declaration) bool {
+	current := l.Index()
+	for i, d := range decls {
+		srv := current.Find(i, d.Destination.Addr)
+		if srv != nil && srv.State() == health.StateUp {
 			return true
 		}
 	}
 	return false
 }
 
-func (l List) destinations(some func(*Server) bool) []ipvs.Destination {
-	number := 0
-	for _, srv := range l {
-		if some(srv) {
-			number++
-		}
-	}
-	all := make([]ipvs.Destination, 0, number)
-	for _, srv := range l {
-		if some(srv) {
-			all = append(all, srv.Destination())
-		}
-	}
-	return all
-}
-
-// Index finds servers of a list by address. It makes a map only for those that are not where they
-// are expected.
+// Index finds the servers of a list by address. Most reloads leave every server at its position, so it builds a map
+// only once a server is not where the caller expects it.
 type Index struct {
 	list   List
 	byAddr map[netip.AddrPort]*Server
 }
 
-// Index returns an index of the list as it is now.
+// Index returns an index of the list, which is valid until the list changes.
 func (l List) Index() Index { return Index{list: l} }
 
-// Find returns the server with an address, or nil. Place is where it is expected in the list.
-func (x *Index) Find(place int, addr netip.AddrPort) *Server {
-	if place < len(x.list) && x.list[place].Addr() == addr {
-		return x.list[place]
+// Find returns the server at addr, or nil. It looks at the position expected first.
+func (x *Index) Find(expected int, addr netip.AddrPort) *Server {
+	if expected < len(x.list) && x.list[expected].Addr() == addr {
+		return x.list[expected]
 	}
 	if x.byAddr == nil {
 		x.byAddr = make(map[netip.AddrPort]*Server, len(x.list))
@@ -95,59 +103,72 @@ func (x *Index) Find(place int, addr netip.AddrPort) *Server {
 	return x.byAddr[addr]
 }
 
-// Match returns the servers for new declarations, and the removed ones. It calls keep for a server
-// that is declared again, and create for a new one.
-func (l List) Match(all []Declaration, keep func(*Server, Declaration), create func(Declaration) *Server) (next, removed List) {
-	known := l.Index()
-	next = make(List, len(all))
-	for i, d := range all {
-		if srv := known.Find(i, d.Destination.Addr); srv != nil {
-			keep(srv, d)
-			next[i] = srv
+// Match returns the list that decls describe, and the servers of l that are not in it. Servers are matched by address:
+// it calls keep for each one that is declared again, and create for each new one.
+func (l List) Match(
+	decls []Declaration, keep func(*Server, Declaration), create func(Declaration) *Server,
+) (next, removed List) {
+	current := l.Index()
+	next = make(List, len(decls))
+	for i, d := range decls {
+		srv := current.Find(i, d.Destination.Addr)
+		if srv == nil {
+			srv = create(d)
 		} else {
-			next[i] = create(d)
+			keep(srv, d)
 		}
+		next[i] = srv
 	}
-	stays := next.Index()
+
+	remaining := next.Index()
 	for i, srv := range l {
-		if stays.Find(i, srv.Addr()) == nil {
+		if remaining.Find(i, srv.Addr()) == nil {
 			removed = append(removed, srv)
 		}
 	}
 	return next, removed
 }
 
-// AreFalling reports whether servers are up, and each of them has a check that is on its way down.
-func (l List) AreFalling() (falling bool) {
+// AreFalling reports whether the service is about to lose its last servers: at least one is up, and every one that is
+// up has a check that has begun to fail.
+func (l List) AreFalling() bool {
+	anyUp := false
 	for _, srv := range l {
-		if srv.State() == health.StateUp {
-			falling = srv.IsFalling()
-			if !falling {
-				break
-			}
+		if srv.State() != health.StateUp {
+			continue
 		}
+		if !srv.IsFalling() {
+			return false
+		}
+		anyUp = true
 	}
-	return falling
+	return anyUp
 }
 
-// HasChecked reports whether the director's own checks of a server give it a state.
+// HasChecked reports whether the director's own checks give any server the given state. Servers without checks and the
+// results of registries do not count, because they say nothing about what the director can reach.
 func (l List) HasChecked(state health.State) bool {
 	return slices.ContainsFunc(l, func(srv *Server) bool {
+		checked := srv.health
 		if srv.FailsOnlyInRegistry() {
-			return len(srv.checks) > 0 && state == health.StateUp
+			checked = health.StateUp
 		}
-		return len(srv.checks) > 0 && srv.Health() == state
+		return len(srv.checks) > 0 && checked == state
 	})
 }
 
-// SlowFailure describes the first server that stays up for long although a check has failed; empty if none does.
+// SlowFailure describes the first server that has failed a check, but will stay up for a long time because the check
+// is not repeated soon. It returns "" if there is none.
 func (l List) SlowFailure() string {
+	const format = "%s failed check %q (%s), but stays up until %d runs have failed; set fastinter to recheck it sooner"
 	for _, srv := range l {
+		if srv.State() != health.StateUp {
+			continue
+		}
 		for _, m := range srv.checks {
-			if srv.State() == health.StateUp && m.IsFallingSlowly() {
-				c := m.View()
-				return fmt.Sprintf("%s failed check %q (%s), but stays up until %d runs have failed; set fastinter to recheck it sooner",
-					srv.Name(), c.ID, c.Last.Reason, c.Fall)
+			if m.IsFallingSlowly() {
+				check := m.View()
+				return fmt.Sprintf(format, srv.Name(), check.ID, check.Last.Reason, check.Fall)
 			}
 		}
 	}

@@ -1,102 +1,129 @@
 package server
 
 import (
-	"slices"
 	"time"
 
 	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/monitor"
 	"luavs/engine/schedule"
 )
 
-// A past is what remedies and rolls ask of a server afterwards, because they must not depend on having seen a
-// transition. See [model.ServerView] for the fields.
-type past struct {
-	startup       *model.Startup // it never changes
-	returned      time.Time
-	unconfirmed   bool // only with a startup
+// history is what a server remembers of its past. Automatic repairs (remedies) and rolling deployments read it instead
+// of relying on events, which they could miss during a reload or a restart. The fields without a comment are
+// documented at their counterparts in [model.ServerView].
+type history struct {
+	// startup is shared with views and saved states, so it is replaced and never modified.
+	startup *model.Startup
+
+	returned time.Time
+
+	// unconfirmed is true only while startup is set.
+	unconfirmed bool
+
 	takenByPolicy bool
 	wasStandby    bool
-	wasOut        bool // it has been new, marked or failed since it was last healthy
+
+	// wasOut is true if the server has been new, failed, drained or in maintenance since it was last healthy.
+	wasOut bool
 }
 
-func (srv *Server) readPast() past {
-	if srv.past == nil {
-		return past{}
+// ensureHistory returns the server's history, allocating it on first use.
+func (srv *Server) ensureHistory() *history {
+	if srv.history == nil {
+		srv.history = &history{}
 	}
-	return *srv.past
+	return srv.history
 }
 
-func (srv *Server) editPast() *past {
-	if srv.past == nil {
-		srv.past = &past{}
-	}
-	return srv.past
+// BeginStartup records that the server has just been added; see [model.Startup].
+func (srv *Server) BeginStartup(now time.Time) {
+	const noGrace = 0
+	srv.ensureHistory().beginStartup(now, noGrace)
 }
 
-// BeginStartup records that the server was just added.
-func (srv *Server) BeginStartup(now time.Time) { srv.editPast().beginStartup(now, 0) }
-
-func (p *past) beginStartup(now time.Time, grace time.Duration) {
-	next := model.Startup{Since: now}
-	if p.startup != nil {
-		next.Awaited = p.startup.Awaited
+// beginStartup begins a new startup, in which somebody waits for the server for grace. It never shortens a wait that
+// began earlier.
+func (h *history) beginStartup(now time.Time, grace time.Duration) {
+	startup := &model.Startup{Since: now}
+	if h.startup != nil {
+		startup.Awaited = h.startup.Awaited
 	}
 	if grace > 0 {
-		next.Awaited = schedule.Latest(next.Awaited, now.Add(grace))
+		startup.Awaited = schedule.Latest(startup.Awaited, now.Add(grace))
 	}
-	p.startup, p.unconfirmed, p.wasOut = &next, true, true
+
+	h.startup = startup
+	h.unconfirmed = true
+	h.wasOut = true
 }
 
-// noteMarkChange is called before the mark in effect is replaced. The end of a remedy's mark begins no startup,
-// because a remedy has its own pause between runs.
-func (srv *Server) noteMarkChange(next model.Mark, now time.Time) {
-	if old := srv.Mark(); old.Kind != "" && old.Owner != next.Owner && old.Owner != model.OwnerRemedy {
-		srv.editPast().beginStartup(now, old.Grace)
+// recordMarkChange updates the history just before next replaces the mark in effect.
+func (srv *Server) recordMarkChange(next model.Mark, now time.Time) {
+	// A server may have been restarted while it was marked, so the end of a mark begins a startup. That of a remedy is
+	// an exception, because a remedy has its own delay between two attempts.
+	current := srv.Mark()
+	markEnds := srv.IsMarked() && current.Owner != next.Owner
+	if markEnds && current.Owner != model.OwnerRemedy {
+		srv.ensureHistory().beginStartup(now, current.Grace)
 	}
-	if kind := next.Owner.Kind(); kind == model.OwnerPolicy || kind == model.OwnerRemedy {
-		srv.editPast().takenByPolicy = true
+
+	switch next.Owner.Kind() {
+	case model.OwnerPolicy, model.OwnerRemedy:
+		srv.ensureHistory().takenByPolicy = true
 	}
 }
 
-// updatePast ends the startup of a server that is healthy, and records when one returns. It reports whether the
-// checks have just confirmed its state.
-func (srv *Server) updatePast(now time.Time) (confirmed bool) {
-	hasFailed := srv.failed && !srv.HasOtherRole() && !srv.registry.isUnexamined()
+// updateHistory records when the server returns to health, and ends its startup once fresh results confirm that. It
+// reports whether the server has just stopped being unconfirmed; see [Server.IsUnconfirmed].
+func (srv *Server) updateHistory(now time.Time) (justConfirmed bool) {
+	hasFailed := srv.failed && !srv.HasOtherRole() && !srv.registry.hasJustFailed()
 	isOut := srv.IsMarked() || hasFailed
-	if !isOut && srv.past == nil {
+	if !isOut && srv.history == nil {
 		return false
 	}
-	p := srv.editPast()
-	if p.unconfirmed && srv.checksAgreeSince(p.startup.Since) {
-		p.unconfirmed, confirmed = false, true
+
+	h := srv.ensureHistory()
+	justConfirmed = h.unconfirmed && srv.checksAgreeSince(h.startup.Since)
+	if justConfirmed {
+		h.unconfirmed = false
 	}
+
+	isHealthy := srv.State() == health.StateUp || srv.HasOtherRole()
 	switch {
 	case isOut:
-		p.wasOut = true
-	case srv.State() == health.StateUp, srv.HasOtherRole():
-		if p.wasOut {
-			p.returned, p.wasOut = now, false
-		}
-		if !p.unconfirmed {
-			p.startup = nil
-		}
+		h.wasOut = true
+	case isHealthy:
+		h.recordHealthy(now)
 	}
-	return confirmed
+	return justConfirmed
 }
 
-func (srv *Server) checksAgreeSince(t time.Time) bool {
-	return !slices.ContainsFunc(srv.checks, func(m *monitor.Monitor) bool { return !m.AgreesSince(t) })
+// recordHealthy records that the server is up, or is a healthy standby.
+func (h *history) recordHealthy(now time.Time) {
+	if h.wasOut {
+		h.returned = now
+		h.wasOut = false
+	}
+	if !h.unconfirmed {
+		h.startup = nil
+	}
 }
 
-// IsUnconfirmed reports whether the server was added or resumed, and some of its checks have not looked at it since.
-func (srv *Server) IsUnconfirmed() bool { return srv.readPast().unconfirmed }
+// IsUnconfirmed reports whether the server was added or resumed, and one of its checks has yet to confirm its state
+// with a run since then.
+func (srv *Server) IsUnconfirmed() bool { return srv.history != nil && srv.history.unconfirmed }
 
-func (srv *Server) restorePast(k *model.KeptServer) {
-	srv.past = nil
-	p := past{startup: k.Startup, returned: k.Returned, unconfirmed: k.Startup != nil, takenByPolicy: k.TakenByPolicy, wasStandby: k.WasStandby}
-	if p != (past{}) {
-		srv.past = new(p)
+// restoreHistory replaces the history with the saved one. A saved startup has to be confirmed again.
+func (srv *Server) restoreHistory(saved *model.KeptServer) {
+	restored := history{
+		startup:       saved.Startup,
+		returned:      saved.Returned,
+		unconfirmed:   saved.Startup != nil,
+		takenByPolicy: saved.TakenByPolicy,
+		wasStandby:    saved.WasStandby,
+	}
+	srv.history = nil
+	if restored != (history{}) {
+		srv.history = new(restored)
 	}
 }

@@ -8,18 +8,23 @@ import (
 	"luavs/engine/monitor"
 )
 
-// Preview returns a view of a server whose checks have run once.
-func Preview(ctx context.Context, service *model.Service, decl *model.Server, checks []*monitor.Monitor) *model.ServerView {
+// Preview returns the view that a server would have after one run of each of its checks. It is for dry runs such as
+// "luavs plan", which have no loop to schedule the checks.
+func Preview(
+	ctx context.Context, service *model.Service, decl *model.Server, checks []*monitor.Monitor,
+) *model.ServerView {
 	srv := New(service, Declaration{Server: decl})
 	srv.UseResults(ctx, checks)
 	return srv.View(nil)
 }
 
-// UseResults gives a new server checks that have run once, for a preview. Without any, it is up.
+// UseResults gives a new server its state in a dry run, from checks that were made with [monitor.FromResult]. It calls
+// the server's Combiner, if there is one, and waits for it. Without any checks, the server is up.
 func (srv *Server) UseResults(ctx context.Context, checks []*monitor.Monitor) {
 	srv.checks = checks
 	if srv.combined != nil && len(checks) > 0 {
-		srv.combined.update(Combine(ctx, srv.decl.Combiner, srv.View(nil)), time.Now())
+		result := Combine(ctx, srv.decl.Combiner, srv.View(nil))
+		srv.combined.update(result, time.Now())
 	}
 	srv.Update(model.Mark{}, time.Now())
 }

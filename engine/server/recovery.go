@@ -8,109 +8,138 @@ import (
 	"luavs/engine/schedule"
 )
 
-// recovery is the hold-down and the slow start of a server.
+// recovery tracks the two ways in which a server's return is delayed. A hold-down keeps a flapping server down for a
+// while although its checks pass. A slow start raises the weight of a recovered server gradually.
 type recovery struct {
-	flaps          int
-	held           time.Duration // length of the last hold-down; zero: there was none
-	heldUntil      time.Time
-	slowStartSince time.Time     // zero: it has its full weight
-	isJoining      bool          // it gets a slow start when it is first up
-	lowersWeight   bool          // the slow start does; it cannot lower a weight of 1
-	due            schedule.Func // the end of the hold-down, or the next step of the slow start
+	// flaps is the server's flap score; see [health.HoldDown.Flaps].
+	flaps int
 
-	// For RevertFailures.
-	wentDownAt      time.Time // when it last went down; zero: never, or that was reverted
+	// heldFor is the length of the latest hold-down, which ends at heldUntil.
+	heldFor   time.Duration
+	heldUntil time.Time
+
+	// slowStartSince is when the slow start began. It is zero if none is in progress.
+	slowStartSince time.Time
+
+	// isJoining is true for a new server that gets a slow start when it first comes up.
+	isJoining bool
+
+	// lowersWeight is true while the slow start has an effect, which it cannot have on a weight of 1.
+	lowersWeight bool
+
+	// timer fires at the end of the hold-down, or at the next step of the slow start.
+	timer schedule.Func
+
+	// wentDownAt is when the server last went down, and the other two fields hold the values from before that.
+	// [Server.RevertFailures] restores them, and clears wentDownAt.
+	wentDownAt      time.Time
 	flapsBefore     int
 	slowStartBefore time.Time
 }
 
-// transition describes the state that a server has left.
-type transition struct {
-	old    health.State
-	lasted time.Duration
-	failed bool // it was down because a check had failed
-}
-
-// startRecovery begins a hold-down if the server went down, or a slow start if it recovered or joins.
-func (srv *Server) startRecovery(from transition, now time.Time) {
-	d := srv.decl
-	if d.HoldDown.Base == 0 && d.SlowStart == 0 {
+// startRecovery is called when the server has changed its state. It begins a hold-down if the server has gone down.
+// It begins a slow start if the server has come up after a failure, after maintenance, or for the first time after
+// [Server.JoinSlowly]. A drained server has kept running, so it needs none.
+func (srv *Server) startRecovery(before snapshot, now time.Time) {
+	hasHoldDown := srv.decl.HoldDown.Base > 0
+	hasSlowStart := srv.decl.SlowStart > 0
+	if !hasHoldDown && !hasSlowStart {
 		return
 	}
 	if srv.recovery == nil {
 		srv.recovery = &recovery{}
 	}
-	switch {
-	case srv.state == health.StateDown && from.old == health.StateUp:
-		srv.recovery.wentDown(d.HoldDown, from.lasted, now)
-	case srv.state == health.StateUp && (from.failed || from.old == health.StateMaintenance || srv.recovery.isJoining) && d.SlowStart > 0:
-		srv.recovery.slowStartSince, srv.recovery.isJoining = now, false
+	r := srv.recovery
+
+	if before.state == health.StateUp && srv.state == health.StateDown {
+		uptime := now.Sub(before.since)
+		r.recordDown(srv.decl.HoldDown, uptime, now)
+		return
+	}
+
+	isCold := before.failed || before.state == health.StateMaintenance || r.isJoining
+	if srv.state == health.StateUp && isCold && hasSlowStart {
+		r.slowStartSince = now
+		r.isJoining = false
 	}
 }
 
-// JoinSlowly gives a new server its slow start, if it has one, when it is first up.
+// recordDown ends the slow start, and begins the hold-down, of a server that has gone down after being up for uptime.
+func (r *recovery) recordDown(holdDown health.HoldDown, uptime time.Duration, now time.Time) {
+	r.wentDownAt = now
+	r.slowStartBefore = r.slowStartSince
+	r.slowStartSince = time.Time{}
+	if holdDown.Base == 0 {
+		return
+	}
+
+	r.flaps = holdDown.Flaps(r.flaps, uptime)
+	r.flapsBefore = r.flaps - 1
+	r.heldFor = holdDown.Hold(r.flaps)
+	r.heldUntil = now.Add(r.heldFor)
+}
+
+// JoinSlowly makes a new server go through its slow start, if it declares one, when it first comes up.
 func (srv *Server) JoinSlowly() {
 	if srv.decl.SlowStart > 0 {
 		srv.recovery = &recovery{isJoining: true}
 	}
 }
 
-// RecoveryTimer returns the timer for the time that [Server.NextRecovery] returns, or nil if the
-// server needs none.
+// RecoveryTimer returns the timer that the caller should set to [Server.NextRecovery]. It returns nil if the server
+// needs none.
 func (srv *Server) RecoveryTimer() *schedule.Func {
 	if srv.recovery == nil {
 		return nil
 	}
-	return &srv.recovery.due
+	return &srv.recovery.timer
 }
 
-// NextRecovery returns when to update the server, because its hold-down ends or its slow start takes
-// the next step; the zero time is never.
+// NextRecovery returns when [Server.Update] must next be called, because the hold-down ends or the slow start takes
+// its next step. It returns the zero time if neither is in progress.
 func (srv *Server) NextRecovery(now time.Time) time.Time {
-	switch r := srv.recovery; {
-	case r.isHeldDown(now):
-		return r.heldUntil
-	case r != nil && !r.slowStartSince.IsZero():
+	if srv.recovery.isHeldDown(now) {
+		return srv.recovery.heldUntil
+	}
+	if srv.recovery.isInSlowStart() {
 		return now.Add(health.SlowStartStep(srv.decl.SlowStart))
 	}
 	return time.Time{}
 }
 
-// keepRecovery ends a hold-down or slow start that is not declared any more.
-func (srv *Server) keepRecovery() {
+// pruneRecovery ends a hold-down or a slow start that the server's declaration no longer asks for.
+func (srv *Server) pruneRecovery() {
 	r := srv.recovery
 	if r == nil {
 		return
 	}
-	hold, slow := srv.decl.HoldDown.Base > 0, srv.decl.SlowStart > 0
-	if !hold && !slow {
+	hasHoldDown := srv.decl.HoldDown.Base > 0
+	hasSlowStart := srv.decl.SlowStart > 0
+	if !hasHoldDown && !hasSlowStart {
 		srv.recovery = nil
 		return
 	}
-	if !hold {
-		r.flaps, r.held, r.heldUntil, r.flapsBefore = 0, 0, time.Time{}, 0
+
+	if !hasHoldDown {
+		r.flaps = 0
+		r.flapsBefore = 0
+		r.heldFor = 0
+		r.heldUntil = time.Time{}
 	}
-	if !slow {
-		r.slowStartSince, r.slowStartBefore, r.isJoining = time.Time{}, time.Time{}, false
+	if !hasSlowStart {
+		r.slowStartSince = time.Time{}
+		r.slowStartBefore = time.Time{}
+		r.isJoining = false
 	}
 }
 
-// isHeldDown reports whether the server is held down.
+// isHeldDown reports whether a hold-down is in progress. It is false if r is nil.
 func (r *recovery) isHeldDown(now time.Time) bool { return r != nil && now.Before(r.heldUntil) }
 
-// reason returns why a server is down although its checks are up; of is the reason of those.
-func (r *recovery) reason(of string) string {
-	return fmt.Sprintf("held down %v, went down %d times: %s", r.held, r.flaps, of)
-}
+// isInSlowStart reports whether a slow start is in progress. It is false if r is nil.
+func (r *recovery) isInSlowStart() bool { return r != nil && !r.slowStartSince.IsZero() }
 
-// wentDown begins the hold-down of a server that was up for some time.
-func (r *recovery) wentDown(d health.HoldDown, up time.Duration, now time.Time) {
-	r.wentDownAt, r.slowStartBefore, r.slowStartSince = now, r.slowStartSince, time.Time{}
-	if d.Base == 0 {
-		return
-	}
-	r.flaps = d.Flaps(r.flaps, up)
-	r.flapsBefore = r.flaps - 1
-	r.held = d.Hold(r.flaps)
-	r.heldUntil = now.Add(r.held)
+// holdDownReason explains why the server is down although its checks are up, for the reason checkReason.
+func (r *recovery) holdDownReason(checkReason string) string {
+	return fmt.Sprintf("held down %v, went down %d times: %s", r.heldFor, r.flaps, checkReason)
 }

@@ -9,23 +9,42 @@ import (
 	"luavs/engine/schedule"
 )
 
-// A registry such as Consul or Kubernetes has health checks of its own. Their result is one more input to the health
-// of a server, so a failure has the same effects whether the registry or LuaVS notices it first.
+// registryStartTimeout is how long a new server may wait for its registry to find it healthy. After that it has failed.
+const registryStartTimeout = 5 * time.Minute
 
-// startLimit is how long a new server may wait for its registry to find it healthy. After that it has failed.
-const startLimit = 5 * time.Minute
-
-// A registryResult is what a registry says of a server. A server has none if the registry has no objection, and its
-// own checks have run since the last one ended.
+// A registryResult is the health of a server according to the registry that lists it, such as Consul or Kubernetes.
+// It is one more input to the server's health, so a failure has the same effects whether the registry or the server's
+// own checks notice it first.
+//
+// A server has no registryResult while the registry finds it healthy, once its own checks have caught up with that.
+// The methods therefore accept a nil receiver.
 type registryResult struct {
-	failing   bool
-	isNew     bool      // failing has changed since the last update of the server
-	isAlone   bool      // see [Server.FailsOnlyInRegistry]
-	changedAt time.Time // when failing changed; zero once the server's own checks have followed
-	startEnds time.Time // when the server fails unless it has come up; zero: it is not starting
+	failing bool
+
+	// needsUpdate is true if failing has changed since the last [Server.Update].
+	needsUpdate bool
+
+	// isOnlyFailure is what [Server.FailsOnlyInRegistry] reports.
+	isOnlyFailure bool
+
+	// changedAt is when failing last changed. It is cleared once the server's own checks have caught up.
+	changedAt time.Time
+
+	// startDeadline is when a starting server counts as failed; see [Server.AwaitRegistry]. It is zero for any other.
+	startDeadline time.Time
 }
 
-// setFailing stores the result of the registry. The state follows with the next update.
+// isStarting reports whether the server is new, and is still waiting to be found healthy.
+func (r *registryResult) isStarting() bool { return r != nil && !r.startDeadline.IsZero() }
+
+// hasJustFailed reports whether the registry has found a failure that the server's own checks have yet to examine.
+// They may find that the server is not broken, but is a primary that has become a standby.
+func (r *registryResult) hasJustFailed() bool { return r != nil && r.failing && !r.changedAt.IsZero() }
+
+// hasJustPassed reports whether the registry has found the server healthy, and its own checks have yet to catch up.
+func (r *registryResult) hasJustPassed() bool { return r != nil && !r.failing && !r.changedAt.IsZero() }
+
+// setFailing stores the registry's result. The server's state follows at the next [Server.Update].
 func (srv *Server) setFailing(failing bool, now time.Time) {
 	if failing == srv.FailsInRegistry() {
 		return
@@ -33,95 +52,118 @@ func (srv *Server) setFailing(failing bool, now time.Time) {
 	if srv.registry == nil {
 		srv.registry = &registryResult{}
 	}
-	srv.registry.failing, srv.registry.changedAt = failing, now
-	srv.registry.isNew = true
+	srv.registry.failing = failing
+	srv.registry.changedAt = now
+	srv.registry.needsUpdate = true
 }
 
-// AwaitRegistry is for a server that has just joined a running service. Registries list a server as failing while it
-// starts, which is no outage. Its health is therefore unknown and its weight 0, so that no policy fails open to it.
+// AwaitRegistry gives a server that has just joined a running service time to start. Registries list a starting server
+// as failing, which is no outage. Until it is found healthy or the time is over, its health is therefore unknown
+// instead of down. Its weight is 0 meanwhile, so that even a policy that fails open sends it no clients.
 func (srv *Server) AwaitRegistry(now time.Time) {
 	if srv.FailsInRegistry() {
-		srv.registry.startEnds = now.Add(startLimit)
+		srv.registry.startDeadline = now.Add(registryStartTimeout)
 	}
 }
 
-// restoreStart continues AwaitRegistry after a restart.
-func (srv *Server) restoreStart(k *model.KeptServer, now time.Time) {
-	if k.Startup != nil && k.Health == health.StateUnknown {
-		srv.AwaitRegistry(schedule.Earliest(k.Startup.Since, now))
+// restoreRegistryWait continues the wait of [Server.AwaitRegistry] after a restart, with its original deadline. If the
+// clock has been set back, the wait begins now, so that it is never longer than usual.
+func (srv *Server) restoreRegistryWait(saved *model.KeptServer, now time.Time) {
+	wasStarting := saved.Startup != nil && saved.Health == health.StateUnknown
+	if wasStarting {
+		srv.AwaitRegistry(schedule.Earliest(saved.Startup.Since, now))
 	}
 }
 
-// FailsInRegistry reports whether its source lists it as failing.
+// FailsInRegistry reports whether the server's registry lists it as failing.
 func (srv *Server) FailsInRegistry() bool { return srv.registry != nil && srv.registry.failing }
 
-// FailsOnlyInRegistry reports whether it is down although its own checks have no objection. It then gets no new
-// clients, but can probably finish its connections.
-func (srv *Server) FailsOnlyInRegistry() bool { return srv.registry != nil && srv.registry.isAlone }
-
-// HasRegistryNews reports whether the server needs an update, because the result of its registry has changed or its
-// time to start is over.
-func (srv *Server) HasRegistryNews(now time.Time) bool {
-	r := srv.registry
-	return r != nil && (r.isNew || r.isStarting() && !now.Before(r.startEnds))
+// FailsOnlyInRegistry reports whether the registry has taken the server down although its own checks are not down.
+// It then gets no new clients, but can probably finish its connections.
+func (srv *Server) FailsOnlyInRegistry() bool {
+	return srv.registry != nil && srv.registry.isOnlyFailure
 }
 
-func (r *registryResult) isStarting() bool { return r != nil && !r.startEnds.IsZero() }
+// HasRegistryNews reports whether [Server.Update] must be called, because the registry's result has changed or the
+// server's time to start is over.
+func (srv *Server) HasRegistryNews(now time.Time) bool {
+	r := srv.registry
+	if r == nil {
+		return false
+	}
+	isOverdue := r.isStarting() && !now.Before(r.startDeadline)
+	return r.needsUpdate || isOverdue
+}
 
-// isUnexamined reports whether the registry has found a failure, and the server's own checks have yet to say what it
-// is. They may find a primary that has become a standby.
-func (r *registryResult) isUnexamined() bool { return r != nil && r.failing && !r.changedAt.IsZero() }
-
-// hasJustPassed reports whether the registry has found the server healthy, and its own checks have yet to follow.
-func (r *registryResult) hasJustPassed() bool { return r != nil && !r.failing && !r.changedAt.IsZero() }
-
-// updateRegistry ends the waits of the registry's result, by the verdict of the server's own checks.
-func (srv *Server) updateRegistry(own health.State, result checks.Result, now time.Time) {
+// endRegistryWaits notes when the server's own checks have caught up with the registry, and when the server is no
+// longer starting. The argument own is the verdict of those checks.
+func (srv *Server) endRegistryWaits(own verdict, now time.Time) {
 	r := srv.registry
 	if r == nil {
 		return
 	}
-	r.isNew = false
-	bothPass := !r.failing && own == health.StateUp
+	r.needsUpdate = false
+
+	bothPass := !r.failing && own.state == health.StateUp
 	if bothPass || srv.hasVerdictSince(r.changedAt) {
 		r.changedAt = time.Time{}
 	}
+
+	// A registry that tests the role lists every standby as failing, so a standby must not wait for it to pass.
 	hasStarted := !r.failing && r.changedAt.IsZero()
-	if hasStarted || result.Standby || !now.Before(r.startEnds) { // a registry that tests the role fails every standby
-		r.startEnds = time.Time{}
+	isOverdue := !now.Before(r.startDeadline)
+	if hasStarted || own.result.Standby || isOverdue {
+		r.startDeadline = time.Time{}
 	}
 }
 
-// compareWithRegistry notes whether only the registry has the server down, and forgets a result that no longer matters.
+// hasVerdictSince reports whether the verdict of the server's own checks, and of its Combiner if it has one, rests on
+// runs that began at or after t.
+func (srv *Server) hasVerdictSince(t time.Time) bool {
+	if !srv.checksAgreeSince(t) {
+		return false
+	}
+	return srv.combined == nil || srv.combined.isCurrentSince(t, srv.checks)
+}
+
+// applyRegistry combines the verdict of the server's own checks with the registry's result.
+func (srv *Server) applyRegistry(own verdict) verdict {
+	if srv.registry.isStarting() {
+		reason := "starting; its checks have to pass first"
+		if srv.FailsInRegistry() {
+			reason = "starting; " + srv.Origin() + " has not found it healthy yet"
+		}
+		return verdict{state: health.StateUnknown, result: checks.Result{Reason: reason}}
+	}
+	if !srv.FailsInRegistry() {
+		return own
+	}
+
+	// The server's own failure takes precedence, because it names the cause. Its first results are awaited too,
+	// because they may show that it is a standby and has not failed at all.
+	hasOwnFailure := own.state == health.StateDown && own.result.Outcome == checks.Fail
+	awaitsFirstResult := own.state != health.StateUp && !srv.Answered()
+	if hasOwnFailure || awaitsFirstResult {
+		return own
+	}
+
+	failure := checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: srv.Origin() + " lists it as failing"}
+	return verdict{state: health.StateDown, result: failure}
+}
+
+// compareWithRegistry updates [Server.FailsOnlyInRegistry] from the new health and the state of the server's own
+// checks. It frees the registry's result once that has no effect any more.
 func (srv *Server) compareWithRegistry(own health.State) {
 	r := srv.registry
 	if r == nil {
 		return
 	}
-	wentDown := r.failing || r.isAlone // a hold-down may outlast the failure
-	r.isAlone = wentDown && srv.health == health.StateDown && own != health.StateDown
+
+	// A hold-down can outlast the failure in the registry, which then remains the only reason that the server is down.
+	isDownByRegistry := srv.health == health.StateDown && (r.failing || r.isOnlyFailure)
+	r.isOnlyFailure = isDownByRegistry && own != health.StateDown
+
 	if *r == (registryResult{}) {
 		srv.registry = nil
 	}
-}
-
-// hasVerdictSince reports whether its own checks, and its Combiner, have come to a result by runs after a time.
-func (srv *Server) hasVerdictSince(t time.Time) bool {
-	return srv.checksAgreeSince(t) && (srv.combined == nil || srv.combined.isUpSince(t, srv.checks))
-}
-
-// withRegistry returns the verdict of the server's own checks as the registry's result changes it. If both have found
-// a failure, the own check decides, because it knows the cause.
-func (srv *Server) withRegistry(own health.State, result checks.Result) (health.State, checks.Result) {
-	hasOwnFailure := own == health.StateDown && result.Outcome == checks.Fail
-	awaitsFirstResult := own != health.StateUp && !srv.Answered() // which may find a standby
-	switch {
-	case srv.registry.isStarting() && srv.FailsInRegistry():
-		return health.StateUnknown, checks.Result{Reason: "starting; " + srv.Origin() + " has not found it healthy yet"}
-	case srv.registry.isStarting():
-		return health.StateUnknown, checks.Result{Reason: "starting; its checks have to pass first"}
-	case !srv.FailsInRegistry(), hasOwnFailure, awaitsFirstResult:
-		return own, result
-	}
-	return health.StateDown, checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: srv.Origin() + " lists it as failing"}
 }

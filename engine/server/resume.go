@@ -1,7 +1,6 @@
 package server
 
 import (
-	"slices"
 	"time"
 
 	"luavs/engine/health"
@@ -9,38 +8,43 @@ import (
 	"luavs/engine/monitor"
 )
 
-// A resumed server stays out of rotation until its checks have looked again: what they found before may
-// be older than the restart for which it was taken out. Until then its state is shown as unknown, and
-// the field state still has that of its mark, from which the next transition begins.
+// IsResuming reports whether the server's drain or maintenance has ended, but its checks have yet to pass again. It
+// stays out of rotation until they do, because it may have been restarted since their last run.
+//
+// [Server.State] reports a resuming server as unknown. The field state still says draining or maintenance, so that the
+// next change is reported as one from that state.
+func (srv *Server) IsResuming() bool { return srv.resumedAt != nil }
 
-// IsResuming reports whether the mark of the server has ended, and its checks have yet to find it up.
-func (srv *Server) IsResuming() bool { return srv.resumed != nil }
-
-// updateResumed updates IsResuming before the mark of the server is replaced.
-func (srv *Server) updateResumed(mark model.Mark, now time.Time) {
-	switch {
-	case mark.Kind != "":
-		srv.resumed = nil
+// updateResuming updates [Server.IsResuming] just before next replaces the mark in effect.
+func (srv *Server) updateResuming(next model.Mark, now time.Time) {
+	if next.Kind != "" {
+		srv.resumedAt = nil
 		return
-	case srv.IsMarked():
-		srv.resumed = new(time.Time)
-		*srv.resumed = now
 	}
-	if srv.IsResuming() && (srv.health != health.StateUp || srv.isUpSince(*srv.resumed)) {
-		srv.resumed = nil
+	if srv.IsMarked() {
+		srv.resumedAt = new(now)
+	}
+	if !srv.IsResuming() {
+		return
+	}
+
+	// Only an old result that says "up" is dangerous. With any other health, the server stays out of rotation anyway.
+	if srv.health != health.StateUp || srv.isUpSince(*srv.resumedAt) {
+		srv.resumedAt = nil
 	}
 }
 
-// isUpSince reports whether the server is up by runs of its checks that began after a time.
+// isUpSince reports whether a server whose verdict is up would be so by runs that began at or after t alone.
 func (srv *Server) isUpSince(t time.Time) bool {
-	switch {
-	case len(srv.checks) == 0:
+	if len(srv.checks) == 0 {
 		return true
-	case srv.combined != nil:
-		return srv.combined.isUpSince(t, srv.checks)
 	}
-	state, _ := srv.judge(func(m *monitor.Monitor) health.State {
-		if m.State() == health.StateUp && !m.AgreesSince(t) {
+	if srv.combined != nil {
+		return srv.combined.isCurrentSince(t, srv.checks)
+	}
+
+	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
+		if hasStalePass(m, t) {
 			return health.StateUnknown
 		}
 		return m.State()
@@ -48,10 +52,33 @@ func (srv *Server) isUpSince(t time.Time) bool {
 	return state == health.StateUp
 }
 
-// isUpSince is [Server.isUpSince] for the verdict of a Combiner, which may call the server up although
-// some of its checks are down.
-func (c *combinedVerdict) isUpSince(t time.Time, all []*monitor.Monitor) bool {
-	return !c.inFlight && !slices.ContainsFunc(all, func(m *monitor.Monitor) bool {
-		return m.At().After(c.calledAt) || m.State() == health.StateUp && !m.AgreesSince(t)
-	})
+// isCurrentSince reports whether the Combiner has seen the latest result of every check, and every check that is up
+// has passed since t. Checks that are down need not have run again, because a Combiner may find the server up without
+// them.
+func (c *combinedVerdict) isCurrentSince(t time.Time, monitors []*monitor.Monitor) bool {
+	if c.isRunning {
+		return false
+	}
+	for _, m := range monitors {
+		hasUnseenResult := m.At().After(c.calledAt)
+		if hasUnseenResult || hasStalePass(m, t) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasStalePass reports whether a check is up, but no run since t has confirmed that.
+func hasStalePass(m *monitor.Monitor, t time.Time) bool {
+	return m.State() == health.StateUp && !m.AgreesSince(t)
+}
+
+// checksAgreeSince reports whether every check has confirmed its state with a run that began at or after t.
+func (srv *Server) checksAgreeSince(t time.Time) bool {
+	for _, m := range srv.checks {
+		if !m.AgreesSince(t) {
+			return false
+		}
+	}
+	return true
 }

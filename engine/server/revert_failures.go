@@ -7,49 +7,65 @@ import (
 	"luavs/engine/schedule"
 )
 
-// Isolation is detected only after several servers have stopped responding. The first of them may be
-// down by then. Without this file they would stay down, and come back with a hold-down and a slow
-// start, after an outage that was not theirs.
-
-// RevertFailures reverts failures of checks that stopped getting replies after a time, and their
-// effects: verdicts, ended advice and hold-downs. It reports whether it found any, and whether
-// [Server.NextRecovery] has changed.
-func (srv *Server) RevertFailures(after time.Time) (found, recovers bool) {
-	var since time.Time // when the first check stopped getting replies
+// RevertFailures undoes the failures of checks that stopped getting responses after the given time, and their effects
+// on the Combiner's verdict, the hold-down and the slow start.
+//
+// It is called when the director finds that it is cut off from the network. That takes several unresponsive servers to
+// detect, and the first of them may be down by then. They should neither stay down nor be penalised on their return,
+// because the outage was not theirs.
+//
+// It reports whether it found any such failure, and whether [Server.NextRecovery] may have changed.
+func (srv *Server) RevertFailures(after time.Time) (found, recoveryChanged bool) {
+	var outageStart time.Time
 	for _, m := range srv.checks {
-		if began := m.RevertFailures(after); !began.IsZero() {
-			since = schedule.Earliest(since, began)
+		began := m.RevertFailures(after)
+		if !began.IsZero() {
+			outageStart = schedule.Earliest(outageStart, began)
 		}
 	}
-	if since.IsZero() {
+	if outageStart.IsZero() {
 		return false, false
 	}
-	srv.combined.revert(since)
-	if state, _ := srv.verdict(); state == health.StateUp && srv.recovery.revert(since) {
-		srv.failed = false
-		return true, true
+
+	if srv.combined != nil {
+		srv.combined.revertSince(outageStart)
 	}
-	return true, false
+
+	// If the server is still down for some other reason, its hold-down is deserved.
+	isUpAgain := srv.currentVerdict().state == health.StateUp
+	if !isUpAgain || !srv.recovery.wentDownSince(outageStart) {
+		return true, false
+	}
+	srv.recovery.revertDown()
+	srv.failed = false
+	return true, true
 }
 
-// revert reverts that the server went down at or after a time, and reports whether it did.
-func (r *recovery) revert(since time.Time) bool {
-	if r == nil || r.wentDownAt.IsZero() || r.wentDownAt.Before(since) {
-		return false
-	}
-	r.flaps, r.slowStartSince = r.flapsBefore, r.slowStartBefore
-	r.heldUntil, r.wentDownAt = time.Time{}, time.Time{}
-	return true
+// wentDownSince reports whether the server last went down at or after t. It is false if r is nil.
+func (r *recovery) wentDownSince(t time.Time) bool {
+	return r != nil && !r.wentDownAt.IsZero() && !r.wentDownAt.Before(t)
 }
 
-// revert reverts a verdict that took the server down at or after a time. If the Combiner is running,
-// its verdict will be ignored.
-func (c *combinedVerdict) revert(since time.Time) {
-	if c == nil {
+// revertDown undoes the last call of recordDown.
+func (r *recovery) revertDown() {
+	r.flaps = r.flapsBefore
+	r.slowStartSince = r.slowStartBefore
+	r.heldUntil = time.Time{}
+	r.wentDownAt = time.Time{}
+}
+
+// revertSince undoes a verdict that took the server down at or after t. A call of the Combiner that is running was
+// given the reverted failures, so its result will be discarded.
+func (c *combinedVerdict) revertSince(t time.Time) {
+	c.discardNext = c.isRunning
+	c.needsRerun = false
+
+	wentDownSince := c.previous != nil && !c.wentDownAt.Before(t)
+	if c.state != health.StateDown || !wentDownSince {
 		return
 	}
-	c.ignoreNext, c.askAgain = c.inFlight, false
-	if c.state == health.StateDown && c.previous != nil && !c.wentDownAt.Before(since) {
-		c.state, c.result, c.advice, c.previous = health.StateUp, c.previous.result, c.previous.advice, nil
-	}
+	c.state = health.StateUp
+	c.result = c.previous.result
+	c.advice = c.previous.advice
+	c.previous = nil
 }

@@ -7,65 +7,84 @@ import (
 	"luavs/engine/monitor"
 )
 
-// noExcuse is the excuse of a server that is not down, or not only because of its role or its primary.
-const noExcuse model.DownReason = 0
+// A database check that requires the primary also fails on a server that is not broken. That server is either a
+// standby, which is a healthy replica, or an orphan, which is a replica that responds but has lost its primary. This
+// file tells those two apart from real failures, so that they are neither reported as failed nor repaired.
 
-// updateRole finds out whether the server is down only because it is a standby or has lost its primary, and reports
-// whether that has changed. A result that is not a failure changes nothing: a standby that is promoted has not failed
-// while it rises.
-func (srv *Server) updateRole() (changed bool) {
-	before := srv.excuse
-	switch found := srv.findings(); {
-	case srv.health != health.StateDown, found.failure:
-		srv.excuse = noExcuse
-	case found.orphan:
-		srv.excuse = model.NoPrimary
-	case found.standby:
-		srv.excuse = model.OtherRole
-	case srv.FailsInRegistry() && srv.FailsOnlyInRegistry(): // it has the right role by now
-		srv.excuse = noExcuse
+// noRoleReason is the value of Server.roleReason unless the server is down only as a standby or an orphan.
+const noRoleReason model.DownReason = 0
+
+// updateRoleReason works out whether the server is down only because it is a standby or an orphan.
+func (srv *Server) updateRoleReason() {
+	if srv.health != health.StateDown {
+		srv.roleReason = noRoleReason
+		return
 	}
-	return srv.excuse != before
+
+	found := srv.failureKinds()
+	switch {
+	case found.other:
+		srv.roleReason = noRoleReason
+	case found.orphan:
+		srv.roleReason = model.NoPrimary
+	case found.standby:
+		srv.roleReason = model.OtherRole
+	case srv.FailsInRegistry() && srv.FailsOnlyInRegistry():
+		// Its own checks have found the required role, so the registry must have found a real failure.
+		srv.roleReason = noRoleReason
+	default:
+		// No check is failing any more. The reason stays, so that a standby that has been promoted does not count as
+		// failed while it collects the passes that it needs to come up.
+	}
 }
 
-// findings are the kinds of failed results that the checks of a server have.
-type findings struct{ standby, orphan, failure bool }
+// failureKinds says which kinds of failures the checks of a server have found.
+type failureKinds struct{ standby, orphan, other bool }
 
-// findings returns what the checks that are down have found in their last run. A Combiner that finds a standby or an
-// orphan outranks them.
-func (srv *Server) findings() (found findings) {
-	if c := srv.combined; c != nil && (c.result.Standby || c.result.Orphan) {
-		return findings{standby: c.result.Standby, orphan: c.result.Orphan}
+// failureKinds classifies the last results of the checks that have the server down. If its Combiner has found a
+// standby or an orphan, only that counts.
+func (srv *Server) failureKinds() failureKinds {
+	if c := srv.combined; c != nil && isRoleFailure(c.result) {
+		return failureKinds{standby: c.result.Standby, orphan: c.result.Orphan}
 	}
+
+	var found failureKinds
 	for _, m := range srv.checks {
 		if !srv.isDownBy(m) {
 			continue
 		}
-		switch r := m.Result(); {
-		case r.Orphan:
+		result := m.Result()
+		switch {
+		case result.Orphan:
 			found.orphan = true
-		case r.Standby:
+		case result.Standby:
 			found.standby = true
-		case r.Outcome == checks.Fail:
-			found.failure = true
+		case result.Outcome == checks.Fail:
+			found.other = true
 		}
 	}
 	return found
 }
 
-// isDownBy reports whether the last result of a check explains why the server is down. If the registry has confirmed
-// that of a standby or an orphan, fall does not matter.
+// isRoleFailure reports whether a check has failed because the server is a standby or an orphan.
+func isRoleFailure(r checks.Result) bool { return r.Standby || r.Orphan }
+
+// isDownBy reports whether the last result of a check helps to explain why the server is down. Normally the check must
+// be down for that. If the registry lists the server as failing, one result that finds a standby or an orphan is
+// enough, or the server would count as failed until the check had caught up.
 func (srv *Server) isDownBy(m *monitor.Monitor) bool {
-	r := m.Result()
-	return m.State() == health.StateDown || (r.Standby || r.Orphan) && srv.FailsInRegistry()
+	if m.State() == health.StateDown {
+		return true
+	}
+	return srv.FailsInRegistry() && isRoleFailure(m.Result())
 }
 
-// isDownByRole reports whether its role alone would keep the server down, whatever else fails.
-func (srv *Server) isDownByRole() bool {
+// isDownAsStandby reports whether being a standby would keep the server down even if its other checks passed.
+func (srv *Server) isDownAsStandby() bool {
 	if srv.combined != nil {
 		return srv.combined.result.Standby || srv.HasOtherRole()
 	}
-	state, _ := srv.judge(func(m *monitor.Monitor) health.State {
+	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
 		if m.Result().Standby && srv.isDownBy(m) {
 			return health.StateDown
 		}
@@ -74,36 +93,37 @@ func (srv *Server) isDownByRole() bool {
 	return state == health.StateDown
 }
 
-// updateWasStandby remembers another role until the server is up, and reports whether that has changed.
-func (srv *Server) updateWasStandby() (changed bool) {
-	before := srv.WasStandby()
-	switch {
-	case srv.health == health.StateUp && before:
-		srv.past.wasStandby = false
-	case srv.health == health.StateDown && srv.isDownByRole():
+// updateWasStandby sets [Server.WasStandby] when the checks find a standby, and clears it when the server is up.
+func (srv *Server) updateWasStandby() {
+	if srv.health == health.StateUp && srv.WasStandby() {
+		srv.history.wasStandby = false
+	}
+	if srv.health == health.StateDown && srv.isDownAsStandby() {
 		srv.RememberStandby()
 	}
-	return srv.WasStandby() != before
 }
 
-// RememberStandby records that a server that is down has another role.
+// RememberStandby records that the server is a standby, which a policy may know although the checks do not. It has no
+// effect unless the server is down.
 func (srv *Server) RememberStandby() {
 	if srv.health == health.StateDown && !srv.WasStandby() {
-		srv.editPast().wasStandby, srv.view = true, nil
+		srv.ensureHistory().wasStandby = true
+		srv.DropView()
 	}
 }
 
-// WasStandby reports whether the server has had another role since it was last up.
-func (srv *Server) WasStandby() bool { return srv.readPast().wasStandby }
+// WasStandby reports whether the server has been found to be a standby since it was last up.
+func (srv *Server) WasStandby() bool { return srv.history != nil && srv.history.wasStandby }
 
-// HasOtherRole reports whether its checks fail only because it is a healthy standby.
-func (srv *Server) HasOtherRole() bool { return srv.excuse == model.OtherRole }
+// HasOtherRole reports whether the server is down only because it is a standby.
+func (srv *Server) HasOtherRole() bool { return srv.roleReason == model.OtherRole }
 
-func (srv *Server) whyDown() model.DownReason {
-	switch {
-	case srv.excuse != noExcuse:
-		return srv.excuse
-	case srv.failed:
+// downReason returns the value of [model.ServerView.WhyDown].
+func (srv *Server) downReason() model.DownReason {
+	if srv.roleReason != noRoleReason {
+		return srv.roleReason
+	}
+	if srv.failed {
 		return model.CheckFailed
 	}
 	return model.NotYetUp

@@ -10,91 +10,102 @@ import (
 	"luavs/ipvs"
 )
 
-// maxSavedText bounds a text that is saved, in bytes.
+// maxSavedText is the most bytes that are saved of a string. Reasons can quote a server's response, and must not make
+// the state file grow without bound.
 const maxSavedText = 512
 
-// Saved returns the state of the server to save. It may overwrite and use spare.
-func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
-	k := model.KeptServer{
-		Addr: srv.Addr(), State: srv.state, Health: srv.health, Since: srv.since, Reason: Truncate(srv.reason), Failed: srv.failed,
-		Weight: srv.weight, Declared: srv.decl.Destination.Weight, Drain: srv.decl.Drain, Checks: slices.Grow(spare[:0], len(srv.checks))[:len(srv.checks)],
-	}
-	if p := srv.past; p != nil {
-		k.Startup, k.Returned, k.TakenByPolicy, k.WasStandby = p.startup, p.returned, p.takenByPolicy, p.wasStandby
-	}
-	if srv.mark != nil {
-		k.Mark = new(srv.mark.inEffect)
-		k.OtherMarks = srv.mark.others
-	}
-	if r := srv.recovery; r != nil {
-		k.Flaps, k.Held, k.HeldUntil, k.RampSince = r.flaps, r.held, r.heldUntil, r.slowStartSince
-	}
-	for i, m := range srv.checks {
-		check := m.Kept()
-		check.Reason, check.Memory = Truncate(check.Reason), Truncate(check.Memory)
-		k.Checks[i] = check
-	}
-	if c := srv.combined; c != nil {
-		r := c.resultToSave()
-		k.Combined = &model.KeptCheck{State: c.state, Advice: c.advice, Reason: Truncate(r.Reason), Cause: r.Cause, Standby: r.Standby, Orphan: r.Orphan}
-	}
-	return k
-}
-
-// Truncate returns the part of a text that is saved.
+// Truncate returns as much of text as is saved.
 func Truncate(text string) string { return text[:min(len(text), maxSavedText)] }
 
-// Former returns a server that was saved and does not belong to its service any more, with what
-// matters for its removal; nil if it was not saved.
-func Former(service *model.Service, d ipvs.Destination, k *model.KeptServer) *Server {
-	if k == nil {
-		return nil
+// Saved returns the state of the server that must survive a restart. To avoid an allocation, it overwrites and reuses
+// the array behind spare if that is large enough.
+func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
+	saved := model.KeptServer{
+		Addr:     srv.Addr(),
+		State:    srv.state,
+		Health:   srv.health,
+		Since:    srv.since,
+		Reason:   Truncate(srv.reason),
+		Failed:   srv.failed,
+		Weight:   srv.weight,
+		Declared: srv.decl.Destination.Weight,
+		Drain:    srv.decl.Drain,
+		Checks:   slices.Grow(spare[:0], len(srv.checks)),
 	}
-	return &Server{service: service, decl: &model.Server{Destination: d, Drain: k.Drain}, weight: d.Weight, health: k.Health}
+	for _, m := range srv.checks {
+		check := m.Kept()
+		check.Reason = Truncate(check.Reason)
+		check.Memory = Truncate(check.Memory)
+		saved.Checks = append(saved.Checks, check)
+	}
+
+	if srv.combined != nil {
+		saved.Combined = srv.combined.saved()
+	}
+	if srv.marks != nil {
+		saved.Mark = new(srv.marks.inEffect)
+		saved.OtherMarks = srv.marks.others
+	}
+	if h := srv.history; h != nil {
+		saved.Startup = h.startup
+		saved.Returned = h.returned
+		saved.TakenByPolicy = h.takenByPolicy
+		saved.WasStandby = h.wasStandby
+	}
+	if r := srv.recovery; r != nil {
+		saved.Flaps = r.flaps
+		saved.Held = r.heldFor
+		saved.HeldUntil = r.heldUntil
+		saved.RampSince = r.slowStartSince
+	}
+	return saved
 }
 
-// WasInRotation is the reason of a server that counts as up because the kernel had it in rotation at
-// the start.
+func (c *combinedVerdict) saved() *model.KeptCheck {
+	result := c.resultToSave()
+	return &model.KeptCheck{
+		State:   c.state,
+		Advice:  c.advice,
+		Reason:  Truncate(result.Reason),
+		Cause:   result.Cause,
+		Standby: result.Standby,
+		Orphan:  result.Orphan,
+	}
+}
+
+// Former returns a server that the kernel still has after a restart, but that no longer belongs to its service. The
+// result has only what is needed to remove it properly: its health and its drain time. It is nil if saved is nil.
+func Former(service *model.Service, d ipvs.Destination, saved *model.KeptServer) *Server {
+	if saved == nil {
+		return nil
+	}
+	return &Server{
+		service: service,
+		decl:    &model.Server{Destination: d, Drain: saved.Drain},
+		weight:  d.Weight,
+		health:  saved.Health,
+	}
+}
+
+// WasInRotation is the reason that is shown for a server that is up only because it was in the kernel's table when
+// the process started.
 const WasInRotation = "in rotation when LuaVS started"
 
-// Restore starts the server from its saved state, which may be nil, or from the kernel's: a server in
-// rotation counts as up, unless it is there only because max_change postponed its removal. One that
-// was saved, and of which only the kernel tells that it is out of rotation, has to pass its checks.
-func (srv *Server) Restore(k *model.KeptServer, inRotation, postponed bool) {
-	switch chooseHealthSource(k, inRotation && !postponed) {
+// Restore gives the server its initial health after a restart, from its saved state and from the kernel's table. The
+// saved state may be nil.
+//
+// The argument inRotation says whether the kernel sends the server clients, which is evidence that it is up. That does
+// not hold if postponed is true, which means that [model.Service.MaxChange] had only delayed its removal.
+func (srv *Server) Restore(saved *model.KeptServer, inRotation, postponed bool) {
+	switch chooseHealthSource(saved, inRotation && !postponed) {
 	case fromKernel:
 		srv.Assume(health.StateUp, WasInRotation)
 	case fromSaved:
-		srv.restoreHealth(k)
+		srv.restoreHealth(saved)
 		srv.passedOver = srv.health == health.StateUp && !inRotation
 	case fromNothing:
-		srv.unproven = k != nil
-	}
-}
-
-// AwaitPass keeps the server from counting as up until its checks have run and agree, whatever they start from.
-// It is for one that an adopted table has out of rotation: whoever managed that table may have found it dead.
-// The server remembers this, because it may share its checks with one that is in rotation elsewhere.
-func (srv *Server) AwaitPass() { srv.unproven = true }
-
-// requirePass is for an unproven server whose checks are up. It withholds that health while it is only assumed.
-func (srv *Server) requirePass() {
-	srv.unproven = !srv.isUpSince(time.Time{})
-	if srv.unproven {
-		srv.health, srv.reason = health.StateUnknown, "out of rotation when LuaVS started; its checks have to pass first"
-	}
-}
-
-// RestoreSuspended is Restore for a cold start, where checks normally begin without a state. A suspended
-// check would then count as up without running, so it continues from the saved state of a server that was down.
-func (srv *Server) RestoreSuspended(k *model.KeptServer, now time.Time) {
-	if k == nil || k.Health != health.StateDown {
-		return
-	}
-	for _, m := range srv.checks {
-		if m.IsSuspended(now) {
-			m.Restore(k.Checks, k.Health, k.Reason)
-		}
+		// A known server that is out of rotation may have failed just before the restart. A new one has no such past.
+		srv.mustPass = saved != nil
 	}
 }
 
@@ -102,73 +113,145 @@ func (srv *Server) RestoreSuspended(k *model.KeptServer, now time.Time) {
 type healthSource uint8
 
 const (
-	fromNothing healthSource = iota // its first result decides alone
-	fromKernel                      // it is up, because it is in rotation
+	// fromNothing leaves the health to the first results of the checks.
+	fromNothing healthSource = iota
+
+	// fromKernel starts the server as up, because it is in rotation.
+	fromKernel
+
+	// fromSaved continues with the saved health.
 	fromSaved
 )
 
-// chooseHealthSource compares the saved state of a server with the kernel. Either may be out of date,
-// because the process may have ended between saving and changing the kernel.
+// chooseHealthSource compares the saved state of a server with the kernel's table. The process may have died after
+// changing the table but before saving, so where the two contradict each other, the table is newer.
 //
-//	saved    by the last decision   in the kernel     source
-//	nothing  -                      in rotation       kernel
-//	nothing  -                      not in rotation   nothing
-//	up       any                    in rotation       saved
-//	up       in rotation            not in rotation   nothing: it was taken out since
-//	up       not in rotation        not in rotation   saved: no decision selected it
-//	down     in rotation            in rotation       saved: selected all the same
-//	down     not in rotation        in rotation       kernel: it came up since
-//	down     any                    not in rotation   saved
-func chooseHealthSource(k *model.KeptServer, inRotation bool) healthSource {
-	switch {
-	case k == nil || k.Health == health.StateUnknown || k.Health == health.StateDown && !k.Serves && inRotation:
+//	saved health   selected by the last decision   in rotation   source
+//	none           -                               yes           kernel
+//	none           -                               no            nothing
+//	up             either                          yes           saved
+//	up             yes                             no            nothing, because it has been taken out since
+//	up             no                              no            saved
+//	down           yes                             yes           saved
+//	down           no                              yes           kernel, because it has come up since
+//	down           either                          no            saved
+func chooseHealthSource(saved *model.KeptServer, inRotation bool) healthSource {
+	if saved == nil || saved.Health == health.StateUnknown {
 		if inRotation {
 			return fromKernel
 		}
 		return fromNothing
-	case k.Health == health.StateUp && k.Serves && !inRotation:
+	}
+
+	cameUpSince := saved.Health == health.StateDown && !saved.Serves && inRotation
+	if cameUpSince {
+		return fromKernel
+	}
+	wasTakenOutSince := saved.Health == health.StateUp && saved.Serves && !inRotation
+	if wasTakenOutSince {
 		return fromNothing
 	}
 	return fromSaved
 }
 
-func (srv *Server) restoreHealth(k *model.KeptServer) {
-	srv.state, srv.health, srv.since, srv.reason, srv.failed = k.State, k.Health, k.Since, k.Reason, k.Failed
-	if k.State == health.StateDraining || k.State == health.StateMaintenance {
-		srv.resumed = new(time.Time) // if its marks have ended meanwhile, its checks have to pass first
+// restoreHealth continues with the saved health of the server, its checks and its Combiner.
+func (srv *Server) restoreHealth(saved *model.KeptServer) {
+	srv.state = saved.State
+	srv.health = saved.Health
+	srv.since = saved.Since
+	srv.reason = saved.Reason
+	srv.failed = saved.Failed
+
+	// If the server's marks have ended in the meantime, it is resuming, and any pass in this process is recent enough.
+	wasMarked := saved.State == health.StateDraining || saved.State == health.StateMaintenance
+	if wasMarked {
+		srv.resumedAt = &time.Time{}
 	}
-	checked := k.Health
-	if k.HeldUntil.After(time.Now()) {
-		checked = health.StateUp // the hold-down alone has it down
+
+	// A check that was not saved starts from the server's health. During a hold-down it starts as up, because the
+	// hold-down keeps the server down anyway.
+	initial := saved.Health
+	if saved.HeldUntil.After(time.Now()) {
+		initial = health.StateUp
 	}
 	for _, m := range srv.checks {
-		m.Restore(k.Checks, checked, k.Reason)
+		m.Restore(saved.Checks, initial, saved.Reason)
 	}
-	if c := srv.combined; c != nil && !c.answered {
-		c.state, c.result.Reason = k.Health, k.Reason
-		if k.Combined != nil {
-			c.state, c.advice, c.result = k.Combined.State, k.Combined.Advice, k.Combined.Result()
+
+	if srv.combined != nil {
+		srv.combined.restore(saved)
+	}
+}
+
+// restore continues with the saved verdict, unless the Combiner already has a newer one. If the server had no Combiner
+// when it was saved, the verdict starts from its health.
+func (c *combinedVerdict) restore(saved *model.KeptServer) {
+	if c.hasResult {
+		return
+	}
+	if saved.Combined == nil {
+		c.assume(saved.Health, saved.Reason)
+		return
+	}
+	c.state = saved.Combined.State
+	c.advice = saved.Combined.Advice
+	c.result = saved.Combined.Result()
+}
+
+// AwaitPass keeps the server from being up until its checks have actually passed, whatever their initial state. It is
+// for a server that is out of rotation in a table that another program has managed, which may have found it dead.
+// The checks cannot simply start as down, because they may be shared with a server that is in rotation elsewhere.
+func (srv *Server) AwaitPass() { srv.mustPass = true }
+
+// RestoreSuspended replaces [Server.Restore] after a cold start, when checks normally begin without a state. A check
+// that a [model.Gate] suspends would then count as up without having run. If the server was saved as down, such a
+// check therefore continues from its saved state.
+func (srv *Server) RestoreSuspended(saved *model.KeptServer, now time.Time) {
+	if saved == nil || saved.Health != health.StateDown {
+		return
+	}
+	for _, m := range srv.checks {
+		if m.IsSuspended(now) {
+			m.Restore(saved.Checks, saved.Health, saved.Reason)
 		}
 	}
 }
 
-// RestoreSettings restores the weight that was set, the startup, and the hold-down and slow start if they are
-// declared. If the clock was set back, no hold-down gets longer than its maximum.
-func (srv *Server) RestoreSettings(k *model.KeptServer, now time.Time) {
-	if k == nil {
+// RestoreSettings restores everything that does not depend on the kernel's table: the server's history, its hold-down
+// and slow start, and a weight that a command has set. It does nothing if saved is nil.
+func (srv *Server) RestoreSettings(saved *model.KeptServer, now time.Time) {
+	if saved == nil {
 		return
 	}
-	srv.restorePast(k)
-	srv.restoreStart(k, now)
-	r := &recovery{flaps: k.Flaps, held: k.Held, heldUntil: schedule.Monotonic(k.HeldUntil, now), slowStartSince: schedule.Monotonic(k.RampSince, now)}
-	if latest := now.Add(srv.decl.HoldDown.Max); r.heldUntil.After(latest) {
-		r.heldUntil = latest
+	srv.restoreHistory(saved)
+	srv.restoreRegistryWait(saved, now)
+	srv.restoreRecovery(saved, now)
+
+	// If the policy now declares another weight, that edit is newer than the command.
+	if saved.Declared == srv.decl.Destination.Weight {
+		srv.weight = saved.Weight
 	}
-	if r.flaps > 0 || !r.slowStartSince.IsZero() {
-		srv.recovery = r
-		srv.keepRecovery()
+}
+
+// restoreRecovery continues the saved hold-down and slow start, as far as they are still declared.
+func (srv *Server) restoreRecovery(saved *model.KeptServer, now time.Time) {
+	hasRecovery := saved.Flaps > 0 || !saved.RampSince.IsZero()
+	if !hasRecovery {
+		return
 	}
-	if k.Declared == srv.decl.Destination.Weight {
-		srv.weight = k.Weight
+
+	// The clock may have been set back since the state was saved, which must not prolong a hold-down indefinitely.
+	heldUntil := schedule.Monotonic(saved.HeldUntil, now)
+	latestEnd := now.Add(srv.decl.HoldDown.Max)
+	if heldUntil.After(latestEnd) {
+		heldUntil = latestEnd
 	}
+
+	srv.recovery = &recovery{
+		flaps:          saved.Flaps,
+		heldFor:        saved.Held,
+		heldUntil:      heldUntil,
+		slowStartSince: schedule.Monotonic(saved.RampSince, now),
+	}
+	srv.pruneRecovery()
 }

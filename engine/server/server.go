@@ -10,142 +10,179 @@ import (
 	"luavs/ipvs"
 )
 
-// Server is a real server of a service. There may be thousands: to save memory, fields that few of
-// them need are pointers, nil for the others, and equal values are shared.
+// Server is the run-time state of a real server. A director may have many thousands, so the struct is kept small:
+// whatever few servers need is behind a pointer, which is nil for the others.
 type Server struct {
-	service         *model.Service
-	decl            *model.Server
-	origin          *string // nil: it is declared
-	weight          int     // as it was last set
+	service *model.Service
+	decl    *model.Server
+
+	// origin is nil for a declared server; see [Server.Origin].
+	origin *string
+
+	// weight is the configured weight, which a command may have changed. The checks and slow start adjust it to give
+	// effectiveWeight.
+	weight          int
 	effectiveWeight int
-	since           time.Time
-	reason          string
-	checks          []*monitor.Monitor
 
-	combined   *combinedVerdict  // nil: it has no Combiner
-	recovery   *recovery         // nil: it has not gone down yet, or has neither hold-down nor slow start
-	mark       *marking          // nil: none
-	resumed    *time.Time        // when its mark ended; nil: it has one, or its checks have found it up or down since
-	suspension *model.Suspension // nil: none
-	past       *past             // nil: it was never new, marked or failed
-	registry   *registryResult   // nil: its source has no objection
-	view       *model.ServerView // nil: out of date
+	// since is when the current state began, and reason explains that state.
+	since  time.Time
+	reason string
 
-	health  health.State
-	state   health.State
-	failed  bool             // it is down, and a check has failed since it was up
-	excuse  model.DownReason // OtherRole or NoPrimary if it is down only for that; otherwise noExcuse
-	ready   bool             // see [monitor.Server]
-	removed bool             // from its service
+	checks []*monitor.Monitor
 
-	passedOver bool // it was up before the process started, and not in rotation
-	unproven   bool // see [Server.AwaitPass]
+	// combined is nil unless the server declares a [model.Combiner].
+	combined *combinedVerdict
+
+	// recovery is nil unless the server declares a hold-down or a slow start.
+	recovery *recovery
+
+	// marks is nil unless the server is drained or in maintenance.
+	marks *markSet
+
+	// resumedAt is when the last mark ended. It is nil unless the server is resuming; see [Server.IsResuming].
+	resumedAt *time.Time
+
+	// suspension is nil unless passive health checks suspect the server.
+	suspension *model.Suspension
+
+	// history is nil until the server is added, marked or down.
+	history *history
+
+	// registry is nil unless the server's registry lists it as failing, or did so recently.
+	registry *registryResult
+
+	// view is the snapshot that [Server.KeepView] has cached. Whatever changes the server must drop it.
+	view *model.ServerView
+
+	// These fields are documented at the methods with the same names.
+	health     health.State
+	state      health.State
+	failed     bool
+	ready      bool
+	removed    bool
+	passedOver bool
+
+	// roleReason is [model.OtherRole] or [model.NoPrimary] if the server is down for that reason alone.
+	roleReason model.DownReason
+
+	// mustPass is true from [Server.AwaitPass] until the checks have passed.
+	mustPass bool
 }
 
-// Declaration is how a server belongs to a service: declared, added by code or listed by a source.
+var _ monitor.Server = (*Server)(nil)
+
+// Declaration describes a server that belongs to a service, whether the policy declares it, code has added it or a
+// source lists it.
 type Declaration struct {
 	*model.Server
-	Origin string // see [model.ServerView]
-	AtOnce bool   // it enters rotation before its first check
 
-	Failing bool // the health check of its registry fails
+	// Origin is [model.OriginAdded] or the ID of the source that lists the server. It is empty for a declared server.
+	Origin string
+
+	// AtOnce puts the server in rotation before its first check.
+	AtOnce bool
+
+	// Failing is true if the server fails the health check of its registry.
+	Failing bool
 }
 
-func (d Declaration) origin() *string {
-	if d.Origin == "" {
-		return nil
-	}
-	return new(d.Origin)
-}
-
-// New returns a server of unknown health.
+// New returns a server of unknown health. It has no checks until [Server.Assign] is called.
 func New(service *model.Service, d Declaration) *Server {
-	srv := &Server{service: service, decl: d.Server, origin: d.origin(), weight: d.Destination.Weight}
+	srv := &Server{service: service, decl: d.Server, weight: d.Destination.Weight}
 	if d.Combiner != nil {
 		srv.combined = &combinedVerdict{}
 	}
+	srv.setOrigin(d.Origin)
 	srv.setFailing(d.Failing, time.Now())
 	return srv
 }
 
-// Redeclare gives the server the declarations of another config, and keeps its state. A weight that was
-// set stays until another one is declared.
+// Redeclare gives the server its declaration from a reloaded policy, and keeps its state. A weight that a command has
+// set stays in effect unless the declared weight has changed.
 func (srv *Server) Redeclare(service *model.Service, d Declaration) {
 	if d.Destination.Weight != srv.decl.Destination.Weight {
 		srv.weight = d.Destination.Weight
 	}
-	_, result := srv.ownVerdict()
+
+	// This must precede the new declaration, whose rule may refer to checks that the server does not have yet.
+	lastResult := srv.ownVerdict().result
+
+	srv.service = service
+	srv.decl = d.Server
+	srv.setOrigin(d.Origin)
 	srv.setFailing(d.Failing, time.Now())
-	srv.service, srv.decl, srv.origin, srv.view = service, d.Server, d.origin(), nil
-	switch c := srv.combined; {
-	case d.Combiner == nil:
+	srv.DropView()
+
+	if d.Combiner == nil {
 		srv.combined = nil
-	case c == nil:
-		srv.combined = &combinedVerdict{state: srv.health, result: result}
-	default:
-		c.inFlight, c.askAgain, c.ignoreNext = false, false, false
+		return
 	}
+	if srv.combined == nil {
+		// Until a new Combiner has returned, the server keeps the health that it has.
+		srv.combined = &combinedVerdict{state: srv.health, result: lastResult}
+	}
+	srv.combined.forgetCall()
 }
 
-// UpdateListing updates the name, the tags, the health and the weight with which the server is listed. A weight that
-// was set stays until another one is listed.
+// UpdateListing applies what can change when a server is added or listed again: its origin, name, tags and weight, and
+// the result of its registry. A weight that a command has set stays in effect unless the listed weight has changed.
 func (srv *Server) UpdateListing(d Declaration, now time.Time) {
 	srv.setFailing(d.Failing, now)
 	if srv.Origin() != d.Origin {
-		srv.origin, srv.view = d.origin(), nil
+		srv.setOrigin(d.Origin)
+		srv.DropView()
 	}
-	before, weight := srv.decl, d.Destination.Weight
-	if before.Name == d.Name && before.Tags == d.Tags && before.Destination.Weight == weight {
+
+	hasNewWeight := srv.decl.Destination.Weight != d.Destination.Weight
+	hasNewLabels := srv.decl.Name != d.Name || srv.decl.Tags != d.Tags
+	if !hasNewWeight && !hasNewLabels {
 		return
 	}
-	decl := *before
-	decl.Name, decl.Tags, decl.Destination.Weight = d.Name, d.Tags, weight
-	srv.decl, srv.view = &decl, nil
-	if before.Destination.Weight != weight {
-		srv.SetWeight(weight, now)
+
+	// Declarations are immutable, so the changes go into a copy.
+	decl := *srv.decl
+	decl.Name = d.Name
+	decl.Tags = d.Tags
+	decl.Destination.Weight = d.Destination.Weight
+	srv.decl = &decl
+	srv.DropView()
+
+	if hasNewWeight {
+		srv.SetWeight(d.Destination.Weight, now)
 	}
 }
 
-// Assign gives the server the monitors of its checks. The recovery timer must not be in a queue,
-// because the server may not need it any more.
+// Assign gives the server a monitor for each check in its declaration. The caller must first remove
+// [Server.RecoveryTimer] from its queue, because the server may discard that timer.
 func (srv *Server) Assign(monitors *monitor.Set, now time.Time) {
-	state := srv.health
+	// A new check starts from the server's health. During a hold-down it starts as up, because the hold-down keeps the
+	// server down anyway.
+	initial := srv.health
 	if srv.recovery.isHeldDown(now) {
-		state = health.StateUp // as its checks say
+		initial = health.StateUp
 	}
-	srv.checks = monitors.Assign(srv, srv.checks, state, now)
-	srv.keepRecovery()
+	srv.checks = monitors.Assign(srv, srv.checks, initial, now)
+
+	srv.pruneRecovery()
 	srv.updateWeight(now)
 }
 
-// Monitors use only these methods of a server.
-var _ monitor.Server = (*Server)(nil)
-
-// Service returns the declaration of its service.
+// Service returns the declaration of the service that the server belongs to.
 func (srv *Server) Service() *model.Service { return srv.service }
 
 // Declared returns the declaration of the server.
 func (srv *Server) Declared() *model.Server { return srv.decl }
 
-// Weight returns the weight as configured, or as it was last set.
-func (srv *Server) Weight() int { return srv.weight }
-
-// Ready reports whether its checks may run.
-func (srv *Server) Ready() bool { return srv.ready }
-
-// SetReady allows its checks to run.
-func (srv *Server) SetReady() { srv.ready = true }
-
-// Name returns its name as declared.
+// Name returns the name under which the server is shown.
 func (srv *Server) Name() string { return srv.decl.Name }
 
-// IsBackup reports whether its tags give it a tier.
-func (srv *Server) IsBackup() bool { return srv.decl.Tags.Tier() > 0 }
-
-// Addr returns its address.
+// Addr returns the address that identifies the server within its service.
 func (srv *Server) Addr() netip.AddrPort { return srv.decl.Destination.Addr }
 
-// Origin says why it belongs to the service, see [model.ServerView]; empty if it is declared.
+// IsBackup reports whether the server's tags make it a backup; see [model.TierTag].
+func (srv *Server) IsBackup() bool { return srv.decl.Tags.Tier() > 0 }
+
+// Origin returns the server's [Declaration.Origin].
 func (srv *Server) Origin() string {
 	if srv.origin == nil {
 		return ""
@@ -153,25 +190,42 @@ func (srv *Server) Origin() string {
 	return *srv.origin
 }
 
-// Checks returns its monitors, in the order of their declarations.
+func (srv *Server) setOrigin(origin string) {
+	srv.origin = nil
+	if origin != "" {
+		srv.origin = new(origin)
+	}
+}
+
+// Checks returns the monitors that run the server's checks, in the order of their declarations.
 func (srv *Server) Checks() []*monitor.Monitor { return srv.checks }
 
-// Destination returns its destination in rotation, with the effective weight.
+// Weight returns the configured weight: the declared one, unless [Server.SetWeight] has changed it.
+func (srv *Server) Weight() int { return srv.weight }
+
+// Destination returns the destination that the server has in rotation, with its effective weight.
 func (srv *Server) Destination() ipvs.Destination {
 	d := srv.decl.Destination
 	d.Weight = srv.effectiveWeight
 	return d
 }
 
-// Configured returns its destination with the weight as configured, or as it was last set.
+// Configured is like [Server.Destination], but has the configured weight, without any adjustments.
 func (srv *Server) Configured() ipvs.Destination {
 	d := srv.decl.Destination
 	d.Weight = srv.weight
 	return d
 }
 
-// Remove marks the server as removed from its service. Later results for it are ignored.
+// Ready reports whether the server's checks may run. They must wait until the kernel's table has been read, because
+// the server's initial state depends on it.
+func (srv *Server) Ready() bool { return srv.ready }
+
+// SetReady allows the server's checks to run.
+func (srv *Server) SetReady() { srv.ready = true }
+
+// Remove records that the server has left its service, so that the caller can ignore results that arrive later.
 func (srv *Server) Remove() { srv.removed = true }
 
-// Removed reports whether it was removed from its service.
+// Removed reports whether [Server.Remove] has been called.
 func (srv *Server) Removed() bool { return srv.removed }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -8,35 +9,41 @@ import (
 	"luavs/engine/health"
 )
 
-// Summary says in one line how many servers are up, and why the others are not, such as
+// maxSummaryBytes is the length at which a summary stops naming servers. It is more than [checks.OneLine] keeps, so
+// the limit only saves work for a service with thousands of servers.
+const maxSummaryBytes = 512
+
+// Summary says in one line how many servers are up, and why the others are not, as in
 // "1 of 3 up: web1 status 503, web2 draining".
 func (l List) Summary() string {
-	up, others := 0, ""
+	up := 0
+	var details strings.Builder
+	separator := ": "
 	for _, srv := range l {
-		switch state := srv.State(); {
-		case state == health.StateUp:
+		if srv.State() == health.StateUp {
 			up++
-		case len(others) > maxSavedText: // more than fits a line
-		case state == health.StateDown:
-			others += ", " + srv.Name() + " " + firstWords(srv.reason)
-		default:
-			others += ", " + srv.Name() + " " + state.String()
+			continue
+		}
+		if details.Len() <= maxSummaryBytes {
+			details.WriteString(separator + srv.Name() + " " + srv.shortReason())
+			separator = ", "
 		}
 	}
-	text := fmt.Sprintf("%d of %d up", up, len(l))
-	if others != "" {
-		text += ": " + others[len(", "):]
-	}
-	return checks.OneLine(text)
+	summary := fmt.Sprintf("%d of %d up%s", up, len(l), details.String())
+	return checks.OneLine(summary)
 }
 
-// firstWords returns what a reason begins with, without what was wanted or done before.
-func firstWords(reason string) string {
+// shortReason says in a few words why the server is not up. For a server that is down, that is its reason up to the
+// first comma or parenthesis: "status 503, want 200" becomes "status 503". The result is for display only.
+func (srv *Server) shortReason() string {
+	state := srv.State()
+	if state != health.StateDown {
+		return state.String()
+	}
+
+	reason := srv.reason
 	if end := strings.IndexAny(reason, ",("); end > 0 {
 		reason = strings.TrimSpace(reason[:end])
 	}
-	if reason == "" {
-		return health.StateDown.String()
-	}
-	return reason
+	return cmp.Or(reason, state.String())
 }

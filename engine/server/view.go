@@ -6,27 +6,28 @@ import (
 	"luavs/ipvs"
 )
 
-// View returns a view of the server, with the counters of the service's entry in the kernel.
-func (srv *Server) View(in *ipvs.Entry) *model.ServerView {
+// View returns an immutable snapshot of the server, which is the cached one if there is one. A new snapshot takes its
+// connection counters from entry, the service as it was last read from the kernel. If entry is nil, they are zero.
+func (srv *Server) View(entry *ipvs.Entry) *model.ServerView {
 	if srv.view != nil {
 		return srv.view
 	}
-	return srv.newView(in)
+	return srv.newView(entry)
 }
 
-// KeepView is View, and stores the view until the server changes.
-func (srv *Server) KeepView(in *ipvs.Entry) *model.ServerView {
-	srv.view = srv.View(in)
+// KeepView is like [Server.View], but also caches the snapshot until the server changes.
+func (srv *Server) KeepView(entry *ipvs.Entry) *model.ServerView {
+	srv.view = srv.View(entry)
 	return srv.view
 }
 
-// DropView drops the stored view, because it is out of date or not needed.
+// DropView discards the cached snapshot, because it is out of date or to free its memory.
 func (srv *Server) DropView() { srv.view = nil }
 
-// HasView reports whether a view is stored.
+// HasView reports whether a snapshot is cached.
 func (srv *Server) HasView() bool { return srv.view != nil }
 
-func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
+func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 	v := &model.ServerView{
 		Service:     srv.service.Spec.ServiceKey,
 		Name:        srv.decl.Name,
@@ -38,7 +39,7 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 		Since:       srv.since,
 		Reason:      srv.reason,
 		Health:      srv.health,
-		WhyDown:     srv.whyDown(),
+		WhyDown:     srv.downReason(),
 		Declared:    srv.decl.Destination.Weight,
 		Mark:        srv.Mark(),
 		Suspect:     srv.Suspension(),
@@ -46,26 +47,32 @@ func (srv *Server) newView(in *ipvs.Entry) *model.ServerView {
 		Disputed:    srv.FailsOnlyInRegistry() && len(srv.checks) > 0,
 		Checks:      make([]model.CheckView, len(srv.checks)),
 	}
-	if e := plan.DestinationAt(in, srv.Addr()); e != nil {
-		v.Active, v.Inactive, v.Stats = e.Active, e.Inactive, e.Stats
+	for i, m := range srv.checks {
+		v.Checks[i] = m.View()
 	}
-	if srv.mark != nil {
-		v.OtherMarks = srv.mark.others
+
+	if counters := plan.DestinationAt(entry, srv.Addr()); counters != nil {
+		v.Active = counters.Active
+		v.Inactive = counters.Inactive
+		v.Stats = counters.Stats
 	}
-	if c := srv.combined; c != nil && c.answered {
+	if srv.marks != nil {
+		v.OtherMarks = srv.marks.others
+	}
+	if c := srv.combined; c != nil && c.hasResult {
 		v.Combined = new(c.result)
 	}
-	if p := srv.past; p != nil {
-		v.Startup, v.Unconfirmed, v.Returned, v.TakenByPolicy = p.startup, p.unconfirmed, p.returned, p.takenByPolicy
-		v.WasStandby = p.wasStandby
+	if h := srv.history; h != nil {
+		v.Startup = h.startup
+		v.Unconfirmed = h.unconfirmed
+		v.Returned = h.returned
+		v.TakenByPolicy = h.takenByPolicy
+		v.WasStandby = h.wasStandby
 	}
 	if r := srv.recovery; r != nil {
 		v.Flaps = r.flaps
 		v.HeldUntil = r.heldUntil
 		v.InSlowStart = r.lowersWeight
-	}
-	for i, m := range srv.checks {
-		v.Checks[i] = m.View()
 	}
 	return v
 }

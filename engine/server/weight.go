@@ -8,58 +8,69 @@ import (
 	"luavs/engine/model"
 )
 
-// SetWeight sets the configured weight, from which the effective one follows.
+// SetWeight sets the configured weight, and recomputes the effective weight from it.
 func (srv *Server) SetWeight(weight int, now time.Time) {
-	srv.weight, srv.view = weight, nil
+	srv.weight = weight
 	srv.updateWeight(now)
+	srv.DropView()
 }
 
-// Advice returns the adjustments of the weight that its checks make now. Without any, it allocates nothing.
-func (srv *Server) Advice() (all []checks.Advice) {
-	add := func(advice checks.Advice) {
-		if advice.Kind != checks.NoAdvice {
+// Advice returns the adjustments of the weight that the server's checks and its Combiner currently ask for. It is
+// called at every update, so it allocates nothing in the usual case that there are none.
+func (srv *Server) Advice() []checks.Advice {
+	var all []checks.Advice
+	for _, m := range srv.checks {
+		if advice := m.Advice(); advice.Kind != checks.NoAdvice {
 			all = append(all, advice)
 		}
 	}
-	for _, m := range srv.checks {
-		add(m.Advice())
-	}
-	if c := srv.combined; c != nil {
-		add(c.advice)
+	if c := srv.combined; c != nil && c.advice.Kind != checks.NoAdvice {
+		all = append(all, c.advice)
 	}
 	return all
 }
 
-// updateWeight computes the effective weight from the configured one, the advice of the checks
-// and the slow start, and reports whether it changed.
-func (srv *Server) updateWeight(now time.Time) bool {
+// updateWeight computes the effective weight from the configured weight, the advice of the checks and the slow start.
+func (srv *Server) updateWeight(now time.Time) {
 	sum := health.NewWeightSum(srv.weight)
 	for _, advice := range srv.Advice() {
 		sum.Add(advice)
 	}
-	full := sum.Weight()
-	if r := srv.recovery; r != nil && !r.slowStartSince.IsZero() {
-		part := health.SlowStart(srv.decl.SlowStart, now.Sub(r.slowStartSince))
-		sum.Scale *= part
-		if part == 1 {
-			r.slowStartSince = time.Time{}
-		}
-	}
-	old := srv.effectiveWeight
-	srv.effectiveWeight = sum.Weight()
+
+	weight := sum.Weight()
 	if r := srv.recovery; r != nil {
-		r.lowersWeight = srv.effectiveWeight < full
+		fullWeight := weight
+		sum.Scale *= r.advanceSlowStart(srv.decl.SlowStart, now)
+		weight = sum.Weight()
+		r.lowersWeight = weight < fullWeight
 	}
+
+	// See [Server.AwaitRegistry] for why a starting server has no weight.
 	if srv.registry.isStarting() {
-		srv.effectiveWeight = 0
+		weight = 0
 	}
-	if srv.effectiveWeight != old {
-		srv.view = nil
+
+	if weight != srv.effectiveWeight {
+		srv.effectiveWeight = weight
+		srv.DropView()
 	}
-	return srv.effectiveWeight != old
 }
 
-// Suspension returns why the server has weight 0 in the kernel, whatever its weight is here.
+// advanceSlowStart returns the fraction of its weight that the server has at now, during a slow start of the given
+// length. It ends the slow start when the fraction reaches 1.
+func (r *recovery) advanceSlowStart(length time.Duration, now time.Time) float64 {
+	if !r.isInSlowStart() {
+		return 1
+	}
+	fraction := health.SlowStart(length, now.Sub(r.slowStartSince))
+	if fraction == 1 {
+		r.slowStartSince = time.Time{}
+	}
+	return fraction
+}
+
+// Suspension says since when and why passive health checks suspect the server, and is zero if they do not. A suspect
+// server has weight 0 in the kernel, but that does not change the weights that this package computes.
 func (srv *Server) Suspension() model.Suspension {
 	if srv.suspension == nil {
 		return model.Suspension{}
@@ -67,10 +78,11 @@ func (srv *Server) Suspension() model.Suspension {
 	return *srv.suspension
 }
 
-// SetSuspension begins a suspension, or ends it with the zero one.
+// SetSuspension records that the server is suspect. A suspension without a reason clears that.
 func (srv *Server) SetSuspension(s model.Suspension) {
-	srv.suspension, srv.view = nil, nil
+	srv.suspension = nil
 	if s.Reason != "" {
-		srv.suspension = &s
+		srv.suspension = new(s)
 	}
+	srv.DropView()
 }

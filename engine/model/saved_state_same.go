@@ -1,0 +1,104 @@
+package model
+
+import "slices"
+
+// Same reports whether other is so close to k that it need not be saved. Reasons and the times of check results are
+// ignored: they change with every run, and would cause a write to disk each time. It is false if either state is nil.
+func (k *Kept) Same(other *Kept) bool {
+	if k == nil || other == nil {
+		return false
+	}
+	return k.Policy == other.Policy &&
+		k.Name == other.Name &&
+		k.Drain == other.Drain &&
+		k.Quorum == other.Quorum &&
+		k.OrderManaged == other.OrderManaged &&
+		sameOptional(k.Step, other.Step, KeptStep.same) &&
+		sameOptional(k.Decision, other.Decision, DecisionRecord.same) &&
+		slices.Equal(k.Added, other.Added) &&
+		slices.EqualFunc(k.Absent, other.Absent, Absent.same) &&
+		slices.EqualFunc(k.Drains, other.Drains, KeptDrain.same) &&
+		slices.EqualFunc(k.Servers, other.Servers, KeptServer.same)
+}
+
+// sameOptional reports whether a and b are both nil, or point to values for which same is true.
+func sameOptional[T any](a, b *T, same func(T, T) bool) bool {
+	if a == b {
+		return true
+	}
+	return a != nil && b != nil && same(*a, *b)
+}
+
+func (k KeptServer) same(other KeptServer) bool {
+	return k.Addr == other.Addr &&
+		k.State == other.State &&
+		k.Health == other.Health &&
+		k.Since.Equal(other.Since) &&
+		k.Failed == other.Failed &&
+		k.Serves == other.Serves &&
+		k.Weight == other.Weight &&
+		k.Declared == other.Declared &&
+		k.Drain == other.Drain &&
+		k.Flaps == other.Flaps &&
+		k.HeldUntil.Equal(other.HeldUntil) &&
+		k.RampSince.Equal(other.RampSince) &&
+		k.Returned.Equal(other.Returned) &&
+		k.TakenByPolicy == other.TakenByPolicy &&
+		k.WasStandby == other.WasStandby &&
+		sameOptional(k.Startup, other.Startup, Startup.same) &&
+		sameOptional(k.Mark, other.Mark, Mark.same) &&
+		sameOptional(k.Combined, other.Combined, KeptCheck.same) &&
+		slices.EqualFunc(k.OtherMarks, other.OtherMarks, Mark.same) &&
+		slices.EqualFunc(k.Checks, other.Checks, KeptCheck.same)
+}
+
+func (k KeptCheck) same(other KeptCheck) bool {
+	return k.ID == other.ID &&
+		k.State == other.State &&
+		k.Streak == other.Streak &&
+		k.Lean == other.Lean &&
+		k.Advice == other.Advice &&
+		k.Standby == other.Standby &&
+		k.Orphan == other.Orphan
+}
+
+func (m Mark) same(other Mark) bool {
+	return m.Kind == other.Kind &&
+		m.Owner == other.Owner &&
+		m.Why == other.Why &&
+		m.By == other.By &&
+		m.Since.Equal(other.Since) &&
+		m.Until.Equal(other.Until) &&
+		m.Expires.Equal(other.Expires) &&
+		m.Grace == other.Grace &&
+		m.Failing == other.Failing &&
+		m.Out.Equal(other.Out)
+}
+
+func (a Absent) same(other Absent) bool {
+	return a.Addr == other.Addr &&
+		a.Name == other.Name &&
+		a.Since.Equal(other.Since) &&
+		a.Mark.same(other.Mark)
+}
+
+func (k KeptDrain) same(other KeptDrain) bool {
+	return k.Addr == other.Addr &&
+		k.Weight == other.Weight &&
+		k.Since.Equal(other.Since) &&
+		k.Until.Equal(other.Until)
+}
+
+func (k KeptStep) same(other KeptStep) bool {
+	return k.Since.Equal(other.Since) &&
+		slices.Equal(k.Began, other.Began) &&
+		slices.Equal(k.Held, other.Held)
+}
+
+func (s Startup) same(other Startup) bool {
+	return s.Since.Equal(other.Since) && s.Awaited.Equal(other.Awaited)
+}
+
+func (r DecisionRecord) same(other DecisionRecord) bool {
+	return r.Quorum == other.Quorum && slices.Equal(r.Choices, other.Choices)
+}

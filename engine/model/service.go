@@ -1,0 +1,125 @@
+package model
+
+import (
+	"net/netip"
+	"time"
+
+	"luavs/engine/health"
+	"luavs/engine/plan"
+	"luavs/engine/sorrypage"
+	"luavs/ipvs"
+)
+
+// Service is a virtual server as a policy declares it.
+type Service struct {
+	// Name is shown to operators. It defaults to the formatted key of Spec.
+	Name string
+
+	// Spec has the settings of the virtual server in the kernel.
+	Spec ipvs.Service
+
+	// Servers are the declared real servers, in the order of their declarations. No address appears twice.
+	Servers []Server
+
+	// Drain and NoDrain are [Server.Drain] and [Server.NoDrain] for destinations that are not among Servers.
+	Drain   time.Duration
+	NoDrain bool
+
+	// Decider is the policy function, which selects the servers that get clients. If it is nil, every server that is
+	// up gets them.
+	Decider Decider
+
+	// DecidesEarly allows Decider to be called before every check has a result. The servers that such a call selects
+	// enter rotation if they are up, unless it reports a lost quorum.
+	DecidesEarly bool
+
+	DeciderTraits DeciderTraits
+
+	// Adds are further destinations that Decider may select, such as a sorry server. The list need not be complete.
+	// They get the clients if Decider fails and no server is left.
+	Adds []ipvs.Destination
+
+	// RefuseExisting leaves the virtual server alone if another program has already created it in the kernel.
+	// By default it is adopted.
+	RefuseExisting bool
+
+	// MaxChange limits how many servers may leave rotation in one step.
+	MaxChange plan.MaxChange
+
+	// Keep is how many servers an operator's drain or maintenance must leave in rotation. A command can override it.
+	Keep Reserve
+
+	// DeclaredTags are the tags by which operator commands select declared servers. Unlike [Server.Tags], they never
+	// make a server a backup.
+	DeclaredTags map[netip.AddrPort]Tags
+
+	// Observe configures passive health checks. They are disabled if it is nil.
+	Observe *Observe
+
+	Silence Silence
+
+	// SorryPage is served to clients while no server is in rotation. It may be nil.
+	SorryPage *sorrypage.Page
+
+	// Sources list further servers, in addition to the declared ones.
+	Sources []Discovery
+
+	// Join builds the declaration of a server that is added while the policy is active, giving it the checks of the
+	// virtual server. It returns an error if the server is not valid for this service. The policy's loop calls it, so
+	// it must not block. If Join is nil, added servers have no checks.
+	Join func(Member) (Server, error)
+}
+
+// Declares reports whether addr is among the declared servers, as opposed to those that are added or listed later.
+func (s *Service) Declares(addr netip.AddrPort) bool {
+	for _, server := range s.Servers {
+		if server.Destination.Addr == addr {
+			return true
+		}
+	}
+	return false
+}
+
+// DeciderTraits describe what a policy function is known to do. They are used only to warn about settings that have
+// no effect with that function.
+type DeciderTraits struct {
+	// SetsWeights is true if the function works by giving servers different weights.
+	SetsWeights bool
+
+	// SelectsOne is true if the function gives clients to at most one server.
+	SelectsOne bool
+}
+
+// Server is a real server as a policy declares it.
+type Server struct {
+	// Name is shown to operators. It defaults to the address.
+	Name string
+
+	// Destination has the server's settings in the kernel, with the weight that it has while it is up.
+	Destination ipvs.Destination
+
+	// Checks are the server's health checks. A server without any is always up.
+	Checks []Check
+
+	// Tags are set only for a server that was made from a [Member]. See [Service.DeclaredTags] for the others.
+	Tags Tags
+
+	// Rule or Combiner combines the states of the checks into one. If both are nil, every check must be up.
+	Rule     *Rule
+	Combiner Combiner
+
+	// Drain is how long the server's connections may continue after it is removed. It stays in the kernel with
+	// weight 0 until no active connection is left or this time has passed. It is removed immediately if Drain is zero,
+	// if it is down, or if its service does not support draining; see [Drains].
+	Drain time.Duration
+
+	// NoDrain disables an exception to that rule: by default, a healthy server that the policy function merely stops
+	// selecting may finish its connections even if Drain is zero.
+	NoDrain bool
+
+	// HoldDown keeps the server down for longer if it fails repeatedly.
+	HoldDown health.HoldDown
+
+	// SlowStart is how long a recovered server takes to reach its full weight. With zero it has that immediately.
+	SlowStart time.Duration
+}

@@ -1,0 +1,152 @@
+package model
+
+import (
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/share"
+	"luavs/ipvs"
+)
+
+// ServerView is an immutable snapshot of a real server. To find out whether the server has failed or gets clients,
+// use [ServiceView.Assess] instead of comparing its states.
+type ServerView struct {
+	Service ipvs.ServiceKey
+	Name    string
+
+	// Origin is [OriginAdded] or the ID of the source that lists the server. It is empty for a declared server.
+	Origin string
+
+	// Destination has the effective weight, which is Configured as adjusted by the checks and by slow start.
+	Destination ipvs.Destination
+
+	// Tags are those with which the server was added or listed.
+	Tags Tags
+
+	// Configured is the weight that was last set by a command, or else the same as Declared.
+	Configured int
+
+	// State is draining or maintenance while the server has a Mark. After that it is unknown until the checks have run
+	// again, and otherwise it is the same as Health.
+	State health.State
+
+	// Since is when State began, and Reason explains it to a person.
+	Since  time.Time
+	Reason string
+
+	// Health is the state according to the server's checks, its registry and its hold-down, regardless of any mark.
+	Health health.State
+
+	// Mark is the drain or maintenance that is in effect, or the zero Mark.
+	Mark Mark
+
+	Checks []CheckView
+
+	// WhyDown says why Health is down.
+	WhyDown DownReason
+
+	// Combined is the last result of the server's [Combiner], or nil if there is none.
+	Combined *checks.Result
+
+	// Declared is the weight with which the server was declared or listed.
+	Declared int
+
+	// OtherMarks are the marks of other owners. The first of them takes effect when Mark is removed.
+	OtherMarks []Mark
+
+	// Startup is nil if the server has been healthy since it was last added or resumed.
+	Startup *Startup
+
+	// Unconfirmed is true if the server has a Startup, and the state of one of its checks dates from before that.
+	Unconfirmed bool
+
+	// Disputed is true if the server is down according to its registry, but not according to its own checks. The
+	// registry's result may be stale, or may concern the server's role or the registry's agent, so it does not justify
+	// an automatic repair.
+	Disputed bool
+
+	// Returned is when the server last became healthy after being new, failed, drained or in maintenance. It is zero
+	// if that has never happened. A change between being up and being a standby does not count.
+	Returned time.Time
+
+	// WasStandby is true if the checks or the policy have found the server to be a standby since it was last up.
+	// Unlike WhyDown it outlasts a failure, because a replica whose check times out has not become a primary.
+	WasStandby bool
+
+	// InSlowStart is true while slow start keeps the server below its full weight.
+	InSlowStart bool
+
+	// TakenByPolicy is true if the policy has ever drained the server or put it in maintenance. It remains for Go
+	// programs and for version 0.4.0, which read it.
+	TakenByPolicy bool
+
+	// PassedOver is true if the server was up but out of rotation when the process started. Presumably the policy did
+	// not want it, so it stays out until the first decision.
+	PassedOver bool
+
+	// Suspect is set while passive health checks give the server weight 0 in the kernel; see [Observe]. That affects
+	// neither State, nor the weights in this view, nor [ServiceView.Members].
+	Suspect Suspension
+
+	// Flaps counts how often the server has gone down recently. It is counted only if a hold-down is declared.
+	Flaps int
+
+	// HeldUntil is the end of the last hold-down. Until then the server stays down, whatever its checks say.
+	HeldUntil time.Time
+
+	// Active, Inactive and Stats are the kernel's counters from the last time that it was read. They are zero if the
+	// server is not in the kernel's table.
+	Active, Inactive uint32
+	Stats            ipvs.Stats
+}
+
+// A Startup is the period from adding or resuming a server until it is healthy. The servers that a policy has when it
+// first starts have none.
+type Startup struct {
+	Since time.Time `json:"since"`
+
+	// Awaited is the end of the [Mark.Grace] of whoever resumed the server. It is zero if there was none.
+	Awaited time.Time `json:"awaited,omitzero"`
+}
+
+// CheckView is a snapshot of one check of a server.
+type CheckView struct {
+	ID    string
+	State health.State
+
+	// Streak is the number of consecutive results that contradict State.
+	Streak int
+
+	// Fall is the number of consecutive failures that take the check down.
+	Fall int
+
+	// Advice is the check's current adjustment of the server's weight.
+	Advice checks.Advice
+
+	// Last is the result of the last run, and At is when that finished. Both are zero before the first run.
+	Last checks.Result
+	At   time.Time
+
+	// Runs counts all runs, and Errors counts those whose outcome was unknown.
+	Runs   uint64
+	Errors uint64
+
+	// Next is the time of the next run if the check has a cron schedule, and zero otherwise.
+	Next time.Time
+
+	// Retrying is true while such a check repeats a run outside its schedule.
+	Retrying bool
+
+	Recent Outcomes
+
+	// Votes gives access to the current votes of the directors. It is nil if they do not vote on this check.
+	Votes *share.Target
+}
+
+// IsBroken reports whether the check has been unable to run as many times in a row as it would have to fail to go
+// down. A single error is therefore tolerated just as a single failure is.
+func (c CheckView) IsBroken() bool {
+	runs := max(1, c.Fall)
+	return c.Last.Outcome == checks.Unknown && c.Recent.endsWith(checks.Unknown, runs)
+}
