@@ -13,50 +13,83 @@ import (
 	"luavs/ipvs"
 )
 
-// words returns the parts of an assessment that hold.
-func words(a Assessment) string {
-	var all []string
-	for word, holds := range map[string]bool{
-		"serving": a.Serving, "dependable": a.Dependable, "failed": a.Failed, "standby": a.Standby, "starting": a.Starting,
-		"degraded": a.Degraded, "unchecked": a.Unchecked, "suspect": a.Suspect, "kept-out-by-" + string(a.KeptOutBy): a.KeptOut,
-	} {
-		if holds {
-			all = append(all, word)
+var (
+	web1 = netip.MustParseAddrPort("192.168.0.1:80")
+	web2 = netip.MustParseAddrPort("192.168.0.2:80")
+	web3 = netip.MustParseAddrPort("192.168.0.3:80")
+
+	shop = ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))}
+	noon = time.Date(2030, time.March, 1, 12, 0, 0, 0, time.UTC)
+)
+
+// describe returns the sorted names of the parts of an assessment that are true.
+func describe(a Assessment) string {
+	parts := map[string]bool{
+		"serving": a.Serving, "dependable": a.Dependable, "failed": a.Failed, "standby": a.Standby,
+		"starting": a.Starting, "degraded": a.Degraded, "unchecked": a.Unchecked, "suspect": a.Suspect,
+		"undecided": a.Undecided, "kept-out-by-" + string(a.KeptOutBy): a.KeptOut,
+	}
+	var names []string
+	for name, isTrue := range parts {
+		if isTrue {
+			names = append(names, name)
 		}
 	}
-	slices.Sort(all)
-	return strings.Join(all, " ")
+	slices.Sort(names)
+	return strings.Join(names, " ")
+}
+
+// healthyService returns a service whose only server, web1, is up and in rotation.
+func healthyService() (*ServiceView, *ServerView) {
+	dest := ipvs.Destination{Addr: web1, Weight: 1}
+	srv := &ServerView{
+		Destination: dest, Configured: 1, State: health.StateUp, Health: health.StateUp,
+		Checks: []CheckView{{At: noon, Last: checks.Result{Outcome: checks.Pass}}},
+	}
+	return &ServiceView{Spec: shop, Settled: true, Servers: []*ServerView{srv}, Members: []ipvs.Destination{dest}}, srv
+}
+
+// circumstances are the ways in which a test can change a healthyService.
+var circumstances = map[string]func(*ServiceView, *ServerView){
+	"out":            func(v *ServiceView, _ *ServerView) { v.Members = nil },
+	"at-zero":        func(v *ServiceView, _ *ServerView) { v.Members[0].Weight = 0 },
+	"unsettled":      func(v *ServiceView, _ *ServerView) { v.Settled = false },
+	"deciding":       func(v *ServiceView, _ *ServerView) { v.Deciding = true },
+	"policy-fails":   func(v *ServiceView, _ *ServerView) { v.Basis.Error = "broken" },
+	"named":          func(v *ServiceView, _ *ServerView) { v.Standby = []netip.AddrPort{web1} },
+	"suspected":      func(v *ServiceView, _ *ServerView) { v.Suspects = []netip.AddrPort{web1} },
+	"postponed":      func(v *ServiceView, s *ServerView) { v.Held = []ipvs.Destination{s.Destination} },
+	"not-added":      func(v *ServiceView, _ *ServerView) { v.Rejected = &ipvs.Entry{} },
+	"guest":          func(v *ServiceView, _ *ServerView) { v.Servers = nil },
+	"weightless":     func(_ *ServiceView, s *ServerView) { s.Configured, s.Destination.Weight = 0, 0 },
+	"down":           func(_ *ServiceView, s *ServerView) { s.State, s.Health = health.StateDown, health.StateDown },
+	"by-check":       func(_ *ServiceView, s *ServerView) { s.WhyDown = CheckFailed },
+	"by-role":        func(_ *ServiceView, s *ServerView) { s.WhyDown = OtherRole },
+	"orphaned":       func(_ *ServiceView, s *ServerView) { s.WhyDown = NoPrimary },
+	"unconfirmed":    func(_ *ServiceView, s *ServerView) { s.Unconfirmed = true },
+	"resumed":        func(_ *ServiceView, s *ServerView) { s.State = health.StateUnknown },
+	"slow":           func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Degraded },
+	"error":          func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Unknown },
+	"combined-error": func(_ *ServiceView, s *ServerView) { s.Combined = &checks.Result{} },
+	"no-checks":      func(_ *ServiceView, s *ServerView) { s.Checks = nil },
+	"new": func(_ *ServiceView, s *ServerView) {
+		s.State, s.Health = health.StateUnknown, health.StateUnknown
+		s.Checks[0] = CheckView{}
+	},
+	"seen-up": func(v *ServiceView, _ *ServerView) {
+		v.Basis.LastGood = &DecisionRecord{Choices: []Choice{{Addr: web1, State: health.StateUp}}}
+	},
+	"not-removed": func(v *ServiceView, s *ServerView) {
+		v.Rejected = plan.NewEntry(v.Spec, []ipvs.Destination{s.Destination}, nil)
+	},
+	"drained": func(_ *ServiceView, s *ServerView) {
+		s.State = health.StateDraining
+		s.Mark = Mark{Kind: MarkDrain, Owner: OwnerOperator}
+	},
 }
 
 func TestAssess(t *testing.T) {
-	dest := ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Weight: 1}
-	addrs := []netip.AddrPort{dest.Addr}
-	// Each changes a server that is up and in rotation.
-	changes := map[string]func(*ServiceView, *ServerView){
-		"out":            func(v *ServiceView, _ *ServerView) { v.Members = nil },
-		"at-zero":        func(v *ServiceView, _ *ServerView) { v.Members[0].Weight = 0 },
-		"unsettled":      func(v *ServiceView, _ *ServerView) { v.Settled = false },
-		"named":          func(v *ServiceView, _ *ServerView) { v.Standby = addrs },
-		"suspected":      func(v *ServiceView, _ *ServerView) { v.Suspects = addrs },
-		"postponed":      func(v *ServiceView, _ *ServerView) { v.Held = []ipvs.Destination{dest} },
-		"not-added":      func(v *ServiceView, _ *ServerView) { v.Rejected = &ipvs.Entry{} },
-		"not-removed":    func(v *ServiceView, _ *ServerView) { v.Rejected = plan.NewEntry(v.Spec, []ipvs.Destination{dest}, nil) },
-		"guest":          func(v *ServiceView, _ *ServerView) { v.Servers = nil },
-		"weightless":     func(_ *ServiceView, s *ServerView) { s.Configured, s.Destination.Weight = 0, 0 },
-		"down":           func(_ *ServiceView, s *ServerView) { s.State, s.Health = health.StateDown, health.StateDown },
-		"by-check":       func(_ *ServiceView, s *ServerView) { s.WhyDown = CheckFailed },
-		"by-role":        func(_ *ServiceView, s *ServerView) { s.WhyDown = OtherRole },
-		"resumed":        func(_ *ServiceView, s *ServerView) { s.State = health.StateUnknown },
-		"new":            func(_ *ServiceView, s *ServerView) { s.State, s.Health, s.Checks[0] = 0, 0, CheckView{} },
-		"slow":           func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Degraded },
-		"error":          func(_ *ServiceView, s *ServerView) { s.Checks[0].Last.Outcome = checks.Unknown },
-		"combined-error": func(_ *ServiceView, s *ServerView) { s.Combined = &checks.Result{} },
-		"no-checks":      func(_ *ServiceView, s *ServerView) { s.Checks = nil },
-		"drained": func(_ *ServiceView, s *ServerView) {
-			s.State, s.Mark = health.StateDraining, Mark{Kind: MarkDrain, Owner: OwnerOperator}
-		},
-	}
-	for server, want := range map[string]string{
+	for given, want := range map[string]string{
 		"":                           "dependable serving",
 		"slow":                       "degraded dependable serving",
 		"no-checks":                  "dependable serving unchecked",
@@ -87,18 +120,24 @@ func TestAssess(t *testing.T) {
 		"out new drained":            "kept-out-by-operator",
 		"out down by-role drained":   "kept-out-by-operator",
 		"out down by-check drained":  "failed kept-out-by-operator",
+
+		"out down orphaned":             "",
+		"out down by-role unconfirmed":  "standby starting",
+		"out down by-check unconfirmed": "failed",
+
+		"deciding seen-up":                "dependable serving",
+		"deciding seen-up down by-check":  "failed serving undecided",
+		"deciding":                        "dependable serving undecided",
+		"deciding policy-fails":           "dependable serving",
+		"deciding policy-fails unsettled": "dependable serving undecided",
 	} {
-		srv := &ServerView{
-			Destination: dest, Configured: 1, State: health.StateUp, Health: health.StateUp,
-			Checks: []CheckView{{At: time.Now(), Last: checks.Result{Outcome: checks.Pass}}},
+		service, srv := healthyService()
+		for name := range strings.FieldsSeq(given) {
+			circumstances[name](service, srv)
 		}
-		v := &ServiceView{Settled: true, Servers: []*ServerView{srv}, Members: []ipvs.Destination{dest}}
-		v.Spec.ServiceKey = ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
-		for name := range strings.FieldsSeq(server) {
-			changes[name](v, srv)
-		}
-		if got := words(v.Assess(dest.Addr)); got != want {
-			t.Errorf("%q: got %q, want %q", server, got, want)
+
+		if got := describe(service.Assess(web1)); got != want {
+			t.Errorf("given %q: got %q, want %q", given, got, want)
 		}
 	}
 }

@@ -1,0 +1,105 @@
+package model
+
+import (
+	"encoding/json"
+	"os"
+	"testing"
+
+	"luavs/checks"
+	"luavs/engine/health"
+)
+
+// decodeKept decodes a saved state in which the JSON object of every part is given by parts, or else is empty.
+func decodeKept(t *testing.T, parts map[string]string) *Kept {
+	t.Helper()
+	const template = `{$service "servers": [{$server "mark": {$mark}, "other_marks": [{$other}], "startup": {$startup},
+		"checks": [{$check}], "combined": {$combined}}], "added": [{$added}], "drains": [{$drain}], "step": {$step},
+		"absent": [{$absent}], "decision": {$decision}}`
+	text := os.Expand(template, func(name string) string { return parts[name] })
+
+	kept := &Kept{}
+	if err := json.Unmarshal([]byte(text), kept); err != nil {
+		t.Fatalf("decoding %s: %v", text, err)
+	}
+	return kept
+}
+
+const (
+	someTime = `"2030-03-01T12:00:00Z"`
+	someAddr = `"192.168.0.1:80"`
+)
+
+func TestAChangeOfStateMustBeSaved(t *testing.T) {
+	for part, changes := range map[string][]string{
+		"service": {`"policy": "a",`, `"name": "a",`, `"drain": 1,`, `"quorum": "lost",`, `"order_managed": true,`},
+		"server": {
+			`"addr": ` + someAddr + `,`, `"state": "up",`, `"health": "up",`, `"since": ` + someTime + `,`,
+			`"failed": true,`, `"serves": true,`, `"weight": 1,`, `"declared": 1,`, `"drain": 1,`, `"flaps": 1,`,
+			`"held_until": ` + someTime + `,`, `"ramp_since": ` + someTime + `,`, `"returned": ` + someTime + `,`,
+			`"taken_by_policy": true,`, `"was_standby": true,`,
+		},
+		"mark": {
+			`"kind": "drain"`, `"owner": "policy"`, `"why": "a"`, `"by": "a"`, `"grace": 1`, `"failing": true`,
+			`"since": ` + someTime, `"until": ` + someTime, `"expires": ` + someTime, `"out": ` + someTime,
+		},
+		"check": {
+			`"id": "a"`, `"state": "up"`, `"streak": 1`, `"lean": 1`, `"standby": true`, `"orphan": true`,
+			`"advice": {"kind": 1}`,
+		},
+		"other":    {`"kind": "drain"`},
+		"startup":  {`"since": ` + someTime, `"awaited": ` + someTime},
+		"combined": {`"state": "up"`},
+		"added":    {`"weight": 1`, `"origin": "a"`},
+		"drain":    {`"addr": ` + someAddr, `"weight": 1`, `"since": ` + someTime, `"until": ` + someTime},
+		"step":     {`"since": ` + someTime, `"began": [` + someAddr + `]`, `"held": [` + someAddr + `]`},
+		"absent":   {`"addr": ` + someAddr, `"name": "a"`, `"since": ` + someTime, `"mark": {"kind": "drain"}`},
+		"decision": {`"quorum": "lost"`, `"choices": [{"selected": true}]`},
+	} {
+		for _, change := range changes {
+			changed := decodeKept(t, map[string]string{part: change})
+			expect(t, "same after "+part+" "+change, decodeKept(t, nil).Same(changed), false)
+		}
+	}
+}
+
+func TestNewReasonsAndRunTimesNeedNotBeSaved(t *testing.T) {
+	changed := decodeKept(t, map[string]string{
+		"server":   `"reason": "a",`,
+		"check":    `"reason": "a", "at": ` + someTime,
+		"drain":    `"why": "a"`,
+		"decision": `"at": ` + someTime,
+	})
+	expect(t, "same", decodeKept(t, nil).Same(changed), true)
+}
+
+func TestAMissingPartDiffersFromAnEmptyOne(t *testing.T) {
+	var none *Kept
+	without, with := &Kept{}, &Kept{Step: &KeptStep{}}
+
+	expect(t, "both without a step", without.Same(&Kept{}), true)
+	expect(t, "a step appears", without.Same(with), false)
+	expect(t, "a step disappears", with.Same(without), false)
+	expect(t, "nothing was saved before", none.Same(without), false)
+	expect(t, "nothing is saved now", without.Same(none), false)
+}
+
+func TestSavedServersAreFoundByAddress(t *testing.T) {
+	var none *Kept
+	kept := &Kept{Servers: []KeptServer{{Addr: web1}, {Addr: web2}}}
+
+	expect(t, "a saved server", kept.Server(web2), &kept.Servers[1])
+	expect(t, "another server", kept.Server(web3), nil)
+	expect(t, "without saved state", none.Server(web1), nil)
+}
+
+func TestTheOutcomeOfASavedCheckFollowsFromItsState(t *testing.T) {
+	for state, outcome := range map[health.State]checks.Outcome{
+		health.StateUp:      checks.Pass,
+		health.StateDown:    checks.Fail,
+		health.StateUnknown: checks.Unknown,
+	} {
+		saved := KeptCheck{State: state, Reason: "why", Standby: true, Memory: "memo"}
+		want := checks.Result{Outcome: outcome, Reason: "why", Standby: true, Memory: "memo"}
+		expect(t, state.String(), saved.Result(), want)
+	}
+}

@@ -1,0 +1,79 @@
+package model
+
+import (
+	"strings"
+	"testing"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/ipvs"
+)
+
+func TestServersAreFoundByAddressAndByState(t *testing.T) {
+	up := &ServerView{Destination: ipvs.Destination{Addr: web1}, State: health.StateUp}
+	down := &ServerView{Destination: ipvs.Destination{Addr: web2}, State: health.StateDown}
+
+	for name, index := range map[string]*Index{"without an index": nil, "with an index": {}} {
+		v := &ServiceView{Servers: []*ServerView{up, down}, Index: index}
+		expect(t, name+": web2", v.Server(web2), down)
+		expect(t, name+": an unknown address", v.Server(web3), nil)
+		expect(t, name+": up", v.Up(), []*ServerView{up})
+		expect(t, name+": down", v.Down(), []*ServerView{down})
+	}
+}
+
+func TestAServerWhoseRemovalIsPostponedStillServes(t *testing.T) {
+	held, member := ipvs.Destination{Addr: web1, Weight: 3}, ipvs.Destination{Addr: web2, Weight: 1}
+	v := &ServiceView{Members: []ipvs.Destination{member}}
+	expect(t, "serving", v.Serving(), []ipvs.Destination{member})
+
+	v.Held = []ipvs.Destination{held}
+	expect(t, "serving with a postponed removal", v.Serving(), []ipvs.Destination{held, member})
+	expect(t, "weight of the postponed server", v.IntendedWeight(web1), 3)
+	expect(t, "weight of the member", v.IntendedWeight(web2), 1)
+}
+
+// checkAfter returns a check whose runs had the given outcomes, in the notation of [Outcomes.String].
+func checkAfter(runs string) CheckView {
+	outcomes := map[rune]checks.Outcome{'.': checks.Pass, 'x': checks.Fail, '~': checks.Degraded, '?': checks.Unknown}
+	var c CheckView
+	for _, symbol := range runs {
+		c.Last.Outcome = outcomes[symbol]
+		c.Recent = c.Recent.With(c.Last.Outcome)
+	}
+	return c
+}
+
+func TestACheckRemembersItsLast30Outcomes(t *testing.T) {
+	for runs, want := range map[string]string{
+		"":                               "",
+		"?":                              "?",
+		"?.x~":                           "?.x~",
+		"x" + strings.Repeat(".", 29):    "x" + strings.Repeat(".", 29),
+		"x" + strings.Repeat("?", 30):    strings.Repeat("?", 30),
+		strings.Repeat("?", 30) + "x":    strings.Repeat("?", 29) + "x",
+		strings.Repeat("~", 100) + "?.x": strings.Repeat("~", 27) + "?.x",
+	} {
+		expect(t, "after "+runs, checkAfter(runs).Recent.String(), want)
+	}
+}
+
+func TestACheckIsBrokenAfterAsManyErrorsAsItTakesToFall(t *testing.T) {
+	for _, tt := range []struct {
+		runs string
+		fall int
+		want bool
+	}{
+		{"", 1, false},
+		{"?", 0, true},
+		{"??", 3, false},
+		{".??", 3, false},
+		{".???", 3, true},
+		{"???.", 3, false},
+		{strings.Repeat("?", 30), 50, true},
+	} {
+		check := checkAfter(tt.runs)
+		check.Fall = tt.fall
+		expect(t, "broken after "+tt.runs, check.IsBroken(), tt.want)
+	}
+}
