@@ -1,64 +1,113 @@
 package server
 
 import (
-	"strings"
+	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/monitor"
 )
 
 func TestAServerIsAStandbyOnlyIfNothingElseFails(t *testing.T) {
-	results := map[string]checks.Result{
-		"pass":    {Outcome: checks.Pass},
-		"fail":    {Outcome: checks.Fail, Cause: checks.Refused},
-		"standby": {Outcome: checks.Fail, Cause: checks.Verdict, Standby: true},
-	}
-	srv := New(&model.Service{}, Declaration{Server: &model.Server{}})
-	for _, step := range []struct {
-		checks  string
-		want    model.DownReason
-		changed bool
-	}{
-		{"pass pass", model.NotYetUp, true},
-		{"pass standby", model.OtherRole, true},
-		{"standby standby", model.OtherRole, false},
-		{"fail standby", model.CheckFailed, true}, // it stays down, but a decision has to know
-		{"fail fail", model.CheckFailed, false},
-		{"pass standby", model.OtherRole, true},
-		{"pass pass", model.NotYetUp, true},
-	} {
-		srv.checks = nil
-		for word := range strings.FieldsSeq(step.checks) {
-			srv.checks = append(srv.checks, monitor.FromResult(&model.Check{Limits: health.Limits{Rise: 1, Fall: 1}}, results[word], time.Now()))
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, nil, withChecks(2))
+		for i, step := range []struct {
+			first, second        checks.Result
+			want                 model.DownReason
+			changed, changedRole bool
+		}{
+			{pass, pass, model.NotYetUp, true, false},
+			{pass, standby, model.OtherRole, true, false},
+			{standby, standby, model.OtherRole, false, false},
+			{fail, standby, model.CheckFailed, true, true},
+			{fail, fail, model.CheckFailed, false, false},
+			{pass, standby, model.OtherRole, true, true},
+			{orphan, standby, model.NoPrimary, true, true},
+			{pass, pass, model.NotYetUp, true, false},
+		} {
+			change := f.report(step.first, step.second)
+
+			name := fmt.Sprintf("step %d", i)
+			expect(t, name+": why down", f.View(nil).WhyDown, step.want)
+			expect(t, name+": changed", change.Any, step.changed)
+			expect(t, name+": changed role", change.ChangedRole, step.changedRole)
+			expect(t, name+": saved as a standby", f.Saved(nil).Checks[1].Standby, step.second.Standby)
 		}
-		change := srv.Update(model.Mark{}, time.Now())
-		if got := srv.View(nil).WhyDown; got != step.want || change.Any != step.changed {
-			t.Errorf("%s: reason %d and changed %v, want %d and %v", step.checks, got, change.Any, step.want, step.changed)
+	})
+}
+
+func TestAPromotedStandbyHasNotFailedWhileItRises(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(standby, pass), needingTwoResults)
+		expect(t, "why down", f.View(nil).WhyDown, model.OtherRole)
+	})
+}
+
+func TestTheOutageOfAStandbyBeginsWhenItFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(standby, fail))
+		expect(t, "since", f.View(nil).Since, time.Now())
+	})
+}
+
+func TestAStandbyIsRememberedUntilTheServerIsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, tt := range map[string]struct {
+			results []checks.Result
+			want    bool
+		}{
+			"failed":               {results(fail), false},
+			"standby":              {results(standby), true},
+			"standby, then failed": {results(standby, fail), true},
+			"standby, then up":     {results(standby, pass), false},
+		} {
+			expect(t, name, after(t, tt.results).WasStandby(), tt.want)
 		}
-		if saved := srv.Saved(nil).Checks[1].Result(); saved.Standby != strings.HasSuffix(step.checks, "standby") {
-			t.Errorf("%s: saved as %+v", step.checks, saved)
-		}
-	}
+	})
+}
+
+func TestAPolicyCanNameAStandbyOnlyWhileItIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		up, down := after(t, results(pass)), after(t, results(fail))
+
+		up.RememberStandby()
+		down.RememberStandby()
+
+		expect(t, "up", up.WasStandby(), false)
+		expect(t, "down", down.WasStandby(), true)
+	})
+}
+
+func TestACombinerThatFindsAStandbyOutranksTheChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(fail), withCombiner)
+
+		f.combine(standby)
+
+		expect(t, "why down", f.View(nil).WhyDown, model.OtherRole)
+		expect(t, "was a standby", f.WasStandby(), true)
+	})
 }
 
 func TestAPromotedStandbyThatFailsInItsRegistryHasFailed(t *testing.T) {
-	srv := New(&model.Service{}, Declaration{Server: &model.Server{}})
-	srv.setFailing(true, time.Now())
-	for _, step := range []struct {
-		own  checks.Result
-		want model.DownReason
-	}{
-		{checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Standby: true}, model.OtherRole},
-		{checks.Result{Outcome: checks.Pass}, model.CheckFailed},
-	} {
-		srv.checks = []*monitor.Monitor{monitor.FromResult(&model.Check{Limits: health.Limits{Rise: 1, Fall: 1}}, step.own, time.Now())}
-		srv.Update(model.Mark{}, time.Now())
-		if got := srv.View(nil).WhyDown; got != step.want {
-			t.Errorf("after %+v: reason %d, want %d", step.own, got, step.want)
-		}
-	}
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(standby), failingInRegistry)
+		expect(t, "why down as a standby", f.View(nil).WhyDown, model.OtherRole)
+
+		f.report(pass)
+		expect(t, "why down after the promotion", f.View(nil).WhyDown, model.CheckFailed)
+	})
+}
+
+func TestOneStandbyResultExplainsAFailureInTheRegistry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(pass), needingTwoResults)
+		f.list(registryFails)
+
+		f.report(standby)
+
+		expect(t, "why down", f.View(nil).WhyDown, model.OtherRole)
+	})
 }

@@ -2,66 +2,71 @@ package server
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"luavs/checks"
 	"luavs/engine/health"
 )
 
-// checksOf reads the states of checks, such as "U?D".
-func checksOf(states string) (all checkStates) {
-	for _, c := range states {
-		all = append(all, health.Health{State: map[rune]health.State{'U': health.StateUp, 'D': health.StateDown}[c]})
+// checkStates holds the health of each check of a server.
+type checkStates []health.Health
+
+func (all checkStates) stateAt(i int) health.State { return all[i].State }
+
+// checksOf parses a string with a letter for each check: U for up, D for down, and ? for unknown.
+func checksOf(letters string) checkStates {
+	states := map[rune]health.State{'U': health.StateUp, 'D': health.StateDown, '?': health.StateUnknown}
+	var all checkStates
+	for _, letter := range letters {
+		all = append(all, health.Health{State: states[letter]})
 	}
 	return all
 }
 
-type checkStates []health.Health
-
-func (all checkStates) state(i int) health.State { return all[i].State }
-
-func TestWorstOfSeveralChecks(t *testing.T) {
+func TestByDefaultTheWorstCheckDecides(t *testing.T) {
 	for _, tt := range []struct {
 		states string
 		want   health.State
-		which  int
+		check  int
 	}{
-		{"", health.StateUp, -1},
-		{"U", health.StateUp, -1},
-		{"UU", health.StateUp, -1},
-		{"U?", health.StateUnknown, 1},
+		{"", health.StateUp, noCheck},
+		{"U", health.StateUp, noCheck},
+		{"UU", health.StateUp, noCheck},
+		{"U??", health.StateUnknown, 1},
 		{"?D", health.StateDown, 1},
 		{"DU", health.StateDown, 0},
 		{"U?D", health.StateDown, 2},
 	} {
-		if got, which := evaluateAll(len(tt.states), checksOf(tt.states).state); got != tt.want || which != tt.which {
-			t.Errorf("worst of %q: got %v by %d, want %v by %d", tt.states, got, which, tt.want, tt.which)
-		}
+		state, check := evaluateAll(len(tt.states), checksOf(tt.states).stateAt)
+		expect(t, tt.states+": state", state, tt.want)
+		expect(t, tt.states+": responsible check", check, tt.check)
 	}
 }
 
-// TestServerOfKeepalivedsCheckers compares with keepalived: a server is up if and only if no checker has
-// failed.
-func TestServerOfKeepalivedsCheckers(t *testing.T) {
+// In keepalived with one retry, a server is up unless one of its checkers has failed its last two runs.
+func TestTheDefaultRuleMatchesKeepalived(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	limits := health.Limits{Rise: 1, Fall: 2}
 	all := checksOf("UUU")
-	failed, retried := map[int]bool{}, map[int]bool{}
+	failuresInARow := make([]int, len(all))
+
 	for range 5000 {
-		i, pass := random.IntN(len(all)), random.IntN(3) > 0
-		o := checks.Pass
-		switch {
-		case pass:
-			delete(failed, i)
-			delete(retried, i)
-		case retried[i]:
-			o, failed[i] = checks.Fail, true
-		default:
-			o, retried[i] = checks.Fail, true
+		i := random.IntN(len(all))
+		outcome := checks.Fail
+		failuresInARow[i]++
+		if random.IntN(3) > 0 {
+			outcome = checks.Pass
+			failuresInARow[i] = 0
 		}
-		all[i] = all[i].Observe(o, checks.NoCause, limits)
-		if state, _ := evaluateAll(len(all), all.state); (state == health.StateUp) != (len(failed) == 0) {
-			t.Fatalf("%v with %d failed checkers", state, len(failed))
+		all[i] = all[i].Observe(outcome, checks.NoCause, limits)
+
+		want := health.StateUp
+		if slices.Max(failuresInARow) >= limits.Fall {
+			want = health.StateDown
+		}
+		if got, _ := evaluateAll(len(all), all.stateAt); got != want {
+			t.Fatalf("with %v failures in a row: got %v, want %v", failuresInARow, got, want)
 		}
 	}
 }

@@ -1,0 +1,125 @@
+package server
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/ipvs"
+)
+
+// listOf returns the servers web1, web2 and so on. Each has had the results of one history, with checks that need two
+// results to change their state.
+func listOf(t *testing.T, histories ...[]checks.Result) List {
+	var list List
+	for i, history := range histories {
+		f := newFixture(t, declare(i+1, needingTwoResults))
+		for _, result := range history {
+			f.report(result)
+		}
+		list = append(list, f.Server)
+	}
+	return list
+}
+
+var (
+	healthy   = results(pass)
+	dead      = results(fail)
+	falling   = results(pass, fail)
+	unchecked = results()
+)
+
+func TestAListFindsServersByAddressAndState(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		list := listOf(t, dead, healthy)
+		stranger := declare(9).Destination.Addr
+
+		expect(t, "found", list.Find(list[1].Addr()).Name(), "web2")
+		expect(t, "web1 is down", list.IsDown(list[0].Addr()), true)
+		expect(t, "web2 is down", list.IsDown(list[1].Addr()), false)
+		expect(t, "an unknown server is down", list.IsDown(stranger), false)
+		expect(t, "up", list.Up(), []ipvs.Destination{list[1].Destination()})
+	})
+}
+
+func TestBackupsWaitForTheFirstDecision(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		list := listOf(t, healthy, dead)
+		expect(t, "has backups", list.HasBackups(), false)
+
+		list = append(list, after(t, healthy, asBackup).Server)
+
+		expect(t, "has backups", list.HasBackups(), true)
+		expect(t, "early", list.Early(), []ipvs.Destination{list[0].Destination()})
+	})
+}
+
+func TestNewDeclarationsAreMatchedByAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		list := listOf(t, healthy, dead, dead)
+		decls := []Declaration{declare(1), declare(3), declare(4), declare(5)}
+		var kept []string
+		keep := func(srv *Server, _ Declaration) { kept = append(kept, srv.Name()) }
+		create := func(d Declaration) *Server { return New(nil, d) }
+
+		next, removed := list.Match(decls, keep, create)
+
+		expect(t, "kept", kept, []string{"web1", "web3"})
+		expect(t, "next", next.Summary(), "1 of 4 up: web3 refused, web4 unknown, web5 unknown")
+		expect(t, "removed", removed.Summary(), "0 of 1 up: web2 refused")
+		expect(t, "keeps one up with web1", list.KeepsOneUp(decls), true)
+		expect(t, "keeps one up without web1", list.KeepsOneUp(decls[1:]), false)
+	})
+}
+
+func TestAListIsFallingIfEveryServerThatIsUpHasBegunToFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		expect(t, "none is up", listOf(t, dead).AreFalling(), false)
+		expect(t, "the last one falls", listOf(t, dead, falling).AreFalling(), true)
+		expect(t, "one is healthy", listOf(t, falling, healthy).AreFalling(), false)
+	})
+}
+
+func TestOnlyTheDirectorsOwnChecksShowWhatItCanReach(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, tt := range map[string]struct {
+			server   *fixture
+			up, down bool
+		}{
+			"up":                   {after(t, healthy), true, false},
+			"down":                 {after(t, dead), false, true},
+			"without checks":       {after(t, nil, withChecks(0)), false, false},
+			"down in its registry": {after(t, healthy, failingInRegistry), true, false},
+		} {
+			list := List{tt.server.Server}
+			expect(t, name+": checked up", list.HasChecked(health.StateUp), tt.up)
+			expect(t, name+": checked down", list.HasChecked(health.StateDown), tt.down)
+		}
+	})
+}
+
+func TestAFailureThatIsNotRecheckedSoonIsNamed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const want = `web2 failed check "check0" (refused), but stays up until 2 runs have failed; ` +
+			`set fastinter to recheck it sooner`
+
+		expect(t, "with a falling server", listOf(t, healthy, falling).SlowFailure(), want)
+		expect(t, "without one", listOf(t, healthy, dead).SlowFailure(), "")
+	})
+}
+
+func TestASummaryGivesShortReasons(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for reason, want := range map[string]string{
+			"status 503, want 200": "status 503",
+			"timeout (after 1s)":   "timeout",
+			"(odd)":                "(odd)",
+			"":                     "down",
+		} {
+			failed := results(checks.Result{Outcome: checks.Fail, Reason: reason})
+			summary := listOf(t, healthy, failed, unchecked).Summary()
+			expect(t, "summary", summary, "1 of 3 up: web2 "+want+", web3 unknown")
+		}
+	})
+}

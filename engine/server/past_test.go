@@ -1,0 +1,80 @@
+package server
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine/model"
+)
+
+func TestAStartupLastsUntilTheFirstPass(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t, declare(1))
+		f.BeginStartup(time.Now())
+		startup := &model.Startup{Since: time.Now()}
+		expect(t, "unconfirmed before a result", f.IsUnconfirmed(), true)
+
+		f.report(fail)
+		expect(t, "unconfirmed after a failure", f.IsUnconfirmed(), false)
+		expect(t, "startup after a failure", f.View(nil).Startup, startup)
+
+		f.report(pass)
+		returned := time.Now()
+		f.report(pass)
+		expect(t, "startup after a pass", f.View(nil).Startup, nil)
+		expect(t, "returned", f.View(nil).Returned, returned)
+	})
+}
+
+func TestTheEndOfAMarkBeginsAStartupUnlessARemedySetIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for owner, want := range map[model.Owner]struct{ hasStartup, takenByPolicy bool }{
+			model.OwnerOperator: {hasStartup: true},
+			model.OwnerPolicy:   {hasStartup: true, takenByPolicy: true},
+			model.OwnerRemedy:   {takenByPolicy: true},
+		} {
+			f := after(t, results(pass))
+			f.mark(model.Mark{Kind: model.MarkDrain, Owner: owner})
+			f.report(pass)
+			expect(t, string(owner)+": startup while marked", f.View(nil).Startup, nil)
+
+			f.mark(noMark)
+
+			expect(t, string(owner)+": has a startup", f.View(nil).Startup != nil, want.hasStartup)
+			expect(t, string(owner)+": taken by the policy", f.View(nil).TakenByPolicy, want.takenByPolicy)
+		}
+	})
+}
+
+func TestALaterResumeDoesNotShortenAGrace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(fail))
+		f.mark(model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator, Grace: time.Hour})
+		f.mark(noMark)
+		awaited := time.Now().Add(time.Hour)
+
+		f.mark(drain)
+		f.mark(noMark)
+
+		expect(t, "startup", f.View(nil).Startup, &model.Startup{Since: time.Now(), Awaited: awaited})
+	})
+}
+
+func TestAChangeOfRoleIsNoReturn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(pass, standby, pass))
+		expect(t, "returned", f.View(nil).Returned, time.Time{})
+	})
+}
+
+func TestThePolicySeesTheFirstFreshResultOfAResumedStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(standby))
+		f.mark(drain)
+		f.mark(noMark)
+
+		expect(t, "first result changes something", f.report(standby).Any, true)
+		expect(t, "second result changes something", f.report(standby).Any, false)
+	})
+}
