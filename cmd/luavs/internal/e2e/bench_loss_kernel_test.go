@@ -46,6 +46,31 @@ func TestKernelLossByFault(t *testing.T) {
 	}
 }
 
+// TestKernelLossOfPatientClients counts the requests that a silent server costs clients that repeat their SYN.
+func TestKernelLossOfPatientClients(t *testing.T) {
+	printRow("Failed requests of patient clients", "Forwarding", "Median (range)")
+	for _, row := range []struct {
+		name  string
+		start func(*lossLab)
+		setup lossSetup
+	}{
+		{"keepalived", (*lossLab).startKeepalived, lossSetup{forward: "nat", expireNodestConn: true}},
+		{"keepalived", (*lossLab).startKeepalived, lossSetup{forward: "dr", expireNodestConn: true}},
+		{"HAProxy", (*lossLab).startHAProxy, lossSetup{forward: "nat"}},
+		{"observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", observe: true, expireNodestConn: true}},
+		{"observe", (*lossLab).startLuaVS, lossSetup{forward: "dr", observe: true, expireNodestConn: true}},
+		{"observe, no sysctl", (*lossLab).startLuaVS, lossSetup{forward: "nat", observe: true}},
+		{"observe, no sysctl", (*lossLab).startLuaVS, lossSetup{forward: "dr", observe: true}},
+	} {
+		t.Run(row.name+", "+row.setup.forward, func(t *testing.T) {
+			row.setup.scheduler = "rr"
+			row.setup.patient = true
+			l := newLossLab(t, row.setup)
+			printRow(row.name, row.setup.forward, l.medianLoss(row.start, serverSilent))
+		})
+	}
+}
+
 // medianLoss spreads its runs evenly over the check interval, and returns the median and the range.
 func (l *lossLab) medianLoss(start func(*lossLab), how serverFault) string {
 	const runs = 5
@@ -83,9 +108,9 @@ func TestKernelLossWhenHealthy(t *testing.T) {
 		{"90% of capacity", 0.9 * capacity, queueing, ""},
 		{"100% of capacity", capacity, queueing, ""},
 		{"120% of capacity", 1.2 * capacity, queueing, ""},
-		{"50 ms delay", clientRate, plain, "delay 50ms"},
-		{"1% packet loss", clientRate, plain, "loss 1%"},
-		{"busy CPU", clientRate, lossSetup{forward: "nat", scheduler: "rr", busyCPU: true}, ""},
+		{"50 ms delay", impatientClients.rate, plain, "delay 50ms"},
+		{"1% packet loss", impatientClients.rate, plain, "loss 1%"},
+		{"busy CPU", impatientClients.rate, lossSetup{forward: "nat", scheduler: "rr", busyCPU: true}, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			l := newLossLab(t, row.setup)
@@ -107,7 +132,7 @@ func (l *lossLab) healthyRun(rate float64, observe bool) (result healthyResult) 
 		trial := l.trial(t)
 		trial.observe = observe
 		d := trial.run(trial.writePolicy(1))
-		clients := trial.startTraffic(rate, 1)
+		clients := trial.startTraffic(clientProfile{rate: rate, timeout: impatientClients.timeout}, 1)
 		before := trial.checks()
 		<-time.After(lasts)
 		result.checks = trial.checks() - before
@@ -163,13 +188,13 @@ func (l *lossLab) startLuaVS() { l.run(l.writePolicy(1)) }
 func (l *lossLab) startKeepalived() {
 	conf := fmt.Sprintf(`virtual_server %s %d {
   protocol TCP
-  lb_kind NAT
+  lb_kind %s
   lb_algo rr
   delay_loop 2
   connect_timeout 1
   retry 2
   delay_before_retry 2
-`, l.vip().Addr(), l.port)
+`, l.vip().Addr(), l.port, strings.ToUpper(l.forward))
 	for _, name := range lossHosts {
 		conf += fmt.Sprintf(`  real_server %s %d {
     HTTP_GET {

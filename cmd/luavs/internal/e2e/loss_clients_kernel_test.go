@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,20 +16,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const (
-	clientRate    = 100 // connections per second
-	clientTimeout = time.Second
+// A clientProfile says how often clients connect, and how long each waits for its response.
+type clientProfile struct {
+	rate    float64 // in connections per second, on average
+	timeout time.Duration
+}
+
+var (
+	// impatientClients give up before their kernel repeats an unanswered SYN, which it does after one second.
+	impatientClients = clientProfile{rate: 100, timeout: time.Second}
+
+	// patientClients wait long enough to repeat their SYN once.
+	patientClients = clientProfile{rate: 30, timeout: 3 * time.Second}
 )
 
 // arrivals are clients that connect at random times, however earlier ones fared. Each sends one request.
 type arrivals struct {
-	stopped      atomic.Bool
-	running      sync.WaitGroup
-	sent, failed atomic.Int64
+	stopped atomic.Bool
+	running sync.WaitGroup
+	sent    atomic.Int64
+
+	mu     sync.Mutex
+	failed []time.Time // holds the start time of each failed request
 }
 
-// arrive starts clients at a mean rate per second. A seed always gives the same times.
-func (l *lab) arrive(to netip.AddrPort, rate float64, seed uint64) *arrivals {
+// arrive starts clients. A seed always gives the same times.
+func (l *lab) arrive(to netip.AddrPort, profile clientProfile, seed uint64) *arrivals {
 	a := &arrivals{}
 	random := rand.New(rand.NewPCG(seed, 0))
 	sockets := &clientSockets{inside: l.threadsOf("client"), to: to}
@@ -37,13 +50,18 @@ func (l *lab) arrive(to netip.AddrPort, rate float64, seed uint64) *arrivals {
 		defer sockets.close()
 		for next := time.Now(); !a.stopped.Load(); {
 			a.sent.Add(1)
+			began := time.Now()
 			c, err := sockets.connect()
 			if err != nil {
 				l.t.Errorf("connecting to %s: %v", to, err)
 				return
 			}
-			a.running.Go(func() { a.request(c) })
-			next = next.Add(time.Duration(random.ExpFloat64() / rate * float64(time.Second)))
+			a.running.Go(func() {
+				if !requestSucceeds(c, profile.timeout) {
+					a.noteFailure(began)
+				}
+			})
+			next = next.Add(time.Duration(random.ExpFloat64() / profile.rate * float64(time.Second)))
 			<-time.After(time.Until(next))
 		}
 	})
@@ -54,20 +72,31 @@ func (l *lab) arrive(to netip.AddrPort, rate float64, seed uint64) *arrivals {
 func (a *arrivals) stop() int {
 	a.stopped.Store(true)
 	a.running.Wait()
-	return int(a.failed.Load())
+	return len(a.failures())
 }
 
-func (a *arrivals) request(c *os.File) {
+func (a *arrivals) noteFailure(began time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.failed = append(a.failed, began)
+}
+
+// failures returns the start times of the requests that have failed so far.
+func (a *arrivals) failures() []time.Time {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.failed)
+}
+
+// requestSucceeds sends one request and closes the connection. It reports whether the right response came in time.
+func requestSucceeds(c *os.File, timeout time.Duration) bool {
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(clientTimeout))
+	c.SetDeadline(time.Now().Add(timeout))
 	if _, err := io.WriteString(c, "GET / HTTP/1.0\r\n\r\n"); err != nil {
-		a.failed.Add(1)
-		return
+		return false
 	}
 	response, err := io.ReadAll(io.LimitReader(c, 1024))
-	if err != nil || string(response) != okResponse {
-		a.failed.Add(1)
-	}
+	return err == nil && string(response) == okResponse
 }
 
 // clientSockets creates sockets in batches: in User Mode Linux, switching to a thread in the client's

@@ -36,6 +36,8 @@ type lossSetup struct {
 	neverDown          bool // the check tolerates failures for longer than a test lasts
 	idleServices       int  // so many other virtual servers have no clients, and do not use the first server
 	busyCPU            bool // see keepBusy
+	patient            bool // the clients are patientClients instead of impatientClients
+	expireNodestConn   bool // the sysctl of that name is 1, as the package sets it
 }
 
 // A lossLab counts the requests that fail when a server does.
@@ -52,6 +54,9 @@ func newLossLab(t *testing.T, setup lossSetup) *lossLab {
 	l := &lossLab{lab: newLab(t), lossSetup: setup}
 	if l.ipv6 {
 		l.addIPv6()
+	}
+	if l.expireNodestConn {
+		l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=1")
 	}
 	switch l.forward {
 	case "nat":
@@ -150,7 +155,7 @@ func (l *lossLab) writePolicy(weight int) string {
 }
 
 // startTraffic starts clients just after a scheduled check of the first server, when all servers are up.
-func (l *lossLab) startTraffic(rate float64, seed uint64) *arrivals {
+func (l *lossLab) startTraffic(profile clientProfile, seed uint64) *arrivals {
 	l.t.Helper()
 	const checksUntilUp = 3
 	for range checksUntilUp {
@@ -159,20 +164,24 @@ func (l *lossLab) startTraffic(rate float64, seed uint64) *arrivals {
 	if l.busyCPU {
 		keepBusy(l.t, seed)
 	}
-	return l.arrive(l.vip(), rate, seed)
+	return l.arrive(l.vip(), profile, seed)
 }
 
 // failUnderTraffic makes the first server fail, at a phase after one of its scheduled checks.
 func (l *lossLab) failUnderTraffic(how serverFault, phase time.Duration, seed uint64) *arrivals {
 	l.t.Helper()
-	clients := l.startTraffic(clientRate, seed)
+	profile := impatientClients
+	if l.patient {
+		profile = patientClients
+	}
+	clients := l.startTraffic(profile, seed)
 	<-time.After(checkInterval + phase)
 	for _, s := range l.servers {
 		if s.served.Load() == 0 {
 			l.t.Fatalf("%s served no request before the fault", s.name)
 		}
 	}
-	if failed := clients.failed.Load(); failed > 0 {
+	if failed := len(clients.failures()); failed > 0 {
 		l.t.Fatalf("%d requests failed before the fault", failed)
 	}
 	l.servers[0].fail(how)

@@ -44,6 +44,33 @@ func TestKernelObserveSavesRequests(t *testing.T) {
 	}
 }
 
+func TestKernelObserveLosesOnlyRequestsInFlight(t *testing.T) {
+	expectOnlyRequestsInFlightToFail(t, "nat")
+}
+
+func TestExtendedKernelObserveLosesOnlyRequestsInFlightWithDirectRouting(t *testing.T) {
+	expectOnlyRequestsInFlightToFail(t, "dr")
+}
+
+// expectOnlyRequestsInFlightToFail disconnects a server under patient clients. The server has weight 0 by the time
+// that they repeat their SYN, and with expire_nodest_conn the kernel then chooses another server for them.
+func expectOnlyRequestsInFlightToFail(t *testing.T, forward string) {
+	setup := lossSetup{forward: forward, scheduler: "rr", observe: true, patient: true, expireNodestConn: true}
+	l := newLossLab(t, setup).trial(t)
+	d := l.run(l.writePolicy(1))
+
+	clients := l.failUnderTraffic(serverSilent, earlyPhase, 1)
+	fault := time.Now()
+	eventually(t, time.Minute, "the silent server is suspended", func() bool { return d.suspensions() > 0 })
+	clients.stop()
+
+	for _, began := range clients.failures() {
+		if began.After(fault) {
+			t.Errorf("a request failed that began %v after the fault, want only earlier ones to fail", began.Sub(fault))
+		}
+	}
+}
+
 func TestExtendedKernelObserveAcrossReloadAndRestart(t *testing.T) {
 	l := newLossLab(t, lossSetup{forward: "nat", scheduler: "wrr", observe: true, neverDown: true}).trial(t)
 	d := l.run(l.writePolicy(1))
@@ -66,7 +93,7 @@ func TestExtendedKernelObserveAcrossReloadAndRestart(t *testing.T) {
 	}
 
 	d.restart(syscall.SIGKILL)
-	clients = l.arrive(l.vip(), clientRate, 2)
+	clients = l.arrive(l.vip(), impatientClients, 2)
 	<-time.After(2 * checkInterval)
 	if weights := l.weights(); weights[failing] != 0 || weights[healthy] != 2 { // the first check may have removed it
 		t.Errorf("after a restart the weights are %v, want none for %s alone", weights, failing)

@@ -56,7 +56,7 @@ func TestExtendedKernelPeersShareRollsAndDrains(t *testing.T) {
 	master, backup := p.roles()
 	vip := netip.AddrPortFrom(p.vip, rolledPort)
 
-	clients := l.arrive(vip, rollRate, 1)
+	clients := l.arrive(vip, rollClients, 1)
 	deployed, output, err := l.roll(false, "1m", "--listen", backup.luavs.socket)
 	if err != nil || !slices.Equal(deployed, l.names) {
 		t.Fatalf("a roll on the backup: %v, deployed to %v\n%s", err, deployed, output)
@@ -68,7 +68,7 @@ func TestExtendedKernelPeersShareRollsAndDrains(t *testing.T) {
 		t.Errorf("a good roll has sent %q", alerts)
 	}
 
-	clients = l.arrive(vip, rollRate, 2)
+	clients = l.arrive(vip, rollClients, 2)
 	master.says("exit 0", "drain", "web1", "--wait-cluster", "--deadline", "1s")
 	drained, other := l.running["web1"], l.running["web2"]
 	before := drained.served.Load()

@@ -28,6 +28,8 @@ const (
 	deployScript = `name=${LUAVS_SERVER_NAME##*/}; echo "deploy $name"; until [ -e "$0/$name" ]; do sleep 0.3; done`
 )
 
+var rollClients = clientProfile{rate: rollRate, timeout: time.Second}
+
 // A rollLab has six web servers that run in this process. Stopping one cuts off its connections.
 type rollLab struct {
 	*lab
@@ -129,7 +131,7 @@ func TestExtendedKernelRoll(t *testing.T) {
 	l := newRollLab(t, nil)
 	vip := netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort)
 
-	clients := l.arrive(vip, rollRate, 1)
+	clients := l.arrive(vip, rollClients, 1)
 	deployed, output, err := l.roll(false, "1m")
 	if err != nil || !slices.Equal(deployed, l.names) || l.inRotation() != rolledServers {
 		t.Fatalf("a good release: %v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
@@ -137,7 +139,7 @@ func TestExtendedKernelRoll(t *testing.T) {
 	eventually(t, time.Minute, "the last server gets clients", func() bool { return l.running["web6"].served.Load() > 0 })
 	expectNoLoss(t, "a good release", clients)
 
-	clients = l.arrive(vip, rollRate, 2)
+	clients = l.arrive(vip, rollClients, 2)
 	deployed, output, err = l.roll(true, "5s")
 	if err == nil || !slices.Equal(deployed, l.names[:1]) || l.inRotation() != rolledServers-1 {
 		t.Errorf("a broken release: %v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
@@ -171,7 +173,7 @@ func TestExtendedKernelRollWithConsul(t *testing.T) {
 			consul.Register("www", s)
 		})
 	}
-	clients := l.arrive(netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort), rollRate, 1)
+	clients := l.arrive(netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort), rollClients, 1)
 	deployed, output, err := l.roll(false, "1m")
 	if err != nil || !slices.Equal(deployed, l.names) || l.inRotation() != rolledServers {
 		t.Errorf("%v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
