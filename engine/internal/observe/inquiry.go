@@ -147,7 +147,7 @@ func (s *Set) weigh(c *inquiry, evidence []*run, now time.Time) {
 func (c *inquiry) hasGrace(now time.Time) bool {
 	if c.grace.IsZero() {
 		for _, r := range slices.Concat(c.runs, c.control) {
-			c.grace = schedule.Latest(c.grace, now.Add(r.probe.usual))
+			c.grace = schedule.Latest(c.grace, now.Add(r.probe.took.longest()))
 		}
 	}
 	return now.Before(c.grace)

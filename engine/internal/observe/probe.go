@@ -28,8 +28,9 @@ const (
 	// often enough to use up the burst.
 	reserve = 2
 
-	maxRunning = 256 // runs of one policy
-	slowFactor = 4   // a run is late when it takes so many times as long as usual
+	maxRunning       = 256 // runs of one policy
+	rememberedPasses = 4
+	slowFactor       = 4 // a run is late when it takes so many times as long as usual
 )
 
 // A probeKey is a check of a server, or else the port at an address.
@@ -42,11 +43,11 @@ type probeKey struct {
 type probe struct {
 	probeKey
 	last   *run
-	passed time.Time     // when the latest run began that did not fail
-	usual  time.Duration // how long a pass takes
-	proven bool          // it has passed at some time
-	full   time.Time     // when its budget is whole again
-	used   bool          // since the last sweep
+	passed time.Time       // when the latest run began that did not fail
+	took   recentDurations // of its latest passes
+	proven bool            // it has passed at some time
+	full   time.Time       // when its budget is whole again
+	used   bool            // since the last sweep
 }
 
 // A run is one use of a probe.
@@ -126,9 +127,9 @@ func (p *probe) spend(srv *server.Server, sign Sign, now time.Time) bool {
 	return true
 }
 
-// notePass remembers how long a pass took. The slow ones count for longer.
+// notePass remembers how long a pass took.
 func (p *probe) notePass(took time.Duration) {
-	p.usual = max(took, p.usual*3/4)
+	p.took.add(took, rememberedPasses)
 	p.proven = true
 }
 
@@ -196,7 +197,7 @@ func (r *run) isRefuted() bool { return !r.probe.passed.Before(r.began) }
 
 // lateAt returns when the run has taken too long.
 func (r *run) lateAt(patience time.Duration) time.Time {
-	return r.began.Add(max(patience, slowFactor*r.probe.usual))
+	return r.began.Add(max(patience, slowFactor*r.probe.took.median()))
 }
 
 // failure returns what the run holds against its server now, or "".

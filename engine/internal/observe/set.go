@@ -96,8 +96,10 @@ func (s *Set) Checked(srv *server.Server, now time.Time) {
 			s.Suspect(srv, FailedCheck, now)
 		} else if isPass(r.Outcome) && m.OnDemand(now) != nil {
 			p := s.probeFor(probeKey{monitor: m})
-			p.notePass(r.Took)
-			p.passed = schedule.Latest(p.passed, now.Add(-r.Took))
+			if began := now.Add(-r.Took); began.After(p.passed) { // each service of the server reports the same run
+				p.notePass(r.Took)
+				p.passed = began
+			}
 		}
 	}
 	if c := s.cases[srv]; c != nil {

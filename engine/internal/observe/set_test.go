@@ -290,6 +290,37 @@ func TestAServerThatIsUsuallySlowGetsMoreTime(t *testing.T) {
 	})
 }
 
+// A check is slow now and then because the director is busy, as when it rereads a large table. The check of a frozen
+// server is the only probe that can convict it, so such a pass must not multiply the time that the check is given.
+func TestOneSlowPassDoesNotMultiplyTheWaitForAFrozenServer(t *testing.T) {
+	const quick, slow = time.Millisecond, 150 * time.Millisecond
+	for name, c := range map[string]struct {
+		passes   []time.Duration
+		services int // that share the check, and so hear of each result
+		want     string
+	}{
+		"the first was slow":          {[]time.Duration{slow, quick, quick}, 1, "200ms"},
+		"the last was slow":           {[]time.Duration{quick, quick, slow}, 1, "200ms"},
+		"services share the check":    {[]time.Duration{quick, quick, slow}, 3, "200ms"},
+		"two were slow":               {[]time.Duration{quick, quick, slow, slow}, 1, "600ms"},
+		"slow ones were too long ago": {[]time.Duration{slow, slow, quick, quick, quick}, 1, "200ms"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inPool(t, []response{hangs, passes}, nil, func(p *pool) {
+				for _, took := range c.passes {
+					p.run(time.Second)
+					p.monitors.Report(p.servers[0].Checks()[0], checks.Result{Outcome: checks.Pass, Took: took}, time.Now())
+					for range c.services - 1 {
+						p.Checked(p.servers[0], time.Now())
+					}
+				}
+				p.signal(Doubt, time.Second)
+				p.expect("a: the check got no response within " + c.want)
+			})
+		})
+	}
+}
+
 func TestSignalsHaveABudget(t *testing.T) {
 	for name, c := range map[string]struct {
 		sign    Sign
