@@ -17,47 +17,60 @@ import (
 	"luavs/ipvs"
 )
 
-// observing is the passive health checks of a loop.
+// observing is the state of a loop's passive health checks, which a policy enables with the field observe. Package
+// observe finds the servers that fail between two scheduled checks. This file suspends them, which gives them weight 0.
 type observing struct {
 	*observe.Set
-	traffic *observe.Subscription
-	keys    []ipvs.ServiceKey // of the observed services
-	held    map[*service]bool // that have suspects
+
+	// traffic delivers the signals about the services whose keys are in observed.
+	traffic  *observe.Subscription
+	observed []ipvs.ServiceKey
+
+	// held has the services in which a server is suspended.
+	held map[*service]bool
 }
 
-func (l *loop) newObserving(w *observe.Watcher) observing {
-	return observing{
-		traffic: w.Subscribe(), held: map[*service]bool{},
-		Set: observe.NewSet(observe.Env{
-			Queue: &l.queue, Background: l.inBackground,
-			Rotation: func(of *server.Server) []*server.Server { return l.observedRotation(l.serviceOf(of)) },
-			Changed: func(srv *server.Server) {
-				if s := l.serviceOf(srv); s != nil {
-					l.changes.add(s, rotationChanged) // the decision stays
-				}
-			},
-		}),
+func (l *loop) newObserving(watcher *observe.Watcher) observing {
+	env := observe.Env{
+		Queue:      &l.queue,
+		Background: l.inBackground,
+		Rotation: func(of *server.Server) []*server.Server {
+			return l.observedRotation(l.serviceOf(of), time.Now())
+		},
+		Changed: func(srv *server.Server) {
+			// A suspension is applied on top of the policy's decision, so the policy is not called again.
+			if s := l.serviceOf(srv); s != nil {
+				l.changes.add(s, rotationChanged)
+			}
+		},
 	}
+	return observing{Set: observe.NewSet(env), traffic: watcher.Subscribe(), held: map[*service]bool{}}
 }
 
-// Suspect casts suspicion on a server, as refused clients would.
+// Suspect casts suspicion on a real server as if it had refused a client. If its service has passive health checks,
+// they test the server immediately. It returns an error if no policy declares the service.
 func (e *Engine) Suspect(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
+	signal := observe.Signal{Service: key, Server: addr, Sign: observe.Refusal}
 	return e.do(ctx, func(loops loopSet) error {
 		for _, l := range loops {
-			if slices.Contains(l.declares, key) {
-				return l.do(ctx, func() error {
-					l.noteSignal(observe.Signal{Service: key, Server: addr, Sign: observe.Refusal})
-					return nil
-				})
+			if !slices.Contains(l.declares, key) {
+				continue
 			}
+			return l.do(ctx, func() error {
+				l.handleSignal(signal)
+				return nil
+			})
 		}
 		return fmt.Errorf("suspect %v: no policy declares %v", addr, key)
 	})
 }
 
-func (s *service) isObserved() bool { return s.decl.Observe != nil && hint.CanObserve(s.decl.Spec) }
+// isObserved reports whether the service asks for passive health checks, and is of a kind for which they work.
+func (s *service) isObserved() bool {
+	return s.decl.Observe != nil && hint.CanObserve(s.decl.Spec)
+}
 
-// declareObserved makes the passive health checks follow a new config.
+// declareObserved adapts the passive health checks to a newly loaded configuration.
 func (l *loop) declareObserved() {
 	var keys []ipvs.ServiceKey
 	for key, s := range l.services.declared {
@@ -65,126 +78,164 @@ func (l *loop) declareObserved() {
 			keys = append(keys, key)
 		}
 	}
-	l.observing.keys = keys
+	l.observing.observed = keys
 	l.observing.traffic.Watch(keys)
 	l.observing.Reloaded()
 }
 
-// observedRotation returns the servers that the last decision of a service gives clients; none while there is
-// nothing to observe. The service may be nil.
-func (l *loop) observedRotation(s *service) (all []*server.Server) {
-	if s == nil || !s.isObserved() || !s.isSettled() || s.removing || l.monitors.IsIsolated(time.Now()) {
+// observedRotation returns the servers to which the policy's last decision for a service gives a weight above 0. It
+// returns none if the service is nil, or if no server of it may be suspended now.
+func (l *loop) observedRotation(s *service, now time.Time) []*server.Server {
+	if s == nil || !s.isObserved() {
 		return nil
 	}
+	if !s.isSettled() || s.removing {
+		return nil
+	}
+	// While the director is cut off from the network, a failed check says nothing about a server.
+	if l.monitors.IsIsolated(now) {
+		return nil
+	}
+
+	var rotation []*server.Server
 	index := s.servers.Index()
-	for _, d := range s.members {
-		if srv := index.Find(0, d.Addr); srv != nil && d.Weight > 0 {
-			all = append(all, srv)
+	for _, member := range s.members {
+		srv := index.Find(0, member.Addr)
+		if srv != nil && member.Weight > 0 {
+			rotation = append(rotation, srv)
 		}
 	}
-	return all
+	return rotation
 }
 
+// takeSignals handles the signals that the traffic has produced since the last call.
 func (l *loop) takeSignals() {
-	for signal := range l.observing.traffic.Take() {
-		l.noteSignal(signal)
+	signals := l.observing.traffic.Take()
+	for signal := range signals {
+		l.handleSignal(signal)
 	}
 }
 
-func (l *loop) noteSignal(signal observe.Signal) {
-	if s := l.services.declared[signal.Service]; s != nil {
-		if srv := s.server(signal.Server); srv != nil {
-			l.observing.Suspect(srv, signal.Sign, time.Now())
-		}
+// handleSignal has the server of a signal tested, unless the server or its service has been removed in the meantime.
+func (l *loop) handleSignal(signal observe.Signal) {
+	s := l.services.declared[signal.Service]
+	if s == nil {
+		return
+	}
+	if srv := s.server(signal.Server); srv != nil {
+		l.observing.Suspect(srv, signal.Sign, time.Now())
 	}
 }
 
-// refreshObserved does the periodic work of the passive health checks.
+// refreshObserved periodically prepares the probes of the servers in rotation, and forgets those of all other servers.
 func (l *loop) refreshObserved(now time.Time) {
-	for _, key := range l.observing.keys {
-		l.observing.Prepare(l.observedRotation(l.services.declared[key]), now)
+	for _, key := range l.observing.observed {
+		rotation := l.observedRotation(l.services.declared[key], now)
+		l.observing.Prepare(rotation, now)
 	}
 	l.observing.Sweep(now)
 }
 
-// chooseSuspects decides which members of a service get weight 0. It comes after the decision and changes nothing
-// that the policy function sees, so suspicion costs no quorum and brings in no sorry server.
+// chooseSuspects begins and ends the suspensions in a service. It runs after the policy's decision and changes nothing
+// that the policy function sees, so a suspension never breaks a quorum or brings in a sorry server.
 func (l *loop) chooseSuspects(s *service) {
 	if s.decl.Observe == nil && !l.observing.held[s] {
 		return
 	}
 	now := time.Now()
-	rotation := l.observedRotation(s)
+	rotation := l.observedRotation(s, now)
 	l.observing.Prepare(rotation, now)
-	chosen := map[*server.Server]bool{}
-	for _, i := range l.selectSuspects(s, rotation, now) {
-		chosen[rotation[i]] = true
-	}
+
+	chosen := l.selectSuspects(s, rotation, now)
 	for _, srv := range s.servers {
-		switch isSuspect := srv.Suspension().Reason != ""; {
-		case chosen[srv] && !isSuspect:
+		isSuspended := srv.Suspension() != model.Suspension{}
+		switch {
+		case chosen[srv] && !isSuspended:
 			l.suspend(s, srv)
-		case isSuspect && !chosen[srv]:
-			l.trust(s, srv, slices.Contains(rotation, srv))
+		case isSuspended && !chosen[srv]:
+			l.endSuspension(s, srv, rotation)
 		}
 	}
-	delete(l.observing.held, s)
+
 	if len(chosen) > 0 {
 		l.observing.held[s] = true
+	} else {
+		delete(l.observing.held, s)
 	}
 }
 
-// selectSuspects returns the indexes of those servers in rotation that get weight 0.
-func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Time) []int {
-	isAccused := func(srv *server.Server) bool { return l.observing.Verdict(srv).Reason != "" }
-	if !slices.ContainsFunc(rotation, isAccused) {
+// selectSuspects returns the servers of a rotation that get weight 0. They are those that have failed their tests, as
+// far as the limits of the service allow.
+func (l *loop) selectSuspects(s *service, rotation []*server.Server, now time.Time) map[*server.Server]bool {
+	if !slices.ContainsFunc(rotation, l.observing.HasVerdict) {
 		return nil
 	}
-	v := s.newView()
-	var all []observe.Candidate
+
+	view := s.newView()
+	var candidates []observe.Candidate
 	for _, srv := range rotation {
 		member, _ := plan.Find(s.members, srv.Addr())
-		a := v.Assess(srv.Addr())
-		isCleared := a.Suspect && !a.Failed // unless its verdict stands, it is about to serve again
-		all = append(all, observe.Candidate{Weight: member.Weight, IsUp: a.Dependable || isCleared, Verdict: l.observing.Verdict(srv)})
+		assessment := view.Assess(srv.Addr())
+		// A server that is out only because it is suspended counts as up, since this call decides its suspension anew.
+		isOnlySuspended := assessment.Suspect && !assessment.Failed
+		candidates = append(candidates, observe.Candidate{
+			Weight:  member.Weight,
+			IsUp:    assessment.Dependable || isOnlySuspended,
+			Verdict: l.observing.Verdict(srv),
+		})
 	}
+
 	facts := s.facts()
 	facts.Now = now
-	return observe.Select(all, observe.Limits{Percent: s.decl.Observe.Percent, Floor: s.floor(), Room: facts.RoomToChange(len(rotation))})
+	limits := observe.Limits{Percent: s.decl.Observe.Percent, Floor: s.floor(), Room: facts.RoomToChange(len(rotation))}
+
+	chosen := map[*server.Server]bool{}
+	for _, i := range observe.Select(candidates, limits) {
+		chosen[rotation[i]] = true
+	}
+	return chosen
 }
 
 func (l *loop) suspend(s *service, srv *server.Server) {
 	verdict := l.observing.Verdict(srv)
 	srv.SetSuspension(verdict)
 	s.history.Suspensions++
-	l.log.Info("server suspect; it has weight 0 until a check passes", "service", s.decl.Name, "server", srv.Name(), "reason", verdict.Reason)
+	l.log.Info("server suspect; it has weight 0 until a check passes",
+		"service", s.decl.Name, "server", srv.Name(), "reason", verdict.Reason)
 	l.events.record(event{kind: model.EventSuspect, service: s, server: srv, old: srv.State(), reason: verdict.Reason})
 }
 
-// trust ends a suspension. That is no news if the server has left the rotation.
-func (l *loop) trust(s *service, srv *server.Server, inRotation bool) {
+// endSuspension gives a server its weight back. It reports that only if the server is up and its service stays, because
+// the server gets no clients otherwise.
+func (l *loop) endSuspension(s *service, srv *server.Server, rotation []*server.Server) {
 	srv.SetSuspension(model.Suspension{})
-	if !inRotation {
+	isInRotation := slices.Contains(rotation, srv)
+	if !isInRotation {
 		l.observing.Dismiss(srv)
 	}
 	if srv.State() != health.StateUp || s.removing {
 		return
 	}
-	reason := "it has passed a check"
+
+	var reason string
 	switch {
 	case !s.isObserved():
 		reason = "observe no longer applies"
-	case !inRotation || l.observing.Verdict(srv).Reason != "":
+	case !isInRotation || l.observing.HasVerdict(srv):
 		reason = "the rotation has changed"
+	default:
+		reason = "it has passed a check"
 	}
 	l.log.Info("server no longer suspect", "service", s.decl.Name, "server", srv.Name(), "reason", reason)
 	l.events.record(event{kind: model.EventTrusted, service: s, server: srv, old: srv.State(), reason: reason})
 }
 
-// observeHint says why observe cannot help a service at present; empty if it can.
+// observeHint tells the operator why passive health checks cannot help a service at present. It is empty if they can.
 func (l *loop) observeHint(s *service) string {
 	if !s.isObserved() {
 		return ""
 	}
-	return cmp.Or(l.observing.traffic.Problem(), l.observing.Hint(l.observedRotation(s), time.Now()))
+	now := time.Now()
+	rotation := l.observedRotation(s, now)
+	return cmp.Or(l.observing.traffic.Problem(), l.observing.Hint(rotation, now))
 }

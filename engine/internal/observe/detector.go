@@ -8,98 +8,130 @@ import (
 	"luavs/ipvs"
 )
 
-// The kernel counts a connection as active from its first packet. So the count of a server that is silent or frozen
-// grows with each client, and under direct routing also that of one that refuses them.
 const (
-	minJump    = 2 // connections
-	deviations = 3
+	// An excess of connections is a jump if it reaches both minJump connections and jumpDeviations standard deviations.
+	minJump        = 2
+	jumpDeviations = 3
 
-	meanMemory     = time.Second
-	varianceMemory = 5 * time.Second
+	// These are the time constants of the moving averages in a gauge.
+	meanWindow     = time.Second
+	varianceWindow = 5 * time.Second
+
+	// maxSmoothing keeps a single reading after a long gap from replacing a moving average.
+	maxSmoothing = 0.5
 )
 
-// A detector follows the active connections of the destinations of one service.
+// A detector finds the servers of one service whose active connections grow faster than those of the other servers.
+//
+// The kernel counts a connection as active from its first packet. So the count of a server that is silent or frozen
+// grows with each client. With direct routing, so does the count of a server that refuses clients.
 type detector struct {
-	gauges map[netip.AddrPort]*gauge
-	read   time.Time
+	gauges   map[netip.AddrPort]*gauge
+	lastRead time.Time
 }
 
+// A gauge knows what is normal for one server. The excess of a server is the number of active connections that it has
+// above its own mean, less the growth that the other servers lead us to expect.
 type gauge struct {
-	mean     float64
-	variance float64 // of the excess
-	reported float64 // the excess at the last report; zero since it has been usual
+	// mean is the moving average of the active connections.
+	mean float64
+
+	// variance is the moving average of the squared excess.
+	variance float64
+
+	// reported is the excess at the last jump. It returns to zero when the excess is normal again.
+	reported float64
 }
 
-// jumps takes a reading of all destinations, and returns those whose connections have jumped. Growth that their
-// peers share is load, and does not count.
-func (d *detector) jumps(now time.Time, all []ipvs.Load) (found []Signal) {
-	passed := now.Sub(d.read)
-	d.read = now
-	d.follow(all)
-	growth, weight := 0.0, 0.0
-	for _, l := range all {
-		if l.Weight > 0 {
-			growth += float64(l.Active) - d.gauges[l.Addr].mean
-			weight += float64(l.Weight)
+// findJumps takes a reading of all servers of the service, and returns a signal for each whose connections have jumped.
+// Growth that the other servers share is ordinary load, and does not count. The signals have no Service yet.
+func (d *detector) findJumps(now time.Time, loads []ipvs.Load) []Signal {
+	elapsed := now.Sub(d.lastRead)
+	d.lastRead = now
+	d.syncGauges(loads)
+
+	var totalGrowth, totalWeight float64
+	for _, load := range loads {
+		if load.Weight > 0 {
+			totalGrowth += float64(load.Active) - d.gauges[load.Addr].mean
+			totalWeight += float64(load.Weight)
 		}
 	}
-	for _, l := range all {
-		g, ownWeight := d.gauges[l.Addr], float64(l.Weight)
-		own := float64(l.Active) - g.mean
-		g.mean += own * share(passed, meanMemory)
-		if l.Weight == 0 || weight == ownWeight {
+
+	var signals []Signal
+	for _, load := range loads {
+		g := d.gauges[load.Addr]
+		growth := float64(load.Active) - g.mean
+		g.mean += growth * smoothing(elapsed, meanWindow)
+
+		weight := float64(load.Weight)
+		peerWeight := totalWeight - weight
+		if weight == 0 || peerWeight == 0 {
 			continue
 		}
-		expected := (growth - own) * ownWeight / (weight - ownWeight)
-		sign := Doubt
-		if g.reported > 0 {
-			sign = Pileup
+		expected := (totalGrowth - growth) * weight / peerWeight
+
+		// A server whose count stays level must not stand out merely because the counts of its peers fall.
+		sign, jumped := g.detectJump(growth - max(0, expected))
+		if jumped {
+			signals = append(signals, Signal{Server: load.Addr, Sign: sign})
 		}
-		if g.isJump(own - max(0, expected)) { // that the peers shrink is no jump
-			found = append(found, Signal{Server: l.Addr, Sign: sign})
-		}
-		g.learn(own-expected, passed) // and that all shrink together, as after a stall, is no noise
+
+		// Here a negative expectation does count. All counts fall together after a stall of the director, and to learn
+		// that fall as noise would hide the next real jump.
+		g.updateVariance(growth-expected, elapsed)
 	}
-	return found
+	return signals
 }
 
-// follow keeps one gauge for each destination.
-func (d *detector) follow(all []ipvs.Load) {
-	if len(d.gauges) > 2*len(all) || d.gauges == nil {
+// syncGauges gives each server a gauge. It drops the gauges of removed servers only once they are the majority, so
+// that most readings allocate nothing.
+func (d *detector) syncGauges(loads []ipvs.Load) {
+	if d.gauges == nil || len(d.gauges) > 2*len(loads) {
 		old := d.gauges
-		d.gauges = make(map[netip.AddrPort]*gauge, len(all))
-		for _, l := range all {
-			d.gauges[l.Addr] = old[l.Addr]
+		d.gauges = make(map[netip.AddrPort]*gauge, len(loads))
+		for _, load := range loads {
+			d.gauges[load.Addr] = old[load.Addr]
 		}
 	}
-	for _, l := range all {
-		if d.gauges[l.Addr] == nil {
-			d.gauges[l.Addr] = &gauge{mean: float64(l.Active)}
+	for _, load := range loads {
+		if d.gauges[load.Addr] == nil {
+			d.gauges[load.Addr] = &gauge{mean: float64(load.Active)}
 		}
 	}
 }
 
-// limit returns the smallest excess that is a jump.
-func (g *gauge) limit() float64 { return max(minJump, deviations*math.Sqrt(g.variance)) }
-
-// learn notes how far the connections stray from those of the peers. A jump counts only up to the limit.
-func (g *gauge) learn(excess float64, passed time.Duration) {
-	noise := min(math.Abs(excess), g.limit())
-	g.variance += (noise*noise - g.variance) * share(passed, varianceMemory)
+// threshold returns the smallest excess that is a jump.
+func (g *gauge) threshold() float64 {
+	return max(minJump, jumpDeviations*math.Sqrt(g.variance))
 }
 
-// isJump reports an excess once, and again whenever it has grown by as much.
-func (g *gauge) isJump(excess float64) bool {
-	limit := g.limit()
-	if excess < limit/2 {
+// detectJump reports a jump when the excess first reaches the threshold, and again whenever it has grown by as much.
+func (g *gauge) detectJump(excess float64) (sign Sign, jumped bool) {
+	threshold := g.threshold()
+	if excess < threshold/2 {
 		g.reported = 0
 	}
-	if excess < g.reported+limit {
-		return false
+	if excess < g.reported+threshold {
+		return Doubt, false
+	}
+
+	sign = Doubt
+	if g.reported > 0 {
+		sign = Pileup
 	}
 	g.reported = excess
-	return true
+	return sign, true
 }
 
-// share returns how much a new value counts in an average with a memory.
-func share(passed, memory time.Duration) float64 { return min(0.5, float64(passed)/float64(memory)) }
+// updateVariance learns how noisy the server's count is. It caps the excess at the threshold, so that a jump does not
+// raise the threshold enough to hide the next one.
+func (g *gauge) updateVariance(excess float64, elapsed time.Duration) {
+	noise := min(math.Abs(excess), g.threshold())
+	g.variance += (noise*noise - g.variance) * smoothing(elapsed, varianceWindow)
+}
+
+// smoothing returns the weight of a new value in an exponential moving average whose values come at uneven intervals.
+func smoothing(elapsed, window time.Duration) float64 {
+	return min(maxSmoothing, float64(elapsed)/float64(window))
+}

@@ -7,114 +7,132 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/net/bpf"
-
 	"luavs/ipvs"
 )
 
-// A farm is three servers under round robin, with random arrivals.
+// serverAt returns the address of a test server. Servers are numbered from 0.
+func serverAt(i int) netip.AddrPort { return netip.AddrPortFrom(netip.IPv6Loopback(), uint16(1+i)) }
+
+const farmSize = 3
+
+// requestTimes says how long a connection to each server of a farm lasts.
+type requestTimes [farmSize]time.Duration
+
+const usualRequest = 20 * time.Millisecond
+
+var (
+	allHealthy   = requestTimes{usualRequest, usualRequest, usualRequest}
+	allSlow      = requestTimes{time.Second, time.Second, time.Second}
+	secondSilent = requestTimes{usualRequest, time.Minute, usualRequest}
+)
+
+// A farm simulates servers under round robin, whose clients arrive at random, and feeds their counts to a detector.
 type farm struct {
-	detector
-	now    time.Time
-	random *rand.Rand
-	ends   [3][]time.Time
-	turn   int
+	detector detector
+	now      time.Time
+	random   *rand.Rand
+
+	// closeTimes says for each server when its active connections close.
+	closeTimes [farmSize][]time.Time
+	lastServer int
 }
 
-// run returns when the connections of which server jumped. takes says how long a connection to a server lasts.
-func (f *farm) run(span time.Duration, perSecond float64, takes func(server int) time.Duration) (jumps map[int][]time.Duration) {
-	jumps = map[int][]time.Duration{}
-	for passed := readEvery; passed <= span; passed += readEvery {
-		for at := f.random.ExpFloat64() / perSecond; at < readEvery.Seconds(); at += f.random.ExpFloat64() / perSecond {
-			f.turn = (f.turn + 1) % len(f.ends)
-			f.ends[f.turn] = append(f.ends[f.turn], f.now.Add(time.Duration(at*1e9)+takes(f.turn)))
-		}
-		f.now = f.now.Add(readEvery)
-		var loads []ipvs.Load
-		for i := range f.ends {
-			f.ends[i] = slices.DeleteFunc(f.ends[i], f.now.After)
-			loads = append(loads, ipvs.Load{Addr: netip.AddrPortFrom(netip.IPv6Loopback(), uint16(i)), Weight: 1, Active: len(f.ends[i])})
-		}
-		for _, signal := range f.jumps(f.now, loads) {
-			server := int(signal.Server.Port())
-			jumps[server] = append(jumps[server], passed)
+func newFarm(seed uint64) *farm {
+	return &farm{now: time.Unix(0, 0), random: rand.New(rand.NewPCG(seed, 0))}
+}
+
+// A jump is a signal of the detector, with the time since the start of the simulation that produced it.
+type jump struct {
+	server netip.AddrPort
+	after  time.Duration
+}
+
+// simulate lets clients arrive for a while, and returns the jumps that the detector finds.
+func (f *farm) simulate(span time.Duration, perSecond float64, times requestTimes) []jump {
+	var jumps []jump
+	for elapsed := minReadInterval; elapsed <= span; elapsed += minReadInterval {
+		f.advance(perSecond, times)
+		for _, signal := range f.detector.findJumps(f.now, f.loads()) {
+			jumps = append(jumps, jump{server: signal.Server, after: elapsed})
 		}
 	}
 	return jumps
 }
 
-func TestTheDetectorFindsASilentServerAndNoLoad(t *testing.T) {
-	const usual = 20 * time.Millisecond
-	all := func(d time.Duration) func(int) time.Duration { return func(int) time.Duration { return d } }
+// advance opens and closes the connections between two readings.
+func (f *farm) advance(perSecond float64, times requestTimes) {
+	nextGap := func() time.Duration { return time.Duration(f.random.ExpFloat64() / perSecond * float64(time.Second)) }
+	for arrival := nextGap(); arrival < minReadInterval; arrival += nextGap() {
+		server := (f.lastServer + 1) % farmSize
+		f.closeTimes[server] = append(f.closeTimes[server], f.now.Add(arrival+times[server]))
+		f.lastServer = server
+	}
+	f.now = f.now.Add(minReadInterval)
+	for server := range farmSize {
+		f.closeTimes[server] = slices.DeleteFunc(f.closeTimes[server], f.now.After)
+	}
+}
+
+func (f *farm) loads() []ipvs.Load {
+	var loads []ipvs.Load
+	for server, active := range f.closeTimes {
+		loads = append(loads, ipvs.Load{Addr: serverAt(server), Weight: 1, Active: len(active)})
+	}
+	return loads
+}
+
+func TestTheDetectorFindsASilentServerAndIgnoresLoad(t *testing.T) {
 	for seed := range uint64(50) {
-		f := &farm{now: time.Unix(0, 0), random: rand.New(rand.NewPCG(seed, 0))}
-		if jumps := f.run(time.Minute, 100, all(usual)); len(jumps[0])+len(jumps[1])+len(jumps[2]) > 3 {
-			t.Errorf("seed %d: healthy traffic: %v", seed, jumps)
+		f := newFarm(seed)
+
+		jumps := f.simulate(time.Minute, 100, allHealthy)
+		if len(jumps) > 3 {
+			t.Errorf("seed %d: got jumps %v in healthy traffic, want at most 3", seed, jumps)
 		}
-		if jumps := f.run(time.Second, 300, all(time.Second)); len(jumps) > 0 {
-			t.Errorf("seed %d: all servers are slow: %v", seed, jumps)
+
+		jumps = f.simulate(time.Second, 300, allSlow)
+		if len(jumps) > 0 {
+			t.Errorf("seed %d: got jumps %v while all servers are slow, want none", seed, jumps)
 		}
-		f.run(time.Minute, 100, all(usual))
-		jumps := f.run(time.Second, 100, func(server int) time.Duration { return []time.Duration{usual, time.Minute, usual}[server] })
-		if len(jumps) != 1 || len(jumps[1]) == 0 || jumps[1][0] > 250*time.Millisecond {
-			t.Errorf("seed %d: server 1 is silent: %v", seed, jumps)
+
+		f.simulate(time.Minute, 100, allHealthy)
+		jumps = f.simulate(time.Second, 100, secondSilent)
+		expectJumpOfSecond(t, seed, jumps, 250*time.Millisecond)
+		if slices.ContainsFunc(jumps, func(j jump) bool { return j.server != serverAt(1) }) {
+			t.Errorf("seed %d: got jumps %v, want only those of the silent server", seed, jumps)
 		}
 	}
 }
 
-// When a stall of the director ends, the connections of all servers fall at once.
+// When a stall of the director ends, the connection counts of all servers fall together.
 func TestAStallOfAllServersDoesNotBlindTheDetector(t *testing.T) {
-	const usual = 20 * time.Millisecond
 	for seed := range uint64(10) {
-		f := &farm{now: time.Unix(0, 0), random: rand.New(rand.NewPCG(seed, 0))}
+		f := newFarm(seed)
 		for range 5 {
-			f.run(time.Second, 100, func(int) time.Duration { return time.Second })
-			f.run(3*time.Second, 100, func(int) time.Duration { return usual })
+			f.simulate(time.Second, 100, allSlow)
+			f.simulate(3*time.Second, 100, allHealthy)
 		}
-		jumps := f.run(time.Second, 100, func(server int) time.Duration { return []time.Duration{usual, time.Minute, usual}[server] })
-		if len(jumps[1]) == 0 || jumps[1][0] > 300*time.Millisecond {
-			t.Errorf("seed %d: server 1 is silent: %v", seed, jumps)
-		}
+
+		jumps := f.simulate(time.Second, 100, secondSilent)
+
+		expectJumpOfSecond(t, seed, jumps, 300*time.Millisecond)
 	}
 }
 
-func TestOnlyRefusalsPassTheFilter(t *testing.T) {
-	v4 := []byte{0x46, 9: 6, 12: 192, 168, 0, 1, 23: 0} // with options
-	v6 := []byte{0x60, 6: 6, 8: 0xfd, 23: 1, 39: 0}
-	for want, header := range map[string][]byte{"192.168.0.1:80": v4, "[fd00::1]:80": v6} {
-		filter, err := bpf.NewVM(refusalFilter(header[0]>>4 == 6))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, c := range []struct {
-			segment []byte
-			passes  bool
-		}{
-			{[]byte{1: 80, 13: refusalFlags}, true},
-			{[]byte{1: 80, 7: 1, 13: refusalFlags}, false}, // the end of an established connection
-			{[]byte{1: 80, 13: 0x12}, false},
-		} {
-			packet := slices.Concat(header, c.segment)
-			if n, _ := filter.Run(packet); n > 0 != c.passes || senderOf(packet).String() != want {
-				t.Errorf("%x: the filter keeps %d bytes, from %v", packet, n, senderOf(packet))
-			}
-		}
-		for size := range header {
-			if senderOf(header[:size]).IsValid() {
-				t.Errorf("%x has a sender", header[:size])
-			}
-		}
+func expectJumpOfSecond(t *testing.T, seed uint64, jumps []jump, within time.Duration) {
+	t.Helper()
+	isWanted := func(j jump) bool { return j.server == serverAt(1) && j.after <= within }
+	if !slices.ContainsFunc(jumps, isWanted) {
+		t.Errorf("seed %d: got jumps %v, want one of %v within %v", seed, jumps, serverAt(1), within)
 	}
 }
-
-func serverAt(i int) netip.AddrPort { return netip.AddrPortFrom(netip.IPv6Loopback(), uint16(1+i)) }
 
 func TestWhichGrowthIsAJump(t *testing.T) {
 	type counts = [2]int
 	for name, c := range map[string]struct {
 		weights  counts
-		readings []counts // of active connections, after ten each
-		want     []Sign   // for the first server
+		readings []counts // These active connections follow a reading of ten for each server.
+		want     []Sign   // These are the signs for the first server.
 	}{
 		"one more":                  {counts{1, 1}, []counts{{11, 10}}, nil},
 		"two more":                  {counts{1, 1}, []counts{{12, 10}}, []Sign{Doubt}},
@@ -131,9 +149,12 @@ func TestWhichGrowthIsAJump(t *testing.T) {
 		var got []Sign
 		now := time.Unix(0, 0)
 		for _, active := range append([]counts{{10, 10}}, c.readings...) {
-			now = now.Add(readEvery)
-			loads := []ipvs.Load{{Addr: serverAt(0), Weight: c.weights[0], Active: active[0]}, {Addr: serverAt(1), Weight: c.weights[1], Active: active[1]}}
-			for _, s := range d.jumps(now, loads) {
+			now = now.Add(minReadInterval)
+			loads := []ipvs.Load{
+				{Addr: serverAt(0), Weight: c.weights[0], Active: active[0]},
+				{Addr: serverAt(1), Weight: c.weights[1], Active: active[1]},
+			}
+			for _, s := range d.findJumps(now, loads) {
 				if s.Server == serverAt(0) {
 					got = append(got, s.Sign)
 				}

@@ -1,10 +1,13 @@
-// Package observe finds servers that fail between two checks. Traffic raises suspicion, and checks decide.
+// Package observe implements passive health checks, which find a server that fails between two scheduled checks.
+// Client traffic only raises suspicion. Checks decide whether the server loses its clients.
 //
-// One [Watcher] for all policies reads the connection counts of the table and listens for refused connections.
-// Its pure detector turns them into signals. For each signal, the [Set] of the policy's loop opens a case: it runs
-// the server's checks at once, and if one fails, those of a peer. Only if the peer passes is the server suspect, so
-// neither overload nor a fault of the director suspends anything. Nor does slowness, where clients must stay with
-// their server. [Select] limits how many get weight 0.
+// One [Watcher] serves all policies. It reads the connection counts of the IPVS table, listens for refused
+// connections, and sends a [Signal] when the traffic of a server looks wrong.
 //
-// These runs do not count for rise and fall, and are never shared with other directors.
+// Each policy has a [Set], which opens an inquiry for a signal. The inquiry runs the server's checks immediately, and
+// if one fails, it runs those of a peer, which is another server of the same service. The server becomes suspect only
+// if the peer passes, so neither overload nor a fault of the director suspends a server. Where clients must stay with
+// their server, slowness alone does not either. [Select] limits how many suspects get weight 0.
+//
+// The checks that an inquiry runs do not count towards rise and fall, and are never shared with other directors.
 package observe

@@ -5,13 +5,18 @@ import (
 	"time"
 )
 
-// recentDurations holds the latest few measurements of something that recurs. Its zero value is empty.
+// maxRecentDurations is the smallest number whose median ignores one slow measurement, but not two.
+const maxRecentDurations = 4
+
+// recentDurations holds how long the latest passes of a check took, oldest first.
 type recentDurations []time.Duration
 
-// add appends a measurement, and drops the oldest ones so that at most keep remain.
-func (r *recentDurations) add(d time.Duration, keep int) {
-	all := append(*r, d)
-	*r = slices.Delete(all, 0, max(0, len(all)-keep))
+// add appends a measurement, and drops the oldest one if the list is full.
+func (r *recentDurations) add(d time.Duration) {
+	if len(*r) == maxRecentDurations {
+		*r = slices.Delete(*r, 0, 1)
+	}
+	*r = append(*r, d)
 }
 
 // median returns the middle measurement, or the longer of the two in the middle. It is zero if there is none.

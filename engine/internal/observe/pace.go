@@ -5,34 +5,37 @@ import (
 	"time"
 )
 
-// readEvery is the shortest pause between two readings.
-const readEvery = 50 * time.Millisecond
+// minReadInterval is the shortest delay between two readings of the connection counts.
+const minReadInterval = 50 * time.Millisecond
 
-// A budget is a share of one core.
-type budget float64
+// A cpuShare is a fraction of one core.
+type cpuShare float64
 
 const (
-	fullBudget budget = 1.0 / 30 // for all readings together
+	// totalBudget is what all readings together may use.
+	totalBudget cpuShare = 1.0 / 30
 
-	// While few services are busy, they and the whole table share it. What is left pays for the wake-ups.
-	busyBudget = fullBudget / 2
-	idleBudget = fullBudget / 3
+	// While only a few services have traffic, the readings of those services may use busyBudget, and the readings of
+	// the whole table idleBudget. The rest of totalBudget pays for waking up more often.
+	busyBudget = totalBudget / 2
+	idleBudget = totalBudget / 3
 )
 
-// A pace spaces out readings of one kind by what they cost.
-type pace struct {
-	took [8]time.Duration // by the latest readings
-	next int              // the index of the oldest
+// A pacer spaces out readings of one kind according to what they cost.
+type pacer struct {
+	// durations is a ring buffer with the durations of the latest readings, and oldest is the next slot to overwrite.
+	durations [8]time.Duration
+	oldest    int
 }
 
-func (p *pace) note(took time.Duration) {
-	p.took[p.next] = took
-	p.next = (p.next + 1) % len(p.took)
+func (p *pacer) record(took time.Duration) {
+	p.durations[p.oldest] = took
+	p.oldest = (p.oldest + 1) % len(p.durations)
 }
 
-// pause returns the pause that keeps the readings within a budget. It goes by the fastest one: on a busy machine, the
-// others have mostly waited for the CPU, which costs nothing.
-func (p *pace) pause(b budget) time.Duration {
-	cost := slices.Min(p.took[:])
-	return max(readEvery, time.Duration(float64(cost)/float64(b)))
+// interval returns the delay that keeps the readings within a budget. It takes the fastest recent reading as their
+// cost, because on a busy machine the slower ones have mostly waited for the CPU, and waiting costs nothing.
+func (p *pacer) interval(budget cpuShare) time.Duration {
+	cost := slices.Min(p.durations[:])
+	return max(minReadInterval, time.Duration(float64(cost)/float64(budget)))
 }

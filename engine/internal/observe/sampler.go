@@ -12,159 +12,190 @@ import (
 )
 
 const (
-	// A service is busy for so long after it had an active connection, or so many that have just ended.
-	busyFor     = time.Minute
+	// A service counts as busy for busyTime after a reading in which it had an active connection, or at least
+	// minInactive connections that had recently closed. Those reveal requests too short to be seen while active.
+	busyTime    = time.Minute
 	minInactive = 10
 
-	// To ask the kernel for one service costs about as much as byNameCost services in a reading of the whole table.
-	// Beyond maxByName services, [ipvs.Client.Table] lists the whole table anyway.
-	byNameCost = 20
-	maxByName  = 64
+	// Querying the kernel for one service by its key costs about as much as keyedReadCost services in a reading of the
+	// whole table.
+	keyedReadCost = 20
+
+	// For more than maxKeyedReads services, [ipvs.Client.Table] lists the whole table anyway.
+	maxKeyedReads = 64
 )
 
-// A loadReader is a kernel that forwards packets, and has a cheap way to count the connections of its whole table.
+// A loadReader has a cheap way to count the connections of its whole table. The real kernel is one, whereas the
+// built-in proxy and the simulated kernel are not.
 type loadReader interface {
 	Loads(visit func(ipvs.Load)) error
 }
 
-// A sampler counts the connections of the observed services, as often as its share of the CPU allows. If few of them
-// are busy, it reads those alone between two readings of the whole table, so that idle ones do not delay them.
+// A sampler reads the connection counts of the observed services as often as its CPU budget allows. If only a few
+// services are busy, it reads those alone between two readings of the whole table, so that idle ones do not delay them.
 type sampler struct {
 	kernel   plan.Kernel
-	services map[ipvs.ServiceKey]*watched
+	services map[ipvs.ServiceKey]*sampledService
 	lastRead time.Time
 
-	// The last reading of the whole table has set these.
-	needed    needs
-	busy      []ipvs.ServiceKey
-	tableSize int // in services, observed or not
-	wholeDue  time.Time
+	wholePacer pacer
+	busyPacer  pacer
 
-	whole, byName pace
+	// Each reading of the whole table sets the fields below.
+	natFamilies natFamilies
+	busy        []ipvs.ServiceKey
+	nextWhole   time.Time
+
+	// tableSize counts the services in the table, whether they are observed or not.
+	tableSize int
 }
 
-type watched struct {
-	detector
-	loads     []ipvs.Load // at the last reading
+type sampledService struct {
+	detector  detector
 	busyUntil time.Time
+
+	// loads has the counts of each server at the last reading.
+	loads []ipvs.Load
 }
 
-// A reading is what a sampler has found.
+// A reading is the result of [sampler.read].
 type reading struct {
 	signals []Signal
-	gap     time.Duration // for which busy services were not read
-	pause   time.Duration // until the next reading
 	err     error
+
+	// gap is the time since the previous reading, or zero if no service was busy.
+	gap time.Duration
+
+	// untilNext is how long the caller must wait before the next reading.
+	untilNext time.Duration
 }
 
-// follow replaces the observed services.
-func (s *sampler) follow(keys iter.Seq[ipvs.ServiceKey]) {
+// setServices replaces the observed services. Those that remain keep their history.
+func (s *sampler) setServices(keys iter.Seq[ipvs.ServiceKey]) {
 	old := s.services
-	s.services = map[ipvs.ServiceKey]*watched{}
+	s.services = map[ipvs.ServiceKey]*sampledService{}
 	for key := range keys {
-		s.services[key] = cmp.Or(old[key], &watched{})
+		s.services[key] = cmp.Or(old[key], &sampledService{})
 	}
 	s.busy = slices.DeleteFunc(s.busy, func(key ipvs.ServiceKey) bool { return s.services[key] == nil })
 }
 
-// read takes the reading that is due.
-func (s *sampler) read() (r reading) {
+// read reads either the busy services or the whole table, whichever is due.
+func (s *sampler) read() reading {
+	var r reading
 	began := time.Now()
 	if len(s.busy) > 0 {
 		r.gap = began.Sub(s.lastRead)
 	}
 	s.lastRead = began
-	if s.readsByName() && began.Before(s.wholeDue) {
+
+	if s.readsBusyAlone() && began.Before(s.nextWhole) {
 		r.signals, r.err = s.readBusy(began)
 	} else {
 		r.signals, r.err = s.readWhole(began)
 	}
-	r.pause = time.Until(s.wholeDue)
-	if s.readsByName() {
-		r.pause = s.byName.pause(busyBudget)
+
+	r.untilNext = time.Until(s.nextWhole)
+	if s.readsBusyAlone() {
+		r.untilNext = s.busyPacer.interval(busyBudget)
 	}
 	return r
 }
 
-func (s *sampler) hasFewBusy() bool { return len(s.busy) <= min(maxByName, s.tableSize/byNameCost) }
+// hasFewBusy reports whether reading the busy services by their keys is cheaper than reading the whole table.
+func (s *sampler) hasFewBusy() bool {
+	return len(s.busy) <= min(maxKeyedReads, s.tableSize/keyedReadCost)
+}
 
-func (s *sampler) readsByName() bool { return len(s.busy) > 0 && s.hasFewBusy() }
+func (s *sampler) readsBusyAlone() bool { return len(s.busy) > 0 && s.hasFewBusy() }
 
 func (s *sampler) readBusy(began time.Time) ([]Signal, error) {
-	s.forgetLoads(s.busy)
-	err := s.askFor(s.busy)
+	s.clearLoads(s.busy)
+	err := s.fetchByKey(s.busy)
 	signals := s.examine(s.busy, began)
-	s.byName.note(time.Since(began))
+	s.busyPacer.record(time.Since(began))
 	return signals, err
 }
 
 func (s *sampler) readWhole(began time.Time) ([]Signal, error) {
-	keys := slices.AppendSeq(make([]ipvs.ServiceKey, 0, len(s.services)), maps.Keys(s.services))
-	s.forgetLoads(keys)
-	err := s.askForAll(keys)
+	keys := make([]ipvs.ServiceKey, 0, len(s.services))
+	keys = slices.AppendSeq(keys, maps.Keys(s.services))
+	s.clearLoads(keys)
+	err := s.fetchAll(keys)
 	signals := s.examine(keys, began)
-	s.busy = slices.DeleteFunc(keys, func(key ipvs.ServiceKey) bool { return began.After(s.services[key].busyUntil) })
-	s.whole.note(time.Since(began))
-	allowed := fullBudget
+
+	isIdle := func(key ipvs.ServiceKey) bool { return began.After(s.services[key].busyUntil) }
+	s.busy = slices.DeleteFunc(keys, isIdle)
+
+	s.wholePacer.record(time.Since(began))
+	budget := totalBudget
 	if s.hasFewBusy() {
-		allowed = idleBudget
+		budget = idleBudget
 	}
-	s.wholeDue = time.Now().Add(s.whole.pause(allowed))
+	s.nextWhole = time.Now().Add(s.wholePacer.interval(budget))
 	return signals, err
 }
 
-func (s *sampler) forgetLoads(keys []ipvs.ServiceKey) {
+func (s *sampler) clearLoads(keys []ipvs.ServiceKey) {
 	for _, key := range keys {
-		w := s.services[key]
-		w.loads = w.loads[:0]
+		service := s.services[key]
+		service.loads = service.loads[:0]
 	}
 }
 
-// askForAll gives all services their loads, and notes the size of the table and the refusals that pass the director.
-func (s *sampler) askForAll(keys []ipvs.ServiceKey) error {
-	s.needed, s.tableSize = needs{}, 0
+// fetchAll fetches the loads of all observed services, whose keys it is given. It also sets tableSize and natFamilies.
+func (s *sampler) fetchAll(keys []ipvs.ServiceKey) error {
+	s.natFamilies = natFamilies{}
+	s.tableSize = 0
 	if len(keys) == 0 {
 		return nil
 	}
-	kernel, forwardsPackets := s.kernel.(loadReader)
-	if !forwardsPackets {
+
+	kernel, ok := s.kernel.(loadReader)
+	if !ok {
 		s.tableSize = len(keys)
-		return s.askFor(keys)
+		return s.fetchByKey(keys)
 	}
-	var w *watched
+
+	// The loads of one service are consecutive, so each service is looked up and counted once.
 	var key ipvs.ServiceKey
-	return kernel.Loads(func(l ipvs.Load) {
-		if l.Service != key {
-			key, w = l.Service, s.services[l.Service]
+	var service *sampledService
+	return kernel.Loads(func(load ipvs.Load) {
+		if load.Service != key {
+			key = load.Service
+			service = s.services[key]
 			s.tableSize++
 		}
-		if w != nil {
-			w.loads = append(w.loads, l)
-			s.needed.add(l)
+		if service != nil {
+			service.loads = append(service.loads, load)
+			s.natFamilies.add(load)
 		}
 	})
 }
 
-// askFor gives some services their loads.
-func (s *sampler) askFor(keys []ipvs.ServiceKey) error {
+// fetchByKey fetches the loads of some observed services.
+func (s *sampler) fetchByKey(keys []ipvs.ServiceKey) error {
 	table, err := s.kernel.Table(keys...)
-	for _, e := range table {
-		w := s.services[e.Service.ServiceKey]
-		for _, d := range e.Destinations {
-			w.loads = append(w.loads, ipvs.Load{Addr: d.Addr, Weight: d.Weight, Active: int(d.Active), Inactive: int(d.Inactive)})
+	for _, entry := range table {
+		service := s.services[entry.ServiceKey]
+		for _, d := range entry.Destinations {
+			load := ipvs.Load{Addr: d.Addr, Weight: d.Weight, Active: int(d.Active), Inactive: int(d.Inactive)}
+			service.loads = append(service.loads, load)
 		}
 	}
 	return err
 }
 
-// examine notes which of some services have traffic, and returns the jumps in their loads.
-func (s *sampler) examine(keys []ipvs.ServiceKey, now time.Time) (signals []Signal) {
+// examine notes which of some services have traffic, and returns the jumps in their connection counts.
+func (s *sampler) examine(keys []ipvs.ServiceKey, now time.Time) []Signal {
+	var signals []Signal
 	for _, key := range keys {
-		w := s.services[key]
-		if hasTraffic(w.loads) {
-			w.busyUntil = now.Add(busyFor)
+		service := s.services[key]
+		if hasTraffic(service.loads) {
+			service.busyUntil = now.Add(busyTime)
 		}
-		for _, signal := range w.jumps(now, w.loads) {
+		jumps := service.detector.findJumps(now, service.loads)
+		for _, signal := range jumps {
 			signal.Service = key
 			signals = append(signals, signal)
 		}
@@ -173,10 +204,10 @@ func (s *sampler) examine(keys []ipvs.ServiceKey, now time.Time) (signals []Sign
 }
 
 func hasTraffic(loads []ipvs.Load) bool {
-	active, inactive := 0, 0
-	for _, l := range loads {
-		active += l.Active
-		inactive += l.Inactive
+	var active, inactive int
+	for _, load := range loads {
+		active += load.Active
+		inactive += load.Inactive
 	}
 	return active > 0 || inactive >= minInactive
 }

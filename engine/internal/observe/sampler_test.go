@@ -16,9 +16,13 @@ const serviceCost = 10 * time.Microsecond
 // A costlyKernel takes virtual time to count connections.
 type costlyKernel struct {
 	*ipvs.Memory
-	keys      []ipvs.ServiceKey
-	worked    time.Duration
-	preempted func() time.Duration // how long a reading waits for the CPU
+	keys []ipvs.ServiceKey
+
+	// worked is the CPU time of all readings so far.
+	worked time.Duration
+
+	// preempted returns how long a reading waits for the CPU, which is not counted as work.
+	preempted func() time.Duration
 }
 
 func (k *costlyKernel) work(cost time.Duration) {
@@ -27,7 +31,7 @@ func (k *costlyKernel) work(cost time.Duration) {
 }
 
 func (k *costlyKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
-	k.work(time.Duration(len(keys)) * byNameCost * serviceCost)
+	k.work(time.Duration(len(keys)) * keyedReadCost * serviceCost)
 	return k.Memory.Table(keys...)
 }
 
@@ -36,29 +40,41 @@ func (k *costlyKernel) Loads(visit func(ipvs.Load)) error {
 	table, err := k.Memory.Table()
 	for _, e := range table {
 		for _, d := range e.Destinations {
-			visit(ipvs.Load{Service: e.ServiceKey, Addr: d.Addr, Weight: d.Weight, Active: int(d.Active), Inactive: int(d.Inactive)})
+			visit(ipvs.Load{
+				Service: e.ServiceKey, Addr: d.Addr, Weight: d.Weight,
+				Active: int(d.Active), Inactive: int(d.Inactive),
+			})
 		}
 	}
 	return err
 }
 
-// newCostlyKernel returns a table of services with two servers each. The first ones have had short connections.
+// addService adds a service with two servers to a kernel, and returns its key.
+func addService(t *testing.T, kernel *ipvs.Memory, mark uint32) ipvs.ServiceKey {
+	t.Helper()
+	service := ipvs.Service{ServiceKey: ipvs.MarkKey(mark, ipvs.INET6), Scheduler: "rr"}
+	errs := kernel.Apply([]ipvs.Change{
+		{Op: ipvs.AddService, Service: service},
+		{Op: ipvs.AddDestination, Service: service, Destination: ipvs.Destination{Addr: serverAt(0), Weight: 1}},
+		{Op: ipvs.AddDestination, Service: service, Destination: ipvs.Destination{Addr: serverAt(1), Weight: 1}},
+	})
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	return service.ServiceKey
+}
+
+// newCostlyKernel returns a kernel with a number of services. The first ones are busy with short connections.
 func newCostlyKernel(t *testing.T, services, busy int) *costlyKernel {
 	k := &costlyKernel{Memory: ipvs.NewMemory(), preempted: func() time.Duration { return 0 }}
 	for i := range services {
-		service := ipvs.Service{ServiceKey: ipvs.MarkKey(uint32(1+i), ipvs.INET6), Scheduler: "rr"}
-		errs := k.Apply([]ipvs.Change{
-			{Op: ipvs.AddService, Service: service},
-			{Op: ipvs.AddDestination, Service: service, Destination: ipvs.Destination{Addr: serverAt(0), Weight: 1}},
-			{Op: ipvs.AddDestination, Service: service, Destination: ipvs.Destination{Addr: serverAt(1), Weight: 1}},
-		})
-		if i < busy {
-			errs = append(errs, k.SetConnections(service.ServiceKey, serverAt(0), 0, minInactive))
-		}
-		if err := errors.Join(errs...); err != nil {
+		key := addService(t, k.Memory, uint32(1+i))
+		k.keys = append(k.keys, key)
+	}
+	for _, key := range k.keys[:busy] {
+		if err := k.SetConnections(key, serverAt(0), 0, minInactive); err != nil {
 			t.Fatal(err)
 		}
-		k.keys = append(k.keys, service.ServiceKey)
 	}
 	return k
 }
@@ -70,17 +86,18 @@ func sampleFor(t *testing.T, s *sampler, span time.Duration) (signals []Signal, 
 		if r.err != nil {
 			t.Fatal(r.err)
 		}
-		signals, gap = append(signals, r.signals...), max(gap, r.gap)
-		time.Sleep(r.pause)
+		signals = append(signals, r.signals...)
+		gap = max(gap, r.gap)
+		time.Sleep(r.untilNext)
 	}
 	return signals, gap
 }
 
 func TestBusyServicesAreReadOftenWithinTheBudget(t *testing.T) {
-	const often = readEvery * 3 / 2
+	const often = minReadInterval * 3 / 2
 	for name, c := range map[string]struct {
 		services, observed, busy int
-		wantGap                  time.Duration // at most
+		maxGap                   time.Duration
 	}{
 		"one alone":                   {1, 1, 1, often},
 		"one among idle ones":         {1000, 1000, 1, often},
@@ -94,14 +111,19 @@ func TestBusyServicesAreReadOftenWithinTheBudget(t *testing.T) {
 				const span = 5 * time.Second
 				k := newCostlyKernel(t, c.services, c.busy)
 				s := &sampler{kernel: k}
-				s.follow(slices.Values(k.keys[:c.observed]))
+				s.setServices(slices.Values(k.keys[:c.observed]))
 				sampleFor(t, s, 2*time.Second)
 				k.worked = 0
-				if _, gap := sampleFor(t, s, span); gap > c.wantGap {
-					t.Errorf("a busy service was not read for %v, want at most %v", gap, c.wantGap)
+
+				_, gap := sampleFor(t, s, span)
+
+				if gap > c.maxGap {
+					t.Errorf("a busy service was not read for %v, want at most %v", gap, c.maxGap)
 				}
-				if used := budget(k.worked) / budget(span); used > 1.1*fullBudget { // the span may begin and end with a reading
-					t.Errorf("the readings took %.1f%% of a core", 100*used)
+				// The span may both begin and end with a reading, so the budget gets a margin.
+				const limit = 1.1 * totalBudget
+				if used := cpuShare(k.worked) / cpuShare(span); used > limit {
+					t.Errorf("the readings took %.1f%% of a core, want at most %.1f%%", 100*used, 100*limit)
 				}
 			})
 		})
@@ -112,7 +134,7 @@ func TestJumpsAreFoundInBusyAndIdleServices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newCostlyKernel(t, 1000, 1)
 		s := &sampler{kernel: k}
-		s.follow(slices.Values(k.keys))
+		s.setServices(slices.Values(k.keys))
 		sampleFor(t, s, 2*time.Second)
 		expectJump := func(key ipvs.ServiceKey, server int, within time.Duration) {
 			t.Helper()
@@ -120,24 +142,25 @@ func TestJumpsAreFoundInBusyAndIdleServices(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := []Signal{{key, serverAt(server), Doubt}}
-			if got, _ := sampleFor(t, s, within); !slices.Equal(got, want) {
+			got, _ := sampleFor(t, s, within)
+			if !slices.Equal(got, want) {
 				t.Errorf("got %v, want %v", got, want)
 			}
 		}
 		busy, idle := k.keys[0], k.keys[500]
-		expectJump(busy, 1, readEvery)
+		expectJump(busy, 1, minReadInterval)
 		expectJump(idle, 1, time.Second)
 
-		s.follow(slices.Values(k.keys[1:]))
+		s.setServices(slices.Values(k.keys[1:]))
 		if want := []ipvs.ServiceKey{idle}; !slices.Equal(s.busy, want) {
-			t.Errorf("busy are %v, want %v", s.busy, want)
+			t.Errorf("got busy services %v, want %v", s.busy, want)
 		}
 		if err := k.SetConnections(idle, serverAt(1), 0, 0); err != nil {
 			t.Fatal(err)
 		}
-		sampleFor(t, s, busyFor+time.Second)
+		sampleFor(t, s, busyTime+time.Second)
 		if len(s.busy) > 0 {
-			t.Errorf("%v stays busy without connections", s.busy)
+			t.Errorf("got busy services %v long after their last connection, want none", s.busy)
 		}
 	})
 }
@@ -155,9 +178,12 @@ func TestWaitingForTheCPUSpacesOutNoReadings(t *testing.T) {
 			return wait
 		}
 		s := &sampler{kernel: k}
-		s.follow(slices.Values(k.keys))
-		if _, gap := sampleFor(t, s, 5*time.Second); gap > readEvery+wait+serviceCost {
-			t.Errorf("the service was not read for %v", gap)
+		s.setServices(slices.Values(k.keys))
+
+		_, gap := sampleFor(t, s, 5*time.Second)
+
+		if limit := minReadInterval + wait + serviceCost; gap > limit {
+			t.Errorf("the service was not read for %v, want at most %v", gap, limit)
 		}
 	})
 }

@@ -6,27 +6,34 @@ import (
 	"luavs/engine/model"
 )
 
-// A Candidate is a server in rotation.
+// A Candidate is a server that the policy has chosen to get clients.
 type Candidate struct {
-	Weight  int
-	IsUp    bool
+	Weight int
+	IsUp   bool
+
+	// Verdict is zero unless the server is suspect. See [Set.Verdict].
 	Verdict model.Suspension
 }
 
-// Limits bound the suspects of a service.
+// Limits bound how many servers of a service may be suspended at the same time.
 type Limits struct {
-	Percent float64 // see [model.Observe]
-	Floor   model.Floor
-	Room    int // that max_change leaves
+	// Percent is the largest share of the servers. More than half are never suspended, whatever it says.
+	Percent float64
+
+	// Floor is what must remain in rotation.
+	Floor model.Floor
+
+	// Room is the number of servers that the service's max_change setting still allows to leave.
+	Room int
 }
 
-// Select returns the indexes of the candidates that get weight 0: those with the oldest verdicts, as far as the
-// limits allow. Servers that are down do not count as ones that remain.
-func Select(all []Candidate, limits Limits) (chosen []int) {
+// Select returns the indexes of the candidates that get weight 0. They are the suspects with the oldest verdicts, as
+// far as the limits allow. A server that is down does not count towards those that remain.
+func Select(candidates []Candidate, limits Limits) []int {
 	var suspects []int
-	servers, weight := 0, 0
-	for i, c := range all {
-		isSuspect := c.Verdict.Reason != ""
+	var servers, weight int
+	for i, c := range candidates {
+		isSuspect := c.Verdict != model.Suspension{}
 		if isSuspect {
 			suspects = append(suspects, i)
 		}
@@ -35,12 +42,19 @@ func Select(all []Candidate, limits Limits) (chosen []int) {
 			weight += c.Weight
 		}
 	}
-	slices.SortStableFunc(suspects, func(a, b int) int { return all[a].Verdict.Since.Compare(all[b].Verdict.Since) })
-	allowed := min(int(float64(servers)*limits.Percent/100), servers/2, servers-limits.Floor.Servers, limits.Room)
+	slices.SortStableFunc(suspects, func(a, b int) int {
+		return candidates[a].Verdict.Since.Compare(candidates[b].Verdict.Since)
+	})
+
+	byPercent := int(float64(servers) * limits.Percent / 100)
+	allowed := min(byPercent, servers/2, servers-limits.Floor.Servers, limits.Room)
+
+	var chosen []int
 	for _, i := range suspects {
-		if len(chosen) < allowed && weight-all[i].Weight >= limits.Floor.Weight {
+		remainingWeight := weight - candidates[i].Weight
+		if len(chosen) < allowed && remainingWeight >= limits.Floor.Weight {
 			chosen = append(chosen, i)
-			weight -= all[i].Weight
+			weight = remainingWeight
 		}
 	}
 	return chosen

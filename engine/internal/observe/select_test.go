@@ -8,13 +8,15 @@ import (
 	"luavs/engine/model"
 )
 
-func TestSelect(t *testing.T) {
+func TestTheOldestSuspectsAreSelectedWithinTheLimits(t *testing.T) {
 	const ample = 100
 	suspect := func(weight int, since int64) Candidate {
-		return Candidate{Weight: weight, IsUp: true, Verdict: model.Suspension{Since: time.Unix(since, 0), Reason: "refused"}}
+		verdict := model.Suspension{Since: time.Unix(since, 0), Reason: "refused"}
+		return Candidate{Weight: weight, IsUp: true, Verdict: verdict}
 	}
 	type servers = []Candidate
-	up, down := Candidate{Weight: 1, IsUp: true}, Candidate{Weight: 1}
+	up := Candidate{Weight: 1, IsUp: true}
+	down := Candidate{Weight: 1}
 	older, newer := suspect(1, 1), suspect(1, 2)
 	four := servers{newer, up, older, up}
 	half := Limits{Percent: 50, Room: ample}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"luavs/checks"
@@ -14,54 +15,77 @@ import (
 )
 
 const (
-	proveEvery = time.Minute      // the port of a server is tried until it has passed once
-	strainTime = 20 * time.Second // after the last sign of overload
+	// proveInterval is how often the port of a server is probed until it has passed once.
+	proveInterval = time.Minute
+
+	// overloadTime is how long a service counts as overloaded after the last sign of overload.
+	overloadTime = 20 * time.Second
 )
 
-// Env has what a set needs of its loop.
+// Env connects a [Set] to the event loop of its policy.
 type Env struct {
+	// Queue holds the timers of the loop.
 	Queue *schedule.Queue
 
-	// Background runs work in a goroutine, and then the function that it returns in the loop.
+	// Background runs work in a goroutine, and then runs the function that work returns in the loop.
 	Background func(work func(ctx context.Context) (done func()))
 
-	// Rotation returns the servers that the decision for the service of a server gives clients. It is empty if that
-	// service is not observed.
+	// Rotation returns the servers that the policy has chosen to get clients in the service of a server, including
+	// suspects. It returns none if that service is not observed.
 	Rotation func(of *server.Server) []*server.Server
 
 	// Changed is called when [Set.Verdict] of a server has changed.
 	Changed func(*server.Server)
 }
 
-// Set has the cases of one policy. Only its loop calls it.
+// A Set tests the servers of one policy whose traffic looks wrong, and holds the resulting verdicts. Only the event
+// loop of that policy may call its methods.
 type Set struct {
 	Env
 	probes    map[probeKey]*probe
-	cases     map[*server.Server]*inquiry
-	strained  map[ipvs.ServiceKey]time.Time // until when; see noteStrain
-	running   int
-	spreading bool // suspectSharers runs
+	inquiries map[*server.Server]*inquiry
+
+	// overloadedUntil has the services that noteOverload was called for.
+	overloadedUntil map[ipvs.ServiceKey]time.Time
+
+	// running counts the pending runs of all probes.
+	running int
+
+	// isSpreading is true during a call of suspectInOtherServices.
+	isSpreading bool
 }
 
-// NewSet returns a set without cases.
+// NewSet returns a set in which no server is suspect.
 func NewSet(env Env) *Set {
-	return &Set{Env: env, probes: map[probeKey]*probe{}, cases: map[*server.Server]*inquiry{}, strained: map[ipvs.ServiceKey]time.Time{}}
+	return &Set{
+		Env:             env,
+		probes:          map[probeKey]*probe{},
+		inquiries:       map[*server.Server]*inquiry{},
+		overloadedUntil: map[ipvs.ServiceKey]time.Time{},
+	}
 }
 
-// Suspect tests a server now, as far as the budget allows.
+// Suspect opens an inquiry, which tests a server immediately. It does nothing if the server has one already, cannot be
+// compared with a peer, or has been tested too often lately.
 func (s *Set) Suspect(srv *server.Server, sign Sign, now time.Time) {
-	if s.cases[srv] != nil || srv.State() != health.StateUp || !s.hasPeers(srv) {
+	if s.inquiries[srv] != nil {
 		return
 	}
-	if sign != Refusal && s.isStrained(srv, now) {
+	if srv.State() != health.StateUp || !s.isInRotationWithPeers(srv) {
 		return
 	}
+	if sign != Refusal && s.isOverloaded(srv, now) {
+		return
+	}
+
 	var runs []*run
 	for _, p := range s.probesOf(srv, now) {
-		if !p.counts(srv, sign, now) || p.fresh(now) == nil && !p.spend(srv, sign, now) {
+		admitted := p.admit(srv, sign, now)
+		if !admitted {
 			continue
 		}
-		if r := s.start(p, srv, now); r != nil {
+		r := s.startRun(p, srv, now)
+		if r != nil {
 			runs = append(runs, r)
 		}
 	}
@@ -70,90 +94,107 @@ func (s *Set) Suspect(srv *server.Server, sign Sign, now time.Time) {
 	}
 }
 
-// noteStrain is called when a server and its peer are both too slow for their checks. To spare one of them would overload the
-// others sooner, and more checks would add to the load. So for a while, only a refusal casts suspicion.
-func (s *Set) noteStrain(srv *server.Server, now time.Time) {
-	s.strained[srv.Service().Spec.ServiceKey] = now.Add(strainTime)
+func (s *Set) isInRotationWithPeers(srv *server.Server) bool {
+	rotation := s.Rotation(srv)
+	return len(rotation) > 1 && slices.Contains(rotation, srv)
 }
 
-func (s *Set) isStrained(srv *server.Server, now time.Time) bool {
-	return now.Before(s.strained[srv.Service().Spec.ServiceKey])
+// noteOverload records that the service of a server has several servers that are too slow for their checks. Suspending
+// one would overload the others sooner, and more checks would add to the load. So for overloadTime, only a refused
+// connection casts suspicion in that service.
+func (s *Set) noteOverload(srv *server.Server, now time.Time) {
+	s.overloadedUntil[srv.Service().Spec.ServiceKey] = now.Add(overloadTime)
 }
 
-// Checked takes the last results of the scheduled checks of a server. A failure raises suspicion like traffic, and a
-// pass counts like that of any run. The votes of other directors do not count: they say nothing about the path from
-// this one.
+func (s *Set) isOverloaded(srv *server.Server, now time.Time) bool {
+	return now.Before(s.overloadedUntil[srv.Service().Spec.ServiceKey])
+}
+
+// Checked takes the results of the scheduled checks of a server that ended at now. A failure raises suspicion, and a
+// pass refutes earlier failures of the same check. The votes of other directors do not count, because they say nothing
+// about the network path from this one.
 func (s *Set) Checked(srv *server.Server, now time.Time) {
 	for _, m := range srv.Checks() {
-		r, hasRun := m.OwnRun(now)
+		result, hasRun := m.OwnRun(now)
 		if !hasRun {
 			continue
 		}
-		if r.Cause == checks.Timeout && srv.State() == health.StateUp && s.isStrained(srv, now) {
-			s.noteStrain(srv, now)
+
+		isStillSlow := result.Cause == checks.Timeout && srv.State() == health.StateUp
+		if isStillSlow && s.isOverloaded(srv, now) {
+			s.noteOverload(srv, now)
 		}
-		if m.IsFalling() && !m.ResultIgnored() {
+
+		switch {
+		case m.IsFalling() && !m.ResultIgnored():
 			s.Suspect(srv, FailedCheck, now)
-		} else if isPass(r.Outcome) && m.OnDemand(now) != nil {
-			p := s.probeFor(probeKey{monitor: m})
-			if began := now.Add(-r.Took); began.After(p.passed) { // each service of the server reports the same run
-				p.notePass(r.Took)
-				p.passed = began
-			}
+		case isPass(result.Outcome) && m.OnDemand(now) != nil:
+			s.probeFor(probeKey{monitor: m}).recordScheduledPass(result.Took, now)
 		}
 	}
-	if c := s.cases[srv]; c != nil {
-		s.review(c, now)
+	if q := s.inquiries[srv]; q != nil {
+		s.advance(q, now)
 	}
 }
 
-// Prepare tries the ports of servers once while they are healthy, and keeps their probes from the next sweep.
+// Prepare probes the ports of servers while they are healthy, so that a later failure of the probe means something.
+// It also keeps the probes of these servers from being dropped by the next [Set.Sweep].
 func (s *Set) Prepare(rotation []*server.Server, now time.Time) {
+	hasPeers := len(rotation) > 1
 	for _, srv := range rotation {
 		for _, p := range s.probesOf(srv, now) {
-			isDue := p.last == nil || now.Sub(p.last.began) >= proveEvery
-			if !p.proven && isDue && s.running < maxRunning/2 && len(rotation) > 1 {
-				s.start(p, srv, now)
+			if p.isProven || !hasPeers {
+				continue
+			}
+			isDue := p.lastRun == nil || now.Sub(p.lastRun.began) >= proveInterval
+			leavesRoomForInquiries := s.running < maxRunning/2
+			if isDue && leavesRoomForInquiries {
+				s.startRun(p, srv, now)
 			}
 		}
 	}
 }
 
-// Sweep forgets the probes that were not used since the last call.
+// Sweep forgets the probes that were not used since the last call, and overloads that are over.
 func (s *Set) Sweep(now time.Time) {
-	maps.DeleteFunc(s.strained, func(_ ipvs.ServiceKey, until time.Time) bool { return now.After(until) })
-	maps.DeleteFunc(s.probes, func(_ probeKey, p *probe) bool { return !p.used })
+	maps.DeleteFunc(s.overloadedUntil, func(_ ipvs.ServiceKey, until time.Time) bool { return now.After(until) })
+	maps.DeleteFunc(s.probes, func(_ probeKey, p *probe) bool { return !p.isUsed })
 	for _, p := range s.probes {
-		p.used = false
+		p.isUsed = false
 	}
 }
 
-// Reloaded drops the cases that wait for runs, which a reload cancels. Suspects stay.
+// Reloaded forgets the pending runs, which a reload cancels, and the inquiries that wait for them. Verdicts remain.
 func (s *Set) Reloaded() {
-	for _, c := range s.cases {
-		if c.verdict.Reason == "" {
-			s.close(c)
+	for _, q := range s.inquiries {
+		if !q.hasVerdict() {
+			s.close(q)
 		}
 	}
 	for _, p := range s.probes {
-		if p.last != nil && p.last.result == nil {
-			p.last = nil
+		if p.lastRun != nil && p.lastRun.isPending() {
+			p.lastRun = nil
 		}
 	}
 }
 
-// Hint says why the servers of a rotation cannot be tested fully; empty if they can.
+// Hint tells the operator why the servers of a rotation cannot be tested fully. It is empty if they can.
 func (s *Set) Hint(rotation []*server.Server, now time.Time) string {
-	if len(rotation) > 0 && s.isStrained(rotation[0], now) {
+	if len(rotation) > 0 && s.isOverloaded(rotation[0], now) {
 		return "observe counts only refused connections for now, because several servers are too slow for their checks"
 	}
 	for _, srv := range rotation {
 		probes := s.probesOf(srv, now)
 		if len(probes) == 0 {
-			return fmt.Sprintf("observe has no check that it can run for %s; add a network check with an interval", srv.Name())
+			return fmt.Sprintf("observe has no check that it can run for %s; add a network check with an interval",
+				srv.Name())
 		}
-		if p := probes[len(probes)-1]; !p.proven && p.last != nil && p.last.result != nil {
-			return fmt.Sprintf(`observe cannot test the port of %s (%s); add a check with via = "service"`, srv.Name(), p.last.result.Reason)
+		for _, p := range probes {
+			hasResult := p.lastRun != nil && !p.lastRun.isPending()
+			if hasResult && !p.isProven {
+				return fmt.Sprintf(`observe cannot test the port of %s (%s); add a check with via = "service"`,
+					srv.Name(), p.lastRun.result.Reason)
+			}
 		}
 	}
 	return ""

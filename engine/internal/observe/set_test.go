@@ -2,153 +2,22 @@ package observe
 
 import (
 	"context"
-	"log/slog"
 	"net/netip"
 	"strings"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/model"
-	"luavs/engine/monitor"
-	"luavs/engine/schedule"
-	"luavs/engine/server"
-	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
-const patience = 200 * time.Millisecond
-
-// A response is how a server answers a check.
-type response struct {
-	after  time.Duration
-	result checks.Result
-}
-
-var (
-	passes  = response{time.Millisecond, checks.Result{Outcome: checks.Pass}}
-	refuses = response{time.Millisecond, checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "refused"}}
-	hangs   = response{time.Hour, checks.Result{}}
+// These are verdicts against the first server. The one for a late check continues with a duration.
+const (
+	refusedByA     = "a: the check failed: refused"
+	portRefusedByA = "a: a connection to port 1 failed: refused"
+	lateA          = "a: the check got no response within "
 )
-
-func passesAfter(d time.Duration) response { return response{d, passes.result} }
-
-// An application is the check of one real server.
-type application struct {
-	response atomic.Pointer[response]
-	runs     atomic.Int32
-}
-
-func (a *application) Check(ctx context.Context, _ checks.Target) checks.Result {
-	a.runs.Add(1)
-	r := a.response.Load()
-	select {
-	case <-time.After(r.after):
-		return r.result
-	case <-ctx.Done():
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "timeout"}
-	}
-}
-
-// A pool stands in for the loop, with one service whose servers are up. Scheduled checks never run.
-type pool struct {
-	*Set
-	t        *testing.T
-	service  model.Service
-	monitors *monitor.Set
-	servers  []*server.Server
-	apps     []*application
-	done     chan func()
-	changes  int
-}
-
-// inPool runs a test in virtual time, with a server for each response. Change may be nil.
-func inPool(t *testing.T, responses []response, change func(*model.Server), test func(*pool)) {
-	synctest.Test(t, func(t *testing.T) {
-		p := &pool{t: t, service: model.Service{Observe: &model.Observe{Patience: patience}}, done: make(chan func(), maxRunning)}
-		p.Set = NewSet(Env{
-			Queue:      &schedule.Queue{},
-			Background: func(work func(context.Context) func()) { go func() { p.done <- work(t.Context()) }() },
-			Rotation:   func(*server.Server) []*server.Server { return p.servers },
-			Changed:    func(*server.Server) { p.changes++ },
-		})
-		p.monitors = monitor.New(owner{p}, monitor.Env{Log: slog.New(slog.DiscardHandler), Queue: &schedule.Queue{}, Counters: &status.Counters{}})
-		p.monitors.Cancel(t.Context())
-		done := p.monitors.BeginAssign(true)
-		for _, r := range responses {
-			p.add(r, change)
-		}
-		done()
-		test(p)
-	})
-}
-
-type owner struct{ *pool }
-
-func (o owner) Checked(e monitor.Checked)              { o.Set.Checked(e.Server.(*server.Server), e.At) }
-func (owner) IsolationChanged(monitor.IsolationChange) {}
-
-func (p *pool) add(r response, change func(*model.Server)) {
-	app := &application{}
-	app.response.Store(&r)
-	decl := &model.Server{Name: string(rune('a' + len(p.servers))), Checks: []model.Check{{
-		ID: "app", Probe: app, OnDemand: true, Schedule: model.Every(5 * time.Second), Timeout: 2 * time.Second, Limits: health.Limits{Rise: 2, Fall: 3},
-	}}}
-	decl.Destination.Addr = netip.AddrPortFrom(netip.IPv6Loopback(), uint16(1+len(p.servers)))
-	if change != nil {
-		change(decl)
-	}
-	srv := server.New(&p.service, server.Declaration{Server: decl})
-	srv.Assign(p.monitors, time.Now())
-	srv.Assume(health.StateUp, "")
-	srv.Update(model.Mark{}, time.Now())
-	p.servers, p.apps = append(p.servers, srv), append(p.apps, app)
-}
-
-// run is the loop for a while.
-func (p *pool) run(span time.Duration) {
-	for end := time.Now().Add(span); time.Now().Before(end); p.Queue.FireDue(time.Now()) {
-		select {
-		case done := <-p.done:
-			done()
-		case <-time.After(time.Until(schedule.Earliest(p.Queue.Next(), end))):
-		}
-	}
-}
-
-// signal casts suspicion on the first server, and waits.
-func (p *pool) signal(sign Sign, span time.Duration) {
-	p.Suspect(p.servers[0], sign, time.Now())
-	p.run(span)
-}
-
-// expect compares the verdicts, which are written as in "a: reason; b: reason".
-func (p *pool) expect(want string) {
-	p.t.Helper()
-	var got []string
-	for _, srv := range p.servers {
-		if reason := p.Verdict(srv).Reason; reason != "" {
-			got = append(got, srv.Name()+": "+reason)
-		}
-	}
-	if strings.Join(got, "; ") != want {
-		p.t.Errorf("got verdicts %q, want %q", got, want)
-	}
-}
-
-func (p *pool) expectRuns(want int32) {
-	p.t.Helper()
-	if got := p.apps[0].runs.Load(); got != want {
-		p.t.Errorf("the check ran %d times, want %d", got, want)
-	}
-}
-
-func withoutChecks(s *model.Server) { s.Checks[0].OnDemand = false }
-
-const refusedByA = "a: the check failed: refused"
 
 func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 	type all = []response
@@ -167,9 +36,9 @@ func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 		"its check cannot run":  {all{cannotRun, passes}, nil, ""},
 		"it refuses":            {all{refuses, passes}, nil, refusedByA},
 		"the peer is degraded":  {all{refuses, degraded}, nil, refusedByA},
-		"it hangs":              {all{hangs, passes}, nil, "a: the check got no response within 200ms"},
+		"it hangs":              {all{hangs, passes}, nil, lateA + "200ms"},
 		"it is just in time":    {all{passesAfter(patience - time.Millisecond), passes}, nil, ""},
-		"a slow peer adds time": {all{hangs, passesAfter(100 * time.Millisecond)}, nil, "a: the check got no response within 400ms"},
+		"a slow peer adds time": {all{hangs, passesAfter(patience / 2)}, nil, lateA + "400ms"},
 		"it has no peer":        {all{refuses}, nil, ""},
 		"all refuse":            {all{refuses, refuses, refuses}, nil, ""},
 		"all hang":              {all{hangs, hangs}, nil, ""},
@@ -178,21 +47,20 @@ func TestAServerIsSuspectOnlyIfItFailsWhatAPeerPasses(t *testing.T) {
 
 		"refusals do not count":      {all{refuses, passes}, ignore(checks.Refused), ""},
 		"timeouts do not count":      {all{hangs, passes}, ignore(checks.Timeout), ""},
-		"the check has side effects": {all{refuses, passes}, withoutChecks, ""},
+		"the check has side effects": {all{refuses, passes}, withoutOnDemandChecks, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, c.responses, c.change, func(p *pool) {
-				p.signal(Doubt, time.Second)
-				p.expect(c.want)
-				if want := strings.Count(c.want, "the check"); p.changes != want {
-					t.Errorf("%d changes were reported, want %d", p.changes, want)
-				}
+				p.signalFirst(Doubt, time.Second)
+				p.expectVerdicts(c.want)
+				p.expectChanges(strings.Count(c.want, "the check"))
 			})
 		})
 	}
 }
 
 func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
+	fwmark := ipvs.ServiceKey{FWMark: 1}
 	for name, c := range map[string]struct {
 		spec    ipvs.Service
 		suspect bool
@@ -201,7 +69,7 @@ func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
 		"lblc":                {ipvs.Service{Scheduler: "lblc"}, true},
 		"mh with the port":    {ipvs.Service{Scheduler: "mh", SchedFlags: ipvs.SchedFlag1 | ipvs.SchedFlag2}, true},
 		"persistence":         {ipvs.Service{Scheduler: "rr", Persistence: 600}, false},
-		"a persistent fwmark": {ipvs.Service{ServiceKey: ipvs.ServiceKey{FWMark: 1}, Scheduler: "rr", Persistence: 600}, false},
+		"a persistent fwmark": {ipvs.Service{ServiceKey: fwmark, Scheduler: "rr", Persistence: 600}, false},
 		"fo":                  {ipvs.Service{Scheduler: "fo"}, false},
 		"ovf":                 {ipvs.Service{Scheduler: "ovf"}, false},
 		"sh":                  {ipvs.Service{Scheduler: "sh", SchedFlags: ipvs.SchedFlag1}, false},
@@ -210,9 +78,9 @@ func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{hangs, passes}, nil, func(p *pool) {
 				p.service.Spec = c.spec
-				p.signal(Pileup, 3*time.Second) // beyond the timeout of the check
+				p.signalFirst(Pileup, 3*time.Second) // The check times out within this time.
 				if got := p.changes > 0; got != c.suspect {
-					t.Errorf("it has been suspect: %v, want %v", got, c.suspect)
+					t.Errorf("it has been suspect: got %v, want %v", got, c.suspect)
 				}
 			})
 		})
@@ -222,13 +90,13 @@ func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
 func TestAServerWithStickyClientsIsSuspectIfItRefusesAfterAStall(t *testing.T) {
 	inPool(t, []response{hangs, passes}, nil, func(p *pool) {
 		p.service.Spec.Persistence = 600
-		p.signal(Pileup, 3*time.Second)
-		p.apps[0].response.Store(&refuses)
-		p.signal(Refusal, 10*time.Millisecond)
-		p.expect(refusedByA)
-		p.apps[0].response.Store(&hangs) // only a pass clears it
+		p.signalFirst(Pileup, 3*time.Second)
+		p.respond(0, refuses)
+		p.signalFirst(Refusal, 10*time.Millisecond)
+		p.expectVerdicts(refusedByA)
+		p.respond(0, hangs) // Only a pass ends the verdict.
 		p.run(time.Minute)
-		p.expect(refusedByA)
+		p.expectVerdicts(refusedByA)
 	})
 }
 
@@ -236,31 +104,50 @@ func TestServersOutOfRotationAreNeitherSuspectsNorPeers(t *testing.T) {
 	for drained := range 2 {
 		inPool(t, []response{refuses, passes}, nil, func(p *pool) {
 			p.servers[drained].Update(model.Mark{Kind: model.MarkDrain}, time.Now())
-			p.signal(Refusal, time.Second)
-			p.expect("")
+			p.signalFirst(Refusal, time.Second)
+			p.expectVerdicts("")
 		})
 	}
 }
 
+func TestAVerdictSurvivesTimeAndAReload(t *testing.T) {
+	inPool(t, []response{refuses, passes}, nil, func(p *pool) {
+		p.signalFirst(Doubt, time.Minute)
+
+		p.Reloaded()
+		p.run(time.Minute)
+
+		p.expectVerdicts(refusedByA)
+		p.expectChanges(1)
+		if p.Queue.Len() == 0 {
+			t.Error("got no timer, want one for the next retest")
+		}
+	})
+}
+
 func TestWhatEndsAVerdict(t *testing.T) {
-	for name, c := range map[string]struct {
-		event func(*pool)
-		want  string
-	}{
-		"time alone":         {func(p *pool) { p.run(time.Minute) }, refusedByA},
-		"a reload":           {func(p *pool) { p.Reloaded(); p.run(time.Minute) }, refusedByA},
-		"a retest passes":    {func(p *pool) { p.apps[0].response.Store(&passes); p.run(maxPause + passes.after) }, ""},
-		"a scheduled pass":   {func(p *pool) { p.monitors.Report(p.servers[0].Checks()[0], passes.result, time.Now()) }, ""},
-		"its last peer left": {func(p *pool) { p.servers = p.servers[:1]; p.run(maxPause) }, ""},
-		"it is dismissed":    {func(p *pool) { p.Dismiss(p.servers[0]) }, ""},
+	for name, event := range map[string]func(*pool){
+		"a retest passes": func(p *pool) {
+			p.respond(0, passes)
+			p.run(maxStepInterval + passes.after)
+		},
+		"its last peer leaves": func(p *pool) {
+			p.servers = p.servers[:1]
+			p.run(maxStepInterval)
+		},
+		"a scheduled check passes": func(p *pool) { p.reportScheduled(0, passes.result) },
+		"it is dismissed":          func(p *pool) { p.Dismiss(p.servers[0]) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{refuses, passes}, nil, func(p *pool) {
-				p.signal(Doubt, time.Minute)
-				c.event(p)
-				p.expect(c.want)
-				if ended := c.want == ""; ended != (p.changes == 2) || ended != (p.Queue.Len() == 0) {
-					t.Errorf("%d changes were reported, and %d timers are left", p.changes, p.Queue.Len())
+				p.signalFirst(Doubt, time.Minute)
+
+				event(p)
+
+				p.expectVerdicts("")
+				p.expectChanges(2)
+				if got := p.Queue.Len(); got != 0 {
+					t.Errorf("got %d timers, want none", got)
 				}
 			})
 		})
@@ -269,24 +156,24 @@ func TestWhatEndsAVerdict(t *testing.T) {
 
 func TestRetestsSlowDown(t *testing.T) {
 	inPool(t, []response{refuses, passes}, nil, func(p *pool) {
-		p.signal(Doubt, 6*time.Second)
-		p.expectRuns(6) // after 0, 0.25, 0.75, 1.75, 3.75 and 5.75 seconds
+		p.signalFirst(Doubt, 6*time.Second)
+		p.expectRuns(6) // They begin after 0, 0.25, 0.75, 1.75, 3.75 and 5.75 seconds.
 	})
 }
 
 func TestAFailedScheduledCheckRaisesSuspicion(t *testing.T) {
 	inPool(t, []response{refuses, passes}, nil, func(p *pool) {
-		p.monitors.Report(p.servers[0].Checks()[0], refuses.result, time.Now())
+		p.reportScheduled(0, refuses.result)
 		p.run(time.Second)
-		p.expect(refusedByA)
+		p.expectVerdicts(refusedByA)
 	})
 }
 
 func TestAServerThatIsUsuallySlowGetsMoreTime(t *testing.T) {
 	inPool(t, []response{hangs, passes}, nil, func(p *pool) {
-		p.monitors.Report(p.servers[0].Checks()[0], checks.Result{Outcome: checks.Pass, Took: 150 * time.Millisecond}, time.Now())
-		p.signal(Doubt, time.Second)
-		p.expect("a: the check got no response within 600ms")
+		p.reportScheduled(0, checks.Result{Outcome: checks.Pass, Took: 150 * time.Millisecond})
+		p.signalFirst(Doubt, time.Second)
+		p.expectVerdicts(lateA + "600ms")
 	})
 }
 
@@ -296,7 +183,7 @@ func TestOneSlowPassDoesNotMultiplyTheWaitForAFrozenServer(t *testing.T) {
 	const quick, slow = time.Millisecond, 150 * time.Millisecond
 	for name, c := range map[string]struct {
 		passes   []time.Duration
-		services int // that share the check, and so hear of each result
+		services int // Each service that shares the check reports each pass.
 		want     string
 	}{
 		"the first was slow":          {[]time.Duration{slow, quick, quick}, 1, "200ms"},
@@ -309,13 +196,13 @@ func TestOneSlowPassDoesNotMultiplyTheWaitForAFrozenServer(t *testing.T) {
 			inPool(t, []response{hangs, passes}, nil, func(p *pool) {
 				for _, took := range c.passes {
 					p.run(time.Second)
-					p.monitors.Report(p.servers[0].Checks()[0], checks.Result{Outcome: checks.Pass, Took: took}, time.Now())
+					p.reportScheduled(0, checks.Result{Outcome: checks.Pass, Took: took})
 					for range c.services - 1 {
 						p.Checked(p.servers[0], time.Now())
 					}
 				}
-				p.signal(Doubt, time.Second)
-				p.expect("a: the check got no response within " + c.want)
+				p.signalFirst(Doubt, time.Second)
+				p.expectVerdicts(lateA + c.want)
 			})
 		})
 	}
@@ -338,7 +225,7 @@ func TestSignalsHaveABudget(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{passes, passes}, nil, func(p *pool) {
 				for range c.signals {
-					p.signal(c.sign, c.pause)
+					p.signalFirst(c.sign, c.pause)
 				}
 				p.expectRuns(c.want)
 			})
@@ -359,12 +246,12 @@ func TestAfterOverloadOnlyRefusalsCount(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
-				p.signal(Doubt, c.after)
+				p.signalFirst(Doubt, c.after)
 				p.Sweep(time.Now())
-				p.apps[0].response.Store(&refuses)
-				p.apps[1].response.Store(&passes)
-				p.signal(c.sign, time.Second)
-				p.expect(c.want)
+				p.respond(0, refuses)
+				p.respond(1, passes)
+				p.signalFirst(c.sign, time.Second)
+				p.expectVerdicts(c.want)
 			})
 		})
 	}
@@ -372,14 +259,10 @@ func TestAfterOverloadOnlyRefusalsCount(t *testing.T) {
 
 func TestOverloadIsHintedAt(t *testing.T) {
 	inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
-		p.signal(Doubt, 3*time.Second)
-		if hint := p.Hint(p.servers, time.Now()); !strings.Contains(hint, "only refused connections") {
-			t.Errorf("the hint is %q", hint)
-		}
-		p.run(strainTime)
-		if hint := p.Hint(p.servers, time.Now()); hint != "" {
-			t.Errorf("afterwards, the hint is %q", hint)
-		}
+		p.signalFirst(Doubt, 3*time.Second)
+		p.expectHint("only refused connections")
+		p.run(overloadTime)
+		p.expectHint("")
 	})
 }
 
@@ -388,57 +271,54 @@ func TestAMomentInWhichAllRunsAreLateHidesNoFrozenServer(t *testing.T) {
 	late := passesAfter(patience + 50*time.Millisecond)
 	t.Run("before the fault", func(t *testing.T) {
 		inPool(t, []response{passesAfter(3 * patience), late}, nil, func(p *pool) {
-			p.signal(Doubt, time.Second)
-			if p.changes > 0 {
-				t.Error("a healthy server was suspect")
-			}
-			p.apps[0].response.Store(&hangs)
-			p.apps[1].response.Store(&passes)
-			p.signal(Doubt, 3*time.Second)
-			p.expect("a: the check failed: timeout")
+			p.signalFirst(Doubt, time.Second)
+			p.expectChanges(0)
+			p.respond(0, hangs)
+			p.respond(1, passes)
+			p.signalFirst(Doubt, 3*time.Second)
+			p.expectVerdicts("a: the check failed: timeout")
 		})
 	})
-	t.Run("during the case", func(t *testing.T) {
+	t.Run("during the inquiry", func(t *testing.T) {
 		inPool(t, []response{hangs, late}, nil, func(p *pool) {
-			p.signal(Doubt, 1300*time.Millisecond)
-			p.expect("a: the check got no response within 1s")
+			p.signalFirst(Doubt, 1300*time.Millisecond)
+			p.expectVerdicts(lateA + "1s")
 		})
 	})
 }
 
 func TestAPassJustAfterThatOfThePeerComesInTime(t *testing.T) {
-	const stall = 3 * patience / 4 // which a check of the peer has just suffered
+	// A scheduled check of the peer has just been delayed by a stall of the director.
+	const stall = 3 * patience / 4
 	inPool(t, []response{passesAfter(patience + stall/2), passes}, nil, func(p *pool) {
-		p.monitors.Report(p.servers[1].Checks()[0], checks.Result{Outcome: checks.Pass, Took: stall}, time.Now())
-		p.signal(Doubt, time.Second)
-		if p.changes > 0 {
-			t.Error("a healthy server was suspect")
-		}
+		p.reportScheduled(1, checks.Result{Outcome: checks.Pass, Took: stall})
+		p.signalFirst(Doubt, time.Second)
+		p.expectChanges(0)
 	})
 }
 
 func TestAFailedScheduledCheckCountsAfterChanceHasUsedUpTheBurst(t *testing.T) {
 	inPool(t, []response{passes, passes}, nil, func(p *pool) {
 		for range burst {
-			p.signal(Doubt, time.Second)
+			p.signalFirst(Doubt, time.Second)
 		}
-		p.apps[0].response.Store(&refuses)
-		p.monitors.Report(p.servers[0].Checks()[0], refuses.result, time.Now())
+		p.respond(0, refuses)
+		p.reportScheduled(0, refuses.result)
 		p.run(time.Second)
-		p.expect(refusedByA)
+		p.expectVerdicts(refusedByA)
 	})
 }
 
-func TestAReloadDropsOpenCases(t *testing.T) {
+func TestAReloadDropsInquiriesWithoutAVerdict(t *testing.T) {
 	inPool(t, []response{hangs, passes}, nil, func(p *pool) {
-		p.signal(Doubt, patience/2)
+		p.signalFirst(Doubt, patience/2)
 		p.Reloaded()
 		p.run(time.Second)
-		p.expect("")
+		p.expectVerdicts("")
 	})
 }
 
-// ports tests each server of a pool with its application.
+// ports is a port probe, to which each server of a pool responds as its application does.
 type ports struct{ *pool }
 
 func (p ports) Check(ctx context.Context, t checks.Target) checks.Result {
@@ -451,15 +331,13 @@ func TestAPortCountsOnlyOnceItHasPassed(t *testing.T) {
 		sign       Sign
 		hint, want string
 	}{
-		"it has passed":          {passes, Doubt, "", "a: a connection to port 1 failed: refused"},
+		"it has passed":          {passes, Doubt, "", portRefusedByA},
 		"it has never passed":    {refuses, Doubt, "cannot test the port of a (refused)", ""},
-		"but it refuses clients": {refuses, Refusal, "cannot test the port of a (refused)", "a: a connection to port 1 failed: refused"},
+		"but it refuses clients": {refuses, Refusal, "cannot test the port of a (refused)", portRefusedByA},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inPool(t, []response{c.atFirst, passes}, withoutChecks, func(p *pool) {
-				if hint := p.Hint(p.servers, time.Now()); !strings.Contains(hint, "no check that it can run for a") {
-					t.Errorf("without a probe, the hint is %q", hint)
-				}
+			inPool(t, []response{c.atFirst, passes}, withoutOnDemandChecks, func(p *pool) {
+				p.expectHint("no check that it can run for a")
 				p.service.Observe.Port = &model.Check{Probe: ports{p}, Timeout: time.Second}
 				for range 2 {
 					p.Prepare(p.servers, time.Now())
@@ -467,50 +345,56 @@ func TestAPortCountsOnlyOnceItHasPassed(t *testing.T) {
 					p.run(time.Second)
 				}
 				p.expectRuns(1)
-				if hint := p.Hint(p.servers, time.Now()); !strings.Contains(hint, c.hint) || c.hint == "" && hint != "" {
-					t.Errorf("the hint is %q, want %q", hint, c.hint)
-				}
-				p.apps[0].response.Store(&refuses)
-				p.signal(c.sign, time.Second)
-				p.expect(c.want)
+				p.expectHint(c.hint)
+				p.respond(0, refuses)
+				p.signalFirst(c.sign, time.Second)
+				p.expectVerdicts(c.want)
 			})
 		})
 	}
 }
 
 func TestOurOwnProbeIsNoRefusedClient(t *testing.T) {
-	inPool(t, []response{refuses, passes}, withoutChecks, func(p *pool) {
+	inPool(t, []response{refuses, passes}, withoutOnDemandChecks, func(p *pool) {
 		p.service.Observe.Port = &model.Check{Probe: ports{p}, Timeout: time.Second}
 		p.Prepare(p.servers, time.Now())
 		p.run(10 * time.Millisecond)
-		p.signal(Refusal, 10*time.Millisecond)
-		p.expect("")
-		p.signal(Refusal, 10*time.Millisecond)
-		p.expect("a: a connection to port 1 failed: refused")
+		p.signalFirst(Refusal, 10*time.Millisecond)
+		p.expectVerdicts("")
+		p.signalFirst(Refusal, 10*time.Millisecond)
+		p.expectVerdicts(portRefusedByA)
 	})
 }
 
 func TestTimeoutsOfScheduledChecksProlongOverload(t *testing.T) {
 	inPool(t, []response{hangs, hangs}, nil, func(p *pool) {
-		p.signal(Doubt, strainTime/2)
-		p.monitors.Report(p.servers[0].Checks()[0], checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}, time.Now())
-		p.run(strainTime - time.Second)
-		p.signal(Doubt, time.Second)
+		p.signalFirst(Doubt, overloadTime/2)
+		p.reportScheduled(0, checks.Result{Outcome: checks.Fail, Cause: checks.Timeout})
+		p.run(overloadTime - time.Second)
+		p.signalFirst(Doubt, time.Second)
 		p.expectRuns(1)
 	})
 }
 
 func TestWhichProbesAServerHas(t *testing.T) {
 	ofOtherPort := func(s *model.Server) { s.Checks[0].Probe = checks.TCP{Route: checks.Route{Port: 8080}} }
+	viaService := func(s *model.Server) {
+		ofOtherPort(s)
+		s.Checks[0].ViaService = true
+	}
+	withoutPort := func(s *model.Server) {
+		withoutOnDemandChecks(s)
+		s.Destination.Addr = netip.MustParseAddrPort("[::1]:0")
+	}
 	for name, c := range map[string]struct {
 		change func(*model.Server)
 		want   string
 	}{
 		"a check of its port":     {func(*model.Server) {}, "check"},
 		"a check of another port": {ofOtherPort, "check port"},
-		"through the service":     {func(s *model.Server) { ofOtherPort(s); s.Checks[0].ViaService = true }, "check"},
-		"no check on demand":      {withoutChecks, "port"},
-		"a server without a port": {func(s *model.Server) { withoutChecks(s); s.Destination.Addr = netip.MustParseAddrPort("[::1]:0") }, ""},
+		"through the service":     {viaService, "check"},
+		"no check on demand":      {withoutOnDemandChecks, "port"},
+		"a server without a port": {withoutPort, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{passes}, nil, func(p *pool) {
@@ -518,7 +402,11 @@ func TestWhichProbesAServerHas(t *testing.T) {
 				p.service.Observe.Port = &model.Check{}
 				var got []string
 				for _, probe := range p.probesOf(p.servers[0], time.Now()) {
-					got = append(got, map[bool]string{true: "port", false: "check"}[probe.monitor == nil])
+					kind := "check"
+					if probe.isPortProbe() {
+						kind = "port"
+					}
+					got = append(got, kind)
 				}
 				if strings.Join(got, " ") != c.want {
 					t.Errorf("got %q, want %q", got, c.want)

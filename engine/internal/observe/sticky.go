@@ -2,7 +2,7 @@ package observe
 
 import "luavs/ipvs"
 
-// The schedulers that send a client to the same server each time.
+// These IPVS schedulers send a client to the same server each time, as long as that server is available.
 const (
 	sourceHashing = "sh"
 	maglevHashing = "mh"
@@ -10,17 +10,22 @@ const (
 	overflow      = "ovf"
 )
 
-// hashesPort is the scheduler flag sh-port or mh-port.
-const hashesPort = ipvs.SchedFlag2
+// hashPortFlag is the scheduler flag that ipvsadm calls sh-port or mh-port.
+const hashPortFlag = ipvs.SchedFlag2
 
-// hasStickyClients reports whether it matters to the clients of a service which server they reach. Another one may
+// hasStickyClients reports whether it matters to the clients of a service which server they reach. Another server may
 // lack their sessions, or be a standby.
 func hasStickyClients(s ipvs.Service) bool {
-	switch {
-	case s.Persistence > 0:
+	if s.Persistence > 0 {
 		return true
-	case s.Scheduler == sourceHashing, s.Scheduler == maglevHashing:
-		return s.SchedFlags&hashesPort == 0 // with it, each connection may go elsewhere anyway
 	}
-	return s.Scheduler == failover || s.Scheduler == overflow
+	switch s.Scheduler {
+	case sourceHashing, maglevHashing:
+		// If the client's port is hashed too, each of its connections may reach another server anyway.
+		return s.SchedFlags&hashPortFlag == 0
+	case failover, overflow:
+		return true
+	default:
+		return false
+	}
 }

@@ -1,59 +1,88 @@
 package observe
 
-import "luavs/ipvs"
+import (
+	"fmt"
+	"time"
 
-// A Subscription has the signals for one policy. The watcher never waits for its reader.
+	"luavs/ipvs"
+)
+
+// maxGap is the longest time between two readings of a service with traffic that still counts as keeping up.
+const maxGap = 500 * time.Millisecond
+
+// A Subscription collects the signals of a [Watcher] for one policy. Equal signals are merged until the policy takes
+// them, so the watcher never waits for a policy.
 type Subscription struct {
 	watcher *Watcher
 	ready   chan struct{}
 	keys    []ipvs.ServiceKey
-	signals map[Signal]bool // guarded by the watcher's lock
+
+	// signals is guarded by the watcher's mutex.
+	signals map[Signal]bool
 }
 
-// Subscribe returns a subscription without services.
+// Subscribe returns a subscription that has no services yet.
 func (w *Watcher) Subscribe() *Subscription {
 	return &Subscription{watcher: w, ready: make(chan struct{}, 1), signals: map[Signal]bool{}}
 }
 
-// Watch replaces the services of the subscription.
+// Watch replaces the services whose signals the subscription receives.
 func (s *Subscription) Watch(keys []ipvs.ServiceKey) {
-	if len(keys)+len(s.keys) == 0 {
+	if len(keys) == 0 && len(s.keys) == 0 {
 		return
 	}
 	w := s.watcher
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	for _, key := range s.keys {
-		if w.subscribed[key] == s { // it may have moved to another policy
-			delete(w.subscribed, key)
+		// A service that has moved to another policy belongs to that policy's subscription now.
+		if w.subscribers[key] == s {
+			delete(w.subscribers, key)
 		}
 	}
 	s.keys = keys
 	for _, key := range keys {
-		w.subscribed[key] = s
+		w.subscribers[key] = s
 	}
-	poke(w.changed)
+	wake(w.subscriptionsChanged)
 }
 
-// Ready returns a channel that receives when there are signals to take.
+// Ready returns a channel that receives a value when there are signals to take.
 func (s *Subscription) Ready() <-chan struct{} { return s.ready }
 
-// Take returns the signals since the last call.
+// Take returns the signals that have arrived since the last call.
 func (s *Subscription) Take() map[Signal]bool {
 	s.watcher.mu.Lock()
 	defer s.watcher.mu.Unlock()
-	all := s.signals
+	signals := s.signals
 	s.signals = map[Signal]bool{}
-	return all
+	return signals
 }
 
-// Lateness is [Watcher.Lateness], if the subscription has services.
+// Lateness tells the operator that the watcher cannot keep up with the traffic. It is empty if the watcher does keep
+// up, or if the subscription has no services.
 func (s *Subscription) Lateness() string {
 	if len(s.keys) == 0 {
 		return ""
 	}
-	return s.watcher.Lateness()
+	gap := s.watcher.currentStatus().gap
+	if gap <= maxGap {
+		return ""
+	}
+	return fmt.Sprintf("observe counts connections only every %v", gap.Round(minReadInterval))
 }
 
-// Problem is [Watcher.Problem].
-func (s *Subscription) Problem() string { return s.watcher.Problem() }
+// Problem tells the operator which signals the watcher cannot produce, and why. It is empty if all of them work.
+func (s *Subscription) Problem() string {
+	status := s.watcher.currentStatus()
+	switch {
+	case status.readErr != nil:
+		return fmt.Sprintf("observe cannot count connections: %v", status.readErr)
+	case status.listenErr != nil:
+		return fmt.Sprintf("observe cannot see refused connections: %v; LuaVS needs CAP_NET_RAW and AF_PACKET",
+			status.listenErr)
+	default:
+		return ""
+	}
+}

@@ -1,9 +1,7 @@
 package observe
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"net/netip"
 	"sync"
@@ -13,82 +11,61 @@ import (
 	"luavs/ipvs"
 )
 
-// maxGap is the longest time between two readings of a busy service that still counts as keeping up.
-const maxGap = 500 * time.Millisecond
+// A Watcher watches the client traffic of all policies, and sends each [Signal] to the [Subscription] that has its
+// service. It does no work while no service is observed.
+type Watcher struct {
+	subscriptionsChanged chan struct{}
 
-// A Signal says that the traffic of a server looks wrong.
-type Signal struct {
-	Service ipvs.ServiceKey
-	Server  netip.AddrPort
-	Sign    Sign
+	// Only the goroutine of Run uses the sampler and the listeners.
+	sampler   sampler
+	listeners *refusalListeners
+
+	// mu guards the fields below it.
+	mu          sync.Mutex
+	subscribers map[ipvs.ServiceKey]*Subscription
+	status      watcherStatus
 }
 
-// A Sign is what casts suspicion on a server, from the weakest to the strongest.
-type Sign uint8
+// A watcherStatus says how well the watcher worked at its last reading.
+type watcherStatus struct {
+	// readErr is why the connection counts could not be read.
+	readErr error
 
-// The signs.
-const (
-	Doubt       Sign = iota // its connections have jumped, or a test for another case has failed
-	Pileup                  // they have jumped again without falling in between, which chance rarely causes
-	FailedCheck             // it has failed a scheduled check
-	Refusal                 // it has refused a connection
-)
+	// listenErr is why refused connections cannot be seen.
+	listenErr error
 
-// A Watcher watches the traffic of all policies. It does nothing while they observe no service.
-type Watcher struct {
-	changed chan struct{}
-
-	mu         sync.Mutex
-	subscribed map[ipvs.ServiceKey]*Subscription
-	unread     string        // why connections cannot be counted
-	unheard    string        // why refusals cannot be heard
-	gap        time.Duration // between the last two readings of busy services
-
-	// Only Run uses these.
-	sampler   sampler
-	listeners listeners
+	// gap is the time between the last two readings, or zero if no service has traffic.
+	gap time.Duration
 }
 
 // NewWatcher returns a watcher without subscriptions.
 func NewWatcher(kernel plan.Kernel) *Watcher {
-	return &Watcher{sampler: sampler{kernel: kernel}, changed: make(chan struct{}, 1), subscribed: map[ipvs.ServiceKey]*Subscription{}}
-}
-
-// Problem says which signals are missing, and why; empty if none is.
-func (w *Watcher) Problem() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return cmp.Or(w.unread, w.unheard)
-}
-
-// Lateness says how the watcher fails to keep up with the traffic; empty if it does keep up.
-func (w *Watcher) Lateness() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.gap <= maxGap {
-		return ""
+	return &Watcher{
+		subscriptionsChanged: make(chan struct{}, 1),
+		sampler:              sampler{kernel: kernel},
+		subscribers:          map[ipvs.ServiceKey]*Subscription{},
 	}
-	return fmt.Sprintf("observe counts connections only every %v", w.gap.Round(readEvery))
 }
 
-// Run sends signals until ctx ends.
+// Run sends signals until ctx is cancelled.
 func (w *Watcher) Run(ctx context.Context) {
-	w.listeners = newListeners()
+	w.listeners = newRefusalListeners()
 	defer w.listeners.close()
-	var due <-chan time.Time
+
+	var readingDue <-chan time.Time // It is nil while no service is observed.
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case addrs := <-w.listeners.heard:
-			w.noteRefusals(addrs)
-		case <-w.changed:
+		case servers := <-w.listeners.refusers:
+			w.signalRefusals(servers)
+		case <-w.subscriptionsChanged:
 			w.followSubscriptions()
-			if due == nil {
-				due = w.read()
+			if readingDue == nil {
+				readingDue = w.read()
 			}
-		case <-due:
-			due = w.read()
+		case <-readingDue:
+			readingDue = w.read()
 		}
 	}
 }
@@ -96,48 +73,61 @@ func (w *Watcher) Run(ctx context.Context) {
 func (w *Watcher) followSubscriptions() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.sampler.follow(maps.Keys(w.subscribed))
+	w.sampler.setServices(maps.Keys(w.subscribers))
 }
 
-// read takes a reading, and returns when the next one is due.
+// read takes a reading of the connection counts and sends its signals. It returns a channel that fires when the next
+// reading is due, or nil if no service is observed.
 func (w *Watcher) read() <-chan time.Time {
 	r := w.sampler.read()
 	for _, signal := range r.signals {
 		w.send(signal)
 	}
-	unheard := w.listeners.keep(w.sampler.needed)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.unread, w.unheard, w.gap = "", unheard, r.gap
-	if r.err != nil {
-		w.unread = "observe cannot count connections: " + r.err.Error()
-	}
+
+	listenErr := w.listeners.listenFor(w.sampler.natFamilies)
+	w.setStatus(watcherStatus{readErr: r.err, listenErr: listenErr, gap: r.gap})
+
 	if len(w.sampler.services) == 0 {
 		return nil
 	}
-	return time.After(r.pause)
+	return time.After(r.untilNext)
 }
 
-func (w *Watcher) noteRefusals(addrs map[netip.AddrPort]bool) {
-	for key, s := range w.sampler.services {
-		for _, l := range s.loads {
-			if l.Weight > 0 && addrs[l.Addr] {
-				w.send(Signal{Service: key, Server: l.Addr, Sign: Refusal})
+func (w *Watcher) setStatus(status watcherStatus) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.status = status
+}
+
+func (w *Watcher) currentStatus() watcherStatus {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.status
+}
+
+// signalRefusals sends a signal for each service in which one of the servers gets clients. A refusal does not show
+// which service the client had connected to.
+func (w *Watcher) signalRefusals(servers map[netip.AddrPort]bool) {
+	for key, service := range w.sampler.services {
+		for _, load := range service.loads {
+			if load.Weight > 0 && servers[load.Addr] {
+				w.send(Signal{Service: key, Server: load.Addr, Sign: Refusal})
 			}
 		}
 	}
 }
 
-func (w *Watcher) send(s Signal) {
+func (w *Watcher) send(signal Signal) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if to := w.subscribed[s.Service]; to != nil {
-		to.signals[s] = true
-		poke(to.ready)
+	if subscription := w.subscribers[signal.Service]; subscription != nil {
+		subscription.signals[signal] = true
+		wake(subscription.ready)
 	}
 }
 
-func poke(c chan<- struct{}) {
+// wake wakes the receiver of a channel with a buffer of one, and never blocks.
+func wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

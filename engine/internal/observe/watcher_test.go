@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"errors"
 	"maps"
 	"net/netip"
 	"testing"
@@ -14,35 +13,32 @@ import (
 func TestSignalsGoToThePolicyThatHasTheService(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kernel := ipvs.NewMemory()
-		service := ipvs.Service{ServiceKey: ipvs.MarkKey(1, ipvs.INET6), Scheduler: "rr"}
-		err := errors.Join(kernel.Apply([]ipvs.Change{
-			{Op: ipvs.AddService, Service: service},
-			{Op: ipvs.AddDestination, Service: service, Destination: ipvs.Destination{Addr: serverAt(0), Weight: 1}},
-			{Op: ipvs.AddDestination, Service: service, Destination: ipvs.Destination{Addr: serverAt(1), Weight: 1}},
-		})...)
-		if err != nil {
-			t.Fatal(err)
-		}
+		key := addService(t, kernel, 1)
 		w := NewWatcher(kernel)
 		go w.Run(t.Context())
 		former, present := w.Subscribe(), w.Subscribe()
-		former.Watch([]ipvs.ServiceKey{service.ServiceKey})
-		present.Watch([]ipvs.ServiceKey{service.ServiceKey})
+		former.Watch([]ipvs.ServiceKey{key})
+		present.Watch([]ipvs.ServiceKey{key})
 		former.Watch(nil)
 		synctest.Wait()
-		if err := kernel.SetConnections(service.ServiceKey, serverAt(1), 10, 0); err != nil {
+
+		if err := kernel.SetConnections(key, serverAt(1), 10, 0); err != nil {
 			t.Fatal(err)
 		}
 		select {
 		case <-present.Ready():
 		case <-time.After(time.Second):
 		}
-		want := map[Signal]bool{{Service: service.ServiceKey, Server: serverAt(1), Sign: Doubt}: true}
+
+		want := map[Signal]bool{{Service: key, Server: serverAt(1), Sign: Doubt}: true}
 		if got := present.Take(); !maps.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)
 		}
-		if again, other := present.Take(), former.Take(); len(again)+len(other) > 0 {
-			t.Errorf("got %v again, and the former policy %v", again, other)
+		if got := present.Take(); len(got) > 0 {
+			t.Errorf("got %v a second time, want nothing", got)
+		}
+		if got := former.Take(); len(got) > 0 {
+			t.Errorf("the former policy got %v, want nothing", got)
 		}
 	})
 }
@@ -55,8 +51,11 @@ func TestARefusalConcernsTheServicesThatGiveTheServerClients(t *testing.T) {
 	w.followSubscriptions()
 	w.sampler.services[serves].loads = []ipvs.Load{{Addr: serverAt(0), Weight: 1}, {Addr: serverAt(1), Weight: 1}}
 	w.sampler.services[drains].loads = []ipvs.Load{{Addr: serverAt(0)}}
-	w.noteRefusals(map[netip.AddrPort]bool{serverAt(0): true})
-	if got, want := s.Take(), (map[Signal]bool{{serves, serverAt(0), Refusal}: true}); !maps.Equal(got, want) {
+
+	w.signalRefusals(map[netip.AddrPort]bool{serverAt(0): true})
+
+	want := map[Signal]bool{{Service: serves, Server: serverAt(0), Sign: Refusal}: true}
+	if got := s.Take(); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
