@@ -14,12 +14,12 @@ import (
 	"luavs/luaapi/object"
 )
 
-// The kinds of messages and alerts.
+// These are the kinds of messages and alerts. Receivers match on them, so they never change.
 const (
-	problemKind  = "problem"
-	resolvedKind = "resolved"
-	noteKind     = "note"
-	testKind     = "test"
+	kindProblem  = "problem"
+	kindResolved = "resolved"
+	kindNote     = "note"
+	kindTest     = "test"
 )
 
 // A severity says how urgent an alert is. The words are those of PagerDuty and of most Prometheus rules.
@@ -31,14 +31,14 @@ const (
 	info     severity = "info"
 )
 
-// An alertName says what sort of thing an alert is about. It is the name of a problem, or the kind of a remark.
+// An alertName is the name of a problem, such as "server-down". For a note or a test it equals the kind.
 type alertName string
 
-// removed is the name of a resolved problem of which only the key was saved.
-const removed alertName = "removed"
+// nameRemoved names a resolved problem whose real name is unknown, because only its ID was saved.
+const nameRemoved alertName = "removed"
 
-// An alert is one problem or note, in fields for programs. From the first message to the one that resolves
-// it, only Kind and Summary change.
+// An alert is the machine-readable form of one problem or note. Between the first message and the one that resolves the
+// problem only Kind and Summary change, so that a receiver can match the two.
 type alert struct {
 	Kind     string    `json:"kind"`
 	Name     alertName `json:"name"`
@@ -46,8 +46,10 @@ type alert struct {
 	Severity severity  `json:"severity"`
 	Service  string    `json:"service"`
 	Server   string    `json:"server"`
-	Director string    `json:"director"` // empty if the alert is that of a whole cluster or pair
-	Summary  string    `json:"summary"`
+
+	// Director is empty if the alert belongs to a whole cluster or VRRP pair.
+	Director string `json:"director"`
+	Summary  string `json:"summary"`
 }
 
 // subject names what the alert is about, such as "web1 in shop".
@@ -55,36 +57,50 @@ func (a alert) subject() string {
 	return model.Problem{ServiceName: a.Service, Server: a.Server}.Subject()
 }
 
+// problemName returns the name of the problem that the alert is about.
+func (a alert) problemName() model.ProblemName { return model.ProblemName(a.Name) }
+
+// isUnnamed reports whether the alert is empty, which happens when the store had room only for the ID of its problem.
+func (a alert) isUnnamed() bool { return a.Key == "" }
+
+func (a alert) isCriticalProblem() bool { return a.Kind == kindProblem && a.Severity == critical }
+
+// resolvedAs returns the alert that resolves a, with a new summary.
 func (a alert) resolvedAs(summary string) alert {
-	a.Kind, a.Summary = resolvedKind, resolvedPrefix+summary
+	a.Kind = kindResolved
+	a.Summary = resolvedPrefix + summary
 	return a
 }
 
-// An origin is who raises alerts. It keeps the keys of different policies and directors apart.
+// An origin is the sender of alerts. It is part of their keys, so that the alerts of different policies and directors
+// stay apart at the receiver. The director is empty if several directors must produce the same keys.
 type origin struct{ director, policy string }
 
-func sum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
+func checksum(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
 
-// identify gives an alert the key of the problem with an ID.
+// identify returns the alert with its Key and Director filled in.
 func (o origin) identify(a alert, id problemID) alert {
-	a.Key = fmt.Sprintf("luavs-%08x-%08x", sum(o.director+" "+o.policy), id)
+	a.Key = fmt.Sprintf("luavs-%08x-%08x", checksum(o.director+" "+o.policy), id)
 	a.Director = o.director
 	return a
 }
 
-// remark returns the alert for a note or a test, which nothing resolves.
-func (o origin) remark(kind, text string) alert {
-	return o.identify(alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}, problemID(sum(kind+" "+text)))
+// oneOffAlert returns the alert for a note or a test. No later alert resolves it.
+func (o origin) oneOffAlert(kind, text string) alert {
+	a := alert{Kind: kind, Name: alertName(kind), Severity: info, Summary: text}
+	id := problemID(checksum(kind + " " + text))
+	return o.identify(a, id)
 }
 
-// ownOrigin returns the origin of what concerns this director alone.
+// ownOrigin returns the origin of the alerts that concern this director alone.
 func (n *Notifier) ownOrigin() origin {
 	o := origin{policy: filepath.Base(n.host.Name)}
 	if list := n.problemList(); list != nil {
 		o.director = list.Director
 	}
 	if o.director == "" {
-		o.director, _ = os.Hostname() // without one, the key is only less specific
+		// An error leaves the name empty, which only makes the keys less specific.
+		o.director, _ = os.Hostname()
 	}
 	return o
 }
@@ -101,9 +117,9 @@ func (n *Notifier) serversOrigin() origin {
 // pairOrigin returns the origin of the problems that a VRRP master reports. It is the same on all directors.
 func (n *Notifier) pairOrigin() origin { return origin{policy: n.ownOrigin().policy} }
 
-// A notice is a message with its alerts, and with the fields of the first, which the subject is about. Its JSON
-// form is what notify.webhook sends.
-type notice struct {
+// A notification is a message with its alerts. It repeats some fields of the first alert, which is the one that the
+// subject describes. Its JSON form is the body that notify.webhook sends.
+type notification struct {
 	Message
 	Key      string   `json:"key"`
 	Severity severity `json:"severity"`
@@ -111,41 +127,71 @@ type notice struct {
 	Server   string   `json:"server"`
 	Alerts   []alert  `json:"alerts"`
 
-	headline string // the subject without addresses, times and causes of critical problems; may be empty
+	// headline is a shorter subject for mail, without the addresses, times and causes of critical problems. It is empty
+	// unless the message is a summary.
+	headline string
 }
 
-func newNotice(m Message, alerts []alert) notice {
+// newNotification combines a message with its alerts, of which there must be at least one.
+func newNotification(message Message, alerts []alert) notification {
 	first := alerts[0]
-	return notice{Message: m, Key: first.Key, Severity: first.Severity, Service: first.Service, Server: first.Server, Alerts: alerts}
-}
-
-func (m notice) beginsCriticalProblem() bool { return m.Kind == problemKind && m.Severity == critical }
-
-// noticeOf returns a notice with one line for each alert.
-func noticeOf(alerts ...alert) notice {
-	var texts []string
-	for _, a := range alerts {
-		texts = append(texts, a.Summary)
+	return notification{
+		Message:  message,
+		Key:      first.Key,
+		Severity: first.Severity,
+		Service:  first.Service,
+		Server:   first.Server,
+		Alerts:   alerts,
 	}
-	return newNotice(Message{Kind: alerts[0].Kind, Subject: texts[0], Text: strings.Join(texts, "\n")}, alerts)
 }
 
-// table returns the notice for Lua functions.
-func (m notice) table(L *lua.LState) *lua.LTable {
-	t := textTable(L, map[string]string{
-		"kind": m.Kind, "subject": m.Subject, "text": m.Text, "host": m.Host, "policy": m.Policy,
-		"key": m.Key, "severity": string(m.Severity), "service": m.Service, "server": m.Server,
+func (m notification) beginsCriticalProblem() bool {
+	return m.Kind == kindProblem && m.Severity == critical
+}
+
+// notificationOf returns a notification whose text has one line for each alert.
+func notificationOf(alerts ...alert) notification {
+	var summaries []string
+	for _, a := range alerts {
+		summaries = append(summaries, a.Summary)
+	}
+	message := Message{Kind: alerts[0].Kind, Subject: summaries[0], Text: strings.Join(summaries, "\n")}
+	return newNotification(message, alerts)
+}
+
+// table returns the notification as a Lua table, with the same keys as its JSON form.
+func (m notification) table(L *lua.LState) *lua.LTable {
+	table := stringTable(L, map[string]string{
+		"kind":     m.Kind,
+		"subject":  m.Subject,
+		"text":     m.Text,
+		"host":     m.Host,
+		"policy":   m.Policy,
+		"key":      m.Key,
+		"severity": string(m.Severity),
+		"service":  m.Service,
+		"server":   m.Server,
 	})
-	t.RawSetString("alerts", object.List(L, m.Alerts, func(a alert) lua.LValue {
-		return textTable(L, map[string]string{
-			"kind": a.Kind, "name": string(a.Name), "key": a.Key, "severity": string(a.Severity),
-			"service": a.Service, "server": a.Server, "director": a.Director, "summary": a.Summary,
-		})
-	}))
-	return t
+	alerts := object.List(L, m.Alerts, func(a alert) lua.LValue { return a.table(L) })
+	table.RawSetString("alerts", alerts)
+	return table
 }
 
-func textTable(L *lua.LState, fields map[string]string) *lua.LTable {
+// table returns the alert as a Lua table, with the same keys as its JSON form.
+func (a alert) table(L *lua.LState) *lua.LTable {
+	return stringTable(L, map[string]string{
+		"kind":     a.Kind,
+		"name":     string(a.Name),
+		"key":      a.Key,
+		"severity": string(a.Severity),
+		"service":  a.Service,
+		"server":   a.Server,
+		"director": a.Director,
+		"summary":  a.Summary,
+	})
+}
+
+func stringTable(L *lua.LState, fields map[string]string) *lua.LTable {
 	t := L.CreateTable(0, len(fields))
 	for name, text := range fields {
 		t.RawSetString(name, lua.LString(text))

@@ -13,19 +13,22 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// readFunction reads notify.call { function(message) ... end }.
-func readFunction(f *args.Fields, n *Notifier) string {
+// readFunction reads notify.call { function(message) ... end }. It is a [receiverReader]. A function has no identity
+// that would survive a reload, so the result is always empty.
+func readFunction(f *args.Fields, n *Notifier) (identity string) {
 	readBatching(f, n)
 	items := f.List()
 	if len(items) != 1 || items[0].Type() != lua.LTFunction {
 		f.Mistake("", "want one function, as in notify.call { function(message) print(message.subject) end }")
 		return ""
 	}
+	function := items[0].(*lua.LFunction)
+
 	policy := vm.Of(f.State())
-	policy.Hold(n, items[0])
-	n.send = func(ctx context.Context, m notice) error {
+	policy.Hold(n, function)
+	n.send = func(ctx context.Context, m notification) error {
 		return policy.Do(ctx, func(L *lua.LState) error {
-			results, err := vm.Call(L, items[0].(*lua.LFunction), m.table(L))
+			results, err := vm.Call(L, function, m.table(L))
 			if err != nil {
 				return err
 			}
@@ -35,14 +38,22 @@ func readFunction(f *args.Fields, n *Notifier) string {
 	return ""
 }
 
-// failureIn returns the failure that the results of a function report. No results report none.
+// firstTwo returns the first two results of a Lua function. As in Lua, a missing result is nil.
+func firstTwo(results []lua.LValue) (first, second lua.LValue) {
+	padded := append(results, lua.LNil, lua.LNil)
+	return padded[0], padded[1]
+}
+
+// failureIn interprets the results of the function of notify.call. The delivery has failed if the function returns
+// false, nil with a reason, or an unsuccessful result of the modules exec and http. Returning nothing is a success.
 func failureIn(results []lua.LValue) error {
-	results = append(results, lua.LNil, lua.LNil)
-	first, second := results[0], results[1]
+	first, second := firstTwo(results)
+	hasReason := lua.LVIsFalse(first) && second != lua.LNil
 	switch {
-	case first == lua.LTrue: // pcall puts this before the results
+	case first == lua.LTrue:
+		// The function may have used pcall, which puts true before the real results.
 		return failureOf(second)
-	case lua.LVIsFalse(first) && second != lua.LNil:
+	case hasReason:
 		return cmp.Or(failureOf(second), errors.New(second.String()))
 	case first == lua.LFalse:
 		return errors.New("the function returned false")
@@ -50,7 +61,7 @@ func failureIn(results []lua.LValue) error {
 	return failureOf(first)
 }
 
-// failureOf returns the failure in a result of the modules exec and http.
+// failureOf returns an error if v is an unsuccessful result of the modules exec and http, and nil for any other value.
 func failureOf(v lua.LValue) error {
 	view, ok := v.(*lua.LUserData)
 	if !ok {
@@ -69,7 +80,7 @@ func execFailure(r stdlib.ExecResult) error {
 	if r.OK {
 		return nil
 	}
-	output := excerpt(cmp.Or(r.Stderr, r.Stdout), nil)
+	output := excerpt(cmp.Or(r.Stderr, r.Stdout))
 	if r.Signal != lua.LNil {
 		return fmt.Errorf("the program was killed by %v%s", r.Signal, output)
 	}
@@ -78,8 +89,12 @@ func execFailure(r stdlib.ExecResult) error {
 
 func httpFailure(r stdlib.HTTPResult) error {
 	if !r.OK {
-		retryAfter := parseRetryAfter(lua.LVAsString(r.Headers.RawGetString("retry-after")))
-		return &statusError{status: r.Status, excerpt: excerpt(r.Body, secretsOf(r.URL, nil)), retryAfter: retryAfter}
+		retryAfter := lua.LVAsString(r.Headers.RawGetString("retry-after"))
+		return &statusError{
+			status:     r.Status,
+			excerpt:    excerpt(r.Body, urlSecrets(r.URL)...),
+			retryAfter: parseRetryAfter(retryAfter),
+		}
 	}
 	if stdlib.BecameGet(r) {
 		return errors.New("a redirect turned the request into a GET without the message; use the final URL")

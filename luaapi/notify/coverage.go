@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -17,20 +16,29 @@ const allPolicies = "*"
 
 // A coverage says which problems a notifier reports.
 type coverage struct {
-	only         []string        // the field services
-	names        map[string]bool // of the covered virtual servers of its policy, and their keys
+	// services is the field of that name in the policy. If it is empty, all virtual servers of the policy are covered.
+	services []string
+
+	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
+	names map[string]bool
+
 	onlyCritical bool
 	ignored      []model.ProblemName
-	grace        time.Duration // for a server that was added or resumed
+
+	// grace is how long a server that was added or resumed may be down before it is reported.
+	grace time.Duration
 }
 
 func readCoverage(f *args.Fields) coverage {
-	c := coverage{only: f.Strings("services"), grace: f.Duration("grace", defaultGrace, 0)}
-	c.onlyCritical = severity(f.Enum("min_severity", string(warning), string(warning), string(critical))) == critical
+	c := coverage{services: f.Strings("services"), grace: f.Duration("grace", defaultGrace, 0)}
+	minSeverity := f.Enum("min_severity", string(warning), string(warning), string(critical))
+	c.onlyCritical = severity(minSeverity) == critical
+
 	known := problemNames()
 	for _, name := range f.Strings("ignore") {
 		if !slices.Contains(known, name) {
-			f.Mistake("ignore", "no problem has the name %q%s; docs/reference/problems.md lists them", name, args.Hint(name, known))
+			hint := args.Hint(name, known)
+			f.Mistake("ignore", "no problem has the name %q%s; docs/reference/problems.md lists them", name, hint)
 		}
 		c.ignored = append(c.ignored, model.ProblemName(name))
 	}
@@ -47,18 +55,21 @@ func problemNames() (all []string) {
 	return all
 }
 
-func (c *coverage) hasAllPolicies() bool { return slices.Contains(c.only, allPolicies) }
+func (c *coverage) hasAllPolicies() bool { return slices.Contains(c.services, allPolicies) }
 
-// Watch makes the notifier tell of the services of its policy, or of those that it names.
-func (n *Notifier) Watch(all []engine.Service) error {
+// Watch tells the notifier which virtual servers its policy declares. The notifier covers those that its field services
+// names, or all of them if it names none. It is an error if the field names one that is not declared.
+func (n *Notifier) Watch(declared []model.Service) error {
 	c := &n.coverage
-	unknown := slices.DeleteFunc(slices.Clone(c.only), func(name string) bool { return name == allPolicies })
 	c.names = map[string]bool{}
-	for _, s := range all {
-		is := journal.Subject{Service: s.Spec.ServiceKey.String(), Name: s.Name}.IsService
-		unknown = slices.DeleteFunc(unknown, is)
-		if len(c.only) == 0 || slices.ContainsFunc(c.only, is) {
-			c.names[s.Name], c.names[s.Spec.ServiceKey.String()] = true, true
+	unknown := slices.DeleteFunc(slices.Clone(c.services), func(name string) bool { return name == allPolicies })
+	for _, service := range declared {
+		subject := journal.Subject{Service: service.Spec.ServiceKey.String(), Name: service.Name}
+		unknown = slices.DeleteFunc(unknown, subject.IsService)
+		isCovered := len(c.services) == 0 || slices.ContainsFunc(c.services, subject.IsService)
+		if isCovered {
+			c.names[subject.Name] = true
+			c.names[subject.Service] = true
 		}
 	}
 	if len(unknown) > 0 {
@@ -67,58 +78,76 @@ func (n *Notifier) Watch(all []engine.Service) error {
 	return nil
 }
 
-// CoversNoServer reports whether the notifier would not tell of any outage.
+// CoversNoServer reports whether the notifier covers no virtual server, so that it would never report an outage.
 func (n *Notifier) CoversNoServer() bool {
 	return len(n.coverage.names) == 0 && !n.coverage.hasAllPolicies()
 }
 
-// covered returns the problems that a notifier in a policy reports. Findings of one kind become one problem, with
-// the covered virtual servers of all.
-func (c *coverage) covered(all []model.Problem, policy string) (covered []model.Problem) {
-	places := map[model.ProblemKey]int{}
+// covered returns the problems that a notifier in the given policy reports. Findings (the problems that luavs doctor
+// detects) of one kind are merged into one problem, which lists the covered virtual servers of all of them.
+func (c *coverage) covered(all []model.Problem, policy string) []model.Problem {
+	var covered []model.Problem
+	indexOf := map[model.ProblemKey]int{}
 	for _, p := range all {
 		if !c.wants(p) || !c.hasSubject(p, policy) {
 			continue
 		}
 		p.Services = slices.DeleteFunc(slices.Clone(p.Services), c.lacksService)
-		at, known := places[p.Key()]
-		if known {
-			covered[at].Services = slices.Compact(slices.Sorted(slices.Values(append(p.Services, covered[at].Services...))))
+
+		i, isDuplicate := indexOf[p.Key()]
+		if isDuplicate {
+			covered[i].Services = sortedUnion(covered[i].Services, p.Services)
 			continue
 		}
-		places[p.Key()] = len(covered)
+		indexOf[p.Key()] = len(covered)
 		covered = append(covered, p)
 	}
 	return covered
 }
 
-func (c *coverage) wants(p model.Problem) bool {
-	return !slices.Contains(c.ignored, p.Name) && (p.Severity == model.Critical || !c.onlyCritical)
+func sortedUnion(a, b []string) []string {
+	union := slices.Concat(a, b)
+	slices.Sort(union)
+	return slices.Compact(union)
 }
 
-// hasSubject reports whether a problem is about something that the notifier covers. All cover the director.
+// wants reports whether a problem passes the fields ignore and min_severity.
+func (c *coverage) wants(p model.Problem) bool {
+	isSevereEnough := p.Severity == model.Critical || !c.onlyCritical
+	return isSevereEnough && !slices.Contains(c.ignored, p.Name)
+}
+
+// hasSubject reports whether a problem is about something that a notifier in the given policy covers. Every notifier
+// covers the director itself, and its own policy as a whole.
 func (c *coverage) hasSubject(p model.Problem, policy string) bool {
-	switch {
-	case c.hasAllPolicies():
+	if c.hasAllPolicies() {
 		return true
-	case p.Policy == "":
-		return len(p.Services) == 0 || slices.ContainsFunc(p.Services, func(name string) bool { return c.names[name] })
 	}
-	return p.Policy == policy && (p.Service == "" || len(c.only) == 0 || c.names[p.Service])
+	if p.Policy == "" {
+		affectsCovered := slices.ContainsFunc(p.Services, func(name string) bool { return c.names[name] })
+		return len(p.Services) == 0 || affectsCovered
+	}
+	coversService := p.Service == "" || len(c.services) == 0 || c.names[p.Service]
+	return p.Policy == policy && coversService
 }
 
 func (c *coverage) lacksService(name string) bool { return !c.names[name] && !c.hasAllPolicies() }
 
-// problemList returns the problems of the director, or nil if they are not known yet. A program that runs the
-// engine without the daemon may have a diagnosis of its own.
+// problemList returns the problems of the director, or nil if they are not known yet. The daemon includes its findings
+// in that list. A program that embeds the engine supplies them through the host instead, so they are added here.
 func (n *Notifier) problemList() *model.ProblemList {
 	list := n.host.Handle.Problems()
 	if list == nil || n.host.Diagnosis == nil {
 		return list
 	}
-	d, extended := n.host.Diagnosis(), *list
-	extended.Director, extended.Diagnosed, extended.Complete = d.Director, d.Complete, list.Complete && d.Complete
-	extended.Open = append(outlook.FindingProblems(d.Findings), list.Open...)
-	extended.Version += uint64(sum(fmt.Sprint(d)))
+
+	diagnosis := n.host.Diagnosis()
+	extended := *list
+	extended.Director = diagnosis.Director
+	extended.Diagnosed = diagnosis.Complete
+	extended.Complete = list.Complete && diagnosis.Complete
+	extended.Open = append(outlook.FindingProblems(diagnosis.Findings), list.Open...)
+	// The version must change whenever the findings do.
+	extended.Version += uint64(checksum(fmt.Sprint(diagnosis)))
 	return &extended
 }

@@ -18,7 +18,7 @@ func TestSecretFilesAreReadForEachMessage(t *testing.T) {
 		w.Header().Set("Got", r.Header.Get("Authorization"))
 	}))
 	defer server.Close()
-	client := &http.Client{Transport: authorized{checks.Auth{BearerFile: file}, server.Client().Transport}}
+	client := &http.Client{Transport: authTransport{checks.Auth{BearerFile: file}, server.Client().Transport}}
 	r := &relay{}
 	m := mailerFor(r.listen(t))
 	m.user, m.passwordFile = "lb", file

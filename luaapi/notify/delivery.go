@@ -2,105 +2,129 @@ package notify
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 )
 
 const (
-	// A change that the receiver rejects even alone and shortened has maxAttempts, rejectionDelay apart.
+	// A change that the receiver rejects even on its own and shortened is tried maxAttempts times, at intervals of
+	// rejectionDelay.
 	maxAttempts    = 3
 	rejectionDelay = 30 * time.Second
 
-	// After so many rejected messages in a row, the receiver seems to accept none, and the delivery has failed.
+	// maxRejectionsInARow ends the splitting of messages for a receiver that seems to accept none. The next rejection
+	// counts as a failure of the receiver.
 	maxRejectionsInARow = 32
 )
 
 // A changeID identifies a change from one report to the next.
 type changeID struct{ kind, key string }
 
-func (c change) id() changeID { return changeID{c.Kind, c.Key} }
+func (c change) id() changeID { return changeID{kind: c.Kind, key: c.Key} }
 
-// rejections counts the attempts for the changes that the receiver has rejected for their content. They are not saved,
-// so a reload, which may have corrected the notifier, sends the open problems again.
+// rejections counts the attempts for the changes whose content the receiver has rejected. The counts are not saved, so
+// a reload, which may have corrected the notifier, sends the open problems again.
 type rejections struct {
 	attempts map[changeID]int
-	retryAt  time.Time // zero if no change waits for another attempt
+
+	// retryAt is the time of the next attempt. It is zero if no change waits for one.
+	retryAt time.Time
 }
 
 func (r *rejections) isDue() bool { return !r.retryAt.IsZero() && !time.Now().Before(r.retryAt) }
 
-// keepOnly forgets all but the changes that are about to be delivered.
+// keepOnly drops the counts of all changes except the given ones, which are about to be delivered. It also clears
+// retryAt, because that delivery is the retry.
 func (r *rejections) keepOnly(changes []change) {
 	kept := map[changeID]int{}
 	for _, c := range changes {
-		kept[c.id()] = r.attempts[c.id()]
+		if attempts := r.attempts[c.id()]; attempts > 0 {
+			kept[c.id()] = attempts
+		}
 	}
-	maps.DeleteFunc(kept, func(_ changeID, attempts int) bool { return attempts == 0 })
 	*r = rejections{attempts: kept}
 }
 
-// A delivery sends the changes of one report, and withholds those that have not arrived. A message that the receiver
-// rejects for its content is split at once, so that only the change at fault is left over.
+// A delivery sends the changes of one [report]. It withholds each change that does not arrive, which means that the
+// change is not recorded as reported and the next report has it again. If the receiver rejects the content of a
+// message, the delivery splits the message immediately, so that only the offending change is left over.
 type delivery struct {
 	notifier *Notifier
 	report   *report
 
-	delivered bool  // any message has arrived
-	isStopped bool  // it sends no further message
-	failure   error // of the receiver as a whole
-	rejection error // of the last change that was left over or dropped
+	// delivered is true once any message has arrived.
+	delivered bool
 
-	owesCritical   bool            // a critical problem was withheld
-	withheld       map[string]bool // the keys of alerts
+	// isStopped is true once the delivery sends no further message.
+	isStopped bool
+
+	// failure is an error that would hit any message, such as a timeout. It stops the delivery.
+	failure error
+
+	// rejection is the receiver's answer to the last change that it rejected even on its own.
+	rejection error
+
+	// owesCritical is true if a critical problem was withheld.
+	owesCritical bool
+
+	withheldKeys   map[string]bool
 	rejectedInARow int
 }
 
-// deliver sends a report, the most urgent changes first. It sends nothing while the receiver wants to be left alone.
+// deliver sends a report, the most urgent changes first. While the notifier is backing off, it withholds all of them.
 func (n *Notifier) deliver(ctx context.Context, r *report) *delivery {
-	d := &delivery{notifier: n, report: r, isStopped: n.retries.isWaiting(), withheld: map[string]bool{}}
-	changes := r.sortedChanges(n.resolved)
-	n.rejections.keepOnly(changes)
-	size := n.batch
-	if size == 0 {
-		size = max(1, len(changes))
+	d := &delivery{notifier: n, report: r, isStopped: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
+	changes := r.sortedChanges()
+	if !n.sendsResolved {
+		changes = slices.DeleteFunc(changes, func(c change) bool { return c.Kind == kindResolved })
 	}
-	for part := range slices.Chunk(changes, size) {
-		d.send(ctx, part)
+	n.rejections.keepOnly(changes)
+
+	batchSize := n.batch
+	if batchSize == 0 {
+		batchSize = max(1, len(changes))
+	}
+	for batch := range slices.Chunk(changes, batchSize) {
+		d.send(ctx, batch)
 	}
 	return d
 }
 
-// send delivers changes in one message, or in several if the receiver rejects that.
+// send delivers changes in one message. If the receiver rejects its content, send tries each half separately.
 func (d *delivery) send(ctx context.Context, changes []change) {
 	changes = d.admit(changes)
 	if len(changes) == 0 {
 		return
 	}
+
 	err := d.attempt(ctx, changes)
-	switch {
-	case err == nil:
-	case d.failure != nil:
-		d.withhold(changes...)
-	case len(changes) > 1:
-		half := len(changes) / 2
-		d.send(ctx, changes[:half])
-		d.send(ctx, changes[half:])
-	default:
-		d.sendShortened(ctx, changes[0], err)
+	if err == nil {
+		return
 	}
+	if d.failure != nil {
+		d.withhold(changes...)
+		return
+	}
+	if len(changes) == 1 {
+		d.sendShortened(ctx, changes[0], err)
+		return
+	}
+	half := len(changes) / 2
+	d.send(ctx, changes[:half])
+	d.send(ctx, changes[half:])
 }
 
-// admit returns the changes that may be sent now, and withholds the others.
+// admit returns the changes that may be sent now, and withholds the others. Between two messages it stops the delivery
+// if a critical problem has become due, so that the next report can put that problem first.
 func (d *delivery) admit(changes []change) (admitted []change) {
 	hasSent := d.delivered || d.rejectedInARow > 0
 	if hasSent && !d.isStopped {
-		d.isStopped = d.notifier.isOvertaken(d.report)
+		d.isStopped = d.notifier.isPreempted(d.report)
 	}
 	for _, c := range changes {
-		wasDropped := c.isOpen && d.notifier.rejections.attempts[c.id()] >= maxAttempts && !d.report.refresh
-		followsWithheld := d.withheld[c.Key] // the end of a problem must not arrive before its beginning
-		if d.isStopped || wasDropped || followsWithheld {
+		// The resolution of a problem must not arrive before its start, which has the same key.
+		followsWithheld := d.withheldKeys[c.Key]
+		if d.isStopped || d.wasDropped(c) || followsWithheld {
 			d.withhold(c)
 		} else {
 			admitted = append(admitted, c)
@@ -109,40 +133,63 @@ func (d *delivery) admit(changes []change) (admitted []change) {
 	return admitted
 }
 
-// attempt sends one message. Any error but a rejection of its content stops the delivery.
+// wasDropped reports whether a change is an open problem that has used up its attempts. A refresh tries it again
+// anyway.
+func (d *delivery) wasDropped(c change) bool {
+	attempts := d.notifier.rejections.attempts[c.id()]
+	return c.isOpen && attempts >= maxAttempts && !d.report.refresh
+}
+
+// attempt sends one message. Any error other than a rejection of its content stops the delivery.
 func (d *delivery) attempt(ctx context.Context, changes []change) error {
 	n := d.notifier
-	err := n.transmit(ctx, d.report, d.report.noticeOf(changes, n.batch == 0))
-	switch {
-	case err == nil:
-		d.delivered, d.rejectedInARow = true, 0
+	err := n.transmit(ctx, d.report, d.notificationFor(changes))
+	if err == nil {
+		d.delivered = true
+		d.rejectedInARow = 0
 		for _, c := range changes {
 			delete(n.rejections.attempts, c.id())
 		}
-	case isAboutContent(err) && d.rejectedInARow < maxRejectionsInARow:
-		d.rejectedInARow++
-	default:
-		d.failure, d.isStopped = err, true
+		return nil
 	}
+
+	if isContentRejection(err) && d.rejectedInARow < maxRejectionsInARow {
+		d.rejectedInARow++
+		return err
+	}
+	d.failure = err
+	d.isStopped = true
 	return err
 }
 
-// sendShortened follows up on a change that the receiver has rejected in a message of its own.
+// notificationFor returns the message for some changes. A notifier with batches lists each alert, because its receiver
+// tracks them one by one. Any other sends a summary for people to read.
+func (d *delivery) notificationFor(changes []change) notification {
+	if d.notifier.batch > 0 {
+		return notificationOf(alertsOf(changes)...)
+	}
+	return d.report.summaryNotification(changes)
+}
+
+// sendShortened retries a change that the receiver has rejected on its own, this time with a shorter text.
 func (d *delivery) sendShortened(ctx context.Context, c change, rejection error) {
 	short := c.shortened()
 	if short.Summary == c.Summary {
 		d.reject(c, rejection)
 		return
 	}
+
 	err := d.attempt(ctx, []change{short})
-	switch {
-	case err == nil:
-		d.notifier.host.Log().Warn("notification rejected; sent it shortened", "in", d.notifier.String(), "text", c.Summary, "err", rejection)
-	case d.failure != nil:
-		d.withhold(c)
-	default:
-		d.reject(c, err)
+	if err == nil {
+		log := d.notifier.host.Log()
+		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(), "text", c.Summary, "err", rejection)
+		return
 	}
+	if d.failure != nil {
+		d.withhold(c)
+		return
+	}
+	d.reject(c, err)
 }
 
 // reject schedules another attempt for a change, or drops it after the last one.
@@ -156,20 +203,24 @@ func (d *delivery) reject(c change, err error) {
 		d.withhold(c)
 		return
 	}
+
 	if attempts == maxAttempts {
-		d.notifier.host.Log().Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err)
+		log := d.notifier.host.Log()
+		log.Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err)
 	}
 	if c.isOpen {
-		d.withhold(c) // it stays unreported, and admit holds it back
+		// The problem stays unreported, so that no resolution follows. Its count keeps admit from sending it again.
+		d.withhold(c)
 	} else {
 		delete(rejections.attempts, c.id())
 	}
 }
 
+// withhold records that some changes were not delivered.
 func (d *delivery) withhold(changes ...change) {
 	for _, c := range changes {
 		c.withhold()
-		d.withheld[c.Key] = true
+		d.withheldKeys[c.Key] = true
 		d.owesCritical = d.owesCritical || c.isCriticalProblem()
 	}
 }

@@ -1,12 +1,15 @@
-// Package notify is the Lua module notify: it tells people what is wrong, and when that is over.
+// Package notify implements the Lua module notify, which reports problems and their resolution by mail, by webhook or
+// through a Lua function.
 //
-// A [Notifier] keeps no queue of events. When things have become quiet, it compares the list of problems with
-// what it has told, and sends the difference as one message. So ten thousand servers behind a dead switch are
-// one mail, a message that failed is made again from newer facts, and neither a reload nor a restart
-// repeats or loses one. Only what cannot be made again is saved until it is delivered: the policy's own lines,
-// a critical problem that may end meanwhile, and mail for a recipient that the server has deferred while it accepted others.
+// A [Notifier] keeps no queue of events. Once the list of problems has stopped changing, it compares that list with the
+// problems that it has already reported, and sends the difference as one message. Ten thousand servers behind a dead
+// switch therefore cause one mail, a failed message is rebuilt from newer facts, and neither a reload nor a restart
+// repeats or loses a message.
 //
-// Only what was delivered counts as reported, and nothing holds back a critical problem.
+// Only what cannot be rebuilt is saved until it is delivered: the notes that the policy has added, a critical problem
+// that may end in the meantime, and mail for a recipient that the server has deferred while it accepted others.
 //
-// It must not import luaapi, which runs its notifiers.
+// A problem counts as reported only when it was delivered, and nothing holds back a critical problem.
+//
+// The package must not import luaapi, which runs the notifiers.
 package notify

@@ -10,71 +10,85 @@ import (
 	"luavs/luaapi/internal/charge"
 )
 
-// A duty decides which problems a notifier on this director reports.
+// A duty decides which problems this director reports, and which it leaves to the leader of its cluster or to the
+// master of its VRRP pair.
 //
 // The directors of a cluster share the record of what was reported, so a new leader continues where the last one
 // stopped. Those of a VRRP pair do not. A new master therefore reports the open problems again, with the same keys, and
 // a director resolves whatever it has reported, even as a backup.
 type duty struct {
-	results        charge.Results
+	elections charge.Results
+
+	// sharesCommands is true if operator commands, such as drains, are replicated to the other directors.
 	sharesCommands bool
-	presumed       map[problemID]presumption
+
+	presumed map[problemID]presumption
 }
 
 // A presumption is a problem that this director has seen as a backup, and that the master has probably reported. If it
 // ends around a failover, the former master may never resolve it, so the new one does.
 type presumption struct {
 	problem model.Problem
-	ended   time.Time // zero while it is open or undecided
+
+	// ended is when this director saw the problem end. It is zero while the problem is open or undecided.
+	ended time.Time
 }
 
 // isStandby reports whether another director leads the cluster.
-func (d *duty) isStandby() bool { return d.results.Leader.Place == charge.Elsewhere }
+func (d *duty) isStandby() bool { return d.elections.Leader.Place == charge.Elsewhere }
 
-// whoReports returns which director reports a problem.
+// whoReports returns which director reports a problem. Each director reports for itself, unless the problem is of a
+// kind that all directors see alike, such as a server that is down.
 func (d *duty) whoReports(p model.Problem) charge.Answer {
-	switch {
-	case !p.Name.Kind().Shared:
-		return charge.Answer{}
-	case d.isKnownOnlyHere(p):
-		return d.results.Leader
+	if !p.Name.Kind().Shared {
+		return charge.Answer{Place: charge.Here, Basis: charge.Alone}
 	}
-	key, _ := ipvs.ParseServiceKey(p.Service) // the engine has formatted it
-	return d.results.For(key)
+	if d.isKnownOnlyHere(p) {
+		return d.elections.Leader
+	}
+	// A problem without a virtual server yields the zero key, which stands for the policy as a whole.
+	key, _ := ipvs.ParseServiceKey(p.Service)
+	return d.elections.For(key)
 }
 
 // isKnownOnlyHere reports whether the other director of a pair cannot see a problem: it concerns a server on this
 // director's loopback interface, or a drain that is not replicated.
 func (d *duty) isKnownOnlyHere(p model.Problem) bool {
-	server, _ := netip.ParseAddrPort(p.Addr) // a problem of a virtual server has none
-	return server.Addr().IsLoopback() || p.Name == model.ProblemRollStopped && !d.sharesCommands
+	// A problem without a real server yields the zero address, which is not a loopback address.
+	server, _ := netip.ParseAddrPort(p.Addr)
+	isLocalDrain := p.Name == model.ProblemRollStopped && !d.sharesCommands
+	return server.Addr().IsLoopback() || isLocalDrain
 }
 
-// reports reports whether it is up to this director to report a new problem.
-func (d *duty) reports(p model.Problem) bool { return d.whoReports(p).Place != charge.Elsewhere }
+// isResponsibleFor reports whether this director must report a new problem. It must also do so if no director is known
+// to be in charge, because a duplicate message is better than none.
+func (d *duty) isResponsibleFor(p model.Problem) bool {
+	return d.whoReports(p).Place != charge.Elsewhere
+}
 
-// bookOf returns the book of a report to which an open problem belongs, or nil if another director reports it. A problem
-// stays in the book in which it was reported, so that it is resolved with the same key.
-func (d *duty) bookOf(r *report, p model.Problem) *book {
+// ledgerFor returns the ledger of a report to which an open problem belongs, or nil if another director reports the
+// problem. A problem stays in the ledger in which it was first reported, so that it is resolved with the same key.
+func (d *duty) ledgerFor(r *report, p model.Problem) *ledger {
 	id := idOf(p.Key())
 	switch {
 	case !p.Name.Kind().Shared:
 		return r.own
-	case r.pair.hasTold(id):
+	case r.pair.wasReported(id):
 		return r.pair
-	case r.shared.hasTold(id):
+	case r.shared.wasReported(id):
 		return r.shared
-	case !d.reports(p):
+	case !d.isResponsibleFor(p):
 		return nil
-	case d.whoReports(p).Basis == charge.VRRP:
+	}
+	if d.whoReports(p).Basis == charge.VRRP {
 		return r.pair
 	}
 	return r.shared
 }
 
-// presume follows the problems that are left to the master. It forgets one that has been over for longer than the
-// master needs to say so.
-func (d *duty) presume(covered []model.Problem, list *model.ProblemList, masterNeeds time.Duration) {
+// updatePresumed tracks the problems that this director leaves to the master. It forgets a problem that has been over
+// for longer than masterDelay, by which time the master has resolved it.
+func (d *duty) updatePresumed(covered []model.Problem, list *model.ProblemList, masterDelay time.Duration) {
 	if d.presumed == nil {
 		d.presumed = map[problemID]presumption{}
 	}
@@ -82,59 +96,72 @@ func (d *duty) presume(covered []model.Problem, list *model.ProblemList, masterN
 	for _, p := range covered {
 		id := idOf(p.Key())
 		open[id] = true
-		if who := d.whoReports(p); who.Place == charge.Elsewhere && who.Basis == charge.VRRP {
+		reporter := d.whoReports(p)
+		if reporter.Place == charge.Elsewhere && reporter.Basis == charge.VRRP {
 			d.presumed[id] = presumption{problem: p}
 		}
 	}
-	for id, known := range d.presumed {
-		lasts := open[id] || list.Undecided[known.problem.Key()] || list.Starting[known.problem.Service]
+
+	for id, presumed := range d.presumed {
+		p := presumed.problem
+		mayPersist := open[id] || list.Undecided[p.Key()] || list.Starting[p.Service]
+		masterHasResolved := time.Since(presumed.ended) > masterDelay && !d.isResponsibleFor(p)
 		switch {
-		case lasts:
-			d.presumed[id] = presumption{problem: known.problem}
-		case known.ended.IsZero():
-			d.presumed[id] = presumption{problem: known.problem, ended: time.Now()}
-		case time.Since(known.ended) > masterNeeds && !d.reports(known.problem):
+		case mayPersist:
+			d.presumed[id] = presumption{problem: p}
+		case presumed.ended.IsZero():
+			d.presumed[id] = presumption{problem: p, ended: time.Now()}
+		case masterHasResolved:
 			delete(d.presumed, id)
 		}
 	}
 }
 
-// hasInherited reports whether a problem that was left to the master is now up to this director.
+// hasInherited reports whether this director has become responsible for a problem that it had left to the master.
 func (d *duty) hasInherited() bool {
 	for _, known := range d.presumed {
-		if d.reports(known.problem) {
+		if d.isResponsibleFor(known.problem) {
 			return true
 		}
 	}
 	return false
 }
 
-// inherit enters the former master's problems that have ended as reported, so that a report resolves them. The open ones
-// are news to it anyway.
+// inherit takes over the former master's problems that have ended. It enters them in the report as already reported, so
+// that the report resolves them. Open problems need no such entry, because the report treats them as new.
 func (d *duty) inherit(r *report) {
-	for id, known := range d.presumed {
-		switch {
-		case r.pair.hasTold(id), r.shared.hasTold(id):
+	for id, presumed := range d.presumed {
+		if r.pair.wasReported(id) || r.shared.wasReported(id) {
 			delete(d.presumed, id)
-		case !known.ended.IsZero() && d.reports(known.problem):
-			a := r.pair.from.identify(alertOf(known.problem), id)
-			a.Summary = r.summaryOf(known.problem)
-			r.pair.told[id] = toldProblem{alert: a}
-			delete(d.presumed, id)
+			continue
 		}
+		if presumed.ended.IsZero() || !d.isResponsibleFor(presumed.problem) {
+			continue
+		}
+		a := r.pair.origin.alertFor(presumed.problem)
+		a.Summary = r.summaryOf(presumed.problem)
+		r.pair.before[id] = reportedProblem{alert: a}
+		delete(d.presumed, id)
 	}
 }
 
-// reviewDuty finds out who is in charge now, and makes a report due if this director has taken over.
+// reviewDuty finds out which director is in charge now, and schedules a report if this one has taken over.
 func (n *Notifier) reviewDuty(ctx context.Context, list *model.ProblemList) {
 	d := &n.duty
 	wasStandby := d.isStandby()
-	d.results, d.sharesCommands = charge.Ask(ctx, n.host, n.job()), n.isShared()
+	d.elections = charge.Ask(ctx, n.host, n.ID())
+	d.sharesCommands = n.isShared()
 	if charge.IsCluster(n.host) {
-		n.toldShared = nil // another leader may have changed it
+		// Another leader may have changed the shared record, so the next report must load it again.
+		n.reportedShared = nil
 	}
-	d.presume(n.coverage.covered(list.Open, n.host.Name), list, maxGathers*n.gather+n.pause)
-	if wasStandby && !d.isStandby() || d.hasInherited() {
-		n.Observe(model.EventChange)
+
+	covered := n.coverage.covered(list.Open, n.host.Name)
+	masterDelay := maxGathers*n.gather + n.pause
+	d.updatePresumed(covered, list, masterDelay)
+
+	becameLeader := wasStandby && !d.isStandby()
+	if becameLeader || d.hasInherited() {
+		n.startGathering()
 	}
 }

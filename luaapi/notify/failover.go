@@ -8,11 +8,13 @@ import (
 )
 
 // NoteFailover adds a line to the next message if this director has taken over a VIP that the notifier covers, or has
-// become ineligible for it. One that becomes a backup says nothing, because the new master does. It does not block.
+// become ineligible for it. A director that becomes a backup sends nothing, because the new master reports the
+// failover. NoteFailover does not block.
 func (n *Notifier) NoteFailover(c vrrp.Change) {
 	isCovered := c.Policy == n.host.Name || n.coverage.hasAllPolicies()
 	hasTakenOver := c.Kind == journal.Master && !c.IsReturn
-	if isCovered && (hasTakenOver || c.Kind == journal.Unfit) {
+	isNoteworthy := hasTakenOver || c.Kind == journal.Unfit
+	if isCovered && isNoteworthy {
 		n.Add(fmt.Sprintf("%s is %s: %s", c.Of, c.Kind, c.Reason))
 	}
 }

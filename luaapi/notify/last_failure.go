@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -8,14 +9,11 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A notifier that has failed is a problem until it has delivered a message or a test, even if it has nothing left to send. The
-// reason is saved, because neither a reload nor a restart proves that it works.
+// A notifier that has failed counts as a problem until it delivers a message or a test, even if it has nothing left to
+// send. The reason is saved, because neither a reload nor a restart proves that the notifier works again.
 
-// ID identifies the notifier among those of all policies. It is the same in each process that loads the policy.
-func (n *Notifier) ID() string { return n.job() }
-
-// NoteTest records that another process has delivered a test with this notifier. The next run ends its problem, and
-// retries what is undelivered. It does not block.
+// NoteTest records that another process has delivered a test with this notifier. The next call of [Notifier.Run] clears
+// the last failure, and retries any undelivered messages. NoteTest does not block.
 func (n *Notifier) NoteTest() { n.wasTested.Store(true) }
 
 // acceptTest forgets the last failure if a test has been delivered since the last run.
@@ -24,38 +22,41 @@ func (n *Notifier) acceptTest() error {
 	if !wasTested {
 		return nil
 	}
-	n.retries.hurry()
+	n.retries.expedite()
 	return n.setLastFailure("")
 }
 
-// noteOutcome updates the last failure after a delivery.
+// noteOutcome updates the last failure after a delivery. It returns an error if that cannot be saved.
 func (n *Notifier) noteOutcome(d *delivery) error {
-	switch {
-	case errors.Is(d.failure, vm.ErrCanceled), errors.Is(d.failure, vm.ErrClosed): // the policy was replaced
-	case d.failure != nil:
-		return n.setLastFailure(d.failure.Error())
-	case d.rejection != nil:
-		return n.setLastFailure(d.rejection.Error())
-	case d.delivered:
+	policyWasReplaced := errors.Is(d.failure, vm.ErrCanceled) || errors.Is(d.failure, vm.ErrClosed)
+	if policyWasReplaced {
+		return nil
+	}
+	if err := cmp.Or(d.failure, d.rejection); err != nil {
+		return n.setLastFailure(err.Error())
+	}
+	if d.delivered {
 		return n.setLastFailure("")
 	}
 	return nil
 }
 
-// failure returns why the notifier is a problem, or nil.
+// failure returns why the notifier counts as a problem, or nil if it works.
 func (n *Notifier) failure() error {
 	last := n.loadLastFailure()
-	switch {
-	case n.retries.err != nil:
+	if n.retries.err != nil {
 		return n.retries.err
-	case last == "":
+	}
+	if last == "" {
 		return nil
-	case !n.rejections.retryAt.IsZero():
+	}
+	if !n.rejections.retryAt.IsZero() {
 		return fmt.Errorf("%s; will retry", last)
 	}
 	return fmt.Errorf("%s; this remains a problem until a message or a test is delivered", last)
 }
 
+// loadLastFailure returns the reason of the last failure, or an empty string. Only the first call reads the store.
 func (n *Notifier) loadLastFailure() string {
 	if n.lastFailure == nil {
 		n.lastFailure = new(string)
@@ -64,11 +65,16 @@ func (n *Notifier) loadLastFailure() string {
 	return *n.lastFailure
 }
 
+// setLastFailure saves the reason of the last failure. An empty reason clears it.
 func (n *Notifier) setLastFailure(reason string) error {
 	reason = checks.Printable(reason, maxSummary)
 	if reason == n.loadLastFailure() {
 		return nil
 	}
 	n.lastFailure = &reason
-	return n.save(n.ownKey("failure"), reason, reason == "")
+	if reason == "" {
+		n.deleteSaved(n.ownKey("failure"))
+		return nil
+	}
+	return n.save(n.ownKey("failure"), reason)
 }

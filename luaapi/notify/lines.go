@@ -12,99 +12,125 @@ import (
 	"luavs/engine/outlook"
 )
 
-// A line is one thing that happened, with all that it happened to.
+// A line is one statement in a message, such as "web1, web2 down: connection refused". It is kept in parts so that
+// lines with the same predicate can be merged.
 type line struct {
-	name   model.ProblemName
-	what   string
-	whom   []string // empty if what is a whole sentence
-	facts  string   // that apply to its subject alone, such as the address; they follow what
-	detail []string // further lines, such as what to do
+	name model.ProblemName
 
-	isBrief bool // long names must leave room for what, since the end of the text may be cut off
+	// subjects is empty if predicate is a whole sentence.
+	subjects  []string
+	predicate string
 
-	// If the subject is a real server, server has it with the evidence, and state is what without the evidence.
+	// facts follow the predicate and apply to this line's subject alone, as its address does.
+	facts string
+
+	// detail has further lines of text, such as advice.
+	detail []string
+
+	// isBrief is true for the subject of a mail. Its end may be cut off, so long names must leave room for the
+	// predicate.
+	isBrief bool
+
+	// If the line is about a real server, server is its problem and state is the predicate without the evidence.
+	// [mergeByMachine] uses them.
 	server *model.Problem
 	state  string
 }
 
-// plurals has the verbs with which a line can begin, for several subjects.
-var plurals = map[string]string{
-	"has": "have", "is": "are", "was": "were", "does": "do", "sends": "send", "serves": "serve", "needs": "need", "keeps": "keep",
-	"differs": "differ", "belongs": "belong", "ignores": "ignore", "gets": "get", "checks": "check", "notices": "notice",
+// pluralVerbs has the plural of each verb with which a predicate can begin.
+var pluralVerbs = map[string]string{
+	"belongs": "belong", "checks": "check", "differs": "differ", "does": "do", "gets": "get", "has": "have",
+	"ignores": "ignore", "is": "are", "keeps": "keep", "needs": "need", "notices": "notice", "sends": "send",
+	"serves": "serve", "was": "were",
 }
 
+// pluralOf returns a predicate in the form for several subjects. One that does not begin with a verb stays the same.
+func pluralOf(predicate string) string {
+	verb, rest, _ := strings.Cut(predicate, " ")
+	plural, isVerb := pluralVerbs[verb]
+	if !isVerb {
+		return predicate
+	}
+	return strings.Replace(plural+" "+rest, " its ", " their ", 1)
+}
+
+// text returns the line as a sentence, without its detail.
 func (l line) text() string {
-	if len(l.whom) == 0 {
-		return l.what
+	if len(l.subjects) == 0 {
+		return l.predicate
 	}
-	what := l.what
-	verb, rest, _ := strings.Cut(what, " ")
-	if plural, ok := plurals[verb]; ok && len(l.whom) > 1 {
-		what = strings.Replace(plural+" "+rest, " its ", " their ", 1)
+	predicate := l.predicate
+	if len(l.subjects) > 1 {
+		predicate = pluralOf(predicate)
 	}
-	names := journal.List(l.whom, len(l.whom))
+	names := journal.List(l.subjects, len(l.subjects))
 	if l.isBrief && len(names) > maxBriefNames {
-		names = journal.List(l.whom[:1], len(l.whom))
+		names = journal.List(l.subjects[:1], len(l.subjects))
 	}
-	return names + " " + what + l.facts
+	return names + " " + predicate + l.facts
 }
 
-// byMachine replaces the lines that say the same about one machine in several virtual servers by a single line.
-func byMachine(all []line) (merged []line) {
-	servers := map[string][]model.Problem{}
-	for _, l := range all {
+// mergeByMachine replaces the lines that say the same about one machine in several virtual servers by a single line.
+func mergeByMachine(lines []line) (merged []line) {
+	serversByState := map[string][]model.Problem{}
+	for _, l := range lines {
 		if l.server != nil {
-			servers[l.state] = append(servers[l.state], *l.server)
+			serversByState[l.state] = append(serversByState[l.state], *l.server)
 		}
 	}
-	machines := map[string]map[string]*outlook.Machine{} // by state and address
-	for state, problems := range servers {
-		machines[state] = outlook.FailedMachines(problems)
+	// The machines are indexed by state, and then by the address of a real server.
+	machines := map[string]map[string]*outlook.Machine{}
+	for state, servers := range serversByState {
+		machines[state] = outlook.FailedMachines(servers)
 	}
-	named := map[*outlook.Machine]bool{}
-	for _, l := range all {
-		var m *outlook.Machine
+
+	hasLine := map[*outlook.Machine]bool{}
+	for _, l := range lines {
+		var machine *outlook.Machine
 		if l.server != nil {
-			m = machines[l.state][l.server.Addr]
+			machine = machines[l.state][l.server.Addr]
 		}
-		switch {
-		case m == nil:
+		if machine == nil {
 			merged = append(merged, l)
-		case !named[m]:
-			named[m] = true
-			merged = append(merged, l.about(m))
+		} else if !hasLine[machine] {
+			hasLine[machine] = true
+			merged = append(merged, l.forMachine(machine))
 		}
 	}
 	return merged
 }
 
-// about returns a line about a real server for its whole machine.
-func (l line) about(m *outlook.Machine) line {
-	what := l.state + " in " + journal.List(m.Services, len(m.Services))
-	if m.Reason != "" {
-		what += ": " + m.Reason
+// forMachine turns a line about a real server into one about its whole machine.
+func (l line) forMachine(machine *outlook.Machine) line {
+	predicate := l.state + " in " + journal.List(machine.Services, len(machine.Services))
+	if machine.Reason != "" {
+		predicate += ": " + machine.Reason
 	}
-	return line{name: l.name, whom: []string{m.Name}, what: checks.Printable(what, maxSummary), detail: l.detail}
+	return line{
+		name:      l.name,
+		subjects:  []string{machine.Name},
+		predicate: checks.Printable(predicate, maxSummary),
+		detail:    l.detail,
+	}
 }
 
 // A group is the lines that say the same about different subjects.
 type group []line
 
-// groupsOf returns one group for each thing that happened. Beyond maxLines, each kind of problem gets one more.
-func groupsOf(all []line) (groups []group) {
-	find := func(l line) int {
-		return slices.IndexFunc(groups, func(g group) bool { return g[0].name == l.name && g[0].what == l.what })
+// groupsOf groups lines by their predicates. Once there are maxLines groups, further lines lose their individual
+// reasons and share one group for each kind of problem, so that a message stays short.
+func groupsOf(lines []line) (groups []group) {
+	indexOf := func(l line) int {
+		return slices.IndexFunc(groups, func(g group) bool { return g[0].name == l.name && g[0].predicate == l.predicate })
 	}
-	for _, l := range all {
-		keepsWords := len(l.whom) == 0 || l.name.Kind().IsFinding
-		if len(groups) >= maxLines && find(l) < 0 && !keepsWords {
-			l.what = "affected by " + string(l.name) + ", for other reasons"
-			if l.name == model.ProblemServerDown {
-				l.what = "down, for other reasons"
-			}
+	for _, l := range lines {
+		overflows := len(groups) >= maxLines && indexOf(l) < 0
+		hasReason := len(l.subjects) > 0 && !l.name.Kind().IsFinding
+		if overflows && hasReason {
+			l.predicate = overflowPredicate(l.name)
 		}
-		if at := find(l); at >= 0 {
-			groups[at] = append(groups[at], l)
+		if i := indexOf(l); i >= 0 {
+			groups[i] = append(groups[i], l)
 		} else {
 			groups = append(groups, group{l})
 		}
@@ -112,31 +138,41 @@ func groupsOf(all []line) (groups []group) {
 	return groups
 }
 
+func overflowPredicate(name model.ProblemName) string {
+	if name == model.ProblemServerDown {
+		return "down, for other reasons"
+	}
+	return "affected by " + string(name) + ", for other reasons"
+}
+
 // texts returns one sentence about all subjects, followed by one for each subject that has facts of its own.
 func (g group) texts() []string {
 	if len(g) == 1 {
 		return []string{g[0].text()}
 	}
-	together := line{what: g[0].what, isBrief: g[0].isBrief}
-	var apart []string
+	combined := line{predicate: g[0].predicate, isBrief: g[0].isBrief}
+	var individual []string
 	for _, l := range g {
-		together.whom = append(together.whom, l.whom...)
+		combined.subjects = append(combined.subjects, l.subjects...)
 		if l.facts != "" {
-			apart = append(apart, indent+l.text())
+			individual = append(individual, indent+l.text())
 		}
 	}
-	if len(apart) > maxLines {
-		apart = append(apart[:maxLines], indent+check.AndMore(len(apart)-maxLines))
+	if len(individual) > maxLines {
+		omitted := len(individual) - maxLines
+		individual = append(individual[:maxLines], indent+check.AndMore(omitted))
 	}
-	return append([]string{together.text()}, apart...)
+	return append([]string{combined.text()}, individual...)
 }
 
 const indent = "  "
 
-// paragraph returns the texts of lines by rank. What to do about a kind of problem is said once.
+// paragraph merges and sorts lines, and returns their texts. Each statement begins with prefix. The detail, such as
+// advice, is given only once for each kind of problem.
 func paragraph(prefix string, all []line) (texts []string) {
-	groups := groupsOf(byMachine(all))
+	groups := groupsOf(mergeByMachine(all))
 	slices.SortStableFunc(groups, func(a, b group) int { return cmp.Compare(rank(a[0].name), rank(b[0].name)) })
+
 	explained := map[model.ProblemName]bool{}
 	for _, g := range groups {
 		sentences := g.texts()
@@ -153,10 +189,28 @@ func paragraph(prefix string, all []line) (texts []string) {
 	return texts
 }
 
-// rank orders the kinds of problems in a message: what clients feel comes first, then its likely causes.
+// These ranks order the problems in a message: what clients notice comes first, followed by its likely causes.
+const (
+	rankIsolated = iota
+	rankOutage
+	rankFinding
+	rankServerDown
+	rankOther
+)
+
 func rank(name model.ProblemName) int {
+	switch name {
+	case model.ProblemIsolated:
+		return rankIsolated
+	case model.ProblemServerDown:
+		return rankServerDown
+	}
 	kind := name.Kind()
-	return slices.Index([]bool{
-		name == model.ProblemIsolated, kind.Severity == model.Critical && !kind.IsFinding, kind.IsFinding, name == model.ProblemServerDown, true,
-	}, true)
+	if kind.IsFinding {
+		return rankFinding
+	}
+	if kind.Severity == model.Critical {
+		return rankOutage
+	}
+	return rankOther
 }

@@ -24,22 +24,37 @@ const (
 	implicitTLS tlsMode = "implicit"
 )
 
+const (
+	defaultMailServer = "127.0.0.1:25"
+
+	// implicitTLSPort is the port on which mail servers expect TLS from the first byte (RFC 8314).
+	implicitTLSPort = "465"
+)
+
 // A mailer sends messages by SMTP.
 type mailer struct {
-	to             []string
-	from           mail.Address // its empty parts have defaults
-	server         string
-	helo           string // empty: see [greetingName]
+	server string
+	to     []string
+
+	// from is the sender. An empty name or address is replaced by a default when a mail is sent.
+	from mail.Address
+
+	// helo is the name for EHLO. If it is empty, [greetingName] chooses one.
+	helo string
+
+	secure tlsMode
+	tls    *tlsclient.Client
+
 	user, password string
-	secure         tlsMode
-	tls            *tlsclient.Client
 	passwordFile   credential.SecretFile
 }
 
+// readMail reads notify.mail {...}. It is a [receiverReader].
 func readMail(f *args.Fields, n *Notifier) (identity string) {
-	m := &mailer{server: f.String("server", "127.0.0.1:25"), helo: readHelo(f)}
+	m := &mailer{server: f.String("server", defaultMailServer), helo: readHelo(f)}
 	for _, text := range f.Strings("to") {
-		m.to = append(m.to, readAddress(f, "to", text).Address)
+		recipient := readAddress(f, "to", text)
+		m.to = append(m.to, recipient.Address)
 	}
 	if len(m.to) == 0 {
 		f.Mistake("to", `is missing: to = "ops@example.org"`)
@@ -48,24 +63,33 @@ func readMail(f *args.Fields, n *Notifier) (identity string) {
 		m.from = readAddress(f, "from", f.String("from", ""))
 	}
 	m.readSecurity(f)
-	sendTo := func(ctx context.Context, to []string, message Message) (err error) {
-		if w := n.host.World; w != nil {
-			_, err = w.Call(ctx, n.What, map[string]string{"to": strings.Join(to, ", "), "subject": message.Subject, "text": message.Text})
-		} else {
-			err = m.only(to).send(ctx, message)
-		}
+
+	sendTo := func(ctx context.Context, to []string, message Message) error {
+		err := m.withRecipients(to).sendOrSimulate(ctx, n, message)
 		if err != nil {
 			return fmt.Errorf("mail server %s: %w", m.server, err)
 		}
 		return nil
 	}
 	b := &backlog{notifier: n, recipients: m.to, sendTo: sendTo}
-	n.send, n.catchUp = b.send, b.retry
+	n.send = b.send
+	n.retryDeferred = b.retry
 	return strings.Join(m.to, ",")
 }
 
-// only returns a mailer for some of the recipients.
-func (m mailer) only(to []string) *mailer {
+// sendOrSimulate sends a mail, or passes it to the simulation if the policy runs in luavs test.
+func (m *mailer) sendOrSimulate(ctx context.Context, n *Notifier, message Message) error {
+	simulation := n.host.World
+	if simulation == nil {
+		return m.send(ctx, message)
+	}
+	fields := map[string]string{"to": strings.Join(m.to, ", "), "subject": message.Subject, "text": message.Text}
+	_, err := simulation.Call(ctx, n.What, fields)
+	return err
+}
+
+// withRecipients returns a copy of the mailer that sends to the given recipients.
+func (m mailer) withRecipients(to []string) *mailer {
 	m.to = to
 	return &m
 }
@@ -79,22 +103,33 @@ func readAddress(f *args.Fields, field, text string) mail.Address {
 	return *a
 }
 
+// readSecurity reads the fields for TLS and authentication.
 func (m *mailer) readSecurity(f *args.Fields) {
 	name, port, err := net.SplitHostPort(m.server)
 	if err != nil {
 		f.Mistake("server", `want a host and a port such as "mail.example.org:587", got %q`, m.server)
 	}
-	usual := startTLS
-	if ip, _ := netip.ParseAddr(name); port == "465" {
-		usual = implicitTLS
-	} else if ip.IsLoopback() || name == "localhost" {
-		usual = noTLS
-	}
-	m.secure = tlsMode(f.Enum("tls", string(usual), string(noTLS), string(startTLS), string(implicitTLS)))
+	fallback := defaultTLSMode(name, port)
+	m.secure = tlsMode(f.Enum("tls", string(fallback), string(noTLS), string(startTLS), string(implicitTLS)))
+
 	trust := settings.ReadTrust(f)
 	trust.ServerName = cmp.Or(trust.ServerName, name)
 	m.tls, err = tlsclient.Open(trust)
 	settings.NoteSettings(f, err)
+
 	m.user = f.String("user", "")
 	m.password, m.passwordFile = settings.ReadSecret(f, "password")
+}
+
+// defaultTLSMode requires TLS of every mail server, except for a relay on the director itself.
+func defaultTLSMode(host, port string) tlsMode {
+	if port == implicitTLSPort {
+		return implicitTLS
+	}
+	// A host name yields the zero address, which is not a loopback address.
+	ip, _ := netip.ParseAddr(host)
+	if ip.IsLoopback() || host == "localhost" {
+		return noTLS
+	}
+	return startTLS
 }

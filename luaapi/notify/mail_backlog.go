@@ -16,10 +16,13 @@ import (
 // maxBacklog limits the text that waits for one recipient, in bytes.
 const maxBacklog = 8 << 10
 
-// A refusedError says which recipients a mail server has refused. All others have the mail.
+// A refusedError says which recipients a mail server has refused. All others have received the mail.
 type refusedError struct {
-	reasons   map[string]error // by recipient
-	delivered bool             // to anybody
+	// reasons has the server's reply for each refused recipient.
+	reasons map[string]error
+
+	// delivered is true if at least one recipient has received the mail.
+	delivered bool
 }
 
 func (e *refusedError) Error() string {
@@ -39,68 +42,93 @@ func isPermanent(err error) bool {
 	return ok && reply.Code/100 == 5
 }
 
-// A backlog keeps mail for the recipients that a server has deferred while it accepted others, so that those
-// neither wait nor get a mail twice. Only the notifier's Run uses it.
+// A backlog keeps mail for the recipients that a server has deferred while it accepted others. The accepted recipients
+// therefore neither wait nor get a mail twice. Only [Notifier.Run] uses it, so it needs no lock.
 type backlog struct {
 	notifier   *Notifier
 	recipients []string
 	sendTo     func(ctx context.Context, to []string, m Message) error
 
-	waiting map[string]Message // by recipient; nil before the first retry
+	// waiting has the deferred mail of each recipient. The first call of retry creates it, and Run calls retry before
+	// it sends anything.
+	waiting map[string]Message
 	retries backoff
-	refused map[string]error // permanently, until a later mail is accepted
-	unsaved error
+
+	// refused has the recipients that the server has refused permanently, until it accepts a later mail for them.
+	refused map[string]error
+
+	// saveErr says why the waiting mail could not be saved.
+	saveErr error
 }
 
-// send delivers a message or keeps it for later, for each recipient. After an error, it has done neither for any.
-func (b *backlog) send(ctx context.Context, m notice) error {
-	m.Subject = cmp.Or(m.headline, m.Subject) // a list of mails shows little, and the text has the rest
-	if m.Kind == testKind {
+// send delivers a message to each recipient, or keeps it for those that cannot get it now. If it returns an error, it
+// has neither delivered nor kept anything, so the notifier can retry the whole message.
+func (b *backlog) send(ctx context.Context, m notification) error {
+	// A list of mails shows only the start of each subject, and the text has the details.
+	m.Subject = cmp.Or(m.headline, m.Subject)
+	if m.Kind == kindTest {
 		return b.sendTo(ctx, b.recipients, m.Message)
 	}
-	// Mail does not overtake the backlog, or "resolved" could arrive before its problem.
+
+	// New mail must not overtake the backlog, or a resolution could arrive before its problem.
 	ready := slices.DeleteFunc(slices.Clone(b.recipients), b.isWaiting)
 	var err error
 	if len(ready) > 0 {
 		err = b.sendTo(ctx, ready, m.Message)
 	}
-	refusal, isRefusal := errors.AsType[*refusedError](err)
-	if err != nil && (!isRefusal || !refusal.delivered && len(b.waiting) == 0) {
+	if err != nil && !b.isPartialFailure(err) {
 		return err
 	}
+
 	for to, earlier := range b.waiting {
-		b.waiting[to] = joined(earlier, m.Message)
+		b.waiting[to] = mergeMails(earlier, m.Message)
 	}
 	for _, to := range ready {
-		b.settle(to, m.Message, reasonFor(to, err))
+		b.recordOutcome(to, m.Message, reasonFor(to, err))
 	}
-	if len(b.waiting) > 0 && b.retries.err == nil {
-		b.retries.fail(err, lastRetry)
+	isFirstDeferral := len(b.waiting) > 0 && b.retries.err == nil
+	if isFirstDeferral {
+		b.retries.fail(err, maxRetryDelay)
 	} else if m.beginsCriticalProblem() {
-		b.retries.hurry()
+		b.retries.expedite()
 	}
 	b.save()
 	return nil
 }
 
-// retry delivers waiting mail if it is time. It returns why any recipient lacks a mail.
+// isPartialFailure reports whether the error of a mail leaves some recipient who has the mail, or who will get it from
+// the backlog.
+func (b *backlog) isPartialFailure(err error) bool {
+	refusal, ok := errors.AsType[*refusedError](err)
+	if !ok {
+		return false
+	}
+	return refusal.delivered || len(b.waiting) > 0
+}
+
+// retry delivers the waiting mail if an attempt is due. It returns an error as long as any recipient lacks a mail.
 func (b *backlog) retry(ctx context.Context) error {
 	if b.waiting == nil {
-		b.waiting, b.refused = map[string]Message{}, map[string]error{}
+		b.waiting = map[string]Message{}
+		b.refused = map[string]error{}
 	}
-	if len(b.waiting) == 0 { // the previous version may have finished a delivery since the last look
-		b.notifier.load(b.notifier.ownKey("backlog"), &b.waiting)
+	if len(b.waiting) == 0 {
+		// A delivery outlasts a reload, so the previous version of the policy may have saved mail since the last call.
+		b.notifier.load(b.storeKey(), &b.waiting)
 	}
 	if len(b.waiting) > 0 && !b.retries.isWaiting() {
 		b.sendWaiting(ctx)
 	}
-	failures := []error{b.retries.err, b.unsaved}
+
+	failures := []error{b.retries.err, b.saveErr}
 	if len(b.refused) > 0 {
-		failures = append(failures, fmt.Errorf("mail was not delivered %w; correct or remove the address", &refusedError{reasons: b.refused}))
+		refusal := &refusedError{reasons: b.refused}
+		failures = append(failures, fmt.Errorf("mail was not delivered %w; correct or remove the address", refusal))
 	}
 	return errors.Join(failures...)
 }
 
+// sendWaiting sends each recipient its waiting mail, and backs off if any mail is still left.
 func (b *backlog) sendWaiting(ctx context.Context) {
 	var failures []error
 	for _, to := range slices.Sorted(maps.Keys(b.waiting)) {
@@ -110,13 +138,13 @@ func (b *backlog) sendWaiting(ctx context.Context) {
 		attempt, cancel := sendContext(ctx)
 		err := b.sendTo(attempt, []string{to}, b.waiting[to])
 		cancel()
-		b.settle(to, b.waiting[to], reasonFor(to, err))
+		b.recordOutcome(to, b.waiting[to], reasonFor(to, err))
 		if b.isWaiting(to) {
 			failures = append(failures, err)
 		}
 	}
 	if len(failures) > 0 {
-		b.retries.fail(errors.Join(failures...), lastRetry)
+		b.retries.fail(errors.Join(failures...), maxRetryDelay)
 	} else {
 		b.retries = backoff{}
 	}
@@ -129,13 +157,15 @@ func reasonFor(to string, err error) error {
 		return refusal.reasons[to]
 	}
 	if err != nil {
-		return errors.New(err.Error()) // even a 5xx, as for a wrong password, is not about the recipient
+		// The copy hides any reply code from isPermanent. A 5xx for the whole session, as for a wrong password, does
+		// not mean that this recipient is gone.
+		return errors.New(err.Error())
 	}
 	return nil
 }
 
-// settle records the outcome of a mail for one recipient.
-func (b *backlog) settle(to string, m Message, reason error) {
+// recordOutcome records what happened to a mail for one recipient. A nil reason means that it was delivered.
+func (b *backlog) recordOutcome(to string, m Message, reason error) {
 	delete(b.waiting, to)
 	delete(b.refused, to)
 	if isPermanent(reason) {
@@ -151,12 +181,19 @@ func (b *backlog) isWaiting(to string) bool {
 	return waits
 }
 
+func (b *backlog) storeKey() string { return b.notifier.ownKey("backlog") }
+
 func (b *backlog) save() {
-	b.unsaved = b.notifier.save(b.notifier.ownKey("backlog"), b.waiting, len(b.waiting) == 0)
+	if len(b.waiting) == 0 {
+		b.notifier.deleteSaved(b.storeKey())
+		b.saveErr = nil
+		return
+	}
+	b.saveErr = b.notifier.save(b.storeKey(), b.waiting)
 }
 
-// joined returns one mail for two. The newer text comes first, so that the limit cuts the oldest.
-func joined(earlier, later Message) Message {
+// mergeMails combines two mails into one. The newer text comes first, so that the size limit cuts off the oldest.
+func mergeMails(earlier, later Message) Message {
 	later.Text = check.Shorten(later.Text+"\n\nEarlier, not delivered in time:\n"+earlier.Text, maxBacklog)
 	return later
 }

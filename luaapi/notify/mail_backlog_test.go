@@ -43,7 +43,7 @@ func TestEachRecipientGetsEachMailOnce(t *testing.T) {
 		reload := func() {
 			n = &Notifier{host: h, gather: time.Second}
 			b := &backlog{notifier: n, recipients: []string{"ops", "busy", "gone"}, sendTo: sendTo}
-			n.send, n.catchUp = b.send, b.retry
+			n.send, n.retryDeferred = b.send, b.retry
 		}
 		run := func(d time.Duration) (err error) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(n.Interval()) {

@@ -10,12 +10,13 @@ import (
 )
 
 var (
-	// heloName matches what may follow EHLO: a host name, or an address in brackets. It is costly to compile.
+	// heloName matches what may follow EHLO: a host name, or an address in brackets. The counted repetitions make it
+	// costly to compile, so that is left until the first use.
 	heloName = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^([A-Za-z0-9._-]{1,255}|\[[A-Za-z0-9.:]{1,50}\])$`)
 	})
 
-	// fullName matches a fully qualified domain name, and no address.
+	// fullName matches a fully qualified domain name, but not an IP address.
 	fullName = regexp.MustCompile(`^([A-Za-z0-9]([A-Za-z0-9-]*[A-Za-z0-9])?\.)+[A-Za-z]([A-Za-z0-9-]*[A-Za-z0-9])?$`)
 )
 

@@ -176,7 +176,7 @@ func TestMailLogsIn(t *testing.T) {
 		near, far := net.Pipe()
 		go r.serve(far)
 		m.server = "mail.example.org:25"
-		_, err := m.greet(near, "lb1")
+		_, err := m.openSession(near, "lb1")
 		wantText(t, err, "unencrypted connection")
 		near.Close()
 	}

@@ -2,8 +2,6 @@ package notify
 
 import (
 	"fmt"
-	"hash/crc32"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,40 +11,89 @@ import (
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/undo"
-	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
 
-// Module returns the module notify. declare gets each notifier, with the table that has its mistakes.
-func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *args.Fields)) *lua.LTable {
-	functions, seen, named := map[string]lua.LGFunction{}, map[string]int{}, map[string]int{}
-	for name, read := range map[string]func(*args.Fields, *Notifier) (identity string){
-		"mail": readMail, "webhook": readWebhook, "slack": readSlack, "call": readFunction,
-	} {
-		functions[name] = func(L *lua.LState) int {
-			what := calledAs(L, "notify."+name)
-			f := args.Optional(L, 1, what)
-			n := &Notifier{
-				What: what, At: host.Here(L), host: h, coverage: readCoverage(f), resolved: f.Bool("resolved", true),
-				gather: f.Duration("gather", 10*time.Second, time.Second), pause: f.Duration("pause", time.Minute, 0),
-			}
-			id := fmt.Sprintf("%s %08x", n.What, crc32.ChecksumIEEE(fmt.Append(nil, read(f, n), n.coverage.only)))
-			undo.SaveEntry(vm.Of(L).Undo(), seen, id)
-			seen[id]++
-			n.id = fmt.Sprint(id, " ", seen[id])
-			plainName := n.String()
-			undo.SaveEntry(vm.Of(L).Undo(), named, plainName)
-			named[plainName]++
-			n.ordinal = named[plainName]
-			declare(L, n, f)
-			L.Push(surplus.Limit(L, what, 1, L.NewFunction(n.tell)))
-			return 1
-		}
-	}
-	return L.SetFuncs(L.CreateTable(0, len(functions)), functions)
+const (
+	defaultGather = 10 * time.Second
+	minGather     = time.Second
+	defaultPause  = time.Minute
+	minRefresh    = time.Second
+)
+
+// A receiverReader reads the fields of one kind of notifier, and sets the send function of n. It returns a string that
+// identifies the receiver across reloads, such as its URL.
+type receiverReader func(f *args.Fields, n *Notifier) (identity string)
+
+// receiverReaders has the functions of the Lua module.
+var receiverReaders = map[string]receiverReader{
+	"mail":    readMail,
+	"webhook": readWebhook,
+	"slack":   readSlack,
+	"call":    readFunction,
 }
 
-// calledAs returns the name that the policy has called: that of a notifier of the library, if one is the caller.
+// A module is the state of the Lua module notify in one policy.
+type module struct {
+	host    *host.Host
+	declare func(*lua.LState, *Notifier, *args.Fields)
+
+	// idCounts and nameCounts count the notifiers declared so far, in order to number those that would otherwise have
+	// the same ID or the same name.
+	idCounts, nameCounts map[string]int
+}
+
+// Module returns the Lua module notify. It calls declare for each notifier that the policy creates, together with the
+// fields that were read, which hold any configuration errors.
+func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *args.Fields)) *lua.LTable {
+	m := &module{host: h, declare: declare, idCounts: map[string]int{}, nameCounts: map[string]int{}}
+	functions := map[string]lua.LGFunction{}
+	for name, read := range receiverReaders {
+		functions[name] = func(L *lua.LState) int { return m.newNotifier(L, "notify."+name, read) }
+	}
+	table := L.CreateTable(0, len(functions))
+	return L.SetFuncs(table, functions)
+}
+
+// newNotifier implements a call such as notify.mail {...}. Its Lua result is a function that adds a note.
+func (m *module) newNotifier(L *lua.LState, name string, readReceiver receiverReader) int {
+	name = calledAs(L, name)
+	f := args.Optional(L, 1, name)
+	n := &Notifier{
+		What:          name,
+		At:            host.Here(L),
+		host:          m.host,
+		coverage:      readCoverage(f),
+		sendsResolved: f.Bool("resolved", true),
+		gather:        f.Duration("gather", defaultGather, minGather),
+		pause:         f.Duration("pause", defaultPause, 0),
+	}
+	receiver := readReceiver(f, n)
+
+	// The ID finds what the notifier saved before a reload. It therefore depends on the receiver and the covered
+	// virtual servers, but not on the position in the file.
+	id := fmt.Sprintf("%s %08x", name, checksum(fmt.Sprint(receiver, n.coverage.services)))
+	idOrdinal := increment(L, m.idCounts, id)
+	n.id = fmt.Sprintf("%s %d", id, idOrdinal)
+	n.ordinal = increment(L, m.nameCounts, n.String())
+	m.declare(L, n, f)
+
+	const maxArguments = 1
+	addNote := surplus.Limit(L, name, maxArguments, L.NewFunction(n.luaAddNote))
+	L.Push(addNote)
+	return 1
+}
+
+// increment raises a counter and returns its new value. The change is undone if the declaration is rolled back.
+func increment(L *lua.LState, counts map[string]int, key string) int {
+	undo.SaveEntry(vm.Of(L).Undo(), counts, key)
+	counts[key]++
+	return counts[key]
+}
+
+// calledAs returns the name under which the policy knows a notifier. The notifiers that ship as Lua, such as
+// notify.alertmanager, are built on the functions of this module, and messages should use their names. For any other
+// caller, the result is own.
 func calledAs(L *lua.LState, own string) string {
 	caller, ok := L.GetStack(1)
 	if !ok {
@@ -55,38 +102,19 @@ func calledAs(L *lua.LState, own string) string {
 	if _, err := L.GetInfo("S", caller, lua.LNil); err != nil {
 		return own
 	}
+
+	// The chunk name of a shipped Lua file is its name between LibraryPrefix and a closing bracket.
 	if kind, ok := strings.CutPrefix(caller.Source, host.LibraryPrefix+"notify."); ok {
 		return "notify." + strings.TrimSuffix(kind, "]")
 	}
 	return own
 }
 
-// readBatching reads the fields for receivers that track each alert.
+// readBatching reads the fields refresh and batch, which suit receivers that track each alert separately.
 func readBatching(f *args.Fields, n *Notifier) {
-	n.refresh = f.Duration("refresh", 0, time.Second)
+	n.refresh = f.Duration("refresh", 0, minRefresh)
 	n.batch = f.Int("batch", 0, 1, maxAlerts)
 	if n.refresh > 0 && n.batch == 0 {
 		n.batch = maxAlerts
 	}
-}
-
-// tell is the function that a notifier returns. It takes a text or an event.
-func (n *Notifier) tell(L *lua.LState) int {
-	n.host.RequireActive(L, n.What)
-	event, ok := L.Get(1).(*lua.LUserData)
-	if !ok {
-		n.addOnce(L, object.ArgText(L, 1, n.What))
-		return 0
-	}
-	line := L.GetField(event, "kind").String()
-	if slices.Contains([]string{"up", "down", "quorum_lost", "quorum_gained", "isolated", "connected", "master", "unfit", "problem", "resolved"}, line) {
-		return 0 // it tells of these anyway
-	}
-	for _, field := range []string{"service", "server", "vip"} {
-		if of := L.GetField(event, field); of != lua.LNil {
-			line += " " + L.GetField(of, "name").String()
-		}
-	}
-	n.addOnce(L, line+": "+L.GetField(event, "reason").String())
-	return 0
 }

@@ -8,34 +8,35 @@ import (
 	"luavs/engine/model"
 )
 
-// defaultGrace is how long a server that was added or resumed may take to start. It is also that of a remedy.
+// defaultGrace is how long a server that was added or resumed may take to start. Remedies have the same default.
 const defaultGrace = time.Minute
 
-// withoutNoise returns a list in which it is undecided whether a server is down while it flaps or may still be starting.
-// The notifier then neither reports nor resolves that.
+// withoutNoise returns a list in which the outage of a server is undecided while the server flaps or may still be
+// starting. The notifier neither reports nor resolves an undecided problem. The given list is not modified.
 func (c *coverage) withoutNoise(list *model.ProblemList) *model.ProblemList {
-	held := map[model.ProblemKey]bool{}
+	undecided := map[model.ProblemKey]bool{}
 	for _, p := range list.Open {
-		key := p.Key()
-		switch {
-		case p.Name == model.ProblemServerFlapping && c.wants(p):
-			key.Name = model.ProblemServerDown
-			held[key] = true
-		case p.Name == model.ProblemServerDown && c.isInGrace(list.Startups[key]):
-			held[key] = true
+		outage := p.Key()
+		outage.Name = model.ProblemServerDown
+		isReportedAsFlapping := p.Name == model.ProblemServerFlapping && c.wants(p)
+		isStarting := p.Name == model.ProblemServerDown && c.isInGrace(list.Startups[outage])
+		if isReportedAsFlapping || isStarting {
+			undecided[outage] = true
 		}
 	}
-	if len(held) == 0 {
+	if len(undecided) == 0 {
 		return list
 	}
+
 	quiet := *list
-	quiet.Open = slices.DeleteFunc(slices.Clone(list.Open), func(p model.Problem) bool { return held[p.Key()] })
-	maps.Copy(held, list.Undecided)
-	quiet.Undecided = held
+	quiet.Open = slices.DeleteFunc(slices.Clone(list.Open), func(p model.Problem) bool { return undecided[p.Key()] })
+	maps.Copy(undecided, list.Undecided)
+	quiet.Undecided = undecided
 	return &quiet
 }
 
-// isInGrace reports whether a server still gets time to start, from the notifier or from the roll that has resumed it.
+// isInGrace reports whether a server still has time to start. That time is granted by the notifier's field grace, or by
+// the rolling restart that has resumed the server.
 func (c *coverage) isInGrace(s model.Startup) bool {
 	return time.Since(s.Since) < c.grace || time.Now().Before(s.Awaited)
 }

@@ -12,9 +12,10 @@ import (
 	"luavs/engine/outlook"
 )
 
-// A Message is what people are told.
+// A Message is the human-readable part of what a notifier sends.
 type Message struct {
-	Kind    string `json:"kind"` // "problem", "resolved", "note" or "test"
+	// Kind is "problem", "resolved", "note" or "test".
+	Kind    string `json:"kind"`
 	Subject string `json:"subject"`
 	Text    string `json:"text"`
 	Host    string `json:"host"`
@@ -22,53 +23,80 @@ type Message struct {
 }
 
 const (
-	maxLines   = 20  // of each part of a message
-	maxAlerts  = 100 // of a message
-	maxSummary = 500 // bytes
-	maxShort   = 100 // bytes of a summary that the receiver has rejected at its full length
+	// maxLines limits each part of a summary: the new problems, the notes and the resolved problems.
+	maxLines = 20
 
-	maxMailSubject = 120 // bytes
+	// maxAlerts limits the alerts in one message.
+	maxAlerts = 100
+
+	// maxSummary limits the summary of an alert, in bytes. maxShortSummary applies once a receiver has rejected it.
+	maxSummary      = 500
+	maxShortSummary = 100
+
+	// maxMailSubject limits the subject of a mail, in bytes. A list of names may take maxBriefNames of them.
+	maxMailSubject = 120
 	maxBriefNames  = maxMailSubject / 2
 )
 
-// A report compares what is wrong now with what was told.
+// A report is the difference between the problems that are open now and those that the receiver knows of. It is built
+// when a message is due, and discarded after one delivery.
 type report struct {
-	own, shared, pair *book
-	refresh           bool     // it repeats the open problems
-	notes             []string // those that count as delivered
-	changes           []change
+	// own tracks the problems of this director, shared those of servers, and pair those of servers that this director
+	// reports as a VRRP master.
+	own, shared, pair *ledger
 
-	urgentAge time.Duration             // see [Notifier.urgentAge]
-	urgent    []news                    // that was not reported before
-	critical  map[model.ProblemKey]bool // the critical problems that were open when it was made
-	addresses map[string]string         // of virtual servers by name, if a finding needs them
+	changes []change
+
+	// refresh is true if the report also repeats the open problems that were reported before.
+	refresh bool
+
+	// notes starts with all notes of the report. A delivery removes those that it withholds.
+	notes []string
+
+	// urgentAge is the result of [Notifier.urgentAge].
+	urgentAge time.Duration
+
+	// urgent has the urgent problems that were not reported before.
+	urgent []urgentKey
+
+	// critical has the critical problems that were open when the report was built.
+	critical map[model.ProblemKey]bool
+
+	// addresses is the result of [Notifier.addressesFor].
+	addresses map[string]string
 }
 
-// A news is a problem that has begun, or a finding that has spread.
-type news struct {
+// An urgentKey identifies an urgent problem. It includes the [reportedProblem.Reach], so that a finding is urgent again
+// when it spreads to more virtual servers.
+type urgentKey struct {
 	id    problemID
 	reach int
 }
 
-// A change is an alert to deliver.
+// A change is one alert that a report has to deliver.
 type change struct {
 	alert
-	line     line   // for a message that sums up
-	isOpen   bool   // it is about a problem that is not over
-	withhold func() // records in the report that it was not delivered, so that the next report has it again
+
+	// line is the form of the alert for a summary, where similar lines are merged.
+	line line
+
+	// isOpen is true if the alert is about a problem that is not over.
+	isOpen bool
+
+	// withhold records in the report that the change was not delivered, so that the next report has it again.
+	withhold func()
 }
 
-func (c change) isCriticalProblem() bool { return c.Kind == problemKind && c.Severity == critical }
-
-// shortened returns a change for a receiver that has rejected it. That of a problem quotes no server any more.
+// shortened returns a shorter form of a change that the receiver has rejected. A problem is reduced to its subject and
+// name, because its evidence may quote a server's response, which may be what the receiver objects to.
 func (c change) shortened() change {
 	text := c.Summary
-	if c.Kind != noteKind {
+	if c.Kind != kindNote {
 		text = fmt.Sprintf("%s: %s (shortened)", c.subject(), c.Name)
 	}
-	c.line = line{what: checks.Printable(text, maxShort)}
+	c.line = line{predicate: checks.Printable(text, maxShortSummary)}
 	c.Summary = c.line.text()
-	if c.Kind == resolvedKind {
+	if c.Kind == kindResolved {
 		c.alert = c.resolvedAs(c.Summary)
 	}
 	return c
@@ -77,72 +105,86 @@ func (c change) shortened() change {
 func (r *report) addNotes(notes []string) {
 	r.notes = slices.Clone(notes)
 	for _, note := range notes {
-		withhold := func() { r.notes = slices.DeleteFunc(r.notes, func(other string) bool { return other == note }) }
-		r.changes = append(r.changes, change{alert: r.own.from.remark(noteKind, note), line: line{what: note}, withhold: withhold})
+		withhold := func() {
+			r.notes = slices.DeleteFunc(r.notes, func(other string) bool { return other == note })
+		}
+		a := r.own.origin.oneOffAlert(kindNote, note)
+		r.changes = append(r.changes, change{alert: a, line: line{predicate: note}, withhold: withhold})
 	}
 }
 
-// sortedChanges returns the changes to deliver, the most urgent first.
-func (r *report) sortedChanges(withResolved bool) []change {
-	changes := slices.DeleteFunc(slices.Clone(r.changes), func(c change) bool { return c.Kind == resolvedKind && !withResolved })
-	kinds, severities := []string{problemKind, noteKind, resolvedKind}, []severity{critical, warning, info}
-	slices.SortStableFunc(changes, func(a, b change) int {
+// sortedChanges returns a copy of the changes, the most urgent first.
+func (r *report) sortedChanges() []change {
+	kindOrder := []string{kindProblem, kindNote, kindResolved}
+	severityOrder := []severity{critical, warning, info}
+	return slices.SortedStableFunc(slices.Values(r.changes), func(a, b change) int {
 		return cmp.Or(
-			slices.Index(kinds, a.Kind)-slices.Index(kinds, b.Kind),
-			slices.Index(severities, a.Severity)-slices.Index(severities, b.Severity),
-			rank(model.ProblemName(a.Name))-rank(model.ProblemName(b.Name)),
+			cmp.Compare(slices.Index(kindOrder, a.Kind), slices.Index(kindOrder, b.Kind)),
+			cmp.Compare(slices.Index(severityOrder, a.Severity), slices.Index(severityOrder, b.Severity)),
+			cmp.Compare(rank(a.problemName()), rank(b.problemName())),
 		)
 	})
-	return changes
 }
 
-// noticeOf returns the message for sorted changes. Its text either sums them up, or has a line for each.
-func (r *report) noticeOf(changes []change, sumUp bool) notice {
+// alertsOf returns the alerts of the first maxAlerts changes.
+func alertsOf(changes []change) []alert {
 	var alerts []alert
 	for _, c := range changes[:min(len(changes), maxAlerts)] {
 		alerts = append(alerts, c.alert)
 	}
-	if !sumUp {
-		return noticeOf(alerts...)
-	}
-	m := newNotice(r.sumUp(changes), alerts)
-	m.headline = r.sumUp(inBrief(changes)).Subject
+	return alerts
+}
+
+// summaryNotification returns a notification whose text summarizes sorted changes.
+func (r *report) summaryNotification(changes []change) notification {
+	m := newNotification(r.summarize(changes), alertsOf(changes))
+	brief := r.summarize(withBriefLines(changes))
+	m.headline = brief.Subject
 	return m
 }
 
-// inBrief returns changes whose lines suit the subject of a mail.
-func inBrief(changes []change) []change {
+// withBriefLines returns a copy of the changes whose lines are short enough for the subject of a mail.
+func withBriefLines(changes []change) []change {
 	changes = slices.Clone(changes)
 	for i := range changes {
-		changes[i].line.facts, changes[i].line.isBrief = "", true
+		changes[i].line.facts = ""
+		changes[i].line.isBrief = true
 	}
 	return changes
 }
 
-// sumUp returns a message with one line for each cause of some sorted changes.
-func (r *report) sumUp(changes []change) Message {
+// summarize returns a message for sorted changes, in which changes with the same cause share a line.
+func (r *report) summarize(changes []change) Message {
 	var began, ended []line
 	var notes []string
 	for _, c := range changes {
 		switch c.Kind {
-		case problemKind:
+		case kindProblem:
 			began = append(began, c.line)
-		case noteKind:
+		case kindNote:
 			notes = append(notes, c.Summary)
 		default:
 			ended = append(ended, c.line)
 		}
 	}
 	endings := paragraph(resolvedPrefix, ended)
-	all := slices.Concat(paragraph("", began), notes, endings)
-	m := Message{Kind: changes[0].Kind, Subject: all[0]}
-	endsOutage := slices.ContainsFunc(changes, func(c change) bool { return c.Kind == resolvedKind && c.Severity == critical })
-	if endsOutage && m.Kind != resolvedKind { // a pager may show only the subject
+	texts := slices.Concat(paragraph("", began), notes, endings)
+
+	m := Message{Kind: changes[0].Kind, Subject: texts[0]}
+	endsOutage := slices.ContainsFunc(changes, func(c change) bool {
+		return c.Kind == kindResolved && c.Severity == critical
+	})
+	if endsOutage && m.Kind != kindResolved {
+		// A pager may show only the subject, and the end of an outage must not be missed.
 		m.Subject += "; " + endings[0]
 	}
-	if open := len(r.own.now) + len(r.shared.now) + len(r.pair.now); open > 0 {
-		all = append(all, "", fmt.Sprintf("LuaVS now has %s in total. Run luavs status for details.", outlook.Count(open, "open problem")))
+
+	open := len(r.own.after) + len(r.shared.after) + len(r.pair.after)
+	if open > 0 {
+		problems := outlook.Count(open, "open problem")
+		footer := fmt.Sprintf("LuaVS now has %s in total. Run luavs status for details.", problems)
+		texts = append(texts, "", footer)
 	}
-	m.Text = strings.Join(all, "\n")
+	m.Text = strings.Join(texts, "\n")
 	return m
 }

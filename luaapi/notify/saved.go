@@ -9,36 +9,42 @@ import (
 	"time"
 
 	"luavs/engine/model"
+	"luavs/engine/state"
 )
 
 const (
-	maxSaved       = 12_000   // problems; a value of the store holds so many
-	maxSavedAlerts = 24 << 10 // bytes; the policy needs its store too
-	idSize         = 4        // bytes
+	// maxSavedIDs is the number of problem IDs that fit into one value of the store.
+	maxSavedIDs = 12_000
+
+	// maxSavedAlerts limits the saved alerts, in bytes, because the policy needs room in its store too.
+	maxSavedAlerts = 24 << 10
+
+	// idSize is the size of a saved problemID, in bytes.
+	idSize = 4
 )
 
-// save puts a value into the policy's store, where it expires some time after its notifier has gone.
-// An empty value is deleted.
-func (n *Notifier) save(key string, value any, empty bool) error {
-	values := n.host.Store.Values(n.host.Name)
-	if empty {
-		values.Delete(key)
-		return nil
-	}
+func (n *Notifier) storedValues() *state.Values { return n.host.Store.Values(n.host.Name) }
+
+// save puts a value into the store of the policy, as JSON. The value expires after a month, so that a notifier that was
+// removed from the policy leaves nothing behind.
+func (n *Notifier) save(key string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	return values.Set(key, text, time.Now().AddDate(0, 1, 0))
+	inOneMonth := time.Now().AddDate(0, 1, 0)
+	return n.storedValues().Set(key, text, inOneMonth)
 }
 
-// load reads a saved value. Without one, it leaves the target as it is.
+func (n *Notifier) deleteSaved(key string) { n.storedValues().Delete(key) }
+
+// load reads a saved value into target. If the value is missing or is not JSON, target stays as it is.
 func (n *Notifier) load(key string, target any) {
-	text, _ := n.host.Store.Values(n.host.Name).Get(key)
-	json.Unmarshal(text, target)
+	text, _ := n.storedValues().Get(key)
+	_ = json.Unmarshal(text, target)
 }
 
-// ownKey returns the key of a value that other directors, which share the store, must not use.
+// ownKey returns the key of a value that belongs to this director alone, even if other directors share the store.
 func (n *Notifier) ownKey(name string) string {
 	if n.isShared() {
 		name += " of " + n.host.Candidate.Group.Name
@@ -46,36 +52,58 @@ func (n *Notifier) ownKey(name string) string {
 	return n.id + " " + name
 }
 
-// saveProblems saves the IDs of problems, and as many of their alerts as fit.
-func (n *Notifier) saveProblems(key string, open problems) error {
-	var packed []byte
-	alerts, size := problems{}, 0
-	ids := slices.Sorted(maps.Keys(open))
-	for _, id := range ids[:min(len(ids), maxSaved)] {
-		text, _ := json.Marshal(open[id]) // strings always can be
-		size += len(text)
-		if size <= maxSavedAlerts {
-			alerts[id] = open[id]
-		} else if open[id].Owed {
-			continue // its ID alone would say that it was delivered
-		}
-		packed = binary.BigEndian.AppendUint32(packed, uint32(id))
+// alertsKey returns the key of the alerts that belong to the problem IDs under problemsKey.
+func alertsKey(problemsKey string) string { return problemsKey + " alerts" }
+
+// saveProblems saves reported problems as two values: their packed IDs, and as many of their alerts as fit. The ID is
+// enough to keep a problem from being reported twice, and the alert is needed to name it when it is resolved.
+func (n *Notifier) saveProblems(key string, reported problemSet) error {
+	if len(reported) == 0 {
+		n.deleteSaved(key)
+		n.deleteSaved(alertsKey(key))
+		return nil
 	}
-	return errors.Join(n.save(key, packed, len(open) == 0), n.save(key+" alerts", alerts, len(open) == 0))
+
+	var packedIDs []byte
+	alerts := problemSet{}
+	alertsSize := 0
+	ids := slices.Sorted(maps.Keys(reported))
+	for _, id := range ids[:min(len(ids), maxSavedIDs)] {
+		p := reported[id]
+		// Marshal cannot fail for a struct of strings, numbers and booleans.
+		text, _ := json.Marshal(p)
+		alertsSize += len(text)
+		if alertsSize <= maxSavedAlerts {
+			alerts[id] = p
+		} else if p.Owed {
+			// The ID alone would claim that the problem was delivered.
+			continue
+		}
+		packedIDs = binary.BigEndian.AppendUint32(packedIDs, uint32(id))
+	}
+	idsErr := n.save(key, packedIDs)
+	alertsErr := n.save(alertsKey(key), alerts)
+	return errors.Join(idsErr, alertsErr)
 }
 
-func (n *Notifier) savedProblems(key string) problems {
-	var packed []byte
-	var alerts problems
-	n.load(key, &packed)
-	n.load(key+" alerts", &alerts)
-	told := problems{}
-	for ; len(packed) >= idSize; packed = packed[idSize:] {
-		id := problemID(binary.BigEndian.Uint32(packed))
-		told[id] = alerts[id]
+// savedProblems returns what saveProblems has saved. The result is never nil.
+func (n *Notifier) savedProblems(key string) problemSet {
+	var packedIDs []byte
+	var alerts problemSet
+	n.load(key, &packedIDs)
+	n.load(alertsKey(key), &alerts)
+
+	reported := problemSet{}
+	for len(packedIDs) >= idSize {
+		id := problemID(binary.BigEndian.Uint32(packedIDs))
+		reported[id] = alerts[id]
+		packedIDs = packedIDs[idSize:]
 	}
-	return told
+	return reported
 }
+
+// sharedProblemsKey returns the key of the problems of servers, which is the same on all directors of a cluster.
+func (n *Notifier) sharedProblemsKey() string { return n.id }
 
 // ownProblemsKey returns the key of the problems that a director reports for itself.
 func (n *Notifier) ownProblemsKey(director string) string { return n.id + " problems of " + director }
@@ -85,20 +113,25 @@ func (n *Notifier) pairProblemsKey(director string) string {
 	return n.id + " pair problems of " + director
 }
 
-// savedOwnProblems returns what a director has told of itself. It takes over the findings, which versions before 0.4.0
-// saved apart, each with its reach.
-func (n *Notifier) savedOwnProblems(director string) problems {
-	told := n.savedProblems(n.ownProblemsKey(director))
-	oldKey := n.id + " findings of " + director
-	var reaches map[model.ProblemName]int
-	n.load(oldKey, &reaches)
-	for name, reach := range reaches {
+// savedOwnProblems returns the problems that a director has reported for itself. Releases before 0.4.0 saved findings
+// (the problems that luavs doctor detects) under a separate key, so it migrates those.
+func (n *Notifier) savedOwnProblems(director string) problemSet {
+	key := n.ownProblemsKey(director)
+	reported := n.savedProblems(key)
+
+	legacyKey := n.id + " findings of " + director
+	var reachByFinding map[model.ProblemName]int
+	n.load(legacyKey, &reachByFinding)
+	if len(reachByFinding) == 0 {
+		return reported
+	}
+	for name, reach := range reachByFinding {
 		p := model.Problem{Name: name, Severity: model.Critical}
-		id := idOf(p.Key())
-		told[id] = toldProblem{alert: n.ownOrigin().identify(alertOf(p), id), Reach: reach}
+		reported[idOf(p.Key())] = reportedProblem{alert: n.ownOrigin().alertFor(p), Reach: reach}
 	}
-	if len(reaches) > 0 && n.saveProblems(n.ownProblemsKey(director), told) == nil {
-		n.host.Store.Values(n.host.Name).Delete(oldKey)
+	// If saving fails, the old value stays, and the next version of the policy migrates it again.
+	if err := n.saveProblems(key, reported); err == nil {
+		n.deleteSaved(legacyKey)
 	}
-	return told
+	return reported
 }

@@ -26,7 +26,7 @@ func TestAnOwedProblemAndAFailureOpenAsVersion050SavesThem(t *testing.T) {
 		}
 		var sent []string
 		n := &Notifier{id: "hook", host: h, gather: time.Second}
-		n.send = func(_ context.Context, m notice) error {
+		n.send = func(_ context.Context, m notification) error {
 			sent = append(sent, m.Subject)
 			return nil
 		}

@@ -8,67 +8,87 @@ import (
 	"sync"
 	"time"
 
-	"luavs/engine"
 	"luavs/engine/model"
 )
 
-// This file decides when a message is due. Warnings wait for a quiet period and for the pause after the last
-// message. A critical problem waits for neither.
+// This file decides when a message is due. Warnings wait until the problems have been unchanged for the gather period,
+// and until the pause after the last message is over. A critical problem waits for neither.
 
 const (
-	maxGathers    = 6 // the longest wait if it never becomes quiet, in units of gather
+	// maxGathers limits the wait, in gather periods, if the problems keep changing.
+	maxGathers = 6
+
+	// runsPerGather is how often Run is called in one gather period.
 	runsPerGather = 4
 
-	minPatience = 5 * time.Second // a receiver has this long to respond before a critical problem takes precedence
+	// minPatience is how long a receiver may take to respond before a critical problem preempts the message.
+	minPatience = 5 * time.Second
 )
 
-var errOvertaken = errors.New("the receiver had not responded when a critical problem became due")
+var errPreempted = errors.New("the receiver had not responded when a critical problem became due")
 
-// Interval returns how often Run wants to be called.
+// Interval returns how often [Notifier.Run] should be called.
 func (n *Notifier) Interval() time.Duration {
-	return min(n.gather/runsPerGather, n.longestDelay()/2, firstRetry)
+	return min(n.gather/runsPerGather, n.longestDelay()/2, firstRetryDelay)
 }
 
-// Hears reports whether an event of a kind is a reason for [Notifier.Observe] to look for news.
-func Hears(kind engine.EventKind) bool {
+// Hears reports whether [Notifier.Observe] reacts to a kind of event.
+func Hears(kind model.EventKind) bool {
 	switch kind {
-	case engine.EventDrift, engine.EventDrained, engine.EventAdded, engine.EventStop, model.EventSuspect, model.EventTrusted,
-		model.EventProblem, model.EventResolved:
+	case model.EventDrift, model.EventDrained, model.EventAdded, model.EventStop,
+		model.EventSuspect, model.EventTrusted, model.EventProblem, model.EventResolved:
 		return false
 	}
 	return true
 }
 
-// Observe notes that there may be news, and restarts the quiet period. An [engine.EventChange] only starts one.
-// It does not block. The notifier follows the list of problems by itself, so it needs no events of the engine.
-func (n *Notifier) Observe(kind engine.EventKind) {
-	if !Hears(kind) {
-		return
+// Observe tells the notifier of an event that may call for a message, and restarts the gather period. A
+// [model.EventChange] starts a period, but does not restart one that is running. Observe does not block. Calling it is
+// optional, because the notifier follows the list of problems by itself.
+func (n *Notifier) Observe(kind model.EventKind) {
+	if kind == model.EventChange {
+		n.startGathering()
+	} else if Hears(kind) {
+		n.extendGathering()
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.first.IsZero() {
-		n.first = time.Now()
-	} else if kind == engine.EventChange {
-		return
-	}
-	n.last = time.Now()
 }
 
-// observeList notes a change of the problems. Only one that the notifier covers restarts the quiet period. Any other,
-// such as a drain, can merely decide whether a problem is over.
+// startGathering starts a gather period, unless one is running.
+func (n *Notifier) startGathering() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.firstChange.IsZero() {
+		n.firstChange = time.Now()
+		n.lastChange = n.firstChange
+	}
+}
+
+// extendGathering starts a gather period, or restarts the one that is running.
+func (n *Notifier) extendGathering() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.lastChange = time.Now()
+	if n.firstChange.IsZero() {
+		n.firstChange = n.lastChange
+	}
+}
+
+// observeList schedules a report if the list of problems has changed. Only a change of the covered problems restarts
+// the gather period. Any other change, such as a drain, can at most decide whether a problem is over, so it must not
+// delay a message.
 func (n *Notifier) observeList(list *model.ProblemList) {
+	// The checksums are added up, so that the order of the problems does not matter.
 	var covered uint64
 	for _, p := range n.coverage.covered(list.Open, n.host.Name) {
-		covered += uint64(sum(fmt.Sprint(p.Key(), p.Services)))
+		covered += uint64(checksum(fmt.Sprint(p.Key(), p.Services)))
 	}
-	switch {
-	case covered != n.coveredVersion:
-		n.Observe("")
-	case list.Version != n.version:
-		n.Observe(engine.EventChange)
+	if covered != n.coveredChecksum {
+		n.extendGathering()
+	} else if list.Version != n.listVersion {
+		n.startGathering()
 	}
-	n.version, n.coveredVersion = list.Version, covered
+	n.coveredChecksum = covered
+	n.listVersion = list.Version
 }
 
 // isDue reports whether it is time for a message, even if nothing is urgent.
@@ -77,27 +97,33 @@ func (n *Notifier) isDue() bool {
 		return !n.retries.isWaiting()
 	}
 	isPaused := time.Now().Before(n.pausedUntil)
-	return n.hasGathered() && !isPaused || n.isRefreshDue() || n.rejections.isDue()
+	hasChanges := n.hasGathered() && !isPaused
+	return hasChanges || n.isRefreshDue() || n.rejections.isDue()
 }
 
 func (n *Notifier) isRefreshDue() bool { return n.refresh > 0 && !time.Now().Before(n.nextRefresh) }
 
-// hasGathered reports whether there may be news, and the quiet period is over.
+// hasGathered reports whether a gather period was started and is over.
 func (n *Notifier) hasGathered() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return !n.first.IsZero() && (time.Since(n.last) >= n.gather || time.Since(n.first) >= maxGathers*n.gather)
+	if n.firstChange.IsZero() {
+		return false
+	}
+	isQuiet := time.Since(n.lastChange) >= n.gather
+	isOverdue := time.Since(n.firstChange) >= maxGathers*n.gather
+	return isQuiet || isOverdue
 }
 
-// restartGathering is called for each report, which includes all news so far.
-func (n *Notifier) restartGathering() {
+// finishGathering ends the gather period, because a report is about to include all changes so far.
+func (n *Notifier) finishGathering() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.first = time.Time{}
+	n.firstChange = time.Time{}
 }
 
-// urgentAge returns the age from which a critical problem is urgent: by the next run, it would have waited for longer
-// than gather. A shorter one is a blip, as when a database switches over.
+// urgentAge returns the age from which a critical problem is urgent, which is when waiting for the next run would make
+// it older than the gather period. A problem that ends sooner, as when a database switches over, is not worth a page.
 func (n *Notifier) urgentAge() time.Duration { return n.gather - n.Interval() }
 
 func isUrgent(p model.Problem, urgentAge time.Duration) bool {
@@ -115,19 +141,21 @@ func (n *Notifier) urgentProblems(list *model.ProblemList) (urgent []model.Probl
 	return urgent
 }
 
-// hasUrgentNews reports whether an urgent problem has not been in any report yet.
-func (n *Notifier) hasUrgentNews(list *model.ProblemList) bool {
+// hasNewUrgentProblem reports whether an urgent problem has not been in any report yet.
+func (n *Notifier) hasNewUrgentProblem(list *model.ProblemList) bool {
 	urgent := n.urgentProblems(list)
 	if len(urgent) == 0 {
 		return false
 	}
+	// Building a report that is never sent applies the same rules of coverage and responsibility as a real one.
 	trial := n.newReport(list.Director)
 	n.addOpenProblems(trial, urgent)
-	return slices.ContainsFunc(trial.urgent, func(next news) bool { return !n.hurried[next] })
+	return slices.ContainsFunc(trial.urgent, func(next urgentKey) bool { return !n.expedited[next] })
 }
 
-// isOvertaken reports whether a problem that a report does not know of has become urgent during its delivery.
-func (n *Notifier) isOvertaken(r *report) bool {
+// isPreempted reports whether a critical problem that began after a report was built has become urgent. It is safe to
+// call from any goroutine.
+func (n *Notifier) isPreempted(r *report) bool {
 	list := n.problemList()
 	if list == nil {
 		return false
@@ -140,20 +168,23 @@ func (n *Notifier) isOvertaken(r *report) bool {
 	return false
 }
 
-// untilOvertaken returns a context that ends when a report is overtaken, but not within minPatience. A message that
-// hangs would otherwise delay an outage until its timeout, and hide one that is over by then.
-func (n *Notifier) untilOvertaken(ctx context.Context, r *report) (_ context.Context, stop func()) {
+// untilPreempted returns a context that is cancelled when the report is preempted, but not before minPatience has
+// passed. A message that hangs would otherwise delay the report of an outage until its timeout, and hide an outage that
+// is over by then. The caller must call stop.
+func (n *Notifier) untilPreempted(ctx context.Context, r *report) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		for wait := minPatience; ; wait = n.Interval() {
+		wait := minPatience
+		for {
 			select {
 			case <-ctx.Done():
 				return
 			case <-time.After(wait):
+				wait = n.Interval()
 			}
-			if n.isOvertaken(r) {
-				cancel(errOvertaken)
+			if n.isPreempted(r) {
+				cancel(errPreempted)
 			}
 		}
 	})
@@ -165,17 +196,19 @@ func (n *Notifier) untilOvertaken(ctx context.Context, r *report) (_ context.Con
 
 // reschedule decides when the next message may follow a delivery.
 func (n *Notifier) reschedule(d *delivery) {
-	n.hurried = map[news]bool{}
+	n.expedited = map[urgentKey]bool{}
 	for _, urgent := range d.report.urgent {
-		n.hurried[urgent] = true
+		n.expedited[urgent] = true
 	}
 	if d.delivered {
 		n.pausedUntil = time.Now().Add(n.pause)
 	}
+
+	hasFailed := d.failure != nil
 	switch {
-	case d.failure != nil && d.owesCritical:
-		n.retries.fail(d.failure, min(n.longestDelay(), lastCriticalRetry))
-	case d.failure != nil:
+	case hasFailed && d.owesCritical:
+		n.retries.fail(d.failure, min(n.longestDelay(), maxCriticalRetryDelay))
+	case hasFailed:
 		n.retries.fail(d.failure, n.longestDelay())
 	case !d.isStopped:
 		n.retries = backoff{}
@@ -185,11 +218,11 @@ func (n *Notifier) reschedule(d *delivery) {
 	}
 }
 
-// longestDelay returns the limit of the backoff. A receiver that has restarted gets the open problems as soon
-// as a refresh would bring them.
+// longestDelay returns the limit of the backoff. It is at most the refresh interval, so that a receiver that has
+// restarted gets the open problems as soon as a refresh would have brought them.
 func (n *Notifier) longestDelay() time.Duration {
 	if n.refresh > 0 {
-		return min(n.refresh, lastRetry)
+		return min(n.refresh, maxRetryDelay)
 	}
-	return lastRetry
+	return maxRetryDelay
 }

@@ -13,11 +13,13 @@ import (
 // maxResponseHeader limits the header of a response, in bytes.
 const maxResponseHeader = 64 << 10
 
-// readTransport reads how to connect to an HTTP server. It returns nil after a mistake.
+// readTransport reads the fields that say how to connect to an HTTP server. After a configuration error, which it
+// records in f, it returns nil.
 func readTransport(f *args.Fields) http.RoundTripper {
 	proxy := settings.ReadProxy(f)
 	client, err := tlsclient.Open(settings.ReadTrust(f))
-	if settings.NoteSettings(f, err) {
+	isInvalid := settings.NoteSettings(f, err)
+	if isInvalid {
 		return nil
 	}
 	return client.Transport(&http.Transport{
@@ -28,14 +30,15 @@ func readTransport(f *args.Fields) http.RoundTripper {
 	})
 }
 
-// authorized adds the current credentials to every request, so its client must follow no redirects.
-type authorized struct {
+// An authTransport adds credentials to every request, and reads them anew each time, because their files may have
+// changed. Its client must not follow redirects, or the credentials could reach another host.
+type authTransport struct {
 	auth checks.Auth
 	next http.RoundTripper
 }
 
 // RoundTrip implements [http.RoundTripper].
-func (a authorized) RoundTrip(r *http.Request) (*http.Response, error) {
+func (a authTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	auth, err := a.auth.Current()
 	if err != nil {
 		return nil, err

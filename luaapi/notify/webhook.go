@@ -20,112 +20,160 @@ import (
 )
 
 // A bodyMaker returns the body of the request for a message, or nil if there is nothing to post.
-type bodyMaker func(context.Context, notice) ([]byte, error)
+type bodyMaker func(context.Context, notification) ([]byte, error)
 
-func readWebhook(f *args.Fields, n *Notifier) string {
+// readWebhook reads notify.webhook {...}. It is a [receiverReader].
+func readWebhook(f *args.Fields, n *Notifier) (identity string) {
 	readBatching(f, n)
-	if function := f.Func("body"); function != nil {
-		return readPost(f, n, bodyFrom(vm.Of(f.State()), n, function))
+	function := f.Func("body")
+	if function == nil {
+		return readPost(f, n, jsonBody)
 	}
-	return readPost(f, n, func(_ context.Context, m notice) ([]byte, error) { return json.Marshal(m) })
+	policy := vm.Of(f.State())
+	policy.Hold(n, function)
+	return readPost(f, n, luaBody(policy, function))
 }
 
-// bodyFrom makes bodies with a function of the policy.
-func bodyFrom(policy *vm.VM, n *Notifier, function *lua.LFunction) bodyMaker {
-	policy.Hold(n, function)
-	return func(ctx context.Context, m notice) ([]byte, error) {
+// readSlack reads notify.slack {...}. It is a [receiverReader].
+func readSlack(f *args.Fields, n *Notifier) (identity string) { return readPost(f, n, slackBody) }
+
+func jsonBody(_ context.Context, m notification) ([]byte, error) { return json.Marshal(m) }
+
+// slackEscaper escapes Slack's control characters. A message may quote a server's response, which must not be able to
+// mention <!channel>.
+var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+func slackBody(_ context.Context, m notification) ([]byte, error) {
+	text := slackEscaper.Replace(m.Host + ": " + m.Text)
+	return json.Marshal(map[string]any{"text": text, "mrkdwn": false})
+}
+
+// luaBody returns a bodyMaker that calls a function of the policy.
+func luaBody(policy *vm.VM, function *lua.LFunction) bodyMaker {
+	return func(ctx context.Context, m notification) ([]byte, error) {
 		var body []byte
 		err := policy.Do(ctx, func(L *lua.LState) error {
 			results, err := vm.Call(L, function, m.table(L))
-			if err == nil {
-				body, err = encodeBody(L, results)
+			if err != nil {
+				return err
 			}
+			body, err = encodeBody(L, results)
 			return err
 		})
 		return body, err
 	}
 }
 
-// encodeBody returns the body in the results of a function. Only false skips a message: a forgotten return must
-// not silence all alerts.
+// encodeBody turns the results of a Lua body function into the body of a request. Only false skips a message. Nil is an
+// error, because a forgotten return statement must not silence all alerts.
 func encodeBody(L *lua.LState, results []lua.LValue) ([]byte, error) {
-	results = append(results, lua.LNil, lua.LNil)
-	body, reason := results[0], results[1]
-	switch {
-	case body.Type() == lua.LTString:
+	body, reason := firstTwo(results)
+	switch body.Type() {
+	case lua.LTString:
 		return []byte(body.String()), nil
-	case body.Type() == lua.LTTable:
+	case lua.LTTable:
 		text, err := stdlib.EncodeJSON(L, body)
 		return []byte(text), err
-	case lua.LVIsFalse(body) && reason != lua.LNil:
+	}
+	if lua.LVIsFalse(body) && reason != lua.LNil {
 		return nil, errors.New(reason.String())
-	case body == lua.LFalse:
+	}
+	if body == lua.LFalse {
 		return nil, nil
 	}
 	return nil, fmt.Errorf("want a table, a string, or false to skip the message, got %s", args.ShowType(body))
 }
 
-func readSlack(f *args.Fields, n *Notifier) string {
-	plain := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;") // a reason must not call <!channel>
-	return readPost(f, n, func(_ context.Context, m notice) ([]byte, error) {
-		return json.Marshal(map[string]any{"text": plain.Replace(m.Host + ": " + m.Text), "mrkdwn": false})
-	})
+// A webhook posts messages to a URL.
+type webhook struct {
+	// url often contains a token, so it must not appear in errors.
+	url      string
+	headers  map[string]string
+	client   *http.Client
+	makeBody bodyMaker
 }
 
-// readPost reads where messages are posted.
+// readPost reads the fields that all HTTP notifiers have, and makes n post its messages. It returns the URL.
 func readPost(f *args.Fields, n *Notifier, makeBody bodyMaker) (identity string) {
-	address, headers := f.String("url", ""), f.StringMap("headers")
-	if err := settings.CheckURL(address, "https://chat.example.org/hook", "http", "https"); err != nil {
+	w := &webhook{url: f.String("url", ""), headers: f.StringMap("headers"), makeBody: makeBody}
+	if err := settings.CheckURL(w.url, "https://chat.example.org/hook", "http", "https"); err != nil {
 		f.Mistake("url", "%v", err)
 	}
-	client := &http.Client{
-		Transport:     readTransport(f),
+
+	transport := readTransport(f)
+	if simulation := n.host.World; simulation != nil {
+		transport = simulation.HTTP
+	}
+	w.client = &http.Client{
+		Transport: authTransport{auth: settings.ReadStrictAuth(f), next: transport},
+		// A redirect could drop the body, or send the credentials to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	if n.host.World != nil {
-		client.Transport = n.host.World.HTTP
+	n.send = w.send
+	return w.url
+}
+
+func (w *webhook) send(ctx context.Context, m notification) error {
+	body, err := w.makeBody(ctx, m)
+	if err != nil {
+		return fmt.Errorf("body: %w", err)
 	}
-	client.Transport = authorized{settings.ReadStrictAuth(f), client.Transport}
-	n.send = func(ctx context.Context, m notice) error {
-		body, err := makeBody(ctx, m)
-		if err != nil {
-			return fmt.Errorf("body: %w", err)
-		}
-		if body == nil {
-			return nil
-		}
-		res, err := resty.NewWithClient(client).R().SetContext(context.WithValue(ctx, deliveryKey{}, true)).SetDoNotParseResponse(true).
-			SetHeader("User-Agent", "luavs").SetHeader("Content-Type", "application/json").SetHeaders(headers).SetBody(body).Post(address)
-		if outer, ok := errors.AsType[*url.Error](err); ok {
-			err = outer.Err // without the URL, which is often the secret
-		}
-		if err != nil {
-			return fmt.Errorf("post the message: %w", err)
-		}
-		defer res.RawBody().Close()
-		if !res.IsSuccess() {
-			return fmt.Errorf("post the message: %w", rejection(res.RawResponse, address))
-		}
+	if body == nil {
 		return nil
 	}
-	return address
+	if err := w.post(ctx, body); err != nil {
+		return fmt.Errorf("post the message: %w", err)
+	}
+	return nil
 }
 
-// rejection returns the error for a response that is not a success.
-func rejection(res *http.Response, address string) *statusError {
-	var sent http.Header
-	if res.Request != nil { // a simulated response has none
-		sent = res.Request.Header
+// post sends one request. The error for a response other than 2xx is a [statusError].
+func (w *webhook) post(ctx context.Context, body []byte) error {
+	request := resty.NewWithClient(w.client).R()
+	request.SetContext(context.WithValue(ctx, deliveryKey{}, true))
+	request.SetHeader("User-Agent", "luavs")
+	request.SetHeader("Content-Type", "application/json")
+	request.SetHeaders(w.headers)
+	request.SetBody(body)
+	// Resty would otherwise read the whole response, however large it is.
+	request.SetDoNotParseResponse(true)
+
+	response, err := request.Post(w.url)
+	if urlErr, ok := errors.AsType[*url.Error](err); ok {
+		// The outer error quotes the URL.
+		return urlErr.Err
 	}
-	body, _ := io.ReadAll(io.LimitReader(res.Body, maxErrorBody)) // a part explains more than nothing
+	if err != nil {
+		return err
+	}
+	defer response.RawBody().Close()
+	if !response.IsSuccess() {
+		return w.statusErrorOf(response.RawResponse)
+	}
+	return nil
+}
+
+// statusErrorOf returns the error for an unsuccessful response, without any secrets of the request that it quotes.
+func (w *webhook) statusErrorOf(response *http.Response) *statusError {
+	var secrets []string
+	// A simulated response has no request.
+	if response.Request != nil {
+		secrets = headerSecrets(response.Request.Header)
+	}
+	secrets = append(secrets, urlSecrets(w.url)...)
+
+	// After a read error, the part that has arrived still helps to explain the status.
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxErrorBody))
 	return &statusError{
-		status:     res.StatusCode,
-		excerpt:    excerpt(string(body), secretsOf(address, sent)),
-		retryAfter: parseRetryAfter(res.Header.Get("Retry-After")),
+		status:     response.StatusCode,
+		excerpt:    excerpt(string(body), secrets...),
+		retryAfter: parseRetryAfter(response.Header.Get("Retry-After")),
 	}
 }
 
+// deliveryKey is the context key that marks the requests of notifiers.
 type deliveryKey struct{}
 
-// IsDelivery reports whether ctx is that of a request that posts a message.
+// IsDelivery reports whether ctx belongs to a request that posts a notifier's message. The simulation of luavs test
+// accepts such a request without a mocked response, whereas other requests need one.
 func IsDelivery(ctx context.Context) bool { return ctx.Value(deliveryKey{}) != nil }

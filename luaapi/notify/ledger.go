@@ -1,0 +1,86 @@
+package notify
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"luavs/engine/model"
+)
+
+// A problemID is a checksum of a [model.ProblemKey].
+type problemID uint32
+
+// idOf returns the ID of a problem. IDs are saved and are part of the keys that receivers know, so the ID of a problem
+// must never change. The special cases keep the IDs that earlier releases gave to those problems.
+func idOf(key model.ProblemKey) problemID {
+	if key.Name.Kind().IsFinding {
+		return problemID(checksum("finding " + string(key.Name)))
+	}
+	switch key.Name {
+	case model.ProblemServerDown:
+		return problemID(checksum(key.Owner + " " + key.Addr))
+	case model.ProblemServiceAffected:
+		return problemID(checksum(key.Owner))
+	case model.ProblemIsolated:
+		return problemID(checksum(string(key.Name)))
+	}
+	return problemID(checksum(fmt.Sprintf("%s %s %s %s", key.Name, key.Owner, key.Addr, key.Part)))
+}
+
+// A reportedProblem is a problem that was reported and has not been resolved. It is saved as JSON. After a reload, its
+// alert is empty if the store had room only for its ID.
+type reportedProblem struct {
+	alert
+
+	// Reach is the largest number of virtual servers that a finding (a problem that luavs doctor detects) has affected.
+	// A finding is reported again when it spreads to more.
+	Reach int `json:"reach,omitempty"`
+
+	// Owed is true for a critical problem whose message was due but has not been delivered. Such a problem is reported
+	// even if it ends in the meantime.
+	Owed bool `json:"owed,omitempty"`
+}
+
+type problemSet map[problemID]reportedProblem
+
+// A ledger tracks the reported problems of one origin during a [report]. The origin is this director, its whole
+// cluster, or its VRRP pair.
+type ledger struct {
+	origin origin
+
+	// before has what the receiver knew before the report, and after has what it knows once the report is delivered.
+	before, after problemSet
+}
+
+func newLedger(from origin, reported problemSet) *ledger {
+	return &ledger{origin: from, before: reported, after: problemSet{}}
+}
+
+func (l *ledger) wasReported(id problemID) bool {
+	_, reported := l.before[id]
+	return reported
+}
+
+func (l *ledger) staysReported(id problemID) bool {
+	_, reported := l.after[id]
+	return reported
+}
+
+// absent returns, in ascending order, the problems that were reported before and have not been added to after.
+func (l *ledger) absent() []problemID {
+	ids := slices.Sorted(maps.Keys(l.before))
+	return slices.DeleteFunc(ids, l.staysReported)
+}
+
+// alertFor returns the alert for a problem, without a summary.
+func (o origin) alertFor(p model.Problem) alert {
+	a := alert{
+		Kind:     kindProblem,
+		Name:     alertName(p.Name),
+		Severity: severity(p.Severity),
+		Service:  p.ServiceName,
+		Server:   p.Server,
+	}
+	return o.identify(a, idOf(p.Key()))
+}

@@ -1,0 +1,127 @@
+package notify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/luaapi/object"
+	"luavs/luaapi/vm"
+)
+
+// A note is a line of text that the policy adds to the next message. Unlike a problem, it cannot be rebuilt from the
+// state of the director, so it is saved until it is delivered.
+
+// duplicateNoteWindow is the time within which equal notes of several directors count as one.
+const duplicateNoteWindow = time.Minute
+
+// reportedEvents are the kinds of events that a notifier reports by itself. A note about one would be a duplicate.
+var reportedEvents = []model.EventKind{
+	model.EventUp, model.EventDown,
+	model.EventQuorumLost, model.EventQuorumGained,
+	model.EventIsolated, model.EventConnected,
+	model.EventProblem, model.EventResolved,
+	model.EventKind(journal.Master), model.EventKind(journal.Unfit),
+}
+
+// luaAddNote is the Lua function that a call such as notify.mail {...} returns. It takes a string or an event.
+func (n *Notifier) luaAddNote(L *lua.LState) int {
+	n.host.RequireActive(L, n.What)
+	event, isEvent := L.Get(1).(*lua.LUserData)
+	if !isEvent {
+		n.addOnce(L, object.ArgText(L, 1, n.What))
+		return 0
+	}
+	kind := model.EventKind(L.GetField(event, "kind").String())
+	if !slices.Contains(reportedEvents, kind) {
+		n.addOnce(L, describeEvent(L, kind, event))
+	}
+	return 0
+}
+
+// describeEvent returns the note for an event: its kind, the names of its subjects, and its reason.
+func describeEvent(L *lua.LState, kind model.EventKind, event *lua.LUserData) string {
+	note := string(kind)
+	for _, field := range []string{"service", "server", "vip"} {
+		subject := L.GetField(event, field)
+		if subject != lua.LNil {
+			note += " " + L.GetField(subject, "name").String()
+		}
+	}
+	return note + ": " + L.GetField(event, "reason").String()
+}
+
+// addOnce adds a note, unless another director has just added the same one.
+func (n *Notifier) addOnce(L *lua.LState, note string) {
+	isFirst := true
+	if n.isShared() {
+		key := share.Key{Topic: n.ID(), Name: fmt.Sprintf("%x", share.Hash(note))}
+		vm.Wait(L, func(ctx context.Context) {
+			isFirst = n.host.Candidate.Group.Values.Claim(ctx, key, duplicateNoteWindow)
+		})
+	}
+	if isFirst {
+		n.Add(note)
+	}
+}
+
+// Add adds a line to the next message. The line survives a reload and a restart.
+func (n *Notifier) Add(line string) {
+	n.extendGathering()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.loadNotesLocked()
+
+	line = checks.Printable(line, maxSummary)
+	if len(n.notes) == maxLines {
+		line = "and more"
+	}
+	if len(n.notes) > maxLines || slices.Contains(n.notes, line) {
+		return
+	}
+	n.notes = append(n.notes, line)
+	// If the store is full, the line is still delivered from memory.
+	_ = n.saveNotesLocked()
+}
+
+func (n *Notifier) undeliveredNotes() []string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.loadNotesLocked()
+	return slices.Clone(n.notes)
+}
+
+// forgetNotes removes the notes that a report has delivered. Notes that were added in the meantime stay.
+func (n *Notifier) forgetNotes(delivered []string) error {
+	if len(delivered) == 0 {
+		return nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.notes = slices.DeleteFunc(n.notes, func(note string) bool { return slices.Contains(delivered, note) })
+	return n.saveNotesLocked()
+}
+
+// loadNotesLocked takes over the notes that the previous version of the policy left undelivered. Only the first call
+// reads the store.
+func (n *Notifier) loadNotesLocked() {
+	if n.notes == nil {
+		n.notes = []string{}
+		n.load(n.ownKey("notes"), &n.notes)
+	}
+}
+
+func (n *Notifier) saveNotesLocked() error {
+	if len(n.notes) == 0 {
+		n.deleteSaved(n.ownKey("notes"))
+		return nil
+	}
+	return n.save(n.ownKey("notes"), n.notes)
+}

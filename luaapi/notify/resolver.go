@@ -1,0 +1,135 @@
+package notify
+
+import (
+	"luavs/engine/journal"
+	"luavs/engine/model"
+)
+
+// A resolver decides whether a reported problem that is no longer open is really over, and how it has ended.
+type resolver struct {
+	list *model.ProblemList
+
+	// undecided and dismissed index the fields of list that have the same names.
+	undecided, dismissed map[problemID]bool
+
+	// stillOpen has all open problems of the director. If a problem is absent from a report but present here, the
+	// notifier has stopped covering it.
+	stillOpen map[problemID]bool
+
+	// outages has, for each real server and virtual server that exists, the problem that it would have if it were down.
+	// That links a saved ID to its subject.
+	outages map[problemID]model.Problem
+
+	// servers has the outages of the real servers, indexed by [model.Problem.Subject].
+	servers map[string]*model.Problem
+
+	// awaitsPolicies is true if the notifier covers other policies, which may not be active yet.
+	awaitsPolicies bool
+}
+
+// newResolver returns a resolver that knows of no servers. That is enough for the problems that a director reports for
+// itself; others need addSubjects.
+func newResolver(list *model.ProblemList) *resolver {
+	r := &resolver{
+		list:      list,
+		undecided: map[problemID]bool{},
+		dismissed: map[problemID]bool{},
+		stillOpen: map[problemID]bool{},
+		outages:   map[problemID]model.Problem{},
+		servers:   map[string]*model.Problem{},
+	}
+	for key := range list.Undecided {
+		r.undecided[idOf(key)] = true
+	}
+	for key := range list.Dismissed {
+		r.dismissed[idOf(key)] = true
+	}
+	for _, p := range list.Open {
+		r.stillOpen[idOf(p.Key())] = true
+	}
+	return r
+}
+
+// addSubjects records which real servers and virtual servers exist.
+func (r *resolver) addSubjects(subjects []journal.Subject) {
+	for _, subject := range subjects {
+		outage := outageOf(subject)
+		r.outages[idOf(outage.Key())] = outage
+		if outage.Addr != "" {
+			r.servers[outage.Subject()] = &outage
+		}
+	}
+}
+
+// outageOf returns the problem that a real server or a virtual server has while it is down.
+func outageOf(subject journal.Subject) model.Problem {
+	name := model.ProblemServerDown
+	if subject.Addr == "" {
+		name = model.ProblemServiceAffected
+	}
+	outage := model.NewProblem(name, "")
+	outage.Service, outage.ServiceName = subject.Service, subject.Name
+	outage.Server, outage.Addr = subject.Server, subject.Addr
+	return outage
+}
+
+// savedAlert returns the alert with which a problem was reported. If only its ID was saved and the ID is that of an
+// outage, the alert is rebuilt from the server that still exists.
+func (r *resolver) savedAlert(l *ledger, id problemID) alert {
+	saved := l.before[id].alert
+	outage, exists := r.outages[id]
+	if !exists || !saved.isUnnamed() {
+		return saved
+	}
+	rebuilt := l.origin.alertFor(outage)
+	rebuilt.Summary = outage.Subject() + " " + outage.Effect
+	return rebuilt
+}
+
+// isRemoved reports whether a problem is the outage of a real server or a virtual server that no longer exists.
+func (r *resolver) isRemoved(id problemID, a alert) bool {
+	name := a.problemName()
+	isOutage := name == model.ProblemServerDown || name == model.ProblemServiceAffected
+	_, exists := r.outages[id]
+	return isOutage && !exists
+}
+
+// isUndecided reports whether it is too early to say that an absent problem is over.
+func (r *resolver) isUndecided(id problemID, a alert) bool {
+	if r.undecided[id] || r.list.Starting[a.Service] {
+		return true
+	}
+	return !r.list.Complete && !r.isKnownDuringStartup(id, a)
+}
+
+// isKnownDuringStartup reports whether the absence of a problem can be trusted although the daemon is still starting.
+// That holds for a problem of a server once its policy is active, and for a finding once the diagnosis has run.
+func (r *resolver) isKnownDuringStartup(id problemID, a alert) bool {
+	kind := a.problemName().Kind()
+	if kind.Shared {
+		_, exists := r.outages[id]
+		return exists || !r.awaitsPolicies
+	}
+	// The empty name of an unnamed alert would pass for a finding.
+	isFinding := kind.IsFinding && a.Name != ""
+	return isFinding && r.list.Diagnosed
+}
+
+// closingLine returns the line that says how a problem has ended.
+func (r *resolver) closingLine(id problemID, a alert) line {
+	l := recoveryLine(a)
+	switch {
+	case a.isUnnamed():
+		return unnamedLine()
+	case r.stillOpen[id]:
+		l.predicate = "no longer reported by this notifier"
+	case r.dismissed[id]:
+		return silencedLine(a)
+	case r.isRemoved(id, a):
+		return removedLine(a)
+	default:
+		l.server = r.servers[a.subject()]
+		l.state = l.predicate
+	}
+	return l
+}
