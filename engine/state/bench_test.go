@@ -20,7 +20,8 @@ func fillStore(b *testing.B, s *Store) {
 			k.Servers = append(k.Servers, engine.KeptServer{
 				Addr:  netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 168, byte(i), byte(n)}), 80),
 				State: engine.StateUp, Health: engine.StateUp, Since: time.Now(), Reason: "status 200", Serves: true, Weight: 1, Declared: 1,
-				Checks: []engine.KeptCheck{{ID: `check.http {path="/healthz", every="2s"}`, State: engine.StateUp, Reason: "status 200", At: time.Now()}},
+				Checks: []engine.KeptCheck{{ID: `check.http {path="/healthz", every="2s"}`,
+					State: engine.StateUp, Reason: "status 200", At: time.Now()}},
 			})
 		}
 		s.Keep(vip(i), k)

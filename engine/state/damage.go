@@ -12,51 +12,61 @@ import (
 	"luavs/engine/journal"
 )
 
-// everything is what the loss of the whole file means.
-const everything = "all drains, maintenance, weights, added servers, yields, store values, service ownership, " +
+// allState tells an operator what is lost with the whole state file.
+const allState = "all drains, maintenance, weights, added servers, yields, store values, service ownership, " +
 	"job runs, dashboard and API keys, saved policies and the event history"
 
-// damage is what could not be used of a state file that is otherwise readable.
+// A damage lists the parts that could not be used of a state file that is otherwise readable.
 type damage struct {
+	// unreadable has the entries that could not be parsed.
 	unreadable []entry
-	untrusted  []entry // see [Store.dropUntrusted]
-	locked     []entry // sealed with another key
-	altered    bool    // the checksum does not match
+
+	// untrusted has the entries that [Store.dropUntrusted] has dropped.
+	untrusted []entry
+
+	// locked has the entries that were encrypted with another key.
+	locked []entry
+
+	// altered is true if the content of the file does not match its checksum.
+	altered bool
 }
 
-// text says what was forgotten and why, apart from locked entries; empty if nothing was.
+// text tells an operator what was lost and why, or is empty if nothing was. It leaves out the locked entries, which the
+// right key can still recover.
 func (d damage) text() string {
 	var all []string
 	if len(d.unreadable) > 0 {
-		all = append(all, "state.db has damaged records, so LuaVS forgot "+describe(d.unreadable))
+		all = append(all, "state.db has damaged records, so LuaVS forgot "+describeEntries(d.unreadable))
 	} else if d.altered {
-		all = append(all, "state.db does not match its checksum, so any drain, maintenance, weight or store value may be wrong or missing")
+		all = append(all, "state.db does not match its checksum, "+
+			"so any drain, maintenance, weight or store value may be wrong or missing")
 	}
 	if len(d.untrusted) > 0 {
-		all = append(all, "other users could write state.db, so LuaVS forgot "+describe(d.untrusted))
+		all = append(all, "other users could write state.db, so LuaVS forgot "+describeEntries(d.untrusted))
 	}
 	return strings.Join(all, "; ")
 }
 
-func describe(entries []entry) string {
+func describeEntries(entries []entry) string {
 	var all []string
 	for _, e := range entries {
-		all = append(all, e.meaning())
+		all = append(all, e.description())
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
 	return journal.List(all, len(all))
 }
 
-// meaning says what an operator loses with an entry.
-func (e entry) meaning() string {
-	owner, name, _ := strings.Cut(e.key, "\x00")
+// description tells an operator what is lost with an entry. Keys are truncated, because a damaged one may have any
+// length.
+func (e entry) description() string {
+	owner, name, _ := strings.Cut(e.key, keySeparator)
 	switch e.bucket {
-	case services:
+	case bucketServices:
 		return fmt.Sprintf("the drains, maintenance, weights and added servers of %.80q", e.key)
-	case values:
+	case bucketValues:
 		return fmt.Sprintf("the store value %.80q of %.200q", name, owner)
-	case versions:
+	case bucketVersions:
 		return fmt.Sprintf("the last good version of %.200q", e.key)
 	}
 	return fmt.Sprintf("%.80q records", owner)
@@ -68,25 +78,29 @@ func (s *Store) dropUnreadable(e entry) {
 	delete(s.desired, e)
 }
 
-// checkRecords drops the records that their owners could not read.
+// checkRecords drops the records that are not valid JSON, so that the loss is reported here and not left to their
+// owners.
 func (s *Store) checkRecords() {
 	for e, text := range s.desired {
-		if e.bucket == records && !json.Valid(text) {
+		if e.bucket == bucketRecords && !json.Valid(text) {
 			s.dropUnreadable(e)
 		}
 	}
 }
 
-// checksumKey names the sum of the checksums of all entries, in the bucket meta. bbolt does not notice
-// damage within a key or value. Versions before 0.3.0 drop the sum when they rewrite the file.
+// checksumKey is the key in bucketMeta that holds the sum of the checksums of all entries. It is needed because bbolt
+// does not notice damage within a key or a value. A sum can be updated without reading the unchanged entries. Releases
+// before 0.3.0 drop it when they rewrite the file.
 const checksumKey = "checksum"
 
-// checksum is 0 for an entry that does not exist.
+// checksum returns the checksum of an entry with the given value. It is zero for a nil value, which means that the
+// entry does not exist.
 func (e entry) checksum(text []byte) uint32 {
 	if text == nil {
 		return 0
 	}
-	return crc32.Update(crc32.ChecksumIEEE([]byte(e.bucket+e.key)), crc32.IEEETable, text)
+	ofKey := crc32.ChecksumIEEE([]byte(e.bucket + e.key))
+	return crc32.Update(ofKey, crc32.IEEETable, text)
 }
 
 func (c content) checksum() (sum uint32) {
@@ -98,25 +112,34 @@ func (c content) checksum() (sum uint32) {
 
 func checksumText(sum uint32) []byte { return fmt.Appendf(nil, "%08x", sum) }
 
-// asideName returns a name under which to keep a file that is about to be replaced.
-func asideName(path, why string) string {
+// backupName returns a unique name under which to keep a file that is about to be replaced.
+func backupName(path, why string) string {
 	return path + "." + why + "-" + time.Now().UTC().Format("20060102T150405.000000Z")
 }
 
-// reportDamage reports what parse could not use, and keeps the file as it was under a second name.
+// reportDamage reports what parse could not use. If that is a new loss, it keeps the original file under a second name,
+// so that an operator can recover data from it.
 func (s *Store) reportDamage(path string) error {
-	what, kept := s.damage.text(), asideName(path, "damaged")
-	if what != "" {
-		s.reportLoss(what + " (the old file is " + kept + ")")
-	} else {
-		kept = asideName(path, "old-key")
+	backup := backupName(path, "old-key")
+	if lost := s.damage.text(); lost != "" {
+		backup = backupName(path, "damaged")
+		s.reportLoss(lost + " (the old file is " + backup + ")")
 	}
-	locked := "the key file was lost or changed, so LuaVS cannot decrypt " + describe(s.damage.locked)
-	if len(s.damage.locked) > 0 && !s.isReported(locked) {
-		s.reportLoss(locked + " (the old key opens " + kept + ")")
+	if len(s.damage.locked) > 0 {
+		// Locked entries stay in the file, so every start finds them again.
+		locked := "the key file was lost or changed, so LuaVS cannot decrypt " + describeEntries(s.damage.locked)
+		if !s.isReported(locked) {
+			s.reportLoss(locked + " (the old key opens " + backup + ")")
+		}
 	}
-	if len(s.newLosses) == 0 || os.Link(path, kept) == nil {
+	if len(s.newLosses) == 0 {
 		return nil
 	}
-	return os.Rename(path, kept) // the file system has no hard links
+
+	// A hard link leaves the file in place, in case the process dies before it has written a new one. Renaming is the
+	// fallback for file systems without links.
+	if err := os.Link(path, backup); err != nil {
+		return os.Rename(path, backup)
+	}
+	return nil
 }

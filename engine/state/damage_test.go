@@ -21,8 +21,8 @@ func sample(t testing.TB, records int) []byte {
 	c := content{}
 	pending := map[entry]any{}
 	for i := range records {
-		pending[entry{services, vip(i).String()}] = kept("a.lua")
-		pending[entry{values, "a.lua\x00" + strconv.Itoa(i)}] = value{JSON: []byte("1")}
+		pending[entry{bucketServices, vip(i).String()}] = kept("a.lua")
+		pending[entry{bucketValues, "a.lua\x00" + strconv.Itoa(i)}] = value{JSON: []byte("1")}
 	}
 	c.apply(pending)
 	path := filepath.Join(t.TempDir(), fileName)
@@ -57,7 +57,7 @@ func openDamaged(t testing.TB, text []byte) (readable bool) {
 	}
 	s.close()
 	c, err := read(filepath.Join(dir, fileName))
-	if err != nil || c[entry{services, vip(1).String()}] == nil {
+	if err != nil || c[entry{bucketServices, vip(1).String()}] == nil {
 		t.Errorf("rewritten: %d entries, %v", len(c), err)
 	}
 	return readable

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -15,88 +14,117 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// The buckets of a file.
+// These are the buckets of a state file. The package comment describes their contents.
 const (
-	meta     = "meta"
-	services = "services"
-	values   = "values"
-	versions = "versions" // missing in files of 45d910f
-	records  = "records"  // the same
+	bucketMeta     = "meta"
+	bucketServices = "services"
+	bucketValues   = "values"
+	bucketVersions = "versions"
+	bucketRecords  = "records"
 )
 
-// format is in the bucket meta of each file.
-const format = "luavs 1"
+// dataBuckets are the buckets that hold entries.
+var dataBuckets = []string{bucketServices, bucketValues, bucketVersions, bucketRecords}
 
-// maxFile limits the file, in bytes: 100,000 servers need less than half of it.
-const maxFile = 256 << 20
+// keySeparator separates the owner from the name in the keys of bucketValues and bucketRecords.
+const keySeparator = "\x00"
+
+// Every state file has the value fileFormat under formatKey in bucketMeta.
+const (
+	formatKey  = "format"
+	fileFormat = "luavs 1"
+)
+
+// growthStep is how much the file grows at a time, in bytes. With a large memory map, bbolt's default would make even
+// an empty file 16 MB.
+const growthStep = 64 << 10
+
+// maxFileSize limits the state file, in bytes. 100,000 servers need less than half of it.
+const maxFileSize = 256 << 20
 
 // lockTimeout is how long bbolt waits for a lock that another process holds.
 const lockTimeout = time.Second
 
-// file is a bbolt file that this process has created.
+// A file is a bbolt file that this process has created.
 type file struct {
 	path string
 	db   *bolt.DB
+
+	// info describes the file as it was created, so that isIntact can detect interference.
 	info fs.FileInfo
-	sum  uint32 // see checksumKey; invalid after a failed update
+
+	// sum is the value under checksumKey. It is wrong after a failed update, so the file must then be replaced.
+	sum uint32
 }
 
-// create writes a new file, and replaces the one at path if there is one.
+// create writes a new state file, and atomically replaces any file at path with it.
 func create(path string, c content) (*file, error) {
-	fresh := path + ".new"
-	if err := os.Remove(fresh); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	temporary := path + ".new"
+	if err := removeIfPresent(temporary); err != nil {
 		return nil, fmt.Errorf("state: %w", err)
 	}
 	f := &file{path: path, sum: c.checksum()}
-	err := recoverFault(func() (err error) {
-		// The list of free pages is saved in the file. Otherwise bbolt would look for them in a
-		// goroutine of its own, whose panic on a damaged file would end the process.
-		f.db, err = bolt.Open(fresh, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, Timeout: lockTimeout, InitialMmapSize: maxFile})
-		if err != nil {
-			return err
-		}
-		f.db.AllocSize = 64 << 10 // the map is large, because each new one copies all changes; the file stays small
-		return f.db.Update(func(tx *bolt.Tx) error { return f.fill(tx, c) })
-	})
-	if err == nil {
-		f.info, err = os.Stat(fresh)
-	}
-	if err == nil {
-		err = os.Rename(fresh, path)
-	}
-	if err == nil {
-		err = syncPath(filepath.Dir(path))
-	}
-	if err != nil {
+	if err := f.writeAndRename(temporary, c); err != nil {
 		f.close()
-		os.Remove(fresh)
+		os.Remove(temporary)
 		return nil, fmt.Errorf("state: write %s: %w", path, err)
 	}
 	return f, nil
 }
 
+// writeAndRename writes the content under a temporary name, and then moves it to the path of f.
+func (f *file) writeAndRename(temporary string, c content) error {
+	options := &bolt.Options{
+		// NoFreelistSync must stay off. Without a saved list of free pages, bbolt would look for them in a goroutine of
+		// its own, whose panic on a damaged file would crash the process.
+		FreelistType: bolt.FreelistMapType,
+		Timeout:      lockTimeout,
+		// The map has its final size from the start, because each remapping copies all pending changes.
+		InitialMmapSize: maxFileSize,
+	}
+	err := recoverFault(func() (err error) {
+		f.db, err = bolt.Open(temporary, 0o600, options)
+		if err != nil {
+			return err
+		}
+		f.db.AllocSize = growthStep
+		return f.db.Update(func(tx *bolt.Tx) error { return f.fill(tx, c) })
+	})
+	if err != nil {
+		return err
+	}
+
+	f.info, err = os.Stat(temporary)
+	if err != nil {
+		return err
+	}
+	return renameDurably(temporary, f.path)
+}
+
+// fill creates the buckets of an empty file, and writes the content into them.
 func (f *file) fill(tx *bolt.Tx, c content) error {
-	for _, name := range []string{meta, services, values, versions, records} {
+	for _, name := range append([]string{bucketMeta}, dataBuckets...) {
 		if _, err := tx.CreateBucket([]byte(name)); err != nil {
 			return err
 		}
 	}
 	for _, e := range slices.SortedFunc(maps.Keys(c), entry.compare) {
-		if err := tx.Bucket([]byte(e.bucket)).Put([]byte(e.key), c[e]); err != nil {
+		bucket := tx.Bucket([]byte(e.bucket))
+		if err := bucket.Put([]byte(e.key), c[e]); err != nil {
 			return err
 		}
 	}
 	if err := f.putChecksum(tx); err != nil {
 		return err
 	}
-	return tx.Bucket([]byte(meta)).Put([]byte("format"), []byte(format))
+	return tx.Bucket([]byte(bucketMeta)).Put([]byte(formatKey), []byte(fileFormat))
 }
 
 func (f *file) putChecksum(tx *bolt.Tx) error {
-	return tx.Bucket([]byte(meta)).Put([]byte(checksumKey), checksumText(f.sum))
+	return tx.Bucket([]byte(bucketMeta)).Put([]byte(checksumKey), checksumText(f.sum))
 }
 
-// compare is the order in which bbolt takes keys fastest: any other takes quadratic time.
+// compare orders entries by key. bbolt inserts keys fastest in that order, and needs quadratic time for any other.
 func (e entry) compare(o entry) int { return strings.Compare(e.key, o.key) }
 
 // update writes the changed entries of c.
@@ -105,14 +133,7 @@ func (f *file) update(c content, changed []entry) error {
 	err := recoverFault(func() error {
 		return f.db.Update(func(tx *bolt.Tx) error {
 			for _, e := range changed {
-				b := tx.Bucket([]byte(e.bucket))
-				text, exists := c[e]
-				f.sum += e.checksum(text) - e.checksum(b.Get([]byte(e.key)))
-				if !exists {
-					if err := b.Delete([]byte(e.key)); err != nil {
-						return err
-					}
-				} else if err := b.Put([]byte(e.key), text); err != nil {
+				if err := f.updateEntry(tx, c, e); err != nil {
 					return err
 				}
 			}
@@ -120,7 +141,8 @@ func (f *file) update(c content, changed []entry) error {
 		})
 	})
 	if errors.Is(err, errFault) {
-		f.db = nil // closing it could wait forever for a lock that the panic left behind
+		// The database is abandoned, because closing it could wait forever for a lock that the panic left behind.
+		f.db = nil
 	}
 	if err != nil {
 		return fmt.Errorf("state: write %s: %w", f.path, err)
@@ -128,13 +150,29 @@ func (f *file) update(c content, changed []entry) error {
 	return nil
 }
 
+// updateEntry writes an entry, or deletes it if c does not have it, and adjusts the checksum.
+func (f *file) updateEntry(tx *bolt.Tx, c content, e entry) error {
+	bucket := tx.Bucket([]byte(e.bucket))
+	key := []byte(e.key)
+	text, exists := c[e]
+	f.sum -= e.checksum(bucket.Get(key))
+	f.sum += e.checksum(text)
+	if !exists {
+		return bucket.Delete(key)
+	}
+	return bucket.Put(key, text)
+}
+
 // isIntact reports whether the file is still at its path and has not been truncated.
 func (f *file) isIntact() bool {
 	info, err := os.Stat(f.path)
-	return err == nil && os.SameFile(info, f.info) && info.Size() >= f.info.Size()
+	if err != nil {
+		return false
+	}
+	return os.SameFile(info, f.info) && info.Size() >= f.info.Size()
 }
 
-// close closes the file.
+// close closes the database, if it is open. Errors do not matter, because each update was synced.
 func (f *file) close() {
 	if f.db != nil {
 		recoverFault(f.db.Close)
@@ -147,20 +185,12 @@ var errFault = errors.New("the file is damaged")
 // recoverFault calls f, which uses memory that is mapped from a file. A damaged or truncated file
 // causes a panic or a memory fault there, which recoverFault returns as errFault.
 func recoverFault(f func() error) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	previous := debug.SetPanicOnFault(true)
+	defer debug.SetPanicOnFault(previous)
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: %v", errFault, p)
 		}
 	}()
 	return f()
-}
-
-func syncPath(path string) error {
-	d, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer d.Close()
-	return d.Sync()
 }

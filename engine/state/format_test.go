@@ -75,7 +75,7 @@ func TestOldFiles(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := open(t, dir)
-			if diff := cmp.Diff(e.services, s.Recall(), cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })); diff != "" {
+			if diff := cmp.Diff(e.services, s.Recall(), equalAddrs); diff != "" {
 				t.Errorf("services (-want +got):\n%s", diff)
 			}
 			got := map[string]value{}

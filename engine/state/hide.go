@@ -4,47 +4,57 @@ import (
 	"encoding/json"
 
 	"luavs/checks/secret"
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
-// hideSecrets replaces what 45d910f saved of checks and sources by what is saved now, which has no
-// secrets, and reports whether anything changed.
-func hideSecrets(k *engine.Kept) (changed bool) {
-	hide := func(text *string, hidden string) {
-		changed = changed || hidden != *text
-		*text = hidden
-	}
-	for _, srv := range k.Servers {
-		for i := range srv.Checks {
-			id := &srv.Checks[i].ID
-			hide(id, secret.Identity(*id))
+// hideSecrets redacts the passwords and tokens that release 0.1.0 saved in the identities of checks and the URLs of
+// server sources. It reports whether anything changed.
+func hideSecrets(service *model.Kept) (changed bool) {
+	redact := func(text *string, redacted string) {
+		if *text != redacted {
+			*text = redacted
+			changed = true
 		}
 	}
-	for i := range k.Added {
-		from := &k.Added[i].Origin
-		hide(from, secret.Source(*from))
+	for _, server := range service.Servers {
+		for i := range server.Checks {
+			id := &server.Checks[i].ID
+			redact(id, secret.Identity(*id))
+		}
+	}
+	for i := range service.Added {
+		origin := &service.Added[i].Origin
+		redact(origin, secret.Source(*origin))
 	}
 	return changed
 }
 
-// sealed is a [Version] as it is saved: policies contain passwords.
-type sealed struct {
-	Version        // written before versions were sealed
-	Sealed  []byte `json:"sealed,omitempty"`
+// A savedVersion is a [Version] in the state file. Policies contain passwords, so the version is encrypted in Sealed.
+// The embedded Version is set only in files from before that encryption.
+type savedVersion struct {
+	Version
+	Sealed []byte `json:"sealed,omitempty"`
 }
 
+// seal encrypts the JSON of a [Version], and returns the JSON of a [savedVersion].
 func seal(version []byte) json.RawMessage {
-	text, _ := json.Marshal(struct { // plain bytes: it never fails
-		Sealed []byte `json:"sealed"`
-	}{secret.Seal(version)})
+	// Marshal cannot fail for a map of byte slices.
+	text, _ := json.Marshal(map[string][]byte{"sealed": secret.Seal(version)})
 	return text
 }
 
-// open returns the version; ok is false if it was sealed with another key.
-func (s sealed) open() (v Version, ok bool) {
+// unseal returns the version. It returns false if the version is damaged, or was encrypted with another key.
+func (s savedVersion) unseal() (Version, bool) {
 	if s.Sealed == nil {
 		return s.Version, true
 	}
 	text, err := secret.Unseal(s.Sealed)
-	return v, err == nil && json.Unmarshal(text, &v) == nil
+	if err != nil {
+		return Version{}, false
+	}
+	var v Version
+	if err := json.Unmarshal(text, &v); err != nil {
+		return Version{}, false
+	}
+	return v, true
 }

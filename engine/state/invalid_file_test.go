@@ -39,8 +39,8 @@ func TestInvalidFiles(t *testing.T) {
 		{"a text", func(p string) error { return os.WriteFile(p, []byte(strings.Repeat("text\n", 10000)), 0o600) }, "invalid database"},
 		{"a directory", func(p string) error { return os.Mkdir(p, 0o700) }, "damaged"},
 		{"a bbolt file of another program", edit(bucket("users", "root", "toor")), "has no format"},
-		{"the format of a later version", edit(bucket(meta, "format", "luavs 99")), "luavs 99"},
-		{"missing buckets", edit(bucket(meta, "format", format)), "has no services"},
+		{"the format of a later version", edit(bucket(bucketMeta, "format", "luavs 99")), "luavs 99"},
+		{"missing buckets", edit(bucket(bucketMeta, formatKey, fileFormat)), "has no services"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -52,8 +52,13 @@ func TestInvalidFiles(t *testing.T) {
 				t.Errorf("recalls %v, want nil", old)
 			}
 			names := damagedFiles(t, dir)
-			if len(names) != 1 || !strings.Contains(s.log.String(), names[0]) || !strings.Contains(s.log.String(), tt.why) {
-				t.Errorf("renamed files: %v; want one, named in the log with %q:\n%s", names, tt.why, s.log)
+			if len(names) != 1 {
+				t.Fatalf("got the renamed files %v, want one", names)
+			}
+			for _, want := range []string{names[0], tt.why} {
+				if !strings.Contains(s.log.String(), want) {
+					t.Errorf("got the log:\n%s\nwant %q in it", s.log, want)
+				}
 			}
 			s.Keep(vip(1), kept("a.lua"))
 			s.end()

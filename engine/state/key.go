@@ -6,37 +6,39 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"luavs/checks/secret"
 )
 
 func (s *Store) keyPath() string { return filepath.Join(s.dir, "key") }
 
-// useKey makes the key in the directory the one of the process, or a new one if there is none. After its
-// loss, checks with secrets start from the state of their server, and no policy text can be read.
+// useKey loads the key from the directory, or generates a new one, and passes it to package secret. The key encrypts
+// saved policies and hashes secrets. If it is lost, no saved policy can be read, and checks with secrets no longer
+// match their saved results, so they start from the state of their server.
 func (s *Store) useKey() error {
 	path := s.keyPath()
-	text, err := os.ReadFile(path)
-	k := secret.NewKey()
+	key := secret.NewKey()
+	saved, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		s.unsavedKey = k[:]
+		s.unsavedKey = key[:]
 	case err != nil:
 		return err
-	case len(text) == len(k):
-		copy(k[:], text)
-	default: // it may be repairable, for example if an editor has added a newline
-		if err := os.Rename(path, asideName(path, "damaged")); err != nil {
+	case len(saved) == len(key):
+		copy(key[:], saved)
+	default:
+		// The file is kept because it may be repairable, for example if an editor has added a newline.
+		if err := os.Rename(path, backupName(path, "damaged")); err != nil {
 			return err
 		}
-		s.unsavedKey = k[:]
+		s.unsavedKey = key[:]
 	}
-	secret.Use(k)
+	secret.Use(key)
 	return nil
 }
 
-// saveKey writes a new key. It follows the first state file, so a key without a state file proves a loss.
+// saveKey writes the key if it is new. It must be called only after a state file was written, so that a key without a
+// state file proves that the state file was lost.
 func (s *Store) saveKey() error {
 	if s.unsavedKey == nil {
 		return nil
@@ -47,24 +49,3 @@ func (s *Store) saveKey() error {
 	s.unsavedKey = nil
 	return nil
 }
-
-// replaceFile writes a file that only this user can read, and that survives a power failure.
-func replaceFile(path string, text []byte) error {
-	fresh := path + ".new"
-	if err := os.Remove(fresh); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := os.WriteFile(fresh, text, 0o600); err != nil {
-		return err
-	}
-	if err := syncPath(fresh); err != nil {
-		return err
-	}
-	if err := os.Rename(fresh, path); err != nil {
-		return err
-	}
-	return syncPath(filepath.Dir(path))
-}
-
-// isFull reports whether a write failed because the disk is full.
-func isFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }

@@ -14,15 +14,18 @@ import (
 )
 
 const (
-	// noticeName is the file that has a line for each loss. It is separate from the state file so that it
-	// survives further damage. An operator deletes it to acknowledge the losses.
+	// noticeName is the name of the notice, a file with one line for each loss of saved state. It is separate from the
+	// state file so that it survives further damage. An operator deletes it to acknowledge the losses.
 	noticeName = "lost"
 
-	maxNotice = 64 << 10 // bytes that are read of it
-	maxLosses = 10       // lines that it keeps
+	// maxNotice limits how much of the notice is read, in bytes.
+	maxNotice = 64 << 10
 
-	// noticeEvery is how often the store looks whether the file is still there.
-	noticeEvery = time.Second
+	// maxLosses is how many of the latest losses the notice keeps.
+	maxLosses = 10
+
+	// noticeInterval is how often the store checks whether the notice was deleted.
+	noticeInterval = time.Second
 )
 
 // Loss says which saved state was forgotten at this start or an earlier one, and how to acknowledge that.
@@ -33,16 +36,18 @@ func (s *Store) Loss() string {
 	if len(s.losses) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("saved state was lost %s. Restore what you need, then acknowledge this with: rm %s", strings.Join(s.losses, "; and "), s.noticePath())
+	return fmt.Sprintf("saved state was lost %s. Restore what you need, then acknowledge this with: rm %s",
+		strings.Join(s.losses, "; and "), s.noticePath())
 }
 
-// NewLosses returns what [Open] found to be forgotten, and why.
+// NewLosses describes the losses that [Open] found at this start, each with its cause.
 func (s *Store) NewLosses() []string { return s.newLosses }
 
 func (s *Store) noticePath() string { return filepath.Join(s.dir, noticeName) }
 
 // readNotice reads the losses of earlier starts.
 func (s *Store) readNotice() error {
+	// The flags keep a FIFO from blocking the start, and a symbolic link from exposing another file in the status.
 	f, err := os.OpenFile(s.noticePath(), os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOFOLLOW, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -56,7 +61,7 @@ func (s *Store) readNotice() error {
 	return err
 }
 
-// isReported reports whether a loss still waits to be acknowledged.
+// isReported reports whether the notice already has a line with this description of a loss.
 func (s *Store) isReported(what string) bool {
 	return slices.ContainsFunc(s.losses, func(line string) bool { return strings.Contains(line, what) })
 }
@@ -71,16 +76,18 @@ func (s *Store) reportLoss(what string) {
 }
 
 func (s *Store) writeNotice() {
-	err := replaceFile(s.noticePath(), []byte(strings.Join(s.losses, "\n")+"\n"))
-	s.noticeUnsaved = err != nil // the state file fails for the same reason, and reports it
+	text := strings.Join(s.losses, "\n") + "\n"
+	err := replaceFile(s.noticePath(), []byte(text))
+	// The error is not logged, because writing the state file fails for the same reason and reports it.
+	s.noticeUnsaved = err != nil
 }
 
-// noticeTicks returns when to call checkNotice; nil for never.
+// noticeTicks returns a channel that says when to call checkNotice. Without losses the channel is nil, and never fires.
 func (s *Store) noticeTicks() <-chan time.Time {
 	if len(s.losses) == 0 {
 		return nil
 	}
-	return time.Tick(noticeEvery)
+	return time.Tick(noticeInterval)
 }
 
 // checkNotice retries writing the notice, or forgets the losses if an operator has deleted it.

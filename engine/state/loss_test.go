@@ -79,9 +79,15 @@ func TestLossIsReportedUntilAcknowledged(t *testing.T) {
 				succeed(t, tt.damage(filepath.Join(dir, tt.file)))
 				s := open(t, dir)
 				s.end()
-				loss, left := s.Loss(), len(s.Recall())
-				if !strings.Contains(loss, tt.want) || len(s.NewLosses()) != 1 || left != tt.services {
-					t.Fatalf("%d services are left, and the loss is %q", left, loss)
+				loss := s.Loss()
+				if !strings.Contains(loss, tt.want) {
+					t.Fatalf("got the loss %q, want %q in it", loss, tt.want)
+				}
+				if got := s.NewLosses(); len(got) != 1 {
+					t.Fatalf("got the new losses %q, want one", got)
+				}
+				if got := len(s.Recall()); got != tt.services {
+					t.Fatalf("got %d services, want %d", got, tt.services)
 				}
 				s = open(t, dir)
 				time.Sleep(time.Minute)

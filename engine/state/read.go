@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -16,35 +17,41 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 	"golang.org/x/sys/unix"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
 // errDamaged is the error for an existing file that has no valid state.
 var errDamaged = errors.New("not a LuaVS state file, or damaged")
 
-// errAltered accompanies the content of a file that is readable, but not as it was written.
+// errAltered is returned together with the content of a file that is readable, but does not match its checksum.
 var errAltered = errors.New("wrong checksum")
 
 // maxLocks limits how much of /proc/locks is read, in bytes.
 const maxLocks = 1 << 20
 
-// read returns the content of a file. A missing file is empty.
+// read returns the content of a state file. A missing file counts as empty. With errAltered, the content is returned
+// too.
 func read(path string) (content, error) {
 	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
+	if errors.Is(err, fs.ErrNotExist) {
 		return content{}, nil
-	case err != nil:
+	}
+	if err != nil {
 		return nil, fmt.Errorf("state: %w", err)
-	case !info.Mode().IsRegular(), info.Size() == 0, info.Size() > maxFile:
+	}
+	hasPlausibleSize := info.Size() > 0 && info.Size() <= maxFileSize
+	if !info.Mode().IsRegular() || !hasPlausibleSize {
 		return nil, errDamaged
 	}
-	if f, err := os.Open(path); err != nil { // bbolt would return a less useful error
+
+	// The file is opened once here, because bbolt's error for a file without read permission is less useful.
+	f, err := os.Open(path)
+	if err != nil {
 		return nil, fmt.Errorf("state: %w", err)
-	} else {
-		f.Close()
 	}
+	f.Close()
+
 	c := content{}
 	err = recoverFault(func() error {
 		db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: lockTimeout})
@@ -52,95 +59,124 @@ func read(path string) (content, error) {
 			return err
 		}
 		defer db.Close()
-		return db.View(func(tx *bolt.Tx) error { return c.readAll(tx) })
+		return db.View(c.readAll)
 	})
 	switch {
 	case err == nil, errors.Is(err, errAltered):
 		return c, err
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return nil, fmt.Errorf("state: %s is locked by %s; stop it first", path, holderOf(info))
+		return nil, fmt.Errorf("state: %s is locked by %s; stop it first", path, lockHolderOf(info))
 	case isSystemError(err):
 		return nil, fmt.Errorf("state: read %s: %w; the file may be intact", path, err)
 	}
 	return nil, fmt.Errorf("%w: %w", errDamaged, err)
 }
 
-// isSystemError reports whether a system call failed. The file itself may be valid then.
+// isSystemError reports whether a system call failed, in which case the file itself may be valid.
 func isSystemError(err error) bool {
 	var errno syscall.Errno
 	return errors.As(err, &errno)
 }
 
-// holderOf returns which process has locked a file, for error messages. /proc/locks has a line for
-// each lock (proc(5)):
-//
-//	1: FLOCK  ADVISORY  WRITE 708 08:01:1835 0 EOF
-func holderOf(info fs.FileInfo) string {
+// lockHolderOf names the process that has locked a file, for error messages.
+func lockHolderOf(info fs.FileInfo) string {
 	const unknown = "another process"
 	f, err := os.Open("/proc/locks")
 	if err != nil {
 		return unknown
 	}
 	defer f.Close()
-	st := info.Sys().(*syscall.Stat_t)
-	inode := fmt.Sprintf("%02x:%02x:%d", unix.Major(st.Dev), unix.Minor(st.Dev), st.Ino)
+
+	stat := info.Sys().(*syscall.Stat_t)
+	inode := fmt.Sprintf("%02x:%02x:%d", unix.Major(stat.Dev), unix.Minor(stat.Dev), stat.Ino)
 	lines := bufio.NewScanner(io.LimitReader(f, maxLocks))
 	for lines.Scan() {
-		words := strings.Fields(lines.Text())
-		if len(words) == 8 && words[1] == "FLOCK" && words[5] == inode && words[4] > "0" {
-			return "process " + words[4]
+		if pid := flockHolder(lines.Text(), inode); pid > 0 {
+			return fmt.Sprintf("process %d", pid)
 		}
 	}
 	return unknown
 }
 
-// readAll reads all buckets into c.
+// flockHolder returns the process ID in a line of /proc/locks, if the line is about a flock on the inode. Otherwise it
+// returns zero. Such a line looks like this (proc(5)):
+//
+//	1: FLOCK  ADVISORY  WRITE 708 08:01:1835 0 EOF
+func flockHolder(line, inode string) int {
+	const columnCount, typeColumn, pidColumn, inodeColumn = 8, 1, 4, 5
+	columns := strings.Fields(line)
+	if len(columns) != columnCount {
+		return 0
+	}
+	if columns[typeColumn] != "FLOCK" || columns[inodeColumn] != inode {
+		return 0
+	}
+	pid, _ := strconv.Atoi(columns[pidColumn])
+	return pid
+}
+
+// readAll reads all buckets into c, and verifies the format and the checksum.
 func (c content) readAll(tx *bolt.Tx) error {
-	b := tx.Bucket([]byte(meta))
-	if b == nil {
+	meta := tx.Bucket([]byte(bucketMeta))
+	if meta == nil {
 		return errors.New("has no format")
 	}
-	if got := b.Get([]byte("format")); string(got) != format {
-		return fmt.Errorf("its format is %.40q, this LuaVS knows %q", got, format)
+	if got := meta.Get([]byte(formatKey)); string(got) != fileFormat {
+		return fmt.Errorf("its format is %.40q, this LuaVS knows %q", got, fileFormat)
 	}
-	for _, name := range []string{services, values, versions, records} {
-		b := tx.Bucket([]byte(name))
-		if b == nil && (name == versions || name == records) {
-			continue // written by 45d910f
-		}
-		if b == nil {
-			return fmt.Errorf("has no %s", name)
-		}
-		err := b.ForEach(func(k, v []byte) error {
-			c[entry{name, string(k)}] = bytes.Clone(v)
-			return nil
-		})
-		if err != nil {
+	for _, name := range dataBuckets {
+		if err := c.readBucket(tx, name); err != nil {
 			return err
 		}
 	}
-	if sum := b.Get([]byte(checksumKey)); sum != nil && !bytes.Equal(sum, checksumText(c.checksum())) {
+
+	// Releases before 0.3.0 saved no checksum.
+	saved := meta.Get([]byte(checksumKey))
+	if saved != nil && !bytes.Equal(saved, checksumText(c.checksum())) {
 		return errAltered
 	}
 	return nil
 }
 
-// loadServices reads the services in the state file.
+func (c content) readBucket(tx *bolt.Tx, name string) error {
+	bucket := tx.Bucket([]byte(name))
+	if bucket == nil {
+		// Release 0.1.0 did not create these two.
+		isOptional := name == bucketVersions || name == bucketRecords
+		if isOptional {
+			return nil
+		}
+		return fmt.Errorf("has no %s", name)
+	}
+	return bucket.ForEach(func(key, value []byte) error {
+		// The value is valid only during the transaction.
+		c[entry{name, string(key)}] = bytes.Clone(value)
+		return nil
+	})
+}
+
+// loadServices parses the saved services for [Store.Recall].
 func (s *Store) loadServices() {
-	s.old = map[ipvs.ServiceKey]*engine.Kept{}
+	s.oldServices = map[ipvs.ServiceKey]*model.Kept{}
 	for e, text := range s.desired {
-		if e.bucket != services {
+		if e.bucket != bucketServices {
 			continue
 		}
 		key, err := ipvs.ParseServiceKey(e.key)
-		k := new(engine.Kept)
-		if err != nil || json.Unmarshal(text, k) != nil {
+		if err != nil {
 			s.dropUnreadable(e)
 			continue
 		}
-		if hideSecrets(k) {
-			s.desired.apply(map[entry]any{e: k})
+		service := new(model.Kept)
+		if err := json.Unmarshal(text, service); err != nil {
+			s.dropUnreadable(e)
+			continue
 		}
-		s.old[key] = k
+
+		hadSecrets := hideSecrets(service)
+		if hadSecrets {
+			s.desired.apply(map[entry]any{e: service})
+		}
+		s.oldServices[key] = service
 	}
 }

@@ -81,9 +81,7 @@ func TestLockedFile(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		_, err := Open(dir, slog.New(slog.DiscardHandler))
-		if want := fmt.Sprintf("is locked by process %d", os.Getpid()); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %q", err, want)
-		}
+		wantError(t, err, fmt.Sprintf("is locked by process %d", os.Getpid()))
 	})
 	f.Close()
 	if old := open(t, dir).Recall(); len(old) != 1 || len(damagedFiles(t, dir)) > 0 {

@@ -27,9 +27,11 @@ func TestSecretsOf45d910fLeaveTheStateFile(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	s.Keep(vip(1), &engine.Kept{
-		Policy:  "a.lua",
-		Servers: []engine.KeptServer{{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Checks: []engine.KeptCheck{{ID: old, Streak: 1}}}},
-		Added:   []engine.Added{{Origin: "http http://10.0.0.1/?token=hunter2", Member: engine.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80")}}},
+		Policy: "a.lua",
+		Servers: []engine.KeptServer{{Addr: netip.MustParseAddrPort("192.168.0.1:80"),
+			Checks: []engine.KeptCheck{{ID: old, Streak: 1}}}},
+		Added: []engine.Added{{Origin: "http http://10.0.0.1/?token=hunter2",
+			Member: engine.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80")}}},
 	})
 	s.sync()
 	s.end()

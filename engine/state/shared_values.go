@@ -10,114 +10,153 @@ import (
 	"luavs/engine/share"
 )
 
-// privatePrefix begins the names of values that stay on their director: the runs of remedies without once.
-const privatePrefix = "remedy/"
+// This file replicates the [Values] of policies between the directors of a cluster or a pair. Each policy is one topic
+// in the group's [share.Records].
 
-// notifierPrefix begins the names of what notifiers have sent. The leaders of a cluster continue from that, whereas each
-// director of a pair keeps its own.
+// remedyPrefix begins the names of the values in which remedies count their runs on one director. They are never
+// replicated.
+const remedyPrefix = "remedy/"
+
+// notifierPrefix begins the names of the values in which notifiers record what they have sent. A cluster replicates
+// them, so that a new leader continues where the last one stopped. Each director of a pair keeps its own.
 const notifierPrefix = "notify."
 
-// WindowPrefix begins the names of values that record the last handler of a window. They too stay on their director.
+// WindowPrefix begins the names of the values that record which handler of a scheduled window ran last. They are never
+// replicated.
 const WindowPrefix = "luavs window/"
 
-// Share has the values of policies hold on all directors; a nil group ends that. Directors know a policy by
-// the name of its file, or by its path if another one has that name.
+// Share replicates the values of the given policies to all directors of a group. A nil group ends the replication.
 func (s *Store) Share(g *share.Group, policies []string) {
-	files, topics, byTopic := map[string]int{}, map[*Values]string{}, map[string]*Values{}
+	topics := map[*Values]string{}
 	var records *share.Records
 	if g != nil {
-		for _, path := range policies {
-			files[filepath.Base(path)]++
-		}
-		for _, path := range policies {
-			topic := filepath.Base(path)
-			if files[topic] > 1 {
-				topic = path
-			}
-			topics[s.Values(path)], byTopic[topic] = topic, s.Values(path)
+		valuesByTopic := map[string]*Values{}
+		for path, topic := range topicsOf(policies) {
+			values := s.Values(path)
+			topics[values] = topic
+			valuesByTopic[topic] = values
 		}
 		records = g.Values
 		records.OnChange(func(keys []share.Key) {
-			for _, k := range keys {
-				byTopic[k.Topic].changed(k.Name)
+			for _, key := range keys {
+				// Another director may have a policy that this one lacks.
+				if values := valuesByTopic[key.Topic]; values != nil {
+					values.applyRemoteChange(key.Name)
+				}
 			}
 		})
 	}
+
 	s.mu.Lock()
 	all := slices.Collect(maps.Values(s.values))
 	s.mu.Unlock()
-	for _, v := range all {
-		v.share(records, topics[v], g.Elects())
+	for _, values := range all {
+		values.share(records, topics[values], g.Elects())
 	}
 }
 
+// topicsOf returns the topic of each policy, indexed by path. The topic is the name of the file, so that directors may
+// keep it in different directories. Files with equal names use their paths instead.
+func topicsOf(policies []string) map[string]string {
+	filesByName := map[string]int{}
+	for _, path := range policies {
+		filesByName[filepath.Base(path)]++
+	}
+	topics := map[string]string{}
+	for _, path := range policies {
+		topic := filepath.Base(path)
+		if filesByName[topic] > 1 {
+			topic = path
+		}
+		topics[path] = topic
+	}
+	return topics
+}
+
+// share sets the topic under which the values are replicated, or none if it is empty. On joining a topic, it reconciles
+// every name that either side knows.
 func (v *Values) share(records *share.Records, topic string, inCluster bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	joinsTopic := topic != "" && topic != v.topic
+	v.records = records
+	v.topic = topic
 	v.inCluster = inCluster
-	before := v.topic
-	v.records, v.topic = records, topic
-	if topic != "" && topic != before {
-		for _, name := range slices.AppendSeq(records.Names(topic), maps.Keys(v.all)) {
-			v.follow(name)
-		}
-	}
-}
-
-func (v *Values) changed(name string) {
-	if v != nil {
-		v.mu.Lock()
-		defer v.mu.Unlock()
-		v.follow(name)
-	}
-}
-
-func (v *Values) key(name string) (k share.Key, shared bool) {
-	has := func(prefix string) bool { return strings.HasPrefix(name, prefix) }
-	isPrivate := has(privatePrefix) || has(WindowPrefix) || has(notifierPrefix) && !v.inCluster
-	return share.Key{Topic: v.topic, Name: name}, v.topic != "" && !isPrivate
-}
-
-// follow takes over a value of the directors, or offers them one that they do not know. Each of them keeps
-// the limits for what it sets.
-func (v *Values) follow(name string) {
-	k, shared := v.key(name)
-	if !shared || len(name) > MaxName {
+	if !joinsTopic {
 		return
 	}
-	r, known := v.records.Get(k)
-	switch own, exists := v.all[name]; {
-	case r.Value != nil:
-		v.replace(name, value{r.Value, r.Expires()})
-	case exists && known:
+	names := slices.AppendSeq(records.Names(topic), maps.Keys(v.all))
+	for _, name := range names {
+		v.reconcile(name)
+	}
+}
+
+func (v *Values) applyRemoteChange(name string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.reconcile(name)
+}
+
+// sharedKey returns the key under which a value is replicated, and false if it is not replicated. The caller holds mu.
+func (v *Values) sharedKey(name string) (key share.Key, isShared bool) {
+	isNeverShared := strings.HasPrefix(name, remedyPrefix) || strings.HasPrefix(name, WindowPrefix)
+	isNotifierOutsideCluster := strings.HasPrefix(name, notifierPrefix) && !v.inCluster
+	isLocal := isNeverShared || isNotifierOutsideCluster
+	if v.topic == "" || isLocal {
+		return share.Key{}, false
+	}
+	return share.Key{Topic: v.topic, Name: name}, true
+}
+
+// reconcile adopts the group's value or its deletion, or offers the local value if the group has never seen the name.
+// It does not enforce MaxValues, because the director that set the value has done so. The caller holds mu.
+func (v *Values) reconcile(name string) {
+	key, isShared := v.sharedKey(name)
+	if !isShared || len(name) > MaxName {
+		return
+	}
+	remote, isKnownToGroup := v.records.Get(key)
+	if remote.Value != nil {
+		v.replace(name, value{JSON: remote.Value, Expires: remote.Expires()})
+		return
+	}
+
+	local, exists := v.all[name]
+	if !exists {
+		return
+	}
+	if isKnownToGroup {
 		v.remove(name)
-	case exists:
-		v.records.Offer(k, own.JSON, own.ttl())
+	} else {
+		v.records.Offer(key, local.JSON, local.ttl())
 	}
 }
 
-// publish tells other directors of a value; the zero one is a deletion.
-func (v *Values) publish(name string, fresh value) {
-	if k, shared := v.key(name); shared {
-		v.records.Put(k, fresh.JSON, fresh.ttl())
+// publish sends a changed value to the other directors. The zero value deletes it. The caller holds mu.
+func (v *Values) publish(name string, changed value) {
+	if key, isShared := v.sharedKey(name); isShared {
+		v.records.Put(key, changed.JSON, changed.ttl())
 	}
 }
 
+// ttl returns the time until the value expires. Zero means never, so a value that has already expired gets the shortest
+// positive time.
 func (v value) ttl() time.Duration {
 	if v.Expires.IsZero() {
 		return 0
 	}
-	return max(1, time.Until(v.Expires))
+	return max(time.Nanosecond, time.Until(v.Expires))
 }
 
-// Origin returns the director that has set a value, and when the value expires by the clock of this one. They
-// are zero if it is not shared.
+// Origin returns the director that has set a value, and when the value expires by the clock of this director. Both are
+// zero if the value is not replicated.
 func (v *Values) Origin(name string) (director string, expires time.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if k, shared := v.key(name); shared && v.all[name].JSON != nil {
-		r, _ := v.records.Get(k)
-		return r.By, r.Expires()
+	key, isShared := v.sharedKey(name)
+	if !isShared || v.all[name].JSON == nil {
+		return "", time.Time{}
 	}
-	return "", time.Time{}
+	record, _ := v.records.Get(key)
+	return record.By, record.Expires()
 }

@@ -102,7 +102,7 @@ func TestWhatIsKeptIsRecalled(t *testing.T) {
 	want := map[ipvs.ServiceKey]*engine.Kept{vip(1): kept("b.lua"), mark: kept("b.lua")}
 	for range 2 { // the second reads the file that the first has rewritten
 		s = open(t, dir)
-		if diff := cmp.Diff(want, s.Recall(), cmp.AllowUnexported(netip.AddrPort{}, netip.Addr{}), cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })); diff != "" {
+		if diff := cmp.Diff(want, s.Recall(), equalAddrs); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
 		}
 		s.end()
@@ -113,9 +113,7 @@ func TestOpenTwice(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	_, err := Open(dir, slog.New(slog.DiscardHandler))
-	if want := fmt.Sprintf("another luavs (pid %d) uses %s", os.Getpid(), dir); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got %v, want %q", err, want)
-	}
+	wantError(t, err, fmt.Sprintf("another luavs (pid %d) uses %s", os.Getpid(), dir))
 	s.end()
 	open(t, dir)
 }
@@ -123,12 +121,10 @@ func TestOpenTwice(t *testing.T) {
 func TestALockFileThatIsALinkChangesNothing(t *testing.T) {
 	dir := t.TempDir()
 	other := filepath.Join(t.TempDir(), "other")
-	if err := errors.Join(os.WriteFile(other, []byte("text"), 0o600), os.Symlink(other, filepath.Join(dir, "lock"))); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Open(dir, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "symbolic links") {
-		t.Errorf("got %v", err)
-	}
+	succeed(t, os.WriteFile(other, []byte("text"), 0o600))
+	succeed(t, os.Symlink(other, filepath.Join(dir, "lock")))
+	_, err := Open(dir, slog.New(slog.DiscardHandler))
+	wantError(t, err, "symbolic links")
 	if text, err := os.ReadFile(other); string(text) != "text" {
 		t.Errorf("the other file has %q, %v", text, err)
 	}
@@ -139,13 +135,12 @@ func TestUnusableDirectory(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(file, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "not a directory") {
-		t.Errorf("a file: got %v", err)
-	}
+	_, err := Open(file, slog.New(slog.DiscardHandler))
+	wantError(t, err, "not a directory")
 	if _, err := Open("/proc/luavs", slog.New(slog.DiscardHandler)); err == nil {
 		t.Error("/proc: got no error")
 	}
-	if err := explain(os.ErrPermission); !strings.Contains(err.Error(), "--state none") {
+	if err := withAdvice(os.ErrPermission); !strings.Contains(err.Error(), "--state none") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -153,7 +148,8 @@ func TestUnusableDirectory(t *testing.T) {
 func TestPermissions(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	open(t, dir)
-	for path, want := range map[string]os.FileMode{dir: 0o700, filepath.Join(dir, fileName): 0o600, filepath.Join(dir, "lock"): 0o600} {
+	modes := map[string]os.FileMode{dir: 0o700, filepath.Join(dir, fileName): 0o600, filepath.Join(dir, "lock"): 0o600}
+	for path, want := range modes {
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: got %v, %v, want %v", path, info.Mode().Perm(), err, want)
 		}
@@ -178,14 +174,14 @@ func TestFailedWritesAreRetried(t *testing.T) {
 		if p := s.Problem(); !strings.Contains(p, "no such file") {
 			t.Errorf("problem %q", p)
 		}
-		time.Sleep(10 * retryEvery)
+		time.Sleep(10 * retryInterval)
 		if n := strings.Count(s.log.String(), "level=ERROR"); n != 1 {
 			t.Errorf("%d errors are logged, want one:\n%s", n, s.log)
 		}
 		if err := os.Rename(away, dir); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(retryEvery + minPause)
+		time.Sleep(retryInterval + minPause)
 		if p := s.Problem(); p != "" || !strings.Contains(s.log.String(), "written again") {
 			t.Errorf("problem %q:\n%s", p, s.log)
 		}
@@ -226,11 +222,31 @@ func TestSyncDoesNotWait(t *testing.T) {
 	})
 }
 
+// equalAddrs lets cmp compare addresses, whose fields are unexported.
+var equalAddrs = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
+
+// wantError checks that there is an error, and that it contains some text.
+func wantError(t *testing.T, got error, want string) {
+	t.Helper()
+	if got == nil || !strings.Contains(got.Error(), want) {
+		t.Errorf("got the error %v, want %q in it", got, want)
+	}
+}
+
 func TestVolatile(t *testing.T) {
 	s := Volatile()
 	s.Keep(vip(1), kept("a.lua"))
-	if s.Lasts() || s.Recall() != nil || s.Sync(t.Context()) != nil || s.Problem() != "" {
-		t.Error("want nothing recalled, and no error")
+	if s.Lasts() {
+		t.Error("Lasts returned true, want false")
+	}
+	if got := s.Recall(); got != nil {
+		t.Errorf("Recall returned %v, want nil", got)
+	}
+	if err := s.Sync(t.Context()); err != nil {
+		t.Errorf("Sync returned %v, want nil", err)
+	}
+	if got := s.Problem(); got != "" {
+		t.Errorf("got the problem %q, want none", got)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	stop()

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -16,46 +16,73 @@ const (
 	// minPause is the shortest pause between two writes.
 	minPause = 50 * time.Millisecond
 
-	// pauseFactor is how much longer than a write the pause after it is at least. So writing takes
-	// at most a fifth of the time of a processor, however much changes.
+	// The pause after a write is at least pauseFactor times as long as the write. Writing therefore takes at most a
+	// fifth of a CPU core, however much changes.
 	pauseFactor = 4
 
-	// retryEvery is the pause after a failed write.
-	retryEvery = 5 * time.Second
+	// retryInterval is the pause after a failed write.
+	retryInterval = 5 * time.Second
 )
 
-// Store saves state in a directory, or only in memory. Its methods may be called from any goroutine.
+// A Store saves state in a directory, or only in memory. Its methods may be called from any goroutine.
 type Store struct {
-	dir  string // empty: only in memory
+	// dir is empty if the store is only in memory.
+	dir  string
 	log  *slog.Logger
 	lock *os.File
 
-	// Only the goroutine of Run uses these, once it runs.
-	disk          *file
-	desired       content // what the file should contain
-	needsRewrite  bool    // the file is damaged or missing: write a new one
-	unsavedKey    []byte  // a new key, until it is on the disk
-	noticeUnsaved bool    // see [Store.writeNotice]
-
-	// These do not change after Open.
+	// damage and newLosses do not change after Open.
 	damage    damage
 	newLosses []string
 
-	wake     chan struct{}
-	flushNow chan struct{} // a Sync waits for the next write
+	// wake tells Run that there are changes, and flushNow that a call of Sync waits, so that Run skips its pause.
+	wake, flushNow chan struct{}
 
-	mu      sync.Mutex
-	old     map[ipvs.ServiceKey]*engine.Kept
-	pending map[entry]any // values for the next write; nil deletes the entry
-	waiting []chan error  // calls of Sync
+	writerState
+
+	// mu guards the fields below.
+	mu sync.Mutex
+
+	// oldServices and oldVersions have what Open found, until Recall and RecallVersions hand it out.
+	oldServices map[ipvs.ServiceKey]*model.Kept
+	oldVersions map[string]Version
+
+	// pending has the values for the next write. A nil value deletes its entry.
+	pending map[entry]any
+
+	// waiting has a channel for each call of Sync that waits for the next write.
+	waiting []chan error
+
+	// problem and writes are the results of Problem and Writes.
 	problem string
-	writes  uint64   // that have succeeded
-	losses  []string // not yet acknowledged; only Open and Run change them
-	ended   bool
-	values  map[string]*Values
+	writes  uint64
 
-	oldVersions  map[string]Version // for RecallVersions
-	versionSizes map[string]int     // bytes of the saved versions, by policy
+	// losses has the lines of the notice that no operator has acknowledged yet. Only Open and Run change it, so they
+	// may read it without the lock.
+	losses []string
+
+	closed bool
+
+	// values and versionSizes are indexed by policy. The sizes are those of the saved versions, in bytes.
+	values       map[string]*Values
+	versionSizes map[string]int
+}
+
+// writerState is the part of a Store that only Open and then the goroutine of Run use, so it needs no lock.
+type writerState struct {
+	disk *file
+
+	// desired is what the file should contain.
+	desired content
+
+	// needsRewrite is true if the file is damaged or missing, so that the next write must create a new one.
+	needsRewrite bool
+
+	// unsavedKey is a newly generated key, until it is on the disk.
+	unsavedKey []byte
+
+	// noticeUnsaved is true if the notice of losses could not be written, so that its absence is no acknowledgement.
+	noticeUnsaved bool
 }
 
 // An entry is the bucket and the key of a value in the file.
@@ -72,29 +99,31 @@ func (s *Store) Lasts() bool { return s.dir != "" }
 
 // String returns the directory, or "none".
 func (s *Store) String() string {
-	if s.dir == "" {
+	if !s.Lasts() {
 		return "none"
 	}
 	return s.dir
 }
 
-// Keep saves the state of a service in place of the older one. Nil deletes it, because LuaVS no
-// longer owns the service. Keep implements [engine.Keeper].
-func (s *Store) Keep(key ipvs.ServiceKey, k *engine.Kept) {
+// Keep saves the state of a service in place of the older one. Nil deletes it, which means that LuaVS no longer owns
+// the service. Keep implements [model.Keeper].
+func (s *Store) Keep(key ipvs.ServiceKey, k *model.Kept) {
+	e := entry{bucketServices, key.String()}
 	if k == nil {
-		s.put(entry{services, key.String()}, nil)
+		// A nil pointer inside an interface would not compare equal to nil.
+		s.put(e, nil)
 		return
 	}
-	s.put(entry{services, key.String()}, k)
+	s.put(e, k)
 }
 
-// Recall returns the services that the state file had when the store was opened, or nil if it had
-// none. A second call returns nil. Recall implements [engine.Keeper].
-func (s *Store) Recall() map[ipvs.ServiceKey]*engine.Kept {
+// Recall returns the services that the state file had when the store was opened, or nil if it had none. A second call
+// returns nil. Recall implements [model.Keeper].
+func (s *Store) Recall() map[ipvs.ServiceKey]*model.Kept {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old := s.old
-	s.old = nil
+	old := s.oldServices
+	s.oldServices = nil
 	return old
 }
 
@@ -105,16 +134,16 @@ func (s *Store) Problem() string {
 	return s.problem
 }
 
-// Writes returns how often all changes were written.
+// Writes returns the number of successful writes. Each of them includes all earlier changes.
 func (s *Store) Writes() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.writes
 }
 
-// put adds a value to the next write.
+// put adds a value to the next write. Nil deletes the entry.
 func (s *Store) put(e entry, v any) {
-	if s.dir == "" {
+	if !s.Lasts() {
 		return
 	}
 	s.mu.Lock()
@@ -124,29 +153,28 @@ func (s *Store) put(e entry, v any) {
 }
 
 // wakeUp makes Run write.
-func (s *Store) wakeUp() {
+func (s *Store) wakeUp() { trySignal(s.wake) }
+
+// trySignal sends on a buffered channel, unless a signal is already waiting there.
+func trySignal(c chan<- struct{}) {
 	select {
-	case s.wake <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
 
-// Sync writes all changes at once, and waits until they are on the disk. If that fails, or the last
-// write has failed, it returns the error and does not wait for a retry. Sync implements
-// [engine.Keeper].
+// Sync writes all changes immediately, and waits until they are on the disk. If that fails, or the last write has
+// failed, it returns the error and does not wait for a retry. Sync implements [model.Keeper].
 func (s *Store) Sync(ctx context.Context) error {
-	if s.dir == "" {
+	if !s.Lasts() {
 		return nil
 	}
 	done := make(chan error, 1)
-	if err := s.notify(done); err != nil {
+	if err := s.addWaiter(done); err != nil {
 		return err
 	}
 	s.wakeUp()
-	select {
-	case s.flushNow <- struct{}{}:
-	default:
-	}
+	trySignal(s.flushNow)
 	select {
 	case err := <-done:
 		return err
@@ -155,13 +183,13 @@ func (s *Store) Sync(ctx context.Context) error {
 	}
 }
 
-// notify makes the next write send its error to done. It returns an error if there is no next write,
-// or if the last one has failed.
-func (s *Store) notify(done chan error) error {
+// addWaiter makes the next write send its result to done. It returns an error if the store is closed, or if the last
+// write has failed.
+func (s *Store) addWaiter(done chan error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case s.ended:
+	case s.closed:
 		return os.ErrClosed
 	case s.problem != "":
 		return errors.New("state: " + s.problem)

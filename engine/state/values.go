@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,15 +14,20 @@ import (
 	"luavs/engine/share"
 )
 
-// Limits of the values of one policy.
+// These are the limits for the values of one policy, in bytes.
 const (
-	MaxName   = 256      // bytes of a name
-	MaxValue  = 64 << 10 // bytes of a value as JSON
-	MaxValues = 1 << 20  // bytes of all names and values, with perValue for each
+	// MaxName limits a name.
+	MaxName = 256
+
+	// MaxValue limits one value as JSON.
+	MaxValue = 64 << 10
+
+	// MaxValues limits all names and values together, including a fixed overhead for each.
+	MaxValues = 1 << 20
 )
 
-// perValue is added to the size of each value, in bytes. So their number is limited, too.
-const perValue = 64
+// valueOverhead is added to the size of each value, in bytes, so that MaxValues also limits their number.
+const valueOverhead = 64
 
 // Values has the values that one policy has put into the module store, by name. Its methods may be
 // called from any goroutine.
@@ -29,25 +35,31 @@ type Values struct {
 	store  *Store
 	policy string
 
-	mu      sync.Mutex
-	all     map[string]value
-	size    int
-	records *share.Records
-	topic   string // in records; empty: the values are not shared
+	// mu guards the fields below.
+	mu  sync.Mutex
+	all map[string]value
 
-	inCluster bool // they are shared through etcd
+	// size is the sum of [sizeOf] over all values.
+	size int
+
+	// The values are replicated to other directors under topic in records, unless topic is empty.
+	records *share.Records
+	topic   string
+
+	// inCluster is true if the replication goes through etcd, and not between the directors of a pair.
+	inCluster bool
 }
 
-// value is a value with its expiry.
+// A value is a JSON text with its expiry, in the form in which it is saved. A zero expiry means never.
 type value struct {
 	JSON    json.RawMessage `json:"value"`
-	Expires time.Time       `json:"expires,omitzero"` // zero: never
+	Expires time.Time       `json:"expires,omitzero"`
 }
 
 func (v value) isExpired(now time.Time) bool { return !v.Expires.IsZero() && !now.Before(v.Expires) }
 
 // sizeOf returns what a value counts towards MaxValues, in bytes.
-func sizeOf(name string, v value) int { return len(name) + len(v.JSON) + perValue }
+func sizeOf(name string, v value) int { return len(name) + len(v.JSON) + valueOverhead }
 
 // Values returns the values of a policy. It returns the same pointer each time.
 func (s *Store) Values(policy string) *Values {
@@ -78,7 +90,7 @@ func (v *Values) Get(name string) ([]byte, bool) {
 func (v *Values) Set(name string, text []byte, expires time.Time) error {
 	switch {
 	case name == "":
-		return fmt.Errorf("a value needs a name")
+		return errors.New("a value needs a name")
 	case len(name) > MaxName:
 		return fmt.Errorf("the name is %d bytes long, want at most %d", len(name), MaxName)
 	case len(text) > MaxValue:
@@ -86,25 +98,32 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	fresh, growth := value{text, expires}, 0
+
+	fresh := value{JSON: text, Expires: expires}
 	old, exists := v.all[name]
+	growth := sizeOf(name, fresh)
 	if exists {
-		growth = -sizeOf(name, old)
-	}
-	growth += sizeOf(name, fresh)
-	if v.size+growth > MaxValues {
-		v.removeExpired(name)
+		growth -= sizeOf(name, old)
 	}
 	if v.size+growth > MaxValues {
-		return fmt.Errorf("the values of this policy would be %d bytes long, want at most %d: delete some, or give them a ttl", v.size+growth, MaxValues)
+		// The old value must stay even if it has expired, because growth already allows for it.
+		v.removeExpiredExcept(name)
 	}
-	if !exists || !bytes.Equal(old.JSON, text) || !old.Expires.Equal(expires) {
-		v.replace(name, fresh)
-		v.publish(name, fresh)
+	if v.size+growth > MaxValues {
+		return fmt.Errorf("the values of this policy would be %d bytes long, want at most %d: "+
+			"delete some, or give them a ttl", v.size+growth, MaxValues)
 	}
+
+	isUnchanged := exists && bytes.Equal(old.JSON, text) && old.Expires.Equal(expires)
+	if isUnchanged {
+		return nil
+	}
+	v.replace(name, fresh)
+	v.publish(name, fresh)
 	return nil
 }
 
+// replace sets a value in memory and in the file, without checking limits or replicating it. The caller holds mu.
 func (v *Values) replace(name string, fresh value) {
 	if old, exists := v.all[name]; exists {
 		v.size -= sizeOf(name, old)
@@ -130,7 +149,7 @@ func (v *Values) Delete(name string) bool {
 func (v *Values) Names(prefix string) []string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.removeExpired("")
+	v.removeExpiredExcept("")
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(v.all)) {
 		if strings.HasPrefix(name, prefix) {
@@ -140,8 +159,8 @@ func (v *Values) Names(prefix string) []string {
 	return names
 }
 
-// removeExpired removes the expired values, except the one called keep.
-func (v *Values) removeExpired(keep string) {
+// removeExpiredExcept removes the expired values, except the one named keep, which may be empty. The caller holds mu.
+func (v *Values) removeExpiredExcept(keep string) {
 	now := time.Now()
 	for name, old := range v.all {
 		if name != keep && old.isExpired(now) {
@@ -150,43 +169,51 @@ func (v *Values) removeExpired(keep string) {
 	}
 }
 
+// remove deletes an existing value from memory and from the file, without replicating that. The caller holds mu.
 func (v *Values) remove(name string) {
 	v.size -= sizeOf(name, v.all[name])
 	delete(v.all, name)
 	v.store.put(v.entry(name), nil)
 }
 
-func (v *Values) entry(name string) entry { return entry{values, v.policy + "\x00" + name} }
+func (v *Values) removeAll() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for name := range v.all {
+		v.remove(name)
+	}
+}
+
+func (v *Values) entry(name string) entry { return entry{bucketValues, v.policy + keySeparator + name} }
 
 // KeepOnly deletes the values and versions of all other policies.
 func (s *Store) KeepOnly(policies []string) {
 	s.keepVersionsOnly(policies)
 	s.mu.Lock()
-	var gone []*Values
+	var obsolete []*Values
 	for name, v := range s.values {
 		if !slices.Contains(policies, name) {
-			gone = append(gone, v)
+			obsolete = append(obsolete, v)
 		}
 	}
 	s.mu.Unlock()
-	for _, v := range gone {
-		v.mu.Lock()
-		for name := range v.all {
-			v.remove(name)
-		}
-		v.mu.Unlock()
+
+	// Removing a value takes s.mu, so that lock must be released first.
+	for _, v := range obsolete {
+		v.removeAll()
 	}
 }
 
 // loadValues reads the values from the content of the state file.
 func (s *Store) loadValues() {
 	for e, text := range s.desired {
-		if e.bucket != values {
+		if e.bucket != bucketValues {
 			continue
 		}
-		policy, name, ok := strings.Cut(e.key, "\x00")
+		policy, name, hasName := strings.Cut(e.key, keySeparator)
 		var v value
-		if err := json.Unmarshal(text, &v); err != nil || !ok {
+		err := json.Unmarshal(text, &v)
+		if err != nil || !hasName {
 			s.dropUnreadable(e)
 			continue
 		}
@@ -194,8 +221,8 @@ func (s *Store) loadValues() {
 			delete(s.desired, e)
 			continue
 		}
-		of := s.Values(policy)
-		of.all[name] = v
-		of.size += sizeOf(name, v)
+		values := s.Values(policy)
+		values.all[name] = v
+		values.size += sizeOf(name, v)
 	}
 }

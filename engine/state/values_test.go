@@ -72,9 +72,8 @@ func TestValuesAreLimited(t *testing.T) {
 		v := Volatile().Values("a.lua")
 		rejected := func(name string, size int, want string) {
 			t.Helper()
-			if err := v.Set(name, []byte(strings.Repeat("1", size)), time.Time{}); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("got %v, want %q", err, want)
-			}
+			err := v.Set(name, []byte(strings.Repeat("1", size)), time.Time{})
+			wantError(t, err, want)
 		}
 		rejected("", 1, "needs a name")
 		rejected(strings.Repeat("n", MaxName+1), 1, "the name is 257 bytes long")

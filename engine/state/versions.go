@@ -11,46 +11,56 @@ import (
 	"time"
 )
 
-// MaxVersions bounds the versions of all policies together, in bytes as JSON. With them, the
-// state file stays far below maxFile.
+// MaxVersions limits the saved versions of all policies together, in bytes as JSON. It keeps the state file far below
+// the size at which [Open] would reject it.
 const MaxVersions = 64 << 20
 
-// A Version is the text of a policy file that was applied, with the files that it read.
+// A Version is the text of a policy file that was applied, with the files that it read. The daemon falls back on it if
+// the file has errors at the next start.
 type Version struct {
-	Text  []byte            `json:"text"`
-	Files map[string][]byte `json:"files,omitempty"` // by name, as the policy calls them; nil: missing
-	Since time.Time         `json:"since"`           // when it was applied first
+	Text []byte `json:"text"`
 
-	// Followed has the values of data.follow that it used. Releases before 0.3.0 ignore it.
+	// Files has the files that the policy read, under the names that it used. A nil content means that the file was
+	// missing.
+	Files map[string][]byte `json:"files,omitempty"`
+
+	// Since is when this version was first applied.
+	Since time.Time `json:"since"`
+
+	// Followed has the values of data.follow that the policy used. Releases before 0.3.0 ignore it.
 	Followed json.RawMessage `json:"followed,omitempty"`
 }
 
-// KeepVersion saves the last good version of a policy in place of an older one. Nil deletes it.
-// After an error none is saved, because the older one is no longer the last good one.
+// KeepVersion saves the last good version of a policy in place of an older one. Nil deletes it. An error also deletes
+// the older version, because that is no longer the last good one.
 func (s *Store) KeepVersion(policy string, v *Version) error {
 	if !s.Lasts() {
 		return nil
 	}
-	e := entry{versions, policy}
+	e := entry{bucketVersions, policy}
 	if v == nil {
 		s.setVersionSize(policy, 0)
 		s.put(e, nil)
 		return nil
 	}
+
 	text, err := json.Marshal(v)
-	if err == nil && !s.setVersionSize(policy, len(text)) {
-		err = fmt.Errorf("the sources of all policies, with the files that they read, would be over %d bytes", MaxVersions)
-	}
 	if err != nil {
 		s.put(e, nil)
 		return err
+	}
+	fits := s.setVersionSize(policy, len(text))
+	if !fits {
+		s.put(e, nil)
+		return fmt.Errorf("the sources of all policies, with the files that they read, would be over %d bytes",
+			MaxVersions)
 	}
 	s.put(e, seal(text))
 	return nil
 }
 
-// setVersionSize records the size of a version, 0 for none. It reports whether there is room for
-// it; without room it records none.
+// setVersionSize records the size of a policy's version, or zero if it has none. It reports whether all versions fit
+// into MaxVersions. If they do not, the policy is recorded as having no version.
 func (s *Store) setVersionSize(policy string, size int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,45 +85,56 @@ func (s *Store) RecallVersions() map[string]Version {
 	return old
 }
 
-// loadVersions reads the versions in the state file.
+// loadVersions decrypts the saved versions for [Store.RecallVersions].
 func (s *Store) loadVersions() {
-	s.oldVersions, s.versionSizes = map[string]Version{}, map[string]int{}
+	s.oldVersions = map[string]Version{}
+	s.versionSizes = map[string]int{}
 	for e, text := range s.desired {
-		if e.bucket != versions {
-			continue
+		if e.bucket == bucketVersions {
+			s.loadVersion(e, text)
 		}
-		var saved sealed
-		if err := json.Unmarshal(text, &saved); err != nil {
-			s.dropUnreadable(e)
-			continue
-		}
-		v, ok := saved.open()
-		if !ok && s.damage.altered && s.unsavedKey == nil {
-			s.dropUnreadable(e)
-			continue
-		}
-		if !ok {
-			s.log.Warn("last good version of a policy was saved with another key; ignoring it", "policy", e.key)
-			s.damage.locked = append(s.damage.locked, e)
-			s.versionSizes[e.key] = len(text) // it stays in the file, because the key may come back
-			continue
-		}
-		if saved.Sealed == nil {
-			s.desired[e] = seal(text)
-		}
-		s.oldVersions[e.key], s.versionSizes[e.key] = v, len(text)
 	}
 }
 
-// dropUntrusted deletes all versions and records if other users could write the state file: the daemon
-// would run their code, and accept their keys.
+func (s *Store) loadVersion(e entry, text []byte) {
+	policy := e.key
+	var saved savedVersion
+	if err := json.Unmarshal(text, &saved); err != nil {
+		s.dropUnreadable(e)
+		return
+	}
+
+	version, ok := saved.unseal()
+	// Decryption cannot tell damage from a wrong key. If the key file is there and the checksum is wrong, damage is the
+	// likely cause.
+	isDamaged := !ok && s.damage.altered && s.unsavedKey == nil
+	if isDamaged {
+		s.dropUnreadable(e)
+		return
+	}
+	s.versionSizes[policy] = len(text)
+	if !ok {
+		// The entry stays in the file, because an operator may restore the key.
+		s.log.Warn("last good version of a policy was saved with another key; ignoring it", "policy", policy)
+		s.damage.locked = append(s.damage.locked, e)
+		return
+	}
+
+	if saved.Sealed == nil {
+		s.desired[e] = seal(text)
+	}
+	s.oldVersions[policy] = version
+}
+
+// dropUntrusted deletes all versions and records if other users could write the state file. The daemon would otherwise
+// run Lua code that they have planted, and accept their API keys.
 func (s *Store) dropUntrusted(path string) {
 	info, err := os.Stat(path)
-	if err != nil || onlyOurs(info) {
+	if err != nil || isWritableOnlyByUs(info) {
 		return
 	}
 	for e := range s.desired {
-		if e.bucket == records || e.bucket == versions {
+		if e.bucket == bucketRecords || e.bucket == bucketVersions {
 			s.damage.untrusted = append(s.damage.untrusted, e)
 			delete(s.desired, e)
 		}
@@ -125,13 +146,15 @@ func (s *Store) dropUntrusted(path string) {
 	clear(s.versionSizes)
 }
 
-// onlyOurs reports whether no other user than this one and root could write a file.
-func onlyOurs(info fs.FileInfo) bool {
+// isWritableOnlyByUs reports whether only the user of this process and root can write a file.
+func isWritableOnlyByUs(info fs.FileInfo) bool {
+	const groupOrOtherWrite = 0o022
 	owner := int(info.Sys().(*syscall.Stat_t).Uid)
-	return info.Mode()&0o022 == 0 && (owner == 0 || owner == os.Geteuid())
+	hasTrustedOwner := owner == 0 || owner == os.Geteuid()
+	return hasTrustedOwner && info.Mode()&groupOrOtherWrite == 0
 }
 
-// keepVersionsOnly deletes the versions of all policies but some.
+// keepVersionsOnly deletes the versions of all policies except the given ones.
 func (s *Store) keepVersionsOnly(policies []string) {
 	s.mu.Lock()
 	known := slices.Collect(maps.Keys(s.versionSizes))

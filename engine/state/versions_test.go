@@ -1,7 +1,6 @@
 package state
 
 import (
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,7 +11,8 @@ import (
 )
 
 func version(text string) Version {
-	return Version{Text: []byte(text), Files: map[string][]byte{"lib/farm.lua": {0, 0xff}, "empty.txt": {}, "missing.txt": nil}, Since: time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)}
+	return Version{Text: []byte(text), Files: map[string][]byte{"lib/farm.lua": {0, 0xff}, "empty.txt": {},
+		"missing.txt": nil}, Since: time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)}
 }
 
 // keepAll keeps versions, each named after its policy.
@@ -39,7 +39,8 @@ func TestVersionsSurviveARestart(t *testing.T) {
 	s.end()
 	for range 2 { // the second reads the file that the first has rewritten
 		s = open(t, dir)
-		if diff := cmp.Diff(map[string]Version{"a.lua": version("a.lua"), "d.lua": version("d.lua")}, s.RecallVersions()); diff != "" {
+		want := map[string]Version{"a.lua": version("a.lua"), "d.lua": version("d.lua")}
+		if diff := cmp.Diff(want, s.RecallVersions()); diff != "" {
 			t.Errorf("-want +got:\n%s", diff)
 		}
 		if again := s.RecallVersions(); again != nil {
@@ -60,7 +61,10 @@ func TestStateOf45d910fIsMigrated(t *testing.T) {
 	s.keepAll("a.lua")
 	s.end()
 	s = open(t, dir)
-	if diff := cmp.Diff(services, s.Recall(), cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })); diff != "" || len(services) == 0 {
+	if len(services) == 0 {
+		t.Fatal("got no services from the old file, want some")
+	}
+	if diff := cmp.Diff(services, s.Recall(), equalAddrs); diff != "" {
 		t.Errorf("services (-before +after):\n%s", diff)
 	}
 	if names := s.Values("/etc/luavs/web.lua").Names(""); len(names) == 0 {

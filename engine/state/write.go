@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Run writes changes to the disk until ctx ends. Then it writes the last ones, and releases the
+// Run writes changes to the disk until ctx is cancelled. It then writes the remaining changes, and releases the
 // directory.
 func (s *Store) Run(ctx context.Context) error {
-	if s.dir == "" {
+	if !s.Lasts() {
 		<-ctx.Done()
 		return ctx.Err()
 	}
@@ -26,24 +26,28 @@ func (s *Store) Run(ctx context.Context) error {
 		case <-ticks:
 			s.checkNotice()
 			ticks = s.noticeTicks()
-			continue
 		case <-s.wake:
-		}
-		began := time.Now()
-		if err := s.write(); err != nil {
-			s.wakeUp()
-			pause(ctx, retryEvery, nil)
-		} else {
-			pause(ctx, max(minPause, pauseFactor*time.Since(began)), s.flushNow)
+			s.writeAndPause(ctx)
 		}
 	}
 }
 
-// pause waits for a duration, or until skip receives a value.
-func pause(ctx context.Context, d time.Duration, skip <-chan struct{}) {
+// writeAndPause writes the pending changes, and then waits so that further ones can accumulate. Sync cuts that wait
+// short, but not after a failure.
+func (s *Store) writeAndPause(ctx context.Context) {
+	began := time.Now()
+	err := s.write()
+	delay := max(minPause, pauseFactor*time.Since(began))
+	skip := s.flushNow
+	if err != nil {
+		// The retry must happen even if nothing else changes.
+		s.wakeUp()
+		delay = retryInterval
+		skip = nil
+	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(d):
+	case <-time.After(delay):
 	case <-skip:
 	}
 }
@@ -52,7 +56,7 @@ func pause(ctx context.Context, d time.Duration, skip <-chan struct{}) {
 func (s *Store) close() {
 	s.disk.close()
 	s.mu.Lock()
-	s.ended = true
+	s.closed = true
 	for _, done := range s.waiting {
 		done <- os.ErrClosed
 	}
@@ -81,29 +85,42 @@ func (s *Store) save(changed []entry) error {
 	if !s.needsRewrite && !s.disk.isIntact() {
 		s.requireRewrite(errors.New("it was deleted or truncated"))
 	}
-	if !s.needsRewrite {
-		if len(changed) == 0 {
-			return nil
-		}
-		err := s.disk.update(s.desired, changed)
-		s.needsRewrite = err != nil
-		if !errors.Is(err, errFault) {
-			return err
-		}
-		s.requireRewrite(err)
+	if s.needsRewrite {
+		return s.rewrite()
 	}
+	if len(changed) == 0 {
+		return nil
+	}
+
+	err := s.disk.update(s.desired, changed)
+	if errors.Is(err, errFault) {
+		s.requireRewrite(err)
+		return s.rewrite()
+	}
+	if err != nil {
+		// The next call does not get these changes again, so it must write everything.
+		s.needsRewrite = true
+	}
+	return err
+}
+
+// rewrite replaces the state file by a new one with the desired content. It clears needsRewrite once both the file and
+// the key are on the disk.
+func (s *Store) rewrite() error {
 	fresh, err := create(s.disk.path, s.desired)
 	if err != nil {
 		return err
 	}
 	s.disk.close()
 	s.disk = fresh
-	err = s.saveKey()
-	s.needsRewrite = err != nil
-	return err
+	if err := s.saveKey(); err != nil {
+		return err
+	}
+	s.needsRewrite = false
+	return nil
 }
 
-// requireRewrite makes save write a new file.
+// requireRewrite logs that something else has changed the file, and makes save write a new one.
 func (s *Store) requireRewrite(reason error) {
 	s.needsRewrite = true
 	s.log.Warn("state file was changed outside LuaVS; rewriting it", "file", s.disk.path, "err", reason)
@@ -122,27 +139,34 @@ func (s *Store) setProblem(err error) {
 		s.writes++
 	}
 	s.mu.Unlock()
-	switch {
-	case problem == before:
-	case err != nil:
-		s.log.Error("cannot write the state file; a restart would lose recent changes; will retry", "every", retryEvery, "err", err)
-	default:
+
+	if problem == before {
+		return
+	}
+	if err != nil {
+		s.log.Error("cannot write the state file; a restart would lose recent changes; will retry",
+			"every", retryInterval, "err", err)
+	} else {
 		s.log.Info("state file is written again")
 	}
 }
 
-// content is the content of a file: values as JSON.
+// content has the entries of a state file, with their values as JSON.
 type content map[entry][]byte
 
-// apply changes values, and returns the changed entries.
+// apply sets the given values, deletes the entries whose value is nil, and returns all those entries.
 func (c content) apply(values map[entry]any) (changed []entry) {
 	for e, v := range values {
+		changed = append(changed, e)
 		if v == nil {
 			delete(c, e)
-		} else if text, err := json.Marshal(v); err == nil { // plain structs: it never fails
+			continue
+		}
+		// The values are plain data, so Marshal does not fail. If it did, the entry would keep its old value.
+		text, err := json.Marshal(v)
+		if err == nil {
 			c[e] = text
 		}
-		changed = append(changed, e)
 	}
 	return changed
 }
