@@ -14,21 +14,28 @@ import (
 	"luavs/engine/model"
 )
 
-// APIConfig says where the daemon serves the HTTP API to holders of keys.
+// APIConfig says where the daemon serves the HTTP API, whose clients authenticate with API keys.
 type APIConfig struct {
-	Addr        netip.AddrPort // zero: nowhere
-	Certificate string         // path of a PEM file; empty: no TLS
-	Key         string         // path of a PEM file; empty: it is in Certificate
+	// Addr is the address to listen on. The zero value disables the API.
+	Addr netip.AddrPort
+
+	// Certificate is the path of a PEM file. Without it, the API uses plain HTTP.
+	Certificate string
+
+	// Key is the path of the private key. It may be empty if the certificate's file contains the key.
+	Key string
 }
 
 // Validate returns an error if the settings are incomplete, or would let keys cross a network in clear text.
 func (c APIConfig) Validate() error {
+	usesTLS := c.Certificate != ""
+	isOnNetwork := c.Addr.IsValid() && !c.Addr.Addr().IsLoopback()
 	switch {
-	case c.Key != "" && c.Certificate == "":
+	case c.Key != "" && !usesTLS:
 		return errors.New("--api-key is the private key of a certificate, and needs --api-certificate")
-	case c.Certificate != "" && !c.Addr.IsValid():
+	case usesTLS && !c.Addr.IsValid():
 		return errors.New("--api-certificate needs --api")
-	case c.Addr.IsValid() && !c.Addr.Addr().IsLoopback() && c.Certificate == "":
+	case isOnNetwork && !usesTLS:
 		return fmt.Errorf("--api %v is not on loopback, so it needs TLS: add --api-certificate and --api-key", c.Addr)
 	}
 	return nil
@@ -37,17 +44,24 @@ func (c APIConfig) Validate() error {
 // An apiPort is the listener of the API. Its zero value serves nothing.
 type apiPort struct {
 	listener net.Listener
-	pair     *credential.Pair // nil: no TLS
+
+	// pair is the certificate with its key. It is nil if the API uses plain HTTP.
+	pair *credential.Pair
 }
 
+// openAPI starts to listen for the API, if it is enabled.
 func openAPI(c APIConfig) (port apiPort, err error) {
-	if err := c.Validate(); err != nil || !c.Addr.IsValid() {
+	if err := c.Validate(); err != nil {
 		return port, err
+	}
+	if !c.Addr.IsValid() {
+		return port, nil
 	}
 	if c.Certificate != "" {
 		port.pair, err = credential.NewPair(credential.PEM{Path: c.Certificate}, credential.PEM{Path: c.Key})
 		if err != nil {
-			return port, fmt.Errorf("--api-%w", err) // the error begins with certificate or key
+			// The error begins with "certificate" or "key", so the prefix completes the name of the flag.
+			return port, fmt.Errorf("--api-%w", err)
 		}
 	}
 	port.listener, err = net.Listen("tcp", c.Addr.String())
@@ -66,18 +80,20 @@ func (a apiPort) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return current, nil
 }
 
-// problems says why changed files of the certificate cannot be used, and whether it expires soon.
+// problems reports a certificate that expires soon, and changed certificate files that cannot be used.
 func (a apiPort) problems(now time.Time) (all []model.Problem) {
 	if a.pair == nil {
 		return nil
 	}
-	current, stale := a.pair.Current()
-	if stale != nil {
-		text := fmt.Sprintf("--api-%v; the API keeps its previous certificate", stale)
+	current, reloadErr := a.pair.Current()
+	if reloadErr != nil {
+		text := fmt.Sprintf("--api-%v; the API keeps its previous certificate", reloadErr)
 		all = append(all, model.NewProblem(model.ProblemTLSFilesInvalid, text).About(text))
 	}
 	if leaf := current.Leaf; leaf != nil {
-		all = append(all, model.ExpiryProblems(model.ProblemCertificateExpiring, "the certificate of the API", leaf.NotBefore, leaf.NotAfter, now)...)
+		const subject = "the certificate of the API"
+		expiry := model.ExpiryProblems(model.ProblemCertificateExpiring, subject, leaf.NotBefore, leaf.NotAfter, now)
+		all = append(all, expiry...)
 	}
 	return all
 }

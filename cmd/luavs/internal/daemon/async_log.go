@@ -11,95 +11,109 @@ const (
 	// maxWaitingLog limits the log lines that wait to be written, in bytes.
 	maxWaitingLog = 1 << 20
 
-	// maxFreeLog is the size of the largest buffer that is used again.
-	maxFreeLog = 64 << 10
+	// maxReusedBuffer is the size of the largest buffer that is reused, in bytes. A larger one is released, so that a
+	// burst of lines does not hold on to memory.
+	maxReusedBuffer = 64 << 10
 
-	// logFlushTimeout is how long end waits for the last lines.
+	// logFlushTimeout is how long close waits for the last lines.
 	logFlushTimeout = time.Second
 )
 
-// An asyncWriter writes log lines in its own goroutine, so that the daemon never waits for its log: the
-// journal may hang, a pipe may be full, a disk may be slow. Lines that do not fit into its buffer
-// are lost; it logs their number once it can write again.
+// An asyncWriter writes log lines in its own goroutine, so that the daemon never waits for its log: the systemd journal
+// may hang, a pipe may be full, or a disk may be slow. Lines that do not fit into the buffer are dropped, and their
+// number is logged once writing works again.
 type asyncWriter struct {
-	to         io.Writer
-	reportLost func(lines int) error // writes to the same log how many lines were lost
+	to io.Writer
 
-	mu      sync.Mutex // guards the fields below
-	waiting []byte     // complete lines
-	lost    int        // lines after those
-	ended   bool
+	// reportLost writes the number of dropped lines to the same log, bypassing the buffer.
+	reportLost func(lines int) error
 
-	wake chan struct{} // receives a value when there are lines to write; closed by end
-	done chan struct{} // closed when all lines are written
+	// wake receives a value when there are lines to write, and is closed by close.
+	wake chan struct{}
+
+	// done is closed when the goroutine has written all lines.
+	done chan struct{}
+
+	// mu guards the fields below.
+	mu      sync.Mutex
+	waiting []byte
+	closed  bool
+
+	// lost counts the lines that were dropped after those in waiting.
+	lost int
 }
 
 func newAsyncWriter(to io.Writer, reportLost func(lines int) error) *asyncWriter {
-	s := &asyncWriter{to: to, reportLost: reportLost, wake: make(chan struct{}, 1), done: make(chan struct{})}
-	go s.run()
-	return s
+	w := &asyncWriter{to: to, reportLost: reportLost, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	go w.run()
+	return w
 }
 
 // Write implements [io.Writer] for complete lines. It never waits, and never fails.
-func (s *asyncWriter) Write(lines []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch {
-	case s.ended:
+func (w *asyncWriter) Write(lines []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.closed {
 		return len(lines), nil
-	case s.lost > 0 || len(s.waiting)+len(lines) > maxWaitingLog:
-		s.lost += linesIn(lines)
-	default:
-		s.waiting = append(s.waiting, lines...)
+	}
+
+	// After one line was dropped, all are dropped until the buffer is taken, so that the log has a single gap.
+	isFull := len(w.waiting)+len(lines) > maxWaitingLog
+	if isFull || w.lost > 0 {
+		w.lost += linesIn(lines)
+	} else {
+		w.waiting = append(w.waiting, lines...)
 	}
 	select {
-	case s.wake <- struct{}{}:
-	default: // run is awake already
+	case w.wake <- struct{}{}:
+	default:
 	}
 	return len(lines), nil
 }
 
-// run writes the waiting lines until end is called.
-func (s *asyncWriter) run() {
-	defer close(s.done)
-	var free []byte
-	missed := 0
-	for range s.wake {
-		text, lost := s.take(free)
-		if _, err := s.to.Write(text); err != nil {
+// run writes the waiting lines until close is called.
+func (w *asyncWriter) run() {
+	defer close(w.done)
+	var spare []byte
+	unreported := 0
+	for range w.wake {
+		text, lost := w.take(spare)
+		if _, err := w.to.Write(text); err != nil {
 			lost += linesIn(text)
 		}
-		missed += lost
-		if missed > 0 && s.reportLost(missed) == nil {
-			missed = 0
+		unreported += lost
+		if unreported > 0 {
+			if err := w.reportLost(unreported); err == nil {
+				unreported = 0
+			}
 		}
-		free = text[:0]
-		if cap(free) > maxFreeLog {
-			free = nil
+		spare = text[:0]
+		if cap(spare) > maxReusedBuffer {
+			spare = nil
 		}
 	}
 }
 
-// take returns the waiting lines, and how many were lost after them. The next lines go into free.
-func (s *asyncWriter) take(free []byte) (text []byte, lost int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	text, lost = s.waiting, s.lost
-	s.waiting, s.lost = free, 0
+// take returns the waiting lines, and how many were dropped after them. The spare buffer receives the next lines.
+func (w *asyncWriter) take(spare []byte) (text []byte, lost int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	text, lost = w.waiting, w.lost
+	w.waiting, w.lost = spare, 0
 	return text, lost
 }
 
-// end waits until the last lines are written, or for logFlushTimeout. Later lines are lost. It may be
+// close waits until the last lines are written, but at most for logFlushTimeout. Later lines are dropped. It may be
 // called more than once.
-func (s *asyncWriter) end() {
-	s.mu.Lock()
-	if !s.ended {
-		s.ended = true
-		close(s.wake)
+func (w *asyncWriter) close() {
+	w.mu.Lock()
+	if !w.closed {
+		w.closed = true
+		close(w.wake)
 	}
-	s.mu.Unlock()
+	w.mu.Unlock()
 	select {
-	case <-s.done:
+	case <-w.done:
 	case <-time.After(logFlushTimeout):
 	}
 }

@@ -79,7 +79,7 @@ func TestLogWritesDoNotWait(t *testing.T) {
 		resume()
 		synctest.Wait()
 		fill(s, all, all+1)
-		s.end()
+		s.close()
 		lines := strings.Split(strings.TrimSuffix(r.text.String(), "\n"), "\n")
 		if len(lines) != 2+fits+2 {
 			t.Fatalf("%d lines, want two, %d that waited, the loss, and another", len(lines), fits)
@@ -106,7 +106,7 @@ func TestFailedLogWritesAreCounted(t *testing.T) {
 		}
 		r.set(false)
 		fill(s, 3, 4)
-		s.end()
+		s.close()
 		if got, want := r.text.String(), fmt.Sprintf("%99d\nlost 3\n", 3); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -119,7 +119,7 @@ func TestEndOfTheLogWaitsForABusyReader(t *testing.T) {
 		s := writerTo(r)
 		time.AfterFunc(500*time.Millisecond, r.stop())
 		fill(s, 0, 1)
-		s.end()
+		s.close()
 		select {
 		case <-s.done:
 		default:
@@ -136,11 +136,11 @@ func TestEndOfTheLogHasATimeout(t *testing.T) {
 		defer r.stop()()
 		fill(s, 0, 10)
 		began := time.Now()
-		s.end()
+		s.close()
 		if took := time.Since(began); took != logFlushTimeout {
 			t.Errorf("end took %v, want %v", took, logFlushTimeout)
 		}
 		fill(s, 10, 20) // these lines are lost
-		s.end()
+		s.close()
 	})
 }

@@ -14,46 +14,48 @@ import (
 	"luavs/engine"
 )
 
-// A claim shows other processes that this one manages IPVS in its network namespace. It is an abstract
-// socket: like the IPVS table, its name exists once per network namespace, and the kernel releases
-// it when the process ends, for whatever reason. Another luavs connects to it to find the holder.
+// A claim is a lock that shows other processes that this one manages IPVS in its network namespace. It is an abstract
+// socket: like the IPVS table, its name exists once per network namespace, and the kernel releases it however the
+// process exits. Another luavs connects to the socket to find out who holds it.
 type claim struct {
-	listener net.Listener // nil if an unprivileged process holds the socket
-	ended    chan struct{}
+	// listener is nil if an unprivileged process has taken the name, in which case the daemon runs without the lock.
+	listener net.Listener
+	done     chan struct{}
 }
 
 const (
-	// claimName is the first part of the socket name. The second is the range of firewall marks.
-	claimName = "@luavs "
+	// claimPrefix is the first part of the socket's name. The second part is the range of firewall marks.
+	claimPrefix = "@luavs "
 
-	// claimTries is how often a claim is tried again because its holder has just ended.
-	claimTries = 3
+	// maxClaimAttempts limits the retries for a socket whose holder exits before it can be identified.
+	maxClaimAttempts = 3
 
-	// maxSockets limits how much of the kernel's list of sockets is read, in bytes: 100,000 sockets
-	// need less than half of it.
-	maxSockets = 32 << 20
+	// maxSocketListSize limits how much of the kernel's list of sockets is read, in bytes. 100,000 sockets need less
+	// than half of it.
+	maxSocketListSize = 32 << 20
 )
 
-// claimKernel claims IPVS in this network namespace, with a range of firewall marks for check paths. It
-// returns an error if another luavs uses one of these marks: the two would delete each other's check
-// paths, and undo each other's changes. Several daemons can run with separate ranges. A process that
-// may not change IPVS cannot prevent a claim.
+// claimKernel claims IPVS in this network namespace, together with a range of firewall marks for the private services
+// of data-path health checks. It returns an error if another luavs uses one of these marks, because the two would
+// delete each other's private services and undo each other's changes. Several daemons can run with separate ranges. A
+// process that may not change IPVS cannot prevent a claim.
 func claimKernel(marks engine.Marks, log *slog.Logger) (*claim, error) {
 	c, err := claimMarks(marks, log)
 	if err != nil {
 		return nil, err
 	}
-	if err := checkOverlap(marks, log); err != nil { // after the claim: if two start at once, one of them sees the other
+	// Overlaps are checked after the claim, so that if two daemons start at the same time, at least one sees the other.
+	if err := checkOverlap(marks, log); err != nil {
 		c.release()
 		return nil, err
 	}
 	return c, nil
 }
 
-// claimMarks claims a range of marks.
+// claimMarks takes the socket for exactly this range of marks.
 func claimMarks(marks engine.Marks, log *slog.Logger) (*claim, error) {
-	name := claimName + marks.String()
-	for range claimTries {
+	name := claimPrefix + marks.String()
+	for range maxClaimAttempts {
 		l, err := net.Listen("unix", name)
 		switch {
 		case err == nil:
@@ -61,17 +63,20 @@ func claimMarks(marks engine.Marks, log *slog.Logger) (*claim, error) {
 		case !errors.Is(err, syscall.EADDRINUSE):
 			return nil, fmt.Errorf("kernel: lock IPVS with the socket %s: %w", name, err)
 		}
-		holder, err := holderOf(name)
+		holder, err := findClaimHolder(name)
 		switch {
 		case errors.Is(err, syscall.ECONNREFUSED):
-			continue // it has just ended
+			// The holder has just exited.
+			continue
 		case err != nil:
 			return nil, err
 		case !holder.canChangeIPVS():
 			holder.warn(name, log)
 			return &claim{}, nil
 		}
-		return nil, fmt.Errorf("kernel: another luavs (%v) manages IPVS in this network namespace; stop it first, or give this one its own --path-marks, --state and --listen, and virtual servers that the other does not declare", holder)
+		return nil, fmt.Errorf("kernel: another luavs (%v) manages IPVS in this network namespace; stop it first, "+
+			"or give this one its own --path-marks, --state and --listen, "+
+			"and virtual servers that the other does not declare", holder)
 	}
 	return nil, fmt.Errorf("kernel: the socket %s was held by processes that exited immediately; try again", name)
 }
@@ -79,34 +84,47 @@ func claimMarks(marks engine.Marks, log *slog.Logger) (*claim, error) {
 // checkOverlap returns an error if another luavs has claimed a range that overlaps this one.
 func checkOverlap(marks engine.Marks, log *slog.Logger) error {
 	others, err := overlapping(marks)
+	if err != nil {
+		return err
+	}
 	for _, other := range others {
-		name := claimName + other.String()
-		holder, err := holderOf(name)
+		name := claimPrefix + other.String()
+		holder, err := findClaimHolder(name)
 		switch {
-		case errors.Is(err, syscall.ECONNREFUSED): // it has just ended
+		case errors.Is(err, syscall.ECONNREFUSED):
+			// The holder has just exited.
 		case err != nil:
 			return err
 		case !holder.canChangeIPVS():
 			holder.warn(name, log)
 		default:
-			return fmt.Errorf("kernel: another luavs (%v) uses the firewall marks %v for its check paths, and --path-marks %v overlaps them; choose another range", holder, other, marks)
+			return fmt.Errorf("kernel: another luavs (%v) uses the firewall marks %v for its check paths, "+
+				"and --path-marks %v overlaps them; choose another range", holder, other, marks)
 		}
 	}
-	return err
+	return nil
 }
 
 // overlapping returns the other claimed ranges in this network namespace that overlap marks.
 func overlapping(marks engine.Marks) (others []engine.Marks, err error) {
-	f, err := os.Open("/proc/thread-self/net/unix") // the main thread may be in another namespace
+	// /proc/self describes the main thread, which may be in another network namespace.
+	f, err := os.Open("/proc/thread-self/net/unix")
 	if err != nil {
 		return nil, fmt.Errorf("kernel: look for other luavs processes: %w", err)
 	}
 	defer f.Close()
-	lines := bufio.NewScanner(io.LimitReader(f, maxSockets))
-	for lines.Scan() { // Num RefCount Protocol Flags Type St Inode Path, as in unix_seq_show of net/unix/af_unix.c
-		_, text, found := strings.Cut(lines.Text(), " "+claimName)
+	lines := bufio.NewScanner(io.LimitReader(f, maxSocketListSize))
+	for lines.Scan() {
+		// The name of the socket is the last column of each line.
+		_, text, isClaim := strings.Cut(lines.Text(), " "+claimPrefix)
+		if !isClaim {
+			continue
+		}
 		var other engine.Marks
-		if found && other.UnmarshalText([]byte(text)) == nil && other != marks && other.Overlaps(marks) {
+		if err := other.UnmarshalText([]byte(text)); err != nil {
+			continue
+		}
+		if other != marks && other.Overlaps(marks) {
 			others = append(others, other)
 		}
 	}
@@ -116,11 +134,11 @@ func overlapping(marks engine.Marks) (others []engine.Marks, err error) {
 	return others, nil
 }
 
-// serveClaim accepts connections, so that others can find the process ID.
+// serveClaim accepts and closes connections. A connection is all that another process needs to learn this one's ID.
 func serveClaim(l net.Listener) *claim {
-	c := &claim{listener: l, ended: make(chan struct{})}
+	c := &claim{listener: l, done: make(chan struct{})}
 	go func() {
-		defer close(c.ended)
+		defer close(c.done)
 		for {
 			conn, err := l.Accept()
 			if err != nil {
@@ -132,10 +150,10 @@ func serveClaim(l net.Listener) *claim {
 	return c
 }
 
-// release ends the claim.
+// release gives up the claim.
 func (c *claim) release() {
 	if c.listener != nil {
 		c.listener.Close()
-		<-c.ended
+		<-c.done
 	}
 }

@@ -15,15 +15,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A claimHolder is a process that holds a claim.
+const (
+	claimDialTimeout = time.Second
+
+	// maxProcFile limits how much of a file in /proc is read, in bytes.
+	maxProcFile = 64 << 10
+)
+
+// A claimHolder is a process that holds the socket of a [claim].
 type claimHolder struct {
-	pid int32 // 0 if it is in another PID namespace, such as a container
+	// pid is zero if the process is in another PID namespace, such as a container.
+	pid int32
 	uid uint32
 }
 
 // holderOf returns the process that listens on a socket. The error is ECONNREFUSED if none does.
-func holderOf(name string) (claimHolder, error) {
-	conn, err := net.DialTimeout("unix", name, time.Second)
+func findClaimHolder(name string) (claimHolder, error) {
+	conn, err := net.DialTimeout("unix", name, claimDialTimeout)
 	if err != nil {
 		return claimHolder{}, fmt.Errorf("kernel: find the process that holds the socket %s: %w", name, err)
 	}
@@ -33,12 +41,15 @@ func holderOf(name string) (claimHolder, error) {
 		return claimHolder{}, err
 	}
 	var peer *unix.Ucred
-	var failed error
-	if err := raw.Control(func(fd uintptr) { peer, failed = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) }); err != nil {
+	var peerErr error
+	err = raw.Control(func(fd uintptr) {
+		peer, peerErr = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+	})
+	if err != nil {
 		return claimHolder{}, err
 	}
-	if failed != nil {
-		return claimHolder{}, fmt.Errorf("kernel: find the process that holds the socket %s: %w", name, failed)
+	if peerErr != nil {
+		return claimHolder{}, fmt.Errorf("kernel: find the process that holds the socket %s: %w", name, peerErr)
 	}
 	return claimHolder{pid: peer.Pid, uid: peer.Uid}, nil
 }
@@ -51,21 +62,24 @@ func (h claimHolder) String() string {
 	return fmt.Sprintf("pid %d", h.pid)
 }
 
-// canChangeIPVS reports whether the process may change IPVS, as far as this process can find out. The
-// process counts if it belongs to the same user, which could end this one anyway.
+// canChangeIPVS reports whether the holder may change IPVS, as far as this process can find out. A process of the same
+// user always counts, because it could kill this one anyway. If the capabilities of the holder cannot be read, only
+// root counts.
 func (h claimHolder) canChangeIPVS() bool {
 	if int(h.uid) == os.Geteuid() {
 		return true
 	}
-	if caps, err := h.capabilities(); err == nil {
-		return caps>>unix.CAP_NET_ADMIN&1 == 1
+	capabilities, err := h.capabilities()
+	if err != nil {
+		return h.uid == 0
 	}
-	return h.uid == 0
+	return capabilities&(1<<unix.CAP_NET_ADMIN) != 0
 }
 
 // warn logs that an unprivileged process holds the socket.
 func (h claimHolder) warn(name string, log *slog.Logger) {
-	log.Warn("an unprivileged process holds the luavs lock; a second luavs would not be detected", "socket", name, "pid", h.pid, "uid", h.uid)
+	log.Warn("an unprivileged process holds the luavs lock; a second luavs would not be detected",
+		"socket", name, "pid", h.pid, "uid", h.uid)
 }
 
 // capabilities returns the effective capabilities of the process. It returns an error if the process is
@@ -74,13 +88,18 @@ func (h claimHolder) capabilities() (uint64, error) {
 	if h.pid == 0 {
 		return 0, errors.New("not visible here")
 	}
-	other, err := readProc(fmt.Sprintf("/proc/%d/uid_map", h.pid))
+	holderUIDs, err := readProc(fmt.Sprintf("/proc/%d/uid_map", h.pid))
 	if err != nil {
 		return 0, err
 	}
-	if own, err := readProc("/proc/self/uid_map"); err != nil || !bytes.Equal(own, other) {
-		return 0, errors.Join(errors.New("in another user namespace"), err)
+	ownUIDs, err := readProc("/proc/self/uid_map")
+	if err != nil {
+		return 0, err
 	}
+	if !bytes.Equal(ownUIDs, holderUIDs) {
+		return 0, errors.New("in another user namespace")
+	}
+
 	status, err := readProc(fmt.Sprintf("/proc/%d/status", h.pid))
 	if err != nil {
 		return 0, err
@@ -100,5 +119,5 @@ func readProc(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, 64<<10))
+	return io.ReadAll(io.LimitReader(f, maxProcFile))
 }

@@ -38,11 +38,15 @@ func TestKernelClaimOfAnotherUser(t *testing.T) {
 			if err == nil {
 				c.release()
 			}
-			if want := fmt.Sprintf("another luavs (pid %d) manages", pid); tt.refused && (err == nil || !strings.Contains(err.Error(), want)) {
-				t.Errorf("got %v, want %q", err, want)
+			if isRefused := err != nil; isRefused != tt.refused {
+				t.Fatalf("got the error %v, want refused = %v", err, tt.refused)
 			}
-			if !tt.refused && (err != nil || !strings.Contains(log.String(), "uid=65534")) {
-				t.Errorf("got %v, and logged %s", err, log.String())
+			got, want := log.String(), "uid=65534"
+			if tt.refused {
+				got, want = err.Error(), fmt.Sprintf("another luavs (pid %d) manages", pid)
+			}
+			if !strings.Contains(got, want) {
+				t.Errorf("got %q, want %q in it", got, want)
 			}
 		})
 	}
@@ -54,7 +58,8 @@ func claimAs(t *testing.T, marks engine.Marks, uid uint32, capabilities []uintpt
 	t.Helper()
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env = append(os.Environ(), claimVariable+"="+marks.String())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid}, AmbientCaps: capabilities}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid},
+		AmbientCaps: capabilities}
 	cmd.Stderr = t.Output()
 	in, err := cmd.StdinPipe()
 	if err != nil {

@@ -31,8 +31,10 @@ func TestClaimKernel(t *testing.T) {
 	}
 	for range 10 { // a rejected claim leaves nothing behind
 		rejected(marks, "another luavs (pid %d) manages IPVS")
-		rejected(engine.Marks{First: n + 3, Last: n + 5}, "another luavs (pid %d) uses the firewall marks "+marks.String())
-		rejected(engine.Marks{First: n - 1, Last: n + 9}, "another luavs (pid %d) uses the firewall marks "+marks.String())
+		rejected(engine.Marks{First: n + 3, Last: n + 5},
+			"another luavs (pid %d) uses the firewall marks "+marks.String())
+		rejected(engine.Marks{First: n - 1, Last: n + 9},
+			"another luavs (pid %d) uses the firewall marks "+marks.String())
 	}
 	second, err := claimKernel(engine.Marks{First: n + 4, Last: n + 5}, log)
 	if err != nil {

@@ -13,18 +13,24 @@ import (
 
 // DashboardConfig says where the daemon serves the dashboard.
 type DashboardConfig struct {
-	Addr  netip.AddrPort // zero: nowhere
-	Names []string       // of reverse proxies in front of it
+	// Addr is the address to listen on. The zero value disables the dashboard.
+	Addr netip.AddrPort
+
+	// Names are the host names of reverse proxies in front of the dashboard.
+	Names []string
 }
 
 // A dashboardPort is the listener of the dashboard. Its zero value serves nothing.
 type dashboardPort struct {
 	names    []string
 	listener net.Listener
-	problems []model.Problem // why there is no listener
+
+	// problems says why there is no listener, if the dashboard is enabled.
+	problems []model.Problem
 }
 
-// openDashboard opens the port. A director must start even if that is taken.
+// openDashboard starts to listen for the dashboard, if it is enabled. A director must start even if the port is taken,
+// so a failure becomes a problem in the status instead of an error.
 func openDashboard(c DashboardConfig, log *slog.Logger) *dashboardPort {
 	if !c.Addr.IsValid() {
 		return &dashboardPort{}
@@ -32,14 +38,16 @@ func openDashboard(c DashboardConfig, log *slog.Logger) *dashboardPort {
 	l, err := net.Listen("tcp", c.Addr.String())
 	if err != nil {
 		log.Warn("cannot serve the dashboard; running without it", "err", err)
-		return &dashboardPort{problems: []model.Problem{model.NewProblem(model.ProblemDashboardFailed, "cannot serve the dashboard: "+err.Error())}}
+		failure := model.NewProblem(model.ProblemDashboardFailed, "cannot serve the dashboard: "+err.Error())
+		return &dashboardPort{problems: []model.Problem{failure}}
 	}
 	return &dashboardPort{names: c.Names, listener: l}
 }
 
-func (d *dashboardPort) serve(ctx context.Context, of *admin.Server) error {
+func (d *dashboardPort) serve(ctx context.Context, backend *admin.Server) error {
 	if d.listener == nil {
 		return nil
 	}
-	return (&dashboard.Server{View: of.View, Order: of.Order, Keys: of.Keys, Names: d.names}).Serve(ctx, d.listener)
+	server := &dashboard.Server{View: backend.View, Order: backend.Order, Keys: backend.Keys, Names: d.names}
+	return server.Serve(ctx, d.listener)
 }

@@ -16,11 +16,16 @@ import (
 // A Dataplane is what forwards the traffic.
 type Dataplane string
 
-// The data planes.
+// These are the values of --dataplane.
 const (
-	Kernel Dataplane = "kernel" // IPVS
-	Proxy  Dataplane = "proxy"  // this process
-	Memory Dataplane = "memory" // nothing: the IPVS table is simulated
+	// Kernel forwards traffic with IPVS.
+	Kernel Dataplane = "kernel"
+
+	// Proxy forwards traffic in this process.
+	Proxy Dataplane = "proxy"
+
+	// Memory forwards nothing, and only simulates the IPVS table.
+	Memory Dataplane = "memory"
 )
 
 // A KernelOpener opens IPVS, and returns a function that closes it. Tests wrap [OpenKernel] to inject faults.
@@ -89,8 +94,14 @@ func applyPackageSettings(kernel luaapi.Kernel) error {
 // proxyOptions returns the options of --dataplane proxy for the daemon.
 func proxyOptions(listenAt netip.Addr, header proxy.Header, log *slog.Logger) proxy.Options {
 	return proxy.Options{
-		ListenAt: listenAt, Header: header,
-		Plain:    func(of ipvs.ServiceKey, d netip.AddrPort) bool { return d == sorrypage.Destination(of).Addr },
-		OnListen: func(service ipvs.ServiceKey, at netip.AddrPort) { log.Info("serving", "service", service, "at", at) },
+		ListenAt: listenAt,
+		Header:   header,
+		// The built-in sorry page expects plain HTTP, without a PROXY protocol header.
+		Plain: func(service ipvs.ServiceKey, destination netip.AddrPort) bool {
+			return destination == sorrypage.Destination(service).Addr
+		},
+		OnListen: func(service ipvs.ServiceKey, at netip.AddrPort) {
+			log.Info("serving", "service", service, "at", at)
+		},
 	}
 }

@@ -6,16 +6,18 @@ import (
 	"luavs/engine/admin"
 )
 
-// A groupSocket answers the requests of one part to the members of a group.
+// A groupSocket is a restricted admin socket. It serves one part of the routes, such as the status, to the members of a
+// Unix group.
 type groupSocket struct {
 	part     admin.Part
 	listener net.Listener
 }
 
-// listenGroups opens a socket beside the admin socket for each group.
+// listenGroups opens a socket for each configured group, in the directory of the admin socket.
 func listenGroups(c Config) ([]groupSocket, error) {
 	var all []groupSocket
-	for part, group := range map[admin.Part]string{admin.StatusPart: c.StatusGroup, admin.ReportPart: c.ReportGroup} {
+	groups := map[admin.Part]string{admin.StatusPart: c.StatusGroup, admin.ReportPart: c.ReportGroup}
+	for part, group := range groups {
 		if group == "" {
 			continue
 		}
@@ -23,7 +25,7 @@ func listenGroups(c Config) ([]groupSocket, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, groupSocket{part, l})
+		all = append(all, groupSocket{part: part, listener: l})
 	}
 	return all, nil
 }

@@ -20,48 +20,63 @@ import (
 	"luavs/ipvs/proxy"
 )
 
-// With --dataplane proxy, SIGUSR2 hands over to the installed version of the program. The daemon ends its
-// policies, but forwards as before. It starts the program with its own arguments and copies of its sockets.
-// When the new daemon accepts clients at them, this one accepts no more, and lets its connections finish.
+// With --dataplane proxy, SIGUSR2 upgrades the daemon without dropping connections. The old daemon stops its policies,
+// but keeps forwarding. It starts the installed program as its successor, with the same arguments and copies of its
+// listening sockets. Once the successor accepts clients on them, the old daemon stops accepting, and lets its open
+// connections finish.
+
 const (
-	// startLimit is how long the new daemon may take until it serves clients.
-	startLimit = time.Minute
+	// startTimeout is how long the successor may take until it serves clients.
+	startTimeout = time.Minute
 
-	// adoptLimit is how long the new daemon waits for a first server of each virtual server.
-	adoptLimit = 10 * time.Second
+	// startWatchdogInterval is how often the old daemon feeds the service manager's watchdog in that time.
+	startWatchdogInterval = startTimeout / 10
 
-	// finishLimit is how long open connections may take until the old daemon resets them.
-	finishLimit = time.Minute
+	// adoptTimeout is how long the successor waits for a first server of each virtual server.
+	adoptTimeout = 10 * time.Second
 
-	// socketsVariable has the services whose sockets a new daemon gets, in the order of their file
-	// descriptors from firstSocket on. The one at tellFile tells the old daemon that the new one serves.
+	// finishTimeout is how long open connections may take before the old daemon resets them.
+	finishTimeout = time.Minute
+
+	// maxPendingSignals is how many signals may wait to be forwarded to the successor.
+	maxPendingSignals = 8
+)
+
+// These constants are the protocol between two versions of the program, so they must not change.
+const (
+	// readyFD is the pipe on which the successor writes one byte once it serves clients.
+	readyFD = 3
+
+	// socketsVariable lists the virtual servers whose sockets the successor inherits, in the order of their file
+	// descriptors, which begin at firstSocketFD.
 	socketsVariable = "LUAVS_SOCKETS"
-	tellFile        = 3
-	firstSocket     = 4
+	firstSocketFD   = 4
 )
 
 var (
-	// errHandOver is why the daemon ends when another one takes over.
+	// errHandOver stops the tasks of the daemon so that a successor can take over.
 	errHandOver = errors.New("another version takes over")
 
-	// errStopped is why no other one takes over: a signal has ended it.
+	// errStopped means that a signal has stopped the successor while it was starting.
 	errStopped = errors.New("stopped")
 )
 
-// endForAnother returns errHandOver after SIGUSR2, unless policies have mistakes: then a new daemon could not
-// activate them. Without the proxy, it only waits.
-func (p *process) endForAnother(ctx context.Context) error {
-	asked := make(chan os.Signal, 1)
+// awaitHandOver returns errHandOver after SIGUSR2. It ignores the signal while a policy has errors, because the
+// successor could not activate that policy. Without the proxy, it only waits for ctx.
+func (p *process) awaitHandOver(ctx context.Context) error {
+	requested := make(chan os.Signal, 1)
 	if p.proxy != nil {
-		signal.Notify(asked, syscall.SIGUSR2)
-		defer signal.Stop(asked)
+		signal.Notify(requested, syscall.SIGUSR2)
+		defer signal.Stop(requested)
 	}
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-asked:
-			if p.set.Reload(ctx) == nil { // it logs the mistakes
+		case <-requested:
+			// Reload logs the details of any error.
+			err := p.policies.Reload(ctx)
+			if err == nil {
 				return errHandOver
 			}
 			p.log.Error("not handing over to another version, because policies have mistakes")
@@ -69,16 +84,16 @@ func (p *process) endForAnother(ctx context.Context) error {
 	}
 }
 
-// handOver starts the installed version of the program, or again this one if that does not serve clients.
-// It returns when the connections of this process have ended, and without a service manager, which would
-// know the new daemon, when that one has ended.
-func handOver(p *proxy.Proxy, v *supervisor, log *slog.Logger) error {
-	signals := make(chan os.Signal, 8)
+// handOver starts the installed version of the program. If that fails to serve clients, it starts the running version
+// again.
+func handOver(p *proxy.Proxy, manager *supervisor, log *slog.Logger) error {
+	signals := make(chan os.Signal, maxPendingSignals)
 	signal.Notify(signals, syscall.SIGTERM, os.Interrupt, syscall.SIGHUP, syscall.SIGUSR2)
-	next, err := startNext(os.Args[0], p, v, signals)
+	successor, err := startSuccessor(os.Args[0], p, manager, signals)
 	if err != nil && !errors.Is(err, errStopped) {
-		log.Error("the installed version does not serve clients; starting this one again", "program", os.Args[0], "err", err)
-		next, err = startNext("/proc/self/exe", p, v, signals)
+		log.Error("the installed version does not serve clients; starting this one again",
+			"program", os.Args[0], "err", err)
+		successor, err = startSuccessor("/proc/self/exe", p, manager, signals)
 	}
 	switch {
 	case errors.Is(err, errStopped):
@@ -86,25 +101,33 @@ func handOver(p *proxy.Proxy, v *supervisor, log *slog.Logger) error {
 	case err != nil:
 		return fmt.Errorf("hand over: %w", err)
 	}
-	log.Info("another process serves new clients; open connections may finish", "pid", next.Process.Pid, "limit", finishLimit)
-	v.tell(fmt.Sprintf("MAINPID=%d", next.Process.Pid))
-	ended := make(chan error, 1)
-	go func() { ended <- next.Wait() }()
+
+	log.Info("another process serves new clients; open connections may finish",
+		"pid", successor.Process.Pid, "limit", finishTimeout)
+	manager.notify(fmt.Sprintf("MAINPID=%d", successor.Process.Pid))
+	return finishConnections(p, successor, manager, signals)
+}
+
+// finishConnections lets the open connections finish, and forwards signals to the successor. Under a service manager,
+// which now tracks the successor, it returns when the last connection has closed. Otherwise whoever started the daemon
+// knows only this process, so it stays until the successor exits.
+func finishConnections(p *proxy.Proxy, successor *exec.Cmd, manager *supervisor, signals <-chan os.Signal) error {
+	exited := make(chan error, 1)
+	go func() { exited <- successor.Wait() }()
 	finished := make(chan error, 1)
-	go func() { finished <- p.Finish(finishLimit) }()
+	go func() { finished <- p.Finish(finishTimeout) }()
 	for {
 		select {
-		case s := <-signals:
-			next.Process.Signal(s)
-			if v.listens() && s == syscall.SIGTERM {
+		case sig := <-signals:
+			successor.Process.Signal(sig)
+			if manager.isPresent() && sig == syscall.SIGTERM {
 				return nil
 			}
 		case err := <-finished:
-			finished = nil
-			if err != nil || v.listens() {
+			if err != nil || manager.isPresent() {
 				return err
 			}
-		case err := <-ended:
+		case err := <-exited:
 			if err != nil {
 				return fmt.Errorf("the process that took over has failed: %w", err)
 			}
@@ -113,104 +136,143 @@ func handOver(p *proxy.Proxy, v *supervisor, log *slog.Logger) error {
 	}
 }
 
-// startNext starts a program in place of this one, and returns when it serves clients. It gets the signals
-// meanwhile.
-func startNext(program string, p *proxy.Proxy, v *supervisor, signals <-chan os.Signal) (*exec.Cmd, error) {
+// startSuccessor starts a program in place of this one, and returns once it serves clients.
+func startSuccessor(program string, p *proxy.Proxy, manager *supervisor, signals <-chan os.Signal) (*exec.Cmd, error) {
 	sockets, err := p.Sockets()
 	if err != nil {
 		return nil, err
 	}
 	defer sockets.Close()
-	told, tell, err := os.Pipe()
+	readyReader, readyWriter, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	defer told.Close()
-	next := exec.Command(program)
-	next.Args = os.Args
-	next.Stdin, next.Stdout, next.Stderr, next.ExtraFiles = os.Stdin, os.Stdout, os.Stderr, []*os.File{tell}
-	var names []string
+	defer readyReader.Close()
+
+	successor := successorCommand(program, sockets, readyWriter, manager)
+	err = successor.Start()
+	// With this copy closed, the reader sees the end of the pipe if the successor exits.
+	readyWriter.Close()
+	if err != nil {
+		return nil, err
+	}
+	if err := awaitReady(successor, readyReader, manager, signals); err != nil {
+		return nil, err
+	}
+	return successor, nil
+}
+
+// successorCommand returns a command that inherits the arguments, the standard streams and the sockets of this process.
+func successorCommand(program string, sockets proxy.Sockets, readyPipe *os.File, manager *supervisor) *exec.Cmd {
+	cmd := exec.Command(program)
+	cmd.Args = os.Args
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: inheritableCapabilities()}
+
+	// The first extra file becomes readyFD, and the others follow from firstSocketFD.
+	cmd.ExtraFiles = []*os.File{readyPipe}
+	var services []string
 	for key, socket := range sockets {
-		names, next.ExtraFiles = append(names, key.String()), append(next.ExtraFiles, socket)
+		services = append(services, key.String())
+		cmd.ExtraFiles = append(cmd.ExtraFiles, socket)
 	}
-	next.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: capabilities()}
-	next.Env = slices.Concat(os.Environ(), v.environment(), []string{socketsVariable + "=" + strings.Join(names, ",")})
-	err = next.Start()
-	tell.Close()
-	if err != nil {
-		return nil, err
-	}
-	serves := make(chan error, 1)
+	socketList := socketsVariable + "=" + strings.Join(services, ",")
+	cmd.Env = slices.Concat(os.Environ(), manager.environment(), []string{socketList})
+	return cmd
+}
+
+// awaitReady waits until the successor serves clients, and forwards signals to it in the meantime. After an error, the
+// successor has exited.
+func awaitReady(successor *exec.Cmd, readyPipe *os.File, manager *supervisor, signals <-chan os.Signal) error {
+	ready := make(chan error, 1)
 	go func() {
-		told.SetReadDeadline(time.Now().Add(startLimit))
-		_, err := io.ReadFull(told, make([]byte, 1))
-		serves <- err
+		readyPipe.SetReadDeadline(time.Now().Add(startTimeout))
+		_, err := io.ReadFull(readyPipe, make([]byte, 1))
+		ready <- err
 	}()
-	alive := time.NewTicker(startLimit / 10)
-	defer alive.Stop()
+	watchdog := time.NewTicker(startWatchdogInterval)
+	defer watchdog.Stop()
+
 	reason := errors.New("it exited or timed out; see its log")
 	for {
 		select {
-		case s := <-signals:
-			next.Process.Signal(s)
-			if s == syscall.SIGTERM || s == os.Interrupt {
+		case sig := <-signals:
+			successor.Process.Signal(sig)
+			if sig == syscall.SIGTERM || sig == os.Interrupt {
 				reason = errStopped
 			}
-		case <-alive.C:
-			v.tell("WATCHDOG=1")
-		case err := <-serves:
-			if err != nil {
-				next.Process.Kill()
-				return nil, errors.Join(reason, next.Wait())
+		case <-watchdog.C:
+			manager.notify("WATCHDOG=1")
+		case err := <-ready:
+			if err == nil {
+				return nil
 			}
-			return next, nil
+			successor.Process.Kill()
+			exitErr := successor.Wait()
+			return errors.Join(reason, exitErr)
 		}
 	}
 }
 
-// capabilities returns what a daemon that is not root has to pass on. By itself, a program inherits none of
-// them from a thread that has started a program of a policy.
-func capabilities() (all []uintptr) {
-	var sets [2]unix.CapUserData
-	if os.Geteuid() == 0 || unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0]) != nil {
+// inheritableCapabilities returns the capabilities that a daemon without root must pass explicitly to its own child
+// processes. A thread that has started a program for a policy no longer passes on any, and the child may be forked from
+// such a thread.
+func inheritableCapabilities() []uintptr {
+	if os.Geteuid() == 0 {
 		return nil
 	}
-	for i := range uintptr(64) {
-		if sets[i/32].Permitted&(1<<(i%32)) != 0 {
-			all = append(all, i)
+	// The kernel returns the capabilities as two words of 32 bits.
+	const bitsPerWord = 32
+	var words [2]unix.CapUserData
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	if err := unix.Capget(&header, &words[0]); err != nil {
+		return nil
+	}
+
+	var permitted []uintptr
+	for i, word := range words {
+		for bit := range bitsPerWord {
+			if word.Permitted&(1<<bit) != 0 {
+				permitted = append(permitted, uintptr(i*bitsPerWord+bit))
+			}
 		}
 	}
-	return all
+	return permitted
 }
 
-// takeSockets returns the sockets of the daemon that hands over to this one, if there is one, and the file
-// that tells it that this one serves.
-func takeSockets() (proxy.Sockets, *os.File) {
-	names, found := os.LookupEnv(socketsVariable)
-	if !found {
+// inheritSockets returns the listening sockets of the daemon that is handing over to this one, and the pipe on which it
+// waits. Both are nil after a normal start. Programs that policies start inherit none of this.
+func inheritSockets() (proxy.Sockets, *os.File) {
+	services, isSuccessor := os.LookupEnv(socketsVariable)
+	if !isSuccessor {
 		return nil, nil
 	}
-	os.Unsetenv(socketsVariable) // programs that policies start do not get it
-	unix.CloseOnExec(tellFile)
+	os.Unsetenv(socketsVariable)
+	unix.CloseOnExec(readyFD)
+
 	sockets := proxy.Sockets{}
-	for i, name := range strings.Split(names, ",") {
-		if key, err := ipvs.ParseServiceKey(name); err == nil {
-			unix.CloseOnExec(firstSocket + i)
-			sockets[key] = os.NewFile(uintptr(firstSocket+i), name)
+	for i, service := range strings.Split(services, ",") {
+		key, err := ipvs.ParseServiceKey(service)
+		if err != nil {
+			continue
 		}
+		fd := firstSocketFD + i
+		unix.CloseOnExec(fd)
+		sockets[key] = os.NewFile(uintptr(fd), service)
 	}
-	return sockets, os.NewFile(tellFile, "hand-over")
+	return sockets, os.NewFile(readyFD, "hand-over")
 }
 
-// takeOver serves the clients of the daemon that hands over to this one, if there is one, and tells it so.
+// takeOver starts to accept clients on the inherited sockets, and then notifies the old daemon. After a normal start it
+// does nothing.
 func (p *process) takeOver(ctx context.Context) error {
-	if p.tell == nil {
+	if p.readyPipe == nil {
 		return nil
 	}
-	defer p.tell.Close()
-	ctx, cancel := context.WithTimeout(ctx, adoptLimit)
+	defer p.readyPipe.Close()
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
 	p.proxy.TakeOver(ctx)
-	_, err := p.tell.Write([]byte{1})
+	_, err := p.readyPipe.Write([]byte{1})
 	return err
 }

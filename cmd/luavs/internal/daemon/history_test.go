@@ -24,8 +24,14 @@ func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
 		set(false)
 		pass(time.Minute)
 		outages := r.engine.Journal().Outages(journal.Subject{Service: shopKey.String(), Addr: "192.168.0.1:80"})
-		if len(outages) != 1 || outages[0].Since.Before(failed) || outages[0].Until.IsZero() {
-			r.Errorf("it failed at %v for a minute, and its outages are %+v", failed, outages)
+		if len(outages) != 1 {
+			r.Fatalf("got the outages %+v, want one", outages)
+		}
+		if outages[0].Since.Before(failed) {
+			r.Errorf("the outage began at %v, want %v or later", outages[0].Since, failed)
+		}
+		if outages[0].Until.IsZero() {
+			r.Error("the outage has no end, want one")
 		}
 	})
 }
@@ -38,7 +44,8 @@ func TestAChangeIsRecordedOnlyWithItsCause(t *testing.T) {
 				r.command(engine.Order{Do: engine.DoDrain, Server: "web1"})
 				pass(time.Minute)
 				seen := r.engine.Journal().Find(journal.Query{}).Revision
-				r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(3)}) // it is out, so nothing changes
+				r.command(engine.Order{Do: engine.DoWeight, Server: "web1",
+					Weight: new(3)}) // it is out, so nothing changes
 				pass(2 * time.Second)
 				r.command(engine.Order{Do: engine.DoWeight, Server: "web2", Weight: new(5), Why: "faster"})
 				pass(2 * time.Second)

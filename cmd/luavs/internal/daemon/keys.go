@@ -2,7 +2,8 @@ package daemon
 
 import "luavs/engine/admin"
 
-// openKeys returns the keys of the dashboard and the API, or nil if the daemon serves neither.
+// openKeys returns the access keys of the dashboard and the API, or nil if the daemon serves neither. Both kinds are
+// saved under the name "dashboard", which existing state files use.
 func (p *process) openKeys() *admin.Keys {
 	saved := p.store.Records("dashboard")
 	switch {

@@ -21,7 +21,7 @@ import (
 // A LogFormat is a value of --log-format.
 type LogFormat string
 
-// The formats of the log.
+// These are the values of --log-format.
 const (
 	LogText  LogFormat = "text"
 	LogJSON  LogFormat = "json"
@@ -35,11 +35,13 @@ type LogConfig struct {
 	Level  slog.Level
 }
 
-// logger returns a logger that never waits for the output. The caller must call end of the writer before
-// the process exits.
+// logger returns a logger that never waits for the output. The caller must close the returned writer before the process
+// exits, or the last lines may be lost.
 func (c LogConfig) logger() (*slog.Logger, *asyncWriter) {
 	w := c.Output
-	if c.Format != LogShort { // that format needs its colours, and escapes everything else itself
+	// Escape sequences in logged text must not reach a terminal. The short format needs its own for colours, and
+	// escapes everything else itself.
+	if c.Format != LogShort {
 		w = terminal.Writer{Writer: w}
 	}
 	direct := c.handler(w)
@@ -51,6 +53,8 @@ func (c LogConfig) logger() (*slog.Logger, *asyncWriter) {
 	return slog.New(c.handler(async)), async
 }
 
+// handler returns a handler that writes to w. If the output is the systemd journal, it marks each line with its
+// priority.
 func (c LogConfig) handler(w io.Writer) slog.Handler {
 	if !isJournal(c.Output) {
 		return c.formatter(w)
@@ -70,8 +74,8 @@ func (c LogConfig) formatter(w io.Writer) slog.Handler {
 	return slog.NewTextHandler(w, o)
 }
 
-// clipAttr bounds a text in a log line: it may quote what a server, a list or a program says. The
-// formats escape what cannot be printed.
+// clipAttr limits the length of a string or an error in a log line, because it may quote a server's response or a
+// program's output. Unprintable characters are left to the handlers, which escape them.
 func clipAttr(_ []string, a slog.Attr) slog.Attr {
 	text := ""
 	switch a.Value.Kind() {
@@ -92,18 +96,26 @@ func clipAttr(_ []string, a slog.Attr) slog.Attr {
 // mislead a person: every policy has a quorum, which is one server unless it declares another.
 var plainMessages = map[string]string{"quorum lost": "too few servers up", "quorum gained": "enough servers up again"}
 
-// newShortHandler returns a handler for lines that people read while LuaVS runs: with colours on a
-// terminal, the time of day, and without paths and the level of ordinary lines.
+// omittedInShortFormat has the attributes that would clutter a terminal.
+var omittedInShortFormat = []string{"policy", "policies", "socket", "state", "cause"}
+
+// newShortHandler returns a handler for lines that people read while LuaVS runs. It uses colours on a terminal, shows
+// only the time of day, and leaves out paths and the level INFO.
 func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
-	_, err := unix.IoctlGetTermios(int(os.Stderr.Fd()), unix.TCGETS) // where the log goes
+	// The log goes to standard error, but w wraps that and so cannot be tested.
+	_, err := unix.IoctlGetTermios(int(os.Stderr.Fd()), unix.TCGETS)
+	isTerminal := err == nil
 	return tint.NewTextHandler(w, &tint.Options{
-		Level: level, TimeFormat: time.TimeOnly, NoColor: err != nil || os.Getenv("NO_COLOR") != "",
+		Level:      level,
+		TimeFormat: time.TimeOnly,
+		NoColor:    !isTerminal || os.Getenv("NO_COLOR") != "",
 		ReplaceAttr: func(groups []string, a slog.Attr) slog.Attr {
-			isOrdinary := a.Key == slog.LevelKey && a.Value.Any() == slog.LevelInfo
-			if isOrdinary || slices.Contains([]string{"policy", "policies", "socket", "state", "cause"}, a.Key) {
+			isInfoLevel := a.Key == slog.LevelKey && a.Value.Any() == slog.LevelInfo
+			if isInfoLevel || slices.Contains(omittedInShortFormat, a.Key) {
 				return slog.Attr{}
 			}
-			if a.Key == slog.MessageKey { // tint does not quote it
+			// tint escapes attributes, but not the message.
+			if a.Key == slog.MessageKey {
 				a.Value = slog.StringValue(terminal.Line(cmp.Or(plainMessages[a.Value.String()], a.Value.String())))
 			}
 			return clipAttr(groups, a)
@@ -111,8 +123,9 @@ func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
 	})
 }
 
-// libraryLog passes on what libraries log, except that serf's client has lost a connection. That happens at
-// each reload, and the source reports it when it matters.
+// A libraryLog passes on the lines that libraries write with the standard logger. It drops the one in which Serf's
+// client reports a closed connection, because that happens at each reload, and the server source reports a real failure
+// itself. The client offers nothing but this text to recognise it by.
 type libraryLog struct{ io.Writer }
 
 func (l libraryLog) Write(line []byte) (int, error) {

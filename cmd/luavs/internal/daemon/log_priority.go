@@ -12,8 +12,8 @@ import (
 	"syscall"
 )
 
-// isJournal reports whether w is connected to the systemd journal. The variable alone does not prove it,
-// because a process inherits it even if its output is redirected.
+// isJournal reports whether w is connected to the systemd journal. The presence of JOURNAL_STREAM does not prove that,
+// because a process inherits the variable even if its output is redirected.
 func isJournal(w io.Writer) bool {
 	file, ok := w.(*os.File)
 	if !ok {
@@ -27,8 +27,8 @@ func isJournal(w io.Writer) bool {
 	return os.Getenv("JOURNAL_STREAM") == fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)
 }
 
-// ErrorOutput returns a writer for complete lines, which the systemd journal records as errors if it
-// reads w.
+// ErrorOutput returns a writer for complete lines. If w is connected to the systemd journal, the lines are recorded
+// with the priority of errors.
 func ErrorOutput(w io.Writer) io.Writer {
 	if !isJournal(w) {
 		return w
@@ -56,7 +56,9 @@ func (w *priorityWriter) Write(lines []byte) (int, error) {
 // A priorityHandler gives each record the priority of its level. The embedded handler writes to out.
 type priorityHandler struct {
 	slog.Handler
-	mu  *sync.Mutex // guards out, which derived handlers share
+
+	// mu guards out, which the handlers from WithAttrs and WithGroup share with this one.
+	mu  *sync.Mutex
 	out *priorityWriter
 }
 

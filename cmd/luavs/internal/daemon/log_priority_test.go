@@ -25,7 +25,7 @@ func TestOnlyTheJournalGetsPriorities(t *testing.T) {
 			log.Info("b\n<0>forged")
 			log.With("policy", "web.lua").Warn("c")
 			log.WithGroup("group").Error("d")
-			out.end()
+			out.close()
 			<-out.done
 			fmt.Fprintln(ErrorOutput(file), "luavs: e\nluavs: f")
 			text, err := os.ReadFile(file.Name())

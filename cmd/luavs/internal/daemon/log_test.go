@@ -14,10 +14,17 @@ func TestALogLineIsBounded(t *testing.T) {
 		var b bytes.Buffer
 		log, out := LogConfig{Output: &b, Format: format}.logger()
 		log.Info("source failed\x1b\n", "err", errors.New(hostile), "name", hostile)
-		out.end()
+		out.close()
 		<-out.done
-		if b.Len() > 40_000 || b.Len() == 0 || strings.Count(b.String(), "\n") != 1 || strings.ContainsAny(b.String(), "\x1b\u009b\u202e") {
-			t.Errorf("%s: %d bytes: %.200s", format, b.Len(), &b)
+
+		if b.Len() > 40_000 {
+			t.Errorf("%s: got %d bytes, want at most 40,000", format, b.Len())
+		}
+		if lines := linesIn(b.Bytes()); lines != 1 {
+			t.Errorf("%s: got %d lines, want 1", format, lines)
+		}
+		if strings.ContainsAny(b.String(), "\x1b\u009b\u202e") {
+			t.Errorf("%s: got %.200q, want no control characters", format, &b)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 
 // holdClaim claims a range of marks until its standard input ends, also without the right to change IPVS.
 func holdClaim(marks string) {
-	l, err := net.Listen("unix", claimName+marks)
+	l, err := net.Listen("unix", claimPrefix+marks)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)

@@ -6,32 +6,33 @@ import (
 	"luavs/engine/vrrp"
 )
 
-func vipMetrics(all []vrrp.Status) []metrics.Family {
-	families := []metrics.Family{
-		{Name: "luavs_vip_master", Help: "Whether the director holds the VIPs of a vrrp or an announce.", Kind: metrics.Gauge},
-		{Name: "luavs_vip_fit", Help: "Whether the director is eligible to hold the VIPs.", Kind: metrics.Gauge},
-		{Name: "luavs_vip_peer", Help: "Whether another director is known for the VIPs.", Kind: metrics.Gauge},
-		{Name: "luavs_vip_moves_total", Help: "Times that the director acquired or released the VIPs.", Kind: metrics.Counter},
+// vipMetrics returns the metrics that have one series for each vrrp or announce of the policies.
+func vipMetrics(vips []vrrp.Status) []metrics.Family {
+	master := newGauge("luavs_vip_master", "Whether the director holds the VIPs of a vrrp or an announce.")
+	eligible := newGauge("luavs_vip_fit", "Whether the director is eligible to hold the VIPs.")
+	peer := newGauge("luavs_vip_peer", "Whether another director is known for the VIPs.")
+	moves := newCounter("luavs_vip_moves_total", "Times that the director acquired or released the VIPs.")
+	for _, vip := range vips {
+		master.Add(boolValue(vip.State == vrrp.Master), "name", vip.Name)
+		eligible.Add(boolValue(vip.Fit), "name", vip.Name)
+		peer.Add(boolValue(vip.Peer.IsValid()), "name", vip.Name)
+		moves.Add(float64(vip.Moves), "name", vip.Name)
 	}
-	for _, vip := range all {
-		for i, value := range []float64{boolValue(vip.State == vrrp.Master), boolValue(vip.Fit), boolValue(vip.Peer.IsValid()), float64(vip.Moves)} {
-			families[i].Add(value, "name", vip.Name)
-		}
-	}
-	return families
+	return []metrics.Family{master, eligible, peer, moves}
 }
 
+// shareMetrics returns the metrics of the cluster. They have no samples if s is nil, as on a director that shares
+// nothing.
 func shareMetrics(s *share.Status) []metrics.Family {
-	families := []metrics.Family{
-		{Name: "luavs_share_directors", Help: "Directors that share their checks; 0 without etcd.", Kind: metrics.Gauge},
-		{Name: "luavs_share_abstains", Help: "Whether this director abstains from voting.", Kind: metrics.Gauge},
-		{Name: "luavs_share_undecided", Help: "Checks that the votes do not decide.", Kind: metrics.Gauge},
-		{Name: "luavs_share_writes_total", Help: "Keys written to etcd.", Kind: metrics.Counter},
-	}
+	directors := newGauge("luavs_share_directors", "Directors that share their checks; 0 without etcd.")
+	abstains := newGauge("luavs_share_abstains", "Whether this director abstains from voting.")
+	undecided := newGauge("luavs_share_undecided", "Checks that the votes do not decide.")
+	writes := newCounter("luavs_share_writes_total", "Keys written to etcd.")
 	if s != nil {
-		for i, value := range []float64{float64(len(s.Directors)), boolValue(s.Abstains), float64(s.Undecided), float64(s.Writes)} {
-			families[i].Add(value)
-		}
+		directors.Add(float64(len(s.Directors)))
+		abstains.Add(boolValue(s.Abstains))
+		undecided.Add(float64(s.Undecided))
+		writes.Add(float64(s.Writes))
 	}
-	return families
+	return []metrics.Family{directors, abstains, undecided, writes}
 }

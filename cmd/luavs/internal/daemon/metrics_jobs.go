@@ -7,12 +7,12 @@ import (
 
 // jobMetrics returns the metrics of cron and every jobs. Their label is "name", because Prometheus sets "job".
 func jobMetrics(jobs []status.JobStatus) []metrics.Family {
-	runs := metrics.Family{Name: "luavs_job_runs_total", Help: "Runs of the job, by result.", Kind: metrics.Counter}
-	running := metrics.Family{Name: "luavs_job_running", Help: "Whether the job is running.", Kind: metrics.Gauge}
-	next := metrics.Family{Name: "luavs_job_next_run_time_seconds", Help: "When the job runs next.", Kind: metrics.Gauge}
-	success := metrics.Family{Name: "luavs_job_last_success_time_seconds", Help: "When the last successful run started.", Kind: metrics.Gauge}
-	failed := metrics.Family{Name: "luavs_job_last_run_failed", Help: "Whether the last run failed, timed out or was interrupted.", Kind: metrics.Gauge}
-	took := metrics.Family{Name: "luavs_job_last_duration_seconds", Help: "How long the last run took.", Kind: metrics.Gauge}
+	runs := newCounter("luavs_job_runs_total", "Runs of the job, by result.")
+	running := newGauge("luavs_job_running", "Whether the job is running.")
+	next := newGauge("luavs_job_next_run_time_seconds", "When the job runs next.")
+	success := newGauge("luavs_job_last_success_time_seconds", "When the last successful run started.")
+	failed := newGauge("luavs_job_last_run_failed", "Whether the last run failed, timed out or was interrupted.")
+	took := newGauge("luavs_job_last_duration_seconds", "How long the last run took.")
 	for _, j := range jobs {
 		labels := []string{"policy", j.Policy, "name", j.Name}
 		for _, result := range status.JobResults {

@@ -1,14 +1,12 @@
 package daemon
 
 import (
-	"slices"
-
 	"luavs/engine/metrics"
 	"luavs/engine/model"
 )
 
-// A problemSeries is the labels of some problems of one subject. It names no real server, so that an outage of
-// thousands adds few series.
+// A problemSeries has the labels under which problems are counted. It does not name a real server, so that an outage of
+// thousands of servers adds only a few series.
 type problemSeries struct {
 	name                         model.ProblemName
 	severity                     model.Severity
@@ -17,6 +15,7 @@ type problemSeries struct {
 
 // problemCounts counts the problems that are not silenced.
 type problemCounts struct {
+	// order has the keys of counts as they first appeared, so that the output is stable.
 	order  []problemSeries
 	counts map[problemSeries]int
 }
@@ -25,8 +24,17 @@ func (c *problemCounts) add(all []model.Problem) {
 	if c.counts == nil {
 		c.counts = map[problemSeries]int{}
 	}
-	for _, p := range slices.DeleteFunc(slices.Clone(all), func(p model.Problem) bool { return p.Silenced }) {
-		series := problemSeries{p.Name, p.Severity, p.Policy, p.Service, p.ServiceName}
+	for _, p := range all {
+		if p.Silenced {
+			continue
+		}
+		series := problemSeries{
+			name:        p.Name,
+			severity:    p.Severity,
+			policy:      p.Policy,
+			service:     p.Service,
+			serviceName: p.ServiceName,
+		}
 		if c.counts[series] == 0 {
 			c.order = append(c.order, series)
 		}
@@ -35,9 +43,10 @@ func (c *problemCounts) add(all []model.Problem) {
 }
 
 func (c *problemCounts) metrics() []metrics.Family {
-	family := metrics.Family{Name: "luavs_open_problems", Help: "Problems of each kind that are present now.", Kind: metrics.Gauge}
+	family := newGauge("luavs_open_problems", "Problems of each kind that are present now.")
 	for _, s := range c.order {
-		family.Add(float64(c.counts[s]), "problem", string(s.name), "severity", string(s.severity), "policy", s.policy, "service", s.service, "name", s.serviceName)
+		family.Add(float64(c.counts[s]), "problem", string(s.name), "severity", string(s.severity),
+			"policy", s.policy, "service", s.service, "name", s.serviceName)
 	}
 	return []metrics.Family{family}
 }

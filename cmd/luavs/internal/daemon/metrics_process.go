@@ -13,9 +13,12 @@ import (
 // processMetrics returns the series that Prometheus defines for every process. As in its client libraries, a value
 // that cannot be read is left out: the scrape of a daemon that has run out of descriptors must still succeed.
 func processMetrics(started time.Time) []metrics.Family {
+	startTime := gauge("process_start_time_seconds", "When the process started, in Unix time.", unixSeconds(started))
 	return slices.Concat(
-		[]metrics.Family{gauge("process_start_time_seconds", "When the process started, in Unix time.", float64(started.UnixMilli())/1000)},
-		cpuMetrics(), memoryMetrics(), descriptorMetrics(),
+		[]metrics.Family{startTime},
+		cpuMetrics(),
+		memoryMetrics(),
+		descriptorMetrics(),
 		limitMetrics("process_max_fds", "Limit of open file descriptors.", syscall.RLIMIT_NOFILE),
 		limitMetrics("process_virtual_memory_max_bytes", "Limit of virtual memory.", syscall.RLIMIT_AS),
 	)
@@ -27,7 +30,7 @@ func cpuMetrics() []metrics.Family {
 	if err != nil {
 		return nil
 	}
-	cpu := metrics.Family{Name: "process_cpu_seconds_total", Help: "User and system CPU time of the process.", Kind: metrics.Counter}
+	cpu := newCounter("process_cpu_seconds_total", "User and system CPU time of the process.")
 	cpu.Add(time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds())
 	return []metrics.Family{cpu}
 }
@@ -42,10 +45,10 @@ func memoryMetrics() []metrics.Family {
 	if err != nil {
 		return nil
 	}
-	page := float64(os.Getpagesize())
+	pageSize := float64(os.Getpagesize())
 	return []metrics.Family{
-		gauge("process_resident_memory_bytes", "Resident memory of the process.", residentPages*page),
-		gauge("process_virtual_memory_bytes", "Virtual memory of the process.", virtualPages*page),
+		gauge("process_resident_memory_bytes", "Resident memory of the process.", residentPages*pageSize),
+		gauge("process_virtual_memory_bytes", "Virtual memory of the process.", virtualPages*pageSize),
 	}
 }
 

@@ -3,160 +3,255 @@ package daemon
 import (
 	"slices"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/metrics"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
-// serviceFigures is what a scrape keeps of a virtual server. Prometheus wants one metric after the other, so
-// all are read first; their text is made while it is sent.
+// serviceFigures is what a scrape keeps of one virtual server. The status arrives one virtual server at a time, but
+// Prometheus needs all samples of a metric together. A scrape therefore collects these compact figures first, and
+// formats the samples only while it sends them.
 type serviceFigures struct {
-	policy, service, name   string
-	condition               outlook.Condition
-	balances                bool // it is neither a monitor nor being removed
+	policy, service, name string
+	condition             outlook.Condition
+
+	// balances is false for a virtual server that only monitors its servers, or that is being removed.
+	balances bool
+
 	serving                 int
 	ups, downs, suspensions uint32
 	stats                   status.Stats
 	servers                 []serverFigures
 }
 
+// serverFigures is what a scrape keeps of one real server.
 type serverFigures struct {
-	addr, name               string // the name is empty if it has none
+	addr string
+
+	// name is empty if the server is known only by its address.
+	name string
+
 	weight, active, inactive uint32
-	state                    engine.State
+	state                    health.State
 	suspect, failed, standby bool
-	stats                    *status.Stats // with --metrics-servers
+
+	// stats is nil without --metrics-servers.
+	stats *status.Stats
 }
 
-func figuresOf(s *engine.ServiceStatus, row outlook.Row, serverTraffic bool) *serviceFigures {
-	f := &serviceFigures{row.Policy, s.Service, s.Name, row.Condition, !s.Leaving && !s.Monitor, len(s.Members), s.Ups, s.Downs, s.Suspensions, s.Stats, make([]serverFigures, len(s.Servers))}
-	for i, srv := range s.Servers {
-		f.servers[i] = serverFigures{addr: srv.Addr, weight: uint32(srv.Serves), active: srv.Active, inactive: srv.Inactive, state: srv.State, suspect: srv.Suspect != nil}
-		f.servers[i].failed = srv.Failed && srv.State == engine.StateDown // A server in maintenance is expected to fail.
-		f.servers[i].standby = srv.Standby
-		if srv.Name != srv.Addr {
-			f.servers[i].name = srv.Name
-		}
-		if serverTraffic {
-			f.servers[i].stats = new(srv.Stats)
-		}
+func figuresOf(s *status.ServiceStatus, row outlook.Row, serverTraffic bool) *serviceFigures {
+	figures := &serviceFigures{
+		policy:      row.Policy,
+		service:     s.Service,
+		name:        s.Name,
+		condition:   row.Condition,
+		balances:    !s.Leaving && !s.Monitor,
+		serving:     len(s.Members),
+		ups:         s.Ups,
+		downs:       s.Downs,
+		suspensions: s.Suspensions,
+		stats:       s.Stats,
+		servers:     make([]serverFigures, len(s.Servers)),
 	}
-	return f
+	for i := range s.Servers {
+		figures.servers[i] = serverFiguresOf(&s.Servers[i], serverTraffic)
+	}
+	return figures
 }
 
-// siteFigures are those of all virtual servers.
-type siteFigures []*serviceFigures
+func serverFiguresOf(s *status.ServerStatus, withTraffic bool) serverFigures {
+	figures := serverFigures{
+		addr:     s.Addr,
+		weight:   uint32(s.Serves),
+		active:   s.Active,
+		inactive: s.Inactive,
+		state:    s.State,
+		suspect:  s.Suspect != nil,
+		standby:  s.Standby,
+		// A server in maintenance is expected to fail its checks, so it does not count.
+		failed: s.Failed && s.State == health.StateDown,
+	}
+	if s.Name != s.Addr {
+		figures.name = s.Name
+	}
+	if withTraffic {
+		figures.stats = new(s.Stats)
+	}
+	return figures
+}
+
+// allFigures has the figures of all virtual servers.
+type allFigures []*serviceFigures
+
+// A sampleWriter writes the samples that one virtual server has in a metric.
+type sampleWriter func(*serviceFigures, *metrics.Series)
+
+// metrics returns the metrics of virtual servers and real servers.
+func (all allFigures) metrics() []metrics.Family {
+	return slices.Concat(all.serviceMetrics(), all.serverMetrics(), all.trafficMetrics())
+}
 
 // family returns a metric whose samples have the labels of their virtual server.
-func (all siteFigures) family(name string, kind metrics.Kind, help string, of func(*serviceFigures, *metrics.Series)) metrics.Family {
-	return metrics.Family{Name: name, Kind: kind, Help: help, More: func(out *metrics.Series) {
+func (all allFigures) family(kind metrics.Kind, name, help string, write sampleWriter) metrics.Family {
+	writeAll := func(out *metrics.Series) {
 		for _, s := range all {
-			if !out.Under("policy", s.policy, "service", s.service, "name", s.name) {
+			canWrite := out.Under("policy", s.policy, "service", s.service, "name", s.name)
+			if !canWrite {
 				return
 			}
-			of(s, out)
+			write(s, out)
 		}
-	}}
+	}
+	return metrics.Family{Name: name, Kind: kind, Help: help, More: writeAll}
 }
 
-func (all siteFigures) serviceMetrics() []metrics.Family {
+func (all allFigures) serviceMetrics() []metrics.Family {
 	return []metrics.Family{
-		all.family("luavs_condition", metrics.Gauge, "Condition of a virtual server for its clients: bad, warn, hand or well.", func(s *serviceFigures, out *metrics.Series) {
-			out.Add(1, "condition", string(s.condition))
-		}),
-		all.family("luavs_serving", metrics.Gauge, "Destinations in rotation for a virtual server, sorry servers included.", func(s *serviceFigures, out *metrics.Series) {
-			if s.balances { // otherwise an alert for services without servers would fire
-				out.Add(float64(s.serving))
-			}
-		}),
-		all.family("luavs_servers", metrics.Gauge, "Real servers of a virtual server by their state.", func(s *serviceFigures, out *metrics.Series) {
-			var counts [engine.StateMaintenance + 1]int
-			for _, srv := range s.servers {
-				counts[srv.state]++
-			}
-			for i, n := range counts {
-				if state := engine.State(i); n > 0 || state == engine.StateUp || state == engine.StateDown {
-					out.Add(float64(n), "state", state.String())
-				}
-			}
-		}),
-		all.family("luavs_transitions_total", metrics.Counter, "Times that a server of a virtual server came up or went down.", func(s *serviceFigures, out *metrics.Series) {
-			out.Add(float64(s.ups), "to", "up")
-			out.Add(float64(s.downs), "to", "down")
-		}),
+		all.family(metrics.Gauge, "luavs_condition",
+			"Condition of a virtual server for its clients: bad, warn, hand or well.", writeCondition),
+		all.family(metrics.Gauge, "luavs_serving",
+			"Destinations in rotation for a virtual server, sorry servers included.", writeServing),
+		all.family(metrics.Gauge, "luavs_servers",
+			"Real servers of a virtual server by their state.", writeServerCounts),
+		all.family(metrics.Counter, "luavs_transitions_total",
+			"Times that a server of a virtual server came up or went down.", writeTransitions),
 	}
 }
 
-func (all siteFigures) serverMetrics() []metrics.Family {
-	gauge := func(name, help string, value func(serverFigures) float64) metrics.Family {
-		return all.family(name, metrics.Gauge, help, func(s *serviceFigures, out *metrics.Series) {
-			for _, srv := range s.servers {
-				out.Add(value(srv), "server", srv.addr)
-			}
-		})
+func writeCondition(s *serviceFigures, out *metrics.Series) {
+	out.Add(1, "condition", string(s.condition))
+}
+
+// writeServing skips a virtual server that is not meant to serve clients, because its zero would trigger alerts.
+func writeServing(s *serviceFigures, out *metrics.Series) {
+	if s.balances {
+		out.Add(float64(s.serving))
 	}
-	// A flag has no sample where it is not set, so it adds few series to a large site.
-	flag := func(name, help string, isSet func(serverFigures) bool) metrics.Family {
-		return all.family(name, metrics.Gauge, help, func(s *serviceFigures, out *metrics.Series) {
-			for _, srv := range s.servers {
-				if isSet(srv) {
-					out.Add(1, "server", srv.addr)
-				}
-			}
-		})
+}
+
+// writeServerCounts always writes the states up and down, and the others only if a server has them.
+func writeServerCounts(s *serviceFigures, out *metrics.Series) {
+	var counts [health.StateMaintenance + 1]int
+	for _, server := range s.servers {
+		counts[server.state]++
 	}
+	for i, count := range counts {
+		state := health.State(i)
+		isAlwaysShown := state == health.StateUp || state == health.StateDown
+		if count > 0 || isAlwaysShown {
+			out.Add(float64(count), "state", state.String())
+		}
+	}
+}
+
+func writeTransitions(s *serviceFigures, out *metrics.Series) {
+	out.Add(float64(s.ups), "to", "up")
+	out.Add(float64(s.downs), "to", "down")
+}
+
+func (all allFigures) serverMetrics() []metrics.Family {
 	return []metrics.Family{
-		gauge("luavs_server_up", "Whether the real server is up.", func(s serverFigures) float64 { return boolValue(s.state == engine.StateUp) }),
-		gauge("luavs_server_weight", "Weight of the real server while it is in rotation.", func(s serverFigures) float64 { return float64(s.weight) }),
-		gauge("luavs_server_active_connections", "Active connections, as counted by the kernel.", func(s serverFigures) float64 { return float64(s.active) }),
-		gauge("luavs_server_inactive_connections", "Inactive connections, as counted by the kernel.", func(s serverFigures) float64 { return float64(s.inactive) }),
-		all.family("luavs_suspensions_total", metrics.Counter, "Times that passive health checks gave a real server weight 0.", func(s *serviceFigures, out *metrics.Series) {
-			if s.suspensions > 0 {
-				out.Add(float64(s.suspensions))
-			}
-		}),
-		flag("luavs_server_suspect", "1 while passive health checks give the real server weight 0.", func(s serverFigures) bool { return s.suspect }),
-		flag("luavs_server_failed", "1 while the real server is down because it has failed.", func(s serverFigures) bool { return s.failed }),
-		flag("luavs_server_standby", "1 while the real server is a healthy standby.", func(s serverFigures) bool { return s.standby }),
-		all.family("luavs_server_info", metrics.Gauge, "The name of a real server that has one.", func(s *serviceFigures, out *metrics.Series) {
-			for _, srv := range s.servers {
-				if srv.name != "" {
-					out.Add(1, "server", srv.addr, "server_name", srv.name)
-				}
-			}
-		}),
+		all.serverGauge("luavs_server_up", "Whether the real server is up.",
+			func(s serverFigures) float64 { return boolValue(s.state == health.StateUp) }),
+		all.serverGauge("luavs_server_weight", "Weight of the real server while it is in rotation.",
+			func(s serverFigures) float64 { return float64(s.weight) }),
+		all.serverGauge("luavs_server_active_connections", "Active connections, as counted by the kernel.",
+			func(s serverFigures) float64 { return float64(s.active) }),
+		all.serverGauge("luavs_server_inactive_connections", "Inactive connections, as counted by the kernel.",
+			func(s serverFigures) float64 { return float64(s.inactive) }),
+		all.family(metrics.Counter, "luavs_suspensions_total",
+			"Times that passive health checks gave a real server weight 0.", writeSuspensions),
+		all.serverFlag("luavs_server_suspect", "1 while passive health checks give the real server weight 0.",
+			func(s serverFigures) bool { return s.suspect }),
+		all.serverFlag("luavs_server_failed", "1 while the real server is down because it has failed.",
+			func(s serverFigures) bool { return s.failed }),
+		all.serverFlag("luavs_server_standby", "1 while the real server is a healthy standby.",
+			func(s serverFigures) bool { return s.standby }),
+		all.family(metrics.Gauge, "luavs_server_info", "The name of a real server that has one.", writeServerNames),
 	}
 }
 
-func (all siteFigures) trafficMetrics() (families []metrics.Family) {
-	for _, what := range []string{"connections", "packets", "bytes"} {
-		families = append(families,
-			all.family("luavs_service_"+what+"_total", metrics.Counter, "The "+what+" of a virtual server.", func(s *serviceFigures, out *metrics.Series) {
-				if s.balances {
-					addTraffic(out, what, &s.stats)
-				}
-			}),
-			all.family("luavs_server_"+what+"_total", metrics.Counter, "The "+what+" of a real server.", func(s *serviceFigures, out *metrics.Series) {
-				for _, srv := range s.servers {
-					if s.balances && srv.stats != nil {
-						addTraffic(out, what, srv.stats, "server", srv.addr, "server_name", srv.name)
-					}
-				}
-			}))
+// serverGauge returns a metric with one sample for each real server.
+func (all allFigures) serverGauge(name, help string, value func(serverFigures) float64) metrics.Family {
+	return all.family(metrics.Gauge, name, help, func(s *serviceFigures, out *metrics.Series) {
+		for _, server := range s.servers {
+			out.Add(value(server), "server", server.addr)
+		}
+	})
+}
+
+// serverFlag returns a metric that has a sample only where the flag is set, so that it adds few series to a large site.
+func (all allFigures) serverFlag(name, help string, isSet func(serverFigures) bool) metrics.Family {
+	return all.family(metrics.Gauge, name, help, func(s *serviceFigures, out *metrics.Series) {
+		for _, server := range s.servers {
+			if isSet(server) {
+				out.Add(1, "server", server.addr)
+			}
+		}
+	})
+}
+
+func writeSuspensions(s *serviceFigures, out *metrics.Series) {
+	if s.suspensions > 0 {
+		out.Add(float64(s.suspensions))
+	}
+}
+
+func writeServerNames(s *serviceFigures, out *metrics.Series) {
+	for _, server := range s.servers {
+		if server.name != "" {
+			out.Add(1, "server", server.addr, "server_name", server.name)
+		}
+	}
+}
+
+// A trafficCounter is a unit in which traffic is counted, with the function that writes its samples.
+type trafficCounter struct {
+	unit  string
+	write func(out *metrics.Series, stats *status.Stats, labels ...string)
+}
+
+var trafficCounters = []trafficCounter{
+	{"connections", func(out *metrics.Series, stats *status.Stats, labels ...string) {
+		out.Add(float64(stats.Connections), labels...)
+	}},
+	{"packets", func(out *metrics.Series, stats *status.Stats, labels ...string) {
+		writeDirections(out, stats.InPackets, stats.OutPackets, labels)
+	}},
+	{"bytes", func(out *metrics.Series, stats *status.Stats, labels ...string) {
+		writeDirections(out, stats.InBytes, stats.OutBytes, labels)
+	}},
+}
+
+func (all allFigures) trafficMetrics() (families []metrics.Family) {
+	for _, c := range trafficCounters {
+		services := all.family(metrics.Counter, "luavs_service_"+c.unit+"_total",
+			"The "+c.unit+" of a virtual server.", c.writeService)
+		servers := all.family(metrics.Counter, "luavs_server_"+c.unit+"_total",
+			"The "+c.unit+" of a real server.", c.writeServers)
+		families = append(families, services, servers)
 	}
 	return families
 }
 
-func addTraffic(to *metrics.Series, what string, s *status.Stats, labels ...string) {
-	in, out := s.InBytes, s.OutBytes
-	switch what {
-	case "connections":
-		to.Add(float64(s.Connections), labels...)
-		return
-	case "packets":
-		in, out = s.InPackets, s.OutPackets
+func (c trafficCounter) writeService(s *serviceFigures, out *metrics.Series) {
+	if s.balances {
+		c.write(out, &s.stats)
 	}
-	to.Add(float64(in), append(slices.Clip(labels), "direction", "in")...)
-	to.Add(float64(out), append(slices.Clip(labels), "direction", "out")...)
+}
+
+func (c trafficCounter) writeServers(s *serviceFigures, out *metrics.Series) {
+	for _, server := range s.servers {
+		if s.balances && server.stats != nil {
+			c.write(out, server.stats, "server", server.addr, "server_name", server.name)
+		}
+	}
+}
+
+func writeDirections(out *metrics.Series, incoming, outgoing uint64, labels []string) {
+	// Clip keeps append from writing into the caller's array.
+	labels = slices.Clip(labels)
+	out.Add(float64(incoming), append(labels, "direction", "in")...)
+	out.Add(float64(outgoing), append(labels, "direction", "out")...)
 }

@@ -35,15 +35,19 @@ func oddStatus() engine.Status {
 	failed, standby := server("[2001:db8::1]:80", engine.StateDown), server("192.168.0.3:80", engine.StateUp)
 	failed.Failed, standby.Standby = true, true
 	hint := status.Finding{Name: "vip-missing", Severity: status.SeverityHint}
-	return engine.Status{Paths: engine.PathFigures{Changes: 5, Refusals: 1}, Problems: []string{"a", "b"}, State: "disk full", Findings: []status.Finding{hint, hint}, Policies: []engine.PolicyStatus{
-		{Name: "web.lua", Since: time.Unix(1e9, 5e8), Figures: engine.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
-			Services: []engine.ServiceStatus{
-				{Name: `odd "name"\`, Service: "tcp 10.0.0.1:80", History: status.History{Suspensions: 6}, Servers: []engine.ServerStatus{suspect, failed, standby}},
-				{Name: "empty", Service: "fwmark 7 inet6"},
-				{Name: "removed", Service: "tcp 10.0.0.9:80", Leaving: true},
-			}},
-		{Name: "api.lua", Jobs: []status.JobStatus{{Name: `a "job"`, Last: status.JobRun{Result: status.JobOK}, LastSuccess: time.Unix(1e9, 0)}}},
-	}}
+	return engine.Status{Paths: engine.PathFigures{Changes: 5, Refusals: 1}, Problems: []string{"a", "b"},
+		State: "disk full", Findings: []status.Finding{hint, hint}, Policies: []engine.PolicyStatus{
+			{Name: "web.lua", Since: time.Unix(1e9, 5e8),
+				Figures: engine.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
+				Services: []engine.ServiceStatus{
+					{Name: `odd "name"\`, Service: "tcp 10.0.0.1:80", History: status.History{Suspensions: 6},
+						Servers: []engine.ServerStatus{suspect, failed, standby}},
+					{Name: "empty", Service: "fwmark 7 inet6"},
+					{Name: "removed", Service: "tcp 10.0.0.9:80", Leaving: true},
+				}},
+			{Name: "api.lua", Jobs: []status.JobStatus{{Name: `a "job"`, Last: status.JobRun{Result: status.JobOK},
+				LastSuccess: time.Unix(1e9, 0)}}},
+		}}
 }
 
 // metricsOf returns the metrics for a status, and their text.
@@ -59,7 +63,7 @@ func metricsWith(t *testing.T, all engine.Status, custom *metrics.Registry) ([]m
 	m := metricsSource{
 		status:        func(context.Context) (status.Stream, error) { return status.StreamOf(all), nil },
 		serverTraffic: true,
-		set:           reload.New(nil, engine.New(ipvs.NewMemory(), quiet), luaapi.Options{Log: quiet}),
+		policies:      reload.New(nil, engine.New(ipvs.NewMemory(), quiet), luaapi.Options{Log: quiet}),
 		custom:        custom, started: time.Now(),
 	}
 	families, err := m.collect(t.Context())

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -13,10 +12,10 @@ import (
 	"luavs/engine/state"
 )
 
-// ownProblems returns the problems that the parts of the daemon report, apart from the engine.
+// ownProblems returns the problems of all parts of the daemon other than the engine.
 func (p *process) ownProblems(now time.Time) []model.Problem {
 	return slices.Concat(
-		p.set.OpenProblems(now),
+		p.policies.OpenProblems(now),
 		model.ProblemIf(model.ProblemStateLost, p.store.Loss()),
 		model.ProblemIf(model.ProblemStateUnwritable, p.store.Problem()),
 		p.unsaved.problems(p.store),
@@ -27,20 +26,28 @@ func (p *process) ownProblems(now time.Time) []model.Problem {
 	)
 }
 
-// saveWithin is how long a command waits for a disk that has not yet confirmed it.
-const saveWithin = 2 * time.Second
+// saveTimeout is how long the reply to a command waits for the command to reach the disk.
+const saveTimeout = 2 * time.Second
 
-// unsavedCommands are the commands that have taken effect since the state was last written.
+var errSaveTimeout = fmt.Errorf("the disk has not confirmed it within %v", saveTimeout)
+
+// unsavedCommands tracks the operator commands that are in effect but could not be saved. They are a problem until the
+// next successful write, which includes all of them.
 type unsavedCommands struct {
-	mu     sync.Mutex
-	writes uint64 // of the store, before the last of them
-	last   string
-	count  int
+	mu    sync.Mutex
+	count int
+
+	// last is the text of the latest command.
+	last string
+
+	// writes is what [state.Store.Writes] returned before that command. Once it changes, the commands are saved.
+	writes uint64
 }
 
 // save waits until a command is on the disk. If that fails, it notes the command and returns a warning.
 func (u *unsavedCommands) save(ctx context.Context, store *state.Store, o engine.Order) (warning string) {
-	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), saveWithin, fmt.Errorf("the disk has not confirmed it within %v", saveWithin))
+	// The command is in effect even if its client has gone, so the cancellation of the request is ignored.
+	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), saveTimeout, errSaveTimeout)
 	defer cancel()
 	writes := store.Writes()
 	err := store.Sync(ctx)
@@ -52,17 +59,19 @@ func (u *unsavedCommands) save(ctx context.Context, store *state.Store, o engine
 	if writes != u.writes {
 		u.count = 0
 	}
-	u.writes, u.last = writes, commandText(o)
+	u.writes = writes
+	u.last = commandText(o)
 	u.count++
 	return fmt.Sprintf("the command is in effect but not saved, so a restart would undo it: %v", err)
 }
 
+// commandText returns the verb and the servers of a command, such as "drain web1".
 func commandText(o engine.Order) string {
 	words := []string{o.Do, o.Server}
 	if o.Servers != nil {
 		words = append(words, *o.Servers...)
 	}
-	return strings.Join(slices.DeleteFunc(words, func(word string) bool { return word == "" }), " ")
+	return joinNonEmpty(" ", words...)
 }
 
 func (u *unsavedCommands) problems(store *state.Store) []model.Problem {

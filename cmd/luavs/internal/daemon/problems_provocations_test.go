@@ -110,14 +110,17 @@ var provocations = map[model.ProblemName]provocation{
 			}
 		},
 	},
-	model.ProblemServerSuspect:  {raised: true, sourceTest: "engine/observe_test.go TestTheStatusExplainsASuspect"},
-	model.ProblemServerDegraded: {source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Reason: "busy"}},
+	model.ProblemServerSuspect: {raised: true, sourceTest: "engine/observe_test.go TestTheStatusExplainsASuspect"},
+	model.ProblemServerDegraded: {source: checked, of: []string{"web1"},
+		result: checks.Result{Outcome: checks.Degraded, Reason: "busy"}},
 	model.ProblemCertificateExpiring: {
-		source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "certificate expires"},
+		source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded,
+			Cause: checks.TLS, Reason: "certificate expires"},
 	},
 	model.ProblemCheckBroken: {source: `shop { check = web1(function() error "not JSON" end) }`},
 	model.ProblemRollStopped: {set: func(r *rig, isBroken bool) {
-		r.command(engine.Order{Do: map[bool]string{true: engine.DoDrain, false: engine.DoResume}[isBroken], Server: "web1", Owner: roll.Stopped})
+		r.command(engine.Order{Do: map[bool]string{true: engine.DoDrain, false: engine.DoResume}[isBroken],
+			Server: "web1", Owner: roll.Stopped})
 	}},
 	model.ProblemRemedyGaveUp: {source: `shop { check = web1(function() return false end) }
 		on("down", remedy { max = 1, backoff = "2s", function() end })`},
@@ -136,7 +139,8 @@ var provocations = map[model.ProblemName]provocation{
 	}},
 	model.ProblemServiceContested: {set: func(r *rig, isBroken bool) {
 		for i := 0; isBroken && i < 6; i++ {
-			r.kernel.Apply([]ipvs.Change{{Op: ipvs.SetService, Service: ipvs.Service{ServiceKey: shopKey, Scheduler: "sed"}}})
+			r.kernel.Apply([]ipvs.Change{{Op: ipvs.SetService,
+				Service: ipvs.Service{ServiceKey: shopKey, Scheduler: "sed"}}})
 			pass(5 * time.Second)
 		}
 	}},
@@ -157,7 +161,8 @@ var provocations = map[model.ProblemName]provocation{
 		reloading(`shop { forward = "dr" }`, healthy)(r, isBroken)
 	}},
 	model.ProblemSorryPageFailed: {set: reloading(`shop { sorry_redirect = "https://status.example.org/" }`, healthy)},
-	model.ProblemPinFailed:       {raised: true, sourceTest: "engine/vrrp_pin_test.go TestAKernelWithoutFOIsAProblemAndKeepsBalancing"},
+	model.ProblemPinFailed: {raised: true,
+		sourceTest: "engine/vrrp_pin_test.go TestAKernelWithoutFOIsAProblemAndKeepsBalancing"},
 
 	model.ProblemIsolated: {
 		source: `isolation { hosts = 2, services = 1, hold = "1h" }` + checked, of: []string{"web1", "web2"},
@@ -165,14 +170,16 @@ var provocations = map[model.ProblemName]provocation{
 	},
 	model.ProblemChecksLate: {source: `probes { at_once = 1 }
 		shop { check = check.lua { every = "2s", timeout = "20s", function() sleep(broken() and 5 or 0) return true end } }`},
-	model.ProblemObserveLate: {raised: true, sourceTest: "engine/observe_test.go TestObserveThatCannotKeepUpIsAProblem"},
+	model.ProblemObserveLate: {raised: true,
+		sourceTest: "engine/observe_test.go TestObserveThatCannotKeepUpIsAProblem"},
 	model.ProblemFunctionFailed: {source: healthy + `on("change", function() assert(not broken()) end)`, set: func(r *rig, isBroken bool) {
 		r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5 + boolCount(isBroken))})
 	}},
 	model.ProblemJobFailed: {source: `every("2s", function() assert(not broken()) end)`},
 	model.ProblemNotifierFailed: {source: `local say = notify.call { gather = "1s", refresh = "5s", function() return not broken() end }
 		every("5s", function() say "hello" end)`},
-	model.ProblemDataStale: {raised: true, sourceTest: "luaapi/reload/followed_test.go TestFollowedDataDeclaresVirtualServers"},
+	model.ProblemDataStale: {raised: true,
+		sourceTest: "luaapi/reload/followed_test.go TestFollowedDataDeclaresVirtualServers"},
 	model.ProblemPolicyRestarted: {
 		sourceTest: "luaapi/reload/restart_test.go TestAPolicyOverItsMemoryLimitIsRestarted",
 		set: func(r *rig, isBroken bool) {
@@ -200,7 +207,8 @@ var provocations = map[model.ProblemName]provocation{
 		},
 	},
 	model.ProblemClusterUnreachable: inCluster(share.Status{Problems: []string{"alone"}}),
-	model.ProblemClusterDisagrees:   inCluster(share.Status{Directors: []share.Director{{Name: "lb2"}}, Problems: []string{"lb2 abstains"}}),
+	model.ProblemClusterDisagrees: inCluster(share.Status{Directors: []share.Director{{Name: "lb2"}},
+		Problems: []string{"lb2 abstains"}}),
 	model.ProblemPeerUnreachable: {
 		sourceTest: "luaapi/reload/share_peers_test.go TestPeersReportWhoCannotBeReached",
 		fact: func(s *status.Status) {
@@ -213,8 +221,10 @@ var provocations = map[model.ProblemName]provocation{
 	},
 	model.ProblemCutOff: inCluster(share.Status{CutOff: true}),
 
-	model.ProblemPolicyRejected:  reported(model.ProblemPolicyRejected, "luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),
-	model.ProblemPolicyUnsaved:   reported(model.ProblemPolicyUnsaved, "luaapi/reload/start_test.go TestPoliciesThatAreTooLargeAreNotSaved"),
+	model.ProblemPolicyRejected: reported(model.ProblemPolicyRejected,
+		"luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),
+	model.ProblemPolicyUnsaved: reported(model.ProblemPolicyUnsaved,
+		"luaapi/reload/start_test.go TestPoliciesThatAreTooLargeAreNotSaved"),
 	model.ProblemStateUnwritable: {saves: true, set: removeState},
 	model.ProblemStateLost: {saves: true, set: func(r *rig, isBroken bool) {
 		if isBroken {
@@ -227,7 +237,8 @@ var provocations = map[model.ProblemName]provocation{
 	model.ProblemTLSFilesInvalid: {saves: true, set: spoilAPIKey},
 	model.ProblemKeyExpiring: {ahead: 80 * day, set: func(r *rig, isBroken bool) {
 		lifetime := map[bool]time.Duration{true: 90 * day, false: 180 * day}[isBroken]
-		_, err := r.keys.Change(r.Context(), admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(lifetime)}})
+		_, err := r.keys.Change(r.Context(),
+			admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(lifetime)}})
 		r.must(err)
 	}},
 	model.ProblemDashboardFailed: {saves: true, set: func(r *rig, isBroken bool) {
@@ -237,10 +248,12 @@ var provocations = map[model.ProblemName]provocation{
 		}
 		r.restart(healthy, nil)
 	}},
-	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed, "cmd/luavs/internal/watch/problems_test.go TestAnUnreadableConnectionTableIsAProblem"),
+	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed,
+		"cmd/luavs/internal/watch/problems_test.go TestAnUnreadableConnectionTableIsAProblem"),
 
 	"forwarding-off": {sourceTest: "cmd/luavs/internal/watch/watcher_test.go TestProblemIsRecordedOnceAcrossRestarts", fact: func(s *status.Status) {
-		s.Findings = []status.Finding{{Name: "forwarding-off", Severity: status.SeverityProblem, Effect: "No client is served.", Evidence: "it is 0", Advice: "Set it."}}
+		s.Findings = []status.Finding{{Name: "forwarding-off", Severity: status.SeverityProblem,
+			Effect: "No client is served.", Evidence: "it is 0", Advice: "Set it."}}
 	}},
 }
 
@@ -254,7 +267,8 @@ func provoke(t *testing.T, name model.ProblemName, f func(r *rig, set func(isBro
 		t.Fatal(err)
 	}
 	defer other.Close()
-	r := &rig{kernel: &faultyKernel{Memory: ipvs.NewMemory(), taken: netip.MustParseAddrPort(other.Addr().String())}, fact: p.fact, ahead: p.ahead}
+	r := &rig{kernel: &faultyKernel{Memory: ipvs.NewMemory(), taken: netip.MustParseAddrPort(other.Addr().String())},
+		fact: p.fact, ahead: p.ahead}
 	if p.saves {
 		r.dir = t.TempDir() + "/state"
 	}

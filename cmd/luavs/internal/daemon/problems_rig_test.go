@@ -93,7 +93,8 @@ func (r *rig) start() {
 		store, err = state.Open(r.dir, log)
 		r.must(err)
 	}
-	r.process = &process{config: Config{Dataplane: Memory, PathMarks: engine.PathMarks, Resync: 5 * time.Second}, log: log, store: store, dashboard: &dashboardPort{}}
+	r.process = &process{config: Config{Dataplane: Memory, PathMarks: engine.PathMarks, Resync: 5 * time.Second},
+		log: log, store: store, dashboard: &dashboardPort{}}
 	r.keys = admin.NewKeysWithoutDashboard(store.Records("dashboard"))
 	if r.prepare != nil {
 		r.prepare(r.process)
@@ -197,7 +198,7 @@ func (r *rig) open() (all []model.Problem, health outlook.Outlook) {
 // seenBy returns which readers show a problem now, and how often the others have heard of its beginning and its end.
 func (r *rig) seenBy(name model.ProblemName) map[string]int {
 	all, health := r.open()
-	families, err := metricsSource{status: r.status, set: r.set, custom: r.custom}.collect(r.Context())
+	families, err := metricsSource{status: r.status, policies: r.policies, custom: r.customMetrics}.collect(r.Context())
 	r.must(err)
 	var exposed strings.Builder
 	r.must(metrics.Write(&exposed, families))
@@ -205,11 +206,12 @@ func (r *rig) seenBy(name model.ProblemName) map[string]int {
 	seen := map[string]int{
 		"status":         boolCount(slices.ContainsFunc(all, func(p model.Problem) bool { return p.Name == name })),
 		"overall health": boolCount(slices.ContainsFunc(health.Open, func(g outlook.ProblemGroup) bool { return g.Name == name })),
-		"metrics":        boolCount(strings.Contains(exposed.String(), fmt.Sprintf("luavs_open_problems{problem=%q", name))),
-		"alert":          strings.Count(printed, fmt.Sprintf("alert problem %s\n", name)),
-		"alert ends":     strings.Count(printed, fmt.Sprintf("alert resolved %s\n", name)),
-		"event":          strings.Count(printed, fmt.Sprintf("event problem %s: ", name)),
-		"event ends":     strings.Count(printed, fmt.Sprintf("event resolved %s: ", name)),
+		"metrics": boolCount(strings.Contains(exposed.String(),
+			fmt.Sprintf("luavs_open_problems{problem=%q", name))),
+		"alert":      strings.Count(printed, fmt.Sprintf("alert problem %s\n", name)),
+		"alert ends": strings.Count(printed, fmt.Sprintf("alert resolved %s\n", name)),
+		"event":      strings.Count(printed, fmt.Sprintf("event problem %s: ", name)),
+		"event ends": strings.Count(printed, fmt.Sprintf("event resolved %s: ", name)),
 	}
 	seen["history"], seen["history ends"] = r.recorded(name)
 	return seen
@@ -220,11 +222,16 @@ func boolCount(b bool) int { return int(boolValue(b)) }
 // recorded counts the entries of the event history for the beginning and for the end of a problem.
 func (r *rig) recorded(name model.ProblemName) (began, ended int) {
 	own := map[model.ProblemName][2]journal.Kind{
-		model.ProblemServerDown: {journal.Down, journal.Up}, model.ProblemIsolated: {journal.Isolated, journal.Connected},
+		model.ProblemServerDown: {journal.Down, journal.Up}, model.ProblemIsolated: {journal.Isolated,
+			journal.Connected},
 	}[name]
 	for _, e := range r.engine.Journal().Find(journal.Query{}).Entries {
-		began += boolCount(e.Kind == own[0] || e.Kind == journal.Problem && strings.HasPrefix(e.Reason, string(name)+": "))
-		ended += boolCount(e.Kind == own[1] && began > 0 || e.Kind == journal.Cleared && e.Reason == string(name))
+		opensProblem := e.Kind == journal.Problem && strings.HasPrefix(e.Reason, string(name)+": ")
+		began += boolCount(e.Kind == own[0] || opensProblem)
+
+		recovers := e.Kind == own[1] && began > 0
+		clearsProblem := e.Kind == journal.Cleared && e.Reason == string(name)
+		ended += boolCount(recovers || clearsProblem)
 	}
 	return began, ended
 }

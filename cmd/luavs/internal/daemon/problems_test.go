@@ -79,12 +79,21 @@ func TestReleasedFieldsShowTheirProblems(t *testing.T) {
 		model.ProblemPolicyRejected, model.ProblemStateLost, model.ProblemStateUnwritable, model.ProblemTLSFilesInvalid,
 		model.ProblemIsolated, model.ProblemChecksLate, model.ProblemPolicyRestarted, model.ProblemFunctionFailed,
 	} {
-		s, p := status.Status{Policies: []status.PolicyStatus{{Name: "other.lua"}, {Name: rigPolicy}}}, model.NewProblem(name, "evidence")
+		s, p := status.Status{Policies: []status.PolicyStatus{{Name: "other.lua"},
+			{Name: rigPolicy}}}, model.NewProblem(name, "evidence")
 		p.Policy, s.Policies[1].Isolated = rigPolicy, name == model.ProblemIsolated
 		s.SetOpen([]model.Problem{p})
 		s.Open = nil
-		if got := outlook.DirectorProblems(s); len(got) != 1 || got[0].Name != name || got[0].Evidence != p.Evidence {
-			t.Errorf("%s: the fields give %+v", name, got)
+
+		got := outlook.DirectorProblems(s)
+		if len(got) != 1 {
+			t.Fatalf("%s: the fields give %+v, want one problem", name, got)
+		}
+		if got[0].Name != name {
+			t.Errorf("the fields give the problem %s, want %s", got[0].Name, name)
+		}
+		if got[0].Evidence != p.Evidence {
+			t.Errorf("%s: the fields give the evidence %q, want %q", name, got[0].Evidence, p.Evidence)
 		}
 	}
 }
@@ -119,13 +128,15 @@ func TestAKilledRollIsAProblem(t *testing.T) {
 
 func TestTheCertificateOfTheAPIExpires(t *testing.T) {
 	now := time.Now()
-	path := checktest.NewAuthority(t).Issue(t, t.TempDir(), "api", checktest.CertificateFor("lb", now, now.Add(90*day)), true)
+	path := checktest.NewAuthority(t).Issue(t, t.TempDir(), "api",
+		checktest.CertificateFor("lb", now, now.Add(90*day)), true)
 	pair, err := credential.NewPair(credential.PEM{Path: path + ".crt"}, credential.PEM{Path: path + ".key"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for after, want := range map[time.Duration]int{75 * day: 0, 77 * day: 1} {
-		if got := model.EvidenceOf(apiPort{pair: pair}.problems(now.Add(after)), model.ProblemCertificateExpiring); len(got) != want {
+		problems := apiPort{pair: pair}.problems(now.Add(after))
+		if got := model.EvidenceOf(problems, model.ProblemCertificateExpiring); len(got) != want {
 			t.Errorf("after %v: %q", after, got)
 		}
 	}
@@ -135,10 +146,18 @@ func TestTheCertificateOfTheAPIExpires(t *testing.T) {
 func (r *rig) expectComplete(name model.ProblemName, began time.Time) {
 	all, health := r.open()
 	p := all[slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == name })]
-	if p.Evidence == "" || p.Effect == "" || p.Advice == "" || p.Since.Before(began) || !p.Since.Before(time.Now()) {
-		r.Errorf("it lacks a part: %+v", p)
+	if slices.Contains([]string{p.Evidence, p.Effect, p.Advice}, "") {
+		r.Errorf("got %+v, want evidence, an effect and advice", p)
 	}
-	if health.Condition != outlook.Bad && (p.Severity == model.Critical || health.Condition != outlook.Warn) {
+	isInPeriod := !p.Since.Before(began) && p.Since.Before(time.Now())
+	if !isInPeriod {
+		r.Errorf("it began at %v, want a time between %v and now", p.Since, began)
+	}
+	acceptable := []outlook.Condition{outlook.Bad}
+	if p.Severity != model.Critical {
+		acceptable = append(acceptable, outlook.Warn)
+	}
+	if !slices.Contains(acceptable, health.Condition) {
 		r.Errorf("with a %s problem, the overall health is %s", p.Severity, health.Condition)
 	}
 }
@@ -172,7 +191,10 @@ func TestABlipIsNotReported(t *testing.T) {
 }
 
 func TestReloadsAndRestartsRepeatNoProblem(t *testing.T) {
-	for _, name := range []model.ProblemName{model.ProblemServerDown, model.ProblemCheckBroken, model.ProblemJobFailed, model.ProblemSourceFailed, model.ProblemRemedyGaveUp} {
+	for _, name := range []model.ProblemName{
+		model.ProblemServerDown, model.ProblemCheckBroken, model.ProblemJobFailed, model.ProblemSourceFailed,
+		model.ProblemRemedyGaveUp,
+	} {
 		t.Run(string(name), func(t *testing.T) {
 			provoke(t, name, func(r *rig, set func(bool)) {
 				source := provocations[name].policy()
@@ -262,7 +284,10 @@ func TestADirectorWhoseKernelRejectsItsVirtualServerIsIneligible(t *testing.T) {
 			r.must(err)
 			view, err := outlook.Look(stream, nil, outlook.Query{Limit: 2})
 			r.must(err)
-			unfit := slices.DeleteFunc([]string{"web", "tls"}, func(name string) bool { why, _ := view.WhyUnfit(name); return why == "" })
+			unfit := slices.DeleteFunc([]string{"web", "tls"}, func(name string) bool {
+				why, _ := view.WhyUnfit(name)
+				return why == ""
+			})
 			if !slices.Equal(unfit, wantUnfit) {
 				t.Errorf("%s: ineligible for %q, want %q", when, unfit, wantUnfit)
 			}

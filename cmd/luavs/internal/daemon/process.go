@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -10,9 +9,6 @@ import (
 	"os/signal"
 	"sync"
 	"syscall"
-	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"luavs/cmd/luavs/internal/watch"
 	"luavs/cmd/luavs/tuning"
@@ -29,152 +25,57 @@ import (
 	"luavs/luaapi/reload"
 )
 
-// process has the parts of the daemon. The virtual addresses end first, then the policies, the engine and
-// the store, because each of them uses the next one until its end.
+// A process holds the parts of the daemon. They stop in a fixed order, because each uses the next one until it has
+// stopped: first the VIPs, then the policies, then the engine, and finally the store.
 type process struct {
-	config     Config
-	log        *slog.Logger
-	engine     *engine.Engine
-	vips       *vrrp.Set
-	follower   *vipFollower
-	group      *share.Group
-	set        *reload.Set
-	watcher    *watch.Watcher
-	store      *state.Store
-	unsaved    unsavedCommands
-	listener   net.Listener
-	shared     []groupSocket
-	scrapes    net.Listener      // for Prometheus; nil for none
-	custom     *metrics.Registry // metrics that policies define
-	dashboard  *dashboardPort
-	api        apiPort
-	keys       *admin.Keys // nil without a dashboard and an API
+	config Config
+	log    *slog.Logger
+
+	engine   *engine.Engine
+	policies *reload.Set
+	vips     *vrrp.Set
+	follower *vipFollower
+	group    *share.Group
+	watcher  *watch.Watcher
+	store    *state.Store
+	unsaved  unsavedCommands
+
+	// listener is the admin socket.
+	listener     net.Listener
+	groupSockets []groupSocket
+	dashboard    *dashboardPort
+	api          apiPort
+
+	// keys is nil if the daemon serves neither the dashboard nor the API.
+	keys *admin.Keys
+
+	// metricsListener is nil without --metrics.
+	metricsListener net.Listener
+
+	// customMetrics has the metrics that policies define.
+	customMetrics *metrics.Registry
+
 	supervisor *supervisor
 	tuner      tuning.Tuner
-	proxy      *proxy.Proxy // forwards the traffic; nil if the kernel does
-	tell       *os.File     // tells the daemon that hands over to this one when it serves; nil for none
+
+	// proxy forwards the traffic with --dataplane proxy, and is nil otherwise.
+	proxy *proxy.Proxy
+
+	// readyPipe leads to the daemon that is handing its clients over to this one. It is nil after a normal start.
+	readyPipe *os.File
 }
 
-// run runs the daemon until ctx ends. Then it waits a short time until all parts have ended.
-func (p *process) run(ctx context.Context) error {
-	stopSaving := startSaving(p.store, p.log)
-	defer stopSaving()
-	return p.workWithVIPs(ctx)
+// notifyStatus sends the service manager a summary of the status, together with any other assignments.
+func (p *process) notifyStatus(ctx context.Context, assignments ...string) {
+	if !p.supervisor.isPresent() {
+		return
+	}
+	assignments = append(assignments, "STATUS="+p.summary(ctx))
+	p.supervisor.notify(assignments...)
 }
 
-// workWithVIPs goes on working after ctx has ended, until other directors have taken over.
-func (p *process) workWithVIPs(ctx context.Context) error {
-	var vips sync.WaitGroup
-	defer vips.Wait()
-	holding, handOver := context.WithCancel(ctx)
-	defer handOver()
-	working, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	vips.Go(func() {
-		p.vips.Run(holding)
-		p.follower.finish()
-		stop(context.Cause(holding))
-	})
-	return p.work(working)
-}
-
-// work runs the engine, the policies and the admin socket until ctx ends.
-func (p *process) work(ctx context.Context) error {
-	requested := ctx
-	g, ctx := errgroup.WithContext(ctx)
-	running, endEngine := context.WithCancel(context.WithoutCancel(ctx)) // policies use the engine until they end
-	defer endEngine()
-	g.Go(func() error {
-		p.engine.Run(running) // its error only says that the context ended
-		return nil
-	})
-	g.Go(func() error {
-		p.group.Run(running)
-		return nil
-	})
-	server := admin.Server{Reload: p.set.Reload, Report: p.engine.Report, Order: p.order, Stream: p.status, Journal: p.engine.Journal(), Keys: p.keys}
-	source := metricsSource{status: p.status, set: p.set, custom: p.custom, started: time.Now(), serverTraffic: p.config.ServerMetrics}
-	server.Metrics = source.collect
-	server.ServiceMetrics = source.ofServices
-	server.ReloadNow, server.Postponed = p.set.ReloadNow, p.set.Postponed
-	server.RunJob, server.CancelWork = p.engine.RunJob, p.engine.CancelWork
-	server.NoteNotifierTest = p.set.NoteNotifierTest
-	server.Eval, server.Complete = p.engine.Eval, p.engine.Complete
-	g.Go(func() error { return server.Serve(ctx, p.listener) })
-	for _, s := range p.shared {
-		g.Go(func() error { return server.ServeGroup(ctx, s.listener, s.part) })
-	}
-	g.Go(func() error { return p.dashboard.serve(ctx, &server) })
-	g.Go(func() error { return p.api.serve(ctx, &server) })
-	g.Go(func() error { return source.serve(ctx, p.scrapes) })
-	g.Go(func() error {
-		defer endEngine()
-		if err := p.set.Start(ctx); err != nil {
-			return err
-		}
-		g.Go(func() error {
-			p.follower.run(ctx)
-			return nil
-		})
-		p.ready(ctx)
-		g.Go(func() error { return p.takeOver(ctx) })
-		p.set.OnChange(func() {
-			p.follower.notify()
-			p.watcher.PoliciesChanged()
-			p.tellStatus(ctx)
-		})
-		if p.config.Dataplane == Kernel {
-			g.Go(func() error {
-				p.watcher.Run(ctx)
-				return nil
-			})
-		}
-		g.Go(func() error {
-			p.tuner.Run(ctx)
-			return nil
-		})
-		return p.set.Run(ctx)
-	})
-	g.Go(func() error { return p.reloadOnHangup(ctx) })
-	g.Go(func() error { return p.endForAnother(ctx) })
-	g.Go(func() error { return p.supervisor.watch(ctx, p.engine.Pass) })
-	ended := make(chan error, 1)
-	go func() { ended <- g.Wait() }()
-	select {
-	case err := <-ended:
-		return err
-	case <-ctx.Done():
-	}
-	timeout := time.After(ShutdownTimeout)
-	time.AfterFunc(ShutdownTimeout/2, endEngine) // even if scripts still run
-	if !errors.Is(context.Cause(ctx), errHandOver) {
-		p.supervisor.tell("STOPPING=1") // may take a second
-	}
-	select {
-	case err := <-ended:
-		return err
-	case <-timeout:
-		p.log.Warn("scripts or checks did not stop in time; exiting anyway", "waited", ShutdownTimeout)
-	}
-	if requested.Err() != nil {
-		return requested.Err()
-	}
-	return context.Cause(ctx)
-}
-
-// ready reports that the policies are active.
-func (p *process) ready(ctx context.Context) {
-	p.log.Info("running")
-	p.tellStatus(ctx, "READY=1")
-}
-
-// tellStatus sends the supervisor other assignments and a summary of the status.
-func (p *process) tellStatus(ctx context.Context, others ...string) {
-	if p.supervisor.listens() {
-		p.supervisor.tell(append(others, "STATUS="+p.summary(ctx))...)
-	}
-}
-
-// reloadOnHangup reloads all policies at each SIGHUP. The set logs their mistakes.
+// reloadOnHangup reloads all policies at each SIGHUP. Errors in them are logged by the reload, and do not stop the
+// daemon.
 func (p *process) reloadOnHangup(ctx context.Context) error {
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
@@ -184,20 +85,25 @@ func (p *process) reloadOnHangup(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-hangup:
-			p.supervisor.tellReloading()
-			p.set.Reload(ctx)
-			p.tellStatus(ctx, "READY=1")
+			p.supervisor.notifyReloading()
+			p.policies.Reload(ctx)
+			p.notifyStatus(ctx, "READY=1")
 		}
 	}
 }
 
 // describeDirector adds to a status what the engine does not know.
 func (p *process) describeDirector(s *status.Status) {
-	s.Version, s.Director = p.config.Version, p.config.Director
-	s.VIPs, s.Share = p.vips.Status(), p.group.Status()
-	s.Host, _ = os.Hostname() // it is only shown
+	s.Version = p.config.Version
+	s.Director = p.config.Director
+	s.VIPs = p.vips.Status()
+	s.Share = p.group.Status()
+	// The host name is only displayed, so an error may leave it empty.
+	s.Host, _ = os.Hostname()
+
 	diagnosis := p.watcher.Diagnosis()
-	s.Findings, s.Silenced = diagnosis.Findings, p.config.Silenced
+	s.Findings = diagnosis.Findings
+	s.Silenced = p.config.Silenced
 	s.Diagnosing = p.config.Dataplane == Kernel && !diagnosis.Complete
 	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
 }
@@ -207,7 +113,7 @@ func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all, err := p.engine.Stream(ctx)
 	diagnosis := status.Diagnosis{Findings: all.Findings}
 	listeners := sync.OnceValue(hint.ReadListeners)
-	return all.With(func(s *engine.ServiceStatus) bool {
+	addDataplane := func(s *status.ServiceStatus) (keep bool) {
 		s.ShowBackup(all.VIPs)
 		if p.config.Dataplane == Kernel {
 			addListenerHints(s, listeners())
@@ -216,22 +122,25 @@ func (p *process) status(ctx context.Context) (status.Stream, error) {
 			addProxyTraffic(s, p.proxy)
 		}
 		return true
-	}), err
+	}
+	return all.With(addDataplane), err
 }
 
-// summary returns the status in one line.
+// summary returns the status in one line, as systemctl status shows it.
 func (p *process) summary(ctx context.Context) string {
-	status, err := p.status(ctx)
+	all, err := p.status(ctx)
 	if err != nil {
 		return err.Error()
 	}
 	services := 0
-	if err := status.Each(func(*engine.PolicyStatus, engine.ServiceStatus) { services++ }); err != nil {
+	err = all.Each(func(*status.PolicyStatus, status.ServiceStatus) { services++ })
+	if err != nil {
 		return err.Error()
 	}
-	text := fmt.Sprintf("%s, %s", outlook.Count(len(status.Policies), "policy file"), outlook.Count(services, "virtual server"))
-	if n := len(status.Problems); n > 0 {
-		text += fmt.Sprintf("; %s not applied, see luavs status", outlook.Count(n, "file"))
+
+	text := outlook.Count(len(all.Policies), "policy file") + ", " + outlook.Count(services, "virtual server")
+	if rejected := len(all.Problems); rejected > 0 {
+		text += fmt.Sprintf("; %s not applied, see luavs status", outlook.Count(rejected, "file"))
 	}
 	return text
 }

@@ -27,15 +27,17 @@ const ShutdownTimeout = 1500 * time.Millisecond
 // Run runs the daemon until ctx is cancelled, and then returns nil. SIGHUP reloads all policies.
 func Run(ctx context.Context, c Config) error {
 	tuning.FollowMemoryLimit()
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // it outlives the reader of its log; programs would inherit Ignore
+	// The daemon must survive the reader of its log. signal.Ignore would do that too, but child processes would inherit
+	// it.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	log, out := c.Log.logger()
-	defer out.end()
+	defer out.close()
 	stdlog.SetOutput(libraryLog{out})
 
-	forwarding := proxyOptions(c.ProxyListen, c.ProxyProtocol, log)
-	sockets, tell := takeSockets()
-	forwarding.Sockets = sockets
-	kernel, closeKernel, err := c.Dataplane.Open(c.OpenKernel, forwarding)
+	inheritedSockets, readyPipe := inheritSockets()
+	options := proxyOptions(c.ProxyListen, c.ProxyProtocol, log)
+	options.Sockets = inheritedSockets
+	kernel, closeKernel, err := c.Dataplane.Open(c.OpenKernel, options)
 	if err != nil {
 		return err
 	}
@@ -49,7 +51,7 @@ func Run(ctx context.Context, c Config) error {
 	}
 	defer release()
 
-	p := &process{config: c, log: log, tell: tell, supervisor: newSupervisor(log)}
+	p := &process{config: c, log: log, readyPipe: readyPipe, supervisor: newSupervisor(log)}
 	p.listener, err = admin.Listen(c.Socket)
 	if err != nil {
 		return err
@@ -59,13 +61,16 @@ func Run(ctx context.Context, c Config) error {
 	}
 	p.assemble(kernel)
 
-	log.Info("starting", "version", c.Build, "policies", c.Policies, "dataplane", string(c.Dataplane), "socket", c.Socket, "state", p.store)
+	log.Info("starting", "version", c.Build, "policies", c.Policies, "dataplane", string(c.Dataplane),
+		"socket", c.Socket, "state", p.store)
 	err = p.run(ctx)
 	if errors.Is(err, errHandOver) {
 		return handOver(p.proxy, p.supervisor, log)
 	}
 	if !errors.Is(err, context.Canceled) {
-		return err // without lines of the policy, which may contain passwords: this goes to the system log
+		// The error goes to the system log, so it must not be expanded with lines of the policy, which may contain
+		// passwords.
+		return err
 	}
 	log.Info("stopped; "+exitSummary(c.Dataplane, c.OnExit), "reason", context.Cause(ctx))
 	return nil
@@ -73,11 +78,11 @@ func Run(ctx context.Context, c Config) error {
 
 // open opens the optional listeners and the state file.
 func (p *process) open() (err error) {
-	p.shared, err = listenGroups(p.config)
+	p.groupSockets, err = listenGroups(p.config)
 	if err != nil {
 		return err
 	}
-	p.scrapes, err = listenMetrics(p.config.MetricsAddr)
+	p.metricsListener, err = listenMetrics(p.config.MetricsAddr)
 	if err != nil {
 		return err
 	}
@@ -98,41 +103,72 @@ func (p *process) open() (err error) {
 func (p *process) assemble(kernel luaapi.Kernel) {
 	c := p.config
 	p.proxy, _ = kernel.(*proxy.Proxy)
-	p.custom = metrics.NewRegistry()
-	p.engine = engine.New(kernel, p.log)
-	p.engine.UsePathMarks(c.PathMarks)
-	p.engine.UseResync(c.Resync)
-	p.engine.UseDirector(p.describeDirector)
-	if p.store.Lasts() {
-		p.engine.UseKeeper(p.store)
-		p.engine.Journal().UseKeeper(p.store.Records("journal"))
-		p.engine.UseJobKeeper(p.store.Records("jobs"))
-		p.engine.UseProblemKeeper(p.store.Records("problems"))
-		noteLosses(p.store, p.engine.Journal())
-	}
-	if c.OnExit == Flush && c.Dataplane != Proxy { // the proxy closes its services itself
-		p.engine.FlushAtEnd()
-	}
+	p.customMetrics = metrics.NewRegistry()
+	p.engine = p.newEngine(kernel)
+
 	p.vips = vrrp.NewSet(vrrp.Options{
-		Log: p.log, Journal: p.engine.Journal(), Keeper: p.store.Records("yield"), Claims: p.store.Records("claim"),
-		Peers: p.store.Records("peer"), Kernel: kernel, Health: p.engine.Health, Worker: vrrpWorker(c.Dataplane),
+		Log:           p.log,
+		Journal:       p.engine.Journal(),
+		Keeper:        p.store.Records("yield"),
+		Claims:        p.store.Records("claim"),
+		Peers:         p.store.Records("peer"),
+		Kernel:        kernel,
+		Health:        p.engine.Health,
+		Worker:        vrrpWorker(c.Dataplane),
 		WithdrawAtEnd: c.OnExit == Flush,
 	})
 	p.follower = newVIPFollower(p.engine, p.vips.Status)
 	p.vips.Changed = p.follower.notify
+
 	p.group = share.New(share.Options{
-		Log: p.log, Journal: p.engine.Journal(), Keeper: p.store.Records("share"),
-		Name: c.Director, Version: c.Version, Dial: share.DialEtcd,
+		Log:     p.log,
+		Journal: p.engine.Journal(),
+		Keeper:  p.store.Records("share"),
+		Name:    c.Director,
+		Version: c.Version,
+		Dial:    share.DialEtcd,
 	})
 	p.watcher = watch.New(watch.Options{
-		Log: p.log, Keeper: p.store.Records("diagnosis"), Director: c.Director, Silenced: c.Silenced,
-		Services: p.engine.Forwarding, VIPs: p.vips.Status, Table: kernel, Host: &watch.LocalHost{},
+		Log:      p.log,
+		Keeper:   p.store.Records("diagnosis"),
+		Director: c.Director,
+		Silenced: c.Silenced,
+		Services: p.engine.Forwarding,
+		VIPs:     p.vips.Status,
+		Table:    kernel,
+		Host:     &watch.LocalHost{},
 	})
-	p.set = reload.New(c.Policies, p.engine, luaapi.Options{
-		Kernel: kernel, Log: p.log, Metrics: p.custom, Allow: c.Allow,
-		Store: p.store, VIPs: p.vips, Group: p.group, Share: c.Share,
+	p.policies = reload.New(c.Policies, p.engine, luaapi.Options{
+		Kernel:  kernel,
+		Log:     p.log,
+		Metrics: p.customMetrics,
+		Allow:   c.Allow,
+		Store:   p.store,
+		VIPs:    p.vips,
+		Group:   p.group,
+		Share:   c.Share,
 	})
 	if c.NoWatch {
-		p.set.IgnoreChanges()
+		p.policies.IgnoreChanges()
 	}
+}
+
+// newEngine returns an engine that saves its state in the store, unless that is only in memory.
+func (p *process) newEngine(kernel luaapi.Kernel) *engine.Engine {
+	e := engine.New(kernel, p.log)
+	e.UsePathMarks(p.config.PathMarks)
+	e.UseResync(p.config.Resync)
+	e.UseDirector(p.describeDirector)
+	if p.store.Lasts() {
+		e.UseKeeper(p.store)
+		e.Journal().UseKeeper(p.store.Records("journal"))
+		e.UseJobKeeper(p.store.Records("jobs"))
+		e.UseProblemKeeper(p.store.Records("problems"))
+		noteLosses(p.store, e.Journal())
+	}
+	// The proxy needs no flush, because it closes its services itself.
+	if p.config.OnExit == Flush && p.config.Dataplane != Proxy {
+		e.FlushAtEnd()
+	}
+	return e
 }

@@ -79,9 +79,17 @@ func TestSilencingAnOpenProblemIsNotCalledAFix(t *testing.T) {
 			for _, e := range r.engine.Journal().Find(journal.Query{}).Entries {
 				recorded += boolCount(e.Kind == journal.Cleared && e.Reason == name+" was silenced")
 			}
-			if recorded != silenced || strings.Count(printed, "told Resolved: forwarding-off no longer found") != 1 ||
-				strings.Count(printed, "told Resolved: forwarding-off silenced") != silenced || strings.Count(printed, "reason silenced: ") != silenced {
-				r.Errorf("with %q, the history has %d silenced problems, and the policy printed:\n%s", fields, recorded, printed)
+			if recorded != silenced {
+				r.Errorf("with %q, the history has %d silenced problems, want %d", fields, recorded, silenced)
+			}
+			for text, want := range map[string]int{
+				"told Resolved: forwarding-off no longer found": 1,
+				"told Resolved: forwarding-off silenced":        silenced,
+				"reason silenced: ":                             silenced,
+			} {
+				if got := strings.Count(printed, text); got != want {
+					r.Errorf("with %q, the policy printed %q %d times, want %d:\n%s", fields, text, got, want, printed)
+				}
 			}
 		}
 	})

@@ -16,40 +16,41 @@ const (
 	// noState is the value of --state that saves nothing.
 	noState = "none"
 
-	// lastWriteTimeout is how long a daemon that stops waits for the disk. A busy one can take a second.
+	// lastWriteTimeout is how long a stopping daemon waits for the disk. A busy disk can take a second.
 	lastWriteTimeout = 2 * time.Second
 )
 
 // An ExitAction says what happens to the IPVS table when the daemon exits.
 type ExitAction string
 
-// The values of --on-exit.
+// These are the values of --on-exit.
 const (
 	Keep  ExitAction = "keep"
 	Flush ExitAction = "flush"
 )
 
-// openState opens the directory of --state. Without the kernel, the default is to save nothing.
+// openState opens the directory of --state. The data planes other than the kernel save nothing by default.
 func openState(dir string, dataplane Dataplane, log *slog.Logger) (*state.Store, error) {
-	switch {
-	case dir == noState, dir == "" && dataplane != Kernel:
-		return state.Volatile(), nil
-	case dir == "":
+	if dir == "" && dataplane == Kernel {
 		dir = DefaultStateDir
+	}
+	if dir == "" || dir == noState {
+		return state.Volatile(), nil
 	}
 	return state.Open(dir, log)
 }
 
-// startSaving runs the store until stop is called. That waits for the last write, but not for a disk that hangs.
+// startSaving runs the store in the background. The returned function stops it, and waits at most lastWriteTimeout for
+// the last write.
 func startSaving(store *state.Store, log *slog.Logger) (stop func()) {
-	saving, endSaving := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(context.Background())
 	saved := make(chan struct{})
 	go func() {
 		defer close(saved)
-		store.Run(saving)
+		store.Run(ctx)
 	}()
 	return func() {
-		endSaving()
+		cancel()
 		select {
 		case <-saved:
 		case <-time.After(lastWriteTimeout):
@@ -58,14 +59,14 @@ func startSaving(store *state.Store, log *slog.Logger) (stop func()) {
 	}
 }
 
-// noteLosses adds what this start has forgotten to the event history.
+// noteLosses records in the event history which saved state could not be read at this start.
 func noteLosses(store *state.Store, history *journal.Journal) {
 	for _, what := range store.NewLosses() {
 		history.Add("", journal.Subject{Name: "saved state"}, journal.Lost, what, "")
 	}
 }
 
-// exitSummary says what the end of the daemon means for traffic and the IPVS table.
+// exitSummary says what the exit of the daemon means for traffic and the IPVS table.
 func exitSummary(dataplane Dataplane, onExit ExitAction) string {
 	switch {
 	case dataplane == Proxy:

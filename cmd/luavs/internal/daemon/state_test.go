@@ -40,7 +40,8 @@ func TestAStopWaitsForABusyDiskButNotForever(t *testing.T) {
 			stop()
 			waited, warned := time.Since(began), strings.Contains(logged.String(), "before the state file was complete")
 			if waited != tt.wantWait || warned != tt.wantWarning {
-				t.Errorf("with a write of %v: waited %v, want %v; warning: %v, want %v", tt.write, waited, tt.wantWait, warned, tt.wantWarning)
+				t.Errorf("with a write of %v: waited %v, want %v; warning: %v, want %v",
+					tt.write, waited, tt.wantWait, warned, tt.wantWarning)
 			}
 			time.Sleep(2 * tt.write) // lets the store end
 		})

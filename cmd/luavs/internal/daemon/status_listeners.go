@@ -2,28 +2,31 @@ package daemon
 
 import (
 	"net/netip"
-	"strings"
 
-	"luavs/engine"
 	"luavs/engine/hint"
+	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
-// addListenerHints adds hints about servers on the director that accept no connections, to a virtual
-// server that has them in rotation.
-func addListenerHints(s *engine.ServiceStatus, present hint.Listeners) {
+// addListenerHints adds a hint to a virtual server for each real server in rotation that runs on the director itself,
+// if nothing listens where its connections arrive.
+func addListenerHints(s *status.ServiceStatus, listeners hint.Listeners) {
 	key, err := ipvs.ParseServiceKey(s.Service)
 	if err != nil || s.Monitor {
 		return
 	}
-	for _, m := range s.Members {
-		addr, errAddr := netip.ParseAddrPort(m.Addr)
-		forward, errForward := ipvs.ParseForwardMethod(m.Forward)
-		if errAddr != nil || errForward != nil || m.Weight == 0 {
+	for _, member := range s.Members {
+		if member.Weight == 0 {
 			continue
 		}
-		if text := present.Of(key, addr, forward); text != "" {
-			s.Hint = strings.TrimPrefix(s.Hint+"; "+text, "; ")
+		addr, err := netip.ParseAddrPort(member.Addr)
+		if err != nil {
+			continue
 		}
+		forward, err := ipvs.ParseForwardMethod(member.Forward)
+		if err != nil {
+			continue
+		}
+		s.Hint = joinNonEmpty("; ", s.Hint, listeners.Of(key, addr, forward))
 	}
 }

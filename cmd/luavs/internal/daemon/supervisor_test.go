@@ -27,7 +27,7 @@ func TestWatchdogOfAHangingDaemon(t *testing.T) {
 		}()
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		v.tell("MARK=1")
+		v.notify("MARK=1")
 		if got := m.Receive(""); got != "MARK=1" {
 			t.Errorf("from a hanging daemon: got %q", got)
 		}

@@ -1,28 +1,32 @@
 package daemon
 
 import (
-	"luavs/engine"
 	"luavs/engine/status"
 	"luavs/ipvs"
 	"luavs/ipvs/proxy"
 )
 
-// addProxyTraffic adds to the status of a service where the proxy serves it, and what it has counted until now.
-func addProxyTraffic(s *engine.ServiceStatus, p *proxy.Proxy) {
+// addProxyTraffic adds to the status of a virtual server the address on which the proxy serves it, and the proxy's
+// current counters.
+func addProxyTraffic(s *status.ServiceStatus, p *proxy.Proxy) {
+	// Both errors leave the table empty, as it is for a virtual server that the proxy does not have.
 	key, _ := ipvs.ParseServiceKey(s.Service)
-	if table, _ := p.Table(key); len(table) == 1 { // otherwise it has no such service
-		s.ServedAt, s.Stats = p.Addr(key).String(), status.Stats(table[0].Stats)
-		addServerTraffic(s.Servers, table[0].Destinations)
+	table, _ := p.Table(key)
+	if len(table) != 1 {
+		return
 	}
+	s.ServedAt = p.Addr(key).String()
+	s.Stats = status.Stats(table[0].Stats)
+	addServerTraffic(s.Servers, table[0].Destinations)
 }
 
-func addServerTraffic(servers []engine.ServerStatus, destinations []ipvs.DestinationEntry) {
-	found := make(map[string]ipvs.DestinationEntry, len(destinations))
+func addServerTraffic(servers []status.ServerStatus, destinations []ipvs.DestinationEntry) {
+	byAddr := make(map[string]ipvs.DestinationEntry, len(destinations))
 	for _, d := range destinations {
-		found[d.Addr.String()] = d
+		byAddr[d.Addr.String()] = d
 	}
 	for i := range servers {
-		if d, ok := found[servers[i].Addr]; ok {
+		if d, ok := byAddr[servers[i].Addr]; ok {
 			servers[i].Active, servers[i].Inactive = d.Active, d.Inactive
 			servers[i].Stats = status.Stats(d.Stats)
 		}

@@ -12,21 +12,25 @@ import (
 // lastFollowTimeout is how long a shutdown waits for the IPVS table to reflect the final state of the VIPs.
 const lastFollowTimeout = time.Second
 
-// vipFollower passes the state of the VIPs to the engine.
+// A vipFollower keeps the engine informed of which VIPs this director holds, because a backup needs a different IPVS
+// table than a master.
 type vipFollower struct {
 	engine  *engine.Engine
 	status  func() []vrrp.Status
 	changed chan struct{}
 
-	mu      sync.Mutex
-	started bool // before that, a VIP that is missing from the status may still be declared
+	mu sync.Mutex
+
+	// started is true once the policies are loaded. Before that, a VIP that is missing from the status may still be
+	// declared, so the engine must not be told that it is gone.
+	started bool
 }
 
 func newVIPFollower(e *engine.Engine, status func() []vrrp.Status) *vipFollower {
 	return &vipFollower{engine: e, status: status, changed: make(chan struct{}, 1)}
 }
 
-// notify reports that the state may have changed. It does not block.
+// notify reports that the state of the VIPs may have changed. It does not block.
 func (f *vipFollower) notify() {
 	select {
 	case f.changed <- struct{}{}:
@@ -34,7 +38,7 @@ func (f *vipFollower) notify() {
 	}
 }
 
-// run follows the state until ctx ends. Call it once the policies are loaded.
+// run passes each change to the engine until ctx is cancelled. It must be called only once the policies are loaded.
 func (f *vipFollower) run(ctx context.Context) {
 	f.mu.Lock()
 	f.started = true
@@ -49,7 +53,8 @@ func (f *vipFollower) run(ctx context.Context) {
 	}
 }
 
-// finish passes on the final state. A master that has failed over must leave the table of a backup behind.
+// finish passes the final state to the engine, so that a master that has failed over leaves the table of a backup
+// behind. It returns within lastFollowTimeout, even if run holds the lock.
 func (f *vipFollower) finish() {
 	done := make(chan struct{})
 	ctx, cancel := context.WithTimeout(context.Background(), lastFollowTimeout)
@@ -68,6 +73,7 @@ func (f *vipFollower) follow(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.started {
-		f.engine.FollowVIPs(ctx, f.status()) // its error only says that the daemon is stopping
+		// An error only means that the daemon is stopping.
+		f.engine.FollowVIPs(ctx, f.status())
 	}
 }

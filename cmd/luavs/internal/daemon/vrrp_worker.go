@@ -13,18 +13,26 @@ import (
 // WorkerCommand is the argument with which the daemon starts its VRRP worker process.
 const WorkerCommand = "vrrp-worker"
 
-// vrrpWorker returns [vrrp.Options.Worker]. Only the data plane kernel changes the machine.
+// vrrpWorker returns the value of [vrrp.Options.Worker]. Only the kernel data plane may change the addresses of the
+// machine, so the others get no worker process.
 func vrrpWorker(dataplane Dataplane) func() *exec.Cmd {
 	if dataplane != Kernel {
 		return nil
 	}
 	return func() *exec.Cmd {
-		return &exec.Cmd{Path: "/proc/self/exe", Args: []string{"luavs", WorkerCommand}, Stderr: os.Stderr, SysProcAttr: &syscall.SysProcAttr{AmbientCaps: capabilities()}}
+		return &exec.Cmd{
+			Path:        "/proc/self/exe",
+			Args:        []string{"luavs", WorkerCommand},
+			Stderr:      os.Stderr,
+			SysProcAttr: &syscall.SysProcAttr{AmbientCaps: inheritableCapabilities()},
+		}
 	}
 }
 
 // RunWorker runs the VRRP worker process until the daemon closes its input.
 func RunWorker(in io.Reader, out io.Writer) error {
-	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP) // the daemon decides when it exits
+	// A signal may go to the whole process group, but the worker must keep running until the daemon has released the
+	// VIPs.
+	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	return vrrp.Work(in, out)
 }

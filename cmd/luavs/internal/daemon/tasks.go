@@ -1,0 +1,184 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"luavs/engine/admin"
+)
+
+// A task is a part of the daemon that runs in its own goroutine until its context is cancelled. An error from any task
+// stops the daemon. A task that has nothing to do may return nil early.
+type task func(context.Context) error
+
+// neverFailing returns a task for a function whose return must not stop the daemon.
+func neverFailing(run func(context.Context)) task {
+	return func(ctx context.Context) error {
+		run(ctx)
+		return nil
+	}
+}
+
+func startTasks(ctx context.Context, group *errgroup.Group, tasks ...task) {
+	for _, run := range tasks {
+		group.Go(func() error { return run(ctx) })
+	}
+}
+
+// run runs the daemon until ctx is cancelled or a task fails. The cancellation reaches only the VIPs at first.
+// Everything else keeps working until they are released, so that clients are served until another director has taken
+// over.
+func (p *process) run(ctx context.Context) error {
+	stopSaving := startSaving(p.store, p.log)
+	defer stopSaving()
+
+	var vips sync.WaitGroup
+	defer vips.Wait()
+	vipCtx, releaseVIPs := context.WithCancel(ctx)
+	defer releaseVIPs()
+
+	workCtx, stopWork := context.WithCancelCause(context.WithoutCancel(ctx))
+	vips.Go(func() {
+		p.vips.Run(vipCtx)
+		p.follower.finish()
+		stopWork(context.Cause(vipCtx))
+	})
+	return p.work(workCtx)
+}
+
+// work runs all tasks until ctx is cancelled or one of them fails. It then waits at most ShutdownTimeout for the
+// others.
+func (p *process) work(ctx context.Context) error {
+	group, groupCtx := errgroup.WithContext(ctx)
+
+	// Policies use the engine until they have stopped, so the engine has a context that outlives theirs.
+	engineCtx, stopEngine := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopEngine()
+
+	startTasks(engineCtx, group, p.engineTasks()...)
+	startTasks(groupCtx, group, p.controlTasks()...)
+	group.Go(func() error {
+		defer stopEngine()
+		return p.runPolicies(groupCtx, group)
+	})
+
+	stopped := make(chan error, 1)
+	go func() { stopped <- group.Wait() }()
+	select {
+	case err := <-stopped:
+		return err
+	case <-groupCtx.Done():
+	}
+
+	// The deadline starts before the service manager is notified, which may take a second. The engine gets the second
+	// half of the time, even if Lua code is still running.
+	deadline := time.After(ShutdownTimeout)
+	time.AfterFunc(ShutdownTimeout/2, stopEngine)
+	cause := context.Cause(groupCtx)
+	if !errors.Is(cause, errHandOver) {
+		p.supervisor.notify("STOPPING=1")
+	}
+	select {
+	case err := <-stopped:
+		return err
+	case <-deadline:
+		p.log.Warn("scripts or checks did not stop in time; exiting anyway", "waited", ShutdownTimeout)
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return cause
+}
+
+// engineTasks returns the tasks that policies depend on. They return only when they are cancelled, which is not an
+// error of the daemon.
+func (p *process) engineTasks() []task {
+	return []task{
+		neverFailing(func(ctx context.Context) { p.engine.Run(ctx) }),
+		neverFailing(func(ctx context.Context) { p.group.Run(ctx) }),
+	}
+}
+
+// controlTasks returns the tasks through which operators, monitoring and the service manager reach the daemon. They run
+// from the start, while the policies are still loading.
+func (p *process) controlTasks() []task {
+	collector := metricsSource{
+		status:        p.status,
+		policies:      p.policies,
+		custom:        p.customMetrics,
+		started:       time.Now(),
+		serverTraffic: p.config.ServerMetrics,
+	}
+	server := p.newAdminServer(collector)
+
+	tasks := []task{
+		func(ctx context.Context) error { return server.Serve(ctx, p.listener) },
+		func(ctx context.Context) error { return p.dashboard.serve(ctx, server) },
+		func(ctx context.Context) error { return p.api.serve(ctx, server) },
+		func(ctx context.Context) error { return collector.serve(ctx, p.metricsListener) },
+		func(ctx context.Context) error { return p.supervisor.watch(ctx, p.engine.Pass) },
+		p.reloadOnHangup,
+		p.awaitHandOver,
+	}
+	for _, socket := range p.groupSockets {
+		serve := func(ctx context.Context) error { return server.ServeGroup(ctx, socket.listener, socket.part) }
+		tasks = append(tasks, serve)
+	}
+	return tasks
+}
+
+// activeTasks returns the tasks that start once the policies are active.
+func (p *process) activeTasks() []task {
+	tasks := []task{
+		p.takeOver,
+		neverFailing(func(ctx context.Context) { p.tuner.Run(ctx) }),
+	}
+	if p.config.Dataplane == Kernel {
+		tasks = append(tasks, neverFailing(func(ctx context.Context) { p.watcher.Run(ctx) }))
+	}
+	return tasks
+}
+
+// runPolicies activates the policies, adds the tasks that need them to group, and then keeps them up to date.
+func (p *process) runPolicies(ctx context.Context, group *errgroup.Group) error {
+	if err := p.policies.Start(ctx); err != nil {
+		return err
+	}
+	startTasks(ctx, group, neverFailing(p.follower.run))
+
+	p.log.Info("running")
+	p.notifyStatus(ctx, "READY=1")
+
+	p.policies.OnChange(func() {
+		p.follower.notify()
+		p.watcher.PoliciesChanged()
+		p.notifyStatus(ctx)
+	})
+	startTasks(ctx, group, p.activeTasks()...)
+	return p.policies.Run(ctx)
+}
+
+// newAdminServer connects the routes of the admin socket and the API to the parts of the daemon.
+func (p *process) newAdminServer(collector metricsSource) *admin.Server {
+	return &admin.Server{
+		Stream:           p.status,
+		Order:            p.order,
+		Keys:             p.keys,
+		Metrics:          collector.collect,
+		ServiceMetrics:   collector.ofServices,
+		Reload:           p.policies.Reload,
+		ReloadNow:        p.policies.ReloadNow,
+		Postponed:        p.policies.Postponed,
+		NoteNotifierTest: p.policies.NoteNotifierTest,
+		Journal:          p.engine.Journal(),
+		Report:           p.engine.Report,
+		RunJob:           p.engine.RunJob,
+		CancelWork:       p.engine.CancelWork,
+		Eval:             p.engine.Eval,
+		Complete:         p.engine.Complete,
+	}
+}
