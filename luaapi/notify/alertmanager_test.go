@@ -133,7 +133,8 @@ func TestRealAlertmanager(t *testing.T) {
 				got = append(got, a.Labels["server"])
 			}
 			slices.Sort(got)
-			return servertest.Want(err == nil && slices.Equal(got, servers), "alerts for %q, want %q (error: %v)", got, servers, err)
+			return servertest.Want(err == nil && slices.Equal(got, servers),
+				"alerts for %q, want %q (error: %v)", got, servers, err)
 		})
 	}
 	// With this refresh, no alert expires while the test waits for it to be resolved.

@@ -48,7 +48,8 @@ func (r *report) addOpen(l *ledger, p model.Problem) {
 			delete(l.after, id)
 		}
 	}
-	r.changes = append(r.changes, change{alert: current.alert, line: r.openingLine(p), isOpen: true, withhold: withhold})
+	opening := change{alert: current.alert, line: r.openingLine(p), isOpen: true, withhold: withhold}
+	r.changes = append(r.changes, opening)
 }
 
 // addAbsent handles the reported problems that are no longer open: it resolves those that are known to be over, and

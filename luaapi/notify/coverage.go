@@ -73,7 +73,8 @@ func (n *Notifier) Watch(declared []model.Service) error {
 		}
 	}
 	if len(unknown) > 0 {
-		return fmt.Errorf(`this file declares no virtual server %q; services = "*" covers those of all files`, unknown[0])
+		return fmt.Errorf(`this file declares no virtual server %q; services = "*" covers those of all files`,
+			unknown[0])
 	}
 	return nil
 }

@@ -63,7 +63,8 @@ func TestANotifierInAFileOfItsOwn(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &receiver{}
 			d := newDirector(t, s.world(), shop("web1"))
-			p, err := luaapi.Load(t.Context(), "alerts.lua", []byte(`notify.webhook { url = "http://chat/", `+fields+` }`), d.options)
+			p, err := luaapi.Load(t.Context(), "alerts.lua",
+				[]byte(`notify.webhook { url = "http://chat/", `+fields+` }`), d.options)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -132,7 +133,8 @@ func TestMistakesInTheChoiceOfProblems(t *testing.T) {
 		`min_severity = "high"`:    `want "warning" or "critical"`,
 		`services = "blog"`:        `services = "*" covers those of all files`,
 	} {
-		_, err := luaapi.Load(t.Context(), "shop.lua", []byte(`notify.webhook { url = "http://chat/", `+fields+` }`), luaapi.Options{})
+		_, err := luaapi.Load(t.Context(), "shop.lua",
+			[]byte(`notify.webhook { url = "http://chat/", `+fields+` }`), luaapi.Options{})
 		wantIn(t, err, want)
 	}
 }

@@ -124,7 +124,8 @@ func (d *delivery) admit(changes []change) (admitted []change) {
 	for _, c := range changes {
 		// The resolution of a problem must not arrive before its start, which has the same key.
 		followsWithheld := d.withheldKeys[c.Key]
-		if d.isStopped || d.wasDropped(c) || followsWithheld {
+		isBlocked := d.wasDropped(c) || followsWithheld
+		if d.isStopped || isBlocked {
 			d.withhold(c)
 		} else {
 			admitted = append(admitted, c)
@@ -182,7 +183,8 @@ func (d *delivery) sendShortened(ctx context.Context, c change, rejection error)
 	err := d.attempt(ctx, []change{short})
 	if err == nil {
 		log := d.notifier.host.Log()
-		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(), "text", c.Summary, "err", rejection)
+		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(),
+			"text", c.Summary, "err", rejection)
 		return
 	}
 	if d.failure != nil {

@@ -27,7 +27,8 @@ func TestWhatCountsAsDelivered(t *testing.T) {
 			http.Redirect(w, r, "/ok", http.StatusTemporaryRedirect)
 		case r.URL.Path != "/ok":
 			w.WriteHeader(http.StatusBadRequest)
-			fmt.Fprintf(w, "bad\n\x1b[0m %s %s key 0123456789abcdef0123456789abcdef %s", r.URL, r.Header.Get("X-Key"), strings.Repeat("and so on ", 1000))
+			fmt.Fprintf(w, "bad\n\x1b[0m %s %s key 0123456789abcdef0123456789abcdef %s", r.URL,
+				r.Header.Get("X-Key"), strings.Repeat("and so on ", 1000))
 		}
 	}))
 	defer server.Close()
@@ -56,14 +57,22 @@ func TestWhatCountsAsDelivered(t *testing.T) {
 		`notify.webhook { url = "URL/ok", body = function() end }`:                             "body: want a table",
 		`notify.webhook { url = "URL/ok", body = function() return nil, "why" end }`:           "body: why",
 	} {
-		p, err := luaapi.Load(t.Context(), "shop.lua", []byte(shop()+strings.ReplaceAll(source, "URL", server.URL)), luaapi.Options{Allow: scripttest.Everything})
+		p, err := luaapi.Load(t.Context(), "shop.lua", []byte(shop()+strings.ReplaceAll(source, "URL", server.URL)),
+			luaapi.Options{Allow: scripttest.Everything})
 		if err != nil {
 			t.Fatal(err)
 		}
 		err = p.Notifiers()[0].Test(t.Context())
 		text := fmt.Sprint(err)
-		if (err == nil) != (want == "") || !strings.Contains(text, want) || strings.Contains(text, "s3cret") || len(text) > 300 {
-			t.Errorf("%s: got %v, want %q", source, err, want)
+		if (err == nil) != (want == "") {
+			t.Errorf("%s: got the error %v, want %q", source, err, want)
+		}
+		wantIn(t, text, want)
+		if strings.Contains(text, "s3cret") {
+			t.Errorf("%s: got %q, want no secret in it", source, text)
+		}
+		if len(text) > 300 {
+			t.Errorf("%s: got an error of %d bytes, want at most 300", source, len(text))
 		}
 		p.Close(t.Context())
 	}
@@ -83,7 +92,8 @@ func TestRetryAfterIsHonoured(t *testing.T) {
 				s := &receiver{}
 				s.respond = func(w http.ResponseWriter, _ *http.Request, _ string) {
 					if len(s.requests) == 0 {
-						w.Header().Set("Retry-After", strings.Replace(header, date, time.Now().Add(want).UTC().Format(http.TimeFormat), 1))
+						w.Header().Set("Retry-After",
+							strings.Replace(header, date, time.Now().Add(want).UTC().Format(http.TimeFormat), 1))
 						w.WriteHeader(http.StatusTooManyRequests)
 					}
 				}
@@ -137,6 +147,7 @@ func TestUndeliveredMessagesSurviveReloadAndRestart(t *testing.T) {
 		}
 		wantIn(t, got[0]["text"], "web1 in shop down")
 		wantIn(t, got[0]["text"], "backup failed")
-		wantIn(t, []any{got[0]["service"], got[0]["server"], got[0]["severity"], got[0]["key"]}, "shop web1 warning luavs-")
+		wantIn(t, []any{got[0]["service"], got[0]["server"], got[0]["severity"], got[0]["key"]},
+			"shop web1 warning luavs-")
 	})
 }

@@ -49,7 +49,8 @@ func (p *pair) boot(name string) *director {
 	d := newDirector(p.T, p.pager.world(), idle)
 	d.stop()
 	d.name, d.vips = name, func() []vrrp.Status {
-		vip := vrrp.Status{Name: "web", ID: 51, State: vrrp.Backup, Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.1/24")}}}
+		vip := vrrp.Status{Name: "web", ID: 51, State: vrrp.Backup,
+			Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.1/24")}}}
 		if master := p.master.Load(); master == d {
 			vip.State = vrrp.Master
 		} else if master != nil {
@@ -80,7 +81,8 @@ func (p *pair) expect(when string, want ...string) {
 		if !slices.Contains(p.keys, key) {
 			p.keys = append(p.keys, key)
 		}
-		got = append(got, strings.TrimSpace(fmt.Sprint(m["kind"], " #", slices.Index(p.keys, key)+1, " ", first["director"])))
+		got = append(got,
+			strings.TrimSpace(fmt.Sprint(m["kind"], " #", slices.Index(p.keys, key)+1, " ", first["director"])))
 	}
 	if !slices.Equal(got, want) {
 		p.Errorf("%s: the pager got %q, want %q", when, got, want)
@@ -191,7 +193,8 @@ func TestANotifierForAllFilesHearsOfFailovers(t *testing.T) {
 			}
 			defer inactive.Close(t.Context())
 
-			vips.Declare([]vrrp.Spec{{Name: "web", Policy: "web.lua", ID: 51, Interface: "eth0", Every: time.Second, Version: 3}})
+			vips.Declare([]vrrp.Spec{{Name: "web", Policy: "web.lua", ID: 51,
+				Interface: "eth0", Every: time.Second, Version: 3}})
 			pass(time.Minute)
 			if got := alerts(t, s); got != want {
 				t.Errorf("%s: got %s, want %s", fields, got, want)

@@ -45,7 +45,8 @@ func (b *backoff) fail(err error, maxDelay time.Duration) {
 		b.notBefore = time.Now().Add(response.retryAfter)
 		if response.retryAfter > delay {
 			delay = response.retryAfter
-			b.err = fmt.Errorf("%w after %s, as the receiver asks", b.err, check.ShortDuration(delay.Round(time.Second)))
+			shown := check.ShortDuration(delay.Round(time.Second))
+			b.err = fmt.Errorf("%w after %s, as the receiver asks", b.err, shown)
 		}
 	}
 	b.nextAttempt = time.Now().Add(delay)

@@ -35,9 +35,11 @@ func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 		expect := func(d status.Diagnosis, want ...string) {
 			t.Helper()
 			var got []string
-			n := &Notifier{gather: time.Second, sendsResolved: true, coverage: coverage{names: map[string]bool{"shop": true, "blog": true}}}
+			n := &Notifier{gather: time.Second, sendsResolved: true,
+				coverage: coverage{names: map[string]bool{"shop": true, "blog": true}}}
 			n.host = &host.Host{Name: "web.lua", Store: store, Handle: &model.Handle{}}
-			n.host.Handle.Connect(listed{list: &model.ProblemList{Version: 1, Director: d.Director, Complete: d.Complete, Open: outlook.FindingProblems(d.Findings)}})
+			n.host.Handle.Connect(listed{list: &model.ProblemList{Version: 1, Director: d.Director,
+				Complete: d.Complete, Open: outlook.FindingProblems(d.Findings)}})
 			n.send = func(_ context.Context, m notification) error {
 				got = append(got, m.Subject)
 				return nil
@@ -62,7 +64,8 @@ func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 		expect(status.Diagnosis{Director: "lb1"})
 		expect(found("lb1", status.SeverityProblem, "shop"))
 		expect(found("lb2", status.SeverityProblem), "Clients are affected: no-route")
-		expect(found("lb1", status.SeverityProblem, "blog", "shop"), "Clients of blog, shop are affected: no-route (tcp 10.0.0.1:80)")
+		expect(found("lb1", status.SeverityProblem, "blog", "shop"),
+			"Clients of blog, shop are affected: no-route (tcp 10.0.0.1:80)")
 		expect(status.Diagnosis{Director: "lb1", Complete: true}, "Resolved: no-route no longer found")
 		expect(status.Diagnosis{Director: "lb1", Complete: true})
 

@@ -121,7 +121,9 @@ type group []line
 // reasons and share one group for each kind of problem, so that a message stays short.
 func groupsOf(lines []line) (groups []group) {
 	indexOf := func(l line) int {
-		return slices.IndexFunc(groups, func(g group) bool { return g[0].name == l.name && g[0].predicate == l.predicate })
+		return slices.IndexFunc(groups, func(g group) bool {
+			return g[0].name == l.name && g[0].predicate == l.predicate
+		})
 	}
 	for _, l := range lines {
 		overflows := len(groups) >= maxLines && indexOf(l) < 0

@@ -57,7 +57,8 @@ func TestRealMailServer(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	exim.Start(debian, "/usr/sbin/exim4 -C "+exim.Write("exim.conf", eximConfig)+" -bdf -oX 127.0.0.1.PORT -oP DIR/pid", exim.Listening)
+	exim.Start(debian, "/usr/sbin/exim4 -C "+exim.Write("exim.conf", eximConfig)+" -bdf -oX 127.0.0.1.PORT -oP DIR/pid",
+		exim.Listening)
 	mails := func(to string) int {
 		log, _ := os.ReadFile(exim.Path("spool/mainlog"))
 		return strings.Count(string(log), " for "+to+"@example.org\n")

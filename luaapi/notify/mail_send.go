@@ -80,7 +80,8 @@ func (m *mailer) openSession(conn net.Conn, host string) (*smtp.Client, error) {
 // explainStartTLS adds the likely fix to an error of STARTTLS.
 func explainStartTLS(err error) error {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("start TLS: %w; set roots to the server's CA, or server_name to a name in its certificate", err)
+		const advice = "set roots to the server's CA, or server_name to a name in its certificate"
+		return fmt.Errorf("start TLS: %w; %s", err, advice)
 	}
 	return fmt.Errorf(`start TLS: %w; for a relay without it, write tls = "none"`, err)
 }

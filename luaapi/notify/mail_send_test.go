@@ -77,7 +77,8 @@ func (r *relay) received() (commands, text string) {
 }
 
 func mailerFor(server netip.AddrPort) *mailer {
-	return &mailer{server: server.String(), to: []string{"ops@example.org"}, secure: noTLS, tls: tlsclient.NewClient(tlsclient.TLSSettings{InsecureSkipVerify: true})}
+	return &mailer{server: server.String(), to: []string{"ops@example.org"}, secure: noTLS,
+		tls: tlsclient.NewClient(tlsclient.TLSSettings{InsecureSkipVerify: true})}
 }
 
 func sendTo(t *testing.T, r *relay, m *mailer, message Message) (commands, text string) {
@@ -111,7 +112,8 @@ func TestMailKeepsItsTextAndHeaders(t *testing.T) {
 	r := new(relay)
 	subject := strings.Repeat("überlastet, ", 8) + "web1"
 	body := "grün\n.\n" + strings.Repeat("=", 2000)
-	commands, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb1", Policy: "shop.lua", Subject: subject + "\r\nBcc: other@example.org", Text: body})
+	commands, text := sendTo(t, r, mailerFor(r.listen(t)),
+		Message{Host: "lb1", Policy: "shop.lua", Subject: subject + "\r\nBcc: other@example.org", Text: body})
 	wantText(t, commands, "EHLO [127.0.0.1]\nMAIL FROM:<luavs@lb1>\nRCPT TO:<ops@example.org>\nDATA\nQUIT\n")
 	got, err := mail.ReadMessage(strings.NewReader(text))
 	if err != nil {

@@ -18,7 +18,8 @@ func TestFlappingReplacesDownAndUp(t *testing.T) {
 	for fields, wantsOutages := range map[string]bool{``: false, `ignore = "server-flapping"`: true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &receiver{}
-			d := newDirector(t, s.world(), shop("web1")+`notify.webhook { url = "http://chat/", pause = 0, `+fields+` }`)
+			d := newDirector(t, s.world(),
+				shop("web1")+`notify.webhook { url = "http://chat/", pause = 0, `+fields+` }`)
 			flap := func(times int) {
 				for range times {
 					d.fail("web1")
@@ -116,20 +117,23 @@ func TestTheSubjectOfAMailLeavesTheDetailsToItsText(t *testing.T) {
 			mails <- mail
 			return check.Reply{}, nil
 		}
-		d := newDirector(t, &host.World{Call: receive}, pool("shop", 1, "web1")+`notify.mail { to = "ops@example.org" }`)
+		d := newDirector(t, &host.World{Call: receive},
+			pool("shop", 1, "web1")+`notify.mail { to = "ops@example.org" }`)
 		d.fail("web1")
 		mail := <-mails
 		if want := "shop has no server in rotation"; mail["subject"] != want {
 			t.Errorf("the subject is %q, want %q", mail["subject"], want)
 		}
-		wantIn(t, withoutTimes(mail["text"]), "(tcp 10.0.1.1:80, since TIME): 0 of 1 server up; web1 down: connection refused")
+		wantIn(t, withoutTimes(mail["text"]),
+			"(tcp 10.0.1.1:80, since TIME): 0 of 1 server up; web1 down: connection refused")
 	})
 }
 
 func TestEachOutageOfAMessageHasItsAddressAndCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &receiver{}
-		d := newDirector(t, s.world(), pool("blog", 1, "blog1")+pool("shop", 2, "web1")+pool("www", 3, "www1", "www2")+`notify.webhook { url = "http://chat/" }`)
+		d := newDirector(t, s.world(), pool("blog", 1, "blog1")+pool("shop", 2, "web1")+pool("www",
+			3, "www1", "www2")+`notify.webhook { url = "http://chat/" }`)
 		pass(15 * time.Second)
 		d.order(engine.Order{Do: engine.DoMaintenance, Server: "blog1", By: "maria", Why: "new disk"})
 		d.fail("web1")
@@ -144,6 +148,7 @@ func TestEachOutageOfAMessageHasItsAddressAndCause(t *testing.T) {
 		d.mend("web1")
 		d.fail("www1")
 		pass(2 * time.Minute)
-		wantIn(t, accepted[message](t, s)[0].Subject, "www1 in www down: connection refused; Resolved: shop serves its clients again")
+		wantIn(t, accepted[message](t, s)[0].Subject,
+			"www1 in www down: connection refused; Resolved: shop serves its clients again")
 	})
 }

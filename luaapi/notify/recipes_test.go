@@ -33,8 +33,14 @@ func TestPagerDutyRecipe(t *testing.T) {
 			t.Helper()
 			pass(3 * time.Minute)
 			got := accepted[pagerDutyEvent](t, s)
-			if len(got) != 1 || got[0].Action != action || got[0].RoutingKey == "" || got[0].Key == "" {
-				t.Fatalf("got %+v, want one %s", got, action)
+			if len(got) != 1 {
+				t.Fatalf("got %+v, want one event", got)
+			}
+			if got[0].Action != action {
+				t.Fatalf("got the action %q, want %q", got[0].Action, action)
+			}
+			if got[0].RoutingKey == "" || got[0].Key == "" {
+				t.Fatalf("got %+v, want both of its keys", got[0])
 			}
 			return got[0]
 		}
@@ -79,7 +85,8 @@ func TestTeamsRecipe(t *testing.T) {
 		newDirector(t, s.world(), shop("web1")+recipe).fail("web1")
 		pass(time.Minute)
 		got := accepted[teamsMessage](t, s)
-		wantIn(t, got, "[{message [{application/vnd.microsoft.card.adaptive {AdaptiveCard 1.2 [{RichTextBlock [{TextRun LuaVS on ")
+		wantIn(t, got,
+			"[{message [{application/vnd.microsoft.card.adaptive {AdaptiveCard 1.2 [{RichTextBlock [{TextRun LuaVS on ")
 		wantIn(t, got, "{RichTextBlock [{TextRun web1 in shop down: [click](http://example.org) <at>all</at> { { DATE(")
 	})
 }

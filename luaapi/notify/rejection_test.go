@@ -41,8 +41,15 @@ func TestARejectedMessageIsDroppedAndDelaysNothing(t *testing.T) {
 			d.restart(source)
 			d.mend("web1")
 			pass(time.Minute)
-			if got := s.take(); len(got) != 1 || got[0].status != http.StatusOK || d.failures() != "" {
-				t.Errorf("%q: after a restart, got %v and the failures %q", fields, got, d.failures())
+			got := s.take()
+			if len(got) != 1 {
+				t.Fatalf("%q: after a restart, got the requests %v, want one", fields, got)
+			}
+			if got[0].status != http.StatusOK {
+				t.Errorf("%q: after a restart, got the status %d, want 200", fields, got[0].status)
+			}
+			if failures := d.failures(); failures != "" {
+				t.Errorf("%q: after a restart, got the failures %q, want none", fields, failures)
 			}
 		})
 	}
@@ -81,7 +88,8 @@ func TestARejectedAlertIsShortened(t *testing.T) {
 func TestAReceiverThatRejectsEverythingGetsFewRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &receiver{respond: respondWithStatus(http.StatusBadRequest)}
-		newDirector(t, s.world(), `local rack = { check = check.lua { every = "1m", fall = 1, function() return false end } }
+		newDirector(t, s.world(),
+			`local rack = { check = check.lua { every = "1m", fall = 1, function() return false end } }
 			for port = 1, 200 do rack[port] = real_server("192.168.1.1:" .. port) end
 			monitor "rack" (rack)
 			notify.webhook { url = "http://chat/" }`)

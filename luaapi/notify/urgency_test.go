@@ -81,7 +81,8 @@ func TestNothingHoldsBackACriticalProblem(t *testing.T) {
 	} {
 		test := func(t *testing.T) {
 			s := &receiver{}
-			d := newDirector(t, s.world(), pool("shop", 1, "web1", "web2")+pool("www", 2, many...)+`notify.webhook { url = "http://chat/", `+c.fields+` }`)
+			d := newDirector(t, s.world(), pool("shop", 1, "web1", "web2")+pool("www", 2,
+				many...)+`notify.webhook { url = "http://chat/", `+c.fields+` }`)
 			pass(15 * time.Second)
 			c.before(d, s)
 			s.take()
@@ -155,7 +156,8 @@ func TestAnOutageThatWasDueIsReportedAfterItsEnd(t *testing.T) {
 			if fmt.Sprint(kinds) != c.want {
 				t.Fatalf("%q: got %v, want %s", c.fields, got, c.want)
 			}
-			wantIn(t, got[0].Subject, "Delivered late, and already resolved: shop has no server in rotation (tcp 10.0.1.1:80, since ")
+			wantIn(t, got[0].Subject,
+				"Delivered late, and already resolved: shop has no server in rotation (tcp 10.0.1.1:80, since ")
 		})
 	}
 }
@@ -187,7 +189,8 @@ func TestAnUnansweredWarningDoesNotHideAnOutage(t *testing.T) {
 			}
 			return check.Reply{}, ctx.Err()
 		}
-		d := newDirector(t, &host.World{Call: hangOnWarnings}, pool("shop", 1, "web1", "web2")+`notify.mail { to = "ops@example.org" }`)
+		d := newDirector(t, &host.World{Call: hangOnWarnings},
+			pool("shop", 1, "web1", "web2")+`notify.mail { to = "ops@example.org" }`)
 		d.fail("web1")
 		wantIn(t, <-subjects, "web1 in shop down")
 		d.fail("web2")
