@@ -52,13 +52,23 @@ func failureIn(results []lua.LValue) error {
 	switch {
 	case first == lua.LTrue:
 		// The function may have used pcall, which puts true before the real results.
-		return failureOf(second)
+		return failureAfterPcall(results[1:])
 	case hasReason:
 		return cmp.Or(failureOf(second), errors.New(second.String()))
 	case first == lua.LFalse:
 		return errors.New("the function returned false")
 	}
 	return failureOf(first)
+}
+
+// failureAfterPcall interprets the results that follow true. Nil with a reason is a failure, as when http.post cannot
+// connect. False is not, because it may be a second result of a function that does not use pcall.
+func failureAfterPcall(results []lua.LValue) error {
+	result, _ := firstTwo(results)
+	if result == lua.LNil {
+		return failureIn(results)
+	}
+	return failureOf(result)
 }
 
 // failureOf returns an error if v is an unsuccessful result of the modules exec and http, and nil for any other value.

@@ -132,6 +132,8 @@ func TestWhenAFunctionHasFailed(t *testing.T) {
 		`return nil, "no key"`: "no key",
 		`error "boom"`:         "boom",
 
+		`return pcall(function() return nil, "no route" end)`: "no route",
+
 		`return http.get(url)`:                                   "status 502: bad gateway",
 		`return pcall(http.get, url)`:                            "status 502: bad gateway",
 		`return exec.run { "/bin/true" }`:                        "",
