@@ -102,7 +102,7 @@ var omittedInShortFormat = []string{"policy", "policies", "socket", "state", "ca
 // newShortHandler returns a handler for lines that people read while LuaVS runs. It uses colours on a terminal, shows
 // only the time of day, and leaves out paths and the level INFO.
 func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
-	// The log goes to standard error, but w wraps that and so cannot be tested.
+	// The log goes to standard error, and w only wraps that, so the file itself is examined.
 	_, err := unix.IoctlGetTermios(int(os.Stderr.Fd()), unix.TCGETS)
 	isTerminal := err == nil
 	return tint.NewTextHandler(w, &tint.Options{
