@@ -116,7 +116,9 @@ func newShortHandler(w io.Writer, level slog.Level) slog.Handler {
 			}
 			// tint escapes attributes, but not the message.
 			if a.Key == slog.MessageKey {
-				a.Value = slog.StringValue(terminal.Line(cmp.Or(plainMessages[a.Value.String()], a.Value.String())))
+				message := a.Value.String()
+				message = cmp.Or(plainMessages[message], message)
+				a.Value = slog.StringValue(terminal.Line(message))
 			}
 			return clipAttr(groups, a)
 		},
