@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -62,10 +61,14 @@ func TestAnAccessControlListIsJudged(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			path := filepath.Join(tree(t, "p.lua"), "p.lua")
 			setACL(t, path, tt.entries...)
-			_, err := judge(path, us)
-			if tt.trusted && err != nil || !tt.trusted && (err == nil || !strings.Contains(err.Error(), "can be written by others")) {
-				t.Errorf("trusted: want %v, got %v", tt.trusted, err)
+			want := "can be written by others"
+			if tt.trusted {
+				want = ""
 			}
+
+			err := FileFor(path, us)
+
+			wantError(t, err, want)
 		})
 	}
 }

@@ -65,10 +65,10 @@ func TestOnlyWhatNobodyCanWriteIsTrustedOnAReadOnlyMount(t *testing.T) {
 			if out, err := setUp.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)
 			}
+
 			err := File(path)
-			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
-				t.Errorf("got %v, want %q", err, tt.want)
-			}
+
+			wantError(t, err, tt.want)
 		})
 	}
 }

@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
+	"syscall"
 	"testing"
 )
 
-// tree creates, in a new directory and in the order of the words, directories (names that end
-// in a slash), files and symbolic links (name -> target). Modes (name=mode) come last.
+// tree creates files in a new directory, in the order of the words, and returns that directory. A word that ends in a
+// slash is a directory, and NAME->TARGET is a symbolic link. DIR in a target stands for the new directory.
 func tree(t *testing.T, words ...string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -34,41 +35,65 @@ func tree(t *testing.T, words ...string) string {
 	return dir
 }
 
-func TestWhoCanWriteAPolicy(t *testing.T) {
+// wantError fails the test unless err contains the text want. If that is empty, err must be nil.
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if want == "" {
+		if err != nil {
+			t.Errorf("got %v, want no error", err)
+		}
+		return
+	}
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
+	}
+}
+
+func TestAFileThatOthersCanWriteOrReplaceIsNotTrusted(t *testing.T) {
+	type modes = map[string]fs.FileMode
+	const writable = " can be written by others"
 	mine := uint32(os.Geteuid())
 	for _, tt := range []struct {
 		name  string
-		words []string
-		modes map[string]fs.FileMode
+		files string
+		modes modes
 		path  string
-		want  string // a part of the error; empty for none
+		want  string
 	}{
-		{"a file of ours", []string{"a/", "a/p.lua"}, nil, "a/p.lua", ""},
-		{"a file that others can write", []string{"p.lua"}, map[string]fs.FileMode{"p.lua": 0o666}, "p.lua", "/p.lua can be written by others (-rw-rw-rw-), which lets them control LuaVS; run chmod go-w /"},
-		{"a name that the shell would split", []string{"a b.lua"}, map[string]fs.FileMode{"a b.lua": 0o666}, "a b.lua", "/a b.lua'"},
-		{"a folder that others can write", []string{"a/", "a/p.lua"}, map[string]fs.FileMode{"a": 0o777}, "a/p.lua", "/a can be written by others (drwxrwxrwx)"},
-		{"a folder far above", []string{"a/", "a/b/", "a/b/p.lua"}, map[string]fs.FileMode{"a": 0o777}, "a/b/p.lua", "/a can be written by others"},
-		{"a folder where nobody can replace another's file", []string{"a/", "a/p.lua"}, map[string]fs.FileMode{"a": 0o777 | fs.ModeSticky}, "a/p.lua", ""},
-		{"a sticky bit does not help a file", []string{"p.lua"}, map[string]fs.FileMode{"p.lua": 0o666 | fs.ModeSticky}, "p.lua", "can be written by others"},
-		{"a link to a good file", []string{"a/", "a/p.lua", "p.lua->a/p.lua"}, nil, "p.lua", ""},
-		{"a link in a folder that others can write", []string{"a/", "p.lua", "a/l.lua->../p.lua"}, map[string]fs.FileMode{"a": 0o777}, "a/l.lua", "/a can be written by others"},
-		{"a link to a file that others can write", []string{"a/", "a/p.lua", "l.lua->DIR/a/p.lua"}, map[string]fs.FileMode{"a/p.lua": 0o622}, "l.lua", "p.lua can be written by others"},
-		{"a link on the way to a link in a loose folder", []string{"a/", "p.lua", "a/l.lua->../p.lua", "m.lua->a/l.lua"}, map[string]fs.FileMode{"a": 0o777}, "m.lua", "/a can be written by others"},
-		{"a folder that is a link", []string{"a/", "a/p.lua", "b->a"}, map[string]fs.FileMode{"a": 0o777}, "b/p.lua", "/a can be written by others"},
-		{"links in a circle", []string{"a->b", "b->a"}, nil, "a", "more than 40 symbolic links"},
-		{"a file that is not there", nil, nil, "p.lua", "no such file"},
+		{"a file of ours", "a/,a/p.lua", nil, "a/p.lua", ""},
+		{
+			"a writable file", "p.lua", modes{"p.lua": 0o666}, "p.lua",
+			"/p.lua can be written by others (-rw-rw-rw-), which lets them control LuaVS; run chmod go-w /",
+		},
+		{"a name that the shell would split", "a b.lua", modes{"a b.lua": 0o666}, "a b.lua", "/a b.lua'"},
+		{"a writable directory", "a/,a/p.lua", modes{"a": 0o777}, "a/p.lua", "/a" + writable + " (drwxrwxrwx)"},
+		{"a writable directory far above", "a/,a/b/,a/b/p.lua", modes{"a": 0o777}, "a/b/p.lua", "/a" + writable},
+		{"a sticky directory", "a/,a/p.lua", modes{"a": 0o777 | fs.ModeSticky}, "a/p.lua", ""},
+		{"a sticky bit does not help a file", "p.lua", modes{"p.lua": 0o666 | fs.ModeSticky}, "p.lua", writable},
+		{"a link to a good file", "a/,a/p.lua,p.lua->a/p.lua", nil, "p.lua", ""},
+		{"a link in a writable directory", "a/,p.lua,a/l->../p.lua", modes{"a": 0o777}, "a/l", "/a" + writable},
+		{"a link to a writable file", "a/,a/p.lua,l->DIR/a/p.lua", modes{"a/p.lua": 0o622}, "l", "p.lua" + writable},
+		{"a link to a replaceable link", "a/,p.lua,a/l->../p.lua,m->a/l", modes{"a": 0o777}, "m", "/a" + writable},
+		{"a link to a writable directory", "a/,a/p.lua,b->a", modes{"a": 0o777}, "b/p.lua", "/a" + writable},
+		{
+			"the parent of a linked directory is that of its target",
+			"good/,good/p.lua,loose/,loose/below/,loose/p.lua,good/link->../loose/below,p.lua->good/link/../p.lua",
+			modes{"loose/p.lua": 0o666}, "p.lua", "/loose/p.lua" + writable,
+		},
+		{"links in a circle", "a->b,b->a", nil, "a", "more than 40 symbolic links"},
+		{"a missing file", "q.lua", nil, "p.lua", "no such file"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := tree(t, tt.words...)
+			dir := tree(t, strings.Split(tt.files, ",")...)
 			for name, mode := range tt.modes {
 				if err := os.Chmod(filepath.Join(dir, name), mode); err != nil {
 					t.Fatal(err)
 				}
 			}
-			_, err := judge(filepath.Join(dir, tt.path), mine)
-			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
-				t.Errorf("got %v, want %q", err, tt.want)
-			}
+
+			err := FileFor(filepath.Join(dir, tt.path), mine)
+
+			wantError(t, err, tt.want)
 		})
 	}
 }
@@ -77,39 +102,41 @@ func TestWhoCanWriteAPolicy(t *testing.T) {
 const another = 12345
 
 func TestWhatAnotherUserOwnsIsNotTrusted(t *testing.T) {
-	if os.Geteuid() != 0 { // who cannot give files away: ours are those of another user for root
-		if _, err := judge(tree(t), 0); err == nil || !strings.Contains(err.Error(), "belongs to user") {
-			t.Errorf("got %v", err)
-		}
+	// Only root can give files away. The files of any other user are already foreign to a daemon that runs as root.
+	if os.Geteuid() != root {
+		wantError(t, FileFor(tree(t), root), "belongs to user")
 		return
 	}
+
+	const withLink = "q.lua,a/,a/l->../q.lua,p.lua->a/l"
 	for _, tt := range []struct {
-		name  string
-		words []string
-		owned string // by another user
-		mode  fs.FileMode
-		want  string // a part of the error; empty for none
+		name    string
+		files   string
+		foreign string
+		modeOfA fs.FileMode
+		want    string
 	}{
-		{"a file", []string{"p.lua"}, "p.lua", 0o755, "/p.lua belongs to user 12345, which lets that user control LuaVS; run chown -h root /"},
-		{"a directory", []string{"a/", "a/q.lua", "p.lua->a/q.lua"}, "a", 0o755, "/a belongs to user 12345"},
-		{"a link in a directory where all may create files", []string{"q.lua", "a/", "a/l->../q.lua", "p.lua->a/l"}, "a/l", 0o777 | fs.ModeSticky, "/a/l belongs to user 12345"},
-		{"a link in a directory of ours", []string{"q.lua", "a/", "a/l->../q.lua", "p.lua->a/l"}, "a/l", 0o755, ""},
-		{"another file", []string{"p.lua", "q.lua"}, "q.lua", 0o755, ""},
+		{
+			"a file", "a/,p.lua", "p.lua", 0o755,
+			"/p.lua belongs to user 12345, which lets that user control LuaVS; run chown -h root /",
+		},
+		{"a directory", "a/,a/q.lua,p.lua->a/q.lua", "a", 0o755, "/a belongs to user 12345"},
+		{"a link in a sticky directory", withLink, "a/l", 0o777 | fs.ModeSticky, "/a/l belongs to user 12345"},
+		{"a link in a directory of ours", withLink, "a/l", 0o755, ""},
+		{"an unrelated file", "a/,p.lua,q.lua", "q.lua", 0o755, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := tree(t, tt.words...)
-			if err := os.Lchown(filepath.Join(dir, tt.owned), another, another); err != nil {
+			dir := tree(t, strings.Split(tt.files, ",")...)
+			if err := os.Lchown(filepath.Join(dir, tt.foreign), another, another); err != nil {
 				t.Fatal(err)
 			}
-			if shared := filepath.Join(dir, "a"); slices.Contains(tt.words, "a/") {
-				if err := os.Chmod(shared, tt.mode); err != nil {
-					t.Fatal(err)
-				}
+			if err := os.Chmod(filepath.Join(dir, "a"), tt.modeOfA); err != nil {
+				t.Fatal(err)
 			}
+
 			err := File(filepath.Join(dir, "p.lua"))
-			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
-				t.Errorf("got %v, want %q", err, tt.want)
-			}
+
+			wantError(t, err, tt.want)
 			if _, err := judge(filepath.Join(dir, "p.lua"), another); err != nil {
 				t.Errorf("a daemon of that user does not trust it: %v", err)
 			}
@@ -142,17 +169,6 @@ func TestOneCommandCorrectsOwnerAndMode(t *testing.T) {
 	}
 }
 
-// TestAPathIsFollowedAsTheKernelDoes has a ".." behind a link to a directory.
-func TestAPathIsFollowedAsTheKernelDoes(t *testing.T) {
-	dir := tree(t, "good/", "good/p.lua", "loose/", "loose/below/", "loose/p.lua", "good/link->../loose/below", "p.lua->good/link/../p.lua")
-	if err := os.Chmod(filepath.Join(dir, "loose", "p.lua"), 0o666); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := judge(filepath.Join(dir, "p.lua"), uint32(os.Geteuid())); err == nil || !strings.Contains(err.Error(), "/loose/p.lua can be written by others") {
-		t.Errorf("got %v", err)
-	}
-}
-
 func TestTheFileThatIsOpenIsJudged(t *testing.T) {
 	dir := tree(t, "p.lua", "q.lua")
 	file, err := os.Open(filepath.Join(dir, "p.lua"))
@@ -166,9 +182,15 @@ func TestTheFileThatIsOpenIsJudged(t *testing.T) {
 	if err := os.Rename(filepath.Join(dir, "q.lua"), file.Name()); err != nil {
 		t.Fatal(err)
 	}
-	if err := Opened(file); privileged() && (err == nil || !strings.Contains(err.Error(), "was replaced while it was opened")) {
-		t.Errorf("got %v", err)
+
+	err = Opened(file)
+
+	// A daemon without privileges examines no file.
+	want := ""
+	if privileged() {
+		want = "was replaced while it was opened"
 	}
+	wantError(t, err, want)
 }
 
 func TestAsManyLinksAreFollowedAsInTheKernel(t *testing.T) {
@@ -188,5 +210,25 @@ func TestAsManyLinksAreFollowedAsInTheKernel(t *testing.T) {
 	}
 	if err := FileFor(filepath.Join(dir, "41"), user); err == nil {
 		t.Error("with 41 links: got no error, want one")
+	}
+}
+
+func TestADaemonWithoutPrivilegesTrustsAnyFile(t *testing.T) {
+	// Privileges are determined once for each process, so root repeats the test in a process of an ordinary user.
+	if os.Geteuid() == root {
+		cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^"+t.Name()+"$")
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: another, Gid: another}}
+		output, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Errorf("as user %d: %v\n%s", another, err, output)
+		}
+		return
+	}
+
+	// Everybody can write to this file.
+	err := File(os.DevNull)
+
+	if err != nil {
+		t.Errorf("got %v, want no error", err)
 	}
 }

@@ -16,14 +16,20 @@ func TestARepeatedCallKeepsItsDeadline(t *testing.T) {
 		wantUntil  time.Time
 		wantChange bool
 	}{
-		"the same deadline":  {model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Minute)}, first.Until, false},
-		"no deadline":        {model.Mark{Kind: model.MarkDrain}, first.Until, false},
-		"a longer deadline":  {model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Hour)}, now.Add(time.Hour), true},
-		"a shorter deadline": {model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Second)}, now.Add(time.Second), true},
-		"another reason":     {model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Minute), Why: "b"}, first.Until, true},
-		"a duration":         {model.Mark{Kind: model.MarkDrain, Expires: now.Add(time.Hour)}, first.Until, true},
-		"a grace":            {model.Mark{Kind: model.MarkDrain, Grace: time.Hour}, first.Until, true},
-		"another kind":       {model.Mark{Kind: model.MarkMaintenance, Until: now.Add(time.Minute)}, now.Add(time.Minute), true},
+		"the same deadline": {model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Minute)}, first.Until, false},
+		"no deadline":       {model.Mark{Kind: model.MarkDrain}, first.Until, false},
+		"a longer deadline": {model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Hour)}, now.Add(time.Hour), true},
+		"a shorter deadline": {
+			model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Second)}, now.Add(time.Second), true,
+		},
+		"another reason": {
+			model.Mark{Kind: model.MarkDrain, Until: now.Add(time.Minute), Why: "b"}, first.Until, true,
+		},
+		"a duration": {model.Mark{Kind: model.MarkDrain, Expires: now.Add(time.Hour)}, first.Until, true},
+		"a grace":    {model.Mark{Kind: model.MarkDrain, Grace: time.Hour}, first.Until, true},
+		"another kind": {
+			model.Mark{Kind: model.MarkMaintenance, Until: now.Add(time.Minute)}, now.Add(time.Minute), true,
+		},
 	} {
 		c.call.Owner = model.OwnerPolicy
 
