@@ -5,6 +5,7 @@ import (
 
 	"luavs/engine/plan"
 	"luavs/engine/tabletest"
+	"luavs/ipvs"
 )
 
 // stepsBetween returns the plan from one table to another, both in the notation of package tabletest.
@@ -45,5 +46,20 @@ func TestAStepOfACheckPathSaysSo(t *testing.T) {
 
 	if got, want := step.String(), "- tcp 10.0.0.1:80, check path"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestTheRemovalsOfAServiceAreSortedByAddress(t *testing.T) {
+	// There are enough servers to make it unlikely that an arbitrary order is the right one.
+	const servers = "1=1 2=1 3=1 4=1 5=1 6=1 7=1 8=1 9=1 10=1 11=1 12=1"
+
+	steps := stepsBetween("1 rr: "+servers, "1 rr:")
+
+	var removed []ipvs.Destination
+	for _, step := range steps {
+		removed = append(removed, step.Destination)
+	}
+	if got := tabletest.MembersText(removed); got != servers {
+		t.Errorf("got the order %q, want %q", got, servers)
 	}
 }

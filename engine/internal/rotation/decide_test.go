@@ -96,6 +96,12 @@ func TestOldServersStayUntilNewOnesAreChecked(t *testing.T) {
 			why:   []string{kept1, "2 backup of tier 1: not needed while 1 is in rotation"},
 		},
 		{
+			name:  "a backup that stays is not given as the reason against another of its tier",
+			scene: scene{servers: "1:backup 2:backup 3:new", present: "1=1", decision: "2=1", with: expecting},
+			want:  "1=1",
+			why:   []string{kept1},
+		},
+		{
 			name:  "a server that is down does not stay",
 			scene: scene{servers: "1:down 2:new", present: "1=1", with: expecting},
 		},
