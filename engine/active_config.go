@@ -7,23 +7,32 @@ import (
 	"luavs/engine/model"
 )
 
-// activeConfig is the active config of a loop.
+// activeConfig is the version of its policy that a loop currently runs.
 type activeConfig struct {
-	ctx        context.Context // ends when another config becomes active
-	cancel     context.CancelFunc
-	generation int                    // counts configs; results for an earlier one are ignored
-	since      time.Time              // when it became active
-	restarted  string                 // see [model.Config]
-	failures   func() []string        // see [model.Config]
-	problems   func() []model.Problem // likewise
-	console    model.Console          // likewise
-	hints      []string               // see [successor]
-	work       policyWork
-	handle     *model.Handle
-	control    *control // behind handle
+	// ctx is cancelled when another config becomes active.
+	ctx    context.Context
+	cancel context.CancelFunc
+
+	// generation increases with each config, so that late results for an earlier one can be recognised and ignored.
+	generation int
+	since      time.Time
+
+	// These fields are copied from [model.Config], which describes them.
+	restarted string
+	failures  func() []string
+	problems  func() []model.Problem
+	console   model.Console
+
+	// hints tell the operator what the reload has left undone; see [successor].
+	hints []string
+	work  policyWork
+
+	// The policy's code calls handle, which forwards to control for as long as this config is active.
+	handle  *model.Handle
+	control *control
 }
 
-// startGeneration cancels what runs for the active config. Its results are ignored.
+// startGeneration cancels the background work of the active config, and makes the loop ignore its late results.
 func (l *loop) startGeneration() {
 	l.config.cancel()
 	l.config.ctx, l.config.cancel = context.WithCancel(l.ctx)
@@ -31,7 +40,8 @@ func (l *loop) startGeneration() {
 	l.config.generation++
 }
 
-// setHandle makes h the only handle that reaches the loop; nil: none does.
+// setHandle connects h to the loop and disconnects the previous handle, so that the code of a replaced policy can
+// change nothing. If h is nil, no handle remains connected.
 func (l *loop) setHandle(h *model.Handle) {
 	if l.config.handle != nil {
 		l.config.handle.Connect(nil)
@@ -48,5 +58,8 @@ func (l *loop) setHandle(h *model.Handle) {
 // it returns in the loop. The context of the work ends when the active config is replaced.
 func (l *loop) inBackground(work func(ctx context.Context) (done func())) {
 	ctx := l.config.ctx
-	l.tasks.Go(func() { l.send(work(ctx)) })
+	l.tasks.Go(func() {
+		done := work(ctx)
+		l.send(done)
+	})
 }

@@ -2,11 +2,9 @@ package engine
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"time"
 
-	"luavs/engine/drain"
 	"luavs/engine/internal/marks"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -15,13 +13,15 @@ import (
 	"luavs/ipvs"
 )
 
-// adopt starts a service from its entry in the kernel and its saved state. Destinations in rotation
-// stay there, and count as up until a check says otherwise. Other servers wait for a check to pass,
-// unless the saved state knows better, or shows that they are new.
+// adopt starts to manage a service, given its entry in the kernel, which may be nil, and its saved state. Destinations
+// that are in rotation stay there, and count as up until a check fails. Other servers wait for a check to pass, unless
+// the saved state has their health or shows that they are new.
 func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	s.enter(phaseStarting)
 	s.actual = actual
-	if actual != nil || !s.decl.RefuseExisting || l.registry.owns(s.key()) {
+	// If the policy refuses existing entries and there is none yet, another program may still create it before us.
+	mayLoseToOthers := actual == nil && s.decl.RefuseExisting && !l.registry.owns(s.key())
+	if !mayLoseToOthers {
 		l.takeOwnership(s)
 	}
 	if s.removing {
@@ -30,19 +30,23 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 	s.applied = actual
 	l.changes.add(s, inputChanged)
+
 	saved := l.registry.take(s.key())
 	s.takenOver = actual != nil && saved == nil
 	if saved != nil {
 		s.lastGood = saved.Decision
 	}
 	if saved != nil && actual != nil {
-		s.quorum, s.quorumTold, s.limit = saved.Quorum, saved.QuorumTold, restoreChange(saved.Step, now)
+		s.quorum = saved.Quorum
+		s.quorumReported = saved.QuorumTold
+		s.changeStep = restoreChange(saved.Step, now)
 		s.hashOrder.Managed = saved.OrderManaged
 	}
 	s.forgetMarks(saved)
 	l.restoreDrains(s, saved, now)
+
 	if actual != nil {
-		s.members = plan.Exclude(plan.Destinations(actual), func(a netip.AddrPort) bool { return s.drains.StateOf(a) != drain.InRotation })
+		s.members = plan.Exclude(plan.Destinations(actual), s.hasDrain)
 		s.initialMembers = s.members
 	}
 	for _, srv := range s.servers {
@@ -52,8 +56,8 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	}
 }
 
-// restoreMarks restores the marks of a service from its saved state, which may be nil, and returns its saved
-// servers that no text declared.
+// restoreMarks restores the drains and maintenance of a service from its saved state, which may be nil. It returns the
+// saved servers that were added or discovered at run time, which the caller has to restore.
 func (l *loop) restoreMarks(s *service, saved *model.Kept) []model.Added {
 	if saved == nil {
 		return nil
@@ -65,7 +69,9 @@ func (l *loop) restoreMarks(s *service, saved *model.Kept) []model.Added {
 			continue
 		}
 		all := append(marks.Set{*k.Mark}, k.OtherMarks...)
-		all = slices.DeleteFunc(all, func(m model.Mark) bool { return m.Failing }) // the saved list has that result too
+		// A mark that only stands for a failed check in service discovery is redundant: the saved server list has
+		// that result too.
+		all = slices.DeleteFunc(all, func(m model.Mark) bool { return m.Failing })
 		for i := range all {
 			m := &all[i]
 			*m = restoredMark(*m, now)
@@ -89,15 +95,15 @@ func (s *service) forgetMarks(saved *model.Kept) {
 	}
 }
 
-// restoredMark returns a saved mark with its times as clampToNow has them.
+// restoredMark returns a saved mark with its times corrected for a clock that was set back; see clampToNow.
 func restoredMark(m model.Mark, now time.Time) model.Mark {
 	_, m.Expires = clampToNow(m.Since, m.Expires, now)
 	m.Since, m.Until = clampToNow(m.Since, m.Until, now)
 	return m
 }
 
-// clampToNow returns when something that was saved begins and ends; a zero until is never. If the
-// clock was set back to before its beginning, it begins now and lasts as long.
+// clampToNow converts the start and the end of a saved period to the monotonic clock. If the wall clock was set back to
+// before the start, the period starts now and keeps its length. A zero end means that it never ends, and stays zero.
 func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
 	since, until = schedule.Monotonic(since, now), schedule.Monotonic(until, now)
 	ahead := since.Sub(now)
@@ -110,13 +116,13 @@ func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
 	return now, until.Add(-ahead)
 }
 
-// restore starts a server from what the kernel holds and what was saved. Nothing is known of
-// its health if the kernel does not have the service at all: the machine was restarted, or
-// the table was emptied.
+// restore gives a server its initial state, from the kernel's table and from its saved state, which may be nil. If the
+// kernel does not have the service at all, the machine was restarted or the table was emptied, and the server's checks
+// start without a state.
 func (l *loop) restore(srv *server.Server, s *service, k *model.KeptServer, now time.Time) {
 	l.restoreSettings(srv, k, now)
-	if addr := srv.Addr(); s.actual != nil {
-		srv.Restore(k, plan.HasWeight(s.actual, addr), s.isPostponed(addr))
+	if s.actual != nil {
+		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), s.isPostponed(srv.Addr()))
 	} else {
 		srv.RestoreSuspended(k, now)
 	}
@@ -125,44 +131,49 @@ func (l *loop) restore(srv *server.Server, s *service, k *model.KeptServer, now 
 	}
 }
 
-// wasLeftOut reports whether the table that a starting service has taken over has a server out of rotation.
+// wasLeftOut reports whether a server was out of rotation in a table that another program has left behind. It is only
+// true before the first decision.
 func (s *service) wasLeftOut(srv *server.Server) bool {
 	return s.takenOver && !s.isSettled() && !plan.HasWeight(s.actual, srv.Addr())
 }
 
-// restoreSettings goes on with what was set of a server, and with its recovery.
+// restoreSettings restores the weight that was set for a server, and continues its hold-down or slow start.
 func (l *loop) restoreSettings(srv *server.Server, k *model.KeptServer, now time.Time) {
 	srv.RestoreSettings(k, now)
 	l.scheduleRecovery(srv, now)
 }
 
-// restoreDrains continues the drains of a service that the kernel shows as well, with the same
-// deadline. One without a deadline gets one now if its server does not belong to the service
-// any more.
-func (l *loop) restoreDrains(s *service, k *model.Kept, now time.Time) {
-	if k == nil {
+// restoreDrains continues the saved drains of a service with their deadlines, if the kernel still has the destination
+// at weight 0. If the server no longer belongs to the service, nobody can resume it, so a drain without a deadline is
+// given one.
+func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
+	if saved == nil {
 		return
 	}
-	for _, saved := range k.Drains {
-		e := plan.DestinationAt(s.actual, saved.Addr)
-		if e == nil || e.Weight > 0 {
+	for _, savedDrain := range saved.Drains {
+		addr := savedDrain.Addr
+		inKernel := plan.DestinationAt(s.actual, addr)
+		if inKernel == nil || inKernel.Weight > 0 {
 			continue
 		}
-		dr := model.Drain{Destination: e.Destination, Why: saved.Why}
-		dr.Destination.Weight = saved.Weight
-		dr.Since, dr.Until = clampToNow(saved.Since, saved.Until, now)
-		if end := s.markOf(saved.Addr).Until; !end.IsZero() {
-			dr.Until = end
+
+		resumed := model.Drain{Destination: inKernel.Destination, Why: savedDrain.Why}
+		resumed.Destination.Weight = savedDrain.Weight
+		resumed.Since, resumed.Until = clampToNow(savedDrain.Since, savedDrain.Until, now)
+		if deadline := s.markOf(addr).Until; !deadline.IsZero() {
+			resumed.Until = deadline
 		}
-		l.resumeDrain(s, dr, now)
-		isSorry := s.drains.IsDeselected(saved.Addr) && k.Server(saved.Addr) == nil && !s.removing
-		if s.server(saved.Addr) == nil && !isSorry {
-			l.ensureDeadline(s, saved.Addr, formerOf(k, s, dr.Destination), now)
+		l.resumeDrain(s, resumed, now)
+
+		isSorryServer := s.drains.IsDeselected(addr) && saved.Server(addr) == nil && !s.removing
+		if s.server(addr) == nil && !isSorryServer {
+			l.ensureDeadline(s, addr, formerServer(saved, s, resumed.Destination), now)
 		}
 	}
 }
 
-// formerOf returns a server that was saved and is no member any more; nil if it was not saved.
-func formerOf(k *model.Kept, s *service, d ipvs.Destination) *server.Server {
-	return server.Former(s.decl, d, k.Server(d.Addr))
+// formerServer rebuilds a server that no longer belongs to the service from the saved state, so that its drain time is
+// known. It returns nil if the server was not saved.
+func formerServer(saved *model.Kept, s *service, d ipvs.Destination) *server.Server {
+	return server.Former(s.decl, d, saved.Server(d.Addr))
 }

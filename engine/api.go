@@ -8,6 +8,8 @@ import (
 	"luavs/engine/status"
 )
 
+// These types were released under this package's name, so programs may rely on the aliases. New code uses the packages
+// that define and document them.
 type (
 	Added         = model.Added
 	Check         = model.Check
@@ -68,6 +70,7 @@ type (
 	Step          = plan.Step
 )
 
+// These constants are aliases for the same reason.
 const (
 	EventAdded        = model.EventAdded
 	EventChange       = model.EventChange
@@ -102,6 +105,7 @@ const (
 	StateUp           = health.StateUp
 )
 
+// These functions and variables are aliases for the same reason.
 var (
 	Drains        = model.Drains
 	ErrNotInForce = model.ErrNotInForce

@@ -4,25 +4,25 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
 
-// claims say which loop is responsible for each service, so that loading a policy need not wait for
-// the loops of all others. Only the goroutine of [Engine.Run] uses them.
+// claims records which policy's loop is responsible for each service, so that loading one policy need not query the
+// loops of all others. Only the goroutine of [Engine.Run] uses it.
 type claims map[ipvs.ServiceKey]claim
 
-// claim is the claim of one loop on a service.
+// A claim is the responsibility of one loop for a service.
 type claim struct {
-	owner    *policyLoop
-	removing bool // owner no longer declares it, and may have removed it already
+	owner *policyLoop
+	// removing is true if the owner no longer declares the service. It may have removed the service already.
+	removing bool
 }
 
-// conflict returns an error for each service or virtual address that two of the configs declare, or one of them
-// and a policy that they do not replace.
+// conflict returns an error for each service or VIP that two of the configs declare, and for each service that one of
+// them declares although it belongs to a running policy that they do not replace.
 func (cs claims) conflict(configs []model.Config) error {
 	replaced := map[string]bool{}
 	for _, c := range configs {
@@ -32,7 +32,8 @@ func (cs claims) conflict(configs []model.Config) error {
 	for _, c := range configs {
 		for _, s := range c.Services {
 			key := s.Spec.ServiceKey
-			if claimed, taken := cs[key]; taken && !claimed.removing && !replaced[claimed.owner.name] {
+			claimed, isClaimed := cs[key]
+			if isClaimed && !claimed.removing && !replaced[claimed.owner.name] {
 				errs = append(errs, Conflict(c.Name, key, claimed.owner.name))
 			}
 		}
@@ -40,8 +41,7 @@ func (cs claims) conflict(configs []model.Config) error {
 	return errors.Join(errs...)
 }
 
-// ownedElsewhere returns the services of configs for which the loops of other policies are
-// responsible.
+// ownedElsewhere returns the services that the configs declare and another policy's loop is responsible for, by loop.
 func (cs claims) ownedElsewhere(configs []model.Config) map[*policyLoop][]ipvs.ServiceKey {
 	found := map[*policyLoop][]ipvs.ServiceKey{}
 	for _, c := range configs {
@@ -55,7 +55,7 @@ func (cs claims) ownedElsewhere(configs []model.Config) map[*policyLoop][]ipvs.S
 	return found
 }
 
-// removing returns the services that are not declared any more, and may still be in the kernel.
+// removing returns the services that are no longer declared and may still be in the kernel, by loop.
 func (cs claims) removing() map[*policyLoop][]ipvs.ServiceKey {
 	found := map[*policyLoop][]ipvs.ServiceKey{}
 	for key, claimed := range cs {
@@ -66,7 +66,7 @@ func (cs claims) removing() map[*policyLoop][]ipvs.ServiceKey {
 	return found
 }
 
-// declare notes which services a loop declares. Others that it declared before are being removed.
+// declare records the services that a loop declares now. Those that it no longer declares count as being removed.
 func (cs claims) declare(l *policyLoop, services []model.Service) {
 	for _, key := range l.declares {
 		if claimed := cs[key]; claimed.owner == l {
@@ -87,58 +87,58 @@ func (cs claims) drop(keys []ipvs.ServiceKey) {
 	}
 }
 
-// ErrConflict is part of the error about a service that another policy declares.
+// ErrConflict is wrapped by the errors about something that two policies declare.
 var ErrConflict = errors.New("declare it in one policy only")
 
-// Conflicts returns an error for each service that two of the configs declare.
+// Conflicts returns an error for each service, VIP or share that two of the configs declare.
 func Conflicts(configs ...model.Config) error {
-	owner := map[ipvs.ServiceKey]string{}
-	var found []error
-	var vips []vrrp.Spec
-	var sharing model.Config
+	var (
+		errs    []error
+		vips    []vrrp.Spec
+		sharing model.Config
+	)
+	owners := map[ipvs.ServiceKey]string{}
 	for _, c := range configs {
-		found = append(found, ShareConflict(c, sharing))
+		errs = append(errs, ShareConflict(c, sharing))
 		if c.Share != nil {
 			sharing = c
 		}
-		found, vips = append(found, VIPConflict(c, vips)), append(vips, c.VIPs...)
+
+		errs = append(errs, VIPConflict(c, vips))
+		vips = append(vips, c.VIPs...)
+
 		for _, s := range c.Services {
 			key := s.Spec.ServiceKey
-			if first, taken := owner[key]; taken && first != c.Name {
-				found = append(found, Conflict(c.Name, key, first))
+			if owner, taken := owners[key]; taken && owner != c.Name {
+				errs = append(errs, Conflict(c.Name, key, owner))
 				continue
 			}
-			owner[key] = c.Name
+			owners[key] = c.Name
 		}
 	}
-	return errors.Join(found...)
+	return errors.Join(errs...)
 }
 
-// Conflict returns the error of a policy that declares a service which belongs
-// to another one. It is one of [ErrConflict].
+// Conflict returns the error for a policy that declares a service of another policy. It wraps [ErrConflict].
 func Conflict(policy string, key ipvs.ServiceKey, owner string) error {
 	return fmt.Errorf("%s: virtual server %v is already declared by policy %s; %w", policy, key, owner, ErrConflict)
 }
 
-// VIPConflict returns an error if the VIPs of a config cannot be active beside those of other policies.
+// VIPConflict returns an error if the VIPs of a config cannot be active together with those of other policies.
 func VIPConflict(c model.Config, others []vrrp.Spec) error {
+	others = filter(others, func(vip vrrp.Spec) bool { return vip.Policy != c.Name })
 	for _, vip := range c.VIPs {
-		if err := vip.Conflict(slices.DeleteFunc(slices.Clone(others), func(o vrrp.Spec) bool { return o.Policy == c.Name })); err != nil {
+		if err := vip.Conflict(others); err != nil {
 			return fmt.Errorf("%s: %w; %w", c.Name, err, ErrConflict)
 		}
 	}
 	return nil
 }
 
-// noLongerOwned returns which of some services the loop is not responsible for any more.
+// noLongerOwned returns those of the keys whose services the loop has finished removing or has handed over.
 func (l *loop) noLongerOwned(ctx context.Context, keys []ipvs.ServiceKey) (removed []ipvs.ServiceKey, err error) {
-	err = l.do(ctx, func() error {
-		for _, key := range keys {
-			if l.services.find(key) == nil {
-				removed = append(removed, key)
-			}
-		}
-		return nil
+	err = l.call(ctx, func() {
+		removed = filter(keys, func(key ipvs.ServiceKey) bool { return l.services.find(key) == nil })
 	})
 	return removed, err
 }

@@ -7,25 +7,30 @@ import (
 	"luavs/engine/server"
 )
 
-// requestVerdict calls the Combiner of a server in the background, if it has one and each of its
-// checks has a result.
-func (l *loop) requestVerdict(srv *server.Server, s *service) {
-	if !srv.StartCombiner() {
+// runCombiner calls the function with which a policy combines the results of a server's checks into one state; see
+// [model.Combiner]. It does nothing if there is no such function, or if a check has no result yet. The function runs in
+// the background, and runs again if further results have arrived by the time it returns.
+func (l *loop) runCombiner(srv *server.Server, s *service) {
+	started := srv.StartCombiner()
+	if !started {
 		return
 	}
-	v, combiner, generation := srv.View(s.actual), srv.Declared().Combiner, l.config.generation
+	view := srv.View(s.actual)
+	combiner := srv.Declared().Combiner
+	generation := l.config.generation
 	l.inBackground(func(ctx context.Context) func() {
-		r := server.Combine(ctx, combiner, v)
+		result := server.Combine(ctx, combiner, view)
 		return func() {
 			if generation != l.config.generation || srv.Removed() {
 				return
 			}
-			first := srv.Combined(r, time.Now())
-			if l.updateServer(srv, s, time.Now()) || first {
+			isFirst := srv.Combined(result, time.Now())
+			changed := l.updateServer(srv, s, time.Now())
+			if changed || isFirst {
 				l.changes.add(s, inputChanged)
 			}
 			if srv.CombineAgain() {
-				l.requestVerdict(srv, s)
+				l.runCombiner(srv, s)
 			}
 		}
 	})

@@ -19,53 +19,80 @@ import (
 	"luavs/ipvs"
 )
 
-// Order is what an operator requests for a server. Its JSON form is what the admin socket accepts.
+// Order is an operator's command for one or more servers, such as a drain. Its JSON form is what the admin socket
+// accepts. Lists and maps are behind pointers, so that an Order is comparable.
 type Order struct {
-	Do       string `json:"do"`                 // a verb, such as [DoDrain]
-	Server   string `json:"server"`             // address with or without the port, or name
-	Service  string `json:"service,omitempty"`  // address such as "10.0.0.1:80" or "tcp 10.0.0.1:80", or name; empty for all
-	Why      string `json:"why,omitempty"`      // for people; its first line is kept
-	Deadline string `json:"deadline,omitempty"` // of drain and maintenance: such as "5m", after which remaining connections are cut off; empty: as before
-	Weight   *int   `json:"weight,omitempty"`   // of weight and add
-	Name     string `json:"name,omitempty"`     // of add: the name of the new server
-	All      bool   `json:"all,omitempty"`      // of weight and remove: Server may stand for several addresses
-	By       string `json:"-"`                  // the operator
+	// Do is the verb, such as [DoDrain].
+	Do string `json:"do"`
+	// Server is the name of a server, or its address with or without the port.
+	Server string `json:"server"`
+	// Service is the name of a service, or an address such as "10.0.0.1:80" or "tcp 10.0.0.1:80". If it is empty, the
+	// command applies to all services that have the server.
+	Service string `json:"service,omitempty"`
+	// Why is the reason that is shown to other operators. Only its first line is kept.
+	Why string `json:"why,omitempty"`
+	// Deadline is a duration such as "5m", after which a drain or maintenance cuts off the remaining connections. If it
+	// is empty, an earlier deadline stays.
+	Deadline string `json:"deadline,omitempty"`
+	// Weight is the weight for the verbs weight and add.
+	Weight *int `json:"weight,omitempty"`
+	// Name is the name of the server that add creates.
+	Name string `json:"name,omitempty"`
+	// All allows weight and remove to change several addresses that Server matches.
+	All bool `json:"all,omitempty"`
+	// By names the operator in the event history.
+	By string `json:"-"`
 
-	// The following are for drain, maintenance and resume. Lists and maps are behind pointers, so that an Order is comparable.
-	Servers *[]string          `json:"servers,omitempty"` // like Server, but several, which change together or not at all
-	Tags    *map[string]string `json:"tags,omitempty"`    // only servers that have all of these tags; without a name, all such servers
-	Keep    string             `json:"keep,omitempty"`    // not of resume: such as "2" or "50%", see [model.Reserve]; empty: as the service declares
-	For     string             `json:"for,omitempty"`     // not of resume: such as "2h", after which it ends by itself
-	Owner   string             `json:"owner,omitempty"`   // a name; a resume with it ends only the drain or maintenance with that name
-	Grace   string             `json:"grace,omitempty"`   // not of resume: such as "5m", see [model.Mark.Grace]
-	Repeat  bool               `json:"repeat,omitempty"`  // of resume: servers that were resumed already are returned, and are no error
+	// Servers names several servers for drain, maintenance or resume. They change together or not at all.
+	Servers *[]string `json:"servers,omitempty"`
+	// Tags restricts drain, maintenance or resume to the servers that have all of these tags. If no server is named,
+	// it selects all such servers.
+	Tags *map[string]string `json:"tags,omitempty"`
+	// Keep says how many servers a drain or maintenance must leave in rotation, such as "2" or "50%"; see
+	// [model.Reserve]. If it is empty, the setting of the service applies.
+	Keep string `json:"keep,omitempty"`
+	// For is a duration such as "2h", after which a drain or maintenance expires.
+	For string `json:"for,omitempty"`
+	// Owner names a drain or maintenance. A resume with an Owner ends only the one with that name.
+	Owner string `json:"owner,omitempty"`
+	// Grace is a duration such as "5m" for a drain or maintenance; see [model.Mark.Grace].
+	Grace string `json:"grace,omitempty"`
+	// Repeat makes a resume succeed for servers that were resumed already, and return them too.
+	Repeat bool `json:"repeat,omitempty"`
 
 	// OwnOnly restricts a resume without Owner to the drain or maintenance of the unnamed operator.
 	OwnOnly bool `json:"-"`
 
-	// Within restricts any order to some services, named as in Service. The servers of others do not exist for it. Nil: all.
+	// Within restricts the command to some services, which are named as in Service. The servers of other services are
+	// treated as unknown. If it is nil, there is no restriction.
 	Within *[]string `json:"-"`
 }
 
-// Ordered is a server that an order has changed, as it is afterwards.
+// Ordered describes a server after an [Order] has changed it.
 type Ordered struct {
-	Service string       `json:"service"`
-	Server  string       `json:"server"` // its address
-	Name    string       `json:"name,omitempty"`
-	State   health.State `json:"state"`
-	Reason  string       `json:"reason"`
-	Active  uint32       `json:"active_connections"` // at the last reading
-	Until   time.Time    `json:"until,omitzero"`     // when those are cut off; zero: there is no deadline
-	Hint    string       `json:"hint,omitempty"`     // which clients lose their service by the order, and what to do
-	Warning string       `json:"warning,omitempty"`  // a line for each: the order has taken the last server out of rotation, or undoes what another owner has set
+	Service string `json:"service"`
+	// Server is the address of the server.
+	Server string       `json:"server"`
+	Name   string       `json:"name,omitempty"`
+	State  health.State `json:"state"`
+	Reason string       `json:"reason"`
+	// Active is the number of active connections when the kernel was last read.
+	Active uint32 `json:"active_connections"`
+	// Until is when the remaining connections are cut off. It is zero if there is no deadline.
+	Until time.Time `json:"until,omitzero"`
+	// Hint says which clients lose their service because of the command, and what to do about it.
+	Hint string `json:"hint,omitempty"`
+	// Warning has one line for each side effect, such as taking the last server out of rotation or undoing what
+	// another owner has set.
+	Warning string `json:"warning,omitempty"`
 }
 
-// takesOut reports whether the order takes a server out until it is resumed.
+// takesOut reports whether the order takes servers out of rotation until they are resumed.
 func (o Order) takesOut() bool {
 	return o.Do == DoDrain || o.Do == DoMaintenance
 }
 
-// mark returns the mark of a valid order that [Order.takesOut].
+// mark returns the drain or maintenance that a valid order requests.
 func (o Order) mark(now time.Time) model.Mark {
 	m := model.Mark{Kind: model.MarkKind(o.Do), Owner: o.owner(), Why: checks.OneLine(o.Why), By: o.By}
 	if d, err := schedule.ParseDuration(o.Deadline); err == nil {
@@ -74,11 +101,13 @@ func (o Order) mark(now time.Time) model.Mark {
 	if d, err := schedule.ParseDuration(o.For); err == nil {
 		m.Expires = now.Add(d)
 	}
-	m.Grace, _ = schedule.ParseDuration(o.Grace) // zero if there is none
+	if d, err := schedule.ParseDuration(o.Grace); err == nil {
+		m.Grace = d
+	}
 	return m
 }
 
-// owner returns whose mark the order sets.
+// owner returns the owner of the mark that the order sets or ends.
 func (o Order) owner() model.Owner {
 	if o.Owner == "" {
 		return model.OwnerOperator
@@ -89,7 +118,7 @@ func (o Order) owner() model.Owner {
 // endsOwnOnly reports whether a resume leaves the marks of all other owners.
 func (o Order) endsOwnOnly() bool { return o.Owner != "" || o.OwnOnly }
 
-// resumed returns the marks that a resume leaves.
+// resumed returns the marks that remain on a server after the order has resumed it.
 func (o Order) resumed(all marks.Set) marks.Set {
 	if o.endsOwnOnly() {
 		return all.With(model.Mark{Owner: o.owner()})
@@ -97,9 +126,14 @@ func (o Order) resumed(all marks.Set) marks.Set {
 	return all.ResumedByOperator()
 }
 
-// validate returns what is wrong with the order itself.
+// validate returns an error if the order is malformed, regardless of which servers exist.
 func (o Order) validate() error {
 	v := verbOf(o.Do)
+	hasStrayName := o.Name != "" && !v.takes.has(takesName)
+	hasStrayWeight := o.Weight != nil && !v.takes.has(takesWeight)
+	lacksWeight := o.Weight == nil && v.takes.has(needsWeight)
+	hasInvalidWeight := o.Weight != nil && (*o.Weight < 0 || *o.Weight > math.MaxInt32)
+	deadline, deadlineErr := schedule.ParseDuration(cmp.Or(o.Deadline, "0"))
 	switch {
 	case v.name == "":
 		known := Verbs()
@@ -107,18 +141,17 @@ func (o Order) validate() error {
 		return fmt.Errorf("%q: want %s or %s", checks.OneLine(o.Do), commaSeparated(known[:last]), known[last])
 	case o.Deadline != "" && !v.takes.has(takesDeadline):
 		return errors.New("only drain and maintenance take a deadline")
-	case o.Name != "" && !v.takes.has(takesName), o.Weight != nil && !v.takes.has(takesWeight):
+	case hasStrayName || hasStrayWeight:
 		return errors.New("only add takes a name, and only add and weight a weight")
-	case o.Weight == nil && v.takes.has(needsWeight), o.Weight != nil && (*o.Weight < 0 || *o.Weight > math.MaxInt32):
+	case lacksWeight || hasInvalidWeight:
 		return fmt.Errorf("want a weight from 0 to %d", math.MaxInt32)
-	}
-	if d, err := schedule.ParseDuration(cmp.Or(o.Deadline, "0")); err != nil || d < 0 {
+	case deadlineErr != nil || deadline < 0:
 		return fmt.Errorf(`deadline %q: want a duration such as "90s" or "5m"`, checks.OneLine(o.Deadline))
 	}
 	return o.validateMarking(v)
 }
 
-// validateMarking returns what is wrong with the fields that only drain, maintenance and resume take.
+// validateMarking validates the fields that only drain, maintenance and resume take.
 func (o Order) validateMarking(v verb) error {
 	_, keepErr := model.ParseReserve(o.Keep)
 	lasts, forErr := schedule.ParseDuration(o.For)
@@ -144,9 +177,9 @@ func (o Order) validateMarking(v verb) error {
 	return nil
 }
 
-// Order carries out an operator's order for a server, in all services that have it unless the order
-// names one, and returns the servers that it has changed. If state is saved, the order is on disk
-// then, and outlives the process. An error that matches [model.ErrKeep] means that nothing has changed.
+// Order carries out an operator's command, in all services that have the server unless the command names one, and
+// returns the servers that it has changed. If the engine saves its state, the change is on disk when Order returns. An
+// error that matches [model.ErrKeep] means that nothing has changed.
 func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err error) {
 	if err := o.validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w", cmp.Or(checks.OneLine(o.Do), "order"), err)
@@ -160,7 +193,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 			return fmt.Errorf("%s: %w", o.Do, err)
 		}
 		run := commandRun{Order: o, left: map[ipvs.ServiceKey]capacity{}, warnings: map[serverKey][]string{}}
-		err = run.carryOut(ctx, targets)
+		err = run.execute(ctx, targets)
 		changed = run.results()
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.Do, err)
@@ -174,31 +207,35 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 	return changed, err
 }
 
-// current returns the server as it is now, for the operator.
-func (s commandTarget) current() Ordered {
-	now := Ordered{Service: s.Service, Server: s.Addr, Name: s.Server}
-	var v *model.ServiceView
-	s.loop.read(context.Background(), func() {
-		if of := s.loop.services.declared[s.key.service]; of != nil {
-			v = of.currentView()
+// current describes the target's present state for the operator.
+func (t commandTarget) current() Ordered {
+	result := Ordered{Service: t.Service, Server: t.Addr, Name: t.Server}
+	var view *model.ServiceView
+	t.loop.read(context.Background(), func() {
+		if s := t.loop.services.declared[t.key.service]; s != nil {
+			view = s.currentView()
 		}
 	})
-	if v == nil {
-		return now
+	if view == nil {
+		return result
 	}
-	if sv := v.Server(s.key.addr); sv != nil {
-		now.State, now.Reason, now.Active, now.Until = sv.State, sv.Reason, sv.Active, sv.Mark.Until
-	} else if s.absent {
-		now.Reason = "its source does not list it at present"
+
+	if srv := view.Server(t.key.addr); srv != nil {
+		result.State = srv.State
+		result.Reason = srv.Reason
+		result.Active = srv.Active
+		result.Until = srv.Mark.Until
+	} else if t.absent {
+		result.Reason = "its source does not list it at present"
 	}
-	at, isDraining := slices.BinarySearchFunc(v.Draining, s.key.addr, func(d model.Drain, addr netip.AddrPort) int {
-		return d.Destination.Addr.Compare(addr)
-	})
+
+	compareAddr := func(d model.Drain, addr netip.AddrPort) int { return d.Destination.Addr.Compare(addr) }
+	at, isDraining := slices.BinarySearchFunc(view.Draining, t.key.addr, compareAddr)
 	if isDraining {
-		now.Until = v.Draining[at].Until
+		result.Until = view.Draining[at].Until
 	}
-	if now.State == health.StateDraining || now.State == health.StateMaintenance {
-		now.Hint = v.Hint
+	if result.State == health.StateDraining || result.State == health.StateMaintenance {
+		result.Hint = view.Hint
 	}
-	return now
+	return result
 }

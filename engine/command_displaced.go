@@ -12,8 +12,9 @@ import (
 	"luavs/engine/model"
 )
 
-// Operators who do not pass --owner share one mark for each server, and a plain resume ends the marks of all owners.
-// A command can therefore undo what someone else has set. It is carried out, but warns of that.
+// A mark is a drain or a maintenance, and each owner can have one on a server. Operators who do not pass --owner share
+// one mark, and a plain resume ends the marks of all owners. A command can therefore undo what someone else has set.
+// It is carried out anyway, and this file builds the warning.
 
 // displacementWarnings describes each mark of someone else that the command has replaced or ended on a server.
 func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (warnings []string) {
@@ -37,18 +38,10 @@ func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (w
 	return warnings
 }
 
-// remainingWarning says who still keeps a server out of rotation after a resume.
-func remainingWarning(t commandTarget, remaining marks.Set) string {
-	var holders []string
-	for _, m := range remaining {
-		holders = append(holders, describeMark(m))
-	}
-	return t.serverLabel() + " stays out of rotation because of " + commaSeparated(holders)
-}
-
 // displaces reports whether the change of an owner's mark from old to next may surprise whoever set it.
 func (o Order) displaces(old, next model.Mark) bool {
-	isUntouched := next.Kind == old.Kind && next.Why == old.Why && next.Until.Equal(old.Until) && next.Expires.Equal(old.Expires)
+	hasSameTimes := next.Until.Equal(old.Until) && next.Expires.Equal(old.Expires)
+	isUntouched := next.Kind == old.Kind && next.Why == old.Why && hasSameTimes
 	isNamedByCommand := o.Owner != ""
 	if isUntouched || isNamedByCommand || old.Owner.IsDerived() {
 		return false
@@ -56,6 +49,15 @@ func (o Order) displaces(old, next model.Mark) bool {
 	// Colleagues often share an account, so the same name does not prove that the mark was meant to expire.
 	gainsExpiry := old.Expires.IsZero() && !next.Expires.IsZero()
 	return gainsExpiry || old.Owner != o.owner() || old.By != o.By
+}
+
+// describeMarks lists marks as describeMark describes them.
+func describeMarks(all marks.Set) string {
+	var descriptions []string
+	for _, m := range all {
+		descriptions = append(descriptions, describeMark(m))
+	}
+	return commaSeparated(descriptions)
 }
 
 // describeMark says whose a mark is and why it was set, as in "the maintenance by alice (bad disk)".
@@ -89,8 +91,8 @@ func restoringCommand(t commandTarget, m model.Mark, now time.Time) string {
 	return strings.Join(words, " ")
 }
 
-// restoredDeadline returns what remains of a mark's deadline. If that has passed, clients that have connected since
-// get as much time as the earlier ones.
+// restoredDeadline returns the time that remains until a mark's deadline. If the deadline has passed, it returns the
+// original duration, so that clients that connect in the meantime get as much time as the earlier ones.
 func restoredDeadline(m model.Mark, now time.Time) time.Duration {
 	start := now
 	if !m.Until.After(now) {

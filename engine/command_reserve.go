@@ -7,14 +7,16 @@ import (
 	"luavs/engine/model"
 )
 
-// A capacity counts the dependable servers of a service, before and after some are taken out.
+// A capacity describes the effect of taking some servers of a service out of rotation.
 type capacity struct {
+	// before and after count the dependable servers, as [model.ServiceView.Assess] defines them.
 	before, after int
-	losesLast     bool // all of them are taken out
-	losesQuorum   bool
+	// losesLast is true if the service has dependable servers, and all of them are taken out.
+	losesLast   bool
+	losesQuorum bool
 }
 
-// capacityWithout returns what taking some servers out would leave.
+// capacityWithout returns the capacity that would remain without the leaving servers.
 func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) {
 	v := s.newView()
 	for _, srv := range s.servers {
@@ -28,16 +30,19 @@ func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) 
 	}
 	c.losesLast = c.before > 0 && c.after == 0
 	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && s.weightWithout(leaving) < s.floor().Weight
-	if hasSorry := len(s.decl.Adds) > 0 || s.decl.SorryPage != nil; c.losesQuorum && hasSorry {
-		c.after = 0 // it replaces those that are left
+	hasSorryServer := len(s.decl.Adds) > 0 || s.decl.SorryPage != nil
+	if c.losesQuorum && hasSorryServer {
+		// Below the quorum, the sorry server replaces the remaining servers.
+		c.after = 0
 	}
 	return c
 }
 
-// weightWithout returns the total weight of the members that would stay.
+// weightWithout returns the total weight of the servers that would stay in rotation.
 func (s *service) weightWithout(leaving map[netip.AddrPort]bool) (sum int) {
 	for _, d := range s.members {
-		isMarked := len(s.marks[d.Addr]) > 0 // It stays a member until the cycle applies its mark.
+		// A server that was just marked is still a member until the cycle applies its mark.
+		isMarked := len(s.marks[d.Addr]) > 0
 		if !leaving[d.Addr] && !isMarked {
 			sum += d.Weight
 		}
@@ -45,7 +50,7 @@ func (s *service) weightWithout(leaving map[netip.AddrPort]bool) (sum int) {
 	return sum
 }
 
-// warning returns what an operator must know about the change of a service; empty if there is nothing.
+// warning returns a warning for the operator if the service loses its last server or its quorum, and otherwise "".
 func (c capacity) warning(service string) string {
 	switch {
 	case c.losesLast:
@@ -71,6 +76,7 @@ func (s *service) checkReserve(keep model.Reserve, c capacity) error {
 	if c.losesQuorum && !c.losesLast {
 		effect = "lose its quorum and have"
 	}
-	return fmt.Errorf("%w: %s would %s %d of %d servers in rotation, but keep is %s; wait for other servers, or lower keep",
+	return fmt.Errorf("%w: %s would %s %d of %d servers in rotation, but keep is %s; "+
+		"wait for other servers, or lower keep",
 		model.ErrKeep, label(s.key().String(), s.decl.Name), effect, c.after, len(s.servers), limit)
 }

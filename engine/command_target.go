@@ -9,68 +9,85 @@ import (
 	"strings"
 
 	"luavs/checks"
-	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/internal/marks"
 	"luavs/engine/internal/replica"
 	"luavs/engine/model"
 )
 
-// commandTarget is a server that an order may be for.
+// A commandTarget is a server that an operator's command may apply to, as it was when the targets were collected.
 type commandTarget struct {
 	serverRef
-	key        serverKey
-	mark       model.Mark
-	marks      marks.Set // of all owners
-	tags       model.Tags
-	state      health.State
-	undeclared bool // the policy function selected it, but it does not belong to the service
-	absent     bool // its source has dropped it, and marks wait for it
+	key serverKey
+	// marks holds the drains and maintenance of all owners, and mark is the one in effect.
+	mark  model.Mark
+	marks marks.Set
+	tags  model.Tags
+	state health.State
+	// undeclared is true for an address that the policy function selected although it is no server of the service.
+	undeclared bool
+	// absent is true for a server that service discovery has dropped, and whose marks are kept for its return.
+	absent bool
 }
 
-// commandTargets returns the servers of the loop that a filter lets pass, such members that are not
-// declared, and such absent servers.
+// commandTargets returns the servers of the loop that match a filter, including absent and undeclared ones.
 func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
-	for _, key := range l.services.sequence {
-		s := l.services.declared[key]
+	for s := range l.services.inOrder() {
 		for _, srv := range s.servers {
-			if wanted(srv.Addr(), srv.Name()) {
-				all = append(all, commandTarget{
-					serverRef: l.refOf(s, srv), key: serverKey{key, srv.Addr()}, mark: srv.Mark(), marks: s.marks[srv.Addr()],
-					tags: cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[srv.Addr()]), state: srv.State(),
-				})
+			addr := srv.Addr()
+			if !wanted(addr, srv.Name()) {
+				continue
 			}
+			all = append(all, commandTarget{
+				serverRef: l.refOf(s, srv),
+				key:       serverKey{s.key(), addr},
+				mark:      srv.Mark(),
+				marks:     s.marks[addr],
+				tags:      cmp.Or(srv.Declared().Tags, s.decl.DeclaredTags[addr]),
+				state:     srv.State(),
+			})
 		}
 		all = append(all, l.absentTargets(s, wanted)...)
 		for _, d := range s.members {
 			if wanted(d.Addr, "") && s.serverOrRemoved(d.Addr) == nil {
-				at := l.refOf(s, nil)
-				at.Addr = d.Addr.String()
-				all = append(all, commandTarget{serverRef: at, undeclared: true})
+				ref := l.refOf(s, nil)
+				ref.Addr = d.Addr.String()
+				all = append(all, commandTarget{serverRef: ref, undeclared: true})
 			}
 		}
 	}
 	return all
 }
 
-// absentTargets returns the servers for which marks wait.
+// absentTargets returns the absent servers of a service that match a filter, each once.
 func (l *policyLoop) absentTargets(s *service, wanted serverFilter) (all []commandTarget) {
 	seen := map[netip.AddrPort]bool{}
-	for _, a := range s.absent {
-		if seen[a.Addr] || !wanted(a.Addr, a.Name) {
+	for _, absent := range s.absent {
+		if seen[absent.Addr] || !wanted(absent.Addr, absent.Name) {
 			continue
 		}
-		seen[a.Addr] = true
-		at, waiting := l.refOf(s, nil), s.absentMarks(a.Addr)
-		at.Server, at.Addr = a.Name, a.Addr.String()
-		all = append(all, commandTarget{serverRef: at, key: serverKey{s.key(), a.Addr}, mark: waiting.InEffect(), marks: waiting, absent: true})
+		seen[absent.Addr] = true
+
+		ref := l.refOf(s, nil)
+		ref.Server = absent.Name
+		ref.Addr = absent.Addr.String()
+		kept := s.absentMarks(absent.Addr)
+		all = append(all, commandTarget{
+			serverRef: ref,
+			key:       serverKey{s.key(), absent.Addr},
+			mark:      kept.InEffect(),
+			marks:     kept,
+			absent:    true,
+		})
 	}
 	return all
 }
 
-// targets returns the servers that the order is for, each once. It fails if any of its names does.
+// targets returns the servers that the order applies to, each once. It fails if any of the order's names is unknown
+// or ambiguous.
 func (o Order) targets(ctx context.Context, loops loopSet) (all []commandTarget, err error) {
-	if o.Server == "" && o.Servers == nil && o.hasTags() {
+	namesNoServer := o.Server == "" && o.Servers == nil
+	if namesNoServer && o.hasTags() {
 		return o.taggedTargets(ctx, loops)
 	}
 	seen := map[serverKey]bool{}
@@ -80,10 +97,10 @@ func (o Order) targets(ctx context.Context, loops loopSet) (all []commandTarget,
 		if err != nil {
 			return nil, err
 		}
-		for _, s := range found {
-			if !seen[s.key] {
-				seen[s.key] = true
-				all = append(all, s)
+		for _, t := range found {
+			if !seen[t.key] {
+				seen[t.key] = true
+				all = append(all, t)
 			}
 		}
 	}
@@ -102,24 +119,26 @@ func (o Order) serverNames() []string {
 
 func (o Order) hasTags() bool { return o.Tags != nil && len(*o.Tags) > 0 }
 
-// tagsText returns the tags of an order that has some, for an error.
+// matchesTags reports whether a target has the order's tags, if it has any.
+func (o Order) matchesTags(t commandTarget) bool { return !o.hasTags() || t.tags.Match(*o.Tags) }
+
+// matchesService reports whether a target is in the order's service, if it names one.
+func (o Order) matchesService(t commandTarget) bool { return o.Service == "" || t.IsService(o.Service) }
+
+// tagsText formats the order's tags for an error message. The order must have tags.
 func (o Order) tagsText() string {
 	var pairs []string
 	for name, value := range *o.Tags {
 		pairs = append(pairs, name+"="+value)
 	}
-	return commaSeparated(names(pairs, checks.OneLine))
+	return listNames(pairs, checks.OneLine)
 }
 
-// visible returns the targets in the services that the order is restricted to. Absent servers have only marks.
+// visible returns the targets that the order may see: those in the services of [Order.Within], and absent servers only
+// if the order sets or ends marks.
 func (o Order) visible(all []commandTarget) []commandTarget {
-	if verbOf(o.Do).sets != replica.Marks {
-		all = slices.DeleteFunc(all, func(s commandTarget) bool { return s.absent })
-	}
-	if o.Within == nil {
-		return all
-	}
-	return slices.DeleteFunc(all, func(s commandTarget) bool { return !slices.ContainsFunc(*o.Within, s.IsService) })
+	setsMarks := verbOf(o.Do).sets == replica.Marks
+	return filter(all, func(t commandTarget) bool { return t.isWithin(o.Within) && (setsMarks || !t.absent) })
 }
 
 // taggedTargets returns the servers of an order that has tags instead of names.
@@ -128,9 +147,8 @@ func (o Order) taggedTargets(ctx context.Context, loops loopSet) ([]commandTarge
 	if err != nil {
 		return nil, err
 	}
-	tagged := slices.DeleteFunc(o.visible(all), func(s commandTarget) bool {
-		return o.Service != "" && !s.IsService(o.Service) || !s.tags.Match(*o.Tags)
-	})
+	inService := filter(o.visible(all), o.matchesService)
+	tagged := filter(inService, o.matchesTags)
 	switch {
 	case len(tagged) > 0:
 		return o.narrow(tagged, "each server with "+o.tagsText())
@@ -140,11 +158,13 @@ func (o Order) taggedTargets(ctx context.Context, loops loopSet) ([]commandTarge
 	return nil, fmt.Errorf("no server has the tags %s", o.tagsText())
 }
 
-// namedTargets returns the servers that [Order.Server] stands for.
+// namedTargets returns the servers that [Order.Server] names.
 func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget, error) {
-	candidates, resolve := (*policyLoop).commandTargets, o.resolve
+	candidates := (*policyLoop).commandTargets
+	resolve := o.resolve
 	if verbOf(o.Do).scope == newAddress {
-		candidates, resolve = (*policyLoop).serviceTargets, o.resolveNew
+		candidates = (*policyLoop).serviceTargets
+		resolve = o.resolveNew
 	}
 	all, err := collect(ctx, loops, o.Server, func(l *policyLoop, wanted serverFilter) []commandTarget {
 		return o.visible(candidates(l, wanted))
@@ -155,67 +175,87 @@ func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget
 	return resolve(all)
 }
 
-// resolve returns the servers that the order names. The same address in several services is one server.
-func (o Order) resolve(all []commandTarget) ([]commandTarget, error) {
-	known := slices.DeleteFunc(slices.Clone(all), func(s commandTarget) bool { return !s.IsServer(o.Server) })
-	found := known
-	if o.Service != "" {
-		found = slices.DeleteFunc(slices.Clone(known), func(s commandTarget) bool { return !s.IsService(o.Service) })
+// resolve returns the candidates that the order names. The same address in several services counts as one server.
+func (o Order) resolve(candidates []commandTarget) ([]commandTarget, error) {
+	named := filter(candidates, func(t commandTarget) bool { return t.IsServer(o.Server) })
+	if len(named) == 0 {
+		return nil, o.unknownServer(candidates)
 	}
-	belong := slices.DeleteFunc(slices.Clone(found), func(s commandTarget) bool { return s.undeclared })
-	scope := verbOf(o.Do).scope
-	service := commandTarget.serviceLabel
-	switch {
-	case len(known) == 0:
-		return nil, o.unknownServer(all)
-	case len(found) == 0:
-		return nil, fmt.Errorf("server %s is not in service %q; it is in %s", o.Server, checks.OneLine(o.Service), commaSeparated(names(known, service)))
-	case len(belong) == 0:
-		return nil, fmt.Errorf("server %s is in %s only because the policy function returned it; declare it with real_server, or change the function",
-			o.Server, commaSeparated(names(found, service)))
-	case scope == oneAddress && !o.All && slices.ContainsFunc(belong, func(s commandTarget) bool { return s.Addr != belong[0].Addr }):
-		return nil, fmt.Errorf("%s matches several servers: %s; name one by its address and port or with --service, or add --all", o.Server,
-			commaSeparated(names(belong, func(s commandTarget) string { return s.serverLabel() + " in " + s.Name })))
+
+	inService := filter(named, o.matchesService)
+	if len(inService) == 0 {
+		return nil, fmt.Errorf("server %s is not in service %q; it is in %s",
+			o.Server, checks.OneLine(o.Service), listNames(named, commandTarget.serviceLabel))
 	}
-	return o.narrow(belong, "server "+o.Server)
+
+	declared := filter(inService, func(t commandTarget) bool { return !t.undeclared })
+	if len(declared) == 0 {
+		return nil, fmt.Errorf("server %s is in %s only because the policy function returned it; "+
+			"declare it with real_server, or change the function",
+			o.Server, listNames(inService, commandTarget.serviceLabel))
+	}
+
+	hasSeveralAddrs := slices.ContainsFunc(declared, func(t commandTarget) bool { return t.Addr != declared[0].Addr })
+	if hasSeveralAddrs && verbOf(o.Do).scope == oneAddress && !o.All {
+		matches := listNames(declared, func(t commandTarget) string { return t.serverLabel() + " in " + t.Name })
+		return nil, fmt.Errorf("%s matches several servers: %s; "+
+			"name one by its address and port or with --service, or add --all", o.Server, matches)
+	}
+	return o.narrow(declared, "server "+o.Server)
 }
 
-// narrow returns those of some servers that have the order's tags and, for a resume, something that it can end.
-// Subject names the servers in errors.
-func (o Order) narrow(all []commandTarget, subject string) ([]commandTarget, error) {
-	tagged := slices.DeleteFunc(slices.Clone(all), func(s commandTarget) bool { return o.hasTags() && !s.tags.Match(*o.Tags) })
-	marked := slices.DeleteFunc(slices.Clone(tagged), func(s commandTarget) bool { return s.mark.Kind == "" })
-	owned := slices.DeleteFunc(slices.Clone(marked), func(s commandTarget) bool { return s.marks.Of(o.owner()).Kind == "" })
-	switch {
-	case len(tagged) == 0:
+// narrow returns the targets that have the order's tags and, for a resume, a mark that it can end. Errors refer to the
+// targets as subject.
+func (o Order) narrow(targets []commandTarget, subject string) ([]commandTarget, error) {
+	tagged := filter(targets, o.matchesTags)
+	if len(tagged) == 0 {
 		return nil, fmt.Errorf("%s does not have the tags %s", subject, o.tagsText())
-	case verbOf(o.Do).scope != markedMatches, o.Repeat && (len(marked) == 0 || o.endsOwnOnly() && len(owned) == 0):
+	}
+	if verbOf(o.Do).scope != markedMatches {
 		return tagged, nil
+	}
+	return o.resumable(tagged, subject)
+}
+
+// resumable returns the targets that have a mark which the order can end. Errors refer to the targets as subject.
+func (o Order) resumable(targets []commandTarget, subject string) ([]commandTarget, error) {
+	marked := filter(targets, func(t commandTarget) bool { return t.mark.Kind != "" })
+	owned := filter(marked, func(t commandTarget) bool { return t.marks.Of(o.owner()).Kind != "" })
+	lacksOwnMark := o.endsOwnOnly() && len(owned) == 0
+	isOutsideWindow := func(t commandTarget) bool { return t.mark.Owner.Kind() != model.OwnerWindow }
+	switch {
+	case o.Repeat && (len(marked) == 0 || lacksOwnMark):
+		return targets, nil
 	case len(marked) == 0:
-		return nil, fmt.Errorf("%s is neither drained nor in maintenance in %s; it is %s", subject,
-			commaSeparated(names(tagged, commandTarget.serviceLabel)), commaSeparated(names(tagged, func(s commandTarget) string { return s.state.String() })))
-	case o.endsOwnOnly() && len(owned) == 0:
-		return nil, fmt.Errorf("%s has no drain or maintenance of the owner %q; it is kept out by %s", subject, o.Owner,
-			commaSeparated(names(marked, func(s commandTarget) string { return string(s.mark.Owner) })))
+		services := listNames(targets, commandTarget.serviceLabel)
+		states := listNames(targets, func(t commandTarget) string { return t.state.String() })
+		return nil, fmt.Errorf("%s is neither drained nor in maintenance in %s; it is %s", subject, services, states)
+	case lacksOwnMark:
+		owners := listNames(marked, func(t commandTarget) string { return string(t.mark.Owner) })
+		return nil, fmt.Errorf("%s has no drain or maintenance of the owner %q; it is kept out by %s",
+			subject, o.Owner, owners)
 	case o.endsOwnOnly():
 		return owned, nil
-	case !slices.ContainsFunc(marked, func(s commandTarget) bool { return s.mark.Owner.Kind() != model.OwnerWindow }):
-		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that expires, or change it in the policy", subject, marked[0].mark.Owner)
+	case !slices.ContainsFunc(marked, isOutsideWindow):
+		return nil, fmt.Errorf("%s is kept in maintenance by %s; wait until that expires, or change it in the policy",
+			subject, marked[0].mark.Owner)
 	}
 	return marked, nil
 }
 
+// unknownServer returns the error for a name that matches none of the servers. If the name is the first label of
+// domain names, the error suggests those.
 func (o Order) unknownServer(all []commandTarget) error {
-	known := names(all, commandTarget.serverLabel)
-	if len(known) == 0 {
-		return fmt.Errorf("unknown server %q: no policy declares any servers", checks.OneLine(o.Server))
+	name := checks.OneLine(o.Server)
+	if len(all) == 0 {
+		return fmt.Errorf("unknown server %q: no policy declares any servers", name)
 	}
-	similar := slices.DeleteFunc(slices.Clone(all), func(s commandTarget) bool { return !strings.HasPrefix(s.Server, o.Server+".") })
+	similar := filter(all, func(t commandTarget) bool { return strings.HasPrefix(t.Server, o.Server+".") })
 	if len(similar) > 0 {
-		fullNames := names(similar, func(s commandTarget) string { return s.Server })
-		return fmt.Errorf("unknown server %q; use the full name: %s", checks.OneLine(o.Server), commaSeparated(fullNames))
+		fullNames := listNames(similar, func(t commandTarget) string { return t.Server })
+		return fmt.Errorf("unknown server %q; use the full name: %s", name, fullNames)
 	}
-	return fmt.Errorf("unknown server %q; known servers: %s", checks.OneLine(o.Server), commaSeparated(known))
+	return fmt.Errorf("unknown server %q; known servers: %s", name, listNames(all, commandTarget.serverLabel))
 }
 
 // serviceTargets returns a target without a server for each service of the loop.
@@ -227,25 +267,31 @@ func (l *policyLoop) serviceTargets(serverFilter) []commandTarget {
 	return all
 }
 
-// resolveNew returns the server that the order adds to one of the services.
+// resolveNew returns the target of an order that adds a server. The order must select exactly one of the services. An
+// address without a port gets the port of that service.
 func (o Order) resolveNew(services []commandTarget) ([]commandTarget, error) {
-	found := slices.DeleteFunc(slices.Clone(services), func(s commandTarget) bool { return o.Service != "" && !s.IsService(o.Service) })
+	found := filter(services, o.matchesService)
 	if len(found) != 1 {
-		return nil, fmt.Errorf("name one virtual server with --service: %s", commaSeparated(names(services, commandTarget.serviceLabel)))
+		known := listNames(services, commandTarget.serviceLabel)
+		return nil, fmt.Errorf("name one virtual server with --service: %s", known)
 	}
-	s := &found[0]
-	addr, err := netip.ParseAddrPort(o.Server)
-	if ip, withPort := netip.ParseAddr(o.Server); withPort == nil {
-		addr, err = netip.AddrPortFrom(ip, s.key.service.Addr.Port()), nil
-	}
+	t := &found[0]
+
+	addr, err := parseAddrPort(o.Server, t.key.service.Addr.Port())
 	if err != nil {
-		return nil, fmt.Errorf(`want an address such as "192.168.0.1:80", got %q; --name gives it a name`, checks.OneLine(o.Server))
+		return nil, fmt.Errorf(`want an address such as "192.168.0.1:80", got %q; --name gives it a name`,
+			checks.OneLine(o.Server))
 	}
-	s.key.addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
-	s.Addr = s.key.addr.String()
-	s.Server = cmp.Or(checks.OneLine(o.Name), s.Addr)
+	t.key.addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
+	t.Addr = t.key.addr.String()
+	t.Server = cmp.Or(checks.OneLine(o.Name), t.Addr)
 	return found, nil
 }
 
-// commaSeparated lists at most maxListed words.
-func commaSeparated(words []string) string { return check.ShortList(words, maxListed, ", ") }
+// parseAddrPort parses an address whose port is optional.
+func parseAddrPort(text string, defaultPort uint16) (netip.AddrPort, error) {
+	if ip, err := netip.ParseAddr(text); err == nil {
+		return netip.AddrPortFrom(ip, defaultPort), nil
+	}
+	return netip.ParseAddrPort(text)
+}

@@ -24,14 +24,17 @@ const (
 // the engine.
 const DoYield = "yield"
 
-// A verb is what the engine knows about one value of [Order.Do].
+// A verb describes how the engine handles one value of [Order.Do].
 type verb struct {
 	name  string
 	scope verbScope
 	takes verbFields
-	sets  replica.Setting                        // what other directors are told of
-	entry journal.Kind                           // how the journal records it
-	apply func(Order, verb, commandTarget) error // runs in the loop of the server
+	// sets is the setting that the verb changes, and that is replicated to the other directors.
+	sets replica.Setting
+	// entry is the kind of its entry in the event history.
+	entry journal.Kind
+	// apply carries out the verb for one server. It runs in that server's loop.
+	apply func(Order, verb, commandTarget) error
 }
 
 // verbs has each verb. The rows have no field names, so that one with a missing column does not compile.
@@ -48,10 +51,14 @@ var verbs = []verb{
 type verbScope int
 
 const (
-	oneAddress    verbScope = iota // several addresses are an error without [Order.All]
-	everyMatch                     // such as all ports of a machine
-	markedMatches                  // those that are drained or in maintenance
-	newAddress                     // a server that need not exist yet, in one service
+	// oneAddress makes it an error to match several addresses, unless [Order.All] is set.
+	oneAddress verbScope = iota
+	// everyMatch selects all matches, such as all ports of a machine.
+	everyMatch
+	// markedMatches selects the matches that are drained or in maintenance.
+	markedMatches
+	// newAddress selects an address in one service, which need not be a server yet.
+	newAddress
 )
 
 // verbFields is a set of rules for the optional fields of an [Order].
@@ -87,50 +94,52 @@ func verbOf(name string) verb {
 	return verb{}
 }
 
-func (o Order) applyMark(v verb, s commandTarget) error {
+func (o Order) applyMark(v verb, t commandTarget) error {
 	m := o.mark(time.Now())
-	if s.mark.Kind == m.Kind { // otherwise the journal has the new state
-		o.note(v, s)
+	// A change of the server's state gets an entry of its own, so only a repeated command needs one here.
+	if t.mark.Kind == m.Kind {
+		o.addToJournal(v, t)
 	}
-	return s.loop.mark(s.key, m)
+	return t.loop.mark(t.key, m)
 }
 
-func (o Order) applyResume(v verb, s commandTarget) error {
-	o.note(v, s) // before the new state
-	service, err := s.loop.findServer(s.key)
+func (o Order) applyResume(v verb, t commandTarget) error {
+	// The event history should show the command before the change of state that it causes.
+	o.addToJournal(v, t)
+	s, err := t.loop.findServer(t.key)
 	if err != nil {
 		return err
 	}
-	s.loop.markServer(service, service.server(s.key.addr), service.resumedMarks(s.key.addr, o.resumed))
+	t.loop.setMarks(s, t.key.addr, s.resumedMarks(t.key.addr, o.resumed))
 	return nil
 }
 
-func (o Order) applyWeight(v verb, s commandTarget) error {
-	if err := s.loop.setWeight(s.key.service, s.key.addr, *o.Weight); err != nil {
+func (o Order) applyWeight(v verb, t commandTarget) error {
+	if err := t.loop.setWeight(t.key.service, t.key.addr, *o.Weight); err != nil {
 		return err
 	}
-	o.note(v, s)
+	o.addToJournal(v, t)
 	return nil
 }
 
-func (o Order) applyAdd(v verb, s commandTarget) error {
-	m := model.Member{Addr: s.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))}
-	if err := s.loop.addMember(s.key.service, m); err != nil {
+func (o Order) applyAdd(v verb, t commandTarget) error {
+	m := model.Member{Addr: t.key.addr, Name: o.Name, Weight: *cmp.Or(o.Weight, new(1))}
+	if err := t.loop.addMember(t.key.service, m); err != nil {
 		return err
 	}
-	o.note(v, s)
+	o.addToJournal(v, t)
 	return nil
 }
 
-func (o Order) applyRemove(v verb, s commandTarget) error {
-	if err := s.loop.removeMember(s.key.service, s.key.addr); err != nil {
+func (o Order) applyRemove(v verb, t commandTarget) error {
+	if err := t.loop.removeMember(t.key.service, t.key.addr); err != nil {
 		return err
 	}
-	o.note(v, s)
+	o.addToJournal(v, t)
 	return nil
 }
 
-// note adds the order to the journal.
-func (o Order) note(v verb, s commandTarget) {
-	s.loop.events.journal.Add(s.loop.name, s.Subject, v.entry, checks.OneLine(o.Why), o.By)
+// addToJournal records the order in the event history.
+func (o Order) addToJournal(v verb, t commandTarget) {
+	t.loop.events.journal.Add(t.loop.name, t.Subject, v.entry, checks.OneLine(o.Why), o.By)
 }

@@ -13,8 +13,9 @@ import (
 	"luavs/ipvs"
 )
 
-// control is how the code of one config reaches its loop. Once the config is replaced, each call
-// returns [model.ErrNotInForce].
+// control implements what the code of a policy can ask of its loop, such as rs:drain. The policy reaches it through a
+// [model.Handle], which documents the methods. Each config has its own control, and once the config is replaced, every
+// change returns [model.ErrNotInForce].
 type control struct {
 	l *loop
 }
@@ -31,14 +32,17 @@ func (c *control) View(key ipvs.ServiceKey) (*model.ServiceView, error) {
 func (c *control) Start(ctx context.Context, j model.Job) (cancel func(), err error) {
 	err = c.do(ctx, func(l *loop) error {
 		started := l.jobs.Start(j)
-		cancel = func() { l.send(func() { l.jobs.Stop(started) }) }
+		stop := func() { l.jobs.Stop(started) }
+		cancel = func() { l.send(stop) }
 		return nil
 	})
 	return cancel, err
 }
 
 func (c *control) SetWeight(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
-	return c.command(ctx, serverKey{key, addr}, replica.Weight, func(l *loop) error { return l.setWeight(key, addr, weight) })
+	return c.command(ctx, serverKey{key, addr}, replica.Weight, func(l *loop) error {
+		return l.setWeight(key, addr, weight)
+	})
 }
 
 func (c *control) Decide(ctx context.Context, key ipvs.ServiceKey) error {
@@ -56,19 +60,21 @@ func (c *control) Mark(ctx context.Context, key ipvs.ServiceKey, addr netip.Addr
 	return c.MarkKeeping(ctx, key, addr, m, model.Reserve{})
 }
 
-func (c *control) MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark, keep model.Reserve) error {
+func (c *control) MarkKeeping(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, m model.Mark, keep model.Reserve,
+) error {
 	return c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error {
-		if s := l.services.declared[key]; keep.Amount > 0 {
+		s := l.services.declared[key]
+		if keep.Amount > 0 {
 			left := s.capacityWithout(map[netip.AddrPort]bool{addr: true})
 			if err := s.checkReserve(keep, left); err != nil {
 				return err
 			}
 		}
+
 		m.Owner = cmp.Or(m.Owner, model.OwnerBy(m.By))
-		if m.By == "" && l.group != nil {
-			m.By = model.ByPolicyOn + l.group.Name
-		}
-		renewed, isChange := l.services.declared[key].marks[addr].Renewed(m, time.Now())
+		m.By = cmp.Or(m.By, c.clusterAuthor())
+		renewed, isChange := s.marks[addr].Renewed(m, time.Now())
 		if !isChange && m.Kind != "" {
 			return nil
 		}
@@ -76,29 +82,40 @@ func (c *control) MarkKeeping(ctx context.Context, key ipvs.ServiceKey, addr net
 	})
 }
 
+// clusterAuthor returns "the policy on NAME", which tells the directors of a cluster whose policy has given a command.
+// Outside a cluster it returns "". It must run in the loop.
+func (c *control) clusterAuthor() string {
+	if c.l.group == nil {
+		return ""
+	}
+	return journal.ByPolicyOn + c.l.group.Name
+}
+
 func (c *control) Resume(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
 	_, err := c.ResumeMarks(ctx, key, addr, model.Resumption{})
 	return err
 }
 
-func (c *control) ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r model.Resumption) (remaining []model.Mark, err error) {
-	err = c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error {
+func (c *control) ResumeMarks(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, r model.Resumption,
+) ([]model.Mark, error) {
+	var remaining marks.Set
+	err := c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error {
 		s, err := l.findServer(serverKey{key, addr})
 		if err != nil {
 			return err
 		}
-		after := s.resumedMarks(addr, func(all marks.Set) marks.Set { return all.Resumed(r) })
-		remaining = after
-		reason := describeResume(s.marks[addr], after, r.Where)
-		if reason == "" {
+		remaining = s.resumedMarks(addr, func(all marks.Set) marks.Set { return all.Resumed(r) })
+		ended := filter(s.marks[addr], func(m model.Mark) bool { return remaining.Of(m.Owner).Kind == "" })
+		if len(ended) == 0 {
 			return nil
 		}
-		by := journal.ByPolicy
-		if l.group != nil {
-			by = model.ByPolicyOn + l.group.Name
-		}
-		l.events.journal.Add(l.name, s.subject(s.server(addr)), journal.Resume, reason, by)
-		l.markServer(s, s.server(addr), after)
+
+		srv := s.server(addr)
+		reason := cmp.Or(r.Where, "it") + " ended " + describeMarks(ended)
+		by := cmp.Or(c.clusterAuthor(), journal.ByPolicy)
+		l.events.journal.Add(l.name, s.subject(srv), journal.Resume, reason, by)
+		l.markServer(s, srv, remaining)
 		return nil
 	})
 	if err != nil {
@@ -107,29 +124,21 @@ func (c *control) ResumeMarks(ctx context.Context, key ipvs.ServiceKey, addr net
 	return remaining, nil
 }
 
-// describeResume says for the event history which marks a line of a policy has ended. It returns "" for none.
-func describeResume(before, after marks.Set, where string) string {
-	var ended []string
-	for _, m := range before {
-		if after.Of(m.Owner).Kind == "" {
-			ended = append(ended, describeMark(m))
-		}
-	}
-	if len(ended) == 0 {
-		return ""
-	}
-	return cmp.Or(where, "it") + " ended " + commaSeparated(ended)
-}
-
 func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) error {
-	return c.command(ctx, serverKey{key, m.Addr}, replica.Membership, func(l *loop) error { return l.addMember(key, m) })
+	return c.command(ctx, serverKey{key, m.Addr}, replica.Membership, func(l *loop) error {
+		return l.addMember(key, m)
+	})
 }
 
 func (c *control) Remove(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort) error {
-	return c.command(ctx, serverKey{key, addr}, replica.Membership, func(l *loop) error { return l.removeMember(key, addr) })
+	return c.command(ctx, serverKey{key, addr}, replica.Membership, func(l *loop) error {
+		return l.removeMember(key, addr)
+	})
 }
 
-func (c *control) Record(ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string) error {
+func (c *control) Record(
+	ctx context.Context, key ipvs.ServiceKey, addr netip.AddrPort, kind journal.Kind, reason string,
+) error {
 	return c.do(ctx, func(l *loop) error {
 		var subject journal.Subject
 		if s := l.services.declared[key]; s != nil {
@@ -140,7 +149,9 @@ func (c *control) Record(ctx context.Context, key ipvs.ServiceKey, addr netip.Ad
 	})
 }
 
-// command is do for changes that hold on all directors. It returns once a mark is on disk.
+// command runs f in the loop to change a setting of a server, and publishes the change to the other directors. If the
+// setting is a drain or maintenance, command also waits until it is on disk, because the caller may go on to stop the
+// server.
 func (c *control) command(ctx context.Context, key serverKey, setting replica.Setting, f func(*loop) error) error {
 	err := c.do(ctx, func(l *loop) error {
 		s := l.services.declared[key.service]
@@ -160,6 +171,7 @@ func (c *control) command(ctx context.Context, key serverKey, setting replica.Se
 	return err
 }
 
+// do runs f in the loop, unless the config of this control has been replaced.
 func (c *control) do(ctx context.Context, f func(*loop) error) error {
 	return c.l.do(ctx, func() error {
 		if c.l.config.control != c {

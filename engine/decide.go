@@ -16,39 +16,56 @@ import (
 	"luavs/engine/server"
 )
 
-// requestDecision makes a decision for a service if something changed. If its policy function is still
-// running, it is called again afterwards.
+// A decision says which servers of a service are in rotation, and with which weights. The policy function makes it from
+// a view of the service. Without such a function, all servers that are up are selected.
+
+// requestDecision starts a decision for a service if its inputs have changed. If the policy function is still running,
+// the decision stays pending until it has returned.
 func (l *loop) requestDecision(s *service) {
 	if s.removing || !s.isRead() {
 		return
 	}
-	if s.phase == phaseStarting && !l.awaitFirstResults(s) {
-		s.phase = phaseChecked
-		l.changes.add(s, inputChanged)
+	if s.phase == phaseStarting {
+		mustWait := l.awaitFirstResults(s)
+		if !mustWait {
+			s.phase = phaseChecked
+			l.changes.add(s, inputChanged)
+		}
 	}
+
 	switch {
 	case s.phase == phaseStarting:
 		l.admitEarly(s)
-	case !s.pending.has(stepDecide) || s.deciding:
-	case s.decl.Decider == nil:
-		s.pending.clear(stepDecide)
-		s.lastGood = nil
-		l.applyDecision(s, model.Decision{Members: s.servers.Up()})
-	default:
-		l.callPolicy(s, func(v *model.ServiceView, d model.Decision, err error) { l.policyReturned(s, v, d, err) })
+	case s.isDecisionDue():
+		l.decide(s)
 	}
 	if s.deciding || s.phase == phaseStarting {
 		l.watchPending(s)
 	}
 }
 
-// callPolicy calls the policy function in the background, and then done in the loop, unless the policy
-// was replaced or the service has turned out to be foreign meanwhile.
+// isDecisionDue reports whether the service needs a decision, and none is in progress.
+func (s *service) isDecisionDue() bool { return s.pending.has(stepDecide) && !s.deciding }
+
+// decide calls the policy function of a service or, if it has none, puts the servers that are up in rotation.
+func (l *loop) decide(s *service) {
+	if s.decl.Decider != nil {
+		l.callPolicy(s, func(v *model.ServiceView, d model.Decision, err error) { l.policyReturned(s, v, d, err) })
+		return
+	}
+	s.pending.clear(stepDecide)
+	s.lastGood = nil
+	l.applyDecision(s, model.Decision{Members: s.servers.Up()})
+}
+
+// callPolicy calls the policy function in the background, and passes its view and its result to done in the loop. The
+// result is dropped if the policy was replaced in the meantime, or the service has turned out to be another program's.
 func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decision, error)) {
 	s.pending.clear(stepDecide)
 	s.deciding = true
 	v := s.decisionView()
-	decider, generation := s.decl.Decider, l.config.generation
+	decider := s.decl.Decider
+	generation := l.config.generation
 	l.inBackground(func(ctx context.Context) func() {
 		d, err := callDecider(ctx, decider, v)
 		return func() {
@@ -64,7 +81,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 	})
 }
 
-// policyReturned applies what the policy function made of a view, or the fallback if it failed.
+// policyReturned applies the decision that the policy function has made for a view, or the fallback if it has failed.
 func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision, err error) {
 	if err != nil {
 		l.reportFailure(s, err.Error())
@@ -78,7 +95,7 @@ func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision
 	l.applyDecision(s, d)
 }
 
-// floor returns what the policy function wanted to keep in rotation when it last succeeded.
+// floor returns the minimum that the policy function wanted to keep in rotation when it last succeeded.
 func (s *service) floor() model.Floor {
 	if s.lastGood == nil {
 		return model.Floor{}
@@ -91,58 +108,65 @@ func (l *loop) reportFailure(s *service, problem string) {
 	if problem != s.decisionError {
 		l.log.Error("policy function failed; keeping the last decision for servers that are not down",
 			"service", s.decl.Name, "err", problem)
-		l.events.note(s, journal.Failed, "policy function: "+problem)
+		l.events.addToJournal(s, journal.Failed, "policy function: "+problem)
 	}
 	s.decisionError = problem
 }
 
 // reportProblem stores the problem that a decision reports, and logs each new one once.
 func (l *loop) reportProblem(s *service, problem string) {
-	if problem != "" && problem != s.reported {
+	if problem != "" && problem != s.reportedProblem {
 		l.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", problem)
-		l.events.note(s, journal.Failed, "policy function: "+problem)
+		l.events.addToJournal(s, journal.Failed, "policy function: "+problem)
 	}
-	s.reported = problem
+	s.reportedProblem = problem
 }
 
-// fallback returns the decision that applies while the policy function fails. If the function has never
-// succeeded, what is in rotation becomes its last good decision.
+// fallback returns the decision that applies while the policy function fails: its last good decision, adapted to the
+// present health of the servers. If the function has never succeeded, the present rotation stands in for that decision.
 func (s *service) fallback() model.Decision {
 	v := s.newView()
 	if s.lastGood == nil {
 		isTemporary := func(a netip.AddrPort) bool { return s.isRemoved(a) || rotation.IsSorryPage(s.decl, a) }
-		s.lastGood = decision.Assume(v, plan.Exclude(plan.Union(s.members, s.initialMembers), isTemporary))
+		inRotation := plan.Union(s.members, s.initialMembers)
+		s.lastGood = decision.Assume(v, plan.Exclude(inRotation, isTemporary))
 	}
 	d := decision.Fallback(s.lastGood, v, s.decl.Adds)
-	d.Standby = s.standby // otherwise healthy replicas would count as failed
+	// The last standbys are kept, because healthy replicas would otherwise count as failed.
+	d.Standby = s.standby
 	return d
 }
 
-// decisionView returns the view that a policy function gets. Removed servers that are still in rotation
-// are no members. For the first decision only destinations that the kernel had in rotation at first are:
-// others were added without a decision.
+// decisionView returns the view for the policy function, whose Members should reflect only earlier decisions. It hides
+// removed servers that are still in rotation and, before the first decision, servers that admitEarly has added.
 func (s *service) decisionView() *model.ServiceView {
 	v := s.currentView()
-	hidden := s.isRemoved
-	switch {
-	case !s.isSettled():
-		hidden = func(a netip.AddrPort) bool { return !plan.Has(s.initialMembers, a) }
-	case len(s.removedEarly) == 0:
+	if s.isSettled() && len(s.removedEarly) == 0 {
 		return v
 	}
-	own := *v
-	own.Members = plan.Exclude(v.Members, hidden)
-	return &own
+	isHidden := s.isRemoved
+	if !s.isSettled() {
+		isHidden = func(a netip.AddrPort) bool { return !plan.Has(s.initialMembers, a) }
+	}
+	filtered := *v
+	filtered.Members = plan.Exclude(v.Members, isHidden)
+	return &filtered
 }
 
-// outdatedSince returns the servers that a decision for a view must not put in rotation: those that were
-// removed since, or went down and are out.
+// outdatedSince returns the servers that a decision for a view must not put in rotation, because they were removed, or
+// went down and left the rotation, while the policy function was running.
 func (s *service) outdatedSince(v *model.ServiceView) map[netip.AddrPort]bool {
-	present, outdated := s.servers.Index(), map[netip.AddrPort]bool{}
+	present := s.servers.Index()
+	outdated := map[netip.AddrPort]bool{}
 	for i, seen := range v.Servers {
 		addr := seen.Destination.Addr
 		srv := present.Find(i, addr)
-		if srv == nil || srv.Health() == health.StateDown && seen.Health != health.StateDown && !plan.Has(s.members, addr) {
+		if srv == nil {
+			outdated[addr] = true
+			continue
+		}
+		wentDown := srv.Health() == health.StateDown && seen.Health != health.StateDown
+		if wentDown && !plan.Has(s.members, addr) {
 			outdated[addr] = true
 		}
 	}
@@ -153,13 +177,14 @@ func (s *service) outdatedSince(v *model.ServiceView) map[netip.AddrPort]bool {
 // cause may be gone although nothing else has changed.
 func (l *loop) retryDecisions() {
 	for _, s := range l.services.declared {
-		if s.decisionError != "" || s.reported != "" {
+		if s.decisionError != "" || s.reportedProblem != "" {
 			l.changes.add(s, inputChanged)
 		}
 	}
 }
 
-// callDecider calls a policy function, and returns an error if its decision is invalid.
+// callDecider calls a policy function with a timeout, and returns its decision sorted by address. It returns an error
+// if the function fails or selects a server twice.
 func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceView) (d model.Decision, err error) {
 	err = model.Guard(ctx, model.DecisionTimeout, "policy function", "decision", func(ctx context.Context) (err error) {
 		d, err = decider.Decide(ctx, v)
@@ -174,25 +199,28 @@ func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceVie
 			return model.Decision{}, fmt.Errorf("server %v is named twice", members[i].Addr)
 		}
 	}
-	d.Members, d.Problem = members, server.Truncate(d.Problem)
+	d.Members = members
+	d.Problem = server.Truncate(d.Problem)
 	d.Standby = slices.SortedFunc(slices.Values(d.Standby), netip.AddrPort.Compare)
 	return d, nil
 }
 
-// updateQuorum stores whether a decision found a quorum, and reports when it is lost or gained again,
-// or was there from the start.
-func (l *loop) updateQuorum(s *service, now model.Quorum) {
-	before, told := s.quorum, s.quorumTold
-	s.quorum, s.quorumTold = now, now != ""
+// updateQuorum stores the quorum state of a decision. It reports when the quorum is lost, regained, or present from the
+// start.
+func (l *loop) updateQuorum(s *service, quorum model.Quorum) {
+	before := s.quorum
+	wasReported := s.quorumReported
+	s.quorum = quorum
+	s.quorumReported = quorum != ""
 	switch {
-	case now == model.QuorumLost && before != model.QuorumLost:
+	case quorum == model.QuorumLost && before != model.QuorumLost:
 		why := s.servers.Summary()
 		l.log.Warn("quorum lost", "service", s.decl.Name, "reason", why)
 		l.events.record(event{kind: model.EventQuorumLost, service: s, reason: why})
-	case now == model.QuorumGained && before == model.QuorumLost:
+	case quorum == model.QuorumGained && before == model.QuorumLost:
 		l.log.Info("quorum gained", "service", s.decl.Name)
 		l.events.record(event{kind: model.EventQuorumGained, service: s, reason: s.servers.Summary()})
-	case now == model.QuorumGained && !told:
+	case quorum == model.QuorumGained && !wasReported:
 		l.events.record(event{kind: model.EventQuorumFound, service: s, reason: s.servers.Summary()})
 	}
 }

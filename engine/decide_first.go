@@ -13,12 +13,15 @@ import (
 	"luavs/ipvs"
 )
 
+// The first decision of a service waits for the first results of its health checks. Otherwise a restart would take
+// servers out of rotation only because they have not been checked yet.
+
 // firstResultsGrace is how long the first decision waits for results, beyond the longest timeout of a check.
 const firstResultsGrace = 10 * time.Second
 
-// awaitFirstResults reports whether the first decision has to wait. It waits for the first run of each
-// source, and then for the servers that are known at that time; later ones do not prolong the wait. At
-// the deadline, one server with a result is enough.
+// awaitFirstResults reports whether the first decision has to wait, and starts the deadline of that wait. The decision
+// waits for the first run of each discovery source, and then for the servers that are known at that time; later ones do
+// not prolong the wait. After the deadline, one server with a result is enough.
 func (l *loop) awaitFirstResults(s *service) bool {
 	w := &s.waits.firstResults
 	if !s.listed.Polled() {
@@ -27,8 +30,11 @@ func (l *loop) awaitFirstResults(s *service) bool {
 	if w.servers == nil {
 		w.servers = s.servers
 	}
-	missing := slices.ContainsFunc(w.servers, func(srv *server.Server) bool { return !srv.Removed() && !srv.Answered() })
-	if !missing || w.expired && slices.ContainsFunc(s.servers, (*server.Server).Answered) {
+	lacksResult := func(srv *server.Server) bool { return !srv.Removed() && !srv.Answered() }
+	if !slices.ContainsFunc(w.servers, lacksResult) {
+		return false
+	}
+	if w.expired && slices.ContainsFunc(s.servers, (*server.Server).Answered) {
 		return false
 	}
 	if !w.hasBegun() {
@@ -37,6 +43,7 @@ func (l *loop) awaitFirstResults(s *service) bool {
 	return true
 }
 
+// longestTimeout returns the longest timeout of the servers' checks, except those that wait for reports.
 func longestTimeout(servers server.List) (longest time.Duration) {
 	for _, srv := range servers {
 		for _, c := range srv.Declared().Checks {
@@ -48,39 +55,46 @@ func longestTimeout(servers server.List) (longest time.Duration) {
 	return longest
 }
 
-// admitEarly adds servers that are up to the rotation while the first decision waits, if the policy
-// selects them. A decision without a quorum is ignored: it names backups that may not be needed.
+// admitEarly puts servers that are up in rotation while the first decision waits, if the policy function selects them.
+// It removes none but marked ones.
 func (l *loop) admitEarly(s *service) {
 	if s.decl.Decider == nil {
 		l.setMembers(s, plan.Union(s.members, l.earlyServers(s)))
 		return
 	}
-	l.setMembers(s, s.members) // marks do not wait for a decision
-	if !s.pending.has(stepDecide) || s.deciding || !s.mayDecideEarly() {
+	// This takes out the servers that are drained or in maintenance, which never wait for a decision.
+	l.setMembers(s, s.members)
+	if !s.isDecisionDue() || !s.mayDecideEarly() {
 		return
 	}
 	l.callPolicy(s, func(_ *model.ServiceView, d model.Decision, err error) {
+		// A decision without a quorum selects backups that may not be needed. If the error or the lost quorum
+		// persists, the first decision reports it.
 		if err != nil || d.Quorum == model.QuorumLost {
-			return // the first decision reports either, if it lasts
+			return
 		}
 		up := plan.SortMembers(l.earlyServers(s))
-		selected := slices.DeleteFunc(d.Members, func(m ipvs.Destination) bool { return m.Weight == 0 || !plan.Has(up, m.Addr) })
+		selected := filter(d.Members, func(m ipvs.Destination) bool { return m.Weight != 0 && plan.Has(up, m.Addr) })
 		l.setMembers(s, plan.Union(s.members, selected))
 	})
 }
 
-// mayDecideEarly reports whether a server waits to enter the rotation, and missing results cannot mislead
-// the policy function: it says so, or the service is empty and its unchecked servers are declared to start as up.
+// mayDecideEarly reports whether a server is waiting to enter the rotation, and missing results cannot mislead the
+// policy function. They cannot if the function is declared to cope with them, or if the service serves nobody and all
+// of its unchecked servers are declared to start as up.
 func (s *service) mayDecideEarly() bool {
 	waiting := plan.Exclude(s.servers.Early(), func(a netip.AddrPort) bool { return plan.Has(s.members, a) })
 	if len(waiting) == 0 {
 		return false
 	}
-	isOpen := func(srv *server.Server) bool { return !srv.Answered() && srv.Health() != health.StateUp }
-	return s.decl.DecidesEarly || !decision.Serves(s.members) && s.listed.Polled() && !slices.ContainsFunc(s.servers, isOpen)
+	if s.decl.DecidesEarly {
+		return true
+	}
+	isUndetermined := func(srv *server.Server) bool { return !srv.Answered() && srv.Health() != health.StateUp }
+	return !decision.Serves(s.members) && s.listed.Polled() && !slices.ContainsFunc(s.servers, isUndetermined)
 }
 
-// allSettled reports whether the checks of all declared services have a result.
+// allSettled reports whether all declared services have had their first decision.
 func (l *loop) allSettled() bool {
 	for _, s := range l.services.declared {
 		if !s.isSettled() {

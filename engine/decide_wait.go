@@ -10,11 +10,14 @@ import (
 	"luavs/ipvs"
 )
 
-// decisionWaits bound everything that a decision of a service can wait for.
+// decisionWaits holds the deadlines of everything that a decision of a service can wait for.
 type decisionWaits struct {
-	firstResults serverWait    // see awaitFirstResults
-	replacement  serverWait    // see beginReplacement
-	overdue      schedule.Func // see watchPending
+	// firstResults is the wait of the first decision; see awaitFirstResults.
+	firstResults serverWait
+	// replacement is the wait for new servers that replace the present ones; see beginReplacement.
+	replacement serverWait
+	// overdue fires when a pending decision takes too long; see watchPending.
+	overdue schedule.Func
 }
 
 func (w *decisionWaits) stop(q *schedule.Queue) {
@@ -23,9 +26,10 @@ func (w *decisionWaits) stop(q *schedule.Queue) {
 	q.Remove(&w.overdue)
 }
 
-// reopenWaits makes the waits of a service include what a reload declares. Their deadlines stay.
+// reopenWaits makes the waits of a service include the servers that a reload declares, without moving their deadlines.
 func (s *service) reopenWaits() {
-	s.waits.firstResults.servers, s.waits.replacement.servers = nil, nil
+	s.waits.firstResults.servers = nil
+	s.waits.replacement.servers = nil
 	if s.phase == phaseChecked {
 		s.phase = phaseStarting
 	}
@@ -33,7 +37,8 @@ func (s *service) reopenWaits() {
 
 // A serverWait is a wait for the checks of some servers, with a deadline.
 type serverWait struct {
-	servers  server.List // nil: they are yet to be chosen
+	// servers is nil until the servers to wait for have been chosen.
+	servers  server.List
 	since    time.Time
 	deadline schedule.Func
 	expired  bool
@@ -60,10 +65,13 @@ func (l *loop) beginWait(s *service, w *serverWait, limit time.Duration) {
 // policy gets that long, because it may want to keep the server.
 const overdueAfter = time.Second
 
-// watchPending makes the rotation follow the health of the servers if a pending decision does not come soon.
+// watchPending takes failed servers out of rotation if a pending decision does not arrive within overdueAfter.
 func (l *loop) watchPending(s *service) {
 	timer := &s.waits.overdue
-	if timer.Index().Taken() || s.decisionError == "" && len(s.liveMembers()) == len(s.members) {
+	if timer.Index().Taken() {
+		return
+	}
+	if s.decisionError == "" && len(s.liveMembers()) == len(s.members) {
 		return
 	}
 	timer.Run = func(time.Time) {
@@ -77,8 +85,8 @@ func (l *loop) watchPending(s *service) {
 	l.queue.Schedule(timer, time.Now().Add(overdueAfter))
 }
 
-// liveMembers returns the members without those that get clients although they are down, unless the
-// policy function knew that when it selected them.
+// liveMembers returns the destinations in rotation, without failed servers that still get clients. A failed server
+// stays if the policy function knew of the failure when it selected the server.
 func (s *service) liveMembers() []ipvs.Destination {
 	index := s.servers.Index()
 	return slices.DeleteFunc(slices.Clone(s.members), func(d ipvs.Destination) bool {
@@ -92,7 +100,7 @@ const (
 	// replacementLimit is how long servers stay in rotation at most while their replacements are checked.
 	replacementLimit = 5 * time.Minute
 
-	// replacementIntake is how long after the start of that wait further new servers prolong it.
+	// replacementIntake is how long after its start the wait for replacements still takes in further new servers.
 	replacementIntake = 10 * time.Second
 )
 
@@ -104,22 +112,27 @@ func (l *loop) beginReplacement(s *service) {
 	}
 }
 
-// expectsServers updates which servers a replacement waits for, and reports whether one of them has not been checked.
-// After a replacement it also expects those that are on their way up, and a decision that has seen them.
+// expectsServers reports whether a decision should still wait for new servers, and updates which servers those are. It
+// waits for servers without a result. If old servers were removed, it also waits for new ones that are on their way up,
+// and for a decision that has seen them.
 func (s *service) expectsServers() bool {
 	w := &s.waits.replacement
 	if w.expired {
 		return false
 	}
-	replaced := len(s.removedEarly) > 0 || slices.ContainsFunc(s.initialMembers, s.facts().IsLeftOver)
-	isPending := func(srv *server.Server) bool { return !srv.Answered() || replaced && srv.IsRising() }
 	if !s.listed.Polled() {
 		w.servers = nil
 		return true
 	}
-	replacedAgain := slices.ContainsFunc(w.servers, func(srv *server.Server) bool { return srv.Removed() && isPending(srv) })
-	if w.servers == nil || replacedAgain || time.Since(w.since) < replacementIntake {
+
+	isReplacing := len(s.removedEarly) > 0 || slices.ContainsFunc(s.initialMembers, s.facts().IsLeftOver)
+	isPending := func(srv *server.Server) bool { return !srv.Answered() || (isReplacing && srv.IsRising()) }
+	wasReplacedAgain := func(srv *server.Server) bool { return srv.Removed() && isPending(srv) }
+	takesNewServers := time.Since(w.since) < replacementIntake
+	if w.servers == nil || takesNewServers || slices.ContainsFunc(w.servers, wasReplacedAgain) {
 		w.servers = s.servers
 	}
-	return slices.ContainsFunc(w.servers, isPending) || replaced && s.pending.has(stepDecide) && s.decisionError == ""
+
+	awaitsDecision := isReplacing && s.pending.has(stepDecide) && s.decisionError == ""
+	return awaitsDecision || slices.ContainsFunc(w.servers, isPending)
 }

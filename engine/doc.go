@@ -1,12 +1,12 @@
 // Package engine makes the kernel's IPVS table match the decisions of policies.
 //
-// # The picture
+// # Overview
 //
 //	other goroutines ──▶ inbox ──▶ loop ◀── schedule.Queue: what is due
 //	                                │
 //	   monitor.Set ──▶ servers ─────┤ each cycle:
 //	                                ▼
-//	      read the kernel ▶ update members ▶ send events ▶ request decisions ▶ save ▶ reconcile
+//	      read the kernel ▶ update servers ▶ send events ▶ apply marks ▶ decide ▶ save ▶ reconcile
 //
 // Each policy has one loop. Its goroutine alone uses the parts below it, which are plain structs without locks.
 // A feature that can be separated is a package that owns its state, and sees the loop only through a small Env
@@ -41,7 +41,8 @@
 //	command*.go, control.go           what operators and the policy's code request
 //	view.go, status.go, preview*.go   what others can read, and luavs plan
 //
-// Whatever changes a service says so with changeQueue.add, and the next cycle does the rest.
+// A service is a virtual server, a member is a destination in rotation, and a mark is a drain or a maintenance. Code
+// that changes a service reports that with changeQueue.add, and the next cycle does the rest.
 //
 // # Ownership
 //
@@ -55,12 +56,12 @@
 //
 // # The order of a cycle
 //
-// The kernel is read first, so that no decision uses old facts. Servers are added and removed
-// before a decision, so that it knows all of them. The commands of other directors come next, so that a
-// server that they have drained is never put in. Events are sent before a decision, so that a
-// handler learns of the cause before the effect. State is saved before the kernel is changed, so
-// that there is always saved state for the services we own. A new service waits until that is on
-// disk; the others do not.
+// The kernel is read first, so that no decision uses old facts. Servers are added and removed before a decision, so
+// that it knows all of them. The commands of other directors come next, so that a server that they have drained never
+// enters the rotation. Events are sent before a decision, so that a handler learns of the cause before the effect.
+// Marks are applied before a decision too, so that they never wait for a policy function. State is saved before the
+// kernel is changed, so that there is always saved state for the services that we own. A new service waits until that
+// state is on disk; the others do not.
 //
 // Nothing interrupts a cycle or a reload: commands and requests for the status wait for its end.
 //

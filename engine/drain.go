@@ -14,7 +14,10 @@ import (
 	"luavs/ipvs"
 )
 
-// drainDepartures starts the drains of members that leave the rotation.
+// A destination that leaves the rotation drains: it stays in the kernel with weight 0 until its connections have
+// finished or a deadline has passed. Package drain tracks that. This file starts drains and reports their end.
+
+// drainDepartures starts the drains of the destinations that leave the rotation.
 func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 	if len(all) == 0 {
 		return
@@ -26,7 +29,7 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 		if d.MayDrain {
 			l.startDrain(s, d.Destination, s.serverOrRemoved(addr), now)
 		}
-		if d.Deselected && s.drains.StateOf(addr) == drain.InRotation {
+		if d.Deselected && !s.hasDrain(addr) {
 			deselected = append(deselected, addr)
 		}
 	}
@@ -35,63 +38,83 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 	}
 }
 
-// drainDeselected starts the drains of deselected members without a drain time, if they have connections.
+// hasDrain reports whether the destination with an address has left the rotation, and its removal is not complete.
+func (s *service) hasDrain(addr netip.AddrPort) bool {
+	return s.drains.StateOf(addr) != drain.InRotation
+}
+
+// drainDeselected lets healthy servers that the policy no longer selects finish their connections, although they have
+// no drain time. Servers without connections are removed immediately.
 func (l *loop) drainDeselected(s *service, addrs []netip.AddrPort, now time.Time) {
-	counts := s.actual // seconds old, so it only stands in if the kernel cannot be read
-	if table, err := l.table.Table(s.key()); err == nil && len(table) == 1 {
-		counts = &table[0]
+	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read.
+	entry := s.actual
+	table, err := l.table.Table(s.key())
+	if err == nil && len(table) == 1 {
+		entry = &table[0]
 	}
 	for _, addr := range addrs {
-		if e := plan.DestinationAt(counts, addr); e != nil && e.Active+e.Inactive > 0 { // a handshake counts as inactive
-			l.drainsOf(s).StartDeselected(e, now)
+		d := plan.DestinationAt(entry, addr)
+		// The kernel counts a connection as inactive during its handshake.
+		if d != nil && d.Active+d.Inactive > 0 {
+			l.drainsOf(s).StartDeselected(d, now)
 			l.watchDrains(now)
 		}
 	}
 }
 
-// drainMarked drains a marked server as its mark says now.
+// drainMarked starts or updates the drain of a server that is marked as drained or in maintenance.
 func (l *loop) drainMarked(s *service, srv *server.Server, now time.Time) {
-	isOut := s.drains.StateOf(srv.Addr()) == drain.InRotation && !srv.Mark().Out.IsZero()
-	if !isOut && !s.drains.FollowMark(srv.Addr(), srv.Mark()) {
+	hasFinished := !s.hasDrain(srv.Addr()) && !srv.Mark().Out.IsZero()
+	if hasFinished {
+		return
+	}
+	isUpToDate := s.drains.FollowMark(srv.Addr(), srv.Mark())
+	if !isUpToDate {
 		l.startDrain(s, srv.Configured(), srv, now)
 	}
 }
 
-// pageDrain is how long the requests may take that a sorry page has when a server is up again.
-const pageDrain = 10 * time.Second
+// sorryPageDrain is how long the sorry page may finish its requests once a server is up again.
+const sorryPageDrain = 10 * time.Second
 
-// newRemoval returns what decides how a destination is removed; srv is nil if no server with its
-// address belongs to the service.
+// newRemoval returns the facts that determine how long a destination may drain. The server is nil if the address does
+// not belong to one.
 func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Removal {
 	r := drain.Removal{Spec: s.decl.Spec, InKernel: plan.DestinationAt(s.actual, addr) != nil, Drain: s.decl.Drain}
 	if rotation.IsSorryPage(s.decl, addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
-		r.Drain = max(r.Drain, pageDrain)
+		r.Drain = max(r.Drain, sorryPageDrain)
 	}
-	if srv != nil {
-		r.Mark, r.Drain = srv.Mark(), srv.Declared().Drain
-		if s.drains.StateOf(addr) == drain.InRotation && !srv.FailsOnlyInRegistry() {
-			r.Health = srv.Health()
-		}
+	if srv == nil {
+		return r
+	}
+	r.Mark = srv.Mark()
+	r.Drain = srv.Declared().Drain
+	if !s.hasDrain(addr) && !srv.FailsOnlyInRegistry() {
+		r.Health = srv.Health()
 	}
 	return r
 }
 
-// startDrain takes a destination out of rotation; srv is as for newRemoval.
+// startDrain starts the drain of a destination, unless there is nothing to wait for. The server is nil if the address
+// does not belong to one.
 func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
-	dr := l.drainsOf(s).Start(d, s.newRemoval(d.Addr, srv), now)
-	if dr == nil {
+	started := l.drainsOf(s).Start(d, s.newRemoval(d.Addr, srv), now)
+	if started == nil {
 		return
 	}
-	if e := plan.DestinationAt(s.actual, d.Addr); e != nil {
-		dr.Active, dr.Inactive = e.Active, e.Inactive
+	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
+		started.Active, started.Inactive = inKernel.Active, inKernel.Inactive
 	}
 	l.watchDrains(now)
-	if dr.State() == drain.Draining && !dr.IsMarked() { // recordTransition logs marked servers
-		l.log.Debug("server draining", "service", s.decl.Name, "server", nameOf(srv, d.Addr), "reason", dr.Why, "deadline", timeText(dr.Until))
+
+	// The drain of a marked server is logged by recordTransition.
+	if started.State() == drain.Draining && !started.IsMarked() {
+		l.log.Debug("server draining", "service", s.decl.Name, "server", serverName(srv, d.Addr),
+			"reason", started.Why, "deadline", timeText(started.Until))
 	}
 }
 
-// drainsOf returns the destinations of a service that are being removed.
+// drainsOf returns the drains of a service, and creates the list on first use.
 func (l *loop) drainsOf(s *service) *drain.List {
 	if s.drains == nil {
 		s.drains = drain.NewList(&l.queue, func() { l.changes.add(s, rotationChanged) })
@@ -99,13 +122,13 @@ func (l *loop) drainsOf(s *service) *drain.List {
 	return s.drains
 }
 
-// ensureDeadline gives a drain without a deadline one, because no operator can end it any more.
+// ensureDeadline gives a deadline to a drain that has none. It is for servers that an operator can no longer resume.
 func (l *loop) ensureDeadline(s *service, addr netip.AddrPort, srv *server.Server, now time.Time) {
 	s.drains.EnsureDeadline(addr, s.newRemoval(addr, srv), now)
 }
 
-// unmarkDrains turns drains by a mark into ordinary ones, if the mark was removed and the decision
-// after that does not select the server. A server that is resuming, or that fails only in its registry, stays as it is.
+// unmarkDrains handles servers that were resumed, but that the following decision does not select: their drains
+// continue as ordinary ones, with a deadline. It skips servers whose own checks may yet bring them back.
 func (l *loop) unmarkDrains(s *service, now time.Time) {
 	for _, addr := range s.drains.Marked() {
 		srv := s.server(addr)
@@ -124,8 +147,8 @@ func (s *service) cannotServe(addr netip.AddrPort) bool {
 	return srv != nil && srv.Health() == health.StateDown && !srv.FailsOnlyInRegistry()
 }
 
-// hasFailedInBoth reports whether a server that nobody drains has failed in its registry and in its own checks. If
-// those had been first, it would have lost its connections at once.
+// hasFailedInBoth reports whether an unmarked server has failed both in service discovery and in the director's own
+// checks. Had the own checks been first, the server would have been removed without a drain.
 func (s *service) hasFailedInBoth(addr netip.AddrPort) bool {
 	srv := s.server(addr)
 	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.cannotServe(addr)
@@ -135,12 +158,13 @@ func (s *service) hasFailedInBoth(addr netip.AddrPort) bool {
 func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
 	l.drainsOf(s).Resume(d, s.markOf(d.Destination.Addr))
 	l.watchDrains(now)
-	l.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr, "reason", d.Why, "deadline", timeText(d.Until))
+	l.log.Debug("drain resumed", "service", s.decl.Name, "server", d.Destination.Addr,
+		"reason", d.Why, "deadline", timeText(d.Until))
 }
 
-// levelOf returns the log level for the end of a drain. An operator waits for it after luavs drain;
-// other drains are logged as a change of the kernel already.
-func levelOf(dr *drain.Drain) slog.Level {
+// drainLogLevel returns the log level for the end of a drain. An operator waits for the end after luavs drain, whereas
+// other drains are already logged as a change of the kernel's table.
+func drainLogLevel(dr *drain.Drain) slog.Level {
 	if dr.IsMarked() && dr.HasWaited() {
 		return slog.LevelInfo
 	}
@@ -152,7 +176,8 @@ func (l *loop) finishDrains(s *service) {
 	for _, dr := range s.drains.Finish(s.actual) {
 		addr := dr.Destination.Addr
 		srv := s.server(addr)
-		l.log.Log(l.ctx, levelOf(dr), "server drained", "service", s.decl.Name, "server", nameOf(srv, addr), "reason", dr.Reason(), "active", dr.Active)
+		l.log.Log(l.ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
+			"reason", dr.Reason(), "active", dr.Active)
 		if srv != nil && srv.Mark().Kind != "" {
 			l.recordDrained(s, srv)
 		}
@@ -164,8 +189,8 @@ func (l *loop) finishDrains(s *service) {
 	}
 }
 
-// nameOf returns the name of a server for the log; srv is nil if only the address is known.
-func nameOf(srv *server.Server, addr netip.AddrPort) string {
+// serverName returns the name of a server for the log, or the address if srv is nil.
+func serverName(srv *server.Server, addr netip.AddrPort) string {
 	if srv == nil {
 		return addr.String()
 	}
@@ -174,8 +199,8 @@ func nameOf(srv *server.Server, addr netip.AddrPort) string {
 
 // deadlineText says for the log when the remaining connections of a marked server are cut off.
 func (s *service) deadlineText(srv *server.Server) string {
-	deadline, atOnce := s.newRemoval(srv.Addr(), srv).Deadline(time.Now())
-	if atOnce != "" {
+	deadline, immediateReason := s.newRemoval(srv.Addr(), srv).Deadline(time.Now())
+	if immediateReason != "" {
 		return "now"
 	}
 	return timeText(deadline)
@@ -189,47 +214,50 @@ func timeText(t time.Time) string {
 	return t.Format(time.RFC3339)
 }
 
-// watchDrains reads the connections of draining destinations regularly, until there are none.
+// watchDrains starts to poll the connection counts of draining destinations. readDrains stops it when none is left.
 func (l *loop) watchDrains(now time.Time) {
 	if l.drainsDue.Index().Taken() {
 		return
 	}
 	l.drainsDue.Run = func(now time.Time) {
 		l.reader.draining = true
-		l.queue.Schedule(&l.drainsDue, now.Add(drainEvery))
+		l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
 	}
-	l.queue.Schedule(&l.drainsDue, now.Add(drainEvery))
+	l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
 }
 
-// drainEvery is how often the connections of draining destinations are read.
-const drainEvery = time.Second
+// drainPollInterval is how often the connections of draining destinations are read.
+const drainPollInterval = time.Second
 
-// startServerRemoval removes a server that does not belong to its service any more, and its mark. If
-// it is in rotation, it stays there until a decision without it applies, unless it is known to be down.
+// startServerRemoval handles a server that no longer belongs to its service, and drops its marks. A server in rotation
+// stays there until a decision without it applies, so that its replacement can take over first. After the first
+// decision, one that is marked or down leaves immediately.
 func (l *loop) startServerRemoval(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
 	s.beginAbsence(srv, now)
 	delete(s.marks, addr)
+
 	inRotation := plan.Has(s.members, addr)
-	if inRotation && (!s.isSettled() || !srv.IsMarked() && srv.Health() != health.StateDown) {
+	canServe := !srv.IsMarked() && srv.Health() != health.StateDown
+	if inRotation && (canServe || !s.isSettled()) {
 		if s.removedEarly == nil {
 			s.removedEarly = map[netip.AddrPort]*server.Server{}
 		}
 		s.removedEarly[addr] = srv
 		return
 	}
+
 	l.drainServer(s, srv, now)
 	if inRotation {
 		s.members = plan.Exclude(s.members, func(a netip.AddrPort) bool { return a == addr })
 	}
 }
 
-// drainServer takes a server out of rotation. If it drains already, that goes on, with a deadline
-// from now on.
+// drainServer drains a server that is being removed. If it is draining already, that drain continues with a deadline.
 func (l *loop) drainServer(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
 	srv.SetMark(model.Mark{})
-	if s.drains.StateOf(addr) != drain.InRotation {
+	if s.hasDrain(addr) {
 		l.ensureDeadline(s, addr, srv, now)
 		return
 	}

@@ -12,14 +12,16 @@ import (
 	"luavs/engine/model"
 )
 
-// An EvalRequest has code for a running policy. Its JSON form is what the admin socket accepts.
+// An EvalRequest holds code to run in an active policy. Its JSON form is what the admin socket accepts.
 type EvalRequest struct {
-	Code   string `json:"code"`
-	Policy string `json:"policy,omitempty"` // path or file name; empty if there is only one
-	By     string `json:"-"`                // the operator
+	Code string `json:"code"`
+	// Policy is the path or file name of the policy. It may be empty if there is only one.
+	Policy string `json:"policy,omitempty"`
+	// By names the operator in the event history.
+	By string `json:"-"`
 }
 
-// An EvalResult is how that code has ended.
+// An EvalResult holds the values that the code of an [EvalRequest] has returned, or the error that it has raised.
 type EvalResult struct {
 	Values []any  `json:"values,omitempty"`
 	Error  string `json:"error,omitempty"`
@@ -40,7 +42,7 @@ func (e *Engine) Eval(ctx context.Context, r EvalRequest, print func(line string
 	return EvalResult{Values: values}, nil
 }
 
-// Complete returns the names that can finish the code of a request; see [model.Console].
+// Complete returns the names that could complete the code of a request, for tab completion; see [model.Console].
 func (e *Engine) Complete(ctx context.Context, r EvalRequest) ([]string, error) {
 	_, console, err := e.findConsole(ctx, r.Policy)
 	if err != nil {
@@ -49,7 +51,8 @@ func (e *Engine) Complete(ctx context.Context, r EvalRequest) ([]string, error) 
 	return console.Complete(ctx, r.Code)
 }
 
-// findConsole returns the only policy that a path or file name selects.
+// findConsole returns the path and the console of the policy that a path or file name selects. It is an error if that
+// selects no policy or several.
 func (e *Engine) findConsole(ctx context.Context, policy string) (path string, console model.Console, err error) {
 	configs, err := e.selectConfigs(ctx, policy)
 	if err != nil {

@@ -14,13 +14,15 @@ import (
 	"luavs/ipvs"
 )
 
-// event is a [model.Event] before it is delivered. Its views are made only then.
+// An event is a [model.Event] that has not been delivered yet. It refers to the live service and server, because their
+// views are only made on delivery, when the loop has applied all related changes.
 type event struct {
-	kind     model.EventKind
-	at       time.Time
-	service  *service
-	server   *server.Server
-	view     *model.ServerView // for removed and drained servers, which may not belong to the service
+	kind    model.EventKind
+	at      time.Time
+	service *service
+	server  *server.Server
+	// view describes a removed or drained server, which may no longer belong to the service.
+	view     *model.ServerView
 	old, new health.State
 	result   checks.Result
 	reason   string
@@ -29,8 +31,8 @@ type event struct {
 	problem  *model.Problem
 }
 
-// usualReason returns the reason of an event that has none of its own.
-func usualReason(kind model.EventKind) string {
+// defaultReason returns the reason of an event that has none of its own.
+func defaultReason(kind model.EventKind) string {
 	switch kind {
 	case model.EventStart:
 		return "the policy is active"
@@ -48,7 +50,7 @@ func usualReason(kind model.EventKind) string {
 	return string(kind)
 }
 
-// why returns the reason of the event for a person.
+// why returns the reason of the event as one line for an operator.
 func (e event) why() string {
 	lines := e.changes
 	if e.kind == model.EventDrift {
@@ -57,46 +59,52 @@ func (e event) why() string {
 			lines = append(lines, d.String())
 		}
 	}
-	return cmp.Or(e.reason, checks.OneLine(strings.Join(lines, "; ")), usualReason(e.kind))
+	return cmp.Or(e.reason, checks.OneLine(strings.Join(lines, "; ")), defaultReason(e.kind))
 }
 
-// eventLog holds the events of a policy until they are delivered to its observer.
+// An eventLog passes the events of a policy to the event history, and queues them for the policy's handlers.
 type eventLog struct {
-	policy   string
-	observer model.Observer // nil: events are dropped
+	policy string
+	// observer runs the policy's handlers. It is nil if there are none.
+	observer model.Observer
 	waiting  []event
-	journal  *journal.Journal // gets all events
-	happened chan<- struct{}  // is told of events without waiting
-	count    uint64
+	journal  *journal.Journal
+	// eventSignal wakes the goroutine that looks for problems; see survey.go.
+	eventSignal chan<- struct{}
+	// count is the number of events so far.
+	count uint64
 }
 
-// isObserved reports whether the observer wants events of a kind, of a service or, with the zero
-// key, of the policy.
-func (l *eventLog) isObserved(kind model.EventKind, of ipvs.ServiceKey) bool {
-	return l.observer != nil && l.observer.Hears(kind, of)
+// isObserved reports whether the observer wants a kind of event for a service. The zero key stands for the policy as a
+// whole.
+func (l *eventLog) isObserved(kind model.EventKind, key ipvs.ServiceKey) bool {
+	return l.observer != nil && l.observer.Hears(kind, key)
 }
 
-// record passes an event to the journal and to the observer, and brings the next survey of problems forward.
+// record adds an event to the event history, queues it for the observer, and brings the next survey of problems
+// forward.
 func (l *eventLog) record(e event) {
 	l.count++
-	l.noteEvent(e)
-	l.hold(e)
-	if e.kind == model.EventChange { // weights that follow the load change all the time
+	l.journalEvent(e)
+	l.enqueue(e)
+
+	// Weights that follow the load change the table all the time, which must not cause constant surveys.
+	if e.kind == model.EventChange {
 		return
 	}
 	select {
-	case l.happened <- struct{}{}:
+	case l.eventSignal <- struct{}{}:
 	default:
 	}
 }
 
-// hold holds an event that the observer wants until the next call of deliver.
-func (l *eventLog) hold(e event) {
-	var of ipvs.ServiceKey
+// enqueue keeps an event for the next call of deliver, if the observer wants it.
+func (l *eventLog) enqueue(e event) {
+	var key ipvs.ServiceKey
 	if e.service != nil {
-		of = e.service.key()
+		key = e.service.key()
 	}
-	if !l.isObserved(e.kind, of) {
+	if !l.isObserved(e.kind, key) {
 		return
 	}
 	e.at = time.Now()
@@ -122,7 +130,17 @@ func (l *eventLog) deliver() {
 
 // export returns the event for an observer, with the present views.
 func (e event) export() model.Event {
-	out := model.Event{Kind: e.kind, At: e.at, Old: e.old, New: e.new, Result: e.result, Reason: e.why(), Changes: e.changes, Drift: e.drift, Problem: e.problem}
+	out := model.Event{
+		Kind:    e.kind,
+		At:      e.at,
+		Old:     e.old,
+		New:     e.new,
+		Result:  e.result,
+		Reason:  e.why(),
+		Changes: e.changes,
+		Drift:   e.drift,
+		Problem: e.problem,
+	}
 	if e.service != nil {
 		out.Service = e.service.currentView()
 	}

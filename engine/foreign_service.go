@@ -6,17 +6,18 @@ import (
 	"luavs/ipvs"
 )
 
-// isForeign reports whether the kernel's entry for a declared service is foreign: another program
-// created it, and the policy refuses to adopt it. That may have happened after the service was
-// declared, while its first checks run.
+// isForeign reports whether another program has created the kernel's entry for a declared service, and the policy
+// refuses to adopt such entries. The entry may also appear after the service was declared, while its first checks run.
 func (l *loop) isForeign(s *service, actual *ipvs.Entry) bool {
-	if !s.decl.RefuseExisting || actual == nil || s.removing || s.owned {
+	mayBeForeign := s.decl.RefuseExisting && !s.owned && !s.removing
+	if actual == nil || !mayBeForeign {
 		return false
 	}
+	// At the first reading, the saved state may show that an earlier run of the daemon has created the entry.
 	return s.isRead() || !l.registry.owns(s.key())
 }
 
-// takeOwnership records that we own a service.
+// takeOwnership records that this daemon owns a service, and so may change and delete it.
 func (l *loop) takeOwnership(s *service) {
 	if !s.owned {
 		s.owned = true
@@ -24,16 +25,20 @@ func (l *loop) takeOwnership(s *service) {
 	}
 }
 
-// ignoreForeign leaves a foreign service alone, and logs that once.
+// ignoreForeign stops managing a service that belongs to another program, and logs that once.
 func (l *loop) ignoreForeign(s *service) {
 	key := s.key()
-	why := fmt.Sprintf(`not applied: %v already exists in the kernel and is declared with existing = "refuse"; delete it with ipvsadm, or set existing = "adopt"`, key)
-	if s.reject(why) {
+	why := fmt.Sprintf(`not applied: %v already exists in the kernel and is declared with existing = "refuse"; `+
+		`delete it with ipvsadm, or set existing = "adopt"`, key)
+	isNew := s.reject(why)
+	if isNew {
 		l.log.Error("service already exists and is not ours; leaving it unchanged", "service", s.decl.Name, "err", why)
 	}
+
 	s.enter(phaseForeign)
 	s.members = nil
 	s.waits.stop(&l.queue)
-	l.saved.forget(key) // saved when we were about to create it
+	// The service was saved as ours if we were about to create it. A restart must not adopt it for that reason.
+	l.saved.forget(key)
 	l.changes.add(s, rotationChanged)
 }

@@ -12,19 +12,23 @@ import (
 	"luavs/ipvs"
 )
 
-// Forwarding is what a diagnosis needs to know of a virtual server. It never changes.
+// Forwarding is an immutable snapshot of a virtual server, for diagnosing why traffic does not reach its servers.
 type Forwarding struct {
-	Name    string
-	Spec    ipvs.Service
+	Name string
+	Spec ipvs.Service
+	// Settled is true once the policy has made its first decision.
 	Settled bool
 	Silence model.Silence
 
-	// Servers are those in rotation or, if a decision has left none, all of its servers.
+	// Servers holds the servers in rotation or, if a decision has left none, all servers.
 	Servers []ipvs.Destination
 
-	Kernel  *ipvs.Entry      // with its counters; nil if the kernel does not have the service
-	ReadAt  time.Time        // of Kernel
-	Failing []netip.AddrPort // servers that are down, or have failed their last health check
+	// Kernel is the entry in the IPVS table with its counters, or nil if the kernel does not have the service.
+	Kernel *ipvs.Entry
+	// ReadAt is when Kernel was read.
+	ReadAt time.Time
+	// Failing holds the servers that are down, or have failed their last health check.
+	Failing []netip.AddrPort
 }
 
 // Forwarding returns the virtual servers that the engine manages. It costs much less than a status, and does
@@ -38,8 +42,8 @@ func (e *Engine) Forwarding(ctx context.Context) ([]Forwarding, error) {
 	for _, name := range slices.Sorted(maps.Keys(loops)) {
 		l := loops[name]
 		err := l.read(ctx, func() {
-			for _, key := range l.services.sequence {
-				if s := l.services.declared[key]; !key.IsMonitor() && s.phase != phaseForeign {
+			for s := range l.services.inOrder() {
+				if !s.key().IsMonitor() && s.phase != phaseForeign {
 					all = append(all, s.forwarding())
 				}
 			}
@@ -52,8 +56,15 @@ func (e *Engine) Forwarding(ctx context.Context) ([]Forwarding, error) {
 }
 
 func (s *service) forwarding() Forwarding {
-	f := Forwarding{Name: s.decl.Name, Spec: s.decl.Spec, Settled: s.isSettled(), Silence: s.decl.Silence, Kernel: s.actual, ReadAt: s.history.ReadAt}
-	f.Servers = slices.DeleteFunc(slices.Clone(s.members), func(d ipvs.Destination) bool { return d.Weight == 0 })
+	f := Forwarding{
+		Name:    s.decl.Name,
+		Spec:    s.decl.Spec,
+		Settled: s.isSettled(),
+		Silence: s.decl.Silence,
+		Servers: filter(s.members, hasWeight),
+		Kernel:  s.actual,
+		ReadAt:  s.history.ReadAt,
+	}
 	noneInRotation := f.Settled && len(f.Servers) == 0
 	for _, srv := range s.servers {
 		if noneInRotation {

@@ -4,7 +4,6 @@ import (
 	"net/netip"
 	"slices"
 
-	"luavs/engine/drain"
 	"luavs/engine/health"
 	"luavs/engine/internal/hashorder"
 	"luavs/engine/internal/standby"
@@ -12,57 +11,68 @@ import (
 	"luavs/ipvs"
 )
 
-// sortDestinations restores the hash order of a service, or records why that has to wait.
+// The hashing schedulers sh, mh and dh map clients to servers by the order of the destinations in the kernel. Directors
+// only agree on that mapping if they keep the destinations in the same order; see package hashorder.
+
+// sortDestinations restores the order of a service's destinations, or records why that has to wait.
 func (l *loop) sortDestinations(s *service) {
-	k, hasOrder := l.kernel.(hashorder.Kernel)
-	if !hasOrder || !s.isRead() || !l.arrangement(s, standby.Active).MaySort {
+	kernel, hasOrder := l.kernel.(hashorder.Kernel)
+	maySort := hasOrder && s.isRead() && l.arrangement(s, standby.Active).MaySort
+	if !maySort {
 		return
 	}
 	if hashorder.Matters(s.decl.Spec) {
-		s.hashOrder.Managed = s.hashOrder.Managed || l.group != nil // other directors may have found another order
+		// In a cluster even an adopted order is managed, because other directors may have found a different one.
+		s.hashOrder.Managed = s.hashOrder.Managed || l.group != nil
 		l.changes.add(s, progressChanged)
 	}
-	hashed := s.actual
+
+	// A VRRP backup that is pinned to its local server hashes nothing, and moving a destination would break the pin.
+	entry := s.actual
 	if l.table.PinnedTo(s.key()).IsValid() {
-		hashed = nil // nothing is hashed until the pin ends, and a move would damage it
+		entry = nil
 	}
 	hintBefore := s.hashOrder.Hint()
-	moved, err := s.hashOrder.Sort(k, hashed, func(a netip.AddrPort) bool { return s.drains.StateOf(a) != drain.InRotation })
-	if err == nil {
-		if moved > 0 {
-			l.log.Info("hash order restored", "service", s.decl.Name, "moved", moved)
+	moved, err := s.hashOrder.Sort(kernel, entry, s.hasDrain)
+	if err != nil {
+		if s.hashOrder.Hint() != hintBefore {
+			l.log.Warn("cannot restore the hash order; will retry", "service", s.decl.Name, "err", err)
 		}
+		s.uncertain = true
+		s.kernelError = err.Error()
+		l.retryRejected([]ipvs.ServiceKey{s.key()})
 		return
 	}
-	if s.hashOrder.Hint() != hintBefore {
-		l.log.Warn("cannot restore the hash order; will retry", "service", s.decl.Name, "err", err)
+	if moved > 0 {
+		l.log.Info("hash order restored", "service", s.decl.Name, "moved", moved)
 	}
-	s.uncertain, s.kernelError = true, err.Error()
-	l.retryRejected([]ipvs.ServiceKey{s.key()})
 }
 
-// earlyServers returns the servers that may enter the rotation before the first decision. If their first
-// clients could prevent sorting, they enter in address order: none before a lower one that may yet enter.
+// earlyServers returns the servers that may enter the rotation before the first decision. If their first clients could
+// prevent sorting later, they enter in address order: a server waits for all lower addresses that may yet enter.
 func (l *loop) earlyServers(s *service) []ipvs.Destination {
 	early := s.servers.Early()
 	_, hasOrder := l.kernel.(hashorder.Kernel)
 	clientsPreventSorting := s.sysctls.ExpireFlows || s.decl.Spec.Persistence > 0
-	if !hasOrder || !hashorder.Matters(s.decl.Spec) || !clientsPreventSorting {
+	mustEnterInOrder := hasOrder && hashorder.Matters(s.decl.Spec) && clientsPreventSorting
+	if !mustEnterInOrder {
 		return early
 	}
 	if !s.listed.Polled() {
 		return nil
 	}
-	var open []netip.AddrPort
+
+	var undetermined []netip.AddrPort
 	for _, srv := range s.servers {
-		mayEnter := !srv.Answered() || s.decl.Decider != nil // a policy may add a failed server with weight 0
+		// A policy function may add even a failed server, with weight 0.
+		mayEnter := !srv.Answered() || s.decl.Decider != nil
 		if mayEnter && srv.Health() != health.StateUp {
-			open = append(open, srv.Addr())
+			undetermined = append(undetermined, srv.Addr())
 		}
 	}
-	if len(open) == 0 {
+	if len(undetermined) == 0 {
 		return early
 	}
-	first := slices.MinFunc(open, netip.AddrPort.Compare)
+	first := slices.MinFunc(undetermined, netip.AddrPort.Compare)
 	return plan.Exclude(early, func(a netip.AddrPort) bool { return a.Compare(first) > 0 })
 }

@@ -22,11 +22,12 @@ func (l *loop) warnSticky(s *service) {
 // may never end.
 func (s *service) isSticky() bool { return s.drains.Len() > 0 && s.sysctls.ReturnsClients(s.decl.Spec) }
 
-// hint says which clients get no service now, lose it when the next server leaves, or may get another
-// server from other directors; empty if none do.
+// hint returns advice for the operator about clients that get no service now, will lose it when the next server leaves,
+// or may reach a different server through other directors. It returns "" if there is nothing to say.
 func (s *service) hint(draining []model.Drain) string {
 	var all []string
-	hasWeightZero := len(draining) > 0 || slices.ContainsFunc(s.members, func(d ipvs.Destination) bool { return d.Weight == 0 })
+	lacksWeight := func(d ipvs.Destination) bool { return d.Weight == 0 }
+	hasWeightZero := len(draining) > 0 || slices.ContainsFunc(s.members, lacksWeight)
 	if text := s.sysctls.OfDrain(s.decl.Spec); text != "" && hasWeightZero {
 		all = append(all, text)
 	}
@@ -45,15 +46,16 @@ func (s *service) hint(draining []model.Drain) string {
 	return strings.Join(all, "; ")
 }
 
-// strandedFor is how long clients can remain tied to a removed server: the kernel's default timeout for
+// strandedTimeout is how long clients can remain tied to a removed server: the kernel's default timeout for
 // established TCP connections.
-const strandedFor = 15 * time.Minute
+const strandedTimeout = 15 * time.Minute
 
-// removals tracks whether clients of a service may be tied to a server that has left it. It keeps the hint
-// about that away from idle and stable services.
+// removals tracks whether clients of a service may still be tied to a server that has left it, so that idle and stable
+// services get no hint about such clients.
 type removals struct {
 	hadClients bool
-	last       time.Time // when a server was last removed
+	// last is when a server was last removed from the kernel.
+	last time.Time
 }
 
 // observe records a reading of the kernel.
@@ -70,7 +72,7 @@ func (r *removals) record(before, after *ipvs.Entry) {
 	}
 }
 
-// lacksServerOf reports whether another entry has a destination that e has not. Both are sorted by address.
+// lacksServerOf reports whether other has a destination that e does not have. Both must be sorted by address.
 func lacksServerOf(e, other *ipvs.Entry) bool {
 	wanted := other.Destinations
 	for i := range e.Destinations {
@@ -83,5 +85,5 @@ func lacksServerOf(e, other *ipvs.Entry) bool {
 
 // affectClients reports whether a service with clients has lost a server recently, or is about to.
 func (r *removals) affectClients(isDraining bool) bool {
-	return r.hadClients && (isDraining || time.Since(r.last) < strandedFor)
+	return r.hadClients && (isDraining || time.Since(r.last) < strandedTimeout)
 }

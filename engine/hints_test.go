@@ -25,7 +25,7 @@ func TestRemovalsAffectClientsOfBusyServicesForAWhile(t *testing.T) {
 		want("removal without clients", false, false)
 		k.observe(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
 		want("the counters show clients only after the removal", false, true)
-		time.Sleep(strandedFor)
+		time.Sleep(strandedTimeout)
 		want("long after the removal", false, false)
 		k.accept(&ipvs.Entry{Destinations: servers})
 		want("addition", false, false)

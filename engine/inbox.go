@@ -7,27 +7,30 @@ import (
 	"luavs/engine/model"
 )
 
-// maxBatch is how many messages the loop handles in one cycle.
+// maxBatch limits how many waiting messages the loop handles before a cycle, so that they cannot starve it.
 const maxBatch = 1024
 
 // A message is work for a loop from another goroutine: the result of background work, or a request.
 type message func()
 
-// inbox is how other goroutines reach a loop. They may use all fields but afterCycle.
+// An inbox is how other goroutines reach a loop.
 type inbox struct {
-	ctx      context.Context // ends with the loop
+	// ctx is cancelled when the loop stops.
+	ctx      context.Context
 	messages chan message
-	tasks    sync.WaitGroup // what the loop runs in the background
+	// tasks tracks the goroutines that the loop has started.
+	tasks sync.WaitGroup
 
-	afterCycle []func() // called at the end of the cycle
+	// afterCycle holds functions to call at the end of the cycle. Only the loop may use it.
+	afterCycle []func()
 }
 
-// takeWaiting handles the messages that wait, so that one cycle serves all of them.
-func (b *inbox) takeWaiting() {
+// handleWaiting handles the messages that are already waiting, so that one cycle serves all of them.
+func (b *inbox) handleWaiting() {
 	for range maxBatch {
 		select {
-		case m := <-b.messages:
-			m()
+		case handle := <-b.messages:
+			handle()
 		default:
 			return
 		}
@@ -60,6 +63,14 @@ func (b *inbox) do(ctx context.Context, f func() error) error {
 	})
 }
 
+// call is like do for a function that cannot fail.
+func (b *inbox) call(ctx context.Context, f func()) error {
+	return b.do(ctx, func() error {
+		f()
+		return nil
+	})
+}
+
 // doAfterCycle runs f in the loop after a cycle that acts on all earlier messages, and returns its
 // result.
 func (b *inbox) doAfterCycle(ctx context.Context, f func() error) error {
@@ -69,8 +80,8 @@ func (b *inbox) doAfterCycle(ctx context.Context, f func() error) error {
 	})
 }
 
-// await sends the loop a message, and returns what is sent to done, or an error if the loop has
-// ended.
+// await sends the loop a message, and returns the error that the message sends to done. Once the loop has accepted the
+// message, await waits even if ctx is cancelled, because the message may write to the caller's variables.
 func (b *inbox) await(ctx context.Context, done <-chan error, m message) error {
 	select {
 	case b.messages <- m:

@@ -10,22 +10,25 @@ import (
 	"luavs/engine/plan"
 )
 
-// A deletion breaks connections, so deletions are a problem at a much lower rate than other drift: if there are
-// recurringDeletions of them, each within deletionGap of the last. The gap covers the rounds of kube-proxy (30 seconds)
-// and kube-router (5 minutes).
+// Deleting a service or a destination breaks connections, so deletions by other programs become a problem at a much
+// lower rate than their other changes: after recurringDeletions of them, each within deletionGap of the previous one.
+// The gap covers the sync periods of kube-proxy (30 seconds) and kube-router (5 minutes).
 const (
 	recurringDeletions = 3
 	deletionGap        = 10 * time.Minute
 )
 
-// interference is what other programs have done to a service lately. It is nil if they have done nothing.
+// interference records what other programs have recently done to a service in the kernel. A nil pointer means that they
+// have done nothing.
 type interference struct {
-	changes      plan.DriftHistory
-	deletions    int // of the service or its destinations
+	changes plan.DriftHistory
+	// deletions counts the readings that found the service or some of its destinations deleted.
+	deletions    int
 	lastDeletion time.Time
 }
 
-// after returns the interference after a reading that has found some drift, or none. It logs the drift.
+// after returns the updated interference after a reading of the kernel, and logs the drift, which are the differences
+// that the reading has found. It returns nil once all earlier changes have aged out.
 func (i *interference) after(drift []plan.Difference, log *slog.Logger, service string, now time.Time) *interference {
 	var next interference
 	if i != nil {
@@ -46,7 +49,7 @@ func (i *interference) after(drift []plan.Difference, log *slog.Logger, service 
 	return &next
 }
 
-// problem says what to do about interference that recurs; empty if it does not.
+// problem describes recurring interference and what to do about it. It returns "" if the interference does not recur.
 func (i *interference) problem() string {
 	if i == nil {
 		return ""
@@ -54,7 +57,8 @@ func (i *interference) problem() string {
 	if i.deletions < recurringDeletions {
 		return i.changes.Problem()
 	}
-	return fmt.Sprintf("the service or its servers were deleted outside LuaVS %d times, at most %s apart, which breaks their connections; "+
-		"look for another program that manages IPVS, such as kube-proxy without the VIP in its excludeCIDRs, keepalived or a second LuaVS",
+	return fmt.Sprintf("the service or its servers were deleted outside LuaVS %d times, at most %s apart, "+
+		"which breaks their connections; look for another program that manages IPVS, "+
+		"such as kube-proxy without the VIP in its excludeCIDRs, keepalived or a second LuaVS",
 		i.deletions, check.ShortDuration(deletionGap))
 }

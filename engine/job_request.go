@@ -13,16 +13,21 @@ import (
 	"luavs/engine/status"
 )
 
-// A JobRequest names a job to run outside its schedule, or work to cancel. Its JSON form is what the admin socket accepts.
+// A JobRequest names a job to run outside its schedule, or work to cancel. Its JSON form is what the admin socket
+// accepts.
 type JobRequest struct {
-	Name   string `json:"name"`
-	Policy string `json:"policy,omitempty"` // path or file name; empty for any
-	By     string `json:"-"`                // the operator
+	Name string `json:"name"`
+	// Policy is the path or file name of the policy. If it is empty, all policies are searched.
+	Policy string `json:"policy,omitempty"`
+	// By names the operator in the event history.
+	By string `json:"-"`
 }
 
 // SelectsPolicy reports whether the request applies to the policy with a path.
 func (r JobRequest) SelectsPolicy(path string) bool { return selectsPolicy(r.Policy, path) }
 
+// selectsPolicy reports whether the path or file name that an operator has given selects the policy with a path. An
+// empty one selects all policies.
 func selectsPolicy(given, path string) bool {
 	return given == "" || given == path || given == filepath.Base(path)
 }
@@ -54,7 +59,7 @@ func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error
 	}
 }
 
-// findLoop returns the only loop that has the job.
+// findLoop returns the loop whose policy has the job. It is an error if none has, or several.
 func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, error) {
 	var policies []string
 	for name, l := range loops {
@@ -74,7 +79,8 @@ func (r JobRequest) findLoop(ctx context.Context, loops loopSet) (*policyLoop, e
 		return loops[policies[0]], nil
 	}
 	slices.Sort(policies)
-	return nil, fmt.Errorf("several policies have a job %q; choose one with --policy: %s", r.Name, strings.Join(policies, ", "))
+	return nil, fmt.Errorf("several policies have a job %q; choose one with --policy: %s",
+		r.Name, strings.Join(policies, ", "))
 }
 
 func (r JobRequest) notFound() error {

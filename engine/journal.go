@@ -14,67 +14,81 @@ import (
 	"luavs/ipvs"
 )
 
-// Journal returns the record of what happened in all policies.
+// Journal returns the event history of all policies.
 func (e *Engine) Journal() *journal.Journal { return &e.registry.journal }
 
-// subject returns how the journal and operators name the service, or one of its servers.
+// subject returns the names by which the event history and operators refer to a server of the service, or to the
+// service itself if srv is nil.
 func (s *service) subject(srv *server.Server) journal.Subject {
-	found := journal.Subject{Service: s.key().String(), Name: s.decl.Name}
+	subject := journal.Subject{Service: s.key().String(), Name: s.decl.Name}
 	if srv != nil {
-		found.Server, found.Addr = srv.Name(), srv.Addr().String()
+		subject.Server = srv.Name()
+		subject.Addr = srv.Addr().String()
 	}
-	return found
+	return subject
 }
 
-// note adds an entry about a service to the journal.
-func (l *eventLog) note(s *service, kind journal.Kind, reason string) {
+// addToJournal adds an entry about a service to the event history.
+func (l *eventLog) addToJournal(s *service, kind journal.Kind, reason string) {
 	l.journal.Add(l.policy, s.subject(nil), kind, reason, "")
 }
 
-// noteEvent adds an event to the journal, unless it has the same in another way.
-func (l *eventLog) noteEvent(e event) {
+// journalEvent adds an event to the event history. It skips changes of a server's state and of the kernel's table,
+// which recordTransition and journalSteps add with more detail, and a quorum that was there from the start.
+func (l *eventLog) journalEvent(e event) {
 	switch e.kind {
 	case model.EventUp, model.EventDown, model.EventChange, model.EventQuorumFound:
 		return
 	}
-	var to journal.Subject
+	var subject journal.Subject
 	if e.service != nil {
-		to = e.service.subject(e.server)
+		subject = e.service.subject(e.server)
 	}
 	if e.view != nil {
-		to.Server, to.Addr = e.view.Name, e.view.Destination.Addr.String()
+		subject.Server = e.view.Name
+		subject.Addr = e.view.Destination.Addr.String()
 	}
-	l.journal.Add(l.policy, to, journal.Kind(e.kind), e.why(), "")
+	l.journal.Add(l.policy, subject, journal.Kind(e.kind), e.why(), "")
 }
 
-// noteReaction tells the journal if a reconciled service has no reaction left to come. A change that max_change
-// or the kernel delays gets an entry of its own, because other changes may come first.
-func (l *loop) noteReaction(s *service) {
+// journalReaction tells the event history that the reaction to a service's recent events is complete, unless a decision
+// or the creation of the service is still pending. The history then stops attaching changes of the table to those
+// events. A change that max_change or the kernel delays gets an entry of its own, because others may come first.
+func (l *loop) journalReaction(s *service) {
 	isPending := s.deciding || l.saved.waiting[s.key()]
 	if !isPending {
 		l.events.journal.Reacted(s.subject(nil))
 	}
 }
 
-// maxSteps is how many steps the journal names of one change.
-const maxSteps = 5
+// maxJournalSteps is how many steps of one change the event history lists.
+const maxJournalSteps = 5
 
-// noteSteps adds steps that the kernel has accepted to the journal.
-func (l *eventLog) noteSteps(s *service, steps []plan.Step, now time.Time) {
-	var did []string
-	for _, step := range steps[:min(maxSteps, len(steps))] {
-		did = append(did, s.stepText(step))
+// journalSteps adds the steps that the kernel has accepted for a service to the event history, as one entry.
+func (l *eventLog) journalSteps(s *service, steps []plan.Step, now time.Time) {
+	var texts []string
+	for _, step := range steps[:min(maxJournalSteps, len(steps))] {
+		texts = append(texts, s.stepText(step))
 	}
-	if len(steps) > maxSteps {
-		did = append(did, check.AndMore(len(steps)-maxSteps)+" steps")
+	if len(steps) > maxJournalSteps {
+		texts = append(texts, check.AndMore(len(steps)-maxJournalSteps)+" steps")
 	}
-	serving, v := 0, model.ServiceView{Members: s.members, Held: s.postponed(), Suspects: s.facts().Suspects()}
-	for _, d := range v.Serving() {
-		serving += min(1, v.IntendedWeight(d.Addr))
-	}
-	l.journal.Did(now, l.policy, s.subject(nil), fmt.Sprintf("%s (%s has %d in rotation)", strings.Join(did, ", "), s.decl.Name, serving))
+	summary := fmt.Sprintf("%s (%s has %d in rotation)", strings.Join(texts, ", "), s.decl.Name, s.countServing())
+	l.journal.Did(now, l.policy, s.subject(nil), summary)
 }
 
+// countServing returns how many destinations should get new clients.
+func (s *service) countServing() (count int) {
+	v := model.ServiceView{Members: s.members, Held: s.postponed(), Suspects: s.facts().Suspects()}
+	for _, d := range v.Serving() {
+		if v.IntendedWeight(d.Addr) > 0 {
+			count++
+		}
+	}
+	return count
+}
+
+// stepText describes a change of the kernel's table in the past tense, as in "removed web1".
 func (s *service) stepText(step plan.Step) string {
 	name := step.Destination.Addr.String()
 	if srv := s.server(step.Destination.Addr); srv != nil {

@@ -9,32 +9,42 @@ import (
 	"luavs/ipvs"
 )
 
-// kernelEntry is what is known of a service's entry in the kernel.
+// kernelEntry is what the loop knows of a service's entry in the kernel's IPVS table.
 type kernelEntry struct {
-	actual  *ipvs.Entry // at the last reading, with our changes since; nil: there is none
-	applied *ipvs.Entry // the last one that we applied, or found at first; nil: none
+	// actual is the entry at the last reading, with our changes since. It is nil if the kernel has none.
+	actual *ipvs.Entry
+	// applied is the entry that we last applied completely, or else the one that we found at the start. It may be nil.
+	applied *ipvs.Entry
 
 	interference *interference
 	removals     removals
 	hashOrder    hashorder.Order
 
-	sysctls      hint.Sysctls // at the last reading
-	stickyLogged bool         // it was logged that persistence returns clients to draining servers
-	uncertain    bool         // the kernel did not say whether it made our last change
-	takenOver    bool         // the kernel had it at the start, and nothing was saved of it
-	kernelError  string       // why the entry is not as desired; empty if it is
-	loggedError  string       // the last rejection that was logged; repeating it at each retry would flood the log
+	// sysctls holds the kernel's settings at the last reading.
+	sysctls hint.Sysctls
+	// stickyLogged is true once we have warned that persistence returns clients to draining servers.
+	stickyLogged bool
+	// uncertain is true if the kernel has not said whether it made our last change.
+	uncertain bool
+	// takenOver is true if the kernel had the service at the start, and there was no saved state for it.
+	takenOver bool
+	// kernelError says why the entry is not as desired. It is empty if the entry is.
+	kernelError string
+	// loggedError is the last rejection that was logged. Repeating it at each retry would flood the log.
+	loggedError string
 }
 
-// sameCounters reports whether two entries of the same settings do not differ in counters
-// either.
+// sameCounters reports whether two entries with the same settings also have the same counters. Either may be nil.
 func sameCounters(a, b *ipvs.Entry) bool {
-	return a == b || a != nil && b != nil && a.Stats == b.Stats && slices.Equal(a.Destinations, b.Destinations)
+	if a == b {
+		return true
+	}
+	return a != nil && b != nil && a.Stats == b.Stats && slices.Equal(a.Destinations, b.Destinations)
 }
 
-// observe stores a reading, and reports whether it differs from the last one. Equal entries are
-// stored once, to save memory.
-func (k *kernelEntry) observe(e *ipvs.Entry) (isNews bool) {
+// observe stores a reading of the kernel, and reports whether it differs from the last one. To save memory, actual and
+// applied point to the same entry while their settings are equal.
+func (k *kernelEntry) observe(e *ipvs.Entry) (isNew bool) {
 	k.removals.observe(e)
 	if plan.SameSettings(k.actual, e) && sameCounters(k.actual, e) {
 		e = k.actual
@@ -52,7 +62,8 @@ func (k *kernelEntry) observe(e *ipvs.Entry) (isNews bool) {
 // accept records that the kernel holds the desired entry now.
 func (k *kernelEntry) accept(e *ipvs.Entry) {
 	k.removals.record(k.actual, e)
-	k.actual, k.applied, k.kernelError, k.loggedError = e, e, "", ""
+	k.actual, k.applied = e, e
+	k.kernelError, k.loggedError = "", ""
 }
 
 // acceptPart records that the kernel has accepted only some steps.
@@ -62,9 +73,9 @@ func (k *kernelEntry) acceptPart(steps []plan.Step) {
 	k.actual = e
 }
 
-// reject records why the entry is not as desired, and reports whether to log that.
-func (k *kernelEntry) reject(reason string) (isNews bool) {
-	isNews = reason != k.loggedError
+// reject records why the entry is not as desired, and reports whether that reason is new and should be logged.
+func (k *kernelEntry) reject(reason string) (isNew bool) {
+	isNew = reason != k.loggedError
 	k.kernelError, k.loggedError = reason, reason
-	return isNews
+	return isNew
 }

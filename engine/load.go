@@ -9,14 +9,13 @@ import (
 	"luavs/ipvs"
 )
 
-// Load makes configs active together. A new policy starts; one with the same name is replaced,
-// and its state is kept. A service may move from one of them to another: it stays in the kernel
-// as it is, with its state.
+// Load activates several configs together. A new policy starts, and one with the same name is replaced and keeps its
+// state. A service may move from one of the policies to another: it stays in the kernel as it is, with its state.
 //
-// Load returns once the loops have acted. Changes that the kernel rejects then are shown by
-// Status, and are no error. If another policy declares one of the services, Load returns an
-// error and changes nothing. If ctx ends meanwhile, some policies may stay as they were, and
-// services that they have handed over may stay in the kernel until [Engine.Release].
+// Load returns once the loops have acted. Changes that the kernel rejects are shown by Status, and are no error. If
+// another policy declares one of the services, Load returns an error and changes nothing. If ctx is cancelled in the
+// meantime, some policies may stay as they were, and services that they have handed over may stay in the kernel until
+// [Engine.Release].
 func (e *Engine) Load(ctx context.Context, configs ...model.Config) error {
 	return e.do(ctx, func(loops loopSet) error {
 		if err := e.claims.conflict(configs); err != nil {
@@ -25,26 +24,29 @@ func (e *Engine) Load(ctx context.Context, configs ...model.Config) error {
 		if err := e.handOverServices(ctx, configs); err != nil {
 			return err
 		}
-		var forget []func()
+
+		// New sorry pages must be served before the loops use them, and old ones until no loop uses them.
+		var dropOldPages []func()
 		for _, c := range configs {
-			forget = append(forget, e.pages.Declare(c.Name, c.SorryPages()))
+			drop := e.pages.Declare(c.Name, c.SorryPages())
+			dropOldPages = append(dropOldPages, drop)
 		}
 		for _, c := range configs {
 			if err := e.activate(ctx, loops, c); err != nil {
 				return err
 			}
 		}
-		for _, f := range forget {
-			f()
+		for _, drop := range dropOldPages {
+			drop()
 		}
 		return nil
 	})
 }
 
-// handOverServices has loops hand over the services that others are about to declare.
+// handOverServices makes loops give up the services that the configs of other policies are about to declare.
 func (e *Engine) handOverServices(ctx context.Context, configs []model.Config) error {
 	for l, keys := range e.claims.ownedElsewhere(configs) {
-		if err := l.do(ctx, func() error { l.handOverServices(keys); return nil }); err != nil {
+		if err := l.call(ctx, func() { l.handOverServices(keys) }); err != nil {
 			return err
 		}
 		e.claims.drop(keys)
@@ -60,7 +62,7 @@ func (e *Engine) activate(ctx context.Context, loops loopSet, c model.Config) er
 		loops[c.Name] = l
 	}
 	l.unloaded = false
-	if err := l.do(ctx, func() error { l.activate(c); return nil }); err != nil {
+	if err := l.call(ctx, func() { l.activate(c) }); err != nil {
 		return err
 	}
 	e.claims.declare(l, c.Services)
@@ -79,14 +81,15 @@ func (e *Engine) Unload(ctx context.Context, name string) error {
 			return err
 		}
 		var stuck []ipvs.ServiceKey
-		if err := l.do(ctx, func() error { stuck = l.blockedRemovals(); return nil }); err != nil {
+		if err := l.call(ctx, func() { stuck = l.blockedRemovals() }); err != nil {
 			return err
 		}
 		if len(stuck) > 0 {
 			return fmt.Errorf("policy %s: cannot remove %v from the kernel; will retry", name, stuck)
 		}
 		l.unloaded = true
-		e.pages.Declare(name, nil)()
+		dropOldPages := e.pages.Declare(name, nil)
+		dropOldPages()
 		return e.reapLoops(ctx, loops)
 	})
 }

@@ -12,10 +12,11 @@ import (
 	"luavs/ipvs"
 )
 
-// A mark is a drain or a maintenance. It ends with its server: when that is removed from the service, or the
-// service from the kernel. For the exception, see marks_absent.go.
+// A mark is a drain or a maintenance of one server, set by an owner such as an operator or the policy. A mark is
+// dropped when its server is removed from the service, or the service from the kernel. For the one exception, see
+// marks_absent.go.
 
-// serverKey names a server across reloads.
+// A serverKey identifies a server. Unlike a pointer to the server, it stays valid across reloads.
 type serverKey struct {
 	service ipvs.ServiceKey
 	addr    netip.AddrPort
@@ -48,19 +49,20 @@ func (s *service) storeMarks(addr netip.AddrPort, all marks.Set) {
 // markOf returns the mark that is in effect on a server.
 func (s *service) markOf(addr netip.AddrPort) model.Mark { return s.marks[addr].InEffect() }
 
-// recordDrained records that a marked server is out of the kernel's table.
+// recordDrained records in the marks of a server that it has left the kernel's table.
 func (l *loop) recordDrained(s *service, srv *server.Server) {
 	all := s.marks[srv.Addr()].Drained(time.Now())
 	srv.SetMark(all.InEffect())
 	srv.SetOtherMarks(all.Others())
 	s.storeMarks(srv.Addr(), all)
-	l.changes.add(s, progressChanged) // otherwise the event would come again after a restart
+	// Unless this is saved, a restart would report the end of the drain again.
+	l.changes.add(s, progressChanged)
 }
 
 // maxOwners limits the marks on a server, because a policy can make up names of owners.
 const maxOwners = 32
 
-// checkOwners returns an error if a server has no room for the mark of an owner.
+// checkOwners returns an error if a new named owner would exceed maxOwners on a server.
 func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
 	all := s.marks[addr]
 	isNamed := owner != owner.Kind()
@@ -70,16 +72,19 @@ func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
 	return nil
 }
 
-// mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it
-// keeps that of a mark of the same kind.
+// mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it inherits
+// the deadline of an existing mark of the same kind.
 func (l *loop) mark(key serverKey, m model.Mark) error {
 	s, err := l.findServer(key)
 	if err != nil {
 		return err
 	}
-	if err := s.checkOwners(key.addr, m.Owner); err != nil && m.Kind != "" {
-		return err
+	if m.Kind != "" {
+		if err := s.checkOwners(key.addr, m.Owner); err != nil {
+			return err
+		}
 	}
+
 	all := s.marks[key.addr]
 	own := all.Of(m.Owner)
 	m.Since = time.Now()
@@ -94,14 +99,15 @@ func (l *loop) mark(key serverKey, m model.Mark) error {
 	return nil
 }
 
-// resumedMarks returns the marks that a resume leaves on a server, by the rule of whoever resumes it.
+// resumedMarks returns the marks that remain on a server after a resume. The rule says which marks the resume ends. A
+// resume never ends the state that a server was added with; only adding the server again does.
 func (s *service) resumedMarks(addr netip.AddrPort, rule func(marks.Set) marks.Set) marks.Set {
 	before := s.marks[addr]
 	after := rule(before)
 	added, _ := s.listed.Added(addr)
 	endsAddedState := added.Mark != "" && after.Of(model.OwnerSource) != before.Of(model.OwnerSource)
 	if endsAddedState {
-		return before // Only adding it again ends the state that it was added with.
+		return before
 	}
 	return after
 }
@@ -133,18 +139,22 @@ func (l *loop) markServer(s *service, srv *server.Server, all marks.Set) {
 	if s.isRead() {
 		l.updateServer(srv, s, time.Now())
 	}
+
+	// A resumed server may have to pass a check before it gets clients, and should not wait for the next interval.
 	wasResumed := before.Kind != "" && !srv.IsMarked()
-	if srv.IsResuming() || wasResumed && srv.IsUnconfirmed() {
+	if srv.IsResuming() || (wasResumed && srv.IsUnconfirmed()) {
 		for _, m := range srv.Checks() {
 			m.RunNow()
 		}
 	}
+
 	l.changes.add(s, marksChanged)
 	if srv.Mark().Kind != before.Kind {
 		l.changes.add(s, inputChanged)
 		return
 	}
 	if !srv.Mark().SameEffect(before) {
-		l.log.Info("drain deadline changed", "service", s.decl.Name, "server", srv.Name(), "deadline", s.deadlineText(srv))
+		l.log.Info("drain deadline changed", "service", s.decl.Name, "server", srv.Name(),
+			"deadline", s.deadlineText(srv))
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"luavs/engine/server"
 )
 
-// A registry drops a server that reboots, which is just when an operator has it in maintenance. So the
-// operator's mark waits for the server. It ends if the address returns under another name, because addresses
-// are reused.
+// Service discovery drops a server while it reboots, which is just when an operator has it in maintenance. The
+// operator's marks (drains and maintenance) are therefore kept for the absent server, and apply again when it returns.
+// They are discarded if the address returns under another name, because addresses are reused.
 
-// maxAbsence is how long a mark waits for its server.
+// maxAbsence is how long the marks of an absent server are kept.
 const maxAbsence = time.Hour
 
-// absencesOf returns the marks that wait for an address.
+// absencesOf returns the records of the absent server with an address. There is one for each of its marks.
 func (s *service) absencesOf(addr netip.AddrPort) (found []model.Absent) {
 	for _, a := range s.absent {
 		if a.Addr == addr {
@@ -28,7 +28,7 @@ func (s *service) absencesOf(addr netip.AddrPort) (found []model.Absent) {
 	return found
 }
 
-// absentMarks is absencesOf as a set.
+// absentMarks returns the marks of the absent server with an address.
 func (s *service) absentMarks(addr netip.AddrPort) (all marks.Set) {
 	for _, a := range s.absencesOf(addr) {
 		all = append(all, a.Mark)
@@ -36,9 +36,11 @@ func (s *service) absentMarks(addr netip.AddrPort) (all marks.Set) {
 	return all
 }
 
-// setAbsentMarks replaces the marks that wait for an address, of which there must be some.
+// setAbsentMarks replaces the marks of an absent server, and publishes the differences to the other directors. The
+// server must have at least one mark already.
 func (l *loop) setAbsentMarks(s *service, addr netip.AddrPort, all marks.Set) {
-	absence, before := s.absencesOf(addr)[0], s.absentMarks(addr)
+	absence := s.absencesOf(addr)[0]
+	before := s.absentMarks(addr)
 	s.dropAbsences(addr)
 	for _, m := range all {
 		absence.Mark = m
@@ -56,9 +58,9 @@ func (l *loop) setAbsentMarks(s *service, addr netip.AddrPort, all marks.Set) {
 	l.changes.add(s, rotationChanged)
 }
 
-// dropAbsences forgets the marks that wait for an address.
+// dropAbsences forgets the absent server with an address. It copies the list, which the saved state shares.
 func (s *service) dropAbsences(addr netip.AddrPort) {
-	s.absent = slices.DeleteFunc(slices.Clone(s.absent), func(a model.Absent) bool { return a.Addr == addr })
+	s.absent = filter(s.absent, func(a model.Absent) bool { return a.Addr != addr })
 }
 
 // restoreAbsences continues the absences of a service from its saved state.
@@ -83,17 +85,19 @@ func (s *service) beginAbsence(srv *server.Server, now time.Time) {
 	}
 }
 
-// endAbsence gives a new server the marks that have waited for it, if any.
+// endAbsence gives a server that has returned the marks that were kept for it, if there are any.
 func (l *loop) endAbsence(s *service, addr netip.AddrPort, name string, now time.Time) {
 	waiting := s.absencesOf(addr)
 	if len(waiting) == 0 {
 		return
 	}
 	s.dropAbsences(addr)
-	for _, absent := range slices.Backward(waiting) { // the newest comes last, and is in effect again
+	// The mark that was in effect is first in the list. It is set last, so that it takes effect again.
+	for _, absent := range slices.Backward(waiting) {
 		if absent.Name == name && now.Sub(absent.Since) < maxAbsence {
-			s.storeMarks(addr, s.marks[addr].With(absent.Mark).Drained(absent.Mark.Out))
-			l.watchExpiry(s.marks[addr])
+			restored := s.marks[addr].With(absent.Mark).Drained(absent.Mark.Out)
+			s.storeMarks(addr, restored)
+			l.watchExpiry(restored)
 			continue
 		}
 		l.logMarkEnded(s, absent)
@@ -101,7 +105,7 @@ func (l *loop) endAbsence(s *service, addr netip.AddrPort, name string, now time
 	}
 }
 
-// expireAbsences ends the marks that have waited for too long.
+// expireAbsences discards the marks of servers that have been absent for maxAbsence.
 func (l *loop) expireAbsences(now time.Time) {
 	for _, s := range l.services.declared {
 		for _, absent := range s.absent {
@@ -115,5 +119,6 @@ func (l *loop) expireAbsences(now time.Time) {
 }
 
 func (l *loop) logMarkEnded(s *service, a model.Absent) {
-	l.log.Info("server has not returned; discarding its administrative state", "service", s.decl.Name, "server", a.Name, "state", a.Mark.Kind)
+	l.log.Info("server has not returned; discarding its administrative state",
+		"service", s.decl.Name, "server", a.Name, "state", a.Mark.Kind)
 }

@@ -10,15 +10,17 @@ import (
 	"luavs/engine/server"
 )
 
-// Sources and windows give no commands. Their marks are derived from what holds now, whenever that may have changed.
+// Operators and policies set marks (drains and maintenance) with commands. The marks of service discovery and of
+// maintenance windows are derived instead: this file recomputes them whenever a list or a window may have changed.
 
 // An entryFilter selects added or listed servers.
 type entryFilter func(model.Member) bool
 
-func everyEntry(model.Member) bool     { return true }
+func everyEntry(model.Member) bool { return true }
+
 func isLastResort(m model.Member) bool { return m.LastResort }
 
-// applyListedMarks sets and removes the marks that some servers of a service are added or listed with.
+// applyListedMarks gives the selected servers of a service the state that they were added or are listed with.
 func (l *loop) applyListedMarks(s *service, which entryFilter) {
 	s.updateListedMarks(which, func(srv *server.Server, all marks.Set) { l.markServer(s, srv, all) })
 }
@@ -30,7 +32,8 @@ func (l *loop) applyLastResortMarks(s *service) {
 	}
 }
 
-// updateListedMarks calls set for each selected server whose marks differ from the state that it is added or listed in.
+// updateListedMarks calls set with the new marks of each selected server whose marks do not match the state that it was
+// added or is listed with.
 func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, marks.Set)) {
 	servers := s.servers.Index()
 	relief := sync.OnceValue(s.findRelief)
@@ -48,7 +51,9 @@ func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, 
 			if srv == nil || srv.Origin() != origin {
 				continue
 			}
-			if m.Failing || m.LastResort && relief().needs(srv) {
+			// A failed check in service discovery counts as health, not as a mark. A last resort is not drained
+			// while it is needed; see marks_last_resort.go.
+			if m.Failing || (m.LastResort && relief().needs(srv)) {
 				m.Mark = ""
 			}
 			if m.Mark != before {
@@ -74,14 +79,13 @@ func listedMark(origin string, kind model.MarkKind) model.Mark {
 // windowsChanged updates the marks of windows in all services. It requests new decisions, because policy
 // functions may read the state of a window.
 func (l *loop) windowsChanged() {
-	for _, key := range l.services.sequence {
-		s := l.services.declared[key]
+	for s := range l.services.inOrder() {
 		l.applyWindowMarks(s)
 		l.changes.add(s, inputChanged)
 	}
 }
 
-// applyWindowMarks gives the servers of a service the marks of the active windows, and no other window's.
+// applyWindowMarks gives the servers of a service the marks of the active windows, and ends those of other windows.
 func (l *loop) applyWindowMarks(s *service) {
 	active := l.windows.Maintenance()
 	if len(active) == 0 && len(s.marks) == 0 {

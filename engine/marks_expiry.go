@@ -10,19 +10,22 @@ import (
 	"luavs/engine/schedule"
 )
 
-// Each director ends an expired mark by its own clock, so that needs neither etcd nor the director that set it.
+// A mark (a drain or a maintenance) can have an expiry time. Each director ends an expired mark by its own clock, so
+// expiry depends neither on the cluster nor on the director that set the mark.
 
-// watchExpiry makes sure that the loop wakes when the first of some marks expires.
+// watchExpiry makes sure that the loop wakes up when the first of the marks expires.
 func (l *loop) watchExpiry(all marks.Set) {
 	for _, m := range all {
-		if !m.Expires.IsZero() {
-			l.marksDue.Run = l.expireMarks
-			l.queue.Schedule(&l.marksDue, schedule.Earliest(l.queue.When(&l.marksDue), m.Expires))
+		if m.Expires.IsZero() {
+			continue
 		}
+		due := schedule.Earliest(l.queue.When(&l.marksDue), m.Expires)
+		l.marksDue.Run = l.expireMarks
+		l.queue.Schedule(&l.marksDue, due)
 	}
 }
 
-// expireMarks ends the marks whose time is over, and waits for the next one.
+// expireMarks ends all marks that have expired, and schedules the next expiry.
 func (l *loop) expireMarks(now time.Time) {
 	for _, s := range l.services.all() {
 		for addr, all := range s.marks {
@@ -36,6 +39,7 @@ func (l *loop) expireMarks(now time.Time) {
 	}
 }
 
+// expireMark ends one mark, records that in the event history, and tells the other directors.
 func (l *loop) expireMark(s *service, addr netip.AddrPort, m model.Mark) {
 	before := s.marks[addr]
 	after := before.With(model.Mark{Owner: m.Owner})

@@ -9,19 +9,23 @@ import (
 	"luavs/engine/server"
 )
 
-// A terminating pod can still serve, so its source lists it as a last resort. Its drain waits until another server has
-// taken over. Only the engine can tell when that is, because a pod that its registry calls ready may not be up yet.
+// A terminating pod can still serve, so service discovery lists it as a last resort: a server whose drain waits until
+// another server has taken over. Only the engine can tell when that is, because a pod that Kubernetes calls ready may
+// not have passed the director's own checks yet.
 
 // A relief says how far the other servers of a service are from taking over from its last resorts.
 type relief uint8
 
 const (
-	reliefMissing relief = iota // none of them is up
-	reliefDue                   // one is up, but none is in rotation yet, and a decision or a first result is pending
-	reliefPresent               // one is in rotation, or the policy will select it once the last resorts are out
+	// reliefMissing means that no other server is up.
+	reliefMissing relief = iota
+	// reliefPending means that another server is up but not in rotation, and a decision or a first result is pending.
+	reliefPending
+	// reliefPresent means that another server is in rotation, or will be selected once the last resorts are out.
+	reliefPresent
 )
 
-// findRelief looks at the servers that are not last resorts.
+// findRelief determines whether the other servers of a service can take over from its last resorts.
 func (s *service) findRelief() relief {
 	lastResorts := map[netip.AddrPort]bool{}
 	for _, src := range s.listed.Sources() {
@@ -38,7 +42,8 @@ func (s *service) findRelief() relief {
 			continue
 		}
 		isUp := srv.State() == health.StateUp && srv.Destination().Weight > 0
-		if member, _ := plan.Find(s.members, srv.Addr()); isUp && member.Weight > 0 {
+		member, _ := plan.Find(s.members, srv.Addr())
+		if isUp && member.Weight > 0 {
 			return reliefPresent
 		}
 		hasUp = hasUp || isUp
@@ -48,17 +53,17 @@ func (s *service) findRelief() relief {
 	case !hasUp:
 		return reliefMissing
 	case mayChange:
-		return reliefDue
+		return reliefPending
 	}
 	return reliefPresent
 }
 
-// needs reports whether a last resort has to serve. One that is drained already does not return for the moment that a
-// decision takes.
+// needs reports whether a last resort has to serve. One that is drained already does not return to the rotation just
+// for the moment that a pending decision takes.
 func (r relief) needs(lastResort *server.Server) bool {
 	if lastResort.Health() == health.StateDown {
 		return false
 	}
 	isDrained := lastResort.MarkOf(model.OwnerSource).Kind != ""
-	return r == reliefMissing || r == reliefDue && !isDrained
+	return r == reliefMissing || (r == reliefPending && !isDrained)
 }

@@ -13,7 +13,10 @@ import (
 	"luavs/ipvs"
 )
 
-// limitedChange is the present step of a service with max_change, and the timer for the next one.
+// The setting max_change limits how many servers may leave the rotation within a period, which is called a step.
+// Further removals are postponed until the next step.
+
+// limitedChange is the current step of a service with max_change, and the timer that starts the next one.
 type limitedChange struct {
 	plan.ChangeStep
 	next schedule.Func
@@ -26,35 +29,38 @@ func (l *loop) recordChangeStep(s *service, step plan.ChangeStep) {
 		l.stopChange(s)
 		return
 	}
-	if s.limit == nil {
-		s.limit = &limitedChange{}
+	if s.changeStep == nil {
+		s.changeStep = &limitedChange{}
 	}
-	c, wasHolding := s.limit, len(s.limit.Postponed) > 0
-	c.ChangeStep = step
-	if len(c.Postponed) == 0 {
+	current := s.changeStep
+	wasPostponing := len(current.Postponed) > 0
+	current.ChangeStep = step
+	if len(current.Postponed) == 0 {
 		return
 	}
-	if !wasHolding {
-		l.log.Warn("max_change reached; keeping servers until the next step", "service", s.decl.Name, "held", len(c.Postponed), "next", limit.Within)
+
+	if !wasPostponing {
+		l.log.Warn("max_change reached; keeping servers until the next step",
+			"service", s.decl.Name, "held", len(current.Postponed), "next", limit.Within)
 	}
-	c.next.Run = func(time.Time) { l.changes.add(s, inputChanged) }
-	l.queue.Schedule(&c.next, c.Since.Add(limit.Within))
+	current.next.Run = func(time.Time) { l.changes.add(s, inputChanged) }
+	l.queue.Schedule(&current.next, current.Since.Add(limit.Within))
 }
 
 // stopChange ends the present step of a service.
 func (l *loop) stopChange(s *service) {
-	if s.limit != nil {
-		l.queue.Remove(&s.limit.next)
-		s.limit = nil
+	if s.changeStep != nil {
+		l.queue.Remove(&s.changeStep.next)
+		s.changeStep = nil
 	}
 }
 
 // postponed returns the servers that stay in rotation until the next step.
 func (s *service) postponed() []ipvs.Destination {
-	if s.limit == nil {
+	if s.changeStep == nil {
 		return nil
 	}
-	return s.limit.Postponed
+	return s.changeStep.Postponed
 }
 
 // isPostponed reports whether the removal of a server is postponed.
@@ -62,12 +68,13 @@ func (s *service) isPostponed(addr netip.AddrPort) bool {
 	return slices.ContainsFunc(s.postponed(), func(d ipvs.Destination) bool { return d.Addr == addr })
 }
 
-// savedChange returns what is saved of the step; nil if there is none.
+// savedChange returns the current step in its saved form, or nil if no step has begun.
 func (s *service) savedChange() *model.KeptStep {
-	if s.limit == nil || s.limit.Since.IsZero() {
+	step := s.changeStep
+	if step == nil || step.Since.IsZero() {
 		return nil
 	}
-	return &model.KeptStep{Since: s.limit.Since, Began: addresses(s.limit.Before), Held: addresses(s.limit.Postponed)}
+	return &model.KeptStep{Since: step.Since, Began: addresses(step.Before), Held: addresses(step.Postponed)}
 }
 
 func addresses(all []ipvs.Destination) []netip.AddrPort {
@@ -78,36 +85,31 @@ func addresses(all []ipvs.Destination) []netip.AddrPort {
 	return addrs
 }
 
-// restoreChange returns the step that was under way before the process started. If the clock was set
-// back meanwhile, the step begins now, so that it is not too long.
-func restoreChange(k *model.KeptStep, now time.Time) *limitedChange {
-	if k == nil {
+// restoreChange returns the step that was in progress when the state was saved, or nil if there was none. If the clock
+// was set back since, the step begins now, so that it does not last too long.
+func restoreChange(saved *model.KeptStep, now time.Time) *limitedChange {
+	if saved == nil {
 		return nil
 	}
-	c := &limitedChange{}
-	c.Since = schedule.Monotonic(k.Since, now)
-	if c.Since.After(now) {
-		c.Since = now
+	step := &limitedChange{}
+	step.Since, _ = clampToNow(saved.Since, time.Time{}, now)
+	// Weights are not saved. Any weight above zero stands for a server in rotation.
+	for _, addr := range saved.Began {
+		step.Before = append(step.Before, ipvs.Destination{Addr: addr, Weight: 1})
 	}
-	for _, addr := range k.Began {
-		c.Before = append(c.Before, ipvs.Destination{Addr: addr, Weight: 1})
+	for _, addr := range saved.Held {
+		step.Postponed = append(step.Postponed, ipvs.Destination{Addr: addr, Weight: 1})
 	}
-	for _, addr := range k.Held {
-		c.Postponed = append(c.Postponed, ipvs.Destination{Addr: addr, Weight: 1})
-	}
-	return c
+	return step
 }
 
-// changeProblem says which servers stay in rotation because of max_change; empty if none do.
+// changeProblem describes the servers that stay in rotation because of max_change. It returns "" if there are none.
 func (s *service) changeProblem() string {
 	postponed := s.postponed()
 	if len(postponed) == 0 {
 		return ""
 	}
-	var addrs []netip.AddrPort
-	for _, d := range postponed {
-		addrs = append(addrs, d.Addr)
-	}
+	list := check.ShortList(addresses(postponed), maxListed, ", ")
 	return fmt.Sprintf("max_change: %d of %d servers are due for removal but kept for now; next step within %v: %s",
-		len(postponed), len(s.limit.Before), s.decl.MaxChange.Within, check.ShortList(addrs, maxListed, ", "))
+		len(postponed), len(s.changeStep.Before), s.decl.MaxChange.Within, list)
 }

@@ -14,7 +14,8 @@ import (
 	"luavs/ipvs"
 )
 
-// addMember adds a server to a service, or changes one that the policy's code added before.
+// addMember adds a server to a service at run time, or changes one that was added in this way. The next cycle creates
+// the server.
 func (l *loop) addMember(key ipvs.ServiceKey, m model.Member) error {
 	s := l.services.declared[key]
 	if s == nil {
@@ -30,13 +31,14 @@ func (l *loop) addMember(key ipvs.ServiceKey, m model.Member) error {
 	return err
 }
 
-// removeMember removes a server that the policy's code added.
+// removeMember removes a server that was added at run time.
 func (l *loop) removeMember(key ipvs.ServiceKey, addr netip.AddrPort) error {
 	s := l.services.declared[key]
 	if s == nil {
 		return model.ErrNotInForce
 	}
-	if !s.listed.Remove(addr) {
+	wasAdded := s.listed.Remove(addr)
+	if !wasAdded {
 		if srv := s.server(addr); srv != nil {
 			return fmt.Errorf("%v is %s; remove it there", addr, originText(srv))
 		}
@@ -57,80 +59,94 @@ func originText(srv *server.Server) string {
 	return "listed by " + srv.Origin()
 }
 
-// sourceListed acts on a run of a source, see [membership.Env].
-func (l *loop) sourceListed(of *model.Service, isNews, changed bool) {
-	s := l.services.declared[of.Spec.ServiceKey]
-	if isNews {
+// sourceListed is called after each run of a discovery source; see [membership.Env].
+func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) {
+	s := l.services.declared[decl.Spec.ServiceKey]
+	if isNewResult {
 		l.changes.add(s, inputChanged)
 	}
-	if changed {
+	if listChanged {
 		l.changes.add(s, listingChanged)
 	} else {
-		l.applyListedMarks(s, everyEntry) // a resume may have ended one
+		// A resume overrides the state that a server is listed with only until the next list, even an unchanged one.
+		l.applyListedMarks(s, everyEntry)
 	}
 	l.changes.add(s, countersChanged)
 	l.retainInRotation(s)
 }
 
-func (l *loop) sourceFailed(of *model.Service, problem string) {
-	l.events.note(l.services.declared[of.Spec.ServiceKey], journal.Failed, problem)
+// sourceFailed records the failure of a discovery source in the event history.
+func (l *loop) sourceFailed(decl *model.Service, problem string) {
+	s := l.services.declared[decl.Spec.ServiceKey]
+	l.events.addToJournal(s, journal.Failed, problem)
 }
 
-// retainInRotation keeps servers in rotation that a source may have listed before the start, if the
-// source fails now.
+// retainInRotation handles a discovery source that fails at startup. The source may have listed the servers that the
+// kernel has in rotation, so those become servers of the service until the source responds.
 func (l *loop) retainInRotation(s *service) {
-	if s.isRead() && !s.isSettled() && s.listed.RetainInRotation(s.actual) {
+	if !s.isRead() || s.isSettled() {
+		return
+	}
+	changed := s.listed.RetainInRotation(s.actual)
+	if changed {
 		l.changes.add(s, listingChanged)
 	}
 }
 
-// updateMembership updates the servers of the services with stale membership. All services are
-// updated together, because finding shared monitors is costly. Servers are added before others are
-// removed, so that a check that both have goes on.
+// updateMembership creates and removes servers in the services whose lists have changed. All services are updated
+// together, because finding shared checks is costly. Servers are created before others are removed, so that a check
+// that an old and a new server share keeps running.
 func (l *loop) updateMembership() {
 	if !l.changes.needs(stepMembers) {
 		return
 	}
 	var removed server.List
-	done := l.monitors.BeginAssign(false)
-	for _, key := range l.services.sequence {
-		if s := l.services.declared[key]; s.pending.has(stepMembers) {
-			removed = append(removed, l.syncServers(s)...)
+	const isNewConfig = false
+	finishAssigning := l.monitors.BeginAssign(isNewConfig)
+	for s := range l.services.inOrder() {
+		if s.pending.has(stepMembers) {
+			dropped := l.syncServers(s)
+			removed = append(removed, dropped...)
 			l.changes.add(s, inputChanged)
 		}
 	}
-	done()
+	finishAssigning()
+
 	for s := range l.changes.needing(stepMembers) {
 		if l.services.declared[s.key()] == s {
 			l.applyListedMarks(s, everyEntry)
 			l.applyWindowMarks(s)
-			l.followRegistry(s, time.Now())
+			l.applyRegistryHealth(s, time.Now())
 		}
 	}
 	l.changes.done(stepMembers)
+
 	for _, srv := range removed {
 		l.dropServer(srv, l.serviceOf(srv))
 	}
 	l.declarePaths()
 }
 
-// syncServers updates the server list of a service, and returns the servers that were removed. The
-// checks of the others go on.
+// syncServers updates the server list of a service, and returns the servers that were removed. The checks of the
+// remaining servers keep running.
 func (l *loop) syncServers(s *service) (removed server.List) {
-	l.applyMarks(s) // A server that is about to be removed still drains as its new mark says.
+	// A server that is about to be removed should still drain as a mark from this cycle says.
+	l.applyMarks(s)
+
 	all, rejected := s.listed.Resolve()
-	l.noteIgnored(s, rejected)
-	now, slowly := time.Now(), s.joinsSlowly(all)
+	l.recordIgnored(s, rejected)
+	now := time.Now()
+	slowStart := s.joinsSlowly(all)
 	next, removed := s.servers.Match(all,
 		func(srv *server.Server, d server.Declaration) { srv.UpdateListing(d, now) },
-		func(d server.Declaration) *server.Server { return l.addServer(s, d, slowly, now) })
+		func(d server.Declaration) *server.Server { return l.addServer(s, d, slowStart, now) })
 	s.setServers(next)
 	return removed
 }
 
-// addServer returns a new server that was added to a service while its policy is active.
-func (l *loop) addServer(s *service, d server.Declaration, slowly bool, now time.Time) *server.Server {
-	srv := l.newServer(s, d, slowly, now)
+// addServer creates a server that was added or discovered while the policy is active, and reports it.
+func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now time.Time) *server.Server {
+	srv := l.newServer(s, d, slowStart, now)
 	switch {
 	case d.AtOnce:
 		srv.Assume(health.StateUp, "in rotation before its first check (at_once)")
@@ -153,16 +169,21 @@ func (l *loop) addServer(s *service, d server.Declaration, slowly bool, now time
 func (l *loop) dropServer(srv *server.Server, s *service) {
 	srv.Remove()
 	l.log.Info("server removed", "service", s.decl.Name, "server", srv.Name(), "origin", srv.Origin())
-	l.events.record(event{kind: model.EventRemoved, service: s, server: srv, view: srv.View(s.actual), reason: "no longer " + originText(srv)})
+	l.events.record(event{
+		kind:    model.EventRemoved,
+		service: s,
+		server:  srv,
+		view:    srv.View(s.actual),
+		reason:  "no longer " + originText(srv),
+	})
 	l.stopMonitors(srv)
 	l.startServerRemoval(s, srv, time.Now())
 }
 
-// declarePaths requests the check paths that the servers of the policy need.
+// declarePaths requests the private services that the policy's data-path checks need; see package checkpath.
 func (l *loop) declarePaths() {
 	var requests checkpath.PathRequests
-	for _, key := range l.services.sequence {
-		s := l.services.declared[key]
+	for s := range l.services.inOrder() {
 		requests.AddService(&s.decl.Spec)
 		for _, srv := range s.servers {
 			requests.AddServer(&s.decl.Spec, srv.Declared())
@@ -171,10 +192,8 @@ func (l *loop) declarePaths() {
 	l.paths.Declare(l.name, requests)
 }
 
-// setWeight sets the weight of a server, as the policy's code does with rs.weight = 3:
-//
-//	luaapi ─▶ model.Handle ─▶ control.SetWeight ─▶ setWeight ─▶ server.SetWeight: the effective weight
-//	                                                  └─▶ the same cycle: requestDecision ─▶ reconcile ─▶ kernel
+// setWeight sets the configured weight of a server, as rs.weight = 3 and luavs weight do. A new weight requests a
+// decision, which takes it to the kernel.
 func (l *loop) setWeight(key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
 	s := l.services.declared[key]
 	if s == nil {

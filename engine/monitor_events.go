@@ -9,7 +9,7 @@ import (
 	"luavs/engine/stall"
 )
 
-// Checked updates a server after a new result of one of its checks.
+// Checked updates a server, or a check that VRRP tracks, after a new result. The loop's monitors call it.
 func (l *loop) Checked(e monitor.Checked) {
 	if l.tracks.Has(e.Server) {
 		l.tracks.Checked(e)
@@ -18,18 +18,22 @@ func (l *loop) Checked(e monitor.Checked) {
 	srv := e.Server.(*server.Server)
 	s := l.serviceOf(srv)
 	if e.Counted {
-		l.changes.add(s, progressChanged|countersChanged) // a remedy looks at checks that are about to fail
+		// The result has moved the check towards another state. Remedies read that progress from the view.
+		l.changes.add(s, progressChanged|countersChanged)
 	}
-	if l.updateServer(srv, s, e.At) || e.First || e.Counted && len(s.standIns) > 0 {
+	changed := l.updateServer(srv, s, e.At)
+	mayEndReplacement := e.Counted && len(s.standIns) > 0
+	if changed || e.First || mayEndReplacement {
 		l.changes.add(s, inputChanged)
 	}
-	l.requestVerdict(srv, s)
+	l.runCombiner(srv, s)
 	if s.decl.Observe != nil {
 		l.observing.Checked(srv, e.At)
 	}
 }
 
-// IsolationChanged records the event, and reverts the effects of failures since the last reply.
+// IsolationChanged is called when no server at all responds any more, or one responds again. Such silence is the
+// director's own fault, so the failures since the last reply are reverted.
 func (l *loop) IsolationChanged(e monitor.IsolationChange) {
 	kind := model.EventConnected
 	if e.Isolated {
@@ -42,23 +46,24 @@ func (l *loop) IsolationChanged(e monitor.IsolationChange) {
 	}
 }
 
-// stopMonitors stops the checks and timers of a server. A check that it shares goes on for the
-// others.
+// stopMonitors stops the checks and timers of a server. A check that it shares keeps running for the other servers.
 func (l *loop) stopMonitors(srv *server.Server) {
 	l.monitors.Release(srv, srv.Checks())
 	l.stopRecovery(srv)
 }
 
-// checkStall finds out whether the process stalled. The loop calls it before it handles anything, so
-// that timeouts during a stall do not count.
+// checkStall detects whether the process has been suspended or starved of CPU time. The loop calls it before it handles
+// anything, so that timeouts during a stall do not count as failures.
 func (l *loop) checkStall() {
 	now := time.Now()
-	if s := l.stalls.Detect(now); s.Number != l.lastStall {
-		l.lastStall = s.Number
-		l.handleStall(s, now)
+	latest := l.stalls.Detect(now)
+	if latest.Number != l.lastStall {
+		l.lastStall = latest.Number
+		l.handleStall(latest, now)
 	}
 }
 
+// handleStall tells everything that depends on time that the process has stalled, or that the wall clock was set.
 func (l *loop) handleStall(s stall.Stall, now time.Time) {
 	l.monitors.Stalled(s, now)
 	l.windows.Update(now)

@@ -20,30 +20,33 @@ import (
 	"luavs/ipvs"
 )
 
-// previewAtOnce is how many servers of a service a preview checks at once.
-const previewAtOnce = 64
+// previewConcurrency is how many servers of a service a preview checks concurrently.
+const previewConcurrency = 64
 
-// Preview returns the steps that c would take on a kernel that holds have, and takes none. They lead to the
-// table that the daemon settles on, once drains and max_change have had their time.
+// Preview returns the steps that activating c would take on a kernel whose table is have, without taking them. The
+// steps lead to the table that the daemon settles on once drains and max_change have run their course.
 //
-// Each server counts as up, and servers that sources list are those in the kernel. With probe each
-// source and each check runs once; checks that use a check path count as passed. The error
-// names services whose policy function fails; their steps are left out. See [PreviewPaths] for
-// the steps of check paths.
+// By default each server counts as up, and discovery sources are assumed to list the servers in the kernel. With probe,
+// each source and each check runs once, except that data-path checks count as passed. The error names the services
+// whose policy function fails; their steps are left out. See [PreviewPaths] for the services of data-path checks.
 func Preview(ctx context.Context, c model.Config, have ipvs.Table, probe bool) ([]plan.Step, error) {
 	return Previewer{Probe: probe}.Preview(ctx, c, have)
 }
 
 // A Previewer is [Preview] with more settings.
 type Previewer struct {
-	Sysctls hint.Sysctls // of the kernel
-	Probe   bool
-	Probed  func(*model.ServiceView) // gets the results of each service's sources and checks; may be nil
+	// Sysctls holds the settings of the kernel.
+	Sysctls hint.Sysctls
+	// Probe makes each source and each check run once.
+	Probe bool
+	// Probed, if not nil, receives the results of each service's sources and checks.
+	Probed func(*model.ServiceView)
 
-	// Running is the daemon. What operators and policies have set there outlasts a reload, so it counts.
+	// Running describes the daemon. The drains, weights and servers that were set there outlast a reload, so the
+	// preview includes them.
 	Running Running
 
-	// Noted gets a sentence for each server that does not get what the policy alone would give it; may be nil.
+	// Noted, if not nil, receives a sentence for each server that does not get what the policy alone would give it.
 	Noted func(string)
 }
 
@@ -53,22 +56,28 @@ func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table)
 	maintenance := window.MaintenanceAt(c.Windows, time.Now())
 	var views previewViews
 	if c.Handle != nil {
-		defer c.Handle.ShowPreview(views.of)()
+		endPreview := c.Handle.ShowPreview(views.of)
+		defer endPreview()
 	}
+
 	var plain, withFunction []*service
 	for _, decl := range c.Services {
 		s := &service{policy: c.Name, decl: &decl}
-		s.sysctls, s.actual = p.Sysctls, Unpinned(kernel[s.key()], decl.Spec)
-		views.store(p.prepare(ctx, s, maintenance))
+		s.sysctls = p.Sysctls
+		s.actual = Unpinned(kernel[s.key()], decl.Spec)
+		view := p.prepare(ctx, s, maintenance)
+		views.store(view)
 		if decl.Decider == nil {
 			plain = append(plain, s)
 		} else {
 			withFunction = append(withFunction, s)
 		}
 	}
+
+	// Services without a policy function are decided first, because a policy function may read their rotation.
 	var before, desired ipvs.Table
 	var failed []error
-	for _, s := range append(plain, withFunction...) { // a policy function may read the others
+	for _, s := range append(plain, withFunction...) {
 		entry, err := p.decide(ctx, s, &views)
 		if err != nil {
 			failed = append(failed, fmt.Errorf("%s: virtual server %s: %w", c.Name, s.decl.Name, err))
@@ -80,7 +89,7 @@ func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table)
 	return plan.Plan(before, desired), errors.Join(failed...)
 }
 
-// previewViews has the latest view of each service of a preview. Policy functions read them too.
+// previewViews holds the latest view of each service of a preview. Policy functions read it from their goroutines.
 type previewViews struct{ byKey sync.Map }
 
 func (p *previewViews) store(v *model.ServiceView) { p.byKey.Store(v.Spec.ServiceKey, v) }
@@ -94,8 +103,10 @@ func (p *previewViews) of(key ipvs.ServiceKey) *model.ServiceView {
 // prepare gives a service the servers, health and marks that it would have, and returns its view.
 func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.Maintenance) *model.ServiceView {
 	if s.actual != nil {
-		s.applied, s.members = s.actual, plan.Destinations(s.actual)
+		s.applied = s.actual
+		s.members = plan.Destinations(s.actual)
 	}
+
 	var sources []model.SourceView
 	running := p.Running.servers[s.key()]
 	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, running.listedIn(s.actual), p.Probe)
@@ -106,12 +117,14 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 		servers = append(servers, server.New(s.decl, d))
 	}
 	s.setServers(servers)
+
 	p.check(ctx, s)
 	if p.Probe && p.Probed != nil {
 		v := s.newView()
 		v.Sources = sources
 		p.Probed(v)
 	}
+
 	running.restore(s)
 	s.updateListedMarks(everyEntry, func(srv *server.Server, all marks.Set) { s.storeMarks(srv.Addr(), all) })
 	now := time.Now()
@@ -125,10 +138,10 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 	return v
 }
 
-// check gives the servers of a service their health: with Probe by one run of each check, and otherwise up.
+// check determines the health of a service's servers. With Probe it runs each check once, and otherwise they are up.
 func (p Previewer) check(ctx context.Context, s *service) {
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, previewAtOnce)
+	slots := make(chan struct{}, previewConcurrency)
 	for _, srv := range s.servers {
 		if !p.Probe {
 			srv.UseResults(ctx, nil)
@@ -137,23 +150,26 @@ func (p Previewer) check(ctx context.Context, s *service) {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			srv.UseResults(ctx, runChecks(ctx, s.decl, srv.Declared()))
+			results := runChecks(ctx, s.decl, srv.Declared())
+			srv.UseResults(ctx, results)
 		})
 	}
 	wg.Wait()
 }
 
 // runChecks runs each check of a server once.
-func runChecks(ctx context.Context, of *model.Service, srv *model.Server) (results []*monitor.Monitor) {
-	target := monitor.TargetOf(of, srv, "")
+func runChecks(ctx context.Context, decl *model.Service, srv *model.Server) (results []*monitor.Monitor) {
+	target := monitor.TargetOf(decl, srv, "")
 	for i := range srv.Checks {
 		c := &srv.Checks[i]
-		results = append(results, monitor.FromResult(c, previewResult(ctx, c, target), time.Now()))
+		result := previewResult(ctx, c, target)
+		results = append(results, monitor.FromResult(c, result, time.Now()))
 	}
 	return results
 }
 
-// decide returns the entry that the policy and the rules make of a service.
+// decide returns the kernel entry that results from the policy's decision and the rules of rotation, and updates the
+// service's view.
 func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) (*ipvs.Entry, error) {
 	v := views.of(s.key())
 	d := model.Decision{Members: s.servers.Up()}
@@ -167,8 +183,13 @@ func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) 
 	facts := s.facts()
 	facts.Now = time.Now()
 	r, members := rotation.ApplyAll(facts, d)
+
 	after := *v
-	after.Members, after.Held, after.Standby, after.Quorum, after.Settled = members, r.Step.Postponed, d.Standby, r.Quorum, true
+	after.Members = members
+	after.Held = r.Step.Postponed
+	after.Standby = d.Standby
+	after.Quorum = r.Quorum
+	after.Settled = true
 	views.store(&after)
 	if p.Noted != nil {
 		p.explain(&after, d)
@@ -176,7 +197,8 @@ func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) 
 	return r.Desired, nil
 }
 
-// explain notes the servers that are kept out, and the addresses for which a rule overrides the decision.
+// explain passes to Noted the servers that are drained or in maintenance, and those for which a rule of rotation
+// overrides the decision.
 func (p Previewer) explain(v *model.ServiceView, d model.Decision) {
 	for _, srv := range v.Servers {
 		if a := v.Assess(srv.Destination.Addr); a.KeptOut {
@@ -198,8 +220,7 @@ func (p Previewer) explain(v *model.ServiceView, d model.Decision) {
 	}
 }
 
-// previewResult runs a check. If it uses a check path, it counts as passed, because the path does not
-// exist yet.
+// previewResult runs a check once. A data-path check counts as passed, because its private service does not exist yet.
 func previewResult(ctx context.Context, c *model.Check, t checks.Target) checks.Result {
 	if c.ViaService {
 		return checks.Result{Outcome: checks.Pass, Reason: "assumed to pass"}

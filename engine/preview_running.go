@@ -14,14 +14,15 @@ import (
 	"luavs/ipvs"
 )
 
-// Running says which services a running daemon owns and what was set in them, for a preview of other configs. The zero Running
-// is for no daemon.
+// Running says which services a running daemon owns, and what operators and policies have set in them, for a preview of
+// other configs. The zero value means that no daemon is running.
 type Running struct {
-	policy  map[ipvs.ServiceKey]string // of each service that the daemon owns
+	// policy holds the name of the policy for each service that the daemon owns.
+	policy  map[ipvs.ServiceKey]string
 	servers map[ipvs.ServiceKey]runningServers
 }
 
-// RunningOf returns the services that a daemon owns by its status.
+// RunningOf extracts the services that a daemon owns from its status.
 func RunningOf(s status.Status) (Running, error) {
 	r := Running{policy: map[ipvs.ServiceKey]string{}, servers: map[ipvs.ServiceKey]runningServers{}}
 	for _, p := range s.Policies {
@@ -31,22 +32,25 @@ func RunningOf(s status.Status) (Running, error) {
 				return Running{}, fmt.Errorf("status of policy %s: %w", p.Name, err)
 			}
 			if !service.Foreign {
-				r.policy[key], r.servers[key] = p.Name, service.Servers
+				r.policy[key] = p.Name
+				r.servers[key] = service.Servers
 			}
 		}
 	}
 	return r, nil
 }
 
-// Refused returns a config without the foreign services, and the keys of those: the kernel has them,
-// the daemon does not own them, and the config refuses to adopt them. See [Service.RefuseExisting].
+// Refused returns a config without the services that belong to other programs, and the keys of those services. They are
+// the ones that the kernel's table (have) contains, the daemon does not own, and the config refuses to adopt; see
+// [model.Service.RefuseExisting].
 func (r Running) Refused(c model.Config, have ipvs.Table) (model.Config, []ipvs.ServiceKey) {
 	var rest []model.Service
 	var refused []ipvs.ServiceKey
 	kernel := plan.ByKey(have)
 	for _, s := range c.Services {
 		key := s.Spec.ServiceKey
-		if _, ours := r.policy[key]; s.RefuseExisting && !ours && kernel[key] != nil {
+		_, isOwned := r.policy[key]
+		if s.RefuseExisting && !isOwned && kernel[key] != nil {
 			refused = append(refused, key)
 		} else {
 			rest = append(rest, s)
@@ -56,9 +60,9 @@ func (r Running) Refused(c model.Config, have ipvs.Table) (model.Config, []ipvs.
 	return c, refused
 }
 
-// Gone returns the steps that delete services from a kernel that holds have: those that the daemon
-// owns, for policies that of selects, and that none of the configs declares.
-func (r Running) Gone(have ipvs.Table, of func(policy string) bool, configs ...model.Config) []plan.Step {
+// Gone returns the steps that delete the daemon's services which none of the configs declares, given the kernel's table
+// (have). It only considers the services of policies for which isSelected returns true.
+func (r Running) Gone(have ipvs.Table, isSelected func(policy string) bool, configs ...model.Config) []plan.Step {
 	declared := map[ipvs.ServiceKey]bool{}
 	for _, c := range configs {
 		for _, s := range c.Services {
@@ -67,7 +71,8 @@ func (r Running) Gone(have ipvs.Table, of func(policy string) bool, configs ...m
 	}
 	var gone ipvs.Table
 	for _, e := range have {
-		if policy, ours := r.policy[e.ServiceKey]; ours && !declared[e.ServiceKey] && of(policy) {
+		policy, isOwned := r.policy[e.ServiceKey]
+		if isOwned && !declared[e.ServiceKey] && isSelected(policy) {
 			gone = append(gone, e)
 		}
 	}
@@ -77,7 +82,7 @@ func (r Running) Gone(have ipvs.Table, of func(policy string) bool, configs ...m
 // runningServers are the servers that the daemon has in one service.
 type runningServers []status.ServerStatus
 
-// listedIn returns the servers that sources list, as far as the kernel has them.
+// listedIn returns the discovered servers that are also in the kernel's entry.
 func (all runningServers) listedIn(e *ipvs.Entry) (listed []model.Member) {
 	for _, srv := range all {
 		if srv.Origin == "" || srv.Origin == model.OriginAdded {
@@ -90,7 +95,8 @@ func (all runningServers) listedIn(e *ipvs.Entry) (listed []model.Member) {
 	return listed
 }
 
-// addServers adds the servers that were added. Like the daemon, it leaves out those that no longer fit.
+// addServers adds to a list the servers that were added to the daemon at run time. Like the daemon after a reload, it
+// ignores those that are invalid for the new declaration.
 func (all runningServers) addServers(to *membership.List) {
 	for _, srv := range all {
 		if srv.Origin == model.OriginAdded {
@@ -99,17 +105,25 @@ func (all runningServers) addServers(to *membership.List) {
 	}
 }
 
-// memberOf returns a server as it was added or listed.
+// memberOf rebuilds a server as it was added or discovered. Parse errors are ignored, because the daemon has formatted
+// the values.
 func memberOf(srv status.ServerStatus) model.Member {
 	addr, _ := netip.ParseAddrPort(srv.Addr)
 	tags, _ := model.NewTags(srv.Tags)
 	weight := *cmp.Or(srv.DeclaredWeight, &srv.Weight)
 	listed := marksOf(srv).Of(model.OwnerSource)
-	return model.Member{Addr: addr, Name: srv.Name, Weight: weight, Tags: tags, Mark: listed.Kind, Failing: listed.Failing}
+	return model.Member{
+		Addr:    addr,
+		Name:    srv.Name,
+		Weight:  weight,
+		Tags:    tags,
+		Mark:    listed.Kind,
+		Failing: listed.Failing,
+	}
 }
 
-// restore gives the servers of a service their marks, and the weights that were set. A weight that was set stays
-// until another one is declared.
+// restore gives the servers of a service the drains, maintenance and weights that they have in the daemon. A weight
+// that was set at run time only applies while the declared weight stays the same.
 func (all runningServers) restore(s *service) {
 	index := s.servers.Index()
 	for i, running := range all {

@@ -14,25 +14,29 @@ import (
 	"luavs/engine/model"
 	"luavs/engine/server"
 	"luavs/engine/sorrypage"
-	"luavs/ipvs"
 )
 
-// This file has the problems that only a loop knows of. Package outlook adds those that follow from the status.
+// This file finds the problems that only a loop knows of. Package outlook adds those that follow from the status.
 
-// A problemSet collects problems whose evidence is empty while there is none.
+// A problemSet collects problems, in the order of their urgency.
 type problemSet []model.Problem
 
+// add adds a problem, unless its evidence is empty, which means that the problem does not exist.
 func (all *problemSet) add(name model.ProblemName, evidence string) {
 	*all = append(*all, model.ProblemIf(name, evidence)...)
 }
 
-// firstEvidence returns that of the most urgent problem, for the released fields that have room for one.
+// firstEvidence returns the evidence of the most urgent problem, for the released fields that have room for only one.
 func (all problemSet) firstEvidence() string {
 	if len(all) == 0 {
 		return ""
 	}
 	return all[0].Evidence
 }
+
+// problemsByService groups problems by the formatted key of their virtual server. Those of the policy as a whole have
+// the empty key.
+type problemsByService map[string][]model.Problem
 
 // problems returns what keeps the kernel from holding what the policy wants, the most urgent first.
 func (s *service) problems() (all problemSet) {
@@ -42,7 +46,7 @@ func (s *service) problems() (all problemSet) {
 		all.add(model.ProblemKernelRejected, s.kernelError)
 	}
 	all.add(model.ProblemDecisionFailed, s.decisionError)
-	all.add(model.ProblemDecisionProblem, s.reported)
+	all.add(model.ProblemDecisionProblem, s.reportedProblem)
 	all.add(model.ProblemRemovalsDelayed, s.changeProblem())
 	all.add(model.ProblemServiceContested, s.interference.problem())
 	return all
@@ -62,43 +66,46 @@ func (l policyLoop) serviceProblems(s *service) problemSet {
 	return all
 }
 
-// noteIgnored records and logs the added or listed servers that do not fit their service any more.
-func (l *loop) noteIgnored(s *service, rejected []error) {
+// recordIgnored records and logs the added or discovered servers that are invalid for their service's declaration.
+func (l *loop) recordIgnored(s *service, rejected []error) {
 	delete(l.ignored, s.key())
 	if err := errors.Join(rejected...); err != nil {
 		l.ignored[s.key()] = checks.OneLine(err.Error())
-		l.log.Error("added server no longer matches its virtual server; ignoring it", "service", s.decl.Name, "err", err)
+		l.log.Error("added server no longer matches its virtual server; ignoring it",
+			"service", s.decl.Name, "err", err)
 	}
 }
 
-// isTroubled reports whether a service may have a problem. It costs much less than finding out.
+// isTroubled reports whether a service may have a problem. It is much cheaper than building the service's status.
 func (l policyLoop) isTroubled(s *service) bool {
-	hasWeight := func(d ipvs.Destination) bool { return d.Weight > 0 }
-	hasProblem := func(source model.SourceView) bool { return source.Problem != "" }
 	serves := s.isSettled() && s.quorum != model.QuorumLost && slices.ContainsFunc(s.members, hasWeight)
-	return !serves || len(l.serviceProblems(s)) > 0 || slices.ContainsFunc(s.listed.Views(), hasProblem) ||
+	if !serves || len(l.serviceProblems(s)) > 0 {
+		return true
+	}
+	hasProblem := func(source model.SourceView) bool { return source.Problem != "" }
+	return slices.ContainsFunc(s.listed.Views(), hasProblem) ||
 		slices.ContainsFunc(s.servers, (*server.Server).IsTroubled)
 }
 
-// raisedProblems returns the problems that the code of the policy has, by the keys of their virtual servers. Those of
-// the policy as a whole have the empty key.
-func (l policyLoop) raisedProblems() map[string][]model.Problem {
+// raisedProblems returns the problems that the code of the policy has reported.
+func (l policyLoop) raisedProblems() problemsByService {
 	if l.config.problems == nil {
 		return nil
 	}
-	byService := map[string][]model.Problem{}
+	byService := problemsByService{}
 	for _, p := range l.config.problems() {
 		byService[p.Service] = append(byService[p.Service], p)
 	}
 	return byService
 }
 
-// flappingProblems returns the problems of the servers that flap, by the keys of their virtual servers.
-func flappingProblems(history *journal.Journal, now time.Time) map[string][]model.Problem {
+// flappingProblems returns a problem for each server that keeps going down and up.
+func flappingProblems(history *journal.Journal, now time.Time) problemsByService {
 	servers := history.Flapping(now)
 	slices.SortFunc(servers, func(a, b journal.Subject) int { return strings.Compare(a.Addr, b.Addr) })
-	evidence := fmt.Sprintf("at least %d outages, at most %s apart", journal.FlapOutages, check.ShortDuration(journal.FlapGap))
-	byService := map[string][]model.Problem{}
+	gap := check.ShortDuration(journal.FlapGap)
+	evidence := fmt.Sprintf("at least %d outages, at most %s apart", journal.FlapOutages, gap)
+	byService := problemsByService{}
 	for _, srv := range servers {
 		p := model.NewProblem(model.ProblemServerFlapping, evidence)
 		p.Addr = srv.Addr
@@ -107,8 +114,8 @@ func flappingProblems(history *journal.Journal, now time.Time) map[string][]mode
 	return byService
 }
 
-// raisedProblemsAnd returns the raised problems together with others, which also are by the keys of virtual servers.
-func (l policyLoop) raisedProblemsAnd(others map[string][]model.Problem) map[string][]model.Problem {
+// raisedProblemsAnd returns the result of raisedProblems merged with others, which must not be nil.
+func (l policyLoop) raisedProblemsAnd(others problemsByService) problemsByService {
 	all := maps.Clone(others)
 	for key, raised := range l.raisedProblems() {
 		all[key] = slices.Concat(raised, others[key])
@@ -119,7 +126,8 @@ func (l policyLoop) raisedProblemsAnd(others map[string][]model.Problem) map[str
 // policyProblems returns the problems of the policy as a whole.
 func (l policyLoop) policyProblems(now time.Time) []model.Problem {
 	var all problemSet
-	if l.monitors.IsIsolated(now) { // it explains why checks are late
+	// Isolation explains why checks are late, so only one of the two is reported.
+	if l.monitors.IsIsolated(now) {
 		all.add(model.ProblemIsolated, l.monitors.Problem(now))
 	} else {
 		all.add(model.ProblemChecksLate, l.monitors.Problem(now))
@@ -133,7 +141,8 @@ func (l policyLoop) policyProblems(now time.Time) []model.Problem {
 	return all
 }
 
-// codeProblems returns the problems of the policy's code, with those that its config gives only as text.
+// codeProblems returns the problems of the policy's code that concern no single service. That includes failures which
+// the config reports only as text, through the older field [model.Config.Failures].
 func (l policyLoop) codeProblems() []model.Problem {
 	all := l.raisedProblems()[""]
 	if l.config.failures == nil {

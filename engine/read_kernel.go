@@ -1,10 +1,8 @@
 package engine
 
 import (
-	"slices"
 	"time"
 
-	"luavs/engine/drain"
 	"luavs/engine/hint"
 	"luavs/engine/internal/hashorder"
 	"luavs/engine/model"
@@ -12,21 +10,25 @@ import (
 	"luavs/ipvs"
 )
 
-// readAtOnce is how many services are read at once while other work waits. For so few, the kernel
-// need not list the whole table.
-const readAtOnce = 64
+// readBatchSize is how many services one cycle reads from the kernel during a resync. For so few, the kernel need not
+// list the whole table.
+const readBatchSize = 64
 
-// kernelReader says which of our services are to be read from the kernel. Services of others are not
-// read.
+// A kernelReader tracks which of a loop's services are due to be read from the kernel. Other services are never read.
 type kernelReader struct {
-	all      bool              // all services, at the beginning of the next cycle
-	draining bool              // services with draining destinations, at the beginning of the next cycle
-	later    []ipvs.ServiceKey // the rest of a resync, some in each cycle
-	sysctls  hint.Sysctls      // read once for a resync
-	problem  string            // why the last reading failed; empty if it did not
+	// all requests that the next cycle reads all services.
+	all bool
+	// draining requests that the next cycle reads the services with draining destinations.
+	draining bool
+	// later holds the services that the current resync has yet to read, one batch in each cycle.
+	later []ipvs.ServiceKey
+	// sysctls holds the kernel's settings, which are read only once for all batches of a resync.
+	sysctls hint.Sysctls
+	// problem says why the last reading failed. It is empty after a success.
+	problem string
 }
 
-// hasMore reports whether the next cycle is to begin at once, to go on reading.
+// hasMore reports whether the next cycle should begin immediately to continue reading.
 func (r *kernelReader) hasMore() bool { return r.all || len(r.later) > 0 }
 
 // readKernel reads services at the beginning of a cycle.
@@ -44,9 +46,7 @@ func (l *loop) readKernel() {
 // readAll reads all our services.
 func (l *loop) readAll() {
 	l.reader = kernelReader{problem: l.reader.problem}
-	if keys := l.keys(); len(keys) > 0 {
-		l.readKeys(keys)
-	}
+	l.readKeys(l.keys())
 }
 
 // keys returns the keys of all our services.
@@ -58,33 +58,36 @@ func (l *loop) keys() []ipvs.ServiceKey {
 	return keys
 }
 
-// startResync has all our services read. If there are many, each cycle reads some of them, so that
-// checks and reloads need not wait for thousands.
+// startResync schedules a reading of all services. If there are many, they are read in batches, so that checks and
+// reloads need not wait for thousands of them.
 func (l *loop) startResync() {
+	count := len(l.services.declared) + len(l.services.removing)
 	switch {
-	case len(l.services.declared)+len(l.services.removing) <= readAtOnce || l.reader.problem != "":
+	case count <= readBatchSize || l.reader.problem != "":
 		l.reader.all = true
 	case len(l.reader.later) == 0:
-		l.reader.later, l.reader.sysctls = l.keys(), hint.Read(l.kernel)
+		l.reader.later = l.keys()
+		l.reader.sysctls = hint.Read(l.kernel)
 	}
 }
 
-// readNext reads the next services of a resync.
+// readNext reads the next batch of a resync. If that fails, it abandons the resync.
 func (l *loop) readNext() {
-	keys := make([]ipvs.ServiceKey, 0, readAtOnce)
-	for len(l.reader.later) > 0 && len(keys) < readAtOnce {
+	keys := make([]ipvs.ServiceKey, 0, readBatchSize)
+	for len(l.reader.later) > 0 && len(keys) < readBatchSize {
 		if key := l.reader.later[0]; l.services.find(key) != nil {
 			keys = append(keys, key)
 		}
 		l.reader.later = l.reader.later[1:]
 	}
-	if len(keys) > 0 && !l.readKeys(keys) {
+	ok := l.readKeys(keys)
+	if !ok {
 		l.reader.later = nil
 	}
 }
 
-// readAfterReload reads the kernel for a new config: new services now, and all others after the
-// cycle, because what the kernel holds of them is known.
+// readAfterReload reads the kernel for a new config. New and failing services are read now. The others are read after
+// the cycle, because their entries are already known and the reload need not wait for them.
 func (l *loop) readAfterReload() {
 	if l.config.generation == 1 || l.reader.problem != "" {
 		l.reader.all = true
@@ -96,23 +99,29 @@ func (l *loop) readAfterReload() {
 			keys = append(keys, key)
 		}
 	}
-	if len(keys) > 0 && !l.readKeys(keys) {
-		return
+	ok := l.readKeys(keys)
+	if ok {
+		l.afterCycle = append(l.afterCycle, l.startResync)
 	}
-	l.afterCycle = append(l.afterCycle, l.startResync)
 }
 
-// readKeys reads some services from the kernel, and reports whether that succeeded.
-func (l *loop) readKeys(keys []ipvs.ServiceKey) bool {
+// readKeys reads some services from the kernel and acts on the result. It returns false if the reading failed.
+func (l *loop) readKeys(keys []ipvs.ServiceKey) (ok bool) {
+	if len(keys) == 0 {
+		return true
+	}
+	// A monitor is a service that only runs checks, and has no entry in the kernel.
+	inKernel := filter(keys, func(key ipvs.ServiceKey) bool { return !key.IsMonitor() })
 	var table ipvs.Table
-	var err error
-	if asked := slices.DeleteFunc(slices.Clone(keys), ipvs.ServiceKey.IsMonitor); len(asked) > 0 {
-		table, err = l.table.Table(asked...)
+	if len(inKernel) > 0 {
+		var err error
+		table, err = l.table.Table(inKernel...)
+		if err != nil {
+			l.readingFailed(err)
+			return false
+		}
 	}
-	if err != nil {
-		l.readingFailed(err)
-		return false
-	}
+
 	if l.reader.problem != "" {
 		l.log.Info("IPVS table can be read again")
 	}
@@ -133,96 +142,108 @@ func (l *loop) readingFailed(err error) {
 	}
 }
 
-// applyReading stores a reading of some services, and acts on what is new: services are adopted,
-// drift is reported, and drains whose connections have ended are finished.
+// applyReading passes each of some services its entry from a reading of the kernel.
 func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
-	actual := make(map[ipvs.ServiceKey]*ipvs.Entry, len(table))
+	entries := make(map[ipvs.ServiceKey]*ipvs.Entry, len(table))
 	for _, e := range table {
-		actual[e.ServiceKey] = &e // and not all of the table with it
+		// This points to a copy, so that a service that keeps its entry does not keep the whole table in memory.
+		entries[e.ServiceKey] = &e
 	}
-	now, sysctls := time.Now(), l.reader.sysctls
+	sysctls := l.reader.sysctls
 	if len(l.reader.later) == 0 {
 		sysctls = hint.Read(l.kernel)
 	}
+
+	now := time.Now()
 	for _, key := range keys {
 		s := l.services.find(key)
 		l.useSysctls(s, sysctls)
-		s.history.Observe(actual[key], now)
-		if hashorder.Matters(s.decl.Spec) {
-			l.changes.add(s, rotationChanged) // a reading does not show the order, see sortDestinations
-		}
-		was := s.actual
-		if s.isStable() && plan.SameSettings(s.actual, actual[key]) {
-			if s.setActual(actual[key]) {
-				l.changes.add(s, countersChanged)
-			}
-			continue
-		}
-		switch {
-		case l.isForeign(s, actual[key]):
-			l.ignoreForeign(s)
-			continue
-		case !s.isRead():
-			l.adopt(s, actual[key], now)
-		case !s.uncertain:
-			l.detectDrift(s, s.expected(actual[key]), actual[key], now)
-		}
-		s.setActual(actual[key])
-		s.kernelError, s.uncertain = "", false
-		s.drains.Observe(was, s.actual, s.cannotServe, s.isSticky(), now)
-		l.warnSticky(s)
-		l.retainInRotation(s)
-		l.changes.add(s, rotationChanged)
+		l.applyEntry(s, entries[key], now)
 	}
 }
 
-// isStable reports whether nothing of a service is under way, so that a reading without changes
-// needs no action.
+// applyEntry acts on the entry that was read for a service, which is nil if the kernel has none. It adopts a new
+// service, reports changes by other programs, and ends the drains whose connections have finished.
+func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
+	s.history.Observe(entry, now)
+	if hashorder.Matters(s.decl.Spec) {
+		// A reading does not show the order of the destinations, so sortDestinations has to check it each time.
+		l.changes.add(s, rotationChanged)
+	}
+	if s.isStable() && plan.SameSettings(s.actual, entry) {
+		changed := s.setActual(entry)
+		if changed {
+			l.changes.add(s, countersChanged)
+		}
+		return
+	}
+
+	previous := s.actual
+	switch {
+	case l.isForeign(s, entry):
+		l.ignoreForeign(s)
+		return
+	case !s.isRead():
+		l.adopt(s, entry, now)
+	case !s.uncertain:
+		l.detectDrift(s, s.expected(entry), entry, now)
+	}
+	s.setActual(entry)
+	s.kernelError = ""
+	s.uncertain = false
+	s.drains.Observe(previous, s.actual, s.cannotServe, s.isSticky(), now)
+	l.warnSticky(s)
+	l.retainInRotation(s)
+	l.changes.add(s, rotationChanged)
+}
+
+// isStable reports whether nothing is in progress for a service, so that an unchanged reading needs no action.
 func (s *service) isStable() bool {
 	return s.isRead() && !s.removing && s.kernelError == "" && s.drains.Len() == 0 && s.interference == nil
 }
 
-// setActual stores what the kernel holds of a service, and reports whether that has changed.
-func (s *service) setActual(e *ipvs.Entry) (news bool) {
-	if !s.observe(e) {
-		return false
+// setActual stores the kernel's entry for a service, and reports whether it has changed.
+func (s *service) setActual(e *ipvs.Entry) (changed bool) {
+	changed = s.observe(e)
+	if changed {
+		// The views of the servers include their counters.
+		for _, srv := range s.servers {
+			srv.DropView()
+		}
 	}
-	for _, srv := range s.servers {
-		srv.DropView()
-	}
-	return true
+	return changed
 }
 
-// expected returns what a reading should find if there is no drift: the last reading, without
-// draining destinations that are gone. It is no drift if others delete those, or a service that is
-// being removed.
-func (s *service) expected(held *ipvs.Entry) *ipvs.Entry {
+// expected returns the entry that a reading should have found if no other program had interfered. That is the last
+// known entry, except that others may delete draining destinations, or a service that is being removed.
+func (s *service) expected(found *ipvs.Entry) *ipvs.Entry {
 	switch {
-	case s.removing && held == nil:
+	case s.removing && found == nil:
 		return nil
 	case s.actual == nil || s.drains.Len() == 0:
 		return s.actual
 	}
 	e := *s.actual
-	e.Destinations = slices.DeleteFunc(slices.Clone(e.Destinations), func(d ipvs.DestinationEntry) bool {
-		return s.drains.StateOf(d.Addr) != drain.InRotation && plan.DestinationAt(held, d.Addr) == nil
+	e.Destinations = filter(e.Destinations, func(d ipvs.DestinationEntry) bool {
+		return !s.hasDrain(d.Addr) || plan.DestinationAt(found, d.Addr) != nil
 	})
 	return &e
 }
 
-// untilRead returns when monitors may try again whether their services were read.
-func (l *loop) untilRead() time.Duration {
+// readRetryDelay returns how long a check should wait before it looks again whether its service has been read from the
+// kernel. Checks do not run before that.
+func (l *loop) readRetryDelay() time.Duration {
 	if l.reader.all {
 		return batchInterval
 	}
 	return time.Second
 }
 
-// drainShare limits the readings of draining services to a twentieth of the loop's time, in case
-// there are thousands.
-const drainShare = 20
+// drainReadRestFactor is how many times as long as a reading of draining services the interval after it is at least.
+// That bounds their share of the loop's time, in case there are thousands.
+const drainReadRestFactor = 20
 
-// readDrains reads the services with draining destinations.
+// readDrains reads the services with draining destinations, and stops polling if there are none.
 func (l *loop) readDrains() {
 	l.reader.draining = false
 	var keys []ipvs.ServiceKey
@@ -238,24 +259,27 @@ func (l *loop) readDrains() {
 	started := time.Now()
 	l.readKeys(keys)
 	now := time.Now()
-	l.queue.Schedule(&l.drainsDue, now.Add(max(drainEvery, drainShare*now.Sub(started))))
+	interval := max(drainPollInterval, drainReadRestFactor*now.Sub(started))
+	l.queue.Schedule(&l.drainsDue, now.Add(interval))
 }
 
-// useSysctls applies the variables of the kernel as they were just read. Others may change them at any
-// time.
-func (l *loop) useSysctls(s *service, now hint.Sysctls) {
-	if s.sysctls != now {
-		s.sysctls = now
-		l.changes.add(s, inputChanged) // other servers may stay with weight 0
+// useSysctls stores the kernel's settings, which other programs may change at any time. A change requests a decision,
+// because the settings determine whether a server can stay in the table with weight 0.
+func (l *loop) useSysctls(s *service, sysctls hint.Sysctls) {
+	if s.sysctls != sysctls {
+		s.sysctls = sysctls
+		l.changes.add(s, inputChanged)
 	}
 }
 
-// detectDrift reports the changes that other programs made to a service we own. The present cycle
-// restores it.
-func (l *loop) detectDrift(s *service, left, found *ipvs.Entry, now time.Time) {
-	drift := plan.Differences(left, found)
+// detectDrift reports the changes that other programs have made to a service that we own. The current cycle reverts
+// them.
+func (l *loop) detectDrift(s *service, expected, found *ipvs.Entry, now time.Time) {
+	drift := plan.Differences(expected, found)
 	s.interference = s.interference.after(drift, l.log, s.decl.Name, now)
-	if len(drift) > 0 {
-		l.events.record(event{kind: model.EventDrift, service: s, drift: drift, changes: plan.StepLines(plan.Plan(plan.TableOf(found), plan.TableOf(left)))})
+	if len(drift) == 0 {
+		return
 	}
+	repairs := plan.Plan(plan.TableOf(found), plan.TableOf(expected))
+	l.events.record(event{kind: model.EventDrift, service: s, drift: drift, changes: plan.StepLines(repairs)})
 }

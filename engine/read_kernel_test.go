@@ -131,7 +131,7 @@ func TestManyServicesAreReadSomeAtATime(t *testing.T) {
 		for _, what := range k.trace {
 			if n := 0; strings.HasPrefix(what, "read") {
 				fmt.Sscanf(what, "read %d", &n)
-				if n > readAtOnce {
+				if n > readBatchSize {
 					t.Errorf("%s at once", what)
 				}
 			}

@@ -12,14 +12,16 @@ import (
 	"luavs/ipvs"
 )
 
-// reconcile makes the kernel match the desired state of the services that changed.
+// reconcile makes the kernel match the desired state of the services that have changed, and then does what depends on
+// the result. While the kernel cannot be read, it applies nothing.
 func (l *loop) reconcile() {
 	if l.reader.problem == "" && l.changes.needs(stepReconcile) {
-		l.retryRejected(l.apply())
+		rejected := l.apply()
+		l.retryRejected(rejected)
 	}
 	l.updatePins()
 	for s := range l.changes.needing(stepReconcile) {
-		l.noteReaction(s)
+		l.journalReaction(s)
 		l.finishDrains(s)
 		l.reportDrained(s)
 		l.sortDestinations(s)
@@ -28,8 +30,8 @@ func (l *loop) reconcile() {
 	l.changes.done(stepReconcile)
 }
 
-// apply makes the changed services match their desired state, and returns those for which the
-// kernel has rejected a step.
+// apply plans and applies the changes of all services together, and returns the services for which the kernel has
+// rejected a step.
 func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 	var actual, desired ipvs.Table
 	now := time.Now()
@@ -38,34 +40,38 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 		if !s.isRead() {
 			continue
 		}
-		r := l.place(s, now)
-		if r.Entry == s.actual {
+		placement := l.place(s, now)
+		if placement.Entry == s.actual {
 			if s.kernelError == "" {
-				s.loggedError = "" // the rejected change is not desired any more
+				// Any change that was rejected is no longer desired, so a new rejection is worth logging.
+				s.loggedError = ""
 			}
 			continue
 		}
-		if !l.saved.mayCreate(s.key()) {
+		if !l.registry.isPersisted(s.key()) {
+			l.saved.awaitDisk(s.key())
 			continue
 		}
-		placed[s.key()] = new(r)
+		placed[s.key()] = new(placement)
 		actual = append(actual, plan.TableOf(s.actual)...)
-		desired = append(desired, plan.TableOf(r.Entry)...)
+		desired = append(desired, plan.TableOf(placement.Entry)...)
 	}
+
 	steps := plan.Plan(actual, desired)
 	if len(steps) == 0 {
 		return nil
 	}
-	r := l.applySteps(steps, placed)
-	l.recordSteps(r)
-	partial := r.Partial()
-	for key, to := range placed {
+	result := l.applySteps(steps, placed)
+	l.recordSteps(result)
+
+	partial := result.Partial()
+	for key, placement := range placed {
 		s := l.services.find(key)
 		if accepted, isPartial := partial[key]; isPartial {
 			s.acceptPart(accepted)
 			rejected = append(rejected, key)
 		} else {
-			s.accept(to.Entry)
+			s.accept(placement.Entry)
 		}
 		if s.actual != nil {
 			l.takeOwnership(s)
@@ -76,42 +82,52 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 
 // recordSteps logs the accepted and rejected steps, and records them with their services.
 func (l *loop) recordSteps(r plan.ApplyResult) {
-	changes, refusals := l.steps.Add(r, l.paths.ResyncInterval, l.noteRejection)
-	l.counted.Changes += changes
-	l.counted.Refusals += refusals
-	accepted := map[ipvs.ServiceKey][]int{} // places in r.Steps, because a step is large
+	changes, refusals := l.steps.Add(r, l.paths.ResyncInterval, l.recordRejection)
+	l.counters.Changes += changes
+	l.counters.Refusals += refusals
+
+	// This holds indexes into r.Steps, because a step is large.
+	accepted := map[ipvs.ServiceKey][]int{}
 	for i, step := range r.Steps {
 		key := step.Service.ServiceKey
 		switch {
-		case r.Errs[i] != nil && plan.IsInconclusive(r.Errs[i]):
-			l.services.find(key).uncertain = true
 		case r.Errs[i] == nil:
 			accepted[key] = append(accepted[key], i)
+		case plan.IsInconclusive(r.Errs[i]):
+			l.services.find(key).uncertain = true
 		}
 	}
 	for key := range r.Deferred {
 		l.services.find(key).kernelError += "; servers to be removed stay in rotation until the kernel accepts it"
 	}
+	l.reportAccepted(r, accepted)
+}
+
+// reportAccepted passes the accepted steps of each service, given as indexes into r.Steps, to the event history and to
+// the policy's handlers. The handlers get them in the order in which the policy declares the services.
+func (l *loop) reportAccepted(r plan.ApplyResult, accepted map[ipvs.ServiceKey][]int) {
 	now := time.Now()
+	observed := map[ipvs.ServiceKey][]string{}
 	for _, key := range slices.SortedFunc(maps.Keys(accepted), ipvs.ServiceKey.Compare) {
-		s, steps := l.services.find(key), r.StepsAt(accepted[key])
+		s := l.services.find(key)
+		steps := r.StepsAt(accepted[key])
 		s.hashOrder.Record(steps)
-		l.events.noteSteps(s, steps, now)
-		if !l.events.isObserved(model.EventChange, key) {
-			delete(accepted, key)
+		l.events.journalSteps(s, steps, now)
+		if l.events.isObserved(model.EventChange, key) {
+			observed[key] = plan.StepLines(steps)
 		}
 	}
-	if len(accepted) == 0 {
+	if len(observed) == 0 {
 		return
 	}
-	for _, key := range l.services.sequence {
-		if places := accepted[key]; places != nil {
-			l.events.record(event{kind: model.EventChange, service: l.services.declared[key], changes: plan.StepLines(r.StepsAt(places))})
+	for s := range l.services.inOrder() {
+		if lines, ok := observed[s.key()]; ok {
+			l.events.record(event{kind: model.EventChange, service: s, changes: lines})
 		}
 	}
 }
 
-// flush deletes the services of a loop that has ended.
+// flush deletes the services of a loop from the kernel. The loop must have stopped.
 func (l *loop) flush() {
 	var actual ipvs.Table
 	for _, s := range l.services.all() {

@@ -14,30 +14,41 @@ import (
 	"luavs/ipvs"
 )
 
-// registry holds the saved state of services until a loop takes it, knows which services we own, and
-// passes new state to the keeper. Any goroutine may use it.
+// A registry is the state that all loops share. It holds the saved state of each service until a loop takes it, knows
+// which services this daemon owns, and passes new state to the keeper, which writes it to disk. It has nothing to do
+// with the registries of service discovery. Any goroutine may use it.
 type registry struct {
-	roles atomic.Pointer[standby.Roles] // see [Engine.FollowVIPs]
+	// roles says for which VIPs this director is a backup; see [Engine.FollowVIPs].
+	roles atomic.Pointer[standby.Roles]
 
-	keeper  model.Keeper // nil: nothing is saved
+	// keeper is nil if no state is saved.
+	keeper  model.Keeper
 	journal journal.Journal
 	jobs    *joblog.Ledger
 
-	// See survey.go.
-	problems problems.Tracker
-	happened chan struct{} // receives after an event
+	// problems tracks the open problems, and eventSignal brings their next survey forward; see survey.go.
+	problems    problems.Tracker
+	eventSignal chan struct{}
+	// subjects lists the virtual and real servers of some policies, which requires the Engine.
 	subjects func(ctx context.Context, policies map[string]bool) ([]journal.Subject, error)
 
-	mu        sync.Mutex
-	saved     map[ipvs.ServiceKey]*model.Kept
-	owned     map[ipvs.ServiceKey]bool
-	hold      bool                     // see [Engine.Hold]
-	persisted map[ipvs.ServiceKey]bool // it is on disk that we own them, or the disk has failed
+	// mu guards the remaining fields.
+	mu    sync.Mutex
+	saved map[ipvs.ServiceKey]*model.Kept
+	owned map[ipvs.ServiceKey]bool
+	// hold is true between [Engine.Hold] and [Engine.Release].
+	hold bool
+	// persisted holds the services whose ownership is on disk, or that no longer wait for a failing disk.
+	persisted map[ipvs.ServiceKey]bool
 }
 
 func newRegistry() *registry {
-	r := &registry{saved: map[ipvs.ServiceKey]*model.Kept{}, owned: map[ipvs.ServiceKey]bool{}, persisted: map[ipvs.ServiceKey]bool{}}
-	r.happened = make(chan struct{}, 1)
+	r := &registry{
+		eventSignal: make(chan struct{}, 1),
+		saved:       map[ipvs.ServiceKey]*model.Kept{},
+		owned:       map[ipvs.ServiceKey]bool{},
+		persisted:   map[ipvs.ServiceKey]bool{},
+	}
 	r.jobs = joblog.New(&r.journal)
 	return r
 }
@@ -47,7 +58,8 @@ func (e *Engine) UseKeeper(k model.Keeper) {
 	e.registry.keeper = k
 	for key, kept := range k.Recall() {
 		e.registry.saved[key] = kept
-		e.registry.owned[key], e.registry.persisted[key] = true, true
+		e.registry.owned[key] = true
+		e.registry.persisted[key] = true
 	}
 }
 
@@ -82,7 +94,7 @@ func (r *registry) take(key ipvs.ServiceKey) *model.Kept {
 	return k
 }
 
-// put stores the state of a service for the policy that takes it over. Nil changes nothing.
+// put stores the state of a service for the policy that takes it over. It does nothing if k is nil.
 func (r *registry) put(key ipvs.ServiceKey, k *model.Kept) {
 	if k == nil {
 		return
@@ -99,14 +111,14 @@ func (r *registry) setHold(hold bool) {
 	r.hold = hold
 }
 
-// isHolding reports whether they do.
+// isHolding reports whether services that are no longer declared wait for another policy.
 func (r *registry) isHolding() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.hold
 }
 
-// peek returns the saved state of a service, or nil.
+// peek returns the saved state of a service without taking it, or nil.
 func (r *registry) peek(key ipvs.ServiceKey) *model.Kept {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +136,7 @@ func (r *registry) unclaimed() map[string][]ipvs.ServiceKey {
 	return unclaimed
 }
 
-// save passes the state of a service to the keeper; nil: we do not own it any more.
+// save passes the state of a service to the keeper, and records that we own it. A nil state deletes both.
 func (r *registry) save(key ipvs.ServiceKey, k *model.Kept) {
 	r.mu.Lock()
 	r.owned[key] = true
@@ -157,15 +169,15 @@ func (r *registry) persist(ctx context.Context, keys []ipvs.ServiceKey) {
 	}
 }
 
-// syncWithin is the longest wait for the disk.
-const syncWithin = time.Second
+// syncTimeout is the longest wait for the disk.
+const syncTimeout = time.Second
 
-// sync waits until the state is on disk, but no longer than syncWithin. The keeper reports errors.
+// sync waits until the state is on disk, but no longer than syncTimeout. The keeper reports errors.
 func (r *registry) sync(ctx context.Context) {
 	if r.keeper == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, syncWithin)
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	r.keeper.Sync(ctx)
 }

@@ -8,8 +8,8 @@ import (
 	"luavs/ipvs"
 )
 
-// Hold keeps services in the kernel that policies do not declare any more, until [Engine.Release], so
-// that another policy can take them over with their state.
+// Hold makes services stay in the kernel when their policy no longer declares them, until [Engine.Release], so that
+// another policy can take them over with their state.
 func (e *Engine) Hold() { e.registry.setHold(true) }
 
 // Release removes the services that we own and that no policy declares any more: those of the
@@ -17,7 +17,8 @@ func (e *Engine) Hold() { e.registry.setHold(true) }
 // loaded. If ctx has ended it removes nothing.
 func (e *Engine) Release(ctx context.Context) error { return e.ReleaseExcept(ctx, nil) }
 
-// ReleaseExcept is Release, but keeps the services of some policies, which may still declare them.
+// ReleaseExcept is like Release, but keeps the services that the named policies declared last, because those policies
+// may yet be loaded.
 func (e *Engine) ReleaseExcept(ctx context.Context, policies []string) error {
 	return e.do(ctx, func(loops loopSet) error {
 		e.registry.setHold(false)
@@ -26,18 +27,20 @@ func (e *Engine) ReleaseExcept(ctx context.Context, policies []string) error {
 		}
 		var failed []error
 		for policy, keys := range e.registry.unclaimed() {
-			if !slices.Contains(policies, policy) {
-				failed = append(failed, e.release(ctx, loops, policy, keys))
+			if slices.Contains(policies, policy) {
+				continue
 			}
+			err := e.release(ctx, loops, policy, keys)
+			failed = append(failed, err)
 		}
 		return errors.Join(failed...)
 	})
 }
 
-// release has the loop of a policy remove services for which no loop is responsible. It starts
-// one if necessary.
+// release removes those of a policy's former services that no loop has claimed. Draining them takes a loop, so it
+// starts one if the policy has none.
 func (e *Engine) release(ctx context.Context, loops loopSet, policy string, keys []ipvs.ServiceKey) error {
-	orphaned := slices.DeleteFunc(keys, func(key ipvs.ServiceKey) bool { _, taken := e.claims[key]; return taken })
+	orphaned := filter(keys, func(key ipvs.ServiceKey) bool { return e.claims[key].owner == nil })
 	if len(orphaned) == 0 {
 		return nil
 	}
@@ -48,7 +51,7 @@ func (e *Engine) release(ctx context.Context, loops loopSet, policy string, keys
 		l.unloaded = true
 		loops[policy] = l
 	}
-	if err := l.do(ctx, func() error { l.removeOrphaned(orphaned); return nil }); err != nil {
+	if err := l.call(ctx, func() { l.removeOrphaned(orphaned) }); err != nil {
 		return err
 	}
 	for _, key := range orphaned {

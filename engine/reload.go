@@ -9,37 +9,28 @@ import (
 	"luavs/ipvs"
 )
 
-// A successor is an observer that continues from that of the config which it replaces. TakeOver must not block. It
-// returns hints about what the reload has left undone.
+// A successor is an observer that continues the work of the observer that it replaces, such as pending handlers.
+// TakeOver must not block. It returns hints for the operator about what the reload has left undone.
 type successor interface {
 	TakeOver(previous model.Observer) (hints []string)
 }
 
-// activate makes a config active. The state of services, servers and checks is kept if the config
-// declares them again: services with the same key, servers with the same address, checks with the
-// same ID. Code of the last config can change nothing any more.
+// activate makes a config active. Services, servers and checks keep their state if the config declares them again, with
+// the same key, address or ID respectively. The code of the previous config can no longer change anything.
 func (l *loop) activate(c model.Config) {
 	if c.Handle != nil && c.Restarted == "" {
 		l.log.Info("policy applied")
 	}
-	first := l.config.generation == 0
-	l.config.work.reportLost("the policy was reloaded or removed")
-	l.startGeneration()
-	l.config.since, l.config.restarted, l.config.failures = time.Now(), c.Restarted, c.Failures
-	l.config.problems, l.config.console = c.Problems, c.Console
-	l.config.work = policyWork{policy: l.name, list: c.Work, log: l.log, journal: l.events.journal}
-	l.jobs.StopAll()
-	l.setHandle(c.Handle)
-	l.config.hints = nil
-	if next, ok := c.Observer.(successor); ok && !first {
-		l.config.hints = next.TakeOver(l.events.observer)
-	}
-	l.events.observer = c.Observer
+	isFirst := l.config.generation == 0
+	l.replaceCode(c, isFirst)
+
 	l.monitors.Configure(c)
-	assigned := l.monitors.BeginAssign(true)
+	const isNewConfig = true
+	finishAssigning := l.monitors.BeginAssign(isNewConfig)
 	l.declare(c.Services)
 	l.tracks.Declare(c.Tracks, l.monitors, l.config.since)
-	assigned()
+	finishAssigning()
+
 	l.windows.Declare(c.Windows, time.Now())
 	l.declarePaths()
 	l.declareObserved()
@@ -47,32 +38,56 @@ func (l *loop) activate(c model.Config) {
 		l.jobs.Start(j)
 	}
 	l.readAfterReload()
-	l.counted.Loads++
+
+	l.counters.Loads++
 	kind := model.EventReload
-	if first {
+	if isFirst {
 		kind = model.EventStart
 	}
 	l.events.record(event{kind: kind})
 }
 
+// replaceCode cancels the work of the previous config, and connects the code of the new one to the loop.
+func (l *loop) replaceCode(c model.Config, isFirst bool) {
+	l.config.work.reportLost("the policy was reloaded or removed")
+	l.startGeneration()
+
+	l.config.since = time.Now()
+	l.config.restarted = c.Restarted
+	l.config.failures = c.Failures
+	l.config.problems = c.Problems
+	l.config.console = c.Console
+	l.config.work = policyWork{policy: l.name, list: c.Work, log: l.log, journal: l.events.journal}
+	l.jobs.StopAll()
+	l.setHandle(c.Handle)
+
+	l.config.hints = nil
+	if next, ok := c.Observer.(successor); ok && !isFirst {
+		l.config.hints = next.TakeOver(l.events.observer)
+	}
+	l.events.observer = c.Observer
+}
+
 // declare replaces the declared services of the loop, and removes those that are not declared
 // any more.
 func (l *loop) declare(decls []model.Service) {
-	old, sequence := maps.Clone(l.services.declared), make([]ipvs.ServiceKey, len(decls))
+	dropped := maps.Clone(l.services.declared)
+	sequence := make([]ipvs.ServiceKey, len(decls))
 	for i := range decls {
 		sequence[i] = decls[i].Spec.ServiceKey
-		delete(old, sequence[i])
+		delete(dropped, sequence[i])
 		l.declareService(&decls[i])
 	}
+	l.services.sequence = sequence
+
 	now := time.Now()
-	for _, key := range sequence {
-		s := l.services.declared[key]
+	for s := range l.services.inOrder() {
 		l.updateServers(s, now)
 		l.changes.add(s, inputChanged)
 	}
-	l.services.sequence = sequence
+
 	hold := l.registry.isHolding()
-	for key, s := range old {
+	for key, s := range dropped {
 		delete(l.services.declared, key)
 		delete(l.ignored, key)
 		for _, srv := range s.servers {
@@ -82,23 +97,28 @@ func (l *loop) declare(decls []model.Service) {
 	}
 }
 
-// declareService gives a service its declaration. It may be a new one, or one that is being removed.
+// declareService applies the declaration of one service, which may be declared already, new, or being removed.
 func (l *loop) declareService(decl *model.Service) {
 	key := decl.Spec.ServiceKey
-	s, restored := l.services.declared[key], []model.Added(nil)
-	if s == nil {
+	var restored []model.Added
+	s, wasDeclared := l.services.declared[key]
+	if !wasDeclared {
 		s, restored = l.takeBack(key)
 		if s == nil {
 			s = &service{policy: l.name}
 			restored = l.restoreMarks(s, l.registry.peek(key))
 		}
 		l.services.declared[key] = s
-		defer l.services.views.Store(key, s)
 	}
+
 	l.redeclare(s, decl, restored)
 	l.restoreServers(s, l.config.since)
 	s.assumeDrainingUp()
 	l.changes.add(s, countersChanged)
+	if !wasDeclared {
+		// This comes last, because it makes the service visible to other goroutines.
+		l.services.views.Store(key, s)
+	}
 }
 
 // updateServers updates each server of a service after its checks were declared again.
@@ -110,19 +130,22 @@ func (l *loop) updateServers(s *service, now time.Time) {
 	}
 }
 
-// redeclare gives a service a new declaration, and keeps its state. Restored are servers from before
-// a restart that no text declared.
+// redeclare gives a service a new declaration, and keeps its state. The restored servers are those from the saved state
+// that were added or discovered at run time.
 func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added) {
-	s.decl, s.deciding, s.decisionError = decl, false, ""
+	s.decl = decl
+	s.deciding = false
+	s.decisionError = ""
 	s.reopenWaits()
+
 	now := l.config.since
 	l.sources.Declare(&s.listed, decl, s.servers, restored, now)
 	all, rejected := s.listed.Resolve()
-	l.noteIgnored(s, rejected)
-	slowly := s.joinsSlowly(all)
+	l.recordIgnored(s, rejected)
+	slowStart := s.joinsSlowly(all)
 	next, removed := s.servers.Match(all,
 		func(srv *server.Server, d server.Declaration) { l.redeclareServer(s, srv, d, now) },
-		func(d server.Declaration) *server.Server { return l.newServer(s, d, slowly, now) })
+		func(d server.Declaration) *server.Server { return l.newServer(s, d, slowStart, now) })
 	s.setServers(next)
 	for _, srv := range removed {
 		srv.Remove()

@@ -12,7 +12,7 @@ import (
 	"luavs/ipvs"
 )
 
-// What becomes of a service that is not declared any more:
+// A service that is no longer declared goes through these states:
 //
 //	             removeService             the kernel has deleted it
 //	declared ─────────────────▶ removing ───────────────────────────▶ forgotten
@@ -24,22 +24,32 @@ import (
 //	     ▼
 //	  forgotten: it was never ours, and stays in the kernel
 
-// removeService removes a service that is not declared any more: its destinations are drained, then
-// it is deleted from the kernel. With hold, it is handed over instead. A foreign service stays as it
-// is.
+// removeService removes a service that is no longer declared: its destinations are drained, and then it is deleted from
+// the kernel. If hold is true, it is handed over instead. A service that we do not own stays in the kernel.
 func (l *loop) removeService(s *service, hold bool, now time.Time) {
-	key := s.key()
-	l.services.views.Delete(key)
+	l.services.views.Delete(s.key())
 	l.sources.Stop(&s.listed)
 	s.waits.stop(&l.queue)
 	switch {
-	case s.phase == phaseForeign, s.isRead() && !s.owned, !s.isRead() && !l.registry.owns(key):
+	case !l.owns(s):
 		l.forget(s)
-		return
 	case hold:
 		l.handOver(s)
-		return
+	default:
+		l.drainService(s, now)
 	}
+}
+
+// owns reports whether this daemon owns a service. Until the kernel has been read, only the saved state can tell.
+func (l *loop) owns(s *service) bool {
+	if s.isRead() {
+		return s.owned
+	}
+	return s.phase != phaseForeign && l.registry.owns(s.key())
+}
+
+// drainService drains all destinations of a service, and moves it to the services that are being removed.
+func (l *loop) drainService(s *service, now time.Time) {
 	l.rememberState(s)
 	l.stopChange(s)
 	for _, srv := range s.servers {
@@ -53,11 +63,13 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 	for _, addr := range s.drains.Deselected() {
 		s.drains.SetGrace(addr, drain.NoGrace, now)
 	}
+
 	s.listed.DropSources()
 	s.setServers(nil)
-	s.members, s.removing = nil, true
-	s.initialMembers, s.removedEarly, s.standIns = nil, nil, nil
-	l.services.removing[key] = s
+	s.members, s.initialMembers, s.standIns = nil, nil, nil
+	s.removedEarly = nil
+	s.removing = true
+	l.services.removing[s.key()] = s
 	l.changes.add(s, rotationChanged)
 }
 
@@ -74,7 +86,7 @@ func (l *loop) rememberState(s *service) {
 	}
 }
 
-// removeOrphaned removes services that this process never declared.
+// removeOrphaned removes services that an earlier run of the daemon owned, and that no policy declares now.
 func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 	for _, key := range keys {
 		saved := l.registry.take(key)
@@ -82,7 +94,8 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 		s := &service{
 			policy:    l.name,
 			decl:      &model.Service{Name: saved.Name, Spec: ipvs.Service{ServiceKey: key}, Drain: saved.Drain},
-			lastSaved: saved, removing: true,
+			lastSaved: saved,
+			removing:  true,
 		}
 		l.restoreMarks(s, saved)
 		l.services.removing[key] = s
@@ -101,13 +114,14 @@ func (l *loop) adoptForRemoval(s *service, now time.Time) {
 	s.decl = &decl
 	l.restoreDrains(s, s.lastSaved, now)
 	for _, d := range plan.Destinations(s.actual) {
-		if s.drains.StateOf(d.Addr) == drain.InRotation {
-			l.startDrain(s, d, formerOf(s.lastSaved, s, d), now)
+		if !s.hasDrain(d.Addr) {
+			l.startDrain(s, d, formerServer(s.lastSaved, s, d), now)
 		}
 	}
 }
 
-// blockedRemovals returns the services that are still in the kernel though nothing of them drains.
+// blockedRemovals returns the services that are being removed and have no draining destination to wait for, which means
+// that the kernel has not let us delete them.
 func (l *loop) blockedRemovals() (keys []ipvs.ServiceKey) {
 	for key, s := range l.services.removing {
 		if len(s.drains.Draining()) == 0 {
@@ -119,7 +133,8 @@ func (l *loop) blockedRemovals() (keys []ipvs.ServiceKey) {
 
 // forgetIfRemoved forgets a service that is being removed, once the kernel has deleted it.
 func (l *loop) forgetIfRemoved(s *service) {
-	if s.removing && s.isRead() && s.actual == nil && s.drains.Len() == 0 {
+	isGone := s.isRead() && s.actual == nil && s.drains.Len() == 0
+	if s.removing && isGone {
 		l.forget(s)
 		l.registry.disown(s.key())
 	}
@@ -143,7 +158,8 @@ func (l *loop) forget(s *service) {
 func (l *loop) handOver(s *service) {
 	switch {
 	case !s.isRead():
-		l.registry.put(s.key(), s.lastSaved) // nil if it is declared: then the registry still has its state
+		// For a declared service lastSaved is nil, and the registry still has its state.
+		l.registry.put(s.key(), s.lastSaved)
 	case !s.removing || s.actual != nil:
 		l.registry.put(s.key(), l.stateToSave(s, nil))
 	}
@@ -152,11 +168,11 @@ func (l *loop) handOver(s *service) {
 	l.forget(s)
 }
 
-// handOverServices hands services over to other policies. If the active config still declares one, it
-// ends now, before this policy gets its next one: two policies may exchange services.
+// handOverServices hands services over to other policies. If the active config still declares one of them, its work is
+// cancelled now and not when its successor is activated, because two policies may be exchanging services.
 func (l *loop) handOverServices(keys []ipvs.ServiceKey) {
-	declared := func(key ipvs.ServiceKey) bool { return l.services.declared[key] != nil }
-	if slices.ContainsFunc(keys, declared) {
+	isDeclared := func(key ipvs.ServiceKey) bool { return l.services.declared[key] != nil }
+	if slices.ContainsFunc(keys, isDeclared) {
 		l.startGeneration()
 	}
 	for _, key := range keys {
@@ -167,14 +183,15 @@ func (l *loop) handOverServices(keys []ipvs.ServiceKey) {
 			for _, srv := range s.servers {
 				l.stopMonitors(srv)
 			}
-			l.removeService(s, true, time.Now())
+			const hold = true
+			l.removeService(s, hold, time.Now())
 		}
 	}
-	l.services.sequence = slices.DeleteFunc(l.services.sequence, func(key ipvs.ServiceKey) bool { return !declared(key) })
+	l.services.sequence = filter(l.services.sequence, isDeclared)
 }
 
-// takeBack returns a service that is being removed and is declared again, with its marks, and its
-// servers that no text declared. It returns nil if the service is to start from the kernel's entry.
+// takeBack cancels the removal of a service that is declared again. It returns the service, which keeps its marks, and
+// the servers that had been added or discovered. It returns nil if the service has to start from the kernel's entry.
 func (l *loop) takeBack(key ipvs.ServiceKey) (s *service, restored []model.Added) {
 	s = l.services.removing[key]
 	switch {
@@ -185,7 +202,9 @@ func (l *loop) takeBack(key ipvs.ServiceKey) (s *service, restored []model.Added
 		return nil, nil
 	}
 	delete(l.services.removing, key)
-	s.removing, s.phase, s.listed = false, phaseSettled, membership.List{}
+	s.removing = false
+	s.phase = phaseSettled
+	s.listed = membership.List{}
 	if s.lastSaved != nil {
 		restored = s.lastSaved.Added
 	}
@@ -215,8 +234,8 @@ func (l *loop) restoreServers(s *service, now time.Time) {
 	s.lastSaved = nil
 }
 
-// assumeDrainingUp has draining servers of unknown health count as up: if they had been down, they
-// would not drain.
+// assumeDrainingUp makes draining servers of unknown health count as up, because a server that was down would have been
+// removed without a drain.
 func (s *service) assumeDrainingUp() {
 	if s.drains.Len() == 0 {
 		return

@@ -13,7 +13,8 @@ import (
 	"luavs/ipvs"
 )
 
-// replicaOf returns the replica of a service; nil if the director is not in a cluster.
+// replicaOf returns the object that shares the commands for a service with the other directors. Outside a cluster it
+// returns nil, whose Publish methods do nothing.
 func (l *loop) replicaOf(s *service) *replica.Replica {
 	if s.replica == nil && l.group != nil {
 		s.replica = replica.New(l.group.Name, l.group.Orders, replicatedService{l, s})
@@ -21,8 +22,8 @@ func (l *loop) replicaOf(s *service) *replica.Replica {
 	return s.replica
 }
 
-// replicate makes the services that have changed agree with the commands of all directors. Added servers exist
-// only after the first round.
+// replicate applies the commands of all directors to the services that have changed. If a command adds a server, the
+// commands for that server can only apply once it exists, so replicate repeats until no server is added or removed.
 func (l *loop) replicate() {
 	if l.group == nil {
 		return
@@ -38,13 +39,14 @@ func (l *loop) replicate() {
 	}
 }
 
+// syncReplica applies the commands of all directors to one service, and reports those that are invalid here.
 func (l *loop) syncReplica(s *service) {
 	if !s.isRead() {
 		return
 	}
 	for _, err := range l.replicaOf(s).Sync() {
 		l.log.Warn("order of another director does not fit this policy", "service", s.decl.Name, "err", err)
-		l.events.note(s, journal.Failed, "command from another director: "+err.Error())
+		l.events.addToJournal(s, journal.Failed, "command from another director: "+err.Error())
 	}
 }
 
@@ -54,27 +56,36 @@ func (l *loop) reportDrained(s *service) {
 		return
 	}
 	var drained share.Revisions
-	if s.isRead() && !s.removing && !s.uncertain {
+	isTableKnown := s.isRead() && !s.uncertain
+	if isTableKnown && !s.removing {
 		drained = l.replicaOf(s).Drained(s.actual)
 	}
 	l.group.ReportDrained(s.key().String(), drained)
 }
 
-// replicatedService is all that package replica can reach of a loop.
+// replicatedService implements [replica.Service], which is all that package replica can reach of a loop.
 type replicatedService struct {
 	l *loop
 	s *service
 }
 
-func (r replicatedService) Key() ipvs.ServiceKey                        { return r.s.key() }
-func (r replicatedService) IsLeaving() bool                             { return r.s.removing }
-func (r replicatedService) Servers() server.List                        { return r.s.servers }
-func (r replicatedService) Marks(a netip.AddrPort) marks.Set            { return r.s.marks[a] }
-func (r replicatedService) Absences(a netip.AddrPort) []model.Absent    { return r.s.absencesOf(a) }
+func (r replicatedService) Key() ipvs.ServiceKey { return r.s.key() }
+
+func (r replicatedService) IsLeaving() bool { return r.s.removing }
+
+func (r replicatedService) Servers() server.List { return r.s.servers }
+
+func (r replicatedService) Marks(a netip.AddrPort) marks.Set { return r.s.marks[a] }
+
+func (r replicatedService) Absences(a netip.AddrPort) []model.Absent { return r.s.absencesOf(a) }
+
 func (r replicatedService) Added(a netip.AddrPort) (model.Member, bool) { return r.s.listed.Added(a) }
-func (r replicatedService) SetMarks(a netip.AddrPort, all marks.Set)    { r.l.setMarks(r.s, a, all) }
-func (r replicatedService) Add(m model.Member) error                    { return r.l.addMember(r.Key(), m) }
-func (r replicatedService) Remove(a netip.AddrPort) error               { return r.l.removeMember(r.Key(), a) }
+
+func (r replicatedService) SetMarks(a netip.AddrPort, all marks.Set) { r.l.setMarks(r.s, a, all) }
+
+func (r replicatedService) Add(m model.Member) error { return r.l.addMember(r.Key(), m) }
+
+func (r replicatedService) Remove(a netip.AddrPort) error { return r.l.removeMember(r.Key(), a) }
 
 func (r replicatedService) SetWeight(a netip.AddrPort, weight int) error {
 	return r.l.setWeight(r.Key(), a, weight)

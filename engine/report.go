@@ -14,18 +14,26 @@ import (
 	"luavs/engine/monitor"
 )
 
-// Report is the health of a server as the server or a program reports it to passive checks. Its JSON
-// form is what the admin socket accepts.
+// Report is the health of a server as the server itself or a program reports it, for checks that wait for such reports
+// (check.ttl). Its JSON form is what the admin socket accepts.
 type Report struct {
-	Server  string `json:"server"`            // address and port, address alone for all of its ports, or name
-	Service string `json:"service,omitempty"` // address such as "tcp 10.0.0.1:80", or name; empty for all
-	Check   string `json:"check,omitempty"`   // name of the check; empty if the server has one only
-	Outcome string `json:"outcome"`           // "pass", "degraded" or "fail"
-	Weight  string `json:"weight,omitempty"`  // "50" or "50%"; not with "fail"
-	Text    string `json:"text,omitempty"`    // the reason that is shown; only its first line counts
+	// Server is a name, an address with a port, or an address alone for all of its ports.
+	Server string `json:"server"`
+	// Service is a name or an address such as "tcp 10.0.0.1:80". If it is empty, the report applies to all services.
+	Service string `json:"service,omitempty"`
+	// Check is the name of the check. It may be empty if the server has only one.
+	Check string `json:"check,omitempty"`
+	// Outcome is "pass", "degraded" or "fail".
+	Outcome string `json:"outcome"`
+	// Weight is a weight such as "50" or "50%". It is not allowed with "fail".
+	Weight string `json:"weight,omitempty"`
+	// Text is the reason that is shown. Only its first line is used.
+	Text string `json:"text,omitempty"`
 
-	By     string    `json:"-"` // the key that sent it, which the reason then names
-	Within *[]string `json:"-"` // as [Order.Within]
+	// By names the API key that sent the report, and is appended to the reason.
+	By string `json:"-"`
+	// Within restricts the report to some services; see [Order.Within].
+	Within *[]string `json:"-"`
 }
 
 // result returns the report as the result of a check.
@@ -59,18 +67,17 @@ func (r Report) result() (checks.Result, error) {
 	return result, err
 }
 
-// reportTarget is a passive check, with the names by which reports can refer to it.
+// A reportTarget is a check that waits for reports, with the names by which a report can refer to it.
 type reportTarget struct {
 	serverRef
 	monitor *monitor.Monitor
 	check   string
 }
 
-// candidates returns the passive checks of the servers that a filter lets pass, as far as the report may
-// reach them.
+// candidates returns the checks that wait for reports, for the servers that match a filter and that the report may
+// reach. A report that is restricted to some services cannot reach the checks that VRRP tracks.
 func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarget) {
-	for _, key := range l.services.sequence {
-		s := l.services.declared[key]
+	for s := range l.services.inOrder() {
 		for _, srv := range s.servers {
 			if !wanted(srv.Addr(), srv.Name()) {
 				continue
@@ -83,7 +90,7 @@ func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarg
 		}
 	}
 	if r.Within != nil {
-		return slices.DeleteFunc(all, func(a reportTarget) bool { return !slices.ContainsFunc(*r.Within, a.IsService) })
+		return filter(all, func(t reportTarget) bool { return t.isWithin(r.Within) })
 	}
 	return append(all, l.trackReportTargets(wanted)...)
 }
@@ -104,11 +111,12 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 		if err != nil {
 			return fmt.Errorf("report: %w", err)
 		}
-		for _, a := range targets {
-			if err := a.loop.do(ctx, func() error { a.loop.monitors.Report(a.monitor, result, time.Now()); return nil }); err != nil {
+		for _, t := range targets {
+			err := t.loop.call(ctx, func() { t.loop.monitors.Report(t.monitor, result, time.Now()) })
+			if err != nil {
 				return err
 			}
-			reached = append(reached, strings.TrimSpace(a.Service+" "+a.Addr+" "+a.check))
+			reached = append(reached, strings.TrimSpace(t.Service+" "+t.Addr+" "+t.check))
 		}
 		slices.Sort(reached)
 		return nil
@@ -116,44 +124,40 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 	return reached, err
 }
 
-// resolve returns the checks that the report is for.
-func (r Report) resolve(all []reportTarget) ([]reportTarget, error) {
-	targets := slices.DeleteFunc(slices.Clone(all), func(a reportTarget) bool { return !a.IsServer(r.Server) })
-	if len(targets) == 0 {
-		return nil, unknownName("server", r.Server, all, func(a reportTarget) string { return a.Addr })
+// resolve narrows the candidates down by server, service and check.
+func (r Report) resolve(candidates []reportTarget) ([]reportTarget, error) {
+	ofServer := filter(candidates, func(t reportTarget) bool { return t.IsServer(r.Server) })
+	if len(ofServer) == 0 {
+		return nil, unknownName("server", r.Server, candidates, func(t reportTarget) string { return t.Addr })
 	}
-	known := targets
-	if r.Service != "" {
-		targets = slices.DeleteFunc(slices.Clone(known), func(a reportTarget) bool { return !a.IsService(r.Service) })
+
+	inService := filter(ofServer, func(t reportTarget) bool { return r.Service == "" || t.IsService(r.Service) })
+	if len(inService) == 0 {
+		return nil, unknownName("service", r.Service, ofServer, func(t reportTarget) string { return t.Service })
 	}
-	if len(targets) == 0 {
-		return nil, unknownName("service", r.Service, known, func(a reportTarget) string { return a.Service })
+
+	checkName := func(t reportTarget) string { return t.check }
+	named := filter(inService, func(t reportTarget) bool { return r.Check == "" || t.check == r.Check })
+	if len(named) == 0 {
+		return nil, unknownName("check", r.Check, inService, checkName)
 	}
-	known = targets
-	if r.Check != "" {
-		targets = slices.DeleteFunc(slices.Clone(known), func(a reportTarget) bool { return r.Check != a.check })
+	if names := sortedNames(named, checkName); len(names) > 1 {
+		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s",
+			r.Server, commaSeparated(names))
 	}
-	checkNames := names(known, func(a reportTarget) string { return a.check })
-	switch {
-	case len(targets) == 0:
-		return nil, unknownName("check", r.Check, known, func(a reportTarget) string { return a.check })
-	case r.Check == "" && len(checkNames) > 1:
-		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s", r.Server, commaSeparated(checkNames))
-	}
-	return targets, nil
+	return named, nil
 }
 
-// unknownName returns the error for a name that matches nothing, with the names that exist.
-func unknownName(kind, name string, all []reportTarget, of func(reportTarget) string) error {
-	known := names(all, of)
-	if len(known) == 0 {
+// unknownName returns the error for a name that matches none of the candidates, and lists their names.
+func unknownName(kind, name string, candidates []reportTarget, nameOf func(reportTarget) string) error {
+	if len(candidates) == 0 {
 		return fmt.Errorf("no check.ttl is declared; add one to server %q", name)
 	}
-	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, commaSeparated(known))
+	return fmt.Errorf("no %s %q has a check.ttl; known: %s", kind, name, listNames(candidates, nameOf))
 }
 
-// trackReportTargets returns the passive checks of the tracks that a filter lets pass. A report names a
-// track in place of a server, and its vrrp in place of a service.
+// trackReportTargets returns the checks that wait for reports, for the tracks that match a filter. A track is a set of
+// checks on which a VRRP instance depends. A report names it in place of a server, and its vrrp in place of a service.
 func (l *policyLoop) trackReportTargets(wanted serverFilter) (all []reportTarget) {
 	for _, t := range l.tracks.All() {
 		ref := serverRef{l, journal.Subject{Service: t.Of(), Addr: t.Name(), Server: t.Name()}}
@@ -166,5 +170,6 @@ func (l *policyLoop) trackReportTargets(wanted serverFilter) (all []reportTarget
 	return all
 }
 
-// noServer is the address of no server. The zero AddrPort would not do: filters take it for any name.
+// noServer is an address that no server has, for passing only a name to a serverFilter. The zero AddrPort would not
+// do, because it equals the result of parsing a name as an address, and so would match every name.
 var noServer = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)

@@ -13,18 +13,29 @@ import (
 	"luavs/ipvs"
 )
 
-// The rules between a decision and the kernel are in package rotation. This file runs their stages, and acts on
-// what they return.
+// Package rotation has the rules that come between a policy's decision and the kernel, such as backup tiers, drains and
+// max_change. This file runs the stages of those rules, and acts on their results. A member is a destination that is in
+// rotation.
 
-// facts returns what the rules need to know of a service, apart from what only one stage needs.
+// facts returns the inputs of the rules for a service. Callers add those that only their stage needs.
 func (s *service) facts() rotation.Service {
 	facts := rotation.Service{
-		Decl: s.decl, Servers: s.servers, Removed: s.removedEarly, Sysctls: s.sysctls,
-		Members: s.members, Initial: s.initialMembers, Quorum: s.quorum, Settled: s.isSettled(), Exclusive: s.exclusive, Leaving: s.removing,
-		Actual: s.actual, Applied: s.applied, Rejected: s.kernelError != "",
+		Decl:      s.decl,
+		Servers:   s.servers,
+		Removed:   s.removedEarly,
+		Sysctls:   s.sysctls,
+		Members:   s.members,
+		Initial:   s.initialMembers,
+		Quorum:    s.quorum,
+		Settled:   s.isSettled(),
+		Exclusive: s.exclusive,
+		Leaving:   s.removing,
+		Actual:    s.actual,
+		Applied:   s.applied,
+		Rejected:  s.kernelError != "",
 	}
-	if s.limit != nil {
-		facts.Step = s.limit.ChangeStep
+	if s.changeStep != nil {
+		facts.Step = s.changeStep.ChangeStep
 	}
 	return facts
 }
@@ -32,7 +43,7 @@ func (s *service) facts() rotation.Service {
 // applyDecision puts the members of a decision in rotation, unless it has to wait for new servers.
 func (l *loop) applyDecision(s *service, d model.Decision) {
 	l.reportProblem(s, d.Problem)
-	s.noteStandbys(d.Standby)
+	s.recordStandbys(d.Standby)
 	if s.decisionError == "" {
 		s.exclusive = d.Exclusive
 	}
@@ -46,16 +57,20 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 		l.beginReplacement(s)
 		return
 	}
-	if s.decisionError == "" && !s.pending.has(stepDecide) {
+
+	isUpToDate := s.decisionError == "" && !s.pending.has(stepDecide)
+	if isUpToDate {
 		l.unmarkDrains(s, time.Now())
 	}
-	s.phase, s.initialMembers, s.removedEarly = phaseSettled, nil, nil
+	s.phase = phaseSettled
+	s.initialMembers = nil
+	s.removedEarly = nil
 	s.waits.stop(&l.queue)
 	l.updateQuorum(s, r.Quorum)
 }
 
-// noteStandbys records which servers a decision has named as standbys.
-func (s *service) noteStandbys(named []netip.AddrPort) {
+// recordStandbys records which servers a decision has named as standbys.
+func (s *service) recordStandbys(named []netip.AddrPort) {
 	s.standby = named
 	for _, addr := range named {
 		if srv := s.server(addr); srv != nil {
@@ -64,8 +79,9 @@ func (s *service) noteStandbys(named []netip.AddrPort) {
 	}
 }
 
-// cutOffUnusable ends the drains of the servers that have lost their role, whoever began them, and of those whose own
-// checks have confirmed a failure that their registry found first.
+// cutOffUnusable ends the drains of servers whose remaining connections are of no use, whoever began those drains. That
+// applies to a server that has lost its role, such as a former primary, and to one whose own checks have confirmed a
+// failure that service discovery found first.
 func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 	for _, d := range s.drains.Draining() {
 		addr := d.Destination.Addr
@@ -91,7 +107,8 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 		s.drains.SetGrace(addr, s.facts().Grace(addr), time.Now())
 	}
 	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(r.Members, addr) })
-	if !slices.Equal(r.Members, s.members) { // otherwise views go on sharing the old slice
+	// An equal list is not stored, so that old and new views keep sharing one slice.
+	if !slices.Equal(r.Members, s.members) {
 		s.members = r.Members
 	}
 	for _, srv := range s.servers {
@@ -104,18 +121,20 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 // placement returns what the kernel should hold of a service now. It changes nothing.
 func (s *service) placement(now time.Time) rotation.Rotation {
 	facts := s.facts()
-	facts.Now, facts.Draining = now, s.drains.Draining()
+	facts.Now = now
+	facts.Draining = s.drains.Draining()
 	return rotation.Apply(rotation.Place, facts, rotation.Rotation{Members: s.members})
 }
 
-// place is placement for a service that the kernel is about to follow: it also records the step of max_change.
+// place is like placement, but also records the step of max_change. Use it when the result will be applied.
 func (l *loop) place(s *service, now time.Time) rotation.Rotation {
 	r := s.placement(now)
 	l.recordChangeStep(s, r.Step)
 	return r
 }
 
-// arrangement returns how the destinations of a service should be arranged in the kernel.
+// arrangement returns whether the destinations of a service may be sorted, and whether a VRRP backup pins the service
+// to its local server.
 func (l *loop) arrangement(s *service, role standby.Role) rotation.Rotation {
 	facts := s.facts()
 	if role == standby.Backup {
@@ -123,3 +142,6 @@ func (l *loop) arrangement(s *service, role standby.Role) rotation.Rotation {
 	}
 	return rotation.Apply(rotation.Arrange, facts, rotation.Rotation{})
 }
+
+// hasWeight reports whether a destination gets new clients.
+func hasWeight(d ipvs.Destination) bool { return d.Weight > 0 }

@@ -12,14 +12,15 @@ import (
 	"luavs/ipvs"
 )
 
-// savedState knows what a loop has saved of its services.
+// savedState tracks what a loop has saved of its services, so that only changes are written.
 type savedState struct {
 	registry *registry
-	last     map[ipvs.ServiceKey]*model.Kept // as last saved
+	last     map[ipvs.ServiceKey]*model.Kept
 
-	// New services, which must not be created before it is on disk that we own them.
+	// waiting holds new services, which must not be created in the kernel until their ownership is on disk.
 	waiting map[ipvs.ServiceKey]bool
-	syncing bool // the disk is being written
+	// syncing is true while a goroutine waits for the disk on their behalf.
+	syncing bool
 }
 
 func newSavedState(r *registry) savedState {
@@ -51,18 +52,11 @@ func (s *savedState) forget(key ipvs.ServiceKey) {
 // from now on.
 func (s *savedState) handOver(key ipvs.ServiceKey) { delete(s.last, key) }
 
-// mayCreate reports whether a service may be created in the kernel. If not, it waits for the disk, see
-// persistOwnership.
-func (s *savedState) mayCreate(key ipvs.ServiceKey) bool {
-	if s.registry.isPersisted(key) {
-		return true
-	}
-	s.waiting[key] = true
-	return false
-}
+// awaitDisk postpones the creation of a service until persistOwnership has saved that we own it.
+func (s *savedState) awaitDisk(key ipvs.ServiceKey) { s.waiting[key] = true }
 
-// persistOwnership saves in the background that we own the waiting services. The loop and its other
-// services go on, because a disk may be slow.
+// persistOwnership waits in the background until the ownership of the waiting services is on disk. The loop and its
+// other services continue in the meantime, because a disk may be slow.
 func (l *loop) persistOwnership() {
 	if l.saved.syncing || len(l.saved.waiting) == 0 {
 		return
@@ -75,7 +69,7 @@ func (l *loop) persistOwnership() {
 	})
 }
 
-// ownershipPersisted goes on with the services that waited, if the loop is still responsible for them.
+// ownershipPersisted lets the waiting services be created, if the loop is still responsible for them.
 func (l *loop) ownershipPersisted() {
 	l.saved.syncing = false
 	for key := range l.saved.waiting {
@@ -96,29 +90,35 @@ func (l *loop) saveState() {
 	now := time.Now()
 	for s := range l.changes.needing(stepReconcile) {
 		if s.isRead() && s.decl.MaxChange != (plan.MaxChange{}) {
-			l.place(s, now) // so that the step of max_change is saved before the kernel takes it
+			// This starts the step of max_change, so that it is saved before the kernel applies it.
+			l.place(s, now)
 		}
 	}
-	var spare []model.KeptServer // of the last service, if its state was the same as before
+
+	// If the state of a service has not changed, nobody keeps its list of servers, so the next one can reuse it.
+	var spare []model.KeptServer
 	for s := range l.changes.needing(stepSave) {
 		key := s.key()
-		if !s.isRead() || l.services.find(key) != s || l.ownershipOpen(s, now) {
+		isForgotten := l.services.find(key) != s
+		if isForgotten || !s.isRead() || l.mayBeForeign(s, now) {
 			continue
 		}
 		k := l.stateToSave(s, spare)
 		spare = nil
-		if changed := l.saved.save(key, k); !changed && !s.removing {
+		changed := l.saved.save(key, k)
+		if !changed && !s.removing {
 			spare = k.Servers
 		}
 	}
 }
 
-// stateToSave returns the state of a service to save. While the service is being removed, that is its
-// state when it was last declared, because it may be declared again. It may overwrite and use spare.
+// stateToSave returns the state of a service in its saved form. While the service is being removed, that is its state
+// when it was last declared, because it may be declared again. The result may reuse the memory of spare.
 func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	if s.removing && s.lastSaved != nil {
 		k := *s.lastSaved
-		k.Policy, k.Drains = l.name, s.savedDrains()
+		k.Policy = l.name
+		k.Drains = s.savedDrains()
 		return &k
 	}
 	serves := make(map[netip.AddrPort]bool, len(s.members))
@@ -129,9 +129,18 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 		spare = make([]model.KeptServer, len(s.servers))
 	}
 	k := &model.Kept{
-		Policy: l.name, Name: s.decl.Name, Added: s.listed.Saved(), Drains: s.savedDrains(), Quorum: s.quorum, Step: s.savedChange(),
-		Drain: s.decl.Drain, QuorumTold: s.quorumTold, Servers: spare, Decision: s.lastGood,
-		OrderManaged: s.hashOrder.Managed, Absent: s.absent,
+		Policy:       l.name,
+		Name:         s.decl.Name,
+		Servers:      spare,
+		Added:        s.listed.Saved(),
+		Absent:       s.absent,
+		Drain:        s.decl.Drain,
+		Drains:       s.savedDrains(),
+		Decision:     s.lastGood,
+		Quorum:       s.quorum,
+		QuorumTold:   s.quorumReported,
+		Step:         s.savedChange(),
+		OrderManaged: s.hashOrder.Managed,
 	}
 	for i, srv := range s.servers {
 		k.Servers[i] = srv.Saved(spare[i].Checks)
@@ -143,14 +152,18 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 func (s *service) savedDrains() (all []model.KeptDrain) {
 	for _, d := range s.drains.Draining() {
 		all = append(all, model.KeptDrain{
-			Addr: d.Destination.Addr, Weight: d.Destination.Weight, Why: server.Truncate(d.Why), Since: d.Since, Until: d.Until,
+			Addr:   d.Destination.Addr,
+			Weight: d.Destination.Weight,
+			Why:    server.Truncate(d.Why),
+			Since:  d.Since,
+			Until:  d.Until,
 		})
 	}
 	return all
 }
 
-// ownershipOpen reports whether a service may still turn out to be foreign. Then its state must not be
-// saved: we would own it after a restart.
-func (l *loop) ownershipOpen(s *service, now time.Time) bool {
+// mayBeForeign reports whether a service may still turn out to belong to another program. Its state must not be saved
+// then, because a restart would take saved state as proof that we own the service.
+func (l *loop) mayBeForeign(s *service, now time.Time) bool {
 	return s.decl.RefuseExisting && !s.owned && (l.reader.problem != "" || s.placement(now).Entry == nil)
 }

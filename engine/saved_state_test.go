@@ -90,17 +90,17 @@ func TestOnlyNewServicesWaitForTheDisk(t *testing.T) {
 		if err := errors.Join(e.Load(ctx, first), e.Load(ctx, second)); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(syncWithin / 2)
+		time.Sleep(syncTimeout / 2)
 		if _, err := e.Status(ctx); err != nil {
 			t.Fatal(err)
 		}
-		if waited := time.Since(start) - syncWithin/2; waited > 0 {
+		if waited := time.Since(start) - syncTimeout/2; waited > 0 {
 			t.Errorf("the loops hung for %v", waited)
 		}
 		if table, _ := kernel.Table(); len(table) > 0 {
 			t.Errorf("the kernel has %d services that are not on disk", len(table))
 		}
-		time.Sleep(syncWithin)
+		time.Sleep(syncTimeout)
 		if table, _ := kernel.Table(); len(table) != 2 {
 			t.Errorf("the kernel has %d services after the timeout of the disk, want 2", len(table))
 		}
@@ -130,15 +130,15 @@ func TestAServiceMayBeRemovedWhileItWaitsForTheDisk(t *testing.T) {
 			}
 		}
 		load(farms(1, 2, 3))
-		time.Sleep(syncWithin / 2)
+		time.Sleep(syncTimeout / 2)
 		other := farms(2)
 		other.Name = "other"
 		load(farms(1), other)
-		time.Sleep(syncWithin * 3 / 4) // then the services of the first config wait no more
+		time.Sleep(syncTimeout * 3 / 4) // then the services of the first config wait no more
 		if table, _ := kernel.Table(); len(table) != 1 || table[0].ServiceKey != tabletest.VIP(1) {
 			t.Errorf("the kernel has %v, want only the service that is still declared", table)
 		}
-		time.Sleep(syncWithin)
+		time.Sleep(syncTimeout)
 		if table, _ := kernel.Table(); len(table) != 2 {
 			t.Errorf("the kernel has %d services, want 2", len(table))
 		}

@@ -1,32 +1,40 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
 
+	"luavs/checks/check"
 	"luavs/engine/journal"
 	"luavs/engine/server"
 )
 
-// maxListed is how many names a message lists.
+// maxListed is how many names a message lists before it only counts the rest.
 const maxListed = 20
 
-// serverRef is a server of a service, with the names by which operators can refer to both.
+// A serverRef identifies a server of a service by the names and addresses with which operators refer to them.
 type serverRef struct {
 	loop *policyLoop
 	journal.Subject
 }
 
-// refOf returns the reference to a server of s.
+// refOf returns the reference to a server of s, or to the service alone if srv is nil.
 func (l *policyLoop) refOf(s *service, srv *server.Server) serverRef {
 	return serverRef{l, s.subject(srv)}
 }
 
-func (r serverRef) serverLabel() string  { return label(r.Addr, r.Server) }
+func (r serverRef) serverLabel() string { return label(r.Addr, r.Server) }
+
 func (r serverRef) serviceLabel() string { return label(r.Service, r.Name) }
 
-// label returns an address, with its name if that is another text.
+// isWithin reports whether the server is in one of the named services. A nil list allows all services.
+func (r serverRef) isWithin(services *[]string) bool {
+	return services == nil || slices.ContainsFunc(*services, r.IsService)
+}
+
+// label formats an address for a message, followed by its name if it has one.
 func label(addr, name string) string {
 	if name == "" || name == addr {
 		return addr
@@ -34,45 +42,61 @@ func label(addr, name string) string {
 	return addr + " (" + name + ")"
 }
 
-// A serverFilter says whether a server may be meant, without making texts of its address.
+// A serverFilter reports whether a request may refer to a server. It is a cheap first selection, which avoids
+// formatting the addresses of all servers.
 type serverFilter func(addr netip.AddrPort, name string) bool
 
-// collect returns what a function finds in each loop for the name or address of a server. If that is nothing,
-// it returns what it finds for all servers, so that an error can list them.
-func collect[T any](ctx context.Context, loops loopSet, server string, of func(*policyLoop, serverFilter) []T) (all []T, err error) {
-	withPort, _ := netip.ParseAddrPort(server)
-	ip, _ := netip.ParseAddr(server)
-	isMeant := func(addr netip.AddrPort, name string) bool {
-		return addr == withPort || addr.Addr() == ip || name == server
+// A finder returns the candidates for a request in one loop, such as servers or checks. It runs in that loop.
+type finder[T any] func(*policyLoop, serverFilter) []T
+
+// collect returns the candidates in all loops for the name or address of a server. If there are none, it returns the
+// candidates for all servers, so that the error message can list them.
+func collect[T any](ctx context.Context, loops loopSet, nameOrAddr string, find finder[T]) ([]T, error) {
+	// The errors are ignored, because a name need not be an address.
+	withPort, _ := netip.ParseAddrPort(nameOrAddr)
+	ip, _ := netip.ParseAddr(nameOrAddr)
+	matches := func(addr netip.AddrPort, name string) bool {
+		return addr == withPort || addr.Addr() == ip || name == nameOrAddr
 	}
-	all, err = collectWith(ctx, loops, isMeant, of)
-	if err != nil || len(all) > 0 {
-		return all, err
+	found, err := collectWith(ctx, loops, matches, find)
+	if err != nil || len(found) > 0 {
+		return found, err
 	}
-	return collectWith(ctx, loops, everyServer, of)
+	return collectWith(ctx, loops, everyServer, find)
 }
 
 func everyServer(netip.AddrPort, string) bool { return true }
 
-// collectWith returns what a function finds in each loop for a filter.
-func collectWith[T any](ctx context.Context, loops loopSet, wanted serverFilter, of func(*policyLoop, serverFilter) []T) (all []T, err error) {
+// collectWith returns the candidates in all loops for the servers that match a filter.
+func collectWith[T any](ctx context.Context, loops loopSet, wanted serverFilter, find finder[T]) ([]T, error) {
+	var all []T
 	for _, l := range loops {
-		if err := l.do(ctx, func() error { all = append(all, of(l, wanted)...); return nil }); err != nil {
+		err := l.call(ctx, func() { all = append(all, find(l, wanted)...) })
+		if err != nil {
 			return nil, err
 		}
 	}
 	return all, nil
 }
 
-// names returns the different names of all, sorted. An empty one becomes "one without a name".
-func names[T any](all []T, of func(T) string) (found []string) {
-	for _, a := range all {
-		name := of(a)
-		if name == "" {
-			name = "one without a name"
-		}
-		found = append(found, name)
-	}
-	slices.Sort(found)
-	return slices.Compact(found)
+// filter returns a new slice with the items for which keep returns true.
+func filter[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
 }
+
+// sortedNames returns the distinct names of the items. An empty name becomes "one without a name".
+func sortedNames[T any](items []T, nameOf func(T) string) (names []string) {
+	for _, item := range items {
+		names = append(names, cmp.Or(nameOf(item), "one without a name"))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// listNames formats the distinct names of the items for a message.
+func listNames[T any](items []T, nameOf func(T) string) string {
+	return commaSeparated(sortedNames(items, nameOf))
+}
+
+// commaSeparated joins at most maxListed words, and counts the rest.
+func commaSeparated(words []string) string { return check.ShortList(words, maxListed, ", ") }

@@ -12,11 +12,12 @@ import (
 	"luavs/ipvs"
 )
 
-// UseGroup has all policies share their checks and orders with other directors. Nil ends that; verdicts
-// and orders stay as they are. Call it while Run runs.
+// UseGroup makes all policies share their check results and operator commands with the other directors of a group. A
+// nil group ends the sharing, and the present results and commands stay in effect. Call it while Run is running.
 func (e *Engine) UseGroup(ctx context.Context, g *share.Group) error {
 	return e.do(ctx, func(loops loopSet) error {
-		if e.group.Swap(g) == g {
+		previous := e.group.Swap(g)
+		if previous == g {
 			return nil
 		}
 		if g != nil {
@@ -29,6 +30,7 @@ func (e *Engine) UseGroup(ctx context.Context, g *share.Group) error {
 	})
 }
 
+// useGroup switches the loop to another group, or to none. The next cycle creates new replicas and synchronises them.
 func (l *loop) useGroup(g *share.Group) {
 	l.group = g
 	l.monitors.UseGroup(g)
@@ -40,34 +42,40 @@ func (l *loop) useGroup(g *share.Group) {
 	}
 }
 
-// replicatedTopics name the services whose commands have changed in etcd. Any goroutine may use them.
+// replicatedTopics collects the services whose commands have changed in the cluster, until the engine wakes their
+// loops. A topic is the formatted key of a service. Any goroutine may use it.
 type replicatedTopics struct {
-	ready  chan struct{}
+	// ready receives a value after topics were added.
+	ready chan struct{}
+	// topics is a set of strings.
 	topics sync.Map
 }
 
-func (o *replicatedTopics) add(keys []share.Key) {
-	for _, k := range keys {
-		o.topics.Store(k.Topic, nil)
+func (r *replicatedTopics) add(keys []share.Key) {
+	for _, key := range keys {
+		r.topics.Store(key.Topic, nil)
 	}
 	select {
-	case o.ready <- struct{}{}:
+	case r.ready <- struct{}{}:
 	default:
 	}
 }
 
-// wakeReplicas has the loops look at the services with new commands.
+// wakeReplicas makes the loops apply the new commands of other directors.
 func (e *Engine) wakeReplicas() {
 	for topic := range e.replicated.topics.Range {
 		e.replicated.topics.Delete(topic)
-		key, _ := ipvs.ParseServiceKey(topic.(string)) // no policy has an invalid one
-		if l := e.claims[key].owner; l != nil {
-			l.send(func() {
-				if s := l.services.declared[key]; s != nil {
-					l.changes.add(s, rotationChanged)
-				}
-			})
+		// An invalid topic gives the zero key, which no loop has claimed.
+		key, _ := ipvs.ParseServiceKey(topic.(string))
+		l := e.claims[key].owner
+		if l == nil {
+			continue
 		}
+		l.send(func() {
+			if s := l.services.declared[key]; s != nil {
+				l.changes.add(s, rotationChanged)
+			}
+		})
 	}
 }
 
@@ -76,10 +84,12 @@ func ShareConflict(c, other model.Config) error {
 	if c.Share == nil || other.Share == nil || c.Name == other.Name {
 		return nil
 	}
-	return fmt.Errorf("%s: share is already declared by policy %s, and applies to all; %w", c.Name, other.Name, ErrConflict)
+	return fmt.Errorf("%s: share is already declared by policy %s, and applies to all; %w",
+		c.Name, other.Name, ErrConflict)
 }
 
-// showClusterDrains adds to each marked server how far the directors are with its drain. The group may be nil.
+// showClusterDrains adds to the status of each drained server how far the directors of the group are with its drain.
+// The group may be nil.
 func showClusterDrains(s *status.ServiceStatus, g *share.Group) {
 	isMarked := func(srv status.ServerStatus) bool { return srv.Mark != nil }
 	if g == nil || !slices.ContainsFunc(s.Servers, isMarked) {

@@ -12,12 +12,18 @@ import (
 	"luavs/ipvs"
 )
 
-const (
-	surveyEvery = 5 * time.Second
+// A survey collects all present problems of the director. The tracker compares it with the previous ones, and the
+// problems that have opened or closed go to the event history, the log and the policies.
 
-	// An event brings the next survey forward. It waits for what else happens for the same reason, and for longer
-	// on a site where it takes much time.
+const (
+	// surveyInterval is the time between two surveys if nothing happens.
+	surveyInterval = 5 * time.Second
+
+	// surveyAfterEvent is the delay from an event to the next survey. It lets the survey see other events that have the
+	// same cause.
 	surveyAfterEvent = 400 * time.Millisecond
+
+	// surveyRestFactor lengthens that delay on large sites, to this multiple of the time that the last survey took.
 	surveyRestFactor = 20
 )
 
@@ -35,25 +41,33 @@ func (e *Engine) trackProblems(ctx context.Context) {
 		began := time.Now()
 		found, err := e.survey(ctx)
 		if err != nil {
-			return // the engine stops
+			// A survey only fails when the engine is stopping.
+			return
 		}
-		e.reportProblems(ctx, e.registry.problems.Update(found, began))
-		rest = min(max(surveyAfterEvent, surveyRestFactor*time.Since(began)), surveyEvery)
+		changes := e.registry.problems.Update(found, began)
+		e.reportProblems(ctx, changes)
+
+		rest = max(surveyAfterEvent, surveyRestFactor*time.Since(began))
+		rest = min(rest, surveyInterval)
 	}
 }
 
-// awaitSurvey waits until a survey is due, and returns false if ctx ends first.
+// awaitSurvey waits for surveyInterval, or until rest has passed after an event. It returns false if ctx is cancelled
+// first.
 func (e *Engine) awaitSurvey(ctx context.Context, rest time.Duration) bool {
-	periodic := time.NewTimer(surveyEvery)
+	periodic := time.NewTimer(surveyInterval)
 	defer periodic.Stop()
-	events, soon := e.registry.happened, (<-chan time.Time)(nil)
+	events := e.registry.eventSignal
+	var afterEvent <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return false
 		case <-events:
-			events, soon = nil, time.After(rest)
-		case <-soon:
+			// Further events are ignored, so that they cannot postpone the survey.
+			events = nil
+			afterEvent = time.After(rest)
+		case <-afterEvent:
 			return true
 		case <-periodic.C:
 			return true
@@ -68,8 +82,12 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 		return problems.Survey{}, err
 	}
 	found := problems.Survey{
-		Director: all.Director, Diagnosing: all.Diagnosing, Present: all.Open, Policies: map[string]bool{}, Starting: map[string]bool{},
-		Startups: map[model.ProblemKey]model.Startup{},
+		Director:   all.Director,
+		Diagnosing: all.Diagnosing,
+		Present:    all.Open,
+		Policies:   map[string]bool{},
+		Starting:   map[string]bool{},
+		Startups:   map[model.ProblemKey]model.Startup{},
 	}
 	for _, p := range all.Policies {
 		found.Policies[p.Name] = true
@@ -80,22 +98,26 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 		found.Undecided = append(found.Undecided, s.Undecided...)
 		for _, srv := range s.View.Servers {
 			if srv.Startup != nil {
-				down := model.ProblemKey{Name: model.ProblemServerDown, Owner: s.Service, Addr: srv.Destination.Addr.String()}
+				addr := srv.Destination.Addr.String()
+				down := model.ProblemKey{Name: model.ProblemServerDown, Owner: s.Service, Addr: addr}
 				found.Startups[down] = *srv.Startup
 			}
 		}
 		if s.IsStarting() {
-			found.Starting[s.Name], found.Starting[s.Service] = true, true
+			found.Starting[s.Name] = true
+			found.Starting[s.Service] = true
 		}
 	})
 	if err != nil {
 		return found, err
 	}
-	found.Silences, err = e.silences(ctx) // last, so that it has each silence that has hidden a problem above
+
+	// The silences are read last, so that they include every silence that has hidden a problem above.
+	found.Silences, err = e.silences(ctx)
 	return found, err
 }
 
-// silences returns what the virtual servers of all policies silence.
+// silences returns the kinds of problems that the virtual servers of all policies are declared to silence.
 func (e *Engine) silences(ctx context.Context) (model.Silences, error) {
 	loops, err := e.runningLoops(ctx)
 	if err != nil {
@@ -115,7 +137,8 @@ func (e *Engine) silences(ctx context.Context) (model.Silences, error) {
 	return all, nil
 }
 
-// reportProblems passes changes to the history, and to each policy that they concern.
+// reportProblems passes problems that have opened or closed to the event history, the log, and each policy that they
+// concern.
 func (e *Engine) reportProblems(ctx context.Context, changes []problems.Change) {
 	if len(changes) == 0 {
 		return
@@ -124,22 +147,25 @@ func (e *Engine) reportProblems(ctx context.Context, changes []problems.Change) 
 		c.Record(e.Journal())
 		c.Log(e.log)
 	}
-	loops, _ := e.runningLoops(ctx) // it fails only if the engine stops
+	// Errors are ignored here, because they only occur when the engine is stopping.
+	loops, _ := e.runningLoops(ctx)
 	for _, l := range loops {
 		l.read(ctx, func() {
 			for _, c := range changes {
 				if c.Problem.Policy == "" || c.Problem.Policy == l.name {
-					l.events.hold(l.problemEvent(c))
+					l.events.enqueue(l.problemEvent(c))
 				}
 			}
 		})
 	}
 }
 
-// problemEvent returns the event for a change, with as much of its subject as still exists.
+// problemEvent returns the event for a problem that has opened or closed. It refers to the problem's service and server
+// if they still exist.
 func (l policyLoop) problemEvent(c problems.Change) event {
 	e := event{kind: c.Kind, reason: c.Reason(), problem: &c.Problem}
-	key, _ := ipvs.ParseServiceKey(c.Problem.Service) // the zero key is that of no service
+	// A problem without a service gives the zero key, which no service has.
+	key, _ := ipvs.ParseServiceKey(c.Problem.Service)
 	e.service = l.services.declared[key]
 	addr, err := netip.ParseAddrPort(c.Problem.Addr)
 	if err == nil && e.service != nil && l.events.isObserved(e.kind, key) {
@@ -173,10 +199,12 @@ func (e *Engine) subjects(ctx context.Context, policies map[string]bool) (all []
 	return all, nil
 }
 
+// Subjects returns the virtual servers and the real servers of some policies, for the code of a policy.
 func (c *control) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
 	return c.l.registry.subjects(ctx, policies)
 }
 
+// Problems returns the open problems of the director, or nil until a survey has included this policy.
 func (c *control) Problems() *model.ProblemList {
 	if list := c.l.registry.problems.List(); list != nil && list.Policies[c.l.name] {
 		return list

@@ -11,8 +11,8 @@ import (
 	"luavs/engine/server"
 )
 
-// updateServer updates the state and the weight of a server after a change of its checks or its mark.
-// It logs a new state, and reports whether anything changed.
+// updateServer recomputes the state and the weight of a server after a change of its checks or marks. It records a new
+// state in the log and the event history, and reports whether anything has changed.
 func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool {
 	all := s.marks[srv.Addr()]
 	change := srv.Update(all.InEffect(), now)
@@ -28,9 +28,9 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 	return change.Any
 }
 
-// followRegistry updates the servers of a service whose registry has a new result. Their own checks run now, to find the
-// cause of a failure or to confirm a recovery.
-func (l *loop) followRegistry(s *service, now time.Time) {
+// applyRegistryHealth updates the servers for which service discovery reports a new health. Their own checks run
+// immediately, to find the cause of a failure or to confirm a recovery.
+func (l *loop) applyRegistryHealth(s *service, now time.Time) {
 	for _, srv := range s.servers {
 		if !s.isRead() || !srv.HasRegistryNews(now) {
 			continue
@@ -43,7 +43,8 @@ func (l *loop) followRegistry(s *service, now time.Time) {
 	}
 }
 
-// historyKind returns the state of a server as the history has it. There, a standby is not down.
+// historyKind returns the state of a server for the event history, which distinguishes a standby from a server that is
+// down.
 func historyKind(srv *server.Server) journal.Kind {
 	if srv.State() == health.StateDown && srv.HasOtherRole() {
 		return journal.Standby
@@ -55,19 +56,27 @@ func historyKind(srv *server.Server) journal.Kind {
 // as down before its first check.
 func (l *loop) recordTransition(srv *server.Server, s *service, old health.State, now time.Time) {
 	state := srv.State()
-	if old == health.StateUnknown && state == health.StateDown && !srv.Failed() {
+	startsAsDown := old == health.StateUnknown && state == health.StateDown && !srv.Failed()
+	if startsAsDown {
 		return
 	}
-	attrs := func(more ...any) []any { return append(transitionAttrs(srv, s, old), more...) }
+
 	if old == health.StateUnknown && state == health.StateUp {
 		l.events.journal.AddRoutine(now, l.name, s.subject(srv), journal.Up, srv.Reason())
 	} else {
 		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), srv.Mark().By)
 	}
+
+	attrs := func(more ...any) []any { return append(transitionAttrs(srv, s, old), more...) }
 	switch state {
 	case health.StateUp:
 		s.history.Ups++
-		if old != health.StateUnknown || srv.Answered() || l.mayLogAssumed() {
+		isAssumed := old == health.StateUnknown && !srv.Answered()
+		if isAssumed {
+			l.assumedUp++
+		}
+		// At a restart every server is assumed to be up, and journald would drop what follows so many lines.
+		if !isAssumed || l.assumedUp <= plan.MaxLogged {
 			l.log.Info("server up", attrs()...)
 		}
 		l.events.record(event{kind: model.EventUp, service: s, server: srv, old: old})
@@ -84,16 +93,18 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 	}
 }
 
-// transitionAttrs returns the attributes that each line about the state of a server has.
+// transitionAttrs returns the attributes that all log lines about the state of a server have.
 func transitionAttrs(srv *server.Server, s *service, old health.State) []any {
 	attrs := []any{"service", s.decl.Name, "server", srv.Name(), "reason", srv.Reason()}
-	if old == health.StateDraining || old == health.StateMaintenance { // otherwise a resumed server looks like a repaired one
+	// Without the former state, a resumed server would look like one that has recovered from a failure.
+	if old == health.StateDraining || old == health.StateMaintenance {
 		attrs = append(attrs, "was", old)
 	}
 	return attrs
 }
 
-// logDown logs that a server is down. A healthy standby is no warning, but has the same message, which scripts match.
+// logDown logs that a server is down. For a healthy standby that is not a warning, but the message is the same, because
+// scripts match it.
 func logDown(log *slog.Logger, srv *server.Server, attrs []any) {
 	attrs = append(attrs, "cause", srv.Result().Cause)
 	if srv.HasOtherRole() {
@@ -103,31 +114,33 @@ func logDown(log *slog.Logger, srv *server.Server, attrs []any) {
 	log.Warn("server down", attrs...)
 }
 
-// mayLogAssumed counts a server that is up before its first check, and reports whether it gets a line. At a
-// restart that is every server, and journald would drop what follows ten thousand lines.
-func (l *loop) mayLogAssumed() bool {
-	l.assumed++
-	return l.assumed <= plan.MaxLogged
-}
-
-// logOmitted sums up what a cycle has not logged.
+// logOmitted summarises the log lines that the cycle has left out because there were too many.
 func (l *loop) logOmitted() {
-	if l.assumed > plan.MaxLogged {
-		l.log.Info("servers count as up before their first check", "servers", l.assumed, "omitted", l.assumed-plan.MaxLogged)
+	if l.assumedUp > plan.MaxLogged {
+		l.log.Info("servers count as up before their first check",
+			"servers", l.assumedUp, "omitted", l.assumedUp-plan.MaxLogged)
 	}
-	l.assumed = 0
+	l.assumedUp = 0
 	l.steps.Flush()
 }
 
 // updateSharers updates the servers of other services that share a check with a server of s.
 func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
 	for _, m := range srv.Checks() {
-		for _, other := range m.Servers() {
-			u := other.(*server.Server)
-			if of := l.serviceOf(u); of != s && of.isRead() && l.updateServer(u, of, now) {
-				l.changes.add(of, inputChanged)
+		for _, user := range m.Servers() {
+			sharer := user.(*server.Server)
+			if other := l.serviceOf(sharer); other != s && other.isRead() {
+				l.refreshServer(sharer, other, now)
 			}
 		}
+	}
+}
+
+// refreshServer calls updateServer, and requests a decision if the server has changed.
+func (l *loop) refreshServer(srv *server.Server, s *service, now time.Time) {
+	changed := l.updateServer(srv, s, now)
+	if changed {
+		l.changes.add(s, inputChanged)
 	}
 }
 
@@ -140,23 +153,22 @@ func (l *loop) scheduleRecovery(srv *server.Server, now time.Time) {
 	}
 	if timer.Run == nil {
 		timer.Run = func(now time.Time) {
-			if s := l.serviceOf(srv); l.updateServer(srv, s, now) {
-				l.changes.add(s, inputChanged)
-			}
+			l.refreshServer(srv, l.serviceOf(srv), now)
 			l.scheduleRecovery(srv, now)
 		}
 	}
 	l.queue.Schedule(timer, srv.NextRecovery(now))
 }
 
-// stopRecovery ends what scheduleRecovery began.
+// stopRecovery cancels the timer of scheduleRecovery.
 func (l *loop) stopRecovery(srv *server.Server) {
 	if timer := srv.RecoveryTimer(); timer != nil {
 		l.queue.Remove(timer)
 	}
 }
 
-// revertFailures reverts the effects of failures since the last reply, on all servers.
+// revertFailures undoes the check failures of all servers since lastReply, when the director last heard from any
+// server. Those failures were caused by its own isolation.
 func (l *loop) revertFailures(lastReply, now time.Time) {
 	for _, s := range l.services.declared {
 		for _, srv := range s.servers {
@@ -168,21 +180,21 @@ func (l *loop) revertFailures(lastReply, now time.Time) {
 				l.scheduleRecovery(srv, now)
 			}
 			l.changes.add(s, progressChanged)
-			if l.updateServer(srv, s, now) {
-				l.changes.add(s, inputChanged)
-			}
+			l.refreshServer(srv, s, now)
 		}
 	}
 }
 
-// newServer returns a new server with its monitors. Its health is unknown, unless it was removed and has
-// not left the rotation yet. For slowly, see [service.joinsSlowly].
-func (l *loop) newServer(s *service, d server.Declaration, slowly bool, now time.Time) *server.Server {
+// newServer creates a server and starts its checks. Its health is unknown, unless it was just removed and has not left
+// the rotation yet. If slowStart is true, its weight ramps up; see [service.joinsSlowly].
+func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now time.Time) *server.Server {
 	srv := server.New(s.decl, d)
-	if slowly && !plan.HasWeight(s.actual, srv.Addr()) {
+	if slowStart && !plan.HasWeight(s.actual, srv.Addr()) {
 		srv.JoinSlowly()
 	}
-	if isFirstStart := l.config.generation == 1 && !s.isSettled(); !isFirstStart {
+	// A server that appears while the daemon is running may still be starting, and is given time for that.
+	isDaemonStart := l.config.generation == 1 && !s.isSettled()
+	if !isDaemonStart {
 		srv.BeginStartup(now)
 	}
 	if s.isSettled() {
@@ -199,8 +211,8 @@ func (l *loop) newServer(s *service, d server.Declaration, slowly bool, now time
 	return srv
 }
 
-// joinsSlowly reports whether the new ones among the next servers of a service get a slow start. They do if
-// another server stays to take the load meanwhile, so neither in a first list nor if all are replaced.
+// joinsSlowly reports whether the new servers in a service's next list get a slow start. They do if another server that
+// is up stays to take the load in the meantime, which excludes the first list and a replacement of all servers.
 func (s *service) joinsSlowly(next []server.Declaration) bool {
 	return s.isSettled() && s.servers.KeepsOneUp(next)
 }

@@ -10,16 +10,19 @@ import (
 	"luavs/ipvs"
 )
 
-// viewCache holds the view of a service for readers outside the loop. The loop makes a view only on
-// request, because most changes are never read. Once there are frequent readers it renews the view
+// A viewCache holds the view of a service, an immutable copy of its state for readers outside the loop. The loop makes
+// a view only on request, because most changes are never read. Once there are frequent readers, it renews the view
 // after each change, so that they need not wait for the loop.
 type viewCache struct {
-	view    atomic.Pointer[model.ServiceView] // nil: the loop has to make one
-	wasRead atomic.Bool                       // since the last call of refreshViews
+	// view is nil if a reader has to ask the loop for one.
+	view atomic.Pointer[model.ServiceView]
+	// wasRead is true if the view was read since the last call of refreshViews.
+	wasRead atomic.Bool
 
-	// Only the loop uses these.
-	readOften bool // it was read between the last two calls of refreshViews
-	stale     bool // the view is out of date
+	// readOften is true if the view was read between the last two calls of refreshViews. Only the loop uses it.
+	readOften bool
+	// stale is true if the service has changed since the view was made. Only the loop uses it.
+	stale bool
 }
 
 // cachedView returns the present view of a service, or nil if the loop has to make one. Any goroutine
@@ -30,6 +33,7 @@ func (l *loop) cachedView(key ipvs.ServiceKey) *model.ServiceView {
 		return nil
 	}
 	cache := &found.(*service).cache
+	// Loading first keeps concurrent readers from writing to the same cache line.
 	if !cache.wasRead.Load() {
 		cache.wasRead.Store(true)
 	}
@@ -49,7 +53,7 @@ func (l *loop) view(ctx context.Context, key ipvs.ServiceKey) (v *model.ServiceV
 		}
 		return nil
 	}
-	if l.doAfterCycle(ctx, show) != nil {
+	if err := l.doAfterCycle(ctx, show); err != nil {
 		return nil
 	}
 	return v
@@ -79,8 +83,8 @@ func (s *service) renewView() {
 	}
 }
 
-// refreshViews renews the views that were read since the last call, with results that changed no
-// state, and drops the others.
+// refreshViews runs at each resync. It renews the views that were read since its last call, so that they include check
+// results that changed no state, and drops the other views to save memory.
 func (l *loop) refreshViews() {
 	for _, s := range l.services.all() {
 		s.cache.readOften = s.cache.wasRead.Swap(false)
@@ -135,7 +139,8 @@ func (s *service) newView() *model.ServiceView {
 		Keep:         s.decl.Keep,
 		DeclaredTags: s.decl.DeclaredTags,
 	}
-	v.Hint, v.Override = s.hint(v.Draining), rotation.Explainer(v)
+	v.Hint = s.hint(v.Draining)
+	v.Override = rotation.Explainer(v)
 	if s.kernelError != "" && !s.decl.Spec.IsMonitor() {
 		v.Rejected = cmp.Or(s.actual, &ipvs.Entry{})
 	}

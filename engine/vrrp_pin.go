@@ -10,10 +10,10 @@ import (
 	"luavs/ipvs"
 )
 
-// FollowVIPs tells the engine for which VIPs this director is a backup, and returns when the IPVS table
-// reflects that. A backup that is also a direct routing or tunnel server gives all new connections to that
-// server, because the master has already balanced them. Until the first call, services stay as they were found.
-// Calls must not overlap.
+// FollowVIPs tells the engine for which VIPs this director is a VRRP backup, and returns when the IPVS table reflects
+// that. A backup that is also a real server with direct routing or tunnelling pins the service: it gives all new
+// connections to its own server, because the master has already balanced them. Until the first call, services stay as
+// they were found. Calls must not overlap.
 func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 	roles := standby.RolesOf(all)
 	if roles.Equal(e.registry.roles.Load()) {
@@ -27,18 +27,23 @@ func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 // may be nil.
 func Unpinned(e *ipvs.Entry, declared ipvs.Service) *ipvs.Entry { return standby.Unpinned(e, declared) }
 
-// pinnedTable is the IPVS table with what a loop needs to pin services to their local servers, see package standby.
+// pinnedTable is the IPVS table together with the state that a loop needs to pin services to the director's own server;
+// see package standby.
 type pinnedTable struct {
 	*standby.Kernel
-	roles    *standby.Roles             // that all services suit; nil: all are due
-	problems map[ipvs.ServiceKey]string // why a service does not suit the role of the director
+	// roles holds the VRRP roles to which all services have been adapted. Setting it to nil makes updatePins look at
+	// all services again.
+	roles *standby.Roles
+	// problems says for each service why it could not be adapted.
+	problems map[ipvs.ServiceKey]string
 }
 
 func (l *loop) useKernel(k plan.Kernel) {
-	l.kernel, l.table = k, pinnedTable{Kernel: standby.NewKernel(k, l.declaredSpec), problems: map[ipvs.ServiceKey]string{}}
+	l.kernel = k
+	l.table = pinnedTable{Kernel: standby.NewKernel(k, l.declaredSpec), problems: map[ipvs.ServiceKey]string{}}
 }
 
-// declaredSpec returns the settings of a service; the zero Service if it is not ours.
+// declaredSpec returns the settings of a service, or the zero value if the loop is not responsible for it.
 func (l *loop) declaredSpec(key ipvs.ServiceKey) ipvs.Service {
 	if s := l.services.find(key); s != nil {
 		return s.decl.Spec
@@ -61,9 +66,12 @@ func (l *loop) updatePins() {
 	}
 }
 
+// updatePin adapts one service to the director's role for its VIP, and logs each new failure once.
 func (l *loop) updatePin(s *service, roles *standby.Roles) {
 	role := roles.Of(s.key().Addr.Addr())
-	if !s.isRead() || s.actual == nil || role == standby.Unknown || role == standby.Backup && s.removing {
+	isInKernel := s.isRead() && s.actual != nil
+	isLeavingBackup := role == standby.Backup && s.removing
+	if !isInKernel || role == standby.Unknown || isLeavingBackup {
 		return
 	}
 	err := l.pinTo(s, l.arrangement(s, role).Pin)
@@ -73,7 +81,8 @@ func (l *loop) updatePin(s *service, roles *standby.Roles) {
 	}
 	problem := fmt.Sprintf("cannot adapt the IPVS table to this director's VRRP state: %v", err)
 	if problem != l.table.problems[s.key()] {
-		l.log.Error("cannot adapt the IPVS table to this director's VRRP state; will retry", "service", s.decl.Name, "err", err)
+		l.log.Error("cannot adapt the IPVS table to this director's VRRP state; will retry",
+			"service", s.decl.Name, "err", err)
 	}
 	l.table.problems[s.key()] = problem
 }
@@ -85,7 +94,8 @@ func (l *loop) pinTo(s *service, local ipvs.Destination) error {
 		return nil
 	}
 	s.hashOrder.RecordWeight(old)
-	l.changes.add(s, rotationChanged) // for its view, and for the hash order when the pin ends
+	// The view shows the pin, and the destinations may have to be sorted once the pin ends.
+	l.changes.add(s, rotationChanged)
 	if err := l.table.Unpin(s.key()); err != nil {
 		return err
 	}
@@ -96,6 +106,7 @@ func (l *loop) pinTo(s *service, local ipvs.Destination) error {
 	if err := l.table.Pin(s.actual, local); err != nil {
 		return err
 	}
-	l.log.Info("backup director delivers all connections to its own server", "service", s.decl.Name, "server", local.Addr)
+	l.log.Info("backup director delivers all connections to its own server",
+		"service", s.decl.Name, "server", local.Addr)
 	return nil
 }

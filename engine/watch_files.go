@@ -2,27 +2,29 @@ package engine
 
 import "luavs/checks/filewatch"
 
-// A fileDependent runs on a schedule, and also when its files change: a check, a server source or a
-// job.
+// A fileDependent is a check, a discovery source or a job that runs not only on its schedule, but also when one of its
+// files changes.
 type fileDependent interface{ FilesChanged() }
 
-// watchFiles calls FilesChanged of a dependent, in the loop, when one of the files changes.
-func (l *loop) watchFiles(r fileDependent, files []string) {
+// watchFiles makes the loop call FilesChanged of a dependent whenever one of the files changes. It replaces the files
+// of an earlier call, and starts the watcher on first use.
+func (l *loop) watchFiles(dependent fileDependent, files []string) {
 	if len(files) == 0 {
-		l.unwatchFiles(r)
+		l.unwatchFiles(dependent)
 		return
 	}
 	if l.files == nil {
-		l.files = filewatch.New[fileDependent](l.log)
-		files := l.files
-		l.tasks.Go(func() { files.Run(l.ctx, func(r fileDependent) { l.send(r.FilesChanged) }) })
+		watcher := filewatch.New[fileDependent](l.log)
+		notify := func(changed fileDependent) { l.send(changed.FilesChanged) }
+		l.tasks.Go(func() { watcher.Run(l.ctx, notify) })
+		l.files = watcher
 	}
-	l.files.Follow(r, files)
+	l.files.Follow(dependent, files)
 }
 
-// unwatchFiles ends what watchFiles began.
-func (l *loop) unwatchFiles(r fileDependent) {
+// unwatchFiles stops watching the files of a dependent.
+func (l *loop) unwatchFiles(dependent fileDependent) {
 	if l.files != nil {
-		l.files.Forget(r)
+		l.files.Forget(dependent)
 	}
 }

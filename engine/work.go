@@ -14,15 +14,20 @@ import (
 )
 
 const (
-	maxWorkInStatus = 1000 // of each policy
-	maxWorkReported = 20   // at each reload; the rest is counted
-	maxWorkNamed    = 5    // in an error
+	// maxWorkInStatus is how many functions the status lists for each policy.
+	maxWorkInStatus = 1000
+	// maxWorkReported is how many interrupted functions a reload reports one by one.
+	maxWorkReported = 20
+	// maxWorkNamed is how many functions an error message lists.
+	maxWorkNamed = 5
 )
 
-// A policyWork is the running and pending functions of one config. The zero value has none.
+// policyWork gives access to the work of one config: the running and pending functions of its jobs, handlers and
+// timers. The zero value has no work.
 type policyWork struct {
-	policy  string
-	list    model.WorkList // may be nil
+	policy string
+	// list is nil if the config has no code.
+	list    model.WorkList
 	log     *slog.Logger
 	journal *journal.Journal
 }
@@ -45,34 +50,46 @@ func (p policyWork) status() (shown []model.Work, more int) {
 	return shown, len(all) - len(shown)
 }
 
-// reportLost logs and records the work, which is about to be cancelled.
+// reportLost reports the work that is about to be cancelled, in the log and in the event history.
 func (p policyWork) reportLost(why string) {
-	all, now := p.all(), time.Now()
-	for i, w := range all {
-		subject, progress := workSubject(p.policy, w.Title()), "it was "+w.Progress(now)
+	all := p.all()
+	now := time.Now()
+	reported := all[:min(len(all), maxWorkReported)]
+	for _, w := range reported {
+		subject := workSubject(p.policy, w.Title())
+		progress := "it was " + w.Progress(now)
 		if w.About != "" {
 			progress += " (" + w.About + ")"
 		}
-		isLast := i == maxWorkReported
-		if isLast {
-			subject, progress = workSubject(p.policy, "further work"), fmt.Sprintf("%d functions were running or pending", len(all)-i)
-		}
-		p.log.Warn("unfinished work was interrupted", "work", subject.Name, "progress", progress, "because", why)
-		if isLast || w.Kind != model.WorkJob { // a job's record reports its runs
-			p.journal.Add(p.policy, subject, journal.JobInterrupted, why+"; "+progress, "")
-		}
-		if isLast {
-			return
+		p.logLost(subject, progress, why)
+		// The interrupted run of a job gets its entry from the job's own record.
+		if w.Kind != model.WorkJob {
+			p.journalLost(subject, progress, why)
 		}
 	}
+
+	if omitted := len(all) - len(reported); omitted > 0 {
+		subject := workSubject(p.policy, "further work")
+		progress := fmt.Sprintf("%d functions were running or pending", omitted)
+		p.logLost(subject, progress, why)
+		p.journalLost(subject, progress, why)
+	}
+}
+
+func (p policyWork) logLost(subject journal.Subject, progress, why string) {
+	p.log.Warn("unfinished work was interrupted", "work", subject.Name, "progress", progress, "because", why)
+}
+
+func (p policyWork) journalLost(subject journal.Subject, progress, why string) {
+	p.journal.Add(p.policy, subject, journal.JobInterrupted, why+"; "+progress, "")
 }
 
 func workSubject(policy, title string) journal.Subject {
 	return journal.Subject{Service: title + " of " + policy, Name: title}
 }
 
-// CancelWork ends a run of a job or other work, and returns it as it was. The number at the end of a name can be
-// left out if only one matches.
+// CancelWork cancels a run of a job or other work, and returns the work as it was. If the name ends in "#" and a
+// number, that part can be left out as long as only one name matches.
 func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, error) {
 	configs, err := e.selectConfigs(ctx, r.Policy)
 	if err != nil {
@@ -85,11 +102,13 @@ func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, erro
 	if err := configs[w.Policy].work.list.Cancel(w.Name, r.By); err != nil {
 		return w, fmt.Errorf("cancel %s: %w", w.Title(), err)
 	}
-	e.Journal().Add(w.Policy, workSubject(w.Policy, w.Title()), journal.JobCancelled, "it was "+w.Progress(time.Now()), r.By)
+	progress := "it was " + w.Progress(time.Now())
+	e.Journal().Add(w.Policy, workSubject(w.Policy, w.Title()), journal.JobCancelled, progress, r.By)
 	return w, nil
 }
 
-// findWork returns the only work with a name.
+// findWork returns the work with a name. An exact match is preferred to one that lacks the number. It is an error if
+// there is no match or several.
 func findWork(configs map[string]activeConfig, name string) (model.Work, error) {
 	var exact, numbered []model.Work
 	for _, c := range configs {
@@ -117,10 +136,12 @@ func findWork(configs map[string]activeConfig, name string) (model.Work, error) 
 		names = append(names, w.Name+" of "+w.Policy)
 	}
 	slices.Sort(names)
-	return model.Work{}, fmt.Errorf("%q matches %s; give the full name, and --policy if necessary", name, check.ShortList(names, maxWorkNamed, ", "))
+	return model.Work{}, fmt.Errorf("%q matches %s; give the full name, and --policy if necessary",
+		name, check.ShortList(names, maxWorkNamed, ", "))
 }
 
-// selectConfigs returns the active configs by policy: those with a path or file name, or all if that is empty.
+// selectConfigs returns the active configs of the policies that a path or file name selects, by path. An empty name
+// selects all policies.
 func (e *Engine) selectConfigs(ctx context.Context, policy string) (map[string]activeConfig, error) {
 	loops, err := e.runningLoops(ctx)
 	if err != nil {
