@@ -3,21 +3,24 @@ package luaapi
 import (
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/sources"
 )
 
+// These aliases let callers fill in [Options] without importing package host.
 type (
 	Kernel      = host.Kernel
 	Permissions = host.Permissions
 	Programs    = host.Programs
 )
 
-// IsScriptSource reports whether a source runs Lua code, which reaches only the [host.World] in a test.
-func IsScriptSource(s engine.Source) bool { return sources.IsScript(s) }
+// IsScriptSource reports whether a source of servers is written in Lua. In a policy test, such a source can run as it
+// is, because its calls reach only the simulated [host.World].
+func IsScriptSource(s model.Source) bool { return sources.IsScript(s) }
 
-// ReadMembers reads the list that a test gives to a source. Every entry must be valid, and have an address.
-func ReadMembers(L *lua.LState, list lua.LValue) ([]engine.Member, error) {
+// ReadMembers converts the Lua list of servers with which a policy test mocks a source. It returns an error unless
+// every entry is valid and has an IP address.
+func ReadMembers(L *lua.LState, list lua.LValue) ([]model.Member, error) {
 	return sources.ReadMembers(L, list)
 }

@@ -6,45 +6,58 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-// findServer returns the present state of a server and its virtual server; nil if either is gone.
-func (rt *runtime) findServer(L *lua.LState, key ipvs.ServiceKey, addr netip.AddrPort) (*engine.ServiceView, *engine.ServerView) {
-	v, err := rt.view(L, key)
+// findServer returns the current state of a virtual server and of one of its real servers. The real server is nil if
+// either of them no longer exists.
+func (rt *runtime) findServer(
+	L *lua.LState, key ipvs.ServiceKey, addr netip.AddrPort,
+) (*model.ServiceView, *model.ServerView) {
+	service, err := rt.view(L, key)
 	if err != nil {
 		return nil, nil
 	}
-	return v, v.Server(addr)
+	return service, service.Server(addr)
 }
 
-// assess implements assess(RS) for remedy and roll. It returns how a server is, or nil if it is gone. Unlike the fields
-// of the server, those of the result are all of the same moment.
+// assess implements assess(RS) for lib/remedy.lua and lib/roll.lua. It returns a table with the state and the
+// [model.Assessment] of a real server, or nil if the server no longer exists. All fields of the table come from one
+// snapshot, whereas the state can change between two reads of the fields of RS.
 func (rt *runtime) assess(L *lua.LState) int {
 	rs := rt.objects.servers.Argument(L, 1, "assess")
-	v, sv := rt.findServer(L, rs.service, rs.dest.Addr)
-	if sv == nil {
+	service, server := rt.findServer(L, rs.service, rs.dest.Addr)
+	if server == nil {
 		return 0
 	}
-	a, t := v.Assess(rs.dest.Addr), L.NewTable()
-	t.RawSetString("state", lua.LString(sv.State.String()))
-	t.RawSetString("health", lua.LString(sv.Health.String()))
-	t.RawSetString("serving", lua.LBool(a.Serving))
-	t.RawSetString("failed", lua.LBool(a.Failed))
-	t.RawSetString("disputed", lua.LBool(sv.Disputed))
-	t.RawSetString("standby", lua.LBool(a.Standby))
-	t.RawSetString("starting", lua.LBool(a.Starting))
-	t.RawSetString("suspect", lua.LBool(a.Suspect))
-	t.RawSetString("undecided", lua.LBool(a.Undecided))
-	t.RawSetString("in_slow_start", lua.LBool(sv.InSlowStart))
-	t.RawSetString("kept_out_by", textOrNil(string(a.KeptOutBy)))
-	t.RawSetString("returned", lua.LNumber(sv.Returned.UnixMilli()))
-	if sv.Startup != nil {
-		t.RawSetString("started_ago", lua.LNumber(time.Since(sv.Startup.Since).Seconds()))
+	assessment := service.Assess(rs.dest.Addr)
+
+	t := L.NewTable()
+	t.RawSetString("state", lua.LString(server.State.String()))
+	t.RawSetString("health", lua.LString(server.Health.String()))
+	t.RawSetString("serving", lua.LBool(assessment.Serving))
+	t.RawSetString("failed", lua.LBool(assessment.Failed))
+	t.RawSetString("disputed", lua.LBool(server.Disputed))
+	t.RawSetString("standby", lua.LBool(assessment.Standby))
+	t.RawSetString("starting", lua.LBool(assessment.Starting))
+	t.RawSetString("suspect", lua.LBool(assessment.Suspect))
+	t.RawSetString("undecided", lua.LBool(assessment.Undecided))
+	t.RawSetString("in_slow_start", lua.LBool(server.InSlowStart))
+	t.RawSetString("kept_out_by", textOrNil(string(assessment.KeptOutBy)))
+	t.RawSetString("returned", lua.LNumber(server.Returned.UnixMilli()))
+	if server.Startup != nil {
+		t.RawSetString("started_ago", lua.LNumber(time.Since(server.Startup.Since).Seconds()))
 	}
-	isAwaited := sv.Mark.Grace > 0 || sv.Startup != nil && time.Now().Before(sv.Startup.Awaited) // as a roll's drain has it
-	t.RawSetString("awaited", lua.LBool(isAwaited))
+	t.RawSetString("awaited", lua.LBool(isAwaited(server)))
 	L.Push(t)
 	return 1
+}
+
+// isAwaited reports whether a rolling update is waiting for a server to come back, in which case a remedy must not
+// repair it. An update drains a server with a grace period, which begins when it resumes the server.
+func isAwaited(server *model.ServerView) bool {
+	isDrainedWithGrace := server.Mark.Grace > 0
+	isWithinGrace := server.Startup != nil && time.Now().Before(server.Startup.Awaited)
+	return isDrainedWithGrace || isWithinGrace
 }

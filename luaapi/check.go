@@ -5,7 +5,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
@@ -14,51 +13,70 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// A checkObject is what check.KIND {...} returns. It never changes once the policy has loaded.
+// A checkObject is the value that a call such as check.tcp {...} returns. It is one of three things: a check with a
+// probe in Go (Spec.Probe), a check that runs a Lua function (script), or a group of other checks (group). It does not
+// change once the policy has loaded.
 type checkObject struct {
 	checkspec.Spec
-	script  *lua.LFunction // runs instead of a probe; nil if there is a probe
-	defined *definedCheck  // set for a kind made by check.define
-	group   *checkGroup    // set for a group of other checks, which has none of the fields above
 
-	fingerprint string // see [model.Check]; complete when the policy has loaded
+	// script is the Lua function that checks a server. It is nil for a probe in Go.
+	script *lua.LFunction
 
+	// defined holds the settings for script if check.define created the kind of check. It is nil for check.lua.
+	defined *definedCheck
+
+	// group is set for check.all, check.any, check.at_least and check.combine, which use none of the fields above.
+	group *checkGroup
+
+	// fingerprint becomes the Fingerprint of the [model.Check]. It is not complete until the policy has loaded.
+	fingerprint string
+
+	// gate restricts the check to the times inside or outside a window.
 	gate model.Gate
-	at   host.Position // of the call
+
+	// at is where the policy declares the check.
+	at host.Position
 }
 
-// A checkCall is a call of check.KIND.
+// A checkCall records that the policy has created a check, so that an unused check can be reported.
 type checkCall struct {
 	object *checkObject
-	what   string // "check.tcp"
+
+	// what is the name of the Lua function that was called, such as "check.tcp".
+	what string
 }
 
-// forServer returns the check for a server; n is its number among the server's checks.
-func (c *checkObject) forServer(rs *realServer, n int) engine.Check {
+// forServer returns the check as the engine runs it for one server. Among the checks of that server it has the given
+// number, counted from 1.
+func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 	check := c.Check()
-	check.Gate, check.Fingerprint = c.gate, c.fingerprint
+	check.Gate = c.gate
+	check.Fingerprint = c.fingerprint
 	if c.script == nil {
 		return check
 	}
+
 	check.Probe = &scriptCheck{rs: rs, f: c.script, defined: c.defined, declared: c}
 	if c.defined == nil {
-		// Functions have no text to compare, so their position identifies them.
-		check.ID = c.ID + " " + strconv.Itoa(n) + " of " + rs.service.String()
+		// The ID must identify the check across reloads. A check.lua has no settings that could do that, so its number
+		// and its virtual server are used.
+		check.ID = c.ID + " " + strconv.Itoa(number) + " of " + rs.service.String()
 		return check
 	}
 	check.OnDemand = c.HasInterval() && c.defined.mayRunOnDemand(rs.dest.Addr)
 	return check
 }
 
-// A checkReader reads the table of one kind of check.
+// A checkReader fills in c from the table that was passed to one kind of check. It records errors in f.
 type checkReader func(f *args.Fields, c *checkObject)
 
-// checkModule returns the Lua module check.
+// checkModule returns the Lua module check, which has one function for each kind of check.
 func (ld *loader) checkModule(L *lua.LState) *lua.LTable {
 	functions := map[string]lua.LGFunction{"define": ld.define}
 	add := func(name, usage string, read checkReader) {
 		functions[name] = func(L *lua.LState) int { return ld.check(L, "check."+name, usage, read) }
 	}
+
 	for name, kind := range checkspec.Kinds(ld.rt.Host) {
 		add(name, kind.Usage, func(f *args.Fields, c *checkObject) { c.Spec = kind.Read(f, "check."+name) })
 		if kind.TakesName {
@@ -70,12 +88,14 @@ func (ld *loader) checkModule(L *lua.LState) *lua.LTable {
 	add("any", "check.any { check.tcp {}, check.http {} }", ld.readAny)
 	add("at_least", "check.at_least { 2, check.tcp {}, check.http {}, check.https {} }", ld.readAtLeast)
 	add("combine", "check.combine { check.tcp {}, check.http {}, function(results) return true end }", ld.readCombine)
+
 	module := L.SetFuncs(L.CreateTable(0, len(functions)), functions)
 	ld.loadOnUse(L, module, "check", ld.defineLibraryKind)
 	return module
 }
 
-// defineLibraryKind runs the file of a kind of check in the library, which calls check.define.
+// defineLibraryKind adds a built-in kind of check that is written in Lua to the module check. It runs the file
+// lib/check/KIND.lua, which calls check.define.
 func (ld *loader) defineLibraryKind(L *lua.LState, kind string) {
 	ld.rt.RequireLoading(L, "check."+kind)
 	ld.definingKind = kind
@@ -83,10 +103,11 @@ func (ld *loader) defineLibraryKind(L *lua.LState, kind string) {
 	runLibrary(L, "check."+kind)
 }
 
-// withNameAsTable lets a function that takes { "NAME" } take "NAME" as well.
+// withNameAsTable wraps a function that takes the table { "NAME" }, so that it also accepts the plain string "NAME".
 func withNameAsTable(f lua.LGFunction) lua.LGFunction {
 	return func(L *lua.LState) int {
-		if name, ok := L.Get(1).(lua.LString); ok && L.GetTop() == 1 {
+		name, isString := L.Get(1).(lua.LString)
+		if isString && L.GetTop() == 1 {
 			t := L.NewTable()
 			t.Append(name)
 			L.Replace(1, t)
@@ -95,16 +116,19 @@ func withNameAsTable(f lua.LGFunction) lua.LGFunction {
 	}
 }
 
-// check implements check.KIND {...}. Messages show usage as an example.
+// check implements check.KIND {...}. The argument what is the name of that function, and usage is an example of a valid
+// call; both appear in error messages.
 func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int {
 	ld.rt.RequireLoading(L, what)
 	at := ld.translation.here(L)
-	t, ok := L.Get(1).(*lua.LTable)
-	if !ok && L.Get(1) != lua.LNil {
+	t, isTable := L.Get(1).(*lua.LTable)
+	if !isTable && L.Get(1) != lua.LNil {
 		ld.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
+		// A placeholder lets the file continue, so that its other errors are found too.
 		L.Push(ld.rt.objects.checks.Object(L, &checkObject{}))
 		return 1
 	}
+
 	f := args.Table(L, t, what)
 	c := &checkObject{at: at}
 	read(f, c)
@@ -112,60 +136,65 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 		c.gate = ld.readGate(f)
 		ld.hints.add(at, settings.CronHint(c.Check().Schedule))
 	} else {
-		ld.hints.atMissingChecks(at, what, "", f)
+		ld.hints.inspectCheckLookups(at, what, listItems, f)
 	}
 	if c.ViaService {
 		c.ID += " via=service"
-		c.ViaService = !ld.rt.proxied() // a proxy connects to servers as any other check does
+		// The built-in proxy connects to servers just as a check does, so there is no separate data path to test.
+		c.ViaService = !ld.rt.usesProxy()
 	}
 	c.fingerprint = ld.fingerprintSettings(c.ID, t)
+
 	undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
-	ld.rt.roles.note(c.ID, what, f)
-	ld.noteAll(at, f)
-	ld.hints.atCheck(c, t)
-	ld.checks = append(ld.checks, checkCall{object: c, what: what})
-	if c.script != nil {
-		ld.rt.VM.Hold(c, c.script)
-	}
-	if c.group != nil && c.group.combine != nil {
-		ld.rt.VM.Hold(c.group, c.group.combine)
-	}
+	ld.rt.roles.record(c.ID, what, f)
+	ld.finishTable(at, f)
+	ld.hints.inspectCheck(c, t)
+
+	ld.addCheck(c, what)
 	L.Push(ld.rt.objects.checks.Object(L, c))
 	return 1
 }
 
-// readChecks reads the field check: one check, or a list of them.
-func (ld *loader) readChecks(f *args.Fields) []*checkObject {
-	all := ld.checksIn(f)
-	for _, c := range all {
-		ld.useCheck(c)
+// addCheck records a new check, and counts its Lua functions towards the memory limit of the policy.
+func (ld *loader) addCheck(c *checkObject, what string) {
+	ld.checks = append(ld.checks, checkCall{object: c, what: what})
+	if c.script != nil {
+		ld.rt.VM.Hold(c, c.script)
 	}
-	return all
+	if c.isCombine() {
+		ld.rt.VM.Hold(c.group, c.group.combine)
+	}
 }
 
-// useCheck records that a server, a group or a track has a check.
+// readChecks reads the field check of a server or a virtual server, which is one check or a list of them, and records
+// that these checks are used.
+func (ld *loader) readChecks(f *args.Fields) []*checkObject {
+	v := f.Value("check")
+	if v == lua.LNil {
+		return nil
+	}
+	if c, isCheck := ld.rt.objects.checks.Value(v); isCheck {
+		ld.useCheck(c)
+		return []*checkObject{c}
+	}
+	if v.Type() != lua.LTTable {
+		f.Mistake("check", "want a check such as check.tcp {}, or a list of them, got %s", args.Show(v))
+		return nil
+	}
+
+	list := f.Sub("check")
+	items := list.List()
+	if len(items) == 0 {
+		return nil
+	}
+	return ld.readParts(list, items, 1).parts
+}
+
+// useCheck records that a check is used by a server, a group of checks, or the field track of a vrrp. A check that
+// nothing uses is reported as an error.
 func (ld *loader) useCheck(c *checkObject) {
 	if !ld.inUse[c] {
 		undo.SaveEntry(ld.undo(), ld.inUse, c)
 		ld.inUse[c] = true
 	}
-}
-
-func (ld *loader) checksIn(f *args.Fields) []*checkObject {
-	v := f.Value("check")
-	if c, ok := ld.rt.objects.checks.Value(v); ok {
-		return []*checkObject{c}
-	}
-	if _, ok := v.(*lua.LTable); !ok {
-		if v != lua.LNil {
-			f.Mistake("check", "want a check such as check.tcp {}, or a list of them, got %s", args.Show(v))
-		}
-		return nil
-	}
-	sub := f.Sub("check")
-	items := sub.List()
-	if len(items) == 0 {
-		return nil
-	}
-	return ld.readParts(sub, items, 0).parts
 }

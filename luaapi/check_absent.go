@@ -6,8 +6,8 @@ import (
 	"luavs/checks/program"
 )
 
-// omitAbsent implements omit_absent(CHECK). If the program of the check is absent, it returns true, and the
-// check needs no user.
+// omitAbsent implements omit_absent(CHECK), with which the built-in Lua library supports optional checks. If CHECK is a
+// check.exec whose program is missing, it calls [loader.omit] and returns true. Otherwise it returns false.
 func (ld *loader) omitAbsent(L *lua.LState) int {
 	c, _ := ld.rt.objects.checks.Value(L.Get(1))
 	isAbsent := c.isAbsent()
@@ -18,17 +18,21 @@ func (ld *loader) omitAbsent(L *lua.LState) int {
 	return 1
 }
 
-// omit leaves out an optional check whose program is absent. The hint begins with the effect.
+// omit records that an optional check is skipped because its program is missing. The check is then not reported as
+// unused, and the user gets a hint that begins with the text of effect.
 func (ld *loader) omit(c *checkObject, effect string) {
 	ld.useCheck(c)
 	ld.hints.add(c.at, effect+", until a reload finds its program")
 }
 
-// isAbsent reports whether the program of a check.exec is missing or not executable. The check may be nil.
-func (c *checkObject) isAbsent() bool { return c != nil && program.IsAbsent(c.cannotStart()) }
+// isAbsent reports whether c is a check.exec whose program is missing or not executable. It accepts a nil receiver.
+func (c *checkObject) isAbsent() bool {
+	return c != nil && program.IsAbsent(c.startError())
+}
 
-// cannotStart returns why the program of a check.exec cannot start now; nil for other checks.
-func (c *checkObject) cannotStart() error {
+// startError returns why the program of a check.exec cannot be started now. It returns nil if the program can be
+// started, and for all other kinds of check.
+func (c *checkObject) startError() error {
 	if exec, ok := c.Probe.(*program.Exec); ok {
 		return exec.CannotStart()
 	}

@@ -8,34 +8,43 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// A settingType is what a default such as { type = "secret" } declares in check.define.
+// A settingType is a special type of setting in check.define. A policy declares it by giving a table such as { type =
+// "secret" } in place of the default value.
 type settingType string
 
 const (
-	secretSetting settingType = "secret" // the fields NAME and NAME_file
-	tlsSetting    settingType = "tls"    // the TLS fields, as a table for connection:starttls
+	// secretSetting is given either inline in the field NAME, or as a path in the field NAME_file.
+	secretSetting settingType = "secret"
+
+	// tlsSetting collects the TLS fields of the check in one table, which the probe can pass to connection:starttls.
+	tlsSetting settingType = "tls"
 )
 
-// typeOfSetting returns the type that a default declares, or "" for any other default.
+// typeOfSetting returns the special type that a default value declares, or "" if it is an ordinary default.
 func typeOfSetting(def lua.LValue) settingType {
-	if t, isTable := def.(*lua.LTable); isTable && t.Len() == 0 {
-		if declared := settingType(lua.LVAsString(t.RawGetString("type"))); declared == secretSetting || declared == tlsSetting {
-			return declared
-		}
+	t, isTable := def.(*lua.LTable)
+	if !isTable || t.Len() > 0 {
+		return ""
 	}
-	return ""
+	declared := settingType(lua.LVAsString(t.RawGetString("type")))
+	if declared != secretSetting && declared != tlsSetting {
+		return ""
+	}
+	return declared
 }
 
-// readSecret reads a secret setting, and adds to shown what is part of the identity.
-func (d *definedCheck) readSecret(f *args.Fields, name string, shown map[string]string) {
+// readSecret reads a [secretSetting]. It adds the secret or its path to identity, the settings from which the ID of the
+// check is built, so that a reload notices a change.
+func (d *definedCheck) readSecret(f *args.Fields, name string, identity map[string]string) {
 	inline, file := settings.ReadSecret(f, name)
 	d.settings.RawSetString(name, lua.LString(inline))
 	d.settings.RawSetString(name+settings.FileSuffix, lua.LString(file.Path))
+
 	if inline != "" {
-		shown[name] = inline
+		identity[name] = inline
 	}
 	if file.IsSet() {
-		shown[file.Field] = file.Path
+		identity[file.Field] = file.Path
 		if d.secretFiles == nil {
 			d.secretFiles = map[string]credential.SecretFile{}
 		}
@@ -43,24 +52,30 @@ func (d *definedCheck) readSecret(f *args.Fields, name string, shown map[string]
 	}
 }
 
-// readTLS reads the TLS fields into a setting, and adds to shown those that are not the default.
-func (d *definedCheck) readTLS(f *args.Fields, name string, shown map[string]string) {
+// readTLS reads a [tlsSetting]. It adds the fields that differ from their defaults to identity, the settings from which
+// the ID of the check is built.
+func (d *definedCheck) readTLS(f *args.Fields, name string, identity map[string]string) {
+	// This call only validates the fields. The probe gets them as the policy wrote them.
 	settings.ReadTrustFields(f)
+
 	given := f.State().NewTable()
 	for _, field := range settings.TrustFields {
 		v := f.Value(field)
 		given.RawSetString(field, v)
+
+		text := lua.LVAsString(v)
 		if v == lua.LFalse {
-			shown[field] = v.String()
-		} else if text := lua.LVAsString(v); text != "" {
-			shown[field] = text
+			text = "false"
+		}
+		if text != "" {
+			identity[field] = text
 		}
 	}
 	d.settings.RawSetString(name, given)
 }
 
-// currentSecrets returns what the files of secret settings hold now, by the name of the setting. The
-// check may be nil.
+// currentSecrets returns the current contents of the check's secret files, by the name of the setting. It is called for
+// every run, so that a rotated secret takes effect without a reload. It accepts a nil receiver.
 func (d *definedCheck) currentSecrets() (map[string]string, error) {
 	if d == nil || d.secretFiles == nil {
 		return nil, nil

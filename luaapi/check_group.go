@@ -7,52 +7,61 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 )
 
-// checkGroup combines several checks into one. It is up if at least `least` of its
-// parts are, or if its function says so.
+// A checkGroup combines the results of several checks into one.
 type checkGroup struct {
-	least   int
-	parts   []*checkObject
-	combine *lua.LFunction // instead of least
+	parts []*checkObject
+
+	// minUp is how many parts must be up for the group to be up. It is ignored if combine is set.
+	minUp int
+
+	// combine is the function of check.combine, which evaluates the results of the parts. It is nil for other groups.
+	combine *lua.LFunction
 }
+
+// isCombine reports whether c was created by check.combine.
+func (c *checkObject) isCombine() bool { return c.group != nil && c.group.combine != nil }
 
 // readAll reads check.all { a, b }.
 func (ld *loader) readAll(f *args.Fields, c *checkObject) {
-	c.group = ld.readParts(f, f.List(), 0)
-	c.group.least = len(c.group.parts)
+	c.group = ld.readParts(f, f.List(), 1)
+	c.group.minUp = len(c.group.parts)
 }
 
 // readAny reads check.any { a, b }.
 func (ld *loader) readAny(f *args.Fields, c *checkObject) {
-	c.group = ld.readParts(f, f.List(), 0)
-	c.group.least = 1
+	c.group = ld.readParts(f, f.List(), 1)
+	c.group.minUp = 1
 }
 
-// readParts reads a list of checks. In the Lua table, the list comes after before items;
-// mistakes count them.
-func (ld *loader) readParts(f *args.Fields, items []lua.LValue, before int) *checkGroup {
-	g := &checkGroup{}
+// readParts returns a group of the checks in items. Error messages refer to an item by its index in the Lua table, so
+// firstIndex must be the index of items[0] there.
+func (ld *loader) readParts(f *args.Fields, items []lua.LValue, firstIndex int) *checkGroup {
+	group := &checkGroup{}
 	for i, item := range items {
-		part, ok := ld.rt.objects.checks.Value(item)
-		place := strconv.Itoa(before + i + 1)
+		if item == lua.LNil {
+			continue
+		}
+		index := strconv.Itoa(firstIndex + i)
+		part, isCheck := ld.rt.objects.checks.Value(item)
 		switch {
-		case item == lua.LNil:
-		case !ok:
-			f.Mistake(place, "want a check such as check.tcp {}, got %s", args.Show(item))
-		case part.group != nil && part.group.combine != nil:
-			f.Mistake(place, "check.combine alone decides whether its server is up, so it cannot be part of another check")
+		case !isCheck:
+			f.Mistake(index, "want a check such as check.tcp {}, got %s", args.Show(item))
+		case part.isCombine():
+			f.Mistake(index,
+				"check.combine alone decides whether its server is up, so it cannot be part of another check")
 		default:
-			g.parts = append(g.parts, part)
+			group.parts = append(group.parts, part)
 			ld.useCheck(part)
 		}
 	}
 	if len(items) == 0 {
 		f.Mistake("", "has no checks: want a list of them, as in check.any { check.tcp {}, check.http {} }")
 	}
-	return g
+	return group
 }
 
 // readAtLeast reads check.at_least { 2, a, b, c }.
@@ -61,12 +70,17 @@ func (ld *loader) readAtLeast(f *args.Fields, c *checkObject) {
 	if len(items) == 0 {
 		items = []lua.LValue{lua.LNil}
 	}
-	c.group = ld.readParts(f, items[1:], 1)
-	n, ok := args.Whole(items[0], 1, len(c.group.parts))
-	if !ok && len(items) > 1 {
-		f.Mistake("1", "want how many of the checks must be up, from 1 to %d, got %s", len(c.group.parts), args.Show(items[0]))
+	count, parts := items[0], items[1:]
+
+	const indexOfFirstCheck = 2
+	c.group = ld.readParts(f, parts, indexOfFirstCheck)
+	minUp, ok := args.Whole(count, 1, len(c.group.parts))
+	// If there are no checks, readParts has reported that, and no count could be valid.
+	if !ok && len(parts) > 0 {
+		f.Mistake("1", "want how many of the checks must be up, from 1 to %d, got %s",
+			len(c.group.parts), args.Show(count))
 	}
-	c.group.least = max(n, 1)
+	c.group.minUp = max(minUp, 1)
 }
 
 // readCombine reads check.combine { a, b, function(results, rs) ... end }.
@@ -74,11 +88,13 @@ func (ld *loader) readCombine(f *args.Fields, c *checkObject) {
 	items := f.List()
 	last := len(items) - 1
 	if last < 0 || items[last].Type() != lua.LTFunction {
-		f.Mistake("", "want checks and then a function, as in check.combine { check.tcp {}, check.http {}, function(results) return results[1].state == \"up\" end }")
+		f.Mistake("", "want checks and then a function, as in "+
+			`check.combine { check.tcp {}, check.http {}, function(results) return results[1].state == "up" end }`)
 		c.group = &checkGroup{}
 		return
 	}
-	c.group = ld.readParts(f, items[:last], 0)
+
+	c.group = ld.readParts(f, items[:last], 1)
 	c.group.combine = items[last].(*lua.LFunction)
 	for i, part := range c.group.parts {
 		if part.group != nil {
@@ -87,72 +103,106 @@ func (ld *loader) readCombine(f *args.Fields, c *checkObject) {
 	}
 }
 
-// A checkSet has all checks of a server, and the rule or function that combines
-// them into one verdict. It never changes.
-type checkSet struct {
-	checks   []engine.Check
-	objects  []*checkObject // from which the checks were made
-	rule     *engine.Rule
-	combiner engine.Combiner
-	scripted bool // Lua code runs for this one server; otherwise servers can share the set
+// flattenChecks returns the single checks in a list, replacing each group with its parts at any depth.
+func flattenChecks(list []*checkObject) []*checkObject {
+	var singles []*checkObject
+	for _, c := range list {
+		if c.group != nil {
+			singles = append(singles, flattenChecks(c.group.parts)...)
+		} else {
+			singles = append(singles, c)
+		}
+	}
+	return singles
 }
 
-// newCheckSet returns the check set of a server. A plain list is a group in which
-// all checks must be up.
-func newCheckSet(rs *realServer, specs []*checkObject) *checkSet {
-	top := &checkGroup{least: len(specs), parts: specs}
-	if len(specs) == 1 && specs[0].group != nil {
-		top = specs[0].group
+// A checkSet holds the checks of a server in the form that the engine takes: a flat list, and a rule or a function that
+// combines their results. If it has neither, all checks must be up. It is immutable.
+type checkSet struct {
+	checks   []model.Check
+	rule     *model.Rule
+	combiner model.Combiner
+
+	// objects[i] is the declaration from which checks[i] was built.
+	objects []*checkObject
+
+	// scripted is true if the set calls Lua code with one particular server. Other sets can be shared among servers.
+	scripted bool
+}
+
+// newCheckSet returns the check set of a server that has the given checks, all of which must be up.
+func newCheckSet(rs *realServer, list []*checkObject) *checkSet {
+	top := &checkGroup{minUp: len(list), parts: list}
+	if len(list) == 1 && list[0].group != nil {
+		top = list[0].group
 	}
-	b := checkSetBuilder{rs: rs, place: map[*checkObject]int{}}
+
+	b := checkSetBuilder{rs: rs, indexes: map[*checkObject]int{}}
 	rule := b.ruleOf(top)
-	switch {
-	case top.combine != nil:
-		b.combiner, b.scripted = &scriptCombiner{rs: rs, f: top.combine}, true
-	case b.nested || rule.Least < len(rule.Parts):
+	needsRule := b.nested || rule.Least < len(rule.Parts)
+	if top.combine != nil {
+		b.combiner = &scriptCombiner{rs: rs, f: top.combine}
+		b.scripted = true
+	} else if needsRule {
 		b.rule = rule
 	}
 	return &b.checkSet
 }
 
-// checkSetBuilder collects the checks of nested groups, each once.
+// A checkSetBuilder flattens nested groups into a [checkSet].
 type checkSetBuilder struct {
 	checkSet
-	rs     *realServer
-	place  map[*checkObject]int
+	rs *realServer
+
+	// indexes holds the index in checks of each check that was added.
+	indexes map[*checkObject]int
+
+	// nested is true once a group was found inside another.
 	nested bool
 }
 
-func (b *checkSetBuilder) ruleOf(g *checkGroup) *engine.Rule {
-	r := &engine.Rule{Least: g.least}
-	for _, spec := range g.parts {
-		if spec.group != nil {
+// ruleOf adds the checks of a group to the set, and returns the rule that combines them.
+func (b *checkSetBuilder) ruleOf(group *checkGroup) *model.Rule {
+	rule := &model.Rule{Least: group.minUp}
+	for _, c := range group.parts {
+		var part model.Part
+		if c.group != nil {
 			b.nested = true
-			r.Parts = append(r.Parts, engine.Part{Rule: b.ruleOf(spec.group)})
-			continue
+			part.Rule = b.ruleOf(c.group)
+		} else {
+			part.Check = b.add(c)
 		}
-		n, there := b.place[spec]
-		if !there {
-			n = len(b.checks)
-			b.place[spec] = n
-			b.checks = append(b.checks, spec.forServer(b.rs, n+1))
-			b.objects = append(b.objects, spec)
-			b.scripted = b.scripted || spec.script != nil
-		}
-		r.Parts = append(r.Parts, engine.Part{Check: n})
+		rule.Parts = append(rule.Parts, part)
 	}
-	return r
+	return rule
 }
 
-// scriptCombiner calls the function of check.combine for the verdict on a server.
+// add adds a single check to the set, and returns its index. A check that appears in several groups is added only once,
+// so that it runs only once.
+func (b *checkSetBuilder) add(c *checkObject) int {
+	if index, ok := b.indexes[c]; ok {
+		return index
+	}
+	index := len(b.checks)
+	b.indexes[c] = index
+	b.checks = append(b.checks, c.forServer(b.rs, index+1))
+	b.objects = append(b.objects, c)
+	if c.script != nil {
+		b.scripted = true
+	}
+	return index
+}
+
+// A scriptCombiner determines the health of a server by calling the Lua function of check.combine.
 type scriptCombiner struct {
 	rs *realServer
 	f  *lua.LFunction
 }
 
-// Combine implements [engine.Combiner].
-func (c *scriptCombiner) Combine(ctx context.Context, v *engine.ServerView) checks.Result {
-	return c.rs.rt.runCheckFunction(ctx, "check.combine", c.rs, c.f, func(L *lua.LState, rs lua.LValue) []lua.LValue {
+// Combine implements [model.Combiner].
+func (c *scriptCombiner) Combine(ctx context.Context, v *model.ServerView) checks.Result {
+	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
 		return []lua.LValue{checkList(L, v), rs}
-	})
+	}
+	return c.rs.rt.runCheckFunction(ctx, "check.combine", c.rs, c.f, arguments)
 }

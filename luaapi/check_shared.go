@@ -4,21 +4,28 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// exportedChecks returns the checks in the tables that required files have returned, each with its key. A policy need
-// not use all of them.
-func (r *required) exportedChecks(rt *runtime) map[*checkObject]string {
+// exportedChecks returns the checks that files loaded with require offer to the policy, each with the key under which
+// it is stored. It searches the tables that these files have returned, at any depth. Several policies can share such a
+// file, so it is not an error if one of them leaves a check unused.
+func (r *requireState) exportedChecks(rt *runtime) map[*checkObject]string {
 	found := map[*checkObject]string{}
-	if r.values == nil {
+	if r.loaded == nil {
 		return found
 	}
+
+	// A module may refer to _G, but the policy's global variables are not exports of that module.
 	seen := map[*lua.LTable]bool{rt.VM.State().G.Global: true}
-	for queue := []*lua.LTable{r.values}; len(queue) > 0; queue = queue[1:] {
-		queue[0].ForEach(func(key, v lua.LValue) {
+	queue := []*lua.LTable{r.loaded}
+	for len(queue) > 0 {
+		table := queue[0]
+		queue = queue[1:]
+		table.ForEach(func(key, v lua.LValue) {
 			if c, ok := rt.objects.checks.Value(v); ok {
 				found[c] = key.String()
 			}
-			if t, ok := v.(*lua.LTable); ok && !seen[t] {
-				seen[t], queue = true, append(queue, t)
+			if nested, ok := v.(*lua.LTable); ok && !seen[nested] {
+				seen[nested] = true
+				queue = append(queue, nested)
 			}
 		})
 	}

@@ -7,30 +7,35 @@ import (
 	"luavs/luaapi/internal/surplus"
 )
 
-// newConsole returns the console of a policy. Its code can also use the modules that the policy does not.
+// newConsole returns the console in which luavs eval runs Lua code inside the live policy. That code can use every
+// module, and finds the policy's virtual servers by name in the table services.
 func (ld *loader) newConsole(p *Policy) *console.Console {
 	return console.New(ld.rt.Env, func(L *lua.LState) console.Names {
 		ld.openUnusedModules(L)
+
 		services := L.NewTable()
 		for _, s := range p.config.Services {
-			services.RawSetString(s.Name, ld.rt.objects.services.Object(L, &virtualServer{rt: ld.rt, key: s.Spec.ServiceKey}))
+			services.RawSetString(s.Name, ld.rt.serviceObject(L, s.Spec.ServiceKey))
 		}
 		raiseOnUndefined(L, services, "services")
 		return console.Names{Services: services, Reserved: ld.predefined, Fallbacks: fallbackNames()}
 	})
 }
 
-// openUnusedModules makes the modules that were left out because the policy's text does not name them.
+// openUnusedModules creates the modules that were skipped while the policy loaded, because its source does not mention
+// them.
 func (ld *loader) openUnusedModules(L *lua.LState) {
-	globals := L.G.Global
+	// The VM creates Lua's own modules, such as string and math.
 	for _, name := range ld.rt.VM.OpenUnused() {
-		ld.predefined[name] = surplus.Guard(L, name, globals.RawGetString(name))
-		raiseOnUndefined(L, globals.RawGetString(name).(*lua.LTable), name)
+		module := L.G.Global.RawGetString(name)
+		ld.predefined[name] = surplus.Guard(L, name, module)
+		raiseOnUndefined(L, module.(*lua.LTable), name)
 	}
+
 	for _, name := range ld.unusedModules {
 		g := findGlobal(name)
 		module := g.newValue(ld, L)
-		globals.RawSetString(name, module)
+		L.G.Global.RawSetString(name, module)
 		if g.isReserved() {
 			ld.predefined[name] = module
 		}

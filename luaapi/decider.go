@@ -4,15 +4,12 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
@@ -23,32 +20,38 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// decider calls a policy function, which selects the members of a virtual server.
+// A decider implements [model.Decider] with a policy function: a Lua function that receives a virtual server and
+// returns its members, the real servers that are to get clients.
 type decider struct {
-	rt   *runtime
-	f    *lua.LFunction
-	base ipvs.Destination // settings for addresses that are not declared
+	rt *runtime
+	f  *lua.LFunction
+
+	// base holds the settings for a member that the function names by address, and that the virtual server does not
+	// have.
+	base ipvs.Destination
 }
 
-// readPolicy reads the field policy. It is the policy function itself, or a table:
+// readPolicy reads the field policy of a virtual server, and returns nil if there is none. The field is either the
+// policy function itself, or a table with these fields:
 //
-//   - decide: the policy function;
-//   - check: a function that runs while the file loads, and may report a mistake;
-//   - adds: servers that decide may return without being declared;
-//   - on: event handlers;
-//   - every: an interval for decisions;
-//   - early: decide may be called before each check has a result.
-//
-// It returns nil if there is no policy.
-func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, base ipvs.Destination) engine.Decider {
+//   - decide is the policy function.
+//   - check validates the virtual server while the file loads.
+//   - adds lists the undeclared servers that decide may return.
+//   - on holds event handlers.
+//   - every is an interval at which decide is called even if nothing has changed.
+//   - early allows decide to be called before every check has a result.
+//   - sets_weights and selects_one describe the function; see [model.DeciderTraits].
+func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, base ipvs.Destination) model.Decider {
 	switch v := f.Value("policy").(type) {
 	case *lua.LNilType:
 		return nil
 	case *lua.LFunction:
-		if code := surplus.CodeOf(v); code != nil && strings.HasPrefix(code.SourceName, host.LibraryPrefix) {
+		// A function of the built-in library, such as policy.standard, is a constructor that the user forgot to call.
+		code := surplus.CodeOf(v)
+		if code != nil && strings.HasPrefix(code.SourceName, host.LibraryPrefix) {
 			f.Mistake("policy", "%s is a function to call: policy = %[1]s {}", strings.Trim(code.SourceName, "[]"))
 		}
-		return ld.decider(v, base)
+		return ld.newDecider(v, base)
 	case *lua.LTable:
 		return ld.readPolicyTable(L, f.Sub("policy"), d, base)
 	default:
@@ -57,51 +60,43 @@ func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, 
 	}
 }
 
-func (ld *loader) readPolicyTable(L *lua.LState, f *args.Fields, d *declaredService, base ipvs.Destination) engine.Decider {
-	decide, check := f.Func("decide"), f.Func("check")
+// readPolicyTable reads the table that [loader.readPolicy] describes.
+func (ld *loader) readPolicyTable(
+	L *lua.LState, f *args.Fields, d *declaredService, base ipvs.Destination,
+) model.Decider {
+	decide := f.Func("decide")
+	check := f.Func("check")
 	if decide == nil {
 		f.Mistake("decide", "is missing: the function that selects the servers")
 	}
+
 	view := d.view(ld.rt.Name)
 	ld.readHandlers(f, d.at, view.Spec.ServiceKey)
 	d.service.DecidesEarly = f.Bool("early", false)
 	d.service.DeciderTraits.SetsWeights = f.Bool("sets_weights", false)
 	d.service.DeciderTraits.SelectsOne = f.Bool("selects_one", false)
-	d.every = f.Duration("every", 0, settings.MinInterval)
+	d.decisionInterval = f.Duration("every", 0, settings.MinInterval)
 	if adds := f.Sub("adds"); adds != nil {
 		d.service.Adds = readDestinations(ld.rt, adds, view, base)
 	}
-	if check != nil && !slices.ContainsFunc(d.servers, func(rs *realServer) bool { return !rs.dest.Addr.IsValid() }) {
+
+	// An invalid address has already been reported, and would only cause more errors in check.
+	hasInvalidAddr := func(rs *realServer) bool { return !rs.dest.Addr.IsValid() }
+	if check != nil && !slices.ContainsFunc(d.servers, hasInvalidAddr) {
 		ld.checkPolicy(L, f, check, view)
 	}
-	return ld.decider(decide, base)
+	return ld.newDecider(decide, base)
 }
 
-func (ld *loader) decider(f *lua.LFunction, base ipvs.Destination) *decider {
+func (ld *loader) newDecider(f *lua.LFunction, base ipvs.Destination) *decider {
 	d := &decider{rt: ld.rt, f: f, base: base}
 	ld.rt.VM.Hold(d, f)
 	return d
 }
 
-// readDestinations returns the servers of a list, and notes mistakes in them.
-func readDestinations(rt *runtime, f *args.Fields, view *engine.ServiceView, base ipvs.Destination) (all []ipvs.Destination) {
-	for i, item := range f.List() {
-		if item == lua.LNil {
-			continue
-		}
-		dest, err := destination(rt, item, view, base)
-		if err != nil {
-			f.Mistake(strconv.Itoa(i+1), "%v", err)
-			continue
-		}
-		all = append(all, dest)
-	}
-	return all
-}
-
-// checkPolicy calls the policy's function check, which returns nothing, or what is
-// wrong with the virtual server.
-func (ld *loader) checkPolicy(L *lua.LState, f *args.Fields, check *lua.LFunction, view *engine.ServiceView) {
+// checkPolicy calls the function check of a policy table. That function returns nothing if the virtual server suits the
+// policy, and otherwise a message, which is recorded as an error in f.
+func (ld *loader) checkPolicy(L *lua.LState, f *args.Fields, check *lua.LFunction, view *model.ServiceView) {
 	vs := &virtualServer{rt: ld.rt, key: view.Spec.ServiceKey, view: view}
 	results, err := vm.Call(L, check, ld.rt.objects.services.Object(L, vs))
 	switch {
@@ -112,141 +107,73 @@ func (ld *loader) checkPolicy(L *lua.LState, f *args.Fields, check *lua.LFunctio
 	}
 }
 
-// scheduleDecisions schedules decisions at an interval, for policies that depend on more than
-// their virtual server.
-func (ld *loader) scheduleDecisions(key ipvs.ServiceKey, pause time.Duration) {
-	if pause == 0 {
+// scheduleDecisions adds a job that requests a decision for a virtual server at an interval, unless the interval is 0.
+// A policy function needs this if it depends on something of which the engine knows nothing, such as the time of day.
+func (ld *loader) scheduleDecisions(key ipvs.ServiceKey, interval time.Duration) {
+	if interval == 0 {
 		return
 	}
 	name := "policy of " + key.String()
-	ld.jobs = append(ld.jobs, engine.Job{
-		Name: name, Schedule: settings.NewGrid(pause, ld.rt.Name+name),
-		Run: func(ctx context.Context) { ld.rt.Handle.Decide(ctx, key) },
+	ld.declareJob(model.Job{
+		Name:     name,
+		Schedule: settings.NewGrid(interval, ld.rt.Name+name),
+		Run:      func(ctx context.Context) { ld.rt.Handle.Decide(ctx, key) },
 	})
 }
 
-// Decide implements [engine.Decider].
-func (d *decider) Decide(ctx context.Context, v *engine.ServiceView) (decision engine.Decision, err error) {
+// Decide implements [model.Decider].
+func (d *decider) Decide(ctx context.Context, v *model.ServiceView) (model.Decision, error) {
 	vs := &virtualServer{rt: d.rt, key: v.Spec.ServiceKey, view: v}
-	err = d.rt.Call(ctx, d.f, func(L *lua.LState) []lua.LValue {
+	arguments := func(L *lua.LState) []lua.LValue {
 		return []lua.LValue{d.rt.objects.services.Object(L, vs)}
-	}, func(L *lua.LState, results []lua.LValue) (err error) {
-		decision, err = d.read(L, results, v)
+	}
+
+	var decision model.Decision
+	readResults := func(L *lua.LState, results []lua.LValue) (err error) {
+		decision, err = d.readDecision(L, results, v)
 		decision.Problem = joinProblems(decision.Problem, vs.failures)
 		return err
-	})
-	if err != nil {
-		return engine.Decision{}, script.WithCallPath(err)
+	}
+
+	if err := d.rt.Call(ctx, d.f, arguments, readResults); err != nil {
+		return model.Decision{}, script.WithCallPath(err)
 	}
 	return decision, nil
 }
 
-// read reads what a policy function returned: a list of members, and optionally a
-// table with the state of the quorum, a problem, standbys and what must stay in rotation.
-func (d *decider) read(L *lua.LState, results []lua.LValue, v *engine.ServiceView) (engine.Decision, error) {
+// readDecision converts the results of a policy function. The first is the list of members, and the second is an
+// optional table with the other fields of the [model.Decision].
+func (d *decider) readDecision(L *lua.LState, results []lua.LValue, v *model.ServiceView) (model.Decision, error) {
+	// As in Lua, missing results count as nil.
 	results = append(results, lua.LNil, lua.LNil)
-	members, err := d.members(L, results[0], v)
-	if err != nil || results[1] == lua.LNil {
-		return engine.Decision{Members: members}, err
+	list, details := results[0], results[1]
+
+	members, err := d.readMembers(L, list, v)
+	decision := model.Decision{Members: members}
+	if err != nil || details == lua.LNil {
+		return decision, err
 	}
-	t, ok := results[1].(*lua.LTable)
+
+	t, ok := details.(*lua.LTable)
 	if !ok {
-		return engine.Decision{}, fmt.Errorf(`a policy function returned %s as its second value; want nothing, or a table such as { quorum = "lost" }`, args.Show(results[1]))
+		return model.Decision{}, fmt.Errorf("a policy function returned %s as its second value; "+
+			`want nothing, or a table such as { quorum = "lost" }`, args.Show(details))
 	}
 	f := args.Table(L, t, "policy")
-	quorum := f.Enum("quorum", "", string(engine.QuorumLost), string(engine.QuorumGained))
-	decision := engine.Decision{Members: members, Quorum: engine.Quorum(quorum), Problem: f.String("problem", "")}
+	decision.Quorum = model.Quorum(f.Enum("quorum", "", string(model.QuorumLost), string(model.QuorumGained)))
+	decision.Problem = f.String("problem", "")
 	decision.Exclusive = f.Bool("exclusive", false)
-	decision.Floor = model.Floor{Servers: f.Int("keep", 0, 0, math.MaxInt), Weight: f.Int("keep_weight", 0, 0, math.MaxInt)}
+	decision.Floor.Servers = f.Int("keep", 0, 0, math.MaxInt)
+	decision.Floor.Weight = f.Int("keep_weight", 0, 0, math.MaxInt)
 	if standby := f.Sub("standby"); standby != nil {
 		for _, dest := range readDestinations(d.rt, standby, v, d.base) {
 			decision.Standby = append(decision.Standby, dest.Addr)
 		}
 	}
-	if mistakes := f.Done(); len(mistakes) > 0 {
-		return engine.Decision{}, fmt.Errorf("a policy function returned an invalid second table: %s", mistakes[0].Text)
+
+	mistakes := f.Done()
+	if len(mistakes) > 0 {
+		return model.Decision{}, fmt.Errorf("a policy function returned an invalid second table: %s", mistakes[0].Text)
 	}
 	return decision, nil
-}
-
-// members reads the list that a policy function returned.
-func (d *decider) members(L *lua.LState, list lua.LValue, v *engine.ServiceView) ([]ipvs.Destination, error) {
-	t, ok := list.(*lua.LTable)
-	if !ok {
-		return nil, fmt.Errorf("a policy function returned %s; want a list of servers, such as vs:up(), or {} for none", args.Show(list))
-	}
-	f := args.Table(L, t, "policy")
-	members := []ipvs.Destination{}
-	place := map[netip.AddrPort]int{}
-	for i, item := range f.List() {
-		dest, err := destination(d.rt, item, v, d.base)
-		first := place[dest.Addr]
-		switch {
-		case item == lua.LNil:
-		case err != nil:
-			f.Mistake(strconv.Itoa(i+1), "%v", err)
-		case first > 0:
-			f.Mistake(strconv.Itoa(i+1), "%s repeats item %d", dest.Addr, first)
-		default:
-			place[dest.Addr] = i + 1
-			members = append(members, dest)
-		}
-	}
-	return members, script.InvalidList(f.Done())
-}
-
-// destination reads one member: a server object, an address, or a table with either
-// of them and settings that replace the declared ones.
-func destination(rt *runtime, item lua.LValue, v *engine.ServiceView, base ipvs.Destination) (ipvs.Destination, error) {
-	dest, err := plainDestination(rt, item, v, base)
-	if t, ok := item.(*lua.LTable); ok {
-		dest, err = destinationTable(rt, t, v, base)
-	}
-	if err != nil || !settings.HasKey(v.Spec) {
-		return dest, err
-	}
-	if v.Server(dest.Addr) == nil && !rt.proxied() {
-		dest = settings.ForwardToDirector(dest, v.Spec.ServiceKey)
-	}
-	return dest, rt.checkDestination(dest, v.Spec)
-}
-
-func plainDestination(rt *runtime, item lua.LValue, v *engine.ServiceView, base ipvs.Destination) (ipvs.Destination, error) {
-	if rs, ok := rt.objects.servers.Value(item); ok {
-		if sv := v.Server(rs.dest.Addr); sv != nil && !rs.member {
-			return sv.Destination, nil
-		}
-		return rs.dest, nil
-	}
-	text, ok := item.(lua.LString)
-	if !ok {
-		return base, fmt.Errorf(`want a server, or an address and port such as "192.168.0.1:80", got %s`, args.Show(item))
-	}
-	addr, err := settings.ParseServer(string(text))
-	if err != nil {
-		return base, err
-	}
-	if sv := v.Server(addr); sv != nil {
-		return sv.Destination, nil
-	}
-	base.Addr = addr
-	return base, nil
-}
-
-// destinationTable reads { "ADDR:PORT" or server, weight = ..., ... }.
-func destinationTable(rt *runtime, t *lua.LTable, v *engine.ServiceView, base ipvs.Destination) (ipvs.Destination, error) {
-	f := args.Table(nil, withRoundedWeight(t), "policy")
-	items := f.List()
-	if len(items) != 1 {
-		return base, fmt.Errorf(`want one server or address in the table, as in { "192.168.0.1:80", weight = 2 }, got %d`, len(items))
-	}
-	dest, err := plainDestination(rt, items[0], v, base)
-	if err != nil {
-		return dest, err
-	}
-	settings.ReadDestination(f, &dest)
-	if mistakes := f.Done(); len(mistakes) > 0 {
-		return dest, fmt.Errorf("%s", mistakes[0].Text)
-	}
-	return dest, nil
 }

@@ -10,7 +10,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
@@ -19,41 +20,64 @@ import (
 	"luavs/luaapi/sharing"
 )
 
+// This file implements the declarations that involve several directors. The functions vrrp and announce each declare a
+// VIP, a set of virtual IP addresses that this director holds only while it is eligible. The function share joins a
+// cluster, and the module leader runs jobs on one director of that cluster.
+
 const (
+	// fitTimeout limits a call of the function fit, with which a policy says whether the director may hold a VIP.
 	fitTimeout = 10 * time.Second
-	maxVIPs    = 255 // in one policy
+
+	// maxVIPs limits the calls of vrrp and announce in one policy.
+	maxVIPs = 255
 )
 
-// vip returns the Lua function vrrp or announce.
-func (ld *loader) vip(what, example string, read func(string, *args.Fields, host.Permissions) vrrp.Spec) lua.LGFunction {
-	return ld.named(what, example, func(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
+// A vipReader reads the fields that are specific to vrrp or to announce.
+type vipReader func(name string, f *args.Fields, allow host.Permissions) vrrp.Spec
+
+// vipDeclaration returns the Lua function vrrp or announce, whose name is what. Error messages show example as the name
+// of a VIP.
+func (ld *loader) vipDeclaration(what, example string, read vipReader) lua.LGFunction {
+	declare := func(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
 		if len(ld.vips) == maxVIPs {
 			L.RaiseError("%s: a policy may have %d; one vrrp can have many addresses", what, maxVIPs)
 		}
+
 		spec := read(name, f, ld.rt.Allow)
 		spec.Policy = ld.rt.Name
 		spec.Track = ld.readTrack(f, spec)
 		if fit := f.Func("fit"); fit != nil {
-			spec.Fit = ld.rt.askFit(fit, fmt.Sprintf("fit of %v", spec))
+			spec.Fit = ld.rt.fitFunc(fit, fmt.Sprintf("fit of %v", spec))
 		}
-		if on := f.Sub("on"); on != nil {
-			for _, kind := range vipEvents {
-				if h := on.Func(kind); h != nil {
-					ld.addHandler(&handler{kinds: []engine.EventKind{engine.EventKind(kind)}, f: h, vip: spec.Name, at: at})
-				}
-			}
-		}
-		if ld.noteAll(at, f) {
+		ld.readVIPHandlers(f, at, spec.Name)
+
+		isValid := ld.finishTable(at, f)
+		if isValid {
 			if err := spec.Conflict(ld.vips); err != nil {
-				ld.note(at, nil, "%v", err)
+				ld.errorf(at, "%v", err)
 			}
 			ld.vips = append(ld.vips, spec)
 		}
 		return ld.rt.vipObject(L, spec.Name)
-	})
+	}
+	return ld.namedDeclaration(what, example, declare)
 }
 
-// declaredVIP implements vip(NAME) for the library. It returns nil unless the policy has declared it.
+// readVIPHandlers reads the field on of a vrrp or an announce.
+func (ld *loader) readVIPHandlers(f *args.Fields, at host.Position, vip string) {
+	on := f.Sub("on")
+	if on == nil {
+		return
+	}
+	for _, kind := range vipEvents {
+		if fn := on.Func(kind); fn != nil {
+			ld.addHandler(&handler{kinds: []model.EventKind{model.EventKind(kind)}, f: fn, vip: vip, at: at})
+		}
+	}
+}
+
+// declaredVIP implements vip(NAME) for the built-in Lua library. It returns the object of the vrrp or announce with
+// that name, or nil if the policy has not declared one.
 func (ld *loader) declaredVIP(L *lua.LState) int {
 	name := L.CheckString(1)
 	if !slices.ContainsFunc(ld.vips, func(s vrrp.Spec) bool { return s.Name == name }) {
@@ -67,45 +91,56 @@ func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
 	return rt.objects.vips.Object(L, failover.VIP{Name: name, Set: rt.vips})
 }
 
-// askFit returns a function of the policy as [vrrp.Spec.Fit].
-func (rt *runtime) askFit(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
+// fitFunc adapts a Lua function to [vrrp.Spec.Fit]. The Lua function returns whether this director is eligible to hold
+// the VIP, and optionally a reason. Its errors are logged under name.
+func (rt *runtime) fitFunc(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
 	rt.VM.Hold(f, f)
-	return func(ctx context.Context) (fit bool, why string, err error) {
-		err = rt.callWithin(ctx, fitTimeout, name, f, func(*lua.LState) []lua.LValue { return nil }, func(_ *lua.LState, results []lua.LValue) error {
-			if len(results) == 0 || results[0].Type() == lua.LTNumber { // 0 would count as true
+	return func(ctx context.Context) (isEligible bool, reason string, err error) {
+		noArguments := func(*lua.LState) []lua.LValue { return nil }
+		readResults := func(_ *lua.LState, results []lua.LValue) error {
+			// Numbers are rejected because 0 is true in Lua, so that "return #web:up()" would always be eligible.
+			if len(results) == 0 || results[0].Type() == lua.LTNumber {
 				return errors.New("want true or false, as in return #web:up() > 0")
 			}
-			fit = lua.LVAsBool(results[0])
+			isEligible = lua.LVAsBool(results[0])
 			if len(results) > 1 {
-				why = checks.OneLine(lua.LVAsString(results[1]))
+				reason = checks.OneLine(lua.LVAsString(results[1]))
 			}
 			return nil
-		})
-		return fit, why, err
+		}
+		err = rt.callWithin(ctx, fitTimeout, name, f, noArguments, readResults)
+		return isEligible, reason, err
 	}
 }
 
-// askRule returns a function of the policy as [share.Spec.Rule].
-func (rt *runtime) askRule(f *lua.LFunction) func(context.Context, []share.Opinion) (engine.State, error) {
+// ruleFunc adapts a Lua function to [share.Spec.Rule]. The Lua function derives the state of a server from the votes of
+// all directors.
+func (rt *runtime) ruleFunc(f *lua.LFunction) func(context.Context, []share.Opinion) (health.State, error) {
 	rt.VM.Hold(f, f)
-	return func(ctx context.Context, votes []share.Opinion) (state engine.State, err error) {
+	return func(ctx context.Context, votes []share.Opinion) (state health.State, err error) {
 		arguments := func(L *lua.LState) []lua.LValue { return []lua.LValue{sharing.VoteList(L, votes)} }
-		err = rt.callWithin(ctx, sharing.RuleTimeout, "rule of share", f, arguments, func(_ *lua.LState, results []lua.LValue) (err error) {
+		readResults := func(_ *lua.LState, results []lua.LValue) (err error) {
 			state, err = sharing.Verdict(results)
 			return err
-		})
+		}
+		err = rt.callWithin(ctx, sharing.RuleTimeout, "rule of share", f, arguments, readResults)
 		return state, err
 	}
 }
 
-// callWithin is call with a time limit. It notes the outcome under a name, unless the policy was replaced.
-func (rt *runtime) callWithin(ctx context.Context, limit time.Duration, name string, f *lua.LFunction,
-	arguments func(*lua.LState) []lua.LValue, read func(*lua.LState, []lua.LValue) error) error {
-	limited, cancel := context.WithTimeout(ctx, limit)
+// callWithin is [script.Env.Call] with a timeout. It logs a failure or a recovery of the function under name, unless a
+// reload has replaced the policy in the meantime.
+func (rt *runtime) callWithin(
+	ctx context.Context, timeout time.Duration, name string, f *lua.LFunction,
+	arguments func(*lua.LState) []lua.LValue, readResults func(*lua.LState, []lua.LValue) error,
+) error {
+	callCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := rt.Call(limited, f, arguments, read)
-	if limited.Err() != nil && ctx.Err() == nil {
-		err = fmt.Errorf("no answer within %v", limit)
+
+	err := rt.Call(callCtx, f, arguments, readResults)
+	hasTimedOut := callCtx.Err() != nil && ctx.Err() == nil
+	if hasTimedOut {
+		err = fmt.Errorf("no answer within %v", timeout)
 	}
 	if !rt.Handle.Over() {
 		rt.LogResult(func() string { return name }, err)
@@ -113,49 +148,63 @@ func (rt *runtime) callWithin(ctx context.Context, limit time.Duration, name str
 	return err
 }
 
-// connect returns specs whose events reach the handlers.
-func (d *dispatcher) connect(specs []vrrp.Spec) []vrrp.Spec {
+// connectVIPs modifies specs so that the events of each VIP reach the policy's handlers, and returns them. If a reload
+// interrupts such a handler, the next version of the policy receives the state of the VIP again.
+func (d *dispatcher) connectVIPs(specs []vrrp.Spec) []vrrp.Spec {
 	for i, spec := range specs {
 		specs[i].Notify = func(event, reason string) {
-			d.Observe(engine.Event{Kind: engine.EventKind(event), At: time.Now(), Reason: reason, VIP: spec.Name})
+			d.Observe(model.Event{Kind: model.EventKind(event), At: time.Now(), Reason: reason, VIP: spec.Name})
 		}
-		specs[i].Interrupted = func() bool { return d.rt.Handle.Over() && !d.hasHandled(spec.Name) }
+		specs[i].Interrupted = func() bool { return d.rt.Handle.Over() && !d.hasFinishedHandlers(spec.Name) }
 	}
 	return specs
 }
 
 // declareShare implements share {...}.
 func (ld *loader) declareShare(L *lua.LState) int {
-	at, f := ld.requireFirstCall(L, "share"), args.Optional(L, 1, "share")
+	at := ld.requireFirstCall(L, "share")
+	f := args.Optional(L, 1, "share")
 	ld.share = sharing.Read(f)
 	if rule := f.Func("rule"); rule != nil {
-		ld.share.Rule = ld.rt.askRule(rule)
+		ld.share.Rule = ld.rt.ruleFunc(rule)
 	}
-	ld.noteAll(at, f)
+	ld.finishTable(at, f)
+
 	if ld.sharedByFlag {
-		ld.note(at, nil, "share: the daemon has the flag --share; remove one of the two")
+		ld.errorf(at, "share: the daemon has the flag --share; remove one of the two")
 	}
 	return 0
 }
 
+// leader returns the implementation of the Lua module leader for this policy.
 func (rt *runtime) leader() sharing.Leader {
-	return sharing.Leader{Host: rt.Host, VM: rt.VM, Declare: rt.DeclareJob, Ended: rt.LogResult, HasPeers: func() bool { return rt.hasPeers }}
+	return sharing.Leader{
+		Host:     rt.Host,
+		VM:       rt.VM,
+		Declare:  rt.DeclareJob,
+		Ended:    rt.LogResult,
+		HasPeers: func() bool { return rt.hasPeers },
+	}
 }
 
-// leaderModule notes that the policy declares a job for the leader, because the call of share may follow.
+// leaderModule returns the Lua module leader. The module records the jobs that it declares for [loader.validateShare],
+// because the policy may call share further down.
 func (ld *loader) leaderModule(L *lua.LState) *lua.LTable {
 	leader := ld.rt.leader()
-	leader.Declare = func(job engine.Job) {
+	leader.Declare = func(job model.Job) {
 		ld.leaderJob = job.Name
 		ld.rt.DeclareJob(job)
 	}
 	return leader.Module(L)
 }
 
-// validateShare follows the last declaration.
+// validateShare reports a job for the leader in a policy whose directors are peers. Peers exchange state without etcd,
+// and so cannot elect a leader. It must be called after the whole file has run.
 func (ld *loader) validateShare() {
-	ld.rt.hasPeers = ld.rt.hasPeers || ld.share != nil && len(ld.share.Peers) > 0
+	if ld.share != nil && len(ld.share.Peers) > 0 {
+		ld.rt.hasPeers = true
+	}
 	if ld.rt.hasPeers && ld.leaderJob != "" {
-		ld.note(host.Position{}, nil, "%s: %v", ld.leaderJob, sharing.ErrNoLeader)
+		ld.errorf(host.Position{}, "%s: %v", ld.leaderJob, sharing.ErrNoLeader)
 	}
 }

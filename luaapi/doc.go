@@ -1,45 +1,48 @@
-// Package luaapi loads policy files: it turns them into declarations for the engine,
-// and provides the Lua functions and objects that policies use.
+// Package luaapi loads policy files. It turns them into declarations for the engine, and provides the Lua functions and
+// objects that policies use.
 //
 // # Where to find things
 //
-// globals.go has a row for each name that a policy can use, which leads to its code.
+// The table in globals.go has a row for each global name that a policy can use, which leads to its implementation.
 //
-// A feature that needs only a script.Env has its own package and state, and cannot see the rest:
+// Most code in this package belongs to one of two types. A loader (loader.go) collects the declarations and errors
+// while a file loads. A runtime (runtime.go) holds what the functions of the policy need afterwards.
 //
-//   - internal/jobs: every, cron, after, file.watch, spawn, wait and sleep;
-//   - internal/sources: the module source.
+//   - load.go has the entry points [Load] and [Exec], and policy.go has the result of a load.
+//   - virtual_server.go, real_server.go, check*.go, window*.go, directors.go, track.go and notifiers.go read the
+//     declarations of a policy.
+//   - *_object.go and *_view.go expose the state of the engine to Lua.
+//   - set_weight.go, drain.go, resume.go and membership.go let Lua code change that state.
+//   - decider.go calls policy functions, and events.go and dispatcher.go register and call event handlers.
+//   - follow*.go implement data.follow, which rolls back the declarations of an invalid item (see internal/undo).
+//   - require.go and library*.go load other Lua files, including the library: the parts of LuaVS in the directory lib.
+//   - remedy*.go, roll.go and assessment.go are the Go functions behind lib/remedy.lua and lib/roll.lua.
+//   - loader_errors.go, global_names.go, undefined_names.go and hints.go report errors and warnings.
 //
-// What stays in this package shares two types. A loader (loader.go) has the declarations and mistakes while
-// a file loads; a runtime (runtime.go) has what the policy's functions need afterwards.
+// A feature that needs only a script.Env has a package of its own: internal/jobs implements every, cron, after,
+// file.watch, spawn, wait and sleep, and internal/sources implements the module source. Package checkspec reads the
+// fields of each kind of check, stdlib has modules such as http and json, and ipvslib has the module ipvs. The
+// directory stubs has the type definitions for editors.
 //
-//   - load.go: [Load] and [Exec]; require.go and library*.go: other Lua code;
-//   - virtual_server.go, real_server.go, check*.go, window*.go, directors.go, track.go, notifiers.go: what a
-//     policy declares; the files *_object.go and *_view.go are what its functions see later;
-//   - follow*.go: data.follow, which rolls the loader back after an invalid item (see internal/undo);
-//   - set_weight.go, drain.go, membership.go: what its functions change;
-//   - decider.go: policy functions; events.go: on(...); remedy*.go, roll.go and assessment.go: the Go half of those;
-//   - global_names.go, undefined_names.go: mistakes in names.
+// # Conventions
 //
-// Package checkspec has the fields of each kind of check, stdlib the modules http, json and so on, and ipvslib
-// the module ipvs. The directory lib has what is written in Lua, and stubs the definitions for editors.
+// A function with the signature of a lua.LGFunction implements a Lua function. It reads its arguments from the Lua
+// stack, pushes its results, and returns their number. Its comment shows the call as Lua code writes it.
+// L.RaiseError raises a Lua error and does not return.
 //
 // # Guarantees
 //
-// While a file loads, it only declares. It cannot wait, start programs or change the
-// kernel, so loading is quick and has no effects: the commands check and plan, and
-// every reload, depend on that. Functions of an active policy can do all of this, each
-// in a task of its own.
+// While a file loads, it can only make declarations. It cannot wait, start programs or change the kernel, so loading is
+// quick and has no side effects. The commands check and plan, and every reload, depend on that. The functions of an
+// active policy can do all of these things, each in a task of its own.
 //
-// Loading does not stop at the first mistake. [Mistakes] has all of them, each with its
-// file, its line and a hint.
+// Loading does not stop at the first error. [Mistakes] lists all of them, each with its file, its line and advice.
 //
-// The VM lock (package vm) guards all Lua values. A Go function here reads its Lua
-// arguments before it waits, and creates Lua values only afterwards. The state of servers
-// belongs to the engine; Lua code sees immutable views of it.
+// The VM lock (package vm) guards all Lua values, and vm.Wait releases it. A Go function therefore reads its Lua
+// arguments before it waits, and creates Lua values only afterwards. The state of servers belongs to the engine, and
+// Lua code sees immutable snapshots of it, which are called views.
 //
 // # Imports
 //
-// It must not import luaapi/reload or anything in cmd. The packages below it must not
-// import luaapi.
+// This package must not import luaapi/reload or anything in cmd. The packages that it uses must not import luaapi.
 package luaapi

@@ -9,60 +9,72 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
+	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
 )
 
-// drainServer implements rs:drain(why [, options]) and rs:drain { why = ..., deadline = ... }.
-// It returns true, or nil and a reason.
+// A drain or a maintenance takes a server out of rotation regardless of its health. The engine calls either one a mark
+// ([model.Mark]). Each mark has an owner, so that one party cannot resume a server that another still keeps out.
+
+// drainServer implements rs:drain(why [, options]) and rs:drain { why = ..., deadline = ... }. The Lua method returns
+// true, or nil and an error message.
 func drainServer(L *lua.LState, rs *realServer) int {
-	return rs.mark(L, "drain", engine.MarkDrain)
+	return rs.mark(L, "drain", model.MarkDrain)
 }
 
-// maintainServer implements rs:maintenance, with the arguments of rs:drain.
+// maintainServer implements rs:maintenance, which has the same arguments and results as rs:drain.
 func maintainServer(L *lua.LState, rs *realServer) int {
-	return rs.mark(L, "maintenance", engine.MarkMaintenance)
+	return rs.mark(L, "maintenance", model.MarkMaintenance)
 }
 
-// mark requests a drain or maintenance of the server.
-func (rs *realServer) mark(L *lua.LState, method string, kind engine.MarkKind) int {
+// mark sets a drain or a maintenance on the server, as the arguments of the Lua method describe it.
+func (rs *realServer) mark(L *lua.LState, method string, kind model.MarkKind) int {
 	rs.rt.RequireActive(L, method)
-	m, keep := readMark(L, method)
-	m.Kind = kind
+	request := readMarkRequest(L, method)
+	mark := request.mark
+	mark.Kind = kind
+
 	return rs.change(L, method, func(ctx context.Context) error {
-		r, isRepair := ctx.Value(inRemedy{}).(repair)
+		run, isRepair := ctx.Value(repairKey{}).(repair)
 		if isRepair {
-			m.Owner = cmp.Or(m.Owner, model.OwnerRemedy)
-			err := r.noteMark(rs, m.Owner) // a full store must not prevent the drain
+			mark.Owner = cmp.Or(mark.Owner, model.OwnerRemedy)
+			// A failure is only logged, because a full store must not prevent the drain.
+			err := run.saveMark(rs, mark.Owner)
 			if !rs.rt.Handle.Over() {
 				rs.rt.LogResult(func() string { return "saving the drain of a remedy" }, err)
 			}
 		}
-		if err := rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, m, keep); err != nil {
+
+		if err := rs.rt.Handle.MarkKeeping(ctx, rs.service, rs.dest.Addr, mark, request.keep); err != nil {
 			return err
 		}
-		rs.noteOut(ctx, m.Expires.IsZero() && !isRepair)
+		// The marks of a remedy are released automatically if its run is cancelled.
+		needsResume := mark.Expires.IsZero() && !isRepair
+		work.NoteServer(ctx, rs.describeInService(), needsResume)
 		return nil
 	})
 }
 
-// noteOut notes whether the server would stay out of rotation if the calling work were cancelled.
-func (rs *realServer) noteOut(ctx context.Context, staysOut bool) {
-	work.NoteServer(ctx, fmt.Sprintf("%v in %v", rs.dest.Addr, rs.service), staysOut)
+// describeInService names the server and its virtual server. It identifies the server in the list of those that a job
+// or handler would leave out of rotation if it were cancelled; see [work.NoteServer].
+func (rs *realServer) describeInService() string {
+	return fmt.Sprintf("%v in %v", rs.dest.Addr, rs.service)
 }
 
-// A markRequest is what the arguments of rs:drain and rs:maintenance ask for.
+// A markRequest holds the arguments of rs:drain or rs:maintenance.
 type markRequest struct {
-	mark engine.Mark
+	mark model.Mark
+
+	// keep is how many servers must stay in rotation. The request fails if it would leave fewer.
 	keep model.Reserve
 }
 
-// readMark reads the arguments of rs:drain and rs:maintenance: a reason, a table, or both.
-func readMark(L *lua.LState, method string) (engine.Mark, model.Reserve) {
+// readMarkRequest reads the arguments of rs:drain or rs:maintenance, which are a reason, a table, or both.
+func readMarkRequest(L *lua.LState, method string) markRequest {
 	first := L.CreateTable(0, 1)
 	switch v := L.Get(2).(type) {
 	case lua.LString:
@@ -71,24 +83,29 @@ func readMark(L *lua.LState, method string) (engine.Mark, model.Reserve) {
 		first = v
 	case *lua.LNilType:
 	default:
-		L.RaiseError(`%s: want a reason, or a table such as { why = "new kernel", deadline = "5m" }, got %s`, method, args.Show(v))
+		L.RaiseError(`%s: want a reason, or a table such as { why = "new kernel", deadline = "5m" }, got %s`,
+			method, args.Show(v))
 	}
-	request := surplus.ReadWithOptions(L, method, first, 3, readMarkFields)
-	return request.mark, request.keep
+	const optionsArgument = 3
+	return surplus.ReadWithOptions(L, method, first, optionsArgument, readMarkFields)
 }
 
 func readMarkFields(f *args.Fields) markRequest {
-	m := engine.Mark{Why: checks.OneLine(f.String("why", "")), Owner: readOwner(f), Grace: f.Duration("grace", 0, 0)}
+	mark := model.Mark{
+		Why:   checks.OneLine(f.String("why", "")),
+		Owner: readOwner(f),
+		Grace: f.Duration("grace", 0, 0),
+	}
 	if f.Has("deadline") {
-		m.Until = time.Now().Add(f.Duration("deadline", 0, 0))
+		mark.Until = time.Now().Add(f.Duration("deadline", 0, 0))
 	}
 	if f.Has("duration") {
-		m.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
+		mark.Expires = time.Now().Add(f.Duration("duration", 0, time.Millisecond))
 	}
-	return markRequest{mark: m, keep: readKeep(f)}
+	return markRequest{mark: mark, keep: readKeep(f)}
 }
 
-// readKeep reads keep = 2 or keep = "50%".
+// readKeep reads how many servers a drain must leave in rotation, as in keep = 2 or keep = "50%".
 func readKeep(f *args.Fields) model.Reserve {
 	v := f.Value("keep")
 	if v == lua.LNil {
@@ -101,7 +118,7 @@ func readKeep(f *args.Fields) model.Reserve {
 	return keep
 }
 
-// readOwner reads the field owner. It returns "" if there is none.
+// readOwner reads the field owner, and returns "" if it is not set.
 func readOwner(f *args.Fields) model.Owner {
 	if !f.Has("owner") {
 		return ""
@@ -109,16 +126,16 @@ func readOwner(f *args.Fields) model.Owner {
 	return model.OwnerPolicy.Named(readOwnerName(f, "owner", "unnamed"))
 }
 
-// readOwnerName reads a name that becomes part of an owner.
+// readOwnerName reads a field whose value becomes part of a [model.Owner], and returns def if the field is not set.
 func readOwnerName(f *args.Fields, field, def string) string {
 	name := f.String(field, def)
-	if name == "" || len(name) > model.MaxOwnerName || name != checks.OneLine(name) {
+	if !isOneLineName(name) || len(name) > model.MaxOwnerName {
 		f.Mistake(field, `want a name on one line with 1 to %d bytes, such as "backup"`, model.MaxOwnerName)
 	}
 	return name
 }
 
-// ownerList implements rs.owners.
+// ownerList implements rs.owners, the list of those who have drained the server or put it in maintenance.
 func ownerList(L *lua.LState, rs *realServer) lua.LValue {
 	var owners []model.Owner
 	if sv := rs.current(L); sv != nil {
@@ -127,13 +144,14 @@ func ownerList(L *lua.LState, rs *realServer) lua.LValue {
 	return object.List(L, owners, func(o model.Owner) lua.LValue { return lua.LString(o) })
 }
 
-// change has the engine change the server. It returns true to Lua, or nil and a reason.
+// change is [virtualServer.change] for a method of a real server that returns true on success.
 func (rs *realServer) change(L *lua.LState, method string, request func(context.Context) error) int {
 	vs := &virtualServer{rt: rs.rt, key: rs.service}
 	return vs.change(L, method, request, func() lua.LValue { return lua.LTrue })
 }
 
-// readDrain reads drain = "5m" or drain = { deadline = "5m" }; def is the default.
+// readDrain reads how long the connections of a removed server may stay, as in drain = "5m" or drain = { deadline =
+// "5m" }. It returns def if the field is not set.
 func readDrain(f *args.Fields, def time.Duration) time.Duration {
 	if _, ok := f.Value("drain").(*lua.LTable); !ok {
 		return f.Duration("drain", def, 0)
@@ -145,23 +163,32 @@ func readDrain(f *args.Fields, def time.Duration) time.Duration {
 	return sub.Duration("deadline", def, 0)
 }
 
-// validateDrain notes a drain time for services whose connections LuaVS never waits for.
+// validateDrain reports the field drain in a virtual server, or in its real servers, if LuaVS never waits for the
+// connections of that kind of service.
 func (ld *loader) validateDrain(d *declaredService) {
 	spec := d.service.Spec
-	if engine.Drains(spec) {
+	if model.Drains(spec) {
 		return
 	}
-	const text = `field "drain": connections of %s are not drained, its servers are removed immediately; leave out drain`
-	of := spec.Protocol.String()
+
+	kind := spec.Protocol.String()
 	if spec.OnePacket {
-		of = "a one-packet service"
+		kind = "a one-packet service"
 	}
+	report := func(at host.Position) {
+		ld.fieldErrorf(at, "drain",
+			`field "drain": connections of %s are not drained, its servers are removed immediately; leave out drain`,
+			kind)
+	}
+
 	if d.service.Drain > 0 {
-		ld.note(d.at, []string{"drain"}, text, of)
+		report(d.at)
 	}
 	for i, rs := range d.servers {
-		if drain := d.service.Servers[i].Drain; drain > 0 && drain != d.service.Drain {
-			ld.note(rs.at, []string{"drain"}, text, of)
+		drain := d.service.Servers[i].Drain
+		isInherited := drain == d.service.Drain
+		if drain > 0 && !isInherited {
+			report(rs.at)
 		}
 	}
 }

@@ -5,62 +5,76 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
+	"luavs/engine/plan"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
 
-// eventFields returns the fields that an event has beside kind, at and reason. The others are nil, or
-// an empty list.
-func eventFields(kind engine.EventKind) []string {
+// eventFields returns the fields that a kind of event has in Lua, in addition to kind, at and reason, which all have.
+func eventFields(kind model.EventKind) []string {
 	switch kind {
 	case model.EventProblem, model.EventResolved:
 		return []string{"name", "severity", "service", "server"}
-	case engine.EventUp, engine.EventDown:
+	case model.EventUp, model.EventDown:
 		return []string{"service", "server", "old", "new", "cause", "result"}
-	case engine.EventAdded, engine.EventRemoved, engine.EventDrained:
+	case model.EventAdded, model.EventRemoved, model.EventDrained:
 		return []string{"service", "server", "old", "new", "cause"}
 	case model.EventSuspect, model.EventTrusted:
 		return []string{"service", "server"}
-	case engine.EventQuorumLost, engine.EventQuorumGained, engine.EventQuorumFound:
+	case model.EventQuorumLost, model.EventQuorumGained, model.EventQuorumFound:
 		return []string{"service"}
 	case vrrp.Master, vrrp.Backup, vrrp.Unfit, vrrp.Fit:
 		return []string{"vip"}
-	case engine.EventChange:
+	case model.EventChange:
 		return []string{"service", "changes"}
-	case engine.EventDrift:
+	case model.EventDrift:
 		return []string{"service", "changes", "drift"}
 	}
-	return nil // it is about the policy
+	// The remaining events, such as start and stop, concern the whole policy.
+	return nil
 }
 
-// hasField reports whether an event has one of the fields that not all have. That of a problem depends on its subject.
-func hasField(e *engine.Event, name string) bool {
-	lacksSubject := name == "service" && e.Service == nil || name == "server" && e.Server == nil
-	return !lacksSubject && slices.Contains(eventFields(e.Kind), name)
+// hasField reports whether an event has one of the fields that [eventFields] lists. The kind alone does not determine
+// this, because a problem need not concern a virtual server or a real server.
+func hasField(e *model.Event, name string) bool {
+	if name == "service" && e.Service == nil {
+		return false
+	}
+	if name == "server" && e.Server == nil {
+		return false
+	}
+	return slices.Contains(eventFields(e.Kind), name)
 }
 
-// eventObject is an event as its handlers see it.
+// An eventObject is the Lua object that an event handler receives.
 type eventObject struct {
-	rt     *runtime
-	event  engine.Event
-	absent []string // fields that were read although the event does not have them
+	rt    *runtime
+	event model.Event
 
-	attempt int // of a remedy; 0 for other handlers
+	// missingFields lists the fields that Lua code has read although this event does not have them. It is used to
+	// explain an error of the handler.
+	missingFields []string
+
+	// attempt counts the runs of a remedy for this event, from 1. It is 0 in an ordinary handler.
+	attempt int
 }
+
+// An eventField returns the value of one field of an event.
+type eventField = func(*lua.LState, *eventObject) lua.LValue
 
 func eventClass() *object.Class[*eventObject] {
-	fields := map[string]func(*lua.LState, *eventObject) lua.LValue{
-		"kind": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Kind) },
-		"at": func(_ *lua.LState, o *eventObject) lua.LValue {
-			return lua.LNumber(float64(o.event.At.UnixNano()) / 1e9)
-		},
+	fields := map[string]eventField{
+		"kind":   func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Kind) },
 		"reason": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Reason) },
+		"at": func(_ *lua.LState, o *eventObject) lua.LValue {
+			return lua.LNumber(float64(o.event.At.UnixNano()) / float64(time.Second))
+		},
 		"attempt": func(_ *lua.LState, o *eventObject) lua.LValue {
 			if o.attempt == 0 {
 				return lua.LNil
@@ -68,41 +82,57 @@ func eventClass() *object.Class[*eventObject] {
 			return lua.LNumber(o.attempt)
 		},
 	}
-	for name, read := range map[string]func(*lua.LState, *eventObject) lua.LValue{
-		"service":  func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.objects.services.Object(L, o.subject()) },
-		"server":   func(L *lua.LState, o *eventObject) lua.LValue { return o.subject().server(L, o.event.Server) },
-		"vip":      func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.vipObject(L, o.event.VIP) },
-		"name":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Name) },
-		"severity": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Severity) },
-		"old":      func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Old.String()) },
-		"new":      func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Server.State.String()) },
-		"cause":    func(_ *lua.LState, o *eventObject) lua.LValue { return textOrNil(string(o.event.Result.Cause)) },
-		"result":   func(L *lua.LState, o *eventObject) lua.LValue { return o.result(L) },
-		"changes": func(L *lua.LState, o *eventObject) lua.LValue {
-			return object.List(L, o.event.Changes, func(line string) lua.LValue { return lua.LString(line) })
-		},
-		"drift": func(L *lua.LState, o *eventObject) lua.LValue { return driftList(L, o.event.Drift) },
-	} {
-		fields[name] = func(L *lua.LState, o *eventObject) lua.LValue {
-			switch {
-			case hasField(&o.event, name):
-				return read(L, o)
-			case name == "changes" || name == "drift":
-				return L.NewTable()
-			}
-			o.absent = append(o.absent, name)
-			return lua.LNil
-		}
+	for name, read := range optionalEventFields() {
+		fields[name] = ifEventHas(name, read)
 	}
 	return &object.Class[*eventObject]{
 		Name:   "event",
 		Fields: fields,
-		Print:  func(o *eventObject) string { return fmt.Sprintf("%s of %s", o.event.Kind, subjectName(o.event)) },
+		Print:  func(o *eventObject) string { return describeEvent(o.event) },
 	}
 }
 
-// explain returns an error of a handler with the hint. The error itself stays as it is: the VM may
-// report it to others, too.
+// optionalEventFields returns the fields that only some events have. Each may be read only if [hasField] is true.
+func optionalEventFields() map[string]eventField {
+	return map[string]eventField{
+		"service": func(L *lua.LState, o *eventObject) lua.LValue {
+			return o.rt.objects.services.Object(L, o.service())
+		},
+		"server":   func(L *lua.LState, o *eventObject) lua.LValue { return o.service().server(L, o.event.Server) },
+		"vip":      func(L *lua.LState, o *eventObject) lua.LValue { return o.rt.vipObject(L, o.event.VIP) },
+		"name":     func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Name) },
+		"severity": func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Problem.Severity) },
+		"old":      func(_ *lua.LState, o *eventObject) lua.LValue { return lua.LString(o.event.Old.String()) },
+		"new": func(_ *lua.LState, o *eventObject) lua.LValue {
+			return lua.LString(o.event.Server.State.String())
+		},
+		"cause":  func(_ *lua.LState, o *eventObject) lua.LValue { return textOrNil(string(o.event.Result.Cause)) },
+		"result": func(L *lua.LState, o *eventObject) lua.LValue { return o.result(L) },
+		"changes": func(L *lua.LState, o *eventObject) lua.LValue {
+			return object.List(L, o.event.Changes, func(line string) lua.LValue { return lua.LString(line) })
+		},
+		"drift": func(L *lua.LState, o *eventObject) lua.LValue { return driftList(L, o.event.Drift) },
+	}
+}
+
+// ifEventHas wraps an optional field, so that it can be read on any event. If the event does not have the field, a list
+// is empty and any other value is nil.
+func ifEventHas(name string, read eventField) eventField {
+	isList := name == "changes" || name == "drift"
+	return func(L *lua.LState, o *eventObject) lua.LValue {
+		if hasField(&o.event, name) {
+			return read(L, o)
+		}
+		if isList {
+			return L.NewTable()
+		}
+		o.missingFields = append(o.missingFields, name)
+		return lua.LNil
+	}
+}
+
+// explain adds [eventObject.hint] to the error of a handler. It modifies a copy, because the VM may return the same
+// error to other callers.
 func (o *eventObject) explain(err error) error {
 	var e *vm.Error
 	if !errors.As(err, &e) {
@@ -117,18 +147,21 @@ func (o *eventObject) explain(err error) error {
 	return &explained
 }
 
-// hint says, for an error about nil, which fields were read that the event does not have.
-func (o *eventObject) hint(text string) string {
-	if len(o.absent) == 0 || !strings.Contains(text, "nil") {
+// hint returns a suffix for the message of a Lua error, which names the fields that the handler has read although the
+// event does not have them. It returns "" unless the message mentions nil. A Lua error is only a string, so there is no
+// better sign that a missing value has caused it.
+func (o *eventObject) hint(message string) string {
+	if len(o.missingFields) == 0 || !strings.Contains(message, "nil") {
 		return ""
 	}
-	slices.Sort(o.absent)
-	return fmt.Sprintf(" (the event %q has no %s)", o.event.Kind, strings.Join(slices.Compact(o.absent), " and no "))
+	names := slices.Sorted(slices.Values(o.missingFields))
+	names = slices.Compact(names)
+	return fmt.Sprintf(" (the event %q has no %s)", o.event.Kind, strings.Join(names, " and no "))
 }
 
-// subject returns the virtual server that the event is about: its present state, or
-// its last state if it is no longer declared.
-func (o *eventObject) subject() *virtualServer {
+// service returns the virtual server that the event concerns. The object shows the current state, unless a reload has
+// removed the virtual server, in which case it shows the state at the time of the event.
+func (o *eventObject) service() *virtualServer {
 	vs := &virtualServer{rt: o.rt, key: o.event.Service.Spec.ServiceKey}
 	if o.event.Service.Leaving {
 		vs.view = o.event.Service
@@ -136,35 +169,48 @@ func (o *eventObject) subject() *virtualServer {
 	return vs
 }
 
-// result returns the check result that changed the server's state.
+// result returns the check result that has changed the state of the server.
 func (o *eventObject) result(L *lua.LState) lua.LValue {
 	r := o.event.Result
 	return object.View(L, "result", eventResult{
-		Outcome: r.Outcome.String(), Cause: string(r.Cause), Reason: r.Reason, Took: r.Took.Seconds(), Advice: r.Advice.String(),
+		Outcome: r.Outcome.String(),
+		Cause:   string(r.Cause),
+		Reason:  r.Reason,
+		Took:    r.Took.Seconds(),
+		Advice:  r.Advice.String(),
 	})
 }
 
-// eventResult is a check result as event handlers see it.
+// An eventResult is the value of event.result. [object.View] exposes its fields to Lua.
 type eventResult struct {
-	Outcome string  // "pass", "fail", "degraded" or "unknown"
-	Cause   string  // the kind of failure; empty for a pass
-	Reason  string  // one line for people
-	Took    float64 // seconds
-	Advice  string  // the suggested weight, such as "weight 50 %"; empty for none
+	// Outcome is "pass", "fail", "degraded" or "unknown".
+	Outcome string
+	// Cause is the kind of failure, such as "timeout". It is empty if the check passed.
+	Cause string
+	// Reason describes the result in one line.
+	Reason string
+	// Took is the duration of the check in seconds.
+	Took float64
+	// Advice is the weight that the check suggests, such as "weight 50 %". It is empty if there is none.
+	Advice string
 }
 
-// difference is one change made outside LuaVS, as event handlers see it.
+// A difference is an item of event.drift: one change that something other than LuaVS has made to the IPVS table.
+// [object.View] exposes its fields to Lua.
 type difference struct {
-	Server    string // the address; empty: the virtual server itself
-	Old, New  string // the settings; empty if it did not exist, or no longer exists
+	// Server is the address of the real server. It is empty if the virtual server itself was changed.
+	Server string
+	// Old and New are the settings before and after the change. Old is empty for an addition, and New for a removal.
+	Old, New  string
 	OldWeight int
 	NewWeight int
-	Text      string // the whole change in one line
+	// Text describes the whole change in one line.
+	Text string
 }
 
-// driftList returns the changes made outside LuaVS.
-func driftList(L *lua.LState, drift []engine.Difference) lua.LValue {
-	return object.List(L, drift, func(d engine.Difference) lua.LValue {
+// driftList returns the value of event.drift.
+func driftList(L *lua.LState, drift []plan.Difference) lua.LValue {
+	return object.List(L, drift, func(d plan.Difference) lua.LValue {
 		v := difference{Old: d.Old, New: d.New, OldWeight: d.OldWeight, NewWeight: d.NewWeight, Text: d.String()}
 		if d.Addr.IsValid() {
 			v.Server = d.Addr.String()

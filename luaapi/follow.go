@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/follow"
@@ -16,60 +16,87 @@ import (
 	"luavs/luaapi/stdlib"
 )
 
+// With data.follow, a policy depends on a JSON document from outside, such as a list of sites. Each new version of the
+// document reloads the policy, and data.follow then returns that version. The optional function each is called for
+// every item of the document, and declares the virtual servers for it.
+
 // Defaults and limits of data.follow.
 const (
-	followEvery      = 30 * time.Second
+	// defaultFollowInterval is how often a URL is downloaded if the field every is not set.
+	defaultFollowInterval = 30 * time.Second
+
+	// defaultMaxRemove is the default of max_remove, the number of virtual servers that one new version may remove.
 	defaultMaxRemove = 1
-	maxFollowers     = 100
+
+	// maxFollowers limits the calls of data.follow in one policy.
+	maxFollowers = 100
 )
 
-// Following connects data.follow with whoever loads the policy. With the zero Following, it has no value and gets none.
+// Following connects data.follow to the caller of [Load], which keeps the documents across reloads. With the zero
+// value, data.follow returns nil and fetches nothing.
 type Following struct {
-	// Values are what data.follow returns.
+	// Values holds the documents that data.follow returns, by name.
 	Values follow.Values
 
-	// Receive is called, in any goroutine, with the values that arrive while the policy is active. They take effect
-	// when it is loaded again. Receive must not block.
+	// Receive is called with each document that arrives while the policy is active. The document takes effect when the
+	// caller loads the policy again with it in Values. Receive may be called from any goroutine, and must not block.
 	Receive func(name string, value json.RawMessage)
 }
 
-// A follower is a call of data.follow. It does not change once the policy has loaded.
+// A follower represents one call of data.follow. It does not change once the policy has loaded.
 type follower struct {
-	rt    *runtime
-	at    host.Position
-	name  string
+	rt   *runtime
+	at   host.Position
+	name string
+
+	// value is the document with which this version of the policy was loaded.
 	value follow.Value
 
-	watch      *lua.LFunction // nil with a URL
-	download   func(context.Context) ([]byte, error)
-	every      time.Duration
+	// watch is a Lua function that publishes new documents. If it is nil, download fetches them at the interval every.
+	watch    *lua.LFunction
+	download func(context.Context) ([]byte, error)
+	every    time.Duration
+
+	// allowEmpty is true if an empty document is accepted instead of being treated as an error.
 	allowEmpty bool
 
-	each      *lua.LFunction // may be nil
+	// each declares the virtual servers for one item of the document. It may be nil.
+	each *lua.LFunction
+
+	// networks and maxRemove limit the damage that a wrong document can do through each. Virtual servers must be inside
+	// networks, and a new version may remove at most maxRemove of them.
 	networks  []netip.Prefix
 	maxRemove int
-	problems  []string // of its items
+
+	// problems describes the items of the document that could not be applied.
+	problems []string
 }
 
-// String returns the name for messages.
+// String names the follower in messages.
 func (fl *follower) String() string { return "data.follow " + args.Show(lua.LString(fl.name)) }
 
-// dataModule returns the module data: that of package stdlib, with data.follow.
+// dataModule returns the Lua module data, which consists of the functions from package stdlib and data.follow.
 func (ld *loader) dataModule(L *lua.LState) *lua.LTable {
-	module := ld.standardModules["data"]()
-	module.RawSetString("follow", L.NewFunction(ld.named("data.follow", "sites", ld.declareFollower)))
+	newModule := ld.standardModules["data"]
+	module := newModule()
+	declare := ld.namedDeclaration("data.follow", "sites", ld.declareFollower)
+	module.RawSetString("follow", L.NewFunction(declare))
 	return module
 }
 
-// declareFollower implements data.follow NAME { ... }, which returns the last good value or nil. It never waits.
+// declareFollower implements data.follow NAME { ... }. It returns the last valid document, or nil if none has arrived
+// yet. It does not wait for one, because loading a policy must be quick and free of side effects.
 func (ld *loader) declareFollower(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
 	ld.requireNewFollower(L, name)
 	fl := &follower{rt: ld.rt, at: at, name: name, value: ld.rt.following.Values[name]}
 	fl.allowEmpty = f.Bool("allow_empty", false)
 	fl.readEach(f)
 	fl.readOrigin(f)
+
 	ld.followers = append(ld.followers, fl)
-	ld.jobs = append(ld.jobs, engine.Job{Name: fl.String(), Schedule: &settings.Delay{}, Run: fl.run})
+	// The job starts once, as soon as the policy is active, and runs until the policy is replaced.
+	ld.declareJob(model.Job{Name: fl.String(), Schedule: &settings.Delay{}, Run: fl.run})
+
 	if fl.value.JSON == nil {
 		return lua.LNil
 	}
@@ -80,8 +107,9 @@ func (ld *loader) declareFollower(L *lua.LState, at host.Position, name string, 
 	return value
 }
 
+// requireNewFollower raises a Lua error unless the policy may declare another follower with this name.
 func (ld *loader) requireNewFollower(L *lua.LState, name string) {
-	if ld.inItems {
+	if ld.declaringItems {
 		L.RaiseError("data.follow: cannot be called in the function each")
 	}
 	if len(ld.followers) == maxFollowers {
@@ -94,7 +122,7 @@ func (ld *loader) requireNewFollower(L *lua.LState, name string) {
 	}
 }
 
-// readEach reads the function that declares virtual servers, and its guards.
+// readEach reads the field each, and the fields networks and max_remove, which limit what that function can do.
 func (fl *follower) readEach(f *args.Fields) {
 	fl.each = f.Func("each")
 	fl.maxRemove = f.Int("max_remove", defaultMaxRemove, 0, maxServers)
@@ -105,21 +133,26 @@ func (fl *follower) readEach(f *args.Fields) {
 		}
 		fl.networks = append(fl.networks, network)
 	}
+
+	hasEach := f.Has("each")
+	hasLimits := f.Has("networks") || f.Has("max_remove")
 	switch {
-	case f.Has("each") && len(fl.networks) == 0:
-		f.Mistake("networks", `is missing: say where the data may put virtual servers, as in networks = { "203.0.113.0/24" }`)
-	case !f.Has("each") && (f.Has("networks") || f.Has("max_remove")):
+	case hasEach && len(fl.networks) == 0:
+		f.Mistake("networks",
+			`is missing: say where the data may put virtual servers, as in networks = { "203.0.113.0/24" }`)
+	case !hasEach && hasLimits:
 		f.Mistake("each", "is missing: networks and max_remove guard the virtual servers that this function declares")
 	}
 }
 
-// readOrigin reads where the value comes from, and raises all errors of the table.
+// readOrigin reads the field url or watch, which says where the documents come from. It must be called after all other
+// fields were read, because it raises a Lua error for anything in the table that is invalid or unknown.
 func (fl *follower) readOrigin(f *args.Fields) {
 	if f.Has("url") == f.Has("watch") {
 		f.Mistake("", "want either a url or a function watch")
 	}
 	if f.Has("url") {
-		fl.every = f.Duration("every", followEvery, time.Second)
+		fl.every = f.Duration("every", defaultFollowInterval, time.Second)
 		fl.download = stdlib.ReadDownload(fl.rt.Host, f, f.String("url", ""))
 		return
 	}
@@ -128,7 +161,8 @@ func (fl *follower) readOrigin(f *args.Fields) {
 	fl.rt.VM.Hold(fl, fl.watch)
 }
 
-// Followed returns the values that the policy has loaded with, and their items in effect. Pass them to its next load.
+// Followed returns the documents of data.follow with which the policy was loaded, including which of their items are in
+// effect. Pass them to the next [Load] of the policy in [Following.Values].
 func (p *Policy) Followed() follow.Values {
 	values := follow.Values{}
 	for _, fl := range p.followers {

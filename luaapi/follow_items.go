@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/netip"
-	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -17,66 +15,88 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// declareItems calls the function each of every data.follow. It runs after the file, so that the data cannot take a
-// virtual server that the file declares. The error is one that ends the load; that of an item does not.
+// declareItems calls the function each of every data.follow for the items of its document. It runs after the whole
+// file, so that an item cannot take the address of a virtual server that the file itself declares.
+//
+// An invalid item is rolled back and becomes a problem of its follower. An error is returned only if the VM can run no
+// more code, which fails the load.
 func (ld *loader) declareItems(ctx context.Context) error {
 	if len(ld.mistakes.List) > 0 {
 		return nil
 	}
-	ld.inItems = true
+	ld.declaringItems = true
 	for _, fl := range ld.followers {
 		if fl.each == nil || fl.value.JSON == nil {
 			continue
 		}
-		d := &itemDeclarer{ctx: ctx, ld: ld, follower: fl, start: ld.checkpoint()}
-		outcome := fl.value.Apply(d, fl.maxRemove)
-		if d.fatal != nil {
-			return d.fatal
+		start := ld.checkpoint()
+		declarer := &itemDeclarer{ctx: ctx, ld: ld, follower: fl, start: start}
+		outcome := fl.value.Apply(declarer, fl.maxRemove)
+		if declarer.fatal != nil {
+			return declarer.fatal
 		}
 		if outcome.Broken != nil {
-			ld.note(fl.at, nil, "%v: %v", fl, outcome.Broken)
+			ld.errorf(fl.at, "%v: %v", fl, outcome.Broken)
 		}
-		fl.value.Items, fl.problems, fl.each = outcome.Items, outcome.Problems, nil
+
+		fl.value.Items = outcome.Items
+		fl.problems = outcome.Problems
+		// The function is not called again, so its memory can be released.
+		fl.each = nil
 	}
 	return nil
 }
 
-// An itemDeclarer runs the function each, so that an item declares all or nothing.
+// An itemDeclarer calls the function each of one data.follow. It guarantees that either all declarations of an item
+// take effect, or none.
 type itemDeclarer struct {
 	ctx      context.Context
 	ld       *loader
 	follower *follower
-	start    undo.Checkpoint
-	fatal    error // set once the VM runs no more code
+
+	// start is the state of the load before the first item.
+	start undo.Checkpoint
+
+	// fatal is the error after which the VM can run no more code. It is nil until then.
+	fatal error
 }
 
-// Declare implements [follow.Declarer].
-func (d *itemDeclarer) Declare(name string, item json.RawMessage) (services []string, err error) {
+// Declare implements [follow.Declarer]. It returns the keys of the virtual servers that the item has declared, or rolls
+// the item back and returns its first error.
+func (d *itemDeclarer) Declare(name string, item json.RawMessage) ([]string, error) {
 	if d.fatal != nil {
 		return nil, d.fatal
 	}
-	before, checkpoint := d.ld.draft, d.ld.checkpoint()
+	ld := d.ld
+	before := ld.draft
+	checkpoint := ld.checkpoint()
 	if err := d.call(name, item); err != nil {
-		d.ld.noteError(err)
+		ld.reportRunError(err)
 	}
-	d.ld.noteTablelessServices(d.ld.unfinished[len(before.unfinished):])
-	d.ld.noteStray(d.ld.mustUse[len(before.mustUse):], d.ld.servers[len(before.servers):])
-	for _, declared := range d.ld.services[len(before.services):] {
+
+	// The lists of the draft only grow, so everything beyond their former lengths comes from this item.
+	ld.reportMissingTables(ld.serviceCalls[len(before.serviceCalls):])
+	ld.reportUnattached(ld.expectedUses[len(before.expectedUses):], ld.servers[len(before.servers):])
+	var services []string
+	for _, declared := range ld.services[len(before.services):] {
 		d.checkNetwork(declared)
 		services = append(services, declared.service.Spec.ServiceKey.String())
 	}
-	if mistakes := d.ld.mistakes.List[len(before.mistakes.List):]; len(mistakes) > 0 {
-		err = errors.New(host.Clip(checks.OneLine(mistakes[0].String())))
-		d.ld.undo().RollBack(checkpoint)
-		return nil, err
+
+	mistakes := ld.mistakes.List[len(before.mistakes.List):]
+	if len(mistakes) > 0 {
+		message := checks.OneLine(mistakes[0].String())
+		ld.undo().RollBack(checkpoint)
+		return nil, errors.New(host.Clip(message))
 	}
 	return services, nil
 }
 
-// Reset implements [follow.Declarer].
+// Reset implements [follow.Declarer]. It rolls back all items of the follower.
 func (d *itemDeclarer) Reset() { d.ld.undo().RollBack(d.start) }
 
-// call runs each as a task of its own, so that an item can exhaust only its own CPU budget.
+// call runs the function each for one item. Every call is a separate task with its own CPU budget, so that a slow item
+// does not fail the others.
 func (d *itemDeclarer) call(name string, item json.RawMessage) error {
 	err := d.ld.rt.VM.Do(d.ctx, func(L *lua.LState) error {
 		value, err := stdlib.DecodeJSON(L, item)
@@ -92,9 +112,13 @@ func (d *itemDeclarer) call(name string, item json.RawMessage) error {
 	return err
 }
 
+// checkNetwork reports a virtual server whose address is outside the networks that the follower allows.
 func (d *itemDeclarer) checkNetwork(declared *declaredService) {
-	key, networks := declared.service.Spec.ServiceKey, d.follower.networks
-	if !slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(key.Addr.Addr()) }) {
-		d.ld.note(declared.at, nil, "virtual server %v is outside the networks %v", key, networks)
+	key := declared.service.Spec.ServiceKey
+	for _, network := range d.follower.networks {
+		if network.Contains(key.Addr.Addr()) {
+			return
+		}
 	}
+	d.ld.errorf(declared.at, "virtual server %v is outside the networks %v", key, d.follower.networks)
 }

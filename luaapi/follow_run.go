@@ -14,28 +14,32 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// firstValueWithin is how long a policy may be without any value before that is a problem.
-const firstValueWithin = 10 * time.Second
+// firstValueTimeout is how long data.follow may wait for its very first document before that is reported as a problem.
+const firstValueTimeout = 10 * time.Second
 
-// run passes on the values that arrive while the policy is active.
+// run fetches new documents until ctx is cancelled, and passes them to [Following.Receive].
 func (fl *follower) run(ctx context.Context) {
 	for _, problem := range fl.problems {
 		fl.rt.Log().Warn("followed data is applied only in part", "in", fl.String(), "problem", problem)
 	}
-	if fl.rt.following.Receive == nil || fl.rt.World != nil {
+	// In a policy test, documents come from [Policy.SimulateValue] instead.
+	isSimulated := fl.rt.World != nil
+	if isSimulated || fl.rt.following.Receive == nil {
 		return
 	}
-	overdue := time.AfterFunc(firstValueWithin, func() {
+
+	overdue := time.AfterFunc(firstValueTimeout, func() {
 		if fl.value.JSON == nil {
-			fl.rt.LogResult(fl.String, fmt.Errorf("no value within %v", firstValueWithin))
+			fl.rt.LogResult(fl.String, fmt.Errorf("no value within %v", firstValueTimeout))
 		}
 	})
 	defer overdue.Stop()
-	watch := fl.callWatch
+
+	fetch := fl.callWatch
 	if fl.watch == nil {
-		watch = fl.poll
+		fetch = fl.poll
 	}
-	feed.Run(ctx, watch, func(text []byte, err error) {
+	feed.Run(ctx, fetch, func(text []byte, err error) {
 		overdue.Stop()
 		if err == nil {
 			err = fl.receive(text)
@@ -46,44 +50,54 @@ func (fl *follower) run(ctx context.Context) {
 	})
 }
 
-// SimulateValue passes a JSON document to a data.follow, whose URL or function is not used in a simulated world. It
-// reports whether the policy has one of that name.
+// SimulateValue delivers a JSON document to the data.follow with the given name, as if its URL or its function watch
+// had produced it. It is for policy tests, and reports whether the policy has such a data.follow.
 func (p *Policy) SimulateValue(name string, text []byte) bool {
 	for _, fl := range p.followers {
 		if fl.name == name {
-			fl.rt.LogResult(fl.String, fl.receive(text))
+			err := fl.receive(text)
+			fl.rt.LogResult(fl.String, err)
 			return true
 		}
 	}
 	return false
 }
 
+// receive validates a document and passes it on, unless a reload has already replaced the policy.
 func (fl *follower) receive(text []byte) error {
 	value, err := follow.Accept(text, fl.allowEmpty)
-	if err == nil && !fl.rt.Handle.Over() {
+	if err != nil {
+		return err
+	}
+	if !fl.rt.Handle.Over() {
 		fl.rt.following.Receive(fl.name, value)
 	}
-	return err
+	return nil
 }
 
-// poll downloads the value at intervals. These continue across reloads, or else a document that differs each time
-// would cause one reload after another.
+// poll downloads the document at the follower's interval, until a download fails or ctx is cancelled. The first
+// interval begins when the current document was received, not when the policy was loaded. Otherwise a document that
+// differs in every response would cause an endless series of immediate reloads.
 func (fl *follower) poll(ctx context.Context, publish func([]byte, error)) error {
-	for last := fl.value.Received; ; last = time.Now() {
+	last := fl.value.Received
+	for {
+		due := last.Add(fl.every)
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(time.Until(last.Add(fl.every))):
+		case <-time.After(time.Until(due)):
 		}
+
 		text, err := fl.download(ctx)
 		if err != nil {
 			return err
 		}
 		publish(text, nil)
+		last = time.Now()
 	}
 }
 
-// callWatch runs the function watch.
+// callWatch runs the policy's function watch, which receives a Lua function to publish documents with.
 func (fl *follower) callWatch(ctx context.Context, publish func([]byte, error)) error {
 	return fl.rt.CallWatch(ctx, fl.watch, func(L *lua.LState) int {
 		text, err := encodePublished(L)
@@ -92,12 +106,14 @@ func (fl *follower) callWatch(ctx context.Context, publish func([]byte, error)) 
 	})
 }
 
-// encodePublished reads the arguments of publish: a value, or nil and a reason.
+// encodePublished converts the arguments of the Lua function publish: a value to JSON, or nil and a reason to an error.
 func encodePublished(L *lua.LState) ([]byte, error) {
-	if problem := script.FailureOf(L.Get(1), L.Get(2)); problem != nil {
-		return nil, problem
+	value, reason := L.Get(1), L.Get(2)
+	if err := script.FailureOf(value, reason); err != nil {
+		return nil, err
 	}
-	text, err := stdlib.EncodeJSON(L, L.Get(1))
+	text, err := stdlib.EncodeJSON(L, value)
+	// Encoding counts against the CPU budget of the task even if it fails.
 	vm.Work(L, len(text))
 	if err != nil {
 		return nil, fmt.Errorf("publish: %w", err)

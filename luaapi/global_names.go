@@ -14,196 +14,291 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// noteNames notes names that the file uses but never defines: otherwise that would
-// only show when a function runs, such as the handler for a server that goes down. If
-// the file has failed before its end, an assignment anywhere in it counts as a definition.
-func (ld *loader) noteNames(ctx context.Context, failed bool) error {
-	var uses []use
+// This file finds misspelt and unintended global names by examining the compiled code of a policy while it loads. Lua
+// itself would notice them only when the code runs, which for an event handler may be during an outage.
+
+// A nameInFile is a global variable such as "jit", or a field of a module such as "os.getenv", as one file uses it.
+type nameInFile struct{ file, name string }
+
+// A globalUse is one read or write of a global variable, or of a field of one, in a file of the policy.
+type globalUse struct {
+	syntax.Use
+	file string
+}
+
+func (u globalUse) position() host.Position { return host.Position{File: u.file, Line: u.Line} }
+
+// validateNames reports the global names that the policy uses but never defines, and its misuse of built-in ones. If
+// runFailed is true, an error has ended the file early. An assignment anywhere in the source then counts as a
+// definition, because it may not have been reached.
+func (ld *loader) validateNames(ctx context.Context, runFailed bool) error {
+	var uses []globalUse
 	for _, chunk := range ld.chunks {
 		for _, u := range chunk.Globals() {
-			uses = append(uses, use{u, chunk.Name()})
+			uses = append(uses, globalUse{Use: u, file: chunk.Name()})
 		}
 	}
-	if failed && slices.ContainsFunc(uses, mayDefineUnseen) {
+	hasHiddenDefinitions := slices.ContainsFunc(uses, mayDefineUnseen)
+	if runFailed && hasHiddenDefinitions {
 		return nil
 	}
+
 	return ld.rt.VM.Do(ctx, func(L *lua.LState) error {
-		defined := map[string]bool{}
-		for _, u := range uses {
-			defined[u.Name] = defined[u.Name] || L.G.Global.RawGetString(u.Name) != lua.LNil || ld.rt.VM.Declared(lua.LString(u.Name)) || u.Write && failed
-		}
+		defined := ld.definedNames(L, uses, runFailed)
 		optional := ld.optionalNames(L, uses, defined)
 		for _, u := range uses {
-			if !optional[fileName{u.file, u.Name}] && (u.Field == "" || !optional[fileName{u.file, u.Name + "." + u.Field}]) {
-				ld.noteUse(L, u, defined[u.Name])
+			isOptionalField := u.Field != "" && optional[nameInFile{u.file, u.Name + "." + u.Field}]
+			if !isOptionalField && !optional[nameInFile{u.file, u.Name}] {
+				ld.validateUse(L, u, defined[u.Name])
 			}
 		}
-		if !failed && !slices.ContainsFunc(uses, mayDefineUnseen) {
-			ld.noteOwn(L, uses)
+		if !runFailed && !hasHiddenDefinitions {
+			ld.validateOwnGlobals(L, uses)
 		}
 		return nil
 	})
 }
 
-// fileName is a global variable, or a field of a module, in one of the policy's files.
-type fileName struct{ file, name string }
+// definedNames returns the set of the used global variables that exist. That includes those that were set to nil.
+func (ld *loader) definedNames(L *lua.LState, uses []globalUse, runFailed bool) map[string]bool {
+	defined := map[string]bool{}
+	for _, u := range uses {
+		if defined[u.Name] {
+			continue
+		}
+		hasValue := L.G.Global.RawGetString(u.Name) != lua.LNil
+		mayBeUnreached := u.Write && runFailed
+		defined[u.Name] = hasValue || mayBeUnreached || ld.rt.VM.Declared(lua.LString(u.Name))
+	}
+	return defined
+}
 
-// optionalNames returns the names that a file may use although they are undefined: those whose
-// existence it tests and, in a required file, those of other kinds of Lua, which libraries support.
-func (ld *loader) optionalNames(L *lua.LState, uses []use, defined map[string]bool) map[fileName]bool {
+// optionalNames returns the undefined names that are nevertheless not an error in a file. Besides
+// [loader.unknowableNames], these are:
+//
+//   - names whose existence the file tests, as in "if jit then", unless they look like typos;
+//   - in a file loaded with require, names from other versions of Lua, which portable libraries often support.
+func (ld *loader) optionalNames(L *lua.LState, uses []globalUse, defined map[string]bool) map[nameInFile]bool {
 	optional := ld.unknowableNames(uses, defined)
 	for _, u := range uses {
-		table, name, purpose := L.G.Global, u.Name, u.Purpose
+		if u.Write {
+			continue
+		}
+
+		// For a built-in module it is the field that may be undefined, and otherwise the variable.
+		table := L.G.Global
+		name := u.Name
+		purpose := u.Purpose
 		if module, ok := ld.predefined[u.Name].(*lua.LTable); ok && u.Field != "" {
-			table, name, purpose = module, u.Field, u.FieldPurpose
+			table = module
+			name = u.Field
+			purpose = u.FieldPurpose
 		}
-		if u.Write || table == L.G.Global && defined[name] || table.RawGetString(name) != lua.LNil {
+		isGlobal := table == L.G.Global
+		if (isGlobal && defined[name]) || table.RawGetString(name) != lua.LNil {
 			continue
 		}
-		full := u.Name
-		if table != L.G.Global {
-			full += "." + name
+
+		fullName := u.Name
+		if !isGlobal {
+			fullName += "." + name
 		}
-		_, elsewhere := syntax.Counterpart(full)
-		mistyped := !elsewhere && (foreignNames[name] != "" || misspells(table, name))
-		if elsewhere && u.file != ld.rt.Name || purpose() == syntax.Tested && !mistyped {
-			optional[fileName{u.file, full}] = true
+		_, isFromOtherLua := syntax.Counterpart(fullName)
+		isForPortability := isFromOtherLua && u.file != ld.rt.Name
+		isTypo := !isFromOtherLua && (foreignNames[name] != "" || isMisspelling(table, name))
+		if isForPortability || (!isTypo && purpose() == syntax.Tested) {
+			optional[nameInFile{u.file, fullName}] = true
 		}
 	}
 	return optional
 }
 
-// unknowableNames returns the undefined names that may exist when their code runs.
-// If a required file looks into _G itself, only names that it calls or indexes can be told to be mistakes;
-// if it sets environments, none.
-func (ld *loader) unknowableNames(uses []use, defined map[string]bool) map[fileName]bool {
-	optional, used, needed := map[fileName]bool{}, map[fileName]bool{}, map[fileName]bool{}
+// unknowableNames returns the undefined names in files loaded with require that may well exist when their code runs. In
+// a file that calls setfenv, that is true of every name. In a file that accesses _G, it is true of the names that the
+// file never calls or indexes.
+func (ld *loader) unknowableNames(uses []globalUse, defined map[string]bool) map[nameInFile]bool {
+	used := map[nameInFile]bool{}
+	calledOrIndexed := map[nameInFile]bool{}
 	for _, u := range uses {
-		if at := (fileName{u.file, u.Name}); u.file != ld.rt.Name {
-			used[at] = true
-			needed[at] = needed[at] || !defined[u.Name] && !u.Write && u.Purpose() == syntax.Needed
+		if u.file == ld.rt.Name {
+			continue
+		}
+		name := nameInFile{u.file, u.Name}
+		used[name] = true
+		readsUndefined := !u.Write && !defined[u.Name]
+		if readsUndefined && !calledOrIndexed[name] {
+			calledOrIndexed[name] = u.Purpose() == syntax.Needed
 		}
 	}
+
+	unknowable := map[nameInFile]bool{}
 	for _, u := range uses {
-		if at := (fileName{u.file, u.Name}); !defined[u.Name] && (used[fileName{u.file, "setfenv"}] || used[fileName{u.file, "_G"}] && !needed[at]) {
-			optional[at] = true
+		if defined[u.Name] {
+			continue
+		}
+		name := nameInFile{u.file, u.Name}
+		setsEnvironments := used[nameInFile{u.file, "setfenv"}]
+		accessesGlobalTable := used[nameInFile{u.file, "_G"}]
+		if setsEnvironments || (accessesGlobalTable && !calledOrIndexed[name]) {
+			unknowable[name] = true
 		}
 	}
-	return optional
+	return unknowable
 }
 
-// noteOwn notes global variables of the policy that are probably unintended: those that only functions set, which
-// all functions share. A function that nothing uses gets only a hint, because luavs eval can call it.
-func (ld *loader) noteOwn(L *lua.LState, uses []use) {
-	outside, read, noted := map[string]bool{}, map[string]bool{}, map[string]bool{}
+// validateOwnGlobals reports global variables that the policy probably did not intend. A variable that is assigned only
+// inside functions is an error, because it most likely lacks "local". An unused function gets only a hint, because an
+// operator may call it with luavs eval.
+func (ld *loader) validateOwnGlobals(L *lua.LState, uses []globalUse) {
+	isRead := map[string]bool{}
+	isSetAtTopLevel := map[string]bool{}
 	for _, u := range uses {
-		outside[u.Name] = outside[u.Name] || u.Write && !u.Inside
-		read[u.Name] = read[u.Name] || !u.Write
+		if !u.Write {
+			isRead[u.Name] = true
+		} else if !u.Inside {
+			isSetAtTopLevel[u.Name] = true
+		}
 	}
+
+	reported := map[string]bool{}
 	for _, u := range uses {
+		if !u.Write || reported[u.Name] {
+			continue
+		}
 		value := L.G.Global.RawGetString(u.Name)
-		if _, ours := ld.predefined[u.Name]; ours || !u.Write || value == lua.LNil || noted[u.Name] {
+		_, isBuiltIn := ld.predefined[u.Name]
+		if isBuiltIn || value == lua.LNil {
 			continue
 		}
-		at := host.Position{File: u.file, Line: u.Line}
 		switch {
-		case !outside[u.Name]:
-			ld.note(at, nil, "%q is a global variable that only functions set, and all of them share: write \"local %s\", or set it outside of functions first", u.Name, u.Name)
-		case !read[u.Name] && value.Type() == lua.LTFunction:
-			ld.hints.add(at, fmt.Sprintf("the policy does not use the function %q; remove it unless it is meant for luavs eval", u.Name))
-		default:
-			continue
+		case !isSetAtTopLevel[u.Name]:
+			ld.errorf(u.position(), "%q is a global variable that only functions set, and all of them share: "+
+				`write "local %s", or set it outside of functions first`, u.Name, u.Name)
+			reported[u.Name] = true
+		case !isRead[u.Name] && value.Type() == lua.LTFunction:
+			const format = "the policy does not use the function %q; remove it unless it is meant for luavs eval"
+			ld.hints.add(u.position(), fmt.Sprintf(format, u.Name))
+			reported[u.Name] = true
 		}
-		noted[u.Name] = true
 	}
 }
 
-// use is a use of a global variable, with the file it is in.
-type use struct {
-	syntax.Use
-	file string
+// mayDefineUnseen reports whether a use allows code to define global variables whose names are not in its source.
+func mayDefineUnseen(u globalUse) bool { return u.Name == "_G" || u.Name == "rawset" }
+
+// validateUse reports what is wrong with one use of a global variable. The argument isDefined says whether the variable
+// exists after the file has run.
+func (ld *loader) validateUse(L *lua.LState, u globalUse, isDefined bool) {
+	if u.Write {
+		ld.validateWrite(L, u, isDefined)
+	} else {
+		ld.validateRead(L, u, isDefined)
+	}
 }
 
-// mayDefineUnseen reports whether code that uses this name may define others without
-// naming them.
-func mayDefineUnseen(u use) bool { return u.Name == "_G" || u.Name == "rawset" }
-
-// noteUse notes a mistake in one use of a global variable.
-func (ld *loader) noteUse(L *lua.LState, u use, defined bool) {
-	at := host.Position{File: u.file, Line: u.Line}
-	own, isOwn := ld.predefined[u.Name]
+func (ld *loader) validateWrite(L *lua.LState, u globalUse, isDefined bool) {
+	_, isBuiltIn := ld.predefined[u.Name]
 	switch {
-	case u.Write && isOwn:
-		ld.note(at, nil, "%q is a built-in name: choose another, or write \"local %s\"", u.Name, u.Name)
-	case u.Write && !defined:
-		ld.note(at, nil, "%q would become a global variable while the policy runs: write \"local %s\", or set it while the file loads%s", u.Name, u.Name, similarIn(L.G.Global, u.Name))
-	case !defined && findFallback(u.Name) != nil:
-		if u.Field == "" {
+	case isBuiltIn:
+		ld.errorf(u.position(), `%q is a built-in name: choose another, or write "local %s"`, u.Name, u.Name)
+	case !isDefined:
+		ld.errorf(u.position(), "%q would become a global variable while the policy runs: "+
+			`write "local %s", or set it while the file loads%s`, u.Name, u.Name, suggestFrom(L.G.Global, u.Name))
+	}
+}
+
+func (ld *loader) validateRead(L *lua.LState, u globalUse, isDefined bool) {
+	builtIn, isBuiltIn := ld.predefined[u.Name]
+	if !isDefined {
+		if g := findFallback(u.Name); g != nil {
+			ld.validateFallbackField(L, u, g)
 			return
 		}
-		if err := readModule(L, ld.fallback(L, findFallback(u.Name)), u.Field); err != nil {
-			ld.note(at, nil, "%s", err)
+		if !isBuiltIn {
+			ld.errorf(u.position(), "%s", undefinedMessage(L.G.Global, "", u.Name))
+			return
 		}
-	case !u.Write && !defined && !isOwn:
-		ld.note(at, nil, "%s", undefined(L.G.Global, "", u.Name))
-	case !u.Write && u.Field != "" && L.G.Global.RawGetString(u.Name) == own:
-		err := readModule(L, own, u.Field)
-		if err == nil && !ld.notedAt(at) {
-			err = ld.rt.Allow.Forbids(u.Name, u.Field)
-		}
-		if err != nil {
-			ld.note(at, nil, "%s", err)
-		}
-		ld.noteForbiddenCall(u)
 	}
-}
 
-// noteForbiddenCall notes a call of a module's function whose arguments the permissions rule out.
-func (ld *loader) noteForbiddenCall(u use) {
-	at := host.Position{File: u.file, Line: u.Line}
-	if !slices.Contains([]string{"env", "exec", "file"}, u.Name) || ld.notedAt(at) {
+	readsFieldOfBuiltIn := u.Field != "" && L.G.Global.RawGetString(u.Name) == builtIn
+	if !readsFieldOfBuiltIn {
 		return
 	}
-	for _, call := range ld.chunkOf(u.file).ModuleCalls(u.Line, u.Name+"."+u.Field) {
+	err := probeModuleField(L, builtIn, u.Field)
+	if err == nil && !ld.hasMistakeAt(u.position()) {
+		err = ld.rt.Allow.Forbids(u.Name, u.Field)
+	}
+	if err != nil {
+		ld.errorf(u.position(), "%s", err)
+	}
+	ld.validateCallPermissions(u)
+}
+
+// validateFallbackField reports an unknown field of a built-in module that is not stored in _G; see
+// [global.isFallback].
+func (ld *loader) validateFallbackField(L *lua.LState, u globalUse, g *global) {
+	if u.Field == "" {
+		return
+	}
+	module := ld.fallback(L, g)
+	if err := probeModuleField(L, module, u.Field); err != nil {
+		ld.errorf(u.position(), "%s", err)
+	}
+}
+
+// validateCallPermissions reports a call whose literal arguments name a variable, a program or a file that the policy
+// is not allowed to use. It skips a line that already has an error, which is probably the same one.
+func (ld *loader) validateCallPermissions(u globalUse) {
+	needsPermission := u.Name == "env" || u.Name == "exec" || u.Name == "file"
+	if !needsPermission || ld.hasMistakeAt(u.position()) {
+		return
+	}
+	calls := ld.chunkOf(u.file).ModuleCalls(u.Line, u.Name+"."+u.Field)
+	for _, call := range calls {
 		if err := ld.rt.Allow.ForbidsCall(u.Name, u.Field, call); err != nil {
-			ld.note(at, nil, "%s", err)
+			ld.errorf(u.position(), "%s", err)
 		}
 	}
 }
 
-// notedAt reports whether a line already has a mistake.
-func (ld *loader) notedAt(at host.Position) bool {
-	return slices.ContainsFunc(ld.mistakes.List, func(m Mistake) bool { return m.File == at.File && m.Line == at.Line })
+// hasMistakeAt reports whether an error was already recorded for a line.
+func (ld *loader) hasMistakeAt(at host.Position) bool {
+	return slices.ContainsFunc(ld.mistakes.List, func(m Mistake) bool {
+		return m.File == at.File && m.Line == at.Line
+	})
 }
 
-// misspells reports whether a name is most likely that of an entry of the table. Its first letter is
-// then right.
-func misspells(t *lua.LTable, name string) bool {
+// isMisspelling reports whether name is probably a typo for a key of the table: the two are similar, and begin with the
+// same letter.
+func isMisspelling(t *lua.LTable, name string) bool {
 	nearest, ok := args.Nearest(name, namesIn(t))
 	return ok && nearest[0] == name[0]
 }
 
-// similarIn suggests a similar name in a table.
-func similarIn(t *lua.LTable, name string) string { return args.Hint(name, namesIn(t)) }
+// suggestFrom returns a suffix for an error message that suggests a key of the table similar to name, or "".
+func suggestFrom(t *lua.LTable, name string) string { return args.Hint(name, namesIn(t)) }
 
 func namesIn(t *lua.LTable) (names []string) {
 	t.ForEach(func(k, _ lua.LValue) { names = append(names, k.String()) })
 	return names
 }
 
-// readModule reads a field of a module, and returns the error if there is no such field.
-func readModule(L *lua.LState, module lua.LValue, name string) error {
-	t, ok := module.(*lua.LTable)
-	if !ok || t == L.G.Global {
+// probeModuleField reads a field of a built-in module as Lua code would, and returns the error that the module raises
+// if it has no such field. The error has no position, because the caller knows the line that matters.
+func probeModuleField(L *lua.LState, module lua.LValue, name string) error {
+	t, isTable := module.(*lua.LTable)
+	if !isTable || t == L.G.Global {
 		return nil
 	}
-	_, err := vm.Call(L, L.NewFunction(func(L *lua.LState) int {
+	readField := L.NewFunction(func(L *lua.LState) int {
 		L.GetField(t, name)
 		return 0
-	}))
-	var e *vm.Error
-	if errors.As(err, &e) {
-		return errors.New(e.Message)
+	})
+	_, err := vm.Call(L, readField)
+
+	var luaErr *vm.Error
+	if errors.As(err, &luaErr) {
+		return errors.New(luaErr.Message)
 	}
 	return err
 }

@@ -14,84 +14,116 @@ import (
 	"luavs/luaapi/syntax"
 )
 
-// likelyMillisecondsOfRecovery is [args.LikelyMilliseconds] for slow_start and hold_down, which may take an hour.
+// likelyMillisecondsOfRecovery is the number from which a plain number in slow_start or hold_down was probably meant as
+// milliseconds, not seconds. It is higher than [args.LikelyMilliseconds], because an hour is plausible there.
 const likelyMillisecondsOfRecovery = 5000
 
-// A hintList has what is valid in a policy, but probably not intended. The VM lock guards it.
+// listItems is passed to [hintList.inspectCheckLookups] in place of a field name, to select the unnamed items of a
+// table.
+const listItems = ""
+
+// A hintList collects hints, which are warnings about things in a policy that are valid but probably not intended. The
+// VM lock guards it.
 type hintList struct {
 	rt       *runtime
-	required *required
-	chunkOf  func(file string) *syntax.Chunk
-	lines    []string
+	required *requireState
+
+	// chunkOf returns a compiled file of the policy, or nil if the policy has no such file.
+	chunkOf func(file string) *syntax.Chunk
+
+	// lines holds the hints, each prefixed with its position.
+	lines []string
 }
 
-// add records a hint while the policy loads, once for each line. It ignores an empty text.
+// add records a hint. It ignores an empty text, a duplicate, and any hint after the policy has loaded.
 func (h *hintList) add(at host.Position, text string) {
 	if text == "" || !h.rt.Loading.Load() {
 		return
 	}
-	if line := at.In(h.rt.Name) + ": " + text; !slices.Contains(h.lines, line) {
-		undo.Save(h.rt.VM.Undo(), &h.lines)
-		h.lines = append(h.lines, line)
+	line := at.In(h.rt.Name) + ": " + text
+	if slices.Contains(h.lines, line) {
+		return
 	}
+	undo.Save(h.rt.VM.Undo(), &h.lines)
+	h.lines = append(h.lines, line)
 }
 
-// atCheck records what will probably keep a check from working as intended. Its table may be nil.
-func (h *hintList) atCheck(c *checkObject, t *lua.LTable) {
-	if err := c.cannotStart(); err != nil {
+// inspectCheck adds hints for a check whose program cannot start, or whose durations look like milliseconds. The
+// argument t is the table of the check, and may be nil.
+func (h *hintList) inspectCheck(c *checkObject, t *lua.LTable) {
+	if err := c.startError(); err != nil {
 		h.add(c.at, "this check cannot run on this machine: "+err.Error())
 	}
-	if t == nil || t.RawGetString("rules") == lua.LString("keepalived") { // whose times are seconds
+	if t == nil {
+		return
+	}
+	// Durations in a keepalived configuration are known to be seconds.
+	if t.RawGetString("rules") == lua.LString("keepalived") {
 		return
 	}
 	for _, field := range []string{"every", "timeout", "fastinter", "downinter"} {
-		h.atMilliseconds(c.at, field, t.RawGetString(field), args.LikelyMilliseconds)
+		h.inspectDuration(c.at, field, t.RawGetString(field), args.LikelyMilliseconds)
 	}
 }
 
-// atRecovery hints at the times that [readRecovery] reads.
-func (h *hintList) atRecovery(at host.Position, f *args.Fields) {
+// inspectRecovery adds a hint if slow_start or hold_down looks like milliseconds.
+func (h *hintList) inspectRecovery(at host.Position, f *args.Fields) {
 	for _, field := range []string{"slow_start", "hold_down"} {
-		h.atMilliseconds(at, field, f.Value(field), likelyMillisecondsOfRecovery)
+		h.inspectDuration(at, field, f.Value(field), likelyMillisecondsOfRecovery)
 	}
 }
 
-// atMilliseconds hints at a duration that is a number of at least so many seconds.
-func (h *hintList) atMilliseconds(at host.Position, field string, value lua.LValue, least lua.LNumber) {
-	n, _ := value.(lua.LNumber)
-	if d, err := args.Duration(n); err == nil && n >= least {
-		h.add(at, fmt.Sprintf(`%s = %v is in seconds, which makes %v; write "%[2]vms" or %[3]q`, field, n, d))
+// inspectDuration adds a hint if a duration is a plain number of at least threshold. LuaVS reads a number as seconds,
+// but users of other load balancers may mean milliseconds.
+func (h *hintList) inspectDuration(at host.Position, field string, value lua.LValue, threshold lua.LNumber) {
+	seconds, isNumber := value.(lua.LNumber)
+	if !isNumber || seconds < threshold {
+		return
 	}
+	duration, err := args.Duration(seconds)
+	if err != nil {
+		return
+	}
+	h.add(at, fmt.Sprintf(`%s = %v is in seconds, which makes %v; write "%[2]vms" or %[3]q`, field, seconds, duration))
 }
 
-// atUncheckedSources hints at a virtual server that checks its declared servers, but not those of its sources.
-func (h *hintList) atUncheckedSources(d *declaredService, f *args.Fields) {
+// inspectSources adds a hint if the declared servers of a virtual server have health checks, but the servers that it
+// discovers through servers_from would have none.
+func (h *hintList) inspectSources(d *declaredService, f *args.Fields) {
+	hasUncheckedSources := len(d.service.Sources) > 0 && !f.Has("check")
 	isChecked := func(rs *realServer) bool { return len(rs.checks) > 0 }
-	if len(d.service.Sources) > 0 && !f.Has("check") && slices.ContainsFunc(d.servers, isChecked) {
-		h.add(d.at, "the servers of servers_from have no health check, because that of a real_server is only its own; "+
+	if hasUncheckedSources && slices.ContainsFunc(d.servers, isChecked) {
+		h.add(d.at, "the servers of servers_from have no health check, "+
+			"because that of a real_server is only its own; "+
 			"write check = check.tcp {} or another beside servers_from, or check = {} if they need none")
 	}
 }
 
-// atMissingChecks hints at checks such as lib.typo in the table of a call: Lua drops them in silence. They are in
-// one field of the table, or are its items if field is empty.
-func (h *hintList) atMissingChecks(at host.Position, callee, field string, f *args.Fields) {
+// inspectCheckLookups adds a hint where an expression such as lib.typo stands in place of a check and is nil. Lua drops
+// a nil from a table silently, which would leave the server unchecked. It examines one field, or the [listItems], of
+// the table that is passed to the Lua function callee.
+func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f *args.Fields) {
 	chunk := h.chunkOf(at.File)
 	if chunk == nil {
 		return
 	}
 	for _, lookup := range chunk.Lookups(at.Line, callee) {
-		name := lookup.Text[strings.LastIndex(lookup.Text, ".")+1:]
-		isPassedOn := name == "check" // as in check = options.check, which may well be optional
+		lastDot := strings.LastIndex(lookup.Text, ".")
+		name := lookup.Text[lastDot+1:]
+		// In code such as "check = options.check", a helper function passes on an argument that may well be optional.
+		isPassedOn := name == "check"
 		if lookup.Field != field || isPassedOn || !f.Lacks(field, lookup.Item) {
 			continue
 		}
-		similar := args.Hint(name, slices.Sorted(maps.Values(h.required.exportedChecks(h.rt))))
-		h.add(host.Position{File: at.File, Line: lookup.Line}, fmt.Sprintf("%s is nil, so this health check is missing%s", lookup.Text, similar))
+
+		exported := h.required.exportedChecks(h.rt)
+		suggestion := args.Hint(name, slices.Sorted(maps.Values(exported)))
+		text := fmt.Sprintf("%s is nil, so this health check is missing%s", lookup.Text, suggestion)
+		h.add(host.Position{File: at.File, Line: lookup.Line}, text)
 	}
 }
 
-// advise implements advise(AT, TEXT), which records a hint of luavs check.
+// advise implements advise(AT, TEXT), with which the built-in Lua library adds a hint.
 func (h *hintList) advise(L *lua.LState) int {
 	h.add(argPosition(L, 1), L.CheckString(2))
 	return 0

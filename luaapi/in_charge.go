@@ -12,23 +12,29 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// elections returns who is in charge for a job of the policy, such as "rolls". Within leader.run, the cluster has already
-// chosen this director.
-func (rt *runtime) elections(L *lua.LState, job string) (results charge.Results) {
+// elections returns which director is in charge of a job of the policy, such as "rolls", so that the job does not run
+// on several directors. That is the leader of the cluster, or else the VRRP master, or else this director.
+func (rt *runtime) elections(L *lua.LState, job string) charge.Results {
+	// Code inside leader.run needs no second election, because the cluster has already chosen this director to run it.
 	if charge.IsCluster(rt.Host) && sharing.IsLeading(vm.Context(L)) {
 		return charge.Results{Leader: charge.Answer{Place: charge.Here, Basis: charge.Cluster}}
 	}
+
+	var results charge.Results
 	vm.Wait(L, func(ctx context.Context) { results = charge.Ask(ctx, rt.Host, rt.jobName(job)) })
 	return results
 }
 
-// jobName returns the name under which a cluster elects the leader of a job. Directors of different versions must agree on it.
+// jobName returns the name under which a cluster elects the leader for a job. The format must not change, because
+// directors that run different versions of LuaVS have to take part in the same election.
 func (rt *runtime) jobName(job string) string {
 	return checks.OneLine(job + " of " + filepath.Base(rt.Name))
 }
 
-// inCharge implements vs.in_charge.
+// inCharge implements vs.in_charge, which is true on the one director that is in charge of the virtual server.
 func inCharge(L *lua.LState, vs *virtualServer) lua.LValue {
-	vs.current(L) // raises an error while the policy loads
-	return lua.LBool(vs.rt.elections(L, "virtual servers").For(vs.key).Place == charge.Here)
+	// The result is not needed, but the call raises an error if the policy is still loading.
+	vs.current(L)
+	answer := vs.rt.elections(L, "virtual servers").For(vs.key)
+	return lua.LBool(answer.Place == charge.Here)
 }

@@ -5,34 +5,37 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 )
 
-// defaultIsolation applies to policies that do not call isolation. It needs three
-// hosts and two virtual servers, because two servers, or all servers of one virtual
-// server, can fail together for other reasons.
-var defaultIsolation = engine.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}
+// defaultIsolation applies to a policy that does not call isolation. The rule says how widespread a failure must be
+// before the director concludes that it has lost its own network, and stops taking servers down. It requires three
+// hosts and two virtual servers, because two hosts, or all servers of one virtual server, can fail together for other
+// reasons.
+var defaultIsolation = model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}
 
-// isolation implements isolation { hosts = 3, services = 2, hold = "1m" }, or
-// isolation(false).
+// isolation implements isolation { hosts = 3, services = 2, hold = "1m" }, and isolation(false), which disables the
+// rule.
 func (ld *loader) isolation(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "isolation")
-	if L.Get(1) == lua.LFalse {
-		ld.isolationRule = engine.Isolation{}
+	argument := L.Get(1)
+	if argument == lua.LFalse {
+		ld.isolationRule = model.Isolation{}
 		return 0
 	}
-	if L.Get(1).Type() != lua.LTTable {
-		ld.note(at, nil, `isolation: want isolation { hosts = 3, services = 2, hold = "1m" }, or isolation(false), got %s`, args.Show(L.Get(1)))
+	if argument.Type() != lua.LTTable {
+		ld.errorf(at, `isolation: want isolation { hosts = 3, services = 2, hold = "1m" }, or isolation(false), got %s`,
+			args.Show(argument))
 		return 0
 	}
+
 	f := args.Optional(L, 1, "isolation")
-	usual := defaultIsolation
-	ld.isolationRule = engine.Isolation{
-		Hosts:    f.Int("hosts", usual.Hosts, 1, maxServers),
-		Services: f.Int("services", usual.Services, 1, maxServers),
-		Hold:     f.Duration("hold", usual.Hold, time.Second),
+	ld.isolationRule = model.Isolation{
+		Hosts:    f.Int("hosts", defaultIsolation.Hosts, 1, maxServers),
+		Services: f.Int("services", defaultIsolation.Services, 1, maxServers),
+		Hold:     f.Duration("hold", defaultIsolation.Hold, time.Second),
 	}
-	ld.noteAll(at, f)
+	ld.finishTable(at, f)
 	return 0
 }

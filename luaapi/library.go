@@ -17,19 +17,19 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// libraryFiles has the parts of LuaVS that are written in Lua: lib/check/smtp.lua is
-// check.smtp, lib/policy/standard.lua is policy.standard.
+// libraryFiles holds the library, which is the part of LuaVS that is written in Lua. Each file has a dotted name that
+// follows from its path: lib/check/smtp.lua is check.smtp.
 //
 //go:embed lib
 var libraryFiles embed.FS
 
-// libraryPath returns the file of a part of the library.
+// libraryPath returns the path in [libraryFiles] for a name such as "check.smtp".
 func libraryPath(name string) string {
 	return path.Join("lib", strings.ReplaceAll(name, ".", "/")+".lua")
 }
 
-// Library lists the parts of LuaVS that are written in Lua, such as "check.smtp" and
-// "policy.standard". [LibraryText] returns their text.
+// Library returns the sorted names of the parts of LuaVS that are written in Lua, such as "check.smtp" and
+// "policy.standard".
 func Library() []string {
 	var names []string
 	fs.WalkDir(libraryFiles, "lib", func(file string, entry fs.DirEntry, err error) error {
@@ -43,57 +43,76 @@ func Library() []string {
 	return names
 }
 
-// LibraryText returns the text of a part of the library.
+// LibraryText returns the Lua source for one of the names that [Library] returns.
 func LibraryText(name string) ([]byte, error) {
 	if inLibrary(name) {
 		return libraryFiles.ReadFile(libraryPath(name))
 	}
-	kind, _ := strings.CutPrefix(name, "check.")
-	if _, ok := checkspec.Kinds(&host.Host{})[kind]; ok {
+	kind := strings.TrimPrefix(name, "check.")
+	goKinds := checkspec.Kinds(&host.Host{})
+	if _, ok := goKinds[kind]; ok {
 		return nil, fmt.Errorf("%s is written in Go and has no Lua source; docs/reference/checks.md describes it", name)
 	}
 	return nil, fmt.Errorf("%q is not in the library; luavs lib lists the names", name)
 }
 
+// inLibrary reports whether the library has a file with a dotted name. A name with slashes never matches.
 func inLibrary(name string) bool {
 	_, err := fs.Stat(libraryFiles, libraryPath(name))
 	return err == nil && !strings.ContainsAny(name, "/\\")
 }
 
-// parsed has the compiled parts of the library by name. All policies share them.
-var parsed sync.Map // of func() (*syntax.Chunk, error)
+// libraryChunks caches the compiled files of the library for all policies. It maps each name to a func()
+// (*syntax.Chunk, error) that compiles the file at its first call.
+var libraryChunks sync.Map
 
+// parseLibrary returns a compiled file of the library. It is safe for concurrent use.
 func parseLibrary(name string) (*syntax.Chunk, error) {
-	once, _ := parsed.LoadOrStore(name, sync.OnceValues(func() (*syntax.Chunk, error) {
+	parse := sync.OnceValues(func() (*syntax.Chunk, error) {
 		text, err := LibraryText(name)
 		if err != nil {
 			return nil, err
 		}
 		return syntax.Parse(host.LibraryPrefix+name+"]", text)
-	}))
-	return once.(func() (*syntax.Chunk, error))()
+	})
+	cached, _ := libraryChunks.LoadOrStore(name, parse)
+	parse = cached.(func() (*syntax.Chunk, error))
+	return parse()
 }
 
-// runLibrary runs a part of the library, and returns its results.
-func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) (results []lua.LValue) {
+// runLibrary runs a file of the library and returns its results. It raises a Lua error if the file fails.
+func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) []lua.LValue {
 	chunk, err := parseLibrary(name)
-	if err == nil {
-		results, err = vm.Call(L, L.NewFunctionFromProto(chunk.Proto()), arguments...)
+	if err != nil {
+		L.RaiseError("%s: %v", name, err)
 	}
+	results, err := vm.Call(L, L.NewFunctionFromProto(chunk.Proto()), arguments...)
 	if err != nil {
 		L.RaiseError("%s: %v", name, err)
 	}
 	return results
 }
 
-// requiredFromLibrary reports whether require takes a name from the library instead of the policy's directory.
-func requiredFromLibrary(name string) bool {
-	first, _, _ := strings.Cut(name, ".")
-	g := findGlobal(first)
-	return inLibrary(name) && (g == nil || g.canBeRequired(name))
+// forwardCall calls f with the arguments of the running Go function, and leaves one result on the Lua stack. It returns
+// the number of results, so that the Go function can return it.
+func forwardCall(L *lua.LState, f lua.LValue) int {
+	argumentCount := L.GetTop()
+	L.Insert(f, 1)
+	L.Call(argumentCount, 1)
+	return 1
 }
 
-// policyModule returns the module policy.
+// requiredFromLibrary reports whether require loads a name from the library instead of the policy's directory.
+func requiredFromLibrary(name string) bool {
+	if !inLibrary(name) {
+		return false
+	}
+	globalName, _, _ := strings.Cut(name, ".")
+	g := findGlobal(globalName)
+	return g == nil || g.canBeRequired(name)
+}
+
+// policyModule returns the Lua module policy, whose fields are the files in lib/policy.
 func (ld *loader) policyModule(L *lua.LState) *lua.LTable {
 	module := L.CreateTable(0, 1)
 	ld.loadOnUse(L, module, "policy", func(L *lua.LState, name string) {
@@ -102,68 +121,77 @@ func (ld *loader) policyModule(L *lua.LState) *lua.LTable {
 	return module
 }
 
-// prometheusModule returns the module prometheus.
+// prometheusModule returns the Lua module prometheus.
 func (ld *loader) prometheusModule(L *lua.LState) *lua.LTable {
+	query := runLibrary(L, "prometheus.query")[0]
 	module := L.CreateTable(0, 1)
-	module.RawSetString("query", runLibrary(L, "prometheus.query")[0])
+	module.RawSetString("query", query)
 	return module
 }
 
-// sourceModule returns the module source.
+// sourceModule returns the Lua module source, with the kinds of source in Go and those in lib/source.
 func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
 	return ld.withLibraryKinds(L, ld.rt.sources.Table(L), "source.", ld.rt.sources.Reject)
 }
 
-// withLibraryKinds adds to a module the kinds of source or notifier that are written in Lua. Each loads when it is
-// called. After its table it gets reject(TEXT), which notes a mistake, so that the file continues to load.
-func (ld *loader) withLibraryKinds(L *lua.LState, module *lua.LTable, prefix string, reject lua.LGFunction) *lua.LTable {
+// withLibraryKinds adds a function to module for each file of the library whose name begins with prefix, such as
+// "source.", and returns module.
+//
+// The file is loaded only when the policy calls that function. It returns a constructor, which is called with the
+// policy's table and with reject. The constructor reports an invalid table through reject(TEXT) instead of raising an
+// error, so that the policy continues to load and its other errors are found too.
+func (ld *loader) withLibraryKinds(
+	L *lua.LState, module *lua.LTable, prefix string, reject lua.LGFunction,
+) *lua.LTable {
 	for _, kind := range libraryNames(prefix) {
+		name := prefix + kind
 		module.RawSetString(kind, L.NewFunction(func(L *lua.LState) int {
-			ld.rt.RequireLoading(L, prefix+kind)
+			ld.rt.RequireLoading(L, name)
 			fields := L.Get(1)
-			L.Push(runLibrary(L, prefix+kind)[0])
-			L.Push(fields)
-			L.Push(L.NewFunction(reject))
-			L.Call(2, 1)
+			constructor := runLibrary(L, name)[0]
+			L.CallByParam(lua.P{Fn: constructor, NRet: 1}, fields, L.NewFunction(reject))
 			return 1
 		}))
 	}
 	return module
 }
 
-// loadOnUse makes the parts of the library that belong to a module load at their first use, so that files which use
-// none of them load faster. Load must add the field to the module.
+// loadOnUse gives a module a metatable that loads the library file NAME.FIELD when Lua code first reads that field, so
+// that a policy pays only for the files that it uses. The function load must add the field to the module.
 func (ld *loader) loadOnUse(L *lua.LState, module *lua.LTable, name string, load func(L *lua.LState, field string)) {
-	meta := L.CreateTable(0, 2)
-	meta.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
+	index := func(L *lua.LState) int {
 		field := L.Get(2).String()
 		if !isKindName(field) || !inLibrary(name+"."+field) {
-			L.Push(ld.reportUnknownName(L, undefined(module, name, field, libraryNames(name+".")...)))
+			message := undefinedMessage(module, name, field, libraryNames(name+".")...)
+			placeholder := ld.reportUnknownName(L, message)
+			L.Push(placeholder)
 			return 1
 		}
 		load(L, field)
 		L.Push(module.RawGetString(field))
 		return 1
-	}))
+	}
+	meta := L.CreateTable(0, 2)
+	meta.RawSetString("__index", L.NewFunction(index))
 	module.Metatable = meta
 }
 
-// reportUnknownName reports a name that the library does not have. While the policy
-// loads, it notes a mistake and returns a function that does nothing, so that the file
-// continues. Later, and outside of the policy's own lines, it raises a Lua error.
-func (ld *loader) reportUnknownName(L *lua.LState, complaint string) *lua.LFunction {
+// reportUnknownName reports that Lua code has read a field for which the library has no file. While the policy loads,
+// it records the error and returns a function that does nothing, so that the file continues. It raises a Lua error
+// instead if the policy has loaded, or if no line of the policy is running.
+func (ld *loader) reportUnknownName(L *lua.LState, message string) *lua.LFunction {
 	if host.Here(L).Line == 0 {
-		L.RaiseError("%s", complaint)
+		L.RaiseError("%s", message)
 	}
-	ld.rt.ReportMisuse(L, "%s", complaint)
+	ld.rt.ReportMisuse(L, "%s", message)
 	return L.NewFunction(func(*lua.LState) int { return 0 })
 }
 
-// libraryNames lists the library's names with a prefix such as "check.", without it.
-func libraryNames(module string) []string {
+// libraryNames returns the names in the library that begin with a prefix such as "check.", with the prefix removed.
+func libraryNames(prefix string) []string {
 	var names []string
-	for _, full := range Library() {
-		if name, ok := strings.CutPrefix(full, module); ok {
+	for _, fullName := range Library() {
+		if name, ok := strings.CutPrefix(fullName, prefix); ok {
 			names = append(names, name)
 		}
 	}

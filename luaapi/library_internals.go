@@ -12,8 +12,9 @@ import (
 	"luavs/luaapi/syntax"
 )
 
-// internals returns the functions with which Lua code of the library reports mistakes
-// at the policy's own lines. Each file of the library gets them as its second argument.
+// internals returns the table of Go functions that only the library, the built-in Lua code in lib, can call. A file of
+// the library receives it as its second argument. Many of the functions take an argument AT, which is a position from
+// [caller], so that errors point to the user's policy and not into the library.
 func (ld *loader) internals(L *lua.LState) *lua.LTable {
 	t := L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
 		"caller":  caller,
@@ -31,54 +32,60 @@ func (ld *loader) internals(L *lua.LState) *lua.LTable {
 		"omit_absent": ld.omitAbsent,
 		"forbidden":   ld.forbidden,
 		"is_local":    isLocalTo(checks.NewMachine()),
-		"note_remedy": ld.noteRemedy,
+		"note_remedy": ld.recordRemedyCall,
 		"problem":     ld.rt.setProblem,
 	})
 	return L.SetFuncs(t, ld.rt.remedyInternals())
 }
 
-// libraryPart implements part(NAME), which runs a file of the library that require does not find, and returns its value.
+// libraryPart implements part(NAME), which runs another file of the library and returns its value. The library uses it
+// for the files that require does not find; see [global.canBeRequired].
 func (ld *loader) libraryPart(L *lua.LState) int {
 	name := L.CheckString(1)
-	L.Push(runLibrary(L, name, lua.LString(name), ld.internals(L))[0])
+	results := runLibrary(L, name, lua.LString(name), ld.internals(L))
+	L.Push(results[0])
 	return 1
 }
 
-// guard implements guard(NAME, f), which returns a function that also warns of surplus arguments.
+// guard implements guard(NAME, f), which returns f wrapped so that it warns if it is called with too many arguments.
 func guard(L *lua.LState) int {
 	L.Push(surplus.Guard(L, L.CheckString(1), L.CheckFunction(2)))
 	return 1
 }
 
-// caller implements caller(), which returns the position from which the calling
-// function was called.
+// caller implements caller(). A function of the library calls it to get the position from which it was itself called.
 func caller(L *lua.LState) int {
 	L.Push(&lua.LUserData{Value: host.Outward(L, 1)})
 	return 1
 }
 
+// argPosition returns argument n, which must be a result of [caller].
 func argPosition(L *lua.LState, n int) host.Position {
 	at, _ := L.CheckUserData(n).Value.(host.Position)
 	return at
 }
 
-// mistakeAt implements mistake(AT, TEXT, FIELD, ...), which notes a mistake at a
-// field of the table that was passed to the call at a position.
+// mistakeAt implements mistake(AT, TEXT, FIELD, ...), which records an error in the call at AT. The optional FIELD
+// arguments are the path to the offending field in the table of that call.
 func (ld *loader) mistakeAt(L *lua.LState) int {
-	at, text := argPosition(L, 1), L.CheckString(2)
+	at := argPosition(L, 1)
+	text := L.CheckString(2)
 	var path []string
 	for n := 3; n <= L.GetTop(); n++ {
 		path = append(path, L.CheckString(n))
 	}
-	ld.note(at, path, "%s", text)
+	ld.pathErrorf(at, path, "%s", text)
 	return 0
 }
 
-// forbidden implements forbidden(COMMAND), which returns why exec.run may not run a command, or nil.
+// forbidden implements forbidden(COMMAND), where COMMAND is a table for exec.run. It returns why the policy is not
+// allowed to run the command, or nil if it is allowed.
 func (ld *loader) forbidden(L *lua.LState) int {
 	command := L.CheckTable(1)
-	call := syntax.ModuleCall{Text: lua.LVAsString(command.RawGetInt(1)), Options: map[string]string{}}
+	program := lua.LVAsString(command.RawGetInt(1))
+	call := syntax.ModuleCall{Text: program, Options: map[string]string{}}
 	command.ForEach(func(name, value lua.LValue) { call.Options[name.String()] = lua.LVAsString(value) })
+
 	err := ld.rt.Allow.Forbids("exec", "run")
 	if err == nil {
 		err = ld.rt.Allow.ForbidsCall("exec", "run", call)
@@ -90,32 +97,43 @@ func (ld *loader) forbidden(L *lua.LState) int {
 	return 1
 }
 
-// A mustUse is an object that has no effect until the policy uses it in another one.
-type mustUse struct {
-	at   host.Position
+// An expectedUse stands for a Lua value that has no effect until the policy uses it, such as the result of vrrp "web"
+// before its table. It is an error if the value is still unused at the end of the file.
+type expectedUse struct {
+	at host.Position
+
+	// text is the error message for an unused value.
 	text string
-	used bool // even if that was rolled back
+
+	// used stays true if the use is rolled back, so that an invalid item of data.follow cannot fail the whole file.
+	used bool
 }
 
-// expect implements expect(AT, TEXT), which returns a function. Unless that function is
-// called while the policy loads, the text becomes a mistake at the position.
+// expect implements expect(AT, TEXT), which returns a function. Unless that function is called while the policy loads,
+// TEXT is reported as an error at AT.
 func (ld *loader) expect(L *lua.LState) int {
-	m := &mustUse{at: argPosition(L, 1), text: L.CheckString(2)}
-	ld.mustUse = append(ld.mustUse, m)
-	L.Push(L.NewFunction(func(*lua.LState) int { m.used = true; return 0 }))
+	expected := &expectedUse{at: argPosition(L, 1), text: L.CheckString(2)}
+	ld.expectedUses = append(ld.expectedUses, expected)
+	markUsed := func(*lua.LState) int {
+		expected.used = true
+		return 0
+	}
+	L.Push(L.NewFunction(markUsed))
 	return 1
 }
 
-// setField implements set(TABLE, KEY, VALUE). The library keeps what a declaration changes in its own tables with it,
-// so that a rollback takes that back too.
+// setField implements set(TABLE, KEY, VALUE), an assignment that is undone if the current item of data.follow is rolled
+// back. The library uses it wherever a declaration changes one of the library's own tables.
 func (ld *loader) setField(L *lua.LState) int {
-	t, key := L.CheckTable(1), L.CheckAny(2)
+	t := L.CheckTable(1)
+	key := L.CheckAny(2)
 	ld.saveField(t, key)
 	L.RawSet(t, key, L.Get(3))
 	return 0
 }
 
-// hint implements hint(WORD, WORDS), which suggests a similar word.
+// hint implements hint(WORD, WORDS), which returns a suffix for an error message that suggests the item of WORDS most
+// similar to WORD. It returns "" if none is similar.
 func hint(L *lua.LState) int {
 	var words []string
 	L.CheckTable(2).ForEach(func(_, word lua.LValue) { words = append(words, word.String()) })
@@ -123,9 +141,10 @@ func hint(L *lua.LState) int {
 	return 1
 }
 
-// isLocalTo returns is_local(IP), which reports whether the director has an address.
+// isLocalTo returns the implementation of is_local(IP), which reports whether IP is an address of this director.
 func isLocalTo(machine *checks.Machine) lua.LGFunction {
 	return func(L *lua.LState) int {
+		// An invalid address parses as the zero value, which no machine has.
 		ip, _ := netip.ParseAddr(L.CheckString(1))
 		L.Push(lua.LBool(machine.Addrs()[ip]))
 		return 1

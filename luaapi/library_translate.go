@@ -9,29 +9,38 @@ import (
 	"luavs/luaapi/internal/undo"
 )
 
-// A translation lets the library declare things in another syntax, with mistakes reported at the policy's own lines.
-// The VM lock guards it.
+// A translation supports built-in Lua code that accepts another syntax, such as that of keepalived, and converts it to
+// native declarations. It makes errors in those declarations point to the lines that the user has written. The VM lock
+// guards it.
 type translation struct {
-	undo     *undo.Log
-	place    *host.Position             // of the declaration that is being translated; nil if there is none
-	keywords map[host.Position][]string // that the library reads in the table at a position
+	undo *undo.Log
+
+	// position is where the user has written the declaration that is being translated. It is nil at all other times.
+	position *host.Position
+
+	// keywords holds the words of the other syntax that are valid at each position, as suggestions for a misspelt
+	// field.
+	keywords map[host.Position][]string
 }
 
 func newTranslation(log *undo.Log) translation {
 	return translation{undo: log, keywords: map[host.Position][]string{}}
 }
 
-// call implements call(AT, KEYWORDS, F, ARGUMENT), with which the library translates a declaration in another
-// syntax. F is virtual_server, real_server or a kind of check, and reports mistakes as if it were called at the
-// position. For an unknown field, it may also suggest one of the keywords.
+// call implements call(AT, KEYWORDS, F, ARGUMENT), which returns F(ARGUMENT). F is virtual_server, real_server or a
+// kind of check. It reports errors as if it had been called at the position AT, and may suggest one of KEYWORDS for an
+// unknown field.
 func (t *translation) call(L *lua.LState) int {
-	at, before := argPosition(L, 1), t.place
-	L.CheckTable(2).ForEach(func(_, word lua.LValue) { t.addKeyword(at, word.String()) })
-	t.place = &at
-	defer func() { t.place = before }()
-	L.Push(L.Get(3))
-	L.Push(L.Get(4))
-	L.Call(1, 1)
+	at := argPosition(L, 1)
+	keywords := L.CheckTable(2)
+	keywords.ForEach(func(_, word lua.LValue) { t.addKeyword(at, word.String()) })
+
+	previous := t.position
+	t.position = &at
+	defer func() { t.position = previous }()
+
+	f, argument := L.Get(3), L.Get(4)
+	L.CallByParam(lua.P{Fn: f, NRet: 1}, argument)
 	return 1
 }
 
@@ -42,21 +51,24 @@ func (t *translation) addKeyword(at host.Position, word string) {
 	}
 }
 
-// here returns the position of the declaration that is being made.
+// here returns the position to report for the current declaration: that of the original during a translation, and
+// otherwise that of the running Lua code.
 func (t *translation) here(L *lua.LState) host.Position {
-	if t.place != nil {
-		return *t.place
+	if t.position != nil {
+		return *t.position
 	}
 	return host.Here(L)
 }
 
-// nativeServer returns an item of a list of servers, or its translation if it is in another syntax.
+// nativeServer converts an item of a virtual server's list that is written in another syntax to a real_server. Such an
+// item is a table with the metamethod __server. All other items are returned unchanged.
 func nativeServer(L *lua.LState, item lua.LValue) lua.LValue {
 	if item.Type() != lua.LTTable {
 		return item
 	}
-	if server := L.CallMeta(item, "__server"); server != lua.LNil {
-		return server
+	server := L.CallMeta(item, "__server")
+	if server == lua.LNil {
+		return item
 	}
-	return item
+	return server
 }

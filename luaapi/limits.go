@@ -11,42 +11,48 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// The largest values that limits {} accepts, so that no policy can exhaust the director.
+// These bound the values that limits {...} accepts, so that no policy can exhaust the director.
 const (
-	maxBudget  = time.Second
-	minMemory  = 1 << 20
-	maxMemory  = 64 << 30
-	maxTasks   = 1_000_000
-	maxOfAKind = 1_000_000
+	maxBudget = time.Second
+	minMemory = 1 << 20  // 1 MiB
+	maxMemory = 64 << 30 // 64 GiB
+	maxTasks  = 1_000_000
+
+	// maxSlots applies separately to the limits on servers, timers, sockets and processes.
+	maxSlots = 1_000_000
 )
 
-// limits implements limits { memory = "64MB", ... }, which sets how much the policy may use.
+// limits implements limits { memory = "64MB", ... }, which sets the resource limits of the policy.
 func (ld *loader) limits(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "limits")
 	f := args.Optional(L, 1, "limits")
-	now, slots := ld.rt.VM.Limits(), ld.rt.Limits
-	budget := f.Duration("budget", now.Budget, time.Millisecond)
+
+	previous := ld.rt.VM.Limits()
+	budget := f.Duration("budget", previous.Budget, time.Millisecond)
 	if budget > maxBudget {
-		f.Mistake("budget", "want %v or shorter, got %v: all other code of the policy waits that long", maxBudget, budget)
+		f.Mistake("budget", "want %v or shorter, got %v: all other code of the policy waits that long",
+			maxBudget, budget)
 	}
-	ld.undo().Add(func() { ld.rt.VM.SetLimits(now) })
+	ld.undo().Add(func() { ld.rt.VM.SetLimits(previous) })
 	ld.rt.VM.SetLimits(vm.Limits{
 		Budget: budget,
-		Memory: f.Size("memory", now.Memory, minMemory, maxMemory),
-		Tasks:  f.Int("tasks", now.Tasks, 1, maxTasks),
+		Memory: f.Size("memory", previous.Memory, minMemory, maxMemory),
+		Tasks:  f.Int("tasks", previous.Tasks, 1, maxTasks),
 	})
-	for _, s := range []*host.Slots{&slots.Servers, &slots.Timers, &slots.Sockets, &slots.Processes} {
-		undo.Save(ld.undo(), &s.Most)
-		s.Most = f.Int(s.Field, s.Most, 0, maxOfAKind)
+
+	limits := ld.rt.Limits
+	for _, slots := range []*host.Slots{&limits.Servers, &limits.Timers, &limits.Sockets, &limits.Processes} {
+		undo.Save(ld.undo(), &slots.Most)
+		slots.Most = f.Int(slots.Field, slots.Most, 0, maxSlots)
 	}
-	ld.noteAll(at, f)
+	ld.finishTable(at, f)
 	return 0
 }
 
-// maxAtOnce bounds probes { at_once = N }.
+// maxAtOnce is the highest value that probes { at_once = N } accepts.
 const maxAtOnce = 1_000_000
 
-// probes implements probes { at_once = 1000 }, which limits all checks of the file together.
+// probes implements probes { at_once = 1000 }, which limits how many health checks of the policy run concurrently.
 func (ld *loader) probes(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "probes")
 	f := args.Optional(L, 1, "probes")
@@ -54,6 +60,6 @@ func (ld *loader) probes(L *lua.LState) int {
 	if !f.Has("at_once") {
 		f.Mistake("", "want probes { at_once = 1000 }")
 	}
-	ld.noteAll(at, f)
+	ld.finishTable(at, f)
 	return 0
 }

@@ -1,16 +1,11 @@
 package luaapi
 
 import (
-	"errors"
-	"fmt"
-	"strconv"
-	"sync"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
@@ -21,277 +16,219 @@ import (
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/notify"
 	"luavs/luaapi/syntax"
-	"luavs/luaapi/vm"
 )
 
-// A loader is the state that the declaring functions of a policy share. The VM lock
-// guards it.
+// A loader implements the Lua functions with which a policy file declares things, such as virtual_server, and collects
+// the declarations in its draft. The VM lock guards it.
 type loader struct {
-	rt              *runtime
-	required        required
-	standardModules map[string]func() *lua.LTable // the constructors of package stdlib
-	predefined      map[string]lua.LValue         // the names that the policy must not assign to
-	unusedModules   []string                      // the globals that were not made
-	definingKind    string                        // the library's kind of check that is being defined
-	sharedByFlag    bool
-	hints           hintList
-	translation     translation
+	rt          *runtime
+	required    requireState
+	hints       hintList
+	translation translation
+
+	// standardModules holds the constructors of the Lua modules from package stdlib, by name.
+	standardModules map[string]func() *lua.LTable
+
+	// predefined holds the built-in global names to which the policy must not assign, with their values.
+	predefined map[string]lua.LValue
+
+	// unusedModules lists the built-in modules that were not created, because the policy does not mention them.
+	unusedModules []string
+
+	// definingKind is the name of the built-in kind of check whose Lua file is running. It is empty at all other times.
+	definingKind string
+
+	// sharedByFlag is true if the daemon has the flag --share, in which case the policy must not call share.
+	sharedByFlag bool
+
 	draft
 }
 
-// A draft has the declarations and mistakes of a policy file while it loads. It is
-// released once there is a policy, whose functions need only the rest of the loader.
+// newLoader returns the loader for the policy file own. It also sets the hooks through which the Lua modules in other
+// packages add declarations, errors and hints.
+func newLoader(rt *runtime, own *syntax.Chunk) *loader {
+	ld := &loader{rt: rt, required: newRequireState(), draft: newDraft(own)}
+	ld.hints = hintList{rt: rt, required: &ld.required, chunkOf: ld.chunkOf}
+	ld.translation = newTranslation(ld.undo())
+
+	rt.DeclareJob = ld.declareJob
+	rt.DeclareHandler = func(h script.Handler) { ld.otherHandlers = append(ld.otherHandlers, h) }
+	rt.Note = ld.pathErrorf
+	rt.NoteAll = ld.finishTable
+	rt.Hint = ld.hints.add
+	return ld
+}
+
+// A draft holds the declarations and errors of a policy file while it loads. It is released once the [Policy] is built.
 //
-// A checkpoint saves a shallow copy of it. Before you change a map, or an object that an earlier call
-// has made, save that too; see package undo.
+// The declarations of an invalid item of data.follow are rolled back. [loader.checkpoint] saves a shallow copy of the
+// draft for that, which covers assigning to a field and appending to a slice. Before you change a map, or an object
+// that an earlier call has created, save it with package undo.
 type draft struct {
-	chunks   []*syntax.Chunk // the policy's own file, then the required ones
+	// chunks holds the compiled policy file, followed by the files that it has loaded with require.
+	chunks   []*syntax.Chunk
 	mistakes Mistakes
 
-	unfinished   []*unfinished // every virtual_server ADDR, with or without its table
-	services     []*declaredService
-	byKey        map[ipvs.ServiceKey]*declaredService
-	servers      []*realServer // all, whether a virtual server has them or not
-	jobs         []engine.Job
-	windows      []*window
-	vips         []vrrp.Spec
-	tracks       []model.Track
-	tracked      map[*checkObject]string // the checks in tracks, with the ID of each check.lua
-	share        *share.Spec
-	leaderJob    string // the name of the last job that leader.run has declared
-	handlers     map[engine.EventKind][]*handler
-	checks       []checkCall // all, whether a server has them or not
-	definedKinds []string    // the names that check.define has taken
+	services    []*declaredService
+	byKey       map[ipvs.ServiceKey]*declaredService
+	jobs        []model.Job
+	windows     []*window
+	vips        []vrrp.Spec
+	tracks      []model.Track
+	share       *share.Spec
+	handlers    map[model.EventKind][]*handler
+	notifiers   []*notify.Notifier
+	remedyCalls []remedyCall
+	followers   []*follower
+
+	// otherHandlers are the handlers of windows and of file.watch.
+	otherHandlers []script.Handler
+
+	isolationRule model.Isolation
+
+	// maxProbes is how many checks may run concurrently, or 0 for the default.
+	maxProbes int
+
+	// These fields record everything that the file has created, so that what it leaves incomplete or unused can be
+	// reported at the end.
+	serviceCalls []*serviceCall
+	servers      []*realServer
+	checks       []checkCall
 	inUse        map[*checkObject]bool
-	notifiers    []*notify.Notifier
-	mustUse      []*mustUse
-	remedyCalls  []remedyCall
-	followers    []*follower
-	inItems      bool // the file has run, and the items of followers are being declared
+	expectedUses []*expectedUse
 
-	otherHandlers []script.Handler // of windows and of file.watch
+	// tracked has an entry for each check in the field track of a VIP. For a check.lua, the value is its ID there.
+	tracked map[*checkObject]string
 
-	maxProbes int // how many checks may run at once; 0 for the default
+	// leaderJob is the name of the last job that leader.run has declared, or empty if there is none.
+	leaderJob string
 
-	limitError error // set once there are too many servers and checks
+	// definedKinds lists the kinds of check that check.define has created.
+	definedKinds []string
 
-	isolationRule engine.Isolation
-	called        map[string]int // by function, the line of its only allowed call
+	// singleCallLines holds the line in which each function was called that a file may call only once, such as limits.
+	singleCallLines map[string]int
+
+	// declaringItems is true once the file itself has run, and the items of data.follow are being declared.
+	declaringItems bool
+
+	// limitError is set once the policy has exceeded its limit of servers and checks, so that this is reported only
+	// once.
+	limitError error
 }
 
 func newDraft(own *syntax.Chunk) draft {
 	return draft{
-		chunks: []*syntax.Chunk{own}, isolationRule: defaultIsolation, byKey: map[ipvs.ServiceKey]*declaredService{},
-		handlers: map[engine.EventKind][]*handler{}, inUse: map[*checkObject]bool{}, called: map[string]int{},
-		tracked: map[*checkObject]string{},
+		chunks:          []*syntax.Chunk{own},
+		isolationRule:   defaultIsolation,
+		byKey:           map[ipvs.ServiceKey]*declaredService{},
+		handlers:        map[model.EventKind][]*handler{},
+		inUse:           map[*checkObject]bool{},
+		tracked:         map[*checkObject]string{},
+		singleCallLines: map[string]int{},
 	}
 }
 
 func (ld *loader) undo() *undo.Log { return ld.rt.VM.Undo() }
 
-// checkpoint returns a moment to which the load can be rolled back.
+// checkpoint returns a point to which the load can be rolled back. A rollback restores the draft, and frees the servers
+// and timers that were counted against the policy's limits since then.
 func (ld *loader) checkpoint() undo.Checkpoint {
 	log := ld.undo()
-	now := log.Checkpoint()
+	checkpoint := log.Checkpoint()
 	undo.Save(log, &ld.draft)
 	for _, slots := range []*host.Slots{&ld.rt.Limits.Servers, &ld.rt.Limits.Timers} {
-		taken := slots.Taken()
-		log.Add(func() { slots.Free(slots.Taken() - taken) })
+		takenBefore := slots.Taken()
+		log.Add(func() { slots.Free(slots.Taken() - takenBefore) })
 	}
-	return now
+	return checkpoint
 }
 
-// saveField is [undo.SaveEntry] for a Lua table.
+// saveField records the current value of a field of a Lua table, so that a rollback restores it.
 func (ld *loader) saveField(t *lua.LTable, key lua.LValue) {
 	former := t.RawGet(key)
 	ld.undo().Add(func() { t.RawSet(key, former) })
 }
 
-// declaredService is a virtual server as the file declares it.
+// A declaredService is a virtual server or a monitor while the file loads.
 type declaredService struct {
 	at      host.Position
-	service engine.Service
-	servers []*realServer
-	clean   bool // its table has no mistakes
+	service model.Service
 
-	checks []*checkObject // of servers that have none of their own
-	every  time.Duration  // the interval for additional decisions; 0 for none
+	// servers[i] is the Lua object from which service.Servers[i] was built.
+	servers []*realServer
+
+	// isValid is true if its table has no errors.
+	isValid bool
+
+	// checks are the default checks for its servers.
+	checks []*checkObject
+
+	// decisionInterval is how often its policy function is called even if nothing changes. Zero means never.
+	decisionInterval time.Duration
 }
 
-// unfinished is a virtual server that was named and waits for its table.
-type unfinished struct {
+// A serviceCall is the first half of virtual_server "ADDR" { ... }. In Lua these are two calls: the one with the
+// address returns a function, which is then called with the table.
+type serviceCall struct {
 	at   host.Position
 	addr string
-	done bool
-	used bool // it got its table, even if that was rolled back
+
+	// hasTable is true after the second call.
+	hasTable bool
+
+	// everHadTable is like hasTable, but survives a rollback, so that an invalid item of data.follow cannot fail the
+	// whole file.
+	everHadTable bool
 }
 
-func (ld *loader) declareJob(j engine.Job) { ld.jobs = append(ld.jobs, j) }
+func (ld *loader) declareJob(j model.Job) { ld.jobs = append(ld.jobs, j) }
 
-// note records a mistake at a field of the table that was passed to the call at a position.
-func (ld *loader) note(at host.Position, path []string, format string, values ...any) {
-	m := Mistake{File: ld.rt.Name, Text: fmt.Sprintf(format, values...)}
-	column := 0
-	if chunk := ld.chunkOf(at.File); chunk != nil {
-		m.File = at.File
-		m.Line, column = fieldPosition(chunk, at.Line, path)
-	}
-	ld.add(m, column)
-}
+// A declareFunc reads the table f of a declaration with a name, and returns the Lua object for it.
+type declareFunc func(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue
 
-// fieldPosition returns the line and column of a field. If the text does not show the
-// field, it returns the position of the table around it, or of the call.
-func fieldPosition(chunk *syntax.Chunk, call int, path []string) (line, column int) {
-	steps := make([]any, len(path))
-	for i, name := range path {
-		steps[i] = name
-		if n, err := strconv.Atoi(name); err == nil {
-			steps[i] = n
-		}
-	}
-	for ; len(steps) > 0; steps = steps[:len(steps)-1] {
-		if line, column, ok := chunk.FieldLine(call, steps...); ok {
-			return line, column
-		}
-	}
-	return call, 0
-}
-
-// noteAll records the mistakes of a table, and reports whether there are none.
-func (ld *loader) noteAll(at host.Position, f *args.Fields) bool {
-	f.Suggest(ld.translation.keywords[at])
-	mistakes := f.Done()
-	for _, m := range mistakes {
-		ld.note(at, m.Path, "%s", m.Text)
-	}
-	return len(mistakes) == 0
-}
-
-func (ld *loader) add(m Mistake, column int) {
-	if chunk := ld.chunkOf(m.File); chunk != nil {
-		m.excerpt = chunk.Excerpt(m.Line, column)
-		m.Text += chunk.CommentHint(m.Line)
-	}
-	ld.mistakes.List = append(ld.mistakes.List, m)
-}
-
-// noteError records the error that ended the run of the file.
-func (ld *loader) noteError(err error) {
-	if errors.Is(err, errNoted) {
-		return
-	}
-	m := Mistake{File: ld.rt.Name, Text: err.Error()}
-	var e *vm.Error
-	if errors.As(err, &e) && e.Line > 0 {
-		m.File, m.Line, m.Text = e.File, e.Line, e.Message
-	}
-	ld.add(m, 0)
-}
-
-// named returns a Lua function that takes a name and then a table.
-func (ld *loader) named(what, example string, declare func(*lua.LState, host.Position, string, *args.Fields) lua.LValue) lua.LGFunction {
+// namedDeclaration returns a Lua function that is called with a name and then with a table, as in vrrp "web" { ... }.
+// Error messages call the function what, and show example as a valid name.
+func (ld *loader) namedDeclaration(what, example string, declare declareFunc) lua.LGFunction {
 	return func(L *lua.LState) int {
 		ld.rt.RequireLoading(L, what)
 		name, _ := L.Get(1).(lua.LString)
-		if name == "" || string(name) != checks.OneLine(string(name)) || L.GetTop() > 1 {
+		if !isOneLineName(string(name)) || L.GetTop() > 1 {
 			L.RaiseError("%s: want a short name on one line and then its table, as in %[1]s %q { ... }", what, example)
 		}
-		call := &mustUse{at: host.Here(L), text: what + " " + args.Show(name) + " has no table: write it after the name"}
-		ld.mustUse = append(ld.mustUse, call)
-		L.Push(L.NewFunction(func(L *lua.LState) int {
+
+		secondCall := &expectedUse{
+			at:   host.Here(L),
+			text: what + " " + args.Show(name) + " has no table: write it after the name",
+		}
+		ld.expectedUses = append(ld.expectedUses, secondCall)
+		readTable := func(L *lua.LState) int {
 			ld.rt.RequireLoading(L, what)
-			call.used = true
-			L.Push(declare(L, call.at, string(name), args.Optional(L, 1, what)))
+			secondCall.used = true
+			f := args.Optional(L, 1, what)
+			declared := declare(L, secondCall.at, string(name), f)
+			L.Push(declared)
 			return 1
-		}))
+		}
+		L.Push(L.NewFunction(readTable))
 		return 1
 	}
 }
 
-// requireFirstCall notes a mistake if a function that may be called once is called
-// again. It returns the position of the call.
-func (ld *loader) requireFirstCall(L *lua.LState, what string) (at host.Position) {
+// isOneLineName reports whether a name is not empty, and can appear in a log line without being shortened or altered.
+func isOneLineName(name string) bool {
+	return name != "" && name == checks.OneLine(name)
+}
+
+// requireFirstCall records an error if the file has already called the Lua function what, which may be called only
+// once. It returns the position of the current call.
+func (ld *loader) requireFirstCall(L *lua.LState, what string) host.Position {
 	ld.rt.RequireLoading(L, what)
-	at = host.Here(L)
-	if before := ld.called[what]; before > 0 {
-		ld.note(at, nil, "%s was already called in line %d", what, before)
+	at := host.Here(L)
+	if line := ld.singleCallLines[what]; line > 0 {
+		ld.errorf(at, "%s was already called in line %d", what, line)
 	}
-	undo.SaveEntry(ld.undo(), ld.called, what)
-	ld.called[what] = at.Line
+	undo.SaveEntry(ld.undo(), ld.singleCallLines, what)
+	ld.singleCallLines[what] = at.Line
 	return at
-}
-
-// noteRepeats notes fields that a table has twice: Lua would silently drop the first.
-func (ld *loader) noteRepeats() {
-	for _, chunk := range ld.chunks {
-		for _, r := range chunk.Repeats() {
-			ld.noteRepeat(chunk, r)
-		}
-	}
-}
-
-func (ld *loader) noteRepeat(chunk *syntax.Chunk, r syntax.Repeat) {
-	hint := ""
-	if r.Name == "check" {
-		hint = " (several checks are a list: check = { check.tcp {}, check.http {} })"
-	}
-	ld.add(Mistake{File: chunk.Name(), Line: r.Line, Text: fmt.Sprintf("field %q is already set in line %d%s", r.Name, r.First, hint)}, r.Column)
-}
-
-// noteUnfinished notes virtual servers without a table, and unused objects. If the file
-// failed, its last virtual server is probably incomplete because of that, and is not
-// noted.
-func (ld *loader) noteUnfinished(failed bool) {
-	unfinished := ld.unfinished
-	if n := len(unfinished); failed && n > 0 {
-		unfinished = unfinished[:n-1]
-	}
-	ld.noteTablelessServices(unfinished)
-	if !failed {
-		ld.noteUnused()
-	}
-}
-
-func (ld *loader) noteTablelessServices(named []*unfinished) {
-	for _, u := range named {
-		if !u.used {
-			ld.note(u.at, nil, "virtual_server %q has no table: write virtual_server %q { ... }", u.addr, u.addr)
-		}
-	}
-}
-
-// noteStray notes objects and servers that belong to nothing.
-func (ld *loader) noteStray(objects []*mustUse, servers []*realServer) {
-	for _, m := range objects {
-		if !m.used {
-			ld.note(m.at, nil, "%s", m.text)
-		}
-	}
-	for _, rs := range servers {
-		if !rs.used && rs.dest.Addr.IsValid() {
-			ld.note(rs.at, nil, "real_server %s does not belong to a virtual server", rs.dest.Addr)
-			ld.readServer(ld.rt.VM.State(), rs, serverDefaults{dest: ipvs.Destination{Weight: 1}})
-		}
-	}
-}
-
-// noteUnused notes servers, checks and other objects that have no effect.
-func (ld *loader) noteUnused() {
-	ld.noteStray(ld.mustUse, ld.servers)
-	if len(ld.followers) > 0 {
-		return // its checks and sources may be for data that has not arrived
-	}
-	clean := len(ld.mistakes.List) == 0 // otherwise a misspelt field may be the reason
-	exported := sync.OnceValue(func() map[*checkObject]string { return ld.required.exportedChecks(ld.rt) })
-	for _, c := range ld.checks {
-		if clean && !ld.inUse[c.object] && exported()[c.object] == "" {
-			ld.note(c.object.at, nil, "%s is not used: assign it to the field check of a virtual server or a real server", c.what)
-		}
-	}
-	if clean {
-		ld.rt.sources.NoteUnused()
-	}
-	if len(ld.mistakes.List)+len(ld.services)+len(ld.jobs)+len(ld.windows)+len(ld.vips)+len(ld.handlers) == 0 && ld.share == nil {
-		ld.add(Mistake{File: ld.rt.Name, Text: "declares nothing: no virtual_server, no on(), no schedule; to remove its services, delete the file (one that other files require belongs in a subdirectory)"}, 0)
-	}
 }

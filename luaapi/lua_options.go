@@ -9,37 +9,42 @@ import (
 	"luavs/luaapi/host"
 )
 
-// options implements options(WHAT, given, defaults), for Lua functions that take a
-// table. It returns the given values and the defaults of the others. Unknown names and
-// values of another type are mistakes at the caller of that function. Some defaults
-// have a meaning:
+// options implements options(WHAT, given, defaults), with which a Lua function named WHAT validates the table that was
+// passed to it. It returns a table with the given values, and the defaults for the others. An unknown field, or a value
+// whose type differs from that of its default, is an error at the call of WHAT.
 //
-//   - a list of words allows one of these; the first is the default;
-//   - false allows any value;
-//   - a duration such as "5s" allows durations, and the result is in seconds;
-//   - a default at position 1 requires one item without a name.
+// Some defaults have a special meaning:
+//
+//   - A list of strings allows one of these strings, and the first is the default.
+//   - The value false allows any value.
+//   - A duration such as "5s" allows any duration, which is returned in seconds.
+//   - A default at index 1 requires exactly one unnamed item.
 func (ld *loader) options(L *lua.LState) int {
-	what, defaults := L.CheckString(1), L.CheckTable(3)
+	what := L.CheckString(1)
+	defaults := L.CheckTable(3)
 	at := host.Outward(L, 1)
 	f := args.Optional(L, 2, what)
-	chosen := L.NewTable()
-	defaults.ForEach(func(k, def lua.LValue) {
-		seconds, err := args.Duration(def)
+
+	values := L.NewTable()
+	defaults.ForEach(func(key, def lua.LValue) {
+		defaultDuration, err := args.Duration(def)
+		isDuration := def.Type() == lua.LTString && err == nil
 		switch {
-		case k == lua.LNumber(1):
-			chosen.RawSetInt(1, readItem(f, def))
-		case def.Type() == lua.LTString && err == nil:
-			chosen.RawSet(k, lua.LNumber(f.Duration(k.String(), seconds, 0).Seconds()))
+		case key == lua.LNumber(1):
+			values.RawSetInt(1, readItem(f, def))
+		case isDuration:
+			duration := f.Duration(key.String(), defaultDuration, 0)
+			values.RawSet(key, lua.LNumber(duration.Seconds()))
 		default:
-			chosen.RawSet(k, readOption(f, k.String(), def))
+			values.RawSet(key, readOption(f, key.String(), def))
 		}
 	})
 	ld.reportMistakes(L, at, what, f)
-	L.Push(chosen)
+	L.Push(values)
 	return 1
 }
 
-// readItem reads the only item without a name, which has the type of its default.
+// readItem reads the single unnamed item of a table, which must have the same type as def.
 func readItem(f *args.Fields, def lua.LValue) lua.LValue {
 	items := f.List()
 	if len(items) != 1 || items[0].Type() != def.Type() {
@@ -49,35 +54,46 @@ func readItem(f *args.Fields, def lua.LValue) lua.LValue {
 	return items[0]
 }
 
-// readOption reads a field that has the type of its default.
+// readOption reads a field whose allowed values follow from its default, as [loader.options] describes. It does not
+// treat durations specially.
 func readOption(f *args.Fields, name string, def lua.LValue) lua.LValue {
 	v := f.Value(name)
-	switch words, isList := def.(*lua.LTable); {
-	case isList && words.Len() > 0:
-		var all []string
-		words.ForEach(func(_, word lua.LValue) { all = append(all, word.String()) })
-		return lua.LString(f.Enum(name, all[0], all...))
-	case v == lua.LNil:
-		return def
-	case def == lua.LFalse || v.Type() == def.Type():
-		if t, ok := v.(*lua.LTable); ok {
-			f.Sub(name).All()
-			return t
-		}
-		return v
+	if list, isList := def.(*lua.LTable); isList && list.Len() > 0 {
+		var choices []string
+		list.ForEach(func(_, choice lua.LValue) { choices = append(choices, choice.String()) })
+		return lua.LString(f.Enum(name, choices[0], choices...))
 	}
-	f.Mistake(name, "want a %s, got %s", def.Type(), args.ShowType(v))
-	return def
+	if v == lua.LNil {
+		return def
+	}
+
+	allowsAnyType := def == lua.LFalse
+	if !allowsAnyType && v.Type() != def.Type() {
+		f.Mistake(name, "want a %s, got %s", def.Type(), args.ShowType(v))
+		return def
+	}
+	if v.Type() == lua.LTTable {
+		// The contents of the table are up to the caller, so none of its fields counts as unknown.
+		f.Sub(name).All()
+	}
+	return v
 }
 
-// reportMistakes reports the mistakes in the table of a call: with those of the file
-// while it loads, as one Lua error later.
+// reportMistakes reports the errors in the table of a call to the Lua function what. While the policy loads, they are
+// added to the errors of the file. Afterwards they are raised as one Lua error.
 func (ld *loader) reportMistakes(L *lua.LState, at host.Position, what string, f *args.Fields) {
 	if ld.rt.Loading.Load() {
-		ld.noteAll(at, f)
+		ld.finishTable(at, f)
 		return
 	}
-	if mistakes := f.Done(); len(mistakes) > 0 {
-		L.Error(lua.LString(fmt.Sprintf("%v: %s: %s", at, what, args.Join(mistakes))), 0)
+	mistakes := f.Done()
+	if len(mistakes) > 0 {
+		raiseVerbatim(L, fmt.Sprintf("%v: %s: %s", at, what, args.Join(mistakes)))
 	}
+}
+
+// raiseVerbatim raises a Lua error with a message that already has its position. L.RaiseError would add another.
+func raiseVerbatim(L *lua.LState, message string) {
+	const withoutPosition = 0
+	L.Error(lua.LString(message), withoutPosition)
 }

@@ -6,65 +6,65 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
-	"luavs/engine"
+	"luavs/engine/plan"
 	"luavs/luaapi/args"
 )
 
-// changeWithin is the default length of a step of max_change.
-const changeWithin = 10 * time.Second
+// defaultChangeStep is the default of the field within, the period to which the limit of max_change applies.
+const defaultChangeStep = 10 * time.Second
 
-// maxServers bounds max_change = N.
+// maxServers is the upper bound for the fields that count servers, such as max_change = N.
 const maxServers = 1_000_000
 
-// readMaxChange reads max_change = "30%", max_change = 2, or
-// max_change = { "30%", within = "10s" }.
-func readMaxChange(f *args.Fields) engine.MaxChange {
+// readMaxChange reads the field max_change, which limits how many servers may leave the rotation within a period. It is
+// written as "30%", as 2, or as { "30%", within = "10s" }. The zero result means no limit.
+func readMaxChange(f *args.Fields) plan.MaxChange {
 	const name = "max_change"
-	v := f.Value(name)
-	switch v := v.(type) {
+	switch v := f.Value(name).(type) {
 	case *lua.LNilType:
-		return engine.MaxChange{}
+		return plan.MaxChange{}
 	case *lua.LTable:
 		return readMaxChangeTable(f.Sub(name))
 	default:
-		m, ok := maxChange(v)
+		limit, ok := parseMaxChange(v)
 		if !ok {
 			f.Mistake(name, wantMaxChange, args.Show(v))
 		}
-		return m
+		return limit
 	}
 }
 
-const wantMaxChange = `want a share of the servers in rotation such as "30%%", above 0%% and up to 100%%, or a number of servers from 1 up, got %s`
+// wantMaxChange is the format of the error for an invalid amount.
+const wantMaxChange = `want a share of the servers in rotation such as "30%%", above 0%% and up to 100%%, ` +
+	`or a number of servers from 1 up, got %s`
 
-func readMaxChangeTable(f *args.Fields) engine.MaxChange {
+func readMaxChangeTable(f *args.Fields) plan.MaxChange {
 	items := f.List()
-	within := f.Duration("within", changeWithin, time.Second)
+	within := f.Duration("within", defaultChangeStep, time.Second)
 	if len(items) != 1 {
 		f.Mistake("", `want an amount and optionally a time, as in max_change = { "30%%", within = "10s" }`)
-		return engine.MaxChange{}
+		return plan.MaxChange{}
 	}
-	m, ok := maxChange(items[0])
-	if !ok && items[0] != lua.LNil {
-		f.Mistake("1", wantMaxChange, args.Show(items[0]))
+
+	amount := items[0]
+	limit, ok := parseMaxChange(amount)
+	if !ok && amount != lua.LNil {
+		f.Mistake("1", wantMaxChange, args.Show(amount))
 	}
-	m.Within = within
-	return m
+	limit.Within = within
+	return limit
 }
 
-// maxChange reads "30%" or 2.
-func maxChange(v lua.LValue) (engine.MaxChange, bool) {
-	m := engine.MaxChange{Within: changeWithin}
-	if n, ok := args.Whole(v, 1, maxServers); ok {
-		m.Servers = n
-		return m, true
+// parseMaxChange converts an amount such as "30%" or 2 to a limit with the default period.
+func parseMaxChange(amount lua.LValue) (plan.MaxChange, bool) {
+	if servers, ok := args.Whole(amount, 1, maxServers); ok {
+		return plan.MaxChange{Servers: servers, Within: defaultChangeStep}, true
 	}
-	percent, ok := parsePercent(v)
-	m.Percent = percent
-	return m, ok
+	percent, ok := parsePercent(amount)
+	return plan.MaxChange{Percent: percent, Within: defaultChangeStep}, ok
 }
 
-// parsePercent returns 30 for "30%". It accepts shares above 0% and up to 100%.
+// parsePercent returns 30 for "30%". It accepts percentages above 0 and up to 100.
 func parsePercent(v lua.LValue) (percent float64, ok bool) {
 	text, _ := v.(lua.LString)
 	percent, ok = check.ParsePercent(string(text))

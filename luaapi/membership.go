@@ -11,7 +11,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
@@ -21,110 +21,143 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// memberDeclarer returns the function that declares servers which a source lists or
-// code adds later. They have the defaults of their virtual server.
-func (ld *loader) memberDeclarer(spec ipvs.Service, defaults serverDefaults) func(engine.Member) (engine.Server, error) {
+// memberDeclarer returns the function with which the engine declares a server that joins a virtual server at run time,
+// through service discovery, vs:add or an operator command. The server gets the defaults of the virtual server.
+func (ld *loader) memberDeclarer(spec ipvs.Service, defaults serverDefaults) func(model.Member) (model.Server, error) {
 	rt := ld.rt
-	return func(m engine.Member) (engine.Server, error) {
+	return func(m model.Member) (model.Server, error) {
 		dest := defaults.dest
-		dest.Addr, dest.Weight = m.Addr, m.Weight
+		dest.Addr = m.Addr
+		dest.Weight = m.Weight
 		dest = settings.ForwardLocally(dest, spec.ServiceKey)
-		rs := &realServer{rt: rt, adopted: true, service: spec.ServiceKey, name: cmp.Or(m.Name, m.Addr.String()), dest: dest, listed: m.Tags}
-		return defaults.server(rs), errors.Join(rt.checkDestination(dest, spec), checkPort(dest, spec))
+
+		rs := &realServer{
+			rt:                   rt,
+			hasService:           true,
+			service:              spec.ServiceKey,
+			name:                 cmp.Or(m.Name, m.Addr.String()),
+			dest:                 dest,
+			listedTagsAtCreation: m.Tags,
+		}
+		err := errors.Join(rt.checkDestination(dest, spec), checkPort(dest, spec))
+		return defaults.server(rs), err
 	}
 }
 
-// addServer implements vs:add(ADDR [, {...}]). It returns the server, or nil and a reason. A host name
-// adds a server for each of its addresses, and the first is returned.
+// addServer implements vs:add(ADDR [, {...}]), which returns the new server, or nil and an error message. For a host
+// name it adds one server for each address, and returns the first.
 func addServer(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "add")
-	entry := addedEntry(L, vs.rt)
-	var members []engine.Member
+	entry := readAddArguments(L, vs.rt)
+
+	var members []model.Member
 	add := func(ctx context.Context) (err error) {
 		members, err = vs.resolve(ctx, entry)
 		for _, m := range members {
-			err = errors.Join(err, vs.rt.Handle.Add(ctx, vs.key, m))
+			addErr := vs.rt.Handle.Add(ctx, vs.key, m)
+			err = errors.Join(err, addErr)
 		}
 		return err
 	}
-	return vs.change(L, "add", add, func() lua.LValue {
-		now := &virtualServer{rt: vs.rt, key: vs.key}
-		if sv := now.current(L).Server(members[0].Addr); sv != nil {
-			return now.server(L, sv)
+	firstAdded := func() lua.LValue {
+		// Inside a policy function, vs shows a snapshot from before the server was added.
+		live := &virtualServer{rt: vs.rt, key: vs.key}
+		sv := live.current(L).Server(members[0].Addr)
+		if sv == nil {
+			// Something else has already removed the server again.
+			return lua.LNil
 		}
-		return lua.LNil // it has been removed since
-	})
+		return live.server(L, sv)
+	}
+	return vs.change(L, "add", add, firstAdded)
 }
 
-// addedEntry reads the arguments of vs:add.
-func addedEntry(L *lua.LState, rt *runtime) source.Entry {
+// readAddArguments reads the arguments of vs:add. It raises a Lua error if they are invalid.
+func readAddArguments(L *lua.LState, rt *runtime) source.Entry {
 	entry, err := source.ParseEntry(lua.LVAsString(L.Get(2)))
-	if err != nil || entry.Host == "" || entry.Addr.Port() == 0 {
-		entry = source.Entry{Member: engine.Member{Addr: serverArgument(L, rt, "add")}}
+	isHostAndPort := err == nil && entry.Host != "" && entry.Addr.Port() != 0
+	if !isHostAndPort {
+		addr := serverArgument(L, rt, "add")
+		entry = source.Entry{Member: model.Member{Addr: addr}}
 	}
+
 	f := args.Optional(L, 3, "add")
 	entry.Name = f.String("name", "")
 	entry.Weight = f.Int("weight", 1, 0, math.MaxInt32)
 	entry.AtOnce = f.Bool("at_once", false)
-	if entry.Mark, err = source.ParseState(f.String("state", "")); err != nil {
+	entry.Mark, err = source.ParseState(f.String("state", ""))
+	if err != nil {
 		f.Mistake("state", "%v", err)
 	}
-	if entry.Tags, err = source.ParseTags(sources.PlainTags(f.Value("tags"))); err != nil {
+	tags := sources.PlainTags(f.Value("tags"))
+	entry.Tags, err = source.ParseTags(tags)
+	if err != nil {
 		f.Mistake("tags", "%v", err)
 	}
 	f.Raise()
 	return entry
 }
 
-// resolve returns the servers that an entry stands for: at least one, or else an error.
-func (vs *virtualServer) resolve(ctx context.Context, entry source.Entry) ([]engine.Member, error) {
-	switch {
-	case entry.Host == "":
-		return []engine.Member{entry.Member}, nil
-	case vs.rt.World != nil:
+// resolve returns the servers that an entry stands for, looking up its host name if it has one. It returns at least one
+// server, or an error.
+func (vs *virtualServer) resolve(ctx context.Context, entry source.Entry) ([]model.Member, error) {
+	if entry.Host == "" {
+		return []model.Member{entry.Member}, nil
+	}
+	if vs.rt.World != nil {
 		return nil, fmt.Errorf("%s: tests resolve no names; add an address", entry.Host)
 	}
-	listing := source.Entries{List: []source.Entry{entry}, Names: source.Names{Family: vs.key.Family}}.Resolve(ctx)
+
+	entries := source.Entries{List: []source.Entry{entry}, Names: source.Names{Family: vs.key.Family}}
+	listing := entries.Resolve(ctx)
 	if len(listing.Members) == 0 {
-		return nil, errors.New(cmp.Or(strings.Join(listing.Skipped, "; "), entry.Host+" has no address"))
+		reasons := strings.Join(listing.Skipped, "; ")
+		return nil, errors.New(cmp.Or(reasons, entry.Host+" has no address"))
 	}
 	return listing.Members, nil
 }
 
-// removeServer implements vs:remove(ADDR, NAME or server). It returns true, or nil and a reason.
+// removeServer implements vs:remove(SERVER), where SERVER is a server object, an address or a name. The Lua method
+// returns true, or nil and an error message.
 func removeServer(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "remove")
 	addrs := vs.addressesOf(L, "remove")
 	if len(addrs) == 0 {
 		return host.ReturnError(L, fmt.Errorf("%v has no server named %s", vs.key, args.Show(L.Get(2))))
 	}
+
 	remove := func(ctx context.Context) (err error) {
 		for _, addr := range addrs {
-			err = errors.Join(err, vs.rt.Handle.Remove(ctx, vs.key, addr))
+			removeErr := vs.rt.Handle.Remove(ctx, vs.key, addr)
+			err = errors.Join(err, removeErr)
 		}
 		return err
 	}
 	return vs.change(L, "remove", remove, func() lua.LValue { return lua.LTrue })
 }
 
-// change has the engine change the virtual server. It returns the value of done to
-// Lua, or nil and a reason.
-func (vs *virtualServer) change(L *lua.LState, what string, request func(context.Context) error, done func() lua.LValue) int {
+// change completes a Lua method that asks the engine for a change. It runs request without the VM lock, pushes the
+// results of the method, and returns their number. The results are the value of onSuccess, or nil and an error message.
+// If the policy is not active, change raises a Lua error instead.
+func (vs *virtualServer) change(
+	L *lua.LState, method string, request func(context.Context) error, onSuccess func() lua.LValue,
+) int {
 	var err error
 	vm.Wait(L, func(ctx context.Context) { err = request(ctx) })
-	switch {
-	case errors.Is(err, engine.ErrNotInForce):
-		L.RaiseError("virtual_server %v: %s: %v", vs.key, what, err)
-	case err != nil:
+	if errors.Is(err, model.ErrNotInForce) {
+		L.RaiseError("virtual_server %v: %s: %v", vs.key, method, err)
+	}
+	if err != nil {
 		L.Push(lua.LNil)
 		L.Push(lua.LString(err.Error()))
 		return 2
 	}
-	L.Push(done())
+	L.Push(onSuccess())
 	return 1
 }
 
-// serverArgument returns the address of a method's first argument, a server or an address.
+// serverArgument returns the address in the first argument of a Lua method, which is a server object or a string. That
+// argument has index 2, after the receiver. Any other value raises a Lua error.
 func serverArgument(L *lua.LState, rt *runtime, method string) netip.AddrPort {
 	if rs, ok := rt.objects.servers.Value(L.Get(2)); ok {
 		return rs.dest.Addr
@@ -140,18 +173,19 @@ func serverArgument(L *lua.LState, rt *runtime, method string) netip.AddrPort {
 	return addr
 }
 
-// checkPort returns an error if the virtual server cannot forward to the server's port.
-func checkPort(d ipvs.Destination, of ipvs.Service) error {
-	if of.FWMark > 0 || d.Addr.Port() == of.Addr.Port() {
+// checkPort returns an error if a virtual server cannot forward packets to the port of a real server. Direct routing
+// and tunnels cannot rewrite the port, and port 0 is valid only in a virtual server for all ports.
+func checkPort(dest ipvs.Destination, service ipvs.Service) error {
+	if service.FWMark > 0 || dest.Addr.Port() == service.Addr.Port() {
 		return nil
 	}
 	switch {
-	case d.Forward == ipvs.Direct || d.Forward == ipvs.Tunnel:
-		return fmt.Errorf("real_server %s: forward = %q leaves the port of a packet as it is, and the virtual server's is %d",
-			d.Addr, d.Forward, of.Addr.Port())
-	case d.Addr.Port() == 0:
-		return fmt.Errorf("real_server %s: port 0 stands for the virtual server's port, and is for one of all ports; write port %d",
-			d.Addr, of.Addr.Port())
+	case dest.Forward == ipvs.Direct || dest.Forward == ipvs.Tunnel:
+		return fmt.Errorf("real_server %s: forward = %q leaves the port of a packet as it is, "+
+			"and the virtual server's is %d", dest.Addr, dest.Forward, service.Addr.Port())
+	case dest.Addr.Port() == 0:
+		return fmt.Errorf("real_server %s: port 0 stands for the virtual server's port, "+
+			"and is for one of all ports; write port %d", dest.Addr, service.Addr.Port())
 	}
 	return nil
 }

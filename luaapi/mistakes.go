@@ -9,16 +9,21 @@ import (
 	"luavs/luaapi/beside"
 )
 
-// A Mistake is one thing that is wrong with a policy file.
+// A Mistake is one error in a policy file.
 type Mistake struct {
 	File string
-	Line int    // from 1; 0 if it belongs to no line
-	Text string // what is wrong, and what to write instead
 
+	// Line is counted from 1. It is 0 if the error does not belong to a particular line.
+	Line int
+
+	// Text says what is wrong, and what to write instead.
+	Text string
+
+	// excerpt shows the line of source code, with a marker under the offending part. It may be empty.
 	excerpt string
 }
 
-// String returns "policy.lua:12: unknown field ...".
+// String formats the error with its position, as in "policy.lua:12: unknown field ...".
 func (m Mistake) String() string {
 	if m.Line == 0 {
 		return m.File + ": " + m.Text
@@ -26,55 +31,57 @@ func (m Mistake) String() string {
 	return fmt.Sprintf("%s:%d: %s", m.File, m.Line, m.Text)
 }
 
-// Mistakes is the error of a policy that cannot be loaded. It has all mistakes that
-// were found, sorted by file and line.
+// Mistakes is the error for a policy that cannot be loaded.
 type Mistakes struct {
+	// List holds all errors that were found, sorted by file and line.
 	List []Mistake
 
-	// Files are the other files that the policy read or tried to read. Loading again is
-	// useless until one of them, or the policy, has changed.
+	// Files are the other files that the policy read or tried to read. Loading it again is pointless until the policy
+	// or one of these files has changed.
 	Files []beside.File
 }
 
-// maxRepeats is how often a file can have the same error before only the first one is printed.
+// maxRepeats is how often the same message is printed for one file. If it occurs more often, only the first is printed.
 const maxRepeats = 5
 
-// printed returns the errors to print. One that a file repeats many times, as a generated file does, appears once
-// with a count, so that it does not hide the others.
-func (m *Mistakes) printed() (list []Mistake) {
-	type kind struct{ file, text string }
-	counts, isPrinted := map[kind]int{}, map[kind]bool{}
+// collapsed returns the errors to print. A message that occurs more than [maxRepeats] times in a file, as is common in
+// generated files, appears only once with a count, so that it does not bury the others.
+func (m *Mistakes) collapsed() []Mistake {
+	type message struct{ file, text string }
+	counts := map[message]int{}
 	for _, mistake := range m.List {
-		counts[kind{mistake.File, mistake.Text}]++
+		counts[message{mistake.File, mistake.Text}]++
 	}
+
+	var list []Mistake
+	isCollapsed := map[message]bool{}
 	for _, mistake := range m.List {
-		k := kind{mistake.File, mistake.Text}
-		if isPrinted[k] {
+		key := message{mistake.File, mistake.Text}
+		if isCollapsed[key] {
 			continue
 		}
-		if counts[k] > maxRepeats {
-			mistake.Text += fmt.Sprintf(" (the same error occurs %d more times)", counts[k]-1)
-			isPrinted[k] = true
+		if counts[key] > maxRepeats {
+			mistake.Text += fmt.Sprintf(" (the same error occurs %d more times)", counts[key]-1)
+			isCollapsed[key] = true
 		}
 		list = append(list, mistake)
 	}
 	return list
 }
 
-// Error returns one line for each mistake, or for all that repeat it many times.
+// Error returns one line for each error. An error that is repeated many times gets a single line with a count.
 func (m *Mistakes) Error() string {
 	var lines []string
-	for _, mistake := range m.printed() {
+	for _, mistake := range m.collapsed() {
 		lines = append(lines, mistake.String())
 	}
 	return strings.Join(lines, "\n")
 }
 
-// Excerpts returns the text of Error, with the line of each mistake and a mark under
-// the wrong part.
+// Excerpts is like Error, but follows each error with its line of source code and a marker under the offending part.
 func (m *Mistakes) Excerpts() string {
 	var b strings.Builder
-	for i, mistake := range m.printed() {
+	for i, mistake := range m.collapsed() {
 		if i > 0 {
 			b.WriteString("\n")
 		}
@@ -86,15 +93,15 @@ func (m *Mistakes) Excerpts() string {
 	return b.String()
 }
 
-// sorted sorts the mistakes and removes duplicates.
-func (m *Mistakes) sorted() *Mistakes {
+// sortAndDeduplicate sorts the errors by file and line, and removes duplicates, such as a loop in the policy produces.
+func (m *Mistakes) sortAndDeduplicate() {
 	slices.SortStableFunc(m.List, func(a, b Mistake) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
 	})
 	seen := map[Mistake]bool{}
-	m.List = slices.DeleteFunc(m.List, func(mistake Mistake) (again bool) {
-		again, seen[mistake] = seen[mistake], true
-		return again
+	m.List = slices.DeleteFunc(m.List, func(mistake Mistake) bool {
+		isDuplicate := seen[mistake]
+		seen[mistake] = true
+		return isDuplicate
 	})
-	return m
 }

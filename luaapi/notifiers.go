@@ -6,89 +6,101 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
 	"luavs/luaapi/notify"
 )
 
-// notifyModule returns the module notify.
+// notifyModule returns the Lua module notify, with the kinds of notifier in Go and those in lib/notify.
 func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 	module := notify.Module(ld.rt.Host, L, ld.declareNotifier)
 	return ld.withLibraryKinds(L, module, "notify.", ld.rejectNotifier)
 }
 
-// rejectNotifier notes a mistake that a notifier of the library has found, so that the file continues to load.
+// rejectNotifier implements reject(TEXT), with which a notifier in lib/notify reports an error in its table without
+// ending the load.
 func (ld *loader) rejectNotifier(L *lua.LState) int {
 	ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
 	return 0
 }
 
-// declareNotifier takes in a call such as notify.mail {...}.
+// declareNotifier completes a call such as notify.mail {...}. It adds a job that sends the notifier's pending messages
+// at its interval, except while its fields during or except forbid that.
 func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fields) {
-	ld.rt.RequireLoading(L, n.What)
-	gate := ld.readGate(f)
-	ld.noteAll(n.At, f)
 	rt := ld.rt
+	rt.RequireLoading(L, n.What)
+	gate := ld.readGate(f)
+	ld.finishTable(n.At, f)
+
+	send := func(ctx context.Context) {
+		if gate.ClosedBy(time.Now()) != nil {
+			return
+		}
+		err := n.Run(ctx)
+		rt.LogResult(n.String, err)
+	}
 	ld.notifiers = append(ld.notifiers, n)
-	ld.jobs = append(ld.jobs, engine.Job{
-		Name: n.String(), Schedule: ticks(n.Interval()),
-		Run: func(ctx context.Context) {
-			if gate.ClosedBy(time.Now()) == nil {
-				rt.LogResult(n.String, n.Run(ctx))
-			}
-		},
-	})
+	ld.declareJob(model.Job{Name: n.String(), Schedule: alignedSchedule(n.Interval()), Run: send})
 }
 
-// ticks is a schedule of equal pauses whose times do not depend on when it began. Unlike [engine.Every], it is not
-// postponed by a reload, so a policy that is reloaded all the time still sends its messages.
-type ticks time.Duration
+// An alignedSchedule is due whenever the clock reaches a multiple of its interval. Unlike [model.Every], it does not
+// restart at a reload, so a policy that is reloaded very often still sends its notifications.
+type alignedSchedule time.Duration
 
-// Next implements [engine.Schedule].
-func (t ticks) Next(after time.Time) time.Time {
-	interval := time.Duration(t)
+// Next implements [model.Schedule].
+func (s alignedSchedule) Next(after time.Time) time.Time {
+	interval := time.Duration(s)
 	elapsed := after.Sub(after.Truncate(interval))
-	return after.Add(interval - elapsed) // unlike Truncate, Add keeps the monotonic clock
+	// The result is computed with Add, because Truncate drops the reading of the monotonic clock.
+	return after.Add(interval - elapsed)
 }
 
-// connectNotifiers gives the notifiers their virtual servers, once all are declared.
+// connectNotifiers tells each notifier which virtual servers the policy has. It must be called after the whole file has
+// run.
 func (ld *loader) connectNotifiers() {
 	for _, n := range ld.notifiers {
-		var services []engine.Service
+		var services []model.Service
 		for _, d := range ld.services {
 			services = append(services, d.service)
 		}
 		if err := n.Watch(services); err != nil {
-			ld.note(n.At, []string{"services"}, `field "services": %v`, err)
+			ld.fieldErrorf(n.At, "services", `field "services": %v`, err)
 		}
 	}
 }
 
-// noteFailovers passes the changes of all VIPs to the notifiers while the policy is active, until stop is called.
-func (rt *runtime) noteFailovers(notifiers []*notify.Notifier) (stop func()) {
+// forwardFailovers passes the state changes of the director's VIPs to the notifiers, whichever policy declares the VIP.
+// It does so while this policy is active, until stop is called.
+func (rt *runtime) forwardFailovers(notifiers []*notify.Notifier) (stop func()) {
 	if rt.vips == nil || len(notifiers) == 0 {
 		return func() {}
 	}
-	return rt.vips.Watch(func(c vrrp.Change) {
-		if isActive := rt.Handle.To.Load() != nil; !isActive {
+	return rt.vips.Watch(func(change vrrp.Change) {
+		isActive := rt.Handle.To.Load() != nil
+		if !isActive {
 			return
 		}
 		for _, n := range notifiers {
-			n.NoteFailover(c)
+			n.NoteFailover(change)
 		}
 	})
 }
 
-// Notifiers returns what the policy tells people with.
+// Notifiers returns the notifiers that the policy declares.
 func (p *Policy) Notifiers() []*notify.Notifier { return p.events.notifiers }
 
-// notifierHints names the notifiers that would not tell of any outage, because their policy has no servers, and
-// gets none later.
-func (p *Policy) notifierHints() (hints []string) {
+// notifierHints returns a warning for each notifier that could never report an outage, because it covers no server.
+func (p *Policy) notifierHints() []string {
+	// With data.follow, servers may still arrive later.
+	if len(p.followers) > 0 {
+		return nil
+	}
+	const advice = ` covers no server, because this file declares none; add services = "*" to cover all files`
+	var hints []string
 	for _, n := range p.events.notifiers {
-		if n.CoversNoServer() && len(p.followers) == 0 {
-			hints = append(hints, n.String()+` covers no server, because this file declares none; add services = "*" to cover all files`)
+		if n.CoversNoServer() {
+			hints = append(hints, n.String()+advice)
 		}
 	}
 	return hints

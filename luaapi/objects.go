@@ -9,7 +9,7 @@ import (
 	"luavs/luaapi/object"
 )
 
-// objects has the classes of the objects that a policy declares or sees, in one VM.
+// objects holds the classes that expose Go values as Lua objects in one VM.
 type objects struct {
 	services *object.Class[*virtualServer]
 	servers  *object.Class[*realServer]
@@ -20,7 +20,8 @@ type objects struct {
 	events   *object.Class[*eventObject]
 }
 
-// The fields and methods of large classes are made once. Each VM has a copy of the class, for its metatable.
+// The tables of fields and methods of the large classes are built only once. Each VM gets a shallow copy of the class,
+// because a class also caches its metatable, which belongs to one VM.
 var (
 	virtualServerTemplate = virtualServerClass()
 	realServerTemplate    = realServerClass()
@@ -42,7 +43,8 @@ func newObjects() objects {
 	}
 }
 
-// addrFields adds the fields addr, ip and port.
+// addrFields adds the fields addr, ip and port to a class. The function addr returns the address of an object. If that
+// is invalid, as for a virtual server with a firewall mark, ip and port are nil.
 func addrFields[T any](fields map[string]func(*lua.LState, T) lua.LValue, addr func(T) netip.AddrPort) {
 	fields["addr"] = func(_ *lua.LState, v T) lua.LValue { return object.AddrText(addr(v)) }
 	fields["ip"] = func(_ *lua.LState, v T) lua.LValue {

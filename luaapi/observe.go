@@ -12,40 +12,46 @@ import (
 )
 
 const (
-	// defaultPatience is the default of observe.timeout.
-	defaultPatience = 100 * time.Millisecond
+	// defaultObserveTimeout is the default of the field timeout in observe.
+	defaultObserveTimeout = 100 * time.Millisecond
 
-	// maxSuspectPercent is the default and the upper bound of observe.max.
+	// maxSuspectPercent is the default and the upper bound of the field max in observe, which is the percentage of the
+	// servers that passive health checks may take out of rotation at the same time.
 	maxSuspectPercent = 50
 )
 
-// readObserve reads observe = true, or observe = { timeout = "100ms", max = "50%", probe = true }.
-// It returns nil if traffic is not to be watched.
+// readObserve reads the field observe, which enables passive health checks that watch the traffic of clients. It is
+// written as true, or as { timeout = "100ms", max = "50%", probe = true }. The result is nil if they are disabled.
 func readObserve(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
 	const name = "observe"
-	switch v := f.Value(name); {
+	v := f.Value(name)
+	switch {
 	case v == lua.LNil || v == lua.LFalse:
 		return nil
 	case v == lua.LTrue:
-		return readObserveTable(args.Table(f.State(), nil, name), service)
+		emptyTable := args.Table(f.State(), nil, name)
+		return readObserveTable(emptyTable, service)
 	case v.Type() == lua.LTTable:
 		return readObserveTable(f.Sub(name), service)
 	default:
-		f.Mistake(name, `want true, false or a table such as { timeout = "100ms", max = "50%%", probe = true }, got %s`, args.Show(v))
+		f.Mistake(name, `want true, false or a table such as { timeout = "100ms", max = "50%%", probe = true }, got %s`,
+			args.Show(v))
 		return nil
 	}
 }
 
 func readObserveTable(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
-	o := &model.Observe{
-		Patience: f.Duration("timeout", defaultPatience, time.Millisecond),
+	observe := &model.Observe{
+		Patience: f.Duration("timeout", defaultObserveTimeout, time.Millisecond),
 		Percent:  readSuspectPercent(f),
 	}
+	wantsProbe := f.Bool("probe", true)
+	// The probe is a TCP connection. A virtual server with a firewall mark has no protocol, so it may carry TCP.
 	mayBeTCP := service.Protocol != ipvs.UDP && service.Protocol != ipvs.SCTP
-	if f.Bool("probe", true) && mayBeTCP {
-		o.Port = new(checkspec.PortCheck())
+	if wantsProbe && mayBeTCP {
+		observe.Port = new(checkspec.PortCheck())
 	}
-	return o
+	return observe
 }
 
 func readSuspectPercent(f *args.Fields) float64 {
@@ -56,7 +62,8 @@ func readSuspectPercent(f *args.Fields) float64 {
 	}
 	percent, ok := parsePercent(v)
 	if !ok || percent > maxSuspectPercent {
-		f.Mistake(name, `want a share of the servers in rotation such as "30%%", above 0%% and up to %d%%, got %s`, maxSuspectPercent, args.Show(v))
+		f.Mistake(name, `want a share of the servers in rotation such as "30%%", above 0%% and up to %d%%, got %s`,
+			maxSuspectPercent, args.Show(v))
 	}
 	return percent
 }

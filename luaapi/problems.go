@@ -11,41 +11,49 @@ import (
 	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
-	"luavs/luaapi/notify"
 )
 
-// problems returns what is wrong with the policy's code, and what the library has raised.
+// problems returns the current problems of the policy's own code: functions whose last run failed, items of data.follow
+// that were not applied, and the problems that built-in Lua code has raised.
 func (p *Policy) problems() []model.Problem {
-	all := p.rt.Errors.Problems(p.problemOf)
+	problems := p.rt.Errors.Problems(p.problemNameOf)
 	for _, fl := range p.followers {
 		for _, text := range fl.problems {
-			all = append(all, model.NewProblem(model.ProblemDataStale, fl.String()+": "+text).About(fl.name))
+			problem := model.NewProblem(model.ProblemDataStale, fl.String()+": "+text)
+			problems = append(problems, problem.About(fl.name))
 		}
 	}
-	return append(all, p.rt.raised.all()...)
+	return append(problems, p.rt.raised.all()...)
 }
 
-// failures returns the failed functions and items of the policy as text.
+// failures describes the failed functions and items among [Policy.problems], for the released fields of the status that
+// hold them as text.
 func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }
 
-// problemOf returns the kind of problem that an error of a function is.
-func (p *Policy) problemOf(function string) model.ProblemName {
-	switch {
-	case slices.ContainsFunc(p.events.notifiers, func(n *notify.Notifier) bool { return n.String() == function }):
-		return model.ProblemNotifierFailed
-	case slices.ContainsFunc(p.followers, func(fl *follower) bool { return fl.String() == function }):
-		return model.ProblemDataStale
+// problemNameOf returns the kind of problem for a failed function. The argument is the key of the function in the error
+// log, which for notifiers and followers is the result of their String method.
+func (p *Policy) problemNameOf(function string) model.ProblemName {
+	for _, n := range p.events.notifiers {
+		if n.String() == function {
+			return model.ProblemNotifierFailed
+		}
+	}
+	for _, fl := range p.followers {
+		if fl.String() == function {
+			return model.ProblemDataStale
+		}
 	}
 	return model.ProblemFunctionFailed
 }
 
-// raisedProblems are the problems that Lua code of the library has raised. Any goroutine may use them.
+// raisedProblems holds the problems that built-in Lua code has raised with [runtime.setProblem]. It is safe for
+// concurrent use.
 type raisedProblems struct {
 	mu    sync.Mutex
 	byKey map[model.ProblemKey]model.Problem
 }
 
-// set raises a problem, or clears it if it has no evidence.
+// set raises or updates a problem. If the Evidence of p is empty, set clears the problem instead.
 func (r *raisedProblems) set(p model.Problem) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -59,37 +67,48 @@ func (r *raisedProblems) set(p model.Problem) {
 	r.byKey[p.Key()] = p
 }
 
+// all returns the problems in a stable order.
 func (r *raisedProblems) all() []model.Problem {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.SortedFunc(maps.Values(r.byKey), func(a, b model.Problem) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Service, b.Service), cmp.Compare(a.Addr, b.Addr), cmp.Compare(a.Part, b.Part))
+		return cmp.Or(
+			cmp.Compare(a.Name, b.Name),
+			cmp.Compare(a.Service, b.Service),
+			cmp.Compare(a.Addr, b.Addr),
+			cmp.Compare(a.Part, b.Part),
+		)
 	})
 }
 
-// setProblem implements problem(NAME, SUBJECT, EVIDENCE, PART), which raises a problem, or clears it if EVIDENCE is
-// nil. NAME has a row in engine/model/problem_kinds.go. SUBJECT is a real server, a virtual server, or nil for the
-// policy. The optional PART tells apart several problems of one subject.
+// setProblem implements problem(NAME, SUBJECT, EVIDENCE, PART) for built-in Lua code. It raises a problem, or clears it
+// if EVIDENCE is nil. NAME must be listed in engine/model/problem_kinds.go. SUBJECT is a real server, a virtual server,
+// or nil for the policy. The optional PART distinguishes several problems with the same name and subject.
 //
-// A problem is hidden while its server is removed, and is forgotten with this version of the policy. If the next
-// version raises it again soon, nobody is told twice.
+// A problem is hidden while its server is removed, and is forgotten at a reload. If the new version of the policy
+// raises it again soon afterwards, notifiers do not report it a second time.
 func (rt *runtime) setProblem(L *lua.LState) int {
 	name := model.ProblemName(L.CheckString(1))
+	// Kind treats every name that is not listed as a finding of luavs doctor.
 	if name.Kind().IsFinding {
 		L.RaiseError("problem: unknown name %q", name)
 	}
-	p := model.NewProblem(name, checks.OneLine(L.OptString(3, ""))).About(L.OptString(4, ""))
 	subject := L.Get(2)
+	evidence := checks.OneLine(L.OptString(3, ""))
+	part := L.OptString(4, "")
+
+	problem := model.NewProblem(name, evidence).About(part)
 	rs, isServer := rt.objects.servers.Value(subject)
 	vs, isService := rt.objects.services.Value(subject)
 	switch {
 	case isServer:
-		p.Service, p.Addr = rs.service.String(), rs.dest.Addr.String()
+		problem.Service = rs.service.String()
+		problem.Addr = rs.dest.Addr.String()
 	case isService:
-		p.Service = vs.key.String()
+		problem.Service = vs.key.String()
 	case subject != lua.LNil:
 		L.RaiseError("problem: want a real server, a virtual server or nil, got %s", args.Show(subject))
 	}
-	rt.raised.set(p)
+	rt.raised.set(problem)
 	return 0
 }

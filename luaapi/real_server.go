@@ -1,21 +1,19 @@
 package luaapi
 
 import (
-	"strconv"
 	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
 )
 
-// realServerCall implements real_server ADDR. Its table is read when a virtual server
-// lists it, because the virtual server has the defaults.
+// realServerCall implements the first half of real_server "ADDR" { ... }. It returns the server object, which Lua then
+// calls with the optional table; see [loader.realServerTable].
 func (ld *loader) realServerCall(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "real_server")
 	text, ok := L.Get(1).(lua.LString)
@@ -25,21 +23,24 @@ func (ld *loader) realServerCall(L *lua.LState) int {
 	if err := ld.rt.Limits.Servers.Take(1); err != nil {
 		L.RaiseError("real_server: %v", err)
 	}
+
 	rs := &realServer{rt: ld.rt, at: ld.translation.here(L)}
 	if L.GetTop() > 1 {
-		ld.note(rs.at, nil, `write real_server "ADDR:PORT" { ... }, without a comma`)
+		ld.errorf(rs.at, `write real_server "ADDR:PORT" { ... }, without a comma`)
 	}
 	addr, err := settings.ParseServer(string(text))
 	if err != nil {
-		ld.note(rs.at, nil, "real_server: %v%s", err, settings.SourceHint(string(text)))
+		ld.errorf(rs.at, "real_server: %v%s", err, settings.SourceHint(string(text)))
 	}
 	rs.dest.Addr = addr
+
 	ld.servers = append(ld.servers, rs)
 	L.Push(ld.rt.objects.servers.Object(L, rs))
 	return 1
 }
 
-// realServerTable implements the table after real_server ADDR.
+// realServerTable implements the second half of real_server "ADDR" { ... }, and returns the server object. It only
+// stores the table. The table is read when a virtual server lists the server, because the defaults come from there.
 func (ld *loader) realServerTable(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "real_server")
 	rs := ld.rt.objects.servers.Argument(L, 1, "real_server")
@@ -49,8 +50,10 @@ func (ld *loader) realServerTable(L *lua.LState) int {
 		L.RaiseError("real_server %q: want its table, got %s", rs.dest.Addr, args.Show(L.Get(2)))
 	case rs.fields != nil:
 		L.RaiseError("real_server %q: already has its table", rs.dest.Addr)
-	case rs.adopted:
-		L.RaiseError("real_server %q: its virtual server is already declared; write the table where you create the server", rs.dest.Addr)
+	case rs.hasService:
+		L.RaiseError(
+			"real_server %q: its virtual server is already declared; write the table where you create the server",
+			rs.dest.Addr)
 	}
 	undo.Save(ld.undo(), &rs.fields)
 	rs.fields = t
@@ -58,93 +61,117 @@ func (ld *loader) realServerTable(L *lua.LState) int {
 	return 1
 }
 
-// serverDefaults are a virtual server's settings for its servers, which can replace them.
+// serverDefaults are the settings that a virtual server gives to its real servers. A real server can override them.
 type serverDefaults struct {
-	dest     ipvs.Destination // without an address
+	// dest holds the weight and the forwarding settings. Its address is not set.
+	dest     ipvs.Destination
 	checks   []*checkObject
 	recovery recovery
-	checkSet *checkSet // made of checks, if all servers can share it
+
+	// checkSet is built from checks once for all servers. It is nil if each server needs a set of its own.
+	checkSet *checkSet
 }
 
-func newServerDefaults(service ipvs.ServiceKey, dest ipvs.Destination, checks []*checkObject, rec recovery) serverDefaults {
-	defaults := serverDefaults{dest: dest, checks: checks, recovery: rec}
-	if set := newCheckSet(&realServer{service: service}, checks); !set.scripted {
+func newServerDefaults(
+	service ipvs.ServiceKey, dest ipvs.Destination, list []*checkObject, rec recovery,
+) serverDefaults {
+	defaults := serverDefaults{dest: dest, checks: list, recovery: rec}
+	set := newCheckSet(&realServer{service: service}, list)
+	if !set.scripted {
 		defaults.checkSet = set
 	}
 	return defaults
 }
 
-// server returns the declaration of a server with these defaults.
-func (d *serverDefaults) server(rs *realServer) engine.Server {
+// server returns the engine's declaration of rs, with the checks and the recovery settings of d.
+func (d *serverDefaults) server(rs *realServer) model.Server {
 	set := d.checkSet
 	if set == nil {
 		set = newCheckSet(rs, d.checks)
 	}
-	return engine.Server{
-		Name: rs.name, Destination: rs.dest, Checks: set.checks, Rule: set.rule, Combiner: set.combiner,
-		HoldDown: d.recovery.holdDown, SlowStart: d.recovery.slowStart, Drain: d.recovery.drain, NoDrain: d.recovery.noDrain,
+	return model.Server{
+		Name:        rs.name,
+		Destination: rs.dest,
+		Checks:      set.checks,
+		Rule:        set.rule,
+		Combiner:    set.combiner,
+		HoldDown:    d.recovery.holdDown,
+		SlowStart:   d.recovery.slowStart,
+		Drain:       d.recovery.drain,
+		NoDrain:     d.recovery.noDrain,
 	}
 }
 
-// readServer returns the declaration of a real server: its own settings, and the
-// defaults for the others.
-func (ld *loader) readServer(L *lua.LState, rs *realServer, defaults serverDefaults) engine.Server {
-	defaults.dest.Addr = rs.dest.Addr
-	rs.name, rs.clean = rs.dest.Addr.String(), true
+// readServer completes rs from its table and the defaults, and returns the engine's declaration of it. Once the policy
+// has exceeded its limit of servers and checks, the declaration is empty, because the load fails anyway.
+func (ld *loader) readServer(L *lua.LState, rs *realServer, defaults serverDefaults) model.Server {
+	effective := defaults
+	effective.dest.Addr = rs.dest.Addr
+	rs.name = rs.dest.Addr.String()
+	rs.isValid = true
 	if rs.fields != nil {
-		ld.readServerFields(L, rs, &defaults)
+		ld.readServerFields(L, rs, &effective)
 	}
-	defaults.dest = settings.ForwardLocally(defaults.dest, rs.service)
-	rs.dest, rs.checks = defaults.dest, defaults.checks
+	rs.dest = settings.ForwardLocally(effective.dest, rs.service)
+	rs.checks = effective.checks
 	if ld.limitError != nil {
-		return engine.Server{}
+		return model.Server{}
 	}
-	server := defaults.server(rs)
+
+	server := effective.server(rs)
 	ld.limitError = ld.rt.Limits.Servers.Take(len(server.Checks))
 	if ld.limitError != nil {
-		ld.note(rs.at, nil, "%v", ld.limitError)
+		ld.errorf(rs.at, "%v", ld.limitError)
 	}
 	return server
 }
 
-// readServerFields reads the table of a real server into a copy of the defaults.
-func (ld *loader) readServerFields(L *lua.LState, rs *realServer, defaults *serverDefaults) {
+// readServerFields reads the table of a real server. It sets the name and the tags of rs, and overrides the other
+// settings in effective.
+func (ld *loader) readServerFields(L *lua.LState, rs *realServer, effective *serverDefaults) {
 	f := args.Table(L, rs.fields, "real_server")
-	settings.ReadDestination(f, &defaults.dest)
-	if defaults.dest.Forward != ipvs.Tunnel {
-		defaults.dest.Encapsulation = ipvs.Encapsulation{} // drops the virtual server's default
+	settings.ReadDestination(f, &effective.dest)
+	if effective.dest.Forward != ipvs.Tunnel {
+		// The server must not inherit the tunnel settings of its virtual server, which would be invalid here.
+		effective.dest.Encapsulation = ipvs.Encapsulation{}
 	}
-	rs.name, rs.title = readName(f, rs.name), nil
-	ld.hints.atMissingChecks(rs.at, "real_server", "check", f)
+
+	rs.name = readName(f, rs.name)
+	rs.nameValue = nil
+
+	ld.hints.inspectCheckLookups(rs.at, "real_server", "check", f)
 	if f.Has("check") {
-		defaults.checks, defaults.checkSet = ld.readChecks(f), nil
+		effective.checks = ld.readChecks(f)
+		effective.checkSet = nil
 	}
-	defaults.recovery = readRecovery(f, defaults.recovery)
-	ld.hints.atRecovery(rs.at, f)
+
+	effective.recovery = readRecovery(f, effective.recovery)
+	ld.hints.inspectRecovery(rs.at, f)
+
 	if tags := f.Sub("tags"); tags != nil {
 		rs.tags = tags.All()
 		ld.rt.setTags(rs, rs.tags)
 	}
-	rs.clean = ld.noteAll(rs.at, f)
+	rs.isValid = ld.finishTable(rs.at, f)
 }
 
-// readName reads the name that logs and status show.
+// readName reads the field name, which appears in logs and in the status. It returns def if the field is not set.
 func readName(f *args.Fields, def string) string {
 	name := f.String("name", def)
 	if !utf8.ValidString(name) {
 		f.Mistake("name", "%q is not UTF-8, but perhaps Latin-1 or Windows-1252: save the file as UTF-8", name)
-	} else if name == "" || name != checks.OneLine(name) {
+	} else if !isOneLineName(name) {
 		f.Mistake("name", "want a short string on one line, got %s", args.Show(lua.LString(name)))
 	}
 	return name
 }
 
-// noteNotServer notes an item of a virtual server's list that is not a real server.
-func (ld *loader) noteNotServer(f *args.Fields, n int, item lua.LValue) {
-	switch v := item.(type) {
-	case lua.LString:
-		f.Mistake(strconv.Itoa(n), "want a real_server, got %s: write real_server %s", args.Show(v), args.Show(v))
-	default:
-		f.Mistake(strconv.Itoa(n), `want a real_server, as in real_server "192.168.0.1:80" { weight = 1 }, got %s`, args.Show(v))
+// reportNotServer records that the item at an index of a virtual server's table is not a real server.
+func reportNotServer(f *args.Fields, index string, item lua.LValue) {
+	shown := args.Show(item)
+	if item.Type() == lua.LTString {
+		f.Mistake(index, "want a real_server, got %s: write real_server %s", shown, shown)
+		return
 	}
+	f.Mistake(index, `want a real_server, as in real_server "192.168.0.1:80" { weight = 1 }, got %s`, shown)
 }

@@ -7,47 +7,75 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/host"
 	"luavs/luaapi/object"
 )
 
-// realServer is a real server as a policy declares it, and as Lua code sees it later.
+// A realServer is the Go value behind a real server object in Lua. The function real_server creates one for each
+// declaration, and fields such as vs.servers create more whenever they are read. The state of the server belongs to the
+// engine, and is looked up through service and dest.Addr.
 type realServer struct {
 	rt      *runtime
-	at      host.Position // of real_server
-	fields  *lua.LTable   // its table, while the policy loads; nil if it has none
-	clean   bool          // its table has no mistakes
-	adopted bool          // a virtual server has it
-	used    bool          // a virtual server has declared it, even if that was rolled back
 	service ipvs.ServiceKey
+	name    string
 
-	name string
-	dest ipvs.Destination // as declared; for a member, as the last decision has it
+	// dest holds the declared settings, or those of the last decision if isMember is true.
+	dest ipvs.Destination
 
-	addr, ip, port, title lua.LValue  // Lua values of dest and name, made at their first use
-	tags                  *lua.LTable // as declared
-	listed                model.Tags  // when the object was made
+	// at is the position of the call of real_server.
+	at host.Position
 
-	checks []*checkObject // while the policy loads
+	// fields is the table of the declaration, if it has one, and checks are the checks that apply to the server. Both
+	// are released once the policy has loaded.
+	fields *lua.LTable
+	checks []*checkObject
 
-	member bool // comes from a decision, and is perhaps not declared
-	frozen bool // shows view and never newer data
-	view   *engine.ServerView
-	within *engine.ServiceView // that view is part of; nil for the newest state
+	// tags is the table of tags in the declaration, or nil.
+	tags *lua.LTable
 
-	tracked bool // stands for the director in a tracked check, and has no virtual server
+	// listedTagsAtCreation are the tags that the server had from a source or vs:add when this object was created.
+	listedTagsAtCreation model.Tags
+
+	// These fields cache the Lua values of the address and the name. Each is nil until Lua first reads it.
+	addrValue, ipValue, portValue, nameValue lua.LValue
+
+	// view and serviceView are the snapshot that the object shows inside a policy function. If they are nil, the object
+	// shows the current state.
+	view        *model.ServerView
+	serviceView *model.ServiceView
+
+	// isSnapshot is true if view is final even when it is nil, so that the current state is never looked up.
+	isSnapshot bool
+
+	// isValid is true if the table of the declaration has no errors.
+	isValid bool
+
+	// hasService is true once the server belongs to a virtual server.
+	hasService bool
+
+	// everHadService is true once a virtual server has listed the declaration. It survives a rollback, so that an
+	// invalid item of data.follow cannot fail the whole file.
+	everHadService bool
+
+	// isMember is true for an item of vs.members. A policy function has selected it, and it need not be declared.
+	isMember bool
+
+	// tracked is true if the object stands for the director itself, in a check from the field track of a VIP. It then
+	// has no virtual server.
+	tracked bool
 }
 
-// current returns the server's state; nil if it is not declared.
-func (rs *realServer) current(L *lua.LState) *engine.ServerView {
-	if rs.view != nil || rs.frozen {
+// current returns the state of the server, or nil if its virtual server does not have it. It raises a Lua error while
+// the policy loads, and if the virtual server no longer exists.
+func (rs *realServer) current(L *lua.LState) *model.ServerView {
+	if rs.view != nil || rs.isSnapshot {
 		return rs.view
 	}
 	if rs.rt.Loading.Load() {
-		L.RaiseError("real_server %s: its state is unknown while the policy loads; read it in a check, a policy function, a job or an event handler", rs.dest.Addr)
+		L.RaiseError("real_server %s: %s", rs.dest.Addr, stateUnknownWhileLoading)
 	}
 	v, err := rs.rt.view(L, rs.service)
 	if err != nil {
@@ -56,45 +84,62 @@ func (rs *realServer) current(L *lua.LState) *engine.ServerView {
 	return v.Server(rs.dest.Addr)
 }
 
-// fromView returns the reader of a field that depends on the server's state. A server
-// that is not declared has the value otherwise.
-func fromView(read func(*lua.LState, *engine.ServerView) lua.LValue, otherwise lua.LValue) func(*lua.LState, *realServer) lua.LValue {
+// A serverField returns the value of one field of a real server object.
+type serverField = func(*lua.LState, *realServer) lua.LValue
+
+// stateField returns a field that read computes from the state of the server. If the virtual server does not have the
+// server, the field has the value ifAbsent.
+func stateField(ifAbsent lua.LValue, read func(*lua.LState, *model.ServerView) lua.LValue) serverField {
 	return func(L *lua.LState, rs *realServer) lua.LValue {
-		if sv := rs.current(L); sv != nil {
-			return read(L, sv)
+		sv := rs.current(L)
+		if sv == nil {
+			return ifAbsent
 		}
-		return otherwise
+		return read(L, sv)
 	}
 }
 
-// assessed returns the reader of a part of the server's assessment.
-func assessed(part func(model.Assessment) bool) func(*lua.LState, *realServer) lua.LValue {
+// assessmentField returns a boolean field that read takes from the [model.Assessment] of the server.
+func assessmentField(read func(model.Assessment) bool) serverField {
 	return func(L *lua.LState, rs *realServer) lua.LValue {
 		if rs.tracked {
 			return lua.LFalse
 		}
-		vs := virtualServer{rt: rs.rt, key: rs.service, view: rs.within}
-		return lua.LBool(part(vs.current(L).Assess(rs.dest.Addr)))
+		vs := virtualServer{rt: rs.rt, key: rs.service, view: rs.serviceView}
+		assessment := vs.current(L).Assess(rs.dest.Addr)
+		return lua.LBool(read(assessment))
 	}
 }
 
-// weightBy returns the reader of a weight. It comes from the server's state, or from
-// the declaration while the policy loads; a member has the weight of the decision.
-func weightBy(read func(*engine.ServerView) int) func(*lua.LState, *realServer) lua.LValue {
+// weightField returns a weight that read takes from the state of the server. The field falls back to the weight in dest
+// while the policy loads, for an item of vs.members, and for a server that has no state.
+func weightField(read func(*model.ServerView) int) serverField {
 	return func(L *lua.LState, rs *realServer) lua.LValue {
-		if !rs.member && !rs.rt.Loading.Load() {
-			if sv := rs.current(L); sv != nil {
-				return lua.LNumber(read(sv))
-			}
+		if rs.isMember || rs.rt.Loading.Load() {
+			return lua.LNumber(rs.dest.Weight)
 		}
-		return lua.LNumber(rs.dest.Weight)
+		sv := rs.current(L)
+		if sv == nil {
+			return lua.LNumber(rs.dest.Weight)
+		}
+		return lua.LNumber(read(sv))
 	}
 }
 
 func realServerClass() *object.Class[*realServer] {
-	c := &object.Class[*realServer]{
+	fields := realServerFields()
+	for name, read := range fields {
+		fields[name] = requireService(name, read)
+	}
+	addrFields(fields, func(rs *realServer) netip.AddrPort { return rs.dest.Addr })
+	fields["addr"] = cachedField(fields["addr"], func(rs *realServer) *lua.LValue { return &rs.addrValue })
+	fields["ip"] = cachedField(fields["ip"], func(rs *realServer) *lua.LValue { return &rs.ipValue })
+	fields["port"] = cachedField(fields["port"], func(rs *realServer) *lua.LValue { return &rs.portValue })
+	fields["name"] = cachedField(fields["name"], func(rs *realServer) *lua.LValue { return &rs.nameValue })
+
+	return &object.Class[*realServer]{
 		Name:   "real server",
-		Fields: realServerFields(),
+		Fields: fields,
 		Write: func(L *lua.LState, rs *realServer, field string, value lua.LValue) {
 			if field != "weight" {
 				L.RaiseError("a real server's %s cannot be written; weight can", field)
@@ -102,27 +147,32 @@ func realServerClass() *object.Class[*realServer] {
 			rs.setWeight(L, value)
 		},
 		Methods: map[string]func(*lua.LState, *realServer) int{
-			"drain": drainServer, "maintenance": maintainServer, "resume": resumeServer,
+			"drain":       drainServer,
+			"maintenance": maintainServer,
+			"resume":      resumeServer,
 		},
 		Equal: func(a, b *realServer) bool { return a.dest.Addr == b.dest.Addr },
 		Print: func(rs *realServer) string { return object.Titled("real_server", rs.name, rs.dest.Addr.String()) },
 	}
-	addrFields(c.Fields, func(rs *realServer) netip.AddrPort { return rs.dest.Addr })
-	for field, slot := range map[string]func(*realServer) *lua.LValue{
-		"addr": func(rs *realServer) *lua.LValue { return &rs.addr },
-		"ip":   func(rs *realServer) *lua.LValue { return &rs.ip },
-		"port": func(rs *realServer) *lua.LValue { return &rs.port },
-		"name": func(rs *realServer) *lua.LValue { return &rs.title },
-	} {
-		c.Fields[field] = cached(slot, c.Fields[field])
-	}
-	return c
 }
 
-// cached returns a reader that reads a constant field once and keeps its Lua value.
-func cached(slot func(*realServer) *lua.LValue, read func(*lua.LState, *realServer) lua.LValue) func(*lua.LState, *realServer) lua.LValue {
+// requireService wraps a field so that reading it raises a Lua error until the server belongs to a virtual server.
+// Before that, the defaults for its settings are unknown.
+func requireService(name string, read serverField) serverField {
 	return func(L *lua.LState, rs *realServer) lua.LValue {
-		value := slot(rs)
+		if !rs.hasService {
+			L.RaiseError("real_server %s: %s is unknown until the server belongs to a virtual server",
+				rs.dest.Addr, name)
+		}
+		return read(L, rs)
+	}
+}
+
+// cachedField wraps a constant field so that its Lua value is created only once, and kept in the variable that cache
+// returns. A check in Lua reads such fields at every run.
+func cachedField(read serverField, cache func(*realServer) *lua.LValue) serverField {
+	return func(L *lua.LState, rs *realServer) lua.LValue {
+		value := cache(rs)
 		if *value == nil {
 			*value = read(L, rs)
 		}
@@ -130,59 +180,70 @@ func cached(slot func(*realServer) *lua.LValue, read func(*lua.LState, *realServ
 	}
 }
 
-// realServerFields returns the fields besides the address. Reading them is an error
-// before a virtual server has the server, because its defaults are unknown until then.
-func realServerFields() map[string]func(*lua.LState, *realServer) lua.LValue {
-	number := func(n uint32) lua.LValue { return lua.LNumber(n) }
-	fields := map[string]func(*lua.LState, *realServer) lua.LValue{
+// realServerFields returns the fields of a real server object, except for addr, ip and port.
+func realServerFields() map[string]serverField {
+	unknown := lua.LString(health.StateUnknown.String())
+	return map[string]serverField{
 		"name":    func(_ *lua.LState, rs *realServer) lua.LValue { return lua.LString(rs.name) },
-		"weight":  weightBy(func(sv *engine.ServerView) int { return sv.Configured }),
 		"forward": func(_ *lua.LState, rs *realServer) lua.LValue { return lua.LString(rs.dest.Forward.String()) },
+		"tags":    func(L *lua.LState, rs *realServer) lua.LValue { return rs.rt.tagsOf(L, rs) },
+		"owners":  ownerList,
 		"service": func(L *lua.LState, rs *realServer) lua.LValue {
 			if rs.tracked {
 				return lua.LNil
 			}
-			return rs.rt.objects.services.Object(L, &virtualServer{rt: rs.rt, key: rs.service})
+			return rs.rt.serviceObject(L, rs.service)
 		},
-		"tags": func(L *lua.LState, rs *realServer) lua.LValue { return rs.rt.tagsOf(L, rs) },
-		"tier": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LNumber(sv.Tags.Tier()) }, lua.LNumber(0)),
-		"state": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue {
+
+		"weight":           weightField(func(sv *model.ServerView) int { return sv.Configured }),
+		"effective_weight": weightField(func(sv *model.ServerView) int { return sv.Destination.Weight }),
+
+		"serving": assessmentField(func(a model.Assessment) bool { return a.Serving }),
+		"failed":  assessmentField(func(a model.Assessment) bool { return a.Failed }),
+		"standby": assessmentField(func(a model.Assessment) bool { return a.Standby }),
+
+		"checks": stateField(lua.LNil, checkList),
+		"tier": stateField(lua.LNumber(0), func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LNumber(sv.Tags.Tier())
+		}),
+		"state": stateField(unknown, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LString(sv.State.String())
-		}, lua.LString(engine.StateUnknown.String())),
-		"since": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue {
-			return lua.LNumber(time.Since(sv.Since).Seconds())
-		}, lua.LNil),
-		"origin": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue {
-			return lua.LString(cmp.Or(sv.Origin, "declared"))
-		}, lua.LNil),
-		"reason": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return textOrNil(sv.Reason) }, lua.LString("not declared")),
-		"health": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue {
+		}),
+		"health": stateField(unknown, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LString(sv.Health.String())
-		}, lua.LString(engine.StateUnknown.String())),
-		"drained":              fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LBool(!sv.Mark.Out.IsZero()) }, lua.LFalse),
-		"suspect":              fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LBool(!sv.Suspect.Since.IsZero()) }, lua.LFalse),
-		"was_standby":          fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LBool(sv.WasStandby) }, lua.LFalse),
-		"active_connections":   fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return number(sv.Active) }, lua.LNil),
-		"inactive_connections": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return number(sv.Inactive) }, lua.LNil),
-		"effective_weight":     weightBy(func(sv *engine.ServerView) int { return sv.Destination.Weight }),
-		"flaps":                fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue { return lua.LNumber(sv.Flaps) }, lua.LNil),
-		"held": fromView(func(_ *lua.LState, sv *engine.ServerView) lua.LValue {
+		}),
+		"since": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LNumber(time.Since(sv.Since).Seconds())
+		}),
+		"origin": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LString(cmp.Or(sv.Origin, "declared"))
+		}),
+		"reason": stateField(lua.LString("not declared"), func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return textOrNil(sv.Reason)
+		}),
+		"drained": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LBool(!sv.Mark.Out.IsZero())
+		}),
+		"suspect": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LBool(!sv.Suspect.Since.IsZero())
+		}),
+		"was_standby": stateField(lua.LFalse, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LBool(sv.WasStandby)
+		}),
+		"active_connections": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LNumber(sv.Active)
+		}),
+		"inactive_connections": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LNumber(sv.Inactive)
+		}),
+		"flaps": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
+			return lua.LNumber(sv.Flaps)
+		}),
+		"held": stateField(lua.LNil, func(_ *lua.LState, sv *model.ServerView) lua.LValue {
 			return lua.LNumber(max(0, time.Until(sv.HeldUntil).Seconds()))
-		}, lua.LNil),
-		"stats":   fromView(func(L *lua.LState, sv *engine.ServerView) lua.LValue { return object.StatsView(L, sv.Stats) }, lua.LNil),
-		"checks":  fromView(checkList, lua.LNil),
-		"owners":  ownerList,
-		"serving": assessed(func(a model.Assessment) bool { return a.Serving }),
-		"failed":  assessed(func(a model.Assessment) bool { return a.Failed }),
-		"standby": assessed(func(a model.Assessment) bool { return a.Standby }),
+		}),
+		"stats": stateField(lua.LNil, func(L *lua.LState, sv *model.ServerView) lua.LValue {
+			return object.StatsView(L, sv.Stats)
+		}),
 	}
-	for name, read := range fields {
-		fields[name] = func(L *lua.LState, rs *realServer) lua.LValue {
-			if !rs.adopted {
-				L.RaiseError("real_server %s: %s is unknown until the server belongs to a virtual server", rs.dest.Addr, name)
-			}
-			return read(L, rs)
-		}
-	}
-	return fields
 }

@@ -5,65 +5,73 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/luaapi/args"
 )
 
-// Defaults of hold_down: the longest time a server is held down, and the time up after
-// which one failure is forgotten.
+// These are the defaults of hold_down, which keeps a flapping server out of rotation for longer after each failure.
 const (
-	holdMax    = 5 * time.Minute
-	holdForget = 5 * time.Minute
+	// defaultHoldMax is the longest time for which a server is held down.
+	defaultHoldMax = 5 * time.Minute
+
+	// defaultHoldForget is how long a server must stay up for one of its failures to be forgotten.
+	defaultHoldForget = 5 * time.Minute
 )
 
-// recovery has the settings for removing and recovering servers. A server's own
-// settings replace those of its virtual server.
+// recovery holds the settings for how a server leaves the rotation and returns to it.
 type recovery struct {
 	slowStart time.Duration
-	holdDown  engine.HoldDown
+	holdDown  health.HoldDown
 	drain     time.Duration
-	noDrain   bool // drain is set to 0
+
+	// noDrain distinguishes an explicit drain = 0 from a field that is not set.
+	noDrain bool
 }
 
-// readRecovery reads slow_start, hold_down and drain; r has the defaults.
-func readRecovery(f *args.Fields, r recovery) recovery {
-	r.slowStart = f.Duration("slow_start", r.slowStart, 0)
-	r.drain = readDrain(f, r.drain)
+// readRecovery reads the fields slow_start, drain and hold_down. Those that are not set keep their values from
+// defaults.
+func readRecovery(f *args.Fields, defaults recovery) recovery {
+	r := defaults
+	r.slowStart = f.Duration("slow_start", defaults.slowStart, 0)
+	r.drain = readDrain(f, defaults.drain)
 	if f.Has("drain") {
 		r.noDrain = r.drain == 0
 	}
-	const name = "hold_down"
-	switch f.Value(name).(type) {
+
+	const field = "hold_down"
+	switch f.Value(field).(type) {
 	case *lua.LNilType:
 	case *lua.LTable:
-		r.holdDown = readHoldDown(f.Sub(name))
+		r.holdDown = readHoldDown(f.Sub(field))
 	default:
-		r.holdDown = holdDown(f.Duration(name, 0, 0))
+		r.holdDown = newHoldDown(f.Duration(field, 0, 0))
 	}
 	return r
 }
 
-// holdDown returns the meaning of hold_down = "10s".
-func holdDown(base time.Duration) engine.HoldDown {
-	return engine.HoldDown{Base: base, Max: max(base, holdMax), Forget: holdForget}
+// newHoldDown returns the settings for the short form hold_down = "10s", in which max and forget have their defaults.
+func newHoldDown(base time.Duration) health.HoldDown {
+	return health.HoldDown{Base: base, Max: max(base, defaultHoldMax), Forget: defaultHoldForget}
 }
 
 // readHoldDown reads hold_down = { "10s", max = "5m", forget = "5m" }.
-func readHoldDown(f *args.Fields) engine.HoldDown {
+func readHoldDown(f *args.Fields) health.HoldDown {
 	items := f.List()
 	if len(items) != 1 {
-		f.Mistake("", `want a time and optionally max and forget, as in hold_down = { "10s", max = "5m", forget = "5m" }`)
-		return engine.HoldDown{}
+		f.Mistake("",
+			`want a time and optionally max and forget, as in hold_down = { "10s", max = "5m", forget = "5m" }`)
+		return health.HoldDown{}
 	}
 	base, err := args.Duration(items[0])
 	if err != nil {
 		f.Mistake("1", "%v", err)
 	}
-	d := holdDown(base)
-	d.Max = f.Duration("max", d.Max, 0)
-	d.Forget = f.Duration("forget", d.Forget, time.Second)
-	if d.Max < d.Base {
-		f.Mistake("max", "%v is shorter than the first time, %v", d.Max, d.Base)
+
+	hold := newHoldDown(base)
+	hold.Max = f.Duration("max", hold.Max, 0)
+	hold.Forget = f.Duration("forget", hold.Forget, time.Second)
+	if hold.Max < hold.Base {
+		f.Mistake("max", "%v is shorter than the first time, %v", hold.Max, hold.Base)
 	}
-	return d
+	return hold
 }

@@ -12,19 +12,19 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// remedy implements remedy {...}. Its Lua code, lib/remedy.lua, loads at the first call.
+// remedy implements remedy {...}, which returns an event handler that repairs failed servers within safety limits, for
+// example by restarting them. The logic is in lib/remedy.lua, which is loaded at the first call.
 func (ld *loader) remedy(L *lua.LState) int {
-	L.Insert(ld.requireName(L, "remedy"), 1)
-	L.Call(L.GetTop()-1, 1)
-	return 1
+	implementation := ld.requireName(L, "remedy")
+	return forwardCall(L, implementation)
 }
 
-// remedyInternals are the functions that lib/remedy.lua has beside the other internals.
+// remedyInternals returns the Go functions that lib/remedy.lua needs. They become part of [loader.internals].
 func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 	return map[string]lua.LGFunction{
 		"assess":   rt.assess,
-		"failures": rt.failures,
-		"machine":  rt.machine,
+		"failures": rt.failedServerEvents,
+		"machine":  rt.serversOnMachine,
 		"attempt":  rt.attemptEvent,
 		"record":   rt.recordEvent,
 		"encode":   rt.encodeEvent,
@@ -36,52 +36,68 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 	}
 }
 
-// leadRemedy implements lead(NUMBER, VS, f). It calls f if this director is in charge of the virtual server, which may be
-// nil, and returns what leader.run would.
+// leadRemedy implements lead(NUMBER, VS, f) for a remedy that must run on only one director. It calls f if this
+// director is in charge of the virtual server VS, which may be nil. NUMBER identifies the remedy within the policy.
+// Like leader.run, it returns true if f has run, and otherwise false and a reason.
 func (rt *runtime) leadRemedy(L *lua.LState) int {
-	job, f := fmt.Sprint("remedy ", L.Get(1)), L.CheckFunction(3)
-	if g := rt.Candidate.Group; g.IsDeclared() {
-		vm.Wait(L, func(ctx context.Context) { g.Values.Sync(ctx) }) // so that a run counts even if this director dies of it
+	job := fmt.Sprint("remedy ", L.Get(1))
+	f := L.CheckFunction(3)
+
+	// The other directors must learn of this run before it starts, so that it counts towards the limits of the remedy
+	// even if it brings down this director.
+	if group := rt.Candidate.Group; group.IsDeclared() {
+		vm.Wait(L, func(ctx context.Context) { group.Values.Sync(ctx) })
 	}
+
 	if charge.IsCluster(rt.Host) {
+		// The call continues as leader.run(NAME, f), which also cancels f if this director loses the leadership.
 		L.Replace(1, lua.LString(rt.jobName(job)))
 		L.Replace(2, f)
-		return rt.leader().Run(L) // it cancels f when the term ends
+		return rt.leader().Run(L)
 	}
+
 	var key ipvs.ServiceKey
 	if vs, ok := rt.objects.services.Value(L.Get(2)); ok {
 		key = vs.key
 	}
-	if rt.elections(L, job).For(key).Place != charge.Here {
+	answer := rt.elections(L, job).For(key)
+	if answer.Place != charge.Here {
 		L.Push(lua.LFalse)
 		L.Push(lua.LString("this director is not the VRRP master"))
 		return 2
 	}
+
+	// Only a cluster can issue the fencing token that leader.run passes to f. An error in f propagates to the caller.
 	const noToken = lua.LNumber(0)
-	L.CallByParam(lua.P{Fn: f}, noToken) // unprotected, so it raises the error of f
+	L.CallByParam(lua.P{Fn: f}, noToken)
 	L.Push(lua.LTrue)
 	return 1
 }
 
-// expires implements expires(NAME), which returns when a shared value of the store expires, or nil.
+// expires implements expires(NAME). It returns the Unix time at which a value of the store that directors share
+// expires, or nil if it does not.
 func (rt *runtime) expires(L *lua.LState) int {
-	_, at := rt.Store.Values(rt.Name).Origin(L.CheckString(1))
-	if at.IsZero() {
+	name := L.CheckString(1)
+	_, expiry := rt.storedValues().Origin(name)
+	if expiry.IsZero() {
 		return 0
 	}
-	L.Push(lua.LNumber(at.Unix()))
+	L.Push(lua.LNumber(expiry.Unix()))
 	return 1
 }
 
-// remedyEnded implements ended(AT, EVENT, NAME, ERROR): the remedy at a position has ended, with an
-// error or nil.
+// remedyEnded implements ended(AT, EVENT, NAME, ERROR), which logs the outcome of a run of the remedy that is declared
+// at AT. ERROR is a message, which is logged after NAME, or nil if the run succeeded.
 func (rt *runtime) remedyEnded(L *lua.LState) int {
 	what := func() string { return "remedy at " + argPosition(L, 1).String() }
 	if L.Get(4) == lua.LNil {
 		rt.LogResult(what, nil)
 		return 0
 	}
-	o, text := rt.objects.events.Argument(L, 2, "ended"), L.CheckString(4)
-	rt.LogResult(what, errors.New(L.CheckString(3)+": "+text+o.hint(text)))
+
+	event := rt.objects.events.Argument(L, 2, "ended")
+	name := L.CheckString(3)
+	message := L.CheckString(4)
+	rt.LogResult(what, errors.New(name+": "+message+event.hint(message)))
 	return 0
 }

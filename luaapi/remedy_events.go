@@ -9,39 +9,52 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/vm"
 )
 
-// The events of a remedy outlive the moment that they report: they are saved, made for failures that had none, and
-// brought up to date for each attempt.
+// A remedy (lib/remedy.lua) may act on an event long after it happened, and even after a restart. This file lets it
+// save and restore an event, create one for a server that has already failed, and refresh it before each attempt.
 
-// savedEvent is an event whose remedy has not ended yet, as it is stored.
+// A savedEvent is the JSON form in which a remedy stores an event that it has not finished handling.
 type savedEvent struct {
-	Kind    engine.EventKind
-	At      time.Time
-	Service ipvs.ServiceKey `json:",omitzero"` // zero: the event is about the policy
-	Server  netip.AddrPort  // zero: the event is about the virtual server
-	Old     engine.State
-	New     engine.State
+	Kind model.EventKind
+	At   time.Time
+
+	// Service is zero if the event concerns the whole policy.
+	Service ipvs.ServiceKey `json:",omitzero"`
+
+	// Server is zero unless the event concerns a real server.
+	Server netip.AddrPort
+
+	Old     health.State
+	New     health.State
 	Reason  string
 	Outcome checks.Outcome
 	Cause   checks.Cause
 }
 
-func (rt *runtime) eventValue(L *lua.LState, e engine.Event) lua.LValue {
+func (rt *runtime) eventValue(L *lua.LState, e model.Event) lua.LValue {
 	return rt.objects.events.Object(L, &eventObject{rt: rt, event: e})
 }
 
-// encodeEvent implements encode(EVENT), which returns a text for recall.
+// encodeEvent implements encode(EVENT), which returns a string from which [runtime.recallEvent] restores the event.
 func (rt *runtime) encodeEvent(L *lua.LState) int {
 	e := rt.objects.events.Argument(L, 1, "encode").event
-	about := queueOf(e)
+	subject := subjectOf(e)
 	text, err := json.Marshal(savedEvent{
-		Kind: e.Kind, At: e.At, Service: about.service, Server: about.server,
-		Old: e.Old, New: e.New, Reason: e.Reason, Outcome: e.Result.Outcome, Cause: e.Result.Cause,
+		Kind:    e.Kind,
+		At:      e.At,
+		Service: subject.service,
+		Server:  subject.server,
+		Old:     e.Old,
+		New:     e.New,
+		Reason:  e.Reason,
+		Outcome: e.Result.Outcome,
+		Cause:   e.Result.Cause,
 	})
 	if err != nil {
 		L.RaiseError("encode: %v", err)
@@ -50,76 +63,121 @@ func (rt *runtime) encodeEvent(L *lua.LState) int {
 	return 1
 }
 
-// recallEvent implements recall(TEXT), which returns the event again. It returns nil if its subject is gone, or if
-// nothing can tell whether it still applies.
+// recallEvent implements recall(TEXT), which restores an event from the result of [runtime.encodeEvent]. It returns nil
+// if the subject of the event no longer exists. It also returns nil for kinds other than up, down and quorum_lost,
+// because only for these does the current state show whether the event still applies.
 func (rt *runtime) recallEvent(L *lua.LState) int {
+	text := L.CheckString(1)
 	var saved savedEvent
-	if json.Unmarshal([]byte(L.CheckString(1)), &saved) != nil {
+	if err := json.Unmarshal([]byte(text), &saved); err != nil {
 		return 0
 	}
-	v, err := rt.view(L, saved.Service)
+	service, err := rt.view(L, saved.Service)
 	if err != nil {
 		return 0
 	}
-	e := engine.Event{Kind: saved.Kind, At: saved.At, Service: v, Server: v.Server(saved.Server), Old: saved.Old, New: saved.New, Reason: saved.Reason}
-	e.Result = checks.Result{Outcome: saved.Outcome, Cause: saved.Cause, Reason: saved.Reason}
-	isOfServer := (e.Kind == engine.EventUp || e.Kind == engine.EventDown) && e.Server != nil
-	if !isOfServer && e.Kind != engine.EventQuorumLost {
+
+	e := model.Event{
+		Kind:    saved.Kind,
+		At:      saved.At,
+		Service: service,
+		Server:  service.Server(saved.Server),
+		Old:     saved.Old,
+		New:     saved.New,
+		Reason:  saved.Reason,
+		Result:  checks.Result{Outcome: saved.Outcome, Cause: saved.Cause, Reason: saved.Reason},
+	}
+	isUpOrDown := e.Kind == model.EventUp || e.Kind == model.EventDown
+	canBeVerified := (isUpOrDown && e.Server != nil) || e.Kind == model.EventQuorumLost
+	if !canBeVerified {
 		return 0
 	}
 	L.Push(rt.eventValue(L, e))
 	return 1
 }
 
-// failureOf returns the event down for a server as it is now.
-func failureOf(v *engine.ServiceView, sv *engine.ServerView) engine.Event {
-	e := engine.Event{Kind: engine.EventDown, At: sv.Since, Service: v, Server: sv, New: engine.StateDown, Reason: sv.Reason}
-	e.Result = checks.Result{Outcome: checks.Fail, Reason: sv.Reason}
-	if sv.Combined != nil && sv.Combined.Outcome == checks.Fail {
-		e.Result = *sv.Combined
-		return e
+// downEvent returns an event down that describes the current state of a server.
+func downEvent(service *model.ServiceView, server *model.ServerView) model.Event {
+	return model.Event{
+		Kind:    model.EventDown,
+		At:      server.Since,
+		Service: service,
+		Server:  server,
+		New:     health.StateDown,
+		Reason:  server.Reason,
+		Result:  failingResult(server),
 	}
-	for _, c := range sv.Checks {
-		if c.State != engine.StateDown || c.Last.Outcome != checks.Fail {
-			continue
-		}
-		e.Result = c.Last
-		if !c.Last.Standby && !c.Last.Orphan { // a real failure outranks the others
-			break
-		}
-	}
-	return e
 }
 
-// attemptEvent implements attempt(EVENT, NUMBER), which returns the event for one run. That of a server that is down has
-// its present cause: a replica goes down for its role, and fails later.
-func (rt *runtime) attemptEvent(L *lua.LState) int {
-	o := &eventObject{rt: rt, event: rt.objects.events.Argument(L, 1, "attempt").event, attempt: L.CheckInt(2)}
-	if about := queueOf(o.event); o.event.Kind == engine.EventDown {
-		if v, sv := rt.findServer(L, about.service, about.server); sv != nil && sv.State == engine.StateDown {
-			now := failureOf(v, sv)
-			now.At, now.Old = o.event.At, o.event.Old
-			if now.Result.Cause == "" { // it is rising, or held down
-				now.Result = o.event.Result
-			}
-			o.event = now
-		}
+// failingResult returns the check result that best explains why a server is down. If no check is failing at the moment,
+// the result has no Cause.
+func failingResult(server *model.ServerView) checks.Result {
+	if server.Combined != nil && server.Combined.Outcome == checks.Fail {
+		return *server.Combined
 	}
-	L.Push(rt.objects.events.Object(L, o))
+
+	result := checks.Result{Outcome: checks.Fail, Reason: server.Reason}
+	for _, c := range server.Checks {
+		if c.State != health.StateDown || c.Last.Outcome != checks.Fail {
+			continue
+		}
+		// A check that has only found a working database replica is reported if no other check has a real failure.
+		foundReplica := c.Last.Standby || c.Last.Orphan
+		if !foundReplica {
+			return c.Last
+		}
+		result = c.Last
+	}
+	return result
+}
+
+// attemptEvent implements attempt(EVENT, NUMBER), which returns the event to pass to one run of a remedy.
+func (rt *runtime) attemptEvent(L *lua.LState) int {
+	original := rt.objects.events.Argument(L, 1, "attempt").event
+	number := L.CheckInt(2)
+	event := &eventObject{rt: rt, event: rt.withCurrentCause(L, original), attempt: number}
+	L.Push(rt.objects.events.Object(L, event))
 	return 1
 }
 
-// recordEvent implements record(EVENT, KIND, REASON, [RS]), which adds an entry to the history: about a server, or else
-// about the subject of the event.
+// withCurrentCause updates an event down with the reason why its server is down now. The reason can change without a
+// new event: a database replica is down because of its role, and may really fail later. Other events, and those of a
+// server that is no longer down, are returned unchanged.
+func (rt *runtime) withCurrentCause(L *lua.LState, e model.Event) model.Event {
+	if e.Kind != model.EventDown {
+		return e
+	}
+	subject := subjectOf(e)
+	service, server := rt.findServer(L, subject.service, subject.server)
+	if server == nil || server.State != health.StateDown {
+		return e
+	}
+
+	current := downEvent(service, server)
+	current.At = e.At
+	current.Old = e.Old
+	// Without a cause, the checks pass again, but not yet often enough, or hold_down still keeps the server down.
+	if current.Result.Cause == "" {
+		current.Result = e.Result
+	}
+	return current
+}
+
+// recordEvent implements record(EVENT, KIND, REASON [, RS]), which adds an entry to the event history. The entry
+// concerns the server RS if it is given, and otherwise the subject of EVENT.
 func (rt *runtime) recordEvent(L *lua.LState) int {
-	about := queueOf(rt.objects.events.Argument(L, 1, "record").event)
+	e := rt.objects.events.Argument(L, 1, "record").event
+	subject := subjectOf(e)
 	if L.Get(4) != lua.LNil {
 		rs := rt.objects.servers.Argument(L, 4, "record")
-		about.service, about.server = rs.service, rs.dest.Addr
+		subject = eventSubject{service: rs.service, server: rs.dest.Addr}
 	}
-	kind, reason := journal.Kind(L.CheckString(2)), checks.OneLine(L.CheckString(3))
+	kind := journal.Kind(L.CheckString(2))
+	reason := checks.OneLine(L.CheckString(3))
+
 	vm.Wait(L, func(ctx context.Context) {
-		_ = rt.Handle.Record(ctx, about.service, about.server, kind, reason) // it fails only for a policy that has ended
+		// Record fails only if the policy has been replaced, which cancels the remedy anyway.
+		_ = rt.Handle.Record(ctx, subject.service, subject.server, kind, reason)
 	})
 	return 0
 }

@@ -13,27 +13,27 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/vm"
 )
 
-// A remedy that is cancelled cannot resume the servers that it has drained. Its marks are therefore noted
-// in the store while it runs, and those whose notes are left are ended: at once if an operator has cancelled it, and
-// otherwise by the next version of the policy.
+// A remedy (lib/remedy.lua) often drains a server, repairs it and resumes it. If it is cancelled in between, the server
+// would stay out of rotation for ever. Each drain or maintenance (a "mark") that a remedy sets is therefore recorded in
+// the store until the run completes. The marks of an interrupted run are released immediately if an operator has
+// cancelled it, and otherwise by the next version of the policy, after the reload or restart.
 
-// repairPrefix begins the names of these notes. Like all names under remedy/, they stay on their director.
+// repairPrefix begins the store keys of these records. Keys under remedy/ are never shared with other directors.
 const repairPrefix = "remedy/marks/"
 
 // A repair is one run of a remedy's function.
 type repair struct{ id string }
 
-// inRemedy is the context key of the repair that a task carries out.
-type inRemedy struct{}
+// repairKey is the context key under which the task of a remedy carries its [repair].
+type repairKey struct{}
 
-// repairMark is a note in the store.
+// A repairMark is the JSON record of one mark that a repair has set.
 type repairMark struct {
 	Repair  string
 	Service ipvs.ServiceKey
@@ -41,32 +41,35 @@ type repairMark struct {
 	Owner   model.Owner
 }
 
+// prefix returns the common prefix of the store keys for this repair.
 func (r repair) prefix() string { return repairPrefix + r.id + "/" }
 
-// spawnRepair implements repair(AT, NAME, f, ...), which is spawn for a function whose drains belong to the remedy.
-// It also returns a function that reports whether an operator has cancelled the task.
+// spawnRepair implements repair(AT, NAME, f, ...), which is like spawn(f, ...), but runs f as a [repair]. It returns
+// the task, and a function that reports whether an operator has cancelled the task. AT and NAME describe the task in
+// the list of running work.
 func (rt *runtime) spawnRepair(L *lua.LState) int {
 	r := repair{id: rand.Text()}
-	listedAs := work.At(model.WorkRemedy, argPosition(L, 1), L.CheckString(2))
+	description := work.At(model.WorkRemedy, argPosition(L, 1), L.CheckString(2))
+	// SpawnIn expects only the function and its arguments on the stack, so AT and NAME are removed.
 	L.Remove(1)
 	L.Remove(1)
+
 	var wasCancelled atomic.Bool
-	rt.tasks.SpawnIn(context.WithValue(context.Background(), inRemedy{}, r), L, &listedAs, func(err error) {
-		if rt.Handle.Over() || errors.Is(err, vm.ErrClosed) {
-			return
-		}
-		if errors.As(err, new(work.Cancelled)) {
+	onExit := func(err error) {
+		switch {
+		case rt.Handle.Over() || errors.Is(err, vm.ErrClosed):
+			// The records stay in the store for the next version of the policy.
+		case errors.As(err, new(work.Cancelled)):
 			wasCancelled.Store(true)
 			rt.repairs.Delete(r)
-			rt.endRepairs(context.Background())
-			return
+			rt.releaseInterruptedRepairs(context.Background())
+		default:
+			rt.forgetRepair(r)
 		}
-		values := rt.Store.Values(rt.Name)
-		for _, name := range values.Names(r.prefix()) {
-			values.Delete(name)
-		}
-		rt.repairs.Delete(r)
-	})
+	}
+	ctx := context.WithValue(context.Background(), repairKey{}, r)
+	rt.tasks.SpawnIn(ctx, L, &description, onExit)
+
 	L.Push(L.NewFunction(func(L *lua.LState) int {
 		L.Push(lua.LBool(wasCancelled.Load()))
 		return 1
@@ -74,51 +77,70 @@ func (rt *runtime) spawnRepair(L *lua.LState) int {
 	return 2
 }
 
-// noteMark must be called before the mark is set, so that both reach the disk together. A mark that the
-// owner already has is not this run's to end.
-func (r repair) noteMark(rs *realServer, owner model.Owner) error {
+// forgetRepair deletes the records of a repair that was not interrupted. Any marks that it has left stay in effect.
+func (rt *runtime) forgetRepair(r repair) {
+	values := rt.storedValues()
+	for _, name := range values.Names(r.prefix()) {
+		values.Delete(name)
+	}
+	rt.repairs.Delete(r)
+}
+
+// saveMark records that the repair is about to set a mark on a server. It must be called before the mark is set, so
+// that a saved mark never lacks its record. If the owner already has a mark on the server, nothing is recorded, because
+// an interruption of this run must not release that earlier mark.
+func (r repair) saveMark(rs *realServer, owner model.Owner) error {
 	rt := rs.rt
-	v, err := rt.Handle.View(rs.service)
+	service, err := rt.Handle.View(rs.service)
 	if err != nil {
 		return err
 	}
-	if sv := v.Server(rs.dest.Addr); sv == nil || slices.Contains(sv.Owners(), owner) {
+	server := service.Server(rs.dest.Addr)
+	if server == nil || slices.Contains(server.Owners(), owner) {
 		return nil
 	}
-	note := repairMark{Repair: r.id, Service: rs.service, Server: rs.dest.Addr, Owner: owner}
-	text, err := json.Marshal(note)
+
+	record := repairMark{Repair: r.id, Service: rs.service, Server: rs.dest.Addr, Owner: owner}
+	text, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}
 	rt.repairs.Store(r, true)
-	name := fmt.Sprintf("%s%v %v %s", r.prefix(), note.Service, note.Server, owner)
-	return rt.Store.Values(rt.Name).Set(name, text, time.Time{})
+	name := fmt.Sprintf("%s%v %v %s", r.prefix(), record.Service, record.Server, owner)
+	var noExpiry time.Time
+	return rt.storedValues().Set(name, text, noExpiry)
 }
 
-// mustEndRepairs reports whether an event activates a policy that has inherited notes.
-func (rt *runtime) mustEndRepairs(kind engine.EventKind) bool {
-	isActivation := kind == engine.EventStart || kind == engine.EventReload
-	return isActivation && len(rt.Store.Values(rt.Name).Names(repairPrefix)) > 0
+// inheritsRepairs reports whether an event is the start or reload of a policy whose store has records of repairs. The
+// caller must then call [runtime.releaseInterruptedRepairs].
+func (rt *runtime) inheritsRepairs(kind model.EventKind) bool {
+	isActivation := kind == model.EventStart || kind == model.EventReload
+	return isActivation && len(rt.storedValues().Names(repairPrefix)) > 0
 }
 
-// endRepairs ends the marks of the repairs that were cut off.
-func (rt *runtime) endRepairs(ctx context.Context) {
-	values := rt.Store.Values(rt.Name)
+// releaseInterruptedRepairs removes the recorded marks of all repairs that are no longer running, and their records.
+func (rt *runtime) releaseInterruptedRepairs(ctx context.Context) {
+	values := rt.storedValues()
 	for _, name := range values.Names(repairPrefix) {
-		var note repairMark
+		var record repairMark
 		text, _ := values.Get(name)
-		if json.Unmarshal(text, &note) != nil {
+		if err := json.Unmarshal(text, &record); err != nil {
 			continue
 		}
-		if _, isRunning := rt.repairs.Load(repair{id: note.Repair}); isRunning {
+		if _, isRunning := rt.repairs.Load(repair{id: record.Repair}); isRunning {
 			continue
 		}
-		err := rt.Handle.Mark(ctx, note.Service, note.Server, engine.Mark{Owner: note.Owner})
+
+		// A mark without a kind removes the mark of its owner.
+		err := rt.Handle.Mark(ctx, record.Service, record.Server, model.Mark{Owner: record.Owner})
 		if rt.Handle.Over() {
+			// The remaining records are left to the next version of the policy.
 			return
 		}
-		if err == nil { // otherwise the server is gone, and its marks with it
-			rt.Log().Info("remedy: released a server after an interrupted run", "service", note.Service, "server", note.Server)
+		// An error means that the server no longer exists, so its record is obsolete too.
+		if err == nil {
+			rt.Log().Info("remedy: released a server after an interrupted run",
+				"service", record.Service, "server", record.Server)
 		}
 		values.Delete(name)
 	}

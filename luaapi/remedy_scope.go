@@ -7,47 +7,56 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/host"
 )
 
-// A remedyScope knows which servers the remedies of a policy look after. It never changes once the policy has loaded.
+// A remedyScope determines which servers each remedy of a policy is responsible for. A remedy (lib/remedy.lua) is an
+// event handler that repairs failed servers, so its scope follows from where it is registered for the event down. A
+// remedyScope does not change once the policy has loaded.
 type remedyScope struct {
+	// services lists all virtual servers of the policy.
 	services []ipvs.ServiceKey
-	onDown   []*handler
+
+	// onDown lists all handlers for the event down.
+	onDown []*handler
 }
 
-// servicesOf returns the virtual servers for which a function handles the event down.
-func (s remedyScope) servicesOf(f *lua.LFunction) (keys []ipvs.ServiceKey) {
+// servicesOf returns the virtual servers for which f is registered as a handler of the event down.
+func (s remedyScope) servicesOf(f *lua.LFunction) []ipvs.ServiceKey {
+	var keys []ipvs.ServiceKey
 	for _, h := range s.onDown {
-		switch {
-		case h.f != f || h.canceled.Load():
-		case h.service == nil:
-			return s.services
-		default:
-			keys = append(keys, *h.service)
+		if h.f != f || h.canceled.Load() {
+			continue
 		}
+		if h.service == nil {
+			return s.services
+		}
+		keys = append(keys, *h.service)
 	}
 	return keys
 }
 
-// failures implements failures(HANDLER), which returns an event for each failed server that the handler is there for. It
-// returns nil for a handler that the policy calls itself, because only the policy knows for which servers.
-func (rt *runtime) failures(L *lua.LState) int {
+// failedServerEvents implements failures(HANDLER). It returns an event down for each server in the scope of the handler
+// that has failed and is not kept out of rotation on purpose. It returns nil if the handler is not registered: the
+// policy then calls it from its own code, so its scope is unknown.
+func (rt *runtime) failedServerEvents(L *lua.LState) int {
 	keys := rt.remedies.servicesOf(L.CheckFunction(1))
 	if len(keys) == 0 {
 		return 0
 	}
+
 	events := L.NewTable()
 	for _, key := range keys {
-		v, err := rt.view(L, key)
+		service, err := rt.view(L, key)
 		if err != nil {
 			continue
 		}
-		for _, sv := range v.Servers {
-			if a := v.Assess(sv.Destination.Addr); a.Failed && !a.KeptOut {
-				events.Append(rt.eventValue(L, failureOf(v, sv)))
+		for _, server := range service.Servers {
+			assessment := service.Assess(server.Destination.Addr)
+			if assessment.Failed && !assessment.KeptOut {
+				events.Append(rt.eventValue(L, downEvent(service, server)))
 			}
 		}
 	}
@@ -55,18 +64,21 @@ func (rt *runtime) failures(L *lua.LState) int {
 	return 1
 }
 
-// machine implements machine(RS), which returns the policy's servers that have the IP of a server.
-func (rt *runtime) machine(L *lua.LState) int {
-	ip := rt.objects.servers.Argument(L, 1, "machine").dest.Addr.Addr()
+// serversOnMachine implements machine(RS), which returns all real servers of the policy with the same IP address as RS.
+func (rt *runtime) serversOnMachine(L *lua.LState) int {
+	rs := rt.objects.servers.Argument(L, 1, "machine")
+	ip := rs.dest.Addr.Addr()
+
 	servers := L.NewTable()
 	for _, key := range rt.remedies.services {
-		v, err := rt.view(L, key)
+		service, err := rt.view(L, key)
 		if err != nil {
 			continue
 		}
-		for _, sv := range v.Servers {
-			if sv.Destination.Addr.Addr() == ip {
-				servers.Append((&virtualServer{rt: rt, key: key}).server(L, sv))
+		vs := &virtualServer{rt: rt, key: key}
+		for _, server := range service.Servers {
+			if server.Destination.Addr.Addr() == ip {
+				servers.Append(vs.server(L, server))
 			}
 		}
 	}
@@ -74,47 +86,71 @@ func (rt *runtime) machine(L *lua.LState) int {
 	return 1
 }
 
-// A remedyCall is what the hints need to know of a remedy.
+// A remedyCall describes one call of remedy {...}, so that risky settings can be pointed out once the file has loaded.
 type remedyCall struct {
-	at             host.Position
-	handler        *lua.LFunction
-	lacksPer       bool // it does not say what its limits apply to
-	runsEverywhere bool // it has neither once nor only_if
+	at      host.Position
+	handler *lua.LFunction
+
+	// lacksPer is true if the field per is not set, which says whether the limits apply to a server or to a machine.
+	lacksPer bool
+
+	// runsEverywhere is true if neither once nor only_if is set, so that every director runs the remedy.
+	runsEverywhere bool
 }
 
-// noteRemedy implements note_remedy(AT, HANDLER, LACKS_PER, RUNS_EVERYWHERE).
-func (ld *loader) noteRemedy(L *lua.LState) int {
-	if ld.rt.Loading.Load() {
-		ld.remedyCalls = append(ld.remedyCalls, remedyCall{argPosition(L, 1), L.CheckFunction(2), L.ToBool(3), L.ToBool(4)})
+// recordRemedyCall implements note_remedy(AT, HANDLER, LACKS_PER, RUNS_EVERYWHERE), with which lib/remedy.lua records a
+// [remedyCall]. It does nothing once the policy has loaded.
+func (ld *loader) recordRemedyCall(L *lua.LState) int {
+	if !ld.rt.Loading.Load() {
+		return 0
 	}
+	ld.remedyCalls = append(ld.remedyCalls, remedyCall{
+		at:             argPosition(L, 1),
+		handler:        L.CheckFunction(2),
+		lacksPer:       L.ToBool(3),
+		runsEverywhere: L.ToBool(4),
+	})
 	return 0
 }
 
-// pairHints names the remedies that both directors of a pair would run.
-func pairHints(calls []remedyCall) (texts []string) {
+// pairHints returns a warning for each remedy that both directors of a VRRP pair would run.
+func pairHints(calls []remedyCall) []string {
+	const format = "remedy at %v runs on both directors of a VRRP pair, so a server would be repaired twice; " +
+		"set once = true, or once = false if that is intended"
+	var hints []string
 	for _, call := range calls {
 		if call.runsEverywhere {
-			texts = append(texts, fmt.Sprintf(
-				"remedy at %v runs on both directors of a VRRP pair, so a server would be repaired twice; set once = true, or once = false if that is intended", call.at))
+			hints = append(hints, fmt.Sprintf(format, call.at))
 		}
 	}
-	return slices.Compact(texts)
+	return slices.Compact(hints)
 }
 
-// hints names the remedies that would repair a machine once for each of its ports.
-func (s remedyScope) hints(calls []remedyCall, services []engine.Service) (texts []string) {
+// hints returns a warning for each remedy that would repair one machine several times, once for each of its ports.
+func (s remedyScope) hints(calls []remedyCall, services []model.Service) []string {
+	const format = "remedy at %v: %v has several ports, and each would get its own runs; " +
+		`set per = "machine", or per = "server" if they are separate programs`
+	var hints []string
 	for _, call := range calls {
+		if !call.lacksPer {
+			continue
+		}
 		keys := s.servicesOf(call.handler)
-		covered := slices.DeleteFunc(slices.Clone(services), func(d engine.Service) bool { return !slices.Contains(keys, d.Spec.ServiceKey) })
-		if ip, found := ipWithSeveralPorts(covered); found && call.lacksPer {
-			texts = append(texts, fmt.Sprintf(
-				`remedy at %v: %v has several ports, and each would get its own runs; set per = "machine", or per = "server" if they are separate programs`, call.at, ip))
+		var covered []model.Service
+		for _, service := range services {
+			if slices.Contains(keys, service.Spec.ServiceKey) {
+				covered = append(covered, service)
+			}
+		}
+		if ip, found := ipWithSeveralPorts(covered); found {
+			hints = append(hints, fmt.Sprintf(format, call.at, ip))
 		}
 	}
-	return texts
+	return hints
 }
 
-func ipWithSeveralPorts(services []engine.Service) (netip.Addr, bool) {
+// ipWithSeveralPorts returns the first IP address that the declared servers of the services use with different ports.
+func ipWithSeveralPorts(services []model.Service) (netip.Addr, bool) {
 	ports := map[netip.Addr]uint16{}
 	for _, service := range services {
 		for _, srv := range service.Servers {

@@ -16,45 +16,55 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// resumeServer implements rs:resume(), rs:resume { owner = ... } and rs:resume { all = true }. It returns nil and a
-// reason if it fails, and otherwise true, followed by who still keeps the server out of rotation, if anyone does.
+// resumeServer implements rs:resume(), rs:resume { owner = ... } and rs:resume { all = true }, which end drains and
+// maintenance. The Lua method returns true, or nil and an error message. If other owners still keep the server out of
+// rotation, true is followed by a message that names them.
 func resumeServer(L *lua.LState, rs *realServer) int {
 	rs.rt.RequireActive(L, "resume")
 	request := readResumption(L)
+
 	var remaining []model.Mark
-	results := rs.change(L, "resume", func(ctx context.Context) (err error) {
-		rs.noteOut(ctx, false)
+	resultCount := rs.change(L, "resume", func(ctx context.Context) (err error) {
+		const needsResume = false
+		work.NoteServer(ctx, rs.describeInService(), needsResume)
 		remaining, err = rs.rt.Handle.ResumeMarks(ctx, rs.service, rs.dest.Addr, request)
 		return err
 	})
+
 	holders := describeHolders(remaining)
-	// A call that names an owner expects that others may remain.
+	// A caller that names an owner expects that other owners may remain, and needs no warning.
 	if request.Owner == "" {
 		rs.rt.heldServers.report(rs, holders, request.Where)
 	}
 	if holders == "" {
-		return results
+		return resultCount
 	}
 	L.Push(lua.LString("still kept out by " + holders))
-	return results + 1
+	return resultCount + 1
 }
 
 // readResumption reads the options of rs:resume.
 func readResumption(L *lua.LState) model.Resumption {
-	// A job runs whatever an operator has done meanwhile, so it must not undo that unless it says so.
+	// A scheduled job runs regardless of what an operator has done in the meantime, so by default it must not end the
+	// operator's drain.
 	request := model.Resumption{OwnOnly: work.IsScheduled(vm.Context(L))}
-	if at := host.Here(L); at.Line > 0 { // A call through pcall or spawn has no line.
+	// A method that is passed directly to pcall or spawn has no calling line.
+	if at := host.Here(L); at.Line > 0 {
 		request.Where = at.String()
 	}
+
 	f := args.Table(L, surplus.LastTable(L, "resume", 2), "resume")
 	request.Owner = readOwner(f)
 	request.All = f.Bool("all", false)
 	if !f.Has("owner") && !f.Has("all") {
-		if mistakes := f.Done(); len(mistakes) > 0 { // Released versions accept any other table.
+		// Earlier releases accept any other table, so unknown fields in it cause only a warning.
+		mistakes := f.Done()
+		if len(mistakes) > 0 {
 			surplus.Warn(L, "resume", args.Join(mistakes))
 		}
 		return request
 	}
+
 	if request.All && request.Owner != "" {
 		f.Mistake("all", "it ends the drains of all owners, so it cannot be combined with owner")
 	}
@@ -65,7 +75,8 @@ func readResumption(L *lua.LState) model.Resumption {
 // maxNamedHolders limits how many owners a message names.
 const maxNamedHolders = 3
 
-// describeHolders lists the owners of marks with their reasons, as in "operator (bad disk)".
+// describeHolders lists the owners of drains and maintenance with their reasons, as in "operator (bad disk)". It
+// returns "" if there are none.
 func describeHolders(marks []model.Mark) string {
 	var holders []string
 	for _, m := range marks {
@@ -74,9 +85,10 @@ func describeHolders(marks []model.Mark) string {
 	return check.ShortList(holders, maxNamedHolders, ", ")
 }
 
-// heldServers remembers who kept each server out of rotation at its last rs:resume, so that a job that repeats
-// the call logs this once. The VM lock guards it.
+// heldServers suppresses repeated warnings about servers that stay out of rotation after rs:resume, since a job may
+// repeat that call every few seconds. The VM lock guards it.
 type heldServers struct {
+	// holders has the result of [describeHolders] that was last logged for each server.
 	holders map[heldServer]string
 }
 
@@ -85,9 +97,10 @@ type heldServer struct {
 	addr    netip.AddrPort
 }
 
-// report logs that a server stays out of rotation, unless the holders are empty or the same as last time.
+// report warns that a server stays out of rotation after the rs:resume at the position where. It logs nothing if
+// holders is empty, or the same as in the last warning.
 func (h *heldServers) report(rs *realServer, holders, where string) {
-	key := heldServer{rs.service, rs.dest.Addr}
+	key := heldServer{service: rs.service, addr: rs.dest.Addr}
 	if holders == "" {
 		delete(h.holders, key)
 		return
@@ -95,9 +108,11 @@ func (h *heldServers) report(rs *realServer, holders, where string) {
 	if h.holders[key] == holders {
 		return
 	}
+
 	if h.holders == nil {
 		h.holders = map[heldServer]string{}
 	}
 	h.holders[key] = holders
-	rs.rt.Log().Warn("resumed server stays out of rotation", "service", rs.service, "server", rs.dest.Addr, "owners", holders, "at", where)
+	rs.rt.Log().Warn("resumed server stays out of rotation",
+		"service", rs.service, "server", rs.dest.Addr, "owners", holders, "at", where)
 }

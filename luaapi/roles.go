@@ -10,97 +10,114 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/database"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/luaapi/args"
 )
 
-// roleInterval is how often a service with checks for the primary role decides. A demoted primary stays up until
-// its check has failed often enough, so no change of state triggers the decision that stops calling it a primary.
+// roleInterval is how often a virtual server with role checks makes a new decision. A demoted primary stays up until
+// its check has failed several times in a row. No change of state would trigger a decision in the meantime, so the
+// server would still be reported as a primary.
 const roleInterval = time.Second
 
-// roleChecks has the IDs of the checks that only the one primary of a database passes. It does not change once the
-// policy has loaded.
+// roleChecks is the set of the IDs of a policy's role checks, which are the checks that only the primary of a
+// replicated database passes. It does not change once the policy has loaded.
 type roleChecks map[string]bool
 
-// note records whether a call such as check.redis { ... } requires the primary role.
-func (r roleChecks) note(id, call string, f *args.Fields) {
-	switch call {
-	case "check.redis", "check.postgresql", "check.mysql":
-		role := lua.LVAsString(f.Value("role"))
-		isPrimaryQuery := call != "check.redis" && !f.Has("expect") && // expect may reverse its meaning
-			database.AsksForPrimary(lua.LVAsString(f.Value("query")))
-		if role == "primary" || role == "master" || isPrimaryQuery {
-			r[id] = true
-		}
+// record adds a check to the set if it is a role check. The check was created by calling the named Lua function, such
+// as "check.redis", with the table f.
+func (r roleChecks) record(id, function string, f *args.Fields) {
+	isSQL := function == "check.postgresql" || function == "check.mysql"
+	if !isSQL && function != "check.redis" {
+		return
+	}
+	role := lua.LVAsString(f.Value("role"))
+	hasPrimaryRole := role == "primary" || role == "master"
+	// Older policies test the role with a query. With the field expect, the same query could also select replicas.
+	hasPrimaryQuery := isSQL && !f.Has("expect") && database.AsksForPrimary(lua.LVAsString(f.Value("query")))
+	if hasPrimaryRole || hasPrimaryQuery {
+		r[id] = true
 	}
 }
 
-// areUsedBy reports whether a server of a service has a role check, or would get one when it is added.
+// areUsedBy reports whether a virtual server has a role check, either on a declared server or as a default for the
+// servers that join later.
 func (r roleChecks) areUsedBy(d *declaredService) bool {
 	if len(r) == 0 {
 		return false
 	}
-	return r.areAmong(d.checks) || slices.ContainsFunc(d.service.Servers, func(s engine.Server) bool {
-		return slices.ContainsFunc(s.Checks, func(c engine.Check) bool { return r[c.ID] })
+	for _, c := range flattenChecks(d.checks) {
+		if r[c.ID] {
+			return true
+		}
+	}
+	for _, server := range d.service.Servers {
+		if slices.ContainsFunc(server.Checks, func(c model.Check) bool { return r[c.ID] }) {
+			return true
+		}
+	}
+	return false
+}
+
+// claimsPrimary reports whether a server has passed the most recent run of one of its role checks.
+func (r roleChecks) claimsPrimary(sv *model.ServerView) bool {
+	return slices.ContainsFunc(sv.Checks, func(c model.CheckView) bool {
+		hasPassed := c.Last.Outcome == checks.Pass || c.Last.Outcome == checks.Degraded
+		return r[c.ID] && hasPassed
 	})
 }
 
-func (r roleChecks) areAmong(list []*checkObject) bool {
-	return slices.ContainsFunc(list, func(c *checkObject) bool {
-		return r[c.ID] || c.group != nil && r.areAmong(c.group.parts)
-	})
-}
-
-// claimsPrimary reports whether a server last responded as the primary.
-func (r roleChecks) claimsPrimary(sv *engine.ServerView) bool {
-	return slices.ContainsFunc(sv.Checks, func(c engine.CheckView) bool {
-		return r[c.ID] && (c.Last.Outcome == checks.Pass || c.Last.Outcome == checks.Degraded)
-	})
-}
-
-// watchRoles makes the decisions of a service report what its role checks find, whatever its policy.
+// watchRoles wraps the policy function of a virtual server in a [roleWatcher] if the virtual server has role checks.
 func (ld *loader) watchRoles(d *declaredService) {
 	if !ld.rt.roles.areUsedBy(d) {
 		return
 	}
 	if d.service.Decider == nil {
-		d.service.DecidesEarly = true // as without a policy
+		// Without a policy function, the engine does not wait for all first results. The wrapper must not change that.
+		d.service.DecidesEarly = true
 	}
 	d.service.Decider = roleWatcher{policy: d.service.Decider, roles: ld.rt.roles}
-	if d.every == 0 {
-		d.every = roleInterval
+	if d.decisionInterval == 0 {
+		d.decisionInterval = roleInterval
 	}
 }
 
-// A roleWatcher makes the decisions of a policy exclusive, and adds the problem of several primaries. It never
-// changes which servers are selected.
+// A roleWatcher adds the findings of role checks to the decisions of a policy function. It sets
+// [model.Decision.Exclusive] while a server claims to be the primary, and reports a problem if several such servers get
+// clients (split brain). It never changes which servers are selected.
 type roleWatcher struct {
-	policy engine.Decider // nil selects the servers that are up
+	// policy selects the servers. If it is nil, all servers that are up are selected.
+	policy model.Decider
 	roles  roleChecks
 }
 
-// Decide implements [engine.Decider].
-func (w roleWatcher) Decide(ctx context.Context, v *engine.ServiceView) (engine.Decision, error) {
+// Decide implements [model.Decider].
+func (w roleWatcher) Decide(ctx context.Context, v *model.ServiceView) (model.Decision, error) {
 	decision, err := w.selectServers(ctx, v)
 	if err != nil {
-		return engine.Decision{}, err
+		return model.Decision{}, err
 	}
-	decision.Exclusive = decision.Exclusive || slices.ContainsFunc(v.Servers, w.roles.claimsPrimary)
+	if slices.ContainsFunc(v.Servers, w.roles.claimsPrimary) {
+		decision.Exclusive = true
+	}
+
 	var primaries []string
-	for _, m := range plan.SortMembers(decision.Members) {
-		if sv := v.Server(m.Addr); sv != nil && m.Weight > 0 && w.roles.claimsPrimary(sv) {
+	for _, member := range plan.SortMembers(decision.Members) {
+		sv := v.Server(member.Addr)
+		getsClients := sv != nil && member.Weight > 0
+		if getsClients && w.roles.claimsPrimary(sv) {
 			primaries = append(primaries, sv.Name)
 		}
 	}
 	if len(primaries) > 1 {
-		problem := strings.Join(primaries, " and ") + " claim the primary role, and each gets clients: demote all but one, and use policy.primary"
+		problem := strings.Join(primaries, " and ") +
+			" claim the primary role, and each gets clients: demote all but one, and use policy.primary"
 		decision.Problem = joinProblems(decision.Problem, problem)
 	}
 	return decision, nil
 }
 
-func (w roleWatcher) selectServers(ctx context.Context, v *engine.ServiceView) (decision engine.Decision, err error) {
+func (w roleWatcher) selectServers(ctx context.Context, v *model.ServiceView) (decision model.Decision, err error) {
 	if w.policy != nil {
 		return w.policy.Decide(ctx, v)
 	}

@@ -10,36 +10,37 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// roll implements roll {...}, which is written in lib/roll.lua.
+// roll implements roll {...}, a rolling update that drains, updates and resumes the servers of a virtual server in
+// turn. The logic is in lib/roll.lua, and this file has the Go functions that only that code needs.
 func (ld *loader) roll(L *lua.LState) int {
 	internals := L.SetFuncs(ld.internals(L), map[string]lua.LGFunction{
-		"director":      ld.rt.directorName,
-		"declared_keep": ld.rt.declaredKeep,
-		"check_roll":    ld.checkRoll,
-		"keep_of":       keepOf,
-		"backup_of":     ld.rt.backupOf,
-
+		"director":         ld.rt.directorName,
+		"declared_keep":    ld.rt.declaredKeep,
+		"check_roll":       ld.checkRoll,
+		"keep_of":          keepOf,
+		"backup_of":        ld.rt.backupOf,
 		"drains_elsewhere": ld.rt.drainsElsewhere,
 		"cancellation":     cancellation,
 	})
-	L.Insert(runLibrary(L, "roll", lua.LString("roll"), internals)[0], 1)
-	L.Call(L.GetTop()-1, 1)
-	return 1
+	implementation := runLibrary(L, "roll", lua.LString("roll"), internals)[0]
+	return forwardCall(L, implementation)
 }
 
-// directorName implements director(), which returns the name of this director in a cluster, or nil.
+// directorName implements director(), which returns the name of this director in its cluster, or nil without a cluster.
 func (rt *runtime) directorName(L *lua.LState) int {
-	g := rt.Candidate.Group
-	if !g.IsDeclared() {
+	group := rt.Candidate.Group
+	if !group.IsDeclared() {
 		return 0
 	}
-	L.Push(lua.LString(g.Name))
+	L.Push(lua.LString(group.Name))
 	return 1
 }
 
-// declaredKeep implements declared_keep(VS), which returns the field keep of a virtual server, or nil.
+// declaredKeep implements declared_keep(VS). It returns the field keep of a virtual server, which says how many servers
+// a drain must leave in rotation, as a string such as "2" or "50%". It returns nil if the field is not set.
 func (rt *runtime) declaredKeep(L *lua.LState) int {
-	keep := rt.objects.services.Argument(L, 1, "declared_keep").current(L).Keep
+	vs := rt.objects.services.Argument(L, 1, "declared_keep")
+	keep := vs.current(L).Keep
 	if keep == (model.Reserve{}) {
 		return 0
 	}
@@ -47,61 +48,78 @@ func (rt *runtime) declaredKeep(L *lua.LState) int {
 	return 1
 }
 
-// keepOf implements keep_of(KEEP, SERVERS), which returns how many of so many servers a valid keep leaves.
+// keepOf implements keep_of(KEEP, TOTAL), which returns how many out of TOTAL servers must stay in rotation.
 func keepOf(L *lua.LState) int {
+	// KEEP has already been validated, by [loader.checkRoll] or with its virtual server.
 	keep, _ := model.ParseReserve(L.Get(1).String())
-	L.Push(lua.LNumber(keep.Of(L.CheckInt(2))))
+	total := L.CheckInt(2)
+	L.Push(lua.LNumber(keep.Of(total)))
 	return 1
 }
 
-// backupOf implements backup_of(VS), which names the VIP or the cluster through which another director is in charge of a
-// virtual server, or returns nil.
+// backupOf implements backup_of(VS). If another director is in charge of the virtual server, it returns the name of the
+// VIP or the cluster in which this director is a backup. Otherwise it returns nil.
 func (rt *runtime) backupOf(L *lua.LState) int {
-	key := rt.objects.services.Argument(L, 1, "backup_of").key
-	L.Push(textOrNil(rt.elections(L, "rolls").BackupOf(key)))
+	vs := rt.objects.services.Argument(L, 1, "backup_of")
+	results := rt.elections(L, "rolls")
+	L.Push(textOrNil(results.BackupOf(vs.key)))
 	return 1
 }
 
-// drainsElsewhere implements drains_elsewhere(RS), which reports whether another director of the cluster is known to have
-// a drained server in its table still.
+// drainsElsewhere implements drains_elsewhere(RS), which reports whether another director of the cluster is known to be
+// still draining a server. The server may then have connections through that director.
 func (rt *runtime) drainsElsewhere(L *lua.LState) int {
-	rs, g := rt.objects.servers.Argument(L, 1, "drains_elsewhere"), rt.Candidate.Group
-	L.Push(lua.LBool(g.IsDeclared() && len(g.DrainProgress(rs.service.String())(rs.dest.Addr.String()).Pending) > 0))
+	rs := rt.objects.servers.Argument(L, 1, "drains_elsewhere")
+	group := rt.Candidate.Group
+	if !group.IsDeclared() {
+		L.Push(lua.LFalse)
+		return 1
+	}
+	progressOf := group.DrainProgress(rs.service.String())
+	progress := progressOf(rs.dest.Addr.String())
+	L.Push(lua.LBool(len(progress.Pending) > 0))
 	return 1
 }
 
-// cancellation implements cancellation(). It returns a function with which another task waits until the calling one is
-// cancelled, and learns why. The cancelled task itself can run no more code.
+// cancellation implements cancellation(). It returns a function that blocks until the task that called cancellation()
+// is cancelled, and then returns the reason. A cancelled task can run no more Lua code, so a second task uses this
+// function to clean up after it.
 func cancellation(L *lua.LState) int {
 	watched := vm.Context(L)
-	L.Push(L.NewFunction(func(L *lua.LState) int {
+	awaitCancellation := func(L *lua.LState) int {
 		vm.Wait(L, func(ctx context.Context) {
 			select {
 			case <-watched.Done():
 			case <-ctx.Done():
+				// The waiting task itself was cancelled, so vm.Wait does not return.
 			}
 		})
 		L.Push(lua.LString(context.Cause(watched).Error()))
 		return 1
-	}))
+	}
+	L.Push(L.NewFunction(awaitCancellation))
 	return 1
 }
 
-// checkRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which notes the errors in those fields.
+// checkRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which validates the fields service, also and keep of the
+// roll that is declared at AT.
 func (ld *loader) checkRoll(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "roll")
 	at := argPosition(L, 1)
 	wantService := func(field string, v lua.LValue) {
 		if _, ok := ld.rt.objects.services.Value(v); !ok {
-			ld.note(at, []string{field}, "roll: field %q: want the result of virtual_server, got %s", field, args.Show(v))
+			ld.fieldErrorf(at, field, "roll: field %q: want the result of virtual_server, got %s", field, args.Show(v))
 		}
 	}
 	wantService("service", L.Get(2))
 	L.CheckTable(3).ForEach(func(_, v lua.LValue) { wantService("also", v) })
-	if keep := L.Get(4); lua.LVAsBool(keep) {
-		if _, err := model.ParseReserve(keep.String()); err != nil {
-			ld.note(at, []string{"keep"}, `roll: field "keep": %v, got %s`, err, args.Show(keep))
-		}
+
+	keep := L.Get(4)
+	if lua.LVIsFalse(keep) {
+		return 0
+	}
+	if _, err := model.ParseReserve(keep.String()); err != nil {
+		ld.fieldErrorf(at, "keep", `roll: field "keep": %v, got %s`, err, args.Show(keep))
 	}
 	return 0
 }

@@ -13,22 +13,27 @@ import (
 	"luavs/luaapi/internal/undo"
 )
 
-// minTagSweep is how many tables of tags a virtual server has before those of former servers are dropped.
+// minTagSweep is how many tables of tags a virtual server may accumulate before [runtime.sweepTags] first cleans up.
 const minTagSweep = 1024
 
-// serviceTags has the tags of the servers of one virtual server. The VM lock guards it.
+// serviceTags holds the tags of the real servers of one virtual server. The VM lock guards it.
 type serviceTags struct {
 	servers map[netip.AddrPort]*serverTags
-	sweepAt int // the size at which former servers are dropped next
+
+	// sweepAt is the size of servers at which the entries of removed servers are next deleted.
+	sweepAt int
 }
 
-// serverTags is the value of rs.tags. The table stays the same, so that it keeps what code writes to it.
+// serverTags is the value of rs.tags for one real server.
 type serverTags struct {
-	table  *lua.LTable
-	listed model.Tags // those in the table that come from a source or vs:add
+	// table is shared by all Lua objects for the server and is updated in place, so that it keeps what Lua code writes.
+	table *lua.LTable
+
+	// listed are those tags in table that come from service discovery or from vs:add.
+	listed model.Tags
 }
 
-// tagsIn returns the tags of a virtual server's servers.
+// tagsIn returns the entry of a virtual server in rt.tags, and creates it if necessary.
 func (rt *runtime) tagsIn(service ipvs.ServiceKey) *serviceTags {
 	if rt.tags[service] == nil {
 		undo.SaveEntry(rt.VM.Undo(), rt.tags, service)
@@ -37,7 +42,7 @@ func (rt *runtime) tagsIn(service ipvs.ServiceKey) *serviceTags {
 	return rt.tags[service]
 }
 
-// setTags makes a table the tags of a server.
+// setTags makes table the value of rs.tags for all Lua objects of a server.
 func (rt *runtime) setTags(rs *realServer, table *lua.LTable) *serverTags {
 	tags := &serverTags{table: table}
 	servers := rt.tagsIn(rs.service).servers
@@ -47,16 +52,19 @@ func (rt *runtime) setTags(rs *realServer, table *lua.LTable) *serverTags {
 	return tags
 }
 
-// tagsOf returns the tags of a server: always the same table, empty if it has none.
+// tagsOf implements rs.tags. It returns the same table each time for a server, which is empty if it has no tags.
 func (rt *runtime) tagsOf(L *lua.LState, rs *realServer) lua.LValue {
 	if rs.tags != nil {
 		return rs.tags
 	}
+
 	tags := rt.tagsIn(rs.service).servers[rs.dest.Addr]
 	if tags == nil {
 		rt.sweepTags(L, rs.service)
-		tags = rt.setTags(rs, L.CreateTable(0, 1)) // NewTable would take kilobytes for each server
-		tags.update(rs.listed)
+		// L.NewTable would preallocate kilobytes for each server.
+		table := L.CreateTable(0, 1)
+		tags = rt.setTags(rs, table)
+		tags.update(rs.listedTagsAtCreation)
 	}
 	if listed, known := rs.listedTags(L); known {
 		tags.update(listed)
@@ -64,14 +72,13 @@ func (rt *runtime) tagsOf(L *lua.LState, rs *realServer) lua.LValue {
 	return tags.table
 }
 
-// listedTags returns the tags with which a server is added or listed now. Unlike other state they can be read at
-// any time, so they may be unknown.
+// listedTags returns the tags that the engine has for a server now. Unlike [realServer.current], it raises no error if
+// the state is unavailable, because rs.tags can be read at any time. It reports that the tags are unknown instead.
 func (rs *realServer) listedTags(L *lua.LState) (tags model.Tags, known bool) {
 	sv := rs.view
-	if sv == nil && !rs.frozen && !rs.rt.Loading.Load() {
-		if v, err := rs.rt.view(L, rs.service); err == nil {
-			sv = v.Server(rs.dest.Addr)
-		}
+	showsCurrentState := sv == nil && !rs.isSnapshot
+	if showsCurrentState && !rs.rt.Loading.Load() {
+		_, sv = rs.rt.findServer(L, rs.service, rs.dest.Addr)
 	}
 	if sv == nil {
 		return "", false
@@ -79,7 +86,7 @@ func (rs *realServer) listedTags(L *lua.LState) (tags model.Tags, known bool) {
 	return sv.Tags, true
 }
 
-// update replaces the listed tags in the table.
+// update replaces the previously listed tags in the table with new ones, and leaves its other fields alone.
 func (t *serverTags) update(listed model.Tags) {
 	if listed == t.listed {
 		return
@@ -100,8 +107,9 @@ func (t *serverTags) update(listed model.Tags) {
 	t.listed = listed
 }
 
-// sweepTags drops the tags of former servers whenever the number of tables has doubled. Otherwise a registry
-// that keeps listing new addresses would use up the policy's memory.
+// sweepTags deletes the tags of servers that a virtual server no longer has. Otherwise a registry that keeps listing
+// new addresses would use up the policy's memory. To keep the cost low, it does so only when the number of entries has
+// doubled since the last sweep.
 func (rt *runtime) sweepTags(L *lua.LState, service ipvs.ServiceKey) {
 	all := rt.tagsIn(service)
 	if len(all.servers) < all.sweepAt || rt.Loading.Load() {
@@ -120,22 +128,28 @@ func (rt *runtime) sweepTags(L *lua.LState, service ipvs.ServiceKey) {
 	all.sweepAt = max(minTagSweep, 2*len(all.servers))
 }
 
-// declaredTags returns the tags by which commands can select declared servers: strings, numbers and booleans.
-func declaredTags(servers []*realServer) (all map[netip.AddrPort]model.Tags) {
+// declaredTags returns the tags of declared servers by address, so that operator commands can select servers by tag. It
+// omits values that are not [isSelectable], and returns nil if no server has tags.
+func declaredTags(servers []*realServer) map[netip.AddrPort]model.Tags {
+	var byAddr map[netip.AddrPort]model.Tags
 	for _, rs := range servers {
 		if rs.tags == nil {
 			continue
 		}
 		values := sources.PlainTags(rs.tags).(map[string]any)
 		maps.DeleteFunc(values, func(_ string, value any) bool { return !isSelectable(value) })
-		if all == nil {
-			all = map[netip.AddrPort]model.Tags{}
+
+		// NewTags fails only for values that JSON cannot represent, and those have just been deleted.
+		tags, _ := model.NewTags(values)
+		if byAddr == nil {
+			byAddr = map[netip.AddrPort]model.Tags{}
 		}
-		all[rs.dest.Addr], _ = model.NewTags(values) // JSON has a form for all that are left
+		byAddr[rs.dest.Addr] = tags
 	}
-	return all
+	return byAddr
 }
 
+// isSelectable reports whether the value of a tag is a string, a boolean or a finite number.
 func isSelectable(tag any) bool {
 	switch v := tag.(type) {
 	case string, bool:

@@ -11,9 +11,8 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// setWeight implements rs.weight = 3. The loop of the policy takes the weight
-// (engine/control.go) and asks for a new decision; engine/plan makes changes of it, and
-// ipvs.Client.Apply sends them to the kernel.
+// setWeight implements the assignment rs.weight = 3. It passes the weight to the engine (engine/control.go), which
+// makes a new decision for the virtual server and applies that to the kernel.
 func (rs *realServer) setWeight(L *lua.LState, value lua.LValue) {
 	weight, ok := args.Whole(roundWeight(value), 0, math.MaxInt32)
 	if !ok {
@@ -29,7 +28,8 @@ func (rs *realServer) setWeight(L *lua.LState, value lua.LValue) {
 	}
 }
 
-// roundWeight rounds a computed weight. It leaves any other value for the caller to reject.
+// roundWeight rounds a positive number to an integer, because a computed weight is often a fraction. It returns all
+// other values unchanged, for the caller to validate.
 func roundWeight(v lua.LValue) lua.LValue {
 	if n, ok := v.(lua.LNumber); ok && n > 0 {
 		return lua.LNumber(check.RoundWeight(float64(n)))
@@ -37,14 +37,16 @@ func roundWeight(v lua.LValue) lua.LValue {
 	return v
 }
 
-// withRoundedWeight returns an item of a decision, or a copy of it if its weight has to be rounded.
+// withRoundedWeight applies [roundWeight] to the field weight of a table that a policy function has returned. If that
+// changes the weight, it returns a copy, because the table belongs to the policy.
 func withRoundedWeight(item *lua.LTable) *lua.LTable {
 	weight := item.RawGetString("weight")
-	if roundWeight(weight) == weight {
+	rounded := roundWeight(weight)
+	if rounded == weight {
 		return item
 	}
-	rounded := &lua.LTable{Metatable: item.Metatable}
-	item.ForEach(rounded.RawSet)
-	rounded.RawSetString("weight", roundWeight(weight))
-	return rounded
+	clone := &lua.LTable{Metatable: item.Metatable}
+	item.ForEach(clone.RawSet)
+	clone.RawSetString("weight", rounded)
+	return clone
 }

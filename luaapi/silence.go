@@ -7,14 +7,21 @@ import (
 	"luavs/luaapi/args"
 )
 
-// readSilence reads the field silence of a virtual server.
-func readSilence(f *args.Fields) (silence model.Silence) {
+// readSilence reads the field silence of a virtual server, which lists the kinds of problem not to report for it.
+func readSilence(f *args.Fields) model.Silence {
+	var silence model.Silence
 	for _, text := range f.Strings("silence") {
-		switch name := model.ProblemName(text); {
+		name := model.ProblemName(text)
+		switch {
 		case name == model.ProblemServiceAffected:
-			f.Mistake("silence", "%q cannot be silenced, because an outage also decides on a failover; use ignore or services in the notifier", text)
+			f.Mistake("silence",
+				"%q cannot be silenced, because an outage also decides on a failover; "+
+					"use ignore or services in the notifier",
+				text)
 		case !slices.Contains(model.SilenceableNames(), name):
-			f.Mistake("silence", "no problem of a virtual server has the name %q%s; luavs status and luavs doctor print the names", text, similarSilence(text))
+			f.Mistake("silence",
+				"no problem of a virtual server has the name %q%s; luavs status and luavs doctor print the names",
+				text, similarSilence(text))
 		default:
 			silence = append(silence, name)
 		}
@@ -22,6 +29,7 @@ func readSilence(f *args.Fields) (silence model.Silence) {
 	return silence
 }
 
+// similarSilence returns a suffix for an error message that suggests a valid name similar to text, or "".
 func similarSilence(text string) string {
 	var known []string
 	for _, name := range model.SilenceableNames() {

@@ -30,10 +30,10 @@ type objectState struct {
 var notDeclared = regexp.MustCompile(`^(` + strings.Join([]string{
 	`undo\.Log`,
 	`lua\.(LState|registry|FunctionProto)`, `syntax\.Chunk`, `vm\.VM\.(idle|memory|tasks)`, // they run the code
-	`object\.Class\[.*`,       // it makes its metatable at its first use
-	`luaapi\.\w+\.used`,       // an invalid item must not turn an object of the file into a mistake
-	`beside\.Folder`,          // a file that was read stays watched, because an edit may repair the item
-	`luaapi\.required\.files`, // a function of a required file may still be in a variable
+	`object\.Class\[.*`, // it makes its metatable at its first use
+	`luaapi\.\w+\.(used|everHadTable|everHadService)`, // an invalid item must not cause an error in the file
+	`beside\.Folder`,              // a file that was read stays watched, because an edit may repair the item
+	`luaapi\.requireState\.files`, // a function of a required file may still be in a variable
 }, "|") + `)$`)
 
 func takeSnapshot(ld *loader) loaderSnapshot {

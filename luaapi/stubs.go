@@ -10,24 +10,26 @@ import (
 //go:embed stubs/*.d.lua
 var stubs embed.FS
 
-// Stubs returns, by file name, the definitions for the Lua language server (LuaLS),
-// with which editors complete and check policies. Tests compare them with the real
-// functions and fields.
+// Stubs returns the type definitions for the Lua language server (LuaLS) by file name. Editors use them to complete and
+// check policies. Tests ensure that they match the real functions and fields.
 func Stubs() (map[string][]byte, error) {
 	entries, err := stubs.ReadDir("stubs")
 	if err != nil {
 		return nil, err
 	}
-	all := map[string][]byte{}
-	for _, e := range entries {
-		if all[e.Name()], err = stubs.ReadFile("stubs/" + e.Name()); err != nil {
+	files := map[string][]byte{}
+	for _, entry := range entries {
+		text, err := stubs.ReadFile("stubs/" + entry.Name())
+		if err != nil {
 			return nil, err
 		}
+		files[entry.Name()] = text
 	}
-	return all, nil
+	return files, nil
 }
 
-// signatures returns how many arguments each function takes, according to the definitions.
+// signatures returns how many arguments each Lua function takes according to [Stubs]. It is used to warn about surplus
+// arguments, which Lua would ignore silently.
 var signatures = sync.OnceValue(func() surplus.Signatures {
 	all := surplus.Signatures{}
 	files, _ := Stubs() // Reading an embedded file cannot fail.

@@ -4,70 +4,78 @@ import (
 	"fmt"
 	"slices"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/internal/fingerprint"
 	"luavs/luaapi/internal/script"
 )
 
-// A reload repeats no event, so the new version of a policy has to know what its handlers have missed. It recognises
-// a handler by its events and its code, because line numbers change with each edit.
+// A reload does not repeat past events. The new version of a policy therefore has to find out which handlers failed in
+// the previous version, and which handlers for start have never run. It recognises a handler by its events and a hash
+// of its code, because line numbers change with every edit.
 
-// unrunStartFix says what to do about a handler for start that a reload has brought.
-const unrunStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
+// skippedStartFix is the advice for a handler of the event start that a reload has added, and that has not run.
+const skippedStartFix = `write on({ "start", "reload" }, f), or restart LuaVS`
 
-// TakeOver is called by the engine when this version of the policy replaces another. It returns hints for the status,
-// and runs no Lua code.
+// TakeOver is called by the engine when this version of the policy replaces the one with the given observer. It carries
+// over the errors of unchanged handlers, and returns a hint for each handler of start that has never run. It runs no
+// Lua code.
 func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	previous, isPolicy := observer.(*dispatcher)
 	if !isPolicy {
 		return nil
 	}
 	if previous.rt.Errors.HasErrors() {
-		d.rt.Errors.Inherit(&previous.rt.Errors, previous.recognisable(), d.recognisable())
+		d.rt.Errors.Inherit(&previous.rt.Errors, previous.inheritableHandlers(), d.inheritableHandlers())
 	}
-	for _, h := range d.handlersFor(engine.EventStart, ipvs.ServiceKey{}) {
-		if !fingerprint.IsPolicyCode(h.f) || d.runsCodeOf(h, engine.EventReload) {
+
+	for _, h := range d.handlersFor(model.EventStart, ipvs.ServiceKey{}) {
+		if !fingerprint.IsPolicyCode(h.f) || d.runsCodeOf(h, model.EventReload) {
 			continue
 		}
-		isNew := !previous.runsCodeOf(h, engine.EventStart)
+		isNew := !previous.runsCodeOf(h, model.EventStart)
 		if isNew {
-			d.rt.Log().Warn("start handler has not run; a reload does not run it", "at", h.at.String(), "fix", unrunStartFix)
+			d.rt.Log().Warn("start handler has not run; a reload does not run it",
+				"at", h.at.String(), "fix", skippedStartFix)
 		}
-		if code := fingerprint.OfCode(h.f); isNew || slices.Contains(previous.unrun, code) {
-			d.unrun = append(d.unrun, code)
-			hints = append(hints, fmt.Sprintf("%v has not run, because it came with a reload; %s", h, unrunStartFix))
+
+		code := fingerprint.OfCode(h.f)
+		if isNew || slices.Contains(previous.skippedStarts, code) {
+			d.skippedStarts = append(d.skippedStarts, code)
+			hints = append(hints, fmt.Sprintf("%v has not run, because it came with a reload; %s", h, skippedStartFix))
 		}
 	}
-	return slices.Compact(hints) // A loop may register several handlers in one line.
+	// A loop in the policy can register several handlers in one line, which all get the same hint.
+	return slices.Compact(hints)
 }
 
-// runsCodeOf reports whether an event of the policy runs the same code as a handler has.
-func (d *dispatcher) runsCodeOf(h *handler, kind engine.EventKind) bool {
+// runsCodeOf reports whether the policy has a handler for a kind of event with the same code as h.
+func (d *dispatcher) runsCodeOf(h *handler, kind model.EventKind) bool {
 	code := fingerprint.OfCode(h.f)
 	return slices.ContainsFunc(d.handlersFor(kind, ipvs.ServiceKey{}), func(other *handler) bool {
 		return fingerprint.OfCode(other.f) == code
 	})
 }
 
-// recognisable returns the handlers whose failure outlasts a reload. A handler for start is left out if its code also
-// runs at the reload, which then makes up for it.
-func (d *dispatcher) recognisable() []script.Handler {
-	all := slices.Clone(d.others)
+// inheritableHandlers returns the handlers whose last error stays visible after a reload. It omits a handler for start
+// whose code also handles reload, because the reload runs that code again and so supersedes the error.
+func (d *dispatcher) inheritableHandlers() []script.Handler {
+	inheritable := slices.Clone(d.otherHandlers)
 	for kind, handlers := range d.handlers {
 		for _, h := range handlers {
-			isMadeUpFor := kind == engine.EventStart && d.runsCodeOf(h, engine.EventReload)
-			if !isMadeUpFor && !h.canceled.Load() {
-				all = append(all, script.Handler{Name: h.String(), Trigger: h.trigger(kind), Func: h.f})
+			runsAgain := kind == model.EventStart && d.runsCodeOf(h, model.EventReload)
+			if runsAgain || h.canceled.Load() {
+				continue
 			}
+			inheritable = append(inheritable, script.Handler{Name: h.String(), Trigger: h.trigger(kind), Func: h.f})
 		}
 	}
-	return all
+	return inheritable
 }
 
-// trigger describes one of the handler's events, with the virtual server or the VIP to which the handler is limited.
-func (h *handler) trigger(kind engine.EventKind) string {
+// trigger returns a key that identifies, across reloads, when the handler runs: on a kind of event, and for the virtual
+// server or the VIP to which it is limited.
+func (h *handler) trigger(kind model.EventKind) string {
 	if h.service != nil {
 		return fmt.Sprintf("%s of %v", kind, *h.service)
 	}

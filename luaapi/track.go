@@ -2,15 +2,12 @@ package luaapi
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -18,19 +15,34 @@ import (
 	"luavs/luaapi/internal/undo"
 )
 
-const maxTracks = 64 // in one vrrp or announce
+// The field track of a vrrp or an announce lists health checks of the director itself, such as whether HAProxy is
+// running. As in keepalived, an item with a weight changes the VRRP priority, and an item without one makes the
+// director ineligible to hold the VIP when it fails.
+
+// maxTracks limits the items in one field track.
+const maxTracks = 64
 
 // A trackItem is an item of the field track.
 type trackItem struct {
-	check   *checkObject
-	name    string // empty: it follows from the check
-	weight  int
+	check *checkObject
+
+	// name is empty until [nameTrackItems] has run, unless the policy has set it.
+	name string
+
+	// weight is the change of the VRRP priority; see [model.Track].
+	weight int
+
+	// reverse is true if the item counts as down while its check is up.
 	reverse bool
 }
 
-// readTrack reads the field track of a vrrp or announce, and returns its [vrrp.Spec.Track].
-func (ld *loader) readTrack(f *args.Fields, of vrrp.Spec) func() []vrrp.Tracked {
-	items := ld.readTrackItems(f, of)
+// isAnnounce reports whether a VIP was declared with announce, and so has no VRRP router ID and no priority.
+func isAnnounce(vip vrrp.Spec) bool { return vip.ID == 0 }
+
+// readTrack reads the field track of a VIP, and declares its checks. It returns the function for [vrrp.Spec.Track],
+// which reports their current states, or nil if there are none.
+func (ld *loader) readTrack(f *args.Fields, vip vrrp.Spec) func() []vrrp.Tracked {
+	items := ld.readTrackItems(f, vip)
 	if len(items) > maxTracks {
 		f.Mistake("track", "want at most %d items, got %d", maxTracks, len(items))
 		return nil
@@ -39,91 +51,116 @@ func (ld *loader) readTrack(f *args.Fields, of vrrp.Spec) func() []vrrp.Tracked 
 		return nil
 	}
 	nameTrackItems(f, items)
+
 	var states []*model.TrackState
 	for _, item := range items {
-		t := ld.newTrack(item, of)
-		if t.WeightAdvised && of.ID == 0 {
-			f.Mistake("track", "announce has no priority to add the number in a file to; with weight = 0 in check.file, any number but 0 fails")
+		track := ld.newTrack(item, vip)
+		if track.WeightAdvised && isAnnounce(vip) {
+			f.Mistake("track",
+				"announce has no priority to add the number in a file to; "+
+					"with weight = 0 in check.file, any number but 0 fails")
 		}
-		if err := ld.rt.Limits.Servers.Take(len(t.Server.Checks)); err != nil {
+		if err := ld.rt.Limits.Servers.Take(len(track.Server.Checks)); err != nil {
 			f.Mistake("track", "%v", err)
 			return nil
 		}
-		ld.tracks, states = append(ld.tracks, t), append(states, t.State)
+		ld.tracks = append(ld.tracks, track)
+		states = append(states, track.State)
 	}
+
 	return func() []vrrp.Tracked {
-		all := make([]vrrp.Tracked, len(states))
-		for i, s := range states {
-			all[i] = s.Get()
+		current := make([]vrrp.Tracked, len(states))
+		for i, state := range states {
+			current[i] = state.Get()
 		}
-		return all
+		return current
 	}
 }
 
-func (ld *loader) readTrackItems(f *args.Fields, of vrrp.Spec) (all []trackItem) {
+// readTrackItems returns the valid items of the field track. The field is one check, or a list of checks and of the
+// tables that [loader.readTrackItem] reads.
+func (ld *loader) readTrackItems(f *args.Fields, vip vrrp.Spec) []trackItem {
 	v := f.Value("track")
-	if c, ok := ld.rt.objects.checks.Value(v); ok {
+	if v == lua.LNil {
+		return nil
+	}
+	if c, isCheck := ld.rt.objects.checks.Value(v); isCheck {
 		return []trackItem{{check: c}}
 	}
 	if v.Type() != lua.LTTable {
-		if v != lua.LNil {
-			f.Mistake("track", `want a check such as check.process "haproxy", or a list of them, got %s`, args.Show(v))
-		}
+		f.Mistake("track", `want a check such as check.process "haproxy", or a list of them, got %s`, args.Show(v))
 		return nil
 	}
+
 	list := f.Sub("track")
 	for _, field := range []string{"weight", "name"} {
 		if list.Has(field) {
-			list.Mistake(field, `belongs to one item, which needs its own braces: track = { { check.process "haproxy", %s = ... } }`, field)
+			list.Mistake(field,
+				`belongs to one item, which needs its own braces: track = { { check.process "haproxy", %s = ... } }`,
+				field)
 		}
 	}
+
+	var items []trackItem
 	for i, v := range list.List() {
 		c, isCheck := ld.rt.objects.checks.Value(v)
 		switch {
 		case isCheck:
-			all = append(all, trackItem{check: c})
+			items = append(items, trackItem{check: c})
 		case v.Type() == lua.LTTable:
-			if item := ld.readTrackItem(list.Item(i+1), of); item.check != nil {
-				all = append(all, item)
+			item := ld.readTrackItem(list.Item(i+1), vip)
+			if item.check != nil {
+				items = append(items, item)
 			}
 		case v != lua.LNil:
 			list.Mistake(strconv.Itoa(i+1), `want a check such as check.process "haproxy", got %s`, args.Show(v))
 		}
 	}
-	return all
+	return items
 }
 
-// readTrackItem reads { CHECK, weight = ..., name = ... }. An item that is left out has no check.
-func (ld *loader) readTrackItem(f *args.Fields, of vrrp.Spec) trackItem {
-	item := trackItem{weight: f.Int("weight", 0, -model.MaxTrackWeight, model.MaxTrackWeight)}
-	item.reverse = f.Bool("reverse", false)
+// readTrackItem reads { CHECK, weight = ..., name = ... }. The result has no check if the table has none, or if the
+// check is optional and its program is missing.
+func (ld *loader) readTrackItem(f *args.Fields, vip vrrp.Spec) trackItem {
+	item := trackItem{
+		weight:  f.Int("weight", 0, -model.MaxTrackWeight, model.MaxTrackWeight),
+		reverse: f.Bool("reverse", false),
+	}
 	if item.reverse {
-		item.weight = -item.weight // it applies in the same state of the check, which is the other state of the item
+		// As in keepalived, reverse also changes the sign. The weight thus applies in the same state of the check as
+		// without reverse, but moves the priority the other way.
+		item.weight = -item.weight
 	}
 	if f.Has("name") {
 		item.name = readName(f, "check")
 	}
-	if list := f.List(); len(list) == 1 {
+	list := f.List()
+	if len(list) == 1 {
 		item.check, _ = ld.rt.objects.checks.Value(list[0])
 	}
+
 	switch {
 	case item.check == nil:
-		f.Mistake("", `want one check, as in { check.process "haproxy", weight = -20 }; check.all and check.any combine several`)
-	case f.Has("weight") && of.ID == 0:
+		f.Mistake("",
+			`want one check, as in { check.process "haproxy", weight = -20 }; check.all and check.any combine several`)
+	case f.Has("weight") && isAnnounce(vip):
 		f.Mistake("weight", "is only for vrrp: announce has no priority")
 	case f.Has("weight") && item.check.advisesWeight():
 		f.Mistake("weight", "the number in the file is the weight; to multiply it, set weight in check.file")
 	case item.reverse && item.check.advisesWeight():
 		f.Mistake("reverse", "the number in the file is the weight; to negate it, set reverse in check.file")
 	}
-	if f.Bool("optional", false) && item.check.isAbsent() {
-		ld.omit(item.check, of.String()+" does not track this optional check")
+
+	isOptional := f.Bool("optional", false)
+	if isOptional && item.check.isAbsent() {
+		ld.omit(item.check, vip.String()+" does not track this optional check")
 		return trackItem{}
 	}
 	return item
 }
 
-// nameTrackItems names the items without a name after their checks. Afterwards, all names differ.
+// nameTrackItems gives each unnamed item a unique name that is derived from its checks. It reports names that the
+// policy has given to several items.
 func nameTrackItems(f *args.Fields, items []trackItem) {
 	taken := map[string]bool{}
 	for _, item := range items {
@@ -132,51 +169,77 @@ func nameTrackItems(f *args.Fields, items []trackItem) {
 		}
 		taken[item.name] = true
 	}
+
 	for i := range items {
-		if items[i].name != "" {
+		item := &items[i]
+		if item.name != "" {
 			continue
 		}
 		var ids []string
-		for _, c := range ungroup([]*checkObject{items[i].check}) {
+		for _, c := range flattenChecks([]*checkObject{item.check}) {
 			ids = append(ids, c.ID)
 		}
 		base := checks.OneLine(strings.Join(ids, ", "))
-		name := base
-		for n := 2; taken[name]; n++ {
-			name = fmt.Sprintf("%s #%d", base, n)
+		item.name = base
+		for n := 2; taken[item.name]; n++ {
+			item.name = fmt.Sprintf("%s #%d", base, n)
 		}
-		items[i].name, taken[name] = name, true
+		taken[item.name] = true
 	}
 }
 
-// newTrack returns the declaration of a track, whose checks run against the director itself.
-func (ld *loader) newTrack(item trackItem, of vrrp.Spec) model.Track {
+// newTrack returns the engine's declaration of an item. Checks always run against a server, so the item gets a stand-in
+// server with the address of the director itself.
+func (ld *loader) newTrack(item trackItem, vip vrrp.Spec) model.Track {
 	ld.useCheck(item.check)
-	self := &realServer{rt: ld.rt, name: item.name, dest: ipvs.Destination{Addr: checks.ThisHost(), Weight: 1}, adopted: true, frozen: true, member: true, tracked: true}
-	set := newCheckSet(self, []*checkObject{item.check})
+	director := &realServer{
+		rt:         ld.rt,
+		name:       item.name,
+		dest:       ipvs.Destination{Addr: checks.ThisHost(), Weight: 1},
+		hasService: true,
+		isSnapshot: true,
+		isMember:   true,
+		tracked:    true,
+	}
+
+	set := newCheckSet(director, []*checkObject{item.check})
 	for i, c := range set.objects {
 		ld.validateTracked(c)
+		place := fmt.Sprintf("%d of %s in %v", i+1, item.name, vip)
 		check := &set.checks[i]
-		check.ID, check.Tracked, check.Shared = ld.trackedID(c, fmt.Sprintf("%d of %s in %v", i+1, item.name, of), item.name), true, true
+		check.ID = ld.trackedID(c, place, item.name)
+		check.Tracked = true
+		check.Shared = true
 	}
+
 	return model.Track{
-		Of:     of.String(),
-		Server: engine.Server{Name: item.name, Destination: self.dest, Checks: set.checks, Rule: set.rule, Combiner: set.combiner},
-		Weight: item.weight, Reverse: item.reverse, WeightAdvised: item.check.advisesWeight(),
-		State: model.NewTrackState(item.name, item.weight),
+		Of: vip.String(),
+		Server: model.Server{
+			Name:        item.name,
+			Destination: director.dest,
+			Checks:      set.checks,
+			Rule:        set.rule,
+			Combiner:    set.combiner,
+		},
+		Weight:        item.weight,
+		Reverse:       item.reverse,
+		WeightAdvised: item.check.advisesWeight(),
+		State:         model.NewTrackState(item.name, item.weight),
 	}
 }
 
-// trackedID returns the ID of a check at a place in a track with a name. Checks with the same ID and
-// timing run once.
-func (ld *loader) trackedID(c *checkObject, place, name string) string {
-	if _, isPassive := c.Probe.(checks.TTL); isPassive { // reports are addressed to the name
-		return c.ID + " of " + name
+// trackedID returns the ID for a check in the item with the given name; place says where in the policy that is. The
+// engine runs tracked checks with the same ID and timing only once, even if several VIPs track them.
+func (ld *loader) trackedID(c *checkObject, place, itemName string) string {
+	// A check.ttl waits for reports that are addressed to the name of its item, so items cannot share it.
+	if _, isPassive := c.Probe.(checks.TTL); isPassive {
+		return c.ID + " of " + itemName
 	}
-	if c.script == nil || c.defined != nil {
+	isCheckLua := c.script != nil && c.defined == nil
+	if !isCheckLua {
 		return c.ID
 	}
-	// Functions have no text to compare, so the place where one is first tracked identifies it.
+	// A check.lua has no settings that could identify it, so the place where it is first tracked is used.
 	if ld.tracked[c] == "" {
 		undo.SaveEntry(ld.undo(), ld.tracked, c)
 		ld.tracked[c] = c.ID + " " + place
@@ -184,27 +247,43 @@ func (ld *loader) trackedID(c *checkObject, place, name string) string {
 	return ld.tracked[c]
 }
 
-// validateTracked notes settings that need a real server, or that could leave a track without a verdict.
+// validateTracked reports settings of a tracked check that need a real server, or that could leave its state unknown
+// for ever. It validates each check only once, however many VIPs track it.
 func (ld *loader) validateTracked(c *checkObject) {
 	if _, validated := ld.tracked[c]; validated {
 		return
 	}
 	undo.SaveEntry(ld.undo(), ld.tracked, c)
 	ld.tracked[c] = ""
+
 	file, _ := c.Probe.(checks.File)
 	switch {
 	case c.ViaService:
-		ld.note(c.at, []string{"via"}, `field "via": a tracked check has no virtual server; leave out via`)
+		ld.fieldErrorf(c.at, "via", `field "via": a tracked check has no virtual server; leave out via`)
 	case c.takesPortOfServer():
-		ld.note(c.at, nil, "this check needs port: a tracked check runs against this host, and has no real server; write the one to check, such as port = 80")
+		ld.errorf(c.at,
+			"this check needs port: a tracked check runs against this host, and has no real server; "+
+				"write the one to check, such as port = 80")
 	case file.Folder != "":
-		ld.note(c.at, []string{"folder"}, `field "folder": a tracked check has no real server to name the file after; use path`)
-	case slices.Contains(slices.Collect(maps.Values(c.Check().Limits.Causes)), 0):
-		ld.note(c.at, []string{"fall"}, `field "fall": a tracked check cannot ignore failures; want 1 or more for each cause`)
+		ld.fieldErrorf(c.at, "folder",
+			`field "folder": a tracked check has no real server to name the file after; use path`)
+	case c.ignoresSomeFailures():
+		ld.fieldErrorf(c.at, "fall",
+			`field "fall": a tracked check cannot ignore failures; want 1 or more for each cause`)
 	}
 }
 
-// advisesWeight reports whether a check reads a weight from a file.
+// ignoresSomeFailures reports whether the field fall is 0 for a cause, so that failures with this cause never count.
+func (c *checkObject) ignoresSomeFailures() bool {
+	for _, fall := range c.Check().Limits.Causes {
+		if fall == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// advisesWeight reports whether c is a check.file that takes a weight from the number in its file.
 func (c *checkObject) advisesWeight() bool {
 	file, _ := c.Probe.(checks.File)
 	return file.Want == checks.FileNumber && file.Weight != 0

@@ -1,7 +1,6 @@
 package luaapi
 
 import (
-	"cmp"
 	"fmt"
 
 	lua "github.com/yuin/gopher-lua"
@@ -13,21 +12,26 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// rejectUndefined makes Lua raise an error when code needs an undefined global variable
-// or module field; the error suggests what to write. It returns the predefined names.
+// In standard Lua, a misspelt global variable or module field is silently nil. This file turns reading one into an
+// error with a suggestion. Where a function takes the name of a module, "" stands for the global variables.
+
+// rejectUndefined makes reading an undefined global variable, or an undefined field of a built-in module, raise a Lua
+// error. It returns the global variables that exist at this point, by name.
 func (ld *loader) rejectUndefined(L *lua.LState) map[string]lua.LValue {
-	ours := make(map[string]lua.LValue, vm.TypicalGlobals)
-	L.G.Global.ForEach(func(k, v lua.LValue) {
-		ours[k.String()] = v
+	predefined := make(map[string]lua.LValue, vm.TypicalGlobals)
+	L.G.Global.ForEach(func(name, v lua.LValue) {
+		predefined[name.String()] = v
 		if module, ok := v.(*lua.LTable); ok && module != L.G.Global {
-			raiseOnUndefined(L, module, k.String())
+			raiseOnUndefined(L, module, name.String())
 		}
 	})
-	L.G.Global.Metatable.(*lua.LTable).RawSetString("__index", L.NewFunction(ld.undefinedGlobal))
-	return ours
+	meta := L.G.Global.Metatable.(*lua.LTable)
+	meta.RawSetString("__index", L.NewFunction(ld.undefinedGlobal))
+	return predefined
 }
 
-// raiseOnUndefined makes reading an undefined field an error, unless the module handles that itself.
+// raiseOnUndefined makes reading an undefined field of t raise a Lua error, in which t is called module. A table that
+// already has a metatable is left alone, because it handles undefined fields itself.
 func raiseOnUndefined(L *lua.LState, t *lua.LTable, module string) {
 	if t.Metatable != lua.LNil {
 		return
@@ -37,75 +41,97 @@ func raiseOnUndefined(L *lua.LState, t *lua.LTable, module string) {
 	})
 }
 
-// raiseOnCall makes a call of the module itself an error that says what to write. The module has a metatable.
+// raiseOnCall makes calling the module t raise a Lua error that recommends usage. The table must already have a
+// metatable.
 func raiseOnCall(L *lua.LState, t *lua.LTable, module, usage string) {
-	t.Metatable.(*lua.LTable).RawSetString("__call", L.NewFunction(func(L *lua.LState) int {
+	meta := t.Metatable.(*lua.LTable)
+	meta.RawSetString("__call", L.NewFunction(func(L *lua.LState) int {
 		L.RaiseError("%s is not a function: write %s", module, usage)
 		return 0
 	}))
 }
 
+// readUndefined is the __index metamethod of t. It raises a Lua error unless [mayBeNil] allows the result nil.
 func readUndefined(L *lua.LState, t *lua.LTable, module string) int {
-	if !mayBeNil(L, module, L.Get(2)) {
-		L.RaiseError("%s", undefined(t, module, L.Get(2).String()))
+	name := L.Get(2)
+	if !mayBeNil(L, module, name) {
+		L.RaiseError("%s", undefinedMessage(t, module, name.String()))
 	}
 	return 0
 }
 
-// undefinedGlobal reads a global variable that nothing has set. Required files get those of
-// [stdlib.Lua51]; the policy itself is told what LuaVS has instead, and may use their names.
+// undefinedGlobal is the __index metamethod of _G. Before it treats a name as undefined, it tries the built-in names
+// that are kept out of _G (see [global.isFallback]), and then, only for files loaded with require, [loader.lua51].
 func (ld *loader) undefinedGlobal(L *lua.LState) int {
-	if g := findFallback(L.Get(2).String()); g != nil && !mayBeNil(L, "", L.Get(2)) {
+	name := L.Get(2)
+	g := findFallback(name.String())
+	if g != nil && !mayBeNil(L, "", name) {
 		L.Push(ld.fallback(L, g))
 		return 1
 	}
-	if proto, _ := vm.Caller(L); proto == nil || !ld.required.files[proto.SourceName] || ld.rt.VM.Declared(L.Get(2)) {
-		return readUndefined(L, L.G.Global, "")
-	}
-	if v := ld.lua51(L).RawGet(L.Get(2)); v != lua.LNil {
-		L.Push(v)
-		return 1
+
+	proto, _ := vm.Caller(L)
+	isInRequiredFile := proto != nil && ld.required.files[proto.SourceName]
+	if isInRequiredFile && !ld.rt.VM.Declared(name) {
+		v := ld.lua51(L).RawGet(name)
+		if v != lua.LNil {
+			L.Push(v)
+			return 1
+		}
 	}
 	return readUndefined(L, L.G.Global, "")
 }
 
+// lua51 returns the global names of standard Lua 5.1 that a policy does not have. They are provided to files loaded
+// with require, so that existing libraries work. The policy file itself gets an error that names the LuaVS equivalent,
+// and may use these names for its own variables.
 func (ld *loader) lua51(L *lua.LState) *lua.LTable {
-	if ld.required.lua51 == nil {
-		ld.required.lua51 = stdlib.Lua51(L, ld.loadedModules(L))
-		L.G.Registry.RawSetString("luavs.lua51", ld.required.lua51) // as in loadedModules
-		ld.required.lua51.ForEach(func(name, v lua.LValue) {
-			if module, ok := v.(*lua.LTable); ok {
-				raiseOnUndefined(L, module, name.String())
-			}
-		})
+	if ld.required.lua51 != nil {
+		return ld.required.lua51
 	}
-	return ld.required.lua51
+	names := stdlib.Lua51(L, ld.loadedModules(L))
+	ld.required.lua51 = names
+	// The registry makes the table count towards the memory limit.
+	L.G.Registry.RawSetString("luavs.lua51", names)
+	names.ForEach(func(name, v lua.LValue) {
+		if module, ok := v.(*lua.LTable); ok {
+			raiseOnUndefined(L, module, name.String())
+		}
+	})
+	return names
 }
 
-// mayBeNil reports whether the code that reads an undefined global variable, or a field of a
-// module, gets nil: it only asks whether that exists, or the name is one of another kind of Lua.
+// mayBeNil reports whether the running Lua code should get nil for an undefined name instead of an error. That is the
+// case if the policy has set the variable to nil, or if the code only tests whether the name exists. It is never the
+// case if the code calls or indexes the value.
 func mayBeNil(L *lua.LState, module string, name lua.LValue) bool {
-	proto, pc := vm.Caller(L)
-	switch {
-	case module == "" && vm.Of(L).Declared(name):
+	isGlobal := module == ""
+	if isGlobal && vm.Of(L).Declared(name) {
 		return true
-	case proto == nil:
+	}
+	proto, pc := vm.Caller(L)
+	if proto == nil {
 		return false
 	}
 	purpose := syntax.PurposeOf(proto, pc)
-	switch {
-	case purpose != syntax.PassedOn:
+	if purpose != syntax.PassedOn {
 		return purpose == syntax.Tested
-	case module == "" && !syntax.ReadsGlobal(proto, pc): // _G.x
-		return true
-	case module == "string" && syntax.ReadsField(proto, pc) != module: // a field of a string
+	}
+
+	// The code stores the value or passes it on. That is allowed for an explicit lookup such as _G.x.
+	if isGlobal && !syntax.ReadsGlobal(proto, pc) {
 		return true
 	}
-	_, elsewhere := syntax.Counterpart(qualified(module, name.String()))
-	return elsewhere
+	// Indexing a string value, as in s.x, reaches the module string too, but is not a misspelt function of it.
+	if module == "string" && syntax.ReadsField(proto, pc) != module {
+		return true
+	}
+	// Portable code reads names of other Lua versions into variables, and tests them later.
+	_, isFromOtherLua := syntax.Counterpart(qualified(module, name.String()))
+	return isFromOtherLua
 }
 
-// qualified returns the name of a global variable, or of a field of a module.
+// qualified returns "module.name", or just the name for a global variable.
 func qualified(module, name string) string {
 	if module == "" {
 		return name
@@ -113,50 +139,64 @@ func qualified(module, name string) string {
 	return module + "." + name
 }
 
-// undefined returns the message for an undefined global variable, or field of a module, with a
-// suggestion from the names in the table and the other known ones.
-func undefined(t *lua.LTable, module, name string, known ...string) string {
+// undefinedMessage returns the error message for an undefined name in the table t. If possible, it suggests what to
+// write instead. Similar names come from the keys of t and from moreNames, which are valid but not yet in t.
+func undefinedMessage(t *lua.LTable, module, name string, moreNames ...string) string {
+	complaint := module + " has no"
 	if module == "" {
-		known = fallbackNames()
+		complaint = "undefined name"
+		moreNames = fallbackNames()
 	}
-	complaint, hint := "undefined name", args.Hint(name, append(known, namesIn(t)...))
-	instead, elsewhere := syntax.Counterpart(qualified(module, name))
-	if module != "" {
-		complaint = module + " has no"
-	} else if meant, ok := foreignNames[name]; ok {
-		instead, elsewhere = meant, true
+
+	advice := args.Hint(name, append(moreNames, namesIn(t)...))
+	if equivalent, ok := syntax.Counterpart(qualified(module, name)); ok {
+		advice = " (" + equivalent + ")"
 	}
-	if elsewhere {
-		hint = fmt.Sprintf(" (%s)", instead)
+	if equivalent, ok := foreignNames[name]; ok && module == "" {
+		advice = " (" + equivalent + ")"
 	}
-	return fmt.Sprintf("%s %q%s", complaint, name, cmp.Or(hint, keywordAdvice(module, name)))
+	if advice == "" {
+		advice = keywordAdvice(module, name)
+	}
+	return fmt.Sprintf("%s %q%s", complaint, name, advice)
 }
 
-// keywordAdvice says, in parentheses, what to write for a keyword of another tool that is used as a global name or
-// as a kind of check. It is empty for other names.
+// keywordAdvice returns a suffix for an error message if a keyword of keepalived or HAProxy was used as a global name
+// or as a kind of check. It returns "" for other names.
 func keywordAdvice(module, name string) string {
-	if advice := foreign.AdviseName(name); advice != "" && module == "" {
-		return " (if you mean the keyword of keepalived or HAProxy: " + advice + ")"
-	}
 	if module == "check" {
-		return counterpart(name, []string{"check"})
+		return keywordCounterpart(name, []string{"check"})
 	}
-	return ""
+	advice := foreign.AdviseName(name)
+	if module != "" || advice == "" {
+		return ""
+	}
+	return " (if you mean the keyword of keepalived or HAProxy: " + advice + ")"
 }
 
-// counterpart says, in parentheses, which of the known names stands for a keyword of another tool; empty if none does.
-func counterpart(name string, known []string) string {
+// keywordCounterpart returns a suffix for an error message if name is a keyword of keepalived or HAProxy whose
+// equivalent is among the known names. Otherwise it returns "".
+func keywordCounterpart(name string, known []string) string {
 	if advice, fits := foreign.Advise(name, known); fits {
 		return " (" + advice + ")"
 	}
 	return ""
 }
 
-// foreignNames are names from other languages, and fields without their table, with what to write
-// here.
+// foreignNames holds advice for undefined names that users often write: constants of other languages, and fields that
+// lack their "=".
 var foreignNames = map[string]string{
-	"None": "Lua writes nil", "null": "Lua writes nil", "NULL": "Lua writes nil", "undefined": "Lua writes nil",
-	"True": "Lua writes true", "False": "Lua writes false", "yes": "Lua writes true", "no": "Lua writes false", "off": "Lua writes false",
-	"scheduler": `a field is written scheduler = "wrr"`, "forward": `a field is written forward = "nat"`,
-	"weight": "a field is written weight = 1", "name": `a field is written name = "web"`,
+	"None":      "Lua writes nil",
+	"null":      "Lua writes nil",
+	"NULL":      "Lua writes nil",
+	"undefined": "Lua writes nil",
+	"True":      "Lua writes true",
+	"yes":       "Lua writes true",
+	"False":     "Lua writes false",
+	"no":        "Lua writes false",
+	"off":       "Lua writes false",
+	"scheduler": `a field is written scheduler = "wrr"`,
+	"forward":   `a field is written forward = "nat"`,
+	"weight":    "a field is written weight = 1",
+	"name":      `a field is written name = "web"`,
 }

@@ -13,20 +13,32 @@ import (
 	"luavs/luaapi/internal/foreign"
 )
 
-// validateService notes settings of a service that the kernel would reject.
+// validateService reports settings of a virtual server that the kernel or the built-in proxy would reject.
 func (ld *loader) validateService(d *declaredService) {
 	spec := d.service.Spec
-	if known := ipvs.Schedulers(); !slices.Contains(known, spec.Scheduler) {
-		ld.note(d.at, []string{"scheduler"}, `field "scheduler": unknown scheduler %q%s`, spec.Scheduler, schedulerHint(spec.Scheduler, known))
+	schedulers := ipvs.Schedulers()
+	if !slices.Contains(schedulers, spec.Scheduler) {
+		ld.fieldErrorf(d.at, "scheduler", `field "scheduler": unknown scheduler %q%s`,
+			spec.Scheduler, schedulerHint(spec.Scheduler, schedulers))
 	}
-	if known := []string{"sip"}; spec.PE != "" && !slices.Contains(known, spec.PE) {
-		ld.note(d.at, []string{"pe"}, `field "pe": unknown persistence engine %q%s; there is "sip"`, spec.PE, args.Hint(spec.PE, known))
+	engines := []string{"sip"}
+	if spec.PE != "" && !slices.Contains(engines, spec.PE) {
+		ld.fieldErrorf(d.at, "pe", `field "pe": unknown persistence engine %q%s; there is "sip"`,
+			spec.PE, args.Hint(spec.PE, engines))
 	}
-	if d.clean {
-		ld.noteRejection(d.at, cmp.Or(spec.Validate(), ld.rt.unsupported(ipvs.Change{Op: ipvs.AddService, Service: spec})))
+
+	// After an error in the table, spec is incomplete, and validating it would only add misleading errors.
+	if !d.isValid {
+		return
+	}
+	change := ipvs.Change{Op: ipvs.AddService, Service: spec}
+	if err := cmp.Or(spec.Validate(), ld.rt.unsupported(change)); err != nil {
+		ld.reportRejection(d.at, err)
 	}
 }
 
+// schedulerHint returns a suffix for the error about an unknown scheduler. It suggests the IPVS equivalent of an
+// HAProxy algorithm, or else a similar known name.
 func schedulerHint(name string, known []string) string {
 	if counterpart, ok := foreign.HAProxySchedulers[name]; ok {
 		return fmt.Sprintf(" (write %q)", counterpart)
@@ -34,17 +46,18 @@ func schedulerHint(name string, known []string) string {
 	return args.Hint(name, known)
 }
 
-// A proxy is a data plane without the kernel. It cannot do all that IPVS can.
+// A proxy is a data plane that forwards connections in user space instead of using IPVS (--dataplane proxy). It
+// supports only a subset of the features of IPVS.
 type proxy interface {
 	Unsupported(ipvs.Change) error
 }
 
-func (rt *runtime) proxied() bool {
+func (rt *runtime) usesProxy() bool {
 	_, ok := rt.Kernel.(proxy)
 	return ok
 }
 
-// unsupported returns why the data plane cannot do a change that IPVS can, or nil.
+// unsupported returns an error if the data plane is a [proxy] that cannot apply a change.
 func (rt *runtime) unsupported(c ipvs.Change) error {
 	if p, ok := rt.Kernel.(proxy); ok {
 		return p.Unsupported(c)
@@ -52,26 +65,30 @@ func (rt *runtime) unsupported(c ipvs.Change) error {
 	return nil
 }
 
-// checkDestination returns why a destination does not fit its service, or nil.
-func (rt *runtime) checkDestination(d ipvs.Destination, of ipvs.Service) error {
-	if of.IsMonitor() {
+// checkDestination returns an error if the data plane would reject a real server in a service. It accepts every server
+// of a monitor, because those are only checked and never get traffic.
+func (rt *runtime) checkDestination(dest ipvs.Destination, service ipvs.Service) error {
+	if service.IsMonitor() {
 		return nil
 	}
-	return cmp.Or(d.Validate(of), rt.unsupported(ipvs.Change{Op: ipvs.AddDestination, Service: of, Destination: d}))
+	if err := dest.Validate(service); err != nil {
+		return err
+	}
+	return rt.unsupported(ipvs.Change{Op: ipvs.AddDestination, Service: service, Destination: dest})
 }
 
-// validateServer notes settings of a real server that do not fit its virtual server.
-func (ld *loader) validateServer(rs *realServer, of ipvs.Service) {
-	d := rs.dest
-	if !rs.clean {
+// validateServer reports settings of a real server that cannot work in its virtual server. It skips a server whose
+// table already has errors.
+func (ld *loader) validateServer(rs *realServer, service ipvs.Service) {
+	if !rs.isValid {
 		return
 	}
-	if err := ld.rt.checkDestination(d, of); err != nil {
-		ld.noteRejection(rs.at, err)
+	if err := ld.rt.checkDestination(rs.dest, service); err != nil {
+		ld.reportRejection(rs.at, err)
 		return
 	}
-	if err := checkPort(d, of); err != nil {
-		ld.note(rs.at, nil, "%v", err)
+	if err := checkPort(rs.dest, service); err != nil {
+		ld.errorf(rs.at, "%v", err)
 	}
 }
 
@@ -89,7 +106,7 @@ var faultFields = []struct{ words, field string }{
 }
 
 // noteRejection notes why the kernel would reject a service or a destination.
-func (ld *loader) noteRejection(at host.Position, err error) {
+func (ld *loader) reportRejection(at host.Position, err error) {
 	if err == nil {
 		return
 	}
@@ -100,9 +117,9 @@ func (ld *loader) noteRejection(at host.Position, err error) {
 	}
 	for _, r := range faultFields {
 		if strings.HasPrefix(about, r.words) {
-			ld.note(at, []string{r.field}, "%s", text)
+			ld.fieldErrorf(at, r.field, "%s", text)
 			return
 		}
 	}
-	ld.note(at, nil, "%s", text)
+	ld.errorf(at, "%s", text)
 }

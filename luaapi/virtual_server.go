@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -17,46 +17,57 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// virtualServer implements virtual_server ADDR {...} and virtual_server { fwmark = N }.
+// virtualServer implements virtual_server "ADDR" {...} and virtual_server { fwmark = N, ... }. For the first form it
+// returns a function, which Lua then calls with the table.
 func (ld *loader) virtualServer(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "virtual_server")
 	at := ld.translation.here(L)
 	if L.GetTop() > 1 {
-		ld.note(at, nil, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
+		ld.errorf(at, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
 	}
+
 	switch v := L.Get(1).(type) {
 	case lua.LString:
-		u := &unfinished{at: at, addr: string(v)}
-		ld.unfinished = append(ld.unfinished, u)
-		L.Push(L.NewFunction(func(L *lua.LState) int { return ld.finishVirtualServer(L, u) }))
+		call := &serviceCall{at: at, addr: string(v)}
+		ld.serviceCalls = append(ld.serviceCalls, call)
+		L.Push(L.NewFunction(func(L *lua.LState) int { return ld.finishVirtualServer(L, call) }))
 	case *lua.LTable:
-		L.Push(ld.declare(L, at, v, ""))
+		const noAddress = ""
+		vs := ld.declareService(L, at, v, noAddress)
+		L.Push(vs)
 	default:
-		L.RaiseError(`virtual_server: want an address and port such as "10.0.0.1:80", or a table with a field fwmark, got %s`, args.Show(v))
+		L.RaiseError(
+			`virtual_server: want an address and port such as "10.0.0.1:80", or a table with a field fwmark, got %s`,
+			args.Show(v))
 	}
 	return 1
 }
 
-// finishVirtualServer implements the table after virtual_server ADDR.
-func (ld *loader) finishVirtualServer(L *lua.LState, u *unfinished) int {
+// finishVirtualServer implements the second half of virtual_server "ADDR" {...}, the call with the table.
+func (ld *loader) finishVirtualServer(L *lua.LState, call *serviceCall) int {
 	ld.rt.RequireLoading(L, "virtual_server")
 	t, ok := L.Get(1).(*lua.LTable)
 	if !ok {
-		L.RaiseError("virtual_server %q: want its table, got %s", u.addr, args.Show(L.Get(1)))
+		L.RaiseError("virtual_server %q: want its table, got %s", call.addr, args.Show(L.Get(1)))
 	}
-	if u.done {
-		L.RaiseError("virtual_server %q: already has its table", u.addr)
+	if call.hasTable {
+		L.RaiseError("virtual_server %q: already has its table", call.addr)
 	}
-	undo.Save(ld.undo(), &u.done)
-	u.done, u.used = true, true
-	L.Push(ld.declare(L, u.at, t, u.addr))
+
+	undo.Save(ld.undo(), &call.hasTable)
+	call.hasTable = true
+	call.everHadTable = true
+	vs := ld.declareService(L, call.at, t, call.addr)
+	L.Push(vs)
 	return 1
 }
 
-// declare reads the table of a virtual server and returns its object.
-func (ld *loader) declare(L *lua.LState, at host.Position, t *lua.LTable, addr string) lua.LValue {
+// declareService reads and validates the table of a virtual server, adds it to the draft, and returns its Lua object.
+// The address is empty for a virtual server with a firewall mark.
+func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable, addr string) lua.LValue {
 	f := args.Table(L, t, "virtual_server")
 	d := &declaredService{at: at}
+
 	spec := &d.service.Spec
 	spec.ServiceKey = ld.readServiceKey(f, at, addr)
 	spec.Scheduler = settings.DefaultScheduler
@@ -64,72 +75,90 @@ func (ld *loader) declare(L *lua.LState, at host.Position, t *lua.LTable, addr s
 	if !f.Has("scheduler_flags") {
 		spec.SchedFlags = settings.FallbackFlags(spec.Scheduler)
 	}
+
 	d.service.Name = readName(f, spec.ServiceKey.String())
 	base := ipvs.Destination{Weight: 1}
 	settings.ReadForwarding(f, &base)
-	d.service.RefuseExisting = f.Enum("existing", "adopt", "adopt", "refuse") == "refuse"
+	existing := f.Enum("existing", "adopt", "adopt", "refuse")
+	d.service.RefuseExisting = existing == "refuse"
 	d.service.MaxChange = readMaxChange(f)
 	d.service.Keep = readKeep(f)
 	d.service.Observe = readObserve(f, spec.ServiceKey)
-	d.service.SorryPage = settings.ReadSorryPage(f, *spec, func(path string) (text []byte, err error) {
+	readFile := func(path string) (text []byte, err error) {
 		vm.Wait(L, func(context.Context) { text, err = ld.rt.Folder.ReadPath(path) })
 		return text, err
-	})
+	}
+	d.service.SorryPage = settings.ReadSorryPage(f, *spec, readFile)
+
 	ld.readMembership(f, d, base)
 	d.service.Decider = ld.readPolicy(L, f, d, base)
 	ld.watchRoles(d)
-	ld.scheduleDecisions(spec.ServiceKey, d.every)
-	d.clean = ld.noteAll(at, f)
-	ld.validate(d)
+	ld.scheduleDecisions(spec.ServiceKey, d.decisionInterval)
+
+	d.isValid = ld.finishTable(at, f)
+	ld.validateVirtualServer(d)
 	ld.services = append(ld.services, d)
-	return ld.rt.objects.services.Object(L, &virtualServer{rt: ld.rt, key: spec.ServiceKey})
+	return ld.rt.serviceObject(L, spec.ServiceKey)
 }
 
-// declareMonitor implements monitor NAME {...}: servers that are checked and shown like those of a virtual server,
-// and that the kernel knows nothing of.
+// declareMonitor implements monitor "NAME" {...}. The servers of a monitor are checked and displayed like those of a
+// virtual server, but they get no traffic and are never added to the kernel.
 func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
-	key := ipvs.MonitorKey(max(1, crc32.ChecksumIEEE([]byte(name))))
-	if twin := ld.byKey[key]; twin != nil {
-		ld.note(at, nil, "monitor %q is already declared in %s; choose another name", twin.service.Name, twin.at.In(at.File))
+	// A monitor has no address, so its key is a hash of its name, which is stable across reloads. Zero is not a valid
+	// key.
+	hash := crc32.ChecksumIEEE([]byte(name))
+	key := ipvs.MonitorKey(max(1, hash))
+	if earlier := ld.byKey[key]; earlier != nil {
+		ld.errorf(at, "monitor %q is already declared in %s; choose another name",
+			earlier.service.Name, earlier.at.In(at.File))
 	}
+
 	d := &declaredService{at: at}
-	d.service.Name, d.service.Spec.ServiceKey = name, key
+	d.service.Name = name
+	d.service.Spec.ServiceKey = key
 	undo.SaveEntry(ld.undo(), ld.byKey, key)
 	ld.byKey[key] = d
+
 	ld.readMembership(f, d, ipvs.Destination{Weight: 1})
 	if f.Has("observe") {
 		f.Mistake("observe", "a monitor has no client traffic to observe; set it in a virtual_server")
 	}
-	ld.noteAll(at, f)
+
+	ld.finishTable(at, f)
 	ld.validateServers(d)
 	ld.services = append(ld.services, d)
-	return ld.rt.objects.services.Object(L, &virtualServer{rt: ld.rt, key: key})
+	return ld.rt.serviceObject(L, key)
 }
 
-// readMembership reads the servers with their checks, sources and event handlers.
+// readMembership reads the fields that virtual servers and monitors have in common: the real servers, their default
+// checks and settings, the sources of further servers, and the event handlers. Servers inherit the settings of base.
 func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.Destination) {
 	spec := d.service.Spec
-	d.checks = ld.readChecks(f)
 	callee := "virtual_server"
 	if spec.IsMonitor() {
 		callee = "monitor"
 	}
-	ld.hints.atMissingChecks(d.at, callee, "check", f)
-	defaults := newServerDefaults(spec.ServiceKey, base, d.checks, readRecovery(f, recovery{}))
-	d.service.Drain = defaults.recovery.drain
-	d.service.NoDrain = defaults.recovery.noDrain
+	d.checks = ld.readChecks(f)
+	ld.hints.inspectCheckLookups(d.at, callee, "check", f)
+
+	rec := readRecovery(f, recovery{})
+	d.service.Drain = rec.drain
+	d.service.NoDrain = rec.noDrain
+	defaults := newServerDefaults(spec.ServiceKey, base, d.checks, rec)
+
 	ld.readServers(f, d, defaults)
 	d.service.Silence = readSilence(f)
 	d.service.DeclaredTags = declaredTags(d.servers)
 	ld.rt.sources.ReadField(f, &d.service)
-	ld.hints.atRecovery(d.at, f)
-	ld.hints.atUncheckedSources(d, f)
 	d.service.Join = ld.memberDeclarer(spec, defaults)
+
+	ld.hints.inspectRecovery(d.at, f)
+	ld.hints.inspectSources(d, f)
 	ld.readHandlers(f, d.at, spec.ServiceKey)
 }
 
-// readServiceKey reads what identifies the virtual server: the address before its
-// table, or the fields fwmark and family.
+// readServiceKey returns what identifies a virtual server in the kernel: addr with the field protocol or, if addr is
+// empty, the fields fwmark and family. After an error it may return the zero key.
 func (ld *loader) readServiceKey(f *args.Fields, at host.Position, addr string) ipvs.ServiceKey {
 	if addr == "" {
 		if !f.Has("fwmark") {
@@ -146,42 +175,57 @@ func (ld *loader) readServiceKey(f *args.Fields, at host.Position, addr string) 
 	protocol := settings.ReadProtocol(f, "tcp")
 	vip, err := settings.ParseServer(addr)
 	if err != nil {
-		ld.note(at, nil, "virtual_server: %v", err)
+		ld.errorf(at, "virtual_server: %v", err)
 		return ipvs.ServiceKey{}
 	}
 	return ipvs.AddrKey(protocol, vip)
 }
 
-// readServers reads the real servers in the list part of the table.
+// readServers reads the real servers, which are the unnamed items in the table of a virtual server.
 func (ld *loader) readServers(f *args.Fields, d *declaredService, defaults serverDefaults) {
+	L := f.State()
 	items := f.List()
-	d.servers, d.service.Servers = make([]*realServer, 0, len(items)), make([]engine.Server, 0, len(items))
+	d.servers = make([]*realServer, 0, len(items))
+	d.service.Servers = make([]model.Server, 0, len(items))
 	for i, item := range items {
-		rs, ok := ld.rt.objects.servers.Value(nativeServer(f.State(), item))
-		switch {
-		case item == lua.LNil:
-		case !ok:
-			ld.noteNotServer(f, i+1, item)
-		case rs.adopted:
-			f.Mistake(strconv.Itoa(i+1), "real_server %s is already in a virtual server (%s); write real_server %q { ... } again", rs.dest.Addr, rs.at.In(d.at.File), rs.dest.Addr)
-		default:
-			rs.used = true
-			undo.Save(ld.undo(), rs) // the file may have made it for an item
-			rs.adopted, rs.service = true, d.service.Spec.ServiceKey
-			d.servers = append(d.servers, rs)
-			d.service.Servers = append(d.service.Servers, ld.readServer(f.State(), rs, defaults))
+		if item == lua.LNil {
+			continue
 		}
+		rs, isServer := ld.rt.objects.servers.Value(nativeServer(L, item))
+		if !isServer {
+			reportNotServer(f, strconv.Itoa(i+1), item)
+			continue
+		}
+		if rs.hasService {
+			f.Mistake(strconv.Itoa(i+1),
+				"real_server %s is already in a virtual server (%s); write real_server %q { ... } again",
+				rs.dest.Addr, rs.at.In(d.at.File), rs.dest.Addr)
+			continue
+		}
+
+		// An item of data.follow may list a server that was created before it, and a rollback must restore that server.
+		// Only everHadService is meant to survive, so it is set first.
+		rs.everHadService = true
+		undo.Save(ld.undo(), rs)
+		rs.hasService = true
+		rs.service = d.service.Spec.ServiceKey
+
+		server := ld.readServer(L, rs, defaults)
+		d.servers = append(d.servers, rs)
+		d.service.Servers = append(d.service.Servers, server)
 	}
 }
 
-// validate notes settings of a virtual server and its servers that contradict each other.
-func (ld *loader) validate(d *declaredService) {
-	key := d.service.Spec.ServiceKey
+// validateVirtualServer registers a virtual server under its key. It reports a duplicate, and settings of the virtual
+// server and its real servers that cannot work together.
+func (ld *loader) validateVirtualServer(d *declaredService) {
+	// An invalid address has already been reported, and all of the following depends on it.
 	if !settings.HasKey(d.service.Spec) {
 		return
 	}
-	if twin := ld.byKey[key]; twin != nil {
-		ld.note(d.at, nil, "virtual_server %v is already declared in %s", key, twin.at.In(d.at.File))
+	key := d.service.Spec.ServiceKey
+	if earlier := ld.byKey[key]; earlier != nil {
+		ld.errorf(d.at, "virtual_server %v is already declared in %s", key, earlier.at.In(d.at.File))
 	} else {
 		undo.SaveEntry(ld.undo(), ld.byKey, key)
 		ld.byKey[key] = d
@@ -191,36 +235,50 @@ func (ld *loader) validate(d *declaredService) {
 	ld.validateServers(d)
 }
 
+// validateServers reports duplicates among the real servers of a virtual server or a monitor, and settings and checks
+// that cannot work for them.
 func (ld *loader) validateServers(d *declaredService) {
-	first := make(map[netip.AddrPort]*realServer, len(d.servers))
+	byAddr := make(map[netip.AddrPort]*realServer, len(d.servers))
 	for _, rs := range d.servers {
+		// An invalid address was already reported by real_server.
 		if !rs.dest.Addr.IsValid() {
-			continue // this mistake has been recorded
-		}
-		if twin := first[rs.dest.Addr]; twin != nil {
-			ld.note(rs.at, nil, "real_server %s is already in this virtual server, in %s", rs.dest.Addr, twin.at.In(rs.at.File))
 			continue
 		}
-		first[rs.dest.Addr] = rs
+		if earlier := byAddr[rs.dest.Addr]; earlier != nil {
+			ld.errorf(rs.at, "real_server %s is already in this virtual server, in %s",
+				rs.dest.Addr, earlier.at.In(rs.at.File))
+			continue
+		}
+		byAddr[rs.dest.Addr] = rs
 		ld.validateServer(rs, d.service.Spec)
 	}
 	ld.validatePorts(d)
 	ld.validateVia(d)
 }
 
-// view returns the virtual server as its policy sees it while the file loads: with its
-// declaration and without any state.
-func (d *declaredService) view(policy string) *engine.ServiceView {
-	v := &engine.ServiceView{Policy: policy, Name: d.service.Name, Spec: d.service.Spec, SorryPage: d.service.SorryPage != nil}
-	for _, s := range d.service.Sources {
-		v.Sources = append(v.Sources, engine.SourceView{Name: s.ID})
+// view returns a snapshot of the virtual server for Lua code that runs while the file loads. It has the declared
+// settings, but no state. The argument is the name of the policy.
+func (d *declaredService) view(policy string) *model.ServiceView {
+	view := &model.ServiceView{
+		Policy:    policy,
+		Name:      d.service.Name,
+		Spec:      d.service.Spec,
+		SorryPage: d.service.SorryPage != nil,
 	}
-	for _, s := range d.service.Servers {
-		sv := &engine.ServerView{Service: d.service.Spec.ServiceKey, Name: s.Name, Destination: s.Destination, Configured: s.Destination.Weight}
-		for _, c := range s.Checks {
-			sv.Checks = append(sv.Checks, engine.CheckView{ID: c.ID})
+	for _, source := range d.service.Sources {
+		view.Sources = append(view.Sources, model.SourceView{Name: source.ID})
+	}
+	for _, server := range d.service.Servers {
+		sv := &model.ServerView{
+			Service:     d.service.Spec.ServiceKey,
+			Name:        server.Name,
+			Destination: server.Destination,
+			Configured:  server.Destination.Weight,
 		}
-		v.Servers = append(v.Servers, sv)
+		for _, c := range server.Checks {
+			sv.Checks = append(sv.Checks, model.CheckView{ID: c.ID})
+		}
+		view.Servers = append(view.Servers, sv)
 	}
-	return v
+	return view
 }

@@ -6,29 +6,44 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/internal/sources"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
 
-// virtualServer is a virtual server as Lua code sees it.
+// A virtualServer is the Go value behind a virtual server object in Lua. The state of the virtual server belongs to the
+// engine, and is looked up through key.
 type virtualServer struct {
-	rt   *runtime
-	key  ipvs.ServiceKey
-	view *engine.ServiceView // the state that a decision is based on; nil for the newest state
+	rt  *runtime
+	key ipvs.ServiceKey
 
-	failures string // of the attempts during that decision
+	// view is a fixed snapshot of the state, such as the one on which a policy function bases its decision. If it is
+	// nil, the object shows the current state.
+	view *model.ServiceView
+
+	// failures describes the calls of vs:attempt that have failed during that decision.
+	failures string
 }
 
-// current returns the state of the virtual server.
-func (vs *virtualServer) current(L *lua.LState) *engine.ServiceView {
+// serviceObject returns a Lua object that shows the current state of a virtual server.
+func (rt *runtime) serviceObject(L *lua.LState, key ipvs.ServiceKey) lua.LValue {
+	return rt.objects.services.Object(L, &virtualServer{rt: rt, key: key})
+}
+
+// stateUnknownWhileLoading is the error message for code that reads the state of a server too early.
+const stateUnknownWhileLoading = "its state is unknown while the policy loads; " +
+	"read it in a check, a policy function, a job or an event handler"
+
+// current returns the state that the object shows. Without a snapshot, it raises a Lua error while the policy loads,
+// and if the virtual server no longer exists.
+func (vs *virtualServer) current(L *lua.LState) *model.ServiceView {
 	if vs.view != nil {
 		return vs.view
 	}
 	if vs.rt.Loading.Load() {
-		L.RaiseError("virtual_server %v: its state is unknown while the policy loads; read it in a check, a policy function, a job or an event handler", vs.key)
+		L.RaiseError("virtual_server %v: %s", vs.key, stateUnknownWhileLoading)
 	}
 	v, err := vs.rt.view(L, vs.key)
 	if err != nil {
@@ -37,8 +52,10 @@ func (vs *virtualServer) current(L *lua.LState) *engine.ServiceView {
 	return v
 }
 
-// view returns the newest state of a virtual server.
-func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *engine.ServiceView, err error) {
+// view returns the current state of a virtual server. If it has to wait for the engine to build a snapshot, it keeps
+// the VM lock, so that no other task runs while Lua code merely reads a field. The wait does not count against the CPU
+// budget of the task.
+func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *model.ServiceView, err error) {
 	v = rt.Handle.AtHand(key)
 	if v == nil {
 		vm.Uncounted(L, func() { v, err = rt.Handle.View(key) })
@@ -46,50 +63,54 @@ func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *engine.ServiceVi
 	return v, err
 }
 
-// server returns the object of one of its servers. If vs shows the state of a decision,
-// so does the server.
-func (vs *virtualServer) server(L *lua.LState, sv *engine.ServerView) lua.LValue {
-	rs := &realServer{rt: vs.rt, adopted: true, service: vs.key, name: sv.Name, dest: sv.Destination, listed: sv.Tags, within: vs.view}
+// server returns the Lua object for one of the real servers of vs. If vs shows a fixed snapshot, so does that object.
+func (vs *virtualServer) server(L *lua.LState, sv *model.ServerView) lua.LValue {
+	rs := &realServer{
+		rt:                   vs.rt,
+		hasService:           true,
+		service:              vs.key,
+		name:                 sv.Name,
+		dest:                 sv.Destination,
+		listedTagsAtCreation: sv.Tags,
+		serviceView:          vs.view,
+	}
 	if vs.view != nil {
 		rs.view = sv
 	}
 	return vs.rt.objects.servers.Object(L, rs)
 }
 
-// member returns the object of a server with the settings of the last decision.
-func (vs *virtualServer) member(L *lua.LState, d ipvs.Destination) lua.LValue {
-	rs := &realServer{rt: vs.rt, adopted: true, service: vs.key, name: d.Addr.String(), dest: d, member: true, within: vs.view}
-	if v := vs.current(L); vs.view != nil {
-		rs.view = v.Server(d.Addr)
-		rs.frozen = true
+// member returns the Lua object for an item of vs.members, which is a destination that the last decision has put in
+// rotation. The object has the settings of that decision, which may differ from the declared ones.
+func (vs *virtualServer) member(L *lua.LState, dest ipvs.Destination) lua.LValue {
+	rs := &realServer{
+		rt:          vs.rt,
+		hasService:  true,
+		service:     vs.key,
+		name:        dest.Addr.String(),
+		dest:        dest,
+		isMember:    true,
+		serviceView: vs.view,
+	}
+	if vs.view != nil {
+		rs.view = vs.view.Server(dest.Addr)
+		rs.isSnapshot = true
 	}
 	return vs.rt.objects.servers.Object(L, rs)
 }
 
-func (vs *virtualServer) list(L *lua.LState, servers []*engine.ServerView) lua.LValue {
-	return object.List(L, servers, func(sv *engine.ServerView) lua.LValue { return vs.server(L, sv) })
+// list returns a Lua list with the objects for some real servers of vs.
+func (vs *virtualServer) list(L *lua.LState, servers []*model.ServerView) lua.LValue {
+	return object.List(L, servers, func(sv *model.ServerView) lua.LValue { return vs.server(L, sv) })
 }
 
 func virtualServerClass() *object.Class[*virtualServer] {
-	c := &object.Class[*virtualServer]{
-		Name: "virtual server",
-		Fields: map[string]func(*lua.LState, *virtualServer) lua.LValue{
-			"name":     func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LString(vs.current(L).Name) },
-			"protocol": func(_ *lua.LState, vs *virtualServer) lua.LValue { return object.ProtocolText(vs.key) },
-			"servers":  func(L *lua.LState, vs *virtualServer) lua.LValue { return vs.list(L, vs.current(L).Servers) },
-			"members": func(L *lua.LState, vs *virtualServer) lua.LValue {
-				return object.List(L, vs.current(L).Serving(), func(d ipvs.Destination) lua.LValue { return vs.member(L, d) })
-			},
-			"sources":    func(L *lua.LState, vs *virtualServer) lua.LValue { return sources.States(L, vs.current(L)) },
-			"settled":    func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).Settled) },
-			"in_charge":  inCharge,
-			"quorum":     func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(string(vs.current(L).Quorum)) },
-			"sorry_page": func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).SorryPage) },
-			"problem":    func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(vs.current(L).Problem) },
-		},
+	return &object.Class[*virtualServer]{
+		Name:   "virtual server",
+		Fields: virtualServerFields(),
 		Methods: map[string]func(*lua.LState, *virtualServer) int{
-			"up":      func(L *lua.LState, vs *virtualServer) int { L.Push(vs.list(L, vs.current(L).Up())); return 1 },
-			"down":    func(L *lua.LState, vs *virtualServer) int { L.Push(vs.list(L, vs.current(L).Down())); return 1 },
+			"up":      listUpServers,
+			"down":    listDownServers,
 			"find":    findServer,
 			"decide":  decideAgain,
 			"attempt": attempt,
@@ -99,8 +120,42 @@ func virtualServerClass() *object.Class[*virtualServer] {
 		Equal: func(a, b *virtualServer) bool { return a.key == b.key },
 		Print: func(vs *virtualServer) string { return object.Titled("virtual_server", "", vs.key.String()) },
 	}
-	addrFields(c.Fields, func(vs *virtualServer) netip.AddrPort { return vs.key.Addr })
-	return c
+}
+
+func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LValue {
+	fields := map[string]func(*lua.LState, *virtualServer) lua.LValue{
+		"name":     func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LString(vs.current(L).Name) },
+		"protocol": func(_ *lua.LState, vs *virtualServer) lua.LValue { return object.ProtocolText(vs.key) },
+		"servers":  func(L *lua.LState, vs *virtualServer) lua.LValue { return vs.list(L, vs.current(L).Servers) },
+		"sources":  func(L *lua.LState, vs *virtualServer) lua.LValue { return sources.States(L, vs.current(L)) },
+		"settled":  func(L *lua.LState, vs *virtualServer) lua.LValue { return lua.LBool(vs.current(L).Settled) },
+		"problem":  func(L *lua.LState, vs *virtualServer) lua.LValue { return textOrNil(vs.current(L).Problem) },
+		"members": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			members := vs.current(L).Serving()
+			return object.List(L, members, func(dest ipvs.Destination) lua.LValue { return vs.member(L, dest) })
+		},
+		"quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			return textOrNil(string(vs.current(L).Quorum))
+		},
+		"sorry_page": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			return lua.LBool(vs.current(L).SorryPage)
+		},
+		"in_charge": inCharge,
+	}
+	addrFields(fields, func(vs *virtualServer) netip.AddrPort { return vs.key.Addr })
+	return fields
+}
+
+// listUpServers implements vs:up().
+func listUpServers(L *lua.LState, vs *virtualServer) int {
+	L.Push(vs.list(L, vs.current(L).Up()))
+	return 1
+}
+
+// listDownServers implements vs:down().
+func listDownServers(L *lua.LState, vs *virtualServer) int {
+	L.Push(vs.list(L, vs.current(L).Down()))
+	return 1
 }
 
 // findServer implements vs:find(ADDR or NAME), which returns the server or nil.
@@ -114,7 +169,7 @@ func findServer(L *lua.LState, vs *virtualServer) int {
 }
 
 // lookUp returns the first server that the argument of find refers to, or nil.
-func (vs *virtualServer) lookUp(L *lua.LState) *engine.ServerView {
+func (vs *virtualServer) lookUp(L *lua.LState) *model.ServerView {
 	view := vs.current(L)
 	addrs := vs.addressesOf(L, "find")
 	if len(addrs) == 0 {
@@ -123,25 +178,34 @@ func (vs *virtualServer) lookUp(L *lua.LState) *engine.ServerView {
 	return view.Server(addrs[0])
 }
 
-// addressesOf returns the addresses that the first argument of a method refers to: a server, an address or a name.
-// An address wins over a name. Several servers share a name if a host name with several addresses was added.
-func (vs *virtualServer) addressesOf(L *lua.LState, method string) (addrs []netip.AddrPort) {
-	text, isText := L.Get(2).(lua.LString)
+// addressesOf returns the addresses to which the first argument of a Lua method refers. The argument is a server
+// object, an address with a port, or else a name. A name can match no server, or several if vs:add was given a host
+// name with several addresses.
+func (vs *virtualServer) addressesOf(L *lua.LState, method string) []netip.AddrPort {
+	text, isString := L.Get(2).(lua.LString)
 	name := string(text)
-	if _, err := netip.ParseAddrPort(name); isText && err != nil {
-		for _, sv := range vs.current(L).Servers {
-			if sv.Name == name {
-				addrs = append(addrs, sv.Destination.Addr)
-			}
-		}
-		if _, err := netip.ParseAddr(name); err != nil || len(addrs) > 0 { // an IP without its port is reported below
-			return addrs
+	_, err := netip.ParseAddrPort(name)
+	isName := isString && err != nil
+	if !isName {
+		return []netip.AddrPort{serverArgument(L, vs.rt, method)}
+	}
+
+	var addrs []netip.AddrPort
+	for _, sv := range vs.current(L).Servers {
+		if sv.Name == name {
+			addrs = append(addrs, sv.Destination.Addr)
 		}
 	}
-	return []netip.AddrPort{serverArgument(L, vs.rt, method)}
+	_, err = netip.ParseAddr(name)
+	isBareIP := err == nil
+	if len(addrs) == 0 && isBareIP {
+		// The caller has probably forgotten the port, for which serverArgument raises a helpful error.
+		return []netip.AddrPort{serverArgument(L, vs.rt, method)}
+	}
+	return addrs
 }
 
-// decideAgain implements vs:decide(), which runs the policy function again.
+// decideAgain implements vs:decide(), which makes the engine call the policy function of the virtual server again.
 func decideAgain(L *lua.LState, vs *virtualServer) int {
 	vs.rt.RequireActive(L, "decide")
 	var err error
@@ -152,7 +216,7 @@ func decideAgain(L *lua.LState, vs *virtualServer) int {
 	return 0
 }
 
-// textOrNil returns a Lua string, or nil for an empty text.
+// textOrNil converts s to a Lua string, or to nil if it is empty.
 func textOrNil(s string) lua.LValue {
 	if s == "" {
 		return lua.LNil

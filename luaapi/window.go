@@ -7,7 +7,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
@@ -17,9 +16,13 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// window is the object that window {...} returns.
+// A window is the Go value behind the object that window {...} returns. It describes a recurring period, such as a
+// weekly maintenance window. It can put servers in maintenance, run handlers, and restrict when checks and notifiers
+// run.
 type window struct {
 	model.Window
+
+	// at is where the policy declares the window.
 	at host.Position
 }
 
@@ -40,9 +43,11 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 	if err := ld.rt.Limits.Timers.Take(1); err != nil {
 		L.RaiseError("window: %v", err)
 	}
+
 	f := args.Optional(L, 1, "window")
+	defaultName := strconv.Itoa(len(ld.windows) + 1)
 	w := &window{at: host.Here(L), Window: model.Window{
-		Name:        readOwnerName(f, "name", strconv.Itoa(len(ld.windows)+1)),
+		Name:        readOwnerName(f, "name", defaultName),
 		Starts:      readWindowStarts(f),
 		Duration:    f.Duration("duration", 0, time.Second),
 		Maintenance: f.Strings("maintenance"),
@@ -59,14 +64,16 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 	}
 	ld.rt.readWindowHandlers(f, w)
 	ld.hints.add(w.at, settings.CronHint(w.Starts))
-	ld.noteAll(w.at, f)
+	ld.finishTable(w.at, f)
+
 	ld.windows = append(ld.windows, w)
 	L.Push(ld.rt.objects.windows.Object(L, w))
 	return 1
 }
 
-// readWindowStarts reads cron and timezone. After a mistake, it returns a schedule that is never due.
-func readWindowStarts(f *args.Fields) engine.Schedule {
+// readWindowStarts reads the fields cron and timezone, which say when a window begins. If cron is missing or invalid,
+// it returns a schedule that is never due.
+func readWindowStarts(f *args.Fields) model.Schedule {
 	line := f.String("cron", "")
 	if zone := jobs.ReadZone(f, line); zone != nil {
 		line = "CRON_TZ=" + zone.String() + " " + line
@@ -82,28 +89,35 @@ func readWindowStarts(f *args.Fields) engine.Schedule {
 	return starts
 }
 
-// validateWindow notes names that match nothing, once all virtual servers are declared. A source may list
-// any server later.
+// validateWindow reports names in the fields services and maintenance that match nothing. It must be called after all
+// virtual servers are declared.
 func (ld *loader) validateWindow(w *window) {
-	services, servers := slices.Clone(w.Services), slices.Clone(w.Maintenance)
+	unmatchedServices := slices.Clone(w.Services)
+	unmatchedServers := slices.Clone(w.Maintenance)
 	for _, d := range ld.services {
+		// A Subject matches names and addresses in the same way as the commands of an operator do.
 		subject := journal.Subject{Service: d.service.Spec.ServiceKey.String(), Name: d.service.Name}
-		if len(w.Services) > 0 && !slices.ContainsFunc(w.Services, subject.IsService) {
+		isCovered := len(w.Services) == 0 || slices.ContainsFunc(w.Services, subject.IsService)
+		if !isCovered {
 			continue
 		}
-		services = slices.DeleteFunc(services, subject.IsService)
+		unmatchedServices = slices.DeleteFunc(unmatchedServices, subject.IsService)
+
+		// Service discovery may add a server with any name later.
 		if len(d.service.Sources) > 0 {
-			servers = nil
+			unmatchedServers = nil
 		}
-		for _, srv := range d.service.Servers {
-			subject.Server, subject.Addr = srv.Name, srv.Destination.Addr.String()
-			servers = slices.DeleteFunc(servers, subject.IsServer)
+		for _, server := range d.service.Servers {
+			subject.Server = server.Name
+			subject.Addr = server.Destination.Addr.String()
+			unmatchedServers = slices.DeleteFunc(unmatchedServers, subject.IsServer)
 		}
 	}
-	for _, name := range services {
-		ld.note(w.at, []string{"services"}, `field "services": this file declares no virtual server %q`, name)
+
+	for _, name := range unmatchedServices {
+		ld.fieldErrorf(w.at, "services", `field "services": this file declares no virtual server %q`, name)
 	}
-	for _, name := range servers {
-		ld.note(w.at, []string{"maintenance"}, `field "maintenance": no server has the name or address %q`, name)
+	for _, name := range unmatchedServers {
+		ld.fieldErrorf(w.at, "maintenance", `field "maintenance": no server has the name or address %q`, name)
 	}
 }

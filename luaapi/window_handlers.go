@@ -16,58 +16,85 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A windowPhase says which handler of a window has run last. It is saved in the store, as JSON.
+// A windowPhase records which handler of a window has completed last. It is saved in the store, which holds JSON, so
+// the values include their quotes.
 type windowPhase string
 
 const (
-	windowLeft     windowPhase = "" // nothing is saved
-	windowEntered  windowPhase = `"entered"`
-	windowChanging windowPhase = `"changing"` // a handler has begun and not returned
+	// windowLeft means that leave has completed, or that no handler has run yet. Nothing is saved in this phase.
+	windowLeft windowPhase = ""
+
+	// windowEntered means that enter has completed.
+	windowEntered windowPhase = `"entered"`
+
+	// windowChanging means that a handler has started but not completed. It differs from both other phases, so after an
+	// interruption a handler runs again whether the window is active or not.
+	windowChanging windowPhase = `"changing"`
 )
 
-// windowHandlers runs enter and leave so that the last one to finish matches the state of the window,
-// whatever restarts and reloads come in between.
+// windowHandlers runs the handlers enter and leave of a window. It guarantees that the last one to complete matches the
+// state of the window, even if LuaVS is restarted or the policy is reloaded in between.
 type windowHandlers struct {
-	rt           *runtime
-	window       *window
-	enter, leave *lua.LFunction // either may be nil
+	rt     *runtime
+	window *window
+
+	// Either of enter and leave may be nil.
+	enter, leave *lua.LFunction
 }
 
-// readWindowHandlers reads enter and leave.
+// readWindowHandlers reads the fields enter and leave, and connects them to the window.
 func (rt *runtime) readWindowHandlers(f *args.Fields, w *window) {
 	h := &windowHandlers{rt: rt, window: w, enter: f.Func("enter"), leave: f.Func("leave")}
-	for field, handler := range map[string]*lua.LFunction{"enter": h.enter, "leave": h.leave} {
-		if handler != nil {
-			rt.VM.Hold(handler, handler)
-			rt.DeclareHandler(script.Handler{Name: h.describe(field), Trigger: field + " of window " + w.Name, Func: handler})
-			w.Follow = h.apply
+	register := func(field string, handler *lua.LFunction) {
+		if handler == nil {
+			return
 		}
+		rt.VM.Hold(handler, handler)
+		rt.DeclareHandler(script.Handler{Name: h.describe(field), Trigger: h.trigger(field), Func: handler})
+		w.Follow = h.apply
+	}
+	register("enter", h.enter)
+	register("leave", h.leave)
+}
+
+// apply implements [model.Window.Follow]. It runs enter if the window is active and leave otherwise, unless the saved
+// phase shows that this handler was the last to complete.
+func (h *windowHandlers) apply(ctx context.Context, isActive bool) {
+	if isActive {
+		h.run(ctx, "enter", h.enter, windowEntered)
+	} else {
+		h.run(ctx, "leave", h.leave, windowLeft)
 	}
 }
 
-// apply implements the field Follow of the engine's window.
-func (h *windowHandlers) apply(ctx context.Context, active bool) {
-	name, handler, phase := "leave", h.leave, windowLeft
-	if active {
-		name, handler, phase = "enter", h.enter, windowEntered
-	}
-	if saved, _ := h.values().Get(h.key()); windowPhase(saved) == phase {
+// run moves the window to a phase by calling the handler from the given field, which may be nil.
+func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFunction, phase windowPhase) {
+	saved, _ := h.rt.storedValues().Get(h.key())
+	if windowPhase(saved) == phase {
 		return
 	}
+
+	// Like a job, the handler is started by the clock, so its rs:resume does not end the drain of an operator.
 	ctx = work.WithScheduled(ctx, true)
-	ctx, item := h.rt.Work.Start(ctx, work.At(model.WorkHandler, h.window.at, name+" of window "+h.window.Name))
+	ctx, item := h.rt.Work.Start(ctx, work.At(model.WorkHandler, h.window.at, h.trigger(field)))
 	defer item.End()
-	notSaved := h.save(windowChanging)
+
+	saveErr := h.save(windowChanging)
 	err := h.call(ctx, handler)
-	if !errors.Is(err, vm.ErrCanceled) && !errors.Is(err, vm.ErrClosed) {
-		notSaved = h.save(phase)
+	// A handler that has failed counts as completed. Only one that was interrupted runs again.
+	wasInterrupted := errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed)
+	if !wasInterrupted {
+		saveErr = h.save(phase)
 	}
-	h.rt.LogResult(func() string { return h.describe(name) }, errors.Join(err, notSaved))
+	h.rt.LogResult(func() string { return h.describe(field) }, errors.Join(err, saveErr))
 }
 
-// describe names the handler enter or leave in messages.
+// trigger says when a handler runs, as in "enter of window backup". It stays the same across reloads.
+func (h *windowHandlers) trigger(field string) string { return field + " of window " + h.window.Name }
+
+// describe names a handler in messages, as in "enter of window backup at web.lua:3".
 func (h *windowHandlers) describe(field string) string {
-	return fmt.Sprintf("%s of window %s at %s", field, h.window.Name, h.window.at)
+	return fmt.Sprintf("%s at %s", h.trigger(field), h.window.at)
 }
 
 func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error {
@@ -80,17 +107,20 @@ func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error
 	})
 }
 
+// save stores the phase of the window. It does nothing after a reload, because the phase then belongs to the next
+// version of the policy.
 func (h *windowHandlers) save(phase windowPhase) error {
-	switch {
-	case h.rt.Handle.Over(): // the next version of the policy has taken over
-		return nil
-	case phase == windowLeft:
-		h.values().Delete(h.key())
+	if h.rt.Handle.Over() {
 		return nil
 	}
-	return h.values().Set(h.key(), []byte(phase), time.Time{})
+	values := h.rt.storedValues()
+	if phase == windowLeft {
+		values.Delete(h.key())
+		return nil
+	}
+	var noExpiry time.Time
+	return values.Set(h.key(), []byte(phase), noExpiry)
 }
 
-func (h *windowHandlers) values() *state.Values { return h.rt.Store.Values(h.rt.Name) }
-
+// key returns the name under which the phase is saved in the store.
 func (h *windowHandlers) key() string { return state.WindowPrefix + h.window.Name }

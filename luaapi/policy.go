@@ -1,0 +1,161 @@
+package luaapi
+
+import (
+	"context"
+	"crypto/x509"
+	"io"
+	"slices"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/luaapi/beside"
+)
+
+// A Policy is a loaded policy file. It consists of the declarations for the engine, and the Lua VM in which the engine
+// later calls the policy's functions.
+type Policy struct {
+	rt        *runtime
+	config    model.Config
+	events    *dispatcher
+	followers []*follower
+	files     []beside.File
+	hints     []string
+	pairHints []string
+
+	// closers are the probes and sources that hold connections or files.
+	closers []io.Closer
+
+	// stopForwardingFailovers ends what [runtime.forwardFailovers] has started.
+	stopForwardingFailovers func()
+}
+
+// buildPolicy turns the draft of a successful load into a Policy, and releases the draft.
+func (ld *loader) buildPolicy() *Policy {
+	rt := ld.rt
+	p := &Policy{
+		rt:        rt,
+		files:     rt.Folder.Files(),
+		followers: ld.followers,
+		closers:   ld.closers(),
+		events: &dispatcher{
+			rt:            rt,
+			handlers:      ld.handlers,
+			otherHandlers: ld.otherHandlers,
+			notifiers:     ld.notifiers,
+			queues:        map[eventSubject][]*queuedEvent{},
+		},
+	}
+	p.config = ld.buildConfig(p)
+	p.stopForwardingFailovers = rt.forwardFailovers(ld.notifiers)
+	rt.jobs.ListDeclared(ld.jobs)
+
+	rt.remedies.onDown = ld.handlers[model.EventDown]
+	for _, d := range ld.services {
+		rt.remedies.services = append(rt.remedies.services, d.service.Spec.ServiceKey)
+	}
+
+	remedyHints := rt.remedies.hints(ld.remedyCalls, p.config.Services)
+	p.hints = slices.Concat(ld.hints.lines, remedyHints, p.notifierHints())
+	p.pairHints = pairHints(ld.remedyCalls)
+
+	ld.releaseDraft()
+	return p
+}
+
+// buildConfig returns the declarations of the draft in the form that the engine takes.
+func (ld *loader) buildConfig(p *Policy) model.Config {
+	config := model.Config{
+		Name:         ld.rt.Name,
+		Services:     make([]model.Service, 0, len(ld.services)),
+		Jobs:         ld.jobs,
+		Tracks:       ld.tracks,
+		VIPs:         p.events.connectVIPs(ld.vips),
+		Share:        ld.share,
+		ProbesAtOnce: ld.maxProbes,
+		Isolation:    ld.isolationRule,
+		Observer:     p.events,
+		Handle:       ld.rt.Handle,
+		Work:         &ld.rt.Work,
+		Console:      ld.newConsole(p),
+		Failures:     p.failures,
+		Problems:     p.problems,
+	}
+	for _, d := range ld.services {
+		config.Services = append(config.Services, d.service)
+	}
+	for _, w := range ld.windows {
+		config.Windows = append(config.Windows, &w.Window)
+	}
+	return config
+}
+
+// closers returns the probes and sources of the draft that must be closed with the policy.
+func (ld *loader) closers() []io.Closer {
+	var closers []io.Closer
+	for _, call := range ld.checks {
+		if closer, ok := call.object.Probe.(io.Closer); ok {
+			closers = append(closers, closer)
+		}
+	}
+	return append(closers, ld.rt.sources.Closers()...)
+}
+
+// releaseDraft drops what was needed only for loading. The loader itself stays reachable through the Lua functions that
+// it implements, so the garbage collector could not free this memory otherwise.
+func (ld *loader) releaseDraft() {
+	for _, d := range ld.services {
+		for _, rs := range d.servers {
+			rs.fields = nil
+			rs.checks = nil
+		}
+	}
+	ld.draft = draft{}
+	ld.translation = newTranslation(ld.undo())
+}
+
+// Config returns the declarations of the policy, for the engine to apply.
+func (p *Policy) Config() model.Config { return p.config }
+
+// Hints returns warnings about things in the policy that are valid, but probably not intended.
+func (p *Policy) Hints() []string { return p.hints }
+
+// PairHints returns additional warnings that apply only to a VRRP pair. The caller decides whether to show them,
+// because the vrrp may be declared in another policy of the director.
+func (p *Policy) PairHints() []string { return p.pairHints }
+
+// DelayReload makes a reload wait for the jobs, remedies and handlers that are running now, but not beyond deadline.
+func (p *Policy) DelayReload(deadline time.Time) { p.rt.Work.DelayReload(deadline) }
+
+// DelaysReload reports whether a reload must still wait because of [Policy.DelayReload].
+func (p *Policy) DelaysReload() bool { return p.rt.Work.DelaysReload() }
+
+// Files returns the other files that the policy read while it loaded.
+func (p *Policy) Files() []beside.File { return p.files }
+
+// StaleCertificates describes the TLS files that the policy has declared or used, and that are unusable now.
+func (p *Policy) StaleCertificates() []string { return p.rt.TLS.Stale() }
+
+// OwnCertificates returns the client certificates that the policy has declared or used, by their paths.
+func (p *Policy) OwnCertificates() map[string]*x509.Certificate { return p.rt.TLS.OwnCertificates() }
+
+// Stop runs the handlers for the event stop and waits for them. It interrupts them if ctx is cancelled. Call
+// [Policy.Close] afterwards.
+func (p *Policy) Stop(ctx context.Context) {
+	p.events.run(ctx, model.Event{Kind: model.EventStop, At: time.Now(), Reason: "the policy ends"})
+}
+
+// Close cancels all Lua code of the policy, and waits until it has exited or ctx is cancelled. The engine must have
+// stopped using the policy's Config first, because the checks of a closed policy can only return "unknown".
+func (p *Policy) Close(ctx context.Context) error {
+	defer p.rt.Candidate.Withdraw()
+	p.stopForwardingFailovers()
+	p.rt.Work.Close()
+	for _, c := range p.closers {
+		c.Close()
+	}
+	if err := p.rt.VM.Close(ctx); err != nil {
+		return err
+	}
+	p.events.closeAndWait()
+	return nil
+}
