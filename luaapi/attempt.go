@@ -16,14 +16,15 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// attemptShare is the part of a decision's remaining time that one attempt may use. The rest is for
-// further attempts, and for deciding without the result.
+// attemptShare is the fraction of a decision's remaining time that one call of vs:attempt may use. The rest is left for
+// further attempts, and for completing the decision without the result.
 const attemptShare = 0.9
 
 var errAttemptTimeout = errors.New("it did not return within the time limit of the decision")
 
-// attempt implements vs:attempt(NAME, f), which returns whether f succeeded. The function runs as a task
-// of its own, so the decision survives what pcall cannot catch: a hang, or an exhausted CPU budget.
+// attempt implements vs:attempt(NAME, f), with which a policy function calls code that may fail without failing the
+// decision. It returns whether f succeeded. The function runs as a separate task, so the decision also survives what
+// pcall cannot catch: a hang, or an exhausted CPU budget.
 func attempt(L *lua.LState, vs *virtualServer) int {
 	const what = "attempt"
 	name := object.ArgText(L, 2, what)
@@ -35,6 +36,7 @@ func attempt(L *lua.LState, vs *virtualServer) int {
 	if vs.view == nil {
 		L.RaiseError("%s: works only on the virtual server that a policy function receives", what)
 	}
+
 	var err error
 	vm.Wait(L, func(ctx context.Context) { err = vs.rt.callInTime(ctx, f) })
 	if err != nil {
@@ -44,13 +46,16 @@ func attempt(L *lua.LState, vs *virtualServer) int {
 	return 1
 }
 
-// callInTime calls f, and cancels it somewhat before the deadline of ctx.
+// callInTime calls f in a new task, and cancels it after [attemptShare] of the time that remains until the deadline of
+// ctx.
 func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 	if deadline, ok := ctx.Deadline(); ok {
+		timeout := time.Duration(attemptShare * float64(time.Until(deadline)))
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(attemptShare*float64(time.Until(deadline))))
+		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
+
 	err := rt.VM.Do(ctx, func(L *lua.LState) error {
 		_, err := vm.Call(L, f)
 		return err
@@ -61,11 +66,12 @@ func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 	return err
 }
 
-// reportFailure makes a failed attempt a problem of the decision. A preview has no status that could show
-// it, so there the decision fails.
+// reportFailure adds a failed attempt to the problem text of the current decision, which the status shows. In a
+// preview, such as luavs plan, there is no status, so it raises a Lua error that fails the decision instead.
 func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
-	if isPreview := vs.rt.Handle.To.Load() == nil; isPreview {
-		L.Error(lua.LString(err.Error()), 0)
+	isPreview := vs.rt.Handle.To.Load() == nil
+	if isPreview {
+		raiseVerbatim(L, err.Error())
 	}
 	vs.failures = joinProblems(vs.failures, checks.OneLine(err.Error()))
 	if vs.rt.Failed != nil {
@@ -73,7 +79,8 @@ func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
 	}
 }
 
-// joinProblems returns the problems that are not empty in one line.
+// joinProblems joins descriptions of problems into one line, and skips empty ones.
 func joinProblems(problems ...string) string {
-	return strings.Join(slices.DeleteFunc(problems, func(p string) bool { return p == "" }), "; ")
+	nonEmpty := slices.DeleteFunc(problems, func(p string) bool { return p == "" })
+	return strings.Join(nonEmpty, "; ")
 }

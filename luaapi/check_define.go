@@ -1,9 +1,10 @@
 package luaapi
 
 import (
+	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
-	"strings"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -17,103 +18,143 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A definedKind is a kind of check that Lua code made with check.define.
+// A definedKind is a kind of health check that Lua code has created with check.define.
 type definedKind struct {
-	name     string
+	name string
+
+	// defaults has the settings of the kind with their default values, which also determine their types.
 	defaults *lua.LTable
-	probe    *lua.LFunction
-	mistake  *lua.LFunction // may be nil
-	builtIn  bool           // the library defines it
+
+	// probe checks a server. It is called with the server and the settings.
+	probe *lua.LFunction
+
+	// validator returns an error message if it rejects the settings of a check. It may be nil.
+	validator *lua.LFunction
+
+	// builtIn is true if the kind comes from lib/check, and not from the user's policy.
+	builtIn bool
 }
 
-// A definedCheck has the settings of one check of a defined kind.
+// A definedCheck holds the settings of one check of a [definedKind].
 type definedCheck struct {
-	kind     string
-	route    checks.Route
-	proxy    checks.ProxyProtocol
-	settings *lua.LTable // the given settings; defaults for the others
-	builtIn  bool        // the library defines its kind
+	kind    string
+	builtIn bool
+	route   checks.Route
+	proxy   checks.ProxyProtocol
 
-	secretFiles map[string]credential.SecretFile // by the name of the setting
+	// settings holds the values that the policy has given, and the defaults for the others.
+	settings *lua.LTable
+
+	// secretFiles holds the files from which secret settings are read, by the name of the setting.
+	secretFiles map[string]credential.SecretFile
 }
 
-// proxyField is the field of checks, and the option of tcp.connect, that selects a PROXY header.
+// proxyField is the name of the field of a check, and of the option of tcp.connect, that enables the PROXY protocol.
 const proxyField = "proxy_protocol"
 
-// isKindName reports whether a name is valid for a kind of check.
-func isKindName(name string) bool {
-	odd := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '_' }
-	return name != "" && name[0] >= 'a' && !strings.ContainsFunc(name, odd)
-}
+// kindNamePattern matches the valid names for a kind of check.
+var kindNamePattern = regexp.MustCompile(`^[a-z][a-z0-9_]*$`)
 
-// define implements check.define(NAME, DEFAULTS, PROBE [, MISTAKE]).
+// isKindName reports whether a name is valid for a kind of check.
+func isKindName(name string) bool { return kindNamePattern.MatchString(name) }
+
+// define implements check.define(NAME, DEFAULTS, PROBE [, VALIDATOR]), which adds the function check.NAME.
 func (ld *loader) define(L *lua.LState) int {
 	const what = "check.define"
 	ld.rt.RequireLoading(L, what)
-	k := &definedKind{name: object.ArgText(L, 1, what)}
-	k.builtIn = k.name == ld.definingKind
+	name := object.ArgText(L, 1, what)
 	module := L.GetGlobal("check").(*lua.LTable)
-	switch {
-	case !isKindName(k.name):
-		ld.rt.ReportMisuse(L, "%s: want a name of lowercase letters, digits and _ as the first argument, got %s", what, args.Show(L.Get(1)))
-		return 0
-	case module.RawGetString(k.name) != lua.LNil && !ld.mayReplaceKind(k.name) || k.name != ld.definingKind && inLibrary("check."+k.name):
-		ld.rt.ReportMisuse(L, "%s: check.%s already exists; choose another name", what, k.name)
+	if !isKindName(name) {
+		ld.rt.ReportMisuse(L, "%s: want a name of lowercase letters, digits and _ as the first argument, got %s",
+			what, args.Show(L.Get(1)))
 		return 0
 	}
-	ld.readKind(L, k)
-	ld.definedKinds = append(ld.definedKinds, k.name)
-	ld.saveField(module, lua.LString(k.name))
+
+	kind := &definedKind{name: name, builtIn: name == ld.definingKind}
+	function := "check." + name
+	isInModule := module.RawGetString(name) != lua.LNil && !ld.mayReplaceKind(name)
+	// A built-in kind in Lua is not in the module until its first use, but its name is taken all the same.
+	isInLibrary := !kind.builtIn && inLibrary(function)
+	if isInModule || isInLibrary {
+		ld.rt.ReportMisuse(L, "%s: check.%s already exists; choose another name", what, name)
+		return 0
+	}
+
+	ld.readKind(L, kind)
+	ld.definedKinds = append(ld.definedKinds, name)
 	declare := L.NewFunction(func(L *lua.LState) int {
-		what := "check." + k.name
-		return ld.check(L, what, what+" {}", func(f *args.Fields, c *checkObject) { k.read(L, f, c) })
+		read := func(f *args.Fields, c *checkObject) { kind.read(L, f, c) }
+		return ld.check(L, function, function+" {}", read)
 	})
-	module.RawSetString(k.name, surplus.Limit(L, "check."+k.name, 1, declare))
+	const maxArguments = 1
+	ld.saveField(module, lua.LString(name))
+	module.RawSetString(name, surplus.Limit(L, function, maxArguments, declare))
 	return 0
 }
 
-// mayReplaceKind reports whether a built-in kind gives way to check.define. Older policies may use the
-// names of later kinds for their own.
+// mayReplaceKind reports whether check.define may replace a built-in kind. The kinds process and interface were added
+// after the first release, so an existing policy may define its own under these names, but only once.
 func (ld *loader) mayReplaceKind(name string) bool {
-	return (name == "process" || name == "interface") && !slices.Contains(ld.definedKinds, name)
+	wasAddedLater := name == "process" || name == "interface"
+	return wasAddedLater && !slices.Contains(ld.definedKinds, name)
 }
 
-// readKind reads the arguments after the name.
+// readKind reads the arguments of check.define that follow the name into k.
 func (ld *loader) readKind(L *lua.LState, k *definedKind) {
-	const what = "check.define"
-	var isTable, isFunction bool
-	k.defaults, isTable = L.Get(2).(*lua.LTable)
-	k.probe, isFunction = L.Get(3).(*lua.LFunction)
-	k.mistake, _ = L.Get(4).(*lua.LFunction)
-	if !isTable {
-		ld.rt.ReportMisuse(L, "%s: want a table of defaults as the second argument ({} if there are none), got %s", what, args.Show(L.Get(2)))
+	defaults, probe, validator := L.Get(2), L.Get(3), L.Get(4)
+	k.defaults, _ = defaults.(*lua.LTable)
+	k.probe, _ = probe.(*lua.LFunction)
+	k.validator, _ = validator.(*lua.LFunction)
+	if k.defaults == nil {
+		ld.rt.ReportMisuse(L, "check.define: want a table of defaults as the second argument "+
+			"({} if there are none), got %s", args.Show(defaults))
 		k.defaults = L.NewTable()
 	}
-	if !isFunction {
-		ld.rt.ReportMisuse(L, "%s: want a function(rs, o) as the third argument, got %s", what, args.Show(L.Get(3)))
+	if k.probe == nil {
+		ld.rt.ReportMisuse(L, "check.define: want a function(rs, o) as the third argument, got %s", args.Show(probe))
 	}
-	if k.mistake == nil && L.Get(4) != lua.LNil {
-		ld.rt.ReportMisuse(L, "%s: want a function(o) as the fourth argument, or none, got %s", what, args.Show(L.Get(4)))
+	if k.validator == nil && validator != lua.LNil {
+		ld.rt.ReportMisuse(L, "check.define: want a function(o) as the fourth argument, or none, got %s",
+			args.Show(validator))
 	}
+
 	common := commonFields(L)
 	k.defaults.ForEach(func(name, def lua.LValue) {
-		_, isText := name.(lua.LString)
-		_, isWords := def.(*lua.LTable)
-		switch {
-		case !isText:
-			ld.rt.ReportMisuse(L, "%s: a setting has a name, as in { user = \"\" }; got %s", what, args.Show(name))
-		case name.String() == "route" || common.Knows(name.String()):
-			ld.rt.ReportMisuse(L, "%s: every check has %s; a setting needs another name", what, args.Show(name))
-		case typeOfSetting(def) != "":
-		case isWords && def.(*lua.LTable).Len() < 2:
-			ld.rt.ReportMisuse(L, "%s: %s: want two or more values to choose from", what, args.Show(name))
-		case !isWords && !lua.LVCanConvToString(def) && def.Type() != lua.LTBool:
-			ld.rt.ReportMisuse(L, "%s: %s: a default is a string, a number, true or false, or a list of words; got %s", what, args.Show(name), args.Show(def))
+		if err := validateSetting(name, def, common); err != nil {
+			ld.rt.ReportMisuse(L, "check.define: %v", err)
 		}
 	})
 }
 
-// commonFields returns a reader that knows the fields which every defined kind has.
+// validateSetting returns an error if a field in the table of defaults is not a valid setting. A setting must not have
+// the name of one of the common fields, nor the name route, which [definedCheck.setTarget] uses.
+func validateSetting(name, def lua.LValue, common *args.Fields) error {
+	if name.Type() != lua.LTString {
+		return fmt.Errorf(`a setting has a name, as in { user = "" }; got %s`, args.Show(name))
+	}
+	if name.String() == "route" || common.Knows(name.String()) {
+		return fmt.Errorf("every check has %s; a setting needs another name", args.Show(name))
+	}
+	if typeOfSetting(def) != "" {
+		return nil
+	}
+
+	switch def := def.(type) {
+	case lua.LString, lua.LNumber, lua.LBool:
+		return nil
+	case *lua.LTable:
+		if def.Len() < 2 {
+			return fmt.Errorf("%s: want two or more values to choose from", args.Show(name))
+		}
+		return nil
+	default:
+		return fmt.Errorf("%s: a default is a string, a number, true or false, or a list of words; got %s",
+			args.Show(name), args.Show(def))
+	}
+}
+
+// commonFields returns a reader whose method Knows is true for the fields that every defined kind has, such as every
+// and port. It finds them by running the code that reads these fields on an empty table.
 func commonFields(L *lua.LState) *args.Fields {
 	f := args.Table(L, nil, "")
 	checkspec.ReadTiming(f, "")
@@ -121,50 +162,60 @@ func commonFields(L *lua.LState) *args.Fields {
 	return f
 }
 
-// read reads the table of a check.
+// read fills in c from the table of a check of this kind.
 func (k *definedKind) read(L *lua.LState, f *args.Fields, c *checkObject) {
-	c.Timing, c.Route = checkspec.ReadTiming(f, "check."+k.name), checkspec.ReadTCPRoute(f)
+	c.Timing = checkspec.ReadTiming(f, "check."+k.name)
+	c.Route = checkspec.ReadTCPRoute(f)
 	d := &definedCheck{kind: k.name, route: c.Route.Route, settings: L.NewTable(), builtIn: k.builtIn}
-	shown := map[string]string{}
+
+	// The ID of the check is built from the settings that differ from their defaults.
+	identity := map[string]string{}
 	k.defaults.ForEach(func(name, def lua.LValue) {
 		switch typeOfSetting(def) {
 		case secretSetting:
-			d.readSecret(f, name.String(), shown)
+			d.readSecret(f, name.String(), identity)
 		case tlsSetting:
-			d.readTLS(f, name.String(), shown)
+			d.readTLS(f, name.String(), identity)
 		default:
-			d.readPlain(f, name.String(), def, shown)
+			d.readPlain(f, name.String(), def, identity)
 		}
 	})
-	if k.defaults.RawGetString(proxyField) == lua.LNil { // a kind may have its own setting of this name
+
+	// A kind may have a setting of its own with the name proxy_protocol, which keeps its meaning.
+	if k.defaults.RawGetString(proxyField) == lua.LNil {
 		d.proxy = settings.ReadProxyProtocol(f)
 	}
 	if d.proxy != "" {
-		shown[proxyField] = string(d.proxy)
+		identity[proxyField] = string(d.proxy)
 		d.settings.RawSetString(proxyField, lua.LString(d.proxy))
 	}
-	c.ID, c.script, c.defined = checks.Identity(k.name, d.route, shown), k.probe, d
+
+	c.ID = checks.Identity(k.name, d.route, identity)
+	c.script = k.probe
+	c.defined = d
 	k.validate(L, f, d)
 }
 
-// readPlain reads a setting that has the type of its default, and adds it to shown if it differs.
-func (d *definedCheck) readPlain(f *args.Fields, name string, def lua.LValue, shown map[string]string) {
+// readPlain reads a setting that has the type of its default. It adds the value to identity unless it is the default.
+func (d *definedCheck) readPlain(f *args.Fields, name string, def lua.LValue, identity map[string]string) {
 	v := readSetting(f, name, def)
 	d.settings.RawSetString(name, v)
-	if v != def && v != firstWord(def) {
-		shown[name] = lua.LVAsString(v)
-		if v.Type() == lua.LTBool {
-			shown[name] = v.String()
-		}
+	if v == defaultValue(def) {
+		return
+	}
+	if v.Type() == lua.LTBool {
+		identity[name] = v.String()
+	} else {
+		identity[name] = lua.LVAsString(v)
 	}
 }
 
-// validate calls the kind's own function, which may report a mistake in the settings.
+// validate calls the validator of the kind, if it has one, and records its message or its error in f.
 func (k *definedKind) validate(L *lua.LState, f *args.Fields, d *definedCheck) {
-	if k.mistake == nil {
+	if k.validator == nil {
 		return
 	}
-	results, err := vm.Call(L, k.mistake, d.settings)
+	results, err := vm.Call(L, k.validator, d.settings)
 	switch {
 	case err != nil:
 		f.Mistake("", "%v", err)
@@ -173,15 +224,15 @@ func (k *definedKind) validate(L *lua.LState, f *args.Fields, d *definedCheck) {
 	}
 }
 
-// firstWord returns the default of a setting that takes one of several words.
-func firstWord(def lua.LValue) lua.LValue {
-	if words, ok := def.(*lua.LTable); ok {
-		return words.RawGetInt(1)
+// defaultValue returns the value of a setting that is not given. For a list of choices, that is the first one.
+func defaultValue(def lua.LValue) lua.LValue {
+	if choices, ok := def.(*lua.LTable); ok && choices.Len() > 0 {
+		return choices.RawGetInt(1)
 	}
-	return nil
+	return def
 }
 
-// readSetting reads a field that has the type of its default.
+// readSetting is like [readOption], except that the default false allows only a boolean instead of any value.
 func readSetting(f *args.Fields, name string, def lua.LValue) lua.LValue {
 	if def, ok := def.(lua.LBool); ok {
 		return lua.LBool(f.Bool(name, bool(def)))
@@ -189,42 +240,45 @@ func readSetting(f *args.Fields, name string, def lua.LValue) lua.LValue {
 	return readOption(f, name, def)
 }
 
-// mayRunOnDemand reports whether suspicion of a server may run the check. The code of users may have side
-// effects. A check of another address is left out too: the engine cannot see where a function connects, and
-// would take it for a test of the server's own port.
+// mayRunOnDemand reports whether the engine may run the check outside its schedule, when passive health checks suspect
+// the server. The user's own code may not, because it can have side effects. Nor may a check that connects to another
+// address or port: the engine cannot see where Lua code connects, and would mistake the result for one about the port
+// that serves clients.
 func (d *definedCheck) mayRunOnDemand(server netip.AddrPort) bool {
 	return d.builtIn && d.route.Asks(server) == server
 }
 
-// settingsTable returns the settings as the probe gets them.
+// settingsTable returns a copy of the settings for the probe of one server, which may modify it.
 func (d *definedCheck) settingsTable(L *lua.LState) *lua.LTable {
-	o := L.NewTable()
-	d.settings.ForEach(o.RawSet)
-	return o
+	options := L.NewTable()
+	d.settings.ForEach(options.RawSet)
+	return options
 }
 
-// setTarget adds to the settings where a run connects, and how.
-func (d *definedCheck) setTarget(L *lua.LState, o *lua.LTable, t checks.Target) {
-	to, way := d.route.Way(t)
-	o.RawSetString("addr", lua.LString(to.String()))
-	o.RawSetString("route", outgoing(L, way, d.proxy))
+// setTarget sets two fields in the table that the probe receives. The field addr is the address to connect to, and
+// route holds the options for tcp.connect or udp.connect.
+func (d *definedCheck) setTarget(L *lua.LState, options *lua.LTable, t checks.Target) {
+	addr, route := d.route.Way(t)
+	options.RawSetString("addr", lua.LString(addr.String()))
+	options.RawSetString("route", connectOptions(L, route, d.proxy))
 }
 
-// outgoing returns the options of tcp.connect and udp.connect for a route; nil if
-// the route has none.
-func outgoing(L *lua.LState, r checks.Route, proxy checks.ProxyProtocol) lua.LValue {
-	if r.Interface == "" && r.Mark == 0 && !r.Source.IsValid() && proxy == "" {
+// connectOptions returns the table of options for tcp.connect and udp.connect, or nil if no option is needed.
+func connectOptions(L *lua.LState, route checks.Route, proxy checks.ProxyProtocol) lua.LValue {
+	needsOptions := route.Source.IsValid() || route.Interface != "" || route.Mark != 0 || proxy != ""
+	if !needsOptions {
 		return lua.LNil
 	}
+
 	t := L.NewTable()
-	if r.Source.IsValid() {
-		t.RawSetString("source", lua.LString(r.Source.String()))
+	if route.Source.IsValid() {
+		t.RawSetString("source", lua.LString(route.Source.String()))
 	}
-	if r.Interface != "" {
-		t.RawSetString("interface", lua.LString(r.Interface))
+	if route.Interface != "" {
+		t.RawSetString("interface", lua.LString(route.Interface))
 	}
-	if r.Mark != 0 {
-		t.RawSetString("mark", lua.LNumber(r.Mark))
+	if route.Mark != 0 {
+		t.RawSetString("mark", lua.LNumber(route.Mark))
 	}
 	if proxy != "" {
 		t.RawSetString(proxyField, lua.LString(proxy))

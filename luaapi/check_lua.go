@@ -17,7 +17,8 @@ import (
 
 // readScriptCheck reads check.lua { function(rs) ... end, every = ... }.
 func readScriptCheck(f *args.Fields, c *checkObject) {
-	c.Timing, c.ID = checkspec.ReadTiming(f, "check.lua"), "lua"
+	c.ID = "lua"
+	c.Timing = checkspec.ReadTiming(f, "check.lua")
 	items := f.List()
 	if len(items) == 1 {
 		c.script, _ = items[0].(*lua.LFunction)
@@ -27,24 +28,31 @@ func readScriptCheck(f *args.Fields, c *checkObject) {
 	}
 }
 
-// scriptCheck is a probe that calls a function of the policy.
+// A scriptCheck is a probe that checks one server by calling a Lua function. It runs check.lua, and the kinds of check
+// that check.define has created.
 type scriptCheck struct {
-	rs       *realServer
-	f        *lua.LFunction
-	defined  *definedCheck // nil for check.lua
+	rs *realServer
+	f  *lua.LFunction
+
+	// defined holds the settings for a kind from check.define. It is nil for check.lua.
+	defined *definedCheck
+
+	// declared is the declaration from which the probe was built.
 	declared *checkObject
 
-	options *lua.LTable // the second argument for a defined kind; guarded by the VM lock
+	// options is the table of settings that f receives if defined is set. It is created at the first run and then
+	// reused. The VM lock guards it.
+	options *lua.LTable
 }
 
-// IsScript reports whether a probe runs Lua code of its policy.
+// IsScript reports whether a probe runs Lua code, whether that is built in or written by the user.
 func IsScript(probe checks.Check) bool {
 	_, ok := probe.(*scriptCheck)
 	return ok
 }
 
-// OwnScript names a probe whose function the policy has written, as in "check.lua at web.lua:3". It returns "" for the
-// checks of LuaVS.
+// OwnScript describes a probe that runs Lua code written by the user, as in "check.lua at web.lua:3". It returns "" for
+// built-in checks.
 func OwnScript(probe checks.Check) string {
 	c, ok := probe.(*scriptCheck)
 	if !ok || !fingerprint.IsPolicyCode(c.f) {
@@ -53,6 +61,7 @@ func OwnScript(probe checks.Check) string {
 	return fmt.Sprintf("%s at %v", c.kind(), c.declared.at)
 }
 
+// kind returns the name of the Lua function that has declared the check.
 func (c *scriptCheck) kind() string {
 	if c.defined != nil {
 		return "check." + c.defined.kind
@@ -66,7 +75,8 @@ func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result 
 	if err != nil {
 		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: checks.OneLine(err.Error())}
 	}
-	return c.rs.rt.runCheckFunction(ctx, c.kind(), c.rs, c.f, func(L *lua.LState, rs lua.LValue) []lua.LValue {
+
+	arguments := func(L *lua.LState, rs lua.LValue) []lua.LValue {
 		if c.defined == nil {
 			return []lua.LValue{rs}
 		}
@@ -78,50 +88,64 @@ func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result 
 		}
 		c.defined.setTarget(L, c.options, t)
 		return []lua.LValue{rs, c.options}
-	})
+	}
+	return c.rs.rt.runCheckFunction(ctx, c.kind(), c.rs, c.f, arguments)
 }
 
-// runCheckFunction calls a function of the policy that returns a check result. What
-// names it in messages. An error of the function says nothing about the server: the
-// result is unknown then.
-func (rt *runtime) runCheckFunction(ctx context.Context, what string, rs *realServer, f *lua.LFunction,
-	arguments func(L *lua.LState, rs lua.LValue) []lua.LValue) checks.Result {
-	var result checks.Result
+// runCheckFunction calls a Lua function that checks the server rs, and converts what it returns to a check result. The
+// function arguments builds the arguments from the Lua object for rs, and what names the check in the log.
+//
+// A timeout or a failed network call is a failure of the server. Any other error is a fault of the Lua code or of the
+// director, and says nothing about the server, so its outcome is unknown.
+func (rt *runtime) runCheckFunction(
+	ctx context.Context, what string, rs *realServer, f *lua.LFunction,
+	arguments func(L *lua.LState, rs lua.LValue) []lua.LValue,
+) checks.Result {
 	name := func() string {
 		if rs.tracked {
 			return fmt.Sprintf("%s of track %s", what, rs.name)
 		}
 		return fmt.Sprintf("%s of %v in %v", what, rs.dest.Addr, rs.service)
 	}
-	begun := false
-	ctx, progress := host.WithProgress(withDeadlineFor(ctx, f))
-	err := rt.Call(ctx, f, func(L *lua.LState) []lua.LValue {
-		begun = true
+
+	// If the deadline passes while the check still waits for the VM, the server is not to blame.
+	hasStarted := false
+	start := func(L *lua.LState) []lua.LValue {
+		hasStarted = true
 		return arguments(L, rt.objects.servers.Object(L, rs))
-	}, func(_ *lua.LState, results []lua.LValue) (err error) {
+	}
+	var result checks.Result
+	readResults := func(_ *lua.LState, results []lua.LValue) (err error) {
 		result, err = checkspec.ParseResult(results)
 		return err
-	})
+	}
+
+	ctx, progress := host.WithProgress(withDeadlineFor(ctx, f))
+	err := rt.Call(ctx, f, start, readResults)
 	switch {
 	case err == nil:
 		rt.LogResultIn(&rt.checkErrors, name, nil)
 		return result
-	case begun && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: checks.OneLine(progress.TimeoutReason(ctx))}
+	case hasStarted && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		reason := checks.OneLine(progress.TimeoutReason(ctx))
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: reason}
 	case errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled):
 		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: err.Error()}
 	}
-	var failed *host.Failure
-	if errors.As(err, &failed) {
+
+	var failedCall *host.Failure
+	if errors.As(err, &failedCall) {
+		// The Lua code itself has worked, so an earlier error of it is cleared.
 		rt.LogResultIn(&rt.checkErrors, name, nil)
-		return failed.Result()
+		return failedCall.Result()
 	}
 	rt.LogResultIn(&rt.checkErrors, name, err)
 	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
 }
 
-// withDeadlineFor lets the calls of a check's function know its deadline. The checks of LuaVS fail as soon as a call
-// does, so they need no time after it.
+// withDeadlineFor returns a context in which the network calls of a check function are bounded by the deadline of the
+// check. For the user's own code they time out slightly earlier, so that it can still handle the error. A built-in
+// check fails as soon as one of its calls does, so it needs no such margin.
 func withDeadlineFor(ctx context.Context, f *lua.LFunction) context.Context {
 	if fingerprint.IsPolicyCode(f) {
 		return host.WithScriptDeadline(ctx)

@@ -5,45 +5,69 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/object"
 )
 
-// checkState is the state of one check of a server as Lua code sees it.
+// A checkState is an item of rs.checks: the state of one health check of a server. [object.View] exposes its fields to
+// Lua.
 type checkState struct {
-	Name    string
-	State   string  // "up", "down" or "unknown"
-	Outcome string  // of the last run: "pass", "fail", "degraded" or "unknown"
-	Cause   string  // the kind of failure; empty for a pass
-	Reason  string  // one line for people
-	Took    float64 // seconds
-	Age     float64 // seconds since the last run ended; -1 before the first
-	Streak  int     // results in a row that contradict State
-	Fall    int     // failures in a row that take it down
-	Runs    uint64
-	Errors  uint64  // runs with the outcome unknown
-	Expires float64 // when the server's certificate expires, in seconds since 1970; 0 without a certificate
-	Advice  string  // the suggested weight, such as "weight 50 %"; empty for none
+	Name string
+	// State is "up", "down" or "unknown".
+	State string
+	// Outcome is the result of the last run: "pass", "fail", "degraded" or "unknown".
+	Outcome string
+	// Cause is the kind of failure in the last run, such as "timeout". It is empty if the run passed.
+	Cause string
+	// Reason describes the last result in one line.
+	Reason string
+	// Took is the duration of the last run in seconds.
+	Took float64
+	// Age is the number of seconds since the last run finished, or -1 before the first run.
+	Age float64
+	// Streak counts the consecutive results that contradict State.
+	Streak int
+	// Fall is the number of consecutive failures after which the check is down.
+	Fall int
+	// Runs counts all runs, and Errors those with the outcome "unknown".
+	Runs   uint64
+	Errors uint64
+	// Expires is the Unix time at which the server's TLS certificate expires, or 0 if the check saw none.
+	Expires float64
+	// Advice is the weight that the check suggests, such as "weight 50 %". It is empty if there is none.
+	Advice string
 }
 
-// String is what tostring prints.
+// String returns the result of tostring in Lua.
 func (c checkState) String() string { return c.Name + ": " + c.State }
 
 // checkList returns the value of rs.checks.
-func checkList(L *lua.LState, sv *engine.ServerView) lua.LValue {
-	return object.List(L, sv.Checks, func(c engine.CheckView) lua.LValue {
-		age := -1.0
-		if !c.At.IsZero() {
-			age = time.Since(c.At).Seconds()
-		}
-		expires := 0.0
-		if !c.Last.Expires.IsZero() {
-			expires = float64(c.Last.Expires.Unix())
-		}
-		return object.View(L, "check", checkState{
-			Name: c.ID, State: c.State.String(), Streak: c.Streak, Fall: c.Fall, Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(),
-			Outcome: c.Last.Outcome.String(), Cause: string(c.Last.Cause), Reason: c.Last.Reason,
-			Took: c.Last.Took.Seconds(), Age: age, Expires: expires,
-		})
+func checkList(L *lua.LState, sv *model.ServerView) lua.LValue {
+	return object.List(L, sv.Checks, func(c model.CheckView) lua.LValue {
+		return object.View(L, "check", newCheckState(c))
 	})
+}
+
+func newCheckState(c model.CheckView) checkState {
+	state := checkState{
+		Name:    c.ID,
+		State:   c.State.String(),
+		Outcome: c.Last.Outcome.String(),
+		Cause:   string(c.Last.Cause),
+		Reason:  c.Last.Reason,
+		Took:    c.Last.Took.Seconds(),
+		Age:     -1,
+		Streak:  c.Streak,
+		Fall:    c.Fall,
+		Runs:    c.Runs,
+		Errors:  c.Errors,
+		Advice:  c.Advice.String(),
+	}
+	if !c.At.IsZero() {
+		state.Age = time.Since(c.At).Seconds()
+	}
+	if !c.Last.Expires.IsZero() {
+		state.Expires = float64(c.Last.Expires.Unix())
+	}
+	return state
 }
