@@ -43,7 +43,23 @@ type Error struct {
 	Errno  syscall.Errno // the kernel's answer, or what it would have answered
 	Reason string        // the cause, and what to do about it
 	kind   error         // one of the Err values, or nil
+
+	// Setting is the optional setting that validation has rejected. It is empty for all other errors.
+	Setting Setting
 }
+
+// A Setting identifies an optional field of a [Service] or a [Destination] in an [Error].
+type Setting string
+
+// These are the settings that an [Error] can name.
+const (
+	SettingOnePacket      Setting = "OnePacket"
+	SettingPersistence    Setting = "Persistence"
+	SettingNetmask        Setting = "Netmask"
+	SettingLowerThreshold Setting = "LowerThreshold"
+	SettingUpperThreshold Setting = "UpperThreshold"
+	SettingEncapsulation  Setting = "Encapsulation"
+)
 
 // Error returns the request and the reason.
 func (e *Error) Error() string { return e.Op + ": " + e.Reason }

@@ -15,20 +15,29 @@ import (
 type fault struct {
 	errno  syscall.Errno
 	reason string
+
+	// setting is empty unless one of the [Setting] values is at fault.
+	setting Setting
 }
 
 func faultf(errno syscall.Errno, format string, args ...any) *fault {
-	return &fault{errno, fmt.Sprintf(format, args...)}
+	return &fault{errno: errno, reason: fmt.Sprintf(format, args...)}
 }
 
 func invalid(format string, args ...any) *fault { return faultf(syscall.EINVAL, format, args...) }
+
+// in records which setting is at fault, and returns f.
+func (f *fault) in(setting Setting) *fault {
+	f.setting = setting
+	return f
+}
 
 // error returns the fault as an error of op, or nil if there is no fault.
 func (f *fault) error(op string) error {
 	if f == nil {
 		return nil
 	}
-	return &Error{Op: op, Errno: f.errno, Reason: f.reason}
+	return &Error{Op: op, Errno: f.errno, Reason: f.reason, Setting: f.setting}
 }
 
 // first returns the first fault that the checks find.
@@ -140,7 +149,7 @@ func (s Service) flagFault() *fault {
 	case uint32(s.SchedFlags)&^flagsSched != 0:
 		return invalid("unknown scheduler flags %#x", uint32(s.SchedFlags)&^flagsSched)
 	case s.OnePacket && s.FWMark == 0 && s.Protocol != UDP:
-		return invalid("one-packet scheduling is for udp services")
+		return invalid("one-packet scheduling is for udp services").in(SettingOnePacket)
 	}
 	return nil
 }
@@ -152,17 +161,18 @@ const maxPersistence = 4294967 * time.Second
 func (s Service) persistenceFault() *fault {
 	switch {
 	case s.Persistence < 0 || s.Persistence > maxPersistence:
-		return invalid("persistence %v is not within 0 and %d s", s.Persistence, int64(maxPersistence/time.Second))
+		return invalid("persistence %v is not within 0 and %d s", s.Persistence, int64(maxPersistence/time.Second)).
+			in(SettingPersistence)
 	case s.Persistence%time.Second != 0:
-		return invalid("persistence %v is not in whole seconds", s.Persistence)
+		return invalid("persistence %v is not in whole seconds", s.Persistence).in(SettingPersistence)
 	case !s.Netmask.IsValid():
 		return nil
 	case s.Persistence == 0:
-		return invalid("netmask %v has no meaning without persistence", s.Netmask)
+		return invalid("netmask %v has no meaning without persistence", s.Netmask).in(SettingNetmask)
 	case FamilyOf(s.Netmask) != s.Family || s.Netmask.Is4In6() || s.Netmask.Zone() != "":
-		return invalid("netmask %v is not an %v mask", s.Netmask, s.Family)
+		return invalid("netmask %v is not an %v mask", s.Netmask, s.Family).in(SettingNetmask)
 	case s.Family == INET6 && !isPrefixMask(s.Netmask):
-		return invalid("netmask %v is not the mask of a prefix of 1 to 128 bits", s.Netmask)
+		return invalid("netmask %v is not the mask of a prefix of 1 to 128 bits", s.Netmask).in(SettingNetmask)
 	}
 	return nil
 }
@@ -201,7 +211,7 @@ func (d Destination) forwardFault(of ServiceKey) *fault {
 		return invalid("%v cannot forward %v packets to an %v address; only tunnel can",
 			d.Forward, of.Family, FamilyOf(d.Addr.Addr()))
 	case d.Forward != Tunnel && d.Encapsulation != Encapsulation{}:
-		return invalid("encapsulation is for tunnels, not for %v", d.Forward)
+		return invalid("encapsulation is for tunnels, not for %v", d.Forward).in(SettingEncapsulation)
 	}
 	return nil
 }
@@ -211,9 +221,10 @@ func (d Destination) weightFault() *fault {
 	case d.Weight < 0 || d.Weight > math.MaxInt32:
 		return faultf(syscall.ERANGE, "weight %d is not within 0 and %d", d.Weight, math.MaxInt32)
 	case d.LowerThreshold > d.UpperThreshold:
-		return faultf(syscall.ERANGE, "lower threshold %d is above the upper, %d", d.LowerThreshold, d.UpperThreshold)
+		return faultf(syscall.ERANGE, "lower threshold %d is above the upper, %d", d.LowerThreshold, d.UpperThreshold).
+			in(SettingLowerThreshold)
 	case d.UpperThreshold > math.MaxInt32:
-		return invalid("upper threshold %d is above %d", d.UpperThreshold, math.MaxInt32)
+		return invalid("upper threshold %d is above %d", d.UpperThreshold, math.MaxInt32).in(SettingUpperThreshold)
 	}
 	return nil
 }
@@ -227,15 +238,15 @@ func (e Encapsulation) fault() *fault {
 	case GRE:
 		known = TunnelChecksum
 	default:
-		return invalid("tunnel type %d is not ipip, gue or gre", e.Type)
+		return invalid("tunnel type %d is not ipip, gue or gre", e.Type).in(SettingEncapsulation)
 	}
 	switch {
 	case e.Type == GUE && e.Port == 0:
-		return invalid("gue needs a port above zero")
+		return invalid("gue needs a port above zero").in(SettingEncapsulation)
 	case e.Type != GUE && e.Port != 0:
-		return invalid("%v has no port", e.Type)
+		return invalid("%v has no port", e.Type).in(SettingEncapsulation)
 	case e.Flags&^known != 0 || e.Flags == TunnelChecksum|TunnelRemoteChecksum:
-		return invalid("%v has no checksum option %d", e.Type, e.Flags)
+		return invalid("%v has no checksum option %d", e.Type, e.Flags).in(SettingEncapsulation)
 	}
 	return nil
 }

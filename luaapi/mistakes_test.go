@@ -28,3 +28,28 @@ func TestARepeatedErrorIsPrintedOnce(t *testing.T) {
 		t.Errorf("the excerpts have it %d times", got)
 	}
 }
+
+func TestARejectedSettingIsReportedInTheLineOfItsField(t *testing.T) {
+	const wantLine = 2
+	policies := map[string]string{
+		"one_packet": `virtual_server "10.0.0.1:80" {
+			one_packet = true }`,
+		"persistence_netmask": `virtual_server "10.0.0.1:80" {
+			persistence_netmask = "255.255.255.0" }`,
+		"lower_threshold": `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { upper_threshold = 1,
+			lower_threshold = 2 } }`,
+	}
+	for field, src := range policies {
+		t.Run(field, func(t *testing.T) {
+			_, err := Load(t.Context(), "p.lua", []byte(src), Options{})
+
+			mistakes, ok := err.(*Mistakes)
+			if !ok {
+				t.Fatalf("got the error %v, want a *Mistakes", err)
+			}
+			if got := mistakes.List[0].Line; got != wantLine {
+				t.Errorf("got line %d, want %d: %v", got, wantLine, err)
+			}
+		})
+	}
+}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"luavs/ipvs"
 	"luavs/luaapi/args"
@@ -77,8 +76,6 @@ func (rt *runtime) checkDestination(dest ipvs.Destination, service ipvs.Service)
 	return rt.unsupported(ipvs.Change{Op: ipvs.AddDestination, Service: service, Destination: dest})
 }
 
-// validateServer reports settings of a real server that cannot work in its virtual server. It skips a server whose
-// table already has errors.
 func (ld *loader) validateServer(rs *realServer, service ipvs.Service) {
 	if !rs.isValid {
 		return
@@ -92,34 +89,23 @@ func (ld *loader) validateServer(rs *realServer, service ipvs.Service) {
 	}
 }
 
-// faultFields maps the first words of a rejection to the field that it concerns.
-var faultFields = []struct{ words, field string }{
-	{"netmask", "persistence_netmask"},
-	{"one-packet", "one_packet"},
-	{"persistence", "persistence"},
-	{"lower threshold", "lower_threshold"},
-	{"upper threshold", "upper_threshold"},
-	{"encapsulation", "tunnel"},
-	{"gue", "tunnel"},
-	{"gre", "tunnel"},
-	{"ipip", "tunnel"},
+// settingFields maps each setting that package ipvs can reject to the field in which a policy writes it.
+var settingFields = map[ipvs.Setting]string{
+	ipvs.SettingOnePacket:      "one_packet",
+	ipvs.SettingPersistence:    "persistence",
+	ipvs.SettingNetmask:        "persistence_netmask",
+	ipvs.SettingLowerThreshold: "lower_threshold",
+	ipvs.SettingUpperThreshold: "upper_threshold",
+	ipvs.SettingEncapsulation:  "tunnel",
 }
 
-// noteRejection notes why the kernel would reject a service or a destination.
+// reportRejection records why the data plane would reject the virtual server or real server that is declared at a
+// position. If a single setting is at fault, the error points to its field.
 func (ld *loader) reportRejection(at host.Position, err error) {
-	if err == nil {
+	var rejection *ipvs.Error
+	if errors.As(err, &rejection) && rejection.Setting != "" {
+		ld.fieldErrorf(at, settingFields[rejection.Setting], "%v", err)
 		return
 	}
-	text, about := err.Error(), err.Error()
-	var refused *ipvs.Error
-	if errors.As(err, &refused) {
-		about = refused.Reason
-	}
-	for _, r := range faultFields {
-		if strings.HasPrefix(about, r.words) {
-			ld.fieldErrorf(at, r.field, "%s", text)
-			return
-		}
-	}
-	ld.errorf(at, "%s", text)
+	ld.errorf(at, "%v", err)
 }
