@@ -143,9 +143,9 @@ func (rt *runtime) runCheckFunction(
 	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}
 }
 
-// withDeadlineFor returns a context in which the network calls of a check function are bounded by the deadline of the
-// check. For the user's own code they time out slightly earlier, so that it can still handle the error. A built-in
-// check fails as soon as one of its calls does, so it needs no such margin.
+// withDeadlineFor returns a context that tells the network calls of a check function the deadline of the check. In a
+// check with a long timeout, the calls of the user's own code time out slightly earlier, so that the code can still
+// handle the error. A built-in check fails as soon as one of its calls does, so it needs no such margin.
 func withDeadlineFor(ctx context.Context, f *lua.LFunction) context.Context {
 	if fingerprint.IsPolicyCode(f) {
 		return host.WithScriptDeadline(ctx)
