@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/args"
 )
 
 func TestMistakesInALoopAreToldOnce(t *testing.T) {
@@ -51,5 +55,14 @@ func TestARejectedSettingIsReportedInTheLineOfItsField(t *testing.T) {
 				t.Errorf("got line %d, want %d: %v", got, wantLine, err)
 			}
 		})
+	}
+}
+
+func TestOnWithoutAFunctionSaysThatItGotNone(t *testing.T) {
+	_, err := Load(t.Context(), "p.lua", []byte(`on("down")`), Options{})
+
+	want := "p.lua:1: on: want a function as the second argument, got " + args.Show(lua.LNil)
+	if got := fmt.Sprint(err); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
