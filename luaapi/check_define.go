@@ -101,7 +101,9 @@ func (ld *loader) mayReplaceKind(name string) bool {
 
 // readKind reads the arguments of check.define that follow the name into k.
 func (ld *loader) readKind(L *lua.LState, k *definedKind) {
-	defaults, probe, validator := L.Get(2), L.Get(3), L.Get(4)
+	defaults := L.Get(2)
+	probe := L.Get(3)
+	validator := L.Get(4)
 	k.defaults, _ = defaults.(*lua.LTable)
 	k.probe, _ = probe.(*lua.LFunction)
 	k.validator, _ = validator.(*lua.LFunction)

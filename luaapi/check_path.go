@@ -13,7 +13,8 @@ func (ld *loader) validatePorts(d *declaredService) {
 	for _, rs := range d.servers {
 		servesAllPorts := rs.dest.Addr.IsValid() && rs.dest.Addr.Port() == 0
 		for _, c := range flattenChecks(rs.checks) {
-			if reported[c] || c.ViaService || !c.takesPortOfServer() {
+			usesServerPort := !c.ViaService && c.takesPortOfServer()
+			if reported[c] || !usesServerPort {
 				continue
 			}
 			switch {

@@ -106,7 +106,8 @@ func (d *itemDeclarer) call(name string, item json.RawMessage) error {
 		_, err = vm.Call(L, d.follower.each, value, lua.LString(name))
 		return err
 	})
-	if errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrMemory) {
+	isFatal := errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrMemory)
+	if isFatal {
 		d.fatal = err
 	}
 	return err

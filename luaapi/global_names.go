@@ -95,7 +95,8 @@ func (ld *loader) optionalNames(L *lua.LState, uses []globalUse, defined map[str
 			purpose = u.FieldPurpose
 		}
 		isGlobal := table == L.G.Global
-		if (isGlobal && defined[name]) || table.RawGetString(name) != lua.LNil {
+		exists := (isGlobal && defined[name]) || table.RawGetString(name) != lua.LNil
+		if exists {
 			continue
 		}
 
@@ -106,7 +107,8 @@ func (ld *loader) optionalNames(L *lua.LState, uses []globalUse, defined map[str
 		_, isFromOtherLua := syntax.Counterpart(fullName)
 		isForPortability := isFromOtherLua && u.file != ld.rt.Name
 		isTypo := !isFromOtherLua && (foreignNames[name] != "" || isMisspelling(table, name))
-		if isForPortability || (!isTypo && purpose() == syntax.Tested) {
+		isTested := !isTypo && purpose() == syntax.Tested
+		if isForPortability || isTested {
 			optional[nameInFile{u.file, fullName}] = true
 		}
 	}
@@ -139,7 +141,8 @@ func (ld *loader) unknowableNames(uses []globalUse, defined map[string]bool) map
 		name := nameInFile{u.file, u.Name}
 		setsEnvironments := used[nameInFile{u.file, "setfenv"}]
 		accessesGlobalTable := used[nameInFile{u.file, "_G"}]
-		if setsEnvironments || (accessesGlobalTable && !calledOrIndexed[name]) {
+		mayBeSetThroughTable := accessesGlobalTable && !calledOrIndexed[name]
+		if setsEnvironments || mayBeSetThroughTable {
 			unknowable[name] = true
 		}
 	}

@@ -112,7 +112,8 @@ func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f
 		name := lookup.Text[lastDot+1:]
 		// In code such as "check = options.check", a helper function passes on an argument that may well be optional.
 		isPassedOn := name == "check"
-		if lookup.Field != field || isPassedOn || !f.Lacks(field, lookup.Item) {
+		isRelevant := lookup.Field == field && !isPassedOn
+		if !isRelevant || !f.Lacks(field, lookup.Item) {
 			continue
 		}
 
