@@ -15,7 +15,7 @@ E2E          := ./cmd/luavs/internal/e2e
 FUZZ_AMOUNT  := 10000x
 
 # $(call tagged,TAG) lists the test files with a build tag, and $(call packages,FILES) the packages of files.
-tagged   = $(shell grep -rl --include='*_test.go' '^//go:build $(1)' .)
+tagged   = $(shell grep -rl --include='*_test.go' '^//go:build [()]*$(1)' .)
 packages = $(sort $(patsubst %/,%,$(dir $(1))))
 
 # Tests whose names begin with TestExtended run only in make test-all, or with ALL=1.
