@@ -43,7 +43,11 @@ func TestAStartDoesNotLogEachServerThatItAssumesUp(t *testing.T) {
 	l.activate(sharingFarm(100, 5, c))
 	l.runCycle()
 	l.runCycle()
-	if text := log.String(); strings.Count(text, `"server up"`) != plan.MaxLogged || strings.Count(text, "servers=500 omitted=460") != 1 {
+	text := log.String()
+	if got := strings.Count(text, `"server up"`); got != plan.MaxLogged {
+		t.Errorf("got %d lines about single servers, want %d", got, plan.MaxLogged)
+	}
+	if strings.Count(text, "servers=500 omitted=460") != 1 {
 		t.Errorf("want %d servers and one summary in\n%s", plan.MaxLogged, text)
 	}
 }

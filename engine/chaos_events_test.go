@@ -14,8 +14,19 @@ var chaosEvents = []struct {
 	cards  int
 	happen func(*chaos)
 }{
-	{6, (*chaos).changeServer}, {6, (*chaos).editKernel}, {4, (*chaos).markServer}, {3, (*chaos).changeSource}, {3, (*chaos).connections}, {2, (*chaos).reload},
-	{2, (*chaos).breakPolicyFunction}, {2, (*chaos).breakKernel}, {2, (*chaos).stall}, {2, (*chaos).setClock}, {2, (*chaos).restart}, {1, (*chaos).flushTable}, {1, (*chaos).loseNetwork},
+	{6, (*chaos).changeServer},
+	{6, (*chaos).editKernel},
+	{4, (*chaos).markServer},
+	{3, (*chaos).changeSource},
+	{3, (*chaos).connections},
+	{2, (*chaos).reload},
+	{2, (*chaos).breakPolicyFunction},
+	{2, (*chaos).breakKernel},
+	{2, (*chaos).stall},
+	{2, (*chaos).setClock},
+	{2, (*chaos).restart},
+	{1, (*chaos).flushTable},
+	{1, (*chaos).loseNetwork},
 }
 
 // nextEvent has the next event happen.
@@ -120,8 +131,9 @@ func (c *chaos) restart() {
 // markServer drains a server or puts it in maintenance, or resumes it.
 func (c *chaos) markServer() {
 	s := c.anyServer()
-	if s.gone || s.sourced && !s.isCalm() {
-		return // the engine may not know it
+	mayBeUnknownToEngine := s.gone || (s.sourced && !s.isCalm())
+	if mayBeUnknownToEngine {
+		return
 	}
 	key, m := s.service.key(), model.Mark{Kind: model.MarkDrain}
 	switch c.IntN(3) {
@@ -146,7 +158,8 @@ func (c *chaos) markServer() {
 // connections changes the number of connections of a server.
 func (c *chaos) connections() {
 	s := c.anyServer()
-	c.Memory.SetConnections(s.service.key(), s.addr, uint32(c.IntN(3)), 0) // an error if the kernel does not have the server
+	// The error is ignored, because the kernel need not have the server at this moment.
+	c.Memory.SetConnections(s.service.key(), s.addr, uint32(c.IntN(3)), 0)
 }
 
 // changeSource has a source list one server more or less, or fail for a while.
@@ -160,14 +173,19 @@ func (c *chaos) changeSource() {
 		return
 	}
 	how := []string{"fails", "is empty", "hangs", "lists one twice"}[c.IntN(4)]
-	c.temporarily("a source "+how, 10*time.Second, c.disturbFurther, func() { s.sourceFault = how }, func() { s.sourceFault = "" })
+	c.temporarily("a source "+how, 10*time.Second, c.disturbFurther, func() { s.sourceFault = how },
+		func() { s.sourceFault = "" })
 }
 
 // editKernel changes a service that we own, as with ipvsadm.
 func (c *chaos) editKernel() {
 	s := c.anyServer()
+	ops := []ipvs.Op{
+		ipvs.AddService, ipvs.SetService, ipvs.DelService,
+		ipvs.AddDestination, ipvs.SetDestination, ipvs.DelDestination,
+	}
 	change := ipvs.Change{
-		Op:      []ipvs.Op{ipvs.AddService, ipvs.SetService, ipvs.DelService, ipvs.AddDestination, ipvs.SetDestination, ipvs.DelDestination}[c.IntN(6)],
+		Op:      ops[c.IntN(len(ops))],
 		Service: ipvs.Service{ServiceKey: s.service.key(), Scheduler: "lc"},
 	}
 	if change.Op >= ipvs.AddDestination {
@@ -224,7 +242,8 @@ func (c *chaos) loseNetwork() {
 	if well == nil {
 		return
 	}
-	c.temporarily("network", 40*time.Second, func(what string) { c.disturbServers(what, c.servers...) }, func() { c.lost = true }, func() { c.lost = false })
+	disturbAll := func(what string) { c.disturbServers(what, c.servers...) }
+	c.temporarily("network", 40*time.Second, disturbAll, func() { c.lost = true }, func() { c.lost = false })
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.lost && len(well) > chaosServers { // of several services, and enough to detect isolation

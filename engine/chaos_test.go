@@ -96,7 +96,8 @@ func (c *chaos) round() {
 		c.Errorf("the heap had %d bytes after five minutes, and has %d after half an hour", before, after)
 	}
 	if c.serverChecks < leastServerChecks || c.serviceChecks < leastServiceChecks {
-		c.Errorf("looked at a server %d times and at a service %d times, want %d and %d: the rest was not known", c.serverChecks, c.serviceChecks, leastServerChecks, leastServiceChecks)
+		c.Errorf("looked at a server %d times and at a service %d times, want %d and %d: the rest was not known",
+			c.serverChecks, c.serviceChecks, leastServerChecks, leastServiceChecks)
 	}
 	c.Logf("looked at a server %d times and at a service %d times", c.serverChecks, c.serviceChecks)
 	c.stop()

@@ -83,7 +83,14 @@ type chaosServer struct {
 
 // chaosModes are the ways in which servers respond, and whether they are healthy then. Checks of broken
 // ones have unknown results.
-var chaosModes = map[string]bool{"pass": true, "slow": true, "refuse": false, "mute": false, "late": false, "broken": false}
+var chaosModes = map[string]bool{
+	"pass":   true,
+	"slow":   true,
+	"refuse": false,
+	"mute":   false,
+	"late":   false,
+	"broken": false,
+}
 
 // mustServe reports whether a server must be in rotation.
 func (s *chaosServer) mustServe() bool { return chaosModes[s.mode] && !s.marked && !s.gone }
@@ -125,10 +132,15 @@ func newWorld(t *testing.T, seed uint64) *world {
 		s := &chaosService{number: n, disturbance: disturbance{time.Now()}}
 		for i := range chaosServers {
 			srv := &chaosServer{
-				disturbance: disturbance{time.Now()}, service: s, addr: tabletest.RIP(n*chaosServers + i + 1), mode: "pass",
-				sourced: s.hasSource() && i >= chaosServers/2,
+				disturbance: disturbance{time.Now()},
+				service:     s,
+				addr:        tabletest.RIP(n*chaosServers + i + 1),
+				mode:        "pass",
+				sourced:     s.hasSource() && i >= chaosServers/2,
 			}
-			s.servers, w.servers, w.byAddr[srv.addr] = append(s.servers, srv), append(w.servers, srv), srv
+			s.servers = append(s.servers, srv)
+			w.servers = append(w.servers, srv)
+			w.byAddr[srv.addr] = srv
 		}
 		w.services = append(w.services, s)
 	}
@@ -163,7 +175,8 @@ func (w *world) foreignTable() string {
 
 // config declares all services. Each version has other weights.
 func (w *world) config(version int) model.Config {
-	c := model.Config{Name: "chaos", Handle: &model.Handle{}, Observer: w, Isolation: model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}, Jobs: []model.Job{
+	isolation := model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}
+	c := model.Config{Name: "chaos", Handle: &model.Handle{}, Observer: w, Isolation: isolation, Jobs: []model.Job{
 		{Name: "each second", Schedule: model.Every(time.Second), Run: w.runJob},
 		{Name: "each hour", Schedule: hourly{}, Run: func(context.Context) {}},
 	}}
@@ -174,7 +187,11 @@ func (w *world) config(version int) model.Config {
 }
 
 func (w *world) declared(s *chaosService, version int) model.Service {
-	decl := model.Service{Name: fmt.Sprint(s.number), Spec: ipvs.Service{ServiceKey: s.key(), Scheduler: "wrr"}, Drain: s.drain()}
+	decl := model.Service{
+		Name:  fmt.Sprint(s.number),
+		Spec:  ipvs.Service{ServiceKey: s.key(), Scheduler: "wrr"},
+		Drain: s.drain(),
+	}
 	decl.Join = func(m model.Member) (model.Server, error) { return w.server(s, m.Addr, m.Weight), nil }
 	if s.decides() {
 		decl.Decider = w
@@ -183,7 +200,9 @@ func (w *world) declared(s *chaosService, version int) model.Service {
 		decl.MaxChange = plan.MaxChange{Servers: chaosServers / 2, Within: 2 * time.Second}
 	}
 	if s.hasSource() {
-		decl.Sources = []model.Discovery{{ID: "list", Source: chaosSource{w, s}, Every: 3 * time.Second, Timeout: time.Second}}
+		decl.Sources = []model.Discovery{
+			{ID: "list", Source: chaosSource{w, s}, Every: 3 * time.Second, Timeout: time.Second},
+		}
 	}
 	for _, srv := range s.servers {
 		if !srv.sourced {
@@ -194,7 +213,8 @@ func (w *world) declared(s *chaosService, version int) model.Service {
 }
 
 func (w *world) server(s *chaosService, addr netip.AddrPort, weight int) model.Server {
-	return model.Server{Name: addr.String(), Destination: ipvs.Destination{Addr: addr, Weight: weight}, Drain: s.drain(), Checks: []model.Check{{
+	destination := ipvs.Destination{Addr: addr, Weight: weight}
+	return model.Server{Name: addr.String(), Destination: destination, Drain: s.drain(), Checks: []model.Check{{
 		ID: "chaos", Probe: w, Schedule: model.Every(time.Second), Timeout: 500 * time.Millisecond,
 		Fast: 400 * time.Millisecond, Limits: health.Limits{Rise: 2, Fall: 3},
 	}}}

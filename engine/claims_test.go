@@ -39,18 +39,33 @@ func TestALoopThatDoesNotRespondKeepsItsClaims(t *testing.T) {
 		}
 		failed := 0
 		for range 50 { // with an ended context, select may reach the loop all the same
-			if err := e.do(t.Context(), func(loops loopSet) error { return e.reapLoops(endedContext(t), loops) }); err != nil {
+			err := e.do(t.Context(), func(loops loopSet) error { return e.reapLoops(endedContext(t), loops) })
+			if err != nil {
 				failed++
 			}
 		}
-		status, err := e.Status(t.Context())
-		if err != nil || len(status.Policies) != 1 || !status.Policies[0].Removed || failed == 0 {
-			t.Fatalf("failed %d times; got %+v, %v", failed, status, err)
+		if failed == 0 {
+			t.Fatal("reapLoops never failed, want it to fail with a cancelled context")
 		}
+		status, err := e.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(status.Policies) != 1 || !status.Policies[0].Removed {
+			t.Fatalf("got the policies %+v, want one that is removed", status.Policies)
+		}
+
 		time.Sleep(time.Minute + 2*plan.ResyncEvery)
 		synctest.Wait()
-		if status, err = e.Status(t.Context()); err != nil || len(status.Policies) != 0 || k.String() != "" {
-			t.Errorf("once the service is removed: %+v, %v, %s", status, err, k)
+		status, err = e.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(status.Policies) != 0 {
+			t.Errorf("after the drain: got the policies %+v, want none", status.Policies)
+		}
+		if k.String() != "" {
+			t.Errorf("after the drain: got the table %q, want an empty one", k)
 		}
 	})
 }
@@ -118,7 +133,9 @@ func TestClaimsFollowTheServices(t *testing.T) {
 			c := model.Config{Name: name}
 			for _, n := range numbers {
 				s := farm(passes).Services[0]
-				s.Spec.ServiceKey, s.Drain, s.Servers[1].Drain = tabletest.VIP(n), time.Minute, time.Minute
+				s.Spec.ServiceKey = tabletest.VIP(n)
+				s.Drain = time.Minute
+				s.Servers[1].Drain = time.Minute
 				c.Services = append(c.Services, s)
 			}
 			return c

@@ -74,7 +74,13 @@ func (p *twoChecks) check(id string) model.Check {
 		}
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
 	})
-	return model.Check{ID: id, Probe: probe, Schedule: model.Every(time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: 1}}
+	return model.Check{
+		ID:       id,
+		Probe:    probe,
+		Schedule: model.Every(time.Second),
+		Timeout:  time.Second,
+		Limits:   health.Limits{Rise: 1, Fall: 1},
+	}
 }
 
 func (p *twoChecks) load(t *testing.T, e *Engine) {
@@ -99,8 +105,15 @@ func TestACombinerDecides(t *testing.T) {
 				t.Fatal(err)
 			}
 			s := status.Policies[0].Services[0]
-			if srv := s.Servers[0]; srv.State != state || !strings.Contains(srv.Reason, reason) || !s.Settled {
-				t.Errorf("%s: got %v %q, settled %v; want %v %q", after, srv.State, srv.Reason, s.Settled, state, reason)
+			srv := s.Servers[0]
+			if srv.State != state {
+				t.Errorf("%s: got the state %v, want %v", after, srv.State, state)
+			}
+			if !strings.Contains(srv.Reason, reason) {
+				t.Errorf("%s: got the reason %q, want it to contain %q", after, srv.Reason, reason)
+			}
+			if !s.Settled {
+				t.Errorf("%s: the service has had no decision, want one", after)
 			}
 		}
 		p.load(t, e)

@@ -66,7 +66,9 @@ func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
 				}
 			}
 			entries := e.Journal().Find(journal.Query{}).Entries
-			isOfOrder := func(e journal.Entry) bool { return e.By == last.By && string(e.Kind) == do && e.Kind.IsKnown() }
+			isOfOrder := func(e journal.Entry) bool {
+				return e.By == last.By && string(e.Kind) == do && e.Kind.IsKnown()
+			}
 			if !slices.ContainsFunc(entries, isOfOrder) {
 				t.Errorf("%s has no entry of a known kind in the journal: %+v", do, entries)
 			}
@@ -76,7 +78,8 @@ func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
 
 func TestTheJournalKnowsEachKind(t *testing.T) {
 	names := stringConstants(t, "journal/kind.go")
-	notRecorded := []model.EventKind{model.EventStop, model.EventQuorumFound, model.EventResolved} // the last is recorded as cleared
+	// The event history records EventResolved under another name, as cleared.
+	notRecorded := []model.EventKind{model.EventStop, model.EventQuorumFound, model.EventResolved}
 	for _, event := range stringConstants(t, "model/event.go") {
 		if !slices.Contains(notRecorded, model.EventKind(event)) {
 			names = append(names, event)

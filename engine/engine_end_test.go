@@ -43,7 +43,9 @@ func TestFlushAtEndDeletesOnlyOwnedServices(t *testing.T) {
 				release := make(chan struct{})
 				c := farm(passes)
 				if hang {
-					c.Jobs = []model.Job{{Name: "deaf", Schedule: model.Every(time.Second), Run: func(context.Context) { <-release }}}
+					c.Jobs = []model.Job{
+						{Name: "deaf", Schedule: model.Every(time.Second), Run: func(context.Context) { <-release }},
+					}
 				}
 				if err := e.Load(t.Context(), c); err != nil {
 					t.Fatal(err)

@@ -45,7 +45,13 @@ func withEngine(t *testing.T, k plan.Kernel, f func(t *testing.T, e *Engine)) {
 
 // farm is a config of one service with two servers, checked by probe.
 func farm(probe checks.Check) model.Config {
-	c := model.Check{ID: "probe", Probe: probe, Schedule: model.Every(2 * time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: 1}}
+	c := model.Check{
+		ID:       "probe",
+		Probe:    probe,
+		Schedule: model.Every(2 * time.Second),
+		Timeout:  time.Second,
+		Limits:   health.Limits{Rise: 1, Fall: 1},
+	}
 	return model.Config{Name: "farm", Handle: &model.Handle{}, Services: []model.Service{{
 		Name: "web", Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "wrr"},
 		Servers: []model.Server{
@@ -108,12 +114,16 @@ func TestJobsStartedByCodeRunUntilTheyAreCancelled(t *testing.T) {
 			t.Fatal(err)
 		}
 		var runs, late atomic.Int32
-		cancel, err := c.Handle.Start(t.Context(), model.Job{Schedule: model.Every(time.Second), Run: func(context.Context) { runs.Add(1) }})
+		cancel, err := c.Handle.Start(t.Context(), model.Job{
+			Schedule: model.Every(time.Second),
+			Run:      func(context.Context) { runs.Add(1) },
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		once := model.Once(time.Now().Add(90 * time.Second))
-		if _, err := c.Handle.Start(t.Context(), model.Job{Schedule: once, Run: func(context.Context) { late.Add(1) }}); err != nil {
+		_, err = c.Handle.Start(t.Context(), model.Job{Schedule: once, Run: func(context.Context) { late.Add(1) }})
+		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(10*time.Second + time.Millisecond)
@@ -172,16 +182,27 @@ func TestStatusIsACopyThatSurvivesJSON(t *testing.T) {
 		}
 		p := all.Policies[0]
 		s := p.Services[0]
-		if p.Name != "farm" || !p.Since.Equal(started) || s.Service != "tcp 10.0.0.1:80" || !s.Settled {
-			t.Errorf("got %+v", p)
-		}
-		if diff := cmp.Diff([]status.MemberStatus{{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}}, s.Members); diff != "" {
-			t.Error(diff)
-		}
 		b := s.Servers[1]
-		if b.State != health.StateDown || b.Reason != "connection refused" || b.Checks[0].Cause != "refused" || b.Checks[0].Runs == 0 {
-			t.Errorf("server b: got %+v", b)
+		fields := []struct {
+			name      string
+			got, want any
+		}{
+			{"name of the policy", p.Name, "farm"},
+			{"start of the policy", p.Since, started},
+			{"service", s.Service, "tcp 10.0.0.1:80"},
+			{"settled", s.Settled, true},
+			{"members", s.Members, []status.MemberStatus{{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}}},
+			{"state of b", b.State, health.StateDown},
+			{"reason of b", b.Reason, "connection refused"},
+			{"cause of b's check", string(b.Checks[0].Cause), "refused"},
+			{"b's check has run", b.Checks[0].Runs > 0, true},
 		}
+		for _, f := range fields {
+			if !cmp.Equal(f.got, f.want) {
+				t.Errorf("%s: got %v, want %v", f.name, f.got, f.want)
+			}
+		}
+
 		text, err := json.Marshal(all)
 		if err != nil {
 			t.Fatal(err)
@@ -190,7 +211,9 @@ func TestStatusIsACopyThatSurvivesJSON(t *testing.T) {
 		if err := json.Unmarshal(text, &again); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(all, again, cmpopts.IgnoreFields(status.ServiceStatus{}, "Undecided", "View")); diff != "" { // only the survey and Explain read them
+		// These fields are not part of the JSON form. Only the survey and Explain read them.
+		ignored := cmpopts.IgnoreFields(status.ServiceStatus{}, "Undecided", "View")
+		if diff := cmp.Diff(all, again, ignored); diff != "" {
 			t.Errorf("after JSON (-before +after):\n%s", diff)
 		}
 		if !strings.Contains(string(text), `"state":"down"`) {
@@ -260,7 +283,8 @@ func TestDriftLastsNoLongerThanTheResync(t *testing.T) {
 // idleLoop returns a loop that does not run, over an empty kernel.
 func idleLoop(ctx context.Context) *loop {
 	kernel, log := ipvs.NewMemory(), slog.New(slog.DiscardHandler)
-	return newLoop(ctx, "test", kernel, checkpath.NewPaths(kernel, log, checkpath.PathMarks), stall.NewDetector(log), observe.NewWatcher(kernel), newRegistry(), log)
+	return newLoop(ctx, "test", kernel, checkpath.NewPaths(kernel, log, checkpath.PathMarks), stall.NewDetector(log),
+		observe.NewWatcher(kernel), newRegistry(), log)
 }
 
 // servers returns the servers of all declared services.

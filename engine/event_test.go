@@ -40,13 +40,22 @@ func TestUnwantedEventsMakeNoViews(t *testing.T) {
 		t.Errorf("%d events, want the three of one service", len(o.events))
 	}
 	for _, e := range o.events {
-		if e.Service.Spec.ServiceKey != observed || e.Server == nil || e.New != health.StateUp {
-			t.Errorf("event %v of %v", e.Kind, e.Service.Spec.ServiceKey)
+		if got := e.Service.Spec.ServiceKey; got != observed {
+			t.Errorf("event %v: got the service %v, want %v", e.Kind, got, observed)
+		}
+		if e.Server == nil {
+			t.Errorf("event %v has no server, want one", e.Kind)
+		}
+		if e.New != health.StateUp {
+			t.Errorf("event %v: got the state %v, want up", e.Kind, e.New)
 		}
 	}
 	for _, srv := range l.services.declared[other].servers {
-		if srv.State() != health.StateUp || srv.HasView() {
-			t.Errorf("a server of the other service is %v and has a view: %v", srv.State(), srv.HasView())
+		if srv.State() != health.StateUp {
+			t.Errorf("a server of the other service is %v, want up", srv.State())
+		}
+		if srv.HasView() {
+			t.Error("a server of the other service has a view, want none")
 		}
 	}
 }

@@ -51,7 +51,10 @@ func TestAServiceThatWasHandedOverIsLeftAlone(t *testing.T) {
 		}
 		synctest.Wait()
 		if err := e.do(t.Context(), func(loops loopSet) error {
-			return loops["farm"].do(t.Context(), func() error { loops["farm"].handOverServices([]ipvs.ServiceKey{tabletest.VIP(1)}); return nil })
+			return loops["farm"].do(t.Context(), func() error {
+				loops["farm"].handOverServices([]ipvs.ServiceKey{tabletest.VIP(1)})
+				return nil
+			})
 		}); err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +62,9 @@ func TestAServiceThatWasHandedOverIsLeftAlone(t *testing.T) {
 		failing.Store(true)
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		const first = "-A -t 10.0.0.1:80 -s wrr\n-a -t 10.0.0.1:80 -r 192.168.0.1:80 -m -w 1\n-a -t 10.0.0.1:80 -r 192.168.0.2:80 -m -w 3\n"
+		const first = "-A -t 10.0.0.1:80 -s wrr\n" +
+			"-a -t 10.0.0.1:80 -r 192.168.0.1:80 -m -w 1\n" +
+			"-a -t 10.0.0.1:80 -r 192.168.0.2:80 -m -w 3\n"
 		const second = "-A -t 10.0.0.2:80 -s wrr\n-a -t 10.0.0.2:80 -r 192.168.0.2:80 -m -w 3\n"
 		if got := k.String(); got != first+second {
 			t.Errorf("the kernel holds\n%s\nwant\n%s", got, first+second)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/share"
 	"luavs/engine/tabletest"
@@ -66,7 +67,11 @@ func TestAClusterSortsTheOrderThatItFinds(t *testing.T) {
 		l := idleLoop(t.Context())
 		l.useKernel(k)
 		l.group = &share.Group{}
-		l.sortDestinations(&service{decl: &Service{Spec: after[0].Service}, kernelEntry: kernelEntry{actual: &after[0]}, phase: phaseSettled})
+		l.sortDestinations(&service{
+			decl:        &model.Service{Spec: after[0].Service},
+			kernelEntry: kernelEntry{actual: &after[0]},
+			phase:       phaseSettled,
+		})
 		if err := k.wantOrder(tabletest.VIP(1), "1", "2"); err != nil {
 			t.Errorf("%s: %v", scheduler, err)
 		}

@@ -18,7 +18,9 @@ func TestRemovalsAffectClientsOfBusyServicesForAWhile(t *testing.T) {
 				t.Errorf("%s: got %v, want %v", when, got, want)
 			}
 		}
-		servers := []ipvs.DestinationEntry{{Destination: ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80")}}}
+		servers := []ipvs.DestinationEntry{
+			{Destination: ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80")}},
+		}
 		k.observe(&ipvs.Entry{Destinations: servers})
 		want("drain without clients", true, false)
 		k.accept(&ipvs.Entry{})

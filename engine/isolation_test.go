@@ -29,25 +29,48 @@ func (n *unreliableNetwork) Check(ctx context.Context, t checks.Target) checks.R
 		<-ctx.Done()
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no response"}
 	}
-	return checks.Result{Outcome: checks.Pass, Reason: "status 200", Advice: checks.Advice{Kind: checks.SetWeight, Value: 7}}
+	return checks.Result{
+		Outcome: checks.Pass,
+		Reason:  "status 200",
+		Advice:  checks.Advice{Kind: checks.SetWeight, Value: 7},
+	}
 }
 
 // Combine implements [Combiner].
 func (n *unreliableNetwork) Combine(ctx context.Context, v *model.ServerView) checks.Result {
 	time.Sleep(n.verdictTakes)
 	r := v.Checks[0].Last
-	return checks.Result{Outcome: r.Outcome, Cause: checks.Verdict, Reason: "of my own: " + r.Reason, Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 300}}
+	return checks.Result{
+		Outcome: r.Outcome,
+		Cause:   checks.Verdict,
+		Reason:  "of my own: " + r.Reason,
+		Advice:  checks.Advice{Kind: checks.ScaleWeight, Value: 300},
+	}
 }
 
 // load loads a policy with the servers in two services.
 func (n *unreliableNetwork) load(t *testing.T, e *Engine, fall int) {
 	c := model.Config{Name: "lossy", Isolation: model.Isolation{Hosts: 3, Services: 2, Hold: time.Hour}}
 	for i := range 2 {
-		s := model.Service{Name: strconv.Itoa(i), Spec: ipvs.Service{ServiceKey: tabletest.VIP(i + 1), Scheduler: "wrr"}}
+		s := model.Service{
+			Name: strconv.Itoa(i),
+			Spec: ipvs.Service{ServiceKey: tabletest.VIP(i + 1), Scheduler: "wrr"},
+		}
 		for j := range 2 {
-			check := model.Check{ID: "lossy", Probe: n, Schedule: model.Every(2 * time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: fall}}
+			check := model.Check{
+				ID:       "lossy",
+				Probe:    n,
+				Schedule: model.Every(2 * time.Second),
+				Timeout:  time.Second,
+				Limits:   health.Limits{Rise: 1, Fall: fall},
+			}
 			d := ipvs.Destination{Addr: tabletest.RIP(2*i + j + 1), Weight: 1}
-			s.Servers = append(s.Servers, model.Server{Name: d.Addr.String(), Destination: d, Checks: []model.Check{check}, Combiner: n})
+			s.Servers = append(s.Servers, model.Server{
+				Name:        d.Addr.String(),
+				Destination: d,
+				Checks:      []model.Check{check},
+				Combiner:    n,
+			})
 		}
 		c.Services = append(c.Services, s)
 	}

@@ -31,12 +31,23 @@ func BenchmarkLateness(b *testing.B) {
 		}
 	}()
 	port := l.Addr().(*net.TCPAddr).AddrPort().Port()
-	c := model.Config{Name: "bench", Services: []model.Service{{Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"}}}}
+	c := model.Config{
+		Name:     "bench",
+		Services: []model.Service{{Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"}}},
+	}
 	for i := range servers {
 		addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 9, byte(i / 250), byte(i%250 + 1)}), port)
 		c.Services[0].Servers = append(c.Services[0].Servers, model.Server{
 			Name: addr.String(), Destination: ipvs.Destination{Addr: addr, Weight: 1},
-			Checks: []model.Check{{ID: "tcp", Probe: checks.TCP{}, Schedule: model.Every(time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: 1}}},
+			Checks: []model.Check{
+				{
+					ID:       "tcp",
+					Probe:    checks.TCP{},
+					Schedule: model.Every(time.Second),
+					Timeout:  time.Second,
+					Limits:   health.Limits{Rise: 1, Fall: 1},
+				},
+			},
 		})
 	}
 	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))

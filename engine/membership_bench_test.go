@@ -15,7 +15,12 @@ func BenchmarkLargeListChanges(b *testing.B) {
 	const servers = 5000
 	pod := func(n int) model.Member {
 		ip := netip.AddrFrom4([4]byte{10, 1 + byte(n>>16), byte(n >> 8), byte(n)})
-		return model.Member{Addr: netip.AddrPortFrom(ip, 80), Name: fmt.Sprint("web-", n), Weight: 1, Tags: `{"node":"worker-1","zone":"a"}`}
+		return model.Member{
+			Addr:   netip.AddrPortFrom(ip, 80),
+			Name:   fmt.Sprint("web-", n),
+			Weight: 1,
+			Tags:   `{"node":"worker-1","zone":"a"}`,
+		}
 	}
 	listing := model.Listing{Members: make([]model.Member, servers)}
 	for i := range listing.Members {

@@ -36,7 +36,8 @@ func TestACheckGoesOnWhenItsServerMovesToAnotherService(t *testing.T) {
 		l := idleLoop(t.Context())
 		l.activate(listingFarm(2, tcpCheck(0)))
 		l.runCycle()
-		from, to := l.services.declared[l.services.sequence[order[0]]], l.services.declared[l.services.sequence[order[1]]]
+		from := l.services.declared[l.services.sequence[order[0]]]
+		to := l.services.declared[l.services.sequence[order[1]]]
 		l.listOnly(from, tabletest.RIP(1))
 		l.listOnly(to, tabletest.RIP(2))
 		l.runCycle()
@@ -45,8 +46,15 @@ func TestACheckGoesOnWhenItsServerMovesToAnotherService(t *testing.T) {
 		l.listOnly(to, tabletest.RIP(1))
 		l.runCycle()
 		srv := to.servers[0]
-		if m := srv.Checks()[0]; m != moves || len(m.Servers()) != 1 || m.Servers()[0] != srv || l.queue.When(m).IsZero() {
+		m := srv.Checks()[0]
+		if m != moves {
 			t.Errorf("from %d to %d: the check is %+v, want the one that the server had", order[0], order[1], m)
+		}
+		if users := m.Servers(); len(users) != 1 || users[0] != srv {
+			t.Errorf("from %d to %d: the check is for %v, want only the moved server", order[0], order[1], users)
+		}
+		if l.queue.When(m).IsZero() {
+			t.Errorf("from %d to %d: the check has no next run, want one", order[0], order[1])
 		}
 		if l.queue.Len() != 4 { // of two sources and two checks
 			t.Errorf("from %d to %d: %d timers are due, want 4", order[0], order[1], l.queue.Len())
@@ -102,8 +110,14 @@ func TestListsThatArriveTogetherAreAppliedTogether(t *testing.T) {
 		l.listOnly(l.services.declared[key], tabletest.RIP(i+1))
 	}
 	l.runCycle()
-	if len(l.services.servers()) != services || len(l.paths.Assigned) != services || kernel.batches != 1 {
-		t.Errorf("%d servers, %d paths, in %d batches; want %d servers and paths, and one batch", len(l.services.servers()), len(l.paths.Assigned), kernel.batches, services)
+	if got := len(l.services.servers()); got != services {
+		t.Errorf("got %d servers, want %d", got, services)
+	}
+	if got := len(l.paths.Assigned); got != services {
+		t.Errorf("got %d check paths, want %d", got, services)
+	}
+	if kernel.batches != 1 {
+		t.Errorf("got %d batches of changes, want 1", kernel.batches)
 	}
 }
 

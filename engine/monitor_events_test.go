@@ -91,7 +91,15 @@ func TestSharedChecksEndWithTheirLastServer(t *testing.T) {
 	for _, step := range []struct {
 		servers  []int
 		monitors int
-	}{{[]int{2, 2}, 2}, {[]int{1, 2}, 2}, {[]int{2, 1}, 2}, {[]int{1, 1}, 1}, {[]int{0, 1}, 1}, {[]int{0, 0}, 0}, {[]int{2, 2}, 2}} {
+	}{
+		{[]int{2, 2}, 2},
+		{[]int{1, 2}, 2},
+		{[]int{2, 1}, 2},
+		{[]int{1, 1}, 1},
+		{[]int{0, 1}, 1},
+		{[]int{0, 0}, 0},
+		{[]int{2, 2}, 2},
+	} {
 		load(step.servers...)
 		monitors := map[*monitor.Monitor]int{}
 		for _, srv := range l.services.servers() {
@@ -99,7 +107,8 @@ func TestSharedChecksEndWithTheirLastServer(t *testing.T) {
 		}
 		for m, n := range monitors {
 			if len(m.Servers()) != n || l.queue.When(m).IsZero() {
-				t.Errorf("%v: the monitor of %d servers has %d, and is due %v", step.servers, n, len(m.Servers()), l.queue.When(m))
+				t.Errorf("%v: the monitor of %d servers has %d, and is due %v",
+					step.servers, n, len(m.Servers()), l.queue.When(m))
 			}
 		}
 		if len(monitors) != step.monitors || dueChecks(l) != step.monitors {

@@ -61,7 +61,8 @@ func TestAPreviewDeletesServicesThatAreNotDeclaredAnyMore(t *testing.T) {
 		{"services of other policies stay", "2 rr: 2=1", "farm:1 old:2", ""},
 		{"a service that moves to the policy stays", "1 rr: 1=1", "old:1", ""},
 	} {
-		steps := runningServices(t, tt.running).Gone(tabletest.Table(tt.have), func(policy string) bool { return policy == "farm" }, farms(1))
+		isFarm := func(policy string) bool { return policy == "farm" }
+		steps := runningServices(t, tt.running).Gone(tabletest.Table(tt.have), isFarm, farms(1))
 		if got := strings.Join(plan.StepLines(steps), "\n"); got != tt.want {
 			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
 		}
@@ -69,8 +70,11 @@ func TestAPreviewDeletesServicesThatAreNotDeclaredAnyMore(t *testing.T) {
 }
 
 func TestAnInvalidStatusIsAnError(t *testing.T) {
-	s := status.Status{Policies: []status.PolicyStatus{{Name: "web", Services: []status.ServiceStatus{{Service: "nonsense"}}}}}
-	if _, err := RunningOf(s); err == nil || !strings.Contains(err.Error(), `status of policy web: service "nonsense"`) {
+	s := status.Status{
+		Policies: []status.PolicyStatus{{Name: "web", Services: []status.ServiceStatus{{Service: "nonsense"}}}},
+	}
+	_, err := RunningOf(s)
+	if err == nil || !strings.Contains(err.Error(), `status of policy web: service "nonsense"`) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -95,7 +99,11 @@ func TestPreviewCountsWhatWasSetInTheDaemon(t *testing.T) {
 		status, _ := e.Status(t.Context())
 		running, _ := RunningOf(status)
 		have, _ := kernel.Table()
-		for declared, want := range map[int]string{3: "", 5: "~ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 5 (was nat weight 7)"} {
+		stepsByDeclaredWeight := map[int]string{
+			3: "",
+			5: "~ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 5 (was nat weight 7)",
+		}
+		for declared, want := range stepsByDeclaredWeight {
 			next := farm(passes)
 			next.Services[0].Servers[1].Destination.Weight = declared
 			steps, err := Previewer{Running: running}.Preview(t.Context(), next, have)
@@ -120,8 +128,14 @@ func TestPreviewKnowsAListedServerOfWeightZero(t *testing.T) {
 		running, _ := RunningOf(status)
 		have, _ := kernel.Table()
 		steps, err := Previewer{Running: running}.Preview(t.Context(), c, have)
-		if err != nil || len(steps) > 0 || len(have[0].Destinations) != 3 {
-			t.Errorf("the daemon has\n%s\nand the plan is %q, %v", have, plan.StepLines(steps), err)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(have[0].Destinations) != 3 {
+			t.Errorf("the daemon has\n%s\nwant 3 destinations", have)
+		}
+		if len(steps) > 0 {
+			t.Errorf("got the steps %q, want none", plan.StepLines(steps))
 		}
 	})
 }

@@ -74,7 +74,10 @@ func TestPreviewOfSources(t *testing.T) {
 	}{
 		{"it does not run: servers in rotation count as listed", "1 wrr: 1=1 2=3 7=1", lists("8=1"), false, ""},
 		{"it does not run, and there are no others in rotation", "1 wrr: 1=1 2=3", lists("8=1"), false, ""},
-		{"it runs", "1 wrr: 1=1 2=3 7=1", lists("8=1"), true, "+ tcp 10.0.0.1:80 -> 192.168.0.8:80 nat weight 1\n- tcp 10.0.0.1:80 -> 192.168.0.7:80"},
+		{
+			"it runs", "1 wrr: 1=1 2=3 7=1", lists("8=1"), true,
+			"+ tcp 10.0.0.1:80 -> 192.168.0.8:80 nat weight 1\n- tcp 10.0.0.1:80 -> 192.168.0.7:80",
+		},
 		{"it runs and fails", "1 wrr: 1=1 2=3 7=1", fails, true, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -170,7 +173,9 @@ func TestPreviewLeavesOutWhatFails(t *testing.T) {
 	c := farm(passes)
 	good := c.Services[0]
 	good.Spec.ServiceKey = tabletest.VIP(2)
-	c.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) { return nil, errors.New("web.lua:3: oops") })
+	c.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) {
+		return nil, errors.New("web.lua:3: oops")
+	})
 	c.Services = append(c.Services, good)
 	steps, err := Preview(t.Context(), c, nil, false)
 	if err == nil || !strings.Contains(err.Error(), "farm: virtual server web: web.lua:3: oops") {
@@ -188,7 +193,8 @@ func TestConflictsNameBothPolicies(t *testing.T) {
 		t.Errorf("one policy: %v", err)
 	}
 	err := Conflicts(a, b)
-	const want = "other: virtual server tcp 10.0.0.1:80 is already declared by policy farm; declare it in one policy only"
+	const want = "other: virtual server tcp 10.0.0.1:80 is already declared by policy farm; " +
+		"declare it in one policy only"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -197,7 +203,15 @@ func TestConflictsNameBothPolicies(t *testing.T) {
 // The check path does not exist yet when a preview is made.
 func TestACheckWithAPathPassesInAPreview(t *testing.T) {
 	have := tabletest.Table("1 rr: 1=1")
-	s := model.Service{Spec: have[0].Service, Servers: []model.Server{{Destination: tabletest.Dest("1=1"), Checks: []model.Check{{ViaService: true, Limits: health.Limits{Rise: 1, Fall: 1}}}}}}
+	s := model.Service{
+		Spec: have[0].Service,
+		Servers: []model.Server{
+			{
+				Destination: tabletest.Dest("1=1"),
+				Checks:      []model.Check{{ViaService: true, Limits: health.Limits{Rise: 1, Fall: 1}}},
+			},
+		},
+	}
 	steps, err := Preview(t.Context(), model.Config{Name: "web", Services: []model.Service{s}}, have, true)
 	if err != nil || len(steps) != 0 {
 		t.Errorf("steps %v, %v; want none", steps, err)
@@ -208,7 +222,9 @@ func TestPreviewLeavesOutWhomTheDaemonKeepsOut(t *testing.T) {
 	window := func(start time.Duration) func(*model.Config) {
 		return func(c *model.Config) {
 			begins := model.Once(time.Now().Round(0).Add(start))
-			c.Windows = []*model.Window{{Name: "patching", Starts: begins, Duration: time.Hour, Maintenance: []string{"192.168.0.1"}}}
+			c.Windows = []*model.Window{
+				{Name: "patching", Starts: begins, Duration: time.Hour, Maintenance: []string{"192.168.0.1"}},
+			}
 		}
 	}
 	listedDraining := func(c *model.Config) {
@@ -227,17 +243,28 @@ func TestPreviewLeavesOutWhomTheDaemonKeepsOut(t *testing.T) {
 		{"an active window", window(-time.Minute), "", "1 wrr: 2=3", "is kept out by window patching"},
 		{"a window that is to come", window(time.Minute), "", "1 wrr: 1=1 2=3", ""},
 		{"a source", listedDraining, "", "1 wrr: 1=1 2=3", "web: old is kept out by source"},
-		{"max_change", limited, "1 wrr: 1=1 2=3 7=1 8=1", "1 wrr: 1=1 2=3", "web: 192.168.0.8:80: max_change delays its removal"},
+		{
+			"max_change", limited, "1 wrr: 1=1 2=3 7=1 8=1", "1 wrr: 1=1 2=3",
+			"web: 192.168.0.8:80: max_change delays its removal",
+		},
 	} {
 		c, notes := farm(passes), ""
 		tt.change(&c)
 		have := tabletest.Table(tt.have)
 		steps, err := Previewer{Probe: true, Noted: func(note string) { notes += note }}.Preview(t.Context(), c, have)
-		if want := plan.Plan(have, tabletest.Table(tt.want)); err != nil || !slices.Equal(plan.StepLines(steps), plan.StepLines(want)) {
-			t.Errorf("%s: got %q, %v; want %q", tt.name, plan.StepLines(steps), err, plan.StepLines(want))
+		if err != nil {
+			t.Fatalf("%s: %v", tt.name, err)
 		}
-		if !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
+
+		want := plan.StepLines(plan.Plan(have, tabletest.Table(tt.want)))
+		if got := plan.StepLines(steps); !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", tt.name, got, want)
+		}
+		if !strings.Contains(notes, tt.note) {
 			t.Errorf("%s: the notes are %q, want %q", tt.name, notes, tt.note)
+		}
+		if tt.note == "" && notes != "" {
+			t.Errorf("%s: the notes are %q, want none", tt.name, notes)
 		}
 	}
 }

@@ -48,7 +48,10 @@ func (k *tracedKernel) Apply(changes []ipvs.Change) []error {
 func farms(ns ...int) model.Config {
 	c := farm(passes)
 	web := c.Services[0]
-	web.Servers = []model.Server{{Name: "a", Destination: tabletest.Dest("1=1")}, {Name: "b", Destination: tabletest.Dest("2=3")}}
+	web.Servers = []model.Server{
+		{Name: "a", Destination: tabletest.Dest("1=1")},
+		{Name: "b", Destination: tabletest.Dest("2=3")},
+	}
 	c.Services = nil
 	for _, n := range ns {
 		web.Spec.ServiceKey = tabletest.VIP(n)
@@ -60,7 +63,11 @@ func farms(ns ...int) model.Config {
 // TestAReloadActsBeforeTheResync shows that a change does not wait until thousands of other services are
 // read.
 func TestAReloadActsBeforeTheResync(t *testing.T) {
-	lost := ipvs.Change{Op: ipvs.DelDestination, Service: ipvs.Service{ServiceKey: tabletest.VIP(2)}, Destination: tabletest.Dest("1=1")}
+	lost := ipvs.Change{
+		Op:          ipvs.DelDestination,
+		Service:     ipvs.Service{ServiceKey: tabletest.VIP(2)},
+		Destination: tabletest.Dest("1=1"),
+	}
 	reweighed := farms(1, 2, 3)
 	reweighed.Services[0].Servers = slices.Clone(reweighed.Services[0].Servers)
 	reweighed.Services[0].Servers[0].Destination.Weight = 7
@@ -74,7 +81,11 @@ func TestAReloadActsBeforeTheResync(t *testing.T) {
 		{"a weight", reweighed, nil, []string{"change 1", "read 3"}},
 		{"a new service is read alone", farms(1, 2, 3, 4), nil, []string{"read 1", "change 3", "read 4"}},
 		{"another service has drifted", reweighed, []ipvs.Change{lost}, []string{"change 1", "read 3", "change 1"}},
-		{"the change is rejected, because the service was deleted", farms(1, 3), []ipvs.Change{lost, {Op: ipvs.DelService, Service: ipvs.Service{ServiceKey: tabletest.VIP(2)}}}, []string{"change 1", "read 1", "read 2"}},
+		{
+			"the change is rejected, because the service was deleted", farms(1, 3),
+			[]ipvs.Change{lost, {Op: ipvs.DelService, Service: ipvs.Service{ServiceKey: tabletest.VIP(2)}}},
+			[]string{"change 1", "read 1", "read 2"},
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := &tracedKernel{Memory: ipvs.NewMemory()}
@@ -106,7 +117,11 @@ func TestManyServicesAreReadSomeAtATime(t *testing.T) {
 	for n := range 200 {
 		all = append(all, 1+n)
 	}
-	lost := ipvs.Change{Op: ipvs.DelDestination, Service: ipvs.Service{ServiceKey: tabletest.VIP(77)}, Destination: tabletest.Dest("1=1")}
+	lost := ipvs.Change{
+		Op:          ipvs.DelDestination,
+		Service:     ipvs.Service{ServiceKey: tabletest.VIP(77)},
+		Destination: tabletest.Dest("1=1"),
+	}
 	k := &tracedKernel{Memory: ipvs.NewMemory()}
 	withEngine(t, k, func(t *testing.T, e *Engine) {
 		if err := e.Load(t.Context(), farms(all...)); err != nil {
@@ -160,7 +175,9 @@ func (k *tracedKernel) reloadedBetween() bool {
 		fmt.Sscanf(what, "change %d", &n)
 		return n >= 50
 	})
-	return first > 0 && slices.ContainsFunc(k.trace[first:], func(what string) bool { return strings.HasPrefix(what, "read") })
+	return first > 0 && slices.ContainsFunc(k.trace[first:], func(what string) bool {
+		return strings.HasPrefix(what, "read")
+	})
 }
 
 // held returns how many servers of a service the kernel has.

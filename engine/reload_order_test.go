@@ -24,7 +24,11 @@ func largeFarm(servers string) model.Config {
 	config := sharingFarm(2*plan.MaxLogged, 0, c)
 	for i := range config.Services {
 		for _, d := range tabletest.Members(servers) {
-			config.Services[i].Servers = append(config.Services[i].Servers, model.Server{Name: d.Addr.String(), Destination: d, Checks: []model.Check{c}})
+			config.Services[i].Servers = append(config.Services[i].Servers, model.Server{
+				Name:        d.Addr.String(),
+				Destination: d,
+				Checks:      []model.Check{c},
+			})
 		}
 	}
 	return config
@@ -60,10 +64,21 @@ func TestAnOrderWaitsForAReload(t *testing.T) {
 		go func() { loaded <- e.Load(ctx, next) }()
 		synctest.Wait()
 		last := next.Services[len(next.Services)-1]
-		_, err := e.Order(ctx, Order{Do: "weight", Service: last.Name, Server: tabletest.RIP(2).String(), Weight: new(7)})
+		_, err := e.Order(ctx, Order{
+			Do:      "weight",
+			Service: last.Name,
+			Server:  tabletest.RIP(2).String(),
+			Weight:  new(7),
+		})
 		synctest.Wait()
-		if err != nil || len(loaded) == 0 || !strings.HasPrefix(inKernel(kernel, last), "1=2 2=7") {
-			t.Errorf("%v, %d loaded, the kernel has %s; want the weight on top of the reload", err, len(loaded), inKernel(kernel, last))
+		if err != nil {
+			t.Errorf("Order: %v", err)
+		}
+		if len(loaded) == 0 {
+			t.Error("the order has returned before the reload, want it to wait")
+		}
+		if got := inKernel(kernel, last); !strings.HasPrefix(got, "1=2 2=7") {
+			t.Errorf("the kernel has %s, want the order's weight on top of the reload", got)
 		}
 		if err := <-loaded; err != nil {
 			t.Fatal(err)

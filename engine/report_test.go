@@ -2,25 +2,24 @@ package engine
 
 import (
 	"fmt"
-	"net/netip"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine/journal"
 )
 
-// reportTargetsOf reads lines "SERVICE NAME SERVER ADDR CHECK".
+// reportTargetsOf parses lines "SERVICE NAME SERVER ADDR [CHECK]".
 func reportTargetsOf(lines ...string) (all []reportTarget) {
 	for _, line := range lines {
-		w := append(strings.Fields(line), "")
-		all = append(all, reportTarget{serverRef: serverRef{Subject: journal.Subject{Service: w[0], Name: w[1], Server: w[2], Addr: w[3]}}, check: w[4]})
+		words := append(strings.Fields(line), "")
+		target := reportTarget{check: words[4]}
+		target.Subject = journal.Subject{Service: words[0], Name: words[1], Server: words[2], Addr: words[3]}
+		all = append(all, target)
 	}
 	return all
 }
 
-func TestChecksOfAReport(t *testing.T) {
+func TestAReportSelectsChecksByServerServiceAndName(t *testing.T) {
 	all := reportTargetsOf(
 		"tcp:80 web a 192.168.0.1:80", "tcp:80 web b 192.168.0.2:80", "tcp:81 app a 192.168.0.1:81",
 		"tcp:80 web c [2001:db8::1]:80 disk", "tcp:80 web c [2001:db8::1]:80 load",
@@ -41,16 +40,23 @@ func TestChecksOfAReport(t *testing.T) {
 		{Report{Server: "c", Check: "cpu"}, "", `no check "cpu" has a check.ttl; known: disk, load`},
 		{Report{Server: "b", Check: "cpu"}, "", `no check "cpu" has a check.ttl; known: one without a name`},
 		{Report{Server: "b", Service: "app"}, "", `no service "app" has a check.ttl; known: tcp:80`},
-		{Report{Server: ""}, "", `no server "" has a check.ttl; known: 192.168.0.1:80, 192.168.0.1:81, 192.168.0.2:80, [2001:db8::1]:80`},
+		{
+			Report{Server: ""}, "",
+			`no server "" has a check.ttl; known: 192.168.0.1:80, 192.168.0.1:81, 192.168.0.2:80, [2001:db8::1]:80`,
+		},
 	}
 	for _, tt := range tests {
-		meant, err := tt.report.resolve(all)
-		var got []string
-		for _, a := range meant {
-			got = append(got, a.Addr+a.check)
+		targets, err := tt.report.resolve(all)
+
+		var selected []string
+		for _, target := range targets {
+			selected = append(selected, target.Addr+target.check)
 		}
-		if diff := cmp.Diff(tt.want, strings.Join(got, " ")); diff != "" || (tt.err == "") != (err == nil) || err != nil && err.Error() != tt.err {
-			t.Errorf("%+v: %v\n%s", tt.report, err, diff)
+		if got := strings.Join(selected, " "); got != tt.want {
+			t.Errorf("%+v: got %q, want %q", tt.report, got, tt.want)
+		}
+		if got := errorText(err); got != tt.err {
+			t.Errorf("%+v: got the error %q, want %q", tt.report, got, tt.err)
 		}
 	}
 }
@@ -58,10 +64,16 @@ func TestChecksOfAReport(t *testing.T) {
 func TestAMessageListsFewNames(t *testing.T) {
 	var lines []string
 	for i := range 100 {
-		lines = append(lines, fmt.Sprintf("tcp:80 web s%d %v", i, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i)}), 80)))
+		lines = append(lines, fmt.Sprintf("tcp:80 web s%d 10.0.0.%d:80", i, i))
 	}
+
 	_, err := Report{Server: "x"}.resolve(reportTargetsOf(lines...))
-	if err == nil || !strings.HasSuffix(err.Error(), " and 80 more") || strings.Count(err.Error(), ", ") != maxListed-1 {
-		t.Errorf("got %v", err)
+
+	message := errorText(err)
+	if !strings.HasSuffix(message, " and 80 more") {
+		t.Errorf("got %q, want it to count 80 more", message)
+	}
+	if got := strings.Count(message, ", ") + 1; got != maxListed {
+		t.Errorf("got %d names, want %d", got, maxListed)
 	}
 }

@@ -27,7 +27,9 @@ type clusterMember struct {
 	logged logtest.Text
 }
 
-func (m *clusterMember) join(ctx context.Context, running *sync.WaitGroup, name string, etcd *sharetest.Memory, observers int) {
+func (m *clusterMember) join(
+	ctx context.Context, running *sync.WaitGroup, name string, etcd *sharetest.Memory, observers int,
+) {
 	log := slog.New(slog.NewTextHandler(&m.logged, nil))
 	m.engine, m.health = New(ipvs.NewMemory(), log), map[netip.Addr]answer{}
 	running.Go(func() { m.engine.Run(ctx) })
@@ -40,9 +42,19 @@ func (m *clusterMember) join(ctx context.Context, running *sync.WaitGroup, name 
 		Servers: []model.Server{{Name: "1", Destination: tabletest.Dest("1=1"), Checks: []model.Check{check}}},
 	}}}
 	m.load()
-	g := share.New(share.Options{Name: name, Log: log, Journal: m.engine.Journal(), Keeper: keepsNothing{}, Dial: etcd.Dialer(name)})
+	g := share.New(share.Options{
+		Name:    name,
+		Log:     log,
+		Journal: m.engine.Journal(),
+		Keeper:  keepsNothing{},
+		Dial:    etcd.Dialer(name),
+	})
 	running.Go(func() { g.Run(ctx) })
-	g.Declare(ctx, &share.Spec{Observers: observers, DownIf: min(observers, 2), Connection: share.Connection{Lease: 5 * time.Second}})
+	g.Declare(ctx, &share.Spec{
+		Observers:  observers,
+		DownIf:     min(observers, 2),
+		Connection: share.Connection{Lease: 5 * time.Second},
+	})
 	if err := m.engine.UseGroup(ctx, g); err != nil {
 		m.Fatal(err)
 	}

@@ -27,7 +27,11 @@ func loopHolding(t *testing.T, have, not, down, marked string) (*loop, *tabletes
 	l := idleLoop(t.Context())
 	l.useKernel(k)
 	for _, e := range tabletest.Table(have) {
-		s := &service{decl: &model.Service{Name: "web", Spec: e.Service}, kernelEntry: kernelEntry{actual: &e}, phase: phaseStarting}
+		s := &service{
+			decl:        &model.Service{Name: "web", Spec: e.Service},
+			kernelEntry: kernelEntry{actual: &e},
+			phase:       phaseStarting,
+		}
 		for _, d := range e.Destinations {
 			state := health.StateUp
 			if slices.Contains(tabletest.Addrs(down), d.Addr) {
@@ -57,7 +61,10 @@ func TestNoServerIsRemovedUntilItsReplacementIsAccepted(t *testing.T) {
 		{"a marked server is removed", "1 rr: 1=1 2=1", "1 rr: 2=1 3=1", "3", "", "1", "1 rr: 2=1"},
 		{"a server with weight 0 is removed", "1 rr: 1=0 2=1", "1 rr: 2=1 3=1", "3", "", "", "1 rr: 2=1"},
 		{"other settings postpone no removal", "1 rr: 1=1 2=1d", "1 rr: 2=1", "2", "", "", "1 rr: 2=1d"},
-		{"removals from another service go on", "1 rr: 1=1\n2 rr: 2=1", "1 rr: 3=1\n2 rr: 4=1", "3", "", "", "1 rr: 1=1\n2 rr: 4=1"},
+		{
+			"removals from another service go on", "1 rr: 1=1\n2 rr: 2=1", "1 rr: 3=1\n2 rr: 4=1", "3", "", "",
+			"1 rr: 1=1\n2 rr: 4=1",
+		},
 		{"another service is deleted", "1 rr: 1=1\n2 rr: 2=1", "1 rr: 1=1 3=1", "3", "", "", "1 rr: 1=1"},
 		{"a new service without its only server", "", "1 rr: 1=1", "1", "", "", "1 rr:"},
 	} {

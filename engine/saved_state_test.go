@@ -122,7 +122,8 @@ func TestAServiceMayBeRemovedWhileItWaitsForTheDisk(t *testing.T) {
 			t.Helper()
 			for _, c := range configs {
 				for i := range c.Services {
-					c.Services[i].Servers = []model.Server{{Name: "a", Destination: tabletest.Dest("1=1")}} // up at once: there is no check
+					// The server has no check, so it is up immediately.
+					c.Services[i].Servers = []model.Server{{Name: "a", Destination: tabletest.Dest("1=1")}}
 				}
 			}
 			if err := e.Load(ctx, configs...); err != nil {

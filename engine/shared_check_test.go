@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"context"
 	"fmt"
 	"net/netip"
 	"runtime"
@@ -20,9 +19,14 @@ func sharingFarm(services, servers int, c model.Check) model.Config {
 	config := model.Config{Name: "farm"}
 	for i := range services {
 		s := model.Service{Name: fmt.Sprint(i), Spec: ipvs.Service{ServiceKey: tabletest.VIP(i + 1), Scheduler: "wrr"}}
-		s.Spec.ServiceKey.Addr = netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)}), 80)
+		vip := netip.AddrFrom4([4]byte{10, byte(i >> 16), byte(i >> 8), byte(i)})
+		s.Spec.ServiceKey.Addr = netip.AddrPortFrom(vip, 80)
 		for j := range servers {
-			s.Servers = append(s.Servers, model.Server{Name: fmt.Sprint(j), Destination: tabletest.Dest(fmt.Sprintf("%d=1", j+1)), Checks: []model.Check{c}})
+			s.Servers = append(s.Servers, model.Server{
+				Name:        fmt.Sprint(j),
+				Destination: tabletest.Dest(fmt.Sprintf("%d=1", j+1)),
+				Checks:      []model.Check{c},
+			})
 		}
 		config.Services = append(config.Services, s)
 	}
@@ -31,7 +35,14 @@ func sharingFarm(services, servers int, c model.Check) model.Config {
 
 func tcpCheck(port uint16) model.Check {
 	tcp := checks.TCP{Route: checks.Route{Port: port}}
-	return model.Check{ID: tcp.String(), Probe: tcp, Shared: true, Schedule: model.Every(time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: 1}}
+	return model.Check{
+		ID:       tcp.String(),
+		Probe:    tcp,
+		Shared:   true,
+		Schedule: model.Every(time.Second),
+		Timeout:  time.Second,
+		Limits:   health.Limits{Rise: 1, Fall: 1},
+	}
 }
 
 // TestMemoryOfManyServers limits the memory of a server besides its declaration: for 10,000 servers, each
@@ -62,7 +73,11 @@ func memoryOfAServer(t testing.TB, services, servers int) uint64 {
 	l.runCycle()
 	now := time.Now()
 	for _, srv := range l.services.servers() {
-		l.monitors.Report(srv.Checks()[0], checks.Result{Outcome: checks.Pass, Reason: "status 200", Took: time.Millisecond}, now)
+		l.monitors.Report(srv.Checks()[0], checks.Result{
+			Outcome: checks.Pass,
+			Reason:  "status 200",
+			Took:    time.Millisecond,
+		}, now)
 	}
 	l.runCycle()
 	l.reader.all = true
@@ -83,7 +98,7 @@ func heapNow() uint64 {
 
 // BenchmarkSharedResult measures a result that 2,000 services share, and that changes no verdict.
 func BenchmarkSharedResult(b *testing.B) {
-	c := farm(checks.Func(func(context.Context, checks.Target) checks.Result { return checks.Result{} })).Services[0].Servers[0].Checks[0]
+	c := farm(always(checks.Result{})).Services[0].Servers[0].Checks[0]
 	c.Shared = true
 	l := idleLoop(b.Context())
 	config := sharingFarm(2000, 1, c)

@@ -43,7 +43,9 @@ func TestRunsAreSpreadAfterAStall(t *testing.T) {
 		schedule model.Schedule
 		shift    time.Duration
 	}{
-		"intervals": {model.Every(2 * time.Second), 0}, "times of day": {hourly{}, 0}, "times of day, and the clock was set": {hourly{}, time.Hour},
+		"intervals":                           {model.Every(2 * time.Second), 0},
+		"times of day":                        {hourly{}, 0},
+		"times of day, and the clock was set": {hourly{}, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -46,7 +46,12 @@ func (s *story) mark(args []string) error {
 func (s *story) add(args []string) error {
 	return wantOutcome(args, func(args []string) error {
 		d := tabletest.Dest(args[0] + "=" + args[1])
-		return s.handle.Add(s.ctx, tabletest.VIP(1), model.Member{Addr: d.Addr, Name: args[0], Weight: d.Weight, AtOnce: len(args) > 2})
+		return s.handle.Add(s.ctx, tabletest.VIP(1), model.Member{
+			Addr:   d.Addr,
+			Name:   args[0],
+			Weight: d.Weight,
+			AtOnce: len(args) > 2,
+		})
 	})
 }
 
@@ -61,7 +66,12 @@ func (s *story) report(args []string) error {
 		to := append(strings.Split(args[0], ","), "", "")
 		outcome, weight, _ := strings.Cut(args[1], ",")
 		_, err := s.engine.Report(s.ctx, Report{
-			Server: to[0], Service: to[1], Check: to[2], Outcome: outcome, Weight: weight, Text: strings.Join(args[2:], " "),
+			Server:  to[0],
+			Service: to[1],
+			Check:   to[2],
+			Outcome: outcome,
+			Weight:  weight,
+			Text:    strings.Join(args[2:], " "),
 		})
 		return err
 	})

@@ -23,49 +23,61 @@ var commands = map[string]func(s *story, args []string) error{
 	"stall":  (*story).stall,  // stall DURATION: the process did not run for so long until now
 
 	// the kernel
-	"kernel":      (*story).table,       // kernel [FILE]: the table is as in the file, or empty
-	"steps":       (*story).steps,       // steps N: changes requested from the kernel
-	"order":       (*story).order,       // order SERVICE [SERVER...]: the order in which its destinations were added
-	"ipvsadm":     (*story).ipvsadm,     // ipvsadm ARGS: another program changes the table
-	"break":       (*story).breakKernel, // break reads|writes|additions [SERVICE]: the kernel rejects that; additions are new servers and other weights
+	"kernel":  (*story).table,   // kernel [FILE]: the table is as in the file, or empty
+	"steps":   (*story).steps,   // steps N: changes requested from the kernel
+	"order":   (*story).order,   // order SERVICE [SERVER...]: the order in which its destinations were added
+	"ipvsadm": (*story).ipvsadm, // ipvsadm ARGS: another program changes the table
+	// break reads|writes|additions [SERVICE]: the kernel rejects that; additions are new servers and other weights
+	"break":       (*story).breakKernel,
 	"repair":      (*story).repair,      // repair: it rejects nothing any more
 	"connections": (*story).connections, // connections SERVICE SERVER|page ACTIVE INACTIVE
 	"sysctl":      (*story).sysctl,      // sysctl NAME VALUE
 	"page-ports":  (*story).pagePorts,   // page-ports taken|free: another program has the ports of sorry pages
 
 	// servers, policy functions and sources
-	"result":        (*story).result,       // result SERVER pass|fail|degraded|unknown|panic|hang|silent [REASON], or set|add|scale N: a pass with advice; silent is a pass without a reply
-	"decide":        (*story).decide,       // decide up|sorry S|only S|quorum N|slow DURATION|error TEXT|panic TEXT|hang|twice
-	"list":          (*story).list,         // list SOURCE [slow DURATION] [SERVER=WEIGHT...], or error TEXT|panic TEXT|hang, or late TEXT: an error after the timeout
-	"files-changed": (*story).filesChanged, // files-changed SOURCE [N PAUSE]: files that the source reads have changed, N times
-	"runs":          (*story).checkRuns,    // runs SERVER MIN MAX: runs of its checks
-	"source-runs":   (*story).sourceRuns,   // source-runs SOURCE MIN MAX
-	"path":          (*story).path,         // path SERVER MARK: the last check used this firewall mark; 0: none
+	// result SERVER pass|fail|degraded|unknown|panic|hang|silent [REASON], or set|add|scale N: a pass with advice;
+	// silent is a pass without a reply
+	"result": (*story).result,
+	// decide up|sorry S|only S|quorum N|slow DURATION|error TEXT|panic TEXT|hang|twice
+	"decide": (*story).decide,
+	// list SOURCE [slow DURATION] [SERVER=WEIGHT...], or error TEXT|panic TEXT|hang, or late TEXT: an error after the
+	// timeout
+	"list": (*story).list,
+	// files-changed SOURCE [N PAUSE]: files that the source reads have changed, N times
+	"files-changed": (*story).filesChanged,
+	"runs":          (*story).checkRuns,  // runs SERVER MIN MAX: runs of its checks
+	"source-runs":   (*story).sourceRuns, // source-runs SOURCE MIN MAX
+	"path":          (*story).path,       // path SERVER MARK: the last check used this firewall mark; 0: none
 
 	// what the policy's code and reports do; with "! ERROR" that fails
 	"weight": (*story).weight, // weight SERVER N
-	"mark":   (*story).mark,   // mark SERVICE SERVER drain|maintenance [DEADLINE [WHY]], or "resume"; "-" is no deadline
+	// mark SERVICE SERVER drain|maintenance [DEADLINE [WHY]], or "resume"; "-" is no deadline
+	"mark":   (*story).mark,
 	"add":    (*story).add,    // add SERVER WEIGHT [at-once]
 	"remove": (*story).remove, // remove SERVER
 	"report": (*story).report, // report SERVER[,SERVICE[,CHECK]] OUTCOME[,WEIGHT] [TEXT]
 
 	// what the status, the observer and the log say
-	"state":          (*story).state,         // state SERVICE SERVER STATE [TEXT]: the reason has the text
-	"weights":        (*story).weights,       // weights SERVICE SERVER CONFIGURED EFFECTIVE
-	"origin":         (*story).origin,        // origin SERVICE SERVER declared|added|SOURCE|none
-	"members":        (*story).members,       // members SERVICE [SERVER=WEIGHT...]: in rotation
-	"kept":           (*story).kept,          // kept SERVICE [SERVER...]: in rotation only until a new server is up
-	"drains":         (*story).drains,        // drains SERVICE [SERVER ACTIVE DURATION|never]...: with the time until the deadline
-	"hint":           (*story).hint,          // hint SERVICE [TEXT]: of each draining server
-	"quorum":         (*story).quorum,        // quorum SERVICE [lost|gained]
-	"source":         (*story).source,        // source SERVICE SOURCE SERVERS [TEXT]: how many it lists, and its problem
+	"state":   (*story).state,   // state SERVICE SERVER STATE [TEXT]: the reason has the text
+	"weights": (*story).weights, // weights SERVICE SERVER CONFIGURED EFFECTIVE
+	"origin":  (*story).origin,  // origin SERVICE SERVER declared|added|SOURCE|none
+	"members": (*story).members, // members SERVICE [SERVER=WEIGHT...]: in rotation
+	"kept":    (*story).kept,    // kept SERVICE [SERVER...]: in rotation only until a new server is up
+	// drains SERVICE [SERVER ACTIVE DURATION|never]...: with the time until the deadline
+	"drains": (*story).drains,
+	"hint":   (*story).hint,   // hint SERVICE [TEXT]: of each draining server
+	"quorum": (*story).quorum, // quorum SERVICE [lost|gained]
+	// source SERVICE SOURCE SERVERS [TEXT]: how many it lists, and its problem
+	"source":         (*story).source,
 	"problem":        (*story).problem,       // problem SERVICE [TEXT]
 	"policy-problem": (*story).policyProblem, // policy-problem [TEXT]
 	"events":         (*story).observed,      // events [FILE]: events since the last such command; without a file, any
 	"logged":         (*story).logged,        // logged N TEXT: lines of the log with the text
 
 	// restarts
-	"restart": (*story).restart, // restart [lost|killed|back DURATION]: without saved state, or with what was on disk, or with a clock that was set back; load policies again
+	// restart [lost|killed|back DURATION]: without saved state, or with what was on disk, or with a clock that was set
+	// back; load policies again
+	"restart": (*story).restart,
 	"hold":    (*story).hold,    // hold: services that are not declared any more stay in the kernel until release
 	"release": (*story).release, // release
 	"saved":   (*story).isSaved, // saved [SERVICE...]: there is saved state of these services only

@@ -30,13 +30,20 @@ func (s *story) config(name, text string) model.Config {
 		}
 		switch kind, args := words[0], words[1:]; kind {
 		case "service":
-			svc := model.Service{Name: "s" + args[0], Spec: ipvs.Service{ServiceKey: tabletest.VIP(s.number(args[0])), Scheduler: args[1]}}
+			svc := model.Service{
+				Name: "s" + args[0],
+				Spec: ipvs.Service{ServiceKey: tabletest.VIP(s.number(args[0])), Scheduler: args[1]},
+			}
 			if len(args) > 2 {
 				svc.Decider = s
 			}
 			c.Services = append(c.Services, svc)
 		case "isolation":
-			c.Isolation = model.Isolation{Hosts: s.number(args[0]), Services: s.number(args[1]), Hold: s.duration(args[2])}
+			c.Isolation = model.Isolation{
+				Hosts:    s.number(args[0]),
+				Services: s.number(args[1]),
+				Hold:     s.duration(args[2]),
+			}
 		case "probes":
 			c.ProbesAtOnce = s.number(args[0])
 		case "job":
@@ -56,9 +63,10 @@ func (s *story) config(name, text string) model.Config {
 
 // configLines are the lines that belong to the service above them.
 var configLines = map[string]func(s *story, svc *model.Service, args []string){
-	"server":     (*story).addServer,   // server N WEIGHT [SETTING VALUE]...: 192.168.0.N:80, see addServer
-	"joins":      (*story).setJoin,     // joins [SETTING VALUE]...: of servers that are added or listed
-	"source":     (*story).addSource,   // source NAME [every 10s keep 0s allow-empty yes at-once yes as ID by-place yes]
+	"server": (*story).addServer, // server N WEIGHT [SETTING VALUE]...: 192.168.0.N:80, see addServer
+	"joins":  (*story).setJoin,   // joins [SETTING VALUE]...: of servers that are added or listed
+	// source NAME [every 10s keep 0s allow-empty yes at-once yes as ID by-place yes]
+	"source":     (*story).addSource,
 	"max-change": (*story).setLimit,    // max-change 2|30% DURATION
 	"drain":      (*story).setDrain,    // drain DURATION: of the service and the servers above
 	"protocol":   (*story).setProtocol, // protocol udp|sctp [one-packet]
@@ -116,25 +124,48 @@ func (s *story) server(args []string) model.Server {
 		return srv
 	}
 	set := settings(args[2:], map[string]string{
-		"every": "2s", "timeout": "1s", "rise": "2", "fall": "3", "fast": "0s", "slow": "0s", "jitter": "0s", "ramp": "0s", "max": "5m", "forget": "1m", "id": "tcp",
+		"every":   "2s",
+		"timeout": "1s",
+		"rise":    "2",
+		"fall":    "3",
+		"fast":    "0s",
+		"slow":    "0s",
+		"jitter":  "0s",
+		"ramp":    "0s",
+		"max":     "5m",
+		"forget":  "1m",
+		"id":      "tcp",
 	})
 	if set["hold"] != "" {
-		srv.HoldDown = health.HoldDown{Base: s.duration(set["hold"]), Max: s.duration(set["max"]), Forget: s.duration(set["forget"])}
+		srv.HoldDown = health.HoldDown{
+			Base:   s.duration(set["hold"]),
+			Max:    s.duration(set["max"]),
+			Forget: s.duration(set["forget"]),
+		}
 	}
 	srv.SlowStart = s.duration(set["ramp"])
 	check := model.Check{
 		ID: set["id"], Probe: s, Shared: set["shared"] == "yes", ViaService: set["via"] == "service",
 		Schedule: model.Every(s.duration(set["every"])), Timeout: s.duration(set["timeout"]),
 		Fast: s.duration(set["fast"]), Slow: s.duration(set["slow"]), Jitter: s.duration(set["jitter"]),
-		Initial: map[string]health.Initial{"up": health.InitialUp, "fully-up": health.InitialFullyUp, "fully-down": health.InitialFullyDown}[set["initial"]],
-		Limits:  health.Limits{Rise: s.number(set["rise"]), Fall: s.number(set["fall"])},
+		Initial: map[string]health.Initial{
+			"up":         health.InitialUp,
+			"fully-up":   health.InitialFullyUp,
+			"fully-down": health.InitialFullyDown,
+		}[set["initial"]],
+		Limits: health.Limits{Rise: s.number(set["rise"]), Fall: s.number(set["fall"])},
 	}
 	if set["degraded"] != "" {
 		check.Degraded = checks.Advice{Kind: checks.ScaleWeight, Value: s.number(set["degraded"])}
 	}
 	if set["ttl"] != "" {
 		ttl := checks.TTL{Name: set["name"], Limit: s.duration(set["ttl"])}
-		check = model.Check{ID: ttl.String(), Probe: ttl, Limits: health.Limits{Rise: 1, Fall: 1}, Schedule: model.Every(ttl.Limit)}
+		check = model.Check{
+			ID:       ttl.String(),
+			Probe:    ttl,
+			Limits:   health.Limits{Rise: 1, Fall: 1},
+			Schedule: model.Every(ttl.Limit),
+		}
 	}
 	srv.Checks = []model.Check{check}
 	return srv

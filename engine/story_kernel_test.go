@@ -87,8 +87,9 @@ func (s *story) breakKernel(args []string) error {
 	case "additions":
 		of := append(args, "")[1]
 		s.kernel.setFaults(false, func(c ipvs.Change) syscall.Errno {
-			weightless := c.Op != ipvs.AddDestination && c.Op != ipvs.SetDestination || c.Destination.Weight == 0
-			if weightless || of != "" && c.Service.ServiceKey != s.keys[of] {
+			setsDestination := c.Op == ipvs.AddDestination || c.Op == ipvs.SetDestination
+			isOtherService := of != "" && c.Service.ServiceKey != s.keys[of]
+			if !setsDestination || c.Destination.Weight == 0 || isOtherService {
 				return 0
 			}
 			return syscall.EINVAL

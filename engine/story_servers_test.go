@@ -156,7 +156,8 @@ func (s *story) Observe(e model.Event) {
 	if e.Kind == model.EventDrained {
 		line += fmt.Sprintf(" %s: %s", tabletest.ServerName(e.Server.Destination.Addr), e.Reason)
 	} else if e.Server != nil {
-		line += fmt.Sprintf(" %s %v->%v %s", tabletest.ServerName(e.Server.Destination.Addr), e.Old, e.New, e.Result.Reason)
+		line += fmt.Sprintf(" %s %v->%v %s", tabletest.ServerName(e.Server.Destination.Addr), e.Old, e.New,
+			e.Result.Reason)
 	}
 	for _, d := range e.Drift {
 		line += " (" + d.String() + ")"

@@ -31,7 +31,10 @@ func (s *story) addSource(svc *model.Service, args []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	svc.Sources = append(svc.Sources, model.Discovery{
-		ID: set["as"], Source: keepFor{s.sourceOf(args[0]), s.duration(set["keep"])}, Every: s.duration(set["every"]), Timeout: 5 * time.Second,
+		ID:         set["as"],
+		Source:     keepFor{s.sourceOf(args[0]), s.duration(set["keep"])},
+		Every:      s.duration(set["every"]),
+		Timeout:    5 * time.Second,
 		AllowEmpty: set["allow-empty"] == "yes", AtOnce: set["at-once"] == "yes", ByPlace: set["by-place"] == "yes",
 	})
 }

@@ -77,7 +77,10 @@ type story struct {
 
 func newStory(t *testing.T, archive *txtar.Archive) *story {
 	s := &story{
-		t: t, files: map[string]string{}, kernel: &faultyKernel{Memory: ipvs.NewMemory()}, keys: map[string]ipvs.ServiceKey{},
+		t:       t,
+		files:   map[string]string{},
+		kernel:  &faultyKernel{Memory: ipvs.NewMemory()},
+		keys:    map[string]ipvs.ServiceKey{},
 		results: map[string]string{}, runs: map[string]int{}, inFlight: map[string]int{}, marks: map[string]uint32{},
 		sources: map[string]*storySource{}, saved: newMemoryKeeper(),
 	}

@@ -71,7 +71,9 @@ func startTraffic(t *testing.T) *storyTraffic {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &storyTraffic{t, p, make(chan func()), make(chan struct{}), map[netip.AddrPort]netip.AddrPort{}, map[place]net.Conn{}, 0}
+	s := &storyTraffic{
+		t, p, make(chan func()), make(chan struct{}), map[netip.AddrPort]netip.AddrPort{}, map[place]net.Conn{}, 0,
+	}
 	go func() {
 		for job := range s.jobs {
 			job()
@@ -141,7 +143,8 @@ func (s *storyTraffic) apply(c ipvs.Change) {
 		s.t.Error(errs[0])
 	}
 	for at, open := range s.open {
-		if at.service == c.Service.ServiceKey && (c.Op == ipvs.DelService || c.Op == ipvs.DelDestination && c.Destination.Addr == at.server) {
+		deletesServer := c.Op == ipvs.DelDestination && c.Destination.Addr == at.server
+		if at.service == c.Service.ServiceKey && (c.Op == ipvs.DelService || deletesServer) {
 			if _, err := open.Read(make([]byte, 1)); err == nil || os.IsTimeout(err) {
 				s.t.Errorf("%v: a connection to %v outlives it: %v", c, at.server, err)
 			}
@@ -162,7 +165,8 @@ func (s *storyTraffic) compare(table ipvs.Table) {
 		if e.Protocol != ipvs.TCP {
 			continue
 		}
-		want, got, total := map[string]int{}, map[string]int{}, 0
+		want, got := map[string]int{}, map[string]int{}
+		total := 0
 		for _, d := range e.Destinations {
 			if d.Weight > 0 {
 				want[d.Addr.String()] = d.Weight
@@ -178,7 +182,9 @@ func (s *storyTraffic) compare(table ipvs.Table) {
 			want[""] = 1
 		}
 		for _, name := range slices.Concat(slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(got))) {
-			if d := got[name] - want[name]; d < -1 || d > 1 || got[name] > 0 && want[name] == 0 {
+			excess := got[name] - want[name]
+			isUnexpected := got[name] > 0 && want[name] == 0
+			if excess < -1 || excess > 1 || isUnexpected {
 				s.t.Errorf("%v: clients got %v, want %v", e.ServiceKey, got, want)
 				break
 			}

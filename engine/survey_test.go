@@ -82,7 +82,8 @@ func BenchmarkSurvey(b *testing.B) {
 			servertest.Await(b, func() error {
 				found, _ := e.survey(ctx) // an error leaves it without policies
 				isSettled := len(found.Policies) > 0 && len(found.Starting) == 0
-				return servertest.Want(isSettled && len(found.Present) == c.problems, "%d problems, %d starting", len(found.Present), len(found.Starting))
+				return servertest.Want(isSettled && len(found.Present) == c.problems, "%d problems, %d starting",
+					len(found.Present), len(found.Starting))
 			})
 			var tracker problems.Tracker
 			b.ReportAllocs()

@@ -26,7 +26,8 @@ func TestTCPChecksHaveResultsAcrossReloads(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- e.Run(ctx) }()
-	probe := checks.TCP{Route: checks.Route{Addr: l.Addr().(*net.TCPAddr).AddrPort().Addr(), Port: l.Addr().(*net.TCPAddr).AddrPort().Port()}}
+	listening := l.Addr().(*net.TCPAddr).AddrPort()
+	probe := checks.TCP{Route: checks.Route{Addr: listening.Addr(), Port: listening.Port()}}
 	for range 3 {
 		c := farm(probe)
 		c.ProbesAtOnce = 1

@@ -35,7 +35,11 @@ func newTestDaemon(t *testing.T, kernel plan.Kernel, number int) *testDaemon {
 	c := model.Config{Name: fmt.Sprint("daemon", number)}
 	for _, n := range []int{1, number} {
 		srv := model.Server{Name: fmt.Sprint(number), Destination: tabletest.Dest(fmt.Sprint(number, "=1"))}
-		c.Services = append(c.Services, model.Service{Name: fmt.Sprint("s", n), Spec: ipvs.Service{ServiceKey: tabletest.VIP(n), Scheduler: "rr"}, Servers: []model.Server{srv}})
+		c.Services = append(c.Services, model.Service{
+			Name:    fmt.Sprint("s", n),
+			Spec:    ipvs.Service{ServiceKey: tabletest.VIP(n), Scheduler: "rr"},
+			Servers: []model.Server{srv},
+		})
 	}
 	if err := r.engine.Load(ctx, c); err != nil {
 		t.Fatal(err)
@@ -73,11 +77,16 @@ func TestTwoDaemonsWithOneServiceReportTheConflict(t *testing.T) {
 			t.Errorf("%d changes in %v, want 1 to 3 for each of %d looks", got, lasts, looks)
 		}
 		for _, r := range []*testDaemon{first, second} {
-			if got := r.problems(t); !strings.Contains(got[0], "look for another program that manages IPVS") || got[1] != "" {
-				t.Errorf("the status says %q", got)
+			got := r.problems(t)
+			if !strings.Contains(got[0], "look for another program that manages IPVS") {
+				t.Errorf("the shared service has the problem %q, want a hint at another program", got[0])
+			}
+			if got[1] != "" {
+				t.Errorf("the other service has the problem %q, want none", got[1])
 			}
 			text := r.log.Take()
-			if warned, wrong := strings.Count(text, "level=WARN"), strings.Count(text, "level=ERROR"); warned != plan.RecurringCount-1 || wrong != 1 {
+			warned, wrong := strings.Count(text, "level=WARN"), strings.Count(text, "level=ERROR")
+			if warned != plan.RecurringCount-1 || wrong != 1 {
 				t.Errorf("logged %d warnings and %d errors, want %d and 1", warned, wrong, plan.RecurringCount-1)
 			}
 		}

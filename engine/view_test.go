@@ -27,15 +27,26 @@ func TestAViewIsMadeOnRequest(t *testing.T) {
 			return v
 		}
 		first := look()
-		if first.Servers[0].State != health.StateUnknown || look() != first {
-			t.Errorf("got %v, want unknown, and the same view again", first.Servers[0].State)
+		if got := first.Servers[0].State; got != health.StateUnknown {
+			t.Errorf("got the state %v, want unknown", got)
 		}
+		if look() != first {
+			t.Error("got a new view although nothing has changed, want the same one")
+		}
+
 		time.Sleep(11*time.Second + time.Millisecond)
 		synctest.Wait()
 		second := look()
-		if first.Servers[0].State != health.StateUnknown || second.Servers[0].State != health.StateUp || len(second.Members) != 2 {
-			t.Errorf("the old view says %v, the new one %v with %v", first.Servers[0].State, second.Servers[0].State, second.Members)
+		if got := first.Servers[0].State; got != health.StateUnknown {
+			t.Errorf("the old view has changed to %v, want unknown", got)
 		}
+		if got := second.Servers[0].State; got != health.StateUp {
+			t.Errorf("the new view says %v, want up", got)
+		}
+		if len(second.Members) != 2 {
+			t.Errorf("the new view has the members %v, want 2", second.Members)
+		}
+
 		c.Handle.SetWeight(t.Context(), tabletest.VIP(1), tabletest.RIP(1), 7)
 		views := make(chan *model.ServiceView)
 		for range 8 {
@@ -43,7 +54,8 @@ func TestAViewIsMadeOnRequest(t *testing.T) {
 		}
 		for range 8 {
 			if v := <-views; v.Server(tabletest.RIP(1)).Configured != 7 || v.Servers[1] != second.Servers[1] {
-				t.Errorf("weight %d, want 7, and the same view of the other server", v.Server(tabletest.RIP(1)).Configured)
+				t.Errorf("weight %d, want 7, and the same view of the other server",
+					v.Server(tabletest.RIP(1)).Configured)
 			}
 		}
 	})

@@ -124,7 +124,8 @@ func (b *twoBox) expectNow(when, want string) {
 	b.Helper()
 	table, _ := b.kernel.Table()
 	web, other := table[0], table[1]
-	if got := fmt.Sprint(web.Scheduler, " ", web.Persistence, " ", weightsText(web)); got != want || other.Scheduler != "rr" {
+	got := fmt.Sprint(web.Scheduler, " ", web.Persistence, " ", weightsText(web))
+	if got != want || other.Scheduler != "rr" {
 		b.Fatalf("%s: got %q and %s, want %q and rr\n%s", when, got, other.Scheduler, want, &b.log)
 	}
 }

@@ -48,7 +48,11 @@ func TestSettingTheClockDelaysNothing(t *testing.T) {
 			}
 			timer("from the disk", start.Add(10*time.Second).Round(0))
 			jobs := make(chan bool, 10)
-			job := l.jobs.Start(model.Job{Name: "each ten seconds", Schedule: tens{}, Run: func(context.Context) { jobs <- true }})
+			job := l.jobs.Start(model.Job{
+				Name:     "each ten seconds",
+				Schedule: tens{},
+				Run:      func(context.Context) { jobs <- true },
+			})
 			l.handleStall(stall.Stall{ClockShift: moved}, shiftClock(start.Add(time.Second), moved))
 			if due := l.queue.When(job).Sub(start); due > 11*time.Second {
 				t.Errorf("the job is due %v after the start, want at its next time of day", due)
@@ -71,7 +75,11 @@ func TestAJobKeepsItsIntervalAfterTheClockWasSetBack(t *testing.T) {
 	l := idleLoop(ctx)
 	defer l.tasks.Wait()
 	defer stop()
-	job := l.jobs.Start(model.Job{Name: "notifier", Schedule: model.Every(10 * time.Second), Run: func(context.Context) {}})
+	job := l.jobs.Start(model.Job{
+		Name:     "notifier",
+		Schedule: model.Every(10 * time.Second),
+		Run:      func(context.Context) {},
+	})
 	due := l.queue.When(job)
 	l.handleStall(stall.Stall{ClockShift: -time.Hour}, shiftClock(due.Add(-time.Second), -time.Hour))
 	l.queue.FireDue(shiftClock(due, -time.Hour))

@@ -11,7 +11,9 @@ import (
 func TestAWindowFollowsTheClockWhenItIsSet(t *testing.T) {
 	l := idleLoop(t.Context())
 	now := time.Now()
-	l.windows.Declare([]*model.Window{{Starts: model.Once(now.Round(0).Add(time.Hour)), Duration: time.Hour, Maintenance: []string{"web1"}}}, now)
+	l.windows.Declare([]*model.Window{
+		{Starts: model.Once(now.Round(0).Add(time.Hour)), Duration: time.Hour, Maintenance: []string{"web1"}},
+	}, now)
 	for _, step := range []struct {
 		shift  time.Duration
 		active bool
