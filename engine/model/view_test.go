@@ -77,3 +77,11 @@ func TestACheckIsBrokenAfterAsManyErrorsAsItTakesToFall(t *testing.T) {
 		expect(t, "broken after "+tt.runs, check.IsBroken(), tt.want)
 	}
 }
+
+func TestOutcomesBeyondTheLast30LeaveNoTrace(t *testing.T) {
+	last30 := strings.Repeat("?", 29) + "x"
+	expect(t, "history after 31 runs", checkAfter("?"+last30).Recent, checkAfter(last30).Recent)
+
+	allBitsSet := ^Outcomes(0)
+	expect(t, "an overlong history", allBitsSet.String(), strings.Repeat("~", 30))
+}

@@ -78,3 +78,20 @@ func TestThePolicySeesTheFirstFreshResultOfAResumedStandby(t *testing.T) {
 		expect(t, "second result changes something", f.report(standby).Any, false)
 	})
 }
+
+func TestAStartupSurvivesARestartAndMustBeConfirmedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		before := newFixture(t, declare(1))
+		before.BeginStartup(time.Now())
+		before.report(standby)
+		before.mark(drain)
+		before.mark(noMark)
+		saved := before.Saved(nil)
+
+		f := restart(t, &saved, inKernel{})
+
+		expect(t, "startup", f.View(nil).Startup, &model.Startup{Since: time.Now()})
+		expect(t, "unconfirmed", f.IsUnconfirmed(), true)
+		expect(t, "returned", f.View(nil).Returned, before.View(nil).Returned)
+	})
+}
