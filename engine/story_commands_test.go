@@ -61,8 +61,10 @@ var commands = map[string]func(s *story, args []string) error{
 	"state":   (*story).state,   // state SERVICE SERVER STATE [TEXT]: the reason has the text
 	"weights": (*story).weights, // weights SERVICE SERVER CONFIGURED EFFECTIVE
 	"origin":  (*story).origin,  // origin SERVICE SERVER declared|added|SOURCE|none
-	"members": (*story).members, // members SERVICE [SERVER=WEIGHT...]: in rotation
-	"kept":    (*story).kept,    // kept SERVICE [SERVER...]: in rotation only until a new server is up
+	// recorded SERVER REASON: the event history has such an entry
+	"recorded": (*story).recorded,
+	"members":  (*story).members, // members SERVICE [SERVER=WEIGHT...]: in rotation
+	"kept":     (*story).kept,    // kept SERVICE [SERVER...]: in rotation only until a new server is up
 	// drains SERVICE [SERVER ACTIVE DURATION|never]...: with the time until the deadline
 	"drains": (*story).drains,
 	"hint":   (*story).hint,   // hint SERVICE [TEXT]: of each draining server

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"luavs/engine/journal"
 	"luavs/engine/status"
 )
 
@@ -52,6 +53,14 @@ func (s *story) state(args []string) error {
 		return fmt.Errorf("got %v %q", srv.State, srv.Reason)
 	}
 	return nil
+}
+
+func (s *story) recorded(args []string) error {
+	entries := s.engine.Journal().Find(journal.Query{Server: args[0], Limit: 1}).Entries
+	if len(entries) == 0 {
+		return errors.New("got no entry")
+	}
+	return wantWords(strings.Fields(entries[0].Reason), args[1:])
 }
 
 func (s *story) weights(args []string) error {

@@ -52,6 +52,17 @@ func historyKind(srv *server.Server) journal.Kind {
 	return journal.Kind(srv.State().String())
 }
 
+// historyReason returns the reason for a server's new state as the history has it. A drain or maintenance that is
+// restored after a restart says so, because its entry would otherwise read like a second command.
+func (l *loop) historyReason(srv *server.Server, old health.State) string {
+	since := srv.Mark().Since
+	isRestored := old == health.StateUnknown && !since.IsZero() && since.Before(l.config.since)
+	if isRestored {
+		return srv.Reason() + " (set earlier and still in effect)"
+	}
+	return srv.Reason()
+}
+
 // recordTransition logs a new state, and records its event. It does neither for a server that starts
 // as down before its first check.
 func (l *loop) recordTransition(srv *server.Server, s *service, old health.State, now time.Time) {
@@ -64,7 +75,7 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 	if old == health.StateUnknown && state == health.StateUp {
 		l.events.journal.AddRoutine(now, l.name, s.subject(srv), journal.Up, srv.Reason())
 	} else {
-		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), srv.Reason(), srv.Mark().By)
+		l.events.journal.AddAt(now, l.name, s.subject(srv), historyKind(srv), l.historyReason(srv, old), srv.Mark().By)
 	}
 
 	attrs := func(more ...any) []any { return append(transitionAttrs(srv, s, old), more...) }
