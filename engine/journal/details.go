@@ -56,7 +56,8 @@ func (r *record) focus(isWanted func(Subject) bool) bool {
 	}
 	var wanted, rest []Subject
 	services := map[string]bool{}
-	for _, s := range r.subjects() {
+	all := r.subjects()
+	for _, s := range all {
 		if isWanted(s) {
 			wanted, services[s.Service] = append(wanted, s), true
 		} else if len(rest) < maxNamed {
@@ -65,9 +66,17 @@ func (r *record) focus(isWanted func(Subject) bool) bool {
 	}
 	r.Subjects = append(wanted, rest...)
 	r.Subjects = r.Subjects[:min(maxNamed, len(r.Subjects))]
-	if len(r.Results) < r.Changes { // it is not known whose they are
+
+	// Without complete results, it is not known to which virtual server each change belongs. The changes then stay
+	// only if the entry names no other virtual server, or has nothing else to say.
+	if len(r.Results) < r.Changes {
+		hasOtherService := slices.ContainsFunc(all, func(s Subject) bool { return !services[s.Service] })
+		if hasOtherService && r.Kind != Change {
+			r.Changes, r.Did, r.Last = 0, nil, ""
+		}
 		return true
 	}
+
 	r.Changes, r.Did, r.Last = 0, nil, ""
 	for _, change := range r.Results {
 		if services[change.Service] {

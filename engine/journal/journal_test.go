@@ -83,6 +83,20 @@ func TestEachServerOfALargeEntryIsFound(t *testing.T) {
 	})
 }
 
+func TestAFilterShowsNoChangesOfOtherVirtualServers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		blog := Subject{Service: "tcp 10.0.0.2:80", Name: "blog"}
+		j := &Journal{}
+		j.AddRoutine(time.Now(), "p", web(1), Up, "ok")
+		j.Did(time.Now(), "p", shop, "added web1")
+		expect(t, j, Query{Service: "shop"}, "web1 in shop came up: ok|added web1")
+
+		j.AddRoutine(time.Now(), "p", Subject{blog.Service, blog.Name, "db", "192.168.9.9:80"}, Up, "ok")
+		j.Did(time.Now(), "p", blog, "added db")
+		expect(t, j, Query{Service: "shop"}, "web1 in shop came up: ok|")
+	})
+}
+
 func TestTheOldestDetailsMakeRoom(t *testing.T) { synctest.Test(t, testTheOldestDetailsMakeRoom) }
 
 func testTheOldestDetailsMakeRoom(t *testing.T) {
