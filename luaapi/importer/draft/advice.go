@@ -34,7 +34,7 @@ func (p *Policy) Report() (lines []string) {
 	}
 	lines = append(lines, grouped(p.notesOf(Changed))...)
 	if irrelevant := p.irrelevantNotes(); len(irrelevant) > 0 {
-		lines = append(lines, summary(irrelevant))
+		lines = append(lines, summary(irrelevant, p.notesOf(Changed)))
 	}
 	if flags := p.Needs.String(); flags != "" {
 		lines = append(lines, oneLine("the policy needs permissions: give luavs the flags"+flags))
@@ -88,11 +88,21 @@ func subjectOf(note Note) string {
 	return strings.TrimRight(word, ":,")
 }
 
-// summary names what notes are about.
-func summary(notes []Note) string {
+// summary names what was left out. If the report also lists a change with the same subject, such as another timeout,
+// the summary has the whole directive, so that the two do not seem to contradict each other.
+func summary(leftOut, changed []Note) string {
+	isChanged := map[string]bool{}
+	for _, note := range changed {
+		isChanged[subjectOf(note)] = true
+	}
+
 	var subjects []string
-	for _, note := range notes {
-		subjects = append(subjects, subjectOf(note))
+	for _, note := range leftOut {
+		subject := subjectOf(note)
+		if isChanged[subject] {
+			subject, _, _ = strings.Cut(note.Text, ": ")
+		}
+		subjects = append(subjects, subject)
 	}
 	subjects = distinct(subjects)
 	if len(subjects) > maxSubjects {

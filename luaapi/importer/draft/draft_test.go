@@ -73,6 +73,18 @@ next step`
 	}
 }
 
+func TestADirectiveThatPartlyHasAnEffectIsNamedInFull(t *testing.T) {
+	p := &Policy{}
+	p.Note(Position{"f", 1}, Changed, "timeout server: it differs")
+	p.Note(Position{"f", 2}, LeftOut, "timeout connect 1s: left out")
+
+	got := p.Report()[1]
+
+	if want := "left out without effect (see the comments in the policy): timeout connect 1s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestSimilarNotesAreReportedOnce(t *testing.T) {
 	p := &Policy{}
 	for line := 1; line <= 203; line++ {
