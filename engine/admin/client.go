@@ -160,6 +160,8 @@ func (c *Client) explain(err error) error {
 		return fmt.Errorf("cannot connect to the daemon at %s; check that `luavs run` is running with the same --listen", c.path)
 	case errors.Is(err, io.EOF):
 		return fmt.Errorf("the daemon at %s closed the connection without a result; check that it is still running, and see `luavs events`", c.path)
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("the daemon at %s did not respond in time: %w", c.path, context.DeadlineExceeded)
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("daemon at %s: permission denied; run this as root or as the user luavs runs as", c.path)
 	}

@@ -1,8 +1,10 @@
 package status
 
 import (
+	"slices"
 	"time"
 
+	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -64,10 +66,17 @@ func (s ServerStatus) isKeptOut() bool {
 	return s.State == health.StateDraining || s.State == health.StateMaintenance
 }
 
-// StateReason returns the reason for [ServerStatus.StateText].
+// StateReason returns the reason for [ServerStatus.StateText]. A server stays up until a check has failed often
+// enough, so a failure is marked as such where it would otherwise read as the reason for being up.
 func (s ServerStatus) StateReason() string {
 	if s.Suspect != nil {
 		return s.Suspect.Reason
+	}
+	isFailing := func(c CheckStatus) bool {
+		return c.State == health.StateUp && c.Outcome == checks.Fail.String() && c.Reason == s.Reason
+	}
+	if s.State == health.StateUp && slices.ContainsFunc(s.Checks, isFailing) {
+		return "failing, but not down yet: " + s.Reason
 	}
 	return s.Reason
 }

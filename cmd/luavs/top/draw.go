@@ -3,6 +3,7 @@ package top
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -79,7 +80,7 @@ func (s *screen) header() []line {
 	}
 	all = append(all, line{text: totals})
 	isRoomy := s.height >= roomyFrom
-	problems := problemLines(o.Open, isRoomy)
+	problems := problemLines(o.Open, isRoomy, s.width)
 	all = append(all, problems...)
 	if isRoomy || len(problems) == 0 {
 		for _, hint := range o.Hints[:min(maxHints, len(o.Hints))] {
@@ -95,20 +96,21 @@ func (s *screen) header() []line {
 	return append(all, line{})
 }
 
-// problemLines returns the first problems. Those of virtual servers are shown in their rows.
-func problemLines(open []outlook.ProblemGroup, withAdvice bool) (all []line) {
+// problemLines returns the first problems. Those of virtual servers are shown in their rows. A single problem is
+// wrapped, because it can have the lines that several would share.
+func problemLines(open []outlook.ProblemGroup, withAdvice bool, columns int) (all []line) {
 	open = slices.DeleteFunc(slices.Clone(open), func(g outlook.ProblemGroup) bool { return g.Service != "" })
 	for _, g := range open[:min(maxProblems, len(open))] {
 		kind := "warn"
 		if g.Severity == model.Critical {
 			kind = "bad"
 		}
-		evidence := strings.ReplaceAll(g.Evidence, "\n", "; ")
-		text := string(g.Name) + ": " + evidence
-		if of := cmp.Or(g.VIP, g.Policy); of != "" {
-			text = string(g.Name) + " of " + of + ": " + evidence
+		problem := marked("  ", kind, problemText(g.Problem))
+		if len(open) == 1 {
+			all = append(all, problem.wrapped(columns)...)
+		} else {
+			all = append(all, problem)
 		}
-		all = append(all, marked("  ", kind, text))
 		if withAdvice {
 			all = append(all, line{text: "    " + outlook.Remedy(g.Problem)})
 		}
@@ -117,6 +119,20 @@ func problemLines(open []outlook.ProblemGroup, withAdvice bool) (all []line) {
 		all = append(all, line{text: "  " + check.AndMore(len(open)-maxProblems) + "; see luavs status"})
 	}
 	return all
+}
+
+// problemText returns a problem in one line. It omits the directory of the policy, which can occur several times and
+// would push the cause off the screen.
+func problemText(p model.Problem) string {
+	text := string(p.Name)
+	if of := cmp.Or(p.VIP, p.Policy); of != "" {
+		text += " of " + of
+	}
+	text += ": " + strings.ReplaceAll(p.Evidence, "\n", "; ")
+	if p.Policy == "" {
+		return text
+	}
+	return strings.ReplaceAll(text, p.Policy, filepath.Base(p.Policy))
 }
 
 // serviceProblems returns the lines for the problems of a virtual server. An older daemon sends only the text of one.

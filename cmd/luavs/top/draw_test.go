@@ -2,6 +2,7 @@ package top
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -90,7 +91,7 @@ func TestASmallTerminalShowsWhatMatters(t *testing.T) {
 	s := screen{width: 80, height: 24}
 	s.view.Host, s.view.Director = "machine7", "lb1"
 	problem := model.Problem{Name: "job-failed", Evidence: strings.Repeat("failure ", 20), Advice: "Retry it."}
-	s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: problem}}
+	s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: problem}, {Problem: problem}}
 	s.view.Events = []outlook.Event{{
 		Text:  longName(1) + ", " + longName(2) + " in shop went down: connection refused",
 		Brief: longName(1) + " in shop and 1 more went down: connection refused",
@@ -105,5 +106,23 @@ func TestASmallTerminalShowsWhatMatters(t *testing.T) {
 	}
 	if strings.Contains(drawn, problem.Advice) {
 		t.Errorf("advice takes a line from the list:\n%s", drawn)
+	}
+}
+
+func TestALongPathDoesNotHideAProblem(t *testing.T) {
+	const path = "/etc/luavs/policies/production/site.lua"
+	problem := outlook.ProblemGroup{Problem: model.Problem{
+		Name: "function-failed", Policy: path, Evidence: "remedy at " + path + ":18 failed: " + path + ":21: ssh was refused",
+	}}
+	for count, want := range map[int]string{
+		1: "function-failed of site.lua: remedy at site.lua:18 failed: site.lua:21: ssh was refused",
+		3: "function-failed of site.lua: remedy at site.lua:18 failed:",
+	} {
+		s := screen{width: 80, height: 24}
+		s.view.Outlook.Open = slices.Repeat([]outlook.ProblemGroup{problem}, count)
+
+		if drawn := drawnText(&s); !strings.Contains(drawn, want) {
+			t.Errorf("%d problems: got\n%s\nwant %q in it", count, drawn, want)
+		}
 	}
 }

@@ -11,7 +11,9 @@ const checkTime = (s) => Math.max(0, ...s.checks.map((c) => c.took_ms));
 const hasOlderMark = (s) => s.mark && new Date(s.mark.since) < new Date(s.since); // A mark outlasts a restart.
 const stateSince = (s) => (s.suspect ?? (hasOlderMark(s) ? s.mark : s)).since;
 
-const stateReason = (s) => s.suspect?.reason ?? (s.mark?.by ? `by ${s.mark.by}: ${s.reason}` : s.reason);
+const isFailing = (s) => s.state === "up" && s.checks.some((c) => c.state === "up" && c.outcome === "fail" && c.reason === s.reason);
+const checkReason = (s) => (isFailing(s) ? `failing, but not down yet: ${s.reason}` : s.reason);
+const stateReason = (s) => s.suspect?.reason ?? (s.mark?.by ? `by ${s.mark.by}: ${s.reason}` : checkReason(s));
 const isHealthy = (s) => ["up", "standby", "no checks"].includes(s.shown);
 const stateRank = (s) => Object.keys(STATE_SHAPES).indexOf(s.shown);
 

@@ -86,6 +86,9 @@ func orderedLabel(o engine.Ordered) string {
 // ordered describes a server after an order.
 func ordered(o engine.Ordered, now time.Time) string {
 	text := fmt.Sprintf("%s: %s", orderedLabel(o), o.State)
+	if o.State == engine.StateUnknown && o.Reason == "" {
+		return text + ", its checks have to pass first"
+	}
 	if o.State != engine.StateDraining && o.State != engine.StateMaintenance {
 		if o.Reason == "" {
 			return text

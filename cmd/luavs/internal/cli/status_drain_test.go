@@ -47,6 +47,7 @@ func TestOrdered(t *testing.T) {
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 0 active connections":                  func(o *engine.Ordered) { o.Active, o.Until = 0, now.Add(time.Minute) },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections, cut off in 1m0s": func(o *engine.Ordered) { o.Until = now.Add(time.Minute) },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: maintenance, 7 active connections, cut off now":  func(o *engine.Ordered) { o.State, o.Until = engine.StateMaintenance, now },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: unknown, its checks have to pass first":          func(o *engine.Ordered) { o.State = engine.StateUnknown },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: down, refused":                                   func(o *engine.Ordered) { o.State, o.Reason = engine.StateDown, "refused\n" },
 	} {
 		o := o

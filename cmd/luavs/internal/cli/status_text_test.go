@@ -72,3 +72,28 @@ func TestMaintenanceKeepsItsAgeAcrossARestart(t *testing.T) {
 		t.Errorf("got\n%swant %q in it", &out, want)
 	}
 }
+
+func TestAServerThatIsUpDespiteAFailureSaysSo(t *testing.T) {
+	for outcome, want := range map[string]string{"fail": "  failing, but not down yet: the result\n", "pass": "0         the result\n"} {
+		check := status.CheckStatus{State: engine.StateUp, Outcome: outcome, Reason: "the result"}
+		srv := engine.ServerStatus{State: engine.StateUp, Reason: check.Reason, Checks: []status.CheckStatus{check}}
+		var out strings.Builder
+
+		printServers(&out, engine.ServiceStatus{Servers: []engine.ServerStatus{srv}}, time.Now())
+
+		if !strings.HasSuffix(out.String(), want) {
+			t.Errorf("got\n%swant it to end in %q", &out, want)
+		}
+	}
+}
+
+func TestWhyNamesALuaCheckWithoutItsVirtualServer(t *testing.T) {
+	srv := engine.ServerStatus{Checks: []status.CheckStatus{{Check: "lua 1 of tcp 10.0.0.1:80"}}}
+	var out strings.Builder
+
+	serverStory{Service: "tcp 10.0.0.1:80", Server: srv}.print(&out, time.Now())
+
+	if want := "\n  lua 1\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("got\n%swant %q in it", &out, want)
+	}
+}

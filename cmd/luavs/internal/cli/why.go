@@ -155,7 +155,8 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 	}
 	terminal.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
 	for _, c := range srv.Checks {
-		terminal.Fprintf(w, "\n  %s\n    %s %s after %.1fms, %s ago: %s\n", c.Label(), c.Last, c.Outcome, c.TookMS, since(c.At, now), c.Reason)
+		terminal.Fprintf(w, "\n  %s\n", checkName(c.Label(), s.Service))
+		terminal.Fprintf(w, "    %s %s after %.1fms, %s ago: %s\n", c.Last, c.Outcome, c.TookMS, since(c.At, now), c.Reason)
 		switch {
 		case c.Next.IsZero():
 		case c.Retrying:
