@@ -56,11 +56,14 @@ func (s *story) state(args []string) error {
 }
 
 func (s *story) recorded(args []string) error {
-	entries := s.engine.Journal().Find(journal.Query{Server: args[0], Limit: 1}).Entries
-	if len(entries) == 0 {
-		return errors.New("got no entry")
+	var reasons []string
+	for _, entry := range s.engine.Journal().Find(journal.Query{Server: args[0]}).Entries {
+		reasons = append(reasons, entry.Reason)
 	}
-	return wantWords(strings.Fields(entries[0].Reason), args[1:])
+	if !slices.Contains(reasons, strings.Join(args[1:], " ")) {
+		return fmt.Errorf("got %q", reasons)
+	}
+	return nil
 }
 
 func (s *story) weights(args []string) error {

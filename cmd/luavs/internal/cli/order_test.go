@@ -15,8 +15,8 @@ func TestEveryVerbHasACommand(t *testing.T) {
 }
 
 func TestAServerWithoutAReasonEndsWithItsState(t *testing.T) {
-	got := describeState(engine.Ordered{Server: "web1", Service: "shop", State: engine.StateUnknown})
-	if want := "web1 in shop: unknown"; got != want {
+	got := describeState(engine.Ordered{Server: "web1", Service: "shop", State: engine.StateUp})
+	if want := "web1 in shop: up"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
