@@ -36,7 +36,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/find"
         - $ref: "#/components/parameters/trouble"
-        - {name: brief, in: query, schema: {type: boolean}, description: "Omits checks without votes, which halves the size."}
+        - {name: brief, in: query, schema: {type: boolean}, description: "Omits checks without votes unless the server has a failing one, which halves the size."}
         - {name: explain, in: query, schema: {type: boolean}, description: "Adds `decision` to each virtual server."}
       responses:
         "200":

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"luavs/checks"
 	"luavs/engine/journal"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
@@ -40,7 +41,7 @@ func (s *Server) status(w http.ResponseWriter, r *http.Request) {
 	q := ParseQuery(r.URL.Query())
 	all := visible.status.With(q.Selects)
 	if q.Brief {
-		all = all.With(dropChecksWithoutVotes)
+		all = all.With(dropUnremarkableChecks)
 	}
 	if q.Explain {
 		all = all.With(explain)
@@ -55,9 +56,15 @@ func explain(s *status.ServiceStatus) bool {
 	return true
 }
 
-func dropChecksWithoutVotes(s *status.ServiceStatus) bool {
+// dropUnremarkableChecks removes the checks that luavs status does not show. It keeps those with votes, and all checks
+// of a server that has a failing one, because the status says which of them fails.
+func dropUnremarkableChecks(s *status.ServiceStatus) bool {
 	s.Servers = slices.Clone(s.Servers)
+	hasFailed := func(c status.CheckStatus) bool { return c.Outcome == checks.Fail.String() }
 	for i, srv := range s.Servers {
+		if slices.ContainsFunc(srv.Checks, hasFailed) {
+			continue
+		}
 		s.Servers[i].Checks = slices.DeleteFunc(slices.Clone(srv.Checks), func(c status.CheckStatus) bool { return c.Votes == nil })
 	}
 	return true
