@@ -49,8 +49,9 @@ type Choice struct {
 
 // ReturnedWeight returns the weight that the function gave the address, or 0 if it did not select it.
 func (c Choice) ReturnedWeight() int {
-	hasOwnSettings := c.Settings == ipvs.Destination{}
-	if c.Selected && hasOwnSettings {
+	// Settings is zero if the function returned the server unchanged, with the weight that it was shown.
+	isUnchanged := c.Settings == ipvs.Destination{}
+	if c.Selected && isUnchanged {
 		return c.Weight
 	}
 	return c.Settings.Weight

@@ -87,7 +87,8 @@ type Event struct {
 	// Service is nil if the event concerns the whole policy.
 	Service *ServiceView
 
-	// Server is set if the event concerns a real server. That of an [EventDrained] may have left Service already.
+	// Server is set if the event concerns a real server. For an [EventDrained], the server may no longer be among those
+	// of Service.
 	Server *ServerView
 
 	// Old and New are the server's states before and after an [EventUp] or an [EventDown], and Result is the check

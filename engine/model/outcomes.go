@@ -29,6 +29,7 @@ func (o Outcomes) With(last checks.Outcome) Outcomes {
 	o = max(o, emptyHistory) << bitsPerOutcome
 	o |= Outcomes(last & outcomeMask)
 	if wasFull {
+		// Clear the shifted marker and the oldest outcome, and put the marker back above the remaining ones.
 		o &= fullMarker - 1
 		o |= fullMarker
 	}

@@ -131,8 +131,8 @@ const (
 	expiryNoticeDivisor = 5
 )
 
-// ExpiryProblems returns one problem if a credential expires soon or has expired, and nil otherwise. The credential is
-// valid between from and until, and what describes it to the operator.
+// ExpiryProblems returns one problem if a credential expires soon or has expired, and nil otherwise. The arguments from
+// and until bound its validity, and the argument what describes the credential to the operator.
 func ExpiryProblems(name ProblemName, what string, from, until, now time.Time) []Problem {
 	lifetime := until.Sub(from)
 	notice := min(maxExpiryNotice, lifetime/expiryNoticeDivisor)

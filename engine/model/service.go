@@ -56,6 +56,7 @@ type Service struct {
 	// Observe configures passive health checks. They are disabled if it is nil.
 	Observe *Observe
 
+	// Silence lists the problems that are not reported for this virtual server.
 	Silence Silence
 
 	// SorryPage is served to clients while no server is in rotation. It may be nil.

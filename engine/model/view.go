@@ -23,9 +23,10 @@ type ServiceView struct {
 	// Sources are in the order of their declarations.
 	Sources []SourceView
 
+	// Absent lists the servers that are no longer listed, but whose drain or maintenance is remembered.
 	Absent []Absent
 
-	// Keep and DeclaredTags are copied from the [Service].
+	// Keep and DeclaredTags are copies of [Service.Keep] and [Service.DeclaredTags].
 	Keep         Reserve
 	DeclaredTags map[netip.AddrPort]Tags
 
@@ -65,6 +66,7 @@ type ServiceView struct {
 	Quorum  Quorum
 	Standby []netip.AddrPort
 
+	// Basis says whether Members comes from a policy function, and whether that function currently fails.
 	Basis DecisionBasis
 
 	// SorryPage is true if the service declares a [Service.SorryPage].

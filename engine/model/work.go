@@ -63,7 +63,8 @@ type Work struct {
 	// out of rotation if the work is cancelled.
 	KeepsOut []string `json:"keeps_out,omitempty"`
 
-	// DelaysReloadUntil is the latest time until which a reload waits for the work. It is zero if no reload has had to.
+	// DelaysReloadUntil is the latest time until which a reload waits for the work. It is zero if no reload has had to
+	// wait.
 	DelaysReloadUntil time.Time `json:"delays_reload_until,omitzero"`
 }
 

@@ -42,7 +42,8 @@ func (s *Set) stopUndeclared() {
 func (s *Set) isDeclared(m *Monitor) bool { return m.generation == s.generation }
 
 // Assign returns a monitor for each check of a server. The monitors that the server had before keep their history if
-// their checks are declared again. A new check starts in the given state of the server, so a reload changes no state.
+// their checks are declared again. A new check starts in the given state, which is that of the server, so that adding a
+// check does not by itself take the server up or down.
 func (s *Set) Assign(server Server, before []*Monitor, state health.State, now time.Time) []*Monitor {
 	declared := server.Declared().Checks
 	monitors := make([]*Monitor, len(declared))
@@ -70,7 +71,7 @@ func (s *Set) findMonitor(monitors []*Monitor, checkID string) *Monitor {
 }
 
 // monitorFor returns the monitor for one check of a server. In order of preference, that is a monitor that the server
-// can share, its old monitor, or a new one. Old is nil if the server did not have the check.
+// can share, its old monitor, or a new one. The argument old is nil if the server did not have the check.
 func (s *Set) monitorFor(server Server, check *model.Check, old *Monitor, state health.State, now time.Time) *Monitor {
 	if shared := s.shareable.find(check, server.Declared().Destination.Addr); shared != nil {
 		shared.servers = append(shared.servers, server)

@@ -35,6 +35,8 @@ func (m *Monitor) countRetry(outcome checks.Outcome, isFirst bool, now time.Time
 		return
 	}
 
+	// Only the failure of an extra run starts retries. A check that stays down and has a Slow interval needs none,
+	// because that interval already repeats it.
 	wasScheduled := !m.scheduledAt.IsZero() && !m.scheduledAt.After(now)
 	staysDown := !isFirst && m.health.State == health.StateDown && !m.health.Deciding()
 	followsSlowInterval := staysDown && m.check.Slow > 0

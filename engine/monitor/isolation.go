@@ -130,6 +130,8 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 
 	isFailure := result.Outcome == checks.Fail
 	startedAt := now.Add(-result.Took)
+
+	// The run began while the network was still lost, so a failure says nothing about the server.
 	if startedAt.Before(s.isolation.restoredAt) {
 		return !isFailure
 	}
@@ -171,7 +173,8 @@ func (s *Set) looksIsolated(current *outage) bool {
 	return s.serviceCount >= minServices && s.hasOutagesIn(s.isolation.rule.Hosts, minServices)
 }
 
-// hasOutagesIn reports whether the outages since the last reply cover so many hosts and virtual servers.
+// hasOutagesIn reports whether the outages since the last reply cover at least minHosts hosts and minServices virtual
+// servers.
 func (s *Set) hasOutagesIn(minHosts, minServices int) bool {
 	hosts := map[netip.Addr]bool{}
 	services := map[*model.Service]bool{}
@@ -197,7 +200,7 @@ func (s *Set) enterIsolation(now time.Time) {
 	s.owner.IsolationChanged(IsolationChange{Isolated: true, LastReply: s.isolation.lastReply, At: now})
 
 	// In a cluster, this director's share of the checks may happen to be the servers that really have failed. A reply
-	// from one of the others would prove that.
+	// from any other server would prove that, so the director also runs the checks that it had left to others.
 	for _, m := range s.all {
 		if m.isResting() {
 			s.wake(m, now)

@@ -22,6 +22,7 @@ type OpenFiles struct {
 func NewOpenFiles() *OpenFiles {
 	var rlimit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &rlimit); err != nil {
+		// An unknown limit is treated as no limit, so that checks still run.
 		return &OpenFiles{limit: math.MaxInt32}
 	}
 	return &OpenFiles{limit: int64(min(rlimit.Cur, math.MaxInt32))}
@@ -38,7 +39,7 @@ func (f *OpenFiles) addRunning(delta int) {
 }
 
 // LimitFiles makes the checks of the set count against a limit that all sets share. Call done after the last use of the
-// set, to return the share of the runs whose results it will never see.
+// set, to release the descriptors that are still counted for its unfinished runs.
 func (s *Set) LimitFiles(files *OpenFiles) (done func()) {
 	s.limiter.files = files
 	return func() { files.addRunning(-s.limiter.running) }

@@ -9,6 +9,11 @@ import (
 	"luavs/engine/share"
 )
 
+// In a cluster, each director that runs a check casts a vote, up or down, and the outcome of those votes is the
+// verdict. This file casts the votes of this director. The vote follows Monitor.health, which only this director's
+// results determine, whereas [Monitor.State] gives priority to the verdict. The type voting describes the fields used
+// here.
+
 // plainPass is the vote of a check that passes without advice. Most monitors share this one immutable value.
 var plainPass = new(share.Vote)
 
@@ -22,10 +27,12 @@ func (m *Monitor) vote(result checks.Result) {
 	isDown := m.health.State == health.StateDown
 	isFailure := result.Outcome == checks.Fail
 
+	// A check that went down for lack of replies counts as silent until it is up again, or fails with a reply.
 	isStillRecovering := v.isSilent && isDown && !isFailure
 	v.isSilent = evidenceOf(result) == noReply || isStillRecovering
 
-	// A result that contradicts the health, but has not changed it yet, leaves the vote as it is.
+	// The director abstains if it knows nothing about the server: the check could not run, the failure is blamed on the
+	// director's own network, or the check has no state yet.
 	mustAbstain := result.Outcome == checks.Unknown || m.resultIgnored || m.health.State == health.StateUnknown
 	supportsHealth := isDown == isFailure
 	switch {
@@ -33,13 +40,16 @@ func (m *Monitor) vote(result checks.Result) {
 		v.ownVote = nil
 	case supportsHealth:
 		v.ownVote = m.voteFor(result)
-		if !v.isDecided {
+		if !v.clusterHasVerdict {
+			// The cluster has lost its verdict. The old one was kept only until this director had a result to go by.
 			v.verdict = nil
 		}
+	default:
+		// The result disagrees with the health, but rise or fall has not been reached, so the previous vote stands.
 	}
 
-	v.isOutvoted = v.isDecided && m.contradicts(v.verdict, result)
-	m.updateInquiry(result)
+	v.isOutvoted = v.clusterHasVerdict && m.contradicts(v.verdict, result)
+	m.settleVerdictRequest(result)
 	m.publishVote()
 }
 
@@ -54,21 +64,25 @@ func (m *Monitor) voteFor(result checks.Result) *share.Vote {
 		Orphan:   result.Orphan,
 		Cause:    result.Cause,
 		Advice:   m.ownAdvice(),
-		Reason:   previous.Reason,
 	}
-	if next == *previous {
+	if equalExceptReason(next, *previous) {
 		return previous
 	}
 
-	next.Reason = ""
 	if result.Outcome != checks.Pass {
 		next.Reason = m.last.Reason
 	}
 	return new(next)
 }
 
-// contradicts reports whether a result is an error, or confirms a health that differs from the cluster's verdict. It is
-// false for a director that is merely a few runs behind the others, because its results agree with the verdict.
+func equalExceptReason(a, b share.Vote) bool {
+	a.Reason = b.Reason
+	return a == b
+}
+
+// contradicts reports whether a result is an error, or whether both the result and this director's health disagree with
+// the cluster's verdict. Requiring both excludes a single stray result, and a director that is merely a few runs behind
+// the others. An error counts because the others have reached a verdict, so the check can run on their machines.
 func (m *Monitor) contradicts(verdict *share.Vote, result checks.Result) bool {
 	if result.Outcome == checks.Unknown {
 		return true
@@ -77,28 +91,36 @@ func (m *Monitor) contradicts(verdict *share.Vote, result checks.Result) bool {
 	return isFailure != verdict.Down && m.health.State != verdict.State()
 }
 
-// publishVote passes this director's vote to package share, together with the facts from which that package detects a
-// director with a partial network failure or a different policy.
+// publishVote passes this director's vote to package share, together with two facts. From the reach of all checks, that
+// package detects that this director has lost part of its network. From their standing, it detects that this director
+// is usually outvoted, as happens if its policy differs from that of the others.
 func (m *Monitor) publishVote() {
 	v := m.voting
 	v.target.Cast(v.ownVote, m.reach())
 	v.target.SetStanding(v.standing())
 }
 
-// reach returns whether this director gets replies from a server that is up.
+// reach classifies the network path from this director to the server.
 func (m *Monitor) reach() share.Reach {
 	v := m.voting
-	hasGivenUp := m.health.State == health.StateDown || m.resultIgnored
+
+	// The results of this director alone have taken the check down, or are being ignored because of isolation.
+	failsHere := m.health.State == health.StateDown || m.resultIgnored
 	switch {
 	case m.State() != health.StateUp:
+		// Nobody expects replies from a server that the cluster does not consider up, so silence would prove nothing.
 		return share.Untested
 	case v.isResting:
+		// Only other directors run the check.
 		return share.Resting
 	case !v.isSilent:
 		return share.Replies
-	case v.isDecided && hasGivenUp:
+	case v.clusterHasVerdict && failsHere:
+		// The other directors reach the server and this one persistently does not, which points to its own network.
 		return share.Lost
 	}
+
+	// Replies are missing, but the server may be at fault.
 	return share.Silent
 }
 
@@ -113,39 +135,44 @@ func (v *voting) standing() share.Standing {
 	return share.Uncontested
 }
 
-// An inquiry is a request for a verdict that is based on new runs, for example after an operator has resumed a server.
-// This director runs the check itself until the inquiry has ended.
-type inquiry struct {
+// A verdictRequest asks for a verdict that is based on new runs, for example after an operator has resumed a server.
+// This director runs the check itself until the request is settled.
+type verdictRequest struct {
 	since time.Time
 
-	// dissents counts the results since then that did not pass although the verdict is up.
-	dissents int
+	// failures counts this director's results since the request that did not pass although the verdict is up.
+	failures int
 }
 
 // voteLag is the time that is allowed for a command to reach the other directors, and for their votes to come back.
 const voteLag = 5 * time.Second
 
-// updateInquiry ends the inquiry if a result settles it.
+// settleVerdictRequest ends the pending request for a new verdict if a result settles it.
 //
-// Votes carry no timestamp, so a verdict of up may predate the inquiry. If this director's results do not pass, the
-// inquiry therefore stays open until the others have had enough runs and enough time to change their votes.
-func (m *Monitor) updateInquiry(result checks.Result) {
+// Votes carry no timestamp, so a verdict of up may predate the request. If this director's results do not pass, the
+// request therefore stays open until the others have had enough runs and enough time to change their votes.
+func (m *Monitor) settleVerdictRequest(result checks.Result) {
 	v := m.voting
-	beganBeforeInquiry := m.rerunRequested
-	if v.inquiry == nil || beganBeforeInquiry {
+
+	// RunNow sets rerunRequested only if a run is in progress, so this result is from a run older than the request.
+	predatesRequest := m.rerunRequested
+	if v.verdictRequest == nil || predatesRequest {
 		return
 	}
 
+	// The verdict may be nil, in which case its state is unknown.
 	if !isPassing(result.Outcome) && v.verdict.State() == health.StateUp {
-		v.inquiry.dissents++
-		hadEnoughRuns := v.inquiry.dissents > m.check.Limits.Fall
-		hadEnoughTime := m.endedAt.Sub(v.inquiry.since) >= voteLag
+		v.verdictRequest.failures++
+
+		// The others need Fall runs to vote down, and run at other moments than this director, so one more is allowed.
+		hadEnoughRuns := v.verdictRequest.failures > m.check.Limits.Fall
+		hadEnoughTime := m.endedAt.Sub(v.verdictRequest.since) >= voteLag
 		if !hadEnoughRuns || !hadEnoughTime {
 			return
 		}
 	}
 	needsMoreResults := m.isDeciding() && !m.resultIgnored
 	if !needsMoreResults {
-		v.inquiry = nil
+		v.verdictRequest = nil
 	}
 }

@@ -31,7 +31,7 @@ func (m *Monitor) FilesChanged() { m.RunNow() }
 func (m *Monitor) RunNow() {
 	now := time.Now()
 	if m.voting != nil {
-		m.voting.inquiry = &inquiry{since: now}
+		m.voting.verdictRequest = &verdictRequest{since: now}
 	}
 	if m.stopped || m.isPassive() {
 		return

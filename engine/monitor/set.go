@@ -114,8 +114,8 @@ type Set struct {
 	voter *share.Voter
 }
 
-// A generation identifies one version of the policy by its address. It also leads from a monitor to the set, which
-// saves each monitor a pointer.
+// A generation stands for one version of the policy. Each reload allocates a new one, and generations are compared as
+// pointers. A monitor reaches its set through its generation, and so needs no second pointer.
 type generation struct{ set *Set }
 
 // New returns a set without monitors. The caller may set Poller and Machine until it first calls [Set.Cancel].

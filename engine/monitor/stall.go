@@ -54,8 +54,8 @@ func (s *Set) rescheduleAfterStall(m *Monitor, now time.Time) {
 	}
 }
 
-// ignoreAfterStall reports whether to ignore a result, and counts it if so. A failure is ignored if its run began
-// before the last stall ended, or soon afterwards.
+// ignoreAfterStall reports whether to ignore a result, and increments ignoredFailures if so. A failure is ignored if
+// its run began before the last stall ended, or soon afterwards.
 func (s *Set) ignoreAfterStall(m *Monitor, result checks.Result, now time.Time) bool {
 	startedAt := now.Add(-result.Took)
 	overlapsStall := s.lastStall.Number > 0 && startedAt.Before(s.lastStall.Ended.Add(stallGrace))

@@ -70,7 +70,8 @@ func (m *Monitor) jitter() time.Duration {
 	return rand.N(m.check.Jitter)
 }
 
-// slowRecheck is the delay of the next run above which a failure is worth reporting before it has taken the check down.
+// A check stays up until it has failed several times. If its next run is more than slowRecheck away, a dead server
+// would get clients for a long time, so even the first failure is reported as a problem.
 const slowRecheck = 2 * time.Minute
 
 // IsFallingSlowly reports whether the check is still up after a failure, and will not run again soon.

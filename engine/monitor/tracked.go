@@ -49,6 +49,7 @@ func (s *stuckRuns) run(ctx context.Context, m *Monitor, check *model.Check, tar
 	case <-time.After(limit):
 	}
 
+	// The probe cannot be stopped, so the monitor counts as stuck until the probe returns by itself.
 	s.monitors.Store(m, true)
 	go func() {
 		<-ended

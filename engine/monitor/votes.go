@@ -14,6 +14,10 @@ import (
 // is called the verdict. This file applies verdicts to monitors, and own_vote.go casts the votes of this director.
 
 // voting is the additional state of a monitor in a cluster.
+//
+// A monitor either runs its check and votes, or rests. Package share sets isSpared when enough other directors run the
+// check. The monitor starts to rest when its next run is due, and then only copies the verdict until [Set.wake] ends
+// the rest. The fields isSilent and isOutvoted describe its own results, and are false while it rests.
 type voting struct {
 	// target represents the check in package share.
 	target *share.Target
@@ -25,8 +29,8 @@ type voting struct {
 	// stays until a result of this director can replace it.
 	verdict *share.Vote
 
-	// isDecided is true while the cluster has a verdict.
-	isDecided bool
+	// clusterHasVerdict is true while the cluster has a verdict.
+	clusterHasVerdict bool
 
 	// isSpared is true if enough other directors run the check, so that this one need not.
 	isSpared bool
@@ -43,8 +47,8 @@ type voting struct {
 	// isOutvoted is true if the last result contradicted the verdict or was an error.
 	isOutvoted bool
 
-	// inquiry is nil unless a caller of [Monitor.RunNow] is waiting for a fresh verdict.
-	inquiry *inquiry
+	// verdictRequest is nil unless a caller of [Monitor.RunNow] is waiting for a fresh verdict.
+	verdictRequest *verdictRequest
 }
 
 // restInterval is how far ahead a resting monitor is scheduled. It cannot leave the queue, because a monitor that is
@@ -133,13 +137,15 @@ func (s *Set) applyVerdict(m *Monitor, now time.Time) {
 	if v.needsRun(latest) {
 		s.wake(m, now)
 	}
-	v.isDecided = latest.Vote != nil
+	v.clusterHasVerdict = latest.Vote != nil
 	v.isSpared = latest.Spared
+
+	// The director was outvoted by the previous verdict, which says nothing about a different one.
 	if v.isOutvoted && latest.Vote.State() != v.verdict.State() {
 		v.isOutvoted = false
 		m.publishVote()
 	}
-	if !v.isDecided {
+	if !v.clusterHasVerdict {
 		return
 	}
 	if v.verdict != nil && *v.verdict == *latest.Vote {
@@ -162,7 +168,7 @@ func (s *Set) applyVerdict(m *Monitor, now time.Time) {
 // needsRun reports whether a change in the cluster calls for a result from this director soon.
 func (v *voting) needsRun(latest share.Verdict) bool {
 	isNoLongerSpared := v.isResting && !latest.Spared
-	hasLostVerdict := v.isDecided && latest.Vote == nil
+	hasLostVerdict := v.clusterHasVerdict && latest.Vote == nil
 	owesVote := latest.Observer && v.ownVote == nil
 	return isNoLongerSpared || hasLostVerdict || owesVote
 }
@@ -197,11 +203,12 @@ func (s *Set) leaveToOtherDirectors(m *Monitor, now time.Time) bool {
 	if v.hasPendingVerdict {
 		s.applyVerdict(m, now)
 	}
-	v.isResting = v.isSpared && v.inquiry == nil && !s.isolation.isActive()
+	v.isResting = v.isSpared && v.verdictRequest == nil && !s.isolation.isActive()
 	if !v.isResting {
 		return false
 	}
 
+	// A resting monitor takes over the verdict and withdraws its own vote, which no further run would keep current.
 	s.adoptVerdict(m, v.verdict)
 	v.ownVote = nil
 	v.isSilent = false

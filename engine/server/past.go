@@ -41,8 +41,8 @@ func (srv *Server) BeginStartup(now time.Time) {
 	srv.ensureHistory().beginStartup(now, noGrace)
 }
 
-// beginStartup begins a new startup, in which somebody waits for the server for grace. It never shortens a wait that
-// began earlier.
+// beginStartup begins a new startup, during which whoever resumed the server waits up to grace for it to become
+// healthy. It never shortens a wait that began earlier.
 func (h *history) beginStartup(now time.Time, grace time.Duration) {
 	startup := &model.Startup{Since: now}
 	if h.startup != nil {
@@ -59,8 +59,8 @@ func (h *history) beginStartup(now time.Time, grace time.Duration) {
 
 // recordMarkChange updates the history just before next replaces the mark in effect.
 func (srv *Server) recordMarkChange(next model.Mark, now time.Time) {
-	// A server may have been restarted while it was marked, so the end of a mark begins a startup. That of a remedy is
-	// an exception, because a remedy has its own delay between two attempts.
+	// A server may have been restarted while it was marked, so the end of a mark begins a startup. The mark of a remedy
+	// (an automatic repair) is an exception, because a remedy has its own delay between two attempts.
 	current := srv.Mark()
 	markEnds := srv.IsMarked() && current.Owner != next.Owner
 	if markEnds && current.Owner != model.OwnerRemedy {
@@ -76,6 +76,8 @@ func (srv *Server) recordMarkChange(next model.Mark, now time.Time) {
 // updateHistory records when the server returns to health, and ends its startup once fresh results confirm that. It
 // reports whether the server has just stopped being unconfirmed; see [Server.IsUnconfirmed].
 func (srv *Server) updateHistory(now time.Time) (justConfirmed bool) {
+	// A standby has not failed. A failure that only the registry has seen so far does not count yet either, because the
+	// server's own checks may still find that it has become a standby.
 	hasFailed := srv.failed && !srv.HasOtherRole() && !srv.registry.hasJustFailed()
 	isOut := srv.IsMarked() || hasFailed
 	if !isOut && srv.history == nil {

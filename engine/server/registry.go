@@ -139,8 +139,8 @@ func (srv *Server) applyRegistry(own verdict) verdict {
 		return own
 	}
 
-	// The server's own failure takes precedence, because it names the cause. Its first results are awaited too,
-	// because they may show that it is a standby and has not failed at all.
+	// The server's own failure takes precedence, because it names the cause. The first results of its own checks are
+	// awaited too, because they may show that the server is a standby and has not failed at all.
 	hasOwnFailure := own.state == health.StateDown && own.result.Outcome == checks.Fail
 	awaitsFirstResult := own.state != health.StateUp && !srv.Answered()
 	if hasOwnFailure || awaitsFirstResult {

@@ -28,13 +28,15 @@ func (srv *Server) updateResuming(next model.Mark, now time.Time) {
 		return
 	}
 
-	// Only an old result that says "up" is dangerous. With any other health, the server stays out of rotation anyway.
+	// The wait only keeps a pass from before the resume from putting the server in rotation. With any other health, the
+	// server stays out of rotation anyway.
 	if srv.health != health.StateUp || srv.isUpSince(*srv.resumedAt) {
 		srv.resumedAt = nil
 	}
 }
 
-// isUpSince reports whether a server whose verdict is up would be so by runs that began at or after t alone.
+// isUpSince reports whether the server would still be up if only the runs that began at or after t counted. Call it
+// only while the server's verdict is up.
 func (srv *Server) isUpSince(t time.Time) bool {
 	if len(srv.checks) == 0 {
 		return true

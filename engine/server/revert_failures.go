@@ -7,8 +7,8 @@ import (
 	"luavs/engine/schedule"
 )
 
-// RevertFailures undoes the failures of checks that stopped getting responses after the given time, and their effects
-// on the Combiner's verdict, the hold-down and the slow start.
+// RevertFailures makes every check up again that stopped getting responses after the given time. It also undoes what
+// the failures of those checks did to the Combiner's verdict, the hold-down and the slow start.
 //
 // It is called when the director finds that it is cut off from the network. That takes several unresponsive servers to
 // detect, and the first of them may be down by then. They should neither stay down nor be penalised on their return,
@@ -33,12 +33,14 @@ func (srv *Server) RevertFailures(after time.Time) (found, recoveryChanged bool)
 
 	// If the server is still down for some other reason, its hold-down is deserved.
 	isUpAgain := srv.currentVerdict().state == health.StateUp
-	if !isUpAgain || !srv.recovery.wentDownSince(outageStart) {
-		return true, false
+	recoveryChanged = isUpAgain && srv.recovery.wentDownSince(outageStart)
+	if recoveryChanged {
+		srv.recovery.revertDown()
+
+		// The next Update would otherwise see a server that returns from a failure, and begin a slow start.
+		srv.failed = false
 	}
-	srv.recovery.revertDown()
-	srv.failed = false
-	return true, true
+	return true, recoveryChanged
 }
 
 // wentDownSince reports whether the server last went down at or after t. It is false if r is nil.
@@ -55,7 +57,8 @@ func (r *recovery) revertDown() {
 }
 
 // revertSince undoes a verdict that took the server down at or after t. A call of the Combiner that is running was
-// given the reverted failures, so its result will be discarded.
+// given the reverted failures, so its result will be discarded. No new call is needed now: the verdict from before the
+// outage stands until the checks have results that count again, and those start the next call.
 func (c *combinedVerdict) revertSince(t time.Time) {
 	c.discardNext = c.isRunning
 	c.needsRerun = false

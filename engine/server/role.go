@@ -71,7 +71,7 @@ func isRoleFailure(r checks.Result) bool { return r.Standby || r.Orphan }
 
 // isDownBy reports whether the last result of a check helps to explain why the server is down. Normally the check must
 // be down for that. If the registry lists the server as failing, one result that finds a standby or an orphan is
-// enough, or the server would count as failed until the check had caught up.
+// enough, because the server would otherwise count as failed until the check had run often enough to go down.
 func (srv *Server) isDownBy(m *monitor.Monitor) bool {
 	if m.State() == health.StateDown {
 		return true

@@ -104,7 +104,8 @@ func (srv *Server) Restore(saved *model.KeptServer, inRotation, postponed bool) 
 		srv.restoreHealth(saved)
 		srv.passedOver = srv.health == health.StateUp && !inRotation
 	case fromNothing:
-		// A known server that is out of rotation may have failed just before the restart. A new one has no such past.
+		// A server with saved state that is out of rotation may have failed just before the restart, so it must pass
+		// its checks first. A new server may start in the initial state that its checks declare.
 		srv.mustPass = saved != nil
 	}
 }
@@ -162,7 +163,8 @@ func (srv *Server) restoreHealth(saved *model.KeptServer) {
 	srv.reason = saved.Reason
 	srv.failed = saved.Failed
 
-	// If the server's marks have ended in the meantime, it is resuming, and any pass in this process is recent enough.
+	// The server's drain or maintenance may have ended while the process was down. It must then pass its checks before
+	// it returns. The zero time accepts any pass in this process, and Update clears it if the mark is still there.
 	wasMarked := saved.State == health.StateDraining || saved.State == health.StateMaintenance
 	if wasMarked {
 		srv.resumedAt = &time.Time{}

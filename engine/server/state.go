@@ -103,6 +103,7 @@ func (srv *Server) updateHealth(now time.Time) {
 		srv.reason = srv.recovery.holdDownReason(srv.reason)
 	}
 
+	// The flag stays set for as long as the server is down, even if its latest results are passes.
 	hasFailure := srv.failed || current.result.Outcome == checks.Fail
 	srv.failed = srv.health == health.StateDown && hasFailure
 	srv.compareWithRegistry(own.state)
@@ -132,6 +133,7 @@ func (srv *Server) updateState(mark model.Mark, now time.Time) {
 	case srv.IsMarked():
 		srv.reason = mark.Reason(srv.health, srv.reason)
 	case srv.IsResuming():
+		// Keep draining or maintenance, so that the next change is reported as one from that state.
 		state = srv.state
 		srv.reason = "resumed; its checks have to pass first"
 	}

@@ -34,6 +34,7 @@ func (srv *Server) ownVerdict() verdict {
 
 	state, responsible := srv.evaluate((*monitor.Monitor).State)
 	if responsible == noCheck {
+		// The server is up. Every rule requires at least one check to be up, so latestUpCheck is not nil.
 		return verdict{state: state, result: srv.latestUpCheck().Result()}
 	}
 	return verdict{state: state, result: srv.checks[responsible].Result()}

@@ -69,6 +69,8 @@ func (d *detector) findJumps(now time.Time, loads []ipvs.Load) []Signal {
 		if weight == 0 || peerWeight == 0 {
 			continue
 		}
+
+		// Under ordinary load, a server grows as much per unit of weight as its peers do.
 		expected := (totalGrowth - growth) * weight / peerWeight
 
 		// A server whose count stays level must not stand out merely because the counts of its peers fall.
@@ -77,8 +79,8 @@ func (d *detector) findJumps(now time.Time, loads []ipvs.Load) []Signal {
 			signals = append(signals, Signal{Server: load.Addr, Sign: sign})
 		}
 
-		// Here a negative expectation does count. All counts fall together after a stall of the director, and to learn
-		// that fall as noise would hide the next real jump.
+		// Here a negative expectation does count. All counts fall together after a stall of the director, and counting
+		// that fall as variance would raise the threshold and hide the next real jump.
 		g.updateVariance(growth-expected, elapsed)
 	}
 	return signals
@@ -109,6 +111,9 @@ func (g *gauge) threshold() float64 {
 // detectJump reports a jump when the excess first reaches the threshold, and again whenever it has grown by as much.
 func (g *gauge) detectJump(excess float64) (sign Sign, jumped bool) {
 	threshold := g.threshold()
+
+	// The next jump counts as a first one only after the excess has fallen well below the threshold, so that a count
+	// that hovers around the threshold is not reported repeatedly.
 	if excess < threshold/2 {
 		g.reported = 0
 	}

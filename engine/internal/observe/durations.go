@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// maxRecentDurations is the smallest number whose median ignores one slow measurement, but not two.
+// maxRecentDurations is how many measurements are kept. With four, the median ignores one slow measurement, but follows
+// two.
 const maxRecentDurations = 4
 
 // recentDurations holds how long the latest passes of a check took, oldest first.

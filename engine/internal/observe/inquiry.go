@@ -120,8 +120,8 @@ func (q *inquiry) dropHarmlessRuns() {
 	}
 }
 
-// convict makes the server suspect. The evidence is one of its runs that shows a fault.
-func (s *Set) convict(q *inquiry, evidence *run, patience time.Duration, now time.Time) {
+// declareSuspect makes the server suspect. The evidence is one of its runs that shows a fault.
+func (s *Set) declareSuspect(q *inquiry, evidence *run, patience time.Duration, now time.Time) {
 	q.verdict = model.Suspension{Since: now, Reason: evidence.describeFault(patience)}
 	q.runs = slices.DeleteFunc(q.runs, func(r *run) bool { return !r.showsFault(patience, now) })
 	q.peerRuns = nil
@@ -138,7 +138,8 @@ func (s *Set) convict(q *inquiry, evidence *run, patience time.Duration, now tim
 // suspectInOtherServices casts suspicion on all servers that share a failed check. They are the same machine in other
 // services, whose clients are thus spared the same failures.
 func (s *Set) suspectInOtherServices(m *monitor.Monitor, now time.Time) {
-	// Each verdict that results would otherwise go through the same list again.
+	// Suspect can reach a verdict immediately by reusing the failed run, which calls this function again for the same
+	// servers. The flag stops that recursion.
 	if s.isSpreading {
 		return
 	}

@@ -18,6 +18,7 @@ const peerSearchTime = 2 * maxStepInterval
 // with a peer, which is another server of its service. A failure that both share is overload or a fault of the
 // director, and is not held against the server.
 func (s *Set) compareWithPeer(q *inquiry, now time.Time) {
+	// The patience is how long a run may take without being late. It grows if the peer was slow too.
 	peerLimit := q.peerLimit()
 	patience := max(q.server.Service().Observe.Patience, peerLimit)
 	evidence := q.findEvidence(patience, now)
@@ -29,6 +30,8 @@ func (s *Set) compareWithPeer(q *inquiry, now time.Time) {
 	if q.peer == nil {
 		s.testNextPeer(q, now)
 	}
+
+	// Without a peer to compare with, the fault may be the director's, so the server keeps its clients.
 	if len(q.peerRuns) == 0 {
 		s.close(q)
 		return
@@ -46,7 +49,7 @@ func (s *Set) compareWithPeer(q *inquiry, now time.Time) {
 func (s *Set) judgeSlowServer(q *inquiry, evidence *run, patience time.Duration, now time.Time) {
 	if q.isPeerAsSlow() {
 		s.close(q)
-		s.noteOverload(q.server, now)
+		s.recordOverload(q.server, now)
 		return
 	}
 	if slices.ContainsFunc(q.peerRuns, (*run).isPending) {
@@ -59,7 +62,7 @@ func (s *Set) judgeSlowServer(q *inquiry, evidence *run, patience time.Duration,
 		s.Queue.Schedule(&q.timer, q.graceDeadline)
 		return
 	}
-	s.convict(q, evidence, patience, now)
+	s.declareSuspect(q, evidence, patience, now)
 }
 
 // judgeBadResponse decides about a server that has refused a probe or responded wrongly. If the peer fails too, the
@@ -76,12 +79,13 @@ func (s *Set) judgeBadResponse(q *inquiry, evidence *run, patience time.Duration
 	case slices.ContainsFunc(q.peerRuns, (*run).isPending):
 		s.waitFor(q, q.peerRuns, patience, now)
 	default:
-		s.convict(q, evidence, patience, now)
+		s.declareSuspect(q, evidence, patience, now)
 	}
 }
 
-// findEvidence returns the first run of the server that shows a fault, or nil. With sticky clients, being late is no
-// fault, but the run may still get a bad response.
+// findEvidence returns the first run of the server that shows a fault, or nil. If clients must stay with their server
+// (see hasStickyClients), moving them costs more than waiting, so a late run is no fault. It is kept because it may
+// still get a bad response.
 func (q *inquiry) findEvidence(patience time.Duration, now time.Time) *run {
 	for _, r := range q.runs {
 		isExcused := r.isPending() && q.hasStickyClients()
@@ -123,9 +127,9 @@ func (q *inquiry) isPeerAsSlow() bool {
 	return slices.ContainsFunc(q.runs, func(r *run) bool { return r.hasTimedOut() && r.result.Took < limit })
 }
 
-// startGrace gives the server's late runs a last chance after the peer has passed, unless that has begun already.
-// After a stall of the director, results arrive in any order. The grace period is as long as the slowest recent pass,
-// which is next to nothing on an idle director.
+// startGrace gives the server's late runs a last chance after the peer has passed. Only the first call starts that
+// grace period. After a stall of the director, results arrive in any order. The grace period is as long as the slowest
+// recent pass, which is next to nothing on an idle director.
 func (q *inquiry) startGrace(now time.Time) {
 	if !q.graceDeadline.IsZero() {
 		return

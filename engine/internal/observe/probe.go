@@ -154,6 +154,8 @@ func (p *probe) takeToken(srv *server.Server, sign Sign, now time.Time) bool {
 		capacity += reserve
 	}
 
+	// The bucket is stored as the time at which it will be full, and each token taken moves that time by refill. The
+	// bucket is empty if that time would be more than capacity refills away.
 	refilledAt := schedule.Latest(p.refilledAt, now).Add(refill)
 	if refilledAt.Sub(now) > time.Duration(capacity)*refill {
 		return false

@@ -127,6 +127,7 @@ func (l *refusalListeners) listen(ctx context.Context, socket *os.File) {
 func readRefusals(socket *os.File) map[netip.AddrPort]bool {
 	raw, err := socket.SyscallConn()
 	if err != nil {
+		// SyscallConn fails only for a nil file, which listen is never given.
 		return nil
 	}
 	senders := map[netip.AddrPort]bool{}

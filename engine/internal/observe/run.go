@@ -112,7 +112,8 @@ func (r *run) isFailing(patience time.Duration, now time.Time) bool {
 	return r.hasEndedWithoutPass() || r.isLate(patience, now)
 }
 
-// countsAsFault reports whether a result counts against the server. A check ignores the causes whose fall is 0.
+// countsAsFault reports whether a result counts against the server. A policy can make a check ignore a cause, such as
+// timeouts, by setting the number of failures needed (fall) to 0 for that cause.
 func (r *run) countsAsFault(outcome checks.Outcome, cause checks.Cause) bool {
 	if outcome != checks.Fail {
 		return false
@@ -120,6 +121,8 @@ func (r *run) countsAsFault(outcome checks.Outcome, cause checks.Cause) bool {
 	if r.probe.isPortProbe() {
 		return true
 	}
+
+	// The failure counts if it would move a healthy check towards down.
 	up := health.Health{State: health.StateUp}
 	return up.Observe(outcome, cause, r.limits) != up
 }
@@ -132,7 +135,9 @@ func (r *run) showsFault(patience time.Duration, now time.Time) bool {
 	if r.isPending() {
 		return r.isLate(patience, now) && r.countsAsFault(checks.Fail, checks.Timeout)
 	}
-	return true // A run that ends without a fault refutes itself.
+
+	// If the run had ended without a fault, finish would have advanced clearedAt, and isRefuted would be true.
+	return true
 }
 
 // describeFault returns the reason for a suspension, for a run that shows a fault.

@@ -13,7 +13,8 @@ import (
 
 const (
 	// A service counts as busy for busyTime after a reading in which it had an active connection, or at least
-	// minInactive connections that had recently closed. Those reveal requests too short to be seen while active.
+	// minInactive connections that had recently closed. The closed connections reveal requests too short to be seen
+	// while active.
 	busyTime    = time.Minute
 	minInactive = 10
 

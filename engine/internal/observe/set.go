@@ -45,7 +45,7 @@ type Set struct {
 	probes    map[probeKey]*probe
 	inquiries map[*server.Server]*inquiry
 
-	// overloadedUntil has the services that noteOverload was called for.
+	// overloadedUntil says until when a service counts as overloaded; see [Set.recordOverload].
 	overloadedUntil map[ipvs.ServiceKey]time.Time
 
 	// running counts the pending runs of all probes.
@@ -99,10 +99,10 @@ func (s *Set) isInRotationWithPeers(srv *server.Server) bool {
 	return len(rotation) > 1 && slices.Contains(rotation, srv)
 }
 
-// noteOverload records that the service of a server has several servers that are too slow for their checks. Suspending
-// one would overload the others sooner, and more checks would add to the load. So for overloadTime, only a refused
-// connection casts suspicion in that service.
-func (s *Set) noteOverload(srv *server.Server, now time.Time) {
+// recordOverload records that the service of a server has several servers that are too slow for their checks.
+// Suspending one would overload the others sooner, and more checks would add to the load. So for overloadTime, only a
+// refused connection casts suspicion in that service.
+func (s *Set) recordOverload(srv *server.Server, now time.Time) {
 	s.overloadedUntil[srv.Service().Spec.ServiceKey] = now.Add(overloadTime)
 }
 
@@ -120,9 +120,10 @@ func (s *Set) Checked(srv *server.Server, now time.Time) {
 			continue
 		}
 
+		// A timeout of a scheduled check cannot begin an overload, but it prolongs one.
 		isStillSlow := result.Cause == checks.Timeout && srv.State() == health.StateUp
 		if isStillSlow && s.isOverloaded(srv, now) {
-			s.noteOverload(srv, now)
+			s.recordOverload(srv, now)
 		}
 
 		switch {

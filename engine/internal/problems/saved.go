@@ -11,8 +11,8 @@ const (
 	// savedKey names the record with the open problems. It is part of the state file's format and must not change.
 	savedKey = "open"
 
-	// maxSaved limits the size of that record. The oldest problems are saved, and any others are reported again after
-	// a restart.
+	// maxSaved limits the size of that record. Only that many problems are saved, the oldest first. The rest are
+	// reported again after a restart.
 	maxSaved = 1000
 )
 

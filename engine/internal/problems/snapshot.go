@@ -17,7 +17,8 @@ type snapshot struct {
 	since map[model.ProblemKey]time.Time
 }
 
-// List returns the result of the last survey. Before the first one, the result is nil or an empty list.
+// List returns the result of the last survey. Before the first survey it returns nil, or an empty list if
+// [Tracker.UseKeeper] has been called. Both mean that no policy has been surveyed yet.
 func (t *Tracker) List() *model.ProblemList {
 	latest := t.latest.Load()
 	if latest == nil {
@@ -26,8 +27,8 @@ func (t *Tracker) List() *model.ProblemList {
 	return &latest.list
 }
 
-// Date fills in the start time of each problem that lacks one. A problem that is already tracked keeps the time that
-// it had in the last survey, and a new one starts now.
+// Date modifies problems in place: it sets the field Since of each problem that lacks a start time. A problem that is
+// already tracked keeps the time that it had in the last survey, and a new one starts now.
 func (t *Tracker) Date(problems []model.Problem, now time.Time) {
 	var since map[model.ProblemKey]time.Time
 	if latest := t.latest.Load(); latest != nil {
@@ -41,7 +42,7 @@ func (t *Tracker) Date(problems []model.Problem, now time.Time) {
 
 // publish makes a list, and the start times of the tracked problems, visible to List and Date.
 func (t *Tracker) publish(list model.ProblemList) {
-	list.Version = versionOf(&list)
+	list.Version = hashOf(&list)
 
 	since := make(map[model.ProblemKey]time.Time, len(t.entries))
 	for key, e := range t.entries {
@@ -53,10 +54,11 @@ func (t *Tracker) publish(list model.ProblemList) {
 // versionSeed differs in each process, so versions must not be saved or sent to another director.
 var versionSeed = maphash.MakeSeed()
 
-// versionOf hashes the parts of a list that can make a notifier send a message: those that say that a problem has
-// begun, affects other virtual servers, or is over. Notifiers use it to skip a list that has nothing new. The hashes
-// are added up, so the order of the problems does not matter.
-func versionOf(list *model.ProblemList) uint64 {
+// hashOf returns the Version of a list, which is a hash and has no order. Notifiers skip a list whose hash is
+// unchanged, so it covers everything that can make them send a message. Open shows that a problem has begun or affects
+// other virtual servers. Complete, Diagnosed, Undecided and Starting determine whether a problem that is missing from
+// Open may be reported as over. The hashes are added up, so the order of the problems does not matter.
+func hashOf(list *model.ProblemList) uint64 {
 	version := maphash.Comparable(versionSeed, [...]bool{list.Complete, list.Diagnosed})
 	for _, p := range list.Open {
 		version += maphash.String(versionSeed, fmt.Sprint(p.Key(), p.Services))

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// resolveDelay is how long a problem must be absent before it is resolved. A problem that comes and goes is thus
-	// reported once, and so is one that a reload hides for a moment. The delay applies only to the kinds of problem
-	// whose beginning is also reported with a delay ([model.ProblemKind.After]).
+	// resolveDelay is how long a problem must be absent before it is resolved. A problem that comes and goes, or that a
+	// reload hides for a moment, is thus reported only once. The delay applies only to the kinds of problem whose
+	// beginning is also reported with a delay ([model.ProblemKind.After]).
 	resolveDelay = 30 * time.Second
 
 	// warmUp is how long the daemon may need after a start to find its problems again. Until then, the absence of a
@@ -135,7 +135,8 @@ func (t *Tracker) trackPresent(survey Survey, list *model.ProblemList, now time.
 	for _, p := range survey.Present {
 		key := p.Key()
 
-		// The director has lost its own network, which may be the real cause. The problem neither begins nor ends.
+		// Silenced means that the director has lost its own network, which may be the real cause. (A silence that a
+		// policy declares is a different thing; see Survey.Silences.) The problem neither begins nor ends.
 		if p.Silenced {
 			list.Undecided[key] = true
 			continue
@@ -182,6 +183,7 @@ func (t *Tracker) trackAbsent(survey Survey, list *model.ProblemList, now time.T
 			continue
 		}
 
+		// If the survey could not look for the problem, its absence proves nothing, so resolveDelay starts again.
 		mayPersist := list.Undecided[key] || list.Starting[e.problem.Service]
 		if mayPersist {
 			e.lastSeen = now

@@ -96,6 +96,8 @@ func (s Service) wouldStrandClients(d ipvs.Destination, next []ipvs.Destination)
 	if s.ServerOrRemoved(d.Addr) != nil {
 		return false
 	}
+
+	// The sorry server is no longer needed if it already had no weight, or if real servers are returning.
 	return d.Weight == 0 || s.endsOutage(next)
 }
 
@@ -121,8 +123,9 @@ func (s Service) isDeselected(addr netip.AddrPort, next []ipvs.Destination) bool
 	return srv.FailsOnlyInRegistry() && !srv.IsMarked()
 }
 
-// isSorryServer reports whether a departing address that is not a server was standing in for the servers. Policies
-// need not declare their sorry servers, so one is also recognized by leaving just when an outage ends.
+// isSorryServer reports whether a departing address that is not a server was standing in for the servers. Policies need
+// not declare their sorry servers, so an address also counts as one if it leaves just when the first real server
+// returns.
 func (s Service) isSorryServer(addr netip.AddrPort, next []ipvs.Destination) bool {
 	isDeclared := slices.ContainsFunc(s.Decl.Adds, func(d ipvs.Destination) bool { return d.Addr == addr })
 	if isDeclared {

@@ -72,7 +72,8 @@ func awaitReplacement(s Service, r Rotation) Rotation {
 		return r
 	}
 
-	// The call also updates the engine's record of the awaited servers, so it is made only when its result matters.
+	// The call also updates the engine's record of the awaited servers, so it must not be made for a decision that
+	// needs no waiting.
 	expectsServers := s.ExpectsServers()
 	if !expectsServers {
 		return r
@@ -127,7 +128,8 @@ func dropUnusableZeros(s Service, r Rotation) Rotation {
 }
 
 func explainUnusableZero(o outcome) string {
-	// While the policy function fails, the members are not the result of its recorded choice.
+	// While the policy function fails, the engine chooses the members itself, so a difference from the function's last
+	// choice need not be the work of this rule.
 	if o.View.Basis.Error != "" {
 		return ""
 	}

@@ -61,6 +61,7 @@ func makeEntry(s Service, r Rotation) Rotation {
 	case !s.needsEntry(destinations):
 		r.Desired = nil
 	case entryEquals(s.Actual, s.Decl.Spec, destinations):
+		// Reusing the pointer lets later steps see that nothing has changed without comparing the entries again.
 		r.Desired = s.Actual
 	default:
 		r.Desired = plan.NewEntry(s.Decl.Spec, destinations, s.Actual)

@@ -53,7 +53,7 @@ type Rotation struct {
 func (r Rotation) Waits() bool { return len(r.StandIns) > 0 }
 
 // MustWait reports whether a removal has to be deferred if the kernel has rejected a new server or a higher weight.
-// Removing a healthy server whose replacement is missing could leave the virtual server without any.
+// Removing a healthy server whose replacement is missing could leave the virtual server without any working server.
 func (r Rotation) MustWait(step plan.Step) bool {
 	return plan.HasAddr(r.Guarded, step.Destination.Addr)
 }
