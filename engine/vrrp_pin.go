@@ -16,11 +16,19 @@ import (
 // they were found. Calls must not overlap.
 func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 	roles := standby.RolesOf(all)
-	if roles.Equal(e.registry.roles.Load()) {
+	if roles.Equal(e.followedRoles) {
 		return nil
 	}
+
+	// Each loop reads the roles in its next cycle, which Pass triggers and waits for. If Pass fails, only some loops
+	// may have acted, so the next call must not return early, whichever roles it has.
+	e.followedRoles = nil
 	e.registry.roles.Store(roles)
-	return e.Pass(ctx)
+	if err := e.Pass(ctx); err != nil {
+		return err
+	}
+	e.followedRoles = roles
+	return nil
 }
 
 // Unpinned returns an entry of the IPVS table without what [Engine.FollowVIPs] changes on a backup. The entry

@@ -279,3 +279,17 @@ func TestAPinLeavesNoHashSlotsToAServerWithoutWeight(t *testing.T) {
 		}
 	})
 }
+
+func TestFollowVIPsCanBeRepeatedAfterItWasCancelled(t *testing.T) {
+	withTwoBox(t, func(b *twoBox) {
+		backup := asBackup
+		backup.Addresses = []vrrp.Address{{Prefix: netip.PrefixFrom(b.spec.Addr.Addr(), 32)}}
+		if err := b.engine.FollowVIPs(endedContext(b.T), []vrrp.Status{backup}); err == nil {
+			b.Fatal("FollowVIPs with a cancelled context: got no error, want one")
+		}
+
+		b.become(asBackup)
+
+		b.expectNow("after the repeated call", pinned)
+	})
+}
