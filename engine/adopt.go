@@ -69,8 +69,8 @@ func (l *loop) restoreMarks(s *service, saved *model.Kept) []model.Added {
 			continue
 		}
 		all := append(marks.Set{*k.Mark}, k.OtherMarks...)
-		// A mark that only stands for a failed check in service discovery is redundant: the saved server list has
-		// that result too.
+		// A saved mark may only record that service discovery reported the server as failing. It is not restored,
+		// because the saved server list has the same information.
 		all = slices.DeleteFunc(all, func(m model.Mark) bool { return m.Failing })
 		for i := range all {
 			m := &all[i]

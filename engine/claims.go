@@ -137,7 +137,7 @@ func VIPConflict(c model.Config, others []vrrp.Spec) error {
 
 // noLongerOwned returns those of the keys whose services the loop has finished removing or has handed over.
 func (l *loop) noLongerOwned(ctx context.Context, keys []ipvs.ServiceKey) (removed []ipvs.ServiceKey, err error) {
-	err = l.call(ctx, func() {
+	err = l.callBeforeCycle(ctx, func() {
 		removed = filter(keys, func(key ipvs.ServiceKey) bool { return l.services.find(key) == nil })
 	})
 	return removed, err

@@ -38,7 +38,7 @@ func (r *commandRun) execute(ctx context.Context, targets []commandTarget) error
 	l := targets[0].loop
 	own := filter(targets, func(t commandTarget) bool { return t.loop == l })
 	others := filter(targets, func(t commandTarget) bool { return t.loop != l })
-	return l.do(ctx, func() error {
+	return l.doBeforeCycle(ctx, func() error {
 		if err := r.checkLimits(l, own); err != nil {
 			return err
 		}

@@ -12,11 +12,15 @@ import (
 	"luavs/engine/model"
 )
 
-// A mark is a drain or a maintenance, and each owner can have one on a server. Operators who do not pass --owner share
-// one mark, and a plain resume ends the marks of all owners. A command can therefore undo what someone else has set.
-// It is carried out anyway, and this file builds the warning.
+// A mark is a drain or a maintenance. Its Owner says whose mark it is, such as the operators or the policy, and each
+// owner can have one mark on a server. Its By only records the account that has set it.
+//
+// Operators who do not pass --owner are all the same owner, and a plain resume ends the marks of all owners. An
+// [Order], which is an operator's command, can therefore undo what someone else has set. The order is carried out
+// anyway, and this file builds the warning.
 
-// displacementWarnings describes each mark of someone else that the command has replaced or ended on a server.
+// displacementWarnings describes each mark of someone else that the order has replaced or ended on a server, as in
+// "this ends the maintenance by alice (bad disk) on SERVER; to restore it, run: luavs maintenance ...".
 func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (warnings []string) {
 	for _, old := range before {
 		next := after.Of(old.Owner)
@@ -29,7 +33,8 @@ func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (w
 		}
 		advice := "to restore it"
 		if old.Owner.Kind() != model.OwnerOperator {
-			// The command sets a mark of the operator, which the former owner would never end.
+			// The suggested command line cannot act for another owner. It sets a new mark that belongs to the
+			// operators, which the former owner would never end.
 			advice = "only its owner can restore it; to take the server out yourself"
 		}
 		warnings = append(warnings, fmt.Sprintf("this %s %s on %s; %s, run: %s",
@@ -42,11 +47,14 @@ func (o Order) displacementWarnings(t commandTarget, before, after marks.Set) (w
 func (o Order) displaces(old, next model.Mark) bool {
 	hasSameTimes := next.Until.Equal(old.Until) && next.Expires.Equal(old.Expires)
 	isUntouched := next.Kind == old.Kind && next.Why == old.Why && hasSameTimes
-	isNamedByCommand := o.Owner != ""
-	if isUntouched || isNamedByCommand || old.Owner.IsDerived() {
+	// An order with --owner changes only the mark that it names, so the change is intended. Derived marks need no
+	// warning either: they come from service discovery or a maintenance window, and no person has set them.
+	hasOwnerFlag := o.Owner != ""
+	if isUntouched || hasOwnerFlag || old.Owner.IsDerived() {
 		return false
 	}
-	// Colleagues often share an account, so the same name does not prove that the mark was meant to expire.
+	// Suppose that one operator sets a permanent mark, and a colleague on the same account repeats it with --for. Owner
+	// and By are equal, but the server would return to the rotation without the first operator expecting it.
 	gainsExpiry := old.Expires.IsZero() && !next.Expires.IsZero()
 	return gainsExpiry || old.Owner != o.owner() || old.By != o.By
 }

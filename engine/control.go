@@ -173,7 +173,7 @@ func (c *control) command(ctx context.Context, key serverKey, setting replica.Se
 
 // do runs f in the loop, unless the config of this control has been replaced.
 func (c *control) do(ctx context.Context, f func(*loop) error) error {
-	return c.l.do(ctx, func() error {
+	return c.l.doBeforeCycle(ctx, func() error {
 		if c.l.config.control != c {
 			return model.ErrNotInForce
 		}

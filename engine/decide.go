@@ -22,7 +22,7 @@ import (
 // requestDecision starts a decision for a service if its inputs have changed. If the policy function is still running,
 // the decision stays pending until it has returned.
 func (l *loop) requestDecision(s *service) {
-	if s.removing || !s.isRead() {
+	if s.removing || !s.isManaged() {
 		return
 	}
 	if s.phase == phaseStarting {
@@ -73,7 +73,7 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 				return
 			}
 			s.deciding = false
-			if s.isRead() {
+			if s.isManaged() {
 				done(v, d, err)
 			}
 			l.changes.add(s, rotationChanged)
@@ -132,7 +132,8 @@ func (s *service) fallback() model.Decision {
 		s.lastGood = decision.Assume(v, plan.Exclude(inRotation, isTemporary))
 	}
 	d := decision.Fallback(s.lastGood, v, s.decl.Adds)
-	// The last standbys are kept, because healthy replicas would otherwise count as failed.
+	// The standbys (healthy replicas that get no clients) of the last decision are kept, because they would otherwise
+	// count as failed.
 	d.Standby = s.standby
 	return d
 }

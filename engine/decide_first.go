@@ -56,7 +56,7 @@ func longestTimeout(servers server.List) (longest time.Duration) {
 }
 
 // admitEarly puts servers that are up in rotation while the first decision waits, if the policy function selects them.
-// It removes none but marked ones.
+// Only servers that are drained or in maintenance leave the rotation.
 func (l *loop) admitEarly(s *service) {
 	if s.decl.Decider == nil {
 		l.setMembers(s, plan.Union(s.members, l.earlyServers(s)))

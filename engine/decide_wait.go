@@ -61,8 +61,8 @@ func (l *loop) beginWait(s *service, w *serverWait, limit time.Duration) {
 	l.queue.Schedule(&w.deadline, w.since.Add(limit))
 }
 
-// overdueAfter is how long a server that is down stays in rotation while a decision is pending. The
-// policy gets that long, because it may want to keep the server.
+// overdueAfter is how long a server that is down stays in rotation while a decision is pending. The server is not
+// removed at once, because the policy function may decide to keep it.
 const overdueAfter = time.Second
 
 // watchPending takes failed servers out of rotation if a pending decision does not arrive within overdueAfter.

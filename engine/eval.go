@@ -27,15 +27,16 @@ type EvalResult struct {
 	Error  string `json:"error,omitempty"`
 }
 
-// Eval runs an operator's code in a policy until ctx ends; see [model.Console]. The error of the code is part of
-// the result. The event history does not get the code, which may hold secrets.
-func (e *Engine) Eval(ctx context.Context, r EvalRequest, print func(line string)) (EvalResult, error) {
+// Eval runs an operator's code in a policy until ctx ends, and passes each line that the code prints to printLine; see
+// [model.Console]. An error that the code raises is returned in the result, not as an error. The event history records
+// the call without the code, which may hold secrets.
+func (e *Engine) Eval(ctx context.Context, r EvalRequest, printLine func(line string)) (EvalResult, error) {
 	policy, console, err := e.findConsole(ctx, r.Policy)
 	if err != nil {
 		return EvalResult{}, err
 	}
 	e.Journal().Add(policy, journal.Subject{}, journal.Eval, "", r.By)
-	values, err := console.Eval(ctx, r.Code, r.By, print)
+	values, err := console.Eval(ctx, r.Code, r.By, printLine)
 	if err != nil {
 		return EvalResult{Error: err.Error()}, nil
 	}

@@ -14,7 +14,7 @@ func (l *loop) isForeign(s *service, actual *ipvs.Entry) bool {
 		return false
 	}
 	// At the first reading, the saved state may show that an earlier run of the daemon has created the entry.
-	return s.isRead() || !l.registry.owns(s.key())
+	return s.isManaged() || !l.registry.owns(s.key())
 }
 
 // takeOwnership records that this daemon owns a service, and so may change and delete it.

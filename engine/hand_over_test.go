@@ -51,7 +51,7 @@ func TestAServiceThatWasHandedOverIsLeftAlone(t *testing.T) {
 		}
 		synctest.Wait()
 		if err := e.do(t.Context(), func(loops loopSet) error {
-			return loops["farm"].do(t.Context(), func() error {
+			return loops["farm"].doBeforeCycle(t.Context(), func() error {
 				loops["farm"].handOverServices([]ipvs.ServiceKey{tabletest.VIP(1)})
 				return nil
 			})

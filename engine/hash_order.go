@@ -17,12 +17,13 @@ import (
 // sortDestinations restores the order of a service's destinations, or records why that has to wait.
 func (l *loop) sortDestinations(s *service) {
 	kernel, hasOrder := l.kernel.(hashorder.Kernel)
-	maySort := hasOrder && s.isRead() && l.arrangement(s, standby.Active).MaySort
+	maySort := hasOrder && s.isManaged() && l.sortingAndPin(s, standby.Active).MaySort
 	if !maySort {
 		return
 	}
 	if hashorder.Matters(s.decl.Spec) {
-		// In a cluster even an adopted order is managed, because other directors may have found a different one.
+		// Sorting moves clients to other servers, so a single director keeps the order that it found in the kernel. In
+		// a cluster the destinations are sorted anyway, because other directors may have found a different order.
 		s.hashOrder.Managed = s.hashOrder.Managed || l.group != nil
 		l.changes.add(s, progressChanged)
 	}
@@ -48,8 +49,9 @@ func (l *loop) sortDestinations(s *service) {
 	}
 }
 
-// earlyServers returns the servers that may enter the rotation before the first decision. If their first clients could
-// prevent sorting later, they enter in address order: a server waits for all lower addresses that may yet enter.
+// earlyServers returns the servers that may enter the rotation before the first decision. Sorting deletes destinations
+// and adds them again, which existing clients can rule out. In such a service the servers enter in address order, so
+// that no sorting is needed: a server waits for all lower addresses that may yet enter.
 func (l *loop) earlyServers(s *service) []ipvs.Destination {
 	early := s.servers.Early()
 	_, hasOrder := l.kernel.(hashorder.Kernel)

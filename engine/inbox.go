@@ -7,7 +7,8 @@ import (
 	"luavs/engine/model"
 )
 
-// maxBatch limits how many waiting messages the loop handles before a cycle, so that they cannot starve it.
+// maxBatch limits how many waiting messages the loop handles before a cycle, so that a stream of messages cannot
+// postpone the cycle for ever.
 const maxBatch = 1024
 
 // A message is work for a loop from another goroutine: the result of background work, or a request.
@@ -16,7 +17,8 @@ type message func()
 // An inbox is how other goroutines reach a loop.
 type inbox struct {
 	// ctx is cancelled when the loop stops.
-	ctx      context.Context
+	ctx context.Context
+	// messages must be unbuffered, so that a message that was sent is one that the loop has received; see await.
 	messages chan message
 	// tasks tracks the goroutines that the loop has started.
 	tasks sync.WaitGroup
@@ -54,8 +56,8 @@ func (b *inbox) send(m message) {
 	}
 }
 
-// do runs f in the loop, and returns its result after the cycle that acts on what f changed.
-func (b *inbox) do(ctx context.Context, f func() error) error {
+// doBeforeCycle runs f in the loop, waits for the cycle that acts on what f has changed, and returns the result of f.
+func (b *inbox) doBeforeCycle(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	return b.await(ctx, done, func() {
 		err := f()
@@ -63,16 +65,16 @@ func (b *inbox) do(ctx context.Context, f func() error) error {
 	})
 }
 
-// call is like do for a function that cannot fail.
-func (b *inbox) call(ctx context.Context, f func()) error {
-	return b.do(ctx, func() error {
+// callBeforeCycle is like doBeforeCycle for a function that cannot fail.
+func (b *inbox) callBeforeCycle(ctx context.Context, f func()) error {
+	return b.doBeforeCycle(ctx, func() error {
 		f()
 		return nil
 	})
 }
 
-// doAfterCycle runs f in the loop after a cycle that acts on all earlier messages, and returns its
-// result.
+// doAfterCycle waits for a cycle that acts on all earlier messages, then runs f in the loop and returns its result. Use
+// it to read state that is up to date.
 func (b *inbox) doAfterCycle(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	return b.await(ctx, done, func() {
@@ -80,8 +82,12 @@ func (b *inbox) doAfterCycle(ctx context.Context, f func() error) error {
 	})
 }
 
-// await sends the loop a message, and returns the error that the message sends to done. Once the loop has accepted the
-// message, await waits even if ctx is cancelled, because the message may write to the caller's variables.
+// await sends the loop a message, and returns the error that the message sends to done. If the loop has stopped, its
+// policy is no longer active, and await returns [model.ErrNotInForce].
+//
+// Once the loop has received the message, await waits even if ctx is cancelled, because the message may write to the
+// caller's variables. That wait always ends: the loop handles each message that it receives and completes the following
+// cycle, including cycleDone, before it checks whether to stop.
 func (b *inbox) await(ctx context.Context, done <-chan error, m message) error {
 	select {
 	case b.messages <- m:

@@ -27,8 +27,8 @@ type interference struct {
 	lastDeletion time.Time
 }
 
-// after returns the updated interference after a reading of the kernel, and logs the drift, which are the differences
-// that the reading has found. It returns nil once all earlier changes have aged out.
+// after returns the updated interference after a reading of the kernel, and logs the drift: the differences from the
+// expected entry that the reading has found. It returns nil once all earlier changes have aged out.
 func (i *interference) after(drift []plan.Difference, log *slog.Logger, service string, now time.Time) *interference {
 	var next interference
 	if i != nil {

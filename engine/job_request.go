@@ -40,7 +40,7 @@ func (e *Engine) RunJob(ctx context.Context, r JobRequest) (status.JobRun, error
 		if err != nil {
 			return err
 		}
-		return l.do(ctx, func() (err error) {
+		return l.doBeforeCycle(ctx, func() (err error) {
 			result, err = l.jobs.RunNow(r.Name, r.By)
 			return err
 		})

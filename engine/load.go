@@ -46,7 +46,7 @@ func (e *Engine) Load(ctx context.Context, configs ...model.Config) error {
 // handOverServices makes loops give up the services that the configs of other policies are about to declare.
 func (e *Engine) handOverServices(ctx context.Context, configs []model.Config) error {
 	for l, keys := range e.claims.ownedElsewhere(configs) {
-		if err := l.call(ctx, func() { l.handOverServices(keys) }); err != nil {
+		if err := l.callBeforeCycle(ctx, func() { l.handOverServices(keys) }); err != nil {
 			return err
 		}
 		e.claims.drop(keys)
@@ -62,7 +62,7 @@ func (e *Engine) activate(ctx context.Context, loops loopSet, c model.Config) er
 		loops[c.Name] = l
 	}
 	l.unloaded = false
-	if err := l.call(ctx, func() { l.activate(c) }); err != nil {
+	if err := l.callBeforeCycle(ctx, func() { l.activate(c) }); err != nil {
 		return err
 	}
 	e.claims.declare(l, c.Services)
@@ -81,7 +81,7 @@ func (e *Engine) Unload(ctx context.Context, name string) error {
 			return err
 		}
 		var stuck []ipvs.ServiceKey
-		if err := l.call(ctx, func() { stuck = l.blockedRemovals() }); err != nil {
+		if err := l.callBeforeCycle(ctx, func() { stuck = l.blockedRemovals() }); err != nil {
 			return err
 		}
 		if len(stuck) > 0 {

@@ -55,7 +55,7 @@ func (l *loop) recordDrained(s *service, srv *server.Server) {
 	srv.SetMark(all.InEffect())
 	srv.SetOtherMarks(all.Others())
 	s.storeMarks(srv.Addr(), all)
-	// Unless this is saved, a restart would report the end of the drain again.
+	// The change has to be saved, or a restart would report the end of the drain again.
 	l.changes.add(s, progressChanged)
 }
 
@@ -126,7 +126,7 @@ func (l *loop) setMarks(s *service, addr netip.AddrPort, all marks.Set) {
 // applyMarks takes the marked servers of a service out of rotation, without waiting for the policy function. It goes
 // through the whole pool, so it is a step of the cycle, which runs once however many marks have changed.
 func (l *loop) applyMarks(s *service) {
-	if s.pending.has(stepMarks) && s.isRead() {
+	if s.pending.has(stepMarks) && s.isManaged() {
 		l.setMembers(s, s.members)
 	}
 	s.pending.clear(stepMarks)
@@ -136,7 +136,7 @@ func (l *loop) applyMarks(s *service) {
 func (l *loop) markServer(s *service, srv *server.Server, all marks.Set) {
 	s.storeMarks(srv.Addr(), all)
 	before := srv.Mark()
-	if s.isRead() {
+	if s.isManaged() {
 		l.updateServer(srv, s, time.Now())
 	}
 

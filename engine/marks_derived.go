@@ -27,7 +27,7 @@ func (l *loop) applyListedMarks(s *service, which entryFilter) {
 
 // applyLastResortMarks updates the marks of last resorts, which depend on the state of the other servers.
 func (l *loop) applyLastResortMarks(s *service) {
-	if s.isRead() && !s.removing {
+	if s.isManaged() && !s.removing {
 		l.applyListedMarks(s, isLastResort)
 	}
 }
@@ -36,7 +36,7 @@ func (l *loop) applyLastResortMarks(s *service) {
 // added or is listed with.
 func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, marks.Set)) {
 	servers := s.servers.Index()
-	relief := sync.OnceValue(s.findRelief)
+	takeover := sync.OnceValue(s.assessTakeover)
 	update := func(origin string, members []model.Member) {
 		for i, m := range members {
 			if !which(m) {
@@ -53,7 +53,7 @@ func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, 
 			}
 			// A failed check in service discovery counts as health, not as a mark. A last resort is not drained
 			// while it is needed; see marks_last_resort.go.
-			if m.Failing || (m.LastResort && relief().needs(srv)) {
+			if m.Failing || (m.LastResort && mustKeepServing(srv, takeover())) {
 				m.Mark = ""
 			}
 			if m.Mark != before {

@@ -13,20 +13,23 @@ import (
 // another server has taken over. Only the engine can tell when that is, because a pod that Kubernetes calls ready may
 // not have passed the director's own checks yet.
 
-// A relief says how far the other servers of a service are from taking over from its last resorts.
-type relief uint8
+// A takeoverState says how far the other servers of a service are from taking over from its last resorts.
+type takeoverState uint8
 
 const (
-	// reliefMissing means that no other server is up.
-	reliefMissing relief = iota
-	// reliefPending means that another server is up but not in rotation, and a decision or a first result is pending.
-	reliefPending
-	// reliefPresent means that another server is in rotation, or will be selected once the last resorts are out.
-	reliefPresent
+	// takeoverImpossible means that no other server is up.
+	takeoverImpossible takeoverState = iota
+	// takeoverPending means that another server is up but not in rotation, and that this may be about to change: a call
+	// of the policy function is due or running, or a server awaits its first check result.
+	takeoverPending
+	// takeoverReady means that another server is in rotation, or that one is up and nothing is pending. In the second
+	// case the policy has left that server out, as it does with a backup while the last resorts serve. Waiting would
+	// change nothing, so the last resorts are drained on the assumption that the policy then selects it.
+	takeoverReady
 )
 
-// findRelief determines whether the other servers of a service can take over from its last resorts.
-func (s *service) findRelief() relief {
+// assessTakeover determines whether the other servers of a service can take over from its last resorts.
+func (s *service) assessTakeover() takeoverState {
 	lastResorts := map[netip.AddrPort]bool{}
 	for _, src := range s.listed.Sources() {
 		for _, m := range src.Members() {
@@ -41,29 +44,31 @@ func (s *service) findRelief() relief {
 		if lastResorts[srv.Addr()] || srv.IsMarked() {
 			continue
 		}
+		// The first weight is the server's own, and says whether it can take clients. The weight of the member is the
+		// one that the last decision gave it, and is 0 if the server is not in rotation.
 		isUp := srv.State() == health.StateUp && srv.Destination().Weight > 0
 		member, _ := plan.Find(s.members, srv.Addr())
 		if isUp && member.Weight > 0 {
-			return reliefPresent
+			return takeoverReady
 		}
 		hasUp = hasUp || isUp
 		mayChange = mayChange || !srv.Answered()
 	}
 	switch {
 	case !hasUp:
-		return reliefMissing
+		return takeoverImpossible
 	case mayChange:
-		return reliefPending
+		return takeoverPending
 	}
-	return reliefPresent
+	return takeoverReady
 }
 
-// needs reports whether a last resort has to serve. One that is drained already does not return to the rotation just
-// for the moment that a pending decision takes.
-func (r relief) needs(lastResort *server.Server) bool {
+// mustKeepServing reports whether the drain of a last resort has to wait. A last resort that is drained already does
+// not return to the rotation just for the moment that a pending takeover lasts.
+func mustKeepServing(lastResort *server.Server, takeover takeoverState) bool {
 	if lastResort.Health() == health.StateDown {
 		return false
 	}
 	isDrained := lastResort.MarkOf(model.OwnerSource).Kind != ""
-	return r == reliefMissing || (r == reliefPending && !isDrained)
+	return takeover == takeoverImpossible || (takeover == takeoverPending && !isDrained)
 }

@@ -84,7 +84,7 @@ func (l *loop) sourceFailed(decl *model.Service, problem string) {
 // retainInRotation handles a discovery source that fails at startup. The source may have listed the servers that the
 // kernel has in rotation, so those become servers of the service until the source responds.
 func (l *loop) retainInRotation(s *service) {
-	if !s.isRead() || s.isSettled() {
+	if !s.isManaged() || s.isSettled() {
 		return
 	}
 	changed := s.listed.RetainInRotation(s.actual)
@@ -157,7 +157,7 @@ func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now t
 	}
 	l.log.Info("server added", "service", s.decl.Name, "server", srv.Name(), "origin", srv.Origin())
 	l.events.record(event{kind: model.EventAdded, service: s, server: srv, reason: originText(srv)})
-	if s.isRead() {
+	if s.isManaged() {
 		l.updateServer(srv, s, now)
 		l.updateSharers(srv, s, now)
 	}

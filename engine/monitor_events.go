@@ -32,8 +32,8 @@ func (l *loop) Checked(e monitor.Checked) {
 	}
 }
 
-// IsolationChanged is called when no server at all responds any more, or one responds again. Such silence is the
-// director's own fault, so the failures since the last reply are reverted.
+// IsolationChanged is called when no server at all responds any more, or one responds again. If all servers are silent,
+// the director has probably lost its own network, so the check failures since the last reply are reverted.
 func (l *loop) IsolationChanged(e monitor.IsolationChange) {
 	kind := model.EventConnected
 	if e.Isolated {

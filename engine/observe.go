@@ -56,7 +56,7 @@ func (e *Engine) Suspect(ctx context.Context, key ipvs.ServiceKey, addr netip.Ad
 			if !slices.Contains(l.declares, key) {
 				continue
 			}
-			return l.do(ctx, func() error {
+			return l.doBeforeCycle(ctx, func() error {
 				l.handleSignal(signal)
 				return nil
 			})

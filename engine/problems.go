@@ -126,7 +126,7 @@ func (l policyLoop) raisedProblemsAnd(others problemsByService) problemsByServic
 // policyProblems returns the problems of the policy as a whole.
 func (l policyLoop) policyProblems(now time.Time) []model.Problem {
 	var all problemSet
-	// Isolation explains why checks are late, so only one of the two is reported.
+	// A director that is cut off from the network also has late checks, so only one of the two problems is reported.
 	if l.monitors.IsIsolated(now) {
 		all.add(model.ProblemIsolated, l.monitors.Problem(now))
 	} else {

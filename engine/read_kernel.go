@@ -10,8 +10,8 @@ import (
 	"luavs/ipvs"
 )
 
-// readBatchSize is how many services one cycle reads from the kernel during a resync. For so few, the kernel need not
-// list the whole table.
+// readBatchSize is how many services one cycle reads from the kernel during a resync. It is small enough that the
+// services are requested individually, without listing the whole table.
 const readBatchSize = 64
 
 // A kernelReader tracks which of a loop's services are due to be read from the kernel. Other services are never read.
@@ -95,7 +95,7 @@ func (l *loop) readAfterReload() {
 	}
 	var keys []ipvs.ServiceKey
 	for key, s := range l.services.all() {
-		if !s.isRead() || s.kernelError != "" {
+		if !s.isManaged() || s.kernelError != "" {
 			keys = append(keys, key)
 		}
 	}
@@ -183,7 +183,7 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 	case l.isForeign(s, entry):
 		l.ignoreForeign(s)
 		return
-	case !s.isRead():
+	case !s.isManaged():
 		l.adopt(s, entry, now)
 	case !s.uncertain:
 		l.detectDrift(s, s.expected(entry), entry, now)
@@ -199,7 +199,7 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 
 // isStable reports whether nothing is in progress for a service, so that an unchanged reading needs no action.
 func (s *service) isStable() bool {
-	return s.isRead() && !s.removing && s.kernelError == "" && s.drains.Len() == 0 && s.interference == nil
+	return s.isManaged() && !s.removing && s.kernelError == "" && s.drains.Len() == 0 && s.interference == nil
 }
 
 // setActual stores the kernel's entry for a service, and reports whether it has changed.
@@ -239,8 +239,8 @@ func (l *loop) readRetryDelay() time.Duration {
 	return time.Second
 }
 
-// drainReadRestFactor is how many times as long as a reading of draining services the interval after it is at least.
-// That bounds their share of the loop's time, in case there are thousands.
+// After reading the draining services, the loop waits at least drainReadRestFactor times as long as the reading took.
+// That bounds the share of the loop's time that these readings take, in case there are thousands of services.
 const drainReadRestFactor = 20
 
 // readDrains reads the services with draining destinations, and stops polling if there are none.

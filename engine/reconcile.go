@@ -37,13 +37,14 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 	now := time.Now()
 	placed := map[ipvs.ServiceKey]*rotation.Rotation{}
 	for s := range l.changes.needing(stepReconcile) {
-		if !s.isRead() {
+		if !s.isManaged() {
 			continue
 		}
 		placement := l.place(s, now)
 		if placement.Entry == s.actual {
 			if s.kernelError == "" {
-				// Any change that was rejected is no longer desired, so a new rejection is worth logging.
+				// A change that the kernel rejected earlier is no longer desired. The logged error is forgotten, so
+				// that the next rejection is logged even if it has the same text.
 				s.loggedError = ""
 			}
 			continue

@@ -150,16 +150,17 @@ func (r *registry) save(key ipvs.ServiceKey, k *model.Kept) {
 	}
 }
 
-// isPersisted reports whether it is on disk that we own a service. It must not be created in the
-// kernel before that: if the process were killed in between, the service would stay there for good.
+// isPersisted reports whether our ownership of a service is saved on disk. The service must not be created in the
+// kernel before that: if the process were killed in between, the next one would not know that it may delete the
+// service.
 func (r *registry) isPersisted(key ipvs.ServiceKey) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.keeper == nil || r.persisted[key]
 }
 
-// persist waits until it is on disk that we own some services. It tries once: if the disk fails, or
-// takes too long, the services are created all the same.
+// persist waits until our ownership of some services is saved on disk. It tries once: if the disk fails or takes too
+// long, the services are created anyway.
 func (r *registry) persist(ctx context.Context, keys []ipvs.ServiceKey) {
 	r.sync(ctx)
 	r.mu.Lock()

@@ -51,7 +51,7 @@ func (e *Engine) release(ctx context.Context, loops loopSet, policy string, keys
 		l.unloaded = true
 		loops[policy] = l
 	}
-	if err := l.call(ctx, func() { l.removeOrphaned(orphaned) }); err != nil {
+	if err := l.callBeforeCycle(ctx, func() { l.removeOrphaned(orphaned) }); err != nil {
 		return err
 	}
 	for _, key := range orphaned {

@@ -123,7 +123,7 @@ func (l *loop) declareService(decl *model.Service) {
 
 // updateServers updates each server of a service after its checks were declared again.
 func (l *loop) updateServers(s *service, now time.Time) {
-	if s.isRead() {
+	if s.isManaged() {
 		for _, srv := range s.servers {
 			l.updateServer(srv, s, now)
 		}

@@ -42,7 +42,7 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 
 // owns reports whether this daemon owns a service. Until the kernel has been read, only the saved state can tell.
 func (l *loop) owns(s *service) bool {
-	if s.isRead() {
+	if s.isManaged() {
 		return s.owned
 	}
 	return s.phase != phaseForeign && l.registry.owns(s.key())
@@ -76,7 +76,7 @@ func (l *loop) drainService(s *service, now time.Time) {
 // rememberState keeps the state of a service that is being removed, in case it is declared again. If
 // the kernel was never read for it, that is its saved state.
 func (l *loop) rememberState(s *service) {
-	if s.isRead() {
+	if s.isManaged() {
 		s.lastSaved = l.stateToSave(s, nil)
 		return
 	}
@@ -133,7 +133,7 @@ func (l *loop) blockedRemovals() (keys []ipvs.ServiceKey) {
 
 // forgetIfRemoved forgets a service that is being removed, once the kernel has deleted it.
 func (l *loop) forgetIfRemoved(s *service) {
-	isGone := s.isRead() && s.actual == nil && s.drains.Len() == 0
+	isGone := s.isManaged() && s.actual == nil && s.drains.Len() == 0
 	if s.removing && isGone {
 		l.forget(s)
 		l.registry.disown(s.key())
@@ -157,7 +157,7 @@ func (l *loop) forget(s *service) {
 // next. The kernel is not changed.
 func (l *loop) handOver(s *service) {
 	switch {
-	case !s.isRead():
+	case !s.isManaged():
 		// For a declared service lastSaved is nil, and the registry still has its state.
 		l.registry.put(s.key(), s.lastSaved)
 	case !s.removing || s.actual != nil:
@@ -214,7 +214,7 @@ func (l *loop) takeBack(key ipvs.ServiceKey) (s *service, restored []model.Added
 // isOnlyDraining reports whether the kernel holds destinations of a service, and all of them drain.
 // Others may be left if the kernel has rejected their removal.
 func (s *service) isOnlyDraining() bool {
-	if !s.isRead() || s.actual == nil || len(s.actual.Destinations) == 0 {
+	if !s.isManaged() || s.actual == nil || len(s.actual.Destinations) == 0 {
 		return false
 	}
 	return !slices.ContainsFunc(s.actual.Destinations, func(d ipvs.DestinationEntry) bool {

@@ -41,7 +41,7 @@ func (l *loop) replicate() {
 
 // syncReplica applies the commands of all directors to one service, and reports those that are invalid here.
 func (l *loop) syncReplica(s *service) {
-	if !s.isRead() {
+	if !s.isManaged() {
 		return
 	}
 	for _, err := range l.replicaOf(s).Sync() {
@@ -56,7 +56,7 @@ func (l *loop) reportDrained(s *service) {
 		return
 	}
 	var drained share.Revisions
-	isTableKnown := s.isRead() && !s.uncertain
+	isTableKnown := s.isManaged() && !s.uncertain
 	if isTableKnown && !s.removing {
 		drained = l.replicaOf(s).Drained(s.actual)
 	}

@@ -112,7 +112,7 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 			return fmt.Errorf("report: %w", err)
 		}
 		for _, t := range targets {
-			err := t.loop.call(ctx, func() { t.loop.monitors.Report(t.monitor, result, time.Now()) })
+			err := t.loop.callBeforeCycle(ctx, func() { t.loop.monitors.Report(t.monitor, result, time.Now()) })
 			if err != nil {
 				return err
 			}

@@ -89,18 +89,19 @@ func (l *loop) saveState() {
 	}
 	now := time.Now()
 	for s := range l.changes.needing(stepReconcile) {
-		if s.isRead() && s.decl.MaxChange != (plan.MaxChange{}) {
+		if s.isManaged() && s.decl.MaxChange != (plan.MaxChange{}) {
 			// This starts the step of max_change, so that it is saved before the kernel applies it.
 			l.place(s, now)
 		}
 	}
 
-	// If the state of a service has not changed, nobody keeps its list of servers, so the next one can reuse it.
+	// An unchanged state is not passed to the keeper, so the memory of its server list can be reused for the next
+	// service.
 	var spare []model.KeptServer
 	for s := range l.changes.needing(stepSave) {
 		key := s.key()
 		isForgotten := l.services.find(key) != s
-		if isForgotten || !s.isRead() || l.mayBeForeign(s, now) {
+		if isForgotten || !s.isManaged() || l.mayBeForeign(s, now) {
 			continue
 		}
 		k := l.stateToSave(s, spare)

@@ -71,7 +71,7 @@ func everyServer(netip.AddrPort, string) bool { return true }
 func collectWith[T any](ctx context.Context, loops loopSet, wanted serverFilter, find finder[T]) ([]T, error) {
 	var all []T
 	for _, l := range loops {
-		err := l.call(ctx, func() { all = append(all, find(l, wanted)...) })
+		err := l.callBeforeCycle(ctx, func() { all = append(all, find(l, wanted)...) })
 		if err != nil {
 			return nil, err
 		}

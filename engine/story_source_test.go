@@ -100,7 +100,7 @@ func (s *story) filesChanged(args []string) error {
 	}
 	l := (*s.handle.To.Load()).(*control).l
 	for range times {
-		err := l.do(s.ctx, func() error {
+		err := l.doBeforeCycle(s.ctx, func() error {
 			for _, src := range l.services.declared[tabletest.VIP(1)].listed.Sources() {
 				if src.ID() == args[0] {
 					src.FilesChanged()

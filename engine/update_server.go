@@ -32,7 +32,7 @@ func (l *loop) updateServer(srv *server.Server, s *service, now time.Time) bool 
 // immediately, to find the cause of a failure or to confirm a recovery.
 func (l *loop) applyRegistryHealth(s *service, now time.Time) {
 	for _, srv := range s.servers {
-		if !s.isRead() || !srv.HasRegistryNews(now) {
+		if !s.isManaged() || !srv.HasRegistryNews(now) {
 			continue
 		}
 		l.updateServer(srv, s, now)
@@ -86,7 +86,8 @@ func (l *loop) recordTransition(srv *server.Server, s *service, old health.State
 		if isAssumed {
 			l.assumedUp++
 		}
-		// At a restart every server is assumed to be up, and journald would drop what follows so many lines.
+		// After a restart, all servers in rotation are assumed to be up at once. A line for each could exceed the rate
+		// limit of journald, which would then drop the lines that follow.
 		if !isAssumed || l.assumedUp <= plan.MaxLogged {
 			l.log.Info("server up", attrs()...)
 		}
@@ -140,7 +141,7 @@ func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
 	for _, m := range srv.Checks() {
 		for _, user := range m.Servers() {
 			sharer := user.(*server.Server)
-			if other := l.serviceOf(sharer); other != s && other.isRead() {
+			if other := l.serviceOf(sharer); other != s && other.isManaged() {
 				l.refreshServer(sharer, other, now)
 			}
 		}

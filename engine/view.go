@@ -33,7 +33,7 @@ func (l *loop) cachedView(key ipvs.ServiceKey) *model.ServiceView {
 		return nil
 	}
 	cache := &found.(*service).cache
-	// Loading first keeps concurrent readers from writing to the same cache line.
+	// The flag is only written if it is not set yet, so that concurrent readers do not contend for its cache line.
 	if !cache.wasRead.Load() {
 		cache.wasRead.Store(true)
 	}

@@ -10,10 +10,13 @@ import (
 	"luavs/ipvs"
 )
 
-// FollowVIPs tells the engine for which VIPs this director is a VRRP backup, and returns when the IPVS table reflects
-// that. A backup that is also a real server with direct routing or tunnelling pins the service: it gives all new
-// connections to its own server, because the master has already balanced them. Until the first call, services stay as
-// they were found. Calls must not overlap.
+// FollowVIPs tells the engine for which VIPs this director is a VRRP backup. A backup that is also a real server with
+// direct routing or tunnelling pins the service: it gives all new connections to its own server, because the master has
+// already balanced them. Until the first call, no service is pinned or unpinned, so the pins that an earlier process
+// has left in the kernel stay.
+//
+// FollowVIPs returns when all policies have updated the IPVS table. A change that the kernel rejects is no error: it is
+// shown by [Engine.Status] and tried again. Calls must not overlap.
 func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 	roles := standby.RolesOf(all)
 	if roles.Equal(e.followedRoles) {
@@ -31,21 +34,23 @@ func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 	return nil
 }
 
-// Unpinned returns an entry of the IPVS table without what [Engine.FollowVIPs] changes on a backup. The entry
-// may be nil.
+// Unpinned returns an entry of the IPVS table as a VRRP master would have it. Pinning (see [Engine.FollowVIPs])
+// replaces the scheduler, turns persistence off and raises the weight of the local server. Unpinned undoes that, and
+// takes the replaced settings from declared. An entry that is nil or not pinned is returned as it is.
 func Unpinned(e *ipvs.Entry, declared ipvs.Service) *ipvs.Entry { return standby.Unpinned(e, declared) }
 
 // pinnedTable is the IPVS table together with the state that a loop needs to pin services to the director's own server;
 // see package standby.
 type pinnedTable struct {
 	*standby.Kernel
-	// roles holds the VRRP roles to which all services have been adapted. Setting it to nil makes updatePins look at
-	// all services again.
+	// roles holds the VRRP roles with which updatePins last went through all services. Setting it to nil makes
+	// updatePins do that again.
 	roles *standby.Roles
-	// problems says for each service why it could not be adapted.
+	// problems says for each service why it could not be pinned or unpinned.
 	problems map[ipvs.ServiceKey]string
 }
 
+// useKernel makes the loop manage the IPVS table of k, in which no service is known to be pinned yet.
 func (l *loop) useKernel(k plan.Kernel) {
 	l.kernel = k
 	l.table = pinnedTable{Kernel: standby.NewKernel(k, l.declaredSpec), problems: map[ipvs.ServiceKey]string{}}
@@ -59,7 +64,8 @@ func (l *loop) declaredSpec(key ipvs.ServiceKey) ipvs.Service {
 	return ipvs.Service{}
 }
 
-// updatePins pins or unpins the services that changed, or all of them if the roles did.
+// updatePins pins or unpins the services that have changed in this cycle, or all services if the VRRP roles have
+// changed.
 func (l *loop) updatePins() {
 	roles := l.registry.roles.Load()
 	if roles == l.table.roles {
@@ -74,15 +80,18 @@ func (l *loop) updatePins() {
 	}
 }
 
-// updatePin adapts one service to the director's role for its VIP, and logs each new failure once.
+// updatePin pins or unpins one service, as the director's role for its VIP requires. It logs each new failure once, and
+// the next resync tries again.
 func (l *loop) updatePin(s *service, roles *standby.Roles) {
 	role := roles.Of(s.key().Addr.Addr())
-	isInKernel := s.isRead() && s.actual != nil
-	isLeavingBackup := role == standby.Backup && s.removing
-	if !isInKernel || role == standby.Unknown || isLeavingBackup {
+	isInKernel := s.isManaged() && s.actual != nil
+	// A service that is being removed has no servers any more, so its local server would not be found and the pin would
+	// end. A backup has to keep the pin for as long as the service is in the kernel.
+	isDrainingOnBackup := role == standby.Backup && s.removing
+	if !isInKernel || role == standby.Unknown || isDrainingOnBackup {
 		return
 	}
-	err := l.pinTo(s, l.arrangement(s, role).Pin)
+	err := l.pinTo(s, l.sortingAndPin(s, role).Pin)
 	if err == nil {
 		delete(l.table.problems, s.key())
 		return
@@ -95,14 +104,19 @@ func (l *loop) updatePin(s *service, roles *standby.Roles) {
 	l.table.problems[s.key()] = problem
 }
 
-// pinTo pins a service to a server, or unpins it for the zero Destination.
+// pinTo pins a service to the local server. If local is the zero Destination, it unpins the service.
 func (l *loop) pinTo(s *service, local ipvs.Destination) error {
 	old := l.table.PinnedTo(s.key())
 	if old == local.Addr {
 		return nil
 	}
-	s.hashOrder.RecordWeight(old)
-	// The view shows the pin, and the destinations may have to be sorted once the pin ends.
+	// The pin that ends here gave its server a weight above 0 without the knowledge of hashOrder. The scheduler mh
+	// remembers such a weight and keeps hash slots for it, so hashOrder has to know in order to clear them.
+	if old.IsValid() {
+		s.hashOrder.RecordWeight(old)
+	}
+	// The service's status names the pinned server, so it has to be renewed. Also, sortDestinations skips a pinned
+	// service, and has to restore the order that hashing schedulers depend on once the pin ends.
 	l.changes.add(s, rotationChanged)
 	if err := l.table.Unpin(s.key()); err != nil {
 		return err
