@@ -137,7 +137,14 @@ func (rt *runtime) releaseInterruptedRepairs(ctx context.Context) {
 			// The remaining records are left to the next version of the policy.
 			return
 		}
-		// An error means that the server no longer exists, so its record is obsolete too.
+		// A loop that is shutting down refuses requests a moment before Over becomes true. It returns the same error as
+		// for a virtual server that the policy no longer declares, but the mark is still set and needs its record.
+		isDeclared := slices.Contains(rt.remedies.services, record.Service)
+		if isDeclared && errors.Is(err, model.ErrNotInForce) {
+			continue
+		}
+
+		// The callers never cancel ctx, so any other error means that the server is not in the virtual server now.
 		if err == nil {
 			rt.Log().Info("remedy: released a server after an interrupted run",
 				"service", record.Service, "server", record.Server)
