@@ -69,6 +69,7 @@ func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 // reportFailure adds a failed attempt to the problem text of the current decision, which the status shows. In a
 // preview, such as luavs plan, there is no status, so it raises a Lua error that fails the decision instead.
 func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
+	// The handle is connected to the engine only while the policy is active.
 	isPreview := vs.rt.Handle.To.Load() == nil
 	if isPreview {
 		raiseVerbatim(L, err.Error())

@@ -58,8 +58,8 @@ func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 
 	check.Probe = &scriptCheck{rs: rs, f: c.script, defined: c.defined, declared: c}
 	if c.defined == nil {
-		// The ID must identify the check across reloads. A check.lua has no settings that could do that, so its number
-		// and its virtual server are used.
+		// The ID must identify the check across reloads. A check from check.lua {...} has no settings that could
+		// identify it, so its number and its virtual server are used.
 		check.ID = c.ID + " " + strconv.Itoa(number) + " of " + rs.service.String()
 		return check
 	}
@@ -140,11 +140,13 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	}
 	if c.ViaService {
 		c.ID += " via=service"
-		// The built-in proxy connects to servers just as a check does, so there is no separate data path to test.
+		// With via = "service", a check goes through IPVS to test the path that clients take. The built-in proxy
+		// connects to servers just as an ordinary check does, so it has no separate path to test.
 		c.ViaService = !ld.rt.usesProxy()
 	}
-	c.fingerprint = ld.fingerprintSettings(c.ID, t)
+	c.fingerprint = ld.settingsFingerprint(c.ID, t)
 
+	// The entry is saved first, so that it can be restored if an item of data.follow is rolled back; see [draft].
 	undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
 	ld.rt.roles.record(c.ID, what, f)
 	ld.finishTable(at, f)

@@ -63,6 +63,7 @@ func (d *definedCheck) readTLS(f *args.Fields, name string, identity map[string]
 		v := f.Value(field)
 		given.RawSetString(field, v)
 
+		// LVAsString returns "" for a boolean. The boolean fields default to true, so only false belongs in the ID.
 		text := lua.LVAsString(v)
 		if v == lua.LFalse {
 			text = "false"

@@ -19,12 +19,14 @@ import (
 // needsFingerprints reports whether the policy can be part of a cluster, which is possible only in the daemon.
 func (ld *loader) needsFingerprints() bool { return ld.rt.Candidate.Group != nil }
 
-// fingerprintSettings returns a hash of a check's table and of the TLS files that it names. It returns "" if no secret
+// settingsFingerprint returns a hash of a check's table and of the TLS files that it names. It returns "" if no secret
 // is redacted from the ID, because the ID alone then tells checks apart. The table may be nil.
-func (ld *loader) fingerprintSettings(id string, t *lua.LTable) string {
+func (ld *loader) settingsFingerprint(id string, t *lua.LTable) string {
 	if !ld.needsFingerprints() || t == nil {
 		return ""
 	}
+	// In an ID, each secret is replaced with a keyed hash that differs between installations. WithoutMarks strips these
+	// hashes, so it changes only an ID that has a secret.
 	hasRedactedValues := secret.WithoutMarks(id) != id
 	if !hasRedactedValues {
 		return ""
@@ -33,6 +35,7 @@ func (ld *loader) fingerprintSettings(id string, t *lua.LTable) string {
 	values := []lua.LValue{t}
 	for _, field := range []string{"roots", "certificate", "key"} {
 		path := lua.LVAsString(t.RawGetString(field))
+		// A value that is not an absolute path is either absent or inline PEM text, which is hashed as part of t.
 		if !filepath.IsAbs(path) {
 			continue
 		}
@@ -40,31 +43,36 @@ func (ld *loader) fingerprintSettings(id string, t *lua.LTable) string {
 		text, _ := regularfile.Read(path, settings.MaxPEM)
 		values = append(values, lua.LString(text))
 	}
-	return fingerprint.New(nil, nil).Of(values...)
+
+	// The hasher needs the built-in names and the loaded modules only for functions, and settings are plain data.
+	hasher := fingerprint.New(nil, nil)
+	return hasher.Of(values...)
 }
 
-// fingerprintScripts sets the fingerprints of the checks that run the policy's own Lua code. It must be called after
+// setScriptFingerprints sets the fingerprints of the checks that run the policy's own Lua code. It must be called after
 // the whole file has run, because a function may use variables that are assigned further down.
-func (ld *loader) fingerprintScripts(ctx context.Context) error {
+func (ld *loader) setScriptFingerprints(ctx context.Context) error {
 	if !ld.needsFingerprints() {
 		return nil
 	}
 	return ld.rt.VM.Do(ctx, func(*lua.LState) error {
 		hasher := fingerprint.New(ld.predefined, ld.required.loaded)
 		for _, call := range ld.checks {
-			call.object.fingerprintScript(hasher)
+			call.object.setScriptFingerprint(hasher)
 		}
 		for _, d := range ld.services {
 			for _, server := range d.service.Servers {
-				updateFingerprints(server.Checks, hasher)
+				setServerFingerprints(server.Checks, hasher)
 			}
 		}
 		return nil
 	})
 }
 
-// fingerprintScript sets the fingerprint of a check.lua, or of a kind of check that the policy itself has defined.
-func (c *checkObject) fingerprintScript(hasher *fingerprint.Hasher) {
+// setScriptFingerprint sets the fingerprint of a check that runs the policy's own code: one declared with check.lua
+// {...}, or of a kind that the policy has created with check.define. A built-in kind that is written in Lua keeps the
+// result of [loader.settingsFingerprint], because its code is part of LuaVS.
+func (c *checkObject) setScriptFingerprint(hasher *fingerprint.Hasher) {
 	if c.script == nil {
 		return
 	}
@@ -75,8 +83,9 @@ func (c *checkObject) fingerprintScript(hasher *fingerprint.Hasher) {
 	}
 }
 
-// updateFingerprints completes the checks of a declared server, which were built before their code could be hashed.
-func updateFingerprints(serverChecks []model.Check, hasher *fingerprint.Hasher) {
+// setServerFingerprints sets the fingerprints in the checks of a declared server. Those checks were built while the
+// file was still running, before their code could be hashed.
+func setServerFingerprints(serverChecks []model.Check, hasher *fingerprint.Hasher) {
 	for i, c := range serverChecks {
 		if script, ok := c.Probe.(*scriptCheck); ok {
 			serverChecks[i].Fingerprint = script.fingerprint(hasher)

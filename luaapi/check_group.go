@@ -68,6 +68,7 @@ func (ld *loader) readParts(f *args.Fields, items []lua.LValue, firstIndex int) 
 func (ld *loader) readAtLeast(f *args.Fields, c *checkObject) {
 	items := f.List()
 	if len(items) == 0 {
+		// A nil stands in for the missing count, so that readParts can report the missing checks.
 		items = []lua.LValue{lua.LNil}
 	}
 	count, parts := items[0], items[1:]
@@ -139,6 +140,7 @@ func newCheckSet(rs *realServer, list []*checkObject) *checkSet {
 
 	b := checkSetBuilder{rs: rs, indexes: map[*checkObject]int{}}
 	rule := b.ruleOf(top)
+	// Without a rule the engine requires all checks to be up, which is enough for a flat check.all.
 	needsRule := b.nested || rule.Least < len(rule.Parts)
 	if top.combine != nil {
 		b.combiner = &scriptCombiner{rs: rs, f: top.combine}

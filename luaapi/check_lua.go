@@ -71,6 +71,7 @@ func (c *scriptCheck) kind() string {
 
 // Check implements [checks.Check].
 func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result {
+	// For check.lua {...}, c.defined is nil and there are no secrets.
 	secrets, err := c.defined.currentSecrets()
 	if err != nil {
 		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: checks.OneLine(err.Error())}

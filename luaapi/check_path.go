@@ -6,8 +6,9 @@ import (
 	"luavs/ipvs"
 )
 
-// validatePorts reports checks that have no port of their own where the port of the server is of no use to them. Such a
-// check would find every server down. Each check is reported once, however many servers have it.
+// validatePorts reports checks that lack the field port although they cannot use the port of their server, because that
+// is 0 (all ports) or an SCTP port. Such a check would find every server down. Each check is reported once, however
+// many servers have it.
 func (ld *loader) validatePorts(d *declaredService) {
 	reported := map[*checkObject]bool{}
 	for _, rs := range d.servers {
@@ -49,6 +50,7 @@ func (c *checkObject) takesPortOfServer() bool {
 	if !connects {
 		return false
 	}
+	// A probe does not expose its port, so it is asked where it would connect for a made-up server.
 	const examplePort = 1
 	exampleServer := netip.AddrPortFrom(netip.IPv4Unspecified(), examplePort)
 	return probe.Asks(exampleServer).Port() == examplePort

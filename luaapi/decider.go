@@ -26,8 +26,8 @@ type decider struct {
 	rt *runtime
 	f  *lua.LFunction
 
-	// base holds the settings for a member that the function names by address, and that the virtual server does not
-	// have.
+	// base holds the default weight and forwarding settings. They apply if the function returns an address that is not
+	// among the servers of the virtual server.
 	base ipvs.Destination
 }
 
@@ -83,7 +83,7 @@ func (ld *loader) readPolicyTable(
 	// An invalid address has already been reported, and would only cause more errors in check.
 	hasInvalidAddr := func(rs *realServer) bool { return !rs.dest.Addr.IsValid() }
 	if check != nil && !slices.ContainsFunc(d.servers, hasInvalidAddr) {
-		ld.checkPolicy(L, f, check, view)
+		ld.callPolicyValidator(L, f, check, view)
 	}
 	return ld.newDecider(decide, base)
 }
@@ -94,9 +94,9 @@ func (ld *loader) newDecider(f *lua.LFunction, base ipvs.Destination) *decider {
 	return d
 }
 
-// checkPolicy calls the function check of a policy table. That function returns nothing if the virtual server suits the
-// policy, and otherwise a message, which is recorded as an error in f.
-func (ld *loader) checkPolicy(L *lua.LState, f *args.Fields, check *lua.LFunction, view *model.ServiceView) {
+// callPolicyValidator calls the function check of a policy table. That function returns nothing if the virtual server
+// suits the policy, and otherwise a message, which is recorded as an error in f.
+func (ld *loader) callPolicyValidator(L *lua.LState, f *args.Fields, check *lua.LFunction, view *model.ServiceView) {
 	vs := &virtualServer{rt: ld.rt, key: view.Spec.ServiceKey, view: view}
 	results, err := vm.Call(L, check, ld.rt.objects.services.Object(L, vs))
 	switch {
@@ -108,7 +108,7 @@ func (ld *loader) checkPolicy(L *lua.LState, f *args.Fields, check *lua.LFunctio
 }
 
 // scheduleDecisions adds a job that requests a decision for a virtual server at an interval, unless the interval is 0.
-// A policy function needs this if it depends on something of which the engine knows nothing, such as the time of day.
+// A policy function needs this if it depends on something that the engine does not watch, such as the time of day.
 func (ld *loader) scheduleDecisions(key ipvs.ServiceKey, interval time.Duration) {
 	if interval == 0 {
 		return

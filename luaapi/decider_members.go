@@ -82,7 +82,7 @@ func readDestination(
 	if isUndeclared && !rt.usesProxy() {
 		dest = settings.ForwardToDirector(dest, v.Spec.ServiceKey)
 	}
-	return dest, rt.checkDestination(dest, v.Spec)
+	return dest, rt.validateDestination(dest, v.Spec)
 }
 
 // readPlainDestination converts a real server object or an address. A server of the virtual server gets its current

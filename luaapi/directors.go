@@ -94,6 +94,7 @@ func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
 // fitFunc adapts a Lua function to [vrrp.Spec.Fit]. The Lua function returns whether this director is eligible to hold
 // the VIP, and optionally a reason. Its errors are logged under name.
 func (rt *runtime) fitFunc(f *lua.LFunction, name string) func(context.Context) (bool, string, error) {
+	// Hold counts the function towards the memory limit. It is never released, so it can serve as its own key.
 	rt.VM.Hold(f, f)
 	return func(ctx context.Context) (isEligible bool, reason string, err error) {
 		noArguments := func(*lua.LState) []lua.LValue { return nil }
@@ -116,6 +117,7 @@ func (rt *runtime) fitFunc(f *lua.LFunction, name string) func(context.Context) 
 // ruleFunc adapts a Lua function to [share.Spec.Rule]. The Lua function derives the state of a server from the votes of
 // all directors.
 func (rt *runtime) ruleFunc(f *lua.LFunction) func(context.Context, []share.Opinion) (health.State, error) {
+	// Hold counts the function towards the memory limit. It is never released, so it can serve as its own key.
 	rt.VM.Hold(f, f)
 	return func(ctx context.Context, votes []share.Opinion) (state health.State, err error) {
 		arguments := func(L *lua.LState) []lua.LValue { return []lua.LValue{sharing.VoteList(L, votes)} }
@@ -149,7 +151,8 @@ func (rt *runtime) callWithin(
 }
 
 // connectVIPs modifies specs so that the events of each VIP reach the policy's handlers, and returns them. If a reload
-// interrupts such a handler, the next version of the policy receives the state of the VIP again.
+// interrupts such a handler, its work may be half done, so Interrupted makes sure that the next version of the policy
+// receives the state of the VIP again.
 func (d *dispatcher) connectVIPs(specs []vrrp.Spec) []vrrp.Spec {
 	for i, spec := range specs {
 		specs[i].Notify = func(event, reason string) {

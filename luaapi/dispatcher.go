@@ -56,7 +56,8 @@ type dispatcher struct {
 type queuedEvent struct {
 	model.Event
 
-	// pending is its entry in the list of pending work that operators can see. It is nil if the event has no handler.
+	// pending is the entry of the event in the list of pending work that operators can see. It is nil if the event has
+	// no handler.
 	pending *work.Item
 }
 
@@ -79,8 +80,8 @@ func subjectOf(e model.Event) eventSubject {
 	return key
 }
 
-// Hears implements [model.Observer]. The dispatcher also needs the events start and reload if there is no handler for
-// them, but an interrupted remedy has left servers drained.
+// Hears implements [model.Observer]. The dispatcher also needs the events start and reload while an interrupted remedy
+// has left servers drained, even without a handler, because [dispatcher.run] then releases those servers.
 func (d *dispatcher) Hears(kind model.EventKind, of ipvs.ServiceKey) bool {
 	return len(d.handlersFor(kind, of)) > 0 || d.rt.inheritsRepairs(kind)
 }
@@ -99,6 +100,7 @@ func (d *dispatcher) Observe(e model.Event) {
 	case d.closed:
 		d.markInterrupted(e)
 	case !isRunning:
+		// The empty entry records that a goroutine is running, so that further events are queued.
 		d.queues[subject] = nil
 		d.tasks.Go(func() { d.runQueue(subject, e) })
 	case len(waiting) == maxWaiting:
@@ -174,6 +176,7 @@ func (d *dispatcher) run(ctx context.Context, e model.Event) {
 			continue
 		}
 		err := d.call(ctx, h, e)
+		// Once the policy has been replaced or stopped, an error is taken to mean that the handler was cancelled.
 		if err != nil && d.rt.Handle.Over() {
 			d.mu.Lock()
 			d.markInterrupted(e)
@@ -195,7 +198,8 @@ func (d *dispatcher) call(ctx context.Context, h *handler, e model.Event) error 
 	})
 }
 
-// markInterrupted records that the handlers of an event did not complete. The caller must hold d.mu.
+// markInterrupted records that the handlers of an event did not complete. This matters only for the events of a VIP;
+// all others share the entry "", which is never read. The caller must hold d.mu.
 func (d *dispatcher) markInterrupted(e model.Event) {
 	if d.interruptedVIPs == nil {
 		d.interruptedVIPs = map[string]bool{}

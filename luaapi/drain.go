@@ -43,7 +43,7 @@ func (rs *realServer) mark(L *lua.LState, method string, kind model.MarkKind) in
 		if isRepair {
 			mark.Owner = cmp.Or(mark.Owner, model.OwnerRemedy)
 			// A failure is only logged, because a full store must not prevent the drain.
-			err := run.saveMark(rs, mark.Owner)
+			err := run.recordMark(rs, mark.Owner)
 			if !rs.rt.Handle.Over() {
 				rs.rt.LogResult(func() string { return "saving the drain of a remedy" }, err)
 			}

@@ -90,6 +90,7 @@ func handlerClass() *object.Class[*handler] {
 func cancelHandler(L *lua.LState, h *handler) int {
 	wasCanceled := h.canceled.Swap(true)
 	if !wasCanceled {
+		// If an item of data.follow has made this call and is rolled back, the handler must work again.
 		vm.Of(L).Undo().Add(func() { h.canceled.Store(false) })
 	}
 	return 0

@@ -63,8 +63,8 @@ type follower struct {
 	// each declares the virtual servers for one item of the document. It may be nil.
 	each *lua.LFunction
 
-	// networks and maxRemove limit the damage that a wrong document can do through each. Virtual servers must be inside
-	// networks, and a new version may remove at most maxRemove of them.
+	// networks and maxRemove limit the damage that a wrong document can do through the function each. Virtual servers
+	// must be inside networks, and a new version may remove at most maxRemove of them.
 	networks  []netip.Prefix
 	maxRemove int
 
@@ -153,6 +153,7 @@ func (fl *follower) readOrigin(f *args.Fields) {
 	}
 	if f.Has("url") {
 		fl.every = f.Duration("every", defaultFollowInterval, time.Second)
+		// ReadDownload reads the remaining fields, and raises the errors of the whole table.
 		fl.download = stdlib.ReadDownload(fl.rt.Host, f, f.String("url", ""))
 		return
 	}

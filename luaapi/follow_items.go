@@ -21,6 +21,7 @@ import (
 // An invalid item is rolled back and becomes a problem of its follower. An error is returned only if the VM can run no
 // more code, which fails the load.
 func (ld *loader) declareItems(ctx context.Context) error {
+	// A file with errors of its own is rejected anyway, so its items need not be declared.
 	if len(ld.mistakes.List) > 0 {
 		return nil
 	}
@@ -79,7 +80,7 @@ func (d *itemDeclarer) Declare(name string, item json.RawMessage) ([]string, err
 	ld.reportUnattached(ld.expectedUses[len(before.expectedUses):], ld.servers[len(before.servers):])
 	var services []string
 	for _, declared := range ld.services[len(before.services):] {
-		d.checkNetwork(declared)
+		d.validateNetwork(declared)
 		services = append(services, declared.service.Spec.ServiceKey.String())
 	}
 
@@ -113,8 +114,8 @@ func (d *itemDeclarer) call(name string, item json.RawMessage) error {
 	return err
 }
 
-// checkNetwork reports a virtual server whose address is outside the networks that the follower allows.
-func (d *itemDeclarer) checkNetwork(declared *declaredService) {
+// validateNetwork reports a virtual server whose address is outside the networks that the follower allows.
+func (d *itemDeclarer) validateNetwork(declared *declaredService) {
 	key := declared.service.Spec.ServiceKey
 	for _, network := range d.follower.networks {
 		if network.Contains(key.Addr.Addr()) {

@@ -38,8 +38,9 @@ func (ld *loader) validateNames(ctx context.Context, runFailed bool) error {
 			uses = append(uses, globalUse{Use: u, file: chunk.Name()})
 		}
 	}
-	hasHiddenDefinitions := slices.ContainsFunc(uses, mayDefineUnseen)
-	if runFailed && hasHiddenDefinitions {
+	hasDynamicDefinitions := slices.ContainsFunc(uses, mayDefineDynamically)
+	// The code that did not run might have defined any name through _G or rawset, so no name is provably undefined.
+	if runFailed && hasDynamicDefinitions {
 		return nil
 	}
 
@@ -52,7 +53,7 @@ func (ld *loader) validateNames(ctx context.Context, runFailed bool) error {
 				ld.validateUse(L, u, defined[u.Name])
 			}
 		}
-		if !runFailed && !hasHiddenDefinitions {
+		if !runFailed && !hasDynamicDefinitions {
 			ld.validateOwnGlobals(L, uses)
 		}
 		return nil
@@ -115,9 +116,10 @@ func (ld *loader) optionalNames(L *lua.LState, uses []globalUse, defined map[str
 	return optional
 }
 
-// unknowableNames returns the undefined names in files loaded with require that may well exist when their code runs. In
-// a file that calls setfenv, that is true of every name. In a file that accesses _G, it is true of the names that the
-// file never calls or indexes.
+// unknowableNames returns the undefined names in files loaded with require that may well exist when their code runs. A
+// file that calls setfenv can give its functions other global variables, so any name may exist. A file that accesses _G
+// can set variables through that table, so a name is accepted unless the file calls or indexes it, which would fail on
+// nil.
 func (ld *loader) unknowableNames(uses []globalUse, defined map[string]bool) map[nameInFile]bool {
 	used := map[nameInFile]bool{}
 	calledOrIndexed := map[nameInFile]bool{}
@@ -186,8 +188,9 @@ func (ld *loader) validateOwnGlobals(L *lua.LState, uses []globalUse) {
 	}
 }
 
-// mayDefineUnseen reports whether a use allows code to define global variables whose names are not in its source.
-func mayDefineUnseen(u globalUse) bool { return u.Name == "_G" || u.Name == "rawset" }
+// mayDefineDynamically reports whether a use allows code to define global variables with computed names, as in _G[name]
+// = 1.
+func mayDefineDynamically(u globalUse) bool { return u.Name == "_G" || u.Name == "rawset" }
 
 // validateUse reports what is wrong with one use of a global variable. The argument isDefined says whether the variable
 // exists after the file has run.
@@ -227,7 +230,7 @@ func (ld *loader) validateRead(L *lua.LState, u globalUse, isDefined bool) {
 	if !readsFieldOfBuiltIn {
 		return
 	}
-	err := probeModuleField(L, builtIn, u.Field)
+	err := validateModuleField(L, builtIn, u.Field)
 	if err == nil && !ld.hasMistakeAt(u.position()) {
 		err = ld.rt.Allow.Forbids(u.Name, u.Field)
 	}
@@ -244,7 +247,7 @@ func (ld *loader) validateFallbackField(L *lua.LState, u globalUse, g *global) {
 		return
 	}
 	module := ld.fallback(L, g)
-	if err := probeModuleField(L, module, u.Field); err != nil {
+	if err := validateModuleField(L, module, u.Field); err != nil {
 		ld.errorf(u.position(), "%s", err)
 	}
 }
@@ -286,9 +289,9 @@ func namesIn(t *lua.LTable) (names []string) {
 	return names
 }
 
-// probeModuleField reads a field of a built-in module as Lua code would, and returns the error that the module raises
-// if it has no such field. The error has no position, because the caller knows the line that matters.
-func probeModuleField(L *lua.LState, module lua.LValue, name string) error {
+// validateModuleField reads a field of a built-in module as Lua code would, and returns the error that the module
+// raises if it has no such field. The error has no position, because the caller knows the line that matters.
+func validateModuleField(L *lua.LState, module lua.LValue, name string) error {
 	t, isTable := module.(*lua.LTable)
 	if !isTable || t == L.G.Global {
 		return nil

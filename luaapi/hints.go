@@ -57,7 +57,7 @@ func (h *hintList) inspectCheck(c *checkObject, t *lua.LTable) {
 	if t == nil {
 		return
 	}
-	// Durations in a keepalived configuration are known to be seconds.
+	// A check with rules = "keepalived" comes from a keepalived configuration, whose durations are known to be seconds.
 	if t.RawGetString("rules") == lua.LString("keepalived") {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// elections returns which director is in charge of a job of the policy, such as "rolls", so that the job does not run
+// elections finds out which director is in charge of a job of the policy, such as "rolls", so that the job does not run
 // on several directors. That is the leader of the cluster, or else the VRRP master, or else this director.
 func (rt *runtime) elections(L *lua.LState, job string) charge.Results {
 	// Code inside leader.run needs no second election, because the cluster has already chosen this director to run it.
@@ -21,13 +21,13 @@ func (rt *runtime) elections(L *lua.LState, job string) charge.Results {
 	}
 
 	var results charge.Results
-	vm.Wait(L, func(ctx context.Context) { results = charge.Ask(ctx, rt.Host, rt.jobName(job)) })
+	vm.Wait(L, func(ctx context.Context) { results = charge.Ask(ctx, rt.Host, rt.electionName(job)) })
 	return results
 }
 
-// jobName returns the name under which a cluster elects the leader for a job. The format must not change, because
+// electionName returns the name under which a cluster elects the leader for a job. The format must not change, because
 // directors that run different versions of LuaVS have to take part in the same election.
-func (rt *runtime) jobName(job string) string {
+func (rt *runtime) electionName(job string) string {
 	return checks.OneLine(job + " of " + filepath.Base(rt.Name))
 }
 

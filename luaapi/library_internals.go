@@ -105,7 +105,8 @@ type expectedUse struct {
 	// text is the error message for an unused value.
 	text string
 
-	// used stays true if the use is rolled back, so that an invalid item of data.follow cannot fail the whole file.
+	// used stays true even if the item of data.follow that has used the value is rolled back. Otherwise the value would
+	// be reported as unused, and one invalid item would fail the whole file.
 	used bool
 }
 

@@ -18,8 +18,8 @@ const (
 	maxMemory = 64 << 30 // 64 GiB
 	maxTasks  = 1_000_000
 
-	// maxSlots applies separately to the limits on servers, timers, sockets and processes.
-	maxSlots = 1_000_000
+	// maxResourceLimit applies separately to the limits on servers, timers, sockets and processes.
+	maxResourceLimit = 1_000_000
 )
 
 // limits implements limits { memory = "64MB", ... }, which sets the resource limits of the policy.
@@ -43,7 +43,7 @@ func (ld *loader) limits(L *lua.LState) int {
 	limits := ld.rt.Limits
 	for _, slots := range []*host.Slots{&limits.Servers, &limits.Timers, &limits.Sockets, &limits.Processes} {
 		undo.Save(ld.undo(), &slots.Most)
-		slots.Most = f.Int(slots.Field, slots.Most, 0, maxSlots)
+		slots.Most = f.Int(slots.Field, slots.Most, 0, maxResourceLimit)
 	}
 	ld.finishTable(at, f)
 	return 0

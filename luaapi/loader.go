@@ -44,8 +44,8 @@ type loader struct {
 	draft
 }
 
-// newLoader returns the loader for the policy file own. It also sets the hooks through which the Lua modules in other
-// packages add declarations, errors and hints.
+// newLoader returns the loader for a policy, whose compiled main file is own. It also sets the hooks through which the
+// Lua modules in other packages add declarations, errors and hints.
 func newLoader(rt *runtime, own *syntax.Chunk) *loader {
 	ld := &loader{rt: rt, required: newRequireState(), draft: newDraft(own)}
 	ld.hints = hintList{rt: rt, required: &ld.required, chunkOf: ld.chunkOf}
@@ -97,7 +97,8 @@ type draft struct {
 	inUse        map[*checkObject]bool
 	expectedUses []*expectedUse
 
-	// tracked has an entry for each check in the field track of a VIP. For a check.lua, the value is its ID there.
+	// tracked has an entry for each check in the field track of a VIP. For a check from check.lua {...}, the value is
+	// the ID that [loader.trackedID] has given it, and otherwise it is empty.
 	tracked map[*checkObject]string
 
 	// leaderJob is the name of the last job that leader.run has declared, or empty if there is none.
@@ -106,7 +107,7 @@ type draft struct {
 	// definedKinds lists the kinds of check that check.define has created.
 	definedKinds []string
 
-	// singleCallLines holds the line in which each function was called that a file may call only once, such as limits.
+	// singleCallLines holds the line of the call for each function that a file may call only once, such as limits.
 	singleCallLines map[string]int
 
 	// declaringItems is true once the file itself has run, and the items of data.follow are being declared.
@@ -158,7 +159,7 @@ type declaredService struct {
 	// servers[i] is the Lua object from which service.Servers[i] was built.
 	servers []*realServer
 
-	// isValid is true if its table has no errors.
+	// isValid is true if the table of the declaration has no errors.
 	isValid bool
 
 	// checks are the default checks for its servers.
@@ -177,8 +178,8 @@ type serviceCall struct {
 	// hasTable is true after the second call.
 	hasTable bool
 
-	// everHadTable is like hasTable, but survives a rollback, so that an invalid item of data.follow cannot fail the
-	// whole file.
+	// everHadTable is like hasTable, but stays true if the item of data.follow that has passed the table is rolled
+	// back. Otherwise the table would be reported as missing, and one invalid item would fail the whole file.
 	everHadTable bool
 }
 

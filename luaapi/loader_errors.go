@@ -137,7 +137,7 @@ func (ld *loader) reportUnattached(expected []*expectedUse, servers []*realServe
 			continue
 		}
 		ld.errorf(rs.at, "real_server %s does not belong to a virtual server", rs.dest.Addr)
-		// No virtual server has read its table, which may have errors too.
+		// A server's table is normally read by its virtual server. It is read here so that its errors are reported too.
 		ld.readServer(ld.rt.VM.State(), rs, serverDefaults{dest: ipvs.Destination{Weight: 1}})
 	}
 }
@@ -164,6 +164,7 @@ func (ld *loader) reportUnused() {
 }
 
 func (ld *loader) reportUnusedChecks() {
+	// A check that a required file offers may be meant for other policies. The search runs only if a check is unused.
 	exported := sync.OnceValue(func() map[*checkObject]string { return ld.required.exportedChecks(ld.rt) })
 	for _, call := range ld.checks {
 		if ld.inUse[call.object] || exported()[call.object] != "" {

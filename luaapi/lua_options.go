@@ -16,14 +16,16 @@ import (
 // Some defaults have a special meaning:
 //
 //   - A list of strings allows one of these strings, and the first is the default.
-//   - The value false allows any value.
+//   - The value false allows any value, so an option that defaults to false need not be a boolean.
 //   - A duration such as "5s" allows any duration, which is returned in seconds.
-//   - A default at index 1 requires exactly one unnamed item.
+//   - A default at index 1 requires exactly one unnamed item of the same type. For example, the defaults
+//     { "", port = 80 } accept { "web1" } and { "web1", port = 8080 }, but not { port = 8080 }.
 func (ld *loader) options(L *lua.LState) int {
 	what := L.CheckString(1)
 	defaults := L.CheckTable(3)
+	given := args.Optional(L, 2, what)
+	// Errors belong to the line that has called WHAT, which is one level above the call of options.
 	at := host.Outward(L, 1)
-	f := args.Optional(L, 2, what)
 
 	values := L.NewTable()
 	defaults.ForEach(func(key, def lua.LValue) {
@@ -31,15 +33,15 @@ func (ld *loader) options(L *lua.LState) int {
 		isDuration := def.Type() == lua.LTString && err == nil
 		switch {
 		case key == lua.LNumber(1):
-			values.RawSetInt(1, readItem(f, def))
+			values.RawSetInt(1, readItem(given, def))
 		case isDuration:
-			duration := f.Duration(key.String(), defaultDuration, 0)
+			duration := given.Duration(key.String(), defaultDuration, 0)
 			values.RawSet(key, lua.LNumber(duration.Seconds()))
 		default:
-			values.RawSet(key, readOption(f, key.String(), def))
+			values.RawSet(key, readOption(given, key.String(), def))
 		}
 	})
-	ld.reportMistakes(L, at, what, f)
+	ld.reportMistakes(L, at, what, given)
 	L.Push(values)
 	return 1
 }
@@ -73,7 +75,8 @@ func readOption(f *args.Fields, name string, def lua.LValue) lua.LValue {
 		return def
 	}
 	if v.Type() == lua.LTTable {
-		// The contents of the table are up to the caller, so none of its fields counts as unknown.
+		// The table may contain anything. All is called for its side effect: it marks every field as read, so that none
+		// is reported as unknown.
 		f.Sub(name).All()
 	}
 	return v

@@ -10,8 +10,8 @@ import (
 	"luavs/luaapi/args"
 )
 
-// defaultChangeStep is the default of the field within, the period to which the limit of max_change applies.
-const defaultChangeStep = 10 * time.Second
+// defaultChangePeriod is the default of the field within, the period to which the limit of max_change applies.
+const defaultChangePeriod = 10 * time.Second
 
 // maxServers is the upper bound for the fields that count servers, such as max_change = N.
 const maxServers = 1_000_000
@@ -40,7 +40,7 @@ const wantMaxChange = `want a share of the servers in rotation such as "30%%", a
 
 func readMaxChangeTable(f *args.Fields) plan.MaxChange {
 	items := f.List()
-	within := f.Duration("within", defaultChangeStep, time.Second)
+	within := f.Duration("within", defaultChangePeriod, time.Second)
 	if len(items) != 1 {
 		f.Mistake("", `want an amount and optionally a time, as in max_change = { "30%%", within = "10s" }`)
 		return plan.MaxChange{}
@@ -58,10 +58,10 @@ func readMaxChangeTable(f *args.Fields) plan.MaxChange {
 // parseMaxChange converts an amount such as "30%" or 2 to a limit with the default period.
 func parseMaxChange(amount lua.LValue) (plan.MaxChange, bool) {
 	if servers, ok := args.Whole(amount, 1, maxServers); ok {
-		return plan.MaxChange{Servers: servers, Within: defaultChangeStep}, true
+		return plan.MaxChange{Servers: servers, Within: defaultChangePeriod}, true
 	}
 	percent, ok := parsePercent(amount)
-	return plan.MaxChange{Percent: percent, Within: defaultChangeStep}, ok
+	return plan.MaxChange{Percent: percent, Within: defaultChangePeriod}, ok
 }
 
 // parsePercent returns 30 for "30%". It accepts percentages above 0 and up to 100.

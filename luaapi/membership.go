@@ -39,7 +39,7 @@ func (ld *loader) memberDeclarer(spec ipvs.Service, defaults serverDefaults) fun
 			dest:                 dest,
 			listedTagsAtCreation: m.Tags,
 		}
-		err := errors.Join(rt.checkDestination(dest, spec), checkPort(dest, spec))
+		err := errors.Join(rt.validateDestination(dest, spec), validateServerPort(dest, spec))
 		return defaults.server(rs), err
 	}
 }
@@ -173,9 +173,9 @@ func serverArgument(L *lua.LState, rt *runtime, method string) netip.AddrPort {
 	return addr
 }
 
-// checkPort returns an error if a virtual server cannot forward packets to the port of a real server. Direct routing
-// and tunnels cannot rewrite the port, and port 0 is valid only in a virtual server for all ports.
-func checkPort(dest ipvs.Destination, service ipvs.Service) error {
+// validateServerPort returns an error if a virtual server cannot forward packets to the port of a real server. Direct
+// routing and tunnels cannot rewrite the port, and port 0 is valid only in a virtual server for all ports.
+func validateServerPort(dest ipvs.Destination, service ipvs.Service) error {
 	if service.FWMark > 0 || dest.Addr.Port() == service.Addr.Port() {
 		return nil
 	}

@@ -77,6 +77,8 @@ func (rt *runtime) forwardFailovers(notifiers []*notify.Notifier) (stop func()) 
 		return func() {}
 	}
 	return rt.vips.Watch(func(change vrrp.Change) {
+		// During a reload two versions of the policy watch the VIPs, but only the active one is connected to the
+		// engine.
 		isActive := rt.Handle.To.Load() != nil
 		if !isActive {
 			return

@@ -151,6 +151,7 @@ func (p *Policy) Close(ctx context.Context) error {
 	p.stopForwardingFailovers()
 	p.rt.Work.Close()
 	for _, c := range p.closers {
+		// The policy is being discarded, so nothing could be done about an error.
 		c.Close()
 	}
 	if err := p.rt.VM.Close(ctx); err != nil {

@@ -26,8 +26,8 @@ func (p *Policy) problems() []model.Problem {
 	return append(problems, p.rt.raised.all()...)
 }
 
-// failures describes the failed functions and items among [Policy.problems], for the released fields of the status that
-// hold them as text.
+// failures describes the failed functions and items among [Policy.problems], for the status fields that earlier
+// releases have published as plain text.
 func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }
 
 // problemNameOf returns the kind of problem for a failed function. The argument is the key of the function in the error
@@ -89,7 +89,8 @@ func (r *raisedProblems) all() []model.Problem {
 // raises it again soon afterwards, notifiers do not report it a second time.
 func (rt *runtime) setProblem(L *lua.LState) int {
 	name := model.ProblemName(L.CheckString(1))
-	// Kind treats every name that is not listed as a finding of luavs doctor.
+	// Kind reports an unlisted name as a finding of luavs doctor, so IsFinding detects a name that Lua code may not
+	// raise.
 	if name.Kind().IsFinding {
 		L.RaiseError("problem: unknown name %q", name)
 	}

@@ -76,6 +76,7 @@ func newServerDefaults(
 	service ipvs.ServiceKey, dest ipvs.Destination, list []*checkObject, rec recovery,
 ) serverDefaults {
 	defaults := serverDefaults{dest: dest, checks: list, recovery: rec}
+	// Checks without Lua code do not depend on the server, so a set that is built for a stand-in can be shared.
 	set := newCheckSet(&realServer{service: service}, list)
 	if !set.scripted {
 		defaults.checkSet = set
@@ -137,6 +138,7 @@ func (ld *loader) readServerFields(L *lua.LState, rs *realServer, effective *ser
 	}
 
 	rs.name = readName(f, rs.name)
+	// The cached Lua value may hold the previous name.
 	rs.nameValue = nil
 
 	ld.hints.inspectCheckLookups(rs.at, "real_server", "check", f)

@@ -47,7 +47,8 @@ type realServer struct {
 	view        *model.ServerView
 	serviceView *model.ServiceView
 
-	// isSnapshot is true if view is final even when it is nil, so that the current state is never looked up.
+	// isSnapshot is true if a nil view means that the server has no state, instead of asking for the current state to
+	// be looked up.
 	isSnapshot bool
 
 	// isValid is true if the table of the declaration has no errors.
@@ -56,8 +57,9 @@ type realServer struct {
 	// hasService is true once the server belongs to a virtual server.
 	hasService bool
 
-	// everHadService is true once a virtual server has listed the declaration. It survives a rollback, so that an
-	// invalid item of data.follow cannot fail the whole file.
+	// everHadService is true once a virtual server has listed the declaration. It stays true if an item of data.follow
+	// has declared that virtual server and is rolled back. Otherwise the server would be reported as unused, and one
+	// invalid item would fail the whole file.
 	everHadService bool
 
 	// isMember is true for an item of vs.members. A policy function has selected it, and it need not be declared.

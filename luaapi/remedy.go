@@ -28,7 +28,7 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 		"attempt":  rt.attemptEvent,
 		"record":   rt.recordEvent,
 		"encode":   rt.encodeEvent,
-		"recall":   rt.recallEvent,
+		"recall":   rt.decodeEvent,
 		"ended":    rt.remedyEnded,
 		"lead":     rt.leadRemedy,
 		"expires":  rt.expires,
@@ -51,7 +51,7 @@ func (rt *runtime) leadRemedy(L *lua.LState) int {
 
 	if charge.IsCluster(rt.Host) {
 		// The call continues as leader.run(NAME, f), which also cancels f if this director loses the leadership.
-		L.Replace(1, lua.LString(rt.jobName(job)))
+		L.Replace(1, lua.LString(rt.electionName(job)))
 		L.Replace(2, f)
 		return rt.leader().Run(L)
 	}
@@ -74,8 +74,8 @@ func (rt *runtime) leadRemedy(L *lua.LState) int {
 	return 1
 }
 
-// expires implements expires(NAME). It returns the Unix time at which a value of the store that directors share
-// expires, or nil if it does not.
+// expires implements expires(NAME). It returns the Unix time at which the stored value NAME expires, or nil if that
+// value has no expiry.
 func (rt *runtime) expires(L *lua.LState) int {
 	name := L.CheckString(1)
 	_, expiry := rt.storedValues().Origin(name)

@@ -37,11 +37,12 @@ type savedEvent struct {
 	Cause   checks.Cause
 }
 
+// eventValue returns the Lua object for an event.
 func (rt *runtime) eventValue(L *lua.LState, e model.Event) lua.LValue {
 	return rt.objects.events.Object(L, &eventObject{rt: rt, event: e})
 }
 
-// encodeEvent implements encode(EVENT), which returns a string from which [runtime.recallEvent] restores the event.
+// encodeEvent implements encode(EVENT), which returns a string from which [runtime.decodeEvent] restores the event.
 func (rt *runtime) encodeEvent(L *lua.LState) int {
 	e := rt.objects.events.Argument(L, 1, "encode").event
 	subject := subjectOf(e)
@@ -63,15 +64,17 @@ func (rt *runtime) encodeEvent(L *lua.LState) int {
 	return 1
 }
 
-// recallEvent implements recall(TEXT), which restores an event from the result of [runtime.encodeEvent]. It returns nil
-// if the subject of the event no longer exists. It also returns nil for kinds other than up, down and quorum_lost,
-// because only for these does the current state show whether the event still applies.
-func (rt *runtime) recallEvent(L *lua.LState) int {
+// decodeEvent implements recall(TEXT), which restores an event from the result of [runtime.encodeEvent]. It returns nil
+// if there is nothing to act on: TEXT is not a saved event, its subject no longer exists, or the policy is no longer
+// active. It also returns nil for kinds other than up, down and quorum_lost, because only for these does the current
+// state show whether the event still applies.
+func (rt *runtime) decodeEvent(L *lua.LState) int {
 	text := L.CheckString(1)
 	var saved savedEvent
 	if err := json.Unmarshal([]byte(text), &saved); err != nil {
 		return 0
 	}
+	// view fails only if the virtual server is gone or the policy is not active.
 	service, err := rt.view(L, saved.Service)
 	if err != nil {
 		return 0
@@ -96,8 +99,8 @@ func (rt *runtime) recallEvent(L *lua.LState) int {
 	return 1
 }
 
-// downEvent returns an event down that describes the current state of a server.
-func downEvent(service *model.ServiceView, server *model.ServerView) model.Event {
+// newDownEvent returns a down event that describes the current state of a server.
+func newDownEvent(service *model.ServiceView, server *model.ServerView) model.Event {
 	return model.Event{
 		Kind:    model.EventDown,
 		At:      server.Since,
@@ -121,7 +124,9 @@ func failingResult(server *model.ServerView) checks.Result {
 		if c.State != health.StateDown || c.Last.Outcome != checks.Fail {
 			continue
 		}
-		// A check that has only found a working database replica is reported if no other check has a real failure.
+		// A check that requires a database primary also fails on a replica that responds (Standby), including one that
+		// has lost its primary (Orphan). Such a result is returned only if no other check has failed, because any other
+		// failure says more about what needs repair.
 		foundReplica := c.Last.Standby || c.Last.Orphan
 		if !foundReplica {
 			return c.Last
@@ -140,9 +145,9 @@ func (rt *runtime) attemptEvent(L *lua.LState) int {
 	return 1
 }
 
-// withCurrentCause updates an event down with the reason why its server is down now. The reason can change without a
-// new event: a database replica is down because of its role, and may really fail later. Other events, and those of a
-// server that is no longer down, are returned unchanged.
+// withCurrentCause updates a down event with the reason why its server is down now. The reason can change without a new
+// event: a database replica is down because of its role, and may really fail later. Other events, and those of a server
+// that is no longer down, are returned unchanged.
 func (rt *runtime) withCurrentCause(L *lua.LState, e model.Event) model.Event {
 	if e.Kind != model.EventDown {
 		return e
@@ -153,10 +158,11 @@ func (rt *runtime) withCurrentCause(L *lua.LState, e model.Event) model.Event {
 		return e
 	}
 
-	current := downEvent(service, server)
+	current := newDownEvent(service, server)
 	current.At = e.At
 	current.Old = e.Old
-	// Without a cause, the checks pass again, but not yet often enough, or hold_down still keeps the server down.
+	// An empty Cause means that no check is failing now: the server is still down because it has not passed often
+	// enough, or because of hold_down. The original failure is then the best explanation.
 	if current.Result.Cause == "" {
 		current.Result = e.Result
 	}
@@ -176,7 +182,8 @@ func (rt *runtime) recordEvent(L *lua.LState) int {
 	reason := checks.OneLine(L.CheckString(3))
 
 	vm.Wait(L, func(ctx context.Context) {
-		// Record fails only if the policy has been replaced, which cancels the remedy anyway.
+		// Record fails only if the remedy is being cancelled or its policy is ending, so nobody is left to handle the
+		// error.
 		_ = rt.Handle.Record(ctx, subject.service, subject.server, kind, reason)
 	})
 	return 0

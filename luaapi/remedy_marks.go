@@ -58,7 +58,8 @@ func (rt *runtime) spawnRepair(L *lua.LState) int {
 	onExit := func(err error) {
 		switch {
 		case rt.Handle.Over() || errors.Is(err, vm.ErrClosed):
-			// The records stay in the store for the next version of the policy.
+			// The policy has been replaced or stopped. The records stay in the store for the next version of the
+			// policy.
 		case errors.As(err, new(work.Cancelled)):
 			wasCancelled.Store(true)
 			rt.repairs.Delete(r)
@@ -86,10 +87,10 @@ func (rt *runtime) forgetRepair(r repair) {
 	rt.repairs.Delete(r)
 }
 
-// saveMark records that the repair is about to set a mark on a server. It must be called before the mark is set, so
-// that a saved mark never lacks its record. If the owner already has a mark on the server, nothing is recorded, because
-// an interruption of this run must not release that earlier mark.
-func (r repair) saveMark(rs *realServer, owner model.Owner) error {
+// recordMark records that the repair is about to set a mark on a server. It must be called before the mark is set, so
+// that a crash between the two steps cannot leave a mark without a record. If the owner already has a mark on the
+// server, nothing is recorded, because an interruption of this run must not release that earlier mark.
+func (r repair) recordMark(rs *realServer, owner model.Owner) error {
 	rt := rs.rt
 	service, err := rt.Handle.View(rs.service)
 	if err != nil {
@@ -105,6 +106,9 @@ func (r repair) saveMark(rs *realServer, owner model.Owner) error {
 	if err != nil {
 		return err
 	}
+
+	// A repair is registered as running only here, because that matters only once it has a record. It is registered
+	// first, so that a concurrent releaseInterruptedRepairs cannot take the record for that of an interrupted run.
 	rt.repairs.Store(r, true)
 	name := fmt.Sprintf("%s%v %v %s", r.prefix(), record.Service, record.Server, owner)
 	var noExpiry time.Time
@@ -125,6 +129,8 @@ func (rt *runtime) releaseInterruptedRepairs(ctx context.Context) {
 		var record repairMark
 		text, _ := values.Get(name)
 		if err := json.Unmarshal(text, &record); err != nil {
+			// Another goroutine has deleted the record since Names listed it, or it is not a repairMark and so names
+			// nothing to release. Leaving such a value costs only this scan at each reload.
 			continue
 		}
 		if _, isRunning := rt.repairs.Load(repair{id: record.Repair}); isRunning {
@@ -134,7 +140,7 @@ func (rt *runtime) releaseInterruptedRepairs(ctx context.Context) {
 		// A mark without a kind removes the mark of its owner.
 		err := rt.Handle.Mark(ctx, record.Service, record.Server, model.Mark{Owner: record.Owner})
 		if rt.Handle.Over() {
-			// The remaining records are left to the next version of the policy.
+			// The policy has been replaced or stopped, so its next version has to release the remaining marks.
 			return
 		}
 		// A loop that is shutting down refuses requests a moment before Over becomes true. It returns the same error as

@@ -38,9 +38,9 @@ func (s remedyScope) servicesOf(f *lua.LFunction) []ipvs.ServiceKey {
 	return keys
 }
 
-// failedServerEvents implements failures(HANDLER). It returns an event down for each server in the scope of the handler
-// that has failed and is not kept out of rotation on purpose. It returns nil if the handler is not registered: the
-// policy then calls it from its own code, so its scope is unknown.
+// failedServerEvents implements failures(HANDLER). It returns a down event for each server in the scope of the handler
+// that has failed and is not drained or otherwise kept out of rotation on purpose. It returns nil if the handler is not
+// registered: the policy then calls it from its own code, so its scope is unknown.
 func (rt *runtime) failedServerEvents(L *lua.LState) int {
 	keys := rt.remedies.servicesOf(L.CheckFunction(1))
 	if len(keys) == 0 {
@@ -56,7 +56,7 @@ func (rt *runtime) failedServerEvents(L *lua.LState) int {
 		for _, server := range service.Servers {
 			assessment := service.Assess(server.Destination.Addr)
 			if assessment.Failed && !assessment.KeptOut {
-				events.Append(rt.eventValue(L, downEvent(service, server)))
+				events.Append(rt.eventValue(L, newDownEvent(service, server)))
 			}
 		}
 	}
@@ -126,7 +126,8 @@ func pairHints(calls []remedyCall) []string {
 	return slices.Compact(hints)
 }
 
-// hints returns a warning for each remedy that would repair one machine several times, once for each of its ports.
+// hints returns a warning for each remedy without the field per that would repair one machine several times, once for
+// each of its ports.
 func (s remedyScope) hints(calls []remedyCall, services []model.Service) []string {
 	const format = "remedy at %v: %v has several ports, and each would get its own runs; " +
 		`set per = "machine", or per = "server" if they are separate programs`

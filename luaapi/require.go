@@ -207,6 +207,7 @@ func (ld *loader) abortOnSyntaxError(L *lua.LState, err error) {
 		raiseVerbatim(L, err.Error())
 	}
 	ld.mistakes.List = append(ld.mistakes.List, mistakes.List...)
+	// The level 0 keeps Lua from adding a position, and [loader.reportRunError] skips this error.
 	L.Error(&lua.LUserData{Value: errAlreadyReported}, 0)
 }
 

@@ -25,6 +25,7 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 
 	var remaining []model.Mark
 	resultCount := rs.change(L, "resume", func(ctx context.Context) (err error) {
+		// This takes the server off the list of those that the task would leave out of rotation if it were cancelled.
 		const needsResume = false
 		work.NoteServer(ctx, rs.describeInService(), needsResume)
 		remaining, err = rs.rt.Handle.ResumeMarks(ctx, rs.service, rs.dest.Addr, request)
@@ -34,7 +35,7 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 	holders := describeHolders(remaining)
 	// A caller that names an owner expects that other owners may remain, and needs no warning.
 	if request.Owner == "" {
-		rs.rt.heldServers.report(rs, holders, request.Where)
+		rs.rt.resumeWarnings.report(rs, holders, request.Where)
 	}
 	if holders == "" {
 		return resultCount
@@ -57,7 +58,8 @@ func readResumption(L *lua.LState) model.Resumption {
 	request.Owner = readOwner(f)
 	request.All = f.Bool("all", false)
 	if !f.Has("owner") && !f.Has("all") {
-		// Earlier releases accept any other table, so unknown fields in it cause only a warning.
+		// Earlier releases accepted any table here, and policies written for them must keep working. Unknown fields
+		// therefore cause only a warning, unless the table uses owner or all.
 		mistakes := f.Done()
 		if len(mistakes) > 0 {
 			surplus.Warn(L, "resume", args.Join(mistakes))
@@ -85,22 +87,22 @@ func describeHolders(marks []model.Mark) string {
 	return check.ShortList(holders, maxNamedHolders, ", ")
 }
 
-// heldServers suppresses repeated warnings about servers that stay out of rotation after rs:resume, since a job may
+// resumeWarnings suppresses repeated warnings about servers that stay out of rotation after rs:resume, since a job may
 // repeat that call every few seconds. The VM lock guards it.
-type heldServers struct {
+type resumeWarnings struct {
 	// holders has the result of [describeHolders] that was last logged for each server.
-	holders map[heldServer]string
+	holders map[serverInService]string
 }
 
-type heldServer struct {
+type serverInService struct {
 	service ipvs.ServiceKey
 	addr    netip.AddrPort
 }
 
 // report warns that a server stays out of rotation after the rs:resume at the position where. It logs nothing if
 // holders is empty, or the same as in the last warning.
-func (h *heldServers) report(rs *realServer, holders, where string) {
-	key := heldServer{service: rs.service, addr: rs.dest.Addr}
+func (h *resumeWarnings) report(rs *realServer, holders, where string) {
+	key := serverInService{service: rs.service, addr: rs.dest.Addr}
 	if holders == "" {
 		delete(h.holders, key)
 		return
@@ -110,7 +112,7 @@ func (h *heldServers) report(rs *realServer, holders, where string) {
 	}
 
 	if h.holders == nil {
-		h.holders = map[heldServer]string{}
+		h.holders = map[serverInService]string{}
 	}
 	h.holders[key] = holders
 	rs.rt.Log().Warn("resumed server stays out of rotation",

@@ -73,7 +73,8 @@ func (ld *loader) watchRoles(d *declaredService) {
 		return
 	}
 	if d.service.Decider == nil {
-		// Without a policy function, the engine does not wait for all first results. The wrapper must not change that.
+		// The engine delays the first call of a Decider until every check has a result, but has no such delay without a
+		// Decider. Adding the wrapper must not introduce that delay.
 		d.service.DecidesEarly = true
 	}
 	d.service.Decider = roleWatcher{policy: d.service.Decider, roles: ld.rt.roles}

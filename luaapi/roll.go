@@ -16,7 +16,7 @@ func (ld *loader) roll(L *lua.LState) int {
 	internals := L.SetFuncs(ld.internals(L), map[string]lua.LGFunction{
 		"director":         ld.rt.directorName,
 		"declared_keep":    ld.rt.declaredKeep,
-		"check_roll":       ld.checkRoll,
+		"check_roll":       ld.validateRoll,
 		"keep_of":          keepOf,
 		"backup_of":        ld.rt.backupOf,
 		"drains_elsewhere": ld.rt.drainsElsewhere,
@@ -50,7 +50,7 @@ func (rt *runtime) declaredKeep(L *lua.LState) int {
 
 // keepOf implements keep_of(KEEP, TOTAL), which returns how many out of TOTAL servers must stay in rotation.
 func keepOf(L *lua.LState) int {
-	// KEEP has already been validated, by [loader.checkRoll] or with its virtual server.
+	// KEEP has already been validated, by [loader.validateRoll] or with its virtual server.
 	keep, _ := model.ParseReserve(L.Get(1).String())
 	total := L.CheckInt(2)
 	L.Push(lua.LNumber(keep.Of(total)))
@@ -101,9 +101,9 @@ func cancellation(L *lua.LState) int {
 	return 1
 }
 
-// checkRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which validates the fields service, also and keep of the
+// validateRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which validates the fields service, also and keep of the
 // roll that is declared at AT.
-func (ld *loader) checkRoll(L *lua.LState) int {
+func (ld *loader) validateRoll(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "roll")
 	at := argPosition(L, 1)
 	wantService := func(field string, v lua.LValue) {

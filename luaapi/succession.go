@@ -30,6 +30,7 @@ func (d *dispatcher) TakeOver(observer model.Observer) (hints []string) {
 	}
 
 	for _, h := range d.handlersFor(model.EventStart, ipvs.ServiceKey{}) {
+		// Only the user's own code gets the hint, and only if the same code does not also run at a reload.
 		if !fingerprint.IsPolicyCode(h.f) || d.runsCodeOf(h, model.EventReload) {
 			continue
 		}

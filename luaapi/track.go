@@ -192,6 +192,7 @@ func nameTrackItems(f *args.Fields, items []trackItem) {
 // server with the address of the director itself.
 func (ld *loader) newTrack(item trackItem, vip vrrp.Spec) model.Track {
 	ld.useCheck(item.check)
+	// The engine has no state for the stand-in. With isSnapshot and isMember, reading its fields looks nothing up.
 	director := &realServer{
 		rt:         ld.rt,
 		name:       item.name,
@@ -231,7 +232,8 @@ func (ld *loader) newTrack(item trackItem, vip vrrp.Spec) model.Track {
 // trackedID returns the ID for a check in the item with the given name; place says where in the policy that is. The
 // engine runs tracked checks with the same ID and timing only once, even if several VIPs track them.
 func (ld *loader) trackedID(c *checkObject, place, itemName string) string {
-	// A check.ttl waits for reports that are addressed to the name of its item, so items cannot share it.
+	// A check from check.ttl {...} waits for reports that are addressed to the name of its item, so items cannot share
+	// it.
 	if _, isPassive := c.Probe.(checks.TTL); isPassive {
 		return c.ID + " of " + itemName
 	}
@@ -239,7 +241,8 @@ func (ld *loader) trackedID(c *checkObject, place, itemName string) string {
 	if !isCheckLua {
 		return c.ID
 	}
-	// A check.lua has no settings that could identify it, so the place where it is first tracked is used.
+	// A check from check.lua {...} has no settings that could identify it, so the place where it is first tracked is
+	// used.
 	if ld.tracked[c] == "" {
 		undo.SaveEntry(ld.undo(), ld.tracked, c)
 		ld.tracked[c] = c.ID + " " + place

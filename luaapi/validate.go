@@ -64,9 +64,9 @@ func (rt *runtime) unsupported(c ipvs.Change) error {
 	return nil
 }
 
-// checkDestination returns an error if the data plane would reject a real server in a service. It accepts every server
-// of a monitor, because those are only checked and never get traffic.
-func (rt *runtime) checkDestination(dest ipvs.Destination, service ipvs.Service) error {
+// validateDestination returns an error if the data plane would reject a real server in a service. It accepts every
+// server of a monitor, because those are only checked and never get traffic.
+func (rt *runtime) validateDestination(dest ipvs.Destination, service ipvs.Service) error {
 	if service.IsMonitor() {
 		return nil
 	}
@@ -80,11 +80,11 @@ func (ld *loader) validateServer(rs *realServer, service ipvs.Service) {
 	if !rs.isValid {
 		return
 	}
-	if err := ld.rt.checkDestination(rs.dest, service); err != nil {
+	if err := ld.rt.validateDestination(rs.dest, service); err != nil {
 		ld.reportRejection(rs.at, err)
 		return
 	}
-	if err := checkPort(rs.dest, service); err != nil {
+	if err := validateServerPort(rs.dest, service); err != nil {
 		ld.errorf(rs.at, "%v", err)
 	}
 }

@@ -79,6 +79,7 @@ func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable,
 	d.service.Name = readName(f, spec.ServiceKey.String())
 	base := ipvs.Destination{Weight: 1}
 	settings.ReadForwarding(f, &base)
+	// The first "adopt" is the default, and the remaining arguments are the choices.
 	existing := f.Enum("existing", "adopt", "adopt", "refuse")
 	d.service.RefuseExisting = existing == "refuse"
 	d.service.MaxChange = readMaxChange(f)

@@ -16,8 +16,8 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A windowPhase records which handler of a window has completed last. It is saved in the store, which holds JSON, so
-// the values include their quotes.
+// A windowPhase records which handler of a window has completed last, whether it has succeeded or raised an error. It
+// is saved in the store, which holds JSON, so the values include their quotes.
 type windowPhase string
 
 const (
@@ -49,12 +49,16 @@ func (rt *runtime) readWindowHandlers(f *args.Fields, w *window) {
 		if handler == nil {
 			return
 		}
+		// Hold counts the function towards the memory limit. It is never released, so it can serve as its own key.
 		rt.VM.Hold(handler, handler)
 		rt.DeclareHandler(script.Handler{Name: h.describe(field), Trigger: h.trigger(field), Func: handler})
-		w.Follow = h.apply
 	}
 	register("enter", h.enter)
 	register("leave", h.leave)
+
+	if h.enter != nil || h.leave != nil {
+		w.Follow = h.apply
+	}
 }
 
 // apply implements [model.Window.Follow]. It runs enter if the window is active and leave otherwise, unless the saved
@@ -74,14 +78,17 @@ func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFu
 		return
 	}
 
-	// Like a job, the handler is started by the clock, so its rs:resume does not end the drain of an operator.
+	// Normally rs:resume can also end an operator's drain. Code that runs on a schedule must not do so by default,
+	// because it runs regardless of why the operator has drained the server. This flag tells [readResumption] that the
+	// handler is such code.
 	ctx = work.WithScheduled(ctx, true)
 	ctx, item := h.rt.Work.Start(ctx, work.At(model.WorkHandler, h.window.at, h.trigger(field)))
 	defer item.End()
 
 	saveErr := h.save(windowChanging)
 	err := h.call(ctx, handler)
-	// A handler that has failed counts as completed. Only one that was interrupted runs again.
+	// Only an interrupted handler runs again. The final phase supersedes windowChanging, so once the handler has
+	// completed, it no longer matters whether the first save has failed.
 	wasInterrupted := errors.Is(err, vm.ErrCanceled) || errors.Is(err, vm.ErrClosed)
 	if !wasInterrupted {
 		saveErr = h.save(phase)
@@ -107,8 +114,8 @@ func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error
 	})
 }
 
-// save stores the phase of the window. It does nothing after a reload, because the phase then belongs to the next
-// version of the policy.
+// save stores the phase of the window. It does nothing once the policy has been replaced or stopped, because the phase
+// then belongs to the next version of the policy.
 func (h *windowHandlers) save(phase windowPhase) error {
 	if h.rt.Handle.Over() {
 		return nil
