@@ -16,23 +16,23 @@ import (
 const allState = "all drains, maintenance, weights, added servers, yields, store values, service ownership, " +
 	"job runs, dashboard and API keys, saved policies and the event history"
 
-// A damage lists the parts that could not be used of a state file that is otherwise readable.
+// A damage lists the unusable parts of a state file that is otherwise readable.
 type damage struct {
 	// unreadable has the entries that could not be parsed.
 	unreadable []entry
 
-	// untrusted has the entries that [Store.dropUntrusted] has dropped.
+	// untrusted has the entries that were dropped because other users could have written them.
 	untrusted []entry
 
-	// locked has the entries that were encrypted with another key.
-	locked []entry
+	// undecryptable has the entries that were encrypted with another key.
+	undecryptable []entry
 
 	// altered is true if the content of the file does not match its checksum.
 	altered bool
 }
 
-// text tells an operator what was lost and why, or is empty if nothing was. It leaves out the locked entries, which the
-// right key can still recover.
+// text tells an operator what was lost and why, or is empty if nothing was. It leaves out the undecryptable entries,
+// which the right encryption key can still recover.
 func (d damage) text() string {
 	var all []string
 	if len(d.unreadable) > 0 {
@@ -125,11 +125,12 @@ func (s *Store) reportDamage(path string) error {
 		backup = backupName(path, "damaged")
 		s.reportLoss(lost + " (the old file is " + backup + ")")
 	}
-	if len(s.damage.locked) > 0 {
-		// Locked entries stay in the file, so every start finds them again.
-		locked := "the key file was lost or changed, so LuaVS cannot decrypt " + describeEntries(s.damage.locked)
-		if !s.isReported(locked) {
-			s.reportLoss(locked + " (the old key opens " + backup + ")")
+	if len(s.damage.undecryptable) > 0 {
+		// Undecryptable entries stay in the file, so every start finds them again. They are reported only if the list
+		// of unacknowledged losses does not have them yet.
+		loss := "the key file was lost or changed, so LuaVS cannot decrypt " + describeEntries(s.damage.undecryptable)
+		if !s.isReported(loss) {
+			s.reportLoss(loss + " (the old key opens " + backup + ")")
 		}
 	}
 	if len(s.newLosses) == 0 {

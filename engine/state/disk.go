@@ -11,6 +11,7 @@ import (
 // replaceFile atomically writes a file that only this user can read, and that survives a power failure.
 func replaceFile(path string, text []byte) error {
 	temporary := path + ".new"
+	// WriteFile keeps the permissions of an existing file, so a leftover one is removed for mode 0600 to apply.
 	if err := removeIfPresent(temporary); err != nil {
 		return err
 	}

@@ -7,9 +7,9 @@ import (
 	"luavs/engine/model"
 )
 
-// hideSecrets redacts the passwords and tokens that release 0.1.0 saved in the identities of checks and the URLs of
+// redactSecrets redacts the passwords and tokens that release 0.1.0 saved in the identities of checks and the URLs of
 // server sources. It reports whether anything changed.
-func hideSecrets(service *model.Kept) (changed bool) {
+func redactSecrets(service *model.Kept) (changed bool) {
 	redact := func(text *string, redacted string) {
 		if *text != redacted {
 			*text = redacted
@@ -38,6 +38,7 @@ type savedVersion struct {
 
 // seal encrypts the JSON of a [Version], and returns the JSON of a [savedVersion].
 func seal(version []byte) json.RawMessage {
+	// Marshalling a savedVersion would add the empty fields of its embedded Version, so a map stands in for it.
 	// Marshal cannot fail for a map of byte slices.
 	text, _ := json.Marshal(map[string][]byte{"sealed": secret.Seal(version)})
 	return text

@@ -12,10 +12,11 @@ import (
 
 func (s *Store) keyPath() string { return filepath.Join(s.dir, "key") }
 
-// useKey loads the key from the directory, or generates a new one, and passes it to package secret. The key encrypts
-// saved policies and hashes secrets. If it is lost, no saved policy can be read, and checks with secrets no longer
-// match their saved results, so they start from the state of their server.
-func (s *Store) useKey() error {
+// loadEncryptionKey loads the key from the directory, or generates a new one, and passes it to package secret. The key
+// encrypts saved policies, and hashes the secrets in the identities of health checks. If the key is lost, no saved
+// policy can be read, and checks with secrets no longer match their saved results, so they start from the state of
+// their server.
+func (s *Store) loadEncryptionKey() error {
 	path := s.keyPath()
 	key := secret.NewKey()
 	saved, err := os.ReadFile(path)
@@ -37,9 +38,9 @@ func (s *Store) useKey() error {
 	return nil
 }
 
-// saveKey writes the key if it is new. It must be called only after a state file was written, so that a key without a
-// state file proves that the state file was lost.
-func (s *Store) saveKey() error {
+// saveEncryptionKey writes the key if it is new. It must be called only after a state file was written, so that a key
+// without a state file proves that the state file was lost.
+func (s *Store) saveEncryptionKey() error {
 	if s.unsavedKey == nil {
 		return nil
 	}

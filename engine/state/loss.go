@@ -18,8 +18,8 @@ const (
 	// state file so that it survives further damage. An operator deletes it to acknowledge the losses.
 	noticeName = "lost"
 
-	// maxNotice limits how much of the notice is read, in bytes.
-	maxNotice = 64 << 10
+	// maxLossNoticeSize limits how much of the notice is read, in bytes.
+	maxLossNoticeSize = 64 << 10
 
 	// maxLosses is how many of the latest losses the notice keeps.
 	maxLosses = 10
@@ -56,7 +56,7 @@ func (s *Store) readNotice() error {
 		return err
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, maxNotice))
+	text, err := io.ReadAll(io.LimitReader(f, maxLossNoticeSize))
 	s.losses = strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' })
 	return err
 }
@@ -66,7 +66,8 @@ func (s *Store) isReported(what string) bool {
 	return slices.ContainsFunc(s.losses, func(line string) bool { return strings.Contains(line, what) })
 }
 
-// reportLoss records a loss during Open. Call it before the evidence is replaced, so that a crash cannot hide it.
+// reportLoss records a loss during Open. Call it before the damaged file is replaced: after a crash between the two
+// steps, the next start would otherwise find a valid file and no record of the loss.
 func (s *Store) reportLoss(what string) {
 	s.log.Error("saved state was lost", "what", what)
 	s.newLosses = append(s.newLosses, what)
@@ -82,16 +83,17 @@ func (s *Store) writeNotice() {
 	s.noticeUnsaved = err != nil
 }
 
-// noticeTicks returns a channel that says when to call checkNotice. Without losses the channel is nil, and never fires.
-func (s *Store) noticeTicks() <-chan time.Time {
+// lossNoticeTicks returns a channel that says when to call checkLossNotice. Without losses the channel is nil, and
+// never fires.
+func (s *Store) lossNoticeTicks() <-chan time.Time {
 	if len(s.losses) == 0 {
 		return nil
 	}
 	return time.Tick(noticeInterval)
 }
 
-// checkNotice retries writing the notice, or forgets the losses if an operator has deleted it.
-func (s *Store) checkNotice() {
+// checkLossNotice retries writing the notice, or forgets the losses if an operator has deleted it.
+func (s *Store) checkLossNotice() {
 	if s.noticeUnsaved {
 		s.writeNotice()
 		return

@@ -20,8 +20,8 @@ const fileName = "state.db"
 // uses the store, or if a file cannot be read or written. From a damaged state file it uses whatever is intact; see
 // [Store.Loss].
 //
-// Open makes the store's key the one that package secret uses in this process, so it must be called before policies are
-// loaded. After a success, the caller must call [Store.Run].
+// Open passes the encryption key of the directory to package secret, which policies use, so it must be called before
+// they are loaded. After a success, the caller must call [Store.Run].
 func Open(dir string, log *slog.Logger) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, withAdvice(err)
@@ -53,7 +53,7 @@ func (s *Store) load(path string) error {
 	if err := s.readNotice(); err != nil {
 		return fmt.Errorf("state: %w", err)
 	}
-	if err := s.useKey(); err != nil {
+	if err := s.loadEncryptionKey(); err != nil {
 		return fmt.Errorf("state: %w", err)
 	}
 	if err := s.salvage(path); err != nil {
@@ -64,7 +64,7 @@ func (s *Store) load(path string) error {
 	s.needsRewrite = true
 	err := s.rewrite()
 	if isDiskFull(err) {
-		s.setProblem(err)
+		s.recordWriteResult(err)
 		s.wakeUp()
 		return nil
 	}
@@ -73,7 +73,8 @@ func (s *Store) load(path string) error {
 
 // salvage reads as much of the state file as it can, and reports the rest as lost.
 func (s *Store) salvage(path string) error {
-	// The key is saved only after the state file, so a key without that file is not a first start.
+	// The encryption key is saved only after the state file. If the key exists and the state file does not, the file
+	// was lost, and this is not a first start.
 	hadKey := s.unsavedKey == nil
 	_, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) && hadKey {

@@ -27,8 +27,8 @@ var errDamaged = errors.New("not a LuaVS state file, or damaged")
 // errAltered is returned together with the content of a file that is readable, but does not match its checksum.
 var errAltered = errors.New("wrong checksum")
 
-// maxLocks limits how much of /proc/locks is read, in bytes.
-const maxLocks = 1 << 20
+// maxProcLocksSize limits how much of /proc/locks is read, in bytes.
+const maxProcLocksSize = 1 << 20
 
 // read returns the content of a state file. A missing file counts as empty. With errAltered, the content is returned
 // too.
@@ -89,7 +89,7 @@ func lockHolderOf(info fs.FileInfo) string {
 
 	stat := info.Sys().(*syscall.Stat_t)
 	inode := fmt.Sprintf("%02x:%02x:%d", unix.Major(stat.Dev), unix.Minor(stat.Dev), stat.Ino)
-	lines := bufio.NewScanner(io.LimitReader(f, maxLocks))
+	lines := bufio.NewScanner(io.LimitReader(f, maxProcLocksSize))
 	for lines.Scan() {
 		if pid := flockHolder(lines.Text(), inode); pid > 0 {
 			return fmt.Sprintf("process %d", pid)
@@ -115,7 +115,8 @@ func flockHolder(line, inode string) int {
 	return pid
 }
 
-// readAll reads all buckets into c, and verifies the format and the checksum.
+// readAll reads all buckets into c, and verifies the format and the checksum. Its errors have no subject, because the
+// caller wraps them in errDamaged.
 func (c content) readAll(tx *bolt.Tx) error {
 	meta := tx.Bucket([]byte(bucketMeta))
 	if meta == nil {
@@ -173,7 +174,7 @@ func (s *Store) loadServices() {
 			continue
 		}
 
-		hadSecrets := hideSecrets(service)
+		hadSecrets := redactSecrets(service)
 		if hadSecrets {
 			s.desired.apply(map[entry]any{e: service})
 		}

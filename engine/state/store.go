@@ -31,7 +31,7 @@ type Store struct {
 	log  *slog.Logger
 	lock *os.File
 
-	// damage and newLosses do not change after Open.
+	// damage and newLosses say which saved state Open could not use. They do not change afterwards.
 	damage    damage
 	newLosses []string
 
@@ -53,12 +53,12 @@ type Store struct {
 	// waiting has a channel for each call of Sync that waits for the next write.
 	waiting []chan error
 
-	// problem and writes are the results of Problem and Writes.
+	// problem says why the last write failed, or is empty. writes counts the successful writes.
 	problem string
 	writes  uint64
 
-	// losses has the lines of the notice that no operator has acknowledged yet. Only Open and Run change it, so they
-	// may read it without the lock.
+	// losses describes each loss of saved state that no operator has acknowledged yet; see [Store.Loss]. Only Open and
+	// Run change it, so they may read it without the lock.
 	losses []string
 
 	closed bool
@@ -78,10 +78,11 @@ type writerState struct {
 	// needsRewrite is true if the file is damaged or missing, so that the next write must create a new one.
 	needsRewrite bool
 
-	// unsavedKey is a newly generated key, until it is on the disk.
+	// unsavedKey is a newly generated encryption key, until it is on the disk.
 	unsavedKey []byte
 
-	// noticeUnsaved is true if the notice of losses could not be written, so that its absence is no acknowledgement.
+	// noticeUnsaved is true if the file that lists the losses could not be written. An operator acknowledges losses by
+	// deleting that file, and a file that was never written must not be mistaken for a deleted one.
 	noticeUnsaved bool
 }
 
@@ -94,7 +95,7 @@ func Volatile() *Store {
 	return &Store{values: map[string]*Values{}}
 }
 
-// Lasts reports whether the store survives the process.
+// Lasts reports whether the store is persistent, which means that it saves to a directory and not only in memory.
 func (s *Store) Lasts() bool { return s.dir != "" }
 
 // String returns the directory, or "none".

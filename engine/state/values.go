@@ -106,7 +106,8 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 		growth -= sizeOf(name, old)
 	}
 	if v.size+growth > MaxValues {
-		// The old value must stay even if it has expired, because growth already allows for it.
+		// The size of the old value was already subtracted from growth. Removing that value here, even if it has
+		// expired, would subtract it twice.
 		v.removeExpiredExcept(name)
 	}
 	if v.size+growth > MaxValues {

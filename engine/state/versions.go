@@ -105,8 +105,8 @@ func (s *Store) loadVersion(e entry, text []byte) {
 	}
 
 	version, ok := saved.unseal()
-	// Decryption cannot tell damage from a wrong key. If the key file is there and the checksum is wrong, damage is the
-	// likely cause.
+	// Decryption fails in the same way for damaged data and for a wrong key. If the key file exists and the checksum of
+	// the state file is wrong, damage is the likely cause.
 	isDamaged := !ok && s.damage.altered && s.unsavedKey == nil
 	if isDamaged {
 		s.dropUnreadable(e)
@@ -116,10 +116,11 @@ func (s *Store) loadVersion(e entry, text []byte) {
 	if !ok {
 		// The entry stays in the file, because an operator may restore the key.
 		s.log.Warn("last good version of a policy was saved with another key; ignoring it", "policy", policy)
-		s.damage.locked = append(s.damage.locked, e)
+		s.damage.undecryptable = append(s.damage.undecryptable, e)
 		return
 	}
 
+	// An earlier release saved this version in clear text, so it is encrypted now.
 	if saved.Sealed == nil {
 		s.desired[e] = seal(text)
 	}

@@ -10,30 +10,34 @@ import (
 )
 
 // Run writes changes to the disk until ctx is cancelled. It then writes the remaining changes, and releases the
-// directory.
+// directory. It always returns the error of ctx. A failed write is logged and reported by [Store.Problem]; that
+// includes the final write, which is not retried.
 func (s *Store) Run(ctx context.Context) error {
 	if !s.Lasts() {
 		<-ctx.Done()
 		return ctx.Err()
 	}
 	defer s.close()
-	ticks := s.noticeTicks()
+
+	// The loss notice is a file that lists the saved state that was lost. An operator deletes it to acknowledge the
+	// losses, so it is polled for as long as it has any.
+	ticks := s.lossNoticeTicks()
 	for {
 		select {
 		case <-ctx.Done():
 			s.write()
 			return ctx.Err()
 		case <-ticks:
-			s.checkNotice()
-			ticks = s.noticeTicks()
+			s.checkLossNotice()
+			ticks = s.lossNoticeTicks()
 		case <-s.wake:
 			s.writeAndPause(ctx)
 		}
 	}
 }
 
-// writeAndPause writes the pending changes, and then waits so that further ones can accumulate. Sync cuts that wait
-// short, but not after a failure.
+// writeAndPause writes the pending changes, and then waits so that further ones can accumulate. A call of Sync ends the
+// wait early, unless the write has failed.
 func (s *Store) writeAndPause(ctx context.Context) {
 	began := time.Now()
 	err := s.write()
@@ -73,7 +77,7 @@ func (s *Store) write() error {
 
 	changed := s.desired.apply(pending)
 	err := s.save(changed)
-	s.setProblem(err)
+	s.recordWriteResult(err)
 	for _, done := range waiting {
 		done <- err
 	}
@@ -105,7 +109,7 @@ func (s *Store) save(changed []entry) error {
 }
 
 // rewrite replaces the state file by a new one with the desired content. It clears needsRewrite once both the file and
-// the key are on the disk.
+// the encryption key are on the disk.
 func (s *Store) rewrite() error {
 	fresh, err := create(s.disk.path, s.desired)
 	if err != nil {
@@ -113,7 +117,7 @@ func (s *Store) rewrite() error {
 	}
 	s.disk.close()
 	s.disk = fresh
-	if err := s.saveKey(); err != nil {
+	if err := s.saveEncryptionKey(); err != nil {
 		return err
 	}
 	s.needsRewrite = false
@@ -126,8 +130,9 @@ func (s *Store) requireRewrite(reason error) {
 	s.log.Warn("state file was changed outside LuaVS; rewriting it", "file", s.disk.path, "err", reason)
 }
 
-// setProblem sets the result of Problem, and logs a change.
-func (s *Store) setProblem(err error) {
+// recordWriteResult updates [Store.Problem] after a write, and counts a successful write for [Store.Writes]. It logs
+// only when the outcome differs from that of the previous write, so that retries do not flood the log.
+func (s *Store) recordWriteResult(err error) {
 	problem := ""
 	if err != nil {
 		problem = fmt.Sprintf("cannot write the state file, a restart would lose recent changes; retrying: %v", err)
@@ -162,7 +167,8 @@ func (c content) apply(values map[entry]any) (changed []entry) {
 			delete(c, e)
 			continue
 		}
-		// The values are plain data, so Marshal does not fail. If it did, the entry would keep its old value.
+		// Callers save only plain data, such as structs of strings, numbers and times, so Marshal can fail only through
+		// a programming error. The entry then keeps its old value, and the other entries are still written.
 		text, err := json.Marshal(v)
 		if err == nil {
 			c[e] = text

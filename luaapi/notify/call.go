@@ -26,7 +26,7 @@ func readFunction(f *args.Fields, n *Notifier) (identity string) {
 
 	policy := vm.Of(f.State())
 	policy.Hold(n, function)
-	n.send = func(ctx context.Context, m notification) error {
+	n.sendToReceiver = func(ctx context.Context, m notification) error {
 		return policy.Do(ctx, func(L *lua.LState) error {
 			results, err := vm.Call(L, function, m.table(L))
 			if err != nil {
@@ -61,8 +61,9 @@ func failureIn(results []lua.LValue) error {
 	return failureOf(first)
 }
 
-// failureAfterPcall interprets the results that follow true. Nil with a reason is a failure, as when http.post cannot
-// connect. False is not, because it may be a second result of a function that does not use pcall.
+// failureAfterPcall interprets the results that follow a first result of true. Nil with a reason is a failure, as when
+// http.post cannot connect. A false is not a failure here, because a function that does not use pcall may return true,
+// false to mean something else.
 func failureAfterPcall(results []lua.LValue) error {
 	result, _ := firstTwo(results)
 	if result == lua.LNil {

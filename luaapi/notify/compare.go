@@ -10,8 +10,8 @@ import (
 // This file compares the problems that are open now with a ledger of those that were reported, and adds each difference
 // to a report as a change.
 
-// addOpen records an open problem in a ledger. It adds a change if the problem is new, has spread or is still owed to
-// the receiver, or if the report repeats all open problems.
+// addOpen records an open problem in a ledger. It adds a change if the problem is new, affects more virtual servers
+// than before or could not be delivered earlier, or if the report repeats all open problems.
 func (r *report) addOpen(l *ledger, p model.Problem) {
 	id := idOf(p.Key())
 	if l.staysReported(id) {
@@ -31,12 +31,15 @@ func (r *report) addOpen(l *ledger, p model.Problem) {
 	if isUrgentAndNew {
 		r.urgent = append(r.urgent, urgentKey{id: id, reach: current.Reach})
 	}
-	mustSend := isNew || previous.Owed || r.refresh
+	mustSend := isNew || previous.Owed || r.isRefresh
 	if !mustSend {
 		return
 	}
 
 	current.Summary = r.summaryOf(p)
+
+	// If the change is not delivered, an urgent problem is recorded as owed, so that it is reported even if it ends
+	// first. For any other problem the ledger is restored, and the next report finds the same difference.
 	mustBeOwed := isUrgentAndNew || previous.Owed
 	withhold := func() {
 		switch {
@@ -71,6 +74,7 @@ func (r *report) addAbsent(l *ledger, resolver *resolver) {
 			r.addUndecided(l, id, a)
 			continue
 		}
+		// The receiver has never heard of an owed problem, so its start must precede its resolution.
 		if l.before[id].Owed && !resolver.stillOpen[id] {
 			r.addMissed(l, id, a)
 		}
@@ -87,7 +91,7 @@ func (r *report) addAbsent(l *ledger, resolver *resolver) {
 func (r *report) addUndecided(l *ledger, id problemID, a alert) {
 	l.after[id] = l.before[id]
 	canRepeat := !a.isUnnamed() && !l.before[id].Owed
-	if r.refresh && canRepeat {
+	if r.isRefresh && canRepeat {
 		r.changes = append(r.changes, change{alert: a, isOpen: true, withhold: func() {}})
 	}
 }
@@ -108,6 +112,7 @@ func (r *report) addResolved(l *ledger, id problemID, a alert, ending line) {
 			// The change of addMissed was withheld too, so the problem is still owed.
 			return
 		}
+		// The start of the problem has been delivered, so only its resolution remains to be sent.
 		previous := l.before[id]
 		previous.Owed = false
 		l.after[id] = previous

@@ -16,7 +16,7 @@ const allPolicies = "*"
 
 // A coverage says which problems a notifier reports.
 type coverage struct {
-	// services is the field of that name in the policy. If it is empty, all virtual servers of the policy are covered.
+	// services is the Lua field services. If it is empty, all virtual servers of the policy are covered.
 	services []string
 
 	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
@@ -57,8 +57,8 @@ func problemNames() (all []string) {
 
 func (c *coverage) hasAllPolicies() bool { return slices.Contains(c.services, allPolicies) }
 
-// Watch tells the notifier which virtual servers its policy declares. The notifier covers those that its field services
-// names, or all of them if it names none. It is an error if the field names one that is not declared.
+// Watch tells the notifier which virtual servers its policy declares. The notifier covers those listed in its Lua field
+// services, or all of them if that list is empty. It is an error if the list has a virtual server that is not declared.
 func (n *Notifier) Watch(declared []model.Service) error {
 	c := &n.coverage
 	c.names = map[string]bool{}
@@ -124,6 +124,7 @@ func (c *coverage) hasSubject(p model.Problem, policy string) bool {
 	if c.hasAllPolicies() {
 		return true
 	}
+	// A problem without a policy concerns the director, and may list the virtual servers that it affects.
 	if p.Policy == "" {
 		affectsCovered := slices.ContainsFunc(p.Services, func(name string) bool { return c.names[name] })
 		return len(p.Services) == 0 || affectsCovered

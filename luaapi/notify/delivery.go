@@ -55,8 +55,9 @@ type delivery struct {
 	// delivered is true once any message has arrived.
 	delivered bool
 
-	// isStopped is true once the delivery sends no further message.
-	isStopped bool
+	// stoppedEarly is true if the remaining changes are withheld, because the receiver has failed, a backoff is
+	// running, or a new urgent problem must go first.
+	stoppedEarly bool
 
 	// failure is an error that would hit any message, such as a timeout. It stops the delivery.
 	failure error
@@ -64,40 +65,43 @@ type delivery struct {
 	// rejection is the receiver's answer to the last change that it rejected even on its own.
 	rejection error
 
-	// owesCritical is true if a critical problem was withheld.
-	owesCritical bool
+	// withheldCritical is true if a critical problem was withheld, which shortens the backoff.
+	withheldCritical bool
 
-	withheldKeys   map[string]bool
+	// withheldKeys has the alert keys of the withheld changes. Later changes with those keys are withheld too.
+	withheldKeys map[string]bool
+
+	// rejectedInARow counts the messages that the receiver has rejected since it last accepted one.
 	rejectedInARow int
 }
 
-// deliver sends a report, the most urgent changes first. While the notifier is backing off, it withholds all of them.
-func (n *Notifier) deliver(ctx context.Context, r *report) *delivery {
-	d := &delivery{notifier: n, report: r, isStopped: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
+// deliverReport sends the changes of a report, the most urgent first. During a backoff it withholds all of them.
+func (n *Notifier) deliverReport(ctx context.Context, r *report) *delivery {
+	d := &delivery{notifier: n, report: r, stoppedEarly: n.retries.isWaiting(), withheldKeys: map[string]bool{}}
 	changes := r.sortedChanges()
 	if !n.sendsResolved {
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.Kind == kindResolved })
 	}
 	n.rejections.keepOnly(changes)
 
-	batchSize := n.batch
+	batchSize := n.batchSize
 	if batchSize == 0 {
 		batchSize = max(1, len(changes))
 	}
 	for batch := range slices.Chunk(changes, batchSize) {
-		d.send(ctx, batch)
+		d.sendOrSplit(ctx, batch)
 	}
 	return d
 }
 
-// send delivers changes in one message. If the receiver rejects its content, send tries each half separately.
-func (d *delivery) send(ctx context.Context, changes []change) {
-	changes = d.admit(changes)
+// sendOrSplit sends changes in one message. If the receiver rejects the content, it tries each half separately.
+func (d *delivery) sendOrSplit(ctx context.Context, changes []change) {
+	changes = d.withholdBlocked(changes)
 	if len(changes) == 0 {
 		return
 	}
 
-	err := d.attempt(ctx, changes)
+	err := d.sendOnce(ctx, changes)
 	if err == nil {
 		return
 	}
@@ -110,22 +114,22 @@ func (d *delivery) send(ctx context.Context, changes []change) {
 		return
 	}
 	half := len(changes) / 2
-	d.send(ctx, changes[:half])
-	d.send(ctx, changes[half:])
+	d.sendOrSplit(ctx, changes[:half])
+	d.sendOrSplit(ctx, changes[half:])
 }
 
-// admit returns the changes that may be sent now, and withholds the others. Between two messages it stops the delivery
-// if a critical problem has become due, so that the next report can put that problem first.
-func (d *delivery) admit(changes []change) (admitted []change) {
+// withholdBlocked withholds the changes that must not be sent now, and returns the others. Between two messages it
+// stops the delivery if a new critical problem has become urgent, so that the next report can put that problem first.
+func (d *delivery) withholdBlocked(changes []change) (admitted []change) {
 	hasSent := d.delivered || d.rejectedInARow > 0
-	if hasSent && !d.isStopped {
-		d.isStopped = d.notifier.isPreempted(d.report)
+	if hasSent && !d.stoppedEarly {
+		d.stoppedEarly = d.notifier.isPreempted(d.report)
 	}
 	for _, c := range changes {
 		// The resolution of a problem must not arrive before its start, which has the same key.
 		followsWithheld := d.withheldKeys[c.Key]
 		isBlocked := d.wasDropped(c) || followsWithheld
-		if d.isStopped || isBlocked {
+		if d.stoppedEarly || isBlocked {
 			d.withhold(c)
 		} else {
 			admitted = append(admitted, c)
@@ -134,17 +138,17 @@ func (d *delivery) admit(changes []change) (admitted []change) {
 	return admitted
 }
 
-// wasDropped reports whether a change is an open problem that has used up its attempts. A refresh tries it again
-// anyway.
+// wasDropped reports whether a change is an open problem that the receiver has rejected maxAttempts times. It returns
+// false during a refresh, which sends every open problem again.
 func (d *delivery) wasDropped(c change) bool {
 	attempts := d.notifier.rejections.attempts[c.id()]
-	return c.isOpen && attempts >= maxAttempts && !d.report.refresh
+	return c.isOpen && attempts >= maxAttempts && !d.report.isRefresh
 }
 
-// attempt sends one message. Any error other than a rejection of its content stops the delivery.
-func (d *delivery) attempt(ctx context.Context, changes []change) error {
+// sendOnce sends one message. Any error other than a rejection of its content stops the delivery.
+func (d *delivery) sendOnce(ctx context.Context, changes []change) error {
 	n := d.notifier
-	err := n.transmit(ctx, d.report, d.notificationFor(changes))
+	err := n.sendPreemptibly(ctx, d.report, d.notificationFor(changes))
 	if err == nil {
 		d.delivered = true
 		d.rejectedInARow = 0
@@ -159,14 +163,14 @@ func (d *delivery) attempt(ctx context.Context, changes []change) error {
 		return err
 	}
 	d.failure = err
-	d.isStopped = true
+	d.stoppedEarly = true
 	return err
 }
 
 // notificationFor returns the message for some changes. A notifier with batches lists each alert, because its receiver
 // tracks them one by one. Any other sends a summary for people to read.
 func (d *delivery) notificationFor(changes []change) notification {
-	if d.notifier.batch > 0 {
+	if d.notifier.batchSize > 0 {
 		return notificationOf(alertsOf(changes)...)
 	}
 	return d.report.summaryNotification(changes)
@@ -180,7 +184,7 @@ func (d *delivery) sendShortened(ctx context.Context, c change, rejection error)
 		return
 	}
 
-	err := d.attempt(ctx, []change{short})
+	err := d.sendOnce(ctx, []change{short})
 	if err == nil {
 		log := d.notifier.host.Log()
 		log.Warn("notification rejected; sent it shortened", "in", d.notifier.String(),
@@ -211,7 +215,8 @@ func (d *delivery) reject(c change, err error) {
 		log.Warn("notification rejected; dropped it", "in", d.notifier.String(), "text", c.Summary, "err", err)
 	}
 	if c.isOpen {
-		// The problem stays unreported, so that no resolution follows. Its count keeps admit from sending it again.
+		// The problem stays unreported, so that the receiver gets no resolution for a problem that it does not know.
+		// The count of attempts is kept, so that later reports skip the problem; see wasDropped.
 		d.withhold(c)
 	} else {
 		delete(rejections.attempts, c.id())
@@ -223,6 +228,6 @@ func (d *delivery) withhold(changes ...change) {
 	for _, c := range changes {
 		c.withhold()
 		d.withheldKeys[c.Key] = true
-		d.owesCritical = d.owesCritical || c.isCriticalProblem()
+		d.withheldCritical = d.withheldCritical || c.isCriticalProblem()
 	}
 }

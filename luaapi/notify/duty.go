@@ -14,19 +14,21 @@ import (
 // master of its VRRP pair.
 //
 // The directors of a cluster share the record of what was reported, so a new leader continues where the last one
-// stopped. Those of a VRRP pair do not. A new master therefore reports the open problems again, with the same keys, and
-// a director resolves whatever it has reported, even as a backup.
+// stopped. The directors of a VRRP pair share no such record. A new master therefore reports the open problems again,
+// with the same alert keys, and a director resolves whatever it has reported, even as a backup.
 type duty struct {
+	// elections says which director is currently the leader of the cluster, and the master for each virtual server.
 	elections charge.Results
 
 	// sharesCommands is true if operator commands, such as drains, are replicated to the other directors.
 	sharesCommands bool
 
+	// presumed has the problems that this director, as a VRRP backup, assumes the master has reported.
 	presumed map[problemID]presumption
 }
 
-// A presumption is a problem that this director has seen as a backup, and that the master has probably reported. If it
-// ends around a failover, the former master may never resolve it, so the new one does.
+// A presumption is a problem that this director has seen as a backup, and that the master has probably reported. If the
+// problem ends around a failover, the former master may never send the resolution, so the new master sends it.
 type presumption struct {
 	problem model.Problem
 
@@ -44,6 +46,7 @@ func (d *duty) whoReports(p model.Problem) charge.Answer {
 		return charge.Answer{Place: charge.Here, Basis: charge.Alone}
 	}
 	if d.isKnownOnlyHere(p) {
+		// The VRRP master may not see this problem, so it cannot be left to the master.
 		return d.elections.Leader
 	}
 	// A problem without a virtual server yields the zero key, which stands for the policy as a whole.
@@ -131,6 +134,7 @@ func (d *duty) hasInherited() bool {
 // that the report resolves them. Open problems need no such entry, because the report treats them as new.
 func (d *duty) inherit(r *report) {
 	for id, presumed := range d.presumed {
+		// A problem that is on record as reported will be resolved in the normal way.
 		if r.pair.wasReported(id) || r.shared.wasReported(id) {
 			delete(d.presumed, id)
 			continue
@@ -145,8 +149,8 @@ func (d *duty) inherit(r *report) {
 	}
 }
 
-// reviewDuty finds out which director is in charge now, and schedules a report if this one has taken over.
-func (n *Notifier) reviewDuty(ctx context.Context, list *model.ProblemList) {
+// updateDuty finds out which director is in charge now, and schedules a report if this one has taken over.
+func (n *Notifier) updateDuty(ctx context.Context, list *model.ProblemList) {
 	d := &n.duty
 	wasStandby := d.isStandby()
 	d.elections = charge.Ask(ctx, n.host, n.ID())
@@ -157,7 +161,8 @@ func (n *Notifier) reviewDuty(ctx context.Context, list *model.ProblemList) {
 	}
 
 	covered := n.coverage.covered(list.Open, n.host.Name)
-	masterDelay := maxGathers*n.gather + n.pause
+	// The master runs the same notifier, so this is the longest that it waits before it sends a resolution.
+	masterDelay := maxGatherPeriods*n.gatherPeriod + n.minInterval
 	d.updatePresumed(covered, list, masterDelay)
 
 	becameLeader := wasStandby && !d.isStandby()

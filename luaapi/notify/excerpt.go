@@ -42,7 +42,7 @@ func excerpt(text string, secrets ...string) string {
 	return ": " + checks.Printable(text, maxExcerpt)
 }
 
-// redactToken redacts a long word if it has a digit. One without is more likely the name of an error.
+// redactToken redacts a long word if it has a digit. A word without digits is more likely the name of an error.
 func redactToken(word string) string {
 	if strings.ContainsAny(word, "0123456789") {
 		return redacted

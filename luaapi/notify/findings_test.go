@@ -35,12 +35,12 @@ func TestFindingsAreReportedOncePerDirector(t *testing.T) {
 		expect := func(d status.Diagnosis, want ...string) {
 			t.Helper()
 			var got []string
-			n := &Notifier{gather: time.Second, sendsResolved: true,
+			n := &Notifier{gatherPeriod: time.Second, sendsResolved: true,
 				coverage: coverage{names: map[string]bool{"shop": true, "blog": true}}}
 			n.host = &host.Host{Name: "web.lua", Store: store, Handle: &model.Handle{}}
 			n.host.Handle.Connect(listed{list: &model.ProblemList{Version: 1, Director: d.Director,
 				Complete: d.Complete, Open: outlook.FindingProblems(d.Findings)}})
-			n.send = func(_ context.Context, m notification) error {
+			n.sendToReceiver = func(_ context.Context, m notification) error {
 				got = append(got, m.Subject)
 				return nil
 			}

@@ -16,8 +16,8 @@ import (
 // the last failure, and retries any undelivered messages. NoteTest does not block.
 func (n *Notifier) NoteTest() { n.wasTested.Store(true) }
 
-// acceptTest forgets the last failure if a test has been delivered since the last run.
-func (n *Notifier) acceptTest() error {
+// clearFailureIfTested forgets the last failure if a test has been delivered since the last run.
+func (n *Notifier) clearFailureIfTested() error {
 	wasTested := n.wasTested.Swap(false)
 	if !wasTested {
 		return nil
@@ -26,8 +26,9 @@ func (n *Notifier) acceptTest() error {
 	return n.setLastFailure("")
 }
 
-// noteOutcome updates the last failure after a delivery. It returns an error if that cannot be saved.
-func (n *Notifier) noteOutcome(d *delivery) error {
+// updateLastFailure records why a delivery has failed, or clears the last failure if a message has arrived and none has
+// failed. It returns an error if the reason cannot be saved.
+func (n *Notifier) updateLastFailure(d *delivery) error {
 	policyWasReplaced := errors.Is(d.failure, vm.ErrCanceled) || errors.Is(d.failure, vm.ErrClosed)
 	if policyWasReplaced {
 		return nil

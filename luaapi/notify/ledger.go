@@ -49,7 +49,8 @@ type problemSet map[problemID]reportedProblem
 type ledger struct {
 	origin origin
 
-	// before has what the receiver knew before the report, and after has what it knows once the report is delivered.
+	// before has the problems that the receiver knew of before the report, and after has those that it will know of
+	// once the report is delivered.
 	before, after problemSet
 }
 

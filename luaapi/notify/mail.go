@@ -72,7 +72,7 @@ func readMail(f *args.Fields, n *Notifier) (identity string) {
 		return nil
 	}
 	b := &backlog{notifier: n, recipients: m.to, sendTo: sendTo}
-	n.send = b.send
+	n.sendToReceiver = b.send
 	n.retryDeferred = b.retry
 	return strings.Join(m.to, ",")
 }

@@ -64,7 +64,7 @@ type backlog struct {
 // send delivers a message to each recipient, or keeps it for those that cannot get it now. If it returns an error, it
 // has neither delivered nor kept anything, so the notifier can retry the whole message.
 func (b *backlog) send(ctx context.Context, m notification) error {
-	// A list of mails shows only the start of each subject, and the text has the details.
+	// A mail client shows only the start of a subject, so the short form is used. The text has the details.
 	m.Subject = cmp.Or(m.headline, m.Subject)
 	if m.Kind == kindTest {
 		return b.sendTo(ctx, b.recipients, m.Message)
@@ -157,8 +157,8 @@ func reasonFor(to string, err error) error {
 		return refusal.reasons[to]
 	}
 	if err != nil {
-		// The copy hides any reply code from isPermanent. A 5xx for the whole session, as for a wrong password, does
-		// not mean that this recipient is gone.
+		// Only the text of the error is kept, so that isPermanent finds no reply code in it. A 5xx reply for the whole
+		// session, as for a wrong password, does not mean that this recipient no longer exists.
 		return errors.New(err.Error())
 	}
 	return nil

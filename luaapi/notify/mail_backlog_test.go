@@ -41,9 +41,9 @@ func TestEachRecipientGetsEachMailOnce(t *testing.T) {
 		h.Handle.Connect(listed{list: &model.ProblemList{}})
 		var n *Notifier
 		reload := func() {
-			n = &Notifier{host: h, gather: time.Second}
+			n = &Notifier{host: h, gatherPeriod: time.Second}
 			b := &backlog{notifier: n, recipients: []string{"ops", "busy", "gone"}, sendTo: sendTo}
-			n.send, n.retryDeferred = b.send, b.retry
+			n.sendToReceiver, n.retryDeferred = b.send, b.retry
 		}
 		run := func(d time.Duration) (err error) {
 			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(n.Interval()) {

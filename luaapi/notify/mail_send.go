@@ -108,8 +108,7 @@ func (m *mailer) login(c *smtp.Client, serverName string) error {
 }
 
 // deliver sends a mail to all recipients that the server accepts. If the server refuses some, the mail names them, and
-// the error is a [refusedError]. [gomail.Client.Send] is not used, because there one obsolete address would keep the
-// mail from everybody.
+// the error is a [refusedError]. It does not use [gomail.Client.Send], which sends nothing if one address is refused.
 func (m *mailer) deliver(c *smtp.Client, message Message) error {
 	from := &mail.Address{Address: cmp.Or(m.from.Address, "luavs@"+mailDomain(message.Host))}
 	if err := c.Mail(from.String()); err != nil {

@@ -65,8 +65,8 @@ func (m *module) newNotifier(L *lua.LState, name string, readReceiver receiverRe
 		host:          m.host,
 		coverage:      readCoverage(f),
 		sendsResolved: f.Bool("resolved", true),
-		gather:        f.Duration("gather", defaultGather, minGather),
-		pause:         f.Duration("pause", defaultPause, 0),
+		gatherPeriod:  f.Duration("gather", defaultGather, minGather),
+		minInterval:   f.Duration("pause", defaultPause, 0),
 	}
 	receiver := readReceiver(f, n)
 
@@ -92,8 +92,8 @@ func increment(L *lua.LState, counts map[string]int, key string) int {
 }
 
 // calledAs returns the name under which the policy knows a notifier. The notifiers that ship as Lua, such as
-// notify.alertmanager, are built on the functions of this module, and messages should use their names. For any other
-// caller, the result is own.
+// notify.alertmanager, are built on the functions of this module, and messages should use the name that the policy has
+// called. If the policy has called this module directly, the result is the argument own.
 func calledAs(L *lua.LState, own string) string {
 	caller, ok := L.GetStack(1)
 	if !ok {
@@ -112,9 +112,9 @@ func calledAs(L *lua.LState, own string) string {
 
 // readBatching reads the fields refresh and batch, which suit receivers that track each alert separately.
 func readBatching(f *args.Fields, n *Notifier) {
-	n.refresh = f.Duration("refresh", 0, minRefresh)
-	n.batch = f.Int("batch", 0, 1, maxAlerts)
-	if n.refresh > 0 && n.batch == 0 {
-		n.batch = maxAlerts
+	n.refreshInterval = f.Duration("refresh", 0, minRefresh)
+	n.batchSize = f.Int("batch", 0, 1, maxAlerts)
+	if n.refreshInterval > 0 && n.batchSize == 0 {
+		n.batchSize = maxAlerts
 	}
 }

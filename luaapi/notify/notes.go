@@ -16,8 +16,8 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A note is a line of text that the policy adds to the next message. Unlike a problem, it cannot be rebuilt from the
-// state of the director, so it is saved until it is delivered.
+// A note is a line of text that the policy adds to the next message. Unlike a problem, a note cannot be rebuilt from
+// the state of the director, so it is saved until it is delivered.
 
 // duplicateNoteWindow is the time within which equal notes of several directors count as one.
 const duplicateNoteWindow = time.Minute
@@ -80,6 +80,7 @@ func (n *Notifier) Add(line string) {
 	n.loadNotesLocked()
 
 	line = checks.Printable(line, maxSummary)
+	// The first line beyond the limit becomes a marker that lines are missing, and all later ones are dropped.
 	if len(n.notes) == maxLines {
 		line = "and more"
 	}

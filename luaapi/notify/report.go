@@ -33,7 +33,7 @@ const (
 	maxSummary      = 500
 	maxShortSummary = 100
 
-	// maxMailSubject limits the subject of a mail, in bytes. A list of names may take maxBriefNames of them.
+	// maxMailSubject limits the subject of a mail, and maxBriefNames a list of names in that subject, both in bytes.
 	maxMailSubject = 120
 	maxBriefNames  = maxMailSubject / 2
 )
@@ -41,28 +41,29 @@ const (
 // A report is the difference between the problems that are open now and those that the receiver knows of. It is built
 // when a message is due, and discarded after one delivery.
 type report struct {
-	// own tracks the problems of this director, shared those of servers, and pair those of servers that this director
-	// reports as a VRRP master.
+	// own tracks the problems of this director itself. The problems of servers are in pair if this director reports
+	// them as a VRRP master, and otherwise in shared.
 	own, shared, pair *ledger
 
 	changes []change
 
-	// refresh is true if the report also repeats the open problems that were reported before.
-	refresh bool
+	// isRefresh is true if the report also repeats the open problems that were reported before.
+	isRefresh bool
 
 	// notes starts with all notes of the report. A delivery removes those that it withholds.
 	notes []string
 
-	// urgentAge is the result of [Notifier.urgentAge].
+	// urgentAge is how long a critical problem must have been open to be urgent; see [isUrgent].
 	urgentAge time.Duration
 
 	// urgent has the urgent problems that were not reported before.
 	urgent []urgentKey
 
-	// critical has the critical problems that were open when the report was built.
+	// critical has the critical problems that were open when the report was built. Only a critical problem that is not
+	// among them can interrupt the delivery.
 	critical map[model.ProblemKey]bool
 
-	// addresses is the result of [Notifier.addressesFor].
+	// addresses has the address of each virtual server by name. It is nil unless a problem lists such names.
 	addresses map[string]string
 }
 
@@ -102,6 +103,7 @@ func (c change) shortened() change {
 	return c
 }
 
+// addNotes adds a change for each note, which is a line of text from the policy.
 func (r *report) addNotes(notes []string) {
 	r.notes = slices.Clone(notes)
 	for _, note := range notes {

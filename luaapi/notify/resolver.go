@@ -9,7 +9,7 @@ import (
 type resolver struct {
 	list *model.ProblemList
 
-	// undecided and dismissed index the fields of list that have the same names.
+	// undecided has the IDs of the problems that may or may not be over, and dismissed those of the silenced problems.
 	undecided, dismissed map[problemID]bool
 
 	// stillOpen has all open problems of the director. If a problem is absent from a report but present here, the
@@ -27,8 +27,8 @@ type resolver struct {
 	awaitsPolicies bool
 }
 
-// newResolver returns a resolver that knows of no servers. That is enough for the problems that a director reports for
-// itself; others need addSubjects.
+// newResolver returns a resolver that knows of no servers, which is enough for the problems of the director itself.
+// Call addSubjects before using it for the problems of servers.
 func newResolver(list *model.ProblemList) *resolver {
 	r := &resolver{
 		list:      list,
@@ -110,7 +110,7 @@ func (r *resolver) isKnownDuringStartup(id problemID, a alert) bool {
 		_, exists := r.outages[id]
 		return exists || !r.awaitsPolicies
 	}
-	// The empty name of an unnamed alert would pass for a finding.
+	// The alert has no name if only the ID of its problem was saved, and Kind treats an empty name as a finding.
 	isFinding := kind.IsFinding && a.Name != ""
 	return isFinding && r.list.Diagnosed
 }

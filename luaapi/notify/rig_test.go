@@ -104,7 +104,7 @@ func (r *rig) load(fields string) {
 	if len(r.configErrors) > 0 {
 		r.t.Fatalf("got the configuration errors %q, want none", r.configErrors)
 	}
-	r.notifier.send = r.receive
+	r.notifier.sendToReceiver = r.receive
 }
 
 // rigTimes matches the start of a critical problem, which depends on the time zone.

@@ -38,7 +38,8 @@ func (n *Notifier) save(key string, value any) error {
 
 func (n *Notifier) deleteSaved(key string) { n.storedValues().Delete(key) }
 
-// load reads a saved value into target. If the value is missing or is not JSON, target stays as it is.
+// load reads a saved value into target. If the value is missing or is not JSON, target stays as it is. The error is
+// ignored because the notifier must keep working without its history, even if it then repeats a message.
 func (n *Notifier) load(key string, target any) {
 	text, _ := n.storedValues().Get(key)
 	_ = json.Unmarshal(text, target)
@@ -76,7 +77,8 @@ func (n *Notifier) saveProblems(key string, reported problemSet) error {
 		if alertsSize <= maxSavedAlerts {
 			alerts[id] = p
 		} else if p.Owed {
-			// The ID alone would claim that the problem was delivered.
+			// This problem has not been delivered yet. Only its alert records that, so its ID alone would make it look
+			// delivered after a reload.
 			continue
 		}
 		packedIDs = binary.BigEndian.AppendUint32(packedIDs, uint32(id))

@@ -25,13 +25,13 @@ func TestAnOwedProblemAndAFailureOpenAsVersion050SavesThem(t *testing.T) {
 			h.Store.Values(h.Name).Set(key, []byte(value), time.Time{})
 		}
 		var sent []string
-		n := &Notifier{id: "hook", host: h, gather: time.Second}
-		n.send = func(_ context.Context, m notification) error {
+		n := &Notifier{id: "hook", host: h, gatherPeriod: time.Second}
+		n.sendToReceiver = func(_ context.Context, m notification) error {
 			sent = append(sent, m.Subject)
 			return nil
 		}
 		wantText(t, n.Run(t.Context()), "status 502")
-		time.Sleep(n.gather)
+		time.Sleep(n.gatherPeriod)
 		if err := n.Run(t.Context()); err != nil {
 			t.Error(err)
 		}

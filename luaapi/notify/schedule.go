@@ -12,24 +12,25 @@ import (
 )
 
 // This file decides when a message is due. Warnings wait until the problems have been unchanged for the gather period,
-// and until the pause after the last message is over. A critical problem waits for neither.
+// and until the minimum interval since the last message has passed. A critical problem is sent as soon as it is urgent,
+// which means that it has itself lasted for about one gather period.
 
 const (
-	// maxGathers limits the wait, in gather periods, if the problems keep changing.
-	maxGathers = 6
+	// maxGatherPeriods limits the wait, in gather periods, if the problems keep changing.
+	maxGatherPeriods = 6
 
 	// runsPerGather is how often Run is called in one gather period.
 	runsPerGather = 4
 
-	// minPatience is how long a receiver may take to respond before a critical problem preempts the message.
-	minPatience = 5 * time.Second
+	// minResponseWait is how long a receiver may take before a message is abandoned for an urgent problem.
+	minResponseWait = 5 * time.Second
 )
 
 var errPreempted = errors.New("the receiver had not responded when a critical problem became due")
 
 // Interval returns how often [Notifier.Run] should be called.
 func (n *Notifier) Interval() time.Duration {
-	return min(n.gather/runsPerGather, n.longestDelay()/2, firstRetryDelay)
+	return min(n.gatherPeriod/runsPerGather, n.longestDelay()/2, firstRetryDelay)
 }
 
 // Hears reports whether [Notifier.Observe] reacts to a kind of event.
@@ -73,10 +74,10 @@ func (n *Notifier) extendGathering() {
 	}
 }
 
-// observeList schedules a report if the list of problems has changed. Only a change of the covered problems restarts
-// the gather period. Any other change, such as a drain, can at most decide whether a problem is over, so it must not
-// delay a message.
-func (n *Notifier) observeList(list *model.ProblemList) {
+// gatherListChanges starts a gather period if the list of problems has changed. A period that is already running is
+// restarted only if the covered problems have changed. Any other change, such as a drain, can at most decide whether a
+// problem is over, so it must not delay a message.
+func (n *Notifier) gatherListChanges(list *model.ProblemList) {
 	// The checksums are added up, so that the order of the problems does not matter.
 	var covered uint64
 	for _, p := range n.coverage.covered(list.Open, n.host.Name) {
@@ -93,6 +94,7 @@ func (n *Notifier) observeList(list *model.ProblemList) {
 
 // isDue reports whether it is time for a message, even if nothing is urgent.
 func (n *Notifier) isDue() bool {
+	// After a failed delivery, only the backoff decides when the next attempt is made.
 	if n.retries.err != nil {
 		return !n.retries.isWaiting()
 	}
@@ -101,7 +103,9 @@ func (n *Notifier) isDue() bool {
 	return hasChanges || n.isRefreshDue() || n.rejections.isDue()
 }
 
-func (n *Notifier) isRefreshDue() bool { return n.refresh > 0 && !time.Now().Before(n.nextRefresh) }
+func (n *Notifier) isRefreshDue() bool {
+	return n.refreshInterval > 0 && !time.Now().Before(n.nextRefresh)
+}
 
 // hasGathered reports whether a gather period was started and is over.
 func (n *Notifier) hasGathered() bool {
@@ -110,22 +114,24 @@ func (n *Notifier) hasGathered() bool {
 	if n.firstChange.IsZero() {
 		return false
 	}
-	isQuiet := time.Since(n.lastChange) >= n.gather
-	isOverdue := time.Since(n.firstChange) >= maxGathers*n.gather
+	isQuiet := time.Since(n.lastChange) >= n.gatherPeriod
+	isOverdue := time.Since(n.firstChange) >= maxGatherPeriods*n.gatherPeriod
 	return isQuiet || isOverdue
 }
 
-// finishGathering ends the gather period, because a report is about to include all changes so far.
-func (n *Notifier) finishGathering() {
+// resetGathering ends the gather period, because a report is about to include all changes so far.
+func (n *Notifier) resetGathering() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.firstChange = time.Time{}
 }
 
-// urgentAge returns the age from which a critical problem is urgent, which is when waiting for the next run would make
-// it older than the gather period. A problem that ends sooner, as when a database switches over, is not worth a page.
-func (n *Notifier) urgentAge() time.Duration { return n.gather - n.Interval() }
+// urgentAge returns how long a critical problem must have been open to be urgent. A short outage, as when a database
+// switches over, should not page anyone, so the problem must last for about one gather period. One interval between
+// runs is subtracted, so that the message leaves no later than the end of that period.
+func (n *Notifier) urgentAge() time.Duration { return n.gatherPeriod - n.Interval() }
 
+// isUrgent reports whether a problem is critical and has lasted long enough to be sent without further delay.
 func isUrgent(p model.Problem, urgentAge time.Duration) bool {
 	return p.Severity == model.Critical && time.Since(p.Since) >= urgentAge
 }
@@ -150,7 +156,7 @@ func (n *Notifier) hasNewUrgentProblem(list *model.ProblemList) bool {
 	// Building a report that is never sent applies the same rules of coverage and responsibility as a real one.
 	trial := n.newReport(list.Director)
 	n.addOpenProblems(trial, urgent)
-	return slices.ContainsFunc(trial.urgent, func(next urgentKey) bool { return !n.expedited[next] })
+	return slices.ContainsFunc(trial.urgent, func(next urgentKey) bool { return !n.attemptedUrgent[next] })
 }
 
 // isPreempted reports whether a critical problem that began after a report was built has become urgent. It is safe to
@@ -168,14 +174,14 @@ func (n *Notifier) isPreempted(r *report) bool {
 	return false
 }
 
-// untilPreempted returns a context that is cancelled when the report is preempted, but not before minPatience has
-// passed. A message that hangs would otherwise delay the report of an outage until its timeout, and hide an outage that
-// is over by then. The caller must call stop.
+// untilPreempted returns a context that is cancelled once [Notifier.isPreempted] is true, but not before
+// minResponseWait has passed. Without it, a message that hangs would delay the report of a new outage until
+// sendTimeout, and an outage that ended in that time would never be reported. The caller must call stop.
 func (n *Notifier) untilPreempted(ctx context.Context, r *report) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		wait := minPatience
+		wait := minResponseWait
 		for {
 			select {
 			case <-ctx.Done():
@@ -196,33 +202,35 @@ func (n *Notifier) untilPreempted(ctx context.Context, r *report) (_ context.Con
 
 // reschedule decides when the next message may follow a delivery.
 func (n *Notifier) reschedule(d *delivery) {
-	n.expedited = map[urgentKey]bool{}
+	n.attemptedUrgent = map[urgentKey]bool{}
 	for _, urgent := range d.report.urgent {
-		n.expedited[urgent] = true
+		n.attemptedUrgent[urgent] = true
 	}
 	if d.delivered {
-		n.pausedUntil = time.Now().Add(n.pause)
+		n.pausedUntil = time.Now().Add(n.minInterval)
 	}
 
 	hasFailed := d.failure != nil
 	switch {
-	case hasFailed && d.owesCritical:
+	case hasFailed && d.withheldCritical:
 		n.retries.fail(d.failure, min(n.longestDelay(), maxCriticalRetryDelay))
 	case hasFailed:
 		n.retries.fail(d.failure, n.longestDelay())
-	case !d.isStopped:
+	case !d.stoppedEarly:
 		n.retries = backoff{}
 	}
-	if d.report.refresh && !d.isStopped {
-		n.nextRefresh = time.Now().Add(n.refresh)
+
+	// A refresh that stopped early has not repeated all problems, so it stays due.
+	if d.report.isRefresh && !d.stoppedEarly {
+		n.nextRefresh = time.Now().Add(n.refreshInterval)
 	}
 }
 
 // longestDelay returns the limit of the backoff. It is at most the refresh interval, so that a receiver that has
 // restarted gets the open problems as soon as a refresh would have brought them.
 func (n *Notifier) longestDelay() time.Duration {
-	if n.refresh > 0 {
-		return min(n.refresh, maxRetryDelay)
+	if n.refreshInterval > 0 {
+		return min(n.refreshInterval, maxRetryDelay)
 	}
 	return maxRetryDelay
 }

@@ -109,7 +109,7 @@ func readPost(f *args.Fields, n *Notifier, makeBody bodyMaker) (identity string)
 		// A redirect could drop the body, or send the credentials to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	n.send = w.send
+	n.sendToReceiver = w.send
 	return w.url
 }
 
@@ -140,7 +140,7 @@ func (w *webhook) post(ctx context.Context, body []byte) error {
 
 	response, err := request.Post(w.url)
 	if urlErr, ok := errors.AsType[*url.Error](err); ok {
-		// The outer error quotes the URL.
+		// The text of a url.Error includes the URL, which may contain a token, so only its cause is returned.
 		return urlErr.Err
 	}
 	if err != nil {

@@ -29,7 +29,7 @@ type claimHolder struct {
 	uid uint32
 }
 
-// holderOf returns the process that listens on a socket. The error is ECONNREFUSED if none does.
+// findClaimHolder returns the process that listens on a socket. The error is ECONNREFUSED if none does.
 func findClaimHolder(name string) (claimHolder, error) {
 	conn, err := net.DialTimeout("unix", name, claimDialTimeout)
 	if err != nil {

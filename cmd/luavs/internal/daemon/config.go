@@ -21,16 +21,29 @@ type Config struct {
 
 	// NoWatch stops the daemon from reloading a changed policy unless a reload is requested.
 	NoWatch bool
-	Allow   luaapi.Permissions
 
-	Dataplane  Dataplane
+	// Allow says which programs, files and other resources of the machine the policies may use.
+	Allow luaapi.Permissions
+
+	// Dataplane selects what forwards the traffic.
+	Dataplane Dataplane
+
+	// OpenKernel opens IPVS if Dataplane is Kernel.
 	OpenKernel KernelOpener
-	PathMarks  engine.Marks
-	Resync     time.Duration
-	OnExit     ExitAction
+
+	// PathMarks is the range of firewall marks (fwmarks) that is reserved for data-path health checks.
+	PathMarks engine.Marks
+
+	// Resync is the interval at which the daemon reads the IPVS table, and reverts changes made outside LuaVS.
+	Resync time.Duration
+
+	// OnExit says whether the virtual servers stay in the IPVS table when the daemon exits.
+	OnExit ExitAction
 
 	// ProxyListen is the address on which the proxy listens. If it is zero, each virtual server uses its own address.
-	ProxyListen   netip.Addr
+	ProxyListen netip.Addr
+
+	// ProxyProtocol selects the PROXY protocol header, if any, that the proxy sends to real servers.
 	ProxyProtocol proxy.Header
 
 	// StateDir is the directory for saved state. If it is empty, the kernel data plane uses DefaultStateDir, and the
@@ -50,13 +63,13 @@ type Config struct {
 	Dashboard DashboardConfig
 	API       APIConfig
 
-	// Silenced names the hints that the diagnosis leaves out.
+	// Silenced names the findings that the diagnosis (the checks of luavs doctor) must not report.
 	Silenced []diagnosis.Name
 
 	// Director is the name of this director in a cluster.
 	Director string
 
-	// Share says how directors share their state. If it is nil, the policies may declare that.
+	// Share says how directors share their state. If it is nil, the policies may configure sharing.
 	Share *share.Spec
 
 	Log LogConfig

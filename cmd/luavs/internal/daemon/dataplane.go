@@ -58,8 +58,8 @@ func (d Dataplane) Open(openKernel KernelOpener, o proxy.Options) (luaapi.Kernel
 	return nil, nil, fmt.Errorf("unknown data plane %q", d)
 }
 
-// AssumedSysctls returns the kernel settings that hints assume for a data plane that is not running. Only those of
-// IPVS are worth advice.
+// AssumedSysctls returns the kernel settings that hints assume for a data plane that is not running. Advice on such
+// settings is useful only if IPVS forwards the traffic.
 func (d Dataplane) AssumedSysctls() hint.Sysctls {
 	switch d {
 	case Proxy:

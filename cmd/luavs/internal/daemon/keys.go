@@ -2,8 +2,8 @@ package daemon
 
 import "luavs/engine/admin"
 
-// openKeys returns the access keys of the dashboard and the API, or nil if the daemon serves neither. Both kinds are
-// saved under the name "dashboard", which existing state files use.
+// openKeys returns the access keys of the dashboard and the API, or nil if the daemon serves neither. The API keys are
+// saved under the name "dashboard" too, because existing state files have them there.
 func (p *process) openKeys() *admin.Keys {
 	saved := p.store.Records("dashboard")
 	switch {

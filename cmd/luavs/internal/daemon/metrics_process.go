@@ -69,8 +69,8 @@ func limitMetrics(name, help string, resource int) []metrics.Family {
 	return []metrics.Family{gauge(name, help, float64(limit.Cur))}
 }
 
-// withoutNamesOf removes the families that policies define too. Those names are not reserved, and Prometheus
-// rejects a scrape that declares one twice.
+// withoutNamesOf returns families without those whose names also occur in custom, the metrics that policies define.
+// Policies may use these names, and Prometheus rejects a scrape that declares a name twice.
 func withoutNamesOf(custom, families []metrics.Family) []metrics.Family {
 	return slices.DeleteFunc(families, func(f metrics.Family) bool {
 		return slices.ContainsFunc(custom, func(c metrics.Family) bool { return c.Name == f.Name })

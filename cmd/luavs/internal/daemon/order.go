@@ -23,6 +23,7 @@ const goneForGood = "gone for good"
 // order executes an operator command. If the command cannot be saved, the results warn that a restart would undo it.
 func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	servers, err := p.execute(ctx, o)
+	// A command can fail after it has changed some servers, and those changes must be saved too.
 	if err != nil && len(servers) == 0 {
 		return nil, err
 	}
@@ -52,12 +53,14 @@ func (p *process) execute(ctx context.Context, o engine.Order) ([]engine.Ordered
 	}
 	if isResume && hasYielded && o.Service == "" {
 		p.recordVIPCommand(vip, journal.Resume, o)
+		// The zero Yield ends the yield, so that this director may become the master again.
 		return nil, p.vips.Yield(o.Server, vrrp.Yield{})
 	}
 
 	// A real server takes precedence over a missing director or a VIP of the same name, so the engine is tried first.
 	servers, err := p.engine.Order(ctx, o)
 	if err != nil && isResume {
+		// Resuming a missing director, or a VIP with missing peers, tells LuaVS to stop waiting for their return.
 		wasMissing := p.forgetDirector(o)
 		if wasMissing {
 			return nil, nil

@@ -22,7 +22,7 @@ func (p *process) ownProblems(now time.Time) []model.Problem {
 		p.api.problems(now),
 		p.keys.Problems(now),
 		p.dashboard.problems,
-		p.watcher.Problems(),
+		p.diagnoser.Problems(),
 	)
 }
 
@@ -40,11 +40,12 @@ type unsavedCommands struct {
 	// last is the text of the latest command.
 	last string
 
-	// writes is what [state.Store.Writes] returned before that command. Once it changes, the commands are saved.
+	// writes is the number of successful writes of the store before the latest command. Each write includes all earlier
+	// changes, so the commands are saved once [state.Store.Writes] returns a different number.
 	writes uint64
 }
 
-// save waits until a command is on the disk. If that fails, it notes the command and returns a warning.
+// save waits until a command is on the disk. If that fails, it counts the command and returns a warning.
 func (u *unsavedCommands) save(ctx context.Context, store *state.Store, o engine.Order) (warning string) {
 	// The command is in effect even if its client has gone, so the cancellation of the request is ignored.
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), saveTimeout, errSaveTimeout)
@@ -56,6 +57,7 @@ func (u *unsavedCommands) save(ctx context.Context, store *state.Store, o engine
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	// A write has succeeded since the previous unsaved command, so the earlier commands no longer count.
 	if writes != u.writes {
 		u.count = 0
 	}

@@ -25,8 +25,9 @@ import (
 	"luavs/luaapi/reload"
 )
 
-// A process holds the parts of the daemon. They stop in a fixed order, because each uses the next one until it has
-// stopped: first the VIPs, then the policies, then the engine, and finally the store.
+// A process holds the parts of the daemon. Four of them stop in a fixed order, because each uses the next one until it
+// has stopped: vips, policies, engine, and finally store. The group stops together with the engine, and the listeners
+// and the other background tasks together with the policies.
 type process struct {
 	config Config
 	log    *slog.Logger
@@ -34,17 +35,26 @@ type process struct {
 	engine   *engine.Engine
 	policies *reload.Set
 	vips     *vrrp.Set
-	follower *vipFollower
-	group    *share.Group
-	watcher  *watch.Watcher
-	store    *state.Store
-	unsaved  unsavedCommands
 
-	// listener is the admin socket.
-	listener     net.Listener
-	groupSockets []groupSocket
-	dashboard    *dashboardPort
-	api          apiPort
+	// vipFollower tells the engine which VIPs this director holds.
+	vipFollower *vipFollower
+
+	// group shares state with the other directors of a cluster or a pair.
+	group *share.Group
+
+	// diagnoser runs the checks of luavs doctor in the background. Its results are called findings.
+	diagnoser *watch.Watcher
+
+	// store saves the state that must survive a restart.
+	store *state.Store
+
+	// unsaved tracks the operator commands that are in effect but have not reached the disk.
+	unsaved unsavedCommands
+
+	adminListener net.Listener
+	groupSockets  []groupSocket
+	dashboard     *dashboardPort
+	api           apiPort
 
 	// keys is nil if the daemon serves neither the dashboard nor the API.
 	keys *admin.Keys
@@ -65,7 +75,8 @@ type process struct {
 	readyPipe *os.File
 }
 
-// notifyStatus sends the service manager a summary of the status, together with any other assignments.
+// notifyStatus sends the service manager a one-line summary of the status. The assignments are further lines of the
+// sd_notify(3) protocol, such as READY=1.
 func (p *process) notifyStatus(ctx context.Context, assignments ...string) {
 	if !p.supervisor.isPresent() {
 		return
@@ -101,23 +112,24 @@ func (p *process) describeDirector(s *status.Status) {
 	// The host name is only displayed, so an error may leave it empty.
 	s.Host, _ = os.Hostname()
 
-	diagnosis := p.watcher.Diagnosis()
-	s.Findings = diagnosis.Findings
+	latest := p.diagnoser.Diagnosis()
+	s.Findings = latest.Findings
 	s.Silenced = p.config.Silenced
-	s.Diagnosing = p.config.Dataplane == Kernel && !diagnosis.Complete
+	s.Diagnosing = p.config.Dataplane == Kernel && !latest.Complete
 	s.Reported = append(p.ownProblems(s.Now), s.Reported...)
 }
 
-// status returns the status of the engine, with what the data plane knows of each virtual server.
+// status returns the status of the engine, with what the data plane knows of each virtual server. Like
+// [engine.Engine.Stream], it returns a usable status even with an error; that status may lack some policies.
 func (p *process) status(ctx context.Context) (status.Stream, error) {
 	all, err := p.engine.Stream(ctx)
-	diagnosis := status.Diagnosis{Findings: all.Findings}
+	findings := status.Diagnosis{Findings: all.Findings}
 	listeners := sync.OnceValue(hint.ReadListeners)
 	addDataplane := func(s *status.ServiceStatus) (keep bool) {
 		s.ShowBackup(all.VIPs)
 		if p.config.Dataplane == Kernel {
 			addListenerHints(s, listeners())
-			s.Findings = diagnosis.ProblemsOf(s.Name, s.Service)
+			s.Findings = findings.ProblemsOf(s.Name, s.Service)
 		} else if p.proxy != nil {
 			addProxyTraffic(s, p.proxy)
 		}
@@ -139,6 +151,7 @@ func (p *process) summary(ctx context.Context) string {
 	}
 
 	text := outlook.Count(len(all.Policies), "policy file") + ", " + outlook.Count(services, "virtual server")
+	// Problems has the policy files that could not be applied, not the open problems of the director.
 	if rejected := len(all.Problems); rejected > 0 {
 		text += fmt.Sprintf("; %s not applied, see luavs status", outlook.Count(rejected, "file"))
 	}

@@ -27,8 +27,8 @@ const ShutdownTimeout = 1500 * time.Millisecond
 // Run runs the daemon until ctx is cancelled, and then returns nil. SIGHUP reloads all policies.
 func Run(ctx context.Context, c Config) error {
 	tuning.FollowMemoryLimit()
-	// The daemon must survive the reader of its log. signal.Ignore would do that too, but child processes would inherit
-	// it.
+	// Without a handler for SIGPIPE, the daemon would die when the program that reads its log exits. signal.Ignore
+	// would prevent that too, but child processes would inherit the ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	log, out := c.Log.logger()
 	defer out.close()
@@ -52,12 +52,12 @@ func Run(ctx context.Context, c Config) error {
 	defer release()
 
 	p := &process{config: c, log: log, readyPipe: readyPipe, supervisor: newSupervisor(log)}
-	p.listener, err = admin.Listen(c.Socket)
+	p.adminListener, err = admin.Listen(c.Socket)
 	if err != nil {
 		return err
 	}
 	if err := p.open(); err != nil {
-		return errors.Join(err, p.listener.Close())
+		return errors.Join(err, p.adminListener.Close())
 	}
 	p.assemble(kernel)
 
@@ -68,8 +68,8 @@ func Run(ctx context.Context, c Config) error {
 		return handOver(p.proxy, p.supervisor, log)
 	}
 	if !errors.Is(err, context.Canceled) {
-		// The error goes to the system log, so it must not be expanded with lines of the policy, which may contain
-		// passwords.
+		// The error is returned as it is, without the lines of the policy that other commands quote. It goes to the
+		// system log, and those lines may contain passwords.
 		return err
 	}
 	log.Info("stopped; "+exitSummary(c.Dataplane, c.OnExit), "reason", context.Cause(ctx))
@@ -117,8 +117,8 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		Worker:        vrrpWorker(c.Dataplane),
 		WithdrawAtEnd: c.OnExit == Flush,
 	})
-	p.follower = newVIPFollower(p.engine, p.vips.Status)
-	p.vips.Changed = p.follower.notify
+	p.vipFollower = newVIPFollower(p.engine, p.vips.Status)
+	p.vips.Changed = p.vipFollower.notify
 
 	p.group = share.New(share.Options{
 		Log:     p.log,
@@ -128,7 +128,7 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		Version: c.Version,
 		Dial:    share.DialEtcd,
 	})
-	p.watcher = watch.New(watch.Options{
+	p.diagnoser = watch.New(watch.Options{
 		Log:      p.log,
 		Keeper:   p.store.Records("diagnosis"),
 		Director: c.Director,
@@ -164,7 +164,7 @@ func (p *process) newEngine(kernel luaapi.Kernel) *engine.Engine {
 		e.Journal().UseKeeper(p.store.Records("journal"))
 		e.UseJobKeeper(p.store.Records("jobs"))
 		e.UseProblemKeeper(p.store.Records("problems"))
-		noteLosses(p.store, e.Journal())
+		recordLosses(p.store, e.Journal())
 	}
 	// The proxy needs no flush, because it closes its services itself.
 	if p.config.OnExit == Flush && p.config.Dataplane != Proxy {

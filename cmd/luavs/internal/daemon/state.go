@@ -59,8 +59,8 @@ func startSaving(store *state.Store, log *slog.Logger) (stop func()) {
 	}
 }
 
-// noteLosses records in the event history which saved state could not be read at this start.
-func noteLosses(store *state.Store, history *journal.Journal) {
+// recordLosses records in the event history which saved state could not be read at this start.
+func recordLosses(store *state.Store, history *journal.Journal) {
 	for _, what := range store.NewLosses() {
 		history.Add("", journal.Subject{Name: "saved state"}, journal.Lost, what, "")
 	}

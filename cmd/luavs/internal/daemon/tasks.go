@@ -15,8 +15,8 @@ import (
 // stops the daemon. A task that has nothing to do may return nil early.
 type task func(context.Context) error
 
-// neverFailing returns a task for a function whose return must not stop the daemon.
-func neverFailing(run func(context.Context)) task {
+// withoutError turns a function that has no result into a task. When the function returns, the daemon keeps running.
+func withoutError(run func(context.Context)) task {
 	return func(ctx context.Context) error {
 		run(ctx)
 		return nil
@@ -44,7 +44,7 @@ func (p *process) run(ctx context.Context) error {
 	workCtx, stopWork := context.WithCancelCause(context.WithoutCancel(ctx))
 	vips.Go(func() {
 		p.vips.Run(vipCtx)
-		p.follower.finish()
+		p.vipFollower.finish()
 		stopWork(context.Cause(vipCtx))
 	})
 	return p.work(workCtx)
@@ -74,8 +74,9 @@ func (p *process) work(ctx context.Context) error {
 	case <-groupCtx.Done():
 	}
 
-	// The deadline starts before the service manager is notified, which may take a second. The engine gets the second
-	// half of the time, even if Lua code is still running.
+	// Notifying the service manager may take a second, so the deadline starts first. The engine normally stops after
+	// the policies. If their Lua code hangs, it is stopped after half of the time anyway, so that it can finish within
+	// the other half.
 	deadline := time.After(ShutdownTimeout)
 	time.AfterFunc(ShutdownTimeout/2, stopEngine)
 	cause := context.Cause(groupCtx)
@@ -98,8 +99,8 @@ func (p *process) work(ctx context.Context) error {
 // error of the daemon.
 func (p *process) engineTasks() []task {
 	return []task{
-		neverFailing(func(ctx context.Context) { p.engine.Run(ctx) }),
-		neverFailing(func(ctx context.Context) { p.group.Run(ctx) }),
+		withoutError(func(ctx context.Context) { p.engine.Run(ctx) }),
+		withoutError(func(ctx context.Context) { p.group.Run(ctx) }),
 	}
 }
 
@@ -116,7 +117,7 @@ func (p *process) controlTasks() []task {
 	server := p.newAdminServer(collector)
 
 	tasks := []task{
-		func(ctx context.Context) error { return server.Serve(ctx, p.listener) },
+		func(ctx context.Context) error { return server.Serve(ctx, p.adminListener) },
 		func(ctx context.Context) error { return p.dashboard.serve(ctx, server) },
 		func(ctx context.Context) error { return p.api.serve(ctx, server) },
 		func(ctx context.Context) error { return collector.serve(ctx, p.metricsListener) },
@@ -135,10 +136,10 @@ func (p *process) controlTasks() []task {
 func (p *process) activeTasks() []task {
 	tasks := []task{
 		p.takeOver,
-		neverFailing(func(ctx context.Context) { p.tuner.Run(ctx) }),
+		withoutError(func(ctx context.Context) { p.tuner.Run(ctx) }),
 	}
 	if p.config.Dataplane == Kernel {
-		tasks = append(tasks, neverFailing(func(ctx context.Context) { p.watcher.Run(ctx) }))
+		tasks = append(tasks, withoutError(func(ctx context.Context) { p.diagnoser.Run(ctx) }))
 	}
 	return tasks
 }
@@ -148,14 +149,14 @@ func (p *process) runPolicies(ctx context.Context, group *errgroup.Group) error 
 	if err := p.policies.Start(ctx); err != nil {
 		return err
 	}
-	startTasks(ctx, group, neverFailing(p.follower.run))
+	startTasks(ctx, group, withoutError(p.vipFollower.run))
 
 	p.log.Info("running")
 	p.notifyStatus(ctx, "READY=1")
 
 	p.policies.OnChange(func() {
-		p.follower.notify()
-		p.watcher.PoliciesChanged()
+		p.vipFollower.notify()
+		p.diagnoser.PoliciesChanged()
 		p.notifyStatus(ctx)
 	})
 	startTasks(ctx, group, p.activeTasks()...)

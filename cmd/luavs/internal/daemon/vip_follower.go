@@ -53,8 +53,8 @@ func (f *vipFollower) run(ctx context.Context) {
 	}
 }
 
-// finish passes the final state to the engine, so that a master that has failed over leaves the table of a backup
-// behind. It returns within lastFollowTimeout, even if run holds the lock.
+// finish passes the final state of the VIPs to the engine at shutdown. A master that has released its VIPs thus leaves
+// behind the IPVS table that a backup needs. finish returns within lastFollowTimeout, even if run holds the lock.
 func (f *vipFollower) finish() {
 	done := make(chan struct{})
 	ctx, cancel := context.WithTimeout(context.Background(), lastFollowTimeout)
@@ -73,7 +73,7 @@ func (f *vipFollower) follow(ctx context.Context) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.started {
-		// An error only means that the daemon is stopping.
+		// FollowVIPs fails only when the daemon is stopping, and then there is no later chance to retry.
 		f.engine.FollowVIPs(ctx, f.status())
 	}
 }
