@@ -164,15 +164,40 @@ func (s *screen) footer() line {
 		map[bool]string{false: "all", true: "unhealthy"}[s.query.Trouble], cmp.Or(s.query.Sort, "health"))}
 }
 
-// scrolled returns the heading of a list, and as many of its lines around the chosen one as there is room for.
+// scrolled returns the heading of a list, and as many of its lines around the chosen one as there is room for. If some
+// do not fit, the last line says so.
 func (s *screen) scrolled(lines []line, height int) []line {
 	keys, at := s.choices()
 	chosen := slices.IndexFunc(lines, func(l line) bool { return len(keys) > 0 && l.key == keys[at] })
 	if chosen >= 0 {
 		lines[chosen].style = reverse
 	}
-	skipped := max(0, min(chosen-height/2, len(lines)-height))
-	return slices.Delete(lines, 1, 1+skipped)[:min(height, len(lines)-skipped)]
+	if len(lines) <= height {
+		return lines
+	}
+
+	shown := height - 1
+	skipped := max(0, min(chosen-shown/2, len(lines)-shown))
+	start, end := 1+skipped, shown+skipped
+	return slices.Concat(lines[:1], lines[start:end], []line{hiddenNotice(lines[1:start], lines[end:])})
+}
+
+// hiddenNotice says how many lines of a list are off the screen, and whether any of them reports a failure.
+func hiddenNotice(above, below []line) line {
+	var parts []string
+	if len(above) > 0 {
+		parts = append(parts, outlook.Count(len(above), "more line")+" above")
+	}
+	if len(below) > 0 {
+		parts = append(parts, outlook.Count(len(below), "more line")+" below")
+	}
+	text := strings.Join(parts, ", ")
+
+	isFailure := func(l line) bool { return l.style == red }
+	if slices.ContainsFunc(above, isFailure) || slices.ContainsFunc(below, isFailure) {
+		return marked("", "bad", text+", including failures (arrows scroll)")
+	}
+	return line{text: "  " + text + " (arrows scroll)", style: bold}
 }
 
 func (s *screen) list(columns int) (all []line) {

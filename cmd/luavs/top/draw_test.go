@@ -126,3 +126,31 @@ func TestALongPathDoesNotHideAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestAListSaysWhatDoesNotFit(t *testing.T) {
+	for _, tt := range []struct {
+		up, down  int
+		key, want string
+	}{
+		{up: 30, key: "home", want: "more lines below (arrows scroll)"},
+		{down: 30, key: "home", want: "more lines below, including failures"},
+		{up: 30, down: 1, key: "home", want: "more lines below (arrows scroll)"},
+		{up: 30, down: 1, key: "end", want: "more lines above, including failures"},
+	} {
+		shop := &status.ServiceStatus{Name: "shop"}
+		for n := range tt.up + tt.down {
+			server := status.ServerStatus{Name: longName(n), Addr: fmt.Sprintf("10.1.0.%d:80", n), State: health.StateUp}
+			if n < tt.down {
+				server.State = health.StateDown
+			}
+			shop.Servers = append(shop.Servers, server)
+		}
+		s := &screen{width: 80, height: 24, view: outlook.View{Service: shop}}
+
+		s.press(tt.key)
+
+		if drawn := drawnText(s); !strings.Contains(drawn, tt.want) {
+			t.Errorf("%+v: got\n%s", tt, drawn)
+		}
+	}
+}
