@@ -30,7 +30,7 @@ func (p *Policy) AdvisePrograms(dirs []string, users ...string) (flags string) {
 // line for all that is irrelevant, and the next steps.
 func (p *Policy) Report() (lines []string) {
 	for _, line := range grouped(p.notesOf(Impossible)) {
-		lines = append(lines, line+" [needs your decision]")
+		lines = append(lines, line+" [the policy will not load until you decide]")
 	}
 	lines = append(lines, grouped(p.notesOf(Changed))...)
 	if irrelevant := p.irrelevantNotes(); len(irrelevant) > 0 {

@@ -63,7 +63,7 @@ func TestReportIsRanked(t *testing.T) {
 	p.Needs.User("root")
 	p.Needs.User("nobody")
 	p.Needs.User("root")
-	want := `f:4: impossible [needs your decision]
+	want := `f:4: impossible [the policy will not load until you decide]
 f:2: changed
 left out without effect (see the comments in the policy): log, daemon
 the policy needs permissions: give luavs the flags '--allow-exec=/it'\''s; here' --exec-user root --exec-user nobody
@@ -91,8 +91,8 @@ func TestSimilarNotesAreReportedOnce(t *testing.T) {
 		p.Note(Position{"f", line}, Impossible, "server web%d: it has no port", line)
 	}
 	p.Note(Position{"f", 204}, Impossible, "bind *: it has no port")
-	want := `f:1: server web1: it has no port (and 202 more like it, marked in the policy) [needs your decision]
-f:204: bind *: it has no port [needs your decision]`
+	want := `f:1: server web1: it has no port (and 202 more like it, marked in the policy) [the policy will not load until you decide]
+f:204: bind *: it has no port [the policy will not load until you decide]`
 	if got := strings.Join(p.Report(), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
