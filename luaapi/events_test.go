@@ -262,7 +262,7 @@ web = virtual_server "10.0.0.1:80" {
 		l.expect("quorum_lost", l.lua(`return told.quorum_lost`), "0 of 2 up: w101 told so, w102 told so")
 		l.lua(`health["192.168.0.1:80"] = nil; web.servers[2]:maintenance "disks"`)
 		l.pass(3 * time.Second)
-		l.expect("quorum_gained", l.lua(`return told.quorum_gained`), "1 of 2 up: w102 maintenance")
+		l.expect("quorum_gained", l.lua(`return told.quorum_gained`), "1 of 2 up; not up: w102 maintenance")
 		l.lua(`web:add("192.168.0.3:80")`)
 		l.pass(3 * time.Second)
 		l.expect("change", l.lua(`return told.change`), "+ tcp 10.0.0.1:80 -> 192.168.0.3:80 nat weight 1")

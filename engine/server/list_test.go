@@ -66,7 +66,7 @@ func TestNewDeclarationsAreMatchedByAddress(t *testing.T) {
 		next, removed := list.Match(decls, keep, create)
 
 		expect(t, "kept", kept, []string{"web1", "web3"})
-		expect(t, "next", next.Summary(), "1 of 4 up: web3 refused, web4 unknown, web5 unknown")
+		expect(t, "next", next.Summary(), "1 of 4 up; not up: web3 refused, web4 unknown, web5 unknown")
 		expect(t, "removed", removed.Summary(), "0 of 1 up: web2 refused")
 		expect(t, "keeps one up with web1", list.KeepsOneUp(decls), true)
 		expect(t, "keeps one up without web1", list.KeepsOneUp(decls[1:]), false)
@@ -119,7 +119,18 @@ func TestASummaryGivesShortReasons(t *testing.T) {
 		} {
 			failed := results(checks.Result{Outcome: checks.Fail, Reason: reason})
 			summary := listOf(t, healthy, failed, unchecked).Summary()
-			expect(t, "summary", summary, "1 of 3 up: web2 "+want+", web3 unknown")
+			expect(t, "summary", summary, "1 of 3 up; not up: web2 "+want+", web3 unknown")
 		}
+	})
+}
+
+func TestASummaryCountsTheServersThatDoNotFit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const reason = "the server has accepted the connection but has not answered in time"
+		failed := results(checks.Result{Outcome: checks.Fail, Reason: reason})
+
+		summary := listOf(t, failed, failed, failed, failed).Summary()
+
+		expect(t, "summary", summary, "0 of 4 up: web1 "+reason+", web2 "+reason+" and 2 more")
 	})
 }

@@ -6,30 +6,38 @@ import (
 	"strings"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/health"
 )
 
-// maxSummaryBytes is the length at which a summary stops naming servers. It is more than [checks.OneLine] keeps, so
-// the limit only saves work for a service with thousands of servers.
-const maxSummaryBytes = 512
+// maxSummaryBytes is how long a summary may be before its count of the servers that it does not name.
+const maxSummaryBytes = check.MaxReason - len(" and 1000000 more")
 
 // Summary says in one line how many servers are up, and why the others are not, as in
-// "1 of 3 up: web1 status 503, web2 draining".
+// "1 of 3 up; not up: web1 status 503, web2 draining". Servers that do not fit the line are counted.
 func (l List) Summary() string {
-	up := 0
-	var details strings.Builder
-	separator := ": "
+	var others List
 	for _, srv := range l {
-		if srv.State() == health.StateUp {
-			up++
-			continue
-		}
-		if details.Len() <= maxSummaryBytes {
-			details.WriteString(separator + srv.Name() + " " + srv.shortReason())
-			separator = ", "
+		if srv.State() != health.StateUp {
+			others = append(others, srv)
 		}
 	}
-	summary := fmt.Sprintf("%d of %d up%s", up, len(l), details.String())
+	up := len(l) - len(others)
+	summary := fmt.Sprintf("%d of %d up", up, len(l))
+
+	separator := ": "
+	if up > 0 {
+		separator = "; not up: "
+	}
+	for i, srv := range others {
+		longer := summary + separator + srv.Name() + " " + srv.shortReason()
+		if i > 0 && len(longer) > maxSummaryBytes {
+			summary += " " + check.AndMore(len(others)-i)
+			break
+		}
+		summary = longer
+		separator = ", "
+	}
 	return checks.OneLine(summary)
 }
 
