@@ -68,6 +68,19 @@ func describeMarks(all marks.Set) string {
 	return commaSeparated(descriptions)
 }
 
+// resumeReason returns the reason of a resume for the event history. It names the marks that remain, because
+// "resumed" alone suggests that the server returns to rotation.
+func resumeReason(why string, remaining marks.Set) string {
+	if len(remaining) == 0 {
+		return why
+	}
+	keptOut := "it stays out because of " + describeMarks(remaining)
+	if why == "" {
+		return keptOut
+	}
+	return why + "; " + keptOut
+}
+
 // describeMark says whose a mark is and why it was set, as in "the maintenance by alice (bad disk)".
 func describeMark(m model.Mark) string {
 	who := cmp.Or(m.By, journal.ByPolicy)

@@ -104,13 +104,15 @@ func (o Order) applyMark(v verb, t commandTarget) error {
 }
 
 func (o Order) applyResume(v verb, t commandTarget) error {
-	// The event history should show the command before the change of state that it causes.
-	o.addToJournal(v, t)
 	s, err := t.loop.findServer(t.key)
 	if err != nil {
 		return err
 	}
-	t.loop.setMarks(s, t.key.addr, s.resumedMarks(t.key.addr, o.resumed))
+	remaining := s.resumedMarks(t.key.addr, o.resumed)
+
+	// The event history should show the command before the change of state that it causes.
+	t.loop.events.journal.Add(t.loop.name, t.Subject, v.entry, resumeReason(checks.OneLine(o.Why), remaining), o.By)
+	t.loop.setMarks(s, t.key.addr, remaining)
 	return nil
 }
 

@@ -114,7 +114,7 @@ func (c *control) ResumeMarks(
 		srv := s.server(addr)
 		reason := cmp.Or(r.Where, "it") + " ended " + describeMarks(ended)
 		by := cmp.Or(c.clusterAuthor(), journal.ByPolicy)
-		l.events.journal.Add(l.name, s.subject(srv), journal.Resume, reason, by)
+		l.events.journal.Add(l.name, s.subject(srv), journal.Resume, resumeReason(reason, remaining), by)
 		l.markServer(s, srv, remaining)
 		return nil
 	})

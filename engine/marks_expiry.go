@@ -49,7 +49,7 @@ func (l *loop) expireMark(s *service, addr netip.AddrPort, m model.Mark) {
 		return
 	}
 	why := "the " + string(m.Kind) + " has expired"
-	l.events.journal.Add(l.name, s.subject(srv), journal.Resume, why, m.By)
+	l.events.journal.Add(l.name, s.subject(srv), journal.Resume, resumeReason(why, after), m.By)
 	l.markServer(s, srv, after)
 	l.replicaOf(s).PublishExpiry(addr, m, before, why)
 }

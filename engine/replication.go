@@ -95,5 +95,9 @@ func (r replicatedService) Note(e replica.Entry) {
 	subject := r.s.subject(r.s.server(e.Addr))
 	subject.Addr = e.Addr.String()
 	subject.Server = cmp.Or(subject.Server, e.Name, subject.Addr)
-	r.l.events.journal.Add(r.l.name, subject, e.Kind, e.Why, e.By)
+	reason := e.Why
+	if e.Kind == journal.Resume {
+		reason = resumeReason(reason, r.s.marks[e.Addr])
+	}
+	r.l.events.journal.Add(r.l.name, subject, e.Kind, reason, e.By)
 }

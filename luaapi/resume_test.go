@@ -211,3 +211,20 @@ func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
 		l.expect("warning", changed[0].Warning, "192.168.0.1:80 (a) stays out of rotation because of the maintenance by alice (bad disk)")
 	})
 }
+
+func TestTheHistorySaysWhoKeepsAResumedServerOut(t *testing.T) {
+	withResumable(t, "", func(l *live) {
+		l.order(badDisk)
+		l.order(engine.Order{Do: engine.DoDrain, Server: "a", Owner: "deploy"})
+
+		l.order(engine.Order{Do: engine.DoResume, Server: "a", Owner: "deploy", Why: "done"})
+
+		var reasons []string
+		for _, e := range l.engine.Journal().Find(journal.Query{}).Entries {
+			if e.Kind == journal.Resume {
+				reasons = append(reasons, e.Reason)
+			}
+		}
+		l.expect("history", strings.Join(reasons, "\n"), "done; it stays out because of the maintenance by alice (bad disk)")
+	})
+}

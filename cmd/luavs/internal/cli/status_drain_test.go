@@ -79,3 +79,15 @@ func TestIsRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReplySaysWhenADrainExpires(t *testing.T) {
+	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
+	for lasts, want := range map[time.Duration]string{0: "", time.Hour: "; this drain lasts until 2026-05-01 13:00:00"} {
+		o := newMarkOptions(engine.DoDrain)
+		o.lasts = lasts
+
+		if got := o.expiryText(now); got != want {
+			t.Errorf("--for %v: got %q, want %q", lasts, got, want)
+		}
+	}
+}
