@@ -90,6 +90,10 @@ func TestAServerWithoutHoldDownOrSlowStartNeedsNoTimer(t *testing.T) {
 		f := after(t, flapped)
 		f.JoinSlowly()
 		expect(t, "timer", f.RecoveryTimer(), nil)
+
+		restored := newFixture(t, declare(1, withHoldDown))
+		restored.RestoreSettings(&model.KeptServer{}, time.Now())
+		expect(t, "timer after a restart without flaps", restored.RecoveryTimer(), nil)
 	})
 }
 

@@ -29,8 +29,8 @@ func TestASetWeightStaysUntilAnotherIsDeclared(t *testing.T) {
 
 func TestANewListingUpdatesACachedView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := after(t, results(pass))
 		relist := func(change option) *model.ServerView {
+			f := after(t, results(pass))
 			f.KeepView(nil)
 			f.UpdateListing(declare(1, change), time.Now())
 			return f.View(nil)
