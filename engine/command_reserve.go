@@ -77,6 +77,6 @@ func (s *service) checkReserve(keep model.Reserve, c capacity) error {
 		effect = "lose its quorum and have"
 	}
 	return fmt.Errorf("%w: %s would %s %d of %d servers in rotation, but keep is %s; "+
-		"wait for other servers, or lower keep",
+		"nothing was changed; take out fewer servers, wait for others to come back, or lower keep",
 		model.ErrKeep, label(s.key().String(), s.decl.Name), effect, c.after, len(s.servers), limit)
 }

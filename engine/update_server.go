@@ -58,7 +58,7 @@ func (l *loop) historyReason(srv *server.Server, old health.State) string {
 	since := srv.Mark().Since
 	isRestored := old == health.StateUnknown && !since.IsZero() && since.Before(l.config.since)
 	if isRestored {
-		return srv.Reason() + " (set earlier and still in effect)"
+		return srv.Reason() + " (restored when LuaVS restarted or reloaded)"
 	}
 	return srv.Reason()
 }

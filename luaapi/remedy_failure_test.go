@@ -131,7 +131,7 @@ func TestARemedyAsksItsConditionAgain(t *testing.T) {
 		l.pass(5 * time.Minute)
 		l.lua(`allowed = true`)
 		l.pass(10 * time.Second)
-		l.expect("history", l.history("192.168.0.1"), "remedy_skipped: its only_if condition excludes this server\nremedy: attempt 1 of 1\nremedy_failed: policy.lua:7: no route")
+		l.expect("history", l.history("192.168.0.1"), "remedy_skipped: the remedy's only_if does not apply to it\nremedy: attempt 1 of 1\nremedy_failed: policy.lua:7: no route")
 	})
 }
 

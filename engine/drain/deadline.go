@@ -22,7 +22,7 @@ type Removal struct {
 func (r Removal) Deadline(now time.Time) (until time.Time, atOnce string) {
 	switch {
 	case !r.InKernel:
-		return now, "was not in the IPVS table"
+		return now, "it was already out of rotation"
 	case r.Health == health.StateDown:
 		return now, "it is down"
 	case !model.Drains(r.Spec):

@@ -133,7 +133,7 @@ var kinds = map[Kind]struct {
 	JobCancelled:   {text: "cancelled", class: protected},
 
 	Remedy:        {text: "is being repaired by a remedy", plural: "are being repaired by a remedy"},
-	RemedySkipped: {text: "got no repair attempt from a remedy"},
+	RemedySkipped: {text: "is not repaired automatically"},
 	RemedyFailed:  {text: "could not be repaired"},
 
 	Change:    {text: "changed", class: ofChanges},

@@ -329,7 +329,7 @@ end
 function Remedy:veto(case, ev)
   if self.o.only_if == always then return nil end
   local ok, answer = wait(spawn(self.o.only_if, ev))
-  if ok then return not answer and "its only_if condition excludes this server" or nil end
+  if ok then return not answer and "the remedy's only_if does not apply to it" or nil end
   loader.ended(self.at, ev, case.name, answer)
   return "only_if has failed"
 end

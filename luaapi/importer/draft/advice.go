@@ -108,5 +108,5 @@ func summary(leftOut, changed []Note) string {
 	if len(subjects) > maxSubjects {
 		subjects = append(subjects[:maxSubjects], "and more")
 	}
-	return "left out without effect (see the comments in the policy): " + strings.Join(subjects, ", ")
+	return "not imported, because they would have no effect (see the comments in the policy): " + strings.Join(subjects, ", ")
 }

@@ -65,7 +65,7 @@ func TestReportIsRanked(t *testing.T) {
 	p.Needs.User("root")
 	want := `f:4: impossible [the policy will not load until you decide]
 f:2: changed
-left out without effect (see the comments in the policy): log, daemon
+not imported, because they would have no effect (see the comments in the policy): log, daemon
 the policy needs permissions: give luavs the flags '--allow-exec=/it'\''s; here' --exec-user root --exec-user nobody
 next step`
 	if got := strings.Join(p.Report(), "\n"); got != want {
@@ -80,7 +80,7 @@ func TestADirectiveThatPartlyHasAnEffectIsNamedInFull(t *testing.T) {
 
 	got := p.Report()[1]
 
-	if want := "left out without effect (see the comments in the policy): timeout connect 1s"; got != want {
+	if want := "not imported, because they would have no effect (see the comments in the policy): timeout connect 1s"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
