@@ -118,7 +118,9 @@ func recoveryLine(a alert) line {
 func silencedLine(a alert) line {
 	l := recoveryLine(a)
 	l.predicate = "silenced, and may persist"
-	if !l.name.Kind().IsFinding {
+	// Without a virtual server or a director to name, recoveryLine makes the problem itself the subject.
+	hasOwnSubject := a.Service != "" || l.name == model.ProblemIsolated
+	if hasOwnSubject && !l.name.Kind().IsFinding {
 		l.predicate = "may still have " + string(l.name) + ", which was silenced"
 	}
 	return l
