@@ -36,13 +36,14 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 	if saved != nil {
 		s.lastGood = saved.Decision
 	}
+	// These describe the entry in the kernel, so they no longer apply if that is gone, as after a reboot.
 	if saved != nil && actual != nil {
 		s.quorum = saved.Quorum
 		s.quorumReported = saved.QuorumTold
 		s.changeStep = restoreChange(saved.Step, now)
 		s.hashOrder.Managed = saved.OrderManaged
 	}
-	s.forgetMarks(saved)
+	s.dropMarksOfFormerServers(saved)
 	l.restoreDrains(s, saved, now)
 
 	if actual != nil {
@@ -50,7 +51,7 @@ func (l *loop) adopt(s *service, actual *ipvs.Entry, now time.Time) {
 		s.initialMembers = s.members
 	}
 	for _, srv := range s.servers {
-		l.restore(srv, s, saved.Server(srv.Addr()), now)
+		l.restoreServer(srv, s, saved.Server(srv.Addr()), now)
 		l.updateSharers(srv, s, now)
 		l.updateServer(srv, s, now)
 	}
@@ -83,8 +84,8 @@ func (l *loop) restoreMarks(s *service, saved *model.Kept) []model.Added {
 	return saved.Added
 }
 
-// forgetMarks drops the restored marks of servers that do not belong to the service any more.
-func (s *service) forgetMarks(saved *model.Kept) {
+// dropMarksOfFormerServers drops the restored marks of servers that do not belong to the service any more.
+func (s *service) dropMarksOfFormerServers(saved *model.Kept) {
 	if saved == nil {
 		return
 	}
@@ -116,10 +117,10 @@ func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
 	return now, until.Add(-ahead)
 }
 
-// restore gives a server its initial state, from the kernel's table and from its saved state, which may be nil. If the
-// kernel does not have the service at all, the machine was restarted or the table was emptied, and the server's checks
-// start without a state.
-func (l *loop) restore(srv *server.Server, s *service, k *model.KeptServer, now time.Time) {
+// restoreServer gives a server its initial state, from the kernel's table and from its saved state, which may be nil.
+// If the kernel does not have the service at all, the machine was restarted or the table was emptied, and the server's
+// checks start without a state.
+func (l *loop) restoreServer(srv *server.Server, s *service, k *model.KeptServer, now time.Time) {
 	l.restoreSettings(srv, k, now)
 	if s.actual != nil {
 		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), s.isPostponed(srv.Addr()))
@@ -165,6 +166,8 @@ func (l *loop) restoreDrains(s *service, saved *model.Kept, now time.Time) {
 		}
 		l.resumeDrain(s, resumed, now)
 
+		// A deselected destination that was never saved as a server is one that the policy function had added, such as
+		// a sorry server. It has not been removed from the service, so its drain continues as it was.
 		isSorryServer := s.drains.IsDeselected(addr) && saved.Server(addr) == nil && !s.removing
 		if s.server(addr) == nil && !isSorryServer {
 			l.ensureDeadline(s, addr, formerServer(saved, s, resumed.Destination), now)

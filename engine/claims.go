@@ -21,9 +21,9 @@ type claim struct {
 	removing bool
 }
 
-// conflict returns an error for each service or VIP that two of the configs declare, and for each service that one of
-// them declares although it belongs to a running policy that they do not replace.
-func (cs claims) conflict(configs []model.Config) error {
+// checkAvailable returns an error if the configs cannot be loaded together. That is the case if they conflict with each
+// other (see [Conflicts]), or if one declares a service of a running policy that is not among the configs.
+func (cs claims) checkAvailable(configs []model.Config) error {
 	replaced := map[string]bool{}
 	for _, c := range configs {
 		replaced[c.Name] = true
@@ -87,21 +87,23 @@ func (cs claims) drop(keys []ipvs.ServiceKey) {
 	}
 }
 
-// ErrConflict is wrapped by the errors about something that two policies declare.
+// ErrConflict is wrapped by the errors about something that two policies declare. Its text is only the advice with
+// which those errors end, so it is never returned alone.
 var ErrConflict = errors.New("declare it in one policy only")
 
 // Conflicts returns an error for each service, VIP or share that two of the configs declare.
 func Conflicts(configs ...model.Config) error {
 	var (
-		errs    []error
-		vips    []vrrp.Spec
-		sharing model.Config
+		errs []error
+		vips []vrrp.Spec
+		// lastWithShare is the zero Config, which conflicts with nothing, until a config has declared a share.
+		lastWithShare model.Config
 	)
 	owners := map[ipvs.ServiceKey]string{}
 	for _, c := range configs {
-		errs = append(errs, ShareConflict(c, sharing))
+		errs = append(errs, ShareConflict(c, lastWithShare))
 		if c.Share != nil {
-			sharing = c
+			lastWithShare = c
 		}
 
 		errs = append(errs, VIPConflict(c, vips))
@@ -119,7 +121,8 @@ func Conflicts(configs ...model.Config) error {
 	return errors.Join(errs...)
 }
 
-// Conflict returns the error for a policy that declares a service of another policy. It wraps [ErrConflict].
+// Conflict builds the error for a policy that declares a service of another policy; unlike [Conflicts], it checks
+// nothing. The error wraps [ErrConflict].
 func Conflict(policy string, key ipvs.ServiceKey, owner string) error {
 	return fmt.Errorf("%s: virtual server %v is already declared by policy %s; %w", policy, key, owner, ErrConflict)
 }
@@ -136,9 +139,9 @@ func VIPConflict(c model.Config, others []vrrp.Spec) error {
 }
 
 // noLongerOwned returns those of the keys whose services the loop has finished removing or has handed over.
-func (l *loop) noLongerOwned(ctx context.Context, keys []ipvs.ServiceKey) (removed []ipvs.ServiceKey, err error) {
+func (l *loop) noLongerOwned(ctx context.Context, keys []ipvs.ServiceKey) (gone []ipvs.ServiceKey, err error) {
 	err = l.callBeforeCycle(ctx, func() {
-		removed = filter(keys, func(key ipvs.ServiceKey) bool { return l.services.find(key) == nil })
+		gone = filter(keys, func(key ipvs.ServiceKey) bool { return l.services.find(key) == nil })
 	})
-	return removed, err
+	return gone, err
 }

@@ -19,8 +19,11 @@ import (
 	"luavs/ipvs"
 )
 
-// Order is an operator's command for one or more servers, such as a drain. Its JSON form is what the admin socket
-// accepts. Lists and maps are behind pointers, so that an Order is comparable.
+// Order is an operator's command for one or more servers, such as a drain. The comments call it a command, as the
+// manual does. Its JSON form is what the admin socket accepts.
+//
+// Lists and maps are behind pointers, so that programs that compare an Order with == or use it as a map key continue to
+// compile. Such a comparison does not look at their contents.
 type Order struct {
 	// Do is the verb, such as [DoDrain].
 	Do string `json:"do"`
@@ -53,14 +56,15 @@ type Order struct {
 	Keep string `json:"keep,omitempty"`
 	// For is a duration such as "2h", after which a drain or maintenance expires.
 	For string `json:"for,omitempty"`
-	// Owner names a drain or maintenance. A resume with an Owner ends only the one with that name.
+	// Owner is a name under which a drain or maintenance is set, so that it is independent of those of other operators.
+	// A resume with an Owner ends only the one that was set under that name.
 	Owner string `json:"owner,omitempty"`
 	// Grace is a duration such as "5m" for a drain or maintenance; see [model.Mark.Grace].
 	Grace string `json:"grace,omitempty"`
-	// Repeat makes a resume succeed for servers that were resumed already, and return them too.
+	// Repeat makes a resume idempotent: it also succeeds for servers that were resumed already, and returns them too.
 	Repeat bool `json:"repeat,omitempty"`
 
-	// OwnOnly restricts a resume without Owner to the drain or maintenance of the unnamed operator.
+	// OwnOnly makes a resume without Owner end only the drain or maintenance that an operator has set without Owner.
 	OwnOnly bool `json:"-"`
 
 	// Within restricts the command to some services, which are named as in Service. The servers of other services are
@@ -68,7 +72,7 @@ type Order struct {
 	Within *[]string `json:"-"`
 }
 
-// Ordered describes a server after an [Order] has changed it.
+// Ordered is the result of an [Order] for one server: it describes the server after the change.
 type Ordered struct {
 	Service string `json:"service"`
 	// Server is the address of the server.
@@ -115,12 +119,13 @@ func (o Order) owner() model.Owner {
 	return model.OwnerOperator.Named(o.Owner)
 }
 
-// endsOwnOnly reports whether a resume leaves the marks of all other owners.
+// endsOwnOnly reports whether a resume ends only the mark of its own owner, and leaves all others in place.
 func (o Order) endsOwnOnly() bool { return o.Owner != "" || o.OwnOnly }
 
 // resumed returns the marks that remain on a server after the order has resumed it.
 func (o Order) resumed(all marks.Set) marks.Set {
 	if o.endsOwnOnly() {
+		// A mark without a kind removes the mark of its owner.
 		return all.With(model.Mark{Owner: o.owner()})
 	}
 	return all.ResumedByOperator()
@@ -129,20 +134,22 @@ func (o Order) resumed(all marks.Set) marks.Set {
 // validate returns an error if the order is malformed, regardless of which servers exist.
 func (o Order) validate() error {
 	v := verbOf(o.Do)
-	hasStrayName := o.Name != "" && !v.takes.has(takesName)
-	hasStrayWeight := o.Weight != nil && !v.takes.has(takesWeight)
-	lacksWeight := o.Weight == nil && v.takes.has(needsWeight)
+	hasStrayName := o.Name != "" && !v.fields.has(takesName)
+	hasStrayWeight := o.Weight != nil && !v.fields.has(takesWeight)
+	lacksWeight := o.Weight == nil && v.fields.has(needsWeight)
 	hasInvalidWeight := o.Weight != nil && (*o.Weight < 0 || *o.Weight > math.MaxInt32)
 	deadline, deadlineErr := schedule.ParseDuration(cmp.Or(o.Deadline, "0"))
 	switch {
 	case v.name == "":
 		known := Verbs()
 		last := len(known) - 1
-		return fmt.Errorf("%q: want %s or %s", checks.OneLine(o.Do), commaSeparated(known[:last]), known[last])
-	case o.Deadline != "" && !v.takes.has(takesDeadline):
+		return fmt.Errorf("%q: want %s or %s", checks.OneLine(o.Do), shortList(known[:last]), known[last])
+	case o.Deadline != "" && !v.fields.has(takesDeadline):
 		return errors.New("only drain and maintenance take a deadline")
-	case hasStrayName || hasStrayWeight:
-		return errors.New("only add takes a name, and only add and weight a weight")
+	case hasStrayName:
+		return errors.New("only add takes a name")
+	case hasStrayWeight:
+		return errors.New("only add and weight take a weight")
 	case lacksWeight || hasInvalidWeight:
 		return fmt.Errorf("want a weight from 0 to %d", math.MaxInt32)
 	case deadlineErr != nil || deadline < 0:
@@ -156,13 +163,16 @@ func (o Order) validateMarking(v verb) error {
 	_, keepErr := model.ParseReserve(o.Keep)
 	lasts, forErr := schedule.ParseDuration(o.For)
 	grace, graceErr := schedule.ParseDuration(o.Grace)
+	changesMarks := v.sets == replica.Marks
 	switch {
-	case v.sets != replica.Marks && (o.Servers != nil || o.Tags != nil || o.Owner != ""):
+	case !changesMarks && (o.Servers != nil || o.Tags != nil || o.Owner != ""):
 		return errors.New("only drain, maintenance and resume take servers, tags or an owner")
 	case !o.takesOut() && (o.Keep != "" || o.For != ""):
 		return errors.New(`only drain and maintenance take "keep" or "for"`)
-	case !o.takesOut() && o.Grace != "", o.Do != DoResume && o.Repeat:
-		return errors.New(`only drain and maintenance take "grace", and only resume takes "repeat"`)
+	case !o.takesOut() && o.Grace != "":
+		return errors.New(`only drain and maintenance take "grace"`)
+	case o.Do != DoResume && o.Repeat:
+		return errors.New(`only resume takes "repeat"`)
 	case o.Grace != "" && (graceErr != nil || grace < 0):
 		return fmt.Errorf(`grace %q: want a duration such as "5m"`, checks.OneLine(o.Grace))
 	case o.Servers != nil && (len(*o.Servers) == 0 || slices.Contains(*o.Servers, "")):
@@ -178,8 +188,10 @@ func (o Order) validateMarking(v verb) error {
 }
 
 // Order carries out an operator's command, in all services that have the server unless the command names one, and
-// returns the servers that it has changed. If the engine saves its state, the change is on disk when Order returns. An
-// error that matches [model.ErrKeep] means that nothing has changed.
+// returns the servers that it has changed. An error that matches [model.ErrKeep] means that nothing has changed.
+//
+// If the engine saves its state, Order waits up to a second for the change to reach the disk. A slow or failing disk is
+// no error here, because the command is in effect anyway; the [model.Keeper] reports such failures.
 func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err error) {
 	if err := o.validate(); err != nil {
 		return nil, fmt.Errorf("%s: %w", cmp.Or(checks.OneLine(o.Do), "order"), err)
@@ -211,6 +223,8 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 func (t commandTarget) current() Ordered {
 	result := Ordered{Service: t.Service, Server: t.Addr, Name: t.Server}
 	var view *model.ServiceView
+	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
+	// cannot fail; if the loop has stopped, view stays nil.
 	t.loop.read(context.Background(), func() {
 		if s := t.loop.services.declared[t.key.service]; s != nil {
 			view = s.currentView()

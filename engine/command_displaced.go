@@ -12,8 +12,8 @@ import (
 	"luavs/engine/model"
 )
 
-// A mark is a drain or a maintenance. Its Owner says whose mark it is, such as the operators or the policy, and each
-// owner can have one mark on a server. Its By only records the account that has set it.
+// A mark is a drain or a maintenance. Its field Owner says whose mark it is, such as the operators or the policy, and
+// each owner can have one mark on a server. Its field By only records the account that has set it.
 //
 // Operators who do not pass --owner are all the same owner, and a plain resume ends the marks of all owners. An
 // [Order], which is an operator's command, can therefore undo what someone else has set. The order is carried out
@@ -65,7 +65,7 @@ func describeMarks(all marks.Set) string {
 	for _, m := range all {
 		descriptions = append(descriptions, describeMark(m))
 	}
-	return commaSeparated(descriptions)
+	return shortList(descriptions)
 }
 
 // resumeReason returns the reason of a resume for the event history. It names the marks that remain, because

@@ -166,7 +166,7 @@ func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget
 		candidates = (*policyLoop).serviceTargets
 		resolve = o.resolveNew
 	}
-	all, err := collect(ctx, loops, o.Server, func(l *policyLoop, wanted serverFilter) []commandTarget {
+	all, err := collectCandidates(ctx, loops, o.Server, func(l *policyLoop, wanted serverFilter) []commandTarget {
 		return o.visible(candidates(l, wanted))
 	})
 	if err != nil {

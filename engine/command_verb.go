@@ -28,7 +28,8 @@ const DoYield = "yield"
 type verb struct {
 	name  string
 	scope verbScope
-	takes verbFields
+	// fields says which optional fields of an [Order] the verb accepts or requires.
+	fields verbFields
 	// sets is the setting that the verb changes, and that is replicated to the other directors.
 	sets replica.Setting
 	// entry is the kind of its entry in the event history.
@@ -104,7 +105,7 @@ func (o Order) applyMark(v verb, t commandTarget) error {
 }
 
 func (o Order) applyResume(v verb, t commandTarget) error {
-	s, err := t.loop.findServer(t.key)
+	s, err := t.loop.serviceWithServer(t.key)
 	if err != nil {
 		return err
 	}

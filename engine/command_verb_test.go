@@ -54,7 +54,7 @@ func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
 				t.Fatal(err)
 			}
 			last := Order{Do: do, By: "the test"}
-			if verbOf(do).takes.has(needsWeight) {
+			if verbOf(do).fields.has(needsWeight) {
 				last.Weight = new(7)
 			}
 			// Each verb applies to a server that was added and is drained.

@@ -13,7 +13,7 @@ import (
 	"luavs/ipvs"
 )
 
-// control implements what the code of a policy can ask of its loop, such as rs:drain. The policy reaches it through a
+// control implements what the code of a policy can ask of its loop, such as "rs:drain". The policy reaches it through a
 // [model.Handle], which documents the methods. Each config has its own control, and once the config is replaced, every
 // change returns [model.ErrNotInForce].
 type control struct {
@@ -101,7 +101,7 @@ func (c *control) ResumeMarks(
 ) ([]model.Mark, error) {
 	var remaining marks.Set
 	err := c.command(ctx, serverKey{key, addr}, replica.Marks, func(l *loop) error {
-		s, err := l.findServer(serverKey{key, addr})
+		s, err := l.serviceWithServer(serverKey{key, addr})
 		if err != nil {
 			return err
 		}
@@ -179,4 +179,12 @@ func (c *control) do(ctx context.Context, f func(*loop) error) error {
 		}
 		return f(c.l)
 	})
+}
+
+// Problems returns the open problems of the director, or nil until a survey has included this policy.
+func (c *control) Problems() *model.ProblemList {
+	if list := c.l.registry.problems.List(); list != nil && list.Policies[c.l.name] {
+		return list
+	}
+	return nil
 }

@@ -69,6 +69,8 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 	l.inBackground(func(ctx context.Context) func() {
 		d, err := callDecider(ctx, decider, v)
 		return func() {
+			// Either the loop is stopping, or a reload has reset s.deciding in redeclare. The flag may then stand for a
+			// call of the new policy function, and must not be cleared here.
 			if generation != l.config.generation || l.config.ctx.Err() != nil {
 				return
 			}
@@ -84,8 +86,8 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 // policyReturned applies the decision that the policy function has made for a view, or the fallback if it has failed.
 func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision, err error) {
 	if err != nil {
-		l.reportFailure(s, err.Error())
-		l.applyDecision(s, s.fallback())
+		l.recordDecisionError(s, err.Error())
+		l.applyDecision(s, s.decideFallback())
 		return
 	}
 	s.decisionError = ""
@@ -95,7 +97,8 @@ func (l *loop) policyReturned(s *service, v *model.ServiceView, d model.Decision
 	l.applyDecision(s, d)
 }
 
-// floor returns the minimum that the policy function wanted to keep in rotation when it last succeeded.
+// floor returns how many servers, and how much weight, the decision in lastGood wants to keep in rotation; see
+// [model.Floor].
 func (s *service) floor() model.Floor {
 	if s.lastGood == nil {
 		return model.Floor{}
@@ -103,18 +106,18 @@ func (s *service) floor() model.Floor {
 	return s.lastGood.Floor
 }
 
-// reportFailure stores why the policy function failed, and logs each new error once.
-func (l *loop) reportFailure(s *service, problem string) {
-	if problem != s.decisionError {
+// recordDecisionError stores why the policy function failed, and logs each new error once.
+func (l *loop) recordDecisionError(s *service, message string) {
+	if message != s.decisionError {
 		l.log.Error("policy function failed; keeping the last decision for servers that are not down",
-			"service", s.decl.Name, "err", problem)
-		l.events.addToJournal(s, journal.Failed, "policy function: "+problem)
+			"service", s.decl.Name, "err", message)
+		l.events.addToJournal(s, journal.Failed, "policy function: "+message)
 	}
-	s.decisionError = problem
+	s.decisionError = message
 }
 
-// reportProblem stores the problem that a decision reports, and logs each new one once.
-func (l *loop) reportProblem(s *service, problem string) {
+// recordDecisionProblem stores the problem that a decision reports, and logs each new one once.
+func (l *loop) recordDecisionProblem(s *service, problem string) {
 	if problem != "" && problem != s.reportedProblem {
 		l.log.Warn("policy function reports a problem", "service", s.decl.Name, "problem", problem)
 		l.events.addToJournal(s, journal.Failed, "policy function: "+problem)
@@ -122,9 +125,10 @@ func (l *loop) reportProblem(s *service, problem string) {
 	s.reportedProblem = problem
 }
 
-// fallback returns the decision that applies while the policy function fails: its last good decision, adapted to the
-// present health of the servers. If the function has never succeeded, the present rotation stands in for that decision.
-func (s *service) fallback() model.Decision {
+// decideFallback returns the decision that applies while the policy function fails: its last good decision, adapted to
+// the present health of the servers. If the function has never succeeded, the present rotation is first stored in
+// lastGood in place of such a decision, so that a server that goes down and recovers returns to the rotation.
+func (s *service) decideFallback() model.Decision {
 	v := s.newView()
 	if s.lastGood == nil {
 		isTemporary := func(a netip.AddrPort) bool { return s.isRemoved(a) || rotation.IsSorryPage(s.decl, a) }
@@ -132,17 +136,18 @@ func (s *service) fallback() model.Decision {
 		s.lastGood = decision.Assume(v, plan.Exclude(inRotation, isTemporary))
 	}
 	d := decision.Fallback(s.lastGood, v, s.decl.Adds)
-	// The standbys (healthy replicas that get no clients) of the last decision are kept, because they would otherwise
-	// count as failed.
+	// A standby, such as a database replica, may fail a check that only the primary passes. Only the policy function
+	// knows that it is healthy, so without its last list of standbys the status would show such a server as failed.
 	d.Standby = s.standby
 	return d
 }
 
-// decisionView returns the view for the policy function, whose Members should reflect only earlier decisions. It hides
-// removed servers that are still in rotation and, before the first decision, servers that admitEarly has added.
+// decisionView returns the view for the policy function. A function may base its choice on Members, taking them for its
+// own earlier choice, so the view hides what the engine keeps there for other reasons: removed servers that are still
+// in rotation and, before the first decision, servers that admitEarly has added.
 func (s *service) decisionView() *model.ServiceView {
 	v := s.currentView()
-	if s.isSettled() && len(s.removedEarly) == 0 {
+	if s.isSettled() && len(s.pendingRemovals) == 0 {
 		return v
 	}
 	isHidden := s.isRemoved
@@ -206,8 +211,9 @@ func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceVie
 	return d, nil
 }
 
-// updateQuorum stores the quorum state of a decision. It reports when the quorum is lost, regained, or present from the
-// start.
+// updateQuorum stores the quorum state of a decision, and records an event if it is news: EventQuorumLost when the
+// quorum is lost, EventQuorumGained when it returns after a loss, and EventQuorumFound when the first decision that has
+// a quorum state finds it present.
 func (l *loop) updateQuorum(s *service, quorum model.Quorum) {
 	before := s.quorum
 	wasReported := s.quorumReported

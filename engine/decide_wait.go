@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -26,7 +25,9 @@ func (w *decisionWaits) stop(q *schedule.Queue) {
 	q.Remove(&w.overdue)
 }
 
-// reopenWaits makes the waits of a service include the servers that a reload declares, without moving their deadlines.
+// reopenWaits makes the waits of a service choose their servers again after a reload, which may have declared new ones.
+// The deadlines stay. A service that had all first results but no decision yet returns to phaseStarting, so that its
+// first decision waits for the new servers too. A service that has had a decision keeps its phase.
 func (s *service) reopenWaits() {
 	s.waits.firstResults.servers = nil
 	s.waits.replacement.servers = nil
@@ -65,10 +66,12 @@ func (l *loop) beginWait(s *service, w *serverWait, limit time.Duration) {
 // removed at once, because the policy function may decide to keep it.
 const overdueAfter = time.Second
 
-// watchPending takes failed servers out of rotation if a pending decision does not arrive within overdueAfter.
+// watchPending takes failed servers out of rotation if a pending decision does not arrive within overdueAfter. If the
+// last call of the policy function has failed, it applies the fallback decision at that time instead.
 func (l *loop) watchPending(s *service) {
 	timer := &s.waits.overdue
-	if timer.Index().Taken() {
+	isScheduled := timer.Index().Taken()
+	if isScheduled {
 		return
 	}
 	if s.decisionError == "" && len(s.liveMembers()) == len(s.members) {
@@ -76,7 +79,7 @@ func (l *loop) watchPending(s *service) {
 	}
 	timer.Run = func(time.Time) {
 		if s.decisionError != "" {
-			l.applyDecision(s, s.fallback())
+			l.applyDecision(s, s.decideFallback())
 		} else {
 			l.setMembers(s, s.liveMembers())
 		}
@@ -85,23 +88,25 @@ func (l *loop) watchPending(s *service) {
 	l.queue.Schedule(timer, time.Now().Add(overdueAfter))
 }
 
-// liveMembers returns the destinations in rotation, without failed servers that still get clients. A failed server
-// stays if the policy function knew of the failure when it selected the server.
+// liveMembers returns the destinations in rotation, except those that have a weight although their server has failed.
+// Such a server is included only if the policy function selected it knowing that it was down, as a policy that fails
+// open does; see [model.Choice.IsGuarded].
 func (s *service) liveMembers() []ipvs.Destination {
-	index := s.servers.Index()
 	return slices.DeleteFunc(slices.Clone(s.members), func(d ipvs.Destination) bool {
-		srv := cmp.Or(index.Find(0, d.Addr), s.removedEarly[d.Addr])
+		srv := s.serverOrRemoved(d.Addr)
 		isDown := srv != nil && srv.Failed()
+		// Choice accepts a nil record, and then returns the zero value.
 		return d.Weight > 0 && isDown && !s.lastGood.Choice(d.Addr).IsGuarded()
 	})
 }
 
 const (
-	// replacementLimit is how long servers stay in rotation at most while their replacements are checked.
+	// replacementLimit is the longest time for which old servers stay in rotation while new ones are checked.
 	replacementLimit = 5 * time.Minute
 
-	// replacementIntake is how long after its start the wait for replacements still takes in further new servers.
-	replacementIntake = 10 * time.Second
+	// Servers that appear within replacementJoinTime of the start of the wait are waited for too. Later ones are not,
+	// so that a steady stream of new servers cannot prolong the wait.
+	replacementJoinTime = 10 * time.Second
 )
 
 // beginReplacement begins the wait of a decision for new servers, unless it has begun.
@@ -112,27 +117,39 @@ func (l *loop) beginReplacement(s *service) {
 	}
 }
 
-// expectsServers reports whether a decision should still wait for new servers, and updates which servers those are. It
-// waits for servers without a result. If old servers were removed, it also waits for new ones that are on their way up,
-// and for a decision that has seen them.
-func (s *service) expectsServers() bool {
+// awaitReplacements updates which new servers the service waits for, and reports whether the old servers have to stay
+// in rotation for them. The wait ends when no awaited server may still come up, or after replacementLimit.
+func (s *service) awaitReplacements() (mustWait bool) {
 	w := &s.waits.replacement
 	if w.expired {
 		return false
 	}
+	// Until each discovery source has run once, it is not known which servers to wait for.
 	if !s.listed.Polled() {
 		w.servers = nil
 		return true
 	}
 
-	isReplacing := len(s.removedEarly) > 0 || slices.ContainsFunc(s.initialMembers, s.facts().IsLeftOver)
-	isPending := func(srv *server.Server) bool { return !srv.Answered() || (isReplacing && srv.IsRising()) }
-	wasReplacedAgain := func(srv *server.Server) bool { return srv.Removed() && isPending(srv) }
-	takesNewServers := time.Since(w.since) < replacementIntake
-	if w.servers == nil || takesNewServers || slices.ContainsFunc(w.servers, wasReplacedAgain) {
+	// A server without a result may always come up. One that is down but has begun to pass its checks is only worth
+	// waiting for if it replaces an old server.
+	isReplacing := s.hasOldServers()
+	mayComeUp := func(srv *server.Server) bool { return !srv.Answered() || (isReplacing && srv.IsRising()) }
+
+	// A server that was removed before it came up never will, so the wait moves on to the present servers.
+	wasRemovedUnready := func(srv *server.Server) bool { return srv.Removed() && mayComeUp(srv) }
+	acceptsNewServers := time.Since(w.since) < replacementJoinTime
+	if w.servers == nil || acceptsNewServers || slices.ContainsFunc(w.servers, wasRemovedUnready) {
 		w.servers = s.servers
 	}
 
-	awaitsDecision := isReplacing && s.pending.has(stepDecide) && s.decisionError == ""
-	return awaitsDecision || slices.ContainsFunc(w.servers, isPending)
+	// If another call of the policy function is due, the decision at hand was made from an older view, in which a new
+	// server may not have been up yet. The old servers stay until that call, unless the function is failing.
+	isDecisionOutdated := isReplacing && s.pending.has(stepDecide) && s.decisionError == ""
+	return isDecisionOutdated || slices.ContainsFunc(w.servers, mayComeUp)
+}
+
+// hasOldServers reports whether servers that no longer belong to the service are still in rotation. They were either
+// removed while this process ran, or found in the kernel at its start.
+func (s *service) hasOldServers() bool {
+	return len(s.pendingRemovals) > 0 || slices.ContainsFunc(s.initialMembers, s.facts().IsLeftOver)
 }

@@ -39,7 +39,7 @@
 //	read_kernel.go, reconcile.go      reads and changes the kernel
 //	marks*.go                         drains and maintenance
 //	command*.go, control.go           what operators and the policy's code request
-//	view.go, status.go, preview*.go   what others can read, and luavs plan
+//	view.go, status.go, preview*.go   what others can read, and "luavs plan"
 //
 // A service is a virtual server, a member is a destination in rotation, and a mark is a drain or a maintenance. Code
 // that changes a service reports that with changeQueue.add, and the next cycle does the rest.

@@ -16,6 +16,16 @@ import (
 
 // A destination that leaves the rotation drains: it stays in the kernel with weight 0 until its connections have
 // finished or a deadline has passed. Package drain tracks that. This file starts drains and reports their end.
+//
+// The function that starts a drain depends on why the destination leaves:
+//
+//   - A decision has left it out: drainDepartures, which calls drainDeselected if no ordinary drain applies.
+//   - It has a mark, which is a drain or maintenance that someone has requested: drainMarked.
+//   - Its server no longer belongs to the service: startServerRemoval, which calls drainRemoved unless the server has
+//     to stay until the next decision.
+//
+// All but drainDeselected end in startDrain. In this file, "registry" means the system that a source of service
+// discovery reads, such as Consul. A registry can report a server as failing, independently of the director's checks.
 
 // drainDepartures starts the drains of the destinations that leave the rotation.
 func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
@@ -43,10 +53,12 @@ func (s *service) hasDrain(addr netip.AddrPort) bool {
 	return s.drains.StateOf(addr) != drain.InRotation
 }
 
-// drainDeselected lets healthy servers that the policy no longer selects finish their connections, although they have
-// no drain time. Servers without connections are removed immediately.
+// drainDeselected lets healthy servers that the policy no longer selects finish their connections, although no drain
+// time is configured for them. Their deadline follows from [rotation.Service.Grace], which setMembers applies. Servers
+// without connections are removed immediately.
 func (l *loop) drainDeselected(s *service, addrs []netip.AddrPort, now time.Time) {
-	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read.
+	// The counters of the last reading are seconds old, so they are only used if the kernel cannot be read or no longer
+	// has the service. Neither is logged here, because the periodic reading reports both.
 	entry := s.actual
 	table, err := l.table.Table(s.key())
 	if err == nil && len(table) == 1 {
@@ -64,12 +76,14 @@ func (l *loop) drainDeselected(s *service, addrs []netip.AddrPort, now time.Time
 
 // drainMarked starts or updates the drain of a server that is marked as drained or in maintenance.
 func (l *loop) drainMarked(s *service, srv *server.Server, now time.Time) {
-	hasFinished := !s.hasDrain(srv.Addr()) && !srv.Mark().Out.IsZero()
+	drainedAt := srv.Mark().Out
+	hasFinished := !s.hasDrain(srv.Addr()) && !drainedAt.IsZero()
 	if hasFinished {
 		return
 	}
-	isUpToDate := s.drains.FollowMark(srv.Addr(), srv.Mark())
-	if !isUpToDate {
+	// A running drain takes over the mark if that does not change its effect. Otherwise it has to start again.
+	updated := s.drains.FollowMark(srv.Addr(), srv.Mark())
+	if !updated {
 		l.startDrain(s, srv.Configured(), srv, now)
 	}
 }
@@ -81,6 +95,8 @@ const sorryPageDrain = 10 * time.Second
 // not belong to one.
 func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Removal {
 	r := drain.Removal{Spec: s.decl.Spec, InKernel: plan.DestinationAt(s.actual, addr) != nil, Drain: s.decl.Drain}
+	// The sorry page is not a server, so srv is nil for it and this minimum stays. It gets no minimum if the kernel
+	// keeps clients tied to a destination with weight 0, because they would not reach the recovered servers meanwhile.
 	if rotation.IsSorryPage(s.decl, addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
 		r.Drain = max(r.Drain, sorryPageDrain)
 	}
@@ -89,6 +105,9 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 	}
 	r.Mark = srv.Mark()
 	r.Drain = srv.Declared().Drain
+	// A server that is down is removed without a drain. Its health is left unknown in two cases, so that its
+	// connections may finish: a drain that is already running is not ended here, and a server that passes its own
+	// checks can probably still serve, whatever its registry says.
 	if !s.hasDrain(addr) && !srv.FailsOnlyInRegistry() {
 		r.Health = srv.Health()
 	}
@@ -127,31 +146,38 @@ func (l *loop) ensureDeadline(s *service, addr netip.AddrPort, srv *server.Serve
 	s.drains.EnsureDeadline(addr, s.newRemoval(addr, srv), now)
 }
 
-// unmarkDrains handles servers that were resumed, but that the following decision does not select: their drains
-// continue as ordinary ones, with a deadline. It skips servers whose own checks may yet bring them back.
+// unmarkDrains handles servers whose mark has ended, but which are still draining: their drains continue as ordinary
+// ones, with a deadline. Call it only after an up-to-date decision has been applied. That has cancelled the drains of
+// the servers that it selects, so the remaining drains belong to servers that the policy does not want.
 func (l *loop) unmarkDrains(s *service, now time.Time) {
 	for _, addr := range s.drains.Marked() {
 		srv := s.server(addr)
-		if srv == nil || srv.IsMarked() || srv.IsResuming() {
+		if srv == nil || srv.IsMarked() {
 			continue
 		}
-		if srv.Health() != health.StateUnknown && !srv.FailsOnlyInRegistry() {
-			s.drains.Unmark(addr, s.newRemoval(addr, srv), srv.Health() == health.StateDown, now)
+		// The decision is not final for a server that has yet to pass its checks after the resume, has no result
+		// at all, or only waits for its registry to report it as healthy.
+		mayReturn := srv.IsResuming() || srv.Health() == health.StateUnknown || srv.FailsOnlyInRegistry()
+		if mayReturn {
+			continue
 		}
+		isDown := srv.Health() == health.StateDown
+		s.drains.Unmark(addr, s.newRemoval(addr, srv), isDown, now)
 	}
 }
 
-// cannotServe reports whether the director's own checks have found the server with an address down.
-func (s *service) cannotServe(addr netip.AddrPort) bool {
+// failsOwnChecks reports whether the director's own checks have found the server with an address down.
+func (s *service) failsOwnChecks(addr netip.AddrPort) bool {
 	srv := s.server(addr)
 	return srv != nil && srv.Health() == health.StateDown && !srv.FailsOnlyInRegistry()
 }
 
-// hasFailedInBoth reports whether an unmarked server has failed both in service discovery and in the director's own
-// checks. Had the own checks been first, the server would have been removed without a drain.
-func (s *service) hasFailedInBoth(addr netip.AddrPort) bool {
+// failsRegistryAndOwnChecks reports whether an unmarked server has failed both in its registry and in the director's
+// own checks. The drain of such a server should be cut short: a server that fails its own checks is removed without a
+// drain, and it should make no difference that the registry noticed first.
+func (s *service) failsRegistryAndOwnChecks(addr netip.AddrPort) bool {
 	srv := s.server(addr)
-	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.cannotServe(addr)
+	return srv != nil && srv.FailsInRegistry() && !srv.IsMarked() && s.failsOwnChecks(addr)
 }
 
 // resumeDrain continues a drain that began before the process started.
@@ -162,8 +188,9 @@ func (l *loop) resumeDrain(s *service, d model.Drain, now time.Time) {
 		"reason", d.Why, "deadline", timeText(d.Until))
 }
 
-// drainLogLevel returns the log level for the end of a drain. An operator waits for the end after luavs drain, whereas
-// other drains are already logged as a change of the kernel's table.
+// drainLogLevel returns the log level for the end of a drain. An operator who has run "luavs drain" waits for this
+// line, unless the drain had nothing to wait for and ended at once. The end of any other drain is already logged as a
+// change of the kernel's table.
 func drainLogLevel(dr *drain.Drain) slog.Level {
 	if dr.IsMarked() && dr.HasWaited() {
 		return slog.LevelInfo
@@ -178,7 +205,7 @@ func (l *loop) finishDrains(s *service) {
 		srv := s.server(addr)
 		l.log.Log(l.ctx, drainLogLevel(dr), "server drained", "service", s.decl.Name, "server", serverName(srv, addr),
 			"reason", dr.Reason(), "active", dr.Active)
-		if srv != nil && srv.Mark().Kind != "" {
+		if srv != nil && srv.IsMarked() {
 			l.recordDrained(s, srv)
 		}
 		e := event{kind: model.EventDrained, service: s, server: srv, reason: dr.Reason()}
@@ -216,11 +243,12 @@ func timeText(t time.Time) string {
 
 // watchDrains starts to poll the connection counts of draining destinations. readDrains stops it when none is left.
 func (l *loop) watchDrains(now time.Time) {
-	if l.drainsDue.Index().Taken() {
+	isScheduled := l.drainsDue.Index().Taken()
+	if isScheduled {
 		return
 	}
 	l.drainsDue.Run = func(now time.Time) {
-		l.reader.draining = true
+		l.reader.drainsRequested = true
 		l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
 	}
 	l.queue.Schedule(&l.drainsDue, now.Add(drainPollInterval))
@@ -230,31 +258,31 @@ func (l *loop) watchDrains(now time.Time) {
 const drainPollInterval = time.Second
 
 // startServerRemoval handles a server that no longer belongs to its service, and drops its marks. A server in rotation
-// stays there until a decision without it applies, so that its replacement can take over first. After the first
-// decision, one that is marked or down leaves immediately.
+// normally stays there until the next decision has been applied, so that its replacement can take over first. A server
+// that is marked or down leaves immediately, unless the service is still waiting for its first decision.
 func (l *loop) startServerRemoval(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
 	s.beginAbsence(srv, now)
 	delete(s.marks, addr)
 
 	inRotation := plan.Has(s.members, addr)
-	canServe := !srv.IsMarked() && srv.Health() != health.StateDown
-	if inRotation && (canServe || !s.isSettled()) {
-		if s.removedEarly == nil {
-			s.removedEarly = map[netip.AddrPort]*server.Server{}
+	isWorthKeeping := !srv.IsMarked() && srv.Health() != health.StateDown
+	if inRotation && (isWorthKeeping || !s.isSettled()) {
+		if s.pendingRemovals == nil {
+			s.pendingRemovals = map[netip.AddrPort]*server.Server{}
 		}
-		s.removedEarly[addr] = srv
+		s.pendingRemovals[addr] = srv
 		return
 	}
 
-	l.drainServer(s, srv, now)
+	l.drainRemoved(s, srv, now)
 	if inRotation {
 		s.members = plan.Exclude(s.members, func(a netip.AddrPort) bool { return a == addr })
 	}
 }
 
-// drainServer drains a server that is being removed. If it is draining already, that drain continues with a deadline.
-func (l *loop) drainServer(s *service, srv *server.Server, now time.Time) {
+// drainRemoved drains a server that is being removed. If it is draining already, that drain continues with a deadline.
+func (l *loop) drainRemoved(s *service, srv *server.Server, now time.Time) {
 	addr := srv.Addr()
 	srv.SetMark(model.Mark{})
 	if s.hasDrain(addr) {

@@ -75,9 +75,9 @@ type eventLog struct {
 	count uint64
 }
 
-// isObserved reports whether the observer wants a kind of event for a service. The zero key stands for the policy as a
+// hasHandler reports whether the observer wants a kind of event for a service. The zero key stands for the policy as a
 // whole.
-func (l *eventLog) isObserved(kind model.EventKind, key ipvs.ServiceKey) bool {
+func (l *eventLog) hasHandler(kind model.EventKind, key ipvs.ServiceKey) bool {
 	return l.observer != nil && l.observer.Hears(kind, key)
 }
 
@@ -104,7 +104,7 @@ func (l *eventLog) enqueue(e event) {
 	if e.service != nil {
 		key = e.service.key()
 	}
-	if !l.isObserved(e.kind, key) {
+	if !l.hasHandler(e.kind, key) {
 		return
 	}
 	e.at = time.Now()

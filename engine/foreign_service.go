@@ -9,11 +9,12 @@ import (
 // isForeign reports whether another program has created the kernel's entry for a declared service, and the policy
 // refuses to adopt such entries. The entry may also appear after the service was declared, while its first checks run.
 func (l *loop) isForeign(s *service, actual *ipvs.Entry) bool {
-	mayBeForeign := s.decl.RefuseExisting && !s.owned && !s.removing
-	if actual == nil || !mayBeForeign {
+	refusesEntry := s.decl.RefuseExisting && !s.owned && !s.removing
+	if actual == nil || !refusesEntry {
 		return false
 	}
-	// At the first reading, the saved state may show that an earlier run of the daemon has created the entry.
+	// If we manage the service without owning it, we have not created the entry. At the first reading, however, the
+	// saved state may show that an earlier run of the daemon has.
 	return s.isManaged() || !l.registry.owns(s.key())
 }
 

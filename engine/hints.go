@@ -58,15 +58,15 @@ type removals struct {
 	last time.Time
 }
 
-// observe records a reading of the kernel.
-func (r *removals) observe(e *ipvs.Entry) {
+// recordReading records whether a reading of the kernel shows that the service has had clients.
+func (r *removals) recordReading(e *ipvs.Entry) {
 	if e != nil && e.Stats.Connections > 0 {
 		r.hadClients = true
 	}
 }
 
-// record records a change that was made in the kernel.
-func (r *removals) record(before, after *ipvs.Entry) {
+// recordChange records whether a change that was made in the kernel has removed a server.
+func (r *removals) recordChange(before, after *ipvs.Entry) {
 	if before != nil && after != nil && lacksServerOf(after, before) {
 		r.last = time.Now()
 	}

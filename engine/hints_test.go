@@ -21,11 +21,11 @@ func TestRemovalsAffectClientsOfBusyServicesForAWhile(t *testing.T) {
 		servers := []ipvs.DestinationEntry{
 			{Destination: ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80")}},
 		}
-		k.observe(&ipvs.Entry{Destinations: servers})
+		k.storeReading(&ipvs.Entry{Destinations: servers})
 		want("drain without clients", true, false)
 		k.accept(&ipvs.Entry{})
 		want("removal without clients", false, false)
-		k.observe(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
+		k.storeReading(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
 		want("the counters show clients only after the removal", false, true)
 		time.Sleep(strandedTimeout)
 		want("long after the removal", false, false)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
@@ -114,4 +115,34 @@ func (s *service) stepText(step plan.Step) string {
 	default:
 		return fmt.Sprintf("set %s to weight %d", name, weight)
 	}
+}
+
+// subjects returns the virtual servers and the real servers of some policies.
+func (e *Engine) subjects(ctx context.Context, policies map[string]bool) (all []journal.Subject, err error) {
+	loops, err := e.runningLoops(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for name, l := range loops {
+		if !policies[name] {
+			continue
+		}
+		err := l.read(ctx, func() {
+			for _, s := range l.services.declared {
+				all = append(all, s.subject(nil))
+				for _, srv := range s.servers {
+					all = append(all, s.subject(srv))
+				}
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Subjects returns the virtual servers and the real servers of some policies, for the code of a policy.
+func (c *control) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
+	return c.l.registry.subjects(ctx, policies)
 }

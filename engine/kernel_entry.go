@@ -42,10 +42,10 @@ func sameCounters(a, b *ipvs.Entry) bool {
 	return a != nil && b != nil && a.Stats == b.Stats && slices.Equal(a.Destinations, b.Destinations)
 }
 
-// observe stores a reading of the kernel, and reports whether it differs from the last one. To save memory, actual and
-// applied point to the same entry while their settings are equal.
-func (k *kernelEntry) observe(e *ipvs.Entry) (isNew bool) {
-	k.removals.observe(e)
+// storeReading stores a reading of the kernel, and reports whether it differs from the last one. To save memory, actual
+// and applied point to the same entry while their settings are equal.
+func (k *kernelEntry) storeReading(e *ipvs.Entry) (isNew bool) {
+	k.removals.recordReading(e)
 	if plan.SameSettings(k.actual, e) && sameCounters(k.actual, e) {
 		e = k.actual
 	}
@@ -61,7 +61,7 @@ func (k *kernelEntry) observe(e *ipvs.Entry) (isNew bool) {
 
 // accept records that the kernel holds the desired entry now.
 func (k *kernelEntry) accept(e *ipvs.Entry) {
-	k.removals.record(k.actual, e)
+	k.removals.recordChange(k.actual, e)
 	k.actual, k.applied = e, e
 	k.kernelError, k.loggedError = "", ""
 }
@@ -69,7 +69,7 @@ func (k *kernelEntry) accept(e *ipvs.Entry) {
 // acceptPart records that the kernel has accepted only some steps.
 func (k *kernelEntry) acceptPart(steps []plan.Step) {
 	e := plan.EntryAfter(k.actual, steps)
-	k.removals.record(k.actual, e)
+	k.removals.recordChange(k.actual, e)
 	k.actual = e
 }
 

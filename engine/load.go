@@ -18,7 +18,7 @@ import (
 // [Engine.Release].
 func (e *Engine) Load(ctx context.Context, configs ...model.Config) error {
 	return e.do(ctx, func(loops loopSet) error {
-		if err := e.claims.conflict(configs); err != nil {
+		if err := e.claims.checkAvailable(configs); err != nil {
 			return err
 		}
 		if err := e.handOverServices(ctx, configs); err != nil {

@@ -22,8 +22,8 @@ type serverKey struct {
 	addr    netip.AddrPort
 }
 
-// findServer returns the service of a declared server, or an error if there is no such server.
-func (l *loop) findServer(key serverKey) (*service, error) {
+// serviceWithServer returns the service that has a server, or an error if there is no such service or server.
+func (l *loop) serviceWithServer(key serverKey) (*service, error) {
 	s := l.services.declared[key.service]
 	switch {
 	case s == nil:
@@ -75,7 +75,7 @@ func (s *service) checkOwners(addr netip.AddrPort, owner model.Owner) error {
 // mark replaces the mark that m.Owner has on a server, or ends it if m has no kind. If m has no deadline, it inherits
 // the deadline of an existing mark of the same kind.
 func (l *loop) mark(key serverKey, m model.Mark) error {
-	s, err := l.findServer(key)
+	s, err := l.serviceWithServer(key)
 	if err != nil {
 		return err
 	}
@@ -88,6 +88,7 @@ func (l *loop) mark(key serverKey, m model.Mark) error {
 	all := s.marks[key.addr]
 	own := all.Of(m.Owner)
 	m.Since = time.Now()
+	// Repeating a command does not restart the mark.
 	if own.Kind == m.Kind {
 		m.Since = own.Since
 	}

@@ -52,6 +52,7 @@ func (l *loop) setAbsentMarks(s *service, addr netip.AddrPort, all marks.Set) {
 	}
 	for _, m := range before {
 		if all.Of(m.Owner).Kind == "" {
+			// A mark without a kind ends the mark of its owner.
 			l.replicaOf(s).PublishAbsent(addr, model.Mark{Owner: m.Owner})
 		}
 	}

@@ -42,6 +42,7 @@ func (l *loop) expireMarks(now time.Time) {
 // expireMark ends one mark, records that in the event history, and tells the other directors.
 func (l *loop) expireMark(s *service, addr netip.AddrPort, m model.Mark) {
 	before := s.marks[addr]
+	// A mark without a kind removes the mark of its owner.
 	after := before.With(model.Mark{Owner: m.Owner})
 	srv := s.server(addr)
 	if srv == nil {

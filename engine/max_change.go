@@ -13,7 +13,7 @@ import (
 	"luavs/ipvs"
 )
 
-// The setting max_change limits how many servers may leave the rotation within a period, which is called a step.
+// The setting "max_change" limits how many servers may leave the rotation within a period, which is called a step.
 // Further removals are postponed until the next step.
 
 // limitedChange is the current step of a service with max_change, and the timer that starts the next one.

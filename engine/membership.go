@@ -192,7 +192,7 @@ func (l *loop) declarePaths() {
 	l.paths.Declare(l.name, requests)
 }
 
-// setWeight sets the configured weight of a server, as rs.weight = 3 and luavs weight do. A new weight requests a
+// setWeight sets the configured weight of a server, as "rs.weight = 3" and "luavs weight" do. A new weight requests a
 // decision, which takes it to the kernel.
 func (l *loop) setWeight(key ipvs.ServiceKey, addr netip.AddrPort, weight int) error {
 	s := l.services.declared[key]

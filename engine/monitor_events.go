@@ -22,6 +22,8 @@ func (l *loop) Checked(e monitor.Checked) {
 		l.changes.add(s, progressChanged|countersChanged)
 	}
 	changed := l.updateServer(srv, s, e.At)
+	// Old servers may be staying in rotation for this one. Whether they still have to depends on its progress, even if
+	// its state has not changed.
 	mayEndReplacement := e.Counted && len(s.standIns) > 0
 	if changed || e.First || mayEndReplacement {
 		l.changes.add(s, inputChanged)
@@ -41,7 +43,8 @@ func (l *loop) IsolationChanged(e monitor.IsolationChange) {
 	}
 	l.events.record(event{kind: kind})
 	l.revertFailures(e.LastReply, e.At)
-	for s := range l.observing.held {
+	// No server is suspended during isolation, so the present suspensions have to be chosen again.
+	for s := range l.observing.withSuspects {
 		l.changes.add(s, rotationChanged)
 	}
 }

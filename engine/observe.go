@@ -17,7 +17,7 @@ import (
 	"luavs/ipvs"
 )
 
-// observing is the state of a loop's passive health checks, which a policy enables with the field observe. Package
+// observing is the state of a loop's passive health checks, which a policy enables with the field "observe". Package
 // observe finds the servers that fail between two scheduled checks. This file suspends them, which gives them weight 0.
 type observing struct {
 	*observe.Set
@@ -26,8 +26,8 @@ type observing struct {
 	traffic  *observe.Subscription
 	observed []ipvs.ServiceKey
 
-	// held has the services in which a server is suspended.
-	held map[*service]bool
+	// withSuspects has the services in which a server is suspended.
+	withSuspects map[*service]bool
 }
 
 func (l *loop) newObserving(watcher *observe.Watcher) observing {
@@ -44,7 +44,7 @@ func (l *loop) newObserving(watcher *observe.Watcher) observing {
 			}
 		},
 	}
-	return observing{Set: observe.NewSet(env), traffic: watcher.Subscribe(), held: map[*service]bool{}}
+	return observing{Set: observe.NewSet(env), traffic: watcher.Subscribe(), withSuspects: map[*service]bool{}}
 }
 
 // Suspect casts suspicion on a real server as if it had refused a client. If its service has passive health checks,
@@ -100,7 +100,7 @@ func (l *loop) observedRotation(s *service, now time.Time) []*server.Server {
 	var rotation []*server.Server
 	index := s.servers.Index()
 	for _, member := range s.members {
-		srv := index.Find(0, member.Addr)
+		srv := index.Find(noPositionHint, member.Addr)
 		if srv != nil && member.Weight > 0 {
 			rotation = append(rotation, srv)
 		}
@@ -139,7 +139,7 @@ func (l *loop) refreshObserved(now time.Time) {
 // chooseSuspects begins and ends the suspensions in a service. It runs after the policy's decision and changes nothing
 // that the policy function sees, so a suspension never breaks a quorum or brings in a sorry server.
 func (l *loop) chooseSuspects(s *service) {
-	if s.decl.Observe == nil && !l.observing.held[s] {
+	if s.decl.Observe == nil && !l.observing.withSuspects[s] {
 		return
 	}
 	now := time.Now()
@@ -158,9 +158,9 @@ func (l *loop) chooseSuspects(s *service) {
 	}
 
 	if len(chosen) > 0 {
-		l.observing.held[s] = true
+		l.observing.withSuspects[s] = true
 	} else {
-		delete(l.observing.held, s)
+		delete(l.observing.withSuspects, s)
 	}
 }
 

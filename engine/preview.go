@@ -23,14 +23,14 @@ import (
 // previewConcurrency is how many servers of a service a preview checks concurrently.
 const previewConcurrency = 64
 
-// Preview returns the steps that activating c would take on a kernel whose table is have, without taking them. The
+// Preview returns the steps that activating c would take on a kernel with the given table, without taking them. The
 // steps lead to the table that the daemon settles on once drains and max_change have run their course.
 //
 // By default each server counts as up, and discovery sources are assumed to list the servers in the kernel. With probe,
 // each source and each check runs once, except that data-path checks count as passed. The error names the services
 // whose policy function fails; their steps are left out. See [PreviewPaths] for the services of data-path checks.
-func Preview(ctx context.Context, c model.Config, have ipvs.Table, probe bool) ([]plan.Step, error) {
-	return Previewer{Probe: probe}.Preview(ctx, c, have)
+func Preview(ctx context.Context, c model.Config, table ipvs.Table, probe bool) ([]plan.Step, error) {
+	return Previewer{Probe: probe}.Preview(ctx, c, table)
 }
 
 // A Previewer is [Preview] with more settings.

@@ -16,10 +16,10 @@ const readBatchSize = 64
 
 // A kernelReader tracks which of a loop's services are due to be read from the kernel. Other services are never read.
 type kernelReader struct {
-	// all requests that the next cycle reads all services.
-	all bool
-	// draining requests that the next cycle reads the services with draining destinations.
-	draining bool
+	// allRequested makes the next cycle read all services.
+	allRequested bool
+	// drainsRequested makes the next cycle read the services with draining destinations.
+	drainsRequested bool
 	// later holds the services that the current resync has yet to read, one batch in each cycle.
 	later []ipvs.ServiceKey
 	// sysctls holds the kernel's settings, which are read only once for all batches of a resync.
@@ -29,14 +29,14 @@ type kernelReader struct {
 }
 
 // hasMore reports whether the next cycle should begin immediately to continue reading.
-func (r *kernelReader) hasMore() bool { return r.all || len(r.later) > 0 }
+func (r *kernelReader) hasMore() bool { return r.allRequested || len(r.later) > 0 }
 
 // readKernel reads services at the beginning of a cycle.
 func (l *loop) readKernel() {
 	switch {
-	case l.reader.all:
+	case l.reader.allRequested:
 		l.readAll()
-	case l.reader.draining:
+	case l.reader.drainsRequested:
 		l.readDrains()
 	case len(l.reader.later) > 0:
 		l.readNext()
@@ -45,6 +45,8 @@ func (l *loop) readKernel() {
 
 // readAll reads all our services.
 func (l *loop) readAll() {
+	// This reading satisfies all other requests, so they are dropped. The problem stays, so that it is not logged
+	// again.
 	l.reader = kernelReader{problem: l.reader.problem}
 	l.readKeys(l.keys())
 }
@@ -64,7 +66,7 @@ func (l *loop) startResync() {
 	count := len(l.services.declared) + len(l.services.removing)
 	switch {
 	case count <= readBatchSize || l.reader.problem != "":
-		l.reader.all = true
+		l.reader.allRequested = true
 	case len(l.reader.later) == 0:
 		l.reader.later = l.keys()
 		l.reader.sysctls = hint.Read(l.kernel)
@@ -90,7 +92,7 @@ func (l *loop) readNext() {
 // the cycle, because their entries are already known and the reload need not wait for them.
 func (l *loop) readAfterReload() {
 	if l.config.generation == 1 || l.reader.problem != "" {
-		l.reader.all = true
+		l.reader.allRequested = true
 		return
 	}
 	var keys []ipvs.ServiceKey
@@ -149,6 +151,7 @@ func (l *loop) applyReading(keys []ipvs.ServiceKey, table ipvs.Table) {
 		// This points to a copy, so that a service that keeps its entry does not keep the whole table in memory.
 		entries[e.ServiceKey] = &e
 	}
+	// While a resync has batches left, the settings that it read at its start are used.
 	sysctls := l.reader.sysctls
 	if len(l.reader.later) == 0 {
 		sysctls = hint.Read(l.kernel)
@@ -186,12 +189,13 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 	case !s.isManaged():
 		l.adopt(s, entry, now)
 	case !s.uncertain:
+		// If the outcome of our last change is unknown, a difference may be our own work and is not reported.
 		l.detectDrift(s, s.expected(entry), entry, now)
 	}
 	s.setActual(entry)
 	s.kernelError = ""
 	s.uncertain = false
-	s.drains.Observe(previous, s.actual, s.cannotServe, s.isSticky(), now)
+	s.drains.Observe(previous, s.actual, s.failsOwnChecks, s.isSticky(), now)
 	l.warnSticky(s)
 	l.retainInRotation(s)
 	l.changes.add(s, rotationChanged)
@@ -204,7 +208,7 @@ func (s *service) isStable() bool {
 
 // setActual stores the kernel's entry for a service, and reports whether it has changed.
 func (s *service) setActual(e *ipvs.Entry) (changed bool) {
-	changed = s.observe(e)
+	changed = s.storeReading(e)
 	if changed {
 		// The views of the servers include their counters.
 		for _, srv := range s.servers {
@@ -233,7 +237,7 @@ func (s *service) expected(found *ipvs.Entry) *ipvs.Entry {
 // readRetryDelay returns how long a check should wait before it looks again whether its service has been read from the
 // kernel. Checks do not run before that.
 func (l *loop) readRetryDelay() time.Duration {
-	if l.reader.all {
+	if l.reader.allRequested {
 		return batchInterval
 	}
 	return time.Second
@@ -245,7 +249,7 @@ const drainReadRestFactor = 20
 
 // readDrains reads the services with draining destinations, and stops polling if there are none.
 func (l *loop) readDrains() {
-	l.reader.draining = false
+	l.reader.drainsRequested = false
 	var keys []ipvs.ServiceKey
 	for key, s := range l.services.all() {
 		if s.drains.Len() > 0 {

@@ -40,7 +40,7 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 		if !s.isManaged() {
 			continue
 		}
-		placement := l.place(s, now)
+		placement := l.placeAndRecordStep(s, now)
 		if placement.Entry == s.actual {
 			if s.kernelError == "" {
 				// A change that the kernel rejected earlier is no longer desired. The logged error is forgotten, so
@@ -49,6 +49,7 @@ func (l *loop) apply() (rejected []ipvs.ServiceKey) {
 			}
 			continue
 		}
+		// A service is only created once it is saved as ours; see [registry.isPersisted].
 		if !l.registry.isPersisted(s.key()) {
 			l.saved.awaitDisk(s.key())
 			continue
@@ -114,7 +115,7 @@ func (l *loop) reportAccepted(r plan.ApplyResult, accepted map[ipvs.ServiceKey][
 		steps := r.StepsAt(accepted[key])
 		s.hashOrder.Record(steps)
 		l.events.journalSteps(s, steps, now)
-		if l.events.isObserved(model.EventChange, key) {
+		if l.events.hasHandler(model.EventChange, key) {
 			observed[key] = plan.StepLines(steps)
 		}
 	}

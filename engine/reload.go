@@ -112,7 +112,7 @@ func (l *loop) declareService(decl *model.Service) {
 	}
 
 	l.redeclare(s, decl, restored)
-	l.restoreServers(s, l.config.since)
+	l.restoreTakenBack(s, l.config.since)
 	s.assumeDrainingUp()
 	l.changes.add(s, countersChanged)
 	if !wasDeclared {
@@ -134,6 +134,7 @@ func (l *loop) updateServers(s *service, now time.Time) {
 // that were added or discovered at run time.
 func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added) {
 	s.decl = decl
+	// A call of the previous policy function may still be running, but callPolicy drops its result.
 	s.deciding = false
 	s.decisionError = ""
 	s.reopenWaits()

@@ -53,11 +53,11 @@ func (l *loop) drainService(s *service, now time.Time) {
 	l.rememberState(s)
 	l.stopChange(s)
 	for _, srv := range s.servers {
-		l.drainServer(s, srv, now)
+		l.drainRemoved(s, srv, now)
 	}
 	for _, d := range s.members {
 		if s.server(d.Addr) == nil {
-			l.startDrain(s, d, s.removedEarly[d.Addr], now)
+			l.startDrain(s, d, s.pendingRemovals[d.Addr], now)
 		}
 	}
 	for _, addr := range s.drains.Deselected() {
@@ -67,7 +67,7 @@ func (l *loop) drainService(s *service, now time.Time) {
 	s.listed.DropSources()
 	s.setServers(nil)
 	s.members, s.initialMembers, s.standIns = nil, nil, nil
-	s.removedEarly = nil
+	s.pendingRemovals = nil
 	s.removing = true
 	l.services.removing[s.key()] = s
 	l.changes.add(s, rotationChanged)
@@ -100,7 +100,7 @@ func (l *loop) removeOrphaned(keys []ipvs.ServiceKey) {
 		l.restoreMarks(s, saved)
 		l.services.removing[key] = s
 	}
-	l.reader.all = true
+	l.reader.allRequested = true
 }
 
 // adoptForRemoval drains a service that this process never declared, once its entry in the kernel is
@@ -145,7 +145,7 @@ func (l *loop) forget(s *service) {
 	key := s.key()
 	l.table.Forget(key)
 	delete(l.table.problems, key)
-	delete(l.observing.held, s)
+	delete(l.observing.withSuspects, s)
 	l.stopChange(s)
 	s.drains.Stop()
 	delete(l.services.removing, key)
@@ -203,6 +203,7 @@ func (l *loop) takeBack(key ipvs.ServiceKey) (s *service, restored []model.Added
 	}
 	delete(l.services.removing, key)
 	s.removing = false
+	// All destinations are draining, so there is no rotation that a wait for first results would have to protect.
 	s.phase = phaseSettled
 	s.listed = membership.List{}
 	if s.lastSaved != nil {
@@ -222,12 +223,12 @@ func (s *service) isOnlyDraining() bool {
 	})
 }
 
-// restoreServers restores weights, hold-downs and slow starts of a service that was taken back.
-func (l *loop) restoreServers(s *service, now time.Time) {
+// restoreTakenBack restores weights, hold-downs and slow starts of a service that was taken back.
+func (l *loop) restoreTakenBack(s *service, now time.Time) {
 	if s.lastSaved == nil {
 		return
 	}
-	s.forgetMarks(s.lastSaved)
+	s.dropMarksOfFormerServers(s.lastSaved)
 	for _, srv := range s.servers {
 		l.restoreSettings(srv, s.lastSaved.Server(srv.Addr()), now)
 	}

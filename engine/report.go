@@ -103,7 +103,7 @@ func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err er
 		return nil, fmt.Errorf("report: %w", err)
 	}
 	err = e.do(ctx, func(loops loopSet) error {
-		all, err := collect(ctx, loops, r.Server, r.candidates)
+		all, err := collectCandidates(ctx, loops, r.Server, r.candidates)
 		if err != nil {
 			return err
 		}
@@ -143,7 +143,7 @@ func (r Report) resolve(candidates []reportTarget) ([]reportTarget, error) {
 	}
 	if names := sortedNames(named, checkName); len(names) > 1 {
 		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s",
-			r.Server, commaSeparated(names))
+			r.Server, shortList(names))
 	}
 	return named, nil
 }
@@ -157,7 +157,8 @@ func unknownName(kind, name string, candidates []reportTarget, nameOf func(repor
 }
 
 // trackReportTargets returns the checks that wait for reports, for the tracks that match a filter. A track is a set of
-// checks on which a VRRP instance depends. A report names it in place of a server, and its vrrp in place of a service.
+// checks on which a VRRP instance depends. A report names it in place of a server, and its "vrrp" in place of a
+// service.
 func (l *policyLoop) trackReportTargets(wanted serverFilter) (all []reportTarget) {
 	for _, t := range l.tracks.All() {
 		ref := serverRef{l, journal.Subject{Service: t.Of(), Addr: t.Name(), Server: t.Name()}}

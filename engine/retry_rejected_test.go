@@ -147,7 +147,7 @@ func TestALostReplyIsNoDrift(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.runCycle()
-	l.reader.all = true
+	l.reader.allRequested = true
 	l.runCycle()
 	if len(o.events) > 0 {
 		t.Errorf("drift %v", o.events[0].Drift)

@@ -22,7 +22,7 @@ func (s *service) facts() rotation.Service {
 	facts := rotation.Service{
 		Decl:      s.decl,
 		Servers:   s.servers,
-		Removed:   s.removedEarly,
+		Removed:   s.pendingRemovals,
 		Sysctls:   s.sysctls,
 		Members:   s.members,
 		Initial:   s.initialMembers,
@@ -42,13 +42,14 @@ func (s *service) facts() rotation.Service {
 
 // applyDecision puts the members of a decision in rotation, unless it has to wait for new servers.
 func (l *loop) applyDecision(s *service, d model.Decision) {
-	l.reportProblem(s, d.Problem)
+	l.recordDecisionProblem(s, d.Problem)
 	s.recordStandbys(d.Standby)
+	// A fallback decision keeps the setting of the last good one.
 	if s.decisionError == "" {
 		s.exclusive = d.Exclusive
 	}
 	facts := s.facts()
-	facts.ExpectsServers = s.expectsServers
+	facts.ExpectsServers = s.awaitReplacements
 	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})
 	s.standIns = r.StandIns
 	l.setMembers(s, r.Members)
@@ -58,13 +59,15 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 		return
 	}
 
+	// A failed or outdated decision does not show whether the policy wants a resumed server back.
 	isUpToDate := s.decisionError == "" && !s.pending.has(stepDecide)
 	if isUpToDate {
 		l.unmarkDrains(s, time.Now())
 	}
+	// The decision now applies in full, so nothing has to stay in rotation for the sake of a wait.
 	s.phase = phaseSettled
 	s.initialMembers = nil
-	s.removedEarly = nil
+	s.pendingRemovals = nil
 	s.waits.stop(&l.queue)
 	l.updateQuorum(s, r.Quorum)
 }
@@ -92,7 +95,7 @@ func (s *service) cutOffUnusable(selected []ipvs.Destination) {
 		switch {
 		case s.facts().IsDemoted(addr, selected):
 			s.drains.CutOff(addr, "it has lost its role")
-		case s.hasFailedInBoth(addr):
+		case s.failsRegistryAndOwnChecks(addr):
 			s.drains.CutOff(addr, "it is down")
 		}
 	}
@@ -126,8 +129,9 @@ func (s *service) placement(now time.Time) rotation.Rotation {
 	return rotation.Apply(rotation.Place, facts, rotation.Rotation{Members: s.members})
 }
 
-// place is like placement, but also records the step of max_change. Use it when the result will be applied.
-func (l *loop) place(s *service, now time.Time) rotation.Rotation {
+// placeAndRecordStep is like placement, but also records the step of max_change. Use it when the result will be
+// applied.
+func (l *loop) placeAndRecordStep(s *service, now time.Time) rotation.Rotation {
 	r := s.placement(now)
 	l.recordChangeStep(s, r.Step)
 	return r

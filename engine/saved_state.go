@@ -91,7 +91,7 @@ func (l *loop) saveState() {
 	for s := range l.changes.needing(stepReconcile) {
 		if s.isManaged() && s.decl.MaxChange != (plan.MaxChange{}) {
 			// This starts the step of max_change, so that it is saved before the kernel applies it.
-			l.place(s, now)
+			l.placeAndRecordStep(s, now)
 		}
 	}
 

@@ -32,7 +32,7 @@ func TestUnchangedStateIsNotSavedAgain(t *testing.T) {
 	if first != services {
 		t.Errorf("%d records of %d services", first, services)
 	}
-	l.reader.all = true
+	l.reader.allRequested = true
 	l.runCycle()
 	if k.records != first {
 		t.Errorf("%d records more, though nothing changed", k.records-first)

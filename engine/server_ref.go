@@ -1,20 +1,16 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"net/netip"
 	"slices"
 
-	"luavs/checks/check"
 	"luavs/engine/journal"
 	"luavs/engine/server"
 )
 
-// maxListed is how many names a message lists before it only counts the rest.
-const maxListed = 20
-
-// A serverRef identifies a server of a service by the names and addresses with which operators refer to them.
+// A serverRef identifies a server of a service by the names and addresses with which operators refer to them. Addr and
+// Server are the address and the name of the server; Service and Name are those of its service.
 type serverRef struct {
 	loop *policyLoop
 	journal.Subject
@@ -42,16 +38,17 @@ func label(addr, name string) string {
 	return addr + " (" + name + ")"
 }
 
-// A serverFilter reports whether a request may refer to a server. It is a cheap first selection, which avoids
-// formatting the addresses of all servers.
+// A serverFilter reports whether a server might match a request. It is a cheap first selection, which avoids formatting
+// the addresses of all servers.
 type serverFilter func(addr netip.AddrPort, name string) bool
 
 // A finder returns the candidates for a request in one loop, such as servers or checks. It runs in that loop.
 type finder[T any] func(*policyLoop, serverFilter) []T
 
-// collect returns the candidates in all loops for the name or address of a server. If there are none, it returns the
-// candidates for all servers, so that the error message can list them.
-func collect[T any](ctx context.Context, loops loopSet, nameOrAddr string, find finder[T]) ([]T, error) {
+// collectCandidates returns the candidates in all loops for the name or address of a server. If there are none, it
+// returns the candidates for all servers, so that the error message can list them. The caller must therefore match the
+// result against the name before it acts on any candidate.
+func collectCandidates[T any](ctx context.Context, loops loopSet, nameOrAddr string, find finder[T]) ([]T, error) {
 	// The errors are ignored, because a name need not be an address.
 	withPort, _ := netip.ParseAddrPort(nameOrAddr)
 	ip, _ := netip.ParseAddr(nameOrAddr)
@@ -78,25 +75,3 @@ func collectWith[T any](ctx context.Context, loops loopSet, wanted serverFilter,
 	}
 	return all, nil
 }
-
-// filter returns a new slice with the items for which keep returns true.
-func filter[T any](items []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
-}
-
-// sortedNames returns the distinct names of the items. An empty name becomes "one without a name".
-func sortedNames[T any](items []T, nameOf func(T) string) (names []string) {
-	for _, item := range items {
-		names = append(names, cmp.Or(nameOf(item), "one without a name"))
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-// listNames formats the distinct names of the items for a message.
-func listNames[T any](items []T, nameOf func(T) string) string {
-	return commaSeparated(sortedNames(items, nameOf))
-}
-
-// commaSeparated joins at most maxListed words, and counts the rest.
-func commaSeparated(words []string) string { return check.ShortList(words, maxListed, ", ") }

@@ -80,7 +80,7 @@ func memoryOfAServer(t testing.TB, services, servers int) uint64 {
 		}, now)
 	}
 	l.runCycle()
-	l.reader.all = true
+	l.reader.allRequested = true
 	l.runCycle()
 	each := (heapNow() - before) / uint64(services*servers)
 	runtime.KeepAlive(l)

@@ -23,12 +23,12 @@ const (
 	// same cause.
 	surveyAfterEvent = 400 * time.Millisecond
 
-	// surveyRestFactor lengthens that delay on large sites, to this multiple of the time that the last survey took.
-	surveyRestFactor = 20
+	// surveyDelayFactor lengthens that delay on large sites, to this multiple of the time that the last survey took.
+	surveyDelayFactor = 20
 )
 
-// UseDirector sets a function that adds to each status what the engine does not know, such as the VIPs. Any goroutine
-// may call that function. Call UseDirector before Run.
+// UseDirector sets a callback that adds to each status what the engine does not know about the director, such as its
+// VIPs. The callback must be safe for concurrent use. Call UseDirector before Run.
 func (e *Engine) UseDirector(describe func(*status.Status)) { e.describeDirector = describe }
 
 // UseProblemKeeper makes open problems survive a restart, so that none is reported twice. Call it before Run.
@@ -36,8 +36,8 @@ func (e *Engine) UseProblemKeeper(k journal.Keeper) { e.registry.problems.UseKee
 
 // trackProblems surveys the director and reports what has changed, until ctx ends.
 func (e *Engine) trackProblems(ctx context.Context) {
-	rest := surveyAfterEvent
-	for e.awaitSurvey(ctx, rest) {
+	delay := surveyAfterEvent
+	for e.awaitSurvey(ctx, delay) {
 		began := time.Now()
 		found, err := e.survey(ctx)
 		if err != nil {
@@ -47,14 +47,14 @@ func (e *Engine) trackProblems(ctx context.Context) {
 		changes := e.registry.problems.Update(found, began)
 		e.reportProblems(ctx, changes)
 
-		rest = max(surveyAfterEvent, surveyRestFactor*time.Since(began))
-		rest = min(rest, surveyInterval)
+		delay = max(surveyAfterEvent, surveyDelayFactor*time.Since(began))
+		delay = min(delay, surveyInterval)
 	}
 }
 
-// awaitSurvey waits for surveyInterval, or until rest has passed after an event. It returns false if ctx is cancelled
-// first.
-func (e *Engine) awaitSurvey(ctx context.Context, rest time.Duration) bool {
+// awaitSurvey waits until the next survey is due: after surveyInterval, or delay after the first event if that is
+// earlier. It returns false if ctx is cancelled first.
+func (e *Engine) awaitSurvey(ctx context.Context, delay time.Duration) bool {
 	periodic := time.NewTimer(surveyInterval)
 	defer periodic.Stop()
 	events := e.registry.eventSignal
@@ -66,7 +66,7 @@ func (e *Engine) awaitSurvey(ctx context.Context, rest time.Duration) bool {
 		case <-events:
 			// Further events are ignored, so that they cannot postpone the survey.
 			events = nil
-			afterEvent = time.After(rest)
+			afterEvent = time.After(delay)
 		case <-afterEvent:
 			return true
 		case <-periodic.C:
@@ -75,7 +75,7 @@ func (e *Engine) awaitSurvey(ctx context.Context, rest time.Duration) bool {
 	}
 }
 
-// survey returns what is wrong now. It reads only the virtual servers that may have a problem.
+// survey returns what is wrong now. It reads only the services that may have a problem.
 func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 	all, err := e.stream(ctx, onlyTroubled)
 	if err != nil {
@@ -104,6 +104,7 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 			}
 		}
 		if s.IsStarting() {
+			// A problem may refer to its service by name or by key, so both are recorded.
 			found.Starting[s.Name] = true
 			found.Starting[s.Service] = true
 		}
@@ -112,12 +113,13 @@ func (e *Engine) survey(ctx context.Context) (problems.Survey, error) {
 		return found, err
 	}
 
-	// The silences are read last, so that they include every silence that has hidden a problem above.
+	// A reload may add a silence while the survey runs, and a problem is then missing from the statuses above. The
+	// silences are read last, so that such a problem counts as silenced and not as resolved.
 	found.Silences, err = e.silences(ctx)
 	return found, err
 }
 
-// silences returns the kinds of problems that the virtual servers of all policies are declared to silence.
+// silences returns the kinds of problems that the services of all policies are declared to silence.
 func (e *Engine) silences(ctx context.Context) (model.Silences, error) {
 	loops, err := e.runningLoops(ctx)
 	if err != nil {
@@ -168,46 +170,8 @@ func (l policyLoop) problemEvent(c problems.Change) event {
 	key, _ := ipvs.ParseServiceKey(c.Problem.Service)
 	e.service = l.services.declared[key]
 	addr, err := netip.ParseAddrPort(c.Problem.Addr)
-	if err == nil && e.service != nil && l.events.isObserved(e.kind, key) {
+	if err == nil && e.service != nil && l.events.hasHandler(e.kind, key) {
 		e.server = e.service.server(addr)
 	}
 	return e
-}
-
-// subjects returns the virtual servers and the real servers of some policies.
-func (e *Engine) subjects(ctx context.Context, policies map[string]bool) (all []journal.Subject, err error) {
-	loops, err := e.runningLoops(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for name, l := range loops {
-		if !policies[name] {
-			continue
-		}
-		err := l.read(ctx, func() {
-			for _, s := range l.services.declared {
-				all = append(all, s.subject(nil))
-				for _, srv := range s.servers {
-					all = append(all, s.subject(srv))
-				}
-			}
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-// Subjects returns the virtual servers and the real servers of some policies, for the code of a policy.
-func (c *control) Subjects(ctx context.Context, policies map[string]bool) ([]journal.Subject, error) {
-	return c.l.registry.subjects(ctx, policies)
-}
-
-// Problems returns the open problems of the director, or nil until a survey has included this policy.
-func (c *control) Problems() *model.ProblemList {
-	if list := c.l.registry.problems.List(); list != nil && list.Policies[c.l.name] {
-		return list
-	}
-	return nil
 }

@@ -142,14 +142,14 @@ func (l *loop) updateSharers(srv *server.Server, s *service, now time.Time) {
 		for _, user := range m.Servers() {
 			sharer := user.(*server.Server)
 			if other := l.serviceOf(sharer); other != s && other.isManaged() {
-				l.refreshServer(sharer, other, now)
+				l.updateAndRequestDecision(sharer, other, now)
 			}
 		}
 	}
 }
 
-// refreshServer calls updateServer, and requests a decision if the server has changed.
-func (l *loop) refreshServer(srv *server.Server, s *service, now time.Time) {
+// updateAndRequestDecision calls updateServer, and requests a decision if the server has changed.
+func (l *loop) updateAndRequestDecision(srv *server.Server, s *service, now time.Time) {
 	changed := l.updateServer(srv, s, now)
 	if changed {
 		l.changes.add(s, inputChanged)
@@ -165,7 +165,7 @@ func (l *loop) scheduleRecovery(srv *server.Server, now time.Time) {
 	}
 	if timer.Run == nil {
 		timer.Run = func(now time.Time) {
-			l.refreshServer(srv, l.serviceOf(srv), now)
+			l.updateAndRequestDecision(srv, l.serviceOf(srv), now)
 			l.scheduleRecovery(srv, now)
 		}
 	}
@@ -192,7 +192,7 @@ func (l *loop) revertFailures(lastReply, now time.Time) {
 				l.scheduleRecovery(srv, now)
 			}
 			l.changes.add(s, progressChanged)
-			l.refreshServer(srv, s, now)
+			l.updateAndRequestDecision(srv, s, now)
 		}
 	}
 }
@@ -217,7 +217,7 @@ func (l *loop) newServer(s *service, d server.Declaration, slowStart bool, now t
 		srv.SetReady()
 	}
 	srv.Assign(l.monitors, now)
-	if was := s.removedEarly[srv.Addr()]; was != nil && was.Health() == health.StateUp {
+	if was := s.pendingRemovals[srv.Addr()]; was != nil && was.Health() == health.StateUp {
 		srv.Assume(health.StateUp, "in rotation when it was declared again")
 	}
 	return srv

@@ -16,10 +16,10 @@ import (
 type viewCache struct {
 	// view is nil if a reader has to ask the loop for one.
 	view atomic.Pointer[model.ServiceView]
-	// wasRead is true if the view was read since the last call of refreshViews.
+	// wasRead is true if the view was read since the last call of sweepViews.
 	wasRead atomic.Bool
 
-	// readOften is true if the view was read between the last two calls of refreshViews. Only the loop uses it.
+	// readOften is true if the view was read between the last two calls of sweepViews. Only the loop uses it.
 	readOften bool
 	// stale is true if the service has changed since the view was made. Only the loop uses it.
 	stale bool
@@ -83,9 +83,9 @@ func (s *service) renewView() {
 	}
 }
 
-// refreshViews runs at each resync. It renews the views that were read since its last call, so that they include check
+// sweepViews runs at each resync. It renews the views that were read since its last call, so that they include check
 // results that changed no state, and drops the other views to save memory.
-func (l *loop) refreshViews() {
+func (l *loop) sweepViews() {
 	for _, s := range l.services.all() {
 		s.cache.readOften = s.cache.wasRead.Swap(false)
 		if !s.cache.readOften {

@@ -80,12 +80,12 @@ func TestUnreadViewsAreDropped(t *testing.T) {
 		}
 		s.currentView()
 		s.cache.wasRead.Store(true)
-		l.refreshViews()
+		l.sweepViews()
 		if views() != 2 || l.cachedView(tabletest.VIP(1)) == nil {
 			t.Errorf("%d views of servers after a request, want 2", views())
 		}
-		l.refreshViews()
-		l.refreshViews()
+		l.sweepViews()
+		l.sweepViews()
 		if views() != 0 || s.cache.view.Load() != nil {
 			t.Errorf("%d views of servers without any further request", views())
 		}

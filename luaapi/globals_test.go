@@ -98,7 +98,7 @@ func TestTheLibraryGetsTheModulesThatItUses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		part, err := parseLibrary(name)
+		part, err := compileLibrary(name)
 		if err != nil {
 			t.Fatal(err)
 		}

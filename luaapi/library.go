@@ -32,6 +32,7 @@ func libraryPath(name string) string {
 // "policy.standard".
 func Library() []string {
 	var names []string
+	// The files are embedded in the program, so the walk cannot fail, and it is cheap enough to repeat.
 	fs.WalkDir(libraryFiles, "lib", func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
 			name := strings.TrimSuffix(strings.TrimPrefix(file, "lib/"), ".lua")
@@ -66,8 +67,8 @@ func inLibrary(name string) bool {
 // (*syntax.Chunk, error) that compiles the file at its first call.
 var libraryChunks sync.Map
 
-// parseLibrary returns a compiled file of the library. It is safe for concurrent use.
-func parseLibrary(name string) (*syntax.Chunk, error) {
+// compileLibrary returns a compiled file of the library. It is safe for concurrent use.
+func compileLibrary(name string) (*syntax.Chunk, error) {
 	parse := sync.OnceValues(func() (*syntax.Chunk, error) {
 		text, err := LibraryText(name)
 		if err != nil {
@@ -82,7 +83,7 @@ func parseLibrary(name string) (*syntax.Chunk, error) {
 
 // runLibrary runs a file of the library and returns its results. It raises a Lua error if the file fails.
 func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) []lua.LValue {
-	chunk, err := parseLibrary(name)
+	chunk, err := compileLibrary(name)
 	if err != nil {
 		L.RaiseError("%s: %v", name, err)
 	}
@@ -93,16 +94,9 @@ func runLibrary(L *lua.LState, name string, arguments ...lua.LValue) []lua.LValu
 	return results
 }
 
-// forwardCall calls f with the arguments of the running Go function, and leaves one result on the Lua stack. It returns
-// the number of results, so that the Go function can return it.
-func forwardCall(L *lua.LState, f lua.LValue) int {
-	argumentCount := L.GetTop()
-	L.Insert(f, 1)
-	L.Call(argumentCount, 1)
-	return 1
-}
-
-// requiredFromLibrary reports whether require loads a name from the library instead of the policy's directory.
+// requiredFromLibrary reports whether Lua's "require" loads a name from the library instead of the policy's directory.
+// The library has priority, except for files that were added to it in 0.3 or later: an older policy may have its own
+// "roll.lua", which the built-in one must not hide. See [global.canBeRequired].
 func requiredFromLibrary(name string) bool {
 	if !inLibrary(name) {
 		return false
@@ -137,9 +131,9 @@ func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
 // withLibraryKinds adds a function to module for each file of the library whose name begins with prefix, such as
 // "source.", and returns module.
 //
-// The file is loaded only when the policy calls that function. It returns a constructor, which is called with the
-// policy's table and with reject. The constructor reports an invalid table through reject(TEXT) instead of raising an
-// error, so that the policy continues to load and its other errors are found too.
+// The file is loaded only when the policy calls that function. The file returns a constructor, which is
+// called with the policy's table and with reject. The constructor reports an invalid table through reject(TEXT) instead
+// of raising an error, so that the policy continues to load and its other errors are found too.
 func (ld *loader) withLibraryKinds(
 	L *lua.LState, module *lua.LTable, prefix string, reject lua.LGFunction,
 ) *lua.LTable {
@@ -177,9 +171,10 @@ func (ld *loader) loadOnUse(L *lua.LState, module *lua.LTable, name string, load
 }
 
 // reportUnknownName reports that Lua code has read a field for which the library has no file. While the policy loads,
-// it records the error and returns a function that does nothing, so that the file continues. It raises a Lua error
-// instead if the policy has loaded, or if no line of the policy is running.
+// it records the error and returns a function that does nothing, so that the file continues. Once the policy has
+// loaded, ReportMisuse raises a Lua error instead.
 func (ld *loader) reportUnknownName(L *lua.LState, message string) *lua.LFunction {
+	// A recorded error needs a line of the policy. There is none if only the library's own code is on the stack.
 	if host.Here(L).Line == 0 {
 		L.RaiseError("%s", message)
 	}

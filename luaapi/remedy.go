@@ -101,3 +101,12 @@ func (rt *runtime) remedyEnded(L *lua.LState) int {
 	rt.LogResult(what, errors.New(name+": "+message+event.hint(message)))
 	return 0
 }
+
+// forwardCall calls f with the arguments of the running Go function, and leaves one result on the Lua stack. It returns
+// the number of results, so that the Go function can return it.
+func forwardCall(L *lua.LState, f lua.LValue) int {
+	argumentCount := L.GetTop()
+	L.Insert(f, 1)
+	L.Call(argumentCount, 1)
+	return 1
+}

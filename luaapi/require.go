@@ -137,7 +137,7 @@ func (ld *loader) runModule(L *lua.LState, chunk *syntax.Chunk, name string, mor
 // raises a Lua error.
 func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 	if requiredFromLibrary(name) {
-		chunk, err := parseLibrary(name)
+		chunk, err := compileLibrary(name)
 		if err != nil {
 			L.RaiseError("require %q: %v", name, err)
 		}

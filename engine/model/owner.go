@@ -33,16 +33,19 @@ const (
 	OwnerWindow Owner = "window"
 )
 
-// The command "luavs roll" deploys to one server after another. It drains them as an operator with one of these names.
+// The command "luavs roll" deploys to one server after another. Its drains belong to an owner of the kind
+// OwnerOperator, whose name is one of the following.
 const (
 	// RunningRollPrefix is followed by random text, so that each running roll is a separate owner.
 	RunningRollPrefix = "roll-"
 
-	// StoppedRoll takes over the servers that a roll leaves out of rotation when it stops early.
+	// StoppedRoll is the name to which a roll transfers its drains if it stops early and leaves servers out of
+	// rotation.
 	StoppedRoll = "stopped-roll"
 )
 
-// These values of [Mark.By] do not name an operator. ByPolicyOn is a prefix, which the name of a director follows.
+// These values of [Mark.By] say that a mark was set by service discovery, by a Serf event, or by the policy on one
+// director of a cluster. ByPolicyOn is a prefix, which the name of that director follows.
 const (
 	BySource   = journal.BySource
 	BySerf     = journal.BySerf
@@ -79,8 +82,9 @@ func (o Owner) IsDerived() bool {
 	return kind == OwnerSource || kind == OwnerWindow
 }
 
-// OwnerBy returns the owner that a value of [Mark.By] implies. It is for marks from versions before 0.3.0, which did
-// not record an owner.
+// OwnerBy infers the owner of a mark that has none from its [Mark.By]. It converts the marks that versions before 0.3.0
+// have saved, and those of callers that set no owner. An empty By means the policy, because the policy's code sets
+// marks without naming an author.
 func OwnerBy(by string) Owner {
 	if strings.HasPrefix(by, ByPolicyOn) {
 		return OwnerPolicy

@@ -98,5 +98,5 @@ func (m *Monitor) nextCronRun() time.Time {
 	if !m.isQueued() || !m.isCron() || m.isResting() {
 		return time.Time{}
 	}
-	return m.set().Queue.When(m)
+	return m.owningSet().Queue.When(m)
 }

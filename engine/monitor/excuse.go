@@ -56,6 +56,6 @@ func (m *Monitor) applyExcuse(result checks.Result) checks.Result {
 	return result
 }
 
-// isDeciding reports whether recent results contradict the state of the check or its excuse, but not yet often enough
-// to change it.
-func (m *Monitor) isDeciding() bool { return m.health.Deciding() || m.worsening > 0 }
+// isContradicted reports whether recent results contradict the state of the check or its excuse, but not yet often
+// enough to change it.
+func (m *Monitor) isContradicted() bool { return m.health.Deciding() || m.worsening > 0 }

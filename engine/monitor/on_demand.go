@@ -24,7 +24,7 @@ func (m *Monitor) PrepareRun(now time.Time) (*model.Check, checks.Target) {
 	if m.OnDemand(now) == nil {
 		return nil, checks.Target{}
 	}
-	target, err := m.set().targetWithPath(m)
+	target, err := m.owningSet().targetWithPath(m)
 	if err != nil {
 		// The scheduled runs meet the same error, and report it.
 		return nil, checks.Target{}

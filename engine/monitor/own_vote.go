@@ -171,7 +171,7 @@ func (m *Monitor) settleVerdictRequest(result checks.Result) {
 			return
 		}
 	}
-	needsMoreResults := m.isDeciding() && !m.resultIgnored
+	needsMoreResults := m.isContradicted() && !m.resultIgnored
 	if !needsMoreResults {
 		v.verdictRequest = nil
 	}

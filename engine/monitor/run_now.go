@@ -40,7 +40,7 @@ func (m *Monitor) RunNow() {
 		m.rerunRequested = true
 		return
 	}
-	m.set().scheduleExtraRun(m, now)
+	m.owningSet().scheduleExtraRun(m, now)
 }
 
 // rerunIfRequested schedules the run that was requested while the previous one was in progress.

@@ -19,17 +19,18 @@ func (m *Monitor) hasInterval() bool {
 	return ok
 }
 
-// advanceSchedule returns when the check is due again after a result. The zero time means never.
+// advanceSchedule returns when the check is due again after a result. The zero time means never. A passive check does
+// not run, so it is due when its wait for the next report times out.
 //
-// A check may have a Fast interval for the time in which results contradict its state, and a Slow one for the time in
-// which it is down. Both count from the start of the last run, and neither shifts the regular schedule.
+// A check may have a Fast interval, which applies while recent results contradict its state, and a Slow one, which
+// applies while it is down. Both count from the start of the last run, and neither shifts the regular schedule.
 func (m *Monitor) advanceSchedule(now time.Time) time.Time {
 	if m.isPassive() {
 		return now.Add(m.check.ReportTimeout())
 	}
 	m.advanceRegularSchedule(now)
 
-	if m.isDeciding() {
+	if m.isContradicted() {
 		if m.check.Fast <= 0 {
 			return m.scheduledAt
 		}
@@ -47,6 +48,10 @@ func (m *Monitor) advanceSchedule(now time.Time) time.Time {
 }
 
 // advanceRegularSchedule moves scheduledAt to the first regular run after now.
+//
+// The first runs of all checks are close together, so that the first results come quickly. The second and the third run
+// have their own rules, which spread the checks over half of the interval and then over all of it. From then on, the
+// runs are one interval apart.
 func (m *Monitor) advanceRegularSchedule(now time.Time) {
 	switch {
 	case m.scheduledAt.IsZero():
@@ -70,16 +75,18 @@ func (m *Monitor) jitter() time.Duration {
 	return rand.N(m.check.Jitter)
 }
 
-// A check stays up until it has failed several times. If its next run is more than slowRecheck away, a dead server
+// A check stays up until it has failed several times. If its next run is more than longRecheckDelay away, a dead server
 // would get clients for a long time, so even the first failure is reported as a problem.
-const slowRecheck = 2 * time.Minute
+const longRecheckDelay = 2 * time.Minute
 
 // IsFallingSlowly reports whether the check is still up after a failure, and will not run again soon.
 func (m *Monitor) IsFallingSlowly() bool {
+	// IsFalling is also true for a check that was started as only just up, and has not failed. Streak counts actual
+	// failures.
 	hasFailed := m.hasResult && m.IsFalling() && m.health.Streak > 0
 	if !hasFailed || !m.isQueued() {
 		return false
 	}
-	due := m.set().Queue.When(m)
-	return due.Sub(m.endedAt) > slowRecheck
+	due := m.owningSet().Queue.When(m)
+	return due.Sub(m.endedAt) > longRecheckDelay
 }

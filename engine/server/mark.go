@@ -5,8 +5,8 @@ import (
 	"luavs/engine/model"
 )
 
-// markSet holds the drains and maintenances of a server, of which each [model.Owner] can have one.
-type markSet struct {
+// heldMarks holds the marks of a server. A mark is a drain or a maintenance, and each [model.Owner] can have one.
+type heldMarks struct {
 	// inEffect is the mark that determines the server's state.
 	inEffect model.Mark
 
@@ -33,18 +33,20 @@ func (srv *Server) MarkOf(owner model.Owner) model.Mark {
 	return all.Of(owner)
 }
 
-// SetMark replaces all marks of the server with m, or removes them if m is the zero Mark. The server's state follows
-// at the next [Server.Update].
+// SetMark replaces all marks of the server with m, including those of other owners, or removes them if m is the zero
+// Mark. The engine keeps the complete set, and passes the others to [Server.SetOtherMarks] afterwards. The server's
+// state follows at the next [Server.Update].
 func (srv *Server) SetMark(m model.Mark) {
 	srv.marks = nil
 	if m.Kind != "" {
-		srv.marks = &markSet{inEffect: m}
+		srv.marks = &heldMarks{inEffect: m}
 	}
 	srv.DropView()
 }
 
 // SetOtherMarks records the marks that are not in effect, so that views and the saved state include them. Call it
-// after [Server.Update] or [Server.SetMark], both of which discard them.
+// directly after [Server.Update] or [Server.SetMark]. Both discard those marks, and both drop the cached view, so
+// SetOtherMarks need not.
 func (srv *Server) SetOtherMarks(others []model.Mark) {
 	if srv.marks != nil {
 		srv.marks.others = others

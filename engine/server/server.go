@@ -37,7 +37,7 @@ type Server struct {
 	recovery *recovery
 
 	// marks is nil unless the server is drained or in maintenance.
-	marks *markSet
+	marks *heldMarks
 
 	// resumedAt is when the last mark ended. It is nil unless the server is resuming; see [Server.IsResuming].
 	resumedAt *time.Time

@@ -115,12 +115,12 @@ func flockHolder(line, inode string) int {
 	return pid
 }
 
-// readAll reads all buckets into c, and verifies the format and the checksum. Its errors have no subject, because the
-// caller wraps them in errDamaged.
+// readAll reads all buckets into c, and verifies the format and the checksum. It returns errAltered for a wrong
+// checksum. Its other errors do not name the file, because read appends them to errDamaged.
 func (c content) readAll(tx *bolt.Tx) error {
 	meta := tx.Bucket([]byte(bucketMeta))
 	if meta == nil {
-		return errors.New("has no format")
+		return errors.New("it has no format marker")
 	}
 	if got := meta.Get([]byte(formatKey)); string(got) != fileFormat {
 		return fmt.Errorf("its format is %.40q, this LuaVS knows %q", got, fileFormat)
@@ -147,7 +147,7 @@ func (c content) readBucket(tx *bolt.Tx, name string) error {
 		if isOptional {
 			return nil
 		}
-		return fmt.Errorf("has no %s", name)
+		return fmt.Errorf("it has no %s", name)
 	}
 	return bucket.ForEach(func(key, value []byte) error {
 		// The value is valid only during the transaction.
@@ -156,9 +156,10 @@ func (c content) readBucket(tx *bolt.Tx, name string) error {
 	})
 }
 
-// loadServices parses the saved services for [Store.Recall].
+// loadServices parses the saved services for [Store.Recall]. It also cleans s.desired, the content that the file is to
+// have: unreadable entries are dropped, and entries that contain secrets are replaced with redacted ones.
 func (s *Store) loadServices() {
-	s.oldServices = map[ipvs.ServiceKey]*model.Kept{}
+	s.servicesAtOpen = map[ipvs.ServiceKey]*model.Kept{}
 	for e, text := range s.desired {
 		if e.bucket != bucketServices {
 			continue
@@ -178,6 +179,6 @@ func (s *Store) loadServices() {
 		if hadSecrets {
 			s.desired.apply(map[entry]any{e: service})
 		}
-		s.oldServices[key] = service
+		s.servicesAtOpen[key] = service
 	}
 }

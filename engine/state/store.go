@@ -43,9 +43,9 @@ type Store struct {
 	// mu guards the fields below.
 	mu sync.Mutex
 
-	// oldServices and oldVersions have what Open found, until Recall and RecallVersions hand it out.
-	oldServices map[ipvs.ServiceKey]*model.Kept
-	oldVersions map[string]Version
+	// servicesAtOpen and versionsAtOpen have what Open found, until Recall and RecallVersions hand it out.
+	servicesAtOpen map[ipvs.ServiceKey]*model.Kept
+	versionsAtOpen map[string]Version
 
 	// pending has the values for the next write. A nil value deletes its entry.
 	pending map[entry]any
@@ -123,8 +123,8 @@ func (s *Store) Keep(key ipvs.ServiceKey, k *model.Kept) {
 func (s *Store) Recall() map[ipvs.ServiceKey]*model.Kept {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old := s.oldServices
-	s.oldServices = nil
+	old := s.servicesAtOpen
+	s.servicesAtOpen = nil
 	return old
 }
 

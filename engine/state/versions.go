@@ -80,14 +80,14 @@ func (s *Store) setVersionSize(policy string, size int) bool {
 func (s *Store) RecallVersions() map[string]Version {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old := s.oldVersions
-	s.oldVersions = nil
+	old := s.versionsAtOpen
+	s.versionsAtOpen = nil
 	return old
 }
 
 // loadVersions decrypts the saved versions for [Store.RecallVersions].
 func (s *Store) loadVersions() {
-	s.oldVersions = map[string]Version{}
+	s.versionsAtOpen = map[string]Version{}
 	s.versionSizes = map[string]int{}
 	for e, text := range s.desired {
 		if e.bucket == bucketVersions {
@@ -124,7 +124,7 @@ func (s *Store) loadVersion(e entry, text []byte) {
 	if saved.Sealed == nil {
 		s.desired[e] = seal(text)
 	}
-	s.oldVersions[policy] = version
+	s.versionsAtOpen[policy] = version
 }
 
 // dropUntrusted deletes all versions and records if other users could write the state file. The daemon would otherwise
@@ -140,10 +140,10 @@ func (s *Store) dropUntrusted(path string) {
 			delete(s.desired, e)
 		}
 	}
-	if len(s.oldVersions) > 0 {
+	if len(s.versionsAtOpen) > 0 {
 		s.log.Warn("state file could be written by other users; ignoring the policy texts in it", "file", path)
 	}
-	clear(s.oldVersions)
+	clear(s.versionsAtOpen)
 	clear(s.versionSizes)
 }
 

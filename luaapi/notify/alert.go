@@ -198,3 +198,15 @@ func stringTable(L *lua.LState, fields map[string]string) *lua.LTable {
 	}
 	return t
 }
+
+// alertFor returns the alert for a problem, without a summary.
+func (o origin) alertFor(p model.Problem) alert {
+	a := alert{
+		Kind:     kindProblem,
+		Name:     alertName(p.Name),
+		Severity: severity(p.Severity),
+		Service:  p.ServiceName,
+		Server:   p.Server,
+	}
+	return o.identify(a, idOf(p.Key()))
+}

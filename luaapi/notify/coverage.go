@@ -11,12 +11,12 @@ import (
 	"luavs/luaapi/args"
 )
 
-// allPolicies is the value of the field services that covers the virtual servers of every policy.
+// allPolicies is the value of the Lua field "services" that covers the virtual servers of every policy.
 const allPolicies = "*"
 
 // A coverage says which problems a notifier reports.
 type coverage struct {
-	// services is the Lua field services. If it is empty, all virtual servers of the policy are covered.
+	// services is the Lua field "services". If it is empty, all virtual servers of the policy are covered.
 	services []string
 
 	// names has both the name and the key of each covered virtual server of the policy. [Notifier.Watch] fills it in.
@@ -55,10 +55,11 @@ func problemNames() (all []string) {
 	return all
 }
 
-func (c *coverage) hasAllPolicies() bool { return slices.Contains(c.services, allPolicies) }
+func (c *coverage) coversAllPolicies() bool { return slices.Contains(c.services, allPolicies) }
 
-// Watch tells the notifier which virtual servers its policy declares. The notifier covers those listed in its Lua field
-// services, or all of them if that list is empty. It is an error if the list has a virtual server that is not declared.
+// Watch binds the notifier to the virtual servers that its policy declares; it starts nothing. The notifier covers
+// those listed in its Lua field "services", or all of them if that list is empty. It is an error if the list has a
+// virtual server that is not declared.
 func (n *Notifier) Watch(declared []model.Service) error {
 	c := &n.coverage
 	c.names = map[string]bool{}
@@ -81,11 +82,12 @@ func (n *Notifier) Watch(declared []model.Service) error {
 
 // CoversNoServer reports whether the notifier covers no virtual server, so that it would never report an outage.
 func (n *Notifier) CoversNoServer() bool {
-	return len(n.coverage.names) == 0 && !n.coverage.hasAllPolicies()
+	return len(n.coverage.names) == 0 && !n.coverage.coversAllPolicies()
 }
 
-// covered returns the problems that a notifier in the given policy reports. Findings (the problems that luavs doctor
-// detects) of one kind are merged into one problem, which lists the covered virtual servers of all of them.
+// covered returns the problems that a notifier in the given policy reports. Problems with the same key are merged into
+// one, which lists the covered virtual servers of all of them. That happens to findings (the problems that "luavs
+// doctor" detects) of one kind.
 func (c *coverage) covered(all []model.Problem, policy string) []model.Problem {
 	var covered []model.Problem
 	indexOf := map[model.ProblemKey]int{}
@@ -93,7 +95,7 @@ func (c *coverage) covered(all []model.Problem, policy string) []model.Problem {
 		if !c.wants(p) || !c.hasSubject(p, policy) {
 			continue
 		}
-		p.Services = slices.DeleteFunc(slices.Clone(p.Services), c.lacksService)
+		p.Services = slices.DeleteFunc(slices.Clone(p.Services), c.excludesService)
 
 		i, isDuplicate := indexOf[p.Key()]
 		if isDuplicate {
@@ -112,7 +114,7 @@ func sortedUnion(a, b []string) []string {
 	return slices.Compact(union)
 }
 
-// wants reports whether a problem passes the fields ignore and min_severity.
+// wants reports whether a problem passes the Lua fields "ignore" and "min_severity".
 func (c *coverage) wants(p model.Problem) bool {
 	isSevereEnough := p.Severity == model.Critical || !c.onlyCritical
 	return isSevereEnough && !slices.Contains(c.ignored, p.Name)
@@ -121,7 +123,7 @@ func (c *coverage) wants(p model.Problem) bool {
 // hasSubject reports whether a problem is about something that a notifier in the given policy covers. Every notifier
 // covers the director itself, and its own policy as a whole.
 func (c *coverage) hasSubject(p model.Problem, policy string) bool {
-	if c.hasAllPolicies() {
+	if c.coversAllPolicies() {
 		return true
 	}
 	// A problem without a policy concerns the director, and may list the virtual servers that it affects.
@@ -133,7 +135,7 @@ func (c *coverage) hasSubject(p model.Problem, policy string) bool {
 	return p.Policy == policy && coversService
 }
 
-func (c *coverage) lacksService(name string) bool { return !c.names[name] && !c.hasAllPolicies() }
+func (c *coverage) excludesService(name string) bool { return !c.names[name] && !c.coversAllPolicies() }
 
 // problemList returns the problems of the director, or nil if they are not known yet. The daemon includes its findings
 // in that list. A program that embeds the engine supplies them through the host instead, so they are added here.
@@ -149,7 +151,7 @@ func (n *Notifier) problemList() *model.ProblemList {
 	extended.Diagnosed = diagnosis.Complete
 	extended.Complete = list.Complete && diagnosis.Complete
 	extended.Open = append(outlook.FindingProblems(diagnosis.Findings), list.Open...)
-	// The version must change whenever the findings do.
+	// The version must change whenever the findings do. It is only compared for equality, so it need not increase.
 	extended.Version += uint64(checksum(fmt.Sprint(diagnosis)))
 	return &extended
 }

@@ -11,7 +11,7 @@ import (
 // become ineligible for it. A director that becomes a backup sends nothing, because the new master reports the
 // failover. NoteFailover does not block.
 func (n *Notifier) NoteFailover(c vrrp.Change) {
-	isCovered := c.Policy == n.host.Name || n.coverage.hasAllPolicies()
+	isCovered := c.Policy == n.host.Name || n.coverage.coversAllPolicies()
 	hasTakenOver := c.Kind == journal.Master && !c.IsReturn
 	isNoteworthy := hasTakenOver || c.Kind == journal.Unfit
 	if isCovered && isNoteworthy {

@@ -8,11 +8,14 @@ import (
 	"luavs/engine/model"
 )
 
-// A problemID is a checksum of a [model.ProblemKey].
+// A problemID is a checksum of a [model.ProblemKey]. It is short so that many fit into a notifier's saved state. Two
+// problems with the same checksum count as one while both are open, so one of them may go unreported. With a thousand
+// open problems, the chance of any such pair is about 1 in 10,000.
 type problemID uint32
 
 // idOf returns the ID of a problem. IDs are saved and are part of the keys that receivers know, so the ID of a problem
-// must never change. The special cases keep the IDs that earlier releases gave to those problems.
+// must never change. The special cases keep the IDs that earlier releases gave to those problems. The field Owner of
+// the key is what has the problem, such as a virtual server; it is unrelated to [model.Owner].
 func idOf(key model.ProblemKey) problemID {
 	if key.Name.Kind().IsFinding {
 		return problemID(checksum("finding " + string(key.Name)))
@@ -28,8 +31,9 @@ func idOf(key model.ProblemKey) problemID {
 	return problemID(checksum(fmt.Sprintf("%s %s %s %s", key.Name, key.Owner, key.Addr, key.Part)))
 }
 
-// A reportedProblem is a problem that was reported and has not been resolved. It is saved as JSON. After a reload, its
-// alert is empty if the store had room only for its ID.
+// A reportedProblem is a problem that was reported and has not been resolved. It is saved as JSON in the policy's
+// key-value store, whose size is limited. If the alerts do not fit there, only the IDs are saved, and the alert is
+// empty after a reload.
 type reportedProblem struct {
 	alert
 
@@ -72,16 +76,4 @@ func (l *ledger) staysReported(id problemID) bool {
 func (l *ledger) absent() []problemID {
 	ids := slices.Sorted(maps.Keys(l.before))
 	return slices.DeleteFunc(ids, l.staysReported)
-}
-
-// alertFor returns the alert for a problem, without a summary.
-func (o origin) alertFor(p model.Problem) alert {
-	a := alert{
-		Kind:     kindProblem,
-		Name:     alertName(p.Name),
-		Severity: severity(p.Severity),
-		Service:  p.ServiceName,
-		Server:   p.Server,
-	}
-	return o.identify(a, idOf(p.Key()))
 }

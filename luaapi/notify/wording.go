@@ -25,6 +25,7 @@ func (r *report) openingLine(p model.Problem) line {
 		l.state = p.Effect
 	}
 
+	// This is the form of a finding within a message. An alert has room for only one line, which summaryOf builds.
 	if p.Name.Kind().IsFinding {
 		l.subjects = []string{outlook.AffectedText(p.Services) + ":"}
 		l.predicate = string(p.Name)
@@ -35,7 +36,8 @@ func (r *report) openingLine(p model.Problem) line {
 	case model.ProblemServerDown:
 		// This is the most common line, and it needs no advice.
 	case model.ProblemServiceAffected:
-		// The evidence moves into the facts, so that outages with different causes are merged into one sentence.
+		// Lines with the same name and predicate are merged into one sentence, whatever their facts. The evidence
+		// therefore moves into the facts, so that outages with different causes are merged too.
 		l.predicate = p.Effect
 		l.facts += ": " + checks.Printable(p.Evidence, maxSummary)
 	case model.ProblemIsolated:
@@ -135,5 +137,6 @@ func removedLine(a alert) line {
 func unnamedLine() line {
 	const text = "problems from before the last reload or restart are resolved, or their servers were removed; " +
 		"see luavs events"
+	// The real names are unknown. The name only determines how the line is grouped and sorted within the message.
 	return line{name: model.ProblemServerDown, predicate: text}
 }

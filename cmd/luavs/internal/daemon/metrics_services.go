@@ -9,29 +9,31 @@ import (
 	"luavs/engine/status"
 )
 
-// serviceFigures is what a scrape keeps of one virtual server. The status arrives one virtual server at a time, but
+// serviceFigures is a scrape's snapshot of one virtual server. The status arrives one virtual server at a time, but
 // Prometheus needs all samples of a metric together. A scrape therefore collects these compact figures first, and
 // formats the samples only while it sends them.
 type serviceFigures struct {
 	policy, service, name string
 	condition             outlook.Condition
 
-	// balances is false for a virtual server that only monitors its servers, or that is being removed.
-	balances bool
+	// isBalancing is false for a virtual server that only monitors its servers, or that is being removed.
+	isBalancing bool
 
+	// serving counts the destinations in rotation.
 	serving                 int
 	ups, downs, suspensions uint32
 	stats                   status.Stats
 	servers                 []serverFigures
 }
 
-// serverFigures is what a scrape keeps of one real server.
+// serverFigures is a scrape's snapshot of one real server.
 type serverFigures struct {
 	addr string
 
 	// name is empty if the server is known only by its address.
 	name string
 
+	// weight is the weight with which the server is in rotation, which the status calls Serves.
 	weight, active, inactive uint32
 	state                    health.State
 	suspect, failed, standby bool
@@ -46,7 +48,7 @@ func figuresOf(s *status.ServiceStatus, row outlook.Row, serverTraffic bool) *se
 		service:     s.Service,
 		name:        s.Name,
 		condition:   row.Condition,
-		balances:    !s.Leaving && !s.Monitor,
+		isBalancing: !s.Leaving && !s.Monitor,
 		serving:     len(s.Members),
 		ups:         s.Ups,
 		downs:       s.Downs,
@@ -96,6 +98,7 @@ func (all allFigures) metrics() []metrics.Family {
 func (all allFigures) family(kind metrics.Kind, name, help string, write sampleWriter) metrics.Family {
 	writeAll := func(out *metrics.Series) {
 		for _, s := range all {
+			// Under sets the labels with which the following samples begin. It returns false after a write error.
 			canWrite := out.Under("policy", s.policy, "service", s.service, "name", s.name)
 			if !canWrite {
 				return
@@ -103,13 +106,15 @@ func (all allFigures) family(kind metrics.Kind, name, help string, write sampleW
 			write(s, out)
 		}
 	}
+	// More is called when the metric is sent, so the samples are never all in memory.
 	return metrics.Family{Name: name, Kind: kind, Help: help, More: writeAll}
 }
 
 func (all allFigures) serviceMetrics() []metrics.Family {
 	return []metrics.Family{
 		all.family(metrics.Gauge, "luavs_condition",
-			"Condition of a virtual server for its clients: bad, warn, hand or well.", writeCondition),
+			"Condition of a virtual server: bad (clients are affected), warn (something else is wrong), "+
+				"hand (only drains or maintenance) or well.", writeCondition),
 		all.family(metrics.Gauge, "luavs_serving",
 			"Destinations in rotation for a virtual server, sorry servers included.", writeServing),
 		all.family(metrics.Gauge, "luavs_servers",
@@ -125,15 +130,20 @@ func writeCondition(s *serviceFigures, out *metrics.Series) {
 
 // writeServing skips a virtual server that is not meant to serve clients, because its zero would trigger alerts.
 func writeServing(s *serviceFigures, out *metrics.Series) {
-	if s.balances {
+	if s.isBalancing {
 		out.Add(float64(s.serving))
 	}
 }
 
-// writeServerCounts always writes the states up and down, and the others only if a server has them.
+// writeServerCounts always writes the states "up" and "down". It writes the others only while a server has them, which
+// keeps the number of series down on a large site.
 func writeServerCounts(s *serviceFigures, out *metrics.Series) {
-	var counts [health.StateMaintenance + 1]int
+	counts := make([]int, health.StateMaintenance+1)
 	for _, server := range s.servers {
+		// A state that is added after StateMaintenance must not make a scrape panic.
+		for int(server.state) >= len(counts) {
+			counts = append(counts, 0)
+		}
 		counts[server.state]++
 	}
 	for i, count := range counts {
@@ -192,6 +202,8 @@ func (all allFigures) serverFlag(name, help string, isSet func(serverFigures) bo
 	})
 }
 
+// writeSuspensions omits a count of zero, because most virtual servers have no passive health checks. As a result,
+// PromQL's increase() does not see the first suspension; luavs_server_suspect shows it.
 func writeSuspensions(s *serviceFigures, out *metrics.Series) {
 	if s.suspensions > 0 {
 		out.Add(float64(s.suspensions))
@@ -236,14 +248,16 @@ func (all allFigures) trafficMetrics() (families []metrics.Family) {
 }
 
 func (c trafficCounter) writeService(s *serviceFigures, out *metrics.Series) {
-	if s.balances {
+	if s.isBalancing {
 		c.write(out, &s.stats)
 	}
 }
 
+// writeServers includes the label "server_name", even if it is empty. The gauges of a server lack that label, and get
+// the name from a join with luavs_server_info.
 func (c trafficCounter) writeServers(s *serviceFigures, out *metrics.Series) {
 	for _, server := range s.servers {
-		if s.balances && server.stats != nil {
+		if s.isBalancing && server.stats != nil {
 			c.write(out, server.stats, "server", server.addr, "server_name", server.name)
 		}
 	}

@@ -19,6 +19,7 @@ type vipFollower struct {
 	status  func() []vrrp.Status
 	changed chan struct{}
 
+	// mu guards started, and serialises the calls of FollowVIPs, which must not overlap.
 	mu sync.Mutex
 
 	// started is true once the policies are loaded. Before that, a VIP that is missing from the status may still be
