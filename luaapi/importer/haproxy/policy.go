@@ -98,7 +98,7 @@ func (c *converter) write(p *draft.Policy, sections []*section) error {
 		p.Note(sections[first].head.at, draft.Impossible, "no frontend sends clients to a backend: import the file with the frontends too, or add a bind line")
 	}
 	p.Advise("IPVS forwards packets: the servers need the director as their gateway (docs/how-to/network.md), or run luavs with --dataplane proxy")
-	p.Advise("luavs plan --probe --dataplane memory%s POLICY_FILE runs the checks: it must add the servers that are up in HAProxy", &p.Needs)
+	p.Advise("luavs plan --probe --dataplane memory%s policy.lua runs the checks: it must add the servers that are up in HAProxy", &p.Needs)
 	return nil
 }
 

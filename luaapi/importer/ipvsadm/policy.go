@@ -52,7 +52,7 @@ func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 		return errors.New(`the last line ends with \: the file seems to be cut off`)
 	}
 	p.Advise("the rules have no checks, so dead servers stay in rotation: add one to each virtual server, such as check = check.tcp {}")
-	p.Advise(`while the kernel has the rules, luavs plan POLICY_FILE must say "nothing to change"`)
+	p.Advise(`while the kernel has the rules, luavs plan policy.lua must say "nothing to change"`)
 	return c.write(p)
 }
 

@@ -143,7 +143,7 @@ func (c *converter) advise(notFor int) {
 			"to move the VIPs to LuaVS too, which is best for a single director, import with --vrrp")
 	}
 	c.adviseScripts()
-	say("with keepalived still running, luavs plan%s POLICY_FILE --probe must say \"nothing to change\"", &c.p.Needs)
+	say("with keepalived still running, luavs plan%s policy.lua --probe must say \"nothing to change\"", &c.p.Needs)
 }
 
 // counted returns "2 vrrp_instance, 1 global_defs".

@@ -107,7 +107,7 @@ func TestTheReportNamesWhatDiffers(t *testing.T) {
 		{group("10.0.0.1 80\n10.0.0.1 81"), moved, true},
 		{conf("HTTP_GET {\nurl {\npath /\nregex \"o k\"\nregex_options extended\n}\n}"), "no option extended", true},
 		{web("quorum_up /a/b"), "only PATH and LANG", true},
-		{web("quorum_up /a/b"), "luavs plan --allow-exec=/a --exec-user root POLICY_FILE --probe ", true},
+		{web("quorum_up /a/b"), "luavs plan --allow-exec=/a --exec-user root policy.lua --probe ", true},
 		{"global_defs {\n}\n" + conf(""), "out of", false},
 	} {
 		report := strings.Join(imported(t, "keepalived.conf", tt.text, Options{}).Report(), "\n")

@@ -52,7 +52,7 @@ func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 		}
 	}
 	p.Needs.User("root")
-	p.Advise(`with ldirectord still running, luavs plan --probe%s POLICY_FILE must say "nothing to change"`, &p.Needs)
+	p.Advise(`with ldirectord still running, luavs plan --probe%s policy.lua must say "nothing to change"`, &p.Needs)
 	return nil
 }
 

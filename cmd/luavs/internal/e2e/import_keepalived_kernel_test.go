@@ -203,7 +203,7 @@ func (p *vrrpSite) take(step siteStep) {
 	})
 }
 
-var printedFlags = regexp.MustCompile(`luavs plan(.*) POLICY_FILE`)
+var printedFlags = regexp.MustCompile(`luavs plan(.*) policy.lua`)
 
 // importConf makes the director's policy and flags from a configuration of keepalived.
 func (d *director) importConf(conf string) {
