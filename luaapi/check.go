@@ -146,9 +146,11 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	}
 	c.fingerprint = ld.settingsFingerprint(c.ID, t)
 
-	// The entry is saved first, so that it can be restored if an item of data.follow is rolled back; see [draft].
-	undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
-	ld.rt.roles.record(c.ID, what, f)
+	if c.requiresPrimary() {
+		// The entry is saved first, so that it can be restored if an item of data.follow is rolled back; see [draft].
+		undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
+		ld.rt.roles[c.ID] = true
+	}
 	ld.finishTable(at, f)
 	ld.hints.inspectCheck(c, t)
 

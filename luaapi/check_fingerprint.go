@@ -26,7 +26,8 @@ func (ld *loader) settingsFingerprint(id string, t *lua.LTable) string {
 		return ""
 	}
 	// In an ID, each secret is replaced with a keyed hash that differs between installations. WithoutMarks strips these
-	// hashes, so it changes only an ID that has a secret.
+	// hashes, so it changes only an ID that has a secret. The ID has to be examined because a probe publishes nothing
+	// else about its settings.
 	hasRedactedValues := secret.WithoutMarks(id) != id
 	if !hasRedactedValues {
 		return ""

@@ -44,7 +44,7 @@ type connectingProbe interface {
 // none. It returns false for Lua code of the policy, because there is no way to know where that connects.
 func (c *checkObject) takesPortOfServer() bool {
 	if c.defined != nil {
-		return c.Route.Port == 0 && inLibrary("check."+c.defined.kind)
+		return c.Route.Port == 0 && c.defined.builtIn
 	}
 	probe, connects := c.Probe.(connectingProbe)
 	if !connects {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -13,9 +12,7 @@ import (
 	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
-	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script"
-	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
 )
@@ -47,9 +44,8 @@ func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, 
 		return nil
 	case *lua.LFunction:
 		// A function of the built-in library, such as policy.standard, is a constructor that the user forgot to call.
-		code := surplus.CodeOf(v)
-		if code != nil && strings.HasPrefix(code.SourceName, host.LibraryPrefix) {
-			f.Mistake("policy", "%s is a function to call: policy = %[1]s {}", strings.Trim(code.SourceName, "[]"))
+		if name, ok := libraryFileOf(v); ok {
+			f.Mistake("policy", "%s is a function to call: policy = %[1]s {}", name)
 		}
 		return ld.newDecider(v, base)
 	case *lua.LTable:

@@ -131,27 +131,29 @@ func ifEventHas(name string, read eventField) eventField {
 	}
 }
 
-// explain adds [eventObject.hint] to the error of a handler. It modifies a copy, because the VM may return the same
+// explain adds [eventObject.missingFieldsNote] to the error of a handler. It modifies a copy, because the VM may return the same
 // error to other callers.
 func (o *eventObject) explain(err error) error {
 	var e *vm.Error
 	if !errors.As(err, &e) {
 		return err
 	}
-	hint := o.hint(e.Message)
-	if hint == "" {
+	note := o.missingFieldsNote(e.Message)
+	if note == "" {
 		return err
 	}
 	explained := *e
-	explained.Message += hint
+	explained.Message += note
 	return &explained
 }
 
-// hint returns a suffix for the message of a Lua error, which names the fields that the handler has read although the
-// event does not have them. It returns "" unless the message mentions nil. A Lua error is only a string, so there is no
-// better sign that a missing value has caused it.
-func (o *eventObject) hint(message string) string {
-	if len(o.missingFields) == 0 || !strings.Contains(message, "nil") {
+// missingFieldsNote returns a suffix for the message of a Lua error, which names the fields that the handler has read
+// although the event does not have them. It returns "" if these are unlikely to be the cause.
+func (o *eventObject) missingFieldsNote(message string) string {
+	// A handler may read a missing field on purpose, as in "if ev.server then", and later fail for another reason. The
+	// message is the only evidence of the cause: Lua's errors are plain strings that do not carry the offending value.
+	mentionsNil := strings.Contains(message, "nil")
+	if len(o.missingFields) == 0 || !mentionsNil {
 		return ""
 	}
 	names := slices.Sorted(slices.Values(o.missingFields))

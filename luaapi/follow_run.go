@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/feed"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/follow"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/stdlib"
@@ -30,7 +31,7 @@ func (fl *follower) run(ctx context.Context) {
 
 	overdue := time.AfterFunc(firstValueTimeout, func() {
 		if fl.value.JSON == nil {
-			fl.rt.LogResult(fl.String, fmt.Errorf("no value within %v", firstValueTimeout))
+			fl.logResult(fmt.Errorf("no value within %v", firstValueTimeout))
 		}
 	})
 	defer overdue.Stop()
@@ -45,10 +46,14 @@ func (fl *follower) run(ctx context.Context) {
 			err = fl.receive(text)
 		}
 		if ctx.Err() == nil {
-			fl.rt.LogResult(fl.String, err)
+			fl.logResult(err)
 		}
 	})
 }
+
+// logResult records the outcome of fetching a document. After an error the policy keeps its last document, which the
+// status reports as stale until a new one arrives.
+func (fl *follower) logResult(err error) { fl.rt.LogResultAs(model.ProblemDataStale, fl.String, err) }
 
 // SimulateValue delivers a JSON document to the data.follow with the given name, as if its URL or its function watch
 // had produced it. It is for policy tests, and reports whether the policy has such a data.follow.
@@ -56,7 +61,7 @@ func (p *Policy) SimulateValue(name string, text []byte) bool {
 	for _, fl := range p.followers {
 		if fl.name == name {
 			err := fl.receive(text)
-			fl.rt.LogResult(fl.String, err)
+			fl.logResult(err)
 			return true
 		}
 	}

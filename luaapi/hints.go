@@ -108,6 +108,7 @@ func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f
 		return
 	}
 	for _, lookup := range chunk.Lookups(at.Line, callee) {
+		// Text is the expression as the user has written it, such as "lib.web".
 		lastDot := strings.LastIndex(lookup.Text, ".")
 		name := lookup.Text[lastDot+1:]
 		// In code such as "check = options.check", a helper function passes on an argument that may well be optional.

@@ -13,6 +13,7 @@ import (
 
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -69,16 +70,30 @@ var libraryChunks sync.Map
 
 // compileLibrary returns a compiled file of the library. It is safe for concurrent use.
 func compileLibrary(name string) (*syntax.Chunk, error) {
-	parse := sync.OnceValues(func() (*syntax.Chunk, error) {
+	compile := sync.OnceValues(func() (*syntax.Chunk, error) {
 		text, err := LibraryText(name)
 		if err != nil {
 			return nil, err
 		}
-		return syntax.Parse(host.LibraryPrefix+name+"]", text)
+		return syntax.Parse(host.LibraryPrefix+name+librarySuffix, text)
 	})
-	cached, _ := libraryChunks.LoadOrStore(name, parse)
-	parse = cached.(func() (*syntax.Chunk, error))
-	return parse()
+	cached, _ := libraryChunks.LoadOrStore(name, compile)
+	compile = cached.(func() (*syntax.Chunk, error))
+	return compile()
+}
+
+// librarySuffix ends the chunk name of a file of the library, such as "[check.smtp]".
+const librarySuffix = "]"
+
+// libraryFileOf returns the name of the file of the library that defines a Lua function, if there is one. It has to
+// parse the chunk name, because that is all that Lua records about the origin of a function.
+func libraryFileOf(f *lua.LFunction) (name string, ok bool) {
+	code := surplus.CodeOf(f)
+	if code == nil {
+		return "", false
+	}
+	name, ok = strings.CutPrefix(code.SourceName, host.LibraryPrefix)
+	return strings.TrimSuffix(name, librarySuffix), ok
 }
 
 // runLibrary runs a file of the library and returns its results. It raises a Lua error if the file fails.

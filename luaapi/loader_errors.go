@@ -38,6 +38,7 @@ func (ld *loader) pathErrorf(at host.Position, path []string, format string, val
 // fieldPosition returns the line and column of a field in the table of the call in line callLine. If the field is not
 // written literally there, it returns the position of the nearest enclosing field that is, or else that of the call.
 func fieldPosition(chunk *syntax.Chunk, callLine int, path []string) (line, column int) {
+	// Package args and the library's Lua code both give the index of an item as a string of digits.
 	steps := make([]any, len(path))
 	for i, name := range path {
 		steps[i] = name

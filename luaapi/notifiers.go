@@ -38,7 +38,7 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 			return
 		}
 		err := n.Run(ctx)
-		rt.LogResult(n.String, err)
+		rt.LogResultAs(model.ProblemNotifierFailed, n.String, err)
 	}
 	ld.notifiers = append(ld.notifiers, n)
 	ld.declareJob(model.Job{Name: n.String(), Schedule: alignedSchedule(n.Interval()), Run: send})

@@ -16,7 +16,7 @@ import (
 // problems returns the current problems of the policy's own code: functions whose last run failed, items of data.follow
 // that were not applied, and the problems that built-in Lua code has raised.
 func (p *Policy) problems() []model.Problem {
-	problems := p.rt.Errors.Problems(p.problemNameOf)
+	problems := p.rt.Errors.Problems()
 	for _, fl := range p.followers {
 		for _, text := range fl.problems {
 			problem := model.NewProblem(model.ProblemDataStale, fl.String()+": "+text)
@@ -30,21 +30,6 @@ func (p *Policy) problems() []model.Problem {
 // releases have published as plain text.
 func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }
 
-// problemNameOf returns the kind of problem for a failed function. The argument is the key of the function in the error
-// log, which for notifiers and followers is the result of their String method.
-func (p *Policy) problemNameOf(function string) model.ProblemName {
-	for _, n := range p.events.notifiers {
-		if n.String() == function {
-			return model.ProblemNotifierFailed
-		}
-	}
-	for _, fl := range p.followers {
-		if fl.String() == function {
-			return model.ProblemDataStale
-		}
-	}
-	return model.ProblemFunctionFailed
-}
 
 // raisedProblems holds the problems that built-in Lua code has raised with [runtime.setProblem]. It is safe for
 // concurrent use.

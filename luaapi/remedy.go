@@ -98,7 +98,7 @@ func (rt *runtime) remedyEnded(L *lua.LState) int {
 	event := rt.objects.events.Argument(L, 2, "ended")
 	name := L.CheckString(3)
 	message := L.CheckString(4)
-	rt.LogResult(what, errors.New(name+": "+message+event.hint(message)))
+	rt.LogResult(what, errors.New(name+": "+message+event.missingFieldsNote(message)))
 	return 0
 }
 

@@ -37,7 +37,7 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 	if request.Owner == "" {
 		rs.rt.resumeWarnings.report(rs, holders, request.Where)
 	}
-	if holders == "" {
+	if len(remaining) == 0 {
 		return resultCount
 	}
 	L.Push(lua.LString("still kept out by " + holders))

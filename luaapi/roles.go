@@ -9,10 +9,8 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/checks/database"
 	"luavs/engine/model"
 	"luavs/engine/plan"
-	"luavs/luaapi/args"
 )
 
 // roleInterval is how often a virtual server with role checks makes a new decision. A demoted primary stays up until
@@ -24,20 +22,20 @@ const roleInterval = time.Second
 // replicated database passes. It does not change once the policy has loaded.
 type roleChecks map[string]bool
 
-// record adds a check to the set if it is a role check. The check was created by calling the named Lua function, such
-// as "check.redis", with the table f.
-func (r roleChecks) record(id, function string, f *args.Fields) {
-	isSQL := function == "check.postgresql" || function == "check.mysql"
-	if !isSQL && function != "check.redis" {
-		return
+// A roleProbe is a probe that can require a role of a database server.
+type roleProbe interface {
+	RequiresPrimary() bool
+}
+
+// requiresPrimary reports whether c is a role check.
+func (c *checkObject) requiresPrimary() bool {
+	if probe, ok := c.Probe.(roleProbe); ok {
+		return probe.RequiresPrimary()
 	}
-	role := lua.LVAsString(f.Value("role"))
-	hasPrimaryRole := role == "primary" || role == "master"
-	// Older policies test the role with a query. With the field expect, the same query could also select replicas.
-	hasPrimaryQuery := isSQL && !f.Has("expect") && database.AsksForPrimary(lua.LVAsString(f.Value("query")))
-	if hasPrimaryRole || hasPrimaryQuery {
-		r[id] = true
-	}
+	// The built-in check.redis is written in Lua, so it has settings instead of a probe. Redis calls its primary the
+	// master.
+	isRedis := c.defined != nil && c.defined.builtIn && c.defined.kind == "redis"
+	return isRedis && c.defined.settings.RawGetString("role") == lua.LString("master")
 }
 
 // areUsedBy reports whether a virtual server has a role check, either on a declared server or as a default for the

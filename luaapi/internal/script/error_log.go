@@ -23,16 +23,20 @@ type ErrorLog struct {
 
 // A failure is the last error of a function.
 type failure struct {
-	text        string
-	isInherited bool // it happened in an earlier version of the policy
+	text string
+
+	// problem is the kind of problem as which the status lists the error.
+	problem model.ProblemName
+
+	// isInherited is true if the error happened in an earlier version of the policy.
+	isInherited bool
 }
 
 // HasErrors reports whether any function failed when it last ran.
 func (l *ErrorLog) HasErrors() bool { return l.n.Load() > 0 }
 
 // isNew records a failure, and reports whether it differs from the last one.
-func (l *ErrorLog) isNew(what, text string) bool {
-	now := failure{text: text}
+func (l *ErrorLog) isNew(what string, now failure) bool {
 	before, known := l.swap(what, now)
 	return !known || before != now
 }
@@ -64,22 +68,36 @@ func (l *ErrorLog) clear(what func() string) bool {
 	return failed
 }
 
-// Problems returns one for each function that failed when it last ran, about its name. KindOf names the problem for that.
-func (l *ErrorLog) Problems(kindOf func(what string) model.ProblemName) (all []model.Problem) {
+// Problems returns a problem for each function that failed when it last ran, sorted by the name of the function.
+func (l *ErrorLog) Problems() []model.Problem {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	var problems []model.Problem
 	for _, what := range slices.Sorted(maps.Keys(l.last)) {
-		all = append(all, model.NewProblem(kindOf(what), what+" failed: "+checks.OneLine(l.last[what].text)).About(what))
+		f := l.last[what]
+		problem := model.NewProblem(f.problem, what+" failed: "+checks.OneLine(f.text))
+		problems = append(problems, problem.About(what))
 	}
-	return all
+	return problems
 }
 
 // LogResult logs how a function of the policy ended, if that has changed, and has the status show it
 // until the function has worked. What names the function. Being stopped is not an error.
 func (e *Env) LogResult(what func() string, err error) { e.LogResultIn(&e.Errors, what, err) }
 
+// LogResultAs is like LogResult, but the status lists an error as the given kind of problem instead of
+// [model.ProblemFunctionFailed].
+func (e *Env) LogResultAs(problem model.ProblemName, what func() string, err error) {
+	e.logResult(&e.Errors, problem, what, err)
+}
+
 // LogResultIn is LogResult for functions with an ErrorLog of their own.
 func (e *Env) LogResultIn(last *ErrorLog, what func() string, err error) {
+	e.logResult(last, model.ProblemFunctionFailed, what, err)
+}
+
+func (e *Env) logResult(last *ErrorLog, problem model.ProblemName, what func() string, err error) {
 	if err == nil {
 		if last.clear(what) {
 			e.Log().Info("recovered", "in", what())
@@ -91,7 +109,10 @@ func (e *Env) LogResultIn(last *ErrorLog, what func() string, err error) {
 		e.Log().Debug("stopped", "in", name)
 		return
 	}
-	if text := host.Clip(err.Error()); last.isNew(name, text) {
+
+	text := host.Clip(err.Error())
+	isNew := last.isNew(name, failure{text: text, problem: problem})
+	if isNew {
 		e.Log().Error(text, append([]any{"in", name}, tracebackOf(err)...)...)
 		if e.Failed != nil {
 			e.Failed(name, err)

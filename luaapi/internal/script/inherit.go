@@ -30,18 +30,19 @@ func (l *ErrorLog) Inherit(previous *ErrorLog, before, now []Handler) {
 	last := maps.Clone(previous.last)
 	previous.mu.Unlock()
 
-	texts := map[handlerIdentity]string{}
+	failures := map[handlerIdentity]failure{}
 	for _, h := range before {
 		if f, hasFailed := last[h.Name]; hasFailed {
-			texts[h.identity()] = f.text
+			failures[h.identity()] = f
 		}
 	}
-	if len(texts) == 0 {
+	if len(failures) == 0 {
 		return
 	}
 	for _, h := range now {
-		if text, hasFailed := texts[h.identity()]; hasFailed {
-			l.swap(h.Name, failure{text: text, isInherited: true})
+		if f, hasFailed := failures[h.identity()]; hasFailed {
+			f.isInherited = true
+			l.swap(h.Name, f)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (p *Policy) Define(functions map[string]lua.LGFunction) {
 
 // Failures returns the errors of the functions that failed when they last ran.
 func (p *Policy) Failures() []string {
-	return model.FailuresOf(p.Env.Errors.Problems(func(string) model.ProblemName { return model.ProblemFunctionFailed }))
+	return model.FailuresOf(p.Env.Errors.Problems())
 }
 
 func (p *Policy) declareJob(j engine.Job) { p.Jobs = append(p.Jobs, j) }
