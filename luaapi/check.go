@@ -1,7 +1,9 @@
 package luaapi
 
 import (
+	"io"
 	"strconv"
+	"sync"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -67,39 +69,57 @@ func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 	return check
 }
 
+// A checkCollector implements the Lua module check. It keeps the checks that a policy creates, and knows which of them
+// are used. It is part of the [draft].
+type checkCollector struct {
+	loadEnv
+
+	// calls has an entry for each check, in the order of their creation.
+	calls []checkCall
+
+	// inUse is the set of the checks that were passed to [checkCollector.markUsed].
+	inUse map[*checkObject]bool
+
+	// definedKinds lists the kinds of check that check.define has created.
+	definedKinds []string
+
+	// definingKind is the name of the built-in kind of check whose Lua file is running. It is empty at all other times.
+	definingKind string
+}
+
 // A checkReader fills in c from the table that was passed to one kind of check. It records errors in f.
 type checkReader func(f *args.Fields, c *checkObject)
 
-// checkModule returns the Lua module check, which has one function for each kind of check.
-func (ld *loader) checkModule(L *lua.LState) *lua.LTable {
-	functions := map[string]lua.LGFunction{"define": ld.define}
+// module returns the Lua module check, which has one function for each kind of check.
+func (cc *checkCollector) module(L *lua.LState) *lua.LTable {
+	functions := map[string]lua.LGFunction{"define": cc.define}
 	add := func(name, usage string, read checkReader) {
-		functions[name] = func(L *lua.LState) int { return ld.check(L, "check."+name, usage, read) }
+		functions[name] = func(L *lua.LState) int { return cc.declare(L, "check."+name, usage, read) }
 	}
 
-	for name, kind := range checkspec.Kinds(ld.rt.Host) {
+	for name, kind := range checkspec.Kinds(cc.rt.Host) {
 		add(name, kind.Usage, func(f *args.Fields, c *checkObject) { c.Spec = kind.Read(f, "check."+name) })
 		if kind.TakesName {
 			functions[name] = withNameAsTable(functions[name])
 		}
 	}
 	add("lua", `check.lua { every = "5s", function(rs) return true end }`, readScriptCheck)
-	add("all", "check.all { check.tcp {}, check.http {} }", ld.readAll)
-	add("any", "check.any { check.tcp {}, check.http {} }", ld.readAny)
-	add("at_least", "check.at_least { 2, check.tcp {}, check.http {}, check.https {} }", ld.readAtLeast)
-	add("combine", "check.combine { check.tcp {}, check.http {}, function(results) return true end }", ld.readCombine)
+	add("all", "check.all { check.tcp {}, check.http {} }", cc.readAll)
+	add("any", "check.any { check.tcp {}, check.http {} }", cc.readAny)
+	add("at_least", "check.at_least { 2, check.tcp {}, check.http {}, check.https {} }", cc.readAtLeast)
+	add("combine", "check.combine { check.tcp {}, check.http {}, function(results) return true end }", cc.readCombine)
 
 	module := L.SetFuncs(L.CreateTable(0, len(functions)), functions)
-	ld.loadOnUse(L, module, "check", ld.defineLibraryKind)
+	loadOnUse(L, cc.rt, module, "check", cc.defineLibraryKind)
 	return module
 }
 
 // defineLibraryKind adds a built-in kind of check that is written in Lua to the module check. It runs the file
 // lib/check/KIND.lua, which calls check.define.
-func (ld *loader) defineLibraryKind(L *lua.LState, kind string) {
-	ld.rt.RequireLoading(L, "check."+kind)
-	ld.definingKind = kind
-	defer func() { ld.definingKind = "" }()
+func (cc *checkCollector) defineLibraryKind(L *lua.LState, kind string) {
+	cc.rt.RequireLoading(L, "check."+kind)
+	cc.definingKind = kind
+	defer func() { cc.definingKind = "" }()
 	runLibrary(L, "check."+kind)
 }
 
@@ -116,16 +136,16 @@ func withNameAsTable(f lua.LGFunction) lua.LGFunction {
 	}
 }
 
-// check implements check.KIND {...}. The argument what is the name of that function, and usage is an example of a valid
-// call; both appear in error messages.
-func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int {
-	ld.rt.RequireLoading(L, what)
-	at := ld.translation.here(L)
+// declare implements check.KIND {...}. The argument what is the name of that function, and usage is an example of a
+// valid call; both appear in error messages.
+func (cc *checkCollector) declare(L *lua.LState, what, usage string, read checkReader) int {
+	cc.rt.RequireLoading(L, what)
+	at := cc.translation.here(L)
 	t, isTable := L.Get(1).(*lua.LTable)
 	if !isTable && L.Get(1) != lua.LNil {
-		ld.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
+		cc.rt.ReportMisuse(L, "%s: want its table, as in %s, got %s", what, usage, args.ShowType(L.Get(1)))
 		// A placeholder lets the file continue, so that its other errors are found too.
-		L.Push(ld.rt.objects.checks.Object(L, &checkObject{}))
+		L.Push(cc.rt.objects.checks.Object(L, &checkObject{}))
 		return 1
 	}
 
@@ -133,52 +153,54 @@ func (ld *loader) check(L *lua.LState, what, usage string, read checkReader) int
 	c := &checkObject{at: at}
 	read(f, c)
 	if c.group == nil {
-		c.gate = ld.readGate(f)
-		ld.hints.add(at, settings.CronHint(c.Check().Schedule))
+		c.gate = readGate(cc.rt, f)
+		cc.hints.add(at, settings.CronHint(c.Check().Schedule))
 	} else {
-		ld.hints.inspectCheckLookups(at, what, listItems, f)
+		cc.hints.inspectCheckLookups(at, what, listItems, f)
 	}
 	if c.ViaService {
 		c.ID += " via=service"
 		// With via = "service", a check goes through IPVS to test the path that clients take. The built-in proxy
 		// connects to servers just as an ordinary check does, so it has no separate path to test.
-		c.ViaService = !ld.rt.usesProxy()
+		c.ViaService = !cc.rt.usesProxy()
 	}
-	c.fingerprint = ld.settingsFingerprint(c.ID, t)
+	if cc.rt.needsFingerprints() {
+		c.fingerprint = settingsFingerprint(c.ID, t)
+	}
 
 	if c.requiresPrimary() {
 		// The entry is saved first, so that it can be restored if an item of data.follow is rolled back; see [draft].
-		undo.SaveEntry(ld.undo(), ld.rt.roles, c.ID)
-		ld.rt.roles[c.ID] = true
+		undo.SaveEntry(cc.undo(), cc.rt.roles, c.ID)
+		cc.rt.roles[c.ID] = true
 	}
-	ld.finishTable(at, f)
-	ld.hints.inspectCheck(c, t)
+	cc.reporter.finishTable(at, f)
+	cc.hints.inspectCheck(c, t)
 
-	ld.addCheck(c, what)
-	L.Push(ld.rt.objects.checks.Object(L, c))
+	cc.add(c, what)
+	L.Push(cc.rt.objects.checks.Object(L, c))
 	return 1
 }
 
-// addCheck records a new check, and counts its Lua functions towards the memory limit of the policy.
-func (ld *loader) addCheck(c *checkObject, what string) {
-	ld.checks = append(ld.checks, checkCall{object: c, what: what})
+// add records a new check, and counts its Lua functions towards the memory limit of the policy.
+func (cc *checkCollector) add(c *checkObject, what string) {
+	cc.calls = append(cc.calls, checkCall{object: c, what: what})
 	if c.script != nil {
-		ld.rt.VM.Hold(c, c.script)
+		cc.rt.VM.Hold(c, c.script)
 	}
 	if c.isCombine() {
-		ld.rt.VM.Hold(c.group, c.group.combine)
+		cc.rt.VM.Hold(c.group, c.group.combine)
 	}
 }
 
-// readChecks reads the field check of a server or a virtual server, which is one check or a list of them, and records
+// readField reads the field check of a server or a virtual server, which is one check or a list of them, and records
 // that these checks are used.
-func (ld *loader) readChecks(f *args.Fields) []*checkObject {
+func (cc *checkCollector) readField(f *args.Fields) []*checkObject {
 	v := f.Value("check")
 	if v == lua.LNil {
 		return nil
 	}
-	if c, isCheck := ld.rt.objects.checks.Value(v); isCheck {
-		ld.useCheck(c)
+	if c, isCheck := cc.rt.objects.checks.Value(v); isCheck {
+		cc.markUsed(c)
 		return []*checkObject{c}
 	}
 	if v.Type() != lua.LTTable {
@@ -191,14 +213,38 @@ func (ld *loader) readChecks(f *args.Fields) []*checkObject {
 	if len(items) == 0 {
 		return nil
 	}
-	return ld.readParts(list, items, 1).parts
+	return cc.readParts(list, items, 1).parts
 }
 
-// useCheck records that a check is used by a server, a group of checks, or the field track of a vrrp. A check that
-// nothing uses is reported as an error.
-func (ld *loader) useCheck(c *checkObject) {
-	if !ld.inUse[c] {
-		undo.SaveEntry(ld.undo(), ld.inUse, c)
-		ld.inUse[c] = true
+// markUsed records that a check is used by a server, a group of checks, or the field track of a vrrp.
+func (cc *checkCollector) markUsed(c *checkObject) {
+	if !cc.inUse[c] {
+		undo.SaveEntry(cc.undo(), cc.inUse, c)
+		cc.inUse[c] = true
 	}
+}
+
+// reportUnused reports the checks that nothing uses. It spares those that one of the policy's modules offers, because
+// they may be meant for other policies that require the same file.
+func (cc *checkCollector) reportUnused(modules *moduleLoader) {
+	// The modules are searched only if a check is unused.
+	exported := sync.OnceValue(modules.exportedChecks)
+	for _, call := range cc.calls {
+		if cc.inUse[call.object] || exported()[call.object] != "" {
+			continue
+		}
+		cc.reporter.errorf(call.object.at,
+			"%s is not used: assign it to the field check of a virtual server or a real server", call.what)
+	}
+}
+
+// closers returns the probes that hold connections or files, and so must be closed with the policy.
+func (cc *checkCollector) closers() []io.Closer {
+	var closers []io.Closer
+	for _, call := range cc.calls {
+		if closer, ok := call.object.Probe.(io.Closer); ok {
+			closers = append(closers, closer)
+		}
+	}
+	return closers
 }

@@ -7,12 +7,12 @@ import (
 )
 
 // omitAbsent implements omit_absent(CHECK), with which the built-in Lua library supports optional checks. If CHECK is a
-// check.exec whose program is missing, it calls [loader.omit] and returns true. Otherwise it returns false.
-func (ld *loader) omitAbsent(L *lua.LState) int {
-	c, _ := ld.rt.objects.checks.Value(L.Get(1))
+// check.exec whose program is missing, it calls [checkCollector.omit] and returns true. Otherwise it returns false.
+func (cc *checkCollector) omitAbsent(L *lua.LState) int {
+	c, _ := cc.rt.objects.checks.Value(L.Get(1))
 	isAbsent := c.isAbsent()
 	if isAbsent {
-		ld.omit(c, "this optional check is left out")
+		cc.omit(c, "this optional check is left out")
 	}
 	L.Push(lua.LBool(isAbsent))
 	return 1
@@ -20,9 +20,9 @@ func (ld *loader) omitAbsent(L *lua.LState) int {
 
 // omit records that an optional check is skipped because its program is missing. The check is then not reported as
 // unused, and the user gets a hint that begins with the text of effect.
-func (ld *loader) omit(c *checkObject, effect string) {
-	ld.useCheck(c)
-	ld.hints.add(c.at, effect+", until a reload finds its program")
+func (cc *checkCollector) omit(c *checkObject, effect string) {
+	cc.markUsed(c)
+	cc.hints.add(c.at, effect+", until a reload finds its program")
 }
 
 // isAbsent reports whether c is a check.exec whose program is missing or not executable. It accepts a nil receiver.

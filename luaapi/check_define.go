@@ -59,48 +59,48 @@ var kindNamePattern = regexp.MustCompile(`^[a-z][a-z0-9_]*$`)
 func isKindName(name string) bool { return kindNamePattern.MatchString(name) }
 
 // define implements check.define(NAME, DEFAULTS, PROBE [, VALIDATOR]), which adds the function check.NAME.
-func (ld *loader) define(L *lua.LState) int {
+func (cc *checkCollector) define(L *lua.LState) int {
 	const what = "check.define"
-	ld.rt.RequireLoading(L, what)
+	cc.rt.RequireLoading(L, what)
 	name := object.ArgText(L, 1, what)
 	module := L.GetGlobal("check").(*lua.LTable)
 	if !isKindName(name) {
-		ld.rt.ReportMisuse(L, "%s: want a name of lowercase letters, digits and _ as the first argument, got %s",
+		cc.rt.ReportMisuse(L, "%s: want a name of lowercase letters, digits and _ as the first argument, got %s",
 			what, args.Show(L.Get(1)))
 		return 0
 	}
 
-	kind := &definedKind{name: name, builtIn: name == ld.definingKind}
+	kind := &definedKind{name: name, builtIn: name == cc.definingKind}
 	function := "check." + name
-	isInModule := module.RawGetString(name) != lua.LNil && !ld.mayReplaceKind(name)
+	isInModule := module.RawGetString(name) != lua.LNil && !cc.mayReplaceKind(name)
 	// A built-in kind in Lua is not in the module until its first use, but its name is taken all the same.
 	isInLibrary := !kind.builtIn && inLibrary(function)
 	if isInModule || isInLibrary {
-		ld.rt.ReportMisuse(L, "%s: check.%s already exists; choose another name", what, name)
+		cc.rt.ReportMisuse(L, "%s: check.%s already exists; choose another name", what, name)
 		return 0
 	}
 
-	ld.readKind(L, kind)
-	ld.definedKinds = append(ld.definedKinds, name)
+	kind.readDefinition(L, cc.rt)
+	cc.definedKinds = append(cc.definedKinds, name)
 	declare := L.NewFunction(func(L *lua.LState) int {
 		read := func(f *args.Fields, c *checkObject) { kind.read(L, f, c) }
-		return ld.check(L, function, function+" {}", read)
+		return cc.declare(L, function, function+" {}", read)
 	})
 	const maxArguments = 1
-	ld.saveField(module, lua.LString(name))
+	saveField(cc.undo(), module, lua.LString(name))
 	module.RawSetString(name, surplus.Limit(L, function, maxArguments, declare))
 	return 0
 }
 
 // mayReplaceKind reports whether check.define may replace a built-in kind. The kinds process and interface were added
 // after the first release, so an existing policy may define its own under these names, but only once.
-func (ld *loader) mayReplaceKind(name string) bool {
+func (cc *checkCollector) mayReplaceKind(name string) bool {
 	wasAddedLater := name == "process" || name == "interface"
-	return wasAddedLater && !slices.Contains(ld.definedKinds, name)
+	return wasAddedLater && !slices.Contains(cc.definedKinds, name)
 }
 
-// readKind reads the arguments of check.define that follow the name into k.
-func (ld *loader) readKind(L *lua.LState, k *definedKind) {
+// readDefinition reads the arguments of check.define that follow the name into k.
+func (k *definedKind) readDefinition(L *lua.LState, rt *runtime) {
 	defaults := L.Get(2)
 	probe := L.Get(3)
 	validator := L.Get(4)
@@ -108,22 +108,22 @@ func (ld *loader) readKind(L *lua.LState, k *definedKind) {
 	k.probe, _ = probe.(*lua.LFunction)
 	k.validator, _ = validator.(*lua.LFunction)
 	if k.defaults == nil {
-		ld.rt.ReportMisuse(L, "check.define: want a table of defaults as the second argument "+
+		rt.ReportMisuse(L, "check.define: want a table of defaults as the second argument "+
 			"({} if there are none), got %s", args.Show(defaults))
 		k.defaults = L.NewTable()
 	}
 	if k.probe == nil {
-		ld.rt.ReportMisuse(L, "check.define: want a function(rs, o) as the third argument, got %s", args.Show(probe))
+		rt.ReportMisuse(L, "check.define: want a function(rs, o) as the third argument, got %s", args.Show(probe))
 	}
 	if k.validator == nil && validator != lua.LNil {
-		ld.rt.ReportMisuse(L, "check.define: want a function(o) as the fourth argument, or none, got %s",
+		rt.ReportMisuse(L, "check.define: want a function(o) as the fourth argument, or none, got %s",
 			args.Show(validator))
 	}
 
 	common := commonFields(L)
 	k.defaults.ForEach(func(name, def lua.LValue) {
 		if err := validateSetting(name, def, common); err != nil {
-			ld.rt.ReportMisuse(L, "check.define: %v", err)
+			rt.ReportMisuse(L, "check.define: %v", err)
 		}
 	})
 }

@@ -17,12 +17,12 @@ import (
 // its secrets or its Lua code, so the directors also compare a fingerprint, which is a hash of those.
 
 // needsFingerprints reports whether the policy can be part of a cluster, which is possible only in the daemon.
-func (ld *loader) needsFingerprints() bool { return ld.rt.Candidate.Group != nil }
+func (rt *runtime) needsFingerprints() bool { return rt.Candidate.Group != nil }
 
 // settingsFingerprint returns a hash of a check's table and of the TLS files that it names. It returns "" if no secret
 // is redacted from the ID, because the ID alone then tells checks apart. The table may be nil.
-func (ld *loader) settingsFingerprint(id string, t *lua.LTable) string {
-	if !ld.needsFingerprints() || t == nil {
+func settingsFingerprint(id string, t *lua.LTable) string {
+	if t == nil {
 		return ""
 	}
 	// In an ID, each secret is replaced with a keyed hash that differs between installations. WithoutMarks strips these
@@ -53,12 +53,12 @@ func (ld *loader) settingsFingerprint(id string, t *lua.LTable) string {
 // setScriptFingerprints sets the fingerprints of the checks that run the policy's own Lua code. It must be called after
 // the whole file has run, because a function may use variables that are assigned further down.
 func (ld *loader) setScriptFingerprints(ctx context.Context) error {
-	if !ld.needsFingerprints() {
+	if !ld.rt.needsFingerprints() {
 		return nil
 	}
 	return ld.rt.VM.Do(ctx, func(*lua.LState) error {
-		hasher := fingerprint.New(ld.predefined, ld.required.loaded)
-		for _, call := range ld.checks {
+		hasher := fingerprint.New(ld.predefined, ld.modules.loaded)
+		for _, call := range ld.checks.calls {
 			call.object.setScriptFingerprint(hasher)
 		}
 		for _, d := range ld.services {
@@ -72,7 +72,7 @@ func (ld *loader) setScriptFingerprints(ctx context.Context) error {
 
 // setScriptFingerprint sets the fingerprint of a check that runs the policy's own code: one declared with check.lua
 // {...}, or of a kind that the policy has created with check.define. A built-in kind that is written in Lua keeps the
-// result of [loader.settingsFingerprint], because its code is part of LuaVS.
+// result of [settingsFingerprint], because its code is part of LuaVS.
 func (c *checkObject) setScriptFingerprint(hasher *fingerprint.Hasher) {
 	if c.script == nil {
 		return

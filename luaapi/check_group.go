@@ -26,27 +26,27 @@ type checkGroup struct {
 func (c *checkObject) isCombine() bool { return c.group != nil && c.group.combine != nil }
 
 // readAll reads check.all { a, b }.
-func (ld *loader) readAll(f *args.Fields, c *checkObject) {
-	c.group = ld.readParts(f, f.List(), 1)
+func (cc *checkCollector) readAll(f *args.Fields, c *checkObject) {
+	c.group = cc.readParts(f, f.List(), 1)
 	c.group.minUp = len(c.group.parts)
 }
 
 // readAny reads check.any { a, b }.
-func (ld *loader) readAny(f *args.Fields, c *checkObject) {
-	c.group = ld.readParts(f, f.List(), 1)
+func (cc *checkCollector) readAny(f *args.Fields, c *checkObject) {
+	c.group = cc.readParts(f, f.List(), 1)
 	c.group.minUp = 1
 }
 
 // readParts returns a group of the checks in items. Error messages refer to an item by its index in the Lua table, so
 // firstIndex must be the index of items[0] there.
-func (ld *loader) readParts(f *args.Fields, items []lua.LValue, firstIndex int) *checkGroup {
+func (cc *checkCollector) readParts(f *args.Fields, items []lua.LValue, firstIndex int) *checkGroup {
 	group := &checkGroup{}
 	for i, item := range items {
 		if item == lua.LNil {
 			continue
 		}
 		index := strconv.Itoa(firstIndex + i)
-		part, isCheck := ld.rt.objects.checks.Value(item)
+		part, isCheck := cc.rt.objects.checks.Value(item)
 		switch {
 		case !isCheck:
 			f.Mistake(index, "want a check such as check.tcp {}, got %s", args.Show(item))
@@ -55,7 +55,7 @@ func (ld *loader) readParts(f *args.Fields, items []lua.LValue, firstIndex int) 
 				"check.combine alone decides whether its server is up, so it cannot be part of another check")
 		default:
 			group.parts = append(group.parts, part)
-			ld.useCheck(part)
+			cc.markUsed(part)
 		}
 	}
 	if len(items) == 0 {
@@ -65,7 +65,7 @@ func (ld *loader) readParts(f *args.Fields, items []lua.LValue, firstIndex int) 
 }
 
 // readAtLeast reads check.at_least { 2, a, b, c }.
-func (ld *loader) readAtLeast(f *args.Fields, c *checkObject) {
+func (cc *checkCollector) readAtLeast(f *args.Fields, c *checkObject) {
 	items := f.List()
 	if len(items) == 0 {
 		// A nil stands in for the missing count, so that readParts can report the missing checks.
@@ -74,7 +74,7 @@ func (ld *loader) readAtLeast(f *args.Fields, c *checkObject) {
 	count, parts := items[0], items[1:]
 
 	const indexOfFirstCheck = 2
-	c.group = ld.readParts(f, parts, indexOfFirstCheck)
+	c.group = cc.readParts(f, parts, indexOfFirstCheck)
 	minUp, ok := args.Whole(count, 1, len(c.group.parts))
 	// If there are no checks, readParts has reported that, and no count could be valid.
 	if !ok && len(parts) > 0 {
@@ -85,7 +85,7 @@ func (ld *loader) readAtLeast(f *args.Fields, c *checkObject) {
 }
 
 // readCombine reads check.combine { a, b, function(results, rs) ... end }.
-func (ld *loader) readCombine(f *args.Fields, c *checkObject) {
+func (cc *checkCollector) readCombine(f *args.Fields, c *checkObject) {
 	items := f.List()
 	last := len(items) - 1
 	if last < 0 || items[last].Type() != lua.LTFunction {
@@ -95,7 +95,7 @@ func (ld *loader) readCombine(f *args.Fields, c *checkObject) {
 		return
 	}
 
-	c.group = ld.readParts(f, items[:last], 1)
+	c.group = cc.readParts(f, items[:last], 1)
 	c.group.combine = items[last].(*lua.LFunction)
 	for i, part := range c.group.parts {
 		if part.group != nil {

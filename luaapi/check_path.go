@@ -9,7 +9,7 @@ import (
 // validatePorts reports checks that lack the field port although they cannot use the port of their server, because that
 // is 0 (all ports) or an SCTP port. Such a check would find every server down. Each check is reported once, however
 // many servers have it.
-func (ld *loader) validatePorts(d *declaredService) {
+func (d *declaredService) validatePorts(r *errorReporter) {
 	reported := map[*checkObject]bool{}
 	for _, rs := range d.servers {
 		servesAllPorts := rs.dest.Addr.IsValid() && rs.dest.Addr.Port() == 0
@@ -20,13 +20,13 @@ func (ld *loader) validatePorts(d *declaredService) {
 			}
 			switch {
 			case servesAllPorts:
-				ld.errorf(c.at,
+				r.errorf(c.at,
 					"this check needs port: real_server %s stands for all ports; "+
 						"write the one to check, such as port = 80",
 					rs.dest.Addr)
 				reported[c] = true
 			case d.service.Spec.Protocol == ipvs.SCTP:
-				ld.errorf(c.at,
+				r.errorf(c.at,
 					"this check needs port: it cannot speak SCTP; "+
 						"write the port on which the server answers over TCP or UDP")
 				reported[c] = true
@@ -58,7 +58,7 @@ func (c *checkObject) takesPortOfServer() bool {
 
 // validateVia reports checks with via = "service" that cannot work for this virtual server. Such a check reaches its
 // real server through IPVS, as clients do, and so connects to the address of the virtual server.
-func (ld *loader) validateVia(d *declaredService) {
+func (d *declaredService) validateVia(r *errorReporter) {
 	key := d.service.Spec.ServiceKey
 	validated := map[*checkObject]bool{}
 	for _, rs := range d.servers {
@@ -68,15 +68,15 @@ func (ld *loader) validateVia(d *declaredService) {
 				continue
 			}
 			if key.IsMonitor() {
-				ld.fieldErrorf(c.at, "via", `field "via": a monitor has no service that clients use; leave out via`)
+				r.fieldErrorf(c.at, "via", `field "via": a monitor has no service that clients use; leave out via`)
 				return
 			}
 			if !validated[c] {
 				validated[c] = true
-				ld.validateViaRoute(c, key)
+				c.validateViaRoute(r, key)
 			}
 			if isOtherFamily && !c.Source.IsValid() {
-				ld.errorf(rs.at, `real_server %s: its check has via = "service" and needs source: `+
+				r.errorf(rs.at, `real_server %s: its check has via = "service" and needs source: `+
 					"the virtual server is of another address family than the server, "+
 					"so no local address follows from it", rs.dest.Addr)
 			}
@@ -86,31 +86,31 @@ func (ld *loader) validateVia(d *declaredService) {
 
 // validateViaRoute validates the fields addr, port and source of a check with via = "service". The check must set addr
 // or port if the virtual server has none, and must not set them otherwise, because they would have no effect.
-func (ld *loader) validateViaRoute(c *checkObject, key ipvs.ServiceKey) {
+func (c *checkObject) validateViaRoute(r *errorReporter, key ipvs.ServiceKey) {
 	route := c.Route
 	switch {
 	case key.FWMark > 0 && !route.Addr.IsValid():
-		ld.errorf(c.at,
+		r.errorf(c.at,
 			`via = "service" needs addr here: virtual server %v is a firewall mark, which has no address to check`,
 			key)
 	case key.FWMark == 0 && route.Addr.IsValid():
-		ld.fieldErrorf(c.at, "addr",
+		r.fieldErrorf(c.at, "addr",
 			`field "addr": via = "service" uses the address of the virtual server, %v; leave out addr`,
 			key)
 	}
 
 	switch {
 	case key.Addr.Port() == 0 && route.Port == 0:
-		ld.errorf(c.at, `via = "service" needs port here: virtual server %v has none of its own`, key)
+		r.errorf(c.at, `via = "service" needs port here: virtual server %v has none of its own`, key)
 	case key.Addr.Port() != 0 && route.Port != 0:
-		ld.fieldErrorf(c.at, "port",
+		r.fieldErrorf(c.at, "port",
 			`field "port": via = "service" uses the port of the virtual server, %v; leave out port`,
 			key)
 	}
 
 	requireSameFamily := func(field string, addr netip.Addr) {
 		if addr.IsValid() && ipvs.FamilyOf(addr) != key.Family {
-			ld.fieldErrorf(c.at, field, `field %q: %v is of another address family than virtual server %v`,
+			r.fieldErrorf(c.at, field, `field %q: %v is of another address family than virtual server %v`,
 				field, addr, key)
 		}
 	}

@@ -47,7 +47,7 @@ func (ld *loader) readPolicy(L *lua.LState, f *args.Fields, d *declaredService, 
 		if name, ok := libraryFileOf(v); ok {
 			f.Mistake("policy", "%s is a function to call: policy = %[1]s {}", name)
 		}
-		return ld.newDecider(v, base)
+		return newDecider(ld.rt, v, base)
 	case *lua.LTable:
 		return ld.readPolicyTable(L, f.Sub("policy"), d, base)
 	default:
@@ -67,7 +67,7 @@ func (ld *loader) readPolicyTable(
 	}
 
 	view := d.view(ld.rt.Name)
-	ld.readHandlers(f, d.at, view.Spec.ServiceKey)
+	ld.handlers.readServiceField(f, d.at, view.Spec.ServiceKey)
 	d.service.DecidesEarly = f.Bool("early", false)
 	d.service.DeciderTraits.SetsWeights = f.Bool("sets_weights", false)
 	d.service.DeciderTraits.SelectsOne = f.Bool("selects_one", false)
@@ -79,22 +79,23 @@ func (ld *loader) readPolicyTable(
 	// An invalid address has already been reported, and would only cause more errors in check.
 	hasInvalidAddr := func(rs *realServer) bool { return !rs.dest.Addr.IsValid() }
 	if check != nil && !slices.ContainsFunc(d.servers, hasInvalidAddr) {
-		ld.callPolicyValidator(L, f, check, view)
+		callPolicyValidator(L, ld.rt, f, check, view)
 	}
-	return ld.newDecider(decide, base)
+	return newDecider(ld.rt, decide, base)
 }
 
-func (ld *loader) newDecider(f *lua.LFunction, base ipvs.Destination) *decider {
-	d := &decider{rt: ld.rt, f: f, base: base}
-	ld.rt.VM.Hold(d, f)
+// newDecider returns the decider for a policy function, and counts that function towards the memory limit.
+func newDecider(rt *runtime, f *lua.LFunction, base ipvs.Destination) *decider {
+	d := &decider{rt: rt, f: f, base: base}
+	rt.VM.Hold(d, f)
 	return d
 }
 
 // callPolicyValidator calls the function check of a policy table. That function returns nothing if the virtual server
 // suits the policy, and otherwise a message, which is recorded as an error in f.
-func (ld *loader) callPolicyValidator(L *lua.LState, f *args.Fields, check *lua.LFunction, view *model.ServiceView) {
-	vs := &virtualServer{rt: ld.rt, key: view.Spec.ServiceKey, view: view}
-	results, err := vm.Call(L, check, ld.rt.objects.services.Object(L, vs))
+func callPolicyValidator(L *lua.LState, rt *runtime, f *args.Fields, check *lua.LFunction, view *model.ServiceView) {
+	vs := &virtualServer{rt: rt, key: view.Spec.ServiceKey, view: view}
+	results, err := vm.Call(L, check, rt.objects.services.Object(L, vs))
 	switch {
 	case err != nil:
 		f.Mistake("check", "%v", err)

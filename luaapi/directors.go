@@ -45,35 +45,22 @@ func (ld *loader) vipDeclaration(what, example string, read vipReader) lua.LGFun
 
 		spec := read(name, f, ld.rt.Allow)
 		spec.Policy = ld.rt.Name
-		spec.Track = ld.readTrack(f, spec)
+		spec.Track = ld.tracks.readField(f, spec)
 		if fit := f.Func("fit"); fit != nil {
 			spec.Fit = ld.rt.fitFunc(fit, fmt.Sprintf("fit of %v", spec))
 		}
-		ld.readVIPHandlers(f, at, spec.Name)
+		ld.handlers.readVIPField(f, at, spec.Name)
 
-		isValid := ld.finishTable(at, f)
+		isValid := ld.reporter.finishTable(at, f)
 		if isValid {
 			if err := spec.Conflict(ld.vips); err != nil {
-				ld.errorf(at, "%v", err)
+				ld.reporter.errorf(at, "%v", err)
 			}
 			ld.vips = append(ld.vips, spec)
 		}
 		return ld.rt.vipObject(L, spec.Name)
 	}
 	return ld.namedDeclaration(what, example, declare)
-}
-
-// readVIPHandlers reads the field on of a vrrp or an announce.
-func (ld *loader) readVIPHandlers(f *args.Fields, at host.Position, vip string) {
-	on := f.Sub("on")
-	if on == nil {
-		return
-	}
-	for _, kind := range vipEvents {
-		if fn := on.Func(kind); fn != nil {
-			ld.addHandler(&handler{kinds: []model.EventKind{model.EventKind(kind)}, f: fn, vip: vip, at: at})
-		}
-	}
 }
 
 // declaredVIP implements vip(NAME) for the built-in Lua library. It returns the object of the vrrp or announce with
@@ -171,10 +158,10 @@ func (ld *loader) declareShare(L *lua.LState) int {
 	if rule := f.Func("rule"); rule != nil {
 		ld.share.Rule = ld.rt.ruleFunc(rule)
 	}
-	ld.finishTable(at, f)
+	ld.reporter.finishTable(at, f)
 
 	if ld.sharedByFlag {
-		ld.errorf(at, "share: the daemon has the flag --share; remove one of the two")
+		ld.reporter.errorf(at, "share: the daemon has the flag --share; remove one of the two")
 	}
 	return 0
 }
@@ -208,6 +195,7 @@ func (ld *loader) validateShare() {
 		ld.rt.hasPeers = true
 	}
 	if ld.rt.hasPeers && ld.leaderJob != "" {
-		ld.errorf(host.Position{}, "%s: %v", ld.leaderJob, sharing.ErrNoLeader)
+		var wholeFile host.Position
+		ld.reporter.errorf(wholeFile, "%s: %v", ld.leaderJob, sharing.ErrNoLeader)
 	}
 }

@@ -5,8 +5,8 @@
 //
 // The table in globals.go has a row for each global name that a policy can use, which leads to its implementation.
 //
-// Most code in this package belongs to one of two types. A loader (loader.go) collects the declarations and errors
-// while a file loads. A runtime (runtime.go) holds what the functions of the policy need afterwards.
+// A loader (loader.go) runs a file and collects its declarations. It leaves checks, real servers, tracks and event
+// handlers to a collector for each. A runtime (runtime.go) holds what the functions of the policy need afterwards.
 //
 //   - load.go has the entry points [Load] and [Exec], and policy.go has the result of a load.
 //   - virtual_server.go, real_server.go, check*.go, window*.go, directors.go, track.go and notifiers.go read the
@@ -17,7 +17,8 @@
 //   - follow*.go implement data.follow, which rolls back the declarations of an invalid item (see internal/undo).
 //   - require.go and library*.go load other Lua files, including the library: the parts of LuaVS in the directory lib.
 //   - remedy*.go, roll.go and assessment.go are the Go functions behind lib/remedy.lua and lib/roll.lua.
-//   - loader_errors.go, global_names.go, undefined_names.go and hints.go report errors and warnings.
+//   - error_reporter.go records errors, and hints.go warnings. The files validate.go, unused.go and *_names.go find
+//     those that concern more than one field.
 //
 // A feature that needs only a script.Env has a package of its own: internal/jobs implements every, cron, after,
 // file.watch, spawn, wait and sleep, and internal/sources implements the module source. Package checkspec reads the

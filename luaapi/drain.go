@@ -11,7 +11,6 @@ import (
 	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
-	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
@@ -161,34 +160,4 @@ func readDrain(f *args.Fields, def time.Duration) time.Duration {
 		sub.Mistake("", `want how long connections may stay, as in drain = "5m" or drain = { deadline = "5m" }`)
 	}
 	return sub.Duration("deadline", def, 0)
-}
-
-// validateDrain reports the field drain in a virtual server, or in its real servers, if LuaVS never waits for the
-// connections of that kind of service.
-func (ld *loader) validateDrain(d *declaredService) {
-	spec := d.service.Spec
-	if model.Drains(spec) {
-		return
-	}
-
-	kind := spec.Protocol.String()
-	if spec.OnePacket {
-		kind = "a one-packet service"
-	}
-	report := func(at host.Position) {
-		ld.fieldErrorf(at, "drain",
-			`field "drain": connections of %s are not drained, its servers are removed immediately; leave out drain`,
-			kind)
-	}
-
-	if d.service.Drain > 0 {
-		report(d.at)
-	}
-	for i, rs := range d.servers {
-		drain := d.service.Servers[i].Drain
-		isInherited := drain == d.service.Drain
-		if drain > 0 && !isInherited {
-			report(rs.at)
-		}
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
@@ -96,24 +97,35 @@ func cancelHandler(L *lua.LState, h *handler) int {
 	return 0
 }
 
+// A handlerCollector implements the Lua function on, and reads the fields with that name. It is part of the [draft].
+type handlerCollector struct {
+	rt *runtime
+
+	// byKind holds the handlers for each kind of event, in the order of their registration.
+	byKind map[model.EventKind][]*handler
+
+	// others are the handlers of windows and of file.watch, which do not receive events from the engine.
+	others []script.Handler
+}
+
 // on implements on(EVENT, f) and on({ EVENT, ... }, f). It returns a handler object even if the arguments are invalid,
 // so that the file continues and its other errors are found too.
-func (ld *loader) on(L *lua.LState) int {
-	ld.rt.RequireLoading(L, "on")
+func (hc *handlerCollector) on(L *lua.LState) int {
+	hc.rt.RequireLoading(L, "on")
 	h := &handler{at: host.Here(L)}
 	kinds, err := readEvents(L, L.Get(1))
 	f, isFunction := L.Get(2).(*lua.LFunction)
 	switch {
 	case err != nil:
-		ld.rt.ReportMisuse(L, "on: %v", err)
+		hc.rt.ReportMisuse(L, "on: %v", err)
 	case !isFunction:
-		ld.rt.ReportMisuse(L, "on: want a function as the second argument, got %s", args.Show(L.Get(2)))
+		hc.rt.ReportMisuse(L, "on: want a function as the second argument, got %s", args.Show(L.Get(2)))
 	default:
 		h.kinds = kinds
 		h.f = f
-		ld.addHandler(h)
+		hc.add(h)
 	}
-	L.Push(ld.rt.objects.handlers.Object(L, h))
+	L.Push(hc.rt.objects.handlers.Object(L, h))
 	return 1
 }
 
@@ -157,23 +169,40 @@ func readEvent(v lua.LValue) (model.EventKind, error) {
 	return model.EventKind(name), nil
 }
 
-func (ld *loader) addHandler(h *handler) {
-	ld.rt.VM.Hold(h, h.f)
+// add registers a handler, and counts its function towards the memory limit of the policy.
+func (hc *handlerCollector) add(h *handler) {
+	hc.rt.VM.Hold(h, h.f)
 	for _, kind := range h.kinds {
-		undo.SaveEntry(ld.undo(), ld.handlers, kind)
-		ld.handlers[kind] = append(ld.handlers[kind], h)
+		undo.SaveEntry(hc.rt.VM.Undo(), hc.byKind, kind)
+		hc.byKind[kind] = append(hc.byKind[kind], h)
 	}
 }
 
-// readHandlers reads the field on of a virtual server.
-func (ld *loader) readHandlers(f *args.Fields, at host.Position, key ipvs.ServiceKey) {
+// addOther implements [script.Env.DeclareHandler].
+func (hc *handlerCollector) addOther(h script.Handler) { hc.others = append(hc.others, h) }
+
+// readServiceField reads the field on of a virtual server.
+func (hc *handlerCollector) readServiceField(f *args.Fields, at host.Position, key ipvs.ServiceKey) {
 	on := f.Sub("on")
 	if on == nil {
 		return
 	}
 	for _, kind := range serviceEvents {
-		if h := on.Func(kind); h != nil {
-			ld.addHandler(&handler{kinds: []model.EventKind{model.EventKind(kind)}, f: h, service: &key, at: at})
+		if fn := on.Func(kind); fn != nil {
+			hc.add(&handler{kinds: []model.EventKind{model.EventKind(kind)}, f: fn, service: &key, at: at})
+		}
+	}
+}
+
+// readVIPField reads the field on of a vrrp or an announce.
+func (hc *handlerCollector) readVIPField(f *args.Fields, at host.Position, vip string) {
+	on := f.Sub("on")
+	if on == nil {
+		return
+	}
+	for _, kind := range vipEvents {
+		if fn := on.Func(kind); fn != nil {
+			hc.add(&handler{kinds: []model.EventKind{model.EventKind(kind)}, f: fn, vip: vip, at: at})
 		}
 	}
 }

@@ -37,7 +37,7 @@ func (ld *loader) declareItems(ctx context.Context) error {
 			return declarer.fatal
 		}
 		if outcome.Broken != nil {
-			ld.errorf(fl.at, "%v: %v", fl, outcome.Broken)
+			ld.reporter.errorf(fl.at, "%v: %v", fl, outcome.Broken)
 		}
 
 		fl.value.Items = outcome.Items
@@ -72,12 +72,13 @@ func (d *itemDeclarer) Declare(name string, item json.RawMessage) ([]string, err
 	before := ld.draft
 	checkpoint := ld.checkpoint()
 	if err := d.call(name, item); err != nil {
-		ld.reportRunError(err)
+		ld.reporter.reportRunError(err)
 	}
 
 	// The lists of the draft only grow, so everything beyond their former lengths comes from this item.
-	ld.reportMissingTables(ld.serviceCalls[len(before.serviceCalls):])
-	ld.reportUnattached(ld.expectedUses[len(before.expectedUses):], ld.servers[len(before.servers):])
+	reportMissingTables(ld.reporter, ld.serviceCalls[len(before.serviceCalls):])
+	reportMissingUses(ld.reporter, ld.expectedUses[len(before.expectedUses):])
+	ld.servers.reportUnattached(ld.servers.created[len(before.servers.created):])
 	var services []string
 	for _, declared := range ld.services[len(before.services):] {
 		d.validateNetwork(declared)
@@ -122,5 +123,5 @@ func (d *itemDeclarer) validateNetwork(declared *declaredService) {
 			return
 		}
 	}
-	d.ld.errorf(declared.at, "virtual server %v is outside the networks %v", key, d.follower.networks)
+	d.ld.reporter.errorf(declared.at, "virtual server %v is outside the networks %v", key, d.follower.networks)
 }

@@ -17,8 +17,9 @@ import (
 // This file finds misspelt and unintended global names by examining the compiled code of a policy while it loads. Lua
 // itself would notice them only when the code runs, which for an event handler may be during an outage.
 
-// A nameInFile is a global variable such as "jit", or a field of a module such as "os.getenv", as one file uses it.
-type nameInFile struct{ file, name string }
+// A nameInFile is a global variable such as jit, or a field of a module such as os.getenv, as one file uses it. For a
+// variable, field is empty.
+type nameInFile struct{ file, name, field string }
 
 // A globalUse is one read or write of a global variable, or of a field of one, in a file of the policy.
 type globalUse struct {
@@ -28,89 +29,136 @@ type globalUse struct {
 
 func (u globalUse) position() host.Position { return host.Position{File: u.file, Line: u.Line} }
 
-// validateNames reports the global names that the policy uses but never defines, and its misuse of built-in ones. If
-// runFailed is true, an error has ended the file early. An assignment anywhere in the source then counts as a
-// definition, because it may not have been reached.
+// variable returns the global variable that is used, without any field.
+func (u globalUse) variable() nameInFile { return nameInFile{file: u.file, name: u.Name} }
+
+// validateNames runs a [nameValidator] over all files of the policy. It must be called after the policy file has run,
+// and runFailed says whether an error has ended that run early. It returns an error only if the VM cannot run.
 func (ld *loader) validateNames(ctx context.Context, runFailed bool) error {
 	var uses []globalUse
-	for _, chunk := range ld.chunks {
+	for _, chunk := range ld.files {
 		for _, u := range chunk.Globals() {
 			uses = append(uses, globalUse{Use: u, file: chunk.Name()})
 		}
 	}
-	hasDynamicDefinitions := slices.ContainsFunc(uses, mayDefineDynamically)
 	// The code that did not run might have defined any name through _G or rawset, so no name is provably undefined.
-	if runFailed && hasDynamicDefinitions {
+	if runFailed && slices.ContainsFunc(uses, mayDefineDynamically) {
 		return nil
 	}
 
 	return ld.rt.VM.Do(ctx, func(L *lua.LState) error {
-		defined := ld.definedNames(L, uses, runFailed)
-		optional := ld.optionalNames(L, uses, defined)
-		for _, u := range uses {
-			isOptionalField := u.Field != "" && optional[nameInFile{u.file, u.Name + "." + u.Field}]
-			if !isOptionalField && !optional[nameInFile{u.file, u.Name}] {
-				ld.validateUse(L, u, defined[u.Name])
-			}
+		v := &nameValidator{
+			loadEnv:    ld.loadEnv,
+			L:          L,
+			files:      ld.files,
+			uses:       uses,
+			predefined: ld.predefined,
+			fallback:   ld.fallback,
+			runFailed:  runFailed,
 		}
-		if !runFailed && !hasDynamicDefinitions {
-			ld.validateOwnGlobals(L, uses)
-		}
+		v.validate()
 		return nil
 	})
 }
 
+// A nameValidator reports the global names that a policy uses but never defines, and its misuse of built-in ones.
+type nameValidator struct {
+	loadEnv
+	L     *lua.LState
+	files compiledFiles
+
+	// uses lists every read and write of a global variable in the files.
+	uses []globalUse
+
+	// predefined holds the built-in global names to which the policy must not assign, with their values.
+	predefined map[string]lua.LValue
+
+	// fallback returns the value of a built-in name that is kept out of _G; see [global.isFallback].
+	fallback func(*lua.LState, *global) lua.LValue
+
+	// runFailed is true if an error has ended the file early. An assignment anywhere in the source then counts as a
+	// definition, because it may not have been reached.
+	runFailed bool
+
+	// defined is the result of [nameValidator.definedNames].
+	defined map[string]bool
+}
+
+// validate reports the errors and hints for all uses.
+func (v *nameValidator) validate() {
+	v.defined = v.definedNames()
+	optional := v.optionalNames()
+	for _, u := range v.uses {
+		withField := nameInFile{file: u.file, name: u.Name, field: u.Field}
+		if optional[u.variable()] || optional[withField] {
+			continue
+		}
+		if u.Write {
+			v.validateWrite(u)
+		} else {
+			v.validateRead(u)
+		}
+	}
+
+	// The next step must see every assignment and every read, which _G and rawset would hide.
+	if !v.runFailed && !slices.ContainsFunc(v.uses, mayDefineDynamically) {
+		v.validateOwnGlobals()
+	}
+}
+
 // definedNames returns the set of the used global variables that exist. That includes those that were set to nil.
-func (ld *loader) definedNames(L *lua.LState, uses []globalUse, runFailed bool) map[string]bool {
+func (v *nameValidator) definedNames() map[string]bool {
 	defined := map[string]bool{}
-	for _, u := range uses {
+	for _, u := range v.uses {
 		if defined[u.Name] {
 			continue
 		}
-		hasValue := L.G.Global.RawGetString(u.Name) != lua.LNil
-		mayBeUnreached := u.Write && runFailed
-		defined[u.Name] = hasValue || mayBeUnreached || ld.rt.VM.Declared(lua.LString(u.Name))
+		hasValue := v.L.G.Global.RawGetString(u.Name) != lua.LNil
+		mayBeUnreached := u.Write && v.runFailed
+		defined[u.Name] = hasValue || mayBeUnreached || v.rt.VM.Declared(lua.LString(u.Name))
 	}
 	return defined
 }
 
 // optionalNames returns the undefined names that are nevertheless not an error in a file. Besides
-// [loader.unknowableNames], these are:
+// [nameValidator.unknowableNames], these are:
 //
 //   - names whose existence the file tests, as in "if jit then", unless they look like typos;
 //   - in a file loaded with require, names from other versions of Lua, which portable libraries often support.
-func (ld *loader) optionalNames(L *lua.LState, uses []globalUse, defined map[string]bool) map[nameInFile]bool {
-	optional := ld.unknowableNames(uses, defined)
-	for _, u := range uses {
+func (v *nameValidator) optionalNames() map[nameInFile]bool {
+	optional := v.unknowableNames()
+	for _, u := range v.uses {
 		if u.Write {
 			continue
 		}
 
 		// For a built-in module it is the field that may be undefined, and otherwise the variable.
-		table := L.G.Global
+		table := v.L.G.Global
 		name := u.Name
-		purpose := u.Purpose
-		if module, ok := ld.predefined[u.Name].(*lua.LTable); ok && u.Field != "" {
+		purposeOf := u.Purpose
+		if module, ok := v.predefined[u.Name].(*lua.LTable); ok && u.Field != "" {
 			table = module
 			name = u.Field
-			purpose = u.FieldPurpose
+			purposeOf = u.FieldPurpose
 		}
-		isGlobal := table == L.G.Global
-		exists := (isGlobal && defined[name]) || table.RawGetString(name) != lua.LNil
+		isGlobal := table == v.L.G.Global
+		exists := (isGlobal && v.defined[name]) || table.RawGetString(name) != lua.LNil
 		if exists {
 			continue
 		}
 
+		key := u.variable()
 		fullName := u.Name
 		if !isGlobal {
+			key.field = name
 			fullName += "." + name
 		}
 		_, isFromOtherLua := syntax.Counterpart(fullName)
-		isForPortability := isFromOtherLua && u.file != ld.rt.Name
+		isForPortability := isFromOtherLua && u.file != v.rt.Name
 		isTypo := !isFromOtherLua && (foreignNames[name] != "" || isMisspelling(table, name))
-		isTested := !isTypo && purpose() == syntax.Tested
+		isTested := !isTypo && purposeOf() == syntax.Tested
 		if isForPortability || isTested {
-			optional[nameInFile{u.file, fullName}] = true
+			optional[key] = true
 		}
 	}
 	return optional
@@ -120,29 +168,29 @@ func (ld *loader) optionalNames(L *lua.LState, uses []globalUse, defined map[str
 // file that calls setfenv can give its functions other global variables, so any name may exist. A file that accesses _G
 // can set variables through that table, so a name is accepted unless the file calls or indexes it, which would fail on
 // nil.
-func (ld *loader) unknowableNames(uses []globalUse, defined map[string]bool) map[nameInFile]bool {
+func (v *nameValidator) unknowableNames() map[nameInFile]bool {
 	used := map[nameInFile]bool{}
 	calledOrIndexed := map[nameInFile]bool{}
-	for _, u := range uses {
-		if u.file == ld.rt.Name {
+	for _, u := range v.uses {
+		if u.file == v.rt.Name {
 			continue
 		}
-		name := nameInFile{u.file, u.Name}
+		name := u.variable()
 		used[name] = true
-		readsUndefined := !u.Write && !defined[u.Name]
+		readsUndefined := !u.Write && !v.defined[u.Name]
 		if readsUndefined && !calledOrIndexed[name] {
 			calledOrIndexed[name] = u.Purpose() == syntax.Needed
 		}
 	}
 
 	unknowable := map[nameInFile]bool{}
-	for _, u := range uses {
-		if defined[u.Name] {
+	for _, u := range v.uses {
+		if v.defined[u.Name] {
 			continue
 		}
-		name := nameInFile{u.file, u.Name}
-		setsEnvironments := used[nameInFile{u.file, "setfenv"}]
-		accessesGlobalTable := used[nameInFile{u.file, "_G"}]
+		name := u.variable()
+		setsEnvironments := used[nameInFile{file: u.file, name: "setfenv"}]
+		accessesGlobalTable := used[nameInFile{file: u.file, name: "_G"}]
 		mayBeSetThroughTable := accessesGlobalTable && !calledOrIndexed[name]
 		if setsEnvironments || mayBeSetThroughTable {
 			unknowable[name] = true
@@ -154,10 +202,10 @@ func (ld *loader) unknowableNames(uses []globalUse, defined map[string]bool) map
 // validateOwnGlobals reports global variables that the policy probably did not intend. A variable that is assigned only
 // inside functions is an error, because it most likely lacks "local". An unused function gets only a hint, because an
 // operator may call it with luavs eval.
-func (ld *loader) validateOwnGlobals(L *lua.LState, uses []globalUse) {
+func (v *nameValidator) validateOwnGlobals() {
 	isRead := map[string]bool{}
 	isSetAtTopLevel := map[string]bool{}
-	for _, u := range uses {
+	for _, u := range v.uses {
 		if !u.Write {
 			isRead[u.Name] = true
 		} else if !u.Inside {
@@ -166,112 +214,98 @@ func (ld *loader) validateOwnGlobals(L *lua.LState, uses []globalUse) {
 	}
 
 	reported := map[string]bool{}
-	for _, u := range uses {
+	for _, u := range v.uses {
 		if !u.Write || reported[u.Name] {
 			continue
 		}
-		value := L.G.Global.RawGetString(u.Name)
-		_, isBuiltIn := ld.predefined[u.Name]
+		value := v.L.G.Global.RawGetString(u.Name)
+		_, isBuiltIn := v.predefined[u.Name]
 		if isBuiltIn || value == lua.LNil {
 			continue
 		}
 		switch {
 		case !isSetAtTopLevel[u.Name]:
-			ld.errorf(u.position(), "%q is a global variable that only functions set, and all of them share: "+
+			v.reporter.errorf(u.position(), "%q is a global variable that only functions set, and all of them share: "+
 				`write "local %s", or set it outside of functions first`, u.Name, u.Name)
 			reported[u.Name] = true
 		case !isRead[u.Name] && value.Type() == lua.LTFunction:
 			const format = "the policy does not use the function %q; remove it unless it is meant for luavs eval"
-			ld.hints.add(u.position(), fmt.Sprintf(format, u.Name))
+			v.hints.add(u.position(), fmt.Sprintf(format, u.Name))
 			reported[u.Name] = true
 		}
 	}
 }
 
-// mayDefineDynamically reports whether a use allows code to define global variables with computed names, as in _G[name]
-// = 1.
+// mayDefineDynamically reports whether a use allows code to define global variables with computed names, as in
+// _G[name] = 1.
 func mayDefineDynamically(u globalUse) bool { return u.Name == "_G" || u.Name == "rawset" }
 
-// validateUse reports what is wrong with one use of a global variable. The argument isDefined says whether the variable
-// exists after the file has run.
-func (ld *loader) validateUse(L *lua.LState, u globalUse, isDefined bool) {
-	if u.Write {
-		ld.validateWrite(L, u, isDefined)
-	} else {
-		ld.validateRead(L, u, isDefined)
-	}
-}
-
-func (ld *loader) validateWrite(L *lua.LState, u globalUse, isDefined bool) {
-	_, isBuiltIn := ld.predefined[u.Name]
+// validateWrite reports an assignment to a built-in name, or to a variable that does not exist once the file has run.
+func (v *nameValidator) validateWrite(u globalUse) {
+	_, isBuiltIn := v.predefined[u.Name]
 	switch {
 	case isBuiltIn:
-		ld.errorf(u.position(), `%q is a built-in name: choose another, or write "local %s"`, u.Name, u.Name)
-	case !isDefined:
-		ld.errorf(u.position(), "%q would become a global variable while the policy runs: "+
-			`write "local %s", or set it while the file loads%s`, u.Name, u.Name, suggestFrom(L.G.Global, u.Name))
+		v.reporter.errorf(u.position(), `%q is a built-in name: choose another, or write "local %s"`, u.Name, u.Name)
+	case !v.defined[u.Name]:
+		v.reporter.errorf(u.position(), "%q would become a global variable while the policy runs: "+
+			`write "local %s", or set it while the file loads%s`, u.Name, u.Name, suggestFrom(v.L.G.Global, u.Name))
 	}
 }
 
-func (ld *loader) validateRead(L *lua.LState, u globalUse, isDefined bool) {
-	builtIn, isBuiltIn := ld.predefined[u.Name]
-	if !isDefined {
+// validateRead reports a read of an undefined variable, or of a field of a built-in module that does not exist or that
+// the policy is not allowed to use.
+func (v *nameValidator) validateRead(u globalUse) {
+	builtIn, isBuiltIn := v.predefined[u.Name]
+	if !v.defined[u.Name] {
 		if g := findFallback(u.Name); g != nil {
-			ld.validateFallbackField(L, u, g)
+			v.validateFallbackField(u, g)
 			return
 		}
 		if !isBuiltIn {
-			ld.errorf(u.position(), "%s", undefinedMessage(L.G.Global, "", u.Name))
+			v.reporter.errorf(u.position(), "%s", undefinedMessage(v.L.G.Global, "", u.Name))
 			return
 		}
 	}
 
-	readsFieldOfBuiltIn := u.Field != "" && L.G.Global.RawGetString(u.Name) == builtIn
+	readsFieldOfBuiltIn := u.Field != "" && v.L.G.Global.RawGetString(u.Name) == builtIn
 	if !readsFieldOfBuiltIn {
 		return
 	}
-	err := validateModuleField(L, builtIn, u.Field)
-	if err == nil && !ld.hasMistakeAt(u.position()) {
-		err = ld.rt.Allow.Forbids(u.Name, u.Field)
+	err := validateModuleField(v.L, builtIn, u.Field)
+	if err == nil && !v.reporter.hasErrorAt(u.position()) {
+		err = v.rt.Allow.Forbids(u.Name, u.Field)
 	}
 	if err != nil {
-		ld.errorf(u.position(), "%s", err)
+		v.reporter.errorf(u.position(), "%s", err)
 	}
-	ld.validateCallPermissions(u)
+	v.validateCallPermissions(u)
 }
 
 // validateFallbackField reports an unknown field of a built-in module that is not stored in _G; see
 // [global.isFallback].
-func (ld *loader) validateFallbackField(L *lua.LState, u globalUse, g *global) {
+func (v *nameValidator) validateFallbackField(u globalUse, g *global) {
 	if u.Field == "" {
 		return
 	}
-	module := ld.fallback(L, g)
-	if err := validateModuleField(L, module, u.Field); err != nil {
-		ld.errorf(u.position(), "%s", err)
+	module := v.fallback(v.L, g)
+	if err := validateModuleField(v.L, module, u.Field); err != nil {
+		v.reporter.errorf(u.position(), "%s", err)
 	}
 }
 
 // validateCallPermissions reports a call whose literal arguments name a variable, a program or a file that the policy
 // is not allowed to use. It skips a line that already has an error, which is probably the same one.
-func (ld *loader) validateCallPermissions(u globalUse) {
+func (v *nameValidator) validateCallPermissions(u globalUse) {
 	needsPermission := u.Name == "env" || u.Name == "exec" || u.Name == "file"
-	if !needsPermission || ld.hasMistakeAt(u.position()) {
+	if !needsPermission || v.reporter.hasErrorAt(u.position()) {
 		return
 	}
-	calls := ld.chunkOf(u.file).ModuleCalls(u.Line, u.Name+"."+u.Field)
+	calls := v.files.find(u.file).ModuleCalls(u.Line, u.Name+"."+u.Field)
 	for _, call := range calls {
-		if err := ld.rt.Allow.ForbidsCall(u.Name, u.Field, call); err != nil {
-			ld.errorf(u.position(), "%s", err)
+		if err := v.rt.Allow.ForbidsCall(u.Name, u.Field, call); err != nil {
+			v.reporter.errorf(u.position(), "%s", err)
 		}
 	}
-}
-
-// hasMistakeAt reports whether an error was already recorded for a line.
-func (ld *loader) hasMistakeAt(at host.Position) bool {
-	return slices.ContainsFunc(ld.mistakes.List, func(m Mistake) bool {
-		return m.File == at.File && m.Line == at.Line
-	})
 }
 
 // isMisspelling reports whether name is probably a typo for a key of the table: the two are similar, and begin with the
@@ -284,6 +318,7 @@ func isMisspelling(t *lua.LTable, name string) bool {
 // suggestFrom returns a suffix for an error message that suggests a key of the table similar to name, or "".
 func suggestFrom(t *lua.LTable, name string) string { return args.Hint(name, namesIn(t)) }
 
+// namesIn returns the keys of a table.
 func namesIn(t *lua.LTable) (names []string) {
 	t.ForEach(func(k, _ lua.LValue) { names = append(names, k.String()) })
 	return names

@@ -11,7 +11,6 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
-	"luavs/luaapi/syntax"
 )
 
 // likelyMillisecondsOfRecovery is the number from which a plain number in slow_start or hold_down was probably meant as
@@ -25,11 +24,9 @@ const listItems = ""
 // A hintList collects hints, which are warnings about things in a policy that are valid but probably not intended. The
 // VM lock guards it.
 type hintList struct {
-	rt       *runtime
-	required *requireState
-
-	// chunkOf returns a compiled file of the policy, or nil if the policy has no such file.
-	chunkOf func(file string) *syntax.Chunk
+	rt      *runtime
+	modules *moduleLoader
+	files   *compiledFiles
 
 	// lines holds the hints, each prefixed with its position.
 	lines []string
@@ -103,7 +100,7 @@ func (h *hintList) inspectSources(d *declaredService, f *args.Fields) {
 // a nil from a table silently, which would leave the server unchecked. It examines one field, or the [listItems], of
 // the table that is passed to the Lua function callee.
 func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f *args.Fields) {
-	chunk := h.chunkOf(at.File)
+	chunk := h.files.find(at.File)
 	if chunk == nil {
 		return
 	}
@@ -118,7 +115,7 @@ func (h *hintList) inspectCheckLookups(at host.Position, callee, field string, f
 			continue
 		}
 
-		exported := h.required.exportedChecks(h.rt)
+		exported := h.modules.exportedChecks()
 		suggestion := args.Hint(name, slices.Sorted(maps.Values(exported)))
 		text := fmt.Sprintf("%s is nil, so this health check is missing%s", lookup.Text, suggestion)
 		h.add(host.Position{File: at.File, Line: lookup.Line}, text)

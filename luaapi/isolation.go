@@ -25,7 +25,8 @@ func (ld *loader) isolation(L *lua.LState) int {
 		return 0
 	}
 	if argument.Type() != lua.LTTable {
-		ld.errorf(at, `isolation: want isolation { hosts = 3, services = 2, hold = "1m" }, or isolation(false), got %s`,
+		ld.reporter.errorf(at,
+			`isolation: want isolation { hosts = 3, services = 2, hold = "1m" }, or isolation(false), got %s`,
 			args.Show(argument))
 		return 0
 	}
@@ -36,6 +37,6 @@ func (ld *loader) isolation(L *lua.LState) int {
 		Services: f.Int("services", defaultIsolation.Services, 1, maxServers),
 		Hold:     f.Duration("hold", defaultIsolation.Hold, time.Second),
 	}
-	ld.finishTable(at, f)
+	ld.reporter.finishTable(at, f)
 	return 0
 }

@@ -124,14 +124,14 @@ func requiredFromLibrary(name string) bool {
 // policyModule returns the Lua module policy, whose fields are the files in lib/policy.
 func (ld *loader) policyModule(L *lua.LState) *lua.LTable {
 	module := L.CreateTable(0, 1)
-	ld.loadOnUse(L, module, "policy", func(L *lua.LState, name string) {
-		module.RawSetString(name, ld.requireName(L, "policy."+name))
+	loadOnUse(L, ld.rt, module, "policy", func(L *lua.LState, name string) {
+		module.RawSetString(name, ld.modules.load(L, "policy."+name))
 	})
 	return module
 }
 
 // prometheusModule returns the Lua module prometheus.
-func (ld *loader) prometheusModule(L *lua.LState) *lua.LTable {
+func prometheusModule(_ *loader, L *lua.LState) *lua.LTable {
 	query := runLibrary(L, "prometheus.query")[0]
 	module := L.CreateTable(0, 1)
 	module.RawSetString("query", query)
@@ -140,7 +140,7 @@ func (ld *loader) prometheusModule(L *lua.LState) *lua.LTable {
 
 // sourceModule returns the Lua module source, with the kinds of source in Go and those in lib/source.
 func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
-	return ld.withLibraryKinds(L, ld.rt.sources.Table(L), "source.", ld.rt.sources.Reject)
+	return withLibraryKinds(L, ld.rt, ld.rt.sources.Table(L), "source.", ld.rt.sources.Reject)
 }
 
 // withLibraryKinds adds a function to module for each file of the library whose name begins with prefix, such as
@@ -149,13 +149,13 @@ func (ld *loader) sourceModule(L *lua.LState) *lua.LTable {
 // The file is loaded only when the policy calls that function. The file returns a constructor, which is
 // called with the policy's table and with reject. The constructor reports an invalid table through reject(TEXT) instead
 // of raising an error, so that the policy continues to load and its other errors are found too.
-func (ld *loader) withLibraryKinds(
-	L *lua.LState, module *lua.LTable, prefix string, reject lua.LGFunction,
+func withLibraryKinds(
+	L *lua.LState, rt *runtime, module *lua.LTable, prefix string, reject lua.LGFunction,
 ) *lua.LTable {
 	for _, kind := range libraryNames(prefix) {
 		name := prefix + kind
 		module.RawSetString(kind, L.NewFunction(func(L *lua.LState) int {
-			ld.rt.RequireLoading(L, name)
+			rt.RequireLoading(L, name)
 			fields := L.Get(1)
 			constructor := runLibrary(L, name)[0]
 			L.CallByParam(lua.P{Fn: constructor, NRet: 1}, fields, L.NewFunction(reject))
@@ -167,12 +167,12 @@ func (ld *loader) withLibraryKinds(
 
 // loadOnUse gives a module a metatable that loads the library file NAME.FIELD when Lua code first reads that field, so
 // that a policy pays only for the files that it uses. The function load must add the field to the module.
-func (ld *loader) loadOnUse(L *lua.LState, module *lua.LTable, name string, load func(L *lua.LState, field string)) {
+func loadOnUse(L *lua.LState, rt *runtime, module *lua.LTable, name string, load func(L *lua.LState, field string)) {
 	index := func(L *lua.LState) int {
 		field := L.Get(2).String()
 		if !isKindName(field) || !inLibrary(name+"."+field) {
 			message := undefinedMessage(module, name, field, libraryNames(name+".")...)
-			placeholder := ld.reportUnknownName(L, message)
+			placeholder := reportUnknownName(L, rt, message)
 			L.Push(placeholder)
 			return 1
 		}
@@ -188,12 +188,12 @@ func (ld *loader) loadOnUse(L *lua.LState, module *lua.LTable, name string, load
 // reportUnknownName reports that Lua code has read a field for which the library has no file. While the policy loads,
 // it records the error and returns a function that does nothing, so that the file continues. Once the policy has
 // loaded, ReportMisuse raises a Lua error instead.
-func (ld *loader) reportUnknownName(L *lua.LState, message string) *lua.LFunction {
+func reportUnknownName(L *lua.LState, rt *runtime, message string) *lua.LFunction {
 	// A recorded error needs a line of the policy. There is none if only the library's own code is on the stack.
 	if host.Here(L).Line == 0 {
 		L.RaiseError("%s", message)
 	}
-	ld.rt.ReportMisuse(L, "%s", message)
+	rt.ReportMisuse(L, "%s", message)
 	return L.NewFunction(func(*lua.LState) int { return 0 })
 }
 

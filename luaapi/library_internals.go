@@ -10,6 +10,7 @@ import (
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/syntax"
+	"luavs/luaapi/vm"
 )
 
 // internals returns the table of Go functions that only the library, the built-in Lua code in lib, can call. A file of
@@ -18,19 +19,19 @@ import (
 func (ld *loader) internals(L *lua.LState) *lua.LTable {
 	t := L.SetFuncs(L.CreateTable(0, 8), map[string]lua.LGFunction{
 		"caller":  caller,
-		"mistake": ld.mistakeAt,
-		"hint":    hint,
+		"mistake": ld.reporter.reportFromLibrary,
+		"hint":    suggestWord,
 		"call":    ld.translation.call,
-		"expect":  ld.expect,
-		"set":     ld.setField,
+		"expect":  ld.expectUse,
+		"set":     setField,
 		"gate":    ld.gateAt,
 		"vip":     ld.declaredVIP,
 		"part":    ld.libraryPart,
 		"guard":   guard,
 
 		"advise":      ld.hints.advise,
-		"omit_absent": ld.omitAbsent,
-		"forbidden":   ld.forbidden,
+		"omit_absent": ld.checks.omitAbsent,
+		"forbidden":   ld.rt.forbidden,
 		"is_local":    isLocalTo(checks.NewMachine()),
 		"note_remedy": ld.recordRemedyCall,
 		"problem":     ld.rt.setProblem,
@@ -65,30 +66,17 @@ func argPosition(L *lua.LState, n int) host.Position {
 	return at
 }
 
-// mistakeAt implements mistake(AT, TEXT, FIELD, ...), which records an error in the call at AT. The optional FIELD
-// arguments are the path to the offending field in the table of that call.
-func (ld *loader) mistakeAt(L *lua.LState) int {
-	at := argPosition(L, 1)
-	text := L.CheckString(2)
-	var path []string
-	for n := 3; n <= L.GetTop(); n++ {
-		path = append(path, L.CheckString(n))
-	}
-	ld.pathErrorf(at, path, "%s", text)
-	return 0
-}
-
 // forbidden implements forbidden(COMMAND), where COMMAND is a table for exec.run. It returns why the policy is not
 // allowed to run the command, or nil if it is allowed.
-func (ld *loader) forbidden(L *lua.LState) int {
+func (rt *runtime) forbidden(L *lua.LState) int {
 	command := L.CheckTable(1)
 	program := lua.LVAsString(command.RawGetInt(1))
 	call := syntax.ModuleCall{Text: program, Options: map[string]string{}}
 	command.ForEach(func(name, value lua.LValue) { call.Options[name.String()] = lua.LVAsString(value) })
 
-	err := ld.rt.Allow.Forbids("exec", "run")
+	err := rt.Allow.Forbids("exec", "run")
 	if err == nil {
-		err = ld.rt.Allow.ForbidsCall("exec", "run", call)
+		err = rt.Allow.ForbidsCall("exec", "run", call)
 	}
 	if err == nil {
 		return 0
@@ -97,45 +85,19 @@ func (ld *loader) forbidden(L *lua.LState) int {
 	return 1
 }
 
-// An expectedUse stands for a Lua value that has no effect until the policy uses it, such as the result of vrrp "web"
-// before its table. It is an error if the value is still unused at the end of the file.
-type expectedUse struct {
-	at host.Position
-
-	// text is the error message for an unused value.
-	text string
-
-	// used stays true even if the item of data.follow that has used the value is rolled back. Otherwise the value would
-	// be reported as unused, and one invalid item would fail the whole file.
-	used bool
-}
-
-// expect implements expect(AT, TEXT), which returns a function. Unless that function is called while the policy loads,
-// TEXT is reported as an error at AT.
-func (ld *loader) expect(L *lua.LState) int {
-	expected := &expectedUse{at: argPosition(L, 1), text: L.CheckString(2)}
-	ld.expectedUses = append(ld.expectedUses, expected)
-	markUsed := func(*lua.LState) int {
-		expected.used = true
-		return 0
-	}
-	L.Push(L.NewFunction(markUsed))
-	return 1
-}
-
 // setField implements set(TABLE, KEY, VALUE), an assignment that is undone if the current item of data.follow is rolled
 // back. The library uses it wherever a declaration changes one of the library's own tables.
-func (ld *loader) setField(L *lua.LState) int {
+func setField(L *lua.LState) int {
 	t := L.CheckTable(1)
 	key := L.CheckAny(2)
-	ld.saveField(t, key)
+	saveField(vm.Of(L).Undo(), t, key)
 	L.RawSet(t, key, L.Get(3))
 	return 0
 }
 
-// hint implements hint(WORD, WORDS), which returns a suffix for an error message that suggests the item of WORDS most
-// similar to WORD. It returns "" if none is similar.
-func hint(L *lua.LState) int {
+// suggestWord implements hint(WORD, WORDS), which returns a suffix for an error message that suggests the item of WORDS
+// most similar to WORD. It returns "" if none is similar.
+func suggestWord(L *lua.LState) int {
 	var words []string
 	L.CheckTable(2).ForEach(func(_, word lua.LValue) { words = append(words, word.String()) })
 	L.Push(lua.LString(args.Hint(L.CheckString(1), words)))

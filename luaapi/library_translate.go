@@ -23,8 +23,8 @@ type translation struct {
 	keywords map[host.Position][]string
 }
 
-func newTranslation(log *undo.Log) translation {
-	return translation{undo: log, keywords: map[host.Position][]string{}}
+func newTranslation(log *undo.Log) *translation {
+	return &translation{undo: log, keywords: map[host.Position][]string{}}
 }
 
 // call implements call(AT, KEYWORDS, F, ARGUMENT), which returns F(ARGUMENT). F is virtual_server, real_server or a
@@ -50,6 +50,9 @@ func (t *translation) addKeyword(at host.Position, word string) {
 		t.keywords[at] = append(t.keywords[at], word)
 	}
 }
+
+// forgetKeywords frees the keywords of all positions, which are not needed once the policy has loaded.
+func (t *translation) forgetKeywords() { t.keywords = map[host.Position][]string{} }
 
 // here returns the position to report for the current declaration: that of the original during a translation, and
 // otherwise that of the running Lua code.

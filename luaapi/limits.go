@@ -45,7 +45,7 @@ func (ld *loader) limits(L *lua.LState) int {
 		undo.Save(ld.undo(), &slots.Most)
 		slots.Most = f.Int(slots.Field, slots.Most, 0, maxResourceLimit)
 	}
-	ld.finishTable(at, f)
+	ld.reporter.finishTable(at, f)
 	return 0
 }
 
@@ -60,6 +60,6 @@ func (ld *loader) probes(L *lua.LState) int {
 	if !f.Has("at_once") {
 		f.Mistake("", "want probes { at_once = 1000 }")
 	}
-	ld.finishTable(at, f)
+	ld.reporter.finishTable(at, f)
 	return 0
 }

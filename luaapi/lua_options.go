@@ -1,8 +1,6 @@
 package luaapi
 
 import (
-	"fmt"
-
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
@@ -41,7 +39,7 @@ func (ld *loader) options(L *lua.LState) int {
 			values.RawSet(key, readOption(given, key.String(), def))
 		}
 	})
-	ld.reportMistakes(L, at, what, given)
+	ld.reporter.finishCall(L, at, what, given)
 	L.Push(values)
 	return 1
 }
@@ -80,23 +78,4 @@ func readOption(f *args.Fields, name string, def lua.LValue) lua.LValue {
 		f.Sub(name).All()
 	}
 	return v
-}
-
-// reportMistakes reports the errors in the table of a call to the Lua function what. While the policy loads, they are
-// added to the errors of the file. Afterwards they are raised as one Lua error.
-func (ld *loader) reportMistakes(L *lua.LState, at host.Position, what string, f *args.Fields) {
-	if ld.rt.Loading.Load() {
-		ld.finishTable(at, f)
-		return
-	}
-	mistakes := f.Done()
-	if len(mistakes) > 0 {
-		raiseVerbatim(L, fmt.Sprintf("%v: %s: %s", at, what, args.Join(mistakes)))
-	}
-}
-
-// raiseVerbatim raises a Lua error with a message that already has its position. L.RaiseError would add another.
-func raiseVerbatim(L *lua.LState, message string) {
-	const withoutPosition = 0
-	L.Error(lua.LString(message), withoutPosition)
 }

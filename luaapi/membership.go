@@ -23,8 +23,7 @@ import (
 
 // memberDeclarer returns the function with which the engine declares a server that joins a virtual server at run time,
 // through service discovery, vs:add or an operator command. The server gets the defaults of the virtual server.
-func (ld *loader) memberDeclarer(spec ipvs.Service, defaults serverDefaults) func(model.Member) (model.Server, error) {
-	rt := ld.rt
+func memberDeclarer(rt *runtime, spec ipvs.Service, defaults serverDefaults) func(model.Member) (model.Server, error) {
 	return func(m model.Member) (model.Server, error) {
 		dest := defaults.dest
 		dest.Addr = m.Addr

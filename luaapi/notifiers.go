@@ -15,14 +15,11 @@ import (
 // notifyModule returns the Lua module notify, with the kinds of notifier in Go and those in lib/notify.
 func (ld *loader) notifyModule(L *lua.LState) *lua.LTable {
 	module := notify.Module(ld.rt.Host, L, ld.declareNotifier)
-	return ld.withLibraryKinds(L, module, "notify.", ld.rejectNotifier)
-}
-
-// rejectNotifier implements reject(TEXT), with which a notifier in lib/notify reports an error in its table without
-// ending the load.
-func (ld *loader) rejectNotifier(L *lua.LState) int {
-	ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
-	return 0
+	reject := func(L *lua.LState) int {
+		ld.rt.ReportMisuse(L, "%s", L.CheckString(1))
+		return 0
+	}
+	return withLibraryKinds(L, ld.rt, module, "notify.", reject)
 }
 
 // declareNotifier completes a call such as notify.mail {...}. It adds a job that sends the notifier's pending messages
@@ -30,8 +27,8 @@ func (ld *loader) rejectNotifier(L *lua.LState) int {
 func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fields) {
 	rt := ld.rt
 	rt.RequireLoading(L, n.What)
-	gate := ld.readGate(f)
-	ld.finishTable(n.At, f)
+	gate := readGate(rt, f)
+	ld.reporter.finishTable(n.At, f)
 
 	send := func(ctx context.Context) {
 		if gate.ClosedBy(time.Now()) != nil {
@@ -56,16 +53,16 @@ func (s alignedSchedule) Next(after time.Time) time.Time {
 	return after.Add(interval - elapsed)
 }
 
-// connectNotifiers tells each notifier which virtual servers the policy has. It must be called after the whole file has
-// run.
-func (ld *loader) connectNotifiers() {
-	for _, n := range ld.notifiers {
+// connectNotifiers tells each notifier which virtual servers the policy has, and reports a name in its field services
+// that matches none of them. It must be called after the whole file has run.
+func connectNotifiers(r *errorReporter, notifiers []*notify.Notifier, declared []*declaredService) {
+	for _, n := range notifiers {
 		var services []model.Service
-		for _, d := range ld.services {
+		for _, d := range declared {
 			services = append(services, d.service)
 		}
 		if err := n.Watch(services); err != nil {
-			ld.fieldErrorf(n.At, "services", `field "services": %v`, err)
+			r.fieldErrorf(n.At, "services", `field "services": %v`, err)
 		}
 	}
 }

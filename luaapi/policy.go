@@ -36,11 +36,11 @@ func (ld *loader) buildPolicy() *Policy {
 		rt:        rt,
 		files:     rt.Folder.Files(),
 		followers: ld.followers,
-		closers:   ld.closers(),
+		closers:   slices.Concat(ld.checks.closers(), rt.sources.Closers()),
 		events: &dispatcher{
 			rt:            rt,
-			handlers:      ld.handlers,
-			otherHandlers: ld.otherHandlers,
+			handlers:      ld.handlers.byKind,
+			otherHandlers: ld.handlers.others,
 			notifiers:     ld.notifiers,
 			queues:        map[eventSubject][]*queuedEvent{},
 		},
@@ -49,7 +49,7 @@ func (ld *loader) buildPolicy() *Policy {
 	p.stopForwardingFailovers = rt.forwardFailovers(ld.notifiers)
 	rt.jobs.ListDeclared(ld.jobs)
 
-	rt.remedies.onDown = ld.handlers[model.EventDown]
+	rt.remedies.onDown = ld.handlers.byKind[model.EventDown]
 	for _, d := range ld.services {
 		rt.remedies.services = append(rt.remedies.services, d.service.Spec.ServiceKey)
 	}
@@ -68,7 +68,7 @@ func (ld *loader) buildConfig(p *Policy) model.Config {
 		Name:         ld.rt.Name,
 		Services:     make([]model.Service, 0, len(ld.services)),
 		Jobs:         ld.jobs,
-		Tracks:       ld.tracks,
+		Tracks:       ld.tracks.declared,
 		VIPs:         p.events.connectVIPs(ld.vips),
 		Share:        ld.share,
 		ProbesAtOnce: ld.maxProbes,
@@ -89,17 +89,6 @@ func (ld *loader) buildConfig(p *Policy) model.Config {
 	return config
 }
 
-// closers returns the probes and sources of the draft that must be closed with the policy.
-func (ld *loader) closers() []io.Closer {
-	var closers []io.Closer
-	for _, call := range ld.checks {
-		if closer, ok := call.object.Probe.(io.Closer); ok {
-			closers = append(closers, closer)
-		}
-	}
-	return append(closers, ld.rt.sources.Closers()...)
-}
-
 // releaseDraft drops what was needed only for loading. The loader itself stays reachable through the Lua functions that
 // it implements, so the garbage collector could not free this memory otherwise.
 func (ld *loader) releaseDraft() {
@@ -109,8 +98,8 @@ func (ld *loader) releaseDraft() {
 			rs.checks = nil
 		}
 	}
-	ld.draft = draft{}
-	ld.translation = newTranslation(ld.undo())
+	ld.draft.reset(ld.loadEnv)
+	ld.translation.forgetKeywords()
 }
 
 // Config returns the declarations of the policy, for the engine to apply.

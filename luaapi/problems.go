@@ -30,7 +30,6 @@ func (p *Policy) problems() []model.Problem {
 // releases have published as plain text.
 func (p *Policy) failures() []string { return model.FailuresOf(p.problems()) }
 
-
 // raisedProblems holds the problems that built-in Lua code has raised with [runtime.setProblem]. It is safe for
 // concurrent use.
 type raisedProblems struct {

@@ -1,6 +1,7 @@
 package luaapi
 
 import (
+	"strconv"
 	"unicode/utf8"
 
 	lua "github.com/yuin/gopher-lua"
@@ -12,38 +13,52 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// realServerCall implements the first half of real_server "ADDR" { ... }. It returns the server object, which Lua then
-// calls with the optional table; see [loader.realServerTable].
-func (ld *loader) realServerCall(L *lua.LState) int {
-	ld.rt.RequireLoading(L, "real_server")
+// A serverCollector implements the Lua function real_server, and reads the servers that a virtual server lists. It is
+// part of the [draft].
+type serverCollector struct {
+	loadEnv
+	checks *checkCollector
+
+	// created lists all servers of the policy, including those that no virtual server has listed yet.
+	created []*realServer
+
+	// limitError is set once the policy has exceeded its limit of servers and checks, so that this is reported only
+	// once.
+	limitError error
+}
+
+// declare implements the first half of real_server "ADDR" { ... }. It returns the server object, which Lua then
+// calls with the optional table; see [serverCollector.setTable].
+func (sc *serverCollector) declare(L *lua.LState) int {
+	sc.rt.RequireLoading(L, "real_server")
 	text, ok := L.Get(1).(lua.LString)
 	if !ok {
 		L.RaiseError(`real_server: want an address and port such as "192.168.0.1:80", got %s`, args.Show(L.Get(1)))
 	}
-	if err := ld.rt.Limits.Servers.Take(1); err != nil {
+	if err := sc.rt.Limits.Servers.Take(1); err != nil {
 		L.RaiseError("real_server: %v", err)
 	}
 
-	rs := &realServer{rt: ld.rt, at: ld.translation.here(L)}
+	rs := &realServer{rt: sc.rt, at: sc.translation.here(L)}
 	if L.GetTop() > 1 {
-		ld.errorf(rs.at, `write real_server "ADDR:PORT" { ... }, without a comma`)
+		sc.reporter.errorf(rs.at, `write real_server "ADDR:PORT" { ... }, without a comma`)
 	}
 	addr, err := settings.ParseServer(string(text))
 	if err != nil {
-		ld.errorf(rs.at, "real_server: %v%s", err, settings.SourceHint(string(text)))
+		sc.reporter.errorf(rs.at, "real_server: %v%s", err, settings.SourceHint(string(text)))
 	}
 	rs.dest.Addr = addr
 
-	ld.servers = append(ld.servers, rs)
-	L.Push(ld.rt.objects.servers.Object(L, rs))
+	sc.created = append(sc.created, rs)
+	L.Push(sc.rt.objects.servers.Object(L, rs))
 	return 1
 }
 
-// realServerTable implements the second half of real_server "ADDR" { ... }, and returns the server object. It only
+// setTable implements the second half of real_server "ADDR" { ... }, and returns the server object. It only
 // stores the table. The table is read when a virtual server lists the server, because the defaults come from there.
-func (ld *loader) realServerTable(L *lua.LState) int {
-	ld.rt.RequireLoading(L, "real_server")
-	rs := ld.rt.objects.servers.Argument(L, 1, "real_server")
+func (sc *serverCollector) setTable(L *lua.LState) int {
+	sc.rt.RequireLoading(L, "real_server")
+	rs := sc.rt.objects.servers.Argument(L, 1, "real_server")
 	t, ok := L.Get(2).(*lua.LTable)
 	switch {
 	case !ok:
@@ -55,7 +70,7 @@ func (ld *loader) realServerTable(L *lua.LState) int {
 			"real_server %q: its virtual server is already declared; write the table where you create the server",
 			rs.dest.Addr)
 	}
-	undo.Save(ld.undo(), &rs.fields)
+	undo.Save(sc.undo(), &rs.fields)
 	rs.fields = t
 	L.Push(L.Get(1))
 	return 1
@@ -103,33 +118,68 @@ func (d *serverDefaults) server(rs *realServer) model.Server {
 	}
 }
 
-// readServer completes rs from its table and the defaults, and returns the engine's declaration of it. Once the policy
+// readList reads the real servers, which are the unnamed items in the table of a virtual server.
+func (sc *serverCollector) readList(f *args.Fields, d *declaredService, defaults serverDefaults) {
+	L := f.State()
+	items := f.List()
+	d.servers = make([]*realServer, 0, len(items))
+	d.service.Servers = make([]model.Server, 0, len(items))
+	for i, item := range items {
+		if item == lua.LNil {
+			continue
+		}
+		rs, isServer := sc.rt.objects.servers.Value(nativeServer(L, item))
+		if !isServer {
+			reportNotServer(f, strconv.Itoa(i+1), item)
+			continue
+		}
+		if rs.hasService {
+			f.Mistake(strconv.Itoa(i+1),
+				"real_server %s is already in a virtual server (%s); write real_server %q { ... } again",
+				rs.dest.Addr, rs.at.In(d.at.File), rs.dest.Addr)
+			continue
+		}
+
+		// An item of data.follow may list a server that was created before it, and a rollback must restore that server.
+		// Only everHadService is meant to survive, so it is set first.
+		rs.everHadService = true
+		undo.Save(sc.undo(), rs)
+		rs.hasService = true
+		rs.service = d.service.Spec.ServiceKey
+
+		server := sc.read(L, rs, defaults)
+		d.servers = append(d.servers, rs)
+		d.service.Servers = append(d.service.Servers, server)
+	}
+}
+
+// read completes rs from its table and the defaults, and returns the engine's declaration of it. Once the policy
 // has exceeded its limit of servers and checks, the declaration is empty, because the load fails anyway.
-func (ld *loader) readServer(L *lua.LState, rs *realServer, defaults serverDefaults) model.Server {
+func (sc *serverCollector) read(L *lua.LState, rs *realServer, defaults serverDefaults) model.Server {
 	effective := defaults
 	effective.dest.Addr = rs.dest.Addr
 	rs.name = rs.dest.Addr.String()
 	rs.isValid = true
 	if rs.fields != nil {
-		ld.readServerFields(L, rs, &effective)
+		sc.readFields(L, rs, &effective)
 	}
 	rs.dest = settings.ForwardLocally(effective.dest, rs.service)
 	rs.checks = effective.checks
-	if ld.limitError != nil {
+	if sc.limitError != nil {
 		return model.Server{}
 	}
 
 	server := effective.server(rs)
-	ld.limitError = ld.rt.Limits.Servers.Take(len(server.Checks))
-	if ld.limitError != nil {
-		ld.errorf(rs.at, "%v", ld.limitError)
+	sc.limitError = sc.rt.Limits.Servers.Take(len(server.Checks))
+	if sc.limitError != nil {
+		sc.reporter.errorf(rs.at, "%v", sc.limitError)
 	}
 	return server
 }
 
-// readServerFields reads the table of a real server. It sets the name and the tags of rs, and overrides the other
+// readFields reads the table of a real server. It sets the name and the tags of rs, and overrides the other
 // settings in effective.
-func (ld *loader) readServerFields(L *lua.LState, rs *realServer, effective *serverDefaults) {
+func (sc *serverCollector) readFields(L *lua.LState, rs *realServer, effective *serverDefaults) {
 	f := args.Table(L, rs.fields, "real_server")
 	settings.ReadDestination(f, &effective.dest)
 	if effective.dest.Forward != ipvs.Tunnel {
@@ -141,20 +191,33 @@ func (ld *loader) readServerFields(L *lua.LState, rs *realServer, effective *ser
 	// The cached Lua value may hold the previous name.
 	rs.nameValue = nil
 
-	ld.hints.inspectCheckLookups(rs.at, "real_server", "check", f)
+	sc.hints.inspectCheckLookups(rs.at, "real_server", "check", f)
 	if f.Has("check") {
-		effective.checks = ld.readChecks(f)
+		effective.checks = sc.checks.readField(f)
 		effective.checkSet = nil
 	}
 
 	effective.recovery = readRecovery(f, effective.recovery)
-	ld.hints.inspectRecovery(rs.at, f)
+	sc.hints.inspectRecovery(rs.at, f)
 
 	if tags := f.Sub("tags"); tags != nil {
 		rs.tags = tags.All()
-		ld.rt.setTags(rs, rs.tags)
+		sc.rt.setTags(rs, rs.tags)
 	}
-	rs.isValid = ld.finishTable(rs.at, f)
+	rs.isValid = sc.reporter.finishTable(rs.at, f)
+}
+
+// reportUnattached reports those of the given servers that no virtual server has listed.
+func (sc *serverCollector) reportUnattached(servers []*realServer) {
+	for _, rs := range servers {
+		// An invalid address has already been reported.
+		if rs.everHadService || !rs.dest.Addr.IsValid() {
+			continue
+		}
+		sc.reporter.errorf(rs.at, "real_server %s does not belong to a virtual server", rs.dest.Addr)
+		// A server's table is normally read by its virtual server. It is read here so that its errors are reported too.
+		sc.read(sc.rt.VM.State(), rs, serverDefaults{dest: ipvs.Destination{Weight: 1}})
+	}
 }
 
 // readName reads the field name, which appears in logs and in the status. It returns def if the field is not set.

@@ -15,7 +15,7 @@ import (
 // remedy implements remedy {...}, which returns an event handler that repairs failed servers within safety limits, for
 // example by restarting them. The logic is in lib/remedy.lua, which is loaded at the first call.
 func (ld *loader) remedy(L *lua.LState) int {
-	implementation := ld.requireName(L, "remedy")
+	implementation := ld.modules.load(L, "remedy")
 	return forwardCall(L, implementation)
 }
 

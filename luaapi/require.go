@@ -14,6 +14,7 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/surplus"
+	"luavs/luaapi/stdlib"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -21,39 +22,52 @@ import (
 // maxRequired limits how many files a policy may load with require.
 const maxRequired = 256
 
-// requireState tracks the modules that a policy loads with require. The VM lock guards it.
-type requireState struct {
-	// loaded is the table that [loader.loadedModules] returns. It is nil until its first use.
+// A moduleLoader implements require. A module is a Lua file from the policy's directory or from the library, the part
+// of LuaVS that is written in Lua. The VM lock guards it.
+type moduleLoader struct {
+	rt       *runtime
+	reporter *errorReporter
+
+	// files receives each of the user's files once it is compiled.
+	files *compiledFiles
+
+	// predefined holds the built-in global names with their values, so that require "json" returns the module json.
+	predefined map[string]lua.LValue
+
+	// internals creates the table of Go functions that a file of the library receives as its second argument.
+	internals func(*lua.LState) *lua.LTable
+
+	// userFiles is the set of the paths of the user's modules. Unlike files, it survives a rollback and the end of the
+	// load, because the functions of those modules can still be called.
+	userFiles map[string]bool
+
+	// running lists the modules whose files are running now, the outermost first. It is used to detect cycles.
+	running []string
+
+	// loaded is the table that [moduleLoader.loadedModules] returns. It is nil until its first use.
 	loaded *lua.LTable
 
-	// files is the set of the paths of the user's files that were loaded.
-	files map[string]bool
-
-	// lua51 is the table that [loader.lua51] returns. It is nil until its first use.
+	// lua51 is the table that [moduleLoader.lua51Names] returns. It is nil until its first use.
 	lua51 *lua.LTable
-
-	// loading lists the modules that are running now, the outermost first. It is used to detect cycles.
-	loading []string
 }
-
-func newRequireState() requireState { return requireState{files: map[string]bool{}} }
 
 // loadedModules returns the values of the loaded modules by name. Standard Lua calls this table package.loaded.
-func (ld *loader) loadedModules(L *lua.LState) *lua.LTable {
-	if ld.required.loaded == nil {
-		ld.required.loaded = L.NewTable()
+func (m *moduleLoader) loadedModules(L *lua.LState) *lua.LTable {
+	if m.loaded == nil {
+		m.loaded = L.NewTable()
 		// The registry makes the table count towards the memory limit. Unlike VM.Hold, it is not affected by a
 		// rollback.
-		L.G.Registry.RawSetString("luavs.loaded", ld.required.loaded)
+		L.G.Registry.RawSetString("luavs.loaded", m.loaded)
 	}
-	return ld.required.loaded
+	return m.loaded
 }
 
-// errAlreadyReported ends the run of a policy whose errors have already been recorded, and is not reported itself.
+// errAlreadyReported ends the run of a policy whose errors have already been recorded, and is not reported itself; see
+// [errorReporter.reportRunError].
 var errAlreadyReported = errors.New("a required file has an error")
 
 // require implements require(NAME), which runs a module at its first use and returns its value.
-func (ld *loader) require(L *lua.LState) int {
+func (m *moduleLoader) require(L *lua.LState) int {
 	text, _ := L.Get(1).(lua.LString)
 	name := string(text)
 	if !isModuleName(name) {
@@ -65,7 +79,7 @@ func (ld *loader) require(L *lua.LState) int {
 	if !strings.Contains(name, ".") {
 		name = strings.ReplaceAll(name, "/", ".")
 	}
-	module := ld.requireName(L, name)
+	module := m.load(L, name)
 	L.Push(module)
 	return 1
 }
@@ -79,44 +93,44 @@ func isModuleName(name string) bool {
 	return moduleNamePattern.MatchString(name) && !strings.HasSuffix(name, ".lua")
 }
 
-// requireName returns the value of a module, and runs the module first if it has not been loaded yet.
-func (ld *loader) requireName(L *lua.LState, name string) lua.LValue {
-	loaded := ld.loadedModules(L)
+// load returns the value of a module, and runs the module first if it has not been loaded yet.
+func (m *moduleLoader) load(L *lua.LState, name string) lua.LValue {
+	loaded := m.loadedModules(L)
 	if module := loaded.RawGetString(name); module != lua.LNil {
 		return module
 	}
-	if module, ok := ld.predefined[name].(*lua.LTable); ok {
+	if module, ok := m.predefined[name].(*lua.LTable); ok {
 		return module
 	}
-	if slices.Contains(ld.required.loading, name) {
-		cycle := append(slices.Clone(ld.required.loading), name)
+	if slices.Contains(m.running, name) {
+		cycle := append(slices.Clone(m.running), name)
 		L.RaiseError("require %q: requires itself: %s", name, strings.Join(cycle, " -> "))
 	}
 
-	chunk := ld.requiredChunk(L, name)
+	chunk := m.compile(L, name)
 	if chunk == nil {
-		return ld.lua51(L).RawGetString(name)
+		return m.lua51Names(L).RawGetString(name)
 	}
 
 	var module lua.LValue
 	if requiredFromLibrary(name) {
-		module = ld.runModule(L, chunk, name, ld.internals(L))
+		module = m.run(L, chunk, name, m.internals(L))
 		module = surplus.Guard(L, name, module)
 	} else {
 		// A rollback removes what the file has declared, so the file must then run again at the next require.
-		ld.saveField(loaded, lua.LString(name))
-		module = ld.runModule(L, chunk, name)
+		saveField(m.rt.VM.Undo(), loaded, lua.LString(name))
+		module = m.run(L, chunk, name)
 	}
 	loaded.RawSetString(name, module)
 	return module
 }
 
-// runModule calls the code of a module with its name and any further arguments. As in standard Lua, the value of the
+// run calls the code of a module with its name and any further arguments. As in standard Lua, the value of the
 // module is what it returns, or else what it has stored in package.loaded, or else true.
-func (ld *loader) runModule(L *lua.LState, chunk *syntax.Chunk, name string, more ...lua.LValue) lua.LValue {
-	ld.required.loading = append(ld.required.loading, name)
+func (m *moduleLoader) run(L *lua.LState, chunk *syntax.Chunk, name string, more ...lua.LValue) lua.LValue {
+	m.running = append(m.running, name)
 	// This is deferred because the policy may catch an error of the module with pcall, and continue.
-	defer func() { ld.required.loading = ld.required.loading[:len(ld.required.loading)-1] }()
+	defer func() { m.running = m.running[:len(m.running)-1] }()
 
 	arguments := append([]lua.LValue{lua.LString(name)}, more...)
 	L.CallByParam(lua.P{Fn: L.NewFunctionFromProto(chunk.Proto()), NRet: 1}, arguments...)
@@ -124,7 +138,7 @@ func (ld *loader) runModule(L *lua.LState, chunk *syntax.Chunk, name string, mor
 	L.Pop(1)
 
 	if module == lua.LNil {
-		module = ld.loadedModules(L).RawGetString(name)
+		module = m.loadedModules(L).RawGetString(name)
 	}
 	if module == lua.LNil {
 		module = lua.LTrue
@@ -132,10 +146,10 @@ func (ld *loader) runModule(L *lua.LState, chunk *syntax.Chunk, name string, mor
 	return module
 }
 
-// requiredChunk returns the compiled code of a module, from the built-in library or from the policy's directory. It
-// returns nil if there is no such file but [loader.lua51] provides the module, as it does for debug. Any other failure
-// raises a Lua error.
-func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
+// compile returns the compiled code of a module, from the built-in library or from the policy's directory. It
+// returns nil if there is no such file but [moduleLoader.lua51Names] provides the module, as it does for debug. Any
+// other failure raises a Lua error.
+func (m *moduleLoader) compile(L *lua.LState, name string) *syntax.Chunk {
 	if requiredFromLibrary(name) {
 		chunk, err := compileLibrary(name)
 		if err != nil {
@@ -144,10 +158,11 @@ func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 		return chunk
 	}
 
-	if !ld.rt.Script && !ld.rt.Loading.Load() {
+	// A reload depends on knowing all files of a policy once it has loaded. A script of luavs exec is never reloaded.
+	if !m.rt.Script && !m.rt.Loading.Load() {
 		L.RaiseError("require %q: files are read while the policy loads: require it outside of functions", name)
 	}
-	if len(ld.chunks) > maxRequired {
+	if len(*m.files) > maxRequired {
 		L.RaiseError("require %q: more than %d files", name, maxRequired)
 	}
 
@@ -156,10 +171,10 @@ func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 		text []byte
 		err  error
 	)
-	vm.Wait(L, func(context.Context) { file, text, err = ld.readModuleFile(name) })
+	vm.Wait(L, func(context.Context) { file, text, err = m.readFile(name) })
 	isMissing := errors.Is(err, fs.ErrNotExist)
 	switch {
-	case isMissing && ld.lua51(L).RawGetString(name).Type() == lua.LTTable:
+	case isMissing && m.lua51Names(L).RawGetString(name).Type() == lua.LTTable:
 		return nil
 	case isMissing && syntax.ModuleCounterpart(name) != "":
 		L.RaiseError("require %q: %s", name, syntax.ModuleCounterpart(name))
@@ -169,29 +184,29 @@ func (ld *loader) requiredChunk(L *lua.LState, name string) *syntax.Chunk {
 		L.RaiseError("require %q: %v", name, err)
 	}
 
-	chunk, err := syntax.Parse(path.Join(filepath.Dir(ld.rt.Name), file), text)
+	chunk, err := syntax.Parse(path.Join(filepath.Dir(m.rt.Name), file), text)
 	if err != nil {
-		ld.abortOnSyntaxError(L, err)
+		m.abortOnSyntaxError(L, err)
 	}
-	ld.chunks = append(ld.chunks, chunk)
-	ld.required.files[chunk.Name()] = true
+	*m.files = append(*m.files, chunk)
+	m.userFiles[chunk.Name()] = true
 	return chunk
 }
 
-// readModuleFile reads NAME.lua, or NAME/init.lua if only that exists. The dots in a name separate directories, unless
+// readFile reads NAME.lua, or NAME/init.lua if only that exists. The dots in a name separate directories, unless
 // the name also has a slash. The returned path is relative to the policy's directory.
-func (ld *loader) readModuleFile(name string) (file string, text []byte, err error) {
+func (m *moduleLoader) readFile(name string) (file string, text []byte, err error) {
 	if !strings.Contains(name, "/") {
 		name = strings.ReplaceAll(name, ".", "/")
 	}
 	file = name + ".lua"
-	text, err = ld.rt.Folder.Read(file)
+	text, err = m.rt.Folder.Read(file)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return file, text, err
 	}
 
 	initFile := name + "/init.lua"
-	initText, initErr := ld.rt.Folder.Read(initFile)
+	initText, initErr := m.rt.Folder.Read(initFile)
 	if errors.Is(initErr, fs.ErrNotExist) {
 		// If neither exists, the error names the usual file.
 		return file, nil, err
@@ -201,23 +216,30 @@ func (ld *loader) readModuleFile(name string) (file string, text []byte, err err
 
 // abortOnSyntaxError raises a Lua error because a required file could not be compiled. In a policy, it first records
 // each syntax error with its own position. It does not return.
-func (ld *loader) abortOnSyntaxError(L *lua.LState, err error) {
+func (m *moduleLoader) abortOnSyntaxError(L *lua.LState, err error) {
 	mistakes, isSyntaxError := asMistakes(err).(*Mistakes)
-	if !isSyntaxError || ld.rt.Script {
+	if !isSyntaxError || m.rt.Script {
 		raiseVerbatim(L, err.Error())
 	}
-	ld.mistakes.List = append(ld.mistakes.List, mistakes.List...)
-	// The level 0 keeps Lua from adding a position, and [loader.reportRunError] skips this error.
-	L.Error(&lua.LUserData{Value: errAlreadyReported}, 0)
+	m.reporter.addAll(mistakes)
+	L.Error(&lua.LUserData{Value: errAlreadyReported}, withoutPosition)
 }
 
-// chunkOf returns the compiled code of the policy file or of a file that it has required. It returns nil for other
-// files.
-func (ld *loader) chunkOf(file string) *syntax.Chunk {
-	for _, c := range ld.chunks {
-		if c.Name() == file {
-			return c
-		}
+// lua51Names returns the global names of standard Lua 5.1 that a policy does not have. They are provided to files
+// loaded with require, so that existing libraries work. The policy file itself gets an error that names the LuaVS
+// equivalent, and may use these names for its own variables.
+func (m *moduleLoader) lua51Names(L *lua.LState) *lua.LTable {
+	if m.lua51 != nil {
+		return m.lua51
 	}
-	return nil
+	names := stdlib.Lua51(L, m.loadedModules(L))
+	m.lua51 = names
+	// The registry makes the table count towards the memory limit.
+	L.G.Registry.RawSetString("luavs.lua51", names)
+	names.ForEach(func(name, v lua.LValue) {
+		if module, ok := v.(*lua.LTable); ok {
+			raiseOnUndefined(L, module, name.String())
+		}
+	})
+	return names
 }

@@ -65,9 +65,9 @@ func (r roleChecks) claimsPrimary(sv *model.ServerView) bool {
 	})
 }
 
-// watchRoles wraps the policy function of a virtual server in a [roleWatcher] if the virtual server has role checks.
-func (ld *loader) watchRoles(d *declaredService) {
-	if !ld.rt.roles.areUsedBy(d) {
+// watch wraps the policy function of a virtual server in a [roleWatcher] if the virtual server has role checks.
+func (r roleChecks) watch(d *declaredService) {
+	if !r.areUsedBy(d) {
 		return
 	}
 	if d.service.Decider == nil {
@@ -75,7 +75,7 @@ func (ld *loader) watchRoles(d *declaredService) {
 		// Decider. Adding the wrapper must not introduce that delay.
 		d.service.DecidesEarly = true
 	}
-	d.service.Decider = roleWatcher{policy: d.service.Decider, roles: ld.rt.roles}
+	d.service.Decider = roleWatcher{policy: d.service.Decider, roles: r}
 	if d.decisionInterval == 0 {
 		d.decisionInterval = roleInterval
 	}

@@ -108,7 +108,8 @@ func (ld *loader) validateRoll(L *lua.LState) int {
 	at := argPosition(L, 1)
 	wantService := func(field string, v lua.LValue) {
 		if _, ok := ld.rt.objects.services.Value(v); !ok {
-			ld.fieldErrorf(at, field, "roll: field %q: want the result of virtual_server, got %s", field, args.Show(v))
+			ld.reporter.fieldErrorf(at, field,
+				"roll: field %q: want the result of virtual_server, got %s", field, args.Show(v))
 		}
 	}
 	wantService("service", L.Get(2))
@@ -119,7 +120,7 @@ func (ld *loader) validateRoll(L *lua.LState) int {
 		return 0
 	}
 	if _, err := model.ParseReserve(keep.String()); err != nil {
-		ld.fieldErrorf(at, "keep", `roll: field "keep": %v, got %s`, err, args.Show(keep))
+		ld.reporter.fieldErrorf(at, "keep", `roll: field "keep": %v, got %s`, err, args.Show(keep))
 	}
 	return 0
 }

@@ -32,8 +32,8 @@ var notDeclared = regexp.MustCompile(`^(` + strings.Join([]string{
 	`lua\.(LState|registry|FunctionProto)`, `syntax\.Chunk`, `vm\.VM\.(idle|memory|tasks)`, // they run the code
 	`object\.Class\[.*`, // it makes its metatable at its first use
 	`luaapi\.\w+\.(used|everHadTable|everHadService)`, // an invalid item must not cause an error in the file
-	`beside\.Folder`,              // a file that was read stays watched, because an edit may repair the item
-	`luaapi\.requireState\.files`, // a function of a required file may still be in a variable
+	`beside\.Folder`,                  // a file that was read stays watched, because an edit may repair the item
+	`luaapi\.moduleLoader\.userFiles`, // a function of a required file may still be in a variable
 }, "|") + `)$`)
 
 func takeSnapshot(ld *loader) loaderSnapshot {

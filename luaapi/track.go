@@ -22,6 +22,19 @@ import (
 // maxTracks limits the items in one field track.
 const maxTracks = 64
 
+// A trackCollector reads the field track of each VIP. It is part of the [draft].
+type trackCollector struct {
+	loadEnv
+	checks *checkCollector
+
+	// declared holds the items of all VIPs, in the form that the engine takes.
+	declared []model.Track
+
+	// ids has an entry for each check that has been validated for tracking. For a check from check.lua {...}, the value
+	// is the ID that [trackCollector.checkID] has given it, and otherwise it is empty.
+	ids map[*checkObject]string
+}
+
 // A trackItem is an item of the field track.
 type trackItem struct {
 	check *checkObject
@@ -39,10 +52,10 @@ type trackItem struct {
 // isAnnounce reports whether a VIP was declared with announce, and so has no VRRP router ID and no priority.
 func isAnnounce(vip vrrp.Spec) bool { return vip.ID == 0 }
 
-// readTrack reads the field track of a VIP, and declares its checks. It returns the function for [vrrp.Spec.Track],
+// readField reads the field track of a VIP, and declares its checks. It returns the function for [vrrp.Spec.Track],
 // which reports their current states, or nil if there are none.
-func (ld *loader) readTrack(f *args.Fields, vip vrrp.Spec) func() []vrrp.Tracked {
-	items := ld.readTrackItems(f, vip)
+func (tc *trackCollector) readField(f *args.Fields, vip vrrp.Spec) func() []vrrp.Tracked {
+	items := tc.readItems(f, vip)
 	if len(items) > maxTracks {
 		f.Mistake("track", "want at most %d items, got %d", maxTracks, len(items))
 		return nil
@@ -54,17 +67,17 @@ func (ld *loader) readTrack(f *args.Fields, vip vrrp.Spec) func() []vrrp.Tracked
 
 	var states []*model.TrackState
 	for _, item := range items {
-		track := ld.newTrack(item, vip)
+		track := tc.newTrack(item, vip)
 		if track.WeightAdvised && isAnnounce(vip) {
 			f.Mistake("track",
 				"announce has no priority to add the number in a file to; "+
 					"with weight = 0 in check.file, any number but 0 fails")
 		}
-		if err := ld.rt.Limits.Servers.Take(len(track.Server.Checks)); err != nil {
+		if err := tc.rt.Limits.Servers.Take(len(track.Server.Checks)); err != nil {
 			f.Mistake("track", "%v", err)
 			return nil
 		}
-		ld.tracks = append(ld.tracks, track)
+		tc.declared = append(tc.declared, track)
 		states = append(states, track.State)
 	}
 
@@ -77,14 +90,14 @@ func (ld *loader) readTrack(f *args.Fields, vip vrrp.Spec) func() []vrrp.Tracked
 	}
 }
 
-// readTrackItems returns the valid items of the field track. The field is one check, or a list of checks and of the
-// tables that [loader.readTrackItem] reads.
-func (ld *loader) readTrackItems(f *args.Fields, vip vrrp.Spec) []trackItem {
+// readItems returns the valid items of the field track. The field is one check, or a list of checks and of the
+// tables that [trackCollector.readItem] reads.
+func (tc *trackCollector) readItems(f *args.Fields, vip vrrp.Spec) []trackItem {
 	v := f.Value("track")
 	if v == lua.LNil {
 		return nil
 	}
-	if c, isCheck := ld.rt.objects.checks.Value(v); isCheck {
+	if c, isCheck := tc.rt.objects.checks.Value(v); isCheck {
 		return []trackItem{{check: c}}
 	}
 	if v.Type() != lua.LTTable {
@@ -103,12 +116,12 @@ func (ld *loader) readTrackItems(f *args.Fields, vip vrrp.Spec) []trackItem {
 
 	var items []trackItem
 	for i, v := range list.List() {
-		c, isCheck := ld.rt.objects.checks.Value(v)
+		c, isCheck := tc.rt.objects.checks.Value(v)
 		switch {
 		case isCheck:
 			items = append(items, trackItem{check: c})
 		case v.Type() == lua.LTTable:
-			item := ld.readTrackItem(list.Item(i+1), vip)
+			item := tc.readItem(list.Item(i+1), vip)
 			if item.check != nil {
 				items = append(items, item)
 			}
@@ -119,9 +132,9 @@ func (ld *loader) readTrackItems(f *args.Fields, vip vrrp.Spec) []trackItem {
 	return items
 }
 
-// readTrackItem reads { CHECK, weight = ..., name = ... }. The result has no check if the table has none, or if the
+// readItem reads { CHECK, weight = ..., name = ... }. The result has no check if the table has none, or if the
 // check is optional and its program is missing.
-func (ld *loader) readTrackItem(f *args.Fields, vip vrrp.Spec) trackItem {
+func (tc *trackCollector) readItem(f *args.Fields, vip vrrp.Spec) trackItem {
 	item := trackItem{
 		weight:  f.Int("weight", 0, -model.MaxTrackWeight, model.MaxTrackWeight),
 		reverse: f.Bool("reverse", false),
@@ -136,7 +149,7 @@ func (ld *loader) readTrackItem(f *args.Fields, vip vrrp.Spec) trackItem {
 	}
 	list := f.List()
 	if len(list) == 1 {
-		item.check, _ = ld.rt.objects.checks.Value(list[0])
+		item.check, _ = tc.rt.objects.checks.Value(list[0])
 	}
 
 	switch {
@@ -153,7 +166,7 @@ func (ld *loader) readTrackItem(f *args.Fields, vip vrrp.Spec) trackItem {
 
 	isOptional := f.Bool("optional", false)
 	if isOptional && item.check.isAbsent() {
-		ld.omit(item.check, vip.String()+" does not track this optional check")
+		tc.checks.omit(item.check, vip.String()+" does not track this optional check")
 		return trackItem{}
 	}
 	return item
@@ -190,11 +203,11 @@ func nameTrackItems(f *args.Fields, items []trackItem) {
 
 // newTrack returns the engine's declaration of an item. Checks always run against a server, so the item gets a stand-in
 // server with the address of the director itself.
-func (ld *loader) newTrack(item trackItem, vip vrrp.Spec) model.Track {
-	ld.useCheck(item.check)
+func (tc *trackCollector) newTrack(item trackItem, vip vrrp.Spec) model.Track {
+	tc.checks.markUsed(item.check)
 	// The engine has no state for the stand-in. With isSnapshot and isMember, reading its fields looks nothing up.
 	director := &realServer{
-		rt:         ld.rt,
+		rt:         tc.rt,
 		name:       item.name,
 		dest:       ipvs.Destination{Addr: checks.ThisHost(), Weight: 1},
 		hasService: true,
@@ -205,10 +218,10 @@ func (ld *loader) newTrack(item trackItem, vip vrrp.Spec) model.Track {
 
 	set := newCheckSet(director, []*checkObject{item.check})
 	for i, c := range set.objects {
-		ld.validateTracked(c)
+		tc.validateCheck(c)
 		place := fmt.Sprintf("%d of %s in %v", i+1, item.name, vip)
 		check := &set.checks[i]
-		check.ID = ld.trackedID(c, place, item.name)
+		check.ID = tc.checkID(c, place, item.name)
 		check.Tracked = true
 		check.Shared = true
 	}
@@ -229,9 +242,9 @@ func (ld *loader) newTrack(item trackItem, vip vrrp.Spec) model.Track {
 	}
 }
 
-// trackedID returns the ID for a check in the item with the given name; place says where in the policy that is. The
+// checkID returns the ID for a check in the item with the given name; place says where in the policy that is. The
 // engine runs tracked checks with the same ID and timing only once, even if several VIPs track them.
-func (ld *loader) trackedID(c *checkObject, place, itemName string) string {
+func (tc *trackCollector) checkID(c *checkObject, place, itemName string) string {
 	// A check from check.ttl {...} waits for reports that are addressed to the name of its item, so items cannot share
 	// it.
 	if _, isPassive := c.Probe.(checks.TTL); isPassive {
@@ -243,35 +256,35 @@ func (ld *loader) trackedID(c *checkObject, place, itemName string) string {
 	}
 	// A check from check.lua {...} has no settings that could identify it, so the place where it is first tracked is
 	// used.
-	if ld.tracked[c] == "" {
-		undo.SaveEntry(ld.undo(), ld.tracked, c)
-		ld.tracked[c] = c.ID + " " + place
+	if tc.ids[c] == "" {
+		undo.SaveEntry(tc.undo(), tc.ids, c)
+		tc.ids[c] = c.ID + " " + place
 	}
-	return ld.tracked[c]
+	return tc.ids[c]
 }
 
-// validateTracked reports settings of a tracked check that need a real server, or that could leave its state unknown
+// validateCheck reports settings of a tracked check that need a real server, or that could leave its state unknown
 // for ever. It validates each check only once, however many VIPs track it.
-func (ld *loader) validateTracked(c *checkObject) {
-	if _, validated := ld.tracked[c]; validated {
+func (tc *trackCollector) validateCheck(c *checkObject) {
+	if _, validated := tc.ids[c]; validated {
 		return
 	}
-	undo.SaveEntry(ld.undo(), ld.tracked, c)
-	ld.tracked[c] = ""
+	undo.SaveEntry(tc.undo(), tc.ids, c)
+	tc.ids[c] = ""
 
 	file, _ := c.Probe.(checks.File)
 	switch {
 	case c.ViaService:
-		ld.fieldErrorf(c.at, "via", `field "via": a tracked check has no virtual server; leave out via`)
+		tc.reporter.fieldErrorf(c.at, "via", `field "via": a tracked check has no virtual server; leave out via`)
 	case c.takesPortOfServer():
-		ld.errorf(c.at,
+		tc.reporter.errorf(c.at,
 			"this check needs port: a tracked check runs against this host, and has no real server; "+
 				"write the one to check, such as port = 80")
 	case file.Folder != "":
-		ld.fieldErrorf(c.at, "folder",
+		tc.reporter.fieldErrorf(c.at, "folder",
 			`field "folder": a tracked check has no real server to name the file after; use path`)
 	case c.ignoresSomeFailures():
-		ld.fieldErrorf(c.at, "fall",
+		tc.reporter.fieldErrorf(c.at, "fall",
 			`field "fall": a tracked check cannot ignore failures; want 1 or more for each cause`)
 	}
 }

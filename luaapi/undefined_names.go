@@ -7,7 +7,6 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/foreign"
-	"luavs/luaapi/stdlib"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -16,18 +15,16 @@ import (
 // error with a suggestion. Where a function takes the name of a module, "" stands for the global variables.
 
 // rejectUndefined makes reading an undefined global variable, or an undefined field of a built-in module, raise a Lua
-// error. It returns the global variables that exist at this point, by name.
-func (ld *loader) rejectUndefined(L *lua.LState) map[string]lua.LValue {
-	predefined := make(map[string]lua.LValue, vm.TypicalGlobals)
+// error. It records the global variables that exist at this point in ld.predefined.
+func (ld *loader) rejectUndefined(L *lua.LState) {
 	L.G.Global.ForEach(func(name, v lua.LValue) {
-		predefined[name.String()] = v
+		ld.predefined[name.String()] = v
 		if module, ok := v.(*lua.LTable); ok && module != L.G.Global {
 			raiseOnUndefined(L, module, name.String())
 		}
 	})
 	meta := L.G.Global.Metatable.(*lua.LTable)
 	meta.RawSetString("__index", L.NewFunction(ld.undefinedGlobal))
-	return predefined
 }
 
 // raiseOnUndefined makes reading an undefined field of t raise a Lua error, in which t is called module. A table that
@@ -61,7 +58,8 @@ func readUndefined(L *lua.LState, t *lua.LTable, module string) int {
 }
 
 // undefinedGlobal is the __index metamethod of _G. Before it treats a name as undefined, it tries the built-in names
-// that are kept out of _G (see [global.isFallback]), and then, only for files loaded with require, [loader.lua51].
+// that are kept out of _G (see [global.isFallback]), and then, only for files loaded with require,
+// [moduleLoader.lua51Names].
 func (ld *loader) undefinedGlobal(L *lua.LState) int {
 	name := L.Get(2)
 	g := findFallback(name.String())
@@ -71,34 +69,15 @@ func (ld *loader) undefinedGlobal(L *lua.LState) int {
 	}
 
 	proto, _ := vm.Caller(L)
-	isInRequiredFile := proto != nil && ld.required.files[proto.SourceName]
+	isInRequiredFile := proto != nil && ld.modules.userFiles[proto.SourceName]
 	if isInRequiredFile && !ld.rt.VM.Declared(name) {
-		v := ld.lua51(L).RawGet(name)
+		v := ld.modules.lua51Names(L).RawGet(name)
 		if v != lua.LNil {
 			L.Push(v)
 			return 1
 		}
 	}
 	return readUndefined(L, L.G.Global, "")
-}
-
-// lua51 returns the global names of standard Lua 5.1 that a policy does not have. They are provided to files loaded
-// with require, so that existing libraries work. The policy file itself gets an error that names the LuaVS equivalent,
-// and may use these names for its own variables.
-func (ld *loader) lua51(L *lua.LState) *lua.LTable {
-	if ld.required.lua51 != nil {
-		return ld.required.lua51
-	}
-	names := stdlib.Lua51(L, ld.loadedModules(L))
-	ld.required.lua51 = names
-	// The registry makes the table count towards the memory limit.
-	L.G.Registry.RawSetString("luavs.lua51", names)
-	names.ForEach(func(name, v lua.LValue) {
-		if module, ok := v.(*lua.LTable); ok {
-			raiseOnUndefined(L, module, name.String())
-		}
-	})
-	return names
 }
 
 // mayBeNil reports whether the running Lua code should get nil for an undefined name instead of an error. That is the

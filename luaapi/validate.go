@@ -4,25 +4,27 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/foreign"
 )
 
-// validateService reports settings of a virtual server that the kernel or the built-in proxy would reject.
-func (ld *loader) validateService(d *declaredService) {
+// validateSpec reports settings of a virtual server that the kernel or the built-in proxy would reject.
+func (d *declaredService) validateSpec(r *errorReporter, rt *runtime) {
 	spec := d.service.Spec
 	schedulers := ipvs.Schedulers()
 	if !slices.Contains(schedulers, spec.Scheduler) {
-		ld.fieldErrorf(d.at, "scheduler", `field "scheduler": unknown scheduler %q%s`,
+		r.fieldErrorf(d.at, "scheduler", `field "scheduler": unknown scheduler %q%s`,
 			spec.Scheduler, schedulerHint(spec.Scheduler, schedulers))
 	}
 	engines := []string{"sip"}
 	if spec.PE != "" && !slices.Contains(engines, spec.PE) {
-		ld.fieldErrorf(d.at, "pe", `field "pe": unknown persistence engine %q%s; there is "sip"`,
+		r.fieldErrorf(d.at, "pe", `field "pe": unknown persistence engine %q%s; there is "sip"`,
 			spec.PE, args.Hint(spec.PE, engines))
 	}
 
@@ -31,8 +33,8 @@ func (ld *loader) validateService(d *declaredService) {
 		return
 	}
 	change := ipvs.Change{Op: ipvs.AddService, Service: spec}
-	if err := cmp.Or(spec.Validate(), ld.rt.unsupported(change)); err != nil {
-		ld.reportRejection(d.at, err)
+	if err := cmp.Or(spec.Validate(), rt.unsupported(change)); err != nil {
+		reportRejection(r, d.at, err)
 	}
 }
 
@@ -43,6 +45,72 @@ func schedulerHint(name string, known []string) string {
 		return fmt.Sprintf(" (write %q)", counterpart)
 	}
 	return args.Hint(name, known)
+}
+
+// validateDrain reports the field drain in a virtual server, or in its real servers, if LuaVS never waits for the
+// connections of that kind of service.
+func (d *declaredService) validateDrain(r *errorReporter) {
+	spec := d.service.Spec
+	if model.Drains(spec) {
+		return
+	}
+
+	kind := spec.Protocol.String()
+	if spec.OnePacket {
+		kind = "a one-packet service"
+	}
+	report := func(at host.Position) {
+		r.fieldErrorf(at, "drain",
+			`field "drain": connections of %s are not drained, its servers are removed immediately; leave out drain`,
+			kind)
+	}
+
+	if d.service.Drain > 0 {
+		report(d.at)
+	}
+	for i, rs := range d.servers {
+		drain := d.service.Servers[i].Drain
+		isInherited := drain == d.service.Drain
+		if drain > 0 && !isInherited {
+			report(rs.at)
+		}
+	}
+}
+
+// validateServers reports duplicates among the real servers of a virtual server or a monitor, and settings and checks
+// that cannot work for them.
+func (d *declaredService) validateServers(r *errorReporter) {
+	byAddr := make(map[netip.AddrPort]*realServer, len(d.servers))
+	for _, rs := range d.servers {
+		// An invalid address was already reported by real_server.
+		if !rs.dest.Addr.IsValid() {
+			continue
+		}
+		if earlier := byAddr[rs.dest.Addr]; earlier != nil {
+			r.errorf(rs.at, "real_server %s is already in this virtual server, in %s",
+				rs.dest.Addr, earlier.at.In(rs.at.File))
+			continue
+		}
+		byAddr[rs.dest.Addr] = rs
+		rs.validate(r, d.service.Spec)
+	}
+	d.validatePorts(r)
+	d.validateVia(r)
+}
+
+// validate reports settings of a real server that the data plane would reject, or that cannot work in its service.
+func (rs *realServer) validate(r *errorReporter, service ipvs.Service) {
+	// After an error in the table, rs.dest is incomplete, and validating it would only add misleading errors.
+	if !rs.isValid {
+		return
+	}
+	if err := rs.rt.validateDestination(rs.dest, service); err != nil {
+		reportRejection(r, rs.at, err)
+		return
+	}
+	if err := validateServerPort(rs.dest, service); err != nil {
+		r.errorf(rs.at, "%v", err)
+	}
 }
 
 // A proxy is a data plane that forwards connections in user space instead of using IPVS (--dataplane proxy). It
@@ -76,19 +144,6 @@ func (rt *runtime) validateDestination(dest ipvs.Destination, service ipvs.Servi
 	return rt.unsupported(ipvs.Change{Op: ipvs.AddDestination, Service: service, Destination: dest})
 }
 
-func (ld *loader) validateServer(rs *realServer, service ipvs.Service) {
-	if !rs.isValid {
-		return
-	}
-	if err := ld.rt.validateDestination(rs.dest, service); err != nil {
-		ld.reportRejection(rs.at, err)
-		return
-	}
-	if err := validateServerPort(rs.dest, service); err != nil {
-		ld.errorf(rs.at, "%v", err)
-	}
-}
-
 // settingFields maps each setting that package ipvs can reject to the field in which a policy writes it.
 var settingFields = map[ipvs.Setting]string{
 	ipvs.SettingOnePacket:      "one_packet",
@@ -101,11 +156,11 @@ var settingFields = map[ipvs.Setting]string{
 
 // reportRejection records why the data plane would reject the virtual server or real server that is declared at a
 // position. If a single setting is at fault, the error points to its field.
-func (ld *loader) reportRejection(at host.Position, err error) {
+func reportRejection(r *errorReporter, at host.Position, err error) {
 	var rejection *ipvs.Error
 	if errors.As(err, &rejection) && rejection.Setting != "" {
-		ld.fieldErrorf(at, settingFields[rejection.Setting], "%v", err)
+		r.fieldErrorf(at, settingFields[rejection.Setting], "%v", err)
 		return
 	}
-	ld.errorf(at, "%v", err)
+	r.errorf(at, "%v", err)
 }

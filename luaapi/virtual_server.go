@@ -3,8 +3,7 @@ package luaapi
 import (
 	"context"
 	"hash/crc32"
-	"net/netip"
-	"strconv"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -17,13 +16,45 @@ import (
 	"luavs/luaapi/vm"
 )
 
+// A declaredService is a virtual server or a monitor while the file loads.
+type declaredService struct {
+	at      host.Position
+	service model.Service
+
+	// servers[i] is the Lua object from which service.Servers[i] was built.
+	servers []*realServer
+
+	// isValid is true if the table of the declaration has no errors.
+	isValid bool
+
+	// checks are the default checks for its servers.
+	checks []*checkObject
+
+	// decisionInterval is how often its policy function is called even if nothing changes. Zero means never.
+	decisionInterval time.Duration
+}
+
+// A serviceCall is the first half of virtual_server "ADDR" { ... }. In Lua these are two calls: the one with the
+// address returns a function, which is then called with the table.
+type serviceCall struct {
+	at   host.Position
+	addr string
+
+	// hasTable is true after the second call.
+	hasTable bool
+
+	// everHadTable is like hasTable, but stays true if the item of data.follow that has passed the table is rolled
+	// back. Otherwise the table would be reported as missing, and one invalid item would fail the whole file.
+	everHadTable bool
+}
+
 // virtualServer implements virtual_server "ADDR" {...} and virtual_server { fwmark = N, ... }. For the first form it
 // returns a function, which Lua then calls with the table.
 func (ld *loader) virtualServer(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "virtual_server")
 	at := ld.translation.here(L)
 	if L.GetTop() > 1 {
-		ld.errorf(at, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
+		ld.reporter.errorf(at, `write virtual_server "ADDR:PORT" { ... }, without a comma or parentheses`)
 	}
 
 	switch v := L.Get(1).(type) {
@@ -69,7 +100,7 @@ func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable,
 	d := &declaredService{at: at}
 
 	spec := &d.service.Spec
-	spec.ServiceKey = ld.readServiceKey(f, at, addr)
+	spec.ServiceKey = readServiceKey(ld.reporter, f, at, addr)
 	spec.Scheduler = settings.DefaultScheduler
 	settings.ReadScheduling(f, spec)
 	if !f.Has("scheduler_flags") {
@@ -93,13 +124,30 @@ func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable,
 
 	ld.readMembership(f, d, base)
 	d.service.Decider = ld.readPolicy(L, f, d, base)
-	ld.watchRoles(d)
+	ld.rt.roles.watch(d)
 	ld.scheduleDecisions(spec.ServiceKey, d.decisionInterval)
 
-	d.isValid = ld.finishTable(at, f)
-	ld.validateVirtualServer(d)
+	d.isValid = ld.reporter.finishTable(at, f)
+	// An invalid address has already been reported, and the remaining validation depends on it.
+	if settings.HasKey(*spec) {
+		ld.claimKey(d)
+		d.validateSpec(ld.reporter, ld.rt)
+		d.validateDrain(ld.reporter)
+		d.validateServers(ld.reporter)
+	}
 	ld.services = append(ld.services, d)
 	return ld.rt.serviceObject(L, spec.ServiceKey)
+}
+
+// claimKey registers a virtual server under its address or firewall mark, and reports an error if that is taken.
+func (ld *loader) claimKey(d *declaredService) {
+	key := d.service.Spec.ServiceKey
+	if earlier := ld.byKey[key]; earlier != nil {
+		ld.reporter.errorf(d.at, "virtual_server %v is already declared in %s", key, earlier.at.In(d.at.File))
+		return
+	}
+	undo.SaveEntry(ld.undo(), ld.byKey, key)
+	ld.byKey[key] = d
 }
 
 // declareMonitor implements monitor "NAME" {...}. The servers of a monitor are checked and displayed like those of a
@@ -110,7 +158,7 @@ func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f
 	hash := crc32.ChecksumIEEE([]byte(name))
 	key := ipvs.MonitorKey(max(1, hash))
 	if earlier := ld.byKey[key]; earlier != nil {
-		ld.errorf(at, "monitor %q is already declared in %s; choose another name",
+		ld.reporter.errorf(at, "monitor %q is already declared in %s; choose another name",
 			earlier.service.Name, earlier.at.In(at.File))
 	}
 
@@ -125,8 +173,8 @@ func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f
 		f.Mistake("observe", "a monitor has no client traffic to observe; set it in a virtual_server")
 	}
 
-	ld.finishTable(at, f)
-	ld.validateServers(d)
+	ld.reporter.finishTable(at, f)
+	d.validateServers(ld.reporter)
 	ld.services = append(ld.services, d)
 	return ld.rt.serviceObject(L, key)
 }
@@ -139,7 +187,7 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	if spec.IsMonitor() {
 		callee = "monitor"
 	}
-	d.checks = ld.readChecks(f)
+	d.checks = ld.checks.readField(f)
 	ld.hints.inspectCheckLookups(d.at, callee, "check", f)
 
 	rec := readRecovery(f, recovery{})
@@ -147,20 +195,20 @@ func (ld *loader) readMembership(f *args.Fields, d *declaredService, base ipvs.D
 	d.service.NoDrain = rec.noDrain
 	defaults := newServerDefaults(spec.ServiceKey, base, d.checks, rec)
 
-	ld.readServers(f, d, defaults)
+	ld.servers.readList(f, d, defaults)
 	d.service.Silence = readSilence(f)
 	d.service.DeclaredTags = declaredTags(d.servers)
 	ld.rt.sources.ReadField(f, &d.service)
-	d.service.Join = ld.memberDeclarer(spec, defaults)
+	d.service.Join = memberDeclarer(ld.rt, spec, defaults)
 
 	ld.hints.inspectRecovery(d.at, f)
 	ld.hints.inspectSources(d, f)
-	ld.readHandlers(f, d.at, spec.ServiceKey)
+	ld.handlers.readServiceField(f, d.at, spec.ServiceKey)
 }
 
 // readServiceKey returns what identifies a virtual server in the kernel: addr with the field protocol or, if addr is
 // empty, the fields fwmark and family. After an error it may return the zero key.
-func (ld *loader) readServiceKey(f *args.Fields, at host.Position, addr string) ipvs.ServiceKey {
+func readServiceKey(r *errorReporter, f *args.Fields, at host.Position, addr string) ipvs.ServiceKey {
 	if addr == "" {
 		if !f.Has("fwmark") {
 			f.Mistake("", `want an address, as in virtual_server "10.0.0.1:80" { ... }, or a field fwmark`)
@@ -176,85 +224,10 @@ func (ld *loader) readServiceKey(f *args.Fields, at host.Position, addr string) 
 	protocol := settings.ReadProtocol(f, "tcp")
 	vip, err := settings.ParseServer(addr)
 	if err != nil {
-		ld.errorf(at, "virtual_server: %v", err)
+		r.errorf(at, "virtual_server: %v", err)
 		return ipvs.ServiceKey{}
 	}
 	return ipvs.AddrKey(protocol, vip)
-}
-
-// readServers reads the real servers, which are the unnamed items in the table of a virtual server.
-func (ld *loader) readServers(f *args.Fields, d *declaredService, defaults serverDefaults) {
-	L := f.State()
-	items := f.List()
-	d.servers = make([]*realServer, 0, len(items))
-	d.service.Servers = make([]model.Server, 0, len(items))
-	for i, item := range items {
-		if item == lua.LNil {
-			continue
-		}
-		rs, isServer := ld.rt.objects.servers.Value(nativeServer(L, item))
-		if !isServer {
-			reportNotServer(f, strconv.Itoa(i+1), item)
-			continue
-		}
-		if rs.hasService {
-			f.Mistake(strconv.Itoa(i+1),
-				"real_server %s is already in a virtual server (%s); write real_server %q { ... } again",
-				rs.dest.Addr, rs.at.In(d.at.File), rs.dest.Addr)
-			continue
-		}
-
-		// An item of data.follow may list a server that was created before it, and a rollback must restore that server.
-		// Only everHadService is meant to survive, so it is set first.
-		rs.everHadService = true
-		undo.Save(ld.undo(), rs)
-		rs.hasService = true
-		rs.service = d.service.Spec.ServiceKey
-
-		server := ld.readServer(L, rs, defaults)
-		d.servers = append(d.servers, rs)
-		d.service.Servers = append(d.service.Servers, server)
-	}
-}
-
-// validateVirtualServer registers a virtual server under its key. It reports a duplicate, and settings of the virtual
-// server and its real servers that cannot work together.
-func (ld *loader) validateVirtualServer(d *declaredService) {
-	// An invalid address has already been reported, and all of the following depends on it.
-	if !settings.HasKey(d.service.Spec) {
-		return
-	}
-	key := d.service.Spec.ServiceKey
-	if earlier := ld.byKey[key]; earlier != nil {
-		ld.errorf(d.at, "virtual_server %v is already declared in %s", key, earlier.at.In(d.at.File))
-	} else {
-		undo.SaveEntry(ld.undo(), ld.byKey, key)
-		ld.byKey[key] = d
-	}
-	ld.validateService(d)
-	ld.validateDrain(d)
-	ld.validateServers(d)
-}
-
-// validateServers reports duplicates among the real servers of a virtual server or a monitor, and settings and checks
-// that cannot work for them.
-func (ld *loader) validateServers(d *declaredService) {
-	byAddr := make(map[netip.AddrPort]*realServer, len(d.servers))
-	for _, rs := range d.servers {
-		// An invalid address was already reported by real_server.
-		if !rs.dest.Addr.IsValid() {
-			continue
-		}
-		if earlier := byAddr[rs.dest.Addr]; earlier != nil {
-			ld.errorf(rs.at, "real_server %s is already in this virtual server, in %s",
-				rs.dest.Addr, earlier.at.In(rs.at.File))
-			continue
-		}
-		byAddr[rs.dest.Addr] = rs
-		ld.validateServer(rs, d.service.Spec)
-	}
-	ld.validatePorts(d)
-	ld.validateVia(d)
 }
 
 // view returns a snapshot of the virtual server for Lua code that runs while the file loads. It has the declared

@@ -64,7 +64,7 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 	}
 	ld.rt.readWindowHandlers(f, w)
 	ld.hints.add(w.at, settings.CronHint(w.Starts))
-	ld.finishTable(w.at, f)
+	ld.reporter.finishTable(w.at, f)
 
 	ld.windows = append(ld.windows, w)
 	L.Push(ld.rt.objects.windows.Object(L, w))
@@ -89,12 +89,12 @@ func readWindowStarts(f *args.Fields) model.Schedule {
 	return starts
 }
 
-// validateWindow reports names in the fields services and maintenance that match nothing. It must be called after all
+// validate reports names in the fields services and maintenance that match nothing. It must be called after all
 // virtual servers are declared.
-func (ld *loader) validateWindow(w *window) {
+func (w *window) validate(r *errorReporter, services []*declaredService) {
 	unmatchedServices := slices.Clone(w.Services)
 	unmatchedServers := slices.Clone(w.Maintenance)
-	for _, d := range ld.services {
+	for _, d := range services {
 		// A Subject matches names and addresses in the same way as the commands of an operator do.
 		subject := journal.Subject{Service: d.service.Spec.ServiceKey.String(), Name: d.service.Name}
 		isCovered := len(w.Services) == 0 || slices.ContainsFunc(w.Services, subject.IsService)
@@ -115,9 +115,9 @@ func (ld *loader) validateWindow(w *window) {
 	}
 
 	for _, name := range unmatchedServices {
-		ld.fieldErrorf(w.at, "services", `field "services": this file declares no virtual server %q`, name)
+		r.fieldErrorf(w.at, "services", `field "services": this file declares no virtual server %q`, name)
 	}
 	for _, name := range unmatchedServers {
-		ld.fieldErrorf(w.at, "maintenance", `field "maintenance": no server has the name or address %q`, name)
+		r.fieldErrorf(w.at, "maintenance", `field "maintenance": no server has the name or address %q`, name)
 	}
 }

@@ -1,0 +1,96 @@
+package luaapi
+
+import (
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/host"
+)
+
+// Lua accepts a declaration that lacks its second half, and a value that is created and then dropped. In a policy both
+// are almost always errors, such as a server that would get no clients, so this file reports them when the load ends.
+
+// reportIncomplete reports virtual servers without a table, and objects that nothing uses. If runFailed is true, a Lua
+// error has ended the file early. What is probably just a consequence of that is then omitted: the missing table of the
+// last virtual server, and all unused objects.
+func (ld *loader) reportIncomplete(runFailed bool) {
+	calls := ld.serviceCalls
+	if runFailed && len(calls) > 0 {
+		calls = calls[:len(calls)-1]
+	}
+	reportMissingTables(ld.reporter, calls)
+	if !runFailed {
+		ld.reportUnused()
+	}
+}
+
+// reportUnused reports servers, checks and sources that have no effect, and a file that declares nothing at all.
+func (ld *loader) reportUnused() {
+	reportMissingUses(ld.reporter, ld.expectedUses)
+	ld.servers.reportUnattached(ld.servers.created)
+	// With data.follow, unused checks and sources may be meant for items that have not arrived yet.
+	if len(ld.followers) > 0 {
+		return
+	}
+	// Another error, such as a misspelt field, may be the reason why something is unused.
+	if len(ld.mistakes.List) > 0 {
+		return
+	}
+
+	ld.checks.reportUnused(ld.modules)
+	ld.rt.sources.NoteUnused()
+	if len(ld.mistakes.List) == 0 && ld.declaresNothing() {
+		const text = "declares nothing: no virtual_server, no on(), no schedule; to remove its services, " +
+			"delete the file (one that other files require belongs in a subdirectory)"
+		ld.reporter.add(Mistake{File: ld.rt.Name, Text: text}, unknownColumn)
+	}
+}
+
+// declaresNothing reports whether the policy would have no effect.
+func (d *draft) declaresNothing() bool {
+	declarations := len(d.services) + len(d.jobs) + len(d.windows) + len(d.vips) + len(d.handlers.byKind)
+	return declarations == 0 && d.share == nil
+}
+
+// reportMissingTables reports the calls of virtual_server "ADDR" that were not followed by a table.
+func reportMissingTables(r *errorReporter, calls []*serviceCall) {
+	for _, call := range calls {
+		if !call.everHadTable {
+			r.errorf(call.at, "virtual_server %q has no table: write virtual_server %q { ... }", call.addr, call.addr)
+		}
+	}
+}
+
+// An expectedUse stands for a Lua value that has no effect until the policy uses it, such as the result of vrrp "web"
+// before its table. It is an error if the value is still unused at the end of the file.
+type expectedUse struct {
+	at host.Position
+
+	// text is the error message for an unused value.
+	text string
+
+	// used stays true even if the item of data.follow that has used the value is rolled back. Otherwise the value would
+	// be reported as unused, and one invalid item would fail the whole file.
+	used bool
+}
+
+// expectUse implements expect(AT, TEXT) for the built-in Lua library, and returns a function. Unless that function is
+// called while the policy loads, TEXT is reported as an error at AT.
+func (d *draft) expectUse(L *lua.LState) int {
+	expected := &expectedUse{at: argPosition(L, 1), text: L.CheckString(2)}
+	d.expectedUses = append(d.expectedUses, expected)
+	markUsed := func(*lua.LState) int {
+		expected.used = true
+		return 0
+	}
+	L.Push(L.NewFunction(markUsed))
+	return 1
+}
+
+// reportMissingUses reports the expected uses that did not happen.
+func reportMissingUses(r *errorReporter, expected []*expectedUse) {
+	for _, use := range expected {
+		if !use.used {
+			r.errorf(use.at, "%s", use.text)
+		}
+	}
+}
