@@ -28,7 +28,7 @@ func (rt *runtime) remedyInternals() map[string]lua.LGFunction {
 		"attempt":  rt.attemptEvent,
 		"record":   rt.recordEvent,
 		"encode":   rt.encodeEvent,
-		"recall":   rt.decodeEvent,
+		"decode":   rt.decodeEvent,
 		"ended":    rt.remedyEnded,
 		"lead":     rt.leadRemedy,
 		"expires":  rt.expires,

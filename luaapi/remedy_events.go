@@ -64,7 +64,7 @@ func (rt *runtime) encodeEvent(L *lua.LState) int {
 	return 1
 }
 
-// decodeEvent implements recall(TEXT), which restores an event from the result of [runtime.encodeEvent]. It returns nil
+// decodeEvent implements decode(TEXT), which restores an event from the result of [runtime.encodeEvent]. It returns nil
 // if there is nothing to act on: TEXT is not a saved event, its subject no longer exists, or the policy is no longer
 // active. It also returns nil for kinds other than up, down and quorum_lost, because only for these does the current
 // state show whether the event still applies.

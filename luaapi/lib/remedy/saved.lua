@@ -2,56 +2,81 @@
 -- It is a part of remedy, and policies do not use it themselves.
 local _, loader = ...
 
-local MIN_TTL = 3600 -- seconds for which the store keeps a case; it is saved again halfway
+local MIN_TTL = 3600 -- the least number of seconds for which the store keeps a case
 
----@class luavs.remedy.Saved the cases of one remedy in the store
----@field prefix string of their names
----@field within number seconds for which a run counts
+---@class luavs.remedy.Saved
+---@field prefix string begins the keys of the remedy in the store
+---@field within number the seconds for which a run counts towards the limit
 local Saved = {}
 Saved.__index = Saved
 
 ---@param prefix string
 ---@param within number
 ---@return luavs.remedy.Saved
-function Saved.new(prefix, within) return setmetatable({ prefix = prefix, within = within }, Saved) end
+function Saved.new(prefix, within)
+  return setmetatable({ prefix = prefix, within = within }, Saved)
+end
 
----Reports whether a case must be saved again, although it has not changed.
+---Reports whether an unchanged case must be saved again, so that it does not expire from the store while it is open.
 ---@param case luavs.remedy.Case
 ---@return boolean
-function Saved.is_ageing(case) return os.time() - case.saved_at >= MIN_TTL / 2 end
+function Saved.needs_renewal(case)
+  return os.time() - case.saved_at >= MIN_TTL / 2
+end
 
+---Saves a case for at least as long as its runs count and its backoff lasts.
 ---@param case luavs.remedy.Case
 function Saved:write(case)
-  local ttl, events = math.max(MIN_TTL, self.within, case.rest_until - os.time()), {}
+  local events = {}
   for i, alarm in ipairs(case.alarms) do events[i] = loader.encode(alarm.ev) end
+
+  local ttl = math.max(MIN_TTL, self.within, case.rest_until - os.time())
   case.expires = os.time() + ttl
   store.set(self.prefix .. case.name, {
-    runs = case.runs, rest_until = case.rest_until, well_since = case.well_since, gave_up = case.gave_up,
-    events = events, recovers_until = case.recovers_until, expires = case.expires,
+    runs = case.runs,
+    rest_until = case.rest_until,
+    recovers_until = case.recovers_until,
+    well_since = case.well_since,
+    gave_up = case.gave_up,
+    events = events,
+    expires = case.expires,
   }, { ttl = ttl })
 end
 
----Reads a case from the store, if that has news. Another director has saved it by its own clock.
+---Reads the limits of a case from the store, unless the store has only what the case has already written or read.
 ---@param case luavs.remedy.Case
 function Saved:restore(case)
   local key = self.prefix .. case.name
-  local kept, expires = store.get(key), loader.expires(key)
-  if not kept or kept.expires == case.expires then return end
-  local shift = expires and kept.expires and expires - kept.expires or 0
-  for i, time in ipairs(kept.runs) do kept.runs[i] = time + shift end
-  case.runs, case.rest_until, case.well_since = kept.runs, kept.rest_until + shift, kept.well_since and kept.well_since + shift
-  case.gave_up, case.expires, case.saved_at = kept.gave_up, kept.expires, os.time()
-  case.recovers_until = kept.recovers_until and kept.recovers_until + shift
+  local saved = store.get(key)
+  if not saved or saved.expires == case.expires then return end
+
+  -- Another director may have saved the case, with times from its own clock. The store knows the expiry by the clock of
+  -- this director, so the difference between the two expiries converts the other times.
+  local local_expiry = loader.expires(key)
+  local offset = 0
+  if local_expiry and saved.expires then offset = local_expiry - saved.expires end
+
+  case.runs = {}
+  for i, began in ipairs(saved.runs) do case.runs[i] = began + offset end
+  case.rest_until = saved.rest_until + offset
+  case.recovers_until = saved.recovers_until and saved.recovers_until + offset
+  case.well_since = saved.well_since and saved.well_since + offset
+  case.gave_up = saved.gave_up
+  case.expires = saved.expires
+  case.saved_at = os.time()
 end
 
----Calls a function for each event of the cases that a reload or a restart has cut off.
+---Calls a function for each event of the cases that a reload or a restart has interrupted.
 ---@param f fun(ev: luavs.Event)
 function Saved:each_event(f)
   for _, key in ipairs(store.keys(self.prefix)) do
-    local kept = store.get(key, {})
-    for _, text in ipairs(kept.events or { kept.event }) do -- versions before 0.4.0 save one event
-      local ev = loader.recall(text)
-      if ev and (kept.events or kept.busy or ev.kind == "down") then f(ev) end
+    local saved = store.get(key, {})
+    -- Versions before 0.4.0 save a single event, and keep it after they have handled it. Such an event is taken up
+    -- again only if it was still being handled (busy), or if it is a down event, whose server may still be down.
+    local is_pending = saved.events or saved.busy
+    for _, text in ipairs(saved.events or { saved.event }) do
+      local ev = loader.decode(text)
+      if ev and (is_pending or ev.kind == "down") then f(ev) end
     end
   end
 end

@@ -1,0 +1,84 @@
+-- remedy.alarm: an event that may need a repair, and whether it still does.
+-- It is a part of remedy, and policies do not use it themselves.
+--
+-- A parameter named "now" is the current assessment of the alarm's server, as Alarm:assess returns it.
+local _, loader = ...
+
+---@class luavs.remedy.Alarm
+---@field ev luavs.Event
+---@field server luavs.RealServer? the server that the event concerns
+---@field state string? the state of that server according to the event
+---@field is_handled boolean? true once the alarm has had a run, or will get none
+---@field skip_reason string? why the alarm last got no run
+---@field retry_at number? the time before which a run that was skipped is not tried again
+---@field orphaned_at number? when its server, a replica, was last seen without its primary
+local Alarm = {}
+Alarm.__index = Alarm
+
+---@param ev luavs.Event
+---@return luavs.remedy.Alarm
+function Alarm.new(ev)
+  local rs = ev.server
+  return setmetatable({ ev = ev, server = rs, state = rs and ev.new }, Alarm)
+end
+
+---Reports whether an event has the same kind and the same server as this alarm, and so needs no alarm of its own.
+---@param ev luavs.Event
+---@return boolean
+function Alarm:covers(ev)
+  local rs = ev.server
+  if self.ev.kind ~= ev.kind or self.server ~= rs then return false end
+  -- Servers are equal if their addresses are, even in different virtual servers.
+  return not rs or self.server.service == rs.service
+end
+
+---Returns the state and the assessment of the server, or nil if the alarm has no server or the server is gone.
+---@return table?
+function Alarm:assess()
+  return self.server and loader.assess(self.server)
+end
+
+---These kinds of event report a state. Each function says whether an alarm of its kind still applies.
+---@type table<string, fun(alarm: luavs.remedy.Alarm, now: table?): boolean?>
+local STILL_APPLIES = {
+  down = function(_, now) return now and now.health ~= "up" end,
+  up = function(_, now) return now and now.state == "up" end,
+  suspect = function(alarm, now) return not alarm.is_handled and now and now.suspect end,
+  quorum_lost = function(alarm) return not alarm.is_handled and alarm.ev.service.quorum == "lost" end,
+}
+
+---Reports whether the alarm still applies. For an event that reports no state, it applies until it is handled, and
+---afterwards for as long as the server keeps the state that it had in the event.
+---@param now table?
+function Alarm:still_applies(now)
+  local applies = STILL_APPLIES[self.ev.kind]
+  if applies then return applies(self, now) end
+  if not self.is_handled then return true end
+  return now and now.state == self.state
+end
+
+---Reports whether the alarm calls for a repair now. A server can be down without needing one: a healthy replica is down
+---because of its role, and a server is "disputed" if only its registry reports a failure while its own checks pass.
+---@param now table?
+function Alarm:needs_repair(now)
+  if not self:still_applies(now) then return false end
+  if self.ev.kind ~= "down" then return true end
+  return now.failed and not now.disputed
+end
+
+---Notes that the alarm gets no run now. An event that reports no state then gets none later either, because there is no
+---way to tell whether it still matters.
+function Alarm:pass_over()
+  if not STILL_APPLIES[self.ev.kind] then self.is_handled = true end
+end
+
+---Passes over the alarm, and adds the reason to the event history unless it is the same as last time.
+---@param reason string
+function Alarm:skip(reason)
+  self:pass_over()
+  if self.skip_reason == reason then return end
+  self.skip_reason = reason
+  loader.record(self.ev, "remedy_skipped", reason)
+end
+
+return Alarm

@@ -1,0 +1,123 @@
+-- remedy.case: the alarms of one server or machine, and the runs that count towards its limits.
+-- It is a part of remedy, and policies do not use it themselves.
+
+---@class luavs.remedy.Case
+---@field name string the address of the server, the IP of the machine, or else a name for the subject of the event
+---@field o table the options of the remedy
+---@field has_server boolean false if the case concerns a virtual server or the policy
+---@field service luavs.VirtualServer? with the option once, the director in charge of it runs the remedy
+---@field alarms luavs.remedy.Alarm[]
+---@field runs number[] the times at which the recent runs began
+---@field is_running boolean? true while the remedy's function runs
+---@field rest_until number the end of the backoff after the last run
+---@field recovers_until number? the end of the grace period after the last run
+---@field well_since number? since when no alarm has called for a repair
+---@field gave_up boolean? true once the runs have reached their limit without helping
+---@field problem_alarm luavs.remedy.Alarm? the alarm for which the problem remedy-gave-up is raised
+---@field is_changed boolean? true if the case has changed since it was saved
+---@field saved_at number when the case was opened, or last saved or restored
+---@field expires number? when its saved form expires, or nil if it was never saved
+local Case = {}
+Case.__index = Case
+
+---@param name string
+---@param has_server boolean
+---@param o table
+---@return luavs.remedy.Case
+function Case.new(name, has_server, o)
+  return setmetatable({
+    name = name,
+    o = o,
+    has_server = has_server,
+    alarms = {},
+    runs = {},
+    rest_until = 0,
+    saved_at = os.time(),
+  }, Case)
+end
+
+---Reports whether one of the alarms already stands for an event.
+---@param ev luavs.Event
+---@return boolean
+function Case:covers(ev)
+  for _, alarm in ipairs(self.alarms) do
+    if alarm:covers(ev) then return true end
+  end
+  return false
+end
+
+---@param alarm luavs.remedy.Alarm
+function Case:add(alarm)
+  table.insert(self.alarms, alarm)
+  self.is_changed = true
+end
+
+---@class luavs.remedy.Review
+---@field needing_repair luavs.remedy.Alarm[] the alarms that call for a repair
+---@field awaits_decision boolean? the policy function has yet to decide on the latest change of a server
+---@field awaits_checks boolean? a server that was down has no health yet, as after a restart
+
+---Drops the alarms that no longer apply, and describes the others.
+---@return luavs.remedy.Review
+function Case:review()
+  local review = { needing_repair = {} }
+  local remaining = {}
+  for _, alarm in ipairs(self.alarms) do
+    local now = alarm:assess()
+    if alarm:still_applies(now) then
+      table.insert(remaining, alarm)
+      if alarm:needs_repair(now) then
+        table.insert(review.needing_repair, alarm)
+      else
+        alarm.skip_reason = nil
+      end
+      if now and now.undecided then review.awaits_decision = true end
+      if now and now.health == "unknown" and alarm.ev.kind == "down" then review.awaits_checks = true end
+    end
+  end
+
+  if #remaining < #self.alarms then self.is_changed = true end
+  self.alarms = remaining
+  return review
+end
+
+---Records whether the case is healthy now. If it fails after it was healthy for the time in the option settle, that is
+---a new failure, and the earlier runs no longer count.
+---@param is_well boolean
+function Case:set_well(is_well)
+  local was_well = self.well_since ~= nil
+  if not self.has_server or is_well == was_well then return end
+
+  if was_well and os.time() - self.well_since >= self.o.settle then
+    self.runs = {}
+    self.rest_until = 0
+  end
+  self.well_since = is_well and os.time() or nil
+  self.is_changed = true
+end
+
+---Forgets the runs that are older than the option within.
+function Case:forget_old_runs()
+  while self.runs[1] and os.time() - self.runs[1] >= self.o.within do
+    table.remove(self.runs, 1)
+  end
+end
+
+---Reports whether the case may have no further run. Once the remedy has given up, only the option retry lets it start
+---over, and only when all runs have been forgotten.
+---@return boolean
+function Case:is_exhausted()
+  if self.gave_up then return not self.o.retry or #self.runs > 0 end
+  return #self.runs >= self.o.max
+end
+
+---Begins the backoff and the grace period. The backoff doubles with each run, except after the last one: no run follows
+---that one, so the remedy waits only to see whether it has helped.
+function Case:begin_backoff()
+  local is_last = #self.runs >= self.o.max
+  local doublings = is_last and 0 or #self.runs - 1
+  self.recovers_until = os.time() + self.o.grace
+  self.rest_until = os.time() + self.o.backoff * 2 ^ doublings
+end
+
+return Case

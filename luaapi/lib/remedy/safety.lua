@@ -1,0 +1,174 @@
+-- remedy.safety: finds the reasons why a repair would do harm now, and must wait.
+-- It is a part of remedy, and policies do not use it themselves.
+local _, loader = ...
+
+---@class luavs.remedy.Safety
+---@field o table the options of the remedy
+---@field is_allowed fun(): boolean false while the window in the option during or except suspends the remedy
+---@field recovering table<luavs.remedy.Case, true> the cases that have had a run, and may not be back yet
+local Safety = {}
+Safety.__index = Safety
+
+---@param o table
+---@param is_allowed fun(): boolean
+---@return luavs.remedy.Safety
+function Safety.new(o, is_allowed)
+  return setmetatable({ o = o, is_allowed = is_allowed, recovering = {} }, Safety)
+end
+
+---Records whether a case may still be recovering from a run.
+---@param case luavs.remedy.Case
+---@param is_recovering boolean
+function Safety:set_recovering(case, is_recovering)
+  self.recovering[case] = is_recovering or nil
+end
+
+---Returns a reason if a server may be down on purpose, because somebody else is working on it. Otherwise it returns
+---nil, as it does for any event other than down.
+---@param alarm luavs.remedy.Alarm
+---@param rs luavs.RealServer? the server of the alarm, or another on its machine
+---@return string?
+function Safety:other_work(alarm, rs)
+  if alarm.ev.kind ~= "down" then return nil end
+  local now = rs and loader.assess(rs)
+  if not now then return nil end
+
+  if now.kept_out_by then return "it is kept out by " .. now.kept_out_by end
+  if now.awaited then return "a roll is waiting for it" end
+  local is_starting = now.started_ago and now.started_ago < self.o.grace
+  if is_starting then return "it was just added or resumed, and gets time to start" end
+end
+
+---Reports whether a server is the only one that gets clients in its virtual server.
+---@param rs luavs.RealServer
+---@return boolean
+local function is_last_in_rotation(rs)
+  if not rs.serving then return false end
+  for _, member in ipairs(rs.service.members) do
+    if member.serving and member.addr ~= rs.addr then return false end
+  end
+  return true
+end
+
+---Returns why one of the servers that a run would affect must be left alone, or nil.
+---@param alarm luavs.remedy.Alarm
+---@return string?
+function Safety:harm_to_servers(alarm)
+  if not alarm.server then return nil end
+
+  local affected = self.o.per == "machine" and loader.machine(alarm.server) or { alarm.server }
+  for _, rs in ipairs(affected) do
+    local work = self:other_work(alarm, rs)
+    if work then
+      if rs.addr == alarm.server.addr then return work end
+      return rs.addr .. " is on the same machine, and " .. work
+    end
+
+    if is_last_in_rotation(rs) then
+      local reason = "no other server is in rotation in " .. rs.service.name
+      local is_new = alarm.skip_reason ~= reason
+      if is_new then
+        log.warn("remedy: skipped; no other server is in rotation", { server = rs.addr, event = alarm.ev.kind })
+      end
+      return reason
+    end
+  end
+end
+
+---Reports whether a check of a server has failed, but not yet often enough to take it down.
+---@param rs luavs.RealServer
+---@return boolean
+local function is_falling(rs)
+  for _, c in ipairs(rs.checks) do
+    if c.state == "up" and c.outcome == "fail" then return true end
+  end
+  return false
+end
+
+---Reports whether the failure of a former standby may only mean that its primary is unavailable. That is so if no
+---server passes its checks, and either the standby still responds or a roll is updating one of the servers.
+---@param alarm luavs.remedy.Alarm
+---@return boolean
+local function is_orphaned(alarm)
+  local is_rolling = false
+  for _, rs in ipairs(alarm.server.service.servers) do
+    local now = loader.assess(rs) or {}
+    if now.state == "up" and not is_falling(rs) then return false end
+    is_rolling = is_rolling or now.awaited
+  end
+  if is_rolling then return true end
+
+  -- The event for an attempt has the present cause. With "verdict", the server has responded and the check has
+  -- rejected the response.
+  return loader.attempt(alarm.ev, 1).cause == "verdict"
+end
+
+---Returns why a replica must be left to wait for its primary, or nil. All alarms of the case are examined, because the
+---server may be a standby in another virtual server than the one for which the remedy is about to run.
+---@param case luavs.remedy.Case
+---@param rs luavs.RealServer?
+---@return string?
+function Safety:lack_of_primary(case, rs)
+  if not rs then return nil end
+  for _, alarm in ipairs(case.alarms) do
+    local is_about_server = alarm.ev.kind == "down" and alarm.server and alarm.server.addr == rs.addr
+    if is_about_server and alarm.server.was_standby then
+      if is_orphaned(alarm) then
+        alarm.orphaned_at = os.time()
+        return "it is a replica, and its primary is unavailable"
+      end
+      local is_reconnecting = alarm.orphaned_at and os.time() - alarm.orphaned_at < self.o.grace
+      if is_reconnecting then return "it gets time to reconnect to its primary" end
+    end
+  end
+end
+
+---Reports whether a case has a failed server that still gets clients, as under the option panic of a policy function.
+---@param case luavs.remedy.Case
+---@return boolean
+local function has_clients(case)
+  for _, alarm in ipairs(case.alarms) do
+    local now = alarm:assess()
+    if now and now.serving and now.failed then return true end
+  end
+  return false
+end
+
+---Reports whether a case is healthy again after its run, or has used up its grace period.
+---@param case luavs.remedy.Case
+---@return boolean
+local function is_done_recovering(case)
+  if case.is_running then return false end
+  local is_back = case.well_since ~= nil or #case.alarms == 0
+  return is_back or os.time() >= case.recovers_until
+end
+
+---Returns why a case with clients must wait for other cases to recover, or nil. The limit on concurrent runs is not
+---enough for that, because the remedy's function may return long before its server is back.
+---@param case luavs.remedy.Case
+---@return string?
+function Safety:lack_of_capacity(case)
+  local others = 0
+  for other in pairs(self.recovering) do
+    if is_done_recovering(other) then
+      self.recovering[other] = nil
+    elseif other ~= case then
+      others = others + 1
+      if others >= self.o.at_once then break end
+    end
+  end
+  if others >= self.o.at_once and has_clients(case) then
+    return "it gets clients, and another server is recovering from its repair"
+  end
+end
+
+---Returns why there must be no run for an alarm of a case now, or nil.
+---@param case luavs.remedy.Case
+---@param alarm luavs.remedy.Alarm
+---@return string?
+function Safety:objection(case, alarm)
+  if not self.is_allowed() then return "a window suspends the remedy" end
+  return self:harm_to_servers(alarm) or self:lack_of_primary(case, alarm.server) or self:lack_of_capacity(case)
+end
+
+return Safety
