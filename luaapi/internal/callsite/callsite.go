@@ -1,5 +1,7 @@
-// Package callsite tells the arguments that a call has in its text from those that Lua adds: the further results of a
-// last argument that is a call, and the values of "...".
+// Package callsite distinguishes the arguments that are written in a Lua call from those that Lua adds. If the last
+// argument is another call or "...", Lua passes all of its values, so a function can receive more arguments than the
+// author sees in the line. A Go function cannot tell these apart on its stack, so the package reads the caller's
+// bytecode.
 package callsite
 
 import (
@@ -9,11 +11,17 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A Call describes the text that calls the running Go function. It is the zero value if there is no such text, as for
-// a callback or a metamethod.
+// A Call describes the source text that calls the running Go function. It is the zero value if there is no such text,
+// as for a callback or a metamethod.
 type Call struct {
-	Source     string // the name of the chunk that makes the call
-	Written    int    // the number of arguments, including the object before a colon
+	// Source is the name of the chunk that makes the call.
+	Source string
+
+	// Written is the number of arguments in the text, including the object before a colon. A final "..." is not
+	// counted, because it may stand for no value at all.
+	Written int
+
+	// endsInCall is true if the last argument is itself a call, all of whose results are passed.
 	endsInCall bool
 }
 
@@ -25,12 +33,17 @@ func Of(L *lua.LState) Call {
 	}
 	call := caller.Code[pc]
 	if op := bytecode.Operation(call); op != lua.OP_CALL && op != lua.OP_TAILCALL {
-		return Call{} // The function is a metamethod or an iterator.
+		// The function is a metamethod or an iterator.
+		return Call{}
 	}
-	if hasFixedCount := bytecode.B(call) > 0; hasFixedCount {
-		return Call{Source: caller.SourceName, Written: bytecode.B(call) - 1}
+
+	// Operand B of a call is the number of its arguments plus one, or 0 if that number is known only at run time.
+	if b := bytecode.B(call); b > 0 {
+		return Call{Source: caller.SourceName, Written: b - 1}
 	}
-	// The last argument is a call or "...", whose instruction comes just before and names its first register.
+
+	// The last argument is a call or "...", and the previous instruction evaluates it. Operand A is the register of the
+	// function in a call, and the arguments follow it in order, so the distance between the registers is their number.
 	last := caller.Code[pc-1]
 	written := bytecode.A(last) - bytecode.A(call)
 	if bytecode.Operation(last) == lua.OP_VARARG {
@@ -46,5 +59,6 @@ func Explain(L *lua.LState, n int) string {
 	if !call.endsInCall || n <= call.Written {
 		return ""
 	}
-	return "; that is a further result of the call in the last argument, so put that call in parentheses to pass only its first result"
+	return "; that is a further result of the call in the last argument, " +
+		"so put that call in parentheses to pass only its first result"
 }
