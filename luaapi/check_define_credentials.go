@@ -8,8 +8,8 @@ import (
 	"luavs/luaapi/settings"
 )
 
-// A settingType is a special type of setting in check.define. A policy declares it by giving a table such as { type =
-// "secret" } in place of the default value.
+// A settingType is a special type of setting in check.define. A policy declares it by giving a table such as
+// { type = "secret" } in place of the default value.
 type settingType string
 
 const (

@@ -127,8 +127,8 @@ type checkSet struct {
 	// objects[i] is the declaration from which checks[i] was built.
 	objects []*checkObject
 
-	// scripted is true if the set calls Lua code with one particular server. Other sets can be shared among servers.
-	scripted bool
+	// isScripted is true if the set calls Lua code with one particular server. Other sets can be shared among servers.
+	isScripted bool
 }
 
 // newCheckSet returns the check set of a server that has the given checks, all of which must be up.
@@ -141,10 +141,10 @@ func newCheckSet(rs *realServer, list []*checkObject) *checkSet {
 	b := checkSetBuilder{rs: rs, indexes: map[*checkObject]int{}}
 	rule := b.ruleOf(top)
 	// Without a rule the engine requires all checks to be up, which is enough for a flat check.all.
-	needsRule := b.nested || rule.Least < len(rule.Parts)
+	needsRule := b.isNested || rule.Least < len(rule.Parts)
 	if top.combine != nil {
 		b.combiner = &scriptCombiner{rs: rs, f: top.combine}
-		b.scripted = true
+		b.isScripted = true
 	} else if needsRule {
 		b.rule = rule
 	}
@@ -159,8 +159,8 @@ type checkSetBuilder struct {
 	// indexes holds the index in checks of each check that was added.
 	indexes map[*checkObject]int
 
-	// nested is true once a group was found inside another.
-	nested bool
+	// isNested is true once a group was found inside another.
+	isNested bool
 }
 
 // ruleOf adds the checks of a group to the set, and returns the rule that combines them.
@@ -169,7 +169,7 @@ func (b *checkSetBuilder) ruleOf(group *checkGroup) *model.Rule {
 	for _, c := range group.parts {
 		var part model.Part
 		if c.group != nil {
-			b.nested = true
+			b.isNested = true
 			part.Rule = b.ruleOf(c.group)
 		} else {
 			part.Check = b.add(c)
@@ -190,7 +190,7 @@ func (b *checkSetBuilder) add(c *checkObject) int {
 	b.checks = append(b.checks, c.forServer(b.rs, index+1))
 	b.objects = append(b.objects, c)
 	if c.script != nil {
-		b.scripted = true
+		b.isScripted = true
 	}
 	return index
 }

@@ -74,6 +74,7 @@ func (ld *loader) declaredVIP(L *lua.LState) int {
 	return 1
 }
 
+// vipObject returns the Lua object for the vrrp or announce with the given name.
 func (rt *runtime) vipObject(L *lua.LState, name string) lua.LValue {
 	return rt.objects.vips.Object(L, failover.VIP{Name: name, Set: rt.vips})
 }
@@ -138,8 +139,8 @@ func (rt *runtime) callWithin(
 }
 
 // connectVIPs modifies specs so that the events of each VIP reach the policy's handlers, and returns them. If a reload
-// interrupts such a handler, its work may be half done, so Interrupted makes sure that the next version of the policy
-// receives the state of the VIP again.
+// interrupts such a handler, its work may be half done. [vrrp.Spec.Interrupted] then returns true, so that the next
+// version of the policy receives the state of the VIP again.
 func (d *dispatcher) connectVIPs(specs []vrrp.Spec) []vrrp.Spec {
 	for i, spec := range specs {
 		specs[i].Notify = func(event, reason string) {

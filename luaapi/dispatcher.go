@@ -69,21 +69,22 @@ type eventSubject struct {
 	vip     string
 }
 
+// subjectOf returns what an event concerns.
 func subjectOf(e model.Event) eventSubject {
-	key := eventSubject{vip: e.VIP}
+	subject := eventSubject{vip: e.VIP}
 	if e.Service != nil {
-		key.service = e.Service.Spec.ServiceKey
+		subject.service = e.Service.Spec.ServiceKey
 	}
 	if e.Server != nil {
-		key.server = e.Server.Destination.Addr
+		subject.server = e.Server.Destination.Addr
 	}
-	return key
+	return subject
 }
 
 // Hears implements [model.Observer]. The dispatcher also needs the events start and reload while an interrupted remedy
 // has left servers drained, even without a handler, because [dispatcher.run] then releases those servers.
-func (d *dispatcher) Hears(kind model.EventKind, of ipvs.ServiceKey) bool {
-	return len(d.handlersFor(kind, of)) > 0 || d.rt.inheritsRepairs(kind)
+func (d *dispatcher) Hears(kind model.EventKind, service ipvs.ServiceKey) bool {
+	return len(d.handlersFor(kind, service)) > 0 || d.rt.inheritsRepairs(kind)
 }
 
 // Observe implements [model.Observer]. It never waits for a handler.
@@ -124,11 +125,11 @@ func (d *dispatcher) newQueued(subject eventSubject, e model.Event) *queuedEvent
 }
 
 // drop removes an event from its queue, unless its handlers have started.
-func (d *dispatcher) drop(key eventSubject, q *queuedEvent) {
+func (d *dispatcher) drop(subject eventSubject, q *queuedEvent) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if i := slices.Index(d.queues[key], q); i >= 0 {
-		d.queues[key] = slices.Delete(d.queues[key], i, i+1)
+	if i := slices.Index(d.queues[subject], q); i >= 0 {
+		d.queues[subject] = slices.Delete(d.queues[subject], i, i+1)
 		q.pending.End()
 	}
 }
@@ -172,7 +173,8 @@ func (d *dispatcher) run(ctx context.Context, e model.Event) {
 		d.rt.releaseInterruptedRepairs(ctx)
 	}
 	for _, h := range d.handlersFor(e.Kind, subjectOf(e).service) {
-		if h.vip != "" && h.vip != e.VIP {
+		isForOtherVIP := h.vip != "" && h.vip != e.VIP
+		if isForOtherVIP {
 			continue
 		}
 		err := d.call(ctx, h, e)
@@ -211,8 +213,8 @@ func (d *dispatcher) markInterrupted(e model.Event) {
 func (d *dispatcher) hasFinishedHandlers(vip string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	_, running := d.queues[eventSubject{vip: vip}]
-	return !running && !d.interruptedVIPs[vip]
+	_, isRunning := d.queues[eventSubject{vip: vip}]
+	return !isRunning && !d.interruptedVIPs[vip]
 }
 
 // next removes the oldest waiting event of a subject from its queue, and returns it. If there is none, next deletes the
@@ -237,6 +239,7 @@ func describeEvent(e model.Event) string {
 	return fmt.Sprintf("%s of %s", e.Kind, subjectName(e))
 }
 
+// subjectName names the most specific thing that an event concerns.
 func subjectName(e model.Event) string {
 	switch {
 	case e.VIP != "":

@@ -154,6 +154,7 @@ func readEvents(L *lua.LState, v lua.LValue) ([]model.EventKind, error) {
 	return kinds, nil
 }
 
+// readEvent converts the name of an event. The error for an unknown name suggests a known one.
 func readEvent(v lua.LValue) (model.EventKind, error) {
 	text, isString := v.(lua.LString)
 	if !isString {

@@ -36,6 +36,8 @@ func (ld *loader) declareItems(ctx context.Context) error {
 		if declarer.fatal != nil {
 			return declarer.fatal
 		}
+		// An unchanged item that is in use has become invalid. The new version of the file is then at fault, and is
+		// rejected so that the virtual servers of that item stay.
 		if outcome.Broken != nil {
 			ld.reporter.errorf(fl.at, "%v: %v", fl, outcome.Broken)
 		}

@@ -64,8 +64,8 @@ func inLibrary(name string) bool {
 	return err == nil && !strings.ContainsAny(name, "/\\")
 }
 
-// libraryChunks caches the compiled files of the library for all policies. It maps each name to a func()
-// (*syntax.Chunk, error) that compiles the file at its first call.
+// libraryChunks caches the compiled files of the library for all policies. It maps each name to a
+// func() (*syntax.Chunk, error) that compiles the file at its first call.
 var libraryChunks sync.Map
 
 // compileLibrary returns a compiled file of the library. It is safe for concurrent use.

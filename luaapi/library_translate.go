@@ -44,6 +44,7 @@ func (t *translation) call(L *lua.LState) int {
 	return 1
 }
 
+// addKeyword records a word that is valid at a position, unless it is already known there.
 func (t *translation) addKeyword(at host.Position, word string) {
 	if !slices.Contains(t.keywords[at], word) {
 		undo.SaveEntry(t.undo, t.keywords, at)

@@ -22,6 +22,9 @@ const (
 	maxResourceLimit = 1_000_000
 )
 
+// maxServers is the upper bound for the fields that count servers, such as max_change = N.
+const maxServers = 1_000_000
+
 // limits implements limits { memory = "64MB", ... }, which sets the resource limits of the policy.
 func (ld *loader) limits(L *lua.LState) int {
 	at := ld.requireFirstCall(L, "limits")

@@ -13,9 +13,6 @@ import (
 // defaultChangePeriod is the default of the field within, the period to which the limit of max_change applies.
 const defaultChangePeriod = 10 * time.Second
 
-// maxServers is the upper bound for the fields that count servers, such as max_change = N.
-const maxServers = 1_000_000
-
 // readMaxChange reads the field max_change, which limits how many servers may leave the rotation within a period. It is
 // written as "30%", as 2, or as { "30%", within = "10s" }. The zero result means no limit.
 func readMaxChange(f *args.Fields) plan.MaxChange {
@@ -38,6 +35,7 @@ func readMaxChange(f *args.Fields) plan.MaxChange {
 const wantMaxChange = `want a share of the servers in rotation such as "30%%", above 0%% and up to 100%%, ` +
 	`or a number of servers from 1 up, got %s`
 
+// readMaxChangeTable reads max_change = { "30%", within = "10s" }.
 func readMaxChangeTable(f *args.Fields) plan.MaxChange {
 	items := f.List()
 	within := f.Duration("within", defaultChangePeriod, time.Second)

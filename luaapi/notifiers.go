@@ -31,7 +31,8 @@ func (ld *loader) declareNotifier(L *lua.LState, n *notify.Notifier, f *args.Fie
 	ld.reporter.finishTable(n.At, f)
 
 	send := func(ctx context.Context) {
-		if gate.ClosedBy(time.Now()) != nil {
+		isSuspended := gate.ClosedBy(time.Now()) != nil
+		if isSuspended {
 			return
 		}
 		err := n.Run(ctx)
@@ -74,8 +75,8 @@ func (rt *runtime) forwardFailovers(notifiers []*notify.Notifier) (stop func()) 
 		return func() {}
 	}
 	return rt.vips.Watch(func(change vrrp.Change) {
-		// During a reload two versions of the policy watch the VIPs, but only the active one is connected to the
-		// engine.
+		// During a reload two versions of the policy watch the VIPs. Only the active one, whose handle is connected to
+		// the engine, may notify, or the change would be reported twice.
 		isActive := rt.Handle.To.Load() != nil
 		if !isActive {
 			return

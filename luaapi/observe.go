@@ -40,6 +40,7 @@ func readObserve(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
 	}
 }
 
+// readObserveTable reads the fields of observe.
 func readObserveTable(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
 	observe := &model.Observe{
 		Patience: f.Duration("timeout", defaultObserveTimeout, time.Millisecond),
@@ -54,6 +55,7 @@ func readObserveTable(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
 	return observe
 }
 
+// readSuspectPercent reads the field max; see [maxSuspectPercent].
 func readSuspectPercent(f *args.Fields) float64 {
 	const name = "max"
 	v := f.Value(name)

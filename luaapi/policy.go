@@ -18,6 +18,8 @@ type Policy struct {
 	config    model.Config
 	events    *dispatcher
 	followers []*follower
+
+	// These are returned by [Policy.Files], [Policy.Hints] and [Policy.PairHints].
 	files     []beside.File
 	hints     []string
 	pairHints []string

@@ -73,8 +73,8 @@ func (r *raisedProblems) all() []model.Problem {
 // raises it again soon afterwards, notifiers do not report it a second time.
 func (rt *runtime) setProblem(L *lua.LState) int {
 	name := model.ProblemName(L.CheckString(1))
-	// Kind reports an unlisted name as a finding of luavs doctor, so IsFinding detects a name that Lua code may not
-	// raise.
+	// Lua code may raise neither a finding of luavs doctor nor an unlisted name. Kind treats an unlisted name as a
+	// finding, so this one test rejects both.
 	if name.Kind().IsFinding {
 		L.RaiseError("problem: unknown name %q", name)
 	}

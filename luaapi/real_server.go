@@ -87,13 +87,14 @@ type serverDefaults struct {
 	checkSet *checkSet
 }
 
+// newServerDefaults returns the defaults of a virtual server whose servers have the checks in list.
 func newServerDefaults(
 	service ipvs.ServiceKey, dest ipvs.Destination, list []*checkObject, rec recovery,
 ) serverDefaults {
 	defaults := serverDefaults{dest: dest, checks: list, recovery: rec}
 	// Checks without Lua code do not depend on the server, so a set that is built for a stand-in can be shared.
 	set := newCheckSet(&realServer{service: service}, list)
-	if !set.scripted {
+	if !set.isScripted {
 		defaults.checkSet = set
 	}
 	return defaults

@@ -44,7 +44,7 @@ func (rt *runtime) leadRemedy(L *lua.LState) int {
 	f := L.CheckFunction(3)
 
 	// The other directors must learn of this run before it starts, so that it counts towards the limits of the remedy
-	// even if it brings down this director.
+	// even if it brings down this director. If they cannot be reached in time, the run starts all the same.
 	if group := rt.Candidate.Group; group.IsDeclared() {
 		vm.Wait(L, func(ctx context.Context) { group.Values.Sync(ctx) })
 	}
@@ -74,8 +74,8 @@ func (rt *runtime) leadRemedy(L *lua.LState) int {
 	return 1
 }
 
-// expires implements expires(NAME). It returns the Unix time at which the stored value NAME expires, or nil if that
-// value has no expiry.
+// expires implements expires(NAME). It returns the Unix time, by the clock of this director, at which the stored value
+// NAME expires. It returns nil if that value has no expiry, or is not shared with other directors.
 func (rt *runtime) expires(L *lua.LState) int {
 	name := L.CheckString(1)
 	_, expiry := rt.storedValues().Origin(name)

@@ -58,13 +58,14 @@ func (rt *runtime) spawnRepair(L *lua.LState) int {
 	onExit := func(err error) {
 		switch {
 		case rt.Handle.Over() || errors.Is(err, vm.ErrClosed):
-			// The policy has been replaced or stopped. The records stay in the store for the next version of the
-			// policy.
+			// The policy has been replaced or stopped. Its next version finds the records in the store, and releases
+			// the marks.
 		case errors.As(err, new(work.Cancelled)):
 			wasCancelled.Store(true)
 			rt.repairs.Delete(r)
 			rt.releaseInterruptedRepairs(context.Background())
 		default:
+			// The function has returned or raised an error. It may have left a server drained on purpose.
 			rt.forgetRepair(r)
 		}
 	}

@@ -94,6 +94,7 @@ type resumeWarnings struct {
 	holders map[serverInService]string
 }
 
+// A serverInService identifies a real server within one virtual server.
 type serverInService struct {
 	service ipvs.ServiceKey
 	addr    netip.AddrPort
@@ -101,20 +102,20 @@ type serverInService struct {
 
 // report warns that a server stays out of rotation after the rs:resume at the position where. It logs nothing if
 // holders is empty, or the same as in the last warning.
-func (h *resumeWarnings) report(rs *realServer, holders, where string) {
+func (w *resumeWarnings) report(rs *realServer, holders, where string) {
 	key := serverInService{service: rs.service, addr: rs.dest.Addr}
 	if holders == "" {
-		delete(h.holders, key)
+		delete(w.holders, key)
 		return
 	}
-	if h.holders[key] == holders {
+	if w.holders[key] == holders {
 		return
 	}
 
-	if h.holders == nil {
-		h.holders = map[serverInService]string{}
+	if w.holders == nil {
+		w.holders = map[serverInService]string{}
 	}
-	h.holders[key] = holders
+	w.holders[key] = holders
 	rs.rt.Log().Warn("resumed server stays out of rotation",
 		"service", rs.service, "server", rs.dest.Addr, "owners", holders, "at", where)
 }

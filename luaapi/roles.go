@@ -116,6 +116,7 @@ func (w roleWatcher) Decide(ctx context.Context, v *model.ServiceView) (model.De
 	return decision, nil
 }
 
+// selectServers returns the decision that the virtual server would have without the watcher.
 func (w roleWatcher) selectServers(ctx context.Context, v *model.ServiceView) (decision model.Decision, err error) {
 	if w.policy != nil {
 		return w.policy.Decide(ctx, v)

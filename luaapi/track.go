@@ -245,8 +245,7 @@ func (tc *trackCollector) newTrack(item trackItem, vip vrrp.Spec) model.Track {
 // checkID returns the ID for a check in the item with the given name; place says where in the policy that is. The
 // engine runs tracked checks with the same ID and timing only once, even if several VIPs track them.
 func (tc *trackCollector) checkID(c *checkObject, place, itemName string) string {
-	// A check from check.ttl {...} waits for reports that are addressed to the name of its item, so items cannot share
-	// it.
+	// Items cannot share a check.ttl {...}, because it waits for reports that are addressed to the name of its item.
 	if _, isPassive := c.Probe.(checks.TTL); isPassive {
 		return c.ID + " of " + itemName
 	}
@@ -254,8 +253,8 @@ func (tc *trackCollector) checkID(c *checkObject, place, itemName string) string
 	if !isCheckLua {
 		return c.ID
 	}
-	// A check from check.lua {...} has no settings that could identify it, so the place where it is first tracked is
-	// used.
+	// A check from check.lua {...} has no settings that could identify it, so its ID includes the place where it is
+	// first tracked.
 	if tc.ids[c] == "" {
 		undo.SaveEntry(tc.undo(), tc.ids, c)
 		tc.ids[c] = c.ID + " " + place

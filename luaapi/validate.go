@@ -119,6 +119,7 @@ type proxy interface {
 	Unsupported(ipvs.Change) error
 }
 
+// usesProxy reports whether the data plane is a [proxy].
 func (rt *runtime) usesProxy() bool {
 	_, ok := rt.Kernel.(proxy)
 	return ok

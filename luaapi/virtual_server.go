@@ -153,8 +153,8 @@ func (ld *loader) claimKey(d *declaredService) {
 // declareMonitor implements monitor "NAME" {...}. The servers of a monitor are checked and displayed like those of a
 // virtual server, but they get no traffic and are never added to the kernel.
 func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
-	// A monitor has no address, so its key is a hash of its name, which is stable across reloads. Zero is not a valid
-	// key.
+	// A monitor has no address, so its key is a hash of its name, which is stable across reloads. A hash of zero
+	// is replaced, because it is not a valid key.
 	hash := crc32.ChecksumIEEE([]byte(name))
 	key := ipvs.MonitorKey(max(1, hash))
 	if earlier := ld.byKey[key]; earlier != nil {

@@ -56,6 +56,7 @@ func (vs *virtualServer) current(L *lua.LState) *model.ServiceView {
 // the VM lock, so that no other task runs while Lua code merely reads a field. The wait does not count against the CPU
 // budget of the task.
 func (rt *runtime) view(L *lua.LState, key ipvs.ServiceKey) (v *model.ServiceView, err error) {
+	// AtHand returns a snapshot only if the engine already has a current one.
 	v = rt.Handle.AtHand(key)
 	if v == nil {
 		vm.Uncounted(L, func() { v, err = rt.Handle.View(key) })
@@ -111,7 +112,7 @@ func virtualServerClass() *object.Class[*virtualServer] {
 		Methods: map[string]func(*lua.LState, *virtualServer) int{
 			"up":      listUpServers,
 			"down":    listDownServers,
-			"find":    findServer,
+			"find":    lookUpServer,
 			"decide":  decideAgain,
 			"attempt": attempt,
 			"add":     addServer,
@@ -158,24 +159,17 @@ func listDownServers(L *lua.LState, vs *virtualServer) int {
 	return 1
 }
 
-// findServer implements vs:find(ADDR or NAME), which returns the server or nil.
-func findServer(L *lua.LState, vs *virtualServer) int {
-	if sv := vs.lookUp(L); sv != nil {
-		L.Push(vs.server(L, sv))
-		return 1
-	}
-	L.Push(lua.LNil)
-	return 1
-}
-
-// lookUp returns the first server that the argument of find refers to, or nil.
-func (vs *virtualServer) lookUp(L *lua.LState) *model.ServerView {
+// lookUpServer implements vs:find(ADDR or NAME), which returns the first server that matches, or nil.
+func lookUpServer(L *lua.LState, vs *virtualServer) int {
 	view := vs.current(L)
-	addrs := vs.addressesOf(L, "find")
-	if len(addrs) == 0 {
-		return nil
+	found := lua.LValue(lua.LNil)
+	if addrs := vs.addressesOf(L, "find"); len(addrs) > 0 {
+		if sv := view.Server(addrs[0]); sv != nil {
+			found = vs.server(L, sv)
+		}
 	}
-	return view.Server(addrs[0])
+	L.Push(found)
+	return 1
 }
 
 // addressesOf returns the addresses to which the first argument of a Lua method refers. The argument is a server

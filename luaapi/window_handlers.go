@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -17,7 +18,7 @@ import (
 )
 
 // A windowPhase records which handler of a window has completed last, whether it has succeeded or raised an error. It
-// is saved in the store, which holds JSON, so the values include their quotes.
+// is saved in the store as a JSON string.
 type windowPhase string
 
 const (
@@ -25,11 +26,11 @@ const (
 	windowLeft windowPhase = ""
 
 	// windowEntered means that enter has completed.
-	windowEntered windowPhase = `"entered"`
+	windowEntered windowPhase = "entered"
 
 	// windowChanging means that a handler has started but not completed. It differs from both other phases, so after an
 	// interruption a handler runs again whether the window is active or not.
-	windowChanging windowPhase = `"changing"`
+	windowChanging windowPhase = "changing"
 )
 
 // windowHandlers runs the handlers enter and leave of a window. It guarantees that the last one to complete matches the
@@ -73,8 +74,7 @@ func (h *windowHandlers) apply(ctx context.Context, isActive bool) {
 
 // run moves the window to a phase by calling the handler from the given field, which may be nil.
 func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFunction, phase windowPhase) {
-	saved, _ := h.rt.storedValues().Get(h.key())
-	if windowPhase(saved) == phase {
+	if h.savedPhase() == phase {
 		return
 	}
 
@@ -104,6 +104,7 @@ func (h *windowHandlers) describe(field string) string {
 	return fmt.Sprintf("%s at %s", h.trigger(field), h.window.at)
 }
 
+// call runs a handler with the window as its argument. A nil handler succeeds immediately.
 func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error {
 	if handler == nil {
 		return nil
@@ -112,6 +113,20 @@ func (h *windowHandlers) call(ctx context.Context, handler *lua.LFunction) error
 		_, err := vm.Call(L, handler, h.rt.objects.windows.Object(L, h.window))
 		return err
 	})
+}
+
+// savedPhase returns the phase that is in the store. An unreadable value counts as [windowChanging], so that a handler
+// runs and replaces it.
+func (h *windowHandlers) savedPhase() windowPhase {
+	text, _ := h.rt.storedValues().Get(h.key())
+	if len(text) == 0 {
+		return windowLeft
+	}
+	var phase windowPhase
+	if err := json.Unmarshal(text, &phase); err != nil {
+		return windowChanging
+	}
+	return phase
 }
 
 // save stores the phase of the window. It does nothing once the policy has been replaced or stopped, because the phase
@@ -125,8 +140,12 @@ func (h *windowHandlers) save(phase windowPhase) error {
 		values.Delete(h.key())
 		return nil
 	}
+	text, err := json.Marshal(phase)
+	if err != nil {
+		return err
+	}
 	var noExpiry time.Time
-	return values.Set(h.key(), []byte(phase), noExpiry)
+	return values.Set(h.key(), text, noExpiry)
 }
 
 // key returns the name under which the phase is saved in the store.
