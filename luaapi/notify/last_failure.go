@@ -61,7 +61,7 @@ func (n *Notifier) failure() error {
 func (n *Notifier) loadLastFailure() string {
 	if n.lastFailure == nil {
 		n.lastFailure = new(string)
-		n.load(n.ownKey("failure"), n.lastFailure)
+		n.load(n.ownKey(failureName), n.lastFailure)
 	}
 	return *n.lastFailure
 }
@@ -74,8 +74,8 @@ func (n *Notifier) setLastFailure(reason string) error {
 	}
 	n.lastFailure = &reason
 	if reason == "" {
-		n.deleteSaved(n.ownKey("failure"))
+		n.deleteSaved(n.ownKey(failureName))
 		return nil
 	}
-	return n.save(n.ownKey("failure"), reason)
+	return n.save(n.ownKey(failureName), reason)
 }

@@ -181,7 +181,7 @@ func (b *backlog) isWaiting(to string) bool {
 	return waits
 }
 
-func (b *backlog) storeKey() string { return b.notifier.ownKey("backlog") }
+func (b *backlog) storeKey() string { return b.notifier.ownKey(backlogName) }
 
 func (b *backlog) save() {
 	if len(b.waiting) == 0 {

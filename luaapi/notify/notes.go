@@ -115,14 +115,14 @@ func (n *Notifier) forgetNotes(delivered []string) error {
 func (n *Notifier) loadNotesLocked() {
 	if n.notes == nil {
 		n.notes = []string{}
-		n.load(n.ownKey("notes"), &n.notes)
+		n.load(n.ownKey(notesName), &n.notes)
 	}
 }
 
 func (n *Notifier) saveNotesLocked() error {
 	if len(n.notes) == 0 {
-		n.deleteSaved(n.ownKey("notes"))
+		n.deleteSaved(n.ownKey(notesName))
 		return nil
 	}
-	return n.save(n.ownKey("notes"), n.notes)
+	return n.save(n.ownKey(notesName), n.notes)
 }

@@ -52,7 +52,7 @@ type rig struct {
 // newRig returns a rig without a notifier. Each virtual server has the real servers web1 to web3.
 func newRig(t *testing.T) *rig {
 	r := &rig{t: t, bench: scripttest.New(t), start: time.Now()}
-	r.list.Store(&model.ProblemList{Director: "lb1", Complete: true})
+	r.list.Store(&model.ProblemList{Version: 1, Director: "lb1", Complete: true})
 	r.bench.Host.Handle.Connect(r)
 	for name, key := range serviceKeys {
 		r.subjects = append(r.subjects, journal.Subject{Service: key, Name: name})

@@ -21,19 +21,70 @@ const (
 
 	// idSize is the size of a saved problemID, in bytes.
 	idSize = 4
+
+	// renewalInterval is how often a running notifier postpones the expiry of its saved values.
+	renewalInterval = 24 * time.Hour
+)
+
+// These are the names of the values that a notifier saves besides its problems; see [Notifier.ownKey].
+const (
+	notesName   = "notes"
+	failureName = "failure"
+	backlogName = "backlog"
 )
 
 func (n *Notifier) storedValues() *state.Values { return n.host.Store.Values(n.host.Name) }
 
-// save puts a value into the store of the policy, as JSON. The value expires after a month, so that a notifier that was
-// removed from the policy leaves nothing behind.
+// save puts a value into the store of the policy, as JSON.
 func (n *Notifier) save(key string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
+	return n.saveJSON(key, text)
+}
+
+// saveJSON stores a value that expires after a month, so that a notifier that was removed from the policy leaves
+// nothing behind. As long as the notifier runs, [Notifier.renewSavedIfDue] keeps the value from expiring.
+func (n *Notifier) saveJSON(key string, text []byte) error {
 	inOneMonth := time.Now().AddDate(0, 1, 0)
 	return n.storedValues().Set(key, text, inOneMonth)
+}
+
+// renewSavedIfDue saves the notifier's values again, at the first run and then once a day. Otherwise a problem that
+// stays open for a month would be forgotten, and a reload would repeat its message or lose its resolution.
+func (n *Notifier) renewSavedIfDue(director string) error {
+	if time.Now().Before(n.nextRenewal) {
+		return nil
+	}
+	n.nextRenewal = time.Now().Add(renewalInterval)
+
+	// The lock keeps Add from saving a note between the reading and the writing below, which would lose that note.
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var errs []error
+	for _, key := range n.writableKeys(director) {
+		text, exists := n.storedValues().Get(key)
+		if exists {
+			errs = append(errs, n.saveJSON(key, text))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// writableKeys returns the keys under which the notifier saves values on this director. A shared store also has those
+// of other directors, which must expire if their director is gone.
+func (n *Notifier) writableKeys(director string) []string {
+	problemKeys := []string{n.ownProblemsKey(director), n.pairProblemsKey(director)}
+	if !n.duty.isStandby() {
+		problemKeys = append(problemKeys, n.sharedProblemsKey())
+	}
+
+	keys := []string{n.ownKey(notesName), n.ownKey(failureName), n.ownKey(backlogName)}
+	for _, key := range problemKeys {
+		keys = append(keys, key, alertsKey(key))
+	}
+	return keys
 }
 
 func (n *Notifier) deleteSaved(key string) { n.storedValues().Delete(key) }

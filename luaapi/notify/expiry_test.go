@@ -1,0 +1,112 @@
+package notify
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine/model"
+)
+
+// runForSixWeeks outlasts the month after which a saved value expires. To stay quick, it calls Run only four times a
+// day. Afterwards the clock and the transcript of the rig start again.
+func (r *rig) runForSixWeeks() {
+	const sixWeeks = 6 * 7 * 24 * time.Hour
+	for time.Since(r.start) < sixWeeks {
+		r.runErr = r.notifier.Run(r.t.Context())
+		time.Sleep(6 * time.Hour)
+	}
+	r.start = time.Now()
+	r.transcript = nil
+}
+
+func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
+	runScenarios(t, []scenario{
+		{
+			rule: "a reload does not repeat an old problem",
+			script: func(r *rig) {
+				r.open(serverDown("shop", 1))
+				r.runForSixWeeks()
+				r.load("")
+			},
+		},
+		{
+			rule:   "a problem that was only refreshed is resolved after a reload",
+			fields: `refresh = "1h"`,
+			script: func(r *rig) {
+				r.open(serverDown("shop", 1))
+				r.runForSixWeeks()
+				r.open()
+				r.load(`refresh = "1h"`)
+			},
+			want: []string{"0s Resolved: web1 in shop up again"},
+		},
+		{
+			rule: "an old problem of the director is resolved after a reload",
+			script: func(r *rig) {
+				r.open(model.NewProblem(model.ProblemIsolated, ""))
+				r.runForSixWeeks()
+				r.open()
+				r.load("")
+			},
+			want: []string{"10s Resolved: the director reaches servers again"},
+		},
+		{
+			rule: "an old problem that a VRRP master has reported is resolved after a reload",
+			script: func(r *rig) {
+				r.become(asMaster)
+				r.open(serverDown("shop", 1))
+				r.runForSixWeeks()
+				r.open()
+				r.load("")
+			},
+			want: []string{"10s Resolved: web1 in shop up again"},
+		},
+		{
+			rule: "an old note that could not be delivered is sent after a reload",
+			script: func(r *rig) {
+				r.failWith(errUnreachable)
+				r.notifier.Add("backup failed")
+				r.runForSixWeeks()
+				r.failWith(nil)
+				r.load("")
+			},
+			want: []string{"10s backup failed"},
+		},
+	})
+}
+
+func TestAnOldFailureRemainsAProblemAfterAReload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.load("")
+		r.failWith(errUnreachable)
+		r.open(serverDown("shop", 1))
+		r.runUntil(time.Minute)
+		r.open()
+
+		r.runForSixWeeks()
+		r.load("")
+		r.runUntil(time.Minute)
+
+		wantError(t, r.runErr, "unreachable; this remains a problem")
+	})
+}
+
+func TestARemovedNotifierLeavesNothingBehind(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.load("")
+		r.open(serverDown("shop", 1))
+		r.runUntil(time.Minute)
+
+		// A notifier for other virtual servers has another ID, so it does not continue the first one.
+		r.load(`services = "blog"`)
+		r.runForSixWeeks()
+
+		saved := r.notifier.storedValues().Names("")
+		if len(saved) > 0 {
+			t.Errorf("got the saved values %q, want none", saved)
+		}
+	})
+}
