@@ -13,6 +13,7 @@ import (
 
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/libcall"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
@@ -158,6 +159,9 @@ func withLibraryKinds(
 			rt.RequireLoading(L, name)
 			fields := L.Get(1)
 			constructor := runLibrary(L, name)[0]
+
+			endCall := libcall.Begin(L, name)
+			defer endCall()
 			L.CallByParam(lua.P{Fn: constructor, NRet: 1}, fields, L.NewFunction(reject))
 			return 1
 		}))

@@ -1,14 +1,15 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/libcall"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/vm"
@@ -57,7 +58,8 @@ func Module(h *host.Host, L *lua.LState, declare func(*lua.LState, *Notifier, *a
 
 // newNotifier implements a call such as notify.mail {...}. Its Lua result is a function that adds a note.
 func (m *module) newNotifier(L *lua.LState, name string, readReceiver receiverReader) int {
-	name = calledAs(L, name)
+	// A notifier that ships as Lua, such as notify.alertmanager, calls this module but keeps its own name.
+	name = cmp.Or(libcall.Current(L), name)
 	f := args.Optional(L, 1, name)
 	n := &Notifier{
 		What:          name,
@@ -89,25 +91,6 @@ func increment(L *lua.LState, counts map[string]int, key string) int {
 	undo.SaveEntry(vm.Of(L).Undo(), counts, key)
 	counts[key]++
 	return counts[key]
-}
-
-// calledAs returns the name under which the policy knows a notifier. The notifiers that ship as Lua, such as
-// notify.alertmanager, are built on the functions of this module, and messages should use the name that the policy has
-// called. If the policy has called this module directly, the result is the argument own.
-func calledAs(L *lua.LState, own string) string {
-	caller, ok := L.GetStack(1)
-	if !ok {
-		return own
-	}
-	if _, err := L.GetInfo("S", caller, lua.LNil); err != nil {
-		return own
-	}
-
-	// The chunk name of a shipped Lua file is its name between LibraryPrefix and a closing bracket.
-	if kind, ok := strings.CutPrefix(caller.Source, host.LibraryPrefix+"notify."); ok {
-		return "notify." + strings.TrimSuffix(kind, "]")
-	}
-	return own
 }
 
 // readBatching reads the fields refresh and batch, which suit receivers that track each alert separately.

@@ -98,8 +98,7 @@ local function declare(address, given)
   fields.body = function(message)
     return body_of(message, given.labels or {}, lifetime_in_refreshes * time.duration(fields.refresh))
   end
-  local notifier = notify.webhook(fields) -- not a tail call, so that errors name this notifier
-  return notifier
+  return notify.webhook(fields)
 end
 
 ---@param given luavs.AlertmanagerFields
