@@ -49,7 +49,8 @@ func (d *duty) whoReports(p model.Problem) charge.Answer {
 		// The VRRP master may not see this problem, so it cannot be left to the master.
 		return d.elections.Leader
 	}
-	// A problem without a virtual server yields the zero key, which stands for the policy as a whole.
+	// A problem has its addresses only as text, because it is also the form that releases save and publish as JSON. A
+	// problem without a virtual server yields the zero key, which stands for the policy as a whole.
 	key, _ := ipvs.ParseServiceKey(p.Service)
 	return d.elections.For(key)
 }

@@ -45,6 +45,7 @@ var pluralVerbs = map[string]string{
 }
 
 // pluralOf returns a predicate in the form for several subjects. One that does not begin with a verb stays the same.
+// This only adjusts the grammar of a sentence for people; nothing that a notifier decides depends on the words.
 func pluralOf(predicate string) string {
 	verb, rest, _ := strings.Cut(predicate, " ")
 	plural, isVerb := pluralVerbs[verb]

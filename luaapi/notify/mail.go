@@ -126,7 +126,7 @@ func defaultTLSMode(host, port string) tlsMode {
 	if port == implicitTLSPort {
 		return implicitTLS
 	}
-	// A host name yields the zero address, which is not a loopback address.
+	// The host is what the user has written. A name yields the zero address, which is not a loopback address.
 	ip, _ := netip.ParseAddr(host)
 	if ip.IsLoopback() || host == "localhost" {
 		return noTLS

@@ -2,7 +2,6 @@ package notify
 
 import (
 	"net"
-	"net/netip"
 	"regexp"
 	"sync"
 
@@ -32,11 +31,11 @@ func readHelo(f *args.Fields) string {
 // which it has connected (RFC 5321, 4.1.4). Postfix is often set to refuse a short name.
 func greetingName(host string, local net.Addr) string {
 	name := mailDomain(host)
-	from, err := netip.ParseAddrPort(local.String())
-	if fullName.MatchString(name) || err != nil {
+	from, isTCP := local.(*net.TCPAddr)
+	if fullName.MatchString(name) || !isTCP {
 		return name
 	}
-	ip := from.Addr().Unmap().WithZone("")
+	ip := from.AddrPort().Addr().Unmap().WithZone("")
 	if ip.Is6() {
 		return "[IPv6:" + ip.String() + "]"
 	}

@@ -20,12 +20,15 @@ type resolver struct {
 	// That links a saved ID to its subject.
 	outages map[problemID]model.Problem
 
-	// servers has the outages of the real servers, indexed by [model.Problem.Subject].
-	servers map[string]*model.Problem
+	// servers has the outages of the real servers, indexed by the names that an alert has for them.
+	servers map[serverName]*model.Problem
 
 	// awaitsPolicies is true if the notifier covers other policies, which may not be active yet.
 	awaitsPolicies bool
 }
+
+// A serverName identifies a real server by its own name and that of its virtual server.
+type serverName struct{ service, server string }
 
 // newResolver returns a resolver that knows of no servers, which is enough for the problems of the director itself.
 // Call addSubjects before using it for the problems of servers.
@@ -36,7 +39,7 @@ func newResolver(list *model.ProblemList) *resolver {
 		dismissed: map[problemID]bool{},
 		stillOpen: map[problemID]bool{},
 		outages:   map[problemID]model.Problem{},
-		servers:   map[string]*model.Problem{},
+		servers:   map[serverName]*model.Problem{},
 	}
 	for key := range list.Undecided {
 		r.undecided[idOf(key)] = true
@@ -56,7 +59,7 @@ func (r *resolver) addSubjects(subjects []journal.Subject) {
 		outage := outageOf(subject)
 		r.outages[idOf(outage.Key())] = outage
 		if outage.Addr != "" {
-			r.servers[outage.Subject()] = &outage
+			r.servers[serverName{service: subject.Name, server: subject.Server}] = &outage
 		}
 	}
 }
@@ -128,7 +131,7 @@ func (r *resolver) closingLine(id problemID, a alert) line {
 	case r.isRemoved(id, a):
 		return removedLine(a)
 	default:
-		l.server = r.servers[a.subject()]
+		l.server = r.servers[serverName{service: a.Service, server: a.Server}]
 		l.state = l.predicate
 	}
 	return l
