@@ -78,6 +78,9 @@ type writerState struct {
 	// needsRewrite is true if the file is damaged or missing, so that the next write must create a new one.
 	needsRewrite bool
 
+	// isStopping is true during the final write, which is not retried.
+	isStopping bool
+
 	// unsavedKey is a newly generated encryption key, until it is on the disk.
 	unsavedKey []byte
 

@@ -25,6 +25,7 @@ func (s *Store) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			s.isStopping = true
 			s.write()
 			return ctx.Err()
 		case <-ticks:
@@ -134,7 +135,11 @@ func (s *Store) requireRewrite(reason error) {
 // only when the outcome differs from that of the previous write, so that retries do not flood the log.
 func (s *Store) recordWriteResult(err error) {
 	problem := ""
-	if err != nil {
+	switch {
+	case err == nil:
+	case s.isStopping:
+		problem = fmt.Sprintf("cannot write the state file at shutdown, recent changes are lost: %v", err)
+	default:
 		problem = fmt.Sprintf("cannot write the state file, a restart would lose recent changes; retrying: %v", err)
 	}
 	s.mu.Lock()
@@ -148,11 +153,14 @@ func (s *Store) recordWriteResult(err error) {
 	if problem == before {
 		return
 	}
-	if err != nil {
+	switch {
+	case err == nil:
+		s.log.Info("state file is written again")
+	case s.isStopping:
+		s.log.Error("cannot write the state file at shutdown; recent changes are lost", "err", err)
+	default:
 		s.log.Error("cannot write the state file; a restart would lose recent changes; will retry",
 			"every", retryInterval, "err", err)
-	} else {
-		s.log.Info("state file is written again")
 	}
 }
 
