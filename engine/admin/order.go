@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -44,7 +45,11 @@ func (s *Server) order(ctx context.Context, request orderRequest) (orderReply, e
 func (c *Client) Order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	servers, err := c.sendOrder(ctx, o)
 	newer := newerOptions(o)
-	if err == nil || len(newer) == 0 || !c.lacksNewerOptions(ctx) {
+
+	// An older daemon rejects an unknown option with the status 400, before it changes anything. After any other
+	// failure the order may have been carried out, so it must not be sent again.
+	mayBeUnknownOption := len(newer) > 0 && errors.As(err, new(badRequest))
+	if !mayBeUnknownOption || !c.lacksNewerOptions(ctx) {
 		return servers, err
 	}
 

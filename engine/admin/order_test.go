@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"luavs/engine"
@@ -33,11 +34,6 @@ func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
 // strictDaemon returns the client of a daemon that reports a version, and rejects the newer options of an order.
 func strictDaemon(t *testing.T, version string) *Client {
 	type oldOrder struct{ Do, Server string }
-	socket := filepath.Join(t.TempDir(), "s")
-	listener, err := Listen(socket)
-	if err != nil {
-		t.Fatal(err)
-	}
 	routes := http.NewServeMux()
 	routes.HandleFunc("/v1/status", func(w http.ResponseWriter, _ *http.Request) {
 		writeJSON(w, engine.Status{Policies: []engine.PolicyStatus{}, Version: version})
@@ -45,7 +41,17 @@ func strictDaemon(t *testing.T, version string) *Client {
 	routes.Handle(orderPath, postHandler("order", func(_ context.Context, o oldOrder) (orderReply, error) {
 		return orderReply{[]engine.Ordered{{Server: o.Server}}}, nil
 	}))
-	server := &http.Server{Handler: routes}
+	return clientOf(t, routes)
+}
+
+// clientOf serves a handler on a new admin socket, and returns a client for it.
+func clientOf(t *testing.T, handler http.Handler) *Client {
+	socket := filepath.Join(t.TempDir(), "s")
+	listener, err := Listen(socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: handler}
 	t.Cleanup(func() { server.Close() })
 	go server.Serve(listener)
 	return NewClient(socket)
@@ -76,6 +82,25 @@ func TestNoOptionIsDroppedForACurrentDaemon(t *testing.T) {
 
 		if err == nil {
 			t.Errorf("version %s: got no error, want the daemon's refusal", version)
+		}
+	}
+}
+
+func TestOnlyABadRequestMakesTheClientAskForTheVersion(t *testing.T) {
+	for _, code := range []int{http.StatusConflict, http.StatusForbidden, http.StatusServiceUnavailable} {
+		var requests atomic.Int32
+		client := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			requests.Add(1)
+			http.Error(w, "refused", code)
+		}))
+
+		_, err := client.Order(t.Context(), engine.Order{Do: engine.DoDrain, Server: "a", Grace: "5m"})
+
+		if err == nil {
+			t.Errorf("status %d: got no error, want the daemon's refusal", code)
+		}
+		if got := requests.Load(); got != 1 {
+			t.Errorf("status %d: got %d requests, want only the order", code, got)
 		}
 	}
 }
