@@ -57,8 +57,8 @@ func TestOneCauseIsOneEntryAndEachServerKeepsItsOrder(t *testing.T) {
 		time.Sleep(time.Minute)
 		j.Did(time.Now(), "p", shop, "set web3 to weight 2")
 		expect(t, j, Query{Server: "192.168.0.2"}, "web2, web1 in shop went down: refused|removed both")
-		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed|set web3 to weight 2")
-		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed|set web3 to weight 2")
+		expect(t, j, Query{After: seen}, "web1 in shop came up: ok|", "web1 in shop went down: refused|", "shop changed in the IPVS table|set web3 to weight 2")
+		expect(t, j, Query{Since: time.Now(), Service: "10.0.0.1:80"}, "shop changed in the IPVS table|set web3 to weight 2")
 	})
 }
 
