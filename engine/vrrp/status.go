@@ -1,9 +1,7 @@
 package vrrp
 
 import (
-	"fmt"
 	"net/netip"
-	"strings"
 	"time"
 )
 
@@ -68,5 +66,9 @@ func (y Yield) text() string {
 	if y.Since.IsZero() {
 		return ""
 	}
-	return strings.TrimSuffix(fmt.Sprintf("yielded by %s: %s", y.By, y.Why), ": ")
+	text := "yielded by " + y.By
+	if y.Why != "" {
+		text += ": " + y.Why
+	}
+	return text
 }

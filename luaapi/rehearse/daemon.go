@@ -62,7 +62,11 @@ func newDaemon(root string) *daemon {
 		World: &host.World{HTTP: &d.world, Dial: d.dial, Call: d.call, Env: d.variable, Root: root},
 		Full:  func(why error) { d.fault(why.Error()) },
 		Failed: func(what string, err error) {
-			if _, ofCode := errors.AsType[*vm.Error](err); ofCode || !strings.HasPrefix(what, "notify.") { // a notifier tries again
+			// A failed delivery is retried, so it does not fail the test. This callback's signature is released, and
+			// identifies a notifier only by the name of its Lua function.
+			_, isLuaError := errors.AsType[*vm.Error](err)
+			isNotifier := strings.HasPrefix(what, "notify.")
+			if isLuaError || !isNotifier {
 				d.fault(what + ": " + err.Error())
 			}
 		},

@@ -28,7 +28,8 @@ func (d *daemon) findService(name string) (s engine.ServiceStatus, key ipvs.Serv
 	all := d.services()
 	table, _ := d.kernel.Table() // memory does not fail
 	for _, e := range table {
-		all = append(all, engine.ServiceStatus{Service: e.ServiceKey.String(), Name: e.ServiceKey.String()})
+		text := e.ServiceKey.String()
+		all = append(all, engine.ServiceStatus{Service: text, Name: text, View: &engine.ServiceView{Spec: e.Service}})
 	}
 	var names []string
 	for _, s := range all {
@@ -36,10 +37,10 @@ func (d *daemon) findService(name string) (s engine.ServiceStatus, key ipvs.Serv
 		if !(journal.Subject{Service: s.Service, Name: s.Name}).IsService(name) {
 			continue
 		}
-		if key, err = ipvs.ParseServiceKey(s.Service); s.Monitor {
+		if s.Monitor {
 			err = errors.New("a monitor has no servers in rotation; look at t:server(NAME).state")
 		}
-		return s, key, err
+		return s, s.View.Spec.ServiceKey, err
 	}
 	if len(d.texts) == 0 {
 		return s, key, errNoPolicy
@@ -139,7 +140,10 @@ func (d *daemon) standings(s engine.ServiceStatus, key ipvs.ServiceKey) (all []s
 		addr, _ := netip.ParseAddrPort(srv.Addr)
 		weight, inTable := weights[addr]
 		delete(weights, addr)
-		why := strings.TrimSuffix(fmt.Sprintf("%v for %s: %s", srv.State, outlook.Age(time.Since(srv.Since)), srv.Reason), ": ")
+		why := fmt.Sprintf("%v for %s", srv.State, outlook.Age(time.Since(srv.Since)))
+		if srv.Reason != "" {
+			why += ": " + srv.Reason
+		}
 		if srv.Since.IsZero() {
 			why = "not checked yet"
 		}
@@ -187,10 +191,7 @@ func expectCalled(L *lua.LState, t *test) int {
 
 func expectLogged(L *lua.LState, t *test) int {
 	text := object.ArgText(L, 2, "t:expect_logged")
-	if !slices.ContainsFunc(t.all(), func(line string) bool {
-		_, line, _ = strings.Cut(strings.TrimSpace(line), "  ")
-		return strings.Contains(line, text) && !strings.HasPrefix(line, "test: ") && !strings.HasPrefix(line, "call ")
-	}) {
+	if !t.hasLogged(text) {
 		L.RaiseError("t:expect_logged: no line of the log has %q", text)
 	}
 	return 0

@@ -65,8 +65,7 @@ func (d *daemon) simulateServer(s engine.Server, of *engine.Service) engine.Serv
 			c.Probe, c.Schedule = fileProbe{real, d.root}, engine.Every(lookEvery)
 		default:
 			if _, ok := real.(check.Simulator); !ok && !luaapi.IsScript(real) {
-				kind, _, _ := strings.Cut(c.ID, " ")
-				d.fault("check." + kind + " has no simulation, so a test cannot tell whether it would pass")
+				d.fault("the check " + c.ID + " has no simulation, so a test cannot tell whether it would pass")
 			}
 			c.Probe = &probe{*c, &d.world}
 		}

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
-
-	"luavs/ipvs"
 )
 
 // failClients implements s:fails_clients(). A rehearsal has no traffic, so the test raises the suspicion.
@@ -21,10 +19,10 @@ func (s simulated) raiseSuspicion() error {
 	pass(time.Millisecond) // a check that passed in the same instant would clear the server
 	found := false
 	for _, service := range s.services() {
-		key, err := ipvs.ParseServiceKey(service.Service)
-		if err != nil || service.Monitor || service.Leaving {
+		if service.Monitor || service.Leaving {
 			continue
 		}
+		key := service.View.Spec.ServiceKey
 		for _, d := range s.kernel.destinations(key) {
 			if !s.is(d.Addr) {
 				continue

@@ -20,16 +20,43 @@ const maxRecorded = 100_000
 type timeline struct {
 	mu     sync.Mutex
 	began  time.Time
-	lines  []string
+	lines  []timelineLine
 	faults []string // that fail the test, unless it expects them
 	gaps   []string // where the story says less about the daemon than it seems to
 }
 
+// A timelineLine is one thing that happened, with the time since the start of the test.
+type timelineLine struct {
+	at   time.Duration
+	text string
+
+	// isLogged is true for a line of the daemon's log, and false for a step of the test or a simulated call.
+	isLogged bool
+}
+
+// maxLineBytes limits the text of a line.
+const maxLineBytes = 400
+
+// add records a step of the test or a simulated call.
 func (t *timeline) add(format string, args ...any) {
+	t.addLine(timelineLine{text: fmt.Sprintf(format, args...)})
+}
+
+func (t *timeline) addLine(line timelineLine) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	text := checks.Printable(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " | "), 400)
-	t.lines = append(t.lines[len(t.lines)/maxRecorded:], fmt.Sprintf("%9v  %s", t.played(), text))
+	line.at = t.played()
+	line.text = checks.Printable(strings.ReplaceAll(line.text, "\n", " | "), maxLineBytes)
+	t.lines = append(t.lines[len(t.lines)/maxRecorded:], line)
+}
+
+// hasLogged reports whether a line of the daemon's log contains text.
+func (t *timeline) hasLogged(text string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(t.lines, func(line timelineLine) bool {
+		return line.isLogged && strings.Contains(line.text, text)
+	})
 }
 
 func (t *timeline) played() time.Duration {
@@ -71,7 +98,11 @@ func (t *timeline) excuse(text string) bool {
 func (t *timeline) all() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clone(t.lines)
+	var texts []string
+	for _, line := range t.lines {
+		texts = append(texts, fmt.Sprintf("%9v  %s", line.at, line.text))
+	}
+	return texts
 }
 
 // restart forgets the lines, and counts the time from now.
@@ -90,7 +121,7 @@ func (t *timeline) Handle(_ context.Context, r slog.Record) error {
 	for a := range r.Attrs {
 		text += fmt.Sprintf(" %s=%q", a.Key, a.Value)
 	}
-	t.add("%s", text)
+	t.addLine(timelineLine{text: text, isLogged: true})
 	if r.Message == surplus.Message {
 		t.gap("%s", text)
 	}

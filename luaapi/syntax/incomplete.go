@@ -8,11 +8,12 @@ import (
 // IsIncomplete reports whether code that is being typed must go on in another line: it ends inside a block, a bracket
 // or a long string, or after a word that needs a value.
 func IsIncomplete(code string) bool {
-	tokens, errs := scan(code)
-	if len(errs) > 0 {
-		return strings.HasSuffix(errs[0].Hint, "]` is missing") // of a long string or comment
+	s := scanAll(code)
+	if len(s.errs) > 0 {
+		// Further lines can close a long bracket, but cannot correct any other error.
+		return s.endsInLongBracket && len(s.errs) == 1
 	}
-	tokens = tokens[:len(tokens)-1]
+	tokens := s.tokens[:len(s.tokens)-1]
 	var open []token
 	for _, t := range tokens {
 		last := len(open) - 1

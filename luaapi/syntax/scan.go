@@ -16,6 +16,9 @@ type scanner struct {
 	errs    []*Error
 	guessed bool // a mistake was reported since the last token
 
+	// endsInLongBracket is true if the text ends inside a long string or comment. That is then the last of errs.
+	endsInLongBracket bool
+
 	hexEscapes    []int // offset of each \x
 	falseBrackets []int // offsets of the [ of line comments that begin with --[=
 }
@@ -157,6 +160,7 @@ func (s *scanner) long(what string, line, col int) {
 		}
 	}
 	s.guessed = true
+	s.endsInLongBracket = true
 	s.fail(line, col, "the "+what+" that begins here is not closed", "`"+closer+"` is missing")
 }
 

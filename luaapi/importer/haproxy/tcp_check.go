@@ -3,7 +3,6 @@ package haproxy
 import (
 	"regexp"
 	"slices"
-	"strings"
 
 	"luavs/luaapi/importer/draft"
 )
@@ -13,6 +12,7 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 	var steps []draft.Fields
 	var taken map[string]bool // the fields of the last step
 	var hexes []string        // that the last step expects
+	var hexAt int             // the index of the field that has them
 	for _, l := range rules {
 		what, text, expects := l.arg(0), l.arg(1), l.arg(0) == "expect"
 		if expects {
@@ -37,9 +37,12 @@ func (b *backend) tcpCheck(rules []*line) (f draft.Fields) {
 			field, text = "expect_match", regexp.QuoteMeta(text)
 		}
 		if field == "expect_hex" {
-			hexes = append(hexes, text)
 			step := &steps[len(steps)-1]
-			*step = slices.DeleteFunc(*step, func(entry string) bool { return strings.HasPrefix(entry, field) })
+			if len(hexes) > 0 {
+				*step = slices.Delete(*step, hexAt, hexAt+1)
+			}
+			hexes = append(hexes, text)
+			hexAt = len(*step)
 			step.Code(field, draft.Texts(hexes...).OneOrList())
 			continue
 		}

@@ -21,12 +21,8 @@ func (c *converter) checkerRules(block *entry) map[string]rule {
 	switch block.words[0] {
 	case "HTTP_GET", "SSL_GET":
 		return with(connections(), map[string]rule{
-			"nb_get_retry": func(e *entry) result {
-				made := isNumber(0, 999)(e)
-				made.code = strings.Replace(made.code, "nb_get_retry", "retry", 1)
-				return made
-			},
-			"virtualhost": isText, "http_protocol": isText, "enable_sni": isTruth, "tls_compliant": isFlag,
+			"nb_get_retry": isNumberFor("retry", 0, 999),
+			"virtualhost":  isText, "http_protocol": isText, "enable_sni": isTruth, "tls_compliant": isFlag,
 			"fast_recovery": passedOver("LuaVS checks each url separately"),
 		})
 	case "SMTP_CHECK":

@@ -61,12 +61,17 @@ func isText(e *entry) result {
 
 // isNumber reads a whole number from low to high.
 func isNumber(low, high uint64) rule {
+	return func(e *entry) result { return isNumberFor(e.name(), low, high)(e) }
+}
+
+// isNumberFor is like isNumber for a keyword that has another name in the policy.
+func isNumberFor(name string, low, high uint64) rule {
 	return func(e *entry) result {
 		n, err := strconv.ParseUint(e.value(1), 10, 64)
 		if err != nil || n < low || n > high {
 			return leftOut("keepalived expects an integer from %d to %d", low, high)
 		}
-		return e.reads(2, fmt.Sprintf("%s (%d)", e.name(), n))
+		return e.reads(2, fmt.Sprintf("%s (%d)", name, n))
 	}
 }
 

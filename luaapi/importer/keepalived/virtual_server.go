@@ -100,6 +100,12 @@ func (c *converter) where(e *entry) (text, why string) {
 	return text, ""
 }
 
+// isForAllPorts reports whether a virtual server has one address, with port 0 or without a port.
+func isForAllPorts(e *entry) bool {
+	isOneAddress := e.value(1) != "group" && e.value(1) != "fwmark"
+	return isOneAddress && strings.TrimLeft(e.value(2), "0") == ""
+}
+
 // hasAddress reports whether a virtual server has not only firewall marks.
 func (c *converter) hasAddress(e *entry) bool { return len(c.ports(e)) > 0 }
 
@@ -144,7 +150,7 @@ func (c *converter) virtualServer(e *entry) {
 		c.p.Note(e.at, draft.LeftOut, "%s: keepalived ignores everything after the port", e.text)
 	}
 	if c.hasAddress(e) {
-		c.complete(e, v, results, strings.HasSuffix(where, " 0"))
+		c.complete(e, v, results, isForAllPorts(e))
 	}
 	for _, inner := range e.inner {
 		if inner.isBlock {
