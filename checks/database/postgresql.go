@@ -53,6 +53,7 @@ func (c *PostgreSQL) Check(ctx context.Context, t check.Target) check.Result {
 
 func (c *PostgreSQL) talk(r *check.Run, server *serverConn) error {
 	session, err := c.login(r.Context, server)
+	// The driver has no typed error for this case.
 	asksForPassword := err != nil && server.password == "" && strings.Contains(err.Error(), "authentication method requirement")
 	switch {
 	case err == nil:
@@ -134,6 +135,7 @@ func postgresqlFault(r *check.Run, server *serverConn, err error) error {
 	case errors.As(err, &refused):
 		return check.Faultf(check.Status, "%s: %s", refused.Code, refused.Message)
 	case strings.Contains(err.Error(), "server refused TLS connection"):
+		// The driver has no typed error for this case.
 		return check.Faultf(check.TLS, "the server has no TLS")
 	}
 	return server.fault(r, "PostgreSQL", err)

@@ -42,7 +42,8 @@ func (l List) Summary() string {
 }
 
 // shortReason says in a few words why the server is not up. For a server that is down, that is its reason up to the
-// first comma or parenthesis: "status 503, want 200" becomes "status 503". The result is for display only.
+// first comma or parenthesis: "status 503, want 200" becomes "status 503". The result is for display only. Reasons
+// are free text that also comes from users' scripts and programs, so no short form can be carried with them.
 func (srv *Server) shortReason() string {
 	state := srv.State()
 	if state != health.StateDown {

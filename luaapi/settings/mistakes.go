@@ -8,7 +8,9 @@ import (
 )
 
 // NoteSettings records the mistakes that a check reports in its settings, and reports
-// whether there are any. Each line of the error begins with the name of a field.
+// whether there are any. Each line of the error begins with the name of a field. That format
+// is the released contract of this function and of the constructors of checks, and this is the
+// only place that reads it.
 func NoteSettings(f *args.Fields, err error) bool {
 	if err == nil {
 		return false

@@ -98,7 +98,7 @@ func (r *httpRequest) reason(err error) error {
 	return &host.Failure{Cause: httpCause(err), Reason: err.Error()}
 }
 
-// httpCause returns the cause of a failed request.
+// httpCause returns the cause of a failed request. Most errors of crypto/tls have no type, only the prefix "tls: ".
 func httpCause(err error) checks.Cause {
 	var name *net.DNSError
 	var conn *net.OpError

@@ -131,6 +131,14 @@ local function servers_of(instances)
   return servers, false
 end
 
+---Reports whether the agent accepted a connection and closed it without a response. The cause that http.get returns
+---cannot tell: a reset has the same one as a refused connection. So this reads the wording of Go's HTTP client.
+---@param reason string
+---@return boolean
+local function is_closed_early(reason)
+  return (reason:find("EOF$") or reason:find("reset by peer") or reason:find("closed idle connection")) ~= nil
+end
+
 ---Sends a query, which waits until Consul's index is above the given one, or WAIT has passed.
 ---@param o luavs.ConsulSourceFields
 ---@param index number 0 does not wait
@@ -148,7 +156,7 @@ local function query(o, index)
   end
 
   local res, reason = http.get(o.address .. "/v1/health/service/" .. url.escape(o.service), request)
-  local closed = not res and (reason:find("EOF$") or reason:find("reset by peer") or reason:find("closed idle connection"))
+  local closed = not res and is_closed_early(reason)
   local closed_again = closed and was_closed[o]
   was_closed[o] = closed or nil
   if not res then return nil, reason .. (closed_again and LIMIT_ADVICE or "") end

@@ -129,7 +129,8 @@ func newRoot(env Env) *cli.Command {
 	return root
 }
 
-// oneDash finds the name of a long flag in an error of the library, which prints it with one dash.
+// oneDash finds the name of a long flag in an error of the library, which prints it with one dash. The library formats
+// the flag and the cause into a plain error, so there is no typed value to read instead.
 var oneDash = regexp.MustCompile(`for flag -([a-z-]{2,}):`)
 
 func (c command) build(env Env) *cli.Command {
