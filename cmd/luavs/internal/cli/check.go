@@ -80,6 +80,10 @@ func (o *checkOptions) run(paths []string, env Env) error {
 		return err
 	}
 	director := checkedDirector{sysctls: sysctls, machine: checks.NewMachine(), syncs: slices.ContainsFunc(policies, declaresSync)}
+	hints := env.Out
+	if env.hintsGoToErr {
+		hints = env.Err
+	}
 	for _, p := range policies {
 		c := p.Config()
 		fmt.Fprintf(env.Out, "%s: ok, %s, %s\n", c.Name, count(len(c.Services), "virtual server"), count(countServers(c), "real server"))
@@ -92,8 +96,8 @@ func (o *checkOptions) run(paths []string, env Env) error {
 		} else if c.Share != nil {
 			fmt.Fprintf(env.Out, "%s: all policies share through %s\n", c.Name, strings.Join(c.Share.Endpoints, ", "))
 		}
-		printHints(env.Out, c, director)
-		printPolicyHints(env.Out, p, hasVRRP(policies))
+		printHints(hints, c, director)
+		printPolicyHints(hints, p, hasVRRP(policies))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v3"
 
+	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/engine"
 	"luavs/engine/schedule"
@@ -113,7 +114,7 @@ func durationFlag(name string, value *time.Duration, accepted durationRange, usa
 		return nil
 	})
 	if *value != 0 {
-		flag.DefaultText = strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(value.String())
+		flag.DefaultText = check.ShortDuration(*value)
 	}
 	return flag
 }

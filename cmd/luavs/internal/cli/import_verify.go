@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -24,14 +25,12 @@ func verifyImport(policy *draft.Policy, env Env) error {
 	if err != nil {
 		return fmt.Errorf("import: verify the policy: %w; set TMPDIR to a writable directory", err)
 	}
-	var output, complaints strings.Builder
+
+	var complaints strings.Builder
 	arguments := slices.Concat([]string{"check"}, policy.Needs.Arguments(), []string{path})
-	code := Main(arguments, Env{Out: &output, Err: &complaints, OpenKernel: env.OpenKernel})
-	for line := range strings.Lines(output.String()) {
-		if strings.HasPrefix(line, path+hintMark) {
-			complaints.WriteString(line)
-		}
-	}
+	code := Main(arguments, Env{Out: io.Discard, Err: &complaints, OpenKernel: env.OpenKernel, hintsGoToErr: true})
+
+	// Lua puts the path of the policy into the text of its errors. The temporary directory means nothing to the user.
 	fmt.Fprint(env.Err, strings.ReplaceAll(complaints.String(), dir+"/", ""))
 	if code != ExitOK {
 		return errors.New("import: luavs check rejects the policy; correct the errors above before you use it")

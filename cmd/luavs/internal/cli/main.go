@@ -35,6 +35,9 @@ type Env struct {
 	DaemonUser string
 
 	OpenKernel daemon.KernelOpener
+
+	// hintsGoToErr makes luavs check print its hints with its warnings, for a caller that discards Out.
+	hintsGoToErr bool
 }
 
 // SystemEnv returns the environment of this process.
