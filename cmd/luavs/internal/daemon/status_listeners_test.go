@@ -4,27 +4,41 @@ import (
 	"net/netip"
 	"testing"
 
-	"luavs/engine"
 	"luavs/engine/hint"
+	"luavs/engine/model"
+	"luavs/engine/status"
+	"luavs/ipvs"
 )
 
-func TestHintsAboutServersThatAcceptNoConnections(t *testing.T) {
-	service := func(hint string, members ...engine.MemberStatus) engine.ServiceStatus {
-		return engine.ServiceStatus{Service: "tcp 10.0.0.1:80", Hint: hint, Members: members}
-	}
-	local, off := engine.MemberStatus{Addr: "127.0.0.1:80", Forward: "local",
-		Weight: 1}, engine.MemberStatus{Addr: "127.0.0.1:80", Forward: "local"}
-	status := engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{
-		service("", local), service("another", local), service("", off), service("",
-			engine.MemberStatus{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}),
-	}}}}
-	for i := range status.Policies[0].Services {
-		addListenerHints(&status.Policies[0].Services[i], hint.Listeners{netip.MustParseAddrPort("127.0.0.1:80"): true})
-	}
-	const want = "no program listens at 10.0.0.1:80, where the packets for 127.0.0.1:80 arrive; make the application listen on all addresses"
-	for i, want := range []string{want, "another; " + want, "", ""} {
-		if got := status.Policies[0].Services[i].Hint; got != want {
-			t.Errorf("%d: got %q, want %q", i, got, want)
+func TestALocalServerInRotationGetsAHintIfNothingListensAtTheVIP(t *testing.T) {
+	const noListener = "no program listens at 10.0.0.1:80, where the packets for 127.0.0.1:80 arrive; " +
+		"make the application listen on all addresses"
+	key := ipvs.ServiceKey{Protocol: ipvs.TCP, Addr: netip.MustParseAddrPort("10.0.0.1:80")}
+	loopback := netip.MustParseAddrPort("127.0.0.1:80")
+	local := ipvs.Destination{Addr: loopback, Forward: ipvs.Local, Weight: 1}
+	unused := ipvs.Destination{Addr: loopback, Forward: ipvs.Local}
+	remote := ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80"), Forward: ipvs.NAT, Weight: 1}
+
+	for _, tt := range []struct {
+		name         string
+		member       ipvs.Destination
+		before, want string
+	}{
+		{name: "local", member: local, want: noListener},
+		{name: "local with another hint", member: local, before: "another", want: "another; " + noListener},
+		{name: "weight 0", member: unused},
+		{name: "remote", member: remote},
+	} {
+		s := status.OfService(&model.ServiceView{
+			Spec:    ipvs.Service{ServiceKey: key},
+			Members: []ipvs.Destination{tt.member},
+			Hint:    tt.before,
+		})
+
+		addListenerHints(&s, hint.Listeners{loopback: true})
+
+		if s.Hint != tt.want {
+			t.Errorf("%s: got the hint %q, want %q", tt.name, s.Hint, tt.want)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 // addProxyTraffic adds to the status of a virtual server the address on which the proxy serves it, and the proxy's
 // current counters.
 func addProxyTraffic(s *status.ServiceStatus, p *proxy.Proxy) {
-	// Both errors leave the table empty, as it is for a virtual server that the proxy does not have.
-	key, _ := ipvs.ParseServiceKey(s.Service)
+	key := s.View.Spec.ServiceKey
+	// An error leaves the table empty, as it is for a virtual server that the proxy does not have.
 	table, _ := p.Table(key)
 	if len(table) != 1 {
 		return
