@@ -100,17 +100,21 @@ func (c *GRPCCheck) run(r *check.Run, t check.Target) error {
 }
 
 // String returns the identity of the check.
-func (c *GRPCCheck) String() string {
-	var id check.Identity
+func (c *GRPCCheck) String() string { return c.describe(new(check.Identity)) }
+
+// Label returns the identity in the form for people; see [check.Identity.IsLabel].
+func (c *GRPCCheck) Label() string { return c.describe(&check.Identity{IsLabel: true}) }
+
+func (c *GRPCCheck) describe(id *check.Identity) string {
 	id.Word("grpc")
-	connect.AddRoute(&id, c.set.Route)
+	connect.AddRoute(id, c.set.Route)
 	id.Field("proxy_protocol", string(c.set.Proxy))
 	id.Field("service", c.set.Service)
 	id.Field("authority", c.set.Authority)
 	id.Headers(c.set.Header)
 	id.Digest("auth", c.set.Auth.Identity())
 	id.Flag("tls", c.set.TLS)
-	tlsclient.AddSettings(&id, c.set.TLSSettings)
+	tlsclient.AddSettings(id, c.set.TLSSettings)
 	return id.String()
 }
 

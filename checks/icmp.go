@@ -76,9 +76,7 @@ func (c ICMP) String() string {
 	connect.AddRoute(&id, c.Route)
 	id.Number("count", c.Count, 0)
 	id.Number("replies", c.Replies, 0)
-	if c.Interval != 0 {
-		id.Field("interval", c.Interval.String())
-	}
+	id.Duration("interval", c.Interval)
 	id.Number("size", c.Size, 0)
 	id.Number("ttl", c.TTL, 0)
 	return id.String()

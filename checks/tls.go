@@ -45,13 +45,17 @@ func NewHandshake(set Handshake) (*HandshakeCheck, error) {
 }
 
 // String returns the identity of the check.
-func (c *HandshakeCheck) String() string {
-	var id check.Identity
+func (c *HandshakeCheck) String() string { return c.describe(new(check.Identity)) }
+
+// Label returns the identity in the form for people; see [check.Identity.IsLabel].
+func (c *HandshakeCheck) Label() string { return c.describe(&check.Identity{IsLabel: true}) }
+
+func (c *HandshakeCheck) describe(id *check.Identity) string {
 	id.Word("tls")
-	connect.AddRoute(&id, c.set.Route)
+	connect.AddRoute(id, c.set.Route)
 	id.Field("proxy_protocol", string(c.set.Proxy))
-	tlsclient.AddSettings(&id, c.set.TLSSettings)
-	addSteps(&id, c.set.Steps)
+	tlsclient.AddSettings(id, c.set.TLSSettings)
+	addSteps(id, c.set.Steps)
 	return id.String()
 }
 

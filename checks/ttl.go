@@ -18,10 +18,14 @@ type TTL struct {
 }
 
 // String returns the identity of the check.
-func (c TTL) String() string {
-	var id check.Identity
+func (c TTL) String() string { return c.describe(new(check.Identity)) }
+
+// Label returns the identity in the form for people; see [check.Identity.IsLabel].
+func (c TTL) Label() string { return c.describe(&check.Identity{IsLabel: true}) }
+
+func (c TTL) describe(id *check.Identity) string {
 	id.Word("ttl")
-	id.Word(c.Limit.String())
+	id.Duration("", c.Limit)
 	id.Field("name", c.Name)
 	return id.String()
 }

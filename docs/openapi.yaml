@@ -392,6 +392,7 @@ components:
       required: [service, server, state, reason, active_connections]
       properties:
         service: {type: string, description: "The virtual server, such as `tcp 10.0.0.1:80`."}
+        service_name: {type: string, description: "Its name, or else the same as `service`."}
         server: {type: string, description: "The server's address and port."}
         name: {type: string, description: "The server's name, or else its address."}
         state: {$ref: "#/components/schemas/State"}
@@ -721,6 +722,7 @@ components:
       required: [check, state, outcome, reason, at, took_ms, runs, errors]
       properties:
         check: {type: string, description: "Its description, with secrets redacted."}
+        label: {type: string, description: "A shorter description for people, if there is one."}
         state: {$ref: "#/components/schemas/State"}
         outcome: {type: string, enum: [unknown, pass, fail, degraded], description: "The result of the last run."}
         cause: {type: string, description: "The class of a failure, such as `refused`, `timeout` or `status`."}

@@ -33,12 +33,18 @@ type checkObject struct {
 	// fingerprint becomes the Fingerprint of the [model.Check]. It is not complete until the policy has loaded.
 	fingerprint string
 
+	// label becomes the Label of the [model.Check].
+	label string
+
 	// gate restricts the check to the times inside or outside a window.
 	gate model.Gate
 
 	// at is where the policy declares the check.
 	at host.Position
 }
+
+// A labelledProbe has settings that people read better in another form than that of its identity, such as durations.
+type labelledProbe interface{ Label() string }
 
 // A checkCall records that the policy has created a check, so that an unused check can be reported.
 type checkCall struct {
@@ -52,6 +58,7 @@ type checkCall struct {
 // number, counted from 1.
 func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 	check := c.Check()
+	check.Label = c.label
 	check.Gate = c.gate
 	check.Fingerprint = c.fingerprint
 	if c.script == nil {
@@ -61,8 +68,9 @@ func (c *checkObject) forServer(rs *realServer, number int) model.Check {
 	check.Probe = &scriptCheck{rs: rs, f: c.script, defined: c.defined, declared: c}
 	if c.defined == nil {
 		// The ID must identify the check across reloads. A check from check.lua {...} has no settings that could
-		// identify it, so its number and its virtual server are used.
-		check.ID = c.ID + " " + strconv.Itoa(number) + " of " + rs.service.String()
+		// identify it, so its number and its virtual server are used. Displays name the virtual server anyway.
+		check.Label = c.ID + " " + strconv.Itoa(number)
+		check.ID = check.Label + " of " + rs.service.String()
 		return check
 	}
 	check.OnDemand = c.HasInterval() && c.defined.mayRunOnDemand(rs.dest.Addr)
@@ -158,8 +166,14 @@ func (cc *checkCollector) declare(L *lua.LState, what, usage string, read checkR
 	} else {
 		cc.hints.inspectCheckLookups(at, what, listItems, f)
 	}
+	c.label = c.ID
+	if probe, ok := c.Probe.(labelledProbe); ok {
+		c.label = probe.Label()
+	}
 	if c.ViaService {
-		c.ID += " via=service"
+		const viaService = " via=service"
+		c.ID += viaService
+		c.label += viaService
 		// With via = "service", a check goes through IPVS to test the path that clients take. The built-in proxy
 		// connects to servers just as an ordinary check does, so it has no separate path to test.
 		c.ViaService = !cc.rt.usesProxy()

@@ -18,7 +18,13 @@ import (
 // An Identity is the text by which a check is recognized after a reload: its kind and
 // each setting that is not the default, in a fixed order. Two checks with the same
 // identity are the same check. Package secret decides which settings can be read in it.
-type Identity struct{ strings.Builder }
+type Identity struct {
+	strings.Builder
+
+	// IsLabel makes the text one for people instead, with durations in their short form: 14d rather than 336h0m0s.
+	// The identity itself is saved and compared between directors, so its form cannot change.
+	IsLabel bool
+}
 
 // String returns the identity with marks in place of what may be secret.
 func (id *Identity) String() string { return secret.Identity(id.Builder.String()) }
@@ -98,11 +104,20 @@ func (id *Identity) Headers(header map[string][]string) {
 	}
 }
 
-// Duration adds a time unless it is zero.
+// Duration adds a time unless it is zero. Without a name, the time is a word of its own.
 func (id *Identity) Duration(name string, d time.Duration) {
-	if d != 0 {
-		id.Field(name, d.String())
+	if d == 0 {
+		return
 	}
+	text := d.String()
+	if id.IsLabel {
+		text = ShortDuration(d)
+	}
+	if name == "" {
+		id.Word(text)
+		return
+	}
+	id.Field(name, text)
 }
 
 // quoted returns text, in quotes if its end or its characters would be ambiguous.

@@ -21,7 +21,10 @@ func newClient(kind string, set Settings) client {
 }
 
 // String is the identity of the check.
-func (c *client) String() string { return c.set.identity(c.kind) }
+func (c *client) String() string { return c.set.describe(new(check.Identity), c.kind) }
+
+// Label returns the identity in the form for people; see [check.Identity.IsLabel].
+func (c *client) Label() string { return c.set.describe(&check.Identity{IsLabel: true}, c.kind) }
 
 // Asks returns the address that is asked about a server.
 func (c *client) Asks(server netip.AddrPort) netip.AddrPort { return c.set.Route.Asks(server) }

@@ -49,11 +49,10 @@ func (set *Settings) mistakes() error {
 	return errors.Join(errs...)
 }
 
-// identity returns the text by which a check with these settings is recognized.
-func (set *Settings) identity(kind string) string {
-	var id check.Identity
+// describe adds the kind of check and the settings to id, and returns its text.
+func (set *Settings) describe(id *check.Identity, kind string) string {
 	id.Word(kind)
-	connect.AddRoute(&id, set.Route)
+	connect.AddRoute(id, set.Route)
 	id.Field("proxy_protocol", string(set.Proxy))
 	id.Bytes("database", []byte(set.Database))
 	id.Digest("password", []byte(set.Password))
@@ -66,6 +65,6 @@ func (set *Settings) identity(kind string) string {
 	}
 	id.Bytes("user", []byte(set.User))
 	id.Flag("tls", set.TLS)
-	tlsclient.AddSettings(&id, set.TLSSettings)
+	tlsclient.AddSettings(id, set.TLSSettings)
 	return id.String()
 }

@@ -8,13 +8,17 @@ import (
 
 // String returns the identity of the check. Credentials, bodies and certificates appear
 // as digests.
-func (c *HTTPCheck) String() string {
-	var id check.Identity
+func (c *HTTPCheck) String() string { return c.describe(new(check.Identity)) }
+
+// Label returns the identity in the form for people; see [check.Identity.IsLabel].
+func (c *HTTPCheck) Label() string { return c.describe(&check.Identity{IsLabel: true}) }
+
+func (c *HTTPCheck) describe(id *check.Identity) string {
 	set := c.set
 	id.Word(set.scheme())
 	id.Word(set.Method)
 	id.Word(set.Path)
-	connect.AddRoute(&id, set.Route)
+	connect.AddRoute(id, set.Route)
 	id.Field("proxy_protocol", string(set.Proxy))
 	if set.Through.IsValid() {
 		id.Field("through", set.Through.String())
@@ -30,8 +34,8 @@ func (c *HTTPCheck) String() string {
 	}
 	id.Number("redirects", set.Redirects, 0)
 	id.Flag("reuse", set.Reuse)
-	addWants(&id, set)
-	tlsclient.AddSettings(&id, set.TLSSettings)
+	addWants(id, set)
+	tlsclient.AddSettings(id, set.TLSSettings)
 	return id.String()
 }
 

@@ -129,9 +129,9 @@ func AddSettings(id *check.Identity, set TLSSettings) {
 		id.Field("min_version", tls.VersionName(set.MinVersion))
 	}
 	if set.WarnBefore > 0 {
-		id.Field("warn_before", set.WarnBefore.String())
+		id.Duration("warn_before", set.WarnBefore)
 	}
 	if set.FailBefore > 0 {
-		id.Field("fail_before", set.FailBefore.String())
+		id.Duration("fail_before", set.FailBefore)
 	}
 }

@@ -13,6 +13,9 @@ type Check struct {
 	// ID identifies the check across reloads. It consists of the kind of Probe and all its settings.
 	ID string
 
+	// Label names the check for people. If it is empty, they see ID.
+	Label string
+
 	// Probe performs one run of the check.
 	Probe checks.Check
 

@@ -24,7 +24,7 @@ type Problem struct {
 	Name     ProblemName `json:"name"`
 	Severity Severity    `json:"severity"`
 
-	// Policy and the fields up to VIP identify the subject of the problem. If all are empty, it is the director.
+	// Policy and the fields up to VIPName identify the subject of the problem. If all are empty, it is the director.
 	Policy string `json:"policy,omitempty"`
 
 	// Service is the formatted key of a virtual server, and ServiceName is its name.
@@ -37,6 +37,9 @@ type Problem struct {
 
 	// VIP names the declaration of a virtual IP, as in "vrrp web".
 	VIP string `json:"vip,omitempty"`
+
+	// VIPName is the name in that declaration, as in "web".
+	VIPName string `json:"-"`
 
 	// Services lists the virtual servers that a finding affects; see [ProblemKind.IsFinding].
 	Services []string `json:"services,omitempty"`

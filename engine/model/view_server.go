@@ -112,7 +112,11 @@ type Startup struct {
 
 // CheckView is a snapshot of one check of a server.
 type CheckView struct {
-	ID    string
+	ID string
+
+	// Label names the check for people. It is [Check.Label], or else ID.
+	Label string
+
 	State health.State
 
 	// Streak is the number of consecutive results that contradict State.

@@ -54,6 +54,7 @@ func vipProblems(s vrrp.Status) (all []model.Problem) {
 	add := func(name model.ProblemName, evidence, part string) {
 		p := model.NewProblem(name, evidence).About(part)
 		p.VIP = s.String()
+		p.VIPName = s.Name
 		all = append(all, p)
 	}
 	switch {

@@ -1,25 +1,11 @@
 package status
 
-import (
-	"luavs/engine/vrrp"
-	"luavs/ipvs"
-)
+import "luavs/engine/vrrp"
 
-// ShowBackup sets [ServiceStatus.BackupOf] by the director's VIPs.
+// ShowBackup sets [ServiceStatus.BackupOf] by the director's VIPs. The status must come from the engine or from
+// [ReadJSON].
 func (s *ServiceStatus) ShowBackup(vips []vrrp.Status) {
-	if len(vips) == 0 {
-		return
-	}
-	if vip, isBackup := vrrp.BackupOf(vips, s.key().Addr.Addr()); isBackup {
+	if vip, isBackup := vrrp.BackupOf(vips, s.key.Addr.Addr()); isBackup {
 		s.BackupOf = vip.String()
 	}
-}
-
-// key returns the key of the virtual server. Only a status that was read from JSON lacks the typed value.
-func (s *ServiceStatus) key() ipvs.ServiceKey {
-	if s.View != nil {
-		return s.View.Spec.ServiceKey
-	}
-	key, _ := ipvs.ParseServiceKey(s.Service) // An invalid key has no address, and so belongs to no VIP.
-	return key
 }

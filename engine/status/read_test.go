@@ -3,9 +3,12 @@ package status
 import (
 	"bytes"
 	"encoding/json"
+	"net/netip"
 	"reflect"
 	"strings"
 	"testing"
+
+	"luavs/engine/vrrp"
 )
 
 const twoPolicies = `{"state":"full","policies":[{"services":[{"name":"a"},{"name":"\"services\":["}],"name":"p","later":{"services":1}},
@@ -34,4 +37,21 @@ func FuzzReadJSON(f *testing.F) {
 			t.Errorf("a valid status gives %v", err)
 		}
 	})
+}
+
+func TestAStatusFromJSONKnowsTheAddressOfEachVirtualServer(t *testing.T) {
+	s, err := ReadJSON(strings.NewReader(`{"policies":[{"services":[{"service":"tcp 10.0.0.1:80"}]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	service := &s.Policies[0].Services[0]
+
+	service.ShowBackup([]vrrp.Status{
+		{Name: "db", ID: 1, State: vrrp.Master, Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.2/32")}}},
+		{Name: "web", ID: 2, State: vrrp.Backup, Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.1/32")}}},
+	})
+
+	if got, want := service.BackupOf, "vrrp web"; got != want {
+		t.Errorf("got the backup of %q, want %q", got, want)
+	}
 }

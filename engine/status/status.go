@@ -123,6 +123,9 @@ type ServiceStatus struct {
 	Decision  *DecisionStatus     `json:"decision,omitempty"`  // only after [ServiceStatus.Explain]
 	Basis     model.DecisionBasis `json:"-"`                   // what Explain needs
 	View      *model.ServiceView  `json:"-"`                   // likewise; nil in a status that was read from JSON
+
+	// key is the value that Service shows as text.
+	key ipvs.ServiceKey
 }
 
 // SourceStatus is the state of a server source.
@@ -217,7 +220,13 @@ type CheckStatus struct {
 	Retrying bool      `json:"retrying,omitempty"` // a run outside the cron schedule is being retried
 
 	Votes []share.Opinion `json:"votes,omitempty"`
+
+	// DisplayName is the label of the check if that differs from Check. Daemons before 0.5.0 do not send it.
+	DisplayName string `json:"label,omitempty"`
 }
+
+// Label names the check for people. Check identifies its saved state instead, and can be harder to read.
+func (c CheckStatus) Label() string { return cmp.Or(c.DisplayName, c.Check) }
 
 // OfService returns the status of a service by its view.
 func OfService(v *model.ServiceView) ServiceStatus {
@@ -226,6 +235,7 @@ func OfService(v *model.ServiceView) ServiceStatus {
 		Settled: v.Settled, Quorum: v.Quorum, Problem: v.Problem, Hint: v.Hint, Monitor: v.Spec.IsMonitor(),
 		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{}, Basis: v.Basis, View: v, Absent: v.Absent,
 		Members: make([]MemberStatus, 0, len(v.Members)), Servers: make([]ServerStatus, 0, len(v.Servers)),
+		key: v.Spec.ServiceKey,
 	}
 	for _, d := range v.Draining {
 		s.Draining = append(s.Draining, drainStatus(d, v.Hint))
@@ -286,12 +296,20 @@ func serverStatus(v *model.ServerView, declared model.Tags) ServerStatus {
 		s.OtherMarks = v.OtherMarks
 	}
 	for _, c := range v.Checks {
-		s.Checks = append(s.Checks, CheckStatus{
-			Check: c.ID, State: c.State, Outcome: c.Last.Outcome.String(), Cause: string(c.Last.Cause),
-			Reason: c.Last.Reason, At: c.At, TookMS: float64(c.Last.Took) / float64(time.Millisecond),
-			Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(), Last: c.Recent.String(), Votes: c.Votes.Opinions(),
-			Next: c.Next, Retrying: c.Retrying,
-		})
+		s.Checks = append(s.Checks, checkStatus(c))
+	}
+	return s
+}
+
+func checkStatus(c model.CheckView) CheckStatus {
+	s := CheckStatus{
+		Check: c.ID, State: c.State, Outcome: c.Last.Outcome.String(), Cause: string(c.Last.Cause),
+		Reason: c.Last.Reason, At: c.At, TookMS: float64(c.Last.Took) / float64(time.Millisecond),
+		Runs: c.Runs, Errors: c.Errors, Advice: c.Advice.String(), Last: c.Recent.String(), Votes: c.Votes.Opinions(),
+		Next: c.Next, Retrying: c.Retrying,
+	}
+	if c.Label != c.ID {
+		s.DisplayName = c.Label
 	}
 	return s
 }

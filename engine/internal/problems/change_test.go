@@ -66,7 +66,7 @@ func TestWhatTheHistoryRecords(t *testing.T) {
 }
 
 func TestTheHistoryFilesAProblemUnderItsSubject(t *testing.T) {
-	vipFault := model.Problem{Name: model.ProblemVIPFault, VIP: "vrrp web"}
+	vipFault := model.Problem{Name: model.ProblemVIPFault, VIP: "vrrp web", VIPName: "web"}
 	for _, tt := range []struct {
 		problem model.Problem
 		want    journal.Subject

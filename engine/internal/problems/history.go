@@ -2,7 +2,6 @@ package problems
 
 import (
 	"cmp"
-	"strings"
 
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -38,11 +37,9 @@ func (c Change) historyEntry() (kind journal.Kind, reason string) {
 
 // historySubject returns the subject under which the event history files a problem.
 func historySubject(p model.Problem) journal.Subject {
-	// A virtual IP is filed like a virtual server, so that users can search for it by the name "web". Problems are
-	// saved and published with only the form "vrrp web", so the name has to be taken from that.
-	_, vipName, isAboutVIP := strings.Cut(p.VIP, " ")
-	if isAboutVIP {
-		return journal.Subject{Service: vipName, Name: p.VIP}
+	// A virtual IP is filed like a virtual server, so that users can search for it by the name "web".
+	if p.VIP != "" {
+		return journal.Subject{Service: p.VIPName, Name: p.VIP}
 	}
 	return journal.Subject{Service: p.Service, Name: p.ServiceName, Server: p.Server, Addr: p.Addr}
 }

@@ -2,6 +2,7 @@ package problems
 
 import (
 	"encoding/json"
+	"strings"
 
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -27,6 +28,8 @@ func (t *Tracker) UseKeeper(keeper journal.Keeper) {
 
 	t.entries = map[model.ProblemKey]*entry{}
 	for _, p := range saved {
+		// The saved format has the name of a virtual IP only as part of its declaration, as in "vrrp web".
+		_, p.VIPName, _ = strings.Cut(p.VIP, " ")
 		t.entries[p.Key()] = &entry{problem: p, firstSeen: p.Since, isReported: true}
 	}
 

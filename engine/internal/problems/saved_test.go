@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 	"testing"
+	"time"
 
 	"luavs/engine/model"
 )
@@ -124,4 +125,21 @@ func TestADamagedRecordOnlyRepeatsProblems(t *testing.T) {
 	keeper.records[savedKey] = []byte(`[{"name":`)
 
 	play(t, keeper.startProcess(), []step{{0, found(down), begins(down)}})
+}
+
+func TestARestoredProblemHasTheNameOfItsVIP(t *testing.T) {
+	keeper := newKeeper(t)
+	keeper.records[savedKey] = []byte(`[{"name": "vip-fault", "vip": "vrrp web"}]`)
+	tracker := keeper.startProcess()
+	start := time.Now()
+
+	tracker.Update(Survey{}, start)
+	ended := tracker.Update(Survey{}, start.Add(time.Hour))
+
+	if len(ended) != 1 {
+		t.Fatalf("got the changes %+v, want the end of the problem", ended)
+	}
+	if got, want := ended[0].Problem.VIPName, "web"; got != want {
+		t.Errorf("got the name %q, want %q", got, want)
+	}
 }

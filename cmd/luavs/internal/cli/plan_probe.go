@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"luavs/checks"
@@ -27,17 +26,11 @@ func printProbes(w io.Writer, v *engine.ServiceView) (complete bool) {
 	}
 	for _, s := range v.Servers {
 		for _, c := range s.Checks {
-			fmt.Fprintf(w, "%s: %s: %s: %s\n", v.Name, s.Name, checkName(c.ID, v.Spec.ServiceKey.String()), resultText(c.Last))
+			fmt.Fprintf(w, "%s: %s: %s: %s\n", v.Name, s.Name, c.Label, resultText(c.Last))
 			complete = complete && c.Last.Cause != checks.Local && c.Last.Cause != checks.Script
 		}
 	}
 	return complete
-}
-
-// checkName returns the ID of a check without the key of its virtual server, which the ID of a Lua check contains.
-// The line names the virtual server already, and the key of a monitor is a number that means nothing to users.
-func checkName(id, service string) string {
-	return strings.Replace(id, " of "+service, "", 1)
 }
 
 // resultText returns a result in words, such as "fail after 3ms: connection refused".

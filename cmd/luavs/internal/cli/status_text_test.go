@@ -88,7 +88,7 @@ func TestAServerThatIsUpDespiteAFailureSaysSo(t *testing.T) {
 }
 
 func TestWhyNamesALuaCheckWithoutItsVirtualServer(t *testing.T) {
-	srv := engine.ServerStatus{Checks: []status.CheckStatus{{Check: "lua 1 of tcp 10.0.0.1:80"}}}
+	srv := engine.ServerStatus{Checks: []status.CheckStatus{{Check: "lua 1 of tcp 10.0.0.1:80", DisplayName: "lua 1"}}}
 	var out strings.Builder
 
 	serverStory{Service: "tcp 10.0.0.1:80", Server: srv}.print(&out, time.Now())

@@ -155,7 +155,7 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 	}
 	terminal.Fprintf(w, "  In the last 7 days it %s.\n", outageText(s.Outages, now))
 	for _, c := range srv.Checks {
-		terminal.Fprintf(w, "\n  %s\n", checkName(c.Label(), s.Service))
+		terminal.Fprintf(w, "\n  %s\n", c.Label())
 		terminal.Fprintf(w, "    %s %s after %.1fms, %s ago: %s\n", c.Last, c.Outcome, c.TookMS, since(c.At, now), c.Reason)
 		switch {
 		case c.Next.IsZero():
@@ -165,7 +165,11 @@ func (s serverStory) print(w io.Writer, now time.Time) {
 			terminal.Fprintf(w, "    next run: %s\n", upcoming(c.Next, now))
 		}
 		for _, v := range c.Votes {
-			terminal.Fprintln(w, "   ", strings.TrimSuffix(fmt.Sprintf("%s votes %v: %s", v.Director, v.State, v.Reason), ": "))
+			vote := fmt.Sprintf("%s votes %v", v.Director, v.State)
+			if v.Reason != "" {
+				vote += ": " + v.Reason
+			}
+			terminal.Fprintln(w, "   ", vote)
 		}
 	}
 	fmt.Fprintln(w)
