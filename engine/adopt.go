@@ -123,7 +123,7 @@ func clampToNow(since, until, now time.Time) (time.Time, time.Time) {
 func (l *loop) restoreServer(srv *server.Server, s *service, k *model.KeptServer, now time.Time) {
 	l.restoreSettings(srv, k, now)
 	if s.actual != nil {
-		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), s.isPostponed(srv.Addr()))
+		srv.Restore(k, plan.HasWeight(s.actual, srv.Addr()), plan.Has(s.postponed(), srv.Addr()))
 	} else {
 		srv.RestoreSuspended(k, now)
 	}

@@ -151,7 +151,7 @@ func (o Order) markWarnings(s *service, t commandTarget, before marks.Set) []str
 // does nothing for any other server that was removed since the targets were chosen, because the removal would have
 // ended the command anyway.
 func (o Order) applyAbsent(v verb, s *service, t commandTarget) (warnings []string) {
-	before := s.absentMarks(t.key.addr)
+	before := s.absent.marksOf(t.key.addr)
 	if v.sets != replica.Marks || len(before) == 0 {
 		return nil
 	}

@@ -49,7 +49,7 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 		}
 		all = append(all, l.absentTargets(s, wanted)...)
 		for _, d := range s.members {
-			if wanted(d.Addr, "") && s.serverOrRemoved(d.Addr) == nil {
+			if wanted(d.Addr, "") && s.facts().ServerOrRemoved(d.Addr) == nil {
 				ref := l.refOf(s, nil)
 				ref.Addr = d.Addr.String()
 				all = append(all, commandTarget{serverRef: ref, undeclared: true})
@@ -62,7 +62,7 @@ func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 // absentTargets returns the absent servers of a service that match a filter, each once.
 func (l *policyLoop) absentTargets(s *service, wanted serverFilter) (all []commandTarget) {
 	seen := map[netip.AddrPort]bool{}
-	for _, absent := range s.absent {
+	for _, absent := range s.absent.all() {
 		if seen[absent.Addr] || !wanted(absent.Addr, absent.Name) {
 			continue
 		}
@@ -71,7 +71,7 @@ func (l *policyLoop) absentTargets(s *service, wanted serverFilter) (all []comma
 		ref := l.refOf(s, nil)
 		ref.Server = absent.Name
 		ref.Addr = absent.Addr.String()
-		kept := s.absentMarks(absent.Addr)
+		kept := s.absent.marksOf(absent.Addr)
 		all = append(all, commandTarget{
 			serverRef: ref,
 			key:       serverKey{s.key(), absent.Addr},

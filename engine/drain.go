@@ -21,7 +21,7 @@ import (
 //
 //   - A decision has left it out: drainDepartures, which calls drainDeselected if no ordinary drain applies.
 //   - It has a mark, which is a drain or maintenance that someone has requested: drainMarked.
-//   - Its server no longer belongs to the service: startServerRemoval, which calls drainRemoved unless the server has
+//   - Its server no longer belongs to the service: startServerRemovals, which calls drainRemoved unless the server has
 //     to stay until the next decision.
 //
 // All but drainDeselected end in startDrain. In this file, "registry" means the system that a source of service
@@ -33,11 +33,12 @@ func (l *loop) drainDepartures(s *service, all []rotation.Departure) {
 		return
 	}
 	now := time.Now()
+	facts := s.facts()
 	var deselected []netip.AddrPort
 	for _, d := range all {
 		addr := d.Destination.Addr
 		if d.MayDrain {
-			l.startDrain(s, d.Destination, s.serverOrRemoved(addr), now)
+			l.startDrain(s, d.Destination, facts.ServerOrRemoved(addr), now)
 		}
 		if d.Deselected && !s.hasDrain(addr) {
 			deselected = append(deselected, addr)
@@ -257,28 +258,39 @@ func (l *loop) watchDrains(now time.Time) {
 // drainPollInterval is how often the connections of draining destinations are read.
 const drainPollInterval = time.Second
 
-// startServerRemoval handles a server that no longer belongs to its service, and drops its marks. A server in rotation
-// normally stays there until the next decision has been applied, so that its replacement can take over first. A server
-// that is marked or down leaves immediately, unless the service is still waiting for its first decision.
-func (l *loop) startServerRemoval(s *service, srv *server.Server, now time.Time) {
-	addr := srv.Addr()
-	s.beginAbsence(srv, now)
-	delete(s.marks, addr)
+// startServerRemovals handles servers that no longer belong to their service, and drops their marks. A server in
+// rotation normally stays there until the next decision has been applied, so that its replacement can take over first.
+// A server that is marked or down leaves immediately, unless the service is still waiting for its first decision.
+func (l *loop) startServerRemovals(s *service, removed server.List, now time.Time) {
+	leavesNow := map[netip.AddrPort]bool{}
+	for _, srv := range removed {
+		addr := srv.Addr()
+		s.beginAbsence(srv, now)
+		delete(s.marks, addr)
 
-	inRotation := plan.Has(s.members, addr)
-	isWorthKeeping := !srv.IsMarked() && srv.Health() != health.StateDown
-	if inRotation && (isWorthKeeping || !s.isSettled()) {
-		if s.pendingRemovals == nil {
-			s.pendingRemovals = map[netip.AddrPort]*server.Server{}
+		inRotation := plan.Has(s.members, addr)
+		isWorthKeeping := !srv.IsMarked() && srv.Health() != health.StateDown
+		if inRotation && (isWorthKeeping || !s.isSettled()) {
+			s.keepUntilDecision(srv)
+			continue
 		}
-		s.pendingRemovals[addr] = srv
-		return
-	}
 
-	l.drainRemoved(s, srv, now)
-	if inRotation {
-		s.members = plan.Exclude(s.members, func(a netip.AddrPort) bool { return a == addr })
+		l.drainRemoved(s, srv, now)
+		if inRotation {
+			leavesNow[addr] = true
+		}
 	}
+	if len(leavesNow) > 0 {
+		s.members = plan.Exclude(s.members, func(a netip.AddrPort) bool { return leavesNow[a] })
+	}
+}
+
+// keepUntilDecision remembers a removed server for as long as it stays in rotation.
+func (s *service) keepUntilDecision(srv *server.Server) {
+	if s.pendingRemovals == nil {
+		s.pendingRemovals = map[netip.AddrPort]*server.Server{}
+	}
+	s.pendingRemovals[srv.Addr()] = srv
 }
 
 // drainRemoved drains a server that is being removed. If it is draining already, that drain continues with a deadline.
@@ -289,9 +301,7 @@ func (l *loop) drainRemoved(s *service, srv *server.Server, now time.Time) {
 		l.ensureDeadline(s, addr, srv, now)
 		return
 	}
-	for _, d := range s.members {
-		if d.Addr == addr {
-			l.startDrain(s, d, srv, now)
-		}
+	if d, inRotation := plan.Find(s.members, addr); inRotation {
+		l.startDrain(s, d, srv, now)
 	}
 }

@@ -35,10 +35,9 @@ func (l *loop) applyLastResortMarks(s *service) {
 // updateListedMarks calls set with the new marks of each selected server whose marks do not match the state that it was
 // added or is listed with.
 func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, marks.Set)) {
-	servers := s.servers.Index()
 	takeover := sync.OnceValue(s.assessTakeover)
 	update := func(origin string, members []model.Member) {
-		for i, m := range members {
+		for _, m := range members {
 			if !which(m) {
 				continue
 			}
@@ -47,7 +46,7 @@ func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, 
 			if m.Mark == "" && before == "" {
 				continue
 			}
-			srv := servers.Find(i, m.Addr)
+			srv := s.server(m.Addr)
 			if srv == nil || srv.Origin() != origin {
 				continue
 			}

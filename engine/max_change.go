@@ -3,7 +3,6 @@ package engine
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/checks/check"
@@ -55,17 +54,12 @@ func (l *loop) stopChange(s *service) {
 	}
 }
 
-// postponed returns the servers that stay in rotation until the next step.
+// postponed returns the servers that stay in rotation until the next step, sorted by address.
 func (s *service) postponed() []ipvs.Destination {
 	if s.changeStep == nil {
 		return nil
 	}
 	return s.changeStep.Postponed
-}
-
-// isPostponed reports whether the removal of a server is postponed.
-func (s *service) isPostponed(addr netip.AddrPort) bool {
-	return slices.ContainsFunc(s.postponed(), func(d ipvs.Destination) bool { return d.Addr == addr })
 }
 
 // savedChange returns the current step in its saved form, or nil if no step has begun.
@@ -100,6 +94,8 @@ func restoreChange(saved *model.KeptStep, now time.Time) *limitedChange {
 	for _, addr := range saved.Held {
 		step.Postponed = append(step.Postponed, ipvs.Destination{Addr: addr, Weight: 1})
 	}
+	// Earlier releases saved the servers that are down first.
+	plan.SortMembers(step.Postponed)
 	return step
 }
 

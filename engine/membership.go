@@ -100,13 +100,17 @@ func (l *loop) updateMembership() {
 	if !l.changes.needs(stepMembers) {
 		return
 	}
-	var removed server.List
+	type removal struct {
+		from    *service
+		servers server.List
+	}
+	var removals []removal
 	const isNewConfig = false
 	finishAssigning := l.monitors.BeginAssign(isNewConfig)
 	for s := range l.services.inOrder() {
 		if s.pending.has(stepMembers) {
-			dropped := l.syncServers(s)
-			removed = append(removed, dropped...)
+			removed := l.syncServers(s)
+			removals = append(removals, removal{from: s, servers: removed})
 			l.changes.add(s, inputChanged)
 		}
 	}
@@ -121,8 +125,11 @@ func (l *loop) updateMembership() {
 	}
 	l.changes.done(stepMembers)
 
-	for _, srv := range removed {
-		l.dropServer(srv, l.serviceOf(srv))
+	for _, r := range removals {
+		for _, srv := range r.servers {
+			l.dropServer(srv, r.from)
+		}
+		l.startServerRemovals(r.from, r.servers, time.Now())
 	}
 	l.declarePaths()
 }
@@ -164,8 +171,7 @@ func (l *loop) addServer(s *service, d server.Declaration, slowStart bool, now t
 	return srv
 }
 
-// dropServer stops the checks of a server that was removed from its service, and begins its removal from
-// the kernel.
+// dropServer reports that a server was removed from its service, and stops its checks.
 func (l *loop) dropServer(srv *server.Server, s *service) {
 	srv.Remove()
 	l.log.Info("server removed", "service", s.decl.Name, "server", srv.Name(), "origin", srv.Origin())
@@ -177,7 +183,6 @@ func (l *loop) dropServer(srv *server.Server, s *service) {
 		reason:  "no longer " + originText(srv),
 	})
 	l.stopMonitors(srv)
-	l.startServerRemoval(s, srv, time.Now())
 }
 
 // declarePaths requests the private services that the policy's data-path checks need; see package checkpath.

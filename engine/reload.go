@@ -151,8 +151,8 @@ func (l *loop) redeclare(s *service, decl *model.Service, restored []model.Added
 	for _, srv := range removed {
 		srv.Remove()
 		l.stopRecovery(srv)
-		l.startServerRemoval(s, srv, now)
 	}
+	l.startServerRemovals(s, removed, now)
 }
 
 // redeclareServer gives a server a new declaration, and keeps its state.

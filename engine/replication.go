@@ -75,9 +75,11 @@ func (r replicatedService) IsLeaving() bool { return r.s.removing }
 
 func (r replicatedService) Servers() server.List { return r.s.servers }
 
+func (r replicatedService) Server(a netip.AddrPort) *server.Server { return r.s.server(a) }
+
 func (r replicatedService) Marks(a netip.AddrPort) marks.Set { return r.s.marks[a] }
 
-func (r replicatedService) Absences(a netip.AddrPort) []model.Absent { return r.s.absencesOf(a) }
+func (r replicatedService) Absences(a netip.AddrPort) []model.Absent { return r.s.absent.of(a) }
 
 func (r replicatedService) Added(a netip.AddrPort) (model.Member, bool) { return r.s.listed.Added(a) }
 

@@ -22,6 +22,7 @@ func (s *service) facts() rotation.Service {
 	facts := rotation.Service{
 		Decl:      s.decl,
 		Servers:   s.servers,
+		Find:      s.server,
 		Removed:   s.pendingRemovals,
 		Sysctls:   s.sysctls,
 		Members:   s.members,

@@ -134,7 +134,7 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 		Name:         s.decl.Name,
 		Servers:      spare,
 		Added:        s.listed.Saved(),
-		Absent:       s.absent,
+		Absent:       s.absent.all(),
 		Drain:        s.decl.Drain,
 		Drains:       s.savedDrains(),
 		Decision:     s.lastGood,

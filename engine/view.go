@@ -133,7 +133,7 @@ func (s *service) newView() *model.ServiceView {
 		Held:      s.postponed(),
 		Suspects:  s.facts().Suspects(),
 		Sources:   s.listed.Views(),
-		Absent:    s.absent,
+		Absent:    s.absent.all(),
 		Problem:   s.problems().firstEvidence(),
 
 		Keep:         s.decl.Keep,

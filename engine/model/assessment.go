@@ -137,10 +137,8 @@ func (v *ServiceView) hasDecidedOn(srv *ServerView) bool {
 
 // IntendedWeight returns the weight that addr should have in the kernel now, or 0 if it is not in rotation.
 func (v *ServiceView) IntendedWeight(addr netip.AddrPort) int {
-	for _, held := range v.Held {
-		if held.Addr == addr {
-			return held.Weight
-		}
+	if held, ok := plan.Find(v.Held, addr); ok {
+		return held.Weight
 	}
 	if plan.HasAddr(v.Suspects, addr) {
 		return 0

@@ -73,6 +73,7 @@ type ServiceView struct {
 	SorryPage bool
 
 	// Held lists the destinations that the last decision dropped, but whose removal [Service.MaxChange] postpones.
+	// It is sorted by address.
 	Held []ipvs.Destination
 
 	// Suspects lists the members that passive health checks have given weight 0, sorted by address. See [Observe].

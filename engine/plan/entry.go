@@ -3,6 +3,7 @@ package plan
 import (
 	"net/netip"
 	"slices"
+	"sort"
 
 	"luavs/ipvs"
 )
@@ -49,7 +50,7 @@ func DestinationAt(e *ipvs.Entry, addr netip.AddrPort) *ipvs.DestinationEntry {
 	if e == nil {
 		return nil
 	}
-	at, found := slices.BinarySearchFunc(e.Destinations, addr, func(d ipvs.DestinationEntry, a netip.AddrPort) int { return d.Addr.Compare(a) })
+	at, found := sort.Find(len(e.Destinations), func(i int) int { return addr.Compare(e.Destinations[i].Addr) })
 	if !found {
 		return nil
 	}
@@ -91,7 +92,7 @@ func HasAddr(sorted []netip.AddrPort, addr netip.AddrPort) bool {
 
 // Find returns the one of sorted members that has an address, or the zero Destination.
 func Find(members []ipvs.Destination, addr netip.AddrPort) (d ipvs.Destination, found bool) {
-	at, found := slices.BinarySearchFunc(members, addr, func(d ipvs.Destination, a netip.AddrPort) int { return d.Addr.Compare(a) })
+	at, found := sort.Find(len(members), func(i int) int { return addr.Compare(members[i].Addr) })
 	if found {
 		d = members[at]
 	}

@@ -31,9 +31,15 @@ func (m MaxChange) Allowed(inRotation int) int {
 // ChangeStep is the step in which a service is being changed. The zero ChangeStep removes no
 // server.
 type ChangeStep struct {
-	Since     time.Time          // when it began; zero: no server is being removed
-	Before    []ipvs.Destination // in rotation when it began
-	Postponed []ipvs.Destination // to be removed, and in rotation until the next step
+	// Since is when the step began. It is zero while no server is being removed.
+	Since time.Time
+
+	// Before holds the destinations that were in rotation when the step began.
+	Before []ipvs.Destination
+
+	// Postponed holds the destinations that are due for removal, but stay in rotation until the next step. It is sorted
+	// by address.
+	Postponed []ipvs.Destination
 }
 
 // Wish is what a service should become, and what decides how much of that the limit allows.
@@ -86,28 +92,30 @@ func (c ChangeStep) Room(limit MaxChange, members []ipvs.Destination, isMarked f
 	return limit.Allowed(len(before)) - len(RemovedFrom(before, members))
 }
 
-// postpone returns the servers that stay in rotation although they are not desired any more, of
-// those that were in rotation when the step began. Servers that were removed in this step stay
-// removed, and those that are down are the next.
-func (m MaxChange) postpone(before, present, desired []ipvs.Destination, isDown func(netip.AddrPort) bool) []ipvs.Destination {
-	var candidates []ipvs.Destination
-	removed := RemovedFrom(before, desired)
-	for _, d := range removed {
-		if i := slices.IndexFunc(present, func(p ipvs.Destination) bool { return p.Addr == d.Addr && p.Weight > 0 }); i >= 0 {
-			candidates = append(candidates, present[i])
+// postpone returns the servers that stay in rotation although they are not desired any more, of those that were in
+// rotation when the step began. Servers that were removed in this step stay removed. Those that are down leave next, and
+// otherwise the lowest address leaves first. The result is sorted by address.
+func (m MaxChange) postpone(
+	before, present, desired []ipvs.Destination, isDown func(netip.AddrPort) bool,
+) []ipvs.Destination {
+	room := m.Allowed(len(before))
+	var down, others []ipvs.Destination
+	for _, undesired := range SortMembers(RemovedFrom(before, desired)) {
+		d, _ := Find(present, undesired.Addr)
+		switch {
+		case d.Weight == 0:
+			// The server has left already, and counts towards the limit.
+			room--
+		case isDown(d.Addr):
+			down = append(down, d)
+		default:
+			others = append(others, d)
 		}
 	}
-	slices.SortStableFunc(candidates, func(a, b ipvs.Destination) int {
-		switch downA, downB := isDown(a.Addr), isDown(b.Addr); {
-		case downA == downB:
-			return a.Addr.Compare(b.Addr)
-		case downA:
-			return -1
-		}
-		return 1
-	})
-	removedAlready := len(removed) - len(candidates)
-	return candidates[min(len(candidates), max(0, m.Allowed(len(before))-removedAlready)):]
+
+	waiting := slices.Concat(down, others)
+	leaving := min(len(waiting), max(0, room))
+	return SortMembers(waiting[leaving:])
 }
 
 // RemovedFrom returns the destinations that are in rotation before, and not in what is desired.
@@ -128,10 +136,7 @@ func RemovedFrom(before, desired []ipvs.Destination) (removed []ipvs.Destination
 
 // WithPostponed returns the desired destinations and those whose removal is postponed.
 func WithPostponed(desired, postponed []ipvs.Destination) []ipvs.Destination {
-	rest := Exclude(desired, func(a netip.AddrPort) bool {
-		return slices.ContainsFunc(postponed, func(p ipvs.Destination) bool { return p.Addr == a })
-	})
-	return SortMembers(append(rest, postponed...))
+	return Union(SortMembers(slices.Clone(postponed)), desired)
 }
 
 // inRotation deletes the destinations without a weight.

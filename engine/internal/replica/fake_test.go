@@ -96,6 +96,7 @@ func (d *director) SetInUse(k share.Key, inUse bool) (was bool) {
 func (d *director) Key() ipvs.ServiceKey                   { return tabletest.VIP(1) }
 func (d *director) IsLeaving() bool                        { return false }
 func (d *director) Servers() server.List                   { return d.servers }
+func (d *director) Server(a netip.AddrPort) *server.Server { return d.servers.Find(a) }
 func (d *director) Marks(a netip.AddrPort) marks.Set       { return d.marks[a] }
 func (d *director) Absences(netip.AddrPort) []model.Absent { return d.absent }
 func (d *director) Note(e Entry)                           { d.notes = append(d.notes, fmt.Sprint(e.Kind, " by ", e.By)) }

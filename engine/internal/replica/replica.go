@@ -27,6 +27,7 @@ type Service interface {
 	Key() ipvs.ServiceKey
 	IsLeaving() bool // it is no longer declared
 	Servers() server.List
+	Server(netip.AddrPort) *server.Server // nil if there is none
 	Added(netip.AddrPort) (model.Member, bool)
 	Marks(netip.AddrPort) marks.Set
 	Absences(netip.AddrPort) []model.Absent // the marks that wait for a server that its source has dropped
@@ -166,15 +167,14 @@ func (r *Replica) Drained(in *ipvs.Entry) share.Revisions {
 			drained[addr.String()] = r.synced[addr.String()]
 		}
 	}
-	servers := r.service.Servers()
-	for _, srv := range servers {
+	for _, srv := range r.service.Servers() {
 		if srv.IsMarked() {
 			add(srv.Addr())
 		}
 	}
 	for subject := range r.synced {
 		addr, err := netip.ParseAddrPort(subject)
-		if err != nil || servers.Find(addr) != nil {
+		if err != nil || r.service.Server(addr) != nil {
 			continue
 		}
 		if cmd, _, _ := (slot{r, addr, Marks}).shared(); cmd.isMark() {

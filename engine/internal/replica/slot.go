@@ -198,4 +198,4 @@ func (o slot) note(before, next command) {
 }
 
 // server returns the server of the slot, or nil if the service does not have it.
-func (o slot) server() *server.Server { return o.service.Servers().Find(o.addr) }
+func (o slot) server() *server.Server { return o.service.Server(o.addr) }

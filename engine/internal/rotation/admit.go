@@ -18,7 +18,7 @@ import (
 // dropMarked removes the servers that are drained or in maintenance, whatever the policy has decided.
 func dropMarked(s Service, r Rotation) Rotation {
 	if slices.ContainsFunc(s.Servers, (*server.Server).IsMarked) {
-		r.Members = plan.Exclude(r.Members, s.isMarkedFunc())
+		r.Members = plan.Exclude(r.Members, s.isMarked)
 	}
 	return r
 }
@@ -112,7 +112,7 @@ func (s Service) isDeselected(addr netip.AddrPort, next []ipvs.Destination) bool
 		return false
 	}
 
-	srv := s.Servers.Find(addr)
+	srv := s.Find(addr)
 	if srv == nil {
 		// The address has no health checks, and only a sorry server is assumed to work without them.
 		return s.isSorryServer(addr, next)

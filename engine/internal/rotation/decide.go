@@ -23,10 +23,9 @@ func dropIdleBackups(s Service, r Rotation) Rotation {
 		return r
 	}
 
-	findServer := s.serverFinder()
 	var usableTiers []int
 	for _, d := range r.Members {
-		srv := findServer(d.Addr)
+		srv := s.Find(d.Addr)
 		if srv != nil && d.Weight > 0 && mayServe(srv) {
 			usableTiers = append(usableTiers, srv.Declared().Tags.Tier())
 		}
@@ -37,7 +36,7 @@ func dropIdleBackups(s Service, r Rotation) Rotation {
 	r.Tier = slices.Min(usableTiers)
 
 	isIdleBackup := func(d ipvs.Destination) bool {
-		srv := findServer(d.Addr)
+		srv := s.Find(d.Addr)
 		return srv != nil && d.Weight > 0 && srv.Declared().Tags.Tier() > r.Tier
 	}
 	r.Members = slices.DeleteFunc(slices.Clone(r.Members), isIdleBackup)
@@ -97,7 +96,7 @@ func awaitReplacement(s Service, r Rotation) Rotation {
 // among the servers now. It is presumably a server of the configuration before the restart.
 func (s Service) IsLeftOver(d ipvs.Destination) bool {
 	wasInRotation := d.Weight > 0 && plan.Has(s.Initial, d.Addr)
-	return wasInRotation && s.Servers.Find(d.Addr) == nil && !IsSorryPage(s.Decl, d.Addr)
+	return wasInRotation && s.Find(d.Addr) == nil && !IsSorryPage(s.Decl, d.Addr)
 }
 
 func explainReplacement(o outcome) string {
@@ -115,12 +114,11 @@ func dropUnusableZeros(s Service, r Rotation) Rotation {
 		return r
 	}
 
-	findServer := s.serverFinder()
 	isUnusableZero := func(d ipvs.Destination) bool {
 		if d.Weight > 0 {
 			return false
 		}
-		srv := findServer(d.Addr)
+		srv := s.Find(d.Addr)
 		return srv == nil || srv.Health() == health.StateDown
 	}
 	r.Members = slices.DeleteFunc(slices.Clone(r.Members), isUnusableZero)

@@ -16,7 +16,7 @@ import (
 // policy's latest decision.
 func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	spec := s.Decl.Spec
-	srv := s.Servers.Find(addr)
+	srv := s.Find(addr)
 	isServer := srv != nil
 	noDrain := s.Decl.NoDrain
 	if isServer {
@@ -57,7 +57,7 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 // Not every health check can tell roles apart. A server therefore also counts as demoted if it is down and an
 // exclusive decision (see [Service.Exclusive]) has selected a healthy server in its place.
 func (s Service) IsDemoted(addr netip.AddrPort, selected []ipvs.Destination) bool {
-	srv := s.Servers.Find(addr)
+	srv := s.Find(addr)
 	if srv == nil || srv.Health() != health.StateDown {
 		return false
 	}

@@ -121,8 +121,8 @@ func limitChange(s Service, r Rotation) Rotation {
 		Applied:  s.Applied,
 		Actual:   s.Actual,
 		Desired:  r.Desired,
-		IsDown:   s.Servers.IsDown,
-		IsMarked: s.isMarkedFunc(),
+		IsDown:   s.isDown,
+		IsMarked: s.isMarked,
 	}
 	r.Step, r.Entry = s.Step.Next(s.Decl.MaxChange, wish, s.Now)
 	return r
@@ -134,14 +134,13 @@ func (s Service) RoomToChange(inRotation int) int {
 	if !s.hasMaxChange() {
 		return inRotation
 	}
-	return s.Step.Room(s.Decl.MaxChange, s.Members, s.isMarkedFunc(), inRotation, s.Now)
+	return s.Step.Room(s.Decl.MaxChange, s.Members, s.isMarked, inRotation, s.Now)
 }
 
 func (s Service) hasMaxChange() bool { return s.Decl.MaxChange != plan.MaxChange{} }
 
 func explainPostponed(o outcome) string {
-	isPostponed := slices.ContainsFunc(o.View.Held, func(d ipvs.Destination) bool { return d.Addr == o.Addr })
-	if !isPostponed {
+	if !plan.Has(o.View.Held, o.Addr) {
 		return ""
 	}
 	return "max_change delays its removal"
@@ -155,13 +154,12 @@ func guardRemovals(s Service, r Rotation) Rotation {
 		return r
 	}
 
-	findServer := s.serverFinder()
 	for _, d := range s.Actual.Destinations {
 		leavesRotation := d.Weight != 0 && !plan.HasWeight(r.Entry, d.Addr)
 		if !leavesRotation {
 			continue
 		}
-		srv := findServer(d.Addr)
+		srv := s.Find(d.Addr)
 		if srv == nil || mayServe(srv) {
 			r.Guarded = append(r.Guarded, d.Addr)
 		}

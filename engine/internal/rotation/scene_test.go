@@ -71,6 +71,7 @@ func (c scene) service() Service {
 	for word := range strings.FieldsSeq(c.servers) {
 		s.Servers = append(s.Servers, newServer(s.Decl, word))
 	}
+	s.Find = s.Servers.Find
 	s.Actual = plan.NewEntry(webSpec, s.Members, nil)
 	s.Applied = s.Actual
 

@@ -22,6 +22,10 @@ type Service struct {
 	// Servers are its real servers, with their health.
 	Servers server.List
 
+	// Find returns the one of Servers that has an address, or nil. The rules call it for every member, so it must not
+	// search the whole list.
+	Find func(netip.AddrPort) *server.Server
+
 	// Removed has the servers that are no longer declared or discovered, but stay in rotation until the policy's next
 	// decision is applied.
 	Removed map[netip.AddrPort]*server.Server
@@ -79,7 +83,7 @@ type Service struct {
 // ServerOrRemoved returns the server with an address, even if it has been removed and is only still in rotation.
 // It returns nil if the address does not belong to a server.
 func (s Service) ServerOrRemoved(addr netip.AddrPort) *server.Server {
-	return cmp.Or(s.Servers.Find(addr), s.Removed[addr])
+	return cmp.Or(s.Find(addr), s.Removed[addr])
 }
 
 // isDown reports whether the server with an address is known to be down, or was down when it was removed.
@@ -99,28 +103,15 @@ func (s Service) hasServer(members []ipvs.Destination) bool {
 // hasServerUp reports whether one of the members is a healthy server with a positive weight.
 func (s Service) hasServerUp(members []ipvs.Destination) bool {
 	return slices.ContainsFunc(members, func(d ipvs.Destination) bool {
-		srv := s.Servers.Find(d.Addr)
+		srv := s.Find(d.Addr)
 		return d.Weight > 0 && srv != nil && srv.Health() == health.StateUp
 	})
 }
 
-// serverFinder returns a function that finds a server by its address, or returns nil. It uses an index, so a rule
-// that looks up every member does not take quadratic time.
-func (s Service) serverFinder() func(netip.AddrPort) *server.Server {
-	// The index tries one position before it builds a map, which is enough if there is only one server.
-	const likelyPosition = 0
-
-	index := s.Servers.Index()
-	return func(addr netip.AddrPort) *server.Server { return index.Find(likelyPosition, addr) }
-}
-
-// isMarkedFunc returns a function that reports whether the server with an address is drained or in maintenance.
-func (s Service) isMarkedFunc() func(netip.AddrPort) bool {
-	findServer := s.serverFinder()
-	return func(addr netip.AddrPort) bool {
-		srv := findServer(addr)
-		return srv != nil && srv.IsMarked()
-	}
+// isMarked reports whether the server with an address is drained or in maintenance.
+func (s Service) isMarked(addr netip.AddrPort) bool {
+	srv := s.Find(addr)
+	return srv != nil && srv.IsMarked()
 }
 
 // mayServe reports whether a server is neither down nor drained nor in maintenance. That includes a server that has
