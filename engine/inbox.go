@@ -2,7 +2,9 @@ package engine
 
 import (
 	"context"
+	"runtime"
 	"sync"
+	"time"
 
 	"luavs/engine/model"
 )
@@ -36,6 +38,21 @@ func (b *inbox) handleWaiting() {
 		default:
 			return
 		}
+	}
+}
+
+// slowCycle is the duration from which a cycle should serve many messages. A cycle takes that long if it has to go
+// through a pool of a thousand servers.
+const slowCycle = time.Millisecond
+
+// yieldIfSlow lets other goroutines run after a slow cycle, so that their messages are waiting for the next one.
+//
+// Go runs the receiver of a message ahead of other goroutines. If no other CPU is free, each first result of a check
+// would therefore get a cycle of its own, and the checks that wait for the CPU would time out. The loop does not yield
+// after a quick cycle, because it would then wait behind every busy policy.
+func yieldIfSlow(cycle time.Duration) {
+	if cycle >= slowCycle {
+		runtime.Gosched()
 	}
 }
 
