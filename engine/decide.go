@@ -69,8 +69,8 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 	l.inBackground(func(ctx context.Context) func() {
 		d, err := callDecider(ctx, decider, v)
 		return func() {
-			// Either the loop is stopping, or a reload has reset s.deciding in redeclare. The flag may then stand for a
-			// call of the new policy function, and must not be cleared here.
+			// Either the loop is stopping, or a reload has reset s.deciding. The flag may then stand for a call of the
+			// new policy function, and must not be cleared here.
 			if generation != l.config.generation || l.config.ctx.Err() != nil {
 				return
 			}

@@ -30,6 +30,8 @@ func (l *loop) removeService(s *service, hold bool, now time.Time) {
 	l.services.views.Delete(s.key())
 	l.sources.Stop(&s.listed)
 	s.waits.stop(&l.queue)
+	// The result of a policy function that is still running is dropped, so nothing may wait for it.
+	s.deciding = false
 	switch {
 	case !l.owns(s):
 		l.forget(s)
