@@ -8,7 +8,8 @@ import (
 	"net/netip"
 	"testing"
 
-	"luavs/engine/internal/marks"
+	"golang.org/x/sync/errgroup"
+
 	"luavs/engine/model"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
@@ -59,6 +60,15 @@ func startPool(b *testing.B, size int) runningPool {
 	return runningPool{engine: e, handle: config.Handle, key: tabletest.VIP(1), size: size}
 }
 
+// inTasks calls a command for every second server concurrently, as a policy does with spawn.
+func (p runningPool) inTasks(command func(netip.AddrPort) error) error {
+	var tasks errgroup.Group
+	for n := 0; n < p.size; n += 2 {
+		tasks.Go(func() error { return command(poolAddr(n)) })
+	}
+	return tasks.Wait()
+}
+
 // BenchmarkCommands measures how the cost of commands grows with the size of the pool.
 func BenchmarkCommands(b *testing.B) {
 	drain := model.Mark{Kind: model.MarkDrain}
@@ -79,6 +89,11 @@ func BenchmarkCommands(b *testing.B) {
 		{"RepeatWeight", func(ctx context.Context, p runningPool) error {
 			return p.handle.SetWeight(ctx, p.key, poolAddr(p.size-1), 2)
 		}},
+		{"DrainAndResumeHalfInTasks", func(ctx context.Context, p runningPool) error {
+			drainErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Mark(ctx, p.key, addr, drain) })
+			resumeErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Resume(ctx, p.key, addr) })
+			return errors.Join(drainErr, resumeErr)
+		}},
 		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
 			half := &map[string]string{"half": "0"}
 			_, drainErr := p.engine.Order(ctx, Order{Do: DoDrain, Tags: half})
@@ -97,24 +112,5 @@ func BenchmarkCommands(b *testing.B) {
 				}
 			})
 		}
-	}
-}
-
-// BenchmarkMarksOfOtherDirectors measures a director that follows a drain and a resume of half of the pool. Windows
-// set their marks in the same way.
-func BenchmarkMarksOfOtherDirectors(b *testing.B) {
-	for _, size := range []int{500, 5000} {
-		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			l, s := idlePool(b, size)
-			replicated := replicatedService{l, s}
-			for b.Loop() {
-				for _, next := range []marks.Set{operatorDrain, nil} {
-					for n := 0; n < size; n += 2 {
-						replicated.SetMarks(poolAddr(n), next)
-					}
-					l.runCycle()
-				}
-			}
-		})
 	}
 }

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -32,7 +31,6 @@ type poolKind struct {
 
 var poolKinds = []poolKind{
 	{name: "Plain", declare: func(*model.Service) {}},
-	{name: "DrainTime", declare: func(s *model.Service) { s.Drain = time.Hour }},
 	{name: "Persistent", declare: func(s *model.Service) { s.Spec.Persistence = time.Hour }},
 	{name: "MaxChange", declare: func(s *model.Service) { s.MaxChange = plan.MaxChange{Percent: 10, Within: time.Hour} }},
 	{name: "Pair", declare: func(*model.Service) {}, isPair: true},
@@ -57,7 +55,7 @@ func newListedPool(b *testing.B, kind poolKind, size int) *listedPool {
 	l.runCycle()
 
 	p := &listedPool{b: b, loop: l, service: l.services.declared[l.services.sequence[0]]}
-	l.registry.persist(context.Background(), []ipvs.ServiceKey{p.service.key()})
+	l.registry.persist(b.Context(), []ipvs.ServiceKey{p.service.key()})
 	for n := range size {
 		p.members = append(p.members, model.Member{Addr: poolAddr(n), Name: fmt.Sprint("web-", n), Weight: 1})
 	}

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"maps"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -122,10 +121,6 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 		k.Drains = s.savedDrains()
 		return &k
 	}
-	serves := make(map[netip.AddrPort]bool, len(s.members))
-	for _, d := range s.members {
-		serves[d.Addr] = d.Weight > 0
-	}
 	if len(spare) != len(s.servers) {
 		spare = make([]model.KeptServer, len(s.servers))
 	}
@@ -145,7 +140,8 @@ func (l *loop) stateToSave(s *service, spare []model.KeptServer) *model.Kept {
 	}
 	for i, srv := range s.servers {
 		k.Servers[i] = srv.Saved(spare[i].Checks)
-		k.Servers[i].Serves = serves[srv.Addr()]
+		member, _ := plan.Find(s.members, srv.Addr())
+		k.Servers[i].Serves = member.Weight > 0
 	}
 	return k
 }

@@ -55,6 +55,7 @@ func TestMaxChangePostponesRemovalsBeyondTheLimit(t *testing.T) {
 		"one more than the limit":               {before: three, actual: three, want: "3=1"},
 		"servers that are down leave first":     {before: three, actual: three, down: "2 3", want: "1=1"},
 		"the others leave by address":           {before: four, actual: four, down: "3", want: "2=1 4=1"},
+		"postponed servers are sorted":          {before: four, actual: four, down: "2 3 4", want: "1=1 4=1"},
 		"marked servers do not count":           {before: four, actual: four, marked: "4", want: "3=1"},
 		"weight 0 counts as removed":            {before: three, actual: three, desired: "1=0 2=0 3=0", want: "3=1"},
 		"a lower weight does not":               {before: "1=9 2=9 3=9", actual: "1=9 2=9 3=9", desired: three},
