@@ -9,7 +9,8 @@ import (
 	"luavs/ipvs"
 )
 
-// whyDeselected is saved with a drain, and so identifies it after a restart.
+// whyDeselected is the reason of a drain that [List.StartDeselected] has started. Its wording must not change, because
+// saved state has nothing else by which [List.Resume] could recognise such a drain.
 const whyDeselected = "no longer selected by the policy"
 
 // A Grace is how long a healthy destination without a drain time keeps its connections after the policy
@@ -27,12 +28,16 @@ const shortGrace = 30 * time.Second
 
 // StartDeselected takes such a destination out of rotation. [List.SetGrace] gives it a deadline.
 func (l *List) StartDeselected(e *ipvs.DestinationEntry, now time.Time) {
-	l.Resume(model.Drain{Destination: e.Destination, Why: whyDeselected, Since: now, Active: e.Active, Inactive: e.Inactive}, model.Mark{})
+	d := l.add(model.Drain{
+		Destination: e.Destination, Why: whyDeselected, Since: now, Active: e.Active, Inactive: e.Inactive,
+	})
+	d.isDeselected = true
+	d.waited = true
 }
 
 // IsDeselected reports whether an address drains because of [List.StartDeselected].
 func (l *List) IsDeselected(addr netip.AddrPort) bool {
-	return l.StateOf(addr) == Draining && !l.all[addr].IsMarked() && l.all[addr].Why == whyDeselected
+	return l.StateOf(addr) == Draining && l.all[addr].isDeselected
 }
 
 // Deselected returns all those addresses.

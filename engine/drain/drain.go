@@ -25,6 +25,9 @@ type Drain struct {
 	reason     string        // why it ends; empty: it drains
 	waited     bool          // it has been Draining, and was not Ending from the start
 	due        schedule.Func // fires at Until
+
+	// isDeselected is true for a drain from [List.StartDeselected], until it gets another reason.
+	isDeselected bool
 }
 
 // State returns Draining or Ending.

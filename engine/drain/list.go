@@ -72,6 +72,7 @@ func (l *List) Start(to ipvs.Destination, r Removal, now time.Time) *Drain {
 		d = l.add(model.Drain{Destination: to, Since: now})
 	}
 	d.Why, d.Until, d.mark, d.reason = "removed from rotation", until, r.Mark, reason
+	d.isDeselected = false
 	d.waited = d.waited || reason == ""
 	if d.IsMarked() {
 		d.Why = d.mark.WhyText()
@@ -84,6 +85,7 @@ func (l *List) Start(to ipvs.Destination, r Removal, now time.Time) *Drain {
 func (l *List) Resume(was model.Drain, mark model.Mark) {
 	d := l.add(was)
 	d.mark, d.waited = mark, true
+	d.isDeselected = !d.IsMarked() && was.Why == whyDeselected
 	l.queue.Schedule(&d.due, d.Until)
 }
 
@@ -105,6 +107,7 @@ func (l *List) FollowMark(addr netip.AddrPort, mark model.Mark) (ok bool) {
 	}
 	d := l.all[addr]
 	d.mark, d.Why = mark, mark.WhyText()
+	d.isDeselected = false
 	return true
 }
 

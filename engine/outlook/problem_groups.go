@@ -22,6 +22,9 @@ type ProblemGroup struct {
 	Text  string `json:"text"` // all of them in one sentence
 
 	subjects, servers []string // the first ones
+
+	// isOverflow is true for the group that collects all further causes once there are maxCauses others.
+	isOverflow bool
 }
 
 // problemGroups are groups in the order of their first problems.
@@ -50,16 +53,18 @@ func (groups *problemGroups) groupFor(p model.Problem) *ProblemGroup {
 		if g.Name != p.Name {
 			continue
 		}
-		if g.Effect == p.Effect && g.Evidence == p.Evidence || g.Evidence == otherCauses {
+		hasSameCause := g.Effect == p.Effect && g.Evidence == p.Evidence
+		if hasSameCause || g.isOverflow {
 			return g
 		}
 		causes++
 	}
-	if causes == maxCauses {
+	isOverflow := causes == maxCauses
+	if isOverflow {
 		p.Effect, p.Evidence = cmp.Or(p.Name.Kind().Effect, p.Effect), otherCauses
 		p.Fix, p.FixOn = nil, ""
 	}
-	*groups = append(*groups, ProblemGroup{Problem: p})
+	*groups = append(*groups, ProblemGroup{Problem: p, isOverflow: isOverflow})
 	return &(*groups)[len(*groups)-1]
 }
 

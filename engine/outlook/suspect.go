@@ -1,8 +1,7 @@
 package outlook
 
 import (
-	"slices"
-
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
@@ -12,9 +11,14 @@ const lastingSuspicion = "suspect for over a minute, but not down"
 // SuspectProblem names the servers that stay suspect although their checks do not take them down; "" if
 // there are none.
 func SuspectProblem(s *status.ServiceStatus) string {
-	groups := RowOf("", s).Problems
-	if at := slices.IndexFunc(groups, func(g ProblemGroup) bool { return g.Effect == lastingSuspicion }); at >= 0 {
-		return groups[at].Line()
+	isLasting := map[string]bool{}
+	for _, srv := range s.Servers {
+		isLasting[srv.Addr] = srv.Suspect != nil && srv.Suspect.Lasting
+	}
+	for _, g := range RowOf("", s).Problems {
+		if g.Name == model.ProblemServerSuspect && isLasting[g.Addr] {
+			return g.Line()
+		}
 	}
 	return ""
 }
