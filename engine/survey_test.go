@@ -38,6 +38,9 @@ func TestSavedProblemsOfEarlierVersionsAreResolved(t *testing.T) {
 		t.Fatalf("%v; names in saved files must never change", err)
 	}
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[model.Problem]()) {
+		if field.Tag.Get("json") == "-" {
+			continue
+		}
 		hasIt := func(p model.Problem) bool { return !reflect.ValueOf(p).FieldByName(field.Name).IsZero() }
 		if field.Name != "Silenced" && !slices.ContainsFunc(want, hasIt) { // a silenced problem is never saved
 			t.Errorf("no saved problem has the field %s", field.Name)
