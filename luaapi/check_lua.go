@@ -11,6 +11,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/calltime"
 	"luavs/luaapi/internal/fingerprint"
 	"luavs/luaapi/vm"
 )
@@ -149,7 +150,7 @@ func (rt *runtime) runCheckFunction(
 // handle the error. A built-in check fails as soon as one of its calls does, so it needs no such margin.
 func withDeadlineFor(ctx context.Context, f *lua.LFunction) context.Context {
 	if fingerprint.IsPolicyCode(f) {
-		return host.WithScriptDeadline(ctx)
+		return calltime.WithScriptDeadline(ctx)
 	}
-	return host.WithCheckDeadline(ctx)
+	return calltime.WithCheckDeadline(ctx)
 }

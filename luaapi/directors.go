@@ -17,6 +17,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/failover"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/charge"
 	"luavs/luaapi/sharing"
 )
 
@@ -197,6 +198,6 @@ func (ld *loader) validateShare() {
 	}
 	if ld.rt.hasPeers && ld.leaderJob != "" {
 		var wholeFile host.Position
-		ld.reporter.errorf(wholeFile, "%s: %v", ld.leaderJob, sharing.ErrNoLeader)
+		ld.reporter.errorf(wholeFile, "%s: %v", ld.leaderJob, charge.ErrNoLeader)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/database"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 )
@@ -22,15 +23,10 @@ const roleInterval = time.Second
 // replicated database passes. It does not change once the policy has loaded.
 type roleChecks map[string]bool
 
-// A roleProbe is a probe that can require a role of a database server.
-type roleProbe interface {
-	RequiresPrimary() bool
-}
-
 // requiresPrimary reports whether c is a role check.
 func (c *checkObject) requiresPrimary() bool {
-	if probe, ok := c.Probe.(roleProbe); ok {
-		return probe.RequiresPrimary()
+	if database.RequiresPrimary(c.Probe) {
+		return true
 	}
 	// The built-in check.redis is written in Lua, so it has settings instead of a probe. Redis calls its primary the
 	// master.

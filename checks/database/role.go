@@ -57,8 +57,13 @@ var (
 // AsksForPrimary reports whether a query is true only on the one primary of a cluster.
 func AsksForPrimary(query string) bool { return primaryQuery.MatchString(squeeze(query)) }
 
-// RequiresPrimary reports whether only the primary of a cluster can pass the check.
-func (c *client) RequiresPrimary() bool {
+// RequiresPrimary reports whether a probe is a [MySQL] or [PostgreSQL] check that only the primary of a cluster passes.
+func RequiresPrimary(probe check.Check) bool {
+	c, isDatabase := probe.(interface{ requiresPrimary() bool })
+	return isDatabase && c.requiresPrimary()
+}
+
+func (c *client) requiresPrimary() bool {
 	// With Expect, a query that is true on the primary can just as well select the replicas.
 	hasPrimaryQuery := len(c.set.Expect) == 0 && AsksForPrimary(c.set.Query)
 	return c.set.Role == Primary || hasPrimaryQuery

@@ -43,9 +43,9 @@ type Connection struct {
 // DefaultPeerPort is the TCP and UDP port of a peer whose address has none.
 const DefaultPeerPort = 8849
 
-// CheckSecret returns why the secret of the peers cannot be used.
-func (c Connection) CheckSecret() error {
-	_, err := gossip.ReadKey(c.SecretFile)
+// CheckSecret returns why the file with the secret of the peers cannot be used, or nil if it can.
+func CheckSecret(path string) error {
+	_, err := gossip.ReadKey(path)
 	return err
 }
 

@@ -5,21 +5,6 @@ import (
 	"slices"
 )
 
-// ElectionOf returns the vrrp whose master is in charge of an address, and false if there is none. That is the vrrp with
-// the address, or else the first without addresses, whose handlers move a floating IP. The zero address, which fwmark
-// services and monitors have, belongs to the first vrrp.
-func ElectionOf(all []Status, addr netip.Addr) (Status, bool) {
-	if at := slices.IndexFunc(all, func(s Status) bool { return s.has(addr) }); at >= 0 {
-		return all[at], all[at].ID != 0 // an announce elects nobody
-	}
-	for _, s := range all {
-		if s.ID != 0 && (!addr.IsValid() || len(s.Addresses) == 0) {
-			return s, true
-		}
-	}
-	return Status{}, false
-}
-
 func (s Status) has(addr netip.Addr) bool {
 	return slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.Prefix.Addr() == addr })
 }

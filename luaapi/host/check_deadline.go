@@ -3,82 +3,15 @@ package host
 import (
 	"context"
 	"time"
+
+	"luavs/luaapi/internal/calltime"
 )
-
-const (
-	// usualCallTimeout is the default time limit of a call outside a check.
-	usualCallTimeout = 5 * time.Second
-
-	// checkMargin lets a check expire before its call does, so that the reason names the check's timeout.
-	checkMargin = 2 * time.Second
-
-	// callPercent is how much of a check's remaining time a call may take if the function should continue after it.
-	callPercent = 90
-)
-
-// checkTime is how the calls of a task divide the time of a health check.
-type checkTime struct {
-	deadline   time.Time
-	leavesTime bool // a call that hangs must fail before the check does
-	isDetached bool // the task may outlive the check
-}
-
-type checkTimeKey struct{}
 
 // WithCheckDeadline marks the deadline of ctx as that of a health check. A call may take all of that time.
-func WithCheckDeadline(ctx context.Context) context.Context {
-	if deadline, ok := ctx.Deadline(); ok {
-		return context.WithValue(ctx, checkTimeKey{}, checkTime{deadline: deadline})
-	}
-	return ctx
-}
+func WithCheckDeadline(ctx context.Context) context.Context { return calltime.WithCheckDeadline(ctx) }
 
-// WithScriptDeadline is [WithCheckDeadline] for a function that a user has written, which may want to continue after
-// a call that hangs. It can expect to do so only if the check has more time than a call has elsewhere.
-func WithScriptDeadline(ctx context.Context) context.Context {
-	if deadline, ok := ctx.Deadline(); ok {
-		return context.WithValue(ctx, checkTimeKey{}, checkTime{deadline: deadline, leavesTime: time.Until(deadline) > usualCallTimeout})
-	}
-	return ctx
-}
-
-// CheckDeadline returns when the check that a task works for runs out of time; false outside a check.
-func CheckDeadline(ctx context.Context) (time.Time, bool) {
-	c, ok := ctx.Value(checkTimeKey{}).(checkTime)
-	return c.deadline, ok
-}
+// CheckDeadline returns when the check that a task works for runs out of time. It returns false outside a check.
+func CheckDeadline(ctx context.Context) (time.Time, bool) { return calltime.CheckDeadline(ctx) }
 
 // Detached returns the context for a task that the task of ctx spawns. It never ends, but has the same [CheckDeadline].
-func Detached(ctx context.Context) context.Context {
-	c, ok := ctx.Value(checkTimeKey{}).(checkTime)
-	if !ok {
-		return context.Background()
-	}
-	c.isDetached = true
-	return context.WithValue(context.Background(), checkTimeKey{}, c)
-}
-
-// CallTimeout returns the time limit of a call that has none of its own.
-func CallTimeout(ctx context.Context) time.Duration {
-	c, inCheck := ctx.Value(checkTimeKey{}).(checkTime)
-	if !inCheck {
-		return usualCallTimeout
-	}
-	left := time.Until(c.deadline)
-	switch {
-	case !c.leavesTime:
-		return max(usualCallTimeout, left.Truncate(time.Second)+checkMargin)
-	case c.isDetached:
-		return max(usualCallTimeout, mostOf(left))
-	}
-	return mostOf(left)
-}
-
-// mostOf returns callPercent of a time. It is rounded because it appears in reasons, which should not change with each run.
-func mostOf(left time.Duration) time.Duration {
-	most := left / 100 * callPercent
-	if most > time.Second {
-		return most.Round(100 * time.Millisecond)
-	}
-	return max(time.Millisecond, most.Truncate(time.Millisecond))
-}
+func Detached(ctx context.Context) context.Context { return calltime.Detached(ctx) }

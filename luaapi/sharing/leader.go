@@ -2,7 +2,6 @@ package sharing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"luavs/engine/share"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/charge"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/settings"
 	"luavs/luaapi/vm"
@@ -21,9 +21,6 @@ import (
 
 // retryPause is the pause before a declared job runs again after an error.
 const retryPause = 10 * time.Second
-
-// ErrNoLeader is the error of leader.run among peers, where two directors would lead during a partition.
-var ErrNoLeader = errors.New(`share { peers } elects no leader, because that needs etcd; to act on one director, test vip.state == "master"`)
 
 // Leader is the module leader of one policy.
 type Leader struct {
@@ -59,7 +56,7 @@ func (l Leader) Run(L *lua.LState) int {
 	if !l.Host.Loading.Load() {
 		l.Host.RequireActive(L, what)
 		if l.isAmongPeers() {
-			L.RaiseError("%s: %v", what, ErrNoLeader)
+			L.RaiseError("%s: %v", what, charge.ErrNoLeader)
 		}
 		return l.runNow(L, name, f)
 	}
@@ -104,7 +101,7 @@ func (l Leader) runNow(L *lua.LState, name string, f *lua.LFunction) int {
 func (l Leader) runInEachTerm(ctx context.Context, name string, f *lua.LFunction, listedAs model.Work, ended func(error)) {
 	for ctx.Err() == nil {
 		if l.isAmongPeers() {
-			ended(ErrNoLeader)
+			ended(charge.ErrNoLeader)
 			pause(ctx, retryPause)
 			continue
 		}

@@ -75,7 +75,7 @@ func checkSecret(f *args.Fields, c share.Connection) {
 	if h != nil && h.World != nil {
 		return // a test needs no secret, and runs where it is not
 	}
-	if err := c.CheckSecret(); err != nil {
+	if err := share.CheckSecret(c.SecretFile); err != nil {
 		f.Mistake("secret_file", "%v", err)
 	}
 }

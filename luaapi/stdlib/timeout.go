@@ -6,7 +6,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/args"
-	"luavs/luaapi/host"
+	"luavs/luaapi/internal/calltime"
 	"luavs/luaapi/vm"
 )
 
@@ -18,7 +18,7 @@ const (
 )
 
 // defaultTimeout returns the time limit of a call that has none of its own.
-func defaultTimeout(L *lua.LState) time.Duration { return host.CallTimeout(vm.Context(L)) }
+func defaultTimeout(L *lua.LState) time.Duration { return calltime.Timeout(vm.Context(L)) }
 
 // readTimeout reads the option timeout.
 func readTimeout(f *args.Fields) time.Duration {

@@ -14,6 +14,10 @@ import (
 	"luavs/luaapi/host"
 )
 
+// ErrNoLeader is the error of leader.run among peers, where two directors would lead during a partition.
+var ErrNoLeader = errors.New("share { peers } elects no leader, because that needs etcd; " +
+	`to act on one director, test vip.state == "master"`)
+
 // A Place says where the director in charge is.
 type Place uint8
 
@@ -78,7 +82,7 @@ type Results struct {
 
 // For returns who is in charge of a virtual server. The zero key stands for the policy as a whole.
 func (r Results) For(key ipvs.ServiceKey) Answer {
-	vip, isElected := vrrp.ElectionOf(r.vips, key.Addr.Addr())
+	vip, isElected := electionOf(r.vips, key.Addr.Addr())
 	if !isElected {
 		return r.Leader
 	}

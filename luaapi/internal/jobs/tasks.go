@@ -14,6 +14,7 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/calltime"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
@@ -101,7 +102,7 @@ func (ts *Tasks) Spawn(L *lua.LState) int {
 		listedAs = new(work.At(model.WorkTask, host.Here(L), ""))
 	}
 	parent := vm.Context(L)
-	ctx := work.WithScheduled(host.Detached(parent), work.IsScheduled(parent))
+	ctx := work.WithScheduled(calltime.Detached(parent), work.IsScheduled(parent))
 	return ts.SpawnIn(ctx, L, listedAs, func(error) {})
 }
 
