@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
+	"net/netip"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -66,69 +66,64 @@ func readTCPOptions(addr string, f *args.Fields) dialOptions {
 	return to
 }
 
-// dial connects. The connection closes when ctx ends, which is the context of the task.
-func (s *socketDialer) dial(ctx context.Context, network string, to dialOptions) (conn net.Conn, end func(), err error) {
-	if err := s.Take(1); err != nil {
-		return nil, nil, err
+// dial connects. The socket is closed when ctx ends, which is the context of the task.
+func (d *socketDialer) dial(ctx context.Context, network string, to dialOptions) (*socket, error) {
+	if err := d.Take(1); err != nil {
+		return nil, err
 	}
 	var lookup lookupWatch
 	host.SetProgress(ctx, func() string { return "not connected to " + to.addr + lookup.note() })
 	transcript.From(ctx).ConnectingTo(to.addr)
+
+	conn, err := d.connect(ctx, network, to, &lookup)
+	if err != nil {
+		d.Free(1)
+		if isTimeout(err) {
+			return nil, noAnswer(to.timeout, lookup.note())
+		}
+		return nil, netFailure(err, to.timeout)
+	}
+
+	s := newSocket(ctx, to.addr, conn, d.Slots)
+	if err := d.sendProxyHeader(ctx, s, to); err != nil {
+		s.close()
+		return nil, netFailure(err, to.timeout)
+	}
+	return s, nil
+}
+
+// connect opens the connection. If the address has a host name, lookup follows its resolution.
+func (d *socketDialer) connect(ctx context.Context, network string, to dialOptions, lookup *lookupWatch) (net.Conn, error) {
+	if _, err := netip.ParseAddrPort(to.addr); err != nil {
+		ctx = lookup.attach(ctx)
+	}
 	dialer := to.route.Dialer()
 	dialer.Timeout = to.timeout
 	if network == "udp" && to.route.Source.IsValid() {
 		dialer.LocalAddr = &net.UDPAddr{IP: to.route.Source.AsSlice()}
 	}
-	conn, err = connect(lookup.attach(ctx), s.world, dialer, network, to.addr)
-	if err == nil {
-		err = s.sendProxyHeader(ctx, conn, to)
-	}
-	if err != nil {
-		s.Free(1)
-		if isTimeout(err) {
-			return nil, nil, noAnswer(to.timeout, lookup.note())
-		}
-		return nil, nil, netFailure(err, to.timeout)
-	}
-	closing := sync.OnceFunc(func() {
-		conn.Close()
-		s.Free(1)
-	})
-	stop := context.AfterFunc(ctx, closing)
-	return conn, func() {
-		stop()
-		closing()
-	}, nil
+	return connect(ctx, d.world, dialer, network, to.addr)
 }
 
-// sendProxyHeader sends the header if there is one, and closes the connection if that fails. A simulated
-// server gets none, so that a test needs no other mocks with it.
-func (s *socketDialer) sendProxyHeader(ctx context.Context, conn net.Conn, to dialOptions) error {
-	if to.proxy == "" || s.world != nil {
+// sendProxyHeader sends the header if there is one. A simulated server gets none, so that a test needs no other mocks
+// with it.
+func (d *socketDialer) sendProxyHeader(ctx context.Context, s *socket, to dialOptions) error {
+	if to.proxy == "" || d.world != nil {
 		return nil
 	}
-	defer withDeadline(ctx, conn, to.timeout)()
-	_, err := io.WriteString(conn, to.proxy.HeaderOn(conn))
-	if err != nil {
-		conn.Close()
-	}
+	done := s.limit(ctx, to.timeout)
+	defer done()
+	_, err := io.WriteString(s.raw, to.proxy.HeaderOn(s.raw))
 	return err
 }
 
-// withDeadline limits the operations on a connection to a timeout, and interrupts them
-// when ctx ends. Call the returned function after them.
-func withDeadline(ctx context.Context, conn net.Conn, timeout time.Duration) (release func()) {
-	conn.SetDeadline(time.Now().Add(timeout))
-	ended := make(chan struct{})
-	stop := context.AfterFunc(ctx, func() {
-		conn.SetDeadline(time.Unix(1, 0))
-		close(ended)
-	})
-	return func() {
-		if !stop() {
-			<-ended // otherwise it could interrupt the next operation
-		}
+// dialStream is like dial, for a TCP connection.
+func (d *socketDialer) dialStream(ctx context.Context, to dialOptions) (*stream, error) {
+	s, err := d.dial(ctx, "tcp", to)
+	if err != nil {
+		return nil, err
 	}
+	return &stream{socket: s, conn: s.raw}, nil
 }
 
 // noAnswer returns the failure of a call that has timed out. The note is appended to its reason.

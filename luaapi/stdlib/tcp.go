@@ -15,6 +15,9 @@ import (
 // maxBuffer bounds the received data of a connection that no task has read, in bytes.
 const maxBuffer = 64 << 10
 
+// streamNoun is what messages call a TCP connection.
+const streamNoun = "connection"
+
 // tcpModule is the module tcp, for connections that can start TLS later.
 type tcpModule struct {
 	host   *host.Host
@@ -31,7 +34,7 @@ func newTCP(h *host.Host, L *lua.LState, s *socketDialer) *lua.LTable {
 // connectionClass is the class of connections.
 func connectionClass() object.Class[*stream] {
 	return object.Class[*stream]{
-		Name:  "connection",
+		Name:  streamNoun,
 		Print: func(s *stream) string { return "connection to " + s.addr },
 		Methods: map[string]func(*lua.LState, *stream) int{
 			"send":     luaSend,
@@ -48,9 +51,9 @@ func (m *tcpModule) connect(L *lua.LState) int {
 	const what = "tcp.connect"
 	m.host.RequireActive(L, what)
 	to := readDialArguments(L, what, readTCPOptions)
-	s := &stream{addr: to.addr}
+	var s *stream
 	var err error
-	vm.Wait(L, func(ctx context.Context) { s.conn, s.close, err = m.dialer.dial(ctx, "tcp", to) })
+	vm.Wait(L, func(ctx context.Context) { s, err = m.dialer.dialStream(ctx, to) })
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
@@ -63,7 +66,7 @@ func luaSend(L *lua.LState, s *stream) int {
 	data := object.ArgText(L, 2, what)
 	timeout := argTimeout(L, 3, what)
 	var err error
-	s.use(L, what, func(ctx context.Context) { err = s.send(ctx, []byte(data), timeout) })
+	s.use(L, what, streamNoun, func(ctx context.Context) { err = s.send(ctx, []byte(data), timeout) })
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
@@ -117,23 +120,12 @@ func luaClose(L *lua.LState, s *stream) int {
 
 // receive returns the result of find to Lua.
 func (s *stream) receive(L *lua.LState, what string, find finder, most int, timeout time.Duration) int {
-	var data []byte
+	var data string
 	var err error
-	s.use(L, what, func(ctx context.Context) { data, err = s.take(ctx, find, most, timeout) })
+	s.use(L, what, streamNoun, func(ctx context.Context) { data, err = s.take(ctx, find, most, timeout) })
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
 	L.Push(lua.LString(data))
 	return 1
-}
-
-// use runs an operation without the VM lock. It raises a Lua error if another task uses
-// the connection.
-func (s *stream) use(L *lua.LState, what string, w func(ctx context.Context)) {
-	if s.busy {
-		L.RaiseError("%s: the connection is in use by another task", what)
-	}
-	s.busy = true
-	defer func() { s.busy = false }()
-	vm.Wait(L, w)
 }

@@ -20,16 +20,14 @@ import (
 // A stream is a connection with a buffer of received data. A failed receive leaves the
 // data in the buffer for the next one.
 type stream struct {
-	addr string
+	*socket
+
+	// conn is the raw connection of the socket, or the TLS connection on top of it.
 	conn net.Conn
-	busy bool // a task uses it; guarded by the VM lock
 
 	secure bool // uses TLS
 	buf    []byte
 	end    error // why no more data will arrive; nil while the connection is open
-
-	// close is safe to call from any goroutine, and more than once.
-	close func()
 }
 
 // A finder looks for a result at the beginning of the received data. It returns the size
@@ -78,22 +76,23 @@ func findText(text string, re bool) (finder, error) {
 }
 
 // take reads until find succeeds. It fails after most bytes without a result.
-func (s *stream) take(ctx context.Context, find finder, most int, timeout time.Duration) ([]byte, error) {
+func (s *stream) take(ctx context.Context, find finder, most int, timeout time.Duration) (string, error) {
 	host.SetProgress(ctx, s.received)
-	defer withDeadline(ctx, s.conn, timeout)()
+	done := s.limit(ctx, timeout)
+	defer done()
 	for {
 		came := s.buf[:min(len(s.buf), most)]
 		ended := s.end == io.EOF && len(s.buf) <= most
 		if size, taken, ok := find(came, ended); ok {
-			data := bytes.Clone(came[:size])
+			data := string(came[:size])
 			s.buf = s.buf[taken:]
 			return data, nil
 		}
 		if len(s.buf) > most {
-			return nil, &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received without it, which is the limit", most)}
+			return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received without it, which is the limit", most)}
 		}
 		if err := s.fill(ctx, timeout); err != nil {
-			return nil, err
+			return "", err
 		}
 	}
 }
@@ -142,7 +141,8 @@ func (s *stream) endError() error {
 
 func (s *stream) send(ctx context.Context, data []byte, timeout time.Duration) error {
 	host.SetProgress(ctx, s.received)
-	defer withDeadline(ctx, s.conn, timeout)()
+	done := s.limit(ctx, timeout)
+	defer done()
 	transcript.From(ctx).Sent(data)
 	_, err := s.conn.Write(data)
 	return netFailure(err, timeout)

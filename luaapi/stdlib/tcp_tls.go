@@ -27,7 +27,7 @@ func luaStartTLS(L *lua.LState, s *stream) int {
 		L.RaiseError("%s: the connection already uses TLS", what)
 	}
 	var err error
-	s.use(L, what, func(ctx context.Context) { err = s.startTLS(ctx, config, timeout) })
+	s.use(L, what, streamNoun, func(ctx context.Context) { err = s.startTLS(ctx, config, timeout) })
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
@@ -62,7 +62,8 @@ func (s *stream) startTLS(ctx context.Context, config *tls.Config, timeout time.
 		return netFailure(c.Handshake(), timeout)
 	}
 	host.SetProgress(ctx, func() string { return "connected to " + s.addr + ", no TLS handshake" })
-	defer withDeadline(ctx, s.conn, timeout)()
+	done := s.limit(ctx, timeout)
+	defer done()
 	secure := tls.Client(s.conn, config)
 	if err := secure.Handshake(); err != nil {
 		s.end = net.ErrClosed // the state of the handshake is unknown

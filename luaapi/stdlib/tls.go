@@ -32,10 +32,11 @@ func (m *tlsModule) connect(L *lua.LState) int {
 	to := readTCPOptions(argAddress(L, what), f)
 	config := readTLSConfig(f, to.addr)
 	f.Raise()
-	s := &stream{addr: to.addr}
+	var s *stream
 	var err error
 	vm.Wait(L, func(ctx context.Context) {
-		if s.conn, s.close, err = m.dialer.dial(ctx, "tcp", to); err != nil {
+		s, err = m.dialer.dialStream(ctx, to)
+		if err != nil {
 			return
 		}
 		if err = s.startTLS(ctx, config, to.timeout); err != nil {

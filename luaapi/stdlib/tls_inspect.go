@@ -75,8 +75,8 @@ func (m *tlsModule) handshake(ctx context.Context, to dialOptions, config *tls.C
 		state = &s
 		return nil
 	}
-	s := &stream{addr: to.addr}
-	if s.conn, s.close, err = m.dialer.dial(ctx, "tcp", to); err != nil {
+	s, err := m.dialer.dialStream(ctx, to)
+	if err != nil {
 		return nil, err
 	}
 	defer s.close()

@@ -3,7 +3,6 @@ package stdlib
 import (
 	"context"
 	"fmt"
-	"net"
 	"sync"
 	"time"
 
@@ -21,14 +20,10 @@ import (
 const maxDatagram = 64<<10 - 1
 
 // A datagramSocket is a UDP socket that is connected to one server.
-type datagramSocket struct {
-	addr string
-	conn net.Conn
-	busy bool // a task uses it; guarded by the VM lock
+type datagramSocket struct{ *socket }
 
-	// close is safe to call from any goroutine, and more than once.
-	close func()
-}
+// datagramNoun is what messages call a UDP socket.
+const datagramNoun = "socket"
 
 // udpModule is the module udp.
 type udpModule struct {
@@ -41,7 +36,7 @@ type udpModule struct {
 func newUDP(h *host.Host, L *lua.LState, s *socketDialer) *lua.LTable {
 	m := &udpModule{host: h, dialer: s}
 	m.class = object.Class[*datagramSocket]{
-		Name:  "socket",
+		Name:  datagramNoun,
 		Print: func(s *datagramSocket) string { return "socket to " + s.addr },
 		Methods: map[string]func(*lua.LState, *datagramSocket) int{
 			"send":    luaSendDatagram,
@@ -60,9 +55,9 @@ func (m *udpModule) connect(L *lua.LState) int {
 	const what = "udp.connect"
 	m.host.RequireActive(L, what)
 	to := readDialArguments(L, what, readDialOptions)
-	s := &datagramSocket{addr: to.addr}
+	s := &datagramSocket{}
 	var err error
-	vm.Wait(L, func(ctx context.Context) { s.conn, s.close, err = m.dialer.dial(ctx, "udp", to) })
+	vm.Wait(L, func(ctx context.Context) { s.socket, err = m.dialer.dial(ctx, "udp", to) })
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
@@ -78,10 +73,11 @@ func luaSendDatagram(L *lua.LState, s *datagramSocket) int {
 	}
 	timeout := argTimeout(L, 3, what)
 	var err error
-	s.use(L, what, func(ctx context.Context) {
-		defer withDeadline(ctx, s.conn, timeout)()
+	s.use(L, what, datagramNoun, func(ctx context.Context) {
+		done := s.limit(ctx, timeout)
+		defer done()
 		transcript.From(ctx).Sent(data)
-		_, err = s.conn.Write(data)
+		_, err = s.raw.Write(data)
 	})
 	if err != nil {
 		return host.ReturnError(L, netFailure(err, timeout))
@@ -98,7 +94,7 @@ func luaReceiveDatagram(L *lua.LState, s *datagramSocket) int {
 	f.Raise()
 	var data string
 	var err error
-	s.use(L, what, func(ctx context.Context) { data, err = s.receive(ctx, most, timeout) })
+	s.use(L, what, datagramNoun, func(ctx context.Context) { data, err = s.receive(ctx, most, timeout) })
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
@@ -112,10 +108,11 @@ var datagrams = sync.Pool{New: func() any { return new([maxDatagram + 1]byte) }}
 // receive waits for one datagram of at most most bytes.
 func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Duration) (string, error) {
 	host.SetProgress(ctx, func() string { return "no response from " + s.addr })
-	defer withDeadline(ctx, s.conn, timeout)()
+	done := s.limit(ctx, timeout)
+	defer done()
 	buf := datagrams.Get().(*[maxDatagram + 1]byte)
 	defer datagrams.Put(buf)
-	n, err := s.conn.Read(buf[:most+1])
+	n, err := s.raw.Read(buf[:most+1])
 	transcript.From(ctx).Received(buf[:n])
 	switch {
 	case err != nil:
@@ -124,15 +121,4 @@ func (s *datagramSocket) receive(ctx context.Context, most int, timeout time.Dur
 		return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("a datagram of more than %d bytes received, which is the limit", most)}
 	}
 	return string(buf[:n]), nil
-}
-
-// use runs an operation without the VM lock. It raises a Lua error if another task uses
-// the socket.
-func (s *datagramSocket) use(L *lua.LState, what string, w func(ctx context.Context)) {
-	if s.busy {
-		L.RaiseError("%s: the socket is in use by another task", what)
-	}
-	s.busy = true
-	defer func() { s.busy = false }()
-	vm.Wait(L, w)
 }
