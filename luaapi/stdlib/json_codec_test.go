@@ -2,6 +2,7 @@ package stdlib
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,6 +19,9 @@ func TestTextThatIsTooLongForJSON(t *testing.T) {
 	}
 }
 
+// overJSONLimit matches the reasons for which a text of valid syntax is rejected.
+var overJSONLimit = regexp.MustCompile(`not UTF-8|is repeated|is too large|more than \d+|want at most`)
+
 // Decoding never panics. It accepts only what encoding/json accepts, and a second round
 // trip changes nothing.
 func FuzzJSONDecode(f *testing.F) {
@@ -32,6 +36,10 @@ func FuzzJSONDecode(f *testing.F) {
 		if err != nil {
 			if err.Error() == "" || strings.Contains(err.Error(), "\n") {
 				t.Errorf("decode(%q): the reason %q is not one line", text, err)
+			}
+			isOverLimit := overJSONLimit.MatchString(err.Error())
+			if json.Valid([]byte(text)) && !isOverLimit {
+				t.Errorf("decode(%q): got the error %q, want none for valid JSON", text, err)
 			}
 			return
 		}

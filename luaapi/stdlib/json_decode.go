@@ -2,10 +2,8 @@ package stdlib
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -17,12 +15,12 @@ import (
 
 // A jsonReader converts one text to a value.
 type jsonReader struct {
-	codec *jsonCodec
-	state *lua.LState
-	text  string
-	dec   *json.Decoder
-	items int
+	codec  *jsonCodec
+	state  *lua.LState
+	tokens jsonTokens
 
+	// items counts the values so far, of which there may be maxItems.
+	items    int
 	maxItems int
 }
 
@@ -53,101 +51,104 @@ func (c *jsonCodec) decodeBody(L *lua.LState, text string, maxBody int) (v lua.L
 
 // parse needs no VM lock: it only creates tables, which does not touch the state.
 func (c *jsonCodec) parse(L *lua.LState, text string, maxItems int) (lua.LValue, error) {
-	r := &jsonReader{codec: c, state: L, text: text, maxItems: maxItems, dec: json.NewDecoder(strings.NewReader(text))}
 	if !utf8.ValidString(text) {
-		return nil, r.place(errors.New("not UTF-8"), int64(invalidAt(text)))
+		return nil, errorAt(text, invalidAt(text), errors.New("not UTF-8"))
 	}
-	r.dec.UseNumber()
-	v, err := r.value(0)
-	if err == nil {
-		err = r.end()
-	}
+	r := &jsonReader{codec: c, state: L, tokens: newJSONTokens(text), maxItems: maxItems}
+	v, err := r.nextValue(0)
 	if err != nil {
-		return nil, r.locate(err)
+		return nil, err
+	}
+	// The syntax error may come after the end of the value.
+	if r.tokens.syntaxError != nil {
+		return nil, r.tokens.syntaxError
 	}
 	return v, nil
 }
 
-// end returns an error if anything follows the value.
-func (r *jsonReader) end() error {
-	switch _, err := r.dec.Token(); err {
-	case io.EOF:
-		return nil
-	case nil:
-		return errors.New("more text after the value")
-	default:
-		return err
-	}
-}
-
-func (r *jsonReader) value(depth int) (lua.LValue, error) {
-	token, err := r.dec.Token()
+// nextValue reads a value that is inside depth arrays and objects.
+func (r *jsonReader) nextValue(depth int) (lua.LValue, error) {
+	token, err := r.tokens.next()
 	if err != nil {
 		return nil, err
 	}
-	return r.of(token, depth)
+	return r.value(token, depth)
 }
 
-// of returns the value that begins with a token.
-func (r *jsonReader) of(token json.Token, depth int) (lua.LValue, error) {
+// value is like nextValue, for a value whose first token has been read.
+func (r *jsonReader) value(token string, depth int) (lua.LValue, error) {
 	r.items++
 	if r.items > r.maxItems {
-		return nil, fmt.Errorf("more than %d values", r.maxItems)
+		return nil, r.errorf("more than %d values", r.maxItems)
 	}
-	switch token := token.(type) {
-	case string:
-		return lua.LString(token), nil
-	case json.Number:
-		return jsonNumber(token.String())
-	case bool:
-		return lua.LBool(token), nil
-	case json.Delim:
-		depth++
-		if depth > maxJSONDepth {
-			return nil, fmt.Errorf("more than %d levels of arrays and objects", maxJSONDepth)
-		}
-		if token == '[' {
-			return r.array(depth)
-		}
-		return r.object(depth)
+	isNested := token == "[" || token == "{"
+	if isNested && depth == maxJSONDepth {
+		return nil, r.errorf("more than %d levels of arrays and objects", maxJSONDepth)
 	}
-	return r.codec.null, nil
+
+	switch token[0] {
+	case '[':
+		return r.array(depth + 1)
+	case '{':
+		return r.object(depth + 1)
+	case '"':
+		text, err := unquote(token)
+		return lua.LString(text), err
+	case 't':
+		return lua.LTrue, nil
+	case 'f':
+		return lua.LFalse, nil
+	case 'n':
+		return r.codec.null, nil
+	}
+	return r.number(token)
 }
 
 func (r *jsonReader) array(depth int) (lua.LValue, error) {
 	t := r.state.CreateTable(0, 0)
 	t.Metatable = r.codec.array
-	for i := 1; r.dec.More(); i++ {
-		v, err := r.value(depth)
+	for i := 1; ; i++ {
+		token, err := r.tokens.next()
+		if err != nil || token == "]" {
+			return t, err
+		}
+		v, err := r.value(token, depth)
 		if err != nil {
 			return nil, err
 		}
 		t.RawSetInt(i, v)
 	}
-	_, err := r.dec.Token()
-	return t, err
 }
 
 func (r *jsonReader) object(depth int) (lua.LValue, error) {
 	const usualFields = 4 // without a size, gopher-lua reserves room for 32
 	t := r.state.CreateTable(0, usualFields)
-	for r.dec.More() {
-		name, err := r.dec.Token()
+	for {
+		token, err := r.tokens.next()
+		if err != nil || token == "}" {
+			return t, err
+		}
+		name, err := unquote(token)
 		if err != nil {
 			return nil, err
 		}
-		key := name.(string)
-		if t.RawGetString(key) != lua.LNil {
-			return nil, fmt.Errorf("the name %q is repeated in one object", key)
+		if t.RawGetString(name) != lua.LNil {
+			return nil, r.errorf("the name %q is repeated in one object", name)
 		}
-		v, err := r.value(depth)
+		v, err := r.nextValue(depth)
 		if err != nil {
 			return nil, err
 		}
-		t.RawSetString(key, v)
+		t.RawSetString(name, v)
 	}
-	_, err := r.dec.Token()
-	return t, err
+}
+
+func (r *jsonReader) number(token string) (lua.LValue, error) {
+	v, err := jsonNumber(token)
+	if err != nil {
+		return nil, r.errorf("%w", err)
+	}
+	return v, nil
 }
 
 // jsonNumber returns a number, or its digits as a string if it is a whole
@@ -159,26 +160,15 @@ func jsonNumber(text string) (lua.LValue, error) {
 	}
 	if !strings.ContainsAny(text, ".eE") {
 		if i, err := strconv.ParseInt(text, 10, 64); err != nil || i > maxExact || i < -maxExact {
-			return lua.LString(text), nil
+			return lua.LString(strings.Clone(text)), nil
 		}
 	}
 	return lua.LNumber(n), nil
 }
 
-// locate adds the position of the wrong value, name or character to an error.
-func (r *jsonReader) locate(err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return r.place(errors.New("the text ends too soon"), int64(len(r.text)))
-	}
-	return r.place(err, r.dec.InputOffset())
-}
-
-// place adds the line and column of an offset to an error, both from 1.
-func (r *jsonReader) place(err error, at int64) error {
-	before := r.text[:min(at, int64(len(r.text)))]
-	line := strings.Count(before, "\n") + 1
-	column := len(before) - strings.LastIndexByte(before, '\n')
-	return fmt.Errorf("line %d, column %d: %w", line, column, err)
+// errorf returns an error at the end of the last token.
+func (r *jsonReader) errorf(format string, values ...any) error {
+	return errorAt(r.tokens.valid, r.tokens.offset, fmt.Errorf(format, values...))
 }
 
 // invalidAt returns the offset of the first byte that is not UTF-8.

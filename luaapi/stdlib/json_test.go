@@ -21,6 +21,10 @@ func TestJSON(t *testing.T) {
 			local v = json.decode('{"a":[1,2.5e3,"x\\u00e9",true,null,{}],"b":{"c":false}}')
 			print(v.a[1], v.a[2], v.a[3], v.a[4], v.a[5] == json.null, v.a[5], #v.a, v.b.c)`,
 			Want: "1\t2500\txé\ttrue\ttrue\tnull\t6\tfalse"},
+		{Name: "a string may have brackets, separators and escapes", Script: `
+			local v = json.decode([[ { "a\"]" : "\\" , "b" : ",:}" } ]])
+			print(v['a"]'], v.b)`,
+			Want: "\\\t,:}"},
 		{Name: "what was decoded is encoded as it was", Script: `print(json.encode(json.decode('{"a":[],"b":{},"c":[[],null]}')))`,
 			Want: `{"a":[],"b":{},"c":[[],null]}`},
 		{Name: "whole numbers Lua cannot hold are their digits", Script: `
@@ -54,6 +58,11 @@ func TestJSONReasons(t *testing.T) {
 		{`json.decode("[1,]")`, `line 1, column 4: invalid character ']'`},
 		{`json.decode("{\"a\" 1}")`, `line 1, column 6: invalid character '1' after object key`},
 		{`json.decode("{1:2}")`, `invalid character '1'`},
+		{`json.decode("[true, tru]")`, `line 1, column 11: invalid character ']' in literal true`},
+		{`json.decode("[-]")`, `line 1, column 3: invalid character ']' in numeric literal`},
+		{`json.decode('{"a')`, `line 1, column 4: the text ends too soon`},
+		{`json.decode('1"a,b"')`, `more text after the value`},
+		{`json.decode("1 1e999")`, `more text after the value`},
 		{`json.decode("1 2")`, `more text after the value`},
 		{`json.decode("[1] x")`, `line 1, column 5: invalid character 'x'`},
 		{`json.decode("{\"a\":1,\n\"a\":2}")`, `line 2, column 4: the name "a" is repeated in one object`},
