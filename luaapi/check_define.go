@@ -252,7 +252,9 @@ func (d *definedCheck) mayRunOnDemand(server netip.AddrPort) bool {
 
 // settingsTable returns a copy of the settings for the probe of one server, which may modify it.
 func (d *definedCheck) settingsTable(L *lua.LState) *lua.LTable {
-	options := L.NewTable()
+	// Without a size, gopher-lua would reserve 3 kB for each server.
+	const usualSettings = 8
+	options := L.CreateTable(0, usualSettings)
 	d.settings.ForEach(options.RawSet)
 	return options
 }
