@@ -2,6 +2,7 @@ package connect
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"syscall"
@@ -48,8 +49,11 @@ func (r Route) Mistakes() error {
 
 // familyMistake returns an error if packets from the source cannot go to addr.
 func (r Route) familyMistake(addr netip.Addr) error {
-	return check.MistakeUnless(!r.Source.IsValid() || !addr.IsValid() || r.Source.Unmap().Is4() == addr.Unmap().Is4(),
-		"source %v: of another address family than %v", r.Source, addr)
+	hasBoth := r.Source.IsValid() && addr.IsValid()
+	if hasBoth && r.Source.Unmap().Is4() != addr.Unmap().Is4() {
+		return fmt.Errorf("source %v: of another address family than %v", r.Source, addr)
+	}
+	return nil
 }
 
 // FamilyFault returns a fault on our side if packets from the source cannot go to the

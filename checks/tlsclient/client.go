@@ -16,7 +16,10 @@ import (
 // A Client makes TLS connections with the same settings, and follows their files. It is safe for
 // concurrent use.
 type Client struct {
-	config                 tls.Config // without credentials
+	serverName             string
+	alpn                   []string
+	minVersion             uint16
+	skipVerify             bool
 	sources                sources
 	unusable               error // why the sources could not be opened; then no server is accepted
 	skipName               bool
@@ -34,8 +37,15 @@ func (c *Client) Config() *tls.Config { return c.ConfigWith(c.Credentials()) }
 
 // ConfigWith returns a new configuration with some credentials of the client.
 func (c *Client) ConfigWith(credentials Credentials) *tls.Config {
-	config := c.config.Clone()
-	config.RootCAs = credentials.roots
+	config := &tls.Config{
+		ServerName:         c.serverName,
+		InsecureSkipVerify: c.skipVerify,
+		RootCAs:            credentials.roots,
+		NextProtos:         c.alpn,
+		MinVersion:         c.minVersion,
+		CipherSuites:       cipherSuites,
+		Renegotiation:      tls.RenegotiateFreelyAsClient, // IIS and Apache request client certificates that way
+	}
 	if credentials.own != nil {
 		config.Certificates = []tls.Certificate{*credentials.own}
 		// By itself, crypto/tls sends no certificate to a server that names other authorities. OpenSSL does.
@@ -187,7 +197,7 @@ func (c *Client) JudgeReply(r *check.Run, a check.Reply) error {
 	if c == nil || a.Expires.IsZero() {
 		return nil
 	}
-	if err := a.Expired(); err != nil && !c.config.InsecureSkipVerify {
+	if err := a.Expired(); err != nil && !c.skipVerify {
 		return err
 	}
 	return c.JudgeExpiry(r, a.Expires)

@@ -95,15 +95,14 @@ func NewClient(set TLSSettings) *Client {
 
 func newClient(set TLSSettings, s sources) *Client {
 	return &Client{
-		sources: s, skipName: set.SkipName, warnBefore: set.WarnBefore, failBefore: set.FailBefore,
-		config: tls.Config{
-			ServerName:         set.ServerName,
-			InsecureSkipVerify: set.InsecureSkipVerify,
-			NextProtos:         slices.Clone(set.ALPN),
-			MinVersion:         set.MinVersion,
-			CipherSuites:       cipherSuites,
-			Renegotiation:      tls.RenegotiateFreelyAsClient, // IIS and Apache request client certificates that way
-		},
+		serverName: set.ServerName,
+		alpn:       slices.Clone(set.ALPN),
+		minVersion: set.MinVersion,
+		skipVerify: set.InsecureSkipVerify,
+		sources:    s,
+		skipName:   set.SkipName,
+		warnBefore: set.WarnBefore,
+		failBefore: set.FailBefore,
 	}
 }
 

@@ -32,7 +32,7 @@ func (c *Client) verify(state tls.ConnectionState, roots *x509.CertPool) (chains
 	switch {
 	case c.unusable != nil:
 		return nil, c.unusable
-	case c.config.InsecureSkipVerify:
+	case c.skipVerify:
 	case c.skipName:
 		chains, err = VerifyChain(state, roots, "")
 	default:

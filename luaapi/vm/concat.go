@@ -1,6 +1,8 @@
 package vm
 
 import (
+	"strings"
+
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/bytecode"
@@ -39,12 +41,13 @@ func concatStrings(L *lua.LState) bool {
 		}
 	}
 	checkSize(L, size)
-	text := make([]byte, 0, size)
+	var text strings.Builder
+	text.Grow(size)
 	for i := 1; i <= n; i++ {
 		part, _ := textOf(L.Get(i))
-		text = append(text, part...)
+		text.WriteString(part)
 	}
-	L.Push(lua.LString(text))
+	L.Push(lua.LString(text.String()))
 	return true
 }
 

@@ -12,7 +12,8 @@ const maxDepth = 190
 // Bindings must use it for callbacks: an error in fn does not affect the local variables of
 // the functions that called the binding.
 func Call(L *lua.LState, fn lua.LValue, args ...lua.LValue) ([]lua.LValue, error) {
-	if _, running := L.GetStack(0); !running && threadOf(L) != nil {
+	isIdle := threadInternalsOf(L).currentFrame == nil
+	if isIdle && threadOf(L) != nil {
 		return callOn(threadOf(L), fn, args) // nothing else runs on L, so there is nothing to protect
 	}
 	th := enterProtected(L)
