@@ -16,8 +16,8 @@ const (
 )
 
 // jsonTokens splits a JSON text into brackets, strings and literals, and leaves it to encoding/json to check the syntax.
-// [json.Decoder.Token] would do both, but it sets up a whole decoding for each name and value, which more than doubles
-// the time.
+// [json.Decoder.Token] would do both, but it sets up a whole decoding for each name and value, which more than
+// doubles the time.
 type jsonTokens struct {
 	// valid is the text up to its first syntax error.
 	valid string

@@ -93,7 +93,9 @@ func (d *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 }
 
 // connect opens the connection. If the address has a host name, lookup follows its resolution.
-func (d *socketDialer) connect(ctx context.Context, network string, to dialOptions, lookup *lookupWatch) (net.Conn, error) {
+func (d *socketDialer) connect(
+	ctx context.Context, network string, to dialOptions, lookup *lookupWatch,
+) (net.Conn, error) {
 	if _, err := netip.ParseAddrPort(to.addr); err != nil {
 		ctx = lookup.attach(ctx)
 	}

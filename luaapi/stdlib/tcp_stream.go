@@ -89,7 +89,8 @@ func (s *stream) take(ctx context.Context, find finder, most int, timeout time.D
 			return data, nil
 		}
 		if len(s.buf) > most {
-			return "", &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("%d bytes received without it, which is the limit", most)}
+			reason := fmt.Sprintf("%d bytes received without it, which is the limit", most)
+			return "", &host.Failure{Cause: checks.Protocol, Reason: reason}
 		}
 		if err := s.fill(ctx, timeout); err != nil {
 			return "", err
