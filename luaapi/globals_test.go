@@ -1,7 +1,6 @@
 package luaapi
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"regexp"
@@ -12,102 +11,182 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/docs"
-	"luavs/luaapi/host"
-	"luavs/luaapi/stdlib"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
 
-// loadError returns the error of a policy with one more line, or "".
-func loadError(t *testing.T, line string) string {
+// The tests in this file check the table globals, which has a row for each function and module that LuaVS adds to Lua.
+
+// loadErrorOfLine returns the error of a minimal policy with one more line, or "" if that policy is valid.
+func loadErrorOfLine(t *testing.T, line string) string {
 	t.Helper()
-	p, err := Load(t.Context(), "policy.lua", []byte("virtual_server '10.0.0.1:80' {}\n"+line), Options{Log: quiet})
-	if err != nil {
-		return err.Error()
-	}
-	t.Cleanup(func() { p.Close(context.Background()) })
-	return ""
+	return loadError(t, "virtual_server '10.0.0.1:80' {}\n"+line, Options{})
 }
 
-func TestEachGlobalReachesEveryReader(t *testing.T) {
-	stubs, manual := stubText(t), docs.Page(t, "reference/lua.md")
-	overview, _, _ := strings.Cut(manual, "\n## ")
+// globalOf returns the global through which a function is reached, such as "http" for "http.get".
+func globalOf(function string) string {
+	name, _, _ := strings.Cut(function, ".")
+	return name
+}
+
+func TestEachGlobalHasOneCompleteRow(t *testing.T) {
 	for i, g := range globals {
-		t.Run(g.name, func(t *testing.T) {
-			if findGlobal(g.name) != &globals[i] || g.since == 0 || (g.function == nil) == (g.module == nil) {
-				t.Fatal("want one row, with a release and one constructor")
-			}
-			kind := "function"
-			if g.module != nil {
-				kind = "table"
-			}
-			if err := loadError(t, fmt.Sprintf("local v = %s assert(type(v) == %q, type(v))", g.name, kind)); err != "" {
-				t.Errorf("a policy does not get a %s: %s", kind, err)
-			}
-			if !regexp.MustCompile(`(?m)^function ` + g.name + `[.(]`).MatchString(stubs) {
-				t.Error("it is not in stubs/")
-			}
-			if !regexp.MustCompile("`" + g.name + "[.`]").MatchString(overview) {
-				t.Error("it is not in the overview of docs/reference/lua.md")
-			}
-			if err := loadError(t, "print("+g.name+"_)"); !strings.Contains(err, `did you mean "`+g.name+`"`) {
-				t.Errorf("no hint leads to it: %s", err)
-			}
-			if err := loadError(t, g.name+".unheard_of()"); g.module != nil && !strings.Contains(err, g.name+" has no") {
-				t.Errorf("an unknown function gives %q", err)
-			}
-			if err := loadError(t, g.name+" = 1"); strings.Contains(err, "is a built-in name") != g.isReserved() {
-				t.Errorf("an assignment gives %q", err)
-			}
-			if err := loadError(t, fmt.Sprintf("%s = %[1]s or 60 assert(%[1]s == 60)", g.name)); g.isFallback() && err != "" {
-				t.Errorf("an older policy that uses the name fails: %s", err)
-			}
-		})
+		if findGlobal(g.name) != &globals[i] {
+			t.Errorf("%s has several rows, want one", g.name)
+		}
+		if g.since == 0 {
+			t.Errorf("%s has no release, want since to be set", g.name)
+		}
+		isFunction := g.function != nil
+		isModule := g.module != nil
+		if isFunction == isModule {
+			t.Errorf("%s has both or neither of function and module, want one", g.name)
+		}
+	}
+}
+
+func TestAPolicyCanReadEachGlobal(t *testing.T) {
+	for _, g := range globals {
+		wantType := "function"
+		if g.module != nil {
+			wantType = "table"
+		}
+
+		got := loadErrorOfLine(t, fmt.Sprintf("local v = %s assert(type(v) == %q, type(v))", g.name, wantType))
+
+		if got != "" {
+			t.Errorf("%s: got the error %s, want a %s", g.name, got, wantType)
+		}
+	}
+}
+
+func TestEachGlobalIsDocumented(t *testing.T) {
+	stubs := stubText(t)
+	overview, _, _ := strings.Cut(docs.Page(t, "reference/lua.md"), "\n## ")
+
+	for _, g := range globals {
+		definition := regexp.MustCompile(`(?m)^function ` + g.name + `[.(]`)
+		if !definition.MatchString(stubs) {
+			t.Errorf("%s is not in stubs/", g.name)
+		}
+		mention := regexp.MustCompile("`" + g.name + "[.`]")
+		if !mention.MatchString(overview) {
+			t.Errorf("%s is not in the overview of docs/reference/lua.md", g.name)
+		}
+	}
+}
+
+func TestEachGlobalIsSuggestedForAMisspelling(t *testing.T) {
+	for _, g := range globals {
+		misspelt := g.name + "_"
+
+		got := loadErrorOfLine(t, "print("+misspelt+")")
+
+		expectContains(t, "the error for "+misspelt, got, `did you mean "`+g.name+`"`)
+	}
+}
+
+func TestEachGlobalModuleRejectsAnUnknownFunction(t *testing.T) {
+	for _, g := range globals {
+		if g.module == nil {
+			continue
+		}
+
+		got := loadErrorOfLine(t, g.name+".no_such_function()")
+
+		expectContains(t, "the error", got, g.name+" has no")
+	}
+}
+
+func TestOnlyReservedGlobalsCannotBeAssigned(t *testing.T) {
+	for _, g := range globals {
+		got := loadErrorOfLine(t, g.name+" = 1")
+
+		isRefused := strings.Contains(got, "is a built-in name")
+		if isRefused != g.isReserved() {
+			t.Errorf("assigning to %s: got the error %q, want a refusal: %v", g.name, got, g.isReserved())
+		}
+	}
+}
+
+// A fallback global was added after the first releases, so an older policy may use its name for a variable.
+func TestAnOlderPolicyMayUseTheNameOfAFallbackGlobal(t *testing.T) {
+	for _, g := range globals {
+		if !g.isFallback() {
+			continue
+		}
+
+		got := loadErrorOfLine(t, fmt.Sprintf("%s = %[1]s or 60 assert(%[1]s == 60)", g.name))
+
+		if got != "" {
+			t.Errorf("%s as a variable: got the error %s, want none", g.name, got)
+		}
 	}
 }
 
 func TestNothingIsDefinedOutsideTheTableOfGlobals(t *testing.T) {
-	names := slices.Collect(maps.Keys(stdlib.Modules(&host.Host{Limits: host.DefaultLimits()}, vm.New(vm.Options{}).State(), nil)))
-	for _, name := range append(names, registered(t)...) {
-		if first, _, _ := strings.Cut(name, "."); findGlobal(first) == nil {
-			t.Errorf("%s has no row in globals", first)
+	names := slices.Collect(maps.Keys(standardModules()))
+	names = append(names, registered(t)...)
+
+	for _, name := range names {
+		if findGlobal(globalOf(name)) == nil {
+			t.Errorf("%s has no row in globals", globalOf(name))
 		}
 	}
 }
 
 // A row that claims too early a release would take its name away from older policies.
 func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
-	for r, commit := range map[release]string{release01: "45d910f", release02: "c10fd6d", release03: "5be37a23", release04: "391782bf"} {
-		recorded := readFile(t, "../cmd/luavs/released/testdata/"+commit+"/lua.txt")
+	commits := map[release]string{
+		release01: "45d910f",
+		release02: "c10fd6d",
+		release03: "5be37a23",
+		release04: "391782bf",
+	}
+	for version, commit := range commits {
+		releasedNames := readFile(t, "../cmd/luavs/released/testdata/"+commit+"/lua.txt")
 		for _, g := range globals {
-			if g.since <= r && !regexp.MustCompile(`(?m)^`+g.name+`(\.|$)`).MatchString(recorded) {
-				t.Errorf("release %s has no %s", commit, g.name)
+			if g.since > version {
+				continue
+			}
+			line := regexp.MustCompile(`(?m)^` + g.name + `(\.|$)`)
+			if !line.MatchString(releasedNames) {
+				t.Errorf("release %s has no %s, want a later release in its row", commit, g.name)
 			}
 		}
 	}
 }
 
+// A VM gets only the modules that its policy names. If the policy uses a file of the built-in Lua library, the VM
+// must also get the modules that this file needs.
 func TestTheLibraryGetsTheModulesThatItUses(t *testing.T) {
-	plain := vm.New(vm.Options{Uses: func(string) bool { return false }}).State()
+	// In a VM that uses nothing, each optional module of Lua itself has the placeholder true.
+	bare := vm.New(vm.Options{Uses: func(string) bool { return false }}).State()
+	isOptional := func(name string) bool {
+		g := findGlobal(name)
+		isOurModule := g != nil && g.module != nil
+		return isOurModule || bare.G.Global.RawGetString(name) == lua.LTrue
+	}
+
 	for _, name := range Library() {
-		use := name
-		if first, _, _ := strings.Cut(name, "."); findGlobal(first) == nil {
-			use = "require"
+		reference := name
+		if findGlobal(globalOf(name)) == nil {
+			reference = "require"
 		}
-		policy, err := syntax.Parse("policy.lua", []byte("local f = "+use))
+		policy, err := syntax.Parse("policy.lua", []byte("local f = "+reference))
 		if err != nil {
 			t.Fatal(err)
 		}
-		part, err := compileLibrary(name)
+		file, err := compileLibrary(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		uses := usedNames(policy)
-		for _, u := range part.Globals() {
-			g := findGlobal(u.Name)
-			isOptional := g != nil && g.module != nil || plain.G.Global.RawGetString(u.Name) == lua.LTrue
-			if isOptional && !uses(u.Name) {
-				t.Errorf("%s uses %s in line %d; add it to needs in globals", name, u.Name, u.Line)
+
+		isProvided := usedNames(policy)
+
+		for _, use := range file.Globals() {
+			if isOptional(use.Name) && !isProvided(use.Name) {
+				t.Errorf("%s uses %s in line %d; add it to needs in globals", name, use.Name, use.Line)
 			}
 		}
 	}

@@ -4,62 +4,83 @@ package luaapi
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
 	"luavs/engine"
 )
 
-// The tests in this file fill what a policy can make grow, to find its limit.
+// The tests in this file let a policy accumulate things, to show that the daemon's memory stays bounded.
 
+// Each server has a Lua table of tags. Once there are more than minTagSweep, those of former servers must be dropped.
 func TestTagsOfFormerServersAreDropped(t *testing.T) {
-	withActivePolicy(t, `n = 0 `+listing(`policy = policy.canary { share = "10%" },`, `"192.168.0.1"`), func(l *live) {
-		l.serve(``, "1*1")
-		l.lua(`web.servers[1].tags.own = 7`)
-		for range 8 {
-			l.expect("listed", l.lua(`n = n + 1; for i = 2, 250 do listed[i] = "192.168." .. n .. "." .. i end`), "")
+	const (
+		serversPerRound = 250
+		rounds          = minTagSweep/serversPerRound + 1
+	)
+	// policy.canary reads the tags of all servers, which creates their tables.
+	policy := listedServersPolicy(`policy = policy.canary { share = "10%" },`, `"192.168.0.1"`)
+	withActivePolicy(t, policy, func(l *live) {
+		l.expectSettledMembers("at first", "192.168.0.1:80*1")
+		l.run(`web.servers[1].tags.own = 7`)
+
+		// Each round replaces all servers but the first.
+		for round := 1; round <= rounds; round++ {
+			l.run(fmt.Sprintf(`for i = 2, %d do listed[i] = "192.168.%d." .. i end`, serversPerRound, round))
 			l.pass(1500 * time.Millisecond)
 		}
-		l.expect("of a server that stays", l.lua(`return web.servers[1].tags.own`), "7")
+
+		l.expectLua("a tag of the server that stayed", `return web.servers[1].tags.own`, "7")
 		for _, tags := range l.policy.rt.tags {
-			if n := len(tags.servers); n > minTagSweep {
-				l.Errorf("%d tables for 250 servers", n)
+			if len(tags.servers) > minTagSweep {
+				l.Errorf("got %d tables of tags, want at most %d", len(tags.servers), minTagSweep)
 			}
 		}
 	})
 }
 
-func TestErrorsOfSpawnNameTheCaller(t *testing.T) {
-	withActivePolicy(t, `
-n, said = 0, ""
-on("start", function()
-  local ok, err = pcall(function() while true do spawn(sleep, "1m") n = n + 1 if n % 50 == 0 then sleep(0.001) end end end)
-  said = err
-end)`, func(l *live) {
+// TestTheTaskLimitCountsOnlyLiveTasks is the quick variation of this test, with a low limit.
+func TestExtendedTheDefaultTaskLimitIs20000(t *testing.T) {
+	const policy = `
+spawned, spawn_error = 0, ""
+local function spawn_forever()
+  while true do
+    spawn(sleep, "1m")
+    spawned = spawned + 1
+    if spawned % 50 == 0 then sleep(0.001) end
+  end
+end
+on("start", function() spawn_error = select(2, pcall(spawn_forever)) end)`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(10 * time.Second)
-		l.expect("how many", l.lua(`return n`), "19999")
-		l.expect("the error", l.lua(`return said`), "policy.lua:4: spawn: too many Lua tasks at once: 20000 are alive, which is the limit")
+
+		l.expectLua("tasks other than the handler", `return spawned`, "19999")
+		const want = "policy.lua:5: spawn: too many Lua tasks at once: 20000 are alive, which is the limit"
+		l.expectLua("the error", `return spawn_error`, want)
 	})
 }
 
-func TestWaitingEventsAreLimited(t *testing.T) {
-	withActivePolicy(t, `
-count = 0
-on("change", function() sleep("1m") count = count + 1 end)
-virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`, func(l *live) {
-		l.pass(time.Second)
-		service, err := l.policy.rt.Handle.View(l.policy.Config().Services[0].Spec.ServiceKey)
+func TestEventsAreDroppedWhenTooManyWaitForASlowHandler(t *testing.T) {
+	const policy = `
+handled = 0
+on("change", function() sleep("1s") handled = handled + 1 end)
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
+	const sent = maxWaiting + 10
+	withActivePolicy(t, policy, func(l *live) {
+		// The handler is then still busy with the change that added the server.
+		l.pass(100 * time.Millisecond)
+		key := l.policy.Config().Services[0].Spec.ServiceKey
+		service, err := l.policy.rt.Handle.View(key)
 		if err != nil {
-			t.Fatal(err)
+			l.Fatal(err)
 		}
-		for range maxWaiting + 10 {
+
+		for range sent {
 			l.policy.events.Observe(engine.Event{Kind: engine.EventChange, Service: service})
 		}
-		l.pass((maxWaiting + 20) * time.Minute)
-		if n := strings.Count(l.logged.String(), "event dropped"); n == 0 {
-			t.Errorf("nothing about lost events in the log")
-		}
-		l.expect("handled", l.lua(`return count`), fmt.Sprint(maxWaiting+1))
+		l.pass((sent + 10) * time.Second)
+
+		l.expectIn("log", l.logged.String(), "event dropped")
+		l.expectLua("the running event and those that waited", `return handled`, fmt.Sprint(1+maxWaiting))
 	})
 }

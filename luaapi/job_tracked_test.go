@@ -8,88 +8,110 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/journal"
-	"luavs/engine/status"
 )
 
-func (l *live) jobStatuses() []status.JobStatus {
-	all, err := l.engine.Status(l.Context())
-	if err != nil {
-		l.Fatal(err)
-	}
-	return all.Jobs()
-}
+// A job is a function that a policy schedules with every or cron. The engine tracks its runs and their results.
 
-func (l *live) countEntries(kind journal.Kind) (n int) {
-	for _, e := range l.engine.Journal().Find(journal.Query{}).Entries {
-		if e.Kind == kind {
-			n++
-		}
+func TestFrequentReloadsNeitherStarveNorRepeatAJob(t *testing.T) {
+	const (
+		minutes          = 5
+		reloadsPerMinute = 6
+	)
+	tests := map[string]string{
+		"every":                 `every("1m", tick)`,
+		"cron with jitter":      `cron("* * * * *", { jitter = "50s" }, tick)`,
+		"declared by a handler": `on("reload", function() cron("* * * * *", { jitter = "1h" }, tick) end)`,
 	}
-	return n
-}
+	for name, job := range tests {
+		t.Run(name, func(t *testing.T) {
+			withActivePolicy(t, "", func(l *live) {
+				policy := `local function tick() print("tick") end ` + job
+				l.pass(59 * time.Second)
 
-func TestEditsNeitherStarveNorRepeatAJob(t *testing.T) {
-	for _, call := range []string{
-		`every("1m", f)`,
-		`cron("* * * * *", { jitter = "50s" }, f)`,
-		`on("reload", function() cron("* * * * *", { jitter = "1h" }, f) end)`,
-	} {
-		src := `local function f() print("tick") end ` + call
-		withActivePolicy(t, "", func(l *live) {
-			l.pass(59 * time.Second)
-			for i := range 30 {
-				l.load(strings.Repeat("\n", i) + src)
-				l.pass(10 * time.Second)
-				if minutes := (i + 1) / 6; i%6 == 5 {
-					l.expect(call, fmt.Sprint(strings.Count(l.logged.String(), "tick")), fmt.Sprint(minutes))
+				for minute := 1; minute <= minutes; minute++ {
+					for range reloadsPerMinute {
+						l.load(policy)
+						l.pass(time.Minute / reloadsPerMinute)
+
+						// A job without a name is named after its line, so the next reload moves it to another.
+						policy = "\n" + policy
+					}
+					l.expectLogged("tick", minute)
 				}
-			}
+			})
 		})
 	}
 }
 
-func TestJobResults(t *testing.T) {
-	withActivePolicy(t, `
-cron("@yearly", { name = "ok" }, function() sleep("2s") end)
-cron("@yearly", function() error("oops") end, { name = "failed" })
-cron("@yearly", { name = "timeout", timeout = "3s" }, function() pcall(sleep, "1h") end)`, func(l *live) {
-		for name, took := range map[string]string{"ok": "2s", "failed": "0s", "timeout": "3s"} {
-			run, err := l.engine.RunJob(l.Context(), engine.JobRequest{Name: name})
-			l.expect("result", fmt.Sprintf("%v %v %v", run.Result, run.Took(), err), name+" "+took+" <nil>")
+func TestAManualRunOfAJobReportsItsResultAndDuration(t *testing.T) {
+	const policy = `
+cron("@yearly", { name = "succeeds" }, function() sleep("2s") end)
+cron("@yearly", function() error("oops") end, { name = "fails" })
+cron("@yearly", { name = "hangs", timeout = "3s" }, function() pcall(sleep, "1h") end)`
+	tests := []struct{ job, wantResult, wantDuration string }{
+		{"succeeds", "ok", "2s"},
+		{"fails", "failed", "0s"},
+		{"hangs", "timeout", "3s"},
+	}
+	withActivePolicy(t, policy, func(l *live) {
+		for _, tt := range tests {
+			run, err := l.engine.RunJob(l.Context(), engine.JobRequest{Name: tt.job})
+
+			if err != nil {
+				l.Fatalf("running %s: %v", tt.job, err)
+			}
+			l.expect("result of "+tt.job, fmt.Sprint(run.Result), tt.wantResult)
+			l.expect("duration of "+tt.job, fmt.Sprint(run.Took()), tt.wantDuration)
 		}
-		l.expect("failures", fmt.Sprint(len(l.policy.Config().Failures())), "2")
+		l.expectCount("failures of the policy", len(l.policy.Config().Failures()), 2)
 	})
 }
 
-func TestLostRunsDoNotFloodTheHistory(t *testing.T) {
-	const src = `cron("* * * * * *", { name = "hung" }, function() sleep("10h") end)`
-	withActivePolicy(t, src, func(l *live) {
+// The job is due every second, but its first run never ends, so all later runs are skipped. The status counts
+// each of them, while the event history gets only an occasional entry.
+func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
+	const policy = `cron("* * * * * *", { name = "hung" }, function() sleep("10h") end)`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(time.Hour)
-		if _, err := l.engine.RunJob(l.Context(), engine.JobRequest{Name: "hung"}); err == nil {
-			t.Error("a manual run overlapped a scheduled one")
+
+		_, err := l.engine.RunJob(l.Context(), engine.JobRequest{Name: "hung"})
+		if err == nil {
+			l.Error("a manual run overlapped the scheduled one, want an error")
 		}
-		l.load(src)
+
+		// The reload interrupts the first run.
+		l.load(policy)
 		l.pass(0)
-		l.expect("runs", fmt.Sprint(l.jobStatuses()[0].Runs), "map[interrupted:1 skipped:3599]")
-		l.expect("entries", fmt.Sprint(l.countEntries(journal.JobSkipped), l.countEntries(journal.JobInterrupted)), "6 1")
+
+		job := l.currentStatus().Jobs()[0]
+		l.expect("runs by result", fmt.Sprint(job.Runs), "map[interrupted:1 skipped:3599]")
+		l.expectCount("entries for skipped runs", len(l.journalEntries(journal.JobSkipped)), 6)
+		l.expectCount("entries for interrupted runs", len(l.journalEntries(journal.JobInterrupted)), 1)
 	})
 }
 
-func TestJobNamesAndZones(t *testing.T) {
-	withActivePolicy(t, `for _ = 1, 2 do every("1d", { timezone = "Asia/Tokyo" }, print) end
+// Virtual time starts on a Saturday at midnight UTC, and Tokyo is nine hours ahead of UTC.
+func TestTheStatusListsLiveJobsWithUniqueNamesInTheirTimeZones(t *testing.T) {
+	const policy = `for _ = 1, 2 do every("1d", { timezone = "Asia/Tokyo" }, print) end
 a = cron("@daily", { name = "a" }, print)
-b = cron("@daily", { name = "b" }, print)`, func(l *live) {
-		l.lua(`a:cancel() b:cancel() cron("0 3 * * 7", { name = "a", timezone = "Asia/Tokyo" }, print)`)
-		got := ""
-		for _, j := range l.jobStatuses() {
-			got += j.Name + j.Next.UTC().Format(" Mon 15h,")
+b = cron("@daily", { name = "b" }, print)`
+	withActivePolicy(t, policy, func(l *live) {
+		l.run(`a:cancel() b:cancel()`)
+		l.run(`cron("0 3 * * 7", { name = "a", timezone = "Asia/Tokyo" }, print)`)
+
+		var jobs []string
+		for _, job := range l.currentStatus().Jobs() {
+			jobs = append(jobs, job.Name+" "+job.Next.UTC().Format("Mon 15h"))
 		}
-		l.expect("jobs", got, "a Sat 18h,policy.lua:1 Sat 15h,policy.lua:1#2 Sat 15h,")
+		l.expect("next runs", strings.Join(jobs, ", "), "a Sat 18h, policy.lua:1 Sat 15h, policy.lua:1#2 Sat 15h")
 	})
 }
 
-func TestAnyThirdArgumentOfAJobStillLoads(t *testing.T) {
-	withActivePolicy(t, `every("1h", print, "note") cron("@daily", print, { timezone = "Mars", x = 1 })`, func(l *live) {
-		l.expect("jobs and warnings", fmt.Sprint(len(l.jobStatuses()), strings.Count(l.logged.String(), "invalid job options")), "2 1")
+// Earlier releases ignored the third argument, so a policy that passes anything there must still load.
+func TestAnInvalidThirdArgumentOfAJobDoesNotRejectThePolicy(t *testing.T) {
+	const policy = `every("1h", print, "note") cron("@daily", print, { timezone = "Mars", x = 1 })`
+	withActivePolicy(t, policy, func(l *live) {
+		l.expectCount("jobs", len(l.currentStatus().Jobs()), 2)
+		l.expectLogged("invalid job options", 1)
 	})
 }

@@ -1,62 +1,95 @@
 package luaapi
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
 
-func TestJobs(t *testing.T) {
-	for _, c := range []struct{ name, src, want string }{
+func TestScheduledFunctionsRunWhenTheyAreDue(t *testing.T) {
+	const counter = `
+n = 0
+local function tick() n = n + 1 end
+`
+	tests := []struct {
+		name, code string
+		// want is the value of n after one minute.
+		want string
+	}{
 		{"every", `every("10s", tick)`, "6"},
-		{"every with fractions", `every(0.5, tick)`, "120"},
+		{"every with a fraction of a second", `every(0.5, tick)`, "120"},
 		{"cron with seconds", `cron("*/20 * * * * *", tick)`, "3"},
 		{"after runs once", `after("5s", tick)`, "1"},
-		{"canceled before the policy is active", `local j = every("10s", tick) j:cancel()`, "0"},
-		{"cancelled from within", `local j j = every("1s", function() tick() if n == 2 then j:cancel() end end)`, "2"},
-		{"started while running", `on("start", function() every("10s", tick) end)`, "6"},
-		{"after, started while running", `on("start", function() after("10s", tick) end)`, "1"},
-		{"after nothing", `on("start", function() after(0, tick) end)`, "1"},
-		{"cancelled while running", `on("start", function() local j = every("1s", tick) sleep("5s") j:cancel() end)`, "5"},
-		{"spawn runs beside", `on("start", function() spawn(function(by) sleep("1s") n = n + by end, 7) n = n + 1 end)`, "8"},
-		{"a run that still goes is not joined", `every("10s", function() tick() sleep("25s") end)`, "2"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			withActivePolicy(t, "n = 0\nlocal function tick() n = n + 1 end\n"+c.src, func(l *live) {
-				l.pass(60 * time.Second)
-				l.expect("runs in a minute", l.lua(`return n`), c.want)
-				if log := l.logged.String(); strings.Contains(log, "level=ERROR") {
-					t.Errorf("logged:\n%s", log)
-				}
+		{"every in a handler", `on("start", function() every("10s", tick) end)`, "6"},
+		{"after in a handler", `on("start", function() after("10s", tick) end)`, "1"},
+		{"after without a delay", `on("start", function() after(0, tick) end)`, "1"},
+		{"runs do not overlap", `every("10s", function() tick() sleep("25s") end)`, "2"},
+		{"cancelled before the policy is active", `local job = every("10s", tick) job:cancel()`, "0"},
+		{
+			name: "cancelled by itself",
+			code: `local job
+				job = every("1s", function()
+				  tick()
+				  if n == 2 then job:cancel() end
+				end)`,
+			want: "2",
+		},
+		{
+			name: "cancelled by a handler",
+			code: `on("start", function()
+				  local job = every("1s", tick)
+				  sleep("5s")
+				  job:cancel()
+				end)`,
+			want: "5",
+		},
+		{
+			name: "spawn passes its arguments, and its caller continues",
+			code: `on("start", function()
+				  spawn(function(amount) sleep("1s") n = n + amount end, 7)
+				  tick()
+				end)`,
+			want: "8",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, counter+tt.code, func(l *live) {
+				l.pass(time.Minute)
+
+				l.expectLua("the counter", `return n`, tt.want)
+				l.expectLogged("level=ERROR", 0)
 			})
 		})
 	}
 }
 
-func TestTheErrorOfAJobNamesItsPlace(t *testing.T) {
-	withActivePolicy(t, `
+func TestTheErrorOfAJobNamesWhereItFailedAndWhereItWasStarted(t *testing.T) {
+	const policy = `
 every("10s", function()
   error("oops")
 end)
-on("start", function() spawn(function() error("in spawn") end) end)`, func(l *live) {
+on("start", function() spawn(function() error("in spawn") end) end)`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(15 * time.Second)
-		for _, want := range []string{"policy.lua:3: oops", "every 10s at policy.lua:2", "policy.lua:5: in spawn", "spawn at policy.lua:5"} {
-			if !strings.Contains(l.logged.String(), want) {
-				t.Errorf("%q is not in the log:\n%s", want, l.logged)
-			}
-		}
+
+		log := l.logged.String()
+		l.expectIn("log", log, "policy.lua:3: oops")
+		l.expectIn("log", log, "every 10s at policy.lua:2")
+		l.expectIn("log", log, "policy.lua:5: in spawn")
+		l.expectIn("log", log, "spawn at policy.lua:5")
 	})
 }
 
-func TestAReloadDoesNotPutARareJobOff(t *testing.T) {
-	const src = `ran = 0 every("1h", function() print("hourly") end)`
-	withActivePolicy(t, src, func(l *live) {
-		for range 8 {
+// If each reload restarted the interval, an hourly job would never run with a reload every half hour.
+func TestAReloadDoesNotPostponeAJob(t *testing.T) {
+	const policy = `every("1h", function() print("hourly") end)`
+	const hours = 4
+	withActivePolicy(t, policy, func(l *live) {
+		for range 2 * hours {
 			l.pass(30 * time.Minute)
-			l.load(src)
+			l.load(policy)
 		}
-		if n := strings.Count(l.logged.String(), "hourly"); n != 4 {
-			t.Errorf("ran %d times in four hours, want 4", n)
-		}
+
+		l.expectLogged("hourly", hours)
 	})
 }

@@ -6,14 +6,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 
 	"luavs/luaapi/scripttest"
 )
 
-// A lineWriter passes on each line of a log.
+// A lineWriter sends each line of a log to a channel, so that a test can wait for it.
 type lineWriter chan string
 
 func (w lineWriter) Write(line []byte) (int, error) {
@@ -21,41 +20,57 @@ func (w lineWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestAStartedProgramOutlastsItsPolicy(t *testing.T) {
-	fifo := filepath.Join(t.TempDir(), "fifo")
-	if err := syscall.Mkfifo(fifo, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	logged := make(lineWriter, 1)
-	ctx, end := context.WithCancel(t.Context())
-	defer end()
-	err := Exec(ctx, "script.lua", fmt.Appendf(nil, `
+func TestExecStartReportsAProgramThatFailsWhileItWaits(t *testing.T) {
+	const script = `
 local ok, err = exec.start { "false", wait = "1m" }
 assert(not ok and err == "false: exit code 1", err)
-assert(not exec.start { "/no/such/program" })
-assert(exec.start { "sh", "-c", 'read -r code <"$0"; echo unread; exit $code', %q, wait = "1ms" })`, fifo),
-		Options{Allow: scripttest.Everything, Log: slog.New(slog.NewTextHandler(logged, nil))})
+assert(not exec.start { "/no/such/program" })`
+
+	err := Exec(t.Context(), "script.lua", []byte(script), Options{Allow: scripttest.Everything, Log: quiet})
+
 	if err != nil {
-		t.Fatal(err)
-	}
-	end()
-	go os.WriteFile(fifo, []byte("7\n"), 0o600) // it would wait for ever for a program that was killed
-	if line := <-logged; !strings.Contains(line, "program failed") || !strings.Contains(line, "sh: exit code 7") {
-		t.Errorf("logged %s", line)
+		t.Error(err)
 	}
 }
 
-func TestMistakesInScriptsOfKeepalived(t *testing.T) {
-	for call, want := range map[string]string{
+// The notify scripts of keepalived are run with exec.start, and must be able to finish after their policy has ended.
+func TestAProgramFromExecStartOutlivesItsCaller(t *testing.T) {
+	fifo := filepath.Join(t.TempDir(), "fifo")
+	err := syscall.Mkfifo(fifo, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The program waits to read its exit code from the FIFO. It then writes output, which must not end it by SIGPIPE.
+	script := fmt.Sprintf(`
+local command = 'read -r code <"$0"; echo unread; exit $code'
+assert(exec.start { "sh", "-c", command, %q, wait = "1ms" })`, fifo)
+	logged := make(lineWriter, 1)
+	options := Options{Allow: scripttest.Everything, Log: slog.New(slog.NewTextHandler(logged, nil))}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err = Exec(ctx, "script.lua", []byte(script), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cancel()
+	// The write has its own goroutine, because it would block for ever if the program had been killed.
+	go os.WriteFile(fifo, []byte("7\n"), 0o600)
+
+	line := <-logged
+	expectContains(t, "log", line, "program failed")
+	expectContains(t, "log", line, "sh: exit code 7")
+}
+
+func TestInvalidKeepalivedScriptsAreRejected(t *testing.T) {
+	tests := map[string]string{
 		`instance "db" { notify = "/bin/true" }`: `there is no vrrp "db" above this line`,
 		`group "all" { notify = "/bin/true" }`:   "want the names of its vrrp first",
 		`daemon { startup_scrip = "/bin/true" }`: `did you mean "startup_script"?`,
 		`daemon { startup_script = 7 }`:          "startup_script: want a program",
 		`daemon { startup_script = "true" }`:     "start luavs with --allow-exec",
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte(`require("keepalived.scripts").`+call), Options{Log: quiet})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %s", call, err, want)
-		}
+	}
+	for call, want := range tests {
+		expectLoadError(t, `require("keepalived.scripts").`+call, Options{}, want)
 	}
 }

@@ -10,11 +10,13 @@ import (
 	"luavs/ipvs"
 )
 
-// The example of the thesis that LuaVS began with, with a comma after each setting,
-// parentheses around numbers, and an = before the function.
-func TestTheHealthcheckOfTheThesis(t *testing.T) {
-	withActivePolicy(t, `require "keepalived"
-well, calls = { ["192.168.0.1:80"] = true, ["192.168.0.2:80"] = true }, 0
+// The tests in this file cover require "keepalived", which lets a policy use the keywords of keepalived.conf.
+
+// This is the example of the thesis that LuaVS began with, changed only as far as Lua's syntax requires.
+func TestAHealthcheckFunctionSelectsTheMembersAtEachDelayLoop(t *testing.T) {
+	const policy = `require "keepalived"
+healthy = { ["192.168.0.1:80"] = true, ["192.168.0.2:80"] = true }
+calls = 0
 virtual_server "10.0.0.1:80" {
   lb_algo "wrr",
   lb_kind "NAT",
@@ -26,28 +28,33 @@ virtual_server "10.0.0.1:80" {
     calls = calls + 1
     local list = {}
     for _, dest in ipairs(dests) do
-      if well[dest.addr] then list[#list + 1] = dest end
+      if healthy[dest.addr] then list[#list + 1] = dest end
     end
     return list
   end,
-}`, func(l *live) {
+}`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(time.Second)
-		l.expect("at first", l.members(shop), "192.168.0.1:80*1 192.168.0.2:80*3")
-		l.lua(`well["192.168.0.1:80"] = nil`)
+		l.expectMembers("at first", "192.168.0.1:80*1 192.168.0.2:80*3")
+
+		l.run(`healthy["192.168.0.1:80"] = nil`)
 		l.pass(3 * time.Second)
-		l.expect("one is well", l.members(shop), "192.168.0.2:80*3")
-		l.lua(`well = {}`)
+		l.expectMembers("with one healthy server", "192.168.0.2:80*3")
+
+		l.run(`healthy = {}`)
 		l.pass(3 * time.Second)
-		l.expect("none is well", l.members(shop), "192.168.0.9:80*1")
-		l.lua(`well["192.168.0.1:80"] = true`)
+		l.expectMembers("without a healthy server", "192.168.0.9:80*1")
+
+		l.run(`healthy["192.168.0.1:80"] = true`)
 		l.pass(3 * time.Second)
-		l.expect("back", l.members(shop), "192.168.0.1:80*1")
-		l.expect("it is called at each delay_loop", l.lua(`return calls >= 5 and calls <= 8`), "true")
+		l.expectMembers("after a recovery", "192.168.0.1:80*1")
+
+		l.expectLua("five to eight calls in ten seconds", `return calls >= 5 and calls <= 8`, "true")
 	})
 }
 
-func TestAHealthcheckThatReturnsNothingActsByItself(t *testing.T) {
-	withActivePolicy(t, `require "keepalived"
+func TestAHealthcheckFunctionMaySetWeightsInsteadOfReturningAList(t *testing.T) {
+	const policy = `require "keepalived"
 virtual_server "10.0.0.1:80" {
   delay_loop = 2, lb_algo = "wrr", lb_kind = "NAT",
   real_server "192.168.0.1:80" { weight = 1 },
@@ -55,227 +62,306 @@ virtual_server "10.0.0.1:80" {
     dests[1].weight = 7
     log.info("looked", { service = service.addr })
   end,
-}`, func(l *live) {
+}`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("members", l.members(shop), "192.168.0.1:80*7")
-		if !strings.Contains(l.logged.String(), "service=10.0.0.1:80") {
-			t.Errorf("the service is not in the log:\n%s", l.logged)
-		}
+
+		l.expectMembers("after the function has run", "192.168.0.1:80*7")
+		l.expectIn("log", l.logged.String(), "service=10.0.0.1:80")
 	})
 }
 
-// inWords runs f with an active policy in keepalived's words; the test sets the results of its
-// checks.
-func inWords(t *testing.T, src string, f func(l *live)) {
+// withKeepalivedPolicy is like withActivePolicy for a policy with keepalived's keywords. TCP_CHECK is replaced by the
+// mock check, and record(label) returns a notify function whose calls takeNotifications reports.
+func withKeepalivedPolicy(t *testing.T, src string, f func(l *live)) {
 	t.Helper()
-	withActivePolicy(t, `require "keepalived" check.tcp = function() return asked end
-heard = {}
-function hear(what) return function(ev) heard[#heard + 1] = what .. (ev.server and " " .. ev.server.ip or "") end end
-`+src, f)
+	const prelude = `require "keepalived"
+check.tcp = function() return asked end
+notifications = {}
+function record(label)
+  return function(ev)
+    notifications[#notifications + 1] = label .. (ev.server and " " .. ev.server.ip or "")
+  end
+end
+`
+	withActivePolicy(t, prelude+src, f)
 }
 
-const heard = `local all = table.concat(heard, ", ") heard = {} return all`
+// takeNotifications returns and forgets the recorded notifications, such as "quorum_up, down 192.168.0.1".
+func (l *live) takeNotifications() string {
+	l.Helper()
+	recorded := l.lua(`return table.concat(notifications, ", ")`)
+	l.run(`notifications = {}`)
+	return recorded
+}
 
-func TestNotificationsOfKeepalived(t *testing.T) {
-	inWords(t, `
+func TestKeepalivedNotifiesOfServerAndQuorumChanges(t *testing.T) {
+	const policy = `
 virtual_server "10.0.0.1 80" {
-  quorum (2), quorum_up = hear "quorum_up", quorum_down = hear "quorum_down", inhibit_on_failure,
-  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_up = hear "up", notify_down = hear "down" },
+  quorum (2), quorum_up = record "quorum_up", quorum_down = record "quorum_down", inhibit_on_failure,
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_up = record "up", notify_down = record "down" },
   real_server "192.168.0.2 80" { TCP_CHECK {}, inhibit_on_failure = false },
   real_server "192.168.0.3 80" {},
-}`, func(l *live) {
+}`
+	withKeepalivedPolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		if got := l.lua(heard); !strings.Contains(got, "quorum_up") {
-			t.Errorf("the quorum is there from the start: heard %q", got)
-		}
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.expectIn("at the start", l.takeNotifications(), "quorum_up")
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.expect("down", l.lua(heard), "down 192.168.0.1")
-		l.expect("it stays, with weight 0", l.members(shop), "192.168.0.1:80*0 192.168.0.2:80*1 192.168.0.3:80*1")
-		l.lua(`health["192.168.0.2:80"] = false`)
+		l.expect("after one failure", l.takeNotifications(), "down 192.168.0.1")
+		l.expectMembers("with inhibit_on_failure", "192.168.0.1:80*0 192.168.0.2:80*1 192.168.0.3:80*1")
+
+		l.failChecks("192.168.0.2:80")
 		l.pass(3 * time.Second)
-		l.expect("the quorum is lost", l.lua(heard), "quorum_down")
-		l.expect("the other one leaves", l.members(shop), "192.168.0.1:80*0 192.168.0.3:80*1")
-		l.lua(`health["192.168.0.1:80"] = true`)
+		l.expect("after two failures", l.takeNotifications(), "quorum_down")
+		l.expectMembers("without inhibit_on_failure", "192.168.0.1:80*0 192.168.0.3:80*1")
+
+		l.passChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		all := strings.Split(l.lua(heard), ", ")
-		if len(all) != 2 || !strings.Contains(strings.Join(all, ","), "quorum_up") {
-			t.Errorf("heard %q", all)
-		}
+		recorded := l.takeNotifications()
+		l.expectCount("notifications in "+recorded, len(strings.Split(recorded, ", ")), 2)
+		l.expectIn("after a recovery", recorded, "quorum_up")
 	})
 }
 
-func TestBlocksInWordsTakeNativeFields(t *testing.T) {
-	const (
-		service = `observe = true, drain = "5m", keep = 1, slow_start = "30s", hold_down = "10s", max_change = "30%", existing = "refuse",
-			servers_from = source.dns { name = "web.test" }, check = check.tcp { port = 81 }, forward = "dr", scheduler = "rr",`
-		server = `tags = { zone = "a" }, slow_start = "1m", upper_threshold = 9,`
-		http   = `rise = 3, every = "1s", bearer = "token",`
-	)
-	describe := func(src string) string {
-		p, err := Load(t.Context(), "web.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer p.Close(t.Context())
-		s := p.Config().Services[0]
-		text := fmt.Sprintln(s.Spec, s.Observe != nil, s.Drain, s.Keep, s.MaxChange, s.RefuseExisting, s.Sources[0].ID, s.DeclaredTags)
-		for _, rs := range s.Servers {
-			c := rs.Checks[0]
-			text += fmt.Sprintln(rs.Destination, rs.SlowStart, rs.HoldDown, len(rs.Checks), c.ID, c.Limits, c.Schedule, c.Fast)
-		}
-		return text
+// firstServiceSettings loads a policy, and returns the settings of its first virtual server as comparable text.
+func firstServiceSettings(t *testing.T, src string) string {
+	t.Helper()
+	policy, err := Load(t.Context(), "web.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet})
+	if err != nil {
+		t.Fatal(err)
 	}
-	got := describe(`require "keepalived"
-virtual_server "10.0.0.1 80" { lb_algo "rr", delay_loop (6), delay_before_retry (3), ` + service + `
-  real_server "192.168.0.1 80" { ` + server + ` HTTP_GET { ` + http + ` url { path "/a", body = "ok" } } },
+	defer policy.Close(t.Context())
+
+	s := policy.Config().Services[0]
+	text := fmt.Sprintln(s.Spec, s.Observe != nil, s.Drain, s.Keep, s.MaxChange, s.RefuseExisting)
+	text += fmt.Sprintln(s.Sources[0].ID, s.DeclaredTags)
+	for _, server := range s.Servers {
+		check := server.Checks[0]
+		text += fmt.Sprintln(server.Destination, server.SlowStart, server.HoldDown, len(server.Checks))
+		text += fmt.Sprintln(check.ID, check.Limits, check.Schedule, check.Fast)
+	}
+	return text
+}
+
+func TestNativeFieldsMeanTheSameInKeepalivedBlocks(t *testing.T) {
+	withNativeFields := strings.NewReplacer(
+		"SERVICE_FIELDS", `observe = true, drain = "5m", keep = 1, slow_start = "30s", hold_down = "10s",
+			max_change = "30%", existing = "refuse", servers_from = source.dns { name = "web.test" },
+			check = check.tcp { port = 81 }, forward = "dr", scheduler = "rr"`,
+		"SERVER_FIELDS", `tags = { zone = "a" }, slow_start = "1m", upper_threshold = 9`,
+		"HTTP_FIELDS", `rise = 3, every = "1s", bearer = "token"`,
+	)
+	// The last two blocks are not compared. They show that monitor and fwmark load in keepalived's syntax too.
+	const keepalived = `require "keepalived"
+virtual_server "10.0.0.1 80" {
+  lb_algo "rr", delay_loop (6), delay_before_retry (3), SERVICE_FIELDS,
+  real_server "192.168.0.1 80" { SERVER_FIELDS, HTTP_GET { HTTP_FIELDS, url { path "/a", body = "ok" } } },
   real_server "192.168.0.2 80" {},
 }
 monitor "db" { real_server "192.168.0.3 5432" { TCP_CHECK {} } }
-virtual_server { fwmark = 7, lb_algo "rr", real_server "192.168.0.4 80" {} }`)
-	want := describe(`virtual_server "10.0.0.1:80" { ` + service + `
-  real_server "192.168.0.1:80" { ` + server + ` check = check.http { ` + http + ` path = "/a", body = "ok", rules = "keepalived", version = "1.0" } },
+virtual_server { fwmark = 7, lb_algo "rr", real_server "192.168.0.4 80" {} }`
+	const native = `
+virtual_server "10.0.0.1:80" {
+  SERVICE_FIELDS,
+  real_server "192.168.0.1:80" {
+    SERVER_FIELDS,
+    check = check.http { HTTP_FIELDS, path = "/a", body = "ok", rules = "keepalived", version = "1.0" },
+  },
   real_server "192.168.0.2:80",
-}`)
+}`
+
+	got := firstServiceSettings(t, withNativeFields.Replace(keepalived))
+	want := firstServiceSettings(t, withNativeFields.Replace(native))
+
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
 
-func TestANativePolicyAndHandlersInWords(t *testing.T) {
-	inWords(t, `
+func TestAKeepalivedBlockTakesANativePolicyAndHandlers(t *testing.T) {
+	const policy = `
 virtual_server "10.0.0.1 80" {
-  policy = policy.standard { backups = { "192.168.0.2:80" } }, on = { down = hear "own" }, inhibit_on_failure,
-  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = hear "down" },
+  policy = policy.standard { backups = { "192.168.0.2:80" } },
+  on = { down = record "native" },
+  inhibit_on_failure,
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = record "down" },
   real_server "192.168.0.2 80" { TCP_CHECK {}, inhibit_on_failure = false },
-}`, func(l *live) {
+}`
+	withKeepalivedPolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("the backup waits", l.members(shop), "192.168.0.1:80*1")
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.expectMembers("while the backup waits", "192.168.0.1:80*1")
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.expect("the backup serves", l.members(shop), "192.168.0.1:80*0 192.168.0.2:80*1")
-		l.expect("both handlers", l.lua(heard), "down 192.168.0.1, own 192.168.0.1")
+		l.expectMembers("while the backup serves", "192.168.0.1:80*0 192.168.0.2:80*1")
+		l.expect("notifications", l.takeNotifications(), "down 192.168.0.1, native 192.168.0.1")
 	})
 }
 
-func TestNotifyScriptsAtTheStart(t *testing.T) {
-	for _, tt := range []struct{ mode, passes, want string }{
-		{"", "true", ""},
-		{"", "false", "down 192.168.0.1"},
-		{"alpha,", "true", "up 192.168.0.1"},
-		{"alpha,", "false", "down 192.168.0.1"},
-	} {
-		inWords(t, `
-check.tcp = function(fields) return check.lua { rules = "keepalived", every = 1, initial = fields.initial, function() return `+tt.passes+` end } end
-virtual_server "10.0.0.1 80" { `+tt.mode+`
-  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_up = hear "up", notify_down = hear "down" },
+// Keepalived assumes that a server is up at the start, unless alpha is set. Its first success is then no change.
+func TestTheFirstSuccessRunsNotifyUpOnlyWithAlpha(t *testing.T) {
+	const template = `
+check.tcp = function(fields)
+  return check.lua { rules = "keepalived", every = 1, initial = fields.initial, function() return %t end }
+end
+virtual_server "10.0.0.1 80" {
+  %s
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_up = record "up", notify_down = record "down" },
   real_server "192.168.0.2 80" { check = asked },
-}`, func(l *live) {
-			l.pass(10 * time.Second)
-			l.expect(tt.mode+tt.passes, l.lua(heard), tt.want)
+}`
+	tests := []struct {
+		name, keyword string
+		checkPasses   bool
+		want          string
+	}{
+		{name: "success", checkPasses: true, want: ""},
+		{name: "failure", checkPasses: false, want: "down 192.168.0.1"},
+		{name: "success with alpha", keyword: "alpha,", checkPasses: true, want: "up 192.168.0.1"},
+		{name: "failure with alpha", keyword: "alpha,", checkPasses: false, want: "down 192.168.0.1"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withKeepalivedPolicy(t, fmt.Sprintf(template, tt.checkPasses, tt.keyword), func(l *live) {
+				l.pass(10 * time.Second)
+
+				l.expect("notifications", l.takeNotifications(), tt.want)
+			})
 		})
 	}
 }
 
-func TestHASuspendRunsScriptsOnlyWithTheAddress(t *testing.T) {
-	for _, tt := range []struct{ ip, mode, want string }{
-		{"127.0.0.1", "", "quorum_up, down 192.168.0.1"},
-		{"127.0.0.1", "alpha,", "quorum_up, down 192.168.0.1"},
-		{"192.0.2.77", "", "quorum_up"},
-		{"192.0.2.77", "alpha,", ""},
-	} {
-		inWords(t, `
-virtual_server "`+tt.ip+` 80" { ha_suspend, quorum_up = hear "quorum_up", `+tt.mode+`
-  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = hear "down" },
+func TestHASuspendRunsScriptsOnlyWhileTheHostHasTheVIP(t *testing.T) {
+	const template = `
+virtual_server "%s 80" {
+  ha_suspend, quorum_up = record "quorum_up", %s
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = record "down" },
   real_server "192.168.0.2 80" { TCP_CHECK {} },
-}`, func(l *live) {
-			l.pass(3 * time.Second)
-			l.lua(`health["192.168.0.1:80"] = false`)
-			l.pass(3 * time.Second)
-			l.expect(tt.ip+tt.mode, l.lua(heard), tt.want)
+}`
+	tests := []struct{ name, vip, keyword, want string }{
+		{name: "local VIP", vip: "127.0.0.1", want: "quorum_up, down 192.168.0.1"},
+		{name: "local VIP with alpha", vip: "127.0.0.1", keyword: "alpha,", want: "quorum_up, down 192.168.0.1"},
+		{name: "absent VIP", vip: "192.0.2.77", want: "quorum_up"},
+		{name: "absent VIP with alpha", vip: "192.0.2.77", keyword: "alpha,", want: ""},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withKeepalivedPolicy(t, fmt.Sprintf(template, tt.vip, tt.keyword), func(l *live) {
+				l.pass(3 * time.Second)
+
+				l.failChecks("192.168.0.1:80")
+				l.pass(3 * time.Second)
+
+				l.expect("notifications", l.takeNotifications(), tt.want)
+			})
 		})
 	}
 }
 
-func TestALocalSorryServerBehindAFirewallMark(t *testing.T) {
-	inWords(t, `
-virtual_server "fwmark 3" { lb_kind "DR", sorry_server "127.0.0.1 80", real_server "192.168.0.1 80" { TCP_CHECK {} } }
-health["192.168.0.1:0"] = false`, func(l *live) {
+// A virtual server with a firewall mark has no port, so with direct routing its servers have port 0.
+func TestALocalSorryServerServesAFirewallMark(t *testing.T) {
+	const policy = `
+virtual_server "fwmark 3" {
+  lb_kind "DR",
+  sorry_server "127.0.0.1 80",
+  real_server "192.168.0.1 80" { TCP_CHECK {} },
+}
+health["192.168.0.1:0"] = false`
+	withKeepalivedPolicy(t, policy, func(l *live) {
 		l.pass(5 * time.Second)
-		table, err := l.kernel.Table()
-		if got := fmt.Sprint(table); err != nil || !strings.Contains(got, "-r 127.0.0.1:0 -g") {
-			t.Errorf("got %s, %v", got, err)
-		}
+
+		l.expectIn("the IPVS table", l.kernel.String(), "-r 127.0.0.1:0 -g")
 	})
 }
 
-func TestTheSorryServerOfKeepalived(t *testing.T) {
-	inWords(t, `
+func TestAnInhibitedSorryServerHasWeightZeroUntilItIsNeeded(t *testing.T) {
+	const policy = `
 virtual_server "10.0.0.1 80" {
   sorry_server "192.168.0.9 80", sorry_server_inhibit, sorry_server_lvs_method "TUN", lb_kind "DR",
   real_server "192.168.0.1 80" { TCP_CHECK {} },
-}`, func(l *live) {
+}`
+	withKeepalivedPolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("it waits", l.members(shop), "192.168.0.1:80*1 192.168.0.9:80*0")
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.expectMembers("while the real server is up", "192.168.0.1:80*1 192.168.0.9:80*0")
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.expect("it serves", l.members(shop), "192.168.0.9:80*1")
+		l.expectMembers("while the real server is down", "192.168.0.9:80*1")
 	})
 }
 
-// The words come from the library itself.
-func TestEachWordOfKeepalivedIsInItsPageAndItsStubs(t *testing.T) {
-	page, stubs := docs.Page(t, "migration/keepalived.md"), readFile(t, "stubs/keepalived.d.lua")
-	var words []string
-	o := Options{Kernel: ipvs.NewMemory(), Log: quiet, Print: func(line string) { words = append(words, line) }}
-	err := Exec(t.Context(), "words.lua", []byte(`
+func TestEachKeepalivedKeywordIsDocumentedAndHasAStub(t *testing.T) {
+	// The script prints each keyword that the library knows. For a keyword that LuaVS refuses, the library has the
+	// reason as a string.
+	const listKeywords = `
 local words = require "keepalived.words"
 local function list(block)
-  for word, reads in pairs(block) do
-    if type(word) == "string" then print(word, type(reads) == "string" and "refused" or "") end
+  for word, reader in pairs(block) do
+    if type(word) == "string" then print(word, type(reader) == "string" and "refused" or "") end
   end
   for alias in pairs(block[1] or {}) do print(alias) end
 end
 list(words.virtual_server) list(words.real_server) list(words.url) list(words.elsewhere)
-for name, block in pairs(words.checkers) do print(name) list(block) end`), o)
+for name, block in pairs(words.checkers) do print(name) list(block) end`
+	// Lua or LuaVS defines these names anyway, so their stubs are in other files.
+	isDefinedElsewhere := map[string]bool{"type": true, "real_server": true, "check": true}
+	page := docs.Page(t, "migration/keepalived.md")
+	stubs := readFile(t, "stubs/keepalived.d.lua")
+
+	output, err := scriptOutput(t, listKeywords)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(words) < 80 {
-		t.Errorf("only %d words", len(words))
+
+	lines := strings.Split(output, ", ")
+	if len(lines) < 80 {
+		t.Errorf("got %d keywords, want at least 80", len(lines))
 	}
-	for _, line := range words {
-		word, refused, _ := strings.Cut(line, "\t")
-		if !strings.Contains(stubs, "\nfunction "+word+"(") && refused == "" && word != "type" && word != "real_server" && word != "check" {
-			t.Errorf("%s is not in stubs/keepalived.d.lua", word)
+	for _, line := range lines {
+		keyword, note, _ := strings.Cut(line, "\t")
+		needsStub := note != "refused" && !isDefinedElsewhere[keyword]
+		if needsStub && !strings.Contains(stubs, "\nfunction "+keyword+"(") {
+			t.Errorf("%s is not in stubs/keepalived.d.lua", keyword)
 		}
-		if !strings.Contains(page, "`"+word+"`") {
-			t.Errorf("%s is not in docs/migration/keepalived.md", word)
+		if !strings.Contains(page, "`"+keyword+"`") {
+			t.Errorf("%s is not in docs/migration/keepalived.md", keyword)
 		}
 	}
 }
 
-func TestOmegaRunsNotifyDownAtTheEnd(t *testing.T) {
-	inWords(t, `
+func TestOmegaRunsNotifyDownAtShutdownForServersThatAreUp(t *testing.T) {
+	const policy = `
 virtual_server "10.0.0.1 80" {
-  omega, quorum_down = hear "quorum_down",
-  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = hear "down" },
-  real_server "192.168.0.2 80" { TCP_CHECK {}, notify_down = hear "down" },
-}`, func(l *live) {
+  omega, quorum_down = record "quorum_down",
+  real_server "192.168.0.1 80" { TCP_CHECK {}, notify_down = record "down" },
+  real_server "192.168.0.2 80" { TCP_CHECK {}, notify_down = record "down" },
+}`
+	withKeepalivedPolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.failChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.lua(heard)
+		l.takeNotifications()
+
 		l.policy.Stop(l.Context())
-		l.expect("the end", l.lua(heard), "down 192.168.0.2, quorum_down")
+
+		l.expect("notifications", l.takeNotifications(), "down 192.168.0.2, quorum_down")
 	})
 }
 
-func TestAWholeKeepalivedConfIsOneMistake(t *testing.T) {
-	conf := "! The shop\nglobal_defs {\n  router_id a\n}\nvirtual_server 10.0.0.1 80 {\n  lb_algo rr\n}\n"
+func TestAKeepalivedConfGetsOneErrorThatSuggestsTheImporter(t *testing.T) {
+	const conf = `! The shop
+global_defs {
+  router_id a
+}
+virtual_server 10.0.0.1 80 {
+  lb_algo rr
+}
+`
 	_, err := Load(t.Context(), "web.conf", []byte(conf), Options{Kernel: ipvs.NewMemory(), Log: quiet})
-	want := "web.conf:2: this is a keepalived.conf, not a policy: convert it with luavs import web.conf >web.lua"
-	if err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+
+	const want = "web.conf:2: this is a keepalived.conf, not a policy: convert it with luavs import web.conf >web.lua"
+	if got := fmt.Sprint(err); got != want {
+		t.Errorf("got the error %q, want %q", got, want)
 	}
 }

@@ -1,21 +1,35 @@
 package luaapi
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
 
-func TestTextOfTheLibrary(t *testing.T) {
-	for name, want := range map[string]string{
-		"check.mysql":      "check.mysql is written in Go and has no Lua source; docs/reference/checks.md describes it",
-		"check.postgresql": "check.postgresql is written in Go and has no Lua source; docs/reference/checks.md describes it",
-		"check.mysq":       `"check.mysq" is not in the library; luavs lib lists the names`,
-	} {
-		if _, err := LibraryText(name); err == nil || err.Error() != want {
-			t.Errorf("%s: %v, want %s", name, err, want)
-		}
+func TestLibraryTextReturnsTheSourceOfALuaCheck(t *testing.T) {
+	text, err := LibraryText("check.redis")
+
+	if err != nil {
+		t.Fatal(err)
 	}
-	if text, err := LibraryText("check.redis"); err != nil || !strings.HasPrefix(string(text), "-- check.redis: ") {
-		t.Errorf("check.redis: %q, %v", text, err)
+	const wantPrefix = "-- check.redis: "
+	if !strings.HasPrefix(string(text), wantPrefix) {
+		t.Errorf("got %q, want it to begin with %q", text, wantPrefix)
+	}
+}
+
+func TestLibraryTextExplainsWhyANameHasNoSource(t *testing.T) {
+	const writtenInGo = " is written in Go and has no Lua source; docs/reference/checks.md describes it"
+	tests := map[string]string{
+		"check.mysql":      "check.mysql" + writtenInGo,
+		"check.postgresql": "check.postgresql" + writtenInGo,
+		"check.mysq":       `"check.mysq" is not in the library; luavs lib lists the names`,
+	}
+	for name, want := range tests {
+		_, err := LibraryText(name)
+
+		if got := fmt.Sprint(err); got != want {
+			t.Errorf("%s: got the error %q, want %q", name, got, want)
+		}
 	}
 }

@@ -14,145 +14,177 @@ import (
 	"luavs/checks/servertest"
 )
 
-// longPolicies are policies with many servers, as files by name: the services
-// and the servers of each are given.
-var longPolicies = []struct {
+// A longPolicyShape describes a generated policy with thousands of real servers.
+type longPolicyShape struct {
 	name              string
-	services, servers int
-	files             func(t testing.TB, services, servers int) map[string]string
-}{
-	{"Text4x1000", 4, 1000, longText},
-	{"Text1500x5", 1500, 5, shortText},
-	{"List2000x5", 2000, 5, longFarm},
+	services          int
+	serversPerService int
+
+	// generate returns the content of policy.lua and of the files that it reads, by file name.
+	generate func(t testing.TB, services, serversPerService int) map[string]string
 }
 
-// longText has a statement for each server in the policy itself, and one check
-// for all of those.
-func longText(_ testing.TB, services, servers int) map[string]string {
+var longPolicyShapes = []longPolicyShape{
+	{name: "Text4x1000", services: 4, serversPerService: 1000, generate: generateStatements},
+	{name: "Text1500x5", services: 1500, serversPerService: 5, generate: generateTables},
+	{name: "List2000x5", services: 2000, serversPerService: 5, generate: generateCSV},
+}
+
+// valuesPerOctet is how many values the generators put into one octet of an address before they carry to the next.
+const valuesPerOctet = 250
+
+// twoOctets spreads a number over two octets of an IPv4 address, such as "1.3" for 253.
+func twoOctets(n int) string {
+	return fmt.Sprintf("%d.%d", n/valuesPerOctet, n%valuesPerOctet)
+}
+
+// generateStatements returns a policy with a Lua statement for each server, and one check that all servers share.
+func generateStatements(_ testing.TB, services, serversPerService int) map[string]string {
 	var b strings.Builder
-	b.WriteString("local check = check.tcp { every = \"1s\", timeout = \"1s\" }\n")
-	for i := range services {
-		b.WriteString("do local list = { check = check, name = \"farm\" }\n")
-		for n := range servers {
-			fmt.Fprintf(&b, "list[#list + 1] = real_server \"127.%d.%d.%d:18080\" {}\n", i/250, i%250+n/250, n%250+1)
+	fmt.Fprintln(&b, `local check = check.tcp { every = "1s", timeout = "1s" }`)
+	for service := range services {
+		fmt.Fprintln(&b, `do local list = { check = check, name = "farm" }`)
+		for server := range serversPerService {
+			subnet := twoOctets(service + server/valuesPerOctet)
+			host := server%valuesPerOctet + 1
+			fmt.Fprintf(&b, "list[#list + 1] = real_server \"127.%s.%d:18080\" {}\n", subnet, host)
 		}
-		fmt.Fprintf(&b, "virtual_server \"10.%d.%d.1:80\" (list) end\n", i/250, i%250)
+		fmt.Fprintf(&b, "virtual_server \"10.%s.1:80\" (list) end\n", twoOctets(service))
 	}
 	return map[string]string{"policy.lua": b.String()}
 }
 
-// shortText has a table for each virtual server, as people write them.
-func shortText(_ testing.TB, services, servers int) map[string]string {
+// generateTables returns a policy with a table for each virtual server, as people write policies by hand.
+func generateTables(_ testing.TB, services, serversPerService int) map[string]string {
 	var b strings.Builder
-	for i := range services {
-		fmt.Fprintf(&b, "virtual_server \"10.%d.%d.1:80\" {\n  scheduler = \"wrr\",\n  check = check.tcp { every = \"1s\", timeout = \"1s\" },\n", i/250, i%250)
-		for n := range servers {
-			fmt.Fprintf(&b, "  real_server \"127.%d.%d.%d:18080\" { weight = %d },\n", i/250, i%250, n+1, n+1)
+	for service := range services {
+		subnet := twoOctets(service)
+		fmt.Fprintf(&b, "virtual_server \"10.%s.1:80\" {\n", subnet)
+		fmt.Fprintln(&b, `  scheduler = "wrr",`)
+		fmt.Fprintln(&b, `  check = check.tcp { every = "1s", timeout = "1s" },`)
+		for host := 1; host <= serversPerService; host++ {
+			fmt.Fprintf(&b, "  real_server \"127.%s.%d:18080\" { weight = %d },\n", subnet, host, host)
 		}
-		b.WriteString("}\n")
+		fmt.Fprintln(&b, "}")
 	}
 	return map[string]string{"policy.lua": b.String()}
 }
 
-// longFarm reads them from a list beside it.
-func longFarm(t testing.TB, services, servers int) map[string]string {
-	var b strings.Builder
-	b.WriteString("vip,addr,weight\n")
-	for i := range services {
-		for n := range servers {
-			fmt.Fprintf(&b, "10.%d.%d.1:80,192.168.%d.%d:%d,1\n", i/250, i%250, i/250, i%250, 8000+n)
-		}
-	}
+// generateCSV returns a short policy, and the CSV file from which that policy reads its servers.
+func generateCSV(t testing.TB, services, serversPerService int) map[string]string {
 	policy, err := os.ReadFile("testdata/long/policy.lua")
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	var b strings.Builder
+	fmt.Fprintln(&b, "vip,addr,weight")
+	for service := range services {
+		octets := twoOctets(service)
+		for server := range serversPerService {
+			fmt.Fprintf(&b, "10.%s.1:80,192.168.%s:%d,1\n", octets, octets, 8000+server)
+		}
+	}
 	return map[string]string{"farm.csv": b.String(), "policy.lua": string(policy)}
 }
 
-// A longLoad loads a long policy again and again.
-type longLoad struct {
-	path, text string
-	servers    int
+// A longPolicy is a generated policy on disk, which can be loaded repeatedly.
+type longPolicy struct {
+	path    string
+	text    string
+	servers int
 }
 
-func writeLong(t testing.TB, services, servers int, files func(t testing.TB, services, servers int) map[string]string) longLoad {
+// write generates the policy in a temporary directory.
+func (s longPolicyShape) write(t testing.TB) longPolicy {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "policy.lua")
-	all := files(t, services, servers)
-	for name, text := range all {
-		if err := os.WriteFile(filepath.Join(filepath.Dir(path), name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+	dir := t.TempDir()
+	files := s.generate(t, s.services, s.serversPerService)
+	for name, text := range files {
+		writeTestFile(t, filepath.Join(dir, name), text)
 	}
-	return longLoad{path: path, text: all["policy.lua"], servers: services * servers}
+	return longPolicy{
+		path:    filepath.Join(dir, "policy.lua"),
+		text:    files["policy.lua"],
+		servers: s.services * s.serversPerService,
+	}
 }
 
-func (l longLoad) load(t testing.TB) *Policy {
+func (p longPolicy) load(t testing.TB) *Policy {
 	t.Helper()
-	p, err := Load(t.Context(), l.path, []byte(l.text), Options{Log: quiet})
+	policy, err := Load(t.Context(), p.path, []byte(p.text), Options{Log: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p
+	return policy
 }
 
-// leaves loads the policy and returns the heap that stays for each server, in bytes: all, and
-// without the engine's part.
-func (l longLoad) leaves(t testing.TB) (all, own float64) {
+// retainedPerServer loads the policy, and measures the bytes of heap that it retains for each server. The second
+// result excludes the virtual servers that were built for the engine.
+func (p longPolicy) retainedPerServer(t testing.TB) (total, withoutServices float64) {
 	t.Helper()
-	before := liveHeap()
-	p := l.load(t)
-	with := liveHeap()
-	p.config.Services = nil
-	without := liveHeap()
-	p.Close(context.Background())
-	return float64(with-before) / float64(l.servers), float64(without-before) / float64(l.servers)
+	baseline := liveHeapBytes()
+	policy := p.load(t)
+	defer policy.Close(context.Background())
+
+	total = float64(liveHeapBytes()-baseline) / float64(p.servers)
+	policy.config.Services = nil
+	withoutServices = float64(liveHeapBytes()-baseline) / float64(p.servers)
+	return total, withoutServices
 }
 
-// liveHeap is what lives, in bytes.
-func liveHeap() int64 {
-	var m goruntime.MemStats
-	for range 3 { // cleanups and pools release their values in the second run
+// liveHeapBytes returns the size of the reachable heap.
+func liveHeapBytes() int64 {
+	// One collection is not enough, because pools and objects with cleanups release their memory in a later one.
+	for range 3 {
 		goruntime.GC()
 	}
-	goruntime.ReadMemStats(&m)
-	return int64(m.HeapAlloc)
+	var stats goruntime.MemStats
+	goruntime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
 }
 
-// BenchmarkLoadLong reports, for a long policy, the time from its text to a policy that can
-// become active, the CPU time including garbage collection, and the heap that stays for each
-// server, with and without the engine's part.
+// BenchmarkLoadLong measures the time from the text of a long policy to a policy that is ready to be activated. It
+// also reports the CPU time including garbage collection, and both results of retainedPerServer.
 func BenchmarkLoadLong(b *testing.B) {
-	for _, long := range longPolicies {
-		b.Run(long.name, func(b *testing.B) {
-			l := writeLong(b, long.services, long.servers, long.files)
+	for _, shape := range longPolicyShapes {
+		b.Run(shape.name, func(b *testing.B) {
+			long := shape.write(b)
 			b.ReportAllocs()
-			began := processTime(b)
+
+			cpuBefore := processTime(b)
 			for b.Loop() {
-				l.load(b).Close(context.Background())
+				long.load(b).Close(context.Background())
 			}
-			b.ReportMetric(float64((processTime(b)-began).Milliseconds())/float64(b.N), "cpu-ms/op")
-			all, own := l.leaves(b)
-			b.ReportMetric(all, "heap-B/server")
-			b.ReportMetric(own, "lua-B/server")
+			cpu := processTime(b) - cpuBefore
+			b.ReportMetric(float64(cpu.Milliseconds())/float64(b.N), "cpu-ms/op")
+
+			total, withoutServices := long.retainedPerServer(b)
+			b.ReportMetric(total, "heap-B/server")
+			b.ReportMetric(withoutServices, "lua-B/server")
 		})
 	}
 }
 
-// A loaded policy keeps neither its text and syntax tree nor tables and objects that nothing
-// uses.
-func TestLittleStaysOfALongPolicy(t *testing.T) {
+func TestALoadedPolicyRetainsNeitherItsSourceNorUnusedLuaValues(t *testing.T) {
 	if !servertest.Slow(t) {
 		return
 	}
-	const most = 60 // bytes for each server; a table alone has more
-	for _, long := range longPolicies {
-		t.Run(long.name, func(t *testing.T) {
-			l := writeLong(t, long.services, long.servers, long.files)
-			l.leaves(t) // what the first load alone leaves
-			if _, own := l.leaves(t); own > most {
-				t.Errorf("%.0f bytes for each server, want at most %d", own, most)
+	// This is less than the size of one Lua table, so the test fails if a table is retained for each server.
+	const maxBytesPerServer = 60
+
+	for _, shape := range longPolicyShapes {
+		t.Run(shape.name, func(t *testing.T) {
+			// The first load fills process-wide caches, which must not be counted. A small policy suffices for that.
+			small := shape
+			small.services = 1
+			small.write(t).retainedPerServer(t)
+			long := shape.write(t)
+
+			_, got := long.retainedPerServer(t)
+
+			if got > maxBytesPerServer {
+				t.Errorf("got %.0f bytes for each server, want at most %d", got, maxBytesPerServer)
 			}
 		})
 	}

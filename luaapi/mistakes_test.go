@@ -1,7 +1,6 @@
 package luaapi
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -10,26 +9,39 @@ import (
 	"luavs/luaapi/args"
 )
 
-func TestMistakesInALoopAreToldOnce(t *testing.T) {
-	_, err := Load(t.Context(), "p.lua", []byte(`for port = 1, 3 do
-		virtual_server("10.0.0.1:" .. port) { schedular = "rr", nmae = "a", real_server "192.168.0.1:80" } end`), Options{})
-	if strings.Count(fmt.Sprint(err), "unknown field") != 2 {
-		t.Error(err)
+// A Mistake is a configuration error in a policy. Load collects all of them, and returns them as one *Mistakes.
+
+func TestAnErrorInALoopIsReportedOnce(t *testing.T) {
+	const policyWithTwoTypos = `
+for port = 1, 3 do
+  virtual_server("10.0.0.1:" .. port) { schedular = "rr", nmae = "a", real_server "192.168.0.1:80" }
+end`
+
+	message := loadError(t, policyWithTwoTypos, Options{})
+
+	if got := strings.Count(message, "unknown field"); got != 2 {
+		t.Errorf("got %d errors, want 2:\n%s", got, message)
 	}
 }
 
-func TestARepeatedErrorIsPrintedOnce(t *testing.T) {
-	m := &Mistakes{}
+func TestAnErrorThatOccursInManyLinesIsPrintedOnce(t *testing.T) {
+	mistakes := &Mistakes{}
 	for line := 1; line <= 203; line++ {
-		m.List = append(m.List, Mistake{File: "p.lua", Line: line, Text: "unknown field"})
+		mistakes.List = append(mistakes.List, Mistake{File: "p.lua", Line: line, Text: "unknown field"})
 	}
-	m.List = append(m.List, Mistake{File: "p.lua", Line: 204, Text: "no port"}, Mistake{File: "p.lua", Line: 205, Text: "no port"})
-	const want = "p.lua:1: unknown field (the same error occurs 202 more times)\np.lua:204: no port\np.lua:205: no port"
-	if got := m.Error(); got != want {
+	mistakes.List = append(mistakes.List,
+		Mistake{File: "p.lua", Line: 204, Text: "no port"},
+		Mistake{File: "p.lua", Line: 205, Text: "no port"},
+	)
+
+	const want = `p.lua:1: unknown field (the same error occurs 202 more times)
+p.lua:204: no port
+p.lua:205: no port`
+	if got := mistakes.Error(); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if got := strings.Count(m.Excerpts(), "unknown field"); got != 1 {
-		t.Errorf("the excerpts have it %d times", got)
+	if got := strings.Count(mistakes.Excerpts(), "unknown field"); got != 1 {
+		t.Errorf("the excerpts have the error %d times, want once", got)
 	}
 }
 
@@ -45,24 +57,20 @@ func TestARejectedSettingIsReportedInTheLineOfItsField(t *testing.T) {
 	}
 	for field, src := range policies {
 		t.Run(field, func(t *testing.T) {
-			_, err := Load(t.Context(), "p.lua", []byte(src), Options{})
+			mistakes := loadMistakes(t, "policy.lua", src, Options{})
 
-			mistakes, ok := err.(*Mistakes)
-			if !ok {
-				t.Fatalf("got the error %v, want a *Mistakes", err)
-			}
 			if got := mistakes.List[0].Line; got != wantLine {
-				t.Errorf("got line %d, want %d: %v", got, wantLine, err)
+				t.Errorf("got line %d, want %d: %v", got, wantLine, mistakes)
 			}
 		})
 	}
 }
 
 func TestOnWithoutAFunctionSaysThatItGotNone(t *testing.T) {
-	_, err := Load(t.Context(), "p.lua", []byte(`on("down")`), Options{})
+	got := loadError(t, `on("down")`, Options{})
 
-	want := "p.lua:1: on: want a function as the second argument, got " + args.Show(lua.LNil)
-	if got := fmt.Sprint(err); got != want {
+	want := "policy.lua:1: on: want a function as the second argument, got " + args.Show(lua.LNil)
+	if got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

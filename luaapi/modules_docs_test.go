@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,79 +19,124 @@ import (
 	"luavs/luaapi/vm"
 )
 
+// The tests in this file compare Lua modules such as http and ipvs with the manual, and with the stubs: the files in
+// stubs/ that describe the API to editors.
+
+// kernelLevelPage is the page of the manual that describes the module ipvs.
 const kernelLevelPage = "reference/kernel-level.md"
+
+func TestTheFirstScriptOfTheKernelLevelPageCreatesTheRulesShown(t *testing.T) {
+	script := docs.Snippet(t, kernelLevelPage, "first-script")
+	want := docs.Snippet(t, kernelLevelPage, "first-script-rules")
+	kernel := ipvs.NewMemory()
+
+	err := Exec(t.Context(), "first", []byte(script), Options{Kernel: kernel, Log: quiet})
+
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, kernel.String()); diff != "" {
+		t.Errorf("the IPVS table (-page +got):\n%s", diff)
+	}
+}
 
 // The page's scripts run one after the other, as a reader would try them.
 func TestTheScriptsOfTheKernelLevelRun(t *testing.T) {
-	first := docs.Snippet(t, kernelLevelPage, "first-script")
-	rules := docs.Snippet(t, kernelLevelPage, "first-script-rules")
 	scripts := docs.Blocks(docs.Page(t, kernelLevelPage), "lua")
 	if len(scripts) < 5 {
-		t.Fatalf("the page has only %d scripts", len(scripts))
+		t.Fatalf("the page has %d scripts, want at least 5", len(scripts))
 	}
-	kernel := ipvs.NewMemory()
-	if err := Exec(t.Context(), "first", []byte(first), Options{Kernel: kernel}); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(rules, kernel.String()); diff != "" {
-		t.Errorf("the first script leaves (-page +got):\n%s", diff)
-	}
-	if err := Exec(t.Context(), "all", []byte(strings.Join(scripts, "\n")), Options{Kernel: ipvs.NewMemory()}); err != nil {
-		t.Errorf("all scripts of the page: %v", err)
+	joined := strings.Join(scripts, "\n")
+
+	err := Exec(t.Context(), "all", []byte(joined), Options{Kernel: ipvs.NewMemory(), Log: quiet})
+
+	if err != nil {
+		t.Error(err)
 	}
 }
 
-// Every function of a module is in the documentation and in the stubs, and the
-// stubs have no other.
-func TestFunctionsAreDocumentedAndHaveStubs(t *testing.T) {
-	reference := modulePages(t)
+func TestEachModuleFunctionIsDocumentedAndHasAStub(t *testing.T) {
+	manual := modulePages(t)
 	stubs := moduleStubs(t)
-	modules := stdlib.Modules(&host.Host{Limits: host.DefaultLimits()}, vm.New(vm.Options{}).State(), nil)
-	real := map[string]bool{}
-	for _, name := range registered(t) {
-		if module, _, _ := strings.Cut(name, "."); modules[module] != nil || module == "ipvs" {
-			real[name] = true
+
+	for _, function := range moduleFunctions(t) {
+		if !strings.Contains(manual, function) {
+			t.Errorf("%s is not in docs/", function)
+		}
+		if !strings.Contains(stubs, "\nfunction "+function+"(") {
+			t.Errorf("%s is not in stubs/", function)
 		}
 	}
-	for name := range real {
-		if !strings.Contains(reference, name) {
+}
+
+func TestEachStubOfAModuleFunctionHasAnImplementation(t *testing.T) {
+	implemented := moduleFunctions(t)
+	stubbed := capturedNames(`(?m)^function (\w+\.\w+)\(`, moduleStubs(t))
+
+	for _, function := range stubbed {
+		if !slices.Contains(implemented, function) {
+			t.Errorf("the stubs have %s, which does not exist", function)
+		}
+	}
+}
+
+func TestEachFieldAndMethodOfAModuleObjectIsDocumentedAndHasAStub(t *testing.T) {
+	manual := modulePages(t)
+	stubs := moduleStubs(t)
+
+	for _, name := range moduleObjectMembers(t) {
+		mention := regexp.MustCompile("[`.:]" + name + `\b`)
+		if !mention.MatchString(manual) {
 			t.Errorf("%s is not in docs/", name)
 		}
-		if !strings.Contains(stubs, "\nfunction "+name+"(") {
+		definition := regexp.MustCompile(`(?m)^(---@field |function \w+:)` + name + `\b`)
+		if !definition.MatchString(stubs) {
 			t.Errorf("%s is not in stubs/", name)
 		}
 	}
-	for _, m := range regexp.MustCompile(`(?m)^function (\w+\.\w+)\(`).FindAllStringSubmatch(stubs, -1) {
-		if !real[m[1]] {
-			t.Errorf("the stubs have %s, which does not exist", m[1])
-		}
-	}
 }
 
-// Every field and method of an object is in the documentation and in the stubs.
-func TestFieldsAreDocumentedAndHaveStubs(t *testing.T) {
-	reference := modulePages(t)
-	stubs := moduleStubs(t)
-	b := scripttest.New(t)
-	L := b.VM.State()
-	m := &ipvslib.Module{Host: b.Host}
-	services, dests := m.ServiceClass(), m.DestClass()
-	fields := append(services.Names(), dests.Names()...)
-	for _, v := range []any{stdlib.HTTPResult{}, stdlib.ExecResult{}, stdlib.TLSCertificate{}, stdlib.PingResult{}, stdlib.FileInfo{}, ipvs.Stats{}} {
-		meta := object.View(L, "view", v).(*lua.LUserData).Metatable.(*lua.LTable)
-		fields = append(append(fields, object.Keys(meta, "fields")...), object.Keys(meta, "methods")...)
-	}
-	for _, field := range fields {
-		if !regexp.MustCompile("[`.:]" + field + "\\b").MatchString(reference) {
-			t.Errorf("%s is not in docs/", field)
-		}
-		if !regexp.MustCompile(`(?m)^(---@field |function \w+:)` + field + `\b`).MatchString(stubs) {
-			t.Errorf("%s is not in stubs/", field)
-		}
-	}
+// standardModules returns the constructors of the modules in package stdlib, by module name.
+func standardModules() map[string]func() *lua.LTable {
+	return stdlib.Modules(&host.Host{Limits: host.DefaultLimits()}, vm.New(vm.Options{}).State(), nil)
 }
 
-// modulePages are the pages of the reference that describe modules.
+// moduleFunctions returns the functions of the standard modules and of ipvs, such as "http.get".
+func moduleFunctions(t *testing.T) []string {
+	modules := standardModules()
+	var functions []string
+	for _, function := range registered(t) {
+		module := globalOf(function)
+		if modules[module] != nil || module == "ipvs" {
+			functions = append(functions, function)
+		}
+	}
+	return functions
+}
+
+// moduleObjectMembers returns the names of the fields and methods of all objects that module functions return.
+func moduleObjectMembers(t *testing.T) []string {
+	bench := scripttest.New(t)
+	ipvsModule := &ipvslib.Module{Host: bench.Host}
+	serviceClass := ipvsModule.ServiceClass()
+	destClass := ipvsModule.DestClass()
+	names := slices.Concat(serviceClass.Names(), destClass.Names())
+
+	// Lua sees these Go structs through read-only views.
+	results := []any{
+		stdlib.HTTPResult{}, stdlib.ExecResult{}, stdlib.TLSCertificate{}, stdlib.PingResult{}, stdlib.FileInfo{},
+		ipvs.Stats{},
+	}
+	for _, result := range results {
+		view := object.View(bench.VM.State(), "view", result).(*lua.LUserData)
+		metatable := view.Metatable.(*lua.LTable)
+		names = append(names, object.Keys(metatable, "fields")...)
+		names = append(names, object.Keys(metatable, "methods")...)
+	}
+	return names
+}
+
+// modulePages returns the text of the pages of the manual that describe modules.
 func modulePages(t *testing.T) string {
 	t.Helper()
 	text := docs.Page(t, kernelLevelPage)
@@ -100,9 +146,10 @@ func modulePages(t *testing.T) string {
 	return text
 }
 
-// moduleStubs are the definitions of all modules.
-func moduleStubs(t *testing.T) (text string) {
+// moduleStubs returns the text of the stubs that describe modules.
+func moduleStubs(t *testing.T) string {
 	t.Helper()
+	var text string
 	for _, name := range []string{"network", "machine", "text", "ipvs"} {
 		text += readFile(t, "stubs/"+name+".d.lua")
 	}

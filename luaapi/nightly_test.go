@@ -6,74 +6,108 @@ import (
 	"time"
 )
 
-// nightly returns examples/nightly-restart with an ssh that records its arguments and with checks whose
-// results the test sets. Its night begins after a minute.
-func nightly(t *testing.T) string {
+// The example in examples/nightly-restart drains its three servers one at a time, and restarts each over ssh. In these
+// tests, l.connect gives a server open connections, which make its drain last until the example's deadline.
+
+// fakeSSH replaces the module exec in the example. It records each host with the number of servers that were up at
+// that moment. While restart_breaks is true, a restarted server then fails its health check.
+const fakeSSH = `
+restarts, restart_breaks = {}, false
+local exec = {
+  run = function(command)
+    local host = command[2]
+    restarts[#restarts + 1] = host .. " (" .. #web:up() .. " up)"
+    if restart_breaks then health[host .. ":80"] = false end
+    return { ok = true }
+  end,
+}
+`
+
+// listRestarts is Lua code that returns what fakeSSH has recorded.
+const listRestarts = `return table.concat(restarts, ", ")`
+
+// nightlyExample returns the example with fakeSSH, and with the given Lua expression as its health check. The
+// restarts begin after a minute instead of at night. The check "asked" is the mock check of withActivePolicy.
+func nightlyExample(t *testing.T, check string) string {
 	t.Helper()
-	text := readFile(t, "../examples/nightly-restart/policy.lua")
-	for _, change := range [][2]string{
-		{`check.http { path = "/healthz", every = "2s", timeout = "1s" }`, "asked"},
-		{`cron("0 3 * * *"`, `after("1m"`},
-		{"local web =", "web ="},
-	} {
-		if !strings.Contains(text, change[0]) {
-			t.Fatalf("the example has no %s", change[0])
-		}
-		text = strings.Replace(text, change[0], change[1], 1)
+	policy := readFile(t, "../examples/nightly-restart/policy.lua")
+	edits := []struct{ from, to string }{
+		{from: `check.http { path = "/healthz", every = "2s", timeout = "1s" }`, to: check},
+		{from: `cron("0 3 * * *"`, to: `after("1m"`},
+		{from: "local web =", to: "web ="},
 	}
-	return `local exec = { run = function(o) restarted = restarted .. o[2] .. " of " .. #web:up() + 1 .. "; " return { ok = true } end }
-restarted = ""
-` + text
+	for _, edit := range edits {
+		if !strings.Contains(policy, edit.from) {
+			t.Fatalf("the example no longer contains %s", edit.from)
+		}
+		policy = strings.Replace(policy, edit.from, edit.to, 1)
+	}
+	return fakeSSH + policy
 }
 
 func TestTheNightlyExampleRestartsOneServerAfterTheOther(t *testing.T) {
-	withActivePolicy(t, nightly(t), func(l *live) {
+	withActivePolicy(t, nightlyExample(t, "asked"), func(l *live) {
 		l.pass(3 * time.Second)
 		l.connect("192.168.0.2:80", 5)
+
 		l.pass(2 * time.Minute)
-		l.expect("the second has downloads", l.lua(`return restarted, web.servers[2].state`), "192.168.0.1 of 3;  draining")
-		l.expect("which go on", l.members(shop), "192.168.0.1:80*1 192.168.0.2:80*0 192.168.0.3:80*1")
+		l.expectLua("restarts while the second server has clients", listRestarts, "192.168.0.1 (2 up)")
+		l.expectLua("the second server", `return web.servers[2].state`, "draining")
+		l.expectMembers("during the drain", "192.168.0.1:80*1 192.168.0.2:80*0 192.168.0.3:80*1")
+
 		l.pass(12 * time.Minute)
-		l.expect("all are restarted", l.lua(`return restarted, #web:up()`), "192.168.0.1 of 3; 192.168.0.2 of 3; 192.168.0.3 of 3;  3")
+		const want = "192.168.0.1 (2 up), 192.168.0.2 (2 up), 192.168.0.3 (2 up)"
+		l.expectLua("restarts after the drain's deadline", listRestarts, want)
+		l.expectLua("servers that are up", `return #web:up()`, "3")
 	})
 }
 
-func TestTheNightlyExampleStopsWithAServerThatIsNotWell(t *testing.T) {
-	withActivePolicy(t, nightly(t), func(l *live) {
+func TestTheNightlyExampleStopsAtAServerThatFailsDuringItsDrain(t *testing.T) {
+	withActivePolicy(t, nightlyExample(t, "asked"), func(l *live) {
 		l.pass(3 * time.Second)
 		l.connect("192.168.0.1:80", 5)
 		l.pass(time.Minute)
-		l.lua(`health["192.168.0.1:80"] = false`)
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(8 * time.Minute)
-		l.expect("its downloads go on", l.lua(`return restarted, web.servers[1].state`), " draining")
+		l.expectLua("restarts while the server has clients", listRestarts, "")
+		l.expectLua("the server with clients", `return web.servers[1].state`, "draining")
+
 		l.pass(5 * time.Minute)
-		l.expect("one", l.lua(`return restarted, web.servers[1].state`), "192.168.0.1 of 3;  down")
-		l.expect("the others", l.members(shop), "192.168.0.2:80*1 192.168.0.3:80*1")
-		if !strings.Contains(l.logged.String(), "roll: stopped at web1") {
-			t.Error("nothing was logged")
-		}
+		l.expectLua("restarts after the drain's deadline", listRestarts, "192.168.0.1 (2 up)")
+		l.expectLua("the restarted server", `return web.servers[1].state`, "down")
+		l.expectMembers("at the end", "192.168.0.2:80*1 192.168.0.3:80*1")
+		l.expectIn("log", l.logged.String(), "roll: stopped at web1")
 	})
 }
 
-func TestTheNightlyExamplePutsBackWhatAReloadLeft(t *testing.T) {
-	withActivePolicy(t, nightly(t), func(l *live) {
+func TestTheNightlyExampleResumesADrainingServerAfterAReload(t *testing.T) {
+	policy := nightlyExample(t, "asked")
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
 		l.connect("192.168.0.1:80", 5)
 		l.pass(time.Minute)
-		l.expect("on its way out", l.lua(`return web.servers[1].state`), "draining")
-		l.load(nightly(t))
+		l.expectLua("the first server", `return web.servers[1].state`, "draining")
+
+		l.load(policy)
 		l.pass(3 * time.Second)
-		l.expect("all serve", l.members(shop), "192.168.0.1:80*1 192.168.0.2:80*1 192.168.0.3:80*1")
+
+		l.expectMembers("after the reload", "192.168.0.1:80*1 192.168.0.2:80*1 192.168.0.3:80*1")
 	})
 }
 
-// The new version does not start. The check needs three failures to say so.
+// The check needs three failures to mark a server down, so the broken server still seems up just after its restart.
+// The example must not take that as a success.
 func TestTheNightlyExampleLeavesTheOthersIfTheNewVersionDoesNotStart(t *testing.T) {
-	policy := strings.Replace(nightly(t), `restarted .. o[2]`, `restarted .. (function() health[o[2] .. ":80"] = false return o[2] end)()`, 1)
-	policy = strings.Replace(policy, "asked,", "check.lua { every = \"2s\", fall = 3, ask },", 1)
-	withActivePolicy(t, policy, func(l *live) {
+	// The function ask is the one behind the mock check.
+	const slowToFail = `check.lua { every = "2s", fall = 3, ask }`
+	withActivePolicy(t, nightlyExample(t, slowToFail), func(l *live) {
+		l.run(`restart_breaks = true`)
+
 		l.pass(5 * time.Minute)
-		l.expect("one", l.lua(`return restarted, web.servers[1].state`), "192.168.0.1 of 3;  down")
-		l.expect("the others", l.members(shop), "192.168.0.2:80*1 192.168.0.3:80*1")
+
+		l.expectLua("restarts", listRestarts, "192.168.0.1 (2 up)")
+		l.expectLua("the restarted server", `return web.servers[1].state`, "down")
+		l.expectMembers("at the end", "192.168.0.2:80*1 192.168.0.3:80*1")
 	})
 }

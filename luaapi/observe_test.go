@@ -4,65 +4,85 @@ import (
 	"fmt"
 	"testing"
 
-	"luavs/engine"
 	"luavs/engine/model"
 )
 
-func serviceWith(t *testing.T, fields string) engine.Service {
-	t.Helper()
-	src := fmt.Sprintf(`
-		check.define("own", {}, function() return true end)
-		virtual_server "10.0.0.1:80" { %s, %s }`, fields, letters)
-	return load(t, "policy.lua", src, Options{}).Config().Services[0]
+// The field observe enables passive health checking. LuaVS suspects a server that does not answer its clients, takes
+// it out of rotation, and runs its checks ahead of their schedule.
+
+// describeObserve returns the settings of passive health checking in the form that the test below expects.
+func describeObserve(service model.Service) string {
+	settings := service.Observe
+	if settings == nil {
+		return "off"
+	}
+	text := fmt.Sprintf("timeout %v, max %v%%", settings.Patience, settings.Percent)
+	if settings.Port != nil {
+		text += fmt.Sprintf(", probe %s within %v", settings.Port.ID, settings.Port.Timeout)
+	}
+	return text
 }
 
-func TestObserveSettings(t *testing.T) {
-	for fields, want := range map[string]string{
-		`observe = false`:                  "off",
-		`observe = true`:                   "100ms 50% tcp within 1s",
-		`observe = {}`:                     "100ms 50% tcp within 1s",
-		`observe = true, protocol = "udp"`: "100ms 50%",
-		`observe = { timeout = "1s", max = "25%", probe = false }`: "1s 25%",
-	} {
-		got := "off"
-		if o := serviceWith(t, fields).Observe; o != nil {
-			got = fmt.Sprintf("%v %v%%", o.Patience, o.Percent)
-			if o.Port != nil {
-				got += fmt.Sprintf(" %s within %v", o.Port.ID, o.Port.Timeout)
-			}
-		}
-		if got != want {
-			t.Errorf("%s: got %q, want %q", fields, got, want)
+func TestObserveHasDefaultsAndProbesOnlyTCP(t *testing.T) {
+	tests := []struct{ fields, want string }{
+		{`observe = false`, "off"},
+		{`observe = true`, "timeout 100ms, max 50%, probe tcp within 1s"},
+		{`observe = {}`, "timeout 100ms, max 50%, probe tcp within 1s"},
+		{`observe = true, protocol = "udp"`, "timeout 100ms, max 50%"},
+		{`observe = { timeout = "1s", max = "25%", probe = false }`, "timeout 1s, max 25%"},
+	}
+	for _, tt := range tests {
+		got := describeObserve(loadLetterService(t, tt.fields))
+
+		if got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.fields, got, tt.want)
 		}
 	}
 }
 
+// A check may run ahead of its schedule only if it is cheap, has no side effects and runs at an interval. A check that
+// is written in Lua must also use the server's own port, because the engine cannot see where it connects.
 func TestOnlyHarmlessChecksRunOnDemand(t *testing.T) {
-	for check, want := range map[string]bool{
-		`tcp {}`:                       true,
-		`http { port = 81 }`:           true,
-		`http { via = "service" }`:     true,
-		`redis {}`:                     true,
-		`redis { port = 81 }`:          false,
-		`redis { cron = "0 * * * *" }`: false,
-		`http { cron = "0 * * * *" }`:  false,
-		`agent { port = 81 }`:          false,
-		`exec { "/bin/true" }`:         false,
-		`file { path = "/run/ready", want = "present" }`: false,
-		`ttl { ttl = "30s" }`:                            false,
-		`process "haproxy"`:                              false,
-		`own {}`:                                         false,
-		`lua { function() return true end }`:             false,
-	} {
-		if got := serviceWith(t, "check = check."+check).Servers[0].Checks[0].OnDemand; got != want {
-			t.Errorf("check.%s: OnDemand is %v, want %v", check, got, want)
+	tests := []struct {
+		check        string
+		wantOnDemand bool
+	}{
+		{`check.tcp {}`, true},
+		{`check.http { port = 81 }`, true},
+		{`check.http { via = "service" }`, true},
+		{`check.redis {}`, true},
+		{`check.redis { port = 81 }`, false},
+		{`check.redis { cron = "0 * * * *" }`, false},
+		{`check.http { cron = "0 * * * *" }`, false},
+		{`check.agent { port = 81 }`, false},
+		{`check.exec { "/bin/true" }`, false},
+		{`check.file { path = "/run/ready", want = "present" }`, false},
+		{`check.ttl { ttl = "30s" }`, false},
+		{`check.process "haproxy"`, false},
+		{`check.custom {}`, false},
+		{`check.lua { function() return true end }`, false},
+	}
+	const template = `
+check.define("custom", {}, function() return true end)
+virtual_server "10.0.0.1:80" { check = %s, real_server "192.168.0.1:80" }`
+	for _, tt := range tests {
+		policy := load(t, "policy.lua", fmt.Sprintf(template, tt.check), Options{})
+
+		server := policy.Config().Services[0].Servers[0]
+		if got := server.Checks[0].OnDemand; got != tt.wantOnDemand {
+			t.Errorf("%s: OnDemand is %v, want %v", tt.check, got, tt.wantOnDemand)
 		}
 	}
 }
 
-func TestPoliciesSayWhatSuspicionMustLeave(t *testing.T) {
-	const allUp = "a1 b1 c1 d1 e1"
-	for _, c := range []struct {
+// The floor is the number of servers and the total weight that must stay in rotation, whichever servers are suspected.
+func TestADecisionHasTheFloorThatItsPolicyImplies(t *testing.T) {
+	// The servers are in the notation of decisionCase: a letter, a weight, and "-" for a server that is down.
+	const (
+		allUp   = "a1 b1 c1 d1 e1"
+		twoDown = "a1 b1 c1 d1- e1-"
+	)
+	tests := []struct {
 		policy, servers string
 		want            model.Floor
 	}{
@@ -70,17 +90,28 @@ func TestPoliciesSayWhatSuspicionMustLeave(t *testing.T) {
 		{`policy.standard { minimum_up = 4 }`, allUp, model.Floor{Servers: 4, Weight: 1}},
 		{`policy.standard { max_ejection = "20%" }`, allUp, model.Floor{Servers: 4, Weight: 1}},
 		{`policy.standard { panic = "70%" }`, allUp, model.Floor{Servers: 4, Weight: 1}},
-		{`policy.standard { panic = "70%" }`, "a1 b1 c1 d1- e1-", model.Floor{Servers: 5, Weight: 1}},
+		{`policy.standard { panic = "70%" }`, twoDown, model.Floor{Servers: 5, Weight: 1}},
 		{`policy.standard { quorum = 4, hysteresis = 1 }`, allUp, model.Floor{Weight: 3}},
-		{`policy.standard { quorum = 4 }`, "a1 b1 c1 d1- e1-", model.Floor{}},
-		{`policy.weighted { function() return 100 end, over = policy.standard { quorum = 4 } }`, "a1 b1 c2 d5 e5", model.Floor{Servers: 3}},
-		{`policy.blue_green { blue = { "192.168.0.97:80", "192.168.0.98:80", "192.168.0.99:80" },
-			green = { "192.168.0.100:80", "192.168.0.101:80" }, active = "blue", minimum_up = 2 }`, allUp, model.Floor{Servers: 2}},
-	} {
-		service := serviceWith(t, "policy = "+c.policy)
-		got, err := service.Decider.Decide(t.Context(), snapshot(t, service.Spec, c.servers, ""))
-		if err != nil || got.Floor != c.want {
-			t.Errorf("%s with %s: got %+v, %v, want %+v", c.policy, c.servers, got.Floor, err, c.want)
+		{`policy.standard { quorum = 4 }`, twoDown, model.Floor{}},
+		{
+			policy:  `policy.weighted { function() return 100 end, over = policy.standard { quorum = 4 } }`,
+			servers: "a1 b1 c2 d5 e5",
+			want:    model.Floor{Servers: 3},
+		},
+		{
+			policy:  `policy.blue_green { blue = { a, b, c }, green = { d, e }, active = "blue", minimum_up = 2 }`,
+			servers: allUp,
+			want:    model.Floor{Servers: 2},
+		},
+	}
+	for _, tt := range tests {
+		service := loadLetterService(t, "policy = "+tt.policy)
+		view := letterView(t, service, tt.servers, "")
+
+		got := mustDecide(t, service, view).Floor
+
+		if got != tt.want {
+			t.Errorf("%s with %s: got %+v, want %+v", tt.policy, tt.servers, got, tt.want)
 		}
 	}
 }

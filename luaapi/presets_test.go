@@ -1,153 +1,297 @@
 package luaapi
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 )
 
-// TestPoliciesOfTheLibrary has servers and members in the notation of
-// TestStandardPolicy.
-func TestPoliciesOfTheLibrary(t *testing.T) {
-	const (
-		blueGreen = `policy.blue_green { blue = { "192.168.0.97:80", "192.168.0.98:80" }, green = { "192.168.0.99:80", "192.168.0.100:80", "192.168.0.101:80" }, `
-		canary    = `policy.canary { share = "10%", tag = "e" }`
-	)
-	for _, c := range []struct{ name, policy, servers, members, want string }{
-		{"keepalived: who is up", `policy.keepalived {}`, "a1 b1-", "a1 b1", "a1"},
-		{"keepalived: inhibit_on_failure", `policy.keepalived { inhibit_on_failure = true }`, "a1 b1-", "a1 b1", "a1 b0"},
-		{"keepalived: quorum 5, hysteresis 2, lost at 2", `policy.keepalived { sorry_server = "192.168.0.115:80", quorum = 5, hysteresis = 2 }`, "a2 b5-", "a2 b5", "s1"},
-		{"keepalived: gained at 7", `policy.keepalived { sorry_server = "192.168.0.115:80", quorum = 5, hysteresis = 2 }`, "a7 b5-", "s1", "a7"},
-		{"keepalived: the sorry server waits at zero", `policy.keepalived { sorry_server = "192.168.0.115:80", sorry_server_inhibit = true }`, "a1", "a1", "a1 s0"},
-		{"keepalived: and serves", `policy.keepalived { sorry_server = { "192.168.0.115:80", weight = 3 }, sorry_server_inhibit = true }`, "a1-", "a1", "s3"},
-		{"keepalived: and with others at zero", `policy.keepalived { sorry_server = "192.168.0.115:80", sorry_server_inhibit = true, inhibit_on_failure = true }`, "a1-", "a1 s0", "a0 s1"},
+// This file tests the built-in policy functions other than policy.standard.
+//
+// A row of a table has a name, the declared servers, the members of the IPVS table before the decision, and the wanted
+// members. "b3" is server b with weight 3, and s is the sorry server, which serves when the others cannot. The suffix
+// "-" means down, "?" not yet checked, and "!" in maintenance; see decisionCase.
 
-		{"ldirectord: who is up", `policy.ldirectord { fallback = "192.168.0.115:80" }`, "a1 b1-", "a1 b1", "a1"},
-		{"ldirectord: the fallback", `policy.ldirectord { fallback = "192.168.0.115:80" }`, "a1- b1-", "a1", "s1"},
-		{"ldirectord: quiescent", `policy.ldirectord { quiescent = true }`, "a1 b1-", "a1 b1", "a1 b0"},
-		{"ldirectord: the fallback beside quiescent servers", `policy.ldirectord { quiescent = true, fallback = "192.168.0.115:80" }`, "a1- b1-", "a1", "a0 b0 s1"},
-		{"ldirectord: the fallback is a real server", `policy.ldirectord { quiescent = true, fallback = "192.168.0.97:80" }`, "a1- b1-", "a1", "a1 b0"},
-		{"ldirectord: up with weight 0 is up", `policy.ldirectord { fallback = "192.168.0.115:80" }`, "a0 b1-", "a0", "a0"},
+func TestKeepalivedPolicyDecidesAsKeepalivedDoes(t *testing.T) {
+	expectDecisions(t, `policy.keepalived {}`, []decisionCase{
+		{"a failed server leaves", "a1 b1-", "a1 b1", "a1"},
+	})
+	expectDecisions(t, `policy.keepalived { inhibit_on_failure = true }`, []decisionCase{
+		{"an inhibited server stays with weight 0", "a1 b1-", "a1 b1", "a1 b0"},
+	})
+	expectDecisions(t, `policy.keepalived { sorry_server = s, quorum = 5, hysteresis = 2 }`, []decisionCase{
+		{"the quorum is lost at weight 2", "a2 b5-", "a2 b5", "s1"},
+		{"the quorum is regained at weight 7", "a7 b5-", "s1", "a7"},
+	})
+	expectDecisions(t, `policy.keepalived { sorry_server = s, sorry_server_inhibit = true }`, []decisionCase{
+		{"an inhibited sorry server waits with weight 0", "a1", "a1", "a1 s0"},
+	})
 
-		{"haproxy: a server that is down keeps its connections", `policy.haproxy {}`, "a1 b1-", "a1 b1", "a1 b0"},
-		{"haproxy: unless it is to lose them", `policy.haproxy { shutdown_sessions = { "192.168.0.98:80" } }`, "a1 b1- c1-", "a1 b1 c1", "a1 c0"},
-		{"haproxy: weight 0 calls the backup", `policy.haproxy { backups = { "192.168.0.98:80" } }`, "a0 b1", "a1", "a0 b1"},
-		{"haproxy: first passes over maintenance", `policy.haproxy { first = true }`, "a1! b1 c9", "a1", "a0 b1 c0"},
-		{"haproxy: stick begins with the heaviest", `policy.haproxy { stick = true }`, "a1 b2", "", "a0 b2"},
-		{"haproxy: stick adopts the server in rotation", `policy.haproxy { stick = true }`, "a1 b1", "a0 b1", "a0 b1"},
+	const weightedSorry = `policy.keepalived { sorry_server = { s, weight = 3 }, sorry_server_inhibit = true }`
+	expectDecisions(t, weightedSorry, []decisionCase{
+		{"an inhibited sorry server serves with its own weight", "a1-", "a1", "s3"},
+	})
 
-		{"weighted", `policy.weighted(function(rs) return rs.weight * 2.5 end)`, "a1 b2 c3-", "a1", "a3 b5"},
-		{"weighted: a small weight is not nothing", `policy.weighted(function(rs) return 0.1 end)`, "a1", "a1", "a1"},
-		{"weighted: nothing is", `policy.weighted(function(rs) return 0 end)`, "a1", "a1", "a0"},
-		{"weighted: nil leaves it", `policy.weighted(function(rs) if rs.weight > 1 then return 7 end end)`, "a1 b2", "a1", "a1 b7"},
-		{"weighted over another policy", `policy.weighted { function(rs) return 9 end, over = policy.standard { sorry_server = "192.168.0.115:80", on_down = "zero" } }`, "a1 b1-", "a1", "a9 b0"},
-		{"weighted: not the sorry server", `policy.weighted { function(rs) return 9 end, over = policy.standard { sorry_server = "192.168.0.115:80" } }`, "a1- b1-", "a1", "s1"},
-		{"weighted over a function", `policy.weighted { function(rs) return 9 end, over = function(vs) return { vs.servers[2] } end }`, "a1 b1-", "a1", "b9"},
-
-		{"canary: an equal share is equal weights", canary, "a1 b1 c1 d1 e1", "", "a9 b9 c9 d9 e4"},
-		{"canary: weights keep their proportions", `policy.canary { share = "50%", tag = "e" }`, "a1 b3 e1", "", "a1 b3 e4"},
-		{"canary: as small as can be", `policy.canary { share = "20%", tag = "e" }`, "a100 b100 c100 d100 e100", "", "a1 b1 c1 d1 e1"},
-		{"canary: none is up", canary, "a1 b2 e1-", "", "a1 b2"},
-		{"canary: nobody else is up", canary, "a1- b2- e1", "", "e1"},
-		{"canary: big weights", canary, "a65521 b2000000011 e1", "", "a2 b65535 e7282"},
-		{"canary: a small share is not nothing", `policy.canary { share = "0.01%", tag = "e" }`, "a1 b1 e1", "", "a9999 b9999 e2"},
-		{"canary: rolled back", `policy.canary { share = "0%", tag = "e" }`, "a1 b2 e1", "", "a1 b2 e0"},
-		{"canary: rolled back, it keeps no sorry server out", `policy.canary { share = "0.0%", tag = "e", over = policy.standard { sorry_server = "192.168.0.115:80" } }`, "a1- e1", "", "e0 s1"},
-		{"canary: rolled back, it counts for no guard", `policy.canary { share = "0%", tag = "e", over = policy.standard { minimum_up = 1 } }`, "a1- e1", "", "a1 e0"},
-		{"canary: rolled back over a function", `policy.canary { share = "0%", tag = "e", over = function(vs) return { vs:up()[1], vs:find("192.168.0.101:80") } end }`, "e1 a1", "", "a1 e0"},
-		{"canary: its line is deleted", `policy.canary { share = "5%" }`, "a1 b2", "", "a1 b2"},
-		{"canary: rolled out", `policy.canary { share = "100%", tag = "e" }`, "a1 e1", "", "a0 e1"},
-		{"canary: rolled out and down", `policy.canary { share = "100%", tag = "e" }`, "a1 e1-", "", "a1"},
-		{"canary: a function", `policy.canary { share = function() return "25%" end, tag = "e", over = policy.standard { on_down = "drain" } }`, "a1 e1", "", "a3 e1"},
-		{"canary over computed weights", `policy.canary { share = "25%", tag = "e", over = policy.weighted(function() return 7 end) }`, "a1 e1", "", "a3 e1"},
-		{"canary over another policy", `policy.canary { share = "50%", tag = "e", over = policy.standard { on_down = "zero" } }`, "a1 b1- e2", "", "a1 b0 e1"},
-
-		{"a fractional weight", `function(vs) return { { vs.servers[1], weight = 0.2 }, { vs.servers[2], weight = 2.5 } } end`, "a9 b9", "", "a1 b3"},
-
-		{"primary: the first that is up", `policy.primary {}`, "a1-99 b1 c1", "a1", "b1"},
-		{"primary: no failback", `policy.primary {}`, "a1 b1", "b1", "b1"},
-		{"primary: failback", `policy.primary { roles = false, failback = true, on_down = "zero" }`, "a1 b1", "b1", "a1 b0"},
-		{"primary: one of several in rotation", `policy.primary {}`, "a1 b1", "a1 b1", "a1"},
-		{"primary: not in maintenance or at weight 0", `policy.primary {}`, "a1! b0 c1", "b1", "c1"},
-		{"primary: a broken check moves no clients", `policy.primary {}`, "a1 b1?", "b1", "b1"},
-		{"primary: a cold start waits for the first", `policy.primary {}`, "a1? b1", "", ""},
-		{"primary: the sorry server", `policy.primary { sorry_server = "192.168.0.115:80" }`, "a1- b1-", "a1", "s1"},
-
-		{"no switch to servers of weight 0", blueGreen + `active = "green" }`, "a1 b0 c0 d0 e1-", "a1 b0", "a1 b0"},
-		{"blue serves", blueGreen + `active = "blue" }`, "a1 b1 c1 d1 e1", "", "a1 b1"},
-		{"who is up of blue", blueGreen + `active = "blue" }`, "a1 b1- c1 d1 e1", "a1 b1", "a1"},
-		{"the switch", blueGreen + `active = "green" }`, "a1 b1 c1 d1 e1", "a1 b1", "c1 d1 e1"},
-		{"the switch waits", blueGreen + `active = "green", minimum_up = 2 }`, "a1 b1 c1 d1- e1-", "a1 b1", "a1 b1"},
-		{"it waits no longer", blueGreen + `active = "green", minimum_up = 2 }`, "a1 b1 c1 d1 e1-", "a1 b1", "c1 d1"},
-		{"who waits is gone", blueGreen + `active = "green", minimum_up = 2 }`, "a1- b1- c1 d1- e1-", "a1 b1", "c1"},
-		{"after the switch there is no way back", blueGreen + `active = "green" }`, "a1 b1 c1- d1- e1-", "c1 d1 e1", ""},
-		{"unless it is wanted", blueGreen + `active = "green", fall_back = true }`, "a1 b1 c1- d1- e1-", "c1 d1 e1", "a1 b1"},
-		{"back again", blueGreen + `active = "green", fall_back = true }`, "a1 b1 c1 d1- e1-", "a1 b1", "c1"},
-		{"too few of both: the active one", blueGreen + `active = "blue", fall_back = true, minimum_up = 2 }`, "a1 b1- c1 d1- e1-", "a1 b1", "a1"},
-		{"none of the active one: who is left", blueGreen + `active = "blue", fall_back = true, minimum_up = 2 }`, "a1- b1- c1 d1- e1-", "a1 b1", "c1"},
-		{"nobody: the sorry server", blueGreen + `active = "blue", sorry_server = "192.168.0.115:80" }`, "a1- b1- c1 d1 e1", "a1 b1", "s1"},
-		{"who does not serve waits at zero", blueGreen + `active = "green", on_down = "zero" }`, "a1 b1 c1 d1 e1-", "a1 b1", "a0 b0 c1 d1 e0"},
-		{"a function says which", blueGreen + `active = function(vs) return #vs.servers == 5 and "green" or "blue" end }`, "a1 b1 c1 d1 e1", "", "c1 d1 e1"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			tagged := strings.Replace(letters, `101:80" { weight = 100`, `101:80" { weight = 100, tags = { e = true }`, 1)
-			p := load(t, "policy.lua", fmt.Sprintf(`virtual_server "10.0.0.1:80" { policy = %s, %s }`, c.policy, tagged), Options{})
-			service := p.Config().Services[0]
-			v := snapshot(t, service.Spec, c.servers, c.members)
-			for _, sv := range v.Servers {
-				sv.Service, sv.Configured = service.Spec.ServiceKey, sv.Destination.Weight
-			}
-			got, err := service.Decider.Decide(t.Context(), v)
-			if err != nil {
-				t.Fatalf("unexpected error: %v", err)
-			}
-			if text := memberText(got.Members); text != c.want {
-				t.Errorf("members %q, want %q", text, c.want)
-			}
-		})
-	}
-}
-
-func TestKeepalivedsQuorumScripts(t *testing.T) {
-	withActivePolicy(t, `
-heard = {}
-virtual_server "10.0.0.1:80" {
-  check = asked, real_server "192.168.0.1:80",
-  policy = policy.keepalived {
-    quorum_up   = function(ev) heard[#heard + 1] = "up" end,
-    quorum_down = function(ev) heard[#heard + 1] = "down" end,
-  },
-}`, func(l *live) {
-		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
-		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = true`)
-		l.pass(3 * time.Second)
-		l.expect("heard", l.lua(`return table.concat(heard, " ")`), "up down up")
+	const allInhibited = `policy.keepalived {
+	  sorry_server = s, sorry_server_inhibit = true, inhibit_on_failure = true,
+	}`
+	expectDecisions(t, allInhibited, []decisionCase{
+		{"the sorry server serves alongside inhibited servers", "a1-", "a1 s0", "a0 s1"},
 	})
 }
 
-// TestTheSwitchOfBlueAndGreenIsNeverEmpty looks at the changes that switches
-// make, both ways, by a function that runs at each decision.
-func TestTheSwitchOfBlueAndGreenIsNeverEmpty(t *testing.T) {
-	withActivePolicy(t, `
+func TestLdirectordPolicyDecidesAsLdirectordDoes(t *testing.T) {
+	expectDecisions(t, `policy.ldirectord { fallback = s }`, []decisionCase{
+		{"a failed server leaves", "a1 b1-", "a1 b1", "a1"},
+		{"the fallback serves when all are down", "a1- b1-", "a1", "s1"},
+		{"a server that is up with weight 0 keeps the fallback out", "a0 b1-", "a0", "a0"},
+	})
+	expectDecisions(t, `policy.ldirectord { quiescent = true }`, []decisionCase{
+		{"a quiescent server stays with weight 0", "a1 b1-", "a1 b1", "a1 b0"},
+	})
+	expectDecisions(t, `policy.ldirectord { quiescent = true, fallback = s }`, []decisionCase{
+		{"the fallback serves alongside quiescent servers", "a1- b1-", "a1", "a0 b0 s1"},
+	})
+	expectDecisions(t, `policy.ldirectord { quiescent = true, fallback = a }`, []decisionCase{
+		{"the fallback may be a declared server", "a1- b1-", "a1", "a1 b0"},
+	})
+}
+
+func TestHAProxyPolicyDecidesAsHAProxyDoes(t *testing.T) {
+	expectDecisions(t, `policy.haproxy {}`, []decisionCase{
+		{"a failed server keeps its connections", "a1 b1-", "a1 b1", "a1 b0"},
+	})
+	expectDecisions(t, `policy.haproxy { shutdown_sessions = { b } }`, []decisionCase{
+		{"shutdown_sessions removes only the servers listed", "a1 b1- c1-", "a1 b1 c1", "a1 c0"},
+	})
+	expectDecisions(t, `policy.haproxy { backups = { b } }`, []decisionCase{
+		{"the backup serves when the others have weight 0", "a0 b1", "a1", "a0 b1"},
+	})
+	expectDecisions(t, `policy.haproxy { first = true }`, []decisionCase{
+		{"first skips a server in maintenance", "a1! b1 c9", "a1", "a0 b1 c0"},
+	})
+	expectDecisions(t, `policy.haproxy { stick = true }`, []decisionCase{
+		{"stick begins with the highest weight", "a1 b2", "", "a0 b2"},
+		{"stick adopts the server in rotation", "a1 b1", "a0 b1", "a0 b1"},
+	})
+}
+
+func TestWeightedPolicyTakesEachWeightFromAFunction(t *testing.T) {
+	expectDecisions(t, `policy.weighted(function(rs) return rs.weight * 2.5 end)`, []decisionCase{
+		{"weights are rounded", "a1 b2 c3-", "a1", "a3 b5"},
+	})
+	expectDecisions(t, `policy.weighted(function(rs) return 0.1 end)`, []decisionCase{
+		{"a small weight becomes 1", "a1", "a1", "a1"},
+	})
+	expectDecisions(t, `policy.weighted(function(rs) return 0 end)`, []decisionCase{
+		{"weight 0 stays 0", "a1", "a1", "a0"},
+	})
+	expectDecisions(t, `policy.weighted(function(rs) if rs.weight > 1 then return 7 end end)`, []decisionCase{
+		{"nil keeps the declared weight", "a1 b2", "a1", "a1 b7"},
+	})
+}
+
+func TestWeightedPolicyWeighsTheServersThatAnotherPolicyChooses(t *testing.T) {
+	nineOver := func(policy string) string {
+		return `policy.weighted { function(rs) return 9 end, over = ` + policy + ` }`
+	}
+	expectDecisions(t, nineOver(`policy.standard { sorry_server = s, on_down = "zero" }`), []decisionCase{
+		{"a failed server keeps weight 0", "a1 b1-", "a1", "a9 b0"},
+	})
+	expectDecisions(t, nineOver(`policy.standard { sorry_server = s }`), []decisionCase{
+		{"the sorry server keeps its weight", "a1- b1-", "a1", "s1"},
+	})
+	expectDecisions(t, nineOver(`function(vs) return { vs.servers[2] } end`), []decisionCase{
+		{"the other policy may be a plain function", "a1 b1-", "a1", "b9"},
+	})
+}
+
+// In the tests of policy.canary, the canary is server e, which has the tag e.
+func TestCanaryPolicyScalesWeightsToGiveTheCanaryItsShare(t *testing.T) {
+	expectDecisions(t, `policy.canary { share = "10%", tag = "e" }`, []decisionCase{
+		{"equal weights stay equal", "a1 b1 c1 d1 e1", "", "a9 b9 c9 d9 e4"},
+		{"the canary is down", "a1 b2 e1-", "", "a1 b2"},
+		{"only the canary is up", "a1- b2- e1", "", "e1"},
+		{"large weights are scaled down", "a65521 b2000000011 e1", "", "a2 b65535 e7282"},
+	})
+	expectDecisions(t, `policy.canary { share = "50%", tag = "e" }`, []decisionCase{
+		{"weights keep their proportions", "a1 b3 e1", "", "a1 b3 e4"},
+	})
+	expectDecisions(t, `policy.canary { share = "20%", tag = "e" }`, []decisionCase{
+		{"weights are as small as possible", "a100 b100 c100 d100 e100", "", "a1 b1 c1 d1 e1"},
+	})
+	expectDecisions(t, `policy.canary { share = "0.01%", tag = "e" }`, []decisionCase{
+		{"a small share is not rounded to 0", "a1 b1 e1", "", "a9999 b9999 e2"},
+	})
+	expectDecisions(t, `policy.canary { share = "5%" }`, []decisionCase{
+		{"without a canary the weights are unchanged", "a1 b2", "", "a1 b2"},
+	})
+	expectDecisions(t, `policy.canary { share = "100%", tag = "e" }`, []decisionCase{
+		{"at the full share the others get weight 0", "a1 e1", "", "a0 e1"},
+		{"at the full share the others serve if the canary is down", "a1 e1-", "", "a1"},
+	})
+}
+
+// canaryOver returns a policy that gives server e a share of the traffic, among the servers that another chooses.
+func canaryOver(share, policy string) string {
+	return `policy.canary { tag = "e", share = ` + share + `, over = ` + policy + ` }`
+}
+
+func TestCanaryPolicyCombinesWithAnotherPolicy(t *testing.T) {
+	const computedShare = `function() return "25%" end`
+	expectDecisions(t, canaryOver(computedShare, `policy.standard { on_down = "drain" }`), []decisionCase{
+		{"a function gives the share", "a1 e1", "", "a3 e1"},
+	})
+	expectDecisions(t, canaryOver(`"25%"`, `policy.weighted(function() return 7 end)`), []decisionCase{
+		{"computed weights are scaled", "a1 e1", "", "a3 e1"},
+	})
+	expectDecisions(t, canaryOver(`"50%"`, `policy.standard { on_down = "zero" }`), []decisionCase{
+		{"a failed server keeps weight 0", "a1 b1- e2", "", "a1 b0 e1"},
+	})
+}
+
+// A share of zero rolls the canary back, so the other policy must not rely on it to serve clients.
+func TestACanaryWithAShareOfZeroGetsNoTraffic(t *testing.T) {
+	expectDecisions(t, `policy.canary { share = "0%", tag = "e" }`, []decisionCase{
+		{"it has weight 0", "a1 b2 e1", "", "a1 b2 e0"},
+	})
+	expectDecisions(t, canaryOver(`"0.0%"`, `policy.standard { sorry_server = s }`), []decisionCase{
+		{"it does not keep the sorry server out", "a1- e1", "", "e0 s1"},
+	})
+	expectDecisions(t, canaryOver(`"0%"`, `policy.standard { minimum_up = 1 }`), []decisionCase{
+		{"it does not count for minimum_up", "a1- e1", "", "a1 e0"},
+	})
+	expectDecisions(t, canaryOver(`"0%"`, `function(vs) return { vs:up()[1], vs:find(e) } end`), []decisionCase{
+		{"a plain function can find it, but does not get it from up", "e1 a1", "", "a1 e0"},
+	})
+}
+
+func TestFractionalWeightsFromAPolicyFunctionAreRounded(t *testing.T) {
+	const policy = `function(vs) return { { vs.servers[1], weight = 0.2 }, { vs.servers[2], weight = 2.5 } } end`
+	expectDecisions(t, policy, []decisionCase{
+		{"to the nearest positive integer", "a9 b9", "", "a1 b3"},
+	})
+}
+
+func TestPrimaryPolicyChoosesOneServer(t *testing.T) {
+	expectDecisions(t, `policy.primary {}`, []decisionCase{
+		{"the first that is up takes over", "a1-99 b1 c1", "a1", "b1"},
+		{"there is no failback by default", "a1 b1", "b1", "b1"},
+		{"one of several members remains", "a1 b1", "a1 b1", "a1"},
+		{"maintenance and weight 0 are skipped", "a1! b0 c1", "b1", "c1"},
+		{"a member of unknown state keeps its clients", "a1 b1?", "b1", "b1"},
+		{"a cold start waits for the result of the first server", "a1? b1", "", ""},
+	})
+	expectDecisions(t, `policy.primary { roles = false, failback = true, on_down = "zero" }`, []decisionCase{
+		{"failback returns to the first server", "a1 b1", "b1", "a1 b0"},
+	})
+	expectDecisions(t, `policy.primary { sorry_server = s }`, []decisionCase{
+		{"the sorry server serves when all are down", "a1- b1-", "a1", "s1"},
+	})
+}
+
+// blueGreenWith returns a policy whose blue servers are a and b, and whose green servers are c, d and e.
+func blueGreenWith(fields string) string {
+	return `policy.blue_green { blue = { a, b }, green = { c, d, e }, ` + fields + ` }`
+}
+
+func TestBlueGreenPolicyServesFromTheActiveGroup(t *testing.T) {
+	expectDecisions(t, blueGreenWith(`active = "blue"`), []decisionCase{
+		{"blue serves", "a1 b1 c1 d1 e1", "", "a1 b1"},
+		{"a failed server leaves", "a1 b1- c1 d1 e1", "a1 b1", "a1"},
+	})
+	expectDecisions(t, blueGreenWith(`active = "blue", sorry_server = s`), []decisionCase{
+		{"the sorry server replaces a failed group", "a1- b1- c1 d1 e1", "a1 b1", "s1"},
+	})
+	expectDecisions(t, blueGreenWith(`active = "green", on_down = "zero"`), []decisionCase{
+		{"all other servers stay with weight 0", "a1 b1 c1 d1 e1-", "a1 b1", "a0 b0 c1 d1 e0"},
+	})
+
+	const computed = `active = function(vs) return #vs.servers == 5 and "green" or "blue" end`
+	expectDecisions(t, blueGreenWith(computed), []decisionCase{
+		{"a function names the group", "a1 b1 c1 d1 e1", "", "c1 d1 e1"},
+	})
+}
+
+func TestBlueGreenPolicySwitchesOnlyToAGroupThatCanServe(t *testing.T) {
+	expectDecisions(t, blueGreenWith(`active = "green"`), []decisionCase{
+		{"green takes over", "a1 b1 c1 d1 e1", "a1 b1", "c1 d1 e1"},
+		{"blue stays while green has only weight 0", "a1 b0 c0 d0 e1-", "a1 b0", "a1 b0"},
+	})
+	expectDecisions(t, blueGreenWith(`active = "green", minimum_up = 2`), []decisionCase{
+		{"blue stays while green is below the minimum", "a1 b1 c1 d1- e1-", "a1 b1", "a1 b1"},
+		{"green takes over at the minimum", "a1 b1 c1 d1 e1-", "a1 b1", "c1 d1"},
+		{"green takes over below the minimum if blue is down", "a1- b1- c1 d1- e1-", "a1 b1", "c1"},
+	})
+}
+
+func TestBlueGreenPolicyReturnsToTheInactiveGroupOnlyWithFallBack(t *testing.T) {
+	expectDecisions(t, blueGreenWith(`active = "green"`), []decisionCase{
+		{"by default no server replaces a failed group", "a1 b1 c1- d1- e1-", "c1 d1 e1", ""},
+	})
+	expectDecisions(t, blueGreenWith(`active = "green", fall_back = true`), []decisionCase{
+		{"blue replaces a failed green", "a1 b1 c1- d1- e1-", "c1 d1 e1", "a1 b1"},
+		{"green returns when it recovers", "a1 b1 c1 d1- e1-", "a1 b1", "c1"},
+	})
+	expectDecisions(t, blueGreenWith(`active = "blue", fall_back = true, minimum_up = 2`), []decisionCase{
+		{"blue stays if both groups are below the minimum", "a1 b1- c1 d1- e1-", "a1 b1", "a1"},
+		{"green serves below the minimum if blue is down", "a1- b1- c1 d1- e1-", "a1 b1", "c1"},
+	})
+}
+
+func TestKeepalivedPolicyCallsItsQuorumFunctionsAtEachChange(t *testing.T) {
+	// The check named asked is the mock check of withActivePolicy.
+	const policy = `
+calls = {}
+virtual_server "10.0.0.1:80" {
+  check = asked, real_server "192.168.0.1:80",
+  policy = policy.keepalived {
+    quorum_up   = function(ev) calls[#calls + 1] = "up" end,
+    quorum_down = function(ev) calls[#calls + 1] = "down" end,
+  },
+}`
+	withActivePolicy(t, policy, func(l *live) {
+		l.pass(3 * time.Second)
+
+		l.failChecks("192.168.0.1:80")
+		l.pass(3 * time.Second)
+		l.passChecks("192.168.0.1:80")
+		l.pass(3 * time.Second)
+
+		l.expectLua("calls", `return table.concat(calls, " ")`, "up down up")
+	})
+}
+
+// In the other order, the virtual server would briefly be empty and refuse clients.
+func TestABlueGreenSwitchAddsTheNewServersBeforeItRemovesTheOld(t *testing.T) {
+	// Each change of the IPVS table is a line that begins with "+" for an addition or "-" for a removal.
+	const policy = `
 colour, signs = "blue", ""
+local function record_signs(ev)
+  for _, line in ipairs(ev.changes) do signs = signs .. line:sub(1, 1) end
+end
 local web = virtual_server "10.0.0.1:80" {
   check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80",
-  policy = policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = function() return colour end },
-  on = { change = function(ev) for _, line in ipairs(ev.changes) do signs = signs .. line:sub(1, 1) end end },
+  policy = policy.blue_green {
+    blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" },
+    active = function() return colour end,
+  },
+  on = { change = record_signs },
 }
-function switch(to) colour, signs = to, "" web:decide() end
-`, func(l *live) {
+function switch_to(new_colour)
+  colour, signs = new_colour, ""
+  web:decide()
+end`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		for _, c := range []struct{ to, want string }{
-			{"green", "192.168.0.2:80*1"}, {"blue", "192.168.0.1:80*1"},
-		} {
-			l.lua(`switch("` + c.to + `")`)
-			l.pass(time.Second)
-			l.expect(c.to, l.members(shop), c.want)
-			l.expect("first the new one joins, then the old one leaves", l.lua(`return signs`), "+-")
-		}
+
+		l.run(`switch_to "green"`)
+		l.pass(time.Second)
+		l.expectMembers("after the switch to green", "192.168.0.2:80*1")
+		l.expectLua("the order of changes", `return signs`, "+-")
+
+		l.run(`switch_to "blue"`)
+		l.pass(time.Second)
+		l.expectMembers("after the switch to blue", "192.168.0.1:80*1")
+		l.expectLua("the order of changes", `return signs`, "+-")
 	})
 }

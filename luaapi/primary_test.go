@@ -6,29 +6,51 @@ import (
 	"time"
 )
 
-func TestPrimaryKeepsItsChoice(t *testing.T) {
-	for policy, isProblem := range map[string]bool{`policy.primary {}`: true, `policy.primary { roles = false }`: false} {
-		withActivePolicy(t, pair(policy), func(l *live) {
-			l.pass(3 * time.Second)
-			l.expect("at first", l.members(shop), "192.168.0.1:80*1")
-			l.lua(`health["192.168.0.1:80"] = false`)
-			l.pass(3 * time.Second)
-			l.load(pair(policy))
-			l.pass(3 * time.Second)
-			l.expect("both are up after a reload", l.members(shop), "192.168.0.2:80*1")
-			if problem := l.lua(`return web.problem`); strings.Contains(problem, "a and b claim the primary role") != isProblem {
-				l.Errorf("%s: problem %q", policy, problem)
-			}
+// In these tests, pair returns a policy with the servers a (192.168.0.1:80) and b (192.168.0.2:80). They have the
+// mock check of withActivePolicy, which passes again for both after each load.
 
-			l.load("")
-			l.pass(time.Second)
-			l.expect("the table is empty, as after a reboot", l.members(shop), "")
-			slow := `check.lua { every = "5s", timeout = "4s", function(rs) sleep(rs.name == "b" and 3 or 0) return true end }`
-			l.load(strings.Replace(pair(policy), "asked", slow, 1))
-			l.pass(2 * time.Second)
-			l.expect("the other server responds first", l.members(shop), "")
-			l.pass(10 * time.Second)
-			l.expect("the chosen server has responded", l.members(shop), "192.168.0.2:80*1")
+// primaryVariants has both modes of policy.primary. By default, a passing check means that a server claims the
+// primary role, so two passing servers are a split brain. With roles = false, a passing check only means health.
+var primaryVariants = []struct {
+	policy           string
+	reportsTwoClaims bool
+}{
+	{policy: `policy.primary {}`, reportsTwoClaims: true},
+	{policy: `policy.primary { roles = false }`, reportsTwoClaims: false},
+}
+
+func TestPrimaryKeepsItsChoiceAcrossAReloadAndAReboot(t *testing.T) {
+	for _, tt := range primaryVariants {
+		t.Run(tt.policy, func(t *testing.T) {
+			policy := pair(tt.policy)
+			withActivePolicy(t, policy, func(l *live) {
+				l.pass(3 * time.Second)
+				l.expectMembers("at first", "192.168.0.1:80*1")
+
+				l.failChecks("192.168.0.1:80")
+				l.pass(3 * time.Second)
+				l.load(policy)
+				l.pass(3 * time.Second)
+				l.expectMembers("when both are up after a failover and a reload", "192.168.0.2:80*1")
+
+				problem := l.lua(`return web.problem`)
+				isReported := strings.Contains(problem, "a and b claim the primary role")
+				if isReported != tt.reportsTwoClaims {
+					l.Errorf("got the problem %q, want a report of two primaries: %v", problem, tt.reportsTwoClaims)
+				}
+
+				// An empty policy clears the IPVS table as a reboot does, while the saved state remains.
+				l.load("")
+				l.pass(time.Second)
+				l.expectMembers("after the reboot", "")
+
+				l.load(withSlowCheckOfB(policy))
+				l.pass(2 * time.Second)
+				l.expectMembers("while only a has responded", "")
+
+				l.pass(10 * time.Second)
+				l.expectMembers("once b has responded", "192.168.0.2:80*1")
+			})
 		})
 	}
 }

@@ -7,87 +7,136 @@ import (
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
-
-	"luavs/engine/status"
 )
 
-func (l *live) policyStatus() status.PolicyStatus {
-	all, err := l.engine.Status(l.Context())
-	if err != nil {
-		l.Fatal(err)
-	}
-	return all.Policies[0]
+// A problem is a condition that needs an operator's attention. The status shows it for as long as it lasts.
+
+// firstServiceProblem returns the text that the status shows for the problems of the policy's first virtual server.
+func (l *live) firstServiceProblem() string {
+	l.Helper()
+	return l.policyStatus().Services[0].Problem
 }
 
-func TestABlockedSwitchIsAProblem(t *testing.T) {
-	src := pair(`policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = "blue" }`)
-	withActivePolicy(t, src, func(l *live) {
+func TestABlockedBlueGreenSwitchIsAProblem(t *testing.T) {
+	policy := func(active string, greenWeight int) string {
+		return fmt.Sprintf(`
+virtual_server "10.0.0.1:80" {
+  check = asked,
+  policy = policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = %q },
+  real_server "192.168.0.1:80",
+  real_server "192.168.0.2:80" { weight = %d },
+}`, active, greenWeight)
+	}
+	withActivePolicy(t, policy("blue", 1), func(l *live) {
 		l.pass(5 * time.Second)
-		green := strings.Replace(src, `"blue"`, `"green"`, 1)
-		l.load(strings.Replace(green, `name = "b"`, `weight = 0`, 1))
+
+		l.load(policy("green", 0))
 		l.pass(5 * time.Second)
-		l.expect("blocked", l.policyStatus().Services[0].Problem,
-			"blue serves instead of green, which has 0 of the required 1 servers up with a weight above 0")
-		l.load(green)
+		const want = "blue serves instead of green, which has 0 of the required 1 servers up with a weight above 0"
+		l.expect("the problem while green has weight 0", l.firstServiceProblem(), want)
+
+		l.load(policy("green", 1))
 		l.pass(5 * time.Second)
-		l.expect("switched", l.policyStatus().Services[0].Problem, "")
+		l.expect("the problem after the switch", l.firstServiceProblem(), "")
 	})
 }
 
+// With fall = 1000 the server stays up although its check fails. If the check runs rarely, the operator would learn
+// of the failure much too late.
 func TestAFailureThatIsNotRecheckedSoonIsAProblem(t *testing.T) {
-	for timing, want := range map[string]bool{
-		`cron = "0 * * * *"`: true, `every = "1h"`: true, `every = "10s"`: false, `cron = "0 * * * *", fastinter = "10s"`: false,
-	} {
-		withActivePolicy(t, `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", check = check.lua { ask, fall = 1000, `+timing+` } }`, func(l *live) {
-			l.pass(time.Minute)
-			l.lua(`health["192.168.0.1:80"] = false`)
-			l.pass(130 * time.Minute)
-			if problem := l.policyStatus().Services[0].Problem; strings.Contains(problem, "told so") != want {
-				l.Errorf("%s: problem %q", timing, problem)
-			}
-			l.lua(`health = {}`)
-			l.pass(time.Hour)
-			l.expect("recovered", l.policyStatus().Services[0].Problem, "")
+	const template = `
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", check = check.lua { ask, fall = 1000, %s } }`
+	// The function ask belongs to the mock check of withActivePolicy, and fails with this reason.
+	const reason = "told so"
+	tests := []struct {
+		schedule    string
+		recheck     time.Duration
+		wantProblem bool
+	}{
+		{schedule: `cron = "0 * * * *"`, recheck: time.Hour, wantProblem: true},
+		{schedule: `every = "1h"`, recheck: time.Hour, wantProblem: true},
+		{schedule: `every = "10s"`, recheck: 10 * time.Second, wantProblem: false},
+		{schedule: `cron = "0 * * * *", fastinter = "10s"`, recheck: 10 * time.Second, wantProblem: false},
+	}
+	for _, tt := range tests {
+		t.Run(tt.schedule, func(t *testing.T) {
+			withActivePolicy(t, fmt.Sprintf(template, tt.schedule), func(l *live) {
+				l.pass(time.Minute)
+
+				l.failChecks("192.168.0.1:80")
+				l.pass(130 * time.Minute)
+				problem := l.firstServiceProblem()
+				if strings.Contains(problem, reason) != tt.wantProblem {
+					l.Errorf("got the problem %q, want the check's failure in it: %v", problem, tt.wantProblem)
+				}
+
+				l.passChecks("192.168.0.1:80")
+				l.pass(tt.recheck)
+				l.expect("the problem after the recovery", l.firstServiceProblem(), "")
+			})
 		})
 	}
 }
 
 func TestAFailedJobIsAProblemUntilItSucceeds(t *testing.T) {
-	const src = `cron("CRON_TZ=UTC 0 * * * *", function() assert(health.repaired) end)`
-	withActivePolicy(t, src, func(l *live) {
-		failures := func() string { return fmt.Sprint(len(l.policyStatus().Failures)) }
+	const policy = `repaired = false cron("CRON_TZ=UTC 0 * * * *", function() assert(repaired) end)`
+	withActivePolicy(t, policy, func(l *live) {
 		for range 2 {
 			l.pass(61 * time.Minute)
-			l.expect("after a run", failures(), "1")
-			l.load(src)
-			l.expect("after a reload", failures(), "1")
+			l.expectCount("failures after a failed run", len(l.policyStatus().Failures), 1)
+
+			l.load(policy)
+			l.expectCount("failures after a reload", len(l.policyStatus().Failures), 1)
 		}
-		l.lua(`health.repaired = true`)
+
+		l.run(`repaired = true`)
 		l.pass(time.Hour)
-		l.expect("after a success", failures(), "0")
+		l.expectCount("failures after a successful run", len(l.policyStatus().Failures), 0)
+	})
+}
+
+// withSetProblem runs f with a policy that has the global set_problem(name, server, evidence). Outside tests, only the
+// built-in Lua library has that function. The global notified describes the last problem event.
+func withSetProblem(t *testing.T, f func(l *live)) {
+	t.Helper()
+	const policy = `
+web = virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" } }
+notified = false
+on("problem", function(ev) notified = ev.name .. " " .. ev.server.name .. ": " .. ev.reason end)`
+	withActivePolicy(t, policy, func(l *live) {
+		l.pass(time.Second)
+		err := l.policy.rt.VM.Do(l.Context(), func(L *lua.LState) error {
+			L.G.Global.RawSetString("set_problem", L.NewFunction(l.policy.rt.setProblem))
+			return nil
+		})
+		if err != nil {
+			l.Fatal(err)
+		}
+		f(l)
 	})
 }
 
 func TestTheLibraryRaisesAndClearsAProblem(t *testing.T) {
-	const src = `heard, web = false, virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" } }
-		on("problem", function(ev) heard = ev.name .. " " .. ev.server.name .. ": " .. ev.reason end)`
-	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Second)
-		l.policy.rt.VM.Do(l.Context(), func(L *lua.LState) error {
-			L.G.Global.RawSetString("problem", L.NewFunction(l.policy.rt.setProblem))
-			return nil
-		})
-		open := func() string { return fmt.Sprint(len(l.policyStatus().Services[0].Open)) }
-		l.lua(`problem("remedy-gave-up", web.servers[1], "3 runs in 1h")`)
-		l.expect("raised", open(), "1")
+	withSetProblem(t, func(l *live) {
+		l.run(`set_problem("remedy-gave-up", web.servers[1], "3 runs in 1h")`)
+		l.expectCount("open problems", len(l.policyStatus().Services[0].Open), 1)
+
 		l.pass(15 * time.Second)
-		l.expect("the event", l.lua(`return heard`), "remedy-gave-up a: a in web not repaired: 3 runs in 1h")
-		l.lua(`problem("remedy-gave-up", web.servers[1], nil)`)
-		l.expect("cleared", open(), "0")
-		for code, want := range map[string]string{`problem("tired", nil, "x")`: "unknown name", `problem("remedy-gave-up", 7, "x")`: "want a real server"} {
-			if got := l.lua(code); !strings.Contains(got, want) {
-				l.Errorf("%s: got %q, want %q", code, got, want)
-			}
+		l.expectLua("the event", `return notified`, "remedy-gave-up a: a in web not repaired: 3 runs in 1h")
+
+		l.run(`set_problem("remedy-gave-up", web.servers[1], nil)`)
+		l.expectCount("open problems after clearing", len(l.policyStatus().Services[0].Open), 0)
+	})
+}
+
+func TestTheLibraryCannotRaiseAnInvalidProblem(t *testing.T) {
+	tests := map[string]string{
+		`set_problem("tired", nil, "x")`:        "unknown name",
+		`set_problem("remedy-gave-up", 7, "x")`: "want a real server",
+	}
+	withSetProblem(t, func(l *live) {
+		for call, want := range tests {
+			l.expectIn(call, l.lua(call), want)
 		}
 	})
 }

@@ -7,30 +7,59 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/checks/checktest"
 	"luavs/luaapi/scripttest"
 )
 
-func TestReasonOfACheckThatIsLate(t *testing.T) {
-	mute := scripttest.Listener(t, func(c net.Conn) {
-		io.WriteString(c, "22")
-		io.Copy(io.Discard, c)
+func TestALuaCheckThatTimesOutSaysHowFarItGot(t *testing.T) {
+	stalledTCP := scripttest.Listener(t, func(conn net.Conn) {
+		io.WriteString(conn, "22")
+		io.Copy(io.Discard, conn)
 	})
-	silent := scripttest.DatagramServer(t, func([]byte) []byte { return nil })
-	for _, c := range []struct{ addr, check, want string }{
-		{mute, `check.nntp { timeout = %q }`, "no answer within 400ms (connected to " + mute + ", 2 bytes received, not enough: \"22\")"},
-		{mute, `check.lua { timeout = %q, function(rs) try(tcp.connect(rs.addr)):starttls { timeout = "1h" } end }`, "no answer within 400ms (connected to " + mute + ", no TLS handshake)"},
-		{silent, `check.ntp { timeout = %q }`, "no answer within 400ms (no response from " + silent + ")"},
-		{mute, `check.lua { timeout = %q, function(rs) sleep("1h") end }`, "the check's function did not finish in time"},
-	} {
-		t.Run(c.check, func(t *testing.T) {
+	silentUDP := scripttest.DatagramServer(t, func([]byte) []byte { return nil })
+
+	// In each declaration, %q stands for the timeout.
+	tests := []struct{ name, addr, declaration, wantReason string }{
+		{
+			name:        "an incomplete greeting",
+			addr:        stalledTCP,
+			declaration: `check.nntp { timeout = %q }`,
+			wantReason:  `no answer within 400ms (connected to ` + stalledTCP + `, 2 bytes received, not enough: "22")`,
+		},
+		{
+			name: "no TLS handshake",
+			addr: stalledTCP,
+			declaration: `check.lua { timeout = %q, function(rs)
+			  local conn = try(tcp.connect(rs.addr))
+			  conn:starttls { timeout = "1h" }
+			end }`,
+			wantReason: "no answer within 400ms (connected to " + stalledTCP + ", no TLS handshake)",
+		},
+		{
+			name:        "no datagram",
+			addr:        silentUDP,
+			declaration: `check.ntp { timeout = %q }`,
+			wantReason:  "no answer within 400ms (no response from " + silentUDP + ")",
+		},
+		{
+			name:        "no network activity",
+			addr:        stalledTCP,
+			declaration: `check.lua { timeout = %q, function(rs) sleep("1h") end }`,
+			wantReason:  "the check's function did not finish in time",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			want := checktest.Fail(check.Timeout, c.want)
-			got := checktest.WithTimeoutFor(want, func(limit time.Duration) checks.Result {
-				return runCheckWithin(t, loadCheck(t, c.addr, fmt.Sprintf(c.check, limit)), c.addr, limit)
+			want := checktest.Fail(check.Timeout, tt.wantReason)
+
+			// On a busy machine the check may time out at an earlier step, so WithTimeoutFor retries with more time.
+			got := checktest.WithTimeoutFor(want, func(timeout time.Duration) check.Result {
+				loaded := loadCheck(t, tt.addr, fmt.Sprintf(tt.declaration, timeout))
+				return runCheckWithin(t, loaded, tt.addr, timeout)
 			})
+
 			checktest.ExpectBut(t, got, want)
 		})
 	}

@@ -1,94 +1,108 @@
 package luaapi
 
 import (
-	"strings"
+	"fmt"
 	"testing"
 	"time"
 )
 
-// quorate is a policy whose quorum is two servers that are up.
-const quorate = `
-heard = {}
-local function hear(ev) heard[#heard + 1] = ev.kind .. " " .. ev.service.addr .. " " .. ev.service.quorum end
-on("quorum_lost", hear)
-on("quorum_gained", hear)
-local function decide(vs)
-  return vs:up(), { quorum = #vs:up() < 2 and "lost" or "gained" }
-end
-local web = virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", policy = decide }
-function quorum() return web.quorum end
-`
+// A policy function returns the members of its virtual server. As a second result, it can report whether enough
+// servers are up: { quorum = "gained" } or { quorum = "lost" }.
 
-func TestAPolicySaysThatItsQuorumIsLostAndGained(t *testing.T) {
-	withActivePolicy(t, quorate, func(l *live) {
-		const heard = `return table.concat(heard, ", ")`
+func TestAChangeOfTheReportedQuorumIsAnEvent(t *testing.T) {
+	// The check named asked is the mock check of withActivePolicy.
+	const policy = `
+events = {}
+local function record(ev) events[#events + 1] = ev.kind .. " " .. ev.service.addr .. " " .. ev.service.quorum end
+on("quorum_lost", record)
+on("quorum_gained", record)
+web = virtual_server "10.0.0.1:80" {
+  check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+  policy = function(vs) return vs:up(), { quorum = #vs:up() < 2 and "lost" or "gained" } end,
+}
+`
+	const listEvents = `return table.concat(events, ", ")`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("at first", l.lua(`return quorum()`), "gained")
-		l.expect("to have it from the first is no event", l.lua(heard), "")
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.expectLua("the quorum at the start", `return web.quorum`, "gained")
+		l.expectLua("events at the start", listEvents, "")
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.expect("lost", l.lua(heard), "quorum_lost 10.0.0.1:80 lost")
-		l.load(quorate + `health["192.168.0.1:80"] = false`)
+		l.expectLua("events after a failure", listEvents, "quorum_lost 10.0.0.1:80 lost")
+
+		l.load(policy + `health["192.168.0.1:80"] = false`)
 		l.pass(time.Second)
-		l.expect("after a reload", l.lua(`return quorum()`), "lost")
-		l.lua(`health["192.168.0.1:80"] = true`)
+		l.expectLua("the quorum after a reload", `return web.quorum`, "lost")
+
+		l.passChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.expect("gained", l.lua(heard), "quorum_gained 10.0.0.1:80 gained")
+		l.expectLua("events since the reload", listEvents, "quorum_gained 10.0.0.1:80 gained")
 	})
 }
 
-func TestAnInvalidSecondResult(t *testing.T) {
-	for _, c := range []struct{ answer, problem string }{
+func TestAnInvalidSecondResultOfAPolicyFunctionIsAProblem(t *testing.T) {
+	const template = `
+web = virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80",
+  policy = function(vs) return vs:up(), %s end,
+}`
+	tests := []struct{ result, wantProblem string }{
 		{`"lost"`, `returned "lost" as its second value; want nothing, or a table such as { quorum = "lost" }`},
 		{`{ quorum = "gone" }`, `field "quorum": want "lost" or "gained", got "gone"`},
 		{`{ qourum = "lost" }`, `unknown field "qourum" (did you mean "quorum"?)`},
-	} {
-		withActivePolicy(t, `
-local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", policy = function(vs) return vs:up(), `+c.answer+` end }
-function problem() return web.problem end`, func(l *live) {
-			l.pass(3 * time.Second)
-			if got := l.lua(`return problem()`); !strings.Contains(got, c.problem) {
-				t.Errorf("problem %q, want %q", got, c.problem)
-			}
+	}
+	for _, tt := range tests {
+		t.Run(tt.result, func(t *testing.T) {
+			withActivePolicy(t, fmt.Sprintf(template, tt.result), func(l *live) {
+				l.pass(3 * time.Second)
+
+				l.expectIn("problem", l.lua(`return web.problem`), tt.wantProblem)
+			})
 		})
 	}
 }
 
-// swayed is a policy that depends on a value which the engine does not see.
-const swayed = `
-closed, heard = false, {}
-local web = virtual_server "10.0.0.1:80" {
+// closablePolicy returns a policy that removes all servers while the global closed is true. The engine cannot see
+// that variable change. The fields are added to the table that holds the policy function.
+func closablePolicy(fields string) string {
+	return `
+closed, events = false, {}
+web = virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80",
   policy = {
     decide = function(vs)
       if closed then return {}, { quorum = "lost" } end
       return vs:up(), { quorum = "gained" }
     end,
-    on = { quorum_lost = function(ev) heard[#heard + 1] = ev.kind end },
-    EVERY
+    on = { quorum_lost = function(ev) events[#events + 1] = ev.kind end },
+    ` + fields + `
   },
+}`
 }
-function again() web:decide() end
-`
 
 func TestAPolicyDecidesAgainAtItsInterval(t *testing.T) {
-	withActivePolicy(t, strings.Replace(swayed, "EVERY", `every = "5s"`, 1), func(l *live) {
+	withActivePolicy(t, closablePolicy(`every = "5s"`), func(l *live) {
 		l.pass(time.Second)
-		l.lua(`closed = true`)
+
+		l.run(`closed = true`)
 		l.pass(6 * time.Second)
-		l.expect("members", l.members(shop), "")
-		l.expect("its own handler", l.lua(`return table.concat(heard, ",")`), "quorum_lost")
+
+		l.expectMembers("after the interval", "")
+		l.expectLua("events of the policy's own handler", `return table.concat(events, ",")`, "quorum_lost")
 	})
 }
 
 func TestDecideRunsThePolicyFunctionAgain(t *testing.T) {
-	withActivePolicy(t, strings.Replace(swayed, "EVERY", "", 1), func(l *live) {
+	withActivePolicy(t, closablePolicy(""), func(l *live) {
 		l.pass(time.Second)
-		l.lua(`closed = true`)
+
+		l.run(`closed = true`)
 		l.pass(4 * time.Second)
-		l.expect("nothing has changed", l.members(shop), "192.168.0.1:80*1")
-		l.lua(`again()`)
+		l.expectMembers("before decide", "192.168.0.1:80*1")
+
+		l.run(`web:decide()`)
 		l.pass(time.Millisecond)
-		l.expect("told", l.members(shop), "")
+		l.expectMembers("after decide", "")
 	})
 }

@@ -3,7 +3,7 @@
 package luaapi
 
 import (
-	"strconv"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -11,233 +11,387 @@ import (
 	"luavs/engine"
 )
 
+// A remedy is an event handler that repairs a server. The tests in this file cover when a server that is down counts
+// as failed, and so is repaired. A database replica, for example, is down for the virtual server that takes writes,
+// but it is healthy: its check returns "standby". The check named asked is the mock check of withActivePolicy.
+
 func TestARemedyRepairsAReplicaOnlyOnceItHasFailed(t *testing.T) {
-	const remedy = `ran = ""
-local repair = remedy { max = 1, function(ev) ran = ran .. ev.server.ip .. " " .. ev.reason end }
-`
-	for name, database := range map[string]string{
-		"by its role": `check = check.lua { every = "1s", fall = 1, function(rs)
-		  if rs.ip == "192.168.0.1" then return true end
-		  return not dead and "standby", dead and "dead" or "replica"
-		end }, policy = policy.primary {}`,
-		"by a slow function": `check = check.lua { every = "1s", fall = 1, function(rs) return rs.ip == "192.168.0.1", dead and "dead" or "replica" end },
-		  policy = policy.primary { standby = function() sleep(3) return not dead end }`,
-	} {
-		for _, handler := range []string{`on("down", repair)`, `on("down", function(ev) repair(ev) end)`} {
-			policy := "dead = false " + remedy + handler + `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80", ` + database + " }"
-			withActivePolicy(t, policy, func(l *live) {
-				l.pass(2 * time.Minute)
-				l.load(policy)
-				l.pass(time.Minute)
-				l.expect(name+", healthy", l.history("192.168.0.2"), "")
-				l.lua(`dead = true`)
-				l.pass(20 * time.Second)
-				l.expect(name+", "+handler, l.lua(`return ran`), "192.168.0.2 dead")
+	// The primary is 192.168.0.1. The replica fails when the global dead becomes true.
+	const template = `
+dead, repairs = false, {}
+local repair = remedy { max = 1, function(ev) repairs[#repairs + 1] = ev.server.ip .. " " .. ev.reason end }
+on("down", %s)
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80", %s }`
+	roleDetections := map[string]string{
+		"the check reports the role": `
+			check = check.lua { every = "1s", fall = 1, function(rs)
+			  if rs.ip == "192.168.0.1" then return true end
+			  if dead then return false, "dead" end
+			  return "standby", "replica"
+			end },
+			policy = policy.primary {}`,
+		"a slow function reports the role": `
+			check = check.lua { every = "1s", fall = 1, function(rs)
+			  return rs.ip == "192.168.0.1", dead and "dead" or "replica"
+			end },
+			policy = policy.primary { standby = function() sleep(3) return not dead end }`,
+	}
+	handlers := map[string]string{
+		"the remedy is the handler":    `repair`,
+		"the handler calls the remedy": `function(ev) repair(ev) end`,
+	}
+	for detectionName, detection := range roleDetections {
+		for handlerName, handler := range handlers {
+			t.Run(detectionName+", and "+handlerName, func(t *testing.T) {
+				policy := fmt.Sprintf(template, handler, detection)
+				withActivePolicy(t, policy, func(l *live) {
+					l.pass(2 * time.Minute)
+					l.load(policy)
+					l.pass(time.Minute)
+					l.expect("history of the healthy replica", l.remedyHistory("192.168.0.2"), "")
+
+					l.run(`dead = true`)
+					l.pass(20 * time.Second)
+					l.expectRepairs("after the replica has failed", "192.168.0.2 dead")
+				})
 			})
 		}
 	}
 }
 
-func TestARemedySparesAReplicaThatHasLostItsPrimary(t *testing.T) {
-	const policy = `ran = ""
-on("down", remedy { max = 1, function(ev) ran = ran .. ev.server.name end })
-virtual_server "10.0.0.1:80" { policy = policy.primary {}, real_server "192.168.0.1:80" { name = "P" }, real_server "192.168.0.2:80" { name = "R" },
+// A replica's check may fail only because its primary is gone, and restarting the replica would not help then.
+func TestARemedySparesAReplicaUntilItsPrimaryHasBeenBackForAWhile(t *testing.T) {
+	const policy = `
+repairs = {}
+on("down", remedy { max = 1, function(ev) repairs[#repairs + 1] = ev.server.name end })
+virtual_server "10.0.0.1:80" {
+  policy = policy.primary {},
+  real_server "192.168.0.1:80" { name = "primary" },
+  real_server "192.168.0.2:80" { name = "replica" },
   check = check.lua { every = "1s", fall = 1, function(rs)
-    if rs.name == "P" then return not away end
-    return not lost and "standby", "replica"
-  end } }`
-	withActivePolicy(t, "away, lost = false, false "+policy, func(l *live) {
+    if rs.name == "primary" then return primary_works end
+    return replica_works and "standby", "replica"
+  end },
+}
+`
+	const (
+		bothWork = `primary_works, replica_works = true, true`
+		bothFail = `primary_works, replica_works = false, false`
+	)
+	withActivePolicy(t, policy+bothWork, func(l *live) {
 		l.pass(10 * time.Second)
-		l.lua(`away, lost = true, true`)
+
+		l.run(bothFail)
 		l.pass(time.Minute)
-		l.expect("without a primary", l.lua(`return ran`), "P")
-		l.load("away, lost = true, true " + policy)
+		l.expectRepairs("while both fail", "primary")
+
+		l.load(policy + bothFail)
 		l.pass(2 * time.Minute)
-		l.lua(`away = false`)
+		l.run(`primary_works = true`)
 		l.pass(30 * time.Second)
-		l.expect("after a reload, while it may reconnect", l.lua(`return ran`), "")
+		l.expectRepairs("since the reload, while the replica may still reconnect", "")
+
 		l.pass(time.Minute)
-		l.expect("when it has not", l.lua(`return ran`), "R")
+		l.expectRepairs("after the replica has had time to reconnect", "replica")
 	})
 }
 
+// Both checks begin to fail together, but the replica's has the lower fall, so the replica goes down first.
 func TestARemedySparesAReplicaThatFailsBeforeItsPrimary(t *testing.T) {
-	withActivePolicy(t, `ran, away = "", false
-on("down", remedy { max = 1, function(ev) ran = ran .. ev.server.name end })
-virtual_server "10.0.0.1:80" { policy = policy.primary {},
-  real_server "192.168.0.1:80" { name = "P", check = check.lua { every = "1s", fall = 9, function() return not away end } },
-  real_server "192.168.0.2:80" { name = "R", check = check.lua { every = "1s", fall = 3, function() return not away and "standby" end } } }`, func(l *live) {
+	const policy = `
+repairs, primary_works = {}, true
+on("down", remedy { max = 1, function(ev) repairs[#repairs + 1] = ev.server.name end })
+virtual_server "10.0.0.1:80" {
+  policy = policy.primary {},
+  real_server "192.168.0.1:80" {
+    name = "primary",
+    check = check.lua { every = "1s", fall = 9, function() return primary_works end },
+  },
+  real_server "192.168.0.2:80" {
+    name = "replica",
+    check = check.lua { every = "1s", fall = 3, function() return primary_works and "standby" end },
+  },
+}`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(10 * time.Second)
-		l.lua(`away = true`)
+
+		l.run(`primary_works = false`)
 		l.pass(time.Minute)
-		l.expect("ran", l.lua(`return ran`), "P")
+
+		l.expectRepairs("after the primary has failed", "primary")
 	})
+}
+
+// failAllThree is Lua code that makes the checks of all servers of remedyPolicy fail.
+const failAllThree = `for n = 1, 3 do health["192.168.0." .. n .. ":80"] = false end `
+
+// panicRemedyPolicy is like remedyPolicy, but its servers all stay in rotation while less than the threshold is up
+// (panic mode). They then have clients although they are down. Each repair gets 30 seconds to take effect.
+func panicRemedyPolicy(threshold, fields string) string {
+	policy := remedyPolicy(`max = 1, grace = "30s", `+fields, "")
+	withPanic := fmt.Sprintf(`check = asked, policy = policy.standard { panic = %q },`, threshold)
+	return strings.Replace(policy, "check = asked,", withPanic, 1)
 }
 
 func TestARemedyRepairsServersWithClientsOneAfterAnother(t *testing.T) {
-	const allFail = `for n = 1, 3 do health["192.168.0." .. n .. ":80"] = false end `
-	const strict = `virtual_server "10.0.0.2:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80" } `
-	inPanic := func(limits string) string {
-		return strings.Replace(curedBy(`max = 1, grace = "30s", `+limits, ""), "check = asked,", `check = asked, policy = policy.standard { panic = "100%" },`, 1)
-	}
-	for _, c := range []struct {
-		policy string
-		want   [3]int // the number of repairs after 4, 20 and 50 seconds
+	const serviceWithoutPanic = `
+virtual_server "10.0.0.2:80" {
+  check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
+}`
+	tests := []struct {
+		name, policy string
+		// These are the wanted numbers of repairs, by the time since all servers began to fail.
+		after4s, after20s, after50s int
 	}{
-		{inPanic(""), [3]int{1, 1, 2}},
-		{strings.Replace(inPanic(""), "virtual_server", strict+"virtual_server", 1), [3]int{1, 1, 2}},
-		{inPanic("at_once = 2,"), [3]int{2, 2, 3}},
-		{inPanic("") + "cures = true", [3]int{1, 3, 3}},
-		{curedBy("max = 1,", ""), [3]int{3, 3, 3}},
-	} {
-		withActivePolicy(t, c.policy, func(l *live) {
-			l.pass(3 * time.Second)
-			l.lua(allFail)
-			for i, d := range []time.Duration{4 * time.Second, 16 * time.Second, 30 * time.Second} {
-				l.pass(d)
-				l.expect(c.policy, l.lua(`return #ran`), strconv.Itoa(c.want[i]))
-			}
+		{
+			name:    "the next repair waits for the grace period",
+			policy:  panicRemedyPolicy("100%", ""),
+			after4s: 1, after20s: 1, after50s: 2,
+		},
+		{
+			name:    "clients in any virtual server count",
+			policy:  serviceWithoutPanic + panicRemedyPolicy("100%", ""),
+			after4s: 1, after20s: 1, after50s: 2,
+		},
+		{
+			name:    "at_once allows more",
+			policy:  panicRemedyPolicy("100%", "at_once = 2,"),
+			after4s: 2, after20s: 2, after50s: 3,
+		},
+		{
+			name:    "a recovery ends the grace period",
+			policy:  panicRemedyPolicy("100%", "") + "repair_helps = true",
+			after4s: 1, after20s: 3, after50s: 3,
+		},
+		{
+			name:    "servers without clients do not wait",
+			policy:  remedyPolicy("max = 1,", ""),
+			after4s: 3, after20s: 3, after50s: 3,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, tt.policy, func(l *live) {
+				l.pass(3 * time.Second)
+
+				l.run(failAllThree)
+
+				l.pass(4 * time.Second)
+				l.expectRepairCount("after 4s", tt.after4s)
+				l.pass(16 * time.Second)
+				l.expectRepairCount("after 20s", tt.after20s)
+				l.pass(30 * time.Second)
+				l.expectRepairCount("after 50s", tt.after50s)
+			})
 		})
 	}
-	withActivePolicy(t, strings.Replace(inPanic(""), "100%", "50%", 1), func(l *live) {
+}
+
+func TestARepairFromBeforeThePanicDelaysTheNextOne(t *testing.T) {
+	withActivePolicy(t, panicRemedyPolicy("50%", ""), func(l *live) {
 		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.failChecks("192.168.0.1:80")
 		l.pass(4 * time.Second)
-		l.lua(allFail)
+
+		l.run(failAllThree)
 		l.pass(15 * time.Second)
-		l.expect("the first was repaired before the panic", l.lua(`return #ran`), "1")
+
+		l.expectRepairCount("within the grace period of the first", 1)
 	})
-	withActivePolicy(t, allFail+inPanic(""), func(l *live) {
+}
+
+func TestTheGracePeriodOfARepairOutlastsAReload(t *testing.T) {
+	policy := failAllThree + panicRemedyPolicy("100%", "")
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(5 * time.Second)
-		l.load(allFail + inPanic(""))
+
+		l.load(policy)
 		l.pass(15 * time.Second)
-		l.expect("after a reload", l.lua(`return #ran`), "0")
+
+		l.expectRepairCount("since the reload", 0)
 	})
 }
 
-func TestAStandbyFunctionThatFailsForOneServerStillNamesTheOthers(t *testing.T) {
-	withActivePolicy(t, `health["192.168.0.1:80"], health["192.168.0.2:80"] = false, false
-db = virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
-  policy = policy.primary { standby = function(rs) return assert(rs.ip == "192.168.0.2", "refused") end } }`, func(l *live) {
+func TestAStandbyFunctionThatRaisesAnErrorForOneServerStillCountsForTheOthers(t *testing.T) {
+	const policy = `
+health["192.168.0.1:80"] = false
+health["192.168.0.2:80"] = false
+db = virtual_server "10.0.0.1:80" {
+  check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
+  policy = policy.primary { standby = function(rs) return assert(rs.ip == "192.168.0.2", "refused") end },
+}`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(10 * time.Second)
-		l.expect("failed", l.lua(`return db.servers[1].failed, db.servers[2].failed`), "true false")
+
+		l.expectLua("the server with the error has failed", `return db.servers[1].failed`, "true")
+		l.expectLua("the standby has failed", `return db.servers[2].failed`, "false")
 	})
 }
 
-func TestARemedyAsksItsConditionAgain(t *testing.T) {
-	withActivePolicy(t, "allowed = false "+curedBy(`max = 1, only_if = function() return allowed end,`, `error("no route", 0)`), func(l *live) {
+func TestARemedyEvaluatesOnlyIfAgainWhileTheServerIsDown(t *testing.T) {
+	const fields = `max = 1, only_if = function() return allowed end,`
+	policy := remedyPolicy(fields, `error("no route", 0)`) + `allowed = false`
+	withActivePolicy(t, policy, func(l *live) {
 		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.failChecks("192.168.0.1:80")
 		l.pass(5 * time.Minute)
-		l.lua(`allowed = true`)
+
+		l.run(`allowed = true`)
 		l.pass(10 * time.Second)
-		l.expect("history", l.history("192.168.0.1"), "remedy_skipped: the remedy's only_if does not apply to it\nremedy: attempt 1 of 1\nremedy_failed: policy.lua:7: no route")
+
+		const want = `remedy_skipped: the remedy's only_if does not apply to it
+remedy: attempt 1 of 1
+remedy_failed: policy.lua:7: no route`
+		l.expect("history", l.remedyHistory("192.168.0.1"), want)
 	})
 }
 
-func TestAServerGetsTimeToStart(t *testing.T) {
+func TestANewOrResumedServerGetsAMinuteToStartBeforeItIsRepaired(t *testing.T) {
 	const server = "192.168.0.4:80"
-	for name, begin := range map[string]func(*live){
-		"added": func(l *live) { l.order(engine.Order{Do: engine.DoAdd, Server: server}) },
-		"declared": func(l *live) {
-			l.load(`health["` + server + `"] = false ` + strings.Replace(curedBy("", ""), "asked,", `asked, real_server "`+server+`",`, 1))
+	policy := remedyPolicy("", "")
+	arrivals := map[string]func(*live){
+		"added by an operator": func(l *live) {
+			l.order(engine.Order{Do: engine.DoAdd, Server: server})
 		},
-		"resumed": func(l *live) {
+		"declared by a reload": func(l *live) {
+			withServer := strings.Replace(policy, "check = asked,", `check = asked, real_server "`+server+`",`, 1)
+			l.load(withServer + `health["` + server + `"] = false`)
+		},
+		"resumed after maintenance": func(l *live) {
 			l.order(engine.Order{Do: engine.DoAdd, Server: server})
 			l.order(engine.Order{Do: engine.DoMaintenance, Server: server})
 			l.pass(5 * time.Minute)
 			l.order(engine.Order{Do: engine.DoResume, Server: server})
 		},
-	} {
-		withActivePolicy(t, curedBy("", ""), func(l *live) {
-			l.pass(3 * time.Second)
-			l.lua(`health["` + server + `"] = false`)
-			begin(l)
-			l.pass(55 * time.Second)
-			l.expect(name+", while it starts", l.history(server), "remedy_skipped: it was just added or resumed, and gets time to start")
-			l.pass(10 * time.Second)
-			l.expect(name, l.lua(ran), "4@0")
+	}
+	for name, arrive := range arrivals {
+		t.Run(name, func(t *testing.T) {
+			withActivePolicy(t, policy, func(l *live) {
+				l.pass(3 * time.Second)
+				l.failChecks(server)
+
+				arrive(l)
+
+				l.pass(55 * time.Second)
+				const want = "remedy_skipped: it was just added or resumed, and gets time to start"
+				l.expect("history within the first minute", l.remedyHistory(server), want)
+				l.pass(10 * time.Second)
+				l.expectRepairs("after the first minute", "server 4 at 0s")
+			})
 		})
 	}
 }
 
 func TestARemedyFindsAFailureFromBeforeItWasDeclared(t *testing.T) {
-	const fails = `health["192.168.0.1:80"] = false `
-	withActivePolicy(t, fails+`virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`, func(l *live) {
+	const (
+		withoutRemedy   = `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" } `
+		failFirstServer = `health["192.168.0.1:80"] = false`
+	)
+	withActivePolicy(t, withoutRemedy+failFirstServer, func(l *live) {
 		l.pass(10 * time.Second)
-		l.load(fails + curedBy("", ""))
+
+		l.load(remedyPolicy("", "") + failFirstServer)
 		l.pass(10 * time.Second)
-		l.expect("ran", l.lua(ran), "1@0")
+
+		l.expectRepairs("after the reload", "server 1 at 0s")
 	})
 }
 
-const twoPorts = `
-ran = ""
-on("down", remedy { PER backoff = "10s", at_once = 2, function(ev) ran = ran .. ev.attempt end })
+// twoPortPolicy returns a policy in which each machine serves the ports 80 and 443. Its remedy has the given fields,
+// and records the number of each attempt in the list repairs.
+func twoPortPolicy(fields string) string {
+	return `
+repairs = {}
+on("down", remedy { ` + fields + ` backoff = "10s", at_once = 2, function(ev) repairs[#repairs + 1] = ev.attempt end })
 virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
-virtual_server "10.0.0.1:443" { check = asked, real_server "192.168.0.1:443", real_server "192.168.0.2:443" }`
+virtual_server "10.0.0.1:443" { check = asked, real_server "192.168.0.1:443", real_server "192.168.0.2:443" }
+`
+}
 
-func TestThePortsOfAMachineShareItsLimits(t *testing.T) {
-	for per, want := range map[string]string{`per = "machine",`: "123", `per = "server",`: "112233", "": "112233"} {
-		withActivePolicy(t, strings.Replace(twoPorts, "PER", per, 1), func(l *live) {
-			l.pass(3 * time.Second)
-			l.lua(`health["192.168.0.1:80"], health["192.168.0.1:443"] = false, false`)
-			l.pass(3 * time.Minute)
-			l.expect(per, l.lua(`return ran`), want)
-			isLogged, isChecked := strings.Contains(l.logged.String(), "several ports of one machine"), len(l.policy.Hints()) == 1
-			if isLogged != (per == "") || isChecked != (per == "") {
-				t.Errorf("%s: hint in the log: %v, hints: %q", per, isLogged, l.policy.Hints())
-			}
+// Without the field per, each port has its own limits. The author may not have meant that, and so gets a hint.
+func TestThePortsOfAMachineShareItsLimitsOnlyWithPerMachine(t *testing.T) {
+	tests := []struct {
+		name, fields, wantAttempts string
+		wantHints                  int
+	}{
+		{name: "per machine", fields: `per = "machine",`, wantAttempts: "1, 2, 3"},
+		{name: "per server", fields: `per = "server",`, wantAttempts: "1, 1, 2, 2, 3, 3"},
+		{name: "by default", wantAttempts: "1, 1, 2, 2, 3, 3", wantHints: 1},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, twoPortPolicy(tt.fields), func(l *live) {
+				l.pass(3 * time.Second)
+
+				l.failChecks("192.168.0.1:80", "192.168.0.1:443")
+				l.pass(3 * time.Minute)
+
+				l.expectRepairs("by attempt", tt.wantAttempts)
+				l.expectCount("hints", len(l.policy.Hints()), tt.wantHints)
+				l.expectLogged("several ports of one machine", tt.wantHints)
+			})
 		})
 	}
 }
 
 func TestEachPortOfAMachineHasItsAttemptsInTheHistoryOnce(t *testing.T) {
-	policy := `health["192.168.0.1:80"] = false ` + strings.Replace(twoPorts, "PER", `per = "machine", max = 1,`, 1)
+	policy := twoPortPolicy(`per = "machine", max = 1,`) + `health["192.168.0.1:80"] = false`
 	withActivePolicy(t, policy, func(l *live) {
 		l.pass(time.Minute)
+
 		l.load(policy)
 		l.pass(time.Minute)
-		for _, port := range []string{"192.168.0.1:80", "192.168.0.1:443"} {
-			l.expect(port, l.history(port), "remedy: attempt 1 of 1\nremedy_skipped: it has given up after 1 attempt")
-		}
+
+		const want = `remedy: attempt 1 of 1
+remedy_skipped: it has given up after 1 attempt`
+		l.expect("history of port 80", l.remedyHistory("192.168.0.1:80"), want)
+		l.expect("history of port 443", l.remedyHistory("192.168.0.1:443"), want)
 	})
 }
 
-func TestAMachineThatSomebodyWorksOnGetsNoRemedy(t *testing.T) {
-	withActivePolicy(t, strings.Replace(twoPorts, "PER", `per = "machine", max = 1,`, 1), func(l *live) {
+func TestAMachineIsNotRepairedWhileAnOperatorHasDrainedOneOfItsPorts(t *testing.T) {
+	withActivePolicy(t, twoPortPolicy(`per = "machine", max = 1,`), func(l *live) {
 		l.pass(3 * time.Second)
+
 		l.order(engine.Order{Do: engine.DoDrain, Server: "192.168.0.1:80"})
-		l.lua(`health["192.168.0.1:443"] = false`)
+		l.failChecks("192.168.0.1:443")
 		l.pass(2 * time.Minute)
-		l.expect("history", l.history("192.168.0.1"), "remedy_skipped: 192.168.0.1:80 is on the same machine, and it is kept out by operator")
+		const want = "remedy_skipped: 192.168.0.1:80 is on the same machine, and it is kept out by operator"
+		l.expect("history during the drain", l.remedyHistory("192.168.0.1"), want)
+
 		l.order(engine.Order{Do: engine.DoResume, Server: "192.168.0.1:80"})
 		l.pass(time.Minute)
-		l.expect("afterwards", l.lua(`return ran`), "1")
+		l.expectRepairs("by attempt, after the drain", "1")
 	})
 }
 
-func TestARemedyWithRetryStartsOver(t *testing.T) {
-	withActivePolicy(t, curedBy(`max = 2, within = "5m", backoff = "10s", retry = true,`, `ran[#ran] = ran[#ran] .. "#" .. ev.attempt`), func(l *live) {
+func TestARemedyWithRetryStartsOverAfterItsPeriod(t *testing.T) {
+	const (
+		fields        = `max = 2, within = "5m", backoff = "10s", retry = true,`
+		recordAttempt = `repairs[#repairs] = repairs[#repairs] .. " #" .. ev.attempt`
+	)
+	withActivePolicy(t, remedyPolicy(fields, recordAttempt), func(l *live) {
 		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(8 * time.Minute)
-		l.expect("ran", l.lua(ran), "1@0#1 1@10#2 1@310#1 1@320#2")
+
+		const want = "server 1 at 0s #1, server 1 at 10s #2, server 1 at 310s #1, server 1 at 320s #2"
+		l.expectRepairs("with their attempt numbers", want)
 	})
 }
 
-func TestARemedyRunsUntilItHelpsAndThenGivesUp(t *testing.T) {
-	withActivePolicy(t, curedBy(`max = 3, within = "1h", backoff = "10s",`, ""), func(l *live) {
+func TestARemedyWithoutRetryGivesUpWhileTheServerStaysDown(t *testing.T) {
+	const threeAttempts = "server 1 at 0s, server 1 at 10s, server 1 at 30s"
+	withActivePolicy(t, remedyPolicy(`max = 3, within = "5m", backoff = "10s",`, ""), func(l *live) {
 		l.pass(3 * time.Second)
-		l.lua(`health["192.168.0.1:80"] = false`)
-		l.pass(10 * time.Minute)
-		l.expect("ran", l.lua(ran), "1@0 1@10 1@30")
-		if n := strings.Count(l.logged.String(), "remedy: run limit reached; giving up"); n != 1 {
-			t.Errorf("the log says %d times that it is given up:\n%s", n, l.logged)
-		}
 
-		// It is down all the time: no further event, no further run.
-		l.pass(2 * time.Hour)
-		l.expect("after two hours", l.lua(ran), "1@0 1@10 1@30")
+		l.failChecks("192.168.0.1:80")
+		l.pass(3 * time.Minute)
+		l.expectRepairs("within the period", threeAttempts)
+		l.expectLogged("remedy: run limit reached; giving up", 1)
+
+		l.pass(10 * time.Minute)
+		l.expectRepairs("two periods later", threeAttempts)
 	})
 }

@@ -11,41 +11,54 @@ import (
 	"luavs/ipvs"
 )
 
-// A refusingLoop answers like a loop that is shutting down, or that lacks the virtual server.
-type refusingLoop struct{ model.Controller }
+// A remedy, which is a Lua function that repairs a server, may drain that server. The drain is recorded in the saved
+// state as a repairMark, so that the next policy can end it if a reload or a crash interrupts the repair.
 
-func (refusingLoop) Mark(context.Context, ipvs.ServiceKey, netip.AddrPort, model.Mark) error {
+// A refusingController refuses to change a drain, as an engine does that is shutting down or lacks the virtual server.
+type refusingController struct{ model.Controller }
+
+func (refusingController) Mark(context.Context, ipvs.ServiceKey, netip.AddrPort, model.Mark) error {
 	return model.ErrNotInForce
 }
 
+// If the virtual server is declared, the record must stay for a later attempt. Otherwise it would stay for ever.
 func TestTheRecordOfAnUnreleasedDrainIsKeptOnlyForADeclaredService(t *testing.T) {
-	const source = `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" {} }`
-	for vip, wantKept := range map[string]bool{"10.0.0.1:80": true, "10.0.0.2:80": false} {
-		p, err := Load(t.Context(), "web.lua", []byte(source), Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer p.Close(t.Context())
-		p.rt.Handle.Connect(refusingLoop{})
+	const (
+		source = `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" {} }`
+		key    = repairPrefix + "interrupted/drain"
+	)
+	tests := []struct {
+		name, service string
+		wantKept      bool
+	}{
+		{name: "declared", service: "10.0.0.1:80", wantKept: true},
+		{name: "not declared", service: "10.0.0.2:80", wantKept: false},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			rt := load(t, "web.lua", source, Options{}).rt
+			rt.Handle.Connect(refusingController{})
+			record, err := json.Marshal(repairMark{
+				Repair:  "interrupted",
+				Service: ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort(tt.service)),
+				Server:  netip.MustParseAddrPort("192.168.0.1:80"),
+				Owner:   model.OwnerRemedy,
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var noExpiry time.Time
+			err = rt.storedValues().Set(key, record, noExpiry)
+			if err != nil {
+				t.Fatal(err)
+			}
 
-		text, err := json.Marshal(repairMark{
-			Repair:  "interrupted",
-			Service: ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort(vip)),
-			Server:  netip.MustParseAddrPort("192.168.0.1:80"),
-			Owner:   model.OwnerRemedy,
+			rt.releaseInterruptedRepairs(t.Context())
+
+			_, isKept := rt.storedValues().Get(key)
+			if isKept != tt.wantKept {
+				t.Errorf("the record is kept: got %v, want %v", isKept, tt.wantKept)
+			}
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		const name = repairPrefix + "interrupted/drain"
-		if err := p.rt.storedValues().Set(name, text, time.Time{}); err != nil {
-			t.Fatal(err)
-		}
-
-		p.rt.releaseInterruptedRepairs(t.Context())
-
-		if _, isKept := p.rt.storedValues().Get(name); isKept != wantKept {
-			t.Errorf("record for %s is kept: got %v, want %v", vip, isKept, wantKept)
-		}
 	}
 }

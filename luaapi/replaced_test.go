@@ -2,6 +2,7 @@ package luaapi
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -10,6 +11,7 @@ import (
 	goruntime "runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -19,110 +21,157 @@ import (
 	"luavs/ipvs"
 )
 
-// activate activates a policy in real time. The returned function replaces it with one that
-// does nothing, without closing it.
+// A reload replaces the active policy, and then closes it. The tests in this file show that nothing of the old policy
+// continues. They run in real time, because they involve processes, sockets and races.
+
+// activate runs a policy in a new engine, in real time. Calling replace activates an empty policy in its place, but
+// does not close the first one.
 func activate(t *testing.T, src string, o Options) (p *Policy, kernel *ipvs.Memory, replace func()) {
 	t.Helper()
 	kernel = ipvs.NewMemory()
-	o.Kernel, o.Log = kernel, slog.New(slog.NewTextHandler(t.Output(), nil))
+	o.Kernel = kernel
+	o.Log = slog.New(slog.NewTextHandler(t.Output(), nil))
+
+	// The engine does not use the test's context, because it must still run while the policies are closed.
 	e := engine.New(kernel, quiet)
 	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error)
-	go func() { ended <- e.Run(ctx) }()
-	t.Cleanup(func() { stop(); <-ended })
-	force := func(src string) *Policy {
-		p := load(t, "policy.lua", src, o)
-		if err := e.Load(t.Context(), p.Config()); err != nil {
+	var running sync.WaitGroup
+	running.Go(func() { e.Run(ctx) })
+	t.Cleanup(func() {
+		stop()
+		running.Wait()
+	})
+
+	loadIntoEngine := func(src string) *Policy {
+		policy := load(t, "policy.lua", src, o)
+		err := e.Load(t.Context(), policy.Config())
+		if err != nil {
 			t.Fatal(err)
 		}
-		return p
+		return policy
 	}
-	return force(src), kernel, func() { force(`on("start", function() end)`) }
+	p = loadIntoEngine(src)
+	replace = func() { loadIntoEngine(`on("start", function() end)`) }
+	return p, kernel, replace
 }
 
-// closeNow closes a policy, which must not take long.
-func closeNow(t *testing.T, p *Policy) {
+// closeWithinAMinute closes a policy. The deadline is far shorter than the timeouts in these tests' policies.
+func closeWithinAMinute(t *testing.T, policy *Policy) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if err := p.Close(ctx); err != nil {
-		t.Errorf("close: %v", err)
+	err := policy.Close(ctx)
+	if err != nil {
+		t.Errorf("closing the policy: %v", err)
 	}
 }
 
-// TestAProgramInFlightEndsWithItsPolicy has a program start another one, which
-// must not outlive the policy either.
-func TestAProgramInFlightEndsWithItsPolicy(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "pid")
-	p, _, replace := activate(t, `
-every("10ms", function()
-  exec.run { "/bin/sh", "-c", "trap '' TERM; sleep 1000 & echo $! > `+file+`.new; mv `+file+`.new `+file+`; wait", timeout = "1h" }
-end)`, Options{})
-	pid := 0
-	servertest.Await(t, func() error {
-		text, _ := os.ReadFile(file)
-		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
-		return servertest.Want(pid > 0, "the program has written %q", text)
-	})
-	replace()
-	closeNow(t, p)
-	servertest.Await(t, func() error { return servertest.Want(gone(pid), "the program's child %d runs", pid) })
-}
-
-// gone reports whether a process has ended, even if its parent has not waited for it.
-func gone(pid int) bool {
-	if syscall.Kill(pid, 0) == syscall.ESRCH {
+// hasExited reports whether a process has exited, even if its parent has not yet waited for it.
+func hasExited(pid int) bool {
+	const probeSignal = 0
+	if syscall.Kill(pid, probeSignal) == syscall.ESRCH {
 		return true
 	}
-	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
-	_, rest, _ := strings.Cut(string(stat), ") ")
-	return strings.HasPrefix(rest, "Z")
+	// The state follows the name in parentheses, and is Z for a zombie.
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	_, state, _ := strings.Cut(string(stat), ") ")
+	return strings.HasPrefix(state, "Z")
 }
 
-func TestARequestInFlightEndsWithItsPolicy(t *testing.T) {
-	begun, ended := make(chan bool, 1), make(chan bool, 1)
+// awaitPID waits until a file contains a process ID, and returns it.
+func awaitPID(t *testing.T, path string) int {
+	t.Helper()
+	var pid int
+	servertest.Await(t, func() error {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		pid, err = strconv.Atoi(strings.TrimSpace(string(text)))
+		return err
+	})
+	return pid
+}
+
+func TestClosingAPolicyKillsItsProgramsAndTheirChildren(t *testing.T) {
+	// The shell ignores SIGTERM and starts a child. It renames the file, so that the test never reads half a number.
+	pidFile := filepath.Join(t.TempDir(), "pid")
+	command := fmt.Sprintf(`trap '' TERM; sleep 1000 & echo $! > %[1]s.new; mv %[1]s.new %[1]s; wait`, pidFile)
+	src := fmt.Sprintf(`every("10ms", function() exec.run { "/bin/sh", "-c", %q, timeout = "1h" } end)`, command)
+	policy, _, replace := activate(t, src, Options{})
+	child := awaitPID(t, pidFile)
+
+	replace()
+	closeWithinAMinute(t, policy)
+
+	servertest.Await(t, func() error {
+		return servertest.Want(hasExited(child), "the program's child %d is still running", child)
+	})
+}
+
+func TestClosingAPolicyCancelsItsHTTPRequests(t *testing.T) {
+	received := make(chan struct{}, 1)
+	cancelled := make(chan struct{}, 1)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		begun <- true
+		received <- struct{}{}
 		<-r.Context().Done()
-		ended <- true
+		cancelled <- struct{}{}
 	}))
 	t.Cleanup(server.Close)
-	p, _, replace := activate(t, `on("start", function() http.get("`+server.URL+`", { timeout = "1h" }) end)`, Options{})
-	<-begun
+	src := fmt.Sprintf(`on("start", function() http.get(%q, { timeout = "1h" }) end)`, server.URL)
+	policy, _, replace := activate(t, src, Options{})
+	<-received
+
 	replace()
-	closeNow(t, p)
-	<-ended
+	closeWithinAMinute(t, policy)
+
+	// If the request were still open, the test would time out here.
+	<-cancelled
 }
 
-// The old code tries every change again and again, before and while it is closed.
-func TestCodeThatWasReplacedChangesNothing(t *testing.T) {
-	p, kernel, replace := activate(t, `
+func TestAReplacedPolicyCannotChangeTheKernel(t *testing.T) {
+	// A handler, a job and a task all try every kind of change in an endless loop, and ignore all errors.
+	const src = `
 local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
-local function try_all(n)
+local function add_service(ip, n)
+  ipvs.service { addr = ip .. ":" .. n % 60000 + 1, scheduler = "rr" }:add()
+end
+local function try_all_changes(n)
   pcall(function() web.servers[1].weight = n % 100 end)
-  pcall(function() ipvs.service { addr = "10.9.9.9:" .. n % 60000 + 1, scheduler = "rr" }:add() end)
-  pcall(function() ipvs.batch(function() ipvs.service { addr = "10.9.8.8:" .. n % 60000 + 1, scheduler = "rr" }:add() end) end)
+  pcall(add_service, "10.9.9.9", n)
+  pcall(ipvs.batch, function() add_service("10.9.8.8", n) end)
   pcall(every, "1s", function() end)
   pcall(spawn, function() end)
 end
 local function forever()
   local n = 0
-  while true do n = n + 1 try_all(n) pcall(sleep, 0.0001) end
+  while true do
+    n = n + 1
+    try_all_changes(n)
+    pcall(sleep, 0.0001)
+  end
 end
 on("start", forever)
 every("50ms", forever)
-after(0, function() spawn(forever) end)`, Options{})
+after(0, function() spawn(forever) end)`
+	policy, kernel, replace := activate(t, src, Options{})
 	servertest.Await(t, func() error {
 		table, err := kernel.Table()
-		return servertest.Want(err == nil && len(table) > 10, "the old code has made %d services, %v", len(table), err)
+		if err != nil {
+			return err
+		}
+		return servertest.Want(len(table) > 10, "the policy has added %d services, want more than 10", len(table))
 	})
+
 	replace()
 	before := kernel.String()
-	for range 1000 { // turns for the old code
+	// Give the old code many chances to run before it is closed.
+	for range 1000 {
 		goruntime.Gosched()
 	}
-	closeNow(t, p)
+	closeWithinAMinute(t, policy)
+
 	if after := kernel.String(); after != before {
-		t.Errorf("before\n%s\nafter\n%s", before, after)
+		t.Errorf("the IPVS table changed from\n%s\nto\n%s", before, after)
 	}
 }

@@ -1,31 +1,24 @@
 package luaapi
 
 import (
-	"context"
-	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"golang.org/x/tools/txtar"
-
-	"luavs/ipvs"
 )
 
-// inFolder makes the files of a txtar archive those beside the policy.
-func inFolder(t *testing.T, archive string) {
+// chdirToArchive extracts a txtar archive into a temporary directory, and makes that the working directory. A policy
+// with a relative path can then require the files.
+func chdirToArchive(t *testing.T, archive string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	for _, f := range txtar.Parse([]byte(archive)).Files {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(f.Name), 0o755), os.WriteFile(f.Name, f.Data, 0o644)); err != nil {
-			t.Fatal(err)
-		}
+	for _, file := range txtar.Parse([]byte(archive)).Files {
+		writeTestFile(t, file.Name, string(file.Data))
 	}
 }
 
 func TestRequireRunsAFileOnceAndReturnsItsValue(t *testing.T) {
-	const files = `
+	chdirToArchive(t, `
 -- farm.lua --
 print("farm is run")
 local name = ...
@@ -36,89 +29,164 @@ return { small = 2 }
 -- nothing.lua --
 local x = 1
 -- remedy/saved.lua --
-return "its own"
+return "the user's file"
 -- conf.d/web.lua --
 return "web"
-`
-	inFolder(t, files)
-	for _, tt := range []struct{ code, want string }{
-		{`return require("farm").name`, "farm is run, farm"},
-		{`return require("remedy.saved")`, "its own"}, // the library got that name later
-		{`return require("farm").size`, "farm is run, 2"},
-		{`return require("farm") == require("farm")`, "farm is run, true"},
-		{`return require("nothing")`, "true"},
-		{`return require("conf.d/web")`, "web"},
-		{`return require("lib/sizes") == require("lib.sizes")`, "true"},
-		{`return require("json") == json`, "true"},
-		{`return require("policy.standard") == policy.standard`, "true"},
-	} {
-		var got []string
-		o := Options{Log: quiet, Kernel: ipvs.NewMemory(), Print: func(line string) { got = append(got, line) }}
-		code := "print((function() " + tt.code + " end)())"
-		if err := Exec(t.Context(), "script.lua", []byte(code), o); err != nil {
-			t.Errorf("%s: unexpected error: %v", tt.code, err)
-		}
-		if strings.Join(got, ", ") != tt.want {
-			t.Errorf("%s: got %q, want %q", tt.code, got, tt.want)
-		}
+`)
+	tests := []struct{ expression, wantOutput string }{
+		{`require("farm").name`, "farm is run, farm"},
+		{`require("farm").size`, "farm is run, 2"},
+		{`require("farm") == require("farm")`, "farm is run, true"},
+		{`require("nothing")`, "true"},
+		{`require("conf.d/web")`, "web"},
+		{`require("lib/sizes") == require("lib.sizes")`, "true"},
+		{`require("json") == json`, "true"},
+		{`require("policy.standard") == policy.standard`, "true"},
+
+		// The built-in library got a module of this name in a later release, so the user's file takes precedence.
+		{`require("remedy.saved")`, "the user's file"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.expression, func(t *testing.T) {
+			got, err := scriptOutput(t, "print("+tt.expression+")")
+
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got != tt.wantOutput {
+				t.Errorf("printed %q, want %q", got, tt.wantOutput)
+			}
+		})
 	}
 }
 
-func TestMistakesWithRequiredFiles(t *testing.T) {
-	for _, tt := range []struct{ name, policy, files, want string }{
-		{"a file that is not there", `require "farm"`, ``,
-			`policy.lua:1: require "farm": no such file: farm.lua (nor is it part of LuaVS; luavs lib lists what is)`},
-		{"a path", `require "../farm"`, ``, `policy.lua:1: require: want the name of a module`},
-		{"a file name", `require "farm.lua"`, ``, `policy.lua:1: require: want the name of a module`},
-		{"a syntax error", `require "lib.farm"`, "-- lib/farm.lua --\nlocal x = {\n",
-			`lib/farm.lua:1: `},
-		{"a run-time error", `require "farm"`, "-- farm.lua --\n\nerror('no farm')\n", `farm.lua:2: no farm`},
-		{"an unknown field", `require "farm"`, "-- farm.lua --\nvirtual_server '10.0.0.1:80' {\n  sheduler = 'rr',\n}\n",
-			`farm.lua:2: unknown field "sheduler" (did you mean "scheduler"?)`},
-		{"a name that is not defined, in a function nobody calls", `on("start", print) require "farm"`, "-- farm.lua --\nlocal function f()\n  return prnt\nend\n",
-			`farm.lua:2: undefined name "prnt" (did you mean "print"?)`},
-		{"a field that is written twice", `on("start", print) require "farm"`, "-- farm.lua --\nlocal t = { a = 1,\n  a = 2 }\n",
-			`farm.lua:2: field "a" is already set in line 1`},
-		{"a circle", `require "a"`, "-- a.lua --\nrequire 'b'\n-- b.lua --\nrequire 'a'\n",
-			`b.lua:1: require "a": requires itself: a -> b -> a`},
-		{"a file that needs itself", `require "a"`, "-- a.lua --\nrequire 'a'\n", `a.lua:1: require "a": requires itself: a -> a`},
-		{"a service of another file again", "require 'farm'\nvirtual_server '10.0.0.1:80' { real_server '192.168.0.1:80' }",
-			"-- farm.lua --\nvirtual_server '10.0.0.1:80' { real_server '192.168.0.1:80' }\n",
-			`policy.lua:2: virtual_server tcp 10.0.0.1:80 is already declared in line 1 of farm.lua`},
-	} {
+func TestAnErrorInvolvingARequiredFileIsReportedOnceWithItsFileAndLine(t *testing.T) {
+	chdirToArchive(t, `
+-- lib/unclosed.lua --
+local x = {
+-- raises.lua --
+
+error("no farm")
+-- misspelt_field.lua --
+virtual_server "10.0.0.1:80" {
+  sheduler = "rr",
+}
+-- misspelt_name.lua --
+local function never_called()
+  return prnt
+end
+-- repeated_field.lua --
+local t = { a = 1,
+  a = 2 }
+-- a.lua --
+require "b"
+-- b.lua --
+require "a"
+-- self.lua --
+require "self"
+-- web.lua --
+virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+`)
+	tests := []struct{ name, policy, wantPrefix string }{
+		{
+			name:   "a missing file",
+			policy: `require "farm"`,
+			wantPrefix: `policy.lua:1: require "farm": no such file: farm.lua ` +
+				`(nor is it part of LuaVS; luavs lib lists what is)`,
+		},
+		{
+			name:       "a path outside the directory",
+			policy:     `require "../farm"`,
+			wantPrefix: `policy.lua:1: require: want the name of a module`,
+		},
+		{
+			name:       "a file name instead of a module name",
+			policy:     `require "farm.lua"`,
+			wantPrefix: `policy.lua:1: require: want the name of a module`,
+		},
+		{
+			name:       "a syntax error",
+			policy:     `require "lib.unclosed"`,
+			wantPrefix: `lib/unclosed.lua:1: `,
+		},
+		{
+			name:       "a run-time error",
+			policy:     `require "raises"`,
+			wantPrefix: `raises.lua:2: no farm`,
+		},
+		{
+			name:       "an unknown field",
+			policy:     `require "misspelt_field"`,
+			wantPrefix: `misspelt_field.lua:2: unknown field "sheduler" (did you mean "scheduler"?)`,
+		},
+		{
+			name:       "an undefined name in a function that is never called",
+			policy:     `on("start", print) require "misspelt_name"`,
+			wantPrefix: `misspelt_name.lua:2: undefined name "prnt" (did you mean "print"?)`,
+		},
+		{
+			name:       "a repeated field",
+			policy:     `on("start", print) require "repeated_field"`,
+			wantPrefix: `repeated_field.lua:2: field "a" is already set in line 1`,
+		},
+		{
+			name:       "a cycle",
+			policy:     `require "a"`,
+			wantPrefix: `b.lua:1: require "a": requires itself: a -> b -> a`,
+		},
+		{
+			name:       "a file that requires itself",
+			policy:     `require "self"`,
+			wantPrefix: `self.lua:1: require "self": requires itself: self -> self`,
+		},
+		{
+			name: "a virtual server that another file has declared",
+			policy: `require "web"
+				virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`,
+			wantPrefix: `policy.lua:2: virtual_server tcp 10.0.0.1:80 is already declared in line 1 of web.lua`,
+		},
+	}
+	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			inFolder(t, tt.files)
-			p, err := Load(t.Context(), "policy.lua", []byte(tt.policy), Options{Log: quiet})
-			if err == nil {
-				p.Close(context.Background())
-				t.Fatal("was accepted")
+			mistakes := loadMistakes(t, "policy.lua", tt.policy, Options{})
+
+			if len(mistakes.List) != 1 {
+				t.Fatalf("got %d errors, want 1:\n%v", len(mistakes.List), mistakes)
 			}
-			if list := err.(*Mistakes).List; len(list) != 1 || !strings.HasPrefix(list[0].String(), tt.want) {
-				t.Errorf("got:\n%v\nwant %s", err, tt.want)
+			got := mistakes.List[0].String()
+			if !strings.HasPrefix(got, tt.wantPrefix) {
+				t.Errorf("got %q, want it to begin with %q", got, tt.wantPrefix)
 			}
 		})
 	}
 }
 
 func TestEachPolicyHasItsOwnCopyOfARequiredFile(t *testing.T) {
-	inFolder(t, "-- state.lua --\nreturn { n = 0 }\n")
-	for range 2 {
-		load(t, "policy.lua", `on("start", print) local s = require "state" assert(s.n == 0) s.n = 1`, Options{})
-	}
+	chdirToArchive(t, `
+-- state.lua --
+return { loads = 0 }
+`)
+	const policy = `
+local state = require "state"
+state.loads = state.loads + 1
+assert(state.loads == 1, "the table is shared with an earlier policy")
+on("start", print)`
+
+	load(t, "policy.lua", policy, Options{})
+	load(t, "policy.lua", policy, Options{})
 }
 
-func TestFilesAreRequiredWhileThePolicyLoads(t *testing.T) {
-	withActivePolicy(t, `local cached = require "policy.parts"`, func(l *live) {
-		l.expect("what is there", l.lua(`return require("policy.parts") ~= nil`), "true")
-		if got := l.lua(`return require("farm")`); !strings.Contains(got, "files are read while the policy loads") {
-			t.Errorf("got %q", got)
-		}
+func TestAnActivePolicyCanRequireOnlyWhatItRequiredWhileLoading(t *testing.T) {
+	withActivePolicy(t, `local parts = require "policy.parts"`, func(l *live) {
+		l.expectLua("a loaded module is available", `return require("policy.parts") ~= nil`, "true")
+		l.expectIn("a new module", l.lua(`return require("farm")`), "files are read while the policy loads")
 	})
 }
 
-// These are the ways in which public libraries support several kinds of Lua.
-func TestIdiomsOfLibraries(t *testing.T) {
-	inFolder(t, `
+// Public Lua libraries use these idioms to support several versions of Lua. A required file may use them, although a
+// policy itself has neither io nor setfenv.
+func TestARequiredFileMayUseTheIdiomsOfPortableLibraries(t *testing.T) {
+	chdirToArchive(t, `
 -- kit/init.lua --
 local G, stdout, open = _G or _ENV, io.stdout, io.open
 local M = { separator = package.config:sub(1, 1), verbose = rawget(G, "VERBOSE") and VERBOSE }
@@ -134,26 +202,43 @@ function M.trace() return (require("debug").traceback("here")) end
 function M.read() return io.open("/etc/passwd") end
 -- broken.lua --
 error "not today"
+`)
+	const policy = `local function error_of(...) return select(2, pcall(...)) end
+
+-- Level 3 of an error is the caller of pcall, which is in line 1.
+assert(error_of(function() error("x", 3) end) == "policy.lua:1: x")
+
+local kit = require "kit"
+local values = { who = "you" }
+kit.greet(values)
+kit.say(kit.separator .. kit.render("greeting .. 1", values))
+assert(kit.trace():find("^here\nstack traceback:\n\tkit/init.lua:11:"))
+assert(table.maxn { 1, [2^30] = 1 } == 2^30)
+
+-- The library's io cannot open files, and the policy has none.
+assert(error_of(kit.read):find("file.read reads a file"))
+assert(io == nil)
+
+-- An optional dependency that is broken fails in the same way each time.
+assert(error_of(require, "broken"):find("not today"))
+assert(error_of(require, "broken"):find("not today"))
+on("start", print)`
+	var printed []string
+
+	load(t, "policy.lua", policy, Options{Print: func(line string) { printed = append(printed, line) }})
+
+	const want = "/hello you1!"
+	if got := strings.Join(printed, "\n"); got != want {
+		t.Errorf("printed %q, want %q", got, want)
+	}
+}
+
+func TestAMisspeltNameIsFoundInAFileThatKeepsTheGlobalsInALocal(t *testing.T) {
+	chdirToArchive(t, `
 -- typo.lua --
 local G = _G
 return function() return tostrnig(G) end
 `)
-	var printed []string
-	load(t, "policy.lua", `
-local kit, values = require "kit", { who = "you" }
-kit.greet(values)
-kit.say(kit.separator .. kit.render("greeting .. 1", values))
-assert(kit.trace():find("^here\nstack traceback:\n\tkit/init.lua:11:"))
-assert(select(2, pcall(kit.read)):find("file.read reads a file"))
-for _ = 1, 2 do assert(select(2, pcall(require, "broken")):find("not today")) end
-assert(io == nil and table.maxn { 1, [2^30] = 1 } == 2^30)
-assert(select(2, pcall(function() error("x", 3) end)) == "policy.lua:9: x")
-on("start", print)`, Options{Print: func(line string) { printed = append(printed, line) }})
-	if got := strings.Join(printed, "|"); got != "/hello you1!" {
-		t.Errorf("printed %q", got)
-	}
-	_, err := Load(t.Context(), "policy.lua", []byte(`on("start", require "typo")`), Options{})
-	if err == nil || !strings.Contains(err.Error(), `typo.lua:2: undefined name "tostrnig"`) {
-		t.Errorf("got %v", err)
-	}
+
+	expectLoadError(t, `on("start", require "typo")`, Options{}, `typo.lua:2: undefined name "tostrnig"`)
 }

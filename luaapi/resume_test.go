@@ -9,222 +9,248 @@ import (
 	"luavs/engine/journal"
 )
 
-const resumable = `
+// A drain or a maintenance takes a server out of rotation, and a resume puts it back. Several owners can keep a server
+// out at the same time: the operators, the policy, and any name that is given as owner. The tests in this file cover
+// whose drains a resume ends, and how the others learn of it.
+
+// withServerA runs f with a started policy that has the server named "a" in the global a. The code is in line 4.
+func withServerA(t *testing.T, code string, f func(l *live)) {
+	t.Helper()
+	const policy = `
 web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" }
 a = false on("start", function() a = web:find "a" end)
 `
-
-// withResumable runs f once the policy resumable, with more code at its end, has started.
-func withResumable(t *testing.T, code string, f func(l *live)) {
-	t.Helper()
-	withActivePolicy(t, resumable+code, func(l *live) {
+	withActivePolicy(t, policy+code, func(l *live) {
 		l.pass(time.Millisecond)
 		f(l)
 	})
 }
 
-var badDisk = engine.Order{Do: engine.DoMaintenance, Server: "a", Why: "bad disk", By: "alice"}
+// maintenanceByAlice is the command of an operator who takes server a out of rotation.
+var maintenanceByAlice = engine.Order{Do: engine.DoMaintenance, Server: "a", Why: "bad disk", By: "alice"}
 
-func (l *live) order(o engine.Order) {
+// orderWarning sends an operator's command for server a, and returns the warning that the operator gets.
+func (l *live) orderWarning(order engine.Order) string {
 	l.Helper()
-	_, err := l.engine.Order(l.Context(), o)
-	if err != nil {
-		l.Fatal(err)
-	}
-}
-
-func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
-	for name, job := range map[string]string{
-		"every":          `every("1s", function() a:resume() end)`,
-		"cron":           `cron("* * * * * *", function() a:resume() end)`,
-		"a function":     `local function put_back() a:resume() end every("1s", function() put_back() end)`,
-		"pcall":          `every("1s", function() pcall(a.resume, a) end)`,
-		"a coroutine":    `every("1s", function() coroutine.wrap(function() a:resume() end)() end)`,
-		"a task":         `every("1s", function() spawn(function() a:resume() end) end)`,
-		"after":          `every("1s", function() after("1s", function() spawn(a.resume, a) end) end)`,
-		"twice":          `every("1s", function() a:drain() a:resume() a:resume() end)`,
-		"a window's end": `window { name = "w", cron = "* * * * *", duration = "5s", leave = function() a:resume() end }`,
-	} {
-		withResumable(t, job, func(l *live) {
-			l.order(badDisk)
-
-			l.pass(70 * time.Second)
-
-			l.expect(name, l.lua(`return table.concat(a.owners, ", ")`), "operator")
-			const warning = `msg="resumed server stays out of rotation" policy=policy.lua service="tcp 10.0.0.1:80" server=192.168.0.1:80 owners="operator (bad disk)"`
-			if n := strings.Count(l.logged.String(), warning); n != 1 {
-				t.Errorf("%s: the log names the operator %d times, want once:\n%s", name, n, l.logged)
-			}
-		})
-	}
-}
-
-func TestAHandlerEndsTheDrainOfAnOperatorWhateverThePolicyDidBefore(t *testing.T) {
-	for name, handler := range map[string]string{
-		"directly": `on("drained", function(ev) if false then ev.server:drain() end ev.server:resume() end)`,
-		"later":    `on("drained", function(ev) after("1s", function() spawn(ev.server.resume, ev.server) end) end)`,
-	} {
-		withResumable(t, handler, func(l *live) {
-			l.lua(`a:drain "nightly"`)
-			l.pass(5 * time.Second)
-
-			l.order(engine.Order{Do: engine.DoDrain, Server: "a"})
-			l.pass(5 * time.Second)
-
-			l.expect(name, l.lua(`return a.state`), "up")
-		})
-	}
-}
-
-func TestWhatAResumeEndsAndReturns(t *testing.T) {
-	for code, want := range map[string]string{
-		`return a:resume()`:                                      "true",
-		`a:drain() return a:resume()`:                            "true still kept out by operator (bad disk)",
-		`a:drain { owner = "x" } return a:resume()`:              "true still kept out by policy x (drain)",
-		`a:drain { owner = "x" } return a:resume { all = true }`: "true",
-		`return a:resume { owner = "x" }`:                        "true still kept out by operator (bad disk)",
-		`return a:resume { owner = "x", all = true }`:            `test:1: resume: field "all": it ends the drains of all owners, so it cannot be combined with owner`,
-	} {
-		withResumable(t, "", func(l *live) {
-			l.order(badDisk)
-
-			l.expect(code, l.lua(code), want)
-		})
-	}
-}
-
-func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
-	withResumable(t, `every("1s", function() a:resume { all = true } end)`, func(l *live) {
-		l.order(badDisk)
-
-		l.pass(time.Minute)
-
-		l.expect("state", l.lua(`return a.state`), "up")
-		var resumes []string
-		for _, e := range l.engine.Journal().Find(journal.Query{}).Entries {
-			if e.Kind == journal.Resume {
-				resumes = append(resumes, e.By+": "+e.Reason)
-			}
-		}
-		l.expect("history", strings.Join(resumes, "\n"), "the policy: policy.lua:4 ended the maintenance by alice (bad disk)")
-	})
-}
-
-func TestARepeatedDrainReachesItsDeadline(t *testing.T) {
-	withResumable(t, "", func(l *live) {
-		l.connect("192.168.0.1:80", 3)
-
-		l.lua(`every("1s", function() a:drain { why = "backup", deadline = "5s" } end)`)
-		l.pass(10 * time.Second)
-
-		l.expect("members", l.members(shop), "192.168.0.2:80*1")
-		if strings.Contains(l.logged.String(), "drain deadline changed") {
-			t.Errorf("the repeated call was logged:\n%s", l.logged)
-		}
-	})
-}
-
-func TestARepeatedDrainDoesNotHideALaterMaintenance(t *testing.T) {
-	withResumable(t, `every("1s", function() a:drain "backup" end)`, func(l *live) {
-		l.pass(5 * time.Second)
-
-		l.order(badDisk)
-		l.pass(5 * time.Second)
-
-		l.expect("state", l.lua(`return a.state, a.reason`), "maintenance bad disk")
-	})
-}
-
-func TestACommandWarnsOfWhatItUndoesOfOthers(t *testing.T) {
-	const restore = ` on 192.168.0.1:80 (a); to restore it, run: luavs maintenance 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --why 'bad disk'`
-	for name, c := range map[string]struct {
-		order engine.Order
-		want  string
-	}{
-		"a colleague's drain":    {engine.Order{Do: engine.DoDrain, By: "bob"}, "this replaces the maintenance by alice (bad disk)" + restore},
-		"a colleague's resume":   {engine.Order{Do: engine.DoResume, By: "bob"}, "this ends the maintenance by alice (bad disk)" + restore},
-		"a timed drain":          {engine.Order{Do: engine.DoDrain, By: "alice", For: "3s"}, "this replaces the maintenance by alice (bad disk)" + restore},
-		"one's own drain":        {engine.Order{Do: engine.DoDrain, By: "alice"}, ""},
-		"one's own resume":       {engine.Order{Do: engine.DoResume, By: "alice"}, ""},
-		"a drain with an owner":  {engine.Order{Do: engine.DoDrain, By: "bob", Owner: "deploy", For: "3s"}, ""},
-		"the same command again": {engine.Order{Do: engine.DoMaintenance, By: "bob", Why: "bad disk"}, ""},
-	} {
-		withResumable(t, "", func(l *live) {
-			l.order(badDisk)
-			c.order.Server = "a"
-
-			changed, err := l.engine.Order(l.Context(), c.order)
-
-			if err != nil {
-				l.Fatal(err)
-			}
-			l.expect(name, changed[0].Warning, c.want)
-		})
-	}
-}
-
-func TestTheWarningOfAResumeHasTheDeadline(t *testing.T) {
-	for elapsed, want := range map[time.Duration]string{4 * time.Second: "6s", time.Minute: "10s"} {
-		withResumable(t, "", func(l *live) {
-			l.order(engine.Order{Do: engine.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
-			l.pass(elapsed)
-
-			warning := l.resumeAsBob()
-
-			_, command, _ := strings.Cut(warning, "run: ")
-			l.expect("command", command, "luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --deadline "+want)
-		})
-	}
-}
-
-func TestNoCommandIsSaidToRestoreADrainOfThePolicy(t *testing.T) {
-	withResumable(t, "", func(l *live) {
-		l.lua(`a:drain("backup")`)
-
-		warning := l.resumeAsBob()
-
-		l.expect("warning", warning, "this ends the drain by the policy (backup) on 192.168.0.1:80 (a); only its owner can restore it; "+
-			"to take the server out yourself, run: luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --why backup")
-	})
-}
-
-// resumeAsBob resumes the server a, and returns the warning of that command.
-func (l *live) resumeAsBob() string {
-	l.Helper()
-	changed, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoResume, Server: "a", By: "bob"})
+	order.Server = "a"
+	changed, err := l.engine.Order(l.Context(), order)
 	if err != nil {
 		l.Fatal(err)
 	}
 	return changed[0].Warning
 }
 
+// onlyResumeEntry returns the resume in the event history. The test ends unless there is exactly one.
+func (l *live) onlyResumeEntry() journal.Entry {
+	l.Helper()
+	entries := l.journalEntries(journal.Resume)
+	if len(entries) != 1 {
+		l.Fatalf("got %d resumes in the history, want 1: %+v", len(entries), entries)
+	}
+	return entries[0]
+}
+
+func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
+	jobs := map[string]string{
+		"every":       `every("1s", function() a:resume() end)`,
+		"cron":        `cron("* * * * * *", function() a:resume() end)`,
+		"a function":  `local function put_back() a:resume() end every("1s", function() put_back() end)`,
+		"pcall":       `every("1s", function() pcall(a.resume, a) end)`,
+		"a coroutine": `every("1s", function() coroutine.wrap(function() a:resume() end)() end)`,
+		"a task":      `every("1s", function() spawn(function() a:resume() end) end)`,
+		"after":       `every("1s", function() after("1s", function() spawn(a.resume, a) end) end)`,
+		"twice":       `every("1s", function() a:drain() a:resume() a:resume() end)`,
+		"a window":    `window { name = "w", cron = "* * * * *", duration = "5s", leave = function() a:resume() end }`,
+	}
+	const warning = `msg="resumed server stays out of rotation" policy=policy.lua service="tcp 10.0.0.1:80" ` +
+		`server=192.168.0.1:80 owners="operator (bad disk)"`
+	for name, job := range jobs {
+		t.Run(name, func(t *testing.T) {
+			withServerA(t, job, func(l *live) {
+				l.order(maintenanceByAlice)
+
+				l.pass(70 * time.Second)
+
+				l.expectLua("owners", `return table.concat(a.owners, ", ")`, "operator")
+				l.expectLogged(warning, 1)
+			})
+		})
+	}
+}
+
+// Unlike a job, a handler reacts to the operator's drain, so it may end that drain. This must not depend on whether
+// the policy has drained the server before, or contains a call of drain.
+func TestAHandlerEndsTheDrainOfAnOperator(t *testing.T) {
+	handlers := map[string]string{
+		"directly": `on("drained", function(ev) if false then ev.server:drain() end ev.server:resume() end)`,
+		"later":    `on("drained", function(ev) after("1s", function() spawn(ev.server.resume, ev.server) end) end)`,
+	}
+	for name, handler := range handlers {
+		t.Run(name, func(t *testing.T) {
+			withServerA(t, handler, func(l *live) {
+				l.run(`a:drain "nightly"`)
+				l.pass(5 * time.Second)
+
+				l.order(engine.Order{Do: engine.DoDrain, Server: "a"})
+				l.pass(5 * time.Second)
+
+				l.expectLua("state", `return a.state`, "up")
+			})
+		})
+	}
+}
+
+func TestResumeReturnsWhoStillKeepsTheServerOut(t *testing.T) {
+	tests := []struct{ code, want string }{
+		{`return a:resume()`, "true"},
+		{`a:drain() return a:resume()`, "true still kept out by operator (bad disk)"},
+		{`a:drain { owner = "x" } return a:resume()`, "true still kept out by policy x (drain)"},
+		{`a:drain { owner = "x" } return a:resume { all = true }`, "true"},
+		{`return a:resume { owner = "x" }`, "true still kept out by operator (bad disk)"},
+		{
+			`return a:resume { owner = "x", all = true }`,
+			`test:1: resume: field "all": it ends the drains of all owners, so it cannot be combined with owner`,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.code, func(t *testing.T) {
+			withServerA(t, "", func(l *live) {
+				l.order(maintenanceByAlice)
+
+				l.expectLua("results", tt.code, tt.want)
+			})
+		})
+	}
+}
+
+func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
+	withServerA(t, `every("1s", function() a:resume { all = true } end)`, func(l *live) {
+		l.order(maintenanceByAlice)
+
+		l.pass(time.Minute)
+
+		l.expectLua("state", `return a.state`, "up")
+		entry := l.onlyResumeEntry()
+		l.expect("resumed by", entry.By, "the policy")
+		l.expect("reason", entry.Reason, "policy.lua:4 ended the maintenance by alice (bad disk)")
+	})
+}
+
+func TestRepeatingADrainDoesNotPostponeItsDeadline(t *testing.T) {
+	withServerA(t, "", func(l *live) {
+		const openConnections = 3
+		l.connect("192.168.0.1:80", openConnections)
+
+		l.run(`every("1s", function() a:drain { why = "backup", deadline = "5s" } end)`)
+		l.pass(10 * time.Second)
+
+		l.expectMembers("after the deadline", "192.168.0.2:80*1")
+		l.expectLogged("drain deadline changed", 0)
+	})
+}
+
+func TestARepeatedDrainDoesNotHideALaterMaintenance(t *testing.T) {
+	withServerA(t, `every("1s", function() a:drain "backup" end)`, func(l *live) {
+		l.pass(5 * time.Second)
+
+		l.order(maintenanceByAlice)
+		l.pass(5 * time.Second)
+
+		l.expectLua("state and reason", `return a.state, a.reason`, "maintenance bad disk")
+	})
+}
+
+func TestACommandWarnsWhenItUndoesTheMaintenanceOfAnotherOperator(t *testing.T) {
+	const (
+		details = "the maintenance by alice (bad disk) on 192.168.0.1:80 (a); " +
+			"to restore it, run: luavs maintenance 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --why 'bad disk'"
+		replaces = "this replaces " + details
+		ends     = "this ends " + details
+	)
+	tests := []struct {
+		name        string
+		order       engine.Order
+		wantWarning string
+	}{
+		{"a colleague's drain", engine.Order{Do: engine.DoDrain, By: "bob"}, replaces},
+		{"a colleague's resume", engine.Order{Do: engine.DoResume, By: "bob"}, ends},
+		{"her own timed drain", engine.Order{Do: engine.DoDrain, By: "alice", For: "3s"}, replaces},
+		{"her own drain", engine.Order{Do: engine.DoDrain, By: "alice"}, ""},
+		{"her own resume", engine.Order{Do: engine.DoResume, By: "alice"}, ""},
+		{"a drain with an owner", engine.Order{Do: engine.DoDrain, By: "bob", Owner: "deploy", For: "3s"}, ""},
+		{"the same command again", engine.Order{Do: engine.DoMaintenance, By: "bob", Why: "bad disk"}, ""},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withServerA(t, "", func(l *live) {
+				l.order(maintenanceByAlice)
+
+				warning := l.orderWarning(tt.order)
+
+				l.expect("warning", warning, tt.wantWarning)
+			})
+		})
+	}
+}
+
+func TestTheCommandThatRestoresAResumedDrainHasItsDeadline(t *testing.T) {
+	tests := []struct {
+		name         string
+		elapsed      time.Duration
+		wantDeadline string
+	}{
+		{name: "the rest of a running deadline", elapsed: 4 * time.Second, wantDeadline: "6s"},
+		{name: "the whole of an expired deadline", elapsed: time.Minute, wantDeadline: "10s"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withServerA(t, "", func(l *live) {
+				l.order(engine.Order{Do: engine.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
+				l.pass(tt.elapsed)
+
+				warning := l.orderWarning(engine.Order{Do: engine.DoResume, By: "bob"})
+
+				_, command, _ := strings.Cut(warning, "run: ")
+				want := "luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --deadline " + tt.wantDeadline
+				l.expect("command", command, want)
+			})
+		})
+	}
+}
+
+func TestAResumeWarnsThatNoCommandRestoresADrainOfThePolicy(t *testing.T) {
+	withServerA(t, "", func(l *live) {
+		l.run(`a:drain("backup")`)
+
+		warning := l.orderWarning(engine.Order{Do: engine.DoResume, By: "bob"})
+
+		const want = "this ends the drain by the policy (backup) on 192.168.0.1:80 (a); " +
+			"only its owner can restore it; " +
+			"to take the server out yourself, run: luavs drain 192.168.0.1:80 --service 'tcp 10.0.0.1:80' --why backup"
+		l.expect("warning", warning, want)
+	})
+}
+
 func TestAResumeThatLeavesAServerOutSaysWhoKeepsIt(t *testing.T) {
-	withResumable(t, "", func(l *live) {
-		l.order(badDisk)
+	withServerA(t, "", func(l *live) {
+		l.order(maintenanceByAlice)
 		l.order(engine.Order{Do: engine.DoDrain, Server: "a", Owner: "deploy"})
 
-		changed, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoResume, Server: "a", Owner: "deploy"})
+		warning := l.orderWarning(engine.Order{Do: engine.DoResume, Owner: "deploy"})
 
-		if err != nil {
-			l.Fatal(err)
-		}
-		l.expect("warning", changed[0].Warning, "192.168.0.1:80 (a) stays out of rotation because of the maintenance by alice (bad disk)")
+		const want = "192.168.0.1:80 (a) stays out of rotation because of the maintenance by alice (bad disk)"
+		l.expect("warning", warning, want)
 	})
 }
 
 func TestTheHistorySaysWhoKeepsAResumedServerOut(t *testing.T) {
-	withResumable(t, "", func(l *live) {
-		l.order(badDisk)
+	withServerA(t, "", func(l *live) {
+		l.order(maintenanceByAlice)
 		l.order(engine.Order{Do: engine.DoDrain, Server: "a", Owner: "deploy"})
 
 		l.order(engine.Order{Do: engine.DoResume, Server: "a", Owner: "deploy", Why: "done"})
 
-		var reasons []string
-		for _, e := range l.engine.Journal().Find(journal.Query{}).Entries {
-			if e.Kind == journal.Resume {
-				reasons = append(reasons, e.Reason)
-			}
-		}
-		l.expect("history", strings.Join(reasons, "\n"), "done; it stays out because of the maintenance by alice (bad disk)")
+		const want = "done; it stays out because of the maintenance by alice (bad disk)"
+		l.expect("reason", l.onlyResumeEntry().Reason, want)
 	})
 }

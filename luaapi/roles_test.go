@@ -19,85 +19,155 @@ import (
 	"luavs/engine/logtest"
 	"luavs/engine/outlook"
 	"luavs/engine/state"
+	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
-// replicated runs examples/database-primary in real time against two real servers.
-type replicated struct {
+// A role check passes only for a database server that has a certain replication role, such as primary.
+
+// A primaryExample runs examples/database-primary in real time, against two real database servers named a and b.
+type primaryExample struct {
 	*live
-	names *strings.Replacer // from addresses to "a" and "b"
+
+	// memberNames replaces the members of a virtual server with "a" and "b".
+	memberNames *strings.Replacer
 }
 
-// runPrimaryExample runs one of the example's databases. It adds the virtual server "plain", which has a
-// role check but no policy, and a remedy that only notes its servers in the table repaired.
-func runPrimaryExample(t *testing.T, name, check string, a, b *servertest.Server) replicated {
-	example, err := os.ReadFile("../examples/database-primary/policy.lua")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sections := strings.Split(string(example), "\ndatabase {")
-	src := sections[0]
+// A routing describes the three virtual servers of a primaryExample. Each field has the members and, in parentheses,
+// the condition that the status shows, such as "a (well)". The word "split" follows if both claim to be the primary.
+type routing struct {
+	write string
+	read  string
+
+	// plain is a virtual server that the test adds. It has a role check for the primary, but no policy function.
+	plain string
+}
+
+// These routings occur in several tests.
+var (
+	aIsPrimary = routing{write: "a (well)", read: "b (well)", plain: "a (well)"}
+	bIsPrimary = routing{write: "b (well)", read: "a (well)", plain: "b (well)"}
+	onlyBWorks = routing{write: "b (warn)", read: "b (warn)", plain: "b (warn)"}
+
+	// In a split brain, writes must stay with the server that had them.
+	splitBrainAfterB = routing{write: "b (warn) split", read: "a b (warn) split", plain: "a b (warn) split"}
+)
+
+// primaryExamplePolicy returns the example with only the named database, which gets the servers a and b.
+func primaryExamplePolicy(t *testing.T, database string, a, b *servertest.Server) string {
+	t.Helper()
+	const sectionStart = "\ndatabase {"
+	sections := strings.Split(readFile(t, "../examples/database-primary/policy.lua"), sectionStart)
+	exampleAddresses := regexp.MustCompile(`"192\.168\..*"`)
+	testAddresses := fmt.Sprintf("%q, %q", a.Addr, b.Addr)
+
+	policy := sections[0]
 	for _, section := range sections[1:] {
-		if strings.Contains(section, `"`+name+`"`) {
-			src += "\ndatabase {" + regexp.MustCompile(`"192\.168\..*"`).ReplaceAllString(section, fmt.Sprintf("%q, %q", a.Addr, b.Addr))
+		if strings.Contains(section, `"`+database+`"`) {
+			policy += sectionStart + exampleAddresses.ReplaceAllString(section, testAddresses)
 		}
 	}
-	src = strings.ReplaceAll(src, "fall = 2", `fall = 2, timeout = "30s"`) // a busy machine must cause no failover
-	src += fmt.Sprintf(`virtual_server "10.0.0.3:1" { name = "plain", check = %s, real_server %q, real_server %q }`, check, a.Addr, b.Addr)
-	src += `repaired = {}
+	// The long timeout keeps a busy test machine from causing a failover.
+	return strings.ReplaceAll(policy, "fall = 2", `fall = 2, timeout = "30s"`)
+}
+
+// runPrimaryExample starts the example for one of its databases. It adds the virtual server "plain" with the given
+// check, and a remedy (a repair function) that only records which servers it would repair.
+func runPrimaryExample(t *testing.T, database, primaryCheck string, a, b *servertest.Server) primaryExample {
+	t.Helper()
+	const additions = `
+virtual_server "10.0.0.3:1" { name = "plain", check = %s, real_server %q, real_server %q }
+repaired = {}
 on("down", remedy { only_if = function(ev) repaired[ev.server.addr] = true end, function() end })`
+	policy := primaryExamplePolicy(t, database, a, b) + fmt.Sprintf(additions, primaryCheck, a.Addr, b.Addr)
 
 	l := &live{T: t, kernel: ipvs.NewMemory(), logged: &logtest.Text{}, store: state.Volatile()}
 	l.engine = engine.New(l.kernel, slog.New(slog.NewTextHandler(t.Output(), nil)))
-	var run sync.WaitGroup
-	run.Go(func() { l.engine.Run(t.Context()) })
-	t.Cleanup(run.Wait)
-	l.load(src)
+	var running sync.WaitGroup
+	running.Go(func() { l.engine.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+
+	l.load(policy)
 	t.Cleanup(func() { l.policy.Close(context.Background()) })
-	return replicated{l, strings.NewReplacer(a.Addr.String()+"*1", "a", b.Addr.String()+"*1", "b")}
+
+	memberNames := strings.NewReplacer(a.Addr.String()+"*1", "a", b.Addr.String()+"*1", "b")
+	return primaryExample{live: l, memberNames: memberNames}
 }
 
-// await waits until the write, read and plain virtual servers have these members and conditions.
-func (r replicated) await(want ...string) {
-	r.Helper()
-	servertest.Await(r, func() error {
-		got := r.services()
-		return servertest.Want(slices.Equal(got, want), "got %q, want %q", got, want)
+// awaitRouting waits until the virtual servers are in the wanted state.
+func (e primaryExample) awaitRouting(want routing) {
+	e.Helper()
+	servertest.Await(e, func() error {
+		services := e.policyStatus().Services
+		if len(services) != 3 {
+			return fmt.Errorf("got %d virtual servers, want 3", len(services))
+		}
+		got := routing{
+			write: e.describeService(&services[0]),
+			read:  e.describeService(&services[1]),
+			plain: e.describeService(&services[2]),
+		}
+		return servertest.Want(got == want, "got %+v, want %+v", got, want)
 	})
 }
 
-// awaitRepair waits until the remedy wants to repair one server, and expects that it has never wanted that for the other.
-func (r replicated) awaitRepair(failed, spared *servertest.Server) {
-	r.Helper()
-	isRepaired := func(s *servertest.Server) bool { return r.lua(fmt.Sprintf("return repaired[%q]", s.Addr)) == "true" }
-	servertest.Await(r, func() error { return servertest.Want(isRepaired(failed), "%v is not repaired", failed.Addr) })
-	if isRepaired(spared) {
-		r.Errorf("the replica %v was repaired", spared.Addr)
+// describeService returns the state of a virtual server as a field of routing.
+func (e primaryExample) describeService(service *status.ServiceStatus) string {
+	members := e.memberNames.Replace(e.members(service.Service))
+	words := strings.Fields(members)
+	slices.Sort(words)
+
+	condition := outlook.RowOf("", service).Condition
+	words = append(words, "("+string(condition)+")")
+	if strings.Contains(service.Problem, "claim the primary role") {
+		words = append(words, "split")
+	}
+	return strings.Join(words, " ")
+}
+
+// awaitRepairOfOnly waits until the remedy would repair one server, and expects that it never chose the other.
+func (e primaryExample) awaitRepairOfOnly(failed, other *servertest.Server) {
+	e.Helper()
+	isRepaired := func(server *servertest.Server) bool {
+		return e.lua(fmt.Sprintf("return repaired[%q]", server.Addr)) == "true"
+	}
+	servertest.Await(e, func() error {
+		return servertest.Want(isRepaired(failed), "the failed server %v is not repaired", failed.Addr)
+	})
+	if isRepaired(other) {
+		e.Errorf("the healthy server %v was repaired, want no repair", other.Addr)
 	}
 }
 
-func (r replicated) services() (all []string) {
-	s, err := r.engine.Status(r.Context())
-	if err != nil {
-		r.Fatal(err)
-	}
-	for _, service := range s.Policies[0].Services {
-		words := strings.Fields(r.names.Replace(r.members(service.Service)))
-		slices.Sort(words)
-		words = append(words, string(outlook.RowOf("", &service).Condition))
-		if strings.Contains(service.Problem, "claim the primary role") {
-			words = append(words, "split")
-		}
-		all = append(all, strings.Join(words, " "))
-	}
-	return all
-}
-
+// mustRun runs a command. If it fails, the test ends with the command's output.
 func mustRun(t *testing.T, cmd *exec.Cmd) {
 	t.Helper()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", cmd, err, out)
+	output, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %v\n%s", cmd, err, output)
 	}
+}
+
+// replicatingRedis starts a Redis that syncs with its replicas without delay. Package servertest replaces PORT and DIR.
+const replicatingRedis = "/usr/bin/redis-server --bind 127.0.0.1 --port PORT --dir DIR --repl-diskless-sync-delay 0"
+
+// runRedisExample starts a as the primary and b as its replica, and waits until the example has found their roles.
+func runRedisExample(t *testing.T) (example primaryExample, a, b *servertest.Server) {
+	t.Helper()
+	a = servertest.New(t, servertest.Nobody)
+	b = servertest.New(t, servertest.Nobody)
+	a.Start("redis-server", replicatingRedis, a.Listening)
+	b.Start("redis-server", replicatingRedis+" --replicaof 127.0.0.1 "+a.Port(), b.Listening)
+
+	example = runPrimaryExample(t, "redis", `check.redis { role = "master", every = "1s" }`, a, b)
+	example.awaitRouting(aIsPrimary)
+	return example, a, b
+}
+
+// sendToRedis runs a command on a Redis server. An error ends the test.
+func sendToRedis(t *testing.T, server *servertest.Server, command string) {
+	t.Helper()
+	mustRun(t, server.Command("redis-tools", "/usr/bin/redis-cli -e -p PORT "+command))
 }
 
 func TestSwitchoverOfRedis(t *testing.T) {
@@ -105,31 +175,25 @@ func TestSwitchoverOfRedis(t *testing.T) {
 	if !servertest.Installed(t, "redis-server") {
 		return
 	}
-	const line = "/usr/bin/redis-server --bind 127.0.0.1 --port PORT --dir DIR --repl-diskless-sync-delay 0"
-	send := func(s *servertest.Server, command string) {
-		mustRun(t, s.Command("redis-tools", "/usr/bin/redis-cli -e -p PORT "+command))
-	}
-	a, b := servertest.New(t, servertest.Nobody), servertest.New(t, servertest.Nobody)
-	a.Start("redis-server", line, a.Listening)
-	b.Start("redis-server", line+" --replicaof 127.0.0.1 "+a.Port(), b.Listening)
-	r := runPrimaryExample(t, "redis", `check.redis { role = "master", every = "1s" }`, a, b)
-	r.await("a well", "b well", "a well")
+	example, a, b := runRedisExample(t)
 
-	send(a, "FAILOVER")
-	r.await("b well", "a well", "b well")
+	sendToRedis(t, a, "FAILOVER")
+	example.awaitRouting(bIsPrimary)
 
-	send(a, "REPLICAOF NO ONE")
-	r.await("b warn split", "a b warn split", "a b warn split")
+	sendToRedis(t, a, "REPLICAOF NO ONE")
+	example.awaitRouting(splitBrainAfterB)
 
-	send(a, fmt.Sprint("REPLICAOF 127.0.0.1 ", servertest.Port(t).Port())) // replication is broken
-	r.await("b warn", "b warn", "b warn")
+	// A replica whose replication is broken must get no reads.
+	closedPort := servertest.Port(t).Port()
+	sendToRedis(t, a, fmt.Sprint("REPLICAOF 127.0.0.1 ", closedPort))
+	example.awaitRouting(onlyBWorks)
 
-	send(a, "REPLICAOF 127.0.0.1 "+b.Port())
-	r.await("b well", "a well", "b well")
+	sendToRedis(t, a, "REPLICAOF 127.0.0.1 "+b.Port())
+	example.awaitRouting(bIsPrimary)
 
-	send(a, "SHUTDOWN NOSAVE")
-	r.await("b warn", "b warn", "b warn")
-	r.awaitRepair(a, b)
+	sendToRedis(t, a, "SHUTDOWN NOSAVE")
+	example.awaitRouting(onlyBWorks)
+	example.awaitRepairOfOnly(a, b)
 }
 
 func TestExtendedFailoverBySentinel(t *testing.T) {
@@ -137,23 +201,24 @@ func TestExtendedFailoverBySentinel(t *testing.T) {
 	if !servertest.Installed(t, "redis-server") {
 		return
 	}
-	const line = "/usr/bin/redis-server --bind 127.0.0.1 --port PORT --dir DIR --repl-diskless-sync-delay 0"
-	a, b, sentinel := servertest.New(t, servertest.Nobody), servertest.New(t, servertest.Nobody), servertest.New(t, servertest.Nobody)
-	a.Start("redis-server", line, a.Listening)
-	b.Start("redis-server", line+" --replicaof 127.0.0.1 "+a.Port(), b.Listening)
-	r := runPrimaryExample(t, "redis", `check.redis { role = "master", every = "1s" }`, a, b)
-	r.await("a well", "b well", "a well")
-	sentinel.Write("sentinel.conf", "sentinel monitor db 127.0.0.1 "+a.Port()+" 1\nsentinel down-after-milliseconds db 8000\n")
-	sentinel.Start("redis-server", "/usr/bin/redis-server DIR/sentinel.conf --sentinel --bind 127.0.0.1 --port PORT --dir DIR", sentinel.Listening)
+	example, a, b := runRedisExample(t)
+	sentinel := servertest.New(t, servertest.Nobody)
+	sentinel.Write("sentinel.conf", `sentinel monitor db 127.0.0.1 `+a.Port()+` 1
+sentinel down-after-milliseconds db 8000
+`)
+	const sentinelCommand = "/usr/bin/redis-server DIR/sentinel.conf --sentinel --bind 127.0.0.1 --port PORT --dir DIR"
+	sentinel.Start("redis-server", sentinelCommand, sentinel.Listening)
+	// Sentinel can promote the replica only after it has discovered it.
 	awaitOutput(t, sentinel, "+slave", 1)
 
-	mustRun(t, a.Command("redis-tools", "/usr/bin/redis-cli -e -p PORT SHUTDOWN NOSAVE"))
-	r.await("b warn", "b warn", "b warn")
-	r.awaitRepair(a, b)
+	sendToRedis(t, a, "SHUTDOWN NOSAVE")
+	example.awaitRouting(onlyBWorks)
+	example.awaitRepairOfOnly(a, b)
 
-	a.Start("redis-server", line, a.Listening) // as a master, until Sentinel demotes it
-	r.await("b well", "a well", "b well")
-	r.awaitRepair(a, b)
+	// Server a returns as a primary, until Sentinel demotes it.
+	a.Start("redis-server", replicatingRedis, a.Listening)
+	example.awaitRouting(bIsPrimary)
+	example.awaitRepairOfOnly(a, b)
 }
 
 func TestSwitchoverOfPostgreSQL(t *testing.T) {
@@ -161,66 +226,98 @@ func TestSwitchoverOfPostgreSQL(t *testing.T) {
 	if !servertest.Installed(t, "postgresql") {
 		return
 	}
-	run := func(s *servertest.Server, program, arguments string) {
-		mustRun(t, s.Command("postgresql", postgresBinary(t, program)+" -D DIR/data "+arguments))
+	runTool := func(server *servertest.Server, program, arguments string) {
+		mustRun(t, server.Command("postgresql", postgresBinary(t, program)+" -D DIR/data "+arguments))
 	}
-	start := func(s *servertest.Server) {
-		line := postgresBinary(t, "postgres") + " -D DIR/data -h 127.0.0.1 -p PORT -k DIR -c fsync=off"
-		s.Start("postgresql", line, passes(t, s, `check.postgresql { user = "health" }`))
+	start := func(server *servertest.Server) {
+		command := postgresBinary(t, "postgres") + " -D DIR/data -h 127.0.0.1 -p PORT -k DIR -c fsync=off"
+		server.Start("postgresql", command, passes(t, server, `check.postgresql { user = "health" }`))
 	}
-	a, b := servertest.New(t, servertest.Nobody), servertest.New(t, servertest.Nobody)
-	run(a, "initdb", "-U health -N -A trust --no-locale")
+	startAsReplica := func(replica, primary *servertest.Server) {
+		runTool(replica, "pg_basebackup", "-U health -N -R -c fast -h 127.0.0.1 -p "+primary.Port())
+		start(replica)
+	}
+	a := servertest.New(t, servertest.Nobody)
+	b := servertest.New(t, servertest.Nobody)
+	runTool(a, "initdb", "-U health -N -A trust --no-locale")
 	start(a)
-	run(b, "pg_basebackup", "-U health -N -R -c fast -h 127.0.0.1 -p "+a.Port())
-	start(b)
+	startAsReplica(b, a)
+
+	// The manual's check for the primary is tested here, because starting another pair of servers would be slow.
 	recipe := docs.Snippet(t, setupsPage, "primary")
 	expectRecipe(t, recipe, ports{5432: a.Addr}, "pass")
 	expectRecipe(t, recipe, ports{5432: b.Addr}, "fail verdict: ")
 
-	r := runPrimaryExample(t, "pg", `check.postgresql { user = "health", query = "select not pg_is_in_recovery();", every = "1s" }`, a, b)
-	r.await("a well", "b well", "a well")
+	const primaryCheck = `check.postgresql { user = "health", query = "select not pg_is_in_recovery();", every = "1s" }`
+	example := runPrimaryExample(t, "pg", primaryCheck, a, b)
+	example.awaitRouting(aIsPrimary)
 
-	run(a, "pg_ctl", "stop")
-	r.await("bad", "b warn", "bad")
-	r.awaitRepair(a, b)
+	runTool(a, "pg_ctl", "stop")
+	example.awaitRouting(routing{write: "(bad)", read: "b (warn)", plain: "(bad)"})
+	example.awaitRepairOfOnly(a, b)
 
-	run(b, "pg_ctl", "promote")
-	r.await("b warn", "b warn", "b warn")
+	runTool(b, "pg_ctl", "promote")
+	example.awaitRouting(onlyBWorks)
 
 	start(a)
-	r.await("b warn split", "a b warn split", "a b warn split")
+	example.awaitRouting(splitBrainAfterB)
 
-	run(a, "pg_ctl", "stop")
-	if err := os.RemoveAll(a.Path("data")); err != nil {
+	runTool(a, "pg_ctl", "stop")
+	err := os.RemoveAll(a.Path("data"))
+	if err != nil {
 		t.Fatal(err)
 	}
-	run(a, "pg_basebackup", "-U health -N -R -c fast -h 127.0.0.1 -p "+b.Port())
-	start(a)
-	r.await("b well", "a well", "b well")
+	startAsReplica(a, b)
+	example.awaitRouting(bIsPrimary)
 
-	run(a, "pg_ctl", "stop")
-	r.await("b warn", "b warn", "b warn")
+	runTool(a, "pg_ctl", "stop")
+	example.awaitRouting(onlyBWorks)
 }
 
-func TestOnlyThePrimaryRoleMakesDecisionsExclusive(t *testing.T) {
-	check := engine.CheckView{ID: "role"}
-	check.Last.Outcome = checks.Pass
-	v := &engine.ServiceView{Servers: []*engine.ServerView{{Checks: []engine.CheckView{check}}}}
-	for id, want := range map[string]bool{check.ID: true, "another": false} {
-		d, err := roleWatcher{roles: roleChecks{id: true}}.Decide(t.Context(), v)
-		if err != nil || d.Exclusive != want {
-			t.Errorf("the check for the primary is %s: exclusive is %v, %v", id, d.Exclusive, err)
+// An exclusive decision cuts off the connections of the servers that it leaves out, so that there is only one writer.
+func TestADecisionIsExclusiveOnlyIfItsServersHaveACheckForThePrimary(t *testing.T) {
+	passedCheck := engine.CheckView{ID: "role"}
+	passedCheck.Last.Outcome = checks.Pass
+	view := &engine.ServiceView{Servers: []*engine.ServerView{{Checks: []engine.CheckView{passedCheck}}}}
+	tests := []struct {
+		primaryCheckID string
+		wantExclusive  bool
+	}{
+		{primaryCheckID: passedCheck.ID, wantExclusive: true},
+		{primaryCheckID: "another", wantExclusive: false},
+	}
+	for _, tt := range tests {
+		watcher := roleWatcher{roles: roleChecks{tt.primaryCheckID: true}}
+
+		decision, err := watcher.Decide(t.Context(), view)
+
+		if err != nil {
+			t.Fatal(err)
+		}
+		if decision.Exclusive != tt.wantExclusive {
+			t.Errorf("check %q: Exclusive is %v, want %v", tt.primaryCheckID, decision.Exclusive, tt.wantExclusive)
 		}
 	}
 }
 
-func TestWhichSQLChecksRequireThePrimary(t *testing.T) {
-	const query = `query = "SELECT NOT pg_is_in_recovery()"`
-	for fields, want := range map[string]int{query: 1, query + `, expect = false`: 0, `role = "primary"`: 1, `role = "master"`: 1, `role = "replica"`: 0} {
-		src := `virtual_server "10.0.0.1:5432" { real_server "192.168.0.1:5432",
-			check = check.postgresql { ` + fields + ` } }`
-		if got := len(load(t, "policy.lua", src, Options{}).rt.roles); got != want {
-			t.Errorf("%s: %d role checks, want %d", src, got, want)
+func TestOnlySQLChecksThatRequireThePrimaryAreRoleChecks(t *testing.T) {
+	const template = `
+virtual_server "10.0.0.1:5432" { real_server "192.168.0.1:5432", check = check.postgresql { %s } }`
+	tests := []struct {
+		fields         string
+		wantRoleChecks int
+	}{
+		{`query = "SELECT NOT pg_is_in_recovery()"`, 1},
+		{`query = "SELECT NOT pg_is_in_recovery()", expect = false`, 0},
+		{`role = "primary"`, 1},
+		{`role = "master"`, 1},
+		{`role = "replica"`, 0},
+	}
+	for _, tt := range tests {
+		policy := load(t, "policy.lua", fmt.Sprintf(template, tt.fields), Options{})
+
+		if got := len(policy.rt.roles); got != tt.wantRoleChecks {
+			t.Errorf("%s: got %d role checks, want %d", tt.fields, got, tt.wantRoleChecks)
 		}
 	}
 }

@@ -8,104 +8,186 @@ import (
 	"time"
 )
 
-// rolled is a policy that rolls three servers every hour. Its function records each server, with how many
-// are up in both virtual servers, and breaks it if the variable broken is set.
-func rolled(fields string) string {
+// roll returns a job that updates the servers of a virtual server one at a time. It drains a server, calls a function,
+// resumes the server, and waits until it is healthy again.
+
+// hourlyRollPolicy returns a policy that rolls the three servers of web at each full hour. The first two machines also
+// serve the virtual server secure. The fields are added to the roll.
+//
+// The update function records each server for expectUpdates, and is controlled by these globals:
+//
+//	update_seconds  how long it takes
+//	update_breaks   whether the server fails its check afterwards
+//	update_raises   whether it raises an error
+//
+// The checks call ask, which fails for the addresses given to failChecks. They run only every 15 seconds, because these
+// tests span hours of virtual time.
+func hourlyRollPolicy(fields string) string {
 	return `
-web = virtual_server "10.0.0.1:80" { check = asked,
+local mock = check.lua { every = "15s", rise = 1, fall = 1, ask }
+web = virtual_server "10.0.0.1:80" { check = mock,
   real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80" }
-secure = virtual_server "10.0.0.1:443" { check = asked, real_server "192.168.0.1:443", real_server "192.168.0.2:443" }
-updated, broken, fails, takes = "", false, false, 0
-cron("0 * * * *", roll { service = web, ` + fields + `
-  function(rs)
-    updated = updated .. rs.ip:sub(-1) .. "/" .. #web:up() .. "/" .. #secure:up() .. " "
-    health[rs.addr] = not broken
-    sleep(takes)
-    assert(not fails, "no such package")
-  end })`
+secure = virtual_server "10.0.0.1:443" { check = mock,
+  real_server "192.168.0.1:443", real_server "192.168.0.2:443" }
+
+updates = {}
+update_seconds, update_breaks, update_raises = 0, false, false
+local function update(rs)
+  updates[#updates + 1] = ("server %s (%d/%d up)"):format(rs.ip:sub(-1), #web:up(), #secure:up())
+  health[rs.addr] = not update_breaks
+  sleep(update_seconds)
+  assert(not update_raises, "no such package")
+end
+cron("0 * * * *", roll { service = web, ` + fields + ` update })`
 }
 
+// expectUpdates compares the calls of the update function since the last load with want. "server 1 (2/1 up)" is an
+// update of 192.168.0.1, during which two servers of web and one of secure were up.
+func (l *live) expectUpdates(what, want string) {
+	l.Helper()
+	l.expectLua("updates "+what, `return table.concat(updates, ", ")`, want)
+}
+
+// completeRoll is what the update function records if all servers are healthy, and only web is rolled.
+const completeRoll = "server 1 (2/2 up), server 2 (2/2 up), server 3 (2/2 up)"
+
 func TestRollDrainsAMachineInAllGivenVirtualServers(t *testing.T) {
-	withActivePolicy(t, rolled("also = { secure },"), func(l *live) {
+	withActivePolicy(t, hourlyRollPolicy("also = { secure },"), func(l *live) {
 		l.pass(90 * time.Minute)
-		l.expect("one at a time", l.lua(`return updated, #web:up(), #secure:up()`), "1/2/1 2/2/1 3/2/2  3 2")
+
+		l.expectUpdates("after one run", "server 1 (2/1 up), server 2 (2/1 up), server 3 (2/2 up)")
+		l.expectLua("servers that are up afterwards", `return #web:up(), #secure:up()`, "3 2")
 	})
 }
 
-func TestRollSkipsTheServersOfOthersAndObeysKeep(t *testing.T) {
-	for keep, want := range map[string]string{"": " 2", "keep = 1,": "2/1/2 3/1/2  2"} {
-		withActivePolicy(t, rolled(keep), func(l *live) {
-			l.pass(time.Minute)
-			l.lua(`web.servers[1]:maintenance "bad disk"`)
-			l.pass(90 * time.Minute)
-			l.expect(keep, l.lua(`return updated, #web:up()`), want)
+func TestRollSkipsAServerInMaintenanceAndObeysKeep(t *testing.T) {
+	tests := []struct{ name, fields, wantUpdates string }{
+		{name: "by default half of the servers must stay", wantUpdates: ""},
+		{name: "one server must stay", fields: "keep = 1,", wantUpdates: "server 2 (1/2 up), server 3 (1/2 up)"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, hourlyRollPolicy(tt.fields), func(l *live) {
+				l.pass(time.Minute)
+				l.run(`web.servers[1]:maintenance "bad disk"`)
+
+				l.pass(90 * time.Minute)
+
+				l.expectUpdates("after one run", tt.wantUpdates)
+				l.expectLua("servers that are up afterwards", `return #web:up()`, "2")
+			})
 		})
 	}
 }
 
 func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
-	for fault, state := range map[string]string{"broken": "down", "fails": "up"} {
-		withActivePolicy(t, rolled(""), func(l *live) {
-			l.lua(fault + ` = true`)
-			l.pass(150 * time.Minute)
-			l.expect("twice the first", l.lua(`return updated, web.servers[1].state`), "1/2/2 1/2/2  "+state)
-			l.lua(fault + `, updated = false, ""`)
-			l.pass(time.Hour)
-			l.expect("repaired", l.lua(`return updated, #web:up()`), "1/2/2 2/2/2 3/2/2  3")
+	tests := []struct{ fault, wantState string }{
+		{fault: "update_breaks", wantState: "down"},
+		{fault: "update_raises", wantState: "up"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.fault, func(t *testing.T) {
+			withActivePolicy(t, hourlyRollPolicy(""), func(l *live) {
+				l.run(tt.fault + ` = true`)
+				l.pass(150 * time.Minute)
+				l.expectUpdates("of two failed runs", "server 1 (2/2 up), server 1 (2/2 up)")
+				l.expectLua("state of that server", `return web.servers[1].state`, tt.wantState)
+
+				l.run(tt.fault + ` = false`)
+				l.run(`updates = {}`)
+				l.pass(time.Hour)
+				l.expectUpdates("of the next run", completeRoll)
+				l.expectLua("servers that are up afterwards", `return #web:up()`, "3")
+			})
 		})
 	}
 }
 
+// The reload interrupts the update of the second server, and leaves that server broken. If the next run began with the
+// first server, a bad release would take out two.
 func TestRollBeginsWithAnUnhealthyServerAfterAReload(t *testing.T) {
-	withActivePolicy(t, rolled(""), func(l *live) {
-		l.lua(`takes = 600`)
+	withActivePolicy(t, hourlyRollPolicy(""), func(l *live) {
+		l.run(`update_seconds = 600`)
 		l.pass(65 * time.Minute)
-		l.lua(`broken = true`)
+		l.run(`update_breaks = true`)
 		l.pass(10 * time.Minute)
-		l.expect("interrupted", l.lua(`return updated`), "1/2/2 2/2/2 ")
-		l.load(rolled(""))
-		l.lua(`broken = true; health["192.168.0.2:80"] = false`)
+		l.expectUpdates("before the reload", "server 1 (2/2 up), server 2 (2/2 up)")
+
+		l.load(hourlyRollPolicy(""))
+		l.run(`update_breaks = true`)
+		l.failChecks("192.168.0.2:80")
 		l.pass(time.Minute)
-		l.expect("resumed", l.lua(`return web.servers[2].state`), "down")
+		l.expectLua("the second server, whose drain has ended", `return web.servers[2].state`, "down")
+
 		l.pass(time.Hour)
-		l.expect("no other", l.lua(`return updated, #web:up()`), "2/2/2  2")
+		l.expectUpdates("of the next run", "server 2 (2/2 up)")
+		l.expectLua("servers that are up afterwards", `return #web:up()`, "2")
 	})
 }
 
+// Each update takes ten minutes, and the first server crashes five minutes after its update. With keep = 0, only that
+// crash can stop the roll.
 func TestRollStopsWhenAnUpdatedServerGoesDown(t *testing.T) {
-	for _, c := range []struct{ fields, crashes, want string }{
-		{"", "192.168.0.1:80", "1/2/2 2/2/2 "},
-		{"also = { secure },", "192.168.0.1:443", "1/2/1 2/2/1 "},
-		{`delay = "10m",`, "192.168.0.1:80", "1/2/2 "},
-	} {
-		withActivePolicy(t, rolled("keep = 0,"+c.fields), func(l *live) {
-			l.lua(`takes = 600`)
-			l.pass(75 * time.Minute)
-			l.lua(`health["` + c.crashes + `"] = false`)
-			l.pass(40 * time.Minute)
-			l.expect(c.fields, l.lua(`return updated`), c.want)
+	tests := []struct{ name, fields, crashing, wantUpdates string }{
+		{
+			name:        "in the rolled virtual server",
+			crashing:    "192.168.0.1:80",
+			wantUpdates: "server 1 (2/2 up), server 2 (2/2 up)",
+		},
+		{
+			name:        "in another virtual server",
+			fields:      "also = { secure },",
+			crashing:    "192.168.0.1:443",
+			wantUpdates: "server 1 (2/1 up), server 2 (2/1 up)",
+		},
+		{
+			name:        "during the delay",
+			fields:      `delay = "10m",`,
+			crashing:    "192.168.0.1:80",
+			wantUpdates: "server 1 (2/2 up)",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, hourlyRollPolicy("keep = 0,"+tt.fields), func(l *live) {
+				l.run(`update_seconds = 600`)
+				l.pass(75 * time.Minute)
+
+				l.failChecks(tt.crashing)
+				l.pass(40 * time.Minute)
+
+				l.expectUpdates("after the crash", tt.wantUpdates)
+			})
 		})
 	}
 }
 
-func TestRollRefusesServersWithoutChecks(t *testing.T) {
-	for field, want := range map[string]string{"": "", "unchecked = true,": "1/2/2 2/2/2 3/2/2 "} {
-		withActivePolicy(t, strings.Replace(rolled(field), "check = asked,", "", 1), func(l *live) {
-			l.pass(90 * time.Minute)
-			l.expect(field, l.lua(`return updated`), want)
+func TestRollRefusesServersWithoutChecksUnlessUncheckedIsSet(t *testing.T) {
+	tests := []struct{ name, fields, wantUpdates string }{
+		{name: "by default", wantUpdates: ""},
+		{name: "unchecked", fields: "unchecked = true,", wantUpdates: completeRoll},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			webWithoutChecks := strings.Replace(hourlyRollPolicy(tt.fields), "check = mock,", "", 1)
+			withActivePolicy(t, webWithoutChecks, func(l *live) {
+				l.pass(90 * time.Minute)
+
+				l.expectUpdates("after one run", tt.wantUpdates)
+			})
 		})
 	}
 }
 
-func TestRollReportsWrongFieldsWhileLoading(t *testing.T) {
-	_, err := Load(t.Context(), "policy.lua", []byte(`roll { service = "www", also = { 1 }, keep = "half", function() end }`), Options{Log: quiet})
-	for _, field := range []string{`"service"`, `"also"`, `"keep"`} {
-		if err == nil || !strings.Contains(err.Error(), field) {
-			t.Errorf("got %v, want an error in %s", err, field)
-		}
-	}
+func TestRollReportsAllInvalidFieldsWhileThePolicyLoads(t *testing.T) {
+	const policy = `roll { service = "www", also = { 1 }, keep = "half", function() end }`
+
+	expectLoadError(t, policy, Options{}, `"service"`, `"also"`, `"keep"`)
 }
 
+// roll was added after the first release, so existing policies may use its name for a variable.
 func TestPoliciesMayStillUseTheNameRoll(t *testing.T) {
-	withActivePolicy(t, `roll = roll or 6`, func(l *live) { l.expect("roll", l.lua(`return roll`), "6") })
+	withActivePolicy(t, `roll = roll or 6`, func(l *live) {
+		l.expectLua("the variable", `return roll`, "6")
+	})
 }

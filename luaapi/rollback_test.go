@@ -4,10 +4,7 @@ package luaapi
 
 import (
 	"context"
-	"encoding/pem"
 	"fmt"
-	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -22,152 +19,224 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A declaration is code that an item of data.follow may run, after code that the file has run.
-type declaration struct{ file, item string }
+// data.follow lets a policy run a function for each item of external data, such as a list of sites. If one item is
+// invalid, the loader rolls back everything that this item has declared, and keeps the rest of the policy. Every global
+// that declares something must therefore support a rollback.
 
-// declaringCode has, for each global that can declare or change something while a policy loads, code that does.
-var declaringCode = map[string][]declaration{
-	"virtual_server": {
-		{"", `virtual_server "10.0.0.1:80" { check = check.tcp {}, on = { down = print }, real_server "192.168.0.1:80" { tags = { a = 1 } } }`},
-		{`local finish = virtual_server "10.0.0.1:80"`, `finish {}`},
-		{`local shared = check.tcp {}`, `virtual_server "10.0.0.1:80" { check = check.any { shared, check.http {} } }`},
-	},
-	"real_server": {
-		{`local spare = real_server "192.168.0.1:80" { weight = 2, hold_down = { "1s" } }`, `virtual_server "10.0.0.1:80" { spare }`},
-		{`local spare = real_server "192.168.0.1:80"`, `spare { weight = 2 }`},
-	},
-	"monitor": {
-		{"", `monitor "db" { real_server "192.168.0.1:80" }`},
-		{`local finish = monitor "db"`, `finish {}`},
-	},
-	"check": {
-		{"", `check.lua { print }`},
-		{"", `check.define("mine", {}, print)`},
-		{"", `check.define("process", {}, print)`},
-		{"", `check.redis { role = "master" }`},
-		{"", `check.https { roots = roots }`},
-	},
-	"source": {
-		{"", `source.lua { watch = print }`},
-		{"", `source.consul { service = "web" }`},
-		{`local shared = source.serf { tags = { role = "web" }, from = "192.168.0.0/24" }`, `virtual_server "10.0.0.1:80" { servers_from = shared }`},
-	},
-	"policy": {
-		{`local standard = policy.standard`, `virtual_server "10.0.0.1:80" { policy = standard { quorum = 1 }, real_server "192.168.0.1:80" }`},
-		{`local f = function() end virtual_server "10.0.0.2:80" { policy = f }`, `virtual_server "10.0.0.1:80" { policy = { decide = f, every = "1s" } }`},
-	},
-	"vrrp": {{
-		`local tracked = check.lua { print }`,
-		`vrrp "web" { interface = "eth0", id = 1, addresses = { "203.0.113.1/24" }, track = tracked, fit = print, on = { master = print } }`,
-	}},
-	"announce":  {{"", `announce "203.0.113.1" {}`}},
-	"share":     {{"", `share { etcd = "http://127.0.0.1:2379", insecure = true, rule = print }`}},
-	"leader":    {{`leader.run("a", print)`, `leader.run("b", print)`}},
-	"limits":    {{"", `limits { memory = "2MB", servers = 1, timers = 1, sockets = 1, processes = 1 }`}},
-	"probes":    {{"", `probes { at_once = 1 }`}},
-	"isolation": {{"", `isolation(false)`}},
-	"on":        {{`on("up", print)`, `on("up", print)`}, {`local h = on("up", print)`, `h:cancel()`}},
-	"remedy":    {{`remedy { print }`, `on("down", remedy { print })`}},
-	"roll":      {{`local roll, web = roll, virtual_server "10.0.0.1:80" {}`, `roll { service = web, print }`}},
-	"notify":    {{"", `notify.call { print }`}, {"", `notify.alertmanager { url = "http://127.0.0.1:9093" }`}},
-	"window":    {{`local window = window`, `window { name = "night", cron = "0 2 * * *", duration = "1h", enter = print }`}},
-	"every": {
-		{`every("1h", print)`, `every("1h", print) every("1h", { name = "report" }, print)`},
-		{`local j = every("1h", { name = "report" }, print)`, `j:cancel()`},
-	},
-	"cron":  {{"", `cron("0 3 * * *", { name = "backup" }, print)`}},
-	"after": {{"", `after("1s", print)`}},
-	"require": {
-		{`require "remedy"`, `require "handlers"`},
-		{`require "keepalived" local a, b = policy.keepalived, policy.standard`, `virtual_server_group "g" { "10.0.0.1 80" } virtual_server "group g" { omega = true, quorum_down = "/bin/true" }`},
-	},
-	"data":    {{"", `data.follow "sites" { watch = print }`}},
-	"file":    {{"", `file.watch(roots, print)`}},
-	"metrics": {{"", `metrics.counter("orders_total")`}, {`metrics.gauge("queue", "old")`, `metrics.gauge("queue", "new")`}},
+// A rollbackCase is Lua code whose effects must be undone by a rollback.
+type rollbackCase struct {
+	// file runs first, as the policy's main file. Its effects stay.
+	file string
+
+	// item runs as the function for an item, and is rolled back.
+	item string
 }
 
-// declareNothing are the other globals. While a policy loads, they only compute or are refused.
+// declaringCode has cases for each global that can declare or change something while a policy loads. The code can
+// require "handlers", and has the path of a certificate in the variable roots.
+var declaringCode = map[string][]rollbackCase{
+	"virtual_server": {
+		{item: `virtual_server "10.0.0.1:80" {
+		  check = check.tcp {}, on = { down = print }, real_server "192.168.0.1:80" { tags = { a = 1 } },
+		}`},
+		{file: `local finish = virtual_server "10.0.0.1:80"`, item: `finish {}`},
+		{
+			file: `local shared = check.tcp {}`,
+			item: `virtual_server "10.0.0.1:80" { check = check.any { shared, check.http {} } }`,
+		},
+	},
+	"real_server": {
+		{
+			file: `local spare = real_server "192.168.0.1:80" { weight = 2, hold_down = { "1s" } }`,
+			item: `virtual_server "10.0.0.1:80" { spare }`,
+		},
+		{file: `local spare = real_server "192.168.0.1:80"`, item: `spare { weight = 2 }`},
+	},
+	"monitor": {
+		{item: `monitor "db" { real_server "192.168.0.1:80" }`},
+		{file: `local finish = monitor "db"`, item: `finish {}`},
+	},
+	"check": {
+		{item: `check.lua { print }`},
+		{item: `check.define("mine", {}, print)`},
+		{item: `check.define("process", {}, print)`},
+		{item: `check.redis { role = "master" }`},
+		{item: `check.https { roots = roots }`},
+	},
+	"source": {
+		{item: `source.lua { watch = print }`},
+		{item: `source.consul { service = "web" }`},
+		{
+			file: `local shared = source.serf { tags = { role = "web" }, from = "192.168.0.0/24" }`,
+			item: `virtual_server "10.0.0.1:80" { servers_from = shared }`,
+		},
+	},
+	"policy": {
+		{
+			file: `local standard = policy.standard`,
+			item: `virtual_server "10.0.0.1:80" { policy = standard { quorum = 1 }, real_server "192.168.0.1:80" }`,
+		},
+		{
+			file: `local f = function() end virtual_server "10.0.0.2:80" { policy = f }`,
+			item: `virtual_server "10.0.0.1:80" { policy = { decide = f, every = "1s" } }`,
+		},
+	},
+	"vrrp": {{
+		file: `local tracked = check.lua { print }`,
+		item: `vrrp "web" {
+		  interface = "eth0", id = 1, addresses = { "203.0.113.1/24" },
+		  track = tracked, fit = print, on = { master = print },
+		}`,
+	}},
+	"announce":  {{item: `announce "203.0.113.1" {}`}},
+	"share":     {{item: `share { etcd = "http://127.0.0.1:2379", insecure = true, rule = print }`}},
+	"leader":    {{file: `leader.run("a", print)`, item: `leader.run("b", print)`}},
+	"limits":    {{item: `limits { memory = "2MB", servers = 1, timers = 1, sockets = 1, processes = 1 }`}},
+	"probes":    {{item: `probes { at_once = 1 }`}},
+	"isolation": {{item: `isolation(false)`}},
+	"on": {
+		{file: `on("up", print)`, item: `on("up", print)`},
+		{file: `local handler = on("up", print)`, item: `handler:cancel()`},
+	},
+	"remedy": {{file: `remedy { print }`, item: `on("down", remedy { print })`}},
+	"roll": {{
+		file: `local roll, web = roll, virtual_server "10.0.0.1:80" {}`,
+		item: `roll { service = web, print }`,
+	}},
+	"notify": {
+		{item: `notify.call { print }`},
+		{item: `notify.alertmanager { url = "http://127.0.0.1:9093" }`},
+	},
+	"window": {{
+		file: `local window = window`,
+		item: `window { name = "night", cron = "0 2 * * *", duration = "1h", enter = print }`,
+	}},
+	"every": {
+		{file: `every("1h", print)`, item: `every("1h", print) every("1h", { name = "report" }, print)`},
+		{file: `local job = every("1h", { name = "report" }, print)`, item: `job:cancel()`},
+	},
+	"cron":  {{item: `cron("0 3 * * *", { name = "backup" }, print)`}},
+	"after": {{item: `after("1s", print)`}},
+	"require": {
+		{file: `require "remedy"`, item: `require "handlers"`},
+		{
+			file: `require "keepalived" local a, b = policy.keepalived, policy.standard`,
+			item: `virtual_server_group "g" { "10.0.0.1 80" }
+			  virtual_server "group g" { omega = true, quorum_down = "/bin/true" }`,
+		},
+	},
+	"data": {{item: `data.follow "sites" { watch = print }`}},
+	"file": {{item: `file.watch(roots, print)`}},
+	"metrics": {
+		{item: `metrics.counter("orders_total")`},
+		{file: `metrics.gauge("queue", "old")`, item: `metrics.gauge("queue", "new")`},
+	},
+}
+
+// declareNothing lists the other globals. While a policy loads, they only compute or are refused.
 var declareNothing = strings.Fields(`sleep spawn wait load options try
 	base64 bytes dns env exec hash http icmp ipvs json log prometheus re store tcp time tls udp url`)
 
-func TestWhatAGlobalDeclaresIsRolledBack(t *testing.T) {
+func TestEachGlobalIsListedAsDeclaringOrNot(t *testing.T) {
 	for _, g := range globals {
-		if (len(declaringCode[g.name]) == 0) != slices.Contains(declareNothing, g.name) {
+		hasCases := len(declaringCode[g.name]) > 0
+		isExempt := slices.Contains(declareNothing, g.name)
+		if hasCases == isExempt {
 			t.Errorf("add %s to either declaringCode or declareNothing", g.name)
 		}
-		for _, d := range declaringCode[g.name] {
-			t.Run(g.name, func(t *testing.T) { testRollBack(t, d) })
+	}
+}
+
+func TestWhatAGlobalDeclaresIsRolledBack(t *testing.T) {
+	for _, g := range globals {
+		for _, c := range declaringCode[g.name] {
+			t.Run(g.name, func(t *testing.T) { testRollBack(t, c) })
 		}
 	}
 }
 
-func testRollBack(t *testing.T, d declaration) {
-	ld := runFile(t, fmt.Sprintf("local all = _G %s\nfunction item() %s end", d.file, d.item))
-	// declare returns the names of the jobs, which show counters that a snapshot cannot see.
-	declare := func() (names []string) {
-		err := ld.rt.VM.Do(t.Context(), func(L *lua.LState) error {
-			_, err := vm.Call(L, L.GetGlobal("item"))
-			return err
-		})
-		if err != nil || len(ld.mistakes.List) > 0 {
-			t.Fatalf("%s: %v %v", d.item, err, ld.mistakes.List)
-		}
-		for _, j := range ld.jobs {
-			names = append(names, j.Name)
-		}
-		return names
-	}
-	before, checkpoint := takeSnapshot(ld), ld.checkpoint()
-	first := declare()
+func testRollBack(t *testing.T, c rollbackCase) {
+	// Naming _G makes the VM create all modules now, so that their creation is not a change made by the item.
+	ld := runMainFile(t, fmt.Sprintf("local all = _G %s\nfunction item() %s end", c.file, c.item))
+	before := takeSnapshot(ld)
+	checkpoint := ld.checkpoint()
+	runItem(t, ld)
 	if len(before.changes(takeSnapshot(ld))) == 0 {
-		t.Fatalf("%s declares nothing", d.item)
+		t.Fatalf("%s declares nothing, so there is nothing to roll back", c.item)
 	}
+	firstJobs := declaredJobNames(ld)
+
 	ld.undo().RollBack(checkpoint)
-	for _, path := range before.changes(takeSnapshot(ld)) {
-		t.Errorf("%s leaves a change in %s; see package undo", d.item, path)
+
+	for _, change := range before.changes(takeSnapshot(ld)) {
+		t.Errorf("%s leaves a change in %s; see package undo", c.item, change)
 	}
-	if again := declare(); !slices.Equal(first, again) {
-		t.Errorf("%s declares the jobs %q, and after a rollback %q", d.item, first, again)
+
+	// The names of jobs depend on counters that a snapshot cannot see, so the item is run a second time.
+	runItem(t, ld)
+	secondJobs := declaredJobNames(ld)
+	if !slices.Equal(secondJobs, firstJobs) {
+		t.Errorf("%s: got the jobs %q after a rollback, want %q", c.item, secondJobs, firstJobs)
 	}
 }
 
-// runFile returns the loader of a policy whose file has run. The policy can require "handlers", and has the path of
-// a certificate in the variable roots.
-func runFile(t *testing.T, text string) *loader {
-	dir := t.TempDir()
-	server := httptest.NewTLSServer(nil)
-	server.Close()
-	for name, content := range map[string][]byte{
-		"handlers.lua": []byte(`on("up", print)`),
-		"roots.pem":    pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	path := filepath.Join(dir, "policy.lua")
-	chunk, err := syntax.Parse(path, fmt.Appendf(nil, "local roots = %q %s", filepath.Join(dir, "roots.pem"), text))
+// runMainFile runs the text as a policy's main file, and returns the loader while it is still loading.
+func runMainFile(t *testing.T, text string) *loader {
+	t.Helper()
+	certificate, _ := scripttest.Certificate(t)
+	path := besidePolicy(t, map[string]string{"handlers.lua": `on("up", print)`, "roots.pem": certificate})
+	roots := filepath.Join(filepath.Dir(path), "roots.pem")
+	chunk, err := syntax.Parse(path, fmt.Appendf(nil, "local roots = %q %s", roots, text))
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	rt, ld := newRuntime(path, chunk, Options{Log: quiet, Allow: scripttest.Everything})
 	t.Cleanup(func() { rt.VM.Close(context.Background()) })
 	rt.Loading.Store(true)
-	if err := rt.VM.RunMain(t.Context(), chunk.Proto()); err != nil {
+	err = rt.VM.RunMain(t.Context(), chunk.Proto())
+	if err != nil {
 		t.Fatal(err)
 	}
 	return ld
 }
 
+// runItem calls the Lua function item. Any error ends the test.
+func runItem(t *testing.T, ld *loader) {
+	t.Helper()
+	err := ld.rt.VM.Do(t.Context(), func(L *lua.LState) error {
+		_, err := vm.Call(L, L.GetGlobal("item"))
+		return err
+	})
+	if err != nil {
+		t.Fatalf("running the item: %v", err)
+	}
+	if len(ld.mistakes.List) > 0 {
+		t.Fatalf("got the configuration errors %v, want none", ld.mistakes.List)
+	}
+}
+
+// declaredJobNames returns the names of the jobs that the policy has declared so far.
+func declaredJobNames(ld *loader) []string {
+	var names []string
+	for _, job := range ld.jobs {
+		names = append(names, job.Name)
+	}
+	return names
+}
+
 func TestAFailedLoadLeavesNoMetric(t *testing.T) {
-	o := Options{Log: quiet, Metrics: metrics.NewRegistry()}
-	load(t, "policy.lua", `on("start", print) metrics.counter("kept_total", "old")`, o)
-	before := o.Metrics.Families()
-	if _, err := Load(t.Context(), "policy.lua", []byte(`metrics.counter("kept_total", "new") metrics.counter("queue") error("no")`), o); err == nil {
-		t.Fatal("the policy has loaded")
+	options := Options{Metrics: metrics.NewRegistry()}
+	load(t, "policy.lua", `on("start", print) metrics.counter("kept_total", "old help")`, options)
+	before := options.Metrics.Families()
+
+	const failing = `metrics.counter("kept_total", "new help") metrics.counter("queue") error("rejected")`
+	expectLoadError(t, failing, options, "rejected")
+
+	after := options.Metrics.Families()
+	if !reflect.DeepEqual(after, before) {
+		t.Errorf("got the metrics %v, want %v", after, before)
 	}
-	if after := o.Metrics.Families(); !reflect.DeepEqual(before, after) {
-		t.Errorf("the metrics were %v, and are %v", before, after)
-	}
-	load(t, "policy.lua", `on("start", print) metrics.gauge("queue")`, o)
+	// This would be rejected if the name queue were still reserved for a counter.
+	load(t, "policy.lua", `on("start", print) metrics.gauge("queue")`, options)
 }

@@ -7,12 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// processTime is the CPU time that this process has used.
+// processTime returns the user and system CPU time that this process has used. Unlike the elapsed time of a benchmark,
+// it includes the garbage collector's work on other cores.
 func processTime(t testing.TB) time.Duration {
 	t.Helper()
-	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
+	var usage unix.Rusage
+	err := unix.Getrusage(unix.RUSAGE_SELF, &usage)
+	if err != nil {
 		t.Fatal(err)
 	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -11,125 +11,140 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// everything names all that a policy can use, so that its VM has all of it.
-const everything = `
+// Each policy runs in its own Lua VM. The tests in this file show that it can reach neither another policy nor the
+// parts of Lua's standard library that would bypass its permissions.
+
+// policyUsingEverything names every kind of module, because a VM gets only the modules that its policy names.
+const policyUsingEverything = `
 local all = _G
 local used = { require, policy.standard, check.redis, log.info, json.null, url.parse, http.get }
-virtual_server "10.0.0.1:80" { policy = policy.standard {}, check = { check.tcp {}, check.redis {} }, real_server "192.168.0.1:80" }
+virtual_server "10.0.0.1:80" {
+  policy = policy.standard {},
+  check = { check.tcp {}, check.redis {} },
+  real_server "192.168.0.1:80",
+}
 on("start", function() end)
 `
 
-// An explorer collects the tables, objects and functions that can be reached from a value,
-// each with the path to it.
-type explorer struct {
-	L    *lua.LState
-	seen map[lua.LValue]string
+// A valueWalker collects the mutable Lua values (tables, userdata and functions) that are reachable from others.
+type valueWalker struct {
+	state *lua.LState
+
+	// paths says for each value how it was first reached, such as "_G.string.rep".
+	paths map[lua.LValue]string
 }
 
-func (r explorer) walk(v lua.LValue, path string) {
-	switch v.(type) {
-	case *lua.LTable, *lua.LUserData, *lua.LFunction:
-	default:
+func (w valueWalker) walk(value lua.LValue, path string) {
+	isMutable := slices.Contains([]lua.LValueType{lua.LTTable, lua.LTUserData, lua.LTFunction}, value.Type())
+	_, isKnown := w.paths[value]
+	if !isMutable || isKnown {
 		return
 	}
-	if _, known := r.seen[v]; known {
-		return
-	}
-	r.seen[v] = path
-	if meta, ok := r.L.GetMetatable(v).(*lua.LTable); ok {
-		r.walk(meta, path+"'s metatable")
-	}
-	switch v := v.(type) {
+	w.paths[value] = path
+
+	w.walk(w.state.GetMetatable(value), path+"'s metatable")
+	switch value := value.(type) {
 	case *lua.LTable:
-		v.ForEach(func(k, item lua.LValue) {
-			r.walk(k, path+"'s key")
-			r.walk(item, path+"."+k.String())
+		value.ForEach(func(key, item lua.LValue) {
+			w.walk(key, path+"'s key")
+			w.walk(item, path+"."+key.String())
 		})
 	case *lua.LUserData:
-		if v.Env != nil {
-			r.walk(v.Env, path+"'s environment")
+		if value.Env != nil {
+			w.walk(value.Env, path+"'s environment")
 		}
 	case *lua.LFunction:
-		if v.Env != nil {
-			r.walk(v.Env, path+"'s environment")
+		if value.Env != nil {
+			w.walk(value.Env, path+"'s environment")
 		}
-		for i, u := range v.Upvalues {
-			if u != nil {
-				r.walk(u.Value(), fmt.Sprintf("%s's upvalue %d", path, i))
+		for i, upvalue := range value.Upvalues {
+			if upvalue != nil && upvalue.Value() != nil {
+				w.walk(upvalue.Value(), fmt.Sprintf("%s's upvalue %d", path, i))
 			}
 		}
 	}
 }
 
-// reachable is all that the code of a policy can reach, and more: the registry
-// of its VM as well.
-func reachable(t *testing.T, name string) map[lua.LValue]string {
-	L := load(t, name, everything, Options{}).rt.VM.State()
-	r := explorer{L, map[lua.LValue]string{}}
-	r.walk(L.G.Global, "_G")
-	r.walk(L.G.Registry, "the registry")
-	if meta, ok := L.GetMetatable(lua.LString("")).(*lua.LTable); ok {
-		r.walk(meta, "the metatable of strings")
-	}
-	return r.seen
+// reachableValues loads policyUsingEverything, and returns the mutable values of its VM with their paths. It includes
+// the VM's registry, which is more than the policy's code can reach.
+func reachableValues(t *testing.T, policyName string) map[lua.LValue]string {
+	policy := load(t, policyName, policyUsingEverything, Options{})
+	L := policy.rt.VM.State()
+
+	walker := valueWalker{state: L, paths: map[lua.LValue]string{}}
+	walker.walk(L.G.Global, "_G")
+	walker.walk(L.G.Registry, "the registry")
+	walker.walk(L.GetMetatable(lua.LString("")), "the metatable of strings")
+	return walker.paths
 }
 
-// Nothing that can be changed is in two VMs: no table, object or function.
-func TestVMsShareNothing(t *testing.T) {
-	a, b := reachable(t, "a.lua"), reachable(t, "b.lua")
-	if len(a) < 200 {
-		t.Fatalf("only %d things are reachable", len(a))
+func TestTwoPoliciesShareNoMutableValue(t *testing.T) {
+	first := reachableValues(t, "a.lua")
+	second := reachableValues(t, "b.lua")
+	if len(first) < 200 {
+		t.Fatalf("the walk found %d values, want at least 200", len(first))
 	}
-	for v, path := range a {
-		if other, shared := b[v]; shared {
-			t.Errorf("%s of one policy is %s of another: %v", path, other, v)
+
+	for value, path := range first {
+		otherPath, isShared := second[value]
+		if isShared {
+			t.Errorf("%s of one policy is %s of another: %v", path, otherPath, value)
 		}
 	}
 }
 
-// hostile changes whatever it can reach.
-const hostile = `
+// defacingPolicy overwrites every metatable and library function that it can reach.
+const defacingPolicy = `
+local function defaced() return "defaced" end
 local function deface(t, seen)
   if type(t) ~= "table" or seen[t] then return end
   seen[t] = true
-  for k, v in pairs(t) do
-    deface(v, seen)
-    if type(v) == "function" then pcall(rawset, t, k, function() return "defaced" end) end
+  for key, value in pairs(t) do
+    deface(value, seen)
+    if type(value) == "function" then pcall(rawset, t, key, defaced) end
   end
 end
-for _, o in ipairs { "", 1, true, print, json.null, json.array {}, coroutine.create(print) } do
-  local meta = getmetatable(o)
-  if type(meta) == "table" then meta.__index = function() return "defaced" end end
-  pcall(setmetatable, o, { __index = function() return "defaced" end })
+for _, value in ipairs { "", 1, true, print, json.null, json.array {}, coroutine.create(print) } do
+  local meta = getmetatable(value)
+  if type(meta) == "table" then meta.__index = defaced end
+  pcall(setmetatable, value, { __index = defaced })
 end
-local real = virtual_server
-real "10.0.0.9:80" { real_server "192.168.0.9:80" }
-deface({ string = string, table = table, math = math, os = os, json = json, log = log, http = http, check = check, policy = policy, base64 = base64 }, {})
+virtual_server "10.0.0.9:80" { real_server "192.168.0.9:80" }
+deface({ string, table, math, os, json, log, http, check, policy, base64 }, {})
 rawset(_G, "print", nil)
 `
 
-// A policy that changes everything it can reach affects only itself.
-func TestAHostilePolicyChangesNothingForOthers(t *testing.T) {
-	if p, err := Load(t.Context(), "hostile.lua", []byte(hostile), Options{Log: quiet, Allow: scripttest.Everything}); err == nil {
-		defer p.Close(t.Context())
-	} else if !strings.Contains(err.Error(), "hostile.lua") {
-		t.Fatal(err)
+func TestAPolicyThatOverwritesItsLibrariesAffectsNoOther(t *testing.T) {
+	// The policy may break itself in the process, but any error must then be its own.
+	options := Options{Log: quiet, Allow: scripttest.Everything}
+	policy, err := Load(t.Context(), "defacing.lua", []byte(defacingPolicy), options)
+	if err == nil {
+		defer policy.Close(t.Context())
+	} else {
+		expectContains(t, "the error of the defacing policy", err.Error(), "defacing.lua")
 	}
-	b := scripttest.New(t)
-	got := b.Must(t, `print(("x"):rep(2), table.concat({ 1, 2 }, ","), math.floor(1.5), json.encode({ 1 }), tostring(json.null), base64.encode("a"), type(os.time()), tostring(nil))`)
-	if got != "xx\t1,2\t1\t[1]\tnull\tYQ==\tnumber\tnil" {
-		t.Errorf("printed %q", got)
+
+	got := scripttest.New(t).Must(t, `
+print(("x"):rep(2), table.concat({ 1, 2 }, ","), math.floor(1.5), type(os.time()), tostring(nil))
+print(json.encode({ 1 }), tostring(json.null), base64.encode("a"))`)
+
+	const want = "xx\t1,2\t1\tnumber\tnil\n" + "[1]\tnull\tYQ=="
+	if got != want {
+		t.Errorf("another script printed %q, want %q", got, want)
 	}
-	load(t, "good.lua", everything, Options{})
+	load(t, "good.lua", policyUsingEverything, Options{})
 }
 
-// Functions that policies must not have cannot be reached by any path.
-func TestNothingLeadsOutOfTheSandbox(t *testing.T) {
-	forbidden := []string{"dofile", "loadfile", "loadstring", "execute", "popen", "dump", "getfenv", "setfenv", "getregistry", "setupvalue", "getupvalue", "sethook", "loadlib", "newproxy", "tmpname", "setlocale"}
-	for v, path := range reachable(t, "a.lua") {
+func TestNoUnsafeFunctionOfLuaIsReachable(t *testing.T) {
+	unsafeNames := []string{
+		"dofile", "loadfile", "loadstring", "loadlib", "dump", "execute", "popen", "tmpname", "setlocale",
+		"getfenv", "setfenv", "getregistry", "getupvalue", "setupvalue", "sethook", "newproxy",
+	}
+
+	for value, path := range reachableValues(t, "a.lua") {
 		name := path[strings.LastIndex(path, ".")+1:]
-		if _, isFunction := v.(*lua.LFunction); isFunction && slices.Contains(forbidden, name) {
-			t.Errorf("%s is there", path)
+		if value.Type() == lua.LTFunction && slices.Contains(unsafeNames, name) {
+			t.Errorf("%s is reachable, want it removed", path)
 		}
 	}
 }

@@ -6,137 +6,224 @@ import (
 	"time"
 )
 
-// listing returns a policy whose source lists the global listed, which begins with the given entries.
-func listing(fields, entries string) string {
+// A source, such as a service registry, lists the servers of a virtual server. It can give each server tags, by which
+// policy functions select servers. The tag tier has a fixed meaning: a higher tier is a backup for the lower ones.
+
+// listedServersPolicy returns a policy whose source reads the Lua list in the global listed every second. The list
+// begins with the given entries, and the fields are added to the virtual server. The check named asked is the mock
+// check of withActivePolicy.
+func listedServersPolicy(fields, entries string) string {
 	return `listed = { ` + entries + ` }
 web = virtual_server "10.0.0.1:80" {
   check = asked, scheduler = "wrr", ` + fields + `
   servers_from = source.lua { every = "1s", function() return listed end },
-}`
+}
+`
 }
 
-// serve runs code, and wants a table a few seconds later, such as "1*9 2*1".
-func (l *live) serve(code, want string) {
+// settleTime is long enough for the source, the checks and the policy function to notice a change.
+const settleTime = 4 * time.Second
+
+// expectSettledMembers is like expectMembers, but first lets the last change take effect.
+func (l *live) expectSettledMembers(what, want string) {
 	l.Helper()
-	l.expect(code, l.lua(code), "")
-	l.pass(4 * time.Second)
-	l.expect(code, strings.NewReplacer("192.168.0.", "", ":80", "").Replace(l.members(shop)), want)
+	l.pass(settleTime)
+	l.expectMembers(what, want)
 }
 
-func TestCanariesFollowTheTagsOfAList(t *testing.T) {
-	src := listing(`policy = policy.canary { share = "10%" },`, `"192.168.0.1", { "192.168.0.2", tags = { canary = true, zone = "b" } }`)
-	withActivePolicy(t, src+` two = false`, func(l *live) {
-		l.serve(``, "1*9 2*1")
-		status, _ := l.engine.Status(l.Context())
-		if tags := status.Policies[0].Services[0].Servers[1].Tags; tags["zone"] != "b" {
-			l.Errorf("the status has the tags %v", tags)
+func TestTheCanaryFollowsTheTagsOfTheSource(t *testing.T) {
+	const (
+		entries        = `"192.168.0.1", { "192.168.0.2", tags = { canary = true, zone = "b" } }`
+		secondIsCanary = "192.168.0.1:80*9 192.168.0.2:80*1"
+		firstIsCanary  = "192.168.0.1:80*1 192.168.0.2:80*9"
+	)
+	policy := listedServersPolicy(`policy = policy.canary { share = "10%" },`, entries)
+	withActivePolicy(t, policy+`second = false`, func(l *live) {
+		l.expectSettledMembers("at first", secondIsCanary)
+		tags := l.policyStatus().Services[0].Servers[1].Tags
+		if tags["zone"] != "b" {
+			l.Errorf("the status has the tags %v, want the zone b", tags)
 		}
-		l.lua(`two = web.servers[2]; two.tags.own = 7`)
-		l.serve(`listed = { { "192.168.0.1", tags = { "canary" } }, { "192.168.0.2", tags = { canary = "false" } } }`, "1*1 2*9")
-		l.expect("an old object", l.lua(`return two.tags.zone, two.tags.own`), "nil 7")
-		l.serve(`listed[3] = { "192.168.0.3", state = "maintenance" }`, "1*1 2*9")
-		l.load(src + ` listed = false`)
-		l.serve(`-- tags and states outlast a reload without a list`, "1*1 2*9")
+
+		l.run(`second = web.servers[2]`)
+		l.run(`second.tags.own = 7`)
+		l.run(`listed = { { "192.168.0.1", tags = { "canary" } }, { "192.168.0.2", tags = { canary = "false" } } }`)
+		l.expectSettledMembers("after the tags have changed", firstIsCanary)
+		l.expectLua("a tag that the source has dropped", `return second.tags.zone`, "nil")
+		l.expectLua("a tag that the policy has set", `return second.tags.own`, "7")
+
+		l.run(`listed[3] = { "192.168.0.3", state = "maintenance" }`)
+		l.expectSettledMembers("with a third server in maintenance", firstIsCanary)
+
+		// The source now fails, so the tags and the maintenance can only come from before the reload.
+		l.load(policy + `listed = false`)
+		l.expectSettledMembers("after a reload", firstIsCanary)
 	})
 }
 
-func TestTiersHoldUnderEveryPolicy(t *testing.T) {
-	const entries = `{ "192.168.0.1", tags = { tier = 2, a = 1 } }, { "192.168.0.2", tags = { tier = 1, a = 1 } }, { "192.168.0.3", tags = { tier = "web", a = 1 } }`
-	for _, policy := range []string{
-		`nil`, `function(vs) return vs:up() end`, `policy.standard {}`, `policy.standard { panic = "50%" }`, `policy.ldirectord {}`,
+func TestTiersHoldUnderEveryPolicyFunction(t *testing.T) {
+	// A tier that is not a number counts as the first.
+	const entries = `
+  { "192.168.0.1", tags = { tier = 2, a = 1 } },
+  { "192.168.0.2", tags = { tier = 1, a = 1 } },
+  { "192.168.0.3", tags = { tier = "web", a = 1 } }`
+	functions := []string{
+		`nil`,
+		`function(vs) return vs:up() end`,
+		`policy.standard {}`,
+		`policy.standard { panic = "50%" }`,
+		`policy.ldirectord {}`,
 		`policy.blue_green { blue = { tags = { a = 1 } }, green = { tags = { a = 2 } }, active = "blue" }`,
-	} {
-		t.Run(policy, func(t *testing.T) {
-			withActivePolicy(t, listing("policy = "+policy+",", entries), func(l *live) {
-				l.serve(``, "3*1")
-				l.serve(`health["192.168.0.3:80"] = false`, "2*1")
-				l.serve(`web:find("192.168.0.2:80"):maintenance()`, "1*1")
-				l.serve(`health = {}`, "3*1")
-				l.lua(`listed[3].weight = 0`)
-				l.pass(4 * time.Second)
-				l.expect("weight 0", strings.TrimSuffix(l.members(shop), " 192.168.0.3:80*0"), "192.168.0.1:80*1")
+	}
+	for _, function := range functions {
+		t.Run(function, func(t *testing.T) {
+			withActivePolicy(t, listedServersPolicy("policy = "+function+",", entries), func(l *live) {
+				l.expectSettledMembers("at first", "192.168.0.3:80*1")
+
+				l.failChecks("192.168.0.3:80")
+				l.expectSettledMembers("while the first tier is down", "192.168.0.2:80*1")
+
+				l.run(`web:find("192.168.0.2:80"):maintenance()`)
+				l.expectSettledMembers("while the next is in maintenance", "192.168.0.1:80*1")
+
+				l.passChecks("192.168.0.3:80")
+				l.expectSettledMembers("after the first tier has recovered", "192.168.0.3:80*1")
+
+				// The policy functions differ in whether they keep a server with weight 0 in the table.
+				l.run(`listed[3].weight = 0`)
+				l.pass(settleTime)
+				serving := strings.TrimSuffix(l.members(shop), " 192.168.0.3:80*0")
+				l.expect("members while the first tier has weight 0", serving, "192.168.0.1:80*1")
 			})
 		})
 	}
 }
 
-func TestThePrimaryIsNoBackup(t *testing.T) {
-	src := listing(`policy = policy.primary { roles = false },`, `{ "192.168.0.1", tags = { tier = 1 } }, "192.168.0.2"`)
-	withActivePolicy(t, src, func(l *live) { l.serve(``, "2*1") })
+func TestThePrimaryIsNotChosenFromABackupTier(t *testing.T) {
+	const entries = `{ "192.168.0.1", tags = { tier = 1 } }, "192.168.0.2"`
+	withActivePolicy(t, listedServersPolicy(`policy = policy.primary { roles = false },`, entries), func(l *live) {
+		l.expectSettledMembers("at first", "192.168.0.2:80*1")
+	})
 }
 
-// Released policies may use the name for their own purposes.
+// Policies for earlier releases may give their declared servers a tag named tier for their own purposes.
 func TestTheTierOfADeclaredServerIsAnOrdinaryTag(t *testing.T) {
-	withActivePolicy(t, listing(`policy = policy.standard {}, real_server "192.168.0.1:80" { tags = { tier = 1 } },`, `"192.168.0.2"`), func(l *live) {
-		l.serve(``, "1*1 2*1")
+	const fields = `policy = policy.standard {}, real_server "192.168.0.1:80" { tags = { tier = 1 } },`
+	withActivePolicy(t, listedServersPolicy(fields, `"192.168.0.2"`), func(l *live) {
+		l.expectSettledMembers("at first", "192.168.0.1:80*1 192.168.0.2:80*1")
 	})
 }
 
-func TestGroupsAreSelectedByTag(t *testing.T) {
-	const entries = `{ "192.168.0.1", tags = { slot = "a" } }, { "192.168.0.2", tags = { slot = "b" } }, "192.168.0.3"`
-	withActivePolicy(t, listing(`policy = policy.standard { quorum = 2, backups = { tags = { slot = "b" } } },`, entries), func(l *live) {
-		l.serve(``, "1*1 3*1")
-		l.serve(`health["192.168.0.3:80"] = false`, "2*1")
-	})
-	const blueGreen = `policy = policy.blue_green {
-	  blue = { tags = { slot = "a" } }, green = { tags = { slot = "b" } }, active = function() return colour end, every = "1s" },`
-	withActivePolicy(t, `colour = "blue" `+listing(blueGreen, entries), func(l *live) {
-		l.serve(``, "1*1")
-		l.serve(`colour = "green"`, "2*1")
-		l.serve(`listed[3] = { "192.168.0.3", tags = { slot = "b" } }`, "2*1 3*1")
+// entriesWithSlots lists a server in slot a, one in slot b, and one without tags.
+const entriesWithSlots = `
+  { "192.168.0.1", tags = { slot = "a" } },
+  { "192.168.0.2", tags = { slot = "b" } },
+  "192.168.0.3"`
+
+func TestBackupsCanBeSelectedByTag(t *testing.T) {
+	const fields = `policy = policy.standard { quorum = 2, backups = { tags = { slot = "b" } } },`
+	withActivePolicy(t, listedServersPolicy(fields, entriesWithSlots), func(l *live) {
+		l.expectSettledMembers("with the quorum", "192.168.0.1:80*1 192.168.0.3:80*1")
+
+		l.failChecks("192.168.0.3:80")
+		l.expectSettledMembers("without the quorum", "192.168.0.2:80*1")
 	})
 }
 
-func TestInvalidSelectors(t *testing.T) {
-	for _, policy := range []string{
+func TestBlueAndGreenCanBeSelectedByTag(t *testing.T) {
+	const fields = `policy = policy.blue_green {
+  blue = { tags = { slot = "a" } }, green = { tags = { slot = "b" } },
+  active = function() return colour end, every = "1s",
+},`
+	withActivePolicy(t, listedServersPolicy(fields, entriesWithSlots)+`colour = "blue"`, func(l *live) {
+		l.expectSettledMembers("of blue", "192.168.0.1:80*1")
+
+		l.run(`colour = "green"`)
+		l.expectSettledMembers("of green", "192.168.0.2:80*1")
+
+		l.run(`listed[3] = { "192.168.0.3", tags = { slot = "b" } }`)
+		l.expectSettledMembers("after a server has got green's tag", "192.168.0.2:80*1 192.168.0.3:80*1")
+	})
+}
+
+func TestAGroupOfServersNeedsEitherAddressesOrTags(t *testing.T) {
+	functions := []string{
 		`policy.standard { backups = { { tags = "b" } } }`,
 		`policy.standard { backups = { "192.168.0.1:80", tags = { a = 1 } } }`,
 		`policy.blue_green { blue = { tags = {} }, green = { tags = { a = 1 } }, active = "blue" }`,
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte("local asked = check.tcp {} "+listing("policy = "+policy+",", "")), Options{})
-		if err == nil || !strings.Contains(err.Error(), "want either addresses, or tags") {
-			t.Errorf("%s: got %v", policy, err)
-		}
+	}
+	for _, function := range functions {
+		policy := "local asked = check.tcp {} " + listedServersPolicy("policy = "+function+",", "")
+
+		expectLoadError(t, policy, Options{}, "want either addresses, or tags")
 	}
 }
 
-func TestAddedServersHaveTagsAndAState(t *testing.T) {
-	withActivePolicy(t, growing+`rs = false`, func(l *live) {
+// The options of add describe the server as an entry of a source does, so only another add changes them. In
+// membershipPolicy, the virtual server web has the one server 192.168.0.1:80.
+func TestEachAddReplacesTheTagsAndTheStateOfAServer(t *testing.T) {
+	withActivePolicy(t, membershipPolicy+`added = false`, func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("added", l.lua(`rs = web:add("192.168.0.2:80", { tags = { zone = "b" }, state = "drain" }) return rs.tags.zone, rs.state`), "b draining")
-		l.serve(`rs:resume()`, "1*1")
-		l.serve(`web:add("192.168.0.2:80")`, "1*1 2*1")
-		l.expect("tags", l.lua(`return rs.tags.zone`), "nil")
-		l.serve(`web:add("192.168.0.2:80", { tags = { tier = 1 } })`, "1*1")
-		l.expect("tier", l.lua(`return rs.tier`), "1")
+
+		l.run(`added = web:add("192.168.0.2:80", { tags = { zone = "b" }, state = "drain" })`)
+		l.expectLua("zone and state", `return added.tags.zone, added.state`, "b draining")
+
+		l.run(`added:resume()`)
+		l.expectSettledMembers("after a resume", "192.168.0.1:80*1")
+
+		l.run(`web:add("192.168.0.2:80")`)
+		l.expectSettledMembers("after an add without options", "192.168.0.1:80*1 192.168.0.2:80*1")
+		l.expectLua("zone after an add without options", `return added.tags.zone`, "nil")
+
+		l.run(`web:add("192.168.0.2:80", { tags = { tier = 1 } })`)
+		l.expectSettledMembers("after an add as a backup", "192.168.0.1:80*1")
+		l.expectLua("tier", `return added.tier`, "1")
 	})
 }
 
 func TestAddResolvesAHostName(t *testing.T) {
-	withActivePolicy(t, growing, func(l *live) {
-		l.expect("added", l.lua(`local rs = assert(web:add("localhost:80")) return rs.name, rs.addr`), "localhost 127.0.0.1:80")
+	withActivePolicy(t, membershipPolicy, func(l *live) {
+		got := l.lua(`local rs = assert(web:add("localhost:80")) return rs.name, rs.addr`)
+
+		l.expect("name and address", got, "localhost 127.0.0.1:80")
 	})
 }
 
-func TestServersThatJoinStartSlowly(t *testing.T) {
-	const fields = `slow_start = "60s",`
-	const first = `{ "192.168.0.1", weight = 100 }, { "192.168.0.2", weight = 100 }`
-	withActivePolicy(t, listing(fields, first), func(l *live) {
-		ramping := func(code, want string) {
-			l.Helper()
-			l.lua(code)
-			l.pass(4 * time.Second)
-			l.expect(code, l.lua(`local slow = ""
-				for _, rs in ipairs(web:up()) do slow = slow .. (rs.effective_weight < 20 and rs.ip or "") end
-				return slow`), want)
-			l.pass(time.Minute)
-		}
-		l.serve(`-- the first list`, "1*100 2*100")
-		ramping(`listed[3] = { "192.168.0.3", weight = 100 }`, "192.168.0.3")
-		ramping(`web:add("192.168.0.4:80", { weight = 100, at_once = true })`, "192.168.0.4")
-		l.serve(`web:remove("192.168.0.4:80")`, "1*100 2*100 3*100")
-		l.serve(`listed = { { "192.168.0.5", weight = 100 }, { "192.168.0.6", weight = 100 } }`, "5*100 6*100")
-		l.load(listing(fields+`real_server "192.168.0.7:80" { weight = 100 },`, `{ "192.168.0.5", weight = 100 }`))
-		ramping(`-- declared by a reload`, "192.168.0.7")
+// With slow_start, the weight of a new server rises gradually. That needs other servers to take its share meanwhile.
+func TestServersThatJoinOthersStartSlowly(t *testing.T) {
+	const (
+		slowStart = `slow_start = "60s",`
+		entries   = `{ "192.168.0.1", weight = 100 }, { "192.168.0.2", weight = 100 }`
+
+		listSlowServers = `
+			local slow = {}
+			for _, rs in ipairs(web:up()) do
+			  if rs.effective_weight < 20 then slow[#slow + 1] = rs.ip end
+			end
+			return table.concat(slow, " ")`
+	)
+	withActivePolicy(t, listedServersPolicy(slowStart, entries), func(l *live) {
+		l.expectSettledMembers("of the first list", "192.168.0.1:80*100 192.168.0.2:80*100")
+
+		l.run(`listed[3] = { "192.168.0.3", weight = 100 }`)
+		l.pass(settleTime)
+		l.expectLua("slow after a new entry", listSlowServers, "192.168.0.3")
+		l.pass(time.Minute)
+
+		l.run(`web:add("192.168.0.4:80", { weight = 100, at_once = true })`)
+		l.pass(settleTime)
+		l.expectLua("slow after an add", listSlowServers, "192.168.0.4")
+		l.pass(time.Minute)
+
+		l.run(`web:remove("192.168.0.4:80")`)
+		l.expectSettledMembers("after a removal", "192.168.0.1:80*100 192.168.0.2:80*100 192.168.0.3:80*100")
+
+		l.run(`listed = { { "192.168.0.5", weight = 100 }, { "192.168.0.6", weight = 100 } }`)
+		l.expectSettledMembers("after all were replaced", "192.168.0.5:80*100 192.168.0.6:80*100")
+
+		const declared = `real_server "192.168.0.7:80" { weight = 100 },`
+		l.load(listedServersPolicy(slowStart+declared, `{ "192.168.0.5", weight = 100 }`))
+		l.pass(settleTime)
+		l.expectLua("slow after a reload has declared a server", listSlowServers, "192.168.0.7")
 	})
 }

@@ -12,13 +12,14 @@ import (
 	"luavs/luaapi/host"
 )
 
-// said returns what the checks and the sources of a policy say about a file. It reaches the status,
-// the log and the policy.
-func said(t *testing.T, policy string, allow host.Permissions, file string) string {
+// messagesAboutFile loads a policy whose checks and source all fail on a file, and returns their messages. In the
+// daemon, these messages reach the status, the log and the policy itself.
+func messagesAboutFile(t *testing.T, policyPath, file string, allow host.Permissions) string {
 	t.Helper()
-	sources := ""
+	// Only the JSON and YAML files of the test have an extension, and only those are used as lists of servers.
+	source := ""
 	if filepath.Ext(file) != "" {
-		sources = fmt.Sprintf(`source.file { path = %q }`, file)
+		source = fmt.Sprintf(`source.file { path = %q }`, file)
 	}
 	src := fmt.Sprintf(`virtual_server "10.0.0.1:80" {
   check = {
@@ -28,64 +29,84 @@ func said(t *testing.T, policy string, allow host.Permissions, file string) stri
   },
   servers_from = { %[4]s },
   real_server "192.168.0.1:80",
-}`, file, filepath.Dir(file), filepath.Base(file), sources)
-	p, err := Load(t.Context(), policy, []byte(src), Options{Log: quiet, Allow: allow})
+}`, file, filepath.Dir(file), filepath.Base(file), source)
+	policy, err := Load(t.Context(), policyPath, []byte(src), Options{Log: quiet, Allow: allow})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.Close(t.Context())
-	var all strings.Builder
-	service := p.Config().Services[0]
-	for _, c := range service.Servers[0].Checks {
-		fmt.Fprintln(&all, c.Probe.Check(t.Context(), checks.Target{Addr: netip.MustParseAddrPort("192.168.0.1:80")}).Reason)
+	defer policy.Close(t.Context())
+
+	var messages strings.Builder
+	service := policy.Config().Services[0]
+	target := checks.Target{Addr: netip.MustParseAddrPort("192.168.0.1:80")}
+	for _, check := range service.Servers[0].Checks {
+		result := check.Probe.Check(t.Context(), target)
+		fmt.Fprintln(&messages, result.Reason)
 	}
-	for _, s := range service.Sources {
-		_, err := s.Source.List(t.Context())
-		fmt.Fprintln(&all, err)
+	for _, declared := range service.Sources {
+		_, err := declared.Source.List(t.Context())
+		fmt.Fprintln(&messages, err)
 	}
-	return all.String()
+	return messages.String()
 }
 
-// A policy can name any file in a check or a source. What the file contains is shown only if the
-// policy may read it.
-func TestAPolicyShowsOnlyFilesThatItMayRead(t *testing.T) {
-	t.Setenv("LUAVS_TEST_VARIABLE", "s3cret")
-	own, other := t.TempDir(), t.TempDir()
-	for _, dir := range []string{own, other} {
-		for name, text := range map[string]string{"key": "s3cret\n", "key.json": `["s3cret"]`, "bad.json": `s3cret`, "key.yaml": "s3cret: 1\n", "bad.yaml": "- {s3cret: [s3cret}\n"} {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
+// dirWithSecretFiles returns a new directory whose files all contain "s3cret". None is a valid list of servers.
+func dirWithSecretFiles(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	files := map[string]string{
+		"key":      "s3cret\n",
+		"key.json": `["s3cret"]`,
+		"bad.json": `s3cret`,
+		"key.yaml": "s3cret: 1\n",
+		"bad.yaml": "- {s3cret: [s3cret}\n",
 	}
-	if err := os.Symlink(filepath.Join(other, "key"), filepath.Join(own, "link")); err != nil {
+	for name, text := range files {
+		writeTestFile(t, filepath.Join(dir, name), text)
+	}
+	return dir
+}
+
+// A policy can name any file in a check or a source. If their messages quoted its content, the policy could read
+// files that its permissions forbid.
+func TestMessagesQuoteOnlyFilesThatThePolicyMayRead(t *testing.T) {
+	t.Setenv("LUAVS_TEST_VARIABLE", "s3cret")
+	policyDir := dirWithSecretFiles(t)
+	otherDir := dirWithSecretFiles(t)
+	err := os.Symlink(otherDir+"/key", policyDir+"/link")
+	if err != nil {
 		t.Fatal(err)
 	}
-	policy := filepath.Join(own, "web.lua")
-	for _, tt := range []struct {
-		name  string
-		file  string
-		allow []string
-		shown bool
+
+	tests := []struct {
+		name       string
+		file       string
+		allowed    []string
+		wantQuoted bool
 	}{
-		{"beside the policy", own + "/key", nil, true},
-		{"a list beside the policy", own + "/key.json", nil, true},
-		{"in an allowed directory", other + "/key", []string{other}, true},
-		{"a list in an allowed directory", other + "/key.json", []string{other}, true},
-		{"elsewhere", other + "/key", []string{own}, false},
-		{"JSON elsewhere", other + "/key.json", nil, false},
-		{"invalid JSON elsewhere", other + "/bad.json", nil, false},
-		{"YAML elsewhere", other + "/key.yaml", nil, false},
-		{"invalid YAML elsewhere", other + "/bad.yaml", nil, false},
-		{"a link that leads elsewhere", own + "/link", nil, false},
-		{"the environment", "/proc/self/environ", nil, false},
-		{"the environment in an allowed directory", "/proc/self/environ", []string{"/proc"}, false},
-		{"the environment below the root", "/proc/thread-self/environ", []string{"/"}, false},
-	} {
+		{name: "next to the policy", file: policyDir + "/key", wantQuoted: true},
+		{name: "a list next to the policy", file: policyDir + "/key.json", wantQuoted: true},
+		{name: "in an allowed directory", file: otherDir + "/key", allowed: []string{otherDir}, wantQuoted: true},
+		{name: "an allowed list", file: otherDir + "/key.json", allowed: []string{otherDir}, wantQuoted: true},
+
+		{name: "elsewhere", file: otherDir + "/key", allowed: []string{policyDir}},
+		{name: "JSON elsewhere", file: otherDir + "/key.json"},
+		{name: "invalid JSON elsewhere", file: otherDir + "/bad.json"},
+		{name: "YAML elsewhere", file: otherDir + "/key.yaml"},
+		{name: "invalid YAML elsewhere", file: otherDir + "/bad.yaml"},
+		{name: "a link that leads elsewhere", file: policyDir + "/link"},
+		{name: "the environment", file: "/proc/self/environ"},
+		{name: "the environment in an allowed directory", file: "/proc/self/environ", allowed: []string{"/proc"}},
+		{name: "the environment below the root", file: "/proc/thread-self/environ", allowed: []string{"/"}},
+	}
+	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			text := said(t, policy, host.Permissions{Folders: tt.allow}, tt.file)
-			if strings.Contains(text, "s3cret") != tt.shown || !strings.Contains(text, tt.file+" exists") {
-				t.Errorf("shown: want %v, got\n%s", tt.shown, text)
+			messages := messagesAboutFile(t, policyDir+"/web.lua", tt.file, host.Permissions{Folders: tt.allowed})
+
+			expectContains(t, "messages", messages, tt.file+" exists")
+			isQuoted := strings.Contains(messages, "s3cret")
+			if isQuoted != tt.wantQuoted {
+				t.Errorf("the content is quoted: got %v, want %v, in\n%s", isQuoted, tt.wantQuoted, messages)
 			}
 		})
 	}

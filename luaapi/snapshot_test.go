@@ -11,72 +11,124 @@ import (
 	lua "github.com/yuin/gopher-lua"
 )
 
-// A loaderSnapshot has the content of all Go and Lua objects that a loader leads to. It finds them by reflection, so it
-// includes state that is added later. It cannot see the variables of Go closures.
+// A loaderSnapshot records the content of all Go and Lua objects that are reachable from the loader of a policy.
+// TestWhatAGlobalDeclaresIsRolledBack compares two snapshots to prove that a rollback has undone every declaration.
+//
+// The objects are found by reflection, so state that is added to the loader later is covered without a change here.
+// Only the variables of Go closures are invisible.
 type loaderSnapshot map[objectID]objectState
 
+// An objectID identifies the target of a pointer. The address alone would not, because a struct shares it with its
+// first field.
 type objectID struct {
-	address uintptr
-	of      reflect.Type
+	address     uintptr
+	pointerType reflect.Type
 }
 
+// An objectState is the content of one object at the time of a snapshot.
 type objectState struct {
-	value   reflect.Value // so that its address is not reused
-	path    string
-	content map[string]string // by field or key; other objects appear as their addresses
+	// pointer keeps the object alive, so that no other object gets its address before the next snapshot.
+	pointer reflect.Value
+
+	// description tells the reader of a test failure what the object is, and how it was reached.
+	description string
+
+	content objectContent
 }
 
-// notDeclared matches the types and fields whose changes declare nothing.
-var notDeclared = regexp.MustCompile(`^(` + strings.Join([]string{
+// objectContent maps the path of each field, item or key in an object to its printed value. Other objects appear as
+// their addresses.
+type objectContent map[string]string
+
+// ignoredBySnapshot matches the types and fields that a rollback need not restore.
+var ignoredBySnapshot = regexp.MustCompile(`^(` + strings.Join([]string{
+	// The undo log is the mechanism of the rollback.
 	`undo\.Log`,
-	`lua\.(LState|registry|FunctionProto)`, `syntax\.Chunk`, `vm\.VM\.(idle|memory|tasks)`, // they run the code
-	`object\.Class\[.*`, // it makes its metatable at its first use
-	`luaapi\.\w+\.(used|everHadTable|everHadService)`, // an invalid item must not cause an error in the file
-	`beside\.Folder`,                  // a file that was read stays watched, because an edit may repair the item
-	`luaapi\.moduleLoader\.userFiles`, // a function of a required file may still be in a variable
+
+	// These change whenever Lua code runs.
+	`lua\.(LState|registry|FunctionProto)`,
+	`syntax\.Chunk`,
+	`vm\.VM\.(idle|memory|tasks)`,
+
+	// A class creates its metatable when it is first used.
+	`object\.Class\[.*`,
+
+	// A value stays marked as used. Otherwise a rollback would make the main file fail for not using that value.
+	`luaapi\.\w+\.(used|everHadTable|everHadService)`,
+
+	// A file that was read stays watched, because an edit of it may repair the code that was rolled back.
+	`beside\.Folder`,
+
+	// A required file stays known, because a variable may still hold one of its functions.
+	`luaapi\.moduleLoader\.userFiles`,
 }, "|") + `)$`)
 
+// takeSnapshot records the loader, and the globals and the registry of its Lua VM.
 func takeSnapshot(ld *loader) loaderSnapshot {
-	s, shared := loaderSnapshot{}, ld.rt.VM.State().G
-	s.add(map[string]string{}, "loader", reflect.ValueOf(ld))
-	s.add(map[string]string{}, "_G", reflect.ValueOf(shared.Global))
-	s.add(map[string]string{}, "registry", reflect.ValueOf(shared.Registry))
-	return s
+	luaRoots := ld.rt.VM.State().G
+	snapshot := loaderSnapshot{}
+	snapshot.addObject("loader", reflect.ValueOf(ld))
+	snapshot.addObject("_G", reflect.ValueOf(luaRoots.Global))
+	snapshot.addObject("registry", reflect.ValueOf(luaRoots.Registry))
+	return snapshot
 }
 
-// changes returns the paths of the objects that have another content in a later snapshot.
-func (s loaderSnapshot) changes(later loaderSnapshot) (paths []string) {
+// changes describes each object whose content differs in a later snapshot. An object that appears or disappears shows
+// as a change of the object that points to it.
+func (s loaderSnapshot) changes(later loaderSnapshot) []string {
+	var changes []string
 	for id, before := range s {
 		after, isReachable := later[id]
 		if isReachable && !maps.Equal(before.content, after.content) {
-			paths = append(paths, before.path+": "+cmp.Diff(before.content, after.content))
+			changes = append(changes, before.description+": "+cmp.Diff(before.content, after.content))
 		}
 	}
-	return paths
+	return changes
 }
 
-// add adds a value to the content of the object that has it.
-func (s loaderSnapshot) add(content map[string]string, path string, v reflect.Value) {
+// addObject records the target of a pointer and everything that is reachable from it, unless it is already recorded.
+func (s loaderSnapshot) addObject(path string, pointer reflect.Value) {
+	id := objectID{address: pointer.Pointer(), pointerType: pointer.Type()}
+	_, isRecorded := s[id]
+	if isRecorded || pointer.IsNil() {
+		return
+	}
+	content := objectContent{}
+	s[id] = objectState{pointer: pointer, description: pointer.Type().String() + " at " + path, content: content}
+
+	if pointer.Type() != reflect.TypeFor[*lua.LTable]() {
+		s.addValue(content, "", pointer.Elem())
+		return
+	}
+
+	// A Lua table is read as Lua sees it, because its Go fields still mention keys that were removed. The conversion
+	// is unsafe because reflection refuses Interface for a value from an unexported field.
+	table := (*lua.LTable)(pointer.UnsafePointer())
+	s.addValue(content, "metatable", reflect.ValueOf(table.Metatable))
+	table.ForEach(func(key, value lua.LValue) {
+		s.addValue(content, "."+key.String(), reflect.ValueOf(value))
+	})
+}
+
+// addValue records a value under a path in the content of the object that contains it.
+func (s loaderSnapshot) addValue(content objectContent, path string, v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Invalid:
+		// A nil interface has no content.
 	case reflect.Interface:
-		s.add(content, path, v.Elem())
+		s.addValue(content, path, v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			name := v.Type().Field(i).Name
-			if of := v.Type().String(); !notDeclared.MatchString(of) && !notDeclared.MatchString(of+"."+name) {
-				s.add(content, path+"."+name, v.Field(i))
-			}
-		}
+		s.addFields(content, path, v)
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {
-			s.add(content, fmt.Sprintf("%s[%d]", path, i), v.Index(i))
+			s.addValue(content, fmt.Sprintf("%s[%d]", path, i), v.Index(i))
 		}
 	case reflect.Map:
 		for key, value := range v.Seq2() {
-			name := map[string]string{}
-			s.add(name, "", key)
-			s.add(content, fmt.Sprintf("%s%v", path, name), value)
+			// A key may be a struct or a pointer, so it is flattened like any other value.
+			flatKey := objectContent{}
+			s.addValue(flatKey, "", key)
+			s.addValue(content, fmt.Sprintf("%s%v", path, flatKey), value)
 		}
 	case reflect.Pointer:
 		content[path] = fmt.Sprintf("%#x", v.Pointer())
@@ -86,18 +138,16 @@ func (s loaderSnapshot) add(content map[string]string, path string, v reflect.Va
 	}
 }
 
-func (s loaderSnapshot) addObject(path string, pointer reflect.Value) {
-	id := objectID{pointer.Pointer(), pointer.Type()}
-	if _, seen := s[id]; seen || pointer.IsNil() {
+// addFields records the fields of a struct, except those that ignoredBySnapshot matches.
+func (s loaderSnapshot) addFields(content objectContent, path string, v reflect.Value) {
+	typeName := v.Type().String()
+	if ignoredBySnapshot.MatchString(typeName) {
 		return
 	}
-	content := map[string]string{}
-	s[id] = objectState{pointer, pointer.Type().String() + " at " + path, content}
-	if pointer.Type() != reflect.TypeFor[*lua.LTable]() {
-		s.add(content, "", pointer.Elem())
-		return
+	for i := range v.NumField() {
+		fieldName := v.Type().Field(i).Name
+		if !ignoredBySnapshot.MatchString(typeName + "." + fieldName) {
+			s.addValue(content, path+"."+fieldName, v.Field(i))
+		}
 	}
-	table := (*lua.LTable)(pointer.UnsafePointer()) // its Go fields remember keys that were removed
-	s.add(content, "metatable", reflect.ValueOf(table.Metatable))
-	table.ForEach(func(key, value lua.LValue) { s.add(content, "."+key.String(), reflect.ValueOf(value)) })
 }

@@ -1,76 +1,185 @@
 package luaapi
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
 
-// watching declares two virtual servers with one watch function, which runs each function that is put into step.
-const watching = `runs, step, entry = 0, false, false
+// A source lists the real servers of a virtual server. A source with a watch function is not polled. Instead, the
+// function keeps running, and calls publish with each new list.
+
+// watchedSourcePolicy declares two virtual servers that share one watch function. That function runs whatever
+// runInWatch puts into the global next_step, and ends with a failure if the step returns a reason.
+const watchedSourcePolicy = `
+starts, next_step, entry = 0, false, false
 local shared = source.lua { id = "registry", watch = function(publish)
-  runs = runs + 1
+  starts = starts + 1
   while true do
-    local f = step
-    step = false
-    local reason = f and f(publish)
+    local step = next_step
+    next_step = false
+    local reason = step and step(publish)
     if reason then return nil, reason end
-    sleep "10ms"
+    sleep "100ms"
   end
 end }
 web = virtual_server "10.0.0.1:80" { drain = 0, servers_from = shared }
 virtual_server "10.0.0.1:81" { drain = 0, servers_from = shared }
 `
 
-// step runs code in the watch function, and compares the members of the first service and the problem of its source.
-func (l *live) step(code, members, problem string) {
+// runInWatch runs code in the watch function of watchedSourcePolicy, and waits until it has taken effect.
+func (l *live) runInWatch(code string) {
 	l.Helper()
-	l.lua("step = function(publish) " + code + " end")
-	l.pass(200 * time.Millisecond)
-	l.expect(code, l.members("tcp 10.0.0.1:80"), members)
-	if got := l.lua("return web.sources[1].problem"); !strings.Contains(got, problem) || (got == "") != (problem == "") {
-		l.Errorf("%s: the problem is %q, want %q", code, got, problem)
-	}
+	l.run("next_step = function(publish) " + code + " end")
+	l.pass(300 * time.Millisecond)
 }
 
-func TestWatchFunction(t *testing.T) {
-	const one, two = "192.168.0.1:80*1", "192.168.0.2:80*1"
-	withActivePolicy(t, watching, func(l *live) {
+// expectWatchResult compares the members of the first virtual server, and expects that the source has no problem.
+func (l *live) expectWatchResult(what, wantMembers string) {
+	l.Helper()
+	l.expectMembers(what, wantMembers)
+	l.expect("problem "+what, l.sourceProblem(), "")
+}
+
+func TestAWatchThatPublishesNothingIsAProblemUntilItsFirstList(t *testing.T) {
+	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
 		l.pass(11 * time.Second)
-		l.step(``, "", "no list within 10s")
-		l.step(`publish { "192.168.0.1" }`, one, "")
-		l.expect("the second service", l.members("tcp 10.0.0.1:81"), "192.168.0.1:81*1")
-		l.step(`for i = 200, 2, -1 do publish { "192.168.0." .. i } end`, two, "")
-		l.step(`entry = { "192.168.0.1" } publish({ entry }, { immutable = true })`, one, "")
-		l.step(`entry[1] = "192.168.0.2" publish { entry }`, two, "")
-		l.step(`publish(nil, "no leader")`, two, "no leader")
-		l.step(`publish({ "192.168.0.1" }, { partial = true, warning = "some are hidden" })`, one+" "+two, "some are hidden")
-		l.step(`publish { "192.168.0.2" }`, two, "")
-		l.step(`publish {}`, two, "empty list")
-		l.step(`publish({}, { allow_empty = true })`, "", "")
-		l.expect("runs", l.lua("return runs"), "1")
+		l.expectMembers("without a list", "")
+		l.expectIn("problem", l.sourceProblem(), "no list within 10s")
 
-		l.step(`publish { "192.168.0.1" } return "gone"`, one, "gone")
-		for code, problem := range map[string]string{
-			`try(nil, "refused")`: "refused", `error "a bug"`: "a bug", `publish "web1"`: "want a list of servers",
-		} {
-			l.pass(time.Minute)
-			l.step(code, one, problem)
-		}
-		l.pass(time.Minute)
-		l.expect("runs", l.lua("return runs"), "5")
-		l.step(`publish({ "no address!" }, { allow_empty = true })`, one, "no entry is valid")
-		l.step(`publish { "192.168.0.2" }`, two, "")
-
-		l.load(watching)
-		l.step(``, two, "")
-		l.expect("the list after a reload", l.lua("return web.sources[1].name, web.sources[1].age > 0, runs"), "registry true 1")
-		l.step(`publish { "192.168.0.1" }`, one, "")
+		l.runInWatch(`publish { "192.168.0.1" }`)
+		l.expectWatchResult("after the first list", "192.168.0.1:80*1")
 	})
 }
 
-func TestMistakesInWatchedSources(t *testing.T) {
-	for source, want := range map[string]string{
+func TestOneWatchServesSeveralVirtualServers(t *testing.T) {
+	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
+		l.runInWatch(`publish { "192.168.0.1" }`)
+
+		l.expectWatchResult("of port 80", "192.168.0.1:80*1")
+		l.expect("members of port 81", l.members("tcp 10.0.0.1:81"), "192.168.0.1:81*1")
+		l.expectLua("starts of the watch function", `return starts`, "1")
+	})
+}
+
+// Each step builds on the list of the previous one.
+func TestEachCallOfPublishUpdatesTheListOrReportsAProblem(t *testing.T) {
+	const (
+		first  = "192.168.0.1:80*1"
+		second = "192.168.0.2:80*1"
+	)
+	steps := []struct{ name, code, wantMembers, wantProblem string }{
+		{
+			name:        "a first list",
+			code:        `publish { "192.168.0.1" }`,
+			wantMembers: first,
+		},
+		{
+			name:        "the last list of a burst counts",
+			code:        `for i = 200, 2, -1 do publish { "192.168.0." .. i } end`,
+			wantMembers: second,
+		},
+		{
+			name:        "an entry that is promised not to change",
+			code:        `entry = { "192.168.0.1" } publish({ entry }, { immutable = true })`,
+			wantMembers: first,
+		},
+		{
+			name:        "the same entry is read again without that promise",
+			code:        `entry[1] = "192.168.0.2" publish { entry }`,
+			wantMembers: second,
+		},
+		{
+			name:        "a failure keeps the list",
+			code:        `publish(nil, "no leader")`,
+			wantMembers: second,
+			wantProblem: "no leader",
+		},
+		{
+			name:        "a partial list only adds",
+			code:        `publish({ "192.168.0.1" }, { partial = true, warning = "some are hidden" })`,
+			wantMembers: first + " " + second,
+			wantProblem: "some are hidden",
+		},
+		{
+			name:        "a complete list removes again",
+			code:        `publish { "192.168.0.2" }`,
+			wantMembers: second,
+		},
+		{
+			name:        "an empty list is refused",
+			code:        `publish {}`,
+			wantMembers: second,
+			wantProblem: "empty list",
+		},
+		{
+			name:        "a list without a valid entry is refused despite allow_empty",
+			code:        `publish({ "no address!" }, { allow_empty = true })`,
+			wantMembers: second,
+			wantProblem: "no entry is valid",
+		},
+		{
+			name:        "allow_empty accepts an empty list",
+			code:        `publish({}, { allow_empty = true })`,
+			wantMembers: "",
+		},
+	}
+	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
+		for _, step := range steps {
+			l.runInWatch(step.code)
+
+			if step.wantProblem == "" {
+				l.expectWatchResult("("+step.name+")", step.wantMembers)
+				continue
+			}
+			l.expectMembers("("+step.name+")", step.wantMembers)
+			l.expectIn("problem ("+step.name+")", l.sourceProblem(), step.wantProblem)
+		}
+		l.expectLua("starts of the watch function", `return starts`, "1")
+	})
+}
+
+func TestAWatchThatEndsKeepsItsListAndIsRestarted(t *testing.T) {
+	endings := []struct{ code, wantProblem string }{
+		{`publish { "192.168.0.1" } return "gone"`, "gone"},
+		{`try(nil, "refused")`, "refused"},
+		{`error "a bug"`, "a bug"},
+		{`publish "web1"`, "want a list of servers"},
+	}
+	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
+		for _, ending := range endings {
+			l.runInWatch(ending.code)
+
+			l.expectMembers("after "+ending.code, "192.168.0.1:80*1")
+			l.expectIn("problem after "+ending.code, l.sourceProblem(), ending.wantProblem)
+			// A minute is longer than the delay before the restart.
+			l.pass(time.Minute)
+		}
+		l.expectLua("starts of the watch function", `return starts`, "5")
+
+		l.runInWatch(`publish { "192.168.0.2" }`)
+		l.expectWatchResult("after the last restart", "192.168.0.2:80*1")
+	})
+}
+
+func TestAReloadKeepsTheListOfAWatchUntilItPublishesAgain(t *testing.T) {
+	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
+		l.runInWatch(`publish { "192.168.0.2" }`)
+
+		l.load(watchedSourcePolicy)
+		l.pass(200 * time.Millisecond)
+		l.expectWatchResult("after the reload", "192.168.0.2:80*1")
+		l.expectLua("name of the source", `return web.sources[1].name`, "registry")
+		l.expectLua("the list has an age", `return web.sources[1].age > 0`, "true")
+		l.expectLua("starts of the new watch function", `return starts`, "1")
+
+		l.runInWatch(`publish { "192.168.0.1" }`)
+		l.expectWatchResult("after a new list", "192.168.0.1:80*1")
+	})
+}
+
+// source.consul and source.kubernetes are watch functions of the built-in library.
+func TestAnInvalidWatchedSourceIsRejectedAtTheUsersLine(t *testing.T) {
+	tests := map[string]string{
 		`source.lua { watch = print, every = "1s" }`:                             "neither every nor",
 		`source.lua { watch = print, id = "added" }`:                             `other than "added"`,
 		`source.consul {}`:                                                       "want the name of a service",
@@ -82,25 +191,27 @@ func TestMistakesInWatchedSources(t *testing.T) {
 		`source.kubernetes { service = "a/web", node_port = 30080 }`:             "either service or node_port",
 		`source.kubernetes { service = "a/web", bearer_file = "/b" }`:            "needs server",
 		`source.kubernetes { service = "a/web", kubeconfig = "~/.kube/config" }`: "absolute path",
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte("\nvirtual_server '10.0.0.1:80' { servers_from = "+source+" }"), Options{})
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "policy.lua:2") {
-			t.Errorf("%s: got %v, want %q in line 2", source, err, want)
-		}
+	}
+	for source, want := range tests {
+		policy := `
+virtual_server "10.0.0.1:80" { servers_from = ` + source + ` }`
+
+		expectLoadError(t, policy, Options{}, "policy.lua:2", want)
 	}
 }
 
-// The daemon stops the policies before the engine.
-func TestAStoppedWatchHasNotFailed(t *testing.T) {
-	withActivePolicy(t, watching, func(l *live) {
-		l.step(`publish { "192.168.0.1" }`, "192.168.0.1:80*1", "")
+// At shutdown, the daemon closes the policies while the engine still runs. That ends each watch function.
+func TestAWatchThatEndsWithItsPolicyIsNotLoggedAsFailed(t *testing.T) {
+	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
+		l.runInWatch(`publish { "192.168.0.1" }`)
+		l.expectWatchResult("before the shutdown", "192.168.0.1:80*1")
+
 		err := l.policy.Close(l.Context())
 		if err != nil {
-			t.Fatal(err)
+			l.Fatal(err)
 		}
 		l.pass(5 * time.Second)
-		if logged := l.logged.String(); strings.Contains(logged, "source failed") {
-			t.Errorf("the log has a failure:\n%s", logged)
-		}
+
+		l.expectLogged("source failed", 0)
 	})
 }

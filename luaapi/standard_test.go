@@ -1,191 +1,194 @@
 package luaapi
 
 import (
-	"fmt"
-	"net/netip"
-	"slices"
-	"strings"
 	"testing"
-	"time"
 
-	"luavs/engine"
-	"luavs/ipvs"
+	"luavs/engine/model"
 )
 
-func letterAddr(letter byte) netip.AddrPort {
-	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 168, 0, letter}), 80)
-}
+// This file tests policy.standard, the built-in function that decides which servers are in the IPVS table.
+//
+// A row of a table has a name, the declared servers, the members of the IPVS table before the decision, and the wanted
+// members. "b3" is server b with weight 3, and s is the sorry server, which serves when the others cannot. The suffix
+// "-" means down, "-9" down for nine seconds, "?" not yet checked, and "!" in maintenance; see decisionCase.
 
-func parseMember(t *testing.T, word string) ipvs.Destination {
-	t.Helper()
-	d := ipvs.Destination{Addr: letterAddr(word[0])}
-	if _, err := fmt.Sscanf(word[1:], "%d", &d.Weight); err != nil {
-		t.Fatalf("%q: %v", word, err)
-	}
-	return d
-}
-
-// snapshot makes a view of servers and members.
-func snapshot(t *testing.T, spec ipvs.Service, servers, members string) *engine.ServiceView {
-	t.Helper()
-	v := &engine.ServiceView{Spec: spec, Settled: true}
-	for _, word := range strings.Fields(servers) {
-		state := engine.StateUp
-		member, since, isDown := strings.Cut(word, "-")
-		switch {
-		case isDown:
-			state = engine.StateDown
-		case strings.HasSuffix(word, "?"):
-			state = engine.StateUnknown
-		case strings.HasSuffix(word, "!"):
-			state = engine.StateMaintenance
-		}
-		d := parseMember(t, strings.TrimRight(member, "?!"))
-		ago, _ := time.ParseDuration(since + "s")
-		v.Servers = append(v.Servers, &engine.ServerView{Destination: d, State: state, Since: time.Now().Add(-ago)})
-	}
-	for _, word := range strings.Fields(members) {
-		v.Members = append(v.Members, parseMember(t, word))
-	}
-	return v
-}
-
-func memberText(members []ipvs.Destination) string {
-	var words []string
-	for _, d := range members {
-		words = append(words, fmt.Sprintf("%c%d", d.Addr.Addr().As4()[3], d.Weight))
-	}
-	slices.Sort(words)
-	return strings.Join(words, " ")
-}
-
-// letters declares the servers a to e, each of weight 100.
-var letters = func() string {
-	var list []string
-	for letter := byte('a'); letter <= 'e'; letter++ {
-		list = append(list, fmt.Sprintf(`real_server "%v" { weight = 100 }`, letterAddr(letter)))
-	}
-	return strings.Join(list, ", ")
-}()
-
-// TestTheQuorumOfTheStandardPolicy has what the last decision said in front of
-// what is up.
-func TestTheQuorumOfTheStandardPolicy(t *testing.T) {
-	for _, c := range []struct {
-		options, before, servers, members string
-		want                              engine.Quorum
+// The quorum is the total weight that the servers that are up must have. With a hysteresis, it is lost below
+// quorum - hysteresis, and gained at quorum + hysteresis.
+func TestStandardPolicyReportsWhetherItHasItsQuorum(t *testing.T) {
+	const withHysteresis = `quorum = 3, hysteresis = 1`
+	tests := []struct {
+		options, servers, members string
+		previous, want            model.Quorum
 	}{
-		{``, "", "a1 b1-", "a1", "gained"},
-		{``, "", "a1- b1-", "a1", "lost"},
-		{`quorum = 3`, "gained", "a1 b1", "a1 b1", "lost"},
-		{`quorum = 3, hysteresis = 1`, "", "a3", "", "lost"},
-		{`quorum = 3, hysteresis = 1`, "gained", "a2", "a2", "gained"},
-		{`quorum = 3, hysteresis = 1`, "lost", "a3", "a3", "lost"},
-		{`quorum = 3, hysteresis = 1`, "lost", "a4", "a3", "gained"},
-		{`backups = { "192.168.0.99:80" }`, "", "a1- c1", "a1", "lost"},
-	} {
-		p := load(t, "policy.lua", fmt.Sprintf(`virtual_server "10.0.0.1:80" { policy = policy.standard { %s }, %s }`, c.options, letters), Options{})
-		service := p.Config().Services[0]
-		v := snapshot(t, service.Spec, c.servers, c.members)
-		v.Quorum = engine.Quorum(c.before)
-		if got, err := service.Decider.Decide(t.Context(), v); err != nil || got.Quorum != c.want {
-			t.Errorf("{ %s } before %q, %s: %q, %v, want %q", c.options, c.before, c.servers, got.Quorum, err, c.want)
+		{servers: "a1 b1-", members: "a1", want: "gained"},
+		{servers: "a1- b1-", members: "a1", want: "lost"},
+		{options: `quorum = 3`, servers: "a1 b1", members: "a1 b1", previous: "gained", want: "lost"},
+		{options: withHysteresis, servers: "a3", want: "lost"},
+		{options: withHysteresis, servers: "a2", members: "a2", previous: "gained", want: "gained"},
+		{options: withHysteresis, servers: "a3", members: "a3", previous: "lost", want: "lost"},
+		{options: withHysteresis, servers: "a4", members: "a3", previous: "lost", want: "gained"},
+		{options: `backups = { c }`, servers: "a1- c1", members: "a1", want: "lost"},
+	}
+	for _, tt := range tests {
+		service := loadLetterService(t, "policy = policy.standard { "+tt.options+" }")
+		view := letterView(t, service, tt.servers, tt.members)
+		view.Quorum = tt.previous
+
+		got := mustDecide(t, service, view).Quorum
+
+		if got != tt.want {
+			t.Errorf("{ %s } with %s, after %q: got %q, want %q", tt.options, tt.servers, tt.previous, got, tt.want)
 		}
 	}
 }
 
-func TestStandardPolicy(t *testing.T) {
-	const sorry = `sorry_server = "192.168.0.115:80"` // s
-	for _, c := range []struct {
-		name, options, servers, members, want string
-	}{
-		{"all that is up", ``, "a1 b3 c1-", "a1", "a1 b3"},
-		{"nothing is up and there is no sorry server", ``, "a1- b1-", "a1", ""},
-		{"down stays with weight 0", `on_down = "zero"`, "a1 b3-", "a1 b3", "a1 b0"},
-		{"all down stay with weight 0", `on_down = "zero"`, "a1- b3-", "a1 b3", "a0 b0"},
-		{"unknown serves on", ``, "a1? b1", "a1 b1", "a1 b1"},
-		{"unknown does not join", ``, "a1? b1", "b1", "b1"},
-		{"unknown at weight 0 does not join", `on_down = "zero"`, "a1? b1", "a0 b1", "a0 b1"},
+func TestStandardPolicyChoosesTheServersThatAreUp(t *testing.T) {
+	expectDecisions(t, `policy.standard {}`, []decisionCase{
+		{"all servers that are up serve", "a1 b3 c1-", "a1", "a1 b3"},
+		{"none serves if all are down", "a1- b1-", "a1", ""},
+		{"an unchecked member stays", "a1? b1", "a1 b1", "a1 b1"},
+		{"an unchecked server does not join", "a1? b1", "b1", "b1"},
+	})
+	expectDecisions(t, `policy.standard { on_down = "zero" }`, []decisionCase{
+		{"a failed server stays with weight 0", "a1 b3-", "a1 b3", "a1 b0"},
+		{"all failed servers stay with weight 0", "a1- b3-", "a1 b3", "a0 b0"},
+		{"an unchecked member keeps weight 0", "a1? b1", "a0 b1", "a0 b1"},
+	})
+	expectDecisions(t, `policy.standard { on_down = "drain" }`, []decisionCase{
+		{"only b has a connection, and stays with weight 0", "a1 b1- c1-", "a1 b1 c1", "a1 b0"},
+	})
+}
 
-		{"quorum by default is one", sorry, "a1 b1-", "a1 b1", "a1"},
-		{"sorry when nothing is up", sorry, "a1- b1-", "a1", "s1"},
-		{"the end of sorry", sorry, "a1 b1-", "s1", "a1"},
-		{"at the start nothing serves", sorry, "a1- b1-", "", "s1"},
-		{"at the start something is up", sorry, "a1 b1-", "", "a1"},
-		{"up with weight 0 is nothing", sorry, "a0 b1-", "a1", "s1"},
-		{"sorry with the rest at zero", sorry + `, on_down = "zero"`, "a1- b2-", "a1", "a0 b0 s1"},
-		{"lost, and some up: those wait at zero", sorry + `, quorum = 3, on_down = "zero"`, "a1 b2-", "s1", "a0 b0 s1"},
-		{"a sorry server of its own weight", `sorry_server = { "192.168.0.115:80", weight = 9 }`, "a1-", "a1", "s9"},
-		{"and it is known again", `sorry_server = { "192.168.0.115:80", weight = 9 }, quorum = 5, hysteresis = 2`, "a5 b2-", "s9", "s9"},
+func TestStandardPolicyUsesTheSorryServerWhileNoOtherCanServe(t *testing.T) {
+	expectDecisions(t, `policy.standard { sorry_server = s }`, []decisionCase{
+		{"one server is enough by default", "a1 b1-", "a1 b1", "a1"},
+		{"it serves when all are down", "a1- b1-", "a1", "s1"},
+		{"it leaves when a server recovers", "a1 b1-", "s1", "a1"},
+		{"it serves at the start if all are down", "a1- b1-", "", "s1"},
+		{"it stays out at the start if one is up", "a1 b1-", "", "a1"},
+		{"a server with weight 0 does not keep it out", "a0 b1-", "a1", "s1"},
+	})
+	expectDecisions(t, `policy.standard { sorry_server = s, on_down = "zero" }`, []decisionCase{
+		{"failed servers stay with weight 0", "a1- b2-", "a1", "a0 b0 s1"},
+	})
+	expectDecisions(t, `policy.standard { sorry_server = { s, weight = 9 } }`, []decisionCase{
+		{"it can have its own weight", "a1-", "a1", "s9"},
+	})
+}
 
-		// keepalived's example: quorum 5, hysteresis 2.
-		{"gained stays at the quorum", sorry + `, quorum = 5, hysteresis = 2`, "a5 b2-", "a5 b2", "a5"},
-		{"gained stays down to quorum - hysteresis", sorry + `, quorum = 5, hysteresis = 2`, "a3 b4-", "a3 b4", "a3"},
-		{"lost below quorum - hysteresis", sorry + `, quorum = 5, hysteresis = 2`, "a2 b5-", "a2 b5", "s1"},
-		{"lost stays below quorum + hysteresis", sorry + `, quorum = 5, hysteresis = 2`, "a6 b1-", "s1", "s1"},
-		{"gained at quorum + hysteresis", sorry + `, quorum = 5, hysteresis = 2`, "a6 b1", "s1", "a6 b1"},
-		{"at the start it must be gained", sorry + `, quorum = 5, hysteresis = 2`, "a6 b1-", "", "s1"},
-		{"weight zero is lost whatever hysteresis says", sorry + `, quorum = 2, hysteresis = 1`, "a3- b1-", "a3", "s1"},
+func TestStandardPolicyAcceptsADeclaredServerAsTheSorryServer(t *testing.T) {
+	expectDecisions(t, `policy.standard { sorry_server = a }`, []decisionCase{
+		{"it is an ordinary member while it is up", "a1 b1", "a1 b1", "a1 b1"},
+		{"it serves when all are down", "a1- b1-", "a1 b1", "a1"},
+		{"it leaves when another server recovers", "a1- b1", "a1", "b1"},
+	})
+	expectDecisions(t, `policy.standard { sorry_server = a, on_down = "zero" }`, []decisionCase{
+		{"only the other failed servers get weight 0", "a1- b1-", "a1 b1", "a1 b0"},
+	})
+}
 
-		{"enough is up: no panic", `panic = "50%"`, "a1 b1-", "a1", "a1"},
-		{"fewer: all serve", `panic = "51%"`, "a1 b3-", "a1", "a1 b3"},
-		{"nothing is up: all serve", `panic = "30%"`, "a1- b3-", "a1", "a1 b3"},
-		{"in panic with the rest at zero, all serve", `panic = "30%", on_down = "zero"`, "a1- b3-", "a1", "a1 b3"},
-		{"no panic with the rest at zero", `panic = "30%", on_down = "zero"`, "a1 b3-", "a1", "a1 b0"},
+func TestStandardPolicyUsesTheSorryServerWhileTheQuorumIsLost(t *testing.T) {
+	// These numbers are those of the example in keepalived's documentation.
+	expectDecisions(t, `policy.standard { sorry_server = s, quorum = 5, hysteresis = 2 }`, []decisionCase{
+		{"it is kept at weight 5", "a5 b2-", "a5 b2", "a5"},
+		{"it is kept at weight 3", "a3 b4-", "a3 b4", "a3"},
+		{"it is lost at weight 2", "a2 b5-", "a2 b5", "s1"},
+		{"it stays lost at weight 6", "a6 b1-", "s1", "s1"},
+		{"it is regained at weight 7", "a6 b1", "s1", "a6 b1"},
+		{"it counts as lost at the start", "a6 b1-", "", "s1"},
+	})
+	expectDecisions(t, `policy.standard { sorry_server = s, quorum = 2, hysteresis = 1 }`, []decisionCase{
+		{"it is always lost at weight 0", "a3- b1-", "a3", "s1"},
+	})
+	expectDecisions(t, `policy.standard { sorry_server = s, quorum = 3, on_down = "zero" }`, []decisionCase{
+		{"servers that are up wait with weight 0", "a1 b2-", "s1", "a0 b0 s1"},
+	})
 
-		{"one may always be out", `max_ejection = "10%"`, "a1 b1- c1 d1", "a1 b1 c1 d1", "a1 c1 d1"},
-		{"no more than the share are out: the last that serves stays", `max_ejection = "50%"`, "a1 b1-9 c1-5 d1-7", "a1 c1", "a1 c1"},
-		{"no more than the share are out: the last to go stays", `max_ejection = "50%"`, "a1- b1-9 c1-5 d1-7", "a1", "a1 c1"},
-		{"at least so many serve", `minimum_up = 2`, "a1 b1-9 c1-5", "a1", "a1 c1"},
-		{"at least so many of too few", `minimum_up = 9`, "a1 b1-9", "a1", "a1 b1"},
-		{"no more than are up are needed", `minimum_up = 1`, "a1 b1 c1-5", "a1", "a1 b1"},
+	const weightedSorry = `policy.standard { sorry_server = { s, weight = 9 }, quorum = 5, hysteresis = 2 }`
+	expectDecisions(t, weightedSorry, []decisionCase{
+		{"a sorry server with its own weight shows that it was lost", "a5 b2-", "s9", "s9"},
+	})
+	expectDecisions(t, `policy.standard { quorum = 3 }`, []decisionCase{
+		{"without a sorry server the remaining servers serve", "a1 b1-", "a1 b1", "a1"},
+	})
+}
 
-		{"servers in maintenance are not kept in", `minimum_up = 2`, "a1! b1-9 c1-5 d1", "d1", "c1 d1"},
-		{"servers in maintenance are no part of the share", `max_ejection = "50%"`, "a1! b1! c1-9 d1-5", "d1", "d1"},
-		{"servers in maintenance are no panic", `panic = "50%"`, "a1! b1! c1! d1", "d1", "d1"},
+// As in Envoy, panic mode ignores the health checks while less than the given share of the servers is up.
+func TestStandardPolicyUsesAllServersInPanicMode(t *testing.T) {
+	expectDecisions(t, `policy.standard { panic = "50%" }`, []decisionCase{
+		{"there is no panic at the threshold", "a1 b1-", "a1", "a1"},
+		{"servers in maintenance cause no panic", "a1! b1! c1! d1", "d1", "d1"},
+		{"servers with weight 0 prevent no panic", "a0 b0 c1- d1-", "d1", "a0 b0 c1 d1"},
+		{"servers with weight 0 cause no panic", "a0- b0- c1- d1", "d1", "d1"},
+	})
+	expectDecisions(t, `policy.standard { panic = "51%" }`, []decisionCase{
+		{"all serve below the threshold", "a1 b3-", "a1", "a1 b3"},
+	})
+	expectDecisions(t, `policy.standard { panic = "30%" }`, []decisionCase{
+		{"all serve if all are down", "a1- b3-", "a1", "a1 b3"},
+	})
+	expectDecisions(t, `policy.standard { panic = "30%", on_down = "zero" }`, []decisionCase{
+		{"a panic overrides on_down", "a1- b3-", "a1", "a1 b3"},
+		{"on_down applies without a panic", "a1 b3-", "a1", "a1 b0"},
+	})
+}
 
-		{"weight 0 is no part of the minimum", `minimum_up = 1`, "a0 b1-", "a0 b1", "a0 b1"},
-		{"weight 0 does not fill the minimum", `minimum_up = 1`, "a0-1 b1-9", "", "b1"},
-		{"weight 0 is no part of the share", `max_ejection = "50%"`, "a0 b0 c1-9 d1-5", "d1", "a0 b0 d1"},
-		{"weight 0 prevents no panic", `panic = "50%"`, "a0 b0 c1- d1-", "d1", "a0 b0 c1 d1"},
-		{"weight 0 causes no panic", `panic = "50%"`, "a0- b0- c1- d1", "d1", "d1"},
+func TestStandardPolicyRemovesNoMoreServersThanMaxEjection(t *testing.T) {
+	expectDecisions(t, `policy.standard { max_ejection = "10%" }`, []decisionCase{
+		{"one server may always be removed", "a1 b1- c1 d1", "a1 b1 c1 d1", "a1 c1 d1"},
+	})
+	expectDecisions(t, `policy.standard { max_ejection = "50%" }`, []decisionCase{
+		{"a failed server that is still a member stays", "a1 b1-9 c1-5 d1-7", "a1 c1", "a1 c1"},
+		{"the servers that failed last serve", "a1- b1-9 c1-5 d1-7", "a1", "a1 c1"},
+		{"servers in maintenance do not count", "a1! b1! c1-9 d1-5", "d1", "d1"},
+		{"servers with weight 0 do not count", "a0 b0 c1-9 d1-5", "d1", "a0 b0 d1"},
+	})
+}
 
-		{"backups wait", `backups = { "192.168.0.99:80" }`, "a1 b1- c1", "a1", "a1"},
-		{"backups wait at zero", `backups = { "192.168.0.99:80" }, on_down = "zero"`, "a1 b1- c1", "a1", "a1 b0 c0"},
-		{"backups serve before the sorry server", sorry + `, backups = { "192.168.0.99:80" }`, "a1- b1- c1", "a1", "c1"},
-		{"a tier serves as a whole", `backups = { { "192.168.0.98:80", "192.168.0.99:80" }, "192.168.0.100:80" }`, "a1- b1 c2 d1", "a1", "b1 c2"},
-		{"the next tier serves", `backups = { { "192.168.0.98:80", "192.168.0.99:80" }, "192.168.0.100:80" }`, "a1- b1- c2- d1", "b1", "d1"},
-		{"a tier without weight is none", `backups = { "192.168.0.98:80", "192.168.0.99:80" }`, "a1- b0 c2", "a1", "c2"},
-		{"the first tier is back", `backups = { "192.168.0.98:80", "192.168.0.99:80" }`, "a1- b1 c2", "c2", "b1"},
-		{"no tier is up: the sorry server", sorry + `, backups = { "192.168.0.99:80" }`, "a1- c1-", "c1", "s1"},
-		{"nobody is up and there is no sorry server", `backups = { "192.168.0.99:80" }`, "a1- c1-", "c1", ""},
-		{"backups leave when the quorum is gained", `quorum = 2, hysteresis = 1, backups = { "192.168.0.99:80" }`, "a3 c1", "c1", "a3"},
-		{"backups stay until it is", `quorum = 2, hysteresis = 1, backups = { "192.168.0.99:80" }`, "a2 c1", "c1", "c1"},
-		{"too few, and no backup is up: who is left serves", `quorum = 2, backups = { "192.168.0.99:80" }`, "a1 b1- c1-", "a1 b1", "a1"},
-		{"a quorum without anybody else changes nothing", `quorum = 3`, "a1 b1-", "a1 b1", "a1"},
+func TestStandardPolicyFillsUpToMinimumUpWithFailedServers(t *testing.T) {
+	expectDecisions(t, `policy.standard { minimum_up = 2 }`, []decisionCase{
+		{"the server that failed last is used", "a1 b1-9 c1-5", "a1", "a1 c1"},
+		{"a server in maintenance is not used", "a1! b1-9 c1-5 d1", "d1", "c1 d1"},
+	})
+	expectDecisions(t, `policy.standard { minimum_up = 9 }`, []decisionCase{
+		{"all serve if there are too few", "a1 b1-9", "a1", "a1 b1"},
+	})
+	expectDecisions(t, `policy.standard { minimum_up = 1 }`, []decisionCase{
+		{"no failed server is used above the minimum", "a1 b1 c1-5", "a1", "a1 b1"},
+		{"a server with weight 0 does not count", "a0 b1-", "a0 b1", "a0 b1"},
+		{"a failed server with weight 0 is not used", "a0-1 b1-9", "", "b1"},
+	})
+}
 
-		{"who does not serve stays while it has connections", `on_down = "drain"`, "a1 b1- c1-", "a1 b1 c1", "a1 b0"},
+func TestStandardPolicyUsesBackupsWhileTheQuorumIsLost(t *testing.T) {
+	expectDecisions(t, `policy.standard { backups = { c } }`, []decisionCase{
+		{"a backup waits", "a1 b1- c1", "a1", "a1"},
+		{"none serves if the backup is down too", "a1- c1-", "c1", ""},
+	})
+	expectDecisions(t, `policy.standard { backups = { c }, on_down = "zero" }`, []decisionCase{
+		{"a backup waits with weight 0", "a1 b1- c1", "a1", "a1 b0 c0"},
+	})
+	expectDecisions(t, `policy.standard { backups = { c }, sorry_server = s }`, []decisionCase{
+		{"a backup is preferred to the sorry server", "a1- b1- c1", "a1", "c1"},
+		{"the sorry server serves if the backup is down too", "a1- c1-", "c1", "s1"},
+	})
+	expectDecisions(t, `policy.standard { backups = { c }, quorum = 2, hysteresis = 1 }`, []decisionCase{
+		{"a backup leaves when the quorum is regained", "a3 c1", "c1", "a3"},
+		{"a backup stays within the hysteresis", "a2 c1", "c1", "c1"},
+	})
+	expectDecisions(t, `policy.standard { backups = { c }, quorum = 2 }`, []decisionCase{
+		{"the remaining servers serve if the backup is down", "a1 b1- c1-", "a1 b1", "a1"},
+	})
+}
 
-		{"the sorry server is a real server, up", `sorry_server = "192.168.0.97:80"`, "a1 b1", "a1 b1", "a1 b1"},
-		{"the sorry server is a real server, all down", `sorry_server = "192.168.0.97:80"`, "a1- b1-", "a1 b1", "a1"},
-		{"the sorry server is a real server, and another comes up", `sorry_server = "192.168.0.97:80"`, "a1- b1", "a1", "b1"},
-		{"the sorry server is a real server, at zero", `sorry_server = "192.168.0.97:80", on_down = "zero"`, "a1- b1-", "a1 b1", "a1 b0"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			p := load(t, "policy.lua", fmt.Sprintf(`virtual_server "10.0.0.1:80" {
-				policy = policy.standard { %s }, %s }`, c.options, letters), Options{})
-			service := p.Config().Services[0]
-			v := snapshot(t, service.Spec, c.servers, c.members)
-			if len(v.Servers) > 1 {
-				v.Servers[1].Active = 1 // b has a connection
-			}
-			got, err := service.Decider.Decide(t.Context(), v)
-			if err != nil {
-				t.Fatalf("unexpected error: %v", err)
-			}
-			if text := memberText(got.Members); text != c.want {
-				t.Errorf("members %q, want %q", text, c.want)
-			}
-		})
-	}
+// Each item of backups is a tier, which is one address or a list of them.
+func TestStandardPolicyUsesTheFirstTierOfBackupsThatCanServe(t *testing.T) {
+	expectDecisions(t, `policy.standard { backups = { { b, c }, d } }`, []decisionCase{
+		{"a tier serves as a whole", "a1- b1 c2 d1", "a1", "b1 c2"},
+		{"the next tier replaces a failed one", "a1- b1- c2- d1", "b1", "d1"},
+	})
+	expectDecisions(t, `policy.standard { backups = { b, c } }`, []decisionCase{
+		{"a tier with weight 0 is skipped", "a1- b0 c2", "a1", "c2"},
+		{"the first tier returns when it recovers", "a1- b1 c2", "c2", "b1"},
+	})
 }

@@ -11,46 +11,93 @@ import (
 	"luavs/engine"
 )
 
-// replicaSet returns a policy with the servers a, b and c. Their checks return what the table found has for them.
-func replicaSet(fields string) string {
-	return `found = { a = true, b = "standby", c = "standby" }
-db = virtual_server "10.0.0.1:80" { ` + fields + `,
-  check = check.lua { every = "1s", rise = 1, fall = 3, function(rs) return found[rs.name], "as found" end },
-  real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" { name = "b" }, real_server "192.168.0.3:80" { name = "c" } }
-ran = ""
-on("down", remedy { max = 1, function(ev) ran = ran .. ev.server.name end })
+// Besides true and false, the check of a replicated database can return these results. With each of them the server is
+// down for the virtual server, but has not failed, so a remedy (a repair function) leaves it alone:
+//
+//	"standby"           it is healthy, but has the wrong role, such as a replica where the primary is wanted
+//	"orphan"            it has the right role, but is a replica that has lost its primary
+//	"orphaned standby"  it has the wrong role, and has lost its primary
+
+// replicaSetPolicy returns a policy with the given policy function and the servers a, b and c. Their checks return what
+// the global results has for them. At first a is the primary. A remedy records the servers' names in the list repairs.
+func replicaSetPolicy(policyFunction string) string {
+	return `
+results, reason = { a = true, b = "standby", c = "standby" }, "as set by the test"
+db = virtual_server "10.0.0.1:80" {
+  policy = ` + policyFunction + `,
+  check = check.lua { every = "1s", rise = 1, fall = 3, function(rs) return results[rs.name], reason end },
+  real_server "192.168.0.1:80" { name = "a" },
+  real_server "192.168.0.2:80" { name = "b" },
+  real_server "192.168.0.3:80" { name = "c" },
+}
+repairs = {}
+on("down", remedy { max = 1, function(ev) repairs[#repairs + 1] = ev.server.name end })
 `
 }
 
-func TestAReplicaThatHasLostItsPrimaryIsNeverRepaired(t *testing.T) {
-	for _, result := range []string{"orphan", "orphaned standby"} {
-		for primary, repaired := range map[string]string{"false": "a", "true": ""} {
-			withActivePolicy(t, replicaSet(`policy = policy.primary {}`), func(l *live) {
+// describeStandby is Lua code that returns the fields standby and failed of the server in the variable rs.
+const describeStandby = ` return "standby=" .. tostring(rs.standby), "failed=" .. tostring(rs.failed)`
+
+func TestAReplicaThatHasLostItsPrimaryIsReportedButNeverRepaired(t *testing.T) {
+	const downWarning = `level=WARN msg="server down" policy=policy.lua service="tcp 10.0.0.1:80" server=b`
+	tests := []struct{ results, wantRepairs string }{
+		{`a = false, b = "orphan", c = "orphan"`, "a"},
+		{`a = true, b = "orphan", c = "orphan"`, ""},
+		{`a = false, b = "orphaned standby", c = "orphaned standby"`, "a"},
+		{`a = true, b = "orphaned standby", c = "orphaned standby"`, ""},
+	}
+	for _, tt := range tests {
+		t.Run(tt.results, func(t *testing.T) {
+			withActivePolicy(t, replicaSetPolicy(`policy.primary {}`), func(l *live) {
 				l.pass(10 * time.Second)
-				l.lua(fmt.Sprintf(`found = { a = %s, b = %q, c = %[2]q }`, primary, result))
-				l.pass(10 * time.Minute)
-				l.expect(result, l.lua(`return ran`), repaired)
-				l.expect("state, failed, standby", l.lua(`local b = db.servers[2] return b.state, b.failed, b.standby`), "down false false")
-				l.expectIn("the operator still learns of it", l.logged.String(), `level=WARN msg="server down" policy=policy.lua service="tcp 10.0.0.1:80" server=b`)
+
+				// A remedy spares a failed replica for a minute after its primary returns, so wait well beyond that.
+				l.run(`results = { ` + tt.results + ` }`)
+				l.pass(4 * time.Minute)
+
+				l.expectRepairs("at the end", tt.wantRepairs)
+				l.expectLua("state of b", `return db.servers[2].state`, "down")
+				l.expectLua("b", `local rs = db.servers[2]`+describeStandby, "standby=false failed=false")
+				l.expectIn("log", l.logged.String(), downWarning)
 			})
-		}
+		})
 	}
 }
 
+// For the virtual server that takes reads, the primary has the wrong role. The check there has a high fall, so it
+// still counts the crashed primary as a standby.
 func TestACrashedPrimaryIsRepairedAlthoughItIsAStandbyForReads(t *testing.T) {
-	withActivePolicy(t, replicaSet(`policy = policy.primary {}`)+`
-virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" { name = "a" },
-  check = check.lua { every = "1s", fall = 9, function() return found.a and "standby", "as found", "refused" end } }`, func(l *live) {
+	const reads = `
+virtual_server "10.0.0.2:80" {
+  real_server "192.168.0.1:80" { name = "a" },
+  check = check.lua { every = "1s", fall = 9, function() return results.a and "standby", reason, "refused" end },
+}`
+	withActivePolicy(t, replicaSetPolicy(`policy.primary {}`)+reads, func(l *live) {
 		l.pass(10 * time.Second)
-		l.lua(`found = { a = false, b = "orphaned standby", c = "orphaned standby" }`)
+
+		l.run(`results = { a = false, b = "orphaned standby", c = "orphaned standby" }`)
 		l.pass(6 * time.Second)
-		l.expect("repaired", l.lua(`return ran`), "a")
+
+		l.expectRepairs("before the check for reads has failed", "a")
 	})
 }
 
-func TestAStandbyNeedsFallResultsToFail(t *testing.T) {
-	const standby, orphan, failed = "true false", "false false", "false true"
-	for results, want := range map[string]string{
+func TestAStandbyGetsWorseOnlyAfterFallResults(t *testing.T) {
+	// After its last result the check returns nothing. That is an error of the check, which changes no state.
+	const template = `
+local results = { "standby", %s }
+db = virtual_server "10.0.0.1:80" {
+  real_server "192.168.0.1:80",
+  check = check.lua { every = "1s", fall = 3, function()
+    if #results > 0 then return table.remove(results, 1), "as listed" end
+  end },
+}`
+	const (
+		standby = "standby=true failed=false"
+		orphan  = "standby=false failed=false"
+		failed  = "standby=false failed=true"
+	)
+	tests := map[string]string{
 		`false, false`:                          standby,
 		`false, false, false`:                   failed,
 		`false, false, "standby", false, false`: standby,
@@ -61,49 +108,62 @@ func TestAStandbyNeedsFallResultsToFail(t *testing.T) {
 		`"orphan", "orphan", "orphan", false`:   orphan,
 		`false, false, false, "orphan"`:         orphan,
 		`false, false, false, "standby"`:        standby,
-	} {
-		// After the last result, the check has errors, which change nothing.
-		withActivePolicy(t, `local results = { "standby", `+results+` }
-db = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80",
-  check = check.lua { every = "1s", fall = 3, function()
-    if #results > 0 then return table.remove(results, 1), "as listed" end
-  end } }`, func(l *live) {
-			l.pass(10 * time.Second)
-			l.expect(results, l.lua(`return db.servers[1].standby, db.servers[1].failed`), want)
+	}
+	for results, want := range tests {
+		t.Run(results, func(t *testing.T) {
+			withActivePolicy(t, fmt.Sprintf(template, results), func(l *live) {
+				l.pass(10 * time.Second)
+
+				l.expectLua("the server", `local rs = db.servers[1]`+describeStandby, want)
+			})
 		})
 	}
 }
 
+// These options fail open: they keep servers in rotation although their checks fail. A standby must never be among
+// them, because it would get writes.
 func TestFailingOpenAdmitsNoStandby(t *testing.T) {
-	const a, b = "192.168.0.1:80*1", "192.168.0.2:80*1"
-	for _, guard := range []string{`panic = "50%"`, `max_ejection = "34%"`, `minimum_up = 2`} {
-		policy := replicaSet(`policy = policy.standard { ` + guard + ` }`)
-		withActivePolicy(t, policy, func(l *live) {
-			l.pass(10 * time.Second)
-			l.expect(guard, l.members(shop), a)
-			l.load(strings.Replace(policy, `return found[rs.name], "as found"`, `return false, "wrong password"`, 1))
-			l.pass(10 * time.Second)
-			if got := l.members(shop); got != a && got != "" {
-				t.Errorf("%s: %s are in rotation while all checks fail", guard, got)
-			}
-			l.load(policy + `found = { a = "orphaned standby", b = true, c = false }`)
-			l.pass(10 * time.Second)
-			l.expect(guard+", after a switchover", l.members(shop), b)
+	const (
+		onlyA = "192.168.0.1:80*1"
+		onlyB = "192.168.0.2:80*1"
+	)
+	for _, option := range []string{`panic = "50%"`, `max_ejection = "34%"`, `minimum_up = 2`} {
+		t.Run(option, func(t *testing.T) {
+			policy := replicaSetPolicy(`policy.standard { ` + option + ` }`)
+			withActivePolicy(t, policy, func(l *live) {
+				l.pass(10 * time.Second)
+				l.expectMembers("at first", onlyA)
+
+				// Now no check reveals a role, so only the former primary may be in rotation.
+				l.load(strings.Replace(policy, `return results[rs.name], reason`, `return false, "wrong password"`, 1))
+				l.pass(10 * time.Second)
+				others := strings.TrimPrefix(l.members(shop), onlyA)
+				l.expect("members other than a while all checks fail", others, "")
+
+				l.load(policy + `results = { a = "orphaned standby", b = true, c = false }`)
+				l.pass(10 * time.Second)
+				l.expectMembers("after a switchover", onlyB)
+			})
 		})
 	}
 }
 
-func TestFailingOpenKeepsReplicasThatAreWanted(t *testing.T) {
-	withActivePolicy(t, replicaSet(`policy = policy.standard { panic = "50%" }`)+`found = { a = "standby", b = "orphan", c = "orphan" }`, func(l *live) {
+// On a virtual server for reads, stale data is better than no service.
+func TestFailingOpenAdmitsOrphansWithTheRightRole(t *testing.T) {
+	policy := replicaSetPolicy(`policy.standard { panic = "50%" }`)
+	withActivePolicy(t, policy+`results = { a = "standby", b = "orphan", c = "orphan" }`, func(l *live) {
 		l.pass(10 * time.Second)
-		l.expect("stale reads", l.members(shop), "192.168.0.2:80*1 192.168.0.3:80*1")
+
+		l.expectMembers("in panic mode", "192.168.0.2:80*1 192.168.0.3:80*1")
 	})
 }
 
-func TestADrainEndsWhenItsServerLosesThePrimaryRole(t *testing.T) {
-	for _, c := range []struct {
-		policy, found string
-		isCutOff      bool
+// A draining server normally keeps its connections. Those of a former primary must be cut off, or their clients would
+// continue to write to it.
+func TestADrainIsCutShortWhenItsServerLosesThePrimaryRole(t *testing.T) {
+	tests := []struct {
+		policyFunction, results string
+		wantCutOff              bool
 	}{
 		{`policy.primary {}`, `a = "standby", b = true`, true},
 		{`policy.primary {}`, `a = false, b = true`, true},
@@ -113,15 +173,21 @@ func TestADrainEndsWhenItsServerLosesThePrimaryRole(t *testing.T) {
 		{`policy.primary {}`, `a = false, b = "standby"`, false},
 		{`policy.standard {}`, `a = false, b = true`, false},
 		{`policy.haproxy {}`, `a = false, b = true`, false},
-	} {
-		withActivePolicy(t, replicaSet("policy = "+c.policy), func(l *live) {
-			l.pass(5 * time.Second)
-			l.connect("192.168.0.1:80", 1)
-			l.order(engine.Order{Do: engine.DoDrain, Server: "a"})
-			l.pass(5 * time.Second)
-			l.lua(`found = { c = "standby", ` + c.found + ` }`)
-			l.pass(5 * time.Second)
-			l.expect(c.policy+" with "+c.found, l.lua(`return db.servers[1].drained`), fmt.Sprint(c.isCutOff))
+	}
+	for _, tt := range tests {
+		t.Run(tt.policyFunction+" with "+tt.results, func(t *testing.T) {
+			withActivePolicy(t, replicaSetPolicy(tt.policyFunction), func(l *live) {
+				l.pass(5 * time.Second)
+				const openConnections = 1
+				l.connect("192.168.0.1:80", openConnections)
+				l.order(engine.Order{Do: engine.DoDrain, Server: "a"})
+				l.pass(5 * time.Second)
+
+				l.run(`results = { c = "standby", ` + tt.results + ` }`)
+				l.pass(5 * time.Second)
+
+				l.expectLua("a is drained", `return db.servers[1].drained`, fmt.Sprint(tt.wantCutOff))
+			})
 		})
 	}
 }

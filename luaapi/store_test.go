@@ -1,37 +1,60 @@
 package luaapi
 
 import (
-	"strings"
+	"fmt"
 	"testing"
 	"time"
 )
 
-func TestStoreNeedsTheDaemon(t *testing.T) {
+// The Lua module store keeps a policy's values in the daemon's saved state.
+
+func TestStoreIsRefusedInAOneOffScript(t *testing.T) {
 	for _, call := range []string{`store.get("x")`, `store.set("x", 1)`, `store.delete("x")`, `store.keys()`} {
 		err := Exec(t.Context(), "script", []byte(call), Options{})
-		if err == nil || !strings.Contains(err.Error(), "works only in a policy that luavs run loads") {
-			t.Errorf("%s: got %v", call, err)
-		}
+
+		expectContains(t, "the error of "+call, fmt.Sprint(err), "works only in a policy that luavs run loads")
 	}
 }
 
-func TestStoreOutlivesAReload(t *testing.T) {
-	withActivePolicy(t, `on("start", function() store.set("n", 7) store.set("short", 1, { ttl = "1m" }) end)`, func(l *live) {
+func TestStoredValuesOutlastAReloadUntilTheyExpire(t *testing.T) {
+	const (
+		writer = `on("start", function() store.set("n", 7) store.set("short", 1, { ttl = "1m" }) end)`
+		reader = `local n = store.get("n") on("reload", function() store.set("read_at_load", n) end)`
+	)
+	withActivePolicy(t, writer, func(l *live) {
 		l.pass(time.Second)
-		old := l.policy
-		l.load(`local n = store.get("n") on("reload", function() store.set("seen", n) end)`)
-		l.pass(time.Second)
-		l.expect("kept", l.lua(`return store.get("n"), store.get("seen"), store.get("short")`), "7 7 1")
-		l.pass(time.Minute)
-		l.expect("after a minute", l.lua(`return store.get("n"), store.get("short", "gone")`), "7 gone")
 
-		if !old.rt.Handle.Over() {
-			t.Error("the old policy is still active")
+		l.load(reader)
+		l.pass(time.Second)
+		l.expectLua("a value after the reload", `return store.get("n")`, "7")
+		l.expectLua("that value while the policy loaded", `return store.get("read_at_load")`, "7")
+		l.expectLua("a value within its TTL", `return store.get("short")`, "1")
+
+		l.pass(time.Minute)
+		l.expectLua("a value without a TTL", `return store.get("n")`, "7")
+		l.expectLua("a value after its TTL", `return store.get("short", "the default")`, "the default")
+	})
+}
+
+func TestAReplacedPolicyCannotChangeTheStore(t *testing.T) {
+	withActivePolicy(t, `on("start", function() store.set("n", 7) end)`, func(l *live) {
+		l.pass(time.Second)
+		replacedHandle := l.policy.rt.Handle
+		l.load("")
+		l.pass(time.Second)
+		if !replacedHandle.Over() {
+			l.Fatal("the old policy is still active after a reload")
 		}
-		l.policy.rt.Handle, old.rt.Handle = old.rt.Handle, l.policy.rt.Handle
-		l.expect("of a replaced policy", l.lua(`return store.set("n", 8)`), "test:1: store.set: this policy is no longer active")
-		l.expect("of a replaced policy", l.lua(`return store.delete("n")`), "test:1: store.delete: this policy is no longer active")
-		l.policy.rt.Handle, old.rt.Handle = old.rt.Handle, l.policy.rt.Handle
-		l.expect("what it tried", l.lua(`return store.get("n")`), "7")
+
+		// The old VM is closed and can run no code, so the new policy borrows its connection to the engine.
+		activeHandle := l.policy.rt.Handle
+		l.policy.rt.Handle = replacedHandle
+		setError := l.lua(`store.set("n", 8)`)
+		deleteError := l.lua(`store.delete("n")`)
+		l.policy.rt.Handle = activeHandle
+
+		l.expect("the error of set", setError, "test:1: store.set: this policy is no longer active")
+		l.expect("the error of delete", deleteError, "test:1: store.delete: this policy is no longer active")
+		l.expectLua("the value", `return store.get("n")`, "7")
 	})
 }

@@ -19,145 +19,197 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// stubText returns the text of all definition files, each of which must be Lua, but for those of the names
-// that there are after require "keepalived", in tests, or in Lua itself.
-func stubText(t *testing.T) string {
+// The stubs are the files in stubs/, which describe the Lua API to editors. They are written by hand, so the tests in
+// this file compare them with the names that the program really has.
+
+// stubFiles returns the content of each stub by file name.
+func stubFiles(t *testing.T) map[string][]byte {
 	t.Helper()
-	all, err := Stubs()
-	if err != nil || len(all) < 5 {
-		t.Fatal(len(all), err)
+	files, err := Stubs()
+	if err != nil {
+		t.Fatal(err)
 	}
-	var text []byte
-	for _, file := range slices.Sorted(maps.Keys(all)) {
-		if _, err := syntax.Parse(file, all[file]); err != nil {
-			t.Error(err)
-		}
-		if file != "keepalived.d.lua" && file != "lua.d.lua" && file != "test.d.lua" {
-			text = append(text, all[file]...)
-		}
+	if len(files) < 5 {
+		t.Fatalf("got %d stubs, want at least 5", len(files))
 	}
-	return string(text)
+	return files
 }
 
-// registered lists the functions that a policy can call and plain Lua cannot: "on",
-// "check.tcp".
-func registered(t *testing.T) []string {
-	plain := map[string]bool{}
-	vm.New(vm.Options{}).State().G.Global.ForEach(func(k, _ lua.LValue) { plain[k.String()] = true })
+// stubText returns the stubs of the names that LuaVS gives every policy. It omits those of Lua itself, those that need
+// require "keepalived", and those that exist only in "luavs test".
+func stubText(t *testing.T) string {
+	t.Helper()
+	files := stubFiles(t)
+	omitted := []string{"lua.d.lua", "keepalived.d.lua", "test.d.lua"}
+
+	var text strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if !slices.Contains(omitted, name) {
+			text.Write(files[name])
+		}
+	}
+	return text.String()
+}
+
+// capturedNames returns what the first group of a regular expression captures in each of its matches.
+func capturedNames(pattern, text string) []string {
 	var names []string
-	usesTheLibrary := "on('start', require)" // which is run when it is first used, and may use all modules
+	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
+		names = append(names, match[1])
+	}
+	return names
+}
+
+// policyWithAllFunctions returns a policy whose VM has every function of LuaVS in its globals.
+func policyWithAllFunctions() string {
+	// A VM gets only the modules that its policy names, but a policy that uses require gets all of them.
+	lines := []string{`on("start", require)`}
+
+	// The names from later releases are not in the table of globals until the policy assigns them.
 	for _, name := range fallbackNames() {
-		usesTheLibrary += "\n" + name + " = " + name // which is no global variable by itself
+		lines = append(lines, name+" = "+name)
 	}
+
+	// The policy functions and checks that are written in Lua are loaded when they are first used.
 	for _, name := range Library() {
-		if module, _, _ := strings.Cut(name, "."); module == "policy" || module == "check" {
-			usesTheLibrary += "\nprint(" + name + ")"
+		module := globalOf(name)
+		if module == "policy" || module == "check" {
+			lines = append(lines, "print("+name+")")
 		}
 	}
-	load(t, "policy.lua", usesTheLibrary, Options{}).rt.VM.State().G.Global.ForEach(func(k, v lua.LValue) {
-		module, ok := v.(*lua.LTable)
-		switch {
-		case plain[k.String()]:
-		case ok:
-			module.ForEach(func(f, v lua.LValue) {
-				if v.Type() == lua.LTFunction {
-					names = append(names, k.String()+"."+f.String())
-				}
-			})
-		default:
-			names = append(names, k.String())
+	return strings.Join(lines, "\n")
+}
+
+// registered returns the sorted names of the functions that LuaVS adds to Lua, such as "on" and "check.tcp".
+func registered(t *testing.T) []string {
+	plainGlobals := vm.New(vm.Options{}).State().G.Global
+	policy := load(t, "policy.lua", policyWithAllFunctions(), Options{})
+
+	var names []string
+	policy.rt.VM.State().G.Global.ForEach(func(name, value lua.LValue) {
+		if plainGlobals.RawGet(name) != lua.LNil {
+			return
 		}
+		module, isModule := value.(*lua.LTable)
+		if !isModule {
+			names = append(names, name.String())
+			return
+		}
+		module.ForEach(func(field, value lua.LValue) {
+			if value.Type() == lua.LTFunction {
+				names = append(names, name.String()+"."+field.String())
+			}
+		})
 	})
 	slices.Sort(names)
 	return names
 }
 
-func TestEachGlobalHasAStubAndTheOtherWayRound(t *testing.T) {
-	var stubbed []string
-	for _, m := range regexp.MustCompile(`(?m)^function ([a-z0-9_.]+)\(`).FindAllStringSubmatch(stubText(t), -1) {
-		stubbed = append(stubbed, m[1])
+func TestEachStubIsValidLua(t *testing.T) {
+	for name, text := range stubFiles(t) {
+		_, err := syntax.Parse(name, text)
+		if err != nil {
+			t.Error(err)
+		}
 	}
+}
+
+func TestTheStubsHaveExactlyTheGlobalFunctions(t *testing.T) {
+	stubbed := capturedNames(`(?m)^function ([a-z0-9_.]+)\(`, stubText(t))
 	slices.Sort(stubbed)
+
 	if diff := cmp.Diff(registered(t), stubbed); diff != "" {
-		t.Errorf("registered (-) and stubbed (+):\n%s", diff)
+		t.Errorf("functions (-program +stubs):\n%s", diff)
 	}
 }
 
-func TestTheFunctionsOfOSHaveStubs(t *testing.T) {
-	var real, stubbed []string
-	vm.New(vm.Options{}).State().GetGlobal("os").(*lua.LTable).ForEach(func(k, _ lua.LValue) { real = append(real, k.String()) })
-	for _, m := range regexp.MustCompile(`(?m)^function os\.(\w+)\(`).FindAllStringSubmatch(readFile(t, "stubs/lua.d.lua"), -1) {
-		stubbed = append(stubbed, m[1])
-	}
-	slices.Sort(real)
-	if !slices.Equal(real, stubbed) {
-		t.Errorf("os has %q, and the stubs %q", real, stubbed)
+// LuaVS removes most functions of Lua's module os, so editors need a stub for the rest.
+func TestTheStubsHaveExactlyTheFunctionsOfOS(t *testing.T) {
+	module := vm.New(vm.Options{}).State().GetGlobal("os").(*lua.LTable)
+	var functions []string
+	module.ForEach(func(name, _ lua.LValue) { functions = append(functions, name.String()) })
+	slices.Sort(functions)
+
+	stubbed := capturedNames(`(?m)^function os\.(\w+)\(`, readFile(t, "stubs/lua.d.lua"))
+
+	if diff := cmp.Diff(functions, stubbed); diff != "" {
+		t.Errorf("functions of os (-program +stubs):\n%s", diff)
 	}
 }
 
-// stubbedClass lists the fields and methods of a class in the stubs.
-func stubbedClass(t *testing.T, class string) []string {
+// stubbedMembers returns the sorted names of the fields and methods of a class in the stubs.
+func stubbedMembers(t *testing.T, class string) []string {
 	t.Helper()
-	_, text, ok := strings.Cut(stubText(t), "---@class luavs."+class+"\n")
-	if !ok {
-		t.Fatalf("no class luavs.%s", class)
+	_, text, found := strings.Cut(stubText(t), "---@class luavs."+class+"\n")
+	if !found {
+		t.Fatalf("the stubs have no class luavs.%s", class)
 	}
+	// The definition ends at the next class, or at the ruled line that begins the next section.
 	text, _, _ = strings.Cut(text, "---@class")
 	text, _, _ = strings.Cut(text, "\n-- ---")
+
+	fields := capturedNames(`(?m)^---@field ([a-z_]+)`, text)
+	methods := capturedNames(`(?m)^function `+class+`:([a-z_]+)\(`, text)
+	names := slices.Concat(fields, methods)
+	slices.Sort(names)
+	return names
+}
+
+// classNames returns the sorted names of the fields and methods of a Lua class.
+func classNames[T any](c *object.Class[T]) []string {
+	return slices.Sorted(slices.Values(c.Names()))
+}
+
+// viewNames returns the sorted names under which Lua sees the fields and methods of a Go struct; see object.View.
+func viewNames(v any) []string {
 	var names []string
-	for _, m := range regexp.MustCompile(`(?m)^(?:---@field ([a-z_]+)|function `+class+`:([a-z_]+)\()`).FindAllStringSubmatch(text, -1) {
-		names = append(names, m[1]+m[2])
+	structType := reflect.TypeOf(v)
+	for i := range structType.NumField() {
+		field := structType.Field(i)
+		if field.IsExported() {
+			names = append(names, object.Snake(field.Name))
+		}
+	}
+	for i := range structType.NumMethod() {
+		method := structType.Method(i)
+		if method.Name != "String" {
+			names = append(names, object.Snake(method.Name))
+		}
 	}
 	slices.Sort(names)
 	return names
 }
 
-func classNames[T any](c *object.Class[T]) []string { return slices.Sorted(slices.Values(c.Names())) }
-
-// viewNames lists the names that a view of a struct has.
-func viewNames(v any) []string {
-	var names []string
-	t := reflect.TypeOf(v)
-	for i := range t.NumField() {
-		if f := t.Field(i); f.IsExported() {
-			names = append(names, object.Snake(f.Name))
-		}
-	}
-	for i := range t.NumMethod() {
-		if name := t.Method(i).Name; name != "String" {
-			names = append(names, object.Snake(name))
-		}
-	}
-	return slices.Sorted(slices.Values(names))
-}
-
-func TestEachFieldOfAnObjectHasAStubAndTheOtherWayRound(t *testing.T) {
-	o := newObjects()
-	for class, names := range map[string][]string{
-		"VirtualServer": classNames(o.services),
-		"RealServer":    classNames(o.servers),
-		"Event":         classNames(o.events),
+func TestTheStubsHaveExactlyTheFieldsAndMethodsOfEachObject(t *testing.T) {
+	classes := newObjects()
+	membersByClass := map[string][]string{
+		"VirtualServer": classNames(classes.services),
+		"RealServer":    classNames(classes.servers),
+		"Event":         classNames(classes.events),
 		"Job":           classNames(jobs.JobClass()),
 		"Task":          classNames(jobs.TaskClass()),
-		"Handler":       classNames(o.handlers),
+		"Handler":       classNames(classes.handlers),
 		"EventResult":   viewNames(eventResult{}),
 		"CheckState":    viewNames(checkState{}),
 		"Difference":    viewNames(difference{}),
 		"SourceState":   viewNames(sources.State{}),
-	} {
-		if diff := cmp.Diff(names, stubbedClass(t, class)); diff != "" {
-			t.Errorf("%s: has (-) and stubbed (+):\n%s", class, diff)
+	}
+	for class, members := range membersByClass {
+		if diff := cmp.Diff(members, stubbedMembers(t, class)); diff != "" {
+			t.Errorf("members of %s (-program +stubs):\n%s", class, diff)
 		}
 	}
 }
 
-func TestEachCauseOfAFailHasAStub(t *testing.T) {
+// A check can have a separate fall count for each cause of failure, as in fall = { timeout = 3 }.
+func TestTheStubOfFallHasExactlyTheCausesOfFailure(t *testing.T) {
 	var causes []string
-	for _, c := range checks.FailCauses() {
-		causes = append(causes, string(c))
+	for _, cause := range checks.FailCauses() {
+		causes = append(causes, string(cause))
 	}
 	slices.Sort(causes)
-	if diff := cmp.Diff(causes, stubbedClass(t, "FallByCause")); diff != "" {
-		t.Errorf("FallByCause: causes (-) and stubbed (+):\n%s", diff)
+
+	if diff := cmp.Diff(causes, stubbedMembers(t, "FallByCause")); diff != "" {
+		t.Errorf("causes (-program +stubs):\n%s", diff)
 	}
 }

@@ -6,102 +6,125 @@ import (
 	"time"
 )
 
+// The tests in this file cover event handlers across a reload. The first policy gets the event start, and each policy
+// that succeeds it gets the event reload instead. The check named asked is the mock check of withActivePolicy.
+
 func TestAHandlerCanHaveSeveralEvents(t *testing.T) {
-	const policy = `heard = "" on({ "start", "reload", "start" }, function(ev) heard = heard .. ev.kind end)
-on({ "start", "reload" }, function() heard = "cancelled" end):cancel()`
+	// A repeated event must not run the handler twice, and cancel must apply to all events of a handler.
+	const policy = `
+events = ""
+on({ "start", "reload", "start" }, function(ev) events = events .. ev.kind end)
+on({ "start", "reload" }, function() events = "the cancelled handler ran" end):cancel()`
 	withActivePolicy(t, policy, func(l *live) {
 		l.pass(time.Second)
-		l.expect("at the start", l.lua("return heard"), "start")
+		l.expectLua("events at the start", "return events", "start")
+
 		l.load(policy)
 		l.pass(time.Second)
-		l.expect("after a reload", l.lua("return heard"), "reload")
+		l.expectLua("events after a reload", "return events", "reload")
 	})
-	for events, want := range map[string]string{
+}
+
+func TestAnInvalidListOfEventsIsRejected(t *testing.T) {
+	tests := map[string]string{
 		`{}`:                    "want an event name",
 		`{ "up", 1 }`:           "want an event name",
 		`{ "up", "relaod" }`:    `did you mean "reload"`,
 		`{ "up", down = true }`: `unknown field "down"`,
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte("on("+events+", print)"), Options{Log: quiet})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %s", events, err, want)
-		}
+	}
+	for events, want := range tests {
+		expectLoadError(t, "on("+events+", print)", Options{}, want)
 	}
 }
 
-func TestAReloadWarnsOfAStartHandlerThatHasNotRun(t *testing.T) {
-	const old = `on("start", function() print "old" end)`
-	for next, wantsWarning := range map[string]bool{
-		old + "\n" + `on("start", function() print "new" end)`: true,
-		"\n" + `on("start", function() print "changed" end)`:   true,
-		"-- moved\n" + old: false,
-		`on({ "start", "reload" }, function() print "new" end)`:             false,
-		`local function f() print "new" end on("start", f) on("reload", f)`: false,
-	} {
-		withActivePolicy(t, old, func(l *live) {
-			l.load(next)
-			l.load(next)
-			l.pass(time.Second)
-			want := 0
-			if wantsWarning {
-				want = 1
-			}
-			status, err := l.engine.Status(l.Context())
-			if err != nil || len(status.Policies[0].Hints) != want {
-				t.Errorf("%s\nwant %d hints, got %+v, %v", next, want, status.Policies, err)
-			}
-			log := l.logged.String()
-			if strings.Count(log, "start handler has not run") != want || strings.Count(log, "at=policy.lua:2") != want {
-				t.Errorf("%s\nwant %d warnings, got:\n%s", next, want, log)
-			}
+// An operator who adds or edits a start handler, and then reloads, would otherwise wait in vain for its effect.
+func TestAReloadWarnsOnceOfAStartHandlerThatHasNotRun(t *testing.T) {
+	const original = `on("start", function() print "old" end)`
+	tests := []struct {
+		name, edited string
+		wantWarnings int
+	}{
+		{"added", original + "\n" + `on("start", function() print "new" end)`, 1},
+		{"changed", "\n" + `on("start", function() print "changed" end)`, 1},
+		{"only moved", "-- a new line\n" + original, 0},
+		{"for both events", `on({ "start", "reload" }, function() print "new" end)`, 0},
+		{"registered twice", `local function f() print "new" end on("start", f) on("reload", f)`, 0},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, original, func(l *live) {
+				l.load(tt.edited)
+				l.load(tt.edited)
+				l.pass(time.Second)
+
+				l.expectCount("hints in the status", len(l.policyStatus().Hints), tt.wantWarnings)
+				l.expectLogged("start handler has not run", tt.wantWarnings)
+				l.expectLogged("at=policy.lua:2", tt.wantWarnings)
+			})
 		})
 	}
 }
 
-func TestTheFailureOfAHandlerOutlastsAReload(t *testing.T) {
-	const work = `function() assert(store.get "repaired", "undone") end`
-	for name, policy := range map[string]string{
-		"start":          `on("start", ` + work + `)`,
-		"event":          `on("up", ` + work + `) virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`,
-		"virtual server": `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", on = { up = ` + work + ` } }`,
-		"window":         `window { name = "w", cron = "0 0 * * *", duration = "1h", enter = ` + work + ` }`,
-	} {
-		policy = "\n" + policy // The first line has a handler of the test itself.
-		withActivePolicy(t, policy, func(l *live) {
-			expectFailures := func(when string, want int) {
-				l.pass(2 * time.Second)
-				if got := l.policy.failures(); strings.Count(strings.Join(got, "\n"), "undone") != want {
-					t.Errorf("%s, %s: got %q, want %d failures", name, when, got, want)
+// failsUntilRepaired is a Lua function that raises the error "undone" until the stored value repaired is set.
+const failsUntilRepaired = `function() assert(store.get "repaired", "undone") end`
+
+// A reload does not repeat the event, so the work of a failed handler stays undone. Only an edit of the handler itself
+// suggests that the operator has dealt with the failure.
+func TestTheFailureOfAHandlerOutlastsAReloadUnlessTheHandlerIsEdited(t *testing.T) {
+	const service = `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80"`
+	declarations := map[string]string{
+		"start":          `on("start", handler)`,
+		"event":          `on("up", handler) ` + service + ` }`,
+		"virtual server": service + `, on = { up = handler } }`,
+		"window":         `window { name = "w", cron = "0 0 * * *", duration = "1h", enter = handler }`,
+	}
+	for name, declaration := range declarations {
+		t.Run(name, func(t *testing.T) {
+			// Line 1 stays empty, because withActivePolicy puts a start handler of its own there.
+			policy := "\n" + strings.Replace(declaration, "handler", failsUntilRepaired, 1)
+			withActivePolicy(t, policy, func(l *live) {
+				expectFailures := func(when string, want int) {
+					l.Helper()
+					l.pass(2 * time.Second)
+					failures := strings.Join(l.policy.failures(), "\n")
+					l.expectCount("failures "+when, strings.Count(failures, "undone"), want)
 				}
-			}
-			expectFailures("at first", 1)
-			l.load(policy)
-			expectFailures("after a reload", 1)
-			l.load("-- another line\n" + policy)
-			expectFailures("after an edit elsewhere", 1)
-			l.load(strings.Replace(policy, "repaired", "fixed", 1))
-			expectFailures("after an edit of the handler", 0)
+				expectFailures("at first", 1)
+
+				l.load(policy)
+				expectFailures("after a reload", 1)
+
+				l.load("-- another line\n" + policy)
+				expectFailures("after an edit elsewhere", 1)
+
+				l.load(strings.Replace(policy, "repaired", "fixed", 1))
+				expectFailures("after an edit of the handler", 0)
+			})
 		})
 	}
 }
 
-func TestAnInheritedFailureEndsWhenTheWorkIsDone(t *testing.T) {
-	const work = `local function work() assert(store.get "repaired", "undone") end` + "\n"
-	for _, handlers := range []string{
-		`on({ "start", "reload" }, work)`,
-		`on("start", work) on("reload", work)`,
-		`on({ "up", "down" }, work) virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`,
-	} {
-		withActivePolicy(t, work+handlers, func(l *live) {
-			l.pass(2 * time.Second)
-			if len(l.policy.failures()) != 1 {
-				t.Errorf("%s: got %q, want a failure", handlers, l.policy.failures())
-			}
-			l.lua(`store.set("repaired", true)`)
-			l.load(work + handlers)
-			l.lua(`health["192.168.0.1:80"] = false`)
-			l.pass(3 * time.Second)
-			l.expect(handlers, strings.Join(l.policy.failures(), ""), "")
+func TestAnInheritedFailureEndsWhenTheSameFunctionSucceedsForAnotherEvent(t *testing.T) {
+	declarations := map[string]string{
+		"one handler":  `on({ "start", "reload" }, handler)`,
+		"two handlers": `on("start", handler) on("reload", handler)`,
+		"server events": `on({ "up", "down" }, handler)
+			virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`,
+	}
+	for name, declaration := range declarations {
+		t.Run(name, func(t *testing.T) {
+			policy := "local handler = " + failsUntilRepaired + "\n" + declaration
+			withActivePolicy(t, policy, func(l *live) {
+				l.pass(2 * time.Second)
+				l.expectCount("failures at first", len(l.policy.failures()), 1)
+
+				l.run(`store.set("repaired", true)`)
+				l.load(policy)
+				l.failChecks("192.168.0.1:80")
+				l.pass(3 * time.Second)
+
+				l.expect("failures after the events reload and down", strings.Join(l.policy.failures(), "\n"), "")
+			})
 		})
 	}
 }

@@ -1,6 +1,8 @@
 package luaapi
 
 import (
+	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -13,114 +15,176 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// Package rehearse has the test that calls every function with an argument too many.
+// Lua ignores surplus arguments, so a misplaced option would silently have no effect. LuaVS logs a warning for such an
+// argument. It cannot raise an error, because policies for earlier releases must keep working.
+//
+// A test in package rehearse calls every function with one argument too many. This file covers the details.
 
+// surplusWarning matches a warning in the log, and captures its position and its message.
 var surplusWarning = regexp.MustCompile(`msg="` + surplus.Message + `" policy=\S+ at=(\S+) err="(.*)"`)
 
-// ignoredArguments returns the warnings in a log, as "policy.lua:2 time.now: takes no arguments".
-func ignoredArguments(log string) string {
-	var all []string
-	for _, m := range surplusWarning.FindAllStringSubmatch(log, -1) {
-		all = append(all, m[1]+" "+strings.ReplaceAll(m[2], `\"`, `"`))
+// surplusWarnings returns the warnings in the log, as lines such as "policy.lua:2 time.now: takes no arguments".
+func (l *live) surplusWarnings() string {
+	var warnings []string
+	for _, match := range surplusWarning.FindAllStringSubmatch(l.logged.String(), -1) {
+		position := match[1]
+		message := strings.ReplaceAll(match[2], `\"`, `"`)
+		warnings = append(warnings, position+" "+message)
 	}
-	return strings.Join(all, "\n")
+	return strings.Join(warnings, "\n")
 }
 
-func TestOnlyAWrittenSurplusArgumentIsReportedAndOnlyOnce(t *testing.T) {
-	for code, want := range map[string]string{
-		`json.decode("1", {})`:                               "json.decode: takes only 1 argument",
-		`return json.decode("1", nil, false)`:                "json.decode: takes only 1 argument",
-		`local decode = json.decode decode("1", 2)`:          "json.decode: takes only 1 argument",
-		`json.decode("1", tostring(2))`:                      "json.decode: takes only 1 argument",
-		`json.decode("1", 2, ...)`:                           "json.decode: takes only 1 argument",
-		`web:up("a")`:                                        "up: takes no arguments",
-		`say("text", { server = "a" })`:                      "notify.call: takes only 1 argument",
-		`every("1h", print, "a"):cancel()`:                   "every: want a table of options as the last argument, got a string",
-		`web.servers[1]:drain("why", "2s")`:                  "drain: want a table of options as the last argument, got a string",
-		`web.servers[1]:resume "backup"`:                     "resume: want a table of options as the last argument, got a string",
-		`web.servers[1]:resume { ower = "backup" }`:          `resume: unknown field "ower" (did you mean "owner"?)`,
-		`json.decode("1", nil)`:                              "",
-		`json.decode(("1 "):gsub(" ", ""))`:                  "",
-		`return json.decode(("1 "):gsub(" ", ""))`:           "",
-		`json.decode(select(2, pcall(try, "1", 2)))`:         "",
-		`web.servers[1]:drain(("a"):gsub("a", "b"))`:         "",
-		`time.now(...)`:                                      "",
-		`string.gsub("ab", "(a)(b)", url.escape)`:            "",
-		`assert(setmetatable({}, { __index = time.now }).x)`: "",
-	} {
-		withActivePolicy(t, `local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" } local say = notify.call { function() end }
-local function f(...) `+code+` end
-every("1s", function() f(1, 2) end)`, func(l *live) {
+// expectSurplusWarnings runs code repeatedly in line 3 of a policy, in a function whose varargs are 1 and 2. It
+// compares the warnings with want, and expects that the code raises no error.
+func expectSurplusWarnings(t *testing.T, code, want string) {
+	const template = `local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+local notifier = notify.call { function() end }
+local function f(...) %s end
+every("1s", function() f(1, 2) end)`
+	t.Run(code, func(t *testing.T) {
+		withActivePolicy(t, fmt.Sprintf(template, code), func(l *live) {
 			l.pass(5 * time.Second)
-			if want != "" {
-				want = "policy.lua:2 " + want
+
+			l.expect("warnings", l.surplusWarnings(), want)
+			l.expect("failures", strings.Join(l.policy.failures(), "\n"), "")
+		})
+	})
+}
+
+func TestASurplusArgumentInTheSourceIsReportedOnce(t *testing.T) {
+	const wantOptions = "want a table of options as the last argument, got a string"
+	tests := map[string]string{
+		`json.decode("1", {})`:                      "json.decode: takes only 1 argument",
+		`return json.decode("1", nil, false)`:       "json.decode: takes only 1 argument",
+		`local decode = json.decode decode("1", 2)`: "json.decode: takes only 1 argument",
+		`json.decode("1", tostring(2))`:             "json.decode: takes only 1 argument",
+		`json.decode("1", 2, ...)`:                  "json.decode: takes only 1 argument",
+		`web:up("a")`:                               "up: takes no arguments",
+		`notifier("text", { server = "a" })`:        "notify.call: takes only 1 argument",
+		`every("1h", print, "a"):cancel()`:          "every: " + wantOptions,
+		`web.servers[1]:drain("why", "2s")`:         "drain: " + wantOptions,
+		`web.servers[1]:resume "backup"`:            "resume: " + wantOptions,
+		`web.servers[1]:resume { ower = "backup" }`: `resume: unknown field "ower" (did you mean "owner"?)`,
+	}
+	for code, want := range tests {
+		expectSurplusWarnings(t, code, "policy.lua:3 "+want)
+	}
+}
+
+// Idiomatic Lua passes surplus values all the time: further results of a call, varargs, and arguments of callbacks.
+func TestSurplusValuesThatTheAuthorDidNotWriteAreNotReported(t *testing.T) {
+	for _, code := range []string{
+		`json.decode("1", nil)`,
+		`json.decode(("1 "):gsub(" ", ""))`,
+		`return json.decode(("1 "):gsub(" ", ""))`,
+		`json.decode(select(2, pcall(try, "1", 2)))`,
+		`web.servers[1]:drain(("a"):gsub("a", "b"))`,
+		`time.now(...)`,
+		`string.gsub("ab", "(a)(b)", url.escape)`,
+		`assert(setmetatable({}, { __index = time.now }).x)`,
+	} {
+		expectSurplusWarnings(t, code, "")
+	}
+}
+
+// A call in the last position passes on all its results. gsub, for example, also returns a count, which then becomes
+// an invalid argument that the author cannot see in the source.
+func TestAnErrorAboutAFurtherResultOfACallAdvisesParentheses(t *testing.T) {
+	const advice = "put that call in parentheses"
+	tests := []struct {
+		code       string
+		wantAdvice bool
+	}{
+		{`log.info(("a"):gsub("a", "b"))`, true},
+		{`log.info(pcall(tostring, 1))`, true},
+		{`json.encode(("a"):gsub("a", "b"))`, true},
+		{`base64.encode(("a"):gsub("a", "b"))`, true},
+		{`log.info("a", 1)`, false},
+		{`json.encode("a", ("a"):gsub("a", ""))`, false},
+		{`(function(...) json.encode(...) end)("a", 1)`, false},
+	}
+	for _, tt := range tests {
+		t.Run(tt.code, func(t *testing.T) {
+			_, err := scriptOutput(t, tt.code)
+
+			if err == nil {
+				t.Fatal("got no error, want one")
 			}
-			l.expect(code, ignoredArguments(l.logged.String()), want)
-			l.expect(code, strings.Join(l.policy.failures(), ""), "")
+			if strings.Contains(err.Error(), advice) != tt.wantAdvice {
+				t.Errorf("got the error %q, want the advice in it: %v", err, tt.wantAdvice)
+			}
 		})
 	}
 }
 
-func TestAnErrorAboutAFurtherResultSaysWhereItCameFrom(t *testing.T) {
-	const advice = "put that call in parentheses"
-	for code, isFurther := range map[string]bool{
-		`log.info(("a"):gsub("a", "b"))`:               true,
-		`log.info(pcall(tostring, 1))`:                 true,
-		`json.encode(("a"):gsub("a", "b"))`:            true,
-		`base64.encode(("a"):gsub("a", "b"))`:          true,
-		`log.info("a", 1)`:                             false,
-		`json.encode("a", ("a"):gsub("a", ""))`:        false,
-		`(function(...) json.encode(...) end)("a", 1)`: false,
-	} {
-		err := Exec(t.Context(), "script.lua", []byte(code), Options{Log: quiet})
-		if err == nil || strings.Contains(err.Error(), advice) != isFurther {
-			t.Errorf("%s: got %v", code, err)
-		}
+func TestASurplusArgumentOfKeepalivedsURLGetsAHint(t *testing.T) {
+	const src = `require "keepalived"
+virtual_server "10.0.0.1 80" {
+  real_server "192.168.0.1 80" { HTTP_GET { url({ path "/" }, { status_code = 200 }) } },
+}`
+
+	hints := load(t, "policy.lua", src, Options{}).Hints()
+
+	const want = "line 3: url: takes only 1 argument"
+	if !slices.Contains(hints, want) {
+		t.Errorf("got the hints %q, want %q among them", hints, want)
 	}
 }
 
-func TestURLHintsAtASurplusArgument(t *testing.T) {
-	p := load(t, "policy.lua", `require "keepalived"
-virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { HTTP_GET { url({ path "/" }, { status_code = 200 }) } } }`, Options{})
-	if !slices.Contains(p.Hints(), "line 2: url: takes only 1 argument") {
-		t.Errorf("got the hints %q", p.Hints())
+// Earlier releases ignored this table. Its valid fields therefore apply, and an invalid one causes only a warning.
+func TestDrainAndMaintenanceTakeOptionsAfterTheReason(t *testing.T) {
+	const (
+		policy     = `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
+		inRotation = "192.168.0.1:80*1"
+	)
+	tests := []struct{ options, wantWarning string }{
+		{`{ duration = "2s" }`, ""},
+		{`{ duration = "2s", kep = 1 }`, `test:1 METHOD: unknown field "kep" (did you mean "keep"?)`},
+		{`{ "now", duration = "2s" }`, "test:1 METHOD: want only named fields in the last table"},
 	}
-}
+	for _, method := range []string{"drain", "maintenance"} {
+		for _, tt := range tests {
+			call := fmt.Sprintf(`web.servers[1]:%s("new kernel", %s)`, method, tt.options)
+			t.Run(call, func(t *testing.T) {
+				withActivePolicy(t, policy, func(l *live) {
+					l.pass(time.Second)
 
-func TestADrainTakesItsOptionsAfterTheReason(t *testing.T) {
-	const server = "192.168.0.1:80*1"
-	for options, warning := range map[string]string{
-		`{ duration = "2s" }`:          "",
-		`{ duration = "2s", kep = 1 }`: `test:1 METHOD: unknown field "kep" (did you mean "keep"?)`,
-		`{ "now", duration = "2s" }`:   "test:1 METHOD: want only named fields in the last table",
-	} {
-		for _, method := range []string{"drain", "maintenance"} {
-			withActivePolicy(t, `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`, func(l *live) {
-				l.pass(time.Second)
-				l.expect(options, l.lua(`return web.servers[1]:`+method+`("new kernel", `+options+`)`), "true")
-				l.pass(time.Second)
-				if reason := l.lua(`return web.servers[1].reason`); !strings.Contains(reason, "new kernel") || l.members("tcp 10.0.0.1:80") == server {
-					t.Errorf("%s: the server is not out: %s", options, reason)
-				}
-				l.pass(2 * time.Second)
-				l.expect(options, l.members("tcp 10.0.0.1:80"), server)
-				l.expect(options, ignoredArguments(l.logged.String()), strings.ReplaceAll(warning, "METHOD", method))
+					l.expectLua("result", "return "+call, "true")
+
+					l.pass(time.Second)
+					l.expectIn("reason", l.lua(`return web.servers[1].reason`), "new kernel")
+					l.expectNotIn("members within the duration", l.members(shop), inRotation)
+
+					l.pass(2 * time.Second)
+					l.expectMembers("after the duration", inRotation)
+					l.expect("warnings", l.surplusWarnings(), strings.ReplaceAll(tt.wantWarning, "METHOD", method))
+				})
 			})
 		}
 	}
 }
 
-func TestProgramsAndRequestsTakeALastTable(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { w.Write([]byte(r.Method)) }))
-	defer server.Close()
-	script := `local command = { "cat", timeout = "1m" }
+func TestProgramsAndRequestsTakeOptionsInASecondTable(t *testing.T) {
+	echoMethod := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		io.WriteString(w, r.Method)
+	}))
+	defer echoMethod.Close()
+	script := fmt.Sprintf(`
+-- The options apply, and the first table is not modified.
+local command = { "cat", timeout = "1m" }
 assert(exec.run(command, { stdin = "text" }).stdout == "text")
 assert(command.stdin == nil)
+
+-- An invalid option is an error only in the first table.
 assert(exec.run(command, { stdin = "text", timeout = "soon" }).stdout == "text")
 assert(not pcall(exec.run, { "cat", timeout = "soon" }, { stdin = "text" }))
+
 assert(not exec.start({ "false" }, { wait = "1m" }))
-assert(http.request({ url = "` + server.URL + `" }, { method = "PUT", timeout = "1m" }).body == "PUT")`
-	if err := Exec(t.Context(), "script.lua", []byte(script), Options{Log: quiet, Allow: scripttest.Everything}); err != nil {
+assert(http.request({ url = %q }, { method = "PUT", timeout = "1m" }).body == "PUT")`, echoMethod.URL)
+
+	err := Exec(t.Context(), "script.lua", []byte(script), Options{Log: quiet, Allow: scripttest.Everything})
+
+	if err != nil {
 		t.Error(err)
 	}
 }

@@ -1,54 +1,152 @@
 package luaapi
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 )
 
-func TestWait(t *testing.T) {
-	for _, c := range []struct{ name, src, want string }{
-		{"what the function returned", `wait(spawn(function(a, b) sleep("1s") return a + b, "x" end, 1, 2))`, "true 3 x at 1"},
-		{"nothing returned", `wait(spawn(function() end))`, "true at 0"},
-		{"one that has ended", `(function() local t = spawn(function() return 7 end) sleep("5s") return wait(t, "1s") end)()`, "true 7 at 5"},
-		{"an error", `wait(spawn(function() error("oops") end))`, "false policy.lua:3: oops at 0"},
-		{"an error value", `wait(spawn(function() error({ message = "no" }) end))`, "false policy.lua:3: no at 0"},
-		{"too long", `wait(spawn(function() sleep("1h") end), "5s")`, "false spawn at policy.lua:3 did not finish in time at 5"},
-		{"cancelled by itself", `(function() local t t = spawn(function() t:cancel() sleep("1s") end) return wait(t) end)()`, "false spawn at policy.lua:3 was canceled at 0"},
-		{"cancelled by its maker", `(function() local t = spawn(function() while true do pcall(sleep, "1s") end end) sleep("3s") t:cancel() return wait(t) end)()`, "false spawn at policy.lua:3 was canceled at 3"},
-		{"done", `(function() local t = spawn(sleep, "1s") local before = t.done wait(t) return before, t.done, tostring(t) end)()`, "false true spawn at policy.lua:3 at 1"},
-		{"no task", `pcall(wait, 5)`, "false wait: argument 1: want a task, got 5 at 0"},
-		{"no duration", `pcall(wait, spawn(function() end), "soon")`, `false wait: want a duration`},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			withActivePolicy(t, `
-said = "" on("start", function() local began = os.time() local function say(...) local t = {} for i = 1, select("#", ...) do t[i] = tostring((select(i, ...))) end said = table.concat(t, " ") .. " at " .. os.time() - began end
-say(`+c.src+`) end)`, func(l *live) {
+// spawn runs a Lua function concurrently as a task, and wait waits for the task's results.
+
+func TestWaitReturnsHowATaskHasEnded(t *testing.T) {
+	// The code of each test begins in line 2. The policy keeps its results as text, and the seconds that it took.
+	const template = `local function test()
+  %s
+end
+local function join(...)
+  local words = {}
+  for i = 1, select("#", ...) do words[i] = tostring((select(i, ...))) end
+  return table.concat(words, " ")
+end
+results, seconds = "", 0
+on("start", function()
+  local began = os.time()
+  results = join(test())
+  seconds = os.time() - began
+end)`
+	tests := []struct {
+		name, code, want string
+		wantSeconds      int
+	}{
+		{
+			name:        "the results of the function",
+			code:        `return wait(spawn(function(a, b) sleep("1s") return a + b, "x" end, 1, 2))`,
+			want:        "true 3 x",
+			wantSeconds: 1,
+		},
+		{
+			name: "no results",
+			code: `return wait(spawn(function() end))`,
+			want: "true",
+		},
+		{
+			name: "a task that has already ended",
+			code: `local task = spawn(function() return 7 end)
+				sleep("5s")
+				return wait(task, "1s")`,
+			want:        "true 7",
+			wantSeconds: 5,
+		},
+		{
+			name: "an error",
+			code: `return wait(spawn(function() error("oops") end))`,
+			want: "false policy.lua:2: oops",
+		},
+		{
+			name: "an error that is a table",
+			code: `return wait(spawn(function() error({ message = "no" }) end))`,
+			want: "false policy.lua:2: no",
+		},
+		{
+			name:        "a timeout",
+			code:        `return wait(spawn(function() sleep("1h") end), "5s")`,
+			want:        "false spawn at policy.lua:2 did not finish in time",
+			wantSeconds: 5,
+		},
+		{
+			name: "cancelled by itself",
+			code: `local task
+				task = spawn(function() task:cancel() sleep("1s") end)
+				return wait(task)`,
+			want: "false spawn at policy.lua:3 was canceled",
+		},
+		{
+			name: "cancelled by another task, despite pcall",
+			code: `local task = spawn(function() while true do pcall(sleep, "1s") end end)
+				sleep("3s")
+				task:cancel()
+				return wait(task)`,
+			want:        "false spawn at policy.lua:2 was canceled",
+			wantSeconds: 3,
+		},
+		{
+			name: "the field done changes",
+			code: `local task = spawn(sleep, "1s")
+				local done_before = task.done
+				wait(task)
+				return done_before, task.done, tostring(task)`,
+			want:        "false true spawn at policy.lua:2",
+			wantSeconds: 1,
+		},
+		{
+			name: "an argument that is not a task",
+			code: `return pcall(wait, 5)`,
+			want: "false wait: argument 1: want a task, got 5",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, fmt.Sprintf(template, tt.code), func(l *live) {
 				l.pass(time.Minute)
-				if got := l.lua(`return said`); got != c.want && !strings.HasPrefix(got, c.want) {
-					t.Errorf("got %q, want %q", got, c.want)
-				}
-				if log := l.logged.String(); strings.Contains(log, "level=ERROR") {
-					t.Errorf("logged:\n%s", log)
-				}
+
+				l.expectLua("results", `return results`, tt.want)
+				l.expectLua("seconds", `return seconds`, fmt.Sprint(tt.wantSeconds))
+				l.expectLogged("level=ERROR", 0)
 			})
 		})
 	}
 }
 
-func TestATaskThatWakesDuringAReloadIsNoError(t *testing.T) {
+func TestWaitRejectsATimeoutThatIsNotADuration(t *testing.T) {
+	withActivePolicy(t, "", func(l *live) {
+		l.pass(time.Second)
+
+		got := l.lua(`return pcall(wait, spawn(function() end), "soon")`)
+
+		const wantPrefix = "false wait: want a duration"
+		if !strings.HasPrefix(got, wantPrefix) {
+			l.Errorf("got %q, want it to begin with %q", got, wantPrefix)
+		}
+		l.expectLogged("level=ERROR", 0)
+	})
+}
+
+// A reload first disconnects the old policy from the engine, and closes it a moment later. A task that wakes in between
+// can do nothing more, which is not the policy's fault.
+func TestATaskThatWakesDuringAReloadEndsWithoutAnError(t *testing.T) {
+	const template = `
+web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
+task, reached_end = false, false
+on("start", function()
+  task = spawn(function()
+    sleep("1m")
+    %s
+    reached_end = true
+  end)
+end)`
 	for _, call := range []string{`sleep("1s")`, `web.servers[1].weight = 2`, `store.set("n", 1)`} {
 		t.Run(call, func(t *testing.T) {
-			withActivePolicy(t, `web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
-task, returned = false, false
-on("start", function() task = spawn(function() sleep("1m") `+call+` returned = true end) end)`, func(l *live) {
+			withActivePolicy(t, fmt.Sprintf(template, call), func(l *live) {
 				l.pass(time.Second)
-				l.policy.rt.Handle.Connect(nil) // as the engine does, before the policy is closed
+
+				// Connecting to no engine is how the engine disconnects a policy.
+				l.policy.rt.Handle.Connect(nil)
 				l.pass(2 * time.Minute)
-				l.expect("it has ended early", l.lua(`return task.done, returned`), "true false")
-				if log := l.logged.String(); strings.Contains(log, "level=ERROR") {
-					t.Errorf("logged:\n%s", log)
-				}
+
+				l.expectLua("the task is done", `return task.done`, "true")
+				l.expectLua("the task has reached its end", `return reached_end`, "false")
+				l.expectLogged("level=ERROR", 0)
 			})
 		})
 	}

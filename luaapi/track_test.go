@@ -11,165 +11,238 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// tracking returns the nth vrrp of a policy.
-func tracking(n int, track string) string {
-	return fmt.Sprintf(`vrrp "v%d" { interface = "eth0", id = %[1]d, addresses = "203.0.113.%[1]d", track = %s } `, n, track)
+// The field track of a VRRP instance lists health checks of the load balancer itself, like keepalived's track_script.
+// While such a check fails, the instance gives up its virtual IP, or its priority changes by the item's weight.
+
+// vrrpTracking returns the declaration of a VRRP instance with the given field track. Its name is "v" and its ID.
+func vrrpTracking(id int, track string) string {
+	const format = `vrrp "v%[1]d" { interface = "eth0", id = %[1]d, addresses = "203.0.113.%[1]d", track = %[2]s } `
+	return fmt.Sprintf(format, id, track)
 }
 
-// tracked returns what each VIP tracks.
-func (l *live) tracked() string {
-	var all []string
+// trackedItems describes the items of all VRRP instances, such as "app: down, weight -20 (refused); link: up".
+func (l *live) trackedItems() string {
+	var items []string
 	for _, vip := range l.policy.Config().VIPs {
-		for _, t := range vip.Track() {
-			all = append(all, strings.TrimSpace(fmt.Sprintf("%s %v %d %s", t.Name, t.State, t.Weight, t.Reason)))
+		for _, item := range vip.Track() {
+			text := fmt.Sprintf("%s: %v", item.Name, item.State)
+			if item.Weight != 0 {
+				text += fmt.Sprintf(", weight %d", item.Weight)
+			}
+			if item.Reason != "" {
+				text += " (" + item.Reason + ")"
+			}
+			items = append(items, text)
 		}
 	}
-	return strings.Join(all, "; ")
+	return strings.Join(items, "; ")
 }
 
-// nextRun lets time pass until the check that counts runs has run again.
-func (l *live) nextRun() {
-	for before := l.lua("return runs"); l.lua("return runs") == before; {
+// awaitNextRun advances time until the Lua global runs changes.
+func (l *live) awaitNextRun() {
+	before := l.lua("return runs")
+	for l.lua("return runs") == before {
 		l.pass(10 * time.Millisecond)
 	}
 }
 
-const countedCheck = `runs = 0 well = %v
-local app = check.lua { rise = 2, fall = 3, function() runs = runs + 1 return well, "run " .. tostring(well) end } `
+// The policy is reloaded before each run of the check, so the state changes only if rise and fall count across reloads.
+func TestTrackCountsConsecutiveResultsAcrossReloads(t *testing.T) {
+	const (
+		check = `
+runs = 0
+local app = check.lua { rise = 2, fall = 3, function() runs = runs + 1 return %t, "as set by the test" end }
+`
+		track = `{ { app, name = "app", weight = -20 } }`
 
-func TestTrackKeepsItsStreakAcrossReloads(t *testing.T) {
-	item := `{ { app, name = "app", weight = -20 } }`
-	policy := func(well bool) string { return fmt.Sprintf(countedCheck, well) + tracking(1, item) + tracking(2, item) }
-	both := func(state string) string { return state + "; " + state }
+		unknown = "app: unknown, weight -20"
+		up      = "app: up, weight -20"
+		down    = "app: down, weight -20 (as set by the test)"
+	)
+	policy := func(checkPasses bool) string {
+		return fmt.Sprintf(check, checkPasses) + vrrpTracking(1, track) + vrrpTracking(2, track)
+	}
+	inBothInstances := func(item string) string { return item + "; " + item }
+	steps := []struct {
+		checkPasses bool
+		want        string
+	}{
+		{checkPasses: false, want: up},
+		{checkPasses: false, want: up},
+		{checkPasses: false, want: down},
+		{checkPasses: true, want: down},
+		{checkPasses: true, want: up},
+	}
 	withActivePolicy(t, policy(true), func(l *live) {
-		l.expect("at first", l.tracked(), both("app unknown -20"))
-		l.nextRun()
-		for i, step := range []struct {
-			well bool
-			want string
-		}{
-			{false, "app up -20"}, {false, "app up -20"}, {false, "app down -20 run false"},
-			{true, "app down -20 run false"}, {true, "app up -20"},
-		} {
-			before := l.tracked()
-			l.load(policy(step.well))
-			l.expect("after a reload", l.tracked(), before)
-			l.nextRun()
-			l.expect(fmt.Sprint("step ", i), l.tracked(), both(step.want))
-			l.expect("runs for two vrrp", l.lua("return runs"), "1")
+		l.expect("at first", l.trackedItems(), inBothInstances(unknown))
+		l.awaitNextRun()
+
+		for i, step := range steps {
+			before := l.trackedItems()
+			l.load(policy(step.checkPasses))
+			l.expect(fmt.Sprint("after the reload of step ", i), l.trackedItems(), before)
+
+			l.awaitNextRun()
+			l.expect(fmt.Sprint("after the run of step ", i), l.trackedItems(), inBothInstances(step.want))
+			l.expectLua("runs of the check that both instances share", "return runs", "1")
 		}
 	})
 }
 
+// If an edited item began as unknown, a reload could cause a failover.
 func TestTrackKeepsItsStateWhenRenamedOrChanged(t *testing.T) {
-	withActivePolicy(t, tracking(1, `check.interface "lo"`), func(l *live) {
+	withActivePolicy(t, vrrpTracking(1, `check.interface "lo"`), func(l *live) {
 		l.pass(3 * time.Second)
-		l.load(tracking(2, `{ { check.interface "lo", name = "link" } }`) + tracking(3, `check.interface "lo"`))
-		l.expect("renamed, and shared", l.tracked(), "link up 0; interface lo up 0")
-		l.load(tracking(2, `{ { check.interface "nosuch0", name = "link" } }`))
-		l.expect("changed", l.tracked(), "link up 0")
+
+		renamed := vrrpTracking(2, `{ { check.interface "lo", name = "link" } }`)
+		l.load(renamed + vrrpTracking(3, `check.interface "lo"`))
+		l.expect("the same check in two new instances", l.trackedItems(), "link: up; interface lo: up")
+
+		l.load(vrrpTracking(2, `{ { check.interface "nosuch0", name = "link" } }`))
+		l.expect("another check under the same name", l.trackedItems(), "link: up")
+
 		l.pass(3 * time.Second)
-		l.expect("checked", l.tracked(), "link down 0 nosuch0 does not exist")
+		l.expect("after that check has run", l.trackedItems(), "link: down (nosuch0 does not exist)")
 	})
 }
 
-func TestTrackFailsIfItsCheckCannotRun(t *testing.T) {
-	for check, reason := range map[string]string{
-		`check.exec { "/nosuch" }`:                                                   "no such file",
-		`check.lua { function() error "oops" end }`:                                  "oops",
-		`check.lua { function() sleep "1h" end }`:                                    "did not finish in time",
-		`check.combine { check.interface "lo", function() error "oops" end }`:        "oops",
-		`check.all { check.interface "lo", check.interface "nosuch0" }`:              "nosuch0 does not exist",
-		`check.ttl { ttl = "5s" }`:                                                   "no report within 5s",
-		`check.lua { function(rs) return false, rs.ip .. tostring(rs.service) end }`: "127.0.0.1nil",
-	} {
-		withActivePolicy(t, tracking(1, check), func(l *live) {
-			l.pass(10 * time.Second)
-			if got := l.policy.Config().VIPs[0].Track()[0]; got.State != engine.StateDown || !strings.Contains(got.Reason, reason) {
-				t.Errorf("%s: got %+v, want down with %q", check, got, reason)
-			}
+func TestATrackedCheckIsDownIfItFailsOrCannotRun(t *testing.T) {
+	tests := []struct{ check, wantReason string }{
+		{`check.exec { "/nosuch" }`, "no such file"},
+		{`check.lua { function() error "oops" end }`, "oops"},
+		{`check.lua { function() sleep "1h" end }`, "did not finish in time"},
+		{`check.combine { check.interface "lo", function() error "oops" end }`, "oops"},
+		{`check.all { check.interface "lo", check.interface "nosuch0" }`, "nosuch0 does not exist"},
+		{`check.ttl { ttl = "5s" }`, "no report within 5s"},
+
+		// The target of a tracked check is the local host, which belongs to no virtual server.
+		{`check.lua { function(rs) return false, rs.ip .. " of " .. tostring(rs.service) end }`, "127.0.0.1 of nil"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.check, func(t *testing.T) {
+			withActivePolicy(t, vrrpTracking(1, tt.check), func(l *live) {
+				l.pass(10 * time.Second)
+
+				item := l.policy.Config().VIPs[0].Track()[0]
+				if item.State != engine.StateDown {
+					l.Errorf("got the state %v, want %v", item.State, engine.StateDown)
+				}
+				l.expectIn("reason", item.Reason, tt.wantReason)
+			})
 		})
 	}
 }
 
-func TestTrackIsNoServer(t *testing.T) {
-	policy := `events = 0 on("up", function() events = events + 1 end) on("down", function() events = events + 1 end) ` +
-		tracking(1, `{ check.interface "lo", check.lua { function(rs) self = rs return false, "no" end } }`)
-	withActivePolicy(t, "self = false "+policy, func(l *live) {
+// The engine runs tracked checks as it runs those of real servers, but users must not see or treat them as servers.
+func TestATrackedItemIsNotARealServer(t *testing.T) {
+	const handlers = `
+events, target = 0, false
+on("up", function() events = events + 1 end)
+on("down", function() events = events + 1 end)
+`
+	const track = `{ check.interface "lo", check.lua { function(rs) target = rs return false, "no" end } }`
+	withActivePolicy(t, handlers+vrrpTracking(1, track), func(l *live) {
 		l.pass(time.Minute)
-		l.lua(`self:drain "why"`)
+
+		// Whatever this call returns, it must have no effect.
+		l.lua(`target:drain "why"`)
 		l.pass(time.Minute)
-		l.expect("tracked", l.tracked(), "interface lo up 0; lua down 0 no")
-		l.expect("events", l.lua("return events"), "0")
-		if _, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoDrain, Server: "127.0.0.1"}); err == nil {
-			t.Error("an operator has drained a track")
+		l.expect("items after the policy's drain", l.trackedItems(), "interface lo: up; lua: down (no)")
+		l.expectLua("server events", "return events", "0")
+		l.expectCount("virtual servers in the status", len(l.policyStatus().Services), 0)
+
+		_, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoDrain, Server: "127.0.0.1"})
+		if err == nil {
+			l.Error("an operator could drain a tracked item, want an error")
 		}
-		h, err := l.engine.Health(l.Context(), "policy.lua")
-		h.Changes = 0
-		if err != nil || h != (vrrp.Health{}) {
-			t.Errorf("health: %+v, %v", h, err)
+
+		health, err := l.engine.Health(l.Context(), "policy.lua")
+		if err != nil {
+			l.Fatal(err)
 		}
-		if status, err := l.engine.Status(l.Context()); err != nil || len(status.Policies[0].Services) > 0 {
-			t.Errorf("status: %+v, %v", status, err)
+		want := vrrp.Health{Changes: health.Changes}
+		if health != want {
+			l.Errorf("got the health %+v, want %+v, which counts no server", health, want)
 		}
 	})
 }
 
-func TestTrackTakesReports(t *testing.T) {
-	withActivePolicy(t, tracking(1, `{ { check.ttl { ttl = "1m" }, name = "a" }, { check.ttl { ttl = "1m" }, name = "b" } }`), func(l *live) {
-		if _, err := l.engine.Report(l.Context(), engine.Report{Server: "a", Service: "v1", Outcome: "pass"}); err != nil {
-			t.Fatal(err)
+// check.ttl passes as long as another program reports a success regularly.
+func TestATrackedTTLCheckTakesReportsByTheNamesOfItsInstanceAndItem(t *testing.T) {
+	const track = `{ { check.ttl { ttl = "1m" }, name = "a" }, { check.ttl { ttl = "1m" }, name = "b" } }`
+	withActivePolicy(t, vrrpTracking(1, track), func(l *live) {
+		_, err := l.engine.Report(l.Context(), engine.Report{Server: "a", Service: "v1", Outcome: "pass"})
+
+		if err != nil {
+			l.Fatal(err)
 		}
-		l.expect("tracked", l.tracked(), "a up 0; b unknown 0")
+		l.expect("items", l.trackedItems(), "a: up; b: unknown")
 	})
 }
 
-func TestOlderPoliciesMayDefineLaterKinds(t *testing.T) {
-	define := `check.define("process", {}, function() return false, "mine" end) `
-	withActivePolicy(t, define+tracking(1, "check.process {}"), func(l *live) {
+// check.process was added after the first release, so an existing policy may have defined its own.
+func TestAPolicyMayStillDefineACheckNamedProcess(t *testing.T) {
+	const definition = `check.define("process", {}, function() return false, "the policy's own" end) `
+	withActivePolicy(t, definition+vrrpTracking(1, "check.process {}"), func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("tracked", l.tracked(), "process down 0 mine")
+
+		l.expect("items", l.trackedItems(), "process: down (the policy's own)")
 	})
 }
 
-func TestTrackMistakes(t *testing.T) {
-	const lo = `check.interface "lo"`
-	for policy, want := range map[string]string{
-		tracking(1, `"haproxy"`):                                                         `field "track": want a check`,
-		tracking(1, `{ 1 }`):                                                             `item 1 of "track": want a check`,
-		tracking(1, `{ `+lo+`, weight = 1 }`):                                            "needs its own braces",
-		tracking(1, `{ { `+lo+`, weight = 254 } }`):                                      "from -253 to 253",
-		tracking(1, `{ { `+lo+`, wieght = 1 } }`):                                        `did you mean "weight"`,
-		tracking(1, `{ { `+lo+`, `+lo+` } }`):                                            "want one check",
-		tracking(1, `{ { `+lo+`, name = "a" }, { `+lo+`, name = "a" } }`):                `two items have the name "a"`,
-		`announce "203.0.113.1" { track = { { ` + lo + `, weight = 1 } } }`:              "only for vrrp",
-		tracking(1, `{ { check.file { path = "/a", want = "number" }, weight = 1 } }`):   "set weight in check.file",
-		tracking(1, `check.file { folder = "/a", want = "absent" }`):                     "use path",
-		`announce "203.0.113.1" { track = check.file { path = "/a", want = "number" } }`: "no priority to add",
-		tracking(1, `check.http {}`):                                                     "needs port",
-		tracking(1, `check.redis {}`):                                                    "needs port",
-		tracking(1, `check.tcp { via = "service" }`):                                     "leave out via",
-		tracking(1, `check.tcp { port = 80, fall = { timeout = 0 } }`):                   "cannot ignore failures",
-		tracking(1, `check.process {}`):                                                  "want either a name",
-		tracking(1, `check.process { "a", match = "a" }`):                                "want either a name",
-		tracking(1, `check.process { match = "(" }`):                                     "missing closing",
-		tracking(1, `check.process "/bin/a"`):                                            "without its directory",
-		tracking(1, `check.process { "a", min = 3, max = 2 }`):                           "less than min",
-		tracking(1, `check.process { "a", min = 0 }`):                                    "could never fail",
-		tracking(1, `check.interface { "a", "b" }`):                                      "want one name",
-		tracking(1, `check.interface "a/b"`):                                             "name of an interface",
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte(policy), Options{Log: quiet, Allow: scripttest.Everything})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %q", policy, err, want)
-		}
+func TestAnInvalidTrackIsRejected(t *testing.T) {
+	tests := []struct{ track, want string }{
+		{`"haproxy"`, `field "track": want a check`},
+		{`{ 1 }`, `item 1 of "track": want a check`},
+		{`{ check.interface "lo", weight = 1 }`, "needs its own braces"},
+		{`{ { check.interface "lo", weight = 254 } }`, "from -253 to 253"},
+		{`{ { check.interface "lo", wieght = 1 } }`, `did you mean "weight"`},
+		{`{ { check.interface "lo", check.interface "lo" } }`, "want one check"},
+		{
+			`{ { check.interface "lo", name = "a" }, { check.interface "lo", name = "a" } }`,
+			`two items have the name "a"`,
+		},
+		{`{ { check.file { path = "/a", want = "number" }, weight = 1 } }`, "set weight in check.file"},
+		{`check.file { folder = "/a", want = "absent" }`, "use path"},
+		{`check.http {}`, "needs port"},
+		{`check.redis {}`, "needs port"},
+		{`check.tcp { via = "service" }`, "leave out via"},
+		{`check.tcp { port = 80, fall = { timeout = 0 } }`, "cannot ignore failures"},
+		{`check.process {}`, "want either a name"},
+		{`check.process { "a", match = "a" }`, "want either a name"},
+		{`check.process { match = "(" }`, "missing closing"},
+		{`check.process "/bin/a"`, "without its directory"},
+		{`check.process { "a", min = 3, max = 2 }`, "less than min"},
+		{`check.process { "a", min = 0 }`, "could never fail"},
+		{`check.interface { "a", "b" }`, "want one name"},
+		{`check.interface "a/b"`, "name of an interface"},
+	}
+	for _, tt := range tests {
+		expectLoadError(t, vrrpTracking(1, tt.track), Options{Allow: scripttest.Everything}, tt.want)
 	}
 }
 
-func TestTrackReverseHasTheOppositeEffect(t *testing.T) {
-	items := `{ { check.interface "lo", name = "a", weight = 10, reverse = true }, { check.interface "nosuch0", name = "b", reverse = true } }`
-	withActivePolicy(t, tracking(1, items), func(l *live) {
+// announce holds an address without a VRRP election, so it has no priority that a weight could change.
+func TestATrackOfAnnounceCannotHaveAWeight(t *testing.T) {
+	tests := []struct{ track, want string }{
+		{`{ { check.interface "lo", weight = 1 } }`, "only for vrrp"},
+		{`check.file { path = "/a", want = "number" }`, "no priority to add"},
+	}
+	for _, tt := range tests {
+		policy := `announce "203.0.113.1" { track = ` + tt.track + ` }`
+
+		expectLoadError(t, policy, Options{Allow: scripttest.Everything}, tt.want)
+	}
+}
+
+func TestTrackReverseInvertsTheStateAndTheWeight(t *testing.T) {
+	const track = `{
+  { check.interface "lo", name = "a", weight = 10, reverse = true },
+  { check.interface "nosuch0", name = "b", reverse = true },
+}`
+	withActivePolicy(t, vrrpTracking(1, track), func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("tracked", l.tracked(), "a down -10 its check passes, and reverse is set; b up 0")
+
+		l.expect("items", l.trackedItems(), "a: down, weight -10 (its check passes, and reverse is set); b: up")
 	})
 }

@@ -1,55 +1,79 @@
 package luaapi
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
 
+// A window is a recurring period, such as a nightly maintenance window. It has a cron schedule and a duration.
+
 func TestAWindowLastsItsDurationWhenDaylightSavingTimeChanges(t *testing.T) {
-	const policy = `window { cron = "30 2 * * *", duration = "45m", timezone = "Europe/Berlin" }`
-	w := load(t, "policy.lua", policy+` on("start", print)`, Options{}).Config().Windows[0]
-	for _, start := range []time.Time{
-		time.Date(2026, 3, 29, 1, 0, 0, 0, time.UTC),   // 02:30 is skipped
-		time.Date(2026, 10, 25, 0, 30, 0, 0, time.UTC), // 02:30 occurs twice
-	} {
-		for offset := -6 * time.Hour; offset < 6*time.Hour; offset += time.Minute {
-			if want := offset >= 0 && offset < w.Duration; w.IsActive(start.Add(offset)) != want {
-				t.Fatalf("at %v: want active = %v", start.Add(offset), want)
+	const src = `
+window { cron = "30 2 * * *", duration = "45m", timezone = "Europe/Berlin" }
+on("start", print)`
+	window := load(t, "policy.lua", src, Options{}).Config().Windows[0]
+
+	wantStarts := map[string]time.Time{
+		"02:30 is skipped, so it starts at 03:00":       time.Date(2026, time.March, 29, 1, 0, 0, 0, time.UTC),
+		"02:30 occurs twice, and only the first counts": time.Date(2026, time.October, 25, 0, 30, 0, 0, time.UTC),
+	}
+	for name, start := range wantStarts {
+		t.Run(name, func(t *testing.T) {
+			for offset := -6 * time.Hour; offset < 6*time.Hour; offset += time.Minute {
+				moment := start.Add(offset)
+
+				got := window.IsActive(moment)
+
+				want := offset >= 0 && offset < window.Duration
+				if got != want {
+					t.Fatalf("IsActive(%v) = %v, want %v", moment, got, want)
+				}
 			}
-		}
+		})
 	}
 }
 
-func TestPoliciesKeepTheirOwnUseOfTheNamesOfWindows(t *testing.T) {
-	for _, policy := range []string{
+// Windows were added after the first release. An existing policy may use the name window for a variable, and the name
+// except for a field of a check that it defines.
+func TestPoliciesMayStillUseTheNamesThatWindowsIntroduced(t *testing.T) {
+	policies := []string{
 		`local window = 5 assert(window == 5)`,
 		`window = window or 5 assert(window == 5)`,
 		`window = nil assert(type(window) == "nil")`,
 		`function window() return 5 end assert(window() == 5)`,
 		`if window or _G.window then error "defined" end`,
-		`check.define("own", { except = "" }, function() end) virtual_server "10.0.0.1:80" { check = check.own { except = "x" }, real_server "10.1.0.1:80" }`,
-	} {
+		`check.define("own", { except = "" }, function() end)
+		virtual_server "10.0.0.1:80" { check = check.own { except = "x" }, real_server "10.1.0.1:80" }`,
+	}
+	for _, policy := range policies {
 		load(t, "policy.lua", policy+` on("start", print)`, Options{})
 	}
 }
 
-func TestMistakesInWindows(t *testing.T) {
-	const daily = `window { cron = "@daily", duration = "1h", `
-	for policy, want := range map[string]string{
-		`print(window {}.active)`:                          "needs cron and duration",
-		`window { cron = "x", duration = 5 }`:              `field "cron"`,
-		daily + `timezone = "Mars" }`:                      `field "timezone"`,
-		daily + `maintenance = { "web9" } }`:               `no server has the name or address "web9"`,
-		daily + `maintenance = {}, services = { "www" } }`: `no virtual server "www"`,
-		daily + `name = "a" } ` + daily + `name = "a" }`:   "already named",
-		`check.tcp { during = "night" }`:                   "want a window",
-		`remedy { except = 5, print }`:                     "want a window",
-		`notify.call { except = true, print }`:             "want a window",
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte(policy), Options{Log: quiet})
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, want %q", policy, err, want)
-		}
+func TestAnInvalidWindowIsRejected(t *testing.T) {
+	daily := func(fields string) string {
+		return `window { cron = "@daily", duration = "1h", ` + fields + ` } `
+	}
+	tests := []struct{ policy, want string }{
+		{`print(window {}.active)`, "needs cron and duration"},
+		{`window { cron = "x", duration = 5 }`, `field "cron"`},
+		{daily(`timezone = "Mars"`), `field "timezone"`},
+		{daily(`maintenance = { "web9" }`), `no server has the name or address "web9"`},
+		{daily(`maintenance = {}, services = { "www" }`), `no virtual server "www"`},
+		{daily(`name = "a"`) + daily(`name = "a"`), "already named"},
+	}
+	for _, tt := range tests {
+		expectLoadError(t, tt.policy, Options{}, tt.want)
+	}
+}
+
+func TestDuringAndExceptTakeOnlyWindows(t *testing.T) {
+	policies := []string{
+		`check.tcp { during = "night" }`,
+		`remedy { except = 5, print }`,
+		`notify.call { except = true, print }`,
+	}
+	for _, policy := range policies {
+		expectLoadError(t, policy, Options{}, "want a window")
 	}
 }
