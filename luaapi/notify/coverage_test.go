@@ -1,140 +1,154 @@
-//go:build !mutate
-
-package notify_test
+package notify
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"luavs/luaapi"
+	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
-// alerts returns the kind and the name of each alert that was delivered since the last call.
-func alerts(t *testing.T, s *receiver) string {
-	var all []string
-	for _, m := range accepted[map[string]any](t, s) {
-		for _, a := range m["alerts"].([]any) {
-			all = append(all, fmt.Sprint(a.(map[string]any)["kind"], " ", a.(map[string]any)["name"]))
-		}
-	}
-	slices.Sort(all)
-	return fmt.Sprint(all)
-}
+func TestTheFieldsOfANotifierChooseItsProblems(t *testing.T) {
+	tests := []struct {
+		fields string
+		want   []alertName
+	}{
+		{``, []alertName{"job-failed", "server-down", "service-affected"}},
+		{`min_severity = "critical"`, []alertName{"service-affected"}},
+		{`ignore = { "job-failed" }`, []alertName{"server-down", "service-affected"}},
+		{`ignore = "service-affected"`, []alertName{"job-failed", "server-down"}},
 
-func TestANotifierChoosesItsProblems(t *testing.T) {
-	const troubles = `every("1s", function() error "oops" end) virtual_server "10.0.0.2:80" { name = "empty" } `
-	for fields, want := range map[string]string{
-		``:                          "[problem job-failed problem server-down problem service-affected]",
-		`min_severity = "critical"`: "[problem service-affected]",
-		`ignore = { "job-failed" }`: "[problem server-down problem service-affected]",
-		`services = "shop"`:         "[problem job-failed problem server-down]",
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			s := &receiver{}
-			d := newDirector(t, s.world(), shop("web1")+troubles+`notify.webhook { url = "http://chat/", `+fields+` }`)
-			d.fail("web1")
-			pass(3 * time.Minute)
-			if got := alerts(t, s); got != want {
-				t.Errorf("%s: got %s, want %s", fields, got, want)
+		// The failed job concerns the policy as a whole, which every notifier covers.
+		{`services = "shop"`, []alertName{"job-failed", "server-down"}},
+		{`services = "10.0.0.2:80"`, []alertName{"job-failed", "service-affected"}},
+	}
+	for _, tt := range tests {
+		withNotifier(t, tt.fields, func(t *testing.T, r *rig) {
+			r.setOpen(jobFailed(), serverDown("shop", 1), serviceDown("blog"))
+			r.runUntil(3 * time.Minute)
+
+			var got []alertName
+			for _, a := range r.mustHaveAccepted(1)[0].Alerts {
+				got = append(got, a.Name)
+			}
+			slices.Sort(got)
+			if !slices.Equal(got, tt.want) {
+				t.Errorf("with { %s }, got the alerts %q, want %q", tt.fields, got, tt.want)
 			}
 		})
 	}
 }
 
-func TestAProblemThatIsIgnoredLaterIsResolved(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := &receiver{}
-		d := newDirector(t, s.world(), shop("web1")+`notify.webhook { url = "http://chat/" }`)
-		d.fail("web1")
-		pass(2 * time.Minute)
-		s.take()
-		d.reload(shop("web1") + `notify.webhook { url = "http://chat/", ignore = "server-down" }`)
-		pass(2 * time.Minute)
-		wantIn(t, accepted[map[string]any](t, s), "Resolved: web1 in shop no longer reported by this notifier")
+func TestWhichProblemsAreReported(t *testing.T) {
+	openInOtherPolicy := func(r *rig) {
+		p := serverDown("blog", 2)
+		p.Policy = "other.lua"
+		r.setOpen(p)
+	}
+	runScenarios(t, []scenario{
+		{
+			rule:   "a problem of the policy as a whole is reported under the name of its file",
+			script: func(r *rig) { r.setOpen(jobFailed()) },
+			want:   []string{"10s test.lua fails: boom"},
+		},
+		{
+			rule:   "the problems of other policies are left out",
+			script: openInOtherPolicy,
+		},
+		{
+			rule:   "an asterisk covers all policies",
+			fields: `services = "*"`,
+			script: openInOtherPolicy,
+			want:   []string{"10s web2 in blog down: refused"},
+		},
+		{
+			rule:   "min_severity leaves out a warning that is alone",
+			fields: `min_severity = "critical"`,
+			script: func(r *rig) { r.setOpen(serverDown("shop", 1)) },
+		},
+		{
+			rule: "a notifier does not report its own failure",
+			script: func(r *rig) {
+				failure := model.NewProblem(model.ProblemNotifierFailed, "timeout")
+				r.setOpen(failure.About(r.notifier.String()))
+			},
+		},
+		{
+			rule: "a notifier reports the failure of another one",
+			script: func(r *rig) {
+				failure := model.NewProblem(model.ProblemNotifierFailed, "timeout")
+				r.setOpen(failure.About("notify.mail at test.lua:9"))
+			},
+			want: []string{"10s the director has a failing notifier: timeout"},
+		},
 	})
 }
 
-func TestANotifierInAFileOfItsOwn(t *testing.T) {
-	for fields, want := range map[string]string{`services = "*"`: "[problem server-down]", ``: "[]"} {
-		synctest.Test(t, func(t *testing.T) {
-			s := &receiver{}
-			d := newDirector(t, s.world(), shop("web1"))
-			p, err := luaapi.Load(t.Context(), "alerts.lua",
-				[]byte(`notify.webhook { url = "http://chat/", `+fields+` }`), d.options)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer p.Close(t.Context())
-			if err := d.engine.Load(t.Context(), p.Config()); err != nil {
-				t.Fatal(err)
-			}
-			d.fail("web1")
-			pass(2 * time.Minute)
-			if got, idle := alerts(t, s), len(p.Hints()); got != want || (idle == 1) != (want == "[]") {
-				t.Errorf("%s: got %s and %d idle notifiers, want %s", fields, got, idle, want)
-			}
-		})
-	}
-}
-
-func TestAStandbyIsNoAlertButItsDeathIs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := &receiver{}
-		d := newDirector(t, s.world(), `virtual_server "10.0.0.1:80" { name = "db", policy = policy.primary {},
-			real_server "192.168.0.1:80" { name = "db1" }, real_server "192.168.0.2:80" { name = "db2" },
-			check = check.lua { function(rs) return rs.name == "db1" or not store.get(rs.name) and "standby" end } }
-			notify.webhook { url = "http://chat/" }`)
-		expect := func(want string) {
-			t.Helper()
-			pass(2 * time.Minute)
-			if got := alerts(t, s); got != want {
-				t.Errorf("got %s, want %s", got, want)
-			}
+// A finding is a problem that luavs doctor detects. It belongs to the director, and lists the affected virtual servers.
+func TestWhichFindingsAreReported(t *testing.T) {
+	supplyByHost := func(severity status.Severity) func(*rig) {
+		finding := status.Finding{Name: "no-route", Severity: severity}
+		diagnosis := status.Diagnosis{Complete: true, Findings: []status.Finding{finding}}
+		return func(r *rig) {
+			r.bench.Host.Diagnosis = func() status.Diagnosis { return diagnosis }
 		}
-		expect("[]")
-		d.fail("db2")
-		expect("[problem server-down]")
-		d.mend("db2")
-		expect("[resolved server-down]")
+	}
+	runScenarios(t, []scenario{
+		{
+			rule:   "findings of one kind are merged, and name only covered virtual servers",
+			script: func(r *rig) { r.setOpen(noRoute("shop", "other"), noRoute("blog", "shop")) },
+			want:   []string{"7.5s Clients of blog, shop are affected: no-route"},
+		},
+		{
+			rule:   "a finding that affects no covered virtual server is left out",
+			script: func(r *rig) { r.setOpen(noRoute("other")) },
+		},
+		{
+			rule: "a finding is reported again when it spreads, but not when it shrinks",
+			script: func(r *rig) {
+				r.setOpen(noRoute("shop"))
+				r.runUntil(time.Minute)
+				r.setOpen(noRoute("blog", "shop"))
+				r.runUntil(2 * time.Minute)
+				r.setOpen(noRoute("blog"))
+			},
+			want: []string{
+				"7.5s Clients of shop are affected: no-route",
+				"1m7.5s Clients of blog, shop are affected: no-route",
+			},
+		},
+		{
+			rule:   "a program that embeds the engine can supply findings through the host",
+			script: supplyByHost(status.SeverityProblem),
+			want:   []string{"0s Clients are affected: no-route"},
+		},
+		{
+			rule:   "a finding that is only a hint is left out",
+			script: supplyByHost(status.SeverityHint),
+		},
 	})
 }
 
-func TestAFlappingServerIsReportedOnce(t *testing.T) {
-	for outages, want := range map[int]int{1: 0, 60: 1} {
-		synctest.Test(t, func(t *testing.T) {
-			s := &receiver{}
-			d := newDirector(t, s.world(), `virtual_server "10.0.0.1:80" { name = "shop",
-				real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" { name = "web2" },
-				check = check.lua { every = "1s", fall = 2, rise = 1, function(rs) return not store.get(rs.name) end } }
-				notify.webhook { url = "http://chat/" }`)
-			pass(time.Minute)
-			for range outages {
-				d.fail("web1")
-				pass(4 * time.Second)
-				d.mend("web1")
-				pass(3 * time.Second)
-			}
-			pass(7 * time.Minute)
-			got := alerts(t, s)
-			if strings.Count(got, "problem server-flapping") != want || strings.Count(got, "resolved server-flapping") != want {
-				t.Errorf("after %d outages: %s", outages, got)
-			}
-		})
+func TestANotifierKnowsIfItCoversNoServer(t *testing.T) {
+	tests := []struct {
+		fields   string
+		declared []model.Service
+		want     bool
+	}{
+		{fields: ``, want: true},
+		{fields: ``, declared: []model.Service{{Name: "shop"}}, want: false},
+		{fields: `services = "*"`, want: false},
 	}
-}
+	for _, tt := range tests {
+		r := newRig(t)
+		r.load(tt.fields)
 
-func TestMistakesInTheChoiceOfProblems(t *testing.T) {
-	for fields, want := range map[string]string{
-		`ignore = { "job-faild" }`: `no problem has the name "job-faild" (did you mean "job-failed"?)`,
-		`min_severity = "high"`:    `want "warning" or "critical"`,
-		`services = "blog"`:        `services = "*" covers those of all files`,
-	} {
-		_, err := luaapi.Load(t.Context(), "shop.lua",
-			[]byte(`notify.webhook { url = "http://chat/", `+fields+` }`), luaapi.Options{})
-		wantIn(t, err, want)
+		err := r.notifier.Watch(tt.declared)
+
+		wantError(t, err, "")
+		if got := r.notifier.CoversNoServer(); got != tt.want {
+			t.Errorf("with { %s } and %d virtual servers, got %v, want %v", tt.fields, len(tt.declared), got, tt.want)
+		}
 	}
 }

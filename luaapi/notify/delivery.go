@@ -38,7 +38,7 @@ func (r *rejections) isDue() bool { return !r.retryAt.IsZero() && !time.Now().Be
 func (r *rejections) keepOnly(changes []change) {
 	kept := map[changeID]int{}
 	for _, c := range changes {
-		if attempts := r.attempts[c.id()]; attempts > 0 {
+		if attempts, wasRejected := r.attempts[c.id()]; wasRejected {
 			kept[c.id()] = attempts
 		}
 	}

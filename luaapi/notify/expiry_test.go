@@ -2,10 +2,7 @@ package notify
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
-
-	"luavs/engine/model"
 )
 
 // runForSixWeeks outlasts the month after which a saved value expires. To stay quick, it calls Run only four times a
@@ -25,29 +22,29 @@ func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
 		{
 			rule: "a reload does not repeat an old problem",
 			script: func(r *rig) {
-				r.open(serverDown("shop", 1))
+				r.setOpen(serverDown("shop", 1))
 				r.runForSixWeeks()
-				r.load("")
+				r.reload()
 			},
 		},
 		{
 			rule:   "a problem that was only refreshed is resolved after a reload",
 			fields: `refresh = "1h"`,
 			script: func(r *rig) {
-				r.open(serverDown("shop", 1))
+				r.setOpen(serverDown("shop", 1))
 				r.runForSixWeeks()
-				r.open()
-				r.load(`refresh = "1h"`)
+				r.endProblems()
+				r.reload()
 			},
 			want: []string{"0s Resolved: web1 in shop up again"},
 		},
 		{
 			rule: "an old problem of the director is resolved after a reload",
 			script: func(r *rig) {
-				r.open(model.NewProblem(model.ProblemIsolated, ""))
+				r.setOpen(isolated())
 				r.runForSixWeeks()
-				r.open()
-				r.load("")
+				r.endProblems()
+				r.reload()
 			},
 			want: []string{"10s Resolved: the director reaches servers again"},
 		},
@@ -55,10 +52,10 @@ func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
 			rule: "an old problem that a VRRP master has reported is resolved after a reload",
 			script: func(r *rig) {
 				r.become(asMaster)
-				r.open(serverDown("shop", 1))
+				r.setOpen(serverDown("shop", 1))
 				r.runForSixWeeks()
-				r.open()
-				r.load("")
+				r.endProblems()
+				r.reload()
 			},
 			want: []string{"10s Resolved: web1 in shop up again"},
 		},
@@ -68,8 +65,8 @@ func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
 				r.failWith(errUnreachable)
 				r.notifier.Add("backup failed")
 				r.runForSixWeeks()
-				r.failWith(nil)
-				r.load("")
+				r.acceptAll()
+				r.reload()
 			},
 			want: []string{"10s backup failed"},
 		},
@@ -77,16 +74,14 @@ func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
 }
 
 func TestAnOldFailureRemainsAProblemAfterAReload(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t)
-		r.load("")
+	withNotifier(t, "", func(t *testing.T, r *rig) {
 		r.failWith(errUnreachable)
-		r.open(serverDown("shop", 1))
+		r.setOpen(serverDown("shop", 1))
 		r.runUntil(time.Minute)
-		r.open()
+		r.endProblems()
 
 		r.runForSixWeeks()
-		r.load("")
+		r.reload()
 		r.runUntil(time.Minute)
 
 		wantError(t, r.runErr, "unreachable; this remains a problem")
@@ -94,10 +89,8 @@ func TestAnOldFailureRemainsAProblemAfterAReload(t *testing.T) {
 }
 
 func TestARemovedNotifierLeavesNothingBehind(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t)
-		r.load("")
-		r.open(serverDown("shop", 1))
+	withNotifier(t, "", func(t *testing.T, r *rig) {
+		r.setOpen(serverDown("shop", 1))
 		r.runUntil(time.Minute)
 
 		// A notifier for other virtual servers has another ID, so it does not continue the first one.

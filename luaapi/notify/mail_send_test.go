@@ -3,220 +3,290 @@ package notify
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
+	"encoding/base64"
 	"io"
 	"mime"
 	"mime/quotedprintable"
 	"net"
 	"net/mail"
-	"net/netip"
-	"net/textproto"
+	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	"luavs/checks/checktest"
+	"luavs/checks/credential"
 	"luavs/checks/tlsclient"
 )
 
-// A relay is a mail server that records what it gets. It does not know gone@.
-type relay struct {
-	mechanisms string
-	tls        *tls.Config // nil: it has no STARTTLS
-
-	mu             sync.Mutex // held while a client is connected
-	commands, text string
-}
-
-func (r *relay) serve(conn net.Conn) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	c := textproto.NewConn(conn)
-	read := func() string {
-		line, _ := c.ReadLine()
-		r.commands += line + "\n"
-		return line
-	}
-	c.PrintfLine("220 ready")
-	for line := read(); line != ""; line = read() {
-		switch {
-		case strings.HasPrefix(line, "EHLO"):
-			c.PrintfLine("250-relay\r\n250 AUTH %s", r.mechanisms)
-		case line == "STARTTLS" && r.tls != nil:
-			c.PrintfLine("220 go on")
-			c = textproto.NewConn(tls.Server(conn, r.tls))
-		case line == "STARTTLS", strings.Contains(line, "gone@"):
-			c.PrintfLine("550 no")
-		case line == "AUTH LOGIN":
-			c.PrintfLine("334 VXNlcm5hbWU6")
-			read()
-			c.PrintfLine("334 UGFzc3dvcmQ6")
-			read()
-			c.PrintfLine("235 ok")
-		case strings.HasPrefix(line, "AUTH PLAIN"):
-			c.PrintfLine("235 ok")
-		case line == "DATA":
-			c.PrintfLine("354 go on")
-			text, _ := c.ReadDotBytes()
-			r.text = string(text)
-			c.PrintfLine("250 ok")
-		default: // also for QUIT, where it is wrong: the mail counts as sent anyway
-			c.PrintfLine("250 ok")
-		}
-	}
-}
-
-func (r *relay) listen(t *testing.T) netip.AddrPort {
-	return checktest.Serve(t, func(c *net.TCPConn) { r.serve(c) })
-}
-
-func (r *relay) received() (commands, text string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.commands, r.text
-}
-
-func mailerFor(server netip.AddrPort) *mailer {
-	return &mailer{server: server.String(), to: []string{"ops@example.org"}, secure: noTLS,
-		tls: tlsclient.NewClient(tlsclient.TLSSettings{InsecureSkipVerify: true})}
-}
-
-func sendTo(t *testing.T, r *relay, m *mailer, message Message) (commands, text string) {
+// mustSend sends a mail, and ends the test if that fails.
+func mustSend(t *testing.T, m *mailer, message Message) {
 	t.Helper()
 	if err := m.send(t.Context(), message); err != nil {
-		t.Fatal(err)
+		t.Fatalf("got the error %q, want the mail to be sent", err)
 	}
-	return r.received()
 }
 
-func wantText(t *testing.T, got any, want string) {
+// sendAndParse sends a mail to a new relay, and returns it as it has arrived.
+func sendAndParse(t *testing.T, message Message) *mail.Message {
 	t.Helper()
-	if !strings.Contains(fmt.Sprint(got), want) {
-		t.Errorf("got %q, want %q in it", got, want)
+	server := &relay{}
+	mustSend(t, server.start(t), message)
+
+	received, err := mail.ReadMessage(strings.NewReader(server.receivedContent()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return received
+}
+
+func TestTheEnvelopeOfAMailNamesTheHost(t *testing.T) {
+	tests := []struct{ rule, host, want string }{
+		{
+			rule: "a host with a short name greets with its address",
+			host: "lb1",
+			want: "EHLO [127.0.0.1]\nMAIL FROM:<luavs@lb1>\nRCPT TO:<ops@example.org>\nDATA\nQUIT\n",
+		},
+		{
+			rule: "an underscore is replaced",
+			host: "lb_1.example.org",
+			want: "EHLO lb-1.example.org\nMAIL FROM:<luavs@lb-1.example.org>",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.rule, func(t *testing.T) {
+			server := &relay{}
+
+			mustSend(t, server.start(t), Message{Host: tt.host})
+
+			wantContains(t, server.receivedCommands(), tt.want)
+		})
+	}
+}
+
+func TestAHostWithoutAValidNameCanSendMail(t *testing.T) {
+	received := sendAndParse(t, Message{Host: "(none)"})
+
+	wantContains(t, received.Header.Get("From"), "<luavs@(none)>")
+}
+
+func TestTheHeaderOfAMail(t *testing.T) {
+	subject := strings.Repeat("überlastet, ", 8) + "web1"
+	wantInHeader := map[string]string{
+		"From":                      `"LuaVS" <luavs@lb1>`,
+		"To":                        "ops@example.org",
+		"Subject":                   "[lb1] " + subject,
+		"Date":                      ":",
+		"Message-ID":                "@",
+		"Auto-Submitted":            "auto-generated",
+		"Content-Type":              "text/plain",
+		"Content-Transfer-Encoding": "quoted-printable",
+	}
+
+	received := sendAndParse(t, Message{Host: "lb1", Subject: subject})
+
+	var decoder mime.WordDecoder
+	for name, want := range wantInHeader {
+		value, err := decoder.DecodeHeader(received.Header.Get(name))
+		wantError(t, err, "")
+		wantContains(t, value, want)
+	}
+}
+
+func TestASubjectCannotAddAHeader(t *testing.T) {
+	received := sendAndParse(t, Message{Subject: "web1\r\nBcc: other@example.org"})
+
+	if got := received.Header["Bcc"]; got != nil {
+		t.Errorf("got the header Bcc: %q, want none", got)
 	}
 }
 
 func TestALongSubjectIsShortened(t *testing.T) {
-	r := new(relay)
-	_, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb1", Subject: strings.Repeat("web1, ", 50)})
-	got, err := mail.ReadMessage(strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if subject := got.Header.Get("Subject"); len(subject) > 120 || !strings.HasSuffix(subject, "...") {
-		t.Errorf("the subject is %q", subject)
-	}
-}
+	const maxLength = 120
 
-func TestMailKeepsItsTextAndHeaders(t *testing.T) {
-	r := new(relay)
-	subject := strings.Repeat("überlastet, ", 8) + "web1"
-	body := "grün\n.\n" + strings.Repeat("=", 2000)
-	commands, text := sendTo(t, r, mailerFor(r.listen(t)),
-		Message{Host: "lb1", Policy: "shop.lua", Subject: subject + "\r\nBcc: other@example.org", Text: body})
-	wantText(t, commands, "EHLO [127.0.0.1]\nMAIL FROM:<luavs@lb1>\nRCPT TO:<ops@example.org>\nDATA\nQUIT\n")
-	got, err := mail.ReadMessage(strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, want := range map[string]string{
-		"From": `"LuaVS" <luavs@lb1>`, "To": "ops@example.org", "Subject": "[lb1] " + subject, "Date": ":", "Message-ID": "@",
-		"Auto-Submitted": "auto-generated", "Content-Type": "text/plain", "Content-Transfer-Encoding": "quoted-printable",
-	} {
-		value, _ := new(mime.WordDecoder).DecodeHeader(got.Header.Get(name))
-		wantText(t, value, want)
-	}
-	if got.Header["Bcc"] != nil {
-		t.Error("the subject has added a header")
-	}
-	decoded, _ := io.ReadAll(quotedprintable.NewReader(got.Body))
-	wantText(t, string(decoded), body+"\n\nSent by shop.lua on lb1.\n")
-}
+	received := sendAndParse(t, Message{Host: "lb1", Subject: strings.Repeat("web1, ", 50)})
 
-func TestMailIsSentByAHostWithoutAValidName(t *testing.T) {
-	r := new(relay)
-	_, text := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "(none)"})
-	wantText(t, text, "<luavs@(none)>")
-	commands, _ := sendTo(t, r, mailerFor(r.listen(t)), Message{Host: "lb_1.example.org"})
-	wantText(t, commands, "EHLO lb-1.example.org\nMAIL FROM:<luavs@lb-1.example.org>")
-}
-
-func TestMailGreetsWithAFullNameOrAnAddress(t *testing.T) {
-	for _, c := range []struct{ host, local, want string }{
-		{"lb1.example.org", "192.0.2.1:1025", "lb1.example.org"},
-		{"lb1", "192.0.2.1:1025", "[192.0.2.1]"},
-		{"10.0.0.1", "192.0.2.1:1025", "[192.0.2.1]"},
-		{"(none)", "[2001:db8::1]:1025", "[IPv6:2001:db8::1]"},
-		{"", "[fe80::1%eth0]:1025", "[IPv6:fe80::1]"},
-	} {
-		if got := greetingName(c.host, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.local))); got != c.want {
-			t.Errorf("%q at %s: got %s, want %s", c.host, c.local, got, c.want)
-		}
+	subject := received.Header.Get("Subject")
+	if len(subject) > maxLength {
+		t.Errorf("got a subject of %d bytes, want at most %d", len(subject), maxLength)
+	}
+	if !strings.HasSuffix(subject, "...") {
+		t.Errorf("got the subject %q, want it to end in three dots", subject)
 	}
 }
 
-func TestMailReachesTheRecipientsThatAreLeft(t *testing.T) {
-	r := new(relay)
-	m := mailerFor(r.listen(t))
-	m.to = []string{"gone@example.org", "ops@example.org"}
-	wantText(t, m.send(t.Context(), Message{}), "delivered to some recipients, but not to gone@example.org: 550")
-	_, text := r.received()
-	wantText(t, text, "The mail server refused gone@example.org: 550")
-	m.to = m.to[:1]
-	wantText(t, m.send(t.Context(), Message{}), "to gone@example.org: 550")
+func TestTheTextOfAMailArrivesUnchanged(t *testing.T) {
+	// SMTP cannot carry any of these as it is: an umlaut, a line with only a dot, and a very long line.
+	text := "grün\n.\n" + strings.Repeat("=", 2000)
+
+	received := sendAndParse(t, Message{Host: "lb1", Policy: "shop.lua", Text: text})
+
+	body, err := io.ReadAll(quotedprintable.NewReader(received.Body))
+	wantError(t, err, "")
+	wantContains(t, string(body), text+"\n\nSent by shop.lua on lb1.\n")
 }
 
-func TestMailLogsIn(t *testing.T) {
-	const plain, login = "AUTH PLAIN AGxiAHMzY3JldA==\n", "AUTH LOGIN\nbGI=\nczNjcmV0\n"
-	for mechanisms, want := range map[string]string{"": plain, "CRAM-MD5 LOGIN PLAIN": plain, "LOGIN XOAUTH2": login} {
-		r := &relay{mechanisms: mechanisms}
-		m := mailerFor(r.listen(t))
-		m.user, m.password = "lb", "s3cret"
-		commands, _ := sendTo(t, r, m, Message{})
-		wantText(t, commands, want)
+func TestAMailReachesTheAcceptedRecipientsAndNamesTheOthers(t *testing.T) {
+	server := &relay{}
+	m := server.start(t)
+	m.to = []string{"gone@example.org", "busy@example.org", "ops@example.org"}
 
-		near, far := net.Pipe()
-		go r.serve(far)
-		m.server = "mail.example.org:25"
-		_, err := m.openSession(near, "lb1")
-		wantText(t, err, "unencrypted connection")
-		near.Close()
+	err := m.send(t.Context(), Message{})
+
+	wantError(t, err, "delivered to some recipients, but not to busy@example.org: 450")
+	wantError(t, err, "to gone@example.org: 550")
+	wantContains(t, server.receivedContent(), "The mail server refused gone@example.org: 550")
+	wantContains(t, server.receivedContent(), "The mail server deferred busy@example.org: 450")
+}
+
+func TestNoMailIsSentIfAllRecipientsAreRefused(t *testing.T) {
+	server := &relay{}
+	m := server.start(t)
+	m.to = []string{"gone@example.org"}
+
+	err := m.send(t.Context(), Message{})
+
+	wantError(t, err, "to gone@example.org: 550")
+	if got := server.receivedContent(); got != "" {
+		t.Errorf("got the mail %q, want none", got)
 	}
 }
 
-func TestMailUsesTLS(t *testing.T) {
+func TestAMailThatIsRefusedAfterItsTextCountsAsRejectedContent(t *testing.T) {
+	server := &relay{}
+	m := server.start(t)
+
+	err := m.send(t.Context(), Message{Text: "spam"})
+
+	if !isContentRejection(err) {
+		t.Errorf("got the error %v, want a rejection of the content", err)
+	}
+}
+
+// loginTests has the ways to log in as lb with the password s3cret, by what the server offers. SMTP sends the
+// user and the password in Base64.
+var loginTests = []struct{ mechanisms, wantCommands string }{
+	{"", "AUTH PLAIN AGxiAHMzY3JldA==\n"},
+	{"CRAM-MD5 LOGIN PLAIN", "AUTH PLAIN AGxiAHMzY3JldA==\n"},
+	{"LOGIN XOAUTH2", "AUTH LOGIN\nbGI=\nczNjcmV0\n"},
+}
+
+func TestAMailerLogsInWithPlainUnlessOnlyLoginIsOffered(t *testing.T) {
+	for _, tt := range loginTests {
+		server := &relay{mechanisms: tt.mechanisms}
+		m := server.start(t)
+		m.user = "lb"
+		m.password = "s3cret"
+
+		mustSend(t, m, Message{})
+
+		wantContains(t, server.receivedCommands(), tt.wantCommands)
+	}
+}
+
+func TestAPasswordIsNotSentToAnotherMachineWithoutTLS(t *testing.T) {
+	for _, tt := range loginTests {
+		// The mailer believes that it talks to another machine, but the session runs over a pipe.
+		m := &mailer{server: "mail.example.org:25", secure: noTLS, user: "lb", password: "s3cret"}
+		server := &relay{mechanisms: tt.mechanisms}
+		clientEnd, serverEnd := net.Pipe()
+		go server.serve(serverEnd)
+
+		_, err := m.openSession(clientEnd, "lb1")
+		clientEnd.Close()
+
+		wantError(t, err, "unencrypted connection")
+	}
+}
+
+func TestAPasswordFileIsReadForEachMail(t *testing.T) {
+	server := &relay{}
+	m := server.start(t)
+	m.user = "lb"
+	m.passwordFile = credential.SecretFile{Path: filepath.Join(t.TempDir(), "password")}
+
+	for _, password := range []string{"first", "second"} {
+		checktest.Write(t, m.passwordFile.Path, []byte(password+"\n"))
+
+		mustSend(t, m, Message{})
+
+		plainLogin := base64.StdEncoding.EncodeToString([]byte("\x00lb\x00" + password))
+		wantContains(t, server.receivedCommands(), plainLogin)
+	}
+}
+
+// startTLSRelay starts a relay with a self-signed certificate, and returns it with a mailer that uses the given mode.
+func startTLSRelay(t *testing.T, mode tlsMode) (*relay, *mailer) {
+	server := &relay{tlsConfig: &tls.Config{}}
+	// ServeTLS also puts the certificate into the configuration, so it is needed for STARTTLS too.
+	implicitAddr := checktest.ServeTLS(t, server.tlsConfig, func(c *tls.Conn) { server.serve(c) })
+
+	m := mailerFor(implicitAddr)
+	if mode == startTLS {
+		m = server.start(t)
+	}
+	m.secure = mode
+	return server, m
+}
+
+func TestMailIsSentOverTLS(t *testing.T) {
 	for _, mode := range []tlsMode{implicitTLS, startTLS} {
-		r := &relay{tls: new(tls.Config)}
-		ports := map[tlsMode]netip.AddrPort{
-			implicitTLS: checktest.ServeTLS(t, r.tls, func(c *tls.Conn) { r.serve(c) }),
-			startTLS:    r.listen(t),
-		}
-		m := mailerFor(ports[mode])
-		m.secure = mode
-		_, text := sendTo(t, r, m, Message{Text: "web1 down"})
-		wantText(t, text, "web1 down")
-		m.tls = tlsclient.NewClient(tlsclient.TLSSettings{ServerName: "127.0.0.1"})
-		wantText(t, m.send(t.Context(), Message{}), "x509")
-		if mode == startTLS {
-			wantText(t, m.send(t.Context(), Message{}), "set roots")
-		}
+		t.Run(string(mode), func(t *testing.T) {
+			server, m := startTLSRelay(t, mode)
+
+			mustSend(t, m, Message{Text: "web1 down"})
+
+			wantContains(t, server.receivedContent(), "web1 down")
+		})
 	}
-	m := mailerFor(new(relay).listen(t))
-	m.secure = startTLS
-	wantText(t, m.send(t.Context(), Message{}), `write tls = "none"`)
 }
 
-func TestMailGivesUpOnEndlessAndSilentServers(t *testing.T) {
-	endless := checktest.Serve(t, checktest.Endless("220-"+strings.Repeat("x", 10000)+"\r\n"))
-	wantText(t, mailerFor(endless).send(t.Context(), Message{}), "EOF")
+func TestAnUnknownCertificateIsRefused(t *testing.T) {
+	for _, mode := range []tlsMode{implicitTLS, startTLS} {
+		t.Run(string(mode), func(t *testing.T) {
+			_, m := startTLSRelay(t, mode)
+			m.tls = tlsclient.NewClient(tlsclient.TLSSettings{ServerName: "127.0.0.1"})
 
+			err := m.send(t.Context(), Message{})
+
+			wantError(t, err, "x509")
+			if mode == startTLS {
+				wantError(t, err, "set roots")
+			}
+		})
+	}
+}
+
+func TestTheErrorForARelayWithoutTLSSaysWhatToWrite(t *testing.T) {
+	server := &relay{}
+	m := server.start(t)
+	m.secure = startTLS
+
+	err := m.send(t.Context(), Message{})
+
+	wantError(t, err, `write tls = "none"`)
+}
+
+func TestAMailerGivesUpOnAnEndlessReply(t *testing.T) {
+	continuedReply := "220-" + strings.Repeat("x", 10_000) + "\r\n"
+	addr := checktest.Serve(t, checktest.Endless(continuedReply))
+
+	err := mailerFor(addr).send(t.Context(), Message{})
+
+	wantError(t, err, "EOF")
+}
+
+func TestAMailerGivesUpOnASilentServerWhenItsContextEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	silent := checktest.Serve(t, func(c *net.TCPConn) {
+	addr := checktest.Serve(t, func(c *net.TCPConn) {
 		io.WriteString(c, "220 ready\r\n")
+		// Once the first command begins to arrive, the mailer is about to wait for a reply.
 		c.Read(make([]byte, 1))
 		cancel()
 		checktest.Hold(c)
 	})
-	wantText(t, mailerFor(silent).send(ctx, Message{}), "timeout")
+
+	err := mailerFor(addr).send(ctx, Message{})
+
+	wantError(t, err, "timeout")
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -13,11 +12,13 @@ import (
 	"luavs/engine/vrrp"
 )
 
-// noteEvent passes an event about the server web1 to the Lua function of the notifier.
+// noteEvent passes an event about the server web1 to the Lua function of the notifier. Like a real event, it is a
+// userdata whose fields come from its metatable.
 func (r *rig) noteEvent(kind string) {
+	r.bench.Set("kind", kind)
+	r.bench.Must(r.t, `meta = { __index = { kind = kind, server = { name = "web1" }, reason = "why" } }`)
+
 	L := r.bench.VM.State()
-	r.bench.Must(r.t,
-		fmt.Sprintf(`meta = { __index = { kind = %q, server = { name = "web1" }, reason = "why" } }`, kind))
 	event := L.NewUserData()
 	event.Metatable = L.GetGlobal("meta").(*lua.LTable)
 	L.SetGlobal("event", event)
@@ -25,10 +26,6 @@ func (r *rig) noteEvent(kind string) {
 }
 
 func TestWhichNotesAreSent(t *testing.T) {
-	failover := func(c vrrp.Change) func(*rig) {
-		c.Of, c.Reason = "vrrp web", "why"
-		return func(r *rig) { r.notifier.NoteFailover(c) }
-	}
 	runScenarios(t, []scenario{
 		{
 			rule:   "equal notes are sent once",
@@ -40,10 +37,9 @@ func TestWhichNotesAreSent(t *testing.T) {
 			rule: "a note survives a reload until it is delivered",
 			script: func(r *rig) {
 				r.notifier.Add("one")
-				r.load("")
-				r.open()
+				r.reload()
 				r.runUntil(time.Minute)
-				r.load("")
+				r.reload()
 			},
 			want: []string{"10s one"},
 		},
@@ -53,44 +49,54 @@ func TestWhichNotesAreSent(t *testing.T) {
 			want:   []string{"10s drained web1: why"},
 		},
 		{
-			rule:   "unless the notifier reports that kind of event by itself",
+			rule:   "an event that the notifier reports by itself becomes no note",
 			script: func(r *rig) { r.noteEvent("down") },
 		},
-		{
-			rule:   "a new master reports the failover",
-			script: failover(vrrp.Change{Policy: "test.lua", Kind: journal.Master}),
-			want:   []string{"10s vrrp web is master: why"},
-		},
-		{
-			rule:   "an ineligible director says so",
-			fields: `services = "*"`,
-			script: failover(vrrp.Change{Policy: "other.lua", Kind: journal.Unfit}),
-			want:   []string{"10s vrrp web is unfit: why"},
-		},
-		{rule: "a new backup does not", script: failover(vrrp.Change{Policy: "test.lua", Kind: journal.Backup})},
-		{
-			rule:   "nor does a master that stays master",
-			script: failover(vrrp.Change{Policy: "test.lua", Kind: journal.Master, IsReturn: true}),
-		},
-		{rule: "nor the notifier of another policy",
-			script: failover(vrrp.Change{Policy: "other.lua", Kind: journal.Master})},
 	})
 }
 
-func TestTooManyNotesAreCutOff(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t)
-		r.load("")
+func TestWhichFailoversAreNoted(t *testing.T) {
+	noteFailover := func(c vrrp.Change) func(*rig) {
+		c.Of = "vrrp web"
+		c.Reason = "why"
+		return func(r *rig) { r.notifier.NoteFailover(c) }
+	}
+	runScenarios(t, []scenario{
+		{
+			rule:   "a new master reports the failover",
+			script: noteFailover(vrrp.Change{Policy: "test.lua", Kind: journal.Master}),
+			want:   []string{"10s vrrp web is master: why"},
+		},
+		{
+			rule:   "a director reports that it has become ineligible",
+			fields: `services = "*"`,
+			script: noteFailover(vrrp.Change{Policy: "other.lua", Kind: journal.Unfit}),
+			want:   []string{"10s vrrp web is unfit: why"},
+		},
+		{
+			rule:   "a new backup sends nothing",
+			script: noteFailover(vrrp.Change{Policy: "test.lua", Kind: journal.Backup}),
+		},
+		{
+			rule:   "a master that stays master sends nothing",
+			script: noteFailover(vrrp.Change{Policy: "test.lua", Kind: journal.Master, IsReturn: true}),
+		},
+		{
+			rule:   "the failover of another policy is left out",
+			script: noteFailover(vrrp.Change{Policy: "other.lua", Kind: journal.Master}),
+		},
+	})
+}
 
+func TestNotesBeyondTheTwentiethAreCutOff(t *testing.T) {
+	withNotifier(t, "", func(t *testing.T, r *rig) {
 		for number := 1; number <= 30; number++ {
 			r.notifier.Add(fmt.Sprint("note ", number))
 		}
 		r.runUntil(time.Minute)
 
-		if len(r.accepted) != 1 {
-			t.Fatalf("got the messages %q, want one", r.transcript)
-		}
-		if got, want := r.accepted[0].Text, "note 20\nand more"; !strings.HasSuffix(got, want) {
+		got := r.mustHaveAccepted(1)[0].Text
+		if want := "note 20\nand more"; !strings.HasSuffix(got, want) {
 			t.Errorf("got %q, want it to end in %q", got, want)
 		}
 	})

@@ -1,40 +1,216 @@
 package notify
 
 import (
-	"context"
 	"fmt"
+	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"luavs/engine/model"
 	"luavs/engine/state"
-	"luavs/luaapi/host"
 )
 
+func TestAReloadNeitherRepeatsNorLosesAMessage(t *testing.T) {
+	runScenarios(t, []scenario{
+		{
+			rule: "an outage is reported and resolved once",
+			script: func(r *rig) {
+				r.setOpen(serverDown("shop", 1))
+				r.runUntil(time.Minute)
+				r.reload()
+				r.runUntil(2 * time.Minute)
+				r.endProblems()
+				r.reload()
+				r.runUntil(3 * time.Minute)
+				r.reload()
+			},
+			want: []string{"10s web1 in shop down: refused", "2m10s Resolved: web1 in shop up again"},
+		},
+		{
+			rule: "a finding is not repeated after a restart has hidden it for a while",
+			script: func(r *rig) {
+				r.setOpen(noRoute("shop"))
+				r.runUntil(time.Minute)
+				r.endProblems()
+				r.editList(func(list *model.ProblemList) { list.Complete = false })
+				r.reload()
+				r.runUntil(2 * time.Minute)
+				r.setOpen(noRoute("shop"))
+				r.reload()
+			},
+			want: []string{"7.5s Clients of shop are affected: no-route"},
+		},
+		{
+			rule: "a finding that spreads during a reload is reported again, and resolved once",
+			script: func(r *rig) {
+				r.setOpen(noRoute("shop"))
+				r.runUntil(time.Minute)
+				r.setOpen(noRoute("blog", "shop"))
+				r.reload()
+				r.runUntil(2 * time.Minute)
+				r.endProblems()
+				r.reload()
+				r.runUntil(3 * time.Minute)
+				r.reload()
+			},
+			want: []string{
+				"7.5s Clients of shop are affected: no-route",
+				"1m7.5s Clients of blog, shop are affected: no-route",
+				"2m10s Resolved: no-route no longer found",
+			},
+		},
+	})
+}
+
+func TestDirectorsThatShareAStoreEachReportTheirOwnFindings(t *testing.T) {
+	withNotifier(t, "", func(_ *testing.T, r *rig) {
+		r.setOpen(noRoute())
+		r.runUntil(time.Minute)
+
+		r.editList(func(list *model.ProblemList) { list.Director = "lb2" })
+		r.reload()
+		r.runUntil(2 * time.Minute)
+
+		r.wantTranscript("7.5s Clients are affected: no-route", "1m0s Clients are affected: no-route")
+	})
+}
+
+func TestProblemsOfWhichOnlyTheIDsFitIntoTheStoreAreStillResolved(t *testing.T) {
+	withNotifier(t, "", func(t *testing.T, r *rig) {
+		// The policy still has web1 to web3 at the end, so the notifier can find their names from the IDs.
+		r.setOpen(serversDown(300)...)
+		r.runUntil(15 * time.Second)
+
+		r.reload()
+		r.runUntil(30 * time.Second)
+		r.endProblems()
+		r.reload()
+		r.runUntil(time.Minute)
+
+		resolution := r.mustHaveAccepted(2)[1]
+		wantContains(t, resolution.Text, "Resolved: web1 in shop, web2 in shop, web3 in shop up again")
+		wantContains(t, resolution.Text, "problems from before the last reload or restart are resolved")
+	})
+}
+
+func TestUndeliveredOutagesThatDoNotFitIntoTheStoreAreSentAfterAReload(t *testing.T) {
+	const count = 300
+	var names []string
+	for number := range count {
+		names = append(names, fmt.Sprint("site", number))
+	}
+
+	withNotifier(t, "", func(t *testing.T, r *rig) {
+		r.failWith(errUnreachable)
+		r.setOpen(outagesOf(names...)...)
+		r.runUntil(10 * time.Second)
+
+		r.acceptAll()
+		r.reload()
+		r.runUntil(15 * time.Second)
+
+		// A subject names three virtual servers, and counts the others.
+		wantContains(t, r.mustHaveAccepted(1)[0].Subject, fmt.Sprintf("and %d more have no server", count-3))
+	})
+}
+
+// fillStore leaves no room in the store of the policy. It returns a function that makes room again.
+func (r *rig) fillStore() (makeRoom func()) {
+	values := r.notifier.storedValues()
+	var never time.Time
+	stored := 0
+	for size := state.MaxValue; size > 0; {
+		digits := strings.Repeat("1", size)
+		err := values.Set(fmt.Sprint("filler ", stored), []byte(digits), never)
+		if err == nil {
+			stored++
+		} else {
+			size /= 2
+		}
+	}
+	return func() { values.Delete("filler 0") }
+}
+
+func TestAProblemThatDidNotFitIntoTheStoreIsSavedWithTheNextMessage(t *testing.T) {
+	withNotifier(t, "", func(_ *testing.T, r *rig) {
+		makeRoom := r.fillStore()
+		r.setOpen(serverDown("shop", 1))
+		r.runUntil(time.Minute)
+
+		makeRoom()
+		r.notifier.Add("hello")
+		r.runUntil(2 * time.Minute)
+		r.reload()
+		r.runUntil(3 * time.Minute)
+
+		r.wantTranscript("10s web1 in shop down: refused", "1m10s hello")
+	})
+}
+
+// Receivers and saved state know problems by these IDs.
+func TestTheIDOfAProblemNeverChanges(t *testing.T) {
+	tests := []struct {
+		name           model.ProblemName
+		wantChecksumOf string
+	}{
+		{model.ProblemServerDown, "owner addr"},
+		{model.ProblemServiceAffected, "owner"},
+		{model.ProblemIsolated, "isolated"},
+		{model.ProblemJobFailed, "job-failed owner addr part"},
+		{"no-route", "finding no-route"},
+	}
+	for _, tt := range tests {
+		got := idOf(model.ProblemKey{Name: tt.name, Owner: "owner", Addr: "addr", Part: "part"})
+
+		if want := problemID(checksum(tt.wantChecksumOf)); got != want {
+			t.Errorf("%s: got the ID %08x, want %08x, the checksum of %q", tt.name, got, want, tt.wantChecksumOf)
+		}
+	}
+}
+
+// plantSaved puts a value into the store as a release has saved it. Its key is the notifier's ID and the given name.
+func (r *rig) plantSaved(name, json string) {
+	r.t.Helper()
+	var never time.Time
+	err := r.notifier.storedValues().Set(r.notifier.id+" "+name, []byte(json), never)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func TestFindingsOpenAsVersion030SavedThem(t *testing.T) {
+	withNotifier(t, "", func(_ *testing.T, r *rig) {
+		r.plantSaved("findings of lb1", `{"no-route":1}`)
+
+		r.setOpen(noRoute("shop"))
+		r.runUntil(time.Minute)
+		r.endProblems()
+		r.reload()
+		r.runUntil(2 * time.Minute)
+		r.reload()
+		r.runUntil(3 * time.Minute)
+
+		r.wantTranscript("1m10s Resolved: no-route no longer found")
+	})
+}
+
 func TestAnOwedProblemAndAFailureOpenAsVersion050SavesThem(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		h := &host.Host{Name: "web.lua", Store: state.Volatile(), Handle: &model.Handle{}}
-		h.Handle.Connect(listed{list: &model.ProblemList{Version: 1, Director: "lb1", Complete: true}})
-		for key, value := range map[string]string{
-			"hook failure":         `"post the message: status 502"`,
-			"hook problems of lb1": `"AAAABw=="`,
-			"hook problems of lb1 alerts": `{"7": {"kind": "problem", "name": "isolated", "key": "luavs-1-7", "severity": "critical",
-				"summary": "No server responds", "owed": true}}`,
-		} {
-			h.Store.Values(h.Name).Set(key, []byte(value), time.Time{})
-		}
-		var sent []string
-		n := &Notifier{id: "hook", host: h, gatherPeriod: time.Second}
-		n.sendToReceiver = func(_ context.Context, m notification) error {
-			sent = append(sent, m.Subject)
-			return nil
-		}
-		wantText(t, n.Run(t.Context()), "status 502")
-		time.Sleep(n.gatherPeriod)
-		if err := n.Run(t.Context()); err != nil {
-			t.Error(err)
-		}
-		wantText(t, fmt.Sprint(sent), "[Delivered late, and already resolved: No server responds]")
+	withNotifier(t, "", func(t *testing.T, r *rig) {
+		r.plantSaved("failure", `"post the message: status 502"`)
+		r.plantSaved("problems of lb1", `"AAAABw=="`)
+		r.plantSaved("problems of lb1 alerts", `{"7": {
+			"kind": "problem", "name": "isolated", "key": "luavs-1-7", "severity": "critical",
+			"summary": "No server responds", "owed": true
+		}}`)
+
+		r.runUntil(time.Second)
+		wantError(t, r.runErr, "status 502")
+
+		r.runUntil(time.Minute)
+		wantError(t, r.runErr, "")
+		r.wantTranscript(
+			"10s Delivered late, and already resolved: No server responds; " +
+				"Resolved: the director reaches servers again",
+		)
 	})
 }

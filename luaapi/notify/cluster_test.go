@@ -1,0 +1,90 @@
+package notify
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/engine/share/sharetest"
+	"luavs/engine/state"
+)
+
+// joinCluster returns a rig whose director is a member of the cluster in a simulated etcd, and a function with which
+// it leaves. Directors that get the same store behave as if it were replicated between them.
+func joinCluster(t *testing.T, director string, etcd *sharetest.Memory, store *state.Store) (r *rig, leave func()) {
+	r = newRig(t)
+	r.editList(func(list *model.ProblemList) { list.Director = director })
+	group := share.New(share.Options{
+		Name:    director,
+		Log:     r.bench.Host.Log(),
+		Journal: &journal.Journal{},
+		Keeper:  state.Volatile().Records("share"),
+		Dial:    etcd.Dialer(director),
+	})
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { group.Run(ctx) })
+	leave = func() {
+		cancel()
+		running.Wait()
+	}
+	t.Cleanup(leave)
+
+	connection := share.Connection{Endpoints: []string{"etcd"}, Prefix: "luavs/", Lease: time.Minute}
+	group.Declare(ctx, &share.Spec{Connection: connection, Observers: 1, DownIf: 1})
+	// Declare returns before the director is a member, which takes some more requests to etcd.
+	time.Sleep(time.Second)
+
+	r.bench.Host.Candidate.Group = group
+	r.bench.Host.Store = store
+	r.load("")
+	return r, leave
+}
+
+func TestEqualNotesOfSeveralDirectorsAreSentOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		etcd := sharetest.NewMemory()
+		store := state.Volatile()
+		first, _ := joinCluster(t, "lb1", etcd, store)
+		second, _ := joinCluster(t, "lb2", etcd, store)
+
+		first.bench.Must(t, `note "backup failed"`)
+		second.bench.Must(t, `note "backup failed"`)
+		first.runUntil(30 * time.Second)
+		second.runUntil(time.Minute)
+
+		first.mustHaveAccepted(1)
+		second.mustHaveAccepted(0)
+	})
+}
+
+func TestANewLeaderContinuesWhereTheLastOneStopped(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		etcd := sharetest.NewMemory()
+		store := state.Volatile()
+		first, leave := joinCluster(t, "lb1", etcd, store)
+		second, _ := joinCluster(t, "lb2", etcd, store)
+
+		// The director whose notifier runs first becomes the leader.
+		first.setOpen(serverDown("shop", 1))
+		second.setOpen(serverDown("shop", 1))
+		first.runUntil(5 * time.Second)
+		second.runUntil(30 * time.Second)
+		first.runUntil(time.Minute)
+
+		leave()
+		second.runUntil(2 * time.Minute)
+		second.endProblems()
+		second.runUntil(3 * time.Minute)
+
+		want := first.mustHaveAccepted(1)[0].Alerts[0].resolvedAs("web1 in shop up again")
+		if got := second.mustHaveAccepted(1)[0].Alerts[0]; got != want {
+			t.Errorf("got %+v from the new leader, want %+v", got, want)
+		}
+	})
+}

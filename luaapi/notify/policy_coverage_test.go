@@ -1,0 +1,112 @@
+//go:build !mutate
+
+package notify_test
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine/state"
+	"luavs/engine/vrrp"
+	"luavs/ipvs"
+	"luavs/luaapi"
+)
+
+// allFilesWebhook declares a notifier that covers the virtual servers and the VIPs of all policy files.
+const allFilesWebhook = `notify.webhook { url = "http://chat/", services = "*" }`
+
+func TestANotifierInAFileOfItsOwnNeedsAnAsterisk(t *testing.T) {
+	tests := []struct {
+		rule, notifier string
+		wantAlerts     []string
+		wantHints      int
+	}{
+		{
+			rule:       "with an asterisk it covers the other files",
+			notifier:   allFilesWebhook,
+			wantAlerts: []string{"problem server-down"},
+		},
+		{
+			rule:      "without one it covers nothing, and there is a hint",
+			notifier:  chatWebhook,
+			wantHints: 1,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.rule, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				chat := &receiver{}
+				d := startDirector(t, chat.world(), shop("web1"))
+				own := d.load("alerts.lua", tt.notifier)
+				defer own.Close(t.Context())
+				d.activate(own)
+
+				d.fail("web1")
+				advance(2 * time.Minute)
+
+				chat.wantAlerts(t, tt.wantAlerts...)
+				if got := own.Hints(); len(got) != tt.wantHints {
+					t.Errorf("got the hints %q, want %d", got, tt.wantHints)
+				}
+			})
+		})
+	}
+}
+
+func TestAPolicyIsRejectedIfANotifierNamesAVirtualServerThatItLacks(t *testing.T) {
+	source := `notify.webhook { url = "http://chat/", services = "blog" }`
+
+	_, err := luaapi.Load(t.Context(), "shop.lua", []byte(source), luaapi.Options{})
+
+	wantError(t, err, `services = "*" covers those of all files`)
+}
+
+// runVIPs gives the director a running set of VIPs, for the policies that it loads from now on. With a simulated
+// kernel, the director becomes the master of each VIP that is declared.
+func (d *director) runVIPs() *vrrp.Set {
+	vips := vrrp.NewSet(vrrp.Options{
+		Log:     d.options.Log,
+		Journal: d.engine.Journal(),
+		Keeper:  state.Volatile().Records("yield"),
+		Kernel:  ipvs.NewMemory(),
+		Health:  d.engine.Health,
+	})
+	var running sync.WaitGroup
+	running.Go(func() { vips.Run(d.t.Context()) })
+	d.t.Cleanup(running.Wait)
+	d.options.VIPs = vips
+	return vips
+}
+
+func TestOnlyAnActiveNotifierForAllFilesNotesTheFailoverOfAnotherFile(t *testing.T) {
+	vip := vrrp.Spec{Name: "web", Policy: "web.lua", ID: 51, Interface: "eth0", Every: time.Second, Version: 3}
+	tests := []struct {
+		rule, notifier string
+		wantAlerts     []string
+	}{
+		{rule: "for all files", notifier: allFilesWebhook, wantAlerts: []string{"note note"}},
+		{rule: "for its own file", notifier: chatWebhook},
+	}
+	for _, tt := range tests {
+		t.Run(tt.rule, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				chat := &receiver{}
+				d := startDirector(t, chat.world(), shop())
+				vips := d.runVIPs()
+				d.reload(tt.notifier)
+				inactive := d.load("inactive.lua", tt.notifier)
+				defer inactive.Close(t.Context())
+
+				vips.Declare([]vrrp.Spec{vip})
+				advance(time.Minute)
+
+				chat.wantAlerts(t, tt.wantAlerts...)
+				if saved := d.options.Store.Values("inactive.lua").Names(""); len(saved) > 0 {
+					t.Errorf("got the saved values %q for the inactive policy, want none", saved)
+				}
+			})
+		})
+	}
+}

@@ -1,0 +1,122 @@
+//go:build !mutate
+
+package notify_test
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/checks/check"
+	"luavs/luaapi/host"
+)
+
+func TestUndeliveredMessagesSurviveAReloadAndARestart(t *testing.T) {
+	source := shop("web1") + "local say = " + chatWebhook + "\n"
+	const addNote = `on("start", function() say "backup failed" end)`
+
+	synctest.Test(t, func(t *testing.T) {
+		chat := &receiver{}
+		chat.failHost("chat", http.StatusBadGateway)
+		d := startDirector(t, chat.world(), source+addNote)
+		d.fail("web1")
+		advance(time.Minute)
+
+		d.reload(source)
+		advance(time.Minute)
+		d.restart(source)
+		chat.acceptAll()
+		advance(time.Minute)
+		// Once the message is delivered, a restart must not repeat it.
+		d.restart(source)
+		advance(time.Minute)
+
+		m := takeOnlyBody[message](t, chat)
+		wantContains(t, m.Text, "web1 in shop down")
+		wantContains(t, m.Text, "backup failed")
+		firstAlert := strings.Join([]string{m.Service, m.Server, m.Severity, m.Key}, " ")
+		wantContains(t, firstAlert, "shop web1 warning luavs-")
+	})
+}
+
+func TestFrequentReloadsDoNotHoldBackACriticalProblem(t *testing.T) {
+	source := shopWithoutSpare("web1") + chatWebhook
+	synctest.Test(t, func(t *testing.T) {
+		chat := &receiver{}
+		d := startDirector(t, chat.world(), source)
+		advance(15 * time.Second)
+
+		d.fail("web1")
+		for range 7 {
+			advance(2 * time.Second)
+			d.reload(source)
+		}
+
+		chat.wantAlerts(t, "problem service-affected", "problem server-down")
+	})
+}
+
+func TestAFailedNotifierIsAProblemUntilItDelivers(t *testing.T) {
+	const resolution = "Resolved: notifier-failed"
+	source := shop("web1") + `
+		notify.webhook { url = "http://pager/" }
+		notify.slack { url = "http://chat/", services = "*" }`
+	takeChat := func(rc *receiver) (bodies string) {
+		for _, r := range rc.takeAccepted() {
+			bodies += r.body + "\n"
+		}
+		return bodies
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		receivers := &receiver{}
+		receivers.failHost("pager", http.StatusUnauthorized)
+		d := startDirector(t, receivers.world(), source)
+		d.fail("web1")
+		advance(2 * time.Minute)
+
+		// The pager has nothing left to send, but nothing proves that it works.
+		d.repair("web1")
+		advance(5 * time.Minute)
+		d.reload(source)
+		advance(time.Minute)
+		d.restart(source)
+		advance(2 * time.Minute)
+
+		failures := strings.Join(d.policy.Config().Failures(), "\n")
+		wantContains(t, failures, "status 401; this remains a problem until a message or a test is delivered")
+		if got := takeChat(receivers); strings.Contains(got, resolution) {
+			t.Errorf("got %q in the chat, want no %q yet", got, resolution)
+		}
+
+		pager := d.policy.Notifiers()[0]
+		pager.NoteTest()
+		advance(2 * time.Minute)
+
+		wantContains(t, takeChat(receivers), resolution)
+	})
+}
+
+func TestTheSubjectOfAMailLeavesTheDetailsToItsText(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mails := make(chan map[string]string, 1)
+		receive := func(_ context.Context, _ string, mail map[string]string) (check.Reply, error) {
+			mails <- mail
+			return check.Reply{}, nil
+		}
+		source := shopWithoutSpare("web1") + `notify.mail { to = "ops@example.org" }`
+		d := startDirector(t, &host.World{Call: receive}, source)
+
+		d.fail("web1")
+		mail := <-mails
+
+		if got, want := mail["subject"], "shop has no server in rotation"; got != want {
+			t.Errorf("got the subject %q, want %q", got, want)
+		}
+		details := "(tcp 10.0.0.1:80, since TIME): 0 of 1 server up; web1 down: " + hostileReason
+		wantContains(t, withoutTimes(mail["text"]), details)
+	})
+}

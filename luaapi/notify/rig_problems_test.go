@@ -1,0 +1,87 @@
+package notify
+
+import (
+	"fmt"
+	"time"
+
+	"luavs/engine/model"
+)
+
+// This file builds the problems that tests put into a rig. Each begins at the time of the call.
+
+// serviceProblem returns a problem of the virtual server shop or blog.
+func serviceProblem(name model.ProblemName, service, evidence string) model.Problem {
+	p := model.NewProblem(name, evidence)
+	p.Policy = "test.lua"
+	p.Service = serviceKeys[service].String()
+	p.ServiceName = service
+	p.Since = time.Now()
+	return p
+}
+
+// serverProblem returns a problem of the real server web1, web2 and so on.
+func serverProblem(name model.ProblemName, service string, number int) model.Problem {
+	p := serviceProblem(name, service, "refused")
+	p.Server = fmt.Sprintf("web%d", number)
+	p.Addr = fmt.Sprintf("192.168.%d.%d:80", number/256, number%256)
+	return p
+}
+
+// serverDown returns the warning that a real server is down.
+func serverDown(service string, number int) model.Problem {
+	return serverProblem(model.ProblemServerDown, service, number)
+}
+
+// serversDown returns the warnings that some real servers of shop are down, starting with web1.
+func serversDown(count int) []model.Problem {
+	var all []model.Problem
+	for number := 1; number <= count; number++ {
+		all = append(all, serverDown("shop", number))
+	}
+	return all
+}
+
+// serviceDown returns the critical problem that a virtual server does not serve its clients.
+func serviceDown(service string) model.Problem {
+	p := serviceProblem(model.ProblemServiceAffected, service, "all down")
+	p.Effect = "has no server"
+	return p
+}
+
+// outagesOf returns the outage of one virtual server for each name.
+func outagesOf(names ...string) []model.Problem {
+	var outages []model.Problem
+	for i, name := range names {
+		p := serviceDown("shop")
+		p.Service = fmt.Sprintf("tcp 10.0.1.1:%d", i+1)
+		p.ServiceName = name
+		outages = append(outages, p)
+	}
+	return outages
+}
+
+// jobFailed returns a warning about the policy as a whole.
+func jobFailed() model.Problem {
+	p := model.NewProblem(model.ProblemJobFailed, "boom")
+	p.Policy = "test.lua"
+	p.Effect = "fails"
+	p.Since = time.Now()
+	return p
+}
+
+// isolated returns the critical problem that no server responds to the director.
+func isolated() model.Problem {
+	p := model.NewProblem(model.ProblemIsolated, "")
+	p.Since = time.Now()
+	return p
+}
+
+// noRoute returns a critical finding (a problem that luavs doctor detects) that affects some virtual servers.
+func noRoute(services ...string) model.Problem {
+	p := model.NewProblem("no-route", "none found")
+	p.Effect = "A route is missing."
+	p.Advice = "Add it."
+	p.Services = services
+	p.Since = time.Now()
+	return p
+}
