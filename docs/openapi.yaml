@@ -392,7 +392,6 @@ components:
       required: [service, server, state, reason, active_connections]
       properties:
         service: {type: string, description: "The virtual server, such as `tcp 10.0.0.1:80`."}
-        service_name: {type: string, description: "Its name, or else the same as `service`."}
         server: {type: string, description: "The server's address and port."}
         name: {type: string, description: "The server's name, or else its address."}
         state: {$ref: "#/components/schemas/State"}

@@ -74,9 +74,7 @@ type Order struct {
 
 // Ordered is the result of an [Order] for one server: it describes the server after the change.
 type Ordered struct {
-	// Service is the key of the virtual server, and ServiceName is its name, or else that key again.
-	Service     string `json:"service"`
-	ServiceName string `json:"service_name,omitempty"`
+	Service string `json:"service"`
 	// Server is the address of the server.
 	Server string       `json:"server"`
 	Name   string       `json:"name,omitempty"`
@@ -223,7 +221,7 @@ func (e *Engine) Order(ctx context.Context, o Order) (changed []Ordered, err err
 
 // current describes the target's present state for the operator.
 func (t commandTarget) current() Ordered {
-	result := Ordered{Service: t.Service, ServiceName: t.Name, Server: t.Addr, Name: t.Server}
+	result := Ordered{Service: t.Service, Server: t.Addr, Name: t.Server}
 	var view *model.ServiceView
 	// The command has been carried out, so its result is read even if the caller has given up. With this context, read
 	// cannot fail; if the loop has stopped, view stays nil.

@@ -212,7 +212,7 @@ func TestStatusIsACopyThatSurvivesJSON(t *testing.T) {
 			t.Fatal(err)
 		}
 		// These fields are not part of the JSON form. Only the survey and Explain read them.
-		ignored := cmpopts.IgnoreFields(status.ServiceStatus{}, "Undecided", "View", "key")
+		ignored := cmpopts.IgnoreFields(status.ServiceStatus{}, "Undecided", "View")
 		if diff := cmp.Diff(all, again, ignored); diff != "" {
 			t.Errorf("after JSON (-before +after):\n%s", diff)
 		}

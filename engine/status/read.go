@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-
-	"luavs/ipvs"
 )
 
 // ReadJSON reads a status. It decodes each service as it arrives, while the daemon makes the next ones;
@@ -13,20 +11,10 @@ import (
 func ReadJSON(r io.Reader) (s Status, err error) {
 	d := json.NewDecoder(r)
 	s.Policies, err = readObject(d, &s, "policies", func(p *PolicyStatus) (err error) {
-		p.Services, err = readObject(d, p, "services", func(s *ServiceStatus) error { return s.decode(d) })
+		p.Services, err = readObject(d, p, "services", func(s *ServiceStatus) error { return d.Decode(s) })
 		return err
 	})
 	return s, err
-}
-
-// decode reads the status of one virtual server. JSON has its key only as text, so the key is parsed here.
-func (s *ServiceStatus) decode(d *json.Decoder) error {
-	if err := d.Decode(s); err != nil {
-		return err
-	}
-	// A key that this version does not know must not hide the rest of the status. It becomes the zero key.
-	s.key, _ = ipvs.ParseServiceKey(s.Service)
-	return nil
 }
 
 // readObject decodes an object into others, but for one list, whose elements it reads one by one.

@@ -40,11 +40,10 @@ func FuzzReadJSON(f *testing.F) {
 }
 
 func TestAStatusFromJSONKnowsTheAddressOfEachVirtualServer(t *testing.T) {
-	s, err := ReadJSON(strings.NewReader(`{"policies":[{"services":[{"service":"tcp 10.0.0.1:80"}]}]}`))
-	if err != nil {
+	var service ServiceStatus
+	if err := json.Unmarshal([]byte(`{"service":"tcp 10.0.0.1:80"}`), &service); err != nil {
 		t.Fatal(err)
 	}
-	service := &s.Policies[0].Services[0]
 
 	service.ShowBackup([]vrrp.Status{
 		{Name: "db", ID: 1, State: vrrp.Master, Addresses: []vrrp.Address{{Prefix: netip.MustParsePrefix("10.0.0.2/32")}}},

@@ -123,9 +123,6 @@ type ServiceStatus struct {
 	Decision  *DecisionStatus     `json:"decision,omitempty"`  // only after [ServiceStatus.Explain]
 	Basis     model.DecisionBasis `json:"-"`                   // what Explain needs
 	View      *model.ServiceView  `json:"-"`                   // likewise; nil in a status that was read from JSON
-
-	// key is the value that Service shows as text.
-	key ipvs.ServiceKey
 }
 
 // SourceStatus is the state of a server source.
@@ -235,7 +232,6 @@ func OfService(v *model.ServiceView) ServiceStatus {
 		Settled: v.Settled, Quorum: v.Quorum, Problem: v.Problem, Hint: v.Hint, Monitor: v.Spec.IsMonitor(),
 		Leaving: v.Leaving, Foreign: v.Foreign, Draining: []DrainStatus{}, Basis: v.Basis, View: v, Absent: v.Absent,
 		Members: make([]MemberStatus, 0, len(v.Members)), Servers: make([]ServerStatus, 0, len(v.Servers)),
-		key: v.Spec.ServiceKey,
 	}
 	for _, d := range v.Draining {
 		s.Draining = append(s.Draining, drainStatus(d, v.Hint))

@@ -80,16 +80,7 @@ func describeState(o engine.Ordered) string { return ordered(o, time.Now()) }
 
 // orderedLabel names a server as the status does, and its virtual server. An older daemon sends only the address.
 func orderedLabel(o engine.Ordered) string {
-	return label(engine.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + serviceLabel(o.Service, o.ServiceName)
-}
-
-// serviceLabel returns the key of a virtual server, followed by its name if it has one. The daemon's errors about
-// commands have the same form. The key stays because names need not be unique.
-func serviceLabel(key, name string) string {
-	if name == "" || name == key {
-		return key
-	}
-	return key + " (" + terminal.Line(name) + ")"
+	return label(engine.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + o.Service
 }
 
 // ordered describes a server after an order.

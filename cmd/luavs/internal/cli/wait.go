@@ -33,11 +33,9 @@ func (o *markOptions) waitForAll(changed []engine.Ordered, env Env, goal await.G
 	}
 	servers := await.KeysOf(changed)
 	wait := await.Wait{
-		Read: readerFor(client, servers),
-		Goal: goal,
-		Reached: func(s await.Server) {
-			fmt.Fprintln(env.Out, label(*s.ServerStatus), done, serviceLabel(s.Service.Service, s.Service.Name))
-		},
+		Read:    readerFor(client, servers),
+		Goal:    goal,
+		Reached: func(s await.Server) { fmt.Fprintln(env.Out, label(*s.ServerStatus), done, s.Service.Service) },
 		Daemon: poll.Reconnector{
 			IsReady: func(ctx context.Context) bool { return areSettled(ctx, client, servers) },
 			OnAway:  func() { fmt.Fprintln(env.Err, "waiting for the daemon") },
