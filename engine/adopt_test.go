@@ -6,48 +6,55 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/health"
 	"luavs/engine/logtest"
 	"luavs/engine/plan"
 )
 
-func TestASavedTimeInTheFutureBeginsNow(t *testing.T) {
-	at := func(seconds int64) time.Time {
-		if seconds == 0 {
-			return time.Time{}
-		}
-		return time.Unix(seconds, 0)
-	}
-	for _, tt := range []struct {
-		name                     string
-		since, until             int64 // 0 is never
-		wantedSince, wantedUntil int64
+func TestASavedPeriodThatBeginsInTheFutureBeginsNow(t *testing.T) {
+	at := func(seconds int64) time.Time { return time.Unix(seconds, 0) }
+	now := at(1000)
+	var never time.Time
+	type period struct{ since, until time.Time }
+	tests := []struct {
+		name        string
+		saved, want period
 	}{
-		{"it goes on", 900, 1100, 900, 1100},
-		{"it is over", 800, 900, 800, 900},
-		{"it begins just now", 1000, 1100, 1000, 1100},
-		{"the clock was set back", 5000, 5060, 1000, 1060},
-		{"it has no end", 5000, 0, 1000, 0},
-	} {
-		since, until := clampToNow(at(tt.since), at(tt.until), time.Unix(1000, 0))
-		if !since.Equal(at(tt.wantedSince)) || !until.Equal(at(tt.wantedUntil)) {
-			t.Errorf("%s: got %v to %v", tt.name, since, until)
+		{"it is under way", period{at(900), at(1100)}, period{at(900), at(1100)}},
+		{"it is over", period{at(800), at(900)}, period{at(800), at(900)}},
+		{"it begins just now", period{now, at(1100)}, period{now, at(1100)}},
+		{"the clock was set back", period{at(5000), at(5060)}, period{now, at(1060)}},
+		{"the clock was set back, and it has no end", period{at(5000), never}, period{now, never}},
+	}
+	for _, tt := range tests {
+		since, until := clampToNow(tt.saved.since, tt.saved.until, now)
+
+		if !since.Equal(tt.want.since) {
+			t.Errorf("%s: it begins at %v, want %v", tt.name, since, tt.want.since)
+		}
+		if !until.Equal(tt.want.until) {
+			t.Errorf("%s: it ends at %v, want %v", tt.name, until, tt.want.until)
 		}
 	}
 }
 
 func TestAStartDoesNotLogEachServerThatItAssumesUp(t *testing.T) {
-	l, log := idleLoop(t.Context()), &logtest.Text{}
-	l.log = slog.New(slog.NewTextHandler(log, nil))
-	c := tcpCheck(0)
-	c.Initial = InitialUp
-	l.activate(sharingFarm(100, 5, c))
+	var log logtest.Text
+	l := idleLoop(t.Context())
+	l.log = slog.New(slog.NewTextHandler(&log, nil))
+	check := tcpCheck(0)
+	check.Initial = health.InitialUp
+	const services, serversOfEach = 100, 5
+
+	l.activate(sharingFarm(services, serversOfEach, check))
 	l.runCycle()
-	l.runCycle()
+	l.runCycle() // A second cycle must not repeat the summary.
+
 	text := log.String()
 	if got := strings.Count(text, `"server up"`); got != plan.MaxLogged {
 		t.Errorf("got %d lines about single servers, want %d", got, plan.MaxLogged)
 	}
-	if strings.Count(text, "servers=500 omitted=460") != 1 {
-		t.Errorf("want %d servers and one summary in\n%s", plan.MaxLogged, text)
+	if got := strings.Count(text, "servers=500 omitted=460"); got != 1 {
+		t.Errorf("got %d summaries of the other servers, want 1 in\n%s", got, text)
 	}
 }

@@ -5,30 +5,56 @@ import (
 	"testing"
 )
 
+// expectWaiting checks which services wait for a step of the loop's cycle, and in which order.
+func expectWaiting(t *testing.T, q *changeQueue, wanted step, want ...*service) {
+	t.Helper()
+	if got := slices.Collect(q.needing(wanted)); !slices.Equal(got, want) {
+		t.Errorf("step %b: the waiting services are %v, want %v", wanted, got, want)
+	}
+	if got, wantAny := q.needs(wanted), len(want) > 0; got != wantAny {
+		t.Errorf("step %b: needs = %v, want %v", wanted, got, wantAny)
+	}
+}
+
 func TestAServiceWaitsOnceForEachStepOfItsChanges(t *testing.T) {
 	var q changeQueue
-	a, b := &service{}, &service{}
-	expect := func(wanted step, want ...*service) {
-		t.Helper()
-		if got := slices.Collect(q.needing(wanted)); !slices.Equal(got, want) || q.needs(wanted) != (len(want) > 0) {
-			t.Errorf("step %b: %d services wait, want %d", wanted, len(got), len(want))
-		}
-	}
-	q.add(a, progressChanged)
-	q.add(b, inputChanged)
-	q.add(b, rotationChanged)
-	expect(stepSave, a, b)
-	expect(stepReconcile, b)
-	expect(stepMembers)
+	changedOnce, changedTwice := &service{}, &service{}
+
+	q.add(changedOnce, progressChanged)
+	q.add(changedTwice, inputChanged)
+	q.add(changedTwice, rotationChanged)
+
+	expectWaiting(t, &q, stepSave, changedOnce, changedTwice)
+	expectWaiting(t, &q, stepReconcile, changedTwice)
+	expectWaiting(t, &q, stepMembers)
+}
+
+func TestAFinishedStepLeavesTheOtherStepsPending(t *testing.T) {
+	var q changeQueue
+	s := &service{}
+	q.add(s, rotationChanged)
 
 	q.done(stepSave)
-	expect(stepSave)
-	expect(stepReconcile, b)
 
-	q.done(stepReconcile | stepView)
-	if len(q.services) > 0 || !b.pending.has(stepDecide) {
-		t.Errorf("a decision must stay pending without keeping its service in the queue: %+v", b.pending)
+	expectWaiting(t, &q, stepSave)
+	expectWaiting(t, &q, stepReconcile, s)
+}
+
+func TestAPendingDecisionDoesNotKeepAServiceInTheQueue(t *testing.T) {
+	var q changeQueue
+	s := &service{}
+	q.add(s, inputChanged)
+
+	q.done(stepSave | stepReconcile | stepView)
+
+	if len(q.services) > 0 {
+		t.Errorf("the queue has %d services, want none", len(q.services))
 	}
-	q.add(b, listingChanged)
-	expect(stepMembers, b)
+	if !s.pending.has(stepDecide) {
+		t.Error("the decision was dropped, want it to stay pending")
+	}
+
+	// The next change puts the service in the queue again.
+	q.add(s, listingChanged)
+	expectWaiting(t, &q, stepMembers, s)
 }

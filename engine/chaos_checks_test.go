@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -10,77 +11,90 @@ import (
 	"luavs/ipvs"
 )
 
-// checkAll checks what must always hold.
-func (c *chaos) checkAll() {
+// This file has the invariants that TestChaos verifies after each step. A server or a service is calm if no event has
+// concerned it for so long that the engine must have caught up. Only then is its state predictable.
+
+// verify checks all invariants.
+func (c *chaos) verify() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if got := c.foreignTable(); got != c.foreign {
-		c.Errorf("after %s the services of others are\n%s, they were\n%s", c.last, got, c.foreign)
+		c.Errorf("after %s: the services of other programs are\n%s, want\n%s", c.lastEvent, got, c.foreign)
 	}
-	if late := time.Since(c.jobRan); late > chaosTick {
-		c.Errorf("the job of each second has not run for %v, after %s", late, c.last)
+	if gap := time.Since(c.jobRanAt); gap > maxJobGap {
+		c.Errorf("after %s: the job that is due each second has not run for %v", c.lastEvent, gap)
 	}
+
 	for _, s := range c.services {
-		table, err := c.Memory.Table(s.key())
-		if err != nil {
-			c.Fatal(err)
+		// A service that is missing from the kernel is treated like one without servers.
+		var entry ipvs.Entry
+		if table := mustTable(c.T, c.Memory, s.key()); len(table) > 0 {
+			entry = table[0]
 		}
-		table = append(table, ipvs.Entry{})[:1] // that of no service, if it is not there
 		for _, srv := range s.servers {
-			c.checkServer(srv, plan.HasWeight(&table[0], srv.addr))
+			c.verifyServer(srv, plan.HasWeight(&entry, srv.addr))
 		}
-		c.checkService(s, table[0])
+		c.verifyService(s, entry)
 	}
 }
 
-// checkServer checks whether a server is in rotation, if it is known whether it must be.
-func (c *chaos) checkServer(s *chaosServer, in bool) {
-	switch {
-	case c.lost && s.servedBefore && !in:
-		c.Errorf("%v was removed because the network is lost", s.addr)
-	case s.mode == "broken" || !s.isCalm() || c.lost: // either is right
-	case s.mustServe() != in:
-		c.Errorf("%v %s, marked: %v, gone: %v; in rotation: %v, %v after it was disturbed, after %s",
-			s.addr, s.mode, s.marked, s.gone, in, time.Since(s.disturbedAt), c.last)
-	default:
-		c.serverChecks++
-	}
-}
-
-// checkService checks the entry of a service, if all of its servers are calm: healthy ones are in
-// rotation, or else the sorry server; others may have weight 0.
-func (c *chaos) checkService(s *chaosService, e ipvs.Entry) {
-	restless := func(srv *chaosServer) bool { return srv.mode == "broken" || !srv.isCalm() }
-	if c.lost || !s.isCalm() || slices.ContainsFunc(s.servers, restless) {
+// verifyServer checks that a server is in rotation just if it must be, as far as that is predictable.
+func (c *chaos) verifyServer(srv *chaosServer, inRotation bool) {
+	if c.isNetworkDown {
+		if srv.mustSurviveOutage && !inRotation {
+			c.Errorf("%v was removed while the director's network is down, want it to stay", srv.addr)
+		}
 		return
 	}
-	c.serviceChecks++
+	if !srv.isPredictable() {
+		return
+	}
+
+	c.serversVerified++
+	if want := srv.mustServe(); inRotation != want {
+		c.Errorf("after %s: %v is in rotation: got %v, want %v", c.lastEvent, srv.addr, inRotation, want)
+		c.Logf("its mode is %s; marked: %v; unlisted: %v; last disturbed %v ago",
+			srv.mode, srv.isMarked, srv.isUnlisted, time.Since(srv.disturbedAt))
+	}
+}
+
+// verifyService checks the whole entry of a service, if it and all its servers are predictable. The servers that must
+// serve have their declared weights. If there are none, a policy function selects the sorry server.
+func (c *chaos) verifyService(s *chaosService, entry ipvs.Entry) {
+	isUnpredictable := func(srv *chaosServer) bool { return !srv.isPredictable() }
+	if c.isNetworkDown || !s.isCalm() || slices.ContainsFunc(s.servers, isUnpredictable) {
+		return
+	}
+
 	want := map[netip.AddrPort]int{}
 	for _, srv := range s.servers {
 		if srv.mustServe() {
 			want[srv.addr] = srv.weight(c.version)
 		}
 	}
-	if len(want) == 0 && s.decides() {
-		want[tabletest.RIP(chaosSorry)] = 1
+	if len(want) == 0 && s.hasPolicyFunction() {
+		want[tabletest.RIP(chaosSorryServer)] = 1
 	}
-	if !c.isExactly(e, want) {
-		c.Errorf("service %v must have %v, but after %s it is\n%s", s.key(), want, c.last, ipvs.Table{e})
+
+	c.servicesVerified++
+	if entry.Scheduler != chaosScheduler {
+		c.Errorf("after %s: %v has the scheduler %q, want %q", c.lastEvent, s.key(), entry.Scheduler, chaosScheduler)
+	}
+	if got := c.weightsIn(entry); !maps.Equal(got, want) {
+		c.Errorf("after %s: %v has the weights %v, want %v", c.lastEvent, s.key(), got, want)
 	}
 }
 
-// isExactly reports whether an entry has the wanted servers in rotation, with their weights.
-func (c *chaos) isExactly(e ipvs.Entry, want map[netip.AddrPort]int) bool {
-	serving := 0
-	for _, d := range e.Destinations {
-		srv := c.byAddr[d.Addr]
-		switch {
-		case d.Weight == 0 && srv != nil && !srv.mustServe():
-		case d.Weight == 0 || want[d.Addr] != d.Weight:
-			return false
-		default:
-			serving++
+// weightsIn returns the weights of an entry's destinations. It leaves out servers that are rightly at weight 0, because
+// they may stay in the table while they drain.
+func (c *chaos) weightsIn(entry ipvs.Entry) map[netip.AddrPort]int {
+	weights := map[netip.AddrPort]int{}
+	for _, d := range entry.Destinations {
+		srv, isKnown := c.serverAt[d.Addr]
+		mayBeDraining := isKnown && !srv.mustServe() && d.Weight == 0
+		if !mayBeDraining {
+			weights[d.Addr] = d.Weight
 		}
 	}
-	return e.Scheduler == "wrr" && serving == len(want)
+	return weights
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"time"
 
 	"luavs/engine/model"
@@ -8,17 +9,20 @@ import (
 	"luavs/ipvs"
 )
 
-// chaosEvents are the events of a chaos test. Each has a number of cards in a deck, from which the next
-// event is drawn until it is empty: so their frequencies are fixed, and only the order is random.
+// This file has the events that TestChaos causes at random. Each event records which servers and services it disturbs,
+// because their state is not verified again until the engine has had time to catch up.
+
+// chaosEvents says how often each event occurs in one shuffled batch. Batches keep the frequencies fixed, so that only
+// the order is random and each round has every event.
 var chaosEvents = []struct {
-	cards  int
-	happen func(*chaos)
+	count int
+	cause func(*chaos)
 }{
 	{6, (*chaos).changeServer},
 	{6, (*chaos).editKernel},
-	{4, (*chaos).markServer},
+	{4, (*chaos).toggleMark},
 	{3, (*chaos).changeSource},
-	{3, (*chaos).connections},
+	{3, (*chaos).changeConnections},
 	{2, (*chaos).reload},
 	{2, (*chaos).breakPolicyFunction},
 	{2, (*chaos).breakKernel},
@@ -29,256 +33,287 @@ var chaosEvents = []struct {
 	{1, (*chaos).loseNetwork},
 }
 
-// nextEvent has the next event happen.
-func (c *chaos) nextEvent() {
-	if len(c.deck) == 0 {
-		for event, e := range chaosEvents {
-			for range e.cards {
-				c.deck = append(c.deck, event)
+func (c *chaos) causeNextEvent() {
+	if len(c.upcoming) == 0 {
+		for _, e := range chaosEvents {
+			for range e.count {
+				c.upcoming = append(c.upcoming, e.cause)
 			}
 		}
-		c.Shuffle(len(c.deck), func(i, j int) { c.deck[i], c.deck[j] = c.deck[j], c.deck[i] })
+		swap := func(i, j int) { c.upcoming[i], c.upcoming[j] = c.upcoming[j], c.upcoming[i] }
+		c.eventRand.Shuffle(len(c.upcoming), swap)
 	}
-	event := c.deck[0]
-	c.deck = c.deck[1:]
-	chaosEvents[event].happen(c)
+
+	cause := c.upcoming[0]
+	c.upcoming = c.upcoming[1:]
+	cause(c)
+}
+
+// pick returns one of the choices at random.
+func pick[T any](c *chaos, choices ...T) T { return choices[c.eventRand.IntN(len(choices))] }
+
+func (c *chaos) flipCoin() bool { return c.eventRand.IntN(2) == 0 }
+
+// locked runs a function that changes what the engine's goroutines read.
+func (c *chaos) locked(change func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change()
 }
 
 // disturbServers records that an event concerns some servers, and so their services.
-func (c *chaos) disturbServers(what string, servers ...*chaosServer) {
+func (c *chaos) disturbServers(event string, servers ...*chaosServer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = what
-	for _, s := range servers {
-		s.disturb()
-		s.service.disturb()
-		s.servedBefore = false
+	c.lastEvent = event
+	for _, srv := range servers {
+		srv.disturb()
+		srv.service.disturb()
+		srv.mustSurviveOutage = false
 	}
 }
 
 // disturbService records that an event concerns a service, but none of its servers.
-func (c *chaos) disturbService(what string, s *chaosService) {
+func (c *chaos) disturbService(event string, s *chaosService) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = what
+	c.lastEvent = event
 	s.disturb()
 }
 
-// disturbFurther records an event that must change nothing where no other event is recent. It may delay
-// the effects of recent ones.
-func (c *chaos) disturbFurther(what string) {
+// prolongDisturbances records an event that must change nothing by itself, but may delay the effects of recent events.
+func (c *chaos) prolongDisturbances(event string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.last = what
+	c.lastEvent = event
 	for _, s := range c.services {
 		if !s.isCalm() {
 			s.disturb()
 		}
 	}
-	for _, s := range c.servers {
-		if !s.isCalm() {
-			s.disturb()
+	for _, srv := range c.servers {
+		if !srv.isCalm() {
+			srv.disturb()
 		}
 	}
 }
 
-// temporarily has a fault begin now and end after a random time, and calls note both times.
-func (c *chaos) temporarily(what string, most time.Duration, note func(what string), begin, end func()) {
-	c.mu.Lock()
-	begin()
-	c.mu.Unlock()
-	note(what)
-	time.AfterFunc(time.Duration(c.Int64N(int64(most))), func() {
-		c.mu.Lock()
-		end()
-		c.mu.Unlock()
-		note(what + " ended")
+// afterRandomDelay calls f within the given time.
+func (c *chaos) afterRandomDelay(limit time.Duration, f func()) {
+	time.AfterFunc(time.Duration(c.eventRand.Int64N(int64(limit))), f)
+}
+
+// injectBriefly begins a fault that the engine must ride out, and ends it within ten seconds.
+func (c *chaos) injectBriefly(fault string, begin, end func()) {
+	c.locked(begin)
+	c.prolongDisturbances(fault)
+	c.afterRandomDelay(10*time.Second, func() {
+		c.locked(end)
+		c.prolongDisturbances("the end of " + fault)
 	})
 }
 
-func (c *chaos) anyServer() *chaosServer { return c.servers[c.IntN(len(c.servers))] }
-
-// changeServer has a server respond in another way.
+// changeServer makes a server respond in another way. Passing is the most likely, so that services mostly have servers.
 func (c *chaos) changeServer() {
-	modes := []string{"pass", "pass", "pass", "slow", "refuse", "mute", "late", "broken"}
-	s := c.anyServer()
-	c.mu.Lock()
-	s.mode = modes[c.IntN(len(modes))]
-	c.mu.Unlock()
-	c.disturbServers(s.addr.String()+" "+s.mode, s)
+	srv := pick(c, c.servers...)
+	mode := pick(c, modePass, modePass, modePass, modeSlow, modeRefuse, modeSilent, modeTooLate, modeBrokenCheck)
+	c.locked(func() { srv.mode = mode })
+	c.disturbServers(fmt.Sprintf("the mode %s of %v", mode, srv.addr), srv)
 }
 
 // reload loads the config again, half of the time with other weights.
 func (c *chaos) reload() {
-	version := c.version + c.IntN(2)
-	if version != c.version {
+	keepsWeights := c.flipCoin()
+	if !keepsWeights {
+		c.version++
 		for _, s := range c.services {
-			c.disturbService("other weights", s)
+			c.disturbService("new weights", s)
 		}
 	}
-	c.version = version
 	c.load()
-	c.disturbFurther("reload")
+	c.prolongDisturbances("a reload")
 }
 
-// restart ends the engine, and starts another one with its saved state.
+// restart stops the engine, and starts another one with its saved state.
 func (c *chaos) restart() {
-	c.stop()
-	c.start()
-	c.disturbFurther("restart")
+	c.stopEngine()
+	c.startEngine()
+	c.prolongDisturbances("a restart")
 }
 
-// markServer drains a server or puts it in maintenance, or resumes it.
-func (c *chaos) markServer() {
-	s := c.anyServer()
-	mayBeUnknownToEngine := s.gone || (s.sourced && !s.isCalm())
+// toggleMark drains a server or puts it in maintenance. If it has such a mark already, it resumes the server.
+func (c *chaos) toggleMark() {
+	srv := pick(c, c.servers...)
+	mayBeUnknownToEngine := srv.isUnlisted || (srv.isDiscovered && !srv.isCalm())
 	if mayBeUnknownToEngine {
 		return
 	}
-	key, m := s.service.key(), model.Mark{Kind: model.MarkDrain}
-	switch c.IntN(3) {
+
+	mark := c.randomMark()
+	if srv.isMarked {
+		must(c.T, c.handle.Resume(c.Context(), srv.service.key(), srv.addr))
+	} else {
+		must(c.T, c.handle.Mark(c.Context(), srv.service.key(), srv.addr, mark))
+	}
+	c.locked(func() { srv.isMarked = !srv.isMarked })
+	c.disturbServers("a mark or resume of "+srv.addr.String(), srv)
+}
+
+// randomMark returns a drain with or without a deadline, or maintenance.
+func (c *chaos) randomMark() model.Mark {
+	switch c.eventRand.IntN(3) {
 	case 0:
-		m.Until = time.Now().Add(time.Duration(c.IntN(10)) * time.Second)
+		deadline := time.Duration(c.eventRand.IntN(10)) * time.Second
+		return model.Mark{Kind: model.MarkDrain, Until: time.Now().Add(deadline)}
 	case 1:
-		m.Kind = model.MarkMaintenance
+		return model.Mark{Kind: model.MarkMaintenance}
 	}
-	do := func() error { return c.handle.Mark(c.Context(), key, s.addr, m) }
-	if s.marked {
-		do = func() error { return c.handle.Resume(c.Context(), key, s.addr) }
-	}
-	if err := do(); err != nil {
-		c.Fatal(err)
-	}
-	c.mu.Lock()
-	s.marked = !s.marked
-	c.mu.Unlock()
-	c.disturbServers("mark "+s.addr.String(), s)
+	return model.Mark{Kind: model.MarkDrain}
 }
 
-// connections changes the number of connections of a server.
-func (c *chaos) connections() {
-	s := c.anyServer()
+// changeConnections changes the number of a server's active connections, which decides when its drain ends.
+func (c *chaos) changeConnections() {
+	srv := pick(c, c.servers...)
+	active := uint32(c.eventRand.IntN(3))
+
 	// The error is ignored, because the kernel need not have the server at this moment.
-	c.Memory.SetConnections(s.service.key(), s.addr, uint32(c.IntN(3)), 0)
+	c.Memory.SetConnections(srv.service.key(), srv.addr, active, 0)
 }
 
-// changeSource has a source list one server more or less, or fail for a while.
+// changeSource makes a source drop its last server or list it again, or else fail for a while.
 func (c *chaos) changeSource() {
-	s := c.services[chaosServices-1-c.IntN(2)]
-	if srv := s.servers[chaosServers-1]; srv.isCalm() && c.IntN(2) == 0 { // so that the engine takes in each list
-		c.mu.Lock()
-		srv.gone, srv.marked = !srv.gone, false // its mark is removed with it
-		c.mu.Unlock()
-		c.disturbServers("the source lists another "+srv.addr.String(), srv)
+	s := pick(c, c.services[chaosServices-1], c.services[chaosServices-2])
+	last := s.servers[chaosServersOfEach-1]
+
+	// The server must be calm. Otherwise the engine might miss one list, and not know that its mark has to go.
+	if last.isCalm() && c.flipCoin() {
+		c.locked(func() {
+			last.isUnlisted = !last.isUnlisted
+			last.isMarked = false
+		})
+		c.disturbServers("a change in the listing of "+last.addr.String(), last)
 		return
 	}
-	how := []string{"fails", "is empty", "hangs", "lists one twice"}[c.IntN(4)]
-	c.temporarily("a source "+how, 10*time.Second, c.disturbFurther, func() { s.sourceFault = how },
-		func() { s.sourceFault = "" })
+
+	fault := pick(c, sourceFails, sourceIsEmpty, sourceHangs, sourceListsDuplicate)
+	begin := func() { s.sourceFault = fault }
+	end := func() { s.sourceFault = sourceWorks }
+	c.injectBriefly("a source that "+string(fault), begin, end)
 }
 
-// editKernel changes a service that we own, as with ipvsadm.
+// editKernel changes one of the engine's services, as an operator might do with ipvsadm.
 func (c *chaos) editKernel() {
-	s := c.anyServer()
-	ops := []ipvs.Op{
+	srv := pick(c, c.servers...)
+	op := pick(c,
 		ipvs.AddService, ipvs.SetService, ipvs.DelService,
 		ipvs.AddDestination, ipvs.SetDestination, ipvs.DelDestination,
+	)
+	change := ipvs.Change{Op: op, Service: ipvs.Service{ServiceKey: srv.service.key(), Scheduler: "lc"}}
+	concernsServer := op >= ipvs.AddDestination
+	if concernsServer {
+		change.Destination = ipvs.Destination{Addr: srv.addr, Weight: c.eventRand.IntN(9)}
 	}
-	change := ipvs.Change{
-		Op:      ops[c.IntN(len(ops))],
-		Service: ipvs.Service{ServiceKey: s.service.key(), Scheduler: "lc"},
+	addsUndeclared := op == ipvs.AddDestination && c.flipCoin()
+	if addsUndeclared {
+		change.Destination.Addr = tabletest.RIP(chaosUndeclaredServer)
 	}
-	if change.Op >= ipvs.AddDestination {
-		change.Destination = ipvs.Destination{Addr: s.addr, Weight: c.IntN(9)}
-	}
-	stranger := change.Op == ipvs.AddDestination && c.IntN(2) == 0
-	if stranger {
-		change.Destination.Addr = tabletest.RIP(chaosForeign)
-	}
-	c.edited(s.service)
-	c.Memory.Apply([]ipvs.Change{change}) // which may be rejected
-	switch what := "edit " + change.String(); {
-	case change.Op == ipvs.DelService:
-		c.disturbServers(what, s.service.servers...)
-	case stranger || change.Op < ipvs.AddDestination:
-		c.disturbService(what, s.service)
+
+	// The kernel may reject the change, for example because the service exists already.
+	c.recordEdit(srv.service)
+	c.Memory.Apply([]ipvs.Change{change})
+
+	event := "the edit " + change.String()
+	switch {
+	case op == ipvs.DelService:
+		c.disturbServers(event, srv.service.servers...)
+	case concernsServer && !addsUndeclared:
+		c.disturbServers(event, srv)
 	default:
-		c.disturbServers(what, s)
+		c.disturbService(event, srv.service)
 	}
 }
 
-// breakPolicyFunction has the policy function of a service fail for a while.
-func (c *chaos) breakPolicyFunction() {
-	s := c.services[2*c.IntN(chaosServices/2)]
-	c.temporarily("script", 10*time.Second, c.disturbFurther, func() { s.broken = true }, func() { s.broken = false })
-}
-
-// breakKernel has changes and readings of the kernel fail for a while.
-func (c *chaos) breakKernel() {
-	f := faults{reads: []float64{0, c.Float64(), 1}[c.IntN(3)], changes: c.Float64()}
-	c.temporarily("kernel", 10*time.Second, c.disturbFurther, func() { c.faults = f }, func() { c.faults = faults{} })
-}
-
-// edited notes that another program changes services.
-func (c *chaos) edited(services ...*chaosService) {
+// recordEdit notes that another program changes services, which entitles the engine to report drift.
+func (c *chaos) recordEdit(services ...*chaosService) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range services {
-		s.edited = time.Now()
+		s.editedAt = time.Now()
 	}
 }
 
-// flushTable deletes the whole table; the other programs restore their services at once.
-func (c *chaos) flushTable() {
-	c.edited(c.services...)
-	c.Memory.Flush()
-	c.addForeign()
-	c.disturbServers("module", c.servers...)
+// breakPolicyFunction makes the policy function of a service fail for a while.
+func (c *chaos) breakPolicyFunction() {
+	s := pick(c, c.services[0], c.services[2], c.services[4]) // These services have a policy function.
+	begin := func() { s.policyFunctionFails = true }
+	end := func() { s.policyFunctionFails = false }
+	c.injectBriefly("a failing policy function", begin, end)
 }
 
-// loseNetwork loses all replies for a while.
+// breakKernel makes some changes fail for a while, and none, some or all of the readings.
+func (c *chaos) breakKernel() {
+	some := c.eventRand.Float64()
+	rates := faultRates{reads: pick(c, 0, some, 1), changes: c.eventRand.Float64()}
+	begin := func() { c.faults = rates }
+	end := func() { c.faults = faultRates{} }
+	c.injectBriefly("a failing kernel", begin, end)
+}
+
+// flushTable deletes the whole table. The other programs restore their services immediately.
+func (c *chaos) flushTable() {
+	c.recordEdit(c.services...)
+	c.Memory.Flush()
+	c.addForeignServices()
+	c.disturbServers("a flush of the table", c.servers...)
+}
+
+// loseNetwork makes all servers silent for a while. The engine must conclude that the fault is the director's, and keep
+// the servers in rotation.
 func (c *chaos) loseNetwork() {
-	well := c.serversInRotation()
-	if well == nil {
+	var wasDown bool
+	var serving []*chaosServer
+	c.locked(func() {
+		wasDown = c.isNetworkDown
+		c.isNetworkDown = true
+		for _, srv := range c.servers {
+			if srv.isCalm() && srv.mustServe() {
+				serving = append(serving, srv)
+			}
+		}
+	})
+	if wasDown {
 		return
 	}
-	disturbAll := func(what string) { c.disturbServers(what, c.servers...) }
-	c.temporarily("network", 40*time.Second, disturbAll, func() { c.lost = true }, func() { c.lost = false })
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.lost && len(well) > chaosServers { // of several services, and enough to detect isolation
-		for _, s := range well {
-			s.servedBefore = true
-		}
-	}
-}
+	c.disturbServers("the loss of the network", c.servers...)
 
-// serversInRotation returns the calm servers that must be in rotation; nil while the network is lost.
-func (c *chaos) serversInRotation() []*chaosServer {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.lost {
-		return nil
+	// The engine only blames its network if enough servers of more than one service fall silent.
+	if len(serving) > chaosServersOfEach {
+		c.locked(func() {
+			for _, srv := range serving {
+				srv.mustSurviveOutage = true
+			}
+		})
 	}
-	well := []*chaosServer{}
-	for _, s := range c.servers {
-		if s.isCalm() && s.mustServe() {
-			well = append(well, s)
-		}
-	}
-	return well
+
+	c.afterRandomDelay(40*time.Second, func() {
+		c.locked(func() { c.isNetworkDown = false })
+		c.disturbServers("the return of the network", c.servers...)
+	})
 }
 
 // stall simulates that the process did not run for up to an hour.
 func (c *chaos) stall() {
-	c.engine.stalls.Simulate(time.Duration(c.Int64N(int64(time.Hour))), 0)
-	c.disturbFurther("stall")
+	duration := time.Duration(c.eventRand.Int64N(int64(time.Hour)))
+	c.engine.stalls.Simulate(duration, 0)
+	c.prolongDisturbances("a stall")
 }
 
-// setClock sets the clock by some hours. In a bubble, times have no reading of the monotonic clock, so
-// only the rescheduling of times of day is tested here. Kernel tests cover the rest.
+// setClock simulates that the wall clock was set by up to a day in either direction. Virtual time has no monotonic
+// clock, so this only tests that times of day are rescheduled. The kernel tests cover the rest.
 func (c *chaos) setClock() {
-	by := time.Duration(c.IntN(49)-24) * time.Hour
-	c.engine.stalls.Simulate(0, by)
-	c.disturbFurther("the clock was set by " + by.String())
+	const maxHours = 24
+	hours := c.eventRand.IntN(2*maxHours+1) - maxHours
+	shift := time.Duration(hours) * time.Hour
+	c.engine.stalls.Simulate(0, shift)
+	c.prolongDisturbances("a shift of the clock by " + shift.String())
 }

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"context"
-	"errors"
 	"log/slog"
 	"math/rand/v2"
 	"os"
@@ -17,20 +15,28 @@ import (
 	"luavs/engine/model"
 )
 
-// TestChaos breaks everything at random, and checks four times a second what must always hold: foreign
-// services are never changed; without recent events, healthy servers are in rotation and others are not,
-// and services are in the kernel exactly as declared; jobs run on; and memory does not grow. A round is
-// half an hour of virtual time with a seed of its own, which is logged. LUAVS_CHAOS_SEED is the first
-// seed, or "random"; LUAVS_CHAOS_ROUNDS is the number of rounds.
+// TestChaos injects random faults into an engine and its simulated world, and checks four times a second that:
+//
+//   - the services of other programs are unchanged;
+//   - unless an event has concerned them recently, healthy servers are in rotation and others are not, and services are
+//     in the kernel exactly as declared;
+//   - jobs keep running.
+//
+// It also checks that goroutines and memory do not accumulate. A round is half an hour of virtual time with its own
+// seed, which is logged. LUAVS_CHAOS_SEED sets the first seed, or "random". LUAVS_CHAOS_ROUNDS sets the number of rounds.
 func TestChaos(t *testing.T) {
 	if !servertest.Slow(t) {
 		return
 	}
 	rounds, _ := strconv.Atoi(os.Getenv("LUAVS_CHAOS_ROUNDS"))
-	seed := chaosSeed(t)
+	seed := firstChaosSeed(t)
+
 	for range max(1, rounds) {
 		t.Logf("LUAVS_CHAOS_SEED=%d", seed)
-		synctest.Test(t, func(t *testing.T) { (&chaos{world: newWorld(t, seed)}).round() })
+		synctest.Test(t, func(t *testing.T) {
+			c := &chaos{world: newWorld(t, seed)}
+			c.runRound()
+		})
 		if t.Failed() {
 			return
 		}
@@ -38,8 +44,8 @@ func TestChaos(t *testing.T) {
 	}
 }
 
-// chaosSeed returns the seed in the environment; by default it is always the same.
-func chaosSeed(t *testing.T) uint64 {
+// firstChaosSeed returns the seed from the environment. The default is fixed, so that the test is reproducible.
+func firstChaosSeed(t *testing.T) uint64 {
 	text := os.Getenv("LUAVS_CHAOS_SEED")
 	switch text {
 	case "":
@@ -54,104 +60,99 @@ func chaosSeed(t *testing.T) uint64 {
 	return seed
 }
 
-// chaos is one round: a world, and an engine in it.
+// chaos is the state of one round: a simulated world, and an engine that runs in it.
 type chaos struct {
 	*world
-	engine        *Engine
-	stop          func() // ends the engine
-	log           logtest.Text
-	handle        *model.Handle
-	version       int
-	deck          []int  // the next events, of chaosEvents
-	last          string // the last event, for messages
-	serverChecks  int    // checks of calm servers
-	serviceChecks int    // checks of services with calm servers only
+	engine     *Engine
+	stopEngine func()
+	log        logtest.Text
+
+	// handle and version belong to the config that was loaded last.
+	handle  *model.Handle
+	version int
+
+	// upcoming holds the next events, and lastEvent describes the latest one for failure messages.
+	upcoming  []func(*chaos)
+	lastEvent string
+
+	// These fields count how often the state of a server or a service was predictable, and could be verified.
+	serversVerified  int
+	servicesVerified int
 }
 
-// chaosRate is the probability of an event in a quarter of a second. With more events, too few servers
-// would be calm.
-const chaosRate = 0.04
-
-// A round proves something only with enough checks. These are a little less than usual.
 const (
-	leastServerChecks  = 60_000
-	leastServiceChecks = 5_000
+	// chaosStep is the time between two verifications.
+	chaosStep = 250 * time.Millisecond
+
+	// eventChance is the probability of an event in each step. With more events, too little would be predictable.
+	eventChance = 0.04
+
+	// A round proves something only if it has verified enough. These limits leave room for unlucky seeds.
+	minServersVerified  = 60_000
+	minServicesVerified = 5_000
 )
 
-// round runs for half an hour.
-func (c *chaos) round() {
-	c.start()
-	var before uint64
-	idle := runtime.NumGoroutine()
-	for minute := range 30 {
-		c.minute()
-		if n := runtime.NumGoroutine(); n > idle+2*len(c.servers) {
-			c.Errorf("%d goroutines at first, %d after %d minutes", idle, n, minute+1)
+func (c *chaos) runRound() {
+	const minutes, warmUpMinutes = 30, 5
+	c.startEngine()
+	maxGoroutines := runtime.NumGoroutine() + 2*len(c.servers)
+
+	var warmHeap uint64
+	for minute := 1; minute <= minutes; minute++ {
+		c.runMinute()
+		if got := runtime.NumGoroutine(); got > maxGoroutines {
+			c.Errorf("after %d minutes: got %d goroutines, want at most %d", minute, got, maxGoroutines)
 		}
-		if minute == 4 {
-			before = heapSize()
+		if minute == warmUpMinutes {
+			warmHeap = heapSize()
 		}
 	}
-	if after := heapSize(); after > before*3/2+1<<20 {
-		c.Errorf("the heap had %d bytes after five minutes, and has %d after half an hour", before, after)
+
+	const megabyte = 1 << 20
+	if got, limit := heapSize(), warmHeap*3/2+megabyte; got > limit {
+		c.Errorf("the heap has grown from %d to %d bytes, want at most %d", warmHeap, got, limit)
 	}
-	if c.serverChecks < leastServerChecks || c.serviceChecks < leastServiceChecks {
-		c.Errorf("looked at a server %d times and at a service %d times, want %d and %d: the rest was not known",
-			c.serverChecks, c.serviceChecks, leastServerChecks, leastServiceChecks)
+	if c.serversVerified < minServersVerified {
+		c.Errorf("verified a server %d times, want at least %d", c.serversVerified, minServersVerified)
 	}
-	c.Logf("looked at a server %d times and at a service %d times", c.serverChecks, c.serviceChecks)
-	c.stop()
+	if c.servicesVerified < minServicesVerified {
+		c.Errorf("verified a service %d times, want at least %d", c.servicesVerified, minServicesVerified)
+	}
+	c.Logf("verified a server %d times and a service %d times", c.serversVerified, c.servicesVerified)
+	c.stopEngine()
 }
 
-// minute runs for a minute.
-func (c *chaos) minute() {
-	for range 60 * 4 {
-		if c.Float64() < chaosRate {
-			c.nextEvent()
+func (c *chaos) runMinute() {
+	const logBytesShown = 20_000
+	for range time.Minute / chaosStep {
+		if c.eventRand.Float64() < eventChance {
+			c.causeNextEvent()
 		}
-		time.Sleep(250 * time.Millisecond)
-		synctest.Wait()
-		c.checkAll()
+		advance(chaosStep)
+
+		c.verify()
 		if c.Failed() {
-			text := c.log.Take()
-			c.Fatalf("the end of the log:\n%s", text[max(0, len(text)-20_000):])
+			log := c.log.Take()
+			c.Fatalf("the end of the log:\n%s", log[max(0, len(log)-logBytesShown):])
 		}
 	}
+
+	// The log is discarded, because it would look like a memory leak.
 	c.log.Take()
 }
 
-// start starts an engine with the saved state.
-func (c *chaos) start() {
-	ctx, end := context.WithCancel(c.Context())
+// startEngine starts an engine with the saved state, as the daemon does.
+func (c *chaos) startEngine() {
 	c.engine = New(c.world, slog.New(slog.NewTextHandler(&c.log, nil)))
 	c.engine.machine = machineWith("")
-	c.engine.UseKeeper(&c.saved)
-	ended := make(chan error, 1)
-	go func(e *Engine) { ended <- e.Run(ctx) }(c.engine)
-	c.stop = func() {
-		end()
-		if err := <-ended; !errors.Is(err, context.Canceled) {
-			c.Errorf("Run: got %v, want context.Canceled", err)
-		}
-	}
+	c.engine.UseKeeper(c.saved)
+	c.stopEngine = startEngine(c.T, c.engine)
 	c.load()
-	if err := c.engine.Release(c.Context()); err != nil {
-		c.Fatal(err)
-	}
+	must(c.T, c.engine.Release(c.Context()))
 }
 
-// load loads the config.
 func (c *chaos) load() {
 	config := c.config(c.version)
-	if err := c.engine.Load(c.Context(), config); err != nil {
-		c.Fatal(err)
-	}
+	mustLoad(c.T, c.engine, config)
 	c.handle = config.Handle
-}
-
-func heapSize() uint64 {
-	runtime.GC()
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
 }

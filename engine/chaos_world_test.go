@@ -18,225 +18,286 @@ import (
 	"luavs/ipvs"
 )
 
+// This file simulates the world in which TestChaos runs an engine: its services, servers and sources.
+
 const (
-	chaosServices = 6
-	chaosServers  = 4 // of each service
-	chaosSorry    = 900
-	chaosForeign  = 800
+	chaosServices      = 6
+	chaosServersOfEach = 4
+	chaosScheduler     = "wrr"
 
-	// chaosCalm is how long after an event a server must be in rotation or not, by its health: fall and
-	// rise take 5 s, the next resync 5 s more, the second step of max_change 2 s, and first runs
-	// after a stall 2 s.
-	chaosCalm = 14 * time.Second
+	// These are the numbers of two servers that no service declares. The policy functions select the first if no server
+	// is up, and another program adds the second to the table.
+	chaosSorryServer      = 900
+	chaosUndeclaredServer = 800
 
-	// chaosEventDelay is how long after drift its event may come: at the next resync, or when the IPVS
-	// table can be read again.
-	chaosEventDelay = 20 * time.Second
+	// settleTime is how long the engine may take to catch up with an event. Checks need up to 5 s to change their
+	// state, the next resync takes 5 s more, the second step of max_change 2 s, and the first runs after a stall 2 s.
+	settleTime = 14 * time.Second
 
-	// chaosTick is the longest time without a run of the job that is due each second.
-	chaosTick = 5 * time.Second
+	// maxDriftDelay is how long after an edit of the table the engine may report it. It notices the edit at its next
+	// resync, or when the table can be read again.
+	maxDriftDelay = 20 * time.Second
+
+	// maxJobGap is the longest acceptable time without a run of the job that is due each second.
+	maxJobGap = 5 * time.Second
 )
 
-// disturbance is when an event last concerned a server or a service.
+// A disturbance records when an event last concerned a server or a service.
 type disturbance struct{ disturbedAt time.Time }
 
-func (r *disturbance) disturb() { r.disturbedAt = time.Now() }
+func (d *disturbance) disturb() { d.disturbedAt = time.Now() }
 
-func (r *disturbance) isCalm() bool { return time.Since(r.disturbedAt) > chaosCalm }
+// isCalm reports whether the engine has had enough time to catch up with the last event.
+func (d *disturbance) isCalm() bool { return time.Since(d.disturbedAt) > settleTime }
 
-// chaosService is a virtual server of the world. Those with even numbers have a policy function, the
-// second one has max_change, the last three drain, and the last two have a source that lists half of
-// their servers.
+// A chaosService is a virtual server. Its number, from 0, decides which features it uses.
 type chaosService struct {
 	disturbance
-	number      int
-	servers     []*chaosServer
-	edited      time.Time // when another program changed it
-	broken      bool      // its policy function fails
-	sourceFault string    // how its source fails; empty: it works
+	number  int
+	servers []*chaosServer
+
+	// editedAt is when another program last changed the service in the kernel.
+	editedAt time.Time
+
+	policyFunctionFails bool
+	sourceFault         sourceFault
 }
 
-func (s *chaosService) key() ipvs.ServiceKey { return tabletest.VIP(s.number + 1) }
+func (s *chaosService) key() ipvs.ServiceKey    { return tabletest.VIP(s.number + 1) }
+func (s *chaosService) hasPolicyFunction() bool { return s.number%2 == 0 }
+func (s *chaosService) hasMaxChange() bool      { return s.number == 1 }
+func (s *chaosService) hasSource() bool         { return s.number >= 4 }
 
-func (s *chaosService) decides() bool { return s.number%2 == 0 }
-
-func (s *chaosService) hasSource() bool { return s.number >= 4 }
-
-func (s *chaosService) drain() time.Duration {
+func (s *chaosService) drainTime() time.Duration {
 	if s.number >= 3 {
 		return 5 * time.Second
 	}
 	return 0
 }
 
-// chaosServer is a server of the world.
+// A sourceFault says how a service discovery source misbehaves.
+type sourceFault string
+
+const (
+	sourceWorks          sourceFault = ""
+	sourceFails          sourceFault = "fails"
+	sourceIsEmpty        sourceFault = "is empty"
+	sourceHangs          sourceFault = "hangs"
+	sourceListsDuplicate sourceFault = "lists a server twice"
+)
+
+// A serverMode says how a server responds to checks.
+type serverMode string
+
+const (
+	modePass    serverMode = "pass"
+	modeSlow    serverMode = "slow"
+	modeRefuse  serverMode = "refuse"
+	modeSilent  serverMode = "silent"
+	modeTooLate serverMode = "too late"
+
+	// modeBrokenCheck makes the check itself fail. Its result is unknown, so the server keeps whichever state it had.
+	modeBrokenCheck serverMode = "broken check"
+)
+
+// A chaosServer is a real server.
 type chaosServer struct {
 	disturbance
-	service      *chaosService
-	addr         netip.AddrPort
-	mode         string // of chaosModes
-	marked       bool
-	sourced      bool // the source of its service lists it
-	gone         bool // that source does not list it any more
-	servedBefore bool // it had to be in rotation when the network was lost
+	service *chaosService
+	addr    netip.AddrPort
+	mode    serverMode
+
+	// isMarked is true while the server is drained or in maintenance.
+	isMarked bool
+
+	// isDiscovered is true if the server comes from the source of its service, and isUnlisted while that omits it.
+	isDiscovered bool
+	isUnlisted   bool
+
+	// mustSurviveOutage is true if the server was in rotation when the director lost its network.
+	mustSurviveOutage bool
 }
 
-// chaosModes are the ways in which servers respond, and whether they are healthy then. Checks of broken
-// ones have unknown results.
-var chaosModes = map[string]bool{
-	"pass":   true,
-	"slow":   true,
-	"refuse": false,
-	"mute":   false,
-	"late":   false,
-	"broken": false,
+// isPredictable reports whether the engine must agree with mustServe by now.
+func (s *chaosServer) isPredictable() bool { return s.isCalm() && s.mode != modeBrokenCheck }
+
+// mustServe reports whether the server belongs in rotation.
+func (s *chaosServer) mustServe() bool {
+	isHealthy := s.mode == modePass || s.mode == modeSlow
+	return isHealthy && !s.isMarked && !s.isUnlisted
 }
 
-// mustServe reports whether a server must be in rotation.
-func (s *chaosServer) mustServe() bool { return chaosModes[s.mode] && !s.marked && !s.gone }
-
-// weight returns the weight of a server in a version of the config.
+// weight returns the weight of the server in a version of the config.
 func (s *chaosServer) weight(version int) int {
-	if s.sourced {
+	if s.isDiscovered {
 		return 1
 	}
 	return 1 + version%3
 }
 
-// world is what the engine runs in: its kernel, and the checks, policy functions, sources and observer of
-// its policy.
+// A world is everything that the engine talks to: its kernel and disk, and the checks, policy functions, sources and
+// observer of its policy.
 type world struct {
 	*testing.T
 	*ipvs.Memory
-	*rand.Rand // chooses events
+	saved *memoryKeeper
 
-	saved    memoryKeeper
 	services []*chaosService
 	servers  []*chaosServer
-	byAddr   map[netip.AddrPort]*chaosServer
-	foreign  string // the foreign services, which must not change
+	serverAt map[netip.AddrPort]*chaosServer
 
-	mu     sync.Mutex
-	chance *rand.Rand // chooses delays and faults
-	lost   bool       // the network is lost
-	faults faults     // of the kernel
-	jobRan time.Time  // when the job of each second last ran
+	// foreign is the part of the table that belongs to other programs, and must never change.
+	foreign string
+
+	// eventRand chooses the events. Only the test's goroutine uses it, so the seed alone determines their order.
+	eventRand *rand.Rand
+
+	// mu guards the fields below it, and the state of the services and servers.
+	mu sync.Mutex
+
+	// faultRand chooses the response times of servers and the faults of the kernel.
+	faultRand     *rand.Rand
+	faults        faultRates
+	isNetworkDown bool
+	jobRanAt      time.Time
 }
 
 func newWorld(t *testing.T, seed uint64) *world {
 	w := &world{
-		T: t, Memory: ipvs.NewMemory(), Rand: rand.New(rand.NewPCG(seed, 0)), chance: rand.New(rand.NewPCG(seed, 1)),
-		saved: newMemoryKeeper(), byAddr: map[netip.AddrPort]*chaosServer{}, jobRan: time.Now(),
+		T:         t,
+		Memory:    ipvs.NewMemory(),
+		saved:     newMemoryKeeper(),
+		serverAt:  map[netip.AddrPort]*chaosServer{},
+		eventRand: rand.New(rand.NewPCG(seed, 0)),
+		faultRand: rand.New(rand.NewPCG(seed, 1)),
+		jobRanAt:  time.Now(),
 	}
-	for n := range chaosServices {
-		s := &chaosService{number: n, disturbance: disturbance{time.Now()}}
-		for i := range chaosServers {
-			srv := &chaosServer{
-				disturbance: disturbance{time.Now()},
-				service:     s,
-				addr:        tabletest.RIP(n*chaosServers + i + 1),
-				mode:        "pass",
-				sourced:     s.hasSource() && i >= chaosServers/2,
-			}
-			s.servers = append(s.servers, srv)
-			w.servers = append(w.servers, srv)
-			w.byAddr[srv.addr] = srv
-		}
-		w.services = append(w.services, s)
+	for number := range chaosServices {
+		w.addService(number)
 	}
-	w.addForeign()
+	w.addForeignServices()
 	w.foreign = w.foreignTable()
 	return w
 }
 
-// addForeign adds two foreign services, one with an address and one with a firewall mark.
-func (w *world) addForeign() {
+// addService adds a service with healthy servers. If it has a source, that lists the second half of them.
+func (w *world) addService(number int) {
+	s := &chaosService{number: number}
+	s.disturb()
+	for i := range chaosServersOfEach {
+		srv := &chaosServer{
+			service:      s,
+			addr:         tabletest.RIP(len(w.servers) + 1),
+			mode:         modePass,
+			isDiscovered: s.hasSource() && i >= chaosServersOfEach/2,
+		}
+		srv.disturb()
+		s.servers = append(s.servers, srv)
+		w.servers = append(w.servers, srv)
+		w.serverAt[srv.addr] = srv
+	}
+	w.services = append(w.services, s)
+}
+
+// addForeignServices adds two services of other programs, one with an address and one with a firewall mark.
+func (w *world) addForeignServices() {
 	for _, line := range []string{
-		"-A -t 10.0.0.200:80 -s sh", "-a -t 10.0.0.200:80 -r 192.168.0.1:80 -m -w 7",
-		"-A -f 9 -s rr", "-a -f 9 -r 192.168.0.2:0 -m -w 1",
+		"-A -t 10.0.0.200:80 -s sh",
+		"-a -t 10.0.0.200:80 -r 192.168.0.1:80 -m -w 7",
+		"-A -f 9 -s rr",
+		"-a -f 9 -r 192.168.0.2:0 -m -w 1",
 	} {
-		c, err := ipvs.ParseChange(line)
-		if err == nil {
-			err = errors.Join(w.Memory.Apply([]ipvs.Change{c})...)
-		}
-		if err != nil {
-			w.Fatal(err)
-		}
+		change, err := ipvs.ParseChange(line)
+		must(w.T, err)
+		errs := w.Memory.Apply([]ipvs.Change{change})
+		must(w.T, errors.Join(errs...))
 	}
 }
 
+// foreignTable returns what the kernel has of the services that addForeignServices adds.
 func (w *world) foreignTable() string {
-	table, err := w.Memory.Table(tabletest.VIP(200), ipvs.MarkKey(9, ipvs.INET))
-	if err != nil {
-		w.Fatal(err)
-	}
-	return table.String()
+	return mustTable(w.T, w.Memory, tabletest.VIP(200), ipvs.MarkKey(9, ipvs.INET)).String()
 }
 
-// config declares all services. Each version has other weights.
+// config declares all services. Consecutive versions differ in their weights.
 func (w *world) config(version int) model.Config {
-	isolation := model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute}
-	c := model.Config{Name: "chaos", Handle: &model.Handle{}, Observer: w, Isolation: isolation, Jobs: []model.Job{
-		{Name: "each second", Schedule: model.Every(time.Second), Run: w.runJob},
-		{Name: "each hour", Schedule: hourly{}, Run: func(context.Context) {}},
-	}}
-	for _, s := range w.services {
-		c.Services = append(c.Services, w.declared(s, version))
+	config := model.Config{
+		Name:      "chaos",
+		Handle:    &model.Handle{},
+		Observer:  w,
+		Isolation: model.Isolation{Hosts: 3, Services: 2, Hold: time.Minute},
+		Jobs: []model.Job{
+			{Name: "each second", Schedule: model.Every(time.Second), Run: w.recordJobRun},
+			idleJob(hourly),
+		},
 	}
-	return c
+	for _, s := range w.services {
+		config.Services = append(config.Services, w.declareService(s, version))
+	}
+	return config
 }
 
-func (w *world) declared(s *chaosService, version int) model.Service {
+func (w *world) declareService(s *chaosService, version int) model.Service {
 	decl := model.Service{
 		Name:  fmt.Sprint(s.number),
-		Spec:  ipvs.Service{ServiceKey: s.key(), Scheduler: "wrr"},
-		Drain: s.drain(),
+		Spec:  ipvs.Service{ServiceKey: s.key(), Scheduler: chaosScheduler},
+		Drain: s.drainTime(),
+		Join:  func(m model.Member) (model.Server, error) { return w.declareServer(s, m.Addr, m.Weight), nil },
 	}
-	decl.Join = func(m model.Member) (model.Server, error) { return w.server(s, m.Addr, m.Weight), nil }
-	if s.decides() {
+	if s.hasPolicyFunction() {
 		decl.Decider = w
 	}
-	if s.number == 1 {
-		decl.MaxChange = plan.MaxChange{Servers: chaosServers / 2, Within: 2 * time.Second}
+	if s.hasMaxChange() {
+		decl.MaxChange = plan.MaxChange{Servers: chaosServersOfEach / 2, Within: 2 * time.Second}
 	}
 	if s.hasSource() {
-		decl.Sources = []model.Discovery{
-			{ID: "list", Source: chaosSource{w, s}, Every: 3 * time.Second, Timeout: time.Second},
-		}
+		source := chaosSource{world: w, service: s}
+		decl.Sources = []model.Discovery{{ID: "list", Source: source, Every: 3 * time.Second, Timeout: time.Second}}
 	}
 	for _, srv := range s.servers {
-		if !srv.sourced {
-			decl.Servers = append(decl.Servers, w.server(s, srv.addr, srv.weight(version)))
+		if !srv.isDiscovered {
+			decl.Servers = append(decl.Servers, w.declareServer(s, srv.addr, srv.weight(version)))
 		}
 	}
 	return decl
 }
 
-func (w *world) server(s *chaosService, addr netip.AddrPort, weight int) model.Server {
-	destination := ipvs.Destination{Addr: addr, Weight: weight}
-	return model.Server{Name: addr.String(), Destination: destination, Drain: s.drain(), Checks: []model.Check{{
-		ID: "chaos", Probe: w, Schedule: model.Every(time.Second), Timeout: 500 * time.Millisecond,
-		Fast: 400 * time.Millisecond, Limits: health.Limits{Rise: 2, Fall: 3},
-	}}}
+const chaosCheckTimeout = 500 * time.Millisecond
+
+func (w *world) declareServer(s *chaosService, addr netip.AddrPort, weight int) model.Server {
+	check := model.Check{
+		ID:       "chaos",
+		Probe:    w,
+		Schedule: model.Every(time.Second),
+		Fast:     400 * time.Millisecond,
+		Timeout:  chaosCheckTimeout,
+		Limits:   health.Limits{Rise: 2, Fall: 3},
+	}
+	return model.Server{
+		Name:        addr.String(),
+		Destination: ipvs.Destination{Addr: addr, Weight: weight},
+		Drain:       s.drainTime(),
+		Checks:      []model.Check{check},
+	}
 }
 
-// runJob is the job of each second.
-func (w *world) runJob(context.Context) {
+func (w *world) recordJobRun(context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.jobRan = time.Now()
+	w.jobRanAt = time.Now()
 }
 
-// Hears implements [model.Observer].
+// Hears implements [model.Observer]. Drift is a change that another program has made to one of the engine's services.
 func (w *world) Hears(kind model.EventKind, _ ipvs.ServiceKey) bool { return kind == model.EventDrift }
 
-// Observe implements [model.Observer]: drift must be recent.
+// Observe implements [model.Observer]. It checks that the engine reports drift only after a real edit.
 func (w *world) Observe(e model.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, s := range w.services {
-		if s.key() == e.Service.Spec.ServiceKey && time.Since(s.edited) > chaosEventDelay {
-			w.Errorf("drift of service %v, which was last changed %v ago: %v", s.key(), time.Since(s.edited), e.Drift)
+		sinceEdit := time.Since(s.editedAt)
+		if s.key() == e.Service.Spec.ServiceKey && sinceEdit > maxDriftDelay {
+			w.Errorf("got the drift %v of %v, want none, because its last edit was %v ago", e.Drift, s.key(), sinceEdit)
 		}
 	}
 }
@@ -244,74 +305,80 @@ func (w *world) Observe(e model.Event) {
 // Check implements [checks.Check].
 func (w *world) Check(ctx context.Context, t checks.Target) checks.Result {
 	w.mu.Lock()
-	mode, wait := w.byAddr[t.Addr].mode, time.Duration(w.chance.IntN(50))*time.Millisecond
-	if w.lost {
-		mode = "mute"
+	mode := w.serverAt[t.Addr].mode
+	if w.isNetworkDown {
+		mode = modeSilent
 	}
+	delay := time.Duration(w.faultRand.IntN(50)) * time.Millisecond
 	w.mu.Unlock()
+
 	switch mode {
-	case "slow":
-		wait = 300 * time.Millisecond
-	case "late":
-		wait = 700 * time.Millisecond
-	case "mute":
-		wait = time.Hour
+	case modeSlow:
+		delay = chaosCheckTimeout - 200*time.Millisecond
+	case modeTooLate:
+		delay = chaosCheckTimeout + 200*time.Millisecond
+	case modeSilent:
+		delay = time.Hour
 	}
 	select {
 	case <-ctx.Done():
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no answer in time"}
-	case <-time.After(wait):
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no response in time"}
+	case <-time.After(delay):
 	}
+
 	switch mode {
-	case "refuse":
+	case modeRefuse:
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "connection refused"}
-	case "broken":
-		return checks.Result{Cause: checks.Script, Reason: "attempt to index a nil value"}
+	case modeBrokenCheck:
+		return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: "attempt to index a nil value"}
 	}
 	return checks.Result{Outcome: checks.Pass, Reason: "status 200"}
 }
 
-// Decide implements [model.Decider]: it selects the servers that are up, or a sorry server.
-func (w *world) Decide(ctx context.Context, v *model.ServiceView) (model.Decision, error) {
+// Decide implements [model.Decider]. It selects the servers that are up, or else the sorry server.
+func (w *world) Decide(_ context.Context, v *model.ServiceView) (model.Decision, error) {
 	w.mu.Lock()
-	wrong := w.byAddr[v.Servers[0].Destination.Addr].service.broken
+	s := w.serverAt[v.Servers[0].Destination.Addr].service
+	isBroken := s.policyFunctionFails
 	w.mu.Unlock()
-	if wrong {
+	if isBroken {
 		return model.Decision{}, errors.New("attempt to call a nil value")
 	}
-	up := upServers(v)
-	if len(up) == 0 {
-		up = []ipvs.Destination{{Addr: tabletest.RIP(chaosSorry), Weight: 1}}
+
+	selected := upServers(v)
+	if len(selected) == 0 {
+		selected = []ipvs.Destination{{Addr: tabletest.RIP(chaosSorryServer), Weight: 1}}
 	}
-	return model.Decision{Members: up}, nil
+	return model.Decision{Members: selected}, nil
 }
 
-// chaosSource lists half of the servers of a service.
+// A chaosSource is the [model.Source] of a service.
 type chaosSource struct {
-	w *world
-	s *chaosService
+	world   *world
+	service *chaosService
 }
 
-// List implements [model.Source].
 func (src chaosSource) List(ctx context.Context) (model.Listing, error) {
-	src.w.mu.Lock()
-	how, listing := src.s.sourceFault, model.Listing{}
-	for _, srv := range src.s.servers {
-		if srv.sourced && !srv.gone {
-			listing.Members = append(listing.Members, model.Member{Addr: srv.addr, Weight: srv.weight(0)})
+	src.world.mu.Lock()
+	fault := src.service.sourceFault
+	var members []model.Member
+	for _, srv := range src.service.servers {
+		if srv.isDiscovered && !srv.isUnlisted {
+			members = append(members, model.Member{Addr: srv.addr, Weight: srv.weight(0)})
 		}
 	}
-	src.w.mu.Unlock()
-	switch how {
-	case "fails":
+	src.world.mu.Unlock()
+
+	switch fault {
+	case sourceFails:
 		return model.Listing{}, errors.New("no such host")
-	case "is empty":
-		return model.Listing{}, nil
-	case "hangs":
+	case sourceHangs:
 		<-ctx.Done()
 		return model.Listing{}, ctx.Err()
-	case "lists one twice":
-		listing.Members = append(listing.Members[:1], listing.Members[0])
+	case sourceIsEmpty:
+		members = nil
+	case sourceListsDuplicate:
+		members = []model.Member{members[0], members[0]}
 	}
-	return listing, nil
+	return model.Listing{Members: members}, nil
 }

@@ -12,24 +12,26 @@ import (
 	"luavs/ipvs"
 )
 
+// A check can return a string in Result.Memory, which its next run gets in Target.Memory.
 func TestAReloadKeepsWhatACheckRemembers(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-		var most atomic.Int32
-		grow := checks.Func(func(_ context.Context, t checks.Target) checks.Result {
-			if t.Addr == tabletest.RIP(1) {
-				most.Store(int32(len(t.Memory)))
+		// Each run on server 1 appends a letter, so the length of the memory counts the earlier runs.
+		var rememberedRuns atomic.Int32
+		probe := checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+			if target.Addr == tabletest.RIP(1) {
+				rememberedRuns.Store(int32(len(target.Memory)))
 			}
-			return checks.Result{Outcome: checks.Pass, Memory: t.Memory + strings.Repeat("x", t.Weight)}
+			return checks.Result{Outcome: checks.Pass, Memory: target.Memory + strings.Repeat("x", target.Weight)}
 		})
-		for range 2 {
-			if err := e.Load(t.Context(), farm(grow)); err != nil {
-				t.Fatal(err)
-			}
-			time.Sleep(11 * time.Second)
-		}
-		// Every two seconds one letter more, for the server of weight 1.
-		if n := most.Load(); n < 9 || n > 12 {
-			t.Errorf("remembers %d runs, want about 11", n)
+		mustLoad(t, e, farm(probe))
+		time.Sleep(11 * time.Second)
+
+		mustLoad(t, e, farm(probe))
+		time.Sleep(11 * time.Second)
+
+		// The check runs every two seconds, so only about five runs have followed the reload.
+		if got := rememberedRuns.Load(); got < 9 || got > 12 {
+			t.Errorf("the check remembers %d runs, want about 11", got)
 		}
 	})
 }

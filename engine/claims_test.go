@@ -3,7 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
-	"strings"
+	"maps"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,158 +14,138 @@ import (
 	"luavs/ipvs"
 )
 
-// endedContext returns a context that has ended.
-func endedContext(t *testing.T) context.Context {
-	ctx, end := context.WithCancel(t.Context())
-	end()
-	return ctx
+// A claim is the engine's record of which policy owns a service. It lasts until the service has left the kernel.
+
+// raceAttempts is how often a test repeats a call with a cancelled context. If another case of a select statement is
+// ready too, Go chooses at random, so a single call might not notice the cancellation.
+const raceAttempts = 50
+
+// drainingConfig returns a config with the services of the given numbers. If server 2 has connections when one of them
+// is removed, the service stays in the kernel for up to a minute.
+func drainingConfig(name string, numbers ...int) model.Config {
+	config := model.Config{Name: name}
+	for _, n := range numbers {
+		s := farm(passes).Services[0]
+		s.Spec.ServiceKey = tabletest.VIP(n)
+		s.Drain = time.Minute
+		s.Servers[1].Drain = time.Minute
+		config.Services = append(config.Services, s)
+	}
+	return config
 }
 
-// An unloaded policy still removes a service. If its loop does not respond, it may have more to do.
-func TestALoopThatDoesNotRespondKeepsItsClaims(t *testing.T) {
-	k := ipvs.NewMemory()
-	withEngine(t, k, func(t *testing.T, e *Engine) {
-		c := farm(passes)
-		c.Services[0].Drain, c.Services[0].Servers[1].Drain = time.Minute, time.Minute
-		if err := e.Load(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(3 * time.Second)
-		if err := k.SetConnections(tabletest.VIP(1), tabletest.RIP(2), 7, 0); err != nil {
-			t.Fatal(err)
-		}
-		if err := e.Unload(t.Context(), "farm"); err != nil {
-			t.Fatal(err)
-		}
-		failed := 0
-		for range 50 { // with an ended context, select may reach the loop all the same
-			err := e.do(t.Context(), func(loops loopSet) error { return e.reapLoops(endedContext(t), loops) })
-			if err != nil {
-				failed++
+// expectClaims compares the claims, by the number of their service. A claim is written as the name of its policy,
+// followed by " removes" while that policy is removing the service.
+func expectClaims(t *testing.T, e *Engine, want map[int]string) {
+	t.Helper()
+	got := map[int]string{}
+	err := e.do(t.Context(), func(loopSet) error {
+		for key, c := range e.claims {
+			number := int(key.Addr.Addr().As4()[3])
+			got[number] = c.owner.name
+			if c.removing {
+				got[number] += " removes"
 			}
 		}
-		if failed == 0 {
-			t.Fatal("reapLoops never failed, want it to fail with a cancelled context")
-		}
-		status, err := e.Status(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(status.Policies) != 1 || !status.Policies[0].Removed {
-			t.Fatalf("got the policies %+v, want one that is removed", status.Policies)
+		return nil
+	})
+	must(t, err)
+
+	if !maps.Equal(got, want) {
+		t.Errorf("got the claims %v, want %v", got, want)
+	}
+}
+
+// reapLoops stops the loop of an unloaded policy once it reports that its services are gone. If the engine gets no
+// response, the loop may still be draining a service, and must be left running.
+func TestALoopThatDoesNotRespondKeepsItsClaims(t *testing.T) {
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		mustLoad(t, e, drainingConfig("farm", 1))
+		time.Sleep(3 * time.Second)
+		must(t, kernel.SetConnections(tabletest.VIP(1), tabletest.RIP(2), 7, 0))
+		must(t, e.Unload(t.Context(), "farm"))
+
+		failures := 0
+		for range raceAttempts {
+			err := e.do(t.Context(), func(loops loopSet) error { return e.reapLoops(cancelledContext(t), loops) })
+			if err != nil {
+				failures++
+			}
 		}
 
-		time.Sleep(time.Minute + 2*plan.ResyncEvery)
-		synctest.Wait()
-		status, err = e.Status(t.Context())
-		if err != nil {
-			t.Fatal(err)
+		if failures == 0 {
+			t.Fatal("reapLoops never failed, want it to fail with a cancelled context")
 		}
-		if len(status.Policies) != 0 {
-			t.Errorf("after the drain: got the policies %+v, want none", status.Policies)
+		policies := mustStatus(t, e).Policies
+		if len(policies) != 1 || !policies[0].Removed {
+			t.Fatalf("got the policies %+v, want one that is removed", policies)
 		}
-		if k.String() != "" {
-			t.Errorf("after the drain: got the table %q, want an empty one", k)
+
+		advance(time.Minute + 2*plan.ResyncEvery)
+
+		if got := mustStatus(t, e).Policies; len(got) != 0 {
+			t.Errorf("after the drain: got the policies %+v, want none", got)
 		}
+		expectTable(t, kernel, "")
 	})
 }
 
+// Between Hold and Release, services that are no longer declared stay in the kernel.
 func TestACancelledReleaseRemovesNothing(t *testing.T) {
-	k := ipvs.NewMemory()
-	withEngine(t, k, func(t *testing.T, e *Engine) {
-		c := farm(passes)
-		other := farm(passes).Services[0]
-		other.Spec.ServiceKey = tabletest.VIP(2)
-		c.Services = append(c.Services, other)
-		if err := e.Load(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		mustLoad(t, e, farms(1, 2))
 		time.Sleep(3 * time.Second)
-		table := k.String()
 		e.Hold()
-		if err := e.Load(t.Context(), farm(passes)); err != nil {
-			t.Fatal(err)
-		}
-		for range 50 { // with an ended context, select might reach the engine all the same
-			if err := e.Release(endedContext(t)); !errors.Is(err, context.Canceled) {
-				t.Errorf("got %v", err)
+		mustLoad(t, e, farms(1))
+
+		for range raceAttempts {
+			err := e.Release(cancelledContext(t))
+			if !errors.Is(err, context.Canceled) {
+				t.Errorf("Release: got %v, want context.Canceled", err)
 			}
 			synctest.Wait()
 		}
-		if got := k.String(); got != table {
-			t.Errorf("the kernel holds\n%s\nwant\n%s", got, table)
-		}
-		if err := e.Release(t.Context()); err != nil || strings.Contains(k.String(), "10.0.0.2") {
-			t.Errorf("%v, the kernel holds\n%s", err, k)
-		}
+		expectTable(t, kernel, "1 wrr: 1=1 2=3\n2 wrr: 1=1 2=3")
+
+		must(t, e.Release(t.Context()))
+		expectTable(t, kernel, "1 wrr: 1=1 2=3")
 	})
 }
 
-// The engine knows which services a loop declares, which ones it removes, and when it has removed
-// them.
-func TestClaimsFollowTheServices(t *testing.T) {
-	k := ipvs.NewMemory()
-	withEngine(t, k, func(t *testing.T, e *Engine) {
-		claimed := func(want map[int]string) {
-			t.Helper()
-			e.do(t.Context(), func(loopSet) error {
-				got := map[int]string{}
-				for n := range 4 {
-					if c, ok := e.claims[tabletest.VIP(n)]; ok {
-						got[n] = c.owner.name
-						if c.removing {
-							got[n] += " removes"
-						}
-					}
-				}
-				if len(got) != len(want) {
-					t.Errorf("got %v, want %v", got, want)
-				}
-				for n, by := range want {
-					if got[n] != by {
-						t.Errorf("got %v, want %v", got, want)
-					}
-				}
-				return nil
-			})
-		}
-		config := func(name string, numbers ...int) model.Config {
-			c := model.Config{Name: name}
-			for _, n := range numbers {
-				s := farm(passes).Services[0]
-				s.Spec.ServiceKey = tabletest.VIP(n)
-				s.Drain = time.Minute
-				s.Servers[1].Drain = time.Minute
-				c.Services = append(c.Services, s)
-			}
-			return c
-		}
-		must := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Error(err)
-			}
-		}
-		must(e.Load(t.Context(), config("a", 1, 2), config("b", 3)))
+func TestAServiceIsClaimedUntilItHasLeftTheKernel(t *testing.T) {
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		// Services 2 and 3 have clients, so their removal takes a minute.
+		mustLoad(t, e, drainingConfig("a", 1, 2), drainingConfig("b", 3))
 		time.Sleep(3 * time.Second)
-		must(k.SetConnections(tabletest.VIP(2), tabletest.RIP(2), 7, 0))
-		must(k.SetConnections(tabletest.VIP(3), tabletest.RIP(2), 7, 0))
-		claimed(map[int]string{1: "a", 2: "a", 3: "b"})
-		must(e.Load(t.Context(), config("a", 1)))
-		claimed(map[int]string{1: "a", 2: "a removes", 3: "b"})
-		must(e.Load(t.Context(), config("a", 3), config("b", 1, 2)))
-		claimed(map[int]string{1: "b", 2: "b", 3: "a"})
-		must(e.Unload(t.Context(), "b"))
-		time.Sleep(2 * plan.ResyncEvery) // by then it is known which servers have no connections
-		claimed(map[int]string{2: "b removes", 3: "a"})
+		must(t, kernel.SetConnections(tabletest.VIP(2), tabletest.RIP(2), 7, 0))
+		must(t, kernel.SetConnections(tabletest.VIP(3), tabletest.RIP(2), 7, 0))
+		expectClaims(t, e, map[int]string{1: "a", 2: "a", 3: "b"})
+
+		// A policy keeps its claim on a service that it no longer declares.
+		mustLoad(t, e, drainingConfig("a", 1))
+		expectClaims(t, e, map[int]string{1: "a", 2: "a removes", 3: "b"})
+
+		// Policies that are loaded together can exchange services, even one that is being removed.
+		mustLoad(t, e, drainingConfig("a", 3), drainingConfig("b", 1, 2))
+		expectClaims(t, e, map[int]string{1: "b", 2: "b", 3: "a"})
+
+		// Service 1 goes as soon as a resync shows that it has no clients, and service 2 when its drain is over.
+		must(t, e.Unload(t.Context(), "b"))
+		time.Sleep(2 * plan.ResyncEvery)
+		expectClaims(t, e, map[int]string{2: "b removes", 3: "a"})
 		time.Sleep(2 * time.Minute)
-		claimed(map[int]string{3: "a"})
+		expectClaims(t, e, map[int]string{3: "a"})
+
+		// After Hold, the service of an unloaded policy stays in the kernel without a claim. Release removes it.
 		e.Hold()
-		must(e.Unload(t.Context(), "a"))
-		claimed(map[int]string{})
-		must(e.Release(t.Context()))
-		claimed(map[int]string{3: "a removes"})
+		must(t, e.Unload(t.Context(), "a"))
+		expectClaims(t, e, nil)
+		must(t, e.Release(t.Context()))
+		expectClaims(t, e, map[int]string{3: "a removes"})
 		time.Sleep(2 * time.Minute)
-		claimed(map[int]string{})
+		expectClaims(t, e, nil)
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"luavs/checks"
@@ -14,46 +13,94 @@ import (
 	"luavs/ipvs"
 )
 
-// combineFunc is a function used as a Combiner.
-type combineFunc func(ctx context.Context, v *model.ServerView) checks.Result
+// A combinerMode says whether the Combiner of twoChecks works, or how it fails.
+type combinerMode int
 
-func (f combineFunc) Combine(ctx context.Context, v *model.ServerView) checks.Result {
-	return f(ctx, v)
-}
+const (
+	combinerWorks combinerMode = iota
+	combinerErrs
+	combinerPanics
+	combinerHangs
+)
 
-// twoChecks are the checks a and b of a server, and a Combiner that needs one of them, or fails in the
-// way of its mode.
+// twoChecks is a test rig for one server with the checks "a" and "b". It is also the server's [model.Combiner], the
+// custom code that derives one verdict from both checks: the server is up if either of them is.
 type twoChecks struct {
-	mu    sync.Mutex
-	up    map[string]bool
-	mode  string
-	calls int // of the Combiner since the mode was set
+	t      *testing.T
+	engine *Engine
+
+	// mu guards the fields below it.
+	mu      sync.Mutex
+	passing map[string]bool
+	mode    combinerMode
+
+	// calls counts the calls of Combine since the mode was last set.
+	calls int
 }
 
-func (p *twoChecks) set(id string, up bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.up[id] = up
+// withTwoChecks runs a test in virtual time, once the server is up because check "a" passes.
+func withTwoChecks(t *testing.T, test func(*testing.T, *twoChecks)) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		r := &twoChecks{t: t, engine: e, passing: map[string]bool{"a": true}}
+		r.load()
+		r.expect(health.StateUp, "a is up")
+		test(t, r)
+	})
 }
 
-func (p *twoChecks) setMode(mode string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.mode, p.calls = mode, 0
+func (r *twoChecks) load() {
+	config := farm(passes)
+	srv := config.Services[0].Servers[0]
+	srv.Checks = []model.Check{r.newCheck("a"), r.newCheck("b")}
+	srv.Combiner = r
+	config.Services[0].Servers = []model.Server{srv}
+	mustLoad(r.t, r.engine, config)
 }
 
-// Combine implements [Combiner].
-func (p *twoChecks) Combine(ctx context.Context, v *model.ServerView) checks.Result {
-	p.mu.Lock()
-	p.calls++
-	mode := p.mode
-	p.mu.Unlock()
+func (r *twoChecks) newCheck(id string) model.Check {
+	check := farmCheck(checks.Func(func(context.Context, checks.Target) checks.Result {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.passing[id] {
+			return checks.Result{Outcome: checks.Pass}
+		}
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
+	}))
+	check.ID = id
+	check.Schedule = model.Every(time.Second)
+	return check
+}
+
+// passOnly makes the checks with the given IDs pass from now on, and the others fail.
+func (r *twoChecks) passOnly(ids ...string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	clear(r.passing)
+	for _, id := range ids {
+		r.passing[id] = true
+	}
+}
+
+func (r *twoChecks) setMode(mode combinerMode) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.mode = mode
+	r.calls = 0
+}
+
+// Combine implements [model.Combiner].
+func (r *twoChecks) Combine(ctx context.Context, v *model.ServerView) checks.Result {
+	r.mu.Lock()
+	r.calls++
+	mode := r.mode
+	r.mu.Unlock()
+
 	switch mode {
-	case "break":
+	case combinerErrs:
 		return checks.Result{Cause: checks.Script, Reason: "policy.lua:7: oops"}
-	case "panic":
-		panic("at the disco")
-	case "hang":
+	case combinerPanics:
+		panic("index out of range")
+	case combinerHangs:
 		<-ctx.Done()
 		return checks.Result{Cause: checks.Script, Reason: context.Cause(ctx).Error()}
 	}
@@ -65,77 +112,61 @@ func (p *twoChecks) Combine(ctx context.Context, v *model.ServerView) checks.Res
 	return checks.Result{Outcome: checks.Fail, Cause: checks.Verdict, Reason: "neither"}
 }
 
-func (p *twoChecks) check(id string) model.Check {
-	probe := checks.Func(func(context.Context, checks.Target) checks.Result {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if p.up[id] {
-			return checks.Result{Outcome: checks.Pass}
-		}
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
+// expect lets both checks run, and then compares the server's state and a part of its reason.
+func (r *twoChecks) expect(state health.State, reason string) {
+	r.t.Helper()
+	advance(3 * time.Second)
+
+	web := firstServiceStatus(r.t, r.engine)
+	srv := web.Servers[0]
+	if srv.State != state {
+		r.t.Errorf("got the state %v, want %v", srv.State, state)
+	}
+	if !strings.Contains(srv.Reason, reason) {
+		r.t.Errorf("got the reason %q, want it to contain %q", srv.Reason, reason)
+	}
+	if !web.Settled {
+		r.t.Error("the service has had no decision, want one")
+	}
+}
+
+func TestACombinerDecidesTheStateOfItsServer(t *testing.T) {
+	withTwoChecks(t, func(t *testing.T, r *twoChecks) {
+		r.passOnly()
+		r.expect(health.StateDown, "neither")
+
+		r.passOnly("b")
+		r.expect(health.StateUp, "b is up")
 	})
-	return model.Check{
-		ID:       id,
-		Probe:    probe,
-		Schedule: model.Every(time.Second),
-		Timeout:  time.Second,
-		Limits:   health.Limits{Rise: 1, Fall: 1},
-	}
 }
 
-func (p *twoChecks) load(t *testing.T, e *Engine) {
-	c := farm(passes)
-	srv := c.Services[0].Servers[0]
-	srv.Checks, srv.Combiner = []model.Check{p.check("a"), p.check("b")}, p
-	c.Services[0].Servers = []model.Server{srv}
-	if err := e.Load(t.Context(), c); err != nil {
-		t.Fatal(err)
-	}
+func TestAFailingCombinerChangesTheReasonButNotTheState(t *testing.T) {
+	withTwoChecks(t, func(t *testing.T, r *twoChecks) {
+		r.setMode(combinerErrs)
+		r.passOnly()
+		r.expect(health.StateUp, "policy.lua:7: oops")
+
+		r.setMode(combinerPanics)
+		r.expect(health.StateUp, "index out of range")
+	})
 }
 
-func TestACombinerDecides(t *testing.T) {
-	p := &twoChecks{up: map[string]bool{"a": true}}
-	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-		expect := func(after string, state health.State, reason string) {
-			t.Helper()
-			time.Sleep(3 * time.Second)
-			synctest.Wait()
-			status, err := e.Status(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
-			s := status.Policies[0].Services[0]
-			srv := s.Servers[0]
-			if srv.State != state {
-				t.Errorf("%s: got the state %v, want %v", after, srv.State, state)
-			}
-			if !strings.Contains(srv.Reason, reason) {
-				t.Errorf("%s: got the reason %q, want it to contain %q", after, srv.Reason, reason)
-			}
-			if !s.Settled {
-				t.Errorf("%s: the service has had no decision, want one", after)
-			}
+func TestAHangingCombinerKeepsItsLastVerdictAndIsNotCalledTwice(t *testing.T) {
+	withTwoChecks(t, func(t *testing.T, r *twoChecks) {
+		r.setMode(combinerHangs)
+		r.passOnly()
+		r.expect(health.StateUp, "a is up")
+		if r.calls != 1 {
+			t.Errorf("got %d concurrent calls, want 1", r.calls)
 		}
-		p.load(t, e)
-		expect("one is up", health.StateUp, "a is up")
-		p.set("a", false)
-		expect("none is up", health.StateDown, "neither")
-		p.set("b", true)
-		expect("the other is up", health.StateUp, "b is up")
-		p.setMode("break")
-		p.set("b", false)
-		expect("an error changes nothing", health.StateUp, "policy.lua:7: oops")
-		p.setMode("panic")
-		expect("nor does a panic", health.StateUp, "at the disco")
-		p.setMode("hang")
-		expect("nor one that never ends", health.StateUp, "at the disco")
-		if p.calls != 1 {
-			t.Errorf("%d calls at once", p.calls)
-		}
-		p.load(t, e)
-		expect("a reload keeps the verdict", health.StateUp, "")
-		p.setMode("either")
+
+		// The verdict also survives a reload.
+		r.load()
+		r.expect(health.StateUp, "")
+
+		// Once the hanging call has timed out, the next one can give a new verdict.
+		r.setMode(combinerWorks)
 		time.Sleep(model.DecisionTimeout)
-		expect("and it goes on", health.StateDown, "neither")
+		r.expect(health.StateDown, "neither")
 	})
 }

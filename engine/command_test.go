@@ -10,8 +10,11 @@ import (
 	"luavs/engine/model"
 )
 
-// commandTargetsOf parses lines "SERVICE NAME SERVER ADDR STATE". An underscore in SERVICE stands for a space, and the
-// SERVER "-" for an address that is in rotation although it is no server of the service.
+// An Order is a command of an operator, such as `luavs drain web1`.
+
+// commandTargetsOf returns the servers from which a command can select. Each line has the key and the name of a
+// service, and the name, address and state of a server. An underscore in the key stands for a space. The server "-" is
+// not declared, but in rotation because the policy function has returned its address.
 func commandTargetsOf(lines ...string) (all []commandTarget) {
 	states := map[string]health.State{"up": health.StateUp, "draining": health.StateDraining, "down": health.StateDown}
 	for _, line := range lines {
@@ -31,14 +34,6 @@ func commandTargetsOf(lines ...string) (all []commandTarget) {
 	return all
 }
 
-// errorText returns the message of an error, or "" for nil.
-func errorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
-}
-
 var threeServices = commandTargetsOf(
 	"tcp_10.0.0.1:80 web a 192.168.0.1:80 up",
 	"tcp_10.0.0.1:80 web b 192.168.0.2:80 draining",
@@ -47,7 +42,7 @@ var threeServices = commandTargetsOf(
 	"tcp_10.0.0.3:81 api c 192.168.0.1:81 draining",
 )
 
-func TestAnOrderSelectsServersByAddressNameAndService(t *testing.T) {
+func TestACommandSelectsServersByAddressNameAndService(t *testing.T) {
 	const allPorts = "web 192.168.0.1:80, app 192.168.0.1:80, api 192.168.0.1:81"
 	tests := []struct {
 		order Order
@@ -95,7 +90,7 @@ func TestADrainSelectsAllAddressesWithItsName(t *testing.T) {
 	}
 }
 
-func TestAnOrderSaysWhyItSelectsNoServer(t *testing.T) {
+func TestACommandSaysWhyItSelectsNoServer(t *testing.T) {
 	hosts := commandTargetsOf(
 		"tcp_10.0.0.1:80 web shop-1.example.net 192.168.0.1:80 up",
 		"tcp_10.0.0.1:80 web shop-17.example.net 192.168.0.17:80 up",
@@ -141,7 +136,8 @@ func TestAnOrderSaysWhyItSelectsNoServer(t *testing.T) {
 	}
 }
 
-func TestAnOrderBecomesAMarkOfTheOperator(t *testing.T) {
+// A mark is the record of a drain or of maintenance.
+func TestACommandBecomesAMarkOfTheOperator(t *testing.T) {
 	now := time.Unix(1000, 0)
 	tests := []struct {
 		order Order
@@ -167,7 +163,7 @@ func TestAnOrderBecomesAMarkOfTheOperator(t *testing.T) {
 	}
 }
 
-func TestOnlyMalformedOrdersAreRejected(t *testing.T) {
+func TestOnlyMalformedCommandsAreRejected(t *testing.T) {
 	tests := []struct {
 		order Order
 		want  string

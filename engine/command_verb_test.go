@@ -4,11 +4,9 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"log/slog"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"luavs/engine/health"
@@ -18,18 +16,23 @@ import (
 	"luavs/ipvs"
 )
 
+// The tests in this file read constants from the source code, so that they also cover verbs and events that are added
+// later.
+
 // stringConstants returns the values of the string constants that a Go file declares.
 func stringConstants(t *testing.T, path string) (values []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
+
 	for node := range ast.Preorder(file) {
-		if spec, ok := node.(*ast.ValueSpec); ok && len(spec.Values) == 1 {
-			if text, ok := spec.Values[0].(*ast.BasicLit); ok && text.Kind == token.STRING {
-				values = append(values, strings.Trim(text.Value, `"`))
-			}
+		spec, ok := node.(*ast.ValueSpec)
+		if !ok || len(spec.Values) != 1 {
+			continue
+		}
+		literal, ok := spec.Values[0].(*ast.BasicLit)
+		if ok && literal.Kind == token.STRING {
+			values = append(values, strings.Trim(literal.Value, `"`))
 		}
 	}
 	if len(values) == 0 {
@@ -38,56 +41,57 @@ func stringConstants(t *testing.T, path string) (values []string) {
 	return values
 }
 
+// A verb names what an operator's command does, such as "drain".
 func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
-	for _, do := range stringConstants(t, "command_verb.go") {
-		if do == DoYield {
-			continue
+	for _, name := range stringConstants(t, "command_verb.go") {
+		if name == DoYield {
+			continue // This verb applies to a VIP, and not to a server.
 		}
-		synctest.Test(t, func(t *testing.T) {
-			e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-			go e.Run(t.Context())
+		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
 			config := farm(passes)
 			config.Services[0].Join = func(m model.Member) (model.Server, error) {
 				return model.Server{Name: m.Addr.String(), Destination: tabletest.Dest("9=1")}, nil
 			}
-			if err := e.Load(t.Context(), config); err != nil {
-				t.Fatal(err)
+			mustLoad(t, e, config)
+			tested := Order{Do: name, By: "the test"}
+			if verbOf(name).fields.has(needsWeight) {
+				tested.Weight = new(7)
 			}
-			last := Order{Do: do, By: "the test"}
-			if verbOf(do).fields.has(needsWeight) {
-				last.Weight = new(7)
-			}
-			// Each verb applies to a server that was added and is drained.
-			for _, o := range []Order{{Do: DoAdd}, {Do: DoDrain}, last} {
+
+			// Only an added server can be removed, and only a drained one resumed, so server 9 is made both first.
+			for _, command := range []Order{{Do: DoAdd}, {Do: DoDrain}, tested} {
 				time.Sleep(time.Minute)
-				o.Server = tabletest.RIP(9).String()
-				if _, err := e.Order(t.Context(), o); err != nil {
-					t.Fatal(err)
-				}
+				command.Server = tabletest.RIP(9).String()
+				mustOrder(t, e, command)
 			}
+
 			entries := e.Journal().Find(journal.Query{}).Entries
-			isOfOrder := func(e journal.Entry) bool {
-				return e.By == last.By && string(e.Kind) == do && e.Kind.IsKnown()
+			recordsCommand := func(entry journal.Entry) bool {
+				return entry.By == tested.By && string(entry.Kind) == name && entry.Kind.IsKnown()
 			}
-			if !slices.ContainsFunc(entries, isOfOrder) {
-				t.Errorf("%s has no entry of a known kind in the journal: %+v", do, entries)
+			if !slices.ContainsFunc(entries, recordsCommand) {
+				t.Errorf("%s: the event history is %+v, want an entry of a known kind for the command", name, entries)
 			}
 		})
 	}
 }
 
-func TestTheJournalKnowsEachKind(t *testing.T) {
+func TestTheEventHistoryKnowsEachKindOfEventAndEachState(t *testing.T) {
 	names := stringConstants(t, "journal/kind.go")
-	// The event history records EventResolved under another name, as cleared.
+
+	// The history has no entries with the names of these events. It records EventResolved as "cleared".
 	notRecorded := []model.EventKind{model.EventStop, model.EventQuorumFound, model.EventResolved}
-	for _, event := range stringConstants(t, "model/event.go") {
-		if !slices.Contains(notRecorded, model.EventKind(event)) {
-			names = append(names, event)
+	for _, name := range stringConstants(t, "model/event.go") {
+		if !slices.Contains(notRecorded, model.EventKind(name)) {
+			names = append(names, name)
 		}
 	}
+
+	// The first number beyond the last state is printed as "unknown", which ends the loop.
 	for state := health.StateUp; state.String() != health.StateUnknown.String(); state++ {
 		names = append(names, state.String())
 	}
+
 	for _, name := range names {
 		if !journal.Kind(name).IsKnown() {
 			t.Errorf("%q has no row in the table of journal/kind.go", name)

@@ -3,117 +3,126 @@ package engine
 import (
 	"context"
 	"errors"
-	"log/slog"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
+	"luavs/checks"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
 
-// foreignTable has a foreign service.
-const foreignTable = "-A -t 10.0.0.9:80 -s rr\n-a -t 10.0.0.9:80 -r 192.168.0.9:80 -g -w 1\n"
-
 func TestFlushAtEndDeletesOnlyOwnedServices(t *testing.T) {
-	for name, hang := range map[string]bool{
-		"the loops end at once": false,
-		"a job ends late":       true,
-	} {
-		t.Run(name, func(t *testing.T) {
+	const foreign = "9 rr: 9=1d"
+	tests := []struct {
+		name        string
+		hasStuckJob bool
+	}{
+		{name: "the loop stops immediately"},
+		{name: "a job ignores the cancellation", hasStuckJob: true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				kernel := ipvs.NewMemory()
-				foreign, err := ipvs.ParseSave(strings.NewReader(foreignTable))
-				if err != nil {
-					t.Fatal(err)
-				}
-				for _, s := range plan.Plan(nil, foreign) {
-					kernel.Apply([]ipvs.Change{s.Change})
-				}
-				e := New(kernel, slog.New(slog.DiscardHandler))
+				tabletest.MustApply(t, kernel, plan.Plan(nil, tabletest.Table(foreign)))
+				e := New(kernel, discardLog)
 				e.FlushAtEnd()
-				ctx, stop := context.WithCancel(t.Context())
-				ended := make(chan error, 1)
-				go func() { ended <- e.Run(ctx) }()
-				release := make(chan struct{})
-				c := farm(passes)
-				if hang {
-					c.Jobs = []model.Job{
-						{Name: "deaf", Schedule: model.Every(time.Second), Run: func(context.Context) { <-release }},
-					}
+				stop := startEngine(t, e)
+
+				config := farm(passes)
+				unblock := make(chan struct{})
+				defer close(unblock)
+				if tt.hasStuckJob {
+					block := func(context.Context) { <-unblock }
+					config.Jobs = []model.Job{{Name: "stuck", Schedule: model.Every(time.Second), Run: block}}
 				}
-				if err := e.Load(t.Context(), c); err != nil {
-					t.Fatal(err)
-				}
-				time.Sleep(5 * time.Second)
+				mustLoad(t, e, config)
+				advance(5 * time.Second)
+				expectTable(t, kernel, "1 wrr: 1=1 2=3\n"+foreign)
+
+				// Run waits for a stuck job, but it must flush the table before that.
+				go stop()
 				synctest.Wait()
-				if kernel.String() == foreignTable {
-					t.Fatal("no service was created")
-				}
-				stop()
-				synctest.Wait()
-				if diff := cmp.Diff(foreignTable, kernel.String()); diff != "" {
-					t.Errorf("-want +got:\n%s", diff)
-				}
-				close(release)
-				if err := <-ended; !errors.Is(err, context.Canceled) {
-					t.Errorf("Run: got %v", err)
-				}
+
+				expectTable(t, kernel, foreign)
 			})
 		})
 	}
 }
 
-// stuckKernel blocks all readings once stuck is set, until release is closed.
+// stuckKernel is a kernel whose Table method blocks from the time that isStuck is set until unblock is closed.
 type stuckKernel struct {
 	*ipvs.Memory
-	stuck   atomic.Bool
-	release chan struct{}
+	isStuck atomic.Bool
+	unblock chan struct{}
 }
 
 func (k *stuckKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
-	if k.stuck.Load() {
-		<-k.release
+	if k.isStuck.Load() {
+		<-k.unblock
 	}
 	return k.Memory.Table(keys...)
 }
 
+// Pass returns when each loop has completed a cycle. The daemon uses it to show systemd's watchdog that it is alive.
 func TestPassWaitsForALoopThatHangs(t *testing.T) {
+	kernel := &stuckKernel{Memory: ipvs.NewMemory()}
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		kernel.unblock = make(chan struct{})
+		mustLoad(t, e, farm(passes))
+		synctest.Wait()
+		must(t, e.Pass(t.Context()))
+
+		// The loop gets stuck when it reads the table for its next resync.
+		kernel.isStuck.Store(true)
+		time.Sleep(plan.ResyncEvery + time.Second)
+		returned := make(chan error, 1)
+		go func() { returned <- e.Pass(t.Context()) }()
+		advance(time.Minute)
+		if len(returned) > 0 {
+			t.Error("Pass has returned although the loop hangs, want it to wait")
+		}
+
+		close(kernel.unblock)
+		must(t, <-returned)
+	})
+}
+
+func TestAStoppedEngineReturnsErrStopped(t *testing.T) {
+	e := New(ipvs.NewMemory(), discardLog)
+	stop := startEngine(t, e)
+	stop()
+
+	_, statusErr := e.Status(t.Context())
+	errs := map[string]error{
+		"Status": statusErr,
+		"Load":   e.Load(t.Context(), farm(passes)),
+		"Pass":   e.Pass(t.Context()),
+	}
+
+	for method, err := range errs {
+		if !errors.Is(err, ErrStopped) {
+			t.Errorf("%s: got %v, want ErrStopped", method, err)
+		}
+	}
+}
+
+func TestRunReturnsAlthoughProbesHang(t *testing.T) {
+	hangs := checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
+		<-ctx.Done()
+		return checks.Result{}
+	})
 	synctest.Test(t, func(t *testing.T) {
-		kernel := &stuckKernel{Memory: ipvs.NewMemory(), release: make(chan struct{})}
-		e := New(kernel, slog.New(slog.DiscardHandler))
-		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error, 1)
-		go func() { ended <- e.Run(ctx) }()
-		e.Load(t.Context(), farm(passes))
-		synctest.Wait()
-		if err := e.Pass(t.Context()); err != nil {
-			t.Error(err)
-		}
-		kernel.stuck.Store(true)
-		time.Sleep(plan.ResyncEvery + time.Second) // the loop reads the table
-		passed := make(chan error, 1)
-		go func() { passed <- e.Pass(t.Context()) }()
-		time.Sleep(time.Minute)
-		synctest.Wait()
-		select {
-		case err := <-passed:
-			t.Errorf("Pass returned (%v) though the loop stands still", err)
-		default:
-		}
-		close(kernel.release)
-		if err := <-passed; err != nil {
-			t.Error(err)
-		}
+		e := New(ipvs.NewMemory(), discardLog)
+		stop := startEngine(t, e)
+		mustLoad(t, e, farm(hangs))
+		time.Sleep(2500 * time.Millisecond)
+
+		// stop checks the result of Run, and synctest fails the test if a probe is still blocked afterwards.
 		stop()
-		<-ended
-		if err := e.Pass(t.Context()); !errors.Is(err, ErrStopped) {
-			t.Errorf("after the end: got %v", err)
-		}
 	})
 }

@@ -2,46 +2,47 @@ package engine
 
 import (
 	"testing"
-	"time"
 
-	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-// eventRecorder records one kind of event of one service.
+// eventRecorder is a [model.Observer] that subscribes to one kind of event of one service, and records those events.
 type eventRecorder struct {
-	kind   model.EventKind
-	of     ipvs.ServiceKey
-	events []model.Event
+	kind    model.EventKind
+	service ipvs.ServiceKey
+	events  []model.Event
 }
 
-func (o *eventRecorder) Hears(kind model.EventKind, of ipvs.ServiceKey) bool {
-	return kind == o.kind && of == o.of
+func (r *eventRecorder) Hears(kind model.EventKind, key ipvs.ServiceKey) bool {
+	return kind == r.kind && key == r.service
 }
 
-func (o *eventRecorder) Observe(e model.Event) { o.events = append(o.events, e) }
+func (r *eventRecorder) Observe(e model.Event) { r.events = append(r.events, e) }
 
-// TestUnwantedEventsMakeNoViews has all servers of two services come up.
-func TestUnwantedEventsMakeNoViews(t *testing.T) {
-	c := sharingFarm(2, 3, tcpCheck(0))
-	observed, other := c.Services[1].Spec.ServiceKey, c.Services[0].Spec.ServiceKey
-	o := &eventRecorder{kind: model.EventUp, of: observed}
-	c.Observer = o
+// An event carries a view, which is an immutable copy of its server. Building one costs time and memory.
+func TestEventsAndTheirViewsAreOnlyMadeForASubscriber(t *testing.T) {
+	const serversOfEach = 3
+	config := sharingFarm(2, serversOfEach, tcpCheck(0))
+	ignored := config.Services[0].Spec.ServiceKey
+	subscribed := config.Services[1].Spec.ServiceKey
+	recorder := &eventRecorder{kind: model.EventUp, service: subscribed}
+	config.Observer = recorder
 	l := idleLoop(t.Context())
-	l.activate(c)
+	l.activate(config)
 	l.runCycle()
-	for _, srv := range l.services.declared[observed].servers {
-		l.monitors.Report(srv.Checks()[0], checks.Result{Outcome: checks.Pass}, time.Now())
-	}
+
+	// Both services share their checks, so these results bring up the servers of both.
+	l.reportPasses(l.services.declared[subscribed].servers)
 	l.runCycle()
-	if len(o.events) != 3 {
-		t.Errorf("%d events, want the three of one service", len(o.events))
+
+	if got := len(recorder.events); got != serversOfEach {
+		t.Errorf("got %d events, want %d", got, serversOfEach)
 	}
-	for _, e := range o.events {
-		if got := e.Service.Spec.ServiceKey; got != observed {
-			t.Errorf("event %v: got the service %v, want %v", e.Kind, got, observed)
+	for _, e := range recorder.events {
+		if got := e.Service.Spec.ServiceKey; got != subscribed {
+			t.Errorf("event %v: got the service %v, want %v", e.Kind, got, subscribed)
 		}
 		if e.Server == nil {
 			t.Errorf("event %v has no server, want one", e.Kind)
@@ -50,7 +51,7 @@ func TestUnwantedEventsMakeNoViews(t *testing.T) {
 			t.Errorf("event %v: got the state %v, want up", e.Kind, e.New)
 		}
 	}
-	for _, srv := range l.services.declared[other].servers {
+	for _, srv := range l.services.declared[ignored].servers {
 		if srv.State() != health.StateUp {
 			t.Errorf("a server of the other service is %v, want up", srv.State())
 		}

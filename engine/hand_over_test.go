@@ -13,61 +13,64 @@ import (
 	"luavs/ipvs"
 )
 
-// After a service was handed over, its old loop does not change it: neither by a decision that was
-// under way, nor by results of a check that another of its services shares.
-func TestAServiceThatWasHandedOverIsLeftAlone(t *testing.T) {
-	k := ipvs.NewMemory()
-	var failing atomic.Bool
-	var blocked atomic.Pointer[chan struct{}] // what the policy function waits for; nil: it does not wait
-	probe := checks.Func(func(_ context.Context, target checks.Target) checks.Result {
-		if failing.Load() && target.Addr == tabletest.RIP(1) {
-			return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "gone"}
-		}
-		return checks.Result{Outcome: checks.Pass}
-	})
-	withEngine(t, k, func(t *testing.T, e *Engine) {
-		c := farm(probe)
-		for i := range c.Services[0].Servers {
-			c.Services[0].Servers[i].Checks[0].Shared = true
-		}
-		other := c.Services[0]
-		other.Name, other.Spec.ServiceKey = "other", tabletest.VIP(2)
-		c.Services = append(c.Services, other)
-		c.Services[0].Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) {
-			if wait := blocked.Load(); wait != nil {
-				<-*wait
-				return nil, nil // no member
+// When a service moves to another policy, the loop of its old policy hands it over. Two things could still make that
+// loop change the service: a call of the policy function that was under way, and the results of a check that the
+// service shared with one that stays.
+func TestALoopDoesNotChangeAServiceThatItHasHandedOver(t *testing.T) {
+	handedOver, staying := tabletest.VIP(1), tabletest.VIP(2)
+	kernel := ipvs.NewMemory()
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		var server1Fails atomic.Bool
+		probe := checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+			if server1Fails.Load() && target.Addr == tabletest.RIP(1) {
+				return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: "gone"}
 			}
-			return []ipvs.Destination{tabletest.Dest("1=1"), tabletest.Dest("2=3")}, nil
+			return checks.Result{Outcome: checks.Pass}
 		})
-		if err := e.Load(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+		config := farmWith(func(c *model.Check) {
+			c.Probe = probe
+			c.Shared = true
+		})
+		other := config.Services[0]
+		other.Name = "other"
+		other.Spec.ServiceKey = staying
+		config.Services = append(config.Services, other)
+
+		// Once it is told to block, the policy function waits, and then takes all servers out of rotation.
+		var blocks atomic.Bool
+		unblock := make(chan struct{})
+		config.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) {
+			if blocks.Load() {
+				<-unblock
+				return nil, nil
+			}
+			return tabletest.Members("1=1 2=3"), nil
+		})
+		mustLoad(t, e, config)
 		time.Sleep(5 * time.Second)
-		wait := make(chan struct{})
-		blocked.Store(&wait)
-		if err := c.Handle.Decide(t.Context(), tabletest.VIP(1)); err != nil {
-			t.Fatal(err)
-		}
+		blocks.Store(true)
+		must(t, config.Handle.Decide(t.Context(), handedOver))
 		synctest.Wait()
-		if err := e.do(t.Context(), func(loops loopSet) error {
-			return loops["farm"].doBeforeCycle(t.Context(), func() error {
-				loops["farm"].handOverServices([]ipvs.ServiceKey{tabletest.VIP(1)})
-				return nil
-			})
-		}); err != nil {
-			t.Fatal(err)
-		}
-		close(wait)
-		failing.Store(true)
-		time.Sleep(5 * time.Second)
-		synctest.Wait()
-		const first = "-A -t 10.0.0.1:80 -s wrr\n" +
-			"-a -t 10.0.0.1:80 -r 192.168.0.1:80 -m -w 1\n" +
-			"-a -t 10.0.0.1:80 -r 192.168.0.2:80 -m -w 3\n"
-		const second = "-A -t 10.0.0.2:80 -s wrr\n-a -t 10.0.0.2:80 -r 192.168.0.2:80 -m -w 3\n"
-		if got := k.String(); got != first+second {
-			t.Errorf("the kernel holds\n%s\nwant\n%s", got, first+second)
-		}
+
+		handOver(t, e, config.Name, handedOver)
+		close(unblock)
+		server1Fails.Store(true)
+		advance(5 * time.Second)
+
+		// Only the service that stays with the policy has lost server 1.
+		expectTable(t, kernel, "1 wrr: 1=1 2=3\n2 wrr: 2=3")
 	})
+}
+
+// handOver makes the loop of a policy give up a service, as the engine does before another policy takes it over.
+func handOver(t *testing.T, e *Engine, policy string, key ipvs.ServiceKey) {
+	t.Helper()
+	err := e.do(t.Context(), func(loops loopSet) error {
+		l := loops[policy]
+		return l.doBeforeCycle(t.Context(), func() error {
+			l.handOverServices([]ipvs.ServiceKey{key})
+			return nil
+		})
+	})
+	must(t, err)
 }

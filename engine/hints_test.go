@@ -1,36 +1,49 @@
 package engine
 
 import (
-	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
 
+// The status hints at kernel settings that leave clients tied to a removed server, but only while that can affect
+// anybody: the service must have clients, and must have lost a server recently or be about to.
 func TestRemovalsAffectClientsOfBusyServicesForAWhile(t *testing.T) {
+	const draining, notDraining = true, false
+	oneServer := []ipvs.DestinationEntry{{Destination: ipvs.Destination{Addr: tabletest.RIP(1)}}}
+
 	synctest.Test(t, func(t *testing.T) {
-		var k kernelEntry
-		want := func(when string, isDraining, want bool) {
-			t.Helper()
-			if got := k.removals.affectClients(isDraining); got != want {
-				t.Errorf("%s: got %v, want %v", when, got, want)
-			}
+		var entry kernelEntry
+
+		entry.storeReading(&ipvs.Entry{Destinations: oneServer})
+		if entry.removals.affectClients(draining) {
+			t.Error("a drain without clients: got true, want false")
 		}
-		servers := []ipvs.DestinationEntry{
-			{Destination: ipvs.Destination{Addr: netip.MustParseAddrPort("192.168.0.1:80")}},
+
+		entry.accept(&ipvs.Entry{})
+		if entry.removals.affectClients(notDraining) {
+			t.Error("a removal without clients: got true, want false")
 		}
-		k.storeReading(&ipvs.Entry{Destinations: servers})
-		want("drain without clients", true, false)
-		k.accept(&ipvs.Entry{})
-		want("removal without clients", false, false)
-		k.storeReading(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
-		want("the counters show clients only after the removal", false, true)
+
+		entry.storeReading(&ipvs.Entry{Stats: ipvs.Stats{Connections: 1}})
+		if !entry.removals.affectClients(notDraining) {
+			t.Error("clients that the counters show only after the removal: got false, want true")
+		}
+
 		time.Sleep(strandedTimeout)
-		want("long after the removal", false, false)
-		k.accept(&ipvs.Entry{Destinations: servers})
-		want("addition", false, false)
-		want("drain", true, true)
+		if entry.removals.affectClients(notDraining) {
+			t.Error("long after the removal: got true, want false")
+		}
+
+		entry.accept(&ipvs.Entry{Destinations: oneServer})
+		if entry.removals.affectClients(notDraining) {
+			t.Error("after a server was added: got true, want false")
+		}
+		if !entry.removals.affectClients(draining) {
+			t.Error("a drain with clients: got false, want true")
+		}
 	})
 }

@@ -3,29 +3,31 @@ package engine
 import (
 	"context"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
 
-// unreliableNetwork is a network of four servers that may be lost. It is the check of each server, and
-// its Combiner, which repeats the last result.
+// A director is isolated if many servers stop responding together. It then assumes that its own network has failed,
+// and takes back the failures that led to that conclusion.
+
+// unreliableNetwork is a network that a test can cut off. It is both the check and the [model.Combiner] of its servers.
 type unreliableNetwork struct {
-	lost         atomic.Bool
-	verdictTakes time.Duration
+	isDown atomic.Bool
+
+	// combinerDelay is how long each call of Combine takes.
+	combinerDelay time.Duration
 }
 
-// Check implements [checks.Check].
-func (n *unreliableNetwork) Check(ctx context.Context, t checks.Target) checks.Result {
-	if n.lost.Load() {
+// Check implements [checks.Check]. It advises the weight 7, or times out while the network is down.
+func (n *unreliableNetwork) Check(ctx context.Context, _ checks.Target) checks.Result {
+	if n.isDown.Load() {
 		<-ctx.Done()
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no response"}
 	}
@@ -36,88 +38,80 @@ func (n *unreliableNetwork) Check(ctx context.Context, t checks.Target) checks.R
 	}
 }
 
-// Combine implements [Combiner].
-func (n *unreliableNetwork) Combine(ctx context.Context, v *model.ServerView) checks.Result {
-	time.Sleep(n.verdictTakes)
-	r := v.Checks[0].Last
+// Combine implements [model.Combiner]. It repeats the outcome of the check, and advises three times the weight.
+func (n *unreliableNetwork) Combine(_ context.Context, v *model.ServerView) checks.Result {
+	time.Sleep(n.combinerDelay)
+	last := v.Checks[0].Last
 	return checks.Result{
-		Outcome: r.Outcome,
+		Outcome: last.Outcome,
 		Cause:   checks.Verdict,
-		Reason:  "of my own: " + r.Reason,
+		Reason:  "combined: " + last.Reason,
 		Advice:  checks.Advice{Kind: checks.ScaleWeight, Value: 300},
 	}
 }
 
-// load loads a policy with the servers in two services.
-func (n *unreliableNetwork) load(t *testing.T, e *Engine, fall int) {
-	c := model.Config{Name: "lossy", Isolation: model.Isolation{Hosts: 3, Services: 2, Hold: time.Hour}}
-	for i := range 2 {
-		s := model.Service{
-			Name: strconv.Itoa(i),
-			Spec: ipvs.Service{ServiceKey: tabletest.VIP(i + 1), Scheduler: "wrr"},
-		}
-		for j := range 2 {
-			check := model.Check{
-				ID:       "lossy",
-				Probe:    n,
-				Schedule: model.Every(2 * time.Second),
-				Timeout:  time.Second,
-				Limits:   health.Limits{Rise: 1, Fall: fall},
-			}
-			d := ipvs.Destination{Addr: tabletest.RIP(2*i + j + 1), Weight: 1}
+// config declares service 1 with servers 1 and 2, and service 2 with servers 3 and 4. A check goes down after fall
+// failures, and three silent servers make the director isolated.
+func (n *unreliableNetwork) config(fall int) model.Config {
+	check := farmCheck(n)
+	check.Limits.Fall = fall
+
+	config := model.Config{Name: "lossy", Isolation: model.Isolation{Hosts: 3, Services: 2, Hold: time.Hour}}
+	for i, entry := range tabletest.Table("1 wrr: 1=1 2=1\n2 wrr: 3=1 4=1") {
+		s := model.Service{Name: strconv.Itoa(i), Spec: entry.Service}
+		for _, d := range entry.Destinations {
 			s.Servers = append(s.Servers, model.Server{
 				Name:        d.Addr.String(),
-				Destination: d,
+				Destination: d.Destination,
 				Checks:      []model.Check{check},
 				Combiner:    n,
 			})
 		}
-		c.Services = append(c.Services, s)
+		config.Services = append(config.Services, s)
 	}
-	e.machine = machineWith("")
-	if err := e.Load(t.Context(), c); err != nil {
-		t.Fatal(err)
-	}
+	return config
 }
 
-// TestACombinerIgnoresFailuresDuringIsolation loses the network twice.
-func TestACombinerIgnoresFailuresDuringIsolation(t *testing.T) {
-	for _, c := range []struct {
-		name  string
-		fall  int
-		takes time.Duration
+func TestIsolationAlsoTakesBackTheVerdictsOfACombiner(t *testing.T) {
+	// The weights show that the advice of both the check and the Combiner is in effect.
+	const allInRotation = "1 wrr: 1=21 2=21\n2 wrr: 3=21 4=21"
+	tests := []struct {
+		name          string
+		fall          int
+		combinerDelay time.Duration
 	}{
-		{"it takes servers down before isolation is detected", 3, 0},
-		{"it takes them down together with the check", 1, 0},
-		{"it returns when isolation is detected", 1, 1900 * time.Millisecond},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			n, kernel := &unreliableNetwork{verdictTakes: c.takes}, ipvs.NewMemory()
+		{name: "the Combiner takes servers down before their checks are down", fall: 3},
+		{name: "it takes them down together with their checks", fall: 1},
+		{name: "it is still running when isolation begins", fall: 1, combinerDelay: 1900 * time.Millisecond},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			network := &unreliableNetwork{combinerDelay: tt.combinerDelay}
+			kernel := ipvs.NewMemory()
 			withEngine(t, kernel, func(t *testing.T, e *Engine) {
-				n.load(t, e, c.fall)
-				time.Sleep(10 * time.Second)
-				want := kernel.String()
-				if strings.Count(want, "-w 21\n") != 4 {
-					t.Fatalf("the table is\n%s\nwant all four with the weight that is advised", want)
+				expectAllInRotationForTenSeconds := func() {
+					t.Helper()
+					for range 10 {
+						synctest.Wait()
+						expectTable(t, kernel, allInRotation)
+						time.Sleep(time.Second)
+					}
+					synctest.Wait()
+					expectTable(t, kernel, allInRotation)
 				}
+				e.machine = machineWith("")
+				mustLoad(t, e, network.config(tt.fall))
+				time.Sleep(10 * time.Second)
+				expectTable(t, kernel, allInRotation)
+
+				// The second outage shows that the first has left no state behind.
 				for range 2 {
-					n.lost.Store(true)
-					time.Sleep(12 * time.Second)
-					for range 10 {
-						synctest.Wait()
-						if got := kernel.String(); got != want {
-							t.Fatalf("while the network is lost, the table was\n%s\nand is\n%s", want, got)
-						}
-						time.Sleep(time.Second)
-					}
-					n.lost.Store(false)
-					for range 10 {
-						time.Sleep(time.Second)
-						synctest.Wait()
-						if got := kernel.String(); got != want {
-							t.Fatalf("when it is back, the table was\n%s\nand is\n%s", want, got)
-						}
-					}
+					network.isDown.Store(true)
+					time.Sleep(12 * time.Second) // Servers may be out of rotation until isolation is detected.
+					expectAllInRotationForTenSeconds()
+
+					network.isDown.Store(false)
+					expectAllInRotationForTenSeconds()
 				}
 			})
 		})

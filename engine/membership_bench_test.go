@@ -8,9 +8,10 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/engine/tabletest"
 )
 
-// BenchmarkLargeListChanges measures what the loop does for a list of 5,000 tagged servers in which one is replaced.
+// BenchmarkLargeListChanges measures the loop's work when a source replaces one of the 5,000 servers that it lists.
 func BenchmarkLargeListChanges(b *testing.B) {
 	const servers = 5000
 	pod := func(n int) model.Member {
@@ -29,8 +30,10 @@ func BenchmarkLargeListChanges(b *testing.B) {
 	l := idleLoop(b.Context())
 	l.activate(listingFarm(1, tcpCheck(0)))
 	l.runCycle()
-	s := l.services.declared[l.services.sequence[0]]
-	follow := func() {
+	s := l.serviceAt(0)
+
+	// applyListing delivers the listing, and lets its new servers pass their first check.
+	applyListing := func() {
 		s.listed.Sources()[0].Receive(listing, nil, time.Now())
 		l.runCycle()
 		for _, srv := range s.servers {
@@ -40,13 +43,35 @@ func BenchmarkLargeListChanges(b *testing.B) {
 		}
 		l.runCycle()
 	}
-	follow()
+	applyListing()
+
 	b.ReportAllocs()
 	for n := servers; b.Loop(); n++ {
 		listing.Members[n%servers] = pod(n)
-		follow()
+		applyListing()
 	}
+
 	if len(s.members) != servers {
 		b.Fatalf("%d servers are in rotation, want %d", len(s.members), servers)
+	}
+}
+
+// BenchmarkListings measures the loop's work when the sources of 2,000 services all replace their only server.
+func BenchmarkListings(b *testing.B) {
+	const services = 2000
+	l := idleLoop(b.Context())
+	l.activate(listingFarm(services, tcpCheck(0)))
+	l.runCycle()
+
+	for n := 0; b.Loop(); n++ {
+		for i := range services {
+			l.listOnly(l.serviceAt(i), tabletest.RIP(i+n%2+1))
+
+			// A running loop handles at most maxBatch messages between two cycles.
+			if i%maxBatch == 0 {
+				l.runCycle()
+			}
+		}
+		l.runCycle()
 	}
 }

@@ -10,81 +10,96 @@ import (
 	"luavs/ipvs"
 )
 
-// listingFarm is a config of services without declared servers, and with a source each.
-func listingFarm(services int, c model.Check) model.Config {
-	config := sharingFarm(services, 0, c)
+// listingFarm returns a config whose services declare no servers, but get them from a service discovery source each.
+// The listed servers get the given check. Tests supply the lists with listOnly.
+func listingFarm(services int, check model.Check) model.Config {
+	config := sharingFarm(services, 0, check)
 	for i := range config.Services {
 		s := &config.Services[i]
 		s.Sources = []model.Discovery{{ID: "file", Every: time.Minute, Timeout: time.Second}}
 		s.Join = func(m model.Member) (model.Server, error) {
 			d := ipvs.Destination{Addr: m.Addr, Weight: m.Weight}
-			return model.Server{Name: m.Addr.String(), Destination: d, Checks: []model.Check{c}}, nil
+			return model.Server{Name: m.Addr.String(), Destination: d, Checks: []model.Check{check}}, nil
 		}
 	}
 	return config
 }
 
-// listOnly has the source of a service list a single server.
+// serviceAt returns a service by its position in the config.
+func (l *loop) serviceAt(i int) *service { return l.services.declared[l.services.sequence[i]] }
+
+// listOnly acts as if the source of a service had listed a single server.
 func (l *loop) listOnly(s *service, addr netip.AddrPort) {
-	s.listed.Sources()[0].Receive(model.Listing{Members: []model.Member{{Addr: addr, Weight: 1}}}, nil, time.Now())
+	listing := model.Listing{Members: []model.Member{{Addr: addr, Weight: 1}}}
+	s.listed.Sources()[0].Receive(listing, nil, time.Now())
 }
 
-// TestACheckGoesOnWhenItsServerMovesToAnotherService moves a server from the first service to the
-// second, and from the second to the first.
-func TestACheckGoesOnWhenItsServerMovesToAnotherService(t *testing.T) {
-	for _, order := range [][]int{{0, 1}, {1, 0}} {
-		l := idleLoop(t.Context())
-		l.activate(listingFarm(2, tcpCheck(0)))
-		l.runCycle()
-		from := l.services.declared[l.services.sequence[order[0]]]
-		to := l.services.declared[l.services.sequence[order[1]]]
-		l.listOnly(from, tabletest.RIP(1))
-		l.listOnly(to, tabletest.RIP(2))
-		l.runCycle()
-		moves := from.servers[0].Checks()[0]
-		l.listOnly(from, tabletest.RIP(3))
-		l.listOnly(to, tabletest.RIP(1))
-		l.runCycle()
-		srv := to.servers[0]
-		m := srv.Checks()[0]
-		if m != moves {
-			t.Errorf("from %d to %d: the check is %+v, want the one that the server had", order[0], order[1], m)
-		}
-		if users := m.Servers(); len(users) != 1 || users[0] != srv {
-			t.Errorf("from %d to %d: the check is for %v, want only the moved server", order[0], order[1], users)
-		}
-		if l.queue.When(m).IsZero() {
-			t.Errorf("from %d to %d: the check has no next run, want one", order[0], order[1])
-		}
-		if l.queue.Len() != 4 { // of two sources and two checks
-			t.Errorf("from %d to %d: %d timers are due, want 4", order[0], order[1], l.queue.Len())
-		}
+// The loop updates one service after the other, so the direction decides whether the server is dropped or added first.
+func TestACheckContinuesWhenItsServerMovesToAnotherService(t *testing.T) {
+	tests := []struct {
+		name     string
+		from, to int
+	}{
+		{name: "to a later service", from: 0, to: 1},
+		{name: "to an earlier service", from: 1, to: 0},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			moving := tabletest.RIP(1)
+			l := idleLoop(t.Context())
+			l.activate(listingFarm(2, tcpCheck(0)))
+			l.runCycle()
+			from, to := l.serviceAt(tt.from), l.serviceAt(tt.to)
+			l.listOnly(from, moving)
+			l.listOnly(to, tabletest.RIP(2))
+			l.runCycle()
+			checkBefore := from.servers[0].Checks()[0]
+
+			l.listOnly(from, tabletest.RIP(3))
+			l.listOnly(to, moving)
+			l.runCycle()
+
+			moved := to.servers[0]
+			check := moved.Checks()[0]
+			if check != checkBefore {
+				t.Errorf("the check is %+v, want the one that the server had before", check)
+			}
+			if users := check.Servers(); len(users) != 1 || users[0] != moved {
+				t.Errorf("the check is for %v, want only the moved server", users)
+			}
+			if l.queue.When(check).IsZero() {
+				t.Error("the check has no next run, want one")
+			}
+			if got := l.queue.Len(); got != 4 {
+				t.Errorf("got %d timers, want 4: two for the sources, and two for the checks", got)
+			}
+		})
 	}
 }
 
-// TestACheckThatIsDeclaredTwiceEndsWithItsServer removes a server that has the same monitor twice.
-func TestACheckThatIsDeclaredTwiceEndsWithItsServer(t *testing.T) {
-	l := idleLoop(t.Context())
-	c := listingFarm(1, tcpCheck(0))
-	join := c.Services[0].Join
-	c.Services[0].Join = func(m model.Member) (model.Server, error) {
+func TestACheckThatIsDeclaredTwiceStopsWhenItsServerIsRemoved(t *testing.T) {
+	config := listingFarm(1, tcpCheck(0))
+	join := config.Services[0].Join
+	config.Services[0].Join = func(m model.Member) (model.Server, error) {
 		srv, err := join(m)
 		srv.Checks = append(srv.Checks, srv.Checks[0])
 		return srv, err
 	}
-	l.activate(c)
+	l := idleLoop(t.Context())
+	l.activate(config)
 	l.runCycle()
-	s := l.services.declared[l.services.sequence[0]]
-	l.listOnly(s, tabletest.RIP(1))
+	l.listOnly(l.serviceAt(0), tabletest.RIP(1))
 	l.runCycle()
-	l.listOnly(s, tabletest.RIP(2))
+
+	l.listOnly(l.serviceAt(0), tabletest.RIP(2))
 	l.runCycle()
-	if due := l.queue.Len(); due != 2 {
-		t.Errorf("%d timers are due, want those of the source and of the remaining server's check", due)
+
+	if got := l.queue.Len(); got != 2 {
+		t.Errorf("got %d timers, want 2: one for the source, and one for the check of the new server", got)
 	}
 }
 
-// countingKernel counts how often changes are applied.
+// countingKernel counts the calls of Apply.
 type countingKernel struct {
 	*ipvs.Memory
 	batches int
@@ -95,21 +110,24 @@ func (k *countingKernel) Apply(changes []ipvs.Change) []error {
 	return k.Memory.Apply(changes)
 }
 
-// TestListsThatArriveTogetherAreAppliedTogether has many services get a server each, which needs a check
-// path.
-func TestListsThatArriveTogetherAreAppliedTogether(t *testing.T) {
+// A check with ViaService sends its probes through IPVS. For that, each server needs a private service in the kernel,
+// which is called its check path.
+func TestTheCheckPathsOfListsThatArriveTogetherAreCreatedInOneBatch(t *testing.T) {
 	const services = 200
-	c := tcpCheck(0)
-	c.Shared, c.ViaService = false, true
+	check := tcpCheck(0)
+	check.Shared = false
+	check.ViaService = true
 	kernel := &countingKernel{Memory: ipvs.NewMemory()}
 	l := idleLoop(t.Context())
 	l.paths.Kernel = kernel
-	l.activate(listingFarm(services, c))
+	l.activate(listingFarm(services, check))
 	l.runCycle()
-	for i, key := range l.services.sequence {
-		l.listOnly(l.services.declared[key], tabletest.RIP(i+1))
+
+	for i := range services {
+		l.listOnly(l.serviceAt(i), tabletest.RIP(i+1))
 	}
 	l.runCycle()
+
 	if got := len(l.services.servers()); got != services {
 		t.Errorf("got %d servers, want %d", got, services)
 	}
@@ -118,21 +136,5 @@ func TestListsThatArriveTogetherAreAppliedTogether(t *testing.T) {
 	}
 	if kernel.batches != 1 {
 		t.Errorf("got %d batches of changes, want 1", kernel.batches)
-	}
-}
-
-// BenchmarkListings measures that the sources of 2,000 services list another server each.
-func BenchmarkListings(b *testing.B) {
-	l := idleLoop(b.Context())
-	l.activate(listingFarm(2000, tcpCheck(0)))
-	l.runCycle()
-	for n := 0; b.Loop(); n++ {
-		for i, key := range l.services.sequence {
-			l.listOnly(l.services.declared[key], tabletest.RIP(i+n%2+1))
-			if i%maxBatch == 0 {
-				l.runCycle()
-			}
-		}
-		l.runCycle()
 	}
 }

@@ -12,17 +12,11 @@ import (
 	"luavs/engine/tabletest"
 )
 
-// farmWith returns farm with changed checks.
-func farmWith(change func(*model.Check)) model.Config {
-	c := farm(passes)
-	for i := range c.Services[0].Servers {
-		change(&c.Services[0].Servers[i].Checks[0])
-	}
-	return c
-}
+// A monitor runs one check and holds its state. Servers with the same address and the same check can share a monitor.
 
-// dueChecks returns the number of timers, without the deadlines of first decisions.
-func dueChecks(l *loop) int {
+// scheduledMonitors counts the timers of a loop that belong to monitors. The only other timers in these tests limit
+// how long a service waits for its first results.
+func scheduledMonitors(l *loop) int {
 	n := l.queue.Len()
 	for _, s := range l.services.declared {
 		if s.waits.firstResults.deadline.Index().Taken() {
@@ -32,87 +26,97 @@ func dueChecks(l *loop) int {
 	return n
 }
 
-func TestAReloadContinuesChecks(t *testing.T) {
+func TestAReloadKeepsTheMonitorAndScheduleOfAnUnchangedCheck(t *testing.T) {
 	unchanged := func(*model.Check) {}
-	for _, tt := range []struct {
-		name   string
-		change func(*model.Check)
-		same   bool // the monitor goes on
-		onTime bool // and is due at the same time
+	tests := []struct {
+		name            string
+		change          func(*model.Check)
+		wantSameMonitor bool
+		wantSameDueTime bool
 	}{
-		{"nothing changed", unchanged, true, true},
-		{"another probe of the same settings", func(c *model.Check) { c.Probe = always(checks.Result{}) }, true, true},
-		{"other limits", func(c *model.Check) { c.Limits.Fall = 9 }, true, true},
-		{"another pause", func(c *model.Check) { c.Schedule = model.Every(time.Hour) }, true, false},
-		{"shared now", func(c *model.Check) { c.Shared = true }, true, true},
-		{"another check", func(c *model.Check) { c.ID = "another" }, false, false},
-	} {
+		{"nothing changes", unchanged, true, true},
+		{"a new probe with the same ID", func(c *model.Check) { c.Probe = fails }, true, true},
+		{"another fall", func(c *model.Check) { c.Limits.Fall = 9 }, true, true},
+		{"the check becomes shared", func(c *model.Check) { c.Shared = true }, true, true},
+		{"another interval", func(c *model.Check) { c.Schedule = model.Every(time.Hour) }, true, false},
+		{"another ID", func(c *model.Check) { c.ID = "another" }, false, false},
+	}
+	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := idleLoop(t.Context())
 				l.activate(farmWith(unchanged))
 				l.runCycle()
-				s := l.services.declared[tabletest.VIP(1)]
-				before := s.servers[0].Checks()[0]
+				web := l.services.declared[tabletest.VIP(1)]
+				before := web.servers[0].Checks()[0]
+
+				// Simulate a run that passes, which takes the monitor out of the queue until its result arrives.
 				time.Sleep(time.Second)
 				l.queue.Remove(before)
 				l.monitors.Report(before, checks.Result{Outcome: checks.Pass, Reason: "first"}, time.Now())
-				due := l.queue.When(before)
+				dueBefore := l.queue.When(before)
+
 				l.activate(farmWith(tt.change))
-				after := s.servers[0].Checks()[0]
-				if same := after == before; same != tt.same || same == l.queue.When(before).IsZero() {
-					t.Errorf("the same monitor: %v, due: %v, want %v", same, l.queue.When(before), tt.same)
+
+				after := web.servers[0].Checks()[0]
+				if got := after == before; got != tt.wantSameMonitor {
+					t.Errorf("the server has the same monitor: got %v, want %v", got, tt.wantSameMonitor)
 				}
-				if onTime := l.queue.When(after).Equal(due); onTime != tt.onTime {
-					t.Errorf("due as before: %v, want %v", onTime, tt.onTime)
+				if got := !l.queue.When(before).IsZero(); got != tt.wantSameMonitor {
+					t.Errorf("the old monitor is scheduled: got %v, want %v", got, tt.wantSameMonitor)
 				}
-				if after.State() != health.StateUp || dueChecks(l) != 2 {
-					t.Errorf("health %v, %d monitors are due, want up and 2", after.State(), dueChecks(l))
+				if got := l.queue.When(after).Equal(dueBefore); got != tt.wantSameDueTime {
+					t.Errorf("the next run is due at the same time: got %v, want %v", got, tt.wantSameDueTime)
+				}
+				if got := after.State(); got != health.StateUp {
+					t.Errorf("the check is %v, want up", got)
+				}
+				if got := scheduledMonitors(l); got != 2 {
+					t.Errorf("got %d scheduled monitors, want one for each of 2 servers", got)
 				}
 			})
 		})
 	}
 }
 
-// TestSharedChecksEndWithTheirLastServer removes servers from two services that share them, one by one.
-func TestSharedChecksEndWithTheirLastServer(t *testing.T) {
+func TestASharedMonitorRunsAsLongAsAnyServiceHasItsServer(t *testing.T) {
 	l := idleLoop(t.Context())
-	config := sharingFarm(2, 2, tcpCheck(0))
-	load := func(servers ...int) {
-		c := config
-		c.Services = nil
-		for i, s := range config.Services {
-			s.Servers = s.Servers[:servers[i]]
-			c.Services = append(c.Services, s)
-		}
-		l.activate(c)
-		l.runCycle()
+
+	// Each step is a reload. It says how many of the same two servers the first and the second service have.
+	steps := []struct{ inFirst, inSecond, wantMonitors int }{
+		{2, 2, 2},
+		{1, 2, 2},
+		{2, 1, 2},
+		{1, 1, 1},
+		{0, 1, 1},
+		{0, 0, 0},
+		{2, 2, 2},
 	}
-	for _, step := range []struct {
-		servers  []int
-		monitors int
-	}{
-		{[]int{2, 2}, 2},
-		{[]int{1, 2}, 2},
-		{[]int{2, 1}, 2},
-		{[]int{1, 1}, 1},
-		{[]int{0, 1}, 1},
-		{[]int{0, 0}, 0},
-		{[]int{2, 2}, 2},
-	} {
-		load(step.servers...)
-		monitors := map[*monitor.Monitor]int{}
+	for _, tt := range steps {
+		config := sharingFarm(2, 2, tcpCheck(0))
+		config.Services[0].Servers = config.Services[0].Servers[:tt.inFirst]
+		config.Services[1].Servers = config.Services[1].Servers[:tt.inSecond]
+
+		l.activate(config)
+		l.runCycle()
+
+		users := map[*monitor.Monitor]int{}
 		for _, srv := range l.services.servers() {
-			monitors[srv.Checks()[0]]++
+			users[srv.Checks()[0]]++
 		}
-		for m, n := range monitors {
-			if len(m.Servers()) != n || l.queue.When(m).IsZero() {
-				t.Errorf("%v: the monitor of %d servers has %d, and is due %v",
-					step.servers, n, len(m.Servers()), l.queue.When(m))
+		for m, want := range users {
+			if got := len(m.Servers()); got != want {
+				t.Errorf("%+v: a monitor knows %d servers, want the %d that use it", tt, got, want)
+			}
+			if l.queue.When(m).IsZero() {
+				t.Errorf("%+v: a monitor has no next run, want one", tt)
 			}
 		}
-		if len(monitors) != step.monitors || dueChecks(l) != step.monitors {
-			t.Errorf("%v: %d monitors, %d are due, want %d", step.servers, len(monitors), dueChecks(l), step.monitors)
+		if got := len(users); got != tt.wantMonitors {
+			t.Errorf("%+v: got %d monitors in use, want %d", tt, got, tt.wantMonitors)
+		}
+		if got := scheduledMonitors(l); got != tt.wantMonitors {
+			t.Errorf("%+v: got %d scheduled monitors, want %d", tt, got, tt.wantMonitors)
 		}
 	}
 }

@@ -18,9 +18,12 @@ import (
 	"luavs/ipvs"
 )
 
-// An observed is a test rig with one service of four servers and passive health checks. The servers are numbered from
+// Passive health checks (the policy field observe) watch the traffic of clients. If a server shows signs of trouble,
+// they test it immediately. If it fails while a peer passes, it is a suspect, and has weight 0 until it passes again.
+
+// A passiveRig runs an engine with one service of four servers and passive health checks. The servers are numbered from
 // 1. Each has a health check on a separate port, so the passive health checks probe its service port as well.
-type observed struct {
+type passiveRig struct {
 	*testing.T
 	engine *Engine
 	kernel *ipvs.Memory
@@ -29,9 +32,9 @@ type observed struct {
 	// mu guards the fields below it.
 	mu sync.Mutex
 
-	// health and port say how each server responds on its health port and on its service port.
-	health map[netip.Addr]answer
-	port   map[netip.Addr]answer
+	// healthPort and servicePort say how each server responds on these ports.
+	healthPort  responses
+	servicePort responses
 
 	// runs counts the checks and probes of all servers.
 	runs int
@@ -43,92 +46,105 @@ type observed struct {
 	lastReason string
 }
 
-// An answer is how a server responds to a check. The zero answer passes after a millisecond.
-type answer struct {
+// A checkResponse is how a server responds to a check. It passes unless it has a cause of failure.
+type checkResponse struct {
 	cause checks.Cause
 	delay time.Duration
 }
 
 var (
-	refuses = answer{cause: checks.Refused}
-	silence = answer{delay: time.Hour}
+	healthy = checkResponse{}
+	refuses = checkResponse{cause: checks.Refused}
+	silent  = checkResponse{delay: time.Hour}
 )
 
-// A farmProbe is a check of one port of the servers, which respond as its answers say.
-type farmProbe struct {
-	of      *observed
-	answers map[netip.Addr]answer
-}
-
-// Asks names another port than the server's own, so that the check does not replace the port probe.
-func (p farmProbe) Asks(server netip.AddrPort) netip.AddrPort {
-	return netip.AddrPortFrom(server.Addr(), 81)
-}
-
-func (p farmProbe) Check(ctx context.Context, t checks.Target) checks.Result {
-	p.of.mu.Lock()
-	a := p.answers[t.Addr.Addr()]
-	p.of.runs++
-	if a == refuses {
-		select {
-		case p.of.refused <- struct{}{}:
-		default:
-		}
-	}
-	p.of.mu.Unlock()
-
+// await returns the result of a check that gets this response, which takes a millisecond in addition to its delay.
+func (r checkResponse) await(ctx context.Context) checks.Result {
 	select {
 	case <-ctx.Done():
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "timeout"}
-	case <-time.After(time.Millisecond + a.delay):
+	case <-time.After(time.Millisecond + r.delay):
 	}
-	if a.cause != checks.NoCause {
-		return checks.Result{Outcome: checks.Fail, Cause: a.cause, Reason: "it failed"}
+	if r.cause != checks.NoCause {
+		return checks.Result{Outcome: checks.Fail, Cause: r.cause, Reason: "it failed"}
 	}
 	return checks.Result{Outcome: checks.Pass}
 }
 
-func (o *observed) Hears(kind model.EventKind, _ ipvs.ServiceKey) bool {
+// responses says how each server responds on one port. A server without an entry is healthy.
+type responses map[netip.Addr]checkResponse
+
+// A rigProbe is a check of one port of the rig's servers.
+type rigProbe struct {
+	rig       *passiveRig
+	responses responses
+}
+
+// Asks tells the engine which address the check connects to. It is not the service port, because a check of that port
+// would make a separate probe of it unnecessary.
+func (p rigProbe) Asks(server netip.AddrPort) netip.AddrPort {
+	return netip.AddrPortFrom(server.Addr(), 81)
+}
+
+// Check implements [checks.Check].
+func (p rigProbe) Check(ctx context.Context, t checks.Target) checks.Result {
+	p.rig.mu.Lock()
+	response := p.responses[t.Addr.Addr()]
+	p.rig.runs++
+	if response == refuses {
+		select {
+		case p.rig.refused <- struct{}{}:
+		default:
+		}
+	}
+	p.rig.mu.Unlock()
+
+	return response.await(ctx)
+}
+
+// Hears implements [model.Observer].
+func (r *passiveRig) Hears(kind model.EventKind, _ ipvs.ServiceKey) bool {
 	return kind == model.EventSuspect || kind == model.EventTrusted || kind == model.EventDown
 }
 
-func (o *observed) Observe(e model.Event) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.events = append(o.events, fmt.Sprint(e.Kind, " ", e.Server.Name))
-	o.lastReason = e.Reason
+// Observe implements [model.Observer].
+func (r *passiveRig) Observe(e model.Event) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.events = append(r.events, fmt.Sprint(e.Kind, " ", e.Server.Name))
+	r.lastReason = e.Reason
 }
 
-// withObserved runs a test in virtual time, once all servers are up. The setup, which may be nil, can change the rig
-// and its service before the service is loaded.
-func withObserved(t *testing.T, setup func(*observed, *model.Service), test func(*observed)) {
+// withPassiveChecks runs a test in virtual time, once all servers are up. The setup, which may be nil, can change the
+// rig and its service before the service is loaded.
+func withPassiveChecks(t *testing.T, setup func(*passiveRig, *model.Service), test func(*passiveRig)) {
 	kernel := ipvs.NewMemory()
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
-		o := &observed{T: t, engine: e, kernel: kernel, health: map[netip.Addr]answer{}, port: map[netip.Addr]answer{}}
-		service := o.newService()
+		r := &passiveRig{T: t, engine: e, kernel: kernel, healthPort: responses{}, servicePort: responses{}}
+		service := r.newService()
 		if setup != nil {
-			setup(o, &service)
+			setup(r, &service)
 		}
-		o.config = model.Config{Name: "web", Services: []model.Service{service}, Observer: o}
-		o.load()
-		o.expectWeights(time.Minute, "1 1 1 1")
-		test(o)
+		r.config = model.Config{Name: "web", Services: []model.Service{service}, Observer: r}
+		r.load()
+		r.expectWeights(time.Minute, "1 1 1 1")
+		test(r)
 	})
 }
 
-func (o *observed) newService() model.Service {
+func (r *passiveRig) newService() model.Service {
 	service := model.Service{
 		Name: "web",
 		Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"},
 		Observe: &model.Observe{
 			Patience: 100 * time.Millisecond,
 			Percent:  50,
-			Port:     &model.Check{Probe: farmProbe{o, o.port}, Timeout: time.Second},
+			Port:     &model.Check{Probe: rigProbe{r, r.servicePort}, Timeout: time.Second},
 		},
 	}
 	check := model.Check{
 		ID:       "http",
-		Probe:    farmProbe{o, o.health},
+		Probe:    rigProbe{r, r.healthPort},
 		Shared:   true,
 		OnDemand: true,
 		Schedule: model.Every(10 * time.Second),
@@ -138,112 +154,95 @@ func (o *observed) newService() model.Service {
 	for n := 1; n <= 4; n++ {
 		service.Servers = append(service.Servers, model.Server{
 			Name:        fmt.Sprint(n),
-			Destination: tabletest.Dest(fmt.Sprint(n, "=1")),
+			Destination: ipvs.Destination{Addr: tabletest.RIP(n), Weight: 1},
 			Checks:      []model.Check{check},
 		})
 	}
 	return service
 }
 
-func (o *observed) load() {
-	if err := o.engine.Load(o.Context(), o.config); err != nil {
-		o.Fatal(err)
-	}
-}
+func (r *passiveRig) load() { mustLoad(r.T, r.engine, r.config) }
 
-// set changes how some servers respond. The answers are either o.health or o.port.
-func (o *observed) set(answers map[netip.Addr]answer, a answer, servers ...int) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+// respond changes how some servers respond on a port, which is either r.healthPort or r.servicePort.
+func (r *passiveRig) respond(port responses, response checkResponse, servers ...int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, n := range servers {
-		answers[tabletest.RIP(n).Addr()] = a
+		port[tabletest.RIP(n).Addr()] = response
 	}
 }
 
 // setActive sets the number of active connections that the kernel reports for a server.
-func (o *observed) setActive(server int, active uint32) {
-	o.Helper()
-	if err := o.kernel.SetConnections(tabletest.VIP(1), tabletest.RIP(server), active, 0); err != nil {
-		o.Fatal(err)
-	}
+func (r *passiveRig) setActive(server int, active uint32) {
+	r.Helper()
+	must(r.T, r.kernel.SetConnections(tabletest.VIP(1), tabletest.RIP(server), active, 0))
 }
 
 // watchRefusals returns a channel that receives a value when a server refuses a check or a probe.
-func (o *observed) watchRefusals() <-chan struct{} {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.refused = make(chan struct{}, 1)
-	return o.refused
+func (r *passiveRig) watchRefusals() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.refused = make(chan struct{}, 1)
+	return r.refused
 }
 
 // runsDuring returns how many checks and probes begin while a function runs.
-func (o *observed) runsDuring(f func()) int {
-	before := o.runCount()
+func (r *passiveRig) runsDuring(f func()) int {
+	before := r.runCount()
 	f()
-	return o.runCount() - before
+	return r.runCount() - before
 }
 
-func (o *observed) runCount() int {
+func (r *passiveRig) runCount() int {
 	synctest.Wait()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.runs
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.runs
 }
 
 // suspect acts as if each of the servers had refused a client.
-func (o *observed) suspect(servers ...int) {
+func (r *passiveRig) suspect(servers ...int) {
 	for _, n := range servers {
-		if err := o.engine.Suspect(o.Context(), tabletest.VIP(1), tabletest.RIP(n)); err != nil {
-			o.Fatal(err)
-		}
+		must(r.T, r.engine.Suspect(r.Context(), tabletest.VIP(1), tabletest.RIP(n)))
 	}
 }
 
-// expectWeights lets time pass, and then compares the weights of all servers in the kernel's table.
-func (o *observed) expectWeights(after time.Duration, want string) {
-	o.Helper()
-	time.Sleep(after)
-	synctest.Wait()
-	table, err := o.kernel.Table()
-	if err != nil {
-		o.Fatal(err)
-	}
+// expectWeights lets time pass, and then compares the weights of all servers in the kernel's table. A suspect has
+// weight 0, whereas a server that is down is missing.
+func (r *passiveRig) expectWeights(after time.Duration, want string) {
+	r.Helper()
+	advance(after)
+
 	var weights []string
-	for _, e := range table {
-		for _, d := range e.Destinations {
+	for _, entry := range mustTable(r.T, r.kernel) {
+		for _, d := range entry.Destinations {
 			weights = append(weights, fmt.Sprint(d.Weight))
 		}
 	}
 	if got := strings.Join(weights, " "); got != want {
-		o.Fatalf("got weights %s, want %s", got, want)
+		r.Fatalf("got weights %s, want %s", got, want)
 	}
 }
 
 // expectEvents compares the events since its last call.
-func (o *observed) expectEvents(want string) {
-	o.Helper()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if got := strings.Join(o.events, ", "); got != want {
-		o.Errorf("got events %q, want %q", got, want)
+func (r *passiveRig) expectEvents(want string) {
+	r.Helper()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if got := strings.Join(r.events, ", "); got != want {
+		r.Errorf("got events %q, want %q", got, want)
 	}
-	o.events = nil
+	r.events = nil
 }
 
-func (o *observed) expectReason(want string) {
-	o.Helper()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.lastReason != want {
-		o.Errorf("got reason %q, want %q", o.lastReason, want)
+// expectReason compares the reason of the latest event.
+func (r *passiveRig) expectReason(want string) {
+	r.Helper()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.lastReason != want {
+		r.Errorf("got reason %q, want %q", r.lastReason, want)
 	}
 }
 
-func (o *observed) status() status.ServiceStatus {
-	o.Helper()
-	all, err := o.engine.Status(o.Context())
-	if err != nil {
-		o.Fatal(err)
-	}
-	return all.Policies[0].Services[0]
-}
+func (r *passiveRig) status() status.ServiceStatus { return firstServiceStatus(r.T, r.engine) }

@@ -3,10 +3,8 @@ package engine
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -20,31 +18,39 @@ import (
 	"luavs/ipvs"
 )
 
+// These tests cover passive health checks (the policy field observe) with four servers; see passiveRig. A server that
+// they find faulty is a suspect: it gets weight 0 long before its scheduled check would take it down and out of the
+// table. expectWeights lets some time pass, and then compares the weights in the kernel.
+
 func TestAJumpOfConnectionsSuspendsASilentServerUntilItPasses(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.health, silence, 2)
-		o.setActive(2, 3)
-		o.expectWeights(200*time.Millisecond, "1 0 1 1")
-		o.load()
-		o.expectWeights(3*time.Second, "1 0 1 1")
-		o.set(o.health, answer{}, 2)
-		o.expectWeights(2100*time.Millisecond, "1 1 1 1")
-		o.expectEvents("suspect 2, trusted 2")
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.healthPort, silent, 2)
+		r.setActive(2, 3)
+		r.expectWeights(200*time.Millisecond, "1 0 1 1")
+
+		// A reload does not end the suspension.
+		r.load()
+		r.expectWeights(3*time.Second, "1 0 1 1")
+
+		r.respond(r.healthPort, healthy, 2)
+		r.expectWeights(2100*time.Millisecond, "1 1 1 1")
+		r.expectEvents("suspect 2, trusted 2")
 	})
 }
 
 // A slowKernel takes a while to read its table.
 type slowKernel struct {
 	*ipvs.Memory
-	takes atomic.Int64 // nanoseconds
+	readNanos atomic.Int64
 }
 
 func (k *slowKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
-	time.Sleep(time.Duration(k.takes.Load()))
+	time.Sleep(time.Duration(k.readNanos.Load()))
 	return k.Memory.Table(keys...)
 }
 
-func TestObserveThatCannotKeepUpIsAProblem(t *testing.T) {
+// Passive health checks limit their CPU time, so they count connections less often if reading the table is slow.
+func TestCountingConnectionsTooRarelyIsAProblemForABusyService(t *testing.T) {
 	kernel := &slowKernel{Memory: ipvs.NewMemory()}
 	withEngine(t, kernel, func(t *testing.T, e *Engine) {
 		service := model.Service{
@@ -53,229 +59,212 @@ func TestObserveThatCannotKeepUpIsAProblem(t *testing.T) {
 			Observe: &model.Observe{},
 			Servers: []model.Server{{Name: "1", Destination: tabletest.Dest("1=1")}},
 		}
-		if err := e.Load(t.Context(), model.Config{Name: "web", Services: []model.Service{service}}); err != nil {
-			t.Fatal(err)
-		}
+		mustLoad(t, e, model.Config{Name: "web", Services: []model.Service{service}})
 		expectProblems := func(when string, want ...string) {
 			t.Helper()
 			time.Sleep(20 * time.Second)
-			status, err := e.Status(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := model.EvidenceOf(status.Open, model.ProblemObserveLate); !slices.Equal(got, want) {
+			got := model.EvidenceOf(mustStatus(t, e).Open, model.ProblemObserveLate)
+			if !slices.Equal(got, want) {
 				t.Errorf("%s: got %q, want %q", when, got, want)
 			}
 		}
 
-		kernel.takes.Store(int64(30 * time.Millisecond))
+		kernel.readNanos.Store(int64(30 * time.Millisecond))
 		expectProblems("without traffic")
 
-		if err := kernel.SetConnections(tabletest.VIP(1), tabletest.RIP(1), 1, 0); err != nil {
-			t.Fatal(err)
-		}
+		must(t, kernel.SetConnections(tabletest.VIP(1), tabletest.RIP(1), 1, 0))
 		expectProblems("with traffic", "observe counts connections only every 950ms")
 
-		kernel.takes.Store(0)
+		kernel.readNanos.Store(0)
 		expectProblems("when the kernel is fast again")
 	})
 }
 
-func TestFallStillDecidesAboutDown(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.health, refuses, 2)
-		o.expectWeights(11*time.Second, "1 0 1 1") // One failed scheduled check raises suspicion too.
-		o.expectWeights(8*time.Second, "1 0 1 1")
-		o.expectWeights(12*time.Second, "1 1 1")
-		o.set(o.health, answer{}, 2)
-		o.expectWeights(21*time.Second, "1 1 1 1")
-		o.expectEvents("suspect 2, down 2")
+func TestASuspectGoesDownOnlyAfterEnoughScheduledChecksHaveFailed(t *testing.T) {
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		// The check runs every ten seconds. Its first failure raises suspicion, and its third takes the server down.
+		r.respond(r.healthPort, refuses, 2)
+		r.expectWeights(11*time.Second, "1 0 1 1")
+		r.expectWeights(8*time.Second, "1 0 1 1")
+		r.expectWeights(12*time.Second, "1 1 1")
+
+		r.respond(r.healthPort, healthy, 2)
+		r.expectWeights(21*time.Second, "1 1 1 1")
+		r.expectEvents("suspect 2, down 2")
 	})
 }
 
-func TestThePortIsProbedIfNoCheckCoversIt(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.port, refuses, 3)
-		o.suspect(3)
-		o.expectWeights(20*time.Millisecond, "1 1 0 1")
-		o.expectWeights(time.Minute, "1 1 0 1")
-		o.config.Services = []model.Service{o.config.Services[0]}
-		o.config.Services[0].Observe = nil
-		o.load()
-		o.expectWeights(0, "1 1 1 1")
-		o.expectReason("observe no longer applies")
-		o.expectWeights(time.Minute, "1 1 1 1")
+func TestARefusingServicePortSuspendsAServerUntilObserveIsTurnedOff(t *testing.T) {
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.servicePort, refuses, 3)
+		r.suspect(3)
+		r.expectWeights(20*time.Millisecond, "1 1 0 1")
+		r.expectWeights(time.Minute, "1 1 0 1")
+
+		unobserved := r.config.Services[0]
+		unobserved.Observe = nil
+		r.config.Services = []model.Service{unobserved}
+		r.load()
+		r.expectWeights(0, "1 1 1 1")
+		r.expectReason("observe no longer applies")
+		r.expectWeights(time.Minute, "1 1 1 1")
 	})
 }
 
 // thirdPortAlwaysRefuses is a setup in which the port probe of server 3 has never passed.
-func thirdPortAlwaysRefuses(o *observed, _ *model.Service) { o.set(o.port, refuses, 3) }
+func thirdPortAlwaysRefuses(r *passiveRig, _ *model.Service) { r.respond(r.servicePort, refuses, 3) }
 
 func TestAPortThatNeverAcceptedAProbeProvesNothing(t *testing.T) {
-	withObserved(t, thirdPortAlwaysRefuses, func(o *observed) {
-		o.setActive(3, 30)
-		o.expectWeights(time.Second, "1 1 1 1")
+	withPassiveChecks(t, thirdPortAlwaysRefuses, func(r *passiveRig) {
+		r.setActive(3, 30)
+		r.expectWeights(time.Second, "1 1 1 1")
 
 		const want = "cannot test the port of 3"
-		if got := o.status().Hint; !strings.Contains(got, want) {
+		if got := r.status().Hint; !strings.Contains(got, want) {
 			t.Errorf("got hint %q, want it to contain %q", got, want)
 		}
 	})
 }
 
 func TestAFaultThatAllServersShareSuspendsNone(t *testing.T) {
-	for name, a := range map[string]answer{
+	for name, fault := range map[string]checkResponse{
 		"slow":          {delay: 400 * time.Millisecond},
-		"silent":        silence,
+		"silent":        silent,
 		"shedding load": {cause: checks.Status},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withObserved(t, nil, func(o *observed) {
-				o.set(o.health, a, 1, 2, 3, 4)
-				o.suspect(1, 3)
-				o.expectWeights(15*time.Second, "1 1 1 1")
-				o.expectEvents("")
+			withPassiveChecks(t, nil, func(r *passiveRig) {
+				r.respond(r.healthPort, fault, 1, 2, 3, 4)
+				r.suspect(1, 3)
+				r.expectWeights(15*time.Second, "1 1 1 1")
+				r.expectEvents("")
 			})
 		})
 	}
 }
 
 func TestOverloadSuspendsNoServerThatIsOnlyALittleSlower(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.health, answer{delay: 600 * time.Millisecond}, 1, 2, 3, 4)
-		o.expectWeights(time.Minute, "1 1 1 1")
-		o.set(o.health, silence, 1)
-		o.expectWeights(13*time.Second, "1 1 1 1")
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.healthPort, checkResponse{delay: 600 * time.Millisecond}, 1, 2, 3, 4)
+		r.expectWeights(time.Minute, "1 1 1 1")
+		r.respond(r.healthPort, silent, 1)
+		r.expectWeights(13*time.Second, "1 1 1 1")
 
 		// Under overload, queues come and go, so the other servers may be fast for a moment.
-		o.set(o.health, answer{}, 2, 3, 4)
-		o.setActive(1, 30)
-		o.expectWeights(3*time.Second, "1 1 1 1")
-		o.expectEvents("")
+		r.respond(r.healthPort, healthy, 2, 3, 4)
+		r.setActive(1, 30)
+		r.expectWeights(3*time.Second, "1 1 1 1")
+		r.expectEvents("")
 
 		// A refusal still counts.
-		o.set(o.port, refuses, 4)
-		o.suspect(4)
-		o.expectWeights(time.Second, "1 1 1 0")
+		r.respond(r.servicePort, refuses, 4)
+		r.suspect(4)
+		r.expectWeights(time.Second, "1 1 1 0")
 	})
 }
 
-func TestTheRefusalOfOurOwnProbeIsNoSign(t *testing.T) {
-	withObserved(t, thirdPortAlwaysRefuses, func(o *observed) {
-		<-o.watchRefusals()
-		o.suspect(3)
-		o.expectWeights(time.Second, "1 1 1 1")
-		o.suspect(3)
-		o.expectWeights(time.Second, "1 1 0 1")
+// The engine learns of refusals from the packets on the network, and so also sees those of its own probes.
+func TestTheRefusalOfOurOwnProbeIsNotTakenForThatOfAClient(t *testing.T) {
+	withPassiveChecks(t, thirdPortAlwaysRefuses, func(r *passiveRig) {
+		<-r.watchRefusals()
+		r.suspect(3)
+		r.expectWeights(time.Second, "1 1 1 1")
+
+		// No probe explains this refusal.
+		r.suspect(3)
+		r.expectWeights(time.Second, "1 1 0 1")
 	})
 }
 
-// After a restart, no port has passed yet, and all are probed while clients arrive.
-func TestARefusalRightAfterThatOfOurOwnProbeIsASign(t *testing.T) {
-	withObserved(t, thirdPortAlwaysRefuses, func(o *observed) {
-		<-o.watchRefusals()
-		o.suspect(3)
-		o.expectWeights(20*time.Millisecond, "1 1 1 1")
-		o.suspect(3)
-		o.expectWeights(20*time.Millisecond, "1 1 0 1")
+// After a restart, all ports are probed while clients arrive, so a probe must explain no more than one refusal.
+func TestARefusalRightAfterThatOfOurOwnProbeCounts(t *testing.T) {
+	withPassiveChecks(t, thirdPortAlwaysRefuses, func(r *passiveRig) {
+		<-r.watchRefusals()
+		r.suspect(3)
+		r.expectWeights(20*time.Millisecond, "1 1 1 1")
+
+		r.suspect(3)
+		r.expectWeights(20*time.Millisecond, "1 1 0 1")
 	})
 }
 
+// A server is only a suspect if a peer passes the test that it fails. Here no peer ever responds.
 func TestTheSearchForAHealthyPeerEnds(t *testing.T) {
-	waitLong := func(_ *observed, s *model.Service) {
+	waitLong := func(_ *passiveRig, s *model.Service) {
 		s.Observe.Patience = 3 * time.Second
 		s.Observe.Port.Timeout = 3 * time.Second
 	}
-	withObserved(t, waitLong, func(o *observed) {
-		passAMinute := func() { o.expectWeights(time.Minute, "1 1 1 1") }
-		want := o.runsDuring(passAMinute)
+	withPassiveChecks(t, waitLong, func(r *passiveRig) {
+		passAMinute := func() { r.expectWeights(time.Minute, "1 1 1 1") }
+		want := r.runsDuring(passAMinute)
 
-		o.set(o.port, refuses, 1)
-		o.set(o.port, silence, 2, 3, 4)
-		o.suspect(1)
+		r.respond(r.servicePort, refuses, 1)
+		r.respond(r.servicePort, silent, 2, 3, 4)
+		r.suspect(1)
 		passAMinute()
 
-		if got := o.runsDuring(passAMinute); got != want {
+		if got := r.runsDuring(passAMinute); got != want {
 			t.Errorf("got %d runs a minute long after the suspicion, want %d as before it", got, want)
 		}
 	})
 }
 
-// keepsNothing is the storage of a cluster member that saves no state.
-type keepsNothing struct{}
-
-func (keepsNothing) Keep(string, any)          {}
-func (keepsNothing) Recall() map[string][]byte { return nil }
-
 func TestTheVotesOfOtherDirectorsRestoreNoSuspect(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		ctx, stop := context.WithCancel(o.Context())
-		var running sync.WaitGroup
-		defer running.Wait()
-		defer stop()
-		log := slog.New(slog.DiscardHandler)
-
+	withPassiveChecks(t, nil, func(r *passiveRig) {
 		// The other director has the same service, and all its checks pass.
-		other := New(ipvs.NewMemory(), log)
-		running.Go(func() { other.Run(ctx) })
-		healthy := o.config.Services[0]
-		healthy.Servers = slices.Clone(healthy.Servers)
-		for i := range healthy.Servers {
-			check := healthy.Servers[i].Checks[0]
-			check.Probe = farmProbe{of: o}
-			healthy.Servers[i].Checks = []model.Check{check}
+		other := New(ipvs.NewMemory(), discardLog)
+		startEngine(r.T, other)
+		service := r.newService()
+		for _, srv := range service.Servers {
+			srv.Checks[0].Probe = rigProbe{rig: r}
 		}
-		if err := other.Load(ctx, model.Config{Name: "web", Services: []model.Service{healthy}}); err != nil {
-			o.Fatal(err)
-		}
+		mustLoad(r.T, other, model.Config{Name: "web", Services: []model.Service{service}})
 
 		// Both directors must agree before a server is down.
 		etcd := sharetest.NewMemory()
-		for name, e := range map[string]*Engine{"a": o.engine, "b": other} {
-			group := share.New(share.Options{
-				Name: name, Log: log, Journal: e.Journal(), Keeper: keepsNothing{}, Dial: etcd.Dialer(name),
-			})
-			running.Go(func() { group.Run(ctx) })
-			connection := share.Connection{Lease: 5 * time.Second}
-			group.Declare(ctx, &share.Spec{Observers: 2, DownIf: 2, Connection: connection})
-			if err := e.UseGroup(ctx, group); err != nil {
-				o.Fatal(err)
-			}
-		}
-		o.expectWeights(time.Minute, "1 1 1 1")
-		o.set(o.health, refuses, 2)
-		o.expectWeights(2*time.Minute, "1 0 1 1")
-		o.expectEvents("suspect 2")
-		o.set(o.health, answer{}, 2)
-		o.expectWeights(3*time.Second, "1 1 1 1")
+		bothMustAgree := share.Spec{Observers: 2, DownIf: 2}
+		joinCluster(r.T, r.engine, "a", etcd, bothMustAgree)
+		joinCluster(r.T, other, "b", etcd, bothMustAgree)
+		r.expectWeights(time.Minute, "1 1 1 1")
+
+		r.respond(r.healthPort, refuses, 2)
+		r.expectWeights(2*time.Minute, "1 0 1 1")
+		r.expectEvents("suspect 2")
+
+		r.respond(r.healthPort, healthy, 2)
+		r.expectWeights(3*time.Second, "1 1 1 1")
 	})
 }
 
 func TestARemovedSuspectIsTestedNoMore(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.port, refuses, 4)
-		o.suspect(4)
-		o.expectWeights(time.Second, "1 1 1 0")
-		all := o.config.Services[0]
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.servicePort, refuses, 4)
+		r.suspect(4)
+		r.expectWeights(time.Second, "1 1 1 0")
+
+		all := r.config.Services[0]
 		fewer := all
 		fewer.Servers = all.Servers[:3]
-		o.config.Services = []model.Service{fewer}
-		o.load()
-		o.expectWeights(0, "1 1 1")
+		r.config.Services = []model.Service{fewer}
+		r.load()
+		r.expectWeights(0, "1 1 1")
 
-		refusals := o.watchRefusals()
-		o.expectWeights(time.Minute, "1 1 1")
+		refusals := r.watchRefusals()
+		r.expectWeights(time.Minute, "1 1 1")
 		if len(refusals) > 0 {
-			t.Error("the port of the removed server was probed")
+			r.Error("the port of the removed server was probed, want no more probes")
 		}
-		o.set(o.port, answer{}, 4)
-		o.config.Services = []model.Service{all}
-		o.load()
-		o.expectWeights(11*time.Second, "1 1 1 1")
+
+		// If the server is declared again, it is no longer a suspect.
+		r.respond(r.servicePort, healthy, 4)
+		r.config.Services = []model.Service{all}
+		r.load()
+		r.expectWeights(11*time.Second, "1 1 1 1")
 	})
 }
 
-// keepAll is a policy function that puts every server in rotation, and sets a floor for suspensions.
+// keepAll is a policy function that puts every server in rotation. Its value is the floor: the number of servers, or
+// the total weight, that suspensions must leave in rotation.
 type keepAll model.Floor
 
 func (k keepAll) Decide(_ context.Context, v *model.ServiceView) (model.Decision, error) {
@@ -286,75 +275,84 @@ func (k keepAll) Decide(_ context.Context, v *model.ServiceView) (model.Decision
 	return d, nil
 }
 
-func TestSuspicionKeepsItsLimits(t *testing.T) {
-	everyCheck := func(change func(*model.Check)) func(*model.Service) {
+func TestSuspensionsStayWithinTheLimitsOfTheService(t *testing.T) {
+	inEachCheck := func(change func(*model.Check)) func(*model.Service) {
 		return func(s *model.Service) {
-			for i := range s.Servers {
-				change(&s.Servers[i].Checks[0])
+			for _, srv := range s.Servers {
+				change(&srv.Checks[0])
 			}
 		}
 	}
-	oneAMinute := plan.MaxChange{Servers: 1, Within: time.Minute}
+	onePerMinute := plan.MaxChange{Servers: 1, Within: time.Minute}
 	ignoreRefusals := map[checks.Cause]int{checks.Refused: 0}
-	for _, c := range []struct {
-		name, want string
-		change     func(*model.Service)
+
+	// Servers 1, 2 and 3 fail one after the other.
+	tests := []struct {
+		name   string
+		change func(*model.Service)
+		want   string
 	}{
-		{"half", "0 0 1 1", func(*model.Service) {}},
-		{"percent", "0 1 1 1", func(s *model.Service) { s.Observe.Percent = 25 }},
-		{"max_change", "0 1 1 1", func(s *model.Service) { s.MaxChange = oneAMinute }},
-		{"minimum_up", "0 1 1 1", func(s *model.Service) { s.Decider = keepAll{Servers: 3} }},
-		{"quorum", "1 1 1 1", func(s *model.Service) { s.Decider = keepAll{Weight: 4} }},
-		{"dh", "1 1 1 1", func(s *model.Service) { s.Spec.Scheduler = "dh" }},
-		{"a program", "1 1 1 1", everyCheck(func(c *model.Check) { c.OnDemand = false })},
-		{"fall 0", "1 1 1 1", everyCheck(func(c *model.Check) { c.Limits.Causes = ignoreRefusals })},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			setup := func(_ *observed, s *model.Service) { c.change(s) }
-			withObserved(t, setup, func(o *observed) {
+		{"at most half", func(*model.Service) {}, "0 0 1 1"},
+		{"a lower percentage", func(s *model.Service) { s.Observe.Percent = 25 }, "0 1 1 1"},
+		{"max_change", func(s *model.Service) { s.MaxChange = onePerMinute }, "0 1 1 1"},
+		{"three servers must stay", func(s *model.Service) { s.Decider = keepAll{Servers: 3} }, "0 1 1 1"},
+		{"the quorum needs all", func(s *model.Service) { s.Decider = keepAll{Weight: 4} }, "1 1 1 1"},
+		{"the scheduler dh", func(s *model.Service) { s.Spec.Scheduler = "dh" }, "1 1 1 1"},
+		{"checks run only on schedule", inEachCheck(func(c *model.Check) { c.OnDemand = false }), "1 1 1 1"},
+		{"checks ignore refusals", inEachCheck(func(c *model.Check) { c.Limits.Causes = ignoreRefusals }), "1 1 1 1"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			setup := func(_ *passiveRig, s *model.Service) { tt.change(s) }
+			withPassiveChecks(t, setup, func(r *passiveRig) {
 				for n := 1; n <= 3; n++ {
-					o.set(o.health, refuses, n)
-					o.suspect(n)
+					r.respond(r.healthPort, refuses, n)
+					r.suspect(n)
 					time.Sleep(300 * time.Millisecond)
 				}
-				o.expectWeights(time.Second, c.want)
+
+				r.expectWeights(time.Second, tt.want)
 			})
 		})
 	}
 }
 
 func TestASuspectServesAgainIfItIsTheLast(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.port, refuses, 1)
-		o.suspect(1)
-		o.expectWeights(time.Second, "0 1 1 1")
-		o.set(o.health, refuses, 2, 3, 4)
-		o.expectWeights(time.Minute, "1")
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.servicePort, refuses, 1)
+		r.suspect(1)
+		r.expectWeights(time.Second, "0 1 1 1")
+
+		r.respond(r.healthPort, refuses, 2, 3, 4)
+		r.expectWeights(time.Minute, "1")
 	})
 }
 
 func TestAServerIsSuspectInAllItsServices(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		other := o.config.Services[0]
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		other := r.config.Services[0]
 		other.Spec.ServiceKey = tabletest.VIP(2)
-		o.config.Services = []model.Service{o.config.Services[0], other}
-		o.load()
-		o.expectWeights(time.Minute, "1 1 1 1 1 1 1 1")
-		o.set(o.health, refuses, 4)
-		o.suspect(4)
-		o.expectWeights(20*time.Millisecond, "1 1 1 0 1 1 1 0")
+		r.config.Services = []model.Service{r.config.Services[0], other}
+		r.load()
+		r.expectWeights(time.Minute, "1 1 1 1 1 1 1 1")
+
+		r.respond(r.healthPort, refuses, 4)
+		r.suspect(4)
+		r.expectWeights(20*time.Millisecond, "1 1 1 0 1 1 1 0")
 	})
 }
 
-func TestFalseAlarmsLeaveChecksForARefusal(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
+// Each server has a budget for extra checks. Harmless jumps of its connections must not use all of it.
+func TestARefusalIsStillTestedAfterManyFalseAlarms(t *testing.T) {
+	withPassiveChecks(t, nil, func(r *passiveRig) {
 		for _, active := range []uint32{3, 0, 10, 0, 30, 0, 100, 0} {
-			o.setActive(2, active)
-			o.expectWeights(300*time.Millisecond, "1 1 1 1")
+			r.setActive(2, active)
+			r.expectWeights(300*time.Millisecond, "1 1 1 1")
 		}
-		o.set(o.port, refuses, 2)
-		o.suspect(2)
-		o.expectWeights(20*time.Millisecond, "1 0 1 1")
+
+		r.respond(r.servicePort, refuses, 2)
+		r.suspect(2)
+		r.expectWeights(20*time.Millisecond, "1 0 1 1")
 	})
 }
 
@@ -366,12 +364,12 @@ func TestClientsCannotCauseAStormOfChecks(t *testing.T) {
 		// Each of four servers has two probes, and refusals may start each of them five times in a row.
 		bursts = 4 * 2 * 5
 	)
-	withObserved(t, nil, func(o *observed) {
-		quiet := o.runsDuring(func() { time.Sleep(span) })
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		quiet := r.runsDuring(func() { time.Sleep(span) })
 
-		provoked := o.runsDuring(func() {
+		provoked := r.runsDuring(func() {
 			for range span / step {
-				o.suspect(1, 2, 3, 4)
+				r.suspect(1, 2, 3, 4)
 				time.Sleep(step)
 			}
 		})
@@ -385,48 +383,49 @@ func TestClientsCannotCauseAStormOfChecks(t *testing.T) {
 	})
 }
 
+// Keep is how many servers a command must leave in rotation.
 func TestKeepDoesNotCountSuspects(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.health, silence, 2)
-		o.suspect(2)
-		o.expectWeights(200*time.Millisecond, "1 0 1 1")
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.healthPort, silent, 2)
+		r.suspect(2)
+		r.expectWeights(200*time.Millisecond, "1 0 1 1")
 
-		_, err := o.engine.Order(o.Context(), Order{Do: DoMaintenance, Server: "1", Keep: "3"})
+		_, err := r.engine.Order(r.Context(), Order{Do: DoMaintenance, Server: "1", Keep: "3"})
 		if !errors.Is(err, model.ErrKeep) {
-			o.Errorf("maintenance that leaves two servers with clients: got %v, want %v", err, model.ErrKeep)
+			r.Errorf("maintenance that leaves two servers with clients: got %v, want %v", err, model.ErrKeep)
 		}
 
-		_, err = o.engine.Order(o.Context(), Order{Do: DoMaintenance, Server: "2", Keep: "4"})
+		_, err = r.engine.Order(r.Context(), Order{Do: DoMaintenance, Server: "2", Keep: "4"})
 		if err != nil {
-			o.Errorf("maintenance of the suspect, which gets no clients anyway: got %v, want no error", err)
+			r.Errorf("maintenance of the suspect, which gets no clients anyway: got %v, want no error", err)
 		}
 	})
 }
 
 func TestTheStatusExplainsASuspect(t *testing.T) {
-	withObserved(t, nil, func(o *observed) {
-		o.set(o.health, refuses, 2)
-		o.suspect(2)
-		o.expectWeights(200*time.Millisecond, "1 0 1 1")
+	withPassiveChecks(t, nil, func(r *passiveRig) {
+		r.respond(r.healthPort, refuses, 2)
+		r.suspect(2)
+		r.expectWeights(200*time.Millisecond, "1 0 1 1")
 
-		service := o.status()
+		service := r.status()
 		service.Explain()
 
 		if len(service.Open) != 1 {
-			o.Fatalf("got problems %+v, want one", service.Open)
+			r.Fatalf("got problems %+v, want one", service.Open)
 		}
 		if got := service.Open[0].Name; got != model.ProblemServerSuspect {
-			o.Errorf("got problem %q, want %q", got, model.ProblemServerSuspect)
+			r.Errorf("got problem %q, want %q", got, model.ProblemServerSuspect)
 		}
 		if got := service.Open[0].Server; got != "2" {
-			o.Errorf("got a problem of server %q, want server 2", got)
+			r.Errorf("got a problem of server %q, want server 2", got)
 		}
 		if got := service.Decision.Servers[0].Override; got != "" {
-			o.Errorf("got override %q for a healthy server, want none", got)
+			r.Errorf("got override %q for a healthy server, want none", got)
 		}
 		want := "suspect: " + service.Servers[1].Suspect.Reason
 		if got := service.Decision.Servers[1].Override; got != want {
-			o.Errorf("got override %q for the suspect, want %q", got, want)
+			r.Errorf("got override %q for the suspect, want %q", got, want)
 		}
 	})
 }

@@ -17,254 +17,306 @@ import (
 	"luavs/ipvs"
 )
 
-func TestPreview(t *testing.T) {
-	fails := always(checks.Result{Outcome: checks.Fail, Reason: "refused"})
-	for _, tt := range []struct {
-		name, have string
-		probe      checks.Check
-		really     bool
-		want       string
+// A preview is what `luavs plan` prints: the steps that lead from the kernel's table to the one that a config asks for.
+// Tables are written as in package tabletest: "1 wrr: 2=3" is service 1 with server 2 at weight 3.
+
+// expectSteps compares steps with their text, which has a line for each. Tabs and surrounding blank lines are ignored.
+func expectSteps(t *testing.T, steps []plan.Step, want string) {
+	t.Helper()
+	got := strings.Join(plan.StepLines(steps), "\n")
+	want = strings.ReplaceAll(strings.TrimSpace(want), "\t", "")
+	if got != want {
+		t.Errorf("got the steps:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+// These values of the last argument of Preview say whether it runs checks and sources.
+const (
+	withProbes    = true
+	withoutProbes = false
+)
+
+// mustPreview returns the steps for a config on a kernel with the given table.
+func mustPreview(t *testing.T, config model.Config, table string, probe bool) []plan.Step {
+	t.Helper()
+	steps, err := Preview(t.Context(), config, tabletest.Table(table), probe)
+	must(t, err)
+	return steps
+}
+
+func TestAPreviewAssumesThatServersAreUpUnlessItProbes(t *testing.T) {
+	tests := []struct {
+		name   string
+		kernel string
+		check  checks.Check
+		probe  bool
+		want   string
 	}{
-		{"all servers up, on an empty kernel", "", fails, false, `
+		{"an empty kernel", "", fails, withoutProbes, `
 			+ tcp 10.0.0.1:80 wrr
 			+ tcp 10.0.0.1:80 -> 192.168.0.1:80 nat weight 1
 			+ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 3`},
-		{"nothing to do, and a foreign service", "1 wrr: 1=1 2=3\n2 rr: 9=9", fails, false, ""},
-		{"another weight and an unknown destination", "1 wrr: 1=1 2=2 7=1", fails, false, `
+		{"nothing to do, and a foreign service", "1 wrr: 1=1 2=3\n2 rr: 9=9", fails, withoutProbes, ""},
+		{"another weight and an unknown destination", "1 wrr: 1=1 2=2 7=1", fails, withoutProbes, `
 			~ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 3 (was nat weight 2)
 			- tcp 10.0.0.1:80 -> 192.168.0.7:80`},
-		{"with checks, which fail", "1 wrr: 1=1 2=3", fails, true, `
+		{"the checks run and fail", "1 wrr: 1=1 2=3", fails, withProbes, `
 			- tcp 10.0.0.1:80 -> 192.168.0.1:80
 			- tcp 10.0.0.1:80 -> 192.168.0.2:80`},
-		{"with checks, which pass", "1 wrr: 1=1 2=3", passes, true, ""},
-	} {
+		{"the checks run and pass", "1 wrr: 1=1 2=3", passes, withProbes, ""},
+	}
+	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			steps, err := Preview(t.Context(), farm(tt.probe), tabletest.Table(tt.have), tt.really)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := strings.Join(plan.StepLines(steps), "\n")
-			if want := strings.ReplaceAll(strings.TrimSpace(tt.want), "\t", ""); got != want {
-				t.Errorf("got:\n%s\nwant:\n%s", got, want)
-			}
+			steps := mustPreview(t, farm(tt.check), tt.kernel, tt.probe)
+
+			expectSteps(t, steps, tt.want)
 		})
 	}
 }
 
-// listFunc is a function used as a Source.
-type listFunc func() ([]model.Member, error)
+func TestWithoutAListAPreviewAssumesThatASourceListsTheServersInTheKernel(t *testing.T) {
+	listsServer8 := sourceOf(model.Member{Addr: tabletest.RIP(8), Weight: 1})
+	broken := listFunc(func() ([]model.Member, error) { return nil, errors.New("gone") })
 
-func (f listFunc) List(context.Context) (model.Listing, error) {
-	members, err := f()
-	return model.Listing{Members: members}, err
-}
-
-func TestPreviewOfSources(t *testing.T) {
-	lists := func(addr string) listFunc {
-		return func() ([]model.Member, error) {
-			return []model.Member{{Addr: tabletest.Dest(addr).Addr, Weight: 1}}, nil
-		}
-	}
-	fails := listFunc(func() ([]model.Member, error) { return nil, errors.New("gone") })
-	for _, tt := range []struct {
-		name, have string
-		source     model.Source
-		ask        bool
-		want       string
+	// The config declares servers 1 and 2, so server 7 can only have come from the source.
+	tests := []struct {
+		name   string
+		kernel string
+		source model.Source
+		probe  bool
+		want   string
 	}{
-		{"it does not run: servers in rotation count as listed", "1 wrr: 1=1 2=3 7=1", lists("8=1"), false, ""},
-		{"it does not run, and there are no others in rotation", "1 wrr: 1=1 2=3", lists("8=1"), false, ""},
-		{
-			"it runs", "1 wrr: 1=1 2=3 7=1", lists("8=1"), true,
-			"+ tcp 10.0.0.1:80 -> 192.168.0.8:80 nat weight 1\n- tcp 10.0.0.1:80 -> 192.168.0.7:80",
-		},
-		{"it runs and fails", "1 wrr: 1=1 2=3 7=1", fails, true, ""},
-	} {
+		{"the source does not run", "1 wrr: 1=1 2=3 7=1", listsServer8, withoutProbes, ""},
+		{"it does not run, and has no server in the kernel", "1 wrr: 1=1 2=3", listsServer8, withoutProbes, ""},
+		{"it runs and fails", "1 wrr: 1=1 2=3 7=1", broken, withProbes, ""},
+		{"it runs and returns a list", "1 wrr: 1=1 2=3 7=1", listsServer8, withProbes, `
+			+ tcp 10.0.0.1:80 -> 192.168.0.8:80 nat weight 1
+			- tcp 10.0.0.1:80 -> 192.168.0.7:80`},
+	}
+	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c := farm(passes)
-			c.Services[0].Sources = []model.Discovery{{ID: "dns", Source: tt.source, Timeout: time.Second}}
-			steps, err := Preview(t.Context(), c, tabletest.Table(tt.have), tt.ask)
-			if got := strings.Join(plan.StepLines(steps), "\n"); err != nil || got != tt.want {
-				t.Errorf("%v, got:\n%s\nwant:\n%s", err, got, tt.want)
-			}
+			config := farm(passes)
+			config.Services[0].Sources = []model.Discovery{{ID: "dns", Source: tt.source, Timeout: time.Second}}
+
+			steps := mustPreview(t, config, tt.kernel, tt.probe)
+
+			expectSteps(t, steps, tt.want)
 		})
 	}
 }
 
-// decideFunc is a function used as a Decider.
-type decideFunc func(v *model.ServiceView) ([]ipvs.Destination, error)
-
-func (f decideFunc) Decide(_ context.Context, v *model.ServiceView) (model.Decision, error) {
-	members, err := f(v)
-	return model.Decision{Members: members}, err
-}
-
-func TestPreviewCallsThePolicyFunction(t *testing.T) {
-	c := farm(passes)
-	c.Services[0].Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) {
-		if len(v.Up()) != 2 || len(v.Members) != 1 {
-			t.Errorf("the policy function gets %+v", v)
+func TestAPreviewCallsThePolicyFunction(t *testing.T) {
+	config := farm(passes)
+	config.Services[0].Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) {
+		if got := len(v.Up()); got != 2 {
+			t.Errorf("the policy function sees %d servers up, want 2", got)
 		}
-		return []ipvs.Destination{tabletest.Dest("9=1")}, nil
+		if got := len(v.Members); got != 1 {
+			t.Errorf("the policy function sees %d servers in rotation, want the one in the kernel", got)
+		}
+		return tabletest.Members("9=1"), nil
 	})
-	steps, err := Preview(t.Context(), c, tabletest.Table("1 wrr: 1=1"), false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const want = "+ tcp 10.0.0.1:80 -> 192.168.0.9:80 nat weight 1\n- tcp 10.0.0.1:80 -> 192.168.0.1:80"
-	if got := strings.Join(plan.StepLines(steps), "\n"); got != want {
-		t.Errorf("got:\n%s\nwant:\n%s", got, want)
-	}
+
+	steps := mustPreview(t, config, "1 wrr: 1=1", withoutProbes)
+
+	expectSteps(t, steps, `
+		+ tcp 10.0.0.1:80 -> 192.168.0.9:80 nat weight 1
+		- tcp 10.0.0.1:80 -> 192.168.0.1:80`)
 }
 
-// A sorry server with weight 0 stays only where persistence would not lead clients to it.
-func TestPreviewHeedsSysctls(t *testing.T) {
-	c := farm(passes)
-	c.Services[0].Spec.Persistence = time.Minute
-	c.Services[0].Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) {
+// With persistence, the kernel keeps sending returning clients to a server of weight 0, unless the sysctl
+// expire_quiescent_template is set. So an unused sorry server may only stay in the table if it is set.
+func TestAPreviewRespectsSysctls(t *testing.T) {
+	const withoutSorryServer = `
+		+ tcp 10.0.0.1:80 wrr persistence 1m0s
+		+ tcp 10.0.0.1:80 -> 192.168.0.1:80 nat weight 1
+		+ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 3`
+	const withSorryServer = withoutSorryServer + `
+		+ tcp 10.0.0.1:80 -> 192.168.0.9:80 nat weight 0`
+	config := farm(passes)
+	config.Services[0].Spec.Persistence = time.Minute
+	config.Services[0].Decider = decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) {
 		return append(upServers(v), tabletest.Dest("9=0")), nil
 	})
-	for want, sysctls := range map[int]hint.Sysctls{3: {}, 4: {ExpireTemplates: true}} {
-		steps, err := Previewer{Sysctls: sysctls}.Preview(t.Context(), c, nil)
-		if err != nil || len(steps) != want {
-			t.Errorf("%+v: %v, %v, want %d steps", sysctls, plan.StepLines(steps), err, want)
-		}
+
+	for isSet, want := range map[bool]string{false: withoutSorryServer, true: withSorryServer} {
+		previewer := Previewer{Sysctls: hint.Sysctls{ExpireTemplates: isSet}}
+
+		steps, err := previewer.Preview(t.Context(), config, nil)
+
+		must(t, err)
+		expectSteps(t, steps, want)
 	}
 }
 
-func TestPreviewAppliesRulesAndAdvice(t *testing.T) {
-	half := always(checks.Result{Outcome: checks.Pass, Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 50}})
-	fails := always(checks.Result{Outcome: checks.Fail, Reason: "refused"})
-	for _, tt := range []struct {
-		name  string
-		least int
-		says  model.Combiner
-		want  string
+func TestAPreviewCombinesChecksAndAppliesTheirAdvice(t *testing.T) {
+	halfWeight := checks.Advice{Kind: checks.ScaleWeight, Value: 50}
+	passing := farmCheck(always(checks.Result{Outcome: checks.Pass, Advice: halfWeight}))
+	failing := farmCheck(fails)
+	failing.ID = "second"
+	bothChecks := []model.Part{{Check: 0}, {Check: 1}}
+	setsWeight40 := combineFunc(func(_ context.Context, v *model.ServerView) checks.Result {
+		if got := v.Checks[0].State; got != health.StateUp {
+			t.Errorf("the Combiner sees the first check %v, want up", got)
+		}
+		if got := v.Checks[1].State; got != health.StateDown {
+			t.Errorf("the Combiner sees the second check %v, want down", got)
+		}
+		return checks.Result{Outcome: checks.Degraded, Advice: checks.Advice{Kind: checks.SetWeight, Value: 40}}
+	})
+
+	tests := []struct {
+		name     string
+		rule     *model.Rule
+		combiner model.Combiner
+		want     string
 	}{
-		{"one of two is enough", 1, nil, "+ tcp 10.0.0.1:80 wrr + tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 2"},
-		{"both are needed", 2, nil, "+ tcp 10.0.0.1:80 wrr"},
-		{"a Combiner decides", 0, combineFunc(func(_ context.Context, v *model.ServerView) checks.Result {
-			if v.Checks[0].State != health.StateUp || v.Checks[1].State != health.StateDown {
-				t.Errorf("the Combiner gets %+v", v.Checks)
-			}
-			return checks.Result{Outcome: checks.Degraded, Advice: checks.Advice{Kind: checks.SetWeight, Value: 40}}
-		}), "+ tcp 10.0.0.1:80 wrr + tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 20"},
-	} {
-		c := farm(half)
-		srv := c.Services[0].Servers[1]
-		second := srv.Checks[0]
-		second.ID, second.Probe = "second", fails
-		srv.Checks, srv.Combiner = append([]model.Check{srv.Checks[0]}, second), tt.says
-		if tt.says == nil {
-			srv.Rule = &model.Rule{Least: tt.least, Parts: []model.Part{{Check: 0}, {Check: 1}}}
-		}
-		c.Services[0].Servers = []model.Server{srv}
-		steps, err := Preview(t.Context(), c, nil, true)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := strings.Join(plan.StepLines(steps), " "); got != tt.want {
-			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
-		}
+		{name: "one of two checks is enough", rule: &model.Rule{Least: 1, Parts: bothChecks}, want: `
+			+ tcp 10.0.0.1:80 wrr
+			+ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 2`},
+		{name: "both checks are needed", rule: &model.Rule{Least: 2, Parts: bothChecks}, want: `
+			+ tcp 10.0.0.1:80 wrr`},
+		{name: "a Combiner decides", combiner: setsWeight40, want: `
+			+ tcp 10.0.0.1:80 wrr
+			+ tcp 10.0.0.1:80 -> 192.168.0.2:80 nat weight 20`},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			config := farm(passes)
+			config.Services[0].Servers = []model.Server{{
+				Name:        "b",
+				Destination: tabletest.Dest("2=3"),
+				Checks:      []model.Check{passing, failing},
+				Rule:        tt.rule,
+				Combiner:    tt.combiner,
+			}}
+
+			steps := mustPreview(t, config, "", withProbes)
+
+			expectSteps(t, steps, tt.want)
+		})
 	}
 }
 
-func TestPreviewLeavesOutWhatFails(t *testing.T) {
-	c := farm(passes)
-	good := c.Services[0]
-	good.Spec.ServiceKey = tabletest.VIP(2)
-	c.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) {
+func TestAPreviewLeavesOutOnlyTheServiceWhosePolicyFunctionFails(t *testing.T) {
+	config := farms(1, 2)
+	config.Services[0].Decider = decideFunc(func(*model.ServiceView) ([]ipvs.Destination, error) {
 		return nil, errors.New("web.lua:3: oops")
 	})
-	c.Services = append(c.Services, good)
-	steps, err := Preview(t.Context(), c, nil, false)
-	if err == nil || !strings.Contains(err.Error(), "farm: virtual server web: web.lua:3: oops") {
-		t.Errorf("got error %v", err)
+
+	steps, err := Preview(t.Context(), config, nil, withoutProbes)
+
+	const want = "farm: virtual server web: web.lua:3: oops"
+	if !strings.Contains(errorText(err), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
 	}
-	if len(steps) != 3 || steps[0].Service.ServiceKey != tabletest.VIP(2) {
-		t.Errorf("got %v, want the three steps of the other service", steps)
+	expectSteps(t, steps, `
+		+ tcp 10.0.0.2:80 wrr
+		+ tcp 10.0.0.2:80 -> 192.168.0.1:80 nat weight 1
+		+ tcp 10.0.0.2:80 -> 192.168.0.2:80 nat weight 3`)
+}
+
+func TestAPolicyDoesNotConflictWithItself(t *testing.T) {
+	if err := Conflicts(farm(passes), farm(passes)); err != nil {
+		t.Errorf("got %v, want no error", err)
 	}
 }
 
-func TestConflictsNameBothPolicies(t *testing.T) {
-	a, b := farm(passes), farm(passes)
-	b.Name = "other"
-	if err := Conflicts(a, a); err != nil {
-		t.Errorf("one policy: %v", err)
-	}
-	err := Conflicts(a, b)
+func TestAConflictNamesBothPolicies(t *testing.T) {
+	other := farm(passes)
+	other.Name = "other"
+
+	err := Conflicts(farm(passes), other)
+
 	const want = "other: virtual server tcp 10.0.0.1:80 is already declared by policy farm; " +
 		"declare it in one policy only"
-	if err == nil || err.Error() != want {
-		t.Errorf("got %v, want %s", err, want)
+	if got := errorText(err); got != want {
+		t.Errorf("got the error %q, want %q", got, want)
 	}
 }
 
-// The check path does not exist yet when a preview is made.
-func TestACheckWithAPathPassesInAPreview(t *testing.T) {
-	have := tabletest.Table("1 rr: 1=1")
-	s := model.Service{
-		Spec: have[0].Service,
-		Servers: []model.Server{
-			{
-				Destination: tabletest.Dest("1=1"),
-				Checks:      []model.Check{{ViaService: true, Limits: health.Limits{Rise: 1, Fall: 1}}},
-			},
-		},
-	}
-	steps, err := Preview(t.Context(), model.Config{Name: "web", Services: []model.Service{s}}, have, true)
-	if err != nil || len(steps) != 0 {
-		t.Errorf("steps %v, %v; want none", steps, err)
-	}
+// A check with ViaService needs a private service in the kernel, which a preview must not create.
+func TestADataPathCheckCountsAsPassedInAPreview(t *testing.T) {
+	config := farmWith(func(c *model.Check) {
+		c.Probe = fails
+		c.ViaService = true
+	})
+
+	steps := mustPreview(t, config, "1 wrr: 1=1 2=3", withProbes)
+
+	expectSteps(t, steps, "")
 }
 
-func TestPreviewLeavesOutWhomTheDaemonKeepsOut(t *testing.T) {
-	window := func(start time.Duration) func(*model.Config) {
-		return func(c *model.Config) {
-			begins := model.Once(time.Now().Round(0).Add(start))
-			c.Windows = []*model.Window{
-				{Name: "patching", Starts: begins, Duration: time.Hour, Maintenance: []string{"192.168.0.1"}},
-			}
+func TestAPreviewNotesWhyTheDaemonWouldKeepAServerOutOrIn(t *testing.T) {
+	maintenanceOfServer1 := func(startsIn time.Duration) func(*model.Config) {
+		start := time.Now().Round(0).Add(startsIn)
+		window := &model.Window{
+			Name:        "patching",
+			Starts:      model.Once(start),
+			Duration:    time.Hour,
+			Maintenance: []string{"192.168.0.1"},
 		}
+		return func(c *model.Config) { c.Windows = []*model.Window{window} }
 	}
-	listedDraining := func(c *model.Config) {
-		list := listFunc(func() ([]model.Member, error) {
-			return []model.Member{{Addr: tabletest.RIP(8), Name: "old", Weight: 1, Mark: model.MarkDrain}}, nil
-		})
-		c.Services[0].Sources = []model.Discovery{{ID: "dns", Source: list, Timeout: time.Second}}
+	listDrainingServer := func(c *model.Config) {
+		source := sourceOf(model.Member{Addr: tabletest.RIP(8), Name: "old", Weight: 1, Mark: model.MarkDrain})
+		c.Services[0].Sources = []model.Discovery{{ID: "dns", Source: source, Timeout: time.Second}}
 	}
-	limited := func(c *model.Config) { c.Services[0].MaxChange = plan.MaxChange{Servers: 1, Within: time.Minute} }
-	for _, tt := range []struct {
-		name       string
-		change     func(*model.Config)
-		have, want string
-		note       string
+	limitRemovals := func(c *model.Config) { c.Services[0].MaxChange = plan.MaxChange{Servers: 1, Within: time.Minute} }
+
+	tests := []struct {
+		name      string
+		change    func(*model.Config)
+		kernel    string
+		wantTable string
+		wantNote  string
 	}{
-		{"an active window", window(-time.Minute), "", "1 wrr: 2=3", "is kept out by window patching"},
-		{"a window that is to come", window(time.Minute), "", "1 wrr: 1=1 2=3", ""},
-		{"a source", listedDraining, "", "1 wrr: 1=1 2=3", "web: old is kept out by source"},
 		{
-			"max_change", limited, "1 wrr: 1=1 2=3 7=1 8=1", "1 wrr: 1=1 2=3",
-			"web: 192.168.0.8:80: max_change delays its removal",
+			name:      "a maintenance window is open",
+			change:    maintenanceOfServer1(-time.Minute),
+			wantTable: "1 wrr: 2=3",
+			wantNote:  "is kept out by window patching",
 		},
-	} {
-		c, notes := farm(passes), ""
-		tt.change(&c)
-		have := tabletest.Table(tt.have)
-		steps, err := Previewer{Probe: true, Noted: func(note string) { notes += note }}.Preview(t.Context(), c, have)
-		if err != nil {
-			t.Fatalf("%s: %v", tt.name, err)
-		}
+		{
+			name:      "a maintenance window has not begun",
+			change:    maintenanceOfServer1(time.Minute),
+			wantTable: "1 wrr: 1=1 2=3",
+		},
+		{
+			name:      "a source lists a server as draining",
+			change:    listDrainingServer,
+			wantTable: "1 wrr: 1=1 2=3",
+			wantNote:  "web: old is kept out by source",
+		},
+		{
+			name:      "max_change allows only one of two removals",
+			change:    limitRemovals,
+			kernel:    "1 wrr: 1=1 2=3 7=1 8=1",
+			wantTable: "1 wrr: 1=1 2=3",
+			wantNote:  "web: 192.168.0.8:80: max_change delays its removal",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			config := farm(passes)
+			tt.change(&config)
+			actual := tabletest.Table(tt.kernel)
+			notes := ""
+			previewer := Previewer{Probe: true, Noted: func(note string) { notes += note }}
 
-		want := plan.StepLines(plan.Plan(have, tabletest.Table(tt.want)))
-		if got := plan.StepLines(steps); !slices.Equal(got, want) {
-			t.Errorf("%s: got %q, want %q", tt.name, got, want)
-		}
-		if !strings.Contains(notes, tt.note) {
-			t.Errorf("%s: the notes are %q, want %q", tt.name, notes, tt.note)
-		}
-		if tt.note == "" && notes != "" {
-			t.Errorf("%s: the notes are %q, want none", tt.name, notes)
-		}
+			steps, err := previewer.Preview(t.Context(), config, actual)
+
+			must(t, err)
+			want := plan.StepLines(plan.Plan(actual, tabletest.Table(tt.wantTable)))
+			if got := plan.StepLines(steps); !slices.Equal(got, want) {
+				t.Errorf("got the steps %q, want %q", got, want)
+			}
+			if !strings.Contains(notes, tt.wantNote) {
+				t.Errorf("got the notes %q, want %q in them", notes, tt.wantNote)
+			}
+			if tt.wantNote == "" && notes != "" {
+				t.Errorf("got the notes %q, want none", notes)
+			}
+		})
 	}
 }

@@ -1,12 +1,9 @@
 package engine
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,174 +14,180 @@ import (
 	"luavs/ipvs"
 )
 
-// tracedKernel records how many services are read at once, and how many changes are made at once.
-type tracedKernel struct {
-	*ipvs.Memory
-	mu     sync.Mutex // the loop and the check paths read at the same time
-	trace  []string
-	onRead func() // called at the next reading; nil: nothing
+// A kernelCall is a call of Table or of Apply. Only one of its fields is set.
+type kernelCall struct {
+	// Read is the number of services that Table was asked for.
+	Read int
+
+	// Changed is the number of changes that Apply was given.
+	Changed int
 }
 
-func (k *tracedKernel) note(what string, n int) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.trace = append(k.trace, fmt.Sprint(what, " ", n))
+// tracedKernel records the calls that it gets.
+type tracedKernel struct {
+	*ipvs.Memory
+
+	// mu guards the fields below it, because several goroutines of the engine read the table.
+	mu    sync.Mutex
+	calls []kernelCall
+
+	// onNextRead is called once, by the next call of Table. It may be nil.
+	onNextRead func()
 }
 
 func (k *tracedKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
-	k.note("read", len(keys))
-	if first := k.whenRead(nil); first != nil {
-		first()
+	k.mu.Lock()
+	k.calls = append(k.calls, kernelCall{Read: len(keys)})
+	hook := k.onNextRead
+	k.onNextRead = nil
+	k.mu.Unlock()
+
+	if hook != nil {
+		hook()
 	}
 	return k.Memory.Table(keys...)
 }
 
 func (k *tracedKernel) Apply(changes []ipvs.Change) []error {
-	k.note("change", len(changes))
+	k.mu.Lock()
+	k.calls = append(k.calls, kernelCall{Changed: len(changes)})
+	k.mu.Unlock()
+
 	return k.Memory.Apply(changes)
 }
 
-// farms returns a config of some services, each with two servers that are always up.
-func farms(ns ...int) model.Config {
-	c := farm(passes)
-	web := c.Services[0]
-	web.Servers = []model.Server{
-		{Name: "a", Destination: tabletest.Dest("1=1")},
-		{Name: "b", Destination: tabletest.Dest("2=3")},
-	}
-	c.Services = nil
-	for _, n := range ns {
-		web.Spec.ServiceKey = tabletest.VIP(n)
-		c.Services = append(c.Services, web)
-	}
-	return c
+// takeCalls returns the recorded calls, and forgets them.
+func (k *tracedKernel) takeCalls() []kernelCall {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	calls := k.calls
+	k.calls = nil
+	return calls
 }
 
-// TestAReloadActsBeforeTheResync shows that a change does not wait until thousands of other services are
-// read.
-func TestAReloadActsBeforeTheResync(t *testing.T) {
-	lost := ipvs.Change{
+func (k *tracedKernel) setOnNextRead(hook func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.onNextRead = hook
+}
+
+// deletionOfServer1 returns the change that deletes server 1 from the service with a number.
+func deletionOfServer1(number int) ipvs.Change {
+	return ipvs.Change{
 		Op:          ipvs.DelDestination,
-		Service:     ipvs.Service{ServiceKey: tabletest.VIP(2)},
+		Service:     ipvs.Service{ServiceKey: tabletest.VIP(number)},
 		Destination: tabletest.Dest("1=1"),
 	}
-	reweighed := farms(1, 2, 3)
-	reweighed.Services[0].Servers = slices.Clone(reweighed.Services[0].Servers)
-	reweighed.Services[0].Servers[0].Destination.Weight = 7
-	for _, c := range []struct {
-		name   string
-		next   model.Config
-		others []ipvs.Change // by another program, before
-		want   []string
+}
+
+// Reading thousands of services takes a while, and the change that an operator has just made should not wait for that.
+func TestAReloadAppliesItsChangesBeforeItRereadsTheTable(t *testing.T) {
+	newWeight := farms(1, 2, 3)
+	newWeight.Services[0].Servers[0].Destination.Weight = 7
+	deletionOfService2 := ipvs.Change{Op: ipvs.DelService, Service: ipvs.Service{ServiceKey: tabletest.VIP(2)}}
+
+	tests := []struct {
+		name string
+
+		// drift is what another program changes just before the reload.
+		drift []ipvs.Change
+
+		// next replaces a config with the services 1, 2 and 3.
+		next model.Config
+		want []kernelCall
 	}{
-		{"nothing is new", farms(1, 2, 3), nil, []string{"read 3"}},
-		{"a weight", reweighed, nil, []string{"change 1", "read 3"}},
-		{"a new service is read alone", farms(1, 2, 3, 4), nil, []string{"read 1", "change 3", "read 4"}},
-		{"another service has drifted", reweighed, []ipvs.Change{lost}, []string{"change 1", "read 3", "change 1"}},
 		{
-			"the change is rejected, because the service was deleted", farms(1, 3),
-			[]ipvs.Change{lost, {Op: ipvs.DelService, Service: ipvs.Service{ServiceKey: tabletest.VIP(2)}}},
-			[]string{"change 1", "read 1", "read 2"},
+			name: "nothing changes",
+			next: farms(1, 2, 3),
+			want: []kernelCall{{Read: 3}},
 		},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			k := &tracedKernel{Memory: ipvs.NewMemory()}
-			withEngine(t, k, func(t *testing.T, e *Engine) {
-				if err := e.Load(t.Context(), farms(1, 2, 3)); err != nil {
-					t.Fatal(err)
-				}
-				time.Sleep(plan.ResyncEvery + time.Second)
-				synctest.Wait()
-				k.Memory.Apply(c.others)
-				k.trace = nil
-				if err := e.Load(t.Context(), c.next); err != nil {
-					t.Fatal(err)
-				}
-				synctest.Wait()
-				time.Sleep(time.Second)
-				synctest.Wait()
-				if diff := cmp.Diff(c.want, k.trace); diff != "" {
-					t.Errorf("requests to the kernel (-want +got):\n%s", diff)
+		{
+			name: "a weight changes",
+			next: newWeight,
+			want: []kernelCall{{Changed: 1}, {Read: 3}},
+		},
+		{
+			name: "only a new service is read first",
+			next: farms(1, 2, 3, 4),
+			want: []kernelCall{{Read: 1}, {Changed: 3}, {Read: 4}},
+		},
+		{
+			name:  "the drift of another service is repaired afterwards",
+			drift: []ipvs.Change{deletionOfServer1(2)},
+			next:  newWeight,
+			want:  []kernelCall{{Changed: 1}, {Read: 3}, {Changed: 1}},
+		},
+		{
+			name:  "a service is read again if its change is rejected",
+			drift: []ipvs.Change{deletionOfServer1(2), deletionOfService2},
+			next:  farms(1, 3),
+			want:  []kernelCall{{Changed: 1}, {Read: 1}, {Read: 2}},
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			kernel := &tracedKernel{Memory: ipvs.NewMemory()}
+			withEngine(t, kernel, func(t *testing.T, e *Engine) {
+				mustLoad(t, e, farms(1, 2, 3))
+				advance(plan.ResyncEvery + time.Second)
+				kernel.Memory.Apply(tt.drift)
+				kernel.takeCalls()
+
+				mustLoad(t, e, tt.next)
+				advance(time.Second)
+
+				if diff := cmp.Diff(tt.want, kernel.takeCalls()); diff != "" {
+					t.Errorf("calls of the kernel (-want +got):\n%s", diff)
 				}
 			})
 		})
 	}
 }
 
-// TestManyServicesAreReadSomeAtATime shows that a reload does not wait until many services are read.
-func TestManyServicesAreReadSomeAtATime(t *testing.T) {
-	var all []int
-	for n := range 200 {
-		all = append(all, 1+n)
+func TestAResyncReadsInBatchesAndLetsAReloadGoFirst(t *testing.T) {
+	const services, removed, drifted = 200, 50, 77
+	var numbers []int
+	for n := 1; n <= services; n++ {
+		numbers = append(numbers, n)
 	}
-	lost := ipvs.Change{
-		Op:          ipvs.DelDestination,
-		Service:     ipvs.Service{ServiceKey: tabletest.VIP(77)},
-		Destination: tabletest.Dest("1=1"),
-	}
-	k := &tracedKernel{Memory: ipvs.NewMemory()}
-	withEngine(t, k, func(t *testing.T, e *Engine) {
-		if err := e.Load(t.Context(), farms(all...)); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(plan.ResyncEvery / 2)
-		synctest.Wait()
-		k.Memory.Apply([]ipvs.Change{lost})
-		k.clearTrace()
-		k.whenRead(func() {
-			go func() {
-				if err := e.Load(t.Context(), farms(all[:150]...)); err != nil {
-					t.Error(err)
-				}
-			}()
+	kernel := &tracedKernel{Memory: ipvs.NewMemory()}
+	withEngine(t, kernel, func(t *testing.T, e *Engine) {
+		mustLoad(t, e, farms(numbers...))
+		advance(plan.ResyncEvery / 2)
+		kernel.Memory.Apply([]ipvs.Change{deletionOfServer1(drifted)})
+		kernel.takeCalls()
+
+		// A reload that removes some services arrives while the next resync reads its first batch.
+		reloaded := make(chan error, 1)
+		kernel.setOnNextRead(func() {
+			go func() { reloaded <- e.Load(t.Context(), farms(numbers[:services-removed]...)) }()
 		})
-		time.Sleep(plan.ResyncEvery)
-		synctest.Wait()
-		if got := held(k, 77); got != 2 || !k.reloadedBetween() {
-			t.Errorf("the service that has drifted has %d servers; requests to the kernel: %v", got, k.trace)
+		advance(plan.ResyncEvery)
+		must(t, <-reloaded)
+
+		calls := kernel.takeCalls()
+		reloadAt := slices.IndexFunc(calls, func(c kernelCall) bool { return c.Changed >= removed })
+		if reloadAt <= 0 {
+			t.Fatalf("got the calls %+v, want the reload's changes after the first batch", calls)
 		}
-		for _, what := range k.trace {
-			if n := 0; strings.HasPrefix(what, "read") {
-				fmt.Sscanf(what, "read %d", &n)
-				if n > readBatchSize {
-					t.Errorf("%s at once", what)
-				}
-			}
+		if !slices.ContainsFunc(calls[reloadAt:], func(c kernelCall) bool { return c.Read > 0 }) {
+			t.Errorf("got the calls %+v, want more batches after the reload's changes", calls)
+		}
+		if slices.ContainsFunc(calls, func(c kernelCall) bool { return c.Read > readBatchSize }) {
+			t.Errorf("got the calls %+v, want none that reads more than %d services", calls, readBatchSize)
+		}
+		if got := destinationsOf(t, kernel.Memory, tabletest.VIP(drifted)); got != "1=1 2=3" {
+			t.Errorf("the service that another program changed has the servers %q, want both", got)
 		}
 	})
 }
 
-// whenRead has f called at the next reading, and returns the function that it replaces.
-func (k *tracedKernel) whenRead(f func()) (before func()) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	before, k.onRead = k.onRead, f
-	return before
-}
-
-func (k *tracedKernel) clearTrace() {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.trace = nil
-}
-
-// reloadedBetween reports whether the reload removed services between two readings.
-func (k *tracedKernel) reloadedBetween() bool {
-	first := slices.IndexFunc(k.trace, func(what string) bool {
-		n := 0
-		fmt.Sscanf(what, "change %d", &n)
-		return n >= 50
-	})
-	return first > 0 && slices.ContainsFunc(k.trace[first:], func(what string) bool {
-		return strings.HasPrefix(what, "read")
-	})
-}
-
-// held returns how many servers of a service the kernel has.
-func held(k *tracedKernel, n int) int {
-	table, _ := k.Memory.Table(tabletest.VIP(n))
-	if len(table) != 1 {
-		return -1
+// destinationsOf returns the servers of a service in the kernel, with their weights, such as "1=1 2=3".
+func destinationsOf(t *testing.T, k plan.Kernel, key ipvs.ServiceKey) string {
+	t.Helper()
+	table := mustTable(t, k, key)
+	if len(table) == 0 {
+		t.Fatalf("the kernel lacks the service %v", key)
 	}
-	return len(table[0].Destinations)
+	return tabletest.MembersText(plan.Destinations(&table[0]))
 }

@@ -17,99 +17,82 @@ import (
 	"luavs/ipvs"
 )
 
-// largeFarm returns a config with more services than a cycle logs. All have these servers, with shared checks.
-func largeFarm(servers string) model.Config {
-	c := farm(passes).Services[0].Servers[0].Checks[0]
-	c.Shared = true
-	config := sharingFarm(2*plan.MaxLogged, 0, c)
-	for i := range config.Services {
-		for _, d := range tabletest.Members(servers) {
-			config.Services[i].Servers = append(config.Services[i].Servers, model.Server{
-				Name:        d.Addr.String(),
-				Destination: d,
-				Checks:      []model.Check{c},
-			})
-		}
+// largeFarm returns a config with more services than one cycle logs changes for. Each has nine servers, of which the
+// first has the given weight.
+func largeFarm(weightOfServer1 int) model.Config {
+	check := farmCheck(passes)
+	check.Shared = true
+	config := sharingFarm(2*plan.MaxLogged, 9, check)
+	for _, s := range config.Services {
+		s.Servers[0].Destination.Weight = weightOfServer1
 	}
 	return config
 }
 
-func inKernel(k plan.Kernel, s model.Service) string {
-	table, _ := k.Table(s.Spec.ServiceKey)
-	return tabletest.MembersText(plan.Destinations(&table[0]))
-}
-
-// A laggingKernel takes a millisecond for each change.
+// laggingKernel takes a millisecond for each change.
 type laggingKernel struct{ *ipvs.Memory }
 
 func (k laggingKernel) Apply(changes []ipvs.Change) []error {
-	<-time.After(time.Duration(len(changes)) * time.Millisecond)
+	time.Sleep(time.Duration(len(changes)) * time.Millisecond)
 	return k.Memory.Apply(changes)
 }
 
-func TestAnOrderWaitsForAReload(t *testing.T) {
+func TestACommandWaitsForAReloadThatIsUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		kernel, log := laggingKernel{ipvs.NewMemory()}, &logtest.Text{}
-		e := New(kernel, slog.New(slog.NewTextHandler(log, nil)))
-		ctx, stop := context.WithCancel(t.Context())
-		defer stop()
-		go e.Run(ctx)
-		const others = " 2=1 3=1 4=1 5=1 6=1 7=1 8=1 9=1"
-		if err := e.Load(ctx, largeFarm("1=1"+others)); err != nil {
-			t.Fatal(err)
-		}
+		var log logtest.Text
+		kernel := laggingKernel{ipvs.NewMemory()}
+		e := New(kernel, slog.New(slog.NewTextHandler(&log, nil)))
+		startEngine(t, e)
+		mustLoad(t, e, largeFarm(1))
 		time.Sleep(time.Minute)
 		log.Take()
-		next, loaded := largeFarm("1=2"+others), make(chan error, 1)
-		go func() { loaded <- e.Load(ctx, next) }()
-		synctest.Wait()
+
+		// The reload blocks in the kernel, and the command concerns the last service that it changes.
+		next := largeFarm(2)
 		last := next.Services[len(next.Services)-1]
-		_, err := e.Order(ctx, Order{
-			Do:      "weight",
-			Service: last.Name,
-			Server:  tabletest.RIP(2).String(),
-			Weight:  new(7),
-		})
+		reloaded := make(chan error, 1)
+		go func() { reloaded <- e.Load(t.Context(), next) }()
 		synctest.Wait()
-		if err != nil {
-			t.Errorf("Order: %v", err)
+		mustOrder(t, e, Order{Do: DoWeight, Service: last.Name, Server: tabletest.RIP(2).String(), Weight: new(7)})
+		synctest.Wait()
+
+		if len(reloaded) == 0 {
+			t.Error("the command has returned before the reload, want it to wait")
 		}
-		if len(loaded) == 0 {
-			t.Error("the order has returned before the reload, want it to wait")
+		must(t, <-reloaded)
+		if got := destinationsOf(t, kernel, last.Spec.ServiceKey); !strings.HasPrefix(got, "1=2 2=7") {
+			t.Errorf("the kernel has %s, want the weights of both the reload and the command", got)
 		}
-		if got := inKernel(kernel, last); !strings.HasPrefix(got, "1=2 2=7") {
-			t.Errorf("the kernel has %s, want the order's weight on top of the reload", got)
-		}
-		if err := <-loaded; err != nil {
-			t.Fatal(err)
-		}
-		const want = plan.MaxLogged + 2 // one for the rest of the reload, one for the order
-		if n := strings.Count(log.String(), "kernel updated"); n != want {
-			t.Errorf("%d lines about the kernel, want %d", n, want)
+
+		// The reload logs its first changes and a summary of the rest, and the command logs one more line.
+		const wantLines = plan.MaxLogged + 2
+		if got := strings.Count(log.String(), "kernel updated"); got != wantLines {
+			t.Errorf("got %d lines about the kernel, want %d", got, wantLines)
 		}
 	})
 }
 
-func TestAReloadRepeatsARunOnlyWhenItHasEnded(t *testing.T) {
+// A reload cancels the runs of checks and repeats them, but a cancelled program may take a while to exit.
+func TestAReloadDoesNotRepeatARunBeforeTheCancelledOneHasReturned(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-		var running, most atomic.Int32
+		var running, peak atomic.Int32
 		slowToExit := checks.Func(func(ctx context.Context, _ checks.Target) checks.Result {
-			most.Store(max(most.Load(), running.Add(1)))
+			concurrent := running.Add(1)
 			defer running.Add(-1)
+			peak.Store(max(peak.Load(), concurrent))
+
 			<-ctx.Done()
 			time.Sleep(time.Second)
 			return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout}
 		})
+
 		for range 10 {
-			config := farm(slowToExit)
-			config.Services[0].Servers = config.Services[0].Servers[:1]
-			if err := e.Load(t.Context(), config); err != nil {
-				t.Fatal(err)
-			}
+			mustLoad(t, e, sharingFarm(1, 1, farmCheck(slowToExit)))
 			time.Sleep(700 * time.Millisecond)
 		}
-		if most.Load() != 1 {
-			t.Errorf("%d runs at once", most.Load())
+
+		if got := peak.Load(); got != 1 {
+			t.Errorf("got up to %d concurrent runs of the check, want 1", got)
 		}
 	})
 }

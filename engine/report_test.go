@@ -8,11 +8,17 @@ import (
 	"luavs/engine/journal"
 )
 
-// reportTargetsOf parses lines "SERVICE NAME SERVER ADDR [CHECK]".
+// A Report is a result that `luavs report` delivers to a passive check (check.ttl).
+
+// reportTargetsOf returns the checks from which a report can select. Each line has the key and the name of a service,
+// the name and the address of a server, and optionally the name of the check.
 func reportTargetsOf(lines ...string) (all []reportTarget) {
 	for _, line := range lines {
-		words := append(strings.Fields(line), "")
-		target := reportTarget{check: words[4]}
+		words := strings.Fields(line)
+		var target reportTarget
+		if len(words) > 4 {
+			target.check = words[4]
+		}
 		target.Subject = journal.Subject{Service: words[0], Name: words[1], Server: words[2], Addr: words[3]}
 		all = append(all, target)
 	}
@@ -21,13 +27,18 @@ func reportTargetsOf(lines ...string) (all []reportTarget) {
 
 func TestAReportSelectsChecksByServerServiceAndName(t *testing.T) {
 	all := reportTargetsOf(
-		"tcp:80 web a 192.168.0.1:80", "tcp:80 web b 192.168.0.2:80", "tcp:81 app a 192.168.0.1:81",
-		"tcp:80 web c [2001:db8::1]:80 disk", "tcp:80 web c [2001:db8::1]:80 load",
+		"tcp:80 web a 192.168.0.1:80",
+		"tcp:80 web b 192.168.0.2:80",
+		"tcp:81 app a 192.168.0.1:81",
+		"tcp:80 web c [2001:db8::1]:80 disk",
+		"tcp:80 web c [2001:db8::1]:80 load",
 	)
 	tests := []struct {
 		report Report
-		want   string // addresses and checks
-		err    string
+
+		// want has the address of each selected server, followed by the name of its check.
+		want    string
+		wantErr string
 	}{
 		{Report{Server: "192.168.0.1:80"}, "192.168.0.1:80", ""},
 		{Report{Server: "192.168.0.1"}, "192.168.0.1:80 192.168.0.1:81", ""},
@@ -55,13 +66,13 @@ func TestAReportSelectsChecksByServerServiceAndName(t *testing.T) {
 		if got := strings.Join(selected, " "); got != tt.want {
 			t.Errorf("%+v: got %q, want %q", tt.report, got, tt.want)
 		}
-		if got := errorText(err); got != tt.err {
-			t.Errorf("%+v: got the error %q, want %q", tt.report, got, tt.err)
+		if got := errorText(err); got != tt.wantErr {
+			t.Errorf("%+v: got the error %q, want %q", tt.report, got, tt.wantErr)
 		}
 	}
 }
 
-func TestAMessageListsFewNames(t *testing.T) {
+func TestTheErrorForAnUnknownServerListsOnlySomeOfTheKnownOnes(t *testing.T) {
 	var lines []string
 	for i := range 100 {
 		lines = append(lines, fmt.Sprintf("tcp:80 web s%d 10.0.0.%d:80", i, i))

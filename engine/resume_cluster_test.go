@@ -4,106 +4,122 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"luavs/checks"
-	"luavs/engine/health"
 	"luavs/engine/logtest"
 	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/share/sharetest"
-	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
 
-// A clusterMember is a director with its own view of one server.
+// A clusterMember is one director of a cluster. Each has the same single server, and its own results for it.
 type clusterMember struct {
-	observed
-	logged logtest.Text
+	engine *Engine
+	log    logtest.Text
+
+	// response says how the server responds to this director's checks.
+	response atomic.Pointer[checkResponse]
 }
 
-func (m *clusterMember) join(
-	ctx context.Context, running *sync.WaitGroup, name string, etcd *sharetest.Memory, observers int,
-) {
-	log := slog.New(slog.NewTextHandler(&m.logged, nil))
-	m.engine, m.health = New(ipvs.NewMemory(), log), map[netip.Addr]answer{}
-	running.Go(func() { m.engine.Run(ctx) })
-	check := model.Check{
-		ID: "http", Probe: farmProbe{&m.observed, m.health}, Shared: true,
-		Schedule: model.Every(time.Second), Timeout: time.Second, Limits: health.Limits{Rise: 1, Fall: 2},
-	}
-	m.config = model.Config{Name: "web", Services: []model.Service{{
-		Name: "web", Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"},
-		Servers: []model.Server{{Name: "1", Destination: tabletest.Dest("1=1"), Checks: []model.Check{check}}},
-	}}}
-	m.load()
-	g := share.New(share.Options{
+// Check implements [checks.Check].
+func (m *clusterMember) Check(ctx context.Context, _ checks.Target) checks.Result {
+	return m.response.Load().await(ctx)
+}
+
+// newClusterMember starts a director whose checks pass at first.
+func newClusterMember(t *testing.T, name string, etcd *sharetest.Memory, observers int) *clusterMember {
+	m := &clusterMember{}
+	m.response.Store(&healthy)
+	log := slog.New(slog.NewTextHandler(&m.log, nil))
+	m.engine = New(ipvs.NewMemory(), log)
+	startEngine(t, m.engine)
+
+	config := farmWith(func(c *model.Check) {
+		c.Probe = m
+		c.Shared = true
+		c.Schedule = model.Every(time.Second)
+		c.Limits.Fall = 2
+	})
+	config.Services[0].Servers = config.Services[0].Servers[:1]
+	mustLoad(t, m.engine, config)
+
+	joinCluster(t, m.engine, name, etcd, share.Spec{Observers: observers, DownIf: min(observers, 2)})
+	return m
+}
+
+// joinCluster makes an engine a member of a cluster until the test ends. In the spec, Observers is how many directors
+// check each server, and DownIf is how many of them must vote against it.
+func joinCluster(t *testing.T, e *Engine, name string, etcd *sharetest.Memory, spec share.Spec) {
+	t.Helper()
+	group := share.New(share.Options{
 		Name:    name,
-		Log:     log,
-		Journal: m.engine.Journal(),
-		Keeper:  keepsNothing{},
+		Log:     discardLog,
+		Journal: e.Journal(),
+		Keeper:  savedRecords(nil),
 		Dial:    etcd.Dialer(name),
 	})
-	running.Go(func() { g.Run(ctx) })
-	g.Declare(ctx, &share.Spec{
-		Observers:  observers,
-		DownIf:     min(observers, 2),
-		Connection: share.Connection{Lease: 5 * time.Second},
-	})
-	if err := m.engine.UseGroup(ctx, g); err != nil {
-		m.Fatal(err)
-	}
+	var running sync.WaitGroup
+	running.Go(func() { group.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+
+	spec.Connection = share.Connection{Lease: 5 * time.Second}
+	group.Declare(t.Context(), &spec)
+	must(t, e.UseGroup(t.Context(), group))
 }
 
-func (m *clusterMember) give(o Order) {
-	if _, err := m.engine.Order(m.Context(), o); err != nil {
-		m.Fatal(err)
-	}
-}
-
+// A server may die during its maintenance. When it is resumed, etcd can still hold the other directors' votes from the
+// time when it was healthy, and those must not put it back in rotation.
 func TestOldVotesDoNotBringUpAResumedServer(t *testing.T) {
-	refusesLate := answer{cause: checks.Refused, delay: 900 * time.Millisecond}
-	for name, c := range map[string]struct {
-		observers     int
-		first, others answer // what the directors find after the resume
-		after         time.Duration
-		isUp          bool
+	refusesLate := checkResponse{cause: checks.Refused, delay: 900 * time.Millisecond}
+	tests := []struct {
+		name      string
+		observers int
+
+		// These are the server's responses after the resume, to the director that resumes it and to the two others.
+		toFirst, toOthers checkResponse
+
+		wait   time.Duration
+		wantUp bool
 	}{
-		"dead":                        {3, refuses, refusesLate, 20 * time.Second, false},
-		"dead, and some checks rest":  {1, refuses, refusesLate, 20 * time.Second, false},
-		"alive":                       {3, answer{}, answer{}, time.Second, true},
-		"alive, and some checks rest": {1, answer{}, answer{}, time.Second, true},
-		"one director is outvoted":    {3, refuses, answer{}, 8 * time.Second, true},
-	} {
-		t.Run(name, func(t *testing.T) {
+		{"it is dead, and all directors check it", 3, refuses, refusesLate, 20 * time.Second, false},
+		{"it is dead, and one director checks it", 1, refuses, refusesLate, 20 * time.Second, false},
+		{"it is alive, and all directors check it", 3, healthy, healthy, time.Second, true},
+		{"it is alive, and one director checks it", 1, healthy, healthy, time.Second, true},
+		{"the first director is outvoted", 3, refuses, healthy, 8 * time.Second, true},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				ctx, stop := context.WithCancel(t.Context())
-				var running sync.WaitGroup
-				defer running.Wait()
-				defer stop()
-				etcd, members := sharetest.NewMemory(), make([]*clusterMember, 3)
-				for i := range members {
-					members[i] = &clusterMember{observed: observed{T: t}}
-					members[i].join(ctx, &running, fmt.Sprint("d", i), etcd, c.observers)
+				etcd := sharetest.NewMemory()
+				var members []*clusterMember
+				for i := range 3 {
+					members = append(members, newClusterMember(t, fmt.Sprint("d", i), etcd, tt.observers))
 				}
+				first, others := members[0], members[1:]
 				time.Sleep(30 * time.Second)
-				members[0].give(Order{Do: DoMaintenance, Server: "1"})
+				mustOrder(t, first.engine, Order{Do: DoMaintenance, Server: "a"})
 				time.Sleep(5 * time.Second)
-				for _, m := range members {
-					m.set(m.health, c.others, 1)
+
+				first.response.Store(&tt.toFirst)
+				for _, m := range others {
+					m.response.Store(&tt.toOthers)
 				}
-				members[0].set(members[0].health, c.first, 1)
-				members[0].give(Order{Do: DoResume, Server: "1"})
-				time.Sleep(c.after)
+				mustOrder(t, first.engine, Order{Do: DoResume, Server: "a"})
+				time.Sleep(tt.wait)
+
+				// The log also shows a server that was up only for a moment. Its first such line is from the start.
 				for i, m := range members {
-					const once = 1 // at the start
-					if isUp := strings.Count(m.logged.String(), `msg="server up"`) > once; isUp != c.isUp {
-						t.Errorf("director %d: came up: %v, want %v\n%s", i, isUp, c.isUp, m.logged.String())
+					log := m.log.String()
+					cameUp := strings.Count(log, `msg="server up"`) > 1
+					if cameUp != tt.wantUp {
+						t.Errorf("director %d: the server came up: got %v, want %v\n%s", i, cameUp, tt.wantUp, log)
 					}
 				}
 			})

@@ -3,11 +3,8 @@ package engine
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine/health"
 	"luavs/engine/internal/rotation"
@@ -18,141 +15,210 @@ import (
 	"luavs/ipvs"
 )
 
-// loopHolding returns a loop with the services of a kernel, which rejects some addresses.
-func loopHolding(t *testing.T, have, not, down, marked string) (*loop, *tabletest.RejectingKernel) {
-	t.Helper()
-	k := &tabletest.RejectingKernel{Memory: ipvs.NewMemory()}
-	tabletest.MustApply(t, k, plan.Plan(nil, tabletest.Table(have)))
-	k.Not, k.Asked = tabletest.Addrs(not), 0
-	l := idleLoop(t.Context())
-	l.useKernel(k)
-	for _, e := range tabletest.Table(have) {
-		s := &service{
-			decl:        &model.Service{Name: "web", Spec: e.Service},
-			kernelEntry: kernelEntry{actual: &e},
-			phase:       phaseStarting,
-		}
-		for _, d := range e.Destinations {
-			state := health.StateUp
-			if slices.Contains(tabletest.Addrs(down), d.Addr) {
-				state = health.StateDown
-			}
-			srv := server.Former(s.decl, d.Destination, &model.KeptServer{Health: state})
-			if slices.Contains(tabletest.Addrs(marked), d.Addr) {
-				srv.SetMark(model.Mark{Kind: model.MarkMaintenance})
-			}
-			s.servers = append(s.servers, srv)
-		}
-		l.services.declared[e.ServiceKey] = s
-	}
-	return l, k
+// A rejectionSetup describes a kernel and the servers in it. The table is written as in package tabletest, where
+// "1 rr: 2=3" is service 1 with server 2 at weight 3. The other fields list numbers of servers.
+type rejectionSetup struct {
+	table string
+
+	// rejected are the servers to which the kernel refuses to give a weight above 0.
+	rejected string
+
+	down          string
+	inMaintenance string
 }
 
-func TestNoServerIsRemovedUntilItsReplacementIsAccepted(t *testing.T) {
-	for _, tt := range []struct{ name, have, want, not, down, marked, holds string }{
-		{"all new servers are accepted", "1 rr: 1=1 2=1", "1 rr: 3=1 4=1", "", "", "", "1 rr: 3=1 4=1"},
-		{"one of two new servers is rejected", "1 rr: 1=1 2=1", "1 rr: 3=1 4=1", "4", "", "", "1 rr: 1=1 2=1 3=1"},
-		{"the sorry server is rejected", "1 rr: 1=1", "1 rr: 9=1", "9", "", "", "1 rr: 1=1"},
-		{"the recovered server is rejected", "1 rr: 9=1", "1 rr: 1=1", "1", "", "", "1 rr: 9=1"},
-		{"a higher weight is rejected", "1 wrr: 1=5 2=0", "1 wrr: 1=0 2=5", "2", "", "", "1 wrr: 1=5 2=0"},
-		{"a lower weight above 0 is set", "1 wrr: 1=5 2=1", "1 wrr: 1=1 2=5", "2", "", "", "1 wrr: 1=1 2=1"},
-		{"a server that is down is removed", "1 rr: 1=1 2=1", "1 rr: 2=1 3=1", "3", "1", "", "1 rr: 2=1"},
-		{"also if no server is left", "1 rr: 1=1", "1 rr: 9=1", "9", "1", "", "1 rr:"},
-		{"a marked server is removed", "1 rr: 1=1 2=1", "1 rr: 2=1 3=1", "3", "", "1", "1 rr: 2=1"},
-		{"a server with weight 0 is removed", "1 rr: 1=0 2=1", "1 rr: 2=1 3=1", "3", "", "", "1 rr: 2=1"},
-		{"other settings postpone no removal", "1 rr: 1=1 2=1d", "1 rr: 2=1", "2", "", "", "1 rr: 2=1d"},
+// newLoop returns an idle loop that has taken over the services of the table, and its kernel.
+func (setup rejectionSetup) newLoop(t *testing.T) (*loop, *tabletest.RejectingKernel) {
+	t.Helper()
+	memory := ipvs.NewMemory()
+	tabletest.MustApply(t, memory, plan.Plan(nil, tabletest.Table(setup.table)))
+	kernel := &tabletest.RejectingKernel{Memory: memory, Not: tabletest.Addrs(setup.rejected)}
+	l := idleLoop(t.Context())
+	l.useKernel(kernel)
+
+	for _, entry := range tabletest.Table(setup.table) {
+		s := &service{
+			decl:        &model.Service{Name: "web", Spec: entry.Service},
+			kernelEntry: kernelEntry{actual: &entry},
+			phase:       phaseStarting,
+		}
+		for _, d := range entry.Destinations {
+			s.servers = append(s.servers, setup.newServer(s.decl, d.Destination))
+		}
+		l.services.declared[entry.ServiceKey] = s
+	}
+	return l, kernel
+}
+
+func (setup rejectionSetup) newServer(decl *model.Service, d ipvs.Destination) *server.Server {
+	state := health.StateUp
+	if slices.Contains(tabletest.Addrs(setup.down), d.Addr) {
+		state = health.StateDown
+	}
+	srv := server.Former(decl, d, &model.KeptServer{Health: state})
+	if slices.Contains(tabletest.Addrs(setup.inMaintenance), d.Addr) {
+		srv.SetMark(model.Mark{Kind: model.MarkMaintenance})
+	}
+	return srv
+}
+
+// decideOn acts as if the policy had decided on a table, and returns the placement of each service for applySteps.
+func (l *loop) decideOn(desired ipvs.Table) map[ipvs.ServiceKey]*rotation.Rotation {
+	for _, entry := range desired {
+		if l.services.declared[entry.ServiceKey] == nil {
+			l.services.declared[entry.ServiceKey] = &service{decl: &model.Service{Spec: entry.Service}}
+		}
+	}
+
+	entries := plan.ByKey(desired)
+	placed := map[ipvs.ServiceKey]*rotation.Rotation{}
+	for key, s := range l.services.declared {
+		s.removing = entries[key] == nil
+		if !s.removing {
+			s.members = plan.Destinations(entries[key])
+		}
+		placed[key] = new(s.placement(time.Now()))
+	}
+	return placed
+}
+
+func TestAHealthyServerStaysWhileTheKernelRejectsItsReplacement(t *testing.T) {
+	type given = rejectionSetup
+	tests := []struct {
+		name          string
+		setup         rejectionSetup
+		desired, want string
+	}{
+		{"all new servers are accepted", given{table: "1 rr: 1=1 2=1"}, "1 rr: 3=1 4=1", "1 rr: 3=1 4=1"},
+		{"one of two is rejected", given{table: "1 rr: 1=1 2=1", rejected: "4"}, "1 rr: 3=1 4=1", "1 rr: 1=1 2=1 3=1"},
+		{"the sorry server is rejected", given{table: "1 rr: 1=1", rejected: "9"}, "1 rr: 9=1", "1 rr: 1=1"},
+		{"the recovered server is rejected", given{table: "1 rr: 9=1", rejected: "1"}, "1 rr: 1=1", "1 rr: 9=1"},
+		{"the only server of a new service is rejected", given{rejected: "1"}, "1 rr: 1=1", "1 rr:"},
 		{
-			"removals from another service go on", "1 rr: 1=1\n2 rr: 2=1", "1 rr: 3=1\n2 rr: 4=1", "3", "", "",
-			"1 rr: 1=1\n2 rr: 4=1",
+			name:    "a higher weight is rejected",
+			setup:   given{table: "1 wrr: 1=5 2=0", rejected: "2"},
+			desired: "1 wrr: 1=0 2=5",
+			want:    "1 wrr: 1=5 2=0",
 		},
-		{"another service is deleted", "1 rr: 1=1\n2 rr: 2=1", "1 rr: 1=1 3=1", "3", "", "", "1 rr: 1=1"},
-		{"a new service without its only server", "", "1 rr: 1=1", "1", "", "", "1 rr:"},
-	} {
+		{
+			name:    "a lower weight above 0 is still set",
+			setup:   given{table: "1 wrr: 1=5 2=1", rejected: "2"},
+			desired: "1 wrr: 1=1 2=5",
+			want:    "1 wrr: 1=1 2=1",
+		},
+		{
+			name:    "a server that is down is still removed",
+			setup:   given{table: "1 rr: 1=1 2=1", rejected: "3", down: "1"},
+			desired: "1 rr: 2=1 3=1",
+			want:    "1 rr: 2=1",
+		},
+		{
+			name:    "a server that is down is removed even if none is left",
+			setup:   given{table: "1 rr: 1=1", rejected: "9", down: "1"},
+			desired: "1 rr: 9=1",
+			want:    "1 rr:",
+		},
+		{
+			name:    "a server in maintenance is still removed",
+			setup:   given{table: "1 rr: 1=1 2=1", rejected: "3", inMaintenance: "1"},
+			desired: "1 rr: 2=1 3=1",
+			want:    "1 rr: 2=1",
+		},
+		{
+			name:    "a server with weight 0 is still removed",
+			setup:   given{table: "1 rr: 1=0 2=1", rejected: "3"},
+			desired: "1 rr: 2=1 3=1",
+			want:    "1 rr: 2=1",
+		},
+		{
+			name:    "a rejected forwarding method postpones no removal",
+			setup:   given{table: "1 rr: 1=1 2=1d", rejected: "2"},
+			desired: "1 rr: 2=1",
+			want:    "1 rr: 2=1d",
+		},
+		{
+			name:    "servers of another service are still removed",
+			setup:   given{table: "1 rr: 1=1\n2 rr: 2=1", rejected: "3"},
+			desired: "1 rr: 3=1\n2 rr: 4=1",
+			want:    "1 rr: 1=1\n2 rr: 4=1",
+		},
+		{
+			name:    "another service is still deleted",
+			setup:   given{table: "1 rr: 1=1\n2 rr: 2=1", rejected: "3"},
+			desired: "1 rr: 1=1 3=1",
+			want:    "1 rr: 1=1",
+		},
+	}
+	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			l, k := loopHolding(t, tt.have, tt.not, tt.down, tt.marked)
-			for _, e := range tabletest.Table(tt.want) {
-				if l.services.declared[e.ServiceKey] == nil {
-					l.services.declared[e.ServiceKey] = &service{decl: &model.Service{Spec: e.Service}}
-				}
-			}
-			placed, wanted := map[ipvs.ServiceKey]*rotation.Rotation{}, plan.ByKey(tabletest.Table(tt.want))
-			for key, s := range l.services.declared {
-				s.removing = wanted[key] == nil
-				if !s.removing {
-					s.members = plan.Destinations(wanted[key])
-				}
-				placed[key] = new(s.placement(time.Now()))
-			}
-			o := l.applySteps(plan.Plan(tabletest.Table(tt.have), tabletest.Table(tt.want)), placed)
-			if diff := cmp.Diff(tabletest.Table(tt.holds).String(), k.String()); diff != "" {
-				t.Errorf("the kernel holds (-want +got):\n%s", diff)
-			}
-			for key, taken := range o.Partial() {
-				knows := ipvs.Table(plan.TableOf(plan.EntryAfter(l.services.declared[key].actual, taken)))
-				if held, _ := k.Table(key); held.String() != knows.String() {
-					t.Errorf("the kernel holds\n%s\nbut Partial says\n%s", held, knows)
+			l, kernel := tt.setup.newLoop(t)
+			desired := tabletest.Table(tt.desired)
+			placed := l.decideOn(desired)
+
+			result := l.applySteps(plan.Plan(tabletest.Table(tt.setup.table), desired), placed)
+
+			expectTable(t, kernel.Memory, tt.want)
+
+			// For a service that was only partly changed, the accepted steps must explain what the kernel has now.
+			for key, accepted := range result.Partial() {
+				entry := plan.EntryAfter(l.services.declared[key].actual, accepted)
+				got := ipvs.Table(plan.TableOf(entry)).String()
+				if want := mustTable(t, kernel, key).String(); got != want {
+					t.Errorf("the accepted steps lead to\n%s\nwant what the kernel has:\n%s", got, want)
 				}
 			}
 		})
 	}
 }
 
-// The changes of all services go to the kernel in two batches.
-func TestManyServicesAreChangedTogether(t *testing.T) {
-	have, want := "", ""
+func TestTheChangesOfManyServicesAreAppliedInTwoBatches(t *testing.T) {
+	var actual, desired string
 	for n := range 200 {
-		have += fmt.Sprintf("%d rr: 1=1\n", n)
-		want += fmt.Sprintf("%d rr: 2=1\n", n)
+		actual += fmt.Sprintf("%d rr: 1=1\n", n)
+		desired += fmt.Sprintf("%d rr: 2=1\n", n)
 	}
-	l, k := loopHolding(t, have, "", "", "")
-	l.applySteps(plan.Plan(tabletest.Table(have), tabletest.Table(want)), nil)
-	if k.Asked != 2 {
-		t.Errorf("%d batches", k.Asked)
+	l, kernel := rejectionSetup{table: actual}.newLoop(t)
+
+	l.applySteps(plan.Plan(tabletest.Table(actual), tabletest.Table(desired)), nil)
+
+	if kernel.Asked != 2 {
+		t.Errorf("got %d batches, want one of additions and one of removals", kernel.Asked)
 	}
-	if diff := cmp.Diff(tabletest.Table(want).String(), k.String()); diff != "" {
-		t.Errorf("the kernel holds (-want +got):\n%s", diff)
-	}
+	expectTable(t, kernel.Memory, desired)
 }
 
-// silentKernel makes changes and loses the replies.
+// silentKernel applies all changes, but reports them as unanswered once losesReplies is set.
 type silentKernel struct {
 	*ipvs.Memory
-	silent bool
+	losesReplies bool
 }
 
 func (k *silentKernel) Apply(changes []ipvs.Change) []error {
 	errs := k.Memory.Apply(changes)
-	if !k.silent {
+	if !k.losesReplies {
 		return errs
 	}
-	errs = make([]error, len(changes))
-	for i, c := range changes {
-		errs[i] = fmt.Errorf("%v: %w", c, ipvs.ErrNoAnswer)
-	}
-	return errs
+	return ipvs.ApplyEach(changes, func(c ipvs.Change) error { return fmt.Errorf("%v: %w", c, ipvs.ErrNoAnswer) })
 }
 
-// The kernel may have made a change whose reply is lost: that is no drift.
-func TestALostReplyIsNoDrift(t *testing.T) {
+// Drift means that another program has changed a service. If only the kernel's reply was lost, the change is our own.
+func TestAChangeWhoseReplyWasLostIsNotReportedAsDrift(t *testing.T) {
+	kernel := &silentKernel{Memory: ipvs.NewMemory()}
+	recorder := &eventRecorder{kind: model.EventDrift, service: tabletest.VIP(1)}
+	config := farms(1)
+	config.Observer = recorder
 	l := idleLoop(t.Context())
-	k := &silentKernel{Memory: ipvs.NewMemory()}
-	l.useKernel(k)
-	c := farms(1)
-	o := &eventRecorder{kind: model.EventDrift, of: tabletest.VIP(1)}
-	c.Observer = o
-	l.activate(c)
+	l.useKernel(kernel)
+	l.activate(config)
 	l.runCycle()
-	k.silent = true
-	if err := l.setWeight(tabletest.VIP(1), tabletest.RIP(1), 9); err != nil {
-		t.Fatal(err)
-	}
+
+	kernel.losesReplies = true
+	must(t, l.setWeight(tabletest.VIP(1), tabletest.RIP(1), 9))
 	l.runCycle()
-	l.reader.allRequested = true
-	l.runCycle()
-	if len(o.events) > 0 {
-		t.Errorf("drift %v", o.events[0].Drift)
+	l.rereadKernel()
+
+	if len(recorder.events) > 0 {
+		t.Errorf("got the drift %v, want none", recorder.events[0].Drift)
 	}
-	if text := k.String(); !strings.Contains(text, "-w 9") {
-		t.Errorf("the kernel holds\n%s", text)
-	}
+	expectTable(t, kernel.Memory, "1 wrr: 1=9 2=3")
 }

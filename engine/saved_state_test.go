@@ -2,8 +2,6 @@ package engine
 
 import (
 	"context"
-	"errors"
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,60 +11,56 @@ import (
 	"luavs/ipvs"
 )
 
-// countingKeeper counts the records that it gets, and drops them.
+// countingKeeper is a [model.Keeper] that saves nothing, and counts how often it is given the state of a service.
 type countingKeeper struct{ records int }
 
 func (k *countingKeeper) Recall() map[ipvs.ServiceKey]*model.Kept { return nil }
-
-func (k *countingKeeper) Keep(ipvs.ServiceKey, *model.Kept) { k.records++ }
-
-func (k *countingKeeper) Sync(context.Context) error { return nil }
+func (k *countingKeeper) Keep(ipvs.ServiceKey, *model.Kept)       { k.records++ }
+func (k *countingKeeper) Sync(context.Context) error              { return nil }
 
 func TestUnchangedStateIsNotSavedAgain(t *testing.T) {
+	keeper := &countingKeeper{}
 	l := idleLoop(t.Context())
-	k := &countingKeeper{}
-	l.registry.keeper = k
+	l.registry.keeper = keeper
+
 	l.activate(farm(passes))
 	l.runCycle()
-	services, first := len(l.services.declared), k.records
-	if first != services {
-		t.Errorf("%d records of %d services", first, services)
+	if keeper.records != 1 {
+		t.Errorf("after the start: the service was saved %d times, want 1", keeper.records)
 	}
-	l.reader.allRequested = true
-	l.runCycle()
-	if k.records != first {
-		t.Errorf("%d records more, though nothing changed", k.records-first)
+
+	l.rereadKernel()
+	if keeper.records != 1 {
+		t.Errorf("after a resync without a change: the service was saved %d times, want still 1", keeper.records)
 	}
-	s := l.services.declared[tabletest.VIP(1)]
-	s.servers[0].SetWeight(s.servers[0].Weight()+1, time.Now())
-	l.changes.add(s, progressChanged)
+
+	web := l.services.declared[tabletest.VIP(1)]
+	web.servers[0].SetWeight(7, time.Now())
+	l.changes.add(web, progressChanged)
 	l.runCycle()
-	if k.records != first+1 {
-		t.Errorf("%d records more for one change", k.records-first)
+	if keeper.records != 2 {
+		t.Errorf("after a new weight: the service was saved %d times, want 2", keeper.records)
 	}
 }
 
-// BenchmarkSaveState measures saving a service that has not changed.
+// BenchmarkSaveState measures how long it takes to find that the saved state of a service is still up to date.
 func BenchmarkSaveState(b *testing.B) {
 	l := idleLoop(b.Context())
 	l.registry.keeper = &countingKeeper{}
 	l.activate(farm(passes))
 	l.runCycle()
+	web := l.services.declared[tabletest.VIP(1)]
+
 	b.ReportAllocs()
 	for b.Loop() {
-		for _, s := range l.services.declared {
-			l.changes.add(s, progressChanged)
-		}
+		l.changes.add(web, progressChanged)
 		l.saveState()
 	}
-	servers := 0
-	for _, s := range l.services.declared {
-		servers += len(s.servers)
-	}
-	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(servers), "ns/server")
+
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(web.servers)), "ns/server")
 }
 
-// stuckKeeper is a disk that hangs.
+// stuckKeeper simulates a disk that never completes a write.
 type stuckKeeper struct{ countingKeeper }
 
 func (k *stuckKeeper) Sync(ctx context.Context) error {
@@ -74,74 +68,53 @@ func (k *stuckKeeper) Sync(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// TestOnlyNewServicesWaitForTheDisk loads services that must be on disk before they are created.
-func TestOnlyNewServicesWaitForTheDisk(t *testing.T) {
+// withStuckDisk runs a test in virtual time, with an engine whose disk hangs. The engine saves a new service before it
+// creates it in the kernel, so that a crash cannot leave it without an owner, but it waits at most for syncTimeout.
+func withStuckDisk(t *testing.T, test func(t *testing.T, e *Engine, kernel *ipvs.Memory)) {
 	synctest.Test(t, func(t *testing.T) {
 		kernel := ipvs.NewMemory()
-		e := New(kernel, slog.New(slog.DiscardHandler))
+		e := New(kernel, discardLog)
 		e.UseKeeper(&stuckKeeper{})
-		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error)
-		go func() { ended <- e.Run(ctx) }()
-		defer func() { stop(); <-ended }()
-		start := time.Now()
-		first, second := farms(1), farms(2)
-		second.Name = "second"
-		if err := errors.Join(e.Load(ctx, first), e.Load(ctx, second)); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(syncTimeout / 2)
-		if _, err := e.Status(ctx); err != nil {
-			t.Fatal(err)
-		}
-		if waited := time.Since(start) - syncTimeout/2; waited > 0 {
-			t.Errorf("the loops hung for %v", waited)
-		}
-		if table, _ := kernel.Table(); len(table) > 0 {
-			t.Errorf("the kernel has %d services that are not on disk", len(table))
-		}
-		time.Sleep(syncTimeout)
-		if table, _ := kernel.Table(); len(table) != 2 {
-			t.Errorf("the kernel has %d services after the timeout of the disk, want 2", len(table))
-		}
+		startEngine(t, e)
+		test(t, e, kernel)
 	})
 }
 
-// TestAServiceMayBeRemovedWhileItWaitsForTheDisk has another policy take over a waiting service, and one
-// that is not declared any more.
-func TestAServiceMayBeRemovedWhileItWaitsForTheDisk(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		kernel := ipvs.NewMemory()
-		e := New(kernel, slog.New(slog.DiscardHandler))
-		e.UseKeeper(&stuckKeeper{})
-		ctx, stop := context.WithCancel(t.Context())
-		ended := make(chan error)
-		go func() { ended <- e.Run(ctx) }()
-		defer func() { stop(); <-ended }()
-		load := func(configs ...model.Config) {
-			t.Helper()
-			for _, c := range configs {
-				for i := range c.Services {
-					// The server has no check, so it is up immediately.
-					c.Services[i].Servers = []model.Server{{Name: "a", Destination: tabletest.Dest("1=1")}}
-				}
-			}
-			if err := e.Load(ctx, configs...); err != nil {
-				t.Fatal(err)
-			}
-		}
-		load(farms(1, 2, 3))
+func TestOnlyTheCreationOfAServiceWaitsForTheDisk(t *testing.T) {
+	withStuckDisk(t, func(t *testing.T, e *Engine, kernel *ipvs.Memory) {
+		second := farms(2)
+		second.Name = "second"
+		start := time.Now()
+
+		mustLoad(t, e, farms(1))
+		mustLoad(t, e, second)
 		time.Sleep(syncTimeout / 2)
+		mustStatus(t, e)
+
+		if blocked := time.Since(start) - syncTimeout/2; blocked > 0 {
+			t.Errorf("Load and Status blocked for %v, want them not to wait for the disk", blocked)
+		}
+		expectTable(t, kernel, "")
+
+		time.Sleep(syncTimeout)
+		expectTable(t, kernel, "1 wrr: 1=1 2=3\n2 wrr: 1=1 2=3")
+	})
+}
+
+func TestAServiceMayBeMovedOrRemovedWhileItWaitsForTheDisk(t *testing.T) {
+	withStuckDisk(t, func(t *testing.T, e *Engine, kernel *ipvs.Memory) {
+		mustLoad(t, e, farms(1, 2, 3))
+		time.Sleep(syncTimeout / 2)
+
+		// Service 2 moves to another policy, where its wait begins again. Service 3 is no longer declared.
 		other := farms(2)
 		other.Name = "other"
-		load(farms(1), other)
-		time.Sleep(syncTimeout * 3 / 4) // then the services of the first config wait no more
-		if table, _ := kernel.Table(); len(table) != 1 || table[0].ServiceKey != tabletest.VIP(1) {
-			t.Errorf("the kernel has %v, want only the service that is still declared", table)
-		}
+		mustLoad(t, e, farms(1), other)
+
+		time.Sleep(syncTimeout * 3 / 4)
+		expectTable(t, kernel, "1 wrr: 1=1 2=3")
+
 		time.Sleep(syncTimeout)
-		if table, _ := kernel.Table(); len(table) != 2 {
-			t.Errorf("the kernel has %d services, want 2", len(table))
-		}
+		expectTable(t, kernel, "1 wrr: 1=1 2=3\n2 wrr: 1=1 2=3")
 	})
 }

@@ -2,13 +2,10 @@ package engine
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
-	"log/slog"
 	"os"
 	"reflect"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -19,82 +16,104 @@ import (
 	"luavs/ipvs"
 )
 
-// savedRecords is a keeper with what an earlier process has saved.
+// A survey collects the problems of all policies. A tracker compares consecutive surveys, and reports which problems
+// have begun or were resolved.
+
+// savedRecords is a store with the records that an earlier process has saved. It saves nothing itself.
 type savedRecords map[string][]byte
 
 func (savedRecords) Keep(string, any)            {}
 func (r savedRecords) Recall() map[string][]byte { return r }
 
-// The file never changes. For a new field of a problem, add another one.
-func TestSavedProblemsOfEarlierVersionsAreResolved(t *testing.T) {
-	text, err := os.ReadFile("testdata/open-problems-0.4.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var want []model.Problem
-	strict := json.NewDecoder(bytes.NewReader(text))
-	strict.DisallowUnknownFields()
-	if err := strict.Decode(&want); err != nil {
+// readSavedProblems returns the open problems that version 0.4 saved, both as JSON and decoded. The file must never
+// change; a new field of a problem needs an additional file.
+func readSavedProblems(t *testing.T) ([]byte, []model.Problem) {
+	t.Helper()
+	encoded, err := os.ReadFile("testdata/open-problems-0.4.json")
+	must(t, err)
+
+	var decoded []model.Problem
+	decoder := json.NewDecoder(bytes.NewReader(encoded))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&decoded); err != nil {
 		t.Fatalf("%v; names in saved files must never change", err)
 	}
+	return encoded, decoded
+}
+
+// If no saved problem had a field, no test would notice a change of its name in JSON.
+func TestTheSavedProblemsCoverEachField(t *testing.T) {
+	_, saved := readSavedProblems(t)
+
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[model.Problem]()) {
-		if field.Tag.Get("json") == "-" {
+		// Some fields are left out of the JSON form, and a silenced problem is not saved at all.
+		isNeverSaved := field.Tag.Get("json") == "-" || field.Name == "Silenced"
+		if isNeverSaved {
 			continue
 		}
-		hasIt := func(p model.Problem) bool { return !reflect.ValueOf(p).FieldByName(field.Name).IsZero() }
-		if field.Name != "Silenced" && !slices.ContainsFunc(want, hasIt) { // a silenced problem is never saved
-			t.Errorf("no saved problem has the field %s", field.Name)
+		hasField := func(p model.Problem) bool { return !reflect.ValueOf(p).FieldByName(field.Name).IsZero() }
+		if !slices.ContainsFunc(saved, hasField) {
+			t.Errorf("no saved problem has the field %s, want at least one", field.Name)
 		}
 	}
+}
 
+func TestSavedProblemsOfEarlierVersionsAreResolvedAndNotRepeated(t *testing.T) {
+	encoded, saved := readSavedProblems(t)
 	var tracker problems.Tracker
-	tracker.UseKeeper(savedRecords{"open": text})
-	started := time.Now()
-	if changes := tracker.Update(problems.Survey{Present: want}, started); len(changes) > 0 {
-		t.Errorf("a restart repeats %+v", changes)
+	tracker.UseKeeper(savedRecords{"open": encoded})
+	start := time.Now()
+
+	changes := tracker.Update(problems.Survey{Present: saved}, start)
+	if len(changes) > 0 {
+		t.Errorf("while the problems last: got the changes %+v, want none", changes)
 	}
-	var got []model.Problem
-	for _, c := range tracker.Update(problems.Survey{}, started.Add(time.Hour)) {
-		got = append(got, c.Problem)
+
+	changes = tracker.Update(problems.Survey{}, start.Add(time.Hour))
+	var resolved []model.Problem
+	for _, c := range changes {
+		resolved = append(resolved, c.Problem)
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("resolved %+v, want %+v", got, want)
+	if !reflect.DeepEqual(resolved, saved) {
+		t.Errorf("once they are gone: %+v are resolved, want %+v", resolved, saved)
 	}
 }
 
 // BenchmarkSurvey measures one survey of 1,000 virtual servers with 5 servers each.
 func BenchmarkSurvey(b *testing.B) {
-	const services, servers = 1000, 5
-	for _, c := range []struct {
+	const services, serversOfEach = 1000, 5
+	cases := []struct {
 		name     string
-		outcome  checks.Outcome
+		probe    checks.Check
 		problems int
-	}{{"healthy", checks.Pass, 0}, {"all down", checks.Fail, services * (servers + 1)}} {
-		b.Run(c.name, func(b *testing.B) {
-			e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-			var running sync.WaitGroup
-			defer running.Wait()
-			ctx, stop := context.WithCancel(b.Context())
-			defer stop()
-			running.Go(func() { e.Run(ctx) })
-			check := farm(always(checks.Result{Outcome: c.outcome})).Services[0].Servers[0].Checks[0]
+	}{
+		{"healthy", passes, 0},
+
+		// Each server that is down is a problem, and so is each service without servers.
+		{"all down", fails, services * (serversOfEach + 1)},
+	}
+	for _, bc := range cases {
+		b.Run(bc.name, func(b *testing.B) {
+			check := farmCheck(bc.probe)
 			check.Shared = true
-			if err := e.Load(ctx, sharingFarm(services, servers, check)); err != nil {
-				b.Fatal(err)
-			}
+			e := New(ipvs.NewMemory(), discardLog)
+			startEngine(b, e)
+			mustLoad(b, e, sharingFarm(services, serversOfEach, check))
 			servertest.Await(b, func() error {
-				found, _ := e.survey(ctx) // an error leaves it without policies
+				found, err := e.survey(b.Context())
+				if err != nil {
+					return err
+				}
 				isSettled := len(found.Policies) > 0 && len(found.Starting) == 0
-				return servertest.Want(isSettled && len(found.Present) == c.problems, "%d problems, %d starting",
-					len(found.Present), len(found.Starting))
+				isReady := isSettled && len(found.Present) == bc.problems
+				return servertest.Want(isReady, "%d problems, %d starting", len(found.Present), len(found.Starting))
 			})
 			var tracker problems.Tracker
+
 			b.ReportAllocs()
 			for b.Loop() {
-				found, err := e.survey(ctx)
-				if err != nil {
-					b.Fatal(err)
-				}
+				found, err := e.survey(b.Context())
+				must(b, err)
 				tracker.Update(found, time.Now())
 			}
 		})

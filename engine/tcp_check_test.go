@@ -1,8 +1,7 @@
 package engine
 
 import (
-	"context"
-	"log/slog"
+	"fmt"
 	"net"
 	"testing"
 	"time"
@@ -14,51 +13,43 @@ import (
 	"luavs/ipvs"
 )
 
-// The poller runs TCP checks. They go on after a reload that cancelled some, and none is forgotten when
-// only one may run at a time.
-func TestTCPChecksHaveResultsAcrossReloads(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-	ctx, stop := context.WithCancel(t.Context())
-	ended := make(chan error)
-	go func() { ended <- e.Run(ctx) }()
-	listening := l.Addr().(*net.TCPAddr).AddrPort()
-	probe := checks.TCP{Route: checks.Route{Addr: listening.Addr(), Port: listening.Port()}}
+// Plain TCP checks do not get a goroutine each, but run in a poller on real sockets, so this test needs real time. A
+// reload cancels the runs in progress. With a limit of one concurrent run, a single run that never gave its slot back
+// would stop all checks.
+func TestTCPChecksKeepRunningAcrossReloads(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer listener.Close()
+	addr := listener.Addr().(*net.TCPAddr).AddrPort()
+	e := New(ipvs.NewMemory(), discardLog)
+	startEngine(t, e)
+
 	for range 3 {
-		c := farm(probe)
-		c.ProbesAtOnce = 1
-		for i := range c.Services[0].Servers {
-			c.Services[0].Servers[i].Checks[0].Schedule = model.Every(10 * time.Millisecond)
-		}
-		if err := e.Load(ctx, c); err != nil {
-			t.Fatal(err)
-		}
-		awaitRuns(t, e)
+		config := farmWith(func(c *model.Check) {
+			c.Probe = checks.TCP{Route: checks.Route{Addr: addr.Addr(), Port: addr.Port()}}
+			c.Schedule = model.Every(10 * time.Millisecond)
+		})
+		config.ProbesAtOnce = 1
+
+		mustLoad(t, e, config)
+
+		awaitThreeMoreRuns(t, e)
 	}
-	stop()
-	<-ended
 }
 
-// awaitRuns waits until each check has run three times more.
-func awaitRuns(t *testing.T, e *Engine) {
+// awaitThreeMoreRuns waits until each server of the first service is up, and its check has run three more times.
+func awaitThreeMoreRuns(t *testing.T, e *Engine) {
 	t.Helper()
-	var first []uint64
+	before := firstServiceStatus(t, e).Servers
 	servertest.Await(t, func() error {
-		status, err := e.Status(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		done := first != nil
-		for i, s := range status.Policies[0].Services[0].Servers {
-			if len(first) <= i {
-				first = append(first, s.Checks[0].Runs)
+		for i, srv := range firstServiceStatus(t, e).Servers {
+			if srv.State != health.StateUp {
+				return fmt.Errorf("server %s is %v, want up", srv.Name, srv.State)
 			}
-			done = done && s.State == health.StateUp && s.Checks[0].Runs >= first[i]+3
+			if got, want := srv.Checks[0].Runs, before[i].Checks[0].Runs+3; got < want {
+				return fmt.Errorf("the check of server %s has run %d times, want %d", srv.Name, got, want)
+			}
 		}
-		return servertest.Want(done, "too few runs: %+v", status)
+		return nil
 	})
 }

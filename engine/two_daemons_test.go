@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -16,92 +15,86 @@ import (
 	"luavs/ipvs"
 )
 
-// testDaemon is one of two daemons on one kernel.
+// A testDaemon is one of two daemons that manage the same kernel.
 type testDaemon struct {
 	engine *Engine
 	log    logtest.Text
 	stop   func()
 }
 
-// newTestDaemon starts a daemon that declares the service of its number, and tcp 10.0.0.1:80, which all
-// daemons declare. Both have the server of its number.
+// newTestDaemon starts a daemon with two services: service 1, which all daemons declare, and the service with its own
+// number. The only server of both has that number too, so the daemons disagree about service 1.
 func newTestDaemon(t *testing.T, kernel plan.Kernel, number int) *testDaemon {
-	r := &testDaemon{}
-	r.engine = New(kernel, slog.New(slog.NewTextHandler(&r.log, nil)))
-	ctx, end := context.WithCancel(t.Context())
-	ended := make(chan struct{})
-	go func() { defer close(ended); r.engine.Run(ctx) }()
-	r.stop = func() { end(); <-ended }
-	c := model.Config{Name: fmt.Sprint("daemon", number)}
+	d := &testDaemon{}
+	d.engine = New(kernel, slog.New(slog.NewTextHandler(&d.log, nil)))
+	d.stop = startEngine(t, d.engine)
+
+	srv := model.Server{Name: fmt.Sprint(number), Destination: ipvs.Destination{Addr: tabletest.RIP(number), Weight: 1}}
+	config := model.Config{Name: fmt.Sprint("daemon", number)}
 	for _, n := range []int{1, number} {
-		srv := model.Server{Name: fmt.Sprint(number), Destination: tabletest.Dest(fmt.Sprint(number, "=1"))}
-		c.Services = append(c.Services, model.Service{
+		config.Services = append(config.Services, model.Service{
 			Name:    fmt.Sprint("s", n),
 			Spec:    ipvs.Service{ServiceKey: tabletest.VIP(n), Scheduler: "rr"},
 			Servers: []model.Server{srv},
 		})
 	}
-	if err := r.engine.Load(ctx, c); err != nil {
-		t.Fatal(err)
-	}
-	return r
+	mustLoad(t, d.engine, config)
+	return d
 }
 
-// problems returns the problems of a daemon's services in its status.
-func (r *testDaemon) problems(t *testing.T) (all []string) {
-	status, err := r.engine.Status(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, s := range status.Policies[0].Services {
-		all = append(all, s.Problem)
-	}
-	return all
+// problems returns what the daemon's status says is wrong with service 1, and with the service of its own.
+func (d *testDaemon) problems(t *testing.T) (ofContested, ofOwn string) {
+	services := mustStatus(t, d.engine).Policies[0].Services
+	return services[0].Problem, services[1].Problem
 }
 
-// Two daemons that declare the same service change it at each resync, and no more often. Both report
-// that, and restore the service that only they declare. When one ends, the other owns the common
-// service, and the problem disappears.
-func TestTwoDaemonsWithOneServiceReportTheConflict(t *testing.T) {
+// expectConflict checks that the daemon reports the contested service and no other, and has not flooded its log.
+func (d *testDaemon) expectConflict(t *testing.T) {
+	t.Helper()
+	ofContested, ofOwn := d.problems(t)
+	if !strings.Contains(ofContested, "look for another program that manages IPVS") {
+		t.Errorf("the contested service has the problem %q, want a hint at another program", ofContested)
+	}
+	if ofOwn != "" {
+		t.Errorf("the other service has the problem %q, want none", ofOwn)
+	}
+
+	// The first changes by the other daemon are warnings. One error then says that they recur, and the rest is omitted.
+	log := d.log.String()
+	if got, want := strings.Count(log, "level=WARN"), plan.RecurringCount-1; got != want {
+		t.Errorf("got %d warnings, want %d", got, want)
+	}
+	if got := strings.Count(log, "level=ERROR"); got != 1 {
+		t.Errorf("got %d errors, want 1", got)
+	}
+}
+
+func TestTwoDaemonsWithOneServiceReportTheConflictUntilOneStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kernel := &faultyKernel{Memory: ipvs.NewMemory()}
 		first := newTestDaemon(t, kernel, 2)
-		time.Sleep(2 * time.Second) // so that they do not read the kernel at the same time
+		time.Sleep(2 * time.Second) // This keeps the daemons from reading the kernel at the same moment.
 		second := newTestDaemon(t, kernel, 3)
 		time.Sleep(10 * time.Second)
 		kernel.takeChanges()
-		const lasts = 10 * time.Minute
-		time.Sleep(lasts)
-		synctest.Wait()
-		if looks, got := 2*int(lasts/plan.ResyncEvery), kernel.takeChanges(); got < looks || got > 3*looks {
-			t.Errorf("%d changes in %v, want 1 to 3 for each of %d looks", got, lasts, looks)
+
+		// Each daemon restores the service at each of its resyncs, and no more often.
+		const span = 10 * time.Minute
+		const resyncs = 2 * int(span/plan.ResyncEvery)
+		advance(span)
+		changes := kernel.takeChanges()
+		if changes < resyncs || changes > 3*resyncs {
+			t.Errorf("got %d changes in %v, want 1 to 3 for each of %d resyncs", changes, span, resyncs)
 		}
-		for _, r := range []*testDaemon{first, second} {
-			got := r.problems(t)
-			if !strings.Contains(got[0], "look for another program that manages IPVS") {
-				t.Errorf("the shared service has the problem %q, want a hint at another program", got[0])
-			}
-			if got[1] != "" {
-				t.Errorf("the other service has the problem %q, want none", got[1])
-			}
-			text := r.log.Take()
-			warned, wrong := strings.Count(text, "level=WARN"), strings.Count(text, "level=ERROR")
-			if warned != plan.RecurringCount-1 || wrong != 1 {
-				t.Errorf("logged %d warnings and %d errors, want %d and 1", warned, wrong, plan.RecurringCount-1)
-			}
-		}
+		first.expectConflict(t)
+		second.expectConflict(t)
+
+		// The remaining daemon gets the contested service, and leaves the other daemon's own service alone.
 		second.stop()
-		time.Sleep(deletionGap + 2*plan.ResyncEvery)
-		synctest.Wait()
-		want := "-A -t 10.0.0.1:80 -s rr\n-a -t 10.0.0.1:80 -r 192.168.0.2:80 -m -w 1\n" +
-			"-A -t 10.0.0.2:80 -s rr\n-a -t 10.0.0.2:80 -r 192.168.0.2:80 -m -w 1\n" +
-			"-A -t 10.0.0.3:80 -s rr\n-a -t 10.0.0.3:80 -r 192.168.0.3:80 -m -w 1\n"
-		if got := kernel.String(); got != want {
-			t.Errorf("the table is\n%s\nwant\n%s", got, want)
+		advance(deletionGap + 2*plan.ResyncEvery)
+		expectTable(t, kernel.Memory, "1 rr: 2=1\n2 rr: 2=1\n3 rr: 3=1")
+		if got, _ := first.problems(t); got != "" {
+			t.Errorf("after the other daemon has stopped: got the problem %q, want none", got)
 		}
-		if got := first.problems(t); got[0] != "" {
-			t.Errorf("the status still says %q", got[0])
-		}
-		first.stop()
 	})
 }

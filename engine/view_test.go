@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,115 +12,140 @@ import (
 	"luavs/ipvs"
 )
 
-// TestAViewIsMadeOnRequest reads views before and after a change, and from many goroutines at once.
-func TestAViewIsMadeOnRequest(t *testing.T) {
+// A view is an immutable copy of a service and its servers, which the code of a policy can read from any goroutine.
+
+// mustView returns the current view of service 1.
+func mustView(t *testing.T, h *model.Handle) *model.ServiceView {
+	t.Helper()
+	view, err := h.View(tabletest.VIP(1))
+	must(t, err)
+	return view
+}
+
+func TestAViewIsReusedUntilItsServiceChangesAndNeverModified(t *testing.T) {
 	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-		c := farm(passes)
-		if err := e.Load(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
-		look := func() *model.ServiceView {
-			v, err := c.Handle.View(tabletest.VIP(1))
-			if err != nil {
-				t.Error(err)
-				return &model.ServiceView{}
-			}
-			return v
-		}
-		first := look()
-		if got := first.Servers[0].State; got != health.StateUnknown {
+		config := farm(passes)
+		mustLoad(t, e, config)
+
+		beforeChecks := mustView(t, config.Handle)
+		if got := beforeChecks.Servers[0].State; got != health.StateUnknown {
 			t.Errorf("got the state %v, want unknown", got)
 		}
-		if look() != first {
+		if mustView(t, config.Handle) != beforeChecks {
 			t.Error("got a new view although nothing has changed, want the same one")
 		}
 
-		time.Sleep(11*time.Second + time.Millisecond)
-		synctest.Wait()
-		second := look()
-		if got := first.Servers[0].State; got != health.StateUnknown {
+		advance(11 * time.Second)
+
+		afterChecks := mustView(t, config.Handle)
+		if got := beforeChecks.Servers[0].State; got != health.StateUnknown {
 			t.Errorf("the old view has changed to %v, want unknown", got)
 		}
-		if got := second.Servers[0].State; got != health.StateUp {
+		if got := afterChecks.Servers[0].State; got != health.StateUp {
 			t.Errorf("the new view says %v, want up", got)
 		}
-		if len(second.Members) != 2 {
-			t.Errorf("the new view has the members %v, want 2", second.Members)
-		}
-
-		c.Handle.SetWeight(t.Context(), tabletest.VIP(1), tabletest.RIP(1), 7)
-		views := make(chan *model.ServiceView)
-		for range 8 {
-			go func() { views <- look() }()
-		}
-		for range 8 {
-			if v := <-views; v.Server(tabletest.RIP(1)).Configured != 7 || v.Servers[1] != second.Servers[1] {
-				t.Errorf("weight %d, want 7, and the same view of the other server",
-					v.Server(tabletest.RIP(1)).Configured)
-			}
+		if len(afterChecks.Members) != 2 {
+			t.Errorf("the new view has %v in rotation, want 2 servers", afterChecks.Members)
 		}
 	})
 }
 
-func TestUnreadViewsAreDropped(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := idleLoop(t.Context())
-		l.activate(farm(passes))
-		l.runCycle()
-		s := l.services.declared[tabletest.VIP(1)]
-		views := func() (n int) {
-			for _, srv := range s.servers {
-				if srv.HasView() {
-					n++
+func TestConcurrentReadersSeeAChangeAndShareTheViewsOfUnchangedServers(t *testing.T) {
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		config := farm(passes)
+		mustLoad(t, e, config)
+		advance(11*time.Second + time.Millisecond)
+		before := mustView(t, config.Handle)
+
+		must(t, config.Handle.SetWeight(t.Context(), tabletest.VIP(1), tabletest.RIP(1), 7))
+
+		var readers sync.WaitGroup
+		for range 8 {
+			readers.Go(func() {
+				view, err := config.Handle.View(tabletest.VIP(1))
+				if err != nil {
+					t.Error(err)
+					return
 				}
-			}
-			return n
+				if got := view.Server(tabletest.RIP(1)).Configured; got != 7 {
+					t.Errorf("got the weight %d, want 7", got)
+				}
+				if view.Servers[1] != before.Servers[1] {
+					t.Error("the unchanged server has a new view, want the same one")
+				}
+			})
 		}
-		if s.cache.view.Load() != nil || views() != 0 {
-			t.Error("there is a view without a request")
-		}
-		s.currentView()
-		s.cache.wasRead.Store(true)
-		l.sweepViews()
-		if views() != 2 || l.cachedView(tabletest.VIP(1)) == nil {
-			t.Errorf("%d views of servers after a request, want 2", views())
-		}
-		l.sweepViews()
-		l.sweepViews()
-		if views() != 0 || s.cache.view.Load() != nil {
-			t.Errorf("%d views of servers without any further request", views())
-		}
+		readers.Wait()
 	})
 }
 
-func TestServersOfLargeViewsAreFound(t *testing.T) {
-	for _, n := range []int{0, 1, model.IndexFrom - 1, model.IndexFrom, 500} {
-		l := idleLoop(t.Context())
-		c := sharingFarm(1, n, tcpCheck(0))
-		l.activate(c)
-		v := l.services.declared[c.Services[0].Spec.ServiceKey].currentView()
-		for i := range n {
-			if sv := v.Server(tabletest.RIP(i + 1)); sv != v.Servers[i] {
-				t.Errorf("%d servers: number %d is not found", n, i)
-			}
-		}
-		if v.Server(tabletest.RIP(n+1)) != nil {
-			t.Errorf("%d servers: an unknown address is found", n)
+// expectCachedViews checks whether a service has a cached view, and that each of its servers has one just if it does.
+func expectCachedViews(t *testing.T, when string, s *service, want bool) {
+	t.Helper()
+	if got := s.cache.view.Load() != nil; got != want {
+		t.Errorf("%s: the service has a view: got %v, want %v", when, got, want)
+	}
+	for _, srv := range s.servers {
+		if got := srv.HasView(); got != want {
+			t.Errorf("%s: server %s has a view: got %v, want %v", when, srv.Name(), got, want)
 		}
 	}
 }
 
-// BenchmarkViewServer finds each of 4,000 servers of a view, as a policy does.
+// To save memory, each resync sweeps away the views that nobody has read since the one before.
+func TestOnlyViewsThatAreReadStayCached(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := idleLoop(t.Context())
+		l.activate(farm(passes))
+		l.runCycle()
+		web := l.services.declared[tabletest.VIP(1)]
+		expectCachedViews(t, "before any request", web, false)
+
+		web.currentView()
+		web.cache.wasRead.Store(true)
+		l.sweepViews()
+		expectCachedViews(t, "after a request and a sweep", web, true)
+		if l.cachedView(tabletest.VIP(1)) == nil {
+			t.Error("other goroutines find no cached view, want the service's")
+		}
+
+		// cachedView has just counted as a request, so the view survives the first of these sweeps.
+		l.sweepViews()
+		l.sweepViews()
+		expectCachedViews(t, "without further requests", web, false)
+	})
+}
+
+// From model.IndexFrom servers on, a view looks them up in an index instead of searching the list.
+func TestServersAreFoundByAddressInViewsOfAnySize(t *testing.T) {
+	for _, size := range []int{0, 1, model.IndexFrom - 1, model.IndexFrom, 500} {
+		l := idleLoop(t.Context())
+		l.activate(sharingFarm(1, size, tcpCheck(0)))
+
+		view := l.serviceAt(0).currentView()
+
+		for i := range size {
+			if got := view.Server(tabletest.RIP(i + 1)); got != view.Servers[i] {
+				t.Errorf("%d servers: got %+v for the address of server %d, want that server", size, got, i+1)
+			}
+		}
+		if got := view.Server(tabletest.RIP(size + 1)); got != nil {
+			t.Errorf("%d servers: got %+v for an unknown address, want nil", size, got)
+		}
+	}
+}
+
+// BenchmarkViewServer makes a view of 4,000 servers and looks up each of them, as a policy function may do.
 func BenchmarkViewServer(b *testing.B) {
 	l := idleLoop(b.Context())
-	c := sharingFarm(1, 4000, tcpCheck(0))
-	l.activate(c)
-	s := l.services.declared[c.Services[0].Spec.ServiceKey]
+	l.activate(sharingFarm(1, 4000, tcpCheck(0)))
+	s := l.serviceAt(0)
+
 	for b.Loop() {
-		v := s.newView()
+		view := s.newView()
 		for _, srv := range s.servers {
-			if v.Server(srv.Addr()) == nil {
-				b.Fatal("not found")
+			if view.Server(srv.Addr()) == nil {
+				b.Fatalf("server %v was not found", srv.Addr())
 			}
 		}
 	}

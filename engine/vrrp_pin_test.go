@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/engine/logtest"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/tabletest"
@@ -20,24 +21,52 @@ import (
 	"luavs/ipvs"
 )
 
-// A twoBox is a director that is also server 1 of the service web. No vrrp has the address of its second service.
-type twoBox struct {
+// In a pair of directors that are also the real servers, the VRRP master forwards some connections to the backup. The
+// backup must not balance those again, so it pins the service to its own server: it switches to the scheduler fo, which
+// always chooses the highest weight, turns persistence off, and adds 2,100,000,000 to the weight of that server.
+
+// These are states of the service web, in the notation "SCHEDULER PERSISTENCE SERVER=WEIGHT...".
+const (
+	balancing = "sh 1m0s 1=1 2=3"
+	pinned    = "fo 0s 1=2100000001 2=3"
+
+	// A server that is out of rotation gets a special weight, by which the pin still outweighs all other servers.
+	pinnedWhileDown = "fo 0s 1=2099999999 2=3"
+)
+
+// These are states of the director's VRRP instance.
+var (
+	asMaster  = vrrp.Status{ID: 51, State: vrrp.Master}
+	asBackup  = vrrp.Status{ID: 51, State: vrrp.Backup}
+	uncertain = vrrp.Status{ID: 51, State: vrrp.Backup, Uncertain: true}
+
+	// A VIP that is announced by a routing protocol has no VRRP ID, and no master that forwards to it.
+	notAnnounced = vrrp.Status{State: vrrp.Backup}
+)
+
+// A pinRig is a director that is also server 1 of the service web. It has a second service, whose VIP does not belong
+// to VRRP, and which must therefore never be pinned.
+type pinRig struct {
 	*testing.T
-	kernel  *twoBoxKernel
-	engine  *Engine
-	stop    func()
-	spec    ipvs.Service
-	failing atomic.Value // the address of a server
-	log     strings.Builder
+	kernel *pinKernel
+	engine *Engine
+	stop   func()
+	log    logtest.Text
+
+	// web has the settings of that service for the next load.
+	web ipvs.Service
+
+	// failing holds the netip.AddrPort of the server whose check fails, if any.
+	failing atomic.Value
 }
 
-// A twoBoxKernel has an insertion order, and may lack the scheduler fo.
-type twoBoxKernel struct {
+// A pinKernel can act as if the module of the scheduler fo were not installed.
+type pinKernel struct {
 	*faultyKernel
 	lacksFO atomic.Bool
 }
 
-func (k *twoBoxKernel) Apply(changes []ipvs.Change) []error {
+func (k *pinKernel) Apply(changes []ipvs.Change) []error {
 	changes = slices.Clone(changes)
 	for i, c := range changes {
 		if c.Service.Scheduler == "fo" && k.lacksFO.Load() {
@@ -47,249 +76,268 @@ func (k *twoBoxKernel) Apply(changes []ipvs.Change) []error {
 	return k.faultyKernel.Apply(changes)
 }
 
-const (
-	balancing = "sh 1m0s 1=1 2=3"
-	pinned    = "fo 0s 1=2100000001 2=3"
-)
-
-var (
-	asMaster  = vrrp.Status{ID: 51, State: vrrp.Master}
-	asBackup  = vrrp.Status{ID: 51, State: vrrp.Backup}
-	uncertain = vrrp.Status{ID: 51, State: vrrp.Backup, Uncertain: true}
-)
-
-func withTwoBox(t *testing.T, f func(*twoBox)) {
+// withPinRig runs a test in virtual time, once both servers are in rotation.
+func withPinRig(t *testing.T, test func(*pinRig)) {
 	synctest.Test(t, func(t *testing.T) {
-		b := &twoBox{T: t, kernel: &twoBoxKernel{faultyKernel: &faultyKernel{Memory: ipvs.NewMemory()}}}
-		b.spec = ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "sh", Persistence: time.Minute}
-		b.start()
-		defer func() { b.stop() }()
-		b.expect("at first", balancing)
-		f(b)
+		r := &pinRig{
+			T:      t,
+			kernel: &pinKernel{faultyKernel: &faultyKernel{Memory: ipvs.NewMemory()}},
+			web:    ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "sh", Persistence: time.Minute},
+		}
+		r.start()
+		r.expectSoon("at first", balancing)
+		test(r)
 	})
 }
 
-func (b *twoBox) start() {
-	ctx, cancel := context.WithCancel(b.Context())
-	e := New(b.kernel, slog.New(slog.NewTextHandler(&b.log, nil)))
-	e.machine = machineWith(tabletest.RIP(1).Addr().String())
-	go e.Run(ctx)
-	b.engine = e
-	b.stop = func() {
-		cancel()
-		<-e.done
-	}
-	b.load()
+// start starts a new engine on the rig's kernel, and loads the config.
+func (r *pinRig) start() {
+	r.engine = New(r.kernel, slog.New(slog.NewTextHandler(&r.log, nil)))
+	r.engine.machine = machineWith(tabletest.RIP(1).Addr().String())
+	r.stop = startEngine(r.T, r.engine)
+	mustLoad(r.T, r.engine, r.config())
 }
 
-func (b *twoBox) config() model.Config {
-	c := farm(checks.Func(func(_ context.Context, target checks.Target) checks.Result {
-		if b.failing.Load() == target.Addr {
+func (r *pinRig) config() model.Config {
+	config := farm(checks.Func(func(_ context.Context, target checks.Target) checks.Result {
+		if r.failing.Load() == target.Addr {
 			return checks.Result{Outcome: checks.Fail, Cause: checks.Refused}
 		}
 		return checks.Result{Outcome: checks.Pass}
 	}))
-	c.Services[0].Spec = b.spec
-	for i := range c.Services[0].Servers {
-		c.Services[0].Servers[i].Destination.Forward = ipvs.Direct
+	web := &config.Services[0]
+	web.Spec = r.web
+	for i := range web.Servers {
+		web.Servers[i].Destination.Forward = ipvs.Direct
 	}
-	other := c.Services[0]
-	other.Name, other.Spec = "other", ipvs.Service{ServiceKey: tabletest.VIP(2), Scheduler: "rr"}
-	c.Services = append(c.Services, other)
-	return c
+
+	other := *web
+	other.Name = "other"
+	other.Spec = ipvs.Service{ServiceKey: tabletest.VIP(2), Scheduler: "rr"}
+	config.Services = append(config.Services, other)
+	return config
 }
 
-func (b *twoBox) load() {
-	if err := b.engine.Load(b.Context(), b.config()); err != nil {
-		b.Fatal(err)
-	}
+// follow tells the engine the state of the instance that has the VIP of web.
+func (r *pinRig) follow(ctx context.Context, state vrrp.Status) error {
+	state.Addresses = []vrrp.Address{{Prefix: netip.PrefixFrom(r.web.Addr.Addr(), 32)}}
+	return r.engine.FollowVIPs(ctx, []vrrp.Status{state})
 }
 
-func (b *twoBox) become(s vrrp.Status) {
-	s.Addresses = []vrrp.Address{{Prefix: netip.PrefixFrom(b.spec.Addr.Addr(), 32)}}
-	if err := b.engine.FollowVIPs(b.Context(), []vrrp.Status{s}); err != nil {
-		b.Fatal(err)
-	}
+// become is like follow, but ends the test if that fails.
+func (r *pinRig) become(state vrrp.Status) {
+	r.Helper()
+	must(r.T, r.follow(r.Context(), state))
 }
 
-// expect waits for checks and resyncs, and then compares the table.
-func (b *twoBox) expect(when, want string) {
-	b.Helper()
-	time.Sleep(3 * plan.ResyncEvery)
-	synctest.Wait()
-	b.expectNow(when, want)
+// expectSoon is like expectNow, but first lets checks and a few resyncs run.
+func (r *pinRig) expectSoon(when, want string) {
+	r.Helper()
+	advance(3 * plan.ResyncEvery)
+	r.expectNow(when, want)
 }
 
-func (b *twoBox) expectNow(when, want string) {
-	b.Helper()
-	table, _ := b.kernel.Table()
+// expectNow compares the service web in the kernel, and checks that the other service is not pinned.
+func (r *pinRig) expectNow(when, want string) {
+	r.Helper()
+	table := mustTable(r.T, r.kernel)
 	web, other := table[0], table[1]
-	got := fmt.Sprint(web.Scheduler, " ", web.Persistence, " ", weightsText(web))
-	if got != want || other.Scheduler != "rr" {
-		b.Fatalf("%s: got %q and %s, want %q and rr\n%s", when, got, other.Scheduler, want, &b.log)
+
+	weights := tabletest.MembersText(plan.Destinations(&web))
+	if got := fmt.Sprint(web.Scheduler, " ", web.Persistence, " ", weights); got != want {
+		r.Fatalf("%s: got %q, want %q\n%s", when, got, want, &r.log)
+	}
+	if other.Scheduler != "rr" {
+		r.Fatalf("%s: the other service has the scheduler %s, want rr\n%s", when, other.Scheduler, &r.log)
 	}
 }
 
-func weightsText(e ipvs.Entry) string {
-	var words []string
-	for _, d := range e.Destinations {
-		words = append(words, fmt.Sprintf("%d=%d", d.Addr.Addr().As4()[3], d.Weight))
-	}
-	return strings.Join(words, " ")
-}
-
-// expectOnlyPinning checks that f makes the engine log nothing about servers, changes or drift.
-func (b *twoBox) expectOnlyPinning(f func()) {
-	b.Helper()
+// expectOnlyPinsLogged checks that while f runs, the engine logs nothing about a service except where it sends its
+// connections. In particular, it must not report its own pin as a change by another program.
+func (r *pinRig) expectOnlyPinsLogged(f func()) {
+	r.Helper()
 	synctest.Wait()
-	b.log.Reset()
+	r.log.Take()
+
 	f()
-	for line := range strings.Lines(b.log.String()) {
-		if strings.Contains(line, "service=") && !strings.Contains(line, " connections ") {
-			b.Errorf("the engine was disturbed: %s", line)
+
+	for line := range strings.Lines(r.log.Take()) {
+		isAboutService := strings.Contains(line, "service=")
+		isAboutPin := strings.Contains(line, " connections ")
+		if isAboutService && !isAboutPin {
+			r.Errorf("got the log line %q, want only lines about pins", line)
 		}
 	}
 }
 
-func TestABackupDeliversToItsOwnServer(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		b.expectOnlyPinning(func() {
-			b.become(asBackup)
-			b.expectNow("as backup", pinned)
-			b.become(uncertain)
-			b.expect("while the state is unknown", pinned)
-			b.become(asMaster)
-			b.expectNow("as master", balancing)
-			b.become(uncertain)
-			b.expect("while the state is unknown again", balancing)
-			b.become(vrrp.Status{State: vrrp.Backup})
-			b.expect("under announce", balancing)
+// expectOrder compares the order in which the servers of web were added to the kernel.
+func (r *pinRig) expectOrder(when string, want ...string) {
+	r.Helper()
+	if err := r.kernel.wantOrder(r.web.ServiceKey, want...); err != nil {
+		r.Fatalf("%s: %v", when, err)
+	}
+}
+
+func TestOnlyABackupPinsTheServiceToItsOwnServer(t *testing.T) {
+	withPinRig(t, func(r *pinRig) {
+		r.expectOnlyPinsLogged(func() {
+			r.become(asBackup)
+			r.expectNow("as backup", pinned)
+
+			r.become(uncertain)
+			r.expectSoon("in an unknown state after being backup", pinned)
+
+			r.become(asMaster)
+			r.expectNow("as master", balancing)
+
+			r.become(uncertain)
+			r.expectSoon("in an unknown state after being master", balancing)
+
+			r.become(notAnnounced)
+			r.expectSoon("without VRRP", balancing)
 		})
 	})
 }
 
 func TestABackupKeepsItsOwnServerWhateverItsHealth(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		b.become(asBackup)
-		b.failing.Store(tabletest.RIP(1))
-		b.expect("its server is down", "fo 0s 1=2099999999 2=3")
-		b.become(asMaster)
-		b.expectNow("as master", "sh 1m0s 2=3")
-		b.become(asBackup)
-		b.expectNow("as backup again", "fo 0s 1=2099999999 2=3")
-		b.failing.Store(tabletest.RIP(2))
-		b.expect("the other server is down", "fo 0s 1=2100000001")
+	withPinRig(t, func(r *pinRig) {
+		r.become(asBackup)
+		r.failing.Store(tabletest.RIP(1))
+		r.expectSoon("its server is down", pinnedWhileDown)
+
+		r.become(asMaster)
+		r.expectNow("as master", "sh 1m0s 2=3")
+
+		r.become(asBackup)
+		r.expectNow("as backup again", pinnedWhileDown)
+
+		r.failing.Store(tabletest.RIP(2))
+		r.expectSoon("the other server is down", "fo 0s 1=2100000001")
 	})
 }
 
-func TestABackupStaysPinnedAcrossRestartsReloadsAndDrift(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		b.become(asBackup)
-		b.stop()
-		b.start()
-		b.expectOnlyPinning(func() {
-			b.expect("after a restart", pinned)
-			b.become(asBackup)
+func TestAPinSurvivesARestartAndIsHiddenFromStatusAndPreview(t *testing.T) {
+	withPinRig(t, func(r *pinRig) {
+		r.become(asBackup)
+
+		r.stop()
+		r.start()
+
+		r.expectOnlyPinsLogged(func() {
+			r.expectSoon("before the state is known", pinned)
+			r.become(asBackup)
 		})
-		status, _ := b.engine.Status(b.Context())
-		if s := status.Policies[0].Services[0]; s.PinnedTo != tabletest.RIP(1).String() || s.Members[0].Weight != 1 {
-			b.Errorf("status: %+v", s)
+		web := firstServiceStatus(r.T, r.engine)
+		if want := tabletest.RIP(1).String(); web.PinnedTo != want {
+			r.Errorf("the status says that it is pinned to %q, want %q", web.PinnedTo, want)
 		}
-		table, _ := b.kernel.Table()
-		if steps, err := Preview(b.Context(), b.config(), table, false); len(steps) > 0 || err != nil {
-			b.Errorf("preview: %v, %v", steps, err)
+		if got := web.Members[0].Weight; got != 1 {
+			r.Errorf("the status shows the weight %d, want the declared one, 1", got)
 		}
 
-		b.kernel.Apply([]ipvs.Change{{Op: ipvs.SetService, Service: b.spec}})
-		b.expect("after drift", pinned)
-		b.spec.Scheduler = "mh"
-		b.load()
-		b.expect("after a reload", pinned)
-		b.engine.FollowVIPs(b.Context(), nil)
-		b.expectNow("without the vrrp", "mh 1m0s 1=1 2=3")
+		steps, err := Preview(r.Context(), r.config(), mustTable(r.T, r.kernel), withoutProbes)
+		must(r.T, err)
+		expectSteps(r.T, steps, "")
 	})
 }
 
-// This also fails if the engine's kernel is wrapped in one without InsertionOrder or Sysctl.
+func TestAPinSurvivesDriftAndReloadsUntilItsVRRPInstanceIsRemoved(t *testing.T) {
+	withPinRig(t, func(r *pinRig) {
+		r.become(asBackup)
+
+		r.kernel.Apply([]ipvs.Change{{Op: ipvs.SetService, Service: r.web}})
+		r.expectSoon("after another program has reset the scheduler", pinned)
+
+		r.web.Scheduler = "mh"
+		mustLoad(r.T, r.engine, r.config())
+		r.expectSoon("after a reload with another scheduler", pinned)
+
+		must(r.T, r.engine.FollowVIPs(r.Context(), nil))
+		r.expectNow("without the instance", "mh 1m0s 1=1 2=3")
+	})
+}
+
+// The scheduler sh maps clients to servers by the order in which those were added, so a new master must sort them.
+// This test also fails if the engine wraps its kernel in a type that hides the method InsertionOrder or Sysctl.
 func TestTheHashOrderIsRestoredWhenAPinEnds(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		expectOrder := func(when string, want ...string) {
-			b.Helper()
-			if err := b.kernel.wantOrder(b.spec.ServiceKey, want...); err != nil {
-				b.Fatalf("%s: %v", when, err)
-			}
-		}
-		b.failing.Store(tabletest.RIP(1))
-		b.expect("its server is down", "sh 1m0s 2=3")
-		b.become(asBackup)
-		b.failing.Store(netip.AddrPort{})
-		b.expect("its server is back", pinned)
-		expectOrder("as backup", "2", "1")
-		b.become(asMaster)
-		b.expectNow("as master", balancing)
-		expectOrder("as master", "1", "2")
+	withPinRig(t, func(r *pinRig) {
+		r.failing.Store(tabletest.RIP(1))
+		r.expectSoon("its server is down", "sh 1m0s 2=3")
+		r.become(asBackup)
+		r.failing.Store(netip.AddrPort{})
+		r.expectSoon("its server is back", pinned)
+		r.expectOrder("as backup", "2", "1")
+
+		r.become(asMaster)
+
+		r.expectNow("as master", balancing)
+		r.expectOrder("as master", "1", "2")
 	})
 }
 
 func TestAKernelWithoutFOIsAProblemAndKeepsBalancing(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		web := func() ServiceStatus {
-			status, _ := b.engine.Status(b.Context())
-			return status.Policies[0].Services[0]
-		}
-		b.kernel.lacksFO.Store(true)
-		b.become(asBackup)
-		b.expect("without fo", balancing)
-		if s := web(); !strings.Contains(s.Problem, "VRRP state") || s.PinnedTo != "" {
-			b.Errorf("without fo: %+v", s)
-		}
-		if open := web().Open; len(open) != 1 || open[0].Name != model.ProblemPinFailed {
-			b.Errorf("without fo, the problems are %+v", open)
-		}
-		if n := strings.Count(b.log.String(), "cannot adapt"); n != 1 {
-			b.Errorf("logged %d times, want once", n)
-		}
-		b.failing.Store(tabletest.RIP(2))
-		b.expect("the other server is down", "sh 1m0s 1=1")
+	withPinRig(t, func(r *pinRig) {
+		r.kernel.lacksFO.Store(true)
+		r.become(asBackup)
 
-		b.kernel.lacksFO.Store(false)
-		b.expect("with fo", "fo 0s 1=2100000001")
-		if s := web(); s.Problem != "" {
-			b.Errorf("with fo: %+v", s)
+		r.expectSoon("without fo", balancing)
+		web := firstServiceStatus(r.T, r.engine)
+		if !strings.Contains(web.Problem, "VRRP state") {
+			r.Errorf("got the problem %q, want one about the VRRP state", web.Problem)
+		}
+		if web.PinnedTo != "" {
+			r.Errorf("the status says that it is pinned to %s, want no pin", web.PinnedTo)
+		}
+		if len(web.Open) != 1 || web.Open[0].Name != model.ProblemPinFailed {
+			r.Errorf("got the open problems %+v, want only %s", web.Open, model.ProblemPinFailed)
+		}
+		if got := strings.Count(r.log.String(), "cannot adapt"); got != 1 {
+			r.Errorf("the failure was logged %d times, want once", got)
+		}
+
+		// The service still follows the health of its servers.
+		r.failing.Store(tabletest.RIP(2))
+		r.expectSoon("the other server is down", "sh 1m0s 1=1")
+
+		// The pin is tried again, and succeeds once the scheduler is installed.
+		r.kernel.lacksFO.Store(false)
+		r.expectSoon("with fo", "fo 0s 1=2100000001")
+		if got := firstServiceStatus(r.T, r.engine).Problem; got != "" {
+			r.Errorf("with fo: got the problem %q, want none", got)
 		}
 	})
 }
 
-// mh remembers the last weight above 0, which the pin has given to the local server.
+// The scheduler mh divides its hash table by the last weight above 0 that each server had. After a pin, that would be
+// the huge weight of the director's own server, unless that server is deleted and added again.
 func TestAPinLeavesNoHashSlotsToAServerWithoutWeight(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		b.spec.Scheduler = "mh"
-		c := b.config()
-		c.Services[0].Servers[0].Destination.Weight = 0
-		if err := b.engine.Load(b.Context(), c); err != nil {
-			b.Fatal(err)
-		}
-		b.expect("at first", "mh 1m0s 1=0 2=3")
-		b.become(asBackup)
-		b.log.Reset()
-		b.become(asMaster)
-		b.expect("as master", "mh 1m0s 1=0 2=3")
-		if !strings.Contains(b.log.String(), "hash order restored") {
-			b.Errorf("the server was not added again:\n%s", &b.log)
+	withPinRig(t, func(r *pinRig) {
+		r.web.Scheduler = "mh"
+		config := r.config()
+		config.Services[0].Servers[0].Destination.Weight = 0
+		mustLoad(r.T, r.engine, config)
+		r.expectSoon("at first", "mh 1m0s 1=0 2=3")
+		r.become(asBackup)
+		r.log.Take()
+
+		r.become(asMaster)
+
+		r.expectSoon("as master", "mh 1m0s 1=0 2=3")
+		if got := r.log.String(); !strings.Contains(got, "hash order restored") {
+			r.Errorf("got the log\n%s\nwant it to say that the hash order was restored", got)
 		}
 	})
 }
 
 func TestFollowVIPsCanBeRepeatedAfterItWasCancelled(t *testing.T) {
-	withTwoBox(t, func(b *twoBox) {
-		backup := asBackup
-		backup.Addresses = []vrrp.Address{{Prefix: netip.PrefixFrom(b.spec.Addr.Addr(), 32)}}
-		if err := b.engine.FollowVIPs(endedContext(b.T), []vrrp.Status{backup}); err == nil {
-			b.Fatal("FollowVIPs with a cancelled context: got no error, want one")
+	withPinRig(t, func(r *pinRig) {
+		err := r.follow(cancelledContext(r.T), asBackup)
+		if err == nil {
+			r.Fatal("FollowVIPs with a cancelled context: got no error, want one")
 		}
 
-		b.become(asBackup)
+		r.become(asBackup)
 
-		b.expectNow("after the repeated call", pinned)
+		r.expectNow("after the repeated call", pinned)
 	})
 }

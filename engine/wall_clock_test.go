@@ -11,96 +11,115 @@ import (
 	"luavs/engine/stall"
 )
 
-// shiftClock returns t as it would be if the clock had been set by d, whole seconds: the wall clock differs,
-// the monotonic one does not. In time.Time the wall clock has its seconds above 30 bits of nanoseconds.
+// These tests use real times, because the virtual time of synctest has no monotonic clock. They pass made-up times to
+// the loop instead of waiting.
+
+// shiftClock returns t as it would be if the wall clock had been set by d, which must be whole seconds. The reading of
+// the monotonic clock stays the same. Package time offers no way to do that, so this modifies the first word of the
+// struct, which holds the seconds of the wall clock above 30 bits of nanoseconds.
 func shiftClock(t time.Time, d time.Duration) time.Time {
+	const nanosecondBits = 30
 	wall := (*uint64)(unsafe.Pointer(&t))
-	*wall += uint64(int64(d/time.Second)) << 30
+	*wall += uint64(d/time.Second) << nanosecondBits
 	return t
 }
 
-func TestSettingTheClockMovesOnlyTheWallClock(t *testing.T) {
+// This test fails if a new version of Go changes the layout that shiftClock relies on.
+func TestShiftClockMovesOnlyTheWallClock(t *testing.T) {
 	now := time.Now()
-	for _, d := range []time.Duration{-time.Hour, time.Hour} {
-		set := shiftClock(now, d)
-		if wall, passed := set.Round(0).Sub(now.Round(0)), set.Sub(now); wall != d || passed != 0 {
-			t.Errorf("set by %v: the wall clock differs by %v, the monotonic one by %v", d, wall, passed)
+	for _, shift := range []time.Duration{-time.Hour, time.Hour} {
+		shifted := shiftClock(now, shift)
+
+		if got := shifted.Round(0).Sub(now.Round(0)); got != shift {
+			t.Errorf("the wall clock has moved by %v, want %v", got, shift)
+		}
+		if got := shifted.Sub(now); got != 0 {
+			t.Errorf("the monotonic clock has moved by %v, want 0", got)
 		}
 	}
 }
 
-// TestSettingTheClockDelaysNothing sets the clock while a loop waits for a time of day, for intervals, and
-// for a time from disk. It runs in real time, because virtual time has no monotonic clock.
-func TestSettingTheClockDelaysNothing(t *testing.T) {
-	for _, moved := range []time.Duration{-time.Hour, time.Hour, -24 * time.Hour} {
-		t.Run(moved.String(), func(t *testing.T) {
-			ctx, stop := context.WithCancel(t.Context())
-			l := idleLoop(ctx)
-			defer l.tasks.Wait()
-			defer stop()
-			ran := map[string]int{}
-			timer := func(name string, at time.Time) {
-				l.queue.Schedule(&schedule.Func{Run: func(time.Time) { ran[name]++ }}, at)
-			}
+const everyTenSeconds = timesOfDay(10 * time.Second)
+
+// idleLoopForJobs returns an idle loop. The test does not end before the jobs that the loop has started.
+func idleLoopForJobs(t *testing.T) *loop {
+	l := idleLoop(t.Context())
+	t.Cleanup(l.tasks.Wait)
+	return l
+}
+
+func TestSettingTheClockDelaysNoTimer(t *testing.T) {
+	for _, shift := range []time.Duration{-time.Hour, time.Hour, -24 * time.Hour} {
+		t.Run(shift.String(), func(t *testing.T) {
+			l := idleLoopForJobs(t)
 			start := time.Now()
-			for n := range 30 {
-				timer("pause", start.Add(time.Duration(n+1)*time.Second))
+
+			// One timer is due after each of the next 30 seconds, by the monotonic clock.
+			intervalRuns := 0
+			for n := 1; n <= 30; n++ {
+				timer := &schedule.Func{Run: func(time.Time) { intervalRuns++ }}
+				l.queue.Schedule(timer, start.Add(time.Duration(n)*time.Second))
 			}
-			timer("from the disk", start.Add(10*time.Second).Round(0))
-			jobs := make(chan bool, 10)
+
+			// Another one has only a reading of the wall clock, like a time that was restored from disk.
+			restoredRuns := 0
+			restored := &schedule.Func{Run: func(time.Time) { restoredRuns++ }}
+			l.queue.Schedule(restored, start.Add(10*time.Second).Round(0))
+
+			// A job is due at certain times of day.
+			jobRan := make(chan struct{}, 10)
 			job := l.jobs.Start(model.Job{
-				Name:     "each ten seconds",
-				Schedule: tens{},
-				Run:      func(context.Context) { jobs <- true },
+				Name:     "at times of day",
+				Schedule: everyTenSeconds,
+				Run:      func(context.Context) { jobRan <- struct{}{} },
 			})
-			l.handleStall(stall.Stall{ClockShift: moved}, shiftClock(start.Add(time.Second), moved))
-			if due := l.queue.When(job).Sub(start); due > 11*time.Second {
-				t.Errorf("the job is due %v after the start, want at its next time of day", due)
+
+			// The clock is set one second after the start.
+			l.handleStall(stall.Stall{ClockShift: shift}, shiftClock(start.Add(time.Second), shift))
+			if got := l.queue.When(job).Sub(start); got > 11*time.Second {
+				t.Errorf("the job is due %v after the start, want at most 11s", got)
 			}
-			l.queue.FireDue(shiftClock(start.Add(21*time.Second+time.Millisecond), moved))
-			<-jobs
-			if ran["pause"] != 21 || ran["from the disk"] != 1 {
-				t.Errorf("in 21 seconds ran %v, want 21 pauses and what is from the disk", ran)
+
+			// Twenty more seconds pass.
+			l.queue.FireDue(shiftClock(start.Add(21*time.Second+time.Millisecond), shift))
+			<-jobRan
+			if intervalRuns != 21 {
+				t.Errorf("%d timers have fired in 21 seconds, want 21", intervalRuns)
 			}
-			if due := l.queue.When(job).Sub(start); due < 21*time.Second || due > 32*time.Second {
-				t.Errorf("the job is due again %v after the start, want at the time of day after that", due)
+			if restoredRuns != 1 {
+				t.Errorf("the restored timer has fired %d times, want 1", restoredRuns)
+			}
+			if got := l.queue.When(job).Sub(start); got < 21*time.Second || got > 32*time.Second {
+				t.Errorf("the job is due again %v after the start, want between 21s and 32s", got)
 			}
 		})
 	}
 }
 
-// TestAJobKeepsItsIntervalAfterTheClockWasSetBack covers jobs such as those of notifiers.
+// Notifiers depend on such jobs, so a longer wait would delay alerts.
 func TestAJobKeepsItsIntervalAfterTheClockWasSetBack(t *testing.T) {
-	ctx, stop := context.WithCancel(t.Context())
-	l := idleLoop(ctx)
-	defer l.tasks.Wait()
-	defer stop()
-	job := l.jobs.Start(model.Job{
-		Name:     "notifier",
-		Schedule: model.Every(10 * time.Second),
-		Run:      func(context.Context) {},
-	})
+	const interval, shift = 10 * time.Second, -time.Hour
+	l := idleLoopForJobs(t)
+	job := l.jobs.Start(idleJob(model.Every(interval)))
 	due := l.queue.When(job)
-	l.handleStall(stall.Stall{ClockShift: -time.Hour}, shiftClock(due.Add(-time.Second), -time.Hour))
-	l.queue.FireDue(shiftClock(due, -time.Hour))
-	if pause := l.queue.When(job).Sub(due); pause != 10*time.Second {
-		t.Errorf("the job is due again after %v, want 10s", pause)
+
+	l.handleStall(stall.Stall{ClockShift: shift}, shiftClock(due.Add(-time.Second), shift))
+	l.queue.FireDue(shiftClock(due, shift))
+
+	if got := l.queue.When(job).Sub(due); got != interval {
+		t.Errorf("the job is due again after %v, want %v", got, interval)
 	}
 }
 
-// tens is a schedule of times of day.
-type tens struct{}
-
-func (tens) Next(after time.Time) time.Time {
-	return after.Round(0).Truncate(10 * time.Second).Add(10 * time.Second)
-}
-
-// TestATimeOfDayComesOnceAfterASmallClockShift sets the clock by less than a stall.
-func TestATimeOfDayComesOnceAfterASmallClockShift(t *testing.T) {
+// The engine does not notice a small shift of the clock, so a job may run a little before or after its time of day.
+func TestATimeOfDayComesOnlyOnceAfterASmallClockShift(t *testing.T) {
 	due := time.Date(2026, 3, 1, 12, 0, 10, 0, time.UTC)
-	for _, now := range []time.Time{due.Add(-700 * time.Millisecond), due, due.Add(time.Second)} {
-		if got, want := schedule.NextAfter(tens{}, due, now), due.Add(10*time.Second); !got.Equal(want) {
-			t.Errorf("it ran at %v: got %v, want %v", now, got, want)
+	want := due.Add(10 * time.Second)
+	for _, ranAt := range []time.Time{due.Add(-700 * time.Millisecond), due, due.Add(time.Second)} {
+		got := schedule.NextAfter(everyTenSeconds, due, ranAt)
+
+		if !got.Equal(want) {
+			t.Errorf("after a run at %v: the next is due at %v, want %v", ranAt, got, want)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -14,105 +13,154 @@ import (
 	"luavs/ipvs"
 )
 
-// reportedFile is a file check that sends the outcome of each run.
-type reportedFile struct {
-	checks.File
-	outcomes chan checks.Outcome
+// A fileScenario changes the files that a file check looks at. Commands are those of [filetest.Tree.Do], and "@" stands
+// for a temporary directory. The check passes after the setup.
+type fileScenario struct {
+	name  string
+	check checks.File
+	setup []string
+	steps []fileStep
 }
 
-func (s reportedFile) Check(ctx context.Context, t checks.Target) checks.Result {
-	r := s.File.Check(ctx, t)
-	select {
-	case s.outcomes <- r.Outcome:
-	case <-ctx.Done():
-	}
-	return r
+// A fileStep has commands that are separated by semicolons, and the outcome of the check that they must cause.
+type fileStep struct {
+	commands string
+	want     checks.Outcome
 }
+
+// failsIfPresent returns a check that fails while a file exists.
+func failsIfPresent(path string) checks.File { return checks.File{Path: path, Want: checks.FileAbsent} }
 
 func TestACheckRunsWhenItsFileChanges(t *testing.T) {
+	runFileScenarios(t, []fileScenario{
+		{
+			name:  "the number in it changes",
+			check: checks.File{Path: "@/n", Want: checks.FileNumber},
+			setup: []string{"write 0 @/n"},
+			steps: []fileStep{{"write 1 @/n", checks.Fail}, {"write 0 @/n", checks.Pass}},
+		},
+		{
+			name:  "a file that is named after the server is created and deleted",
+			check: checks.File{Folder: "@", Want: checks.FileAbsent, Names: []string{"web1"}},
+			steps: []fileStep{
+				{"touch @/192.168.0.1", checks.Fail},
+				{"rm @/192.168.0.1", checks.Pass},
+				{"touch @/web1:80", checks.Fail},
+			},
+		},
+		{
+			name:  "its directory is created later",
+			check: failsIfPresent("@/etc/a/flag"),
+			steps: []fileStep{
+				{"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/flag", checks.Fail},
+				{"rm @/etc", checks.Pass},
+			},
+		},
+	})
+}
+
+// Package filewatch has quick tests of which paths it watches for a file. These variations follow them to the check.
+func TestExtendedACheckRunsWhenThePathToItsFileChanges(t *testing.T) {
+	runFileScenarios(t, []fileScenario{
+		{
+			name:  "the file is created and deleted",
+			check: failsIfPresent("@/flag"),
+			steps: []fileStep{{"touch @/flag", checks.Fail}, {"rm @/flag", checks.Pass}, {"touch @/flag", checks.Fail}},
+		},
+		{
+			name:  "the file is renamed",
+			check: failsIfPresent("@/flag"),
+			setup: []string{"touch @/new"},
+			steps: []fileStep{{"mv @/new @/flag", checks.Fail}, {"mv @/flag @/old", checks.Pass}},
+		},
+		{
+			name:  "the target of a link is created",
+			check: failsIfPresent("@/flag"),
+			setup: []string{"ln target @/flag"},
+			steps: []fileStep{{"touch @/target", checks.Fail}, {"rm @/target", checks.Pass}},
+		},
+		{
+			name:  "its directory is moved and created again",
+			check: failsIfPresent("@/etc/a/flag"),
+			setup: []string{"mkdir @/etc", "mkdir @/etc/a"},
+			steps: []fileStep{
+				{"touch @/etc/a/flag", checks.Fail},
+				{"mv @/etc @/old", checks.Pass},
+				{"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/flag", checks.Fail},
+			},
+		},
+		{
+			name:  "a link to a directory is replaced",
+			check: failsIfPresent("@/now/flag"),
+			setup: []string{"mkdir @/one", "mkdir @/two", "touch @/two/flag", "ln one @/now", "ln two @/next"},
+			steps: []fileStep{{"mv @/next @/now", checks.Fail}, {"rm @/two/flag", checks.Pass}},
+		},
+		{
+			name:  "a link to a link is replaced",
+			check: checks.File{Path: "@/flag", Want: checks.FilePresent},
+			setup: []string{
+				"mkdir @/v1", "touch @/v1/flag", "mkdir @/v2", "ln v1 @/data", "ln data/flag @/flag", "ln v2 @/next",
+			},
+			steps: []fileStep{{"mv @/next @/data", checks.Fail}, {"touch @/v2/flag", checks.Pass}},
+		},
+	})
+}
+
+// runFileScenarios runs each scenario with real files, in real time. The check is due only once a day, so each run
+// after the first was caused by a change of its files.
+func runFileScenarios(t *testing.T, scenarios []fileScenario) {
 	if !servertest.Slow(t) {
 		return
 	}
-	mark := checks.File{Path: "@/mark", Want: checks.FileAbsent}
-	below := checks.File{Path: "@/etc/a/mark", Want: checks.FileAbsent}
-	tests := []struct {
-		name   string
-		check  checks.File
-		before string // the files at the start, between ;
-		steps  string // steps "DO; DO: OUTCOME" between |: after each, a run has that outcome
-	}{
-		{"it is created and deleted", mark, "", "touch @/mark: fail|rm @/mark: pass|touch @/mark: fail"},
-		{"it is renamed", mark, "touch @/new", "mv @/new @/mark: fail|mv @/mark @/old: pass"},
-		{"the target of a link is created", mark, "ln there @/mark", "touch @/there: fail|rm @/there: pass"},
-		{
-			"its directory is created later", below, "",
-			"mkdir @/etc; mkdir @/etc/a; touch @/etc/a/mark: fail|rm @/etc: pass",
-		},
-		{"its directory is moved and created again", below, "mkdir @/etc; mkdir @/etc/a",
-			"touch @/etc/a/mark: fail|mv @/etc @/old: pass|mkdir @/etc; mkdir @/etc/a; touch @/etc/a/mark: fail"},
-		{"a link to a directory is replaced", checks.File{Path: "@/now/mark", Want: checks.FileAbsent},
-			"mkdir @/one; mkdir @/two; touch @/two/mark; ln one @/now; ln two @/next",
-			"mv @/next @/now: fail|rm @/two/mark: pass"},
-		{"a link to a link is replaced", checks.File{Path: "@/mark", Want: checks.FilePresent},
-			"mkdir @/v1; touch @/v1/mark; mkdir @/v2; ln v1 @/data; ln data/mark @/mark; ln v2 @/next",
-			"mv @/next @/data: fail|touch @/v2/mark: pass"},
-		{
-			"its number changes", checks.File{Path: "@/n", Want: checks.FileNumber}, "write 0 @/n",
-			"write 1 @/n: fail|write 0 @/n: pass",
-		},
-		{"it has a name of the server", checks.File{Folder: "@", Want: checks.FileAbsent, Names: []string{"web1"}},
-			"", "touch @/192.168.0.1: fail|rm @/192.168.0.1: pass|touch @/web1:80: fail"},
-	}
-	for _, tt := range tests {
+	for _, tt := range scenarios {
 		t.Run(tt.name, func(t *testing.T) {
 			files := filetest.New(t)
-			for step := range strings.SplitSeq(tt.before, ";") {
-				if step != "" {
-					files.Do(step)
-				}
-			}
-			probe := reportedFile{tt.check, make(chan checks.Outcome)}
-			probe.Path, probe.Folder = files.Path(probe.Path), files.Path(probe.Folder)
-			runCheckOncePerDay(t, probe)
-			awaitOutcome(t, probe.outcomes, "pass")
-			for step := range strings.SplitSeq(tt.steps, "|") {
-				do, want, _ := strings.Cut(step, ": ")
-				for line := range strings.SplitSeq(do, ";") {
-					files.Do(line)
-				}
-				awaitOutcome(t, probe.outcomes, want)
+			files.Do(tt.setup...)
+			probe := reportingFileCheck{File: tt.check, outcomes: make(chan checks.Outcome)}
+			probe.Path = files.Path(probe.Path)
+			probe.Folder = files.Path(probe.Folder)
+			daily := farmCheck(probe)
+			daily.Schedule = model.Every(24 * time.Hour)
+			e := New(ipvs.NewMemory(), discardLog)
+			startEngine(t, e)
+			mustLoad(t, e, sharingFarm(1, 1, daily))
+			probe.await(t, checks.Pass)
+
+			for _, step := range tt.steps {
+				files.Do(strings.Split(step.commands, "; ")...)
+				probe.await(t, step.want)
 			}
 		})
 	}
 }
 
-// runCheckOncePerDay runs an engine with one server, whose check is due once a day.
-func runCheckOncePerDay(t *testing.T, probe checks.Check) {
-	ctx, stop := context.WithCancel(context.Background())
-	e := New(ipvs.NewMemory(), slog.New(slog.DiscardHandler))
-	ended := make(chan struct{})
-	go func() { defer close(ended); e.Run(ctx) }()
-	t.Cleanup(func() { stop(); <-ended })
-	c := farm(probe)
-	c.Services[0].Servers = c.Services[0].Servers[:1]
-	c.Services[0].Servers[0].Checks[0].Schedule = model.Every(24 * time.Hour)
-	if err := e.Load(t.Context(), c); err != nil {
-		t.Fatal(err)
-	}
+// reportingFileCheck is a file check that also sends the outcome of each run to a channel.
+type reportingFileCheck struct {
+	checks.File
+	outcomes chan checks.Outcome
 }
 
-// awaitOutcome waits for a run with an outcome. Others may come before, because a check may run while
-// its files change.
-func awaitOutcome(t *testing.T, found <-chan checks.Outcome, want string) {
+func (c reportingFileCheck) Check(ctx context.Context, t checks.Target) checks.Result {
+	result := c.File.Check(ctx, t)
+	select {
+	case c.outcomes <- result.Outcome:
+	case <-ctx.Done():
+	}
+	return result
+}
+
+// await waits for a run with the wanted outcome. It skips others, because the check may run between two commands.
+func (c reportingFileCheck) await(t *testing.T, want checks.Outcome) {
 	t.Helper()
-	for end := time.After(time.Minute); ; {
+	timeout := time.After(time.Minute)
+	for {
 		select {
-		case o := <-found:
-			if o.String() == want {
+		case got := <-c.outcomes:
+			if got == want {
 				return
 			}
-		case <-end:
-			t.Fatalf("no run has the outcome %s", want)
+		case <-timeout:
+			t.Fatalf("within a minute, no run had the outcome %v", want)
 		}
 	}
 }

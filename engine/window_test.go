@@ -8,20 +8,34 @@ import (
 	"luavs/engine/stall"
 )
 
-func TestAWindowFollowsTheClockWhenItIsSet(t *testing.T) {
-	l := idleLoop(t.Context())
+func TestAMaintenanceWindowFollowsTheClockWhenItIsSet(t *testing.T) {
 	now := time.Now()
-	l.windows.Declare([]*model.Window{
-		{Starts: model.Once(now.Round(0).Add(time.Hour)), Duration: time.Hour, Maintenance: []string{"web1"}},
-	}, now)
-	for _, step := range []struct {
-		shift  time.Duration
-		active bool
-	}{{90 * time.Minute, true}, {time.Hour, false}, {-time.Hour, true}, {-time.Hour, false}} {
-		now = shiftClock(now, step.shift)
-		l.handleStall(stall.Stall{ClockShift: step.shift}, now)
-		if got := len(l.windows.Maintenance()) > 0; got != step.active {
-			t.Errorf("after a shift of %v: active is %v", step.shift, got)
+	window := &model.Window{
+		Starts:      model.Once(now.Round(0).Add(time.Hour)),
+		Duration:    time.Hour,
+		Maintenance: []string{"web1"},
+	}
+	l := idleLoop(t.Context())
+	l.windows.Declare([]*model.Window{window}, now)
+
+	// The shifts add up.
+	steps := []struct {
+		name       string
+		shift      time.Duration
+		wantActive bool
+	}{
+		{"forward into the window", 90 * time.Minute, true},
+		{"forward past its end", time.Hour, false},
+		{"back into the window", -time.Hour, true},
+		{"back before its start", -time.Hour, false},
+	}
+	for _, tt := range steps {
+		now = shiftClock(now, tt.shift)
+
+		l.handleStall(stall.Stall{ClockShift: tt.shift}, now)
+
+		if got := len(l.windows.Maintenance()) > 0; got != tt.wantActive {
+			t.Errorf("%s: the window is active: got %v, want %v", tt.name, got, tt.wantActive)
 		}
 	}
 }

@@ -171,7 +171,7 @@ var provocations = map[model.ProblemName]provocation{
 	model.ProblemChecksLate: {source: `probes { at_once = 1 }
 		shop { check = check.lua { every = "2s", timeout = "20s", function() sleep(broken() and 5 or 0) return true end } }`},
 	model.ProblemObserveLate: {raised: true,
-		sourceTest: "engine/observe_test.go TestObserveThatCannotKeepUpIsAProblem"},
+		sourceTest: "engine/observe_test.go TestCountingConnectionsTooRarelyIsAProblemForABusyService"},
 	model.ProblemFunctionFailed: {source: healthy + `on("change", function() assert(not broken()) end)`, set: func(r *rig, isBroken bool) {
 		r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5 + boolCount(isBroken))})
 	}},
