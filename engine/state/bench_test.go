@@ -2,69 +2,71 @@ package state
 
 import (
 	"fmt"
-	"log/slog"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 )
 
-// fill saves 2,000 services with 5 servers, each with a check.
+// fillStore saves 2,000 services, each with five servers that have one check.
 func fillStore(b *testing.B, s *Store) {
+	now := time.Now()
+	check := model.KeptCheck{
+		ID:     `check.http {path="/healthz", every="2s"}`,
+		State:  health.StateUp,
+		Reason: "status 200",
+		At:     now,
+	}
 	for i := range 2000 {
-		k := &engine.Kept{Policy: "/etc/luavs/web.lua", Name: fmt.Sprint("web", i)}
+		service := &model.Kept{Policy: "/etc/luavs/web.lua", Name: fmt.Sprint("web", i)}
 		for n := range 5 {
-			k.Servers = append(k.Servers, engine.KeptServer{
-				Addr:  netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 168, byte(i), byte(n)}), 80),
-				State: engine.StateUp, Health: engine.StateUp, Since: time.Now(), Reason: "status 200", Serves: true, Weight: 1, Declared: 1,
-				Checks: []engine.KeptCheck{{ID: `check.http {path="/healthz", every="2s"}`,
-					State: engine.StateUp, Reason: "status 200", At: time.Now()}},
+			ip := netip.AddrFrom4([4]byte{192, 168, byte(i), byte(n)})
+			service.Servers = append(service.Servers, model.KeptServer{
+				Addr:     netip.AddrPortFrom(ip, 80),
+				State:    health.StateUp,
+				Health:   health.StateUp,
+				Since:    now,
+				Reason:   "status 200",
+				Serves:   true,
+				Weight:   1,
+				Declared: 1,
+				Checks:   []model.KeptCheck{check},
 			})
 		}
-		s.Keep(vip(i), k)
+		s.Keep(vip(i), service)
 	}
-	if err := s.write(); err != nil {
-		b.Fatal(err)
-	}
+	must(b, s.write())
 }
 
+// BenchmarkOpen measures a start with 10,000 saved servers, which reads the file and writes a new one.
 func BenchmarkOpen(b *testing.B) {
 	dir := b.TempDir()
-	s, err := Open(dir, slog.New(slog.DiscardHandler))
-	if err != nil {
-		b.Fatal(err)
-	}
+	s, err := Open(dir, discardLog)
+	must(b, err)
 	fillStore(b, s)
 	s.close()
-	info, err := os.Stat(filepath.Join(dir, fileName))
-	if err != nil {
-		b.Fatal(err)
-	}
+	size := len(readStateFile(b, dir))
+
 	for b.Loop() {
-		s, err := Open(dir, slog.New(slog.DiscardHandler))
-		if err != nil {
-			b.Fatal(err)
-		}
+		s, err := Open(dir, discardLog)
+		must(b, err)
 		s.close()
 	}
-	b.ReportMetric(float64(info.Size()), "file-bytes")
+
+	b.ReportMetric(float64(size), "file-bytes")
 }
 
-// BenchmarkWrite writes one service of 2,000.
+// BenchmarkWrite measures saving one changed service among 2,000.
 func BenchmarkWrite(b *testing.B) {
-	s, err := Open(b.TempDir(), slog.New(slog.DiscardHandler))
-	if err != nil {
-		b.Fatal(err)
-	}
+	s, err := Open(b.TempDir(), discardLog)
+	must(b, err)
 	defer s.close()
 	fillStore(b, s)
+
 	for b.Loop() {
-		s.Keep(vip(7), kept("a.lua"))
-		if err := s.write(); err != nil {
-			b.Fatal(err)
-		}
+		s.Keep(vip(7), serviceOf("a.lua"))
+		must(b, s.write())
 	}
 }

@@ -1,169 +1,156 @@
 package state
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
 )
 
-// sample returns the bytes of a file with as many services as values. With 100, it has more than one
-// page.
-func sample(t testing.TB, records int) []byte {
+// sampleFile returns the bytes of a state file with a number of services, and as many values. A hundred of them fill
+// more than one page of bbolt.
+func sampleFile(t testing.TB, count int) []byte {
 	t.Helper()
-	c := content{}
-	pending := map[entry]any{}
-	for i := range records {
-		pending[entry{bucketServices, vip(i).String()}] = kept("a.lua")
-		pending[entry{bucketValues, "a.lua\x00" + strconv.Itoa(i)}] = value{JSON: []byte("1")}
+	changes := map[entry]any{}
+	for i := range count {
+		changes[entry{bucketServices, vip(i).String()}] = serviceOf("a.lua")
+		changes[entry{bucketValues, "a.lua" + keySeparator + strconv.Itoa(i)}] = value{JSON: []byte("1")}
 	}
-	c.apply(pending)
-	path := filepath.Join(t.TempDir(), fileName)
-	f, err := create(path, c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.close()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return text
-}
+	entries := content{}
+	entries.apply(changes)
 
-// openDamaged opens a store with a damaged file, writes to it, and checks the new file. It reports
-// whether the damaged one was read.
-func openDamaged(t testing.TB, text []byte) (readable bool) {
-	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, fileName), text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s, err := Open(dir, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	readable = s.Recall() != nil
-	s.Keep(vip(1), kept("b.lua"))
-	if err := s.write(); err != nil {
-		t.Error(err)
-	}
-	s.close()
-	c, err := read(filepath.Join(dir, fileName))
-	if err != nil || c[entry{bucketServices, vip(1).String()}] == nil {
-		t.Errorf("rewritten: %d entries, %v", len(c), err)
-	}
-	return readable
+	file, err := create(filepath.Join(dir, fileName), entries)
+	must(t, err)
+	file.close()
+	return readStateFile(t, dir)
 }
 
-// FuzzReadFile reads files with damage in one place.
+// FuzzReadFile overwrites one part of a state file. Reading it must then succeed or report damage, and never panic.
 func FuzzReadFile(f *testing.F) {
-	whole := sample(f, 8)
+	intact := sampleFile(f, 8)
 	path := filepath.Join(f.TempDir(), fileName)
 	f.Add(uint32(8192), []byte{1})
-	f.Fuzz(func(t *testing.T, at uint32, by []byte) {
-		text := append([]byte(nil), whole...)
-		copy(text[int(at)%len(text):], by)
-		if err := os.WriteFile(path, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
+
+	f.Fuzz(func(t *testing.T, offset uint32, replacement []byte) {
+		data := slices.Clone(intact)
+		copy(data[int(offset)%len(data):], replacement)
+		must(t, os.WriteFile(path, data, 0o600))
 		s := &Store{values: map[string]*Values{}}
-		if err := s.parse(path); err != nil && !errors.Is(err, errDamaged) {
-			t.Errorf("got %v, want that it is damaged", err)
+
+		err := s.parse(path)
+
+		if err != nil && !errors.Is(err, errDamaged) {
+			t.Errorf("got %v, want no error or errDamaged", err)
 		}
 	})
 }
 
-// TestMain also runs the process that TestKilledWriter kills.
-func TestMain(m *testing.M) {
-	if dir := os.Getenv("LUAVS_TEST_WRITER"); dir != "" {
-		writeForever(dir)
-	}
-	os.Exit(m.Run())
-}
+// writerVariable makes the test binary write to the state directory that it names, instead of running tests.
+const writerVariable = "LUAVS_TEST_WRITER"
 
-// writeForever writes growing numbers, each under two names at once, and prints those that are on the
-// disk.
-func writeForever(dir string) {
-	s, err := Open(dir, slog.New(slog.NewTextHandler(os.Stderr, nil)))
-	if err != nil {
+func TestMain(m *testing.M) {
+	if dir := os.Getenv(writerVariable); dir != "" {
+		err := writeForever(dir)
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	first, _ := s.Values("p").Get("a")
-	n, _ := strconv.Atoi(string(first))
-	for {
-		n++
-		text := []byte(strconv.Itoa(n))
-		s.Values("p").Set("a", text, time.Time{})
-		s.Values("p").Set("b", text, time.Time{})
+	m.Run()
+}
+
+// writeForever keeps counting from the number that is saved. It saves each number under the names "a" and "b" in one
+// write, and prints it once it is on disk. It returns only if it fails.
+func writeForever(dir string) error {
+	s, err := Open(dir, slog.New(slog.NewTextHandler(os.Stderr, nil)))
+	if err != nil {
+		return err
+	}
+	for n := savedNumber(s, "a") + 1; ; n++ {
+		encoded := []byte(strconv.Itoa(n))
+		s.Values("p").Set("a", encoded, noExpiry)
+		s.Values("p").Set("b", encoded, noExpiry)
 		if err := s.write(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
+			return err
 		}
 		fmt.Println(n)
 	}
 }
 
-// TestKilledWriter kills a process at random moments, also during its start. The file must have all
-// finished writes, and all or nothing of the last one.
-func TestKilledWriter(t *testing.T) {
+// savedNumber returns the number that writeForever has saved under a name, or 0 if there is none.
+func savedNumber(s *Store, name string) int {
+	encoded, _ := s.Values("p").Get(name)
+	n, _ := strconv.Atoi(string(encoded))
+	return n
+}
+
+func TestAKilledProcessLeavesAllFinishedWritesAndNoPartialOne(t *testing.T) {
 	dir := t.TempDir()
 	random := rand.New(rand.NewPCG(3, 4))
-	last := 0
+
+	written := 0
 	for round := range 25 {
-		cmd := exec.Command(os.Args[0])
-		cmd.Env = append(os.Environ(), "LUAVS_TEST_WRITER="+dir)
-		cmd.Stderr = t.Output()
-		out, err := cmd.StdoutPipe()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		printed := 0
-		if round%2 == 0 {
-			fmt.Fscanf(out, "%d\n", &printed) // it has started, however long that took
-		}
-		time.AfterFunc(time.Duration(random.IntN(60))*time.Millisecond, func() { cmd.Process.Kill() })
-		printed = max(printed, lastNumber(out))
-		var killed *exec.ExitError
-		if err := cmd.Wait(); !errors.As(err, &killed) || killed.Exited() {
-			t.Fatalf("the writer: %v", err)
-		}
-		s, err := Open(dir, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
-		a, _ := s.Values("p").Get("a")
-		b, _ := s.Values("p").Get("b")
+		// Every other round waits for a first write, so that even a slow machine kills some writers after their start.
+		awaitFirstWrite := round%2 == 0
+		delay := time.Duration(random.IntN(60)) * time.Millisecond
+		printed := runAndKillWriter(t, dir, awaitFirstWrite, delay)
+		written = max(written, printed)
+
+		s, err := Open(dir, discardLog)
+		must(t, err)
+		a, b := savedNumber(s, "a"), savedNumber(s, "b")
 		s.close()
-		n, _ := strconv.Atoi(string(a))
-		if string(a) != string(b) || n < max(printed, last) {
-			t.Fatalf("kept %s and %s, after %d was written", a, b, max(printed, last))
+
+		if a != b {
+			t.Fatalf("round %d: got the numbers %d and %d, want the same one twice", round, a, b)
 		}
-		last = n
+		if a < written {
+			t.Fatalf("round %d: got the number %d, want at least %d, which was on disk", round, a, written)
+		}
+		written = a
 	}
-	if names := damagedFiles(t, dir); len(names) > 0 || last == 0 {
-		t.Errorf("last number %d, damaged files %v", last, names)
+
+	if written == 0 {
+		t.Error("no writer has saved a number, want some to")
+	}
+	if got := damagedFiles(t, dir); len(got) > 0 {
+		t.Errorf("got the damaged files %v, want none", got)
 	}
 }
 
-// lastNumber reads numbers until the end of a stream, and returns the last complete one.
-func lastNumber(r io.Reader) (last int) {
-	for {
-		var n int
-		if _, err := fmt.Fscanf(r, "%d\n", &n); err != nil {
-			return last
-		}
-		last = n
+// runAndKillWriter runs writeForever in another process, and kills it after a delay. It returns the last number that
+// the process has printed, or 0.
+func runAndKillWriter(t *testing.T, dir string, awaitFirstWrite bool, delay time.Duration) (printed int) {
+	t.Helper()
+	cmd := exec.Command(os.Args[0])
+	cmd.Env = append(os.Environ(), writerVariable+"="+dir)
+	cmd.Stderr = t.Output()
+	stdout, err := cmd.StdoutPipe()
+	must(t, err)
+	must(t, cmd.Start())
+
+	lines := bufio.NewScanner(stdout)
+	if awaitFirstWrite {
+		lines.Scan()
+		printed, _ = strconv.Atoi(lines.Text())
 	}
+	time.AfterFunc(delay, func() { cmd.Process.Kill() })
+	for lines.Scan() {
+		printed, _ = strconv.Atoi(lines.Text())
+	}
+
+	err = cmd.Wait()
+	var exit *exec.ExitError
+	wasKilled := errors.As(err, &exit) && !exit.Exited()
+	if !wasKilled {
+		t.Fatalf("the writer ended with %v, want it to be killed", err)
+	}
+	return printed
 }

@@ -14,168 +14,175 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-var write = flag.Bool("write", false, "create the missing state.db files in testdata")
+var createMissing = flag.Bool("write", false, "create the missing state.db files in testdata")
 
-// oldFile is a directory of testdata: a state.db that a version of LuaVS wrote, and its content. It
-// never changes. For new fields, add another directory, and run this test with -write to create its
-// state.db.
-type oldFile struct {
+// A fixture is a directory of testdata. It has a state.db that some version of LuaVS wrote, and JSON files with what
+// that state.db holds. A fixture must never change. For a new field, add a directory with the JSON files, and run these
+// tests with -write to create its state.db.
+type fixture struct {
 	dir      string
-	services map[ipvs.ServiceKey]*engine.Kept
-	values   map[string]value // by POLICY NUL NAME
+	services map[ipvs.ServiceKey]*model.Kept
 	versions map[string]Version
+
+	// The key of a value is its policy and its name, joined by keySeparator.
+	values map[string]value
 }
 
-func oldFiles(t *testing.T) (all []oldFile) {
+func readFixtures(t *testing.T) (all []fixture) {
 	t.Helper()
 	dirs, err := filepath.Glob("testdata/v*")
-	if err != nil || len(dirs) == 0 {
-		t.Fatalf("no files of earlier versions: %v", err)
+	must(t, err)
+	if len(dirs) == 0 {
+		t.Fatal("testdata has no fixtures")
 	}
+
 	for _, dir := range dirs {
-		e := oldFile{dir: dir}
-		readStrict(t, filepath.Join(dir, "services.json"), &e.services)
-		readStrict(t, filepath.Join(dir, "values.json"), &e.values)
-		e.versions = map[string]Version{}
-		if dir != "testdata/v0.1" { // it has no versions
-			readStrict(t, filepath.Join(dir, "versions.json"), &e.versions)
+		f := fixture{dir: dir, versions: map[string]Version{}}
+		decodeStrictly(t, filepath.Join(dir, "services.json"), &f.services)
+		decodeStrictly(t, filepath.Join(dir, "values.json"), &f.values)
+
+		// The first release did not save the versions of policies.
+		if dir != "testdata/v0.1" {
+			decodeStrictly(t, filepath.Join(dir, "versions.json"), &f.versions)
 		}
-		all = append(all, e)
+		all = append(all, f)
 	}
 	return all
 }
 
-// readStrict decodes a JSON file. Each of its names must still be a field.
-func readStrict(t *testing.T, path string, into any) {
+// decodeStrictly decodes a JSON file, and ends the test if one of its keys no longer belongs to a field.
+func decodeStrictly(t *testing.T, path string, into any) {
 	t.Helper()
-	f, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	d := json.NewDecoder(f)
-	d.DisallowUnknownFields()
-	if err := d.Decode(into); err != nil {
+	file, err := os.Open(path)
+	must(t, err)
+	defer file.Close()
+
+	decoder := json.NewDecoder(file)
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(into); err != nil {
 		t.Fatalf("%s: %v; names in saved files must never change", path, err)
 	}
 }
 
-func TestOldFiles(t *testing.T) {
-	for _, e := range oldFiles(t) {
-		t.Run(filepath.Base(e.dir), func(t *testing.T) {
-			if *write {
-				e.write(t)
+func TestTheFilesOfEarlierVersionsAreReadWhole(t *testing.T) {
+	for _, f := range readFixtures(t) {
+		t.Run(filepath.Base(f.dir), func(t *testing.T) {
+			if *createMissing {
+				f.createStateFile(t)
 			}
 			dir := t.TempDir()
-			if err := os.CopyFS(dir, os.DirFS(e.dir)); err != nil {
-				t.Fatal(err)
-			}
+			must(t, os.CopyFS(dir, os.DirFS(f.dir)))
+
 			s := open(t, dir)
-			if diff := cmp.Diff(e.services, s.Recall(), equalAddrs); diff != "" {
+
+			if diff := cmp.Diff(f.services, s.Recall(), equalAddrs); diff != "" {
 				t.Errorf("services (-want +got):\n%s", diff)
 			}
-			got := map[string]value{}
-			for policy, v := range s.Store.values {
-				for name, one := range v.all {
-					got[policy+"\x00"+name] = one
-				}
-			}
-			if diff := cmp.Diff(e.values, got); diff != "" {
+			if diff := cmp.Diff(f.values, allValues(s.Store)); diff != "" {
 				t.Errorf("values (-want +got):\n%s", diff)
 			}
-			if diff := cmp.Diff(e.versions, s.RecallVersions()); diff != "" {
+			if diff := cmp.Diff(f.versions, s.RecallVersions()); diff != "" {
 				t.Errorf("versions (-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-// write creates the state.db if it is missing.
-func (e oldFile) write(t *testing.T) {
-	path := filepath.Join(e.dir, fileName)
-	if _, err := os.Stat(path); err == nil {
+// allValues returns the values of all policies, with the same keys as in a fixture.
+func allValues(s *Store) map[string]value {
+	all := map[string]value{}
+	for policy, values := range s.values {
+		for name, v := range values.all {
+			all[policy+keySeparator+name] = v
+		}
+	}
+	return all
+}
+
+// createStateFile creates the fixture's state.db from its JSON files, unless it exists.
+func (f fixture) createStateFile(t *testing.T) {
+	if _, err := os.Stat(filepath.Join(f.dir, fileName)); err == nil {
 		return
 	}
+
 	dir := t.TempDir()
 	s := open(t, dir)
-	for key, k := range e.services {
-		s.Keep(key, k)
+	for key, service := range f.services {
+		s.Keep(key, service)
 	}
-	for place, v := range e.values {
-		policy, name, _ := strings.Cut(place, "\x00")
-		if err := s.Values(policy).Set(name, v.JSON, v.Expires); err != nil {
-			t.Fatal(err)
-		}
+	for key, v := range f.values {
+		policy, name, _ := strings.Cut(key, keySeparator)
+		must(t, s.Values(policy).Set(name, v.JSON, v.Expires))
 	}
-	for policy, v := range e.versions {
-		if err := s.KeepVersion(policy, &v); err != nil {
-			t.Fatal(err)
-		}
+	for policy, v := range f.versions {
+		must(t, s.KeepVersion(policy, &v))
 	}
-	s.end()
-	for _, name := range []string{fileName, "key"} { // versions are sealed with the key
-		text, err := os.ReadFile(filepath.Join(dir, name))
-		if err == nil {
-			err = os.WriteFile(filepath.Join(e.dir, name), text, 0o644)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+	s.stop()
+
+	// The fixture also needs the file "key", with which the versions are encrypted.
+	for _, name := range []string{fileName, "key"} {
+		data, err := os.ReadFile(filepath.Join(dir, name))
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(f.dir, name), data, 0o644))
 	}
 }
 
-// TestOldFilesHaveAllFields fails for fields that no old file has: a test would not notice if their
-// JSON names changed.
-func TestOldFilesHaveAllFields(t *testing.T) {
-	set := map[string]bool{}
-	for _, e := range oldFiles(t) {
-		for _, k := range e.services {
-			fields(reflect.ValueOf(k), set)
+// If no fixture had a field, no test would notice a change of its name in JSON.
+func TestEachSavedFieldIsInAFixture(t *testing.T) {
+	isUsed := map[string]bool{}
+	for _, f := range readFixtures(t) {
+		for _, service := range f.services {
+			recordFields(reflect.ValueOf(service), isUsed)
 		}
-		for _, v := range e.values {
-			fields(reflect.ValueOf(v), set)
+		for _, v := range f.values {
+			recordFields(reflect.ValueOf(v), isUsed)
 		}
-		for _, v := range e.versions {
-			fields(reflect.ValueOf(v), set)
-		}
-	}
-	for name, ok := range set {
-		if !ok {
-			t.Errorf("%s is in no directory of testdata: add one with that field", name)
+		for _, v := range f.versions {
+			recordFields(reflect.ValueOf(v), isUsed)
 		}
 	}
-	if len(set) < 40 {
-		t.Errorf("%d fields", len(set))
+
+	for field, used := range isUsed {
+		if !used {
+			t.Errorf("%s is in no directory of testdata: add one with that field", field)
+		}
+	}
+
+	// This guards against a recordFields that overlooks nested structs.
+	const minFields = 40
+	if len(isUsed) < minFields {
+		t.Errorf("found %d fields, want at least %d", len(isUsed), minFields)
 	}
 }
 
-// fields records in set all fields in v, and whether any of them has a value.
-func fields(v reflect.Value, set map[string]bool) {
+// recordFields adds the saved fields of v and of everything in it to isUsed. A field counts as used once it has had a
+// value other than zero.
+func recordFields(v reflect.Value, isUsed map[string]bool) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		if !v.IsNil() {
-			fields(v.Elem(), set)
+			recordFields(v.Elem(), isUsed)
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			fields(v.Index(i), set)
+			recordFields(v.Index(i), isUsed)
 		}
 	case reflect.Struct:
 		switch v.Interface().(type) {
 		case time.Time, netip.AddrPort:
-			return
+			return // These structs are saved as strings.
 		}
-		for i := range v.NumField() {
-			if v.Type().Field(i).Tag.Get("json") == "-" {
+		for field, fieldValue := range v.Fields() {
+			if field.Tag.Get("json") == "-" {
 				continue
 			}
-			name := fmt.Sprintf("%v.%s", v.Type(), v.Type().Field(i).Name)
-			set[name] = set[name] || !v.Field(i).IsZero()
-			fields(v.Field(i), set)
+			name := fmt.Sprintf("%v.%s", v.Type(), field.Name)
+			isUsed[name] = isUsed[name] || !fieldValue.IsZero()
+			recordFields(fieldValue, isUsed)
 		}
 	}
 }

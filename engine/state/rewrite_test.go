@@ -4,142 +4,166 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
 )
 
-// TestFileIsRewritten damages the file while the store is open. The next write must replace it.
-func TestFileIsRewritten(t *testing.T) {
-	for name, harm := range map[string]func(path string) error{
-		"removed":                             os.Remove,
-		"truncated":                           func(p string) error { return os.Truncate(p, 5000) },
-		"emptied":                             func(p string) error { return os.Truncate(p, 0) },
-		"replaced":                            func(p string) error { return errors.Join(os.Remove(p), os.WriteFile(p, []byte("x"), 0o600)) },
-		"overwritten":                         func(p string) error { return overwrite(p, 0) },
-		"overwritten but for the first pages": func(p string) error { return overwrite(p, 2*int64(os.Getpagesize())) },
-		"replaced by a directory":             func(p string) error { return errors.Join(os.Remove(p), os.Mkdir(p, 0o700)) },
+// changedOutside is what the store logs when it notices that its open file was damaged.
+const changedOutside = "state file was changed outside LuaVS"
+
+// overwriteFromPage returns a function that fills a file with garbage, from one of its pages to its end.
+func overwriteFromPage(page int64) func(path string) error {
+	return func(path string) error {
+		file, err := os.OpenFile(path, os.O_WRONLY, 0)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		info, err := file.Stat()
+		if err != nil {
+			return err
+		}
+
+		offset := page * int64(os.Getpagesize())
+		garbage := bytes.Repeat([]byte("Z"), int(info.Size()-offset))
+		_, err = file.WriteAt(garbage, offset)
+		return err
+	}
+}
+
+// swapForAnotherFile puts a new file at a path, so that those who have the old one open do not see any change.
+func swapForAnotherFile(path string) error {
+	if err := os.Remove(path); err != nil {
+		return err
+	}
+	return os.WriteFile(path, []byte("x"), 0o600)
+}
+
+func TestTheNextWriteReplacesAFileThatWasDamagedWhileOpen(t *testing.T) {
+	for name, damage := range map[string]func(path string) error{
+		"removed":     os.Remove,
+		"truncated":   truncateTo(5000),
+		"emptied":     truncateTo(0),
+		"replaced":    swapForAnotherFile,
+		"overwritten": overwriteFromPage(0),
+
+		// The first two pages hold bbolt's metadata.
+		"overwritten except for the metadata": overwriteFromPage(2),
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			s := open(t, dir)
-			s.Keep(vip(1), kept("a.lua"))
+			s.Keep(vip(1), serviceOf("a.lua"))
 			s.sync()
-			if err := harm(filepath.Join(dir, fileName)); err != nil {
-				t.Fatal(err)
-			}
-			s.Keep(vip(2), kept("a.lua"))
-			err := s.Sync(t.Context())
-			s.end()
-			if name == "replaced by a directory" {
-				if err == nil {
-					t.Error("got no error")
-				}
-				return
-			}
-			if old := open(t, dir).Recall(); err != nil || len(old) != 2 {
-				t.Errorf("after a restart: got %v, %v", old, err)
-			}
-			if n := strings.Count(s.log.String(), "state file was changed outside LuaVS"); n != 1 {
-				t.Errorf("logged %d times:\n%s", n, s.log)
-			}
+			must(t, damage(filepath.Join(dir, fileName)))
+
+			s.Keep(vip(2), serviceOf("a.lua"))
+			s.sync()
+
+			s.restart().expectServices(2)
+			s.expectLoggedOnce(changedOutside)
 		})
 	}
 }
 
-// overwrite replaces all bytes of a file from an offset on.
-func overwrite(path string, from int64) error {
-	f, err := os.OpenFile(path, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	info, err := f.Stat()
+func TestAWriteFailsIfADirectoryHasReplacedTheFile(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, fileName)
+	s := open(t, dir)
+	s.Keep(vip(1), serviceOf("a.lua"))
+	s.sync()
+	must(t, os.Remove(path))
+	must(t, os.Mkdir(path, 0o700))
+
+	s.Keep(vip(2), serviceOf("a.lua"))
+	err := s.Sync(t.Context())
+
 	if err == nil {
-		_, err = f.WriteAt(bytes.Repeat([]byte{0x5a}, int(info.Size()-from)), from)
+		t.Error("got no error, want one")
 	}
-	return errors.Join(err, f.Close())
 }
 
-// TestLockedFile checks that a file that another process has locked does not count as damaged, and
-// that the error names the process.
-func TestLockedFile(t *testing.T) {
+func TestALockedFileIsAnErrorThatNamesTheProcessAndIsNotSetAside(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Keep(vip(1), kept("a.lua"))
-	s.end()
-	path := filepath.Join(dir, fileName)
-	f, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
-		t.Fatal(err)
-	}
+	s.Keep(vip(1), serviceOf("a.lua"))
+	s.stop()
+	locked, err := os.Open(filepath.Join(dir, fileName))
+	must(t, err)
+	must(t, syscall.Flock(int(locked.Fd()), syscall.LOCK_EX))
+
+	// Virtual time skips the wait for the lock.
 	synctest.Test(t, func(t *testing.T) {
-		_, err := Open(dir, slog.New(slog.DiscardHandler))
+		_, err := Open(dir, discardLog)
 		wantError(t, err, fmt.Sprintf("is locked by process %d", os.Getpid()))
 	})
-	f.Close()
-	if old := open(t, dir).Recall(); len(old) != 1 || len(damagedFiles(t, dir)) > 0 {
-		t.Errorf("after that: got %v, damaged files %v", old, damagedFiles(t, dir))
+
+	locked.Close()
+	open(t, dir).expectServices(1)
+	if got := damagedFiles(t, dir); len(got) > 0 {
+		t.Errorf("got the damaged files %v, want none", got)
 	}
 }
 
-// TestSystemErrors checks that errors of system calls do not count as damage.
-func TestSystemErrors(t *testing.T) {
-	for err, want := range map[error]bool{
-		fmt.Errorf("map: %w", syscall.ENOMEM):                true,
-		syscall.ENOLCK:                                       true,
-		recoverFault(func() error { panic("invalid page") }): false,
-		errors.New("has no format"):                          false,
-	} {
-		if isSystemError(err) != want {
-			t.Errorf("%v: got %v", err, !want)
+// After a system error the file may well be intact, so it must not be set aside as damaged.
+func TestOnlyAFailedSystemCallIsASystemError(t *testing.T) {
+	tests := []struct {
+		err  error
+		want bool
+	}{
+		{fmt.Errorf("map: %w", syscall.ENOMEM), true},
+		{syscall.ENOLCK, true},
+		{recoverFault(func() error { panic("invalid page") }), false},
+		{errors.New("has no format"), false},
+	}
+	for _, tt := range tests {
+		if got := isSystemError(tt.err); got != tt.want {
+			t.Errorf("%v: got %v, want %v", tt.err, got, tt.want)
 		}
 	}
 }
 
-// TestOverlappingPages damages the lengths of pages, which makes bbolt panic. If the list of free
-// pages were not saved in the file, bbolt would panic in its own goroutine, and end the process.
-func TestOverlappingPages(t *testing.T) {
+// Overlapping pages make bbolt panic. The store can only recover from that because it saves the list of free pages in
+// the file: otherwise bbolt would rebuild the list in a goroutine of its own, and a panic there would end the process.
+func TestOverlappingPagesDoNotCrashTheProcess(t *testing.T) {
+	const services = 200
 	dir := t.TempDir()
 	path := filepath.Join(dir, fileName)
-	if err := os.WriteFile(path, sample(t, 200), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.WriteFile(path, sampleFile(t, services), 0o600))
 	s := open(t, dir)
-	if err := overlap(path); err != nil {
-		t.Fatal(err)
-	}
-	for i := range 200 {
-		s.Keep(vip(i), kept("b.lua"))
+	makePagesOverlap(t, path)
+
+	for i := range services {
+		s.Keep(vip(i), serviceOf("b.lua"))
 	}
 	s.sync()
-	if !strings.Contains(s.log.String(), "state file was changed outside LuaVS") {
-		t.Error("the damage was not noticed: it is too small for this test")
+
+	s.expectLogged(changedOutside)
+	saved := s.restart().Recall()
+	if len(saved) != services {
+		t.Fatalf("got %d saved services, want %d", len(saved), services)
 	}
-	s.end()
-	if old := open(t, dir).Recall(); len(old) != 200 || old[vip(7)].Policy != "b.lua" {
-		t.Errorf("after a restart: got %d services", len(old))
+	if got := saved[vip(7)].Policy; got != "b.lua" {
+		t.Errorf("a service belongs to %s, want the newly saved b.lua", got)
 	}
 }
 
-// overlap makes each page of a file, except the first two, reach into the next one. At offset 12, a
-// page has the number of its overflow pages.
-func overlap(path string) error {
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
-		return err
+// makePagesOverlap makes each page of a bbolt file claim the next one as its overflow, except for the two pages of
+// metadata.
+func makePagesOverlap(t *testing.T, path string) {
+	const metadataPages, overflowCountOffset = 2, 12
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	must(t, err)
+	defer file.Close()
+	info, err := file.Stat()
+	must(t, err)
+
+	pageSize := int64(os.Getpagesize())
+	for start := metadataPages * pageSize; start < info.Size(); start += pageSize {
+		_, err := file.WriteAt([]byte{1}, start+overflowCountOffset)
+		must(t, err)
 	}
-	defer f.Close()
-	info, err := f.Stat()
-	page := int64(os.Getpagesize())
-	for at := 2 * page; err == nil && at < info.Size(); at += page {
-		_, err = f.WriteAt([]byte{1}, at+12)
-	}
-	return err
 }

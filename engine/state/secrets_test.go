@@ -8,76 +8,87 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
-// stateFile returns the state file of a directory.
-func stateFile(t *testing.T, dir string) []byte {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, fileName))
-	if err != nil {
-		t.Fatal(err)
+// Release 0.1.0 saved the settings of checks and the URLs of sources with their passwords. The store saves whatever it
+// is given and only redacts when it opens a file, so the test can write such a file itself.
+func TestSecretsThatAnOldReleaseSavedAreRedactedAtTheNextStart(t *testing.T) {
+	const password = "hunter2"
+	server := model.KeptServer{
+		Addr:   netip.MustParseAddrPort("192.168.0.1:80"),
+		Checks: []model.KeptCheck{{ID: `tcp port=6379 send="AUTH hunter2" expect=+OK`, Streak: 1}},
 	}
-	return text
-}
-
-// The store saves what it is given. So this state is that of 45d910f, which saved secrets.
-func TestSecretsOf45d910fLeaveTheStateFile(t *testing.T) {
-	const old = `tcp port=6379 send="AUTH hunter2" expect=+OK`
+	discovered := model.Added{
+		Origin: "http http://10.0.0.1/?token=hunter2",
+		Member: model.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80")},
+	}
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.Keep(vip(1), &engine.Kept{
-		Policy: "a.lua",
-		Servers: []engine.KeptServer{{Addr: netip.MustParseAddrPort("192.168.0.1:80"),
-			Checks: []engine.KeptCheck{{ID: old, Streak: 1}}}},
-		Added: []engine.Added{{Origin: "http http://10.0.0.1/?token=hunter2",
-			Member: engine.Member{Addr: netip.MustParseAddrPort("192.168.0.2:80")}}},
-	})
-	s.sync()
-	s.end()
-	if !bytes.Contains(stateFile(t, dir), []byte("hunter2")) {
-		t.Fatal("the old file has no secret")
+	s.Keep(vip(1), &model.Kept{Policy: "a.lua", Servers: []model.KeptServer{server}, Added: []model.Added{discovered}})
+	s.stop()
+	if !bytes.Contains(readStateFile(t, dir), []byte(password)) {
+		t.Fatal("the old file lacks the password, want it there for this test")
 	}
+
 	s = open(t, dir)
-	k := s.Recall()[vip(1)]
-	s.end()
-	if bytes.Contains(stateFile(t, dir), []byte("hunter2")) {
-		t.Error("the state file has the secret")
+	service := s.Recall()[vip(1)]
+	s.stop()
+
+	if bytes.Contains(readStateFile(t, dir), []byte(password)) {
+		t.Error("the state file still has the password, want it redacted")
 	}
-	if got := k.Servers[0].Checks[0]; !strings.HasPrefix(got.ID, "tcp port=6379 send=hidden:") || got.Streak != 1 {
-		t.Errorf("the check is %+v", got)
+	check := service.Servers[0].Checks[0]
+	if want := "tcp port=6379 send=hidden:"; !strings.HasPrefix(check.ID, want) {
+		t.Errorf("got the check %q, want it to begin with %q", check.ID, want)
 	}
-	if got := k.Added[0].Origin; !strings.HasPrefix(got, "http http://10.0.0.1/?token=hidden:") {
-		t.Errorf("the source is %s", got)
+	if check.Streak != 1 {
+		t.Errorf("the check has the streak %d, want it unchanged at 1", check.Streak)
+	}
+	origin := service.Added[0].Origin
+	if want := "http http://10.0.0.1/?token=hidden:"; !strings.HasPrefix(origin, want) {
+		t.Errorf("got the source %q, want it to begin with %q", origin, want)
 	}
 }
 
-func TestPasswordsInPoliciesCannotBeReadInTheStateFile(t *testing.T) {
+// directoryWithPolicy returns a state directory that has the last good version of the policy a.lua.
+func directoryWithPolicy(t *testing.T, source string) string {
 	dir := t.TempDir()
 	s := open(t, dir)
-	if err := s.KeepVersion("a.lua", &Version{Text: []byte("hunter2")}); err != nil {
-		t.Fatal(err)
-	}
-	s.sync()
-	s.end()
-	for _, text := range []string{"hunter2", "aHVudGVyMg"} { // as it is, and as base64
-		if bytes.Contains(stateFile(t, dir), []byte(text)) {
-			t.Errorf("the state file has %s", text)
+	must(t, s.KeepVersion("a.lua", &Version{Text: []byte(source)}))
+	s.stop()
+	return dir
+}
+
+func TestPoliciesAreEncryptedBecauseTheyMayContainPasswords(t *testing.T) {
+	const password, asBase64 = "hunter2", "aHVudGVyMg"
+
+	dir := directoryWithPolicy(t, password)
+
+	for _, readable := range []string{password, asBase64} {
+		if bytes.Contains(readStateFile(t, dir), []byte(readable)) {
+			t.Errorf("the state file contains %q, want it encrypted", readable)
 		}
 	}
-	if info, err := os.Stat(filepath.Join(dir, "key")); err != nil || info.Mode() != 0o600 {
-		t.Errorf("the key: %v, %v; want mode 0600", info, err)
+	key, err := os.Stat(filepath.Join(dir, "key"))
+	must(t, err)
+	if got := key.Mode(); got != 0o600 {
+		t.Errorf("the key has the mode %v, want 0600", got)
 	}
-	s = open(t, dir)
-	if got := s.RecallVersions()["a.lua"]; string(got.Text) != "hunter2" {
-		t.Errorf("after a restart: %q", got.Text)
+	version := open(t, dir).RecallVersions()["a.lua"]
+	if got := string(version.Text); got != password {
+		t.Errorf("after a restart: got the policy %q, want %q", got, password)
 	}
-	s.end()
-	if err := os.Remove(filepath.Join(dir, "key")); err != nil {
-		t.Fatal(err)
+}
+
+func TestWithoutItsKeyASavedPolicyIsIgnored(t *testing.T) {
+	dir := directoryWithPolicy(t, "source")
+	must(t, os.Remove(filepath.Join(dir, "key")))
+
+	s := open(t, dir)
+
+	if got := s.RecallVersions(); len(got) > 0 {
+		t.Errorf("got the versions %v, want none", got)
 	}
-	s = open(t, dir)
-	if got := s.RecallVersions(); len(got) > 0 || !strings.Contains(s.log.String(), "saved with another key") {
-		t.Errorf("without the key: %v, logged %s", got, s.log)
-	}
+	s.expectLogged("saved with another key")
 }

@@ -1,8 +1,8 @@
 package state
 
 import (
+	"errors"
 	"os"
-	"strings"
 	"testing"
 )
 
@@ -10,13 +10,20 @@ func TestAFailedFinalWriteIsLoggedAsALoss(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
 	s.sync()
-	if err := os.RemoveAll(dir); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.RemoveAll(dir))
 
-	s.end()
+	s.stop()
 
-	if got, want := s.log.String(), "at shutdown; recent changes are lost"; !strings.Contains(got, want) {
-		t.Errorf("got the log %q, want %q in it", got, want)
+	s.expectLogged("at shutdown; recent changes are lost")
+}
+
+func TestSyncFailsAfterTheStoreHasStopped(t *testing.T) {
+	s := open(t, t.TempDir())
+	s.stop()
+
+	err := s.Sync(t.Context())
+
+	if !errors.Is(err, os.ErrClosed) {
+		t.Errorf("got %v, want os.ErrClosed", err)
 	}
 }

@@ -4,238 +4,178 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/checks"
-	"luavs/engine"
-	"luavs/engine/logtest"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
-// openStore is an open store with its log.
-type openStore struct {
-	*Store
-	t     *testing.T
-	log   *logtest.Text
-	stop  context.CancelFunc
-	ended sync.WaitGroup
-}
+func TestOpenCreatesAMissingDirectoryWithAnEmptyState(t *testing.T) {
+	s := open(t, filepath.Join(t.TempDir(), "var", "luavs"))
 
-// open opens the store in a directory, and runs it until the test ends or calls end.
-func open(t *testing.T, dir string) *openStore {
-	t.Helper()
-	s := &openStore{t: t, log: &logtest.Text{}}
-	store, err := Open(dir, slog.New(slog.NewTextHandler(io.MultiWriter(s.log, t.Output()), nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Store = store
-	ctx, stop := context.WithCancel(context.Background())
-	s.stop = stop
-	s.ended.Go(func() {
-		if err := store.Run(ctx); !errors.Is(err, context.Canceled) {
-			t.Errorf("Run: got %v, want context.Canceled", err)
-		}
-	})
-	t.Cleanup(s.end)
-	return s
-}
+	got := s.Recall()
 
-func (s *openStore) end() {
-	s.stop()
-	s.ended.Wait()
-}
-
-func (s *openStore) sync() {
-	s.t.Helper()
-	if err := s.Sync(s.t.Context()); err != nil {
-		s.t.Fatal(err)
+	if got == nil || len(got) > 0 {
+		t.Errorf("got %#v, want an empty map that is not nil", got)
 	}
 }
 
-func vip(n int) ipvs.ServiceKey {
-	return ipvs.AddrKey(ipvs.TCP, netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(n >> 8), byte(n)}), 80))
-}
-
-// kept returns the saved state of a service, with a value in each field.
-func kept(policy string) *engine.Kept {
-	at := time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)
-	step := &engine.KeptStep{Since: at, Began: []netip.AddrPort{netip.MustParseAddrPort("192.168.0.1:80")}}
-	return &engine.Kept{Policy: policy, Step: step, Servers: []engine.KeptServer{{
-		Addr: netip.MustParseAddrPort("192.168.0.1:80"), State: engine.StateDown, Since: at, Reason: "connection refused",
-		Failed: true, Serves: true, Weight: 7, Declared: 3,
-		Flaps: 2, Held: time.Minute, HeldUntil: at.Add(time.Minute), RampSince: at.Add(time.Second),
-		Checks: []engine.KeptCheck{{
-			ID: "tcp", State: engine.StateDown, Streak: 1, Lean: 1 << 29, Advice: checks.Advice{Kind: checks.ScaleWeight, Value: 50},
-			Reason: "connection refused", Cause: checks.Refused, Memory: "m", At: at,
-		}},
-		Combined: &engine.KeptCheck{State: engine.StateDown, Reason: "two of three"},
-	}}}
-}
-
-func TestWhatIsKeptIsRecalled(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "is", "made")
-	s := open(t, dir)
-	if old := s.Recall(); old == nil || len(old) > 0 {
-		t.Errorf("at first: got %v, want an empty map", old)
-	}
-	mark := ipvs.MarkKey(7, ipvs.INET6)
-	s.Keep(vip(1), kept("a.lua"))
-	s.Keep(vip(2), kept("a.lua"))
+func TestTheLatestStateOfEachServiceSurvivesRestarts(t *testing.T) {
+	replaced, deleted, added := vip(1), vip(2), ipvs.MarkKey(7, ipvs.INET6)
+	s := open(t, t.TempDir())
+	s.Keep(replaced, serviceOf("a.lua"))
+	s.Keep(deleted, serviceOf("a.lua"))
 	s.sync()
-	s.Keep(vip(1), kept("b.lua"))
-	s.Keep(vip(2), nil)
-	s.Keep(mark, kept("b.lua"))
-	s.end() // writes the last changes
 
-	want := map[ipvs.ServiceKey]*engine.Kept{vip(1): kept("b.lua"), mark: kept("b.lua")}
-	for range 2 { // the second reads the file that the first has rewritten
-		s = open(t, dir)
+	// These changes are not synced, so the shutdown has to write them.
+	s.Keep(replaced, serviceOf("b.lua"))
+	s.Keep(deleted, nil)
+	s.Keep(added, serviceOf("b.lua"))
+
+	// Each start writes a new file, so the second restart tests the file that the first has written.
+	want := map[ipvs.ServiceKey]*model.Kept{replaced: serviceOf("b.lua"), added: serviceOf("b.lua")}
+	for range 2 {
+		s = s.restart()
 		if diff := cmp.Diff(want, s.Recall(), equalAddrs); diff != "" {
-			t.Errorf("-want +got:\n%s", diff)
+			t.Errorf("saved services (-want +got):\n%s", diff)
 		}
-		s.end()
 	}
 }
 
-func TestOpenTwice(t *testing.T) {
+func TestOnlyOneStoreCanUseADirectoryAtATime(t *testing.T) {
 	dir := t.TempDir()
-	s := open(t, dir)
-	_, err := Open(dir, slog.New(slog.DiscardHandler))
+	first := open(t, dir)
+
+	_, err := Open(dir, discardLog)
 	wantError(t, err, fmt.Sprintf("another luavs (pid %d) uses %s", os.Getpid(), dir))
-	s.end()
+
+	// The directory is free again once the first store has stopped.
+	first.stop()
 	open(t, dir)
 }
 
-func TestALockFileThatIsALinkChangesNothing(t *testing.T) {
+// The store writes its process ID to the lock file, so following a link would let it overwrite any file.
+func TestALockFileThatIsASymbolicLinkIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	other := filepath.Join(t.TempDir(), "other")
-	succeed(t, os.WriteFile(other, []byte("text"), 0o600))
-	succeed(t, os.Symlink(other, filepath.Join(dir, "lock")))
-	_, err := Open(dir, slog.New(slog.DiscardHandler))
+	target := filepath.Join(t.TempDir(), "target")
+	must(t, os.WriteFile(target, []byte("text"), 0o600))
+	must(t, os.Symlink(target, filepath.Join(dir, "lock")))
+
+	_, err := Open(dir, discardLog)
+
 	wantError(t, err, "symbolic links")
-	if text, err := os.ReadFile(other); string(text) != "text" {
-		t.Errorf("the other file has %q, %v", text, err)
+	got, err := os.ReadFile(target)
+	must(t, err)
+	if string(got) != "text" {
+		t.Errorf("the target of the link has %q, want it unchanged", got)
 	}
 }
 
-func TestUnusableDirectory(t *testing.T) {
+func TestOpenFailsIfTheDirectoryIsAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	_, err := Open(file, slog.New(slog.DiscardHandler))
+	must(t, os.WriteFile(file, nil, 0o600))
+
+	_, err := Open(file, discardLog)
+
 	wantError(t, err, "not a directory")
-	if _, err := Open("/proc/luavs", slog.New(slog.DiscardHandler)); err == nil {
-		t.Error("/proc: got no error")
-	}
-	if err := withAdvice(os.ErrPermission); !strings.Contains(err.Error(), "--state none") {
-		t.Errorf("got %v", err)
+}
+
+func TestOpenFailsIfItCannotCreateTheDirectory(t *testing.T) {
+	// Not even root can create a directory in /proc.
+	_, err := Open("/proc/luavs", discardLog)
+
+	if err == nil {
+		t.Error("got no error, want one")
 	}
 }
 
-func TestPermissions(t *testing.T) {
+func TestAPermissionErrorSaysHowToRunWithoutState(t *testing.T) {
+	wantError(t, withAdvice(os.ErrPermission), "--state none")
+}
+
+func TestOnlyTheOwnerCanAccessTheState(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
+
 	open(t, dir)
-	modes := map[string]os.FileMode{dir: 0o700, filepath.Join(dir, fileName): 0o600, filepath.Join(dir, "lock"): 0o600}
-	for path, want := range modes {
-		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
-			t.Errorf("%s: got %v, %v, want %v", path, info.Mode().Perm(), err, want)
+
+	for name, want := range map[string]os.FileMode{".": 0o700, fileName: 0o600, "lock": 0o600} {
+		info, err := os.Stat(filepath.Join(dir, name))
+		must(t, err)
+		if got := info.Mode().Perm(); got != want {
+			t.Errorf("%s: got the mode %v, want %v", name, got, want)
 		}
 	}
 }
 
-func TestFailedWritesAreRetried(t *testing.T) {
+func TestAFailedWriteIsLoggedOnceAndRetried(t *testing.T) {
 	parent := t.TempDir()
-	dir, away := filepath.Join(parent, "state"), filepath.Join(parent, "away")
+	dir, elsewhere := filepath.Join(parent, "state"), filepath.Join(parent, "elsewhere")
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, dir)
-		s.Keep(vip(1), kept("a.lua"))
+		s.Keep(vip(1), serviceOf("a.lua"))
 		s.sync()
-		if err := os.Rename(dir, away); err != nil {
-			t.Fatal(err)
-		}
+
+		// Writes fail while the directory is missing.
+		must(t, os.Rename(dir, elsewhere))
 		time.Sleep(minPause)
-		s.Keep(vip(2), kept("a.lua"))
-		if err := s.Sync(t.Context()); err == nil {
-			t.Error("Sync without a directory: got no error")
-		}
-		if p := s.Problem(); !strings.Contains(p, "no such file") {
-			t.Errorf("problem %q", p)
+		s.Keep(vip(2), serviceOf("a.lua"))
+		wantError(t, s.Sync(t.Context()), "no such file")
+		if got := s.Problem(); !strings.Contains(got, "no such file") {
+			t.Errorf("got the problem %q, want it to name the missing file", got)
 		}
 		time.Sleep(10 * retryInterval)
-		if n := strings.Count(s.log.String(), "level=ERROR"); n != 1 {
-			t.Errorf("%d errors are logged, want one:\n%s", n, s.log)
-		}
-		if err := os.Rename(away, dir); err != nil {
-			t.Fatal(err)
-		}
+		s.expectLoggedOnce("level=ERROR")
+
+		// The next retry succeeds, and nothing is lost.
+		must(t, os.Rename(elsewhere, dir))
 		time.Sleep(retryInterval + minPause)
-		if p := s.Problem(); p != "" || !strings.Contains(s.log.String(), "written again") {
-			t.Errorf("problem %q:\n%s", p, s.log)
+		if got := s.Problem(); got != "" {
+			t.Errorf("with the directory back: got the problem %q, want none", got)
 		}
-		s.end()
+		s.expectLogged("written again")
+		s.restart().expectServices(2)
 	})
-	if old := open(t, dir).Recall(); len(old) != 2 {
-		t.Errorf("after a restart: got %v", old)
-	}
 }
 
-// TestSyncDoesNotWait checks that Sync waits neither for the pause between writes, nor for a retry.
-func TestSyncDoesNotWait(t *testing.T) {
+// In virtual time, only timers take any time, and the disk takes none.
+func TestSyncWaitsNeitherForThePauseBetweenWritesNorForARetry(t *testing.T) {
 	parent := t.TempDir()
 	dir := filepath.Join(parent, "state")
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, dir)
-		began := time.Now()
+		start := time.Now()
+
 		for n := range 3 {
-			s.Keep(vip(n), kept("a.lua"))
+			s.Keep(vip(n), serviceOf("a.lua"))
 			s.sync()
 		}
-		if took := time.Since(began); took > 0 {
-			t.Errorf("three writes take %v", took)
+		if got := time.Since(start); got > 0 {
+			t.Errorf("three successful calls took %v, want no time", got)
 		}
-		if err := os.Rename(dir, filepath.Join(parent, "away")); err != nil {
-			t.Fatal(err)
-		}
+
+		must(t, os.Rename(dir, filepath.Join(parent, "elsewhere")))
 		for n := range 3 {
-			s.Keep(vip(n), kept("b.lua"))
-			if err := s.Sync(t.Context()); err == nil || !strings.Contains(err.Error(), "no such file") {
-				t.Errorf("without a directory: got %v", err)
-			}
+			s.Keep(vip(n), serviceOf("b.lua"))
+			wantError(t, s.Sync(t.Context()), "no such file")
 		}
-		if took := time.Since(began); took > 0 {
-			t.Errorf("Sync waits %v for a retry", took)
+		if got := time.Since(start); got > 0 {
+			t.Errorf("three failed calls took %v, want no time", got)
 		}
-		s.end()
 	})
 }
 
-// equalAddrs lets cmp compare addresses, whose fields are unexported.
-var equalAddrs = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b })
-
-// wantError checks that there is an error, and that it contains some text.
-func wantError(t *testing.T, got error, want string) {
-	t.Helper()
-	if got == nil || !strings.Contains(got.Error(), want) {
-		t.Errorf("got the error %v, want %q in it", got, want)
-	}
-}
-
-func TestVolatile(t *testing.T) {
+func TestAVolatileStoreSavesNothingAndHasNoProblem(t *testing.T) {
 	s := Volatile()
-	s.Keep(vip(1), kept("a.lua"))
+
+	s.Keep(vip(1), serviceOf("a.lua"))
+
 	if s.Lasts() {
 		t.Error("Lasts returned true, want false")
 	}
@@ -248,17 +188,15 @@ func TestVolatile(t *testing.T) {
 	if got := s.Problem(); got != "" {
 		t.Errorf("got the problem %q, want none", got)
 	}
-	ctx, stop := context.WithCancel(t.Context())
-	stop()
-	if err := s.Run(ctx); !errors.Is(err, context.Canceled) {
-		t.Errorf("Run: got %v", err)
-	}
 }
 
-func TestSyncAfterTheEnd(t *testing.T) {
-	s := open(t, t.TempDir())
-	s.end()
-	if err := s.Sync(t.Context()); !errors.Is(err, os.ErrClosed) {
-		t.Errorf("got %v", err)
+func TestAVolatileStoreRunsUntilItIsCancelled(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	err := Volatile().Run(ctx)
+
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }

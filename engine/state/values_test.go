@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,136 +10,173 @@ import (
 	"time"
 )
 
-func TestValuesAfterARestart(t *testing.T) {
-	dir := t.TempDir()
-	s := open(t, dir)
-	a, b := s.Values("a.lua"), s.Values("b.lua")
-	a.Set("x", []byte(`{"n":1}`), time.Time{})
-	a.Set("y", []byte(`2`), time.Time{})
-	b.Set("x", []byte(`"other"`), time.Time{})
-	a.Delete("y")
-	s.end()
-	s = open(t, dir)
-	a, b = s.Values("a.lua"), s.Values("b.lua")
-	if text, ok := a.Get("x"); !ok || string(text) != `{"n":1}` {
-		t.Errorf("got %s, %v", text, ok)
-	}
-	if text, ok := b.Get("x"); !ok || string(text) != `"other"` {
-		t.Errorf("got %s, %v", text, ok)
-	}
-	if got := a.Names(""); !slices.Equal(got, []string{"x"}) {
-		t.Errorf("got %v", got)
+// Values are what a policy saves with the Lua module store. They are JSON.
+
+// expectValue compares the value with a name.
+func expectValue(t *testing.T, v *Values, name, want string) {
+	t.Helper()
+	got, ok := v.Get(name)
+	if !ok {
+		t.Errorf("the value %q is missing, want %s", name, want)
+	} else if string(got) != want {
+		t.Errorf("the value %q is %s, want %s", name, got, want)
 	}
 }
 
-func TestValuesExpire(t *testing.T) {
+// expectNames compares the sorted names of all values.
+func expectNames(t *testing.T, v *Values, want ...string) {
+	t.Helper()
+	if got := v.Names(""); !slices.Equal(got, want) {
+		t.Errorf("got the names %q, want %q", got, want)
+	}
+}
+
+func TestEachPolicyFindsItsOwnValuesAfterARestart(t *testing.T) {
+	s := open(t, t.TempDir())
+	s.Values("a.lua").Set("x", []byte(`{"n":1}`), noExpiry)
+	s.Values("a.lua").Set("deleted", []byte(`2`), noExpiry)
+	s.Values("a.lua").Delete("deleted")
+	s.Values("b.lua").Set("x", []byte(`"other"`), noExpiry)
+
+	s = s.restart()
+
+	expectValue(t, s.Values("a.lua"), "x", `{"n":1}`)
+	expectValue(t, s.Values("b.lua"), "x", `"other"`)
+	expectNames(t, s.Values("a.lua"), "x")
+}
+
+func TestValuesExpireEvenWhileTheDaemonIsStopped(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		s := open(t, dir)
-		v := s.Values("a.lua")
-		v.Set("short", []byte("1"), time.Now().Add(time.Minute))
-		v.Set("long", []byte("1"), time.Now().Add(time.Hour))
-		v.Set("good", []byte("1"), time.Time{})
-		expect := func(when string, v *Values, want ...string) {
+		expectRemaining := func(s *runningStore, want ...string) {
 			t.Helper()
-			var got []string
-			for _, name := range []string{"good", "long", "short"} {
-				if _, ok := v.Get(name); ok {
-					got = append(got, name)
+			values := s.Values("a.lua")
+			for _, name := range []string{"lasting", "long", "short"} {
+				_, got := values.Get(name)
+				if wantFound := slices.Contains(want, name); got != wantFound {
+					t.Errorf("Get finds %q: got %v, want %v", name, got, wantFound)
 				}
 			}
-			if !slices.Equal(got, want) || !slices.Equal(v.Names(""), want) {
-				t.Errorf("%s: got %v and %v, want %v", when, got, v.Names(""), want)
-			}
+			expectNames(t, values, want...)
 		}
-		expect("at first", v, "good", "long", "short")
+		s := open(t, dir)
+		values := s.Values("a.lua")
+		values.Set("short", []byte("1"), time.Now().Add(time.Minute))
+		values.Set("long", []byte("1"), time.Now().Add(time.Hour))
+		values.Set("lasting", []byte("1"), noExpiry)
+		expectRemaining(s, "lasting", "long", "short")
+
 		time.Sleep(time.Minute)
-		expect("after a minute", v, "good", "long")
-		v.Set("long", []byte("1"), time.Now().Add(2*time.Hour))
-		s.end()
+		expectRemaining(s, "lasting", "long")
+
+		// Setting a value again also saves its new expiry.
+		values.Set("long", []byte("1"), time.Now().Add(2*time.Hour))
+		s.stop()
 		time.Sleep(time.Hour)
 		s = open(t, dir)
-		expect("an hour later, after a restart", s.Values("a.lua"), "good", "long")
-		s.end()
+		expectRemaining(s, "lasting", "long")
+
+		s.stop()
 		time.Sleep(time.Hour)
-		s = open(t, dir)
-		expect("another hour later", s.Values("a.lua"), "good")
-		s.end()
+		expectRemaining(open(t, dir), "lasting")
 	})
 }
 
-func TestValuesAreLimited(t *testing.T) {
+func TestTheNameAndTheSizeOfAValueAreLimited(t *testing.T) {
+	tests := []struct {
+		name    string
+		size    int
+		wantErr string
+	}{
+		{"", 1, "needs a name"},
+		{strings.Repeat("n", MaxName+1), 1, "the name is 257 bytes long"},
+		{"n", MaxValue + 1, "the value is 65537 bytes long"},
+	}
+	for _, tt := range tests {
+		err := Volatile().Values("a.lua").Set(tt.name, bytes.Repeat([]byte("1"), tt.size), noExpiry)
+
+		wantError(t, err, tt.wantErr)
+	}
+}
+
+func TestTheTotalSizeOfAPolicysValuesIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		v := Volatile().Values("a.lua")
-		rejected := func(name string, size int, want string) {
-			t.Helper()
-			err := v.Set(name, []byte(strings.Repeat("1", size)), time.Time{})
-			wantError(t, err, want)
+		// The limit of 1 MiB has room for 15 values of 64 KiB, because their names count as well.
+		largest := make([]byte, MaxValue)
+		values := Volatile().Values("a.lua")
+		for n := range 15 {
+			must(t, values.Set(fmt.Sprint(n), largest, time.Now().Add(time.Minute)))
 		}
-		rejected("", 1, "needs a name")
-		rejected(strings.Repeat("n", MaxName+1), 1, "the name is 257 bytes long")
-		rejected("n", MaxValue+1, "the value is 65537 bytes long")
 
-		full := 0
-		for ; ; full++ {
-			err := v.Set(fmt.Sprint(full), make([]byte, MaxValue), time.Now().Add(time.Minute))
-			if err != nil {
-				break
-			}
+		err := values.Set("more", largest, noExpiry)
+		wantError(t, err, "delete some, or give them a ttl")
+
+		err = values.Set("0", largest, time.Now().Add(time.Hour))
+		if err != nil {
+			t.Errorf("replacing a value: got %v, want no error", err)
 		}
-		if full != 15 { // 1 MiB has room for 15 values of 64 KiB and their names
-			t.Errorf("%d values fit", full)
-		}
-		rejected("more", MaxValue, "delete some, or give them a ttl")
-		if err := v.Set("0", make([]byte, MaxValue), time.Now().Add(time.Hour)); err != nil {
-			t.Errorf("replace a value: %v", err)
-		}
+
 		time.Sleep(time.Minute)
-		if err := v.Set("more", make([]byte, MaxValue), time.Time{}); err != nil {
-			t.Errorf("after another value has expired: %v", err)
+		err = values.Set("more", largest, noExpiry)
+		if err != nil {
+			t.Errorf("after the other values have expired: got %v, want no error", err)
 		}
-		if got := v.Names(""); !slices.Equal(got, []string{"0", "more"}) {
-			t.Errorf("got %v", got)
-		}
+		expectNames(t, values, "0", "more")
 	})
 }
 
-// TestValuesFreeTheirSize checks that a deleted or replaced value no longer counts towards the limit.
-func TestValuesFreeTheirSize(t *testing.T) {
-	v := Volatile().Values("a.lua")
-	for i := range 1000 {
-		if err := v.Set("name", make([]byte, i), time.Time{}); err != nil {
-			t.Fatal(err)
-		}
-		if i%3 == 0 && !v.Delete("name") {
-			t.Fatal("did not exist")
+func TestADeletedOrReplacedValueNoLongerCountsTowardsTheLimit(t *testing.T) {
+	values := Volatile().Values("a.lua")
+
+	for size := range 1000 {
+		must(t, values.Set("name", make([]byte, size), noExpiry))
+		if size%3 == 0 {
+			values.Delete("name")
 		}
 	}
-	v.Delete("name")
-	if v.size != 0 || v.Delete("name") {
-		t.Errorf("size %d after all is deleted", v.size)
+	values.Delete("name")
+
+	if values.size != 0 {
+		t.Errorf("got a total size of %d without any value, want 0", values.size)
 	}
 }
 
-func TestKeepOnly(t *testing.T) {
-	dir := t.TempDir()
-	s := open(t, dir)
-	s.Values("a.lua").Set("x", []byte("1"), time.Time{})
-	s.Values("b.lua").Set("x", []byte("1"), time.Time{})
+func TestDeleteReportsWhetherTheValueExisted(t *testing.T) {
+	values := Volatile().Values("a.lua")
+	must(t, values.Set("name", nil, noExpiry))
+
+	first := values.Delete("name")
+	second := values.Delete("name")
+
+	if !first {
+		t.Error("the first call returned false, want true")
+	}
+	if second {
+		t.Error("the second call returned true, want false")
+	}
+}
+
+func TestKeepOnlyDeletesTheValuesOfOtherPolicies(t *testing.T) {
+	s := open(t, t.TempDir())
+	s.Values("a.lua").Set("x", []byte("1"), noExpiry)
+	s.Values("b.lua").Set("x", []byte("1"), noExpiry)
+
 	s.KeepOnly([]string{"b.lua"})
-	s.end()
-	s = open(t, dir)
-	if a, b := s.Values("a.lua").Names(""), s.Values("b.lua").Names(""); len(a) != 0 || len(b) != 1 {
-		t.Errorf("got %v and %v", a, b)
-	}
+	s = s.restart()
+
+	expectNames(t, s.Values("a.lua"))
+	expectNames(t, s.Values("b.lua"), "x")
 }
 
-func TestNamesWithAPrefix(t *testing.T) {
-	v := Volatile().Values("a.lua")
+func TestNamesAreSelectedByPrefixAndSorted(t *testing.T) {
+	values := Volatile().Values("a.lua")
 	for _, name := range []string{"b/2", "a/1", "b/1"} {
-		v.Set(name, []byte("1"), time.Time{})
+		values.Set(name, []byte("1"), noExpiry)
 	}
-	if got := v.Names("b/"); !slices.Equal(got, []string{"b/1", "b/2"}) {
-		t.Errorf("got %v", got)
+
+	got := values.Names("b/")
+
+	if want := []string{"b/1", "b/2"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -3,31 +3,37 @@
 package state
 
 import (
-	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"luavs/checks/servertest"
 )
 
-func TestVersionsAreLimited(t *testing.T) {
+func TestAVersionThatExceedsTheTotalLimitIsRefusedAndDeletesItsPredecessor(t *testing.T) {
 	if !servertest.Slow(t) {
 		return
 	}
+
+	// The store does not run, so that it never spends time on writing the large version to disk.
 	dir := t.TempDir()
-	s := open(t, dir)
-	s.keepAll("old.lua", "other.lua")
-	big := Version{Text: make([]byte, MaxVersions/2)}
-	if err := s.KeepVersion("big.lua", &big); err != nil {
-		t.Error(err)
-	}
-	if err := s.KeepVersion("old.lua", &big); err == nil || !strings.Contains(err.Error(), "over 67108864 bytes") {
-		t.Errorf("got %v", err)
-	}
-	if err := s.KeepVersion("big.lua", nil); err != nil {
-		t.Error(err)
-	}
-	s.end()
-	if got := open(t, dir).RecallVersions(); len(got) != 1 || got["other.lua"].Text == nil {
-		t.Errorf("got %d versions, want that of other.lua: old.lua had become another that was too large", len(got))
+	s, err := Open(dir, discardLog)
+	must(t, err)
+	must(t, s.KeepVersion("growing.lua", new(versionOf("growing.lua"))))
+	must(t, s.KeepVersion("other.lua", new(versionOf("other.lua"))))
+	must(t, s.write())
+
+	// JSON makes this version a third larger, so only one of its size fits.
+	large := &Version{Text: make([]byte, MaxVersions/2)}
+	must(t, s.KeepVersion("large.lua", large))
+	err = s.KeepVersion("growing.lua", large)
+	wantError(t, err, "over 67108864 bytes")
+
+	must(t, s.KeepVersion("large.lua", nil))
+	must(t, s.write())
+	s.close()
+	want := map[string]Version{"other.lua": versionOf("other.lua")}
+	if diff := cmp.Diff(want, open(t, dir).RecallVersions()); diff != "" {
+		t.Errorf("versions after a restart (-want +got):\n%s", diff)
 	}
 }

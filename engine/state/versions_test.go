@@ -3,97 +3,100 @@ package state
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-func version(text string) Version {
-	return Version{Text: []byte(text), Files: map[string][]byte{"lib/farm.lua": {0, 0xff}, "empty.txt": {},
-		"missing.txt": nil}, Since: time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)}
+// A version is the last good source of a policy, on which the daemon falls back if the file has errors at its start.
+
+// versionOf returns a version whose source is the name of its policy. The policy has read three files, of which one is
+// binary, one empty and one missing.
+func versionOf(policy string) Version {
+	return Version{
+		Text:  []byte(policy),
+		Files: map[string][]byte{"lib/farm.lua": {0, 0xff}, "empty.txt": {}, "missing.txt": nil},
+		Since: time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC),
+	}
 }
 
-// keepAll keeps versions, each named after its policy.
-func (s *openStore) keepAll(policies ...string) {
+// keepVersions saves the versionOf each policy.
+func (s *runningStore) keepVersions(policies ...string) {
 	s.t.Helper()
 	for _, policy := range policies {
-		v := version(policy)
-		if err := s.KeepVersion(policy, &v); err != nil {
-			s.t.Fatal(err)
-		}
+		must(s.t, s.KeepVersion(policy, new(versionOf(policy))))
 	}
 }
 
-func TestVersionsSurviveARestart(t *testing.T) {
-	dir := t.TempDir()
-	s := open(t, dir)
-	s.keepAll("a.lua", "b.lua", "c.lua", "d.lua")
-	if err := s.KeepVersion("b.lua", nil); err != nil {
-		t.Fatal(err)
+// expectVersions checks that the store has found the versionOf each policy in its file, and no others.
+func (s *runningStore) expectVersions(policies ...string) {
+	s.t.Helper()
+	want := map[string]Version{}
+	for _, policy := range policies {
+		want[policy] = versionOf(policy)
 	}
-	s.end()
-	s = open(t, dir)
+	if diff := cmp.Diff(want, s.RecallVersions()); diff != "" {
+		s.t.Errorf("versions (-want +got):\n%s", diff)
+	}
+}
+
+func TestVersionsSurviveRestartsUntilTheyAreDeleted(t *testing.T) {
+	s := open(t, t.TempDir())
+	s.keepVersions("a.lua", "b.lua", "c.lua", "d.lua")
+	must(t, s.KeepVersion("b.lua", nil))
+	s = s.restart()
+	s.expectVersions("a.lua", "c.lua", "d.lua")
+
 	s.KeepOnly([]string{"a.lua", "d.lua"})
-	s.end()
-	for range 2 { // the second reads the file that the first has rewritten
-		s = open(t, dir)
-		want := map[string]Version{"a.lua": version("a.lua"), "d.lua": version("d.lua")}
-		if diff := cmp.Diff(want, s.RecallVersions()); diff != "" {
-			t.Errorf("-want +got:\n%s", diff)
+
+	// Each start writes a new file, so the second restart tests the file that the first has written.
+	for range 2 {
+		s = s.restart()
+		s.expectVersions("a.lua", "d.lua")
+		if got := s.RecallVersions(); got != nil {
+			t.Errorf("a second call of RecallVersions returned %v, want nil", got)
 		}
-		if again := s.RecallVersions(); again != nil {
-			t.Errorf("recalled twice: %v", again)
-		}
-		s.end()
 	}
 }
 
-// A state folder of 45d910f has no versions. It is taken over whole, and takes versions then.
-func TestStateOf45d910fIsMigrated(t *testing.T) {
+// The file of release 0.1.0 has no bucket for versions.
+func TestAStateFileOfTheFirstReleaseKeepsItsDataAndAcceptsVersions(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("testdata/v0.1")); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.CopyFS(dir, os.DirFS("testdata/v0.1")))
 	s := open(t, dir)
 	services := s.Recall()
-	s.keepAll("a.lua")
-	s.end()
-	s = open(t, dir)
 	if len(services) == 0 {
 		t.Fatal("got no services from the old file, want some")
 	}
+
+	s.keepVersions("a.lua")
+	s = s.restart()
+
 	if diff := cmp.Diff(services, s.Recall(), equalAddrs); diff != "" {
 		t.Errorf("services (-before +after):\n%s", diff)
 	}
 	if names := s.Values("/etc/luavs/web.lua").Names(""); len(names) == 0 {
-		t.Error("the module store is empty")
+		t.Error("got no values, want those of the old file")
 	}
-	if diff := cmp.Diff(map[string]Version{"a.lua": version("a.lua")}, s.RecallVersions()); diff != "" {
-		t.Errorf("versions (-want +got):\n%s", diff)
-	}
+	s.expectVersions("a.lua")
 }
 
-// Whoever could write the state file must not run code as the daemon's user.
-func TestVersionsThatOthersCouldWriteAreIgnored(t *testing.T) {
+// A version is Lua code, so anybody who could write the state file could otherwise run code as the daemon's user.
+func TestVersionsThatOthersCouldHaveWrittenAreDropped(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
-	s.keepAll("a.lua")
-	s.Keep(vip(1), kept("a.lua"))
-	s.end()
-	if err := os.Chmod(filepath.Join(dir, fileName), 0o622); err != nil {
-		t.Fatal(err)
-	}
+	s.keepVersions("a.lua")
+	s.Keep(vip(1), serviceOf("a.lua"))
+	s.stop()
+	must(t, os.Chmod(filepath.Join(dir, fileName), 0o622))
+
 	s = open(t, dir)
-	if got := s.RecallVersions(); len(got) > 0 || !strings.Contains(s.log.String(), "could be written by other users") {
-		t.Errorf("got %d versions; logged %s", len(got), s.log)
-	}
-	if len(s.Recall()) != 1 {
-		t.Error("the services are forgotten, too")
-	}
-	s.end()
-	if got := open(t, dir).RecallVersions(); len(got) > 0 {
-		t.Error("it is trusted at the next start")
-	}
+
+	s.expectVersions()
+	s.expectLogged("could be written by other users")
+	s.expectServices(1)
+
+	// The new file has safe permissions, and must not make the versions trusted again.
+	s.restart().expectVersions()
 }
