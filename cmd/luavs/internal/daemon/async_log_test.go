@@ -4,143 +4,163 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 )
 
-// reader reads a log, except after stop.
-type reader struct {
-	mu      sync.Mutex // guards the fields below
-	text    bytes.Buffer
-	full    bool          // writing fails
-	stopped chan struct{} // nil while it reads
+// A fakeOutput is the destination of a log. A test can make it block, like a full pipe, or fail, like a full disk.
+type fakeOutput struct {
+	// mu guards the fields below it.
+	mu      sync.Mutex
+	written bytes.Buffer
+	isFull  bool
+
+	// Writes wait until unblocked is closed. It is nil if the output has never been blocked.
+	unblocked chan struct{}
 }
 
-func (r *reader) Write(text []byte) (int, error) {
-	r.mu.Lock()
-	stopped := r.stopped
-	r.mu.Unlock()
-	if stopped != nil {
-		<-stopped
+func (o *fakeOutput) Write(text []byte) (int, error) {
+	o.mu.Lock()
+	unblocked := o.unblocked
+	o.mu.Unlock()
+	if unblocked != nil {
+		<-unblocked
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.full {
+
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.isFull {
 		return 0, errors.New("no space left on device")
 	}
-	return r.text.Write(text)
+	return o.written.Write(text)
 }
 
-// stop stops the reader until resume is called.
-func (r *reader) stop() (resume func()) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	stopped := make(chan struct{})
-	r.stopped = stopped
-	return func() { r.set(false); close(stopped) }
+// block makes writes wait until unblock is called.
+func (o *fakeOutput) block() (unblock func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	unblocked := make(chan struct{})
+	o.unblocked = unblocked
+	return func() { close(unblocked) }
 }
 
-// set makes it read again. If full is true, writes fail.
-func (r *reader) set(full bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.full, r.stopped = full, nil
+func (o *fakeOutput) setFull(isFull bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.isFull = isFull
 }
 
-// writerTo returns a writer that reports lost lines as "lost N".
-func writerTo(r *reader) *asyncWriter {
-	return newAsyncWriter(r, func(lost int) error {
-		_, err := fmt.Fprintf(r, "lost %d\n", lost)
+// newWriterTo returns an asyncWriter that reports dropped lines as "lost N".
+func newWriterTo(output *fakeOutput) *asyncWriter {
+	return newAsyncWriter(output, func(lost int) error {
+		_, err := fmt.Fprintf(output, "lost %d\n", lost)
 		return err
 	})
 }
 
-// fill logs numbered lines of a hundred bytes.
-func fill(s *asyncWriter, from, to int) {
-	for i := from; i < to; i++ {
-		fmt.Fprintf(s, "%99d\n", i)
+// lineSize is the length of a numberedLine in bytes.
+const lineSize = 100
+
+func numberedLine(n int) string { return fmt.Sprintf("%*d\n", lineSize-1, n) }
+
+// writeLines writes the numbered lines from first to last.
+func writeLines(w io.Writer, first, last int) {
+	for n := first; n <= last; n++ {
+		io.WriteString(w, numberedLine(n))
 	}
 }
 
-func TestLogWritesDoNotWait(t *testing.T) {
+func TestABlockedLogDropsAndCountsWhatDoesNotFitItsBuffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const all, fits = 50_000, maxWaitingLog / 100
-		r := &reader{}
-		s := writerTo(r)
-		fill(s, 0, 1)
+		const buffered, total = maxWaitingLog / lineSize, 50_000
+		output := &fakeOutput{}
+		w := newWriterTo(output)
+		writeLines(w, 1, 1)
 		synctest.Wait()
-		resume := r.stop()
-		fill(s, 1, 2)
-		synctest.Wait() // it is being written
-		fill(s, 2, all)
-		resume()
+
+		// Line 2 gets stuck in the output, and so takes no room in the buffer.
+		unblock := output.block()
+		writeLines(w, 2, 2)
 		synctest.Wait()
-		fill(s, all, all+1)
-		s.close()
-		lines := strings.Split(strings.TrimSuffix(r.text.String(), "\n"), "\n")
-		if len(lines) != 2+fits+2 {
-			t.Fatalf("%d lines, want two, %d that waited, the loss, and another", len(lines), fits)
-		}
-		for i, line := range lines[:2+fits] {
-			if want := fmt.Sprintf("%99d", i); line != want {
-				t.Fatalf("line %d is %q, want %q", i, line, want)
-			}
-		}
-		want := []string{fmt.Sprintf("lost %d", all-2-fits), fmt.Sprintf("%99d", all)}
-		if got := lines[2+fits:]; got[0] != want[0] || got[1] != want[1] {
-			t.Errorf("then comes %q, want %q", got, want)
+		writeLines(w, 3, total)
+		unblock()
+		synctest.Wait()
+		writeLines(w, total+1, total+1)
+		w.close()
+
+		const lastKept = 2 + buffered
+		var want strings.Builder
+		writeLines(&want, 1, lastKept)
+		fmt.Fprintf(&want, "lost %d\n", total-lastKept)
+		writeLines(&want, total+1, total+1)
+		if diff := cmp.Diff(want.String(), output.written.String()); diff != "" {
+			t.Errorf("the log differs (-want +got):\n%s", diff)
 		}
 	})
 }
 
-func TestFailedLogWritesAreCounted(t *testing.T) {
+func TestLinesThatCouldNotBeWrittenAreCounted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &reader{full: true}
-		s := writerTo(r)
-		for i := range 3 {
-			fill(s, i, i+1)
+		output := &fakeOutput{isFull: true}
+		w := newWriterTo(output)
+		for n := 1; n <= 3; n++ {
+			writeLines(w, n, n)
 			synctest.Wait()
 		}
-		r.set(false)
-		fill(s, 3, 4)
-		s.close()
-		if got, want := r.text.String(), fmt.Sprintf("%99d\nlost 3\n", 3); got != want {
+
+		output.setFull(false)
+		writeLines(w, 4, 4)
+		w.close()
+
+		want := numberedLine(4) + "lost 3\n"
+		if got := output.written.String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
 }
 
-func TestEndOfTheLogWaitsForABusyReader(t *testing.T) {
+func TestClosingTheLogWaitsForABusyOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &reader{}
-		s := writerTo(r)
-		time.AfterFunc(500*time.Millisecond, r.stop())
-		fill(s, 0, 1)
-		s.close()
+		output := &fakeOutput{}
+		w := newWriterTo(output)
+		unblock := output.block()
+		time.AfterFunc(500*time.Millisecond, unblock)
+		writeLines(w, 1, 1)
+
+		w.close()
+
 		select {
-		case <-s.done:
+		case <-w.done:
 		default:
-			t.Error("end did not wait for the last line")
+			t.Error("close returned before the last line was written, want it to wait")
+			<-w.done
 		}
-		<-s.done
 	})
 }
 
-func TestEndOfTheLogHasATimeout(t *testing.T) {
+func TestClosingTheLogDoesNotWaitForEver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &reader{}
-		s := writerTo(r)
-		defer r.stop()()
-		fill(s, 0, 10)
-		began := time.Now()
-		s.close()
-		if took := time.Since(began); took != logFlushTimeout {
-			t.Errorf("end took %v, want %v", took, logFlushTimeout)
+		output := &fakeOutput{}
+		w := newWriterTo(output)
+		unblock := output.block()
+		defer unblock()
+		writeLines(w, 1, 10)
+		start := time.Now()
+
+		w.close()
+
+		if got := time.Since(start); got != logFlushTimeout {
+			t.Errorf("close took %v, want %v", got, logFlushTimeout)
 		}
-		fill(s, 10, 20) // these lines are lost
-		s.close()
+
+		// Further lines and a second call must neither panic nor block for ever.
+		writeLines(w, 11, 20)
+		w.close()
 	})
 }

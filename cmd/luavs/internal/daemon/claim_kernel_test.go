@@ -15,69 +15,65 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"luavs/engine"
+	"luavs/engine/checkpath"
 )
 
-// TestKernelClaimOfAnotherUser checks that only a process that may change IPVS can prevent the start
-// of a daemon by holding its claim.
-func TestKernelClaimOfAnotherUser(t *testing.T) {
-	for _, tt := range []struct {
-		name         string
-		capabilities []uintptr
-		refused      bool
-	}{
-		{name: "a process without capabilities"},
-		{name: "a process with another capability", capabilities: []uintptr{unix.CAP_NET_RAW}},
-		{name: "a process that may change IPVS", capabilities: []uintptr{unix.CAP_NET_ADMIN}, refused: true},
+// A claim is an abstract socket, which any user can bind. If every holder counted, any user could keep the daemon from
+// starting.
+func TestKernelOnlyAProcessThatMayChangeIPVSCanBlockAClaim(t *testing.T) {
+	const nobody = 65534
+	marks := checkpath.Marks{First: 1, Last: 2}
+
+	for name, capabilities := range map[string][]uintptr{
+		"a holder without capabilities":    nil,
+		"a holder with another capability": {unix.CAP_NET_RAW},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			marks := engine.Marks{First: 1, Last: 2}
-			pid := claimAs(t, marks, 65534, tt.capabilities)
+		t.Run(name, func(t *testing.T) {
+			startClaimHolder(t, marks, nobody, capabilities)
 			var log bytes.Buffer
+
 			c, err := claimKernel(marks, slog.New(slog.NewTextHandler(&log, nil)))
-			if err == nil {
-				c.release()
-			}
-			if isRefused := err != nil; isRefused != tt.refused {
-				t.Fatalf("got the error %v, want refused = %v", err, tt.refused)
-			}
-			got, want := log.String(), "uid=65534"
-			if tt.refused {
-				got, want = err.Error(), fmt.Sprintf("another luavs (pid %d) manages", pid)
-			}
-			if !strings.Contains(got, want) {
-				t.Errorf("got %q, want %q in it", got, want)
+
+			must(t, err)
+			c.release()
+			if want := fmt.Sprint("uid=", nobody); !strings.Contains(log.String(), want) {
+				t.Errorf("got the log %q, want %q in it", &log, want)
 			}
 		})
 	}
+
+	t.Run("a holder that may change IPVS", func(t *testing.T) {
+		pid := startClaimHolder(t, marks, nobody, []uintptr{unix.CAP_NET_ADMIN})
+
+		expectClaimRefused(t, marks, fmt.Sprintf("another luavs (pid %d) manages", pid))
+	})
 }
 
-// claimAs starts a process of a user that holds a claim until the test ends, and returns its process
-// ID.
-func claimAs(t *testing.T, marks engine.Marks, uid uint32, capabilities []uintptr) int {
+// startClaimHolder starts a process of a user that holds a claim until the test ends, and returns its process ID. The
+// process is the test binary; see TestMain.
+func startClaimHolder(t *testing.T, marks checkpath.Marks, uid uint32, capabilities []uintptr) int {
 	t.Helper()
 	cmd := exec.Command("/proc/self/exe")
 	cmd.Env = append(os.Environ(), claimVariable+"="+marks.String())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: uid},
-		AmbientCaps: capabilities}
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Credential:  &syscall.Credential{Uid: uid, Gid: uid},
+		AmbientCaps: capabilities,
+	}
 	cmd.Stderr = t.Output()
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	stdin, err := cmd.StdinPipe()
+	must(t, err)
+	stdout, err := cmd.StdoutPipe()
+	must(t, err)
+
+	must(t, cmd.Start())
 	t.Cleanup(func() {
-		in.Close()
+		stdin.Close()
 		cmd.Wait()
 	})
-	if line, err := bufio.NewReader(out).ReadString('\n'); line != "claimed\n" {
-		t.Fatalf("it says %q, %v", line, err)
+
+	line, err := bufio.NewReader(stdout).ReadString('\n')
+	if line != "claimed\n" {
+		t.Fatalf("the holder printed %q (error: %v), want \"claimed\"", line, err)
 	}
 	return cmd.Process.Pid
 }

@@ -2,72 +2,85 @@ package daemon
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/checkpath"
 )
 
-func TestClaimKernel(t *testing.T) {
-	n := uint32(os.Getpid()) << 3 // other tests may run at the same time
-	marks := engine.Marks{First: n, Last: n + 3}
-	log := slog.New(slog.DiscardHandler)
-	first, err := claimKernel(marks, log)
-	if err != nil {
-		t.Fatal(err)
+// A daemon claims IPVS together with a range of firewall marks, so that two daemons cannot undo each other's changes.
+
+// expectClaimRefused checks that a claim fails with an error that contains some text.
+func expectClaimRefused(t *testing.T, marks checkpath.Marks, want string) {
+	t.Helper()
+	c, err := claimKernel(marks, discardLog)
+	if err == nil {
+		c.release()
+		t.Errorf("%v: the claim was granted, want an error with %q", marks, want)
+	} else if !strings.Contains(err.Error(), want) {
+		t.Errorf("%v: got %v, want an error with %q", marks, err, want)
 	}
-	rejected := func(marks engine.Marks, want string) {
-		t.Helper()
-		c, err := claimKernel(marks, log)
-		if err == nil {
-			c.release()
-		}
-		want = fmt.Sprintf(want, os.Getpid())
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: got %v, want an error with %q", marks, err, want)
-		}
-	}
-	for range 10 { // a rejected claim leaves nothing behind
-		rejected(marks, "another luavs (pid %d) manages IPVS")
-		rejected(engine.Marks{First: n + 3, Last: n + 5},
-			"another luavs (pid %d) uses the firewall marks "+marks.String())
-		rejected(engine.Marks{First: n - 1, Last: n + 9},
-			"another luavs (pid %d) uses the firewall marks "+marks.String())
-	}
-	second, err := claimKernel(engine.Marks{First: n + 4, Last: n + 5}, log)
-	if err != nil {
-		t.Errorf("with other marks: %v", err)
-	} else {
-		second.release()
-	}
-	first.release()
-	again, err := claimKernel(marks, log)
-	if err != nil {
-		t.Fatalf("after the first has ended: %v", err)
-	}
-	again.release()
 }
 
-func TestClaimHoldersWithoutCapabilities(t *testing.T) {
-	own := uint32(os.Geteuid())
-	for _, tt := range []struct {
-		name string
-		h    claimHolder
-		may  bool
+// expectClaimGranted checks that a claim succeeds, and releases it.
+func expectClaimGranted(t *testing.T, marks checkpath.Marks) {
+	t.Helper()
+	c, err := claimKernel(marks, discardLog)
+	if err != nil {
+		t.Fatalf("%v: got %v, want the claim to be granted", marks, err)
+	}
+	c.release()
+}
+
+func TestAClaimExcludesOthersWithOverlappingMarksUntilItIsReleased(t *testing.T) {
+	// The marks are derived from the process ID, because other test processes may run at the same time.
+	base := uint32(os.Getpid()) * 8
+	held := checkpath.Marks{First: base, Last: base + 3}
+	overlapping := checkpath.Marks{First: base + 3, Last: base + 5}
+	enclosing := checkpath.Marks{First: base - 1, Last: base + 9}
+	adjacent := checkpath.Marks{First: base + 4, Last: base + 5}
+	holder := fmt.Sprintf("another luavs (pid %d)", os.Getpid())
+	first, err := claimKernel(held, discardLog)
+	must(t, err)
+
+	// Repeating the attempts shows that a refused claim leaves nothing behind.
+	for range 10 {
+		expectClaimRefused(t, held, holder+" manages IPVS")
+		expectClaimRefused(t, overlapping, holder+" uses the firewall marks "+held.String())
+		expectClaimRefused(t, enclosing, holder+" uses the firewall marks "+held.String())
+	}
+	expectClaimGranted(t, adjacent)
+
+	first.release()
+	expectClaimGranted(t, held)
+}
+
+// The process ID of a holder in another PID namespace is reported as 0, so its capabilities cannot be looked up.
+func TestAHolderWithUnknownCapabilitiesCountsOnlyIfItIsRootOrOurUser(t *testing.T) {
+	const unusedPID = 1 << 30
+	ourUser := uint32(os.Geteuid())
+	otherUser := ourUser + 12345
+	tests := []struct {
+		name   string
+		holder claimHolder
+		want   bool
 	}{
 		{"root in another container", claimHolder{uid: 0}, true},
-		{"the same user in another container", claimHolder{uid: own}, true},
-		{"another user in another container", claimHolder{uid: own + 12345}, false},
-		{"a process that has ended", claimHolder{pid: 1 << 30, uid: own + 12345}, false},
-	} {
-		if got := tt.h.canChangeIPVS(); got != tt.may {
-			t.Errorf("%s: got %v", tt.name, got)
+		{"our user in another container", claimHolder{uid: ourUser}, true},
+		{"another user in another container", claimHolder{uid: otherUser}, false},
+		{"a process of another user that has exited", claimHolder{pid: unusedPID, uid: otherUser}, false},
+	}
+	for _, tt := range tests {
+		if got := tt.holder.canChangeIPVS(); got != tt.want {
+			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
 		}
 	}
-	for want, h := range map[string]claimHolder{"in another PID namespace": {}, "pid 7": {pid: 7}} {
-		if got := h.String(); got != want {
+}
+
+func TestAHolderIsDescribedByItsProcessIDIfThatIsKnown(t *testing.T) {
+	for pid, want := range map[int32]string{0: "in another PID namespace", 7: "pid 7"} {
+		if got := (claimHolder{pid: pid}).String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -11,24 +11,38 @@ import (
 	"luavs/engine/model"
 )
 
+// A standby, such as a database replica, is down without having failed. Its time as a standby is therefore no outage.
 func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
-	provoke(t, model.ProblemServerDown, func(r *rig, set func(bool)) {
-		r.load(`shop { check = check.lua { every = "2s", function(rs) return rs.name == "web2" or not broken() and "standby" end } }`)
-		pass(time.Minute)
-		failed := time.Now()
-		set(true)
-		pass(time.Minute)
-		if all, _ := r.open(); len(all) != 1 || all[0].Since.Before(failed) {
-			r.Errorf("it failed at %v, and the problems are %+v", failed, all)
+	provoke(t, model.ProblemServerDown, func(r *rig, setBroken func(bool)) {
+		r.load(`
+			shop { check = check.lua { every = "2s", function(rs)
+			  if rs.name == "web2" then return true end
+			  if broken() then return false end
+			  return "standby"
+			end } }`)
+		advance(time.Minute)
+
+		failedAt := time.Now()
+		setBroken(true)
+		advance(time.Minute)
+
+		problems, _ := r.openProblems()
+		if len(problems) != 1 {
+			r.Fatalf("got the problems %+v, want one", problems)
 		}
-		set(false)
-		pass(time.Minute)
-		outages := r.engine.Journal().Outages(journal.Subject{Service: shopKey.String(), Addr: "192.168.0.1:80"})
+		if got := problems[0].Since; got.Before(failedAt) {
+			r.Errorf("the problem began at %v, want %v or later", got, failedAt)
+		}
+
+		setBroken(false)
+		advance(time.Minute)
+
+		outages := r.engine.Journal().Outages(journal.Subject{Service: shopKey.String(), Addr: web1Addr})
 		if len(outages) != 1 {
 			r.Fatalf("got the outages %+v, want one", outages)
 		}
-		if outages[0].Since.Before(failed) {
-			r.Errorf("the outage began at %v, want %v or later", outages[0].Since, failed)
+		if got := outages[0].Since; got.Before(failedAt) {
+			r.Errorf("the outage began at %v, want %v or later", got, failedAt)
 		}
 		if outages[0].Until.IsZero() {
 			r.Error("the outage has no end, want one")
@@ -36,25 +50,33 @@ func TestTheOutageOfAStandbyBeginsWithItsFailure(t *testing.T) {
 	})
 }
 
-func TestAChangeIsRecordedOnlyWithItsCause(t *testing.T) {
-	for name, policy := range map[string]string{"no function": "nil", "a slow function": "function(vs) sleep(0.5) return vs:up() end"} {
+// An entry of the event history says what it has changed in the kernel. A command that changed nothing must not be
+// credited with the effect of the next one.
+func TestAChangeOfTheTableIsRecordedOnlyWithTheCommandThatCausedIt(t *testing.T) {
+	for name, policyFunction := range map[string]string{
+		"without a policy function":   `nil`,
+		"with a slow policy function": `function(vs) sleep(0.5) return vs:up() end`,
+	} {
 		t.Run(name, func(t *testing.T) {
 			provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
-				r.load(`shop { policy = ` + policy + `, check = web1(function() return false end) }`)
+				r.load(`shop { policy = ` + policyFunction + `, check = web1(function() return false end) }`)
 				r.command(engine.Order{Do: engine.DoDrain, Server: "web1"})
-				pass(time.Minute)
-				seen := r.engine.Journal().Find(journal.Query{}).Revision
-				r.command(engine.Order{Do: engine.DoWeight, Server: "web1",
-					Weight: new(3)}) // it is out, so nothing changes
-				pass(2 * time.Second)
+				advance(time.Minute)
+				before := r.engine.Journal().Find(journal.Query{}).Revision
+
+				// The first command does not change the table, because web1 is drained.
+				r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(3)})
+				advance(2 * time.Second)
 				r.command(engine.Order{Do: engine.DoWeight, Server: "web2", Weight: new(5), Why: "faster"})
-				pass(2 * time.Second)
+				advance(2 * time.Second)
+
 				var got []string
-				for _, e := range r.engine.Journal().Find(journal.Query{After: seen}).Entries {
+				for _, e := range r.engine.Journal().Find(journal.Query{After: before}).Entries {
 					got = append(got, e.Subjects[0].Server+": "+e.DidText())
 				}
-				if diff := cmp.Diff([]string{"web1: ", "web2: set web2 to weight 5 (shop has 1 in rotation)"}, got); diff != "" {
-					r.Error(diff)
+				want := []string{"web1: ", "web2: set web2 to weight 5 (shop has 1 in rotation)"}
+				if diff := cmp.Diff(want, got); diff != "" {
+					r.Errorf("the effects in the history differ (-want +got):\n%s", diff)
 				}
 			})
 		})

@@ -8,7 +8,9 @@ import (
 	"testing"
 )
 
-func TestALogLineIsBounded(t *testing.T) {
+// Names and errors can come from a server or a registry, which must not be able to flood the log, forge a line in it,
+// or send escape sequences to an operator's terminal.
+func TestAMessageStaysOneBoundedLineWithoutControlCharacters(t *testing.T) {
 	hostile := "web1\x1b[2J\nforged\n\u009b31m\u202e" + strings.Repeat("x", 100_000)
 	for _, format := range []LogFormat{LogText, LogJSON, LogShort} {
 		var b bytes.Buffer
@@ -29,6 +31,7 @@ func TestALogLineIsBounded(t *testing.T) {
 	}
 }
 
+// Programs may match the messages of the other formats, whereas the short format is for people.
 func TestOnlyTheShortFormatRewordsTheQuorum(t *testing.T) {
 	for format, want := range map[LogFormat]string{LogText: `msg="quorum lost"`, LogShort: "too few servers up"} {
 		var b bytes.Buffer

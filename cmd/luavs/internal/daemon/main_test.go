@@ -3,12 +3,13 @@ package daemon
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"testing"
 )
 
-// claimVariable makes the test binary hold the claim of a range of marks, instead of running tests.
+// claimVariable makes the test binary call holdClaim for the range that it names, instead of running tests.
 const claimVariable = "LUAVS_TEST_CLAIM"
 
 func TestMain(m *testing.M) {
@@ -18,7 +19,19 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// holdClaim claims a range of marks until its standard input ends, also without the right to change IPVS.
+// must ends the test if err is not nil.
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// discardLog is for tests that do not read the log.
+var discardLog = slog.New(slog.DiscardHandler)
+
+// holdClaim binds the socket by which a daemon claims a range of firewall marks, which needs no privileges. It exits
+// the process when its standard input is closed.
 func holdClaim(marks string) {
 	l, err := net.Listen("unix", claimPrefix+marks)
 	if err != nil {

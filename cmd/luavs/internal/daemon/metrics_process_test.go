@@ -9,54 +9,61 @@ import (
 	"luavs/engine/metrics"
 )
 
-func processValues(started time.Time) map[string]float64 {
-	values := map[string]float64{}
-	for _, f := range processMetrics(started) {
-		values[f.Name] = f.Samples[0].Value
-	}
-	return values
-}
-
-func TestProcessMetrics(t *testing.T) {
-	const files, megabyte = 100, 1 << 20
-	for range files {
+func TestProcessMetricsHavePlausibleValuesInBaseUnits(t *testing.T) {
+	const openFiles, megabyte = 100, 1 << 20
+	for range openFiles {
 		file, err := os.Open(os.DevNull)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must(t, err)
 		defer file.Close()
 	}
-	got := processValues(time.Unix(1e9, 5e8))
-	for what, holds := range map[string]bool{
-		"the start is in seconds":         got["process_start_time_seconds"] == 1e9+0.5,
-		"the CPU time is in seconds":      got["process_cpu_seconds_total"] > 0 && got["process_cpu_seconds_total"] < time.Hour.Seconds(),
-		"resident memory is in bytes":     got["process_resident_memory_bytes"] > megabyte,
-		"virtual memory is larger":        got["process_virtual_memory_bytes"] > got["process_resident_memory_bytes"],
-		"virtual memory is in its limit":  got["process_virtual_memory_max_bytes"] >= got["process_virtual_memory_bytes"],
-		"the open files are counted":      got["process_open_fds"] > files,
-		"the open files are in the limit": got["process_max_fds"] > got["process_open_fds"],
-	} {
-		if !holds {
-			t.Errorf("want that %s, got %v", what, got)
-		}
+	started := time.Unix(1e9, int64(500*time.Millisecond))
+
+	values := map[string]float64{}
+	for _, family := range processMetrics(started) {
+		values[family.Name] = family.Samples[0].Value
+	}
+
+	if got, want := values["process_start_time_seconds"], 1e9+0.5; got != want {
+		t.Errorf("got the start time %v, want %v", got, want)
+	}
+	if got := values["process_cpu_seconds_total"]; got <= 0 || got >= time.Hour.Seconds() {
+		t.Errorf("got %v seconds of CPU time, want more than 0 and less than an hour", got)
+	}
+
+	resident, virtual := values["process_resident_memory_bytes"], values["process_virtual_memory_bytes"]
+	if resident <= megabyte {
+		t.Errorf("got %v bytes of resident memory, want more than a megabyte", resident)
+	}
+	if virtual <= resident {
+		t.Errorf("got %v bytes of virtual memory, want more than the resident %v", virtual, resident)
+	}
+	if got := values["process_virtual_memory_max_bytes"]; got < virtual {
+		t.Errorf("got a limit of %v bytes of virtual memory, want at least the %v in use", got, virtual)
+	}
+
+	descriptors := values["process_open_fds"]
+	if descriptors <= openFiles {
+		t.Errorf("got %v open files, want more than %d", descriptors, openFiles)
+	}
+	if got := values["process_max_fds"]; got <= descriptors {
+		t.Errorf("got a limit of %v open files, want more than the %v in use", got, descriptors)
 	}
 }
 
-func TestAPolicyKeepsItsProcessMetric(t *testing.T) {
+// A policy may have declared such a metric before the daemon had its own, and a scrape must not have the name twice.
+func TestAMetricOfAPolicyReplacesTheProcessMetricWithItsName(t *testing.T) {
 	custom := metrics.NewRegistry()
-	own, err := custom.Declare("web.lua", "process_open_fds", "", metrics.Gauge)
-	if err != nil {
-		t.Fatal(err)
+	gauge, err := custom.Declare("web.lua", "process_open_fds", "", metrics.Gauge)
+	must(t, err)
+	must(t, gauge.Change(nil, func(float64) float64 { return 7 }))
+
+	_, text := scrape(t, awkwardStatus(), custom)
+
+	if got := strings.Count(text, "# TYPE process_open_fds "); got != 1 {
+		t.Errorf("process_open_fds is declared %d times, want once in:\n%s", got, text)
 	}
-	err = own.Change(nil, func(float64) float64 { return 7 })
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, text := metricsWith(t, oddStatus(), custom)
-	if strings.Count(text, "# TYPE process_open_fds ") != 1 || !strings.Contains(text, `process_open_fds{policy="web.lua"} 7`) {
-		t.Errorf("want only the policy's process_open_fds in:\n%s", text)
-	}
+	expectSample(t, text, `process_open_fds{policy="web.lua"} 7`)
 	if !strings.Contains(text, "\nprocess_max_fds ") {
-		t.Errorf("want the other series of the process in:\n%s", text)
+		t.Errorf("process_max_fds is missing, want the other metrics of the process to stay in:\n%s", text)
 	}
 }

@@ -2,15 +2,15 @@ package daemon
 
 import (
 	"context"
-	"log/slog"
 	"regexp"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"luavs/docs"
 	"luavs/engine"
+	"luavs/engine/checkpath"
+	"luavs/engine/health"
 	"luavs/engine/metrics"
 	"luavs/engine/share"
 	"luavs/engine/status"
@@ -20,123 +20,162 @@ import (
 	"luavs/luaapi/reload"
 )
 
-// exposition matches a line of the Prometheus text format.
-var exposition = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(# (HELP|TYPE) [a-z_]+ .+|([a-z_]+(?:\{(?:[a-z_]+="(?:[^"\\\n]|\\["\\n])*",?)+\})?) (?:[0-9.e+-]+|NaN|[+-]Inf))$`)
-})
-
-// oddStatus returns a status with names that need escaping, and with empty and removed services.
-func oddStatus() engine.Status {
-	server := func(addr string, state engine.State) engine.ServerStatus {
-		return engine.ServerStatus{Addr: addr, Name: "web", State: state, Serves: 2, Active: 3, Inactive: 4}
+// awkwardStatus returns a status with the cases that metrics could get wrong: names that need escaping, an IPv6
+// address, a service without servers, a service that is being removed, and two findings with the same name.
+func awkwardStatus() status.Status {
+	server := func(addr string, state health.State) status.ServerStatus {
+		return status.ServerStatus{Addr: addr, Name: "web", State: state, Serves: 2, Active: 3, Inactive: 4}
 	}
-	suspect := server("192.168.0.1:80", engine.StateUp)
+	suspect := server("192.168.0.1:80", health.StateUp)
 	suspect.Suspect = &status.SuspectStatus{}
-	failed, standby := server("[2001:db8::1]:80", engine.StateDown), server("192.168.0.3:80", engine.StateUp)
-	failed.Failed, standby.Standby = true, true
-	hint := status.Finding{Name: "vip-missing", Severity: status.SeverityHint}
-	return engine.Status{Paths: engine.PathFigures{Changes: 5, Refusals: 1}, Problems: []string{"a", "b"},
-		State: "disk full", Findings: []status.Finding{hint, hint}, Policies: []engine.PolicyStatus{
-			{Name: "web.lua", Since: time.Unix(1e9, 5e8),
-				Figures: engine.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
-				Services: []engine.ServiceStatus{
-					{Name: `odd "name"\`, Service: "tcp 10.0.0.1:80", History: status.History{Suspensions: 6},
-						Servers: []engine.ServerStatus{suspect, failed, standby}},
-					{Name: "empty", Service: "fwmark 7 inet6"},
-					{Name: "removed", Service: "tcp 10.0.0.9:80", Leaving: true},
-				}},
-			{Name: "api.lua", Jobs: []status.JobStatus{{Name: `a "job"`, Last: status.JobRun{Result: status.JobOK},
-				LastSuccess: time.Unix(1e9, 0)}}},
-		}}
+	failed := server("[2001:db8::1]:80", health.StateDown)
+	failed.Failed = true
+	standby := server("192.168.0.3:80", health.StateUp)
+	standby.Standby = true
+
+	web := status.PolicyStatus{
+		Name:    "web.lua",
+		Since:   time.Unix(1e9, 5e8),
+		Figures: status.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
+		Services: []status.ServiceStatus{
+			{
+				Name:    `odd "name"\`,
+				Service: "tcp 10.0.0.1:80",
+				History: status.History{Suspensions: 6},
+				Servers: []status.ServerStatus{suspect, failed, standby},
+			},
+			{Name: "empty", Service: "fwmark 7 inet6"},
+			{Name: "removed", Service: "tcp 10.0.0.9:80", Leaving: true},
+		},
+	}
+	job := status.JobStatus{Name: `a "job"`, Last: status.JobRun{Result: status.JobOK}, LastSuccess: time.Unix(1e9, 0)}
+	finding := status.Finding{Name: "vip-missing", Severity: status.SeverityHint}
+	return status.Status{
+		Policies: []status.PolicyStatus{web, {Name: "api.lua", Jobs: []status.JobStatus{job}}},
+		Paths:    checkpath.PathFigures{Changes: 5, Refusals: 1},
+		Problems: []string{"a", "b"},
+		State:    "disk full",
+		Findings: []status.Finding{finding, finding},
+	}
 }
 
-// metricsOf returns the metrics for a status, and their text.
-func metricsOf(t *testing.T, all engine.Status) ([]metrics.Family, string) {
+// scrape returns the metrics of a daemon with a status and with the custom metrics of its policies. It also returns
+// them in the Prometheus text format.
+func scrape(t *testing.T, all status.Status, custom *metrics.Registry) ([]metrics.Family, string) {
 	t.Helper()
-	return metricsWith(t, all, metrics.NewRegistry())
-}
-
-// metricsWith is metricsOf with the metrics of policies.
-func metricsWith(t *testing.T, all engine.Status, custom *metrics.Registry) ([]metrics.Family, string) {
-	t.Helper()
-	quiet := slog.New(slog.DiscardHandler)
-	m := metricsSource{
+	source := metricsSource{
 		status:        func(context.Context) (status.Stream, error) { return status.StreamOf(all), nil },
 		serverTraffic: true,
-		policies:      reload.New(nil, engine.New(ipvs.NewMemory(), quiet), luaapi.Options{Log: quiet}),
-		custom:        custom, started: time.Now(),
+		policies:      reload.New(nil, engine.New(ipvs.NewMemory(), discardLog), luaapi.Options{Log: discardLog}),
+		custom:        custom,
+		started:       time.Now(),
 	}
-	families, err := m.collect(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var b strings.Builder
-	if err := metrics.Write(&b, families); err != nil {
-		t.Fatal(err)
-	}
-	return families, b.String()
+	families, err := source.collect(t.Context())
+	must(t, err)
+
+	var text strings.Builder
+	must(t, metrics.Write(&text, families))
+	return families, text.String()
 }
 
-// TestMetricsFormat checks the format of each line, and that no time series is repeated.
-func TestMetricsFormat(t *testing.T) {
-	_, text := metricsOf(t, oddStatus())
+// expectSample checks that the text of a scrape has a line.
+func expectSample(t *testing.T, text, line string) {
+	t.Helper()
+	if !strings.Contains(text, "\n"+line+"\n") {
+		t.Errorf("the line %s is missing, want it in:\n%s", line, text)
+	}
+}
+
+func TestEachLineIsValidAndNoSeriesIsRepeated(t *testing.T) {
+	const (
+		label  = `[a-z_]+="(?:[^"\\\n]|\\["\\n])*"`
+		series = `[a-z_]+(?:\{(?:` + label + `,?)+\})?`
+		number = `[0-9.e+-]+|NaN|[+-]Inf`
+	)
+	commentLine := regexp.MustCompile(`^# (HELP|TYPE) [a-z_]+ .+\n$`)
+	sampleLine := regexp.MustCompile(`^(` + series + `) (?:` + number + `)\n$`)
+
+	_, text := scrape(t, awkwardStatus(), metrics.NewRegistry())
+
 	seen := map[string]bool{}
 	for line := range strings.Lines(text) {
-		m := exposition().FindStringSubmatch(strings.TrimSuffix(line, "\n"))
-		switch {
-		case m == nil:
-			t.Errorf("not a line of the text format: %s", line)
-		case m[3] != "" && seen[m[3]]:
-			t.Errorf("repeated: %s", line)
-		default:
-			seen[m[3]] = true
+		if commentLine.MatchString(line) {
+			continue
 		}
-	}
-	for _, want := range []string{
-		"luavs_problems 2\n", "luavs_state_unwritten 1\n", "luavs_reloads_total{policy=\"web.lua\"} 2\n", "luavs_reloads_total{policy=\"api.lua\"} 0\n",
-		"luavs_check_lateness_seconds{policy=\"web.lua\",quantile=\"0.99\"} 0.012\n", "luavs_policy_loaded_time_seconds{policy=\"web.lua\"} 1.0000000005e+09\n",
-		"luavs_servers{policy=\"web.lua\",service=\"tcp 10.0.0.1:80\",name=\"odd \\\"name\\\"\\\\\",state=\"down\"} 1\n",
-		"luavs_servers{policy=\"web.lua\",service=\"fwmark 7 inet6\",name=\"empty\",state=\"up\"} 0\n",
-		`luavs_suspensions_total{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\"} 6`,
-		`luavs_server_suspect{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\",server="192.168.0.1:80"} 1`,
-		`luavs_server_failed{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\",server="[2001:db8::1]:80"} 1`,
-		`luavs_server_standby{policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\",server="192.168.0.3:80"} 1`,
-		"server=\"[2001:db8::1]:80\"} 0\n",
-		"luavs_kernel_changes_total{policy=\"web.lua\"} 7\n", "luavs_kernel_changes_total{policy=\"\"} 5\n", "luavs_kernel_refusals_total{policy=\"\"} 1\n",
-	} {
-		if !strings.Contains(text, want) {
-			t.Errorf("missing: %s\nin\n%s", want, text)
+		match := sampleLine.FindStringSubmatch(line)
+		if match == nil {
+			t.Errorf("got the line %q, want a comment or a sample", line)
+			continue
 		}
+		if seen[match[1]] {
+			t.Errorf("got the series %s again, want it only once", match[1])
+		}
+		seen[match[1]] = true
 	}
 }
 
-// TestNoServingMetricForRemovedServices keeps the alert for services without servers from firing when a
-// service is removed on purpose.
-func TestNoServingMetricForRemovedServices(t *testing.T) {
-	_, text := metricsOf(t, oddStatus())
-	if !strings.Contains(text, "luavs_serving{policy=\"web.lua\",service=\"fwmark 7 inet6\",name=\"empty\"} 0\n") {
-		t.Errorf("no luavs_serving for a virtual server without servers:\n%s", text)
+func TestMetricsShowTheStatus(t *testing.T) {
+	const (
+		oddService   = `policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\"`
+		emptyService = `policy="web.lua",service="fwmark 7 inet6",name="empty"`
+	)
+
+	_, text := scrape(t, awkwardStatus(), metrics.NewRegistry())
+
+	for _, line := range []string{
+		`luavs_problems 2`,
+		`luavs_state_unwritten 1`,
+		`luavs_reloads_total{policy="web.lua"} 2`,
+		`luavs_reloads_total{policy="api.lua"} 0`,
+		`luavs_check_lateness_seconds{policy="web.lua",quantile="0.99"} 0.012`,
+		`luavs_policy_loaded_time_seconds{policy="web.lua"} 1.0000000005e+09`,
+		`luavs_kernel_changes_total{policy="web.lua"} 7`,
+
+		// The private services of data-path checks belong to no policy.
+		`luavs_kernel_changes_total{policy=""} 5`,
+		`luavs_kernel_refusals_total{policy=""} 1`,
+
+		`luavs_servers{` + oddService + `,state="down"} 1`,
+		`luavs_servers{` + emptyService + `,state="up"} 0`,
+		`luavs_suspensions_total{` + oddService + `} 6`,
+		`luavs_server_suspect{` + oddService + `,server="192.168.0.1:80"} 1`,
+		`luavs_server_up{` + oddService + `,server="[2001:db8::1]:80"} 0`,
+		`luavs_server_failed{` + oddService + `,server="[2001:db8::1]:80"} 1`,
+		`luavs_server_standby{` + oddService + `,server="192.168.0.3:80"} 1`,
+	} {
+		expectSample(t, text, line)
 	}
+}
+
+// Operators alert on luavs_serving == 0, which must not fire when they remove a service on purpose.
+func TestAServiceThatIsBeingRemovedHasNoServingMetric(t *testing.T) {
+	_, text := scrape(t, awkwardStatus(), metrics.NewRegistry())
+
+	expectSample(t, text, `luavs_serving{policy="web.lua",service="fwmark 7 inet6",name="empty"} 0`)
 	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "luavs_serving{") && strings.Contains(line, "removed") {
-			t.Errorf("a removed service has: %s", line)
+			t.Errorf("got %q, want no such series for the removed service", line)
 		}
 	}
 }
 
-func TestMetricsAreDocumented(t *testing.T) {
-	table := docs.Snippet(t, "reference/metrics.md", "metrics")
-	all := oddStatus()
-	all.VIPs, all.Share = []vrrp.Status{{Name: "web"}}, &share.Status{}
-	families, text := metricsOf(t, all)
-	for _, f := range families {
-		if !strings.Contains(table, f.Name) {
-			t.Errorf("%s is not in docs/reference/metrics.md", f.Name)
+func TestTheManualListsExactlyTheMetricsThatExist(t *testing.T) {
+	manual := docs.Snippet(t, "reference/metrics.md", "metrics")
+	all := awkwardStatus()
+	all.VIPs = []vrrp.Status{{Name: "web"}}
+	all.Share = &share.Status{}
+
+	families, text := scrape(t, all, metrics.NewRegistry())
+
+	for _, family := range families {
+		if !strings.Contains(manual, family.Name) {
+			t.Errorf("%s is not in docs/reference/metrics.md", family.Name)
 		}
 	}
-	for _, name := range regexp.MustCompile("`((?:luavs|process)_[a-z_]+)").FindAllStringSubmatch(table, -1) {
-		if !strings.Contains(text, "# TYPE "+name[1]+" ") {
-			t.Errorf("docs/reference/metrics.md names %s, which does not exist", name[1])
+	quotedName := regexp.MustCompile("`((?:luavs|process)_[a-z_]+)")
+	for _, match := range quotedName.FindAllStringSubmatch(manual, -1) {
+		if name := match[1]; !strings.Contains(text, "# TYPE "+name+" ") {
+			t.Errorf("docs/reference/metrics.md names %s, which does not exist", name)
 		}
 	}
 }

@@ -1,10 +1,11 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"net"
-	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -19,304 +20,467 @@ import (
 	"luavs/engine/admin"
 	"luavs/engine/journal"
 	"luavs/engine/model"
-	"luavs/engine/outlook"
 	"luavs/engine/share"
 	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
-// A provocation makes a problem begin and end. It also sets what broken() returns in Lua.
+// A provocation says how a test makes one kind of problem begin and end on a rig. For many problems a policy is enough,
+// because its Lua code can call broken(); see policyPrelude.
 type provocation struct {
-	source string        // after the listeners; by default a healthy shop
-	saves  bool          // it needs a state file
-	ahead  time.Duration // see rig
+	// policy is the source of the policy. The default is healthyShop.
+	policy string
 
-	set    func(r *rig, isBroken bool)
-	result checks.Result // of the check on the servers in of, while it is broken
-	of     []string
+	// needsStateDir gives the rig a state directory instead of a state in memory.
+	needsStateDir bool
 
-	// These stand in for a source that needs real time or another director. SourceTest provokes that source, and
-	// sees the problem. It is a file and a function in it, such as "engine/a_test.go TestA".
-	fact       func(*status.Status)
-	raised     bool // the policy has it for web1
+	// keyClockOffset is passed on to the rig.
+	keyClockOffset time.Duration
+
+	// begin and end are called when the problem is to begin and to end. Either may be nil.
+	begin, end func(*rig)
+
+	// While the problem lasts, the checks of the servers in affected have this result.
+	affected []string
+	result   checks.Result
+
+	// A problem whose real cause needs real time or another director is injected instead. Either editStatus adds its
+	// facts to the status, or injectForWeb1 makes the policy report it for that server.
+	editStatus    func(*status.Status)
+	injectForWeb1 bool
+
+	// For an injected problem, sourceTest names the test that provokes its real cause, as in "engine/a_test.go TestA".
 	sourceTest string
 }
 
 const (
-	healthy = `shop {}`
-	checked = `shop { check = check.tcp { every = "2s" } }`
+	healthyShop = `shop {}`
+
+	// checkedShop is for provocations with a result, which replace its check before it can connect to anything.
+	checkedShop = `shop { check = check.tcp { every = "2s" } }`
+
+	shopWithVRRP = healthyShop + `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10" }`
+
+	day = 24 * time.Hour
+
+	// forwardingOff stands for all the problems that the network diagnosis finds.
+	forwardingOff model.ProblemName = "forwarding-off"
 )
 
-// reloading loads one source while it is broken, and another afterwards.
-func reloading(broken, mended string) func(*rig, bool) {
-	return func(r *rig, isBroken bool) { r.load(map[bool]string{true: broken, false: mended}[isBroken]) }
+// provocations has an entry for each kind of problem. TestEachKindOfProblemReachesEveryReader fails if one is missing.
+var provocations = map[model.ProblemName]provocation{
+	// These problems concern a real server.
+	model.ProblemServerDown: {policy: `shop { check = web1(function() return false, "full" end) }`},
+	model.ProblemServerFlapping: {
+		policy: `
+			shop { check = check.lua { every = "2s", fall = 1, rise = 1, function(rs)
+			  return not broken() or rs.name ~= "web1"
+			end } }`,
+		begin: flap,
+		end:   waiting(journal.FlapGap),
+	},
+	model.ProblemServerSuspect: {
+		injectForWeb1: true,
+		sourceTest:    "engine/observe_test.go TestTheStatusExplainsASuspect",
+	},
+	model.ProblemServerDegraded: {
+		policy:   checkedShop,
+		affected: []string{"web1"},
+		result:   checks.Result{Outcome: checks.Degraded, Reason: "busy"},
+	},
+	model.ProblemCertificateExpiring: {
+		policy:   checkedShop,
+		affected: []string{"web1"},
+		result:   checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Reason: "certificate expires"},
+	},
+	model.ProblemCheckBroken: {policy: `shop { check = web1(function() error "not JSON" end) }`},
+	model.ProblemRollStopped: {
+		begin: commanding(engine.Order{Do: engine.DoDrain, Server: "web1", Owner: roll.Stopped}),
+		end:   commanding(engine.Order{Do: engine.DoResume, Server: "web1", Owner: roll.Stopped}),
+	},
+	model.ProblemRemedyGaveUp: {policy: `
+		shop { check = web1(function() return false end) }
+		on("down", remedy { max = 1, backoff = "2s", function() end })`},
+
+	// These problems concern a virtual server.
+	model.ProblemServiceAffected: {policy: `
+		shop { check = check.lua { every = "2s", function() return not broken() end } }`},
+	model.ProblemRoleMissing: {policy: `
+		monitor "db" {
+		  real_server "192.168.0.1:80",
+		  check = check.lua { every = "2s", function() return broken() and "standby" or true end },
+		}`},
+	model.ProblemKernelRejected: {
+		begin: func(r *rig) {
+			r.kernel.rejects.Store(true)
+			r.setWeightOfWeb1(5)
+		},
+		end: func(r *rig) { r.kernel.rejects.Store(false) },
+	},
+	model.ProblemServiceForeign: {
+		policy: `-- The shop is declared only after another program has created it.`,
+		begin: func(r *rig) {
+			r.editShopInKernel(ipvs.AddService, "rr")
+			r.load(`shop { existing = "refuse" }`)
+		},
+		end: func(r *rig) {
+			r.editShopInKernel(ipvs.DelService, "rr")
+			r.load(`shop { existing = "refuse" }`)
+		},
+	},
+	model.ProblemServiceContested: {begin: func(r *rig) {
+		for range 6 {
+			r.editShopInKernel(ipvs.SetService, "sed")
+			advance(r.config.Resync)
+		}
+	}},
+	model.ProblemDecisionFailed: {
+		begin: loading(`shop { policy = function() error "oops" end }`),
+		end:   loading(healthyShop),
+	},
+	model.ProblemDecisionProblem: {
+		begin: loading(`shop { policy = function(vs) return vs:up(), { problem = "two primaries" } end }`),
+		end:   loading(healthyShop),
+	},
+	model.ProblemRemovalsDelayed: {policy: `
+		shop {
+		  max_change = { 1, within = "1h" },
+		  check = check.lua { every = "2s", function() return not broken() end },
+		}`},
+	model.ProblemFailureUnconfirmed: {
+		policy: `shop { check = check.lua { every = "3m", fall = 10, function() return not broken() end } }`,
+		begin:  waiting(3 * time.Minute),
+		end:    waiting(3 * time.Minute),
+	},
+	model.ProblemSourceFailed: {policy: `
+		shop { servers_from = source.lua { every = "2s", function()
+		  if broken() then return nil, "token refused" end
+		  return { "192.168.0.3:80" }
+		end } }`},
+	model.ProblemServerIgnored: {
+		// Direct routing cannot translate ports, so the added server becomes invalid.
+		begin: func(r *rig) {
+			r.command(engine.Order{Do: engine.DoAdd, Server: "192.168.0.3:81", Service: "shop"})
+			r.load(`shop { forward = "dr" }`)
+		},
+		end: loading(healthyShop),
+	},
+	model.ProblemSorryPageFailed: {
+		// No sorry page can listen on a rig; see faultyKernel.Local.
+		begin: loading(`shop { sorry_redirect = "https://status.example.org/" }`),
+		end:   loading(healthyShop),
+	},
+	model.ProblemPinFailed: {
+		injectForWeb1: true,
+		sourceTest:    "engine/vrrp_pin_test.go TestAKernelWithoutFOIsAProblemAndKeepsBalancing",
+	},
+
+	// These problems concern a whole policy.
+	model.ProblemIsolated: {
+		policy:   `isolation { hosts = 2, services = 1, hold = "1h" }` + checkedShop,
+		affected: []string{"web1", "web2"},
+		result:   checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no answer"},
+	},
+	model.ProblemChecksLate: {policy: `
+		probes { at_once = 1 }
+		shop { check = check.lua { every = "2s", timeout = "20s", function()
+		  sleep(broken() and 5 or 0)
+		  return true
+		end } }`},
+	model.ProblemObserveLate: {
+		injectForWeb1: true,
+		sourceTest:    "engine/observe_test.go TestCountingConnectionsTooRarelyIsAProblemForABusyService",
+	},
+	model.ProblemFunctionFailed: {
+		// Each new weight makes the handler run.
+		policy: healthyShop + `on("change", function() assert(not broken()) end)`,
+		begin:  func(r *rig) { r.setWeightOfWeb1(6) },
+		end:    func(r *rig) { r.setWeightOfWeb1(5) },
+	},
+	model.ProblemJobFailed: {policy: `every("2s", function() assert(not broken()) end)`},
+	model.ProblemNotifierFailed: {policy: `
+		local say = notify.call { gather = "1s", refresh = "5s", function() return not broken() end }
+		every("5s", function() say "hello" end)`},
+	model.ProblemDataStale: {
+		injectForWeb1: true,
+		sourceTest:    "luaapi/reload/followed_test.go TestFollowedDataDeclaresVirtualServers",
+	},
+	model.ProblemPolicyRestarted: {
+		begin: func(r *rig) {
+			r.editConfig = func(c *model.Config) { c.Restarted = "once" }
+			r.load(healthyShop)
+		},
+		end: func(r *rig) {
+			r.editConfig = nil
+			r.load(healthyShop)
+		},
+		sourceTest: "luaapi/reload/restart_test.go TestAPolicyOverItsMemoryLimitIsRestarted",
+	},
+
+	// These problems concern a VIP or the cluster.
+	model.ProblemVIPUnfit: {policy: healthyShop + `
+		announce "203.0.113.10" { fit = function() return not broken(), "told so" end }`},
+	model.ProblemTrackFailed: {policy: healthyShop + `
+		local proxy = check.lua { every = "2s", function() return not broken() end }
+		vrrp "web" {
+		  interface = "eth0", id = 51, addresses = "203.0.113.10",
+		  track = { { proxy, name = "proxy", weight = -20 } },
+		}`},
+	model.ProblemVIPFault: {
+		// The name of the interface for connection synchronisation is misspelt.
+		begin: func(r *rig) {
+			r.kernel.SetInterfaces("eth0")
+			r.load(healthyShop + `
+				vrrp "web" { interface = "eth0", sync = "eht1", id = 51, addresses = "203.0.113.10" }`)
+		},
+		end: loading(shopWithVRRP),
+	},
+	model.ProblemPeerGone: {
+		// The saved state names a peer that never appears. Resuming the VIP makes the director forget that peer.
+		policy:        shopWithVRRP,
+		needsStateDir: true,
+		begin: func(r *rig) {
+			r.store.Records("peer").Keep("web", "10.0.0.3")
+			r.restart(shopWithVRRP)
+		},
+		end: func(r *rig) {
+			r.command(engine.Order{Do: engine.DoResume, Server: "web"})
+			r.restart(shopWithVRRP)
+		},
+		sourceTest: "engine/vrrp/peer_test.go TestARestartRemembersThePeer",
+	},
+	model.ProblemClusterUnreachable: injectCluster(clusterSourceTest, share.Status{Problems: []string{"alone"}}),
+	model.ProblemClusterDisagrees: injectCluster(clusterSourceTest,
+		share.Status{Directors: []share.Director{{Name: "lb2"}}, Problems: []string{"lb2 abstains"}}),
+	model.ProblemCutOff: injectCluster(clusterSourceTest, share.Status{CutOff: true}),
+	model.ProblemPeerUnreachable: injectCluster("luaapi/reload/share_peers_test.go TestPeersReportWhoCannotBeReached",
+		share.Status{Peers: []share.Peer{{Problem: "lb2 cannot be reached"}}}),
+	model.ProblemDirectorGone: injectCluster("luaapi/reload/share_crash_test.go TestShareReportsACrashButNoCleanStop",
+		share.Status{Missing: []string{"lb2"}}),
+
+	// These problems concern the daemon.
+	model.ProblemPolicyRejected: injectProblem(model.ProblemPolicyRejected,
+		"luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),
+	model.ProblemPolicyUnsaved: injectProblem(model.ProblemPolicyUnsaved,
+		"luaapi/reload/start_test.go TestPoliciesThatAreTooLargeAreNotSaved"),
+	model.ProblemStateUnwritable: {needsStateDir: true, begin: removeStateDir, end: restoreStateDir},
+	model.ProblemCommandUnsaved:  {needsStateDir: true, begin: removeStateDir, end: restoreStateDir},
+	model.ProblemStateLost: {
+		needsStateDir: true,
+		begin: func(r *rig) {
+			r.stop()
+			r.must(os.WriteFile(filepath.Join(r.stateDir, "state.db"), []byte("damaged"), 0o600))
+			r.start()
+			r.load(healthyShop)
+		},
+		// An operator acknowledges the loss by deleting the file that describes it.
+		end: func(r *rig) { r.must(os.Remove(filepath.Join(r.stateDir, "lost"))) },
+	},
+	model.ProblemTLSFilesInvalid: {
+		needsStateDir: true,
+		begin:         mismatchAPIKey,
+		end:           func(r *rig) { r.issueCertificate("api") },
+	},
+	model.ProblemKeyExpiring: {
+		keyClockOffset: 80 * day,
+		begin:          creatingAPIKey(90 * day),
+		end:            creatingAPIKey(180 * day),
+	},
+	model.ProblemDashboardFailed: {
+		needsStateDir: true,
+		begin: func(r *rig) {
+			config := DashboardConfig{Addr: r.kernel.takenAddr}
+			r.prepare = func(p *process) { p.dashboard = openDashboard(config, p.log) }
+			r.restart(healthyShop)
+		},
+		end: func(r *rig) {
+			r.prepare = nil
+			r.restart(healthyShop)
+		},
+	},
+	model.ProblemDiagnosisFailed: injectProblem(model.ProblemDiagnosisFailed,
+		"cmd/luavs/internal/watch/problems_test.go TestAnUnreadableConnectionTableIsAProblem"),
+	forwardingOff: {
+		editStatus: func(s *status.Status) {
+			s.Findings = []status.Finding{{
+				Name:     string(forwardingOff),
+				Severity: status.SeverityProblem,
+				Effect:   "No client is served.",
+				Evidence: "it is 0",
+				Advice:   "Set it.",
+			}}
+		},
+		sourceTest: "cmd/luavs/internal/watch/watcher_test.go TestProblemIsRecordedOnceAcrossRestarts",
+	},
 }
 
-func reported(name model.ProblemName, sourceTest string) provocation {
-	return provocation{sourceTest: sourceTest, fact: func(s *status.Status) { s.Reported = append(s.Reported, model.NewProblem(name, "evidence")) }}
+const clusterSourceTest = "luaapi/reload/problems_test.go TestAClusterReportsItsProblems"
+
+// injectCluster returns a provocation that puts a state of the cluster into the status.
+func injectCluster(sourceTest string, cluster share.Status) provocation {
+	return provocation{sourceTest: sourceTest, editStatus: func(s *status.Status) { s.Share = &cluster }}
 }
 
-func inCluster(s share.Status) provocation {
-	return provocation{sourceTest: "luaapi/reload/problems_test.go TestAClusterReportsItsProblems", fact: func(all *status.Status) { all.Share = &s }}
+// injectProblem returns a provocation that puts a problem of the daemon into the status.
+func injectProblem(name model.ProblemName, sourceTest string) provocation {
+	add := func(s *status.Status) { s.Reported = append(s.Reported, model.NewProblem(name, "evidence")) }
+	return provocation{sourceTest: sourceTest, editStatus: add}
 }
 
-// spoilAPIKey gives the API a certificate, and then a key that does not belong to it.
-func spoilAPIKey(r *rig, isBroken bool) {
-	issue := func(name string) string {
-		template := checktest.CertificateFor("lb", time.Now(), time.Now().Add(90*day))
-		return checktest.NewAuthority(r.T).Issue(r.T, r.dir, name, template, true)
+// The following functions return steps with which a provocation can begin or end.
+
+func loading(source string) func(*rig) {
+	return func(r *rig) { r.load(source) }
+}
+
+func commanding(command engine.Order) func(*rig) {
+	return func(r *rig) { r.command(command) }
+}
+
+func waiting(d time.Duration) func(*rig) {
+	return func(*rig) { advance(d) }
+}
+
+func creatingAPIKey(lifetime time.Duration) func(*rig) {
+	return func(r *rig) {
+		key := &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(lifetime)}
+		_, err := r.keys.Change(r.Context(), admin.KeyRequest{New: key})
+		r.must(err)
 	}
-	used := issue("used")
-	if !isBroken {
-		return
+}
+
+// flap causes just enough short outages for a server to count as flapping.
+func flap(r *rig) {
+	for range journal.FlapOutages {
+		r.setBroken(true)
+		advance(4 * time.Second)
+		r.setBroken(false)
+		advance(4 * time.Second)
 	}
+}
+
+// removeStateDir makes saving fail, and gives a command that cannot be saved. The command must warn about that.
+func removeStateDir(r *rig) {
+	r.must(os.RemoveAll(r.stateDir))
+
+	result := r.setWeightOfWeb1(5)
+
+	if want := "a restart would undo it"; !strings.Contains(result.Warning, want) {
+		r.Errorf("got the warning %q, want %q in it", result.Warning, want)
+	}
+}
+
+func restoreStateDir(r *rig) { r.must(os.Mkdir(r.stateDir, 0o700)) }
+
+// mismatchAPIKey gives the API a certificate, and then replaces its private key with that of another certificate.
+func mismatchAPIKey(r *rig) {
+	used := r.issueCertificate("api")
 	pair, err := credential.NewPair(credential.PEM{Path: used + ".crt"}, credential.PEM{Path: used + ".key"})
 	r.must(err)
 	r.prepare = func(p *process) { p.api.pair = pair }
-	r.restart(healthy, nil)
-	r.must(os.Rename(issue("other")+".key", used+".key"))
+	r.restart(healthyShop)
+
+	other := r.issueCertificate("other")
+	r.must(os.Rename(other+".key", used+".key"))
 }
 
-const pairedVIP = healthy + `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10" }`
+// issueCertificate writes a certificate and its key to the state directory. It returns their path without extension.
+func (r *rig) issueCertificate(name string) string { return issueFor90Days(r.T, r.stateDir, name) }
 
-func removeState(r *rig, isBroken bool) {
-	if !isBroken {
-		r.must(os.Mkdir(r.dir, 0o700))
-		return
-	}
-	r.must(os.RemoveAll(r.dir))
-	warning := r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5)})[0].Warning
-	if !strings.Contains(warning, "a restart would undo it") {
-		r.Errorf("the command warns %q", warning)
-	}
+// issueFor90Days writes a self-signed certificate to NAME.crt and its key to NAME.key in a directory. It returns their
+// path without the extension.
+func issueFor90Days(t *testing.T, dir, name string) string {
+	const selfSigned = true
+	template := checktest.CertificateFor("lb", time.Now(), time.Now().Add(90*day))
+	return checktest.NewAuthority(t).Issue(t, dir, name, template, selfSigned)
 }
 
-var shopKey = ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
-
-var provocations = map[model.ProblemName]provocation{
-	model.ProblemServerDown: {source: `shop { check = web1(function() return false, "full" end) }`},
-	model.ProblemServerFlapping: {
-		source: `shop { check = check.lua { every = "2s", fall = 1, rise = 1, function(rs) return not broken() or rs.name ~= "web1" end } }`,
-		set: func(r *rig, isBroken bool) {
-			if !isBroken {
-				pass(journal.FlapGap)
-				return
-			}
-			for range journal.FlapOutages {
-				r.setBroken(true)
-				pass(4 * time.Second)
-				r.setBroken(false)
-				pass(4 * time.Second)
-			}
-		},
-	},
-	model.ProblemServerSuspect: {raised: true, sourceTest: "engine/observe_test.go TestTheStatusExplainsASuspect"},
-	model.ProblemServerDegraded: {source: checked, of: []string{"web1"},
-		result: checks.Result{Outcome: checks.Degraded, Reason: "busy"}},
-	model.ProblemCertificateExpiring: {
-		source: checked, of: []string{"web1"}, result: checks.Result{Outcome: checks.Degraded,
-			Cause: checks.TLS, Reason: "certificate expires"},
-	},
-	model.ProblemCheckBroken: {source: `shop { check = web1(function() error "not JSON" end) }`},
-	model.ProblemRollStopped: {set: func(r *rig, isBroken bool) {
-		r.command(engine.Order{Do: map[bool]string{true: engine.DoDrain, false: engine.DoResume}[isBroken],
-			Server: "web1", Owner: roll.Stopped})
-	}},
-	model.ProblemRemedyGaveUp: {source: `shop { check = web1(function() return false end) }
-		on("down", remedy { max = 1, backoff = "2s", function() end })`},
-
-	model.ProblemServiceAffected: {source: `shop { check = check.lua { every = "2s", function() return not broken() end } }`},
-	model.ProblemRoleMissing: {source: `monitor "db" { real_server "192.168.0.1:80",
-		check = check.lua { every = "2s", function() return broken() and "standby" or true end } }`},
-	model.ProblemKernelRejected: {set: func(r *rig, isBroken bool) {
-		r.kernel.rejects.Store(isBroken)
-		r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5)})
-	}},
-	model.ProblemServiceForeign: {source: `-- none`, set: func(r *rig, isBroken bool) {
-		op := map[bool]ipvs.Op{true: ipvs.AddService, false: ipvs.DelService}[isBroken]
-		r.kernel.Apply([]ipvs.Change{{Op: op, Service: ipvs.Service{ServiceKey: shopKey, Scheduler: "rr"}}})
-		r.load(`shop { existing = "refuse" }`)
-	}},
-	model.ProblemServiceContested: {set: func(r *rig, isBroken bool) {
-		for i := 0; isBroken && i < 6; i++ {
-			r.kernel.Apply([]ipvs.Change{{Op: ipvs.SetService,
-				Service: ipvs.Service{ServiceKey: shopKey, Scheduler: "sed"}}})
-			pass(5 * time.Second)
-		}
-	}},
-	model.ProblemDecisionFailed:  {set: reloading(`shop { policy = function() error "oops" end }`, healthy)},
-	model.ProblemDecisionProblem: {set: reloading(`shop { policy = function(vs) return vs:up(), { problem = "two primaries" } end }`, healthy)},
-	model.ProblemRemovalsDelayed: {source: `shop { max_change = { 1, within = "1h" }, check = check.lua { every = "2s", function() return not broken() end } }`},
-	model.ProblemFailureUnconfirmed: {
-		source: `shop { check = check.lua { every = "3m", fall = 10, function() return not broken() end } }`,
-		set:    func(*rig, bool) { pass(3 * time.Minute) },
-	},
-	model.ProblemSourceFailed: {source: `shop { servers_from = source.lua { every = "2s", function()
-		if broken() then return nil, "token refused" end
-		return { "192.168.0.3:80" } end } }`},
-	model.ProblemServerIgnored: {set: func(r *rig, isBroken bool) {
-		if isBroken {
-			r.command(engine.Order{Do: engine.DoAdd, Server: "192.168.0.3:81", Service: "shop"})
-		}
-		reloading(`shop { forward = "dr" }`, healthy)(r, isBroken)
-	}},
-	model.ProblemSorryPageFailed: {set: reloading(`shop { sorry_redirect = "https://status.example.org/" }`, healthy)},
-	model.ProblemPinFailed: {raised: true,
-		sourceTest: "engine/vrrp_pin_test.go TestAKernelWithoutFOIsAProblemAndKeepsBalancing"},
-
-	model.ProblemIsolated: {
-		source: `isolation { hosts = 2, services = 1, hold = "1h" }` + checked, of: []string{"web1", "web2"},
-		result: checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: "no answer"},
-	},
-	model.ProblemChecksLate: {source: `probes { at_once = 1 }
-		shop { check = check.lua { every = "2s", timeout = "20s", function() sleep(broken() and 5 or 0) return true end } }`},
-	model.ProblemObserveLate: {raised: true,
-		sourceTest: "engine/observe_test.go TestCountingConnectionsTooRarelyIsAProblemForABusyService"},
-	model.ProblemFunctionFailed: {source: healthy + `on("change", function() assert(not broken()) end)`, set: func(r *rig, isBroken bool) {
-		r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: new(5 + boolCount(isBroken))})
-	}},
-	model.ProblemJobFailed: {source: `every("2s", function() assert(not broken()) end)`},
-	model.ProblemNotifierFailed: {source: `local say = notify.call { gather = "1s", refresh = "5s", function() return not broken() end }
-		every("5s", function() say "hello" end)`},
-	model.ProblemDataStale: {raised: true,
-		sourceTest: "luaapi/reload/followed_test.go TestFollowedDataDeclaresVirtualServers"},
-	model.ProblemPolicyRestarted: {
-		sourceTest: "luaapi/reload/restart_test.go TestAPolicyOverItsMemoryLimitIsRestarted",
-		set: func(r *rig, isBroken bool) {
-			r.edit = func(c *engine.Config) { c.Restarted = map[bool]string{true: "once"}[isBroken] }
-			r.load(healthy)
-		},
-	},
-
-	model.ProblemVIPUnfit: {source: healthy + `announce "203.0.113.10" { fit = function() return not broken(), "told so" end }`},
-	model.ProblemTrackFailed: {source: healthy + `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10",
-		track = { { check.lua { every = "2s", function() return not broken() end }, name = "proxy", weight = -20 } } }`},
-	model.ProblemVIPFault: {set: func(r *rig, isBroken bool) {
-		r.kernel.SetInterfaces("eth0")
-		reloading(strings.Replace(pairedVIP, "id =", `sync = "eht1", id =`, 1), pairedVIP)(r, isBroken)
-	}},
-	model.ProblemPeerGone: {
-		source: pairedVIP, saves: true, sourceTest: "engine/vrrp/peer_test.go TestARestartRemembersThePeer",
-		set: func(r *rig, isBroken bool) {
-			if isBroken {
-				r.store.Records("peer").Keep("web", "10.0.0.3")
-			} else {
-				r.command(engine.Order{Do: engine.DoResume, Server: "web"})
-			}
-			r.restart(pairedVIP, nil)
-		},
-	},
-	model.ProblemClusterUnreachable: inCluster(share.Status{Problems: []string{"alone"}}),
-	model.ProblemClusterDisagrees: inCluster(share.Status{Directors: []share.Director{{Name: "lb2"}},
-		Problems: []string{"lb2 abstains"}}),
-	model.ProblemPeerUnreachable: {
-		sourceTest: "luaapi/reload/share_peers_test.go TestPeersReportWhoCannotBeReached",
-		fact: func(s *status.Status) {
-			s.Share = &share.Status{Peers: []share.Peer{{Problem: "lb2 cannot be reached"}}}
-		},
-	},
-	model.ProblemDirectorGone: {
-		sourceTest: "luaapi/reload/share_crash_test.go TestShareReportsACrashButNoCleanStop",
-		fact:       func(all *status.Status) { all.Share = &share.Status{Missing: []string{"lb2"}} },
-	},
-	model.ProblemCutOff: inCluster(share.Status{CutOff: true}),
-
-	model.ProblemPolicyRejected: reported(model.ProblemPolicyRejected,
-		"luaapi/reload/problems_test.go TestEachRejectedPolicyIsAProblem"),
-	model.ProblemPolicyUnsaved: reported(model.ProblemPolicyUnsaved,
-		"luaapi/reload/start_test.go TestPoliciesThatAreTooLargeAreNotSaved"),
-	model.ProblemStateUnwritable: {saves: true, set: removeState},
-	model.ProblemStateLost: {saves: true, set: func(r *rig, isBroken bool) {
-		if isBroken {
-			r.restart(healthy, func() { r.must(os.WriteFile(r.dir+"/state.db", []byte("damaged"), 0o600)) })
-		} else {
-			r.must(os.Remove(r.dir + "/lost"))
-		}
-	}},
-	model.ProblemCommandUnsaved:  {saves: true, set: removeState},
-	model.ProblemTLSFilesInvalid: {saves: true, set: spoilAPIKey},
-	model.ProblemKeyExpiring: {ahead: 80 * day, set: func(r *rig, isBroken bool) {
-		lifetime := map[bool]time.Duration{true: 90 * day, false: 180 * day}[isBroken]
-		_, err := r.keys.Change(r.Context(),
-			admin.KeyRequest{New: &admin.Key{Name: "deploy", Role: admin.RoleRead, Until: time.Now().Add(lifetime)}})
-		r.must(err)
-	}},
-	model.ProblemDashboardFailed: {saves: true, set: func(r *rig, isBroken bool) {
-		r.prepare = nil
-		if isBroken {
-			r.prepare = func(p *process) { p.dashboard = openDashboard(DashboardConfig{Addr: r.kernel.taken}, p.log) }
-		}
-		r.restart(healthy, nil)
-	}},
-	model.ProblemDiagnosisFailed: reported(model.ProblemDiagnosisFailed,
-		"cmd/luavs/internal/watch/problems_test.go TestAnUnreadableConnectionTableIsAProblem"),
-
-	"forwarding-off": {sourceTest: "cmd/luavs/internal/watch/watcher_test.go TestProblemIsRecordedOnceAcrossRestarts", fact: func(s *status.Status) {
-		s.Findings = []status.Finding{{Name: "forwarding-off", Severity: status.SeverityProblem,
-			Effect: "No client is served.", Evidence: "it is 0", Advice: "Set it."}}
-	}},
+func (r *rig) setWeightOfWeb1(weight int) engine.Ordered {
+	return r.command(engine.Order{Do: engine.DoWeight, Server: "web1", Weight: &weight})[0]
 }
 
-const day = 24 * time.Hour
+// editShopInKernel changes the shop's service in the kernel, as another program would.
+func (r *rig) editShopInKernel(op ipvs.Op, scheduler string) {
+	r.kernel.Apply([]ipvs.Change{{Op: op, Service: ipvs.Service{ServiceKey: shopKey, Scheduler: scheduler}}})
+}
 
-// provoke runs f with a rig on which all is well, and a function that makes the problem begin or end.
-func provoke(t *testing.T, name model.ProblemName, f func(r *rig, set func(isBroken bool))) {
+// provoke runs a test in virtual time, on a rig that has the policy of a problem's provocation and on which all is
+// well. The test calls setBroken to make the problem begin and end.
+func provoke(t *testing.T, name model.ProblemName, test func(r *rig, setBroken func(bool))) {
 	p := provocations[name]
-	other, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+
+	// This socket occupies an address, on which sorry pages and the dashboard then fail to listen.
+	occupant, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer occupant.Close()
+
+	r := &rig{
+		kernel:         &faultyKernel{Memory: ipvs.NewMemory(), takenAddr: occupant.Addr().(*net.TCPAddr).AddrPort()},
+		editStatus:     p.editStatus,
+		keyClockOffset: p.keyClockOffset,
 	}
-	defer other.Close()
-	r := &rig{kernel: &faultyKernel{Memory: ipvs.NewMemory(), taken: netip.MustParseAddrPort(other.Addr().String())},
-		fact: p.fact, ahead: p.ahead}
-	if p.saves {
-		r.dir = t.TempDir() + "/state"
+	r.editConfig = func(c *model.Config) { p.editConfig(r, name, c) }
+	if p.needsStateDir {
+		r.stateDir = filepath.Join(t.TempDir(), "state")
 	}
-	r.edit = func(c *engine.Config) { p.editConfig(r, name, c) }
+
 	synctest.Test(t, func(t *testing.T) {
 		r.T = t
 		r.start()
-		defer func() { r.stop() }()
-		r.load(p.policy())
-		pass(time.Minute)
-		if all, health := r.open(); health.Condition != outlook.Well {
-			t.Fatalf("at first: %v; %+v", health, all)
-		}
-		f(r, func(isBroken bool) {
-			r.setBroken(isBroken)
-			if p.set != nil {
-				p.set(r, isBroken)
-			}
-		})
+		defer func() { r.stop() }() // A restart replaces r.stop.
+		r.load(p.source())
+		advance(time.Minute)
+		r.expectWell("at first")
+
+		test(r, func(isBroken bool) { p.setBroken(r, isBroken) })
 	})
 }
 
-func (p provocation) policy() string {
-	if p.source == "" {
-		return healthy
+func (p provocation) setBroken(r *rig, isBroken bool) {
+	r.setBroken(isBroken)
+
+	step := p.end
+	if isBroken {
+		step = p.begin
 	}
-	return p.source
+	if step != nil {
+		step(r)
+	}
 }
 
-func (p provocation) editConfig(r *rig, name model.ProblemName, c *engine.Config) {
-	if p.raised {
+func (p provocation) source() string { return cmp.Or(p.policy, healthyShop) }
+
+// editConfig puts the fields injectForWeb1, affected and result into effect.
+func (p provocation) editConfig(r *rig, name model.ProblemName, c *model.Config) {
+	if p.injectForWeb1 {
 		c.Problems = func() []model.Problem {
-			raised := model.NewProblem(name, "evidence")
-			raised.Service, raised.Addr = shopKey.String(), "192.168.0.1:80"
-			return slices.Repeat([]model.Problem{raised}, boolCount(r.isBroken.Load()))
+			if !r.isBroken.Load() {
+				return nil
+			}
+			problem := model.NewProblem(name, "evidence")
+			problem.Service = shopKey.String()
+			problem.Addr = web1Addr
+			return []model.Problem{problem}
 		}
 	}
-	if p.of == nil {
+
+	if len(p.affected) == 0 {
 		return
 	}
 	for i := range c.Services[0].Servers {
 		srv := &c.Services[0].Servers[i]
-		srv.Checks = slices.Clone(srv.Checks) // servers share them
-		srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result {
-			if r.isBroken.Load() && slices.Contains(p.of, srv.Name) {
+		replaceProbe(srv, func() checks.Result {
+			if r.isBroken.Load() && slices.Contains(p.affected, srv.Name) {
 				return p.result
 			}
 			return checks.Result{Outcome: checks.Pass}
 		})
 	}
+}
+
+// replaceProbe makes the first check of a server get its results from a function.
+func replaceProbe(srv *model.Server, result func() checks.Result) {
+	// The servers of a service share one slice of checks.
+	srv.Checks = slices.Clone(srv.Checks)
+	srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result { return result() })
 }

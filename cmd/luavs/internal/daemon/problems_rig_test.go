@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -14,8 +14,11 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/checkpath"
 	"luavs/engine/journal"
 	"luavs/engine/logtest"
 	"luavs/engine/metrics"
@@ -28,20 +31,29 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// listeners are what the policy of a rig begins with. They print what they hear. Its code is broken while the store
-// says so.
-const listeners = `
-local function broken() return store.get("broken") end
+// policyPrelude is put before each policy that a rig loads. Its notifier and its event handlers print what they are
+// told about problems. It also defines these functions for the policy:
+//
+//   - broken() is true between the calls setBroken(true) and setBroken(false) of the test.
+//   - shop(fields) declares the virtual server "shop", with the real servers web1 and web2.
+//   - web1(f) is a check that passes, except that it returns the result of f for web1 while broken() is true.
+const policyPrelude = `
 notify.call { services = "*", gather = "2s", pause = 0, function(message)
   for _, alert in ipairs(message.alerts) do print("alert " .. alert.kind .. " " .. alert.name) end
 end }
 for _, kind in ipairs { "problem", "resolved" } do
   on(kind, function(ev) print("event " .. ev.kind .. " " .. ev.name .. ": " .. ev.reason) end)
 end
+
+local function broken() return store.get("broken") end
+
 local function shop(fields)
-  fields.name, fields[1], fields[2] = "shop", real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" { name = "web2" }
+  fields.name = "shop"
+  fields[1] = real_server "192.168.0.1:80" { name = "web1" }
+  fields[2] = real_server "192.168.0.2:80" { name = "web2" }
   return virtual_server "10.0.0.1:80" (fields)
 end
+
 local function web1(result)
   return check.lua { every = "2s", function(rs)
     if broken() and rs.name == "web1" then return result() end
@@ -50,13 +62,21 @@ local function web1(result)
 end
 `
 
-const rigPolicy = "shop.lua"
+// These identify the rig's policy, and the virtual server and first real server that shop() declares.
+const (
+	rigPolicy = "shop.lua"
+	web1Addr  = "192.168.0.1:80"
+)
 
-// A faultyKernel rejects changes while it is told to, and has sorry pages listen on a port that is in use.
+var shopKey = ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
+
+// A faultyKernel is a simulated kernel that can reject all changes.
 type faultyKernel struct {
 	*ipvs.Memory
 	rejects atomic.Bool
-	taken   netip.AddrPort
+
+	// takenAddr is an address on which something else is listening.
+	takenAddr netip.AddrPort
 }
 
 func (k *faultyKernel) Apply(changes []ipvs.Change) []error {
@@ -66,55 +86,66 @@ func (k *faultyKernel) Apply(changes []ipvs.Change) []error {
 	return k.Memory.Apply(changes)
 }
 
-func (k *faultyKernel) Local(netip.AddrPort) netip.AddrPort { return k.taken }
+// Local tells the engine where a sorry page has to listen. The address is in use, so each sorry page fails.
+func (k *faultyKernel) Local(netip.AddrPort) netip.AddrPort { return k.takenAddr }
 
-// A rig is the parts of a daemon in virtual time. It loads its policy itself, and has no sockets.
+// A rig runs the parts of a daemon in virtual time. It opens no sockets, and loads its policy from a string.
 type rig struct {
 	*testing.T
 	*process
 	kernel *faultyKernel
-	dir    string // of the state; empty: it is kept in memory
 	policy *luaapi.Policy
 	stop   func()
 
+	// stateDir is the state directory. If it is empty, the state is kept in memory.
+	stateDir string
+
+	// printed has the output of the policy.
+	printed logtest.Text
+
+	// isBroken is true while the test provokes a problem.
 	isBroken atomic.Bool
-	prepare  func(*process)       // opens more for each process; may be nil
-	fact     func(*status.Status) // edits each status while isBroken; may be nil
-	edit     func(*engine.Config) // edits each config; may be nil
-	ahead    time.Duration        // how much later it is for keys, to save days of simulation
-	printed  logtest.Text
+
+	// These hooks may be nil. prepare sets up further parts of each new process, editConfig changes each policy before
+	// the engine gets it, and editStatus changes each status while isBroken is true.
+	prepare    func(*process)
+	editConfig func(*model.Config)
+	editStatus func(*status.Status)
+
+	// keyClockOffset makes the expiry of API keys be judged that much later, which saves simulating many days.
+	keyClockOffset time.Duration
 }
 
+// start starts a process without a policy.
 func (r *rig) start() {
-	log := slog.New(slog.DiscardHandler)
-	store := state.Volatile()
-	if r.dir != "" {
-		var err error
-		store, err = state.Open(r.dir, log)
-		r.must(err)
+	store := r.openStore()
+	p := &process{
+		config:    Config{Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second},
+		log:       discardLog,
+		store:     store,
+		dashboard: &dashboardPort{},
+		keys:      admin.NewKeysWithoutDashboard(store.Records("dashboard")),
 	}
-	r.process = &process{config: Config{Dataplane: Memory, PathMarks: engine.PathMarks, Resync: 5 * time.Second},
-		log: log, store: store, dashboard: &dashboardPort{}}
-	r.keys = admin.NewKeysWithoutDashboard(store.Records("dashboard"))
+	r.process = p
 	if r.prepare != nil {
-		r.prepare(r.process)
+		r.prepare(p)
 	}
-	r.assemble(r.kernel)
-	p := r.process
+	p.assemble(r.kernel)
 	p.engine.UseDirector(func(s *status.Status) {
 		p.describeDirector(s)
-		if r.ahead > 0 {
-			s.Reported = append(s.Reported, p.keys.Problems(s.Now.Add(r.ahead))...)
+		if r.keyClockOffset > 0 {
+			s.Reported = append(s.Reported, p.keys.Problems(s.Now.Add(r.keyClockOffset))...)
 		}
-		if r.fact != nil && r.isBroken.Load() {
-			r.fact(s)
+		if r.editStatus != nil && r.isBroken.Load() {
+			r.editStatus(s)
 		}
 	})
+
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { p.engine.Run(ctx) })
 	running.Go(func() { p.vips.Run(ctx) })
-	stopSaving := startSaving(store, log)
+	stopSaving := startSaving(store, discardLog)
 	r.stop = func() {
 		cancel()
 		running.Wait()
@@ -124,48 +155,62 @@ func (r *rig) start() {
 	}
 }
 
-// restart starts another process with a policy. It calls meanwhile, which may be nil, while none runs.
-func (r *rig) restart(source string, meanwhile func()) {
-	r.stop()
-	if meanwhile != nil {
-		meanwhile()
+func (r *rig) openStore() *state.Store {
+	if r.stateDir == "" {
+		return state.Volatile()
 	}
+	store, err := state.Open(r.stateDir, discardLog)
+	r.must(err)
+	return store
+}
+
+// restart replaces the process with a new one, which loads a policy.
+func (r *rig) restart(source string) {
+	r.stop()
 	r.start()
 	r.load(source)
 }
 
 func (r *rig) must(err error) {
 	r.Helper()
-	if err != nil {
-		r.Fatal(err)
-	}
+	must(r.T, err)
 }
 
-// load activates a version of the policy.
+// load replaces the policy, as a reload would. The source may use the functions of policyPrelude.
 func (r *rig) load(source string) {
 	r.Helper()
-	p, err := luaapi.Load(r.Context(), rigPolicy, []byte(listeners+source), luaapi.Options{
-		Kernel: r.kernel, Log: r.log, Store: r.store, VIPs: r.vips, Allow: scripttest.Everything,
-		Print: func(line string) { fmt.Fprintln(&r.printed, line) },
+	policy, err := luaapi.Load(r.Context(), rigPolicy, []byte(policyPrelude+source), luaapi.Options{
+		Kernel: r.kernel,
+		Log:    r.log,
+		Store:  r.store,
+		VIPs:   r.vips,
+		Allow:  scripttest.Everything,
+		Print:  func(line string) { fmt.Fprintln(&r.printed, line) },
 	})
 	r.must(err)
-	config := p.Config()
-	if r.edit != nil {
-		r.edit(&config)
+
+	config := policy.Config()
+	if r.editConfig != nil {
+		r.editConfig(&config)
 	}
 	r.must(r.engine.Load(r.Context(), config))
 	r.vips.Declare(config.VIPs)
+
 	if r.policy != nil {
 		r.must(r.policy.Close(r.Context()))
 	}
-	r.policy = p
+	r.policy = policy
 }
 
-func (r *rig) setBroken(is bool) {
-	r.isBroken.Store(is)
-	r.must(r.store.Values(rigPolicy).Set("broken", fmt.Append(nil, is), time.Time{}))
+// setBroken sets isBroken, and the result of broken() in Lua.
+func (r *rig) setBroken(isBroken bool) {
+	r.isBroken.Store(isBroken)
+	asJSON := []byte(strconv.FormatBool(isBroken))
+	var noExpiry time.Time
+	r.must(r.store.Values(rigPolicy).Set("broken", asJSON, noExpiry))
 }
 
+// command carries out an operator's command, and returns its result for each server.
 func (r *rig) command(o engine.Order) []engine.Ordered {
 	r.Helper()
 	servers, err := r.order(r.Context(), o)
@@ -173,65 +218,115 @@ func (r *rig) command(o engine.Order) []engine.Ordered {
 	return servers
 }
 
-func pass(d time.Duration) {
+// advance lets virtual time pass, and returns when all goroutines have done the work that was due by then.
+func advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// open returns the problems in the status, and the overall health.
-func (r *rig) open() (all []model.Problem, health outlook.Outlook) {
+// openProblems returns the problems of the director and of all its services, and the overall health.
+func (r *rig) openProblems() ([]model.Problem, outlook.Outlook) {
 	stream, err := r.status(r.Context())
 	r.must(err)
 	whole, err := stream.Collect()
 	r.must(err)
-	all = whole.Open
-	for _, p := range whole.Policies {
-		for _, s := range p.Services {
-			all = append(all, s.Open...)
+
+	problems := whole.Open
+	for _, policy := range whole.Policies {
+		for _, service := range policy.Services {
+			problems = append(problems, service.Open...)
 		}
 	}
 	view, err := outlook.Look(status.StreamOf(whole), nil, outlook.Query{})
 	r.must(err)
-	return all, view.Outlook
+	return problems, view.Outlook
 }
 
-// seenBy returns which readers show a problem now, and how often the others have heard of its beginning and its end.
-func (r *rig) seenBy(name model.ProblemName) map[string]int {
-	all, health := r.open()
-	families, err := metricsSource{status: r.status, policies: r.policies, custom: r.customMetrics}.collect(r.Context())
-	r.must(err)
-	var exposed strings.Builder
-	r.must(metrics.Write(&exposed, families))
-	printed := r.printed.String()
-	seen := map[string]int{
-		"status":         boolCount(slices.ContainsFunc(all, func(p model.Problem) bool { return p.Name == name })),
-		"overall health": boolCount(slices.ContainsFunc(health.Open, func(g outlook.ProblemGroup) bool { return g.Name == name })),
-		"metrics": boolCount(strings.Contains(exposed.String(),
-			fmt.Sprintf("luavs_open_problems{problem=%q", name))),
-		"alert":      strings.Count(printed, fmt.Sprintf("alert problem %s\n", name)),
-		"alert ends": strings.Count(printed, fmt.Sprintf("alert resolved %s\n", name)),
-		"event":      strings.Count(printed, fmt.Sprintf("event problem %s: ", name)),
-		"event ends": strings.Count(printed, fmt.Sprintf("event resolved %s: ", name)),
+// expectWell checks that the overall health says that all is well.
+func (r *rig) expectWell(when string) {
+	r.Helper()
+	problems, overall := r.openProblems()
+	if overall.Condition != outlook.Well {
+		r.Fatalf("%s: the overall health is %v, want well; the problems are %+v", when, overall, problems)
 	}
-	seen["history"], seen["history ends"] = r.recorded(name)
-	return seen
 }
 
-func boolCount(b bool) int { return int(boolValue(b)) }
+// visibility says what each part of the daemon that reports problems has made of one kind of problem.
+type visibility struct {
+	// These fields say whether the problem is shown at the moment.
+	InStatus, InOverallHealth, InMetrics bool
 
-// recorded counts the entries of the event history for the beginning and for the end of a problem.
-func (r *rig) recorded(name model.ProblemName) (began, ended int) {
-	own := map[model.ProblemName][2]journal.Kind{
-		model.ProblemServerDown: {journal.Down, journal.Up}, model.ProblemIsolated: {journal.Isolated,
-			journal.Connected},
-	}[name]
+	// These fields count the reports in the event history, to the notifier, and to the policy's event handlers.
+	History, Alerts, Events reports
+}
+
+// reports counts how often the beginning and the end of a problem were reported.
+type reports struct{ Began, Ended int }
+
+func (r *rig) visibilityOf(name model.ProblemName) visibility {
+	problems, overall := r.openProblems()
+	hasName := func(p model.Problem) bool { return p.Name == name }
+	groupHasName := func(g outlook.ProblemGroup) bool { return g.Name == name }
+	countPrinted := func(format string) int { return strings.Count(r.printed.String(), fmt.Sprintf(format, name)) }
+
+	return visibility{
+		InStatus:        slices.ContainsFunc(problems, hasName),
+		InOverallHealth: slices.ContainsFunc(overall.Open, groupHasName),
+		InMetrics:       strings.Contains(r.metricsText(), fmt.Sprintf("luavs_open_problems{problem=%q", name)),
+		History:         r.reportsInHistory(name),
+		Alerts:          reports{countPrinted("alert problem %s\n"), countPrinted("alert resolved %s\n")},
+		Events:          reports{countPrinted("event problem %s: "), countPrinted("event resolved %s: ")},
+	}
+}
+
+func (r *rig) metricsText() string {
+	source := metricsSource{status: r.status, policies: r.policies, custom: r.customMetrics}
+	families, err := source.collect(r.Context())
+	r.must(err)
+
+	var text strings.Builder
+	r.must(metrics.Write(&text, families))
+	return text.String()
+}
+
+// ownEntryKinds lists the problems that the event history records under other names than "problem" and "cleared".
+var ownEntryKinds = map[model.ProblemName]struct{ begin, end journal.Kind }{
+	model.ProblemServerDown: {journal.Down, journal.Up},
+	model.ProblemIsolated:   {journal.Isolated, journal.Connected},
+}
+
+func (r *rig) reportsInHistory(name model.ProblemName) (count reports) {
+	own := ownEntryKinds[name]
 	for _, e := range r.engine.Journal().Find(journal.Query{}).Entries {
 		opensProblem := e.Kind == journal.Problem && strings.HasPrefix(e.Reason, string(name)+": ")
-		began += boolCount(e.Kind == own[0] || opensProblem)
+		if opensProblem || e.Kind == own.begin {
+			count.Began++
+		}
 
-		recovers := e.Kind == own[1] && began > 0
+		// A server also comes up at the start, which is not the end of a problem.
+		recovers := e.Kind == own.end && count.Began > 0
 		clearsProblem := e.Kind == journal.Cleared && e.Reason == string(name)
-		ended += boolCount(recovers || clearsProblem)
+		if clearsProblem || recovers {
+			count.Ended++
+		}
 	}
-	return began, ended
+	return count
+}
+
+// These are the three stages of a problem, if everybody is told about it exactly once.
+var (
+	unreported = visibility{}
+	ongoing    = visibility{
+		InStatus: true, InOverallHealth: true, InMetrics: true,
+		History: reports{Began: 1}, Alerts: reports{Began: 1}, Events: reports{Began: 1},
+	}
+	resolved = visibility{History: reports{1, 1}, Alerts: reports{1, 1}, Events: reports{1, 1}}
+)
+
+// expect compares the visibility of a kind of problem.
+func (r *rig) expect(when string, name model.ProblemName, want visibility) {
+	r.Helper()
+	if diff := cmp.Diff(want, r.visibilityOf(name)); diff != "" {
+		r.Fatalf("%s: %s (-want +got):\n%s\nthe policy has printed:\n%s", when, name, diff, &r.printed)
+	}
 }

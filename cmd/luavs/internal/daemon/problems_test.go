@@ -1,18 +1,15 @@
 package daemon
 
 import (
-	"context"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"luavs/checks"
-	"luavs/checks/checktest"
 	"luavs/checks/credential"
 	"luavs/engine"
 	"luavs/engine/model"
@@ -20,173 +17,198 @@ import (
 	"luavs/engine/status"
 )
 
-func (r *rig) expect(when string, name model.ProblemName, shown, began, ended int) {
-	r.Helper()
-	want := map[string]int{
-		"status": shown, "overall health": shown, "metrics": shown,
-		"history": began, "alert": began, "event": began, "history ends": ended, "alert ends": ended, "event ends": ended,
-	}
-	if diff := cmp.Diff(want, r.seenBy(name)); diff != "" {
-		r.Fatalf("%s (-want +got):\n%s\nprinted:\n%s", when, diff, r.printed.String())
-	}
-}
+// The readers of a problem are the status, the overall health, the metrics, the event history, notifiers and the event
+// handlers of policies. These tests make problems begin and end (see provocation), and compare what the readers show.
 
 func TestEachKindOfProblemReachesEveryReader(t *testing.T) {
-	names := []model.ProblemName{"forwarding-off"}
+	names := []model.ProblemName{forwardingOff}
 	for _, kind := range model.ProblemKinds() {
-		if kind.Name != model.ProblemNoPolicy { // see TestNoPolicyIsAProblem
+		// Without a policy there are no notifiers or handlers, so that problem has a test of its own.
+		if kind.Name != model.ProblemNoPolicy {
 			names = append(names, kind.Name)
 		}
 	}
+
 	for _, name := range names {
 		t.Run(string(name), func(t *testing.T) {
-			if _, known := provocations[name]; !known {
+			if _, ok := provocations[name]; !ok {
 				t.Fatal("add a provocation for this kind of problem")
 			}
-			provoke(t, name, func(r *rig, set func(bool)) {
-				began := time.Now()
-				set(true)
-				pass(30*time.Second + name.Kind().After)
-				r.expect("while it lasts", name, 1, 1, 0)
-				r.expectComplete(name, began)
-				set(false)
-				pass(3 * time.Minute)
-				r.expect("afterwards", name, 0, 1, 1)
-				if all, health := r.open(); health.Condition != outlook.Well {
-					r.Errorf("afterwards: %v; %+v", health, all)
-				}
+			provoke(t, name, func(r *rig, setBroken func(bool)) {
+				start := time.Now()
+				setBroken(true)
+				advance(30*time.Second + name.Kind().After)
+				r.expect("while it lasts", name, ongoing)
+				r.expectComplete(name, start)
+
+				setBroken(false)
+				advance(3 * time.Minute)
+				r.expect("afterwards", name, resolved)
+				r.expectWell("afterwards")
 			})
 		})
 	}
 }
 
+// expectComplete checks that an open problem has all its parts, did not begin before start, and determines the overall
+// health.
+func (r *rig) expectComplete(name model.ProblemName, start time.Time) {
+	r.Helper()
+	problems, overall := r.openProblems()
+	i := slices.IndexFunc(problems, func(p model.Problem) bool { return p.Name == name })
+	p := problems[i]
+
+	if slices.Contains([]string{p.Evidence, p.Effect, p.Advice}, "") {
+		r.Errorf("got %+v, want evidence, an effect and advice", p)
+	}
+	isInPeriod := !p.Since.Before(start) && p.Since.Before(time.Now())
+	if !isInPeriod {
+		r.Errorf("it began at %v, want a time between %v and now", p.Since, start)
+	}
+
+	acceptable := []outlook.Condition{outlook.Bad}
+	if p.Severity != model.Critical {
+		acceptable = append(acceptable, outlook.Warn)
+	}
+	if !slices.Contains(acceptable, overall.Condition) {
+		r.Errorf("a %s problem makes the overall health %s, want one of %v", p.Severity, overall.Condition, acceptable)
+	}
+}
+
 func TestEachInjectedProblemNamesATestOfItsSource(t *testing.T) {
+	const repositoryRoot = "../../../.."
 	for name, p := range provocations {
-		if p.fact == nil && !p.raised && p.sourceTest == "" {
+		isInjected := p.editStatus != nil || p.injectForWeb1 || p.sourceTest != ""
+		if !isInjected {
 			continue
 		}
+
 		file, function, _ := strings.Cut(p.sourceTest, " ")
-		text, err := os.ReadFile("../../../../" + file)
-		if err != nil || !strings.Contains(string(text), "func "+function+"(") {
-			t.Errorf("%s: its sourceTest %q does not exist: %v", name, p.sourceTest, err)
+		source, err := os.ReadFile(filepath.Join(repositoryRoot, file))
+		if err != nil {
+			t.Errorf("%s: cannot read the file of its sourceTest %q: %v", name, p.sourceTest, err)
+		} else if !strings.Contains(string(source), "func "+function+"(") {
+			t.Errorf("%s: %s has no function %s", name, file, function)
 		}
 	}
 }
 
-// The released fields are filled from the list, and the list of an older daemon is made from them.
-func TestReleasedFieldsShowTheirProblems(t *testing.T) {
+// The status of an older daemon has no list of problems, but only fields with their text. SetOpen still fills those
+// fields, and a client must be able to rebuild the list from them.
+func TestAProblemCanBeRebuiltFromTheStatusFieldsOfOlderReleases(t *testing.T) {
 	for _, name := range []model.ProblemName{
 		model.ProblemPolicyRejected, model.ProblemStateLost, model.ProblemStateUnwritable, model.ProblemTLSFilesInvalid,
 		model.ProblemIsolated, model.ProblemChecksLate, model.ProblemPolicyRestarted, model.ProblemFunctionFailed,
 	} {
-		s, p := status.Status{Policies: []status.PolicyStatus{{Name: "other.lua"},
-			{Name: rigPolicy}}}, model.NewProblem(name, "evidence")
-		p.Policy, s.Policies[1].Isolated = rigPolicy, name == model.ProblemIsolated
-		s.SetOpen([]model.Problem{p})
+		problem := model.NewProblem(name, "evidence")
+		problem.Policy = rigPolicy
+		s := status.Status{Policies: []status.PolicyStatus{
+			{Name: "other.lua"},
+			{Name: rigPolicy, Isolated: name == model.ProblemIsolated},
+		}}
+		s.SetOpen([]model.Problem{problem})
 		s.Open = nil
 
 		got := outlook.DirectorProblems(s)
+
 		if len(got) != 1 {
 			t.Fatalf("%s: the fields give %+v, want one problem", name, got)
 		}
 		if got[0].Name != name {
 			t.Errorf("the fields give the problem %s, want %s", got[0].Name, name)
 		}
-		if got[0].Evidence != p.Evidence {
-			t.Errorf("%s: the fields give the evidence %q, want %q", name, got[0].Evidence, p.Evidence)
+		if got[0].Evidence != problem.Evidence {
+			t.Errorf("%s: the fields give the evidence %q, want %q", name, got[0].Evidence, problem.Evidence)
 		}
 	}
 }
 
 func TestARestartDoesNotResolveALostPeer(t *testing.T) {
-	provoke(t, model.ProblemPeerGone, func(r *rig, set func(bool)) {
-		set(true)
-		pass(2 * time.Minute)
-		r.restart(pairedVIP, nil)
-		pass(2 * time.Minute)
-		r.expect("after a restart", model.ProblemPeerGone, 1, 1, 0)
+	provoke(t, model.ProblemPeerGone, func(r *rig, setBroken func(bool)) {
+		setBroken(true)
+		advance(2 * time.Minute)
+
+		r.restart(shopWithVRRP)
+		advance(2 * time.Minute)
+
+		r.expect("after a restart", model.ProblemPeerGone, ongoing)
 	})
 }
 
-func TestAKilledRollIsAProblem(t *testing.T) {
+// `luavs roll` drains one server after the other under its own name. If it is killed, its last drain stays for ever.
+func TestADrainThatOutlastsItsRollIsAProblem(t *testing.T) {
 	const name = model.ProblemRollStopped
+	const owner = model.RunningRollPrefix + "abc"
 	provoke(t, name, func(r *rig, _ func(bool)) {
-		const owner = model.RunningRollPrefix + "abc"
 		r.command(engine.Order{Do: engine.DoDrain, Server: "web1", Owner: owner, Grace: "1m"})
-		pass(4 * time.Minute)
-		r.expect("while it may still run", name, 0, 0, 0)
-		pass(2 * time.Minute)
-		r.expect("after its time limits", name, 1, 1, 0)
-		if all, _ := r.open(); !strings.HasSuffix(all[0].Advice, "luavs resume --owner roll-abc 192.168.0.1:80") {
-			r.Errorf("the advice is %q", all[0].Advice)
+		advance(4 * time.Minute)
+		r.expect("while the roll may still be running", name, unreported)
+
+		advance(2 * time.Minute)
+		r.expect("after the roll's time limits", name, ongoing)
+		problems, _ := r.openProblems()
+		const wantCommand = "luavs resume --owner roll-abc 192.168.0.1:80"
+		if got := problems[0].Advice; !strings.HasSuffix(got, wantCommand) {
+			r.Errorf("got the advice %q, want it to end with %q", got, wantCommand)
 		}
+
 		r.command(engine.Order{Do: engine.DoResume, Server: "web1", Owner: owner})
-		pass(time.Minute)
-		r.expect("afterwards", name, 0, 1, 1)
+		advance(time.Minute)
+		r.expect("after that command", name, resolved)
 	})
 }
 
-func TestTheCertificateOfTheAPIExpires(t *testing.T) {
-	now := time.Now()
-	path := checktest.NewAuthority(t).Issue(t, t.TempDir(), "api",
-		checktest.CertificateFor("lb", now, now.Add(90*day)), true)
+func TestTheCertificateOfTheAPIIsAProblemTwoWeeksBeforeItExpires(t *testing.T) {
+	path := issueFor90Days(t, t.TempDir(), "api")
 	pair, err := credential.NewPair(credential.PEM{Path: path + ".crt"}, credential.PEM{Path: path + ".key"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for after, want := range map[time.Duration]int{75 * day: 0, 77 * day: 1} {
-		problems := apiPort{pair: pair}.problems(now.Add(after))
+	must(t, err)
+
+	for age, want := range map[time.Duration]int{75 * day: 0, 77 * day: 1} {
+		problems := apiPort{pair: pair}.problems(time.Now().Add(age))
+
 		if got := model.EvidenceOf(problems, model.ProblemCertificateExpiring); len(got) != want {
-			t.Errorf("after %v: %q", after, got)
+			t.Errorf("after %v: got the problems %q, want %d", age, got, want)
 		}
 	}
 }
 
-// expectComplete checks that a problem has all its parts, and decides the overall health.
-func (r *rig) expectComplete(name model.ProblemName, began time.Time) {
-	all, health := r.open()
-	p := all[slices.IndexFunc(all, func(p model.Problem) bool { return p.Name == name })]
-	if slices.Contains([]string{p.Evidence, p.Effect, p.Advice}, "") {
-		r.Errorf("got %+v, want evidence, an effect and advice", p)
-	}
-	isInPeriod := !p.Since.Before(began) && p.Since.Before(time.Now())
-	if !isInPeriod {
-		r.Errorf("it began at %v, want a time between %v and now", p.Since, began)
-	}
-	acceptable := []outlook.Condition{outlook.Bad}
-	if p.Severity != model.Critical {
-		acceptable = append(acceptable, outlook.Warn)
-	}
-	if !slices.Contains(acceptable, health.Condition) {
-		r.Errorf("with a %s problem, the overall health is %s", p.Severity, health.Condition)
-	}
-}
-
-// Without a policy there is neither a notifier nor a handler.
-func TestNoPolicyIsAProblem(t *testing.T) {
-	provoke(t, model.ProblemNoPolicy, func(r *rig, _ func(bool)) {
+func TestHavingNoPolicyIsAProblem(t *testing.T) {
+	const name = model.ProblemNoPolicy
+	provoke(t, name, func(r *rig, _ func(bool)) {
 		r.must(r.engine.Unload(r.Context(), rigPolicy))
-		pass(time.Minute)
-		if seen := r.seenBy(model.ProblemNoPolicy); seen["status"]+seen["overall health"]+seen["metrics"]+seen["history"] != 4 {
-			r.Errorf("seen by %v", seen)
+		advance(time.Minute)
+
+		// Notifiers and event handlers belong to a policy, so there are none to tell.
+		r.expect("without a policy", name, visibility{
+			InStatus: true, InOverallHealth: true, InMetrics: true, History: reports{Began: 1},
+		})
+
+		r.load(healthyShop)
+		advance(time.Minute)
+
+		got := r.visibilityOf(name)
+		if got.InStatus {
+			r.Error("with a policy: the status shows the problem, want it gone")
 		}
-		r.load(healthy)
-		pass(time.Minute)
-		if seen := r.seenBy(model.ProblemNoPolicy); seen["status"]+seen["alert"] != 0 || seen["history ends"] != 1 {
-			r.Errorf("with a policy, seen by %v", seen)
+		if got.Alerts.Began > 0 {
+			r.Errorf("with a policy: got %d alerts that the problem begins, want none", got.Alerts.Began)
+		}
+		if got.History.Ended != 1 {
+			r.Errorf("with a policy: the history has %d entries for its end, want 1", got.History.Ended)
 		}
 	})
 }
 
-func TestABlipIsNotReported(t *testing.T) {
-	provoke(t, model.ProblemPolicyRejected, func(r *rig, set func(bool)) {
+func TestAProblemThatLastsOnlySecondsIsNotReported(t *testing.T) {
+	provoke(t, model.ProblemPolicyRejected, func(r *rig, setBroken func(bool)) {
 		for range 10 {
-			set(true)
-			pass(4 * time.Second)
-			set(false)
-			pass(7 * time.Second)
+			setBroken(true)
+			advance(4 * time.Second)
+			setBroken(false)
+			advance(7 * time.Second)
 		}
-		r.expect("after blips", model.ProblemPolicyRejected, 0, 0, 0)
+
+		r.expect("after ten brief faults", model.ProblemPolicyRejected, unreported)
 	})
 }
 
@@ -196,108 +218,151 @@ func TestReloadsAndRestartsRepeatNoProblem(t *testing.T) {
 		model.ProblemRemedyGaveUp,
 	} {
 		t.Run(string(name), func(t *testing.T) {
-			provoke(t, name, func(r *rig, set func(bool)) {
-				source := provocations[name].policy()
-				r.dir = t.TempDir()
-				r.restart(source, nil)
-				pass(time.Minute)
-				set(true)
-				pass(time.Minute)
-				r.load("\n\n" + source) // lines move
-				pass(time.Minute)
-				r.restart(source, func() { pass(time.Hour) })
-				pass(2 * time.Minute)
-				r.expect("after a reload and a restart", name, 1, 1, 0)
-				set(false)
-				pass(2 * time.Minute)
-				r.expect("afterwards", name, 0, 1, 1)
+			provoke(t, name, func(r *rig, setBroken func(bool)) {
+				source := provocations[name].source()
+				r.stateDir = t.TempDir()
+				r.restart(source)
+				advance(time.Minute)
+				setBroken(true)
+				advance(time.Minute)
+
+				// The reload changes the line numbers, which appear in the evidence of some problems.
+				r.load("\n\n" + source)
+				advance(time.Minute)
+				r.stop()
+				advance(time.Hour)
+				r.start()
+				r.load(source)
+				advance(2 * time.Minute)
+				r.expect("after a reload and a restart", name, ongoing)
+
+				setBroken(false)
+				advance(2 * time.Minute)
+				r.expect("afterwards", name, resolved)
 			})
 		})
 	}
 }
 
-func TestOneProblemHidesNoOtherButIsolationSilences(t *testing.T) {
-	provoke(t, model.ProblemIsolated, func(r *rig, set func(bool)) {
-		r.load(`isolation { hosts = 2, services = 1, hold = "1h" }
-			shop { check = check.tcp { every = "2s" }, policy = function() error "oops" end,
-			  servers_from = source.lua { every = "2s", allow_empty = true, function() return not broken() and {} or nil, "no route" end } }
-		`)
-		set(true)
-		pass(2 * time.Minute)
-		r.expect("isolation", model.ProblemIsolated, 1, 1, 0)
-		r.expect("what it cannot cause", model.ProblemDecisionFailed, 1, 1, 0)
-		if seen := r.seenBy(model.ProblemSourceFailed); seen["status"] != 1 || seen["overall health"]+seen["metrics"]+seen["alert"] != 0 {
-			r.Errorf("its consequence is seen by %v", seen)
+// A director is isolated if it has lost its network. Its sources then fail too, which needs no alert of its own.
+func TestIsolationHidesOnlyTheProblemsThatItCanCause(t *testing.T) {
+	provoke(t, model.ProblemIsolated, func(r *rig, setBroken func(bool)) {
+		r.load(`
+			isolation { hosts = 2, services = 1, hold = "1h" }
+			shop {
+			  check = check.tcp { every = "2s" },
+			  policy = function() error "oops" end,
+			  servers_from = source.lua { every = "2s", allow_empty = true, function()
+			    if broken() then return nil, "no route" end
+			    return {}
+			  end },
+			}`)
+
+		setBroken(true)
+		advance(2 * time.Minute)
+
+		r.expect("during isolation", model.ProblemIsolated, ongoing)
+		r.expect("during isolation", model.ProblemDecisionFailed, ongoing)
+		source := r.visibilityOf(model.ProblemSourceFailed)
+		if !source.InStatus {
+			r.Error("the status lacks the failed source, want it listed")
+		}
+		if source.InOverallHealth {
+			r.Error("the overall health has the failed source, want it hidden")
+		}
+		if source.InMetrics {
+			r.Error("the metrics have the failed source, want it hidden")
+		}
+		if source.Alerts.Began > 0 {
+			r.Errorf("got %d alerts about the failed source, want none", source.Alerts.Began)
 		}
 	})
 }
 
-func TestAProblemThatCannotBeSeenIsNotResolved(t *testing.T) {
+// While a server is down or its check is broken, nobody knows whether it is still degraded. Resolving the problem for
+// that time would send two needless alerts.
+func TestAProblemThatCannotBeObservedIsNotResolved(t *testing.T) {
 	provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
-		result := atomic.Pointer[checks.Result]{}
-		r.edit = func(c *engine.Config) {
-			srv := &c.Services[0].Servers[0]
-			srv.Checks = slices.Clone(srv.Checks) // servers share them
-			srv.Checks[0].Probe = checks.Func(func(context.Context, checks.Target) checks.Result { return *result.Load() })
+		var resultOfWeb1 atomic.Pointer[checks.Result]
+		r.editConfig = func(c *model.Config) {
+			replaceProbe(&c.Services[0].Servers[0], func() checks.Result { return *resultOfWeb1.Load() })
 		}
-		for name, impaired := range map[model.ProblemName]checks.Result{
-			model.ProblemServerDegraded:      provocations[model.ProblemServerDegraded].result,
-			model.ProblemCertificateExpiring: provocations[model.ProblemCertificateExpiring].result,
-		} {
-			result.Store(&impaired)
+		forAMinute := func(result checks.Result) {
+			resultOfWeb1.Store(&result)
+			advance(time.Minute)
+		}
+
+		for _, name := range []model.ProblemName{model.ProblemServerDegraded, model.ProblemCertificateExpiring} {
+			degraded := provocations[name].result
+			resultOfWeb1.Store(&degraded)
 			r.load(`shop { check = web1(function() return true end) }`)
-			for _, next := range []checks.Result{impaired, {Outcome: checks.Fail}, impaired, {Outcome: checks.Unknown}, impaired} {
-				result.Store(&next)
-				pass(time.Minute)
-			}
-			r.expect("after an outage and a broken check", name, 1, 1, 0)
-			result.Store(&checks.Result{Outcome: checks.Pass})
-			pass(time.Minute)
-			r.expect("afterwards", name, 0, 1, 1)
+
+			forAMinute(degraded)
+			forAMinute(checks.Result{Outcome: checks.Fail})
+			forAMinute(degraded)
+			forAMinute(checks.Result{Outcome: checks.Unknown})
+			forAMinute(degraded)
+			r.expect("after an outage and a broken check", name, ongoing)
+
+			forAMinute(checks.Result{Outcome: checks.Pass})
+			r.expect("after a pass", name, resolved)
 		}
 	})
 }
 
-func TestAnOutageEndsSoonAfterARestart(t *testing.T) {
+func TestAnOutageThatEndsDuringARestartIsResolvedSoon(t *testing.T) {
 	const name = model.ProblemServerDown
-	provoke(t, name, func(r *rig, set func(bool)) {
-		restart := func() { r.restart(provocations[name].policy(), nil) }
-		r.dir = t.TempDir()
-		restart()
-		set(true)
-		pass(time.Minute)
-		set(false)
-		restart()
-		pass(15 * time.Second)
-		r.expect("after a restart", name, 0, 1, 1)
+	provoke(t, name, func(r *rig, setBroken func(bool)) {
+		source := provocations[name].source()
+		r.stateDir = t.TempDir()
+		r.restart(source)
+		setBroken(true)
+		advance(time.Minute)
+
+		setBroken(false)
+		r.restart(source)
+		advance(15 * time.Second)
+
+		r.expect("after the restart", name, resolved)
 	})
 }
 
+// A director is ineligible ("unfit") for a virtual server that its kernel rejects. It is ineligible for the VIP of a
+// VRRP instance only if it has no other virtual server that works.
 func TestADirectorWhoseKernelRejectsItsVirtualServerIsIneligible(t *testing.T) {
+	const (
+		vipWeb     = `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10" } `
+		serviceTLS = `virtual_server "10.0.0.1:443" { name = "tls", real_server "192.168.0.1:443" }`
+	)
 	provoke(t, model.ProblemKernelRejected, func(r *rig, _ func(bool)) {
-		const vip = `vrrp "web" { interface = "eth0", id = 51, addresses = "203.0.113.10" } `
-		const second = `virtual_server "10.0.0.1:443" { name = "tls", real_server "192.168.0.1:443" }`
-		expect := func(when string, wantUnfit ...string) {
-			t.Helper()
-			pass(30 * time.Second)
-			stream, err := r.status(r.Context())
-			r.must(err)
-			view, err := outlook.Look(stream, nil, outlook.Query{Limit: 2})
-			r.must(err)
-			unfit := slices.DeleteFunc([]string{"web", "tls"}, func(name string) bool {
-				why, _ := view.WhyUnfit(name)
-				return why == ""
-			})
-			if !slices.Equal(unfit, wantUnfit) {
-				t.Errorf("%s: ineligible for %q, want %q", when, unfit, wantUnfit)
-			}
-		}
 		r.kernel.rejects.Store(true)
-		r.load(vip + healthy + second)
-		expect("one of two is rejected", "tls")
-		r.load(vip + second)
-		expect("the only one is rejected", "web", "tls")
+		r.load(vipWeb + healthyShop + serviceTLS)
+		r.expectUnfitFor("while one of two services is rejected", "tls")
+
+		r.load(vipWeb + serviceTLS)
+		r.expectUnfitFor("while the only service is rejected", "web", "tls")
+
 		r.kernel.rejects.Store(false)
-		expect("the kernel accepts it")
+		r.expectUnfitFor("once the kernel accepts it")
 	})
+}
+
+// expectUnfitFor lets some time pass, and then compares for which of "web" and "tls" the director is ineligible.
+func (r *rig) expectUnfitFor(when string, want ...string) {
+	r.Helper()
+	advance(30 * time.Second)
+	stream, err := r.status(r.Context())
+	r.must(err)
+	view, err := outlook.Look(stream, nil, outlook.Query{Limit: 2})
+	r.must(err)
+
+	var got []string
+	for _, name := range []string{"web", "tls"} {
+		if reason, _ := view.WhyUnfit(name); reason != "" {
+			got = append(got, name)
+		}
+	}
+	if !slices.Equal(got, want) {
+		r.Errorf("%s: the director is ineligible for %q, want %q", when, got, want)
+	}
 }

@@ -6,91 +6,116 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
+// A virtual server's field silence lists problems that operators do not want to hear about.
+
 func TestASilencedProblemReachesNoReader(t *testing.T) {
-	expectSilence(t, model.ProblemServerDown, model.ProblemDecisionFailed)
+	expectSilenceable(t, model.ProblemServerDown, model.ProblemDecisionFailed)
 }
 
 func TestExtendedEachProblemOfAVirtualServerCanBeSilenced(t *testing.T) {
-	isFinding := func(name model.ProblemName) bool { return name.Kind().IsFinding } // the diagnosis omits those itself
-	expectSilence(t, slices.DeleteFunc(model.SilenceableNames(), isFinding)...)
+	// The network diagnosis leaves out its own silenced findings, and the rig does not run it.
+	isFinding := func(name model.ProblemName) bool { return name.Kind().IsFinding }
+
+	expectSilenceable(t, slices.DeleteFunc(model.SilenceableNames(), isFinding)...)
 }
 
-func expectSilence(t *testing.T, names ...model.ProblemName) {
+// expectSilenceable provokes each problem while it is silenced, and checks that it is neither shown nor reported.
+func expectSilenceable(t *testing.T, names ...model.ProblemName) {
 	for _, name := range names {
 		t.Run(string(name), func(t *testing.T) {
-			provoke(t, name, func(r *rig, set func(bool)) {
-				edit := r.edit
-				r.edit = func(c *engine.Config) {
-					edit(c)
+			provoke(t, name, func(r *rig, setBroken func(bool)) {
+				editForProvocation := r.editConfig
+				r.editConfig = func(c *model.Config) {
+					editForProvocation(c)
 					for i := range c.Services {
 						c.Services[i].Silence = model.Silence{name}
 					}
 				}
-				r.load(provocations[name].policy())
-				set(true)
-				pass(30*time.Second + name.Kind().After)
-				seen := r.seenBy(name)
-				if name.Kind().HasOwnEvents { // the change of a server's state is still recorded
-					delete(seen, "history")
+				r.load(provocations[name].source())
+
+				setBroken(true)
+				defer setBroken(false)
+				advance(30*time.Second + name.Kind().After)
+
+				got := r.visibilityOf(name)
+				if name.Kind().HasOwnEvents {
+					got.History.Began = 0 // The history still records that a server has gone down.
 				}
-				for reader, times := range seen {
-					if times > 0 {
-						r.Errorf("it reaches %s", reader)
-					}
+				if got != unreported {
+					r.Errorf("got %+v, want the problem to reach no reader", got)
 				}
-				if all, health := r.open(); len(all) == 0 && health.Condition == outlook.Warn {
-					r.Errorf("the overall health is %v", health)
+				problems, overall := r.openProblems()
+				if len(problems) == 0 && overall.Condition == outlook.Warn {
+					r.Errorf("the overall health is %v, want no warning without a problem", overall)
 				}
-				set(false)
 			})
 		})
 	}
 }
 
 func TestSilencingAnOpenProblemIsNotCalledAFix(t *testing.T) {
-	const name = "forwarding-off"
-	const readers = `
-		notify.call { gather = "1s", pause = "1s", function(m) print("told " .. m.subject) end }
-		on("resolved", function(ev) print("reason " .. ev.reason) end)`
-	provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
-		policy := func(fields string) string {
-			return `virtual_server "10.0.0.9:80" { name = "loud", ` + fields + ` real_server "192.168.0.9:80" }
-				virtual_server "10.0.0.9:81" { silence = "forwarding-off", real_server "192.168.0.9:80" }` + readers
-		}
-		r.edit = nil
-		r.fact = func(s *status.Status) {
-			s.Findings = []status.Finding{{Name: name, Severity: status.SeverityProblem, Services: []string{"loud"}}}
-		}
-		for silenced, fields := range []string{"", `silence = "forwarding-off",`} {
-			r.load(policy(""))
-			r.setBroken(true)
-			pass(time.Minute)
-			r.load(policy(fields))
-			r.setBroken(false)
-			pass(time.Minute)
-			printed, recorded := r.printed.String(), 0
-			for _, e := range r.engine.Journal().Find(journal.Query{}).Entries {
-				recorded += boolCount(e.Kind == journal.Cleared && e.Reason == name+" was silenced")
-			}
-			if recorded != silenced {
-				r.Errorf("with %q, the history has %d silenced problems, want %d", fields, recorded, silenced)
-			}
-			for text, want := range map[string]int{
-				"told Resolved: forwarding-off no longer found": 1,
-				"told Resolved: forwarding-off silenced":        silenced,
-				"reason silenced: ":                             silenced,
-			} {
-				if got := strings.Count(printed, text); got != want {
-					r.Errorf("with %q, the policy printed %q %d times, want %d:\n%s", fields, text, got, want, printed)
+	// The problem concerns the virtual server "loud". That another one always silences it must make no difference.
+	policyWith := func(fieldsOfLoud string) string {
+		return `
+			virtual_server "10.0.0.9:80" { name = "loud", ` + fieldsOfLoud + ` real_server "192.168.0.9:80" }
+			virtual_server "10.0.0.9:81" { silence = "forwarding-off", real_server "192.168.0.9:80" }
+			notify.call { gather = "1s", pause = "1s", function(m) print("told " .. m.subject) end }
+			on("resolved", function(ev) print("reason " .. ev.reason) end)`
+	}
+	tests := []struct {
+		name                    string
+		fieldsAtEnd             string
+		wantFixed, wantSilenced int
+	}{
+		{name: "it is fixed", wantFixed: 1},
+		{name: "it is silenced", fieldsAtEnd: `silence = "forwarding-off",`, wantSilenced: 1},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
+				finding := status.Finding{
+					Name:     string(forwardingOff),
+					Severity: status.SeverityProblem,
+					Services: []string{"loud"},
 				}
-			}
-		}
-	})
+				r.editStatus = func(s *status.Status) { s.Findings = []status.Finding{finding} }
+				r.load(policyWith(""))
+				r.setBroken(true)
+				advance(time.Minute)
+
+				// In both cases, the diagnosis stops reporting the finding.
+				r.load(policyWith(tt.fieldsAtEnd))
+				r.setBroken(false)
+				advance(time.Minute)
+
+				r.expectPrinted("told Resolved: forwarding-off no longer found", tt.wantFixed)
+				r.expectPrinted("told Resolved: forwarding-off silenced", tt.wantSilenced)
+				r.expectPrinted("reason silenced: ", tt.wantSilenced)
+				silenced := 0
+				for _, e := range r.engine.Journal().Find(journal.Query{}).Entries {
+					if e.Kind == journal.Cleared && e.Reason == "forwarding-off was silenced" {
+						silenced++
+					}
+				}
+				if silenced != tt.wantSilenced {
+					r.Errorf("the history has %d silenced problems, want %d", silenced, tt.wantSilenced)
+				}
+			})
+		})
+	}
+}
+
+// expectPrinted checks how often the policy has printed some text.
+func (r *rig) expectPrinted(text string, want int) {
+	r.Helper()
+	printed := r.printed.String()
+	if got := strings.Count(printed, text); got != want {
+		r.Errorf("the policy has printed %q %d times, want %d:\n%s", text, got, want, printed)
+	}
 }

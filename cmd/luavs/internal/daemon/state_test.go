@@ -11,7 +11,7 @@ import (
 	"luavs/engine/state"
 )
 
-// A slowValue takes this long to be saved, as on a busy disk.
+// A slowValue takes its own duration to be encoded, which makes a write as slow as on a busy disk.
 type slowValue time.Duration
 
 func (v slowValue) MarshalJSON() ([]byte, error) {
@@ -20,30 +20,36 @@ func (v slowValue) MarshalJSON() ([]byte, error) {
 }
 
 func TestAStopWaitsForABusyDiskButNotForever(t *testing.T) {
-	for _, tt := range []struct {
-		write, wantWait time.Duration
-		wantWarning     bool
+	tests := []struct {
+		writeTime   time.Duration
+		wantWait    time.Duration
+		wantWarning bool
 	}{
-		{write: time.Second, wantWait: time.Second},
-		{write: time.Minute, wantWait: lastWriteTimeout, wantWarning: true},
-	} {
+		{writeTime: time.Second, wantWait: time.Second},
+		{writeTime: time.Minute, wantWait: lastWriteTimeout, wantWarning: true},
+	}
+	for _, tt := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			var logged logtest.Text
 			log := slog.New(slog.NewTextHandler(&logged, nil))
 			store, err := state.Open(t.TempDir(), log)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must(t, err)
 			stop := startSaving(store, log)
-			store.Records("test").Keep("last", slowValue(tt.write))
-			began := time.Now()
+			store.Records("test").Keep("last", slowValue(tt.writeTime))
+			start := time.Now()
+
 			stop()
-			waited, warned := time.Since(began), strings.Contains(logged.String(), "before the state file was complete")
-			if waited != tt.wantWait || warned != tt.wantWarning {
-				t.Errorf("with a write of %v: waited %v, want %v; warning: %v, want %v",
-					tt.write, waited, tt.wantWait, warned, tt.wantWarning)
+
+			if got := time.Since(start); got != tt.wantWait {
+				t.Errorf("a write of %v: stop waited for %v, want %v", tt.writeTime, got, tt.wantWait)
 			}
-			time.Sleep(2 * tt.write) // lets the store end
+			hasWarned := strings.Contains(logged.String(), "before the state file was complete")
+			if hasWarned != tt.wantWarning {
+				t.Errorf("a write of %v: there is a warning: got %v, want %v", tt.writeTime, hasWarned, tt.wantWarning)
+			}
+
+			// The write may still be running, and no goroutine may outlive the bubble.
+			time.Sleep(2 * tt.writeTime)
 		})
 	}
 }
