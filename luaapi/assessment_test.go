@@ -3,7 +3,7 @@ package luaapi
 import (
 	"fmt"
 	"regexp"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,8 +11,13 @@ import (
 	"luavs/engine/outlook"
 )
 
+// The engine assesses whether a server is serving clients, has failed, or is a healthy standby without clients.
+//
+// withActivePolicy gives each policy the check function "ask", and a check "asked" that runs it every second. The
+// function returns the entry of the Lua table "health" for the server's address, or true if there is none.
+
 func TestLuaAndTheStatusHaveTheSameAssessment(t *testing.T) {
-	const policy = `
+	const src = `
 		failed_in_decision = false
 		web = virtual_server "10.0.0.1:80" {
 			check = check.lua { every = "1s", rise = 3, fall = 1, ask },
@@ -20,76 +25,112 @@ func TestLuaAndTheStatusHaveTheSameAssessment(t *testing.T) {
 				failed_in_decision = vs.servers[2].failed
 				return { vs:up()[1] }
 			end,
-			real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+			real_server "192.168.0.1:80",
+			real_server "192.168.0.2:80",
 		}
-		function how(rs) return (rs.serving and "serving" or "") .. (rs.failed and "failed" or "") .. (rs.standby and "standby" or "") end`
-	withActivePolicy(t, policy, func(l *live) {
-		for _, step := range []struct{ second, want string }{
-			{`true`, "standby"}, // the policy needs only the first
-			{`"standby"`, "standby"},
-			{`false`, "failed"}, // it was down already
-			{`"standby"`, "standby"},
-			{`true`, "standby"}, // promoted, but not yet up
-		} {
-			l.lua(`health["192.168.0.2:80"] = ` + step.second)
+		function assess(rs)
+			return (rs.serving and "serving" or "") ..
+				(rs.failed and "failed" or "") ..
+				(rs.standby and "standby" or "")
+		end`
+	// Each step sets the check result of the second server, and starts from the state that the previous step left.
+	steps := []struct{ name, result, want string }{
+		{"up, but not selected by the policy", `true`, "standby"},
+		{"reported as a standby", `"standby"`, "standby"},
+		{"failed while already down", `false`, "failed"},
+		{"a standby again", `"standby"`, "standby"},
+		{"promoted, but with too few passes to be up", `true`, "standby"},
+	}
+
+	withActivePolicy(t, src, func(l *live) {
+		for _, step := range steps {
+			l.run(`health["192.168.0.2:80"] = ` + step.result)
 			l.pass(1500 * time.Millisecond)
-			l.expect("with "+step.second, l.lua(`return how(web.servers[1]), how(web.servers[2])`), "serving "+step.want)
-			l.expect("the policy function saw", l.lua(`return failed_in_decision`), fmt.Sprint(step.want == "failed"))
-			status, err := l.engine.Status(l.Context())
-			if err != nil {
-				l.Fatal(err)
+
+			wantFailed := step.want == "failed"
+			l.expectLua(step.name+": first server", `return assess(web.servers[1])`, "serving")
+			l.expectLua(step.name+": second server", `return assess(web.servers[2])`, step.want)
+			l.expectLua(step.name+": in the policy function", `return failed_in_decision`, fmt.Sprint(wantFailed))
+
+			servers := l.policyStatus().Services[0].Servers
+			first, second := servers[0], servers[1]
+			if !first.Serving {
+				l.Errorf("%s: the status has %+v, want the first server to be serving", step.name, first)
 			}
-			first, second := status.Policies[0].Services[0].Servers[0], status.Policies[0].Services[0].Servers[1]
-			if !first.Serving || second.Serving || second.Failed != (step.want == "failed") || second.Standby != (step.want == "standby") {
-				l.Errorf("the check returns %s: the status has %+v and %+v", step.second, first, second)
+			if second.Serving {
+				l.Errorf("%s: the status has %+v, want the second server not to be serving", step.name, second)
+			}
+			if second.Failed != wantFailed {
+				l.Errorf("%s: the status has Failed = %v, want %v", step.name, second.Failed, wantFailed)
+			}
+			if want := step.want == "standby"; second.Standby != want {
+				l.Errorf("%s: the status has Standby = %v, want %v", step.name, second.Standby, want)
 			}
 		}
 	})
 }
 
 func TestAStandbyIsLoggedAsAWarningOnlyWhenItFails(t *testing.T) {
-	const policy = `virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
+	const src = `
+		virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
 	serverDown := regexp.MustCompile(`level=(\w+) msg="server down".*?( standby=true)?\n`)
-	withActivePolicy(t, policy, func(l *live) {
+
+	withActivePolicy(t, src, func(l *live) {
 		for _, result := range []string{`"standby"`, `false`, `"standby"`, `true`, `false`} {
-			l.lua(`health["192.168.0.2:80"] = ` + result)
+			l.run(`health["192.168.0.2:80"] = ` + result)
 			l.pass(5 * time.Second)
 		}
+
 		var got []string
-		for _, line := range serverDown.FindAllStringSubmatch(l.logged.String(), -1) {
-			got = append(got, line[1]+line[2])
+		for _, match := range serverDown.FindAllStringSubmatch(l.logged.String(), -1) {
+			level, standby := match[1], match[2]
+			got = append(got, level+standby)
 		}
-		l.expect("the lines", strings.Join(got, ", "), "INFO standby=true, WARN, INFO standby=true, WARN")
+		want := []string{"INFO standby=true", "WARN", "INFO standby=true", "WARN"}
+		if !slices.Equal(got, want) {
+			l.Errorf(`"server down" was logged as %q, want %q`, got, want)
+		}
 	})
 }
 
 func TestAMonitorWarnsIfItHasOnlyStandbys(t *testing.T) {
-	const policy = `monitor "db" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
-	withActivePolicy(t, policy, func(l *live) {
-		for i, want := range []outlook.Condition{outlook.Well, outlook.Warn} {
-			l.lua(fmt.Sprintf(`health["192.168.0.%d:80"] = "standby"`, i+1))
-			l.pass(2 * time.Second)
-			status, err := l.engine.Status(l.Context())
-			if err != nil {
-				l.Fatal(err)
-			}
-			if row := outlook.RowOf("", &status.Policies[0].Services[0]); row.Condition != want {
-				l.Errorf("%d of 2 are standbys: got %+v, want %s", i+1, row, want)
+	const src = `monitor "db" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
+
+	withActivePolicy(t, src, func(l *live) {
+		expectCondition := func(when string, want outlook.Condition) {
+			l.Helper()
+			row := outlook.RowOf("", &l.policyStatus().Services[0])
+			if row.Condition != want {
+				l.Errorf("%s: got %+v, want the condition %s", when, row, want)
 			}
 		}
+
+		l.run(`health["192.168.0.1:80"] = "standby"`)
+		l.pass(2 * time.Second)
+		expectCondition("with one standby", outlook.Well)
+
+		l.run(`health["192.168.0.2:80"] = "standby"`)
+		l.pass(2 * time.Second)
+		expectCondition("with only standbys", outlook.Warn)
 	})
 }
 
 func TestAPolicyFunctionReadsOtherServicesInAPlan(t *testing.T) {
-	const policy = `
+	const src = `
 		local db
 		virtual_server "10.0.0.1:80" {
 			real_server "192.168.0.1:80",
 			policy = function(vs) return db.servers[1].serving and vs:up() or {} end,
 		}
 		db = monitor "db" { real_server "192.168.0.9:5432" }`
-	steps, err := engine.Preview(t.Context(), load(t, "policy.lua", policy, Options{}).Config(), nil, false)
-	if err != nil || len(steps) != 2 {
-		t.Errorf("got %v, %v; want the service with its server", steps, err)
+	config := load(t, "policy.lua", src, Options{}).Config()
+
+	steps, err := engine.Previewer{}.Preview(t.Context(), config, nil)
+
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(steps) != 2 {
+		t.Errorf("got the steps %v, want one for the virtual server and one for its server", steps)
 	}
 }

@@ -10,89 +10,170 @@ import (
 	"luavs/engine/model"
 )
 
-// pair declares a virtual server with two servers, of which the second is a canary.
+// The built-in policies call functions that the user provides. These tests make those callbacks fail or hang.
+// The members of a virtual server are its real servers in the kernel, each written as ADDRESS*WEIGHT.
+
+// pair declares a virtual server with the given policy and two servers, of which the second is a canary. Its check,
+// "asked", comes from withActivePolicy and passes until a test calls failChecks.
 func pair(policy string) string {
 	return `web = virtual_server "10.0.0.1:80" { check = asked, policy = ` + policy + `,
-  real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" { name = "b", tags = { canary = true } } }`
+		real_server "192.168.0.1:80" { name = "a" },
+		real_server "192.168.0.2:80" { name = "b", tags = { canary = true } },
+	}`
 }
 
+// A policy whose callback fails keeps the callback's last good result, even across a reload. It continues to follow
+// the health of the servers, and reports a problem until the callback works again.
 func TestPoliciesSurviveTheirCallbacks(t *testing.T) {
-	const settle = 3 * model.DecisionTimeout
-	for _, c := range []struct{ name, policy, result, both, second string }{
-		{"weight", `policy.weighted { f, every = "5s" }`, `7`, "192.168.0.1:80*7 192.168.0.2:80*7", "192.168.0.2:80*7"},
-		{"share", `policy.canary { share = f }`, `"25%"`, "192.168.0.1:80*3 192.168.0.2:80*1", "192.168.0.2:80*1"},
-		{"active", `policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = f, fall_back = true, every = "5s" }`,
-			`"blue"`, "192.168.0.1:80*1", "192.168.0.2:80*1"},
-	} {
-		for fault, reason := range map[string]string{`error("no data")`: "no data", `try(nil, "no data")`: "no data", `sleep("1h")`: "time limit", `return 0/0`: "want"} {
-			t.Run(c.name+" "+fault, func(t *testing.T) {
-				src := fmt.Sprintf("local function f() if broken then %s end return %s end ", fault, c.result) + pair(c.policy)
-				withActivePolicy(t, "broken = false "+src, func(l *live) {
-					l.pass(settle)
-					l.lua(`broken, health["192.168.0.1:80"] = true, false`)
-					l.pass(settle)
-					l.expect("one is down", l.members(shop), c.second)
-					l.lua(`health = {}`)
-					l.pass(settle)
-					l.expect("it is back", l.members(shop), c.both)
-					if problem := l.lua(`return web.problem`); !strings.Contains(problem, c.name+" function failed") || !strings.Contains(problem, reason) {
-						l.Errorf("problem %q, want the function and %q", problem, reason)
-					}
-					l.load("broken = true " + src)
-					l.pass(settle)
-					l.expect("after a reload", l.members(shop), c.both)
-					l.lua(`broken = false`)
-					l.pass(settle)
-					l.expect("repaired", l.members(shop), c.both)
-					l.expect("problem", l.lua(`return web.problem`), "nil")
+	callbacks := []struct {
+		name, policy, result   string
+		wantBothUp, wantSecond string
+	}{
+		{
+			name:       "weight",
+			policy:     `policy.weighted { callback, every = "5s" }`,
+			result:     `7`,
+			wantBothUp: "192.168.0.1:80*7 192.168.0.2:80*7",
+			wantSecond: "192.168.0.2:80*7",
+		},
+		{
+			name:       "share",
+			policy:     `policy.canary { share = callback }`,
+			result:     `"25%"`,
+			wantBothUp: "192.168.0.1:80*3 192.168.0.2:80*1",
+			wantSecond: "192.168.0.2:80*1",
+		},
+		{
+			name: "active",
+			policy: `policy.blue_green {
+				blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" },
+				active = callback, fall_back = true, every = "5s",
+			}`,
+			result:     `"blue"`,
+			wantBothUp: "192.168.0.1:80*1",
+			wantSecond: "192.168.0.2:80*1",
+		},
+	}
+	// The test waits for the settling time after each change. A callback that hangs needs longer, because every
+	// decision then lasts until it times out.
+	faults := []struct {
+		code, wantReason string
+		settlingTime     time.Duration
+	}{
+		{`error("no data")`, "no data", 10 * time.Second},
+		{`try(nil, "no data")`, "no data", 10 * time.Second},
+		{`return 0/0`, "want", 10 * time.Second},
+		{`sleep("1h")`, "time limit", 3 * model.DecisionTimeout},
+	}
+
+	for _, callback := range callbacks {
+		for _, fault := range faults {
+			t.Run(callback.name+" "+fault.code, func(t *testing.T) {
+				src := fmt.Sprintf(`
+					local function callback()
+						if broken then %s end
+						return %s
+					end
+					%s`, fault.code, callback.result, pair(callback.policy))
+
+				withActivePolicy(t, "broken = false"+src, func(l *live) {
+					l.pass(fault.settlingTime)
+
+					l.run(`broken = true`)
+					l.failChecks("192.168.0.1:80")
+					l.pass(fault.settlingTime)
+					l.expectMembers("while the first server is down", callback.wantSecond)
+
+					l.passChecks("192.168.0.1:80")
+					l.pass(fault.settlingTime)
+					l.expectMembers("after it has recovered", callback.wantBothUp)
+					problem := l.lua(`return web.problem`)
+					l.expectIn("problem", problem, callback.name+" function failed")
+					l.expectIn("problem", problem, fault.wantReason)
+
+					l.load("broken = true" + src)
+					l.pass(fault.settlingTime)
+					l.expectMembers("after a reload", callback.wantBothUp)
+
+					l.run(`broken = false`)
+					l.pass(fault.settlingTime)
+					l.expectMembers("once the callback works", callback.wantBothUp)
+					l.expectLua("problem once the callback works", `return web.problem`, "nil")
 				})
 			})
 		}
 	}
 }
 
-func TestFailoverDespiteHangingCallbacks(t *testing.T) {
-	for _, policy := range []string{
+func TestAFailedServerIsRemovedDespiteHangingCallbacks(t *testing.T) {
+	policies := []string{
 		`policy.primary { standby = hang }`,
 		`policy.keepalived { quorum_up = hang }`,
 		`policy.canary { share = hang, tag = "none", over = policy.weighted(hang) }`,
-	} {
-		withActivePolicy(t, `local function hang() sleep("1h") end `+pair(policy), func(l *live) {
+	}
+	for _, policy := range policies {
+		src := `local function hang() sleep("1h") end ` + pair(policy)
+
+		withActivePolicy(t, src, func(l *live) {
 			l.pass(time.Minute)
-			l.lua(`health["192.168.0.1:80"] = false`)
+
+			l.failChecks("192.168.0.1:80")
 			l.pass(time.Minute)
-			l.expect(policy, l.members(shop), "192.168.0.2:80*1")
+
+			l.expectMembers("with "+policy, "192.168.0.2:80*1")
 		})
 	}
 }
 
 func TestAFailingCallbackFailsAPreview(t *testing.T) {
-	p := load(t, "policy.lua", "local asked "+pair(`policy.weighted(function() while true do end end)`), Options{})
-	_, err := engine.Preview(t.Context(), p.Config(), nil, false)
-	if err == nil || !strings.Contains(err.Error(), "the weight function failed") {
-		t.Errorf("got %v, want the failure of the weight function", err)
-	}
+	const src = `
+		virtual_server "10.0.0.1:80" {
+			policy = policy.weighted(function() while true do end end),
+			real_server "192.168.0.1:80",
+			real_server "192.168.0.2:80",
+		}`
+	config := load(t, "policy.lua", src, Options{}).Config()
+
+	_, err := engine.Previewer{}.Preview(t.Context(), config, nil)
+
+	expectContains(t, "preview", fmt.Sprint(err), "the weight function failed")
 }
 
-func TestBlueGreenGuessesNoGroup(t *testing.T) {
-	withActivePolicy(t, pair(`policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" },
-  sorry_server = "192.168.0.9:80", active = function() error("no data") end }`), func(l *live) {
+func TestBlueGreenUsesTheSorryServerIfItsCallbackHasNeverWorked(t *testing.T) {
+	src := pair(`policy.blue_green {
+		blue = { "192.168.0.1:80" },
+		green = { "192.168.0.2:80" },
+		sorry_server = "192.168.0.9:80",
+		active = function() error("no data") end,
+	}`)
+
+	withActivePolicy(t, src, func(l *live) {
 		l.pass(time.Minute)
-		l.expect("members", l.members(shop), "192.168.0.9:80*1")
+
+		l.expectMembers("without an active group", "192.168.0.9:80*1")
 	})
 }
 
+// At a cold start the virtual server is not in the kernel yet, and no server has a check result. The group that was
+// active before must not get clients merely because its checks finish first.
 func TestASwitchAtAColdStartWaitsForTheNewGroup(t *testing.T) {
-	src := pair(`policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = "blue" }`)
-	withActivePolicy(t, src, func(l *live) {
+	const slowOnGreen = `check.lua { every = "9s", timeout = "8s", function(rs)
+		sleep(rs.name == "b" and 6 or 0)
+		return true
+	end }`
+	blue := pair(`policy.blue_green { blue = { "192.168.0.1:80" }, green = { "192.168.0.2:80" }, active = "blue" }`)
+	green := strings.NewReplacer("asked", slowOnGreen, `"blue"`, `"green"`).Replace(blue)
+
+	withActivePolicy(t, blue, func(l *live) {
 		l.pass(5 * time.Second)
-		l.load("")
+		l.load("") // An empty policy removes the virtual server, so the next load is a cold start.
 		l.pass(time.Second)
-		slow := `check.lua { every = "9s", timeout = "8s", function(rs) sleep(rs.name == "b" and 6 or 0) return true end }`
-		l.load(strings.NewReplacer("asked", slow, `"blue"`, `"green"`).Replace(src))
+
+		l.load(green)
 		l.pass(5 * time.Second)
-		l.expect("only the old group has responded", l.members(shop), "")
+		l.expectMembers("when only blue has responded", "")
+
 		l.pass(5 * time.Second)
-		l.expect("both have responded", l.members(shop), "192.168.0.2:80*1")
+		l.expectMembers("when both have responded", "192.168.0.2:80*1")
 	})
 }

@@ -1,61 +1,79 @@
 package luaapi
 
 import (
-	"strings"
 	"testing"
 	"time"
 )
 
-func TestAFunctionAdvisesTheWeight(t *testing.T) {
-	withActivePolicy(t, `
-says = function() return true end
-web = virtual_server "10.0.0.1:80" {
-  check = check.lua { every = "1s", rise = 1, fall = 1, degraded_weight = "40%", function(rs) return says(rs) end },
-  real_server "192.168.0.1:80" { weight = 10 },
-}`, func(l *live) {
-		for _, c := range []struct{ returns, want string }{
-			{`true`, "up pass 10 "},
-			{`true, "fine"`, "up pass 10 fine"},
-			{`true, "half", "50%"`, "up pass 5 half"},
-			{`true, nil, 7`, "up pass 7 "},
-			{`true, nil, "7"`, "up pass 7 "},
-			{`true, nil, "+5"`, "up pass 15 "},
-			{`true, nil, "-3"`, "up pass 7 "},
-			{`true, nil, 0`, "up pass 0 "},
-			{`true, "fine", "status"`, "up pass 10 fine"},
-			{`"degraded", "busy"`, "up degraded 4 busy"},
-			{`"degraded", "busy", "80%"`, "up degraded 8 busy"},
-			// what is no weight is a mistake of the script: it changes nothing
-			{`true, nil, -3`, `up unknown 8 policy.lua:4: weight -3 is negative; return 0 for no clients, or the string "-3" to subtract`},
-			{`true, nil, {}`, `up unknown 8 policy.lua:4: want a weight such as 5 or "50%", got a table`},
-			{`true, nil, "much"`, `up unknown 8 policy.lua:4: weight "much": want`},
-			{`"degrated"`, `up unknown 8 policy.lua:4: a check's function returned "degrated"`},
-			{`false, "down"`, "down fail 10 down"},
-			{`true`, "up pass 10 "},
-		} {
-			l.lua(`says = function() return ` + c.returns + ` end`)
+// A check function can return a weight for its server as a third result, after the verdict and the reason.
+func TestACheckFunctionAdvisesTheWeight(t *testing.T) {
+	const src = `
+		respond = function() return true end
+		web = virtual_server "10.0.0.1:80" {
+			check = check.lua { every = "1s", rise = 1, fall = 1, degraded_weight = "40%", function(rs)
+				return respond(rs)
+			end },
+			real_server "192.168.0.1:80" { weight = 10 },
+		}`
+	const describeServer = `
+		local rs = web.servers[1]
+		return rs.state, rs.checks[1].outcome, rs.effective_weight, rs.checks[1].reason`
+	// The steps run in order. Each expects the beginning of what describeServer returns.
+	steps := []struct{ returns, want string }{
+		{`true`, "up pass 10"},
+		{`true, "fine"`, "up pass 10 fine"},
+		{`true, "half", "50%"`, "up pass 5 half"},
+		{`true, nil, 7`, "up pass 7"},
+		{`true, nil, "7"`, "up pass 7"},
+		{`true, nil, "+5"`, "up pass 15"},
+		{`true, nil, "-3"`, "up pass 7"},
+		{`true, nil, 0`, "up pass 0"},
+		{`true, "fine", "status"`, "up pass 10 fine"},
+		{`"degraded", "busy"`, "up degraded 4 busy"},
+		{`"degraded", "busy", "80%"`, "up degraded 8 busy"},
+
+		// An invalid result is an error in the policy, so the server keeps its state and the weight of the last step.
+		{
+			`true, nil, -3`,
+			`up unknown 8 policy.lua:4: weight -3 is negative; return 0 for no clients, or the string "-3" to subtract`,
+		},
+		{`true, nil, {}`, `up unknown 8 policy.lua:4: want a weight such as 5 or "50%", got a table`},
+		{`true, nil, "much"`, `up unknown 8 policy.lua:4: weight "much": want`},
+		{`"degrated"`, `up unknown 8 policy.lua:4: a check's function returned "degrated"`},
+
+		// A valid result without a weight restores the declared weight.
+		{`false, "down"`, "down fail 10 down"},
+		{`true`, "up pass 10"},
+	}
+
+	withActivePolicy(t, src, func(l *live) {
+		for _, step := range steps {
+			l.run(`respond = function() return ` + step.returns + ` end`)
 			l.pass(6 * time.Second)
-			got := l.lua(`local rs = web.servers[1] return rs.state, rs.checks[1].outcome, rs.effective_weight, rs.checks[1].reason`)
-			if !strings.HasPrefix(got, strings.TrimSpace(c.want)) {
-				l.Errorf("return %s: got %q, want %q", c.returns, got, c.want)
-			}
+
+			expectPrefix(l.T, "return "+step.returns, l.lua(describeServer), step.want)
 		}
 	})
 }
 
 func TestACombiningFunctionAdvisesTheWeight(t *testing.T) {
-	withActivePolicy(t, `
-web = virtual_server "10.0.0.1:80" {
-  check = check.combine { asked, function(results)
-    if results[1].state == "up" then return true, nil, "50%" end
-    return "degraded", "alone", 1
-  end },
-  real_server "192.168.0.1:80" { weight = 10 },
-}`, func(l *live) {
+	// withActivePolicy provides the check "asked", which passes until the test calls failChecks.
+	const src = `
+		web = virtual_server "10.0.0.1:80" {
+			check = check.combine { asked, function(results)
+				if results[1].state == "up" then return true, nil, "50%" end
+				return "degraded", "alone", 1
+			end },
+			real_server "192.168.0.1:80" { weight = 10 },
+		}`
+
+	withActivePolicy(t, src, func(l *live) {
 		l.pass(3 * time.Second)
-		l.expect("up", l.lua(`return web.servers[1].effective_weight`), "5")
-		l.lua(`health["192.168.0.1:80"] = false`)
+		l.expectLua("weight while the check passes", `return web.servers[1].effective_weight`, "5")
+
+		l.failChecks("192.168.0.1:80")
 		l.pass(3 * time.Second)
-		l.expect("degraded", l.lua(`local rs = web.servers[1] return rs.state, rs.effective_weight, rs.reason`), "up 1 alone")
+		got := l.lua(`local rs = web.servers[1]; return rs.state, rs.effective_weight, rs.reason`)
+		l.expect("state, weight and reason while the check fails", got, "up 1 alone")
 	})
 }

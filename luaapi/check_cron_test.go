@@ -5,45 +5,79 @@ import (
 	"time"
 )
 
+// A check with a cron schedule also runs outside its schedule, at startup and when its server is resumed. Such a run
+// is retried until the server is up, since the server would otherwise stay out until the next scheduled run. The delay
+// between retries doubles from a second to a minute. The virtual time of these tests starts at midnight UTC.
+
 func TestCronChecksRetryOnlyUnscheduledRuns(t *testing.T) {
-	const src = `runs = 0
-web = virtual_server "10.0.0.1:80" {
-  real_server "192.168.0.1:80",
-  check = check.lua { cron = "CRON_TZ=UTC 0 * * * *", rise = 3, fall = 1, function() runs = runs + 1 return healthy == true end },
-}
-healthy = false`
+	const src = `
+		runs = 0
+		healthy = false
+		web = virtual_server "10.0.0.1:80" {
+			real_server "192.168.0.1:80",
+			check = check.lua { cron = "CRON_TZ=UTC 0 * * * *", rise = 3, fall = 1, function()
+				runs = runs + 1
+				return healthy
+			end },
+		}`
+	const inRotation, outOfRotation = "192.168.0.1:80*1", ""
+
 	withActivePolicy(t, src, func(l *live) {
-		after := func(d time.Duration, code, runs, members string) {
+		// expectRuns counts the runs since its previous call, or since the last reload.
+		expectRuns := func(when, wantRuns, wantMembers string) {
 			l.Helper()
-			l.lua("runs = 0 " + code)
-			l.pass(d)
-			l.expect("runs", l.lua("return runs"), runs)
-			l.expect("members", l.members("tcp 10.0.0.1:80"), members)
+			l.expectLua("runs "+when, `return runs`, wantRuns)
+			l.expectMembers(when, wantMembers)
+			l.run(`runs = 0`)
 		}
-		const serving = "192.168.0.1:80*1"
-		after(150*time.Second, "", "8", "")
-		l.load(src)
-		after(10*time.Minute, "healthy = true", "3", serving)
 
-		after(10*time.Second, "healthy = false web.servers[1]:maintenance() web.servers[1]:resume()", "4", "")
-		after(10*time.Minute, "healthy = true", "3", serving)
+		l.pass(150 * time.Second)
+		expectRuns("after failing at startup", "8", outOfRotation)
 
+		// The retries continue across a reload, and end with the three passes that rise requires.
 		l.load(src)
-		after(time.Hour, "", "1", "")
+		l.run(`healthy = true`)
+		l.pass(10 * time.Minute)
+		expectRuns("after the first recovery", "3", inRotation)
+
+		l.run(`healthy = false`)
+		l.run(`web.servers[1]:maintenance()`)
+		l.run(`web.servers[1]:resume()`)
+		l.pass(10 * time.Second)
+		expectRuns("after failing when resumed", "4", outOfRotation)
+
+		l.run(`healthy = true`)
+		l.pass(10 * time.Minute)
+		expectRuns("after the second recovery", "3", inRotation)
+
+		// The reload makes healthy false again, so the run at one o'clock fails.
+		l.load(src)
+		l.pass(time.Hour)
+		expectRuns("after failing on schedule", "1", outOfRotation)
 	})
 }
 
 func TestAWindowEndsTheRetriesOfACronCheck(t *testing.T) {
-	withActivePolicy(t, `local pause = window { cron = "CRON_TZ=UTC 5 * * * *", duration = "10m" }
-virtual_server "10.0.0.1:80" {
-  real_server "192.168.0.1:80",
-  check = check.lua { cron = "@yearly", initial = "fully-up", fall = 100, except = pause, function() return false end },
-}`, func(l *live) {
-		for _, want := range []bool{true, false} {
-			l.pass(4 * time.Minute)
-			if got := l.policyStatus().Services[0].Servers[0].Checks[0].Retrying; got != want {
-				l.Errorf("at %v: retrying is %v", time.Now(), got)
-			}
+	const src = `
+		local quiet_time = window { cron = "CRON_TZ=UTC 5 * * * *", duration = "10m" }
+		virtual_server "10.0.0.1:80" {
+			real_server "192.168.0.1:80",
+			check = check.lua { cron = "@yearly", initial = "fully-up", fall = 100, except = quiet_time, function()
+				return false
+			end },
+		}`
+
+	withActivePolicy(t, src, func(l *live) {
+		isRetrying := func() bool { return l.policyStatus().Services[0].Servers[0].Checks[0].Retrying }
+
+		l.pass(4 * time.Minute)
+		if !isRetrying() {
+			l.Error("the check is not retried before the window opens, want retries")
+		}
+
+		l.pass(4 * time.Minute)
+		if isRetrying() {
+			l.Error("the check is retried during the window, want no retries")
 		}
 	})
 }

@@ -1,77 +1,147 @@
 package luaapi
 
 import (
-	"strings"
+	"fmt"
+	"strconv"
 	"testing"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 )
 
+// check.define adds a kind of check. It takes the name of the kind, its fields with their defaults, and a function that
+// is called with the real server and the settings of the check.
+
 func TestADefinedCheckGetsItsServerAndItsSettings(t *testing.T) {
-	for _, c := range []struct{ name, check, body, want string }{
-		{"the defaults", `{}`, `return false, o.text .. o.number .. tostring(o.flag) .. o.word`, "down fail verdict text3falseone"},
-		{"what was given", `{ text = "x", number = 4, flag = true, word = "two" }`, `return false, o.text .. o.number .. tostring(o.flag) .. o.word`, "down fail verdict x4truetwo"},
-		{"the server", `{}`, `return rs.addr == o.addr, o.addr`, "up pass  192.168.0.1:80"},
-		{"another address and port", `{ addr = "2001:db8::1", port = 81 }`, `return true, o.addr`, "up pass  [2001:db8::1]:81"},
-		{"no way of its own", `{}`, `return true, type(o.route)`, "up pass  nil"},
-		{"a way of its own", `{ source = "192.0.2.1", interface = "lo", mark = 7 }`, `return true, o.route.source .. o.route.interface .. o.route.mark`, "up pass  192.0.2.1lo7"},
-		{"by way of the service", `{ via = "service", source = "192.0.2.1" }`, `return o.addr == "10.0.0.1:80" and o.route.mark >= 0x6c760000, o.route.source`, "up pass  192.0.2.1"},
-		{"a table that stays", `{}`, `o.n = (rawget(o, "n") or 0) + 1 return true, o.n > 1 and "more than one" or "one"`, "up pass  more than one"},
-		{"an error", `{}`, `error("oops")`, "unknown unknown script policy.lua:2: oops"},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			withActivePolicy(t, `
-check.define("own", { text = "text", number = 3, flag = false, word = { "one", "two" } }, function(rs, o) `+c.body+` end)
-local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { check = check.own `+c.check+` } }
-function seen()
-  local c = web.servers[1].checks[1]
-  return web.servers[1].state, c.outcome, c.cause, c.reason
-end`, func(l *live) {
+	const policyFormat = `
+		local fields = { text = "text", number = 3, flag = false, word = { "one", "two" } }
+		check.define("own", fields, function(rs, o) %s end)
+		web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { check = check.own { %s } } }`
+	const describeCheck = `
+		local result = web.servers[1].checks[1]
+		return web.servers[1].state, result.outcome, result.cause, result.reason`
+	const failWithSettings = `return false, o.text .. o.number .. tostring(o.flag) .. o.word`
+
+	// A pass has an empty cause, which leaves two spaces before the reason.
+	tests := []struct{ name, fields, body, want string }{
+		{
+			name: "the defaults",
+			body: failWithSettings,
+			want: "down fail verdict text3falseone",
+		},
+		{
+			name:   "the given values",
+			fields: `text = "x", number = 4, flag = true, word = "two"`,
+			body:   failWithSettings,
+			want:   "down fail verdict x4truetwo",
+		},
+		{
+			name: "the address of the server",
+			body: `return rs.addr == o.addr, o.addr`,
+			want: "up pass  192.168.0.1:80",
+		},
+		{
+			name:   "another address and port",
+			fields: `addr = "2001:db8::1", port = 81`,
+			body:   `return true, o.addr`,
+			want:   "up pass  [2001:db8::1]:81",
+		},
+		{
+			name: "no route by default",
+			body: `return true, type(o.route)`,
+			want: "up pass  nil",
+		},
+		{
+			name:   "a route with the socket options",
+			fields: `source = "192.0.2.1", interface = "lo", mark = 7`,
+			body:   `return true, o.route.source .. o.route.interface .. o.route.mark`,
+			want:   "up pass  192.0.2.1lo7",
+		},
+		{
+			// The fwmarks that steer a check through IPVS to one server begin at 0x6c760000.
+			name:   "the VIP and a fwmark for a check through the service",
+			fields: `via = "service", source = "192.0.2.1"`,
+			body:   `return o.addr == "10.0.0.1:80" and o.route.mark >= 0x6c760000, o.route.source`,
+			want:   "up pass  192.0.2.1",
+		},
+		{
+			name: "the same table in each run",
+			body: `o.runs = (rawget(o, "runs") or 0) + 1; return true, o.runs > 1 and "reused" or "new"`,
+			want: "up pass  reused",
+		},
+		{
+			name: "an error leaves the state unknown",
+			body: `error("oops")`,
+			want: "unknown unknown script policy.lua:3: oops",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, fmt.Sprintf(policyFormat, tt.body, tt.fields), func(l *live) {
 				l.pass(7 * time.Second)
-				l.expect("seen", l.lua(`return seen()`), c.want)
+
+				l.expectLua("state, outcome, cause and reason", describeCheck, tt.want)
 			})
 		})
 	}
 }
 
-// The library runs only in the policy that uses it.
+// The checks of the library are Lua files that call check.define. A policy runs only the files that it uses.
 func TestALibraryCheckLoadsAtItsFirstUse(t *testing.T) {
-	src := "check.define('own', {}, function() return true end) virtual_server '10.0.0.1:80' { check = %s, real_server '192.168.0.1:80' }"
-	p := load(t, "policy.lua", strings.Replace(src, "%s", "{ check.redis {}, check.own {} }", 1), Options{})
-	if got := p.Config().Services[0].Servers[0].Checks[0].ID; got != "redis" {
-		t.Errorf("the check is %q", got)
+	const src = `
+		check.define("own", {}, function() return true end)
+		virtual_server "10.0.0.1:80" { check = { check.redis {}, check.own {} }, real_server "192.168.0.1:80" }`
+
+	policy := load(t, "policy.lua", src, Options{})
+
+	if got := policy.Config().Services[0].Servers[0].Checks[0].ID; got != "redis" {
+		t.Errorf("the first check has the ID %q, want %q", got, "redis")
 	}
-	for name, want := range map[string]bool{"redis": true, "own": true, "smtp": false} {
-		v := p.rt.VM.State().GetGlobal("check").(*lua.LTable).RawGetString(name)
-		if got := v.String() != "nil"; got != want {
-			t.Errorf("check.%s is there: %v, want %v", name, got, want)
+	checkModule := policy.rt.VM.State().GetGlobal("check").(*lua.LTable)
+	for name, wantDefined := range map[string]bool{"redis": true, "own": true, "smtp": false} {
+		isDefined := checkModule.RawGetString(name) != lua.LNil
+		if isDefined != wantDefined {
+			t.Errorf("check.%s is defined: got %v, want %v", name, isDefined, wantDefined)
 		}
 	}
 }
 
-// After a reload, a check with the same settings continues, even if its code has changed; with
-// other settings it is a new check.
+// The settings identify a check, and its code does not. A reload that changes only the code keeps the check's history.
 func TestADefinedCheckContinuesAfterAReload(t *testing.T) {
-	src := func(says, settings string) string {
-		return `
-check.define("own", { n = 1 }, function(rs, o) return true, "` + says + `" end)
-local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { check = check.own { every = "10s", ` + settings + ` } } }
-function seen()
-  local c = web.servers[1].checks[1]
-  return c.runs, c.reason
-end`
+	policyWith := func(reason, fields string) string {
+		return fmt.Sprintf(`
+			check.define("own", { n = 1 }, function() return true, %q end)
+			web = virtual_server "10.0.0.1:80" {
+				real_server "192.168.0.1:80" { check = check.own { every = "10s", %s } },
+			}`, reason, fields)
 	}
-	withActivePolicy(t, src("old", ""), func(l *live) {
-		l.pass(35 * time.Second)
-		before := l.lua(`return seen()`)
-		l.load(src("new", "n = 1"))
-		l.expect("right after the reload", l.lua(`return seen()`), before)
-		l.pass(11 * time.Second)
-		if got := l.lua(`return seen()`); !strings.HasSuffix(got, " new") || got <= before {
-			t.Errorf("after one run more: %s, before the reload: %s", got, before)
+
+	withActivePolicy(t, policyWith("old", ""), func(l *live) {
+		runs := func() int {
+			l.Helper()
+			count, err := strconv.Atoi(l.lua(`return web.servers[1].checks[1].runs`))
+			if err != nil {
+				l.Fatal(err)
+			}
+			return count
 		}
-		l.load(src("new", "n = 2"))
-		l.expect("with other settings", l.lua(`return seen()`), "0 ")
+		const reason = `return web.servers[1].checks[1].reason`
+		l.pass(35 * time.Second)
+		runsBefore := runs()
+
+		// Writing out the default value does not change the settings.
+		l.load(policyWith("new", "n = 1"))
+		l.expectLua("reason just after the reload", reason, "old")
+		l.expectCount("runs just after the reload", runs(), runsBefore)
+
+		l.pass(11 * time.Second)
+		l.expectLua("reason after the next run", reason, "new")
+		if got := runs(); got <= runsBefore {
+			l.Errorf("after the next run: got %d runs, want more than %d", got, runsBefore)
+		}
+
+		l.load(policyWith("new", "n = 2"))
+		l.expectLua("reason with other settings", reason, "")
+		l.expectCount("runs with other settings", runs(), 0)
 	})
 }

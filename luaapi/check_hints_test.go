@@ -1,72 +1,155 @@
 package luaapi
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"luavs/ipvs"
-	"luavs/luaapi/scripttest"
 )
 
-func TestHintsAtChecks(t *testing.T) {
+// A hint is a warning about a policy that loads, but probably does not do what its author meant.
+
+// expectHint expects a hint that contains want, or no hints at all if want is empty.
+func expectHint(t *testing.T, policy *Policy, want string) {
+	t.Helper()
+	got := strings.Join(policy.Hints(), "\n")
+	if want == "" && got != "" {
+		t.Errorf("got the hints %q, want none", got)
+	}
+	expectContains(t, "the hints", got, want)
+}
+
+func TestHintsAboutChecksThatAVRRPInstanceTracks(t *testing.T) {
+	const policyFormat = `vrrp "web" { interface = "eth0", id = 1, addresses = "203.0.113.1", track = { { %s } } }`
 	dir := t.TempDir()
-	for name, mode := range map[string]os.FileMode{"plain": 0o644, "bare": 0o755} {
+	for name, mode := range map[string]os.FileMode{"not-executable": 0o644, "no-shebang": 0o755} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("exit 0\n"), mode); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for _, tt := range []struct {
-		item, hint string
-		tracks     int
+
+	tests := []struct {
+		name, track, wantHint string
+		wantTracks            int
 	}{
-		{`check.tcp { port = 80, every = 2000 }`, `line 1: every = 2000 is in seconds, which makes 33m20s; write "2000ms" or "33m20s"`, 1},
-		{`check.tcp { port = 80, every = "2000s", timeout = 60 }`, "", 1},
-		{`check.exec { "true" }, optional = true`, "", 1},
-		{`check.exec { "[[" }`, "this check cannot run on this machine: exec [[: file does not exist", 1},
-		{`check.exec { "DIR/none" }, optional = true`, "does not track this optional check", 0},
-		{`check.exec { "DIR/plain" }, optional = true`, "chmod +x", 0},
-		{`check.exec { "DIR/bare" }, optional = true`, "#!/bin/sh", 1},
-	} {
-		src := `vrrp "web" { interface = "eth0", id = 1, addresses = "203.0.113.1", track = { { ` + strings.ReplaceAll(tt.item, "DIR", dir) + ` } } }`
-		p, err := Load(t.Context(), "web.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet, Allow: scripttest.Everything})
-		if err != nil {
-			t.Fatal(err)
-		}
-		hints, tracks := strings.Join(p.Hints(), "\n"), len(p.Config().Tracks)
-		if !strings.Contains(hints, tt.hint) || tt.hint == "" && hints != "" || tracks != tt.tracks {
-			t.Errorf("%s: got %d tracks, and the hints %q", tt.item, tracks, hints)
-		}
-		p.Close(t.Context())
+		{
+			name:       "an interval that looks like milliseconds",
+			track:      `check.tcp { port = 80, every = 2000 }`,
+			wantHint:   `line 1: every = 2000 is in seconds, which makes 33m20s; write "2000ms" or "33m20s"`,
+			wantTracks: 1,
+		},
+		{
+			name:       "a long interval with a unit",
+			track:      `check.tcp { port = 80, every = "2000s", timeout = 60 }`,
+			wantTracks: 1,
+		},
+		{
+			name:       "a missing program",
+			track:      `check.exec { "[[" }`,
+			wantHint:   "this check cannot run on this machine: exec [[: file does not exist",
+			wantTracks: 1,
+		},
+		{
+			name:       "an optional program that exists",
+			track:      `check.exec { "true" }, optional = true`,
+			wantTracks: 1,
+		},
+		{
+			name:       "an optional program that is missing",
+			track:      `check.exec { "DIR/missing" }, optional = true`,
+			wantHint:   "does not track this optional check",
+			wantTracks: 0,
+		},
+		{
+			name:       "an optional program that is not executable",
+			track:      `check.exec { "DIR/not-executable" }, optional = true`,
+			wantHint:   "chmod +x",
+			wantTracks: 0,
+		},
+		{
+			name:       "an optional script without an interpreter line",
+			track:      `check.exec { "DIR/no-shebang" }, optional = true`,
+			wantHint:   "#!/bin/sh",
+			wantTracks: 1,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			src := fmt.Sprintf(policyFormat, strings.ReplaceAll(tt.track, "DIR", dir))
+
+			policy := load(t, "web.lua", src, Options{Kernel: ipvs.NewMemory()})
+
+			expectHint(t, policy, tt.wantHint)
+			if got := len(policy.Config().Tracks); got != tt.wantTracks {
+				t.Errorf("got %d tracked checks, want %d", got, tt.wantTracks)
+			}
+		})
 	}
 }
 
-func TestHintsAtVirtualServers(t *testing.T) {
-	const listed = `servers_from = source.dns { name = "web.example.org", port = 80 }, `
-	const missing = `MISC_CHECK { misc_path "/no/such/check", optional = true }`
-	for _, tt := range []struct {
-		fields, server, hint string
-		checks               int
+func TestHintsAboutVirtualServersInTheSyntaxOfKeepalived(t *testing.T) {
+	const policyFormat = `
+		require "keepalived"
+		virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { %s }, %s }`
+	const discovery = `servers_from = source.dns { name = "web.example.org", port = 80 }`
+
+	tests := []struct {
+		name, serviceFields, serverFields, wantHint string
+		wantChecks                                  int
 	}{
-		{"slow_start = 30000", "", `slow_start = 30000 is in seconds, which makes 8h20m0s; write "30000ms"`, 0},
-		{"slow_start = 600", "", "", 0},
-		{listed, "TCP_CHECK {}", "the servers of servers_from have no health check", 1},
-		{listed + "check = check.tcp {}", "TCP_CHECK {}", "", 1},
-		{listed + "weight (10)", "", "weight 10 does not apply to the servers of servers_from", 0},
-		{"alpha", missing, "this optional check is left out", 0},
-		{"alpha", `MISC_CHECK { misc_path "true", optional = true }`, "", 1},
-	} {
-		src := `require "keepalived" virtual_server "10.0.0.1 80" { real_server "192.168.0.1 80" { ` + tt.server + ` }, ` + tt.fields + ` }`
-		p, err := Load(t.Context(), "web.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet, Allow: scripttest.Everything})
-		if err != nil {
-			t.Error(err)
-			continue
-		}
-		hints, checks := strings.Join(p.Hints(), "\n"), len(p.Config().Services[0].Servers[0].Checks)
-		if !strings.Contains(hints, tt.hint) || tt.hint == "" && hints != "" || checks != tt.checks {
-			t.Errorf("%s: got %d checks, and the hints %q", src, checks, hints)
-		}
-		p.Close(t.Context())
+		{
+			name:          "a slow start that looks like milliseconds",
+			serviceFields: `slow_start = 30000`,
+			wantHint:      `slow_start = 30000 is in seconds, which makes 8h20m0s; write "30000ms"`,
+		},
+		{
+			name:          "a plausible slow start",
+			serviceFields: `slow_start = 600`,
+		},
+		{
+			name:          "only the declared server has a check",
+			serviceFields: discovery,
+			serverFields:  `TCP_CHECK {}`,
+			wantHint:      "the servers of servers_from have no health check",
+			wantChecks:    1,
+		},
+		{
+			name:          "discovered servers have a check too",
+			serviceFields: discovery + `, check = check.tcp {}`,
+			serverFields:  `TCP_CHECK {}`,
+			wantChecks:    1,
+		},
+		{
+			name:          "a weight that discovered servers do not get",
+			serviceFields: discovery + `, weight (10)`,
+			wantHint:      "weight 10 does not apply to the servers of servers_from",
+		},
+		{
+			name:          "an optional program that is missing",
+			serviceFields: `alpha`,
+			serverFields:  `MISC_CHECK { misc_path "/no/such/check", optional = true }`,
+			wantHint:      "this optional check is left out",
+		},
+		{
+			name:          "an optional program that exists",
+			serviceFields: `alpha`,
+			serverFields:  `MISC_CHECK { misc_path "true", optional = true }`,
+			wantChecks:    1,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			src := fmt.Sprintf(policyFormat, tt.serverFields, tt.serviceFields)
+
+			policy := load(t, "web.lua", src, Options{Kernel: ipvs.NewMemory()})
+
+			expectHint(t, policy, tt.wantHint)
+			if got := len(policy.Config().Services[0].Servers[0].Checks); got != tt.wantChecks {
+				t.Errorf("the declared server has %d checks, want %d", got, tt.wantChecks)
+			}
+		})
 	}
 }

@@ -1,178 +1,175 @@
 package luaapi
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"net"
-	"net/netip"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/luaapi/scripttest"
 )
 
-// resultFrom returns the result of a check, such as `check.redis { role = "master" }`, against a server.
-func resultFrom(t *testing.T, addr, check string) checks.Result {
-	t.Helper()
-	return runCheck(t, loadCheck(t, addr, check), addr)
-}
+// These tests apply to every check of the library, which consists of the Lua files in lib/check.
 
-// loadCheck returns a check of a server, as a policy declares it.
-func loadCheck(t *testing.T, addr, check string) engine.Check {
-	t.Helper()
-	src := fmt.Sprintf("virtual_server %q { check = %s, real_server %q }", "10.0.0.1:80", check, addr)
-	return load(t, "policy.lua", src, Options{}).Config().Services[0].Servers[0].Checks[0]
-}
-
-// runCheck runs a check as the engine does. Timeouts of a second or more become a minute, because a
-// busy machine makes servers slow. Tests that expect a timeout use shorter ones.
-func runCheck(t *testing.T, c engine.Check, addr string) checks.Result {
-	t.Helper()
-	if c.Timeout >= time.Second {
-		return runCheckWithin(t, c, addr, time.Minute)
+// tcpChecks and udpChecks have at least one example of each check. A test replaces %s with further fields.
+var (
+	tcpChecks = []string{
+		`check.amqp { %s }`,
+		`check.ftp { user = "u", %s }`,
+		`check.imap { user = "u", %s }`,
+		`check.ldap { %s }`,
+		`check.memcached { %s }`,
+		`check.mysql { %s }`,
+		`check.nntp { group = "g", %s }`,
+		pop3Check,
+		`check.postgresql { %s }`,
+		`check.redis { role = "master", %s }`,
+		`check.sip { transport = "tcp", %s }`,
+		`check.smtp { %s }`,
 	}
-	return runCheckWithin(t, c, addr, c.Timeout)
-}
-
-func runCheckWithin(t *testing.T, c engine.Check, addr string, timeout time.Duration) checks.Result {
-	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no answer within %v", timeout))
-	defer cancel()
-	return c.Probe.Check(ctx, checks.Target{Addr: netip.MustParseAddrPort(addr), Service: "tcp 10.0.0.1:80"})
-}
-
-// describeResult returns a result as "pass", or "fail CAUSE: REASON".
-func describeResult(r checks.Result) string {
-	if r.Outcome == checks.Pass {
-		return "pass"
+	udpChecks = []string{
+		`check.ntp { %s }`,
+		`check.radius { secret = "s", user = "u", %s }`,
+		`check.radius { secret = "s", %s }`,
+		`check.sip { %s }`,
 	}
-	return fmt.Sprintf("%v %s: %s", r.Outcome, r.Cause, r.Reason)
-}
+)
 
-// expectResult runs a check and compares the beginning of its result.
-func expectResult(t *testing.T, addr, check, want string) {
-	t.Helper()
-	if got := describeResult(resultFrom(t, addr, check)); !strings.HasPrefix(got, want) {
-		t.Errorf("%s: %s\nwant %s", check, got, want)
-	}
-}
-
-// The checks of the library, with a place for the timeout.
-var tcpChecks = []string{
-	`check.amqp { %s }`, `check.ftp { user = "u", %s }`, `check.imap { user = "u", %s }`, `check.ldap { %s }`,
-	`check.memcached { %s }`, `check.mysql { %s }`, `check.nntp { group = "g", %s }`, `check.pop3 { user = "u", %s }`,
-	`check.postgresql { %s }`, `check.redis { role = "master", %s }`, `check.sip { transport = "tcp", %s }`, `check.smtp { %s }`,
-}
-
-var udpChecks = []string{`check.ntp { %s }`, `check.radius { secret = "s", user = "u", %s }`, `check.radius { secret = "s", %s }`, `check.sip { %s }`}
+const pop3Check = `check.pop3 { user = "u", %s }`
 
 func TestEachLibraryCheckIsTested(t *testing.T) {
-	tested := strings.Join(append(tcpChecks, udpChecks...), " ")
+	examples := strings.Join(slices.Concat(tcpChecks, udpChecks), " ")
 	for _, kind := range libraryNames("check.") {
-		if !strings.Contains(tested, "check."+kind+" ") {
-			t.Errorf("check.%s is not tested", kind)
+		if !strings.Contains(examples, "check."+kind+" ") {
+			t.Errorf("check.%s has no example, want one in tcpChecks or udpChecks", kind)
 		}
 	}
 }
 
-func TestLibraryChecksAreShort(t *testing.T) {
+// Users print these files with "luavs lib" and take them as models for their own checks.
+func TestLibraryChecksAreShortAndDescribed(t *testing.T) {
+	const lineLimit = 60
 	for _, kind := range libraryNames("check.") {
-		text, err := LibraryText("check." + kind)
+		name := "check." + kind
+		text, err := LibraryText(name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n := strings.Count(string(text), "\n"); n >= 60 {
-			t.Errorf("check.%s has %d lines, want fewer than 60", kind, n)
+
+		if lines := strings.Count(string(text), "\n"); lines >= lineLimit {
+			t.Errorf("%s has %d lines, want fewer than %d", name, lines, lineLimit)
 		}
-		if !strings.HasPrefix(string(text), "-- check."+kind+": ") {
-			t.Errorf("check.%s does not begin with a comment that describes it", kind)
-		}
+		firstLine, _, _ := strings.Cut(string(text), "\n")
+		expectPrefix(t, "the first line of "+name, firstLine, "-- "+name+": ")
 	}
 }
 
-// brokenServers returns servers that no check accepts, and the possible causes of its failure.
-func brokenServers(t *testing.T) map[string]struct{ addr, causes string } {
-	forever := func(text string) func(net.Conn) {
-		return func(c net.Conn) {
-			data := []byte(strings.Repeat(text, 1+4096/len(text)))
-			for {
-				if _, err := c.Write(data); err != nil {
-					return
-				}
+// A brokenServer is a server that every check must reject, for one of the listed causes.
+type brokenServer struct {
+	name, addr string
+	wantCauses []checks.Cause
+
+	// validFor is a check whose protocol the server happens to follow, and which is therefore not run.
+	validFor string
+}
+
+// expectAllToFail runs checks against the server. They run concurrently, because many of them wait for their timeout.
+func (s brokenServer) expectAllToFail(t *testing.T, checkFormats []string) {
+	// A short timeout could expire on a busy machine, so it is used only where a timeout is an acceptable result.
+	timeout := `timeout = "20s"`
+	if slices.Contains(s.wantCauses, checks.Timeout) {
+		timeout = `timeout = "300ms"`
+	}
+
+	var runs sync.WaitGroup
+	defer runs.Wait()
+	for _, format := range checkFormats {
+		if format == s.validFor {
+			continue
+		}
+		src := fmt.Sprintf(format, timeout)
+		check := loadCheck(t, s.addr, src)
+
+		runs.Go(func() {
+			result := runCheck(t, check, s.addr)
+
+			failedAsExpected := result.Outcome == checks.Fail && slices.Contains(s.wantCauses, result.Cause)
+			if !failedAsExpected {
+				t.Errorf("%s: got %q, want a failure with a cause in %q", src, describeResult(result), s.wantCauses)
+			}
+		})
+	}
+}
+
+// serveEndlessly starts a TCP server that repeats text until the client disconnects, and returns its address.
+func serveEndlessly(t *testing.T, text string) string {
+	const chunkSize = 4096
+	chunk := []byte(strings.Repeat(text, 1+chunkSize/len(text)))
+	return scripttest.Listener(t, func(conn net.Conn) {
+		for {
+			if _, err := conn.Write(chunk); err != nil {
+				return
 			}
 		}
+	})
+}
+
+// Whatever a server sends, a check fails in time and blames the server. It never passes, and never raises a Lua error.
+func TestLibraryChecksFailOnBrokenTCPServers(t *testing.T) {
+	t.Parallel()
+	const (
+		sshGreeting  = "SSH-2.0-OpenSSH_9.2p1 Debian-2+deb12u3\r\n"
+		httpResponse = "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"
+	)
+	// A check may recognise wrong data, or may still be waiting for the end of a message when its time is up. Some of
+	// the data also reads as an error status in one of the protocols.
+	invalid := []checks.Cause{checks.Protocol, checks.Timeout}
+	invalidOrStatus := []checks.Cause{checks.Protocol, checks.Timeout, checks.Status}
+
+	servers := []brokenServer{
+		{name: "a closed port", addr: closedPort, wantCauses: []checks.Cause{checks.Refused}},
+		{name: "silence", addr: serveCannedResponse(t, ""), wantCauses: []checks.Cause{checks.Timeout}},
+		{
+			name:       "an immediate disconnect",
+			addr:       scripttest.Listener(t, func(net.Conn) {}),
+			wantCauses: []checks.Cause{checks.Protocol, checks.Refused},
+		},
+		{name: "SSH", addr: serveCannedResponse(t, sshGreeting), wantCauses: invalid},
+		{name: "HTTP", addr: serveCannedResponse(t, httpResponse), wantCauses: invalid},
+		{name: "zeros", addr: serveCannedResponse(t, strings.Repeat("\x00", 1000)), wantCauses: invalid},
+		{name: "high bytes", addr: serveCannedResponse(t, strings.Repeat("\xff", 1000)), wantCauses: invalidOrStatus},
+		{name: "endless bytes", addr: serveEndlessly(t, "x"), wantCauses: invalid},
+		{name: "endless lines", addr: serveEndlessly(t, "x\r\n"), wantCauses: invalid},
+		{name: "an endless greeting", addr: serveEndlessly(t, "220-x\r\n"), wantCauses: invalidOrStatus},
+		{name: "endless untagged IMAP lines", addr: serveEndlessly(t, "* OK x\r\n"), wantCauses: invalidOrStatus},
+		{name: "endless +OK", addr: serveEndlessly(t, "+OK x\r\n"), wantCauses: invalidOrStatus, validFor: pop3Check},
 	}
-	then := func(text string) func(net.Conn) {
-		return func(c net.Conn) {
-			io.WriteString(c, text)
-			io.Copy(io.Discard, c)
-		}
-	}
-	return map[string]struct{ addr, causes string }{
-		"a closed port":             {"127.0.0.1:1", "refused"},
-		"silence":                   {scripttest.Listener(t, then("")), "timeout"},
-		"a server that closes":      {scripttest.Listener(t, func(net.Conn) {}), "protocol refused"},
-		"SSH":                       {scripttest.Listener(t, then("SSH-2.0-OpenSSH_9.2p1 Debian-2+deb12u3\r\n")), "protocol timeout"},
-		"HTTP":                      {scripttest.Listener(t, then("HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n")), "protocol timeout"},
-		"zeros":                     {scripttest.Listener(t, then(strings.Repeat("\x00", 1000))), "protocol timeout"},
-		"high bytes":                {scripttest.Listener(t, then(strings.Repeat("\xff", 1000))), "protocol timeout status"},
-		"bytes without end":         {scripttest.Listener(t, forever("x")), "protocol timeout"},
-		"lines without end":         {scripttest.Listener(t, forever("x\r\n")), "protocol timeout"},
-		"a greeting without end":    {scripttest.Listener(t, forever("220-x\r\n")), "protocol timeout status"},
-		"an untagged flood":         {scripttest.Listener(t, forever("* OK x\r\n")), "protocol timeout status"},
-		"the same answer each time": {scripttest.Listener(t, forever("+OK x\r\n")), "protocol timeout status"},
+	for _, server := range servers {
+		t.Run(server.name, func(t *testing.T) { server.expectAllToFail(t, tcpChecks) })
 	}
 }
 
-// timeoutOf returns a short timeout if the run is expected to reach it, and otherwise one that
-// is long enough for a busy machine.
-func timeoutOf(causes string) string {
-	if strings.Contains(causes, "timeout") {
-		return `timeout = "300ms"`
+func TestLibraryChecksFailOnBrokenUDPServers(t *testing.T) {
+	t.Parallel()
+	// The server does not reply at all if the reply is nil.
+	replyingWith := func(reply []byte) string {
+		return scripttest.DatagramServer(t, func([]byte) []byte { return reply })
 	}
-	return `timeout = "20s"`
-}
+	echo := scripttest.DatagramServer(t, func(request []byte) []byte { return request })
+	invalid := []checks.Cause{checks.Protocol}
 
-// Against any broken server, a check fails in time with a fitting cause. It never passes, and
-// never raises an error.
-func TestProbesOfBrokenServers(t *testing.T) {
-	for name, server := range brokenServers(t) {
-		for _, check := range tcpChecks {
-			t.Run(name+"/"+check, func(t *testing.T) {
-				t.Parallel()
-				// A POP3 server that answers +OK to everything passes.
-				if name == "the same answer each time" && strings.Contains(check, "pop3") {
-					return
-				}
-				r := resultFrom(t, server.addr, fmt.Sprintf(check, timeoutOf(server.causes)))
-				if r.Outcome != checks.Fail || !strings.Contains(server.causes, string(r.Cause)) {
-					t.Errorf("%v %s %q, want it to fail with %s", r.Outcome, r.Cause, r.Reason, server.causes)
-				}
-			})
-		}
+	servers := []brokenServer{
+		{name: "a closed port", addr: closedPort, wantCauses: []checks.Cause{checks.Refused}},
+		{name: "silence", addr: replyingWith(nil), wantCauses: []checks.Cause{checks.Timeout}},
+		{name: "an echo", addr: echo, wantCauses: invalid},
+		{name: "an empty datagram", addr: replyingWith([]byte{}), wantCauses: invalid},
+		{name: "garbage", addr: replyingWith([]byte(strings.Repeat("garbage ", 50))), wantCauses: invalid},
+		{name: "a huge datagram", addr: replyingWith(make([]byte, 60000)), wantCauses: invalid},
 	}
-}
-
-func TestProbesOfBrokenDatagrams(t *testing.T) {
-	for name, server := range map[string]struct{ addr, cause string }{
-		"a closed port": {"127.0.0.1:1", "refused"},
-		"silence":       {scripttest.DatagramServer(t, func([]byte) []byte { return nil }), "timeout"},
-		"an echo":       {scripttest.DatagramServer(t, func(b []byte) []byte { return b }), "protocol"},
-		"nothing":       {scripttest.DatagramServer(t, func([]byte) []byte { return []byte{} }), "protocol"},
-		"garbage":       {scripttest.DatagramServer(t, func([]byte) []byte { return []byte(strings.Repeat("garbage ", 50)) }), "protocol"},
-		"too much":      {scripttest.DatagramServer(t, func([]byte) []byte { return make([]byte, 60000) }), "protocol"},
-	} {
-		for _, check := range udpChecks {
-			t.Run(name+"/"+check, func(t *testing.T) {
-				t.Parallel()
-				r := resultFrom(t, server.addr, fmt.Sprintf(check, timeoutOf(server.cause)))
-				if r.Outcome != checks.Fail || string(r.Cause) != server.cause {
-					t.Errorf("%v %s %q, want it to fail with %s", r.Outcome, r.Cause, r.Reason, server.cause)
-				}
-			})
-		}
+	for _, server := range servers {
+		t.Run(server.name, func(t *testing.T) { server.expectAllToFail(t, udpChecks) })
 	}
 }

@@ -1,8 +1,6 @@
 package luaapi
 
 import (
-	"io"
-	"net"
 	"strings"
 	"testing"
 
@@ -10,6 +8,7 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
+// slapdConfig configures OpenLDAP's server with one account. Package servertest replaces DIR.
 const slapdConfig = `include /etc/ldap/schema/core.schema
 pidfile DIR/pid
 database ldif
@@ -19,83 +18,161 @@ rootdn cn=health,dc=example,dc=org
 rootpw s3cret
 `
 
-// startSlapd starts an LDAP server with more global directives, which logs each
-// operation.
+// These fields of check.ldap refer to the account in slapdConfig.
+const (
+	ldapAccount = `bind_dn = "cn=health,dc=example,dc=org"`
+	ldapLogin   = ldapAccount + `, password = "s3cret"`
+)
+
+// startSlapd starts an LDAP server that logs each operation. The directives precede slapdConfig, and may refer to the
+// files DIR/cert.pem and DIR/key.pem.
 func startSlapd(t *testing.T, directives string) *servertest.Server {
-	d := servertest.New(t, servertest.Nobody)
-	d.Mkdir("db")
+	server := servertest.New(t, servertest.Nobody)
 	cert, key := scripttest.Certificate(t)
-	d.Write("cert.pem", cert)
-	d.Write("key.pem", key)
-	conf := d.Write("slapd.conf", directives+slapdConfig)
-	d.Start("slapd", "/usr/sbin/slapd -d stats -h ldap://127.0.0.1:PORT -f "+conf, passes(t, d, `check.ldap {}`))
-	return d
+	server.Mkdir("db")
+	server.Write("cert.pem", cert)
+	server.Write("key.pem", key)
+	config := server.Write("slapd.conf", directives+slapdConfig)
+
+	command := "/usr/sbin/slapd -d stats -h ldap://127.0.0.1:PORT -f " + config
+	server.Start("slapd", command, passes(t, server, `check.ldap {}`))
+	return server
 }
 
-func TestProbeOfLDAP(t *testing.T) {
+func TestLDAPCheckBindsAndUnbinds(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "slapd") {
 		return
 	}
-	d := startSlapd(t, "")
-	awaitOutput(t, d, "UNBIND", 1)
-	expectResults(t, d.Addr.String(),
-		`check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "s3cret" }`, "pass",
-		`check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "wrong" }`, "fail status: result code 49 (invalid credentials)",
-		`check.ldap { bind_dn = "cn=`+strings.Repeat("long", 100)+`,dc=example,dc=org", password = "x" }`, "fail status: result code 49",
-		`check.ldap { bind_dn = "no dn", password = "x" }`, "fail status: result code 34",
-		`check.ldap { tls = "implicit", timeout = "300ms" }`, "fail t", // tls, or timeout: it waits for more
-		`check.ldap { tls = "starttls" }`, "fail status: StartTLS: result code 2",
-		`check.imap { timeout = "300ms" }`, "fail ")
+	server := startSlapd(t, "")
+
+	// The check that waited for the server to start must have ended its session properly.
+	awaitOutput(t, server, "UNBIND", 1)
+
+	// The length of this name does not fit in one byte of the request.
+	longName := "cn=" + strings.Repeat("long", 100) + ",dc=example,dc=org"
+	expectResults(t, server.Addr.String(), []checkCase{
+		{`check.ldap { ` + ldapLogin + ` }`, "pass"},
+		{`check.ldap { ` + ldapAccount + `, password = "wrong" }`, "fail status: result code 49 (invalid credentials)"},
+		{`check.ldap { bind_dn = "` + longName + `", password = "x" }`, "fail status: result code 49"},
+		{`check.ldap { bind_dn = "no dn", password = "x" }`, "fail status: result code 34"},
+		{`check.ldap { tls = "starttls" }`, "fail status: StartTLS: result code 2"},
+		{`check.imap { timeout = "300ms" }`, "fail "},
+
+		// The server either rejects the TLS handshake or waits for more data, so the cause is "tls" or "timeout".
+		{`check.ldap { tls = "implicit", timeout = "300ms" }`, "fail t"},
+	})
 }
 
-func TestProbeOfLDAPWithStartTLS(t *testing.T) {
+func TestLDAPCheckOfAServerThatRequiresStartTLS(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "slapd") {
 		return
 	}
-	d := startSlapd(t, "TLSCertificateFile DIR/cert.pem\nTLSCertificateKeyFile DIR/key.pem\nsecurity tls=1\n")
-	const login = `bind_dn = "cn=health,dc=example,dc=org", password = "s3cret"`
-	expectResults(t, d.Addr.String(),
-		`check.ldap { `+login+` }`, "fail status: result code 13",
-		`check.ldap { `+login+`, tls = "starttls", verify = false }`, "pass",
-		`check.ldap { `+login+`, tls = "starttls" }`, "fail tls: certificate: ")
+	server := startSlapd(t, `TLSCertificateFile DIR/cert.pem
+TLSCertificateKeyFile DIR/key.pem
+security tls=1
+`)
+
+	expectResults(t, server.Addr.String(), []checkCase{
+		{`check.ldap { ` + ldapLogin + ` }`, "fail status: result code 13"},
+		{`check.ldap { ` + ldapLogin + `, tls = "starttls", verify = false }`, "pass"},
+		{`check.ldap { ` + ldapLogin + `, tls = "starttls" }`, "fail tls: certificate: "},
+	})
 }
 
-// Many directories reject anonymous binds.
-func TestProbeOfLDAPWithoutAnonymousBinds(t *testing.T) {
+// Many directories reject anonymous binds. A check without an account passes all the same, as startSlapd requires.
+func TestLDAPCheckOfAServerThatRejectsAnonymousBinds(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "slapd") {
 		return
 	}
-	d := startSlapd(t, "disallow bind_anon\n")
-	expectResults(t, d.Addr.String(),
-		`check.ldap { bind_dn = "cn=health,dc=example,dc=org", password = "s3cret" }`, "pass",
-		`check.ldap { bind_dn = "cn=health,dc=example,dc=org" }`, "fail status: result code ")
+	server := startSlapd(t, "disallow bind_anon\n")
+
+	expectResults(t, server.Addr.String(), []checkCase{
+		{`check.ldap { ` + ldapLogin + ` }`, "pass"},
+		{`check.ldap { ` + ldapAccount + ` }`, "fail status: result code "},
+	})
 }
 
-// The length of an element may have several forms (X.690, 8.1.3), and servers
-// choose: Active Directory always takes four bytes.
-func TestProbeOfLDAPReadsAllFormsOfLength(t *testing.T) {
+// An element of an LDAP message consists of a tag, a length and the content. The length is either one byte, or 0x80+n
+// followed by n bytes (X.690, 8.1.3). Servers are free to choose, and Active Directory always uses four bytes.
+func TestLDAPCheckReadsAllFormsOfLength(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ name, answer, want string }{
-		{"short", "\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00", "pass"},
-		{"one byte", "\x30\x81\x0d\x02\x01\x01\x61\x81\x07\x0a\x01\x00\x04\x00\x04\x00", "pass"},
-		{"two bytes", "\x30\x82\x00\x0e\x02\x01\x01\x61\x82\x00\x07\x0a\x01\x00\x04\x00\x04\x00", "pass"},
-		{"Active Directory", "\x30\x84\x00\x00\x00\x10\x02\x01\x01\x61\x84\x00\x00\x00\x07\x0a\x01\x00\x04\x00\x04\x00", "pass"},
-		{"Active Directory refuses", "\x30\x84\x00\x00\x00\x10\x02\x01\x01\x61\x84\x00\x00\x00\x07\x0a\x01\x34\x04\x00\x04\x00", "fail status: result code 52"},
-		{"all in four bytes", "\x30\x84\x00\x00\x00\x18\x02\x84\x00\x00\x00\x01\x01\x61\x84\x00\x00\x00\x0b\x0a\x84\x00\x00\x00\x01\x00\x04\x00\x04\x00", "pass"},
-		{"eight bytes", "\x30\x88\x00\x00\x00\x00\x00\x00\x00\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00", "pass"},
-		{"too long", "\x30\x84\xff\xff\xff\xff\x02\x01\x01", "fail protocol: the answer is not a bind response"},
-		{"beyond a number", "\x30\x88\xff\xff\xff\xff\xff\xff\xff\xff\x02\x01\x01", "fail protocol: "},
-		{"another operation", "\x30\x0c\x02\x01\x01\x65\x07\x0a\x01\x00\x04\x00\x04\x00", "fail protocol: the answer is not a bind response"},
-	} {
-		server := scripttest.Listener(t, func(conn net.Conn) {
-			io.WriteString(conn, c.answer)
-			io.Copy(io.Discard, conn)
+	// These are tags.
+	const (
+		message      = "\x30"
+		bindResponse = "\x61"
+		searchDone   = "\x65"
+	)
+	// These are complete elements. A result code is followed by an empty name and an empty message.
+	const (
+		messageID   = "\x02\x01\x01"
+		noDetails   = "\x04\x00\x04\x00"
+		success     = "\x0a\x01\x00" + noDetails
+		unavailable = "\x0a\x01\x34" + noDetails
+	)
+	// This prefix and one more byte make a length of four bytes.
+	const long = "\x84\x00\x00\x00"
+
+	tests := []struct{ name, response, want string }{
+		{
+			name:     "the short form",
+			response: message + "\x0c" + messageID + bindResponse + "\x07" + success,
+			want:     "pass",
+		},
+		{
+			name:     "one byte",
+			response: message + "\x81\x0d" + messageID + bindResponse + "\x81\x07" + success,
+			want:     "pass",
+		},
+		{
+			name:     "two bytes",
+			response: message + "\x82\x00\x0e" + messageID + bindResponse + "\x82\x00\x07" + success,
+			want:     "pass",
+		},
+		{
+			name:     "Active Directory",
+			response: message + long + "\x10" + messageID + bindResponse + long + "\x07" + success,
+			want:     "pass",
+		},
+		{
+			name:     "Active Directory is unavailable",
+			response: message + long + "\x10" + messageID + bindResponse + long + "\x07" + unavailable,
+			want:     "fail status: result code 52",
+		},
+		{
+			name: "four bytes for the message ID and the result code too",
+			response: message + long + "\x18" + "\x02" + long + "\x01\x01" +
+				bindResponse + long + "\x0b" + "\x0a" + long + "\x01\x00" + noDetails,
+			want: "pass",
+		},
+		{
+			name:     "eight bytes",
+			response: message + "\x88\x00\x00\x00\x00\x00\x00\x00\x0c" + messageID + bindResponse + "\x07" + success,
+			want:     "pass",
+		},
+		{
+			name:     "a length of 4 GiB",
+			response: message + "\x84\xff\xff\xff\xff" + messageID,
+			want:     "fail protocol: the answer is not a bind response",
+		},
+		{
+			name:     "a length that a Lua number cannot hold",
+			response: message + "\x88\xff\xff\xff\xff\xff\xff\xff\xff" + messageID,
+			want:     "fail protocol: ",
+		},
+		{
+			name:     "the response to another operation",
+			response: message + "\x0c" + messageID + searchDone + "\x07" + success,
+			want:     "fail protocol: the answer is not a bind response",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			addr := serveCannedResponse(t, tt.response)
+
+			expectResult(t, addr, `check.ldap {}`, tt.want)
 		})
-		if got := describeResult(resultFrom(t, server, `check.ldap {}`)); !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: %s, want %s", c.name, got, c.want)
-		}
 	}
 }

@@ -4,7 +4,8 @@ import (
 	"bufio"
 	"fmt"
 	"net"
-	"strings"
+	"slices"
+	"sync"
 	"testing"
 
 	"luavs/checks/checktest"
@@ -12,65 +13,94 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-func TestEachCheckOverTCPSendsItsAddresses(t *testing.T) {
-	t.Parallel()
-	all := append([]string{
-		`check.tcp { %s }`, `check.tls { %s }`, `check.http { %s }`, `check.https { %s }`, `check.grpc { %s }`,
-		`check.dns { transport = "tcp", %s }`, `check.agent { port = PORT, %s }`,
-	}, tcpChecks...)
-	for family, ip := range map[string]string{"TCP4": "127.0.0.1", "TCP6": "::1"} {
-		l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(ip)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		port := fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
-		for _, check := range all {
-			check = fmt.Sprintf(strings.Replace(check, "PORT", port, 1), `proxy_protocol = "v1"`)
-			c := loadCheck(t, "127.0.0.1:"+port, check) // a run can have any target
-			done := make(chan struct{})
-			go func() {
-				defer close(done)
-				conn, err := l.Accept()
-				if err != nil {
-					t.Error(err)
-					return
-				}
-				defer conn.Close()
-				want := fmt.Sprintf("PROXY %s %s %s %d %s\r\n", family, ip, ip, conn.RemoteAddr().(*net.TCPAddr).Port, port)
-				if got, err := bufio.NewReader(conn).ReadString('\n'); got != want {
-					t.Errorf("%s: sent %q, %v; want %q", check, got, err, want)
-				}
-			}()
-			runCheck(t, c, l.Addr().String())
-			<-done
-		}
+// With the field proxy_protocol, a check begins its connection with a header of HAProxy's PROXY protocol. The header
+// names the addresses of the connection, and some servers accept no connection without it.
+
+// expectProxyHeader accepts one connection, and expects a header of version 1 with that connection's addresses. The
+// family is "TCP4" or "TCP6".
+func expectProxyHeader(t *testing.T, listener net.Listener, family, check string) {
+	conn, err := listener.Accept()
+	if err != nil {
+		t.Error(err)
+		return
+	}
+	defer conn.Close()
+
+	got, err := bufio.NewReader(conn).ReadString('\n')
+
+	client := conn.RemoteAddr().(*net.TCPAddr)
+	server := conn.LocalAddr().(*net.TCPAddr)
+	want := fmt.Sprintf("PROXY %s %s %s %d %d\r\n", family, client.IP, server.IP, client.Port, server.Port)
+	if got != want {
+		t.Errorf("%s: got %q (error %v), want %q", check, got, err, want)
 	}
 }
 
-func TestProxyProtocolWithAServerThatDemandsAddresses(t *testing.T) {
+func TestEachCheckOverTCPCanSendAProxyHeader(t *testing.T) {
+	t.Parallel()
+	for family, loopback := range map[string]string{"TCP4": "127.0.0.1:0", "TCP6": "[::1]:0"} {
+		t.Run(family, func(t *testing.T) {
+			listener, err := net.Listen("tcp", loopback)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer listener.Close()
+			port := fmt.Sprint(listener.Addr().(*net.TCPAddr).Port)
+			checksInGo := []string{
+				`check.tcp { %s }`,
+				`check.tls { %s }`,
+				`check.http { %s }`,
+				`check.https { %s }`,
+				`check.grpc { %s }`,
+				`check.dns { transport = "tcp", %s }`,
+				`check.agent { port = ` + port + `, %s }`,
+			}
+
+			for _, format := range slices.Concat(checksInGo, tcpChecks) {
+				src := fmt.Sprintf(format, `proxy_protocol = "v1"`)
+				// The policy's VIP is IPv4, and so must its server be. The target of a run is independent of both.
+				check := loadCheck(t, "127.0.0.1:"+port, src)
+				var server sync.WaitGroup
+				server.Go(func() { expectProxyHeader(t, listener, family, src) })
+
+				runCheck(t, check, listener.Addr().String())
+				server.Wait()
+			}
+		})
+	}
+}
+
+func TestNginxReadsTheAddressesInTheProxyHeader(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "nginx") {
 		return
 	}
-	addr := checktest.Nginx(t, `server { listen LISTEN proxy_protocol;
+	addr := checktest.Nginx(t, `server {
+		listen LISTEN proxy_protocol;
 		if ($proxy_protocol_port != $remote_port) { return 403; }
 		return 200 "from $proxy_protocol_addr to $proxy_protocol_server_addr";
 	}`)
-	expectResults(t, addr.String(),
-		`check.http { proxy_protocol = "v1", source = "127.0.0.2", body = "from 127.0.0.2 to 127.0.0.1" }`, "pass",
-		`check.tcp { proxy_protocol = "v1", source = "127.0.0.2", send = "GET / HTTP/1.0\r\n\r\n", expect = "from 127.0.0.2 to 127.0.0.1" }`, "pass",
-		`check.tcp { send = "PROXY UNKNOWN\r\nGET / HTTP/1.0\r\n\r\n", expect = "403 Forbidden" }`, "pass")
+	const (
+		withHeader = `proxy_protocol = "v1", source = "127.0.0.2"`
+		addresses  = `"from 127.0.0.2 to 127.0.0.1"`
+	)
+
+	expectResults(t, addr.String(), []checkCase{
+		{`check.http { ` + withHeader + `, body = ` + addresses + ` }`, "pass"},
+		{`check.tcp { ` + withHeader + `, send = "GET / HTTP/1.0\r\n\r\n", expect = ` + addresses + ` }`, "pass"},
+
+		// This case shows that the server really rejects a header without addresses.
+		{`check.tcp { send = "PROXY UNKNOWN\r\nGET / HTTP/1.0\r\n\r\n", expect = "403 Forbidden" }`, "pass"},
+	})
 }
 
-func TestProxyProtocolWithDovecot(t *testing.T) {
+// An IMAP server speaks first, so these checks must send the header before they wait for the greeting.
+func TestDovecotAcceptsTheProxyHeader(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
 		return
 	}
-	proxied := servertest.Port(t)
-	cert, key := scripttest.Certificate(t)
-	startDovecot(t, cert, key, fmt.Sprintf(`
+	const proxiedListener = `
 haproxy_trusted_networks = 127.0.0.1
 service imap-login {
   inet_listener proxied {
@@ -79,27 +109,35 @@ service imap-login {
     haproxy = yes
   }
 }
-`, proxied.Port()))
-	expectResults(t, proxied.String(),
-		`check.imap { proxy_protocol = "v1", tls = "starttls", verify = false }`, "pass",
-		`check.imap { proxy_protocol = "v2" }`, "pass",
-		`check.tcp { proxy_protocol = "v1", expect = "* OK" }`, "pass")
+`
+	addr := servertest.Port(t)
+	cert, key := scripttest.Certificate(t)
+	startDovecot(t, cert, key, fmt.Sprintf(proxiedListener, addr.Port()))
+
+	expectResults(t, addr.String(), []checkCase{
+		{`check.imap { proxy_protocol = "v1", tls = "starttls", verify = false }`, "pass"},
+		{`check.imap { proxy_protocol = "v2" }`, "pass"},
+		{`check.tcp { proxy_protocol = "v1", expect = "* OK" }`, "pass"},
+	})
 }
 
-func TestAKindKeepsItsOwnProxyProtocolSetting(t *testing.T) {
+// If a policy defines a kind of check with its own field proxy_protocol, the function gets that field unchanged. The
+// built-in field of that name would instead have become part of o.route.
+func TestADefinedCheckKeepsItsOwnProxyProtocolField(t *testing.T) {
 	const check = `(function()
-		check.define("own", { proxy_protocol = false }, function(rs, o) return o.proxy_protocol == true and o.route == nil end)
+		check.define("own", { proxy_protocol = false }, function(rs, o)
+			return o.proxy_protocol == true and o.route == nil
+		end)
 		return check.own { proxy_protocol = true }
 	end)()`
-	expectResult(t, "127.0.0.1:1", check, "pass")
+
+	expectResult(t, closedPort, check, "pass")
 }
 
-func TestChecksOverUDPRefuseAProxyHeader(t *testing.T) {
-	for _, check := range append([]string{`check.dns { %s }`}, udpChecks...) {
-		check = fmt.Sprintf(check, `proxy_protocol = "v1"`)
-		_, err := Load(t.Context(), "policy.lua", []byte("local c = "+check), Options{})
-		if err == nil || !strings.Contains(err.Error(), "proxy_protocol") {
-			t.Errorf("%s: %v", check, err)
-		}
+func TestChecksOverUDPRejectAProxyHeader(t *testing.T) {
+	for _, format := range append([]string{`check.dns { %s }`}, udpChecks...) {
+		check := fmt.Sprintf(format, `proxy_protocol = "v1"`)
+
+		expectLoadError(t, "local c = "+check, Options{}, "proxy_protocol")
 	}
 }

@@ -8,29 +8,54 @@ import (
 	"luavs/checks/servertest"
 )
 
-func TestProbeOfRADIUS(t *testing.T) {
+func TestRADIUSCheck(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "freeradius") {
 		return
 	}
-	d, accounting := servertest.New(t, servertest.Nobody), servertest.Port(t)
-	d.Write("radiusd.conf", strings.ReplaceAll(radiusConfig, "ACCOUNTING", fmt.Sprint(accounting.Port())))
-	d.Start("freeradius", "/usr/sbin/freeradius -f -l stdout -d DIR -n radiusd", passes(t, d, `check.radius { secret = "testing123" }`))
-	expectResults(t, d.Addr.String(),
-		`check.radius { secret = "testing123", user = "health", password = "s3cret" }`, "pass",
-		`check.radius { secret = "testing123", user = "health", password = "a password of more than 16 bytes" }`, "fail status: Access-Reject",
-		`check.radius { secret = "testing123", user = "long", password = "a password of more than 16 bytes" }`, "pass",
-		`check.radius { secret = "testing123", user = "health" }`, "fail status: Access-Reject",
-		`check.radius { timeout = "300ms", secret = "wrong", user = "health", password = "s3cret" }`, "fail timeout: ",
-		`check.radius { secret = "testing123", user = "health", password = "s3cret", nas_identifier = "lb1" }`, "fail status: Access-Reject",
-		`check.radius { secret = "testing123", user = "nobody", allow_reject = true }`, "pass",
-		`check.radius { timeout = "300ms", secret = "wrong", user = "nobody", allow_reject = true }`, "fail timeout: ",
-		`check.ntp { timeout = "300ms" }`, "fail timeout: ")
-	expectResults(t, accounting.String(),
-		`check.radius { secret = "testing123" }`, "pass",
-		`check.radius { timeout = "300ms", secret = "wrong" }`, "fail timeout: ")
+	const (
+		secret = `secret = "testing123"`
+		login  = `user = "health", password = "s3cret"`
+
+		// RADIUS encrypts a password in blocks of 16 bytes, so this one takes two blocks.
+		longPassword = `password = "a password of more than 16 bytes"`
+
+		// A server silently drops a request that is signed with the wrong secret.
+		wrongSecret = `secret = "wrong", timeout = "300ms"`
+
+		rejected = "fail status: Access-Reject"
+	)
+	server := servertest.New(t, servertest.Nobody)
+	accounting := servertest.Port(t)
+	server.Write("radiusd.conf", strings.ReplaceAll(radiusConfig, "ACCOUNTING", fmt.Sprint(accounting.Port())))
+	const command = "/usr/sbin/freeradius -f -l stdout -d DIR -n radiusd"
+	server.Start("freeradius", command, passes(t, server, `check.radius { `+secret+` }`))
+
+	t.Run("the authentication port", func(t *testing.T) {
+		expectResults(t, server.Addr.String(), []checkCase{
+			{`check.radius { ` + secret + `, ` + login + ` }`, "pass"},
+			{`check.radius { ` + secret + `, ` + login + `, nas_identifier = "lb1" }`, rejected},
+			{`check.radius { ` + secret + `, user = "long", ` + longPassword + ` }`, "pass"},
+			{`check.radius { ` + secret + `, user = "health", ` + longPassword + ` }`, rejected},
+			{`check.radius { ` + secret + `, user = "health" }`, rejected},
+			{`check.radius { ` + secret + `, user = "nobody", allow_reject = true }`, "pass"},
+			{`check.radius { ` + wrongSecret + `, ` + login + ` }`, "fail timeout: "},
+			{`check.radius { ` + wrongSecret + `, user = "nobody", allow_reject = true }`, "fail timeout: "},
+			{`check.ntp { timeout = "300ms" }`, "fail timeout: "},
+		})
+	})
+
+	// A check without a user sends Status-Server, to which the accounting port responds too.
+	t.Run("the accounting port", func(t *testing.T) {
+		expectResults(t, accounting.String(), []checkCase{
+			{`check.radius { ` + secret + ` }`, "pass"},
+			{`check.radius { ` + wrongSecret + ` }`, "fail timeout: "},
+		})
+	})
 }
 
+// radiusConfig configures FreeRADIUS with the users "health" and "long". It knows "health" only if the request has the
+// check's default NAS-Identifier. Package servertest replaces DIR and PORT, and the test replaces ACCOUNTING.
 const radiusConfig = `localstatedir = DIR
 logdir = DIR
 run_dir = DIR

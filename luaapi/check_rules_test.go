@@ -1,7 +1,6 @@
 package luaapi
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -10,114 +9,165 @@ import (
 	"luavs/engine"
 )
 
-// declaredCheck returns the check that a Lua expression makes.
-func declaredCheck(t *testing.T, expression string) engine.Check {
-	t.Helper()
-	src := fmt.Sprintf("virtual_server '10.0.0.1:80' { check = %s, real_server '192.168.0.1:80' }", expression)
-	return load(t, "policy.lua", src, Options{}).Config().Services[0].Servers[0].Checks[0]
-}
+// The field "rules" gives a check the timing and the thresholds of another load balancer, for users who migrate.
 
-// pauseOf returns the time from a result to the next run of a check.
-func pauseOf(c engine.Check, h engine.Health) time.Duration {
-	if h.Deciding() && c.Fast > 0 {
-		return c.Fast
+// delayAfter returns the time until the next run of a check whose results so far have led to health.
+func delayAfter(check engine.Check, health engine.Health) time.Duration {
+	if health.Deciding() && check.Fast > 0 {
+		return check.Fast
 	}
-	return time.Duration(c.Schedule.(engine.Every))
+	return time.Duration(check.Schedule.(engine.Every))
 }
 
-// checker is a model of keepalived's checkers.
-type checker struct {
-	up                bool
-	retried, retry    int
-	delayLoop, before time.Duration
-	next              time.Duration
+// A keepalivedChecker is a model of a health checker in keepalived. Its settings have keepalived's names.
+type keepalivedChecker struct {
+	retry            int
+	delayLoop        time.Duration
+	delayBeforeRetry time.Duration
+
+	isUp        bool
+	retriesUsed int
 }
 
-// observe records a result. One pass resets the counter and brings the server up; a fail
+// observe records a result, and returns the time until the next run. One pass brings the server up, and a failure
 // takes it down once no retries are left.
-func (c *checker) observe(pass bool) {
-	c.next = c.delayLoop
-	switch {
-	case pass:
-		c.up, c.retried = true, 0
-	case c.up && c.retried < c.retry:
-		c.retried++
-		c.next = c.before
-	case c.up:
-		c.up = false
+func (c *keepalivedChecker) observe(outcome checks.Outcome) time.Duration {
+	if outcome == checks.Pass {
+		c.isUp = true
+		c.retriesUsed = 0
+		return c.delayLoop
 	}
+	if c.isUp && c.retriesUsed < c.retry {
+		c.retriesUsed++
+		return c.delayBeforeRetry
+	}
+	c.isUp = false
+	return c.delayLoop
 }
 
-func TestKeepalivedRules(t *testing.T) {
-	const loop = time.Minute
-	for _, tt := range []struct {
-		check string
-		model checker
-	}{
-		{`check.tcp { rules = "keepalived" }`, checker{retry: 1, delayLoop: loop, before: time.Second}},
-		{`check.http { rules = "keepalived" }`, checker{retry: 1, delayLoop: loop, before: 3 * time.Second}},
-		{`check.exec { "true", rules = "keepalived" }`, checker{retry: 0, delayLoop: loop}},
-		{`check.exec { "true", rules = "keepalived", fall = 3 }`, checker{retry: 2, delayLoop: loop, before: time.Second}},
-		{`check.tcp { rules = "keepalived", fall = 4, every = "10s" }`, checker{retry: 3, delayLoop: 10 * time.Second, before: time.Second}},
-		{`check.tcp { rules = "keepalived", initial = "down" }`, checker{retry: 1, delayLoop: loop, before: time.Second}}, // alpha
-	} {
-		check := declaredCheck(t, tt.check)
-		for seed := range uint64(200) {
-			random := rand.New(rand.NewPCG(seed, 0))
-			model, h, said := tt.model, engine.Start(check.Initial), ""
-			// The counter is preloaded, so that the first result decides.
-			model.up, model.retried = h.State == engine.StateUp, model.retry
-			for range 30 {
-				o, letter := checks.Fail, "-"
-				if random.IntN(2) == 0 {
-					o, letter = checks.Pass, "+"
-				}
-				said += letter
-				model.observe(o == checks.Pass)
-				h = h.Observe(o, checks.NoCause, check.Limits)
-				if model.up != (h.State == engine.StateUp) || model.next != pauseOf(check, h) {
-					t.Fatalf("%s after %s: %v, again in %v; keepalived: up %v, again in %v",
-						tt.check, said, h.State, pauseOf(check, h), model.up, model.next)
-				}
-			}
+// expectSameAsKeepalived gives a check and the model the same random results, and compares them after each one.
+func expectSameAsKeepalived(t *testing.T, check engine.Check, keepalived keepalivedChecker, seed uint64) {
+	t.Helper()
+	random := rand.New(rand.NewPCG(seed, 0))
+	health := engine.Start(check.Initial)
+	keepalived.isUp = health.State == engine.StateUp
+	// keepalived starts with its retries used up, so that the first result decides.
+	keepalived.retriesUsed = keepalived.retry
+
+	var outcomes []checks.Outcome
+	for range 30 {
+		outcome := checks.Fail
+		if random.IntN(2) == 0 {
+			outcome = checks.Pass
+		}
+		outcomes = append(outcomes, outcome)
+
+		health = health.Observe(outcome, checks.NoCause, check.Limits)
+		wantDelay := keepalived.observe(outcome)
+
+		if isUp := health.State == engine.StateUp; isUp != keepalived.isUp {
+			t.Fatalf("after %v: got the state %v, want up = %v", outcomes, health.State, keepalived.isUp)
+		}
+		if got := delayAfter(check, health); got != wantDelay {
+			t.Fatalf("after %v: the next run is in %v, want %v", outcomes, got, wantDelay)
 		}
 	}
 }
 
-func TestRulesOfHAProxyAndLdirectord(t *testing.T) {
-	haproxy := declaredCheck(t, `check.tcp { rules = "haproxy" }`)
-	if got := engine.Start(haproxy.Initial).Observe(checks.Fail, checks.Refused, haproxy.Limits); got.State != engine.StateDown {
-		t.Errorf("haproxy: %v after a first fail, want down", got.State)
+func TestKeepalivedRulesDecideAndRetryAsKeepalivedDoes(t *testing.T) {
+	tests := []struct {
+		check string
+		want  keepalivedChecker
+	}{
+		{
+			check: `check.tcp { rules = "keepalived" }`,
+			want:  keepalivedChecker{retry: 1, delayLoop: time.Minute, delayBeforeRetry: time.Second},
+		},
+		{
+			check: `check.http { rules = "keepalived" }`,
+			want:  keepalivedChecker{retry: 1, delayLoop: time.Minute, delayBeforeRetry: 3 * time.Second},
+		},
+		{
+			check: `check.exec { "true", rules = "keepalived" }`,
+			want:  keepalivedChecker{retry: 0, delayLoop: time.Minute},
+		},
+		{
+			check: `check.exec { "true", rules = "keepalived", fall = 3 }`,
+			want:  keepalivedChecker{retry: 2, delayLoop: time.Minute, delayBeforeRetry: time.Second},
+		},
+		{
+			check: `check.tcp { rules = "keepalived", fall = 4, every = "10s" }`,
+			want:  keepalivedChecker{retry: 3, delayLoop: 10 * time.Second, delayBeforeRetry: time.Second},
+		},
+		{
+			// This is what keepalived calls alpha mode.
+			check: `check.tcp { rules = "keepalived", initial = "down" }`,
+			want:  keepalivedChecker{retry: 1, delayLoop: time.Minute, delayBeforeRetry: time.Second},
+		},
 	}
-	ldirectord := declaredCheck(t, `check.tcp { rules = "ldirectord" }`)
-	h := engine.Start(ldirectord.Initial)
-	for i, tt := range []struct {
-		o    checks.Outcome
-		want engine.State
-	}{{checks.Pass, engine.StateUp}, {checks.Fail, engine.StateDown}, {checks.Pass, engine.StateUp}} {
-		h = h.Observe(tt.o, checks.NoCause, ldirectord.Limits)
-		if h.State != tt.want {
-			t.Errorf("ldirectord: answer %d: %v, want %v", i+1, h.State, tt.want)
+	for _, tt := range tests {
+		t.Run(tt.check, func(t *testing.T) {
+			check := declaredCheck(t, tt.check)
+
+			for seed := range uint64(200) {
+				expectSameAsKeepalived(t, check, tt.want, seed)
+			}
+		})
+	}
+}
+
+func TestHAProxyRulesTakeAServerDownIfItsFirstCheckFails(t *testing.T) {
+	check := declaredCheck(t, `check.tcp { rules = "haproxy" }`)
+	health := engine.Start(check.Initial)
+
+	health = health.Observe(checks.Fail, checks.Refused, check.Limits)
+
+	if health.State != engine.StateDown {
+		t.Errorf("got the state %v, want down", health.State)
+	}
+}
+
+func TestLdirectordRulesLetEachResultDecide(t *testing.T) {
+	check := declaredCheck(t, `check.tcp { rules = "ldirectord" }`)
+	health := engine.Start(check.Initial)
+	steps := []struct {
+		outcome checks.Outcome
+		want    engine.State
+	}{
+		{checks.Pass, engine.StateUp},
+		{checks.Fail, engine.StateDown},
+		{checks.Pass, engine.StateUp},
+	}
+
+	for i, step := range steps {
+		health = health.Observe(step.outcome, checks.NoCause, check.Limits)
+
+		if health.State != step.want {
+			t.Errorf("after result %d (%v): got the state %v, want %v", i+1, step.outcome, health.State, step.want)
 		}
 	}
 }
 
 func TestARunThatIsLongerThanTheIntervalDelaysTheNextOne(t *testing.T) {
-	withActivePolicy(t, `
-runs, now, most = 0, 0, 0
-virtual_server "10.0.0.1:80" {
-  check = check.lua { every = "1s", timeout = "5s", function()
-    runs, now = runs + 1, now + 1
-    most = math.max(most, now)
-    sleep("2500ms")
-    now = now - 1
-    return true
-  end },
-  real_server "192.168.0.1:80",
-}`, func(l *live) {
+	const src = `
+		runs, running, max_running = 0, 0, 0
+		virtual_server "10.0.0.1:80" {
+			check = check.lua { every = "1s", timeout = "5s", function()
+				runs = runs + 1
+				running = running + 1
+				max_running = math.max(max_running, running)
+				sleep("2500ms")
+				running = running - 1
+				return true
+			end },
+			real_server "192.168.0.1:80",
+		}`
+
+	withActivePolicy(t, src, func(l *live) {
 		l.pass(30 * time.Second)
-		l.expect("at once", l.lua(`return most`), "1")
-		l.expect("one run each three seconds", l.lua(`return runs >= 9 and runs <= 11`), "true")
-		l.expect("members", l.members(shop), "192.168.0.1:80*1")
+
+		l.expectLua("concurrent runs", `return max_running`, "1")
+		l.expectLua("there is a run about every three seconds", `return runs >= 9 and runs <= 11`, "true")
+		l.expectMembers("despite the slow runs", "192.168.0.1:80*1")
 	})
 }

@@ -5,27 +5,39 @@ import (
 	"net"
 	"testing"
 
-	"luavs/checks"
 	"luavs/luaapi/scripttest"
 )
 
-func TestWhatAStepSeesOfAResponse(t *testing.T) {
-	addr := scripttest.Listener(t, func(c net.Conn) {
-		io.WriteString(c, "hello yes")
-		c.Read(make([]byte, 1))
-		io.WriteString(c, "no")
+// serveHelloYesNo starts a server that greets with "hello yes". When it has received a byte, it sends "no" and closes
+// the connection. The result is the server's address.
+func serveHelloYesNo(t *testing.T) string {
+	return scripttest.Listener(t, func(conn net.Conn) {
+		io.WriteString(conn, "hello yes")
+		conn.Read(make([]byte, 1))
+		io.WriteString(conn, "no")
 	})
-	const asks = `steps = { { expect = "hello" }, { send = "?", expect = "yes" } }`
-	for fields, want := range map[string]checks.Outcome{
-		asks:                         checks.Pass,
-		asks + `, rules = "haproxy"`: checks.Fail,
-		`rules = "haproxy", steps = { { expect = "hello" }, { expect = "yes" } }`: checks.Pass,
-		`send = "?", expect_hex = { "796573", "68" }`:                             checks.Pass,
-		`send = "?", expect_hex = { "68", "ff" }`:                                 checks.Fail,
-		`send = "?", expect_hex = { "ff", "68" }`:                                 checks.Fail,
-	} {
-		if r := resultFrom(t, addr, `check.tcp { timeout = "20s", `+fields+` }`); r.Outcome != want {
-			t.Errorf("%s: got %v %q, want %v", fields, r.Outcome, r.Reason, want)
-		}
-	}
+}
+
+// The first step consumes only "hello", so "yes" is left for the second. With rules = "haproxy", a step that sends
+// discards what is left first.
+func TestAStepSeesWhatThePreviousStepLeftOfAResponse(t *testing.T) {
+	const (
+		secondStepSends = `steps = { { expect = "hello" }, { send = "?", expect = "yes" } }`
+		secondStepReads = `steps = { { expect = "hello" }, { expect = "yes" } }`
+	)
+
+	expectResults(t, serveHelloYesNo(t), []checkCase{
+		{`check.tcp { ` + secondStepSends + ` }`, "pass"},
+		{`check.tcp { ` + secondStepSends + `, rules = "haproxy" }`, "fail "},
+		{`check.tcp { ` + secondStepReads + `, rules = "haproxy" }`, "pass"},
+	})
+}
+
+// In hexadecimal, "yes" is 796573 and "h" is 68. The server never sends the byte ff.
+func TestAResponseMustContainEachItemOfExpectHexInAnyOrder(t *testing.T) {
+	expectResults(t, serveHelloYesNo(t), []checkCase{
+		{`check.tcp { send = "?", expect_hex = { "796573", "68" } }`, "pass"},
+		{`check.tcp { send = "?", expect_hex = { "68", "ff" } }`, "fail "},
+		{`check.tcp { send = "?", expect_hex = { "ff", "68" } }`, "fail "},
+	})
 }

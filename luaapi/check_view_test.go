@@ -9,15 +9,26 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// A policy can compare the expiry of a certificate with os.time.
-func TestTheExpiryOfACertificateIsATime(t *testing.T) {
+// A policy sees the expiry of a certificate in the form that os.time returns, so that it can compare and format it.
+func TestTheExpiryOfACertificateIsAUnixTimeInLua(t *testing.T) {
+	const script = `
+		local result = server_checks[1]
+		got = result.outcome .. " " .. result.cause .. " " .. os.date("!%Y-%m-%d", result.expires)`
+	result := checks.Result{
+		Outcome: checks.Degraded,
+		Cause:   checks.TLS,
+		Expires: time.Date(2023, time.November, 14, 22, 13, 20, 999, time.UTC),
+	}
+	server := &engine.ServerView{Checks: []engine.CheckView{{Last: result}}}
 	L := vm.New(vm.Options{}).State()
-	last := checks.Result{Outcome: checks.Degraded, Cause: checks.TLS, Expires: time.Unix(1700000000, 999)}
-	L.SetGlobal("list", checkList(L, &engine.ServerView{Checks: []engine.CheckView{{Last: last}}}))
-	if err := L.DoString(`c = list[1]; got = c.outcome .. " " .. c.cause .. " " .. os.date("!%Y-%m-%d", c.expires)`); err != nil {
+	L.SetGlobal("server_checks", checkList(L, server))
+
+	if err := L.DoString(script); err != nil {
 		t.Fatal(err)
 	}
-	if got := L.GetGlobal("got").String(); got != "degraded tls 2023-11-14" {
-		t.Errorf("got %s", got)
+
+	const want = "degraded tls 2023-11-14"
+	if got := L.GetGlobal("got").String(); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -12,135 +12,254 @@ import (
 	"luavs/engine/journal"
 )
 
-const evalPolicy = `count = 1 local hidden = 2
-virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" { name = "a" }, real_server "192.168.0.2:80" }
-on("down", function() count = count + hidden end)`
+// The console runs the Lua code of the command "luavs eval" inside a running policy.
 
-// eval returns what code prints, and then its results as JSON, or its error.
-func (l *live) eval(ctx context.Context, code string) (text string) {
+// evalPolicy has a global variable, which the console can see, and a local one, which it cannot.
+const evalPolicy = `
+	count = 1
+	local hidden = 2
+	virtual_server "10.0.0.1:80" {
+		name = "web",
+		real_server "192.168.0.1:80" { name = "a" },
+		real_server "192.168.0.2:80",
+	}
+	on("down", function() count = count + hidden end)`
+
+// eval runs code in the console as the operator "maria". It returns the lines that the code prints, followed by its
+// results as a JSON array or by its error.
+func (l *live) eval(ctx context.Context, code string) string {
 	l.Helper()
-	result, err := l.engine.Eval(ctx, engine.EvalRequest{Code: code, By: "maria"}, func(line string) { text += line + "\n" })
+	var printed strings.Builder
+	printLine := func(line string) { fmt.Fprintln(&printed, line) }
+
+	result, err := l.engine.Eval(ctx, engine.EvalRequest{Code: code, By: "maria"}, printLine)
 	if err != nil {
 		l.Fatal(err)
 	}
 	if result.Values == nil {
-		return text + result.Error
+		return printed.String() + result.Error
 	}
+
 	values, err := json.Marshal(result.Values)
 	if err != nil {
 		l.Fatal(err)
 	}
-	return text + string(values)
+	return printed.String() + string(values)
 }
 
-func (l *live) expectIn(what, got, want string) {
+// expectIn fails the test unless got contains want. The label identifies the expectation in the message.
+func (l *live) expectIn(label, got, want string) {
 	l.Helper()
 	if !strings.Contains(got, want) {
-		l.Errorf("%s: got %.2000q, want %q in it", what, got, want)
+		l.Errorf("%s: got %.2000q, want %q in it", label, got, want)
 	}
 }
 
-func TestEval(t *testing.T) {
+// An evalStep is code for the console, and a part of what live.eval must return for it.
+type evalStep struct{ code, want string }
+
+// runEvalSteps runs the steps in order, in the console of evalPolicy. Whatever they do, the policy must not get the
+// blame for it.
+func runEvalSteps(t *testing.T, steps []evalStep) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
 		l.pass(time.Second)
-		for _, step := range [][2]string{
-			{`count + 1, nil, "a" .. "b"`, `[2,null,"ab"]`},
-			{`#services.web.servers`, `[2]`},
-			{`count = 5 mine = 6 return _G.count, mine, rawget(_G, "mine")`, `[5,6,null]`},
-			{`mine`, `[6]`},
-			{`store.set("secret", { 1 }) sleep "1h" return store.get "secret"`, `[[1]]`},
-			{`print({ a = 1 }, services.web:up())`, "{\"a\":1}\t{real_server "},
-			{`services.web:find "a"`, `"state":"up"`},
-			{`{ services.web, 0/0, "\255", json.null, json.array {}, {}, { 1, x = 2 } }`, `[["virtual_server tcp 10.0.0.1:80","NaN","\\xff",null,[],{},{"1":1,"x":2}]]`},
-			{`local t = {} t.t = t return t`, `[{"t":"..."}]`},
-			{`_G`, `"count":5`},
-			{`for i = 1, 20 do print(("x"):rep(500000)) end return 1`, `[1]`},
-			{`hidden`, `eval:1: undefined name "hidden"`},
-			{`services.wbe`, `did you mean "web"`},
-			{`http = 1`, `"http" is a built-in name`},
-			{`#1 +`, `eval:1:`},
-			{`assert(false, 503)`, `eval:1: 503`},
-			{`assert(env.get "HOME")`, `--allow-env`},
-			{`while true do pcall(function() end) end`, `ran longer than its budget`},
-			{`count`, `[5]`},
-			{`#services.web:up(1)`, "eval:1: ignoring an argument: up: takes no arguments\n[2]"},
-			{`print "a" for i = 1, 2 do services.web:up(i) end print "b"`, "a\neval:1: ignoring an argument: up: takes no arguments\nb"},
-		} {
-			l.expectIn(step[0], l.eval(l.Context(), step[0]), step[1])
+
+		for _, step := range steps {
+			l.expectIn(step.code, l.eval(l.Context(), step.code), step.want)
 		}
-		l.expect("problems", fmt.Sprint(l.policy.Config().Failures()), "[]")
-		l.expectIn("history", l.entries(journal.Eval), "policy.lua ran code from luavs eval, by maria")
-		if history := fmt.Sprint(l.engine.Journal().Find(journal.Query{}), l.logged); strings.Contains(history, "secret") {
-			t.Errorf("the code is in the history or the log: %s", history)
+
+		if failures := l.policy.Config().Failures(); len(failures) > 0 {
+			l.Errorf("the policy has the failures %q, want none", failures)
 		}
 	})
 }
 
+func TestEvalReturnsValuesAsJSON(t *testing.T) {
+	runEvalSteps(t, []evalStep{
+		{`count + 1, nil, "a" .. "b"`, `[2,null,"ab"]`},
+		{`#services.web.servers`, `[2]`},
+		{`services.web:find "a"`, `"state":"up"`},
+		{`local t = {} t.t = t return t`, `[{"t":"..."}]`},
+		{
+			code: `{ services.web, 0/0, "\255", json.null, json.array {}, {}, { 1, x = 2 } }`,
+			want: `[["virtual_server tcp 10.0.0.1:80","NaN","\\xff",null,[],{},{"1":1,"x":2}]]`,
+		},
+	})
+}
+
+func TestEvalPrintsTablesAndSurvivesLargeOutput(t *testing.T) {
+	runEvalSteps(t, []evalStep{
+		{`print({ a = 1 }, services.web:up())`, "{\"a\":1}\t{real_server "},
+		{`for i = 1, 20 do print(("x"):rep(500000)) end return 1`, `[1]`},
+	})
+}
+
+// An assignment changes a global variable of the policy if it has one of that name. Any other name becomes a variable
+// of the console, which later commands can use.
+func TestEvalSharesTheGlobalsOfThePolicyButNotItsOwn(t *testing.T) {
+	runEvalSteps(t, []evalStep{
+		{`count = 5 mine = 6 return _G.count, mine, rawget(_G, "mine")`, `[5,6,null]`},
+		{`mine`, `[6]`},
+		{`_G`, `"count":5`},
+	})
+}
+
+func TestEvalReportsErrorsAndRemainsUsable(t *testing.T) {
+	runEvalSteps(t, []evalStep{
+		{`count = 5 return count`, `[5]`},
+		{`hidden`, `eval:1: undefined name "hidden"`},
+		{`services.wbe`, `did you mean "web"`},
+		{`http = 1`, `"http" is a built-in name`},
+		{`#1 +`, `eval:1:`},
+		{`assert(false, 503)`, `eval:1: 503`},
+		{`assert(env.get "HOME")`, `--allow-env`},
+		{`while true do pcall(function() end) end`, `ran longer than its budget`},
+		{`count`, `[5]`},
+	})
+}
+
+func TestEvalWarnsAboutAnIgnoredArgumentOncePerCommand(t *testing.T) {
+	const warning = "eval:1: ignoring an argument: up: takes no arguments\n"
+	runEvalSteps(t, []evalStep{
+		{`#services.web:up(1)`, warning + "[2]"},
+		{`print "a" for i = 1, 2 do services.web:up(i) end print "b"`, "a\n" + warning + "b"},
+	})
+}
+
+// The code of a command may contain secrets, so only the fact that it ran is recorded.
+func TestEvalIsRecordedWithoutItsCode(t *testing.T) {
+	withActivePolicy(t, evalPolicy, func(l *live) {
+		l.pass(time.Second)
+
+		got := l.eval(l.Context(), `store.set("secret", { 1 }) sleep "1h" return store.get "secret"`)
+
+		l.expect("result", got, `[[1]]`)
+		l.expectIn("event history", l.entries(journal.Eval), "policy.lua ran code from luavs eval, by maria")
+		l.expectNotIn("event history", fmt.Sprint(l.engine.Journal().Find(journal.Query{})), "secret")
+		l.expectNotIn("log", l.logged.String(), "secret")
+	})
+}
+
+// A policy gets only the modules that its source names, but an operator may need any of them.
 func TestEvalHasTheModulesThatThePolicyDoesNotUse(t *testing.T) {
-	console := load(t, "p.lua", `every("1h", function() end)`, Options{}).Config().Console
-	const code = `math.floor(1.5), table.concat { 1, 2 }, coroutine.wrap(os.date)("!%Y", 0), json.encode(true), type(check.tcp), type(prometheus.query)`
-	values, err := console.Eval(t.Context(), code, "", nil)
-	if got, _ := json.Marshal(values); err != nil || string(got) != `[1,"12","1970","true","function","function"]` {
-		t.Errorf("got %s, %v", got, err)
+	const code = `math.floor(1.5), table.concat { 1, 2 }, coroutine.wrap(os.date)("!%Y", 0), json.encode(true),
+		type(check.tcp), type(prometheus.query)`
+	console := load(t, "policy.lua", `every("1h", function() end)`, Options{}).Config().Console
+
+	values, err := console.Eval(t.Context(), code, "root", func(string) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got, err := json.Marshal(values)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := `[1,"12","1970","true","function","function"]`; string(got) != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-func TestEvalEndsWithItsCallerOrItsPolicy(t *testing.T) {
+func TestEvalIsCancelledWithItsCaller(t *testing.T) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
 		ctx, cancel := context.WithTimeout(l.Context(), time.Minute)
 		defer cancel()
-		l.expectIn("caller", l.eval(ctx, `while true do pcall(sleep, 1) end`), "canceled")
-		l.expect("work", l.work(), "")
-		ended := make(chan string)
-		go func() { ended <- l.eval(l.Context(), `sleep "1h"`) }()
-		l.pass(time.Second)
-		l.expect("work", l.work(), "eval eval, by maria, waiting at eval:1 for 1s")
-		l.load(evalPolicy)
-		l.expect("reload", <-ended, "cancelled: the policy was reloaded or stopped")
+
+		got := l.eval(ctx, `while true do pcall(sleep, 1) end`)
+
+		l.expectIn("result", got, "canceled")
+		l.expect("work that is still running", l.work(), "")
 	})
 }
 
-func TestABareResumeInEvalEndsTheDrainOfAnOperator(t *testing.T) {
+func TestEvalIsCancelledByAReload(t *testing.T) {
+	withActivePolicy(t, evalPolicy, func(l *live) {
+		result := make(chan string)
+		go func() { result <- l.eval(l.Context(), `sleep "1h"`) }()
+		l.pass(time.Second)
+		l.expect("work before the reload", l.work(), "eval eval, by maria, waiting at eval:1 for 1s")
+
+		l.load(evalPolicy)
+
+		l.expect("result", <-result, "cancelled: the policy was reloaded or stopped")
+	})
+}
+
+// The policy's own code cannot end an operator's drain with a plain resume. Code in the console can, because it is
+// an operator who runs it.
+func TestAPlainResumeInEvalEndsTheDrainOfAnOperator(t *testing.T) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
 		l.order(engine.Order{Do: engine.DoDrain, Server: "a", By: "maria"})
 
 		l.eval(l.Context(), `services.web:find("a"):resume()`)
 
-		l.expect("owners", l.eval(l.Context(), `services.web:find("a").owners`), `[{}]`)
+		l.expect("owners of a drain", l.eval(l.Context(), `services.web:find("a").owners`), `[{}]`)
 	})
 }
 
-func TestCompletion(t *testing.T) {
+func TestTheConsoleCompletesVariablesFieldsAndMethods(t *testing.T) {
+	tests := []struct{ typed, want string }{
+		{"cou", "count counted"},
+		{"serv", "services"},
+		{"win", "window"},
+		{"services.", "web"},
+		{"store.s", "set set_by"},
+		{"services.web:d", "decide down"},
+		{"services.web.se", "servers settled"},
+		{"counted.service.na", "name"},
+		{"nothing.x.", ""},
+		{"count.", ""},
+	}
+
 	withActivePolicy(t, evalPolicy, func(l *live) {
 		l.eval(l.Context(), `counted = services.web:find "a"`)
-		for path, want := range map[string]string{
-			"cou": "count counted", "serv": "services", "win": "window", "services.": "web", "store.s": "set set_by",
-			"services.web:d": "decide down", "services.web.se": "servers settled", "counted.service.na": "name", "nothing.x.": "", "count.": "",
-		} {
-			names, err := l.engine.Complete(l.Context(), engine.EvalRequest{Code: path})
-			l.expect(path, fmt.Sprint(strings.Join(names, " "), err), want+"<nil>")
+
+		for _, tt := range tests {
+			names, err := l.engine.Complete(l.Context(), engine.EvalRequest{Code: tt.typed})
+
+			if err != nil {
+				l.Errorf("%s: %v", tt.typed, err)
+			}
+			l.expect(tt.typed, strings.Join(names, " "), tt.want)
 		}
 	})
 }
 
+// The code returns 20 results of 1 MiB each. Four of them fit in the limit, and "..." takes the place of the others.
 func TestTheSizeLimitOfEvalAppliesToAllResultsTogether(t *testing.T) {
-	p := load(t, "policy.lua", `on("start", print) limits { budget = "1s" }`, Options{})
-	for _, item := range []string{"text", "{ text }"} {
-		code := `local text, all = ("x"):rep(2^20), {} for i = 1, 20 do all[i] = ` + item + ` end return unpack(all)`
-		values, err := p.Config().Console.Eval(t.Context(), code, "root", func(string) {})
-		if err != nil || len(values) != 5 || values[4] != "..." {
-			t.Errorf("%s: got %d results and %v, want 4 and a mark for the rest", item, len(values), err)
+	const codeFormat = `
+		local text, results = ("x"):rep(2^20), {}
+		for i = 1, 20 do results[i] = %s end
+		return unpack(results)`
+	const fitting = 4
+	console := load(t, "policy.lua", `on("start", print) limits { budget = "1s" }`, Options{}).Config().Console
+
+	for _, result := range []string{"text", "{ text }"} {
+		values, err := console.Eval(t.Context(), fmt.Sprintf(codeFormat, result), "root", func(string) {})
+
+		if err != nil {
+			t.Fatalf("%s: %v", result, err)
+		}
+		if len(values) != fitting+1 {
+			t.Fatalf("%s: got %d values, want %d", result, len(values), fitting+1)
+		}
+		if last := values[fitting]; last != "..." {
+			t.Errorf(`%s: got the last value %.100v, want "..."`, result, last)
 		}
 	}
 }
 
+// A function that the policy never calls may be meant for the console, so it gets only a hint.
 func TestEvalCallsAFunctionThatThePolicyDoesNotUse(t *testing.T) {
-	p := load(t, "policy.lua", `on("start", print) function report() return 7 end`, Options{})
-	values, err := p.Config().Console.Eval(t.Context(), "assert(report() == 7)", "root", func(string) {})
+	policy := load(t, "policy.lua", `on("start", print) function report() return 7 end`, Options{})
+
+	_, err := policy.Config().Console.Eval(t.Context(), "assert(report() == 7)", "root", func(string) {})
+
 	if err != nil {
-		t.Errorf("got %v, %v", values, err)
+		t.Errorf("got the error %v, want none", err)
 	}
-	if hints := p.Hints(); len(hints) != 1 || !strings.Contains(hints[0], `"report"; remove it unless it is meant for luavs eval`) {
-		t.Errorf("got the hints %q", hints)
+	if hints := policy.Hints(); len(hints) != 1 {
+		t.Errorf("got the hints %q, want one", hints)
 	}
+	expectHint(t, policy, `"report"; remove it unless it is meant for luavs eval`)
 }

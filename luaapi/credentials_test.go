@@ -3,6 +3,7 @@ package luaapi
 import (
 	"bufio"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,21 +20,22 @@ import (
 	"luavs/checks/checktest"
 )
 
-// A secretVolume has a certificate, its key and a secret, which it replaces as Kubernetes does.
+// A secretVolume is a directory with the credentials of a client: tls.crt, tls.key, ca.crt and secret. It replaces them
+// as Kubernetes does. Each file is a symbolic link through "..data", which points to the directory of one version.
 type secretVolume struct {
 	t   *testing.T
 	dir string
-	ca  *checktest.Authority
 }
 
 func newSecretVolume(t *testing.T) *secretVolume {
-	v := &secretVolume{t, t.TempDir(), checktest.NewAuthority(t)}
+	volume := &secretVolume{t: t, dir: t.TempDir()}
 	for _, name := range []string{"tls.crt", "tls.key", "ca.crt", "secret"} {
-		v.must(os.Symlink("..data/"+name, filepath.Join(v.dir, name)))
+		volume.must(os.Symlink("..data/"+name, volume.path(name)))
 	}
-	v.renew("first")
-	return v
+	return volume
 }
+
+func (v *secretVolume) path(name string) string { return filepath.Join(v.dir, name) }
 
 func (v *secretVolume) must(err error) {
 	v.t.Helper()
@@ -42,125 +44,199 @@ func (v *secretVolume) must(err error) {
 	}
 }
 
-func (v *secretVolume) issue(dir, name string) string {
-	return v.ca.Issue(v.t, dir, "tls", checktest.CertificateFor(name, time.Now().Add(-time.Hour), time.Now().Add(time.Hour)), false)
-}
-
-// renew makes name the name in the certificate, and the secret.
-func (v *secretVolume) renew(name string) {
-	dir := filepath.Join(v.dir, name)
+// publish atomically replaces all files. The name of the version is also the name in the certificate and the secret.
+func (v *secretVolume) publish(version string, ca *checktest.Authority) {
+	dir := v.path(version)
 	v.must(os.Mkdir(dir, 0o700))
-	v.issue(dir, name)
-	checktest.Write(v.t, dir+"/ca.crt", v.ca.Certificate())
-	checktest.Write(v.t, dir+"/secret", []byte(name+"\n"))
-	v.must(os.Symlink(name, v.dir+"/..new"))
-	v.must(os.Rename(v.dir+"/..new", v.dir+"/..data"))
+	issueCertificate(v.t, ca, dir, version)
+	checktest.Write(v.t, filepath.Join(dir, "ca.crt"), ca.Certificate())
+	checktest.Write(v.t, filepath.Join(dir, "secret"), []byte(version+"\n"))
+
+	v.must(os.Symlink(version, v.path("..new")))
+	v.must(os.Rename(v.path("..new"), v.path("..data")))
 }
 
-// serverConfig has a certificate of the volume's authority for another name, and wants one of the client.
-func (v *secretVolume) serverConfig() *tls.Config {
-	path := v.issue(v.t.TempDir(), "other.example")
-	pair, err := tls.LoadX509KeyPair(path+".crt", path+".key")
-	v.must(err)
-	return &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAnyClientCert}
+// issueCertificate writes a currently valid certificate for name, and its key, to tls.crt and tls.key in dir.
+func issueCertificate(t *testing.T, ca *checktest.Authority, dir, name string) {
+	const selfSigned = false
+	template := checktest.CertificateFor(name, time.Now().Add(-time.Hour), time.Now().Add(time.Hour))
+	ca.Issue(t, dir, "tls", template, selfSigned)
 }
 
-func TestEveryClientFollowsItsCredentials(t *testing.T) {
-	const trust = `roots = "DIR/ca.crt", verify_name = false, certificate = "DIR/tls.crt", key = "DIR/tls.key", timeout = "1m"`
-	for name, field := range map[string]string{
-		"check.https": `check = check.https { TRUST, reuse = true, bearer_file = "DIR/secret" }`,
-		"password":    `check = check.https { TRUST, auth = { user = "u", password_file = "DIR/secret" } }`,
-		"check.pop3":  `check = check.pop3 { TRUST, tls = "implicit", user = "u", password_file = "DIR/secret" }`,
-		"http.get":    `check = check.lua { timeout = "1m", function() try(http.get("URL", { TRUST, bearer_file = "DIR/secret" })) return true end }`,
-		"source.http": `servers_from = source.http { TRUST, url = "URL", bearer_file = "DIR/secret" }`,
-	} {
-		t.Run(name, func(t *testing.T) {
-			v := newSecretVolume(t)
-			var seen atomic.Value
-			var config atomic.Pointer[tls.Config]
-			config.Store(v.serverConfig())
-			current := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return config.Load(), nil }}
-			addr := serveCredentials(t, name == "check.pop3", current, func(state tls.ConnectionState, secret string) {
-				seen.Store(state.PeerCertificates[0].Subject.CommonName + " " + secret)
-			})
-			src := strings.NewReplacer("DIR", v.dir, "URL", "https://"+addr.String()).Replace(strings.ReplaceAll(field, "TRUST", trust))
-			use := clientOf(t, `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", `+src+` }`, addr)
-			expect := func(want string) {
-				t.Helper()
-				seen.Store("nothing")
-				if err := use(); err != nil || seen.Load() != want {
-					t.Fatalf("the server got %v (%v), want %s", seen.Load(), err, want)
-				}
-			}
-			expect("first first")
+// clientCredentials are what a client presented: the name in its certificate, and its password or bearer token.
+type clientCredentials struct{ certificateName, secret string }
 
-			v.ca = checktest.NewAuthority(t)
-			config.Store(v.serverConfig())
-			v.renew("second")
-			expect("second second")
+// A credentialServer is a TLS server that records the credentials of its last client.
+type credentialServer struct {
+	config atomic.Pointer[tls.Config]
+	last   atomic.Pointer[clientCredentials]
+}
 
-			v.must(os.Rename(v.dir+"/first/tls.key", v.dir+"/second/tls.key"))
-			expect("second second")
+// renewCertificate gives the server a certificate from ca. The name in it does not match the server's address, so
+// clients need verify_name = false.
+func (s *credentialServer) renewCertificate(t *testing.T, ca *checktest.Authority) {
+	dir := t.TempDir()
+	issueCertificate(t, ca, dir, "other.example")
+	certificate, err := tls.LoadX509KeyPair(filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.config.Store(&tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequireAnyClientCert})
+}
 
-			v.ca = checktest.NewAuthority(t) // which has not signed the server's certificate
-			v.renew("third")
-			if err := use(); err == nil || !strings.Contains(err.Error(), "unknown authority") {
-				t.Errorf("got %v, want an unknown authority", err)
-			}
-		})
+// listenerConfig returns a configuration that uses the latest certificate for each connection.
+func (s *credentialServer) listenerConfig() *tls.Config {
+	return &tls.Config{
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return s.config.Load(), nil },
 	}
 }
 
-// serveCredentials starts an HTTPS or POP3S server that reports the credentials of each request.
-func serveCredentials(t *testing.T, pop3 bool, config *tls.Config, got func(tls.ConnectionState, string)) netip.AddrPort {
-	if pop3 {
-		return checktest.ServeTLS(t, config, func(c *tls.Conn) {
-			io.WriteString(c, "+OK\r\n")
-			for lines := bufio.NewScanner(c); lines.Scan(); io.WriteString(c, "+OK\r\n") {
-				if password, ok := strings.CutPrefix(lines.Text(), "PASS "); ok {
-					got(c.ConnectionState(), password)
-				}
+func (s *credentialServer) record(state tls.ConnectionState, secret string) {
+	s.last.Store(&clientCredentials{certificateName: state.PeerCertificates[0].Subject.CommonName, secret: secret})
+}
+
+// servePOP3 starts a POP3 server that accepts every command, and returns its address.
+func (s *credentialServer) servePOP3(t *testing.T) netip.AddrPort {
+	return checktest.ServeTLS(t, s.listenerConfig(), func(conn *tls.Conn) {
+		io.WriteString(conn, "+OK\r\n")
+		commands := bufio.NewScanner(conn)
+		for commands.Scan() {
+			if password, ok := strings.CutPrefix(commands.Text(), "PASS "); ok {
+				s.record(conn.ConnectionState(), password)
 			}
-		})
-	}
+			io.WriteString(conn, "+OK\r\n")
+		}
+	})
+}
+
+// serveHTTPS starts an HTTPS server and returns its address. It responds with a list of servers, which satisfies both
+// a check and a discovery source.
+func (s *credentialServer) serveHTTPS(t *testing.T) netip.AddrPort {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, secret, isBasic := r.BasicAuth()
-		if !isBasic {
+		_, secret, isBasicAuth := r.BasicAuth()
+		if !isBasicAuth {
 			secret = strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 		}
-		got(*r.TLS, secret)
+		s.record(*r.TLS, secret)
 		io.WriteString(w, `["192.168.0.2"]`)
 	}))
-	server.TLS = config
+	server.TLS = s.listenerConfig()
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	return netip.MustParseAddrPort(server.Listener.Addr().String())
 }
 
-// clientOf returns a function that uses the source of a policy, or else its check.
-func clientOf(t *testing.T, src string, addr netip.AddrPort) func() error {
+// loadClient loads a virtual server with the given field, which is either a discovery source or a check. The returned
+// function polls the source once, or runs the check once against addr.
+func loadClient(t *testing.T, field string, addr netip.AddrPort) (request func() error) {
+	src := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", ` + field + ` }`
 	service := load(t, "policy.lua", src, Options{}).Config().Services[0]
-	return func() error {
-		if len(service.Sources) > 0 {
+
+	if len(service.Sources) > 0 {
+		return func() error {
 			_, err := service.Sources[0].Source.List(t.Context())
 			return err
 		}
-		if res := service.Servers[0].Checks[0].Probe.Check(t.Context(), checks.Target{Addr: addr}); res.Outcome != checks.Pass {
-			return fmt.Errorf("%v: %s", res.Outcome, res.Reason)
+	}
+	return func() error {
+		result := runCheck(t, service.Servers[0].Checks[0], addr.String())
+		if result.Outcome != checks.Pass {
+			return errors.New(describeResult(result))
 		}
 		return nil
 	}
 }
 
-// passwordFile returns the field for a new file with a password.
-func passwordFile(t *testing.T, password string) string {
+// Certificates, keys, CAs and secrets are rotated while the daemon runs, and must take effect without a reload.
+func TestEveryClientRereadsItsCredentialsWhenTheyChange(t *testing.T) {
+	// The test replaces TLS with these fields, DIR with the directory of the volume, and URL with that of the server.
+	const tlsFields = `roots = "DIR/ca.crt", verify_name = false, certificate = "DIR/tls.crt", key = "DIR/tls.key",
+		timeout = "1m"`
+	tests := []struct {
+		name, field string
+		serve       func(*credentialServer, *testing.T) netip.AddrPort
+	}{
+		{
+			name:  "check.https with a token",
+			field: `check = check.https { TLS, reuse = true, bearer_file = "DIR/secret" }`,
+			serve: (*credentialServer).serveHTTPS,
+		},
+		{
+			name:  "check.https with a password",
+			field: `check = check.https { TLS, auth = { user = "u", password_file = "DIR/secret" } }`,
+			serve: (*credentialServer).serveHTTPS,
+		},
+		{
+			name:  "check.pop3",
+			field: `check = check.pop3 { TLS, tls = "implicit", user = "u", password_file = "DIR/secret" }`,
+			serve: (*credentialServer).servePOP3,
+		},
+		{
+			name: "http.get",
+			field: `check = check.lua { timeout = "1m", function()
+				try(http.get("URL", { TLS, bearer_file = "DIR/secret" }))
+				return true
+			end }`,
+			serve: (*credentialServer).serveHTTPS,
+		},
+		{
+			name:  "source.http",
+			field: `servers_from = source.http { TLS, url = "URL", bearer_file = "DIR/secret" }`,
+			serve: (*credentialServer).serveHTTPS,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			firstCA := checktest.NewAuthority(t)
+			volume := newSecretVolume(t)
+			volume.publish("first", firstCA)
+			server := &credentialServer{}
+			server.renewCertificate(t, firstCA)
+			addr := tt.serve(server, t)
+
+			field := strings.ReplaceAll(tt.field, "TLS", tlsFields)
+			field = strings.NewReplacer("DIR", volume.dir, "URL", "https://"+addr.String()).Replace(field)
+			request := loadClient(t, field, addr)
+			expectRequestUses := func(version string) {
+				t.Helper()
+				server.last.Store(&clientCredentials{})
+				if err := request(); err != nil {
+					t.Fatalf("got the error %v, want a request with the %s credentials", err, version)
+				}
+				want := clientCredentials{certificateName: version, secret: version}
+				if got := *server.last.Load(); got != want {
+					t.Fatalf("the server got %+v, want %+v", got, want)
+				}
+			}
+			expectRequestUses("first")
+
+			// Both sides move to a new CA.
+			secondCA := checktest.NewAuthority(t)
+			server.renewCertificate(t, secondCA)
+			volume.publish("second", secondCA)
+			expectRequestUses("second")
+
+			// If the key does not match the certificate, the client keeps the last pair that did.
+			volume.must(os.Rename(volume.path("first/tls.key"), volume.path("second/tls.key")))
+			expectRequestUses("second")
+
+			// Only the client moves to a new CA, and must stop trusting the one that signed the server's certificate.
+			volume.publish("third", checktest.NewAuthority(t))
+			err := request()
+			expectContains(t, "with a third CA", fmt.Sprint(err), "unknown authority")
+		})
+	}
+}
+
+// passwordFileField writes a password to a new file, and returns the field of a check that refers to the file.
+func passwordFileField(t *testing.T, password string) string {
 	path := filepath.Join(t.TempDir(), "password")
 	checktest.Write(t, path, []byte(password+"\n"))
 	return fmt.Sprintf("password_file = %q", path)
 }
 
 func TestSecretFilesNeedPermission(t *testing.T) {
-	for _, src := range []string{
+	declarations := []string{
 		`check.http { bearer_file = "/etc/token" }`,
 		`check.grpc { auth = { user = "u", password_file = "/etc/token" } }`,
 		`check.mysql { user = "u", password_file = "/etc/token" }`,
@@ -169,23 +245,30 @@ func TestSecretFilesNeedPermission(t *testing.T) {
 		`notify.mail { to = "a@example.org", user = "u", password_file = "/etc/token" }`,
 		`notify.webhook { url = "http://127.0.0.1/", bearer_file = "/etc/token" }`,
 		`share { etcd = "https://127.0.0.1", user = "u", password_file = "/etc/token" }`,
-	} {
-		_, err := Load(t.Context(), "policy.lua", []byte(src), Options{Log: quiet})
-		if err == nil || !strings.Contains(err.Error(), "--allow-files=/etc") {
-			t.Errorf("%s: got %v, want the permission named", src, err)
-		}
+	}
+	for _, src := range declarations {
+		expectLoadError(t, src, Options{}, "--allow-files=/etc")
 	}
 }
 
-func TestCheckWithoutItsSecretIsUnknown(t *testing.T) {
-	for _, check := range []string{`http { bearer_file = %q }`, `postgresql { password_file = %q }`, `redis { password_file = %q }`} {
+// A secret file that has become empty is a fault of the director, so it must not take the server down.
+func TestACheckWithAnEmptySecretFileHasAnUnknownResult(t *testing.T) {
+	checkFormats := []string{
+		`check.http { bearer_file = %q }`,
+		`check.postgresql { password_file = %q }`,
+		`check.redis { password_file = %q }`,
+	}
+	for _, format := range checkFormats {
 		path := filepath.Join(t.TempDir(), "secret")
 		checktest.Write(t, path, []byte("s3cret"))
-		src := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", check = check.` + fmt.Sprintf(check, path) + ` }`
-		use := clientOf(t, src, netip.MustParseAddrPort("127.0.0.1:1"))
-		checktest.Write(t, path, nil)
-		if err := use(); err == nil || !strings.HasPrefix(err.Error(), "unknown") || !strings.Contains(err.Error(), "on one line") {
-			t.Errorf("%s: got %v", check, err)
+		check := loadCheck(t, closedPort, fmt.Sprintf(format, path))
+
+		checktest.Write(t, path, []byte(""))
+		result := runCheck(t, check, closedPort)
+
+		if result.Outcome != checks.Unknown {
+			t.Errorf("%s: got the outcome %v, want unknown", format, result.Outcome)
 		}
+		expectContains(t, "the reason of "+format, result.Reason, "on one line")
 	}
 }

@@ -1,7 +1,7 @@
 package luaapi
 
 import (
-	"os"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,93 +9,179 @@ import (
 	"luavs/luaapi/beside"
 )
 
-// besidePolicy writes files beside a policy and returns the policy's path.
+// data.load reads a file in the policy's directory, and parses it according to the extension of its name.
+
+// besidePolicy writes files to a new directory, and returns the path that a policy in that directory would have.
 func besidePolicy(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
-		if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		writeTestFile(t, filepath.Join(dir, name), text)
 	}
 	return filepath.Join(dir, "policy.lua")
 }
 
-func TestDataLoad(t *testing.T) {
-	path := besidePolicy(t, map[string]string{
-		"servers.json": `[{"addr": "192.168.0.1:80", "weight": 3, "tags": {"rack": null}}]`,
-		"servers.csv":  "\ufeffaddr, weight,site\n# the old ones\n192.168.0.1:80, 3, 007\n\"192.168.0.2:80\",, \"a, b\"\n",
-		"excel.csv":    "a;b\r\n1;x\r\n;\r\n", "wide.json": "\xff\xfe[\x007\x00]\x00",
-		"servers.yaml": "\ufeff---\r\n- &web {weight: 3, tags: []}\r\n- {<<: *web, id: 9007199254740993, rack: ~, up: true, load: 0.5}\r\n---\r\n",
-		"servers.txt":  "# all of them\n192.168.0.1:80\r\n\n  192.168.0.2:80\n",
-	})
-	load(t, path, `
-local list = data.load "servers.json"
-assert(#list == 1 and list[1].weight == 3 and list[1].tags.rack == json.null)
-assert(json.encode(data.load("servers.yaml")[2]) == '{"id":"9007199254740993","load":0.5,"rack":null,"tags":[],"up":true,"weight":3}')
-local rows = data.load("servers.csv")
-assert(#rows == 2 and rows[1].addr == "192.168.0.1:80" and rows[1].weight == 3 and rows[1].site == "007")
-assert(rows[2].weight == nil and rows[2].site == "a, b")
-assert(#data.load "excel.csv" == 1 and data.load("excel.csv")[1].b == "x" and data.load("wide.json")[1] == 7)
-local lines = data.load "servers.txt"
-assert(#lines == 2 and lines[1] == "192.168.0.1:80" and lines[2] == "192.168.0.2:80")
-on("start", function() end)`, Options{})
+// printedByPolicy loads a policy, and returns what it printed while it loaded.
+func printedByPolicy(t *testing.T, path, src string) string {
+	t.Helper()
+	var lines []string
+	options := Options{Print: func(line string) { lines = append(lines, line) }}
+
+	// The handler is there because a policy must declare something.
+	load(t, path, src+` on("start", function() end)`, options)
+	return strings.Join(lines, "\n")
+}
+
+func TestDataLoadParsesEachFormat(t *testing.T) {
+	const byteOrderMark = "\ufeff"
+	tests := []struct{ name, file, content, wantJSON string }{
+		{
+			name:     "JSON",
+			file:     "servers.json",
+			content:  `[{"addr": "192.168.0.1:80", "weight": 3, "tags": {"rack": null}}]`,
+			wantJSON: `[{"addr":"192.168.0.1:80","tags":{"rack":null},"weight":3}]`,
+		},
+		{
+			name:     "JSON in UTF-16",
+			file:     "servers.json",
+			content:  "\xff\xfe[\x007\x00]\x00",
+			wantJSON: `[7]`,
+		},
+		{
+			// The ID becomes a string, because a Lua number cannot hold it exactly.
+			name: "YAML with a merge key and an empty last document",
+			file: "servers.yaml",
+			content: byteOrderMark + "---\r\n" +
+				"- &web {weight: 3, tags: []}\r\n" +
+				"- {<<: *web, id: 9007199254740993, rack: ~, up: true, load: 0.5}\r\n" +
+				"---\r\n",
+			wantJSON: `[{"tags":[],"weight":3},` +
+				`{"id":"9007199254740993","load":0.5,"rack":null,"tags":[],"up":true,"weight":3}]`,
+		},
+		{
+			// A value with leading zeros stays a string, and an empty value is left out.
+			name: "CSV with a comment and quotes",
+			file: "servers.csv",
+			content: byteOrderMark + "addr, weight,site\n" +
+				"# the old ones\n" +
+				"192.168.0.1:80, 3, 007\n" +
+				`"192.168.0.2:80",, "a, b"` + "\n",
+			wantJSON: `[{"addr":"192.168.0.1:80","site":"007","weight":3},{"addr":"192.168.0.2:80","site":"a, b"}]`,
+		},
+		{
+			name:     "CSV from Excel, with semicolons and an empty row",
+			file:     "servers.csv",
+			content:  "a;b\r\n1;x\r\n;\r\n",
+			wantJSON: `[{"a":1,"b":"x"}]`,
+		},
+		{
+			name:     "lines with a comment and white space",
+			file:     "servers.txt",
+			content:  "# all of them\n192.168.0.1:80\r\n\n  192.168.0.2:80\n",
+			wantJSON: `["192.168.0.1:80","192.168.0.2:80"]`,
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			path := besidePolicy(t, map[string]string{tt.file: tt.content})
+
+			got := printedByPolicy(t, path, fmt.Sprintf(`print(json.encode(data.load %q))`, tt.file))
+
+			if got != tt.wantJSON {
+				t.Errorf("got %s, want %s", got, tt.wantJSON)
+			}
+		})
+	}
 }
 
 func TestDataLoadSaysWhatIsWrong(t *testing.T) {
 	path := besidePolicy(t, map[string]string{
-		"bad.json": "[\n  1,,\n]", "rows.csv": "a,b\n1,2\n3\n", "names.csv": "a,a\n", "empty.csv": "# nothing\n",
-		"two.yaml": "a: 1\n---\na: 2", "empty.yml": "# nothing", "keys.yaml": "a: 1\na: 2",
+		"bad.json":  "[\n  1,,\n]",
+		"rows.csv":  "a,b\n1,2\n3\n",
+		"names.csv": "a,a\n",
+		"empty.csv": "# nothing\n",
+		"two.yaml":  "a: 1\n---\na: 2",
+		"empty.yml": "# nothing",
+		"keys.yaml": "a: 1\na: 2",
 	})
-	for name, want := range map[string]string{
-		"bad.json":       "data.load: bad.json: ",
-		"rows.csv":       "record on line 3: wrong number of fields",
-		"names.csv":      `line 1: field 2 has the name "a": each field needs its own name`,
-		"empty.csv":      "it is empty: want field names",
-		"two.yaml":       "it has several documents",
-		"empty.yml":      "it is empty",
-		"keys.yaml":      `line 2: the key "a" is repeated`,
-		"x.toml":         "want a name that ends with .json, .yaml, .yml, .csv or .txt",
-		"none.json":      "no such file: " + filepath.Dir(path) + "/none.json",
-		"../other.json":  "want the name of a file beside the policy",
-		"/etc/hosts.txt": "want the name of a file beside the policy",
-	} {
-		_, err := Load(t.Context(), path, []byte("local x = 1\ndata.load('"+name+"')"), Options{Log: quiet})
-		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "policy.lua:2: data.load: ") {
-			t.Errorf("%s: got %v, want %q", name, err, want)
-		}
+	tests := []struct{ file, want string }{
+		{"bad.json", "data.load: bad.json: "},
+		{"rows.csv", "record on line 3: wrong number of fields"},
+		{"names.csv", `line 1: field 2 has the name "a": each field needs its own name`},
+		{"empty.csv", "it is empty: want field names"},
+		{"two.yaml", "it has several documents"},
+		{"empty.yml", "it is empty"},
+		{"keys.yaml", `line 2: the key "a" is repeated`},
+		{"x.toml", "want a name that ends with .json, .yaml, .yml, .csv or .txt"},
+		{"none.json", "no such file: " + filepath.Join(filepath.Dir(path), "none.json")},
+		{"../other.json", "want the name of a file beside the policy"},
+		{"/etc/hosts.txt", "want the name of a file beside the policy"},
+	}
+	for _, tt := range tests {
+		src := fmt.Sprintf("local x = 1\ndata.load(%q)", tt.file)
+
+		_, err := Load(t.Context(), path, []byte(src), Options{Log: quiet})
+
+		expectContains(t, tt.file, fmt.Sprint(err), "policy.lua:2: data.load: ")
+		expectContains(t, tt.file, fmt.Sprint(err), tt.want)
 	}
 }
 
-func TestDataLoadIsForThePolicyThatLoads(t *testing.T) {
+// The daemon uses the list to find out whether a policy has changed since it was loaded.
+func TestAPolicyListsTheDataFilesThatItHasLoaded(t *testing.T) {
 	path := besidePolicy(t, map[string]string{"a.txt": "1"})
-	p := load(t, path, `local a = data.load "a.txt" every("1s", function() data.load "a.txt" end)`, Options{})
-	if files := p.Files(); len(files) != 1 || files[0].Path() != filepath.Join(filepath.Dir(path), "a.txt") || files[0].Changed() {
-		t.Errorf("read %v", files)
+
+	policy := load(t, path, `local lines = data.load "a.txt" on("start", function() end)`, Options{})
+
+	files := policy.Files()
+	if len(files) != 1 {
+		t.Fatalf("got the files %v, want one", files)
 	}
-	p.Config().Jobs[0].Run(t.Context())
-	if err := Exec(t.Context(), path, []byte(`assert(data.load("a.txt")[1] == "1")`), Options{}); err != nil {
-		t.Error(err)
+	if want := filepath.Join(filepath.Dir(path), "a.txt"); files[0].Path() != want {
+		t.Errorf("got the file %s, want %s", files[0].Path(), want)
+	}
+	if files[0].Changed() {
+		t.Error("the file is reported as changed, want it unchanged")
 	}
 }
 
-// As a table in the policy's text, this list would be too long.
-func TestALongListTakesNoTime(t *testing.T) {
-	var b strings.Builder
-	b.WriteString("[")
-	for i := range 30_000 {
-		if i > 0 {
-			b.WriteString(",")
-		}
-		b.WriteString(`{"addr":"10.1.` + strings.Repeat("2", 1+i%2) + `.3:80","weight":` + strings.Repeat("1", 1+i%5) + `}`)
+func TestDataLoadFailsOnceThePolicyHasLoaded(t *testing.T) {
+	path := besidePolicy(t, map[string]string{"a.txt": "1"})
+	var printed string
+	options := Options{Print: func(line string) { printed = line }}
+	policy := load(t, path, `every("1s", function() print(pcall(data.load, "a.txt")) end)`, options)
+
+	policy.Config().Jobs[0].Run(t.Context())
+
+	expectContains(t, "the result of data.load in a job", printed, "data.load: works only while the policy loads")
+}
+
+func TestDataLoadWorksInAScript(t *testing.T) {
+	path := besidePolicy(t, map[string]string{"a.txt": "1"})
+
+	err := Exec(t.Context(), path, []byte(`assert(data.load("a.txt")[1] == "1")`), Options{})
+
+	if err != nil {
+		t.Errorf("got the error %v, want none", err)
 	}
-	b.WriteString("]")
-	path := besidePolicy(t, map[string]string{"long.json": b.String()})
-	if len(b.String()) > beside.MaxSize {
-		t.Fatal(b.Len())
+}
+
+// This list would be too long as a table in the source of a policy.
+func TestDataLoadReadsALongList(t *testing.T) {
+	const count = 30_000
+	items := make([]string, count)
+	for i := range items {
+		items[i] = fmt.Sprintf(`{"addr":"10.1.2.3:80","weight":%d}`, i)
 	}
-	load(t, path, `assert(#data.load "long.json" == 30000) on("start", function() end)`, Options{})
+	content := "[" + strings.Join(items, ",") + "]"
+	if len(content) > beside.MaxSize {
+		t.Fatalf("the test's file has %d bytes, want at most %d", len(content), beside.MaxSize)
+	}
+	path := besidePolicy(t, map[string]string{"long.json": content})
+
+	got := printedByPolicy(t, path, `print(#data.load "long.json")`)
+
+	if got != fmt.Sprint(count) {
+		t.Errorf("got %s items, want %d", got, count)
+	}
 }

@@ -13,58 +13,117 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// knownNames is everything that a policy can name: "on", "http.get", "string.rep".
+// These tests compare the Lua names in the manual with those that a policy can use, in both directions.
+
+func TestTheReferenceNamesEveryGlobalAndFunction(t *testing.T) {
+	overviews := []string{"reference/lua.md", "reference/checks.md", "reference/policies.md"}
+	var text string
+	for _, page := range overviews {
+		text += docs.Page(t, page)
+	}
+
+	for _, name := range registered(t) {
+		// The overviews list each check and each policy. For any other module, it is enough that they name the module.
+		module, _, _ := strings.Cut(name, ".")
+		needsOwnEntry := module == "check" || module == "policy"
+		isCoveredByModule := !needsOwnEntry && strings.Contains(text, "`"+module+"`")
+
+		if !isCoveredByModule && !strings.Contains(text, name) {
+			t.Errorf("%s is not documented, want it in one of %v", name, overviews)
+		}
+	}
+}
+
+func TestTheReferenceNamesEveryFieldAndMethod(t *testing.T) {
+	objects := newObjects()
+	membersByPage := map[string][]string{
+		"reference/events.md": classNames(objects.events),
+		"reference/objects.md": slices.Concat(
+			classNames(objects.services),
+			classNames(objects.servers),
+			viewNames(checkState{}),
+		),
+	}
+
+	for page, members := range membersByPage {
+		text := docs.Page(t, page)
+		for _, member := range members {
+			// A page may write the name alone or after its object, as in `state`, `rs.state` and `rs:drain()`.
+			mention := regexp.MustCompile("`[a-z]*[.:]?" + member + `\b`)
+
+			if !mention.MatchString(text) {
+				t.Errorf("%s is not documented, want it in docs/%s", member, page)
+			}
+		}
+	}
+}
+
+// knownNames returns the set of globals and module members that a policy can use, such as "on", "http" and "http.get".
+// It includes those of standard Lua.
 func knownNames(t *testing.T) map[string]bool {
 	t.Helper()
+	// json.null is added here because registered lists only the functions of a module.
 	names := map[string]bool{"json.null": true}
 	for _, name := range Library() {
 		names[name] = true
 	}
 	for _, name := range registered(t) {
-		names[name] = true
 		module, _, _ := strings.Cut(name, ".")
 		names[module] = true
+		names[name] = true
 	}
-	vm.New(vm.Options{}).State().G.Global.ForEach(func(k, v lua.LValue) {
-		names[k.String()] = true
-		if module, ok := v.(*lua.LTable); ok {
-			module.ForEach(func(f, _ lua.LValue) { names[k.String()+"."+f.String()] = true })
+
+	standardGlobals := vm.New(vm.Options{}).State().G.Global
+	standardGlobals.ForEach(func(global, value lua.LValue) {
+		names[global.String()] = true
+		if module, ok := value.(*lua.LTable); ok {
+			module.ForEach(func(member, _ lua.LValue) { names[global.String()+"."+member.String()] = true })
 		}
 	})
 	return names
 }
 
-// TestTheReferenceNamesNothingElse is the other way round of
-// TestTheReferenceNamesEverything: a function that the pages name in passing
-// exists, and so does a field of an object.
-func TestTheReferenceNamesNothingElse(t *testing.T) {
-	names, o := knownNames(t), newObjects()
-	objects := map[string][]string{
-		"vs": classNames(o.services), "ev": classNames(o.events),
-		"rs": classNames(o.servers), "job": classNames(jobs.JobClass()),
+// qualifiedName matches code in Markdown that begins with a name such as `http.get` or `rs:drain`. Its groups are the
+// two parts of the name and the separator between them.
+var qualifiedName = regexp.MustCompile("`([a-z_]+)([.:])([a-z_]+)[({ `]")
+
+func TestEveryFunctionAndFieldThatTheManualNamesExists(t *testing.T) {
+	known := knownNames(t)
+	objects := newObjects()
+	// The manual always uses these variables for objects.
+	membersByVariable := map[string][]string{
+		"vs":  classNames(objects.services),
+		"rs":  classNames(objects.servers),
+		"ev":  classNames(objects.events),
+		"job": classNames(jobs.JobClass()),
 	}
-	notFunctions := []string{
-		"os.execute", "string.pack", // named to say that they are not there
-		"keepalived.conf", // a file
-	}
-	inText := regexp.MustCompile("`([a-z_]+)([.:])([a-z_]+)(?:\\(|\\{| |`)")
-	differences := docs.Snippet(t, "reference/lua-differences.md", "lua-differences") // lists missing functions
-	found := 0
+	// The manual names the first two to say that they are missing, and the third is a file.
+	exceptions := []string{"os.execute", "string.pack", "keepalived.conf"}
+	// This table lists further functions of standard Lua that are missing.
+	differences := docs.Snippet(t, "reference/lua-differences.md", "lua-differences")
+
+	mentions := 0
 	for _, page := range docs.Pages() {
 		text := strings.Replace(docs.Page(t, page), differences, "", 1)
-		for _, m := range inText.FindAllStringSubmatch(text, -1) {
-			fields, isObject := objects[m[1]]
-			switch {
-			case isObject && !slices.Contains(fields, m[3]):
-				t.Errorf("docs/%s: %s%s%s: there is no such field or method", page, m[1], m[2], m[3])
-			case !isObject && m[2] == "." && names[m[1]] && !names[m[1]+"."+m[3]] && !slices.Contains(notFunctions, m[1]+"."+m[3]):
-				t.Errorf("docs/%s: %s.%s: there is no such function", page, m[1], m[3])
-			default:
-				found++
+		for _, match := range qualifiedName.FindAllStringSubmatch(text, -1) {
+			mentions++
+			qualifier := match[1]
+			separator := match[2]
+			member := match[3]
+			name := qualifier + separator + member
+			members, isObject := membersByVariable[qualifier]
+			isModule := !isObject && separator == "." && known[qualifier]
+			isAllowed := known[name] || slices.Contains(exceptions, name)
+
+			if isObject && !slices.Contains(members, member) {
+				t.Errorf("docs/%s names %s, but there is no such field or method", page, name)
+			}
+			if isModule && !isAllowed {
+				t.Errorf("docs/%s names %s, but there is no such function", page, name)
 			}
 		}
 	}
-	if found == 0 {
-		t.Error("the manual names no function or field")
+	if mentions == 0 {
+		t.Error("qualifiedName matches nothing in the manual, want some names to compare")
 	}
 }

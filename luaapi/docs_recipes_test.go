@@ -19,44 +19,17 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// The tests of this file run the checks of the manual against real servers. TestSwitchoverOfPostgreSQL does so for
-// the database, and package registrytest for Kubernetes.
+// A recipe is a complete policy in the manual, which docs.Snippet finds by the marker before it. These tests run the
+// checks of the recipes against real servers. The database recipe is tested in roles_test.go, and the Kubernetes
+// recipe in package registrytest.
 
-const (
-	setupsPage = "how-to/common-setups.md"
-	day        = 24 * time.Hour
-)
+const setupsPage = "how-to/common-setups.md"
 
-// ports says which server on loopback stands in for each port of a recipe.
+// ports maps each port that a recipe uses to the server on loopback that takes its place.
 type ports map[uint16]netip.AddrPort
 
-var portField = regexp.MustCompile(`\bport = \d+`)
-
-// expectRecipe runs every check of a policy. In each virtual server, the first result that is no pass must begin with want.
-func expectRecipe(t *testing.T, policy string, servers ports, want string) {
-	t.Helper()
-	policy = portField.ReplaceAllStringFunc(policy, func(field string) string {
-		port, _ := strconv.Atoi(strings.TrimPrefix(field, "port = "))
-		return fmt.Sprint("port = ", servers.at(t, uint16(port)).Port())
-	})
-	allow := Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}}
-	p, err := Load(t.Context(), "recipe.lua", []byte(policy), Options{Log: quiet, Allow: allow})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer p.Close(t.Context())
-	services := p.Config().Services
-	if len(services) == 0 {
-		t.Fatalf("no virtual server in:\n%s", policy)
-	}
-	for _, s := range services {
-		if got := servers.firstFailure(t, s); !strings.HasPrefix(got, want) {
-			t.Errorf("%s: %s\nwant %s", s.Name, got, want)
-		}
-	}
-}
-
-func (p ports) at(t *testing.T, port uint16) netip.AddrPort {
+// serverFor returns the address of the server for a port of the recipe.
+func (p ports) serverFor(t *testing.T, port uint16) netip.AddrPort {
 	t.Helper()
 	addr, found := p[port]
 	if !found {
@@ -65,67 +38,120 @@ func (p ports) at(t *testing.T, port uint16) netip.AddrPort {
 	return addr
 }
 
-// firstFailure returns "pass" if there are checks, and all of them pass.
-func (p ports) firstFailure(t *testing.T, s engine.Service) string {
+var portField = regexp.MustCompile(`\bport = \d+`)
+
+// rewritePortFields redirects the checks of a recipe that name a port of their own.
+func (p ports) rewritePortFields(t *testing.T, recipe string) string {
 	t.Helper()
-	result := "no checks"
-	for _, server := range s.Servers {
-		addr := p.at(t, server.Destination.Addr.Port())
-		for _, c := range server.Checks {
-			r := runCheckWithin(t, c, addr.String(), servertest.Patience)
-			result = describeResult(r)
-			if r.Outcome != checks.Pass {
-				return result
+	return portField.ReplaceAllStringFunc(recipe, func(field string) string {
+		port, err := strconv.ParseUint(strings.TrimPrefix(field, "port = "), 10, 16)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprint("port = ", p.serverFor(t, uint16(port)).Port())
+	})
+}
+
+// runChecks runs the checks of a virtual server until one does not pass, and describes that result. Otherwise it
+// returns "pass", or "no checks" if there are none.
+func (p ports) runChecks(t *testing.T, service engine.Service) string {
+	t.Helper()
+	description := "no checks"
+	for _, server := range service.Servers {
+		addr := p.serverFor(t, server.Destination.Addr.Port())
+		for _, check := range server.Checks {
+			result := runCheckWithin(t, check, addr.String(), servertest.Patience)
+			description = describeResult(result)
+			if result.Outcome != checks.Pass {
+				return description
 			}
 		}
 	}
-	return result
+	return description
+}
+
+// expectRecipe loads a recipe, and expects that runChecks returns a result that begins with want for each of its
+// virtual servers.
+func expectRecipe(t *testing.T, recipe string, servers ports, want string) {
+	t.Helper()
+	src := servers.rewritePortFields(t, recipe)
+	anyVIP := Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}}
+	policy, err := Load(t.Context(), "recipe.lua", []byte(src), Options{Log: quiet, Allow: anyVIP})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer policy.Close(t.Context())
+
+	services := policy.Config().Services
+	if len(services) == 0 {
+		t.Fatalf("got no virtual server, want at least one in:\n%s", src)
+	}
+	for _, service := range services {
+		got := servers.runChecks(t, service)
+		expectPrefix(t, service.Name, got, want)
+	}
 }
 
 var (
-	rootsField = regexp.MustCompile(`roots = "[^"]+"`)
-	tlsCheck   = regexp.MustCompile(`check\.https \{|check\.\w+ \{ tls = "\w+",`)
+	rootsField    = regexp.MustCompile(`roots = "[^"]+"`)
+	tlsCheckStart = regexp.MustCompile(`check\.https \{|check\.\w+ \{ tls = "\w+",`)
 )
 
-// trusting makes a recipe trust a CA, in place of the file that it names or else of the system's CAs.
-func trusting(t *testing.T, policy string, ca []byte) string {
+// withTrustedCA returns a recipe whose TLS checks trust the CA certificate ca. It takes the place of the file that the
+// recipe names, or of the system's CAs if the recipe names none.
+func withTrustedCA(t *testing.T, recipe string, ca []byte) string {
 	path := filepath.Join(t.TempDir(), "ca.crt")
 	checktest.Write(t, path, ca)
 	field := fmt.Sprintf("roots = %q", path)
-	if rootsField.MatchString(policy) {
-		return rootsField.ReplaceAllLiteralString(policy, field)
+
+	if rootsField.MatchString(recipe) {
+		return rootsField.ReplaceAllLiteralString(recipe, field)
 	}
-	return tlsCheck.ReplaceAllStringFunc(policy, func(start string) string { return start + " " + field + "," })
+	return tlsCheckStart.ReplaceAllStringFunc(recipe, func(start string) string { return start + " " + field + "," })
 }
 
-// withSecret makes a policy with peers use a secret that exists.
-func withSecret(t *testing.T, policy string) string {
+// withPairSecret returns a recipe in which the secret that a pair of directors shares is a file that exists.
+func withPairSecret(t *testing.T, recipe string) string {
 	path := filepath.Join(t.TempDir(), "pair.secret")
 	checktest.Write(t, path, []byte(strings.Repeat("s", 32)))
-	return strings.ReplaceAll(policy, "/etc/luavs/pair.secret", path)
+	return strings.ReplaceAll(recipe, "/etc/luavs/pair.secret", path)
 }
 
-// A webSite is what nginx serves under the names of the recipes.
+// A webSite describes what nginx serves under the host names of the recipes.
 type webSite struct {
-	http, https string        // directives for each port
-	lifetime    time.Duration // of the certificates
+	// http and https are the nginx directives that respond to requests.
+	http, https string
+
+	certificateLifetime time.Duration
 }
 
-// start runs an nginx that serves the site only to requests with its Host header, and its certificate only with SNI.
+// start runs an nginx with the site. Its default server has another certificate and responds with 404, so a check
+// passes only if it sends the right Host header and SNI name.
 func (w webSite) start(t *testing.T, ca *checktest.Authority) ports {
-	dir, now, secure := t.TempDir(), time.Now(), servertest.Port(t)
-	var conf strings.Builder
-	add := func(name, http, https string) {
-		pair := ca.Issue(t, dir, name, checktest.CertificateFor(name, now.Add(-day), now.Add(w.lifetime)), false)
-		fmt.Fprintf(&conf, "server { listen LISTEN; server_name %s; %s; }\n", name, http)
-		fmt.Fprintf(&conf, "server { listen %v ssl; server_name %s; ssl_certificate %s.crt; ssl_certificate_key %[3]s.key; %s; }\n",
-			secure, name, pair, https)
+	const serverBlocks = `
+		server { listen LISTEN; server_name %[1]s; %[2]s; }
+		server {
+			listen %[3]v ssl; server_name %[1]s;
+			ssl_certificate %[4]s.crt; ssl_certificate_key %[4]s.key;
+			%[5]s;
+		}`
+	const selfSigned = false
+	dir := t.TempDir()
+	httpsAddr := servertest.Port(t)
+
+	var config strings.Builder
+	addHost := func(name, http, https string) {
+		template := checktest.CertificateFor(name, time.Now().Add(-time.Hour), time.Now().Add(w.certificateLifetime))
+		certificate := ca.Issue(t, dir, name, template, selfSigned)
+		fmt.Fprintf(&config, serverBlocks, name, http, httpsAddr, certificate, https)
 	}
-	add("default.example.org", "return 404", "return 404") // the first is the default
-	add("www.example.org", w.http, w.https)
-	add("app.example.org", w.http, w.https)
-	plain := checktest.Nginx(t, conf.String())
-	return ports{80: plain, 8080: plain, 443: secure, 8443: secure}
+	// nginx makes the first server its default.
+	addHost("default.example.org", "return 404", "return 404")
+	addHost("www.example.org", w.http, w.https)
+	addHost("app.example.org", w.http, w.https)
+
+	httpAddr := checktest.Nginx(t, config.String())
+	return ports{80: httpAddr, 8080: httpAddr, 443: httpsAddr, 8443: httpsAddr}
 }
 
 func TestWebRecipes(t *testing.T) {
@@ -133,30 +159,56 @@ func TestWebRecipes(t *testing.T) {
 	if !servertest.Installed(t, "nginx") {
 		return
 	}
-	const ready, busy, year = "return 200 ready", "return 503", 365 * day
+	const (
+		ready    = "return 200 ready"
+		busy     = "return 503"
+		redirect = "return 301 https://$host$request_uri"
+
+		week = 7 * 24 * time.Hour
+		year = 365 * 24 * time.Hour
+	)
 	ca := checktest.NewAuthorityFor(t, year)
-	healthy, failing := webSite{ready, ready, year}.start(t, ca), webSite{busy, busy, year}.start(t, ca)
-	for page, markers := range map[string][]string{
-		setupsPage:                {"web", "private-ca", "sticky", "pair"},
-		"how-to/health-checks.md": {"web-checks"},
-		"reference/checks.md":     {"web-checks"},
-		"reference/check-http.md": {"web-checks"},
-	} {
-		for _, marker := range markers {
-			t.Run(page+"/"+marker, func(t *testing.T) {
-				policy := trusting(t, withSecret(t, docs.Snippet(t, page, marker)), ca.Certificate())
-				expectRecipe(t, policy, healthy, "pass")
-				expectRecipe(t, policy, failing, "fail status: status 503")
-			})
-		}
+	healthy := webSite{http: ready, https: ready, certificateLifetime: year}.start(t, ca)
+	failing := webSite{http: busy, https: busy, certificateLifetime: year}.start(t, ca)
+	readRecipe := func(t *testing.T, page, marker string) string {
+		recipe := withPairSecret(t, docs.Snippet(t, page, marker))
+		return withTrustedCA(t, recipe, ca.Certificate())
 	}
 
-	redirecting := webSite{"return 301 https://$host$request_uri", ready, year}.start(t, ca)
-	expectRecipe(t, trusting(t, docs.Snippet(t, setupsPage, "web"), ca.Certificate()), redirecting, "pass")
+	recipes := []struct{ page, marker string }{
+		{setupsPage, "web"},
+		{setupsPage, "private-ca"},
+		{setupsPage, "sticky"},
+		{setupsPage, "pair"},
+		{"how-to/health-checks.md", "web-checks"},
+		{"reference/checks.md", "web-checks"},
+		{"reference/check-http.md", "web-checks"},
+	}
+	for _, tt := range recipes {
+		t.Run(tt.page+"/"+tt.marker, func(t *testing.T) {
+			recipe := readRecipe(t, tt.page, tt.marker)
 
-	private := docs.Snippet(t, setupsPage, "private-ca")
-	expectRecipe(t, trusting(t, private, checktest.NewAuthority(t).Certificate()), healthy, "fail tls: ")
-	expectRecipe(t, trusting(t, private, ca.Certificate()), webSite{ready, ready, 7 * day}.start(t, ca), "degraded ")
+			expectRecipe(t, recipe, healthy, "pass")
+			expectRecipe(t, recipe, failing, "fail status: status 503")
+		})
+	}
+
+	t.Run("a redirect to HTTPS passes", func(t *testing.T) {
+		redirecting := webSite{http: redirect, https: ready, certificateLifetime: year}.start(t, ca)
+
+		expectRecipe(t, readRecipe(t, setupsPage, "web"), redirecting, "pass")
+	})
+	t.Run("a certificate from another CA fails", func(t *testing.T) {
+		otherCA := checktest.NewAuthority(t)
+		recipe := withTrustedCA(t, docs.Snippet(t, setupsPage, "private-ca"), otherCA.Certificate())
+
+		expectRecipe(t, recipe, healthy, "fail tls: ")
+	})
+	t.Run("a certificate that expires soon is degraded", func(t *testing.T) {
+		expiring := webSite{http: ready, https: ready, certificateLifetime: week}.start(t, ca)
+
+		expectRecipe(t, readRecipe(t, setupsPage, "private-ca"), expiring, "degraded ")
+	})
 }
 
 func TestDNSRecipe(t *testing.T) {
@@ -164,13 +216,18 @@ func TestDNSRecipe(t *testing.T) {
 	if !servertest.Installed(t, "nsd") {
 		return
 	}
-	policy := docs.Snippet(t, setupsPage, "dns")
-	for zone, want := range map[string]string{
-		"@ 60 SOA ns admin 1 60 60 60 60\n@ 60 NS ns\n": "pass",
-		"": "fail status: ",
-	} {
-		expectRecipe(t, policy, ports{53: servertest.NSD(t, map[string]string{"example.org": zone})}, want)
-	}
+	recipe := docs.Snippet(t, setupsPage, "dns")
+	healthy := servertest.NSD(t, map[string]string{"example.org": "@ 60 SOA ns admin 1 60 60 60 60\n@ 60 NS ns\n"})
+	// The server responds with SERVFAIL for an empty zone.
+	failing := servertest.NSD(t, map[string]string{"example.org": ""})
+
+	expectRecipe(t, recipe, ports{53: healthy}, "pass")
+	expectRecipe(t, recipe, ports{53: failing}, "fail status: ")
+}
+
+// serveOverloaded starts a server that turns clients away as a full SMTP or FTP server does, and returns its address.
+func serveOverloaded(t *testing.T) netip.AddrPort {
+	return netip.MustParseAddrPort(scripttest.TextServer(t, "421 too many connections\r\n"))
 }
 
 func TestMailRecipe(t *testing.T) {
@@ -178,20 +235,23 @@ func TestMailRecipe(t *testing.T) {
 	if !servertest.Installed(t, "exim4-daemon-light", "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
 		return
 	}
-	cert, key := scripttest.Certificate(t)
-	smtp, imaps := startExim(t, cert, key), servertest.Port(t)
-	startDovecot(t, cert, key, fmt.Sprintf(`service imap-login {
+	const imapsListener = `
+service imap-login {
   inet_listener imaps {
     address = 127.0.0.1
     port = %d
   }
 }
-`, imaps.Port()))
-	policy := trusting(t, docs.Snippet(t, setupsPage, "mail"), []byte(cert))
-	expectRecipe(t, policy, ports{25: smtp, 587: smtp, 993: imaps}, "pass")
+`
+	cert, key := scripttest.Certificate(t)
+	smtp := startExim(t, cert, key)
+	imaps := servertest.Port(t)
+	startDovecot(t, cert, key, fmt.Sprintf(imapsListener, imaps.Port()))
+	overloaded := serveOverloaded(t)
+	recipe := withTrustedCA(t, docs.Snippet(t, setupsPage, "mail"), []byte(cert))
 
-	overloaded := netip.MustParseAddrPort(scripttest.TextServer(t, "421 too many connections\r\n"))
-	expectRecipe(t, policy, ports{25: overloaded, 587: overloaded, 993: smtp}, "fail ")
+	expectRecipe(t, recipe, ports{25: smtp, 587: smtp, 993: imaps}, "pass")
+	expectRecipe(t, recipe, ports{25: overloaded, 587: overloaded, 993: smtp}, "fail ")
 }
 
 func TestFTPRecipe(t *testing.T) {
@@ -199,18 +259,20 @@ func TestFTPRecipe(t *testing.T) {
 	if !servertest.Installed(t, "vsftpd") {
 		return
 	}
-	policy := docs.Snippet(t, setupsPage, "ftp")
-	expectRecipe(t, policy, ports{21: startVsftpd(t)}, "pass")
+	recipe := docs.Snippet(t, setupsPage, "ftp")
+	healthy := startVsftpd(t)
+	overloaded := serveOverloaded(t)
 
-	overloaded := netip.MustParseAddrPort(scripttest.TextServer(t, "421 too many connections\r\n"))
-	expectRecipe(t, policy, ports{21: overloaded}, "fail status: ")
+	expectRecipe(t, recipe, ports{21: healthy}, "pass")
+	expectRecipe(t, recipe, ports{21: overloaded}, "fail status: ")
 }
 
 func TestTheTableOfSchedulersIsComplete(t *testing.T) {
 	table := docs.Snippet(t, setupsPage, "schedulers")
+
 	for _, name := range ipvs.Schedulers() {
 		if !strings.Contains(table, "\n| `"+name+"` |") {
-			t.Errorf("docs/%s has no row for %s", setupsPage, name)
+			t.Errorf("docs/%s has no row for the scheduler %s, want one", setupsPage, name)
 		}
 	}
 }

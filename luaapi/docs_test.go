@@ -3,8 +3,6 @@ package luaapi
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -15,31 +13,49 @@ import (
 	"luavs/luaapi/host"
 )
 
-// TestDocsExamplesLoad loads each Lua example of the manual and the README as a policy.
-func TestDocsExamplesLoad(t *testing.T) {
+// pagesWithPolicies returns the text of the README and of the manual's pages, by name. It omits the two pages whose Lua
+// examples are not policies: another test runs the scripts of the first, and package rehearse the tests of the second.
+func pagesWithPolicies(t *testing.T) map[string]string {
 	pages := map[string]string{"../README.md": readFile(t, "../README.md")}
 	for _, page := range docs.Pages() {
 		pages[page] = docs.Page(t, page)
 	}
-	delete(pages, kernelLevelPage)     // TestTheScriptsOfTheKernelLevelRun runs its scripts
-	delete(pages, "how-to/testing.md") // package rehearse runs its tests
-	allow := host.Permissions{Programs: host.Programs{Allowed: true}, Folders: []string{"/etc/luavs"}, Env: []string{"SITE"}}
-	allow.Networks, allow.Routes = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}, true
+	delete(pages, kernelLevelPage)
+	delete(pages, "how-to/testing.md")
+	return pages
+}
+
+func TestEachLuaExampleInTheManualLoadsAsAPolicy(t *testing.T) {
+	options := Options{
+		Log: quiet,
+		Allow: host.Permissions{
+			Programs: host.Programs{Allowed: true},
+			Folders:  []string{"/etc/luavs"},
+			Env:      []string{"SITE"},
+			Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")},
+			Routes:   true,
+		},
+	}
 	ca := checktest.NewAuthority(t).Certificate()
-	for page, content := range pages {
+
+	for page, content := range pagesWithPolicies(t) {
 		for i, example := range docs.Blocks(content, "lua") {
 			t.Run(fmt.Sprintf("%s-%d", page, i+1), func(t *testing.T) {
-				if rootsField.MatchString(example) { // the file must exist
-					example = trusting(t, example, ca)
+				// The files that an example names must exist when it loads.
+				if rootsField.MatchString(example) {
+					example = withTrustedCA(t, example, ca)
 				}
-				example = withSecret(t, example)
-				// A policy must declare something; some examples only show a function.
-				text := []byte(example + "on('start', function() end)")
-				p, err := Load(t.Context(), "testdata/docs/example.lua", text, Options{Log: quiet, Allow: allow})
+				example = withPairSecret(t, example)
+				// A policy must declare something, but some examples only define a function.
+				example += `on("start", function() end)`
+
+				// The path is in testdata/docs, which has the data files that examples load.
+				policy, err := Load(t.Context(), "testdata/docs/example.lua", []byte(example), options)
+
 				if err != nil {
 					t.Fatal(err)
 				}
-				if err := p.Close(t.Context()); err != nil {
+				if err := policy.Close(t.Context()); err != nil {
 					t.Error(err)
 				}
 			})
@@ -47,48 +63,28 @@ func TestDocsExamplesLoad(t *testing.T) {
 	}
 }
 
-// TestDocsPolicyForIpvsadmRules compares the rules in docs/migration/ipvsadm.md with the policy below
-// them.
-func TestDocsPolicyForIpvsadmRules(t *testing.T) {
-	rules := docs.Snippet(t, "migration/ipvsadm.md", "saved-rules")
-	policy := docs.Snippet(t, "migration/ipvsadm.md", "equivalent-policy")
-	have, err := ipvs.ParseSave(strings.NewReader(rules))
+// The migration guide shows saved rules and a policy, and says that the policy leaves those rules as they are.
+func TestThePolicyInTheIpvsadmGuideMatchesItsRules(t *testing.T) {
+	const page = "migration/ipvsadm.md"
+	table, err := ipvs.ParseSave(strings.NewReader(docs.Snippet(t, page, "saved-rules")))
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := Load(t.Context(), "policy.lua", []byte(policy), Options{Log: quiet})
+	src := docs.Snippet(t, page, "equivalent-policy")
+	policy, err := Load(t.Context(), "policy.lua", []byte(src), Options{Log: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps, err := engine.Preview(t.Context(), p.Config(), have, false)
-	if err != nil || len(steps) > 0 {
-		t.Errorf("the policy changes %v, %v", steps, err)
-	}
-	if err := p.Close(t.Context()); err != nil {
+
+	steps, err := engine.Previewer{}.Preview(t.Context(), policy.Config(), table)
+
+	if err != nil {
 		t.Error(err)
 	}
-}
-
-func TestTheReferenceNamesEverything(t *testing.T) {
-	reference := docs.Page(t, "reference/lua.md") + docs.Page(t, "reference/checks.md") + docs.Page(t, "reference/policies.md")
-	for _, name := range registered(t) {
-		module, _, _ := strings.Cut(name, ".")
-		namedAsModule := module != "check" && module != "policy" && strings.Contains(reference, "`"+module+"`")
-		if !namedAsModule && !strings.Contains(reference, name) {
-			t.Errorf("%s is not in lua.md, checks.md or policies.md of docs/reference", name)
-		}
+	if len(steps) > 0 {
+		t.Errorf("the policy would make the changes %v, want none", steps)
 	}
-	objects := newObjects()
-	fields := map[string][]string{
-		"reference/objects.md": slices.Concat(classNames(objects.services), classNames(objects.servers), viewNames(checkState{})),
-		"reference/events.md":  classNames(objects.events),
-	}
-	for page, names := range fields {
-		text := docs.Page(t, page)
-		for _, name := range names {
-			if !regexp.MustCompile("`[a-z]*[.:]?" + name + "\\b").MatchString(text) {
-				t.Errorf("%s is not in docs/%s", name, page)
-			}
-		}
+	if err := policy.Close(t.Context()); err != nil {
+		t.Error(err)
 	}
 }

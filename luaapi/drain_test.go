@@ -2,115 +2,185 @@ package luaapi
 
 import (
 	"net/netip"
-	"strings"
 	"testing"
 	"time"
 
 	"luavs/ipvs"
 )
 
-const leaving = `
-web = virtual_server "10.0.0.1:80" {
-  check = asked, scheduler = "wrr", drain = "1m",
-  real_server "192.168.0.1:80" { weight = 2 }, real_server "192.168.0.2:80",
-}
-told = ""
-on("drained", function(ev)
-  told = told .. ev.service.name .. " " .. ev.server.addr .. " " .. ev.new .. ": " .. ev.reason .. "; "
-end)
-`
+// A server that drains stays in the kernel with weight 0, until its connections have closed or its deadline has passed.
+// The members of a virtual server are its real servers in the kernel, each written as ADDRESS*WEIGHT.
 
-// connect sets the active connections of a server, and waits until the engine has read them.
+// drainPolicy records each "drained" event in drained_events. Its check, "asked", is from withActivePolicy and passes.
+const drainPolicy = `
+	web = virtual_server "10.0.0.1:80" {
+		check = asked, scheduler = "wrr", drain = "1m",
+		real_server "192.168.0.1:80" { weight = 2 },
+		real_server "192.168.0.2:80",
+	}
+	drained_events = {}
+	on("drained", function(ev)
+		table.insert(drained_events, ev.service.name .. " " .. ev.server.addr .. " " .. ev.new .. ": " .. ev.reason)
+	end)`
+
+// listDrainedEvents is Lua code that returns the recorded events.
+const listDrainedEvents = `return table.concat(drained_events, "; ")`
+
+// These are the members of drainPolicy's virtual server before, during and after a drain of its first server.
+const (
+	firstServing  = "192.168.0.1:80*2 192.168.0.2:80*1"
+	firstDraining = "192.168.0.1:80*0 192.168.0.2:80*1"
+	firstRemoved  = "192.168.0.2:80*1"
+)
+
+// connect sets the number of active connections that the kernel reports for a server of 10.0.0.1:80, and waits until
+// the engine has read it.
 func (l *live) connect(server string, active uint32) {
 	l.Helper()
-	if err := l.kernel.SetConnections(ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80")), netip.MustParseAddrPort(server), active, 0); err != nil {
+	const inactive = 0
+	service := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
+	if err := l.kernel.SetConnections(service, netip.MustParseAddrPort(server), active, inactive); err != nil {
 		l.Fatal(err)
 	}
 	l.pass(5 * time.Second)
 }
 
 func TestAPolicyDrainsAndResumesAServer(t *testing.T) {
-	withActivePolicy(t, leaving, func(l *live) {
+	withActivePolicy(t, drainPolicy, func(l *live) {
 		l.pass(3 * time.Second)
 		l.connect("192.168.0.1:80", 3)
-		l.expect("drain", l.lua(`local rs = web.servers[1]
-			return rs:drain("nightly"), rs.state, rs.reason, rs.health, rs.drained, #web:up(), rs.active_connections`),
-			"true draining nightly up false 1 3")
-		l.expect("at zero", l.members(shop), "192.168.0.1:80*0 192.168.0.2:80*1")
-		l.load(leaving)
+
+		// The server object must show the drain as soon as the call returns, so the same chunk reads it.
+		got := l.lua(`
+			local rs = web.servers[1]
+			local ok = rs:drain("nightly")
+			return string.format("ok=%s state=%s reason=%s health=%s drained=%s up=%d connections=%d",
+				tostring(ok), rs.state, rs.reason, rs.health, tostring(rs.drained), #web:up(), rs.active_connections)`)
+		l.expect("after drain", got, "ok=true state=draining reason=nightly health=up drained=false up=1 connections=3")
+		l.expectMembers("while draining", firstDraining)
+
+		l.load(drainPolicy)
 		l.pass(3 * time.Second)
-		l.expect("still, after a reload", l.members(shop), "192.168.0.1:80*0 192.168.0.2:80*1")
+		l.expectMembers("after a reload", firstDraining)
+
 		l.connect("192.168.0.1:80", 0)
-		l.expect("out", l.members(shop), "192.168.0.2:80*1")
-		l.expect("drained", l.lua(`return web.servers[1].state, web.servers[1].drained, told`),
-			"draining true tcp 10.0.0.1:80 192.168.0.1:80 draining: no connections left; ")
-		l.expect("resume", l.lua(`return web.servers[1]:resume()`), "true") // its checks run at once
+		l.expectMembers("without connections", firstRemoved)
+		l.expectLua("state and drained", `return web.servers[1].state, web.servers[1].drained`, "draining true")
+		l.expectLua("events", listDrainedEvents, "tcp 10.0.0.1:80 192.168.0.1:80 draining: no connections left")
+
+		// A resumed server is checked immediately, so it is back before the interval of its check has passed.
+		resumed := l.lua(`return web.servers[1]:resume()`)
 		l.pass(100 * time.Millisecond)
-		l.expect("checked", l.lua(`return web.servers[1].state, #web:up()`), "up 2")
-		l.expect("back", l.members(shop), "192.168.0.1:80*2 192.168.0.2:80*1")
+		l.expect("result of resume", resumed, "true")
+		l.expectLua("state and servers up", `return web.servers[1].state, #web:up()`, "up 2")
+		l.expectMembers("after resume", firstServing)
 	})
 }
 
-func TestMaintenanceHasADeadlineOfItsOwn(t *testing.T) {
-	withActivePolicy(t, leaving, func(l *live) {
+func TestTheDeadlineOfAMaintenanceOverridesThatOfTheVirtualServer(t *testing.T) {
+	withActivePolicy(t, drainPolicy, func(l *live) {
 		l.pass(3 * time.Second)
 		l.connect("192.168.0.1:80", 3)
-		l.expect("marked", l.lua(`local rs = web.servers[1]; return rs:maintenance { why = "disks", deadline = "10s" }, rs.state, rs.reason`), "true maintenance disks")
+
+		got := l.lua(`
+			local rs = web.servers[1]
+			local ok = rs:maintenance { why = "disks", deadline = "10s" }
+			return ok, rs.state, rs.reason`)
+		l.expect("result, state and reason", got, "true maintenance disks")
+
 		l.pass(9 * time.Second)
-		l.expect("at zero", l.members(shop), "192.168.0.1:80*0 192.168.0.2:80*1")
+		l.expectMembers("before the deadline", firstDraining)
+
 		l.pass(time.Second)
-		l.expect("cut off", l.members(shop), "192.168.0.2:80*1")
-		l.expect("told", l.lua(`return told`), "tcp 10.0.0.1:80 192.168.0.1:80 maintenance: deadline reached; ")
+		l.expectMembers("at the deadline", firstRemoved)
+		l.expectLua("events", listDrainedEvents, "tcp 10.0.0.1:80 192.168.0.1:80 maintenance: deadline reached")
 	})
 }
 
+// The servers of a removed virtual server drain too. By then only the handlers of the new policy can get the events.
 func TestHandlersGetEventsOfAVirtualServerThatIsNoLongerDeclared(t *testing.T) {
-	withActivePolicy(t, leaving, func(l *live) {
+	const withAnotherVirtualServer = `
+		virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" }
+		drained_events = {}
+		on("drained", function(ev)
+			table.insert(drained_events, ev.service.name .. " " .. ev.server.addr .. " " .. ev.server.state)
+		end)`
+
+	withActivePolicy(t, drainPolicy, func(l *live) {
 		l.pass(3 * time.Second)
 		l.connect("192.168.0.1:80", 3)
-		l.load(`told = ""
-			on("drained", function(ev) told = told .. ev.service.name .. " " .. ev.server.addr .. " " .. ev.server.state .. "; " end)
-			virtual_server "10.0.0.2:80" { real_server "192.168.0.1:80" }`)
+
+		l.load(withAnotherVirtualServer)
 		l.pass(time.Minute)
-		l.expect("told", l.lua(`return told`), "tcp 10.0.0.1:80 192.168.0.2:80 unknown; tcp 10.0.0.1:80 192.168.0.1:80 unknown; ")
+
+		// The second server has no connections, so it is drained first.
+		const want = "tcp 10.0.0.1:80 192.168.0.2:80 unknown; tcp 10.0.0.1:80 192.168.0.1:80 unknown"
+		l.expectLua("events", listDrainedEvents, want)
 	})
 }
 
-// A policy function runs after every change. Draining a server that drains is not a change.
+// A policy function runs after every change. Draining a server that is already draining must not count as a change,
+// and neither must resuming one that is in rotation, or the function would trigger itself without end.
 func TestAPolicyFunctionThatDrainsIsNotCalledForever(t *testing.T) {
-	withActivePolicy(t, `
-calls = 0
-virtual_server "10.0.0.1:80" {
-  real_server "192.168.0.1:80", real_server "192.168.0.2:80",
-  policy = function(vs)
-    calls = calls + 1
-    vs.servers[1]:drain { why = "always", deadline = "1m" }
-    vs.servers[2]:resume()
-    return vs.servers
-  end,
-}`, func(l *live) {
+	const src = `
+		calls = 0
+		virtual_server "10.0.0.1:80" {
+			real_server "192.168.0.1:80",
+			real_server "192.168.0.2:80",
+			policy = function(vs)
+				calls = calls + 1
+				vs.servers[1]:drain { why = "always", deadline = "1m" }
+				vs.servers[2]:resume()
+				return vs.servers
+			end,
+		}`
+
+	withActivePolicy(t, src, func(l *live) {
 		l.pass(time.Minute)
-		l.expect("members", l.members(shop), "192.168.0.2:80*1")
-		// Two changes, and each resync.
-		l.expect("called now and then", l.lua(`return calls < 30`), "true")
+
+		l.expectMembers("after a minute", "192.168.0.2:80*1")
+		// The limit leaves room for the real changes, and for a call at each periodic resync with the kernel.
+		l.expectLua("there are fewer than 30 calls", `return calls < 30`, "true")
 	})
 }
 
-func TestInvalidCallsOfDrain(t *testing.T) {
-	for call, want := range map[string]string{
-		`web.servers[1]:drain(3)`:                                                 `drain: want a reason, or a table such as { why = "new kernel", deadline = "5m" }, got 3`,
-		`web.servers[1]:drain { wyh = "x" }`:                                      `drain: unknown field "wyh" (did you mean "why"?)`,
-		`web.servers[1]:maintenance { deadline = "x" }`:                           `maintenance: field "deadline": want a duration`,
-		`return web.servers[3]:drain()`:                                           "nil 192.168.0.9:80 is not a server of this virtual server",
-		`local rs = web:add("192.168.0.8:80"); web:remove(rs) return rs:resume()`: "nil 192.168.0.8:80 is not a server of this virtual server",
-	} {
-		t.Run(call, func(t *testing.T) {
-			withActivePolicy(t, leaving, func(l *live) {
+func TestInvalidCallsOfDrainAndResumeSayWhatIsWrong(t *testing.T) {
+	const removedServer = `local removed = web:add("192.168.0.9:80"); web:remove(removed); `
+	tests := []struct{ name, code, want string }{
+		{
+			name: "a number as the argument",
+			code: `web.servers[1]:drain(3)`,
+			want: `drain: want a reason, or a table such as { why = "new kernel", deadline = "5m" }, got 3`,
+		},
+		{
+			name: "a misspelt field",
+			code: `web.servers[1]:drain { wyh = "x" }`,
+			want: `drain: unknown field "wyh" (did you mean "why"?)`,
+		},
+		{
+			name: "an invalid deadline",
+			code: `web.servers[1]:maintenance { deadline = "x" }`,
+			want: `maintenance: field "deadline": want a duration`,
+		},
+		{
+			name: "draining a removed server",
+			code: removedServer + `return removed:drain()`,
+			want: "nil 192.168.0.9:80 is not a server of this virtual server",
+		},
+		{
+			name: "resuming a removed server",
+			code: removedServer + `return removed:resume()`,
+			want: "nil 192.168.0.9:80 is not a server of this virtual server",
+		},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			withActivePolicy(t, drainPolicy, func(l *live) {
 				l.pass(3 * time.Second)
-				call := strings.Replace(call, "web.servers[3]", `(function() local rs = web:add("192.168.0.9:80"); web:remove(rs); return rs end)()`, 1)
-				if got := l.lua(call); !strings.Contains(got, want) {
-					t.Errorf("got %q, want %q", got, want)
-				}
+
+				got := l.lua(tt.code)
+
+				l.expectIn(tt.code, got, tt.want)
 			})
 		})
 	}

@@ -3,6 +3,8 @@ package luaapi
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -15,30 +17,57 @@ import (
 	"luavs/luaapi/vm"
 )
 
-func TestExecRunsAScriptOnce(t *testing.T) {
+// Exec runs a script once, without the daemon. Load runs a policy, which declares what the daemon is to do. Both report
+// errors in the source as a list of type Mistakes.
+
+// execScript runs a script named script.lua, with an empty kernel in memory.
+func execScript(ctx context.Context, src string) error {
+	return Exec(ctx, "script.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet})
+}
+
+// requireMistakes returns the Mistakes in err, and ends the test if err is anything else.
+func requireMistakes(t *testing.T, err error) *Mistakes {
+	t.Helper()
+	mistakes, ok := errors.AsType[*Mistakes](err)
+	if !ok {
+		t.Fatalf("got the error %v of type %[1]T, want *Mistakes", err)
+	}
+	return mistakes
+}
+
+func TestExecRunsAScriptAndWaitsForItsTasks(t *testing.T) {
+	const src = `
+		local service = ipvs.service { addr = "10.0.0.1:80", scheduler = "rr" }
+		service:add()
+		service:add_dest(ipvs.dest { addr = "192.168.0.1:80" })
+		spawn(function() sleep("10ms") print("later") end)
+		answer = 42
+		print("done", answer)`
 	kernel := ipvs.NewMemory()
 	var printed []string
-	err := Exec(t.Context(), "script.lua", []byte(`
-local svc = ipvs.service { addr = "10.0.0.1:80", scheduler = "rr" }
-svc:add()
-svc:add_dest(ipvs.dest { addr = "192.168.0.1:80" })
-spawn(function() sleep("10ms") print("later") end)
-answer = 42
-print("done", answer)`), Options{Kernel: kernel, Log: quiet, Print: func(line string) { printed = append(printed, line) }})
-	if err != nil {
-		t.Fatalf("unexpected error: %v", err)
+	options := Options{Kernel: kernel, Log: quiet, Print: func(line string) { printed = append(printed, line) }}
+
+	if err := Exec(t.Context(), "script.lua", []byte(src), options); err != nil {
+		t.Fatal(err)
 	}
-	if got := strings.Join(printed, "|"); got != "done\t42|later" {
-		t.Errorf("printed %q", got)
+
+	if want := []string{"done\t42", "later"}; !slices.Equal(printed, want) {
+		t.Errorf("the script printed %q, want %q", printed, want)
 	}
 	table, err := kernel.Table()
-	if err != nil || len(table) != 1 || len(table[0].Destinations) != 1 {
-		t.Errorf("the kernel holds %v, %v", table, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(table) != 1 {
+		t.Fatalf("got the table %v, want one service", table)
+	}
+	if got := table[0].Destinations; len(got) != 1 {
+		t.Errorf("got the destinations %v, want one", got)
 	}
 }
 
 func TestExecRejectsFunctionsThatNeedTheDaemon(t *testing.T) {
-	for _, src := range []string{
+	calls := []string{
 		`virtual_server "10.0.0.1:80" {}`,
 		`real_server "10.0.0.1:80"`,
 		`on("up", function() end)`,
@@ -46,81 +75,179 @@ func TestExecRejectsFunctionsThatNeedTheDaemon(t *testing.T) {
 		`cron("@hourly", function() end)`,
 		`after("1s", function() end)`,
 		`check.tcp {}`,
-	} {
-		err := Exec(t.Context(), "script.lua", []byte("\n"+src), Options{Kernel: ipvs.NewMemory(), Log: quiet})
-		if err == nil || !strings.HasPrefix(err.Error(), "script.lua:2: ") || !strings.Contains(err.Error(), "luavs run") {
-			t.Errorf("%s: error %v, want one at line 2 that speaks of luavs run", src, err)
-		}
+	}
+	for _, call := range calls {
+		err := execScript(t.Context(), "\n"+call)
+
+		expectPrefix(t, call, fmt.Sprint(err), "script.lua:2: ")
+		expectContains(t, call, fmt.Sprint(err), "luavs run")
 	}
 }
 
-func TestExecReportsMistakesAndErrors(t *testing.T) {
-	var mistakes *Mistakes
-	err := Exec(t.Context(), "script.lua", []byte("x = = 1"), Options{Log: quiet})
-	if !errors.As(err, &mistakes) || mistakes.List[0].Line != 1 {
-		t.Errorf("a text that is no Lua: %v", err)
-	}
-	err = Exec(t.Context(), "script.lua", []byte("\nlocal function f() error('no') end\nf()"), Options{Log: quiet})
-	var e *vm.Error
-	if !errors.As(err, &e) || e.Line != 2 || len(e.Traceback) < 2 {
-		t.Errorf("an error: %v, traceback %v", err, e)
+func TestExecReportsASyntaxErrorAsAMistake(t *testing.T) {
+	err := execScript(t.Context(), "x = = 1")
+
+	mistakes := requireMistakes(t, err)
+	if got := mistakes.List[0].Line; got != 1 {
+		t.Errorf("got a mistake in line %d, want line 1", got)
 	}
 }
 
-// Time passes only while the script sleeps, so that it has begun when it is stopped.
+func TestExecReportsARuntimeErrorWithItsTraceback(t *testing.T) {
+	const src = `
+		local function fail() error("no") end
+		fail()`
+
+	err := execScript(t.Context(), src)
+
+	luaErr, ok := errors.AsType[*vm.Error](err)
+	if !ok {
+		t.Fatalf("got the error %v of type %[1]T, want *vm.Error", err)
+	}
+	if luaErr.Line != 2 {
+		t.Errorf("got an error in line %d, want line 2", luaErr.Line)
+	}
+	if len(luaErr.Traceback) < 2 {
+		t.Errorf("got the traceback %v, want the function and its caller", luaErr.Traceback)
+	}
+}
+
+// Virtual time advances only while the script sleeps, so the script has certainly begun when the context expires.
 func TestExecEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		err := Exec(ctx, "script.lua", []byte(`sleep("1h")`), Options{Log: quiet})
+
+		err := execScript(ctx, `sleep("1h")`)
+
 		if !errors.Is(err, vm.ErrCanceled) {
-			t.Errorf("error %v, want that it was canceled", err)
+			t.Errorf("got the error %v, want %v", err, vm.ErrCanceled)
 		}
 	})
 }
 
-func TestExecDoesNotWaitForWhatItStartedWhenItIsStopped(t *testing.T) {
+func TestExecStopsWaitingForTasksWhenItsContextExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		err := Exec(ctx, "script.lua", []byte(`spawn(sleep, "1h")`), Options{Log: quiet})
+
+		err := execScript(ctx, `spawn(sleep, "1h")`)
+
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("error %v, want that the time is over", err)
-		}
-		err = Exec(t.Context(), "script.lua", []byte(`spawn(sleep, "1h") error("no")`), Options{Log: quiet})
-		if err == nil || err.Error() != "script.lua:1: no" {
-			t.Errorf("error %v, want the script's own", err)
+			t.Errorf("got the error %v, want %v", err, context.DeadlineExceeded)
 		}
 	})
 }
 
-func TestAFileThatNeverEndsIsAMistakeAtItsLine(t *testing.T) {
-	_, err := Load(t.Context(), "policy.lua", []byte("local x = 1\nwhile true do\n  x = x + 1\nend"),
-		Options{Log: quiet, VM: vm.Options{LoadBudget: 20 * time.Millisecond}})
-	var mistakes *Mistakes
-	if !errors.As(err, &mistakes) || len(mistakes.List) != 1 || !strings.Contains(err.Error(), "budget") || mistakes.List[0].Line < 2 {
-		t.Errorf("error %v, want a mistake about the budget", err)
+func TestExecReturnsTheErrorOfAScriptThatHasStartedTasks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		err := execScript(t.Context(), `spawn(sleep, "1h") error("no")`)
+
+		if want := "script.lua:1: no"; fmt.Sprint(err) != want {
+			t.Errorf("got the error %v, want %s", err, want)
+		}
+	})
+}
+
+// To start quickly, a script gets only the modules that its source names. The others have the placeholder true.
+func TestExecCreatesNoModuleThatTheSourceDoesNotName(t *testing.T) {
+	chunk, err := syntax.Parse("script.lua", []byte(`local found = ipvs.find("10.0.0.1:80")`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantTypes := map[string]lua.LValueType{
+		"ipvs": lua.LTTable,
+
+		// The module string is always there, because the methods of any string lead to it.
+		"string": lua.LTTable,
+
+		"check":     lua.LTBool,
+		"coroutine": lua.LTBool,
+		"http":      lua.LTBool,
+		"json":      lua.LTBool,
+		"math":      lua.LTBool,
+	}
+
+	rt, _ := newRuntime("script.lua", chunk, Options{})
+
+	for name, want := range wantTypes {
+		if got := rt.VM.State().GetGlobal(name).Type(); got != want {
+			t.Errorf("%s is a %s, want a %s", name, got, want)
+		}
 	}
 }
 
-func TestLoadEndsWithItsContext(t *testing.T) {
+// However a script reaches a module, it must never see the placeholder of one that was not created.
+func TestExecCreatesEveryModuleThatAScriptCanReach(t *testing.T) {
+	scripts := []string{
+		`for name, value in pairs(_G) do assert(value ~= true, name) end`,
+		`local f = policy.standard; assert(_G == nil or _G.math.floor(1.5) == 1)`,
+		`assert(math.floor(1.5) == 1 and os.time() > 0 and table.concat { 1 } == "1" and ("x"):upper() == "X")`,
+		`local co = coroutine.wrap(function() coroutine.yield(1) end); assert(co() == 1)`,
+		`assert(json.decode(json.encode { null = json.null }).null == json.null)`,
+		`(function() return function() assert(string.rep("x", 2) == "xx" and math.pi) end end)()()`,
+	}
+	for _, src := range scripts {
+		err := execScript(t.Context(), src)
+
+		if err != nil {
+			t.Errorf("%s: got the error %v, want none", src, err)
+		}
+	}
+}
+
+func TestExecSuggestsModulesThatTheSourceDoesNotName(t *testing.T) {
+	tests := []struct{ misspelt, want string }{
+		{"maht", `"math"`},
+		{"ivps", `"ipvs"`},
+		{"corutine", `"coroutine"`},
+		{"tabel", `"table"`},
+	}
+	for _, tt := range tests {
+		err := execScript(t.Context(), "local module = "+tt.misspelt)
+
+		expectContains(t, tt.misspelt, fmt.Sprint(err), tt.want)
+	}
+}
+
+func TestAnEndlessLoopWhileLoadingIsAMistakeInThatLoop(t *testing.T) {
+	const src = `local x = 1
+		while true do
+			x = x + 1
+		end`
+	options := Options{Log: quiet, VM: vm.Options{LoadBudget: 20 * time.Millisecond}}
+
+	_, err := Load(t.Context(), "policy.lua", []byte(src), options)
+
+	expectContains(t, "Load", fmt.Sprint(err), "budget")
+	mistakes := requireMistakes(t, err)
+	if len(mistakes.List) != 1 {
+		t.Fatalf("got the mistakes %v, want one", mistakes.List)
+	}
+	if got := mistakes.List[0].Line; got < 2 {
+		t.Errorf("got a mistake in line %d, want a line of the loop", got)
+	}
+}
+
+func TestACancelledLoadDoesNotBlameThePolicy(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
+
 	_, err := Load(ctx, "policy.lua", []byte("x = 1"), Options{Log: quiet})
-	if err == nil || errors.As(err, new(*Mistakes)) {
-		t.Errorf("error %v, want none that blames the file", err)
+
+	if err == nil {
+		t.Fatal("got no error, want one for the cancellation")
+	}
+	if mistakes, ok := errors.AsType[*Mistakes](err); ok {
+		t.Errorf("got the mistakes %v, want another type of error", mistakes)
 	}
 }
 
 func TestMistakesShowWhereTheyAre(t *testing.T) {
-	_, err := Load(t.Context(), "policy.lua", []byte(`virtual_server "10.0.0.1:80" {
+	const src = `virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80" { weigth = 1 },
   schedular = "rr",
-}`), Options{Log: quiet})
-	var mistakes *Mistakes
-	if !errors.As(err, &mistakes) {
-		t.Fatalf("error %v", err)
-	}
+}`
 	const want = `policy.lua:2: unknown field "weigth" (did you mean "weight"?)
      2 |   real_server "192.168.0.1:80" { weigth = 1 },
        |                                  ^
@@ -129,69 +256,46 @@ policy.lua:3: unknown field "schedular" (did you mean "scheduler"?)
      3 |   schedular = "rr",
        |   ^
 `
+
+	_, err := Load(t.Context(), "policy.lua", []byte(src), Options{Log: quiet})
+
+	mistakes := requireMistakes(t, err)
 	if got := mistakes.Excerpts(); got != want {
-		t.Errorf("excerpts:\n%s\nwant:\n%s", got, want)
+		t.Errorf("got the excerpts:\n%s\nwant:\n%s", got, want)
 	}
-	if got := mistakes.Error(); strings.Count(got, "\n") != 1 {
-		t.Errorf("error has not one line for each mistake:\n%s", got)
+	if lines := strings.Split(mistakes.Error(), "\n"); len(lines) != 2 {
+		t.Errorf("got the message %q, want one line for each of the two mistakes", lines)
 	}
 }
 
-func TestCloseEndsWhatRuns(t *testing.T) {
-	withActivePolicy(t, `on("start", function() spawn(sleep, "1000h") sleep("1000h") end)`, func(l *live) {
+func TestClosingAPolicyCancelsItsHandlersAndTasks(t *testing.T) {
+	const src = `
+		on("start", function()
+			spawn(sleep, "1000h")
+			sleep("1000h")
+		end)`
+
+	withActivePolicy(t, src, func(l *live) {
 		l.pass(time.Second)
-		if err := l.policy.Close(l.Context()); err != nil {
-			t.Errorf("close: %v", err)
+		start := time.Now()
+
+		err := l.policy.Close(l.Context())
+
+		if err != nil {
+			l.Errorf("got the error %v, want none", err)
+		}
+		if took := time.Since(start); took >= time.Hour {
+			l.Errorf("Close took %v of virtual time, want it not to wait for the sleeps", took)
 		}
 	})
 }
 
-func TestExecHasAllModulesWhereverTheyMayBeReached(t *testing.T) {
-	for _, src := range []string{
-		`for name, v in pairs(_G) do assert(v ~= true, name) end`,
-		`local f = policy.standard; assert(_G == nil or _G.math.floor(1.5) == 1)`,
-		`assert(math.floor(1.5) == 1 and os.time() > 0 and table.concat { 1 } == "1" and ("x"):upper() == "X")`,
-		`local co = coroutine.wrap(function() coroutine.yield(1) end); assert(co() == 1)`,
-		`assert(json.decode(json.encode { null = json.null }).null == json.null)`,
-		`(function() return function() assert(string.rep("x", 2) == "xx" and math.pi) end end)()()`,
-	} {
-		if err := Exec(t.Context(), "script.lua", []byte(src), Options{Kernel: ipvs.NewMemory(), Log: quiet}); err != nil {
-			t.Errorf("%s: %v", src, err)
-		}
-	}
-}
-
-func TestExecHintsAtModulesThatTheTextDoesNotName(t *testing.T) {
-	for name, meant := range map[string]string{"maht": "math", "ivps": "ipvs", "corutine": "coroutine", "tabel": "table"} {
-		err := Exec(t.Context(), "script.lua", []byte("local m = "+name), Options{Kernel: ipvs.NewMemory(), Log: quiet})
-		if err == nil || !strings.Contains(err.Error(), `"`+meant+`"`) {
-			t.Errorf("%s: error %v, want a hint at %s", name, err, meant)
-		}
-	}
-}
-
-func TestExecMakesNoModuleThatTheTextDoesNotName(t *testing.T) {
-	chunk, err := syntax.Parse("script.lua", []byte(`local found = ipvs.find("10.0.0.1:80")`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	rt, _ := newRuntime("script.lua", chunk, Options{})
-	for name, want := range map[string]lua.LValueType{
-		"ipvs": lua.LTTable, "string": lua.LTTable, // any string leads to the second
-		"http": lua.LTBool, "json": lua.LTBool, "check": lua.LTBool, "coroutine": lua.LTBool, "math": lua.LTBool,
-	} {
-		if got := rt.VM.State().GetGlobal(name).Type(); got != want {
-			t.Errorf("%s is a %s, want a %s", name, got, want)
-		}
-	}
-}
-
-// BenchmarkExec is a script of one line, with all that it takes to run it.
+// BenchmarkExec measures the fixed cost of running a script, with a script that does almost nothing.
 func BenchmarkExec(b *testing.B) {
 	b.ReportAllocs()
-	kernel := ipvs.NewMemory()
+	options := Options{Kernel: ipvs.NewMemory(), Log: quiet}
 	for b.Loop() {
-		if err := Exec(b.Context(), "script.lua", []byte(`ipvs.flush()`), Options{Kernel: kernel, Log: quiet}); err != nil {
+		if err := Exec(b.Context(), "script.lua", []byte(`ipvs.flush()`), options); err != nil {
 			b.Fatal(err)
 		}
 	}

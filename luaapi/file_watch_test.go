@@ -1,10 +1,10 @@
 package luaapi
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,107 +15,142 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// A flag is a file that a policy watches, with the output of the policy.
-type flag struct {
-	t    *testing.T
-	path string
-	said logtest.Text
+// file.watch starts a job that calls a function whenever a file is created, changed or removed.
+
+// A watchedFile is a file for a policy to watch, together with what that policy prints. The file does not exist at
+// first.
+type watchedFile struct {
+	t       *testing.T
+	path    string
+	printed logtest.Text
 }
 
-func newFlag(t *testing.T) *flag { return &flag{t: t, path: filepath.Join(t.TempDir(), "flag")} }
-
-func (f *flag) options() Options {
-	return Options{Allow: scripttest.Everything, Print: func(line string) { fmt.Fprintln(&f.said, line) }}
+func newWatchedFile(t *testing.T) *watchedFile {
+	return &watchedFile{t: t, path: filepath.Join(t.TempDir(), "flag")}
 }
 
-// put writes a file as editors do.
-func (f *flag) put(text string) {
+// policyOptions returns options that allow a policy to read the file, and that record what it prints.
+func (f *watchedFile) policyOptions() Options {
+	return Options{
+		Allow: scripttest.Everything,
+		Print: func(line string) { fmt.Fprintln(&f.printed, line) },
+	}
+}
+
+// replace writes a new file and renames it, as editors do, so that the policy never reads half of the content.
+func (f *watchedFile) replace(content string) {
 	f.t.Helper()
-	if err := errors.Join(os.WriteFile(f.path+".new", []byte(text), 0o600), os.Rename(f.path+".new", f.path)); err != nil {
+	temporary := f.path + ".new"
+	if err := os.WriteFile(temporary, []byte(content), 0o600); err != nil {
+		f.t.Fatal(err)
+	}
+	if err := os.Rename(temporary, f.path); err != nil {
 		f.t.Fatal(err)
 	}
 }
 
-// expect waits until the policy has printed a line.
-func (f *flag) expect(line string) {
+func (f *watchedFile) remove() {
+	f.t.Helper()
+	if err := os.Remove(f.path); err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// awaitLine waits until the policy has printed a line.
+func (f *watchedFile) awaitLine(line string) {
 	f.t.Helper()
 	servertest.Await(f.t, func() error {
-		said := f.said.String()
-		return servertest.Want(strings.Contains(said, line+"\n"), "%q is not printed:\n%s", line, said)
+		printed := f.printed.String()
+		return servertest.Want(strings.Contains(printed, line+"\n"), "the policy printed %q, want %q", printed, line)
 	})
 }
 
-// The interval is an hour, so the policy learns of the changes without polling.
-func TestAFileIsWatched(t *testing.T) {
-	f := newFlag(t)
-	activate(t, `
-local w
-w = file.watch("`+f.path+`", function(path)
-  local text = file.exists(path) and file.read(path) or "gone"
-  print("first " .. text)
-  if text == "last" then w:cancel() end
-end, { every = "1h" })
-on("start", function()
-  file.watch("`+f.path+`", function(path) print("second " .. (file.read(path) or "gone")) end, { every = "1h" })
-end)`, f.options())
-	n := 0
+// The polling interval is an hour, so the policy can learn of these changes only from the kernel's notifications.
+func TestAWatchedFileIsNoticedWithoutPolling(t *testing.T) {
+	// The first watcher starts while the policy loads, and cancels itself. The second starts from a handler.
+	const policyFormat = `
+		local path = %q
+		local first
+		first = file.watch(path, function(changed)
+			local content = file.exists(changed) and file.read(changed) or "gone"
+			print("first " .. content)
+			if content == "cancel" then first:cancel() end
+		end, { every = "1h" })
+
+		on("start", function()
+			file.watch(path, function(changed) print("second " .. (file.read(changed) or "gone")) end, { every = "1h" })
+		end)`
+	file := newWatchedFile(t)
+	activate(t, fmt.Sprintf(policyFormat, file.path), file.policyOptions())
+
+	// The watchers start in the background, so the file keeps changing until both have reacted.
+	version := 0
 	servertest.Await(t, func() error {
-		n++
-		f.put(strconv.Itoa(n))
-		said := f.said.String()
-		return servertest.Want(strings.Contains(said, "first") && strings.Contains(said, "second"), "not both have seen a change:\n%s", said)
+		version++
+		file.replace(strconv.Itoa(version))
+		printed := file.printed.String()
+		bothReacted := strings.Contains(printed, "first") && strings.Contains(printed, "second")
+		return servertest.Want(bothReacted, "the policy printed %q, want lines from both watchers", printed)
 	})
-	f.put("a")
-	f.expect("first a")
-	f.expect("second a")
-	if err := os.Remove(f.path); err != nil {
-		t.Fatal(err)
-	}
-	f.expect("first gone")
-	f.put("last")
-	f.expect("first last")
-	f.put("more")
-	f.expect("second more")
-	if strings.Contains(f.said.String(), "first more") {
-		t.Errorf("a job that is cancelled runs:\n%s", f.said.String())
+
+	file.replace("a")
+	file.awaitLine("first a")
+	file.awaitLine("second a")
+
+	file.remove()
+	file.awaitLine("first gone")
+
+	file.replace("cancel")
+	file.awaitLine("first cancel")
+	file.replace("more")
+	file.awaitLine("second more")
+	if printed := file.printed.String(); strings.Contains(printed, "first more") {
+		t.Errorf("the policy printed %q, want nothing more from the cancelled watcher", printed)
 	}
 }
 
-// Without reports of changes, the file is checked at an interval.
-func TestAWatchedFileIsPolled(t *testing.T) {
-	f := newFlag(t)
-	p := load(t, "policy.lua", `file.watch("`+f.path+`", function() print("changed") end, { every = "2s" })`, f.options())
-	jobs := p.Config().Jobs
-	if len(jobs) != 1 || len(jobs[0].Files) != 1 || jobs[0].Files[0] != f.path {
-		t.Fatalf("jobs %+v", jobs)
+// The job also runs at an interval, for file systems that send no notifications. This test runs the job itself.
+func TestPollingAWatchedFileReportsEachChangeOnce(t *testing.T) {
+	file := newWatchedFile(t)
+	src := fmt.Sprintf(`file.watch(%q, function() print("changed") end, { every = "2s" })`, file.path)
+	jobs := load(t, "policy.lua", src, file.policyOptions()).Config().Jobs
+	if len(jobs) != 1 {
+		t.Fatalf("got the jobs %+v, want one", jobs)
+	}
+	job := jobs[0]
+	if want := []string{file.path}; !slices.Equal(job.Files, want) {
+		t.Fatalf("the job watches %q, want %q", job.Files, want)
 	}
 	now := time.Now()
-	if next := jobs[0].Schedule.Next(now); !next.After(now) || next.After(now.Add(2*time.Second)) {
-		t.Errorf("looked at after %v", next.Sub(now))
+	if delay := job.Schedule.Next(now).Sub(now); delay <= 0 || delay > 2*time.Second {
+		t.Errorf("the next poll is in %v, want it within the next 2s", delay)
 	}
-	look := func(want string) {
+
+	expectPollPrints := func(want string) {
 		t.Helper()
-		jobs[0].Run(t.Context())
-		if got := f.said.Take(); got != want {
-			t.Errorf("printed %q, want %q", got, want)
+		job.Run(t.Context())
+		got := file.printed.Take()
+		if got != want {
+			t.Errorf("the poll printed %q, want %q", got, want)
 		}
 	}
-	look("")
-	f.put("a")
-	look("changed\n")
-	look("")
-	f.put("b")
-	look("changed\n")
-	if err := os.Remove(f.path); err != nil {
-		t.Fatal(err)
-	}
-	look("changed\n")
-	look("")
+	expectPollPrints("")
+
+	file.replace("a")
+	expectPollPrints("changed\n")
+	expectPollPrints("")
+
+	file.replace("b")
+	expectPollPrints("changed\n")
+
+	file.remove()
+	expectPollPrints("changed\n")
+	expectPollPrints("")
 }
 
 func TestFileWatchNeedsAFunction(t *testing.T) {
-	_, err := Load(t.Context(), "policy.lua", []byte(`file.watch("`+newFlag(t).path+`")`), newFlag(t).options())
-	if want := "file.watch: argument 2: want a function, got nil"; err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("error %v, want %s", err, want)
-	}
+	file := newWatchedFile(t)
+	src := fmt.Sprintf(`file.watch(%q)`, file.path)
+
+	expectLoadError(t, src, file.policyOptions(), "file.watch: argument 2: want a function, got nil")
 }

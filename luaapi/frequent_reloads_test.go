@@ -6,38 +6,52 @@ import (
 	"time"
 )
 
-// reloadEvery loads a policy again and again, until a total time has passed.
-func (l *live) reloadEvery(period, total time.Duration, src string) {
-	for range total / period {
-		l.pass(period)
+// A policy may be reloaded more often than its checks run. The checks must make progress all the same.
+
+// reloadEvery reloads a policy at an interval until the total time has passed.
+func (l *live) reloadEvery(interval, total time.Duration, src string) {
+	for range total / interval {
+		l.pass(interval)
 		l.load(src)
 	}
 }
 
-// sixServers returns a policy whose servers have their first checks at different times.
-func sixServers(check string) string {
-	return `local web = { check = ` + check + ` }
-		for i = 1, 6 do web[i] = real_server("192.168.0." .. i .. ":80") {} end
-		service = virtual_server "10.0.0.1:80" (web)`
+// policyWithSixServers returns a policy with the given check. The engine staggers the first checks of several servers,
+// so most of them are not due immediately.
+func policyWithSixServers(check string) string {
+	return fmt.Sprintf(`
+		local settings = { check = %s }
+		for i = 1, 6 do settings[i] = real_server("192.168.0." .. i .. ":80") {} end
+		web = virtual_server "10.0.0.1:80" (settings)`, check)
 }
 
 func TestReloadsDoNotPostponeFirstChecks(t *testing.T) {
-	for _, timing := range []string{`every = "5s"`, `cron = "0 3 * * *"`} {
-		src := sixServers(`check.lua { function() return true end, ` + timing + ` }`)
-		withActivePolicy(t, src, func(l *live) {
-			l.reloadEvery(100*time.Millisecond, 3*time.Second, src)
-			l.expect(timing, l.lua(`return #service:up()`), "6")
+	for _, schedule := range []string{`every = "5s"`, `cron = "0 3 * * *"`} {
+		t.Run(schedule, func(t *testing.T) {
+			src := policyWithSixServers(`check.lua { function() return true end, ` + schedule + ` }`)
+
+			withActivePolicy(t, src, func(l *live) {
+				l.reloadEvery(100*time.Millisecond, 3*time.Second, src)
+
+				l.expectLua("servers up", `return #web:up()`, "6")
+			})
 		})
 	}
 }
 
+// A reload cancels a run that is waiting for a response. The run must be repeated immediately, or frequent reloads
+// would keep it from ever reaching its timeout.
 func TestReloadsDoNotKeepASilentServerUp(t *testing.T) {
-	const check = `check.lua { every = "2s", timeout = "1s", fall = 3, function() sleep(%d) return true end }`
-	responding, silent := sixServers(fmt.Sprintf(check, 0)), sixServers(fmt.Sprintf(check, 60))
+	const timing = `every = "2s", timeout = "1s", fall = 3`
+	responding := policyWithSixServers(`check.lua { ` + timing + `, function() sleep(0) return true end }`)
+	silent := policyWithSixServers(`check.lua { ` + timing + `, function() sleep(60) return true end }`)
+
 	withActivePolicy(t, responding, func(l *live) {
 		l.pass(5 * time.Second)
-		l.expect("at first", l.lua(`return #service:up()`), "6")
+		l.expectLua("servers up while they respond", `return #web:up()`, "6")
+
 		l.reloadEvery(1100*time.Millisecond, 15*time.Second, silent)
-		l.expect("silent", l.lua(`return #service:down()`), "6")
+
+		l.expectLua("servers down once they are silent", `return #web:down()`, "6")
 	})
 }
