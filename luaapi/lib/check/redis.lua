@@ -5,15 +5,6 @@
 -- With a role, a replica passes only while it is connected to its master. Otherwise it is an orphan, which
 -- no remedy restarts: it may have the only copy of the data.
 
--- Returns a command as an array of strings.
-local function encode(...)
-  local request = "*" .. select("#", ...) .. "\r\n"
-  for _, word in ipairs { ... } do request = request .. "$" .. #word .. "\r\n" .. word .. "\r\n" end
-  return request
-end
-
-local PING = encode("PING")
-
 -- Sends a request, and returns the first line of the response.
 local function send(conn, request)
   try(conn:send(request))
@@ -27,7 +18,9 @@ local function reject(command, line)
 end
 
 local function ask(conn, command, ...)
-  local line = send(conn, encode(command, ...))
+  local request = "*" .. select("#", command, ...) .. "\r\n"
+  for _, word in ipairs { command, ... } do request = request .. "$" .. #word .. "\r\n" .. word .. "\r\n" end
+  local line = send(conn, request)
   return line:match("^[+*$]") and line or reject(command, line)
 end
 
@@ -44,7 +37,7 @@ check.define("redis", {
   if o.user ~= "" then ask(conn, "AUTH", o.user, o.password)
   elseif o.password ~= "" then ask(conn, "AUTH", o.password) end
 
-  local pong = send(conn, PING)
+  local pong = send(conn, "*1\r\n$4\r\nPING\r\n") -- encoded in advance, since every check sends it
   local is_ready = pong == "+PONG"
   if is_ready and o.role == "any" then return true end
 
