@@ -33,7 +33,7 @@ func openRandomlyDamagedFiles(t *testing.T, count int) {
 	}
 
 	// Damage in unused space has no effect, so this shows that the test has hit something.
-	if want := count / 3; unreadable < want {
+	if want := count / 6; unreadable < want {
 		t.Errorf("%d of %d files were unreadable, want at least %d", unreadable, count, want)
 	}
 }

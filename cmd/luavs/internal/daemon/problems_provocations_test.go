@@ -303,7 +303,7 @@ var provocations = map[model.ProblemName]provocation{
 	forwardingOff: {
 		editStatus: func(s *status.Status) {
 			s.Findings = []status.Finding{{
-				Name:     string(forwardingOff),
+				Name:     status.FindingName(forwardingOff),
 				Severity: status.SeverityProblem,
 				Effect:   "No client is served.",
 				Evidence: "it is 0",

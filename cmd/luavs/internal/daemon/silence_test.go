@@ -80,7 +80,7 @@ func TestSilencingAnOpenProblemIsNotCalledAFix(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			provoke(t, model.ProblemServerDown, func(r *rig, _ func(bool)) {
 				finding := status.Finding{
-					Name:     string(forwardingOff),
+					Name:     status.FindingName(forwardingOff),
 					Severity: status.SeverityProblem,
 					Services: []string{"loud"},
 				}
