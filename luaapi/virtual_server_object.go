@@ -185,10 +185,8 @@ func (vs *virtualServer) addressesOf(L *lua.LState, method string) []netip.AddrP
 	}
 
 	var addrs []netip.AddrPort
-	for _, sv := range vs.current(L).Servers {
-		if sv.Name == name {
-			addrs = append(addrs, sv.Destination.Addr)
-		}
+	for _, sv := range vs.current(L).ServersNamed(name) {
+		addrs = append(addrs, sv.Destination.Addr)
 	}
 	_, err = netip.ParseAddr(name)
 	isBareIP := err == nil

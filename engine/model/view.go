@@ -121,22 +121,34 @@ type SourceView struct {
 // IndexFrom is the number of servers from which an [Index] is worth its cost.
 const IndexFrom = 32
 
-// Index finds the servers of one view by address. Without it, a policy that looks up each of thousands of servers
-// would take quadratic time. The map is built on first use, and the zero Index is ready for concurrent use.
+// Index finds the servers of one view by address or name. Without it, a policy that looks up each of thousands of
+// servers would take quadratic time. Each map is built on first use, and the zero Index is ready for concurrent use.
 type Index struct {
-	once   sync.Once
-	byAddr map[netip.AddrPort]*ServerView
+	indexAddrs, indexNames sync.Once
+	byAddr                 map[netip.AddrPort]*ServerView
+	byName                 map[string][]*ServerView
 }
 
 // find returns the server at addr, or nil. Every call must pass the same servers.
 func (x *Index) find(servers []*ServerView, addr netip.AddrPort) *ServerView {
-	x.once.Do(func() {
+	x.indexAddrs.Do(func() {
 		x.byAddr = make(map[netip.AddrPort]*ServerView, len(servers))
 		for _, srv := range servers {
 			x.byAddr[srv.Destination.Addr] = srv
 		}
 	})
 	return x.byAddr[addr]
+}
+
+// named returns the servers that have a name. Every call must pass the same servers.
+func (x *Index) named(servers []*ServerView, name string) []*ServerView {
+	x.indexNames.Do(func() {
+		x.byName = make(map[string][]*ServerView, len(servers))
+		for _, srv := range servers {
+			x.byName[srv.Name] = append(x.byName[srv.Name], srv)
+		}
+	})
+	return x.byName[name]
 }
 
 // Server returns the server at addr, or nil if there is none.
@@ -150,6 +162,20 @@ func (v *ServiceView) Server(addr netip.AddrPort) *ServerView {
 		}
 	}
 	return nil
+}
+
+// ServersNamed returns the servers that have a name, in the order of Servers. The caller must not modify the result.
+func (v *ServiceView) ServersNamed(name string) []*ServerView {
+	if v.Index != nil {
+		return v.Index.named(v.Servers, name)
+	}
+	var named []*ServerView
+	for _, srv := range v.Servers {
+		if srv.Name == name {
+			named = append(named, srv)
+		}
+	}
+	return named
 }
 
 // Serving returns the destinations that are meant to be in rotation now, sorted by address: Members and Held.

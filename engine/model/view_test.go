@@ -9,14 +9,16 @@ import (
 	"luavs/ipvs"
 )
 
-func TestServersAreFoundByAddressAndByState(t *testing.T) {
-	up := &ServerView{Destination: ipvs.Destination{Addr: web1}, State: health.StateUp}
-	down := &ServerView{Destination: ipvs.Destination{Addr: web2}, State: health.StateDown}
+func TestServersAreFoundByAddressNameAndState(t *testing.T) {
+	up := &ServerView{Name: "web", Destination: ipvs.Destination{Addr: web1}, State: health.StateUp}
+	down := &ServerView{Name: "web", Destination: ipvs.Destination{Addr: web2}, State: health.StateDown}
 
 	for name, index := range map[string]*Index{"without an index": nil, "with an index": {}} {
 		v := &ServiceView{Servers: []*ServerView{up, down}, Index: index}
 		expect(t, name+": web2", v.Server(web2), down)
 		expect(t, name+": an unknown address", v.Server(web3), nil)
+		expect(t, name+": a shared name", v.ServersNamed("web"), []*ServerView{up, down})
+		expect(t, name+": an unknown name", v.ServersNamed("db"), nil)
 		expect(t, name+": up", v.Up(), []*ServerView{up})
 		expect(t, name+": down", v.Down(), []*ServerView{down})
 	}
