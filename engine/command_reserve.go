@@ -18,36 +18,25 @@ type capacity struct {
 
 // capacityWithout returns the capacity that would remain without the leaving servers.
 func (s *service) capacityWithout(leaving map[netip.AddrPort]bool) (c capacity) {
-	v := s.newView()
-	for _, srv := range s.servers {
-		if !v.Assess(srv.Addr()).Dependable {
-			continue
+	available := s.currentSupply()
+	c.before = len(available.dependable)
+	c.after = c.before
+	remainingWeight := available.totalWeight
+	for addr := range leaving {
+		if available.dependable[addr] {
+			c.after--
 		}
-		c.before++
-		if !leaving[srv.Addr()] {
-			c.after++
-		}
+		remainingWeight -= available.weights[addr]
 	}
+
 	c.losesLast = c.before > 0 && c.after == 0
-	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && s.weightWithout(leaving) < s.floor().Weight
+	c.losesQuorum = c.after < c.before && s.quorum == model.QuorumGained && remainingWeight < s.floor().Weight
 	hasSorryServer := len(s.decl.Adds) > 0 || s.decl.SorryPage != nil
 	if c.losesQuorum && hasSorryServer {
 		// Below the quorum, the sorry server replaces the remaining servers.
 		c.after = 0
 	}
 	return c
-}
-
-// weightWithout returns the total weight of the servers that would stay in rotation.
-func (s *service) weightWithout(leaving map[netip.AddrPort]bool) (sum int) {
-	for _, d := range s.members {
-		// A server that was just marked is still a member until the cycle applies its mark.
-		isMarked := len(s.marks[d.Addr]) > 0
-		if !leaving[d.Addr] && !isMarked {
-			sum += d.Weight
-		}
-	}
-	return sum
 }
 
 // warning returns a warning for the operator if the service loses its last server or its quorum, and otherwise "".

@@ -94,6 +94,14 @@ func BenchmarkCommands(b *testing.B) {
 			resumeErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Resume(ctx, p.key, addr) })
 			return errors.Join(drainErr, resumeErr)
 		}},
+		{"DrainWithKeepAndResumeHalfInTasks", func(ctx context.Context, p runningPool) error {
+			keep := model.Reserve{Amount: 40, IsPercent: true}
+			drainErr := p.inTasks(func(addr netip.AddrPort) error {
+				return p.handle.MarkKeeping(ctx, p.key, addr, drain, keep)
+			})
+			resumeErr := p.inTasks(func(addr netip.AddrPort) error { return p.handle.Resume(ctx, p.key, addr) })
+			return errors.Join(drainErr, resumeErr)
+		}},
 		{"DrainAndResumeHalf", func(ctx context.Context, p runningPool) error {
 			half := &map[string]string{"half": "0"}
 			_, drainErr := p.engine.Order(ctx, Order{Do: DoDrain, Tags: half})

@@ -96,7 +96,15 @@ func (l *loop) mark(key serverKey, m model.Mark) error {
 		m.Until = cmp.Or(m.Until, old.Until)
 	}
 	l.watchExpiry(marks.Set{m})
-	l.markServer(s, s.server(key.addr), all.With(m))
+
+	srv := s.server(key.addr)
+	counted := s.cache.supply
+	l.markServer(s, srv, all.With(m))
+	// Every change discards the cached supply. This one only takes out one server, so the cache can be corrected instead.
+	if counted != nil && srv.IsMarked() {
+		counted.subtract(key.addr)
+		s.cache.supply = counted
+	}
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"net/netip"
 	"testing"
 
 	"luavs/engine/internal/marks"
@@ -39,10 +38,9 @@ func TestAServerThatWasJustMarkedDoesNotCountForTheQuorum(t *testing.T) {
 	l, s := idlePool(t, 3)
 
 	l.setMarks(s, poolAddr(0), operatorDrain)
-	got := s.weightWithout(map[netip.AddrPort]bool{poolAddr(1): true})
 
-	if got != 1 {
-		t.Errorf("remaining weight: got %d, want 1", got)
+	if got := s.currentSupply().totalWeight; got != 2 {
+		t.Errorf("remaining weight: got %d, want 2", got)
 	}
 }
 

@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -14,9 +15,9 @@ import (
 	"luavs/ipvs"
 )
 
-// A listedPool is a loop with one service whose servers come from service discovery. The benchmark runs its cycles.
+// A listedPool is a loop with one service whose servers come from service discovery. The caller runs its cycles.
 type listedPool struct {
-	b       *testing.B
+	b       testing.TB
 	loop    *loop
 	service *service
 	members []model.Member
@@ -42,7 +43,7 @@ type discardingJournal struct{}
 func (discardingJournal) Recall() map[string][]byte { return nil }
 func (discardingJournal) Keep(string, any)          {}
 
-func newListedPool(b *testing.B, kind poolKind, size int) *listedPool {
+func newListedPool(b testing.TB, kind poolKind, size int) *listedPool {
 	config := listingFarm(1, tcpCheck(0))
 	kind.declare(&config.Services[0])
 
@@ -76,12 +77,17 @@ func (p *listedPool) list(members []model.Member) {
 	p.report(members, checks.Pass)
 }
 
+// report gives the checks of some servers a result, and runs one cycle for all of them.
 func (p *listedPool) report(members []model.Member, outcome checks.Outcome) {
 	for _, m := range members {
-		check := p.service.server(m.Addr).Checks()[0]
-		p.loop.monitors.Report(check, checks.Result{Outcome: outcome}, time.Now())
+		p.reportOne(m.Addr, outcome)
 	}
 	p.loop.runCycle()
+}
+
+func (p *listedPool) reportOne(addr netip.AddrPort, outcome checks.Outcome) {
+	check := p.service.server(addr).Checks()[0]
+	p.loop.monitors.Report(check, checks.Result{Outcome: outcome}, time.Now())
 }
 
 // changeHalf makes a change to half of the servers, and runs one cycle for all of them.

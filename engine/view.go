@@ -23,6 +23,8 @@ type viewCache struct {
 	readOften bool
 	// stale is true if the service has changed since the view was made. Only the loop uses it.
 	stale bool
+	// supply is derived from a view. It is nil if the service has changed since it was counted. Only the loop uses it.
+	supply *supply
 }
 
 // cachedView returns the present view of a service, or nil if the loop has to make one. Any goroutine
@@ -62,6 +64,7 @@ func (l *loop) view(ctx context.Context, key ipvs.ServiceKey) (v *model.ServiceV
 // invalidate marks the view as out of date. Frequent readers get the old one until it is renewed.
 func (c *viewCache) invalidate() {
 	c.stale = true
+	c.supply = nil
 	if !c.readOften {
 		c.view.Store(nil)
 	}

@@ -1,0 +1,49 @@
+package engine
+
+import "net/netip"
+
+// A supply counts what a service has in rotation, which decides whether a drain would leave enough servers. Counting
+// takes a pass over the whole pool, so the result is cached, and a policy can drain thousands of servers with one pass.
+type supply struct {
+	// dependable holds the dependable servers, as [model.ServiceView.Assess] defines them.
+	dependable map[netip.AddrPort]bool
+
+	// weights has the weight of each member that is neither drained nor in maintenance.
+	weights     map[netip.AddrPort]int
+	totalWeight int
+}
+
+// currentSupply returns the supply of a service, and caches it until the service changes.
+func (s *service) currentSupply() *supply {
+	if s.cache.supply == nil {
+		s.cache.supply = s.countSupply()
+	}
+	return s.cache.supply
+}
+
+func (s *service) countSupply() *supply {
+	counted := &supply{dependable: map[netip.AddrPort]bool{}, weights: map[netip.AddrPort]int{}}
+	view := s.newView()
+	for _, srv := range s.servers {
+		if view.Assess(srv.Addr()).Dependable {
+			counted.dependable[srv.Addr()] = true
+		}
+	}
+
+	for _, member := range s.members {
+		// A server that was just marked is still a member until the cycle applies its mark.
+		isMarked := len(s.marks[member.Addr]) > 0
+		if !isMarked {
+			counted.weights[member.Addr] = member.Weight
+			counted.totalWeight += member.Weight
+		}
+	}
+	return counted
+}
+
+// subtract removes a server that has been taken out of rotation. Subtracting it again changes nothing.
+func (p *supply) subtract(addr netip.AddrPort) {
+	p.totalWeight -= p.weights[addr]
+	delete(p.weights, addr)
+	delete(p.dependable, addr)
+}
