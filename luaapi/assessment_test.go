@@ -45,7 +45,7 @@ func TestLuaAndTheStatusHaveTheSameAssessment(t *testing.T) {
 	withActivePolicy(t, src, func(l *live) {
 		for _, step := range steps {
 			l.run(`health["192.168.0.2:80"] = ` + step.result)
-			l.pass(1500 * time.Millisecond)
+			l.advance(1500 * time.Millisecond)
 
 			wantFailed := step.want == "failed"
 			l.expectLua(step.name+": first server", `return assess(web.servers[1])`, "serving")
@@ -78,7 +78,7 @@ func TestAStandbyIsLoggedAsAWarningOnlyWhenItFails(t *testing.T) {
 	withActivePolicy(t, src, func(l *live) {
 		for _, result := range []string{`"standby"`, `false`, `"standby"`, `true`, `false`} {
 			l.run(`health["192.168.0.2:80"] = ` + result)
-			l.pass(5 * time.Second)
+			l.advance(5 * time.Second)
 		}
 
 		var got []string
@@ -106,11 +106,11 @@ func TestAMonitorWarnsIfItHasOnlyStandbys(t *testing.T) {
 		}
 
 		l.run(`health["192.168.0.1:80"] = "standby"`)
-		l.pass(2 * time.Second)
+		l.advance(2 * time.Second)
 		expectCondition("with one standby", outlook.Well)
 
 		l.run(`health["192.168.0.2:80"] = "standby"`)
-		l.pass(2 * time.Second)
+		l.advance(2 * time.Second)
 		expectCondition("with only standbys", outlook.Warn)
 	})
 }

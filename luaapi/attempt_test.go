@@ -77,26 +77,26 @@ func TestPoliciesSurviveTheirCallbacks(t *testing.T) {
 					%s`, fault.code, callback.result, pair(callback.policy))
 
 				withActivePolicy(t, "broken = false"+src, func(l *live) {
-					l.pass(fault.settlingTime)
+					l.advance(fault.settlingTime)
 
 					l.run(`broken = true`)
 					l.failChecks("192.168.0.1:80")
-					l.pass(fault.settlingTime)
+					l.advance(fault.settlingTime)
 					l.expectMembers("while the first server is down", callback.wantSecond)
 
 					l.passChecks("192.168.0.1:80")
-					l.pass(fault.settlingTime)
+					l.advance(fault.settlingTime)
 					l.expectMembers("after it has recovered", callback.wantBothUp)
 					problem := l.lua(`return web.problem`)
 					l.expectIn("problem", problem, callback.name+" function failed")
 					l.expectIn("problem", problem, fault.wantReason)
 
 					l.load("broken = true" + src)
-					l.pass(fault.settlingTime)
+					l.advance(fault.settlingTime)
 					l.expectMembers("after a reload", callback.wantBothUp)
 
 					l.run(`broken = false`)
-					l.pass(fault.settlingTime)
+					l.advance(fault.settlingTime)
 					l.expectMembers("once the callback works", callback.wantBothUp)
 					l.expectLua("problem once the callback works", `return web.problem`, "nil")
 				})
@@ -115,10 +115,10 @@ func TestAFailedServerIsRemovedDespiteHangingCallbacks(t *testing.T) {
 		src := `local function hang() sleep("1h") end ` + pair(policy)
 
 		withActivePolicy(t, src, func(l *live) {
-			l.pass(time.Minute)
+			l.advance(time.Minute)
 
 			l.failChecks("192.168.0.1:80")
-			l.pass(time.Minute)
+			l.advance(time.Minute)
 
 			l.expectMembers("with "+policy, "192.168.0.2:80*1")
 		})
@@ -148,7 +148,7 @@ func TestBlueGreenUsesTheSorryServerIfItsCallbackHasNeverWorked(t *testing.T) {
 	}`)
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectMembers("without an active group", "192.168.0.9:80*1")
 	})
@@ -165,15 +165,15 @@ func TestASwitchAtAColdStartWaitsForTheNewGroup(t *testing.T) {
 	green := strings.NewReplacer("asked", slowOnGreen, `"blue"`, `"green"`).Replace(blue)
 
 	withActivePolicy(t, blue, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.load("") // An empty policy removes the virtual server, so the next load is a cold start.
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.load(green)
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("when only blue has responded", "")
 
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("when both have responded", "192.168.0.2:80*1")
 	})
 }

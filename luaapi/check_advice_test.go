@@ -49,7 +49,7 @@ func TestACheckFunctionAdvisesTheWeight(t *testing.T) {
 	withActivePolicy(t, src, func(l *live) {
 		for _, step := range steps {
 			l.run(`respond = function() return ` + step.returns + ` end`)
-			l.pass(6 * time.Second)
+			l.advance(6 * time.Second)
 
 			expectPrefix(l.T, "return "+step.returns, l.lua(describeServer), step.want)
 		}
@@ -68,11 +68,11 @@ func TestACombiningFunctionAdvisesTheWeight(t *testing.T) {
 		}`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectLua("weight while the check passes", `return web.servers[1].effective_weight`, "5")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		got := l.lua(`local rs = web.servers[1]; return rs.state, rs.effective_weight, rs.reason`)
 		l.expect("state, weight and reason while the check fails", got, "up 1 alone")
 	})

@@ -31,28 +31,28 @@ func TestCronChecksRetryOnlyUnscheduledRuns(t *testing.T) {
 			l.run(`runs = 0`)
 		}
 
-		l.pass(150 * time.Second)
+		l.advance(150 * time.Second)
 		expectRuns("after failing at startup", "8", outOfRotation)
 
 		// The retries continue across a reload, and end with the three passes that rise requires.
 		l.load(src)
 		l.run(`healthy = true`)
-		l.pass(10 * time.Minute)
+		l.advance(10 * time.Minute)
 		expectRuns("after the first recovery", "3", inRotation)
 
 		l.run(`healthy = false`)
 		l.run(`web.servers[1]:maintenance()`)
 		l.run(`web.servers[1]:resume()`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 		expectRuns("after failing when resumed", "4", outOfRotation)
 
 		l.run(`healthy = true`)
-		l.pass(10 * time.Minute)
+		l.advance(10 * time.Minute)
 		expectRuns("after the second recovery", "3", inRotation)
 
 		// The reload makes healthy false again, so the run at one o'clock fails.
 		l.load(src)
-		l.pass(time.Hour)
+		l.advance(time.Hour)
 		expectRuns("after failing on schedule", "1", outOfRotation)
 	})
 }
@@ -70,12 +70,12 @@ func TestAWindowEndsTheRetriesOfACronCheck(t *testing.T) {
 	withActivePolicy(t, src, func(l *live) {
 		isRetrying := func() bool { return l.policyStatus().Services[0].Servers[0].Checks[0].Retrying }
 
-		l.pass(4 * time.Minute)
+		l.advance(4 * time.Minute)
 		if !isRetrying() {
 			l.Error("the check is not retried before the window opens, want retries")
 		}
 
-		l.pass(4 * time.Minute)
+		l.advance(4 * time.Minute)
 		if isRetrying() {
 			l.Error("the check is retried during the window, want no retries")
 		}

@@ -78,7 +78,7 @@ func TestADefinedCheckGetsItsServerAndItsSettings(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(policyFormat, tt.body, tt.fields), func(l *live) {
-				l.pass(7 * time.Second)
+				l.advance(7 * time.Second)
 
 				l.expectLua("state, outcome, cause and reason", describeCheck, tt.want)
 			})
@@ -126,7 +126,7 @@ func TestADefinedCheckContinuesAfterAReload(t *testing.T) {
 			return count
 		}
 		const reason = `return web.servers[1].checks[1].reason`
-		l.pass(35 * time.Second)
+		l.advance(35 * time.Second)
 		runsBefore := runs()
 
 		// Writing out the default value does not change the settings.
@@ -134,7 +134,7 @@ func TestADefinedCheckContinuesAfterAReload(t *testing.T) {
 		l.expectLua("reason just after the reload", reason, "old")
 		l.expectCount("runs just after the reload", runs(), runsBefore)
 
-		l.pass(11 * time.Second)
+		l.advance(11 * time.Second)
 		l.expectLua("reason after the next run", reason, "new")
 		if got := runs(); got <= runsBefore {
 			l.Errorf("after the next run: got %d runs, want more than %d", got, runsBefore)

@@ -23,28 +23,28 @@ func TestAFunctionCombinesChecks(t *testing.T) {
 
 	withActivePolicy(t, src, func(l *live) {
 		const stateAndReason = `return web.servers[1].state, web.servers[1].reason`
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectPrefix(l.T, "when only the first check passes", l.lua(stateAndReason), "up")
 
 		l.run(`first_passes = false`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectPrefix(l.T, "when neither passes", l.lua(stateAndReason), "down of 192.168.0.1:80")
 
 		l.run(`second_passes = true`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectPrefix(l.T, "when only the second passes", l.lua(stateAndReason), "up")
 
 		// An error in the function says nothing about the server, so the server stays up although both checks fail.
 		l.run(`broken = true`)
 		l.run(`second_passes = false`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectPrefix(l.T, "while the function fails", l.lua(stateAndReason), "up policy.lua:6: oops")
 		if got := strings.Count(l.logged.String(), "oops"); got < 1 || got > 2 {
 			l.Errorf("the error was logged %d times, want once or twice", got)
 		}
 
 		l.run(`broken = false`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectPrefix(l.T, "once the function works again", l.lua(stateAndReason), "down")
 	})
 }

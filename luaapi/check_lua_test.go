@@ -29,7 +29,7 @@ func runCheckFunctionCases(t *testing.T, cases []checkFunctionCase) {
 	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(policyFormat, tt.body), func(l *live) {
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.expectLua(tt.body, describeEffect, tt.want)
 			})

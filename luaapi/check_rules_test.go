@@ -164,7 +164,7 @@ func TestARunThatIsLongerThanTheIntervalDelaysTheNextOne(t *testing.T) {
 		}`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(30 * time.Second)
+		l.advance(30 * time.Second)
 
 		l.expectLua("concurrent runs", `return max_running`, "1")
 		l.expectLua("there is a run about every three seconds", `return runs >= 9 and runs <= 11`, "true")

@@ -46,10 +46,10 @@ func TestAColdStartAdmitsOnlyWhatThePolicySelects(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.policy, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(policyFormat, tt.policy), func(l *live) {
-				l.pass(15 * time.Second)
+				l.advance(15 * time.Second)
 				l.expectMembers("before the slow server has responded", tt.wantEarly)
 
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectMembers("after the slow server has responded", tt.wantLater)
 			})
 		})

@@ -62,7 +62,7 @@ type evalStep struct{ code, want string }
 // blame for it.
 func runEvalSteps(t *testing.T, steps []evalStep) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		for _, step := range steps {
 			l.expectIn(step.code, l.eval(l.Context(), step.code), step.want)
@@ -129,7 +129,7 @@ func TestEvalWarnsAboutAnIgnoredArgumentOncePerCommand(t *testing.T) {
 // The code of a command may contain secrets, so only the fact that it ran is recorded.
 func TestEvalIsRecordedWithoutItsCode(t *testing.T) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		got := l.eval(l.Context(), `store.set("secret", { 1 }) sleep "1h" return store.get "secret"`)
 
@@ -176,7 +176,7 @@ func TestEvalIsCancelledByAReload(t *testing.T) {
 	withActivePolicy(t, evalPolicy, func(l *live) {
 		result := make(chan string)
 		go func() { result <- l.eval(l.Context(), `sleep "1h"`) }()
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expect("work before the reload", l.work(), "eval eval, by maria, waiting at eval:1 for 1s")
 
 		l.load(evalPolicy)

@@ -42,12 +42,12 @@ func (l *live) connect(server string, active uint32) {
 	if err := l.kernel.SetConnections(service, netip.MustParseAddrPort(server), active, inactive); err != nil {
 		l.Fatal(err)
 	}
-	l.pass(5 * time.Second)
+	l.advance(5 * time.Second)
 }
 
 func TestAPolicyDrainsAndResumesAServer(t *testing.T) {
 	withActivePolicy(t, drainPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.connect("192.168.0.1:80", 3)
 
 		// The server object must show the drain as soon as the call returns, so the same chunk reads it.
@@ -60,7 +60,7 @@ func TestAPolicyDrainsAndResumesAServer(t *testing.T) {
 		l.expectMembers("while draining", firstDraining)
 
 		l.load(drainPolicy)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("after a reload", firstDraining)
 
 		l.connect("192.168.0.1:80", 0)
@@ -70,7 +70,7 @@ func TestAPolicyDrainsAndResumesAServer(t *testing.T) {
 
 		// A resumed server is checked immediately, so it is back before the interval of its check has passed.
 		resumed := l.lua(`return web.servers[1]:resume()`)
-		l.pass(100 * time.Millisecond)
+		l.advance(100 * time.Millisecond)
 		l.expect("result of resume", resumed, "true")
 		l.expectLua("state and servers up", `return web.servers[1].state, #web:up()`, "up 2")
 		l.expectMembers("after resume", firstServing)
@@ -79,7 +79,7 @@ func TestAPolicyDrainsAndResumesAServer(t *testing.T) {
 
 func TestTheDeadlineOfAMaintenanceOverridesThatOfTheVirtualServer(t *testing.T) {
 	withActivePolicy(t, drainPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.connect("192.168.0.1:80", 3)
 
 		got := l.lua(`
@@ -88,10 +88,10 @@ func TestTheDeadlineOfAMaintenanceOverridesThatOfTheVirtualServer(t *testing.T) 
 			return ok, rs.state, rs.reason`)
 		l.expect("result, state and reason", got, "true maintenance disks")
 
-		l.pass(9 * time.Second)
+		l.advance(9 * time.Second)
 		l.expectMembers("before the deadline", firstDraining)
 
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectMembers("at the deadline", firstRemoved)
 		l.expectLua("events", listDrainedEvents, "tcp 10.0.0.1:80 192.168.0.1:80 maintenance: deadline reached")
 	})
@@ -107,11 +107,11 @@ func TestHandlersGetEventsOfAVirtualServerThatIsNoLongerDeclared(t *testing.T) {
 		end)`
 
 	withActivePolicy(t, drainPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.connect("192.168.0.1:80", 3)
 
 		l.load(withAnotherVirtualServer)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		// The second server has no connections, so it is drained first.
 		const want = "tcp 10.0.0.1:80 192.168.0.2:80 unknown; tcp 10.0.0.1:80 192.168.0.1:80 unknown"
@@ -136,7 +136,7 @@ func TestAPolicyFunctionThatDrainsIsNotCalledForever(t *testing.T) {
 		}`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectMembers("after a minute", "192.168.0.2:80*1")
 		// The limit leaves room for the real changes, and for a call at each periodic resync with the kernel.
@@ -176,7 +176,7 @@ func TestInvalidCallsOfDrainAndResumeSayWhatIsWrong(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, drainPolicy, func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				got := l.lua(tt.code)
 

@@ -37,11 +37,11 @@ func TestEventsReachTheHandlersOfThePolicyAndOfTheirVirtualServer(t *testing.T) 
 	const sortedEvents = `table.sort(events); return table.concat(events, "\n")`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.run(`events = {}`)
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectLua("after the first server has failed", sortedEvents, strings.Join([]string{
 			"10.0.0.1:80 - tcp 10.0.0.1:80 -> 192.168.0.1:80",
 			"global down 192.168.0.1:80 up down verdict told so",
@@ -51,7 +51,7 @@ func TestEventsReachTheHandlersOfThePolicyAndOfTheirVirtualServer(t *testing.T) 
 		l.run(`events = {}`)
 		l.passChecks("192.168.0.1:80")
 		l.failChecks("192.168.0.2:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		events := l.lua(sortedEvents)
 		l.expectIn("after the first server has recovered", events, "global up 192.168.0.1:80 down up")
 		l.expectIn("after the second server has failed", events, "global down 192.168.0.2:80 up down")
@@ -69,11 +69,11 @@ func TestTheFirstPolicyGetsStartAndItsSuccessorGetsReload(t *testing.T) {
 	const listEvents = `return table.concat(events, ", ")`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("events of the first policy", listEvents, "start server=nil text=start of the policy")
 
 		l.load(src)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("events of the second policy", listEvents, "reload")
 	})
 }
@@ -95,15 +95,15 @@ func TestHandlersRunInOrderForOneServerAndConcurrentlyForOthers(t *testing.T) {
 		virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", real_server "192.168.0.2:80" }`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(20 * time.Second)
+		l.advance(20 * time.Second)
 		l.run(`all_steps, first_server_steps = {}, {}`)
 
 		// While the handler for the first server's failure sleeps, that server recovers and the second one fails.
 		l.failChecks("192.168.0.1:80")
-		l.pass(1500 * time.Millisecond)
+		l.advance(1500 * time.Millisecond)
 		l.passChecks("192.168.0.1:80")
 		l.failChecks("192.168.0.2:80")
-		l.pass(20 * time.Second)
+		l.advance(20 * time.Second)
 
 		steps := l.lua(`return table.concat(first_server_steps, ", ")`)
 		l.expect("steps for the first server", steps, "down begins, down ends, up begins, up ends")
@@ -136,7 +136,7 @@ func TestEventsKeepTheirOrderUnderLoad(t *testing.T) {
 		virtual_server "10.0.0.1:80" (web)`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectLua("violations of the order", `return violations`, "0")
 		// Half of the 1,200 check results change the state of a server, on average.
@@ -151,7 +151,7 @@ func TestAnErrorInAHandlerIsLoggedAndTheNextOneRuns(t *testing.T) {
 		on("start", function() runs = runs + 1 end)`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.expectLua("runs of the second handler", `return runs`, "1")
 		l.expectIn("log", l.logged.String(), `on(\"start\") at policy.lua:3`)
@@ -171,9 +171,9 @@ func TestAHandlerCanCancelItself(t *testing.T) {
 		l.expectLua("the handler as a string", `return tostring(handler)`, `on("down") at policy.lua:3`)
 
 		for range 4 {
-			l.pass(3 * time.Second)
+			l.advance(3 * time.Second)
 			l.failChecks("192.168.0.1:80")
-			l.pass(3 * time.Second)
+			l.advance(3 * time.Second)
 			l.passChecks("192.168.0.1:80")
 		}
 
@@ -189,10 +189,10 @@ func TestAnEventHasTheResultThatChangedTheServer(t *testing.T) {
 		virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expectLua("outcome", `return down_result.outcome`, "fail")
 		l.expectLua("cause", `return down_result.cause`, "verdict")
@@ -216,7 +216,7 @@ func TestARepeatedErrorIsLoggedOnceUntilItsCodeRecovers(t *testing.T) {
 		end)`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(30 * time.Second)
+		l.advance(30 * time.Second)
 
 		l.expectLogged("policy.lua:3: task failed", 1)
 		l.expectLogged("job failed", 2)
@@ -266,10 +266,10 @@ func TestADriftEventHasTheChangesMadeOutsideLuaVS(t *testing.T) {
 		end`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.run(changeTheKernel)
-		l.pass(6 * time.Second)
+		l.advance(6 * time.Second)
 
 		l.expectLua("changes", `return table.concat(changes, "\n")`, strings.Join([]string{
 			"|rr|sh|0|0|the service has sh, it had rr",
@@ -342,30 +342,30 @@ func TestEveryEventHasAReason(t *testing.T) {
 			l.expectLua("reason of "+kind, `return last_reason.`+kind, want)
 		}
 
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectReason("start", "the policy is active")
 		expectReason("up", "its checks pass")
 		expectReason("quorum_found", "2 of 2 up")
 
 		l.failChecks("192.168.0.1:80")
 		l.failChecks("192.168.0.2:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectReason("down", "told so")
 		expectReason("quorum_lost", "0 of 2 up: w101 told so, w102 told so")
 
 		l.passChecks("192.168.0.1:80")
 		l.run(`web.servers[2]:maintenance "disks"`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectReason("quorum_gained", "1 of 2 up; not up: w102 maintenance")
 
 		l.run(`web:add("192.168.0.3:80")`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		expectReason("added", "added by luavs add or the policy's code")
 		expectReason("change", "+ tcp 10.0.0.1:80 -> 192.168.0.3:80 nat weight 1")
 
 		l.run(`web:remove("192.168.0.3:80")`)
 		l.run(`ipvs.find { addr = "10.0.0.1:80" }.scheduler = "sh"`)
-		l.pass(6 * time.Second)
+		l.advance(6 * time.Second)
 		expectReason("removed", "no longer added by luavs add or the policy's code")
 		expectReason("drift", "the service has sh, it had rr")
 		l.expectLua("drained has a reason", `return last_reason.drained ~= nil`, "true")
@@ -386,12 +386,12 @@ func TestAHandlerThatFailsIsInTheStatusUntilItHasWorked(t *testing.T) {
 	withActivePolicy(t, src, func(l *live) {
 		loseAndRegainQuorum := func() {
 			l.failChecks("192.168.0.1:80")
-			l.pass(3 * time.Second)
+			l.advance(3 * time.Second)
 			l.passChecks("192.168.0.1:80")
-			l.pass(3 * time.Second)
+			l.advance(3 * time.Second)
 		}
 		failures := func() string { return strings.Join(l.policyStatus().Failures, "\n") }
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expect("failures before the events", failures(), "")
 
 		loseAndRegainQuorum()

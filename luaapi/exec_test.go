@@ -276,7 +276,7 @@ func TestClosingAPolicyCancelsItsHandlersAndTasks(t *testing.T) {
 		end)`
 
 	withActivePolicy(t, src, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		start := time.Now()
 
 		err := l.policy.Close(l.Context())

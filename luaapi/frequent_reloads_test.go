@@ -11,7 +11,7 @@ import (
 // reloadEvery reloads a policy at an interval until the total time has passed.
 func (l *live) reloadEvery(interval, total time.Duration, src string) {
 	for range total / interval {
-		l.pass(interval)
+		l.advance(interval)
 		l.load(src)
 	}
 }
@@ -47,7 +47,7 @@ func TestReloadsDoNotKeepASilentServerUp(t *testing.T) {
 	silent := policyWithSixServers(`check.lua { ` + timing + `, function() sleep(60) return true end }`)
 
 	withActivePolicy(t, responding, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectLua("servers up while they respond", `return #web:up()`, "6")
 
 		l.reloadEvery(1100*time.Millisecond, 15*time.Second, silent)

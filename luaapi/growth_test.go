@@ -27,7 +27,7 @@ func TestTagsOfFormerServersAreDropped(t *testing.T) {
 		// Each round replaces all servers but the first.
 		for round := 1; round <= rounds; round++ {
 			l.run(fmt.Sprintf(`for i = 2, %d do listed[i] = "192.168.%d." .. i end`, serversPerRound, round))
-			l.pass(1500 * time.Millisecond)
+			l.advance(1500 * time.Millisecond)
 		}
 
 		l.expectLua("a tag of the server that stayed", `return web.servers[1].tags.own`, "7")
@@ -52,7 +52,7 @@ local function spawn_forever()
 end
 on("start", function() spawn_error = select(2, pcall(spawn_forever)) end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectLua("tasks other than the handler", `return spawned`, "19999")
 		const want = "policy.lua:5: spawn: too many Lua tasks at once: 20000 are alive, which is the limit"
@@ -68,7 +68,7 @@ virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
 	const sent = maxWaiting + 10
 	withActivePolicy(t, policy, func(l *live) {
 		// The handler is then still busy with the change that added the server.
-		l.pass(100 * time.Millisecond)
+		l.advance(100 * time.Millisecond)
 		key := l.policy.Config().Services[0].Spec.ServiceKey
 		service, err := l.policy.rt.Handle.View(key)
 		if err != nil {
@@ -78,7 +78,7 @@ virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
 		for range sent {
 			l.policy.events.Observe(engine.Event{Kind: engine.EventChange, Service: service})
 		}
-		l.pass((sent + 10) * time.Second)
+		l.advance((sent + 10) * time.Second)
 
 		l.expectIn("log", l.logged.String(), "event dropped")
 		l.expectLua("the running event and those that waited", `return handled`, fmt.Sprint(1+maxWaiting))

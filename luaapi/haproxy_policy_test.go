@@ -23,23 +23,23 @@ end }`
 func TestHAProxyPolicySticksAcrossAReboot(t *testing.T) {
 	policy := pair(`policy.haproxy { stick = true, shutdown_sessions = true }`)
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("at first", "192.168.0.1:80*1 192.168.0.2:80*0")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while a is down", "192.168.0.2:80*1")
 
 		// An empty policy clears the IPVS table as a reboot does, while the saved state remains.
 		l.load("")
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectMembers("after the reboot", "")
 
 		l.load(withSlowCheckOfB(policy))
-		l.pass(2 * time.Second)
+		l.advance(2 * time.Second)
 		l.expectMembers("while only a has responded", "")
 
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 		l.expectMembers("once both are up", "192.168.0.1:80*0 192.168.0.2:80*1")
 	})
 }
@@ -51,30 +51,30 @@ local votes = monitor "votes" { check = asked, real_server "192.168.1.1:80", rea
 `
 	policy := monitor + pair(`policy.haproxy { use_server = { { "192.168.0.2:80", monitor = votes, at_least = 2 } } }`)
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("with two votes", "192.168.0.1:80*0 192.168.0.2:80*1")
 
 		l.failChecks("192.168.1.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("with one vote", "192.168.0.1:80*1 192.168.0.2:80*1")
 
 		l.passChecks("192.168.1.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("with two votes again", "192.168.0.1:80*0 192.168.0.2:80*1")
 
 		l.failChecks("192.168.0.2:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while b is down", "192.168.0.1:80*1 192.168.0.2:80*0")
 	})
 }
 
 func TestHAProxyPolicyWithOnlyOneServesOnlyWhileExactlyOneServerIsUp(t *testing.T) {
 	withActivePolicy(t, pair(`policy.haproxy { only_one = true }`), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while both are up", "192.168.0.1:80*0 192.168.0.2:80*0")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while only b is up", "192.168.0.1:80*0 192.168.0.2:80*1")
 	})
 }

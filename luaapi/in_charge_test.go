@@ -24,7 +24,7 @@ type fakeVRRP struct {
 
 // joinFakeVRRP makes the director a backup for both VIPs.
 func (l *live) joinFakeVRRP() *fakeVRRP {
-	l.pass(time.Second)
+	l.advance(time.Second)
 	fake := &fakeVRRP{}
 	l.policy.rt.VIPs = fake.statuses
 	return fake
@@ -77,15 +77,15 @@ virtual_server "10.0.0.2:80" { check = asked, real_server "192.168.0.1:80", real
 	withActivePolicy(t, policy, func(l *live) {
 		instances := l.joinFakeVRRP()
 		l.failChecks("192.168.0.1:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("as a backup", "")
 
 		instances.becomeMasterOf("10.0.0.2")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("as the master of the second VIP", "")
 
 		instances.becomeMasterOf("10.0.0.1")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("as the master of the first VIP", "server 1 at 0s")
 	})
 }
@@ -96,10 +96,10 @@ func TestAFailoverDuringOnlyIfSkipsTheRemedyWithoutAFailure(t *testing.T) {
 		instances := l.joinFakeVRRP()
 		instances.becomeMasterOf("10.0.0.1")
 		l.failChecks("192.168.0.1:80")
-		l.pass(30 * time.Second)
+		l.advance(30 * time.Second)
 
 		instances.becomeMasterOf("10.0.0.2")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectRepairs("after the failover", "")
 		l.expect("failures in the history", l.entries(journal.RemedyFailed), "")

@@ -26,12 +26,12 @@ func TestFrequentReloadsNeitherStarveNorRepeatAJob(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withActivePolicy(t, "", func(l *live) {
 				policy := `local function tick() print("tick") end ` + job
-				l.pass(59 * time.Second)
+				l.advance(59 * time.Second)
 
 				for minute := 1; minute <= minutes; minute++ {
 					for range reloadsPerMinute {
 						l.load(policy)
-						l.pass(time.Minute / reloadsPerMinute)
+						l.advance(time.Minute / reloadsPerMinute)
 
 						// A job without a name is named after its line, so the next reload moves it to another.
 						policy = "\n" + policy
@@ -72,7 +72,7 @@ cron("@yearly", { name = "hangs", timeout = "3s" }, function() pcall(sleep, "1h"
 func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
 	const policy = `cron("* * * * * *", { name = "hung" }, function() sleep("10h") end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Hour)
+		l.advance(time.Hour)
 
 		_, err := l.engine.RunJob(l.Context(), engine.JobRequest{Name: "hung"})
 		if err == nil {
@@ -81,7 +81,7 @@ func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
 
 		// The reload interrupts the first run.
 		l.load(policy)
-		l.pass(0)
+		l.advance(0)
 
 		job := l.currentStatus().Jobs()[0]
 		l.expect("runs by result", fmt.Sprint(job.Runs), "map[interrupted:1 skipped:3599]")

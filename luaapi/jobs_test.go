@@ -54,7 +54,7 @@ local function tick() n = n + 1 end
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, counter+tt.code, func(l *live) {
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 
 				l.expectLua("the counter", `return n`, tt.want)
 				l.expectLogged("level=ERROR", 0)
@@ -70,7 +70,7 @@ every("10s", function()
 end)
 on("start", function() spawn(function() error("in spawn") end) end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(15 * time.Second)
+		l.advance(15 * time.Second)
 
 		log := l.logged.String()
 		l.expectIn("log", log, "policy.lua:3: oops")
@@ -86,7 +86,7 @@ func TestAReloadDoesNotPostponeAJob(t *testing.T) {
 	const hours = 4
 	withActivePolicy(t, policy, func(l *live) {
 		for range 2 * hours {
-			l.pass(30 * time.Minute)
+			l.advance(30 * time.Minute)
 			l.load(policy)
 		}
 

@@ -34,19 +34,19 @@ virtual_server "10.0.0.1:80" {
   end,
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectMembers("at first", "192.168.0.1:80*1 192.168.0.2:80*3")
 
 		l.run(`healthy["192.168.0.1:80"] = nil`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("with one healthy server", "192.168.0.2:80*3")
 
 		l.run(`healthy = {}`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("without a healthy server", "192.168.0.9:80*1")
 
 		l.run(`healthy["192.168.0.1:80"] = true`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("after a recovery", "192.168.0.1:80*1")
 
 		l.expectLua("five to eight calls in ten seconds", `return calls >= 5 and calls <= 8`, "true")
@@ -64,7 +64,7 @@ virtual_server "10.0.0.1:80" {
   end,
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expectMembers("after the function has run", "192.168.0.1:80*7")
 		l.expectIn("log", l.logged.String(), "service=10.0.0.1:80")
@@ -104,21 +104,21 @@ virtual_server "10.0.0.1 80" {
   real_server "192.168.0.3 80" {},
 }`
 	withKeepalivedPolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectIn("at the start", l.takeNotifications(), "quorum_up")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expect("after one failure", l.takeNotifications(), "down 192.168.0.1")
 		l.expectMembers("with inhibit_on_failure", "192.168.0.1:80*0 192.168.0.2:80*1 192.168.0.3:80*1")
 
 		l.failChecks("192.168.0.2:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expect("after two failures", l.takeNotifications(), "quorum_down")
 		l.expectMembers("without inhibit_on_failure", "192.168.0.1:80*0 192.168.0.3:80*1")
 
 		l.passChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		recorded := l.takeNotifications()
 		l.expectCount("notifications in "+recorded, len(strings.Split(recorded, ", ")), 2)
 		l.expectIn("after a recovery", recorded, "quorum_up")
@@ -190,11 +190,11 @@ virtual_server "10.0.0.1 80" {
   real_server "192.168.0.2 80" { TCP_CHECK {}, inhibit_on_failure = false },
 }`
 	withKeepalivedPolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while the backup waits", "192.168.0.1:80*1")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while the backup serves", "192.168.0.1:80*0 192.168.0.2:80*1")
 		l.expect("notifications", l.takeNotifications(), "down 192.168.0.1, native 192.168.0.1")
 	})
@@ -224,7 +224,7 @@ virtual_server "10.0.0.1 80" {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withKeepalivedPolicy(t, fmt.Sprintf(template, tt.checkPasses, tt.keyword), func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 
 				l.expect("notifications", l.takeNotifications(), tt.want)
 			})
@@ -248,10 +248,10 @@ virtual_server "%s 80" {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withKeepalivedPolicy(t, fmt.Sprintf(template, tt.vip, tt.keyword), func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.failChecks("192.168.0.1:80")
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.expect("notifications", l.takeNotifications(), tt.want)
 			})
@@ -269,7 +269,7 @@ virtual_server "fwmark 3" {
 }
 health["192.168.0.1:0"] = false`
 	withKeepalivedPolicy(t, policy, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.expectIn("the IPVS table", l.kernel.String(), "-r 127.0.0.1:0 -g")
 	})
@@ -282,11 +282,11 @@ virtual_server "10.0.0.1 80" {
   real_server "192.168.0.1 80" { TCP_CHECK {} },
 }`
 	withKeepalivedPolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while the real server is up", "192.168.0.1:80*1 192.168.0.9:80*0")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while the real server is down", "192.168.0.9:80*1")
 	})
 }
@@ -338,9 +338,9 @@ virtual_server "10.0.0.1 80" {
   real_server "192.168.0.2 80" { TCP_CHECK {}, notify_down = record "down" },
 }`
 	withKeepalivedPolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.takeNotifications()
 
 		l.policy.Stop(l.Context())

@@ -32,7 +32,7 @@ on("start", function()
   second_error = select(2, pcall(cron, "@hourly", nothing))
 end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		const limitReached = "this policy has 3 timers, which is the limit; to raise it, set limits { timers = ... }"
 		l.expectLua("the fourth timer", `return first_error`, "every: "+limitReached)
@@ -57,7 +57,7 @@ on("start", function()
   spawns_again = pcall(spawn, function() end)
 end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		const want = "spawn: too many Lua tasks at once: 50 are alive, which is the limit"
 		l.expectLua("one task too many", `return direct_error`, want)
@@ -74,7 +74,7 @@ on("start", function()
   task_error = select(2, wait(task))
 end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		const want = "policy.lua:4: ran longer than its budget of 20ms without waiting (an endless loop?); " +
 			"long work calls sleep(0) now and then, or has a larger budget in limits"
@@ -121,7 +121,7 @@ on("start", function()
   print(("long"):rep(1e5))
 end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		log := l.logged.String()
 		l.expectLogged("line ", host.LogBurst)

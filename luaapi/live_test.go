@@ -128,8 +128,8 @@ func (l *live) load(src string) {
 	l.policy = policy
 }
 
-// pass advances virtual time by d, and waits until all goroutines are idle.
-func (l *live) pass(d time.Duration) {
+// advance moves virtual time forward by d, and waits until all goroutines are idle.
+func (l *live) advance(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }

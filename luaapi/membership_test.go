@@ -20,7 +20,7 @@ on("removed", function(ev) events[#events + 1] = "-" .. ev.server.addr end)
 
 func TestAnAddedServerJoinsOnceItsCheckPasses(t *testing.T) {
 	withActivePolicy(t, membershipPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.failChecks("192.168.0.2:80")
 
 		added := l.lua(`local rs = web:add("192.168.0.2:80", { weight = 3, name = "web2" })
@@ -28,18 +28,18 @@ func TestAnAddedServerJoinsOnceItsCheckPasses(t *testing.T) {
 		l.expect("the added server", added, "real_server 192.168.0.2:80 (web2) unknown 3 added")
 		l.expectLua("the origin of the other server", `return web.servers[1].origin`, "declared")
 
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("while its check fails", "192.168.0.1:80*1")
 
 		l.passChecks("192.168.0.2:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("once its check passes", "192.168.0.1:80*1 192.168.0.2:80*3")
 	})
 }
 
 func TestAServerAddedWithAtOnceJoinsBeforeItsFirstCheck(t *testing.T) {
 	withActivePolicy(t, membershipPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.run(`web:add("192.168.0.3:80", { at_once = true })`)
 
@@ -49,13 +49,13 @@ func TestAServerAddedWithAtOnceJoinsBeforeItsFirstCheck(t *testing.T) {
 
 func TestAddedServersOutlastAReloadUntilTheyAreRemoved(t *testing.T) {
 	withActivePolicy(t, membershipPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.run(`web:add("192.168.0.2:80", { weight = 3, name = "web2" })`)
 		l.run(`web:add("192.168.0.3:80", { at_once = true })`)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.load(membershipPolicy)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("after a reload", "192.168.0.1:80*1 192.168.0.2:80*3 192.168.0.3:80*1")
 
 		l.expectLua("removal by address", `return web:remove("192.168.0.2:80")`, "true")
@@ -64,7 +64,7 @@ func TestAddedServersOutlastAReloadUntilTheyAreRemoved(t *testing.T) {
 		l.expectMembers("immediately after the removal", "192.168.0.1:80*1")
 
 		// The events of different servers arrive in any order.
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.run(`table.sort(events)`)
 		l.expectLua("events", `return table.concat(events, " ")`, "-192.168.0.2:80 -192.168.0.3:80")
 	})
@@ -126,7 +126,7 @@ func TestAnInvalidAddOrRemoveChangesNothing(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.call, func(t *testing.T) {
 			withActivePolicy(t, membershipPolicy, func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				got := l.lua("return " + tt.call)
 
@@ -151,7 +151,7 @@ virtual_server "10.0.0.1:80" {
   end,
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectMembers("after a minute", "192.168.0.1:80*1 192.168.0.2:80*1")
 		// The bound allows for two changes, and for the engine's periodic resynchronisation.

@@ -47,15 +47,15 @@ func nightlyExample(t *testing.T, check string) string {
 
 func TestTheNightlyExampleRestartsOneServerAfterTheOther(t *testing.T) {
 	withActivePolicy(t, nightlyExample(t, "asked"), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.connect("192.168.0.2:80", 5)
 
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		l.expectLua("restarts while the second server has clients", listRestarts, "192.168.0.1 (2 up)")
 		l.expectLua("the second server", `return web.servers[2].state`, "draining")
 		l.expectMembers("during the drain", "192.168.0.1:80*1 192.168.0.2:80*0 192.168.0.3:80*1")
 
-		l.pass(12 * time.Minute)
+		l.advance(12 * time.Minute)
 		const want = "192.168.0.1 (2 up), 192.168.0.2 (2 up), 192.168.0.3 (2 up)"
 		l.expectLua("restarts after the drain's deadline", listRestarts, want)
 		l.expectLua("servers that are up", `return #web:up()`, "3")
@@ -64,16 +64,16 @@ func TestTheNightlyExampleRestartsOneServerAfterTheOther(t *testing.T) {
 
 func TestTheNightlyExampleStopsAtAServerThatFailsDuringItsDrain(t *testing.T) {
 	withActivePolicy(t, nightlyExample(t, "asked"), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.connect("192.168.0.1:80", 5)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(8 * time.Minute)
+		l.advance(8 * time.Minute)
 		l.expectLua("restarts while the server has clients", listRestarts, "")
 		l.expectLua("the server with clients", `return web.servers[1].state`, "draining")
 
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 		l.expectLua("restarts after the drain's deadline", listRestarts, "192.168.0.1 (2 up)")
 		l.expectLua("the restarted server", `return web.servers[1].state`, "down")
 		l.expectMembers("at the end", "192.168.0.2:80*1 192.168.0.3:80*1")
@@ -84,13 +84,13 @@ func TestTheNightlyExampleStopsAtAServerThatFailsDuringItsDrain(t *testing.T) {
 func TestTheNightlyExampleResumesADrainingServerAfterAReload(t *testing.T) {
 	policy := nightlyExample(t, "asked")
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.connect("192.168.0.1:80", 5)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectLua("the first server", `return web.servers[1].state`, "draining")
 
 		l.load(policy)
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expectMembers("after the reload", "192.168.0.1:80*1 192.168.0.2:80*1 192.168.0.3:80*1")
 	})
@@ -104,7 +104,7 @@ func TestTheNightlyExampleLeavesTheOthersIfTheNewVersionDoesNotStart(t *testing.
 	withActivePolicy(t, nightlyExample(t, slowToFail), func(l *live) {
 		l.run(`restart_breaks = true`)
 
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 
 		l.expectLua("restarts", listRestarts, "192.168.0.1 (2 up)")
 		l.expectLua("the restarted server", `return web.servers[1].state`, "down")

@@ -29,7 +29,7 @@ func expectObjectValues(t *testing.T, wantByExpression map[string]string) {
 		t.Run(expression, func(t *testing.T) {
 			withActivePolicy(t, objectsPolicy, func(l *live) {
 				l.failChecks("192.168.0.2:80")
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.expectLua(expression, "return "+expression, want)
 			})
@@ -112,10 +112,10 @@ func TestAMisspeltFieldOfAnObjectIsAnErrorWithASuggestion(t *testing.T) {
 
 func TestWritingAWeightReachesTheKernel(t *testing.T) {
 	withActivePolicy(t, objectsPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.run(`web.servers[1].weight = 5`)
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.expectMembers("after the assignment", "192.168.0.1:80*5 192.168.0.2:80*1")
 		l.expectLua("the object's weight", `return web.servers[1].weight`, "5")
@@ -131,7 +131,7 @@ func TestOnlyAValidWeightCanBeWrittenToAnObject(t *testing.T) {
 		`web.name = "x"`:                "is read only",
 	}
 	withActivePolicy(t, objectsPolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		for assignment, want := range tests {
 			l.expectIn(assignment, l.lua(assignment), want)
@@ -141,11 +141,11 @@ func TestOnlyAValidWeightCanBeWrittenToAnObject(t *testing.T) {
 
 func TestTheArgumentOfAPolicyFunctionDoesNotChangeLater(t *testing.T) {
 	withActivePolicy(t, objectsPolicy+`kept = false`, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.run(`kept = snapshot`)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expectLua("state in the kept argument", `return kept.servers[1].state`, "up")
 		l.expectLua("state in the declared object", `return web.servers[1].state`, "down")
@@ -154,7 +154,7 @@ func TestTheArgumentOfAPolicyFunctionDoesNotChangeLater(t *testing.T) {
 
 func TestAReplacedPolicyCannotSetAWeight(t *testing.T) {
 	withActivePolicy(t, objectsPolicy, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		// Loading directly into the engine leaves the old policy open, so l.lua still runs in its VM.
 		successor := load(l.T, "policy.lua", `on("start", function() end)`, Options{})
 		err := l.engine.Load(l.Context(), successor.Config())

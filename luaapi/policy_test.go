@@ -18,15 +18,15 @@ virtual_server "10.0.0.1:80" {
   real_server "192.168.0.2:80" { weight = 3 },
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("at first", "192.168.0.1:80*1 192.168.0.2:80*3")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("after a failure", "192.168.0.2:80*3")
 
 		l.passChecks("192.168.0.1:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("after the recovery", "192.168.0.1:80*1 192.168.0.2:80*3")
 	})
 }
@@ -58,7 +58,7 @@ virtual_server "10.0.0.1:80" {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, tt.result), func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.expectMembers("after the decision", tt.want)
 			})
@@ -141,12 +141,12 @@ web = virtual_server "10.0.0.1:80" {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, tt.code), func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 				l.expectLua("the problem at first", `return web.problem`, "nil")
 
 				l.run(`broken = true`)
 				l.failChecks("192.168.0.2:80")
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.expectMembers("while the function is broken", "192.168.0.1:80*1")
 				l.expectIn("the problem", l.lua(`return web.problem`), tt.wantProblem)
@@ -161,7 +161,7 @@ local function inner() error("oops") end
 local broken = check.lua { every = "1s", function(rs) inner() end }
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { check = broken } }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectLogged("oops", 1)
 		log := l.logged.String()
@@ -185,22 +185,22 @@ web = virtual_server "10.0.0.1:80" {
 	const sorryServer = "192.168.0.9:80*1"
 	withActivePolicy(t, policy, func(l *live) {
 		l.failChecks("192.168.0.1:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("with weight 2 up", sorryServer)
 
 		l.passChecks("192.168.0.1:80")
 		l.failChecks("192.168.0.2:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("with weight 3 up", sorryServer)
 
 		// The blank lines move the declarations, which must not make the checks count as new ones.
 		l.load("\n\n" + policy + `health["192.168.0.2:80"] = false`)
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("with weight 3 up after a reload", sorryServer)
 		l.expectLua("runs from before the reload count", `return web.servers[1].checks[1].runs > 12`, "true")
 
 		l.passChecks("192.168.0.2:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expectMembers("with weight 4 up", "192.168.0.1:80*2 192.168.0.2:80*1 192.168.0.3:80*1")
 	})
 }

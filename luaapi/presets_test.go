@@ -250,12 +250,12 @@ virtual_server "10.0.0.1:80" {
   },
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.passChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expectLua("calls", `return table.concat(calls, " ")`, "up down up")
 	})
@@ -282,15 +282,15 @@ function switch_to(new_colour)
   web:decide()
 end`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.run(`switch_to "green"`)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectMembers("after the switch to green", "192.168.0.2:80*1")
 		l.expectLua("the order of changes", `return signs`, "+-")
 
 		l.run(`switch_to "blue"`)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectMembers("after the switch to blue", "192.168.0.1:80*1")
 		l.expectLua("the order of changes", `return signs`, "+-")
 	})

@@ -24,13 +24,13 @@ func TestPrimaryKeepsItsChoiceAcrossAReloadAndAReboot(t *testing.T) {
 		t.Run(tt.policy, func(t *testing.T) {
 			policy := pair(tt.policy)
 			withActivePolicy(t, policy, func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 				l.expectMembers("at first", "192.168.0.1:80*1")
 
 				l.failChecks("192.168.0.1:80")
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 				l.load(policy)
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 				l.expectMembers("when both are up after a failover and a reload", "192.168.0.2:80*1")
 
 				problem := l.lua(`return web.problem`)
@@ -41,14 +41,14 @@ func TestPrimaryKeepsItsChoiceAcrossAReloadAndAReboot(t *testing.T) {
 
 				// An empty policy clears the IPVS table as a reboot does, while the saved state remains.
 				l.load("")
-				l.pass(time.Second)
+				l.advance(time.Second)
 				l.expectMembers("after the reboot", "")
 
 				l.load(withSlowCheckOfB(policy))
-				l.pass(2 * time.Second)
+				l.advance(2 * time.Second)
 				l.expectMembers("while only a has responded", "")
 
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectMembers("once b has responded", "192.168.0.2:80*1")
 			})
 		})

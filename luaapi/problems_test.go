@@ -28,15 +28,15 @@ virtual_server "10.0.0.1:80" {
 }`, active, greenWeight)
 	}
 	withActivePolicy(t, policy("blue", 1), func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.load(policy("green", 0))
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		const want = "blue serves instead of green, which has 0 of the required 1 servers up with a weight above 0"
 		l.expect("the problem while green has weight 0", l.firstServiceProblem(), want)
 
 		l.load(policy("green", 1))
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.expect("the problem after the switch", l.firstServiceProblem(), "")
 	})
 }
@@ -61,17 +61,17 @@ virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", check = check.lua {
 	for _, tt := range tests {
 		t.Run(tt.schedule, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, tt.schedule), func(l *live) {
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 
 				l.failChecks("192.168.0.1:80")
-				l.pass(130 * time.Minute)
+				l.advance(130 * time.Minute)
 				problem := l.firstServiceProblem()
 				if strings.Contains(problem, reason) != tt.wantProblem {
 					l.Errorf("got the problem %q, want the check's failure in it: %v", problem, tt.wantProblem)
 				}
 
 				l.passChecks("192.168.0.1:80")
-				l.pass(tt.recheck)
+				l.advance(tt.recheck)
 				l.expect("the problem after the recovery", l.firstServiceProblem(), "")
 			})
 		})
@@ -82,7 +82,7 @@ func TestAFailedJobIsAProblemUntilItSucceeds(t *testing.T) {
 	const policy = `repaired = false cron("CRON_TZ=UTC 0 * * * *", function() assert(repaired) end)`
 	withActivePolicy(t, policy, func(l *live) {
 		for range 2 {
-			l.pass(61 * time.Minute)
+			l.advance(61 * time.Minute)
 			l.expectCount("failures after a failed run", len(l.policyStatus().Failures), 1)
 
 			l.load(policy)
@@ -90,7 +90,7 @@ func TestAFailedJobIsAProblemUntilItSucceeds(t *testing.T) {
 		}
 
 		l.run(`repaired = true`)
-		l.pass(time.Hour)
+		l.advance(time.Hour)
 		l.expectCount("failures after a successful run", len(l.policyStatus().Failures), 0)
 	})
 }
@@ -104,7 +104,7 @@ web = virtual_server "10.0.0.1:80" { name = "web", real_server "192.168.0.1:80" 
 notified = false
 on("problem", function(ev) notified = ev.name .. " " .. ev.server.name .. ": " .. ev.reason end)`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		err := l.policy.rt.VM.Do(l.Context(), func(L *lua.LState) error {
 			L.G.Global.RawSetString("set_problem", L.NewFunction(l.policy.rt.setProblem))
 			return nil
@@ -121,7 +121,7 @@ func TestTheLibraryRaisesAndClearsAProblem(t *testing.T) {
 		l.run(`set_problem("remedy-gave-up", web.servers[1], "3 runs in 1h")`)
 		l.expectCount("open problems", len(l.policyStatus().Services[0].Open), 1)
 
-		l.pass(15 * time.Second)
+		l.advance(15 * time.Second)
 		l.expectLua("the event", `return notified`, "remedy-gave-up a: a in web not repaired: 3 runs in 1h")
 
 		l.run(`set_problem("remedy-gave-up", web.servers[1], nil)`)

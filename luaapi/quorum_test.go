@@ -23,20 +23,20 @@ web = virtual_server "10.0.0.1:80" {
 `
 	const listEvents = `return table.concat(events, ", ")`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectLua("the quorum at the start", `return web.quorum`, "gained")
 		l.expectLua("events at the start", listEvents, "")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectLua("events after a failure", listEvents, "quorum_lost 10.0.0.1:80 lost")
 
 		l.load(policy + `health["192.168.0.1:80"] = false`)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("the quorum after a reload", `return web.quorum`, "lost")
 
 		l.passChecks("192.168.0.1:80")
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectLua("events since the reload", listEvents, "quorum_gained 10.0.0.1:80 gained")
 	})
 }
@@ -55,7 +55,7 @@ web = virtual_server "10.0.0.1:80" {
 	for _, tt := range tests {
 		t.Run(tt.result, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, tt.result), func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.expectIn("problem", l.lua(`return web.problem`), tt.wantProblem)
 			})
@@ -83,10 +83,10 @@ web = virtual_server "10.0.0.1:80" {
 
 func TestAPolicyDecidesAgainAtItsInterval(t *testing.T) {
 	withActivePolicy(t, closablePolicy(`every = "5s"`), func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.run(`closed = true`)
-		l.pass(6 * time.Second)
+		l.advance(6 * time.Second)
 
 		l.expectMembers("after the interval", "")
 		l.expectLua("events of the policy's own handler", `return table.concat(events, ",")`, "quorum_lost")
@@ -95,14 +95,14 @@ func TestAPolicyDecidesAgainAtItsInterval(t *testing.T) {
 
 func TestDecideRunsThePolicyFunctionAgain(t *testing.T) {
 	withActivePolicy(t, closablePolicy(""), func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.run(`closed = true`)
-		l.pass(4 * time.Second)
+		l.advance(4 * time.Second)
 		l.expectMembers("before decide", "192.168.0.1:80*1")
 
 		l.run(`web:decide()`)
-		l.pass(time.Millisecond)
+		l.advance(time.Millisecond)
 		l.expectMembers("after decide", "")
 	})
 }

@@ -24,25 +24,25 @@ end`
 	withActivePolicy(t, policy, func(l *live) {
 		failAndRecover := func() {
 			l.failChecks("192.168.0.1:80")
-			l.pass(2 * time.Second)
+			l.advance(2 * time.Second)
 			l.passChecks("192.168.0.1:80")
-			l.pass(1500 * time.Millisecond)
+			l.advance(1500 * time.Millisecond)
 		}
 
-		l.pass(2 * time.Second)
+		l.advance(2 * time.Second)
 		l.expectLua("at first", describeFirst, "up, flaps 0, held 0s, weight 100 of 100")
 
 		failAndRecover()
 		l.expectLua("after the first recovery", describeFirst, "up, flaps 1, held 0s, weight 1 of 100")
 
-		l.pass(50 * time.Second)
+		l.advance(50 * time.Second)
 		l.expectMembers("halfway through the slow start", "192.168.0.1:80*51 192.168.0.2:80*1")
 
 		failAndRecover()
 		l.expectLua("after the second recovery", describeFirst, "down, flaps 2, held 10s, weight 100 of 100")
 		l.expectMembers("during the hold-down", "192.168.0.2:80*1")
 
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 		l.expectLua("after the hold-down", `return web.servers[1].state, web.servers[1].held`, "up 0")
 	})
 }

@@ -45,13 +45,13 @@ virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.16
 			t.Run(detectionName+", and "+handlerName, func(t *testing.T) {
 				policy := fmt.Sprintf(template, handler, detection)
 				withActivePolicy(t, policy, func(l *live) {
-					l.pass(2 * time.Minute)
+					l.advance(2 * time.Minute)
 					l.load(policy)
-					l.pass(time.Minute)
+					l.advance(time.Minute)
 					l.expect("history of the healthy replica", l.remedyHistory("192.168.0.2"), "")
 
 					l.run(`dead = true`)
-					l.pass(20 * time.Second)
+					l.advance(20 * time.Second)
 					l.expectRepairs("after the replica has failed", "192.168.0.2 dead")
 				})
 			})
@@ -79,19 +79,19 @@ virtual_server "10.0.0.1:80" {
 		bothFail = `primary_works, replica_works = false, false`
 	)
 	withActivePolicy(t, policy+bothWork, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.run(bothFail)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("while both fail", "primary")
 
 		l.load(policy + bothFail)
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		l.run(`primary_works = true`)
-		l.pass(30 * time.Second)
+		l.advance(30 * time.Second)
 		l.expectRepairs("since the reload, while the replica may still reconnect", "")
 
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("after the replica has had time to reconnect", "replica")
 	})
 }
@@ -113,10 +113,10 @@ virtual_server "10.0.0.1:80" {
   },
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.run(`primary_works = false`)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectRepairs("after the primary has failed", "primary")
 	})
@@ -172,15 +172,15 @@ virtual_server "10.0.0.2:80" {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, tt.policy, func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.run(failAllThree)
 
-				l.pass(4 * time.Second)
+				l.advance(4 * time.Second)
 				l.expectRepairCount("after 4s", tt.after4s)
-				l.pass(16 * time.Second)
+				l.advance(16 * time.Second)
 				l.expectRepairCount("after 20s", tt.after20s)
-				l.pass(30 * time.Second)
+				l.advance(30 * time.Second)
 				l.expectRepairCount("after 50s", tt.after50s)
 			})
 		})
@@ -189,12 +189,12 @@ virtual_server "10.0.0.2:80" {
 
 func TestARepairFromBeforeThePanicDelaysTheNextOne(t *testing.T) {
 	withActivePolicy(t, panicRemedyPolicy("50%", ""), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.failChecks("192.168.0.1:80")
-		l.pass(4 * time.Second)
+		l.advance(4 * time.Second)
 
 		l.run(failAllThree)
-		l.pass(15 * time.Second)
+		l.advance(15 * time.Second)
 
 		l.expectRepairCount("within the grace period of the first", 1)
 	})
@@ -203,10 +203,10 @@ func TestARepairFromBeforeThePanicDelaysTheNextOne(t *testing.T) {
 func TestTheGracePeriodOfARepairOutlastsAReload(t *testing.T) {
 	policy := failAllThree + panicRemedyPolicy("100%", "")
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.load(policy)
-		l.pass(15 * time.Second)
+		l.advance(15 * time.Second)
 
 		l.expectRepairCount("since the reload", 0)
 	})
@@ -221,7 +221,7 @@ db = virtual_server "10.0.0.1:80" {
   policy = policy.primary { standby = function(rs) return assert(rs.ip == "192.168.0.2", "refused") end },
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectLua("the server with the error has failed", `return db.servers[1].failed`, "true")
 		l.expectLua("the standby has failed", `return db.servers[2].failed`, "false")
@@ -232,12 +232,12 @@ func TestARemedyEvaluatesOnlyIfAgainWhileTheServerIsDown(t *testing.T) {
 	const fields = `max = 1, only_if = function() return allowed end,`
 	policy := remedyPolicy(fields, `error("no route", 0)`) + `allowed = false`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.failChecks("192.168.0.1:80")
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 
 		l.run(`allowed = true`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		const want = `remedy_skipped: the remedy's only_if does not apply to it
 remedy: attempt 1 of 1
@@ -260,22 +260,22 @@ func TestANewOrResumedServerGetsAMinuteToStartBeforeItIsRepaired(t *testing.T) {
 		"resumed after maintenance": func(l *live) {
 			l.order(engine.Order{Do: engine.DoAdd, Server: server})
 			l.order(engine.Order{Do: engine.DoMaintenance, Server: server})
-			l.pass(5 * time.Minute)
+			l.advance(5 * time.Minute)
 			l.order(engine.Order{Do: engine.DoResume, Server: server})
 		},
 	}
 	for name, arrive := range arrivals {
 		t.Run(name, func(t *testing.T) {
 			withActivePolicy(t, policy, func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 				l.failChecks(server)
 
 				arrive(l)
 
-				l.pass(55 * time.Second)
+				l.advance(55 * time.Second)
 				const want = "remedy_skipped: it was just added or resumed, and gets time to start"
 				l.expect("history within the first minute", l.remedyHistory(server), want)
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectRepairs("after the first minute", "server 4 at 0s")
 			})
 		})
@@ -288,10 +288,10 @@ func TestARemedyFindsAFailureFromBeforeItWasDeclared(t *testing.T) {
 		failFirstServer = `health["192.168.0.1:80"] = false`
 	)
 	withActivePolicy(t, withoutRemedy+failFirstServer, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.load(remedyPolicy("", "") + failFirstServer)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectRepairs("after the reload", "server 1 at 0s")
 	})
@@ -321,10 +321,10 @@ func TestThePortsOfAMachineShareItsLimitsOnlyWithPerMachine(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, twoPortPolicy(tt.fields), func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.failChecks("192.168.0.1:80", "192.168.0.1:443")
-				l.pass(3 * time.Minute)
+				l.advance(3 * time.Minute)
 
 				l.expectRepairs("by attempt", tt.wantAttempts)
 				l.expectCount("hints", len(l.policy.Hints()), tt.wantHints)
@@ -337,10 +337,10 @@ func TestThePortsOfAMachineShareItsLimitsOnlyWithPerMachine(t *testing.T) {
 func TestEachPortOfAMachineHasItsAttemptsInTheHistoryOnce(t *testing.T) {
 	policy := twoPortPolicy(`per = "machine", max = 1,`) + `health["192.168.0.1:80"] = false`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.load(policy)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		const want = `remedy: attempt 1 of 1
 remedy_skipped: it has given up after 1 attempt`
@@ -351,16 +351,16 @@ remedy_skipped: it has given up after 1 attempt`
 
 func TestAMachineIsNotRepairedWhileAnOperatorHasDrainedOneOfItsPorts(t *testing.T) {
 	withActivePolicy(t, twoPortPolicy(`per = "machine", max = 1,`), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.order(engine.Order{Do: engine.DoDrain, Server: "192.168.0.1:80"})
 		l.failChecks("192.168.0.1:443")
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		const want = "remedy_skipped: 192.168.0.1:80 is on the same machine, and it is kept out by operator"
 		l.expect("history during the drain", l.remedyHistory("192.168.0.1"), want)
 
 		l.order(engine.Order{Do: engine.DoResume, Server: "192.168.0.1:80"})
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("by attempt, after the drain", "1")
 	})
 }
@@ -371,10 +371,10 @@ func TestARemedyWithRetryStartsOverAfterItsPeriod(t *testing.T) {
 		recordAttempt = `repairs[#repairs] = repairs[#repairs] .. " #" .. ev.attempt`
 	)
 	withActivePolicy(t, remedyPolicy(fields, recordAttempt), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(8 * time.Minute)
+		l.advance(8 * time.Minute)
 
 		const want = "server 1 at 0s #1, server 1 at 10s #2, server 1 at 310s #1, server 1 at 320s #2"
 		l.expectRepairs("with their attempt numbers", want)
@@ -384,14 +384,14 @@ func TestARemedyWithRetryStartsOverAfterItsPeriod(t *testing.T) {
 func TestARemedyWithoutRetryGivesUpWhileTheServerStaysDown(t *testing.T) {
 	const threeAttempts = "server 1 at 0s, server 1 at 10s, server 1 at 30s"
 	withActivePolicy(t, remedyPolicy(`max = 3, within = "5m", backoff = "10s",`, ""), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(3 * time.Minute)
+		l.advance(3 * time.Minute)
 		l.expectRepairs("within the period", threeAttempts)
 		l.expectLogged("remedy: run limit reached; giving up", 1)
 
-		l.pass(10 * time.Minute)
+		l.advance(10 * time.Minute)
 		l.expectRepairs("two periods later", threeAttempts)
 	})
 }

@@ -60,9 +60,9 @@ func TestARemedyForgetsItsRunsOnceTheServerWasHealthyForTheSettleTime(t *testing
 	withActivePolicy(t, remedyPolicy(`max = 2, backoff = "10s", settle = "1m",`, ""), func(l *live) {
 		failAndWait := func() {
 			l.failChecks("192.168.0.1:80")
-			l.pass(30 * time.Second)
+			l.advance(30 * time.Second)
 		}
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.run(`repair_helps = true`)
 
 		failAndWait()
@@ -73,7 +73,7 @@ func TestARemedyForgetsItsRunsOnceTheServerWasHealthyForTheSettleTime(t *testing
 		l.expectRepairCount("after a third failure", 2)
 
 		l.passChecks("192.168.0.1:80")
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		failAndWait()
 		l.expectRepairCount("after the server has settled and failed again", 3)
 	})
@@ -81,19 +81,19 @@ func TestARemedyForgetsItsRunsOnceTheServerWasHealthyForTheSettleTime(t *testing
 
 func TestOnlyTheRunsWithinItsPeriodCountAgainstARemedy(t *testing.T) {
 	withActivePolicy(t, remedyPolicy(`max = 1, within = "10m", settle = "1h",`, ""), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.run(`repair_helps = true`)
 		l.failChecks("192.168.0.1:80")
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(4 * time.Minute)
+		l.advance(4 * time.Minute)
 		l.expectRepairCount("after a second failure within the period", 1)
 
 		l.passChecks("192.168.0.1:80")
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		l.failChecks("192.168.0.1:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairCount("after a failure outside the period", 2)
 	})
 }
@@ -106,10 +106,10 @@ func TestAtOnceLimitsConcurrentRepairs(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.limit, func(t *testing.T) {
 			withActivePolicy(t, remedyPolicy(tt.limit+`, max = 1,`, `sleep("30s")`), func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.failChecks("192.168.0.1:80", "192.168.0.2:80")
-				l.pass(2 * time.Minute)
+				l.advance(2 * time.Minute)
 
 				l.expectRepairCount("of two servers", 2)
 				// Either server may be first, so only the time is compared.
@@ -122,15 +122,15 @@ func TestAtOnceLimitsConcurrentRepairs(t *testing.T) {
 
 func TestAServerThatRecoversWhileItWaitsIsNotRepaired(t *testing.T) {
 	withActivePolicy(t, remedyPolicy(`at_once = 1,`, `sleep("30s")`), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.failChecks("192.168.0.1:80")
-		l.pass(2 * time.Second)
+		l.advance(2 * time.Second)
 		l.failChecks("192.168.0.2:80")
-		l.pass(2 * time.Second)
+		l.advance(2 * time.Second)
 
 		l.run(`repair_helps = true`)
 		l.passChecks("192.168.0.2:80")
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 
 		l.expectRepairs("at the end", "server 1 at 0s")
 	})
@@ -139,10 +139,10 @@ func TestAServerThatRecoversWhileItWaitsIsNotRepaired(t *testing.T) {
 func TestOnlyIfSelectsTheServersThatARemedyRepairs(t *testing.T) {
 	const fields = `only_if = function(ev) return ev.server.ip == "192.168.0.2" end, max = 1,`
 	withActivePolicy(t, remedyPolicy(fields, ""), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80", "192.168.0.2:80")
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 
 		l.expectRepairs("after both have failed", "server 2 at 0s")
 	})
@@ -158,29 +158,29 @@ virtual_server "10.0.0.1:80" {
   policy = policy.standard { minimum_up = 1 },
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.2:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("while the other server is up", "192.168.0.2")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("while both are down", "192.168.0.2")
 		l.expectMembers("while both are down", "192.168.0.1:80*1")
 
 		l.passChecks("192.168.0.2:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectRepairs("after the other server has recovered", "192.168.0.2, 192.168.0.1")
 	})
 }
 
 func TestARepairThatRaisesAnErrorCountsAsARun(t *testing.T) {
 	withActivePolicy(t, remedyPolicy(`max = 2, backoff = "10s",`, `error("no such host")`), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 
 		l.expectRepairs("at the end", "server 1 at 0s, server 1 at 10s")
 		l.expectIn("log", l.logged.String(), "no such host")
@@ -193,10 +193,10 @@ repairs = {}
 on("quorum_lost", remedy { function(ev) repairs[#repairs + 1] = ev.kind end })
 virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80", policy = policy.standard {} }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(10 * time.Minute)
+		l.advance(10 * time.Minute)
 
 		l.expectRepairCount("after ten minutes", 1)
 	})
@@ -208,21 +208,21 @@ func TestTheRunLimitAndTheSettleTimeOfARemedySpanReloads(t *testing.T) {
 	withActivePolicy(t, policy, func(l *live) {
 		failAndWait := func() {
 			l.failChecks("192.168.0.1:80")
-			l.pass(time.Minute)
+			l.advance(time.Minute)
 		}
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		failAndWait()
 		l.expectRepairCount("before the reload", 1)
 
 		l.load(policy)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		failAndWait()
 		failAndWait()
 		l.expectRepairCount("of two failures after the reload", 1)
 
 		l.load(policy)
-		l.pass(15 * time.Minute)
+		l.advance(15 * time.Minute)
 		failAndWait()
 		l.expectRepairCount("after another reload and the settle time", 1)
 	})
@@ -239,12 +239,12 @@ virtual_server "10.0.0.1:80" {
   policy = function(vs) sleep("300ms") return vs:up() end,
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(1500 * time.Millisecond)
+		l.advance(1500 * time.Millisecond)
 		l.failChecks("192.168.0.2:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.expectRepairs("after both have failed", "192.168.0.1, 192.168.0.2")
 	})
@@ -253,20 +253,20 @@ virtual_server "10.0.0.1:80" {
 func TestAReloadDuringTheBackoffNeitherLosesNorHastensTheNextRepair(t *testing.T) {
 	policy := remedyPolicy(`max = 3, backoff = "1m",`, "")
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.failChecks("192.168.0.1:80")
-		l.pass(30 * time.Second)
+		l.advance(30 * time.Second)
 		l.expectRepairs("before the reload", "server 1 at 0s")
 
 		l.load(policy + `health["192.168.0.1:80"] = false`)
-		l.pass(20 * time.Second)
+		l.advance(20 * time.Second)
 		l.expectRepairs("during the rest of the backoff", "")
 
-		l.pass(20 * time.Second)
+		l.advance(20 * time.Second)
 		l.expectRepairs("after the backoff", "server 1 at 0s")
 
 		// The backoff doubles, so a fourth run would come six minutes after the second.
-		l.pass(7 * time.Minute)
+		l.advance(7 * time.Minute)
 		l.expectRepairs("after the remedy has given up", "server 1 at 0s, server 1 at 120s")
 	})
 }
@@ -274,15 +274,15 @@ func TestAReloadDuringTheBackoffNeitherLosesNorHastensTheNextRepair(t *testing.T
 func TestAFailedRepairIsInTheStatusUntilOneSucceeds(t *testing.T) {
 	const misspeltField = `if not repair_helps then print(ev.service.nme) end`
 	withActivePolicy(t, remedyPolicy(`max = 2, backoff = "1m",`, misspeltField), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 		failures := strings.Join(l.policyStatus().Failures, "\n")
 		l.expectIn("failures", failures, `remedy at policy.lua:4 failed: 192.168.0.1:80: policy.lua:`)
 
 		l.run(`repair_helps = true`)
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		l.expectCount("failures after a successful repair", len(l.policyStatus().Failures), 0)
 	})
 }
@@ -308,11 +308,11 @@ func TestAReloadEndsTheMaintenanceThatAnInterruptedRepairHasSet(t *testing.T) {
 	for _, pool := range poolDeclarations {
 		t.Run(pool, func(t *testing.T) {
 			withActivePolicy(t, endlessRepairPolicy(pool, `ev.server:maintenance("repair")`), func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectLua("state during the repair", serverState, "maintenance")
 
 				l.load(endlessRepairPolicy(pool, ""))
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectLua("state after the reload", serverState, "down")
 			})
 		})
@@ -324,10 +324,10 @@ func TestARepairThatAReloadInterruptsRunsAgain(t *testing.T) {
 		t.Run(pool, func(t *testing.T) {
 			policy := endlessRepairPolicy(pool, "")
 			withActivePolicy(t, policy, func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 
 				l.load(policy)
-				l.pass(2 * time.Minute)
+				l.advance(2 * time.Minute)
 
 				l.expectRepairCount("after the reload", 1)
 			})

@@ -21,7 +21,7 @@ web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { name = "a" }
 a = false on("start", function() a = web:find "a" end)
 `
 	withActivePolicy(t, policy+code, func(l *live) {
-		l.pass(time.Millisecond)
+		l.advance(time.Millisecond)
 		f(l)
 	})
 }
@@ -69,7 +69,7 @@ func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
 			withServerA(t, job, func(l *live) {
 				l.order(maintenanceByAlice)
 
-				l.pass(70 * time.Second)
+				l.advance(70 * time.Second)
 
 				l.expectLua("owners", `return table.concat(a.owners, ", ")`, "operator")
 				l.expectLogged(warning, 1)
@@ -89,10 +89,10 @@ func TestAHandlerEndsTheDrainOfAnOperator(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			withServerA(t, handler, func(l *live) {
 				l.run(`a:drain "nightly"`)
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.order(engine.Order{Do: engine.DoDrain, Server: "a"})
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.expectLua("state", `return a.state`, "up")
 			})
@@ -127,7 +127,7 @@ func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
 	withServerA(t, `every("1s", function() a:resume { all = true } end)`, func(l *live) {
 		l.order(maintenanceByAlice)
 
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.expectLua("state", `return a.state`, "up")
 		entry := l.onlyResumeEntry()
@@ -142,7 +142,7 @@ func TestRepeatingADrainDoesNotPostponeItsDeadline(t *testing.T) {
 		l.connect("192.168.0.1:80", openConnections)
 
 		l.run(`every("1s", function() a:drain { why = "backup", deadline = "5s" } end)`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectMembers("after the deadline", "192.168.0.2:80*1")
 		l.expectLogged("drain deadline changed", 0)
@@ -151,10 +151,10 @@ func TestRepeatingADrainDoesNotPostponeItsDeadline(t *testing.T) {
 
 func TestARepeatedDrainDoesNotHideALaterMaintenance(t *testing.T) {
 	withServerA(t, `every("1s", function() a:drain "backup" end)`, func(l *live) {
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.order(maintenanceByAlice)
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.expectLua("state and reason", `return a.state, a.reason`, "maintenance bad disk")
 	})
@@ -206,7 +206,7 @@ func TestTheCommandThatRestoresAResumedDrainHasItsDeadline(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			withServerA(t, "", func(l *live) {
 				l.order(engine.Order{Do: engine.DoDrain, Server: "a", By: "alice", Deadline: "10s"})
-				l.pass(tt.elapsed)
+				l.advance(tt.elapsed)
 
 				warning := l.orderWarning(engine.Order{Do: engine.DoResume, By: "bob"})
 

@@ -53,7 +53,7 @@ const completeRoll = "server 1 (2/2 up), server 2 (2/2 up), server 3 (2/2 up)"
 
 func TestRollDrainsAMachineInAllGivenVirtualServers(t *testing.T) {
 	withActivePolicy(t, hourlyRollPolicy("also = { secure },"), func(l *live) {
-		l.pass(90 * time.Minute)
+		l.advance(90 * time.Minute)
 
 		l.expectUpdates("after one run", "server 1 (2/1 up), server 2 (2/1 up), server 3 (2/2 up)")
 		l.expectLua("servers that are up afterwards", `return #web:up(), #secure:up()`, "3 2")
@@ -68,10 +68,10 @@ func TestRollSkipsAServerInMaintenanceAndObeysKeep(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, hourlyRollPolicy(tt.fields), func(l *live) {
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 				l.run(`web.servers[1]:maintenance "bad disk"`)
 
-				l.pass(90 * time.Minute)
+				l.advance(90 * time.Minute)
 
 				l.expectUpdates("after one run", tt.wantUpdates)
 				l.expectLua("servers that are up afterwards", `return #web:up()`, "2")
@@ -89,13 +89,13 @@ func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
 		t.Run(tt.fault, func(t *testing.T) {
 			withActivePolicy(t, hourlyRollPolicy(""), func(l *live) {
 				l.run(tt.fault + ` = true`)
-				l.pass(150 * time.Minute)
+				l.advance(150 * time.Minute)
 				l.expectUpdates("of two failed runs", "server 1 (2/2 up), server 1 (2/2 up)")
 				l.expectLua("state of that server", `return web.servers[1].state`, tt.wantState)
 
 				l.run(tt.fault + ` = false`)
 				l.run(`updates = {}`)
-				l.pass(time.Hour)
+				l.advance(time.Hour)
 				l.expectUpdates("of the next run", completeRoll)
 				l.expectLua("servers that are up afterwards", `return #web:up()`, "3")
 			})
@@ -108,18 +108,18 @@ func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
 func TestRollBeginsWithAnUnhealthyServerAfterAReload(t *testing.T) {
 	withActivePolicy(t, hourlyRollPolicy(""), func(l *live) {
 		l.run(`update_seconds = 600`)
-		l.pass(65 * time.Minute)
+		l.advance(65 * time.Minute)
 		l.run(`update_breaks = true`)
-		l.pass(10 * time.Minute)
+		l.advance(10 * time.Minute)
 		l.expectUpdates("before the reload", "server 1 (2/2 up), server 2 (2/2 up)")
 
 		l.load(hourlyRollPolicy(""))
 		l.run(`update_breaks = true`)
 		l.failChecks("192.168.0.2:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectLua("the second server, whose drain has ended", `return web.servers[2].state`, "down")
 
-		l.pass(time.Hour)
+		l.advance(time.Hour)
 		l.expectUpdates("of the next run", "server 2 (2/2 up)")
 		l.expectLua("servers that are up afterwards", `return #web:up()`, "2")
 	})
@@ -151,10 +151,10 @@ func TestRollStopsWhenAnUpdatedServerGoesDown(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, hourlyRollPolicy("keep = 0,"+tt.fields), func(l *live) {
 				l.run(`update_seconds = 600`)
-				l.pass(75 * time.Minute)
+				l.advance(75 * time.Minute)
 
 				l.failChecks(tt.crashing)
-				l.pass(40 * time.Minute)
+				l.advance(40 * time.Minute)
 
 				l.expectUpdates("after the crash", tt.wantUpdates)
 			})
@@ -171,7 +171,7 @@ func TestRollRefusesServersWithoutChecksUnlessUncheckedIsSet(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			webWithoutChecks := strings.Replace(hourlyRollPolicy(tt.fields), "check = mock,", "", 1)
 			withActivePolicy(t, webWithoutChecks, func(l *live) {
-				l.pass(90 * time.Minute)
+				l.advance(90 * time.Minute)
 
 				l.expectUpdates("after one run", tt.wantUpdates)
 			})

@@ -27,7 +27,7 @@ const settleTime = 4 * time.Second
 // expectSettledMembers is like expectMembers, but first lets the last change take effect.
 func (l *live) expectSettledMembers(what, want string) {
 	l.Helper()
-	l.pass(settleTime)
+	l.advance(settleTime)
 	l.expectMembers(what, want)
 }
 
@@ -91,7 +91,7 @@ func TestTiersHoldUnderEveryPolicyFunction(t *testing.T) {
 
 				// The policy functions differ in whether they keep a server with weight 0 in the table.
 				l.run(`listed[3].weight = 0`)
-				l.pass(settleTime)
+				l.advance(settleTime)
 				serving := strings.TrimSuffix(l.members(shop), " 192.168.0.3:80*0")
 				l.expect("members while the first tier has weight 0", serving, "192.168.0.1:80*1")
 			})
@@ -163,7 +163,7 @@ func TestAGroupOfServersNeedsEitherAddressesOrTags(t *testing.T) {
 // membershipPolicy, the virtual server web has the one server 192.168.0.1:80.
 func TestEachAddReplacesTheTagsAndTheStateOfAServer(t *testing.T) {
 	withActivePolicy(t, membershipPolicy+`added = false`, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.run(`added = web:add("192.168.0.2:80", { tags = { zone = "b" }, state = "drain" })`)
 		l.expectLua("zone and state", `return added.tags.zone, added.state`, "b draining")
@@ -206,14 +206,14 @@ func TestServersThatJoinOthersStartSlowly(t *testing.T) {
 		l.expectSettledMembers("of the first list", "192.168.0.1:80*100 192.168.0.2:80*100")
 
 		l.run(`listed[3] = { "192.168.0.3", weight = 100 }`)
-		l.pass(settleTime)
+		l.advance(settleTime)
 		l.expectLua("slow after a new entry", listSlowServers, "192.168.0.3")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.run(`web:add("192.168.0.4:80", { weight = 100, at_once = true })`)
-		l.pass(settleTime)
+		l.advance(settleTime)
 		l.expectLua("slow after an add", listSlowServers, "192.168.0.4")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		l.run(`web:remove("192.168.0.4:80")`)
 		l.expectSettledMembers("after a removal", "192.168.0.1:80*100 192.168.0.2:80*100 192.168.0.3:80*100")
@@ -223,7 +223,7 @@ func TestServersThatJoinOthersStartSlowly(t *testing.T) {
 
 		const declared = `real_server "192.168.0.7:80" { weight = 100 },`
 		l.load(listedServersPolicy(slowStart+declared, `{ "192.168.0.5", weight = 100 }`))
-		l.pass(settleTime)
+		l.advance(settleTime)
 		l.expectLua("slow after a reload has declared a server", listSlowServers, "192.168.0.7")
 	})
 }

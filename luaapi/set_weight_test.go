@@ -28,7 +28,7 @@ virtual_server "10.0.0.1:80" {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, tt.code), func(l *live) {
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.expectMembers("after the check", "192.168.0.1:80*"+tt.wantWeight)
 			})

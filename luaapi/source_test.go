@@ -39,12 +39,12 @@ func (l *live) listThreeServers() {
 	  { "192.168.0.2:80", weight = 3, name = "web2" },
 	  { addr = "192.168.0.3", port = 80 },
 	}`)
-	l.pass(10 * time.Second)
+	l.advance(10 * time.Second)
 }
 
 func TestTheServersThatASourceListsAreCheckedAndUsed(t *testing.T) {
 	withActivePolicy(t, polledSourcePolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("at first", "192.168.0.1:80*1")
 
 		l.listThreeServers()
@@ -66,7 +66,7 @@ func TestAReloadKeepsTheListOfAFailingSource(t *testing.T) {
 
 		l.load(polledSourcePolicy + `listed, failure = false, "gone"`)
 		l.failChecks("192.168.0.3:80")
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectMembers("after the reload", "192.168.0.1:80*1 192.168.0.2:80*3")
 		l.expect("problem", l.sourceProblem(), "gone")
@@ -83,13 +83,13 @@ func TestServerNamesAreReducedToOneShortPrintableLine(t *testing.T) {
 		  { "192.168.0.2:80", name = "web\27[2J\nforged row" },
 		  { "192.168.0.3:80", name = ("x"):rep(100000) },
 		}`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 		l.expectLua("a name with Unicode", `return web.servers[1].name`, "Zürich 2 東京")
 		l.expectLua("a name with control characters", `return web.servers[2].name`, "web.[2J")
 		l.expectLua("the length of a long name", `return #web.servers[3].name`, "200")
 
 		l.run(`web:add("192.168.0.4:80", { name = "a\nb" })`)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("an added name with two lines", `return web:find("192.168.0.4:80").name`, "a")
 	})
 }
@@ -99,7 +99,7 @@ func TestTheProblemOfASourceIsOneShortLine(t *testing.T) {
 	withActivePolicy(t, polledSourcePolicy, func(l *live) {
 		// The problem quotes the name of the unknown field.
 		l.run(`listed = { { "192.168.0.1:80", [("y\n"):rep(100000)] = 1 } }`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		problem := l.sourceProblem()
 		if problem == "" {
@@ -136,10 +136,10 @@ func TestAnInvalidListKeepsTheLastOne(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.code, func(t *testing.T) {
 			withActivePolicy(t, polledSourcePolicy, func(l *live) {
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.run(tt.code)
-				l.pass(6 * time.Second)
+				l.advance(6 * time.Second)
 
 				l.expectIn("problem", l.sourceProblem(), tt.wantProblem)
 				l.expectMembers("of the last valid list", "192.168.0.1:80*1")
@@ -150,12 +150,12 @@ func TestAnInvalidListKeepsTheLastOne(t *testing.T) {
 
 func TestInvalidEntriesAreReportedWhileTheValidOnesAreUsed(t *testing.T) {
 	withActivePolicy(t, polledSourcePolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		// Entry 2 is not an address, entry 3 repeats entry 1, and entry 4 becomes a hole in the list.
 		l.run(`listed = { "192.168.0.2:80", "web 2", "192.168.0.2", false, { "192.168.0.3", state = "maintenance" } }`)
 		l.run(`listed[4] = nil`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectMembers("of the new list", "192.168.0.2:80*1")
 		l.expectIn("problem", l.sourceProblem(), "entry 2: want")
@@ -218,22 +218,22 @@ func TestAddingASourceBeforeAnotherRemovesNoServer(t *testing.T) {
 		return `virtual_server "10.0.0.1:80" { check = asked, servers_from = { ` + sources + ` } }`
 	}
 	withActivePolicy(t, policy(oldSource), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.load(policy(newSource + oldSource))
 		l.expectMembers("immediately after the reload", "192.168.0.1:80*1")
 
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expectMembers("after both sources have responded", "192.168.0.1:80*1 192.168.0.2:80*1")
 	})
 }
 
 func TestASourceFunctionThatHangsTimesOutAndKeepsItsList(t *testing.T) {
 	withActivePolicy(t, polledSourcePolicy, func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.run(`hangs = true`)
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expect("problem", l.sourceProblem(), "no answer within 1s")
 		l.expectMembers("of the last list", "192.168.0.1:80*1")

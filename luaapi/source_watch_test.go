@@ -30,7 +30,7 @@ virtual_server "10.0.0.1:81" { drain = 0, servers_from = shared }
 func (l *live) runInWatch(code string) {
 	l.Helper()
 	l.run("next_step = function(publish) " + code + " end")
-	l.pass(300 * time.Millisecond)
+	l.advance(300 * time.Millisecond)
 }
 
 // expectWatchResult compares the members of the first virtual server, and expects that the source has no problem.
@@ -42,7 +42,7 @@ func (l *live) expectWatchResult(what, wantMembers string) {
 
 func TestAWatchThatPublishesNothingIsAProblemUntilItsFirstList(t *testing.T) {
 	withActivePolicy(t, watchedSourcePolicy, func(l *live) {
-		l.pass(11 * time.Second)
+		l.advance(11 * time.Second)
 		l.expectMembers("without a list", "")
 		l.expectIn("problem", l.sourceProblem(), "no list within 10s")
 
@@ -152,7 +152,7 @@ func TestAWatchThatEndsKeepsItsListAndIsRestarted(t *testing.T) {
 			l.expectMembers("after "+ending.code, "192.168.0.1:80*1")
 			l.expectIn("problem after "+ending.code, l.sourceProblem(), ending.wantProblem)
 			// A minute is longer than the delay before the restart.
-			l.pass(time.Minute)
+			l.advance(time.Minute)
 		}
 		l.expectLua("starts of the watch function", `return starts`, "5")
 
@@ -166,7 +166,7 @@ func TestAReloadKeepsTheListOfAWatchUntilItPublishesAgain(t *testing.T) {
 		l.runInWatch(`publish { "192.168.0.2" }`)
 
 		l.load(watchedSourcePolicy)
-		l.pass(200 * time.Millisecond)
+		l.advance(200 * time.Millisecond)
 		l.expectWatchResult("after the reload", "192.168.0.2:80*1")
 		l.expectLua("name of the source", `return web.sources[1].name`, "registry")
 		l.expectLua("the list has an age", `return web.sources[1].age > 0`, "true")
@@ -210,7 +210,7 @@ func TestAWatchThatEndsWithItsPolicyIsNotLoggedAsFailed(t *testing.T) {
 		if err != nil {
 			l.Fatal(err)
 		}
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 
 		l.expectLogged("source failed", 0)
 	})

@@ -49,11 +49,11 @@ func TestAReplicaThatHasLostItsPrimaryIsReportedButNeverRepaired(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.results, func(t *testing.T) {
 			withActivePolicy(t, replicaSetPolicy(`policy.primary {}`), func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 
 				// A remedy spares a failed replica for a minute after its primary returns, so wait well beyond that.
 				l.run(`results = { ` + tt.results + ` }`)
-				l.pass(4 * time.Minute)
+				l.advance(4 * time.Minute)
 
 				l.expectRepairs("at the end", tt.wantRepairs)
 				l.expectLua("state of b", `return db.servers[2].state`, "down")
@@ -73,10 +73,10 @@ virtual_server "10.0.0.2:80" {
   check = check.lua { every = "1s", fall = 9, function() return results.a and "standby", reason, "refused" end },
 }`
 	withActivePolicy(t, replicaSetPolicy(`policy.primary {}`)+reads, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.run(`results = { a = false, b = "orphaned standby", c = "orphaned standby" }`)
-		l.pass(6 * time.Second)
+		l.advance(6 * time.Second)
 
 		l.expectRepairs("before the check for reads has failed", "a")
 	})
@@ -112,7 +112,7 @@ db = virtual_server "10.0.0.1:80" {
 	for results, want := range tests {
 		t.Run(results, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, results), func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 
 				l.expectLua("the server", `local rs = db.servers[1]`+describeStandby, want)
 			})
@@ -131,17 +131,17 @@ func TestFailingOpenAdmitsNoStandby(t *testing.T) {
 		t.Run(option, func(t *testing.T) {
 			policy := replicaSetPolicy(`policy.standard { ` + option + ` }`)
 			withActivePolicy(t, policy, func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectMembers("at first", onlyA)
 
 				// Now no check reveals a role, so only the former primary may be in rotation.
 				l.load(strings.Replace(policy, `return results[rs.name], reason`, `return false, "wrong password"`, 1))
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				others := strings.TrimPrefix(l.members(shop), onlyA)
 				l.expect("members other than a while all checks fail", others, "")
 
 				l.load(policy + `results = { a = "orphaned standby", b = true, c = false }`)
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 				l.expectMembers("after a switchover", onlyB)
 			})
 		})
@@ -152,7 +152,7 @@ func TestFailingOpenAdmitsNoStandby(t *testing.T) {
 func TestFailingOpenAdmitsOrphansWithTheRightRole(t *testing.T) {
 	policy := replicaSetPolicy(`policy.standard { panic = "50%" }`)
 	withActivePolicy(t, policy+`results = { a = "standby", b = "orphan", c = "orphan" }`, func(l *live) {
-		l.pass(10 * time.Second)
+		l.advance(10 * time.Second)
 
 		l.expectMembers("in panic mode", "192.168.0.2:80*1 192.168.0.3:80*1")
 	})
@@ -177,14 +177,14 @@ func TestADrainIsCutShortWhenItsServerLosesThePrimaryRole(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.policyFunction+" with "+tt.results, func(t *testing.T) {
 			withActivePolicy(t, replicaSetPolicy(tt.policyFunction), func(l *live) {
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 				const openConnections = 1
 				l.connect("192.168.0.1:80", openConnections)
 				l.order(engine.Order{Do: engine.DoDrain, Server: "a"})
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.run(`results = { c = "standby", ` + tt.results + ` }`)
-				l.pass(5 * time.Second)
+				l.advance(5 * time.Second)
 
 				l.expectLua("a is drained", `return db.servers[1].drained`, fmt.Sprint(tt.wantCutOff))
 			})

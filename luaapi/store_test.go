@@ -22,15 +22,15 @@ func TestStoredValuesOutlastAReloadUntilTheyExpire(t *testing.T) {
 		reader = `local n = store.get("n") on("reload", function() store.set("read_at_load", n) end)`
 	)
 	withActivePolicy(t, writer, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		l.load(reader)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("a value after the reload", `return store.get("n")`, "7")
 		l.expectLua("that value while the policy loaded", `return store.get("read_at_load")`, "7")
 		l.expectLua("a value within its TTL", `return store.get("short")`, "1")
 
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectLua("a value without a TTL", `return store.get("n")`, "7")
 		l.expectLua("a value after its TTL", `return store.get("short", "the default")`, "the default")
 	})
@@ -38,10 +38,10 @@ func TestStoredValuesOutlastAReloadUntilTheyExpire(t *testing.T) {
 
 func TestAReplacedPolicyCannotChangeTheStore(t *testing.T) {
 	withActivePolicy(t, `on("start", function() store.set("n", 7) end)`, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		replacedHandle := l.policy.rt.Handle
 		l.load("")
-		l.pass(time.Second)
+		l.advance(time.Second)
 		if !replacedHandle.Over() {
 			l.Fatal("the old policy is still active after a reload")
 		}

@@ -16,11 +16,11 @@ events = ""
 on({ "start", "reload", "start" }, function(ev) events = events .. ev.kind end)
 on({ "start", "reload" }, function() events = "the cancelled handler ran" end):cancel()`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("events at the start", "return events", "start")
 
 		l.load(policy)
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("events after a reload", "return events", "reload")
 	})
 }
@@ -55,7 +55,7 @@ func TestAReloadWarnsOnceOfAStartHandlerThatHasNotRun(t *testing.T) {
 			withActivePolicy(t, original, func(l *live) {
 				l.load(tt.edited)
 				l.load(tt.edited)
-				l.pass(time.Second)
+				l.advance(time.Second)
 
 				l.expectCount("hints in the status", len(l.policyStatus().Hints), tt.wantWarnings)
 				l.expectLogged("start handler has not run", tt.wantWarnings)
@@ -85,7 +85,7 @@ func TestTheFailureOfAHandlerOutlastsAReloadUnlessTheHandlerIsEdited(t *testing.
 			withActivePolicy(t, policy, func(l *live) {
 				expectFailures := func(when string, want int) {
 					l.Helper()
-					l.pass(2 * time.Second)
+					l.advance(2 * time.Second)
 					failures := strings.Join(l.policy.failures(), "\n")
 					l.expectCount("failures "+when, strings.Count(failures, "undone"), want)
 				}
@@ -115,13 +115,13 @@ func TestAnInheritedFailureEndsWhenTheSameFunctionSucceedsForAnotherEvent(t *tes
 		t.Run(name, func(t *testing.T) {
 			policy := "local handler = " + failsUntilRepaired + "\n" + declaration
 			withActivePolicy(t, policy, func(l *live) {
-				l.pass(2 * time.Second)
+				l.advance(2 * time.Second)
 				l.expectCount("failures at first", len(l.policy.failures()), 1)
 
 				l.run(`store.set("repaired", true)`)
 				l.load(policy)
 				l.failChecks("192.168.0.1:80")
-				l.pass(3 * time.Second)
+				l.advance(3 * time.Second)
 
 				l.expect("failures after the events reload and down", strings.Join(l.policy.failures(), "\n"), "")
 			})

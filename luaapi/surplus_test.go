@@ -43,7 +43,7 @@ local function f(...) %s end
 every("1s", function() f(1, 2) end)`
 	t.Run(code, func(t *testing.T) {
 		withActivePolicy(t, fmt.Sprintf(template, code), func(l *live) {
-			l.pass(5 * time.Second)
+			l.advance(5 * time.Second)
 
 			l.expect("warnings", l.surplusWarnings(), want)
 			l.expect("failures", strings.Join(l.policy.failures(), "\n"), "")
@@ -147,15 +147,15 @@ func TestDrainAndMaintenanceTakeOptionsAfterTheReason(t *testing.T) {
 			call := fmt.Sprintf(`web.servers[1]:%s("new kernel", %s)`, method, tt.options)
 			t.Run(call, func(t *testing.T) {
 				withActivePolicy(t, policy, func(l *live) {
-					l.pass(time.Second)
+					l.advance(time.Second)
 
 					l.expectLua("result", "return "+call, "true")
 
-					l.pass(time.Second)
+					l.advance(time.Second)
 					l.expectIn("reason", l.lua(`return web.servers[1].reason`), "new kernel")
 					l.expectNotIn("members within the duration", l.members(shop), inRotation)
 
-					l.pass(2 * time.Second)
+					l.advance(2 * time.Second)
 					l.expectMembers("after the duration", inRotation)
 					l.expect("warnings", l.surplusWarnings(), strings.ReplaceAll(tt.wantWarning, "METHOD", method))
 				})

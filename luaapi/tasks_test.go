@@ -98,7 +98,7 @@ end)`
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, tt.code), func(l *live) {
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 
 				l.expectLua("results", `return results`, tt.want)
 				l.expectLua("seconds", `return seconds`, fmt.Sprint(tt.wantSeconds))
@@ -110,7 +110,7 @@ end)`
 
 func TestWaitRejectsATimeoutThatIsNotADuration(t *testing.T) {
 	withActivePolicy(t, "", func(l *live) {
-		l.pass(time.Second)
+		l.advance(time.Second)
 
 		got := l.lua(`return pcall(wait, spawn(function() end), "soon")`)
 
@@ -138,11 +138,11 @@ end)`
 	for _, call := range []string{`sleep("1s")`, `web.servers[1].weight = 2`, `store.set("n", 1)`} {
 		t.Run(call, func(t *testing.T) {
 			withActivePolicy(t, fmt.Sprintf(template, call), func(l *live) {
-				l.pass(time.Second)
+				l.advance(time.Second)
 
 				// Connecting to no engine is how the engine disconnects a policy.
 				l.policy.rt.Handle.Connect(nil)
-				l.pass(2 * time.Minute)
+				l.advance(2 * time.Minute)
 
 				l.expectLua("the task is done", `return task.done`, "true")
 				l.expectLua("the task has reached its end", `return reached_end`, "false")

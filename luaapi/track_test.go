@@ -42,7 +42,7 @@ func (l *live) trackedItems() string {
 func (l *live) awaitNextRun() {
 	before := l.lua("return runs")
 	for l.lua("return runs") == before {
-		l.pass(10 * time.Millisecond)
+		l.advance(10 * time.Millisecond)
 	}
 }
 
@@ -92,7 +92,7 @@ local app = check.lua { rise = 2, fall = 3, function() runs = runs + 1 return %t
 // If an edited item began as unknown, a reload could cause a failover.
 func TestTrackKeepsItsStateWhenRenamedOrChanged(t *testing.T) {
 	withActivePolicy(t, vrrpTracking(1, `check.interface "lo"`), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		renamed := vrrpTracking(2, `{ { check.interface "lo", name = "link" } }`)
 		l.load(renamed + vrrpTracking(3, `check.interface "lo"`))
@@ -101,7 +101,7 @@ func TestTrackKeepsItsStateWhenRenamedOrChanged(t *testing.T) {
 		l.load(vrrpTracking(2, `{ { check.interface "nosuch0", name = "link" } }`))
 		l.expect("another check under the same name", l.trackedItems(), "link: up")
 
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 		l.expect("after that check has run", l.trackedItems(), "link: down (nosuch0 does not exist)")
 	})
 }
@@ -121,7 +121,7 @@ func TestATrackedCheckIsDownIfItFailsOrCannotRun(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.check, func(t *testing.T) {
 			withActivePolicy(t, vrrpTracking(1, tt.check), func(l *live) {
-				l.pass(10 * time.Second)
+				l.advance(10 * time.Second)
 
 				item := l.policy.Config().VIPs[0].Track()[0]
 				if item.State != engine.StateDown {
@@ -142,11 +142,11 @@ on("down", function() events = events + 1 end)
 `
 	const track = `{ check.interface "lo", check.lua { function(rs) target = rs return false, "no" end } }`
 	withActivePolicy(t, handlers+vrrpTracking(1, track), func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		// Whatever this call returns, it must have no effect.
 		l.lua(`target:drain "why"`)
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expect("items after the policy's drain", l.trackedItems(), "interface lo: up; lua: down (no)")
 		l.expectLua("server events", "return events", "0")
 		l.expectCount("virtual servers in the status", len(l.policyStatus().Services), 0)
@@ -184,7 +184,7 @@ func TestATrackedTTLCheckTakesReportsByTheNamesOfItsInstanceAndItem(t *testing.T
 func TestAPolicyMayStillDefineACheckNamedProcess(t *testing.T) {
 	const definition = `check.define("process", {}, function() return false, "the policy's own" end) `
 	withActivePolicy(t, definition+vrrpTracking(1, "check.process {}"), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expect("items", l.trackedItems(), "process: down (the policy's own)")
 	})
@@ -241,7 +241,7 @@ func TestTrackReverseInvertsTheStateAndTheWeight(t *testing.T) {
   { check.interface "nosuch0", name = "b", reverse = true },
 }`
 	withActivePolicy(t, vrrpTracking(1, track), func(l *live) {
-		l.pass(3 * time.Second)
+		l.advance(3 * time.Second)
 
 		l.expect("items", l.trackedItems(), "a: down, weight -10 (its check passes, and reverse is set); b: up")
 	})

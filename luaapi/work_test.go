@@ -42,11 +42,11 @@ func withBusyPolicy(t *testing.T, f func(l *live)) {
 	t.Helper()
 	withActivePolicy(t, "", func(l *live) {
 		l.load(busyPolicy)
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.failChecks("192.168.0.1:80")
-		l.pass(5 * time.Second)
+		l.advance(5 * time.Second)
 		l.passChecks("192.168.0.1:80")
-		l.pass(20 * time.Second)
+		l.advance(20 * time.Second)
 		f(l)
 	})
 }
@@ -129,7 +129,7 @@ func TestAnOperatorCancelsEachKindOfWorkOnce(t *testing.T) {
 	withBusyPolicy(t, func(l *live) {
 		for _, name := range names {
 			l.cancelWork(name)
-			l.pass(0)
+			l.advance(0)
 
 			_, err := l.engine.CancelWork(l.Context(), engine.JobRequest{Name: name, By: "maria"})
 			if err == nil {
@@ -146,7 +146,7 @@ func TestAnOperatorCancelsEachKindOfWorkOnce(t *testing.T) {
 		l.expectIn("history of the job", l.entries(journal.JobInterrupted), jobEntry)
 
 		// Cancelling a run of the job leaves its schedule in place, but the cancelled timer never fires.
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectIn("work a minute later", l.work(), "job nightly")
 		l.expectLogged("too late", 0)
 	})
@@ -155,7 +155,7 @@ func TestAnOperatorCancelsEachKindOfWorkOnce(t *testing.T) {
 func TestAReloadReportsWhatItCancels(t *testing.T) {
 	withBusyPolicy(t, func(l *live) {
 		l.load("")
-		l.pass(0)
+		l.advance(0)
 
 		for _, line := range []string{"3", "5", "6", "8", "9", "12"} {
 			l.expectIn("log", l.logged.String(), "policy.lua:"+line)
@@ -183,11 +183,11 @@ on("down", remedy { function()
   sleep "1h"
 end })`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 		l.expect("work while all servers are up", l.work(), "")
 
 		l.failChecks("192.168.0.1:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		withoutAge, _, _ := strings.Cut(l.work(), " for ")
 		l.expect("work during a repair", withoutAge, "remedy policy.lua:2, 192.168.0.1:80, waiting at policy.lua:3")
 	})
@@ -198,18 +198,18 @@ func TestACancelledRepairEndsItsDrainAndIsRetried(t *testing.T) {
 on("down", remedy { backoff = "1m", function(ev) ev.server:drain() sleep "1h" end })`
 	const serverState = `return web.servers[1].state`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(5 * time.Minute)
+		l.advance(5 * time.Minute)
 		l.failChecks("192.168.0.1:80")
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 		l.expectLua("state during the repair", serverState, "draining")
 
 		l.cancelWork("policy.lua:2")
-		l.pass(time.Second)
+		l.advance(time.Second)
 		l.expectLua("state after the cancellation", serverState, "down")
 		l.expect("problems", l.problemsNamed(model.ProblemFunctionFailed), "")
 		l.expectIn("history", l.entries(journal.RemedyFailed), "an operator has cancelled it")
 
-		l.pass(2 * time.Minute)
+		l.advance(2 * time.Minute)
 		l.expectLua("state during the next repair", serverState, "draining")
 	})
 }
@@ -224,22 +224,22 @@ cron("1 * * * *", { name = "nightly", timeout = "30m" }, roll { service = web, f
 		wantCause string
 	}{
 		{"cancelled", func(l *live) { l.cancelWork("nightly") }, "cancelled by maria"},
-		{"timed out", func(l *live) { l.pass(30 * time.Minute) }, "after 30m0s"},
+		{"timed out", func(l *live) { l.advance(30 * time.Minute) }, "after 30m0s"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, policy, func(l *live) {
-				l.pass(5 * time.Minute)
+				l.advance(5 * time.Minute)
 				l.expect("problem during the roll", l.problemsNamed(model.ProblemRollStopped), "")
 
 				tt.interrupt(l)
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 				problem := l.problemsNamed(model.ProblemRollStopped)
 				l.expectIn("server of the problem", problem, "192.168.0.1:80: ")
 				l.expectIn("cause of the problem", problem, tt.wantCause)
 
 				l.order(engine.Order{Do: engine.DoResume, Server: "192.168.0.1:80"})
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 				l.expect("problem after the resume", l.problemsNamed(model.ProblemRollStopped), "")
 			})
 		})
@@ -260,7 +260,7 @@ func TestADrainReplacesOnlyTheMaintenanceOfTheSameOwner(t *testing.T) {
 				l.run(`web.servers[1]:maintenance()`)
 
 				l.run(`web.servers[1]:drain ` + tt.drainOptions)
-				l.pass(time.Minute)
+				l.advance(time.Minute)
 
 				l.expectLua("state", `return web.servers[1].state`, tt.wantState)
 			})
@@ -311,12 +311,12 @@ func TestAReloadWaitsOnlyForRunningWorkAndNotForEver(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, "", func(l *live) {
 				l.load(tt.policy)
-				l.pass(30 * time.Second)
+				l.advance(30 * time.Second)
 
 				requested := time.Now()
 				l.policy.DelayReload(requested.Add(deadline))
 				for l.policy.DelaysReload() && time.Since(requested) < time.Hour {
-					l.pass(time.Second)
+					l.advance(time.Second)
 				}
 
 				l.expect("delay", time.Since(requested).String(), tt.wantDelay.String())
@@ -337,7 +337,7 @@ web = virtual_server "10.0.0.1:80" {
   real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80",
 }`
 	withActivePolicy(t, policy, func(l *live) {
-		l.pass(time.Minute)
+		l.advance(time.Minute)
 
 		cancelled := l.cancelWork("policy.lua:1")
 
