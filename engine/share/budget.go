@@ -14,6 +14,9 @@ const (
 
 // A budget limits writes that can wait. etcd keeps every version of a key until it is compacted, and weights
 // may change all the time.
+//
+// Records are sent in batches: one that begins while budget is left takes all that wait, and delays the next batch for
+// as long as its size demands. Each batch costs every director a pass over the pool, however few records it has.
 type budget struct {
 	spent time.Time // the budget up to this time is used
 }
@@ -26,4 +29,12 @@ func (b *budget) spend(w etcd.Write) {
 	}
 	size := keyOverhead + len(w.Key) + len(w.Value)
 	b.spent = b.spent.Add(time.Duration(size) * time.Second / budgetRate)
+}
+
+// limitDelay forgives what was spent beyond the next budgetBurst, so that the next batch waits no longer than that.
+func (b *budget) limitDelay() {
+	latest := time.Now().Add(budgetBurst)
+	if b.spent.After(latest) {
+		b.spent = latest
+	}
 }

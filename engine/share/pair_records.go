@@ -56,28 +56,36 @@ func (g *Group) adoptRecords() {
 	}
 }
 
-// commit gives each unsent record a version. Those of PutSoon wait for their budget, or else two policies that compute
-// different weights would correct each other as fast as they can.
+// commit gives a version to each unsent record that is due, which makes it part of the state that peers get.
 func (g *Group) commit() {
 	before := g.writes
-	for _, r := range []*Records{g.Orders, g.Values} {
-		for k, s := range r.unsent {
-			if s.Origin == putSoon && !r.budget.isLeft() {
-				continue
-			}
-			if s.Origin == putSoon {
-				r.budget.spend(etcd.Write{Key: r.path(k), Value: s.Unsent.Value})
-			}
-			g.writes++
-			g.ledger.seen[g.ledger.writer]++
-			version := g.ledger.last()
-			version.Rank = r.rankOf(s)
-			r.replace(k, *s.Unsent, version)
-		}
-	}
+	g.Orders.commit()
+	g.Values.commit()
 	if g.writes != before {
 		g.saveSeen()
 	}
+}
+
+// commit is [Group.commit] for one kind of records. Those of PutSoon wait for their budget, or else two policies that
+// compute different weights would correct each other as fast as they can.
+func (r *Records) commit() {
+	g := r.g
+	hasBudget := r.budget.isLeft()
+	for k, s := range r.unsent {
+		if s.Origin == putSoon && !hasBudget {
+			continue
+		}
+		if s.Origin == putSoon {
+			r.budget.spend(etcd.Write{Key: r.path(k), Value: s.Unsent.Value})
+		}
+		g.writes++
+		g.ledger.seen[g.ledger.writer]++
+		version := g.ledger.last()
+		version.Rank = r.rankOf(s)
+		r.replace(k, *s.Unsent, version)
+	}
+	// Unlike etcd, peers keep no old versions, so a large batch need not hold up the next one for minutes.
+	r.budget.limitDelay()
 }
 
 // rankOf ranks an unsent record by the rules of [Records].

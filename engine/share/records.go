@@ -180,8 +180,8 @@ func (r *Records) Put(k Key, value []byte, ttl time.Duration) {
 	r.g.locked(func() { r.set(k, value, ttl, put) })
 }
 
-// PutSoon is Put for a record that may change all the time. Such writes wait for a budget, and only the
-// last value is written. It yields to what another director has set later.
+// PutSoon is Put for a record that may change all the time. Such writes wait for a budget and leave in batches, and
+// only the last value is written. It yields to what another director has set later.
 func (r *Records) PutSoon(k Key, value []byte, ttl time.Duration) {
 	r.g.locked(func() { r.set(k, value, ttl, putSoon) })
 }

@@ -97,9 +97,10 @@ func (r *Records) isTakingBack(s *slot) bool {
 const takeBackPause = lastRetry + time.Second
 
 // mustWait reports whether an unsent record is left for a later batch. Each renewal of the lease starts one.
-func (r *Records) mustWait(s *slot) bool {
+// hasBudget says whether budget was left when the present batch began.
+func (r *Records) mustWait(s *slot, hasBudget bool) bool {
 	if s.Origin == putSoon {
-		return !r.budget.isLeft()
+		return !hasBudget
 	}
 	return r.isTakingBack(s) && !s.forced && time.Since(r.g.listed) < takeBackPause
 }
@@ -113,11 +114,12 @@ func (r *Records) dropUnsent(k Key, s *slot) {
 
 func (r *Records) write(b *batch) {
 	r.tidy()
+	hasBudget := r.budget.isLeft()
 	for k, s := range r.unsent {
 		if b.isFull() {
 			return
 		}
-		if r.mustWait(s) {
+		if r.mustWait(s, hasBudget) {
 			continue
 		}
 		unsent, sent := s.Unsent, *s.Unsent
