@@ -45,32 +45,37 @@ func evidenceOf(result checks.Result) evidence {
 	return replied
 }
 
-// isolation records whether the director is isolated. Its times are zero until the event has happened.
+// isolation records whether the director is isolated.
+//
+// Isolation begins with a hold, during which failures are ignored. The hold ends with the first reply, when rule.Hold
+// has passed, or when a reload changes the rule. Only a reply shows that the network is back, so the owner is notified
+// of the end at the first reply, even if the hold has ended earlier.
 type isolation struct {
 	rule model.Isolation
 
-	// lastReply is when any server last replied.
+	// lastReply is when any server last replied, or zero if none has.
 	lastReply time.Time
 
-	// since is when the current isolation began. It is zero while the director is not isolated.
+	// since is when the director became isolated. It is zero before that, and again once a server has replied.
 	since time.Time
 
-	// restoredAt is when a reply last ended an isolation.
+	// restoredAt is when a reply last ended a hold, or zero if none has.
 	restoredAt time.Time
 
-	// holdExpired is true if an isolation has lasted longer than rule.Hold. Failures then count again, and no new
-	// isolation begins until a server has replied.
+	// isHolding is true during the hold, which holdTimer ends after rule.Hold.
+	isHolding bool
+	holdTimer schedule.Func
+
+	// holdExpired is true if holdTimer has ended the hold. No new hold begins until a server has replied or the rule
+	// has changed.
 	holdExpired bool
-	holdTimer   schedule.Func
 }
 
 func (i *isolation) isEnabled() bool { return i.rule != model.Isolation{} }
 
-func (i *isolation) isActive() bool { return !i.since.IsZero() }
-
 // problem describes the current isolation for the status. It returns "" if there is none.
 func (i *isolation) problem(now time.Time) string {
-	if !i.isActive() {
+	if !i.isHolding {
 		return ""
 	}
 	const format = "no server has responded for %v, the director may have lost its network; " +
@@ -91,10 +96,12 @@ type outage struct {
 // startedAfter reports whether a check that was up stopped getting replies after t. The outage may be nil.
 func (o *outage) startedAfter(t time.Time) bool { return o != nil && o.wasUp && o.since.After(t) }
 
-// IsIsolated reports whether no server responds, so that failures do not count.
-func (s *Set) IsIsolated(time.Time) bool { return s.isolation.isActive() }
+// IsIsolated reports whether failures are being ignored because no server responds. It is false once the hold has
+// expired; see [Set.HasGivenUpIsolation]. The argument is unused, and remains because the signature is released.
+func (s *Set) IsIsolated(time.Time) bool { return s.isolation.isHolding }
 
-// HasGivenUpIsolation reports whether the servers have been silent for so long that failures count again.
+// HasGivenUpIsolation reports whether the servers have been silent for so long that failures count again. The owner is
+// not notified when that happens, because the network is no more back than before.
 func (s *Set) HasGivenUpIsolation() bool { return s.isolation.holdExpired }
 
 // RevertFailures makes a check up again if it stopped getting replies after the given time, and returns when the
@@ -113,19 +120,22 @@ func (m *Monitor) RevertFailures(after time.Time) (since time.Time) {
 	return m.outage.since
 }
 
-// updateIsolation begins or ends isolation after a result, and reports whether the result counts. A failure does not
-// count during isolation, or if its run began before the isolation ended.
-func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (counts bool) {
-	if !s.isolation.isEnabled() || m.local {
-		return true
+// updateIsolation begins or ends isolation after a result, and reports whether to ignore that result. A failure is
+// ignored during the hold, and also if its run began before the reply that ended the hold.
+func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (ignore bool) {
+	if m.local {
+		return false
 	}
 
+	// Replies are recorded even while the detection is disabled, because a reload can switch it on or off at any time.
 	found := evidenceOf(result)
 	if found == replied {
-		s.leaveIsolation(now)
-		s.isolation.lastReply = now
+		s.recordReply(now)
 		m.outage = nil
-		return true
+		return false
+	}
+	if !s.isolation.isEnabled() {
+		return false
 	}
 
 	isFailure := result.Outcome == checks.Fail
@@ -133,7 +143,7 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 
 	// The run began while the network was still lost, so a failure says nothing about the server.
 	if startedAt.Before(s.isolation.restoredAt) {
-		return !isFailure
+		return isFailure
 	}
 	if found == noReply {
 		m.beginOutage(now, s.isolation.restoredAt)
@@ -141,7 +151,7 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 			s.enterIsolation(now)
 		}
 	}
-	return !isFailure || !s.isolation.isActive()
+	return isFailure && s.isolation.isHolding
 }
 
 // beginOutage records a missing reply. An existing outage continues, unless it dates from before the network was last
@@ -159,7 +169,7 @@ func (m *Monitor) wouldGoDown(result checks.Result) bool {
 // looksIsolated reports whether an outage that is about to take a check down should begin isolation instead. That is so
 // if no server has replied since the outage began, and enough hosts and virtual servers have outages too.
 func (s *Set) looksIsolated(current *outage) bool {
-	mayBegin := !s.isolation.isActive() && !s.isolation.holdExpired
+	mayBegin := !s.isolation.isHolding && !s.isolation.holdExpired
 	isAllSilent := s.isolation.lastReply.Before(current.since)
 	if !mayBegin || !isAllSilent {
 		return false
@@ -195,6 +205,7 @@ func (s *Set) hasOutagesIn(minHosts, minServices int) bool {
 
 func (s *Set) enterIsolation(now time.Time) {
 	s.isolation.since = now
+	s.isolation.isHolding = true
 	s.Log.Error("no server responds; assuming the director lost its network and keeping servers in rotation",
 		"max", s.isolation.rule.Hold)
 	s.owner.IsolationChanged(IsolationChange{Isolated: true, LastReply: s.isolation.lastReply, At: now})
@@ -207,36 +218,52 @@ func (s *Set) enterIsolation(now time.Time) {
 		}
 	}
 
-	s.isolation.holdTimer.Run = s.giveUpIsolation
+	s.isolation.holdTimer.Run = s.expireHold
 	s.Queue.Schedule(&s.isolation.holdTimer, now.Add(s.isolation.rule.Hold))
 }
 
-func (s *Set) giveUpIsolation(time.Time) {
-	s.isolation.since = time.Time{}
+// expireHold lets failures count again after rule.Hold, because the servers may really have failed.
+func (s *Set) expireHold(time.Time) {
+	s.isolation.isHolding = false
 	s.isolation.holdExpired = true
 	s.Log.Warn("still no server responds; timeouts take servers down again")
 }
 
-// leaveIsolation is called for each reply, whether the director is isolated or not.
-func (s *Set) leaveIsolation(now time.Time) {
-	s.isolation.holdExpired = false
-	if !s.isolation.isActive() {
-		return
+// recordReply notes that a server has replied, which ends isolation.
+func (s *Set) recordReply(now time.Time) {
+	if !s.isolation.since.IsZero() {
+		s.leaveIsolation(now)
 	}
-
-	duration := now.Sub(s.isolation.since).Round(time.Millisecond)
-	s.Log.Info("a server responds again; health checks are back to normal", "lost", duration)
-	s.isolation.since = time.Time{}
-	s.isolation.restoredAt = now
-	s.Queue.Remove(&s.isolation.holdTimer)
-	s.owner.IsolationChanged(IsolationChange{LastReply: s.isolation.lastReply, At: now})
+	s.isolation.lastReply = now
 }
 
-// setIsolationRule ends the current isolation if the rule has changed.
-func (s *Set) setIsolationRule(rule model.Isolation) {
-	if s.isolation.rule == rule {
-		return
+// leaveIsolation ends the hold if it still lasts, and notifies the owner that the network is back.
+func (s *Set) leaveIsolation(now time.Time) {
+	duration := now.Sub(s.isolation.since).Round(time.Millisecond)
+	s.Log.Info("a server responds again; health checks are back to normal", "lost", duration)
+
+	// The owner reverts the failures after LastReply. If the hold has ended earlier, they have counted and must stand.
+	change := IsolationChange{LastReply: now, At: now}
+	if s.isolation.isHolding {
+		change.LastReply = s.isolation.lastReply
+		s.isolation.restoredAt = now
 	}
+	s.isolation.since = time.Time{}
+	s.resetHold()
+	s.owner.IsolationChanged(change)
+}
+
+// setIsolationRule ends the hold if the rule has changed. If the servers stay silent, the new rule may begin another.
+func (s *Set) setIsolationRule(rule model.Isolation) {
+	if s.isolation.rule != rule {
+		s.isolation.rule = rule
+		s.resetHold()
+	}
+}
+
+// resetHold ends the hold, and allows a new one to begin.
+func (s *Set) resetHold() {
 	s.Queue.Remove(&s.isolation.holdTimer)
-	s.isolation = isolation{rule: rule}
+	s.isolation.isHolding = false
+	s.isolation.holdExpired = false
 }

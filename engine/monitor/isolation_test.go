@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -95,5 +96,54 @@ func TestARefusedConnectionEndsIsolation(t *testing.T) {
 	}
 	if got := loop.isolationChanges[1]; got.Isolated {
 		t.Errorf("got %+v, want the end of isolation", got)
+	}
+}
+
+// isolationOf returns the config of newIsolatedLoop with another rule.
+func isolationOf(rule model.Isolation) model.Config {
+	return model.Config{Services: make([]model.Service, 4), Isolation: rule}
+}
+
+func TestTheFirstReplyIsReportedEvenIfFailuresCountAgain(t *testing.T) {
+	longerHold := model.Isolation{Hosts: 3, Services: 2, Hold: time.Hour}
+	tests := []struct {
+		name        string
+		stopHolding func(*Set)
+	}{
+		{"the hold expires", func(s *Set) { s.isolation.holdTimer.Run(noon.Add(time.Minute)) }},
+		{"a reload changes the rule", func(s *Set) { s.Configure(isolationOf(longerHold)) }},
+		{"a reload disables the detection", func(s *Set) { s.Configure(isolationOf(model.Isolation{})) }},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			loop := newIsolatedLoop()
+			tt.stopHolding(loop.set)
+			loop.isolationChanges = nil
+			repliedAt := noon.Add(time.Hour)
+
+			loop.set.Report(loop.set.all[0], passed, repliedAt)
+			loop.set.Report(loop.set.all[1], passed, repliedAt.Add(time.Second))
+
+			// The failures have counted, so LastReply must leave the owner none to revert.
+			want := []IsolationChange{{LastReply: repliedAt, At: repliedAt}}
+			if got := loop.isolationChanges; !slices.Equal(got, want) {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+		})
+	}
+}
+
+// Without the time of the last reply, the owner would also revert the failures of servers that died long ago.
+func TestANewRuleKeepsTheTimeOfTheLastReply(t *testing.T) {
+	loop := newIsolatedLoop()
+	loop.isolationChanges = nil
+	loop.set.Configure(isolationOf(model.Isolation{Hosts: 3, Services: 2, Hold: time.Hour}))
+	timedOutAt := noon.Add(10 * time.Second)
+
+	loop.set.Report(loop.set.all[3], timedOut, timedOutAt)
+
+	want := []IsolationChange{{Isolated: true, LastReply: noon, At: timedOutAt}}
+	if got := loop.isolationChanges; !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

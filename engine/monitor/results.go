@@ -19,8 +19,7 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 	if m.check.Tracked {
 		result = AsTracked(result)
 	}
-	counts := s.updateIsolation(m, result, now)
-	m.resultIgnored = !counts
+	m.resultIgnored = s.updateIsolation(m, result, now)
 	result = m.applyExcuse(result)
 	m.storeResult(result, now, s.results)
 	m.countResult(result)

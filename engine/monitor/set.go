@@ -35,8 +35,8 @@ type Owner interface {
 	// Checked is called after each result of a check, once for each server that shares the check.
 	Checked(Checked)
 
-	// IsolationChanged is called when the director seems to have lost its network, and when it has it back. In the
-	// first case the owner should undo the failures since the last reply with [Monitor.RevertFailures].
+	// IsolationChanged is called when the director seems to have lost its network, and at the first reply after
+	// that. In both cases the owner should pass LastReply to [Monitor.RevertFailures].
 	IsolationChanged(IsolationChange)
 }
 
@@ -57,7 +57,8 @@ type Checked struct {
 type IsolationChange struct {
 	Isolated bool
 
-	// LastReply is when a server last replied before At.
+	// LastReply is when a server last replied before At, so later failures are blamed on the director's network. It
+	// equals At if isolation ends after failures have begun to count again, because those failures stand.
 	LastReply time.Time
 	At        time.Time
 }
