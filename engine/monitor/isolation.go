@@ -23,6 +23,7 @@ const (
 	// external programs.
 	inconclusive evidence = iota
 
+	// noReply means that the check needed a reply, and failed for lack of one.
 	noReply
 
 	// replied covers any reply. Even a refused connection proves that the network works.
@@ -30,19 +31,22 @@ const (
 )
 
 func evidenceOf(result checks.Result) evidence {
-	if result.NoReply || result.Outcome == checks.Unknown {
+	// Result.NoReply marks a pass that needed no reply, as of a UDP check. Silence is normal for such a check.
+	passedWithoutReply := result.NoReply
+	if passedWithoutReply || result.Outcome == checks.Unknown {
 		return inconclusive
 	}
 	if isPassing(result.Outcome) {
 		return replied
 	}
+
 	switch result.Cause {
 	case checks.Timeout, checks.Unreachable:
 		return noReply
-	case checks.Exit, checks.Signal, checks.Verdict, checks.NoCause:
-		return inconclusive
+	case checks.Refused, checks.TLS, checks.Protocol, checks.Status, checks.Header, checks.Body:
+		return replied
 	}
-	return replied
+	return inconclusive
 }
 
 // isolation records whether the director is isolated.

@@ -30,6 +30,8 @@ func TestWhatAResultSaysAboutTheNetwork(t *testing.T) {
 		{"a program that was killed", failure(checks.Signal), inconclusive},
 		{"a function's verdict", failure(checks.Verdict), inconclusive},
 		{"an error on the director", checks.Result{Cause: checks.Local}, inconclusive},
+		{"a failure on the director", failure(checks.Local), inconclusive},
+		{"a failure of a script", failure(checks.Script), inconclusive},
 	}
 	for _, tt := range tests {
 		if got := evidenceOf(tt.result); got != tt.want {
