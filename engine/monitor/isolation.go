@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"time"
@@ -84,7 +85,8 @@ func (i *isolation) problem(now time.Time) string {
 	}
 	const format = "no server has responded for %v, the director may have lost its network; " +
 		"servers stay in rotation for at most %v"
-	return fmt.Sprintf(format, now.Sub(i.since).Round(time.Second), i.rule.Hold)
+	silentSince := cmp.Or(i.lastReply, i.since)
+	return fmt.Sprintf(format, now.Sub(silentSince).Round(time.Second), i.rule.Hold)
 }
 
 // An outage is a time in which one check gets no replies. It keeps what [Monitor.RevertFailures] needs to restore.

@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -147,5 +148,15 @@ func TestANewRuleKeepsTheTimeOfTheLastReply(t *testing.T) {
 	want := []IsolationChange{{Isolated: true, LastReply: noon, At: timedOutAt}}
 	if got := loop.isolationChanges; !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestTheProblemCountsTheSilenceFromTheLastReply(t *testing.T) {
+	loop := newIsolatedLoop()
+
+	got := loop.set.Problem(noon.Add(10 * time.Second))
+
+	if want := "no server has responded for 10s,"; !strings.HasPrefix(got, want) {
+		t.Errorf("got %q, want it to begin with %q", got, want)
 	}
 }
