@@ -80,7 +80,12 @@ func (s *Set) ignoreBlockedReply(m *Monitor, result checks.Result) checks.Result
 		return result
 	}
 
-	vip := server.Service().Spec.Addr.Addr()
+	service := server.Service().Spec
+	vip := service.Addr.Addr()
+	if service.FWMark != 0 {
+		// A firewall mark has no address, so the check names the virtual IP that it connects to.
+		vip = m.check.Target(m.addr()).Addr()
+	}
 	if reason := s.Machine.Unheard(vip); reason != "" {
 		result.Outcome = checks.Unknown
 		result.Cause = checks.Local

@@ -134,3 +134,18 @@ func TestATimeoutIsIgnoredOnlyIfTheDirectorDropsTheReply(t *testing.T) {
 		}
 	}
 }
+
+func TestTheReplyForAFirewallMarkComesFromTheAddressOfTheCheck(t *testing.T) {
+	const vip = "10.0.0.7"
+	probe := checks.TCP{Route: checks.Route{Addr: netip.MustParseAddr(vip)}}
+	m := monitorOf("192.168.0.1", ipvs.Direct, model.Check{Probe: probe, ViaService: true})
+	m.servers[0].Service().Spec.ServiceKey = ipvs.MarkKey(5, ipvs.INET)
+	set := &Set{Env: Env{Machine: fakeMachine{vip}}}
+
+	got := set.ignoreBlockedReply(m, timedOut)
+
+	want := checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: droppedReason}
+	if got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
