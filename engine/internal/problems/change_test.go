@@ -49,6 +49,8 @@ func TestWhatTheHistoryRecords(t *testing.T) {
 		{"an end", endOf(degraded), entry(shopPolicy, journal.Cleared, "server-degraded")},
 		{"a silence", dismissalOf(degraded), entry(shopPolicy, journal.Cleared, "server-degraded was silenced")},
 		{"a kind that has its own events", beginningOf(down), nil},
+		{"the end of such a kind", endOf(down), nil},
+		{"a silence of such a kind", dismissalOf(down), entry(shopPolicy, journal.Cleared, "server-down was silenced")},
 		{
 			"a finding", beginningOf(finding),
 			entry("the director", journal.Problem, "rp-filter: replies are dropped (rp_filter is 1)"),

@@ -9,8 +9,8 @@ import (
 
 // Record adds the change to the event history, which luavs events prints.
 func (c Change) Record(history *journal.Journal) {
-	// A server that goes down, for example, is already recorded when its state changes.
-	if c.Problem.Name.Kind().HasOwnEvents {
+	// A server that goes down, for example, is already recorded when its state changes. No such event marks a silence.
+	if c.Problem.Name.Kind().HasOwnEvents && !c.Dismissed {
 		return
 	}
 
