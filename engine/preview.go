@@ -74,6 +74,11 @@ func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table)
 		}
 	}
 
+	// A cancelled check says nothing about its server, so the steps would remove servers that may be healthy.
+	if p.Probe && ctx.Err() != nil {
+		return nil, fmt.Errorf("%s: the checks were interrupted: %w", c.Name, ctx.Err())
+	}
+
 	// Services without a policy function are decided first, because a policy function may read their rotation.
 	var before, desired ipvs.Table
 	var failed []error

@@ -320,3 +320,15 @@ func TestAPreviewNotesWhyTheDaemonWouldKeepAServerOutOrIn(t *testing.T) {
 		})
 	}
 }
+
+func TestAPreviewWhoseProbesAreCancelledHasNoSteps(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	steps, err := Preview(ctx, farm(fails), tabletest.Table("1 wrr: 1=1 2=3"), withProbes)
+
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got the error %v, want %v", err, context.Canceled)
+	}
+	expectSteps(t, steps, "")
+}
