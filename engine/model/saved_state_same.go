@@ -2,8 +2,12 @@ package model
 
 import "slices"
 
-// Same reports whether other is so close to k that it need not be saved. Reasons and the times of check results are
-// ignored: they change with every run, and would cause a write to disk each time. It is false if either state is nil.
+// Same reports whether two saved states of a service are so alike that replacing one with the other is not worth a
+// write to disk. It is false if either state is nil.
+//
+// It ignores the fields that can change with every run of a check or of the policy function, such as the time, reason
+// and memory of a check result. TestOnlyListedFieldsAreIgnored names all of them, and fails if a new field is neither
+// compared in this file nor listed there.
 func (k *Kept) Same(other *Kept) bool {
 	if k == nil || other == nil {
 		return false
@@ -52,6 +56,8 @@ func (k KeptServer) same(other KeptServer) bool {
 		slices.EqualFunc(k.Checks, other.Checks, KeptCheck.same)
 }
 
+// same compares Streak and Lean too. They change only during the few runs that lead to another state, and are zero
+// while the results agree with the state.
 func (k KeptCheck) same(other KeptCheck) bool {
 	return k.ID == other.ID &&
 		k.State == other.State &&

@@ -2,8 +2,12 @@ package model
 
 import (
 	"encoding/json"
+	"net/netip"
 	"os"
+	"reflect"
+	"strings"
 	"testing"
+	"time"
 
 	"luavs/checks"
 	"luavs/engine/health"
@@ -70,6 +74,57 @@ func TestNewReasonsAndRunTimesNeedNotBeSaved(t *testing.T) {
 		"decision": `"at": ` + someTime,
 	})
 	expect(t, "same", decodeKept(t, nil).Same(changed), true)
+}
+
+// setNonZero gives a variable some value other than its zero value.
+func setNonZero(v reflect.Value) {
+	switch {
+	case v.Type() == reflect.TypeFor[time.Time]():
+		v.Set(reflect.ValueOf(time.Unix(1, 0)))
+	case v.Type() == reflect.TypeFor[netip.AddrPort]():
+		v.Set(reflect.ValueOf(web1))
+	case v.Kind() == reflect.Struct:
+		setNonZero(v.Field(0))
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+	case v.Kind() == reflect.String:
+		v.SetString("a")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	default:
+		v.Set(reflect.ValueOf(1).Convert(v.Type()))
+	}
+}
+
+// ignoredBy returns the names of the fields whose change a comparison does not notice, separated by spaces.
+func ignoredBy[T any](same func(T, T) bool) string {
+	var names []string
+	structType := reflect.TypeFor[T]()
+	for i := range structType.NumField() {
+		var zero, changed T
+		setNonZero(reflect.ValueOf(&changed).Elem().Field(i))
+		if same(zero, changed) {
+			names = append(names, structType.Field(i).Name)
+		}
+	}
+	return strings.Join(names, " ")
+}
+
+// A new field that the comparison forgets would be saved only together with some other change.
+func TestOnlyListedFieldsAreIgnored(t *testing.T) {
+	sameKept := func(a, b Kept) bool { return a.Same(&b) }
+
+	expect(t, "Kept", ignoredBy(sameKept), "QuorumTold")
+	expect(t, "KeptServer", ignoredBy(KeptServer.same), "Reason Held")
+	expect(t, "KeptCheck", ignoredBy(KeptCheck.same), "Reason Cause Memory At")
+	expect(t, "KeptDrain", ignoredBy(KeptDrain.same), "Why")
+	expect(t, "DecisionRecord", ignoredBy(DecisionRecord.same), "At Problem Floor")
+	expect(t, "KeptStep", ignoredBy(KeptStep.same), "")
+	expect(t, "Mark", ignoredBy(Mark.same), "")
+	expect(t, "Absent", ignoredBy(Absent.same), "")
+	expect(t, "Startup", ignoredBy(Startup.same), "")
 }
 
 func TestAMissingPartDiffersFromAnEmptyOne(t *testing.T) {
