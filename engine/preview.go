@@ -24,26 +24,33 @@ import (
 const previewConcurrency = 64
 
 // Preview returns the steps that activating c would take on a kernel with the given table, without taking them. The
-// steps lead to the table that the daemon settles on once drains and max_change have run their course.
+// steps lead to the table that the daemon settles on, so they include removals that a drain or a limit would delay.
 //
-// By default each server counts as up, and discovery sources are assumed to list the servers in the kernel. With probe,
-// each source and each check runs once, except that data-path checks count as passed. The error names the services
-// whose policy function fails; their steps are left out. See [PreviewPaths] for the services of data-path checks.
+// If probe is false, each server counts as up, and discovery sources are assumed to list the servers in the kernel. If
+// it is true, each source and each check runs once, except that checks through IPVS count as passed.
+//
+// The steps cover only the services that c declares. [Running.Gone] deletes those that it no longer declares, and
+// [PreviewPaths] covers the private services of checks through IPVS.
+//
+// If the policy function of a service fails, the error names the service, and only its steps are left out. If ctx is
+// cancelled during the probes, there are no steps at all.
 func Preview(ctx context.Context, c model.Config, table ipvs.Table, probe bool) ([]plan.Step, error) {
 	return Previewer{Probe: probe}.Preview(ctx, c, table)
 }
 
 // A Previewer is [Preview] with more settings.
 type Previewer struct {
-	// Sysctls holds the settings of the kernel.
+	// Sysctls holds the kernel's IPVS settings, on which some rules of rotation depend.
 	Sysctls hint.Sysctls
+
 	// Probe makes each source and each check run once.
 	Probe bool
-	// Probed, if not nil, receives the results of each service's sources and checks.
+
+	// Probed, if not nil, receives the results of each service's sources and checks. It is called only if Probe is set.
 	Probed func(*model.ServiceView)
 
-	// Running describes the daemon. The drains, weights and servers that were set there outlast a reload, so the
-	// preview includes them.
+	// Running holds the drains, weights and servers that were set in the running daemon, if there is one. They outlast
+	// a reload, so the preview includes them.
 	Running Running
 
 	// Noted, if not nil, receives a sentence for each server that does not get what the policy alone would give it.
@@ -51,8 +58,8 @@ type Previewer struct {
 }
 
 // Preview returns the steps that c would take, see [Preview].
-func (p Previewer) Preview(ctx context.Context, c model.Config, have ipvs.Table) ([]plan.Step, error) {
-	kernel := plan.ByKey(have)
+func (p Previewer) Preview(ctx context.Context, c model.Config, table ipvs.Table) ([]plan.Step, error) {
+	kernel := plan.ByKey(table)
 	maintenance := window.MaintenanceAt(c.Windows, time.Now())
 	var views previewViews
 	if c.Handle != nil {
@@ -112,35 +119,51 @@ func (p Previewer) prepare(ctx context.Context, s *service, maintenance window.M
 		s.members = plan.Destinations(s.actual)
 	}
 
-	var sources []model.SourceView
-	running := p.Running.servers[s.key()]
-	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, running.listedIn(s.actual), p.Probe)
-	running.addServers(&s.listed)
-	all, _ := s.listed.Resolve()
-	var servers server.List
-	for _, d := range all {
-		servers = append(servers, server.New(s.decl, d))
+	sources := p.listServers(ctx, s)
+	newView := func() *model.ServiceView {
+		v := s.newView()
+		v.Sources = sources
+		return v
 	}
-	s.setServers(servers)
 
 	p.check(ctx, s)
 	if p.Probe && p.Probed != nil {
-		v := s.newView()
-		v.Sources = sources
-		p.Probed(v)
+		p.Probed(newView())
 	}
 
+	p.applyOverrides(s, maintenance)
+	return newView()
+}
+
+// listServers gives a service its declared, added and discovered servers, and returns the state of its sources.
+func (p Previewer) listServers(ctx context.Context, s *service) (sources []model.SourceView) {
+	running := p.Running.servers[s.key()]
+	s.listed, sources = membership.PreviewList(ctx, s.decl, s.actual, running.listedIn(s.actual), p.Probe)
+	running.addServers(&s.listed)
+
+	// The errors name servers that do not fit the service. The daemon leaves those out too, so the steps are the same.
+	declarations, _ := s.listed.Resolve()
+	var servers server.List
+	for _, d := range declarations {
+		servers = append(servers, server.New(s.decl, d))
+	}
+	s.setServers(servers)
+	return sources
+}
+
+// applyOverrides gives the servers of a service the weights that were set in the daemon, and the marks (drains and
+// maintenance) that come from the daemon, from discovery sources and from maintenance windows.
+func (p Previewer) applyOverrides(s *service, maintenance window.Maintenance) {
+	running := p.Running.servers[s.key()]
 	running.restore(s)
-	s.updateListedMarks(everyEntry, func(srv *server.Server, all marks.Set) { s.storeMarks(srv.Addr(), all) })
+	s.updateListedMarks(everyEntry, func(srv *server.Server, listed marks.Set) { s.storeMarks(srv.Addr(), listed) })
+
 	now := time.Now()
 	for _, srv := range s.servers {
 		all := maintenance.Marks(s.subject(srv), s.marks[srv.Addr()], now)
 		srv.Update(all.InEffect(), now)
 		srv.SetOtherMarks(all.Others())
 	}
-	v := s.newView()
-	v.Sources = sources
-	return v
 }
 
 // check determines the health of a service's servers. With Probe it runs each check once, and otherwise they are up.
@@ -191,7 +214,7 @@ func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) 
 
 	after := *v
 	after.Members = members
-	after.Held = r.Step.Postponed
+	after.Held = r.Step.Postponed // Both fields list the removals that max_change delays.
 	after.Standby = d.Standby
 	after.Quorum = r.Quorum
 	after.Settled = true

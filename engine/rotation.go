@@ -138,9 +138,9 @@ func (l *loop) placeAndRecordStep(s *service, now time.Time) rotation.Rotation {
 	return r
 }
 
-// sortingAndPin runs the Arrange stage of the rules. In the result, MaySort says whether the destinations of the
+// arrangement runs the Arrange stage of the rules. In the result, MaySort says whether the destinations of the
 // service may be sorted, and Pin is the local server to which a VRRP backup pins the service, if any.
-func (l *loop) sortingAndPin(s *service, role standby.Role) rotation.Rotation {
+func (l *loop) arrangement(s *service, role standby.Role) rotation.Rotation {
 	facts := s.facts()
 	if role == standby.Backup {
 		facts.BackupAt = l.monitors.Machine.Addrs()

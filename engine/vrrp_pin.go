@@ -24,7 +24,7 @@ func (e *Engine) FollowVIPs(ctx context.Context, all []vrrp.Status) error {
 	}
 
 	// Each loop reads the roles in its next cycle, which Pass triggers and waits for. If Pass fails, only some loops
-	// may have acted, so the next call must not return early, whichever roles it has.
+	// may have the new roles. No roles equal nil, not even empty ones, so the next call will then try again.
 	e.followedRoles = nil
 	e.registry.roles.Store(roles)
 	if err := e.Pass(ctx); err != nil {
@@ -46,7 +46,8 @@ type pinnedTable struct {
 	// roles holds the VRRP roles with which updatePins last went through all services. Setting it to nil makes
 	// updatePins do that again.
 	roles *standby.Roles
-	// problems says for each service why it could not be pinned or unpinned.
+	// problems says for each service why the last attempt to pin or unpin it failed. An entry stays until an attempt
+	// succeeds or [loop.forget] drops the service.
 	problems map[ipvs.ServiceKey]string
 }
 
@@ -81,17 +82,20 @@ func (l *loop) updatePins() {
 }
 
 // updatePin pins or unpins one service, as the director's role for its VIP requires. It logs each new failure once, and
-// the next resync tries again.
+// the next resync tries again. The roles are nil until [Engine.FollowVIPs] is called, and every role is then unknown.
 func (l *loop) updatePin(s *service, roles *standby.Roles) {
 	role := roles.Of(s.key().Addr.Addr())
 	isInKernel := s.isManaged() && s.actual != nil
 	// A service that is being removed has no servers any more, so its local server would not be found and the pin would
 	// end. A backup has to keep the pin for as long as the service is in the kernel.
-	isDrainingOnBackup := role == standby.Backup && s.removing
-	if !isInKernel || role == standby.Unknown || isDrainingOnBackup {
+	isRemovingOnBackup := role == standby.Backup && s.removing
+	if !isInKernel || role == standby.Unknown || isRemovingOnBackup {
 		return
 	}
-	err := l.pinTo(s, l.sortingAndPin(s, role).Pin)
+
+	// Only a backup that is itself one of the service's servers gets a destination to pin to.
+	localServer := l.arrangement(s, role).Pin
+	err := l.pinTo(s, localServer)
 	if err == nil {
 		delete(l.table.problems, s.key())
 		return
@@ -110,14 +114,19 @@ func (l *loop) pinTo(s *service, local ipvs.Destination) error {
 	if old == local.Addr {
 		return nil
 	}
-	// The pin that ends here gave its server a weight above 0 without the knowledge of hashOrder. The scheduler mh
-	// remembers such a weight and keeps hash slots for it, so hashOrder has to know in order to clear them.
+
+	// A pin raises its server's weight. The Maglev scheduler (mh) keeps hash slots for any server that has ever had a
+	// weight, so s.hashOrder, which keeps the hashing of all directors alike, must learn that this server has had one.
 	if old.IsValid() {
 		s.hashOrder.RecordWeight(old)
 	}
-	// The service's status names the pinned server, so it has to be renewed. Also, sortDestinations skips a pinned
-	// service, and has to restore the order that hashing schedulers depend on once the pin ends.
+
+	// This renews the service's status, which names the pinned server. It also resumes the sorting of destinations for
+	// hashing schedulers, which is skipped while a service is pinned.
 	l.changes.add(s, rotationChanged)
+
+	// A pin cannot be moved to another local server, so the old one is removed first. If the new one then fails, the
+	// service is balanced as on a master until the retry, just as when a first pin fails.
 	if err := l.table.Unpin(s.key()); err != nil {
 		return err
 	}

@@ -11,11 +11,12 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// setWeight implements the assignment rs.weight = 3. It passes the weight to the engine (engine/control.go), which
-// makes a new decision for the virtual server and applies that to the kernel.
+// setWeight implements the assignment rs.weight = 3. It passes the weight to the engine, which makes a new decision
+// for the virtual server and applies that to the kernel.
 func (rs *realServer) setWeight(L *lua.LState, value lua.LValue) {
 	weight, ok := args.Whole(roundWeight(value), 0, math.MaxInt32)
 	if !ok {
+		// A fraction is tolerated, but the message is the same as for a declared weight, which must be an integer.
 		L.RaiseError("weight: want an integer from 0 to %d, got %s", math.MaxInt32, args.Show(value))
 	}
 	rs.rt.RequireActive(L, "weight")
@@ -29,7 +30,7 @@ func (rs *realServer) setWeight(L *lua.LState, value lua.LValue) {
 }
 
 // roundWeight rounds a positive number to an integer, because a computed weight is often a fraction. It returns all
-// other values unchanged, for the caller to validate.
+// other values unchanged. The caller must validate the result, which may still be too large, or infinite.
 func roundWeight(v lua.LValue) lua.LValue {
 	if n, ok := v.(lua.LNumber); ok && n > 0 {
 		return lua.LNumber(check.RoundWeight(float64(n)))

@@ -11,8 +11,8 @@ import (
 
 // BeginAssign starts a series of calls to [Set.Assign], and the returned function ends it.
 //
-// With newConfig, the series must cover all servers of a new version of the policy, and done stops the monitors that
-// none of them declares. Otherwise the series only adds or changes some servers.
+// If newConfig is true, the series must cover all servers of a new version of the policy, and the returned function
+// stops the monitors that no server declares. Otherwise the series only adds or changes some servers.
 func (s *Set) BeginAssign(newConfig bool) (done func()) {
 	s.shareable = newSharingIndex()
 	if newConfig {
@@ -161,8 +161,8 @@ func (m *Monitor) adaptHealthFrom(oldLimits health.Limits) {
 	}
 }
 
-// inherit gives a monitor without results the history of old, which ran the same check for the server before. If old
-// is nil, the monitor starts in the state of the server.
+// inherit gives m, which has no results yet, the history of the monitor that ran the same check for the server before.
+// If there was none (old is nil), m starts in the state of the server.
 func (s *Set) inherit(m, old *Monitor, state health.State, now time.Time) {
 	if old == nil {
 		if state != health.StateUnknown {
@@ -195,8 +195,8 @@ func (m *Monitor) copyHistory(old *Monitor) {
 	m.hasResult = old.hasResult
 }
 
-// dueAfterReload returns when a monitor is due that continues old, which ran oldCheck and may be the same monitor. The
-// time stays if the schedule is unchanged, and is soon otherwise.
+// dueAfterReload returns when m runs next after a reload. Before the reload, the monitor old ran the check as oldCheck;
+// old and m may be the same. If the interval is unchanged, the next run keeps its time, and otherwise it happens soon.
 //
 // A first run is never postponed, and a cancelled run is repeated immediately. Otherwise frequent reloads could keep a
 // check from ever finishing.

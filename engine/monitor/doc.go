@@ -8,7 +8,9 @@
 //	                                    ▼
 //	                       Owner: Checked, IsolationChanged
 //
-// A [Monitor] is one check of one address. Servers that declare the same check of the same address share a monitor.
+// A [Monitor] is one check of one address. Servers that declare the same check of the same address share a monitor,
+// provided that the result depends on nothing but that address.
+//
 // A [Set] holds the monitors of one policy. It belongs to the policy's event loop, which is its only caller, and which
 // it calls back synchronously with each result. The loop decides what a result means for a server and for the kernel.
 //

@@ -8,8 +8,8 @@ import (
 // A database check can be down although its server has not failed. The server may be a standby, or an orphan, which is
 // a replica that has lost its primary. Such a reason is called an excuse.
 //
-// One lost packet must not turn an excused server into a failed one. But the health of the check cannot count those
-// failures, because the check is down already, so Monitor.worsening counts them.
+// One lost packet must not turn an excused server into a failed one. Monitor.health cannot count such failures,
+// because the check is down already, so Monitor.worsening counts them.
 
 // A severity orders failed results from the best excuse to none.
 type severity uint8

@@ -31,6 +31,7 @@ const (
 	replied
 )
 
+// evidenceOf classifies a result. A cause that it does not know is inconclusive, and so cannot end isolation.
 func evidenceOf(result checks.Result) evidence {
 	// Result.NoReply marks a pass that needed no reply, as of a UDP check. Silence is normal for such a check.
 	passedWithoutReply := result.NoReply
@@ -89,7 +90,7 @@ func (i *isolation) problem(now time.Time) string {
 	return fmt.Sprintf(format, now.Sub(silentSince).Round(time.Second), i.rule.Hold)
 }
 
-// An outage is a time in which one check gets no replies. It keeps what [Monitor.RevertFailures] needs to restore.
+// An outage is a period in which one check gets no replies. It keeps what [Monitor.RevertFailures] needs to restore.
 type outage struct {
 	// since is when the first run ended without a reply.
 	since time.Time
@@ -209,6 +210,7 @@ func (s *Set) hasOutagesIn(minHosts, minServices int) bool {
 	return false
 }
 
+// enterIsolation begins the hold, and notifies the owner.
 func (s *Set) enterIsolation(now time.Time) {
 	s.isolation.since = now
 	s.isolation.isHolding = true
@@ -216,8 +218,8 @@ func (s *Set) enterIsolation(now time.Time) {
 		"max", s.isolation.rule.Hold)
 	s.owner.IsolationChanged(IsolationChange{Isolated: true, LastReply: s.isolation.lastReply, At: now})
 
-	// In a cluster, this director's share of the checks may happen to be the servers that really have failed. A reply
-	// from any other server would prove that, so the director also runs the checks that it had left to others.
+	// In a cluster, each director runs only some of the checks, and the monitors of the others are resting. The network
+	// may be fine and just this director's servers dead, so it wakes the resting monitors to look for a reply.
 	for _, m := range s.all {
 		if m.isResting() {
 			s.wake(m, now)

@@ -80,7 +80,8 @@ func (l *limiter) release() (next waitingRun, ok bool) {
 	return waitingRun{}, false
 }
 
-// reset sets a new limit and drops all waiting runs. Runs in progress still count.
+// reset sets a new limit at a reload. It drops all waiting runs, because the reload schedules each remaining monitor
+// again. Runs in progress still count.
 func (l *limiter) reset(limit int) {
 	fresh := newLimiter(limit)
 	fresh.running = l.running

@@ -13,12 +13,12 @@ type Machine interface {
 	// Addrs returns the director's addresses. The returned map never changes.
 	Addrs() map[netip.Addr]bool
 
-	// Unheard returns why the director's kernel drops incoming packets with a source address, or "" if it accepts them.
-	Unheard(from netip.Addr) string
+	// Unheard returns why the director's kernel drops incoming packets from an address, or "" if it accepts them.
+	Unheard(from netip.Addr) (reason string)
 }
 
-// refreshLocalAddrs determines again which checks are local if the director's addresses have changed. Only the
-// detection of isolation needs to know that.
+// refreshLocalAddrs reads the director's addresses. If they have changed, it recomputes which checks are local. Only
+// the detection of isolation depends on those addresses, so nothing is read while that is disabled.
 func (s *Set) refreshLocalAddrs() {
 	if s.Machine == nil || !s.isolation.isEnabled() {
 		return
@@ -42,12 +42,15 @@ func (m *Monitor) updateLocal(localAddrs map[netip.Addr]bool) {
 	}
 }
 
-// isLocal reports whether a check sends nothing over the network.
+// isLocal reports whether a check is no evidence about the network between the director and its servers, because of
+// its kind or because it tests an address of the director.
 func (m *Monitor) isLocal(localAddrs map[netip.Addr]bool) bool {
 	if m.isLocalByKind() {
 		return true
 	}
 
+	// Local forwarding declares that a server runs on the director. Servers that share a monitor test the same address,
+	// so the first one stands for all. If only another one declares it, localAddrs still reveals a local address.
 	host := m.targetAddr()
 	isServerLocal := m.servers[0].Declared().Destination.Forward == ipvs.Local
 	if isServerLocal && host == m.addr().Addr() {
@@ -57,8 +60,8 @@ func (m *Monitor) isLocal(localAddrs map[netip.Addr]bool) bool {
 	return host.IsLoopback() || localAddrs[host]
 }
 
-// isLocalByKind reports whether a check counts as local whatever its address is. That is so if it monitors the director
-// itself, reads a file or waits for reports.
+// isLocalByKind reports whether a check counts as local whatever its address is. That is so if it reads a file, waits
+// for reports, or is tracked. A tracked check may use the network, but its subject is the director and not a server.
 func (m *Monitor) isLocalByKind() bool {
 	_, readsFiles := m.check.Probe.(fileProbe)
 	return m.check.Tracked || readsFiles || m.isPassive()
@@ -73,6 +76,8 @@ func (s *Set) ignoreBlockedReply(m *Monitor, result checks.Result) checks.Result
 	if !timedOutThroughIPVS || s.Machine == nil {
 		return result
 	}
+
+	// A check through IPVS is never shared, so the first server is the only one.
 	server := m.servers[0]
 	forward := server.Declared().Destination.Forward
 	repliesFromVIP := forward == ipvs.Direct || forward == ipvs.Tunnel

@@ -91,9 +91,9 @@ func (m *Monitor) contradicts(verdict *share.Vote, result checks.Result) bool {
 	return isFailure != verdict.Down && m.health.State != verdict.State()
 }
 
-// publishVote passes this director's vote to package share, together with two facts. From the reach of all checks, that
-// package detects that this director has lost part of its network. From their standing, it detects that this director
-// is usually outvoted, as happens if its policy differs from that of the others.
+// publishVote passes this director's vote to package share. It also passes on whether the server replies (the reach)
+// and whether the vote agrees with the verdict (the standing). Summed over all checks, the reach shows if this director
+// has lost part of its network, and the standing shows if its policy differs from that of the others.
 func (m *Monitor) publishVote() {
 	v := m.voting
 	v.target.Cast(v.ownVote, m.reach())

@@ -20,7 +20,7 @@ type polling struct {
 	answers []checks.Answer
 }
 
-// restart abandons the runs in flight, and returns how many there were. Later runs end with ctx.
+// restart abandons the runs in flight, and returns how many there were. Cancelling ctx aborts later runs.
 func (p *polling) restart(ctx context.Context, poller *checks.Poller) (dropped int) {
 	if poller == nil {
 		return 0

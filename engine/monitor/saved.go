@@ -32,8 +32,8 @@ func (m *Monitor) Kept() model.KeptCheck {
 	}
 }
 
-// Restore gives a monitor the saved state of the same check, or else the given state. It does nothing once the monitor
-// has a result.
+// Restore looks up the monitor's check in the saved ones, and continues from there. If the check was not saved, it
+// calls [Monitor.Assume] with state and reason. It does nothing once the monitor has a result.
 func (m *Monitor) Restore(saved []model.KeptCheck, state health.State, reason string) {
 	if m.hasResult {
 		return

@@ -124,8 +124,8 @@ func New(owner Owner, env Env) *Set {
 	return &Set{Env: env, owner: owner, results: resultCache{}, limiter: newLimiter(defaultConcurrency)}
 }
 
-// Cancel begins a new version of the policy, and discards the results of all runs in progress. Runs that the poller
-// starts from now on end with ctx.
+// Cancel begins a new version of the policy, and discards the results of all runs in progress. Cancelling ctx aborts
+// the runs that the poller starts from now on.
 func (s *Set) Cancel(ctx context.Context) {
 	s.generation = &generation{set: s}
 	dropped := s.polling.restart(ctx, s.Poller)
@@ -140,7 +140,8 @@ func (s *Set) Configure(config model.Config) {
 	s.limiter.reset(cmp.Or(config.ProbesAtOnce, defaultConcurrency))
 }
 
-// Refresh does periodic work. Call it every few seconds.
+// Refresh notices changes of the director's addresses, and ends an outdated warning of late checks. Call it every few
+// seconds.
 func (s *Set) Refresh(now time.Time) {
 	s.refreshLocalAddrs()
 	s.clearLateness(now)

@@ -13,8 +13,8 @@ import (
 // A tracked check monitors the director itself instead of a real server, for example to decide whether the director may
 // hold a virtual IP. See [model.Track].
 
-// stuckGrace is how long after its timeout a run of a tracked check is abandoned. It is longer than the time that an
-// external program gets between SIGTERM and SIGKILL.
+// stuckGrace is how long after its timeout a run of a tracked check is abandoned. It must exceed termGrace in package
+// checks/program, the two seconds between SIGTERM and SIGKILL, or a program that is being killed would count as stuck.
 const stuckGrace = 3 * time.Second
 
 // AsTracked returns a result as it counts for a tracked check. A check that could not run says nothing about a real
@@ -40,6 +40,8 @@ func (s *stuckRuns) run(ctx context.Context, m *Monitor, check *model.Check, tar
 		return stuckResult(check)
 	}
 
+	// The wait does not end with ctx. The probe gets ctx itself, and a cancelled program has to exit before the next
+	// run starts or the daemon stops. A stuck probe delays either by no more than the limit.
 	ended := make(chan checks.Result, 1)
 	go func() { ended <- RunCheck(ctx, check, target) }()
 	limit := check.Timeout + stuckGrace

@@ -17,7 +17,7 @@ type combinedVerdict struct {
 	state  health.State
 	advice checks.Advice
 
-	// result is the latest result of the Combiner, and lastFailure is the latest failure before that one.
+	// result is what the Combiner returned last, and lastFailure is the latest failure among its earlier results.
 	result      checks.Result
 	lastFailure checks.Result
 
@@ -125,7 +125,7 @@ func (c *combinedVerdict) resultToSave() checks.Result {
 	return c.result
 }
 
-// Combine calls a Combiner with a time limit. A panic is no evidence about the server, so it gives an unknown result.
+// Combine calls a Combiner with a deadline. A panic is no evidence about the server, so it gives an unknown result.
 func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) checks.Result {
 	var result checks.Result
 	err := model.Guard(ctx, model.DecisionTimeout, "combine function", "verdict", func(ctx context.Context) error {

@@ -67,7 +67,7 @@ func (l List) destinations(include func(*Server) bool) []ipvs.Destination {
 // HasBackups reports whether any server is a backup; see [Server.IsBackup].
 func (l List) HasBackups() bool { return slices.ContainsFunc(l, (*Server).IsBackup) }
 
-// KeepsOneUp reports whether a server that is up now would remain if decls replaced the list.
+// KeepsOneUp reports whether the new declarations include at least one server of the list that is up.
 func (l List) KeepsOneUp(decls []Declaration) bool {
 	current := l.Index()
 	for i, d := range decls {
@@ -89,7 +89,7 @@ type Index struct {
 // Index returns an index of the list, which is valid until the list changes.
 func (l List) Index() Index { return Index{list: l} }
 
-// Find returns the server at addr, or nil. It looks at the position expected first.
+// Find returns the server at addr, or nil. The argument expected is the position in the list that it tries first.
 func (x *Index) Find(expected int, addr netip.AddrPort) *Server {
 	if expected < len(x.list) && x.list[expected].Addr() == addr {
 		return x.list[expected]

@@ -5,8 +5,8 @@ import (
 	"luavs/engine/model"
 )
 
-// heldMarks holds the marks of a server. A mark is a drain or a maintenance, and each [model.Owner] can have one.
-type heldMarks struct {
+// currentMarks holds the marks of a server. A mark is a drain or a maintenance, and each [model.Owner] can have one.
+type currentMarks struct {
 	// inEffect is the mark that determines the server's state.
 	inEffect model.Mark
 
@@ -39,7 +39,7 @@ func (srv *Server) MarkOf(owner model.Owner) model.Mark {
 func (srv *Server) SetMark(m model.Mark) {
 	srv.marks = nil
 	if m.Kind != "" {
-		srv.marks = &heldMarks{inEffect: m}
+		srv.marks = &currentMarks{inEffect: m}
 	}
 	srv.DropView()
 }

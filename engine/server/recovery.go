@@ -73,8 +73,8 @@ func (r *recovery) recordDown(holdDown health.HoldDown, uptime time.Duration, no
 		return
 	}
 
-	// Flaps may first lower the score because of the uptime, and then adds one. Undoing this failure must remove only
-	// that one, so flapsBefore is not simply the old score.
+	// The method Flaps lowers the score after a long uptime, and then adds one for this failure. Undoing the failure
+	// must keep the lowering, so flapsBefore is not simply the old score.
 	r.flaps = holdDown.Flaps(r.flaps, uptime)
 	r.flapsBefore = r.flaps - 1
 	r.heldFor = holdDown.Hold(r.flaps)

@@ -8,11 +8,11 @@ import (
 	"luavs/engine/monitor"
 )
 
-// IsResuming reports whether the server's drain or maintenance has ended, but its checks have yet to pass again. It
-// stays out of rotation until they do, because it may have been restarted since their last run.
+// IsResuming reports whether the server's drain or maintenance has ended, and its checks are up only because of runs
+// from before that. The server may have been restarted since those runs, so it stays out of rotation until the checks
+// have passed again. A server whose checks are down is not resuming, because it has to pass them anyway.
 //
-// [Server.State] reports a resuming server as unknown. The field state still says draining or maintenance, so that the
-// next change is reported as one from that state.
+// [Server.State] reports a resuming server as unknown.
 func (srv *Server) IsResuming() bool { return srv.resumedAt != nil }
 
 // updateResuming updates [Server.IsResuming] just before next replaces the mark in effect.
@@ -28,15 +28,14 @@ func (srv *Server) updateResuming(next model.Mark, now time.Time) {
 		return
 	}
 
-	// The wait only keeps a pass from before the resume from putting the server in rotation. With any other health, the
-	// server stays out of rotation anyway.
+	// The purpose of the wait is to distrust an old pass. If the server is not up, there is no such pass.
 	if srv.health != health.StateUp || srv.isUpSince(*srv.resumedAt) {
 		srv.resumedAt = nil
 	}
 }
 
 // isUpSince reports whether the server would still be up if only the runs that began at or after t counted. Call it
-// only while the server's verdict is up.
+// only while the server's checks say that it is up.
 func (srv *Server) isUpSince(t time.Time) bool {
 	if len(srv.checks) == 0 {
 		return true
@@ -62,6 +61,7 @@ func (c *combinedVerdict) isCurrentSince(t time.Time, monitors []*monitor.Monito
 		return false
 	}
 	for _, m := range monitors {
+		// A call begins after the result that prompts it, so a result with the very same time has been seen.
 		hasUnseenResult := m.At().After(c.calledAt)
 		if hasUnseenResult || hasStalePass(m, t) {
 			return false

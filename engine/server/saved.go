@@ -17,8 +17,8 @@ const maxSavedText = 512
 // Truncate returns as much of text as is saved.
 func Truncate(text string) string { return text[:min(len(text), maxSavedText)] }
 
-// Saved returns the state of the server that must survive a restart. To avoid an allocation, it overwrites and reuses
-// the array behind spare if that is large enough.
+// Saved returns the state of the server that must survive a restart. To avoid an allocation, the result reuses
+// the memory of the slice spare if that is large enough.
 func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 	saved := model.KeptServer{
 		Addr:     srv.Addr(),

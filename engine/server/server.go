@@ -19,8 +19,8 @@ type Server struct {
 	// origin is nil for a declared server; see [Server.Origin].
 	origin *string
 
-	// weight is the configured weight, which a command may have changed. The checks and slow start adjust it to give
-	// effectiveWeight.
+	// weight is the configured weight, which a command may have changed. effectiveWeight is that weight after the
+	// checks and the slow start have adjusted it.
 	weight          int
 	effectiveWeight int
 
@@ -37,7 +37,7 @@ type Server struct {
 	recovery *recovery
 
 	// marks is nil unless the server is drained or in maintenance.
-	marks *heldMarks
+	marks *currentMarks
 
 	// resumedAt is when the last mark ended. It is nil unless the server is resuming; see [Server.IsResuming].
 	resumedAt *time.Time
@@ -45,7 +45,7 @@ type Server struct {
 	// suspension is nil unless passive health checks suspect the server.
 	suspension *model.Suspension
 
-	// history is nil until the server is added, marked or down.
+	// history is nil until the server is added at run time, gets a mark or fails.
 	history *history
 
 	// registry is nil unless the server's registry lists it as failing, or did so recently.
@@ -54,9 +54,12 @@ type Server struct {
 	// view is the snapshot that [Server.KeepView] has cached. Whatever changes the server must drop it.
 	view *model.ServerView
 
+	// state is what [Server.State] returns, except while the server is resuming. It then keeps the value draining or
+	// maintenance, so that the next event reports a change from that value.
+	state health.State
+
 	// These fields are documented at the methods with the same names.
 	health     health.State
-	state      health.State
 	failed     bool
 	ready      bool
 	removed    bool

@@ -10,10 +10,10 @@ import (
 
 // Change reports what a call of [Server.Update] has changed.
 type Change struct {
-	// Any is true if anything has changed that a policy function may depend on: the state, health, role or weight.
+	// Any is true if the policy has to decide again, above all because the state, health, role or weight has changed.
 	Any bool
 
-	// Turned is true if the state has changed. Old is the state before the update in either case.
+	// Turned is true if the state has changed. Old is the state before the update, whether it has changed or not.
 	Turned bool
 	Old    health.State
 
@@ -121,7 +121,7 @@ func (srv *Server) requirePass() {
 	srv.reason = "out of rotation when LuaVS started; its checks have to pass first"
 }
 
-// updateState stores mark, and computes the state from it and from the health.
+// updateState stores the mark that is now in effect, and computes the state from that mark and the health.
 func (srv *Server) updateState(mark model.Mark, now time.Time) {
 	// The first two calls compare the new mark with the old one, so they must precede SetMark.
 	srv.updateResuming(mark, now)

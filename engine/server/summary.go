@@ -10,7 +10,7 @@ import (
 	"luavs/engine/health"
 )
 
-// maxSummaryBytes is how long a summary may be before its count of the servers that it does not name.
+// maxSummaryBytes limits the part of a summary that names servers, leaving room to count those that do not fit.
 const maxSummaryBytes = check.MaxReason - len(" and 1000000 more")
 
 // Summary says in one line how many servers are up, and why the others are not, as in

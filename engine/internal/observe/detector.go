@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// An excess of connections is a jump if it reaches both minJump connections and jumpDeviations standard deviations.
+	// A jump is a sudden excess of connections on one server; see [gauge]. The excess must reach both minJump
+	// connections and jumpDeviations standard deviations.
 	minJump        = 2
 	jumpDeviations = 3
 
@@ -79,8 +80,8 @@ func (d *detector) findJumps(now time.Time, loads []ipvs.Load) []Signal {
 			signals = append(signals, Signal{Server: load.Addr, Sign: sign})
 		}
 
-		// Here a negative expectation does count. All counts fall together after a stall of the director, and counting
-		// that fall as variance would raise the threshold and hide the next real jump.
+		// For the variance, a fall that the peers share is subtracted too. All counts fall together after a stall.
+		// Counted as noise, that would raise the threshold, which grows with the variance, and hide the next real jump.
 		g.updateVariance(growth-expected, elapsed)
 	}
 	return signals

@@ -37,7 +37,7 @@ type inquiry struct {
 	// searchDeadline is when the inquiry stops looking for a peer that passes. It is zero before the search begins.
 	searchDeadline time.Time
 
-	// graceDeadline is when a late run of the server can no longer save it. It is zero until the peer has passed.
+	// graceDeadline is when the wait for late runs of the server ends. It is zero until the peer has passed.
 	graceDeadline time.Time
 
 	// verdict is zero until the server is suspect.

@@ -111,7 +111,7 @@ func (p *probe) reusableRun(now time.Time) *run {
 	return nil
 }
 
-// admit decides whether a sign justifies a run of the probe. If that run would be a new one, it takes a token for it.
+// admit reports whether a sign justifies a run of the probe. Unless a recent run can be reused, that costs a token.
 func (p *probe) admit(srv *server.Server, sign Sign, now time.Time) bool {
 	if !p.isProven {
 		// The failure of an unproven port probe means something only if the server has refused a client too.

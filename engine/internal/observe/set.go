@@ -65,8 +65,9 @@ func NewSet(env Env) *Set {
 	}
 }
 
-// Suspect opens an inquiry, which tests a server immediately. It does nothing if the server has one already, cannot be
-// compared with a peer, or has been tested too often lately.
+// Suspect opens an inquiry, which tests a server immediately. The server keeps its clients unless that inquiry reaches
+// a verdict. Suspect does nothing if the server has an inquiry already, is not up, has no peer to be compared with, or
+// has been tested too often lately. In an overloaded service, it acts only on a refused connection.
 func (s *Set) Suspect(srv *server.Server, sign Sign, now time.Time) {
 	if s.inquiries[srv] != nil {
 		return
@@ -110,7 +111,7 @@ func (s *Set) isOverloaded(srv *server.Server, now time.Time) bool {
 	return now.Before(s.overloadedUntil[srv.Service().Spec.ServiceKey])
 }
 
-// Checked takes the results of the scheduled checks of a server that ended at now. A failure raises suspicion, and a
+// Checked examines those scheduled checks of a server that have just ended. A failure raises suspicion, and a
 // pass refutes earlier failures of the same check. The votes of other directors do not count, because they say nothing
 // about the network path from this one.
 func (s *Set) Checked(srv *server.Server, now time.Time) {

@@ -6,7 +6,7 @@ import (
 	"luavs/ipvs"
 )
 
-// A Signal says that the traffic of a real server looks wrong.
+// A Signal is a message that the traffic of a real server looks wrong. Its Sign says what was observed.
 type Signal struct {
 	Service ipvs.ServiceKey
 	Server  netip.AddrPort

@@ -2,7 +2,7 @@ package observe
 
 import "luavs/ipvs"
 
-// These IPVS schedulers send a client to the same server each time, as long as that server is available.
+// These IPVS schedulers send a client to the same server each time, until that server is unavailable or full.
 const (
 	sourceHashing = "sh"
 	maglevHashing = "mh"

@@ -8,7 +8,9 @@ type Change struct {
 	Kind    model.EventKind
 	Problem model.Problem
 
-	// Dismissed is true if the problem ends because a policy has silenced it. Its cause may persist.
+	// Dismissed is true if the problem ends because a policy lists it in a [model.Silence], although its cause may
+	// persist. Users read that it "was silenced". The code avoids that word, because [model.Problem.Silenced] is
+	// something else: a problem that is withheld while the director has lost its network.
 	Dismissed bool
 }
 

@@ -9,7 +9,8 @@ import (
 
 // Record adds the change to the event history, which luavs events prints.
 func (c Change) Record(history *journal.Journal) {
-	// A server that goes down, for example, is already recorded when its state changes. No such event marks a silence.
+	// A server that goes down, for example, is already recorded when its state changes. A dismissal changes no state,
+	// so it has to be recorded here.
 	if c.Problem.Name.Kind().HasOwnEvents && !c.Dismissed {
 		return
 	}
@@ -20,7 +21,8 @@ func (c Change) Record(history *journal.Journal) {
 	history.Add(policy, historySubject(c.Problem), kind, reason, noOperator)
 }
 
-// historyEntry returns the kind and the text of the change's entry in the event history.
+// historyEntry returns the kind and the text of the change's entry in the event history. Each end of a problem has the
+// kind Cleared, and only the text tells whether the problem was fixed or dismissed.
 func (c Change) historyEntry() (kind journal.Kind, reason string) {
 	name := string(c.Problem.Name)
 	switch {
@@ -29,7 +31,7 @@ func (c Change) historyEntry() (kind journal.Kind, reason string) {
 	case !c.isBeginning():
 		return journal.Cleared, name
 	case c.Problem.Name.Kind().IsFinding:
-		// A finding of the network diagnosis has its own description of the effect, which its name does not convey.
+		// The network diagnosis uses names such as "rp-filter", which do not say what goes wrong. The full text does.
 		return journal.Problem, name + ": " + c.Problem.Text()
 	}
 	return journal.Problem, name + ": " + c.Problem.Evidence
@@ -37,7 +39,8 @@ func (c Change) historyEntry() (kind journal.Kind, reason string) {
 
 // historySubject returns the subject under which the event history files a problem.
 func historySubject(p model.Problem) journal.Subject {
-	// A virtual IP is filed like a virtual server, so that users can search for it by the name "web".
+	// A subject has an identifier in Service, and a label for display in Name. A virtual IP is identified by its bare
+	// name, such as "web", and displayed as its declaration, such as "vrrp web". Its VRRP events are filed likewise.
 	if p.VIP != "" {
 		return journal.Subject{Service: p.VIPName, Name: p.VIP}
 	}

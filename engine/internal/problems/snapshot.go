@@ -55,9 +55,11 @@ func (t *Tracker) publish(list model.ProblemList) {
 var versionSeed = maphash.MakeSeed()
 
 // hashOf returns the Version of a list, which is a hash and has no order. Notifiers skip a list whose hash is
-// unchanged, so it covers everything that can make them send a message. Open shows that a problem has begun or affects
-// other virtual servers. Complete, Diagnosed, Undecided and Starting determine whether a problem that is missing from
-// Open may be reported as over. The hashes are added up, so the order of the problems does not matter.
+// unchanged, so the hash covers the fields that can make them send a message.
+//
+// The field Open shows that a problem has begun or affects other virtual servers. The fields Complete, Diagnosed,
+// Undecided and Starting determine whether a problem that is no longer open may be reported as over. The hashes of the
+// parts are added up, so the order of the problems does not matter.
 func hashOf(list *model.ProblemList) uint64 {
 	version := maphash.Comparable(versionSeed, [...]bool{list.Complete, list.Diagnosed})
 	for _, p := range list.Open {

@@ -135,8 +135,8 @@ func (t *Tracker) trackPresent(survey Survey, list *model.ProblemList, now time.
 	for _, p := range survey.Present {
 		key := p.Key()
 
-		// Silenced means that the director has lost its own network, which may be the real cause. (A silence that a
-		// policy declares is a different thing; see Survey.Silences.) The problem neither begins nor ends.
+		// The director has lost its own network, which may be the real cause, so the problem neither begins nor ends.
+		// This is unrelated to the silences that policies declare; see [Change.Dismissed].
 		if p.Silenced {
 			list.Undecided[key] = true
 			continue
