@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/engine/health"
 	"luavs/engine/journal"
@@ -16,18 +15,35 @@ import (
 	"luavs/ipvs"
 )
 
-// The tests in this file read constants from the source code, so that they also cover verbs and events that are added
-// later.
+// The tests in this file read constants from the source code, so that they also cover verbs, events and states that
+// are added later.
 
-// stringConstants returns the values of the string constants that a Go file declares.
-func stringConstants(t *testing.T, path string) (values []string) {
+// constants returns the declaration of each constant at the top level of a Go file.
+func constants(t *testing.T, path string) (specs []*ast.ValueSpec) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
 	must(t, err)
 
-	for node := range ast.Preorder(file) {
-		spec, ok := node.(*ast.ValueSpec)
-		if !ok || len(spec.Values) != 1 {
+	for _, decl := range file.Decls {
+		group, ok := decl.(*ast.GenDecl)
+		if !ok || group.Tok != token.CONST {
+			continue
+		}
+		for _, spec := range group.Specs {
+			specs = append(specs, spec.(*ast.ValueSpec))
+		}
+	}
+	if len(specs) == 0 {
+		t.Fatalf("%s has no constants", path)
+	}
+	return specs
+}
+
+// stringConstants returns the values of the string constants that a Go file declares.
+func stringConstants(t *testing.T, path string) (values []string) {
+	t.Helper()
+	for _, spec := range constants(t, path) {
+		if len(spec.Values) != 1 {
 			continue
 		}
 		literal, ok := spec.Values[0].(*ast.BasicLit)
@@ -41,60 +57,95 @@ func stringConstants(t *testing.T, path string) (values []string) {
 	return values
 }
 
+// loadFarmWithDrainedServer activates a farm, adds a server to it and drains that server. It returns the server's
+// address. Every verb applies to this server: only an added one can be removed, and only a drained one resumed.
+func loadFarmWithDrainedServer(t *testing.T, e *Engine) string {
+	t.Helper()
+	config := farm(passes)
+	config.Services[0].Join = func(m model.Member) (model.Server, error) {
+		return model.Server{Name: m.Addr.String(), Destination: ipvs.Destination{Addr: m.Addr, Weight: 1}}, nil
+	}
+	mustLoad(t, e, config)
+
+	server := tabletest.RIP(9).String()
+	mustOrder(t, e, Order{Do: DoAdd, Server: server})
+	mustOrder(t, e, Order{Do: DoDrain, Server: server})
+	return server
+}
+
 // A verb names what an operator's command does, such as "drain".
-func TestEachVerbIsCarriedOutAndRecorded(t *testing.T) {
+func TestEachVerbIsAcceptedAndRecorded(t *testing.T) {
+	const operator = "maria"
 	for _, name := range stringConstants(t, "command_verb.go") {
 		if name == DoYield {
 			continue // This verb applies to a VIP, and not to a server.
 		}
-		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
-			config := farm(passes)
-			config.Services[0].Join = func(m model.Member) (model.Server, error) {
-				return model.Server{Name: m.Addr.String(), Destination: tabletest.Dest("9=1")}, nil
-			}
-			mustLoad(t, e, config)
-			tested := Order{Do: name, By: "the test"}
-			if verbOf(name).fields.has(needsWeight) {
-				tested.Weight = new(7)
-			}
+		t.Run(name, func(t *testing.T) {
+			withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+				server := loadFarmWithDrainedServer(t, e)
+				command := Order{Do: name, Server: server, By: operator}
+				if verbOf(name).fields.has(needsWeight) {
+					command.Weight = new(7)
+				}
 
-			// Only an added server can be removed, and only a drained one resumed, so server 9 is made both first.
-			for _, command := range []Order{{Do: DoAdd}, {Do: DoDrain}, tested} {
-				time.Sleep(time.Minute)
-				command.Server = tabletest.RIP(9).String()
 				mustOrder(t, e, command)
-			}
 
-			entries := e.Journal().Find(journal.Query{}).Entries
-			recordsCommand := func(entry journal.Entry) bool {
-				return entry.By == tested.By && string(entry.Kind) == name && entry.Kind.IsKnown()
-			}
-			if !slices.ContainsFunc(entries, recordsCommand) {
-				t.Errorf("%s: the event history is %+v, want an entry of a known kind for the command", name, entries)
-			}
+				var kinds []journal.Kind
+				for _, entry := range e.Journal().Find(journal.Query{}).Entries {
+					if entry.By == operator {
+						kinds = append(kinds, entry.Kind)
+					}
+				}
+				want := journal.Kind(name)
+				if !slices.Contains(kinds, want) {
+					t.Errorf("the operator's entries in the event history are %q, want %q among them", kinds, want)
+				}
+				expectKnownKind(t, name)
+			})
 		})
 	}
 }
 
-func TestTheEventHistoryKnowsEachKindOfEventAndEachState(t *testing.T) {
-	names := stringConstants(t, "journal/kind.go")
+// expectKnownKind expects that the event history can describe an entry whose kind has this name.
+func expectKnownKind(t *testing.T, name string) {
+	t.Helper()
+	if !journal.Kind(name).IsKnown() {
+		t.Errorf("%q has no row in the table of journal/kind.go", name)
+	}
+}
 
-	// The history has no entries with the names of these events. It records EventResolved as "cleared".
-	notRecorded := []model.EventKind{model.EventStop, model.EventQuorumFound, model.EventResolved}
+func TestTheEventHistoryKnowsEachOfItsOwnKinds(t *testing.T) {
+	for _, name := range stringConstants(t, "journal/kind.go") {
+		expectKnownKind(t, name)
+	}
+}
+
+func TestTheEventHistoryKnowsEachEventThatItRecords(t *testing.T) {
+	notRecorded := []model.EventKind{
+		model.EventStop,        // The program that runs the engine sends this event, so the engine never sees it.
+		model.EventQuorumFound, // A quorum that was there from the start is no news.
+		model.EventResolved,    // The history records the end of a problem as "cleared".
+	}
+
 	for _, name := range stringConstants(t, "model/event.go") {
 		if !slices.Contains(notRecorded, model.EventKind(name)) {
-			names = append(names, name)
+			expectKnownKind(t, name)
 		}
 	}
+}
 
-	// The first number beyond the last state is printed as "unknown", which ends the loop.
-	for state := health.StateUp; state.String() != health.StateUnknown.String(); state++ {
-		names = append(names, state.String())
-	}
+func TestTheEventHistoryKnowsEachStateByANameOfItsOwn(t *testing.T) {
+	// The constants of this file are the states, which are numbered from 0.
+	states := constants(t, "health/state.go")
 
-	for _, name := range names {
-		if !journal.Kind(name).IsKnown() {
-			t.Errorf("%q has no row in the table of journal/kind.go", name)
+	seen := map[string]bool{}
+	for number, constant := range states {
+		name := health.State(number).String()
+
+		if seen[name] {
+			t.Errorf("%v is printed as %q, want a name that no other state has", constant.Names, name)
 		}
+		seen[name] = true
+		expectKnownKind(t, name)
 	}
 }

@@ -22,7 +22,7 @@ func always(r checks.Result) checks.Check {
 	return checks.Func(func(context.Context, checks.Target) checks.Result { return r })
 }
 
-// These probes have the same result on each run.
+// These probes stand for a healthy server and a broken one.
 var (
 	passes = always(checks.Result{Outcome: checks.Pass, Reason: "status 200"})
 	fails  = always(checks.Result{Outcome: checks.Fail, Reason: "refused"})
@@ -54,7 +54,8 @@ func tcpCheck(port uint16) model.Check {
 }
 
 // farm returns the config "farm" with service 1, which is named "web". Its servers are "a" (number 1, weight 1) and
-// "b" (number 2, weight 3), and each has a farmCheck with the probe.
+// "b" (number 2, weight 3), and each has a farmCheck with the probe. Package tabletest turns these numbers into
+// addresses, and writes a destination as NUMBER=WEIGHT.
 func farm(probe checks.Check) model.Config {
 	web := model.Service{
 		Name: "web",
@@ -93,8 +94,9 @@ func farms(numbers ...int) model.Config {
 	return config
 }
 
-// sharingFarm returns a config of any size, whose services all have the same servers with the same check. The services
-// are numbered from 0, and the servers from 1.
+// sharingFarm returns a config of any size, whose services all have the same servers with the same check. Services and
+// servers are named after their index. The server with index 0 has the first address, which is tabletest.RIP(1). The
+// config has no Handle, because its tests do not call the loop as the code of a policy would.
 func sharingFarm(services, servers int, check model.Check) model.Config {
 	config := model.Config{Name: "farm"}
 	for i := range services {

@@ -74,32 +74,44 @@ func TestWhichChecksAreLocal(t *testing.T) {
 	}
 }
 
-func TestACheckIsLocalOnlyWhileTheDirectorHasItsAddress(t *testing.T) {
-	const ip = "192.168.0.1"
+// loadServerAt returns a set that watches for isolation, and its monitor of a server with the address ip.
+func loadServerAt(ip string) (*Set, *Monitor) {
 	server := newServer(ip, tcpCheck())
 	loop := newLoop()
 	loop.load(model.Config{Isolation: model.Isolation{Hosts: 2, Services: 1, Hold: time.Minute}}, server)
-	set := loop.set
-	m := server.monitors[0]
+	return loop.set, server.monitors[0]
+}
 
+func TestACheckBecomesLocalWhenTheDirectorGainsItsAddress(t *testing.T) {
+	const ip = "192.168.0.1"
+	set, m := loadServerAt(ip)
 	set.Report(m, timedOut, noon)
 	if m.outage == nil {
-		t.Error("a timeout of a remote server began no outage, want one")
+		t.Fatal("a timeout of a remote server began no outage, want one")
 	}
 
 	set.Machine = fakeMachine{ip}
 	set.Refresh(noon)
 	set.Report(m, passed, noon)
+
 	if m.outage != nil {
 		t.Errorf("a local check has the outage %+v, want none", m.outage)
 	}
 	if got := set.isolation.lastReply; !got.IsZero() {
 		t.Errorf("after a local pass the last reply is at %v, want none", got)
 	}
+}
+
+func TestACheckBecomesRemoteWhenTheDirectorLosesItsAddress(t *testing.T) {
+	const ip = "192.168.0.1"
+	set, m := loadServerAt(ip)
+	set.Machine = fakeMachine{ip}
+	set.Refresh(noon)
 
 	set.Machine = fakeMachine{}
 	set.Refresh(noon)
 	set.Report(m, passed, noon)
+
 	if got := set.isolation.lastReply; !got.Equal(noon) {
 		t.Errorf("after a remote pass the last reply is at %v, want %v", got, noon)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
@@ -48,21 +49,31 @@ func TestTheResultCacheIsBoundedAndLosesNoResult(t *testing.T) {
 	if got := len(cache); got > maxCachedResults {
 		t.Errorf("the cache has %d results, want at most %d", got, maxCachedResults)
 	}
+	if cache[passed] != nil {
+		t.Fatal("the first result is still in the cache, want it evicted")
+	}
 	if got := steady.Result(); got != passed {
 		t.Errorf("a result that has left the cache is %+v, want %+v", got, passed)
 	}
 }
 
-// Go programs that embed the engine may bring their own checks, so the monitor cannot rely on the check for this.
-func TestAReasonIsReducedToOnePrintableLine(t *testing.T) {
-	hostile := checks.Result{Outcome: checks.Fail, Reason: "\x1b[2Jdown\nforged" + strings.Repeat("x", 1000)}
-	var m Monitor
+// A Go program that embeds the engine may bring its own checks, whose reasons can contain anything. So the monitor
+// itself must make each reason safe to log.
+func TestAReasonIsReducedToOneShortPrintableLine(t *testing.T) {
+	const ellipsis = "..."
+	tests := []struct{ name, reason, want string }{
+		{"an escape sequence", "\x1b[2Jdown", ".[2Jdown"},
+		{"a second line", "down\nforged", "down"},
+		{"a long line", strings.Repeat("x", 1000), strings.Repeat("x", check.MaxReason-len(ellipsis)) + ellipsis},
+	}
+	for _, tt := range tests {
+		var m Monitor
 
-	m.storeResult(hostile, noon, resultCache{})
+		m.storeResult(checks.Result{Outcome: checks.Fail, Reason: tt.reason}, noon, resultCache{})
 
-	const want = ".[2Jdown"
-	if got := m.Result().Reason; got != want {
-		t.Errorf("got %q, want %q", got, want)
+		if got := m.Result().Reason; got != tt.want {
+			t.Errorf("%s: got %q, want %q", tt.name, got, tt.want)
+		}
 	}
 }
 
@@ -76,11 +87,12 @@ func TestEachResultIsReportedForEachServerThatSharesTheCheck(t *testing.T) {
 	loop.set.Report(first.monitors[0], passed, noon)
 	loop.set.Report(first.monitors[0], passed, later)
 
+	// Counted means that a result has changed the check's health. The second pass finds the check up already.
 	want := []Checked{
 		{Server: first, At: noon, First: true, Counted: true},
 		{Server: second, At: noon, First: true, Counted: true},
-		{Server: first, At: later},
-		{Server: second, At: later},
+		{Server: first, At: later, First: false, Counted: false},
+		{Server: second, At: later, First: false, Counted: false},
 	}
 	if !slices.Equal(loop.checked, want) {
 		t.Errorf("got %+v, want %+v", loop.checked, want)

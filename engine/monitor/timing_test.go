@@ -88,6 +88,8 @@ func TestJitterAlsoDelaysTheRunsOfACheckThatIsDown(t *testing.T) {
 }
 
 func TestOnlyTheIntervalDeterminesTheTimeBetweenBatches(t *testing.T) {
+	// Package schedule divides an interval into steps, and the checks that are due in one step run as a batch. A step
+	// is 50ms, unless the interval would then have fewer than 20 steps or more than 250.
 	tests := []struct {
 		servers int
 		every   time.Duration

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -50,6 +51,9 @@ func TestAStuckTrackedCheckFailsAndDoesNotPileUp(t *testing.T) {
 			result := stuck.run(t.Context(), m, &check, checks.Target{})
 			if result.Outcome != checks.Fail {
 				t.Errorf("got %+v while the probe is stuck, want a failure", result)
+			}
+			if !strings.Contains(result.Reason, "the check is stuck") {
+				t.Errorf("got the reason %q, want it to say that the check is stuck", result.Reason)
 			}
 		}
 		if got := started.Load(); got != 1 {

@@ -94,6 +94,8 @@ func sampleFor(t *testing.T, s *sampler, span time.Duration) (signals []Signal, 
 }
 
 func TestBusyServicesAreReadOftenWithinTheBudget(t *testing.T) {
+	// A gap is the interval plus the duration of a reading. A reading of ten services by key costs 2ms, and one of the
+	// whole table 10ms, so their budgets space them out to 120ms and 300ms.
 	const often = minReadInterval * 3 / 2
 	for name, c := range map[string]struct {
 		services, observed, busy int
@@ -130,35 +132,76 @@ func TestBusyServicesAreReadOftenWithinTheBudget(t *testing.T) {
 	}
 }
 
-func TestJumpsAreFoundInBusyAndIdleServices(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		k := newCostlyKernel(t, 1000, 1)
-		s := &sampler{kernel: k}
-		s.setServices(slices.Values(k.keys))
-		sampleFor(t, s, 2*time.Second)
-		expectJump := func(key ipvs.ServiceKey, server int, within time.Duration) {
-			t.Helper()
-			if err := k.SetConnections(key, serverAt(server), 10, 0); err != nil {
-				t.Fatal(err)
-			}
-			want := []Signal{{key, serverAt(server), Doubt}}
-			got, _ := sampleFor(t, s, within)
-			if !slices.Equal(got, want) {
-				t.Errorf("got %v, want %v", got, want)
-			}
-		}
-		busy, idle := k.keys[0], k.keys[500]
-		expectJump(busy, 1, minReadInterval)
-		expectJump(idle, 1, time.Second)
+// mustSetActive sets the active connections of the second server of a service.
+func (k *costlyKernel) mustSetActive(t *testing.T, key ipvs.ServiceKey, active uint32) {
+	t.Helper()
+	err := k.SetConnections(key, serverAt(1), active, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
-		s.setServices(slices.Values(k.keys[1:]))
-		if want := []ipvs.ServiceKey{idle}; !slices.Equal(s.busy, want) {
-			t.Errorf("got busy services %v, want %v", s.busy, want)
+// newWarmSampler returns a sampler that has observed all services of a kernel long enough to know which are busy.
+func newWarmSampler(t *testing.T, k *costlyKernel) *sampler {
+	t.Helper()
+	s := &sampler{kernel: k}
+	s.setServices(slices.Values(k.keys))
+	sampleFor(t, s, 2*time.Second)
+	return s
+}
+
+func TestJumpsAreFoundInBusyAndIdleServices(t *testing.T) {
+	for name, c := range map[string]struct {
+		service int
+		within  time.Duration
+	}{
+		"the busy service": {service: 0, within: minReadInterval},
+		"an idle service":  {service: 500, within: time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				k := newCostlyKernel(t, 1000, 1)
+				s := newWarmSampler(t, k)
+				key := k.keys[c.service]
+
+				k.mustSetActive(t, key, 10)
+				got, _ := sampleFor(t, s, c.within)
+
+				if want := []Signal{{key, serverAt(1), Doubt}}; !slices.Equal(got, want) {
+					t.Errorf("got %v, want %v", got, want)
+				}
+			})
+		})
+	}
+}
+
+func TestAServiceThatIsNoLongerObservedIsNotBusy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCostlyKernel(t, 2, 2)
+		s := newWarmSampler(t, k)
+		remaining := k.keys[1:]
+
+		s.setServices(slices.Values(remaining))
+
+		if !slices.Equal(s.busy, remaining) {
+			t.Errorf("got busy services %v, want %v", s.busy, remaining)
 		}
-		if err := k.SetConnections(idle, serverAt(1), 0, 0); err != nil {
-			t.Fatal(err)
+	})
+}
+
+func TestAServiceIsBusyOnlyForAWhileAfterItsLastConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newCostlyKernel(t, 1, 0)
+		s := newWarmSampler(t, k)
+		k.mustSetActive(t, k.keys[0], 10)
+		sampleFor(t, s, time.Second)
+		if !slices.Equal(s.busy, k.keys) {
+			t.Fatalf("got busy services %v while there are connections, want %v", s.busy, k.keys)
 		}
+
+		k.mustSetActive(t, k.keys[0], 0)
 		sampleFor(t, s, busyTime+time.Second)
+
 		if len(s.busy) > 0 {
 			t.Errorf("got busy services %v long after their last connection, want none", s.busy)
 		}

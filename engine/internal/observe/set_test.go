@@ -68,8 +68,8 @@ func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
 		"rr":                  {ipvs.Service{Scheduler: "rr"}, true},
 		"lblc":                {ipvs.Service{Scheduler: "lblc"}, true},
 		"mh with the port":    {ipvs.Service{Scheduler: "mh", SchedFlags: ipvs.SchedFlag1 | ipvs.SchedFlag2}, true},
-		"persistence":         {ipvs.Service{Scheduler: "rr", Persistence: 600}, false},
-		"a persistent fwmark": {ipvs.Service{ServiceKey: fwmark, Scheduler: "rr", Persistence: 600}, false},
+		"persistence":         {ipvs.Service{Scheduler: "rr", Persistence: time.Minute}, false},
+		"a persistent fwmark": {ipvs.Service{ServiceKey: fwmark, Scheduler: "rr", Persistence: time.Minute}, false},
 		"fo":                  {ipvs.Service{Scheduler: "fo"}, false},
 		"ovf":                 {ipvs.Service{Scheduler: "ovf"}, false},
 		"sh":                  {ipvs.Service{Scheduler: "sh", SchedFlags: ipvs.SchedFlag1}, false},
@@ -89,7 +89,7 @@ func TestAServerWithStickyClientsIsNotSuspectForBeingSlow(t *testing.T) {
 
 func TestAServerWithStickyClientsIsSuspectIfItRefusesAfterAStall(t *testing.T) {
 	inPool(t, []response{hangs, passes}, nil, func(p *pool) {
-		p.service.Spec.Persistence = 600
+		p.service.Spec.Persistence = time.Minute
 		p.signalFirst(Pileup, 3*time.Second)
 		p.respond(0, refuses)
 		p.signalFirst(Refusal, 10*time.Millisecond)
@@ -234,15 +234,21 @@ func TestSignalsHaveABudget(t *testing.T) {
 }
 
 func TestAfterOverloadOnlyRefusalsCount(t *testing.T) {
+	// The overload is detected when the checks of both servers time out, two seconds after the first signal.
+	const (
+		overloadEnds = 2*time.Second + overloadTime
+		during       = overloadEnds - time.Second
+		afterwards   = overloadEnds + time.Second
+	)
 	for name, c := range map[string]struct {
 		after time.Duration
 		sign  Sign
 		want  string
 	}{
-		"a doubt":                {21 * time.Second, Doubt, ""},
-		"a pileup":               {21 * time.Second, Pileup, ""},
-		"a refusal":              {21 * time.Second, Refusal, refusedByA},
-		"a doubt, a while later": {23 * time.Second, Doubt, refusedByA},
+		"a doubt":                {during, Doubt, ""},
+		"a pileup":               {during, Pileup, ""},
+		"a refusal":              {during, Refusal, refusedByA},
+		"a doubt, a while later": {afterwards, Doubt, refusedByA},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inPool(t, []response{hangs, hangs}, nil, func(p *pool) {

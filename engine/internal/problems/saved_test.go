@@ -29,8 +29,8 @@ func (k *memoryKeeper) Keep(key string, value any) {
 	k.writes++
 }
 
-// startProcess returns the tracker of a new process that uses the keeper.
-func (k *memoryKeeper) startProcess() *Tracker {
+// newTracker returns the tracker of a new process that uses the keeper.
+func (k *memoryKeeper) newTracker() *Tracker {
 	tracker := &Tracker{}
 	tracker.UseKeeper(k)
 	return tracker
@@ -72,23 +72,23 @@ func TestARestartNeitherRepeatsAProblemNorEndsItEarly(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			keeper := newKeeper(t)
-			previous := keeper.startProcess()
+			previous := keeper.newTracker()
 			previous.Update(found(tt.problem), at(-1000))
 			previous.Update(found(tt.problem), at(-900))
 
-			play(t, keeper.startProcess(), tt.after)
+			play(t, keeper.newTracker(), tt.after)
 		})
 	}
 }
 
 func TestOnlyReportedAndUnresolvedProblemsAreSaved(t *testing.T) {
 	keeper := newKeeper(t)
-	play(t, keeper.startProcess(), []step{
+	play(t, keeper.newTracker(), []step{
 		{0, found(down), begins(down)},
 		{1, found(degraded), ends(down)},
 	})
 
-	play(t, keeper.startProcess(), []step{
+	play(t, keeper.newTracker(), []step{
 		{100, found(down, degraded), begins(down)},
 		{105, found(down, degraded), begins(degraded)},
 	})
@@ -96,7 +96,7 @@ func TestOnlyReportedAndUnresolvedProblemsAreSaved(t *testing.T) {
 
 func TestASurveyWithoutChangesWritesNothing(t *testing.T) {
 	keeper := newKeeper(t)
-	tracker := keeper.startProcess()
+	tracker := keeper.newTracker()
 
 	tracker.Update(found(down), at(0))
 	tracker.Update(found(down), at(5))
@@ -113,24 +113,24 @@ func TestProblemsBeyondTheLimitAreReportedAgainAfterARestart(t *testing.T) {
 	}
 	all := append(oldest, isolated)
 	keeper := newKeeper(t)
-	previous := keeper.startProcess()
+	previous := keeper.newTracker()
 	previous.Update(found(oldest...), at(0))
 	previous.Update(found(all...), at(1))
 
-	play(t, keeper.startProcess(), []step{{100, found(all...), begins(isolated)}})
+	play(t, keeper.newTracker(), []step{{100, found(all...), begins(isolated)}})
 }
 
 func TestADamagedRecordOnlyRepeatsProblems(t *testing.T) {
 	keeper := newKeeper(t)
 	keeper.records[savedKey] = []byte(`[{"name":`)
 
-	play(t, keeper.startProcess(), []step{{0, found(down), begins(down)}})
+	play(t, keeper.newTracker(), []step{{0, found(down), begins(down)}})
 }
 
 func TestARestoredProblemHasTheNameOfItsVIP(t *testing.T) {
 	keeper := newKeeper(t)
 	keeper.records[savedKey] = []byte(`[{"name": "vip-fault", "vip": "vrrp web"}]`)
-	tracker := keeper.startProcess()
+	tracker := keeper.newTracker()
 	start := time.Now()
 
 	tracker.Update(Survey{}, start)

@@ -15,39 +15,62 @@ func TestThereIsNoListBeforeTheFirstSurvey(t *testing.T) {
 	}
 }
 
-func TestAProblemKeepsItsStartTime(t *testing.T) {
-	dated := down
-	dated.Since = at(1)
-	keeper := newKeeper(t)
-	tracking := keeper.startProcess()
-	tracking.Update(found(dated), at(1))
-	withOwnTime := down
-	withOwnTime.Since = at(2)
-	now := at(100)
+// downSince returns the problem down with a start time.
+func downSince(start time.Time) model.Problem {
+	p := down
+	p.Since = start
+	return p
+}
 
-	for _, tt := range []struct {
-		name    string
-		tracker *Tracker
-		problem model.Problem
-		want    time.Time
-	}{
-		{"before the first survey", &Tracker{}, down, now},
-		{"a new problem", tracking, degraded, now},
-		{"a tracked problem", tracking, down, dated.Since},
-		{"after a restart", keeper.startProcess(), down, dated.Since},
-		{"a problem that knows its start", tracking, withOwnTime, withOwnTime.Since},
-	} {
-		problems := []model.Problem{tt.problem}
+// expectDate has a tracker date a problem at the time now, and compares the start time that the problem gets.
+func expectDate(t *testing.T, tracker *Tracker, p model.Problem, now, want time.Time) {
+	t.Helper()
+	problems := []model.Problem{p}
 
-		tt.tracker.Date(problems, now)
+	tracker.Date(problems, now)
 
-		if got := problems[0].Since; !got.Equal(tt.want) {
-			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
-		}
+	if got := problems[0].Since; !got.Equal(want) {
+		t.Errorf("got the start time %v, want %v", got, want)
 	}
 }
 
-func TestTheVersionChangesOnlyIfNotifiersMayHaveNews(t *testing.T) {
+func TestAProblemStartsNowBeforeTheFirstSurvey(t *testing.T) {
+	now := at(100)
+
+	expectDate(t, &Tracker{}, down, now, now)
+}
+
+func TestAProblemGetsItsOwnStartTimeOrElseTheTrackedOneOrElseNow(t *testing.T) {
+	tracked, own, now := at(1), at(2), at(100)
+	for _, tt := range []struct {
+		name    string
+		problem model.Problem
+		want    time.Time
+	}{
+		{"a problem that knows its start", downSince(own), own},
+		{"a tracked problem", down, tracked},
+		{"a new problem", degraded, now},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			tracker := warmTracker()
+			tracker.Update(found(downSince(tracked)), tracked)
+
+			expectDate(t, tracker, tt.problem, now, tt.want)
+		})
+	}
+}
+
+func TestAProblemKeepsItsStartTimeAcrossARestart(t *testing.T) {
+	start, now := at(1), at(100)
+	keeper := newKeeper(t)
+	keeper.newTracker().Update(found(downSince(start)), start)
+
+	restarted := keeper.newTracker()
+
+	expectDate(t, restarted, down, now, start)
+}
+
+func TestTheVersionChangesExactlyWhenNotifiersMayHaveNews(t *testing.T) {
 	reworded := down
 	reworded.Evidence = "connection refused"
 	spread := finding
@@ -66,10 +89,12 @@ func TestTheVersionChangesOnlyIfNotifiersMayHaveNews(t *testing.T) {
 		{"other evidence", found(reworded, finding), false},
 		{"a problem begins", found(down, finding, isolated), true},
 		{"a problem ends", found(finding), true},
-		{"a problem is undecided", found(down, finding, degraded), true},
 		{"a finding affects another virtual server", found(down, spread), true},
 		{"a virtual server is starting", starting, true},
 		{"the diagnosis is incomplete", diagnosing, true},
+
+		// Unlike isolated, degraded is reported only once it has lasted for some seconds. Until then it is undecided.
+		{"a problem is undecided", found(down, finding, degraded), true},
 	} {
 		tracker := warmTracker()
 		tracker.Update(found(down, finding), at(0))
