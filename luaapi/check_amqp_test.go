@@ -45,8 +45,7 @@ func amqpPayload(method amqpMethod, arguments string) string {
 
 // amqpFrame wraps a payload in a frame.
 func amqpFrame(payload string) string {
-	size := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
-	return amqpMethodOnChannel0 + string(size) + payload + amqpFrameEnd
+	return amqpMethodOnChannel0 + amqpLongString(payload) + amqpFrameEnd
 }
 
 // An amqpConn is the server's side of a connection.
@@ -104,57 +103,101 @@ func TestAMQPCheckRequiresAValidStartFrame(t *testing.T) {
 	}
 }
 
-func TestAMQPCheckLogsInAndClosesTheConnection(t *testing.T) {
-	t.Parallel()
-	// These are the arguments of methods. Each string in them is preceded by its length.
+// These functions encode the types of which the arguments of a method consist. A string is preceded by its length.
+func amqpShort(n uint16) string       { return string(binary.BigEndian.AppendUint16(nil, n)) }
+func amqpLong(n uint32) string        { return string(binary.BigEndian.AppendUint32(nil, n)) }
+func amqpShortString(s string) string { return string([]byte{byte(len(s))}) + s }
+func amqpLongString(s string) string  { return amqpLong(uint32(len(s))) + s }
+
+// These are the reply codes of the method Close.
+const (
+	amqpSuccess       = 200
+	amqpAccessRefused = 403
+	amqpNotAllowed    = 530
+)
+
+// amqpCloseArguments encodes why a connection is closed. The class and the method that caused it are left 0.
+func amqpCloseArguments(code uint16, text string) string {
+	return amqpShort(code) + amqpShortString(text) + amqpShort(0) + amqpShort(0)
+}
+
+// amqpLimits returns the arguments of Tune, with the defaults of RabbitMQ.
+func amqpLimits() string {
 	const (
-		loginOffer    = amqpVersion + "\x00\x00\x00\x00\x00\x00\x00\x05PLAIN\x00\x00\x00\x05en_US"
-		validLogin    = "\x05PLAIN\x00\x00\x00\x0e\x00health\x00s3cret\x05en_US"
-		limits        = "\x07\xff\x00\x02\x00\x00\x00\x3c"
-		defaultVhost  = "\x01/\x00\x00"
-		accessRefused = "\x01\x93\x0eACCESS_REFUSED\x00\x00\x00\x00"
-		notAllowed    = "\x02\x12\x0bNOT_ALLOWED\x00\x0a\x00\x28"
-		normalClose   = "\x00\xc8\x00\x00\x00\x00\x00"
+		maxChannels      = 2047
+		maxFrameSize     = 128 << 10
+		heartbeatSeconds = 60
 	)
-	lastPayload := make(chan string, 1)
+	return amqpShort(maxChannels) + amqpLong(maxFrameSize) + amqpShort(heartbeatSeconds)
+}
+
+// An amqpSession has the payloads that a client sent in response to Tune and to OpenOK.
+type amqpSession struct{ afterTune, afterOpen string }
+
+// serveAMQPLogin starts a server that admits only the user "health" with the password "s3cret" to the virtual host "/".
+// It returns its address, and a channel that receives the session of a client that was admitted.
+func serveAMQPLogin(t *testing.T) (string, <-chan amqpSession) {
+	noProperties := amqpLongString("")
+	loginOffer := amqpVersion + noProperties + amqpLongString("PLAIN") + amqpLongString("en_US")
+	validLogin := amqpShortString("PLAIN") + amqpLongString("\x00health\x00s3cret") + amqpShortString("en_US")
+	const reservedField = "\x00"
+	defaultVhost := amqpShortString("/") + reservedField + reservedField
+
+	sessions := make(chan amqpSession, 1)
 	addr := scripttest.Listener(t, func(conn net.Conn) {
+		var session amqpSession
 		client := amqpConn{conn}
 		client.read(len(amqpProtocolHeader))
 
 		client.send(amqpStart, loginOffer)
 		login := client.receive()
 		if !strings.HasSuffix(login, validLogin) {
-			client.send(amqpClose, accessRefused)
+			client.send(amqpClose, amqpCloseArguments(amqpAccessRefused, "ACCESS_REFUSED"))
 			return
 		}
 
-		client.send(amqpTune, limits)
-		tuned := client.receive()
-		if want := amqpPayload(amqpTuneOK, limits); tuned != want {
-			t.Errorf("the check responded to Tune with %q, want %q", tuned, want)
-		}
-
+		client.send(amqpTune, amqpLimits())
+		session.afterTune = client.receive()
 		open := client.receive()
 		if open != amqpPayload(amqpOpen, defaultVhost) {
-			client.send(amqpClose, notAllowed)
+			client.send(amqpClose, amqpCloseArguments(amqpNotAllowed, "NOT_ALLOWED"))
 			return
 		}
 
-		client.send(amqpOpenOK, "\x00")
-		lastPayload <- client.receive()
+		client.send(amqpOpenOK, reservedField)
+		session.afterOpen = client.receive()
 		client.send(amqpCloseOK, "")
+		sessions <- session
 	})
+	return addr, sessions
+}
+
+func TestAMQPCheckLogsInAndClosesTheConnection(t *testing.T) {
+	t.Parallel()
+	addr, sessions := serveAMQPLogin(t)
+
+	result := loadAndRunCheck(t, addr, `check.amqp { user = "health", password = "s3cret" }`)
+
+	if got := describeResult(result); got != "pass" {
+		t.Fatalf("got the result %q, want a pass", got)
+	}
+	session := awaitValue(t, "the end of the session", sessions)
+	if want := amqpPayload(amqpTuneOK, amqpLimits()); session.afterTune != want {
+		t.Errorf("the check responded to Tune with %q, want %q", session.afterTune, want)
+	}
+	if want := amqpPayload(amqpClose, amqpCloseArguments(amqpSuccess, "")); session.afterOpen != want {
+		t.Errorf("the check ended with %q, want %q", session.afterOpen, want)
+	}
+}
+
+func TestAMQPCheckReportsWhyTheServerRefusesIt(t *testing.T) {
+	t.Parallel()
+	addr, _ := serveAMQPLogin(t)
 
 	expectResults(t, addr, []checkCase{
-		{`check.amqp { user = "health", password = "s3cret" }`, "pass"},
 		{`check.amqp { user = "health", password = "wrong" }`, "fail status: refused: ACCESS_REFUSED"},
 		{`check.amqp { user = "health", password = "s3cret", vhost = "shop" }`, "fail status: refused: NOT_ALLOWED"},
 	})
-
-	got := <-lastPayload
-	if want := amqpPayload(amqpClose, normalClose); got != want {
-		t.Errorf("the check that logged in ended with %q, want %q", got, want)
-	}
 }
 
 func TestAMQPCheckVerifiesTheCertificateByDefault(t *testing.T) {

@@ -132,6 +132,17 @@ func awaitOutput(t *testing.T, server *servertest.Server, text string, count int
 	})
 }
 
+// awaitValue returns the next value from a channel, and ends the test if none comes. The message calls it what.
+func awaitValue[T any](t *testing.T, what string, values <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-values:
+	case <-time.After(servertest.Patience):
+		t.Fatalf("still waiting for %s after %v", what, servertest.Patience)
+	}
+	return value
+}
+
 // serveCannedResponse starts a TCP server that sends response without waiting for a request, and returns its address.
 // The server keeps each connection open until the client closes it.
 func serveCannedResponse(t *testing.T, response string) string {

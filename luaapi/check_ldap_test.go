@@ -4,9 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"luavs/checks"
 	"luavs/checks/servertest"
 	"luavs/luaapi/scripttest"
 )
+
+// A test returns early if its server is not installed. That is no silent pass: servertest.Installed logs what is
+// missing, and fails the test under "make test".
 
 // slapdConfig configures OpenLDAP's server with one account. Package servertest replaces DIR.
 const slapdConfig = `include /etc/ldap/schema/core.schema
@@ -27,6 +31,7 @@ const (
 // startSlapd starts an LDAP server that logs each operation. The directives precede slapdConfig, and may refer to the
 // files DIR/cert.pem and DIR/key.pem.
 func startSlapd(t *testing.T, directives string) *servertest.Server {
+	t.Helper()
 	server := servertest.New(t, servertest.Nobody)
 	cert, key := scripttest.Certificate(t)
 	server.Mkdir("db")
@@ -35,36 +40,61 @@ func startSlapd(t *testing.T, directives string) *servertest.Server {
 	config := server.Write("slapd.conf", directives+slapdConfig)
 
 	command := "/usr/sbin/slapd -d stats -h ldap://127.0.0.1:PORT -f " + config
-	server.Start("slapd", command, passes(t, server, `check.ldap {}`))
+	server.Start("slapd", command, server.Listening)
 	return server
 }
 
-func TestLDAPCheckBindsAndUnbinds(t *testing.T) {
+func TestLDAPCheckOfAServerWithoutTLS(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "slapd") {
 		return
 	}
 	server := startSlapd(t, "")
+	addr := server.Addr.String()
 
-	// The check that waited for the server to start must have ended its session properly.
-	awaitOutput(t, server, "UNBIND", 1)
+	// This subtest comes first, so that no other check can have sent the unbind.
+	t.Run("an anonymous check passes and unbinds", func(t *testing.T) {
+		expectResult(t, addr, `check.ldap {}`, "pass")
 
-	// The length of this name does not fit in one byte of the request.
-	longName := "cn=" + strings.Repeat("long", 100) + ",dc=example,dc=org"
-	expectResults(t, server.Addr.String(), []checkCase{
-		{`check.ldap { ` + ldapLogin + ` }`, "pass"},
-		{`check.ldap { ` + ldapAccount + `, password = "wrong" }`, "fail status: result code 49 (invalid credentials)"},
-		{`check.ldap { bind_dn = "` + longName + `", password = "x" }`, "fail status: result code 49"},
-		{`check.ldap { bind_dn = "no dn", password = "x" }`, "fail status: result code 34"},
-		{`check.ldap { tls = "starttls" }`, "fail status: StartTLS: result code 2"},
-		{`check.imap { timeout = "300ms" }`, "fail "},
+		awaitOutput(t, server, "UNBIND", 1)
+	})
+	t.Run("only a valid account passes", func(t *testing.T) {
+		// The length of this name does not fit in one byte of the request.
+		longName := "cn=" + strings.Repeat("long", 100) + ",dc=example,dc=org"
+		const (
+			invalidCredentials = "fail status: result code 49 (invalid credentials)"
+			invalidName        = "fail status: result code 34"
+		)
 
-		// The server either rejects the TLS handshake or waits for more data, so the cause is "tls" or "timeout".
-		{`check.ldap { tls = "implicit", timeout = "300ms" }`, "fail t"},
+		expectResults(t, addr, []checkCase{
+			{`check.ldap { ` + ldapLogin + ` }`, "pass"},
+			{`check.ldap { ` + ldapAccount + `, password = "wrong" }`, invalidCredentials},
+			{`check.ldap { bind_dn = "` + longName + `", password = "x" }`, invalidCredentials},
+			{`check.ldap { bind_dn = "no dn", password = "x" }`, invalidName},
+		})
+	})
+	t.Run("StartTLS fails", func(t *testing.T) {
+		const protocolError = "fail status: StartTLS: result code 2"
+
+		expectResult(t, addr, `check.ldap { tls = "starttls" }`, protocolError)
+	})
+	t.Run("implicit TLS fails", func(t *testing.T) {
+		result := loadAndRunCheck(t, addr, `check.ldap { tls = "implicit", timeout = "300ms" }`)
+
+		if result.Outcome != checks.Fail {
+			t.Errorf("got %q, want a failure", describeResult(result))
+		}
+		// The server either rejects the handshake or waits for more data.
+		if result.Cause != checks.TLS && result.Cause != checks.Timeout {
+			t.Errorf("got %q, want the cause tls or timeout", describeResult(result))
+		}
+	})
+	t.Run("the IMAP check waits in vain for a greeting", func(t *testing.T) {
+		expectResult(t, addr, `check.imap { timeout = "300ms" }`, "fail timeout: ")
 	})
 }
 
-func TestLDAPCheckOfAServerThatRequiresStartTLS(t *testing.T) {
+func TestLDAPCheckLogsInOnlyOverStartTLSIfTheServerRequiresIt(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "slapd") {
 		return
@@ -73,25 +103,29 @@ func TestLDAPCheckOfAServerThatRequiresStartTLS(t *testing.T) {
 TLSCertificateKeyFile DIR/key.pem
 security tls=1
 `)
+	const confidentialityRequired = "fail status: result code 13"
 
 	expectResults(t, server.Addr.String(), []checkCase{
-		{`check.ldap { ` + ldapLogin + ` }`, "fail status: result code 13"},
+		{`check.ldap {}`, "pass"},
+		{`check.ldap { ` + ldapLogin + ` }`, confidentialityRequired},
 		{`check.ldap { ` + ldapLogin + `, tls = "starttls", verify = false }`, "pass"},
 		{`check.ldap { ` + ldapLogin + `, tls = "starttls" }`, "fail tls: certificate: "},
 	})
 }
 
-// Many directories reject anonymous binds. A check without an account passes all the same, as startSlapd requires.
-func TestLDAPCheckOfAServerThatRejectsAnonymousBinds(t *testing.T) {
+// Many directories reject anonymous binds. The rejection still shows that the server works.
+func TestLDAPCheckWithoutAnAccountPassesIfAnonymousBindsAreRejected(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "slapd") {
 		return
 	}
 	server := startSlapd(t, "disallow bind_anon\n")
+	const unwillingToPerform = "fail status: result code 53"
 
 	expectResults(t, server.Addr.String(), []checkCase{
+		{`check.ldap {}`, "pass"},
 		{`check.ldap { ` + ldapLogin + ` }`, "pass"},
-		{`check.ldap { ` + ldapAccount + ` }`, "fail status: result code "},
+		{`check.ldap { ` + ldapAccount + ` }`, unwillingToPerform},
 	})
 }
 
@@ -160,7 +194,7 @@ func TestLDAPCheckReadsAllFormsOfLength(t *testing.T) {
 		{
 			name:     "a length that a Lua number cannot hold",
 			response: message + "\x88\xff\xff\xff\xff\xff\xff\xff\xff" + messageID,
-			want:     "fail protocol: ",
+			want:     "fail protocol: byte 1: the number 18446744073709551615 is too large",
 		},
 		{
 			name:     "the response to another operation",

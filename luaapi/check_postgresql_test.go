@@ -206,10 +206,10 @@ func TestPostgreSQLCheckOfAPgBouncerWhoseDatabaseIsDown(t *testing.T) {
 	expectResults(t, server.Addr.String(), []checkCase{
 		{postgresAs("health", adminConsole, `query = "SHOW VERSION"`), "pass"},
 		{postgresAs("health", adminConsole, `query = "SHOW DATABASES"`, `column = "paused"`, `expect = 0`), "pass"},
-		{postgresAs("health", adminConsole, `query = "SHOW NONSENSE"`), "fail status: "},
+		{postgresAs("health", adminConsole, `query = "SHOW NONSENSE"`), "fail status: 08P01: invalid command"},
 
 		// PgBouncer asks for the password itself, so a check without one does not notice that the database is down.
 		{`check.postgresql { user = "health", database = "shop" }`, "pass"},
-		{postgresAs("health", `database = "shop"`, `query = "SELECT 1"`, `timeout = "300ms"`), "fail "},
+		{postgresAs("health", `database = "shop"`, `query = "SELECT 1"`, `timeout = "300ms"`), "fail timeout: "},
 	})
 }

@@ -79,7 +79,7 @@ func TestUncommonResponsesOfLDAP(t *testing.T) {
 		{
 			name:      "a result code of 20 bytes",
 			responses: "\x30\x1b\x02\x01\x01\x61\x16\x0a\x14" + strings.Repeat("\x7f", 20),
-			want:      "fail ",
+			want:      "fail protocol: the result code is too long",
 		},
 		{
 			name:      "no result code",
@@ -118,7 +118,11 @@ func TestUncommonResponsesOfSIP(t *testing.T) {
 		{"a keep-alive and then a refusal", keepAlive + "SIP/2.0 503 Busy\r\nCALL\r\n\r\n", "fail status: 503 Busy"},
 		{"a provisional body", "SIP/2.0 100 Trying\r\nCALL\r\nContent-Length: 4\r\n\r\nwait" + ok, "pass"},
 		{"no reason phrase", "SIP/2.0 200\r\nCALL\r\n\r\n", "pass"},
-		{"the response to another call", "SIP/2.0 200 OK\r\nCall-ID: other\r\n\r\n", "fail protocol: "},
+		{
+			name:      "the response to another call",
+			responses: "SIP/2.0 200 OK\r\nCall-ID: other\r\n\r\n",
+			want:      "fail protocol: the answer is not SIP, or not for this request",
+		},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 
 // These tests run the library's checks against real servers. Package servertest replaces DIR and PORT in commands and
 // files. Most tests also run a check for another protocol, which must not mistake the server for one of its own.
+//
+// A test returns early if its server is not installed. That is no silent pass: servertest.Installed logs what is
+// missing, and fails the test under "make test".
 
 // redisServer starts a Redis that saves nothing.
 const redisServer = "/usr/bin/redis-server --bind 127.0.0.1 --dir DIR --save --appendonly no"
@@ -32,15 +35,22 @@ func TestRedisCheckLogsInAndVerifiesTheRole(t *testing.T) {
 	replica := servertest.New(t, servertest.Nobody)
 	replica.Start("redis-server", command+" --replicaof 127.0.0.1 "+master.Port(), passes(t, replica, isReplica))
 
-	expectResults(t, master.Addr.String(), []checkCase{
-		{isMaster, "pass"},
-		{isReplica, "fail verdict: role master, want replica"},
-		{`check.redis { user = "default", password = "s3cret" }`, "pass"},
-		{`check.redis { password = "wrong" }`, "fail status: AUTH: WRONGPASS"},
-		{`check.redis {}`, "fail status: PING: NOAUTH"},
-		{`check.smtp { timeout = "300ms" }`, "fail timeout: "},
+	t.Run("only the right password passes", func(t *testing.T) {
+		expectResults(t, master.Addr.String(), []checkCase{
+			{`check.redis { user = "default", password = "s3cret" }`, "pass"},
+			{`check.redis { password = "wrong" }`, "fail status: AUTH: WRONGPASS"},
+			{`check.redis {}`, "fail status: PING: NOAUTH"},
+		})
 	})
-	expectResult(t, replica.Addr.String(), isMaster, "fail verdict: role replica, want master")
+	t.Run("only the right role passes", func(t *testing.T) {
+		expectResult(t, master.Addr.String(), isMaster, "pass")
+		expectResult(t, master.Addr.String(), isReplica, "fail verdict: role master, want replica")
+		expectResult(t, replica.Addr.String(), isReplica, "pass")
+		expectResult(t, replica.Addr.String(), isMaster, "fail verdict: role replica, want master")
+	})
+	t.Run("a check for another protocol fails", func(t *testing.T) {
+		expectResult(t, master.Addr.String(), `check.smtp { timeout = "300ms" }`, "fail timeout: ")
+	})
 }
 
 func TestRedisCheckVerifiesTheCertificate(t *testing.T) {
@@ -63,41 +73,57 @@ func TestRedisCheckVerifiesTheCertificate(t *testing.T) {
 	})
 }
 
+// startOrphanedRedis starts a replica whose master does not exist, and returns its address.
+func startOrphanedRedis(t *testing.T, flags string) string {
+	t.Helper()
+	unusedPort := servertest.Port(t).Port()
+	command := fmt.Sprintf("%s --port PORT --replicaof 127.0.0.1 %d %s", redisServer, unusedPort, flags)
+	replica := servertest.New(t, servertest.Nobody)
+
+	replica.Start("redis-server", command, replica.Listening)
+	return replica.Addr.String()
+}
+
 // A replica that has lost its master is an orphan. The check reports that separately from a failure of the replica
-// itself, since the replica may be the one to promote.
+// itself, since the replica may be the one to promote. To a check that requires a master, it is also a standby.
 func TestRedisCheckReportsAReplicaWithoutItsMasterAsAnOrphan(t *testing.T) {
 	t.Parallel()
 	if !servertest.Installed(t, "redis-server") {
 		return
 	}
-	unusedPort := servertest.Port(t).Port()
-	command := fmt.Sprintf("%s --port PORT --replicaof 127.0.0.1 %d", redisServer, unusedPort)
-	replica := servertest.New(t, servertest.Nobody)
-	replica.Start("redis-server", command, passes(t, replica, `check.redis {}`))
-	addr := replica.Addr.String()
+	serving := startOrphanedRedis(t, "")
+	// This replica rejects even PING, so a check that accepts any role fails too.
+	rejecting := startOrphanedRedis(t, "--replica-serve-stale-data no")
+	const (
+		notConnected = "fail verdict: the replica is not connected to its master"
+		pingRejected = "fail status: the replica is not connected to its master"
+	)
 
-	expectOrphan := func(role string) {
-		t.Helper()
-		result := loadAndRunCheck(t, addr, fmt.Sprintf(`check.redis { role = %q }`, role))
-		if !result.Orphan {
-			t.Errorf("role %s: got %+v, want an orphan", role, result)
-		}
-		// A replica is a standby only to a check that requires the other role.
-		if want := role == "master"; result.Standby != want {
-			t.Errorf("role %s: got Standby = %v, want %v", role, result.Standby, want)
-		}
+	tests := []struct {
+		name, addr, role string
+		want             string
+		orphan, standby  bool
+	}{
+		{name: "serving", addr: serving, role: "any", want: "pass"},
+		{name: "serving", addr: serving, role: "replica", want: notConnected, orphan: true},
+		{name: "serving", addr: serving, role: "master", want: notConnected, orphan: true, standby: true},
+		{name: "rejecting", addr: rejecting, role: "any", want: pingRejected, orphan: true},
+		{name: "rejecting", addr: rejecting, role: "replica", want: pingRejected, orphan: true},
+		{name: "rejecting", addr: rejecting, role: "master", want: pingRejected, orphan: true, standby: true},
 	}
+	for _, tt := range tests {
+		t.Run(tt.name+"/"+tt.role, func(t *testing.T) {
+			result := loadAndRunCheck(t, tt.addr, fmt.Sprintf(`check.redis { role = %q }`, tt.role))
 
-	const notConnected = "fail verdict: the replica is not connected to its master"
-	expectResult(t, addr, `check.redis { role = "replica" }`, notConnected)
-	expectOrphan("master")
-	expectOrphan("replica")
-
-	// With this setting the replica rejects even PING, so a check that accepts any role fails too.
-	mustRun(t, replica.Command("redis-tools", "/usr/bin/redis-cli -e -p PORT CONFIG SET replica-serve-stale-data no"))
-	expectOrphan("master")
-	expectOrphan("replica")
-	expectOrphan("any")
+			expectPrefix(t, "result", describeResult(result), tt.want)
+			if result.Orphan != tt.orphan {
+				t.Errorf("got Orphan = %v, want %v", result.Orphan, tt.orphan)
+			}
+			if result.Standby != tt.standby {
+				t.Errorf("got Standby = %v, want %v", result.Standby, tt.standby)
+			}
+		})
+	}
 }
 
 const memcachedServer = "/usr/bin/memcached -l 127.0.0.1 -p PORT -U 0 -m 8"
@@ -144,6 +170,7 @@ delay_failed_login=0
 
 // startVsftpd starts an FTP server that accepts only anonymous logins, and returns its address.
 func startVsftpd(t *testing.T) netip.AddrPort {
+	t.Helper()
 	server := servertest.New(t, servertest.Nobody)
 	config := server.Write("vsftpd.conf", vsftpdConfig)
 	// vsftpd refuses to serve a root directory that its user can write to.
@@ -160,13 +187,19 @@ func TestFTPCheckLogsIn(t *testing.T) {
 	if !servertest.Installed(t, "vsftpd") {
 		return
 	}
-	addr := startVsftpd(t)
+	addr := startVsftpd(t).String()
 
-	expectResults(t, addr.String(), []checkCase{
-		{`check.ftp { user = "anonymous", password = "health@example.org" }`, "pass"},
-		{`check.ftp { user = "somebody", password = "wrong" }`, "fail status: "},
-		{`check.smtp {}`, "fail status: EHLO localhost: 530"},
-		{`check.imap {}`, "fail protocol: greeting: got 220"},
+	t.Run("only a valid account passes", func(t *testing.T) {
+		expectResults(t, addr, []checkCase{
+			{`check.ftp { user = "anonymous", password = "health@example.org" }`, "pass"},
+			{`check.ftp { user = "somebody", password = "wrong" }`, "fail status: USER: 530"},
+		})
+	})
+	t.Run("a check for another protocol fails", func(t *testing.T) {
+		expectResults(t, addr, []checkCase{
+			{`check.smtp {}`, "fail status: EHLO localhost: 530"},
+			{`check.imap {}`, "fail protocol: greeting: got 220"},
+		})
 	})
 }
 
@@ -193,12 +226,18 @@ func TestSIPCheckEvaluatesTheFinalStatus(t *testing.T) {
 	server := servertest.New(t, servertest.Nobody)
 	server.Write("kamailio.cfg", kamailioConfig)
 	server.Start("kamailio", command, passes(t, server, `check.sip {}`))
+	addr := server.Addr.String()
 
-	expectResults(t, server.Addr.String(), []checkCase{
-		{`check.sip { transport = "tcp" }`, "pass"},
-		{`check.sip { uri = "sip:gone@example.org" }`, "fail status: 404 Not Found"},
-		{`check.sip { uri = "sip:gone@example.org", status = "^404" }`, "pass"},
-		{`check.ntp { timeout = "300ms" }`, "fail timeout: "},
+	t.Run("only an accepted status passes", func(t *testing.T) {
+		expectResults(t, addr, []checkCase{
+			{`check.sip {}`, "pass"},
+			{`check.sip { transport = "tcp" }`, "pass"},
+			{`check.sip { uri = "sip:gone@example.org" }`, "fail status: 404 Not Found"},
+			{`check.sip { uri = "sip:gone@example.org", status = "^404" }`, "pass"},
+		})
+	})
+	t.Run("a check for another protocol fails", func(t *testing.T) {
+		expectResult(t, addr, `check.ntp { timeout = "300ms" }`, "fail timeout: ")
 	})
 }
 
@@ -212,14 +251,15 @@ pidfile DIR/pid
 
 // startChrony starts an NTP server with extraConfig appended to its configuration. It waits until readyCheck passes,
 // and returns the server's address.
-func startChrony(t *testing.T, extraConfig, readyCheck string) string {
+func startChrony(t *testing.T, extraConfig, readyCheck string) netip.AddrPort {
+	t.Helper()
 	// The flag -x keeps chronyd from adjusting the system clock.
 	const command = "/usr/sbin/chronyd -x -U -d -u nobody -f DIR/chrony.conf"
 	server := servertest.New(t, servertest.Nobody)
 	server.Write("chrony.conf", chronyConfig+extraConfig)
 
 	server.Start("chrony", command, passes(t, server, readyCheck))
-	return server.Addr.String()
+	return server.Addr
 }
 
 func TestNTPCheckLimitsTheStratum(t *testing.T) {
@@ -227,12 +267,16 @@ func TestNTPCheckLimitsTheStratum(t *testing.T) {
 	if !servertest.Installed(t, "chrony") {
 		return
 	}
-	addr := startChrony(t, "local stratum 3\n", `check.ntp {}`)
+	addr := startChrony(t, "local stratum 3\n", `check.ntp {}`).String()
 
-	expectResults(t, addr, []checkCase{
-		{`check.ntp { max_stratum = 3, max_offset = 2 }`, "pass"},
-		{`check.ntp { max_stratum = 2 }`, "fail verdict: stratum 3, want at most 2"},
-		{`check.sip { timeout = "300ms" }`, "fail timeout: "},
+	t.Run("only a stratum up to the limit passes", func(t *testing.T) {
+		expectResults(t, addr, []checkCase{
+			{`check.ntp { max_stratum = 3, max_offset = 2 }`, "pass"},
+			{`check.ntp { max_stratum = 2 }`, "fail verdict: stratum 3, want at most 2"},
+		})
+	})
+	t.Run("a check for another protocol fails", func(t *testing.T) {
+		expectResult(t, addr, `check.sip { timeout = "300ms" }`, "fail timeout: ")
 	})
 }
 
@@ -241,13 +285,16 @@ func TestNTPCheckFailsOnAServerWithoutATimeSource(t *testing.T) {
 	if !servertest.Installed(t, "chrony") {
 		return
 	}
-	// check.ntp never passes on this server, so the test waits for any response to an empty request of version 4.
+	// check.ntp never passes on this server, so the test waits for any response to an empty request. The first byte of
+	// a request has the mode in its lowest three bits, and the version above them.
 	const responds = `check.lua { function(rs)
+		local packet_size, version, client_mode = 48, 4, 3
+		local request = string.char(version * 2^3 + client_mode) .. ("\0"):rep(packet_size - 1)
 		local sock = try(udp.connect(rs.addr))
-		try(sock:send("\35" .. ("\0"):rep(47)))
-		return #try(sock:receive()) == 48
+		try(sock:send(request))
+		return #try(sock:receive()) == packet_size
 	end }`
 	addr := startChrony(t, "", responds)
 
-	expectResult(t, addr, `check.ntp {}`, "fail status: not synchronised")
+	expectResult(t, addr.String(), `check.ntp {}`, "fail status: not synchronised")
 }

@@ -28,16 +28,18 @@ func TestAStepSeesWhatThePreviousStepLeftOfAResponse(t *testing.T) {
 
 	expectResults(t, serveHelloYesNo(t), []checkCase{
 		{`check.tcp { ` + secondStepSends + ` }`, "pass"},
-		{`check.tcp { ` + secondStepSends + `, rules = "haproxy" }`, "fail "},
+		{`check.tcp { ` + secondStepSends + `, rules = "haproxy" }`, `fail body: step 2: wrong response "no"`},
 		{`check.tcp { ` + secondStepReads + `, rules = "haproxy" }`, "pass"},
 	})
 }
 
 // In hexadecimal, "yes" is 796573 and "h" is 68. The server never sends the byte ff.
 func TestAResponseMustContainEachItemOfExpectHexInAnyOrder(t *testing.T) {
+	const notFound = `fail body: wrong response "hello yesno": bytes `
+
 	expectResults(t, serveHelloYesNo(t), []checkCase{
 		{`check.tcp { send = "?", expect_hex = { "796573", "68" } }`, "pass"},
-		{`check.tcp { send = "?", expect_hex = { "68", "ff" } }`, "fail "},
-		{`check.tcp { send = "?", expect_hex = { "ff", "68" } }`, "fail "},
+		{`check.tcp { send = "?", expect_hex = { "68", "ff" } }`, notFound + "68,ff not found"},
+		{`check.tcp { send = "?", expect_hex = { "ff", "68" } }`, notFound + "ff,68 not found"},
 	})
 }

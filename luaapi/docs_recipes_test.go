@@ -70,9 +70,16 @@ func (p ports) runChecks(t *testing.T, service engine.Service) string {
 	return description
 }
 
-// expectRecipe loads a recipe, and expects that runChecks returns a result that begins with want for each of its
-// virtual servers.
+// expectRecipe expects that the result of each virtual server of a recipe begins with want.
 func expectRecipe(t *testing.T, recipe string, servers ports, want string) {
+	t.Helper()
+	for name, got := range runRecipe(t, recipe, servers) {
+		expectPrefix(t, name, got, want)
+	}
+}
+
+// runRecipe loads a recipe, and returns the result of runChecks for each of its virtual servers, by name.
+func runRecipe(t *testing.T, recipe string, servers ports) map[string]string {
 	t.Helper()
 	src := servers.rewritePortFields(t, recipe)
 	anyVIP := Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")}}
@@ -86,10 +93,14 @@ func expectRecipe(t *testing.T, recipe string, servers ports, want string) {
 	if len(services) == 0 {
 		t.Fatalf("got no virtual server, want at least one in:\n%s", src)
 	}
+	results := map[string]string{}
 	for _, service := range services {
-		got := servers.runChecks(t, service)
-		expectPrefix(t, service.Name, got, want)
+		results[service.Name] = servers.runChecks(t, service)
 	}
+	if len(results) != len(services) {
+		t.Fatalf("got %d names for %d virtual servers, want one for each", len(results), len(services))
+	}
+	return results
 }
 
 var (
@@ -202,7 +213,7 @@ func TestWebRecipes(t *testing.T) {
 		otherCA := checktest.NewAuthority(t)
 		recipe := withTrustedCA(t, docs.Snippet(t, setupsPage, "private-ca"), otherCA.Certificate())
 
-		expectRecipe(t, recipe, healthy, "fail tls: ")
+		expectRecipe(t, recipe, healthy, "fail tls: certificate: ")
 	})
 	t.Run("a certificate that expires soon is degraded", func(t *testing.T) {
 		expiring := webSite{http: ready, https: ready, certificateLifetime: week}.start(t, ca)
@@ -222,7 +233,7 @@ func TestDNSRecipe(t *testing.T) {
 	failing := servertest.NSD(t, map[string]string{"example.org": ""})
 
 	expectRecipe(t, recipe, ports{53: healthy}, "pass")
-	expectRecipe(t, recipe, ports{53: failing}, "fail status: ")
+	expectRecipe(t, recipe, ports{53: failing}, "fail status: rcode SERVFAIL")
 }
 
 // serveOverloaded starts a server that turns clients away as a full SMTP or FTP server does, and returns its address.
@@ -251,7 +262,11 @@ service imap-login {
 	recipe := withTrustedCA(t, docs.Snippet(t, setupsPage, "mail"), []byte(cert))
 
 	expectRecipe(t, recipe, ports{25: smtp, 587: smtp, 993: imaps}, "pass")
-	expectRecipe(t, recipe, ports{25: overloaded, 587: overloaded, 993: smtp}, "fail ")
+
+	results := runRecipe(t, recipe, ports{25: overloaded, 587: overloaded, 993: smtp})
+	expectPrefix(t, "an overloaded server on port 25", results["tcp 10.0.0.1:25"], "fail status: greeting: 421")
+	expectPrefix(t, "an overloaded server on port 587", results["tcp 10.0.0.1:587"], "fail status: greeting: 421")
+	expectPrefix(t, "a server without TLS on port 993", results["tcp 10.0.0.1:993"], "fail tls: TLS handshake: ")
 }
 
 func TestFTPRecipe(t *testing.T) {
@@ -264,7 +279,7 @@ func TestFTPRecipe(t *testing.T) {
 	overloaded := serveOverloaded(t)
 
 	expectRecipe(t, recipe, ports{21: healthy}, "pass")
-	expectRecipe(t, recipe, ports{21: overloaded}, "fail status: ")
+	expectRecipe(t, recipe, ports{21: overloaded}, "fail status: greeting: 421")
 }
 
 func TestTheTableOfSchedulersIsComplete(t *testing.T) {

@@ -235,8 +235,8 @@ func TestACancelledLoadDoesNotBlameThePolicy(t *testing.T) {
 
 	_, err := Load(ctx, "policy.lua", []byte("x = 1"), Options{Log: quiet})
 
-	if err == nil {
-		t.Fatal("got no error, want one for the cancellation")
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got the error %v, want %v", err, context.Canceled)
 	}
 	if mistakes, ok := errors.AsType[*Mistakes](err); ok {
 		t.Errorf("got the mistakes %v, want another type of error", mistakes)

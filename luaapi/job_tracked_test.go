@@ -75,9 +75,7 @@ func TestSkippedRunsDoNotFloodTheHistory(t *testing.T) {
 		l.advance(time.Hour)
 
 		_, err := l.engine.RunJob(l.Context(), engine.JobRequest{Name: "hung"})
-		if err == nil {
-			l.Error("a manual run overlapped the scheduled one, want an error")
-		}
+		l.expectIn("the error of a manual run", fmt.Sprint(err), "job hung has been running for")
 
 		// The reload interrupts the first run.
 		l.load(policy)

@@ -20,16 +20,24 @@ func (w lineWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func TestExecStartReportsAProgramThatFailsWhileItWaits(t *testing.T) {
-	const script = `
-local ok, err = exec.start { "false", wait = "1m" }
-assert(not ok and err == "false: exit code 1", err)
-assert(not exec.start { "/no/such/program" })`
+func TestExecStartReportsAProgramThatFailsOrIsMissing(t *testing.T) {
+	tests := map[string]string{
+		`exec.start { "false", wait = "1m" }`: "false: exit code 1",
+		`exec.start { "/no/such/program" }`:   "exec /no/such/program: no such file or directory",
+	}
+	for call, want := range tests {
+		t.Run(call, func(t *testing.T) {
+			script := fmt.Sprintf(`
+local ok, err = %s
+assert(not ok, "the call succeeded")
+assert(err:find(%q, 1, true), err)`, call, want)
 
-	err := Exec(t.Context(), "script.lua", []byte(script), Options{Allow: scripttest.Everything, Log: quiet})
+			err := Exec(t.Context(), "script.lua", []byte(script), Options{Allow: scripttest.Everything, Log: quiet})
 
-	if err != nil {
-		t.Error(err)
+			if err != nil {
+				t.Errorf("got %v, want the call to return an error with %q", err, want)
+			}
+		})
 	}
 }
 
@@ -57,7 +65,7 @@ assert(exec.start { "sh", "-c", command, %q, wait = "1ms" })`, fifo)
 	// The write has its own goroutine, because it would block for ever if the program had been killed.
 	go os.WriteFile(fifo, []byte("7\n"), 0o600)
 
-	line := <-logged
+	line := awaitValue(t, "the log line about the program's exit", logged)
 	expectContains(t, "log", line, "program failed")
 	expectContains(t, "log", line, "sh: exit code 7")
 }

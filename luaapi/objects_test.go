@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// objectsPolicy keeps the Lua objects of its virtual servers in globals. The global snapshot has the latest argument
-// of the policy function. The check named asked is the mock check of withActivePolicy.
+// objectsPolicy stores the Lua objects of its virtual servers in the globals "web" and "marked", and the latest
+// argument of its policy function in the global "snapshot". The check "asked" is the mock of withActivePolicy.
 const objectsPolicy = `
 web = virtual_server "10.0.0.1:80" {
   name = "shop", check = asked,
@@ -21,14 +21,16 @@ marked = virtual_server { fwmark = 7, real_server "192.168.0.1:0" }
 snapshot = false
 `
 
-// expectObjectValues evaluates each Lua expression in objectsPolicy while its second server is down, and compares
-// the result or the error with the expression's value in the map.
-func expectObjectValues(t *testing.T, wantByExpression map[string]string) {
+// secondServerFails is a line that can be appended to objectsPolicy. It makes the mock check fail for that server.
+const secondServerFails = `health["192.168.0.2:80"] = false`
+
+// expectObjectValues lets a policy run for five seconds, and then evaluates a Lua expression in it. It does so for each
+// key of the map, which gives the expected result or error message.
+func expectObjectValues(t *testing.T, policy string, wantByExpression map[string]string) {
 	t.Helper()
 	for expression, want := range wantByExpression {
 		t.Run(expression, func(t *testing.T) {
-			withActivePolicy(t, objectsPolicy, func(l *live) {
-				l.failChecks("192.168.0.2:80")
+			withActivePolicy(t, policy, func(l *live) {
 				l.advance(5 * time.Second)
 
 				l.expectLua(expression, "return "+expression, want)
@@ -37,65 +39,97 @@ func expectObjectValues(t *testing.T, wantByExpression map[string]string) {
 	}
 }
 
-func TestAVirtualServerObjectShowsItsSettingsAndState(t *testing.T) {
-	expectObjectValues(t, map[string]string{
-		`web.name`:                        "shop",
-		`web.addr`:                        "10.0.0.1:80",
-		`web.ip`:                          "10.0.0.1",
-		`web.port`:                        "80",
-		`web.protocol`:                    "tcp",
-		`web.settled`:                     "true",
-		`web.problem`:                     "nil",
-		`#web.servers`:                    "2",
-		`#web:up()`:                       "1",
-		`web:down()[1].addr`:              "192.168.0.2:80",
-		`#web.members`:                    "1",
-		`web.members[1].weight`:           "2",
-		`web.members[1].effective_weight`: "2",
-		`tostring(web)`:                   "virtual_server tcp 10.0.0.1:80",
-		`marked.addr`:                     "nil",
-		`marked.protocol`:                 "nil",
-		`marked.name`:                     "fwmark 7 inet",
-		`snapshot.servers[2].state`:       "down",
+func TestAVirtualServerObjectShowsItsNameAndAddress(t *testing.T) {
+	expectObjectValues(t, objectsPolicy, map[string]string{
+		`web.name`:      "shop",
+		`web.addr`:      "10.0.0.1:80",
+		`web.ip`:        "10.0.0.1",
+		`web.port`:      "80",
+		`web.protocol`:  "tcp",
+		`tostring(web)`: "virtual_server tcp 10.0.0.1:80",
 	})
 }
 
-func TestARealServerObjectShowsItsSettingsAndState(t *testing.T) {
-	expectObjectValues(t, map[string]string{
-		`tostring(web.servers[1])`:          "real_server 192.168.0.1:80 (web1)",
+func TestTheObjectOfAnFWMarkHasANameButNoAddress(t *testing.T) {
+	expectObjectValues(t, objectsPolicy, map[string]string{
+		`marked.name`:     "fwmark 7 inet",
+		`marked.addr`:     "nil",
+		`marked.protocol`: "nil",
+	})
+}
+
+func TestAVirtualServerObjectListsItsServersByState(t *testing.T) {
+	expectObjectValues(t, objectsPolicy+secondServerFails, map[string]string{
+		`#web.servers`:              "2",
+		`#web:up()`:                 "1",
+		`web:down()[1].addr`:        "192.168.0.2:80",
+		`snapshot.servers[2].state`: "down",
+	})
+}
+
+func TestAVirtualServerObjectShowsTheDecisionOfItsPolicy(t *testing.T) {
+	expectObjectValues(t, objectsPolicy+secondServerFails, map[string]string{
+		`web.settled`:                     "true",
+		`web.problem`:                     "nil",
+		`#web.members`:                    "1",
+		`web.members[1].weight`:           "2",
+		`web.members[1].effective_weight`: "2",
+	})
+}
+
+func TestARealServerObjectShowsItsSettings(t *testing.T) {
+	expectObjectValues(t, objectsPolicy, map[string]string{
+		`tostring(web.servers[1])`: "real_server 192.168.0.1:80 (web1)",
+		`web.servers[1].tags.rack`: "a",
+		`web.servers[2].tags.rack`: "nil",
+		`web.servers[2].forward`:   "nat",
+	})
+}
+
+func TestTheObjectOfAHealthyServerShowsItsWeightAndConnections(t *testing.T) {
+	expectObjectValues(t, objectsPolicy, map[string]string{
 		`web.servers[1].state`:              "up",
 		`web.servers[1].effective_weight`:   "2",
-		`web.servers[1].tags.rack`:          "a",
 		`web.servers[1].active_connections`: "0",
 		`web.servers[1].stats.connections`:  "0",
-		`web.servers[1].checks[1].advice`:   "",
-		`web.servers[1].checks[1].expires`:  "0",
+	})
+}
 
+// The field "advice" is the weight that a check suggests, and "expires" the Unix time at which a certificate expires.
+func TestACheckWithoutAdviceOrACertificateShowsZeroValues(t *testing.T) {
+	expectObjectValues(t, objectsPolicy, map[string]string{
+		`web.servers[1].checks[1].advice`:  "",
+		`web.servers[1].checks[1].expires`: "0",
+	})
+}
+
+func TestTheObjectOfAFailedServerShowsWhyAndForHowLongItIsDown(t *testing.T) {
+	expectObjectValues(t, objectsPolicy+secondServerFails, map[string]string{
 		`web.servers[2].state`:              "down",
 		`web.servers[2].reason`:             "told so",
-		`web.servers[2].forward`:            "nat",
-		`web.servers[2].tags.rack`:          "nil",
-		`web.servers[2].since > 1`:          "true",
-		`web.servers[2].since < 60`:         "true",
 		`web.servers[2].checks[1].outcome`:  "fail",
 		`web.servers[2].checks[1].runs > 1`: "true",
+
+		// The field "since" counts seconds. The server went down within the first of the five that have passed.
+		`math.ceil(web.servers[2].since)`: "5",
 	})
 }
 
 func TestFindTakesANameOrAnAddressWithAPort(t *testing.T) {
-	expectObjectValues(t, map[string]string{
-		`web:find("192.168.0.1:80").name`:       "web1",
-		`web:find("web1").addr`:                 "192.168.0.1:80",
-		`web:find("web9")`:                      "nil",
-		`web:find("192.168.0.9:80")`:            "nil",
-		`(pcall(web.find, web, "192.168.0.1"))`: "false",
+	expectObjectValues(t, objectsPolicy, map[string]string{
+		`web:find("192.168.0.1:80").name`: "web1",
+		`web:find("web1").addr`:           "192.168.0.1:80",
+		`web:find("web9")`:                "nil",
+		`web:find("192.168.0.9:80")`:      "nil",
 
+		`web:find("192.168.0.1")`: `test:1: find: want an address with a port such as "192.168.0.1:80", ` +
+			`got "192.168.0.1"`,
 		`web:find(7)`: `test:1: find: want an address and port such as "192.168.0.1:80", got 7`,
 	})
 }
 
 func TestObjectsOfTheSameServerAreEqual(t *testing.T) {
-	expectObjectValues(t, map[string]string{
+	expectObjectValues(t, objectsPolicy, map[string]string{
 		`web.servers[1].service == web`:    "true",
 		`web.servers[1] == web:up()[1]`:    "true",
 		`web.servers[1] == web.servers[2]`: "false",
@@ -104,7 +138,7 @@ func TestObjectsOfTheSameServerAreEqual(t *testing.T) {
 }
 
 func TestAMisspeltFieldOfAnObjectIsAnErrorWithASuggestion(t *testing.T) {
-	expectObjectValues(t, map[string]string{
+	expectObjectValues(t, objectsPolicy, map[string]string{
 		`web.servers[1].wieght`: `test:1: a real server has no field "wieght" (did you mean "weight"?)`,
 		`web.memmbers`:          `test:1: a virtual server has no field "memmbers" (did you mean "members"?)`,
 	})
@@ -168,15 +202,21 @@ func TestAReplacedPolicyCannotSetAWeight(t *testing.T) {
 	})
 }
 
-func TestAnActivePolicyCanAssignOnlyTheGlobalsThatItsFileHasSet(t *testing.T) {
-	const policy = `counter = 1
+func TestAnActivePolicyCanAssignAGlobalThatItsFileHasSet(t *testing.T) {
+	withActivePolicy(t, `counter = 1`, func(l *live) {
+		l.run(`counter = counter + 1`)
+
+		l.expectLua("the global", `return counter`, "2")
+	})
+}
+
+func TestAnActivePolicyCannotCreateAGlobal(t *testing.T) {
+	const policy = `
 function create_global() _G.fresh = 1 end`
 	withActivePolicy(t, policy, func(l *live) {
-		l.expectLua("an existing global", `counter = counter + 1 return counter`, "2")
+		got := l.lua(`create_global()`)
 
-		message := l.lua(`create_global()`)
-		l.expectIn("the error for a new global", message, "policy.lua:2:")
-		l.expectIn("the error for a new global", message, "fresh")
+		l.expectIn("error", got, `policy.lua:2: 'fresh' would become a global variable`)
 	})
 }
 

@@ -118,15 +118,16 @@ func TestClosingAPolicyCancelsItsHTTPRequests(t *testing.T) {
 		cancelled <- struct{}{}
 	}))
 	t.Cleanup(server.Close)
+	// Close waits for open requests, so it would hang if the test failed.
+	t.Cleanup(server.CloseClientConnections)
 	src := fmt.Sprintf(`on("start", function() http.get(%q, { timeout = "1h" }) end)`, server.URL)
 	policy, _, replace := activate(t, src, Options{})
-	<-received
+	awaitValue(t, "the request", received)
 
 	replace()
 	closeWithinAMinute(t, policy)
 
-	// If the request were still open, the test would time out here.
-	<-cancelled
+	awaitValue(t, "the cancellation of the request", cancelled)
 }
 
 func TestAReplacedPolicyCannotChangeTheKernel(t *testing.T) {

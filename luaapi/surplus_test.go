@@ -177,9 +177,11 @@ assert(command.stdin == nil)
 
 -- An invalid option is an error only in the first table.
 assert(exec.run(command, { stdin = "text", timeout = "soon" }).stdout == "text")
-assert(not pcall(exec.run, { "cat", timeout = "soon" }, { stdin = "text" }))
+local _, invalid = pcall(exec.run, { "cat", timeout = "soon" }, { stdin = "text" })
+assert(tostring(invalid):find("want a duration"), tostring(invalid))
 
-assert(not exec.start({ "false" }, { wait = "1m" }))
+local _, failure = exec.start({ "false" }, { wait = "1m" })
+assert(failure == "false: exit code 1", failure)
 assert(http.request({ url = %q }, { method = "PUT", timeout = "1m" }).body == "PUT")`, echoMethod.URL)
 
 	err := Exec(t.Context(), "script.lua", []byte(script), Options{Log: quiet, Allow: scripttest.Everything})

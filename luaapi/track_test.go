@@ -152,9 +152,7 @@ on("down", function() events = events + 1 end)
 		l.expectCount("virtual servers in the status", len(l.policyStatus().Services), 0)
 
 		_, err := l.engine.Order(l.Context(), engine.Order{Do: engine.DoDrain, Server: "127.0.0.1"})
-		if err == nil {
-			l.Error("an operator could drain a tracked item, want an error")
-		}
+		l.expectIn("the error of an operator's drain", fmt.Sprint(err), `unknown server "127.0.0.1"`)
 
 		health, err := l.engine.Health(l.Context(), "policy.lua")
 		if err != nil {

@@ -1,6 +1,7 @@
 package luaapi
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -132,9 +133,8 @@ func TestAnOperatorCancelsEachKindOfWorkOnce(t *testing.T) {
 			l.advance(0)
 
 			_, err := l.engine.CancelWork(l.Context(), engine.JobRequest{Name: name, By: "maria"})
-			if err == nil {
-				l.Errorf("%s could be cancelled twice, want an error", name)
-			}
+			want := fmt.Sprintf("nothing named %q is running or pending", name)
+			l.expectIn("the error of a second cancellation", fmt.Sprint(err), want)
 		}
 
 		l.expect("remaining work", l.work(), "")
