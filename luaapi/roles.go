@@ -9,6 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/database"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -105,11 +106,21 @@ func (w roleWatcher) Decide(ctx context.Context, v *model.ServiceView) (model.De
 		}
 	}
 	if len(primaries) > 1 {
-		problem := strings.Join(primaries, " and ") +
+		problem := listPrimaries(primaries) +
 			" claim the primary role, and each gets clients: demote all but one, and use policy.primary"
 		decision.Problem = joinProblems(decision.Problem, problem)
 	}
 	return decision, nil
+}
+
+// listPrimaries formats the names of servers for a problem, as policy.primary does. A long list is cut short, because
+// a whole pool may claim the role.
+func listPrimaries(names []string) string {
+	const maxInFull, namedOfMany = 3, 2
+	if len(names) <= maxInFull {
+		return strings.Join(names, " and ")
+	}
+	return check.ShortList(names, namedOfMany, ", ")
 }
 
 // selectServers returns the decision that the virtual server would have without the watcher.

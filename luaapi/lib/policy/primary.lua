@@ -19,6 +19,9 @@ local STARTUP_WAIT = 10
 -- How many seconds a cold start waits at most for the failures of the saved primary to reach fall.
 local FALL_WAIT = 60
 
+-- How many servers a problem lists in full.
+local MAX_IN_FULL = 3
+
 local STORE_PREFIX = "policy.primary "
 
 -- Returns the real servers in rotation, without a sorry server.
@@ -121,6 +124,14 @@ local function remember(vs, chosen)
   if not ok then return "cannot save the choice of the primary: " .. err end
 end
 
+-- Formats the names of servers for a problem. A long list is cut short, because a whole pool may claim the role.
+---@param names string[]
+---@return string
+local function list_names(names)
+  if #names <= MAX_IN_FULL then return table.concat(names, " and ") end
+  return ("%s, %s and %d more"):format(names[1], names[2], #names - 2)
+end
+
 -- Returns a problem if several servers claim the primary role. A server that was just demoted
 -- stays up until its check has failed often enough, but claims nothing.
 ---@param vs luavs.VirtualServer
@@ -133,7 +144,7 @@ local function split_brain(vs, chosen)
   end
   if #names < 2 then return nil end
   return ("%s claim the primary role; only %s gets clients. Demote those with stale data, or set roles = false if the check tests no role")
-    :format(table.concat(names, " and "), chosen.name)
+    :format(list_names(names), chosen.name)
 end
 
 -- Adds the healthy replicas to a report. An error for one server, such as a dead one, must not make the others

@@ -1,0 +1,64 @@
+package luaapi
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/model"
+	"luavs/ipvs"
+)
+
+// severalPrimaries has the beginning of the problem for a number of primaries, whose names are db1, db2 and so on.
+var severalPrimaries = map[int]string{
+	2:  "db1 and db2 claim the primary role",
+	3:  "db1 and db2 and db3 claim the primary role",
+	4:  "db1, db2 and 2 more claim the primary role",
+	20: "db1, db2 and 18 more claim the primary role",
+}
+
+func TestRoleChecksNameOnlyAFewOfManyPrimaries(t *testing.T) {
+	passedCheck := model.CheckView{ID: "role"}
+	passedCheck.Last.Outcome = checks.Pass
+	watcher := roleWatcher{roles: roleChecks{passedCheck.ID: true}}
+	for count, want := range severalPrimaries {
+		view := &model.ServiceView{}
+		for i := 1; i <= count; i++ {
+			server := &model.ServerView{Name: fmt.Sprint("db", i), Checks: []model.CheckView{passedCheck}}
+			server.State = health.StateUp
+			server.Destination = ipvs.Destination{Addr: netip.MustParseAddrPort(fmt.Sprintf("192.168.0.%d:80", i)), Weight: 1}
+			view.Servers = append(view.Servers, server)
+		}
+
+		decision, err := watcher.Decide(t.Context(), view)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if !strings.HasPrefix(decision.Problem, want) {
+			t.Errorf("got the problem %q, want it to begin with %q", decision.Problem, want)
+		}
+	}
+}
+
+func TestPolicyPrimaryNamesOnlyAFewOfManyPrimaries(t *testing.T) {
+	const policy = `
+local fields = { check = asked, policy = policy.primary {} }
+for i = 1, %d do fields[i] = real_server("192.168.0." .. i .. ":80") { name = "db" .. i } end
+web = virtual_server "10.0.0.1:80" (fields)`
+	for count, want := range severalPrimaries {
+		withActivePolicy(t, fmt.Sprintf(policy, count), func(l *live) {
+			l.pass(3 * time.Second)
+
+			problem := l.lua(`return web.problem`)
+
+			if !strings.Contains(problem, want) {
+				l.Errorf("got the problem %q, want it to contain %q", problem, want)
+			}
+		})
+	}
+}
