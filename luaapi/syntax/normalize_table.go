@@ -26,6 +26,8 @@ const tableName = "(table)"
 //	  (function(t) t[2] = c; t.l = d end)(t)
 //	  return t
 //	end)({})
+//
+// The meaning is the same, unless a key repeats the index of an item, for which Lua does not define the result.
 func (n *normalizer) largeTable(e *ast.TableExpr) ast.Expr {
 	var body []ast.Stmt
 	usesVarargs := false
