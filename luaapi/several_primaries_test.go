@@ -52,7 +52,7 @@ for i = 1, %d do fields[i] = real_server("192.168.0." .. i .. ":80") { name = "d
 web = virtual_server "10.0.0.1:80" (fields)`
 	for count, want := range severalPrimaries {
 		withActivePolicy(t, fmt.Sprintf(policy, count), func(l *live) {
-			l.pass(3 * time.Second)
+			l.advance(3 * time.Second)
 
 			problem := l.lua(`return web.problem`)
 
