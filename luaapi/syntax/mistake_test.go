@@ -133,6 +133,7 @@ func TestLimits(t *testing.T) {
 		{"a long chain", "x = a" + strings.Repeat(".b", 5000), "this is too long for one statement: split it"},
 		{"a long elseif", "if a then" + strings.Repeat(" elseif a then", 5000) + " end", "this is too long for one statement: split it"},
 		{"many constants", constants.String(), "more than 10000 different values are written in one function: compute them in a loop, or split it into several functions"},
+		{"many entries", "t = {" + strings.Repeat("0,", maxItems+1) + "}", "more than 25000 entries in one table: compute them in a loop"},
 		{"many local variables", strings.Repeat("local a; ", 300), "too many local variables"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

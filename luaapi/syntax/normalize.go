@@ -10,6 +10,7 @@ import (
 const (
 	maxTreeDepth = 3000   // its compiler is recursive
 	maxConstants = 10_000 // different ones in a function: it searches them all for each
+	maxItems     = 25_000 // without a key, in a table constructor: it cannot count more
 )
 
 // A normalizer rewrites the parts of a syntax tree that gopher-lua v1.1.2 would compile
@@ -25,22 +26,17 @@ type normalizer struct {
 
 // funcInfo collects facts about a function.
 type funcInfo struct {
-	constants   map[string]struct{}
-	gotos       bool
-	usesVarargs bool
+	constants map[string]struct{}
+	gotos     bool
 }
-
-// innermost returns the facts about the function that is being rewritten.
-func (n *normalizer) innermost() *funcInfo { return n.funcs[len(n.funcs)-1] }
 
 // chunk rewrites the main chunk.
 func (n *normalizer) chunk(stmts []ast.Stmt) []ast.Stmt {
-	stmts, _ = n.function(stmts, 1)
-	return stmts
+	return n.function(stmts, 1)
 }
 
-// function rewrites the body of a function that begins at line, and returns the facts about it too.
-func (n *normalizer) function(stmts []ast.Stmt, line int) ([]ast.Stmt, *funcInfo) {
+// function rewrites the body of a function that begins at line.
+func (n *normalizer) function(stmts []ast.Stmt, line int) []ast.Stmt {
 	f := &funcInfo{constants: map[string]struct{}{}}
 	n.funcs = append(n.funcs, f)
 	stmts = n.block(stmts)
@@ -48,7 +44,7 @@ func (n *normalizer) function(stmts []ast.Stmt, line int) ([]ast.Stmt, *funcInfo
 	if f.gotos {
 		stmts = append([]ast.Stmt{gotoSentinel(line)}, stmts...)
 	}
-	return stmts, f
+	return stmts
 }
 
 // enter increases the depth. It returns false if that is too deep, or after a mistake.
@@ -71,7 +67,7 @@ func (n *normalizer) fail(at ast.PositionHolder, format string, args ...any) {
 
 // constant counts the different constants of a function.
 func (n *normalizer) constant(at ast.PositionHolder, value string) {
-	c := n.innermost().constants
+	c := n.funcs[len(n.funcs)-1].constants
 	c[value] = struct{}{}
 	if len(c) > maxConstants {
 		n.fail(at, "more than %d different values are written in one function: compute them in a loop, or split it into several functions", maxConstants)
@@ -120,7 +116,7 @@ func (n *normalizer) stmt(stmt ast.Stmt) ast.Stmt {
 	case *ast.ReturnStmt:
 		s.Exprs = n.exprs(s.Exprs)
 	case *ast.GotoStmt, *ast.LabelStmt:
-		n.innermost().gotos = true
+		n.funcs[len(n.funcs)-1].gotos = true
 	}
 	return stmt
 }

@@ -30,17 +30,12 @@ func (n *normalizer) expr(expr ast.Expr) ast.Expr {
 		n.constant(e, e.Value)
 	case *ast.AttrGetExpr:
 		e.Object, e.Key = n.singleExpr(e.Object), n.singleExpr(e.Key)
-	case *ast.Comma3Expr:
-		n.innermost().usesVarargs = true
 	case *ast.TableExpr:
-		if len(e.Fields) > maxEntries {
-			return n.largeTable(e)
-		}
 		n.table(e)
 	case *ast.FuncCallExpr:
 		n.call(e)
 	case *ast.FunctionExpr:
-		e.Stmts, _ = n.function(e.Stmts, e.Line())
+		e.Stmts = n.function(e.Stmts, e.Line())
 	default:
 		return n.operation(expr)
 	}
@@ -73,11 +68,17 @@ func (n *normalizer) operation(expr ast.Expr) ast.Expr {
 // table rewrites a table constructor. If the last entry has a key and its value is a
 // call, gopher-lua would store the results as entries without a key, too.
 func (n *normalizer) table(e *ast.TableExpr) {
+	items := 0
 	for _, f := range e.Fields {
 		f.Value = n.expr(f.Value)
-		if f.Key != nil {
+		if f.Key == nil {
+			items++
+		} else {
 			f.Key, f.Value = n.singleExpr(f.Key), adjustToOne(f.Value)
 		}
+	}
+	if items > maxItems {
+		n.fail(e, "more than %d entries in one table: compute them in a loop", maxItems)
 	}
 }
 

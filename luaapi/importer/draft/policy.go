@@ -50,8 +50,7 @@ func (p *Policy) linesOf(code, comment string) []string {
 func (p *Policy) Entry(code, comment string) { p.Line(code+",", comment) }
 
 // maxMainFunction is how many bytes of a policy stay in its main function. A Lua function can have 10,000 different
-// constants, and the importer writes more than 20 bytes for each. Every later table gets a function of its own. One large
-// table needs no such help, because package syntax spreads its entries over several functions.
+// constants, and the importer writes more than 20 bytes for each. Every later table gets a function of its own.
 const maxMainFunction = 200_000
 
 // Open writes a line that opens a table, such as "x = {". It must not declare a local variable.

@@ -1,13 +1,11 @@
 package keepalived
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"luavs/luaapi/importer/draft"
-	"luavs/luaapi/syntax"
 )
 
 // vrrpConf returns a vrrp_instance with more lines, in which a semicolon ends a line.
@@ -163,22 +161,5 @@ func TestVRRPBesideVirtualServersIsImportedOnRequest(t *testing.T) {
 		if strings.Contains(code, `vrrp "web"`) != requested || strings.Contains(code, "fit = always_fit") != requested {
 			t.Errorf("requested: %v; got %s", requested, code)
 		}
-	}
-}
-
-func TestMoreTrackedScriptsThanLuaHasLocalVariables(t *testing.T) {
-	var conf strings.Builder
-	for i := range 250 {
-		name := fmt.Sprint("s", i)
-		instance := vrrpConf(name, "track_script { "+name+" }")
-		conf.WriteString("vrrp_script " + name + " {; script /bin/true; };")
-		conf.WriteString(strings.Replace(instance, "eth0", fmt.Sprint("eth", i), 1))
-	}
-	p := importedVRRP(t, conf.String())
-
-	_, err := syntax.Parse("policy.lua", []byte(p.Text()))
-
-	if err != nil {
-		t.Errorf("got %v, want a policy that compiles", err)
 	}
 }

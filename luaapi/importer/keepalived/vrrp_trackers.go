@@ -82,20 +82,8 @@ func (c *converter) declare(t *tracker) {
 	if check != "" {
 		t.local = c.failover.newLocal("track_" + t.head.value(1))
 		c.separate()
-		c.p.Line(c.failover.scope()+t.local+" = "+check, t.head.comment)
+		c.p.Line("local "+t.local+" = "+check, t.head.comment)
 	}
-}
-
-// maxLocals is how many checks a policy keeps in local variables. A Lua function has room for 200 values, which
-// include those that it is computing.
-const maxLocals = 100
-
-// scope returns what precedes the name in the declaration of the newest variable. Those beyond maxLocals are global.
-func (f *failover) scope() string {
-	if len(f.locals) > maxLocals {
-		return ""
-	}
-	return "local "
 }
 
 var notInName = regexp.MustCompile(`\W`)
