@@ -107,9 +107,11 @@ func (o *outage) startedAfter(t time.Time) bool { return o != nil && o.wasUp && 
 // expired; see [Set.HasGivenUpIsolation]. The argument is unused, and remains because the signature is released.
 func (s *Set) IsIsolated(time.Time) bool { return s.isolation.isHolding }
 
-// HasGivenUpIsolation reports whether the servers have been silent for so long that failures count again. The owner is
-// not notified when that happens, because the network is no more back than before.
-func (s *Set) HasGivenUpIsolation() bool { return s.isolation.holdExpired }
+// HasGivenUpIsolation reports whether the servers are still silent, but failures count again because the hold has
+// ended. The owner is not notified when that happens, because the network is no more back than before.
+func (s *Set) HasGivenUpIsolation() bool {
+	return !s.isolation.since.IsZero() && !s.isolation.isHolding
+}
 
 // RevertFailures makes a check up again if it stopped getting replies after the given time, and returns when the
 // replies stopped. For any other check it returns the zero time.

@@ -121,6 +121,9 @@ func TestTheFirstReplyIsReportedEvenIfFailuresCountAgain(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			loop := newIsolatedLoop()
 			tt.stopHolding(loop.set)
+			if !loop.set.HasGivenUpIsolation() {
+				t.Error("the isolation is over before any reply, want it to last")
+			}
 			loop.isolationChanges = nil
 			repliedAt := noon.Add(time.Hour)
 
