@@ -9,7 +9,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/checks/check"
 	"luavs/checks/database"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -114,13 +113,13 @@ func (w roleWatcher) Decide(ctx context.Context, v *model.ServiceView) (model.De
 }
 
 // listPrimaries formats the names of servers for a problem, as policy.primary does. A long list is cut short, because
-// a whole pool may claim the role.
+// a whole pool may claim the role. It has no count, since each new text of a problem is logged.
 func listPrimaries(names []string) string {
-	const maxInFull, namedOfMany = 3, 2
+	const maxInFull = 3
 	if len(names) <= maxInFull {
 		return strings.Join(names, " and ")
 	}
-	return check.ShortList(names, namedOfMany, ", ")
+	return names[0] + ", " + names[1] + " and others"
 }
 
 // selectServers returns the decision that the virtual server would have without the watcher.

@@ -17,8 +17,8 @@ import (
 var severalPrimaries = map[int]string{
 	2:  "db1 and db2 claim the primary role",
 	3:  "db1 and db2 and db3 claim the primary role",
-	4:  "db1, db2 and 2 more claim the primary role",
-	20: "db1, db2 and 18 more claim the primary role",
+	4:  "db1, db2 and others claim the primary role",
+	20: "db1, db2 and others claim the primary role",
 }
 
 func TestRoleChecksNameOnlyAFewOfManyPrimaries(t *testing.T) {

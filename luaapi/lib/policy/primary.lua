@@ -125,11 +125,12 @@ local function remember(vs, chosen)
 end
 
 -- Formats the names of servers for a problem. A long list is cut short, because a whole pool may claim the role.
+-- It has no count, since each new text of a problem is logged.
 ---@param names string[]
 ---@return string
 local function list_names(names)
   if #names <= MAX_IN_FULL then return table.concat(names, " and ") end
-  return ("%s, %s and %d more"):format(names[1], names[2], #names - 2)
+  return ("%s, %s and others"):format(names[1], names[2])
 end
 
 -- Returns a problem if several servers claim the primary role. A server that was just demoted
