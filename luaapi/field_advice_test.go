@@ -19,14 +19,13 @@ func TestTheAdviceForOtherToolsNamesOnlyFieldsThatExist(t *testing.T) {
 	for _, path := range glob(t, "stubs/*.lua", 1) {
 		definitions += readFile(t, path)
 	}
+	isDefined := map[string]bool{}
+	for _, match := range regexp.MustCompile(`(\w+)[?:]|@field (\w+)`).FindAllStringSubmatch(definitions, -1) {
+		isDefined[match[1]+match[2]] = true
+	}
 
 	for _, term := range foreign.All {
-		if term.Field == "" {
-			continue
-		}
-		definition := regexp.MustCompile(`\b` + term.Field + `[?:]|@field ` + term.Field + ` `)
-
-		if !definition.MatchString(definitions) {
+		if term.Field != "" && !isDefined[term.Field] {
 			t.Errorf("the advice for %s names the field %s, want a field that is in stubs", term.Words, term.Field)
 		}
 	}

@@ -82,14 +82,14 @@ on("start", function() spawn(function() error("in spawn") end) end)`
 
 // If each reload restarted the interval, an hourly job would never run with a reload every half hour.
 func TestAReloadDoesNotPostponeAJob(t *testing.T) {
-	const policy = `every("1h", function() print("hourly") end)`
-	const hours = 4
+	const policy = `every("10m", function() print("ran") end)`
+	const runs = 4
 	withActivePolicy(t, policy, func(l *live) {
-		for range 2 * hours {
-			l.advance(30 * time.Minute)
+		for range 2 * runs {
+			l.advance(5 * time.Minute)
 			l.load(policy)
 		}
 
-		l.expectLogged("hourly", hours)
+		l.expectLogged("ran", runs)
 	})
 }

@@ -16,7 +16,10 @@ import (
 	"luavs/ipvs"
 )
 
-var seeds = flag.Uint64("seeds", 4, "the number of random scenarios for each policy")
+var seeds = flag.Uint64("seeds", 4, "the number of random scenarios for each policy, with those of the extended test")
+
+// regularSeeds is how many of the scenarios make test runs.
+const regularSeeds = 2
 
 const (
 	rounds        = 4
@@ -28,9 +31,16 @@ const (
 // TestPoliciesSettleSafely disturbs every example and built-in policy at random. Once the disturbances stop,
 // no dead server is in rotation unless a guard keeps it, no service is empty while a selectable server is up,
 // and a server is drained exactly if somebody still wants that.
-func TestPoliciesSettleSafely(t *testing.T) {
+func TestPoliciesSettleSafely(t *testing.T) { playScenarios(t, 0, regularSeeds) }
+
+func TestExtendedPoliciesSettleSafelyInMoreScenarios(t *testing.T) {
+	playScenarios(t, regularSeeds, *seeds)
+}
+
+// playScenarios plays a scenario for each policy and each seed from first up to, but not including, end.
+func playScenarios(t *testing.T, first, end uint64) {
 	for _, sub := range append(exampleSubjects(t), builtInSubjects(t)...) {
-		for seed := range *seeds {
+		for seed := first; seed < end; seed++ {
 			t.Run(fmt.Sprintf("%s/seed=%d", sub.name, seed), func(t *testing.T) {
 				s := newScenario(sub, seed, t.TempDir())
 				if err := inVirtualTime(5*time.Minute, s.play); err != nil {

@@ -14,12 +14,22 @@ import (
 	"luavs/engine"
 )
 
-var shareSeeds = flag.Uint64("share-seeds", 4, "runs of TestShareChaos")
+var shareSeeds = flag.Uint64("share-seeds", 4, "the number of seeds in the chaos tests, with those of the extended test")
+
+// regularShareSeeds is how many seeds of TestShareChaos make test runs.
+const regularShareSeeds = 2
 
 // Whatever happens in whatever order, server 6 stays, which has no order and never fails. Afterwards all
 // directors have one table, and rest.
-func TestShareChaos(t *testing.T) {
-	for seed := range *shareSeeds {
+func TestShareChaos(t *testing.T) { runShareChaos(t, 0, regularShareSeeds) }
+
+func TestExtendedShareChaosWithMoreSeeds(t *testing.T) {
+	runShareChaos(t, regularShareSeeds, *shareSeeds)
+}
+
+// runShareChaos disturbs a site once for each seed from first up to, but not including, end.
+func runShareChaos(t *testing.T, first, end uint64) {
+	for seed := first; seed < end; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			onSite(t, 5, sharedWeb, func(s *site) {
 				r := rand.New(rand.NewPCG(seed, 0))

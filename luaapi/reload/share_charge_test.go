@@ -6,7 +6,7 @@ import (
 )
 
 func TestShareHasOneDirectorInCharge(t *testing.T) {
-	onSite(t, 3, sharedWeb+`on("drained", function() if web.in_charge then did "acted" end end)`, func(s *site) {
+	onSite(t, 3, slowlyCheckedWeb+`on("drained", function() if web.in_charge then did "acted" end end)`, func(s *site) {
 		s.lb[0].order("drain", 6)
 		s.wantDeeds(time.Minute, ". acted")
 	})
@@ -15,7 +15,7 @@ func TestShareHasOneDirectorInCharge(t *testing.T) {
 func TestShareRollsOnOneDirector(t *testing.T) {
 	const job = `local job = roll { service = web, function(rs) if rs.ip == "10.1.0.1" then did "updated" end end }
 		after("20s", job)`
-	onSite(t, 3, sharedWeb+job, func(s *site) { s.wantDeeds(2*time.Minute, ". updated") })
+	onSite(t, 3, slowlyCheckedWeb+job, func(s *site) { s.wantDeeds(2*time.Minute, ". updated") })
 }
 
 // Peers elect no leader, so without a vrrp each is in charge.

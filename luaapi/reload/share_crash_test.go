@@ -15,7 +15,7 @@ func (d *director) misses(want string) {
 }
 
 func TestShareReportsACrashButNoCleanStop(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
+	onSite(t, 3, uncheckedWeb, func(s *site) {
 		s.lb[1].end()
 		s.lb[0].misses("[]")
 		s.lb[2].kill()

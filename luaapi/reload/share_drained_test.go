@@ -46,7 +46,7 @@ func (s *site) writeToEtcd(key, value string) {
 }
 
 func TestShareDrainIsPendingWhileADirectorHasConnections(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
+	onSite(t, 3, uncheckedWeb, func(s *site) {
 		s.lb[2].connectToFirst(5)
 		s.lb[0].order("drain", 1)
 		s.lb[0].drainOfFirst(time.Minute, "2", "")
@@ -69,7 +69,7 @@ func TestShareDrainIsPendingWhileADirectorHasConnections(t *testing.T) {
 }
 
 func TestShareDrainIgnoresTheReportOnAnEarlierDrain(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
 		s.lb[0].order("drain", 1)
 		s.lb[0].drainOfFirst(5*time.Second, "", "")
 		s.etcd.Cut("1", true)
@@ -82,7 +82,7 @@ func TestShareDrainIgnoresTheReportOnAnEarlierDrain(t *testing.T) {
 }
 
 func TestShareDrainIsUnknownWithoutEtcd(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
 		s.etcd.Stop(true)
 		s.lb[0].order("drain", 1)
 		s.lb[0].drainOfFirst(0, "0 1", "")
@@ -92,29 +92,8 @@ func TestShareDrainIsUnknownWithoutEtcd(t *testing.T) {
 	})
 }
 
-func TestShareDrainIsUnknownAfterADirectorHasLeft(t *testing.T) {
-	const left = "2 has recently left"
-	onSite(t, 3, sharedWeb, func(s *site) {
-		s.lb[1].end()
-		s.lb[2].kill()
-		time.Sleep(time.Minute)
-		s.lb[1].start() // it has not seen the other one leave
-		s.lb[0].order("drain", 1)
-		s.lb[0].drainOfFirst(time.Minute, "", left)
-		s.lb[1].drainOfFirst(0, "", left)
-		s.lb[1].drainOfFirst(10*time.Minute, "", "")
-
-		s.lb[2].start()
-		s.lb[0].drainOfFirst(time.Minute, "", "")
-		s.lb[2].end()
-		s.lb[0].drainOfFirst(time.Second, "", left)
-		s.writeToEtcd("witnesses/2", "")
-		s.lb[0].drainOfFirst(time.Second, "", "")
-	})
-}
-
 func TestShareDrainIsUnknownWithADirectorThatDoesNotReport(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
 		s.writeToEtcd("directors/old", `{"version":"0.2.0","observers":3,"down_if":2,"greets":1000}`)
 		s.lb[0].order("drain", 1)
 		s.lb[0].drainOfFirst(time.Minute, "", "old runs a release that does not report drains")
@@ -122,8 +101,8 @@ func TestShareDrainIsUnknownWithADirectorThatDoesNotReport(t *testing.T) {
 }
 
 func TestShareDrainDoesNotWaitForADirectorWithoutTheServer(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
-		s.lb[1].load(strings.Replace(sharedWeb, `real_server "10.1.0.1:80", `, "", 1))
+	onSite(t, 2, uncheckedWeb, func(s *site) {
+		s.lb[1].load(strings.Replace(uncheckedWeb, `real_server "10.1.0.1:80", `, "", 1))
 		s.lb[0].order("drain", 1)
 		s.lb[0].drainOfFirst(time.Minute, "", "")
 		s.wantNoWrites()

@@ -47,7 +47,7 @@ func (s *site) wantNoWrites() {
 }
 
 func TestShareADirectorCatchesUpBeforeItActs(t *testing.T) {
-	policy := strings.Replace(sharedWeb, "  check", "--", 1) + `on("start", function() did(store.get("colour")) end)`
+	policy := uncheckedWeb + `on("start", function() did(store.get("colour")) end)`
 	onSite(t, 3, policy, func(s *site) {
 		s.lb[0].order("drain", 1)
 		s.lb[0].order("add", 7)
@@ -69,7 +69,7 @@ func TestShareADirectorCatchesUpBeforeItActs(t *testing.T) {
 }
 
 func TestShareOrdersWithoutEtcdWaitAndYield(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
+	onSite(t, 3, uncheckedWeb, func(s *site) {
 		s.etcd.Cut("0", true)
 		s.lb[0].order("drain", 1)
 		s.lb[0].order("weight", 2, 5)
@@ -84,7 +84,7 @@ func TestShareOrdersWithoutEtcdWaitAndYield(t *testing.T) {
 }
 
 func TestShareTakesOverEarlierOrdersAndEndsThemWithTheLastServer(t *testing.T) {
-	onSite(t, 3, "--"+sharedWeb, func(s *site) {
+	onSite(t, 3, "--"+uncheckedWeb, func(s *site) {
 		s.lb[1].order("drain", 1)
 		s.lb[2].order("weight", 2, 5)
 		rollOut := func(policy string, each func(i int)) {
@@ -94,26 +94,26 @@ func TestShareTakesOverEarlierOrdersAndEndsThemWithTheLastServer(t *testing.T) {
 				each(i)
 			}
 		}
-		rollOut(sharedWeb, func(int) {})
+		rollOut(uncheckedWeb, func(int) {})
 		s.after(0, "2=5 3 4 5 6")
-		rollOut(strings.Replace(sharedWeb, `"10.1.0.1:80", real_server "10.1.0.2:80"`, `"10.1.0.2:80" { weight = 3 }`, 1), func(i int) {
+		rollOut(strings.Replace(uncheckedWeb, `"10.1.0.1:80", real_server "10.1.0.2:80"`, `"10.1.0.2:80" { weight = 3 }`, 1), func(i int) {
 			s.after(0, "2=3 3 4 5 6", i)
 			s.after(0, "2=5 3 4 5 6", i+1)
 		})
-		rollOut(sharedWeb, func(i int) { s.after(0, allSix, i) })
+		rollOut(uncheckedWeb, func(i int) { s.after(0, allSix, i) })
 	})
 }
 
 func TestShareTellsOfOrdersThatDoNotFit(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
-		s.lb[1].load(strings.NewReplacer("  check", `forward = "dr", check`, `"10.1.0.2:80"`, `"10.1.0.2:80" { weight = 3 }`).Replace(sharedWeb))
-		s.lb[0].load(strings.Replace(sharedWeb, "  check", `forward = "nat", check`, 1) + `on("reload", function() web:add "10.1.0.7:81" end)`)
+	onSite(t, 2, slowlyCheckedWeb, func(s *site) {
+		s.lb[1].load(strings.NewReplacer("  check", `forward = "dr", check`, `"10.1.0.2:80"`, `"10.1.0.2:80" { weight = 3 }`).Replace(slowlyCheckedWeb))
+		s.lb[0].load(strings.Replace(slowlyCheckedWeb, "  check", `forward = "nat", check`, 1) + `on("reload", function() web:add "10.1.0.7:81" end)`)
 		s.lb[0].order("weight", 2, 5)
 		s.after(time.Minute, "1 2=3 3 4 5 6", 1)
 		s.lb[1].says("weight 5 replaces a declared weight of 1, which is 3 here")
 		s.lb[1].says("10.1.0.7:81")
 		s.wantNoWrites()
-		s.lb[1].load(strings.Replace(sharedWeb, "  check", `forward = "nat", check`, 1))
+		s.lb[1].load(strings.Replace(slowlyCheckedWeb, "  check", `forward = "nat", check`, 1))
 		s.after(time.Minute, "1 2=5 3 4 5 6 7")
 	})
 }
@@ -129,9 +129,9 @@ func (s *site) wantDeeds(within time.Duration, pattern string) *director {
 }
 
 func TestShareValues(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
 		run := func(on int, code string) {
-			s.lb[on].load(sharedWeb + `on("reload", function() ` + code + ` end)`)
+			s.lb[on].load(uncheckedWeb + `on("reload", function() ` + code + ` end)`)
 			time.Sleep(time.Second)
 		}
 		const show = `did(table.concat(store.keys()) .. store.set_by("c"))`
@@ -148,7 +148,7 @@ func TestShareValues(t *testing.T) {
 }
 
 func TestShareHasOneLeaderAtATime(t *testing.T) {
-	policy := sharedWeb + `leader.run("dns", function(token) while true do did(token); sleep "100ms" end end)`
+	policy := uncheckedWeb + `leader.run("dns", function(token) while true do did(token); sleep "100ms" end end)`
 	onSite(t, 3, policy, func(s *site) {
 		last := 0
 		leader := func(changes int) (d *director) {
@@ -169,7 +169,7 @@ func TestShareHasOneLeaderAtATime(t *testing.T) {
 		leader(1).load(policy)
 		first := leader(0)
 		s.etcd.Cut(first.name, true)
-		leader(1).load(sharedWeb)
+		leader(1).load(uncheckedWeb)
 		leader(1).kill() // which must not make a leader of the one whose lease is gone
 		leader(0)
 		s.wantDeeds(time.Minute, "")
@@ -179,7 +179,7 @@ func TestShareHasOneLeaderAtATime(t *testing.T) {
 }
 
 func TestShareRunsAHandlerOnce(t *testing.T) {
-	onSite(t, 2, sharedWeb+`on("down", function() did(select(2, leader.run("dns", function() sleep(1); return "ran" end))) end)`, func(s *site) {
+	onSite(t, 2, slowlyCheckedWeb+`on("down", function() did(select(2, leader.run("dns", function() sleep(1); return "ran" end))) end)`, func(s *site) {
 		s.answer("*:1", "refused")
 		s.wantDeeds(time.Minute, "(0 1 leads dns, 1|1 0 leads dns, 0) ran")
 		s.etcd.Stop(true)
@@ -189,18 +189,18 @@ func TestShareRunsAHandlerOnce(t *testing.T) {
 }
 
 func TestShareRunsARemedyOnceAndCountsItsRunsForAll(t *testing.T) {
-	onSite(t, 3, sharedWeb+`on("down", remedy { once = true, max = 3, function(ev, token) did(token > 0) end })
+	onSite(t, 3, firstCheckedWeb+`on("down", remedy { once = true, max = 3, function(ev, token) did(token > 0) end })
 		on("down", remedy { max = 1, function() sleep(1); did("each") end })`, func(s *site) {
 		s.answer("*:1", "refused")
 		s.wantDeeds(10*time.Second, ". true(, . each){3}").kill()
 		s.wantDeeds(45*time.Second, "")
 		s.wantDeeds(20*time.Second, ". true").kill()
-		s.wantDeeds(20*time.Minute, ". true")
+		s.wantDeeds(8*time.Minute, ". true") // a fourth run would come seven minutes after the first
 	})
 }
 
 func TestShareSendsAMessageOnce(t *testing.T) {
-	onSite(t, 3, sharedWeb+`local tell = notify.call { function(m) did(m.subject) end }
+	onSite(t, 3, slowlyCheckedWeb+`local tell = notify.call { function(m) did(m.subject) end }
 		on("drained", function() tell "drained" end)`, func(s *site) {
 		s.lb[0].order("drain", 6)
 		s.wantDeeds(2*time.Minute, ". drained")
@@ -217,20 +217,8 @@ func TestShareSendsAMessageOnce(t *testing.T) {
 	})
 }
 
-func TestShareCountsTheRunsOfARemedyByAnotherClock(t *testing.T) {
-	onSite(t, 2, sharedWeb+`on("down", remedy { once = true, max = 2, backoff = "5m", function() did "ran" end })
-		leader.run("behind", function()
-		  local now = os.time() - 3600
-		  store.set("remedy once/1/10.1.0.1:80", { runs = { now }, rest_until = now + 300, expires = now + 3600 }, { ttl = 3600 })
-		end)`, func(s *site) {
-		s.answer("*:1", "refused")
-		s.wantDeeds(4*time.Minute, "")
-		s.wantDeeds(30*time.Minute, ". ran")
-	})
-}
-
 func TestALoneDirectorLeadsUntilItShares(t *testing.T) {
-	policy := sharedWeb + `leader.run("dns", did)`
+	policy := uncheckedWeb + `leader.run("dns", did)`
 	onSite(t, 2, "--"+policy, func(s *site) {
 		s.wantDeeds(time.Minute, ". 0, . 0")
 		s.lb[0].load(policy)

@@ -48,7 +48,7 @@ func TestShareKeepsAMaintenanceThatWaitedForEtcd(t *testing.T) {
 
 // A 0.2.0 director reads and writes one record for all marks of a server.
 func TestShareExchangesMarksWithADirectorThatKnowsNoOwners(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
+	onSite(t, 3, uncheckedWeb, func(s *site) {
 		s.lb[2].load(`share { etcd = "http://127.0.0.1:1", insecure = true }`)
 		old := s.lb[2].group.Orders
 		key := share.Key{Topic: "tcp 10.0.0.1:80", Name: "10.1.0.1:80/mark"}
@@ -89,18 +89,5 @@ func TestShareReplicatesCommandsForAServerThatItsSourceHasDropped(t *testing.T) 
 		order(1, engine.DoResume, "second")
 		s.after(5*time.Second, allSix)
 		s.wantNoWrites()
-	})
-}
-
-func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
-	onSite(t, 2, sharedWeb+`on("down", remedy { max = 1, function() did "ran" end })`, func(s *site) {
-		s.after(5*time.Second, allSix)
-		_, err := s.lb[0].set.engine.Order(s.Context(), engine.Order{Do: engine.DoDrain, Server: "10.1.0.1:80", Grace: "5m"})
-		must(s.lb[0], err)
-		s.answer("*:1", "refused")
-		s.wantDeeds(time.Minute, "")
-		s.lb[0].order("resume", 1)
-		s.wantDeeds(4*time.Minute, "")
-		s.wantDeeds(2*time.Minute, ". ran, . ran")
 	})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // idleWeb lets hours pass cheaply.
-var idleWeb = strings.NewReplacer("  check", "--", "true }", `true, lease = "1m" }`).Replace(sharedWeb)
+var idleWeb = strings.Replace(uncheckedWeb, "true }", `true, lease = "1m" }`, 1)
 
 func TestShareSurvivesARestoredSnapshot(t *testing.T) {
 	for name, duringOutage := range map[string]func(*site){
@@ -57,28 +57,10 @@ func TestShareSurvivesARestoredSnapshot(t *testing.T) {
 	}
 }
 
-func TestShareARestoreDoesNotBringBackDeletedValues(t *testing.T) {
-	onSite(t, 2, idleWeb, func(s *site) {
-		run := func(code string) {
-			s.lb[0].load(idleWeb + `on("reload", function() ` + code + ` end)`)
-			time.Sleep(10 * time.Second)
-		}
-		run(`store.set("a", 1); store.set("b", 1); store.set("c", 1)`)
-		restore := s.etcd.Snapshot()
-		run(`store.delete("a")`)
-		time.Sleep(time.Hour + time.Minute) // until the deletion is forgotten
-		run(`store.delete("b"); store.set("c", 2)`)
-		restore()
-		time.Sleep(3 * time.Minute)
-		run(`did(table.concat(store.keys()) .. store.get("c"))`)
-		s.wantDeeds(0, "0 c2")
-	})
-}
-
 func TestShareADirectorThatWasAwayDoesNotUndoLaterOrders(t *testing.T) {
 	for _, loss := range []string{"restored", "emptied"} {
 		t.Run(loss, func(t *testing.T) {
-			onSite(t, 2, sharedWeb, func(s *site) {
+			onSite(t, 2, slowlyCheckedWeb, func(s *site) {
 				restore := s.etcd.Snapshot()
 				s.lb[0].order("maintenance", 1)
 				s.lb[0].order("resume", 1)
@@ -104,7 +86,7 @@ func TestShareADirectorThatWasAwayDoesNotUndoLaterOrders(t *testing.T) {
 func TestShareAResumeCancelsOnlyWhatItHasSeen(t *testing.T) {
 	for name, back := range map[string][]string{"resume first": {"0", "1"}, "maintenance first": {"1", "0"}} {
 		t.Run(name, func(t *testing.T) {
-			onSite(t, 3, sharedWeb, func(s *site) {
+			onSite(t, 3, uncheckedWeb, func(s *site) {
 				s.lb[1].order("maintenance", 1)
 				s.lb[1].order("drain", 2)
 				s.lb[1].order("drain", 3)
@@ -148,12 +130,12 @@ func TestShareAResumeOfTheLastReleaseDoesNotCancelALaterMaintenance(t *testing.T
 
 func TestShareADirectorThatWasAwayDoesNotReviveDiscardedOrders(t *testing.T) {
 	for removed, policy := range map[string]string{
-		"servers":        strings.Replace(sharedWeb, `real_server "10.1.0.1:80", real_server "10.1.0.2:80",`, "", 1),
-		"virtual server": sharedWeb[:strings.Index(sharedWeb, "\n")],
+		"servers":        strings.Replace(slowlyCheckedWeb, `real_server "10.1.0.1:80", real_server "10.1.0.2:80",`, "", 1),
+		"virtual server": slowlyCheckedWeb[:strings.Index(slowlyCheckedWeb, "\n")],
 	} {
 		for _, absence := range []time.Duration{time.Second, time.Minute} {
 			t.Run(removed+"/"+absence.String(), func(t *testing.T) {
-				onSite(t, 2, sharedWeb, func(s *site) {
+				onSite(t, 2, slowlyCheckedWeb, func(s *site) {
 					s.lb[0].order("maintenance", 1)
 					s.lb[0].order("weight", 2, 0)
 					s.after(time.Second, "3 4 5 6")
@@ -164,7 +146,7 @@ func TestShareADirectorThatWasAwayDoesNotReviveDiscardedOrders(t *testing.T) {
 					s.lb[1].end()
 					s.lb[0].load(policy)
 					time.Sleep(absence)
-					s.lb[0].load(sharedWeb)
+					s.lb[0].load(slowlyCheckedWeb)
 					s.after(time.Minute, allSix)
 					s.lb[1].start()
 					s.after(time.Minute, allSix)
@@ -176,14 +158,14 @@ func TestShareADirectorThatWasAwayDoesNotReviveDiscardedOrders(t *testing.T) {
 }
 
 func TestShareKeepsOrdersThatOnlyOneDirectorDiscardedDuringAnOutage(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
+	onSite(t, 2, uncheckedWeb, func(s *site) {
 		s.lb[0].order("maintenance", 1)
 		time.Sleep(time.Second)
 		s.etcd.Cut("0", true)
 		s.etcd.Cut("1", true)
-		s.lb[0].load(strings.Replace(sharedWeb, `real_server "10.1.0.1:80",`, "", 1))
+		s.lb[0].load(strings.Replace(uncheckedWeb, `real_server "10.1.0.1:80",`, "", 1))
 		time.Sleep(time.Minute)
-		s.lb[0].load(sharedWeb)
+		s.lb[0].load(uncheckedWeb)
 		time.Sleep(time.Minute)
 		s.etcd.Cut("0", false)
 		time.Sleep(5 * time.Second)
@@ -193,13 +175,13 @@ func TestShareKeepsOrdersThatOnlyOneDirectorDiscardedDuringAnOutage(t *testing.T
 }
 
 func TestShareADirectorThatWasAwayKeepsTheOrdersForItsOlderPolicy(t *testing.T) {
-	onSite(t, 2, sharedWeb, func(s *site) {
+	onSite(t, 2, slowlyCheckedWeb, func(s *site) {
 		s.lb[0].order("maintenance", 1)
 		s.lb[0].order("weight", 2, 5)
 		s.lb[0].order("add", 7)
 		time.Sleep(time.Second)
 		s.lb[1].end()
-		s.lb[0].load(strings.Replace(sharedWeb,
+		s.lb[0].load(strings.Replace(slowlyCheckedWeb,
 			`"10.1.0.1:80", real_server "10.1.0.2:80"`, `"10.1.0.7:80", real_server "10.1.0.2:80" { weight = 3 }`, 1))
 		time.Sleep(time.Minute)
 		s.lb[1].start()

@@ -13,9 +13,9 @@ import (
 )
 
 func TestShareAChangedCheckDoesNotOutvoteTheOldOne(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
+	onSite(t, 3, slowlyCheckedWeb, func(s *site) {
 		for _, d := range s.lb[:2] {
-			d.load(strings.Replace(sharedWeb, "return probe", "return not probe", 1))
+			d.load(strings.Replace(slowlyCheckedWeb, "return probe", "return not probe", 1))
 			s.after(time.Minute, "", 0)
 			s.after(0, allSix, 2)
 		}
@@ -23,8 +23,8 @@ func TestShareAChangedCheckDoesNotOutvoteTheOldOne(t *testing.T) {
 }
 
 func TestShareAnUnrelatedEditKeepsTheVote(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
-		s.lb[0].load("-- a comment\nlocal other = 1\n" + sharedWeb)
+	onSite(t, 3, slowlyCheckedWeb, func(s *site) {
+		s.lb[0].load("-- a comment\nlocal other = 1\n" + slowlyCheckedWeb)
 		s.after(time.Minute, allSix)
 		s.answer("0:1", "refused")
 		s.only(time.Minute, allSix)
@@ -32,7 +32,7 @@ func TestShareAnUnrelatedEditKeepsTheVote(t *testing.T) {
 }
 
 func TestShareAnOutvotedDirectorSaysSo(t *testing.T) {
-	policy := strings.Replace(sharedWeb, "return probe(rs.ip:sub(-1))", `local ok, why = probe(rs.ip:sub(-1)); assert(why ~= "error"); return ok`, 1)
+	policy := strings.Replace(slowlyCheckedWeb, "return probe(rs.ip:sub(-1))", `local ok, why = probe(rs.ip:sub(-1)); assert(why ~= "error"); return ok`, 1)
 	onSite(t, 3, policy, func(s *site) {
 		for _, cause := range []string{"refused", "error"} {
 			s.answer("0:[1-3]", cause)

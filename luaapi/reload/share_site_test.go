@@ -34,6 +34,26 @@ local web = virtual_server "10.0.0.1:80" {
 }
 `
 
+// Checks take most of the CPU time of a simulated site. A test that waits for minutes, and is not about checks, uses
+// one of the following in the place of sharedWeb.
+
+// uncheckedWeb has no checks.
+var uncheckedWeb = strings.Replace(sharedWeb, "  check", "--", 1)
+
+// slowlyCheckedWeb checks each server every five seconds.
+var slowlyCheckedWeb = strings.Replace(sharedWeb, `every = "1s"`, `every = "5s"`, 1)
+
+// firstCheckedWeb checks only server 1.
+const firstCheckedWeb = `share { etcd = "http://127.0.0.1:1", insecure = true }
+local web = virtual_server "10.0.0.1:80" {
+  real_server "10.1.0.1:80" {
+    check = check.lua { every = "1s", rise = 2, fall = 3, function() return probe("1") end },
+  },
+  real_server "10.1.0.2:80", real_server "10.1.0.3:80",
+  real_server "10.1.0.4:80", real_server "10.1.0.5:80", real_server "10.1.0.6:80",
+}
+`
+
 const allSix = "1 2 3 4 5 6"
 
 // A site is directors with policies and saved state, in virtual time.

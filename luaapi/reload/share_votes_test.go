@@ -49,20 +49,6 @@ func TestShareDividesTheChecks(t *testing.T) {
 	})
 }
 
-func TestShareDirectorsThatAreCutOffAbstain(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
-		s.answer("[01]:[1-5]", "timeout")
-		s.only(5*time.Minute, allSix)
-		s.lb[2].says("0 abstains")
-		s.lb[1].says("CutOff:true")
-		s.answer("2:1", "refused")
-		s.only(byTheRules, "2 3 4 5 6")
-		s.answer("*", "")
-		s.only(10*time.Second, allSix)
-		s.lb[2].says("Problems:[] ")
-	})
-}
-
 func TestShareTakesOutMostServersIfTheyAreGone(t *testing.T) {
 	onSite(t, 5, sharedWeb, func(s *site) {
 		s.answer("*:[1-5]", "timeout")

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -49,26 +50,31 @@ func reference(t *testing.T, texts []string) []string {
 	return strings.Split(string(out), "\x00")
 }
 
+// parsedPrelude returns the code that runs before each program. It is parsed only once, because there are thousands.
+var parsedPrelude = sync.OnceValues(func() (*Chunk, error) {
+	return Parse("prelude.lua", []byte(prelude+more+protectedPrelude))
+})
+
 // ours runs one program in a VM.
 func ours(t *testing.T, text string) string {
 	t.Helper()
 	var out strings.Builder
 	v := vm.New(vm.Options{LoadBudget: time.Minute, Print: func(line string) { out.WriteString(line + "\n") }})
 	defer v.Close(context.Background())
-	run := func(name, text string) error {
-		c, err := Parse(name, []byte(text))
-		if err != nil {
-			return err
-		}
-		return v.RunMain(t.Context(), c.Proto())
-	}
-	if err := run("prelude.lua", prelude+more+protectedPrelude); err != nil {
+
+	common, err := parsedPrelude()
+	if err != nil {
 		t.Fatal(err)
 	}
-	if err := run("program.lua", text); err != nil {
-		if _, mistake := err.(Errors); mistake {
-			return out.String() + "does not compile: " + err.Error() + "\n"
-		}
+	if err := v.RunMain(t.Context(), common.Proto()); err != nil {
+		t.Fatal(err)
+	}
+
+	program, err := Parse("program.lua", []byte(text))
+	if err != nil {
+		return out.String() + "does not compile: " + err.Error() + "\n"
+	}
+	if err := v.RunMain(t.Context(), program.Proto()); err != nil {
 		out.WriteString("error\n")
 	}
 	return out.String()

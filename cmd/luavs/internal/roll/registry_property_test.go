@@ -77,8 +77,13 @@ func (m *mix) switchOver() {
 // TestTheOutcomeIsTheSameWhoeverNoticesFirst plays a random story three times: with a registry that has no health
 // checks, with one that notices each fault before LuaVS, and with one that notices it later. After each step the
 // table, the states, the problems, the repairs and the updates must be the same.
-func TestTheOutcomeIsTheSameWhoeverNoticesFirst(t *testing.T) {
-	for seed := range *seeds {
+func TestTheOutcomeIsTheSameWhoeverNoticesFirst(t *testing.T) { compareStories(t, 0, 1) }
+
+func TestExtendedTheOutcomeIsTheSameInMoreStories(t *testing.T) { compareStories(t, 1, *seeds) }
+
+// compareStories compares the outcomes of a story for each seed from first up to, but not including, end.
+func compareStories(t *testing.T, first, end uint64) {
+	for seed := first; seed < end; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			want := playStory(t, seed, 0, func(machine) bool { return true })
 			for first, lag := range map[string]time.Duration{"the registry": 0, "LuaVS": registryLag} {
