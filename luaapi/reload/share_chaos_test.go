@@ -14,7 +14,7 @@ import (
 	"luavs/engine"
 )
 
-var shareSeeds = flag.Uint64("share-seeds", 4, "the number of seeds in the chaos tests, with those of the extended test")
+var shareSeeds = flag.Uint64("share-seeds", 4, "seeds of the chaos tests, with those of the extended test")
 
 // regularShareSeeds is how many seeds of TestShareChaos make test runs.
 const regularShareSeeds = 2

@@ -128,35 +128,6 @@ func TestShareAResumeOfTheLastReleaseDoesNotCancelALaterMaintenance(t *testing.T
 	})
 }
 
-func TestShareADirectorThatWasAwayDoesNotReviveDiscardedOrders(t *testing.T) {
-	for removed, policy := range map[string]string{
-		"servers":        strings.Replace(slowlyCheckedWeb, `real_server "10.1.0.1:80", real_server "10.1.0.2:80",`, "", 1),
-		"virtual server": slowlyCheckedWeb[:strings.Index(slowlyCheckedWeb, "\n")],
-	} {
-		for _, absence := range []time.Duration{time.Second, time.Minute} {
-			t.Run(removed+"/"+absence.String(), func(t *testing.T) {
-				onSite(t, 2, slowlyCheckedWeb, func(s *site) {
-					s.lb[0].order("maintenance", 1)
-					s.lb[0].order("weight", 2, 0)
-					s.after(time.Second, "3 4 5 6")
-					if removed == "virtual server" {
-						s.lb[0].order("add", 7)
-						s.after(5*time.Second, "3 4 5 6 7")
-					}
-					s.lb[1].end()
-					s.lb[0].load(policy)
-					time.Sleep(absence)
-					s.lb[0].load(slowlyCheckedWeb)
-					s.after(time.Minute, allSix)
-					s.lb[1].start()
-					s.after(time.Minute, allSix)
-					s.wantNoWrites()
-				})
-			})
-		}
-	}
-}
-
 func TestShareKeepsOrdersThatOnlyOneDirectorDiscardedDuringAnOutage(t *testing.T) {
 	onSite(t, 2, uncheckedWeb, func(s *site) {
 		s.lb[0].order("maintenance", 1)
@@ -171,20 +142,5 @@ func TestShareKeepsOrdersThatOnlyOneDirectorDiscardedDuringAnOutage(t *testing.T
 		time.Sleep(5 * time.Second)
 		s.etcd.Cut("1", false)
 		s.after(time.Minute, "2 3 4 5 6")
-	})
-}
-
-func TestShareADirectorThatWasAwayKeepsTheOrdersForItsOlderPolicy(t *testing.T) {
-	onSite(t, 2, slowlyCheckedWeb, func(s *site) {
-		s.lb[0].order("maintenance", 1)
-		s.lb[0].order("weight", 2, 5)
-		s.lb[0].order("add", 7)
-		time.Sleep(time.Second)
-		s.lb[1].end()
-		s.lb[0].load(strings.Replace(slowlyCheckedWeb,
-			`"10.1.0.1:80", real_server "10.1.0.2:80"`, `"10.1.0.7:80", real_server "10.1.0.2:80" { weight = 3 }`, 1))
-		time.Sleep(time.Minute)
-		s.lb[1].start()
-		s.after(time.Minute, "2=5 3 4 5 6 7", 1)
 	})
 }

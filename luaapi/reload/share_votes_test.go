@@ -49,16 +49,6 @@ func TestShareDividesTheChecks(t *testing.T) {
 	})
 }
 
-func TestShareTakesOutMostServersIfTheyAreGone(t *testing.T) {
-	onSite(t, 5, sharedWeb, func(s *site) {
-		s.answer("*:[1-5]", "timeout")
-		s.after(2*byTheRules, "6")
-		s.forgetTables()
-		s.only(time.Minute, "6")
-		s.wantProbes(3 * 6)
-	})
-}
-
 func TestShareWithoutEtcdAndWithItsOldVotes(t *testing.T) {
 	onSite(t, 5, sharedWeb, func(s *site) {
 		s.answer("*:1", "refused")

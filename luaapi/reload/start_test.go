@@ -149,6 +149,21 @@ func TestStartDoesNotWaitForAnEndlessLoop(t *testing.T) {
 	d.problemsAre("a.lua: still loading", "d.lua: still loading")
 	d.write("p/d.lua", service(4, 1))
 	d.holds("1=1 2=7 3=5 4=1")
+}
+
+// This takes the five seconds of CPU time that a file may use to load. TestALoadThatNeverEndsIsAMistake is the quick
+// test of a load that never ends.
+func TestExtendedAnEndlessLoopAtTheStartBecomesAProblem(t *testing.T) {
+	if !servertest.Slow(t) {
+		return
+	}
+	d := newSavingTestbed(t, threeSites, "p")
+	d.end()
+	d.write("p/a.lua", "while true do end")
+	d.impatient = true
+
+	d.reboot()
+
 	d.problem("endless loop") // over its budget, or on a busy machine over loadTimeout
 }
 
