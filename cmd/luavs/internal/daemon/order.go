@@ -20,7 +20,9 @@ import (
 // reason.
 const goneForGood = "gone for good"
 
-// order executes an operator command. If the command cannot be saved, the results warn that a restart would undo it.
+// order executes an operator's command and saves it. A command that cannot be saved stays in effect, and opens the
+// problem command-unsaved. The result for each real server then has a warning too. A command for a VIP or a director
+// has no results, so only the problem reports that a restart would undo it.
 func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	servers, err := p.execute(ctx, o)
 	// A command can fail after it has changed some servers, and those changes must be saved too.
@@ -34,54 +36,91 @@ func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, 
 	return servers, err
 }
 
-// execute passes a command to its target, which is a VIP, a missing director or real servers. It returns results only
-// for real servers.
+// execute passes a command to its target, which is a virtual IP (VIP), a missing director or real servers. It returns
+// results only for real servers.
 func (p *process) execute(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
-	vips := p.vips.Status()
-	vip, isVIP := vrrp.Find(vips, o.Server)
-
-	// These options apply only to real servers. A yield that has one goes to the engine, which refuses it.
-	selectsServers := o.Within != nil || o.Servers != nil || o.Tags != nil || o.Owner != ""
-	isYield := o.Do == engine.DoYield && !selectsServers
-	isResume := o.Do == engine.DoResume && !selectsServers
-	hasYielded := !vip.Yield.Since.IsZero()
-	if isYield {
-		if isVIP {
-			p.recordVIPCommand(vip, journal.Yield, o)
-		}
-		return nil, p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: checks.OneLine(o.Why)})
+	switch {
+	case isOnlyForServers(o):
+		// This includes a yield with such options, which the engine refuses as it does any invalid command.
+		return p.orderServers(ctx, o)
+	case o.Do == engine.DoYield:
+		return nil, p.yieldVIP(o)
+	case o.Do == engine.DoResume:
+		return p.resume(ctx, o)
 	}
-	if isResume && hasYielded && o.Service == "" {
-		p.recordVIPCommand(vip, journal.Resume, o)
-		// The zero Yield ends the yield, so that this director may become the master again.
-		return nil, p.vips.Yield(o.Server, vrrp.Yield{})
-	}
+	return p.orderServers(ctx, o)
+}
 
-	// A real server takes precedence over a missing director or a VIP of the same name, so the engine is tried first.
+// isOnlyForServers reports whether a command has options that make no sense for a VIP or a director: a list of servers,
+// tags, the owner of a drain, or the restriction of an API key to some virtual servers.
+func isOnlyForServers(o engine.Order) bool {
+	return o.Servers != nil || o.Tags != nil || o.Owner != "" || o.Within != nil
+}
+
+// orderServers passes a command for real servers to the engine. The results say if other directors have not got it.
+func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	servers, err := p.engine.Order(ctx, o)
-	if err != nil && isResume {
-		// Resuming a missing director, or a VIP with missing peers, tells LuaVS to stop waiting for their return.
-		wasMissing := p.forgetDirector(o)
-		if wasMissing {
-			return nil, nil
-		}
-		if isVIP && len(vip.Missing) == 0 {
-			return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
-		}
-		if isVIP {
-			p.forgetPeers(vip, o)
-			return nil, nil
-		}
+	if len(servers) == 0 {
+		return servers, err
 	}
 
-	hint := replicationHint(ctx, p.group, len(vips) > 0)
+	hasVIPs := len(p.vips.Status()) > 0
+	hint := replicationHint(ctx, p.group, hasVIPs)
 	for i := range servers {
 		servers[i].Hint = joinNonEmpty("; ", servers[i].Hint, hint)
 	}
 	return servers, err
 }
 
-// recordVIPCommand adds a command for a VIP to the event history.
+// resume executes a resume whose name can stand for several kinds of target. It acts on the first of these that has
+// something to resume: a VIP that has yielded, real servers, a missing director, or a VIP with missing peers.
+func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
+	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
+	hasYielded := isVIP && !vip.Yield.Since.IsZero()
+	if hasYielded && o.Service == "" {
+		return nil, p.endYield(vip, o)
+	}
+
+	servers, err := p.orderServers(ctx, o)
+	if err == nil {
+		return servers, nil
+	}
+
+	// Resuming a missing director, or a VIP with missing peers, tells LuaVS to stop waiting for their return.
+	wasMissing := p.forgetDirector(o)
+	switch {
+	case wasMissing:
+		return nil, nil
+	case !isVIP:
+		return servers, err
+	case len(vip.Missing) == 0:
+		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
+	}
+	p.forgetPeers(vip, o)
+	return nil, nil
+}
+
+// yieldVIP makes this director give up the VIP that a command names, so that another director takes it over.
+func (p *process) yieldVIP(o engine.Order) error {
+	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
+	if isVIP {
+		p.recordVIPCommand(vip, journal.Yield, o)
+	}
+
+	// Yield fails only for an unknown name, for which nothing was recorded above.
+	return p.vips.Yield(o.Server, vrrp.Yield{Since: time.Now(), By: o.By, Why: checks.OneLine(o.Why)})
+}
+
+// endYield allows this director to become the master of a VIP again.
+func (p *process) endYield(vip vrrp.Status, o engine.Order) error {
+	p.recordVIPCommand(vip, journal.Resume, o)
+
+	var noYield vrrp.Yield
+	return p.vips.Yield(o.Server, noYield)
+}
+
+// recordVIPCommand adds a command for a VIP to the event history. Call it before the command takes effect, so that the
+// history has the command ahead of the failover that it causes.
 func (p *process) recordVIPCommand(vip vrrp.Status, kind journal.Kind, o engine.Order) {
 	subject := journal.Subject{Service: vip.Name, Name: vip.String()}
 	p.engine.Journal().Add(vip.Policy, subject, kind, checks.OneLine(o.Why), o.By)
@@ -102,9 +141,11 @@ func (p *process) forgetDirector(o engine.Order) bool {
 	if !wasMissing {
 		return false
 	}
+
+	const noPolicy = ""
 	director := journal.Subject{Service: o.Server, Name: "director " + o.Server}
 	reason := cmp.Or(checks.OneLine(o.Why), goneForGood)
-	p.engine.Journal().Add("", director, journal.Resume, reason, o.By)
+	p.engine.Journal().Add(noPolicy, director, journal.Resume, reason, o.By)
 	return true
 }
 
@@ -128,7 +169,7 @@ func replicationHint(ctx context.Context, group *share.Group, hasVIPs bool) stri
 	return "a peer is unreachable; it gets this command when it is back; see luavs status"
 }
 
-// joinNonEmpty joins the parts that are not empty.
+// joinNonEmpty joins the parts that are not empty. It may overwrite a slice that is passed as parts.
 func joinNonEmpty(separator string, parts ...string) string {
 	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 	return strings.Join(parts, separator)
