@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
 )
@@ -82,22 +84,30 @@ func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered,
 	}
 
 	servers, err := p.orderServers(ctx, o)
-	if err == nil {
-		return servers, nil
+	hasResumedServers := err == nil || len(servers) > 0
+	if hasResumedServers || wasInterrupted(ctx, err) {
+		return servers, err
 	}
 
+	// The engine has found nothing to resume. It may well know the name, because a director can be a real server too.
 	// Resuming a missing director, or a VIP with missing peers, tells LuaVS to stop waiting for their return.
 	wasMissing := p.forgetDirector(o)
 	switch {
 	case wasMissing:
 		return nil, nil
 	case !isVIP:
-		return servers, err
+		return nil, err
 	case len(vip.Missing) == 0:
 		return nil, fmt.Errorf("%w; %v has not yielded", err, vip)
 	}
 	p.forgetPeers(vip, o)
 	return nil, nil
+}
+
+// wasInterrupted reports whether the engine has failed because the request was cancelled, or because the engine or a
+// policy has stopped. Such an error does not tell whether the command names a real server.
+func wasInterrupted(ctx context.Context, err error) bool {
+	return ctx.Err() != nil || errors.Is(err, engine.ErrStopped) || errors.Is(err, model.ErrNotInForce)
 }
 
 // yieldVIP makes this director give up the VIP that a command names, so that another director takes it over.

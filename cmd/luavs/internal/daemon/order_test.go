@@ -1,0 +1,35 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"luavs/engine"
+	"luavs/engine/model"
+)
+
+// withMissingPeer runs a test on a director whose VIP "web" has lost its VRRP peer.
+func withMissingPeer(t *testing.T, test func(r *rig)) {
+	provoke(t, model.ProblemPeerGone, func(r *rig, setBroken func(bool)) {
+		setBroken(true)
+		advance(2 * time.Minute)
+		test(r)
+	})
+}
+
+func TestACancelledResumeDoesNotForgetAMissingPeer(t *testing.T) {
+	withMissingPeer(t, func(r *rig) {
+		ctx, cancel := context.WithCancel(r.Context())
+		cancel()
+
+		_, err := r.order(ctx, engine.Order{Do: engine.DoResume, Server: "web"})
+		advance(time.Minute)
+
+		if !errors.Is(err, context.Canceled) {
+			r.Errorf("got the error %v, want %v", err, context.Canceled)
+		}
+		r.expect("after the resume", model.ProblemPeerGone, ongoing)
+	})
+}
