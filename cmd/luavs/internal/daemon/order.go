@@ -47,7 +47,8 @@ func (p *process) execute(ctx context.Context, o engine.Order) ([]engine.Ordered
 		return p.orderServers(ctx, o)
 	case o.Do == engine.DoYield:
 		return nil, p.yieldVIP(o)
-	case o.Do == engine.DoResume:
+	case o.Do == engine.DoResume && o.Service == "":
+		// A resume that names a virtual server concerns only the real servers in it.
 		return p.resume(ctx, o)
 	}
 	return p.orderServers(ctx, o)
@@ -79,7 +80,7 @@ func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Or
 func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	hasYielded := isVIP && !vip.Yield.Since.IsZero()
-	if hasYielded && o.Service == "" {
+	if hasYielded {
 		return nil, p.endYield(vip, o)
 	}
 

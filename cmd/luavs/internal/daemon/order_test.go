@@ -33,3 +33,15 @@ func TestACancelledResumeDoesNotForgetAMissingPeer(t *testing.T) {
 		r.expect("after the resume", model.ProblemPeerGone, ongoing)
 	})
 }
+
+func TestAResumeInOneServiceDoesNotForgetAMissingPeer(t *testing.T) {
+	withMissingPeer(t, func(r *rig) {
+		_, err := r.order(r.Context(), engine.Order{Do: engine.DoResume, Server: "web", Service: "shop"})
+		advance(time.Minute)
+
+		if err == nil {
+			r.Error("got no error, want one because shop has no server web")
+		}
+		r.expect("after the resume", model.ProblemPeerGone, ongoing)
+	})
+}
