@@ -117,8 +117,8 @@ type draft struct {
 	// leaderJob is the name of the last job that leader.run has declared, or empty if there is none.
 	leaderJob string
 
-	// singleCallLines holds the line of the call for each function that a file may call only once, such as limits.
-	singleCallLines map[string]int
+	// firstCalls holds the position of the call for each function that a policy may call only once, such as limits.
+	firstCalls map[string]host.Position
 
 	// declaringItems is true once the file itself has run, and the items of data.follow are being declared.
 	declaringItems bool
@@ -127,13 +127,13 @@ type draft struct {
 // reset empties the draft. It works in place, because Lua functions and the collectors keep pointers into the draft.
 func (d *draft) reset(env loadEnv) {
 	*d = draft{
-		checks:          checkCollector{loadEnv: env, inUse: map[*checkObject]bool{}},
-		servers:         serverCollector{loadEnv: env, checks: &d.checks},
-		tracks:          trackCollector{loadEnv: env, checks: &d.checks, ids: map[*checkObject]string{}},
-		handlers:        handlerCollector{rt: env.rt, byKind: map[model.EventKind][]*handler{}},
-		isolationRule:   defaultIsolation,
-		byKey:           map[ipvs.ServiceKey]*declaredService{},
-		singleCallLines: map[string]int{},
+		checks:        checkCollector{loadEnv: env, inUse: map[*checkObject]bool{}},
+		servers:       serverCollector{loadEnv: env, checks: &d.checks},
+		tracks:        trackCollector{loadEnv: env, checks: &d.checks, ids: map[*checkObject]string{}},
+		handlers:      handlerCollector{rt: env.rt, byKind: map[model.EventKind][]*handler{}},
+		isolationRule: defaultIsolation,
+		byKey:         map[ipvs.ServiceKey]*declaredService{},
+		firstCalls:    map[string]host.Position{},
 	}
 }
 
@@ -208,15 +208,17 @@ func isOneLineName(name string) bool {
 	return name != "" && name == checks.OneLine(name)
 }
 
-// requireFirstCall records an error if the file has already called the Lua function what, which may be called only
-// once. It returns the position of the current call.
-func (ld *loader) requireFirstCall(L *lua.LState, what string) host.Position {
-	ld.rt.RequireLoading(L, what)
+// requireFirstCall records an error if the policy has already called a Lua function that may be called only once. It
+// returns the position of the current call.
+func (ld *loader) requireFirstCall(L *lua.LState, funcName string) host.Position {
+	ld.rt.RequireLoading(L, funcName)
 	at := host.Here(L)
-	if line := ld.singleCallLines[what]; line > 0 {
-		ld.reporter.errorf(at, "%s was already called in line %d", what, line)
+	if first := ld.firstCalls[funcName]; first.Line > 0 {
+		ld.reporter.errorf(at, "%s was already called in %s", funcName, first.In(at.File))
+		return at
 	}
-	undo.SaveEntry(ld.undo(), ld.singleCallLines, what)
-	ld.singleCallLines[what] = at.Line
+
+	undo.SaveEntry(ld.undo(), ld.firstCalls, funcName)
+	ld.firstCalls[funcName] = at
 	return at
 }

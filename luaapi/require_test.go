@@ -242,3 +242,14 @@ return function() return tostrnig(G) end
 
 	expectLoadError(t, `on("start", require "typo")`, Options{}, `typo.lua:2: undefined name "tostrnig"`)
 }
+
+func TestARepeatedCallIsReferredToTheFileAndLineOfTheFirst(t *testing.T) {
+	chdirToArchive(t, `
+-- common.lua --
+probes { at_once = 10 }
+`)
+	const policy = `require "common"
+probes { at_once = 20 }`
+
+	expectLoadError(t, policy, Options{}, "probes was already called in line 1 of common.lua")
+}
