@@ -39,7 +39,8 @@ func TestAResponseMustContainEachItemOfExpectHexInAnyOrder(t *testing.T) {
 
 	expectResults(t, serveHelloYesNo(t), []checkCase{
 		{`check.tcp { send = "?", expect_hex = { "796573", "68" } }`, "pass"},
-		{`check.tcp { send = "?", expect_hex = { "68", "ff" } }`, notFound + "68,ff not found"},
-		{`check.tcp { send = "?", expect_hex = { "ff", "68" } }`, notFound + "ff,68 not found"},
+		{`check.tcp { send = "?", expect_hex = { "68", "ff" } }`, notFound + "ff not found"},
+		{`check.tcp { send = "?", expect_hex = { "ff", "68" } }`, notFound + "ff not found"},
+		{`check.tcp { send = "?", expect_hex = { "ff", "68", "fe" } }`, notFound + "ff,fe not found"},
 	})
 }

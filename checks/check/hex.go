@@ -87,6 +87,17 @@ func (h Hex) End(data []byte) int {
 	return last
 }
 
+// missingIn returns the text of each sequence that data does not contain.
+func (h Hex) missingIn(data []byte) (missing []string) {
+	if h.ownEnd(data) < 0 {
+		missing = append(missing, h.text)
+	}
+	for _, other := range h.others {
+		missing = append(missing, other.missingIn(data)...)
+	}
+	return missing
+}
+
 func (h Hex) ownEnd(data []byte) int {
 	for end := len(h.value); end <= len(data); end++ {
 		if h.fits(data[end-len(h.value):]) {

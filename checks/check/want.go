@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"strings"
 )
 
 // DefaultLimit is how many bytes of a response, or of each output stream of a program,
@@ -46,7 +47,8 @@ func (w Want) Missing(data []byte, limit int) string {
 	case !bytes.Contains(data, w.Text):
 		return fmt.Sprintf("%s not found %s", Quote(string(w.Text)), span)
 	case w.Hex.End(data) < 0:
-		return fmt.Sprintf("bytes %s not found %s", Shorten(w.Hex.String(), 60), span)
+		missing := strings.Join(w.Hex.missingIn(data), ",")
+		return fmt.Sprintf("bytes %s not found %s", Shorten(missing, 60), span)
 	}
 	return fmt.Sprintf("no match of %s %s", Quote(w.Pattern.String()), span)
 }
