@@ -71,6 +71,8 @@ func (l *loop) setAbsentMarks(s *service, addr netip.AddrPort, all marks.Set) {
 	s.absent.drop(addr)
 	for _, m := range all {
 		absence.Mark = m
+		// Only the mark of the current command has no start time yet. It thus differs from the stored one, and is
+		// published even if an operator repeats the command. The other marks are exact copies, and compare as equal.
 		absence.Mark.Since = cmp.Or(m.Since, time.Now())
 		s.absent.add(absence)
 		if m != before.Of(m.Owner) {
@@ -88,8 +90,10 @@ func (l *loop) setAbsentMarks(s *service, addr netip.AddrPort, all marks.Set) {
 
 // restoreAbsences continues the absences of a service from its saved state.
 func (s *service) restoreAbsences(saved []model.Absent, now time.Time) {
+	var noEnd time.Time
 	for _, a := range saved {
-		a.Since, _ = clampToNow(a.Since, time.Time{}, now)
+		// The clock may have been set back since the state was saved, which must not prolong the absence.
+		a.Since, _ = clampToNow(a.Since, noEnd, now)
 		a.Mark = restoredMark(a.Mark, now)
 		s.absent.add(a)
 	}
@@ -97,7 +101,9 @@ func (s *service) restoreAbsences(saved []model.Absent, now time.Time) {
 
 // beginAbsence keeps the operators' marks of a server that its source no longer lists.
 func (s *service) beginAbsence(srv *server.Server, now time.Time) {
-	if srv.Origin() == "" || srv.Origin() == model.OriginAdded {
+	// A server that the policy declared, or that a command added, was removed on purpose and is not expected back.
+	isDiscovered := srv.Origin() != "" && srv.Origin() != model.OriginAdded
+	if !isDiscovered {
 		return
 	}
 	for _, mark := range s.marks[srv.Addr()] {
@@ -114,20 +120,28 @@ func (l *loop) endAbsence(s *service, addr netip.AddrPort, name string, now time
 		return
 	}
 	s.absent.drop(addr)
-	// The mark that was in effect is first in the list. It is set last, so that it takes effect again.
+
+	// Of the marks of operators, the one that is added last takes effect. The list begins with the mark that was in
+	// effect, so it is restored backwards.
 	for _, absent := range slices.Backward(waiting) {
-		if absent.Name == name && now.Sub(absent.Since) < maxAbsence {
-			restored := s.marks[addr].With(absent.Mark).Drained(absent.Mark.Out)
+		isSameServer := absent.Name == name && now.Sub(absent.Since) < maxAbsence
+		if isSameServer {
+			restored := s.marks[addr].With(absent.Mark)
+			// With does not keep the time at which the server left the kernel's table, so that is restored separately.
+			restored = restored.Drained(absent.Mark.Out)
 			s.storeMarks(addr, restored)
 			l.watchExpiry(restored)
 			continue
 		}
+
+		// The command that is shared with the other directors must end too, or it would apply to the new server.
 		l.logMarkEnded(s, absent)
 		l.replicaOf(s).Retract(addr, absent.Mark)
 	}
 }
 
-// expireAbsences discards the marks of servers that have been absent for maxAbsence.
+// expireAbsences discards the marks of servers that have been absent for maxAbsence. Unlike endAbsence, it need not
+// tell the other directors: replication ends a shared command that has neither a server nor an absence.
 func (l *loop) expireAbsences(now time.Time) {
 	for _, s := range l.services.declared {
 		for _, absent := range s.absent.all() {
@@ -140,6 +154,8 @@ func (l *loop) expireAbsences(now time.Time) {
 	}
 }
 
+// logMarkEnded logs that the mark of an absent server is discarded. The server also counts as not having returned if
+// its address is back under another name or after maxAbsence, because that is taken to be a different server.
 func (l *loop) logMarkEnded(s *service, a model.Absent) {
 	l.log.Info("server has not returned; discarding its administrative state",
 		"service", s.decl.Name, "server", a.Name, "state", a.Mark.Kind)

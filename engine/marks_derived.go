@@ -20,7 +20,8 @@ func everyEntry(model.Member) bool { return true }
 
 func isLastResort(m model.Member) bool { return m.LastResort }
 
-// applyListedMarks gives the selected servers of a service the state that they were added or are listed with.
+// applyListedMarks updates the listed marks of the selected servers. A listed mark is a drain or maintenance that comes
+// with the server's entry, either in a list from service discovery or in the call that added the server.
 func (l *loop) applyListedMarks(s *service, which entryFilter) {
 	s.updateListedMarks(which, func(srv *server.Server, all marks.Set) { l.markServer(s, srv, all) })
 }
@@ -32,31 +33,37 @@ func (l *loop) applyLastResortMarks(s *service) {
 	}
 }
 
-// updateListedMarks calls set with the new marks of each selected server whose marks do not match the state that it was
-// added or is listed with.
+// updateListedMarks compares the listed mark of each selected server with what its entry asks for now. If they differ,
+// it calls set with all the marks that the server should have.
 func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, marks.Set)) {
+	// The assessment visits all servers, so it is made only if a last resort needs it, and at most once.
 	takeover := sync.OnceValue(s.assessTakeover)
 	update := func(origin string, members []model.Member) {
 		for _, m := range members {
 			if !which(m) {
 				continue
 			}
-			all := s.marks[m.Addr]
-			before := all.Of(model.OwnerSource).Kind
-			if m.Mark == "" && before == "" {
+			current := s.marks[m.Addr]
+			currentKind := current.Of(model.OwnerSource).Kind
+			if m.Mark == "" && currentKind == "" {
 				continue
 			}
 			srv := s.server(m.Addr)
 			if srv == nil || srv.Origin() != origin {
 				continue
 			}
-			// A failed check in service discovery counts as health, not as a mark. A last resort is not drained
-			// while it is needed; see marks_last_resort.go.
-			if m.Failing || (m.LastResort && mustKeepServing(srv, takeover())) {
-				m.Mark = ""
+
+			wantedKind := m.Mark
+			switch {
+			case m.Failing:
+				// The entry only reflects a failed check of the registry, which takes the server down instead.
+				wantedKind = ""
+			case m.LastResort && mustKeepServing(srv, takeover()):
+				// A last resort keeps its clients until another server can take over; see marks_last_resort.go.
+				wantedKind = ""
 			}
-			if m.Mark != before {
-				set(srv, all.With(listedMark(origin, m.Mark)))
+			if wantedKind != currentKind {
+				set(srv, current.With(listedMark(origin, wantedKind)))
 			}
 		}
 	}
@@ -66,7 +73,8 @@ func (s *service) updateListedMarks(which entryFilter, set func(*server.Server, 
 	}
 }
 
-// listedMark returns the mark of a server that is added or listed in a state.
+// listedMark returns the drain or maintenance that a server's entry asks for. If kind is empty, the result serves only
+// to remove the listed mark from a [marks.Set], and its text is never shown.
 func listedMark(origin string, kind model.MarkKind) model.Mark {
 	why := origin + " lists it with the state " + string(kind)
 	if origin == model.OriginAdded {

@@ -68,7 +68,7 @@ func (l *loop) sourceListed(decl *model.Service, isNewResult, listChanged bool) 
 	if listChanged {
 		l.changes.add(s, listingChanged)
 	} else {
-		// A resume overrides the state that a server is listed with only until the next list, even an unchanged one.
+		// A resume overrides the drain or maintenance in a server's entry only until the next list, even an equal one.
 		l.applyListedMarks(s, everyEntry)
 	}
 	l.changes.add(s, countersChanged)

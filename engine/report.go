@@ -32,23 +32,24 @@ type Report struct {
 
 	// By names the API key that sent the report, and is appended to the reason.
 	By string `json:"-"`
-	// Within restricts the report to some services; see [Order.Within].
+	// Within restricts the report to some services, and hides the checks of all others, also from error messages. If it
+	// is nil, there is no restriction. An empty list allows no service.
 	Within *[]string `json:"-"`
 }
 
 // result returns the report as the result of a check.
 func (r Report) result() (checks.Result, error) {
 	result := checks.Result{Reason: checks.OneLine(r.Text)}
-	for _, o := range []checks.Outcome{checks.Pass, checks.Degraded, checks.Fail} {
-		if o.String() == r.Outcome {
-			result.Outcome = o
-		}
-	}
-	switch result.Outcome {
-	case checks.Unknown:
-		return result, fmt.Errorf("outcome %q: want pass, degraded or fail", checks.OneLine(r.Outcome))
-	case checks.Fail:
+	switch r.Outcome {
+	case checks.Pass.String():
+		result.Outcome = checks.Pass
+	case checks.Degraded.String():
+		result.Outcome = checks.Degraded
+	case checks.Fail.String():
+		result.Outcome = checks.Fail
 		result.Cause = checks.Verdict
+	default:
+		return result, fmt.Errorf("outcome %q: want pass, degraded or fail", checks.OneLine(r.Outcome))
 	}
 	if result.Reason == "" {
 		result.Reason = "reported " + r.Outcome
@@ -95,8 +96,9 @@ func (r Report) candidates(l *policyLoop, wanted serverFilter) (all []reportTarg
 	return append(all, l.trackReportTargets(wanted)...)
 }
 
-// Report passes a report to the passive checks that it names, and returns their names. It is an error
-// if there are none, or if a server has several and the report names none of them.
+// Report passes a report to each check.ttl that it selects, and returns them as sorted strings of the form
+// "SERVICE ADDRESS CHECK". It is an error if there is none, or if they have different names and the report does not
+// choose one. If Report is interrupted, it returns the error with the checks that it has reached, in any order.
 func (e *Engine) Report(ctx context.Context, r Report) (reached []string, err error) {
 	result, err := r.result()
 	if err != nil {
@@ -141,6 +143,9 @@ func (r Report) resolve(candidates []reportTarget) ([]reportTarget, error) {
 	if len(named) == 0 {
 		return nil, unknownName("check", r.Check, inService, checkName)
 	}
+
+	// Checks with different names measure different things, even if they are on different ports of the server. One
+	// report must not answer them all.
 	if names := sortedNames(named, checkName); len(names) > 1 {
 		return nil, fmt.Errorf("server %s has several check.ttl; choose one with --check: %s",
 			r.Server, shortList(names))
@@ -148,7 +153,8 @@ func (r Report) resolve(candidates []reportTarget) ([]reportTarget, error) {
 	return named, nil
 }
 
-// unknownName returns the error for a name that matches none of the candidates, and lists their names.
+// unknownName returns the error for a name that matches none of the candidates, and lists their names. It knows
+// only the checks that the sender may see, so that a restricted API key learns nothing about other services.
 func unknownName(kind, name string, candidates []reportTarget, nameOf func(reportTarget) string) error {
 	if len(candidates) == 0 {
 		return fmt.Errorf("no check.ttl is declared; add one to server %q", name)
@@ -157,20 +163,17 @@ func unknownName(kind, name string, candidates []reportTarget, nameOf func(repor
 }
 
 // trackReportTargets returns the checks that wait for reports, for the tracks that match a filter. A track is a set of
-// checks on which a VRRP instance depends. A report names it in place of a server, and its "vrrp" in place of a
-// service.
+// checks on which a VRRP instance depends. In a report for a track, Server is the name of the track, such as
+// "heartbeat", and Service is the declaration of the instance, such as "vrrp web".
 func (l *policyLoop) trackReportTargets(wanted serverFilter) (all []reportTarget) {
+	var noAddr netip.AddrPort
 	for _, t := range l.tracks.All() {
 		ref := serverRef{l, journal.Subject{Service: t.Of(), Addr: t.Name(), Server: t.Name()}}
 		for _, m := range t.Checks() {
-			if check, ok := m.Passive(); ok && wanted(noServer, t.Name()) {
+			if check, ok := m.Passive(); ok && wanted(noAddr, t.Name()) {
 				all = append(all, reportTarget{ref, m, check})
 			}
 		}
 	}
 	return all
 }
-
-// noServer is an address that no server has, for passing only a name to a serverFilter. The zero AddrPort would not
-// do, because it equals the result of parsing a name as an address, and so would match every name.
-var noServer = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)

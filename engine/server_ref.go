@@ -53,7 +53,8 @@ func collectCandidates[T any](ctx context.Context, loops loopSet, nameOrAddr str
 	withPort, _ := netip.ParseAddrPort(nameOrAddr)
 	ip, _ := netip.ParseAddr(nameOrAddr)
 	matches := func(addr netip.AddrPort, name string) bool {
-		return addr == withPort || addr.Addr() == ip || name == nameOrAddr
+		hasAddr := addr.IsValid() && (addr == withPort || addr.Addr() == ip)
+		return hasAddr || name == nameOrAddr
 	}
 	found, err := collectWith(ctx, loops, matches, find)
 	if err != nil || len(found) > 0 {

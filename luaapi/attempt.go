@@ -24,7 +24,7 @@ var errAttemptTimeout = errors.New("it did not return within the time limit of t
 
 // attempt implements vs:attempt(NAME, f), with which a policy function calls code that may fail without failing the
 // decision. It returns whether f succeeded. The function runs as a separate task, so the decision also survives what
-// pcall cannot catch: a hang, or an exhausted CPU budget.
+// pcall cannot catch: a hang, or an exhausted CPU budget. Previews are an exception; see [virtualServer.reportFailure].
 func attempt(L *lua.LState, vs *virtualServer) int {
 	const what = "attempt"
 	name := object.ArgText(L, 2, what)
@@ -60,6 +60,9 @@ func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 		_, err := vm.Call(L, f)
 		return err
 	})
+
+	// The context also ends when a reload or a shutdown cancels the whole decision. The result is unused in that case,
+	// because [vm.Wait] ends the calling task.
 	if err != nil && ctx.Err() != nil {
 		return errAttemptTimeout
 	}
@@ -69,7 +72,7 @@ func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 // reportFailure adds a failed attempt to the problem text of the current decision, which the status shows. In a
 // preview, such as luavs plan, there is no status, so it raises a Lua error that fails the decision instead.
 func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
-	// The handle is connected to the engine only while the policy is active.
+	// A preview runs the functions of a loaded policy without giving it to an engine, so its handle leads nowhere.
 	isPreview := vs.rt.Handle.To.Load() == nil
 	if isPreview {
 		raiseVerbatim(L, err.Error())
@@ -80,7 +83,8 @@ func (vs *virtualServer) reportFailure(L *lua.LState, err error) {
 	}
 }
 
-// joinProblems joins descriptions of problems into one line, and skips empty ones.
+// joinProblems joins descriptions of problems into one line, and skips empty ones. It may overwrite a slice that is
+// passed as problems.
 func joinProblems(problems ...string) string {
 	nonEmpty := slices.DeleteFunc(problems, func(p string) bool { return p == "" })
 	return strings.Join(nonEmpty, "; ")

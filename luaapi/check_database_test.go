@@ -10,11 +10,19 @@ import (
 
 // The tests of MySQL and PostgreSQL share the helpers in this file.
 
-// noRow is the result of a check whose statement succeeds without returning a row. The tests send administrative
-// statements through the check, so that they need no other client, and then this result means success.
+// noRow is the result of a check whose statement succeeds without returning a row.
 const noRow = "fail verdict: query: no row"
 
-// occupyConnections keeps count runs of a slow check connected to the server until the test ends.
+// execSQL executes an administrative statement by running a check that has it as its query, so that the tests need no
+// other client. Such a statement returns no row, so the check fails with noRow if the statement has worked.
+func execSQL(t *testing.T, addr, check string) {
+	t.Helper()
+	expectResult(t, addr, check, noRow)
+}
+
+// occupyConnections keeps count runs of a slow check connected to the server until the test ends. It returns at once,
+// so the caller must wait until the server is full. A run that ends or is refused is repeated, whatever its result.
+// runCheck never fails the test, so it is safe in these goroutines.
 func occupyConnections(t *testing.T, addr string, count int, check string) {
 	t.Helper()
 	slowCheck := loadCheck(t, addr, check)
@@ -31,7 +39,7 @@ func occupyConnections(t *testing.T, addr string, count int, check string) {
 }
 
 // A logMarker is a check that makes a server log a line with a known text. A test writes markers to the log to find
-// out what the server logged between them.
+// out what the server logged between them. The check must cause exactly one line, since further ones could arrive late.
 type logMarker struct{ check, text string }
 
 // write runs the marker's check and waits for its line, by which time all earlier lines have arrived too.
@@ -50,7 +58,9 @@ func expectNothingLogged(t *testing.T, server *servertest.Server, check string, 
 	marker.write(t, server)
 	start := len(server.Output())
 
-	for range 10 {
+	// Whether a server complains about a closed connection can depend on timing, so one run would prove little.
+	const runs = 10
+	for range runs {
 		result := runCheck(t, loaded, addr)
 		expectPrefix(t, check, describeResult(result), "pass")
 	}

@@ -132,13 +132,13 @@ func awaitOutput(t *testing.T, server *servertest.Server, text string, count int
 	})
 }
 
-// awaitValue returns the next value from a channel, and ends the test if none comes. The message calls it what.
-func awaitValue[T any](t *testing.T, what string, values <-chan T) (value T) {
+// awaitValue returns the next value from a channel, and ends the test if none comes. The label names it.
+func awaitValue[T any](t *testing.T, label string, values <-chan T) (value T) {
 	t.Helper()
 	select {
 	case value = <-values:
 	case <-time.After(servertest.Patience):
-		t.Fatalf("still waiting for %s after %v", what, servertest.Patience)
+		t.Fatalf("still waiting for %s after %v", label, servertest.Patience)
 	}
 	return value
 }

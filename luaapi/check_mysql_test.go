@@ -174,8 +174,8 @@ func testMySQLRole(t *testing.T, addr string) {
 		{mysqlAsHealth(`role = "master", query = "SELECT 0"`), `fail verdict: query: "0"`},
 	})
 
-	expectResult(t, addr, mysqlAsAdmin("SET GLOBAL read_only = 1"), noRow)
-	defer expectResult(t, addr, mysqlAsAdmin("SET GLOBAL read_only = 0"), noRow)
+	execSQL(t, addr, mysqlAsAdmin("SET GLOBAL read_only = 1"))
+	defer execSQL(t, addr, mysqlAsAdmin("SET GLOBAL read_only = 0"))
 
 	expectResults(t, addr, []checkCase{
 		{mysqlAsHealth(`role = "primary", query = "SELECT 0"`), "fail verdict: role replica, want primary"},
@@ -232,9 +232,9 @@ func testMySQLReplicaStatus(t *testing.T, addr string) {
 	// Nothing listens on the port of the primary, so the replica's SQL thread runs but its I/O thread cannot connect.
 	changePrimary := fmt.Sprintf("CHANGE MASTER TO master_host = '127.0.0.1', master_user = 'admin', master_port = %d",
 		servertest.Port(t).Port())
-	expectResult(t, addr, mysqlAsAdmin(changePrimary), noRow)
-	expectResult(t, addr, mysqlAsAdmin("START REPLICA"), noRow)
-	defer expectResult(t, addr, mysqlAsAdmin("STOP REPLICA"), noRow)
+	execSQL(t, addr, mysqlAsAdmin(changePrimary))
+	execSQL(t, addr, mysqlAsAdmin("START REPLICA"))
+	defer execSQL(t, addr, mysqlAsAdmin("STOP REPLICA"))
 
 	const notConnected = "fail verdict: query: Slave_IO_Running is "
 	expectResults(t, addr, []checkCase{
@@ -254,7 +254,7 @@ func testMySQLTimeout(t *testing.T, addr string) {
 
 func testMySQLProxyProtocol(t *testing.T, addr string) {
 	const refused = "fail status: error 1130: Proxy header is not accepted"
-	expectResult(t, addr, mysqlAsAdmin("SET GLOBAL proxy_protocol_networks = '127.0.0.4'"), noRow)
+	execSQL(t, addr, mysqlAsAdmin("SET GLOBAL proxy_protocol_networks = '127.0.0.4'"))
 
 	for _, header := range []string{`proxy_protocol = "v1"`, `proxy_protocol = "v2"`} {
 		expectResults(t, addr, []checkCase{
@@ -302,9 +302,9 @@ func testMySQLFromABlockedHost(t *testing.T, addr string) {
 }
 
 func testMySQLThatRequiresTLS(t *testing.T, addr string) {
-	expectResult(t, addr, mysqlAsAdmin("SET GLOBAL require_secure_transport = ON"), noRow)
+	execSQL(t, addr, mysqlAsAdmin("SET GLOBAL require_secure_transport = ON"))
 	restore := mysqlAsAdmin("SET GLOBAL require_secure_transport = OFF", `tls = true`, `verify = false`)
-	defer expectResult(t, addr, restore, noRow)
+	defer execSQL(t, addr, restore)
 
 	expectResults(t, addr, []checkCase{
 		{`check.mysql { user = "admin" }`, "fail status: error "},
@@ -314,7 +314,7 @@ func testMySQLThatRequiresTLS(t *testing.T, addr string) {
 
 func testMySQLThatIsFull(t *testing.T, addr string) {
 	setLimit := fmt.Sprintf("SET GLOBAL max_connections = %d", mysqlMaxConnections)
-	expectResult(t, addr, mysqlAsAdmin(setLimit), noRow)
+	execSQL(t, addr, mysqlAsAdmin(setLimit))
 
 	slowCheck := mysqlAsHealth(`every = "1m", timeout = "1m", query = "SELECT SLEEP(600)"`)
 	occupyConnections(t, addr, mysqlMaxConnections, slowCheck)

@@ -69,7 +69,7 @@ func startPostgres(t *testing.T) (server *servertest.Server, cert string) {
 		query = "DO $$ BEGIN SET password_encryption = '%s'; CREATE USER %s PASSWORD 's3cret'; END $$",
 	}`
 	for user, encryption := range map[string]string{"md5": "md5", "scram": "scram-sha-256", "secure": "scram-sha-256"} {
-		expectResult(t, server.Addr.String(), fmt.Sprintf(createUser, encryption, user), noRow)
+		execSQL(t, server.Addr.String(), fmt.Sprintf(createUser, encryption, user))
 	}
 	return server, cert
 }

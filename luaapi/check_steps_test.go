@@ -18,19 +18,23 @@ func serveHelloYesNo(t *testing.T) string {
 	})
 }
 
-// The first step consumes only "hello", so "yes" is left for the second. With rules = "haproxy", a step that sends
-// discards what is left first.
-func TestAStepSeesWhatThePreviousStepLeftOfAResponse(t *testing.T) {
-	const (
-		secondStepSends = `steps = { { expect = "hello" }, { send = "?", expect = "yes" } }`
-		secondStepReads = `steps = { { expect = "hello" }, { expect = "yes" } }`
-	)
+// In both lists of steps, the first consumes only "hello", so "yes" is left for the second.
+const (
+	secondStepSends = `steps = { { expect = "hello" }, { send = "?", expect = "yes" } }`
+	secondStepReads = `steps = { { expect = "hello" }, { expect = "yes" } }`
+)
 
+func TestAStepSeesWhatThePreviousStepLeftOfAResponse(t *testing.T) {
 	expectResults(t, serveHelloYesNo(t), []checkCase{
 		{`check.tcp { ` + secondStepSends + ` }`, "pass"},
-		{`check.tcp { ` + secondStepSends + `, rules = "haproxy" }`, `fail body: step 2: wrong response "no"`},
 		{`check.tcp { ` + secondStepReads + `, rules = "haproxy" }`, "pass"},
 	})
+}
+
+func TestWithHAProxyRulesAStepThatSendsDiscardsTheRestOfAResponse(t *testing.T) {
+	const check = `check.tcp { ` + secondStepSends + `, rules = "haproxy" }`
+
+	expectResult(t, serveHelloYesNo(t), check, `fail body: step 2: wrong response "no"`)
 }
 
 // In hexadecimal, "yes" is 796573 and "h" is 68. The server never sends the byte ff.

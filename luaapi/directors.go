@@ -36,12 +36,12 @@ const (
 // A vipReader reads the fields that are specific to vrrp or to announce.
 type vipReader func(name string, f *args.Fields, allow host.Permissions) vrrp.Spec
 
-// vipDeclaration returns the Lua function vrrp or announce, whose name is what. Error messages show example as the name
-// of a VIP.
-func (ld *loader) vipDeclaration(what, example string, read vipReader) lua.LGFunction {
+// vipDeclaration returns the Lua function named funcName, which is "vrrp" or "announce". Error messages show example as
+// the name of a VIP.
+func (ld *loader) vipDeclaration(funcName, example string, read vipReader) lua.LGFunction {
 	declare := func(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue {
 		if len(ld.vips) == maxVIPs {
-			L.RaiseError("%s: a policy may have %d; one vrrp can have many addresses", what, maxVIPs)
+			L.RaiseError("%s: a policy may have %d; one vrrp can have many addresses", funcName, maxVIPs)
 		}
 
 		spec := read(name, f, ld.rt.Allow)
@@ -61,7 +61,7 @@ func (ld *loader) vipDeclaration(what, example string, read vipReader) lua.LGFun
 		}
 		return ld.rt.vipObject(L, spec.Name)
 	}
-	return ld.namedDeclaration(what, example, declare)
+	return ld.namedDeclaration(funcName, example, declare)
 }
 
 // declaredVIP implements vip(NAME) for the built-in Lua library. It returns the object of the vrrp or announce with

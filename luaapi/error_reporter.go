@@ -78,15 +78,15 @@ func (r *errorReporter) finishTable(at host.Position, f *args.Fields) bool {
 }
 
 // finishCall is like [errorReporter.finishTable] for a Lua function that can also be called after the policy has
-// loaded. It then raises the errors in the table as one Lua error, which names the function as what.
-func (r *errorReporter) finishCall(L *lua.LState, at host.Position, what string, f *args.Fields) {
+// loaded. It then raises the errors in the table as one Lua error, which refers to the function as funcName.
+func (r *errorReporter) finishCall(L *lua.LState, at host.Position, funcName string, f *args.Fields) {
 	if r.rt.Loading.Load() {
 		r.finishTable(at, f)
 		return
 	}
 	mistakes := f.Done()
 	if len(mistakes) > 0 {
-		raiseVerbatim(L, fmt.Sprintf("%v: %s: %s", at, what, args.Join(mistakes)))
+		raiseVerbatim(L, fmt.Sprintf("%v: %s: %s", at, funcName, args.Join(mistakes)))
 	}
 }
 

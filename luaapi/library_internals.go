@@ -9,6 +9,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/syntax"
 	"luavs/luaapi/vm"
 )
@@ -112,4 +113,10 @@ func isLocalTo(machine *checks.Machine) lua.LGFunction {
 		L.Push(lua.LBool(machine.Addrs()[ip]))
 		return 1
 	}
+}
+
+// saveField records the current value of a field of a Lua table, so that a rollback restores it.
+func saveField(log *undo.Log, t *lua.LTable, key lua.LValue) {
+	former := t.RawGet(key)
+	log.Add(func() { t.RawSet(key, former) })
 }

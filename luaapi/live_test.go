@@ -245,40 +245,40 @@ func (l *live) journalEntries(kind journal.Kind) []journal.Entry {
 	return entries
 }
 
-// expect reports an error if got is not want. Here and below, what names the value or the moment in the report.
-func (l *live) expect(what, got, want string) {
+// expect reports an error if got is not want. Here and below, label names the value or the moment in the report.
+func (l *live) expect(label, got, want string) {
 	l.Helper()
 	if got != want {
-		l.Errorf("%s: got %q, want %q", what, got, want)
+		l.Errorf("%s: got %q, want %q", label, got, want)
 	}
 }
 
 // expectCount reports an error if got is not want.
-func (l *live) expectCount(what string, got, want int) {
+func (l *live) expectCount(label string, got, want int) {
 	l.Helper()
 	if got != want {
-		l.Errorf("%s: got %d, want %d", what, got, want)
+		l.Errorf("%s: got %d, want %d", label, got, want)
 	}
 }
 
 // expectNotIn reports an error if got contains unwanted.
-func (l *live) expectNotIn(what, got, unwanted string) {
+func (l *live) expectNotIn(label, got, unwanted string) {
 	l.Helper()
 	if strings.Contains(got, unwanted) {
-		l.Errorf("%s: got %.2000q, want no %q in it", what, got, unwanted)
+		l.Errorf("%s: got %.2000q, want no %q in it", label, got, unwanted)
 	}
 }
 
 // expectLua runs code as the method lua does, and compares the results with want.
-func (l *live) expectLua(what, code, want string) {
+func (l *live) expectLua(label, code, want string) {
 	l.Helper()
-	l.expect(what, l.lua(code), want)
+	l.expect(label, l.lua(code), want)
 }
 
 // expectMembers compares the members of the virtual server 10.0.0.1:80 with want.
-func (l *live) expectMembers(what, want string) {
+func (l *live) expectMembers(label, want string) {
 	l.Helper()
-	l.expect("members "+what, l.members(shop), want)
+	l.expect("members "+label, l.members(shop), want)
 }
 
 // expectLogged reports an error unless the log contains text exactly the given number of times.

@@ -39,8 +39,8 @@ type loader struct {
 	sharedByFlag bool
 }
 
-// A loadEnv is what any code needs that reads a declaration: the policy's runtime, and the means to report errors and
-// warnings at the right line.
+// A loadEnv is shared by all code that reads declarations. It has the policy's runtime, and the means to report errors
+// and warnings at the right line.
 type loadEnv struct {
 	rt          *runtime
 	reporter    *errorReporter
@@ -68,6 +68,7 @@ func newLoader(rt *runtime, mainFile *syntax.Chunk) *loader {
 	}
 	ld.hints = &hintList{rt: rt, modules: ld.modules, files: &ld.files}
 
+	// reset copies loadEnv into the collectors, so that must be complete by now. It also clears files.
 	ld.draft.reset(ld.loadEnv)
 	ld.files = compiledFiles{mainFile}
 
@@ -81,9 +82,12 @@ func newLoader(rt *runtime, mainFile *syntax.Chunk) *loader {
 
 // A draft holds the declarations and errors of a policy file while it loads. It is emptied once the [Policy] is built.
 //
-// The declarations of an invalid item of data.follow are rolled back. [loader.checkpoint] saves a shallow copy of the
-// draft for that, which covers assigning to a field and appending to a slice, also inside the collectors. Before you
-// change a map, or an object that an earlier call has created, save it with package undo.
+// A part of the draft can be rolled back. With data.follow, a policy makes declarations for each item of some external
+// data. An invalid item must not fail the whole policy, so only its own declarations are undone.
+//
+// For that, [loader.checkpoint] saves a shallow copy of the draft. The copy covers assigning to a field and appending
+// to a slice, also inside the collectors. Before you change a map, or an object that an earlier call has created, save
+// it with package undo.
 type draft struct {
 	files    compiledFiles
 	mistakes Mistakes
@@ -109,12 +113,14 @@ type draft struct {
 	// maxProbes is how many checks may run concurrently, or 0 for the default.
 	maxProbes int
 
-	// serviceCalls and expectedUses record the declarations that take more than one call, so that those which the file
-	// leaves incomplete can be reported at the end.
+	// serviceCalls records the calls of virtual_server, so that one that never gets its table is reported at the end.
 	serviceCalls []*serviceCall
+
+	// expectedUses does the same for other calls whose result the file must go on to use, such as vrrp "web".
 	expectedUses []*expectedUse
 
-	// leaderJob is the name of the last job that leader.run has declared, or empty if there is none.
+	// leaderJob is the name of the last job that leader.run has declared, or empty if there is none. Such jobs are
+	// an error if the directors cannot elect a leader, and the message needs one of them as an example.
 	leaderJob string
 
 	// firstCalls holds the position of the call for each function that a policy may call only once, such as limits.
@@ -163,12 +169,6 @@ func (ld *loader) checkpoint() undo.Checkpoint {
 	return checkpoint
 }
 
-// saveField records the current value of a field of a Lua table, so that a rollback restores it.
-func saveField(log *undo.Log, t *lua.LTable, key lua.LValue) {
-	former := t.RawGet(key)
-	log.Add(func() { t.RawSet(key, former) })
-}
-
 // declareJob adds a job, which the engine runs on its schedule while the policy is active.
 func (d *draft) declareJob(j model.Job) { d.jobs = append(d.jobs, j) }
 
@@ -176,24 +176,25 @@ func (d *draft) declareJob(j model.Job) { d.jobs = append(d.jobs, j) }
 type declareFunc func(L *lua.LState, at host.Position, name string, f *args.Fields) lua.LValue
 
 // namedDeclaration returns a Lua function that is called with a name and then with a table, as in vrrp "web" { ... }.
-// Error messages call the function what, and show example as a valid name.
-func (ld *loader) namedDeclaration(what, example string, declare declareFunc) lua.LGFunction {
+// Error messages refer to the function as funcName, and suggest exampleName in place of an invalid name.
+func (ld *loader) namedDeclaration(funcName, exampleName string, declare declareFunc) lua.LGFunction {
 	return func(L *lua.LState) int {
-		ld.rt.RequireLoading(L, what)
+		ld.rt.RequireLoading(L, funcName)
 		name, _ := L.Get(1).(lua.LString)
 		if !isOneLineName(string(name)) || L.GetTop() > 1 {
-			L.RaiseError("%s: want a short name on one line and then its table, as in %[1]s %q { ... }", what, example)
+			L.RaiseError("%s: want a short name on one line and then its table, as in %[1]s %q { ... }",
+				funcName, exampleName)
 		}
 
 		secondCall := &expectedUse{
 			at:   host.Here(L),
-			text: what + " " + args.Show(name) + " has no table: write it after the name",
+			text: funcName + " " + args.Show(name) + " has no table: write it after the name",
 		}
 		ld.expectedUses = append(ld.expectedUses, secondCall)
 		readTable := func(L *lua.LState) int {
-			ld.rt.RequireLoading(L, what)
+			ld.rt.RequireLoading(L, funcName)
 			secondCall.used = true
-			f := args.Optional(L, 1, what)
+			f := args.Optional(L, 1, funcName)
 			declared := declare(L, secondCall.at, string(name), f)
 			L.Push(declared)
 			return 1

@@ -41,7 +41,7 @@ type Mistakes struct {
 	Files []beside.File
 }
 
-// maxRepeats is how often the same message is printed for one file. If it occurs more often, only the first is printed.
+// maxRepeats is how often a message may occur in one file before all its occurrences are collapsed into one line.
 const maxRepeats = 5
 
 // collapsed returns the errors to print. A message that occurs more than [maxRepeats] times in a file, as is common in

@@ -8,8 +8,10 @@ import (
 	"time"
 )
 
-// roll returns a job that updates the servers of a virtual server one at a time. It drains a server, calls a function,
-// resumes the server, and waits until it is healthy again.
+// This file tests the Lua function roll. Its job updates the servers of a virtual server one at a time: it drains a
+// server, calls a function, resumes the server, and waits until it is healthy again.
+//
+// The tests simulate hours, which is slow under the race detector. The build constraint leaves that to make test-all.
 
 // hourlyRollPolicy returns a policy that rolls the three servers of web at each full hour. The first two machines also
 // serve the virtual server secure. The fields are added to the roll.
@@ -20,8 +22,10 @@ import (
 //	update_breaks   whether the server fails its check afterwards
 //	update_raises   whether it raises an error
 //
-// The checks call ask, which fails for the addresses given to failChecks. They run only every 15 seconds, because these
-// tests span hours of virtual time.
+// The table health and the check function ask come from [livePrelude]. A server fails its check while its entry in
+// health is false, which both the update function and [live.failChecks] can arrange. The checks run only every 15
+// seconds, because these tests span hours of virtual time. That time starts at a full hour, so the first roll begins
+// after 60 minutes.
 func hourlyRollPolicy(fields string) string {
 	return `
 local mock = check.lua { every = "15s", rise = 1, fall = 1, ask }
@@ -43,9 +47,9 @@ cron("0 * * * *", roll { service = web, ` + fields + ` update })`
 
 // expectUpdates compares the calls of the update function since the last load with want. "server 1 (2/1 up)" is an
 // update of 192.168.0.1, during which two servers of web and one of secure were up.
-func (l *live) expectUpdates(what, want string) {
+func (l *live) expectUpdates(when, want string) {
 	l.Helper()
-	l.expectLua("updates "+what, `return table.concat(updates, ", ")`, want)
+	l.expectLua("updates "+when, `return table.concat(updates, ", ")`, want)
 }
 
 // completeRoll is what the update function records if all servers are healthy, and only web is rolled.
@@ -60,9 +64,10 @@ func TestRollDrainsAMachineInAllGivenVirtualServers(t *testing.T) {
 	})
 }
 
-func TestRollSkipsAServerInMaintenanceAndObeysKeep(t *testing.T) {
+// With one of three servers in maintenance, an update leaves only one in rotation.
+func TestRollCountsAServerInMaintenanceAsOutAndDoesNotUpdateIt(t *testing.T) {
 	tests := []struct{ name, fields, wantUpdates string }{
-		{name: "by default half of the servers must stay", wantUpdates: ""},
+		{name: "nothing is updated if half must stay, as by default", wantUpdates: ""},
 		{name: "one server must stay", fields: "keep = 1,", wantUpdates: "server 2 (1/2 up), server 3 (1/2 up)"},
 	}
 	for _, tt := range tests {
@@ -88,14 +93,19 @@ func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.fault, func(t *testing.T) {
 			withActivePolicy(t, hourlyRollPolicy(""), func(l *live) {
+				const untilAfterSecondRun = 150 * time.Minute
 				l.run(tt.fault + ` = true`)
-				l.advance(150 * time.Minute)
+
+				l.advance(untilAfterSecondRun)
+
 				l.expectUpdates("of two failed runs", "server 1 (2/2 up), server 1 (2/2 up)")
 				l.expectLua("state of that server", `return web.servers[1].state`, tt.wantState)
 
 				l.run(tt.fault + ` = false`)
 				l.run(`updates = {}`)
+
 				l.advance(time.Hour)
+
 				l.expectUpdates("of the next run", completeRoll)
 				l.expectLua("servers that are up afterwards", `return #web:up()`, "3")
 			})
@@ -107,12 +117,18 @@ func TestRollRetriesTheServerAtWhichItStopped(t *testing.T) {
 // first server, a bad release would take out two.
 func TestRollBeginsWithAnUnhealthyServerAfterAReload(t *testing.T) {
 	withActivePolicy(t, hourlyRollPolicy(""), func(l *live) {
+		// The first update lasts from minute 60 to 70, and the second from then until minute 80.
+		const (
+			duringFirstUpdate  = 65 * time.Minute
+			duringSecondUpdate = 75 * time.Minute
+		)
 		l.run(`update_seconds = 600`)
-		l.advance(65 * time.Minute)
+		l.advance(duringFirstUpdate)
 		l.run(`update_breaks = true`)
-		l.advance(10 * time.Minute)
+		l.advance(duringSecondUpdate - duringFirstUpdate)
 		l.expectUpdates("before the reload", "server 1 (2/2 up), server 2 (2/2 up)")
 
+		// The new policy has new globals, so the broken release and the broken server have to be set up again.
 		l.load(hourlyRollPolicy(""))
 		l.run(`update_breaks = true`)
 		l.failChecks("192.168.0.2:80")
@@ -150,8 +166,9 @@ func TestRollStopsWhenAnUpdatedServerGoesDown(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			withActivePolicy(t, hourlyRollPolicy("keep = 0,"+tt.fields), func(l *live) {
+				const fiveMinutesAfterFirstUpdate = 75 * time.Minute
 				l.run(`update_seconds = 600`)
-				l.advance(75 * time.Minute)
+				l.advance(fiveMinutesAfterFirstUpdate)
 
 				l.failChecks(tt.crashing)
 				l.advance(40 * time.Minute)
@@ -162,21 +179,26 @@ func TestRollStopsWhenAnUpdatedServerGoesDown(t *testing.T) {
 	}
 }
 
-func TestRollRefusesServersWithoutChecksUnlessUncheckedIsSet(t *testing.T) {
-	tests := []struct{ name, fields, wantUpdates string }{
-		{name: "by default", wantUpdates: ""},
-		{name: "unchecked", fields: "unchecked = true,", wantUpdates: completeRoll},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			webWithoutChecks := strings.Replace(hourlyRollPolicy(tt.fields), "check = mock,", "", 1)
-			withActivePolicy(t, webWithoutChecks, func(l *live) {
-				l.advance(90 * time.Minute)
+// withoutCheckOfWeb removes the health check of the virtual server web from an hourlyRollPolicy.
+func withoutCheckOfWeb(policy string) string {
+	return strings.Replace(policy, `"10.0.0.1:80" { check = mock,`, `"10.0.0.1:80" {`, 1)
+}
 
-				l.expectUpdates("after one run", tt.wantUpdates)
-			})
-		})
-	}
+func TestRollRefusesServersWithoutChecks(t *testing.T) {
+	withActivePolicy(t, withoutCheckOfWeb(hourlyRollPolicy("")), func(l *live) {
+		l.advance(90 * time.Minute)
+
+		l.expectUpdates("after one run", "")
+		l.expectIn("the log", l.logged.String(), "no health check would detect a broken release")
+	})
+}
+
+func TestRollUpdatesServersWithoutChecksIfUncheckedIsSet(t *testing.T) {
+	withActivePolicy(t, withoutCheckOfWeb(hourlyRollPolicy("unchecked = true,")), func(l *live) {
+		l.advance(90 * time.Minute)
+
+		l.expectUpdates("after one run", completeRoll)
+	})
 }
 
 func TestRollReportsAllInvalidFieldsWhileThePolicyLoads(t *testing.T) {

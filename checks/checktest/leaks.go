@@ -39,9 +39,9 @@ func OpenFiles(t testing.TB) int {
 	return len(entries)
 }
 
-// Until waits until ok returns true. What names the condition if the test fails.
+// Until waits until ok returns true. If the test fails, its message includes condition.
 // [servertest.Await] also shows the last state.
-func Until(t testing.TB, what string, ok func() bool) {
+func Until(t testing.TB, condition string, ok func() bool) {
 	t.Helper()
-	servertest.Await(t, func() error { return servertest.Want(ok(), "not so: %s", what) })
+	servertest.Await(t, func() error { return servertest.Want(ok(), "not so: %s", condition) })
 }

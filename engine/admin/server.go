@@ -149,14 +149,17 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
 }
 
 // postHandler returns a handler that decodes the body of a request and passes it to do. An error
-// of do is a bad request, unless the engine has stopped or keep refuses it. Errors of the body begin with what.
-func postHandler[Request, Reply any](what string, do func(context.Context, Request) (Reply, error)) http.HandlerFunc {
+// of do is a bad request, unless the engine has stopped or keep refuses it. The error for an invalid body has
+// requestName as its prefix.
+func postHandler[Request, Reply any](
+	requestName string, do func(context.Context, Request) (Reply, error),
+) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var request Request
 		body := json.NewDecoder(r.Body)
 		body.DisallowUnknownFields()
 		if err := body.Decode(&request); err != nil {
-			http.Error(w, what+": "+err.Error(), http.StatusBadRequest)
+			http.Error(w, requestName+": "+err.Error(), http.StatusBadRequest)
 			return
 		}
 		reply, err := do(r.Context(), request)

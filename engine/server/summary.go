@@ -31,6 +31,8 @@ func (l List) Summary() string {
 	}
 	for i, srv := range others {
 		longer := summary + separator + srv.Name() + " " + srv.shortReason()
+		// The first server is always named. If it fills the line, OneLine may cut off the count of the others, which
+		// still follows from "N of M up".
 		if i > 0 && len(longer) > maxSummaryBytes {
 			summary += " " + check.AndMore(len(others)-i)
 			break
@@ -42,8 +44,8 @@ func (l List) Summary() string {
 }
 
 // shortReason says in a few words why the server is not up. For a server that is down, that is its reason up to the
-// first comma or parenthesis: "status 503, want 200" becomes "status 503". The result is for display only. Reasons
-// are free text that also comes from users' scripts and programs, so no short form can be carried with them.
+// first comma or parenthesis: "status 503, want 200" becomes "status 503". Cutting at punctuation is a guess, since
+// a reason can be any text from a user's script, so the result is for display only.
 func (srv *Server) shortReason() string {
 	state := srv.State()
 	if state != health.StateDown {

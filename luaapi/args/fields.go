@@ -40,13 +40,13 @@ type Fields struct {
 	mistakes []Mistake // of the root only
 }
 
-// Table starts reading a table. what names the function or object in messages. A nil table
+// Table starts reading a table. Messages refer to the function or object that takes it as subject. A nil table
 // counts as an empty one.
-func Table(L *lua.LState, t *lua.LTable, what string) *Fields {
+func Table(L *lua.LState, t *lua.LTable, subject string) *Fields {
 	if t == nil {
 		t = L.CreateTable(0, 0) // NewTable reserves room for 64 entries
 	}
-	f := &Fields{state: L, table: t, what: what}
+	f := &Fields{state: L, table: t, what: subject}
 	f.root = f
 	return f
 }

@@ -59,8 +59,8 @@ const Shell = "/bin/sh"
 const noPrograms = "programs are not allowed here: start luavs with --allow-exec, or with --allow-exec=DIR for those in a directory"
 
 // Command reads a program and its arguments from the list part of a table, and its
-// settings from the fields. What is the name of the Lua function, for messages.
-func (p Programs) Command(f *args.Fields, what string) checks.Command {
+// settings from the fields. Messages refer to the Lua function as funcName.
+func (p Programs) Command(f *args.Fields, funcName string) checks.Command {
 	command := p.Settings(f)
 	for i, item := range f.List() {
 		if word, ok := item.(lua.LString); ok {
@@ -73,7 +73,7 @@ func (p Programs) Command(f *args.Fields, what string) checks.Command {
 		f.Mistake("", "the arguments are longer than %d bytes: give them to the program by stdin", maxArguments)
 	}
 	if len(command.Args) == 0 {
-		f.Mistake("", `no program: %s { "program", "argument", ... }`, what)
+		f.Mistake("", `no program: %s { "program", "argument", ... }`, funcName)
 	}
 	p.report(command)
 	return command

@@ -17,6 +17,7 @@ func (r *rig) runForSixWeeks() {
 	r.transcript = nil
 }
 
+// Each expected message begins with the time since the six weeks ended. By default, a notifier gathers for 10 seconds.
 func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
 	runScenarios(t, []scenario{
 		{
@@ -26,9 +27,10 @@ func TestWhatANotifierHasSavedLastsAsLongAsItRuns(t *testing.T) {
 				r.runForSixWeeks()
 				r.reload()
 			},
+			want: nil,
 		},
 		{
-			rule:   "a problem that was only refreshed is resolved after a reload",
+			rule:   "a problem that is sent again every hour is resolved after a reload",
 			fields: `refresh = "1h"`,
 			script: func(r *rig) {
 				r.setOpen(serverDown("shop", 1))
@@ -88,18 +90,23 @@ func TestAnOldFailureRemainsAProblemAfterAReload(t *testing.T) {
 	})
 }
 
-func TestARemovedNotifierLeavesNothingBehind(t *testing.T) {
+func TestWhatARemovedNotifierHasSavedExpiresAfterAMonth(t *testing.T) {
 	withNotifier(t, "", func(t *testing.T, r *rig) {
 		r.setOpen(serverDown("shop", 1))
 		r.runUntil(time.Minute)
 
-		// A notifier for other virtual servers has another ID, so it does not continue the first one.
+		// This replaces the notifier with one for other virtual servers. That has another ID, so it neither inherits
+		// nor renews the saved values. It can list them, because all notifiers of a policy share one store.
 		r.load(`services = "blog"`)
+		savedAtRemoval := r.notifier.storedValues().Names("")
 		r.runForSixWeeks()
+		savedLater := r.notifier.storedValues().Names("")
 
-		saved := r.notifier.storedValues().Names("")
-		if len(saved) > 0 {
-			t.Errorf("got the saved values %q, want none", saved)
+		if len(savedAtRemoval) == 0 {
+			t.Error("got no saved values right after the removal, want some")
+		}
+		if len(savedLater) > 0 {
+			t.Errorf("got the saved values %q after six weeks, want none", savedLater)
 		}
 	})
 }

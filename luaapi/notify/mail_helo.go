@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	// heloName matches what may follow EHLO: a host name, or an address in brackets. The counted repetitions make it
-	// costly to compile, so that is left until the first use.
+	// heloName matches what may follow EHLO: a host name, or an address in brackets. It catches typing errors, and
+	// does not validate the address. The counted repetitions are costly to compile, so that waits for the first use.
 	heloName = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^([A-Za-z0-9._-]{1,255}|\[[A-Za-z0-9.:]{1,50}\])$`)
 	})

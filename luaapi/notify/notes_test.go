@@ -25,7 +25,7 @@ func (r *rig) noteEvent(kind string) {
 	r.bench.Must(r.t, "note(event)")
 }
 
-func TestWhichNotesAreSent(t *testing.T) {
+func TestEachNoteIsSentOnce(t *testing.T) {
 	runScenarios(t, []scenario{
 		{
 			rule:   "equal notes are sent once",
@@ -51,11 +51,12 @@ func TestWhichNotesAreSent(t *testing.T) {
 		{
 			rule:   "an event that the notifier reports by itself becomes no note",
 			script: func(r *rig) { r.noteEvent("down") },
+			want:   nil,
 		},
 	})
 }
 
-func TestWhichFailoversAreNoted(t *testing.T) {
+func TestAFailoverIsNotedByTheNewMasterAndByAnUnfitDirector(t *testing.T) {
 	noteFailover := func(c vrrp.Change) func(*rig) {
 		c.Of = "vrrp web"
 		c.Reason = "why"
@@ -68,7 +69,12 @@ func TestWhichFailoversAreNoted(t *testing.T) {
 			want:   []string{"10s vrrp web is master: why"},
 		},
 		{
-			rule:   "a director reports that it has become ineligible",
+			rule:   "a director reports that it has become unfit",
+			script: noteFailover(vrrp.Change{Policy: "test.lua", Kind: journal.Unfit}),
+			want:   []string{"10s vrrp web is unfit: why"},
+		},
+		{
+			rule:   "a notifier for all services also reports the VIPs of other policies",
 			fields: `services = "*"`,
 			script: noteFailover(vrrp.Change{Policy: "other.lua", Kind: journal.Unfit}),
 			want:   []string{"10s vrrp web is unfit: why"},
@@ -76,14 +82,17 @@ func TestWhichFailoversAreNoted(t *testing.T) {
 		{
 			rule:   "a new backup sends nothing",
 			script: noteFailover(vrrp.Change{Policy: "test.lua", Kind: journal.Backup}),
+			want:   nil,
 		},
 		{
-			rule:   "a master that stays master sends nothing",
+			rule:   "a master sends nothing when a former master returns as a backup",
 			script: noteFailover(vrrp.Change{Policy: "test.lua", Kind: journal.Master, IsReturn: true}),
+			want:   nil,
 		},
 		{
 			rule:   "the failover of another policy is left out",
 			script: noteFailover(vrrp.Change{Policy: "other.lua", Kind: journal.Master}),
+			want:   nil,
 		},
 	})
 }

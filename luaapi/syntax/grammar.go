@@ -95,10 +95,10 @@ func (c *checker) enter() bool {
 
 func (c *checker) leave() { c.depth-- }
 
-// expectName skips a name, or reports that what is missing.
-func (c *checker) expectName(what string) {
+// expectName skips a name. If there is none, it reports an error that refers to the missing name by description.
+func (c *checker) expectName(description string) {
 	if t := c.token(); t.kind != nameToken {
-		c.fail(t, c.missingNameHint(t), "%s is missing before %s", what, t.quoted())
+		c.fail(t, c.missingNameHint(t), "%s is missing before %s", description, t.quoted())
 		return
 	}
 	c.next()

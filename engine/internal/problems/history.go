@@ -9,8 +9,8 @@ import (
 
 // Record adds the change to the event history, which luavs events prints.
 func (c Change) Record(history *journal.Journal) {
-	// A server that goes down, for example, is already recorded when its state changes. A dismissal changes no state,
-	// so it has to be recorded here.
+	// Some kinds of problem are skipped, because the history already has other events for them, such as "down" and "up"
+	// for a server. No such event occurs when a silence in the policy dismisses the problem, so that is recorded here.
 	if c.Problem.Name.Kind().HasOwnEvents && !c.Dismissed {
 		return
 	}
@@ -39,10 +39,11 @@ func (c Change) historyEntry() (kind journal.Kind, reason string) {
 
 // historySubject returns the subject under which the event history files a problem.
 func historySubject(p model.Problem) journal.Subject {
-	// A subject has an identifier in Service, and a label for display in Name. A virtual IP is identified by its bare
-	// name, such as "web", and displayed as its declaration, such as "vrrp web". Its VRRP events are filed likewise.
+	// The problem of a virtual IP is filed under the same subject as its VRRP events.
 	if p.VIP != "" {
-		return journal.Subject{Service: p.VIPName, Name: p.VIP}
+		id := p.VIPName // such as "web"
+		label := p.VIP  // such as "vrrp web"
+		return journal.Subject{Service: id, Name: label}
 	}
 	return journal.Subject{Service: p.Service, Name: p.ServiceName, Server: p.Server, Addr: p.Addr}
 }

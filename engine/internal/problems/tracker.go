@@ -58,6 +58,8 @@ func (t *Tracker) Update(survey Survey, now time.Time) []Change {
 	}
 
 	list := t.newList(survey, now)
+
+	// The order matters: trackPresent lists some problems as undecided, which keeps trackAbsent from ending them.
 	begun := t.trackPresent(survey, &list, now)
 	ended := t.trackAbsent(survey, &list, now)
 	t.publish(list)
@@ -101,8 +103,9 @@ func (t *Tracker) newList(survey Survey, now time.Time) model.ProblemList {
 	}
 }
 
-// stillDismissed returns the problems that were ended by a silence that still applies. They are carried from list to
-// list, because a notifier may skip many lists and must still learn that the problem was silenced rather than fixed.
+// stillDismissed returns the dismissed problems that the next list must repeat. A problem is dismissed when it ends
+// because a policy has declared a silence for it. A notifier reads only the latest list, and must learn from it that
+// the problem was dismissed rather than fixed. Each list therefore repeats the problem as long as the silence applies.
 func (t *Tracker) stillDismissed(silences model.Silences) map[model.ProblemKey]model.Problem {
 	dismissed := map[model.ProblemKey]model.Problem{}
 	previous := t.List()
@@ -118,7 +121,8 @@ func (t *Tracker) stillDismissed(silences model.Silences) map[model.ProblemKey]m
 	return dismissed
 }
 
-// absentFrom returns the tracked problems that a survey has not confirmed, the oldest first.
+// absentFrom returns the tracked problems that a survey has not confirmed, the oldest first. That includes those which
+// it has found while the director was isolated; see [Tracker.trackPresent].
 func (t *Tracker) absentFrom(survey Survey) []*entry {
 	absent := maps.Clone(t.entries)
 	for _, p := range survey.Present {
@@ -135,9 +139,10 @@ func (t *Tracker) trackPresent(survey Survey, list *model.ProblemList, now time.
 	for _, p := range survey.Present {
 		key := p.Key()
 
-		// The director has lost its own network, which may be the real cause, so the problem neither begins nor ends.
-		// This is unrelated to the silences that policies declare; see [Change.Dismissed].
-		if p.Silenced {
+		// A director that has lost its own network cannot tell whether the problem is real, so it neither begins nor
+		// ends.
+		mayBeDueToIsolation := p.Silenced
+		if mayBeDueToIsolation {
 			list.Undecided[key] = true
 			continue
 		}
@@ -177,7 +182,8 @@ func (t *Tracker) trackAbsent(survey Survey, list *model.ProblemList, now time.T
 	for _, e := range t.absentFrom(survey) {
 		key := e.problem.Key()
 
-		// Nobody has been notified of this problem, so its end is not reported either.
+		// Nobody has been notified of this problem, so its end is not reported either. It is dropped even if the survey
+		// could not decide: a problem is reported only once every survey has confirmed it for the whole of its delay.
 		if !e.isReported {
 			delete(t.entries, key)
 			continue
@@ -223,7 +229,8 @@ func wouldHaveFound(list *model.ProblemList, p model.Problem) bool {
 		// Findings come from the network diagnosis, and depend on nothing else.
 		return list.Diagnosed
 	case kind.Shared:
-		// These kinds follow from the state of servers, which is known as soon as their policy runs.
+		// A shared problem is one that all directors see alike, such as a server that is down. It follows from the
+		// state of the servers, which is known as soon as their policy runs.
 		return list.Policies[p.Policy]
 	}
 	return false

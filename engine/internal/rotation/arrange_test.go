@@ -8,8 +8,14 @@ import (
 	"luavs/ipvs"
 )
 
-func TestABackupDirectorPinsOnlyItsOwnServerThatKeepsTheVIP(t *testing.T) {
+// A backup director that is also a real server must not balance again the packets that the master forwards to it. It
+// therefore pins its own server, which means that this server gets all new connections. With NAT the problem does not
+// arise, because the packets are no longer addressed to the VIP.
+func TestABackupDirectorPinsOnlyALocalServerThatIsReachedWithoutNAT(t *testing.T) {
+	var none netip.AddrPort
 	local := tabletest.RIP(2)
+	remote := tabletest.RIP(3)
+	// Every director has this address, so the master cannot forward to this one through it.
 	loopback := netip.MustParseAddrPort("127.0.0.1:80")
 	thisHost := map[netip.Addr]bool{local.Addr(): true, loopback.Addr(): true}
 
@@ -18,33 +24,42 @@ func TestABackupDirectorPinsOnlyItsOwnServerThatKeepsTheVIP(t *testing.T) {
 		addr     netip.AddrPort
 		forward  ipvs.ForwardMethod
 		backupAt map[netip.Addr]bool
-		want     bool
+		wantPin  netip.AddrPort
 	}{
-		{"direct routing", local, ipvs.Direct, thisHost, true},
-		{"a tunnel", local, ipvs.Tunnel, thisHost, true},
-		{"NAT", local, ipvs.NAT, thisHost, false},
-		{"a server on another host", tabletest.RIP(3), ipvs.Direct, thisHost, false},
-		{"a loopback address", loopback, ipvs.Direct, thisHost, false},
-		{"the director is master", local, ipvs.Direct, nil, false},
+		{name: "direct routing", addr: local, forward: ipvs.Direct, backupAt: thisHost, wantPin: local},
+		{name: "a tunnel", addr: local, forward: ipvs.Tunnel, backupAt: thisHost, wantPin: local},
+		{name: "NAT", addr: local, forward: ipvs.NAT, backupAt: thisHost, wantPin: none},
+		{name: "a server on another host", addr: remote, forward: ipvs.Direct, backupAt: thisHost, wantPin: none},
+		{name: "a loopback address", addr: loopback, forward: ipvs.Direct, backupAt: thisHost, wantPin: none},
+		{name: "the director is master", addr: local, forward: ipvs.Direct, backupAt: nil, wantPin: none},
 	} {
-		configure := func(s *Service) {
-			s.Servers[1].Declared().Destination = ipvs.Destination{Addr: tt.addr, Forward: tt.forward, Weight: 1}
-			s.BackupAt = tt.backupAt
-		}
-		c := scene{servers: "1 2:down", decision: "1=1", with: options{configure}}
+		t.Run(tt.name, func(t *testing.T) {
+			configure := func(s *Service) {
+				second := s.Servers[1].Declared()
+				second.Destination = ipvs.Destination{Addr: tt.addr, Forward: tt.forward, Weight: 1}
+				s.BackupAt = tt.backupAt
+			}
+			// The second server is down, and the policy selects only the first. Neither may prevent the pin, because
+			// the master has already chosen the server.
+			c := scene{servers: "1 2:down", decision: "1=1", with: options{configure}}
 
-		r, view := c.run()
+			r, view := c.run()
+			explanation := c.explain(view, tt.addr)
 
-		if got := r.Pin.Addr == tt.addr; got != tt.want {
-			t.Errorf("%s: the server is pinned: %v, want %v", tt.name, got, tt.want)
-		}
-		if got := c.explain(view, tt.addr) != ""; got != tt.want {
-			t.Errorf("%s: there is an explanation: %v, want %v", tt.name, got, tt.want)
-		}
+			if r.Pin.Addr != tt.wantPin {
+				t.Errorf("the pinned server is %v, want %v", r.Pin.Addr, tt.wantPin)
+			}
+			wantsExplanation := tt.wantPin != none
+			if (explanation != "") != wantsExplanation {
+				t.Errorf("got the explanation %q; want one: %v", explanation, wantsExplanation)
+			}
+		})
 	}
 }
 
-func TestSortingWaitsUntilTheEntryIsAsDesired(t *testing.T) {
+// Sorting deletes the destinations from the kernel and adds them again. That would cost a suspect server, which has
+// weight 0 only for a while, its position in the scheduler's hash table.
+func TestSortingWaitsWhileAChangeIsPendingOrAServerIsSuspect(t *testing.T) {
 	rejected := func(s *Service) { s.Rejected = true }
 	for _, tt := range []struct {
 		name  string

@@ -13,7 +13,8 @@ type problemSeries struct {
 	policy, service, serviceName string
 }
 
-// problemCounts counts the problems that are not silenced.
+// problemCounts counts the open problems. It leaves out those that may only be an effect of the director having lost
+// its own network ([model.Problem.Silenced]), so that they trigger no alerts.
 type problemCounts struct {
 	// order has the keys of counts as they first appeared, so that the output is stable.
 	order  []problemSeries

@@ -33,8 +33,10 @@ type serverFigures struct {
 	// name is empty if the server is known only by its address.
 	name string
 
-	// weight is the weight with which the server is in rotation, which the status calls Serves.
-	weight, active, inactive uint32
+	// weight is the server's effective weight. It is 0 while the server is out of rotation.
+	weight uint32
+
+	active, inactive         uint32
 	state                    health.State
 	suspect, failed, standby bool
 
@@ -71,7 +73,7 @@ func serverFiguresOf(s *status.ServerStatus, withTraffic bool) serverFigures {
 		state:    s.State,
 		suspect:  s.Suspect != nil,
 		standby:  s.Standby,
-		// A server in maintenance is expected to fail its checks, so it does not count.
+		// A server that is draining or in maintenance may be stopped on purpose, so its failure does not count.
 		failed: s.Failed && s.State == health.StateDown,
 	}
 	if s.Name != s.Addr {
@@ -202,8 +204,9 @@ func (all allFigures) serverFlag(name, help string, isSet func(serverFigures) bo
 	})
 }
 
-// writeSuspensions omits a count of zero, because most virtual servers have no passive health checks. As a result,
-// PromQL's increase() does not see the first suspension; luavs_server_suspect shows it.
+// writeSuspensions omits a count of zero, as the manual documents, because most virtual servers have no passive health
+// checks. The price is that PromQL's increase() misses the first suspension. A query can detect that one by the
+// appearance of the series.
 func writeSuspensions(s *serviceFigures, out *metrics.Series) {
 	if s.suspensions > 0 {
 		out.Add(float64(s.suspensions))
@@ -253,11 +256,14 @@ func (c trafficCounter) writeService(s *serviceFigures, out *metrics.Series) {
 	}
 }
 
-// writeServers includes the label "server_name", even if it is empty. The gauges of a server lack that label, and get
-// the name from a join with luavs_server_info.
+// writeServers labels each counter with the name of its server, which may be empty. The gauges of a server have no such
+// label; a query gets their names from luavs_server_info. Both sets of labels are released, so they cannot be unified.
 func (c trafficCounter) writeServers(s *serviceFigures, out *metrics.Series) {
+	if !s.isBalancing {
+		return
+	}
 	for _, server := range s.servers {
-		if s.isBalancing && server.stats != nil {
+		if server.stats != nil {
 			c.write(out, server.stats, "server", server.addr, "server_name", server.name)
 		}
 	}
