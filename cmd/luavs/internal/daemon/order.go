@@ -47,8 +47,7 @@ func (p *process) execute(ctx context.Context, o engine.Order) ([]engine.Ordered
 		return p.orderServers(ctx, o)
 	case o.Do == engine.DoYield:
 		return nil, p.yieldVIP(o)
-	case o.Do == engine.DoResume && o.Service == "":
-		// A resume that names a virtual server concerns only the real servers in it.
+	case o.Do == engine.DoResume:
 		return p.resume(ctx, o)
 	}
 	return p.orderServers(ctx, o)
@@ -80,7 +79,8 @@ func (p *process) orderServers(ctx context.Context, o engine.Order) ([]engine.Or
 func (p *process) resume(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
 	vip, isVIP := vrrp.Find(p.vips.Status(), o.Server)
 	hasYielded := isVIP && !vip.Yield.Since.IsZero()
-	if hasYielded {
+	// A resume that names a virtual server is meant for a real server in it, and must not cause a failover.
+	if hasYielded && o.Service == "" {
 		return nil, p.endYield(vip, o)
 	}
 
