@@ -29,6 +29,9 @@ type lab struct {
 	servers  map[string]*http.Server // by host
 	client   *http.Client
 	launches int // of daemons
+
+	// crowdRounds counts the calls of askAll.
+	crowdRounds int
 }
 
 const vipAddr = "10.10.31.100:80"

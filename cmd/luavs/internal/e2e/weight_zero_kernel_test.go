@@ -25,12 +25,22 @@ func (l *lab) crowd() {
 	l.ip("-n client", "%s", commands.String())
 }
 
+// nextCrowdPort returns a source port that the clients have not used yet. The kernel would sometimes choose an earlier
+// one again. With persistence and without expire_nodest_conn, IPVS then finds the old connection, and drops the request
+// if the server of that connection has been removed.
+func (l *lab) nextCrowdPort() int {
+	const belowEphemeralPorts = 20000
+	l.crowdRounds++
+	return belowEphemeralPorts + l.crowdRounds
+}
+
 // askAll sends a request from each client, and returns how many each web server got. None may fail.
 func (l *lab) askAll(when string) map[string]int {
 	l.t.Helper()
 	answered := map[string]int{}
+	port := l.nextCrowdPort()
 	for i := range crowdSize {
-		from := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(10, 10, 31, byte(10+i))}}
+		from := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(10, 10, 31, byte(10+i)), Port: port}}
 		of := *l
 		of.client = &http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, DialContext: l.dialWith("client", from)}}
 		name, err := of.ask()
