@@ -68,20 +68,33 @@ type isolation struct {
 	// restoredAt is when a reply last ended a hold, or zero if none has.
 	restoredAt time.Time
 
-	// isHolding is true during the hold, which holdTimer ends after rule.Hold.
-	isHolding bool
-	holdTimer schedule.Func
+	hold holdPhase
 
-	// holdExpired is true if holdTimer has ended the hold. No new hold begins until a server has replied or the rule
-	// has changed.
-	holdExpired bool
+	// holdTimer ends the hold after rule.Hold.
+	holdTimer schedule.Func
 }
+
+// holdPhase says whether failures are ignored, and whether a hold may begin.
+type holdPhase uint8
+
+const (
+	// holdReady means that failures count, and that a hold begins if enough servers stop replying.
+	holdReady holdPhase = iota
+
+	// holdActive means that failures are ignored.
+	holdActive
+
+	// holdExpired means that failures count again. No new hold begins until a server has replied or the rule has changed.
+	holdExpired
+)
+
+func (i *isolation) isHolding() bool { return i.hold == holdActive }
 
 func (i *isolation) isEnabled() bool { return i.rule != model.Isolation{} }
 
 // problem describes the current isolation for the status. It returns "" if there is none.
 func (i *isolation) problem(now time.Time) string {
-	if !i.isHolding {
+	if !i.isHolding() {
 		return ""
 	}
 	const format = "no server has responded for %v, the director may have lost its network; " +
@@ -105,12 +118,12 @@ func (o *outage) startedAfter(t time.Time) bool { return o != nil && o.wasUp && 
 
 // IsIsolated reports whether failures are being ignored because no server responds. It is false once the hold has
 // expired; see [Set.HasGivenUpIsolation]. The argument is unused, and remains because the signature is released.
-func (s *Set) IsIsolated(time.Time) bool { return s.isolation.isHolding }
+func (s *Set) IsIsolated(time.Time) bool { return s.isolation.isHolding() }
 
 // HasGivenUpIsolation reports whether the servers are still silent, but failures count again because the hold has
 // ended. The owner is not notified when that happens, because the network is no more back than before.
 func (s *Set) HasGivenUpIsolation() bool {
-	return !s.isolation.since.IsZero() && !s.isolation.isHolding
+	return !s.isolation.since.IsZero() && !s.isolation.isHolding()
 }
 
 // RevertFailures makes a check up again if it stopped getting replies after the given time, and returns when the
@@ -160,7 +173,7 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 			s.enterIsolation(now)
 		}
 	}
-	return isFailure && s.isolation.isHolding
+	return isFailure && s.isolation.isHolding()
 }
 
 // beginOutage records a missing reply. An existing outage continues, unless it dates from before the network was last
@@ -178,7 +191,7 @@ func (m *Monitor) wouldGoDown(result checks.Result) bool {
 // looksIsolated reports whether an outage that is about to take a check down should begin isolation instead. That is so
 // if no server has replied since the outage began, and enough hosts and virtual servers have outages too.
 func (s *Set) looksIsolated(current *outage) bool {
-	mayBegin := !s.isolation.isHolding && !s.isolation.holdExpired
+	mayBegin := s.isolation.hold == holdReady
 	isAllSilent := s.isolation.lastReply.Before(current.since)
 	if !mayBegin || !isAllSilent {
 		return false
@@ -215,7 +228,7 @@ func (s *Set) hasOutagesIn(minHosts, minServices int) bool {
 // enterIsolation begins the hold, and notifies the owner.
 func (s *Set) enterIsolation(now time.Time) {
 	s.isolation.since = now
-	s.isolation.isHolding = true
+	s.isolation.hold = holdActive
 	s.Log.Error("no server responds; assuming the director lost its network and keeping servers in rotation",
 		"max", s.isolation.rule.Hold)
 	s.owner.IsolationChanged(IsolationChange{Isolated: true, LastReply: s.isolation.lastReply, At: now})
@@ -234,8 +247,7 @@ func (s *Set) enterIsolation(now time.Time) {
 
 // expireHold lets failures count again after rule.Hold, because the servers may really have failed.
 func (s *Set) expireHold(time.Time) {
-	s.isolation.isHolding = false
-	s.isolation.holdExpired = true
+	s.isolation.hold = holdExpired
 	s.Log.Warn("still no server responds; timeouts take servers down again")
 }
 
@@ -254,7 +266,7 @@ func (s *Set) leaveIsolation(now time.Time) {
 
 	// The owner reverts the failures after LastReply. If the hold has ended earlier, they have counted and must stand.
 	change := IsolationChange{LastReply: now, At: now}
-	if s.isolation.isHolding {
+	if s.isolation.isHolding() {
 		change.LastReply = s.isolation.lastReply
 		s.isolation.restoredAt = now
 	}
@@ -274,6 +286,5 @@ func (s *Set) setIsolationRule(rule model.Isolation) {
 // resetHold ends the hold, and allows a new one to begin.
 func (s *Set) resetHold() {
 	s.Queue.Remove(&s.isolation.holdTimer)
-	s.isolation.isHolding = false
-	s.isolation.holdExpired = false
+	s.isolation.hold = holdReady
 }

@@ -203,7 +203,7 @@ func (s *Set) leaveToOtherDirectors(m *Monitor, now time.Time) bool {
 	if v.hasPendingVerdict {
 		s.applyVerdict(m, now)
 	}
-	v.isResting = v.isSpared && v.verdictRequest == nil && !s.isolation.isHolding
+	v.isResting = v.isSpared && v.verdictRequest == nil && !s.isolation.isHolding()
 	if !v.isResting {
 		return false
 	}
