@@ -55,7 +55,7 @@ func newListedPool(b testing.TB, kind poolKind, size int) *listedPool {
 	l.activate(config)
 	l.runCycle()
 
-	p := &listedPool{b: b, loop: l, service: l.services.declared[l.services.sequence[0]]}
+	p := &listedPool{b: b, loop: l, service: l.serviceAt(0)}
 	l.registry.persist(b.Context(), []ipvs.ServiceKey{p.service.key()})
 	for n := range size {
 		p.members = append(p.members, model.Member{Addr: poolAddr(n), Name: fmt.Sprint("web-", n), Weight: 1})
