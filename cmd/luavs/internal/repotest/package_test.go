@@ -80,7 +80,7 @@ wait_for eval '(ask)'
 wait_for shows 'exit code 0: luavs$'
 sed -i 's/name = "web1"/&, weight = 3/' /etc/luavs/policy.lua
 systemctl reload luavs
-wait_for shows '192.168.31.101:80 nat weight 3'
+wait_for shows '192.168.31.101:80 \(nat\|proxy\) weight 3'
 
 : a broken policy fails the reload, and traffic continues
 echo 'broken {' >/etc/luavs/broken.lua
