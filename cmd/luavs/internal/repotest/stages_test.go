@@ -1,0 +1,48 @@
+package repotest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// stagesMakefile has a target whose output is that of go test with one failure among passing tests.
+const stagesMakefile = `
+first:
+	@echo PASS
+second:
+	@printf -- '--- FAIL: TestDrain (1.00s)\n    drain_test.go:1: refused\nFAIL\nPASS\nFAIL\texample/e2e\t2.0s\n'
+	@exit 1
+`
+
+// runStages runs one step of .ci/stages in a directory with stagesMakefile, and returns the output.
+func runStages(t *testing.T, step string) (string, error) {
+	t.Helper()
+	scripts, err := filepath.Abs("../../../../.ci")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	if err := os.Symlink(scripts, filepath.Join(dir, ".ci")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "Makefile"), []byte(stagesMakefile), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	out, err := exec.Command(filepath.Join(dir, ".ci", "stages"), step).CombinedOutput()
+	return string(out), err
+}
+
+func TestStagesEndWithTheFailedTests(t *testing.T) {
+	out, err := runStages(t, "first second")
+
+	if err == nil {
+		t.Error("the stages succeeded, want a failure")
+	}
+	const want = "second: --- FAIL: TestDrain (1.00s)\nsecond: FAIL\texample/e2e\t2.0s\n"
+	if !strings.HasSuffix(out, want) {
+		t.Errorf("got\n%s\nwant it to end with\n%s", out, want)
+	}
+}
