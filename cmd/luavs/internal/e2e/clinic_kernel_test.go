@@ -19,6 +19,7 @@ import (
 	"luavs/cmd/luavs/internal/diagnosis"
 	"luavs/docs"
 	"luavs/engine/model"
+	"luavs/ipvs"
 )
 
 // The virtual servers of the clinic.
@@ -221,6 +222,7 @@ func (c *clinic) expectCorrect(n network) {
 	c.on(host, n.setup)
 	if n.policy == "" {
 		c.expectAllServed(n.String())
+		c.awaitCounters()
 	}
 	if n.client != nil {
 		c.expectWorks(n)
@@ -280,6 +282,40 @@ func (c *clinic) expectAllServed(when string) {
 	for vip := range c.services {
 		c.expectServed(vip, when)
 	}
+}
+
+// awaitCounters waits until the director's counters show that every virtual server has served a client. The doctor takes
+// them as evidence, and the kernel updates them only every two seconds.
+func (c *clinic) awaitCounters() {
+	c.t.Helper()
+	var kernel *ipvs.Client
+	var err error
+	failed := c.threadsOf("director")(func() { kernel, err = ipvs.Dial() })
+	if failed != nil || err != nil {
+		c.t.Fatal(failed, err)
+	}
+	defer kernel.Close()
+
+	servertest.Await(c.t, func() error {
+		table, err := kernel.Table()
+		if err != nil {
+			return err
+		}
+		for _, service := range table {
+			if !slices.ContainsFunc(service.Destinations, hasCountedClient) {
+				return fmt.Errorf("%v has counted no client", service.ServiceKey)
+			}
+		}
+		return nil
+	})
+}
+
+// hasCountedClient reports whether a server's counters show a client. Only with NAT does the director see the response.
+func hasCountedClient(server ipvs.DestinationEntry) bool {
+	if server.Forward == ipvs.NAT {
+		return server.Stats.OutPackets > 0
+	}
+	return server.Stats.Connections > 0
 }
 
 func (c *clinic) expectOutsiderExcluded(n network) {
