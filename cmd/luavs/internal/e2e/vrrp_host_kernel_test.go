@@ -112,6 +112,8 @@ func TestKernelVRRPFollowsItsInterfaces(t *testing.T) {
 	p.sh("ip netns exec lb1 sysctl -qw net.ipv6.conf.eth0.disable_ipv6=1")
 	master.says("ineligible: cannot add fd00::1/128 on eth0", "status")
 	backup.shows(true, "addr", "fd00::1/128")
+	// In a handover, the former master keeps the addresses until it hears the new one.
+	eventually(t, soon, "the handover is complete", func() bool { return backup.holds() && !master.holds() })
 	p.expect("the master stays unable", p.observe(12*time.Second, func() {}), outcome{})
 	p.expectAlive("after a new sync interface", conns, 20)
 
