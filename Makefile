@@ -209,14 +209,13 @@ unit: ## the tests that make race leaves out
 
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=3000 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 
-# A cluster with its etcd, or a hundred clients a second, would overload one CPU of User Mode Linux, and miss timeouts.
-CROWDED       := KernelShare|KernelObserve
-CROWDED_SPEED := LUAVS_KERNEL_SPEED=4
+# End-to-end tests put directors, servers and clients on the one CPU of User Mode Linux. At its own speed they would miss
+# timeouts: a daemon needs a second or more to start there, so a VRRP backup can take over from a master that only restarts.
+FAST_GUEST := LUAVS_KERNEL_SPEED=4
 
 kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
 	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel)))
-	@LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(CROWDED)$(SKIP:%=|%)' $(E2E)
-	@LUAVS_KERNELS=$$(nproc) $(CROWDED_SPEED) $(KERNEL_TEST) -run '$(CROWDED)' -skip '$(SKIP)' $(E2E)
+	@LUAVS_KERNELS=$$(nproc) $(FAST_GUEST) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E)
 
 lua51: ## 40,000 random programs here and in lua5.1, which must do the same (unit: 2,000)
 	go test -count=1 -timeout 30m -run TestRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
@@ -263,7 +262,7 @@ bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual server
 
 bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (ten minutes)
 	go test -count=1 -v -timeout 30m -run TenDirectors ./engine/share -targets 100000
-	$(CROWDED_SPEED) LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
+	$(FAST_GUEST) LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
 
 soak: ## the daemon with 10,000 checks a second for an hour (LUAVS_SOAK=5m: shorter)
 	go test -count=1 -tags soak -run Soak -v -timeout 24h $(E2E)

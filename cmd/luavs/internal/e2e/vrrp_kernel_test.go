@@ -17,7 +17,8 @@ import (
 	"luavs/luaapi/importer"
 )
 
-// On the clock of User Mode Linux, the times of these tests do not depend on the load of the host.
+// The clock of User Mode Linux leaves out other work on the host, but counts the time that a program takes to start.
+// make kernel speeds up the guest, so that a master restarts well before its backup takes over.
 const (
 	unnoticed = 100 * time.Millisecond
 	anyTime   = time.Hour
