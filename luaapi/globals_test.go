@@ -142,6 +142,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release02: "c10fd6d",
 		release03: "5be37a23",
 		release04: "391782bf",
+		release05: "84fc2f16",
 	}
 	for version, commit := range commits {
 		releasedNames := readFile(t, "../cmd/luavs/released/testdata/"+commit+"/lua.txt")

@@ -111,6 +111,10 @@ func TestARestartRemembersThePeer(t *testing.T) {
 	if got := lostAfter(0); got != second {
 		t.Errorf("after a restart the lost peer is %v, want %v", got, second)
 	}
+	saved.records["web"] = []byte(`["10.0.0.4","10.0.0.3"]`)
+	if got := lostAfter(0); got != first {
+		t.Errorf("by the record of 0.5.0 the lost peer is %v, want %v", got, first)
+	}
 	saved.records["web"] = []byte(`"10.0.0.3"`)
 	if got := lostAfter(0); got != first {
 		t.Errorf("by the record of 0.4.0 the lost peer is %v, want %v", got, first)

@@ -194,7 +194,7 @@ func TestFindingsOpenAsVersion030SavedThem(t *testing.T) {
 	})
 }
 
-func TestAnOwedProblemAndAFailureOpenAsVersion050SavesThem(t *testing.T) {
+func TestAnOwedProblemAndAFailureOpenAsVersion050SavedThem(t *testing.T) {
 	withNotifier(t, "", func(t *testing.T, r *rig) {
 		r.plantSaved("failure", `"post the message: status 502"`)
 		r.plantSaved("problems of lb1", `"AAAABw=="`)
@@ -212,5 +212,27 @@ func TestAnOwedProblemAndAFailureOpenAsVersion050SavesThem(t *testing.T) {
 			"10s Delivered late, and already resolved: No server responds; " +
 				"Resolved: the director reaches servers again",
 		)
+	})
+}
+
+func TestAProblemThatAMasterOfVersion050HasReportedIsResolvedWithItsKey(t *testing.T) {
+	withNotifier(t, "", func(t *testing.T, r *rig) {
+		r.plantSaved("pair problems of lb1", `"LipUhw=="`)
+		r.plantSaved("pair problems of lb1 alerts", `{"774526087": {
+			"kind": "problem", "name": "server-down", "key": "luavs-7d556571-2e2a5487", "severity": "warning",
+			"service": "shop", "server": "web1", "director": "", "summary": "web1 in shop down: refused"
+		}}`)
+		r.become(asMaster)
+
+		r.setOpen(serverDown("shop", 1))
+		r.runUntil(time.Minute)
+		r.endProblems()
+		r.runUntil(2 * time.Minute)
+
+		r.wantTranscript("1m10s Resolved: web1 in shop up again")
+		const savedKey = "luavs-7d556571-2e2a5487"
+		if got := r.mustHaveAccepted(1)[0].Alerts[0].Key; got != savedKey {
+			t.Errorf("got a resolution with the key %s, want %s", got, savedKey)
+		}
 	})
 }

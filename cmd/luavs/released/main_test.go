@@ -40,11 +40,6 @@ func buildAndRun(m *testing.M) (int, error) {
 	if err := goCommand("build", "-o", luavs, "luavs/cmd/luavs").Run(); err != nil {
 		return 1, fmt.Errorf("go build: %w", err)
 	}
-	if *recording != "" {
-		if err := os.MkdirAll(filepath.Join("testdata", *recording), 0o755); err != nil {
-			return 1, err
-		}
-	}
 	return m.Run(), nil
 }
 
@@ -125,6 +120,9 @@ func read(t *testing.T, path string) string {
 
 func write(t *testing.T, path, text string) {
 	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}

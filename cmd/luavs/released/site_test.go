@@ -3,7 +3,6 @@ package released
 import (
 	"encoding/json"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,7 +17,7 @@ import (
 	"luavs/engine/state"
 )
 
-// site is a policy whose servers are down, a standby, in maintenance, drained and added by
+// site is a policy whose servers are down, a standby, an orphan, in maintenance, drained and added by
 // code, and which keeps values, announces an address, leads a job and has one that fails. Directors vote on the
 // servers of "voted", whose check sends nothing.
 const site = `
@@ -37,11 +36,13 @@ virtual_server "10.0.0.3:80" {
   name = "voted",
   check = check.lua { every = "1s", timeout = "1s", function(server)
     if server.name == "replica" then return "standby", "by its name" end
+    if server.name == "orphan" then return "orphan", "by its name" end
     return server.name == "passes", "by its name"
   end },
   real_server "192.0.2.1:80" { name = "passes" },
   real_server "192.0.2.2:80" { name = "fails" },
   real_server "192.0.2.3:80" { name = "replica" },
+  real_server "192.0.2.4:80" { name = "orphan" },
 }
 announce "10.0.0.1/32" {}
 leader.run("job", function() sleep "1h" end)
@@ -101,6 +102,7 @@ func recordSite(t *testing.T, dir string) {
 	d.untilPrints(`\[old down`)
 	d.untilPrints("old leads job")
 	d.until(`"standby": true`)
+	d.untilPrints(`orphan \S+ +down`)
 	servertest.Await(t, prints("has a problem.*job-failed|job-failed.*has a problem", "events", "--listen", d.socket))
 	writeLines(t, filepath.Join(dir, "etcd.txt"), cluster.dump())
 	d.run("yield", "--why", "new rack", "10.0.0.1")
@@ -123,9 +125,11 @@ func recordSite(t *testing.T, dir string) {
 		}
 	})
 	withStore(t, folder, func(s *state.Store) { write(t, filepath.Join(dir, "recalled.json"), recalled(t, s)) })
-	if err := os.MkdirAll(filepath.Join(dir, "state"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	recordState(t, folder, dir)
+}
+
+// recordState copies the state directory of a daemon to where [copiedState] finds it.
+func recordState(t *testing.T, folder, dir string) {
 	for _, name := range []string{"state.db", "key"} {
 		write(t, filepath.Join(dir, "state", name), read(t, filepath.Join(folder, name)))
 	}
