@@ -18,8 +18,10 @@ FUZZ_AMOUNT  := 10000x
 tagged   = $(shell grep -rl --include='*_test.go' '^//go:build [()]*$(1)' .)
 packages = $(sort $(patsubst %/,%,$(dir $(1))))
 
-# Tests whose names begin with TestExtended run only in make test-all, or with ALL=1.
+# Tests whose names begin with TestExtended run only in make test-all, or with ALL=1. Kernel tests are left out by
+# their names, and the others skip themselves.
 SKIP = $(if $(ALL),,TestExtended)
+export LUAVS_TEST_EXTENDED = $(ALL)
 
 # This only ends a package that hangs. Go's ten minutes are too few on a busy machine, where some tests compile LuaVS.
 TEST_TIMEOUT := 3h
@@ -43,7 +45,7 @@ unexport GOROOT # every go knows its own
 # tried, and not in /dev/shm, which is small and noexec in a container.
 export TMPDIR ?= /tmp
 
-# A test whose server is not installed fails; in a plain `go test` it is left out.
+# A test whose server is not installed fails; in a plain `go test` it is skipped.
 export LUAVS_TEST_ALL := 1
 
 # Consul and the Kubernetes API server, which Debian lacks. Without them, their tests run against fakes alone.
@@ -201,11 +203,11 @@ UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd
 
 # Without this GORACE, each luavs that a test starts would wait for a second at its end.
 race: ## the tests of the packages with goroutines, under the race detector (ALL=1: of all packages)
-	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) -skip '$(SKIP)' $(RACED)
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) $(RACED)
 
 unit: ## the tests that make race leaves out
-	@$(if $(PLAIN),$(GO_TEST) -skip '$(SKIP)' $(PLAIN))
-	@$(GO_TEST) -run '^($(UNRACED_TESTS))$$' -skip '$(SKIP)' $(call packages,$(UNRACED_FILES))
+	@$(if $(PLAIN),$(GO_TEST) $(PLAIN))
+	@$(GO_TEST) -run '^($(UNRACED_TESTS))$$' $(call packages,$(UNRACED_FILES))
 
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=3000 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 

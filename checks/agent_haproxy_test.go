@@ -19,9 +19,7 @@ const agentWeight = 10
 // TestAgentLikeHAProxy lets a real HAProxy ask the agents of all cases. It must give
 // each server the same state and weight as LuaVS.
 func TestAgentLikeHAProxy(t *testing.T) {
-	if !servertest.Installed(t, "haproxy") {
-		return
-	}
+	servertest.Installed(t, "haproxy")
 	s := servertest.New(t, servertest.Nobody)
 	socket := s.Path("stats.sock")
 	var servers strings.Builder

@@ -10,9 +10,7 @@ import (
 )
 
 func TestDNSWithNSD(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	addr := nsd(t)
 	records := func(kind, name string, answers ...string) DNS { return DNS{Type: kind, Name: name, Answers: answers} }
 	tests := []struct {

@@ -48,9 +48,7 @@ func grpcServer(t testing.TB, binary string, args ...string) netip.AddrPort {
 }
 
 func TestGRPCHealth(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	path := ca.Issue(t, t.TempDir(), "server", checktest.CertificateFor("127.0.0.1", ca.Cert.NotBefore, ca.Cert.NotAfter), false)
 	binary := buildGRPC(t)

@@ -19,9 +19,7 @@ import (
 )
 
 func TestICMP(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	for _, tt := range []struct {
 		name  string
 		check ICMP
@@ -58,9 +56,7 @@ func TestICMP(t *testing.T) {
 
 // TestConcurrentPings checks that runs do not count the replies of others.
 func TestConcurrentPings(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	results := make(chan check.Result)
 	c := check.Within(checktest.Long, ICMP{Count: 20, Replies: 20})
 	for range 20 {
@@ -76,9 +72,7 @@ func TestConcurrentPings(t *testing.T) {
 }
 
 func TestICMPThatCannotBeSent(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	checktest.Expect(t, checktest.Ask(t, ICMP{}, netip.MustParseAddrPort("[fe80::1%nosuch]:0"), checktest.Long), checktest.Unknown("interface nosuch: no such interface"))
 	checktest.Expect(t, checktest.Ask(t, ICMP{Route: connect.Route{Interface: "nosuch"}}, netip.MustParseAddrPort("192.0.2.1:80"), checktest.Long), checktest.Unknown("interface nosuch: no such device"))
 	ctx, cancel := context.WithCancelCause(t.Context())

@@ -15,9 +15,7 @@ import (
 )
 
 func TestProxyHeaderWithServers(t *testing.T) {
-	if !servertest.Installed(t, "haproxy") {
-		return
-	}
+	servertest.Installed(t, "haproxy")
 	ask200 := TCP{Send: []byte("GET / HTTP/1.0\r\n\r\n"), Expect: []byte(" 200 ")}
 	servers := map[string]netip.AddrPort{
 		"haproxy": checktest.Haproxy(t),

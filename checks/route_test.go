@@ -88,12 +88,13 @@ func TestRouteSource(t *testing.T) {
 func TestRouteSourceOfAnotherMachine(t *testing.T) {
 	servers, _ := serversForRoutes(t)
 	checks := checksWithRoute(t, connect.Route{Source: netip.MustParseAddr("192.0.2.1")})
-	if servertest.AsRoot(t) {
-		checks["icmp"] = ICMP{Route: connect.Route{Source: netip.MustParseAddr("192.0.2.1")}}
-	}
+	checks["icmp"] = ICMP{Route: connect.Route{Source: netip.MustParseAddr("192.0.2.1")}}
 	servers["icmp"] = netip.MustParseAddrPort("127.0.0.1:0")
 	for kind, c := range checks {
 		t.Run(kind, func(t *testing.T) {
+			if kind == "icmp" {
+				servertest.AsRoot(t)
+			}
 			checktest.Expect(t, checktest.Ask(t, c, servers[kind], checktest.Long),
 				checktest.Unknown("cannot assign requested address: the source is not an address of this machine, or no port is free (net.ipv4.ip_local_port_range)"))
 		})
@@ -105,11 +106,12 @@ func TestRouteInterface(t *testing.T) {
 	servers["icmp"] = netip.MustParseAddrPort("127.0.0.1:0")
 	for name, want := range map[string]check.Result{"lo": checktest.Pass, "nosuch": checktest.Unknown("interface nosuch: no such device")} {
 		checks := checksWithRoute(t, connect.Route{Interface: name})
-		if servertest.AsRoot(t) {
-			checks["icmp"] = ICMP{Route: connect.Route{Interface: name}}
-		}
+		checks["icmp"] = ICMP{Route: connect.Route{Interface: name}}
 		for kind, c := range checks {
 			t.Run(kind+" over "+name, func(t *testing.T) {
+				if kind == "icmp" {
+					servertest.AsRoot(t)
+				}
 				checktest.LeavesNothing(t, func() { checktest.ExpectBut(t, checktest.Ask(t, c, servers[kind], checktest.Long), want) })
 			})
 		}

@@ -23,9 +23,7 @@ func selfSigned(t *testing.T, s *servertest.Server, options string) {
 }
 
 func TestOddCertificates(t *testing.T) {
-	if !servertest.Installed(t, "openssl") {
-		return
-	}
+	servertest.Installed(t, "openssl")
 	for options, verified := range map[string]check.Outcome{"-newkey rsa:1024 -set_serial -5": check.Pass, "-newkey rsa:768": check.Fail} {
 		t.Run(options, func(t *testing.T) {
 			s := servertest.New(t, servertest.Nobody)
@@ -50,9 +48,7 @@ func TestOddCertificates(t *testing.T) {
 }
 
 func TestServerMayRenegotiate(t *testing.T) {
-	if !servertest.Installed(t, "openssl") {
-		return
-	}
+	servertest.Installed(t, "openssl")
 	s := servertest.New(t, servertest.Nobody)
 	selfSigned(t, s, "-newkey rsa:2048")
 	server := exec.CommandContext(t.Context(), "/usr/bin/openssl", "s_server", "-tls1_2", "-state", "-accept", s.Addr.String(),

@@ -13,9 +13,7 @@ import (
 
 // TestOldTLSServers asks servers that speak only what new ones have given up.
 func TestOldTLSServers(t *testing.T) {
-	if !servertest.Installed(t, "openssl") {
-		return
-	}
+	servertest.Installed(t, "openssl")
 	s := servertest.New(t, servertest.Nobody)
 	request := s.Command("openssl", "/usr/bin/openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=old.example -keyout key.pem -out cert.pem")
 	if out, err := request.CombinedOutput(); err != nil {

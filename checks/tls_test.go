@@ -23,9 +23,7 @@ func newHandshake(t testing.TB, set Handshake) *HandshakeCheck {
 }
 
 func TestTLSWithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	addr := checktest.NginxTLS(t, ca)
 	unverified := tlsclient.TLSSettings{ServerName: "expired.example", InsecureSkipVerify: true}
@@ -61,9 +59,7 @@ func TestTLSWithNginx(t *testing.T) {
 }
 
 func TestCertificateExpiry(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	addr := checktest.NginxTLS(t, ca)
 	hours := func(warn, fail int) Handshake {
@@ -205,9 +201,7 @@ func TestStepsOverTLS(t *testing.T) {
 }
 
 func TestTLSWithProxyHeader(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	path := ca.Issue(t, t.TempDir(), "site", checktest.CertificateFor("127.0.0.1", time.Now(), time.Now().Add(time.Hour)), false)
 	addr := checktest.Nginx(t, "server { listen LISTEN ssl proxy_protocol; ssl_certificate "+path+".crt; ssl_certificate_key "+path+".key; }")

@@ -70,9 +70,7 @@ func TestUDP(t *testing.T) {
 const soaQuery = "04d2 0000 0001 0000 0000 0000 07 6578616d706c65 00 0006 0001"
 
 func TestUDPWithNSD(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	query, _ := parseHex(t, soaQuery).Bytes()
 	c := UDP{Send: query, ExpectHex: parseHex(t, "04d2 8.0."), MinLength: 12}
 	addr := nsd(t)

@@ -25,9 +25,7 @@ import (
 // It also checks that goroutines and memory do not accumulate. A round is half an hour of virtual time with its own
 // seed, which is logged. LUAVS_CHAOS_SEED sets the first seed, or "random". LUAVS_CHAOS_ROUNDS sets the number of rounds.
 func TestChaos(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	rounds, _ := strconv.Atoi(os.Getenv("LUAVS_CHAOS_ROUNDS"))
 	seed := firstChaosSeed(t)
 

@@ -29,6 +29,7 @@ func TestTypicalScenariosForwardTraffic(t *testing.T) {
 }
 
 func TestExtendedAllScenariosForwardTraffic(t *testing.T) {
+	servertest.Extended(t)
 	// These scenarios use protocols or schedulers that only the kernel supports.
 	needKernel := []string{"adopt", "drain-no-connections", "hash-order", "weight-zero"}
 	var names []string
@@ -43,9 +44,7 @@ func TestExtendedAllScenariosForwardTraffic(t *testing.T) {
 // forwardTraffic runs some scenarios with real traffic. Together they must make at least minRequests, so that the test
 // cannot pass merely because no client has connected.
 func forwardTraffic(t *testing.T, names []string, minRequests int) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	archives := readScenarios(t)
 	requests := 0
 	for _, name := range names {

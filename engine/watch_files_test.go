@@ -61,6 +61,7 @@ func TestACheckRunsWhenItsFileChanges(t *testing.T) {
 
 // Package filewatch has quick tests of which paths it watches for a file. These variations follow them to the check.
 func TestExtendedACheckRunsWhenThePathToItsFileChanges(t *testing.T) {
+	servertest.Extended(t)
 	runFileScenarios(t, []fileScenario{
 		{
 			name:  "the file is created and deleted",
@@ -109,9 +110,7 @@ func TestExtendedACheckRunsWhenThePathToItsFileChanges(t *testing.T) {
 // runFileScenarios runs each scenario with real files, in real time. The check is due only once a day, so each run
 // after the first was caused by a change of its files.
 func runFileScenarios(t *testing.T, scenarios []fileScenario) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	for _, tt := range scenarios {
 		t.Run(tt.name, func(t *testing.T) {
 			files := filetest.New(t)

@@ -20,9 +20,7 @@ import (
 // TestQuickstartDoesWhatItSays plays `make run` through, in a copy of the
 // tree, so that the policy can be edited.
 func TestQuickstartDoesWhatItSays(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	tree := t.TempDir()
 	copyTree := exec.Command("sh", "-ec", "git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents -t "+tree)
 	copyTree.Dir = ".."

@@ -105,9 +105,7 @@ func BenchmarkField(b *testing.B) {
 // TestTenThousandChecksAtOnce measures the memory of that many runs of a Lua check that wait
 // at the same time.
 func TestTenThousandChecksAtOnce(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	const many, most = 10_000, 16_000
 	p := load(t, "policy.lua", `park = false virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" { check = check.lua { function(rs)
 		local before = rs.addr

@@ -10,9 +10,7 @@ import (
 
 // BenchmarkBesideLua51 runs each program here and in lua5.1 in turn, and reports the ratio of their times.
 func BenchmarkBesideLua51(b *testing.B) {
-	if !servertest.Installed(b, "lua5.1") {
-		return
-	}
+	servertest.Installed(b, "lua5.1")
 	for _, p := range []struct{ name, src string }{
 		{"arithmetic", `local s = 0 for i = 1, 3e6 do s = (s + i * 3) % 1000003 if s < 5 then s = s - 1 end end`},
 		{"calls", `local function fib(n) if n < 2 then return n end return fib(n - 1) + fib(n - 2) end fib(28)`},

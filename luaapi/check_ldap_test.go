@@ -9,9 +9,6 @@ import (
 	"luavs/luaapi/scripttest"
 )
 
-// A test returns early if its server is not installed. That is no silent pass: servertest.Installed logs what is
-// missing, and fails the test under "make test".
-
 // slapdConfig configures OpenLDAP's server with one account. Package servertest replaces DIR.
 const slapdConfig = `include /etc/ldap/schema/core.schema
 pidfile DIR/pid
@@ -46,9 +43,7 @@ func startSlapd(t *testing.T, directives string) *servertest.Server {
 
 func TestLDAPCheckOfAServerWithoutTLS(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "slapd") {
-		return
-	}
+	servertest.Installed(t, "slapd")
 	server := startSlapd(t, "")
 	addr := server.Addr.String()
 
@@ -96,9 +91,7 @@ func TestLDAPCheckOfAServerWithoutTLS(t *testing.T) {
 
 func TestLDAPCheckLogsInOnlyOverStartTLSIfTheServerRequiresIt(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "slapd") {
-		return
-	}
+	servertest.Installed(t, "slapd")
 	server := startSlapd(t, `TLSCertificateFile DIR/cert.pem
 TLSCertificateKeyFile DIR/key.pem
 security tls=1
@@ -116,9 +109,7 @@ security tls=1
 // Many directories reject anonymous binds. The rejection still shows that the server works.
 func TestLDAPCheckWithoutAnAccountPassesIfAnonymousBindsAreRejected(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "slapd") {
-		return
-	}
+	servertest.Installed(t, "slapd")
 	server := startSlapd(t, "disallow bind_anon\n")
 	const unwillingToPerform = "fail status: result code 53"
 

@@ -118,9 +118,8 @@ func verifiedStartTLS(cert string) string {
 
 func TestIMAPAndPOP3Checks(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d")
+	servertest.AsRoot(t)
 	cert, key := scripttest.Certificate(t)
 	server, pop3Addr := startDovecot(t, cert, key, "")
 
@@ -151,9 +150,8 @@ func TestIMAPAndPOP3Checks(t *testing.T) {
 
 func TestSMTPCheck(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "exim4-daemon-light") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, "exim4-daemon-light")
+	servertest.AsRoot(t)
 	cert, key := scripttest.Certificate(t)
 	addr := startExim(t, cert, key)
 

@@ -98,9 +98,7 @@ func dialWithoutLogin(t *testing.T, source, addr string) net.Conn {
 
 func TestMySQLCheckWithoutALoginFailsOnAFullServer(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "mariadb-server-core") {
-		return
-	}
+	servertest.Installed(t, "mariadb-server-core")
 	server := servertest.New(t, servertest.Nobody)
 	server.Mkdir("data")
 	command := fmt.Sprintf("%s --skip-grant-tables --max-connections=%d", mariadbServer, mysqlMaxConnections)
@@ -121,9 +119,8 @@ func TestMySQLCheckWithoutALoginFailsOnAFullServer(t *testing.T) {
 // has been aborted yet, and the last leaves the server full.
 func TestMySQLCheck(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "mariadb-server-core") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, "mariadb-server-core")
+	servertest.AsRoot(t)
 	server, cert := startMariaDB(t)
 	addr := server.Addr.String()
 

@@ -87,9 +87,7 @@ func postgresQuery(query string, fields ...string) string {
 // The subtests share one server, because it is slow to start. They run in order, and the last one shuts it down.
 func TestPostgreSQLCheck(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "postgresql") {
-		return
-	}
+	servertest.Installed(t, "postgresql")
 	server, cert := startPostgres(t)
 	addr := server.Addr.String()
 
@@ -193,9 +191,7 @@ stats_users = health
 
 func TestPostgreSQLCheckOfAPgBouncerWhoseDatabaseIsDown(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "pgbouncer") {
-		return
-	}
+	servertest.Installed(t, "pgbouncer")
 	unusedPort := servertest.Port(t).Port()
 	server := servertest.New(t, servertest.Nobody)
 	server.Write("users", `"health" "s3cret"`+"\n")

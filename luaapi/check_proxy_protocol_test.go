@@ -72,9 +72,7 @@ func TestEachCheckOverTCPCanSendAProxyHeader(t *testing.T) {
 
 func TestNginxReadsTheAddressesInTheProxyHeader(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, `server {
 		listen LISTEN proxy_protocol;
 		if ($proxy_protocol_port != $remote_port) { return 403; }
@@ -97,9 +95,8 @@ func TestNginxReadsTheAddressesInTheProxyHeader(t *testing.T) {
 // An IMAP server speaks first, so these checks must send the header before they wait for the greeting.
 func TestDovecotAcceptsTheProxyHeader(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d")
+	servertest.AsRoot(t)
 	const proxiedListener = `
 haproxy_trusted_networks = 127.0.0.1
 service imap-login {

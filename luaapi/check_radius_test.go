@@ -10,9 +10,7 @@ import (
 
 func TestRADIUSCheck(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "freeradius") {
-		return
-	}
+	servertest.Installed(t, "freeradius")
 	const (
 		secret = `secret = "testing123"`
 		login  = `user = "health", password = "s3cret"`

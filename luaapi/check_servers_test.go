@@ -12,18 +12,13 @@ import (
 
 // These tests run the library's checks against real servers. Package servertest replaces DIR and PORT in commands and
 // files. Most tests also run a check for another protocol, which must not mistake the server for one of its own.
-//
-// A test returns early if its server is not installed. That is no silent pass: servertest.Installed logs what is
-// missing, and fails the test under "make test".
 
 // redisServer starts a Redis that saves nothing.
 const redisServer = "/usr/bin/redis-server --bind 127.0.0.1 --dir DIR --save --appendonly no"
 
 func TestRedisCheckLogsInAndVerifiesTheRole(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "redis-server") {
-		return
-	}
+	servertest.Installed(t, "redis-server")
 	// By default, a master waits five seconds for further replicas before it synchronises the first.
 	const command = redisServer + " --port PORT --requirepass s3cret --masterauth s3cret --repl-diskless-sync-delay 0"
 	const (
@@ -55,9 +50,7 @@ func TestRedisCheckLogsInAndVerifiesTheRole(t *testing.T) {
 
 func TestRedisCheckVerifiesTheCertificate(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "redis-server") {
-		return
-	}
+	servertest.Installed(t, "redis-server")
 	const command = redisServer + " --port 0 --tls-port PORT --tls-auth-clients no" +
 		" --tls-cert-file DIR/cert.pem --tls-key-file DIR/key.pem"
 	cert, key := scripttest.Certificate(t)
@@ -88,9 +81,7 @@ func startOrphanedRedis(t *testing.T, flags string) string {
 // itself, since the replica may be the one to promote. To a check that requires a master, it is also a standby.
 func TestRedisCheckReportsAReplicaWithoutItsMasterAsAnOrphan(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "redis-server") {
-		return
-	}
+	servertest.Installed(t, "redis-server")
 	serving := startOrphanedRedis(t, "")
 	// This replica rejects even PING, so a check that accepts any role fails too.
 	rejecting := startOrphanedRedis(t, "--replica-serve-stale-data no")
@@ -130,9 +121,7 @@ const memcachedServer = "/usr/bin/memcached -l 127.0.0.1 -p PORT -U 0 -m 8"
 
 func TestOnlyTheMemcachedCheckAcceptsMemcached(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "memcached") {
-		return
-	}
+	servertest.Installed(t, "memcached")
 	server := servertest.New(t, servertest.Nobody)
 	server.Start("memcached", memcachedServer, server.Listening)
 
@@ -145,9 +134,7 @@ func TestOnlyTheMemcachedCheckAcceptsMemcached(t *testing.T) {
 
 func TestMemcachedCheckPassesIfTheServerRequiresALogin(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "memcached") {
-		return
-	}
+	servertest.Installed(t, "memcached")
 	server := servertest.New(t, servertest.Nobody)
 	users := server.Write("users", "health:s3cret\n")
 	server.Start("memcached", memcachedServer+" -Y "+users, passes(t, server, `check.tcp {}`))
@@ -184,9 +171,7 @@ func startVsftpd(t *testing.T) netip.AddrPort {
 
 func TestFTPCheckLogsIn(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "vsftpd") {
-		return
-	}
+	servertest.Installed(t, "vsftpd")
 	addr := startVsftpd(t).String()
 
 	t.Run("only a valid account passes", func(t *testing.T) {
@@ -219,9 +204,7 @@ request_route {
 
 func TestSIPCheckEvaluatesTheFinalStatus(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "kamailio") {
-		return
-	}
+	servertest.Installed(t, "kamailio")
 	const command = "/usr/sbin/kamailio -f DIR/kamailio.cfg -DD -E -Y DIR -P DIR/pid -m 16 -M 4"
 	server := servertest.New(t, servertest.Nobody)
 	server.Write("kamailio.cfg", kamailioConfig)
@@ -264,9 +247,7 @@ func startChrony(t *testing.T, extraConfig, readyCheck string) netip.AddrPort {
 
 func TestNTPCheckLimitsTheStratum(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "chrony") {
-		return
-	}
+	servertest.Installed(t, "chrony")
 	addr := startChrony(t, "local stratum 3\n", `check.ntp {}`).String()
 
 	t.Run("only a stratum up to the limit passes", func(t *testing.T) {
@@ -282,9 +263,7 @@ func TestNTPCheckLimitsTheStratum(t *testing.T) {
 
 func TestNTPCheckFailsOnAServerWithoutATimeSource(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "chrony") {
-		return
-	}
+	servertest.Installed(t, "chrony")
 	// check.ntp never passes on this server, so the test waits for any response to an empty request. The first byte of
 	// a request has the mode in its lowest three bits, and the version above them.
 	const responds = `check.lua { function(rs)

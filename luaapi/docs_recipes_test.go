@@ -167,9 +167,7 @@ func (w webSite) start(t *testing.T, ca *checktest.Authority) ports {
 
 func TestWebRecipes(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	const (
 		ready    = "return 200 ready"
 		busy     = "return 503"
@@ -224,9 +222,7 @@ func TestWebRecipes(t *testing.T) {
 
 func TestDNSRecipe(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	recipe := docs.Snippet(t, setupsPage, "dns")
 	healthy := servertest.NSD(t, map[string]string{"example.org": "@ 60 SOA ns admin 1 60 60 60 60\n@ 60 NS ns\n"})
 	// The server responds with SERVFAIL for an empty zone.
@@ -243,9 +239,8 @@ func serveOverloaded(t *testing.T) netip.AddrPort {
 
 func TestMailRecipe(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "exim4-daemon-light", "dovecot-imapd", "dovecot-pop3d") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, "exim4-daemon-light", "dovecot-imapd", "dovecot-pop3d")
+	servertest.AsRoot(t)
 	const imapsListener = `
 service imap-login {
   inet_listener imaps {
@@ -271,9 +266,7 @@ service imap-login {
 
 func TestFTPRecipe(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "vsftpd") {
-		return
-	}
+	servertest.Installed(t, "vsftpd")
 	recipe := docs.Snippet(t, setupsPage, "ftp")
 	healthy := startVsftpd(t)
 	overloaded := serveOverloaded(t)

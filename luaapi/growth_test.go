@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -41,6 +42,7 @@ func TestTagsOfFormerServersAreDropped(t *testing.T) {
 
 // TestTheTaskLimitCountsOnlyLiveTasks is the quick variation of this test, with a low limit.
 func TestExtendedTheDefaultTaskLimitIs20000(t *testing.T) {
+	servertest.Extended(t)
 	const policy = `
 spawned, spawn_error = 0, ""
 local function spawn_forever()

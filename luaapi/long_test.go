@@ -167,9 +167,7 @@ func BenchmarkLoadLong(b *testing.B) {
 }
 
 func TestALoadedPolicyRetainsNeitherItsSourceNorUnusedLuaValues(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	// This is less than the size of one Lua table, so the test fails if a table is retained for each server.
 	const maxBytesPerServer = 60
 

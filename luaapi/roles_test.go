@@ -172,9 +172,7 @@ func sendToRedis(t *testing.T, server *servertest.Server, command string) {
 
 func TestSwitchoverOfRedis(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "redis-server") {
-		return
-	}
+	servertest.Installed(t, "redis-server")
 	example, a, b := runRedisExample(t)
 
 	sendToRedis(t, a, "FAILOVER")
@@ -197,10 +195,9 @@ func TestSwitchoverOfRedis(t *testing.T) {
 }
 
 func TestExtendedFailoverBySentinel(t *testing.T) {
+	servertest.Extended(t)
 	t.Parallel()
-	if !servertest.Installed(t, "redis-server") {
-		return
-	}
+	servertest.Installed(t, "redis-server")
 	example, a, b := runRedisExample(t)
 	sentinel := servertest.New(t, servertest.Nobody)
 	sentinel.Write("sentinel.conf", `sentinel monitor db 127.0.0.1 `+a.Port()+` 1
@@ -223,9 +220,7 @@ sentinel down-after-milliseconds db 8000
 
 func TestSwitchoverOfPostgreSQL(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "postgresql") {
-		return
-	}
+	servertest.Installed(t, "postgresql")
 	runTool := func(server *servertest.Server, program, arguments string) {
 		mustRun(t, server.Command("postgresql", postgresBinary(t, program)+" -D DIR/data "+arguments))
 	}

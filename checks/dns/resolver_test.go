@@ -55,9 +55,7 @@ func mustName(t testing.TB, text string) dnsmessage.Name {
 }
 
 func TestLookupWithNSD(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	r := nsd(t)
 	server := "resolver " + r.Servers[0].String() + ": "
 	for _, tt := range []struct{ name, asked, kind, want string }{
@@ -81,9 +79,7 @@ func TestLookupWithNSD(t *testing.T) {
 }
 
 func TestFindInSearchDomains(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	r := nsd(t)
 	r.Search, r.Dots = []string{"none.example", "example."}, 1
 	for _, tt := range []struct{ name, asked, want string }{

@@ -23,9 +23,7 @@ import (
 var overHTTP2 = HTTP{Version: HTTP2}
 
 func TestHTTP2WithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, `server { listen LISTEN http2; root .; client_max_body_size 1m;
 		location = /healthz { return 200 "ready $server_protocol $http_user_agent $http_x_probe $host\n"; }
 		location = /busy { return 503 "busy\n"; }

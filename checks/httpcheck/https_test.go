@@ -17,9 +17,7 @@ import (
 )
 
 func TestHTTPSWithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	addr := checktest.NginxTLS(t, ca)
 	secure := func(host, serverName string) HTTP {
@@ -115,9 +113,7 @@ func TestHTTPSStallAfterHandshake(t *testing.T) {
 }
 
 func TestClientCertificatesWithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca, other := checktest.NewAuthority(t), checktest.NewAuthority(t)
 	dir, now := t.TempDir(), time.Now()
 	issue := func(a *checktest.Authority, name string) string {
@@ -159,9 +155,7 @@ func TestClientCertificatesWithNginx(t *testing.T) {
 }
 
 func TestHTTPSCertificateExpiry(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	addr := checktest.NginxTLS(t, ca)
 	for _, tt := range []struct {

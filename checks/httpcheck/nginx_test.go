@@ -17,9 +17,7 @@ func statusSet(t testing.TB, text string) StatusSet {
 }
 
 func TestHTTPWithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, checktest.NginxSites)
 	tests := []struct {
 		name string
@@ -61,9 +59,7 @@ func site(path, text string) HTTP {
 }
 
 func TestNoCookieIsStored(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, checktest.NginxSites)
 	c := newHTTP(t, site("/cookie", "cookie=[]"))
 	for range 2 {
@@ -72,9 +68,7 @@ func TestNoCookieIsStored(t *testing.T) {
 }
 
 func TestProxyOfTheEnvironmentIsIgnored(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, checktest.NginxSites)
 	for _, name := range []string{"http_proxy", "HTTP_PROXY", "all_proxy"} {
 		t.Setenv(name, "http://"+servertest.Port(t).String())
@@ -83,9 +77,7 @@ func TestProxyOfTheEnvironmentIsIgnored(t *testing.T) {
 }
 
 func TestConcurrentRuns(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, checktest.NginxSites)
 	c := newHTTP(t, site("/healthz", "ready"))
 	results := make(chan check.Result)
@@ -100,9 +92,7 @@ func TestConcurrentRuns(t *testing.T) {
 }
 
 func TestHTTPCredentials(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, `server { listen LISTEN; location / {
 		if ($http_authorization = "Basic bHVhdnM6c2VjcmV0OnM=") { return 200 "user"; }
 		if ($http_authorization = "Bearer token.1") { return 200 "token"; }
@@ -123,9 +113,7 @@ func TestHTTPCredentials(t *testing.T) {
 }
 
 func TestHTTP10WithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, `server { listen LISTEN; location / { return 200 "$request $host"; } }`)
 	checktest.Expect(t, checktest.Ask(t, newHTTP(t, HTTP{Version: HTTP10, Host: "a.example", BodyMatch: regexp.MustCompile(`^GET / HTTP/1\.0 a\.example$`)}), addr, checktest.Long), checktest.Pass)
 }

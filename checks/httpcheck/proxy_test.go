@@ -14,9 +14,7 @@ import (
 )
 
 func TestHTTPThroughProxies(t *testing.T) {
-	if !servertest.Installed(t, "nginx", "tinyproxy-bin") {
-		return
-	}
+	servertest.Installed(t, "nginx", "tinyproxy-bin")
 	ca := checktest.NewAuthority(t)
 	web, secure := checktest.Nginx(t, checktest.NginxSites), checktest.NginxTLS(t, ca)
 	proxy := servertest.Tinyproxy(t, "BasicAuth luavs secret")
@@ -81,9 +79,7 @@ func TestProxyFailures(t *testing.T) {
 // TestHTTPWithTheProxyProtocol has servers that require a PROXY header on each
 // connection.
 func TestHTTPWithTheProxyProtocol(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	path := ca.Issue(t, t.TempDir(), "server", checktest.CertificateFor("127.0.0.1", ca.Cert.NotBefore, ca.Cert.NotAfter), false)
 	secure := checktest.Nginx(t, fmt.Sprintf("server { listen LISTEN ssl http2 proxy_protocol; ssl_certificate %s.crt;"+

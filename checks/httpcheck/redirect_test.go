@@ -30,9 +30,7 @@ const redirectSite = `server { listen LISTEN; absolute_redirect off; port_in_red
 }`
 
 func TestRedirectsWithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, redirectSite)
 	at := addr.String()
 	away := func(code, to string) check.Result {

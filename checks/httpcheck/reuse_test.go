@@ -154,9 +154,7 @@ func TestReuseStall(t *testing.T) {
 }
 
 func TestReuseOverTLSWithNginx(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	addr := checktest.NginxTLS(t, ca)
 	checktest.LeavesNothing(t, func() {
@@ -177,9 +175,7 @@ func TestReuseOverTLSWithNginx(t *testing.T) {
 // TestReuseIsBounded checks that concurrent runs leave only one idle connection to a
 // server.
 func TestReuseIsBounded(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, checktest.NginxSites)
 	checktest.LeavesNothing(t, func() {
 		set := site("/healthz", "ready")
@@ -204,9 +200,7 @@ func TestReuseIsBounded(t *testing.T) {
 }
 
 func TestIdleConnectionsEnd(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	addr := checktest.Nginx(t, checktest.NginxSites)
 	conn, err := net.Dial("tcp", addr.String())
 	if err != nil {

@@ -70,9 +70,7 @@ func TestPollOnceReturnsTheSameResult(t *testing.T) {
 // TestTenThousandRunsAtOnce has 10,000 connections that no program accepts, until they
 // time out.
 func TestTenThousandRunsAtOnce(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	const n = 10_000
 	raiseFileLimit(t, n+200)
 	addr := checktest.Full(t)
@@ -271,9 +269,7 @@ func TestConnectOnlyIsNotAccepted(t *testing.T) {
 }
 
 func TestRunsReuseMemory(t *testing.T) {
-	if !servertest.Installed(t, "nginx") {
-		return
-	}
+	servertest.Installed(t, "nginx")
 	web := checktest.Nginx(t, checktest.NginxSites)
 	tests := map[string]poller.Question{
 		"tcp":  {Check: checks.TCP{}, Target: check.Target{Addr: web}, Limit: checktest.Long},

@@ -56,57 +56,57 @@ func programs() map[string]string {
 	}
 }
 
-// Installed reports whether Debian packages are installed. If not, the test must
-// return; its log says what to install (go test -v shows it). Where LUAVS_TEST_ALL is
-// set, as by make, the test fails. With go test -short, nothing counts as installed.
+// Installed skips the test unless the Debian packages are installed, and says what to install. With go test -short,
+// nothing counts as installed.
 func Installed(t testing.TB, packages ...string) bool {
 	t.Helper()
-	if !Slow(t) {
-		return false
-	}
+	Slow(t)
 	for _, name := range packages {
 		pattern, known := programs()[name]
 		if !known {
 			t.Fatalf("package %s is not in the list of servertest", name)
 		}
-		if found, err := filepath.Glob(pattern); err == nil && len(found) > 0 {
-			continue
+		found, err := filepath.Glob(pattern)
+		if err != nil || len(found) == 0 {
+			lack(t, "a program: apt-get install "+name)
 		}
-		leaveOut(t, "a program: apt-get install "+name)
-		return false
 	}
 	return true
 }
 
-// AsRoot reports whether root runs the test, as it needs. If not, the test
-// returns, as with [Installed].
+// AsRoot skips the test unless root runs it. It also skips it with go test -short.
 func AsRoot(t testing.TB) bool {
 	t.Helper()
-	if !Slow(t) {
-		return false
+	Slow(t)
+	if os.Geteuid() != Root {
+		lack(t, "root")
 	}
-	if os.Geteuid() == 0 {
-		return true
-	}
-	leaveOut(t, "root")
-	return false
+	return true
 }
 
-// Slow reports whether a test that takes many seconds may run; with go test -short it
-// may not. The test then returns, as with [Installed].
+// Slow skips a test that takes many seconds if go test has the flag -short.
 func Slow(t testing.TB) bool {
 	t.Helper()
 	if testing.Short() {
-		leaveOut(t, "a run without -short")
+		lack(t, "a run without -short")
 	}
-	return !testing.Short()
+	return true
 }
 
-func leaveOut(t testing.TB, need string) {
+// Extended skips the test unless LUAVS_TEST_EXTENDED is set, as by make test-all.
+func Extended(t testing.TB) {
 	t.Helper()
-	report := t.Logf
-	if os.Getenv("LUAVS_TEST_ALL") != "" {
-		report = t.Errorf
+	if os.Getenv("LUAVS_TEST_EXTENDED") == "" {
+		t.Skip("runs in make test-all, or with LUAVS_TEST_EXTENDED=1")
 	}
-	report("not tested: needs %s", need)
+}
+
+// lack ends a test whose prerequisite is missing. The test fails where LUAVS_TEST_ALL is set, so that make test
+// cannot pass without it, and is skipped elsewhere.
+func lack(t testing.TB, need string) {
+	t.Helper()
+	if os.Getenv("LUAVS_TEST_ALL") != "" {
+		t.Fatalf("needs %s", need)
+	}
+	t.Skipf("needs %s", need)
 }

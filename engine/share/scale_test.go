@@ -144,9 +144,7 @@ func heap() int {
 }
 
 func TestTenDirectorsLoseOne(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := &site{T: t, etcd: sharetest.NewMemory(), checked: make([]atomic.Uint32, *targets)}
 		t.Cleanup(s.running.Wait)

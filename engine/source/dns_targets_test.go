@@ -101,9 +101,7 @@ func TestTimeoutWithManyTargets(t *testing.T) {
 }
 
 func TestAnUnresolvedTargetIsSkipped(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	resolver := nsd(t)
 	got := listed(t, DNS{Name: "_far._tcp.example", Type: "SRV", Resolver: resolver}, "192.0.2.21:80*1(web1.example)")
 	skipped(t, got, "www.example.org.: resolver "+resolver.String()+": answered REFUSED")

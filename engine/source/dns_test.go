@@ -79,9 +79,7 @@ func skipped(t *testing.T, listing engine.Listing, want ...string) {
 }
 
 func TestDNSWithNSD(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	resolver := nsd(t)
 	for _, tt := range []struct {
 		name string

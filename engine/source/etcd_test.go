@@ -59,9 +59,7 @@ func (w etcdWatch) expect(t *testing.T, want string, reasons ...string) {
 }
 
 func TestEtcd(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server", "etcd-client") {
-		return
-	}
+	servertest.Installed(t, "etcd-server", "etcd-client")
 	addr := servertest.Port(t)
 	source := &Etcd{Connection: share.Connection{Endpoints: []string{"http://" + addr.String()}, Prefix: "/web/"}, Timeout: time.Minute}
 	const a, b = "192.168.0.1:80*1(a)", `192.168.0.2:80*3(b)/drain{"new":true}`

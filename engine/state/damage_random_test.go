@@ -14,13 +14,14 @@ import (
 
 func TestOpenRecoversFromRandomDamage(t *testing.T) { openRandomlyDamagedFiles(t, 45) }
 
-func TestExtendedOpenRecoversFromMoreRandomDamage(t *testing.T) { openRandomlyDamagedFiles(t, 300) }
+func TestExtendedOpenRecoversFromMoreRandomDamage(t *testing.T) {
+	servertest.Extended(t)
+	openRandomlyDamagedFiles(t, 300)
+}
 
 // openRandomlyDamagedFiles checks that a store can be opened and used, whatever is wrong with its file.
 func openRandomlyDamagedFiles(t *testing.T, count int) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	intact := sampleFile(t, 100)
 	random := rand.New(rand.NewPCG(1, 2))
 

@@ -11,9 +11,7 @@ import (
 )
 
 func TestAVersionThatExceedsTheTotalLimitIsRefusedAndDeletesItsPredecessor(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 
 	// The store does not run, so that it never spends time on writing the large version to disk.
 	dir := t.TempDir()

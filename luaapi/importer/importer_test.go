@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"luavs/checks/servertest"
 	"luavs/luaapi/importer/draft"
 	"luavs/luaapi/importer/haproxy"
 	"luavs/luaapi/importer/ipvsadm"
@@ -150,6 +151,7 @@ backend web
 }
 
 func TestExtendedALargeSiteIsImported(t *testing.T) {
+	servertest.Extended(t)
 	const services, servers = 3000, 5
 	var keepalivedConf, haproxyConf strings.Builder
 	for i := range services {

@@ -267,9 +267,7 @@ func TestARealAlertmanagerFiresAndResolvesAlerts(t *testing.T) {
 		command       = "/usr/bin/prometheus-alertmanager --config.file=DIR/am.yml --storage.path=DIR " +
 			"--web.listen-address=ADDR --cluster.listen-address="
 	)
-	if !servertest.Installed(t, debianPackage) {
-		return
-	}
+	servertest.Installed(t, debianPackage)
 	server := servertest.New(t, servertest.Nobody)
 	server.Write("am.yml", config)
 	server.Start(debianPackage, command, server.Listening)

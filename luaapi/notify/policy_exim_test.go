@@ -95,9 +95,8 @@ func (e exim) policy(password string) string {
 }
 
 func TestARealMailServerGetsEachMailOnce(t *testing.T) {
-	if !servertest.Installed(t, eximPackage) || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, eximPackage)
+	servertest.AsRoot(t)
 	server := startExim(t)
 
 	// A wrong password is refused.

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/health"
 	"luavs/ipvs"
@@ -34,6 +35,7 @@ const (
 func TestPoliciesSettleSafely(t *testing.T) { playScenarios(t, 0, regularSeeds) }
 
 func TestExtendedPoliciesSettleSafelyInMoreScenarios(t *testing.T) {
+	servertest.Extended(t)
 	playScenarios(t, regularSeeds, *seeds)
 }
 

@@ -17,9 +17,7 @@ import (
 
 // Some file systems report no changes.
 func TestChangesAreFoundWithoutNotifications(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	t.Parallel()
 	d := newTestbed(t, map[string]string{
 		"p/web.lua": "virtual_server '10.0.0.1:80' { real_server '192.168.0.1:80' { weight = tonumber(data.load('web.txt')[1]) } }", "p/web.txt": "1",

@@ -103,9 +103,7 @@ func slowest(p engine.PolicyStatus) (ms float64) {
 // The limits are far above the usual times, which are under 20 ms (see BenchmarkHostile), because
 // the machine may be busy.
 func TestNoPolicyHarmsAnother(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	const d = time.Second
 	alone := runBesideHostile(t, "", d)
 	t.Logf("without a hostile policy: begun %d, late p99 %.1f ms", alone.Figures.Checks, alone.Figures.LateP99)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -24,6 +25,7 @@ const regularShareSeeds = 2
 func TestShareChaos(t *testing.T) { runShareChaos(t, 0, regularShareSeeds) }
 
 func TestExtendedShareChaosWithMoreSeeds(t *testing.T) {
+	servertest.Extended(t)
 	runShareChaos(t, regularShareSeeds, *shareSeeds)
 }
 

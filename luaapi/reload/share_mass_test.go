@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -43,6 +44,7 @@ func (d *director) wantWithWeight(wait time.Duration, want, weight int) {
 }
 
 func TestExtendedAPeerThatRestartsGetsAllOfManyChanges(t *testing.T) {
+	servertest.Extended(t)
 	onSite(t, 2, idlePair+"vs = web", func(s *site) {
 		sender, receiver := s.lb[0], s.lb[1]
 		changeDuringRestart := func(statement string) {

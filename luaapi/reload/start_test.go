@@ -131,9 +131,7 @@ func TestDeletedFilesAreNotRestored(t *testing.T) {
 }
 
 func TestStartDoesNotWaitForAnEndlessLoop(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	d := newSavingTestbed(t, threeSites, "p")
 	d.end()
 	d.write("p/a.lua", "while true do end")
@@ -154,9 +152,7 @@ func TestStartDoesNotWaitForAnEndlessLoop(t *testing.T) {
 // This takes the five seconds of CPU time that a file may use to load. TestALoadThatNeverEndsIsAMistake is the quick
 // test of a load that never ends.
 func TestExtendedAnEndlessLoopAtTheStartBecomesAProblem(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Extended(t)
 	d := newSavingTestbed(t, threeSites, "p")
 	d.end()
 	d.write("p/a.lua", "while true do end")
@@ -169,9 +165,7 @@ func TestExtendedAnEndlessLoopAtTheStartBecomesAProblem(t *testing.T) {
 
 // A start waits for them only if no other file can become active.
 func TestReloadWaitsForSlowFiles(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	const slow = "local e = os.time() + 2 while os.time() < e do end\n"
 	d := prepareTestbed(t, map[string]string{"web.lua": slow + service(1, 1)}, "web.lua")
 	d.impatient = true

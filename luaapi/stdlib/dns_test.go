@@ -32,9 +32,7 @@ _two._tcp SRV 1 65535 80 first.example.
 }
 
 func TestDNS(t *testing.T) {
-	if !servertest.Installed(t, "nsd") {
-		return
-	}
+	servertest.Installed(t, "nsd")
 	silent, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

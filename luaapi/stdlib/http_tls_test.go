@@ -17,9 +17,7 @@ import (
 
 // The web server requires a client certificate, and there is a proxy before it.
 func TestHTTPWithCertificatesAndAProxy(t *testing.T) {
-	if !servertest.Installed(t, "tinyproxy-bin") {
-		return
-	}
+	servertest.Installed(t, "tinyproxy-bin")
 	cert, key := scripttest.Certificate(t)
 	pair, err := tls.X509KeyPair([]byte(cert), []byte(key))
 	if err != nil {

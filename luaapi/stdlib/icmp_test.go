@@ -8,9 +8,7 @@ import (
 )
 
 func TestPing(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	scripttest.Run(t, nil, []scripttest.Case{
 		{Name: "answers", Script: `local p = icmp.ping("127.0.0.1", { count = 3, interval = "10ms" }) print(p.sent, p.received, p.loss, p.min > 0 and p.min <= p.avg and p.avg <= p.max and p.max < 5)`,
 			Want: "3\t3\t0\ttrue"},

@@ -37,9 +37,7 @@ func TestUDP(t *testing.T) {
 }
 
 func TestUDPWithAFirewallMark(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	parrot := scripttest.DatagramServer(t, func(b []byte) []byte { return b })
 	scripttest.Run(t, func(b *scripttest.Bench) { b.Set("parrot", parrot) }, []scripttest.Case{
 		{Script: `local s = udp.connect(parrot, { mark = 7 }) s:send("x") print(s:receive())`, Want: "x"},

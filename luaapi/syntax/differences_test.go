@@ -30,9 +30,7 @@ var differences = []struct{ name, src, lua51, here string }{
 }
 
 func TestKnownDifferences(t *testing.T) {
-	if !servertest.Installed(t, "lua5.1") {
-		return
-	}
+	servertest.Installed(t, "lua5.1")
 	texts := make([]string, len(differences))
 	for i, d := range differences {
 		texts[i] = "reset() " + d.src

@@ -87,9 +87,7 @@ func ours(t *testing.T, text string) string {
 //   - # of a table with nil inside: either answer is right by the manual;
 //   - messages, and how deep functions may call each other.
 func TestRandomProgramsDoWhatLua51Does(t *testing.T) {
-	if !servertest.Installed(t, "lua5.1") {
-		return
-	}
+	servertest.Installed(t, "lua5.1")
 	texts := make([]string, *programs)
 	for i := range texts {
 		texts[i] = generate(i)

@@ -28,7 +28,8 @@ func inOwnMounts(t *testing.T) bool {
 }
 
 func TestOnlyWhatNobodyCanWriteIsTrustedOnAReadOnlyMount(t *testing.T) {
-	if !servertest.AsRoot(t) || !inOwnMounts(t) {
+	servertest.AsRoot(t)
+	if !inOwnMounts(t) {
 		return
 	}
 	// Each script makes at/p.lua. The function volume lays out a directory as the kubelet does.

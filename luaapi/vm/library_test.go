@@ -159,9 +159,7 @@ func TestStringsDoWhatLua51Does(t *testing.T) { sameAsLua51(t, patterns) }
 // sameAsLua51 runs a program here and with lua5.1, and compares what it prints.
 func sameAsLua51(t *testing.T, program string) {
 	t.Helper()
-	if !servertest.Installed(t, "lua5.1") {
-		return
-	}
+	servertest.Installed(t, "lua5.1")
 	out, err := exec.CommandContext(t.Context(), "lua5.1", "-e", program).Output()
 	if err != nil {
 		t.Fatalf("lua5.1: %v", err)

@@ -16,9 +16,7 @@ import (
 
 // A new director follows the orders, values, votes and leaders of one that runs a release.
 func TestEtcdKeysAreRead(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server") {
-		return
-	}
+	servertest.Installed(t, "etcd-server")
 	eachSite(t, "etcd.txt", func(t *testing.T, dir string) {
 		cluster := startEtcd(t)
 		cluster.restore(readLines(t, filepath.Join(dir, "etcd.txt")))
@@ -45,9 +43,7 @@ func TestEtcdKeysAreRead(t *testing.T) {
 
 // In a rolling upgrade, directors of a release find the keys and fields that they know.
 func TestEtcdGetsTheSameKeys(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server") {
-		return
-	}
+	servertest.Installed(t, "etcd-server")
 	eachSite(t, "etcd.txt", func(t *testing.T, dir string) {
 		recorded := etcdFields(t, readLines(t, filepath.Join(dir, "etcd.txt")))
 		t.Run("from new orders", func(t *testing.T) {

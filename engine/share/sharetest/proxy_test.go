@@ -22,16 +22,13 @@ func proxyFor(t *testing.T, url string) string {
 }
 
 func TestTheRealEtcdBehindItsProxy(t *testing.T) {
-	if servertest.Installed(t, "etcd-server") {
-		behavesAsEtcd(t, dial(t, share.Connection{Prefix: "/a/", Endpoints: []string{proxyFor(t, Etcd(t, "http", ""))}}))
-	}
+	servertest.Installed(t, "etcd-server")
+	behavesAsEtcd(t, dial(t, share.Connection{Prefix: "/a/", Endpoints: []string{proxyFor(t, Etcd(t, "http", ""))}}))
 }
 
 // The proxy sends all watches with the token of the first. Once that is invalid, it loses them in silence.
 func TestAWatchThatTheProxyHasLostEnds(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server", "etcd-client") {
-		return
-	}
+	servertest.Installed(t, "etcd-server", "etcd-client")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	url := Etcd(t, "http", "")
@@ -77,9 +74,7 @@ func TestAWatchThatTheProxyHasLostEnds(t *testing.T) {
 }
 
 func TestChangesBelowAnotherPrefixDoNotEndAWatch(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server") {
-		return
-	}
+	servertest.Installed(t, "etcd-server")
 	endpoints := []string{Etcd(t, "http", "")}
 	own := dial(t, share.Connection{Endpoints: endpoints, Prefix: "/own/"})
 	other := dial(t, share.Connection{Endpoints: endpoints, Prefix: "/other/"})

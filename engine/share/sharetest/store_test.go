@@ -26,10 +26,9 @@ func TestTheSimulatedEtcd(t *testing.T) {
 }
 
 func TestTheRealEtcdBehindMembersThatFail(t *testing.T) {
-	if servertest.Installed(t, "etcd-server") {
-		silent := checktest.Serve(t, func(c *net.TCPConn) { io.Copy(io.Discard, c) })
-		behavesAsEtcd(t, dial(t, share.Connection{Prefix: "/a/", Endpoints: []string{"http://" + servertest.Port(t).String(), "http://" + silent.String(), Etcd(t, "http", "")}}))
-	}
+	servertest.Installed(t, "etcd-server")
+	silent := checktest.Serve(t, func(c *net.TCPConn) { io.Copy(io.Discard, c) })
+	behavesAsEtcd(t, dial(t, share.Connection{Prefix: "/a/", Endpoints: []string{"http://" + servertest.Port(t).String(), "http://" + silent.String(), Etcd(t, "http", "")}}))
 }
 
 func dial(t *testing.T, c share.Connection) share.Store {
@@ -95,9 +94,7 @@ func behavesAsEtcd(t *testing.T, s share.Store) {
 }
 
 func TestTheRoleOfTheManualIsEnough(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server", "etcd-client") {
-		return
-	}
+	servertest.Installed(t, "etcd-server", "etcd-client")
 	dir, ca := t.TempDir(), checktest.NewAuthority(t)
 	checktest.Write(t, dir+"/ca", ca.Certificate())
 	for _, name := range []string{"127.0.0.1", "root", "luavs", "other"} {

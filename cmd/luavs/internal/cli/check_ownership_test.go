@@ -10,9 +10,7 @@ import (
 )
 
 func TestCheckNamesTheFilesThatTheDaemonWillRefuse(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	const setUp = `
 cat >p.lua <<END
 require "shared"

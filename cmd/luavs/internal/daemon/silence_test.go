@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -19,6 +20,7 @@ func TestASilencedProblemReachesNoReader(t *testing.T) {
 }
 
 func TestExtendedEachProblemOfAVirtualServerCanBeSilenced(t *testing.T) {
+	servertest.Extended(t)
 	// The network diagnosis leaves out its own silenced findings, and the rig does not run it.
 	isFinding := func(name model.ProblemName) bool { return name.Kind().IsFinding }
 

@@ -13,9 +13,7 @@ import (
 )
 
 func TestExamplesOfTheAPIPage(t *testing.T) {
-	if !servertest.Installed(t, "bash", "curl", "jq") {
-		return
-	}
+	servertest.Installed(t, "bash", "curl", "jq")
 	snippet := func(marker string) string { return docs.Snippet(t, "reference/api.md", marker) }
 	dir, authority := t.TempDir(), checktest.NewAuthority(t)
 	roots := filepath.Join(dir, "ca.crt")

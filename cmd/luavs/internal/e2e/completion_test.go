@@ -51,9 +51,7 @@ func TestCompletionInShells(t *testing.T) {
 	wants := []string{"drain", "--allow-files", "site.lua", "--deadline", "fish", "version", "--wait"}
 	for shell, script := range completers {
 		t.Run(shell, func(t *testing.T) {
-			if !servertest.Installed(t, shell) {
-				return
-			}
+			servertest.Installed(t, shell)
 			var completion strings.Builder
 			if code := run([]string{"completion", shell}, &completion, os.Stderr); code != cli.ExitOK {
 				t.Fatal("exit code", code)

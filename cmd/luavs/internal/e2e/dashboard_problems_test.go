@@ -31,9 +31,7 @@ func (b *browser) screenshot(name string) {
 }
 
 func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
-	if !servertest.Installed(t, "chromium") {
-		return
-	}
+	servertest.Installed(t, "chromium")
 	policy := writeTemp(t, `virtual_server "127.77.0.2:7023" { name = "shop", check = check.ttl { ttl = "14d", initial = "up" },
 		real_server "127.77.1.1:80" { name = "web10", weight = 3 }, real_server "127.77.1.2:80" { name = "web9", weight = 5 },
 		real_server "127.77.1.3:80" { name = "web2" }, real_server "127.77.1.4:80" { name = "web1" } }

@@ -11,9 +11,7 @@ import (
 )
 
 func TestDashboardShowsRatesAndChangesSeveralServers(t *testing.T) {
-	if !servertest.Installed(t, "chromium") {
-		return
-	}
+	servertest.Installed(t, "chromium")
 	const service = "127.77.0.2:7021"
 	policy := writeTemp(t, fmt.Sprintf(`virtual_server %q { name = "web", real_server %q { name = "web1" },
 		real_server "127.77.1.2:80" { name = "web2", weight = 0 } }

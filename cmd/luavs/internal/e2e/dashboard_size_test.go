@@ -16,9 +16,7 @@ virtual_server "127.77.0.2:7030" (shop)
 for i = 1, 9 do virtual_server("127.77.0.2:703" .. i) { name = "site" .. i, real_server "127.77.2.1:80" } end`
 
 func TestDashboardFitsALargeSite(t *testing.T) {
-	if !servertest.Installed(t, "chromium") {
-		return
-	}
+	servertest.Installed(t, "chromium")
 	daemon, _, _ := startProxy(t, writeTemp(t, largeSite), 120, "--dashboard", servertest.Port(t).String())
 	const reason = "status 503 from a server whose check explains at great length, and in more words than fit on a line, what is wrong"
 	for n := 1; n <= 120; n++ {

@@ -35,9 +35,7 @@ func reportHealth(t *testing.T, daemon *admin.Client, outcome, text string, serv
 }
 
 func TestDashboardInABrowser(t *testing.T) {
-	if !servertest.Installed(t, "chromium") {
-		return
-	}
+	servertest.Installed(t, "chromium")
 	policy, addr := writeTemp(t, reportedShop), servertest.Port(t).String()
 	flags := []string{"--dashboard", addr, "--state", t.TempDir()}
 	daemon, process, _ := startProxy(t, policy, 3, flags...)
@@ -90,9 +88,7 @@ func TestDashboardInABrowser(t *testing.T) {
 }
 
 func TestTopInATerminal(t *testing.T) {
-	if !servertest.Installed(t, "tmux") {
-		return
-	}
+	servertest.Installed(t, "tmux")
 	daemon, process, _ := startProxy(t, writeTemp(t, reportedShop), 3)
 	reportHealth(t, daemon, "pass", "", "web1", "web2")
 	reportHealth(t, daemon, "fail", "full\x1b[2J", markup)

@@ -51,9 +51,7 @@ func TestFindingsInTop(t *testing.T) {
 }
 
 func TestFindingsInABrowser(t *testing.T) {
-	if !servertest.Installed(t, "chromium") {
-		return
-	}
+	servertest.Installed(t, "chromium")
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

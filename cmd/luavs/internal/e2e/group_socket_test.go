@@ -37,9 +37,7 @@ func openFolder(t *testing.T) (dir, program string) {
 // TestAGroupReadsTheStatusOrReportsAndDoesNothingElse has users in the groups daemon, which may read, and
 // mail, which may report.
 func TestAGroupReadsTheStatusOrReportsAndDoesNothingElse(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	dir, program := openFolder(t)
 	policy, socket := filepath.Join(dir, "web.lua"), filepath.Join(dir, "luavs.sock")
 	if err := os.WriteFile(policy, []byte(reportingPolicy), 0o600); err != nil {

@@ -31,9 +31,7 @@ until "$luavs" status --listen "$dir/sock" 2>/dev/null | grep ' unknown .*web1';
 
 // TestAFileThatTheUnitHidesIsAMistake has a maintenance file that exists for everybody but LuaVS.
 func TestAFileThatTheUnitHidesIsAMistake(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

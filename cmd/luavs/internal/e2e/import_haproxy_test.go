@@ -51,9 +51,7 @@ var haproxyChecks = []struct {
 }
 
 func TestImportJudgesLikeHAProxy(t *testing.T) {
-	if !servertest.Installed(t, "haproxy") {
-		return
-	}
+	servertest.Installed(t, "haproxy")
 	echo := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		w.Header().Set("X-Ready", "yes")

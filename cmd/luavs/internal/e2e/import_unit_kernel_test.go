@@ -59,7 +59,8 @@ until grep 'STOP root' /etc/heard; do sleep 0.5; done
 `
 
 func TestExtendedImportedScriptsOnAKernelWithSystemd(t *testing.T) {
-	if !servertest.Installed(t, "systemd") || !inGuest(t) {
+	servertest.Installed(t, "systemd")
+	if !inGuest(t) {
 		return
 	}
 	self, err := os.Executable()

@@ -10,9 +10,7 @@ import (
 )
 
 func TestJobsInABrowser(t *testing.T) {
-	if !servertest.Installed(t, "chromium") {
-		return
-	}
+	servertest.Installed(t, "chromium")
 	policy := writeTemp(t, reportedShop+`cron("0 0 29 2 *", { name = "`+markup+`" }, function() error("`+markup+`", 0) end)
 on("start", function() sleep "1h" end)
 window { name = "leap", cron = "0 0 29 2 *", duration = "1s" }`)

@@ -153,7 +153,8 @@ func TestExtendedKernelMoveWithAVirtualMAC(t *testing.T) {
 
 // moveThereAndBack follows docs/migration/keepalived.md to LuaVS and back, under systemd and with clients.
 func moveThereAndBack(t *testing.T, d movingDirector) {
-	if !servertest.Installed(t, "systemd") || !inGuest(t) {
+	servertest.Installed(t, "systemd")
+	if !inGuest(t) {
 		return
 	}
 	l := newLab(t)

@@ -44,9 +44,7 @@ window { cron = "* * * * *", duration = "1h" }
 `
 
 func TestResponsesMatchOpenAPI(t *testing.T) {
-	if !servertest.Installed(t, "etcd-server") {
-		return
-	}
+	servertest.Installed(t, "etcd-server")
 	policy := writeTemp(t, fmt.Sprintf(richPolicy, servertest.Port(t)))
 	api := servertest.Port(t).String()
 	_, process, logFile := startProxy(t, policy, 3, "--dataplane", "memory", "--dashboard", servertest.Port(t).String(),

@@ -16,9 +16,7 @@ import (
 // TestProgramsOfTheirOwnUserCannotReadWhatLuaVSCan runs LuaVS with the rights that the unit and "A user for
 // programs" in docs/reference/permissions.md give it: as the user daemon, and programs as nobody.
 func TestProgramsOfTheirOwnUserCannotReadWhatLuaVSCan(t *testing.T) {
-	if !servertest.AsRoot(t) {
-		return
-	}
+	servertest.AsRoot(t)
 	added := regexp.MustCompile(`(?m)^AmbientCapabilities=(.*)\nCapabilityBoundingSet=(.*)$`).FindStringSubmatch(docs.Snippet(t, "reference/permissions.md", "program-user"))
 	if added == nil || added[1] != added[2] {
 		t.Fatalf("the page adds %q", added)

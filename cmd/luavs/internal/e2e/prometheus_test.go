@@ -17,9 +17,7 @@ import (
 // A real Prometheus scrapes a daemon that is on its sorry server. The alert for that must see it, and each
 // panel of the Grafana dashboard must have data.
 func TestAlertsAndGrafanaQueries(t *testing.T) {
-	if !servertest.Installed(t, "prometheus") {
-		return
-	}
+	servertest.Installed(t, "prometheus")
 	addr := servertest.Port(t)
 	daemon, _, _ := startProxy(t, writeTemp(t, reportedShop), 3, "--metrics", addr.String(), "--metrics-servers")
 	reportHealth(t, daemon, "fail", "", "web1", "web2", markup)

@@ -155,10 +155,7 @@ func TestExtendedKernelRoll(t *testing.T) {
 // Consul lists each restarting server as critical, or not at all, until two seconds after it is back.
 func TestExtendedKernelRollWithConsul(t *testing.T) {
 	const lag = 2500 * time.Millisecond
-	consul := registrytest.Real(t, registrytest.Consul)
-	if consul == nil {
-		consul = registrytest.Fake(t, registrytest.Consul)
-	}
+	consul := registrytest.RealOrFake(t, registrytest.Consul)
 	l := newRollLab(t, consul)
 	var returns sync.WaitGroup
 	defer returns.Wait()

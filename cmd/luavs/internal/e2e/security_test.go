@@ -17,9 +17,9 @@ const securityScripts = "testdata/security"
 // TestExtendedSecurityPromisesUnderSystemd tries what docs/reference/security.md promises on a daemon under the
 // shipped unit, whose user, capabilities and view of the files differ from those of a daemon in other tests.
 func TestExtendedSecurityPromisesUnderSystemd(t *testing.T) {
-	if !servertest.Installed(t, "systemd", "curl", "openssl", "jq") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "systemd", "curl", "openssl", "jq")
+	servertest.AsRoot(t)
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

@@ -45,9 +45,7 @@ func (a *agent) do(command string, args ...string) string {
 
 func TestServersAnnounceThemselvesBySerf(t *testing.T) {
 	t.Parallel()
-	if !servertest.Installed(t, "serf") {
-		return
-	}
+	servertest.Installed(t, "serf")
 	lb := newAgent(t, "lb")
 	daemon, _, log := startProxy(t, writeTemp(t, reportedShop+fmt.Sprintf(`
 		virtual_server "%v" { name = "pool", servers_from = source.serf { agent = %q, tags = { role = "web" }, from = "127.0.0.0/8",

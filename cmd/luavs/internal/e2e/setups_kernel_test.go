@@ -68,9 +68,7 @@ func TestExtendedKernelSetupWithStickySessions(t *testing.T) {
 }
 
 func TestExtendedKernelSetupForFTP(t *testing.T) {
-	if !servertest.Installed(t, "vsftpd", "curl") {
-		return
-	}
+	servertest.Installed(t, "vsftpd", "curl")
 	l := newSetupsLab(t)
 	l.startFTP("web1")
 	l.startFTP("web2")

@@ -14,9 +14,7 @@ import (
 )
 
 func TestThePageShowsDirectorsAndVotes(t *testing.T) {
-	if !servertest.Installed(t, "chromium", "etcd-server") {
-		return
-	}
+	servertest.Installed(t, "chromium", "etcd-server")
 	etcd := sharetest.Etcd(t, "http", "")
 	var daemon *admin.Client
 	var processes []*exec.Cmd

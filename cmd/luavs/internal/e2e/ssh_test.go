@@ -37,9 +37,8 @@ until ssh-keyscan 192.168.0.1 2>/dev/null | grep -q .; do sleep 0.1; done
 
 // TestProgramsOverSSHWorkAsThePageSays follows "Programs over ssh" in docs/reference/permissions.md.
 func TestProgramsOverSSHWorkAsThePageSays(t *testing.T) {
-	if !servertest.Installed(t, "openssh-server") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Installed(t, "openssh-server")
+	servertest.AsRoot(t)
 	director := docs.Snippet(t, "reference/permissions.md", "ssh-director")
 	server := docs.Snippet(t, "reference/permissions.md", "ssh-server")
 	program := docs.Snippet(t, "reference/permissions.md", "ssh-call")

@@ -22,9 +22,7 @@ import (
 // TestStalledDaemonTakesNoServerDown stops the process while checks run, for much longer than their
 // timeout. One failure would take a server down.
 func TestStalledDaemonTakesNoServerDown(t *testing.T) {
-	if !servertest.Slow(t) {
-		return
-	}
+	servertest.Slow(t)
 	server, dir := startSilenceable(t), t.TempDir()
 	policy, socket, logFile := filepath.Join(dir, "web.lua"), filepath.Join(dir, "d.sock"), filepath.Join(dir, "log")
 	write := os.WriteFile(policy, fmt.Appendf(nil, `

@@ -51,7 +51,8 @@ echo "after process $old: $(systemctl is-active luavs), process $(systemctl show
 
 // TestExtendedUnitOnAKernelWithSystemd installs the unit as docs/reference/installation.md says.
 func TestExtendedUnitOnAKernelWithSystemd(t *testing.T) {
-	if !servertest.Installed(t, "systemd") || !inGuest(t) {
+	servertest.Installed(t, "systemd")
+	if !inGuest(t) {
 		return
 	}
 	self, err := os.Executable()

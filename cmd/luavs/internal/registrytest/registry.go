@@ -73,11 +73,7 @@ type Registry struct {
 // to start, so let scenarios share it.
 func Each(t *testing.T, kind Kind, test func(*testing.T, *Registry)) {
 	t.Run("fake", func(t *testing.T) { test(t, Fake(t, kind)) })
-	t.Run("real", func(t *testing.T) {
-		if r := Real(t, kind); r != nil {
-			test(t, r)
-		}
-	})
+	t.Run("real", func(t *testing.T) { test(t, Real(t, kind)) })
 }
 
 // Fake starts the fake of a registry.
@@ -92,25 +88,35 @@ func Fake(t testing.TB, kind Kind) *Registry {
 	return newRegistry(t, kind, newKubernetes(fake), addr, files.roots)
 }
 
-// Real starts a real registry from the directory LUAVS_TEST_REGISTRIES, which make sets. If it is not
-// there, Real logs that and returns nil.
+// RealOrFake starts the real registry if it is installed, and otherwise its fake.
+func RealOrFake(t testing.TB, kind Kind) *Registry {
+	t.Helper()
+	if _, installed := programOf(kind); installed {
+		return Real(t, kind)
+	}
+	return Fake(t, kind)
+}
+
+// programOf looks for the program of a real registry in the directory LUAVS_TEST_REGISTRIES, which make sets.
+func programOf(kind Kind) (path string, installed bool) {
+	path = filepath.Join(os.Getenv("LUAVS_TEST_REGISTRIES"), string(kind))
+	_, err := os.Stat(path)
+	return path, err == nil && filepath.IsAbs(path)
+}
+
+// Real starts a real registry. If it is not installed, the test is skipped even under make, because Debian lacks it.
 func Real(t testing.TB, kind Kind) *Registry {
 	t.Helper()
-	program := filepath.Join(os.Getenv("LUAVS_TEST_REGISTRIES"), string(kind))
-	if _, err := os.Stat(program); err != nil || !filepath.IsAbs(program) {
-		t.Logf("not tested: needs %s in LUAVS_TEST_REGISTRIES; make setup installs it if micromamba is present", kind)
-		return nil
+	program, installed := programOf(kind)
+	if !installed {
+		t.Skipf("needs %s in LUAVS_TEST_REGISTRIES; make setup installs it if micromamba is present", kind)
 	}
-	if !servertest.Slow(t) {
-		return nil
-	}
+	servertest.Slow(t)
 	if kind == Consul {
 		consul := startConsul(t, program)
 		return newRegistry(t, kind, consul, consul.process.Addr, "")
 	}
-	if !servertest.Installed(t, "etcd-server") {
-		return nil
-	}
+	servertest.Installed(t, "etcd-server")
 	files := newCertificates(t)
 	cluster := startCluster(t, program, files)
 	return newRegistry(t, kind, newKubernetes(cluster), cluster.server.Addr, files.roots)

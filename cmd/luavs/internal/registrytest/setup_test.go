@@ -13,10 +13,8 @@ import (
 
 // The check of the manual needs no token, and notices an API server that has lost its etcd.
 func TestExtendedSetupForAPIServers(t *testing.T) {
+	servertest.Extended(t)
 	r := Real(t, Kubernetes)
-	if r == nil {
-		return
-	}
 	text := strings.Replace(docs.Snippet(t, "how-to/common-setups.md", "kubernetes"), "/etc/luavs/kubernetes-ca.crt", r.Roots, 1)
 	p, err := luaapi.Load(t.Context(), "setup.lua", []byte(text), luaapi.Options{})
 	if err != nil {

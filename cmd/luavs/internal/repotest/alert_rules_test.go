@@ -8,9 +8,7 @@ import (
 )
 
 func TestEachFaultFiresOneAlertingRule(t *testing.T) {
-	if !servertest.Installed(t, "prometheus") {
-		return
-	}
+	servertest.Installed(t, "prometheus")
 
 	out, err := exec.Command("promtool", "test", "rules", "testdata/alert_rules.yml").CombinedOutput()
 

@@ -31,9 +31,9 @@ podman() {
 // TestExtendedContainer builds the image, and forwards traffic in a container without capabilities, as
 // docs/how-to/deploy.md says.
 func TestExtendedContainer(t *testing.T) {
-	if !servertest.Installed(t, "busybox-static", "podman") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "busybox-static", "podman")
+	servertest.AsRoot(t)
 	build := docs.Snippet(t, "how-to/deploy.md", "container-build")
 	run := docs.Snippet(t, "how-to/deploy.md", "container-proxy")
 	// The machine of the test has no network from which to download modules.

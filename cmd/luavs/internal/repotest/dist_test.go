@@ -15,9 +15,8 @@ import (
 
 // TestExtendedDist checks what make dist builds for this machine. The others differ only in GOARCH.
 func TestExtendedDist(t *testing.T) {
-	if !servertest.Installed(t, "make", "dpkg", "rpm") {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "make", "dpkg", "rpm")
 	dir := t.TempDir()
 	output(t, "make", "-C", "../../../..", "dist", "ARCHS="+runtime.GOARCH, "DIST="+dir)
 	sums := output(t, "env", "-C", dir, "sha256sum", "--check", "--strict", "SHA256SUMS")

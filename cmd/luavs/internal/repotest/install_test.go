@@ -17,9 +17,8 @@ import (
 // TestExtendedInstallAndUninstall runs make install and make uninstall into a directory of its own, with the programs
 // of a fresh Debian and without the network.
 func TestExtendedInstallAndUninstall(t *testing.T) {
-	if !servertest.Installed(t, "dpkg", "make", "busybox-static", "ipvsadm", "curl") {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "dpkg", "make", "busybox-static", "ipvsadm", "curl")
 	dir, path := t.TempDir(), hosttest.FreshDebian(t)
 	if out, err := exec.CommandContext(t.Context(), "go", "mod", "download").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -71,9 +70,8 @@ func TestExtendedInstallAndUninstall(t *testing.T) {
 
 // TestExtendedInstallChangesNothingWithoutATool has a Go that builds LuaVS, but lacks the module for man pages.
 func TestExtendedInstallChangesNothingWithoutATool(t *testing.T) {
-	if !servertest.Installed(t, "make") {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "make")
 	dir, tools := t.TempDir(), t.TempDir()
 	const offline = `#!/bin/sh
 [ "$1" != tool ] || { echo "module lookup disabled" >&2; exit 1; }
@@ -95,9 +93,7 @@ exec go "$@"
 
 // TestInstallWithoutGo checks that make install says what to do where there is no Go.
 func TestInstallWithoutGo(t *testing.T) {
-	if !servertest.Installed(t, "make") {
-		return
-	}
+	servertest.Installed(t, "make")
 	tools := t.TempDir()
 	for _, name := range []string{"sh", "sed"} {
 		path, err := exec.LookPath(name)

@@ -162,9 +162,9 @@ test "$(ls /etc/default/luavs*)" = /etc/default/luavs
 `
 
 func TestExtendedDebianPackage(t *testing.T) {
-	if !servertest.Installed(t, "busybox-static", "lintian", "make", "systemd") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "busybox-static", "lintian", "make", "systemd")
+	servertest.AsRoot(t)
 	files := packageFiles(t, "deb")
 	output(t, "lintian", "--allow-root", "--fail-on", "error,warning", files["package"])
 	onDirector(t, withDpkg+packageLife+afterDpkg, files)
@@ -172,18 +172,18 @@ func TestExtendedDebianPackage(t *testing.T) {
 
 // TestExtendedRPMPackage runs the scripts of the RPM on Debian. No test boots RHEL.
 func TestExtendedRPMPackage(t *testing.T) {
-	if !servertest.Installed(t, "busybox-static", "make", "rpm", "systemd") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "busybox-static", "make", "rpm", "systemd")
+	servertest.AsRoot(t)
 	onDirector(t, withRPM+packageLife+afterRPM, packageFiles(t, "rpm"))
 }
 
 // TestExtendedUpgradeOfTheReleasedDebianPackage begins with the scripts, flags and unit of the package of 0.3.0, around
 // today's binary. cmd/luavs/released tests what the old binary has saved.
 func TestExtendedUpgradeOfTheReleasedDebianPackage(t *testing.T) {
-	if !servertest.Installed(t, "busybox-static", "make", "systemd") || !servertest.AsRoot(t) {
-		return
-	}
+	servertest.Extended(t)
+	servertest.Installed(t, "busybox-static", "make", "systemd")
+	servertest.AsRoot(t)
 	const rebuild = `umask 022
 cp -R testdata/deb-0.3.0 "$1/root"
 dpkg-deb --fsys-tarfile "$2" | tar -x -C "$1/root" ./usr/bin/luavs

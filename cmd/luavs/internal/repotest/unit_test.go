@@ -70,9 +70,7 @@ func TestPoliciesAreInstalledForLuaVSAlone(t *testing.T) {
 // TestUnitClosesWhatLuaVSDoesNotNeed has systemd judge the unit, which must not be worse than
 // docs/reference/installation.md says.
 func TestUnitClosesWhatLuaVSDoesNotNeed(t *testing.T) {
-	if !servertest.Installed(t, "systemd") {
-		return
-	}
+	servertest.Installed(t, "systemd")
 	exposure := regexp.MustCompile(`exposure (\d)\.(\d) of 10`).FindStringSubmatch(docs.Snippet(t, "reference/installation.md", "unit-exposure"))
 	if exposure == nil {
 		t.Fatal("the page has no exposure")

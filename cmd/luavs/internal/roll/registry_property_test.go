@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/ipvs"
 )
@@ -79,7 +80,10 @@ func (m *mix) switchOver() {
 // table, the states, the problems, the repairs and the updates must be the same.
 func TestTheOutcomeIsTheSameWhoeverNoticesFirst(t *testing.T) { compareStories(t, 0, 1) }
 
-func TestExtendedTheOutcomeIsTheSameInMoreStories(t *testing.T) { compareStories(t, 1, *seeds) }
+func TestExtendedTheOutcomeIsTheSameInMoreStories(t *testing.T) {
+	servertest.Extended(t)
+	compareStories(t, 1, *seeds)
+}
 
 // compareStories compares the outcomes of a story for each seed from first up to, but not including, end.
 func compareStories(t *testing.T, first, end uint64) {

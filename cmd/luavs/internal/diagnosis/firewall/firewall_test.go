@@ -57,9 +57,8 @@ func TestIptables(t *testing.T) {
 }
 
 func TestRealNftables(t *testing.T) {
-	if !servertest.AsRoot(t) || !servertest.Installed(t, "nftables", "iptables") {
-		return
-	}
+	servertest.AsRoot(t)
+	servertest.Installed(t, "nftables", "iptables")
 	runtime.LockOSThread() // the thread ends with the test, and so does its namespace
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		t.Fatal(err)
