@@ -38,7 +38,7 @@ func attempt(L *lua.LState, vs *virtualServer) int {
 	}
 
 	var err error
-	vm.Wait(L, func(ctx context.Context) { err = vs.rt.callInTime(ctx, f) })
+	vm.Wait(L, func(ctx context.Context) { err = vs.callInTime(ctx, f) })
 	if err != nil {
 		vs.reportFailure(L, fmt.Errorf("%s failed: %w", name, err))
 	}
@@ -48,7 +48,7 @@ func attempt(L *lua.LState, vs *virtualServer) int {
 
 // callInTime calls f in a new task, and cancels it after [attemptShare] of the time that remains until the deadline of
 // ctx.
-func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
+func (vs *virtualServer) callInTime(ctx context.Context, f *lua.LFunction) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout := time.Duration(attemptShare * float64(time.Until(deadline)))
 		var cancel context.CancelFunc
@@ -56,7 +56,8 @@ func (rt *runtime) callInTime(ctx context.Context, f *lua.LFunction) error {
 		defer cancel()
 	}
 
-	err := rt.VM.Do(ctx, func(L *lua.LState) error {
+	err := vs.rt.VM.Do(ctx, func(L *lua.LState) error {
+		scaleBudget(L, vs.view)
 		_, err := vm.Call(L, f)
 		return err
 	})

@@ -39,6 +39,22 @@ const stateUnknownWhileLoading = "its state is unknown while the policy loads; "
 // current returns the state that the object shows. Without a snapshot, it raises a Lua error while the policy loads,
 // and if the virtual server no longer exists.
 func (vs *virtualServer) current(L *lua.LState) *model.ServiceView {
+	v := vs.lookUp(L)
+	scaleBudget(L, v)
+	return v
+}
+
+// serversPerBudget is the number of servers for which a task gets its CPU budget once. The built-in policies need less
+// than half of the default budget for that many.
+const serversPerBudget = 500
+
+// scaleBudget gives the running task a larger CPU budget if it works on a large virtual server.
+func scaleBudget(L *lua.LState, v *model.ServiceView) {
+	vm.ScaleBudget(L, len(v.Servers)/serversPerBudget)
+}
+
+// lookUp is [virtualServer.current] without the effect on the budget.
+func (vs *virtualServer) lookUp(L *lua.LState) *model.ServiceView {
 	if vs.view != nil {
 		return vs.view
 	}

@@ -85,6 +85,17 @@ func Work(L *lua.LState, n int) {
 	}
 }
 
+// ScaleBudget raises the budget of the running task to a multiple of the VM's, for work that grows with its input. It
+// never lowers the budget, and repeated calls do not add up.
+func ScaleBudget(L *lua.LState, factor int) {
+	th := threadOf(L)
+	if th == nil || factor <= 1 {
+		return
+	}
+	scaled := time.Duration(factor) * th.task.vm.Limits().Budget
+	th.task.budget.limit = max(th.task.budget.limit, scaled)
+}
+
 // checkBudget raises an error if the task must end. Library functions call it in long loops.
 func checkBudget(L *lua.LState) {
 	if th := threadOf(L); th != nil && th.task.checkLimits(L) != nil {
