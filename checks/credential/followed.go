@@ -24,17 +24,16 @@ type followed[T any] struct {
 	value   *T
 }
 
-// follow parses the first value, which must be valid.
+// follow parses the first value. With an error, the result has no value until the inputs become valid.
 func follow[T any](parse func([][]byte) (*T, error), inputs ...input) (*followed[T], error) {
 	f := &followed[T]{inputs: inputs, parse: parse}
 	var err error
-	if f.texts, err = f.read(PEM.first); err != nil {
-		return nil, err
+	f.texts, err = f.read(PEM.first)
+	if err != nil {
+		return f, err
 	}
-	if f.value, err = parse(f.texts); err != nil {
-		return nil, err
-	}
-	return f, nil
+	f.value, f.problem = parse(f.texts)
+	return f, f.problem
 }
 
 func (f *followed[T]) read(textOf func(PEM) ([]byte, error)) ([][]byte, error) {
@@ -48,7 +47,7 @@ func (f *followed[T]) read(textOf func(PEM) ([]byte, error)) ([][]byte, error) {
 	return texts, nil
 }
 
-// current returns the last valid value, and why the files are not used if they hold another.
+// current returns the last valid value, if there was one, and why the files are not used if they hold another.
 func (f *followed[T]) current() (value *T, stale error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -10,8 +10,9 @@ import (
 // A Pair is the certificate of a client or a server, with its key. It is safe for concurrent use.
 type Pair struct{ files *followed[tls.Certificate] }
 
-// NewPair returns a pair that is valid now. Without a key, the certificate's text must contain it.
-// The error begins with the name of the field in a policy.
+// NewPair returns a pair, and an error unless it is valid now. Without a key, the certificate's text must contain it.
+// The error begins with the name of the field in a policy. A pair that comes with an error is empty until its files
+// become valid.
 func NewPair(certificate, key PEM) (*Pair, error) {
 	if !certificate.IsSet() {
 		return nil, errors.New("certificate: the key needs its certificate")
@@ -21,10 +22,7 @@ func NewPair(certificate, key PEM) (*Pair, error) {
 		inputs = append(inputs, input{"key", key})
 	}
 	files, err := follow(parsePair, inputs...)
-	if err != nil {
-		return nil, err
-	}
-	return &Pair{files}, nil
+	return &Pair{files}, err
 }
 
 // Current returns the last valid pair, which is the same pointer until the files change. While they

@@ -9,13 +9,11 @@ import (
 // Roots are the authorities that a client trusts. They are safe for concurrent use.
 type Roots struct{ file *followed[x509.CertPool] }
 
-// NewRoots returns authorities that are valid now. The error begins with the name of the field in a policy.
+// NewRoots returns authorities, and an error unless they are valid now. The error begins with the name of the field in a
+// policy. Roots that come with an error are empty until their file becomes valid.
 func NewRoots(source PEM) (*Roots, error) {
 	file, err := follow(parseRoots, input{"roots", source})
-	if err != nil {
-		return nil, err
-	}
-	return &Roots{file}, nil
+	return &Roots{file}, err
 }
 
 // Current returns the last valid authorities, which are the same pointer until the file changes. While

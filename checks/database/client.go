@@ -50,6 +50,9 @@ func (c *client) run(ctx context.Context, t check.Target, talk func(*check.Run, 
 		return resultOf(r, talk(r, server))
 	}
 	config, judgeExpiry := c.tls.DriverConfig(r, server.addr.Addr())
+	if config == nil {
+		return r.Failed(judgeExpiry())
+	}
 	server.tls = config
 	if err := talk(r, server); err != nil {
 		return resultOf(r, err)

@@ -21,7 +21,6 @@ type Client struct {
 	minVersion             uint16
 	skipVerify             bool
 	sources                sources
-	unusable               error // why the sources could not be opened; then no server is accepted
 	skipName               bool
 	warnBefore, failBefore time.Duration
 }
@@ -51,11 +50,11 @@ func (c *Client) ConfigWith(credentials Credentials) *tls.Config {
 		// By itself, crypto/tls sends no certificate to a server that names other authorities. OpenSSL does.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return credentials.own, nil }
 	}
-	if c.skipName {
+	if c.skipName || credentials.lacking != "" {
 		config.InsecureSkipVerify = true // verify does the rest
 	}
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		_, err := c.verify(state, credentials.roots)
+		_, err := c.verify(state, credentials)
 		return err
 	}
 	return config
@@ -72,6 +71,9 @@ type Conn struct {
 // certificate expires.
 func (c *Client) Handshake(r *check.Run, conn net.Conn, addr netip.Addr) (*Conn, error) {
 	s := &Conn{Credentials: c.credentialsFor(r)}
+	if err := s.Credentials.err(); err != nil {
+		return nil, err
+	}
 	var end time.Time
 	config := c.configFor(addr, s.Credentials, func(t time.Time) { end = t })
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -90,16 +92,21 @@ func (c *Client) Handshake(r *check.Run, conn net.Conn, addr netip.Addr) (*Conn,
 // DriverConfig returns the configuration for a driver that performs the handshake with the
 // server at addr itself. judgeExpiry checks afterwards when the certificate expires: that
 // never breaks off the handshake, which servers would count as an error of this machine.
+// If the client has no credentials yet, config is nil and judgeExpiry returns the reason.
 func (c *Client) DriverConfig(r *check.Run, addr netip.Addr) (config *tls.Config, judgeExpiry func() error) {
+	credentials := c.credentialsFor(r)
+	if credentials.lacking != "" {
+		return nil, credentials.err
+	}
 	var tooSoon error
-	config = c.configFor(addr, c.credentialsFor(r), func(end time.Time) { tooSoon = c.JudgeExpiry(r, end) })
+	config = c.configFor(addr, credentials, func(end time.Time) { tooSoon = c.JudgeExpiry(r, end) })
 	return config, func() error { return tooSoon }
 }
 
 // credentialsFor returns the credentials for a run, and notes in it if they are not those of the files.
 func (c *Client) credentialsFor(r *check.Run) Credentials {
 	now, stale := c.sources.current()
-	if stale != nil {
+	if stale != nil && now.lacking == "" {
 		r.AddStep("uses the previous certificates: %s", check.OneLine(stale.Error()))
 	}
 	return now
@@ -113,7 +120,7 @@ func (c *Client) configFor(addr netip.Addr, credentials Credentials, accepted fu
 		config.ServerName = addr.Unmap().WithZone("").String()
 	}
 	config.VerifyConnection = func(state tls.ConnectionState) (err error) {
-		state.VerifiedChains, err = c.verify(state, credentials.roots)
+		state.VerifiedChains, err = c.verify(state, credentials)
 		if err == nil {
 			accepted(ends(state))
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"sync"
 
+	"luavs/checks/check"
 	"luavs/checks/credential"
 )
 
@@ -14,12 +15,26 @@ import (
 type Credentials struct {
 	roots *x509.CertPool   // nil for those of the system
 	own   *tls.Certificate // nil for none
+
+	// lacking says why there are no credentials yet, in which case no server is accepted. It is usually empty.
+	lacking string
+}
+
+// err returns a fault of this machine if the credentials are lacking.
+func (c Credentials) err() error {
+	if c.lacking == "" {
+		return nil
+	}
+	return check.Faultf(check.Local, "%s", c.lacking)
 }
 
 // sources are where the credentials of a client come from. Each may be nil.
 type sources struct {
 	roots *credential.Roots
 	own   *credential.Pair
+
+	// invalid is an error that no change of a file can repair, such as a key without a certificate.
+	invalid error
 }
 
 func openSources(set TLSSettings) (s sources, err error) {
@@ -33,6 +48,9 @@ func openSources(set TLSSettings) (s sources, err error) {
 	if certificate.IsSet() || key.IsSet() {
 		s.own, ownErr = credential.NewPair(certificate, key)
 	}
+	if s.own == nil {
+		s.invalid = ownErr
+	}
 	return s, errors.Join(rootsErr, ownErr)
 }
 
@@ -45,7 +63,13 @@ func (s sources) current() (now Credentials, stale error) {
 	if s.own != nil {
 		now.own, ownErr = s.own.Current()
 	}
-	return now, errors.Join(rootsErr, ownErr)
+	stale = errors.Join(rootsErr, ownErr, s.invalid)
+	lacksRoots := rootsErr != nil && now.roots == nil
+	lacksOwn := ownErr != nil && now.own == nil
+	if lacksRoots || lacksOwn || s.invalid != nil {
+		now.lacking = check.OneLine(stale.Error())
+	}
+	return now, stale
 }
 
 // maxCached limits a [Cache], because a script may use another certificate for each call.
@@ -81,6 +105,9 @@ func (c *Cache) sources(set TLSSettings) (sources, error) {
 		return s, nil
 	}
 	s, err := openSources(set)
+	if set.AwaitsFiles {
+		return s, s.invalid
+	}
 	if err != nil {
 		return s, err
 	}

@@ -26,6 +26,7 @@ type TLSSettings struct {
 	FailBefore         time.Duration // a certificate that expires within this time is a Fail
 	SkipName           bool          // verify the authority of the certificate, but not its name
 	Files              Files         // to follow
+	AwaitsFiles        bool          // unusable Files are no mistake: connections fail until they are repaired
 }
 
 // Files are the paths of PEM files, each of which may be empty. A client reads them for each connection.
@@ -63,7 +64,11 @@ func (set TLSSettings) Config() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.Config(), nil
+	credentials := c.Credentials()
+	if err := credentials.err(); err != nil {
+		return nil, err
+	}
+	return c.ConfigWith(credentials), nil
 }
 
 // cipherSuites are those that a client offers: also the old ones that crypto/tls leaves out by
@@ -87,10 +92,8 @@ func Open(set TLSSettings) (*Client, error) {
 
 // NewClient returns a client for settings without [Mistakes].
 func NewClient(set TLSSettings) *Client {
-	s, err := openSources(set)
-	c := newClient(set, s)
-	c.unusable = err
-	return c
+	s, _ := openSources(set) // a client with invalid sources accepts no server
+	return newClient(set, s)
 }
 
 func newClient(set TLSSettings, s sources) *Client {

@@ -28,13 +28,13 @@ func VerifyChain(state tls.ConnectionState, roots *x509.CertPool, name string) (
 
 // verify completes what crypto/tls has verified, and fails as it does. It returns the valid chains, or
 // none if the client accepts any certificate.
-func (c *Client) verify(state tls.ConnectionState, roots *x509.CertPool) (chains [][]*x509.Certificate, err error) {
+func (c *Client) verify(state tls.ConnectionState, credentials Credentials) (chains [][]*x509.Certificate, err error) {
 	switch {
-	case c.unusable != nil:
-		return nil, c.unusable
+	case credentials.lacking != "":
+		return nil, credentials.err()
 	case c.skipVerify:
 	case c.skipName:
-		chains, err = VerifyChain(state, roots, "")
+		chains, err = VerifyChain(state, credentials.roots, "")
 	default:
 		chains, err = strongChains(state.VerifiedChains)
 	}

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"time"
 
@@ -86,14 +87,25 @@ func Listen(path string) (net.Listener, error) {
 		return nil, err
 	}
 	// With this mask, the socket never has other permissions, not even for a moment.
+	umaskLock.Lock()
 	old := syscall.Umask(0o177)
 	l, err := net.Listen("unix", path)
 	syscall.Umask(old)
+	umaskLock.Unlock()
 	if err != nil {
 		return nil, fmt.Errorf("admin socket: %w; choose another path with --listen", err)
 	}
 	return l, nil
 }
+
+// An inUseError says that another daemon listens on a socket.
+type inUseError struct{ error }
+
+// Unwrap lets callers tell this error from other reasons why a socket cannot be opened.
+func (inUseError) Unwrap() error { return syscall.EADDRINUSE }
+
+// umaskLock keeps concurrent calls of Listen from restoring each other's mask.
+var umaskLock sync.Mutex
 
 // removeStale removes a socket that a daemon left behind when it was killed.
 func removeStale(path string) error {
@@ -108,7 +120,7 @@ func removeStale(path string) error {
 	}
 	if c, err := net.DialTimeout("unix", path, time.Second); err == nil {
 		c.Close()
-		return fmt.Errorf("admin socket: another luavs is using %s; stop it, or choose another path with --listen", path)
+		return inUseError{fmt.Errorf("admin socket: another luavs is using %s; stop it, or choose another path with --listen", path)}
 	}
 	if err := os.Remove(path); err != nil {
 		return fmt.Errorf("admin socket: remove the one left behind: %w", err)

@@ -64,16 +64,18 @@ const (
 
 // These problems concern the daemon itself.
 const (
-	ProblemPolicyRejected  ProblemName = "policy-rejected"
-	ProblemPolicyUnsaved   ProblemName = "policy-unsaved"
-	ProblemNoPolicy        ProblemName = "no-policy"
-	ProblemStateUnwritable ProblemName = "state-unwritable"
-	ProblemStateLost       ProblemName = "state-lost"
-	ProblemCommandUnsaved  ProblemName = "command-unsaved"
-	ProblemTLSFilesInvalid ProblemName = "tls-files-invalid"
-	ProblemKeyExpiring     ProblemName = "key-expiring"
-	ProblemDashboardFailed ProblemName = "dashboard-failed"
-	ProblemDiagnosisFailed ProblemName = "diagnosis-failed"
+	ProblemPolicyRejected      ProblemName = "policy-rejected"
+	ProblemPolicyUnsaved       ProblemName = "policy-unsaved"
+	ProblemNoPolicy            ProblemName = "no-policy"
+	ProblemStateUnwritable     ProblemName = "state-unwritable"
+	ProblemStateLost           ProblemName = "state-lost"
+	ProblemCommandUnsaved      ProblemName = "command-unsaved"
+	ProblemTLSFilesInvalid     ProblemName = "tls-files-invalid"
+	ProblemKeyExpiring         ProblemName = "key-expiring"
+	ProblemDashboardFailed     ProblemName = "dashboard-failed"
+	ProblemDiagnosisFailed     ProblemName = "diagnosis-failed"
+	ProblemListenerFailed      ProblemName = "listener-failed"
+	ProblemPrerequisiteMissing ProblemName = "prerequisite-missing"
 )
 
 // A ProblemKind says how all problems with one name are treated.
@@ -354,12 +356,22 @@ var directorProblemKinds = []ProblemKind{
 	{
 		Name: ProblemDashboardFailed, Severity: Warning, After: debounce,
 		Effect: "has no dashboard",
-		Advice: "Free the port or choose another, and restart LuaVS.",
+		Advice: "Free the port or choose another. LuaVS keeps retrying.",
 	},
 	{
 		Name: ProblemDiagnosisFailed, Severity: Warning, After: debounce,
 		Effect: "cannot diagnose its traffic",
 		Advice: "LuaVS keeps retrying. Until then, run luavs doctor to examine the traffic.",
+	},
+	{
+		Name: ProblemListenerFailed, Severity: Warning, After: debounce,
+		Effect: "cannot serve a port or socket",
+		Advice: "Fix the cause, or choose another address. LuaVS keeps retrying.",
+	},
+	{
+		Name: ProblemPrerequisiteMissing, Severity: Warning, After: debounce,
+		Effect: "lacks a file, directory, user or group",
+		Advice: "Restore it or its permissions. What depends on it fails now, or will after the next restart.",
 	},
 }
 

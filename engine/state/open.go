@@ -17,7 +17,8 @@ import (
 const fileName = "state.db"
 
 // Open opens the store in a directory, and creates the directory if necessary. It returns an error if another process
-// uses the store, or if a file cannot be read or written. From a damaged state file it uses whatever is intact; see
+// uses the store, which matches [syscall.EWOULDBLOCK], or if a file cannot be read. If the state can be read but not
+// written, the store starts and retries; see [Store.Problem]. From a damaged state file it uses whatever is intact; see
 // [Store.Loss].
 //
 // Open passes the encryption key of the directory to package secret, which policies use, so it must be called before
@@ -47,7 +48,7 @@ func Open(dir string, log *slog.Logger) (*Store, error) {
 	return s, nil
 }
 
-// load reads the state file and rewrites it. If the disk is full, the store starts anyway: its
+// load reads the state file and rewrites it. If that fails, the store starts anyway: its
 // changes are written later.
 func (s *Store) load(path string) error {
 	if err := s.readNotice(); err != nil {
@@ -63,12 +64,11 @@ func (s *Store) load(path string) error {
 	s.disk = &file{path: path}
 	s.needsRewrite = true
 	err := s.rewrite()
-	if isDiskFull(err) {
+	if err != nil {
 		s.recordWriteResult(err)
 		s.wakeUp()
-		return nil
 	}
-	return err
+	return nil
 }
 
 // salvage reads as much of the state file as it can, and reports the rest as lost.
@@ -121,7 +121,7 @@ func (s *Store) parse(path string) (err error) {
 // the process exits. A symbolic link is an error, because in a directory where other users can write, it could make the
 // daemon overwrite any file.
 func acquireLock(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_CLOEXEC|syscall.O_NOFOLLOW, 0o600)
+	f, err := openLock(path)
 	if err != nil {
 		return nil, withAdvice(err)
 	}
@@ -136,6 +136,25 @@ func acquireLock(path string) (*os.File, error) {
 	return f, nil
 }
 
+// openLock opens the lock file. On a read-only disk it opens the file for reading, which is enough to lock it.
+func openLock(path string) (*os.File, error) {
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
+	if err == nil {
+		return f, nil
+	}
+	f, readErr := os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
+	if readErr != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// An inUseError says that another process has locked the state.
+type inUseError struct{ error }
+
+// Unwrap lets callers tell this error from a fault of the disk.
+func (inUseError) Unwrap() error { return syscall.EWOULDBLOCK }
+
 // lockError explains why a lock file could not be locked.
 func lockError(f *os.File, cause error) error {
 	if !errors.Is(cause, syscall.EWOULDBLOCK) {
@@ -143,8 +162,8 @@ func lockError(f *os.File, cause error) error {
 	}
 	const maxPIDLength = 20
 	pid, _ := io.ReadAll(io.LimitReader(f, maxPIDLength))
-	return fmt.Errorf("state: another luavs (pid %s) uses %s; stop it first, or give each its own --state DIR",
-		strings.TrimSpace(string(pid)), filepath.Dir(f.Name()))
+	return inUseError{fmt.Errorf("state: another luavs (pid %s) uses %s; stop it first, or give each its own --state DIR",
+		strings.TrimSpace(string(pid)), filepath.Dir(f.Name()))}
 }
 
 // withAdvice adds the fix to an error that means that the directory is not writable.

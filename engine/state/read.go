@@ -65,7 +65,7 @@ func read(path string) (content, error) {
 	case err == nil, errors.Is(err, errAltered):
 		return c, err
 	case errors.Is(err, bolterrors.ErrTimeout):
-		return nil, fmt.Errorf("state: %s is locked by %s; stop it first", path, lockHolderOf(info))
+		return nil, inUseError{fmt.Errorf("state: %s is locked by %s; stop it first", path, lockHolderOf(info))}
 	case isSystemError(err):
 		return nil, fmt.Errorf("state: read %s: %w; the file may be intact", path, err)
 	}

@@ -78,9 +78,11 @@ func (s *Set) knowsAll(d *draft) bool {
 func (s *Set) replace(ctx context.Context, d *draft) error {
 	var next []*Policy
 	var configs []engine.Config
-	for _, file := range d.files {
+	files := slices.AppendSeq(slices.Clone(d.files), maps.Keys(d.lastGood))
+	slices.Sort(files)
+	for _, file := range slices.Compact(files) {
 		p := d.loaded[file]
-		if d.failed[file] != nil {
+		if p == nil || d.failed[file] != nil {
 			p = d.lastGood[file]
 		}
 		if p != nil {

@@ -3,6 +3,7 @@ package reload
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"luavs/luaapi/beside"
@@ -40,6 +41,11 @@ type scan struct {
 	files  []string          // that exist, sorted
 	texts  map[string]source // by file
 	failed map[string]error  // by path
+}
+
+// mayHave reports whether a file exists, or is in a path that cannot be read, such as a directory that is not mounted.
+func (s scan) mayHave(file string) bool {
+	return containsFile(s.files, file) || s.failed[file] != nil || s.failed[filepath.Dir(file)] != nil
 }
 
 // scan returns the policy files with the latest values of data.follow.

@@ -12,6 +12,8 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/state"
+	"luavs/luaapi/beside"
+	"luavs/luaapi/internal/credentials"
 	"luavs/luaapi/internal/follow"
 )
 
@@ -36,9 +38,8 @@ func (s *Set) recall() {
 // loadLastGood loads the last good versions of files that have no active one, if there is a mistake
 // anywhere. So a start is like a reload: changes that must wait for another file can wait.
 func (s *Set) loadLastGood(ctx context.Context, d *draft) {
-	inactive := slices.DeleteFunc(slices.Clone(d.files), func(file string) bool {
-		_, saved := s.lastGood[file]
-		return !saved || s.active[file] != nil
+	inactive := slices.DeleteFunc(slices.Sorted(maps.Keys(s.lastGood)), func(file string) bool {
+		return s.active[file] != nil || !d.mayHave(file)
 	})
 	if len(inactive) == 0 || len(d.failed) == 0 && engine.Conflicts(configs(d.loaded)...) == nil {
 		return
@@ -65,14 +66,49 @@ func (s *Set) loadSaved(ctx context.Context, d *draft, last source) (*Policy, er
 	if p := d.loaded[last.path]; p != nil && p.src.same(last) {
 		return p, nil
 	}
-	if err := d.failed[last.path]; isSlow(err) && d.texts[last.path].sum == last.sum {
+	if err := d.failed[last.path]; isSlow(err) && d.texts[last.path].sum == last.sum && !s.loads.isRunning(last) {
 		return nil, err
 	}
-	p, err := s.loads.get(ctx, last)
+	p, err := s.loads.get(ctx, last.proven())
 	if err == nil {
 		d.opened = append(d.opened, p)
 	}
 	return p, err
+}
+
+// proven returns a version that has been active, prepared to be loaded again. Nothing better can take its place, so
+// neither a busy machine nor a broken credential file may reject it.
+func (s source) proven() source {
+	s.isProven = true
+	s.credentials = credentials.ExcusingAll()
+	return s
+}
+
+// credentialsFor returns the list that says which credential files the current text of a file may do without. A start
+// excuses all, unless a different last good version could run instead.
+func (s *Set) credentialsFor(src source) *credentials.List {
+	if active := s.active[src.path]; active != nil {
+		return credentials.Succeeding(active.src.credentials)
+	}
+	last, isSaved := s.lastGood[src.path]
+	hasAlternative := isSaved && !last.isOnDisk(src)
+	if s.isStarting && !hasAlternative {
+		return credentials.ExcusingAll()
+	}
+	return credentials.Succeeding(nil)
+}
+
+// isOnDisk reports whether a saved version has the text of now, and the files that it has read are unchanged.
+func (s source) isOnDisk(now source) bool {
+	folder := beside.Of(s.path)
+	for name, saved := range s.files {
+		// A file that cannot be read has no text, here as in the saved version.
+		text, _ := folder.Read(name)
+		if !bytes.Equal(text, saved) {
+			return false
+		}
+	}
+	return s.sum == now.sum
 }
 
 // save saves the version of a policy that has become active, for later runs.

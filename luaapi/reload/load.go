@@ -2,6 +2,7 @@ package reload
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -10,7 +11,9 @@ import (
 
 	"luavs/luaapi"
 	"luavs/luaapi/beside"
+	"luavs/luaapi/internal/credentials"
 	"luavs/luaapi/trust"
+	"luavs/luaapi/vm"
 )
 
 // A Policy is a loaded policy with its source text.
@@ -45,7 +48,12 @@ func Load(ctx context.Context, paths []string, o luaapi.Options) ([]*Policy, err
 // load loads a policy. If it may become active, full is called once if it exceeds its memory limit;
 // then it gets no file beside it that another user could change. Otherwise full is nil.
 func load(ctx context.Context, src source, o luaapi.Options, full func(*Policy, error)) (*Policy, error) {
+	src.credentials = cmp.Or(src.credentials, credentials.Succeeding(nil))
 	p := &Policy{src: src}
+	o.Credentials = src.credentials
+	if src.isProven {
+		o.VM.LoadBudget = provenFactor * vm.DefaultLoadBudget
+	}
 	o.Folder = beside.Saved(src.path, src.files)
 	o.Following.Values = src.followed
 	if full != nil {
@@ -60,6 +68,9 @@ func load(ctx context.Context, src source, o luaapi.Options, full func(*Policy, 
 	p.src.followed = p.Followed()
 	return p, nil
 }
+
+// CredentialFiles returns the files with passwords, tokens, keys and certificates that the policy declares.
+func (p *Policy) CredentialFiles() []credentials.File { return p.src.credentials.Files() }
 
 // isCurrent reports whether neither the policy's file, nor any file or value that it read, has changed.
 func (p *Policy) isCurrent(now source) bool {

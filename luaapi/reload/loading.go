@@ -20,6 +20,10 @@ const (
 
 	// loadTimeout is how long a file may take to load. Code that never waits has less time.
 	loadTimeout = 30 * time.Second
+
+	// provenFactor multiplies the time limits for a version that has loaded before. If it is slow now, the cause is a
+	// busy machine and not an endless loop. TimeoutStartSec in docs/luavs.service must cover the result.
+	provenFactor = 10
 )
 
 // loads are the files that are loading, each in a goroutine of its own. Only the goroutine of Run
@@ -43,6 +47,14 @@ type loadKey struct {
 }
 
 func (s source) key() loadKey { return loadKey{s.path, s.sum, s.files != nil} }
+
+// timeout returns how long the version may take to load.
+func (s source) timeout() time.Duration {
+	if s.isProven {
+		return provenFactor * loadTimeout
+	}
+	return loadTimeout
+}
 
 type runningLoad struct {
 	cancel context.CancelFunc
@@ -83,6 +95,22 @@ func awaitSlow(ctx context.Context, err error) bool {
 	}
 }
 
+// awaitAny waits until one of the slow loads is done. It reports false if there is none, or if ctx has ended.
+func (l *loads) awaitAny(ctx context.Context) bool {
+	if len(l.running) == 0 {
+		return false
+	}
+	select {
+	case <-l.ready:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// isRunning reports whether a version of a file is being loaded.
+func (l *loads) isRunning(src source) bool { return l.running[src.key()] != nil }
+
 // start begins to load a version of a file, unless that is under way.
 func (l *loads) start(ctx context.Context, src source) *runningLoad {
 	r := l.running[src.key()]
@@ -122,7 +150,7 @@ func (l *loads) get(ctx context.Context, src source) (*Policy, error) {
 }
 
 func (l *loads) inBackground(ctx context.Context, src source) *runningLoad {
-	limited, cancel := context.WithTimeout(ctx, loadTimeout)
+	limited, cancel := context.WithTimeout(ctx, src.timeout())
 	r := &runningLoad{cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(r.done)
@@ -130,7 +158,7 @@ func (l *loads) inBackground(ctx context.Context, src source) *runningLoad {
 		r.policy, r.err = l.load(limited, src)
 		var wrong *luaapi.Mistakes
 		if r.err != nil && !errors.As(r.err, &wrong) && errors.Is(limited.Err(), context.DeadlineExceeded) {
-			text := fmt.Sprintf("has not loaded within %v: look for an endless loop", loadTimeout)
+			text := fmt.Sprintf("has not loaded within %v: look for an endless loop", src.timeout())
 			r.err = &luaapi.Mistakes{List: []luaapi.Mistake{{File: src.path, Text: text}}}
 		}
 	}()

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"luavs/checks/check"
 	"luavs/engine/model"
 )
 
 // polledFacts are what [Set.OpenProblems] needs of the active policies. They never change.
 type polledFacts struct {
 	certificates map[string]*x509.Certificate // of clients, by path
-	unsaved      []model.Problem
+	problems     []model.Problem
 }
 
 // OpenProblems returns what is wrong with the policy files and their certificates. It does not wait for a running reload.
@@ -26,7 +27,7 @@ func (s *Set) OpenProblems(now time.Time) []model.Problem {
 	if facts == nil {
 		return all
 	}
-	all = append(all, facts.unsaved...)
+	all = append(all, facts.problems...)
 	for _, path := range slices.Sorted(maps.Keys(facts.certificates)) {
 		c := facts.certificates[path]
 		all = append(all, model.ExpiryProblems(model.ProblemCertificateExpiring, "the certificate "+path, c.NotBefore, c.NotAfter, now)...)
@@ -59,7 +60,13 @@ func (s *Set) pollFacts() {
 		if err := s.unsaved[file]; err != nil {
 			p := model.NewProblem(model.ProblemPolicyUnsaved, "a restart cannot fall back on this version: "+err.Error())
 			p.Policy = file
-			facts.unsaved = append(facts.unsaved, p)
+			facts.problems = append(facts.problems, p)
+		}
+		for _, err := range s.active[file].src.credentials.Problems() {
+			text := check.OneLine(err.Error())
+			p := model.NewProblem(model.ProblemPrerequisiteMissing, text).About(text)
+			p.Policy = file
+			facts.problems = append(facts.problems, p)
 		}
 	}
 	s.polledFacts.Store(facts)

@@ -123,7 +123,7 @@ func (s *Set) newDraft(ctx context.Context) *draft {
 // that another user could have deleted.
 func (s *Set) missing(files []string, failed map[string]error) (missing []string) {
 	for file := range s.active {
-		if failed[file] != nil || failed[filepath.Dir(file)] != nil || containsFile(files, file) {
+		if (scan{files: files, failed: failed}).mayHave(file) {
 			continue
 		}
 		if err := trust.File(filepath.Dir(file)); err != nil {
@@ -160,6 +160,7 @@ func (s *Set) changed(d *draft, all bool) (changed []source) {
 		case !all && isRejected && !rejected.isDue():
 			d.failed[file] = rejected.err
 		default:
+			src.credentials = s.credentialsFor(src)
 			changed = append(changed, src)
 		}
 	}

@@ -80,9 +80,10 @@ func (p *Policy) pause(now time.Time) time.Duration {
 // restart loads the text of a policy again, in a new VM. The state of its servers is handed
 // over as in a reload.
 func (s *Set) restart(ctx context.Context, file string, old *Policy, why error) error {
-	limited, cancel := context.WithTimeout(ctx, loadTimeout)
+	src := old.src.proven()
+	limited, cancel := context.WithTimeout(ctx, src.timeout())
 	defer cancel()
-	fresh, err := s.load(limited, old.src)
+	fresh, err := s.load(limited, src)
 	if err != nil {
 		return err
 	}

@@ -47,6 +47,7 @@ type Set struct {
 	lastFingerprint map[string]string        // state of the files at the last reload
 	watcher         *watcher
 	ignoresChanges  bool
+	isStarting      bool  // Start has not returned
 	snapshot        *scan // nil: scans read the disk
 
 	onChange     func()               // nil: no callback
@@ -76,12 +77,14 @@ func New(paths []string, e *engine.Engine, o luaapi.Options) *Set {
 
 // Start loads the policies and activates those without mistakes, as at a reload. A file with a
 // mistake continues with its last good version of an earlier run, if there is one. Services that
-// only policies of an earlier run declared are removed. If nothing can be activated, the error has
+// only policies of an earlier run declared are removed. Unusable credential files do not prevent a start. If nothing can be activated, the error has
 // all mistakes.
 func (s *Set) Start(ctx context.Context) error {
+	s.isStarting = true
+	defer func() { s.isStarting = false }()
 	s.recall()
 	d := s.update(ctx, true)
-	for len(s.active) == 0 && awaitSlow(ctx, d.err()) {
+	for len(s.active) == 0 && s.loads.awaitAny(ctx) {
 		d = s.update(ctx, false)
 	}
 	if ctx.Err() != nil {
@@ -92,6 +95,7 @@ func (s *Set) Start(ctx context.Context) error {
 	}
 	s.forgetRemoved()
 	s.report(d)
+	s.pollFacts()
 	return nil
 }
 

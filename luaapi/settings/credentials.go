@@ -9,6 +9,7 @@ import (
 	"luavs/checks/credential"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/credentials"
 )
 
 // FileSuffix makes the name of a secret's field that of the field with its file.
@@ -37,7 +38,11 @@ func ReadSecret(f *args.Fields, name string) (inline string, file credential.Sec
 		file.Optional = h.World != nil // a test needs no secret, and runs where it is not
 	}
 	if h == nil || h.Loading.Load() {
-		_, err := file.Or("")
+		credentials.Note(f.State(), credentials.File{Path: path, IsSecret: true})
+		_, err := credentials.Require(f.State(), path, func() error {
+			_, err := file.Or("")
+			return err
+		})
 		NoteSettings(f, err)
 	}
 	return "", file

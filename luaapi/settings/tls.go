@@ -2,6 +2,8 @@ package settings
 
 import (
 	"crypto/tls"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"luavs/checks/tlsclient"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/credentials"
 	"luavs/luaapi/vm"
 )
 
@@ -31,6 +34,10 @@ func ReadTLSSettings(f *args.Fields) checks.TLSSettings {
 // declarations, and reads the files too, because their content is part of a check's identity.
 func ReadTrust(f *args.Fields) checks.TLSSettings {
 	set := ReadTrustFields(f)
+	if excuseFiles(f, set) {
+		set.AwaitsFiles = true
+		return set
+	}
 	set.RootCAs = loadPEM(f, "roots", set.RootCAs, &set.Files.RootCAs)
 	set.Certificate = loadPEM(f, "certificate", set.Certificate, &set.Files.Certificate)
 	set.Key = loadPEM(f, "key", set.Key, &set.Files.Key)
@@ -40,6 +47,29 @@ func ReadTrust(f *args.Fields) checks.TLSSettings {
 		vm.Of(f.State()).Undo().Add(func() { h.TLS.Retract(files) })
 	}
 	return set
+}
+
+// excuseFiles reports whether the TLS files of a declaration are unusable, and the policy is to run without them.
+func excuseFiles(f *args.Fields, set checks.TLSSettings) bool {
+	paths := []string{set.Files.RootCAs, set.Files.Certificate, set.Files.Key}
+	paths = slices.DeleteFunc(paths, func(path string) bool { return path == "" })
+	key := strings.Join(paths, " and ")
+	if key == "" || !credentials.Excuses(f.State(), key) {
+		return false
+	}
+	files := checks.TLSSettings{RootCAs: set.RootCAs, Certificate: set.Certificate, Key: set.Key, Files: set.Files}
+	verify := func() error {
+		if err := tlsclient.Mistakes(files); err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+		return nil
+	}
+	// Files that are usable now are not required here, because the policy's TLS cache reports if they break later.
+	if verify() == nil {
+		return false
+	}
+	isExcused, _ := credentials.Require(f.State(), key, verify)
+	return isExcused
 }
 
 // TrustFields are the names of the fields that [ReadTrustFields] reads.
@@ -74,6 +104,11 @@ func readPEM(f *args.Fields, name string) (text []byte, path string) {
 	case host.IsSimulated(f.State()):
 		return nil, "" // a test needs none, and runs where the keys are not
 	}
+	hasKey := name == "key"
+	if name == "certificate" {
+		hasKey = !f.Has("key")
+	}
+	credentials.Note(f.State(), credentials.File{Path: value, IsSecret: hasKey})
 	return nil, value
 }
 

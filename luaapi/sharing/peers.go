@@ -8,6 +8,7 @@ import (
 	"luavs/engine/share"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/credentials"
 )
 
 const (
@@ -75,7 +76,9 @@ func checkSecret(f *args.Fields, c share.Connection) {
 	if h != nil && h.World != nil {
 		return // a test needs no secret, and runs where it is not
 	}
-	if err := share.CheckSecret(c.SecretFile); err != nil {
+	credentials.Note(f.State(), credentials.File{Path: c.SecretFile, IsSecret: true})
+	_, err := credentials.Require(f.State(), c.SecretFile, func() error { return share.CheckSecret(c.SecretFile) })
+	if err != nil {
 		f.Mistake("secret_file", "%v", err)
 	}
 }

@@ -10,8 +10,11 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks/tlsclient"
 	"luavs/engine/share"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/credentials"
+	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
 )
 
@@ -72,8 +75,7 @@ func readEndpoints(f *args.Fields) []string {
 }
 
 func checkSecurity(f *args.Fields, c share.Connection) {
-	_, err := c.TLS.Config()
-	settings.NoteSettings(f, err)
+	settings.NoteSettings(f, tlsclient.Mistakes(c.TLS))
 	const risk = "anyone who can write to etcd can take servers out and add their own. To accept that, set insecure = true"
 	plain := strings.Contains(strings.Join(c.Endpoints, " "), "http://")
 	switch insecure := f.Bool("insecure", false); {
@@ -93,13 +95,23 @@ func checkSecurity(f *args.Fields, c share.Connection) {
 	}
 }
 
-// ReadFlags reads the values of --share, each FIELD=VALUE. It returns nil if there are none.
+// ReadFlags reads the values of --share, each FIELD=VALUE. It returns nil if there are none. If nothing is wrong but
+// a credential file, it returns the settings together with the error, so that a daemon can start with them.
 func ReadFlags(values []string) (*share.Spec, error) {
 	if len(values) == 0 {
 		return nil, nil
 	}
+	spec, err := readFlags(values, credentials.Succeeding(nil))
+	if err != nil {
+		spec, _ = readFlags(values, credentials.ExcusingAll())
+	}
+	return spec, err
+}
+
+func readFlags(values []string, files *credentials.List) (*share.Spec, error) {
 	L := lua.NewState(lua.Options{SkipOpenLibs: true})
 	defer L.Close()
+	files.Bind(L, new(undo.Log))
 	table := L.NewTable()
 	for _, text := range values {
 		if err := setField(L, table, text); err != nil {

@@ -20,13 +20,19 @@ const nobody = "nobody"
 
 // allowFlags returns the flags for what policies may use on the machine.
 func allowFlags(allowed *luaapi.Permissions) []cli.Flag {
-	return allowFlagsWith(allowed, func(_ string, err error) error { return err })
+	return allowFlagsWith(allowed, refuseAbsent, refuseAbsent)
 }
 
-// An absenceRule decides whether it is an error that this machine lacks a directory or user for programs.
+// An absenceRule decides whether it is an error that this machine lacks a directory or user.
 type absenceRule func(what string, cause error) error
 
-func allowFlagsWith(allowed *luaapi.Permissions, absent absenceRule) []cli.Flag {
+func refuseAbsent(_ string, cause error) error { return cause }
+
+// acceptAbsent is for the daemon, which starts anyway and reports a problem.
+func acceptAbsent(string, error) error { return nil }
+
+// allowFlagsWith takes one rule for the directories and users of programs, and one for the directories of files.
+func allowFlagsWith(allowed *luaapi.Permissions, absent, absentFiles absenceRule) []cli.Flag {
 	return []cli.Flag{
 		allowExecFlag{funcFlag("allow-exec", "let policies run programs; with =DIR, only those in that directory (repeatable)", func(value string) error {
 			return allowPrograms(&allowed.Programs, value, absent)
@@ -39,7 +45,7 @@ func allowFlagsWith(allowed *luaapi.Permissions, absent absenceRule) []cli.Flag 
 			return nil
 		}),
 		funcFlag("allow-files", "let policies read files in `DIR` and below (repeatable)", func(dir string) error {
-			if err := checkDir(dir); err != nil {
+			if err := absentFiles.checkDir(dir); err != nil {
 				return err
 			}
 			return allowed.AddFolder(dir)
@@ -64,7 +70,7 @@ func (absent absenceRule) checkUser(name string) error {
 
 func (absent absenceRule) checkDir(path string) error {
 	err := checkDir(path)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return absent("the directory "+path, err)
 	}
 	return err

@@ -42,7 +42,7 @@ func checkCommand() command {
 		flags: append([]cli.Flag{
 			dataplaneFlag(&o.dataplane),
 			shareFlag(&o.share),
-		}, allowFlagsWith(&o.allowed, o.noteAbsent)...),
+		}, allowFlagsWith(&o.allowed, o.noteAbsent, refuseAbsent)...),
 		run: o.run,
 	}
 }
@@ -76,6 +76,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: allowed, Share: spec}, env)
 	defer closePolicies(policies)
 	ownership.print(env.Err, policies)
+	warnOfAccess(env.Err, ownership.daemon, neededFiles(paths, policies, spec))
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func runCommand() command {
 			textFlag("proxy-protocol", &c.ProxyProtocol, "with --dataplane proxy: PROXY protocol `VERSION` to send to servers: v1, v2 or none"),
 			shareFlag(&o.share),
 			funcFlag("director", "`NAME` of this director in a cluster (default: the host name)", o.setDirector),
-		}, allowFlags(&o.allowed)...),
+		}, allowFlagsWith(&o.allowed, acceptAbsent, acceptAbsent)...),
 		run: o.run,
 	}
 }
@@ -70,8 +70,9 @@ func (o *runOptions) run(paths []string, env Env) error {
 	if err := o.config.API.Validate(); err != nil {
 		return usagef("run: %v", err)
 	}
+	// Settings that come with an error lack only a credential file, which the daemon reports as a problem.
 	spec, err := sharing.ReadFlags(o.share)
-	if err != nil {
+	if err != nil && spec == nil {
 		return err
 	}
 	host, _ := os.Hostname()

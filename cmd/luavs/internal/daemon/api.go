@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"luavs/checks/credential"
-	"luavs/engine/admin"
 	"luavs/engine/model"
 )
 
@@ -41,37 +39,33 @@ func (c APIConfig) Validate() error {
 	return nil
 }
 
-// An apiPort is the listener of the API. Its zero value serves nothing.
+// An apiPort has the address and the certificate of the API. Its zero value has no problems.
 type apiPort struct {
-	listener net.Listener
+	addr netip.AddrPort
 
 	// pair is the certificate with its key. It is nil if the API uses plain HTTP.
 	pair *credential.Pair
 }
 
-// openAPI starts to listen for the API, if it is enabled.
-func openAPI(c APIConfig) (port apiPort, err error) {
-	if err := c.Validate(); err != nil {
-		return port, err
-	}
-	if !c.Addr.IsValid() {
-		return port, nil
-	}
+func newAPIPort(c APIConfig) apiPort {
+	a := apiPort{addr: c.Addr}
 	if c.Certificate != "" {
-		port.pair, err = credential.NewPair(credential.PEM{Path: c.Certificate}, credential.PEM{Path: c.Key})
-		if err != nil {
-			// The error begins with "certificate" or "key", so the prefix completes the name of the flag.
-			return port, fmt.Errorf("--api-%w", err)
-		}
+		// A pair follows its files even if they are invalid now, which listen then reports.
+		a.pair, _ = credential.NewPair(credential.PEM{Path: c.Certificate}, credential.PEM{Path: c.Key})
 	}
-	port.listener, err = net.Listen("tcp", c.Addr.String())
-	if err != nil {
-		return port, fmt.Errorf("API address: %w; choose another with --api", err)
+	return a
+}
+
+// listen opens the port, unless its certificate has never been valid.
+func (a apiPort) listen() (net.Listener, error) {
+	if a.pair == nil {
+		return net.Listen("tcp", a.addr.String())
 	}
-	if port.pair != nil {
-		port.listener = tls.NewListener(port.listener, &tls.Config{GetCertificate: port.certificate})
+	if current, err := a.pair.Current(); current == nil {
+		// The error begins with "certificate" or "key", so the prefix completes the name of the flag.
+		return nil, fmt.Errorf("--api-%w", err)
 	}
-	return port, nil
+	return tls.Listen("tcp", a.addr.String(), &tls.Config{GetCertificate: a.certificate})
 }
 
 // certificate returns the last valid certificate. [apiPort.problems] reports files that cannot be used.
@@ -86,6 +80,10 @@ func (a apiPort) problems(now time.Time) (all []model.Problem) {
 		return nil
 	}
 	current, reloadErr := a.pair.Current()
+	if current == nil {
+		// The port itself reports that it has no certificate.
+		return nil
+	}
 	if reloadErr != nil {
 		text := fmt.Sprintf("--api-%v; the API keeps its previous certificate", reloadErr)
 		all = append(all, model.NewProblem(model.ProblemTLSFilesInvalid, text).About(text))
@@ -96,11 +94,4 @@ func (a apiPort) problems(now time.Time) (all []model.Problem) {
 		all = append(all, expiry...)
 	}
 	return all
-}
-
-func (a apiPort) serve(ctx context.Context, server *admin.Server) error {
-	if a.listener == nil {
-		return nil
-	}
-	return server.ServeAPI(ctx, a.listener)
 }

@@ -7,10 +7,18 @@ import "luavs/engine/admin"
 func (p *process) openKeys() *admin.Keys {
 	saved := p.store.Records("dashboard")
 	switch {
-	case p.dashboard.listener != nil:
-		return admin.NewKeys("http://"+p.dashboard.listener.Addr().String()+"/", saved)
-	case p.api.listener != nil:
+	case p.ports.dashboard != nil:
+		return admin.NewKeys("http://"+p.dashboardAddr()+"/", saved)
+	case p.ports.api != nil:
 		return admin.NewKeysWithoutDashboard(saved)
 	}
 	return nil
+}
+
+// dashboardAddr returns the address of the dashboard. The listener knows it better than the flag, whose port may be 0.
+func (p *process) dashboardAddr() string {
+	if l := p.ports.dashboard.listener; l != nil {
+		return l.Addr().String()
+	}
+	return p.config.Dashboard.Addr.String()
 }

@@ -79,23 +79,23 @@ func (m metricsSource) ofServices(all status.Stream) ([]metrics.Family, error) {
 	return slices.Concat(problems.metrics(), figures.metrics()), err
 }
 
-// listenMetrics listens on the address of --metrics. It returns nil if that is empty.
-func listenMetrics(address string) (net.Listener, error) {
+// validateMetricsAddr returns an error for an address that can never work. An empty one disables the port.
+func validateMetricsAddr(address string) error {
 	if address == "" {
-		return nil, nil
-	}
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("metrics address: %w; choose another with --metrics", err)
-	}
-	return l, nil
-}
-
-// serve responds to scrapes until ctx is cancelled. It returns immediately if l is nil.
-func (m metricsSource) serve(ctx context.Context, l net.Listener) error {
-	if l == nil {
 		return nil
 	}
+	_, port, err := net.SplitHostPort(address)
+	if err == nil {
+		_, err = net.LookupPort("tcp", port)
+	}
+	if err != nil {
+		return fmt.Errorf("metrics address: %w; choose another with --metrics", err)
+	}
+	return nil
+}
+
+// serve responds to scrapes until ctx is cancelled.
+func (m metricsSource) serve(ctx context.Context, l net.Listener) error {
 	return admin.ServeMetrics(ctx, l, m.collect)
 }
 

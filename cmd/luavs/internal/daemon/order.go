@@ -31,7 +31,7 @@ func (p *process) order(ctx context.Context, o engine.Order) ([]engine.Ordered, 
 	if err != nil && len(servers) == 0 {
 		return nil, err
 	}
-	warning := p.unsaved.save(ctx, p.store, o)
+	warning := cmp.Or(p.unsaved.save(ctx, p.store, o), p.stateFailure)
 	for i := range servers {
 		servers[i].Warning = joinNonEmpty("\n", servers[i].Warning, warning)
 	}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,11 +18,12 @@ func (p *process) ownProblems(now time.Time) []model.Problem {
 	return slices.Concat(
 		p.policies.OpenProblems(now),
 		model.ProblemIf(model.ProblemStateLost, p.store.Loss()),
-		model.ProblemIf(model.ProblemStateUnwritable, p.store.Problem()),
+		model.ProblemIf(model.ProblemStateUnwritable, cmp.Or(p.stateFailure, p.store.Problem())),
 		p.unsaved.problems(p.store),
 		p.api.problems(now),
 		p.keys.Problems(now),
-		p.dashboard.problems,
+		p.ports.problems(),
+		p.prerequisites.problems(),
 		p.diagnoser.Problems(),
 	)
 }

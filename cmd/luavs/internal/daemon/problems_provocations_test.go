@@ -289,8 +289,10 @@ var provocations = map[model.ProblemName]provocation{
 	model.ProblemDashboardFailed: {
 		needsStateDir: true,
 		begin: func(r *rig) {
-			config := DashboardConfig{Addr: r.kernel.takenAddr}
-			r.prepare = func(p *process) { p.dashboard = openDashboard(config, p.log) }
+			r.prepare = func(p *process) {
+				p.config.Dashboard.Addr = r.kernel.takenAddr
+				p.openOptionalPorts()
+			}
 			r.restart(healthyShop)
 		},
 		end: func(r *rig) {
@@ -298,6 +300,10 @@ var provocations = map[model.ProblemName]provocation{
 			r.restart(healthyShop)
 		},
 	},
+	model.ProblemListenerFailed: injectProblem(model.ProblemListenerFailed,
+		"cmd/luavs/internal/daemon/start_test.go TestADirectorStartsWithWhatItHas"),
+	model.ProblemPrerequisiteMissing: injectProblem(model.ProblemPrerequisiteMissing,
+		"cmd/luavs/internal/daemon/start_test.go TestARunningDirectorReportsWhatItsNextStartWouldLack"),
 	model.ProblemDiagnosisFailed: injectProblem(model.ProblemDiagnosisFailed,
 		"cmd/luavs/internal/watch/problems_test.go TestAnUnreadableConnectionTableIsAProblem"),
 	forwardingOff: {

@@ -120,11 +120,10 @@ type rig struct {
 func (r *rig) start() {
 	store := r.openStore()
 	p := &process{
-		config:    Config{Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second},
-		log:       discardLog,
-		store:     store,
-		dashboard: &dashboardPort{},
-		keys:      admin.NewKeysWithoutDashboard(store.Records("dashboard")),
+		config: Config{Dataplane: Memory, PathMarks: checkpath.PathMarks, Resync: 5 * time.Second},
+		log:    discardLog,
+		store:  store,
+		keys:   admin.NewKeysWithoutDashboard(store.Records("dashboard")),
 	}
 	r.process = p
 	if r.prepare != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"os/signal"
 	"sync"
@@ -51,16 +50,15 @@ type process struct {
 	// unsaved tracks the operator commands that are in effect but have not reached the disk.
 	unsaved unsavedCommands
 
-	adminListener net.Listener
-	groupSockets  []groupSocket
-	dashboard     *dashboardPort
+	// stateFailure says why the store is only in memory although --state names a directory. It is usually empty.
+	stateFailure string
+
+	ports         ports
 	api           apiPort
+	prerequisites prerequisites
 
 	// keys is nil if the daemon serves neither the dashboard nor the API.
 	keys *admin.Keys
-
-	// metricsListener is nil without --metrics.
-	metricsListener net.Listener
 
 	// customMetrics has the metrics that policies define.
 	customMetrics *metrics.Registry

@@ -12,7 +12,6 @@ import (
 	"luavs/cmd/luavs/internal/watch"
 	"luavs/cmd/luavs/tuning"
 	"luavs/engine"
-	"luavs/engine/admin"
 	"luavs/engine/metrics"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
@@ -52,12 +51,8 @@ func Run(ctx context.Context, c Config) error {
 	defer release()
 
 	p := &process{config: c, log: log, readyPipe: readyPipe, supervisor: newSupervisor(log)}
-	p.adminListener, err = admin.Listen(c.Socket)
-	if err != nil {
-		return err
-	}
 	if err := p.open(); err != nil {
-		return errors.Join(err, p.adminListener.Close())
+		return err
 	}
 	p.assemble(kernel)
 
@@ -76,25 +71,20 @@ func Run(ctx context.Context, c Config) error {
 	return nil
 }
 
-// open opens the optional listeners and the state file.
-func (p *process) open() (err error) {
-	p.groupSockets, err = listenGroups(p.config)
-	if err != nil {
+// open opens the ports and the saved state. Clients can be served without any of them, so it fails only for a flag that
+// can never work, or if another daemon is using the admin socket or the state.
+func (p *process) open() error {
+	if err := errors.Join(p.config.API.Validate(), validateMetricsAddr(p.config.MetricsAddr)); err != nil {
 		return err
 	}
-	p.metricsListener, err = listenMetrics(p.config.MetricsAddr)
-	if err != nil {
+	if err := p.openAdminSocket(); err != nil {
 		return err
 	}
-	p.api, err = openAPI(p.config.API)
-	if err != nil {
+	if err := p.openState(); err != nil {
+		p.ports.admin.close()
 		return err
 	}
-	p.store, err = openState(p.config.StateDir, p.config.Dataplane, p.log)
-	if err != nil {
-		return err
-	}
-	p.dashboard = openDashboard(p.config.Dashboard, p.log)
+	p.openOptionalPorts()
 	p.keys = p.openKeys()
 	return nil
 }

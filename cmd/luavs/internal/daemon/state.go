@@ -2,7 +2,9 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"syscall"
 	"time"
 
 	"luavs/engine/journal"
@@ -29,15 +31,38 @@ const (
 	Flush ExitAction = "flush"
 )
 
-// openState opens the directory of --state. The data planes other than the kernel save nothing by default.
-func openState(dir string, dataplane Dataplane, log *slog.Logger) (*state.Store, error) {
-	if dir == "" && dataplane == Kernel {
-		dir = DefaultStateDir
+// stateDir returns the directory that a value of --state stands for, or an empty string if nothing is saved. That is the
+// default for the data planes other than the kernel.
+func stateDir(flag string, dataplane Dataplane) string {
+	switch {
+	case flag == noState:
+		return ""
+	case flag == "" && dataplane == Kernel:
+		return DefaultStateDir
 	}
-	if dir == "" || dir == noState {
-		return state.Volatile(), nil
+	return flag
+}
+
+// openState opens the saved state, and returns an error only if another process is using it. If the state cannot be
+// read, the daemon runs without it and leaves its files alone, so that a later start can still use them.
+func (p *process) openState() error {
+	p.store = state.Volatile()
+	dir := stateDir(p.config.StateDir, p.config.Dataplane)
+	if dir == "" {
+		return nil
 	}
-	return state.Open(dir, log)
+	store, err := state.Open(dir, p.log)
+	switch {
+	case err == nil:
+		p.store = store
+	case errors.Is(err, syscall.EWOULDBLOCK):
+		return err
+	default:
+		p.log.Error("cannot open the saved state; running without it", "err", err)
+		p.stateFailure = "the saved state is not in use, so earlier drains are not in effect and nothing is saved " +
+			"until a restart: " + err.Error()
+	}
+	return nil
 }
 
 // startSaving runs the store in the background. The returned function stops it, and waits at most lastWriteTimeout for

@@ -116,26 +116,19 @@ func (p *process) controlTasks() []task {
 	}
 	server := p.newAdminServer(collector)
 
-	tasks := []task{
-		func(ctx context.Context) error { return server.Serve(ctx, p.adminListener) },
-		func(ctx context.Context) error { return p.dashboard.serve(ctx, server) },
-		func(ctx context.Context) error { return p.api.serve(ctx, server) },
-		func(ctx context.Context) error { return collector.serve(ctx, p.metricsListener) },
-		func(ctx context.Context) error { return p.supervisor.watch(ctx, p.engine.Pass) },
+	return append(p.portTasks(server, collector),
+		withoutError(func(ctx context.Context) { p.prerequisites.run(ctx, p.config) }),
 		p.reloadOnHangup,
 		p.awaitHandOver,
-	}
-	for _, socket := range p.groupSockets {
-		serve := func(ctx context.Context) error { return server.ServeGroup(ctx, socket.listener, socket.part) }
-		tasks = append(tasks, serve)
-	}
-	return tasks
+	)
 }
 
 // activeTasks returns the tasks that start once the policies are active.
 func (p *process) activeTasks() []task {
 	tasks := []task{
 		p.takeOver,
+		// The first message arms the watchdog, which must not cut off a slow start.
+		func(ctx context.Context) error { return p.supervisor.watch(ctx, p.engine.Pass) },
 		withoutError(func(ctx context.Context) { p.tuner.Run(ctx) }),
 	}
 	if p.config.Dataplane == Kernel {

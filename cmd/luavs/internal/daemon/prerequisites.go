@@ -1,0 +1,124 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/user"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"luavs/checks/check"
+	"luavs/engine/model"
+	"luavs/engine/share"
+)
+
+// prerequisites watches what the flags of the daemon name. The daemon has read or opened much of that once, and would
+// otherwise notice a loss only at its next start. The credential files of policies are watched by package reload.
+type prerequisites struct {
+	missing atomic.Pointer[[]model.Problem]
+}
+
+// run examines the prerequisites until ctx is cancelled. It has a task of its own, because a disk can be slow.
+func (w *prerequisites) run(ctx context.Context, c Config) {
+	for {
+		var all []model.Problem
+		for _, text := range missingPrerequisites(c) {
+			all = append(all, model.NewProblem(model.ProblemPrerequisiteMissing, text).About(text))
+		}
+		w.missing.Store(&all)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(retryInterval):
+		}
+	}
+}
+
+func (w *prerequisites) problems() []model.Problem {
+	if all := w.missing.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// missingPrerequisites describes what a start with these settings would lack.
+func missingPrerequisites(c Config) (all []string) {
+	note := func(flag string, err error) {
+		if err != nil {
+			all = append(all, flag+": "+check.OneLine(err.Error()))
+		}
+	}
+	for _, dir := range c.Allow.Folders {
+		note("--allow-files", verifyExists(dir))
+	}
+	for _, dir := range c.Allow.Programs.Folders {
+		note("--allow-exec", verifyExists(dir))
+	}
+	if c.Allow.Programs.Allowed {
+		for _, name := range c.Allow.Programs.Users {
+			_, err := user.Lookup(name)
+			note("--exec-user", err)
+		}
+	}
+	note("--status-group", verifyGroup(c.StatusGroup))
+	note("--report-group", verifyGroup(c.ReportGroup))
+	note("--share", verifyShare(c.Share))
+	note("--state", verifyState(stateDir(c.StateDir, c.Dataplane)))
+	return slices.Compact(all)
+}
+
+func verifyExists(path string) error {
+	_, err := os.Stat(path)
+	return err
+}
+
+func verifyGroup(name string) error {
+	if name == "" {
+		return nil
+	}
+	_, err := user.LookupGroup(name)
+	return err
+}
+
+// verifyShare reads the credential files of the settings, which may be nil.
+func verifyShare(spec *share.Spec) error {
+	switch {
+	case spec == nil:
+		return nil
+	case spec.SecretFile != "":
+		return share.CheckSecret(spec.SecretFile)
+	case spec.TLS.AwaitsFiles:
+		// Package reload reports TLS files that were usable at the start.
+		if _, err := spec.TLS.Config(); err != nil {
+			return err
+		}
+	}
+	_, err := spec.PasswordFile.Or("")
+	return err
+}
+
+// verifyState returns an error if the daemon could not read or replace its saved state. A missing file is no error
+// here, because the store reports or repairs that itself.
+func verifyState(dir string) error {
+	if dir == "" {
+		return nil
+	}
+	for _, need := range []struct {
+		name string
+		mode uint32
+	}{{".", unix.W_OK | unix.X_OK}, {"lock", unix.R_OK}, {"key", unix.R_OK}, {"state.db", unix.R_OK}} {
+		path := filepath.Join(dir, need.name)
+		err := unix.Access(path, need.mode)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	return nil
+}
