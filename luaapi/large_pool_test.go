@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/ipvs"
@@ -17,6 +18,7 @@ func TestBuiltInPoliciesDecideForTheLargestList(t *testing.T) { decideForLargePo
 
 // A policy may declare this many servers.
 func TestExtendedBuiltInPoliciesDecideForTheLargestPool(t *testing.T) {
+	servertest.Extended(t)
 	decideForLargePools(t, 100_000)
 }
 
