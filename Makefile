@@ -211,13 +211,9 @@ unit: ## the tests that make race leaves out
 
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=3000 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 
-# End-to-end tests put directors, servers and clients on the one CPU of User Mode Linux. At its own speed they would miss
-# timeouts: a daemon needs a second or more to start there, so a VRRP backup can take over from a master that only restarts.
-FAST_GUEST := LUAVS_KERNEL_SPEED=4
-
 kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
 	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel)))
-	@LUAVS_KERNELS=$$(nproc) $(FAST_GUEST) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E)
+	@LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E)
 
 lua51: ## 40,000 random programs here and in lua5.1, which must do the same (unit: 2,000)
 	go test -count=1 -timeout 30m -run TestRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
@@ -234,6 +230,9 @@ MUTATE := engine/internal/rotation engine/plan engine/server engine/model engine
 
 mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=engine/plan: of one)
 	@.ci/mutate $(GREMLINS) $(MUTATE)
+
+# These report times by the clock of the guest, which must not make its CPU seem faster than it is.
+bench-failover bench-ipvs bench-loss bench-reload: export LUAVS_KERNEL_SPEED := 1
 
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
@@ -264,7 +263,7 @@ bench-scale: ## time and memory of commands with 1,000 and 10,000 virtual server
 
 bench-share: ## ten directors with 100,000 servers by simulation (5 GB), then faults with a real etcd (ten minutes)
 	go test -count=1 -v -timeout 30m -run TenDirectors ./engine/share -targets 100000
-	$(FAST_GUEST) LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
+	LUAVS_KERNEL_TIMEOUT=1500 go test -count=1 -v -timeout 30m -tags kernel,soak -run KernelShare -exec '"$(KERNELEXEC)"' $(E2E)
 
 soak: ## the daemon with 10,000 checks a second for an hour (LUAVS_SOAK=5m: shorter)
 	go test -count=1 -tags soak -run Soak -v -timeout 24h $(E2E)

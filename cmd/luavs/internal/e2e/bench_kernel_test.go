@@ -22,7 +22,7 @@ import (
 // of each program, and their ratio. The time is the slope between many and few checks a second, so the
 // other work of the programs does not count.
 //
-//	CGO_ENABLED=0 LUAVS_KERNEL_TIMEOUT=600 go test -tags kernel -run '^$' -bench KernelCheckers -benchtime 1x -exec $PWD/ipvs/testdata/kernelexec ./cmd/luavs/
+//	CGO_ENABLED=0 LUAVS_KERNEL_SPEED=1 LUAVS_KERNEL_TIMEOUT=600 go test -tags kernel -run '^$' -bench KernelCheckers -benchtime 1x -exec $PWD/ipvs/testdata/kernelexec ./cmd/luavs/
 func BenchmarkKernelCheckers(b *testing.B) {
 	for _, kind := range []string{"tcp", "http"} {
 		b.Run(kind, func(b *testing.B) {

@@ -19,7 +19,7 @@ import (
 // with check.lua. It reports the processor time of one check, including the programs it starts, and
 // their ratio. The time is the slope between many and few checks a second.
 //
-//	CGO_ENABLED=0 go test -tags kernel -run '^$' -bench KernelMiscCheck -benchtime 1x -exec $PWD/ipvs/testdata/kernelexec ./cmd/luavs/
+//	CGO_ENABLED=0 LUAVS_KERNEL_SPEED=1 go test -tags kernel -run '^$' -bench KernelMiscCheck -benchtime 1x -exec $PWD/ipvs/testdata/kernelexec ./cmd/luavs/
 //
 // In User Mode Linux, forks and system calls take longer than on real hardware.
 func BenchmarkKernelMiscCheck(b *testing.B) {
