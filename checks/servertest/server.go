@@ -128,7 +128,8 @@ func (s *Server) Start(debian, line string, ready func() error) {
 	}
 }
 
-// Listening returns nil once the server accepts connections. Pass it to Start.
+// Listening returns nil once the server accepts connections. Pass it to Start only if early clients wait until the
+// server is ready. If they would get an error or a timeout, pass a function that sends a request.
 func (s *Server) Listening() error {
 	c, err := net.Dial("tcp", s.Addr.String())
 	if err != nil {

@@ -20,7 +20,9 @@ func startEtcd(t *testing.T, addr netip.AddrPort) (etcdctl func(args ...string))
 	s := servertest.New(t, servertest.Root)
 	s.Addr = addr
 	s.Start("etcd-server", "/usr/bin/etcd --data-dir DIR/data --listen-client-urls http://ADDR --advertise-client-urls http://ADDR "+
-		fmt.Sprintf("--listen-peer-urls http://%v", servertest.Port(t)), s.Listening)
+		fmt.Sprintf("--listen-peer-urls http://%v", servertest.Port(t)), func() error {
+		return exec.Command("/usr/bin/etcdctl", "--endpoints", addr.String(), "endpoint", "health").Run()
+	})
 	etcdctl = func(args ...string) {
 		t.Helper()
 		args = append([]string{"--endpoints", addr.String(), "--dial-timeout", "1m", "--command-timeout", "1m"}, args...)
@@ -53,8 +55,8 @@ func (w etcdWatch) expect(t *testing.T, want string, reasons ...string) {
 		skipped(t, l, reasons...)
 	case err := <-w.ended:
 		t.Fatalf("the watch ended: %v", err)
-	case <-time.After(time.Minute):
-		t.Fatalf("no list within a minute, want %q", want)
+	case <-time.After(servertest.Patience):
+		t.Fatalf("no list, want %q", want)
 	}
 }
 

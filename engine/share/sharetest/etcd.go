@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"luavs/checks/servertest"
@@ -16,7 +17,10 @@ func Etcd(t testing.TB, scheme, flags string) string {
 	s := servertest.New(t, servertest.Root)
 	url := fmt.Sprintf("%s://%v", scheme, s.Addr)
 	s.Start("etcd-server", fmt.Sprintf("%s --data-dir DIR/data --listen-client-urls %s --advertise-client-urls %[2]s --listen-peer-urls http://%v %s",
-		etcdProgram(), url, servertest.Port(t), flags), s.Listening)
+		etcdProgram(), url, servertest.Port(t), flags), func() error {
+		// It listens before it has elected itself. Its log needs no certificate, as a request may.
+		return servertest.Want(strings.Contains(s.Output(), "ready to serve client requests"), "etcd has no leader yet")
+	})
 	return url
 }
 

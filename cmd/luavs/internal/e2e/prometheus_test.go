@@ -26,7 +26,10 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 	s.Write("alerts.yml", string(alerts))
 	s.Write("prometheus.yml", fmt.Sprintf(`{global: {scrape_interval: 1s, evaluation_interval: 1s}, rule_files: [alerts.yml],
   scrape_configs: [{job_name: luavs, static_configs: [{targets: ["%v"]}]}, {job_name: other, static_configs: [{targets: ["%v"]}]}]}`, addr, servertest.Port(t)))
-	s.Start("prometheus", "/usr/bin/prometheus --config.file DIR/prometheus.yml --storage.tsdb.path DIR/data --web.listen-address ADDR", s.Listening)
+	s.Start("prometheus", "/usr/bin/prometheus --config.file DIR/prometheus.yml --storage.tsdb.path DIR/data --web.listen-address ADDR", func() error {
+		// It listens before it has opened its database, and until then it responds to queries with an error.
+		return servertest.Want(strings.Contains(s.Output(), "Server is ready to receive web requests"), "Prometheus is starting")
+	})
 
 	var board struct {
 		Panels []struct {
