@@ -46,6 +46,7 @@ type Set struct {
 	unsaved         map[string]error         // by file: why its last good version is not saved
 	lastFingerprint map[string]string        // state of the files at the last reload
 	watcher         *watcher
+	pollEvery       time.Duration
 	ignoresChanges  bool
 	isStarting      bool  // Start has not returned
 	snapshot        *scan // nil: scans read the disk
@@ -66,7 +67,7 @@ func New(paths []string, e *engine.Engine, o luaapi.Options) *Set {
 		paths: paths, engine: e, options: o, log: o.Log, overMemory: newOverMemory(), inbox: newInbox(),
 		requests: make(chan func(context.Context)), done: make(chan struct{}),
 		active: map[string]*Policy{}, lastGood: map[string]source{}, rejected: map[string]*rejectedFile{}, failed: map[string]problem{},
-		unsaved: map[string]error{},
+		unsaved: map[string]error{}, pollEvery: pollEvery,
 	}
 	s.loads = newLoads(s.load)
 	if o.Share != nil {
@@ -112,7 +113,7 @@ func (s *Set) Run(ctx context.Context) error {
 	defer s.closeAll()
 	s.watcher = newWatcher(s.log)
 	defer s.watcher.close()
-	poll := time.NewTicker(pollEvery)
+	poll := time.NewTicker(s.pollEvery)
 	defer poll.Stop()
 	s.reload(ctx, false) // for what changed since Start, before there was a watch
 	for {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -22,8 +23,10 @@ func service(n, weight int) string {
 	return fmt.Sprintf("virtual_server '10.0.0.%d:80' { real_server '192.168.0.1:80' { weight = %d } }\n", n, weight)
 }
 
-func TestChangedFilesAreReloaded(t *testing.T) {
-	d := newTestbed(t, map[string]string{"web.lua": service(1, 1)}, "web.lua")
+func TestChangedFilesAreReloadedWithoutPolling(t *testing.T) {
+	d := prepareTestbed(t, map[string]string{"web.lua": service(1, 1)}, "web.lua")
+	d.neverPolls = true
+	must(t, d.start())
 	d.holds("1=1")
 	d.write("web.lua", service(1, 5))
 	d.holds("1=5")
@@ -311,7 +314,7 @@ on("reload", function() after("1h", function() end) sleep("1h") end)
 		select {
 		case <-collected:
 			n++
-		case <-time.After(time.Minute):
+		case <-time.After(servertest.Patience):
 			t.Fatalf("%d of %d policies were garbage collected", n, times)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -40,6 +41,9 @@ type testbed struct {
 	impatient bool
 
 	ignoresChanges bool
+
+	// neverPolls leaves it to the watcher to notice changes.
+	neverPolls bool
 }
 
 // newTestbed starts a Set for paths in a new directory with these files.
@@ -92,6 +96,9 @@ func (d *testbed) start() error {
 	d.set = New(d.paths, d.engine, luaapi.Options{Kernel: d.kernel, Log: log, Print: d.print, Store: store, Allow: d.allow})
 	if d.ignoresChanges {
 		d.set.IgnoreChanges()
+	}
+	if d.neverPolls {
+		d.set.pollEvery = math.MaxInt64
 	}
 	if !d.impatient {
 		d.set.loads.patience = loadTimeout

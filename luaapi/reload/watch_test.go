@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // The files change as editors, configuration management and Kubernetes change them. They do so
@@ -64,7 +66,7 @@ func TestWatcherNoticesChanges(t *testing.T) {
 				t.Helper()
 				select {
 				case <-w.changed():
-				case <-time.After(time.Minute):
+				case <-time.After(servertest.Patience):
 					t.Fatalf("no notification: %s", what)
 				}
 			}
