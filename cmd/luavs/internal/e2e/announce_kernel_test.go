@@ -12,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"luavs/docs"
 )
@@ -47,13 +46,17 @@ func TestExtendedKernelAnnounceByBIRD(t *testing.T) {
 	d := p.lb[0]
 	routed := func(want bool) {
 		t.Helper()
-		eventually(t, time.Minute, fmt.Sprint("the router has the route: ", want), func() bool {
+		eventually(t, fmt.Sprint("the router has the route: ", want), func() bool {
 			return (p.reached() != nil) == want && strings.Contains(p.sh("ip -n client route"), announcedVIP) == want
 		})
 	}
 	d.boot()
 	routed(true)
-	p.expect("restart", p.observe(12*time.Second, func() { d.signal(syscall.SIGTERM); d.boot() }), outcome{})
+	p.expect("restart", p.observe(0, func() {
+		d.signal(syscall.SIGTERM)
+		d.boot()
+		d.luavs.awaitResyncs(3) // an address that is not renewed has expired by then
+	}), outcome{})
 	p.stop("web1")
 	p.stop("web2")
 	routed(false)
@@ -111,10 +114,19 @@ func (s *ecmpSite) boot(d *director) {
 	d.luavs = s.watch(cmd, socket)
 }
 
-// awaitPaths waits until the router uses so many directors.
-func (s *ecmpSite) awaitPaths(want int, within time.Duration) {
+// stopAndWithdraw stops the daemon of a director. It must remove the VIP itself, and not leave that to its lifetime.
+func (s *ecmpSite) stopAndWithdraw(d *director) {
 	s.t.Helper()
-	eventually(s.t, within, fmt.Sprint("the router has ", want, " paths"), func() bool {
+	d.luavs.end()
+	if left := s.sh("ip -n %s addr show to %s", d.name, announcedVIP); left != "" {
+		s.t.Errorf("%s still has the VIP:\n%s", d.name, left)
+	}
+}
+
+// awaitPaths waits until the router uses so many directors.
+func (s *ecmpSite) awaitPaths(want int) {
+	s.t.Helper()
+	eventually(s.t, fmt.Sprint("the router has ", want, " paths"), func() bool {
 		return strings.Count(s.sh("ip -n router route show %s", announcedVIP), " via ") == want
 	})
 }
@@ -125,7 +137,7 @@ func (s *ecmpSite) survivors(clients int, change func()) (alive int) {
 	var all []net.Conn
 	for range clients {
 		s.clients++
-		dial := s.dialWith("client", &net.Dialer{Timeout: soon, LocalAddr: &net.TCPAddr{IP: net.IPv4(198, 51, 100, byte(s.clients))}})
+		dial := s.dialWith("client", &net.Dialer{Timeout: clientTimeout, LocalAddr: &net.TCPAddr{IP: net.IPv4(198, 51, 100, byte(s.clients))}})
 		c, err := dial(s.t.Context(), "tcp", announcedVIP+":80")
 		if err != nil || !isAlive(c) {
 			s.t.Fatal("the client is not served:", err)
@@ -157,20 +169,19 @@ func (s *ecmpSite) moveConnections() {
 	first, last := s.lb[0], s.lb[2]
 	s.boot(first)
 	s.boot(s.lb[1])
-	s.awaitPaths(2, time.Minute)
+	s.awaitPaths(2)
 	for _, step := range []struct {
 		name   string
 		action func()
 		paths  int
-		within time.Duration
 	}{
-		{"a director joins", func() { s.boot(last) }, 3, time.Minute},
-		{"a director yields", func() { first.says("exit 0", "yield", announcedVIP) }, 2, soon},
-		{"it resumes", func() { first.says("exit 0", "resume", announcedVIP) }, 3, soon},
-		{"a director stops and flushes", func() { first.luavs.end() }, 2, soon},
-		{"a director loses power", func() { last.cut("outer") }, 1, 15 * time.Second},
+		{"a director joins", func() { s.boot(last) }, 3},
+		{"a director yields", func() { first.says("exit 0", "yield", announcedVIP) }, 2},
+		{"it resumes", func() { first.says("exit 0", "resume", announcedVIP) }, 3},
+		{"a director stops and flushes", func() { s.stopAndWithdraw(first) }, 2},
+		{"a director loses power", func() { last.cut("outer") }, 1},
 	} {
-		alive := s.survivors(clients, func() { step.action(); s.awaitPaths(step.paths, step.within) })
+		alive := s.survivors(clients, func() { step.action(); s.awaitPaths(step.paths) })
 		if alive != clients {
 			s.t.Errorf("%s: %d of %d connections live", step.name, alive, clients)
 		}
@@ -178,9 +189,9 @@ func (s *ecmpSite) moveConnections() {
 
 	// This shows that the router does move connections.
 	s.boot(first)
-	s.awaitPaths(2, time.Minute)
+	s.awaitPaths(2)
 	s.sh("ip netns exec %s sysctl -qw net.ipv4.vs.sloppy_tcp=0", first.name)
-	alive := s.survivors(clients, func() { s.lb[1].luavs.end(); s.awaitPaths(1, soon) })
+	alive := s.survivors(clients, func() { s.lb[1].luavs.end(); s.awaitPaths(1) })
 	s.t.Logf("without sloppy_tcp, %d of %d connections live", alive, clients)
 	if alive == clients {
 		s.t.Error("no connection was moved")

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // The tests in this file are measurements, which `make bench-loss` runs. They print rows of tables.
@@ -134,7 +136,7 @@ func (l *lossLab) healthyRun(rate float64, observe bool) (result healthyResult) 
 		d := trial.run(trial.writePolicy(1))
 		clients := trial.startTraffic(clientProfile{rate: rate, timeout: impatientClients.timeout}, 1)
 		before := trial.checks()
-		<-time.After(lasts)
+		time.Sleep(lasts)
 		result.checks = trial.checks() - before
 		result.failed = clients.stop()
 		result.sent = int(clients.sent.Load())
@@ -162,7 +164,7 @@ func TestKernelLossCPU(t *testing.T) {
 			trial := l.trial(t)
 			trial.observe = observe
 			d := trial.run(trial.writePolicy(1))
-			eventually(t, time.Minute, "all servers are in IPVS", func() bool { return len(trial.weights()) == len(lossHosts) })
+			eventually(t, "all servers are in IPVS", func() bool { return len(trial.weights()) == len(lossHosts) })
 			sockets := &clientSockets{inside: trial.threadsOf("client"), to: trial.vip()}
 			defer sockets.close()
 			open, err := sockets.connect()
@@ -170,7 +172,7 @@ func TestKernelLossCPU(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer open.Close()
-			<-time.After(10 * time.Second) // the start has aftereffects
+			time.Sleep(10 * time.Second) // the start has aftereffects
 			printRow(name, fmt.Sprintf("%.1f%%", 100*busyMinute().Minutes()))
 			if n := d.suspensions(); n > 0 {
 				t.Errorf("%d healthy servers were suspended", n)
@@ -236,4 +238,51 @@ func (l *lossLab) startHAProxy() {
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
+}
+
+// longestOutage is by when every balancer has given up on a server.
+const longestOutage = 10 * time.Second
+
+// startTraffic starts clients just after a scheduled check of the first server, when all servers are up.
+func (l *lossLab) startTraffic(profile clientProfile, seed uint64) *arrivals {
+	l.t.Helper()
+	const checksUntilUp = 3
+	for range checksUntilUp {
+		l.servers[0].nextCheck()
+	}
+	if l.busyCPU {
+		keepBusy(l.t, seed)
+	}
+	return l.arrive(l.vip(), profile, seed)
+}
+
+// failUnderTraffic makes the first server fail, at a phase after one of its scheduled checks.
+func (l *lossLab) failUnderTraffic(how serverFault, phase time.Duration, seed uint64) *arrivals {
+	l.t.Helper()
+	profile := impatientClients
+	if l.patient {
+		profile = patientClients
+	}
+	clients := l.startTraffic(profile, seed)
+	time.Sleep(checkInterval + phase)
+	for _, s := range l.servers {
+		if s.served.Load() == 0 {
+			l.t.Fatalf("%s served no request before the fault", s.name)
+		}
+	}
+	if failed := len(clients.failures()); failed > 0 {
+		l.t.Fatalf("%d requests failed before the fault", failed)
+	}
+	l.servers[0].fail(how)
+	return clients
+}
+
+// lost returns how many requests fail until the first server is removed from IPVS, or in longestOutage.
+func (l *lossLab) lost(how serverFault, phase time.Duration, seed uint64) int {
+	l.t.Helper()
+	clients := l.failUnderTraffic(how, phase, seed)
+	servertest.Poll(longestOutage, nil, func() error { // a server that stays is a result, too
+		return servertest.Want(len(l.weights()) == len(lossHosts)-1, "the server is in IPVS")
+	})
+	return clients.stop()
 }

@@ -94,7 +94,7 @@ func reportReloads(b *testing.B, f *longFarm, start func(b *testing.B, f *longFa
 	if f.checked {
 		return
 	}
-	<-time.After(time.Minute)
+	time.Sleep(time.Minute)
 	busy := busyMinute()
 	took := make([]time.Duration, farmReloads)
 	for i := range took {
@@ -104,7 +104,7 @@ func reportReloads(b *testing.B, f *longFarm, start func(b *testing.B, f *longFa
 		cmd.Process.Signal(syscall.SIGHUP)
 		f.await(b, kernel, 30*time.Second)
 		took[i] = time.Since(began)
-		<-time.After(3 * time.Second) // what goes on behind it is not the next one's
+		time.Sleep(3 * time.Second) // what goes on behind it is not the next one's
 	}
 	syscall.Kill(-cmd.Process.Pid, syscall.SIGSTOP) // the kernel has work of its own with the table
 	b.ReportMetric(ms(busy-busyMinute()), "ms-cpu/minute")
@@ -118,7 +118,7 @@ func reportReloads(b *testing.B, f *longFarm, start func(b *testing.B, f *longFa
 // time of a process only in ticks, which are wrong by a factor of ten if it wakes in step with them.
 func busyMinute() time.Duration {
 	meter := startCPUMeter()
-	<-time.After(time.Minute)
+	time.Sleep(time.Minute)
 	return time.Duration(meter.cores() * float64(time.Minute))
 }
 

@@ -100,7 +100,7 @@ func (s *site) start(services int) {
 	stop := func() { s.daemon.Process.Kill(); s.daemon.Wait() }
 	var began time.Time
 	await := func(pause time.Duration, so func(outlook.Totals) bool) float64 {
-		for v := (outlook.View{}); !so(v.Outlook.Totals); <-time.After(pause) {
+		for v := (outlook.View{}); !so(v.Outlook.Totals); time.Sleep(pause) {
 			v, _ = admin.NewClient(s.socket).View(s.Context(), outlook.Query{Limit: 1})
 		}
 		return float64(time.Since(began).Milliseconds())
@@ -120,7 +120,7 @@ func (s *site) start(services int) {
 	slices.Sort(active)
 	s.ReportMetric(active[len(active)/2], "ms/active")
 	s.ReportMetric(await(100*time.Millisecond, func(t outlook.Totals) bool { return t.Up == 5*services }), "ms/all-up")
-	<-time.After(12 * time.Second) // it gives back the memory of its start
+	time.Sleep(12 * time.Second) // it gives back the memory of its start
 	s.ReportMetric(s.memory("VmRSS:"), "MB/rest")
 }
 

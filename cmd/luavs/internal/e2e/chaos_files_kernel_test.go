@@ -5,7 +5,6 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"time"
 )
 
 // chaosListed is the list of the server source while it works.
@@ -36,7 +35,7 @@ func (c *chaos) room() {
 	c.sh("rm -f %s", c.filler())
 	c.full = false
 	c.note("the disk has room again")
-	eventually(c.t, 10*time.Second, "the state file is written again", func() bool {
+	eventually(c.t, "the state file is written again", func() bool {
 		status, err := c.daemon.status()
 		return err == nil && status.State == ""
 	})

@@ -10,52 +10,45 @@ import (
 	"strconv"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/admin"
 )
 
 const (
-	// chaosBeat is how long a check that runs twice a second, or a job that runs
-	// each second, may not have run.
+	// chaosBeat is how often the test looks whether checks and jobs continue.
 	chaosBeat = 8 * time.Second
 
 	// chaosAge is how often the size of the daemon is measured.
 	chaosAge = 5 * time.Second
 )
 
-// beats has the counters that must keep growing while the daemon runs, with the time of their last
-// change.
-type beats map[string]beat
-
-type beat struct {
-	count uint64
-	since time.Time
+// beats has the counters that must keep growing while the daemon runs, as they were at some time.
+type beats struct {
+	counts []uint64
+	at     time.Time
 }
 
 // checkProgress checks that checks and jobs continue.
 func (c *chaos) checkProgress() {
-	status, err := c.daemon.status()
-	if err != nil {
-		c.t.Errorf("after %v: %v", c.last.Load(), err)
+	if time.Since(c.beats.at) < chaosBeat {
 		return
 	}
-	for _, s := range status.Policies[0].Services[0].Servers {
-		c.checkCounter("the check of "+hostOf(s.Addr), s.Checks[0].Runs)
-	}
-	c.checkCounter("the job of each second", uint64(c.metric("chaos_ticks_total")))
-}
-
-// checkCounter checks that a counter has grown lately.
-func (c *chaos) checkCounter(what string, count uint64) {
-	if b, known := c.beats[what]; !known || b.count != count {
-		c.beats[what] = beat{count, time.Now()}
-	} else if late := time.Since(b.since); late > chaosBeat {
-		c.t.Errorf("%s has not run for %v, after %v", what, late, c.last.Load())
-	}
+	read := func() []uint64 { return append(c.daemon.checkRuns(), uint64(c.metric("chaos_ticks_total"))) }
+	before := c.beats.counts
+	eventually(c.t, fmt.Sprint("checks and jobs continue after ", c.last.Load()), func() bool {
+		c.beats = beats{read(), time.Now()}
+		for i := range min(len(before), len(c.beats.counts)) {
+			if c.beats.counts[i] == before[i] {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 // metric returns a metric of the daemon, or 0 if it has none of that name.
 func (c *chaos) metric(name string) float64 {
-	ctx, cancel := context.WithTimeout(context.Background(), chaosBeat)
+	ctx, cancel := context.WithTimeout(context.Background(), servertest.Patience)
 	defer cancel()
 	text, err := admin.NewClient(c.daemon.socket).Metrics(ctx)
 	if err != nil {

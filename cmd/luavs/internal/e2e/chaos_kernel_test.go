@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// chaosTurn is by when a server is where its health says after it has
-	// changed: 2 s for fall and rise, 2 s for the second step of max_change, 3 s
-	// for a drain, and some for a slow machine.
+	// chaosTurn is by when a server usually is where its health says after it has
+	// changed: 2 s for fall and rise, 2 s for the second step of max_change, and
+	// 3 s for a drain.
 	chaosTurn = 8 * time.Second
 
 	// chaosCalm is the same where the table has to be read first, after a
@@ -79,16 +79,24 @@ func chaosSeed(t *testing.T) uint64 {
 	return seed
 }
 
-// rest has the time until which something may differ from its desired state.
-type rest struct{ until time.Time }
+// rest says whether something must be in its desired state. After an event, the test lets it differ for a time, in
+// which further events may come. Then it waits for the desired state, which must last until the next event.
+type rest struct {
+	until     time.Time
+	disturbed bool
+}
 
 func (r *rest) disturb(within time.Duration) {
+	r.disturbed = true
 	if until := time.Now().Add(within); until.After(r.until) {
 		r.until = until
 	}
 }
 
-func (r *rest) calm() bool { return time.Now().After(r.until) }
+func (r *rest) calm() bool { return !r.disturbed }
+
+// isDue reports whether it is time to wait for the desired state.
+func (r *rest) isDue() bool { return r.disturbed && time.Now().After(r.until) }
 
 // chaosServer is the true state of a web server.
 type chaosServer struct {
@@ -150,7 +158,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 			c.signal(s, syscall.SIGCONT)
 		}
 	})
-	c.holds(20*time.Second, "web1", "web2", "web3", "web4")
+	c.holds("web1", "web2", "web3", "web4")
 	c.watch(6 * time.Second) // to be compared with what comes later
 	return c
 }

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,12 +46,38 @@ func (c *chaos) watch(long time.Duration) {
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
 	for end := time.Now().Add(long); time.Now().Before(end) && !c.t.Failed(); <-tick.C {
+		if !c.stands {
+			c.awaitDue()
+		}
 		c.look()
 		if !c.stands {
 			c.checkProgress()
 			c.measure()
 		}
 	}
+}
+
+// awaitDue waits for the desired state of all that has had its time.
+func (c *chaos) awaitDue() {
+	for _, s := range c.servers {
+		if s.isDue() {
+			what := fmt.Sprintf("%s serves: %v, after %v", s.name, s.well(), c.last.Load())
+			eventually(c.t, what, func() bool { return slices.Contains(c.hosts(), s.name) == s.well() })
+			s.disturbed = false
+		}
+	}
+	if c.service.isDue() {
+		what := fmt.Sprintf("our service is %s after %v", c.wanted(), c.last.Load())
+		eventually(c.t, what, func() bool { return slices.Equal(ownLines(c.rules()), c.wanted()) })
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.service.disturbed = false
+	}
+}
+
+// ownLines returns the sorted lines of our service in a table.
+func ownLines(table string) []string {
+	return slices.Sorted(slices.Values(ownLine.FindAllString(table, -1)))
 }
 
 // look checks the table once.
@@ -79,7 +106,7 @@ func (c *chaos) look() {
 		return
 	}
 	c.proof.exact++
-	if got, want := ownLine.FindAllString(table, -1), c.wanted(); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+	if got, want := ownLines(table), c.wanted(); !slices.Equal(got, want) {
 		c.t.Errorf("%v after it was left alone, after %v, our service is\n%s, want\n%s", time.Since(c.service.until), c.last.Load(), got, want)
 	}
 }
@@ -120,10 +147,7 @@ func (c *chaos) traffic() (end func() int) {
 			if _, err := c.ask(); err != nil && before && c.allCalm() {
 				c.t.Errorf("while all was calm, after %v: %v", c.last.Load(), err)
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(20 * time.Millisecond):
-			}
+			pauseBetweenRequests()
 		}
 		ended <- sent
 	}()

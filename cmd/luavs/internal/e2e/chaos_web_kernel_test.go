@@ -34,7 +34,7 @@ server { listen 80; listen [::]:80; location / { return 200 "%[2]s\n"; } } }`, d
 	}
 	c.nginx[name] = cmd
 	c.t.Cleanup(func() { c.stop(name) })
-	eventually(c.t, 30*time.Second, name+" serves", func() bool {
+	eventually(c.t, name+" serves", func() bool {
 		conn, err := net.DialTimeout("tcp", ipOf(name)+":80", time.Second)
 		if err == nil {
 			conn.Close()

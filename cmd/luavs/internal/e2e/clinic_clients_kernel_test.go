@@ -8,8 +8,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os"
-	"regexp"
 	"strings"
 	"time"
 
@@ -62,14 +60,15 @@ func (c *clinic) closeConnection() error {
 	if err != nil {
 		return err
 	}
-	closed := regexp.MustCompile(fmt.Sprintf(`0A090009 %04X .* (CLOSE|FIN_WAIT|TIME_WAIT)`, conn.LocalAddr().(*net.TCPAddr).Port))
-	conn.Close()
-	asDirector := c.threadsOf("director")
-	return servertest.Poll(clientPatience, nil, func() (err error) {
-		var table []byte
-		failed := asDirector(func() { table, err = os.ReadFile("/proc/thread-self/net/ip_vs_conn") })
-		return errors.Join(failed, err, servertest.Want(closed.Match(table), "the connection is still active"))
-	})
+	defer conn.Close()
+	// The server closes its side in response, so the end of the stream shows that the director has passed the FIN on.
+	conn.SetDeadline(time.Now().Add(clientPatience))
+	conn.(*net.TCPConn).CloseWrite()
+	if _, err := io.Copy(io.Discard, conn); err != nil {
+		return err
+	}
+	isActive := c.establishedOn("director")[conn.LocalAddr().String()]
+	return servertest.Want(!isActive, "the connection is still active")
 }
 
 // sendDatagram sends one to web1 through a port of the NAT VIP, and may wait for its echo.

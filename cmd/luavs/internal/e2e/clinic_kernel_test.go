@@ -143,7 +143,7 @@ func (c *clinic) examine(args ...string) []diagnosis.Finding {
 
 func (c *clinic) expectServed(vip, when string) {
 	c.t.Helper()
-	eventually(c.t, 6*soon, vip+" serves "+when, func() bool {
+	eventually(c.t, vip+" serves "+when, func() bool {
 		_, err := c.askAt(vip)
 		return err == nil
 	})
@@ -241,7 +241,7 @@ func (c *clinic) treat(n network) {
 	c.t.Helper()
 	host := cmp.Or(n.host, "director")
 	c.on(host, n.setup)
-	eventually(c.t, 2*soon, "clients fail: "+n.String(), func() bool { return c.try(n) != nil })
+	eventually(c.t, "clients fail: "+n.String(), func() bool { return c.try(n) != nil })
 	findings := c.diagnose(n)
 	c.compareWithDaemon(n, findings)
 	c.applyFixes(findings)
@@ -269,7 +269,7 @@ func (c *clinic) try(n network) error {
 
 func (c *clinic) expectWorks(n network) {
 	c.t.Helper()
-	servertest.AwaitWithin(c.t, time.Minute, func() error {
+	servertest.Await(c.t, func() error {
 		if err := c.try(n); err != nil {
 			return fmt.Errorf("%v: %w", n, err)
 		}
@@ -288,13 +288,7 @@ func (c *clinic) expectAllServed(when string) {
 // them as evidence, and the kernel updates them only every two seconds.
 func (c *clinic) awaitCounters() {
 	c.t.Helper()
-	var kernel *ipvs.Client
-	var err error
-	failed := c.threadsOf("director")(func() { kernel, err = ipvs.Dial() })
-	if failed != nil || err != nil {
-		c.t.Fatal(failed, err)
-	}
-	defer kernel.Close()
+	kernel := c.ipvsOn("director")
 
 	servertest.Await(c.t, func() error {
 		table, err := kernel.Table()
@@ -357,7 +351,7 @@ func (c *clinic) compareWithDaemon(n network, ofDoctor []diagnosis.Finding) {
 	}
 	for _, f := range expected {
 		isSame := func(p model.Problem) bool { return p.Name == model.ProblemName(f.Name) }
-		eventually(c.t, time.Minute, fmt.Sprintf("%v: the daemon reports %s too", n, f.Name), func() bool {
+		eventually(c.t, fmt.Sprintf("%v: the daemon reports %s too", n, f.Name), func() bool {
 			status, err := d.status()
 			return err == nil && slices.ContainsFunc(status.Open, isSame)
 		})
@@ -378,7 +372,7 @@ func (c *clinic) examineNetwork(n network) []diagnosis.Finding {
 func (c *clinic) diagnose(n network) (all []diagnosis.Finding) {
 	c.t.Helper()
 	isWanted := func(f diagnosis.Finding) bool { return f.Name == n.want && (f.Severity == diagnosis.Hint) == n.hint }
-	servertest.AwaitWithin(c.t, time.Minute, func() error {
+	servertest.Await(c.t, func() error {
 		all = c.examineNetwork(n)
 		if slices.ContainsFunc(all, isWanted) {
 			return nil

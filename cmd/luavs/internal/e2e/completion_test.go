@@ -62,7 +62,7 @@ func TestCompletionInShells(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), servertest.Patience)
 			defer cancel()
 			args := []string{"-c", script}
 			if shell != "fish" { // the others take the first one for the name of the script

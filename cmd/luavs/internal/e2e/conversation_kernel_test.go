@@ -25,7 +25,7 @@ func serveConversations(t *testing.T, addr string, talk func(net.Conn)) (port st
 			}
 			go func() {
 				defer c.Close()
-				c.SetDeadline(time.Now().Add(soon))
+				c.SetDeadline(time.Now().Add(clientTimeout))
 				talk(c)
 			}()
 		}

@@ -3,14 +3,18 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
-	"time"
 
+	"luavs/engine"
+	"luavs/engine/admin"
 	"luavs/engine/logtest"
+	"luavs/engine/model"
 )
 
 // daemon is a running luavs.
@@ -76,7 +80,13 @@ func (d *daemon) launch() *daemon {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	d.cmd.Stderr = log
+	resyncs, err := os.Create(d.resyncsFile())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resyncs.Close()
+	d.cmd.Stdout, d.cmd.Stderr = resyncs, log
+	d.cmd.Env = append(d.cmd.Environ(), resyncsVariable+"=1")
 	if err := d.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -87,11 +97,52 @@ func (d *daemon) launch() *daemon {
 		}
 	})
 	t.Cleanup(d.end)
-	eventually(t, time.Minute, "the daemon answers", func() bool {
+	eventually(t, "the daemon answers", func() bool {
 		status, err := d.status()
 		return err == nil && len(status.Policies) > 0
 	})
 	return d
+}
+
+func (d *daemon) status() (engine.Status, error) {
+	return admin.NewClient(d.socket).Status(context.Background())
+}
+
+// services returns the status of all virtual servers. The daemon must reply.
+func (d *daemon) services() (all []engine.ServiceStatus) {
+	d.l.t.Helper()
+	status, err := d.status()
+	if err != nil {
+		d.l.t.Fatal(err)
+	}
+	for _, policy := range status.Policies {
+		all = append(all, policy.Services...)
+	}
+	return all
+}
+
+// service returns the status of the first virtual server.
+func (d *daemon) service() engine.ServiceStatus {
+	d.l.t.Helper()
+	return d.services()[0]
+}
+
+// hasProblem reports whether the daemon or one of its virtual servers has an open problem.
+func (d *daemon) hasProblem(name model.ProblemName) bool {
+	status, _ := d.status() // without a reply, it is empty
+	open := status.Open
+	for _, policy := range status.Policies {
+		for _, service := range policy.Services {
+			open = append(open, service.Open...)
+		}
+	}
+	return slices.ContainsFunc(open, func(p model.Problem) bool { return p.Name == name })
+}
+
+// awaitProblem waits until the daemon has an open problem.
+func (d *daemon) awaitProblem(name model.ProblemName) {
+	d.l.t.Helper()
+	eventually(d.l.t, "the daemon reports "+string(name), func() bool { return d.hasProblem(name) })
 }
 
 // order runs a command of luavs against the daemon, and returns its output. The command must succeed. It runs in

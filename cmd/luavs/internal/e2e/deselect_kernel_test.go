@@ -7,7 +7,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // failback is a policy with a port and additional fields. web2 serves until web1 is reported up.
@@ -25,7 +24,7 @@ const withSorry = `policy = policy.standard { sorry_server = web2 },`
 type deselection struct {
 	fields string
 	expire int // net.ipv4.vs.expire_nodest_conn
-	client func(*daemon, *visitor)
+	client func(*daemon, *visitor, *history)
 }
 
 func TestKernelDeselectedServerLeavesNoClientHanging(t *testing.T) {
@@ -49,43 +48,63 @@ func deselect(t *testing.T, cases []deselection) {
 	l := newLab(t)
 	l.start("web1")
 	l.start("web2")
+	h := l.history()
 	for _, tt := range cases {
 		t.Log(tt.fields)
 		l.sh("ipvsadm -C; rm -rf %s/state; sysctl -qw net.ipv4.vs.expire_nodest_conn=%d", l.dir, tt.expire)
 		d := l.run(l.policy("web.lua", fmt.Sprintf(failback, 80, tt.fields)))
 		d.order("report", "192.168.31.101:80", "fail")
-		l.weighs(soon, "web2=1")
+		l.weighs("web2=1")
 		v := l.visit()
+		h.news()
 		d.order("report", "192.168.31.101:80", "pass")
-		tt.client(d, v)
+		tt.client(d, v, h)
 		v.leave()
 		d.end()
 	}
 }
 
-func finishes(d *daemon, v *visitor) {
+// finishes is a client whose server stays for it, without a deadline.
+func finishes(d *daemon, v *visitor, _ *history) {
 	l := d.l
-	l.weighs(soon, "web1=1 web2=0")
+	l.weighs("web1=1 web2=0")
 	d.restart(syscall.SIGTERM)
-	l.stay([]*visitor{v}, 35*time.Second)
+	d.awaitResyncs(1)
+	if until := d.awaitDrain("web2", 1).Until; !until.IsZero() {
+		l.t.Errorf("the client is to be cut off at %v", until)
+	}
+	l.stay(v)
 	if got := l.askMany(5); got["web1"] != 5 {
 		l.t.Errorf("new clients reached %v, want web1", got)
 	}
 	v.leave()
-	l.weighs(soon, "web1=1")
+	l.weighs("web1=1")
 }
 
-func reconnects(d *daemon, v *visitor) {
-	d.l.weighs(switchWithin, "web1=1")
-	if name, err := v.ask(); name != "web1" {
-		d.l.t.Errorf("the client got %q, %v; want it to reconnect to web1", name, err)
+// reconnects is a client whose server is removed without a drain.
+func reconnects(d *daemon, v *visitor, h *history) {
+	expectReconnection(d.l, v)
+	for _, m := range h.news() {
+		if weightIn(m.Table, "web2") == 0 {
+			d.l.t.Errorf("web2 drained after the request to %s", m.Request)
+		}
 	}
 }
 
-func reconnectsLater(d *daemon, v *visitor) {
-	d.l.stay([]*visitor{v}, 10*time.Second)
-	d.l.weighs(time.Minute, "web1=1")
-	reconnects(d, v)
+// reconnectsLater is a client whose server drains until a deadline.
+func reconnectsLater(d *daemon, v *visitor, _ *history) {
+	if d.awaitDrain("web2", 1).Until.IsZero() {
+		d.l.t.Fatal("the drain has no deadline")
+	}
+	d.l.stay(v)
+	expectReconnection(d.l, v)
+}
+
+func expectReconnection(l *lab, v *visitor) {
+	l.weighs("web1=1")
+	if name, err := v.ask(); name != "web1" {
+		l.t.Errorf("the client got %q, %v; want it to reconnect to web1", name, err)
+	}
 }
 
 func TestKernelDeselectedServerKeepsItsFlowsUntilTheyCanMove(t *testing.T) {
@@ -95,17 +114,14 @@ func TestKernelDeselectedServerKeepsItsFlowsUntilTheyCanMove(t *testing.T) {
 	l.answerDatagrams("web2")
 	d := l.run(l.policy("dns.lua", fmt.Sprintf(failback, 53, withBackup+`protocol = "udp"`)))
 	d.order("report", "192.168.31.101:53", "fail")
-	eventually(t, soon, "the backup serves", func() bool { return strings.Contains(l.sh("ipvsadm -Sn"), "102:53") })
+	eventually(t, "the backup serves", func() bool { return strings.Contains(l.rules(), "102:53") })
 	known := l.flowTo("web2")
 	d.order("report", "192.168.31.101:53", "pass")
-	eventually(t, soon, "new clients reach web1", func() bool { return exchange(t, l.flow()) == "web1" })
-	seconds := time.Tick(time.Second)
-	for range 6 {
-		<-seconds
-		if name := exchange(t, known); name != "web2" {
-			t.Fatalf("%q replied to the known client, want web2", name)
-		}
+	eventually(t, "new clients reach web1", func() bool { return exchange(t, l.flow()) == "web1" })
+	d.awaitResyncs(1)
+	if name := exchange(t, known); name != "web2" {
+		t.Fatalf("%q replied to the known client, want web2", name)
 	}
 	l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=1")
-	eventually(t, soon, "the known client moves", func() bool { return exchange(t, known) == "web1" })
+	eventually(t, "the known client moves", func() bool { return exchange(t, known) == "web1" })
 }

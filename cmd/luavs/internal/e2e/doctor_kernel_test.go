@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"luavs/cmd/luavs/internal/diagnosis"
 )
@@ -41,7 +40,7 @@ var correctNetworks = []network{
 	{about: "a NAT server that bans a client", host: "web1", setup: "iptables -A INPUT -s 10.9.0.10 -j DROP", undo: "iptables -F",
 		client: func(c *clinic) error {
 			c.get(secondClient, natVIP)
-			<-time.After(diagnosisDelay) // while no other client comes
+			c.daemon.awaitDiagnosis() // while no other client comes
 			return nil
 		}},
 }
@@ -178,7 +177,7 @@ func TestKernelDoctorAdvice(t *testing.T) {
 	c.expectConnections("director", drVIP, false)
 	c.expectFinding(diagnosis.ClientOnDirector, true, "--client", "192.168.0.254")
 	c.on("director", "sysctl -w net.ipv4.conf.eth1.accept_local=1 net.ipv4.conf.eth1.rp_filter=2")
-	bound := &net.Dialer{Timeout: soon, LocalAddr: &net.TCPAddr{IP: net.ParseIP("192.168.0.254")}}
+	bound := &net.Dialer{Timeout: clientTimeout, LocalAddr: &net.TCPAddr{IP: net.ParseIP("192.168.0.254")}}
 	conn, err := c.dialWith("director", bound)(t.Context(), "tcp", drVIP)
 	if err != nil {
 		t.Fatalf("a client that is bound to another address: %v", err)
@@ -188,7 +187,7 @@ func TestKernelDoctorAdvice(t *testing.T) {
 	c.start("director")
 	c.on("director", "ipvsadm -a -t "+drVIP+" -r 192.168.0.254 -g")
 	c.on("web2", "ipvsadm -A -t "+drVIP+" -s rr; ipvsadm -a -t "+drVIP+" -r 192.168.0.254 -g")
-	eventually(t, 2*soon, "a client's packets loop", func() bool {
+	eventually(t, "a client's packets loop", func() bool {
 		_, err := c.askAt(drVIP)
 		return err != nil
 	})
@@ -197,7 +196,7 @@ func TestKernelDoctorAdvice(t *testing.T) {
 	c.on("web2", "sysctl -w net.ipv4.vs.backup_only=1; ipvsadm --start-daemon backup --mcast-interface eth1")
 	t.Cleanup(func() { c.on("web2", "ipvsadm --stop-daemon backup") })
 	for _, server := range []string{"director", "web2"} {
-		eventually(t, 2*soon, server+" serves a client", func() bool {
+		eventually(t, server+" serves a client", func() bool {
 			name, err := c.askAt(drVIP)
 			if err != nil {
 				t.Fatalf("with backup_only: %v", err)

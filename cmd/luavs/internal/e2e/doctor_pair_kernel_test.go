@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/checks/checktest"
 	"luavs/cmd/luavs/internal/diagnosis"
@@ -23,7 +22,7 @@ func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 		vrrp "web" { interface = "eth0", id = 51, addresses = { "10.0.0.1", { "192.168.0.254/24", interface = "eth1" } }, sync = "eth1" }
 		share { peers = { "10.0.0.2", "10.0.0.3" }, secret_file = "`+secret+`" }`)
 	p.bootBoth()
-	_, backup := p.roles()
+	_, backup := p.awaitMaster()
 	doctor := func() string {
 		out, _ := luavsOn(backup.name, "doctor", "--passive", "--listen", backup.luavs.socket).CombinedOutput()
 		return string(out)
@@ -51,20 +50,18 @@ func TestExtendedKernelDoctorBetweenDirectors(t *testing.T) {
 		p.roles()
 	}
 	p.connect()
+	backup.luavs.awaitResyncs(2)
 	if hasConnections() {
 		t.Fatal("connections are synchronised through a closed firewall")
 	}
 	followAdvice(diagnosis.FirewallDropsSync)
-	p.connect()
-	if !hasConnections() {
-		t.Error("no connection is synchronised after the advice")
-	}
+	backup.awaitSynchronised(p.connect())
 
 	backup.says("peer-unreachable", "status")
 	for range 3 { // UDP, and TCP in each direction
 		followAdvice(diagnosis.FirewallDropsShare)
 	}
-	eventually(t, 2*time.Minute, "the peer is reachable", func() bool { return !strings.Contains(backup.command("status"), "peer-unreachable") })
+	eventually(t, "the peer is reachable", func() bool { return !strings.Contains(backup.command("status"), "peer-unreachable") })
 	if out := doctor(); regexp.MustCompile(`firewall-drops-(vrrp|sync|share)`).MatchString(out) {
 		t.Errorf("after the advice:\n%s", out)
 	}

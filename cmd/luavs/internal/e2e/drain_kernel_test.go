@@ -10,15 +10,13 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"luavs/checks/servertest"
 )
 
 // draining is a policy with two healthy web servers, whose connections may finish when they are
-// removed.
+// removed. Its deadline is beyond the patience of a test, so only the last connection can end a drain.
 const draining = `
 virtual_server "10.10.31.100:80" {
-  scheduler = "rr", drain = "1m", %s
+  scheduler = "rr", drain = "1h", %s
   check = check.http { path = "/", every = "1s", timeout = "900ms", rise = 1, fall = 3 },
   real_server "192.168.31.101:80" { weight = 3 },
   real_server "192.168.31.102:80",
@@ -31,27 +29,8 @@ func drainLab(t *testing.T, field string) (*lab, *daemon) {
 	l.start("web1")
 	l.start("web2")
 	d := l.run(l.policy("web.lua", fmt.Sprintf(draining, field)))
-	l.weighs(10*time.Second, "web1=3 web2=1")
+	l.weighs("web1=3 web2=1")
 	return l, d
-}
-
-// weighs waits until ipvsadm shows the weights of the virtual server's destinations, such as "web1=0
-// web2=1".
-func (l *lab) weighs(within time.Duration, want string) {
-	l.t.Helper()
-	eventually(l.t, within, "ipvsadm shows "+want, func() bool {
-		var got []string
-		for line := range strings.Lines(l.sh("ipvsadm -Sn | sort")) {
-			var addr, method string
-			var weight int
-			if n, _ := fmt.Sscanf(line, "-a -t 10.10.31.100:http -r %s -%s -w %d", &addr, &method, &weight); n == 3 {
-				got = append(got, fmt.Sprintf("%s=%d", hostOf(addr), weight))
-			} else if n, _ := fmt.Sscanf(line, "-a -t 10.10.31.100:80 -r %s -%s -w %d", &addr, &method, &weight); n == 3 {
-				got = append(got, fmt.Sprintf("%s=%d", hostOf(addr), weight))
-			}
-		}
-		return strings.Join(got, " ") == want
-	})
 }
 
 func TestKernelDrain(t *testing.T) {
@@ -59,54 +38,52 @@ func TestKernelDrain(t *testing.T) {
 	visitors := l.visitors(10, "web1")
 
 	// They stay where they are; others go elsewhere.
-	said := d.order("drain", "192.168.31.101:80", "--why", "new disks")
-	if !strings.Contains(said, "192.168.31.101:80 in tcp 10.10.31.100:80: draining, ") {
-		t.Errorf("luavs drain said %q", said)
-	}
-	l.weighs(time.Second, "web1=0 web2=1")
-	requests := l.stay(visitors, 5*time.Second)
-	if got := l.askMany(50); got["web2"] != 50 {
+	d.order("drain", "192.168.31.101:80", "--why", "new disks")
+	l.expectWeights("web1=0 web2=1")
+	d.awaitDrain("web1", len(visitors))
+	if got := l.askMany(20); got["web2"] != 20 {
 		t.Errorf("new connections came to %v, want web2 alone", got)
 	}
-	requests += l.stay(visitors, time.Second)
-	t.Logf("%d requests by 10 connections to the server that drains, none failed", requests)
-	servertest.AwaitWithin(t, 3*time.Second, func() error {
-		out := d.order("status")
-		shown := strings.Contains(out, "draining: 192.168.31.101:80 for ") && strings.Contains(out, "10 active connections, cut off in ")
-		return servertest.Want(shown, "the status does not show 10 connections:\n%s", out)
-	})
+	l.stay(visitors...)
 
-	// The last one to leave puts out the light.
+	// The last connection keeps the server in the table, and luavs drain --wait waiting.
 	for _, v := range visitors[1:] {
 		v.leave()
 	}
-	l.stay(visitors[:1], 4*time.Second)
-	l.weighs(time.Second, "web1=0 web2=1")
-	visitors[0].leave()
-	l.weighs(4*time.Second, "web2=1")
-	if got := l.askMany(20); got["web2"] != 20 {
-		t.Errorf("drained: answers came from %v, want web2 alone", got)
+	d.awaitDrain("web1", 1)
+	waited := make(chan string, 1)
+	go func() { waited <- d.output("drain", "192.168.31.101:80", "--wait") }()
+	d.awaitResyncs(1)
+	l.stay(visitors[0])
+	if len(waited) > 0 {
+		t.Fatalf("luavs drain --wait has returned early: %s", <-waited)
 	}
+	visitors[0].leave()
+	eventually(t, "luavs drain --wait returns", func() bool { return len(waited) > 0 })
+	if out := <-waited; !strings.HasSuffix(out, "exit 0") {
+		t.Errorf("luavs drain --wait: %s", out)
+	}
+	l.expectWeights("web2=1")
+
 	d.order("resume", "192.168.31.101:80")
-	l.weighs(2*time.Second, "web1=3 web2=1")
+	l.weighs("web1=3 web2=1")
 }
 
 func TestKernelDrainDeadline(t *testing.T) {
 	l, d := drainLab(t, "")
 	visitors := l.visitors(3, "web1")
 
-	// A resume before the deadline leaves them where they are.
-	d.order("drain", "192.168.31.101:80", "--deadline", "5s")
-	l.stay(visitors, 2*time.Second)
+	// A resume leaves them where they are.
+	d.order("drain", "192.168.31.101:80", "--deadline", "1h")
+	d.awaitDrain("web1", len(visitors))
 	d.order("resume", "192.168.31.101:80")
-	l.weighs(time.Second, "web1=3 web2=1")
-	l.stay(visitors, 4*time.Second)
+	l.weighs("web1=3 web2=1")
+	l.stay(visitors...)
 
-	started := time.Now()
-	d.order("drain", "192.168.31.101:80", "--deadline", "5s")
-	l.stay(visitors, 4500*time.Millisecond-time.Since(started))
+	d.order("drain", "192.168.31.101:80", "--deadline", "1h")
+	l.stay(visitors...)
 	d.order("drain", "192.168.31.101:80", "--deadline", "1s", "--wait")
-	l.weighs(time.Second, "web2=1")
+	l.expectWeights("web2=1")
 	for i, v := range visitors {
 		v.http.Timeout = time.Second // a late reply would not matter
 		if name, err := v.ask(); err == nil && v.dials == 1 {
@@ -117,7 +94,7 @@ func TestKernelDrainDeadline(t *testing.T) {
 	// What is cut off is met with silence, or at the sysctl's will with a reset:
 	// then a client connects to another server at once.
 	d.order("resume", "192.168.31.101:80")
-	l.weighs(time.Second, "web1=3 web2=1")
+	l.weighs("web1=3 web2=1")
 	visitors = l.visitors(3, "web1")
 	l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=1")
 	d.order("drain", "192.168.31.101:80", "--deadline", "0s", "--wait")
@@ -131,43 +108,34 @@ func TestKernelDrainDeadline(t *testing.T) {
 // TestKernelDrainSurvivesRestarts checks that a drain keeps its connections and its deadline over
 // restarts, and while no daemon runs.
 func TestKernelDrainSurvivesRestarts(t *testing.T) {
-	const deadline = 15 * time.Second
 	l, d := drainLab(t, "")
 	visitors := l.visitors(3, "web1")
-	before := time.Now()
-	d.order("drain", "192.168.31.101:80", "--deadline", deadline.String())
-	ordered := time.Now()
-	l.weighs(time.Second, "web1=0 web2=1")
+	d.order("drain", "192.168.31.101:80", "--deadline", "1h")
+	deadline := d.awaitDrain("web1", len(visitors)).Until
 	h := l.history()
 	for _, how := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		d.die(how)
-		l.stay(visitors, time.Second)
+		l.stay(visitors...)
 		d.again()
 		d.settled()
-		l.stay(visitors, time.Second)
+		if got := d.awaitDrain("web1", len(visitors)).Until; !got.Equal(deadline) {
+			t.Errorf("after %v the deadline is %v, want %v", how, got, deadline)
+		}
+		l.stay(visitors...)
 		if got := l.askMany(5); got["web2"] != 5 {
 			t.Errorf("after %v new connections came to %v, want web2 alone", how, got)
 		}
-		if now := time.Now(); now.Before(before.Add(deadline)) {
-			h.quiet(fmt.Sprintf("over a restart by %v", how))
-		}
+		h.quiet(fmt.Sprintf("over a restart by %v", how))
 	}
-	eventually(t, deadline+soon, "the connections are cut off", func() bool { return len(h.Moments()) > 1 })
-	if now := time.Now(); now.Before(before.Add(deadline)) || now.After(ordered.Add(deadline+2*time.Second)) {
-		t.Errorf("cut off %v after the order was sent, want after %v", now.Sub(before), deadline)
-	}
-	l.weighs(time.Second, "web2=1")
 
-	// A time that goes by while there is no daemon is over when there is one.
-	d.order("resume", "192.168.31.101:80")
-	l.weighs(2*time.Second, "web1=3 web2=1")
-	visitors = l.visitors(3, "web1")
-	d.order("drain", "192.168.31.101:80", "--deadline", "3s")
-	over := time.Now().Add(3 * time.Second)
+	// A deadline that passes while there is no daemon is over when there is one.
+	const short = 3 * time.Second
+	d.order("drain", "192.168.31.101:80", "--deadline", short.String())
+	deadline = time.Now().Add(short)
 	d.die(syscall.SIGKILL)
-	l.stay(visitors, time.Until(over))
+	eventually(t, "the deadline has passed", func() bool { return time.Now().After(deadline) })
 	d.again()
-	l.weighs(soon, "web2=1")
+	l.weighs("web2=1")
 }
 
 // TestExtendedKernelDrainingServerFailsItsCheck has a program that reports "not ready" as soon as it begins to
@@ -178,26 +146,27 @@ func TestExtendedKernelDrainingServerFailsItsCheck(t *testing.T) {
 	l.start("web2")
 	d := l.run(l.policy("web.lua", `
 virtual_server "10.10.31.100:80" {
-  scheduler = "rr", drain = "1m",
+  scheduler = "rr", drain = "1h",
   check = check.ttl { ttl = "10m" },
   real_server "192.168.31.101:80" { weight = 3 },
   real_server "192.168.31.102:80",
 }`))
 	d.order("report", "192.168.31.101:80", "pass")
 	d.order("report", "192.168.31.102:80", "pass")
-	l.weighs(2*time.Second, "web1=3 web2=1")
+	l.weighs("web1=3 web2=1")
 	visitors := l.visitors(5, "web1")
 	d.order("drain", "192.168.31.101:80", "--why", "new version")
 	d.order("report", "192.168.31.101:80", "fail", "not ready")
-	l.stay(visitors, 5*time.Second)
-	l.weighs(time.Second, "web1=0 web2=1")
+	d.awaitResyncs(1)
+	l.stay(visitors...)
+	l.weighs("web1=0 web2=1")
 	if got := l.askMany(20); got["web2"] != 20 {
 		t.Errorf("new connections came to %v, want web2 alone", got)
 	}
 	for _, v := range visitors {
 		v.leave()
 	}
-	l.weighs(4*time.Second, "web2=1")
+	l.weighs("web2=1")
 }
 
 func TestExtendedKernelDrainOfRemovedPolicy(t *testing.T) {
@@ -207,56 +176,56 @@ func TestExtendedKernelDrainOfRemovedPolicy(t *testing.T) {
 	l.policy("other.lua", `virtual_server "10.10.31.100:8080" { real_server "192.168.31.101:80" }`)
 	path := l.policy("web.lua", fmt.Sprintf(draining, ""))
 	l.run(filepath.Dir(path))
-	l.weighs(10*time.Second, "web1=3 web2=1")
+	l.weighs("web1=3 web2=1")
 	visitors := append(l.visitors(3, "web1"), l.visitors(3, "web2")...)
 
 	// A server that is taken out of the file.
 	l.policy("web.lua", strings.Replace(fmt.Sprintf(draining, ""), `real_server "192.168.31.102:80",`, "", 1))
-	l.weighs(10*time.Second, "web1=3 web2=0")
-	l.stay(visitors, 3*time.Second)
+	l.weighs("web1=3 web2=0")
+	l.stay(visitors...)
 
 	// The whole file.
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	l.weighs(10*time.Second, "web1=0 web2=0")
-	l.stay(visitors, 3*time.Second)
+	l.weighs("web1=0 web2=0")
+	l.stay(visitors...)
 
 	// It is put back, and removed for good.
 	l.policy("web.lua", fmt.Sprintf(draining, ""))
-	l.weighs(10*time.Second, "web1=3 web2=1")
-	l.stay(visitors, time.Second)
+	l.weighs("web1=3 web2=1")
+	l.stay(visitors...)
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	l.weighs(10*time.Second, "web1=0 web2=0")
+	l.weighs("web1=0 web2=0")
 	for _, v := range visitors[:3] {
 		v.leave()
 	}
-	l.weighs(5*time.Second, "web2=0")
-	l.stay(visitors[3:], time.Second)
+	l.weighs("web2=0")
+	l.stay(visitors[3:]...)
 	for _, v := range visitors[3:] {
 		v.leave()
 	}
-	eventually(t, 5*time.Second, "the service is deleted", func() bool {
-		return !strings.Contains(l.sh("ipvsadm -Sn"), vipAddr+" ")
+	eventually(t, "the service is deleted", func() bool {
+		return !strings.Contains(l.rules(), vipAddr+" ")
 	})
 }
 
 func TestKernelDrainWithPersistence(t *testing.T) {
 	l, d := drainLab(t, `persistence = 300,`)
 	server := l.visit().server // whose open connection keeps the drain from its end
-	const hint = "HINT persistence returns known clients to a draining server; sysctl -w net.ipv4.vs.expire_quiescent_template=1"
+	const hint = "net.ipv4.vs.expire_quiescent_template=1"
 	if said := d.order("drain", "192.168.31."+web[server]+":80"); !strings.Contains(said, hint) {
 		t.Errorf("luavs drain said %q, want also %q", said, hint)
 	}
-	hinted := func() bool { return strings.Contains(d.order("status"), hint) }
-	eventually(t, 3*time.Second, "the status says so", hinted)
+	hinted := func() bool { return strings.Contains(d.awaitDrain(server, 1).Hint, hint) }
+	eventually(t, "the status says so", hinted)
 	if got := l.askMany(20); got[server] != 20 {
 		t.Errorf("a known client was sent to %v, want %s still", got, server)
 	}
 	l.sh("sysctl -qw net.ipv4.vs.expire_quiescent_template=1")
-	eventually(t, 3*time.Second, "the status says so no more", func() bool { return !hinted() })
+	eventually(t, "the status says so no more", func() bool { return !hinted() })
 	if got := l.askMany(20); got[server] > 0 {
 		t.Errorf("with the sysctl a known client was sent to %v, want not to %s", got, server)
 	}

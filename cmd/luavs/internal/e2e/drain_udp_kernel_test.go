@@ -4,40 +4,19 @@ package e2e
 
 import (
 	"net"
-	"os"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // answerDatagrams makes a host reply to each datagram on port 53 with its name.
 func (l *lab) answerDatagrams(name string) {
 	l.t.Helper()
-	type opened struct {
-		net.PacketConn
-		err error
-	}
-	done := make(chan opened)
-	go func() { // never unlocks: the thread ends with the goroutine
-		runtime.LockOSThread()
-		ns, err := os.Open("/run/netns/" + name)
-		if err == nil {
-			defer ns.Close()
-			err = unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET)
-		}
-		if err != nil {
-			done <- opened{err: err}
-			return
-		}
-		c, err := net.ListenPacket("udp4", "192.168.31."+web[name]+":53")
-		done <- opened{c, err}
-	}()
-	socket := <-done
-	if socket.err != nil {
-		l.t.Fatal(socket.err)
+	var socket net.PacketConn
+	var err error
+	failed := l.threadsOf(name)(func() { socket, err = net.ListenPacket("udp4", ipOf(name)+":53") })
+	if failed != nil || err != nil {
+		l.t.Fatal(failed, err)
 	}
 	ended := make(chan struct{})
 	l.t.Cleanup(func() { socket.Close(); <-ended })
@@ -77,11 +56,11 @@ func (l *lab) flowTo(name string) net.Conn {
 	return nil
 }
 
-// exchange sends a datagram. It returns the name in the reply, or an empty string after a second
-// without one.
+// exchange sends a datagram. It returns the name in the reply, or an empty string if there is
+// none within clientTimeout.
 func exchange(t *testing.T, c net.Conn) string {
 	t.Helper()
-	if err := c.SetDeadline(time.Now().Add(time.Second)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(clientTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Write([]byte("who?")); err != nil {
@@ -106,22 +85,18 @@ virtual_server "10.10.31.100:53" {
   real_server "192.168.31.102:53",
 }`
 	d := l.run(l.policy("dns.lua", both))
-	holds := func(within time.Duration, addr string, want bool) {
-		t.Helper()
-		eventually(t, within, "the table has "+addr+", or has it no more", func() bool {
-			return strings.Contains(l.sh("ipvsadm -Sn"), "-r "+addr+":53 ") == want
-		})
-	}
-	holds(5*time.Second, "192.168.31.101", true)
-	holds(5*time.Second, "192.168.31.102", true)
+	has := func(name string) bool { return strings.Contains(l.rules(), "-r "+ipOf(name)+":53 ") }
+	eventually(t, "IPVS has both servers", func() bool { return has("web1") && has("web2") })
 	known := l.flowTo("web1")
 
 	// Its flow is as fresh as can be, and an order has a minute to spare.
-	const hint = "HINT clients that keep their port get no response for minutes after their server is removed; sysctl -w net.ipv4.vs.expire_nodest_conn=1"
+	const hint = "net.ipv4.vs.expire_nodest_conn=1"
 	if said := d.order("drain", "192.168.31.101:53", "--deadline", "1m"); !strings.Contains(said, hint) {
 		t.Errorf("luavs drain said %q, want also %q", said, hint)
 	}
-	holds(0, "192.168.31.101", false)
+	if has("web1") {
+		t.Error("the server is still in IPVS")
+	}
 	for range 20 {
 		if name := exchange(t, l.flow()); name != "web2" {
 			t.Errorf("%q answered a new client, want web2", name)
@@ -130,7 +105,7 @@ virtual_server "10.10.31.100:53" {
 	if name := exchange(t, known); name != "" {
 		t.Errorf("%q replied to the known client; the kernel should drop datagrams to a removed server", name)
 	}
-	hinted := func() bool { return strings.Contains(d.order("status"), hint) }
+	hinted := func() bool { return strings.Contains(d.service().Hint, hint) }
 	if !hinted() {
 		t.Error("the status does not say so")
 	}
@@ -138,13 +113,13 @@ virtual_server "10.10.31.100:53" {
 	if name := exchange(t, known); name != "web2" {
 		t.Errorf("with the sysctl %q replied to the known client, want web2", name)
 	}
-	eventually(t, 10*time.Second, "the status says so no more", func() bool { return !hinted() })
+	eventually(t, "the status says so no more", func() bool { return !hinted() })
 	d.order("resume", "192.168.31.101:53")
-	holds(time.Second, "192.168.31.101", true)
+	eventually(t, "web1 is back", func() bool { return has("web1") })
 
 	// So it is when the server is taken out of the policy.
 	l.policy("dns.lua", strings.Replace(both, `real_server "192.168.31.101:53",`, "", 1))
-	holds(5*time.Second, "192.168.31.101", false)
+	eventually(t, "web1 is removed", func() bool { return !has("web1") })
 	if name := exchange(t, l.flow()); name != "web2" {
 		t.Errorf("%q answered a new client, want web2", name)
 	}
@@ -164,8 +139,8 @@ virtual_server "10.10.31.100:53" {
 }`))
 	d.order("report", "192.168.31.101:53", "pass")
 	d.order("report", "192.168.31.102:53", "pass")
-	eventually(t, soon, "both are in the table", func() bool { return strings.Count(l.sh("ipvsadm -Sn"), "-w 1") == 2 })
+	eventually(t, "both are in the table", func() bool { return strings.Count(l.rules(), "-w 1") == 2 })
 	known := l.flowTo("web1")
 	d.order("report", "192.168.31.101:53", "fail", "it is dead")
-	eventually(t, soon, "web2 answers the known client", func() bool { return exchange(t, known) == "web2" })
+	eventually(t, "web2 answers the known client", func() bool { return exchange(t, known) == "web2" })
 }

@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"luavs/checks/servertest"
+	"luavs/engine/model"
 )
 
 // hearsDrift is the part of a policy that logs all drift events.
@@ -34,8 +36,8 @@ func TestKernelDrift(t *testing.T) {
 	l.start("web2")
 	named := strings.Replace(policyText(1), "scheduler", `name = "web", scheduler`, 1)
 	d := l.run(l.policy("web.lua", named+hearsDrift))
-	d.serving(10*time.Second, "web1", "web2")
-	table := l.sh("ipvsadm -Sn")
+	d.serving("web1", "web2")
+	table := l.rules()
 	for _, tt := range []struct {
 		does string
 		told []string
@@ -48,9 +50,9 @@ func TestKernelDrift(t *testing.T) {
 		{"ipvsadm -D -t %[1]s", []string{"the service was deleted, it had wrr"}},
 	} {
 		l.sh(tt.does, vipAddr)
-		eventually(t, 10*time.Second, tt.does+" is mended", func() bool { return l.sh("ipvsadm -Sn") == table })
+		eventually(t, tt.does+" is mended", func() bool { return l.rules() == table })
 		for _, text := range tt.told {
-			eventually(t, 5*time.Second, "the policy hears: "+text, func() bool { return d.heard("web", text) })
+			eventually(t, "the policy hears: "+text, func() bool { return d.heard("web", text) })
 		}
 	}
 }
@@ -66,7 +68,7 @@ func TestKernelModuleUnloaded(t *testing.T) {
 		pathPolicy("10.10.31.100:81", "nat", "", "192.168.31.101:80", "192.168.31.102:80")+`
 virtual_server "10.10.31.100:82" { scheduler = "rr", real_server "192.168.31.102:80" {} }
 virtual_server { fwmark = 7, scheduler = "sh", persistence = "5m", real_server "192.168.31.101:0" { weight = 4 } }`))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	conn, err := l.dialFrom("client")(context.Background(), "tcp", "10.10.31.100:82")
 	if err != nil {
 		t.Fatal(err)
@@ -75,23 +77,20 @@ virtual_server { fwmark = 7, scheduler = "sh", persistence = "5m", real_server "
 	d.order("drain", "192.168.31.102:80", "--service", "10.10.31.100:82")
 	const drains = "-a -t 10.10.31.100:82 -r 192.168.31.102:80 -m -w 0\n"
 	var table string
-	eventually(t, 10*time.Second, "all services are there, their paths too, and one drains", func() bool {
-		table = l.sh("ipvsadm -Sn")
+	eventually(t, "all services are there, their paths too, and one drains", func() bool {
+		table = l.rules()
 		return strings.Contains(table, drains) && len(l.paths()) == 2 && strings.Count(table, "-a -t 10.10.31.100:81 ") == 2
 	})
 	l.sh(`n=0
 until %s; do n=$((n+1)); [ $n -lt 10 ]; done # the daemon may come in between`, unloadIPVS)
-	want, now, ends := strings.Replace(table, drains, "", 1), "", time.Now().Add(20*time.Second)
-	eventually(t, 30*time.Second, "the table is as it was, or it is too late", func() bool {
-		now = l.sh("ipvsadm -Sn")
-		return now == want || time.Now().After(ends)
+	want := strings.Replace(table, drains, "", 1)
+	servertest.Await(t, func() error {
+		now := l.rules()
+		return servertest.Want(now == want, "the table was\n%s\nand is\n%s", table, now)
 	})
-	if now != want {
-		t.Errorf("the table was\n%s\nand is\n%s", table, now)
-	}
 	for service, scheduler := range map[string]string{"10.10.31.100:80": "wrr", "10.10.31.100:81": "rr", "10.10.31.100:82": "rr"} {
 		text := fmt.Sprintf("the service was deleted, it had %s", scheduler)
-		eventually(t, 5*time.Second, "the policy hears of "+service, func() bool { return d.heard(service, text) })
+		eventually(t, "the policy hears of "+service, func() bool { return d.heard(service, text) })
 	}
 	if log := d.logged(); !strings.Contains(log, "check path") {
 		t.Error("nothing is said of the paths of checks")
@@ -111,23 +110,21 @@ func TestKernelRejectedServerReplacesNone(t *testing.T) {
 	}
 	d := l.run(l.policy("web.lua", only("192.168.31.101:80")))
 	d.settled()
-	d.serving(10*time.Second, "web1")
-	table := l.sh("ipvsadm -Sn")
+	d.serving("web1")
+	table := l.rules()
+
 	l.policy("web.lua", only("192.168.31.255:80"))
-	eventually(t, 10*time.Second, "the refusal is in the status", func() bool {
-		status, err := d.status()
-		return err == nil && strings.Contains(status.Policies[0].Services[0].Problem, "servers to be removed stay in rotation")
-	})
-	ends := time.Now().Add(6 * time.Second)
-	eventually(t, 10*time.Second, "time for a resync passes", func() bool {
+	d.awaitProblem(model.ProblemKernelRejected)
+	until := d.resyncs() + 2 // a whole resync lies in between
+	eventually(t, "the daemon tries again", func() bool {
 		l.askMany(1)
-		if now := l.sh("ipvsadm -Sn"); now != table {
+		if now := l.rules(); now != table {
 			t.Fatalf("the table was\n%s\nand is\n%s", table, now)
 		}
-		return time.Now().After(ends)
+		return d.resyncs() >= until
 	})
 	l.policy("web.lua", only("192.168.31.102:80"))
-	d.serving(10*time.Second, "web2")
+	d.serving("web2")
 	if got := l.askMany(10); got["web2"] != 10 {
 		t.Errorf("answers came from %v", got)
 	}
@@ -142,8 +139,8 @@ virtual_server "10.10.31.100:83" { existing = "refuse", real_server "192.168.31.
 	gone := `
 virtual_server "10.10.31.100:81" { existing = "refuse", real_server "192.168.31.101:80" {} }`
 	d := l.run(l.policy("web.lua", text+gone))
-	eventually(t, 10*time.Second, "the service on port 81 is there", func() bool {
-		return strings.Contains(l.sh("ipvsadm -Sn"), "-a -t 10.10.31.100:81 ")
+	eventually(t, "the service on port 81 is there", func() bool {
+		return strings.Contains(l.rules(), "-a -t 10.10.31.100:81 ")
 	})
 	plan := func(socket, name, text string) string {
 		t.Helper()

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestExtendedKernelControlLoopExample runs examples/control-loop with real servers. Only its ssh is replaced, by a
@@ -24,24 +23,24 @@ func TestExtendedKernelControlLoopExample(t *testing.T) {
 	asked := filepath.Join(l.dir, "asked")
 	ssh := l.program("ssh", "echo \"$@\" >>"+asked)
 	d := l.run(l.policy("loop.lua", strings.Replace(string(text), `"ssh"`, `"`+ssh+`"`, 1)), "--allow-exec", "--exec-user", "root")
-	l.holds(10*time.Second, "web1", "web2")
+	l.holds("web1", "web2")
 
 	// Over a thousand closed connections, about half of them to each.
 	if got := l.askMany(1100); got["web1"] < 501 || got["web2"] < 501 {
 		t.Fatalf("answers came from %v, want over 500 from each", got)
 	}
 	l.stop("web1")
-	l.holds(10*time.Second, "web2")
-	eventually(t, 10*time.Second, "the hung server is restarted", func() bool {
+	l.holds("web2")
+	eventually(t, "the hung server is restarted", func() bool {
 		line, err := os.ReadFile(asked)
 		return err == nil && string(line) == "192.168.31.101 -t sudo systemctl restart httpd\n"
 	})
 	l.stop("web2")
-	l.holds(10*time.Second, "web3")
+	l.holds("web3")
 	l.start("web2")
-	l.holds(10*time.Second, "web2")
+	l.holds("web2")
 	l.start("web1")
-	l.holds(10*time.Second, "web1", "web2")
+	l.holds("web1", "web2")
 	d.end()
 }
 
@@ -69,7 +68,7 @@ func TestExtendedKernelKeepalivedStyleWithoutServers(t *testing.T) {
 -a -t 10.0.0.1:80 -r 192.168.0.9:80 -g -w 1
 -A -t 10.0.0.1:443 -s wlc
 `
-	eventually(t, 20*time.Second, "ipvsadm -Sn prints\n"+want, func() bool { return l.sh("ipvsadm -Sn") == want })
+	eventually(t, "ipvsadm -Sn prints\n"+want, func() bool { return l.sh("ipvsadm -Sn") == want })
 }
 
 func TestKernelReportExample(t *testing.T) {

@@ -18,10 +18,18 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/diagnosis"
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/journal"
+	"luavs/ipvs"
 )
 
-// diagnosisDelay is the time in which traffic reaches the kernel's counters, the engine and the diagnosis.
-const diagnosisDelay = 15 * time.Second
+// awaitDiagnosis waits until the traffic so far has reached the kernel's counters, the engine and the diagnosis. Each
+// of the three takes it up at least as often as the daemon resyncs.
+func (d *daemon) awaitDiagnosis() {
+	d.l.t.Helper()
+	d.awaitResyncs(3)
+}
 
 // output runs a command of luavs against the daemon, and returns its output and exit code.
 func (d *daemon) output(args ...string) string {
@@ -38,29 +46,53 @@ func (d *daemon) expectOutput(times int, text string, args ...string) {
 	}
 }
 
-// awaitEvents waits until the event history has a text so many times. It follows the status by some seconds.
-func (d *daemon) awaitEvents(times int, text string) {
+// findingEvents returns the names of the findings in the event history that have a kind: Problem for their beginning,
+// or Cleared for their end.
+func (d *daemon) findingEvents(kind journal.Kind) (names []diagnosis.Name) {
+	d.l.t.Helper()
+	found, err := admin.NewClient(d.socket).Journal(d.l.t.Context(), journal.Query{})
+	if err != nil {
+		d.l.t.Fatal(err)
+	}
+	for _, entry := range found.Entries {
+		if entry.Kind == kind && isAboutTheDirector(entry) {
+			name, _, _ := strings.Cut(entry.Reason, ":")
+			names = append(names, diagnosis.Name(name))
+		}
+	}
+	return names
+}
+
+func isAboutTheDirector(entry journal.Entry) bool {
+	return entry.Policy == "the director" // which stands for no policy
+}
+
+// awaitEvents waits until the event history has exactly these findings with a kind. It follows the status by some
+// seconds.
+func (d *daemon) awaitEvents(kind journal.Kind, want ...diagnosis.Name) {
 	d.l.t.Helper()
 	servertest.Await(d.l.t, func() error {
-		out := d.output("events")
-		return servertest.Want(strings.Count(out, text) == times, "want %q %d times in\n%s", text, times, out)
+		got := d.findingEvents(kind)
+		return servertest.Want(slices.Equal(got, want), "the events of kind %s are %v, want %v", kind, got, want)
 	})
 }
 
 // expectNoAlarm lets the daemon evaluate the traffic so far, and checks that it has never found a problem.
 func (d *daemon) expectNoAlarm() {
 	d.l.t.Helper()
-	<-time.After(diagnosisDelay)
-	d.expectOutput(0, "the director has a problem", "events")
+	d.awaitDiagnosis()
+	if alarms := d.findingEvents(journal.Problem); len(alarms) > 0 {
+		d.l.t.Errorf("false alarms: %v", alarms)
+	}
 	if strings.Contains(d.logged(), "cannot diagnose") {
 		d.l.t.Error("the diagnosis has failed")
 	}
 }
 
 // awaitProblems waits until the daemon has exactly these problems, and returns them.
-func (d *daemon) awaitProblems(within time.Duration, want ...diagnosis.Name) (found []diagnosis.Finding) {
+func (d *daemon) awaitProblems(want ...diagnosis.Name) (found []diagnosis.Finding) {
 	d.l.t.Helper()
-	eventually(d.l.t, within, fmt.Sprint("the problems are ", want), func() bool {
+	eventually(d.l.t, fmt.Sprint("the problems are ", want), func() bool {
 		status, err := d.status()
 		found = slices.DeleteFunc(status.Findings, func(f diagnosis.Finding) bool { return !f.IsProblem() })
 		return err == nil && slices.EqualFunc(found, want, func(f diagnosis.Finding, name diagnosis.Name) bool { return f.Name == name })
@@ -117,12 +149,14 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	home, d := l.runWithoutRoot(policy, "+net_admin,+net_raw", "--silence", "vip-missing")
 	expectNotified := func(times int, subject string) {
 		t.Helper()
-		<-time.After(diagnosisDelay)
-		if got := strings.Count(d.logged(), "notified: "+subject); got != times {
+		count := func() int { return strings.Count(d.logged(), "notified: "+subject) }
+		eventually(t, "a notification begins with "+subject, func() bool { return count() >= times })
+		d.awaitDiagnosis()
+		if got := count(); got != times {
 			t.Errorf("%d notifications begin with %q, want %d", got, subject, times)
 		}
 	}
-	d.awaitProblems(time.Minute, diagnosis.ForwardingOff)
+	d.awaitProblems(diagnosis.ForwardingOff)
 	l.expectConnections("client", vipAddr, false)
 	d.expectOutput(1, "Clients of shop are affected.", "status")
 	d.expectOutput(1, "sysctl -w net.ipv4.ip_forward=1", "status", "--trouble")
@@ -149,21 +183,21 @@ func TestKernelFindingsReachOperators(t *testing.T) {
 	again.Path, again.Args = d.cmd.Path, d.cmd.Args
 	d = l.watch(again, d.socket)
 	expectNotified(0, "")
-	d.expectOutput(1, "has a problem: forwarding-off", "events")
+	d.awaitEvents(journal.Problem, diagnosis.ForwardingOff)
 
 	l.sh("echo 1 >/proc/sys/net/ipv4/ip_forward")
-	d.awaitProblems(time.Minute)
+	d.awaitProblems()
 	expectNotified(1, "Resolved: forwarding-off")
-	d.awaitEvents(1, "no longer shows a problem: forwarding-off")
+	d.awaitEvents(journal.Cleared, diagnosis.ForwardingOff)
 
 	l.sh("ip -n web1 route del default")
 	l.expectClientsFail("client", vipAddr)
-	d.awaitProblems(time.Minute, diagnosis.NATReturnPath)
+	d.awaitProblems(diagnosis.NATReturnPath)
 	d.expectOutput(1, "PROBLEM nat-return-path", "doctor", "--passive", path)
 	d.expectOutput(1, "PROBLEM server-gateway", "doctor", path)
 	d.expectOutput(0, "nat-return-path", "doctor", path) // the cause explains it
 	l.sh("ip -n web1 route add default via 192.168.31.1")
-	d.awaitProblems(diagnosis.FaultLifetime + diagnosisDelay) // without any client
+	d.awaitProblems() // without any client
 	d.expectOutput(1, "All is well", "status")
 }
 
@@ -176,16 +210,14 @@ func TestKernelFindingsThatNeedAFollowUp(t *testing.T) {
 	_, d := l.runWithoutRoot(`virtual_server "10.10.31.99:80" { real_server "192.168.31.101:80" }
 		virtual_server { fwmark = 7, real_server "192.168.31.101:80" }`, "+net_admin,+net_raw")
 
-	l.sh("ip addr del 10.10.31.99/32 dev to-client")
-	<-time.After(3 * time.Second) // as long as a failover of keepalived takes
-	l.sh("ip -n client addr add 10.10.31.99/32 dev eth0")
-	<-time.After(diagnosisDelay)
+	l.sh("ip -n client addr add 10.10.31.99/32 dev eth0; ip addr del 10.10.31.99/32 dev to-client") // as in a failover of keepalived
+	d.awaitDiagnosis()
 	d.expectNoAlarm()
 
 	l.sh("ip -n client addr del 10.10.31.99/32 dev eth0; iptables-legacy -t mangle -F")
-	d.awaitProblems(2*time.Minute, diagnosis.MarkNotSet, diagnosis.VIPMissing)
+	d.awaitProblems(diagnosis.MarkNotSet, diagnosis.VIPMissing)
 	l.sh("ip addr add 10.10.31.99/32 dev to-client; " + markPackets)
-	d.awaitProblems(2 * time.Minute)
+	d.awaitProblems()
 }
 
 const trafficPolicy = `
@@ -236,10 +268,13 @@ func TestKernelFindingsFromTraffic(t *testing.T) {
 		{from: "client", to: "10.10.31.103:80", fixOn: "web3", want: diagnosis.HandshakesIncomplete},
 		{from: "web2", to: vipAddr, want: diagnosis.ClientInServerSubnet, advised: true, cause: diagnosis.SNATUntracked},
 	}
+	var reported []diagnosis.Name
 	for _, c := range cases {
 		l.sh("%s", c.damage)
 		l.expectClientsFail(c.from, c.to)
-		found := d.awaitProblems(time.Minute, c.want)[0]
+		found := d.awaitProblems(c.want)[0]
+		reported = append(reported, c.want)
+		foundAt := d.resyncs()
 		if c.advised {
 			_, command, _ := strings.Cut(found.Advice, ": ")
 			l.sh("%s", command)
@@ -253,10 +288,14 @@ func TestKernelFindingsFromTraffic(t *testing.T) {
 		}
 		l.sh("%s", fix)
 		l.expectConnections(c.from, c.to, true)
-		d.awaitProblems(time.Minute)
+		d.awaitProblems()
+
+		if d.resyncs()-foundAt > int(diagnosis.FaultLifetime/engine.ResyncEvery)/2 {
+			t.Errorf("%s may have expired, instead of ending with the first client that was served", c.want)
+		}
 	}
 
-	<-time.After(2 * time.Minute) // until no entry shows that clients were served
+	eventually(t, "no entry shows that clients were served", func() bool { return !l.hasTCPConnections() })
 	for _, c := range cases {
 		l.scan(c.from, c.to)
 	}
@@ -265,9 +304,22 @@ func TestKernelFindingsFromTraffic(t *testing.T) {
 	if table := l.sh("cat /proc/net/ip_vs_conn"); strings.Count(table, "SYN_RECV") < len(cases) || !strings.Contains(table, "UDP") {
 		t.Fatalf("want half-open and UDP connections in\n%s", table)
 	}
-	<-time.After(2 * diagnosisDelay)
-	d.awaitEvents(len(cases), "the director has a problem")
+	d.awaitDiagnosis()
+	d.awaitDiagnosis()
+	d.awaitEvents(journal.Problem, reported...)
 	d.expectOutput(1, "All is well", "status")
+}
+
+// hasTCPConnections reports whether IPVS has an entry for any, also a closed one.
+func (l *lab) hasTCPConnections() (found bool) {
+	l.withIPVS(func(kernel *ipvs.Client) error {
+		for _, err := range kernel.Connections(ipvs.ConnectionFilter{Protocol: ipvs.TCP}) {
+			found = true
+			return err
+		}
+		return nil
+	})
+	return found
 }
 
 // doctorFinding returns the finding of luavs doctor with a name, whose fix is for a server or the director.
@@ -291,7 +343,7 @@ func (l *lab) scan(from, to string) {
 			syscall.SetsockoptLinger(int(fd), syscall.SOL_SOCKET, syscall.SO_LINGER, &syscall.Linger{Onoff: 1})
 		})
 	}
-	dial := l.dialWith(from, &net.Dialer{Timeout: soon, Control: withholdACK})
+	dial := l.dialWith(from, &net.Dialer{Timeout: clientTimeout, Control: withholdACK})
 	for range 10 {
 		c, err := dial(l.t.Context(), "tcp", to)
 		if err != nil {
@@ -309,7 +361,7 @@ func (l *lab) sendOneWay(to string) {
 		l.t.Fatal(failed, err)
 	}
 	defer sink.Close()
-	sink.SetDeadline(time.Now().Add(soon))
+	sink.SetDeadline(time.Now().Add(clientTimeout))
 	c, err := l.dialFrom("client")(l.t.Context(), "udp", to)
 	if err != nil {
 		l.t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 // TestKernelHashOrderIsRestoredWithoutCuttingConnections lets the lowest address return while the highest
@@ -15,7 +14,7 @@ func TestKernelHashOrderIsRestoredWithoutCuttingConnections(t *testing.T) {
 	l := crowdLab(t)
 	l.sh("ipvsadm -C; sysctl -qw net.ipv4.vs.expire_nodest_conn=1")
 	d := l.run(l.policy("web.lua", fmt.Sprintf(crowdPolicy, `scheduler = "sh", scheduler_flags = { "sh-port", "sh-fallback" },`)))
-	d.serving(soon, "web1", "web2", "web3")
+	d.serving("web1", "web2", "web3")
 	listed := func() string { return l.sh("ipvsadm -Ln --nosort | grep -o '192[0-9.]*'") }
 	reported := func() bool {
 		s, err := d.status()
@@ -25,15 +24,15 @@ func TestKernelHashOrderIsRestoredWithoutCuttingConnections(t *testing.T) {
 	visitors := l.visitors(1, "web3")
 
 	l.stop("web1")
-	l.holds(soon, "web2", "web3")
+	l.holds("web2", "web3")
 	l.start("web1")
-	eventually(t, soon, "the status reports the order", reported)
-	l.stay(visitors, time.Second)
+	eventually(t, "the status reports the order", reported)
+	l.stay(visitors...)
 	if listed() == atStart {
 		t.Error("servers with connections were moved")
 	}
 
 	l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=0")
-	eventually(t, 2*soon, "the order is as at the start", func() bool { return listed() == atStart && !reported() })
-	l.stay(visitors, time.Second)
+	eventually(t, "the order is as at the start", func() bool { return listed() == atStart && !reported() })
+	l.stay(visitors...)
 }

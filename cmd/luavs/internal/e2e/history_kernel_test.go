@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/ipvs"
 	"luavs/ipvs/ipvstest"
@@ -46,7 +45,7 @@ func (h *history) quiet(when string) {
 // sees waits until exactly these servers are in rotation.
 func (h *history) sees(want string) {
 	h.t.Helper()
-	eventually(h.t, 10*time.Second, "served by "+want, func() bool {
+	eventually(h.t, "served by "+want, func() bool {
 		all := h.Moments()
 		return serving(all[len(all)-1].Table) == want
 	})
@@ -78,3 +77,18 @@ func serving(t ipvs.Table) string {
 }
 
 func vipKey() ipvs.ServiceKey { return ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort(vipAddr)) }
+
+// absent is the weight of a server that is not in the table.
+const absent = -1
+
+// weightIn returns the weight that a server of the virtual server has in a table.
+func weightIn(t ipvs.Table, name string) int {
+	for _, e := range t {
+		for _, d := range e.Destinations {
+			if e.ServiceKey == vipKey() && hostOf(d.Addr.String()) == name {
+				return d.Weight
+			}
+		}
+	}
+	return absent
+}

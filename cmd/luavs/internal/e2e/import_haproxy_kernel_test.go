@@ -93,19 +93,13 @@ func TestExtendedKernelImportBalancesLikeHAProxy(t *testing.T) {
 		case "restart": // of LuaVS alone, which must change nothing
 			d.restart(syscall.SIGKILL)
 		}
-		eventually(t, time.Minute, "both have noticed: "+step, func() bool { return l.haproxyKnowsHealth(stats) && d.knowsHealth() })
+		eventually(t, "both have noticed: "+step, func() bool { return l.haproxyKnowsHealth(stats) && d.knowsHealth() })
 		for i, backend := range haproxyBackends {
 			want := ofHAProxy[i].experience(n)
-			err := servertest.Poll(soon, nil, func() error { // the kernel follows the status
+			servertest.Await(t, func() error { // the kernel follows the status
 				got := ofLuaVS[i].experience(n)
-				return servertest.Want(got == want, "\nHAProxy: %s\nLuaVS:   %s", want, got)
+				return servertest.Want(got == want, "steps %q with %q:\nHAProxy: %s\nLuaVS:   %s", steps[:n+1], backend, want, got)
 			})
-			if err != nil {
-				t.Errorf("steps %q with %q: %v", steps[:n+1], backend, err)
-			}
-		}
-		if t.Failed() {
-			return
 		}
 	}
 }
@@ -249,7 +243,7 @@ func (c *sessionClient) experience(step int) string {
 
 // askName returns the name of the server of a session, or "" if it is closed.
 func askName(conn net.Conn) string {
-	conn.SetDeadline(time.Now().Add(soon))
+	conn.SetDeadline(time.Now().Add(clientTimeout))
 	fmt.Fprintln(conn)
 	name, _ := bufio.NewReader(conn).ReadString('\n')
 	return strings.TrimSpace(name)

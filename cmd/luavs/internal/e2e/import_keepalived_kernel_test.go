@@ -197,7 +197,7 @@ func (p *vrrpSite) take(step siteStep) {
 			p.t.Logf("got\n%s\nwant\n%s", got, step.want)
 		}
 	}()
-	eventually(p.t, 40*time.Second, step.name, func() bool {
+	eventually(p.t, step.name, func() bool {
 		got = p.state()
 		return got == step.want
 	})
@@ -240,7 +240,7 @@ func (d *director) terminate() {
 func (p *vrrpSite) failTwice(script string) {
 	path := filepath.Join(p.dir, script)
 	p.sh("echo twice >%s", path)
-	eventually(p.t, time.Minute, "the script runs twice", func() bool {
+	eventually(p.t, "the script runs twice", func() bool {
 		info, err := os.Stat(path)
 		return err == nil && info.Size() == 0
 	})

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/cmd/luavs/internal/cli"
 )
@@ -43,11 +42,11 @@ func TestKernelImportChangesNothing(t *testing.T) {
 		together += "include " + conf + "\n"
 	}
 	l.keepalivedIn("together", together)
-	started := time.Now()
+
 	for _, conf := range confs {
 		t.Run(strings.TrimSuffix(filepath.Base(conf), ".conf"), func(t *testing.T) {
 			l.t = t
-			l.importChangesNothing(conf, 30*time.Second-time.Since(started))
+			l.importChangesNothing(conf)
 		})
 	}
 	l.t = t
@@ -56,8 +55,8 @@ func TestKernelImportChangesNothing(t *testing.T) {
 func TestExtendedKernelImportOfIpvsadmAndLdirectord(t *testing.T) {
 	l := newLab(t)
 	l.sh("ip addr add fd00:99::1/64 dev inner nodad; cd %s; ipvsadm -R <saved.rules; sh start.sh start", importSamples)
-	l.importChangesNothing(importSamples+"saved.rules", time.Second)
-	l.importChangesNothing(importSamples+"start.sh", time.Second)
+	l.importChangesNothing(importSamples + "saved.rules")
+	l.importChangesNothing(importSamples + "start.sh")
 
 	l.start("web1")
 	l.start("web2")
@@ -67,11 +66,11 @@ func TestExtendedKernelImportOfIpvsadmAndLdirectord(t *testing.T) {
 	}
 	defer cmd.Wait()
 	defer cmd.Process.Kill()
-	l.importChangesNothing(importSamples+"farm.cf", time.Minute, "--probe")
+	l.importChangesNothing(importSamples+"farm.cf", "--probe")
 }
 
 // importChangesNothing waits until the kernel has what the policy for a configuration wants.
-func (l *lab) importChangesNothing(conf string, within time.Duration, flags ...string) {
+func (l *lab) importChangesNothing(conf string, flags ...string) {
 	t := l.t
 	var policy, notes bytes.Buffer
 	if code := run([]string{"import", conf}, &policy, &notes); code != cli.ExitOK {
@@ -84,7 +83,7 @@ func (l *lab) importChangesNothing(conf string, within time.Duration, flags ...s
 			t.Logf("%s\n%s\n%s", policy.String(), notes.String(), changes)
 		}
 	}()
-	eventually(t, within, "nothing to change", func() bool {
+	eventually(t, "nothing to change", func() bool {
 		var out bytes.Buffer
 		run(append([]string{"plan", "--allow-exec", "--exec-user", "root", "--allow-files", "/", path}, flags...), &out, &out)
 		changes = out.String()

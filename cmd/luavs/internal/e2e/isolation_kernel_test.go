@@ -4,9 +4,7 @@ package e2e
 
 import (
 	"fmt"
-	"strings"
 	"testing"
-	"time"
 )
 
 // TestKernelIsolation takes down the link between the director and all web servers, for longer than
@@ -25,22 +23,22 @@ local function farm()
 end
 virtual_server "10.10.31.100:80" (farm())
 virtual_server "10.10.31.100:8080" (farm())`))
-	d.serving(10*time.Second, "web1", "web2", "web3")
-	before := l.sh("ipvsadm -Sn")
+	d.serving("web1", "web2", "web3")
+	h := l.history()
+
 	l.sh("ip link set inner down")
 	d.isolated(true)
-	l.keepsTable(8*time.Second, before)
+	d.awaitChecks(10)
 	l.sh("ip link set inner up")
 	d.isolated(false)
 	if got := l.askMany(30); len(got) != 3 {
 		t.Errorf("answers came from %v, want all three", got)
 	}
-	if logged := d.logged(); strings.Contains(logged, "server down") {
-		t.Errorf("servers went down:\n%s", logged)
-	}
+	d.awaitChecks(3)
+	h.quiet("while the director was isolated,")
 	l.stop("web2") // what is really down goes down
 	l.stop("web3")
-	d.serving(soon, "web1")
+	d.serving("web1")
 	if got := fmt.Sprint(l.askMany(10)); got != "map[web1:10]" {
 		t.Errorf("answers came from %s, want web1 alone", got)
 	}
@@ -64,9 +62,10 @@ end
 virtual_server "10.10.31.100:80" (farm())
 virtual_server "10.10.31.100:8080" (farm())`)
 	d := l.run(policy)
-	d.serving(10*time.Second, "web1", "web2", "web3")
-	before := l.sh("ipvsadm -Sn")
-	whole := func() bool { return l.sh("ipvsadm -Sn") == before }
+	d.serving("web1", "web2", "web3")
+	before := l.rules()
+	h := l.history()
+	whole := func() bool { return l.rules() == before }
 	for round := range 3 {
 		l.sh("ip link set inner down")
 		d.isolated(true)
@@ -75,38 +74,28 @@ virtual_server "10.10.31.100:8080" (farm())`)
 			d = l.run(policy)
 			d.isolated(true)
 		}
-		eventually(t, 2*time.Second, "servers that went down before the isolation was detected are back", whole)
-		l.keepsTable(4*time.Second, before)
+		eventually(t, "servers that went down before the isolation was detected are back", whole)
+		h.news()
+		d.awaitChecks(8)
 		l.sh("ip link set inner up")
 		d.isolated(false)
-		l.keepsTable(3*time.Second, before)
+		d.awaitChecks(6)
+		h.quiet("after the servers were back,")
 	}
 	if got := l.askMany(30); len(got) != 3 {
 		t.Errorf("answers came from %v, want all three", got)
 	}
 	l.stop("web2") // what goes down by itself does so for the first time
-	d.serving(switchWithin, "web1", "web3")
+	d.serving("web1", "web3")
 	l.start("web2")
-	d.serving(switchWithin, "web1", "web2", "web3")
+	d.serving("web1", "web2", "web3")
 }
 
 // isolated waits until the status reports that the director has lost its network, or no longer does.
 func (d *daemon) isolated(want bool) {
 	d.l.t.Helper()
-	eventually(d.l.t, 10*time.Second, fmt.Sprintf("the network is lost: %v", want), func() bool {
+	eventually(d.l.t, fmt.Sprintf("the network is lost: %v", want), func() bool {
 		status, err := d.status()
-		return err == nil && strings.Contains(status.Policies[0].Problem, "no server has responded") == want
-	})
-}
-
-// keepsTable checks for some time that ipvsadm prints the same table.
-func (l *lab) keepsTable(lasts time.Duration, want string) {
-	l.t.Helper()
-	ends := time.Now().Add(lasts)
-	eventually(l.t, lasts+5*time.Second, "time passes", func() bool {
-		if now := l.sh("ipvsadm -Sn"); now != want {
-			l.t.Fatalf("the table was\n%s\nand is\n%s", want, now)
-		}
-		return time.Now().After(ends)
+		return err == nil && status.Policies[0].Isolated == want
 	})
 }

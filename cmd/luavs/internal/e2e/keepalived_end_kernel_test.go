@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // TestKernelTakesOverFromKeepalived ends keepalived as docs/migration/keepalived.md says: stopped
@@ -57,7 +56,7 @@ virtual_server "10.10.31.100 80" {
   real_server "192.168.31.101 80" { TCP_CHECK { connect_timeout (1) } },
   real_server "192.168.31.102 80" { TCP_CHECK { connect_timeout (1) } },
 }`))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.askMany(10)
 	h.quiet("while LuaVS took over,")
 }

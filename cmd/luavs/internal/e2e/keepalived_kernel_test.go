@@ -11,7 +11,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // TestExtendedKernelKeepalivedTable runs keepalived with a configuration, and LuaVS with the same one in the
@@ -245,7 +244,7 @@ func (l *lab) prints(who, want string) {
 			l.t.Logf("%s made\n%s", who, got)
 		}
 	}()
-	eventually(l.t, 20*time.Second, who+" makes\n"+want, func() bool {
+	eventually(l.t, who+" makes\n"+want, func() bool {
 		got = l.sh("ipvsadm -Sn")
 		return sortedServices(got) == sortedServices(want)
 	})

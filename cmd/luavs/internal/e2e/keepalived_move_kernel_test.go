@@ -59,11 +59,15 @@ not() { if "$@"; then return 1; fi; }
 wait_for() {
 	local -
 	set +x
-	for _ in {1..120}; do "$@" && return; sleep 0.5; done
+	for _ in {1..360}; do "$@" && return; sleep 0.5; done
 	return 1
 }
 trap 'test $? = 0 || tail -n 40 keepalived.log luavs.log' EXIT
 weighs() { grep -q "C0A81F66:0050 *Masq *$1 " /proc/net/ip_vs; }
+connections() { awk 'NR == 3 { print "0x" $1 }' /proc/net/ip_vs_stats; }
+has_served() { (($(connections) >= $1)); }
+clients_go_on() { wait_for has_served $(($(connections) + 500)); }
+luavs_is_ready() { not grep -q vrrp_instance keepalived.conf || luavs status | grep 'vrrp web, master'; }
 checks_work() { touch /etc/sick; wait_for weighs 0; rm /etc/sick; wait_for weighs 1; }
 keepalived_is_ready() { not grep -q vrrp_instance keepalived.conf || grep -q 'Entering MASTER STATE' keepalived.log; }
 
@@ -94,14 +98,15 @@ sed -n 's/.*give luavs the flags \(.*\)/LUAVS_FLAGS="\1"/p' told >/etc/default/l
 sed -n 's/.*to allow that, run: //p' told | sh -eu
 . ./move-plan | grep 'nothing to change'
 . ./move-switch
-sleep 8 # longer than an election
+wait_for luavs_is_ready
+clients_go_on
 checks_work
 not pgrep keepalived
 not systemctl is-enabled keepalived
 systemctl is-enabled luavs
 luavs status
 luavs fit
-not grep -q vrrp_instance keepalived.conf || luavs status | grep 'vrrp web, master'
+luavs_is_ready
 not grep -q use_vmac keepalived.conf || ip -details link show vrrp.51 | grep 'mode bridge'
 ipvsadm -Sn | sort | diff table -
 
@@ -110,7 +115,7 @@ ipvsadm -Sn | sort | diff table -
 . ./back-start
 wait_for keepalived_is_ready
 . ./back-finish
-sleep 8
+clients_go_on
 checks_work
 not pgrep luavs
 not systemctl is-enabled luavs

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // TestExtendedKernelKeepalivedRules runs keepalived and LuaVS with one configuration. Both must run the same
@@ -54,7 +56,7 @@ virtual_server 10.10.31.100 80 {
   }
 }`)
 	want := firstWords(t, said)
-	eventually(t, soon, "keepalived runs quorum_up", ran(1))
+	eventually(t, "keepalived runs quorum_up", ran(1))
 	end()
 
 	d := l.run(l.policy("policy.lua", `require "keepalived"
@@ -68,9 +70,9 @@ virtual_server "10.10.31.100 80" {
 	if got := firstWords(t, said); got != want {
 		t.Errorf("LuaVS says\n%s\nkeepalived says\n%s", got, want)
 	}
-	eventually(t, 10*time.Second, "LuaVS runs quorum_up", ran(2))
+	eventually(t, "LuaVS runs quorum_up", ran(2))
 	d.restart(syscall.SIGTERM)
-	eventually(t, 10*time.Second, "LuaVS runs quorum_up after a restart", ran(3))
+	eventually(t, "LuaVS runs quorum_up after a restart", ran(3))
 }
 
 // speaks runs a server that greets, and answers each line that begins a conversation or follows the
@@ -111,7 +113,7 @@ func firstWords(t *testing.T, said chan string) string {
 			} else {
 				mail = line
 			}
-		case <-time.After(20 * time.Second):
+		case <-time.After(servertest.Patience):
 			t.Fatalf("heard only %q and %q", web, mail)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -87,8 +87,7 @@ func (k *killings) round(name string) {
 		did = append(did, "perhaps "+overtaken.String())
 		pause = time.Duration(k.IntN(60)) * time.Millisecond
 	}
-	<-time.After(pause)
-	k.d.die(syscall.SIGKILL)
+	killAfter(pause, k.d.cmd)
 	if k.IntN(3) == 0 {
 		did = append(did, "killed as it started")
 		k.halfStart()
@@ -193,16 +192,21 @@ func (k *killings) halfStart() {
 	if err := cmd.Start(); err != nil {
 		k.t.Fatal(err)
 	}
-	<-time.After(time.Duration(k.IntN(200)) * time.Millisecond)
-	cmd.Process.Kill()
-	cmd.Wait()
+	killAfter(time.Duration(k.IntN(200))*time.Millisecond, cmd)
+}
+
+// killAfter kills a daemon wherever it is after a pause.
+func killAfter(pause time.Duration, daemon *exec.Cmd) {
+	time.Sleep(pause)
+	daemon.Process.Kill()
+	daemon.Wait()
 }
 
 // visitorsStay sends another request on each connection.
 func (k *killings) visitorsStay() {
 	k.t.Helper()
 	for _, s := range k.servers {
-		k.l.stay(s.visitors, time.Millisecond)
+		k.l.stay(s.visitors...)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"luavs/engine"
-	"luavs/ipvs"
 )
 
 // killServer is the state that an uninterrupted daemon would have of a web server.
@@ -33,9 +32,6 @@ func (s *killServer) dismiss() {
 	s.visitors = nil
 }
 
-// absent is the weight of a server that is not in the table.
-const absent = -1
-
 // line returns the final weight of the server in the table.
 func (s *killServer) line() int {
 	switch {
@@ -58,18 +54,6 @@ func (s *killServer) state() engine.State {
 	return engine.StateDown
 }
 
-// in returns the weight of the server in a table.
-func (s *killServer) in(t ipvs.Table) int {
-	for _, e := range t {
-		for _, d := range e.Destinations {
-			if e.ServiceKey == vipKey() && hostOf(d.Addr.String()) == s.name {
-				return d.Weight
-			}
-		}
-	}
-	return absent
-}
-
 // converges waits until the kernel and the status are as they should be.
 func (k *killings) converges() {
 	k.t.Helper()
@@ -80,7 +64,7 @@ func (k *killings) converges() {
 			k.t.Logf("%s:\ngot\n%s\nwant\n%s\n%s", k.did, got, want, k.l.sh("ipvsadm -Ln"))
 		}
 	}()
-	eventually(k.t, 2*soon, "all is as after an uninterrupted run", func() bool {
+	eventually(k.t, "all is as after an uninterrupted run", func() bool {
 		got = sortedLines(k.l.sh("ipvsadm -Sn")) + k.says()
 		return got == want
 	})
@@ -138,7 +122,7 @@ func (k *killings) nothingElseHappened() {
 	k.t.Helper()
 	for _, m := range k.h.news() {
 		for _, s := range k.servers {
-			if now := s.in(m.Table); !s.touched && now != s.line() {
+			if now := weightIn(m.Table, s.name); !s.touched && now != s.line() {
 				k.t.Errorf("%s: after the request to %s, %s had weight %d instead of %d, without an event (%d: not in the table)",
 					k.did, m.Request, s.name, now, s.line(), absent)
 			}

@@ -61,7 +61,7 @@ func (k *killings) settle(o *killOrder) {
 	}
 	k.orders.open++
 	marked := false
-	eventually(k.t, soon, "the status has "+o.server.name, func() bool {
+	eventually(k.t, "the status has "+o.server.name, func() bool {
 		s, ok := k.status()
 		for _, srv := range s.Servers {
 			if srv.Addr == o.Server {

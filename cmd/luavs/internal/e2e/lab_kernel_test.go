@@ -36,8 +36,8 @@ type lab struct {
 
 const vipAddr = "10.10.31.100:80"
 
-// soon is how long a slow machine may take for something that usually takes no time.
-const soon = 5 * time.Second
+// clientTimeout is when a client gives up a request. It is not for waits of the test.
+const clientTimeout = 5 * time.Second
 
 // web gives the number in the address of each web server, spare that of those
 // that are there only if a test has them join.
@@ -68,45 +68,49 @@ func hostOf(addr string) string {
 func newLab(t *testing.T) *lab {
 	t.Helper()
 	l := &lab{t: t, dir: t.TempDir(), servers: map[string]*http.Server{}}
-	l.sh("echo 1 >/proc/sys/net/ipv4/ip_forward")
-	l.sh("modprobe ip_vs || true; sysctl -qw net.ipv4.vs.expire_nodest_conn=0 net.ipv4.vs.expire_quiescent_template=0") // as in a kernel that just started
+	l.loadIPVS()
+	l.sysctl("net.ipv4.ip_forward", 1)
+	// These are as in a kernel that has just started.
+	l.sysctl("net.ipv4.vs.expire_nodest_conn", 0)
+	l.sysctl("net.ipv4.vs.expire_quiescent_template", 0)
 	// A bridge without an address of its own takes the lowest of its ports, and loses it when that server is cut off.
-	l.sh("ip link add inner address 02:00:00:00:31:01 type bridge && ip addr add 192.168.31.1/24 dev inner && ip link set inner up")
-	t.Cleanup(func() { l.sh("ip link del inner") })
-	l.host("client", "10.10.31.1/24", "10.10.31.100")
-	l.sh("ip addr add 10.10.31.100/24 dev to-client")
+	l.ip("", "link add inner address 02:00:00:00:31:01 up type bridge\naddr add 192.168.31.1/24 dev inner")
+	t.Cleanup(func() { l.ip("", "link del inner") })
+	l.host("client", "10.10.31.1/24", "10.10.31.100", "addr add 10.10.31.100/24 dev to-client")
 	for name := range web {
 		l.join(name)
 	}
-	l.client = &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{
+	l.client = &http.Client{Timeout: clientTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true, DialContext: l.dialFrom("client"),
 	}}
 	t.Cleanup(l.clearIPVS)
 	return l
 }
 
-// clearIPVS also ends the connections and resets their timeouts. Otherwise a client of the next test that got
-// the same port would be sent to the server of this one.
-func (l *lab) clearIPVS() {
-	l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=1 && ipvsadm -C && ipvsadm --set 900 120 300")
-	l.sh("sysctl -qw net.ipv4.vs.expire_nodest_conn=0")
+// sysctl changes a setting of the director.
+func (l *lab) sysctl(name string, value int) {
+	l.t.Helper()
+	if err := os.WriteFile("/proc/sys/"+strings.ReplaceAll(name, ".", "/"), fmt.Append(nil, value), 0); err != nil {
+		l.t.Fatal(err)
+	}
 }
 
 // join creates the host of a web server.
 func (l *lab) join(name string) {
 	l.t.Helper()
-	l.host(name, ipOf(name)+"/24", "192.168.31.1")
-	l.sh("ip link set to-%s master inner", name)
+	l.host(name, ipOf(name)+"/24", "192.168.31.1", "link set to-"+name+" master inner")
 }
 
-// host creates a network namespace with an address, linked to the director.
-func (l *lab) host(name, addr, gateway string) {
+// host creates a network namespace with an address, linked to the director. attach is an ip command for the
+// director's end of that link.
+func (l *lab) host(name, addr, gateway, attach string) {
 	l.t.Helper()
 	// The link goes first: the kernel takes its time with a namespace.
 	l.t.Cleanup(func() { l.ip("", "link del to-%[1]s\nnetns del %[1]s", name) })
 	l.ip("", `netns add %[1]s
 link add to-%[1]s type veth peer name eth0 netns %[1]s
-link set to-%[1]s up`, name)
+link set to-%[1]s up
+%[2]s`, name, attach)
 	l.ip("-n "+name, `link set lo up
 addr add %s dev eth0
 link set eth0 up
@@ -117,17 +121,20 @@ route add default via %s`, addr, gateway)
 // hosts that do not exist.
 func (l *lab) segment(name, device string, addrs map[string]string) {
 	l.t.Helper()
-	l.t.Cleanup(func() { l.ip("", "link del %s", name) })
-	l.ip("", "link add %[1]s type bridge\nlink set %[1]s up", name)
-	for host, addr := range addrs {
+	create := fmt.Sprintf("link add %s up type bridge\n", name)
+	remove := fmt.Sprintf("link del %s\n", name)
+	for host := range addrs {
 		if _, err := os.Stat("/run/netns/" + host); err != nil {
-			l.t.Cleanup(func() { l.ip("", "netns del %s", host) })
-			l.ip("", "netns add %s", host)
+			create += fmt.Sprintf("netns add %s\n", host)
+			remove += fmt.Sprintf("netns del %s\n", host)
 		}
+		create += fmt.Sprintf("link add %[1]s-%[2]s master %[2]s up type veth peer name %[3]s netns %[1]s\n", host, name, device)
 		// As in host, the link goes first.
-		l.t.Cleanup(func() { l.ip("", "link del %s-%s", host, name) })
-		l.ip("", `link add %[1]s-%[2]s type veth peer name %[3]s netns %[1]s
-link set %[1]s-%[2]s master %[2]s up`, host, name, device)
+		remove = fmt.Sprintf("link del %s-%s\n", host, name) + remove
+	}
+	l.t.Cleanup(func() { l.ip("", "%s", remove) })
+	l.ip("", "%s", create)
+	for host, addr := range addrs {
 		l.ip("-n "+host, "link set lo up\naddr add %s dev %[2]s\nlink set %[2]s up", addr, device)
 	}
 }
@@ -136,7 +143,13 @@ link set %[1]s-%[2]s master %[2]s up`, host, name, device)
 // process takes longer than all the commands.
 func (l *lab) ip(options, commands string, args ...any) {
 	l.t.Helper()
-	l.sh("ip %s -batch - <<'BATCH'\n%s\nBATCH", options, fmt.Sprintf(commands, args...))
+	batch := fmt.Sprintf(commands, args...)
+	cmd := exec.Command("ip", strings.Fields(options+" -batch -")...)
+	cmd.Stdin = strings.NewReader(batch + "\n")
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		l.t.Fatalf("ip %s: %s: %v\n%s", options, batch, err, out)
+	}
 }
 
 // sh runs a script on the director, and returns its output.
@@ -228,15 +241,13 @@ func (l *lab) program(name, script string) string {
 	return path
 }
 
-// eventually waits until so returns true, and returns how long that took, with an error of up to a tenth.
-// A failure shows the IPVS table, and each daemon adds its log.
-func eventually(t *testing.T, within time.Duration, what string, so func() bool) time.Duration {
+// eventually is [servertest.Await] for a condition without an error. A failure shows the IPVS table, and each daemon
+// adds its log.
+func eventually(t *testing.T, what string, so func() bool) {
 	t.Helper()
-	started := time.Now()
-	err := servertest.Poll(within, nil, func() error { return servertest.Want(so(), "not so: %s", what) })
+	err := servertest.Poll(servertest.Patience, nil, func() error { return servertest.Want(so(), "not so: %s", what) })
 	if err != nil {
 		table, _ := exec.Command("ipvsadm", "-Ln").CombinedOutput()
 		t.Fatalf("%v\n%s", err, table)
 	}
-	return time.Since(started)
 }

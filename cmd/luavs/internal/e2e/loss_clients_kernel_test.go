@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -62,10 +63,17 @@ func (l *lab) arrive(to netip.AddrPort, profile clientProfile, seed uint64) *arr
 				}
 			})
 			next = next.Add(time.Duration(random.ExpFloat64() / profile.rate * float64(time.Second)))
-			<-time.After(time.Until(next))
+			time.Sleep(time.Until(next))
 		}
 	})
 	return a
+}
+
+// await waits until so many more clients have arrived.
+func (a *arrivals) await(t *testing.T, count int64) {
+	t.Helper()
+	want := a.sent.Load() + count
+	eventually(t, "clients arrive", func() bool { return a.sent.Load() >= want })
 }
 
 // stop waits for the requests under way, and returns how many of all requests failed.

@@ -62,7 +62,7 @@ func workInBursts(ctx context.Context, random *rand.Rand, isNeeded func() bool) 
 		return fmt.Errorf("raising the priority of a thread: %w", err)
 	}
 	for ctx.Err() == nil {
-		<-time.After(rest)
+		time.Sleep(rest)
 		if isNeeded() {
 			end := time.Now().Add(time.Duration(random.ExpFloat64() * float64(meanBurst)))
 			for time.Now().Before(end) {

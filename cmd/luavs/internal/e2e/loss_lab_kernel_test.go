@@ -10,14 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"luavs/checks/servertest"
 	"luavs/ipvs"
 )
 
-const (
-	checkInterval = 2 * time.Second
-	longestOutage = 10 * time.Second // every balancer has given up on a server by then
-)
+const checkInterval = 2 * time.Second
 
 // lossHosts are the real servers. The first is the one that fails.
 var lossHosts = []string{"web1", "web2", "web3"}
@@ -33,7 +29,7 @@ type lossSetup struct {
 	ipv6               bool
 	observe            bool
 	oneWorker          bool // see lossServer
-	neverDown          bool // the check tolerates failures for longer than a test lasts
+	rareChecks         bool // no scheduled check follows the first, and failures take no server down
 	idleServices       int  // so many other virtual servers have no clients, and do not use the first server
 	busyCPU            bool // see keepBusy
 	patient            bool // the clients are patientClients instead of impatientClients
@@ -131,13 +127,13 @@ end
 
 // writePolicy writes the policy, with a weight for every server, and returns its path.
 func (l *lossLab) writePolicy(weight int) string {
-	fall := 3
-	if l.neverDown {
-		fall = 100
+	every, fall := checkInterval, 3
+	if l.rareChecks {
+		every, fall = time.Hour, 100
 	}
 	var text strings.Builder
 	fmt.Fprintf(&text, "virtual_server %q {\n  forward = %q, scheduler = %q,\n", l.vip(), l.forward, l.scheduler)
-	fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = '1s', fall = %d },\n", healthPort, checkInterval, fall)
+	fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = '1s', fall = %d },\n", healthPort, every, fall)
 	if l.scheduler == "mh" {
 		text.WriteString("  scheduler_flags = { 'mh-port', 'mh-fallback' },\n") // all clients have one address
 	}
@@ -154,64 +150,11 @@ func (l *lossLab) writePolicy(weight int) string {
 	return l.policy("loss.lua", text.String())
 }
 
-// startTraffic starts clients just after a scheduled check of the first server, when all servers are up.
-func (l *lossLab) startTraffic(profile clientProfile, seed uint64) *arrivals {
-	l.t.Helper()
-	const checksUntilUp = 3
-	for range checksUntilUp {
-		l.servers[0].nextCheck()
-	}
-	if l.busyCPU {
-		keepBusy(l.t, seed)
-	}
-	return l.arrive(l.vip(), profile, seed)
-}
-
-// failUnderTraffic makes the first server fail, at a phase after one of its scheduled checks.
-func (l *lossLab) failUnderTraffic(how serverFault, phase time.Duration, seed uint64) *arrivals {
-	l.t.Helper()
-	profile := impatientClients
-	if l.patient {
-		profile = patientClients
-	}
-	clients := l.startTraffic(profile, seed)
-	<-time.After(checkInterval + phase)
-	for _, s := range l.servers {
-		if s.served.Load() == 0 {
-			l.t.Fatalf("%s served no request before the fault", s.name)
-		}
-	}
-	if failed := len(clients.failures()); failed > 0 {
-		l.t.Fatalf("%d requests failed before the fault", failed)
-	}
-	l.servers[0].fail(how)
-	return clients
-}
-
-// lost returns how many requests fail until the first server is removed from IPVS, or in longestOutage.
-func (l *lossLab) lost(how serverFault, phase time.Duration, seed uint64) int {
-	l.t.Helper()
-	clients := l.failUnderTraffic(how, phase, seed)
-	servertest.Poll(longestOutage, nil, func() error { // a server that stays is a result, too
-		return servertest.Want(len(l.weights()) == len(lossHosts)-1, "the server is in IPVS")
-	})
-	return clients.stop()
-}
-
 // weights returns the weights of the virtual server in IPVS, by real server.
 func (l *lossLab) weights() map[netip.AddrPort]int {
 	l.t.Helper()
-	kernel, err := ipvs.Dial()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	defer kernel.Close()
-	table, err := kernel.Table(ipvs.AddrKey(ipvs.TCP, l.vip()))
-	if err != nil {
-		l.t.Fatal(err)
-	}
 	weights := map[netip.AddrPort]int{}
-	for _, service := range table {
+	for _, service := range l.table(ipvs.AddrKey(ipvs.TCP, l.vip())) {
 		for _, d := range service.Destinations {
 			weights[d.Addr] = d.Weight
 		}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"luavs/checks/servertest"
 )
 
 const (
@@ -96,7 +98,7 @@ func (s *lossServer) respond(c net.Conn, work time.Duration) {
 	if _, err := c.Read(make([]byte, 1024)); err != nil {
 		return
 	}
-	<-time.After(time.Until(s.schedule(work)))
+	time.Sleep(time.Until(s.schedule(work)))
 	if s.frozen.Load() {
 		<-s.alive.Done()
 		return
@@ -125,7 +127,7 @@ func (s *lossServer) nextCheck() time.Time {
 	select {
 	case at := <-s.checked:
 		return at
-	case <-time.After(time.Minute):
+	case <-time.After(servertest.Patience):
 		s.l.t.Fatalf("%s is not checked", s.name)
 		return time.Time{}
 	}

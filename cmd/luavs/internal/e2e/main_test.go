@@ -30,6 +30,9 @@ func run(args []string, stdout, stderr io.Writer) int {
 	env.Err = stderr
 	env.DaemonFlagsFile = os.Getenv("LUAVS_TEST_FLAGS") // not that of this machine
 	env.DaemonUser = os.Getenv("LUAVS_TEST_USER")
+	if os.Getenv(resyncsVariable) != "" {
+		reportResyncs(&env)
+	}
 	breakDataplane(&env, os.Getenv(faultsVariable))
 	return cli.Main(args, env)
 }

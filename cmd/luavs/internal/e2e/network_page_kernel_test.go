@@ -26,7 +26,7 @@ func TestKernelNetworkPage(t *testing.T) {
 	for name := range servers {
 		l.start(name)
 	}
-	l.client = &http.Client{Timeout: soon, Transport: &http.Transport{DisableKeepAlives: true, DialContext: l.dialFrom("client")}}
+	l.client = &http.Client{Timeout: clientTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: l.dialFrom("client")}}
 
 	const page = "how-to/network.md"
 	for _, method := range []string{"nat", "dr", "tunnel"} {
@@ -43,7 +43,7 @@ func TestKernelNetworkPage(t *testing.T) {
 		policy := docs.Snippet(t, page, method+"-policy")
 		d := l.runOn("director", l.policy("site.lua", strings.ReplaceAll(policy, ":8080", ":80")))
 		answered := map[string]bool{}
-		eventually(t, 4*soon, method+": both servers answer", func() bool {
+		eventually(t, method+": both servers answer", func() bool {
 			name, err := l.askAt("10.0.0.1:80")
 			answered[name] = err == nil
 			return answered["web1"] && answered["web2"]

@@ -3,45 +3,66 @@
 package e2e
 
 import (
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 )
 
-// fewLost is far from both results: with observe up to about 20 requests fail, and without it over 150.
-const fewLost = 60
+// The virtual servers of these tests have rare checks, so only the traffic can reveal a fault. How soon it does is
+// tested in virtual time in package engine, and measured by make bench-loss.
 
-// earlyPhase leaves most of the check interval until the next scheduled check.
-const earlyPhase = checkInterval / 10
+// persistentClients repeat their SYN four times.
+var persistentClients = clientProfile{rate: 30, timeout: 20 * time.Second}
 
 // suspensions returns how often the daemon has suspended a server since it was launched.
 func (d *daemon) suspensions() int { return strings.Count(d.logged(), "server suspect") }
 
+// failFirstServer makes the first server fail once all have served clients, and returns when it is suspended.
+func (l *lossLab) failFirstServer(d *daemon, how serverFault) (clients *arrivals, faultAt time.Time) {
+	l.t.Helper()
+	eventually(l.t, "all servers are in rotation", func() bool { return len(d.service().Members) == len(lossHosts) })
+	clients = l.arrive(l.vip(), persistentClients, 1)
+	eventually(l.t, "all servers have served clients", func() bool {
+		return !slices.ContainsFunc(l.servers, func(s *lossServer) bool { return s.served.Load() == 0 })
+	})
+	l.servers[0].fail(how)
+	faultAt = time.Now()
+	d.awaitSuspension()
+	return clients, faultAt
+}
+
+func (d *daemon) awaitSuspension() {
+	d.l.t.Helper()
+	eventually(d.l.t, "the first server is suspended", func() bool { return d.server(0).Suspect != nil })
+}
+
+// expectNewClientsServed checks that no client fails that arrives from now on.
+func (l *lossLab) expectNewClientsServed(when string) {
+	l.t.Helper()
+	expectNoLoss(l.t, when, l.arrive(l.vip(), patientClients, 2))
+}
+
 func TestKernelObserveSavesRequests(t *testing.T) {
-	for _, c := range []struct {
-		name  string
-		setup lossSetup
-		fault serverFault
-		flags []string
-	}{
-		{"NAT with wlc", lossSetup{forward: "nat", scheduler: "wlc", observe: true}, serverKilled, nil},
-		{"DR with IPv6", lossSetup{forward: "dr", scheduler: "rr", ipv6: true, observe: true}, serverSilent, nil},
-		{"proxy", lossSetup{forward: "nat", scheduler: "rr", observe: true}, serverSilent, []string{"--dataplane", "proxy"}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			l := newLossLab(t, c.setup).trial(t)
-			d := l.run(l.writePolicy(1), c.flags...)
-			lost := l.lost(c.fault, earlyPhase, 1)
-			t.Logf("%d requests failed", lost)
-			if lost >= fewLost {
-				t.Errorf("a %s server cost %d requests, want fewer than %d", c.fault, lost, fewLost)
-			}
-			if d.suspensions() == 0 {
-				t.Error("no suspension was logged")
-			}
-		})
-	}
+	expectSuspension(t, lossSetup{forward: "dr", scheduler: "rr", ipv6: true}, serverSilent)
+}
+
+func TestExtendedKernelObserveSavesRequests(t *testing.T) {
+	t.Run("NAT with wlc", func(t *testing.T) {
+		expectSuspension(t, lossSetup{forward: "nat", scheduler: "wlc"}, serverKilled)
+	})
+	t.Run("proxy", func(t *testing.T) {
+		expectSuspension(t, lossSetup{forward: "nat", scheduler: "rr"}, serverSilent, "--dataplane", "proxy")
+	})
+}
+
+func expectSuspension(t *testing.T, setup lossSetup, fault serverFault, flags ...string) {
+	setup.observe, setup.rareChecks = true, true
+	l := newLossLab(t, setup).trial(t)
+	clients, _ := l.failFirstServer(l.run(l.writePolicy(1), flags...), fault)
+	clients.stop()
+	l.expectNewClientsServed("after the suspension")
 }
 
 func TestKernelObserveLosesOnlyRequestsInFlight(t *testing.T) {
@@ -52,55 +73,45 @@ func TestExtendedKernelObserveLosesOnlyRequestsInFlightWithDirectRouting(t *test
 	expectOnlyRequestsInFlightToFail(t, "dr")
 }
 
-// expectOnlyRequestsInFlightToFail disconnects a server under patient clients. The server has weight 0 by the time
-// that they repeat their SYN, and with expire_nodest_conn the kernel then chooses another server for them.
+// expectOnlyRequestsInFlightToFail disconnects a server. When its clients repeat their SYN and it has weight 0,
+// expire_nodest_conn makes the kernel choose another server for them.
 func expectOnlyRequestsInFlightToFail(t *testing.T, forward string) {
-	setup := lossSetup{forward: forward, scheduler: "rr", observe: true, patient: true, expireNodestConn: true}
+	setup := lossSetup{forward: forward, scheduler: "rr", observe: true, rareChecks: true, expireNodestConn: true}
 	l := newLossLab(t, setup).trial(t)
-	d := l.run(l.writePolicy(1))
-
-	clients := l.failUnderTraffic(serverSilent, earlyPhase, 1)
-	fault := time.Now()
-	eventually(t, time.Minute, "the silent server is suspended", func() bool { return d.suspensions() > 0 })
+	clients, faultAt := l.failFirstServer(l.run(l.writePolicy(1)), serverSilent)
 	clients.stop()
-
 	for _, began := range clients.failures() {
-		if began.After(fault) {
-			t.Errorf("a request failed that began %v after the fault, want only earlier ones to fail", began.Sub(fault))
+		if began.After(faultAt) {
+			t.Errorf("a request failed that began %v after the fault, want only earlier ones to fail", began.Sub(faultAt))
 		}
 	}
 }
 
 func TestExtendedKernelObserveAcrossReloadAndRestart(t *testing.T) {
-	l := newLossLab(t, lossSetup{forward: "nat", scheduler: "wrr", observe: true, neverDown: true}).trial(t)
+	l := newLossLab(t, lossSetup{forward: "nat", scheduler: "wrr", observe: true, rareChecks: true}).trial(t)
 	d := l.run(l.writePolicy(1))
 	failing, healthy := l.addrOf("web1"), l.addrOf("web2")
 	awaitWeights := func(what string, ofFailing, ofHealthy int) {
 		t.Helper()
-		eventually(t, time.Minute, what, func() bool {
+		eventually(t, what, func() bool {
 			weights := l.weights()
-			return len(weights) == len(lossHosts) && weights[failing] == ofFailing && weights[healthy] == ofHealthy
+			return weights[failing] == ofFailing && weights[healthy] == ofHealthy
 		})
 	}
-	clients := l.failUnderTraffic(serverFrozen, earlyPhase, 1)
-	awaitWeights("the frozen server is suspended", 0, 1)
+	clients, _ := l.failFirstServer(d, serverFrozen)
+	clients.stop()
 
+	clients = l.arrive(l.vip(), patientClients, 2)
 	l.writePolicy(2)
 	awaitWeights("it stays suspended across a reload", 0, 2)
-	<-time.After(checkInterval)
-	if lost := clients.stop(); lost >= fewLost {
-		t.Errorf("the fault and a reload cost %d requests, want fewer than %d", lost, fewLost)
-	}
+	expectNoLoss(t, "across a reload", clients)
 
 	d.restart(syscall.SIGKILL)
-	clients = l.arrive(l.vip(), impatientClients, 2)
-	<-time.After(2 * checkInterval)
-	if weights := l.weights(); weights[failing] != 0 || weights[healthy] != 2 { // the first check may have removed it
-		t.Errorf("after a restart the weights are %v, want none for %s alone", weights, failing)
-	}
-	if lost := clients.stop(); lost >= fewLost {
-		t.Errorf("a restart cost %d requests, want fewer than %d", lost, fewLost)
-	}
+	clients = l.arrive(l.vip(), patientClients, 3)
+	d.settled()
+	awaitWeights("it gets no clients after a restart", 0, 2) // the first check may have removed it
+	clients.stop()
+	l.expectNewClientsServed("after a restart")
 
 	l.servers[0].frozen.Store(false)
 	awaitWeights("it gets its weight back when it responds", 2, 2)

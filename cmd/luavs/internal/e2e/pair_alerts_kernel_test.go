@@ -8,7 +8,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // alertsOf returns the kind and the key of each alert with a name that a director has printed.
@@ -28,10 +27,10 @@ func TestKernelOneOutageAcrossAFailoverIsOneIncident(t *testing.T) {
 	p.policy("alerts.lua", `notify.call { services = "*", gather = 2, pause = 0, batch = 1,
 		function(m) print(("ALERT %s %s %s"):format(m.alerts[1].name, m.kind, m.key)) end }`)
 	p.bootBoth()
-	master, backup := p.roles()
+	master, backup := p.awaitMaster()
 	awaitAlerts := func(d *director, name string, count int) []string {
-		eventually(t, 2*time.Minute, d.name+" reports "+name, func() bool { return len(d.alertsOf(name)) >= count })
-		<-time.After(10 * time.Second) // no more may follow
+		eventually(t, d.name+" reports "+name, func() bool { return len(d.alertsOf(name)) >= count })
+		d.luavs.awaitChecks(5) // no more may follow
 		return d.alertsOf(name)
 	}
 

@@ -7,12 +7,12 @@ import (
 	"net"
 	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
+	"luavs/checks/check"
 	"luavs/engine"
+	"luavs/ipvs"
 )
 
 // pathPolicy checks servers with via = "service", and with more fields for the check.
@@ -65,7 +65,7 @@ echo 1 >/proc/sys/net/ipv4/conf/all/arp_ignore; echo 2 >/proc/sys/net/ipv4/conf/
 // answers checks that a server replies at its own address.
 func (l *lab) answers(addr string) {
 	l.t.Helper()
-	c, err := net.DialTimeout("tcp", addr, time.Second)
+	c, err := net.DialTimeout("tcp", addr, clientTimeout)
 	if err != nil {
 		l.t.Errorf("its own address does not answer: %v", err)
 		return
@@ -76,48 +76,42 @@ func (l *lab) answers(addr string) {
 // server returns the status of a server of the first service.
 func (d *daemon) server(n int) engine.ServerStatus {
 	d.l.t.Helper()
-	status, err := d.status()
-	if err != nil {
-		d.l.t.Fatal(err)
-	}
-	return status.Policies[0].Services[0].Servers[n]
+	return d.service().Servers[n]
 }
 
 // paths returns the check paths as ipvsadm prints them, one on each line.
 func (l *lab) paths() []string {
 	l.t.Helper()
-	return regexp.MustCompile(`(?m)^-a -f 1819\d+ .*$`).FindAllString(l.sh("ipvsadm -Sn"), -1)
+	return regexp.MustCompile(`(?m)^-a -f 1819\d+ .*$`).FindAllString(l.rules(), -1)
 }
 
-// connections returns the connection count of a service, such as "-t 10.10.31.100:80".
-func (l *lab) connections(service string) int {
+// connections returns the connection count of a service.
+func (l *lab) connections(service ipvs.ServiceKey) int {
 	l.t.Helper()
-	text := l.sh("ipvsadm -Ln --stats --exact " + service)
-	found := regexp.MustCompile(`(?m)^(?:TCP|FWM) +\S+ +(\d+) `).FindStringSubmatch(text)
-	if found == nil {
-		l.t.Fatalf("no counters in\n%s", text)
+	table := l.table(service)
+	if len(table) == 0 {
+		l.t.Fatalf("IPVS has no %v", service)
 	}
-	n, _ := strconv.Atoi(found[1])
-	return n
+	return int(table[0].Stats.Connections)
 }
 
 func TestKernelPathToDirectServerWithoutVirtualAddress(t *testing.T) {
 	l := pathLab(t)
 	l.direct("web1", "web2")
 	d := l.run(l.policy("web.lua", pathPolicy(vipAddr, "dr", "", strings.Fields(bothWebs)...)))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 
 	l.sh("ip -n web1 addr del 10.10.31.100/32 dev lo")
-	d.serving(soon, "web2")
-	if reason := d.server(0).Reason; reason != "no answer within 400ms (not connected)" {
-		t.Errorf("web1 is down because of %q", reason)
+	d.serving("web2")
+	if c := d.server(0).Checks[0]; c.Cause != string(check.Timeout) {
+		t.Errorf("web1 is down because of %q: %s", c.Cause, c.Reason)
 	}
 	l.answers("192.168.31.101:80")
 	if got := l.askMany(20); got["web2"] != 20 {
 		t.Errorf("answers came from %v, want web2 alone", got)
 	}
 	l.sh("ip -n web1 addr add 10.10.31.100/32 dev lo")
-	d.serving(soon, "web1", "web2")
+	d.serving("web1", "web2")
 }
 
 // TestExtendedKernelPathExample runs examples/dr-real-path, whose addresses are those of the lab.
@@ -130,34 +124,35 @@ func TestExtendedKernelPathExample(t *testing.T) {
 	}
 	policy := strings.NewReplacer("10.0.0.11:80", "192.168.31.101:80", "10.0.0.12:80", "192.168.31.102:80", "10.0.0.1:80", vipAddr).Replace(string(text))
 	d := l.run(l.policy("web.lua", policy))
-	d.serving(15*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.sh("ip -n web1 addr del 10.10.31.100/32 dev lo")
-	d.serving(20*time.Second, "web2")
-	eventually(t, 5*time.Second, "the policy says where to look", func() bool { return strings.Contains(d.logged(), "look at its loopback") })
+	d.serving("web2")
+	eventually(t, "the policy says where to look", func() bool { return strings.Contains(d.logged(), "look at its loopback") })
 }
 
 func TestKernelPathsDoNotAffectClients(t *testing.T) {
 	l := pathLab(t)
 	l.direct("web1", "web2")
 	d := l.run(l.policy("web.lua", pathPolicy(vipAddr, "dr", "", strings.Fields(bothWebs)...)))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	if got := l.askMany(20); got["web1"] != 10 || got["web2"] != 10 {
 		t.Errorf("answers came from %v, want 10 from each", got)
 	}
-	eventually(t, 5*time.Second, "the connections are counted", func() bool { return l.connections("-t "+vipAddr) >= 20 })
-	before := l.connections("-f 1819672576")
-	eventually(t, 10*time.Second, "more checks are counted", func() bool { return l.connections("-f 1819672576") >= before+5 })
-	if n := l.connections("-t " + vipAddr); n != 20 {
+	eventually(t, "the connections are counted", func() bool { return l.connections(vipKey()) >= 20 })
+	firstPath := ipvs.MarkKey(1819672576, ipvs.INET)
+	before := l.connections(firstPath)
+	eventually(t, "more checks are counted", func() bool { return l.connections(firstPath) >= before+5 })
+	if n := l.connections(vipKey()); n != 20 {
 		t.Errorf("the service counts %d connections, want those of the client, 20", n)
 	}
-	eventually(t, soon, "no connection stays open", func() bool { // a check may be under way
+	eventually(t, "no connection stays open", func() bool { // a check may be under way
 		return l.sh("ip netns exec web1 ss -Htn state established '( sport = :80 )'") == ""
 	})
 	d.expectNoAlarm()
 
 	// A director that does not hear the answers knows nothing of the servers.
 	l.sh("echo 0 >/proc/sys/net/ipv4/conf/inner/accept_local")
-	eventually(t, 5*time.Second, "the check says what is missing", func() bool {
+	eventually(t, "the check says what is missing", func() bool {
 		c := d.server(0).Checks[0]
 		return c.Outcome == "unknown" && strings.Contains(c.Reason, "accept_local=1")
 	})
@@ -170,15 +165,15 @@ func TestKernelPathThroughATunnel(t *testing.T) {
 	l := pathLab(t)
 	l.tunnel("web1", "web2")
 	d := l.run(l.policy("web.lua", pathPolicy(vipAddr, "tunnel", "", strings.Fields(bothWebs)...)))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.askMany(10)
 	l.sh("ip -n web1 link del vs0")
-	d.serving(soon, "web2")
+	d.serving("web2")
 	l.answers("192.168.31.101:80")
 	l.tunnel("web1")
-	d.serving(soon, "web1", "web2")
+	d.serving("web1", "web2")
 	l.sh("ip netns exec web1 sh -c 'echo 1 >/proc/sys/net/ipv4/conf/vs0/rp_filter'")
-	d.serving(soon, "web2")
+	d.serving("web2")
 	l.answers("192.168.31.101:80")
 }
 
@@ -188,12 +183,12 @@ func TestKernelPathToNATServerWithoutGateway(t *testing.T) {
 	l := pathLab(t)
 	l.sh("ip addr add 10.10.31.50/24 dev to-client")
 	d := l.run(l.policy("web.lua", pathPolicy(vipAddr, "nat", `source = "10.10.31.50"`, strings.Fields(bothWebs)...)))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.sh("ip -n web1 route del default")
-	d.serving(soon, "web2")
+	d.serving("web2")
 	l.answers("192.168.31.101:80")
 	l.sh("ip -n web1 route add default via 192.168.31.1")
-	d.serving(soon, "web1", "web2")
+	d.serving("web1", "web2")
 }
 
 func TestKernelPathOverIPv6(t *testing.T) {
@@ -206,7 +201,7 @@ ip -n web1 addr add fd00:10::100/128 dev lo nodad`)
 	d := l.run(l.policy("web.lua", strings.Replace(policy, "check.http", "check.tcp", 1)))
 	up := func(want engine.State) {
 		t.Helper()
-		eventually(t, 10*time.Second, fmt.Sprintf("the server is %v", want), func() bool { return d.server(0).State == want })
+		eventually(t, fmt.Sprintf("the server is %v", want), func() bool { return d.server(0).State == want })
 	}
 	up(engine.StateUp)
 	if got := l.paths(); fmt.Sprint(got) != "[-a -f 1819672576 -6 -r [fd00:31::101]:80 -g -w 1]" {
@@ -221,11 +216,11 @@ func TestKernelPathsAfterAKill(t *testing.T) {
 	l := pathLab(t)
 	l.direct("web1", "web2")
 	l.sh("ipvsadm -A -f 1819672576 -s sh; ipvsadm -A -f 9 -s rr; ipvsadm -a -f 9 -r 192.168.31.101:80 -g -w 1")
-	foreign := l.sh("ipvsadm -Sn")
+	foreign := l.rules()
 	path := l.policy("web.lua", pathPolicy(vipAddr, "dr", "", strings.Fields(bothWebs)...))
 	d := l.run(path)
-	d.serving(10*time.Second, "web1", "web2")
-	before := l.sh("ipvsadm -Sn")
+	d.serving("web1", "web2")
+	before := l.rules()
 	if len(l.paths()) != 2 {
 		t.Fatalf("want two paths:\n%s", before)
 	}
@@ -233,8 +228,8 @@ func TestKernelPathsAfterAKill(t *testing.T) {
 	d.cmd.Wait()
 
 	d = l.run(path)
-	eventually(t, 10*time.Second, "checks have run", func() bool { return d.server(0).Checks[0].Runs > 2 && d.server(1).Checks[0].Runs > 2 })
-	if after := l.sh("ipvsadm -Sn"); after != before {
+	d.awaitChecks(3)
+	if after := l.rules(); after != before {
 		t.Errorf("the table was\n%sand is\n%s", before, after)
 	}
 	if strings.Contains(d.logged(), "check path") {
@@ -247,12 +242,12 @@ func TestKernelPathsAfterAKill(t *testing.T) {
 	d.cmd.Wait()
 	l.policy("web.lua", one)
 	d = l.run(path)
-	eventually(t, 15*time.Second, "unused check paths are removed", func() bool { return len(l.paths()) == 1 })
+	eventually(t, "unused check paths are removed", func() bool { return len(l.paths()) == 1 })
 	l.policy("web.lua", strings.Replace(one, `via = "service", `, "", 1))
-	eventually(t, 5*time.Second, "no path is left", func() bool { return len(l.paths()) == 0 })
+	eventually(t, "no path is left", func() bool { return len(l.paths()) == 0 })
 	d.end()
 	l.sh("ipvsadm -D -t %s", vipAddr)
-	if got := l.sh("ipvsadm -Sn"); got != foreign {
+	if got := l.rules(); got != foreign {
 		t.Errorf("left are\n%swant\n%s", got, foreign)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"luavs/cmd/luavs/internal/registrytest"
 	"luavs/docs"
@@ -21,7 +20,7 @@ func newSharingPair(t *testing.T) (*pair, *rollLab) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	l := &rollLab{lab: p.lab, names: []string{"web1", "web2"}, running: map[string]*lossServer{}}
-	l.onStop = func(registrytest.Server) { <-time.After(3 * time.Second) } // long enough for an alert
+	l.onStop = func(registrytest.Server) { p.awaitAlerts() }
 	for _, name := range l.names {
 		l.running[name] = l.lossServer(name, rolledPort, false)
 	}
@@ -37,6 +36,13 @@ notify.call { gather = "1s", pause = "1s", function(m) print("ALERT " .. json.en
 		d.says(" is in sync", "status")
 	}
 	return p, l
+}
+
+// awaitAlerts waits until both directors have run so many checks that they would have reported a failure.
+func (p *pair) awaitAlerts() {
+	for _, d := range p.lb {
+		d.luavs.awaitChecks(10)
+	}
 }
 
 // alerts returns the messages of both directors that contain a text.
@@ -57,13 +63,14 @@ func TestExtendedKernelPeersShareRollsAndDrains(t *testing.T) {
 	vip := netip.AddrPortFrom(p.vip, rolledPort)
 
 	clients := l.arrive(vip, rollClients, 1)
-	deployed, output, err := l.roll(false, "1m", "--listen", backup.luavs.socket)
+	deployed, output, err := l.roll(clients, false, "1m", "--listen", backup.luavs.socket)
 	if err != nil || !slices.Equal(deployed, l.names) {
 		t.Fatalf("a roll on the backup: %v, deployed to %v\n%s", err, deployed, output)
 	}
-	eventually(t, time.Minute, "the last server gets clients", func() bool { return l.running["web2"].served.Load() > 0 })
+	eventually(t, "the last server gets clients", func() bool { return l.running["web2"].served.Load() > 0 })
 	expectNoLoss(t, "a roll on the backup", clients)
-	<-time.After(6 * time.Second) // a problem would have been reported by now
+	p.awaitAlerts()
+	p.awaitAlerts()
 	if alerts := p.alerts(`\"kind\":\"problem`); len(alerts) > 0 {
 		t.Errorf("a good roll has sent %q", alerts)
 	}
@@ -75,9 +82,9 @@ func TestExtendedKernelPeersShareRollsAndDrains(t *testing.T) {
 	master.cut("outer")
 	master.cut("inner")
 	master.signal(syscall.SIGKILL)
-	eventually(t, time.Minute, "the backup takes over", backup.holds)
+	eventually(t, "the backup takes over", backup.holds)
 	atTakeover := other.served.Load()
-	eventually(t, time.Minute, "the backup serves", func() bool { return other.served.Load() > atTakeover+rollRate })
+	eventually(t, "the backup serves", func() bool { return other.served.Load() > atTakeover+rollRate })
 	clients.stop()
 	if got := drained.served.Load() - before; got > 0 {
 		t.Errorf("the drained server got %d requests", got)
@@ -87,5 +94,5 @@ func TestExtendedKernelPeersShareRollsAndDrains(t *testing.T) {
 	backup.says("a peer is unreachable", "resume", "web1")
 
 	other.fail(serverKilled)
-	eventually(t, time.Minute, "a real failure is reported", func() bool { return len(p.alerts(`\"kind\":\"problem\",\"name\":\"server-down`)) > 0 })
+	eventually(t, "a real failure is reported", func() bool { return len(p.alerts(`\"kind\":\"problem\",\"name\":\"server-down`)) > 0 })
 }

@@ -24,7 +24,7 @@ func TestExtendedKernelBlueGreenSwitch(t *testing.T) {
 	l.start("web1")
 	l.start("web2")
 	d := l.run(l.policy("web.lua", fmt.Sprintf(colourPolicy, "blue")))
-	l.holds(10*time.Second, "web1")
+	l.holds("web1")
 	l.askMany(5)
 	h, c := l.history(), l.clients(2)
 	for i := range switches {
@@ -62,7 +62,7 @@ virtual_server "10.10.31.100:80" {
   real_server "192.168.31.103:80" { weight = 100, tags = { canary = true } },
   policy = policy.canary { share = "10%" },
 }`))
-	l.holds(10*time.Second, "web1", "web2", "web3")
+	l.holds("web1", "web2", "web3")
 	got := l.askMany(600) // 180, 360 and 60, if each turn of wrr is whole
 	for name, want := range map[string]int{"web1": 180, "web2": 360, "web3": 60} {
 		if got[name] < want-15 || got[name] > want+15 {

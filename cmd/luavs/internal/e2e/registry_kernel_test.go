@@ -12,7 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"luavs/cmd/luavs/internal/registrytest"
 )
@@ -51,7 +50,7 @@ func TestExtendedKernelRollingReplacement(t *testing.T) {
 				s.web.Close()
 				r.Deregister("web", s.Name)
 			}
-			eventually(t, time.Minute, "each new server has had a request", func() bool {
+			eventually(t, "each new server has had a request", func() bool {
 				for _, s := range fresh {
 					if s.requests.Load() == 0 {
 						return false
@@ -98,7 +97,7 @@ func startInstances(l *lab, count int) (all []*instance) {
 // awaitRotation waits until a server gets new connections, or gets none.
 func (d *daemon) awaitRotation(s *instance, want bool) {
 	d.l.t.Helper()
-	eventually(d.l.t, time.Minute, fmt.Sprintf("%s is in rotation: %v", s.Name, want), func() bool {
+	eventually(d.l.t, fmt.Sprintf("%s is in rotation: %v", s.Name, want), func() bool {
 		status, err := d.status()
 		if err != nil {
 			return false
@@ -115,12 +114,11 @@ func (d *daemon) awaitRotation(s *instance, want bool) {
 // sendRequests sends one request after the other until the test ends, and fails the test if one fails. The result waits
 // for further requests to end.
 func sendRequests(l *lab) (await func(count int64)) {
-	const interval = 5 * time.Millisecond
 	var sent atomic.Int64
 	var client sync.WaitGroup
 	ctx, stop := context.WithCancel(context.Background())
 	client.Go(func() {
-		for ; ctx.Err() == nil; time.Sleep(interval) {
+		for ; ctx.Err() == nil; pauseBetweenRequests() {
 			if name, err := l.ask(); err != nil || !strings.HasPrefix(name, "pod") {
 				l.t.Errorf("request %d: got %q, %v", sent.Load()+1, name, err)
 			}
@@ -134,6 +132,6 @@ func sendRequests(l *lab) (await func(count int64)) {
 	})
 	return func(count int64) {
 		want := sent.Load() + count
-		eventually(l.t, time.Minute, "the client sends requests", func() bool { return sent.Load() >= want })
+		eventually(l.t, "the client sends requests", func() bool { return sent.Load() >= want })
 	}
 }

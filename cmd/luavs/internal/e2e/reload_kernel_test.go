@@ -8,15 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/engine/admin"
 )
 
-const (
-	reloads     = 50
-	reloadPause = 400 * time.Millisecond // 50 of them are 20 s
-)
+const reloads = 50
 
 // breakage has functions that put a mistake into a policy.
 var breakage = []func(text string) string{
@@ -27,7 +23,7 @@ var breakage = []func(text string) string{
 	func(string) string { return "" },
 }
 
-// TestExtendedKernelReloadsUnderLoad reloads a policy 50 times in 20 s while clients send requests. Every
+// TestExtendedKernelReloadsUnderLoad reloads a policy 50 times while clients send requests. Every
 // second text has a mistake. Of the others, half change nothing, and half change a weight. No request
 // may fail, the table is never empty, and the new weights are the only changes that the kernel gets.
 func TestExtendedKernelReloadsUnderLoad(t *testing.T) {
@@ -36,12 +32,12 @@ func TestExtendedKernelReloadsUnderLoad(t *testing.T) {
 	l.start("web2")
 	path := filepath.Join(l.dir, "policies", "web.lua")
 	d := l.run(l.policy("web.lua", policyText(1)))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	load, h := l.clients(4), l.history()
 	load.hear(t, "web1", 5)
 	daemon := admin.NewClient(d.socket)
 	weight := 1
-	tick := time.Tick(reloadPause)
+
 	for i := range reloads {
 		text, broken := "", i%2 == 1
 		switch {
@@ -64,10 +60,10 @@ func TestExtendedKernelReloadsUnderLoad(t *testing.T) {
 		if got := h.news(); len(got) != want {
 			t.Errorf("reload %d: %d changes of the kernel, want %d: %v", i, len(got), want, got)
 		}
-		if table := l.sh("ipvsadm -Sn"); !strings.Contains(table, fmt.Sprintf("-r 192.168.31.101:80 -m -w %d\n", weight)) {
+		if table := l.rules(); !strings.Contains(table, fmt.Sprintf("-r 192.168.31.101:80 -m -w %d\n", weight)) {
 			t.Errorf("reload %d: no weight %d in\n%s", i, weight, table)
 		}
-		<-tick
+		load.hear(t, "web1", 20)
 	}
 	load.stop()
 	h.quiet("after the last reload")
@@ -81,26 +77,10 @@ func TestExtendedKernelReloadsUnderLoad(t *testing.T) {
 	}
 	// The counters of a service that was deleted begin anew. A client that uses a
 	// port again soon makes no new connection.
-	eventually(t, soon, "the service counts the requests", func() bool { // the kernel adds them up every 2 s
-		return l.connections("-t "+vipAddr) >= len(load.sent)*9/10
+	eventually(t, "the service counts the requests", func() bool { // the kernel adds them up every 2 s
+		return l.connections(vipKey()) >= len(load.sent)*9/10
 	})
 	t.Logf("%d requests, %d weights", len(load.sent), weight)
-}
-
-// TestKernelChangedPolicyIsReloadedAtOnce changes a policy three times without a signal. The daemon
-// must notice that through its directory watch, long before it compares all files, every 5 s.
-func TestKernelChangedPolicyIsReloadedAtOnce(t *testing.T) {
-	l := newLab(t)
-	l.start("web1")
-	l.start("web2")
-	d := l.run(l.policy("web.lua", policyText(1)))
-	d.serving(10*time.Second, "web1", "web2")
-	for weight := 2; weight <= 4; weight++ {
-		l.policy("web.lua", policyText(weight))
-		eventually(t, 2*time.Second, "the new weight is in the kernel", func() bool {
-			return strings.Contains(l.sh("ipvsadm -Sn"), fmt.Sprintf("-r 192.168.31.101:80 -m -w %d\n", weight))
-		})
-	}
 }
 
 // TestExtendedKernelPolicyFilesAreRenamedUnderLoad renames a policy file while clients send requests. No
@@ -112,22 +92,22 @@ func TestExtendedKernelPolicyFilesAreRenamedUnderLoad(t *testing.T) {
 	}
 	path := l.policy("web.lua", strings.Replace(policyText(1), `real_server "192.168.31.101:80"`, `real_server "192.168.31.103:80", real_server "192.168.31.101:80"`, 1))
 	d := l.run(filepath.Dir(path))
-	d.serving(10*time.Second, "web1", "web2", "web3")
+	d.serving("web1", "web2", "web3")
 	d.order("drain", "192.168.31.103:80")
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.undisturbed(func(load *clients) {
 		for _, name := range []string{"api.lua", "www.lua", "web.lua"} {
 			renamed := filepath.Join(filepath.Dir(path), name)
 			l.sh("mv %s %s", path, renamed)
 			path = renamed
-			eventually(t, 10*time.Second, "the policy has the file's name", func() bool {
+			eventually(t, "the policy has the file's name", func() bool {
 				status, err := d.status()
 				return err == nil && len(status.Policies) == 1 && status.Policies[0].Name == path && status.Policies[0].Services[0].Settled
 			})
 			load.hear(t, "web1", 20)
 		}
 	})
-	d.serving(time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 }
 
 // TestKernelAllServersAreReplacedUnderLoad replaces all servers of a site by others again and again while
@@ -147,7 +127,7 @@ func TestKernelAllServersAreReplacedUnderLoad(t *testing.T) {
 	const web12, web3 = `real_server "192.168.31.101:80", real_server "192.168.31.102:80"`, `real_server "192.168.31.103:80"`
 	const sorry = `policy = policy.standard { sorry_server = "192.168.31.109:80" }`
 	d := l.run(l.policy("web.lua", text(web12, "")))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	load, h := l.clients(4), l.history()
 	load.hear(t, "web1", 5)
 	for _, policy := range []string{"", sorry} {
@@ -187,12 +167,12 @@ func TestExtendedKernelPolicyFilesSwapUnderLoad(t *testing.T) {
 	texts := []string{policyText(1), `virtual_server "10.10.31.200:80" { real_server "192.168.31.101:80" }`}
 	l.policy("a.lua", texts[0])
 	d := l.run(filepath.Dir(l.policy("b.lua", texts[1])))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.undisturbed(func(load *clients) {
 		for turn := 1; turn <= 4; turn++ {
 			l.policy("a.lua", texts[turn%2])
 			l.policy("b.lua", texts[1-turn%2])
-			eventually(t, 10*time.Second, "the virtual servers are swapped", func() bool {
+			eventually(t, "the virtual servers are swapped", func() bool {
 				status, err := d.status()
 				if err != nil || len(status.Policies) != 2 || len(status.Problems) > 0 {
 					return false
@@ -203,7 +183,7 @@ func TestExtendedKernelPolicyFilesSwapUnderLoad(t *testing.T) {
 			load.hear(t, "web1", 20)
 		}
 	})
-	d.serving(time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 }
 
 // undisturbed makes a change while clients send requests. No request may fail, and the kernel must get

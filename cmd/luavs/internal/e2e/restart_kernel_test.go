@@ -10,7 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"luavs/engine/model"
 )
 
 // restartPolicy has a server that never responds, one that the policy function never selects, and one
@@ -43,7 +44,7 @@ on("drained", function(ev) log.info("told of " .. ev.server.addr) end)
 // settled waits until each check of each server has run.
 func (d *daemon) settled() {
 	d.l.t.Helper()
-	eventually(d.l.t, 10*time.Second, "the first round is in", func() bool {
+	eventually(d.l.t, "the first round is in", func() bool {
 		status, err := d.status()
 		return err == nil && len(status.Policies) == 1 && status.Policies[0].Services[0].Settled
 	})
@@ -58,21 +59,18 @@ func TestKernelUpgradeChangesNothing(t *testing.T) {
 	}
 	policy := l.policy("web.lua", restartPolicy)
 	d := l.run(policy)
-	d.serving(10*time.Second, "web1", "web2", "web3")
+	d.serving("web1", "web2", "web3")
 	d.order("drain", "192.168.31.102:80", "--why", "new disk")
-	d.serving(10*time.Second, "web1", "web3")
-	table, h := l.sh("ipvsadm -Sn"), l.history()
+	d.serving("web1", "web3")
+	table, h := l.rules(), l.history()
 	for _, how := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		d.cmd.Process.Signal(how)
 		d.cmd.Wait()
 		d = l.run(policy)
 		d.settled()
-		eventually(t, 10*time.Second, "some checks have run", func() bool {
-			status, err := d.status()
-			return err == nil && status.Policies[0].Services[0].Servers[0].Checks[0].Runs > 5
-		})
+		d.awaitChecks(3)
 		h.quiet(fmt.Sprintf("over a restart by %v", how))
-		if after := l.sh("ipvsadm -Sn"); after != table {
+		if after := l.rules(); after != table {
 			t.Errorf("after %v the table is\n%s\nand was\n%s", how, after, table)
 		}
 		status, err := d.status()
@@ -92,7 +90,7 @@ func TestKernelUpgradeChangesNothing(t *testing.T) {
 		}
 	}
 	d.order("resume", "192.168.31.102:80")
-	d.serving(10*time.Second, "web1", "web2", "web3")
+	d.serving("web1", "web2", "web3")
 }
 
 // TestKernelBootWithABrokenPolicy resets a machine with three sites while one policy is being written.
@@ -112,7 +110,7 @@ func TestKernelBootWithABrokenPolicy(t *testing.T) {
 		t.Helper()
 		for i, name := range names {
 			addr := fmt.Sprintf("10.10.31.100:%d", 81+i)
-			eventually(t, 10*time.Second, name+" answers at "+addr, func() bool {
+			eventually(t, name+" answers at "+addr, func() bool {
 				who, err := l.askAt(addr)
 				return err == nil && who == name
 			})
@@ -130,7 +128,7 @@ func TestKernelBootWithABrokenPolicy(t *testing.T) {
 	l.policy("d.lua", "virtual_server") // never was good
 	d.again()
 	serve("web1", "web2", "web3")
-	eventually(t, soon, "the start has reported its problems", func() bool {
+	eventually(t, "the start has reported its problems", func() bool {
 		status, err := d.status()
 		return err == nil && len(status.Problems) > 0
 	})
@@ -153,22 +151,22 @@ func TestKernelUndeclaredServicesAreRemoved(t *testing.T) {
 	l.sh("ipvsadm -A -t 10.10.31.100:8080 -s sh")
 	both := policyText(1) + `virtual_server "10.10.31.100:81" { real_server "192.168.31.101:81" {} }`
 	d := l.run(l.policy("web.lua", both))
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	d.cmd.Process.Kill()
 	d.cmd.Wait()
 	d = l.run(l.policy("web.lua", policyText(1)))
-	eventually(t, 5*time.Second, "the service on port 81 is gone", func() bool {
-		return !strings.Contains(l.sh("ipvsadm -Sn"), "10.10.31.100:81 ")
+	eventually(t, "the service on port 81 is gone", func() bool {
+		return !strings.Contains(l.rules(), "10.10.31.100:81 ")
 	})
-	d.serving(10*time.Second, "web1", "web2")
-	if table := l.sh("ipvsadm -Sn"); !strings.Contains(table, "10.10.31.100:8080 ") {
+	d.serving("web1", "web2")
+	if table := l.rules(); !strings.Contains(table, "10.10.31.100:8080 ") {
 		t.Errorf("the service of others is gone:\n%s", table)
 	}
 	d.end()
 	d = l.run(l.policy("web.lua", policyText(1)), "--on-exit", "flush")
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	d.end()
-	if table, want := l.sh("ipvsadm -Sn"), "-A -t 10.10.31.100:8080 -s sh\n"; table != want {
+	if table, want := l.rules(), "-A -t 10.10.31.100:8080 -s sh\n"; table != want {
 		t.Errorf("after the end the table is\n%s\nwant\n%s", table, want)
 	}
 }
@@ -188,37 +186,30 @@ func TestKernelFullDisk(t *testing.T) {
   if n < 30 then store.set("n" .. n, string.rep("x", 4000)) end
 end)`)
 	d := l.run(policy)
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.sh("cat /dev/zero >%s/filler 2>/dev/null || true", dir)
-	problem := func() string {
-		status, err := d.status()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return status.State
-	}
-	eventually(t, 10*time.Second, "the status tells of the disk", func() bool { return strings.Contains(problem(), "no space left") })
+	d.awaitProblem(model.ProblemStateUnwritable)
 
 	d.order("drain", "192.168.31.102:80")
-	d.serving(10*time.Second, "web1")
+	d.serving("web1")
 
 	// Killed meanwhile, it starts on the full disk. The order is lost, as the
 	// status said.
 	d.cmd.Process.Kill()
 	d.cmd.Wait()
 	d = l.run(policy)
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	d.order("drain", "192.168.31.102:80")
-	d.serving(10*time.Second, "web1")
+	d.serving("web1")
 	l.sh("rm %s/filler", dir)
-	eventually(t, 10*time.Second, "the state file is written again", func() bool { return problem() == "" })
+	eventually(t, "the state file is written again", func() bool { return !d.hasProblem(model.ProblemStateUnwritable) })
 	h := l.history()
 	d.cmd.Process.Kill()
 	d.cmd.Wait()
 	d = l.run(policy)
 	d.settled()
 	h.quiet("over a restart")
-	d.serving(10*time.Second, "web1")
+	d.serving("web1")
 }
 
 // TestKernelRunsWithoutRoot runs the daemon with the user and the capabilities of docs/luavs.service.
@@ -232,22 +223,22 @@ on("start", function() ipvs.sysctl("expire_nodest_conn", 1) end)
 on("start", function()
   for n = 1, 20 do log.info("a program", { has = assert(exec.run { "grep", "-E", "Cap(Prm|Eff|Amb)", "/proc/self/status" }).stdout }) end
 end)`, "+net_admin,+net_raw", "--allow-exec")
-	d.serving(10*time.Second, "web1", "web2")
-	eventually(t, 10*time.Second, "the server that answers pings is up", func() bool {
-		return strings.Contains(l.sh("ipvsadm -Sn"), "-a -t 10.10.31.100:81 -r 192.168.31.101:81")
+	d.serving("web1", "web2")
+	eventually(t, "the server that answers pings is up", func() bool {
+		return strings.Contains(l.rules(), "-a -t 10.10.31.100:81 -r 192.168.31.101:81")
 	})
 	if got := l.sh("grep -E '^(Uid|CapEff)' /proc/%d/status", d.cmd.Process.Pid); !strings.Contains(got, "CapEff:\t0000000000003000") || !strings.Contains(got, "Uid:\t65534") {
 		t.Errorf("it runs with\n%s", got)
 	}
-	eventually(t, 5*time.Second, "a sysctl was set", func() bool {
+	eventually(t, "a sysctl was set", func() bool {
 		return strings.TrimSpace(l.sh("cat /proc/sys/net/ipv4/vs/expire_nodest_conn")) == "1"
 	})
 	const none = `has="CapPrm:\t0000000000000000\nCapEff:\t0000000000000000\nCapAmb:\t0000000000000000\n"`
-	eventually(t, 10*time.Second, "20 programs have run, and none may do what LuaVS may", func() bool {
+	eventually(t, "20 programs have run, and none may do what LuaVS may", func() bool {
 		return strings.Count(d.logged(), none) == 20
 	})
 	l.stop("web1")
-	d.serving(soon, "web2")
+	d.serving("web2")
 	d.end()
 	if text := d.logged(); strings.Contains(text, "level=ERROR") || strings.Contains(text, "denied") {
 		t.Error("errors are in the log")

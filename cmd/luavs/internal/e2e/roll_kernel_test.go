@@ -50,8 +50,7 @@ func newRollLab(t *testing.T, consul *registrytest.Registry) *rollLab {
 	for n := 1; n <= rolledServers; n++ {
 		name, ip := fmt.Sprint("web", n), fmt.Sprint("192.168.31.10", n)
 		if _, exists := web[name]; !exists {
-			l.host(name, ip+"/24", "192.168.31.1")
-			l.ip("", "link set to-%s master inner", name)
+			l.host(name, ip+"/24", "192.168.31.1", "link set to-"+name+" master inner")
 		}
 		l.names = append(l.names, name)
 		l.running[name] = l.lossServer(name, rolledPort, false)
@@ -66,7 +65,7 @@ func newRollLab(t *testing.T, consul *registrytest.Registry) *rollLab {
 		policy += fmt.Sprintf("\n  servers_from = source.consul { service = 'www', address = %q, token = %q },", consul.URL, registrytest.Token)
 	}
 	l.runWithAPI(l.policy("www.lua", policy+"\n}"))
-	eventually(t, time.Minute, "all servers are in rotation", func() bool { return l.inRotation() == rolledServers })
+	eventually(t, "all servers are in rotation", func() bool { return l.inRotation() == rolledServers })
 	return l
 }
 
@@ -84,11 +83,11 @@ func (l *rollLab) runWithAPI(policy string) {
 	l.apiEnv = []string{"LUAVS_API=https://" + addr, "LUAVS_KEY=" + strings.TrimSpace(key), "LUAVS_ROOTS=" + roots}
 }
 
-func (l *rollLab) inRotation() int { return strings.Count(l.sh("ipvsadm -Sn"), "-w 1") }
+func (l *rollLab) inRotation() int { return strings.Count(l.rules(), "-w 1") }
 
 // roll deploys a release from the client's host, and returns the servers that got it and the output.
 // A broken release does not start.
-func (l *rollLab) roll(isBroken bool, timeout string, flags ...string) (deployed []string, output string, err error) {
+func (l *rollLab) roll(clients *arrivals, isBroken bool, timeout string, flags ...string) (deployed []string, output string, err error) {
 	l.t.Helper()
 	done := l.t.TempDir()
 	cmd := luavsOn("client", "roll", "www", "--timeout", timeout)
@@ -109,7 +108,7 @@ func (l *rollLab) roll(isBroken bool, timeout string, flags ...string) (deployed
 			continue
 		}
 		deployed = append(deployed, name)
-		l.restartServer(name, isBroken)
+		l.restartServer(name, clients, isBroken)
 		if err := os.WriteFile(filepath.Join(done, name), nil, 0o644); err != nil {
 			l.t.Error(err)
 		}
@@ -117,11 +116,10 @@ func (l *rollLab) roll(isBroken bool, timeout string, flags ...string) (deployed
 	return deployed, output, cmd.Wait()
 }
 
-func (l *rollLab) restartServer(name string, isBroken bool) {
-	const downtime = 500 * time.Millisecond // long enough to lose requests if the server still gets any
+func (l *rollLab) restartServer(name string, clients *arrivals, isBroken bool) {
 	l.running[name].fail(serverKilled)
 	l.onStop(l.listed[name])
-	<-time.After(downtime)
+	clients.await(l.t, rollRate/2) // some would be lost if the server still got any
 	if !isBroken {
 		l.running[name] = l.lossServer(name, rolledPort, false)
 	}
@@ -132,15 +130,15 @@ func TestExtendedKernelRoll(t *testing.T) {
 	vip := netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort)
 
 	clients := l.arrive(vip, rollClients, 1)
-	deployed, output, err := l.roll(false, "1m")
+	deployed, output, err := l.roll(clients, false, "1m")
 	if err != nil || !slices.Equal(deployed, l.names) || l.inRotation() != rolledServers {
 		t.Fatalf("a good release: %v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
 	}
-	eventually(t, time.Minute, "the last server gets clients", func() bool { return l.running["web6"].served.Load() > 0 })
+	eventually(t, "the last server gets clients", func() bool { return l.running["web6"].served.Load() > 0 })
 	expectNoLoss(t, "a good release", clients)
 
 	clients = l.arrive(vip, rollClients, 2)
-	deployed, output, err = l.roll(true, "5s")
+	deployed, output, err = l.roll(clients, true, "5s")
 	if err == nil || !slices.Equal(deployed, l.names[:1]) || l.inRotation() != rolledServers-1 {
 		t.Errorf("a broken release: %v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
 	}
@@ -166,12 +164,12 @@ func TestExtendedKernelRollWithConsul(t *testing.T) {
 			consul.Register("www", registrytest.Server{Name: s.Name, Addr: s.Addr, Health: registrytest.Critical})
 		}
 		returns.Go(func() {
-			<-time.After(lag)
+			time.Sleep(lag)
 			consul.Register("www", s)
 		})
 	}
 	clients := l.arrive(netip.AddrPortFrom(netip.MustParseAddrPort(vipAddr).Addr(), rolledPort), rollClients, 1)
-	deployed, output, err := l.roll(false, "1m")
+	deployed, output, err := l.roll(clients, false, "1m")
 	if err != nil || !slices.Equal(deployed, l.names) || l.inRotation() != rolledServers {
 		t.Errorf("%v, deployed to %v, %d in rotation\n%s", err, deployed, l.inRotation(), output)
 	}
@@ -180,9 +178,8 @@ func TestExtendedKernelRollWithConsul(t *testing.T) {
 
 func expectNoLoss(t *testing.T, what string, clients *arrivals) {
 	t.Helper()
-	failed, sent := clients.stop(), clients.sent.Load()
-	t.Logf("%s: %d of %d requests failed", what, failed, sent)
-	if failed > 0 || sent < rollRate {
-		t.Errorf("%s: want at least %d requests, and no failure", what, rollRate)
+	clients.await(t, rollRate)
+	if failed := clients.stop(); failed > 0 {
+		t.Errorf("%s: %d of %d requests failed", what, failed, clients.sent.Load())
 	}
 }

@@ -21,7 +21,7 @@ func newSetupsLab(t *testing.T) *lab {
 	l.follow("director", "how-to/network.md", "nat-director")
 	l.follow("web1", "how-to/network.md", "nat-server")
 	l.follow("web2", "how-to/network.md", "nat-server")
-	l.client = &http.Client{Timeout: soon, Transport: &http.Transport{DisableKeepAlives: true, DialContext: l.dialFrom("client")}}
+	l.client = &http.Client{Timeout: clientTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: l.dialFrom("client")}}
 	return l
 }
 
@@ -35,7 +35,7 @@ func (l *lab) follow(host, page, marker string) {
 func (l *lab) runSetup(policy string) *daemon {
 	l.t.Helper()
 	d := l.runOn("director", l.policy("setup.lua", policy))
-	eventually(l.t, 4*soon, "both servers are in rotation", func() bool {
+	eventually(l.t, "both servers are in rotation", func() bool {
 		return strings.Count(l.sh("ip netns exec director ipvsadm -Sn"), "-m -w 1") == 2
 	})
 	return d
@@ -118,8 +118,9 @@ func TestExtendedKernelSetupOfAPair(t *testing.T) {
 	p.addServers()
 	p.policy("web.lua", p.withSecret(docs.Snippet(t, setupsPage, "pair")))
 	p.bootBoth()
-	master, _ := p.roles()
+	master, backup := p.awaitMaster()
 	conns := p.connect()
+	backup.awaitSynchronised(conns)
 	master.cut("outer")
 	master.cut("inner")
 	p.expectAlive("master loses power", conns, len(conns))

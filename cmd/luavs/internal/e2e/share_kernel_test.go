@@ -14,53 +14,45 @@ import (
 	"luavs/engine"
 )
 
-const (
-	allServers = 1<<siteServers - 1
-	byTheRules = 3500 * time.Millisecond // three failures, and the votes on them
-	shareLease = 5 * time.Second
-
-	// All directors, etcd and the test share the guest's one CPU, which is slower on a busy host.
-	delayPerDirector = 200 * time.Millisecond
-	pollPerDirector  = 30 * time.Millisecond
-)
+const allServers = 1<<siteServers - 1
 
 // Three directors each check every server; five divide the checks.
 func TestExtendedKernelShareThreeDirectors(t *testing.T) { newSharingSite(t, 3).breakEverything() }
 func TestExtendedKernelShareFiveDirectors(t *testing.T)  { newSharingSite(t, 5).breakEverything() }
 
 func (s *sharingSite) breakEverything() {
-	eventually(s.t, time.Minute, "the directors agree", func() bool { return s.isWhole() && s.have(allServers) })
+	eventually(s.t, "the directors agree", func() bool { return s.isWhole() && s.have(allServers) })
 	s.orderAcrossClocks()
-	s.survive("nothing", 0, byTheRules, func() {})
+	s.survive("nothing", 0, func() {})
 
 	d := s.leader()
 	d.luavs.die(syscall.SIGKILL)
 	d.stopped = true
-	s.survive("a director killed", 10*time.Second, byTheRules, d.start)
+	s.survive("a director killed", 2, d.start)
 
 	d = s.leader()
 	d.luavs.cmd.Process.Signal(syscall.SIGSTOP)
 	d.stopped = true
-	s.survive("a director frozen for 10 s", 10*time.Second, byTheRules, func() { d.luavs.cmd.Process.Signal(syscall.SIGCONT); d.stopped = false })
+	s.survive("a director frozen", 2, func() { d.luavs.cmd.Process.Signal(syscall.SIGCONT); d.stopped = false })
 	if s.leader() == d {
 		s.t.Error("the frozen director still leads")
 	}
 
 	d = s.lb[len(s.lb)-2] // of ten, it checks a single server
 	d.cut("inner")
-	s.survive("cut off from the servers", 15*time.Second, byTheRules, func() { d.says("not fit", "fit"); d.says(d.name+" abstains", "status"); d.mend("inner") })
+	s.survive("cut off from the servers", 3, func() { d.says("not fit", "fit"); d.says(d.name+" abstains", "status"); d.mend("inner") })
 
 	d.cut("store")
-	s.survive("cut off from etcd", 10*time.Second, shareLease+byTheRules, func() { d.mend("store") })
+	s.survive("cut off from etcd", 2, func() { d.mend("store") })
 
 	member := s.etcdLeader()
 	s.killEtcd(member)
-	s.survive("the leader of etcd killed", 10*time.Second, shareLease+byTheRules, func() { s.startEtcd(member) })
+	s.survive("the leader of etcd killed", 2, func() { s.startEtcd(member) })
 
 	for n := range s.etcd {
 		s.killEtcd(n)
 	}
-	s.survive("etcd gone for a minute", time.Minute, shareLease+byTheRules, func() {
+	s.survive("etcd gone", 12, func() {
 		d.says("HINT etcd is unavailable", "weight", "192.168.0.11", "7")
 		for n := range s.etcd {
 			s.startEtcd(n)
@@ -71,12 +63,15 @@ func (s *sharingSite) breakEverything() {
 	}
 }
 
-// survive kills server 0 as a fault begins, mends the fault after a time, and then the server. It looks at all
-// kernels meanwhile: none may lose another server, or take the dead one back.
-func (s *sharingSite) survive(fault string, lasts, limit time.Duration, mend func()) {
+// survive kills server 0 as a fault begins, mends the fault after so many resyncs, and then the server. It looks at all
+// kernels meanwhile: none may lose another server, or take the dead one back. The times that it logs are for make
+// bench-share; the tests of luaapi/reload check them in virtual time.
+func (s *sharingSite) survive(fault string, resyncs int, mend func()) {
 	s.t.Helper()
 	s.servers[0].Close()
 	began, out := time.Now(), map[*sharer]bool{}
+	witness := s.lb[slices.IndexFunc(s.lb, func(d *sharer) bool { return !d.stopped })].luavs
+	mendAt := witness.resyncs() + resyncs + 1
 	look := func() {
 		s.t.Helper()
 		for _, d := range s.lb {
@@ -89,30 +84,26 @@ func (s *sharingSite) survive(fault string, lasts, limit time.Duration, mend fun
 			}
 		}
 	}
-	watch := func(what string, limit time.Duration, so func() bool) time.Duration {
+	watch := func(what string, so func() bool) time.Duration {
 		s.t.Helper()
-		return eventually(s.t, limit+s.delay(), fault+": "+what, func() bool {
+		started := time.Now()
+		eventually(s.t, fault+": "+what, func() bool {
 			look()
 			return so()
 		})
+		return time.Since(started)
 	}
-	took := watch("the server is out", limit, func() bool { return s.have(allServers - 1) })
-	for tick := time.Tick(time.Duration(len(s.lb)) * pollPerDirector); time.Since(began) < lasts; <-tick {
-		look()
-	}
+	took := watch("the server is out", func() bool { return s.have(allServers - 1) })
+	watch("the fault lasts", func() bool { return witness.resyncs() >= mendAt })
 	mend()
-	whole := watch("all are back", time.Minute, s.isWhole)
-	watch("the tables are equal", time.Second, func() bool { return s.have(allServers - 1) })
+	whole := watch("all are back", s.isWhole)
+	watch("the tables are equal", func() bool { return s.have(allServers - 1) })
 	out = nil
 	s.serve(0)
-	watch("the server is in", byTheRules, func() bool { return !s.have(allServers - 1) })
-	apart := watch("it is in on all", time.Second, func() bool { return s.have(allServers) })
+	watch("the server is in", func() bool { return !s.have(allServers - 1) })
+	apart := watch("it is in on all", func() bool { return s.have(allServers) })
 	s.t.Logf("| %-27s | dead server out after %.1f s | all share again after %.1f s | tables differ for %.1f s |", fault, took.Seconds(), whole.Seconds(), apart.Seconds())
 }
-
-// delay is how much later than by the rules a director may act. It is less than a lease, so the limits still
-// show that no director waits for one to expire.
-func (s *sharingSite) delay() time.Duration { return time.Duration(len(s.lb)) * delayPerDirector }
 
 func (s *sharingSite) have(servers uint) bool {
 	return !slices.ContainsFunc(s.lb, func(d *sharer) bool { return !d.stopped && d.inRotation() != servers })
@@ -152,7 +143,7 @@ func (s *sharingSite) orderAcrossClocks() {
 	}
 	for _, by := range s.lb[:2] {
 		by.says("exit 0", "drain", "192.168.0.10", "--deadline", "10m")
-		eventually(s.t, time.Second, "all drain it", func() bool { return s.have(allServers - 1) })
+		eventually(s.t, "all drain it", func() bool { return s.have(allServers - 1) })
 		for _, d := range s.lb {
 			status, _ := d.luavs.status()
 			m := status.Policies[0].Services[0].Servers[0].Mark
@@ -161,7 +152,7 @@ func (s *sharingSite) orderAcrossClocks() {
 			}
 		}
 		s.lb[2].says("exit 0", "resume", "192.168.0.10")
-		eventually(s.t, soon, "all resume it", func() bool { return s.have(allServers) })
+		eventually(s.t, "all resume it", func() bool { return s.have(allServers) })
 	}
 }
 

@@ -64,11 +64,7 @@ func newSharingSite(t *testing.T, directors int) *sharingSite {
 		s.startEtcd(n)
 	}
 	for _, d := range s.lb {
-		var err error
-		if failed := s.threadsOf(d.name)(func() { d.kernel, err = ipvs.Dial() }); failed != nil || err != nil {
-			t.Fatal(failed, err)
-		}
-		t.Cleanup(func() { d.kernel.Close() })
+		d.kernel = s.ipvsOn(d.name)
 		d.start()
 	}
 	return s

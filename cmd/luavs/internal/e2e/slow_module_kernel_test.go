@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"luavs/ipvs"
 )
@@ -18,7 +17,7 @@ func TestKernelMayLoadModulesSlowly(t *testing.T) {
 	if !inGuest(t) {
 		return
 	}
-	eventually(t, time.Minute, "IPVS is unloaded", func() bool {
+	eventually(t, "IPVS is unloaded", func() bool {
 		const unload = "! test -e /proc/net/ip_vs || { " + unloadIPVS + "; }"
 		return exec.Command("sh", "-c", unload).Run() == nil
 	})

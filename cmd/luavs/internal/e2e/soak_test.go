@@ -148,7 +148,7 @@ end`, soakServices, soakTCP+soakHTTP+soakLua, soakTCP, soakTCP+soakHTTP, port)
 
 // part waits for some time, and measures.
 func (s *soak) part(lasts time.Duration) part {
-	<-time.After(lasts)
+	time.Sleep(lasts)
 	p, runs, err := s.status()
 	if err != nil {
 		s.Fatal(err)

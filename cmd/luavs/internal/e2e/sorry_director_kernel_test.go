@@ -75,13 +75,13 @@ ip -n client route add fd00:10::100/128 via fd00:10::2`)
 			}
 			var got string
 			var err error
-			eventually(t, 20*time.Second, fmt.Sprintf("%s:%s { %s } answers %q", vip, v.port, v.fields, want), func() bool {
+			eventually(t, fmt.Sprintf("%s:%s { %s } answers %q", vip, v.port, v.fields, want), func() bool {
 				got, err = l.askAt(vip + ":" + v.port)
 				return err == nil && got == want
 			})
 		}
 	}
-	eventually(t, 20*time.Second, "only 10.10.31.100:94 has a hint that no program listens", func() bool {
+	eventually(t, "only 10.10.31.100:94 has a hint that no program listens", func() bool {
 		status, err := d.status()
 		return err == nil && !slices.ContainsFunc(status.Policies[0].Services, func(s engine.ServiceStatus) bool {
 			return strings.Contains(s.Hint, "no program listens") != (s.Service == "tcp 10.10.31.100:94")
@@ -127,7 +127,7 @@ virtual_server "10.10.31.100:81" { sorry_redirect = "https://status.example.org/
 	d := l.run(policy(""))
 	answers := func(want string) {
 		t.Helper()
-		eventually(t, 20*time.Second, "clients get "+want, func() bool {
+		eventually(t, "clients get "+want, func() bool {
 			got, err := l.ask()
 			return err == nil && got == want
 		})
@@ -154,7 +154,7 @@ virtual_server "10.10.31.100:81" { sorry_redirect = "https://status.example.org/
 	answers("two")
 
 	var res *http.Response
-	eventually(t, 20*time.Second, "the first check of port 81 has failed", func() bool {
+	eventually(t, "the first check of port 81 has failed", func() bool {
 		var err error
 		res, err = l.client.Transport.RoundTrip(request81(t))
 		return err == nil
@@ -164,7 +164,7 @@ virtual_server "10.10.31.100:81" { sorry_redirect = "https://status.example.org/
 		t.Errorf("got %v, %v", res, err)
 	}
 	// Until its first check, the daemon goes by its saved state, which may be older than the table.
-	eventually(t, 20*time.Second, "the status has only the page, no quorum and no problem", func() bool {
+	eventually(t, "the status has only the page, no quorum and no problem", func() bool {
 		status, err := d.status()
 		if err != nil {
 			return false
@@ -175,7 +175,7 @@ virtual_server "10.10.31.100:81" { sorry_redirect = "https://status.example.org/
 	if err := os.Remove(filepath.Join(l.dir, "policies", "sorry.html")); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 20*time.Second, "the missing page shows in the status", func() bool {
+	eventually(t, "the missing page shows in the status", func() bool {
 		status, err := d.status()
 		return err == nil && len(status.Problems) == 1 && strings.Contains(status.Problems[0], "no such file")
 	})

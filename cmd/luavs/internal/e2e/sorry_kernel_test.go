@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"testing"
@@ -24,18 +25,16 @@ type clients struct {
 	sent []request
 }
 
+// pauseBetweenRequests keeps a client from taking all of the CPU.
+func pauseBetweenRequests() { time.Sleep(10 * time.Millisecond) }
+
 func (l *lab) clients(n int) *clients {
 	c := &clients{}
-	end := make(chan struct{})
+	ctx, end := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	for range n {
 		running.Go(func() {
-			for {
-				select {
-				case <-end:
-					return
-				case <-time.After(5 * time.Millisecond):
-				}
+			for ; ctx.Err() == nil; pauseBetweenRequests() {
 				r := request{began: time.Now()}
 				r.server, r.err = l.ask()
 				r.ended = time.Now()
@@ -45,7 +44,7 @@ func (l *lab) clients(n int) *clients {
 			}
 		})
 	}
-	c.stop = sync.OnceFunc(func() { close(end); running.Wait() })
+	c.stop = sync.OnceFunc(func() { end(); running.Wait() })
 	l.t.Cleanup(c.stop)
 	return c
 }
@@ -56,7 +55,7 @@ func (c *clients) hear(t *testing.T, server string, n int) {
 	c.mu.Lock()
 	from := len(c.sent)
 	c.mu.Unlock()
-	eventually(t, 10*time.Second, server+" answers", func() bool {
+	eventually(t, server+" answers", func() bool {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		heard := 0
@@ -96,7 +95,7 @@ virtual_server "10.10.31.100:80" {
   real_server "192.168.31.101:80",
   policy = policy.standard { sorry_server = "192.168.31.103:80" },
 }`))
-	l.holds(10*time.Second, "web1")
+	l.holds("web1")
 	l.askMany(5)
 	h, c := l.history(), l.clients(2)
 	var died deaths

@@ -104,7 +104,7 @@ CONF`, dir)
 	}
 	s.l.t.Cleanup(s.endNSD)
 	resolver := dns.Resolver{Servers: []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:5353")}}
-	eventually(s.l.t, time.Minute, "the name server answers", func() bool {
+	eventually(s.l.t, "the name server answers", func() bool {
 		ctx, cancel := context.WithTimeout(s.l.t.Context(), time.Second)
 		defer cancel()
 		_, err := resolver.Lookup(ctx, dnsmessage.MustNewName("www.example."), dnsmessage.TypeA)
@@ -163,8 +163,8 @@ func TestExtendedKernelRestartWithoutSources(t *testing.T) {
 	s := newListers(l)
 	policy := s.policy()
 	d := l.run(policy)
-	served := func() bool { return l.sh("ipvsadm -Sn") == s.table() }
-	eventually(t, 10*time.Second, "listed servers are in rotation", served)
+	served := func() bool { return l.rules() == s.table() }
+	eventually(t, "listed servers are in rotation", served)
 	h := l.history()
 
 	l.sh("rm %s", s.file)
@@ -183,9 +183,9 @@ func TestExtendedKernelRestartWithoutSources(t *testing.T) {
 	d.failing(4)
 	h.quiet("over a restart with empty sources")
 	l.stop("web2")
-	eventually(t, 10*time.Second, "a server that is down is removed", func() bool { return !strings.Contains(l.sh("ipvsadm -Sn"), "192.168.31.102") })
+	eventually(t, "a server that is down is removed", func() bool { return !strings.Contains(l.rules(), "192.168.31.102") })
 	l.start("web2")
-	eventually(t, 10*time.Second, "all are in rotation again", served)
+	eventually(t, "all are in rotation again", served)
 
 	s.mu.Lock()
 	s.text = `["192.168.31.101:80"]`
@@ -193,15 +193,15 @@ func TestExtendedKernelRestartWithoutSources(t *testing.T) {
 	s.write(s.text)
 	s.startNSD()
 	d.failing(0)
-	eventually(t, 10*time.Second, "servers that are no longer listed are removed", func() bool {
-		return strings.Count(l.sh("ipvsadm -Sn"), "192.168.31.102") == 1 // the name server still has it
+	eventually(t, "servers that are no longer listed are removed", func() bool {
+		return strings.Count(l.rules(), "192.168.31.102") == 1 // the name server still has it
 	})
 }
 
 // failing waits until every service is settled and this many sources have a problem.
 func (d *daemon) failing(want int) {
 	d.l.t.Helper()
-	eventually(d.l.t, 10*time.Second, fmt.Sprintf("%d sources cannot be used", want), func() bool {
+	eventually(d.l.t, fmt.Sprintf("%d sources cannot be used", want), func() bool {
 		status, err := d.status()
 		if err != nil {
 			return false

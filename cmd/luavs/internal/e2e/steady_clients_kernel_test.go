@@ -45,7 +45,6 @@ func (l *lab) awaitSignalForClients() *steadyClients {
 }
 
 func (c *steadyClients) run(done <-chan struct{}) {
-	const pause = 20 * time.Millisecond
 	t := c.l.t
 	held, err := c.l.dialFrom("client")(t.Context(), "tcp", vipAddr)
 	if err != nil {
@@ -56,14 +55,15 @@ func (c *steadyClients) run(done <-chan struct{}) {
 	for {
 		select {
 		case <-done:
-			held.SetDeadline(time.Now().Add(soon))
+			held.SetDeadline(time.Now().Add(clientTimeout))
 			fmt.Fprint(held, "GET / HTTP/1.0\r\n\r\n")
 			if _, err := http.ReadResponse(bufio.NewReader(held), nil); err != nil {
 				t.Errorf("the connection from before the move: %v", err)
 			}
 			return
-		case <-time.After(pause):
+		default:
 		}
+		pauseBetweenRequests()
 		began := time.Now()
 		if _, err := c.l.ask(); err != nil {
 			t.Errorf("request at %s: %v", began.Format(time.StampMilli), err)

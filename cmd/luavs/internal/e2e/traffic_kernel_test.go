@@ -3,70 +3,27 @@
 package e2e
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"luavs/engine"
-	"luavs/engine/admin"
 )
 
-// switchWithin is how long a dead server of examples/web-nat may still get requests: fall times the
-// interval, and a second.
-const switchWithin = 3 * time.Second
-
-func (d *daemon) status() (engine.Status, error) {
-	return admin.NewClient(d.socket).Status(context.Background())
-}
-
-// serving waits until the kernel has exactly these web servers, checks that the status says the same,
-// and returns how long that took.
-func (d *daemon) serving(within time.Duration, names ...string) time.Duration {
+// serving waits until the kernel has exactly these web servers, and checks that the status says the same.
+func (d *daemon) serving(names ...string) {
 	d.l.t.Helper()
-	want := fmt.Sprint(names)
-	took := d.l.holds(within, names...)
-	status, err := d.status()
-	if err != nil {
-		d.l.t.Fatal(err)
-	}
+	d.l.holds(names...)
 	var members []string
-	for _, m := range status.Policies[0].Services[0].Members {
+	for _, m := range d.service().Members {
 		members = append(members, hostOf(m.Addr))
 	}
-	if fmt.Sprint(members) != want {
-		d.l.t.Errorf("ipvsadm shows %s, luavs status %v", want, members)
+	if !slices.Equal(members, names) {
+		d.l.t.Errorf("IPVS has %v, luavs status %v", names, members)
 	}
-	return took
-}
-
-// holds waits until ipvsadm shows exactly these web servers, each with a weight above 0.
-func (l *lab) holds(within time.Duration, names ...string) time.Duration {
-	l.t.Helper()
-	want := fmt.Sprint(names)
-	return eventually(l.t, within, "ipvsadm shows "+want, func() bool { return fmt.Sprint(l.destinations()) == want })
-}
-
-var destinationLine = regexp.MustCompile(`(?m)^  -> (192\.168\.31\.\d+:\d+) +\S+ +(\d+) `)
-
-// destinations returns the hosts that ipvsadm -Ln shows for the virtual server, sorted. Those with
-// weight 0 are shown as "web1=0".
-func (l *lab) destinations() []string {
-	var names []string
-	for _, m := range destinationLine.FindAllStringSubmatch(l.sh("ipvsadm -Ln -t %s 2>/dev/null || true", vipAddr), -1) {
-		name := hostOf(m[1])
-		if m[2] == "0" {
-			name += "=0"
-		}
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 func TestKernelChecksDirectTraffic(t *testing.T) {
@@ -75,33 +32,33 @@ func TestKernelChecksDirectTraffic(t *testing.T) {
 		l.start(name)
 	}
 	d := l.run("../../../../examples/web-nat/policy.lua")
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	if got := l.askMany(20); got["web1"] == 0 || got["web2"] == 0 || got["web3"] > 0 {
 		t.Errorf("both serve: answers came from %v", got)
 	}
 
 	l.stop("web1")
-	if took := d.serving(soon, "web2"); took > switchWithin {
-		t.Errorf("the switch took %v, want at most %v", took, switchWithin)
-	}
+	// The kernel has a change by the time that the status shows its cause. A wait would also accept the next resync.
+	eventually(t, "web1 is down", func() bool { return d.server(0).State == engine.StateDown })
+	l.expectWeights("web2=1")
 	if got := l.askMany(100); got["web2"] != 100 {
 		t.Errorf("after the switch answers came from %v, want web2 alone", got)
 	}
 
 	l.stop("web2")
-	d.serving(soon, "web3")
+	d.serving("web3")
 	if got := l.askMany(20); got["web3"] != 20 {
 		t.Errorf("no server is left: replies from %v, want only the sorry server", got)
 	}
 
 	l.start("web1")
 	l.start("web2")
-	d.serving(2*soon, "web1", "web2")
+	d.serving("web1", "web2")
 	if got := l.askMany(40); got["web1"] == 0 || got["web2"] == 0 || got["web3"] > 0 {
 		t.Errorf("both are back: answers came from %v", got)
 	}
 	d.end()
-	if got := fmt.Sprint(l.destinations()); got != "[web1 web2]" {
+	if got := fmt.Sprint(l.hosts()); got != "[web1 web2]" {
 		t.Errorf("after SIGTERM the kernel holds %s, want all as it was", got)
 	}
 	l.askMany(5)
@@ -124,14 +81,14 @@ virtual_server "10.10.31.100:80" {
   end,
 }`)
 	d := l.run(policy)
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	l.stop("web1")
-	d.serving(soon, "web2", "web3")
+	d.serving("web2", "web3")
 	if got := l.askMany(20); got["web2"] == 0 || got["web3"] == 0 {
 		t.Errorf("answers came from %v, want web2 and the added web3", got)
 	}
 	l.start("web1")
-	d.serving(2*soon, "web1", "web2")
+	d.serving("web1", "web2")
 }
 
 func TestKernelForeignServices(t *testing.T) {
@@ -141,13 +98,13 @@ func TestKernelForeignServices(t *testing.T) {
 	l.sh(`ipvsadm -A -t 10.10.31.100:8080 -s sh -p 300
 ipvsadm -a -t 10.10.31.100:8080 -r 192.168.31.101:80 -m -w 7
 ipvsadm -A -f 9 -s rr`)
-	foreign := l.sh("ipvsadm -Sn")
+	foreign := l.rules()
 	path := l.policy("web.lua", policyText(1))
 	d := l.run(path)
-	d.serving(10*time.Second, "web1", "web2")
+	d.serving("web1", "web2")
 	others := func(when string) {
 		t.Helper()
-		table := l.sh("ipvsadm -Sn")
+		table := l.rules()
 		for line := range strings.Lines(foreign) {
 			if !strings.Contains(table, line) {
 				t.Errorf("%s: %q is gone from the table:\n%s", when, line, table)
@@ -156,20 +113,28 @@ ipvsadm -A -f 9 -s rr`)
 	}
 	others("in force")
 	l.sh("ipvsadm -e -t %[1]s -r 192.168.31.101:80 -m -w 9; ipvsadm -d -t %[1]s -r 192.168.31.102:80", vipAddr)
-	eventually(t, 10*time.Second, "changes of another program are undone", func() bool {
-		table := l.sh("ipvsadm -Sn")
+	eventually(t, "changes of another program are undone", func() bool {
+		table := l.rules()
 		return strings.Contains(table, "-r 192.168.31.101:80 -m -w 1\n") && strings.Contains(table, "-r 192.168.31.102:80 -m -w 1\n")
 	})
 	others("another program changed our service")
 
 	// A reload by the watch, then one by SIGHUP.
 	l.policy("web.lua", policyText(5))
-	eventually(t, 5*time.Second, "the new weight is in the kernel", func() bool {
-		return strings.Contains(l.sh("ipvsadm -Sn"), "-r 192.168.31.101:80 -m -w 5")
+	eventually(t, "the new weight is in the kernel", func() bool {
+		return strings.Contains(l.rules(), "-r 192.168.31.101:80 -m -w 5")
 	})
 	others("reloaded")
+	loads := func() uint64 {
+		status, err := d.status()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return status.Policies[0].Figures.Loads
+	}
+	before := loads()
 	d.cmd.Process.Signal(syscall.SIGHUP)
-	eventually(t, 5*time.Second, "SIGHUP reloads", func() bool { return strings.Count(d.logged(), "policy applied") >= 2 })
+	eventually(t, "SIGHUP reloads", func() bool { return loads() > before })
 	others("after SIGHUP")
 	d.end()
 	others("after the end")
@@ -184,27 +149,27 @@ func TestExtendedKernelBrokenPolicyChangesNothing(t *testing.T) {
 	if err == nil || !strings.Contains(string(out), "broken.lua:") {
 		t.Errorf("luavs run on a broken policy: %v\n%s", err, out)
 	}
-	if table := l.sh("ipvsadm -Sn"); table != "" {
+	if table := l.rules(); table != "" {
 		t.Errorf("a broken policy changed the kernel:\n%s", table)
 	}
 
 	path := l.policy("web.lua", policyText(1))
 	d := l.run(path)
-	d.serving(10*time.Second, "web1", "web2")
-	before := l.sh("ipvsadm -Sn")
+	d.serving("web1", "web2")
+	before := l.rules()
 	l.policy("web.lua", strings.Replace(policyText(9), "},", ",", 1))
-	eventually(t, 5*time.Second, "the mistake is in the status", func() bool {
+	eventually(t, "the mistake is in the status", func() bool {
 		status, err := d.status()
 		return err == nil && len(status.Problems) == 1 && strings.Contains(status.Problems[0], "web.lua:")
 	})
-	if after := l.sh("ipvsadm -Sn"); after != before {
+	if after := l.rules(); after != before {
 		t.Errorf("a broken reload changed the kernel from\n%s\nto\n%s", before, after)
 	}
 	l.stop("web2")
-	d.serving(soon, "web1") // the old policy is still at work
+	d.serving("web1") // the old policy is still at work
 	l.policy("web.lua", policyText(9))
-	eventually(t, 5*time.Second, "the mended policy is in force", func() bool {
-		return strings.Contains(l.sh("ipvsadm -Sn"), "-w 9")
+	eventually(t, "the mended policy is in force", func() bool {
+		return strings.Contains(l.rules(), "-w 9")
 	})
 }
 

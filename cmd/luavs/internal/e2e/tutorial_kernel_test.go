@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/cmd/luavs/internal/hosttest"
 	"luavs/docs"
@@ -152,7 +151,7 @@ func (r *tutorial) enter(command, output string) {
 			r.t.Logf("%s printed:\n%s%s", command, printed.Bytes(), errors.Bytes())
 		}
 	}()
-	eventually(r.t, 30*time.Second, command+" prints "+output, func() bool {
+	eventually(r.t, command+" prints "+output, func() bool {
 		printed.Reset()
 		errors.Reset()
 		cmd := r.shell(command)

@@ -18,7 +18,7 @@ import (
 func TestKernelDirectorsAreRealServers(t *testing.T) {
 	const page = "reference/forwarding.md"
 	p := newPair(t, "10.0.0.1")
-	p.lab.client = &http.Client{Timeout: soon, Transport: &http.Transport{DisableKeepAlives: true, DialContext: p.dialFrom("client")}}
+	p.lab.client = &http.Client{Timeout: clientTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: p.dialFrom("client")}}
 	p.ip("-n client", "addr add fd00::9/64 dev eth0 nodad")
 	for i, d := range p.lb {
 		p.sh("ip netns exec %s sh -ec '%s'", d.name, docs.Snippet(t, page, "two-box-host"))
@@ -52,13 +52,13 @@ func TestKernelDirectorsAreRealServers(t *testing.T) {
 	}
 	awaitPinned := func(d *director, services int) {
 		t.Helper()
-		eventually(t, 6*soon, d.name+" has its role", func() bool {
+		eventually(t, d.name+" has its role", func() bool {
 			return strings.Count(d.command("status"), "VRRP backup: the master balances") == services
 		})
 	}
 	awaitMaster := func(d *director) {
 		t.Helper()
-		eventually(t, 6*soon, d.name+" is master", func() bool { return strings.Count(d.command("status", "--json"), `"state": "master"`) == 2 })
+		eventually(t, d.name+" is master", func() bool { return strings.Count(d.command("status", "--json"), `"state": "master"`) == 2 })
 		awaitPinned(d, 0)
 	}
 

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"luavs/cmd/luavs/internal/cli"
 )
@@ -30,8 +29,8 @@ func TestKernelTwoDaemons(t *testing.T) {
 	l.start("web1")
 	l.start("web2")
 	first := l.run(l.policy("web.lua", policyText(1)))
-	first.serving(10*time.Second, "web1", "web2")
-	table := l.sh("ipvsadm -Sn")
+	first.serving("web1", "web2")
+	table := l.rules()
 	other := l.policy("other.lua", `virtual_server "10.10.31.100:81" { real_server "192.168.31.101:81" {} }`)
 
 	out, err := luavs("run", "--listen", l.dir+"/second.sock", "--state", l.dir+"/second", other).CombinedOutput()
@@ -39,22 +38,22 @@ func TestKernelTwoDaemons(t *testing.T) {
 	if want := fmt.Sprintf("another luavs (pid %d) manages IPVS in this network namespace", first.cmd.Process.Pid); !errors.As(err, &exit) || exit.ExitCode() != cli.ExitFailed || !strings.Contains(string(out), want) {
 		t.Errorf("a second daemon: got %v and\n%s\nwant exit code %d and %q", err, out, cli.ExitFailed, want)
 	}
-	if now := l.sh("ipvsadm -Sn"); now != table {
+	if now := l.rules(); now != table {
 		t.Errorf("it changed the table from\n%s\nto\n%s", table, now)
 	}
 
 	second := l.second(other, "--path-marks", "7000-7999")
-	eventually(t, 5*time.Second, "both keep their services", func() bool {
-		return l.sh("ipvsadm -Sn") == table+"-A -t 10.10.31.100:81 -s wlc\n-a -t 10.10.31.100:81 -r 192.168.31.101:81 -m -w 1\n"
+	eventually(t, "both keep their services", func() bool {
+		return l.rules() == table+"-A -t 10.10.31.100:81 -s wlc\n-a -t 10.10.31.100:81 -r 192.168.31.101:81 -m -w 1\n"
 	})
 	l.policy("other.lua", `virtual_server "10.10.31.100:80" { scheduler = "rr", real_server "192.168.31.103:80" {} }`)
 	for _, d := range []*daemon{first, second} {
-		eventually(t, 12*time.Second, "a daemon tells of the other", func() bool {
+		eventually(t, "a daemon tells of the other", func() bool {
 			return strings.Contains(d.logged(), "service was changed outside LuaVS")
 		})
 	}
 	second.end()
-	first.serving(10*time.Second, "web1", "web2")
+	first.serving("web1", "web2")
 }
 
 // TestKernelSecondDaemonOfRoot runs a daemon as docs/luavs.service does, without root. A second one
@@ -63,7 +62,7 @@ func TestKernelSecondDaemonOfRoot(t *testing.T) {
 	l := newLab(t)
 	l.start("web1")
 	home, first := l.runWithoutRoot(policyText(1), "+net_admin")
-	first.serving(10*time.Second, "web1")
+	first.serving("web1")
 	out, err := luavs("run", "--listen", l.dir+"/second.sock", "--state", l.dir+"/second", filepath.Join(home, "policy.lua")).CombinedOutput()
 	if want := fmt.Sprintf("another luavs (pid %d) manages IPVS", first.cmd.Process.Pid); err == nil || !strings.Contains(string(out), want) {
 		t.Errorf("got %v and\n%s\nwant %q", err, out, want)

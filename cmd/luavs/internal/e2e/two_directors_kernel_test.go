@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,8 +27,9 @@ func TestKernelVRRPKeepsConnections(t *testing.T) {
 	p.addServers()
 	p.policy("web.lua", policy)
 	p.bootBoth()
-	master, backup := p.roles()
+	master, backup := p.awaitMaster()
 	conns := p.connect()
+	backup.awaitSynchronised(conns)
 	master.luavs.expectNoAlarm()
 	backup.luavs.expectNoAlarm() // it has the synchronised connections
 	master.signal(syscall.SIGTERM)
@@ -41,9 +43,11 @@ func TestKernelVRRPKeepsConnections(t *testing.T) {
 	backup.mend("outer")
 
 	p.policy("web.lua", strings.NewReplacer("  sync", "--sync", "share {", "--share {").Replace(policy))
+	p.reload()
 	master, backup = p.roles()
 	backup.says("exit 0", "fit", "web")
 	conns = p.connect()
+	master.luavs.awaitResyncs(1) // the kernel would have sent them by then
 	master.says("vrrp web, backup", "yield", "web", "--why", "reboot")
 	p.expectAlive("without sync", conns, 0)
 	master.says("not fit: yielded by root: reboot\nexit 1", "fit")
@@ -55,7 +59,7 @@ func TestKernelVRRPKeepsConnections(t *testing.T) {
 	backup.says("applies only to this director", "drain", "192.168.0.1")
 }
 
-// connect returns 20 connections of the client that are 10 s old.
+// connect returns 20 connections of the client.
 func (p *pair) connect() (all []net.Conn) {
 	dial := p.dialFrom("client")
 	for range 20 {
@@ -66,8 +70,16 @@ func (p *pair) connect() (all []net.Conn) {
 		p.t.Cleanup(func() { c.Close() })
 		all = append(all, c)
 	}
-	<-time.After(10 * time.Second)
 	return all
+}
+
+// awaitSynchronised waits until the kernel of a backup has connections of the master.
+func (d *director) awaitSynchronised(all []net.Conn) {
+	d.t.Helper()
+	eventually(d.t, d.name+" has the connections", func() bool {
+		known := d.establishedOn(d.name)
+		return !slices.ContainsFunc(all, func(c net.Conn) bool { return !known[c.LocalAddr().String()] })
+	})
 }
 
 func isAlive(c net.Conn) bool {
@@ -99,21 +111,26 @@ func TestExtendedKernelVRRPFollowsHealth(t *testing.T) {
 		on("master", function(ev) print(ev.vip.name .. " is " .. ev.vip.state .. " because " .. ev.reason) end) `
 	p.policy("web.lua", service+vrrpPolicy(""))
 	p.bootBoth()
-	master, backup := p.roles()
-	p.expect("master loses its servers", p.observe(7*time.Second, func() { master.cut("inner") }), outcome{unnoticed, unnoticed, 1})
-	if !backup.holds() || !regexp.MustCompile(`web is master because \S+ is ineligible`).MatchString(backup.luavs.logged()) {
-		t.Error("no take-over within fall times every, and a second")
+	master, backup := p.awaitMaster()
+	p.expect("master loses its servers", p.observe(0, func() {
+		master.cut("inner")
+		backup.awaitServing()
+		p.roles()
+	}), handOver)
+	if !regexp.MustCompile(`web is master because \S+ is ineligible`).MatchString(backup.luavs.logged()) {
+		t.Error("the policy has not heard why the backup took over")
 	}
 	master.mend("inner")
 	p.policy("web.lua", service+vrrpPolicy(`fit = function() return #web:up() > 0, "none is up" end`))
+	p.reload()
 	master.says("All is well", "status")
 	p.roles()
-	p.expect("all servers stop", p.observe(time.Minute, func() { p.stop("web1"); p.stop("web2") }), outcome{})
+	p.expect("all servers stop", p.observe(60, func() { p.stop("web1"); p.stop("web2") }), outcome{})
 	master.says("PROBLEM this director is ineligible: none is up", "status")
 	backup.says("PROBLEM this director is ineligible, but no other has taken over: none is up", "status")
 
 	p.ip("", "link set %s-outer down", backup.name)
-	eventually(t, soon, "an unfit director takes what no other has", func() bool { return master.holds() && !backup.holds() })
+	eventually(t, "an unfit director takes what no other has", func() bool { return master.holds() && !backup.holds() })
 }
 
 func TestExtendedKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
@@ -133,19 +150,20 @@ func TestExtendedKernelMoveFromKeepalivedInTwoSteps(t *testing.T) {
 	master.luavs.expectNoAlarm()
 	backup.luavs.expectNoAlarm()
 	master.cut("inner")
-	eventually(t, time.Minute, "keepalived follows luavs fit", backup.holds)
+	eventually(t, "keepalived follows luavs fit", backup.holds)
 	master.mend("inner")
 
 	backup.luavs.die(syscall.SIGTERM) // both read one directory, and this one is not to move yet
 	backup.luavs = p.runOn(backup.name, p.program("web.lua", service))
 	for _, d := range []*director{master, backup} {
-		p.expect("LuaVS replaces keepalived", p.observe(6*time.Second, func() {
+		p.expect("LuaVS replaces keepalived", p.observe(0, func() {
 			d.signal(syscall.SIGTERM)
 			d.conf = ""
 			p.importPolicy(conf)
 			d.luavs.end()
 			d.boot()
-		}), outcome{time.Second, unnoticed, 1})
+			p.roles()
+		}), takeOver)
 	}
 	master.says("vrrp web, master", "status")
 	p.connect()

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"luavs/engine"
 )
 
 // visitor is a client with an open connection to the virtual server.
@@ -50,7 +52,7 @@ func (l *lab) visit() *visitor {
 	l.t.Helper()
 	v := &visitor{}
 	dial := l.dialFrom("client")
-	v.http = http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{
+	v.http = http.Client{Timeout: clientTimeout, Transport: &http.Transport{
 		MaxConnsPerHost: 1,
 		DialContext: func(ctx context.Context, network, addr string) (c net.Conn, err error) {
 			v.dials++
@@ -98,21 +100,29 @@ func (l *lab) visitors(n int, server string) (there []*visitor) {
 	return nil
 }
 
-// stay sends requests on all connections for some time. Each must stay open, and lead to the same
-// server.
-func (l *lab) stay(visitors []*visitor, d time.Duration) (requests int) {
+// stay sends a request on each connection. It must still be open, and lead to the same server.
+func (l *lab) stay(visitors ...*visitor) {
 	l.t.Helper()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for started := time.Now(); time.Since(started) < d; <-tick.C {
-		for i, v := range visitors {
-			name, err := v.ask()
-			if err != nil || name != v.server || v.dials != 1 {
-				l.t.Fatalf("visitor %d after %v: %q, %v, over connection %d; the one before ended with %s\n%s",
-					i, time.Since(started), name, err, v.dials, v.end(), l.sh("ipvsadm -Ln"))
-			}
-			requests++
+	for i, v := range visitors {
+		name, err := v.ask()
+		if err != nil || name != v.server || v.dials != 1 {
+			l.t.Fatalf("visitor %d: %q, %v, over connection %d; the one before ended with %s\n%s",
+				i, name, err, v.dials, v.end(), l.sh("ipvsadm -Ln"))
 		}
 	}
-	return requests
+}
+
+// awaitDrain waits until a server drains with so many connections, and returns that drain. The daemon has then
+// decided to keep the server for them.
+func (d *daemon) awaitDrain(server string, connections int) (drain engine.DrainStatus) {
+	d.l.t.Helper()
+	eventually(d.l.t, fmt.Sprintf("%s drains with %d connections", server, connections), func() bool {
+		for _, drain = range d.service().Draining {
+			if hostOf(drain.Addr) == server {
+				return int(drain.Active) == connections
+			}
+		}
+		return false
+	})
+	return drain
 }

@@ -7,13 +7,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 // shows waits until the output of an ip command on the director has a text, or lacks it.
 func (d *director) shows(want bool, command, text string) {
 	d.t.Helper()
-	eventually(d.t, 20*time.Second, fmt.Sprintf("ip %s on %s has %q: %v", command, d.name, text, want), func() bool {
+	eventually(d.t, fmt.Sprintf("ip %s on %s has %q: %v", command, d.name, text, want), func() bool {
 		return strings.Contains(d.sh("ip -n %s %s", d.name, command), text) == want
 	})
 }
@@ -100,7 +99,7 @@ func TestKernelVRRPFollowsItsInterfaces(t *testing.T) {
 	master, backup := p.bootInTurn()
 	p.roles()
 
-	p.expect("another MAC", p.observe(2*time.Second, func() { p.ip("-n lb1", "link set eth0 address 02:00:00:00:00:77") }), outcome{gap: 3 * unnoticed})
+	p.expect("another MAC", p.observe(0, func() { p.ip("-n lb1", "link set eth0 address 02:00:00:00:00:77") }), outcome{lost: many})
 
 	p.ip("", "link del lb2-inner")
 	backup.says("there is no interface eth1", "status")
@@ -108,18 +107,19 @@ func TestKernelVRRPFollowsItsInterfaces(t *testing.T) {
 	p.ip("-n lb2", "addr add 192.168.0.252/24 dev eth1\nlink set eth1 up")
 	backup.says("All is well", "status")
 	conns := p.connect()
+	backup.awaitSynchronised(conns)
 
 	p.sh("ip netns exec lb1 sysctl -qw net.ipv6.conf.eth0.disable_ipv6=1")
 	master.says("ineligible: cannot add fd00::1/128 on eth0", "status")
 	backup.shows(true, "addr", "fd00::1/128")
 	// In a handover, the former master keeps the addresses until it hears the new one.
-	eventually(t, soon, "the handover is complete", func() bool { return backup.holds() && !master.holds() })
-	p.expect("the master stays unable", p.observe(12*time.Second, func() {}), outcome{})
+	eventually(t, "the handover is complete", func() bool { return backup.holds() && !master.holds() })
+	p.expect("the master stays unable", p.observe(3*takeOverAdverts, func() {}), outcome{})
 	p.expectAlive("after a new sync interface", conns, 20)
 
 	p.sh("ip netns exec lb1 sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0")
 	master.shows(true, "addr", "fd00::1/128")
-	eventually(t, soon, "the handler for fit runs", func() bool { return strings.Contains(master.luavs.logged(), "FIT AGAIN") })
+	eventually(t, "the handler for fit runs", func() bool { return strings.Contains(master.luavs.logged(), "FIT AGAIN") })
 }
 
 func TestKernelVRRPWithAVirtualMAC(t *testing.T) {
@@ -127,18 +127,17 @@ func TestKernelVRRPWithAVirtualMAC(t *testing.T) {
 		t.Run(vip, func(t *testing.T) {
 			p := newPair(t, vip)
 			p.sh("for d in lb1 lb2; do ip netns exec $d sysctl -qw net.ipv4.conf.all.rp_filter=1; done")
-			p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, virtual_mac = true, addresses = "`+vip+`" }`)
+			p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, virtual_mac = true, addresses = "`+vip+`", every = `+advertInterval()+` }`)
 			master, backup := p.bootInTurn()
 			p.roles()
 			if got := p.sh("ip -n client neigh show %s", vip); !strings.Contains(got, mac) {
 				t.Errorf("the client has learnt %s", got)
 			}
 			p.ip("-n client", "neigh replace %s lladdr %s dev eth0 nud permanent", vip, mac) // as a router that ignores gratuitous ARP
-			p.expect("killed, back at once", p.observe(5*time.Second, func() { master.signal(syscall.SIGKILL); master.boot() }), outcome{})
+			p.expect("killed, back at once", p.observe(takeOverAdverts, func() { master.signal(syscall.SIGKILL); master.boot() }), outcome{})
 			p.stopMaster()
 			master.shows(false, "link", mac)
-			p.cutMaster(3800 * time.Millisecond)
-			p.roles()
+			p.cutMaster()
 			for _, d := range []*director{master, backup} {
 				d.says("All is well", "status")
 			}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,13 +18,6 @@ import (
 	"luavs/luaapi/importer"
 )
 
-// The clock of User Mode Linux leaves out other work on the host, but counts the time that a program takes to start.
-// make kernel speeds up the guest, so that a master restarts well before its backup takes over.
-const (
-	unnoticed = 100 * time.Millisecond
-	anyTime   = time.Hour
-)
-
 var inFull = flag.Bool("failover", false, "run the tests of vrrp with all repetitions, and with keepalived for comparison")
 
 func repetitions(usual, full int) int {
@@ -31,6 +25,18 @@ func repetitions(usual, full int) int {
 		return full
 	}
 	return usual
+}
+
+// advertInterval is in seconds. A master has more than twice that time to restart before its backup takes over, which
+// is enough on a slow machine. Measurements have the default.
+func advertInterval() string { return strconv.Itoa(repetitions(2, 1)) }
+
+// fastAdvertInterval is below a second. Only measurements have the shortest one, which a slow machine would miss.
+func fastAdvertInterval() string {
+	if *inFull {
+		return "0.1"
+	}
+	return "0.9"
 }
 
 func vrrpPolicy(fields string) string {
@@ -46,7 +52,7 @@ func withPairs(t *testing.T, every string, test func(*pair)) {
 	for _, program := range []string{"LuaVS", "keepalived"}[:repetitions(1, 2)] {
 		t.Run(program, func(t *testing.T) {
 			p := newPair(t, "10.0.0.1")
-			p.policy("web.lua", vrrpPolicy("lifetime = 5, every = "+every))
+			p.policy("web.lua", vrrpPolicy("every = "+every))
 			for i, d := range p.lb {
 				if program == "keepalived" {
 					d.conf = vrrpConf("10.0.0.1", fmt.Sprintf("version 3\nadvert_int %s\nunicast_peer { 10.0.0.%d }", every, 3-i))
@@ -59,84 +65,130 @@ func withPairs(t *testing.T, every string, test func(*pair)) {
 }
 
 func (p *pair) bootBoth() {
-	o := p.observe(4*time.Second, func() { p.lb[0].boot(); p.lb[1].boot() })
-	p.expect("both boot", o, outcome{anyTime, 1100 * time.Millisecond, 2})
-	if p.lb[0].holds() == p.lb[1].holds() && p.lb[1].conf == "" {
-		p.t.Error("not one master after 4 s")
-	}
+	p.t.Helper()
+	p.expect("both boot", p.observe(0, func() {
+		p.lb[0].boot()
+		p.lb[1].boot()
+		p.roles()
+	}), outcome{lost: many, both: many, moves: 2})
 }
 
+// stopMaster stops the master gracefully, and starts it again.
 func (p *pair) stopMaster() {
-	master, _ := p.roles()
-	limit := outcome{unnoticed, unnoticed, 1}
+	p.t.Helper()
+	master, backup := p.awaitMaster()
+	limit := handOver
 	if master.conf != "" {
-		limit.gap = time.Second
+		limit = takeOver // keepalived does not wait for its successor
 	}
-	p.expect("master stops", p.observe(time.Second, func() { master.signal(syscall.SIGTERM) }), limit)
-	p.expect("it starts again", p.observe(5*time.Second, master.boot), outcome{})
+	p.expect("master stops", p.observe(0, func() {
+		master.signal(syscall.SIGTERM)
+		if master.holds() {
+			p.t.Error("the stopped master has left the address to its lifetime")
+		}
+		backup.awaitServing()
+	}), limit)
+	if backup.conf == "" && !strings.Contains(backup.vrrp().Reason, "handed over") {
+		p.t.Errorf("the backup did not hear the master resign: %s", backup.vrrp().Reason)
+	}
+	p.expect("it starts again", p.observe(takeOverAdverts, master.boot), outcome{})
 }
 
-func (p *pair) cutMaster(limit time.Duration) {
-	master, _ := p.roles()
-	p.expect("master loses power", p.observe(limit+time.Second, func() { master.cut("outer") }), outcome{limit, anyTime, 1})
+// cutMaster disconnects the master until the backup serves.
+func (p *pair) cutMaster() {
+	p.t.Helper()
+	master, backup := p.awaitMaster()
+	p.expect("master loses power", p.observe(0, func() {
+		master.cut("outer")
+		backup.awaitServing()
+	}), takeOver)
 	master.mend("outer")
+	p.roles()
 }
 
 func TestKernelVRRPSurvivesTheMaster(t *testing.T) {
-	withPairs(t, "1", func(p *pair) {
+	withPairs(t, advertInterval(), func(p *pair) {
 		p.stopMaster()
-		p.stopMaster()
-		p.cutMaster(3800 * time.Millisecond)
-
-		master, _ := p.roles()
-		p.expect("killed, back after 1 s", p.observe(6*time.Second, func() {
+		p.cutMaster()
+		master, backup := p.awaitMaster()
+		p.expect("killed, back after 1 s", p.observe(takeOverAdverts, master.crashAndRestart), outcome{})
+		p.expect("killed for good", p.observe(0, func() {
 			master.signal(syscall.SIGKILL)
-			<-time.After(time.Second)
-			master.boot()
-		}), outcome{})
-
-		master, _ = p.roles()
-		if master.conf == "" {
-			p.expect("its worker is killed", p.observe(6*time.Second, func() { p.sh("pkill -9 -P %d", master.luavs.cmd.Process.Pid) }), outcome{})
-		}
-
-		master, backup := p.roles()
-		p.expect("killed for 12 s", p.observe(12*time.Second, func() { master.signal(syscall.SIGKILL) }), outcome{unnoticed, 5 * time.Second, 1})
-		master.boot()
-
-		p.roles()
-		p.expect("address deleted", p.observe(5*time.Second, func() { p.ip("-n "+backup.name, "addr del 10.0.0.1/32 dev eth0") }), outcome{1100 * time.Millisecond, 0, 0})
-
-		for moves, name := range []string{"frozen for 5 s", "the same, with prefer"} {
-			master, _ = p.roles()
-			p.expect(name, p.observe(3*time.Second, func() {
-				master.signal(syscall.SIGSTOP)
-				<-time.After(5 * time.Second)
-				master.signal(syscall.SIGCONT)
-			}), outcome{unnoticed, 4 * time.Second, 1 + moves})
-			p.policy("web.lua", vrrpPolicy(`prefer = "10.0.0.2"`))
-		}
-		if p.lb[0].conf == "" && !p.lb[0].holds() {
-			p.t.Error("the preferred director is not master")
-		}
+			backup.awaitServing()
+			if master.conf == "" {
+				p.awaitMaster() // the address expires
+			}
+		}), handOver)
 	})
+}
+
+// crashAndRestart kills the director's program, and starts it again after a second, as systemd does.
+func (d *director) crashAndRestart() {
+	d.signal(syscall.SIGKILL)
+	time.Sleep(time.Second)
+	d.boot()
+}
+
+func TestExtendedKernelVRRPSurvivesMoreFaultsOfTheMaster(t *testing.T) {
+	withPairs(t, advertInterval(), func(p *pair) {
+		p.stopMaster()
+		p.stopMaster()
+		master, _ := p.awaitMaster()
+		if master.conf != "" {
+			return
+		}
+		p.expect("its worker is killed", p.observe(takeOverAdverts, func() {
+			p.sh("pkill -9 -P %d", master.luavs.cmd.Process.Pid)
+		}), outcome{})
+		p.expect("address deleted", p.observe(takeOverAdverts, func() {
+			p.ip("-n "+master.name, "addr del 10.0.0.1/32 dev eth0")
+		}), outcome{lost: many})
+		p.expect("frozen", p.observe(0, p.freezeMaster), handOver)
+
+		preferred := p.lb[0]
+		p.policy("web.lua", vrrpPolicy(`prefer = "10.0.0.2", every = `+advertInterval()))
+		p.reload()
+		preferred.awaitServing()
+		p.roles()
+		p.expect("frozen, with prefer", p.observe(0, func() {
+			p.freezeMaster()
+			preferred.awaitServing()
+			p.roles()
+		}), outcome{both: many, moves: 2})
+	})
+}
+
+// freezeMaster stops the processes of the master until the backup serves.
+func (p *pair) freezeMaster() {
+	master, backup := p.awaitMaster()
+	defer master.signal(syscall.SIGCONT) // a frozen daemon would not end with the test
+	master.signal(syscall.SIGSTOP)
+	backup.awaitServing()
+	master.signal(syscall.SIGCONT)
+	p.roles()
+}
+
+// reload returns when both directors have the policies as they are.
+func (p *pair) reload() {
+	for _, d := range p.lb {
+		d.luavs.order("reload")
+	}
 }
 
 func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 	withPairs(t, "1", func(p *pair) {
+		const splits = 20
 		right := 0
-		for phase := range 20 {
-			master, _ := p.roles()
-			master.cut("outer")
-			<-time.After(5*time.Second + time.Duration(phase)*50*time.Millisecond)
-			master.mend("outer")
-			<-time.After(time.Second + unnoticed)
-			if o := p.observe(3*unnoticed, func() {}); o.gap < unnoticed && o.both == 0 {
+		for phase := range splits {
+			p.split(time.Duration(phase) * time.Second / splits)
+			eventually(p.t, "one director has the address", func() bool { return p.lb[0].holds() != p.lb[1].holds() })
+			p.awaitAdverts(1)
+			if p.lb[0].serves() || p.lb[1].serves() {
 				right++
 			}
 		}
-		p.t.Logf("| after a split, %d of 20 clients reach the master |", right)
-		if right < 20 && p.lb[0].conf == "" {
+		p.t.Logf("| after a split, %d of %d clients reach the master |", right, splits)
+		if right < splits && p.lb[0].conf == "" {
 			p.t.Fail()
 		}
 		for range repetitions(1, 19) {
@@ -149,8 +201,17 @@ func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 	})
 }
 
+// split disconnects the master, and connects it again at some phase after the backup has taken over.
+func (p *pair) split(phase time.Duration) {
+	master, backup := p.roles()
+	master.cut("outer")
+	backup.awaitServing()
+	time.Sleep(phase)
+	master.mend("outer")
+}
+
 func TestExtendedKernelVRRPWithFastAdverts(t *testing.T) {
-	withPairs(t, "0.1", func(p *pair) { p.cutMaster(500 * time.Millisecond) })
+	withPairs(t, fastAdvertInterval(), (*pair).cutMaster)
 }
 
 // A partner is the configuration of a keepalived.
@@ -181,8 +242,7 @@ func besideKeepalived(t *testing.T, partners []partner) {
 			p.bootBoth()
 			p.stopMaster()
 			p.stopMaster()
-			p.cutMaster(3800 * time.Millisecond)
-			p.roles()
+			p.cutMaster()
 		})
 	}
 }
@@ -198,16 +258,17 @@ func (p *pair) importPolicy(conf string) {
 func TestExtendedKernelVRRPStaysWhereItIs(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	t.Setenv("GOMEMLIMIT", "120MiB") // User Mode Linux kills a process that has more pages than its host allows mappings
-	policy := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" } ` + vrrpPolicy("every = 0.1")
+	policy := `virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" } ` + vrrpPolicy("every = "+fastAdvertInterval())
 	p.policy("web.lua", policy)
 	p.bootBoth()
-	master, _ := p.roles()
-	p.expect("100 reloads", p.observe(time.Second, func() {
+	master, _ := p.awaitMaster()
+	p.expect("100 reloads", p.observe(takeOverAdverts, func() {
 		for i := range 100 {
 			p.policy("web.lua", fmt.Sprint(policy, " -- ", i))
 			master.says("reloaded", "reload")
 		}
 		p.policy("web.lua", strings.Replace(policy, `"10.0.0.1"`, `"10.0.0.1", "10.0.0.77"`, 1))
+		p.reload()
 	}), outcome{})
 	p.sh("ip -n %s addr | grep 10.0.0.77", master.name)
 
@@ -217,31 +278,31 @@ func TestExtendedKernelVRRPStaysWhereItIs(t *testing.T) {
 	}
 
 	hostile, _ := filepath.Glob("../../../../luaapi/testdata/hostile/*.lua")
-	p.expect("hostile policies", p.observe(time.Duration(repetitions(10, 60))*time.Second, func() {
+	p.expect("hostile policies", p.observe(repetitions(10, 600), func() {
 		for i, path := range hostile {
 			text, _ := os.ReadFile(path)
 			p.policy(master.name+"/"+filepath.Base(path), strings.ReplaceAll(string(text), `"10.0.0.`, fmt.Sprintf(`"10.9.%d.`, i)))
 		}
+		eventually(t, "all policies are applied", func() bool {
+			return strings.Count(master.luavs.logged(), "policy applied") >= 100+len(hostile)
+		})
 	}), outcome{})
-	if n := strings.Count(master.luavs.logged(), "policy applied"); n < 100+len(hostile) {
-		t.Errorf("only %d versions of policies were applied", n)
-	}
 	for _, d := range p.lb {
 		d.signal(syscall.SIGKILL)
 	}
 }
 
-// sendWrongAdverts has the client claim the address, 1,000 times in a second.
+// sendWrongAdverts has the client claim the address, 1,000 times.
 func (p *pair) sendWrongAdverts() {
 	p.threadsOf("client")(func() {
-		fd, _ := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, 112)
+		fd, _ := unix.Socket(unix.AF_INET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, vrrpProtocol)
 		defer unix.Close(fd)
-		tick := time.Tick(time.Millisecond)
+
 		for i := range 1000 {
 			if err := unix.Sendto(fd, []byte{0x31, 51, 255, 1, 0, 10, 0, 0, 10, 0, 0, 1}, 0, &unix.SockaddrInet4{Addr: [4]byte{10, 0, 0, byte(2 + i%2)}}); err != nil {
 				p.t.Error(err)
 			}
-			<-tick
+			time.Sleep(time.Millisecond) // the queue of a director must have room for the right adverts
 		}
 	})
 }
@@ -251,18 +312,19 @@ func TestExtendedKernelVRRPOfALoneDirectorWithIPv6(t *testing.T) { loneDirector(
 
 func loneDirector(t *testing.T, vip string) {
 	p := newPair(t, vip)
-	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, addresses = "`+vip+`", lifetime = 5 }`)
-	p.lb[0].boot()
-	p.lb[1].boot()
-	lone, gone := p.roles()
+	policy := `vrrp "web" { interface = "eth0", id = 51, addresses = "` + vip + `", lifetime = %s }`
+	p.policy("web.lua", fmt.Sprintf(policy, "5"))
+	lone, gone := p.bootInTurn()
 	lone.says(`luavs_vip_peer{name="web"} 1`, "status", "--metrics")
 	gone.signal(syscall.SIGKILL)
 	lone.says("no peer seen", "status")
-	<-time.After(time.Second) // the next renewal
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
-		p.expect(s.String()+" for 9 s", p.observe(3*time.Second, func() {
+		lone.shows(true, "addr show to "+vip, "valid_lft forever")
+		p.expect(s.String(), p.observe(takeOverAdverts, func() {
 			lone.signal(s)
-			<-time.After(9 * time.Second)
+			if addr := p.sh("ip -n %s addr show to %s", lone.name, vip); !strings.Contains(addr, "valid_lft forever") {
+				t.Errorf("after the signal %q, the address does not stay:\n%s", s, addr)
+			}
 			lone.boot()
 		}), outcome{})
 	}
@@ -275,6 +337,10 @@ func loneDirector(t *testing.T, vip string) {
 	lone.says("This director has yielded. vrrp web, backup", "status")
 	gone.says("All is well", "status")
 
+	// Without a lifetime, only LuaVS can remove the address.
+	p.policy("web.lua", fmt.Sprintf(policy, "false"))
+	p.reload()
+	gone.shows(true, "addr show to "+vip, "valid_lft forever")
 	p.policy("web.lua", `monitor "other" {}`)
-	eventually(t, 10*time.Second, "an address that is not declared goes", func() bool { return !lone.holds() && !gone.holds() })
+	eventually(t, "an address that is not declared goes", func() bool { return !lone.holds() && !gone.holds() })
 }

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -11,10 +12,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
+
+	"luavs/engine/vrrp"
 
 	"golang.org/x/sys/unix"
 )
@@ -25,6 +27,9 @@ type pair struct {
 	vip    netip.Addr
 	lb     [2]*director
 	client int // a UDP socket
+
+	advertLink string                         // the interface on which the directors send adverts
+	watched    atomic.Pointer[watchingClient] // nil unless observe runs
 }
 
 // A director is a host with LuaVS, keepalived or both.
@@ -39,7 +44,7 @@ type director struct {
 }
 
 func newPair(t *testing.T, vip string) *pair {
-	p := &pair{lab: &lab{t: t, dir: t.TempDir(), servers: map[string]*http.Server{}}, vip: netip.MustParseAddr(vip)}
+	p := &pair{lab: &lab{t: t, dir: t.TempDir(), servers: map[string]*http.Server{}}, vip: netip.MustParseAddr(vip), advertLink: "eth0"}
 	p.segment("outer", "eth0", map[string]string{"client": "10.0.0.9/24", "lb1": "10.0.0.2/24", "lb2": "10.0.0.3/24"})
 	p.ip("", "link set outer type bridge mcast_snooping 0")
 	for i := range p.lb {
@@ -47,7 +52,17 @@ func newPair(t *testing.T, vip string) *pair {
 		p.lb[i].socket = p.udpSocket(p.lb[i].name, i+2)
 	}
 	p.client = p.udpSocket("client", 9)
+	if !*inFull {
+		p.freezeNeighbours()
+	}
 	return p
+}
+
+// freezeNeighbours keeps the client from asking again who has an address. It would otherwise find a new master that
+// has not announced itself.
+func (p *pair) freezeNeighbours() {
+	const setting = "net.%s.neigh.eth0.delay_first_probe_time=3600"
+	p.sh("ip netns exec client sysctl -qw "+setting+" "+setting, "ipv4", "ipv6")
 }
 
 func (p *pair) addServers() {
@@ -86,80 +101,75 @@ func (d *director) holds() bool {
 	return unix.Sendmsg(d.socket, []byte{0}, unix.PktInfo6(&unix.Inet6Pktinfo{Addr: ip}), &unix.SockaddrInet6{Addr: ip, Port: 9}, 0) == nil
 }
 
-// reached sends a datagram from the client, and returns the director that has got one, or nil.
-func (p *pair) reached() (got *director) {
-	b := []byte{0}
-	unix.Sendto(p.client, b, 0, &unix.SockaddrInet6{Addr: p.vip.As16(), Port: 7777})
-	for _, d := range p.lb {
-		for n, _ := unix.Read(d.socket, b); n > 0; n, _ = unix.Read(d.socket, b) {
-			got = d
-		}
+// reached sends a datagram from the client, and returns the director that has got one, or nil. While observe sends
+// its own, it returns the director that got the last of those.
+func (p *pair) reached() *director {
+	if watched := p.watched.Load(); watched != nil {
+		return watched.last.Load()
 	}
+	p.send(0)
+	_, got := p.receive()
 	return got
 }
 
-// An outcome is what a client saw that asked every 10 ms.
-type outcome struct {
-	gap   time.Duration // its longest silence
-	both  time.Duration // how long both directors had the address
-	moves int
+// send sends a datagram with a number from the client.
+func (p *pair) send(number uint32) {
+	to := &unix.SockaddrInet6{Addr: p.vip.As16(), Port: 7777}
+	unix.Sendto(p.client, binary.BigEndian.AppendUint32(nil, number), 0, to)
 }
 
-// observe returns the outcome of an action and of a time after it.
-func (p *pair) observe(after time.Duration, action func()) (o outcome) {
-	var client sync.WaitGroup
-	defer client.Wait()
-	done := make(chan struct{})
-	defer close(done)
-	at, last, silence := p.reached(), time.Now(), time.Duration(0)
-	client.Go(func() {
-		for tick := time.Tick(10 * time.Millisecond); ; {
-			select {
-			case <-done:
-				return
-			case <-tick:
+// receive returns the numbers of the datagrams that have arrived, and a director that has got one.
+func (p *pair) receive() (numbers []uint32, got *director) {
+	var datagram [4]byte
+	for _, d := range p.lb {
+		for {
+			if _, err := unix.Read(d.socket, datagram[:]); err != nil {
+				break
 			}
-			passed, d := time.Since(last), p.reached()
-			last, silence = last.Add(passed), silence+passed
-			if d != nil {
-				silence = 0
-				if at != nil && d != at {
-					o.moves++
-				}
-				at = d
-			}
-			o.gap = max(o.gap, silence)
-			if p.lb[0].holds() && p.lb[1].holds() {
-				o.both += passed
-			}
+			numbers, got = append(numbers, binary.BigEndian.Uint32(datagram[:])), d
 		}
-	})
-	action()
-	<-time.After(after)
-	return
-}
-
-func (p *pair) expect(what string, got, limit outcome) {
-	p.t.Helper()
-	limit.gap = max(limit.gap, unnoticed) // the kernel may deliver a datagram a moment later
-	p.t.Logf("| %-28s | gap %5.2f s | both %5.2f s | %d moves |", what, got.gap.Seconds(), got.both.Seconds(), got.moves)
-	if onlyKeepalived := p.lb[0].conf != "" && p.lb[1].conf != ""; !onlyKeepalived && (got.gap > limit.gap || got.both > limit.both || got.moves > limit.moves) {
-		p.t.Errorf("%s: the limits are %v, %v and %d moves", what, limit.gap, limit.both, limit.moves)
 	}
+	return numbers, got
 }
 
-// roles waits until the directors know each other and one of them serves the client.
+// roles waits until one director serves the client, and the other has accepted that.
 func (p *pair) roles() (master, backup *director) {
 	p.t.Helper()
-	<-time.After(5 * time.Second) // a backup is known by what it does not do in three adverts
-	eventually(p.t, time.Minute, "one director serves", func() bool {
-		master = p.reached()
-		return master != nil && p.lb[0].holds() != p.lb[1].holds()
+	p.awaitMaster()
+	p.awaitAdverts(takeOverAdverts)
+	return p.awaitMaster()
+}
+
+// awaitMaster waits until only one director has the address, and the client reaches it.
+func (p *pair) awaitMaster() (master, backup *director) {
+	p.t.Helper()
+	eventually(p.t, "one director serves", func() bool {
+		master, backup = p.lb[0], p.lb[1]
+		if backup.holds() {
+			master, backup = backup, master
+		}
+		return !backup.holds() && master.serves()
 	})
-	if master == p.lb[0] {
-		return master, p.lb[1]
+	return master, backup
+}
+
+// serves reports whether the director has the address, and the client reaches it.
+func (d *director) serves() bool { return d.holds() && d.pair.reached() == d }
+
+// awaitServing waits until it does.
+func (d *director) awaitServing() {
+	d.t.Helper()
+	eventually(d.t, d.name+" serves", d.serves)
+}
+
+// vrrp returns the status of the first instance of the director's LuaVS.
+func (d *director) vrrp() vrrp.Status {
+	d.t.Helper()
+	status, err := d.luavs.status()
+	if err != nil || len(status.VIPs) == 0 {
+		d.t.Fatalf("%s has no VIP: %v", d.name, err)
 	}
-	return master, p.lb[0]
+	return status.VIPs[0]
 }
 
 // boot starts the program that has the address.
@@ -235,7 +245,7 @@ func (d *director) says(text string, args ...string) {
 			d.t.Log(out)
 		}
 	}()
-	eventually(d.t, 20*time.Second, fmt.Sprintf("luavs %s on %s says %q", args, d.name, text), func() bool {
+	eventually(d.t, fmt.Sprintf("luavs %s on %s says %q", args, d.name, text), func() bool {
 		out = d.command(args...)
 		return strings.Contains(out, text)
 	})

@@ -7,22 +7,28 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 )
 
 func TestExtendedKernelVRRPOverADirectCable(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
+	p.advertLink = "hb"
 	p.ip("-n lb1", "link add hb up type veth peer name hb netns lb2\naddr add 10.2.0.2/24 dev hb")
 	p.ip("-n lb2", "addr add 10.2.0.3/24 dev hb\nlink set hb up")
 	p.policy("web.lua", `vrrp "web" { interface = "hb", id = 51, addresses = { { "10.0.0.1", interface = "eth0" } } }`)
 	master, backup := p.bootInTurn()
 	p.roles()
-	p.expect("the cable is pulled", p.observe(15*time.Second, func() { p.ip("-n lb1", "link set hb down") }), outcome{})
+	p.expect("the cable is pulled", p.observe(0, func() {
+		p.ip("-n lb1", "link set hb down")
+		p.awaitPackets(30, "eth0", isARP) // the backup asks who has the address, and the master responds
+	}), outcome{})
 	backup.says("PROBLEM interface hb is down", "status")
-	p.expect("master loses power", p.observe(6*time.Second, func() { master.cut("outer") }), outcome{3800 * time.Millisecond, anyTime, 1})
+	p.expect("master loses power", p.observe(0, func() {
+		master.cut("outer")
+		backup.awaitServing()
+	}), takeOver)
 	master.mend("outer")
-	master, _ = p.roles()
-	p.expect("the cable is back", p.observe(6*time.Second, func() { p.ip("-n lb1", "link set hb up") }), outcome{})
+	master, _ = p.awaitMaster()
+	p.expect("the cable is back", p.observe(takeOverAdverts, func() { p.ip("-n lb1", "link set hb up") }), outcome{})
 	master.says("All is well", "status")
 }
 
@@ -37,7 +43,7 @@ func TestKernelVRRPAcrossARouterWithOnlyHandlers(t *testing.T) {
 	master, backup := p.bootInTurn()
 	claims := func(d *director, want int) {
 		t.Helper()
-		eventually(t, time.Minute, fmt.Sprintf("%s has claimed %d times", d.name, want), func() bool { return strings.Count(d.luavs.logged(), "CLAIM") == want })
+		eventually(t, fmt.Sprintf("%s has claimed %d times", d.name, want), func() bool { return strings.Count(d.luavs.logged(), "CLAIM") == want })
 	}
 	claims(master, 1)
 	backup.cut("far")
@@ -59,9 +65,13 @@ func TestExtendedKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
 		vrrp "inner" { interface = "eth1", id = 52, group = "nat", addresses = "192.168.0.254/24", track = { { check.interface "spare", weight = -20 } } }`)
 	master, backup := p.bootInTurn()
 	p.roles()
-	move := func(what string, gap time.Duration, action func()) {
+	move := func(what string, action func()) {
 		t.Helper()
-		p.expect(what, p.observe(8*time.Second, action), outcome{gap, unnoticed, 1})
+		p.expect(what, p.observe(0, func() {
+			action()
+			backup.awaitServing()
+			p.roles()
+		}), handOver)
 		master, backup = backup, master
 		master.shows(true, "addr", "192.168.0.254/24")
 		backup.shows(false, "addr", "192.168.0.254/24")
@@ -69,12 +79,12 @@ func TestExtendedKernelVRRPGroupsAndTrackedChecks(t *testing.T) {
 			t.Fatalf("%s: the outer address has not moved", what)
 		}
 	}
-	move("a tracked check fails", 0, func() { p.ip("-n lb1", "link set uplink down") })
+	move("a tracked check fails", func() { p.ip("-n lb1", "link set uplink down") })
 	backup.says("vrrp outer of its group: tracked check interface uplink is down", "status")
 	p.ip("-n lb1", "link set uplink up")
-	move("a weight", 0, func() { p.ip("-n lb2", "link set spare down") })
+	move("a weight", func() { p.ip("-n lb2", "link set spare down") })
 	backup.says("weight -20; the priority is 80", "status")
-	move("the inner link fails", 0, func() { p.ip("", "link set lb1-inner down") })
+	move("the inner link fails", func() { p.ip("", "link set lb1-inner down") })
 }
 
 func TestExtendedKernelVRRPGroupWithAnUntrackedLink(t *testing.T) {
@@ -85,9 +95,9 @@ func TestExtendedKernelVRRPGroupWithAnUntrackedLink(t *testing.T) {
 		vrrp "inner" { interface = "eth1", id = 52, group = "nat", addresses = "192.168.0.254/24", track_link = false }`)
 	master, backup := p.bootInTurn()
 	p.roles()
-	p.expect("the inner link fails", p.observe(8*time.Second, func() { p.ip("", "link set lb1-inner down") }), outcome{})
+	p.expect("the inner link fails", p.observe(2*takeOverAdverts, func() { p.ip("", "link set lb1-inner down") }), outcome{})
 	backup.shows(false, "addr", "192.168.0.254/24")
-	p.expect("the inner link is back", p.observe(8*time.Second, func() { p.ip("", "link set lb1-inner up") }), outcome{})
+	p.expect("the inner link is back", p.observe(2*takeOverAdverts, func() { p.ip("", "link set lb1-inner up") }), outcome{})
 	master.shows(true, "addr", "192.168.0.254/24")
 }
 

@@ -67,7 +67,7 @@ func crowdLab(t *testing.T) *lab {
 // crowdPolicy is a policy with all web servers, and additional fields.
 const crowdPolicy = `
 virtual_server "10.10.31.100:80" {
-  drain = "1m", %s
+  drain = "1h", %s
   check = check.http { path = "/", every = "1s", timeout = "900ms", rise = 1, fall = 2 },
   real_server "192.168.31.101:80", real_server "192.168.31.102:80", real_server "192.168.31.103:80",
 }`
@@ -87,14 +87,14 @@ for n in 101 102 103; do ipvsadm -a -t %[1]s -r 192.168.31.$n:80 -m -w 1; done`,
 			t.Errorf("luavs plan: %v\n%s\nwant\n%s", err, plan, want)
 		}
 		d := l.run(policy)
-		eventually(t, soon, "the service has the flag", func() bool { return strings.Contains(l.sh("ipvsadm -Sn"), "-b "+scheduler+"-fallback") })
-		d.serving(10*time.Second, "web1", "web2", "web3")
+		eventually(t, "the service has the flag", func() bool { return strings.Contains(l.rules(), "-b "+scheduler+"-fallback") })
+		d.serving("web1", "web2", "web3")
 		d.order("drain", ipOf(known.server)+":80")
 		got := l.askAll(scheduler + " while " + known.server + " drains")
 		if got[known.server] > 0 || len(got) != 2 {
 			t.Errorf("%s: answers came from %v, want both other servers", scheduler, got)
 		}
-		l.stay([]*visitor{known}, time.Second)
+		l.stay(known)
 		known.leave()
 		d.end()
 		l.sh("ipvsadm -C; rm -r %s/state", l.dir)
@@ -109,32 +109,32 @@ func TestKernelPersistenceKeepsNoClientFromService(t *testing.T) {
 	l.start("sorry")
 	d := l.run(l.policy("web.lua", fmt.Sprintf(crowdPolicy, `scheduler = "rr", persistence = 300,
   policy = policy.keepalived { inhibit_on_failure = true, sorry_server = "192.168.31.109:80", sorry_server_inhibit = true },`)))
-	d.serving(10*time.Second, "web1", "web2", "web3")
+	d.serving("web1", "web2", "web3")
 	l.askAll("all are up")
 	l.stop("web1")
-	l.holds(soon, "web2", "web3")
+	l.holds("web2", "web3")
 	if got := l.askAll("web1 is down"); got["web2"] == 0 || got["web3"] == 0 {
 		t.Errorf("answers came from %v, want web2 and web3", got)
 	}
 	l.stop("web2")
 	l.stop("web3")
-	l.holds(soon, "sorry")
+	l.holds("sorry")
 	if got := l.askAll("all are down"); got["sorry"] != crowdSize {
 		t.Errorf("answers came from %v, want the sorry server", got)
 	}
 	l.start("web1")
-	l.holds(soon, "web1")
+	l.holds("web1")
 	if got := l.askAll("web1 is back"); got["web1"] != crowdSize {
 		t.Errorf("answers came from %v, want web1", got)
 	}
 
 	// With this sysctl, weight 0 is harmless, and what the policy says counts.
 	l.sh("sysctl -qw net.ipv4.vs.expire_quiescent_template=1")
-	l.holds(2*soon, "sorry=0", "web1", "web2=0", "web3=0")
+	l.holds("sorry=0", "web1", "web2=0", "web3=0")
 	l.start("web2")
-	l.holds(soon, "sorry=0", "web1", "web2", "web3=0")
+	l.holds("sorry=0", "web1", "web2", "web3=0")
 	l.stop("web1")
-	l.holds(soon, "sorry=0", "web1=0", "web2", "web3=0")
+	l.holds("sorry=0", "web1=0", "web2", "web3=0")
 	if got := l.askAll("web1 is down, with weight 0"); got["web2"] != crowdSize {
 		t.Errorf("answers came from %v, want web2", got)
 	}
