@@ -151,7 +151,7 @@ func (c reportingFileCheck) Check(ctx context.Context, t checks.Target) checks.R
 // await waits for a run with the wanted outcome. It skips others, because the check may run between two commands.
 func (c reportingFileCheck) await(t *testing.T, want checks.Outcome) {
 	t.Helper()
-	timeout := time.After(time.Minute)
+	timeout := time.After(servertest.Patience)
 	for {
 		select {
 		case got := <-c.outcomes:

@@ -67,6 +67,11 @@ type quickstart struct {
 }
 
 func (q *quickstart) start() {
+	// With an empty build cache, to compile LuaVS can take longer than any wait.
+	if out, err := exec.Command("make", "-C", q.tree, "build").CombinedOutput(); err != nil {
+		q.t.Fatalf("make build: %v\n%s", err, out)
+	}
+
 	cmd := exec.Command("make", "run")
 	cmd.Dir = q.tree
 	cmd.Stdout = io.MultiWriter(&q.out, q.t.Output())
@@ -135,6 +140,5 @@ func (q *quickstart) untilLogged(text string) {
 
 func (q *quickstart) wait(what string, so func() bool) {
 	q.t.Helper()
-	const withBuild = 10 * time.Minute // make run compiles LuaVS first
-	servertest.AwaitWithin(q.t, withBuild, func() error { return servertest.Want(so(), "not so: %s\n%s", what, q.out.String()) })
+	servertest.Await(q.t, func() error { return servertest.Want(so(), "not so: %s\n%s", what, q.out.String()) })
 }

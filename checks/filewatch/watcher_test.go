@@ -12,6 +12,7 @@ import (
 	"github.com/fsnotify/fsnotify"
 
 	"luavs/checks/filewatch/filetest"
+	"luavs/checks/servertest"
 	"luavs/engine/logtest"
 )
 
@@ -39,7 +40,7 @@ func runWatcher(t *testing.T) (*Watcher[string], <-chan string) {
 // reports.
 func awaitReader(t *testing.T, reports <-chan string, want string) (before []string) {
 	t.Helper()
-	for end := time.After(time.Minute); ; {
+	for end := time.After(servertest.Patience); ; {
 		select {
 		case r := <-reports:
 			if r == want {

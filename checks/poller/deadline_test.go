@@ -33,9 +33,9 @@ func TestLateAskerExtendsDeadlines(t *testing.T) {
 		a.Ask(poller.Question{Check: checks.TCP{Steps: []checks.Step{{Expect: []byte("220")}, {Send: []byte("EHLO")}, {Expect: []byte("250")}}}, Target: check.Target{Addr: addr}, Limit: limit})
 	}
 	a.Flush()
-	<-time.After(limit + limit/4)
+	time.Sleep(limit + limit/4)
 	a.Flush()
-	<-time.After(limit / 20)
+	time.Sleep(limit / 20)
 	close(respond)
 	for n := 0; n < poller.BatchSize; {
 		<-a.Ready()

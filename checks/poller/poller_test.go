@@ -82,7 +82,7 @@ func TestTenThousandRunsAtOnce(t *testing.T) {
 		for i := range n {
 			a.Ask(poller.Question{Check: checks.TCP{}, Target: check.Target{Addr: addr}, Limit: 3 * time.Second, For: i})
 		}
-		flush(a)
+		flush(t, a)
 		servertest.Await(t, func() error {
 			return servertest.Want(checktest.OpenFiles(t) > n, "%d open files", checktest.OpenFiles(t))
 		})
@@ -133,7 +133,7 @@ func TestAskerContinuesItsBatch(t *testing.T) {
 		servertest.Await(t, func() error {
 			return servertest.Want(responded.Load() == poller.BatchSize, "the near server has responded %d times", responded.Load())
 		})
-		flush(a)
+		flush(t, a)
 		if got := len(a.Answers(nil)); got != poller.BatchSize {
 			t.Errorf("%d answers at that time, want %d", got, poller.BatchSize)
 		}
@@ -154,7 +154,7 @@ func TestBatchTimeout(t *testing.T) {
 	for range poller.BatchSize {
 		a.Ask(poller.Question{Check: checks.TCP{}, Target: check.Target{Addr: addr}, Limit: time.Millisecond})
 	}
-	flush(a)
+	flush(t, a)
 	for n := 0; n < poller.BatchSize; {
 		<-a.Ready()
 		for _, answer := range a.Answers(nil) {
@@ -166,9 +166,9 @@ func TestBatchTimeout(t *testing.T) {
 }
 
 // flush starts the runs of an asker, and continues them when it is time.
-func flush(a *poller.Asker) {
-	<-time.After(time.Until(a.Flush()))
-	a.Flush()
+func flush(t *testing.T, a *poller.Asker) {
+	t.Helper()
+	servertest.Await(t, func() error { return servertest.Want(a.Flush().IsZero(), "runs wait for another Flush") })
 }
 
 // raiseFileLimit raises the limit of open files if it is lower.

@@ -26,7 +26,7 @@ func untilFileExists(t *testing.T, path string) context.Context {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		defer expire()
-		servertest.Poll(checktest.Long, ctx.Done(), func() error {
+		servertest.Poll(servertest.Patience, ctx.Done(), func() error {
 			_, err := os.Stat(path)
 			return err
 		})

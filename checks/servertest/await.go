@@ -22,8 +22,8 @@ func Await(t testing.TB, condition func() error) {
 	AwaitWithin(t, Patience, condition)
 }
 
-// AwaitWithin is [Await] with a limit of its own. A limit below [Patience] is an assertion, which holds only by a
-// clock that ignores the load of the machine, such as that of the guest in a kernel test.
+// AwaitWithin is [Await] with a limit of its own. A limit below [Patience] makes a test depend on the speed of the
+// machine, so the tests of LuaVS have none.
 func AwaitWithin(t testing.TB, limit time.Duration, condition func() error) {
 	t.Helper()
 	if err := Poll(limit, nil, condition); err != nil {

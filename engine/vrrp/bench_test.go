@@ -85,11 +85,11 @@ func reportCost(b *testing.B, command func() []string) {
 		}
 		defer cmd.Wait()
 		defer syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-		<-time.After(settle)
+		time.Sleep(settle)
 	}
 	for b.Loop() {
 		before := []time.Duration{cpuTime(b, hosts[0]), cpuTime(b, hosts[1])}
-		<-time.After(span)
+		time.Sleep(span)
 		for i, host := range hosts {
 			b.ReportMetric(100*float64(cpuTime(b, host)-before[i])/float64(span), "%core/"+strings.TrimPrefix(host, "luavs-"))
 		}

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
+
 	lua "github.com/yuin/gopher-lua"
 )
 
@@ -86,7 +88,7 @@ func TestAnAbandonedVMIsCollected(t *testing.T) {
 		select {
 		case <-collected:
 			n++
-		case <-time.After(time.Minute):
+		case <-time.After(servertest.Patience):
 			t.Fatalf("%d of %d VMs were collected", n, cap(collected))
 		}
 	}

@@ -80,7 +80,7 @@ wait_for eval '(ask)'
 wait_for shows 'exit code 0: luavs$'
 sed -i 's/name = "web1"/&, weight = 3/' /etc/luavs/policy.lua
 systemctl reload luavs
-wait_for shows '192.168.31.101:80 \(nat\|proxy\) weight 3'
+wait_for shows "192.168.31.101:80 $FORWARD weight 3"
 
 : a broken policy fails the reload, and traffic continues
 echo 'broken {' >/etc/luavs/broken.lua
@@ -202,9 +202,9 @@ dpkg-deb -Znone --build "$1/root" "$1/released.deb"`
 func onDirector(t *testing.T, steps string, files map[string]string) {
 	t.Helper()
 	if os.Getenv("LUAVS_KERNEL") == "uml" {
-		hosttest.UnderSystemd(t, "DATAPLANE=kernel"+director+steps, files, "../../../../ipvs/testdata/kernelexec")
+		hosttest.UnderSystemd(t, "DATAPLANE=kernel FORWARD=nat"+director+steps, files, "../../../../ipvs/testdata/kernelexec")
 	} else {
-		hosttest.UnderSystemd(t, "DATAPLANE=proxy"+director+steps, files)
+		hosttest.UnderSystemd(t, "DATAPLANE=proxy FORWARD=proxy"+director+steps, files)
 	}
 }
 
