@@ -114,5 +114,7 @@ func TestExtendedKernelObserveAcrossReloadAndRestart(t *testing.T) {
 	l.expectNewClientsServed("after a restart")
 
 	l.servers[0].frozen.Store(false)
+	l.rareChecks = false // if the first check has removed it, only scheduled checks bring it back
+	l.writePolicy(2)
 	awaitWeights("it gets its weight back when it responds", 2, 2)
 }

@@ -112,6 +112,11 @@ func TestKernelVRRPSurvivesTheMaster(t *testing.T) {
 		p.cutMaster()
 		master, backup := p.awaitMaster()
 		p.expect("killed, back after 1 s", p.observe(takeOverAdverts, master.crashAndRestart), outcome{})
+		if master.conf == "" {
+			p.expect("its worker is killed", p.observe(takeOverAdverts, func() {
+				p.sh("pkill -9 -P %d", master.luavs.cmd.Process.Pid)
+			}), outcome{})
+		}
 		p.expect("killed for good", p.observe(0, func() {
 			master.signal(syscall.SIGKILL)
 			backup.awaitServing()
@@ -137,9 +142,6 @@ func TestExtendedKernelVRRPSurvivesMoreFaultsOfTheMaster(t *testing.T) {
 		if master.conf != "" {
 			return
 		}
-		p.expect("its worker is killed", p.observe(takeOverAdverts, func() {
-			p.sh("pkill -9 -P %d", master.luavs.cmd.Process.Pid)
-		}), outcome{})
 		p.expect("address deleted", p.observe(takeOverAdverts, func() {
 			p.ip("-n "+master.name, "addr del 10.0.0.1/32 dev eth0")
 		}), outcome{lost: many})
