@@ -113,7 +113,7 @@ func (ld *loader) scheduleDecisions(key ipvs.ServiceKey, interval time.Duration)
 	name := "policy of " + key.String()
 	ld.declareJob(model.Job{
 		Name:     name,
-		Schedule: settings.NewGrid(interval, ld.rt.Name+name),
+		Schedule: settings.NewGrid(interval, ld.rt.PhaseName()+name),
 		Run:      func(ctx context.Context) { ld.rt.Handle.Decide(ctx, key) },
 	})
 }

@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
+	"luavs/luaapi/internal/witness"
 )
 
 // A World takes the place of the network, of programs, of files and of the environment while a policy is
@@ -23,6 +24,9 @@ type World struct {
 
 	Env  func(name string) (value string, set bool)
 	Root string // the directory that stands for /
+
+	// Witness observes the policies that are loaded once it is set. It may be nil.
+	Witness *witness.Witness
 }
 
 // A SimulatedConn is a connection of a [World]. It is never encrypted.

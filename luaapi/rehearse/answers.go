@@ -89,14 +89,39 @@ func argPattern(L *lua.LState, what string) call {
 
 // addRule implements t:answer(CALL, FIELDS, ANSWER or function).
 func addRule(L *lua.LState, t *test) int {
-	r := rule{pattern: argPattern(L, "t:answer")}
+	r := &rule{pattern: argPattern(L, "t:answer")}
 	if f, ok := L.Get(4).(*lua.LFunction); ok {
 		r.answer = t.answerBy(vm.Of(L), f)
 	} else {
 		a := t.argReply(L, 4, "t:answer")
 		r.answer = func(context.Context, call) check.Reply { return a }
+		t.recorder.noteAnswer(r.pattern, a, L.Get(4))
 	}
 	t.locked(func() { t.rules = append(t.rules, r) })
+	L.Push(t.mockObjects.Object(L, mock{t, r}))
+	return 1
+}
+
+// A mock is what t:answer returns.
+type mock struct {
+	*test
+	rule *rule
+}
+
+func mockClass() object.Class[mock] {
+	return object.Class[mock]{
+		Name:    "mock",
+		Methods: map[string]func(*lua.LState, mock) int{"cancel": cancelMock},
+		Print:   func(m mock) string { return m.rule.pattern.String() },
+	}
+}
+
+// cancelMock implements m:cancel(). Calls in progress may still read the old list of rules.
+func cancelMock(_ *lua.LState, m mock) int {
+	m.add("test: the mock of %v ends", m.rule.pattern)
+	m.locked(func() {
+		m.rules = slices.DeleteFunc(slices.Clone(m.rules), func(r *rule) bool { return r == m.rule })
+	})
 	return 0
 }
 
@@ -112,6 +137,7 @@ func (t *test) answerBy(script *vm.VM, f *lua.LFunction) func(context.Context, c
 				L.Push(fields)
 				L.Call(1, 1)
 				a = t.argReply(L, 1, "the function of t:answer")
+				t.recorder.noteComputedAnswer(c, a, L.Get(1))
 				return 0
 			}))
 			return err
@@ -141,6 +167,7 @@ func setList(L *lua.LState, t *test) int {
 		var err error
 		l.members, err = luaapi.ReadMembers(L, L.CheckTable(3))
 		raise(L, what, err)
+		t.recorder.noteList(l, L.Get(3))
 	}
 	t.locked(func() { t.lists = append(t.lists, l) })
 	t.listsChanged.Publish(struct{}{}, nil)

@@ -67,7 +67,7 @@ func newDaemon(root string) *daemon {
 			_, isLuaError := errors.AsType[*vm.Error](err)
 			isNotifier := strings.HasPrefix(what, "notify.")
 			if isLuaError || !isNotifier {
-				d.fault(what + ": " + err.Error())
+				d.failure(what + ": " + err.Error())
 			}
 		},
 	}

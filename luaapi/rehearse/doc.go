@@ -4,6 +4,9 @@
 // are simulated, and time passes as soon as everything waits for it. Nothing leaves the process.
 //
 //	suite.go, outage.go     what is played: the tests of a file, or an outage
+//	faults.go               luavs test --faults, which plays the stories of package faultsearch
+//	observer.go, recorder.go   what that search learns from a story, and from the policy's own tests
+//	tolerance.go, restored.go  what its stories allow and expect
 //	test_object.go, server_object.go, expect.go    what a test can say
 //	run_job.go, expect_status.go   jobs, problems and metrics
 //	fixtures.go, stats.go   files, stored values and traffic that a test sets up

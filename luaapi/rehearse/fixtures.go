@@ -9,6 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi/beside"
+	"luavs/luaapi/internal/faultsearch"
 	"luavs/luaapi/object"
 	"luavs/luaapi/stdlib"
 )
@@ -26,6 +27,7 @@ func setFile(L *lua.LState, t *test) int {
 		t.add("test: %s is written", name)
 	}
 	if filepath.IsAbs(name) {
+		t.recorder.note(faultsearch.File, name, L.Get(3))
 		return raise(L, what, replaceFile(t.root+name, text))
 	}
 	return t.do(L, what, func() error { return t.replaceData(name, text) })

@@ -9,6 +9,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/luaapi"
+	"luavs/luaapi/internal/faultsearch"
 	"luavs/luaapi/object"
 	"luavs/luaapi/stdlib"
 )
@@ -19,6 +20,7 @@ func setFollowed(L *lua.LState, t *test) int {
 	name := object.ArgText(L, 2, what)
 	text, err := stdlib.EncodeJSON(L, L.Get(3))
 	raise(L, what, err)
+	t.recorder.note(faultsearch.Followed, name, L.Get(3))
 	return t.do(L, what, func() error {
 		t.add("test: data.follow %q gets a value", name)
 		return t.simulateValue(t.policy, name, []byte(text))

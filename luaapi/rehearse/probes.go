@@ -203,7 +203,7 @@ func (w *world) listFor(source string) (l list, given bool) {
 // noteSourceError fails the test if the code of a source has a bug.
 func (w *world) noteSourceError(ctx context.Context, source string, err error) {
 	if _, ofCode := errors.AsType[*vm.Error](err); ofCode && ctx.Err() == nil {
-		w.fault("source " + source + ": " + err.Error())
+		w.failure("source " + source + ": " + err.Error())
 	}
 }
 
@@ -216,7 +216,7 @@ type watchedDecider struct {
 func (d watchedDecider) Decide(ctx context.Context, v *engine.ServiceView) (engine.Decision, error) {
 	decision, err := d.Decider.Decide(ctx, v)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
-		d.timeline.fault("policy function of " + v.Name + ": " + err.Error())
+		d.timeline.failure("policy function of " + v.Name + ": " + err.Error())
 	}
 	return decision, err
 }

@@ -165,10 +165,10 @@ func (s *scenario) changeDependencies() error {
 func (s *scenario) setDependencies(reach check.Reach) {
 	const programTime = 20 * time.Second // long enough to be interrupted
 	body := fmt.Sprintf(`{"data": {"resultType": "vector", "result": [{"metric": {"instance": "192.168.0.1:9100"}, "value": [0, %q]}]}}`, pick(s, "0", "0.9", "NaN"))
-	answer := func(name, url string, reply check.Reply) rule {
-		return rule{call{name: name, fields: map[string]string{"url": url}}, func(context.Context, call) check.Reply { return reply }}
+	answer := func(name, url string, reply check.Reply) *rule {
+		return &rule{call{name: name, fields: map[string]string{"url": url}}, func(context.Context, call) check.Reply { return reply }}
 	}
-	rules := []rule{
+	rules := []*rule{
 		answer("exec.run", "", check.Reply{Reach: reach, After: programTime}),
 		answer("http.post", "", check.Reply{Reach: reach}),
 		answer("http.get", "/api/v1/query", check.Reply{Reach: reach, Body: &body}),

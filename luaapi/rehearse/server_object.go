@@ -62,7 +62,9 @@ func findServer(L *lua.LState, t *test) int {
 func serverClass() object.Class[simulated] {
 	methods := map[string]func(*lua.LState, simulated) int{
 		"answers": func(L *lua.LState, s simulated) int {
-			return s.become("answers", behaviour{Reply: s.argReply(L, 2, "answers"), spoken: true})
+			reply := s.argReply(L, 2, "answers")
+			s.recorder.noteServer(s, reply, L.Get(2))
+			return s.become("answers", behaviour{Reply: reply, spoken: true})
 		},
 		"fails": func(L *lua.LState, s simulated) int {
 			return s.become("fails", behaviour{fails: object.TextOr(L, 2, "fails", "failure simulated by the test"), only: object.TextOr(L, 3, "fails", "")})

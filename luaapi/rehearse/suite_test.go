@@ -102,6 +102,7 @@ func TestStubsAndDocsHaveAllWords(t *testing.T) {
 	stubs, page := read(t, "../stubs/test.d.lua"), docs.Page(t, "reference/tests.md")
 	methods := slices.AppendSeq(slices.Collect(maps.Keys(testMethods())), maps.Keys(serverClass().Methods))
 	methods = slices.AppendSeq(methods, maps.Keys(trackClass().Methods))
+	methods = slices.AppendSeq(methods, maps.Keys(mockClass().Methods))
 	for _, name := range methods {
 		if !strings.Contains(stubs, ":"+name+"(") || !strings.Contains(page, ":"+name+"(") {
 			t.Errorf("the stubs or the page lack %s", name)

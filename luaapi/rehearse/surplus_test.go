@@ -60,7 +60,7 @@ const (
 		`local service = ipvs.service { addr = "10.0.0.2:80" } ` +
 		`local result, stream = try(http.get "http://a/"), try(http.stream "http://a/") ` +
 		`local connection, socket = try(tcp.connect "192.168.0.1:80"), try(udp.connect "192.168.0.1:80") `
-	objectsOfATest = `local Test, TestServer, TestTrack = t, t:server "192.168.0.1:80", t:track "a" `
+	objectsOfATest = `local Test, TestServer, TestTrack, TestMock = t, t:server "192.168.0.1:80", t:track "a", t:answer("http.get", {}) `
 )
 
 func TestEachFunctionUsesOrReportsAnArgumentTooMany(t *testing.T) {

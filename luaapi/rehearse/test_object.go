@@ -13,6 +13,7 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/args"
+	"luavs/luaapi/internal/faultsearch"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -27,9 +28,13 @@ type test struct {
 	objects object.Class[simulated]
 
 	trackObjects object.Class[simulatedTrack]
+	mockObjects  object.Class[mock]
 
 	unstored []storeWrite // made before the first t:load, which decides whose store they are for
 	labels   expectedLabels
+	served   map[place]bool // the servers that were in rotation at the end of a t:wait
+
+	recorder *recorder // nil unless a search for faults collects the test's mocks
 }
 
 // testMethods returns the methods of t.
@@ -40,6 +45,7 @@ func testMethods() map[string]func(*lua.LState, *test) int {
 		"follow": setFollowed, "ipvsadm": runIpvsadm, "kernel_rejects": setRejects, "stored": readStored, "run": runJob,
 		"expect_problem": expectProblem, "expect_no_problem": expectNoProblem, "expect_metric": expectMetric,
 		"expect": expectServers, "never_empty": neverEmpty, "expect_called": expectCalled, "expect_logged": expectLogged, "expect_error": expectError,
+		"assume_success": assumeSuccess, "allow_raised_errors": allowRaisedErrors, "expect_restored": expectRestored,
 	}
 }
 
@@ -163,12 +169,21 @@ func restart(L *lua.LState, t *test) int {
 
 func wait(L *lua.LState, t *test) int {
 	d := argDuration(L, "t:wait")
-	return t.do(L, "t:wait", func() error { pass(d); return nil })
+	return t.do(L, "t:wait", func() error {
+		if t.observer != nil {
+			t.observer.watch(t, d)
+		} else {
+			pass(d)
+		}
+		t.noteServed()
+		return nil
+	})
 }
 
 func setVariable(L *lua.LState, t *test) int {
 	name, value := object.ArgText(L, 2, "t:env"), object.ArgText(L, 3, "t:env")
 	t.locked(func() { t.env[name] = value })
+	t.recorder.note(faultsearch.Variable, name, lua.LString(value))
 	return 0
 }
 

@@ -23,6 +23,8 @@ type timeline struct {
 	lines  []timelineLine
 	faults []string // that fail the test, unless it expects them
 	gaps   []string // where the story says less about the daemon than it seems to
+
+	allowsRaised bool // see t:allow_raised_errors
 }
 
 // A timelineLine is one thing that happened, with the time since the start of the test.
@@ -71,6 +73,17 @@ func (t *timeline) fault(text string) {
 	defer t.mu.Unlock()
 	if len(t.faults) < 100 && !slices.Contains(t.faults, text) {
 		t.faults = append(t.faults, text)
+	}
+}
+
+// failure records the error with which a function of the policy has ended. A test that allows raised errors gets the
+// other ones from its witness instead.
+func (t *timeline) failure(text string) {
+	t.mu.Lock()
+	isAllowed := t.allowsRaised
+	t.mu.Unlock()
+	if !isAllowed {
+		t.fault(text)
 	}
 }
 

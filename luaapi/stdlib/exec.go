@@ -14,6 +14,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
+	"luavs/luaapi/internal/witness"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -110,7 +111,9 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
-	L.Push(object.View(L, "exec result", execResultOf(out, time.Since(start))))
+	result := object.View(L, "exec result", execResultOf(out, time.Since(start)))
+	witness.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
+	L.Push(result)
 	return 1
 }
 

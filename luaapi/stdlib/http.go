@@ -11,6 +11,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/surplus"
+	"luavs/luaapi/internal/witness"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
 )
@@ -83,7 +84,7 @@ func exchange(h *host.Host, L *lua.LState, codec *jsonCodec, r *httpRequest) int
 	if err != nil {
 		return host.ReturnError(L, err)
 	}
-	L.Push(object.View(L, "http result", HTTPResult{
+	result := object.View(L, "http result", HTTPResult{
 		Status:  answer.status,
 		Body:    string(answer.body),
 		Headers: headerTable(L, answer.header),
@@ -94,7 +95,9 @@ func exchange(h *host.Host, L *lua.LState, codec *jsonCodec, r *httpRequest) int
 		maxBody: r.maxBody,
 
 		becameGet: answer.becameGet,
-	}))
+	})
+	witness.WatchContent(L, result, answer.url, "body", "json", "headers")
+	L.Push(result)
 	return 1
 }
 

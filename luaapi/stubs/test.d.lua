@@ -70,7 +70,14 @@ function Test:track(name) end
 ---@param call luavs.CallName
 ---@param fields luavs.CallFields
 ---@param answer? luavs.Answer|"hangs"|"refuses"|function
+---@return luavs.TestMock
 function Test:answer(call, fields, answer) end
+
+---Makes calls without a mock succeed with an empty response, and makes every call take at least 20 ms.
+function Test:assume_success() end
+
+---Errors from error, assert and try do not fail the test. Call it before t:load.
+function Test:allow_raised_errors() end
 
 ---Says what a source lists; nil makes it fail.
 ---@param name string
@@ -126,6 +133,10 @@ function Test:expect(service, servers, options) end
 ---@param service string
 function Test:never_empty(service) end
 
+---Wants no healthy server to stay drained, in maintenance or at weight 0 because of the policy.
+---@param options? { within?: luavs.duration, except?: string[] } except has names, addresses or reasons
+function Test:expect_restored(options) end
+
 ---Wants such a call, at least once or exactly so often.
 ---@param call luavs.CallName
 ---@param fields? luavs.CallFields
@@ -155,6 +166,12 @@ function Test:expect_no_problem(name, text) end
 ---@param value number
 ---@param labels? table<string, string|number>
 function Test:expect_metric(name, value, labels) end
+
+---@class luavs.TestMock
+local TestMock = {}
+
+---Removes the mock, so that earlier ones apply again.
+function TestMock:cancel() end
 
 ---@class luavs.TestServer
 ---@field state? "up"|"down"|"unknown"|"draining"|"maintenance"

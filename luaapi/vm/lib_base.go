@@ -55,6 +55,7 @@ func WithPrint(ctx context.Context, print func(line string)) context.Context {
 // baseAssert accepts a number as the message, which gopher-lua does not.
 func baseAssert(L *lua.LState) int {
 	if !lua.LVAsBool(L.CheckAny(1)) {
+		noteRaised(L, L.Get(2))
 		L.RaiseError("%s", optText(L, 2, "assertion failed!"))
 	}
 	return L.GetTop()
@@ -63,6 +64,7 @@ func baseAssert(L *lua.LState) int {
 // baseError counts levels like Lua 5.1; gopher-lua is off by one from level 2 on.
 func baseError(L *lua.LState) int {
 	v, level := L.Get(1), optInt(L, 2, 1)
+	noteRaised(L, v)
 	if at := where(L, level); level > 0 && at != "" && lua.LVCanConvToString(v) {
 		v = lua.LString(at + " " + describe(v))
 	}

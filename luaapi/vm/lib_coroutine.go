@@ -120,7 +120,13 @@ func newCoroutine(L *lua.LState, fn *lua.LFunction) *lua.LState {
 	return co
 }
 
-func coResume(L *lua.LState) int { return resume(L, L.CheckThread(1)) }
+func coResume(L *lua.LState) int {
+	n := resume(L, L.CheckThread(1))
+	if L.Get(-n) == lua.LFalse {
+		threadOf(L).task.origin.noteCaught(L.Get(-1))
+	}
+	return n
+}
 
 // resume runs co, the first value on L, with the values after it. It pushes the results
 // of coroutine.resume.

@@ -14,7 +14,10 @@ const maxDepth = 190
 func Call(L *lua.LState, fn lua.LValue, args ...lua.LValue) ([]lua.LValue, error) {
 	isIdle := threadInternalsOf(L).currentFrame == nil
 	if isIdle && threadOf(L) != nil {
-		return callOn(threadOf(L), fn, args) // nothing else runs on L, so there is nothing to protect
+		th := threadOf(L)
+		results, err := callOn(th, fn, args) // nothing else runs on L, so there is nothing to protect
+		th.task.noteUncaught(L, err)
+		return results, err
 	}
 	th := enterProtected(L)
 	results, err := callOn(th, fn, args)
@@ -111,8 +114,11 @@ func pcall(L *lua.LState, n int) int {
 	th.task.budget.switchThread()
 	err := th.l.PCall(n-1, lua.MultRet, nil)
 	if err != nil {
+		raised := err.(*lua.ApiError)
+		raised.Object = rewriteError(L, fn, raised.Object)
+		th.task.noteProtectedError(L, fn, raised)
 		L.Push(lua.LFalse)
-		L.Push(rewriteError(L, fn, err.(*lua.ApiError).Object))
+		L.Push(raised.Object)
 	} else {
 		L.Push(lua.LTrue)
 		th.l.XMoveTo(L, th.l.GetTop())

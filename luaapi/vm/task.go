@@ -18,6 +18,7 @@ type task struct {
 	budget  budget
 	depth   int       // nested protected calls and coroutines
 	threads []*thread // in use, innermost last, without coroutines
+	origin  errorOrigin
 }
 
 // Do runs f in the caller's goroutine, with a Lua thread, while it holds the VM lock. L

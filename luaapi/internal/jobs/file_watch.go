@@ -35,7 +35,7 @@ func (s *Scheduler) WatchFile(L *lua.LState) int {
 	o := args.Optional(L, 3, what)
 	pause := o.Duration("every", time.Second, settings.MinInterval)
 	o.Raise()
-	j := &Job{name: fmt.Sprintf("%s %s at %s", what, path, host.Here(L)), schedule: settings.NewGrid(pause, s.env.Name+path), file: path}
+	j := &Job{name: fmt.Sprintf("%s %s at %s", what, path, host.Here(L)), schedule: settings.NewGrid(pause, s.env.PhaseName()+path), file: path}
 	j.listedAs = work.At(model.WorkHandler, host.Here(L), what+" "+path)
 	if s.env.Loading.Load() {
 		s.env.DeclareHandler(script.Handler{Name: j.name, Trigger: what + " " + path, Func: f})

@@ -28,7 +28,7 @@ func (s *Scheduler) Every(L *lua.LState) int {
 	}
 	o := s.readOptions(L, "every", interval)
 	// The phase depends on nothing that an edit elsewhere in the file can change.
-	schedule := settings.NewGrid(interval, s.env.Name)
+	schedule := settings.NewGrid(interval, s.env.PhaseName())
 	if o.zone != nil {
 		schedule = settings.NewZonedGrid(interval, o.zone)
 	}

@@ -11,6 +11,7 @@ import (
 	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/witness"
 	"luavs/luaapi/vm"
 )
 
@@ -23,7 +24,11 @@ func (e *Env) Call(ctx context.Context, f *lua.LFunction, arguments func(*lua.LS
 		if err != nil {
 			return err
 		}
-		return host.WithPosition(f, read(L, results))
+		invalid := host.WithPosition(f, read(L, results))
+		if invalid != nil {
+			witness.ReportBug(L, invalid)
+		}
+		return invalid
 	})
 }
 

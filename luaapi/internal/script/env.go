@@ -7,6 +7,8 @@
 package script
 
 import (
+	"path/filepath"
+
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine"
@@ -40,6 +42,15 @@ type Env struct {
 
 	// Errors has the errors that the status shows.
 	Errors ErrorLog
+}
+
+// PhaseName returns the name from which the policy's periodic jobs derive their phase. A simulation ignores the
+// directory, so that a test has the same timing wherever it is run from.
+func (e *Env) PhaseName() string {
+	if e.World != nil {
+		return filepath.Base(e.Name)
+	}
+	return e.Name
 }
 
 // RequireLoading raises a Lua error unless the file is being loaded.

@@ -15,7 +15,7 @@ type signatureKey struct {
 }
 
 // classesInMessages has the classes that the definitions call by another word than messages do.
-var classesInMessages = map[string]string{"result": "http result", "stream": "http stream", "TestServer": "server", "TestTrack": "track"}
+var classesInMessages = map[string]string{"result": "http result", "stream": "http stream", "TestServer": "server", "TestTrack": "track", "TestMock": "mock"}
 
 // methodKey ignores case and spaces in the class, which is "RealServer" in the definitions and "real server" in messages.
 func methodKey(class, name string) signatureKey {

@@ -25,6 +25,9 @@ type testOptions struct {
 	strict  bool
 	timeout time.Duration
 	junit   string
+
+	faults     bool
+	allowedOut []string
 }
 
 func testCommand() command {
@@ -32,9 +35,11 @@ func testCommand() command {
 	return command{
 		name:     "test",
 		operands: policyPaths,
-		summary:  "Run the unit tests of policies, with simulated servers and time",
-		example:  "luavs test --run sorry /etc/luavs",
+		summary:  "Run the unit tests of policies, or search them for faults, in a simulation",
+		example:  "luavs test --faults /etc/luavs",
 		flags: []cli.Flag{
+			boolFlag("faults", &o.faults, "instead of running tests, make servers and calls fail, and report bugs and servers that stay out of rotation"),
+			listFlag("allow-out", &o.allowedOut, "with --faults, accept that a server stays out of rotation if this `TEXT` is its name, its address or the reason of its drain"),
 			funcFlag("run", "run only the tests whose names match this `REGEXP`", o.setOnly),
 			boolFlag("v", &o.verbose, "print the timeline of every test"),
 			boolFlag("strict", &o.strict, "fail a test that has a NOTE, such as one for a Lua check that it did not evaluate"),
@@ -47,11 +52,17 @@ func testCommand() command {
 
 func (o *testOptions) run(paths []string, env Env) error {
 	run := testRun{out: env.Out, only: o.only, verbose: o.verbose, strict: o.strict}
+	secret.Use(secret.Key{}) // when a check runs follows from its name, and so from the key
+	if o.faults {
+		return o.searchFaults(paths, &run)
+	}
+	if len(o.allowedOut) > 0 {
+		return usagef("--allow-out needs --faults")
+	}
 	files, err := findTests(paths)
 	if err != nil {
 		return fmt.Errorf("test: %w", err)
 	}
-	secret.Use(secret.Key{}) // when a check runs follows from its name, and so from the key
 	for _, file := range files {
 		if !run.file(file, o.timeout) {
 			break

@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"luavs/luaapi/rehearse"
+)
+
+// searchFaults implements luavs test --faults.
+func (o *testOptions) searchFaults(paths []string, run *testRun) error {
+	if o.only.String() != "" {
+		return usagef("--run selects tests, and cannot be used with --faults")
+	}
+	policies, err := findPolicies(paths)
+	if err != nil {
+		return fmt.Errorf("test: %w", err)
+	}
+	for _, policy := range policies {
+		canContinue := true
+		search := rehearse.FaultSearch{Policy: policy, AllowedOut: o.allowedOut, Limit: o.timeout}
+		search.Run(func(r rehearse.Result, test string) {
+			canContinue = run.add(r)
+			if test != "" {
+				fmt.Fprintf(run.out, "\n-- To reproduce this, add the following test to %s.\n%s\n", testFileOf(policy), test)
+			}
+		})
+		if !canContinue {
+			break
+		}
+	}
+	return run.finish(o.junit)
+}
+
+// testFileOf returns the name of the file with the tests of a policy.
+func testFileOf(policy string) string { return strings.TrimSuffix(policy, ".lua") + "_test.lua" }
+
+// findPolicies returns the named files, and the policies of directories. As for luavs run, Lua files in their
+// subdirectories are modules. A test file stands for its policy.
+func findPolicies(paths []string) (files []string, err error) {
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		if err != nil {
+			return nil, err
+		}
+		if !info.IsDir() {
+			name, isTest := strings.CutSuffix(path, "_test.lua")
+			if isTest {
+				path = name + ".lua"
+			}
+			files = append(files, filepath.Clean(path))
+			continue
+		}
+
+		names, _ := fs.Glob(os.DirFS(path), "[^.]*.lua") // the pattern is valid
+		names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, "_test.lua") })
+		if len(names) == 0 {
+			return nil, errors.New(path + " has no policy")
+		}
+		for _, name := range names {
+			files = append(files, filepath.Join(path, name))
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(files))), nil
+}

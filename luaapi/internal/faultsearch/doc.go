@@ -1,0 +1,16 @@
+// Package faultsearch chooses and evaluates the scenarios of luavs test --faults. It simulates nothing itself: each
+// scenario is the text of a Lua test, which package rehearse plays.
+//
+// The search begins with scenarios that follow from the declarations of the policy. Every call and wait that it then
+// sees for the first time leads to more scenarios, in which that call fails or that wait is interrupted. Nothing is
+// random, so the same policy always gives the same report.
+//
+//	search.go      the queue of scenarios
+//	starts.go      the first scenarios: jobs, windows, and failing servers and sources
+//	variations.go  failing calls, reloads and restarts
+//	verdict.go     whether a fault is the policy's, or only the simulation's
+//	finding.go     the shortest test for a fault
+//	scenario.go    a scenario and its Lua text
+//	outcome.go     what playing it has shown
+//	mocks.go, literal.go   what the policy's own tests provide
+package faultsearch

@@ -1,0 +1,122 @@
+package faultsearch
+
+import (
+	"slices"
+	"time"
+)
+
+// An Outcome is what a policy has done in one scenario. Its times count from the start of the scenario.
+type Outcome struct {
+	Faults []Fault
+
+	// Calls and Waits have the first occurrences of each, in order.
+	Calls []Call
+	Waits []Wait
+
+	// Unfinished has the positions of work that had not got past its first wait there, or its first run, at the end.
+	Unfinished []string
+
+	// IsBusy is true if a function that has drained a server was still running after the whole wait for its return.
+	IsBusy bool
+
+	// SawFailure is true if the health checks have found a server broken.
+	SawFailure bool
+
+	// ReadContent is true if the policy has read the content of any response.
+	ReadContent bool
+
+	// Guesses names the calls without a mock whose empty response the policy has read, most recently at LastGuess.
+	Guesses   []string
+	LastGuess time.Duration
+
+	UnsetVariables []string
+	UsedMocks      []Mock // without their values
+
+	// These are the declarations of the policy, if it has loaded.
+	IsLoaded bool
+	Services []Service
+	Jobs     []Job
+	Windows  []Window
+	Tracks   []string
+
+	// These are the results of the Lua test.
+	Err      error
+	Gaps     []string
+	Timeline []string
+	Played   time.Duration
+}
+
+func (o Outcome) has(f Fault) bool { return slices.ContainsFunc(o.Faults, f.Is) }
+
+// A FaultKind is a rule that a policy can break.
+type FaultKind int
+
+const (
+	// Bug is a Lua error that the author did not raise on purpose.
+	Bug FaultKind = iota
+
+	// LeftOut is a healthy server that the policy does not return to rotation.
+	LeftOut
+)
+
+// A Fault is a broken rule.
+type Fault struct {
+	Kind FaultKind
+	Text string
+
+	// Subject identifies the fault across scenarios. It is the line of a bug, or the server that is left out.
+	Subject string
+
+	// Cause is the same for servers that were left out in the same way.
+	Cause string
+
+	// At is when a bug occurred.
+	At time.Duration
+}
+
+// Is reports whether two faults have the same subject.
+func (f Fault) Is(other Fault) bool { return f.Kind == other.Kind && f.Subject == other.Subject }
+
+// A Moment is when a call or a wait began.
+type Moment struct {
+	At       time.Duration
+	IsRepeat bool
+
+	// Absent has the servers that the policy kept out at the time, in the form of [Fault.Subject].
+	Absent []string
+}
+
+// A Call is a request of the policy to the outside.
+type Call struct {
+	Moment
+	Name        string // such as "http.get"
+	Destination string
+	Fields      string // the Lua table with which t:answer matches it
+	InCheck     bool
+}
+
+// A Wait is a place at which a job, handler or task was blocked.
+type Wait struct {
+	Moment
+	Position string
+}
+
+// A Service is a virtual server or a monitor.
+type Service struct {
+	Name      string
+	Servers   []string // their addresses
+	HasChecks bool
+}
+
+// A Job is a function of every or cron.
+type Job struct {
+	Name string
+	Next func(after time.Time) time.Time
+}
+
+// A Window is a recurring period.
+type Window struct {
+	Name     string
+	Next     func(after time.Time) time.Time
+	Duration time.Duration
+}

@@ -1,0 +1,148 @@
+package faultsearch
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// evaluate reports a fault of a scenario, unless it is known or is not the policy's.
+func (s *Search) evaluate(sc scenario, out Outcome, f Fault) {
+	isKnown := slices.ContainsFunc(s.reported, func(known Fault) bool {
+		hasSameCause := f.Kind == LeftOut && known.Cause == f.Cause
+		return known.Is(f) || hasSameCause
+	})
+	if isKnown {
+		return
+	}
+
+	isReal := s.isRealBug
+	if f.Kind == LeftOut {
+		isReal = s.isOutForGood
+	}
+	if isReal(sc, out, f) && s.err == nil {
+		s.reported = append(s.reported, f)
+		s.report.Findings = append(s.report.Findings, s.finding(sc, f))
+	}
+}
+
+// mayBeInvented reports whether a made-up response can explain a fault. It cannot if only a failing call or an
+// interruption brings the fault about.
+func (s *Search) mayBeInvented(sc scenario, f Fault) bool {
+	return !sc.isVariation() || slices.ContainsFunc(s.doubted, f.Is)
+}
+
+// doubt makes a note of a fault that the search cannot blame on the policy.
+func (s *Search) doubt(f Fault, reason string) {
+	if !slices.ContainsFunc(s.doubted, f.Is) {
+		s.doubted = append(s.doubted, f)
+		s.note("not counted, because %s: %s", reason, f.Text)
+	}
+}
+
+// isRealBug reports whether an error also occurs without what the simulation has made up or lacks.
+func (s *Search) isRealBug(sc scenario, out Outcome, f Fault) bool {
+	if len(out.Guesses) > 0 && s.mayBeInvented(sc, f) {
+		strict := sc
+		strict.refusesUnmocked = true
+		if !s.play(strict).has(f) {
+			s.doubt(f, "it follows an empty response")
+			return false
+		}
+	}
+
+	if len(out.UnsetVariables) > 0 {
+		complete := sc
+		complete.mocks = slices.Clone(sc.mocks)
+		for _, name := range out.UnsetVariables {
+			complete.mocks.Add(Mock{Kind: Variable, Name: name, Value: `"1"`})
+		}
+		if again := s.play(complete); again.IsLoaded && !again.has(f) {
+			s.doubt(f, "no test sets "+strings.Join(out.UnsetVariables, ", ")+" with t:env")
+			return false
+		}
+	}
+	return true
+}
+
+// isOutForGood reports whether a server that has not returned within the patience of a scenario never will.
+func (s *Search) isOutForGood(sc scenario, out Outcome, f Fault) bool {
+	// While a call keeps failing, a policy may well take a server out because of that, or keep retrying.
+	isExpected := !sc.strands(f.Subject) || out.IsBusy
+	if sc.hasStep(callKeepsFailing) && isExpected {
+		return false
+	}
+	if s.isReturnedByJob(sc, f) {
+		return false
+	}
+
+	// The responses never change, so one that tells the policy to keep a server out does so forever.
+	followsResponses := out.ReadContent && s.mayBeInvented(sc, f)
+	awaitsResponse := len(out.Guesses) > 0 && out.LastGuess >= sc.length && !sc.strands(f.Subject)
+	if followsResponses || awaitsResponse {
+		s.doubt(f, "a simulated response may ask for it")
+		return false
+	}
+
+	sc.patience = s.timeForGood(sc, f)
+	return s.play(sc).has(f)
+}
+
+// isReturnedByJob reports whether another job returns the server, as in a pair that drains on Friday and resumes on
+// Monday. The second job has work to do only after the first, so that sequence is examined as well.
+func (s *Search) isReturnedByJob(sc scenario, f Fault) bool {
+	for _, job := range s.declared.Jobs {
+		run := step{title: "job " + job.Name + " runs", at: sc.length + sc.recovery, do: fmt.Sprintf("t:run(%s, { wait = false })", quote(job.Name))}
+		hasRun := slices.ContainsFunc(sc.steps, func(st step) bool { return st.do == run.do })
+		isOccasion := sc.job != nil && sc.job.Name == job.Name
+		if hasRun || isOccasion || !s.isRare(job) {
+			continue
+		}
+
+		both := sc.with(run)
+		both.recovery += usualLength
+		if s.play(both).has(f) {
+			continue
+		}
+		if !sc.isVariation() && s.isNew("after "+sc.occasion, job.Name, false) {
+			s.queue = append(s.queue, both)
+		}
+		return true
+	}
+	return false
+}
+
+// isRare reports whether a job may not have run while a scenario waited for its servers.
+func (s *Search) isRare(job Job) bool {
+	first := job.Next(defaultClock)
+	return job.Next(first).Sub(first) > usualPatience
+}
+
+// horizon returns the longest wait for a server to return. It is a day, so that a policy may follow the time of day. It
+// is shorter for a large policy, whose health checks would take minutes to simulate.
+func (s *Search) horizon() time.Duration {
+	const day, serversForADay = 24 * time.Hour, 4
+	servers := 0
+	for _, service := range s.declared.Services {
+		servers += len(service.Servers)
+	}
+	affordable := day * serversForADay / time.Duration(max(servers, serversForADay))
+	return max(time.Hour, affordable.Truncate(time.Hour))
+}
+
+// timeForGood returns how long a server must stay out after a scenario. A nightly job that has left its server out has
+// a fault, although it would probably return that server on the next night.
+func (s *Search) timeForGood(sc scenario, f Fault) time.Duration {
+	horizon := s.horizon()
+	if sc.job == nil || !sc.strands(f.Subject) {
+		return horizon
+	}
+	run := sc.job.Next(sc.clock)
+	nextRun := sc.job.Next(run)
+	if nextRun.Sub(run) <= time.Hour {
+		return horizon
+	}
+	end := sc.clock.Add(sc.length + sc.recovery)
+	return max(sc.patience, min(horizon, nextRun.Sub(end)-time.Minute))
+}

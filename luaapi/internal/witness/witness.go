@@ -1,0 +1,65 @@
+// Package witness reports two facts about a simulated policy that cannot be seen from outside its VM: that it has had
+// an error which its author did not raise, and that it depends on the content of a response.
+//
+// A policy in production has no witness, and the functions of this package then do nothing.
+package witness
+
+import (
+	"slices"
+
+	lua "github.com/yuin/gopher-lua"
+)
+
+// A Witness receives the facts. Its functions are called with the VM lock held, and must not block.
+type Witness struct {
+	// Bug receives an error that was not raised by error, assert or try, and that the policy has not caught.
+	Bug func(error)
+
+	// Read receives the URL or the command of a call whenever the policy reads the content of its response.
+	Read func(target string)
+}
+
+const registryKey = "luavs.witness"
+
+// Attach makes w the witness of the VM to which L belongs.
+func Attach(L *lua.LState, w *Witness) {
+	L.G.Registry.RawSetString(registryKey, &lua.LUserData{Value: w, Metatable: lua.LNil})
+}
+
+// Of returns the witness of a VM, or nil.
+func Of(L *lua.LState) *Witness {
+	attached, ok := L.G.Registry.RawGetString(registryKey).(*lua.LUserData)
+	if !ok {
+		return nil
+	}
+	return attached.Value.(*Witness)
+}
+
+// ReportBug passes an error to the witness of a VM.
+func ReportBug(L *lua.LState, err error) {
+	if w := Of(L); w != nil {
+		w.Bug(err)
+	}
+}
+
+// WatchContent makes each read of the given fields of a response call [Witness.Read]. The response is a userdata whose
+// metatable has a Go function as __index.
+func WatchContent(L *lua.LState, response lua.LValue, target string, fields ...string) {
+	w := Of(L)
+	if w == nil {
+		return
+	}
+	object := response.(*lua.LUserData)
+	shared := object.Metatable.(*lua.LTable)
+	index := shared.RawGetString("__index").(*lua.LFunction)
+
+	own := L.NewTable()
+	shared.ForEach(own.RawSet)
+	own.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
+		if slices.Contains(fields, lua.LVAsString(L.Get(2))) {
+			w.Read(target)
+		}
+		return index.GFunction(L)
+	}))
+	object.Metatable = own
+}

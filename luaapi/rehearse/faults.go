@@ -1,0 +1,99 @@
+package rehearse
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"luavs/luaapi/internal/faultsearch"
+)
+
+// A FaultSearch runs a policy through failures of its servers and calls, reloads and restarts. It finds the Lua errors
+// that the author did not raise on purpose, and the healthy servers that the policy leaves out of rotation.
+type FaultSearch struct {
+	Policy string // the path of the file
+
+	// AllowedOut has the servers that may stay out: by name, by address, or by the reason of their drain.
+	AllowedOut []string
+
+	// Limit is the real time that each scenario may take.
+	Limit time.Duration
+}
+
+// Run calls report for each fault, with a Lua test that reproduces it in the directory of the policy. If there is no
+// fault, or if the search could not be completed, it calls report once more, without a test.
+func (s FaultSearch) Run(report func(r Result, test string)) {
+	began := time.Now()
+	mocks, gaps, err := s.collectMocks()
+	var found faultsearch.Report
+	if err == nil {
+		search := faultsearch.Search{Policy: filepath.Base(s.Policy), Mocks: mocks, AllowedOut: s.AllowedOut, Play: s.play}
+		found, err = search.Run()
+	}
+
+	// The notes are about the whole search, so only the first result has them.
+	gaps = append(gaps, found.Notes...)
+	took := time.Since(began)
+	for _, f := range found.Findings {
+		report(Result{File: s.Policy, Name: f.Title, Err: errors.New(f.Text), Gaps: gaps, Timeline: f.Timeline, Played: f.Played, Took: took}, f.Test)
+		gaps = nil
+	}
+	if err == nil && len(found.Findings) > 0 {
+		return
+	}
+	name := fmt.Sprintf("no fault in %d scenarios", found.Scenarios)
+	if err != nil {
+		name = "the search for faults could not be completed"
+	}
+	report(Result{File: s.Policy, Name: name, Err: err, Gaps: gaps, Played: found.Played, Took: took}, "")
+}
+
+func (s FaultSearch) testPath() string { return strings.TrimSuffix(s.Policy, ".lua") + "_test.lua" }
+
+// collectMocks runs the tests of the policy, if it has any, and returns their mocks. Whether they pass does not matter.
+func (s FaultSearch) collectMocks() (mocks faultsearch.Mocks, gaps []string, err error) {
+	suite, err := Open(s.testPath(), s.Limit)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil, nil
+	case errors.Is(err, ErrTooLong):
+		return nil, nil, err
+	case err != nil:
+		return nil, []string{"the mocks of the tests were not used: " + err.Error()}, nil
+	}
+
+	for _, name := range suite.Names {
+		played := &test{}
+		collected := &recorder{}
+		result := suite.run(name, func(t *test) { played, t.recorder = t, collected })
+		if errors.Is(result.Err, ErrTooLong) {
+			return nil, nil, fmt.Errorf("collecting the mocks of the test %q: %w", name, ErrTooLong)
+		}
+		if played.policy == filepath.Clean(s.Policy) {
+			mocks.Add(collected.mocks...)
+		}
+	}
+	return mocks, nil, nil
+}
+
+// play runs a test as if the user had saved it, so that a printed test cannot differ from what the search has seen.
+func (s FaultSearch) play(name, text string) (faultsearch.Outcome, error) {
+	suite := &Suite{Path: s.testPath(), text: []byte(text), limit: s.Limit}
+	var watched *observer
+	result := suite.run(name, func(t *test) {
+		watched = newObserver(&t.timeline)
+		t.observer = watched
+	})
+	if errors.Is(result.Err, ErrTooLong) {
+		return faultsearch.Outcome{}, ErrTooLong
+	}
+	if watched == nil {
+		return faultsearch.Outcome{}, result.Err
+	}
+	outcome := watched.outcome
+	outcome.Err, outcome.Gaps, outcome.Timeline, outcome.Played = result.Err, result.Gaps, result.Timeline, result.Played
+	return outcome, nil
+}

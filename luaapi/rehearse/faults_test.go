@@ -1,0 +1,196 @@
+//go:build !race || extended
+
+package rehearse
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/checks/checktest"
+	"luavs/checks/secret"
+	"luavs/checks/servertest"
+	"luavs/docs"
+)
+
+// faultySite precedes the policies of these tests. Its checks are rare, so that a simulated day is cheap.
+const faultySite = `local web = virtual_server "10.0.0.1:80" { name = "web", check = check.tcp { every = "10s" }, ` +
+	`real_server "192.168.0.1:80" { name = "web1" }, real_server "192.168.0.2:80" { name = "web2" } }` + "\n"
+
+// A searchReport is one call of the function that [FaultSearch.Run] gets.
+type searchReport struct {
+	Result
+	test string
+}
+
+func searchFaults(policy string, allowedOut ...string) (all []searchReport) {
+	secret.Use(secret.Key{}) // as luavs test does, because the timing of health checks follows from the key
+	search := FaultSearch{Policy: policy, AllowedOut: allowedOut, Limit: 5 * time.Minute}
+	search.Run(func(r Result, test string) { all = append(all, searchReport{r, test}) })
+	return all
+}
+
+// policyWithTests writes a policy and, unless they are empty, its tests into a new directory.
+func policyWithTests(t *testing.T, name, policy, tests string) string {
+	path := filepath.Join(t.TempDir(), name)
+	checktest.Write(t, path+".lua", []byte(policy))
+	if tests != "" {
+		checktest.Write(t, path+"_test.lua", []byte(tests))
+	}
+	return path + ".lua"
+}
+
+// wantNoFault returns the notes of a search that must pass.
+func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
+	t.Helper()
+	reports := searchFaults(policy, allowedOut...)
+	for _, r := range reports {
+		if r.Err != nil {
+			t.Errorf("%s: %v\n%s", r.Name, r.Err, r.test)
+		}
+	}
+	return reports[0].Gaps
+}
+
+// wantFault wants exactly one fault, with a text, and a printed test that fails for the same reason once it is saved.
+func wantFault(t *testing.T, policy, text string) (test string) {
+	t.Helper()
+	reports := searchFaults(policy)
+	if len(reports) != 1 || !strings.Contains(fmt.Sprint(reports[0].Err), text) {
+		t.Fatalf("got %+v, want one fault with %q", reports, text)
+	}
+	saved := FaultSearch{Policy: policy}.testPath()
+	checktest.Write(t, saved, []byte(reports[0].test))
+	if err := runFile(t, saved)[0].Err; !strings.Contains(fmt.Sprint(err), text) {
+		t.Errorf("the saved test ends with %v, want %q\n%s", err, text, reports[0].test)
+	}
+	return reports[0].test
+}
+
+var bugLine = regexp.MustCompile(`(?m)^.* -- bug\n *-- fix: `)
+
+// Each file of testdata/faults has a line that ends in "-- bug", and its replacement in the comment below it.
+func TestFaultsAreFoundAndTheirFixesPass(t *testing.T) {
+	for name, want := range map[string]string{
+		"drained_after_failed_call": "web1 in web is healthy, but stays drained",
+		"forgotten_variable":        "web1 in web is healthy, but stays drained",
+		"interrupted_wait":          "web1 in web is healthy, but stays in maintenance",
+		"weight_zero":               "web1 in web is healthy, but stays at weight 0",
+		"nil_response":              "nil_response.lua:4:",
+		"empty_pool":                "empty_pool.lua:7:",
+		"error_page":                "error_page.lua:6:",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			policy := faultySite + read(t, "testdata/faults/"+name+".lua")
+			mocks, _ := os.ReadFile("testdata/faults/" + name + "_test.lua") // most have none
+			test := wantFault(t, policyWithTests(t, name, policy, string(mocks)), want)
+
+			fixed := policyWithTests(t, name, bugLine.ReplaceAllString(policy, ""), string(mocks))
+			wantNoFault(t, fixed)
+			checktest.Write(t, FaultSearch{Policy: fixed}.testPath(), []byte(test))
+			if err := runFile(t, FaultSearch{Policy: fixed}.testPath())[0].Err; err != nil {
+				t.Errorf("the saved test still fails after the fix: %v", err)
+			}
+		})
+	}
+}
+
+func TestFaultSearchAcceptsAnIntendedDrain(t *testing.T) {
+	policy := policyWithTests(t, "web", faultySite+docs.Snippet(t, testingPage, "faulty"), "")
+	for _, allowed := range []string{"backup", "web1", "192.168.0.1"} {
+		wantNoFault(t, policy, allowed)
+	}
+}
+
+func TestFaultSearchGivesTheSameResultEachTime(t *testing.T) {
+	source := faultySite + read(t, "testdata/faults/nil_response.lua")
+	first := searchFaults(policyWithTests(t, "web", source, ""))[0]
+	second := searchFaults(policyWithTests(t, "web", source, ""))[0]
+	if first.test == "" || first.test != second.test {
+		t.Errorf("got the tests\n%s\nand\n%s", first.test, second.test)
+	}
+}
+
+func TestFaultSearchNeedsAMockToGoFurther(t *testing.T) {
+	const (
+		source = faultySite + `every("1m", function()
+			local report = try(http.get("http://monitor.example.org/load"))
+			if report.status == 200 then store.set("load", report:json().load + 1) end
+		end)`
+		mocks = `test("load", function(t) t:answer("http.get", {}, { json = { load = 3 } }) t:load "web.lua" end)`
+	)
+	namesCall := func(note string) bool { return strings.Contains(note, "http://monitor.example.org/load") }
+	if notes := wantNoFault(t, policyWithTests(t, "web", source, "")); !slices.ContainsFunc(notes, namesCall) {
+		t.Errorf("without a mock, the notes are %q", notes)
+	}
+	if notes := wantNoFault(t, policyWithTests(t, "web", source, mocks)); len(notes) > 0 {
+		t.Errorf("with a mock, the notes are %q", notes)
+	}
+}
+
+// An empty response causes the same error here, but only the error page is the policy's fault.
+func TestFaultSearchShowsTheRealCauseOfADoubtedBug(t *testing.T) {
+	test := wantFault(t, policyWithTests(t, "web", faultySite+read(t, "testdata/faults/error_page.lua"), ""), "web.lua:6:")
+	if !strings.Contains(test, "status = 500") {
+		t.Errorf("the test has no error page:\n%s", test)
+	}
+}
+
+func TestFaultSearchAcceptsABackupThatLeavesAgain(t *testing.T) {
+	backup := `name = "web", policy = policy.haproxy { backups = { "192.168.0.2:80" } },`
+	wantNoFault(t, policyWithTests(t, "web", strings.Replace(faultySite, `name = "web",`, backup, 1), ""))
+}
+
+// hasLogic reports whether a policy has code of its own that can have a failure path.
+func hasLogic(source string) bool { return strings.Contains(source, "function") }
+
+func TestExamplesAndRecipesWithLogicHaveNoFaults(t *testing.T) { searchShippedPolicies(t, hasLogic) }
+
+func TestExtendedOtherExamplesAndRecipesHaveNoFaults(t *testing.T) {
+	servertest.Extended(t)
+	searchShippedPolicies(t, func(source string) bool { return !hasLogic(source) })
+}
+
+func searchShippedPolicies(t *testing.T, isChosen func(source string) bool) {
+	search := func(name, policy string) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wantNoFault(t, policy)
+		})
+	}
+	examples, err := filepath.Glob("../../examples/*/policy.lua")
+	if len(examples) == 0 {
+		t.Fatalf("found no example: %v", err)
+	}
+	for _, policy := range examples {
+		if isChosen(read(t, policy)) {
+			search(filepath.Base(filepath.Dir(policy)), policy)
+		}
+	}
+
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS("../testdata/docs")); err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range docs.Pages() {
+		if page == testingPage || page == "reference/kernel-level.md" { // these have tests and scripts
+			continue
+		}
+		for i, recipe := range docs.Blocks(docs.Page(t, page), "lua") {
+			if isChosen(recipe) {
+				name := fmt.Sprintf("%s-%d", strings.ReplaceAll(page, "/", "-"), i+1)
+				policy := filepath.Join(dir, name+".lua")
+
+				// A policy must declare something, but some recipes only define a function.
+				checktest.Write(t, policy, []byte(recipe+`on("start", function() end)`))
+				search(name, policy)
+			}
+		}
+	}
+}

@@ -1,0 +1,310 @@
+package rehearse
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/luaapi/internal/faultsearch"
+	"luavs/luaapi/vm"
+)
+
+// An observer collects what a policy does during one story of a search for faults. Any goroutine may call the methods
+// that begin with "note". They do nothing for a nil observer, and neither do endStory and finish.
+type observer struct {
+	timeline *timeline
+	called   chan struct{} // wakes the story, so that it sees the policy wait for even the shortest call
+
+	mu        sync.Mutex
+	outcome   faultsearch.Outcome
+	isOver    bool            // the story has ended, and only waits for servers to return
+	endedAt   time.Time       // when it ended
+	callCount map[string]int  // by call and destination
+	visits    map[string]int  // the same, since the latest step of the story
+	assumed   map[string]call // the calls that got an empty response, by destination
+
+	// Only the goroutine of the story uses these.
+	firstWaits map[string]model.Work // the first wait at each position
+	lastWaits  map[string]time.Time  // when the latest wait at each position began
+	waitVisits map[string]int        // how many waits each position has had since the latest step of the story
+	firstRuns  map[string]time.Time  // when each job first started
+	seenCalls  int                   // how many of the outcome's calls have their absent servers
+}
+
+// maxVisits is how often the same call or wait is recorded after each step of a story. The second time often differs
+// from the first, because the policy has remembered something.
+const maxVisits = 2
+
+func newObserver(timeline *timeline) *observer {
+	return &observer{
+		timeline: timeline, called: make(chan struct{}, 1), callCount: map[string]int{}, visits: map[string]int{}, assumed: map[string]call{},
+		firstWaits: map[string]model.Work{}, lastWaits: map[string]time.Time{}, waitVisits: map[string]int{}, firstRuns: map[string]time.Time{},
+	}
+}
+
+// record calls change with the lock, unless the observer is nil.
+func (o *observer) record(change func(*faultsearch.Outcome)) {
+	if o == nil {
+		return
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	change(&o.outcome)
+}
+
+// offset returns the time from the start of the story until an instant.
+func (o *observer) offset(at time.Time) time.Duration {
+	o.timeline.mu.Lock()
+	defer o.timeline.mu.Unlock()
+	return at.Sub(o.timeline.began)
+}
+
+func (o *observer) noteCall(ctx context.Context, c call) {
+	o.record(func(out *faultsearch.Outcome) {
+		destination := c.stableDestination()
+		key := c.name + " " + destination
+		o.callCount[key]++
+		o.visits[key]++
+		if o.isOver || o.visits[key] > maxVisits {
+			return
+		}
+		out.Calls = append(out.Calls, faultsearch.Call{
+			Name: c.name, Destination: destination, Fields: c.patternFor(destination).luaFields(), InCheck: isCheck(ctx),
+			Moment: faultsearch.Moment{At: o.offset(time.Now()), IsRepeat: o.callCount[key] > 1},
+		})
+		select {
+		case o.called <- struct{}{}:
+		default:
+		}
+	})
+}
+
+func (o *observer) noteMocked(c, pattern call) {
+	o.record(func(out *faultsearch.Outcome) {
+		delete(o.assumed, c.destination())
+		out.UsedMocks = appendNew(out.UsedMocks, faultsearch.Mock{Kind: faultsearch.Answer, Name: pattern.name, Fields: pattern.luaFields()})
+	})
+}
+
+// noteAssumed records that a call gets an empty response. The witness reports whether the policy reads that of a request
+// or a program. Most other calls are made only for their response.
+func (o *observer) noteAssumed(c call) {
+	o.record(func(*faultsearch.Outcome) {
+		o.assumed[c.destination()] = c
+		isWitnessed := strings.HasPrefix(c.name, "http.") || c.name == "exec.run"
+		if !isWitnessed {
+			o.addGuess(c)
+		}
+	})
+}
+
+func (o *observer) noteRead(destination string) {
+	o.record(func(out *faultsearch.Outcome) {
+		out.ReadContent = true
+		if c, isAssumed := o.assumed[destination]; isAssumed {
+			o.addGuess(c)
+		}
+	})
+}
+
+func (o *observer) addGuess(c call) {
+	o.outcome.Guesses = appendNew(o.outcome.Guesses, c.name+" "+c.stableDestination())
+	o.outcome.LastGuess = o.offset(time.Now())
+}
+
+func (o *observer) noteUnset(variable string) {
+	o.record(func(out *faultsearch.Outcome) { out.UnsetVariables = appendNew(out.UnsetVariables, variable) })
+}
+
+// noteBug records the first error of each line.
+func (o *observer) noteBug(err error) {
+	o.record(func(out *faultsearch.Outcome) {
+		bug := faultsearch.Fault{Kind: faultsearch.Bug, Subject: err.Error(), Text: err.Error(), At: o.offset(time.Now())}
+		if luaErr, ok := errors.AsType[*vm.Error](err); ok && luaErr.Line > 0 {
+			bug.Subject = fmt.Sprintf("%s:%d", luaErr.File, luaErr.Line)
+		}
+		if !slices.ContainsFunc(out.Faults, bug.Is) {
+			out.Faults = append(out.Faults, bug)
+		}
+	})
+}
+
+// noteLeftOut records the result of t:expect_restored.
+func (o *observer) noteLeftOut(t *test, absent []absence) {
+	o.record(func(out *faultsearch.Outcome) {
+		for _, a := range absent {
+			out.Faults = append(out.Faults, faultsearch.Fault{
+				Kind: faultsearch.LeftOut, Subject: a.place.String(), Text: a.String(), Cause: a.condition + " " + a.reason,
+			})
+		}
+		out.IsBusy = slices.ContainsFunc(t.work(), func(w model.Work) bool {
+			return len(w.KeepsOut) > 0 && w.Since.Before(o.endedAt)
+		})
+	})
+}
+
+// lookInterval is how often a story looks where the policy waits. A shorter sleep may go unnoticed.
+const lookInterval = 100 * time.Millisecond
+
+// watch lets time pass as [pass] does, and records where the policy waits meanwhile.
+func (o *observer) watch(t *test, d time.Duration) {
+	o.record(func(*faultsearch.Outcome) { clear(o.visits) })
+	clear(o.waitVisits)
+	for end := time.Now().Add(d); time.Now().Before(end); {
+		select {
+		case <-time.After(min(lookInterval, time.Until(end))):
+		case <-o.called:
+		}
+		pass(0)
+		o.look(t)
+	}
+	o.noteServers(t)
+}
+
+// look records the new waits of the policy, and the servers that it keeps out during them and during its new calls.
+func (o *observer) look(t *test) {
+	var waits []faultsearch.Wait
+	for _, w := range t.work() {
+		if _, hasRun := o.firstRuns[w.Name]; w.Kind == model.WorkJob && !hasRun {
+			o.firstRuns[w.Name] = w.Since
+		}
+		position, since := waitOf(w)
+		if position == "" || !since.After(o.lastWaits[position]) {
+			continue
+		}
+		o.lastWaits[position] = since
+		o.waitVisits[position]++
+		_, isRepeat := o.firstWaits[position]
+		if !isRepeat {
+			o.firstWaits[position] = w
+		}
+		if o.waitVisits[position] <= maxVisits {
+			waits = append(waits, faultsearch.Wait{Position: position, Moment: faultsearch.Moment{At: o.offset(since), IsRepeat: isRepeat}})
+		}
+	}
+
+	hasNewCalls := false
+	o.record(func(out *faultsearch.Outcome) { hasNewCalls = len(out.Calls) > o.seenCalls })
+	if len(waits) == 0 && !hasNewCalls {
+		return
+	}
+	var absent []string
+	for _, a := range t.absences() {
+		absent = append(absent, a.place.String())
+	}
+	o.record(func(out *faultsearch.Outcome) {
+		for _, w := range waits {
+			w.Absent = absent
+			out.Waits = append(out.Waits, w)
+		}
+		for ; o.seenCalls < len(out.Calls); o.seenCalls++ {
+			out.Calls[o.seenCalls].Absent = absent
+		}
+	})
+}
+
+// waitOf returns where and since when work waits, or "" if it does not. A call of after waits for its time.
+func waitOf(w model.Work) (position string, since time.Time) {
+	if w.Kind == model.WorkAfter && w.Pending {
+		position, _, _ = strings.Cut(w.Name, "#")
+		return position, w.Since
+	}
+	return w.WaitsAt, w.WaitingSince
+}
+
+// noteServers records the virtual servers as they are at the first look, and whether any server is down now.
+func (o *observer) noteServers(t *test) {
+	var services []faultsearch.Service
+	hasFailure := false
+	for _, s := range t.services() {
+		service := faultsearch.Service{Name: s.Name}
+		for _, srv := range s.Servers {
+			service.Servers = append(service.Servers, srv.Addr)
+			hasFailure = hasFailure || srv.Failed
+			service.HasChecks = service.HasChecks || len(srv.Checks) > 0
+		}
+		services = append(services, service)
+	}
+	if len(services) == 0 {
+		services = t.kernelServices()
+	}
+	o.record(func(out *faultsearch.Outcome) {
+		out.SawFailure = out.SawFailure || hasFailure
+		if out.Services == nil {
+			out.Services = services
+		}
+	})
+}
+
+// kernelServices returns the services of the IPVS table, for a policy that creates them with the module ipvs.
+func (t *test) kernelServices() (all []faultsearch.Service) {
+	table, _ := t.kernel.Table() // memory does not fail
+	for _, entry := range table {
+		service := faultsearch.Service{Name: entry.ServiceKey.String()}
+		for _, d := range entry.Destinations {
+			service.Servers = append(service.Servers, d.Addr.String())
+		}
+		all = append(all, service)
+	}
+	return all
+}
+
+// endStory records the work that the policy has not finished when the steps of the story are over.
+func (o *observer) endStory(t *test) {
+	o.record(func(out *faultsearch.Outcome) {
+		o.isOver, o.endedAt = true, time.Now()
+		for _, w := range t.work() {
+			position, since := waitOf(w)
+			first := o.firstWaits[position]
+			_, firstSince := waitOf(first)
+			isFirstWait := position != "" && first.Name == w.Name && firstSince.Equal(since)
+			isFirstRun := position != "" && w.Since.Equal(o.firstRuns[w.Name])
+			if isFirstWait || isFirstRun {
+				out.Unfinished = appendNew(out.Unfinished, position)
+			}
+		}
+	})
+}
+
+// finish records what the policy has declared.
+func (o *observer) finish(t *test) {
+	o.record(func(out *faultsearch.Outcome) {
+		p := t.policies[t.policy]
+		out.IsLoaded = p != nil
+		if p == nil {
+			return
+		}
+		for _, job := range p.Config().Jobs {
+			if job.Tracking != nil {
+				out.Jobs = append(out.Jobs, faultsearch.Job{Name: job.Tracking.Name, Next: job.Schedule.Next})
+			}
+		}
+		for _, w := range p.Config().Windows {
+			out.Windows = append(out.Windows, faultsearch.Window{Name: w.Name, Next: w.Starts.Next, Duration: w.Duration})
+		}
+		for _, track := range p.Config().Tracks {
+			out.Tracks = appendNew(out.Tracks, track.Server.Name)
+		}
+	})
+}
+
+// work returns the running and pending functions of the most recently loaded policy.
+func (t *test) work() []model.Work {
+	p := t.policies[t.policy]
+	if p == nil {
+		return nil
+	}
+	return p.Config().Work.List()
+}
+
+func appendNew[T comparable](list []T, item T) []T {
+	if slices.Contains(list, item) {
+		return list
+	}
+	return append(list, item)
+}

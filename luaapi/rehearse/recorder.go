@@ -1,0 +1,108 @@
+package rehearse
+
+import (
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/check"
+	"luavs/luaapi/internal/faultsearch"
+)
+
+// A recorder collects the mocks of a test that describe a working world. Any goroutine may use it, and the methods of a
+// nil recorder do nothing.
+type recorder struct {
+	mu    sync.Mutex
+	mocks faultsearch.Mocks
+}
+
+// note records a mock that has a name and a value, such as a file. It ignores a deletion.
+func (r *recorder) note(kind faultsearch.MockKind, name string, value lua.LValue) {
+	if r != nil && value != lua.LNil {
+		r.add(faultsearch.Mock{Kind: kind, Name: name}, value)
+	}
+}
+
+func (r *recorder) add(m faultsearch.Mock, value lua.LValue) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	m.Value = faultsearch.Literal(value)
+	r.mocks.Add(m)
+}
+
+// noteAnswer records the response to the calls that match a pattern.
+func (r *recorder) noteAnswer(pattern call, reply check.Reply, written lua.LValue) {
+	if r != nil && isSuccess(reply) {
+		r.add(faultsearch.Mock{Kind: faultsearch.Answer, Name: pattern.name, Fields: pattern.luaFields()}, written)
+	}
+}
+
+// noteComputedAnswer records what a function of the test has returned for a call. A saved test cannot contain that
+// function, so its result stands for all calls with the same destination.
+func (r *recorder) noteComputedAnswer(c call, reply check.Reply, written lua.LValue) {
+	r.noteAnswer(c.patternFor(c.destination()), reply, written)
+	r.noteAnswer(c.patternFor(c.stableDestination()), reply, written)
+}
+
+// noteList records the servers of a source.
+func (r *recorder) noteList(l list, written lua.LValue) {
+	if len(l.members) > 0 {
+		r.note(faultsearch.Source, l.source, written)
+	}
+}
+
+// noteServer records the response that a server has from the beginning. A later one usually simulates a failure.
+func (r *recorder) noteServer(s simulated, reply check.Reply, written lua.LValue) {
+	if s.played() > 0 || !isSuccess(reply) {
+		return
+	}
+	for _, addr := range s.addrs {
+		name := addr.String()
+		if addr.Port() == 0 {
+			name = addr.Addr().String()
+		}
+		r.note(faultsearch.Server, name, written)
+	}
+}
+
+func isSuccess(reply check.Reply) bool {
+	hasExpired := !reply.Expires.IsZero() && !reply.Expires.After(time.Now())
+	isError := reply.Status >= http.StatusBadRequest || reply.Code != 0
+	return reply.Reach == check.Answers && !isError && !hasExpired
+}
+
+// stableDestination returns the destination without the query of a URL, which often differs from call to call.
+func (c call) stableDestination() string {
+	if !strings.HasPrefix(c.name, "http.") {
+		return c.destination()
+	}
+	url, _, _ := strings.Cut(c.destination(), "?")
+	return url
+}
+
+// patternFor returns a pattern for the calls of the same kind whose destination contains a text.
+func (c call) patternFor(destination string) call {
+	pattern := call{name: c.name, fields: map[string]string{}}
+	if fields := fieldsOf(c.name); len(fields) > 0 {
+		pattern.fields[fields[0]] = destination
+	}
+	return pattern
+}
+
+// luaFields returns a pattern as the second argument of t:answer.
+func (c call) luaFields() string {
+	fields, headers := &lua.LTable{}, &lua.LTable{}
+	for name, part := range c.fields {
+		if part != "" {
+			fields.RawSetString(name, lua.LString(part))
+		}
+	}
+	for name, part := range c.headers {
+		headers.RawSetString(name, lua.LString(part))
+		fields.RawSetString("headers", headers)
+	}
+	return faultsearch.Literal(fields)
+}

@@ -1,0 +1,53 @@
+package rehearse
+
+import (
+	"context"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/witness"
+)
+
+// allowRaisedErrors implements t:allow_raised_errors(). Only the errors that a witness reports fail the test then.
+func allowRaisedErrors(L *lua.LState, t *test) int {
+	if t.policy != "" {
+		L.RaiseError("t:allow_raised_errors: call it before t:load")
+	}
+	t.timeline.mu.Lock()
+	defer t.timeline.mu.Unlock()
+	t.allowsRaised = true
+	t.options.World.Witness = &witness.Witness{
+		Bug: func(err error) {
+			t.fault(err.Error())
+			t.observer.noteBug(err)
+		},
+		Read: t.observer.noteRead,
+	}
+	return 0
+}
+
+// assumeSuccess implements t:assume_success().
+func assumeSuccess(_ *lua.LState, t *test) int {
+	t.locked(func() { t.assumesSuccess = true })
+	return 0
+}
+
+func (w *world) isAssumingSuccess() (assumes bool) {
+	w.locked(func() { assumes = w.assumesSuccess })
+	return assumes
+}
+
+// assumedResponseTime is long enough for a story to interrupt a call, and shorter than any realistic timeout.
+const assumedResponseTime = 20 * time.Millisecond
+
+// minResponseTime returns how long a call takes at least.
+func (w *world) minResponseTime(ctx context.Context) time.Duration {
+	if isCheck(ctx) || !w.isAssumingSuccess() {
+		return 0
+	}
+	return assumedResponseTime
+}
+
+// isCheck reports whether a call comes from a health check that is written in Lua.
+func isCheck(ctx context.Context) bool { return ctx.Value(unansweredKey{}) != nil }
