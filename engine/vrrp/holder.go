@@ -173,6 +173,13 @@ func (h *holder) keepOnly(wanted []setting) (problem string) {
 // announce tells the neighbours that the addresses are here.
 func (h *holder) announce(w wish) {
 	h.unheard = ""
+	for range max(1, w.spec.GARP.Count) {
+		h.announceOnce(w)
+	}
+}
+
+// announceOnce sends one packet for each address.
+func (h *holder) announceOnce(w wish) {
 	for _, a := range w.spec.Addresses {
 		on := w.spec.carrier(a, w.links, h.virtual)
 		if !on.up || h.cannotAdd != "" && a == h.rejected {

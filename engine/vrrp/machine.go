@@ -17,6 +17,7 @@ type rules struct {
 	preferred bool
 	favourite netip.Addr // the preferred director, if the policy names it
 	after     time.Duration
+	garp      GARP
 
 	// A backup is silent in VRRP, so a master cannot know that it has one. Ours greet it with priority 0,
 	// which it only answers. keepalived would log each greeting, so this is set only if all directors run LuaVS.
@@ -50,9 +51,9 @@ type machine struct {
 	newcomer   bool      // it has heard no master since it began to listen
 	probation  time.Time // when the priority of a newcomer that took over is whole
 
-	deadline time.Time   // of a master: its next advert; otherwise the end of its wait
-	wait     wait        // of a backup
-	repeats  []time.Time // when the neighbours are told again
+	deadline time.Time // of a master: its next advert; otherwise the end of its wait
+	wait     wait      // of a backup
+	series   series    // of a master
 
 	current        netip.Addr // the master that a backup has heard
 	currentHeard   time.Time
@@ -197,9 +198,10 @@ func (m *machine) tick(now time.Time) {
 
 // next returns when tick has something to do.
 func (m *machine) next(now time.Time) time.Time {
+	repeat, repeats := m.series.next(m.garp)
 	switch {
-	case m.role == master && len(m.repeats) > 0 && m.repeats[0].Before(m.deadline):
-		return m.repeats[0]
+	case m.role == master && repeats && repeat.Before(m.deadline):
+		return repeat
 	case m.deadline.After(now):
 		return m.deadline
 	}
@@ -226,19 +228,6 @@ func (m *machine) takeOver(now time.Time, reason string) {
 	m.beginClaim(now)
 	m.announce(now)
 	m.advertise(now)
-}
-
-// announce tells the neighbours now, and again in case that is lost.
-func (m *machine) announce(now time.Time) {
-	m.out.announce = true
-	m.repeats = []time.Time{now.Add(200 * time.Millisecond), now.Add(time.Second), now.Add(5 * time.Second)}
-}
-
-func (m *machine) repeatAnnouncement(now time.Time) {
-	for len(m.repeats) > 0 && !now.Before(m.repeats[0]) {
-		m.repeats = m.repeats[1:]
-		m.out.announce = true
-	}
 }
 
 func (m *machine) advertise(now time.Time) {

@@ -56,9 +56,17 @@ type Spec struct {
 	Multicast  netip.Addr // zero: the group of the RFC
 	Checksum   Checksum
 	VirtualMAC bool // for the addresses on Interface
+	GARP       GARP
 
 	// IgnoresLink keeps the director fit while Interface is down, although it has addresses.
 	IgnoresLink bool
+}
+
+// GARP asks for more gratuitous ARP, or neighbour advertisements, than a master sends anyway. The zero GARP asks for none.
+type GARP struct {
+	Count   int           // packets for each address at a time; zero: one
+	Delay   time.Duration // one more repetition so long after a takeover
+	Refresh time.Duration // the longest time between two announcements; zero: no limit
 }
 
 // A Checksum says what the checksum covers in an advert of version 3 for IPv4.
@@ -190,6 +198,7 @@ func (s Spec) Conflict(others []Spec) error {
 func (s Spec) rules(self netip.Addr) rules {
 	r := rules{self: self, every: s.Every, priority: cmp.Or(s.Priority, usualPriority), greets: s.Priority == 0, after: s.Prefer.After}
 	r.favourite = s.Prefer.Director
+	r.garp = s.GARP
 	r.preferred = s.Prefer.This || self.IsValid() && s.Prefer.Director == self
 	if r.preferred {
 		r.priority = cmp.Or(s.Priority, preferredPriority)

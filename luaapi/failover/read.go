@@ -11,6 +11,7 @@ import (
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/capacity"
 )
 
 const (
@@ -42,6 +43,7 @@ func ReadVRRP(name string, f *args.Fields, allow host.Permissions) vrrp.Spec {
 	s.Peers = readPeers(f, s.Addresses)
 	s.Prefer = readPreference(f, s.Peers)
 	s.Multicast = readMulticast(f)
+	s.GARP = readGARP(f)
 	s.Routes, s.Rules = readRouting(f, allow)
 	validate(f, s)
 	validateAddresses(f, s)
@@ -85,6 +87,18 @@ func readChecksum(f *args.Fields) vrrp.Checksum {
 		return vrrp.ChecksumRFC9568
 	}
 	return vrrp.ChecksumKeepalived
+}
+
+func readGARP(f *args.Fields) vrrp.GARP {
+	table := f.Sub("garp")
+	if table == nil {
+		return vrrp.GARP{}
+	}
+	return vrrp.GARP{
+		Count:   table.Int("count", 1, 1, capacity.GARPCount),
+		Delay:   table.Duration("delay", 0, time.Second),
+		Refresh: table.Duration("refresh", 0, time.Second),
+	}
 }
 
 func readMulticast(f *args.Fields) netip.Addr {

@@ -44,6 +44,11 @@ local VIP = {}
 ---@field table integer
 ---@field priority? integer
 
+---@class luavs.VRRPGARP
+---@field refresh? luavs.duration the master repeats its gratuitous ARP at this interval
+---@field delay? luavs.duration the master repeats it once more, this long after a takeover
+---@field count? integer packets for each address at a time, 1 to 20
+
 ---@class luavs.VRRPFields: luavs.AnnounceFields
 ---@field id integer 1 to 255
 ---@field addresses? string|(string|luavs.VRRPAddress)[]
@@ -60,6 +65,7 @@ local VIP = {}
 ---@field routes? luavs.VRRPRoute[] that only the master has
 ---@field rules? luavs.VRRPRule[] that only the master has
 ---@field virtual_mac? boolean
+---@field garp? luavs.VRRPGARP more gratuitous ARP, for routers that need it
 ---@field multicast? string another group than 224.0.0.18 or ff02::12
 ---@field checksum? "keepalived"|"rfc9568" of version 3 with IPv4
 

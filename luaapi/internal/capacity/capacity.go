@@ -7,3 +7,6 @@ const PolicyFile = 16 << 20
 
 // ImportedFile is the size of the largest file to import, in bytes. Other formats are longer than their policies.
 const ImportedFile = 2 * PolicyFile
+
+// GARPCount is how many gratuitous ARP packets a vrrp may send for an address at a time.
+const GARPCount = 20

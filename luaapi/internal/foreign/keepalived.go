@@ -122,6 +122,7 @@ var (
 		{"auth_type auth_pass", "password", "write version = 2 and password"},
 		{"unicast_src_ip", "peers", "list this director in peers too"},
 		{"mcast_dst_ip", "multicast", "write multicast"},
+		{"garp_master_refresh garp_master_delay garp_master_repeat", "garp", `write garp = { refresh = "1m", delay = "10s", count = 5 }`},
 		{"use_vmac", "virtual_mac", "write virtual_mac = true"},
 		{"dont_track_primary", "track_link", "write track_link = false"},
 		{"lvs_sync_daemon lvs_sync_daemon_interface", "sync", `write sync = "eth0"`},
