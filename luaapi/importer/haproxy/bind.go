@@ -10,6 +10,7 @@ import (
 
 	"luavs/ipvs"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/internal/example"
 )
 
 // maxListeners bounds the addresses and ports of all bind lines, each of which becomes a virtual server.
@@ -51,9 +52,26 @@ func (c *converter) listeners(s *section) (all []listener) {
 		}
 	}
 	if len(all) == 0 && len(s.binds()) > 0 {
-		s.remarks.Note(s.head.at, draft.Impossible, "%s %s has no address: correct its bind lines, or give one of their family with --address IP", s.head.name, s.name())
+		all = append(all, c.exampleListener(s))
 	}
 	return all
+}
+
+// exampleListener stands in for bind lines that all have errors, so that the backend is still imported.
+func (c *converter) exampleListener(s *section) listener {
+	first, _, _ := strings.Cut(s.binds()[0].arg(0), ",")
+	host, port, _, err := splitPorts(withoutFamily(first))
+	if err != nil {
+		port = example.Port
+	}
+	family := ipvs.INET
+	if strings.Contains(host, ":") {
+		family = ipvs.INET6
+	}
+	addr := netip.AddrPortFrom(c.examples.Next(family), uint16(port))
+	s.remarks.Note(s.head.at, draft.Impossible, "%s %s has no address: correct its bind lines, or give one of their family with --address IP; "+
+		"the policy has the example %v in its place", s.head.name, s.name(), addr)
+	return listener{addr: addr}
 }
 
 func noteBindOptions(s *section, l *line) {

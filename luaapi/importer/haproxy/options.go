@@ -90,6 +90,14 @@ func (o options) note(name string, level draft.Level, text string) {
 	}
 }
 
+// lostWithServer returns the end of the error for a server that is left out: the names of its options.
+func (o options) lostWithServer() string {
+	if len(o.byName) == 0 {
+		return ""
+	}
+	return "; it is left out with its options " + strings.Join(slices.Sorted(maps.Keys(o.byName)), ", ")
+}
+
 func (o options) noteUnused() {
 	for _, name := range slices.Sorted(maps.Keys(o.byName)) {
 		if !o.used[name] {

@@ -49,7 +49,8 @@ func (b *backend) addRedirect(s *draft.Service, l *line) {
 	s.Fields.Text("sorry_redirect", target)
 }
 
-// addStandIn adds the servers of another backend as backups that serve together.
+// addStandIn adds the servers of another backend as backups that serve together. It does so even if that needs
+// a decision, because nothing else in the policy has these servers and their checks.
 func (b *backend) addStandIn(s *draft.Service, standIn *section, own []member) []member {
 	other := b.borrow(standIn)
 	spare := draft.Service{Service: s.Service}
@@ -61,7 +62,6 @@ func (b *backend) addStandIn(s *draft.Service, standIn *section, own []member) [
 	b.remarks = append(b.remarks, other.remarks...)
 	if !isPlain || !isAlike {
 		b.remarks.Note(standIn.head.at, draft.Impossible, "%s: its servers cannot simply be backups of %s: write a policy function", other.name(), b.name())
-		return nil
 	}
 	for i := range members {
 		members[i].backup, members[i].standsIn = true, true

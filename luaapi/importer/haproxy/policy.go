@@ -7,6 +7,7 @@ import (
 
 	"luavs/ipvs"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/internal/example"
 )
 
 // A converter has what all backends need.
@@ -16,6 +17,8 @@ type converter struct {
 	needs               *draft.Needs
 	backends, resolvers map[string]*section // by name
 	monitors            map[*section]bool   // the backends that get no clients
+	stranded            map[*section]bool   // see [converter.strandedBackends]
+	examples            example.Addresses
 	listenerCount       int
 	bufferSize          int // in bytes
 }
@@ -63,6 +66,7 @@ func byName(sections []*section, kinds string) map[string]*section {
 func (c *converter) write(p *draft.Policy, sections []*section) error {
 	entrances := c.entrances(sections)
 	standIns := standIns(entrances)
+	c.stranded = c.strandedBackends(sections)
 	moveFrontendComments(sections, entrances)
 	c.monitors = map[*section]bool{}
 	for _, s := range sections {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -235,4 +236,26 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{counts + "|server c 192.168.0.2", countsOthers},
 		{counts + "check|option httpchk|http-check disable-on-404", countsOthers},
 	})
+}
+
+func TestAnErrorCausesNoSecondLoss(t *testing.T) {
+	const spare = "|backend spare|server s 192.168.0.9:80 check backup"
+	importAll(t, true, []row{
+		{web + "option httpchk /up|server a web9 check", `check = check.http { method = "OPTIONS", path = "/up"`},
+		{web + "server a web9 backup weight 3", "options backup, weight"},
+		{"listen web|bind web9:443|balance leastconn" + serverA, `virtual_server "192.0.2.2:443" { name = "web", scheduler = "wlc"`},
+		{"frontend f|bind 10.0.0.1:80|use_backend spare if { nbsrv(web) eq 0 }|default_backend web|backend web" + serverA + spare, `real_server "192.168.0.9:80"`},
+	})
+}
+
+func TestABackendBehindADecisionIsNotCalledUnused(t *testing.T) {
+	const backends = "default_backend web\nbackend web\nserver a 192.168.0.1:80\nbackend api\nserver b 192.168.0.2:80"
+	for rule, want := range map[string]draft.Level{"": draft.LeftOut, "use_backend api if { path_beg /api }": draft.Changed} {
+		p := &draft.Policy{}
+		err := Import(p, []draft.File{{Path: "f", Text: "frontend f\nbind 10.0.0.1:80\nmode http\n" + rule + "\n" + backends}}, resolve)
+		i := slices.IndexFunc(p.Notes, func(n draft.Note) bool { return strings.HasPrefix(n.Text, "backend api:") })
+		if err != nil || i < 0 || p.Notes[i].Level != want {
+			t.Errorf("%q: want level %d, got %v, %v", rule, want, p.Notes, err)
+		}
+	}
 }

@@ -47,6 +47,7 @@ func (b *backend) addServers(s *draft.Service) (members []member) {
 		return []member{b.awaitServers(s)}
 	}
 	var sources draft.Fields
+	var orphaned draft.Fields // the checks of a server with an error
 	for l, o := range b.servers() {
 		var addr netip.AddrPort
 		if l.name == "server-template" || b.followsName(l, o) {
@@ -59,7 +60,8 @@ func (b *backend) addServers(s *draft.Service) (members []member) {
 		} else {
 			server, err := b.server(l, o, s.ServiceKey)
 			if err != nil {
-				b.remarks.Note(l.at, draft.Impossible, "server %s: %v", l.arg(0), err)
+				b.remarks.Note(l.at, draft.Impossible, "server %s: %v%s", l.arg(0), err, o.lostWithServer())
+				orphaned = b.checks(o)
 				continue
 			}
 			s.Servers, addr = append(s.Servers, server), server.Addr
@@ -68,7 +70,16 @@ func (b *backend) addServers(s *draft.Service) (members []member) {
 		noteUnusedOptions(o)
 	}
 	addSources(s, sources)
+	keepChecks(s, orphaned)
 	return members
+}
+
+// keepChecks gives a virtual server the checks of a server that an error has left out, so that it has them
+// once the user adds it. Sources have no checks of their own, so theirs come first.
+func keepChecks(s *draft.Service, checks draft.Fields) {
+	if s.Checks == nil && len(checks) > 0 {
+		s.Checks = checks
+	}
 }
 
 func addSources(s *draft.Service, sources draft.Fields) {

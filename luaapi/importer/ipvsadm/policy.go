@@ -70,6 +70,16 @@ func (c *converter) line(at draft.Position, code string) {
 	}
 	if err != nil {
 		c.remarks.Note(at, draft.Impossible, "%s: %v", code, err)
+		c.addBareService(at, separate(words))
+	}
+}
+
+// addBareService adds the service of a rule that has an error in its options, so that the rules for its servers do
+// not fail too. If that fails as well, the rule's own note has the reason.
+func (c *converter) addBareService(at draft.Position, words []string) {
+	const keyWords = 3 // such as -A -t 10.0.0.1:80
+	if len(words) > keyWords && slices.Contains([]string{"-A", "--add-service"}, words[0]) {
+		_ = c.command(at, "", words[:keyWords])
 	}
 }
 

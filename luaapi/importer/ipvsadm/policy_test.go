@@ -94,3 +94,9 @@ func TestFilesWithoutAPolicy(t *testing.T) {
 		}
 	}
 }
+
+func TestAnErrorInAServiceKeepsItsServers(t *testing.T) {
+	importAll(t, true, []row{
+		{"-A -t 10.0.0.1:80 -p long|-a -t 10.0.0.1:80 -r 192.168.0.1 -m -w 3", `real_server "192.168.0.1:80" { weight = 3 }`},
+	})
+}

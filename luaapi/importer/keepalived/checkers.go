@@ -1,6 +1,7 @@
 package keepalived
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,7 +14,7 @@ import (
 func connections() map[string]rule {
 	return with(timings(0), map[string]rule{
 		"connect_ip": isText, "connect_port": isNumber(1, 65535), "bindto": isText, "bind_if": isText,
-		"fwmark": isNumber(1, 1<<32-1), "bind_port": passedOver("checks use any free source port"),
+		"fwmark": isNumber(1, 1<<32-1), "bind_port": differs("checks use any free source port; review firewall rules that expect this one"),
 	})
 }
 
@@ -81,7 +82,7 @@ func urlRules(entries []*entry) map[string]rule {
 			}
 		}
 	}
-	whole := passedOver("LuaVS searches the whole page")
+	whole := differs("LuaVS searches the whole page, so a match elsewhere counts too")
 	return map[string]rule{
 		"path": isText, "virtualhost": isText,
 		"status_code": func(e *entry) result {
@@ -110,7 +111,7 @@ func urlRules(entries []*entry) map[string]rule {
 			return result{code: "regex " + draft.Quote(text)}
 		},
 		"regex_no_match": func(*entry) result { return result{} }, "regex_options": isRegexOptions,
-		"regex_stack": whole, "regex_min_offset": whole, "regex_max_offset": whole,
+		"regex_stack": passedOver("LuaVS matches without a stack"), "regex_min_offset": whole, "regex_max_offset": whole,
 	}
 }
 
@@ -142,8 +143,8 @@ func has(e *entry, word string) bool {
 // checker writes a checker, or a block in one.
 func (c *converter) checker(e *entry) {
 	kind := e.words[0]
-	if word := needs[kind]; word != "" && !has(e, word) {
-		c.p.Note(e.at, draft.LeftOut, "%s: keepalived ignores it, because it has no %s", kind, word)
+	if word := needs[kind]; word != "" && !has(e, word) && !e.isUndecided() {
+		c.p.Note(e.at, draft.Changed, "%s: keepalived ignores it, because it has no %s", kind, word)
 		return
 	}
 	switch kind {
@@ -198,16 +199,18 @@ func (c *converter) markOptional(checker *entry) {
 // fileCheck writes a FILE_CHECK with the path of the file that it names.
 func (c *converter) fileCheck(e *entry) {
 	own := settled(e.inner, convert(e.inner, map[string]rule{"track_file": isText, "weight": isText}))
-	file := c.files[own["track_file"].value(1)]
+	name := cmp.Or(own["track_file"], &entry{}).value(1)
+	file := c.files[name]
 	if file == nil {
-		c.p.Note(e.at, draft.LeftOut, "FILE_CHECK: keepalived ignores it, because there is no track_file %s", own["track_file"].value(1))
+		c.p.Note(e.at, draft.Changed, "FILE_CHECK: keepalived ignores it, because there is no track_file %s", name)
 		return
 	}
 	settings := settled(file.inner, convert(file.inner, map[string]rule{"file": isText, "weight": isText}))
 	if settings["file"] == nil {
-		c.p.Note(file.at, draft.LeftOut, "%s: keepalived ignores it, because it names no file", file.text)
+		c.p.Note(file.at, draft.Changed, "%s: keepalived ignores it, because it names no file", file.text)
 		return
 	}
+	c.noteInitFile(sectionOf(file), draft.Changed)
 	weight := own["weight"]
 	if weight == nil {
 		weight = settings["weight"]

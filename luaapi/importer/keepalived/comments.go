@@ -64,6 +64,7 @@ var fieldSources = map[string][]string{
 	"id":          {"virtual_router_id"},
 	"addresses":   {"virtual_ipaddress", "virtual_ipaddress_excluded"},
 	"virtual_mac": {"use_vmac"},
+	"garp":        slices.Concat(garpRefreshWords, garpDelayWords, garpCountWords),
 	"peers":       {"unicast_peer", "unicast_src_ip"},
 	"multicast":   {"mcast_dst_ip"},
 	"version":     {"version"},

@@ -61,8 +61,8 @@ func TestNotes(t *testing.T) {
 		name, text, want string
 		level            draft.Level
 	}{
-		{"misspelt", conf("weigth 1"), `weigth 1: unknown keyword (did you mean "weight"?); keepalived ignores it`, draft.LeftOut},
-		{"an equals sign", conf("weight=1"), `weight=1: unknown keyword (did you mean "weight"?); keepalived ignores it`, draft.LeftOut},
+		{"misspelt", conf("weigth 1"), `weigth 1: unknown keyword (did you mean "weight"?); keepalived 2.2 ignores it`, draft.Changed},
+		{"an equals sign", conf("weight=1"), `weight=1: unknown keyword (did you mean "weight"?); keepalived 2.2 ignores it`, draft.Changed},
 		{"a quote", conf("virtualhost \"a"), `virtualhost "a: it has no value; left out`, draft.LeftOut},
 		{
 			"a quorum out of reach", strings.Replace(conf("weight 2"), "protocol", "quorum 2\nhysteresis 1\nprotocol", 1),

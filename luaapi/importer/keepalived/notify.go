@@ -37,7 +37,7 @@ func (c *converter) notifications() {
 		}
 	}
 	global := c.section("global_defs", "")
-	if keepalivedStays := !c.vrrp && len(c.blocks["vrrp_instance"]) > 0; !keepalivedStays {
+	if !c.keepalivedStays() {
 		c.scriptTable("daemon", nil, global.lines, daemonWords)
 	}
 	c.noteFIFOs(global)

@@ -28,10 +28,12 @@ type converter struct {
 	vrrp    bool                // vrrp_instance is imported
 	root    string              // has the files of another machine; empty: they are this machine's
 
+	isPartial  bool // an included file could not be read
 	scripts    scriptSurvey
 	failover   *failover // nil unless vrrp
-	hasFit     bool      // the policy has the function always_fit
-	hasScripts bool      // the policy has required keepalived.scripts
+	sync       syncDaemon
+	hasFit     bool // the policy has the function always_fit
+	hasScripts bool // the policy has required keepalived.scripts
 }
 
 // Import writes a policy for the files of keepalived, which are read one after the other.
@@ -60,6 +62,7 @@ func importLines(p *draft.Policy, files []draft.File, o Options, most int) error
 	c := &converter{p: p, files: map[string]*entry{}, groups: map[string]*entry{}, blocks: map[string][]*entry{}, root: o.Root}
 	c.scripts.isReadable = map[string]bool{}
 	entries := (&treeReader{pieces: r.pieces}).file()
+	c.isPartial = slices.ContainsFunc(entries, (*entry).isUndecided)
 	p.Line(`require "keepalived"`, "")
 	p.Line("", "")
 	c.collect(entries)
@@ -68,11 +71,20 @@ func importLines(p *draft.Policy, files []draft.File, o Options, most int) error
 	if c.vrrp {
 		c.failover = readFailover(entries, c.section("global_defs", ""))
 	}
+	if !c.keepalivedStays() {
+		c.sync = c.readSyncDaemon(entries)
+	}
 	c.file(entries)
+	if !c.vrrp {
+		c.syncDaemon(c.sync)
+	}
 	c.notifications()
 	c.advise(r.notFor)
 	return nil
 }
+
+// keepalivedStays reports whether keepalived goes on running for its vrrp_instance blocks.
+func (c *converter) keepalivedStays() bool { return !c.vrrp && len(c.blocks["vrrp_instance"]) > 0 }
 
 func directories(files []draft.File) (all []string) {
 	for _, file := range files {
@@ -113,17 +125,26 @@ func (c *converter) file(entries []*entry) {
 			c.virtualServer(e)
 		case e.words[0] == "virtual_server_group":
 			c.group(e)
-		case c.vrrp && slices.Contains(vrrpBlocks, e.words[0]):
-			c.vrrpBlock(e)
-			blank = strings.HasSuffix(c.p.Text(), "\n\n")
 		case e.words[0] == "SSL":
 			c.p.Note(e.at, draft.Changed, "SSL: SSL_GET no longer presents a client certificate; to present one, write check = check.https { certificate = ... }")
 		case strings.HasPrefix(e.words[0], "net_namespace"):
 			c.p.Note(e.at, draft.Changed, "%s: run luavs in this namespace: ip netns exec %s luavs run ...", e.text, e.value(1))
 		default:
-			c.others = append(c.others, e.words[0])
-			blank = true // it leaves no gap
+			c.block(e)
+			blank = strings.HasSuffix(c.p.Text(), "\n\n")
 		}
+	}
+}
+
+// block writes a block or setting at the top of the file that is not about virtual servers alone.
+func (c *converter) block(e *entry) {
+	if c.keepalivedStays() {
+		c.others = append(c.others, e.words[0])
+	}
+	if e.words[0] == "global_defs" {
+		c.globalDefs(e)
+	} else if !c.keepalivedStays() {
+		c.otherBlock(e)
 	}
 }
 
@@ -133,12 +154,15 @@ func (c *converter) advise(notFor int) {
 	if notFor > 0 {
 		say("left out %s for other machines; use --id NAME to import the lines of another machine", count(notFor, "line"))
 	}
+	if c.isPartial {
+		say("an included file could not be read, so notes about missing or unused blocks may be wrong: import again when it can")
+	}
 	if len(c.others) > 0 {
 		say("%s: not imported; leave them in keepalived.conf", counted(c.others))
 	}
 	if c.vrrp {
 		say("switch to luavs as docs/migration/keepalived.md says, because stopping keepalived drops clients; keep the field priority as long as any director runs keepalived")
-	} else if len(c.blocks["vrrp_instance"]) > 0 {
+	} else if c.keepalivedStays() {
 		say("keepalived continues to hold the VIPs: switch as \"Move a pair\" in docs/migration/keepalived.md says, and change keepalived.conf only then; " +
 			"to move the VIPs to LuaVS too, which is best for a single director, import with --vrrp")
 	}

@@ -24,6 +24,10 @@ func leftOut(format string, args ...any) result {
 	return result{note: fmt.Sprintf(format, args...) + "; left out"}
 }
 
+func changed(format string, args ...any) result {
+	return result{note: fmt.Sprintf(format, args...), level: draft.Changed}
+}
+
 func impossible(format string, args ...any) result {
 	return result{note: fmt.Sprintf(format, args...), level: draft.Impossible}
 }
@@ -88,6 +92,9 @@ func isSeconds(above float64) rule {
 
 func passedOver(why string) rule { return func(*entry) result { return leftOut("%s", why) } }
 
+// differs is the rule for a keyword whose loss changes something.
+func differs(how string) rule { return func(*entry) result { return changed("%s", how) } }
+
 const maxNumber = 1<<31 - 1
 
 // timings are the words for the timing of checkers, which all blocks have.
@@ -127,7 +134,7 @@ func convert(entries []*entry, rules map[string]rule) map[*entry]result {
 		}
 		rule, ok := rules[e.words[0]]
 		if !ok {
-			rule = passedOver("LuaVS has no equivalent")
+			rule = differs("LuaVS has no equivalent; left out")
 		}
 		made := rule(e)
 		results[e] = made

@@ -1,6 +1,8 @@
 package keepalived
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -9,13 +11,19 @@ import (
 type section struct {
 	lines []*entry
 	used  map[*entry]bool
+	asked map[string]bool // the keywords, whether or not a line has them
 }
 
-func sectionOf(block *entry) section { return section{block.inner, map[*entry]bool{}} }
+func sectionOf(block *entry) section {
+	return section{lines: block.inner, used: map[*entry]bool{}, asked: map[string]bool{}}
+}
+
+// askedFor returns the keywords that were looked up, which are those that a misspelt one may mean.
+func (s section) askedFor() []string { return slices.Sorted(maps.Keys(s.asked)) }
 
 // section returns the lines of the blocks of a kind at the top of the file, with a name unless that is empty.
 func (c *converter) section(kind, name string) section {
-	s := section{used: map[*entry]bool{}}
+	s := sectionOf(&entry{})
 	for _, e := range c.blocks[kind] {
 		if name == "" || e.value(1) == name {
 			s.lines = append(s.lines, e.inner...)
@@ -26,6 +34,7 @@ func (c *converter) section(kind, name string) section {
 
 // all returns the lines that begin with a word, except those of inner blocks.
 func (s section) all(word string) (found []*entry) {
+	s.asked[word] = true
 	for _, e := range s.lines {
 		if e.value(0) == word && e.within == "" {
 			found, s.used[e] = append(found, e), true

@@ -35,6 +35,12 @@ func (e *entry) value(n int) string {
 	return ""
 }
 
+// isUndecided reports whether an entry is or contains a note that needs a decision, such as an include that cannot be
+// read. What seems to be missing from it may then exist.
+func (e *entry) isUndecided() bool {
+	return e.level == draft.Impossible || slices.ContainsFunc(e.inner, (*entry).isUndecided)
+}
+
 // A treeReader builds blocks from pieces as keepalived does.
 type treeReader struct {
 	pieces []piece
@@ -138,40 +144,41 @@ func (t *treeReader) skip(block *entry) (all []*entry) {
 }
 
 // unknown tells about a word that a block does not know. keepalived passes over the word and over its
-// opening brace, so that the closing one ends the block around it. Whatever moves a brace can lose servers, and is
-// more than left out.
+// opening brace, so that the closing one ends the block around it. The word is harmless only if [ignoredWords] says so.
 func (t *treeReader) unknown(g *grammar, head, e *entry) (string, draft.Level) {
 	word := e.words[0]
 	switch {
 	case head == nil:
-		return t.unknownAtTop(g, e)
+		return t.unknownAtTop(g, e), draft.Changed
 	case word == "{":
 		return "{: keepalived ignores this brace, so the matching } closes " + head.text, draft.Changed
 	case word == "virtual_server" || word == "real_server":
 		return fmt.Sprintf("%s: keepalived ignores it, because a } is missing above, which puts it inside %s of line %d", e.text, head.words[0], head.at.Line), draft.Changed
-	case word == "laddr_group_name":
-		return e.text + ": this is a DPVS keyword; keepalived ignores it", draft.LeftOut
 	}
 	name, _, _ := strings.Cut(word, "=")
-	text := e.text + ": unknown keyword" + args.Hint(name, g.all()) + "; keepalived ignores it"
+	made, isListed := ignoredWords[word]
+	if !isListed {
+		made = unknownWord(name, g.all())
+	}
+	text := e.text + ": " + made.note
 	if t.next < len(t.pieces) && t.pieces[t.next].text == "{" {
 		t.next++
 		return text + ", so its } closes " + head.text, draft.Changed
 	}
-	return text, draft.LeftOut
+	return text, made.level
 }
 
 // unknownAtTop is [treeReader.unknown] for a word outside of all blocks.
-func (t *treeReader) unknownAtTop(g *grammar, e *entry) (string, draft.Level) {
+func (t *treeReader) unknownAtTop(g *grammar, e *entry) string {
 	word := e.words[0]
-	text, level := e.text+": unknown keyword"+args.Hint(word, g.all()), draft.LeftOut
+	text := e.text + ": unknown keyword" + args.Hint(word, g.all())
 	if allGrammars.virtualServer.knows(word) || allGrammars.realServer.knows(word) || word == "}" || word == "{" {
-		text, level = e.text+": this is outside any virtual_server, because the braces above do not match", draft.Changed
+		text = e.text + ": this is outside any virtual_server, because the braces above do not match"
 	}
 	if last := t.skipToNextBlock(e.at.Line); last > e.at.Line {
-		return fmt.Sprintf("%s; keepalived ignores it and everything up to line %d", text, last), draft.Changed
+		return fmt.Sprintf("%s; keepalived ignores it and everything up to line %d", text, last)
 	}
-	return text + "; keepalived ignores it", level
+	return text + "; keepalived ignores it"
 }
 
 // skipToNextBlock skips what stands at the top of the file up to a word that belongs there. It returns the last

@@ -85,6 +85,9 @@ func (c *converter) where(e *entry) (text, why string) {
 				return "group " + e.value(2), ""
 			}
 		}
+		if c.isPartial { // the file that could not be read may define it
+			return "group " + e.value(2), ""
+		}
 		return "", "there is no virtual_server_group " + e.value(2)
 	case "fwmark":
 		n, err := strconv.ParseUint(e.value(2), 10, 32)
@@ -115,7 +118,11 @@ func (c *converter) ports(e *entry) (all []string) {
 	case "fwmark":
 		return nil
 	case "group":
-		for _, line := range c.groups[e.value(2)].inner {
+		group := c.groups[e.value(2)]
+		if group == nil { // it is in a file that could not be read
+			return []string{""}
+		}
+		for _, line := range group.inner {
 			if len(line.words) > 0 && line.words[0] != "fwmark" {
 				all = append(all, line.value(1))
 			}
@@ -128,16 +135,19 @@ func (c *converter) ports(e *entry) (all []string) {
 func (c *converter) virtualServer(e *entry) {
 	where, why := c.where(e)
 	servers := realServers(e)
-	if why == "" && !slices.ContainsFunc(slices.Collect(maps.Values(servers)), func(it server) bool { return it.why == "" }) {
+	hasServers := slices.ContainsFunc(slices.Collect(maps.Values(servers)), func(it server) bool { return it.why == "" })
+	if why == "" && !hasServers && !e.isUndecided() {
 		why = "it has no real servers"
 	}
 	if why != "" {
-		c.p.Note(e.at, draft.LeftOut, "%s: keepalived ignores this virtual server, because %s", e.text, why)
+		c.p.Note(e.at, draft.Changed, "%s: keepalived ignores this virtual server, because %s", e.text, why)
 		return
 	}
 	results := convert(e.inner, c.virtualServerRules())
 	v := settled(e.inner, results)
-	c.limitQuorum(v, results, servers)
+	if !e.isUndecided() { // otherwise, servers may be missing from the sum of the weights
+		c.limitQuorum(v, results, servers)
+	}
 	schedulerFlags(e.inner, results)
 	if set := v["ha_suspend"]; set != nil {
 		results[set] = c.suspension(e, results[set])
@@ -152,6 +162,7 @@ func (c *converter) virtualServer(e *entry) {
 	if c.hasAddress(e) {
 		c.complete(e, v, results, isForAllPorts(e))
 	}
+	c.noteInhibited(e, c.scheduling(e, v, results))
 	for _, inner := range e.inner {
 		if inner.isBlock {
 			c.realServer(inner, servers[inner])

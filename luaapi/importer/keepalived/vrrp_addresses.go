@@ -25,6 +25,8 @@ func (in *instance) readAddresses() {
 	advertised := in.list("virtual_ipaddress")
 	if first := slices.Concat(advertised, in.peers); len(first) > 0 {
 		in.is6 = strings.Contains(first[0].value(0), ":")
+	} else if in.has("native_ipv6") {
+		in.notes.Note(in.line("native_ipv6").at, draft.Changed, `native_ipv6: without addresses, vrrp uses IPv4; set multicast = "ff02::12" and version = 3`)
 	}
 	for i, e := range slices.Concat(advertised, in.list("virtual_ipaddress_excluded")) {
 		ip, err := netip.ParseAddr(withoutPrefix(e.value(0)))
@@ -44,6 +46,7 @@ func (in *instance) readAddresses() {
 
 func (in *instance) readAddressOptions(a *virtualAddress) {
 	e := a.line
+	var unsupported []string
 	for i := 1; i < len(e.words); i++ {
 		switch word := e.words[i]; word {
 		case "dev":
@@ -65,9 +68,11 @@ func (in *instance) readAddressOptions(a *virtualAddress) {
 			in.noteRestored(e)
 		case "nodad", "-nodad":
 		default:
-			in.decide(e, "vrrp addresses do not support "+word+"; remove it, or leave the address to keepalived")
-			return
+			unsupported = append(unsupported, word)
 		}
+	}
+	if len(unsupported) > 0 {
+		in.decide(e, "vrrp addresses do not support "+strings.Join(unsupported, " ")+"; remove it, or leave the address to keepalived")
 	}
 }
 

@@ -7,13 +7,6 @@ import (
 	"luavs/luaapi/importer/draft"
 )
 
-// vrrpBlocks are the blocks at the top of the file that move to LuaVS with vrrp_instance.
-var vrrpBlocks = []string{
-	"global_defs", "vrrp_instance", "vrrp_sync_group", "vrrp_script", "vrrp_track_process", "vrrp_track_file", "track_file",
-	"static_ipaddress", "static_routes", "static_rules", "interface_up_down_delays",
-	"track_group", "garp_group", "linkbeat_interfaces", "linkbeat_use_polling", "bfd_instance",
-}
-
 // A failover is what a file says about VRRP. It is read as a whole before anything is written, because
 // its blocks refer to each other.
 type failover struct {
@@ -22,7 +15,6 @@ type failover struct {
 	groups    map[*entry]*syncGroup
 	trackers  map[*entry]*tracker
 	locals    map[string]bool // names that the policy has
-	sync      syncDaemon
 }
 
 // A syncGroup is a vrrp_sync_group.
@@ -62,7 +54,6 @@ func readFailover(entries []*entry, global section) *failover {
 	for _, in := range instances {
 		in.settleTracks()
 	}
-	f.sync = readSyncDaemon(global, instances)
 	return f
 }
 
@@ -72,7 +63,7 @@ func (g *syncGroup) gather(all []*instance) {
 		for _, name := range e.words {
 			i := slices.IndexFunc(all, func(in *instance) bool { return in.name() == name && in.group == nil })
 			if i < 0 {
-				g.notes.Note(e.at, draft.LeftOut, "%s: keepalived ignores it, because there is no such vrrp_instance, or it is in a group already", name)
+				g.notes.Note(e.at, draft.LeftOut, "group %s: keepalived ignores it, because there is no such vrrp_instance, or it is in a group already", name)
 				continue
 			}
 			all[i].group, g.members = g, append(g.members, all[i])
@@ -85,7 +76,7 @@ func (g *syncGroup) sharesWeights() bool {
 	return g.has("sync_group_tracking_weight") || g.has("global_tracking")
 }
 
-// vrrpBlock writes one of [vrrpBlocks].
+// vrrpBlock writes a block at the top of the file that moves to LuaVS with vrrp_instance.
 func (c *converter) vrrpBlock(e *entry) {
 	switch word := e.value(0); word {
 	case "vrrp_instance":
@@ -97,16 +88,10 @@ func (c *converter) vrrpBlock(e *entry) {
 		writeComments(c.p, e.below)
 	case "vrrp_script", "vrrp_track_process", "vrrp_track_file", "track_file":
 		c.declare(c.failover.trackers[e])
-	case "global_defs":
-		c.globalDefs(e)
-	case "static_ipaddress", "static_routes", "static_rules":
-		if slices.ContainsFunc(e.inner, func(line *entry) bool { return len(line.words) > 0 }) {
-			c.p.Note(e.at, draft.Impossible, "%s: keepalived removes these when it stops; first move them to the network configuration of the host", word)
-		}
 	case "interface_up_down_delays":
 		c.p.Note(e.at, draft.Impossible, "%s: LuaVS follows the interfaces of the addresses immediately; for others, set rise and fall in check.interface", word)
 	default:
-		c.p.Note(e.at, draft.LeftOut, "%s: it has no effect by itself; left out", e.text)
+		c.noteUnknown(e, nil)
 	}
 }
 

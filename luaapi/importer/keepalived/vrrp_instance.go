@@ -91,10 +91,10 @@ func (c *converter) instance(in *instance) {
 	f.Text("interface", in.device)
 	f.Number("id", in.id)
 	f = slices.Concat(f, c.addressFields(in), in.transportFields(), in.protocolFields(), in.electionFields())
-	if sync := c.failover.sync; sync.owner == in && sync.isPlain() {
-		f.Text("sync", sync.line.value(1))
+	if c.sync.owner == in && c.sync.isPlain() {
+		f.Text("sync", c.sync.line.value(1))
 	}
-	f = slices.Concat(f, c.routingFields(in), c.trackFields(in), c.fitFields())
+	f = slices.Concat(f, in.garpFields(), c.routingFields(in), c.trackFields(in), c.fitFields())
 
 	c.separate()
 	c.p.Open("vrrp "+draft.Quote(in.name())+" {", in.head.comment)
@@ -107,8 +107,8 @@ func (c *converter) instance(in *instance) {
 	}
 	writeComments(c.p, in.head.below)
 	c.p.Close("")
-	if c.failover.sync.owner == in {
-		c.syncDaemon(c.failover.sync)
+	if c.sync.owner == in {
+		c.syncDaemon(c.sync)
 	}
 }
 

@@ -9,36 +9,65 @@ import (
 
 // A syncDaemon is lvs_sync_daemon, or the older lvs_sync_daemon_interface.
 type syncDaemon struct {
-	line    *entry
-	owner   *instance    // the one that it names, or else the first; nil: there is no daemon
-	id      int          // the sync ID
-	isOwnID bool         // the line sets it
-	options draft.Fields // of ipvs.ensure_daemon
+	line        *entry       // nil: there is no daemon
+	owner       *instance    // the one that it names, or else the first; nil: there is none
+	followsVRRP bool         // keepalived runs only the role that the owner has
+	id          int          // the sync ID
+	isOwnID     bool         // the line sets it
+	options     draft.Fields // of ipvs.ensure_daemon
 }
 
 var syncOptions = map[string]string{"maxlen": "max_len", "port": "port", "ttl": "ttl"}
 
-func readSyncDaemon(global section, all []*instance) (d syncDaemon) {
-	for _, in := range all {
-		if e := in.line("lvs_sync_daemon_interface"); e.value(1) != "" && d.owner == nil {
-			d = syncDaemon{line: e, owner: in, id: in.id}
+// readSyncDaemon returns the daemon that keepalived runs, which is the first in the file.
+func (c *converter) readSyncDaemon(entries []*entry) syncDaemon {
+	var instances []*instance
+	var declared []syncDaemon
+	for _, block := range entries {
+		switch block.value(0) {
+		case "global_defs":
+			for _, e := range sectionOf(block).all("lvs_sync_daemon") {
+				declared = append(declared, syncDaemon{line: e})
+			}
+		case "vrrp_instance":
+			in := c.failover.instances[block]
+			instances = append(instances, in)
+			for _, e := range in.all("lvs_sync_daemon_interface") {
+				// Unlike lvs_sync_daemon, this keyword does not take the router ID for the sync ID.
+				declared = append(declared, syncDaemon{line: e, owner: in, followsVRRP: true})
+			}
 		}
 	}
-	lines := global.all("lvs_sync_daemon")
-	if len(lines) == 0 || lines[0].value(1) == "" {
-		return d
+	declared = slices.DeleteFunc(declared, func(d syncDaemon) bool { return d.line.value(1) == "" })
+	if len(declared) == 0 {
+		return syncDaemon{}
 	}
-	d = syncDaemon{line: lines[0], owner: all[0]}
+	first := declared[0]
+	for _, later := range declared[1:] {
+		c.p.Note(later.line.at, draft.LeftOut, "%s: line %d already sets this, and keepalived uses the first; left out", later.line.text, first.line.at.Line)
+	}
+	if first.owner != nil {
+		return first
+	}
+	return c.globalSyncDaemon(first.line, instances)
+}
+
+// globalSyncDaemon reads a line lvs_sync_daemon.
+func (c *converter) globalSyncDaemon(line *entry, all []*instance) syncDaemon {
+	d := syncDaemon{line: line}
 	name := d.readOptions()
+	if len(all) > 0 {
+		d.owner = all[0]
+	}
 	if name == "" {
 		return d
 	}
 	i := slices.IndexFunc(all, func(in *instance) bool { return in.name() == name })
 	if i < 0 {
-		all[0].notes.Note(d.line.at, draft.LeftOut, "%s: keepalived ignores it, because there is no vrrp_instance %s", d.line.text, name)
+		c.p.Note(line.at, draft.Changed, "%s: keepalived ignores it, because there is no vrrp_instance %s", line.text, name)
 		return syncDaemon{}
 	}
-	d.owner = all[i]
+	d.owner, d.followsVRRP = all[i], true
 	if !d.isOwnID {
 		d.id = d.owner.id
 	}
@@ -81,22 +110,24 @@ func (d *syncDaemon) readOptions() (instance string) {
 
 // isPlain reports whether the field sync can stand for the daemon. It has no options, and uses the id of its vrrp.
 func (d syncDaemon) isPlain() bool {
-	return len(d.options) == 0 && (!d.isOwnID || d.id == d.owner.id)
+	return d.owner != nil && len(d.options) == 0 && d.id == d.owner.id
 }
 
-// syncDaemon writes what the field sync does not say.
+// syncDaemon writes a daemon for which the field sync cannot stand. It keeps the sync ID, because a backup ignores
+// the connections of a master with another one.
 func (c *converter) syncDaemon(d syncDaemon) {
-	if d.isPlain() {
-		if d.id != d.owner.id {
-			c.p.Note(d.line.at, draft.Changed, "%s: the sync ID is %d now; add id %[2]d on the other directors, or their connections are not copied here", d.line.text, d.owner.id)
-		}
+	if d.line == nil || d.isPlain() {
 		return
 	}
 	var f draft.Fields
 	f.Code("role", "role")
 	f.Text("interface", d.line.value(1))
-	f.Number("sync_id", d.id)
+	f.Code("sync_id", d.id)
 	c.separate()
+	if d.followsVRRP {
+		c.p.Note(d.line.at, draft.Changed, "%s: the sync ID stays %d, but both sync daemons now run on each director; "+
+			"leave net.ipv4.vs.backup_only at 0, or the kernel forwards nothing", d.line.text, d.id)
+	}
 	c.p.Line("local function start_sync_daemons()", d.line.comment)
 	c.p.Line(`  for _, role in ipairs { "master", "backup" } do`, "")
 	c.p.Line("    ipvs.ensure_daemon "+append(f, d.options...).String(), "")

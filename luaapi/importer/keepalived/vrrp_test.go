@@ -40,7 +40,7 @@ const (
 
 func TestVRRPCarriesOver(t *testing.T) {
 	web := func(more string) string { return vrrpConf("web", more) }
-	global := func(lines string) string { return "global_defs {;" + lines + ";};" }
+	global := globalConf
 	process := func(lines string) string {
 		return "vrrp_track_process p {;" + lines + ";};" + web("track_process { p }")
 	}
@@ -81,9 +81,20 @@ func TestVRRPCarriesOver(t *testing.T) {
 		{"its own group", global("vrrp_mcast_group4 224.0.0.118") + web("mcast_dst_ip 224.0.0.9"), `multicast = "224.0.0.9"`, ""},
 		{"the checksum", global("vrrp_version 3; v3_checksum_as_v2") + web(""), `checksum = "rfc9568"`, "version"},
 		{"unicast", web("mcast_src_ip 10.0.0.2; unicast_peer { 10.0.0.3 }"), `peers = { "10.0.0.3", "10.0.0.2" }`, ""},
-		{"sync", global("lvs_sync_daemon eth1") + web(""), `sync = "eth1"`, ""},
+		{"sync", global("lvs_sync_daemon eth1") + web(""), `interface = "eth1", sync_id = 0 }`, "sync ="},
 		{"sync of an instance", global("lvs_sync_daemon eth1 inst db") + web("") + vrrpConf("db", ""), `sync = "eth1" } $`, `sync = "eth1" } vrrp`},
-		{"sync in an instance", web("lvs_sync_daemon_interface eth1"), `sync = "eth1"`, ""},
+		{"sync in an instance", web("lvs_sync_daemon_interface eth1"), `interface = "eth1", sync_id = 0 }`, "sync ="},
+		{"the first sync counts", web("lvs_sync_daemon_interface eth1") + global("lvs_sync_daemon eth2 web"), `interface = "eth1", sync_id = 0 }`, "eth2"},
+		{"sync without VRRP", global("lvs_sync_daemon eth1 id 7") + conf(""), `interface = "eth1", sync_id = 7 }`, ""},
+		{"timeouts without VRRP", global("lvs_timeouts tcp 900") + conf(""), "ipvs.timeouts { tcp = 900 }", ""},
+		{"sync stays with keepalived", global("lvs_sync_daemon eth1 id 7") + web("") + conf(""), "virtual_server", "sync"},
+		{"a global refresh", global("vrrp_garp_master_refresh 60") + web(""), `garp = { refresh = "1m" }`, ""},
+		{"its own refresh", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 90"), `garp = { refresh = "1m30s" }`, ""},
+		{"no refresh here", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 0; garp_master_repeat 1"), "prefer", "garp"},
+		{"the shortest refresh", web("garp_master_refresh 60; garp_extra_if all 30"), `garp = { refresh = "30s" }`, ""},
+		{"the longest delay", global("vrrp_garp_lower_prio_delay 20") + web("garp_master_delay 10"), `garp = { delay = "20s" }`, ""},
+		{"the highest count", web("garp_master_repeat 3; garp_master_refresh_repeat 2"), `garp = { count = 3 }`, ""},
+		{"too high a count", web("garp_master_repeat 99"), `garp = { count = 20 }`, ""},
 		{"sync with options", global("lvs_sync_daemon eth1 web 7 port 9") + web(""), `interface = "eth1", sync_id = 7, port = 9 }`, "sync ="},
 		{"timeouts", global("lvs_timeouts tcp 900 udp 30") + web(""), "ipvs.timeouts { tcp = 900, udp = 30 }", ""},
 		{"addresses", web("use_vmac; virtual_ipaddress_excluded { 10.0.1.1/24 dev eth1 label eth1:a }"),

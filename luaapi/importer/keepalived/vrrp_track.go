@@ -42,17 +42,17 @@ func (all trackers) readTracks(s section, notes *draft.Remarks) (tracks []track)
 		for _, e := range s.list(string(kind)) {
 			t := track{trackerName: trackerName{kind, e.value(0)}, line: e}
 			t.tracker = all[t.trackerName]
-			ignored := ""
+			ignored, level := "", draft.Changed
 			switch {
 			case t.tracker == nil && kind != trackInterface:
 				ignored = "nothing above defines it"
 			case len(e.words) > 1 && (e.value(1) != "weight" || e.value(2) == ""):
 				ignored = "only weight and a number may follow the name"
 			case slices.ContainsFunc(tracks, t.isSame):
-				ignored = "it is tracked already"
+				ignored, level = "it is tracked already", draft.LeftOut
 			}
 			if ignored != "" {
-				notes.Note(e.at, draft.LeftOut, "%s: keepalived ignores it, because %s", e.text, ignored)
+				notes.Note(e.at, level, "%s %s: keepalived ignores it, because %s", kind, e.text, ignored)
 				continue
 			}
 			if kind == trackFile {
@@ -116,7 +116,7 @@ func (in *instance) addTrack(t track) {
 // inEffect returns what keepalived makes of a track of the instance itself.
 func (in *instance) inEffect(t track) (_ track, counts bool) {
 	ignore := func(why string) (track, bool) {
-		in.notes.Note(t.line.at, draft.LeftOut, "%s: keepalived ignores it, because %s", t.line.text, why)
+		in.notes.Note(t.line.at, draft.LeftOut, "%s %s: keepalived ignores it, because %s", t.kind, t.line.text, why)
 		return t, false
 	}
 	isOwner, isTied := in.priority == ownerPriority, in.group != nil && !in.group.sharesWeights()
@@ -231,7 +231,7 @@ func (c *converter) trackItem(t track) draft.Fields {
 func (c *converter) trackedFile(t track) string {
 	lines := t.tracker.all("file")
 	if len(lines) == 0 {
-		c.p.Note(t.line.at, draft.LeftOut, "%s: keepalived ignores it, because it names no file", t.line.text)
+		c.p.Note(t.line.at, draft.LeftOut, "%s %s: keepalived ignores it, because it names no file", t.kind, t.line.text)
 		return ""
 	}
 	path := lines[0].value(1)

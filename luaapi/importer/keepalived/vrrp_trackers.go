@@ -75,7 +75,7 @@ func (c *converter) declare(t *tracker) {
 	case kind == trackProcess:
 		check = c.trackedProcess(t)
 	default:
-		c.noteInitFile(t)
+		c.noteInitFile(t.section, draft.Impossible)
 	}
 	c.noteRest(t.head, t.section, trackerWords)
 	writeComments(c.p, t.head.below)
@@ -174,10 +174,10 @@ func commandPattern(command []string, match *entry) string {
 	return pattern + "$"
 }
 
-// noteInitFile asks for a decision if keepalived would write what a missing file does not stand for.
-func (c *converter) noteInitFile(t *tracker) {
-	e := t.line("init_file")
+// noteInitFile reports if keepalived would write what a missing file does not stand for.
+func (c *converter) noteInitFile(file section, level draft.Level) {
+	e := file.line("init_file")
 	if e.text != "" && slices.ContainsFunc(e.words[1:], func(word string) bool { return word != "0" }) {
-		c.p.Note(e.at, draft.Impossible, "%s: LuaVS does not write the file, and a missing one counts as 0; write it before LuaVS starts", e.text)
+		c.p.Note(e.at, level, "%s: LuaVS does not write the file, and a missing one counts as 0; write it before LuaVS starts", e.text)
 	}
 }

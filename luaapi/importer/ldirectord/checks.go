@@ -65,6 +65,11 @@ func (v *virtual) check(t target) (kind string, f draft.Fields) {
 		f.Text("convention", "ldirectord")
 	default:
 		v.reject(line, "expected connect, negotiate, on, off, ping, external, external-perl or a number")
+		if v.protocol() != "none" {
+			return v.negotiate(t)
+		}
+		kind = "tcp" // a mistake in the kind of check must not leave the servers without one
+		f.Number("port", v.checkPort(t))
 	}
 	f.Duration("timeout", v.seconds(v.get("checktimeout", "negotiatetimeout")))
 	return kind, f

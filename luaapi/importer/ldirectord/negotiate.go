@@ -77,6 +77,7 @@ func (v *virtual) login(name string, t target) (kind string, f draft.Fields) {
 	switch kind {
 	case "":
 		v.remarks.Note(v.get("service").at, draft.Impossible, "service = %s: LuaVS has no such check; use check.tcp, or check.exec with a client", name)
+		v.hasError = true
 		return "tcp", nil
 	case "ftp":
 		user, password = cmp.Or(user, "anonymous"), cmp.Or(password, "luavs@")

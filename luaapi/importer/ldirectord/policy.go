@@ -2,7 +2,6 @@ package ldirectord
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -13,13 +12,16 @@ import (
 
 	"luavs/ipvs"
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/importer/internal/example"
+	"luavs/luaapi/importer/internal/zeroweight"
 )
 
 // A converter collects what all virtual servers need.
 type converter struct {
-	resolve draft.Resolver
-	needs   *draft.Needs
-	made    int // real servers so far
+	resolve  draft.Resolver
+	needs    *draft.Needs
+	made     int // real servers so far
+	examples example.Addresses
 }
 
 // A virtual is a virtual server while it is converted.
@@ -37,11 +39,9 @@ func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 		var services []draft.Service
 		for _, s := range sections {
 			v := &virtual{converter: c, section: s}
-			if err := v.readKey(); err != nil {
-				global.reject(s.head, err)
-				continue
-			}
+			v.readKey()
 			services = append(services, v.service())
+			global.hasError = global.hasError || v.hasError
 		}
 		global.noteUnused()
 		p.Remarks(global.remarks)
@@ -56,7 +56,8 @@ func Import(p *draft.Policy, files []draft.File, resolve draft.Resolver) error {
 	return nil
 }
 
-func (v *virtual) readKey() error {
+// readKey always sets a key, so that an error in it does not lose the servers and checks.
+func (v *virtual) readKey() {
 	family := ipvs.INET
 	if v.head.name == "virtual6" {
 		family = ipvs.INET6
@@ -65,20 +66,31 @@ func (v *virtual) readKey() error {
 	if mark, err := strconv.ParseUint(v.head.value, 10, 32); err == nil && mark > 0 {
 		v.key = ipvs.MarkKey(uint32(mark), family)
 		if word != "" && word != "fwm" {
-			return errors.New("a firewall mark needs protocol = fwm")
+			v.reject(v.head, "a firewall mark needs protocol = fwm")
 		}
-		return nil
+		return
 	}
-	addr, err := v.resolve.Address(v.head.value, family, 0, v.head.at, &v.remarks)
-	if err != nil {
-		return err
-	}
+	addr := v.address(family)
 	if word == "" && addr.Port() == 53 {
 		word = "udp"
 	}
 	protocol, err := ipvs.ParseProtocol(cmp.Or(word, "tcp"))
+	if err != nil {
+		v.reject(v.get("protocol"), err)
+		protocol = ipvs.TCP
+	}
 	v.key = ipvs.AddrKey(protocol, addr)
-	return err
+}
+
+// address returns the address of the virtual server, or an example if it has an error.
+func (v *virtual) address(family ipvs.Family) netip.AddrPort {
+	addr, err := v.resolve.Address(v.head.value, family, 0, v.head.at, &v.remarks)
+	if err == nil {
+		return addr
+	}
+	addr = netip.AddrPortFrom(v.examples.Next(family), cmp.Or(addr.Port(), example.Port))
+	v.reject(v.head, fmt.Sprintf("%v; the policy has the example %v in its place", err, addr))
+	return addr
 }
 
 func (v *virtual) service() draft.Service {
@@ -87,11 +99,15 @@ func (v *virtual) service() draft.Service {
 	for _, line := range v.servers {
 		servers, err := v.realServers(line)
 		if err != nil {
+			v.remarks = append(v.remarks, line.comments.Take()...)
 			v.reject(line, err)
+			// The virtual server keeps its check, so that the server has it once the user has added it.
+			port := v.key.Addr.Port()
+			s.Checks = v.checks(target{at: line.at, written: port, port: port})
 		}
 		s.Servers = append(s.Servers, servers...)
 	}
-	s.Fields = v.policy()
+	s.Fields = v.policy(s.Service)
 	v.noteUnused()
 	s.Remarks = v.remarks
 	return s
@@ -128,10 +144,13 @@ func (v *virtual) netmask(s *setting) netip.Addr {
 func (v *virtual) seconds(s *setting) time.Duration { return time.Duration(v.number(s)) * time.Second }
 
 // policy returns the fields that say what happens when servers are down.
-func (v *virtual) policy() (f draft.Fields) {
+func (v *virtual) policy(s ipvs.Service) (f draft.Fields) {
 	var options draft.Fields
 	if v.yes("quiescent") {
 		options.Code("quiescent", true)
+		if difference := zeroweight.Difference(s); difference != "" {
+			v.remarks.Note(v.head.at, draft.Changed, "quiescent: %s", difference)
+		}
 	}
 	if line := v.get("fallback" + strings.TrimPrefix(v.head.name, "virtual")); line.value != "" {
 		if item, err := v.fallback(line); err != nil {

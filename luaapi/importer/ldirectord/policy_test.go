@@ -73,6 +73,9 @@ func TestServicesAndServers(t *testing.T) {
 		{web + "netmask = 255.255.255.0", `scheduler = "wrr", check`},
 		{"virtual6 = [fd00::1]:80| persistent = 60| netmask = 64", "persistence_netmask = 64"},
 		{web + "real = 192.168.0.2:80 masq 0", `"192.168.0.2:80" { weight = 0 }`},
+		{web + "real = 192.168.0.2:80 masq -w 3", `"192.168.0.2:80" { weight = 3 }`},
+		{web + "real = 192.168.0.2:80 masq weight 3 max u:9", `{ weight = 3, upper_threshold = 9 }`},
+		{web + `real = 192.168.0.2:80 masq "a.html", "code 200"`, `"192.168.0.2:80" { check = check.http { path = "/a.html", body_match = "code 200"`},
 		{web + "real = 192.168.0.2:80 ipip 3 l:5 u:9", `{ weight = 3, forward = "tunnel", upper_threshold = 9, lower_threshold = 5 }`},
 		{web + "real = 192.168.0.2:81 gate", `"192.168.0.2:80" { forward = "dr", check = check.http { path = "/", port = 81,`},
 		{web + "real = 192.168.0.2->192.168.0.3:81 masq", `real_server "192.168.0.2:81", real_server "192.168.0.3:81" }`},
@@ -136,4 +139,55 @@ func TestWhatNeedsADecision(t *testing.T) {
 		{`callback = "/bin/a"` + web, "run the program"},
 		{`execute = "other.cf"` + web, "import that file"},
 	})
+}
+
+func TestAnErrorCausesNoSecondLoss(t *testing.T) {
+	const page, check = `| request = "up.html"`, `check.http { path = "/up.html"`
+	importAll(t, true, []row{
+		{"virtual = 10.0.0.1:80| real = 192.168.0.1 masq -w3" + page, check},
+		{"virtual = 10.0.0.1:80| real = web9 masq" + page, check},
+		{"virtual = web9:80| real = 192.168.0.1:80 masq" + page, check},
+		{"virtual = web9:443|virtual = web8:443", `virtual_server "192.0.2.3:443"`},
+		{web + "protocol = tpc" + page, check},
+		{web + "checktype = negociate" + page, check},
+		{"virtual = 10.0.0.1:81| real = 192.168.0.1:81 masq| checktype = tcp", "check = check.tcp"},
+		{"virtual = 7| protocol = tcp| real = 192.168.0.1:80 masq", `real_server "192.168.0.1:80"`},
+		{web + "|scheduler = rr| real = 192.168.0.2:80 masq", `real_server "192.168.0.2:80"`},
+	})
+}
+
+// levelOf returns the level of the last note that begins with a keyword.
+func levelOf(t *testing.T, file, keyword string) (level draft.Level, isNoted bool) {
+	t.Helper()
+	p := &draft.Policy{}
+	if err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve); err != nil {
+		t.Fatal(err)
+	}
+	for _, note := range p.Notes {
+		if strings.HasPrefix(note.Text, keyword+":") {
+			level, isNoted = note.Level, true
+		}
+	}
+	return level, isNoted
+}
+
+func TestWhatAnErrorLeavesUnusedIsNotCalledHarmless(t *testing.T) {
+	for file, want := range map[string]draft.Level{
+		web + "netmask = 255.0.0.0":                    draft.LeftOut,
+		web + "netmask = 255.0.0.0| persistent = long": draft.Changed,
+		web + "netmask = 255.0.0.0| persistant = 60":   draft.Changed,
+		web + "netmask = 255.0.0.0|persistent = 60":    draft.Changed,
+	} {
+		if got, isNoted := levelOf(t, file, "netmask"); !isNoted || got != want {
+			t.Errorf("%s: has a note: %v, of level %d; want %d", file, isNoted, got, want)
+		}
+	}
+}
+
+func TestQuiescentIsReportedWhereLuaVSRemovesTheServer(t *testing.T) {
+	for more, want := range map[string]bool{"": false, "persistent = 60": true, "protocol = udp": true, "scheduler = sh": true} {
+		if _, got := levelOf(t, "quiescent = yes"+web+more, "quiescent"); got != want {
+			t.Errorf("%q: has a note: %v, want %v", more, got, want)
+		}
+	}
 }

@@ -34,6 +34,7 @@ type section struct {
 	last     map[string]*setting
 	servers  []*setting
 	remarks  draft.Remarks
+	hasError bool // a line has an error, which may be why others seem unused
 }
 
 // readSections returns the global settings of a file and its virtual servers.
@@ -54,10 +55,16 @@ func readSections(file draft.File) (global *section, virtuals []*section) {
 			virtuals = append(virtuals, in)
 			continue
 		}
-		if code[0] != ' ' && code[0] != '\t' {
+		if code[0] == ' ' || code[0] == '\t' {
+			in.add(s)
+			continue
+		}
+		global.add(s)
+		// A line that is an error here, most likely for want of indentation, does not end its virtual server.
+		if slices.Contains(strings.Fields(wordsGlobal), s.name) {
 			in = global
 		}
-		in.add(s)
+		in.hasError = in.hasError || global.last[s.name] != s
 	}
 	in.remarks = append(in.remarks, comments...)
 	return global, virtuals
@@ -74,6 +81,7 @@ func (v *section) add(s *setting) {
 	v.remarks = append(v.remarks, s.comments...)
 	if !slices.Contains(known, s.name) {
 		v.remarks.Note(s.at, draft.Impossible, "%s: ldirectord has no such keyword %s%s", s.name, place, args.Hint(s.name, known))
+		v.hasError = true
 		return
 	}
 	if end := strings.LastIndexByte(s.value, '"'); end > 0 && s.value[0] == '"' {
@@ -119,6 +127,7 @@ func (v *section) yes(name string) bool {
 }
 
 func (v *section) reject(s *setting, why any) {
+	v.hasError = true
 	v.remarks.Note(s.at, draft.Impossible, "%s = %s: %v", s.name, s.value, why)
 }
 
@@ -128,7 +137,7 @@ func (v *section) noteUnused() {
 		if s.used {
 			continue
 		}
-		level, why := whyUnused(s)
+		level, why := v.whyUnused(s)
 		if v.last[s.name] != s && s.name != "execute" {
 			level, why = draft.LeftOut, "set again later, and the last value is used"
 		}
@@ -136,7 +145,7 @@ func (v *section) noteUnused() {
 	}
 }
 
-func whyUnused(s *setting) (draft.Level, string) {
+func (v *section) whyUnused(s *setting) (draft.Level, string) {
 	switch s.name {
 	case "emailalert":
 		return draft.Impossible, "no mail will be sent; add notify.mail { to = " + draft.Quote(s.value) + " }"
@@ -154,6 +163,9 @@ func whyUnused(s *setting) (draft.Level, string) {
 		return draft.LeftOut, "LuaVS always reloads a policy that has changed"
 	case "logfile", "supervised":
 		return draft.LeftOut, "LuaVS stays in the foreground and logs to standard error"
+	}
+	if v.hasError {
+		return draft.Changed, "left out, perhaps only because of an error in another line; correct that, and import again"
 	}
 	return draft.LeftOut, "has no effect with the other settings; left out"
 }

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
-	"strconv"
 	"strings"
 
 	"luavs/ipvs"
@@ -16,21 +14,17 @@ import (
 // maxServers bounds the real servers that ranges make.
 const maxServers = 100_000
 
-// realLine has address, method, weight, request, receive, and the lower and upper threshold.
-var realLine = regexp.MustCompile(`^(\S+)\s+(\w+)(?:\s+(\d{1,9}))?(?:\s+"(.*)"[, ]\s*"(.*)")?(?:\s+l:(\d{1,9}))?(?:\s+u:(\d{1,9}))?$`)
-
 // realServers returns the servers of a line "real = ...".
 func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
-	m := realLine.FindStringSubmatch(line.value)
-	if m == nil {
-		return nil, errors.New(`expected ADDRESS[->ADDRESS][:PORT] gate|masq|ipip [WEIGHT] ["REQUEST", "RECEIVE"] [l:N] [u:N]`)
-	}
-	number := func(digits string) int { n, _ := strconv.Atoi(digits); return n } // 0 for none
-	d := ipvs.Destination{Weight: number(cmp.Or(m[3], "1")), LowerThreshold: uint32(number(m[6])), UpperThreshold: uint32(number(m[7]))}
-	if d.Forward, err = forwardMethod(m[2]); err != nil {
+	r, err := parseReal(line.value)
+	if err != nil {
 		return nil, err
 	}
-	hosts, port, err := draft.SplitPort(m[1], 0)
+	if len(r.skipped) > 0 {
+		line.comments.Note(line.at, draft.LeftOut, "real: ldirectord ignores %s in this line; left out", strings.Join(r.skipped, " "))
+	}
+	d := r.Destination
+	hosts, port, err := draft.SplitPort(r.address, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +37,7 @@ func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
 	if port == 0 && d.Forward == ipvs.NAT && d.Addr.Port() != 0 {
 		line.comments.Note(line.at, draft.Changed, "%s has port 0 in the kernel, and port %d in the policy: luavs plan shows this change", hosts, d.Addr.Port())
 	}
-	request, receive := m[4], m[5]
+	request, receive := r.request, r.receive
 	if strings.HasPrefix(request, "/") {
 		line.comments.Note(line.at, draft.LeftOut, "real: ldirectord ignores the request of a server, and what to receive, if it begins with /; left out")
 		request, receive = "", ""

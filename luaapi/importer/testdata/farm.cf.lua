@@ -131,6 +131,9 @@ virtual_server "10.0.3.7:7000" {
 
 -- testdata/farm.cf:54: without a service, ldirectord does not check these servers; check =
 -- check.tcp {} would
+-- testdata/farm.cf:54: quiescent: LuaVS removes such a server instead of keeping it at weight 0,
+-- because persistence would return its clients to it; to keep it, set
+-- net.ipv4.vs.expire_quiescent_template=1
 virtual_server "[fd00:3::1]:9000" {
   scheduler = "wrr",
   persistence = 60,

@@ -49,7 +49,7 @@ func TestImportSaysWhatItCouldNotDo(t *testing.T) {
 		code        int
 	}{
 		{"TCP_CHECK { }", "1 vrrp_instance: not imported; leave them in keepalived.conf", nil, cli.ExitOK},
-		{"weigth 1", "not imported, because they would have no effect (see the comments in the policy): weigth", nil, cli.ExitOK},
+		{"nb_get_retry 1", "not imported, because they would have no effect (see the comments in the policy): nb_get_retry", nil, cli.ExitOK},
 		{"BFD_CHECK {\nname a\n}", "LuaVS does not support BFD", nil, cli.ExitFailed},
 		{"MISC_CHECK {\nmisc_path /bin/true\n}", "--allow-exec=/bin --exec-user root", nil, cli.ExitOK},
 		{"", "--from nginx: expected keepalived", []string{"--from", "nginx"}, cli.ExitUsage},
