@@ -26,11 +26,22 @@ type daemon struct {
 
 // start starts a daemon with the policy and the state of a release.
 func start(t *testing.T, dir, folder string, flags ...string) *daemon {
-	d := &daemon{t: t, socket: filepath.Join(t.TempDir(), "d.sock")}
-	d.cmd = exec.Command(luavs, "run", "--dataplane", "memory", "--state", folder, "--listen", d.socket,
+	return startProgram(t, luavs, dir, folder, flags...)
+}
+
+// daemonCommand returns the command line of a daemon.
+func daemonCommand(program, dir, folder, socket string, flags ...string) *exec.Cmd {
+	cmd := exec.Command(program, "run", "--dataplane", "memory", "--state", folder, "--listen", socket,
 		"--allow-address", "10.0.0.1", "site.lua")
-	d.cmd.Args = append(d.cmd.Args, flags...)
-	d.cmd.Dir = dir // values belong to the path of a policy as it was given
+	cmd.Args = append(cmd.Args, flags...)
+	cmd.Dir = dir // values belong to the path of a policy as it was given
+	return cmd
+}
+
+// startProgram is [start] for the program of any release.
+func startProgram(t *testing.T, program, dir, folder string, flags ...string) *daemon {
+	d := &daemon{t: t, socket: filepath.Join(t.TempDir(), "d.sock")}
+	d.cmd = daemonCommand(program, dir, folder, d.socket, flags...)
 	d.cmd.Stderr = &d.log
 	if err := d.cmd.Start(); err != nil {
 		t.Fatal(err)
