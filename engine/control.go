@@ -115,6 +115,11 @@ func (c *control) ResumeMarks(
 		reason := cmp.Or(r.Where, "it") + " ended " + describeMarks(ended)
 		by := cmp.Or(c.clusterAuthor(), journal.ByPolicy)
 		l.events.journal.Add(l.name, s.subject(srv), journal.Resume, resumeReason(reason, remaining), by)
+		foreign := marks.Set(ended).Without(isOwnedByPolicy)
+		if len(foreign) > 0 {
+			l.log.Info("the policy has ended another owner's drain or maintenance",
+				"service", s.decl.Name, "server", srv.Name(), "ended", describeMarks(foreign), "at", r.Where)
+		}
 		l.markServer(s, srv, remaining)
 		return nil
 	})
@@ -122,6 +127,11 @@ func (c *control) ResumeMarks(
 		return nil, err
 	}
 	return remaining, nil
+}
+
+// isOwnedByPolicy reports whether Lua sets the marks of an owner, which may have a name.
+func isOwnedByPolicy(o model.Owner) bool {
+	return o.Kind() == model.OwnerPolicy || o.Kind() == model.OwnerRemedy
 }
 
 func (c *control) Add(ctx context.Context, key ipvs.ServiceKey, m model.Member) error {

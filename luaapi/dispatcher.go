@@ -190,6 +190,8 @@ func (d *dispatcher) run(ctx context.Context, e model.Event) {
 
 // call runs one handler, and lists it as running work in the meantime.
 func (d *dispatcher) call(ctx context.Context, h *handler, e model.Event) error {
+	subject := subjectOf(e)
+	ctx = work.WithMandate(ctx, work.ForServer(subject.service, subject.server))
 	ctx, item := d.rt.Work.Start(ctx, h.workFor(e))
 	defer item.End()
 

@@ -3,6 +3,7 @@ package luaapi
 import (
 	"context"
 	"net/netip"
+	"slices"
 
 	lua "github.com/yuin/gopher-lua"
 
@@ -21,7 +22,7 @@ import (
 // rotation, true is followed by a message that names them.
 func resumeServer(L *lua.LState, rs *realServer) int {
 	rs.rt.RequireActive(L, "resume")
-	request := readResumption(L)
+	request := readResumption(L, rs)
 
 	var remaining []model.Mark
 	resultCount := rs.change(L, "resume", func(ctx context.Context) (err error) {
@@ -32,23 +33,21 @@ func resumeServer(L *lua.LState, rs *realServer) int {
 		return err
 	})
 
-	holders := describeHolders(remaining)
 	// A caller that names an owner expects that other owners may remain, and needs no warning.
 	if request.Owner == "" {
-		rs.rt.resumeWarnings.report(rs, holders, request.Where)
+		rs.rt.resumeWarnings.report(rs, remaining, request.Where)
 	}
 	if len(remaining) == 0 {
 		return resultCount
 	}
-	L.Push(lua.LString("still kept out by " + holders))
+	L.Push(lua.LString("still kept out by " + describeHolders(remaining)))
 	return resultCount + 1
 }
 
 // readResumption reads the options of rs:resume.
-func readResumption(L *lua.LState) model.Resumption {
-	// A scheduled job runs regardless of what an operator has done in the meantime, so by default it must not end the
-	// operator's drain.
-	request := model.Resumption{OwnOnly: work.IsScheduled(vm.Context(L))}
+func readResumption(L *lua.LState, rs *realServer) model.Resumption {
+	mandate := work.MandateOf(vm.Context(L))
+	request := model.Resumption{OwnOnly: !mandate.Covers(rs.service, rs.dest.Addr)}
 	// A method that is passed directly to pcall or spawn has no calling line.
 	if at := host.Here(L); at.Line > 0 {
 		request.Where = at.String()
@@ -101,8 +100,9 @@ type serverInService struct {
 }
 
 // report warns that a server stays out of rotation after the rs:resume at the position where. It logs nothing if
-// holders is empty, or the same as in the last warning.
-func (w *resumeWarnings) report(rs *realServer, holders, where string) {
+// no marks remain, or the same as in the last warning.
+func (w *resumeWarnings) report(rs *realServer, remaining []model.Mark, where string) {
+	holders := describeHolders(remaining)
 	key := serverInService{service: rs.service, addr: rs.dest.Addr}
 	if holders == "" {
 		delete(w.holders, key)
@@ -117,5 +117,14 @@ func (w *resumeWarnings) report(rs *realServer, holders, where string) {
 	}
 	w.holders[key] = holders
 	rs.rt.Log().Warn("resumed server stays out of rotation",
-		"service", rs.service, "server", rs.dest.Addr, "owners", holders, "at", where)
+		"service", rs.service, "server", rs.dest.Addr, "owners", holders, "at", where, "advice", resumeAdvice(remaining))
+}
+
+// resumeAdvice says how a policy can end the marks that a resume has left.
+func resumeAdvice(remaining []model.Mark) string {
+	isOfWindow := func(m model.Mark) bool { return m.Owner.Kind() == model.OwnerWindow }
+	if slices.ContainsFunc(remaining, isOfWindow) {
+		return "no resume overrides a window; wait for its end, or edit it"
+	}
+	return "to end what others have set too, call rs:resume { all = true }"
 }

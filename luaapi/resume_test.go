@@ -50,7 +50,7 @@ func (l *live) onlyResumeEntry() journal.Entry {
 	return entries[0]
 }
 
-func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
+func TestCodeThatDoesNotReactToAServerLeavesTheMaintenanceOfAnOperator(t *testing.T) {
 	jobs := map[string]string{
 		"every":       `every("1s", function() a:resume() end)`,
 		"cron":        `cron("* * * * * *", function() a:resume() end)`,
@@ -61,6 +61,13 @@ func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
 		"after":       `every("1s", function() after("1s", function() spawn(a.resume, a) end) end)`,
 		"twice":       `every("1s", function() a:drain() a:resume() a:resume() end)`,
 		"a window":    `window { name = "w", cron = "* * * * *", duration = "5s", leave = function() a:resume() end }`,
+
+		"a loop in set-up code": `on("start", function() spawn(function() while true do sleep "1s" a:resume() end end) end)`,
+		"a loop that blocks":    `on("start", function() while true do sleep "1s" a:resume() end end)`,
+		"after that repeats":    `local function again() after("1s", again) a:resume() end after("1s", again)`,
+		"an event of another server": `after("1s", function() web.servers[2]:drain() end)
+			on("drained", function(ev) if ev.server ~= a then a:resume() end end)`,
+		"a job that a handler starts": `on("drained", function() every("1s", function() a:resume() end) end)`,
 	}
 	const warning = `msg="resumed server stays out of rotation" policy=policy.lua service="tcp 10.0.0.1:80" ` +
 		`server=192.168.0.1:80 owners="operator (bad disk)"`
@@ -73,6 +80,7 @@ func TestAJobNeverEndsTheMaintenanceOfAnOperator(t *testing.T) {
 
 				l.expectLua("owners", `return table.concat(a.owners, ", ")`, "operator")
 				l.expectLogged(warning, 1)
+				l.expectLogged("rs:resume { all = true }", 1)
 			})
 		})
 	}
@@ -95,16 +103,31 @@ func TestAHandlerEndsTheDrainOfAnOperator(t *testing.T) {
 				l.advance(5 * time.Second)
 
 				l.expectLua("state", `return a.state`, "up")
+				l.expectLogged(endedForeignMark, 1)
 			})
 		})
 	}
 }
 
+// endedForeignMark is logged when Lua ends a drain or maintenance that it has not set.
+const endedForeignMark = "the policy has ended another owner's drain or maintenance"
+
+func TestEvalEndsTheMaintenanceOfAnOperatorAndTheLogSaysWhose(t *testing.T) {
+	withServerA(t, "", func(l *live) {
+		l.order(maintenanceByAlice)
+
+		l.eval(l.Context(), `a:resume()`)
+
+		l.expectLua("owners", `return #a.owners`, "0")
+		l.expectLogged(`ended="the maintenance by alice (bad disk)" at=eval:1`, 1)
+	})
+}
+
 func TestResumeReturnsWhoStillKeepsTheServerOut(t *testing.T) {
 	tests := []struct{ code, want string }{
-		{`return a:resume()`, "true"},
+		{`return a:resume()`, "true still kept out by operator (bad disk)"},
 		{`a:drain() return a:resume()`, "true still kept out by operator (bad disk)"},
-		{`a:drain { owner = "x" } return a:resume()`, "true still kept out by policy x (drain)"},
+		{`a:drain { owner = "x" } return a:resume()`, "true still kept out by policy x (drain), operator (bad disk)"},
 		{`a:drain { owner = "x" } return a:resume { all = true }`, "true"},
 		{`return a:resume { owner = "x" }`, "true still kept out by operator (bad disk)"},
 		{
@@ -131,6 +154,7 @@ func TestAJobCanAskToEndAllDrainsAndTheHistorySaysWhose(t *testing.T) {
 
 		l.expectLua("state", `return a.state`, "up")
 		entry := l.onlyResumeEntry()
+		l.expectLogged(endedForeignMark, 1)
 		l.expect("resumed by", entry.By, "the policy")
 		l.expect("reason", entry.Reason, "policy.lua:4 ended the maintenance by alice (bad disk)")
 	})

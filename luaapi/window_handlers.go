@@ -78,10 +78,6 @@ func (h *windowHandlers) run(ctx context.Context, field string, handler *lua.LFu
 		return
 	}
 
-	// Normally rs:resume can also end an operator's drain. Code that runs on a schedule must not do so by default,
-	// because it runs regardless of why the operator has drained the server. This flag tells [readResumption] that the
-	// handler is such code.
-	ctx = work.WithScheduled(ctx, true)
 	ctx, item := h.rt.Work.Start(ctx, work.At(model.WorkHandler, h.window.at, h.trigger(field)))
 	defer item.End()
 

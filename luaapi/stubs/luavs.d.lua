@@ -336,7 +336,7 @@ function RealServer:drain(why, options) end
 ---@param options? luavs.DrainOptions
 ---@return boolean?, string?
 function RealServer:maintenance(why, options) end
----Ends the policy's own drain or maintenance; outside a job, if it has none, an operator's. With `owner`, it ends only the
+---Ends the policy's own drain or maintenance; if it has none, a handler of an event about this server ends an operator's. With `owner`, it ends only the
 ---one of that name, and with `all`, what `luavs resume` ends. Returns true and who still keeps the server out, or nil and a reason.
 ---@param options? { owner?: string, all?: boolean }
 ---@return boolean?, string?

@@ -85,8 +85,8 @@ func (s Set) Resumed(r model.Resumption) Set {
 	return s.ResumedByPolicy()
 }
 
-// ResumedByPolicy returns what a bare rs:resume() leaves outside a job. It ends the policy's own marks. Released
-// policies also use it to end those of others, so if there are none it acts as luavs resume, except on named owners.
+// ResumedByPolicy returns what a bare rs:resume() leaves in luavs eval, or in a handler of an event about that server.
+// It ends the policy's own marks. If there are none, it acts as luavs resume, except on named owners.
 func (s Set) ResumedByPolicy() Set { return s.withoutFirstOf(isPolicy, isUnnamedCommand, isSource) }
 
 // withoutFirstOf ends the marks of the first group of owners that has any.

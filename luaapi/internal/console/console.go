@@ -54,6 +54,7 @@ func (c *Console) Eval(ctx context.Context, code, by string, print func(line str
 	}
 	out := newOutput()
 	ctx = surplus.WithPrint(vm.WithPrint(ctx, out.add), out.add)
+	ctx = work.WithMandate(ctx, work.ForAllServers())
 	ctx, item := c.env.Work.Start(ctx, model.Work{Kind: model.WorkEval, Name: chunkName, About: "by " + by})
 	defer item.End()
 	go func() {

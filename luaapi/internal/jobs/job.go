@@ -45,7 +45,8 @@ type Job struct {
 	canceled  atomic.Bool
 	stop      func() // removes it from the engine; nil if it was declared while the policy loaded
 
-	isScheduled bool // see [work.WithScheduled]
+	// mandate is that of the caller of after. Repeating jobs have none, whoever has started them.
+	mandate work.Mandate
 
 	listedAs model.Work // each of its runs
 	pending  *work.Item // only for after, until it runs
@@ -94,7 +95,7 @@ func (s *Scheduler) After(L *lua.LState) int {
 	}
 	at := host.Here(L)
 	j := &Job{name: fmt.Sprintf("after %v at %s", pause, at), schedule: &settings.Delay{Pause: pause}, listedAs: work.At(model.WorkAfter, at, "")}
-	j.isScheduled = work.IsScheduled(vm.Context(L))
+	j.mandate = work.MandateOf(vm.Context(L))
 	s.add(L, "after", j, f, s.runner(j, f))
 	L.Push(s.class.Object(L, j))
 	return 1
@@ -117,7 +118,6 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 	j.scheduler = s
 	s.env.VM.Hold(j, f)
 	if j.tracking != nil {
-		j.isScheduled = true
 		j.freeNames = s.reserveNames(j.tracking)
 		j.listedAs = model.Work{Kind: model.WorkJob, Name: j.tracking.Name}
 	}
@@ -191,7 +191,7 @@ func (s *Scheduler) run(ctx context.Context, j *Job, f *lua.LFunction) error {
 		ctx, cancel = context.WithTimeoutCause(ctx, j.timeout, fmt.Errorf("%w after %v", model.ErrJobTimeout, j.timeout))
 		defer cancel()
 	}
-	ctx = work.WithScheduled(ctx, j.isScheduled)
+	ctx = work.WithMandate(ctx, j.mandate)
 	ctx, item := s.env.Work.Start(ctx, j.listedAs)
 	err := s.env.VM.Do(ctx, func(L *lua.LState) error {
 		if _, once := j.schedule.(*settings.Delay); once {

@@ -102,7 +102,7 @@ func (ts *Tasks) Spawn(L *lua.LState) int {
 		listedAs = new(work.At(model.WorkTask, host.Here(L), ""))
 	}
 	parent := vm.Context(L)
-	ctx := work.WithScheduled(calltime.Detached(parent), work.IsScheduled(parent))
+	ctx := work.WithMandate(calltime.Detached(parent), work.MandateOf(parent))
 	return ts.SpawnIn(ctx, L, listedAs, func(error) {})
 }
 
