@@ -98,6 +98,23 @@ func (l *lone) expectDaemons(want ...ipvs.Role) {
 	}
 }
 
+func TestSyncDaemonsUseTheRouterIDUnlessTheSpecHasASyncID(t *testing.T) {
+	tests := []struct {
+		spec Spec
+		want int
+	}{
+		{Spec{ID: 7}, 7},
+		{Spec{ID: 7, SyncID: 9, HasSyncID: true}, 9},
+		{Spec{ID: 7, SyncID: 0, HasSyncID: true}, 0},
+	}
+	for _, tt := range tests {
+		got := newSyncWish(tt.spec, links{}).daemon.SyncID
+		if got != tt.want {
+			t.Errorf("%+v: got the sync ID %d, want %d", tt.spec, got, tt.want)
+		}
+	}
+}
+
 func TestSyncDaemonsFollowTheSpecAndBackupOnly(t *testing.T) {
 	withLoneDirector(t, func(l *lone) {
 		spec := l.spec("web", 7)

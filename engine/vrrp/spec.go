@@ -52,6 +52,10 @@ type Spec struct {
 	Prefer    Preference
 	Sync      string // the interface of the sync daemons; empty: none
 
+	// SyncID is the ID of the sync daemons if HasSyncID is set, since zero is a valid ID. Otherwise they use ID.
+	SyncID    uint8
+	HasSyncID bool
+
 	Group      string     // specs with the same one move together; empty: none
 	Multicast  netip.Addr // zero: the group of the RFC
 	Checksum   Checksum

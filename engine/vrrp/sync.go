@@ -32,7 +32,11 @@ type binding struct {
 
 func newSyncWish(s Spec, all links) syncWish {
 	l := all.get(s.Sync)
-	w := syncWish{ipvs.Daemon{Interface: s.Sync, SyncID: int(s.ID)}, all.trouble(s.Sync), binding{index: l.index, mtu: l.mtu}}
+	id := s.ID
+	if s.HasSyncID {
+		id = s.SyncID
+	}
+	w := syncWish{ipvs.Daemon{Interface: s.Sync, SyncID: int(id)}, all.trouble(s.Sync), binding{index: l.index, mtu: l.mtu}}
 	if first := slices.IndexFunc(l.addrs, func(a assigned) bool { return a.prefix.Addr().Is4() }); first >= 0 {
 		w.binding.source = l.addrs[first].prefix.Addr()
 	}

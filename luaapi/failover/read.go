@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -39,6 +40,7 @@ func ReadVRRP(name string, f *args.Fields, allow host.Permissions) vrrp.Spec {
 		Group: f.String("group", ""), VirtualMAC: f.Bool("virtual_mac", false), Checksum: readChecksum(f),
 	}
 	s.Lifetime = readLifetime(f, max(defaultLifetime, 5*s.Every), max(minLifetime, 5*s.Every))
+	readSyncID(f, &s)
 	s.Addresses = readAddresses(f, s.Interface, allow)
 	s.Peers = readPeers(f, s.Addresses)
 	s.Prefer = readPreference(f, s.Peers)
@@ -160,4 +162,13 @@ func readPreference(f *args.Fields, peers []netip.Addr) (p vrrp.Preference) {
 		f.Mistake("prefer", "%v is not in peers", p.Director)
 	}
 	return p
+}
+
+// readSyncID reads the field sync_id, which a director needs beside a peer whose sync ID is not its router ID.
+func readSyncID(f *args.Fields, s *vrrp.Spec) {
+	s.HasSyncID = f.Has("sync_id")
+	s.SyncID = uint8(f.Int("sync_id", 0, 0, math.MaxUint8))
+	if s.HasSyncID && s.Sync == "" {
+		f.Mistake("sync_id", "it has no effect without sync; add sync = INTERFACE")
+	}
 }

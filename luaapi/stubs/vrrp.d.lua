@@ -56,6 +56,7 @@ local VIP = {}
 ---@field every? luavs.duration between adverts
 ---@field prefer? string|boolean|{ [1]: string|boolean, after?: luavs.duration } the director that takes the addresses back
 ---@field sync? string the interface on which the kernels copy connections
+---@field sync_id? integer the ID of the sync daemons, 0 to 255; by default `id`
 ---@field priority? integer only beside keepalived
 ---@field strict_track? boolean true: no addresses while a tracked check without a weight is down, even on the last director
 ---@field track_link? boolean false: the director stays eligible while interface is down

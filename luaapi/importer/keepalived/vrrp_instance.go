@@ -91,10 +91,7 @@ func (c *converter) instance(in *instance) {
 	f.Text("interface", in.device)
 	f.Number("id", in.id)
 	f = slices.Concat(f, c.addressFields(in), in.transportFields(), in.protocolFields(), in.electionFields())
-	if c.sync.owner == in && c.sync.isPlain() {
-		f.Text("sync", c.sync.line.value(1))
-	}
-	f = slices.Concat(f, in.garpFields(), c.routingFields(in), c.trackFields(in), c.fitFields())
+	f = slices.Concat(f, c.sync.fieldsOf(in), in.garpFields(), c.routingFields(in), c.trackFields(in), c.fitFields())
 
 	c.separate()
 	c.p.Open("vrrp "+draft.Quote(in.name())+" {", in.head.comment)

@@ -108,13 +108,26 @@ func (d *syncDaemon) readOptions() (instance string) {
 	return instance
 }
 
-// isPlain reports whether the field sync can stand for the daemon. It has no options, and uses the id of its vrrp.
+// isPlain reports whether the field sync can stand for the daemon. That field belongs to a vrrp, and has no options.
 func (d syncDaemon) isPlain() bool {
-	return d.owner != nil && len(d.options) == 0 && d.id == d.owner.id
+	return d.owner != nil && len(d.options) == 0
 }
 
-// syncDaemon writes a daemon for which the field sync cannot stand. It keeps the sync ID, because a backup ignores
-// the connections of a master with another one.
+// fieldsOf returns the fields that the daemon adds to an instance. They keep the sync ID, because a backup ignores the
+// connections of a master with another one.
+func (d syncDaemon) fieldsOf(in *instance) draft.Fields {
+	if d.owner != in || !d.isPlain() {
+		return nil
+	}
+	var f draft.Fields
+	f.Text("sync", d.line.value(1))
+	if d.id != in.id {
+		f.Code("sync_id", d.id)
+	}
+	return f
+}
+
+// syncDaemon writes a daemon for which the field sync cannot stand.
 func (c *converter) syncDaemon(d syncDaemon) {
 	if d.line == nil || d.isPlain() {
 		return
