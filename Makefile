@@ -215,8 +215,8 @@ kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)
 	@$(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(filter-out $(E2E),$(call packages,$(call tagged,kernel)))
 	@LUAVS_KERNELS=$$(nproc) $(KERNEL_TEST) -run Kernel -skip '$(SKIP)' $(E2E)
 
-lua51: ## 40,000 random programs here and in lua5.1, which must do the same (unit: 2,000)
-	go test -count=1 -timeout 30m -run TestRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
+lua51: ## 40,000 random programs here and in lua5.1, which must do the same (make test-all: 2,000)
+	LUAVS_TEST_EXTENDED=1 go test -count=1 -timeout 30m -run MoreRandomProgramsDoWhatLua51Does ./luaapi/syntax -programs 40000
 
 editor: ## what editors show and mark in policies (needs lua-language-server in PATH, which Debian does not have)
 	go test -count=1 -tags editor -run Editor $(E2E)

@@ -23,10 +23,11 @@ import (
 // closedPort is an address at which nothing listens.
 const closedPort = "127.0.0.1:1"
 
-// loadCheck loads a policy in which the server at addr has the given check, and returns that check.
+// loadCheck loads a policy in which the server at addr has the given check, and returns that check. The seed
+// gives its requests the same nonces as in a recording.
 func loadCheck(t *testing.T, addr, check string) engine.Check {
 	t.Helper()
-	src := fmt.Sprintf(`virtual_server "10.0.0.1:80" { check = %s, real_server %q }`, check, addr)
+	src := fmt.Sprintf(`math.randomseed(1) virtual_server "10.0.0.1:80" { check = %s, real_server %q }`, check, addr)
 	config := load(t, "policy.lua", src, Options{}).Config()
 	return config.Services[0].Servers[0].Checks[0]
 }

@@ -1,11 +1,15 @@
 package luaapi
 
 import (
+	"io"
+	"net"
+	"net/netip"
 	"strings"
 	"testing"
 
 	"luavs/checks"
 	"luavs/checks/servertest"
+	"luavs/luaapi/internal/recorded"
 	"luavs/luaapi/scripttest"
 )
 
@@ -25,12 +29,19 @@ const (
 	ldapLogin   = ldapAccount + `, password = "s3cret"`
 )
 
-// startSlapd starts an LDAP server that logs each operation. The directives precede slapdConfig, and may refer to the
-// files DIR/cert.pem and DIR/key.pem.
-func startSlapd(t *testing.T, directives string) *servertest.Server {
-	t.Helper()
-	server := servertest.New(t, servertest.Nobody)
+// slapd returns an LDAP server. The directives precede slapdConfig, and may refer to the files DIR/cert.pem and
+// DIR/key.pem.
+func slapd(t *testing.T, recording, directives string) recorded.Server {
 	cert, key := scripttest.Certificate(t)
+	start := func(t *testing.T) netip.AddrPort { return startSlapd(t, cert, key, directives).Addr }
+	return recorded.Server{Name: recording, Start: start, Cert: cert, Key: key}
+}
+
+// startSlapd starts an LDAP server that logs each operation.
+func startSlapd(t *testing.T, cert, key, directives string) *servertest.Server {
+	t.Helper()
+	servertest.Installed(t, "slapd")
+	server := servertest.New(t, servertest.Nobody)
 	server.Mkdir("db")
 	server.Write("cert.pem", cert)
 	server.Write("key.pem", key)
@@ -41,17 +52,47 @@ func startSlapd(t *testing.T, directives string) *servertest.Server {
 	return server
 }
 
+// Without an unbind, the server would log a lost connection for each check.
+func TestLDAPCheckUnbinds(t *testing.T) {
+	t.Parallel()
+	const (
+		bindSucceeded = "\x30\x0c\x02\x01\x01\x61\x07\x0a\x01\x00\x04\x00\x04\x00"
+		unbind        = "\x30\x05\x02\x01\x02\x42\x00"
+	)
+	requests := make(chan []byte, 1)
+	addr := scripttest.Listener(t, func(conn net.Conn) {
+		io.WriteString(conn, bindSucceeded)
+		all, _ := io.ReadAll(conn)
+		requests <- all
+	})
+
+	expectResult(t, addr, `check.ldap {}`, "pass")
+
+	if got := awaitValue(t, "the requests", requests); !strings.HasSuffix(string(got), unbind) {
+		t.Errorf("got the requests %q, want them to end with %q", got, unbind)
+	}
+}
+
+func TestExtendedSlapdUnderstandsTheUnbind(t *testing.T) {
+	servertest.Extended(t)
+	t.Parallel()
+	server := startSlapd(t, "", "", "")
+
+	expectResult(t, server.Addr.String(), `check.ldap {}`, "pass")
+
+	awaitOutput(t, server, "UNBIND", 1)
+}
+
 func TestLDAPCheckOfAServerWithoutTLS(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "slapd")
-	server := startSlapd(t, "")
-	addr := server.Addr.String()
+	slapd(t, "slapd", "").Test(t, testLDAPWithoutTLS)
+}
 
-	// This subtest comes first, so that no other check can have sent the unbind.
-	t.Run("an anonymous check passes and unbinds", func(t *testing.T) {
+func testLDAPWithoutTLS(t *testing.T, server netip.AddrPort) {
+	addr := server.String()
+
+	t.Run("an anonymous check passes", func(t *testing.T) {
 		expectResult(t, addr, `check.ldap {}`, "pass")
-
-		awaitOutput(t, server, "UNBIND", 1)
 	})
 	t.Run("only a valid account passes", func(t *testing.T) {
 		// The length of this name does not fit in one byte of the request.
@@ -91,32 +132,33 @@ func TestLDAPCheckOfAServerWithoutTLS(t *testing.T) {
 
 func TestLDAPCheckLogsInOnlyOverStartTLSIfTheServerRequiresIt(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "slapd")
-	server := startSlapd(t, `TLSCertificateFile DIR/cert.pem
+	const directives = `TLSCertificateFile DIR/cert.pem
 TLSCertificateKeyFile DIR/key.pem
 security tls=1
-`)
+`
 	const confidentialityRequired = "fail status: result code 13"
 
-	expectResults(t, server.Addr.String(), []checkCase{
-		{`check.ldap {}`, "pass"},
-		{`check.ldap { ` + ldapLogin + ` }`, confidentialityRequired},
-		{`check.ldap { ` + ldapLogin + `, tls = "starttls", verify = false }`, "pass"},
-		{`check.ldap { ` + ldapLogin + `, tls = "starttls" }`, "fail tls: certificate: "},
+	slapd(t, "slapd-tls", directives).Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), []checkCase{
+			{`check.ldap {}`, "pass"},
+			{`check.ldap { ` + ldapLogin + ` }`, confidentialityRequired},
+			{`check.ldap { ` + ldapLogin + `, tls = "starttls", verify = false }`, "pass"},
+			{`check.ldap { ` + ldapLogin + `, tls = "starttls" }`, "fail tls: certificate: "},
+		})
 	})
 }
 
 // Many directories reject anonymous binds. The rejection still shows that the server works.
 func TestLDAPCheckWithoutAnAccountPassesIfAnonymousBindsAreRejected(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "slapd")
-	server := startSlapd(t, "disallow bind_anon\n")
 	const unwillingToPerform = "fail status: result code 53"
 
-	expectResults(t, server.Addr.String(), []checkCase{
-		{`check.ldap {}`, "pass"},
-		{`check.ldap { ` + ldapLogin + ` }`, "pass"},
-		{`check.ldap { ` + ldapAccount + ` }`, unwillingToPerform},
+	slapd(t, "slapd-no-anonymous", "disallow bind_anon\n").Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), []checkCase{
+			{`check.ldap {}`, "pass"},
+			{`check.ldap { ` + ldapLogin + ` }`, "pass"},
+			{`check.ldap { ` + ldapAccount + ` }`, unwillingToPerform},
+		})
 	})
 }
 

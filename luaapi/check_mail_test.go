@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"luavs/checks/servertest"
+	"luavs/luaapi/internal/recorded"
 	"luavs/luaapi/scripttest"
 )
 
@@ -70,7 +71,9 @@ service stats {
 
 // startDovecot starts a mail server with extraConfig appended to its configuration. The address of the returned server
 // is the one for IMAP.
-func startDovecot(t *testing.T, cert, key, extraConfig string) (server *servertest.Server, pop3Addr string) {
+func startDovecot(t *testing.T, cert, key, extraConfig string) (server *servertest.Server, pop3Addr netip.AddrPort) {
+	servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d")
+	servertest.AsRoot(t)
 	server = servertest.New(t, servertest.Nobody)
 	pop3 := servertest.Port(t)
 	server.Write("cert.pem", cert)
@@ -80,7 +83,7 @@ func startDovecot(t *testing.T, cert, key, extraConfig string) (server *serverte
 
 	const command = "/usr/sbin/dovecot -F -c DIR/dovecot.conf"
 	server.Start("dovecot-imapd dovecot-pop3d", command, passes(t, server, `check.imap {}`))
-	return server, pop3.String()
+	return server, pop3
 }
 
 const eximConfig = `primary_hostname = mail.example.org
@@ -92,8 +95,16 @@ keep_environment =
 helo_accept_junk_hosts =
 `
 
+// exim returns the server of startExim.
+func exim(recording, cert, key string) recorded.Server {
+	start := func(t *testing.T) netip.AddrPort { return startExim(t, cert, key) }
+	return recorded.Server{Name: recording, Start: start, Cert: cert, Key: key}
+}
+
 // startExim starts an SMTP server that offers STARTTLS, and returns its address.
 func startExim(t *testing.T, cert, key string) netip.AddrPort {
+	servertest.Installed(t, "exim4-daemon-light")
+	servertest.AsRoot(t)
 	// Exim accepts another configuration file only from root. It then switches to the user Debian-exim, which needs
 	// access to the files.
 	server := servertest.New(t, servertest.Root)
@@ -116,57 +127,74 @@ func verifiedStartTLS(cert string) string {
 	return fmt.Sprintf(`tls = "starttls", server_name = "mail.example.org", roots = [[%s]]`, cert)
 }
 
-func TestIMAPAndPOP3Checks(t *testing.T) {
-	t.Parallel()
-	servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d")
-	servertest.AsRoot(t)
-	cert, key := scripttest.Certificate(t)
-	server, pop3Addr := startDovecot(t, cert, key, "")
-
-	for check, addr := range map[string]string{"check.imap": server.Addr.String(), "check.pop3": pop3Addr} {
-		t.Run(check, func(t *testing.T) {
-			expectResults(t, addr, []checkCase{
-				{check + ` {}`, "pass"},
-				{check + ` { user = "health", password = "s3cret" }`, "pass"},
-				{check + ` { user = "health", password = "s3cret", ` + verifiedStartTLS(cert) + ` }`, "pass"},
-				{check + ` { user = "health", password = "wrong" }`, "fail status: "},
-				{check + ` { tls = "starttls" }`, "fail tls: certificate: "},
-				{check + ` { tls = "starttls", verify = false }`, "pass"},
-				{check + ` { tls = "implicit" }`, "fail tls: "},
-				{`check.nntp {}`, "fail protocol: "},
-			})
-		})
+// mailboxCases returns what check.imap and check.pop3 have in common.
+func mailboxCases(check, cert string) []checkCase {
+	return []checkCase{
+		{check + ` {}`, "pass"},
+		{check + ` { user = "health", password = "s3cret" }`, "pass"},
+		{check + ` { user = "health", password = "s3cret", ` + verifiedStartTLS(cert) + ` }`, "pass"},
+		{check + ` { user = "health", password = "wrong" }`, "fail status: "},
+		{check + ` { tls = "starttls" }`, "fail tls: certificate: "},
+		{check + ` { tls = "starttls", verify = false }`, "pass"},
+		{check + ` { tls = "implicit" }`, "fail tls: "},
+		{`check.nntp {}`, "fail protocol: "},
 	}
+}
 
-	t.Run("an unreadable mailbox", func(t *testing.T) {
+func TestIMAPCheck(t *testing.T) {
+	t.Parallel()
+	cert, key := scripttest.Certificate(t)
+	start := func(t *testing.T) netip.AddrPort {
+		server, _ := startDovecot(t, cert, key, "")
+		return server.Addr
+	}
+	dovecot := recorded.Server{Name: "dovecot-imap", Start: start, Cert: cert, Key: key}
+
+	dovecot.Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), mailboxCases("check.imap", cert))
+	})
+}
+
+func TestPOP3Check(t *testing.T) {
+	t.Parallel()
+	cert, key := scripttest.Certificate(t)
+	start := func(t *testing.T) netip.AddrPort {
+		server, pop3 := startDovecot(t, cert, key, "")
+		server.Mkdir("mail")
 		server.Mkdir("mail/broken")
 		if err := os.Chmod(server.Path("mail/broken"), 0); err != nil {
 			t.Fatal(err)
 		}
+		return pop3
+	}
+	dovecot := recorded.Server{Name: "dovecot-pop3", Start: start, Cert: cert, Key: key}
 
-		expectResult(t, pop3Addr, `check.pop3 { user = "broken", password = "s3cret" }`, "fail status: mailbox: -ERR")
+	dovecot.Test(t, func(t *testing.T, server netip.AddrPort) {
+		const unreadableMailbox = `check.pop3 { user = "broken", password = "s3cret" }`
+
+		expectResults(t, server.String(), mailboxCases("check.pop3", cert))
+		expectResult(t, server.String(), unreadableMailbox, "fail status: mailbox: -ERR")
 	})
 }
 
 func TestSMTPCheck(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "exim4-daemon-light")
-	servertest.AsRoot(t)
 	cert, key := scripttest.Certificate(t)
-	addr := startExim(t, cert, key)
 
-	expectResults(t, addr.String(), []checkCase{
-		{`check.smtp {}`, "pass"},
-		{`check.smtp { esmtp = false }`, "pass"},
-		{`check.smtp { helo = "lb.example.org", ` + verifiedStartTLS(cert) + ` }`, "pass"},
-		{`check.smtp { tls = "starttls" }`, "fail tls: certificate: "},
-		{`check.smtp { tls = "implicit" }`, "fail tls: TLS handshake: "},
-		{`check.smtp { helo = "junk_!" }`, "fail status: EHLO junk_!: 501"},
-		{`check.smtp { helo = "junk_!", esmtp = false }`, "fail status: HELO junk_!: 501"},
+	exim("exim", cert, key).Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), []checkCase{
+			{`check.smtp {}`, "pass"},
+			{`check.smtp { esmtp = false }`, "pass"},
+			{`check.smtp { helo = "lb.example.org", ` + verifiedStartTLS(cert) + ` }`, "pass"},
+			{`check.smtp { tls = "starttls" }`, "fail tls: certificate: "},
+			{`check.smtp { tls = "implicit" }`, "fail tls: TLS handshake: "},
+			{`check.smtp { helo = "junk_!" }`, "fail status: EHLO junk_!: 501"},
+			{`check.smtp { helo = "junk_!", esmtp = false }`, "fail status: HELO junk_!: 501"},
 
-		// The checks for other protocols must not accept this server.
-		{`check.nntp {}`, "fail status: greeting: 220 "},
-		{`check.pop3 {}`, "fail protocol: "},
+			// The checks for other protocols must not accept this server.
+			{`check.nntp {}`, "fail status: greeting: 220 "},
+			{`check.pop3 {}`, "fail protocol: "},
+		})
 	})
 }
 

@@ -93,10 +93,9 @@ func TestNginxReadsTheAddressesInTheProxyHeader(t *testing.T) {
 }
 
 // An IMAP server speaks first, so these checks must send the header before they wait for the greeting.
-func TestDovecotAcceptsTheProxyHeader(t *testing.T) {
+func TestExtendedDovecotAcceptsTheProxyHeader(t *testing.T) {
+	servertest.Extended(t)
 	t.Parallel()
-	servertest.Installed(t, "dovecot-imapd", "dovecot-pop3d")
-	servertest.AsRoot(t)
 	const proxiedListener = `
 haproxy_trusted_networks = 127.0.0.1
 service imap-login {

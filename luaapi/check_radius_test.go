@@ -2,15 +2,27 @@ package luaapi
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
 	"luavs/checks/servertest"
+	"luavs/luaapi/internal/recorded"
 )
+
+// startFreeRADIUS starts a server with radiusConfig, and returns its two addresses.
+func startFreeRADIUS(t *testing.T) (authentication, accounting netip.AddrPort) {
+	servertest.Installed(t, "freeradius")
+	server := servertest.New(t, servertest.Nobody)
+	accounting = servertest.Port(t)
+	server.Write("radiusd.conf", strings.ReplaceAll(radiusConfig, "ACCOUNTING", fmt.Sprint(accounting.Port())))
+	const command = "/usr/sbin/freeradius -f -l stdout -d DIR -n radiusd"
+	server.Start("freeradius", command, passes(t, server, `check.radius { secret = "testing123" }`))
+	return server.Addr, accounting
+}
 
 func TestRADIUSCheck(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "freeradius")
 	const (
 		secret = `secret = "testing123"`
 		login  = `user = "health", password = "s3cret"`
@@ -23,14 +35,17 @@ func TestRADIUSCheck(t *testing.T) {
 
 		rejected = "fail status: Access-Reject"
 	)
-	server := servertest.New(t, servertest.Nobody)
-	accounting := servertest.Port(t)
-	server.Write("radiusd.conf", strings.ReplaceAll(radiusConfig, "ACCOUNTING", fmt.Sprint(accounting.Port())))
-	const command = "/usr/sbin/freeradius -f -l stdout -d DIR -n radiusd"
-	server.Start("freeradius", command, passes(t, server, `check.radius { `+secret+` }`))
+	authentication := recorded.Server{Name: "freeradius", Port: 9812, Start: func(t *testing.T) netip.AddrPort {
+		addr, _ := startFreeRADIUS(t)
+		return addr
+	}}
+	accounting := recorded.Server{Name: "freeradius-accounting", Port: 9813, Start: func(t *testing.T) netip.AddrPort {
+		_, addr := startFreeRADIUS(t)
+		return addr
+	}}
 
-	t.Run("the authentication port", func(t *testing.T) {
-		expectResults(t, server.Addr.String(), []checkCase{
+	authentication.Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), []checkCase{
 			{`check.radius { ` + secret + `, ` + login + ` }`, "pass"},
 			{`check.radius { ` + secret + `, ` + login + `, nas_identifier = "lb1" }`, rejected},
 			{`check.radius { ` + secret + `, user = "long", ` + longPassword + ` }`, "pass"},
@@ -44,8 +59,8 @@ func TestRADIUSCheck(t *testing.T) {
 	})
 
 	// A check without a user sends Status-Server, to which the accounting port responds too.
-	t.Run("the accounting port", func(t *testing.T) {
-		expectResults(t, accounting.String(), []checkCase{
+	accounting.Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), []checkCase{
 			{`check.radius { ` + secret + ` }`, "pass"},
 			{`check.radius { ` + wrongSecret + ` }`, "fail timeout: "},
 		})

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"luavs/luaapi/scripttest"
 )
@@ -205,6 +206,20 @@ func TestUncommonResponsesOfNTP(t *testing.T) {
 
 			expectResult(t, addr, `check.ntp {}`, tt.want)
 		})
+	}
+}
+
+func TestNTPCheckLimitsTheOffset(t *testing.T) {
+	t.Parallel()
+	const (
+		version4Server = 0x24
+		unixEpoch      = 2208988800 // NTP counts seconds from 1900.
+	)
+	for offset, want := range map[time.Duration]string{0: "pass", time.Hour: "fail verdict: ", -time.Hour: "fail verdict: "} {
+		seconds := uint64(time.Now().Add(offset).Unix() + unixEpoch)
+		addr := serveNTP(t, ntpPacket{LeapVersionMode: version4Server, Stratum: 2, TransmitTime: seconds << 32})
+
+		expectResult(t, addr, `check.ntp { max_offset = 600 }`, want)
 	}
 }
 

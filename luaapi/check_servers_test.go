@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"luavs/checks/servertest"
+	"luavs/luaapi/internal/recorded"
 	"luavs/luaapi/scripttest"
 )
 
-// These tests run the library's checks against real servers. Package servertest replaces DIR and PORT in commands and
-// files. Most tests also run a check for another protocol, which must not mistake the server for one of its own.
+// These tests run the library's checks against real servers, or their recordings. Package servertest replaces DIR and
+// PORT in commands and files. Most tests also run a check for another protocol, which must not mistake the server for
+// one of its own.
 
 // redisServer starts a Redis that saves nothing.
 const redisServer = "/usr/bin/redis-server --bind 127.0.0.1 --dir DIR --save --appendonly no"
@@ -117,29 +119,33 @@ func TestRedisCheckReportsAReplicaWithoutItsMasterAsAnOrphan(t *testing.T) {
 	}
 }
 
-const memcachedServer = "/usr/bin/memcached -l 127.0.0.1 -p PORT -U 0 -m 8"
+// memcached returns a server with further flags. The file DIR/users has one account.
+func memcached(recording, flags string) recorded.Server {
+	return recorded.Server{Name: recording, Start: func(t *testing.T) netip.AddrPort {
+		servertest.Installed(t, "memcached")
+		server := servertest.New(t, servertest.Nobody)
+		server.Write("users", "health:s3cret\n")
+		server.Start("memcached", "/usr/bin/memcached -l 127.0.0.1 -p PORT -U 0 -m 8 "+flags, server.Listening)
+		return server.Addr
+	}}
+}
 
 func TestOnlyTheMemcachedCheckAcceptsMemcached(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "memcached")
-	server := servertest.New(t, servertest.Nobody)
-	server.Start("memcached", memcachedServer, server.Listening)
-
-	expectResults(t, server.Addr.String(), []checkCase{
-		{`check.memcached {}`, "pass"},
-		{`check.redis {}`, "fail protocol: PING: got ERROR"},
-		{`check.ftp { timeout = "300ms" }`, "fail timeout: "},
+	memcached("memcached", "").Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResults(t, server.String(), []checkCase{
+			{`check.memcached {}`, "pass"},
+			{`check.redis {}`, "fail protocol: PING: got ERROR"},
+			{`check.ftp { timeout = "300ms" }`, "fail timeout: "},
+		})
 	})
 }
 
 func TestMemcachedCheckPassesIfTheServerRequiresALogin(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "memcached")
-	server := servertest.New(t, servertest.Nobody)
-	users := server.Write("users", "health:s3cret\n")
-	server.Start("memcached", memcachedServer+" -Y "+users, passes(t, server, `check.tcp {}`))
-
-	expectResult(t, server.Addr.String(), `check.memcached {}`, "pass")
+	memcached("memcached-login", "-Y DIR/users").Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResult(t, server.String(), `check.memcached {}`, "pass")
+	})
 }
 
 const vsftpdConfig = `listen=YES
@@ -158,6 +164,7 @@ delay_failed_login=0
 // startVsftpd starts an FTP server that accepts only anonymous logins, and returns its address.
 func startVsftpd(t *testing.T) netip.AddrPort {
 	t.Helper()
+	servertest.Installed(t, "vsftpd")
 	server := servertest.New(t, servertest.Nobody)
 	config := server.Write("vsftpd.conf", vsftpdConfig)
 	// vsftpd refuses to serve a root directory that its user can write to.
@@ -171,8 +178,11 @@ func startVsftpd(t *testing.T) netip.AddrPort {
 
 func TestFTPCheckLogsIn(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "vsftpd")
-	addr := startVsftpd(t).String()
+	recorded.Server{Name: "vsftpd", Start: startVsftpd}.Test(t, testFTPLogin)
+}
+
+func testFTPLogin(t *testing.T, server netip.AddrPort) {
+	addr := server.String()
 
 	t.Run("only a valid account passes", func(t *testing.T) {
 		expectResults(t, addr, []checkCase{
@@ -202,14 +212,22 @@ request_route {
 }
 `
 
-func TestSIPCheckEvaluatesTheFinalStatus(t *testing.T) {
-	t.Parallel()
+func startKamailio(t *testing.T) netip.AddrPort {
 	servertest.Installed(t, "kamailio")
 	const command = "/usr/sbin/kamailio -f DIR/kamailio.cfg -DD -E -Y DIR -P DIR/pid -m 16 -M 4"
 	server := servertest.New(t, servertest.Nobody)
 	server.Write("kamailio.cfg", kamailioConfig)
 	server.Start("kamailio", command, passes(t, server, `check.sip {}`))
-	addr := server.Addr.String()
+	return server.Addr
+}
+
+func TestSIPCheckEvaluatesTheFinalStatus(t *testing.T) {
+	t.Parallel()
+	recorded.Server{Name: "kamailio", Port: 9060, Start: startKamailio}.Test(t, testSIPStatus)
+}
+
+func testSIPStatus(t *testing.T, server netip.AddrPort) {
+	addr := server.String()
 
 	t.Run("only an accepted status passes", func(t *testing.T) {
 		expectResults(t, addr, []checkCase{
@@ -236,6 +254,7 @@ pidfile DIR/pid
 // and returns the server's address.
 func startChrony(t *testing.T, extraConfig, readyCheck string) netip.AddrPort {
 	t.Helper()
+	servertest.Installed(t, "chrony")
 	// The flag -x keeps chronyd from adjusting the system clock.
 	const command = "/usr/sbin/chronyd -x -U -d -u nobody -f DIR/chrony.conf"
 	server := servertest.New(t, servertest.Nobody)
@@ -245,14 +264,30 @@ func startChrony(t *testing.T, extraConfig, readyCheck string) netip.AddrPort {
 	return server.Addr
 }
 
+func startSynchronisedChrony(t *testing.T) netip.AddrPort {
+	return startChrony(t, "local stratum 3\n", `check.ntp {}`)
+}
+
+// The time in a recording is never the present one. TestNTPCheckLimitsTheOffset is the quick variation of this test.
+func TestExtendedNTPCheckReadsTheTimeOfChrony(t *testing.T) {
+	servertest.Extended(t)
+	t.Parallel()
+	addr := startSynchronisedChrony(t)
+
+	expectResult(t, addr.String(), `check.ntp { max_offset = 600 }`, "pass")
+}
+
 func TestNTPCheckLimitsTheStratum(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "chrony")
-	addr := startChrony(t, "local stratum 3\n", `check.ntp {}`).String()
+	recorded.Server{Name: "chrony", Port: 9123, Start: startSynchronisedChrony}.Test(t, testNTPStratum)
+}
+
+func testNTPStratum(t *testing.T, server netip.AddrPort) {
+	addr := server.String()
 
 	t.Run("only a stratum up to the limit passes", func(t *testing.T) {
 		expectResults(t, addr, []checkCase{
-			{`check.ntp { max_stratum = 3, max_offset = 2 }`, "pass"},
+			{`check.ntp { max_stratum = 3 }`, "pass"},
 			{`check.ntp { max_stratum = 2 }`, "fail verdict: stratum 3, want at most 2"},
 		})
 	})
@@ -263,7 +298,6 @@ func TestNTPCheckLimitsTheStratum(t *testing.T) {
 
 func TestNTPCheckFailsOnAServerWithoutATimeSource(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "chrony")
 	// check.ntp never passes on this server, so the test waits for any response to an empty request. The first byte of
 	// a request has the mode in its lowest three bits, and the version above them.
 	const responds = `check.lua { function(rs)
@@ -273,7 +307,10 @@ func TestNTPCheckFailsOnAServerWithoutATimeSource(t *testing.T) {
 		try(sock:send(request))
 		return #try(sock:receive()) == packet_size
 	end }`
-	addr := startChrony(t, "", responds)
+	start := func(t *testing.T) netip.AddrPort { return startChrony(t, "", responds) }
+	chrony := recorded.Server{Name: "chrony-unsynchronised", Port: 9124, Start: start}
 
-	expectResult(t, addr.String(), `check.ntp {}`, "fail status: not synchronised")
+	chrony.Test(t, func(t *testing.T, server netip.AddrPort) {
+		expectResult(t, server.String(), `check.ntp {}`, "fail status: not synchronised")
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"luavs/docs"
 	"luavs/engine"
 	"luavs/ipvs"
+	"luavs/luaapi/internal/recorded"
 	"luavs/luaapi/scripttest"
 )
 
@@ -239,8 +240,6 @@ func serveOverloaded(t *testing.T) netip.AddrPort {
 
 func TestMailRecipe(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "exim4-daemon-light", "dovecot-imapd", "dovecot-pop3d")
-	servertest.AsRoot(t)
 	const imapsListener = `
 service imap-login {
   inet_listener imaps {
@@ -250,29 +249,38 @@ service imap-login {
 }
 `
 	cert, key := scripttest.Certificate(t)
-	smtp := startExim(t, cert, key)
-	imaps := servertest.Port(t)
-	startDovecot(t, cert, key, fmt.Sprintf(imapsListener, imaps.Port()))
+	dovecot := recorded.Server{Name: "recipe-dovecot", Cert: cert, Key: key, Start: func(t *testing.T) netip.AddrPort {
+		imaps := servertest.Port(t)
+		startDovecot(t, cert, key, fmt.Sprintf(imapsListener, imaps.Port()))
+		return imaps
+	}}
 	overloaded := serveOverloaded(t)
 	recipe := withTrustedCA(t, docs.Snippet(t, setupsPage, "mail"), []byte(cert))
 
-	expectRecipe(t, recipe, ports{25: smtp, 587: smtp, 993: imaps}, "pass")
+	dovecot.Test(t, func(t *testing.T, imaps netip.AddrPort) {
+		results := runRecipe(t, recipe, ports{25: overloaded, 587: overloaded, 993: imaps})
 
-	results := runRecipe(t, recipe, ports{25: overloaded, 587: overloaded, 993: smtp})
-	expectPrefix(t, "an overloaded server on port 25", results["tcp 10.0.0.1:25"], "fail status: greeting: 421")
-	expectPrefix(t, "an overloaded server on port 587", results["tcp 10.0.0.1:587"], "fail status: greeting: 421")
-	expectPrefix(t, "a server without TLS on port 993", results["tcp 10.0.0.1:993"], "fail tls: TLS handshake: ")
+		expectPrefix(t, "an overloaded server on port 25", results["tcp 10.0.0.1:25"], "fail status: greeting: 421")
+		expectPrefix(t, "an overloaded server on port 587", results["tcp 10.0.0.1:587"], "fail status: greeting: 421")
+		expectPrefix(t, "Dovecot on port 993", results["tcp 10.0.0.1:993"], "pass")
+	})
+	exim("recipe-exim", cert, key).Test(t, func(t *testing.T, smtp netip.AddrPort) {
+		results := runRecipe(t, recipe, ports{25: smtp, 587: smtp, 993: smtp})
+
+		expectPrefix(t, "Exim on port 25", results["tcp 10.0.0.1:25"], "pass")
+		expectPrefix(t, "Exim on port 587", results["tcp 10.0.0.1:587"], "pass")
+		expectPrefix(t, "a server without TLS on port 993", results["tcp 10.0.0.1:993"], "fail tls: TLS handshake: ")
+	})
 }
 
 func TestFTPRecipe(t *testing.T) {
 	t.Parallel()
-	servertest.Installed(t, "vsftpd")
 	recipe := docs.Snippet(t, setupsPage, "ftp")
-	healthy := startVsftpd(t)
-	overloaded := serveOverloaded(t)
 
-	expectRecipe(t, recipe, ports{21: healthy}, "pass")
-	expectRecipe(t, recipe, ports{21: overloaded}, "fail status: greeting: 421")
+	recorded.Server{Name: "recipe-vsftpd", Start: startVsftpd}.Test(t, func(t *testing.T, healthy netip.AddrPort) {
+		expectRecipe(t, recipe, ports{21: healthy}, "pass")
+	})
+	expectRecipe(t, recipe, ports{21: serveOverloaded(t)}, "fail status: greeting: 421")
 }
 
 func TestTheTableOfSchedulersIsComplete(t *testing.T) {

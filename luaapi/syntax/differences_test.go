@@ -30,21 +30,26 @@ var differences = []struct{ name, src, lua51, here string }{
 }
 
 func TestKnownDifferences(t *testing.T) {
-	servertest.Installed(t, "lua5.1")
+	for _, d := range differences {
+		if got := plain(ours(t, "reset() "+d.src)); got != d.here {
+			t.Errorf("%s: got %q, want %q", d.name, got, d.here)
+		}
+	}
+}
+
+func TestExtendedKnownDifferencesInLua51(t *testing.T) {
+	servertest.Extended(t)
 	texts := make([]string, len(differences))
 	for i, d := range differences {
 		texts[i] = "reset() " + d.src
 	}
+
 	theirs := reference(t, texts)
+
 	for i, d := range differences {
-		t.Run(d.name, func(t *testing.T) {
-			if got := plain(theirs[i]); got != d.lua51 {
-				t.Errorf("lua5.1 says %q, want %q", got, d.lua51)
-			}
-			if got := plain(ours(t, texts[i])); got != d.here {
-				t.Errorf("here it is %q, want %q", got, d.here)
-			}
-		})
+		if got := plain(theirs[i]); got != d.lua51 {
+			t.Errorf("%s: lua5.1 says %q, want %q", d.name, got, d.lua51)
+		}
 	}
 }
 

@@ -13,10 +13,14 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
+	"luavs/luaapi/internal/recorded"
 	"luavs/luaapi/vm"
 )
 
-var programs = flag.Int("programs", 2000, "how many random programs to compare with lua5.1; 40000 take some minutes")
+// recordedPrograms is the number of random programs for which the output of lua5.1 is recorded.
+const recordedPrograms = 500
+
+var programs = flag.Int("programs", 2000, "how many random programs the extended test compares; 40000 take some minutes")
 
 // A program that is run by either side: what it printed, and "error" as the
 // last line if it failed. Messages differ, so they are not compared.
@@ -35,6 +39,7 @@ end
 // reference runs the programs with Debian's Lua.
 func reference(t *testing.T, texts []string) []string {
 	t.Helper()
+	servertest.Installed(t, "lua5.1")
 	dir := t.TempDir()
 	script, data := filepath.Join(dir, "harness.lua"), filepath.Join(dir, "programs")
 	if err := os.WriteFile(script, []byte(prelude+more+protectedPrelude+harness), 0o600); err != nil {
@@ -47,7 +52,11 @@ func reference(t *testing.T, texts []string) []string {
 	if err != nil {
 		t.Fatalf("lua5.1: %v", err)
 	}
-	return strings.Split(string(out), "\x00")
+	outputs := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
+	if len(outputs) != len(texts) {
+		t.Fatalf("lua5.1 answered %d of %d programs", len(outputs), len(texts))
+	}
+	return outputs
 }
 
 // parsedPrelude returns the code that runs before each program. It is parsed only once, because there are thousands.
@@ -80,22 +89,31 @@ func ours(t *testing.T, text string) string {
 	return out.String()
 }
 
-// TestRandomProgramsDoWhatLua51Does compares -programs programs. What differs by
+// TestRandomProgramsDoWhatLua51Does compares the first programs. What differs by
 // intent (TestKnownDifferences), the generator keeps out of them, and
 //   - gopher-lua shares the constants 0 and -0, and Go's "not a number" has another
 //     sign than C's: S hides the sign of both, and nothing is divided by 0;
 //   - # of a table with nil inside: either answer is right by the manual;
 //   - messages, and how deep functions may call each other.
 func TestRandomProgramsDoWhatLua51Does(t *testing.T) {
-	servertest.Installed(t, "lua5.1")
+	var texts, outputs []string
+	for i := range recordedPrograms {
+		texts = append(texts, generate(i))
+		outputs = append(outputs, ours(t, texts[i]))
+	}
+	ask := func(t *testing.T) []string { return reference(t, texts) }
+	lua51 := recorded.Program{Name: "lua51-random-programs", Ask: ask}
+
+	lua51.Expect(t, outputs, func(i int) string { return texts[i] })
+}
+
+func TestExtendedMoreRandomProgramsDoWhatLua51Does(t *testing.T) {
+	servertest.Extended(t)
 	texts := make([]string, *programs)
 	for i := range texts {
 		texts[i] = generate(i)
 	}
 	want := reference(t, texts)
-	if len(want) != len(texts)+1 {
-		t.Fatalf("lua5.1 answered %d of %d programs", len(want)-1, len(texts))
-	}
 	var bad []int
 	shortest := ""
 	for i, text := range texts {

@@ -1,7 +1,9 @@
 package vm
 
 import (
+	"fmt"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +11,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/servertest"
+	"luavs/luaapi/internal/recorded"
 )
 
 func TestSandbox(t *testing.T) {
@@ -154,31 +157,40 @@ for _, s in ipairs{"1", " 1 ", "1e1", "0x10", "1 2", "", " ", "1e", ".5", "5.", 
 for b = 2, 36, 7 do for _, s in ipairs{"10", "zz", "7", " 11 "} do show(b, s, tonumber(s, b)) end end
 `
 
-func TestStringsDoWhatLua51Does(t *testing.T) { sameAsLua51(t, patterns) }
+func TestStringsDoWhatLua51Does(t *testing.T) {
+	sameAsLua51(t, "lua51-strings", patterns)
+}
 
-// sameAsLua51 runs a program here and with lua5.1, and compares what it prints.
-func sameAsLua51(t *testing.T, program string) {
+// sameAsLua51 compares what a program prints here and in lua5.1.
+func sameAsLua51(t *testing.T, recording, program string) {
 	t.Helper()
-	servertest.Installed(t, "lua5.1")
-	out, err := exec.CommandContext(t.Context(), "lua5.1", "-e", program).Output()
-	if err != nil {
-		t.Fatalf("lua5.1: %v", err)
+	ask := func(t *testing.T) []string {
+		servertest.Installed(t, "lua5.1")
+		out, err := exec.CommandContext(t.Context(), "lua5.1", "-e", program).Output()
+		if err != nil {
+			t.Fatalf("lua5.1: %v", err)
+		}
+		return pages(string(out))
 	}
-	var b strings.Builder
-	v := New(Options{LoadBudget: patientBudget, Print: func(line string) { b.WriteString(line + "\n") }})
+	var printed strings.Builder
+	v := New(Options{LoadBudget: patientBudget, Print: func(line string) { printed.WriteString(line + "\n") }})
 	defer closeVM(t, v)
+
 	if err := v.RunMain(t.Context(), compile(t, program)); err != nil {
 		t.Fatal(err)
 	}
-	want, got := strings.Split(string(out), "\n"), strings.Split(b.String(), "\n")
-	if len(got) != len(want) {
-		t.Errorf("printed %d lines, want %d", len(got), len(want))
+
+	lua51 := recorded.Program{Name: recording, Ask: ask}
+	lua51.Expect(t, pages(printed.String()), func(i int) string { return fmt.Sprintf("page %d of the output", i+1) })
+}
+
+// pages divides a long output into parts that are few enough to record, and short enough to compare by eye.
+func pages(output string) (all []string) {
+	const linesPerPage = 50
+	for lines := range slices.Chunk(strings.Split(output, "\n"), linesPerPage) {
+		all = append(all, strings.Join(lines, "\n"))
 	}
-	for i := range min(len(got), len(want)) {
-		if got[i] != want[i] {
-			t.Fatalf("line %d is %q, want %q (after %q)", i, got[i], want[i], got[max(0, i-3):i])
-		}
-	}
+	return all
 }
 
 // An error about a call of a value that is not a function has the name of that value, even

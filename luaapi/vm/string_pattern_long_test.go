@@ -34,4 +34,6 @@ for i = 1, 1500 do
 end
 `
 
-func TestGeneratedPatternsDoWhatLua51Does(t *testing.T) { sameAsLua51(t, generatedPatterns) }
+func TestGeneratedPatternsDoWhatLua51Does(t *testing.T) {
+	sameAsLua51(t, "lua51-generated-patterns", generatedPatterns)
+}
