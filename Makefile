@@ -48,8 +48,9 @@ export TMPDIR ?= /tmp
 # A test whose server is not installed fails; in a plain `go test` it is skipped.
 export LUAVS_TEST_ALL := 1
 
-# Consul and the Kubernetes API server, which Debian lacks. Without them, their tests run against fakes alone.
-export LUAVS_TEST_REGISTRIES ?= $(CURDIR)/.ci/cache/registries/bin
+# Consul and the Kubernetes API server, which Debian lacks, for make test-all. Without them, their tests run against
+# fakes alone.
+export LUAVS_TEST_REGISTRIES ?= $(if $(ALL),$(CURDIR)/.ci/cache/registries/bin)
 
 # Root may work in the clone of another user, as in a container.
 export GIT_CONFIG_COUNT := 1
@@ -141,9 +142,8 @@ dist: go-found ## make both packages and a static binary for amd64 and arm64 in 
 test: root ## install what is missing, then lint and test (as root on Debian or Ubuntu)
 	@.ci/stages setup 'race lint unit kernel'
 	@echo "Left to make test-all: coverage-guided fuzzing, the race detector in sequential packages and long simulations,"
-	@echo "the build for arm64, known vulnerabilities, and these tests of packaging and of variations on the kernel:"
+	@echo "the real programs behind recordings and fakes, the build for arm64, known vulnerabilities, and these tests:"
 	@grep -rhoP --include='*_test.go' '^func \KTestExtended\w+' . | sort | fmt -w 120 | sed 's/^/  /'
-	@.ci/registries report
 
 test-all: export ALL := 1
 test-all: root ## make test and all that it leaves out: packaging, fuzzing, variations on the kernel
@@ -169,9 +169,9 @@ test-nftables: root ## luavs doctor with nftables, firewalld and ufw on Linux 6.
 root:
 	@test "$$(id -u)" = 0 || { echo "test: as root, because it installs packages and opens privileged sockets"; exit 1; }
 
-setup: ## install what the tests use and this machine lacks: Debian packages, Go, and with micromamba two registries
-	@.ci/setup
-	@.ci/registries install
+setup: ## install what the tests use and this machine lacks: Debian packages and Go (ALL=1: also for make test-all)
+	@.ci/setup $(if $(ALL),all)
+	@$(if $(ALL),.ci/registries install)
 
 # With fewer garbage collections, the analysis takes a fifth less time.
 lint: export GOGC := 300
@@ -189,11 +189,13 @@ cross: ## build the system calls that differ by processor for arm64
 vulnerabilities: ## look for calls of functions with known vulnerabilities
 	@.ci/vulnerabilities
 
-# Each package with tests runs once: under the race detector if it starts goroutines or guards against them.
+# Each package with tests runs once: under the race detector if it starts goroutines or guards against them. The tests in
+# BUILDING mostly run a luavs that they build without the detector, and would compile it at the same time as make lint.
+BUILDING   = ./cmd/luavs/released ./examples
 GOROUTINES = ^\s*go [[:alnum:].]+[(]|\.Go[(]|AfterFunc|Mutex|atomic\.
 TESTED     = $(shell PATH='$(PATH)' go list -e -f '{{if or .TestGoFiles .XTestGoFiles}}.{{slice .ImportPath (len .Module.Path)}}{{end}}' ./...)
 CONCURRENT = $(call packages,$(shell grep -lE '$(GOROUTINES)' $(TESTED:=/*.go)))
-RACED      = $(if $(ALL),$(TESTED),$(CONCURRENT))
+RACED      = $(if $(ALL),$(TESTED),$(filter-out $(BUILDING),$(CONCURRENT)))
 PLAIN      = $(filter-out $(RACED),$(TESTED))
 
 # Test files that the detector would make wrong have the build constraint !race; those that it would make very slow,

@@ -47,7 +47,8 @@ func grpcServer(t testing.TB, binary string, args ...string) netip.AddrPort {
 	return s.Addr
 }
 
-func TestGRPCHealth(t *testing.T) {
+func TestExtendedGRPCHealth(t *testing.T) {
+	servertest.Extended(t)
 	servertest.Installed(t, "nginx")
 	ca := checktest.NewAuthority(t)
 	path := ca.Issue(t, t.TempDir(), "server", checktest.CertificateFor("127.0.0.1", ca.Cert.NotBefore, ca.Cert.NotAfter), false)

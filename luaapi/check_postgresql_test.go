@@ -189,7 +189,8 @@ auth_file = DIR/users
 stats_users = health
 `
 
-func TestPostgreSQLCheckOfAPgBouncerWhoseDatabaseIsDown(t *testing.T) {
+func TestExtendedPostgreSQLCheckOfAPgBouncerWhoseDatabaseIsDown(t *testing.T) {
+	servertest.Extended(t)
 	t.Parallel()
 	servertest.Installed(t, "pgbouncer")
 	unusedPort := servertest.Port(t).Port()

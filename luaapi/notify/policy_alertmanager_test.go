@@ -260,7 +260,8 @@ func awaitFiring(t *testing.T, url string, want ...string) (firing []postedAlert
 	return firing
 }
 
-func TestARealAlertmanagerFiresAndResolvesAlerts(t *testing.T) {
+func TestExtendedARealAlertmanagerFiresAndResolvesAlerts(t *testing.T) {
+	servertest.Extended(t)
 	const (
 		debianPackage = "prometheus-alertmanager"
 		config        = "route: { receiver: nobody }\nreceivers: [{ name: nobody }]\n"

@@ -94,7 +94,8 @@ func (e exim) policy(password string) string {
 	return shop("web1") + fmt.Sprintf(eximNotifier, e.Addr, password)
 }
 
-func TestARealMailServerGetsEachMailOnce(t *testing.T) {
+func TestExtendedARealMailServerGetsEachMailOnce(t *testing.T) {
+	servertest.Extended(t)
 	servertest.Installed(t, eximPackage)
 	servertest.AsRoot(t)
 	server := startExim(t)

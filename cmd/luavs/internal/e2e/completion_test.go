@@ -51,6 +51,9 @@ func TestCompletionInShells(t *testing.T) {
 	wants := []string{"drain", "--allow-files", "site.lua", "--deadline", "fish", "version", "--wait"}
 	for shell, script := range completers {
 		t.Run(shell, func(t *testing.T) {
+			if shell != "bash" {
+				servertest.Extended(t)
+			}
 			servertest.Installed(t, shell)
 			var completion strings.Builder
 			if code := run([]string{"completion", shell}, &completion, os.Stderr); code != cli.ExitOK {

@@ -35,8 +35,9 @@ trap "kill $!" EXIT
 until ssh-keyscan 192.168.0.1 2>/dev/null | grep -q .; do sleep 0.1; done
 `
 
-// TestProgramsOverSSHWorkAsThePageSays follows "Programs over ssh" in docs/reference/permissions.md.
-func TestProgramsOverSSHWorkAsThePageSays(t *testing.T) {
+// TestExtendedProgramsOverSSHWorkAsThePageSays follows "Programs over ssh" in docs/reference/permissions.md.
+func TestExtendedProgramsOverSSHWorkAsThePageSays(t *testing.T) {
+	servertest.Extended(t)
 	servertest.Installed(t, "openssh-server")
 	servertest.AsRoot(t)
 	director := docs.Snippet(t, "reference/permissions.md", "ssh-director")

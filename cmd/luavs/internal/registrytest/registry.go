@@ -97,7 +97,7 @@ func RealOrFake(t testing.TB, kind Kind) *Registry {
 	return Fake(t, kind)
 }
 
-// programOf looks for the program of a real registry in the directory LUAVS_TEST_REGISTRIES, which make sets.
+// programOf looks for the program of a real registry in the directory LUAVS_TEST_REGISTRIES, which make test-all sets.
 func programOf(kind Kind) (path string, installed bool) {
 	path = filepath.Join(os.Getenv("LUAVS_TEST_REGISTRIES"), string(kind))
 	_, err := os.Stat(path)
@@ -109,7 +109,7 @@ func Real(t testing.TB, kind Kind) *Registry {
 	t.Helper()
 	program, installed := programOf(kind)
 	if !installed {
-		t.Skipf("needs %s in LUAVS_TEST_REGISTRIES; make setup installs it if micromamba is present", kind)
+		t.Skipf("needs %s in LUAVS_TEST_REGISTRIES; make test-all installs it if micromamba is present", kind)
 	}
 	servertest.Slow(t)
 	if kind == Consul {
