@@ -20,9 +20,9 @@ import (
 // TestQuickstartDoesWhatItSays plays `make run` through, in a copy of the
 // tree, so that the policy can be edited.
 func TestQuickstartDoesWhatItSays(t *testing.T) {
-	servertest.Slow(t)
+	servertest.Installed(t, "curl", "make")
 	tree := t.TempDir()
-	copyTree := exec.Command("sh", "-ec", "git ls-files -z --cached --others --exclude-standard | xargs -0 cp --parents -t "+tree)
+	copyTree := exec.Command("sh", "-ec", "tar -c --exclude=./.git --exclude=./.ci --exclude=./build . | tar -x -C "+tree)
 	copyTree.Dir = ".."
 	if out, err := copyTree.CombinedOutput(); err != nil {
 		t.Fatalf("copy the tree: %v\n%s", err, out)

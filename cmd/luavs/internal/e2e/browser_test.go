@@ -39,6 +39,7 @@ func newBrowser(t *testing.T) *browser {
 	if os.Geteuid() == 0 {
 		cmd.Args = append(cmd.Args, "--no-sandbox")
 	}
+	cmd.Env = append(cmd.Environ(), "TMPDIR="+profile) // A browser that is killed does not remove its temporary files.
 	cmd.ExtraFiles, cmd.SysProcAttr = []*os.File{theirIn, theirOut}, &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

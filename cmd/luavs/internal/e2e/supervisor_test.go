@@ -143,7 +143,9 @@ func shutdownTime(t *testing.T, before func(m *manager, addr string)) time.Durat
 	addr := filepath.Join(t.TempDir(), "notify.sock")
 	m := newManager(t, addr)
 	stubborn := filepath.Join(t.TempDir(), "stubborn")
-	if err := os.WriteFile(stubborn, []byte("#!/bin/sh\ntrap '' TERM INT HUP\nwhile :; do sleep 1; done\n"), 0o755); err != nil {
+	// The daemon does not wait for this program, which therefore ends by itself once its parent is gone.
+	const script = "#!/bin/sh\ntrap '' TERM INT HUP\nwhile [ -d /proc/$PPID ]; do sleep 0.1; done\n"
+	if err := os.WriteFile(stubborn, []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	cmd := m.start(addr, "--allow-exec", "--on-exit", "flush", policyFile(t, `
