@@ -1,6 +1,7 @@
 package stdlib_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -90,8 +91,8 @@ func TestMisuse(t *testing.T) {
 		{`exec.shell("true", { output_limit = 0 })`, `field "output_limit": want an integer from 1 to 16777216`},
 		{`exec.quote("a", 1)`, `exec.quote: argument 2: want a string, got 1`},
 		{`file.read("x")`, `file.read: want an absolute path, got "x"`},
-		{`file.read("/etc/passwd")`, `file.read: /etc/passwd is not in /tmp; start luavs with --allow-files=/etc`},
-		{`file.read("/tmp/x", { max = 1e9 })`, `field "max": want an integer from 1 to 16777216`},
+		{`file.read("/etc/passwd")`, `file.read: /etc/passwd is not in ` + os.TempDir() + `; start luavs with --allow-files=/etc`},
+		{`file.read("` + os.TempDir() + `/x", { max = 1e9 })`, `field "max": want an integer from 1 to 16777216`},
 		{`env.get("HOME")`, `env.get: the variable "HOME" is not allowed here: start luavs with --allow-env=HOME`},
 		{`exec.run {}`, `exec.run: no program`},
 		{`exec.run { "sleep", 1 }`, `item 2: want a string, got a number`},
