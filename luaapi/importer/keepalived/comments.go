@@ -27,7 +27,7 @@ var (
 
 // entryOf returns the entry for a piece with text. within is the keyword of the inner block that contains it, if any.
 func entryOf(p piece, within string) *entry {
-	e := &entry{at: p.at, text: p.text, words: words(p.text), comment: p.comment, within: within}
+	e := &entry{at: p.at, text: p.text, words: asKeepalivedReads(words(p.text)), comment: p.comment, within: within}
 	if !strings.Contains(p.text, slashes) || slices.Contains(strictWords, e.value(0)) || slices.Contains(strictBlocks, within) {
 		return e
 	}
@@ -35,7 +35,7 @@ func entryOf(p piece, within string) *entry {
 	if match == nil || slices.Contains(freeTextWords, match[1]) {
 		return e
 	}
-	e.text, e.words = match[1], words(match[1])
+	e.text, e.words = match[1], asKeepalivedReads(words(match[1]))
 	e.comment = strings.TrimSpace(p.text[len(match[0]):] + " " + p.comment)
 	return e
 }

@@ -42,6 +42,7 @@ func TestVirtualServersMeanWhatTheyDoInKeepalived(t *testing.T) {
 		{"hysteresis below the quorum", web("quorum 2; hysteresis 2" + second("weight 2")), "hysteresis (1)", ""},
 		{"hysteresis out of reach", web("quorum 2; hysteresis 1" + second("")), "hysteresis (0)", ""},
 
+		{"text after a weight", server("weight 5,"), "weight (5)", ""},
 		{"weight 0", server("weight 0; uthreshold 0"), "weight (0)", "uthreshold"},
 		{"a flag that is off", server("inhibit_on_failure off"), "inhibit_on_failure = false", ""},
 		{"a server twice", web("real_server 192.168.0.1 80 {; weight 2; }"), "weight (2)", "{}"},

@@ -47,7 +47,7 @@ func TestOnlyAListedKeywordIsHarmless(t *testing.T) {
 		{"nat_mask", serviceConf("nat_mask 255.0.0.0", ""), draft.LeftOut},
 		{"vrrp_garp_interval", globalConf("vrrp_garp_interval 0") + web, draft.LeftOut},
 		{"vrrp_garp_interval", globalConf("vrrp_garp_interval 0.01") + web, draft.Changed},
-		{"vrrp_garp_master_refresh", globalConf("vrrp_garp_master_refresh 1m") + web, draft.Changed},
+		{"vrrp_garp_master_refresh", globalConf("vrrp_garp_master_refresh often") + web, draft.Changed},
 		{"garp_group", "garp_group { garp_interval 1 };" + web, draft.Changed},
 		{"vrrp_delay_after_boot", globalConf("vrrp_delay_after_boot 9") + web, draft.Changed},
 		{"vrrp_startup_delay", globalConf("vrrp_startup_delay 9") + conf(""), draft.LeftOut},

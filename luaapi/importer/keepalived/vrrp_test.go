@@ -89,6 +89,7 @@ func TestVRRPCarriesOver(t *testing.T) {
 		{"timeouts without VRRP", global("lvs_timeouts tcp 900") + conf(""), "ipvs.timeouts { tcp = 900 }", ""},
 		{"sync stays with keepalived", global("lvs_sync_daemon eth1 id 7") + web("") + conf(""), "virtual_server", "sync"},
 		{"a global refresh", global("vrrp_garp_master_refresh 60") + web(""), `garp = { refresh = "1m" }`, ""},
+		{"a refresh with a fraction", global("vrrp_garp_master_refresh 2.0") + web(""), `garp = { refresh = "2s" }`, ""},
 		{"its own refresh", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 90"), `garp = { refresh = "1m30s" }`, ""},
 		{"no refresh here", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 0; garp_master_repeat 1"), "prefer", "garp"},
 		{"the shortest refresh", web("garp_master_refresh 60; garp_extra_if all 30"), `garp = { refresh = "30s" }`, ""},

@@ -21,7 +21,7 @@ func (v *virtual) realServers(line *setting) (all []draft.Server, err error) {
 		return nil, err
 	}
 	if len(r.skipped) > 0 {
-		line.comments.Note(line.at, draft.LeftOut, "real: ldirectord ignores %s in this line; left out", strings.Join(r.skipped, " "))
+		line.comments.Note(line.at, draft.LeftOut, "%s: ldirectord ignores this part of the line real", strings.Join(r.skipped, " "))
 	}
 	d := r.Destination
 	hosts, port, err := draft.SplitPort(r.address, 0)
