@@ -76,7 +76,7 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: allowed, Share: spec}, env)
 	defer closePolicies(policies)
 	ownership.print(env.Err, policies)
-	warnOfAccess(env.Err, ownership.daemon, neededFiles(paths, policies, spec))
+	warnOfAccess(env.Err, ownership.daemon, neededFiles(slices.Concat(paths, o.allowed.Folders), policies, spec))
 	if err != nil {
 		return err
 	}

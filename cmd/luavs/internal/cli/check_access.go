@@ -32,7 +32,8 @@ func (s fileSet) add(path string, isSecret bool) {
 	}
 }
 
-// neededFiles returns what the daemon has to read for some policies. The settings of --share may be nil.
+// neededFiles returns what the daemon has to read for some policies. The paths are those of the policies and of
+// --allow-files, whose directories the daemon opens too. The settings of --share may be nil.
 func neededFiles(paths []string, policies []*reload.Policy, flags *share.Spec) fileSet {
 	all := fileSet{}
 	for _, path := range paths {
@@ -92,7 +93,7 @@ func warnOfAccess(w io.Writer, daemon *user.User, files fileSet) {
 		warn("cannot find out which files the user %s can read: %v", daemon.Username, err)
 	}
 	for _, path := range unreadable {
-		warn("the daemon's user %s cannot read %s; give its group access to it and to the directories above it",
+		warn("the user %s cannot read %s; if the daemon runs as that user and needs it at this path, give it access",
 			daemon.Username, path)
 	}
 }

@@ -21,7 +21,7 @@ for _, name in ipairs { "open", "group", "closed/inner" } do
 end
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }
 END
-mkdir -m 700 closed; touch private.lua
+mkdir -m 700 closed; mkdir -m 711 unlisted; touch private.lua
 for name in root open group closed/inner; do printf %032d 0 >$name.secret; done
 chmod 755 .; chmod 644 p.lua open.secret closed/inner.secret; chmod 600 private.lua root.secret
 chmod 640 group.secret; chgrp daemon group.secret`
@@ -37,13 +37,14 @@ chmod 640 group.secret; chgrp daemon group.secret`
 	}
 
 	var out strings.Builder
-	code := Main([]string{"check", "--allow-files", dir, "p.lua"}, Env{Out: &out, Err: &out, DaemonUser: "daemon"})
+	words := []string{"check", "--allow-files", dir, "--allow-files", dir + "/unlisted", "p.lua"}
+	code := Main(words, Env{Out: &out, Err: &out, DaemonUser: "daemon"})
 
 	if code != ExitOK {
 		t.Errorf("exit code %d, want only warnings:\n%s", code, &out)
 	}
 	for warning, want := range map[string]string{
-		"cannot read": "closed/inner.secret private.lua root.secret",
+		"cannot read": "closed/inner.secret private.lua root.secret unlisted",
 		"secret in":   "open.secret",
 	} {
 		var named []string

@@ -56,7 +56,11 @@ func missingPrerequisites(c Config) (all []string) {
 		}
 	}
 	for _, dir := range c.Allow.Folders {
-		note("--allow-files", verifyExists(dir))
+		note("--allow-files", verifyReadable(dir))
+	}
+	if c.NoWatch {
+		// A daemon that watches its policies reports this as a rejected policy.
+		note("policy", verifyPolicies(c.Policies))
 	}
 	for _, dir := range c.Allow.Programs.Folders {
 		note("--allow-exec", verifyExists(dir))
@@ -77,6 +81,35 @@ func missingPrerequisites(c Config) (all []string) {
 func verifyExists(path string) error {
 	_, err := os.Stat(path)
 	return err
+}
+
+// verifyReadable returns an error unless the daemon can open a path. Files are confined to an allowed directory by
+// opening that directory, so permission to enter it is not enough.
+func verifyReadable(path string) error {
+	err := unix.Access(path, unix.R_OK)
+	if err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
+// verifyPolicies returns an error if the daemon is denied a policy file or directory. A missing one is no error,
+// because a deployment may be replacing it.
+func verifyPolicies(paths []string) error {
+	all := slices.Clone(paths)
+	for _, path := range paths {
+		names, _ := fs.Glob(os.DirFS(path), "[^.]*.lua") // the pattern is valid
+		for _, name := range names {
+			all = append(all, filepath.Join(path, name))
+		}
+	}
+	for _, path := range all {
+		err := verifyReadable(path)
+		if errors.Is(err, fs.ErrPermission) {
+			return err
+		}
+	}
+	return nil
 }
 
 func verifyGroup(name string) error {
