@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/luaapi/internal/shrink"
+	"luavs/luaapi/shrink"
 )
 
 // A Finding is a fault of the policy.
