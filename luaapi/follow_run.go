@@ -24,8 +24,8 @@ func (fl *follower) run(ctx context.Context) {
 		fl.rt.Log().Warn("followed data is applied only in part", "in", fl.String(), "problem", problem)
 	}
 	// In a policy test, documents come from [Policy.SimulateValue] instead.
-	isSimulated := fl.rt.World != nil
-	if isSimulated || fl.rt.following.Receive == nil {
+	isTest := fl.rt.World != nil && fl.rt.World.Simulate == nil
+	if isTest || fl.rt.following.Receive == nil {
 		return
 	}
 

@@ -13,6 +13,15 @@ import (
 // daemons of its kernel.
 type simulated struct{ kernel ipvs.SyncDaemons }
 
+// simulatedOn returns the network of a simulated kernel.
+func simulatedOn(kernel ipvs.SyncDaemons) network {
+	alone := simulated{kernel}
+	if host, isConnected := kernel.(lanHost); isConnected {
+		return simulatedLAN{simulated: alone, host: host}
+	}
+	return alone
+}
+
 func (simulated) lookUp(string) (link, error) {
 	return link{index: 1, up: true, addrs: []assigned{
 		{prefix: netip.MustParsePrefix("127.0.0.1/8")}, {prefix: netip.MustParsePrefix("::1/128")}, {prefix: netip.MustParsePrefix("fe80::ffff/64")},

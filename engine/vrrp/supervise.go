@@ -36,7 +36,7 @@ func (s *Set) runWorker(ctx context.Context) error {
 	if s.Worker == nil {
 		input, to := io.Pipe()
 		from, output := io.Pipe()
-		go func() { output.CloseWithError(work(input, output, simulated{s.Kernel})) }()
+		go func() { output.CloseWithError(work(input, output, simulatedOn(s.Kernel))) }()
 		s.converse(ctx, to, from)
 		return nil
 	}

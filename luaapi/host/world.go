@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/check"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/witness"
 )
 
@@ -21,6 +22,10 @@ type World struct {
 
 	// Call stands for any other function, such as "exec.run", with its arguments by name.
 	Call func(ctx context.Context, name string, fields map[string]string) (check.Reply, error)
+
+	// Simulate is set if the policy runs in a whole simulated daemon, and not in a policy test. It makes the checks and
+	// sources of a loaded policy ask the world. Its data.follow then does so too.
+	Simulate func(model.Config) model.Config
 
 	Env  func(name string) (value string, set bool)
 	Root string // the directory that stands for /

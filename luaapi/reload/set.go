@@ -111,7 +111,7 @@ func (s *Set) load(ctx context.Context, src source) (*Policy, error) {
 func (s *Set) Run(ctx context.Context) error {
 	defer close(s.done)
 	defer s.closeAll()
-	s.watcher = newWatcher(s.log)
+	s.watcher = newWatcher(s.log, s.options.World != nil)
 	defer s.watcher.close()
 	poll := time.NewTicker(s.pollEvery)
 	defer poll.Stop()

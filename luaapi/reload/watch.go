@@ -24,15 +24,18 @@ type watcher struct {
 	done   chan struct{}
 }
 
-// newWatcher returns a watcher without paths. The caller must close it.
-func newWatcher(log *slog.Logger) *watcher {
+// newWatcher returns a watcher without paths. The caller must close it. In a simulation it leaves changes to the
+// polls, because virtual time stands still while a goroutine waits for the kernel.
+func newWatcher(log *slog.Logger, isSimulated bool) *watcher {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &watcher{
 		debouncer: newDebouncer(), files: filewatch.New[struct{}](log), cancel: cancel, done: make(chan struct{}),
 	}
 	go func() {
 		defer close(w.done)
-		w.files.Run(ctx, func(struct{}) { w.notify() })
+		if !isSimulated {
+			w.files.Run(ctx, func(struct{}) { w.notify() })
+		}
 	}()
 	return w
 }

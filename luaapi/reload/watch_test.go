@@ -59,7 +59,7 @@ func TestWatcherNoticesChanges(t *testing.T) {
 			for name, target := range tt.links {
 				d.link(target, name)
 			}
-			w := newWatcher(slog.New(slog.NewTextHandler(t.Output(), nil)))
+			w := newWatcher(slog.New(slog.NewTextHandler(t.Output(), nil)), false)
 			defer w.close()
 			w.setPaths([]string{filepath.Join(d.path, tt.path)})
 			wait := func(what string) {

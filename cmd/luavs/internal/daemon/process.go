@@ -31,6 +31,9 @@ type process struct {
 	config Config
 	log    *slog.Logger
 
+	// surroundings is zero unless the daemon is simulated.
+	surroundings Surroundings
+
 	engine   *engine.Engine
 	policies *reload.Set
 	vips     *vrrp.Set

@@ -116,7 +116,8 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		Keeper:  p.store.Records("share"),
 		Name:    c.Director,
 		Version: c.Version,
-		Dial:    share.DialEtcd,
+		Dial:    p.surroundings.dialEtcd(),
+		Host:    p.surroundings.Network.Host,
 	})
 	p.diagnoser = watch.New(watch.Options{
 		Log:      p.log,
@@ -137,6 +138,7 @@ func (p *process) assemble(kernel luaapi.Kernel) {
 		VIPs:    p.vips,
 		Group:   p.group,
 		Share:   c.Share,
+		World:   p.surroundings.World,
 	})
 	if c.NoWatch {
 		p.policies.IgnoreChanges()

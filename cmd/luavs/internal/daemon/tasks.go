@@ -107,6 +107,9 @@ func (p *process) engineTasks() []task {
 // controlTasks returns the tasks through which operators, monitoring and the service manager reach the daemon. They run
 // from the start, while the policies are still loading.
 func (p *process) controlTasks() []task {
+	if p.surroundings.areSimulated() {
+		return nil
+	}
 	collector := metricsSource{
 		status:        p.status,
 		policies:      p.policies,
@@ -125,6 +128,9 @@ func (p *process) controlTasks() []task {
 
 // activeTasks returns the tasks that start once the policies are active.
 func (p *process) activeTasks() []task {
+	if p.surroundings.areSimulated() {
+		return nil
+	}
 	tasks := []task{
 		p.takeOver,
 		// The first message arms the watchdog, which must not cut off a slow start.

@@ -1,0 +1,43 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+
+	"luavs/engine/admin"
+	"luavs/engine/share"
+	"luavs/luaapi"
+	"luavs/luaapi/host"
+)
+
+// Surroundings take the place of everything outside a simulated daemon, except for its files.
+type Surroundings struct {
+	// World responds to the checks, sources and calls of the policies.
+	World *host.World
+
+	// Network leads to etcd and to the peers. Only its fields Dial and Host are used.
+	Network share.Options
+}
+
+func (s Surroundings) areSimulated() bool { return s.World != nil }
+
+func (s Surroundings) dialEtcd() func(context.Context, share.Connection) (share.Store, error) {
+	if s.areSimulated() {
+		return s.Network.Dial
+	}
+	return share.DialEtcd
+}
+
+// Simulate assembles the same daemon as [Run], but one that opens no socket and handles no signal, so that it can run
+// in virtual time. It returns the functions behind the admin socket, and one that runs the daemon until its context is
+// cancelled.
+func Simulate(c Config, s Surroundings, kernel luaapi.Kernel, log *slog.Logger) (*admin.Server, func(context.Context) error, error) {
+	p := &process{config: c, log: log, surroundings: s, supervisor: &supervisor{}}
+	if err := p.openState(); err != nil {
+		return nil, nil, err
+	}
+	p.keys = admin.NewKeysWithoutDashboard(p.store.Records("dashboard"))
+	p.assemble(kernel)
+	p.engine.Rehearse()
+	return p.newAdminServer(metricsSource{}), p.run, nil
+}

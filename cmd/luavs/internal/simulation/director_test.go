@@ -1,0 +1,297 @@
+//go:build !race
+
+package simulation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"luavs/checks/check"
+	"luavs/cmd/luavs/internal/daemon"
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/checkpath"
+	"luavs/engine/share"
+	"luavs/engine/status"
+	"luavs/luaapi/host"
+)
+
+// A director is a machine that runs LuaVS.
+type director struct {
+	world *world
+	name  string
+	ip    netip.Addr
+	dir   string // It has the policies and the saved state.
+
+	// Only the goroutine that takes the steps changes these.
+	file     string
+	declared []server
+	admin    *admin.Server // It is nil while the daemon is stopped.
+	ctx      context.Context
+	end      func()
+
+	// The lock of the world guards the rest.
+	kernel    *kernel
+	isRunning bool
+	isOff     bool // The daemon is being killed, so nothing that it does has an effect.
+	isCut     bool // It reaches neither other directors nor etcd.
+	isMute    bool // It does not reach the receiver.
+	lastList  registry
+	renamedAt time.Time
+}
+
+const resyncEvery = 5 * time.Second
+
+func newDirector(w *world, number int) *director {
+	name := fmt.Sprintf("lb%d", number+1)
+	d := &director{
+		world: w, name: name, ip: netip.AddrFrom4([4]byte{10, 0, 0, byte(number + 2)}),
+		dir: filepath.Join(w.dir, name), file: "site.lua", declared: listedServers,
+	}
+	d.kernel = newKernel(d)
+	d.install()
+	must(os.MkdirAll(d.policyDir(), 0o700))
+	must(os.WriteFile(filepath.Join(d.policyDir(), "other.lua"), []byte(w.site.secondFile()), 0o600))
+	if w.site.example != nil {
+		w.site.example.copyFiles(d.policyDir())
+	}
+	d.writePolicy()
+	return d
+}
+
+func (d *director) String() string    { return d.name }
+func (d *director) policyDir() string { return filepath.Join(d.dir, "etc") }
+func (d *director) stateDir() string  { return filepath.Join(d.dir, "state") }
+
+func (d *director) writePolicy() {
+	d.world.edits++
+	text := d.world.site.text(d.declared, d.world.secretFile())
+	path := filepath.Join(d.policyDir(), d.file)
+	must(os.WriteFile(path, fmt.Appendf(nil, "%s-- edit %d\n", text, d.world.edits), 0o600))
+	// The file system knows only real time, in which two edits may coincide.
+	must(os.Chtimes(path, time.Now(), time.Now()))
+}
+
+// rename gives the policy another file name. For the time of the gap, neither file exists. The daemon finds
+// changes by polling, because inotify cannot be used in virtual time.
+func (d *director) rename(gap time.Duration) {
+	path := filepath.Join(d.policyDir(), d.file)
+	if gap > 0 {
+		aside := filepath.Join(d.dir, "aside")
+		must(os.Rename(path, aside))
+		path = aside
+		time.Sleep(gap)
+	}
+	d.file = "new-" + d.file
+	must(os.Rename(path, filepath.Join(d.policyDir(), d.file)))
+}
+
+func (d *director) start() {
+	if d.admin != nil {
+		return
+	}
+	w := d.world
+	config := daemon.Config{
+		Policies: []string{d.policyDir()}, StateDir: d.stateDir(), Director: d.name,
+		Dataplane: daemon.Memory, PathMarks: checkpath.PathMarks, Resync: resyncEvery,
+		Allow: host.Permissions{
+			Programs: host.Programs{Allowed: true}, Folders: []string{"/"}, Routes: true,
+			Networks: []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0")},
+		},
+	}
+	surroundings := daemon.Surroundings{
+		World:   &host.World{HTTP: d, Dial: d.dial, Call: w.runProgram, Simulate: d.simulateChecks, Root: d.dir},
+		Network: share.Options{Dial: w.etcd.Dialer(d.name), Host: w.peers.Host(d.ip)},
+	}
+	server, run, err := daemon.Simulate(config, surroundings, d.kernel, slog.New(w.log.Handler()).With("director", d.name))
+	must(err)
+
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := run(ctx); !errors.Is(err, context.Canceled) {
+			w.locked(func() { w.violate(served, "%v has exited: %v", d, err) })
+		}
+	}()
+	d.admin, d.ctx = server, ctx
+	d.end = func() {
+		cancel()
+		<-ended
+	}
+	w.locked(func() { d.isRunning = true })
+}
+
+// install gives the director an empty saved state. All get a copy of the same one, because a process has only one key
+// with which to encrypt it.
+func (d *director) install() {
+	must(os.RemoveAll(d.stateDir()))
+	copyState(d.world.emptyStateDir(), d.stateDir())
+}
+
+func copyState(from, to string) {
+	must(os.CopyFS(to, os.DirFS(from)))
+	must(filepath.WalkDir(to, func(path string, _ os.DirEntry, _ error) error { return os.Chmod(path, 0o700) }))
+}
+
+// stop ends the daemon as SIGTERM does.
+func (d *director) stop() {
+	if d.admin == nil {
+		return
+	}
+	d.world.locked(func() { d.isRunning = false })
+	d.end()
+	d.admin = nil
+}
+
+// losePower leaves only what was on the disk at this moment.
+func (d *director) losePower() {
+	d.kill()
+	d.change(func() { d.kernel = newKernel(d) })
+}
+
+// kill ends the daemon as SIGKILL does.
+func (d *director) kill() {
+	onDisk := d.stateDir() + ".copy"
+	copyState(d.stateDir(), onDisk)
+	d.change(func() { d.isOff = true })
+	d.stop()
+	must(os.RemoveAll(d.stateDir()))
+	must(os.Rename(onDisk, d.stateDir()))
+	d.change(func() { d.isOff = false })
+}
+
+// change calls a function that changes the machine, and connects or disconnects it accordingly.
+func (d *director) change(f func()) {
+	w := d.world
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f()
+	w.peers.Cut(d.ip, d.isCut || d.isOff)
+	w.etcd.Cut(d.name, d.isCut || d.isOff)
+}
+
+// isInTouch reports whether the director exchanges commands with the others that are.
+func (d *director) isInTouch() bool { return d.isRunning && !d.isCut && !d.world.isEtcdAway }
+
+// RoundTrip passes a request of a policy to the part of the world that it names.
+func (d *director) RoundTrip(request *http.Request) (*http.Response, error) {
+	handler, reply := d.route(request.URL.Hostname())
+	if err := reply.Await(request.Context()); err != nil {
+		return nil, err
+	}
+	response := httptest.NewRecorder()
+	handler(response, request)
+	if err := request.Context().Err(); err != nil {
+		return nil, err
+	}
+	result := response.Result()
+	result.Request = request
+	return result, nil
+}
+
+// route returns what responds under a host name, and whether a request gets there.
+func (d *director) route(name string) (http.HandlerFunc, check.Reply) {
+	var isBlocked bool
+	d.world.locked(func() { isBlocked = d.isOff || d.isMute && name == "receiver.test" })
+	switch {
+	case isBlocked:
+		return nil, check.Reply{Reach: check.Refuses}
+	case name == "consul.test":
+		return d.serveRegistry, check.Reply{}
+	case name == "receiver.test":
+		return d.serveReceiver, check.Reply{}
+	case name == "tools.test":
+		return d.serveTools, d.world.toolsReply()
+	}
+	return serveAnything, d.replyFrom(name)
+}
+
+// rotation returns the weights of the servers that get new clients, as the kernel has them.
+func (d *director) rotation() map[server]int {
+	weights := map[server]int{}
+	// The only error is that the service is missing, which leaves it without servers.
+	destinations, _ := d.kernel.Destinations(d.world.site.key())
+	for _, destination := range destinations {
+		if n := d.world.site.serverAt(destination.Addr); n != otherServer && destination.Weight > 0 {
+			weights[n] = int(destination.Weight)
+		}
+	}
+	return weights
+}
+
+// lists reports whether the policy of the director has a server, unless a command has added or removed it.
+func (d *director) lists(n server) bool {
+	switch {
+	case int(n) > len(d.world.site.addrs):
+		return false
+	case n == spare:
+		return true
+	case d.world.site.hasRegistry:
+		return d.isOffered(n)
+	}
+	return slices.Contains(d.declared, n)
+}
+
+// A client is the connection of a command to the daemon of a director. It outlasts restarts.
+type client struct{ director *director }
+
+func (c client) server() (*admin.Server, error) {
+	w := c.director.world
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !c.director.isRunning {
+		return nil, syscall.ECONNREFUSED
+	}
+	return c.director.admin, nil
+}
+
+func (c client) Status(ctx context.Context) (engine.Status, error) {
+	server, err := c.server()
+	if err != nil {
+		return engine.Status{}, err
+	}
+	stream, err := server.Stream(ctx)
+	if err != nil {
+		return engine.Status{}, err
+	}
+	return stream.Collect()
+}
+
+func (c client) Order(ctx context.Context, o engine.Order) ([]engine.Ordered, error) {
+	server, err := c.server()
+	if err != nil {
+		return nil, err
+	}
+	return server.Order(ctx, o)
+}
+
+// A display is what luavs status says. It is empty if the daemon does not respond.
+type display struct {
+	servers map[server]status.ServerStatus
+	share   *share.Status
+}
+
+func (d *director) shown() display {
+	all, _ := client{d}.Status(context.Background())
+	servers := map[server]status.ServerStatus{}
+	isPool := func(s status.ServiceStatus) bool { return s.Service == d.world.site.key().String() }
+	for _, policy := range all.Policies {
+		for _, service := range those(policy.Services, isPool) {
+			for _, s := range service.Servers {
+				servers[d.world.site.serverAt(netip.MustParseAddrPort(s.Addr))] = s
+			}
+		}
+	}
+	return display{servers, all.Share}
+}

@@ -1,0 +1,128 @@
+//go:build !race
+
+package simulation
+
+import (
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"luavs/ipvs"
+)
+
+// A kernel has the IPVS table and the addresses of a director, and carries its VRRP advertisements.
+type kernel struct {
+	*ipvs.Memory
+	director *director
+	adverts  chan advert
+	arrived  chan struct{}
+	changed  chan struct{}
+
+	// addresses has the time at which each was last renewed. The lock of the world guards it.
+	addresses map[netip.Prefix]time.Time
+
+	// hasServed has the servers that have been in rotation. The lock of the world guards it too.
+	hasServed [spare + 1]bool
+}
+
+const latency = time.Millisecond
+
+type advert struct {
+	from, to netip.Addr
+	body     []byte
+}
+
+func newKernel(d *director) *kernel {
+	const socketBuffer = 4
+	k := &kernel{
+		Memory: ipvs.NewMemory(), director: d, adverts: make(chan advert, socketBuffer), arrived: make(chan struct{}, 1),
+		changed: make(chan struct{}, 1), addresses: map[netip.Prefix]time.Time{netip.PrefixFrom(d.ip, 24): time.Now()},
+	}
+	must(k.SetSysctl("expire_nodest_conn", "1"))
+	return k
+}
+
+// Apply ignores a daemon that has been killed.
+func (k *kernel) Apply(changes []ipvs.Change) []error {
+	w := k.director.world
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return ipvs.ApplyEach(changes, func(c ipvs.Change) error {
+		if k.director.isOff {
+			return nil
+		}
+		err := errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
+		w.judgeBystanders(k.director)
+		w.noteSuffering()
+		return err
+	})
+}
+
+func (k *kernel) Addresses() (all map[netip.Prefix]time.Time) {
+	k.director.world.locked(func() { all = maps.Clone(k.addresses) })
+	return all
+}
+
+func (k *kernel) AddAddress(address netip.Prefix, lifetime time.Duration) {
+	w, renewed := k.director.world, time.Now()
+	w.locked(func() {
+		if _, had := k.addresses[address]; !had {
+			offer(k.changed, struct{}{})
+		}
+		k.addresses[address] = renewed
+	})
+	if lifetime == 0 {
+		return
+	}
+	time.AfterFunc(lifetime, func() {
+		if k.Addresses()[address].Equal(renewed) {
+			k.RemoveAddress(address)
+		}
+	})
+}
+
+func (k *kernel) RemoveAddress(address netip.Prefix) {
+	k.director.world.locked(func() { delete(k.addresses, address) })
+	offer(k.changed, struct{}{})
+}
+
+func (k *kernel) AddressesChanged() <-chan struct{} { return k.changed }
+
+func (k *kernel) SendAdvert(from, to netip.Addr, body []byte) {
+	w := k.director.world
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if k.director.isCut || k.director.isOff {
+		return
+	}
+	for _, d := range w.directors {
+		if d.ip == to && d.isRunning && !d.isCut {
+			receiver, sent := d.kernel, advert{from, to, slices.Clone(body)}
+			time.AfterFunc(latency, func() {
+				offer(receiver.adverts, sent)
+				offer(receiver.arrived, struct{}{})
+			})
+		}
+	}
+}
+
+func (k *kernel) ReceiveAdvert() (from, to netip.Addr, body []byte) {
+	select {
+	case a := <-k.adverts:
+		return a.from, a.to, a.body
+	default:
+		return from, to, nil
+	}
+}
+
+func (k *kernel) AdvertArrived() <-chan struct{} { return k.arrived }
+
+// offer sends a value unless the channel is full.
+func offer[T any](to chan<- T, value T) {
+	select {
+	case to <- value:
+	default:
+	}
+}

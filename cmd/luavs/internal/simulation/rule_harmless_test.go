@@ -1,0 +1,222 @@
+//go:build !race
+
+package simulation
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"luavs/cmd/luavs/internal/roll"
+	"luavs/engine"
+	"luavs/engine/model"
+	"luavs/engine/status"
+)
+
+// A task is what a roll or a remedy does to a server.
+type task string
+
+const (
+	repair task = "repair"
+	update task = "update"
+	patch  task = "patch"
+)
+
+// duration returns how long a task takes. The server reboots at its end.
+func (t task) duration() time.Duration {
+	if t == patch {
+		return 40 * time.Second
+	}
+	return 5 * time.Second
+}
+
+type work struct {
+	task     task
+	server   server
+	director *director
+}
+
+// A workshop knows the rolls and remedies that are running.
+type workshop struct {
+	works     []*work
+	rolls     int
+	hasWorked bool
+	wereApart bool // Directors may not know of each other's work.
+	lastEnd   time.Time
+
+	// hasOwnRoll is true if the policy starts a roll by itself.
+	hasOwnRoll bool
+
+	// hasStopped is true once luavs roll has failed, which may leave servers drained.
+	hasStopped bool
+}
+
+const (
+	rollTimeout = time.Minute
+
+	// noticeTime is how long checks and commands take to have an effect.
+	noticeTime = 15 * time.Second
+)
+
+// isBusy reports whether a roll or a remedy is changing servers, so that the site is not calm.
+func (s *workshop) isBusy() bool {
+	return s.rolls > 0 || len(s.works) > 0 || time.Since(s.lastEnd) < settleTime-noticeTime
+}
+
+func (s *workshop) noteStep(a action) {
+	s.wereApart = s.wereApart || slices.Contains([]action{cutOff, etcdLeaves, loseState}, a)
+}
+
+// mayHaveLeft reports whether a roll keeps a server drained for a good reason. The command does if it has failed. A job
+// leaves nothing drained, but its director has to be there to say so.
+func (w *world) mayHaveLeft(shown status.ServerStatus) bool {
+	if shown.Mark == nil {
+		return false
+	}
+	isSomeoneAway := len(those(w.directors, (*director).isInTouch)) < len(w.directors)
+	return slices.ContainsFunc(append(slices.Clone(shown.OtherMarks), *shown.Mark), func(m model.Mark) bool {
+		if m.Owner.Kind() == model.OwnerOperator {
+			return w.workshop.hasStopped && (m.Owner.Name() == model.StoppedRoll || strings.HasPrefix(m.Owner.Name(), model.RunningRollPrefix))
+		}
+		return isSomeoneAway
+	})
+}
+
+// inBackground runs a roll or another job.
+func (w *world) inBackground(run func()) {
+	s := &w.workshop
+	w.locked(func() {
+		s.rolls++
+		s.hasWorked = true
+	})
+	w.tasks.Go(func() {
+		run()
+		w.locked(func() { s.rolls, s.lastEnd = s.rolls-1, time.Now() })
+	})
+}
+
+func (w *world) startRoll(d *director) {
+	options := roll.Options{
+		Service: serviceName, Batch: 1, Keep: "0", Timeout: rollTimeout, Progress: io.Discard,
+		Update: func(ctx context.Context, s roll.Server) error {
+			return w.work(ctx, &work{update, w.site.serverAt(s.AddrPort()), d})
+		},
+	}
+	w.inBackground(func() {
+		err := roll.Run(w.ctx, client{d}, options)
+		w.locked(func() {
+			w.tell("    luavs roll ends with the error %v", err)
+			w.workshop.hasStopped = w.workshop.hasStopped || err != nil
+		})
+	})
+}
+
+// startJob runs a job. One that handles its own errors has to succeed, whatever fails around it.
+func (w *world) startJob(d *director, job feature) {
+	if d.admin == nil {
+		return
+	}
+	server, ctx := d.admin, d.ctx
+	w.inBackground(func() {
+		run, err := server.RunJob(ctx, engine.JobRequest{Name: string(job)})
+		w.locked(func() {
+			w.tell("    %s ends: %s %s %v", job, run.Result, run.Error, err)
+			if !job.isRoll() && run.Result == status.JobFailed {
+				w.violate(obeyed, "%s fails, although it handles the failure of its call", job)
+			}
+		})
+	})
+}
+
+// awaitRolls lets time pass until the site is calm.
+func (w *world) awaitRolls() {
+	const limit = time.Hour
+	for began := time.Now(); !w.hasFailed(); w.pass(noticeTime) {
+		var isBusy bool
+		w.locked(func() {
+			isBusy = w.workshop.isBusy()
+			if time.Since(began) > limit {
+				w.violate(harmless, "a roll or remedy does not end")
+			}
+		})
+		if !isBusy {
+			return
+		}
+	}
+}
+
+// resumeAfterRolls does what the message of a stopped roll tells the operator to do.
+func (w *world) resumeAfterRolls(d *director) {
+	for n, shown := range d.shown().servers {
+		var mayHaveLeft bool
+		w.locked(func() { mayHaveLeft = w.mayHaveLeft(shown) })
+		if mayHaveLeft {
+			// If this fails, the rule Obeyed finds the server drained.
+			client{d}.Order(w.ctx, engine.Order{Do: engine.DoResume, Server: w.site.addr(n).String()})
+		}
+	}
+}
+
+// serveTools is the API through which the policy works on servers.
+func (d *director) serveTools(_ http.ResponseWriter, request *http.Request) {
+	if ip, err := netip.ParseAddr(request.URL.Query().Get("ip")); err == nil {
+		// RoundTrip reports an interruption.
+		d.world.work(request.Context(), &work{task(path.Base(request.URL.Path)), d.world.site.serverOn(ip), d})
+	}
+}
+
+// work carries out a task, unless it is interrupted.
+func (w *world) work(ctx context.Context, this *work) error {
+	s := &w.workshop
+	w.locked(func() {
+		w.tell("    %v begins to %s %v", this.director, this.task, this.server)
+		w.judgeStart(this)
+		s.works, s.hasWorked = append(s.works, this), true
+	})
+	select {
+	case <-time.After(this.task.duration()):
+		w.locked(func() { w.boot(this.server) })
+	case <-ctx.Done():
+	}
+	w.locked(func() {
+		s.works = slices.DeleteFunc(s.works, func(other *work) bool { return other == this })
+		s.lastEnd = time.Now()
+	})
+	return ctx.Err()
+}
+
+// judgeStart applies the rule Harmless: nothing acts on a server that another is working on, and no remedy on one that
+// is healthy or that an operator has taken out.
+func (w *world) judgeStart(this *work) {
+	d, n := this.director, this.server
+	for _, other := range w.workshop.works {
+		canKnow := other.director == d || !w.workshop.wereApart
+		if other.server == n && canKnow {
+			w.violate(harmless, "%v begins to %s %v during its %s", d, this.task, n, other.task)
+		}
+	}
+	if this.task != repair {
+		return
+	}
+	if c, since := w.conditionOf(n); c == healthy && time.Since(since) > noticeTime {
+		w.violate(harmless, "%v repairs %v, which is healthy", d, n)
+	}
+	if h, isHeld := w.commands.keepsOut(d, n); isHeld && h != weight {
+		w.violate(harmless, "%v repairs %v in spite of %s", d, n, h)
+	}
+}
+
+// judgeWork applies the rest of the rule Harmless: a server gets no clients while a roll is working on it.
+func (w *world) judgeWork() {
+	for _, this := range w.workshop.works {
+		d := this.director
+		if this.task != repair && d.isRunning && d.rotation()[this.server] > 0 {
+			w.violate(harmless, "%v has %v in rotation during its %s", d, this.server, this.task)
+		}
+	}
+}

@@ -1,0 +1,235 @@
+//go:build !race
+
+package simulation
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"luavs/ipvs"
+)
+
+// A topology says how many directors a site has, and how they share their state.
+type topology string
+
+const (
+	single  topology = "one director"
+	pair    topology = "a pair"
+	cluster topology = "a cluster"
+)
+
+func (t topology) size() int { return map[topology]int{single: 1, pair: 2, cluster: 3}[t] }
+
+// A site is one virtual server and everything around it.
+type site struct {
+	topology    topology
+	hasRegistry bool // Otherwise the policy declares the servers.
+	isDatabase  bool // The servers are a primary and its replicas, and otherwise web servers.
+	policy      builtIn
+	features    []feature
+
+	service netip.AddrPort
+	addrs   []netip.AddrPort // The first is that of server 1.
+
+	// example has the policy if that is not drawn.
+	example *example
+}
+
+// A builtIn is a use of a built-in policy function.
+type builtIn struct {
+	lua string
+	intent
+}
+
+// An intent is how a policy deliberately differs from using exactly the healthy servers, as its manual says.
+type intent struct {
+	// keepsDead returns how many dead servers its guard may keep in rotation. It is nil if there is no guard.
+	keepsDead func(healthy, total int) int
+
+	setsWeights bool   // Its weights replace those that operators set.
+	isSelective bool   // It may use only some of the healthy servers.
+	hasQuorum   bool   // It may use none while some have failed or are taken out.
+	passesOver  server // It may use none if only this one is left.
+}
+
+func panicBelow(percent int) func(healthy, total int) int {
+	return func(healthy, total int) int {
+		if 100*healthy < percent*total {
+			return total
+		}
+		return 0
+	}
+}
+
+var primaryPolicy = builtIn{lua: `policy.primary {}`}
+
+var webPolicies = []builtIn{
+	{lua: `policy.standard {}`},
+	{lua: `policy.standard { on_down = "drain" }`},
+	{lua: `policy.standard { on_down = "zero" }`},
+	{`policy.standard { minimum_up = 2 }`, intent{keepsDead: func(healthy, _ int) int { return 2 - healthy }}},
+	{`policy.standard { panic = "50%" }`, intent{keepsDead: panicBelow(50)}},
+	{lua: `policy.keepalived { inhibit_on_failure = true }`},
+	{lua: `policy.ldirectord { quiescent = true }`},
+	{lua: `policy.haproxy {}`},
+	{`policy.weighted { function() return 5 end, every = "10s" }`, intent{setsWeights: true}},
+	{lua: `policy.canary { share = "5%" }`},
+}
+
+// A feature is an optional part of a policy.
+type feature string
+
+const (
+	slowStart    feature = "slow start"
+	remedy       feature = "a remedy"
+	patchJob     feature = "a slow roll job"
+	restartJob   feature = "a quick roll job"
+	catchingJob  feature = "a job that catches an error"
+	loggingJob   feature = "a job that logs an error"
+	startingLoop feature = "a loop in a set-up handler"
+)
+
+var allFeatures = []feature{startingLoop, slowStart, remedy, patchJob, restartJob, catchingJob, loggingJob}
+
+// featureCode has the statements of each feature. A job has the name of its feature, and runs only when a step asks.
+var featureCode = map[feature]string{
+	startingLoop: `on({ "start", "reload" }, function() while true do sleep "10s" end end)`,
+	remedy:       `on("down", remedy { once = true, backoff = "20s", retry = true, within = "2m", function(ev) try(work("repair", ev.server)) end })`,
+	patchJob:     `job(%q, roll { service = pool, keep = 0, function(rs) try(work("patch", rs)) end })`,
+	restartJob:   `job(%q, roll { service = pool, keep = 0, function(rs) try(work("restart", rs)) end })`,
+	catchingJob: `job(%q, function()
+  local ok, err = pcall(function() try(http.post "http://tools.test/report") end)
+  if not ok then log.warn("no report: " .. err) end
+end)`,
+	loggingJob: `job(%q, function()
+  local res, err = http.post "http://tools.test/report"
+  if not res then log.error("no report:", err) end
+end)`,
+}
+
+func (f feature) isJob() bool  { return strings.HasPrefix(featureCode[f], "job(") }
+func (f feature) isRoll() bool { return f == patchJob || f == restartJob }
+
+func pick[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
+
+func drawSite(r *rand.Rand) site {
+	s := site{
+		topology:    pick(r, single, single, pair, pair, cluster),
+		hasRegistry: pick(r, false, false, true),
+		isDatabase:  pick(r, false, false, true),
+		policy:      pick(r, webPolicies...),
+		service:     netip.MustParseAddrPort(defaultService),
+		addrs:       parseAddrs(fourServers),
+	}
+	if s.isDatabase {
+		s.policy = primaryPolicy
+	}
+	for _, f := range allFeatures {
+		if pick(r, false, false, true) {
+			s.features = append(s.features, f)
+		}
+	}
+	return s
+}
+
+func (s site) has(f feature) bool { return slices.Contains(s.features, f) }
+
+func (s site) String() string {
+	parts := []string{string(s.topology), s.policy.lua}
+	if s.hasRegistry {
+		parts = append(parts, "servers from Consul")
+	}
+	for _, f := range s.features {
+		parts = append(parts, string(f))
+	}
+	return strings.Join(parts, ", ")
+}
+
+const (
+	serviceName           = "pool"
+	defaultService        = "10.0.0.1:80"
+	defaultWeight         = 10
+	canary         server = 3
+)
+
+const policyPrelude = `
+local function job(name, f) cron("0 0 1 7 *", { name = name }, f) end
+local function work(what, rs) return http.post("http://tools.test/" .. what .. "?ip=" .. rs.ip, { timeout = "2m" }) end
+` + notifier + "}\n"
+
+const notifier = `notify.webhook { url = "http://receiver.test/", gather = "2s", pause = "2s", grace = "20s", `
+
+// secondFile returns another policy file, which keeps the directory from being empty while the first is missing.
+func (s site) secondFile() string {
+	if s.example != nil {
+		return notifier + `services = "*" }`
+	}
+	return `virtual_server "10.0.0.9:80" { real_server "192.168.1.1:80" }`
+}
+
+func parseAddrs(list string) (addrs []netip.AddrPort) {
+	for word := range strings.FieldsSeq(list) {
+		addrs = append(addrs, netip.MustParseAddrPort(word))
+	}
+	return addrs
+}
+
+func (s site) key() ipvs.ServiceKey { return ipvs.AddrKey(ipvs.TCP, s.service) }
+
+func (s site) addr(n server) netip.AddrPort { return s.addrs[n-1] }
+
+// serverAt and serverOn return otherServer for an address that is not of the judged virtual server.
+func (s site) serverAt(addr netip.AddrPort) server { return server(slices.Index(s.addrs, addr) + 1) }
+
+func (s site) serverOn(ip netip.Addr) server {
+	return server(slices.IndexFunc(s.addrs, func(addr netip.AddrPort) bool { return addr.Addr() == ip }) + 1)
+}
+
+// hasSpare reports whether the last server is left for operators to add.
+func (s site) hasSpare() bool { return s.example == nil }
+
+// text returns the policy file of a director that declares some servers.
+func (s site) text(declared []server, secretFile string) string {
+	if s.example != nil {
+		return s.example.text + "\n"
+	}
+	lines := []string{policyPrelude, fmt.Sprintf("local pool = virtual_server %q {", defaultService)}
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+
+	add(`  name = %q, scheduler = "wrr", policy = %s,`, serviceName, s.policy.lua)
+	if s.isDatabase {
+		add(`  check = check.redis { role = "master", every = "3s", timeout = "2s" },`)
+	} else {
+		add(`  check = check.http { every = "3s", timeout = "2s" },`)
+	}
+	if s.has(slowStart) {
+		add(`  slow_start = "20s",`)
+	}
+	if s.hasRegistry {
+		add(`  servers_from = source.consul { service = "pool", address = "http://consul.test" },`)
+	} else {
+		for _, n := range declared {
+			add(`  real_server "%v" { name = "%v", weight = %d, tags = { canary = %t } },`, s.addr(n), n, defaultWeight, n == canary)
+		}
+	}
+	add("}")
+
+	switch s.topology {
+	case pair:
+		add(`share { peers = { "10.0.0.2", "10.0.0.3" }, secret_file = %q }`, secretFile)
+		add(`vrrp "vip" { interface = "lan", id = 51, addresses = { "10.0.0.1" }, peers = { "10.0.0.2", "10.0.0.3" } }`)
+	case cluster:
+		add(`share { etcd = "http://127.0.0.1:1", insecure = true }`)
+	}
+	for _, f := range s.features {
+		if f.isJob() {
+			add(featureCode[f], f)
+		} else {
+			lines = append(lines, featureCode[f])
+		}
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
