@@ -271,7 +271,9 @@ soak: ## the daemon with 10,000 checks a second for an hour (LUAVS_SOAK=5m: shor
 	go test -count=1 -tags soak -run Soak -v -timeout 24h $(E2E)
 
 chaos: export LUAVS_CHAOS_SEED ?= random
-chaos: ## ten minutes of chaos on a kernel with IPVS, fifty hours on the model of one (LUAVS_CHAOS_SEED=N: as once before)
+chaos: SEEDS ?= 1000
+chaos: ## SEEDS new simulated sites, fifty hours of chaos on the model of a kernel, and ten minutes on one with IPVS (LUAVS_CHAOS_SEED=N: as once before)
+	go test -count=1 -v -timeout 0 ./cmd/luavs/internal/simulation -run 'Sites|Examples' -seeds $(SEEDS) -seed $(LUAVS_CHAOS_SEED:random=-1)
 	LUAVS_CHAOS_ROUNDS=100 go test -count=1 -run Chaos ./engine
 	LUAVS_CHAOS=10m LUAVS_KERNEL=uml LUAVS_KERNEL_TIMEOUT=900 go test -count=1 -tags kernel -run KernelChaos -v -timeout 20m -exec '"$(KERNELEXEC)"' $(E2E)
 
