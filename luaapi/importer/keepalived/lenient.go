@@ -6,23 +6,39 @@ import (
 	"strings"
 )
 
-// lenientWords are the keywords whose integer may be followed by other text, as in "weight 5;" or
-// "garp_master_refresh 2.0". keepalived logs a warning for these, and uses the integer. It ignores other keywords with
-// such a value. In global_defs, some of them begin with vrrp_.
-var lenientWords = slices.Concat(garpRefreshWords, garpDelayWords, garpCountWords,
-	strings.Fields("weight uthreshold lthreshold quorum hysteresis rise fall down_timer_adverts"))
+// After some keywords, a number may be followed by other text, as in "weight 5;" or "garp_master_refresh 2.0".
+// keepalived logs a warning for these, and uses the number. It ignores other keywords with such a value.
+var (
+	// In global_defs, some of lenientIntegers begin with vrrp_.
+	lenientIntegers = slices.Concat(garpRefreshWords, garpDelayWords, garpCountWords,
+		strings.Fields("weight uthreshold lthreshold quorum hysteresis rise fall down_timer_adverts retry connect_port"))
+	lenientSeconds = []string{"interval", "timeout"}
 
-var leadingInteger = regexp.MustCompile(`^-?\d+`)
+	leadingInteger = regexp.MustCompile(`^-?\d+`)
+	leadingSeconds = regexp.MustCompile(`^\d+(\.\d+)?`)
+)
 
-// asKeepalivedReads returns the words of a line without the text that keepalived ignores after an integer.
+// asKeepalivedReads returns the words of a line without the text that keepalived ignores after a number.
 func asKeepalivedReads(words []string) []string {
-	isLenient := len(words) > 1 && slices.Contains(lenientWords, strings.TrimPrefix(words[0], "vrrp_"))
-	if !isLenient {
-		return words
+	read := slices.Clone(words)
+	for i := 1; i < len(words); i++ {
+		// Only weight also stands inside a line, after the name of what is tracked.
+		followsKeyword := i == 1 || words[i-1] == "weight"
+		number := lenientNumber(words[i-1], words[i])
+		if followsKeyword && number != "" {
+			read[i] = number
+		}
 	}
-	integer := leadingInteger.FindString(words[1])
-	if integer == "" {
-		return words
+	return read
+}
+
+// lenientNumber returns the number at the beginning of the value of a lenient keyword, and otherwise "".
+func lenientNumber(keyword, value string) string {
+	switch {
+	case slices.Contains(lenientIntegers, strings.TrimPrefix(keyword, "vrrp_")):
+		return leadingInteger.FindString(value)
+	case slices.Contains(lenientSeconds, keyword):
+		return leadingSeconds.FindString(value)
 	}
-	return slices.Concat([]string{words[0], integer}, words[2:])
+	return ""
 }

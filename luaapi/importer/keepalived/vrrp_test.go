@@ -90,6 +90,8 @@ func TestVRRPCarriesOver(t *testing.T) {
 		{"sync stays with keepalived", global("lvs_sync_daemon eth1 id 7") + web("") + conf(""), "virtual_server", "sync"},
 		{"a global refresh", global("vrrp_garp_master_refresh 60") + web(""), `garp = { refresh = "1m" }`, ""},
 		{"a refresh with a fraction", global("vrrp_garp_master_refresh 2.0") + web(""), `garp = { refresh = "2s" }`, ""},
+		{"text after an interval", "vrrp_script s { script /bin/true; interval 7s };" + web("track_script { s }"), `every = "7s"`, ""},
+		{"text after a tracked weight", "vrrp_script s { script /bin/true };" + web("track_script { s weight 9, }"), "weight = 9", ""},
 		{"its own refresh", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 90"), `garp = { refresh = "1m30s" }`, ""},
 		{"no refresh here", global("vrrp_garp_master_refresh 60") + web("garp_master_refresh 0; garp_master_repeat 1"), "prefer", "garp"},
 		{"the shortest refresh", web("garp_master_refresh 60; garp_extra_if all 30"), `garp = { refresh = "30s" }`, ""},
