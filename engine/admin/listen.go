@@ -74,7 +74,8 @@ func isInUse(path string) bool {
 	return errors.Is(err, fs.ErrPermission) && isBound(path)
 }
 
-// isBound reports whether the kernel lists a socket with this path, which is the last column of its list.
+// isBound reports whether the kernel lists a socket at this path. It lists each path as its process has spelt it, so
+// only absolute ones can be compared.
 func isBound(path string) bool {
 	list, err := os.Open("/proc/self/net/unix")
 	if err != nil {
@@ -83,9 +84,24 @@ func isBound(path string) bool {
 	defer list.Close()
 	lines := bufio.NewScanner(list)
 	for lines.Scan() {
-		if strings.HasSuffix(lines.Text(), " "+path) {
+		_, fromRoot, isAbsolute := strings.Cut(lines.Text(), " /")
+		if isAbsolute && isSamePath("/"+fromRoot, path) {
 			return true
 		}
 	}
 	return false
+}
+
+// isSamePath reports whether two paths lead to the same file. It examines no file of another name, which could be on
+// a slow disk.
+func isSamePath(a, b string) bool {
+	if filepath.Base(a) != filepath.Base(b) {
+		return false
+	}
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	if errA != nil || errB != nil {
+		return a == b
+	}
+	return os.SameFile(infoA, infoB)
 }

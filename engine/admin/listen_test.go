@@ -46,7 +46,7 @@ func TestTheSocketOfAnotherUserIsReplacedOnlyIfItsDaemonIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	besideLiveErr := listenAsNobody(path)
+	besideLiveErr := listenAsNobody(dir + "/./s")
 	first.(*net.UnixListener).SetUnlinkOnClose(false)
 	first.Close()
 	afterKillErr := listenAsNobody(path)

@@ -100,7 +100,12 @@ func verifyPolicies(paths []string) error {
 	for _, path := range paths {
 		names, _ := fs.Glob(os.DirFS(path), "[^.]*.lua") // the pattern is valid
 		for _, name := range names {
-			all = append(all, filepath.Join(path, name))
+			file := filepath.Join(path, name)
+			info, err := os.Stat(file)
+			isDirectory := err == nil && info.IsDir()
+			if !isDirectory {
+				all = append(all, file)
+			}
 		}
 	}
 	for _, path := range all {

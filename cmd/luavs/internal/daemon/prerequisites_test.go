@@ -33,12 +33,14 @@ func TestAFileThatTheDaemonMayNoLongerOpenIsAMissingPrerequisite(t *testing.T) {
 		{"all is readable", "lists", 0o755, 0},
 		{"an allowed directory that it may only enter", "lists", 0o711, 1},
 		{"a policy that is not watched", "policies/web.lua", 0o600, 1},
+		{"a directory that is named like a policy", "policies/old.lua", 0o700, 0},
 		{"the directory of such a policy", "policies", 0o700, 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			h := newSite(t)
 			h.write("lists/web", "")
+			h.write("policies/old.lua/notes", "")
 			h.config.Allow.Folders, h.config.NoWatch, h.config.StateDir = []string{h.path("lists")}, true, noState
 			for _, name := range []string{".", "lists", "policies", "policies/web.lua"} {
 				must(t, os.Chmod(h.path(name), 0o755))
