@@ -36,14 +36,12 @@ type scenario struct {
 	refusesUnmocked bool
 }
 
-// A stepKind says what a step disturbs.
+// A stepKind says what a step disturbs. A step without one changes the world: a server or a source fails, an operator
+// gives a command, or a job runs.
 type stepKind int
 
 const (
-	// worldChanges is a failure of a server or a source, a command or a run of a job.
-	worldChanges stepKind = iota
-
-	callFails
+	callFails stepKind = iota + 1
 
 	// callKeepsFailing is like callFails, but is never undone.
 	callKeepsFailing
