@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 )
 
 // insertInvisibleStep adds a restart, a reload or a rename at a moment when the site is calm.
@@ -20,6 +21,27 @@ func (w *world) canHide(d *director) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return d.isRunning && !w.workshop.isBusy()
+}
+
+// noteInserted begins the time in which a step must cause no message. The manual says that a rename repeats the open
+// problems, and so does a new director in charge.
+func (w *world) noteInserted(s step) {
+	if s.isInserted && s.action != rename && w.site.topology == single {
+		w.receiver.quietUntil = time.Now().Add(s.pause)
+	}
+}
+
+// judgeRepetition applies the rule Invisible to a message: a restart or reload neither repeats nor ends an alert.
+func (w *world) judgeRepetition(a *alert) {
+	if w.receiver.open[a.Key] == nil || !time.Now().Before(w.receiver.quietUntil) {
+		return
+	}
+	n, isDown := a.downServer()
+	if a.Kind == "problem" {
+		w.violate(invisible, "an alert is repeated: %s", a.Summary)
+	} else if isDown && !w.is(n, healthy) && w.directors[0].lists(n) {
+		w.violate(invisible, "an alert is resolved early: %s", a.Summary)
+	}
 }
 
 // view describes what clients see: the servers and weights on each director.

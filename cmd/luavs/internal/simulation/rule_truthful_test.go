@@ -31,6 +31,9 @@ type receiver struct {
 	// service is the name of the judged virtual server. Alerts about others are ignored.
 	service string
 
+	// quietUntil is the end of the pause after the step that must be invisible.
+	quietUntil time.Time
+
 	// These say what an alert may truthfully report. They are reset when nothing can be waiting for delivery.
 	haveClientsSuffered bool
 	hasFailed           [spare + 1]bool
@@ -94,6 +97,7 @@ func (d *director) serveReceiver(_ http.ResponseWriter, request *http.Request) {
 	isJudged := func(a *alert) bool { return a.Service == "" || a.Service == r.service }
 	for _, a := range those(message.Alerts, isJudged) {
 		w.tell("    %v sends: %s %s (%s): %s", d, a.Kind, a.Name, a.Severity, a.Summary)
+		w.judgeRepetition(a)
 		if a.Kind == "resolved" {
 			delete(r.open, a.Key)
 		}

@@ -174,6 +174,7 @@ func (w *world) take(s step) {
 		w.tell("%s", s.describe(d))
 		w.workshop.noteStep(s.action)
 		w.noteTouched(s)
+		w.noteInserted(s)
 		w.disturbWorld(s)
 	})
 	w.disturbDirector(s, d)
