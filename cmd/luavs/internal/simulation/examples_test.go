@@ -34,6 +34,9 @@ type example struct {
 	// hasRoll is true if a roll begins at 03:00.
 	hasRoll bool
 
+	// samples is true if its weights depend on the moments at which a job has asked Prometheus.
+	samples bool
+
 	// slowness is how much longer than other sites it takes to settle.
 	slowness time.Duration
 }
@@ -48,7 +51,7 @@ const (
 var exampleDetails = map[string]example{
 	"blue-green":       {servers: fourServers, intent: intent{isSelective: true, hasQuorum: true}},
 	"canary":           {servers: fourServers, intent: intent{isSelective: true, hasQuorum: true}},
-	"canary-rollout":   {intent: intent{isSelective: true, passesOver: 3}},
+	"canary-rollout":   {samples: true, intent: intent{isSelective: true, passesOver: 3}},
 	"consul":           {hasSource: true},
 	"consul-sites":     {hasSource: true, service: "203.0.113.10:80"},
 	"control-loop":     {isScript: true, service: "10.10.31.100:80", servers: "192.168.31.101:80 192.168.31.102:80"},
@@ -60,7 +63,7 @@ var exampleDetails = map[string]example{
 	"keepalived":       {servers: twoServers, intent: intent{isSelective: true, hasQuorum: true}},
 	"keepalived-style": {intent: intent{isSelective: true, hasQuorum: true}},
 	"kubernetes":       {hasSource: true},
-	"load-weights":     {intent: intent{setsWeights: true}},
+	"load-weights":     {samples: true, intent: intent{setsWeights: true}},
 	"many-directors":   {service: "203.0.113.10:80"},
 	"nightly-restart":  {hasRoll: true, slowness: 3 * time.Minute},
 	"prometheus":       {hasSource: true},
@@ -91,11 +94,11 @@ virtual_server "10.0.0.1:80" {
 
 // farmPolicies has the uses of built-in policies that drawn sites do not have.
 var farmPolicies = []builtIn{
-	{`policy.standard { backups = { b, c }, on_down = "zero" }`, intent{isSelective: true}},
+	{`policy.standard { backups = { b, c }, on_down = "zero" }`, intent{isSelective: true, hasBackups: true}},
 	{`policy.standard { max_ejection = "34%" }`, intent{keepsDead: func(healthy, total int) int { return total - healthy - 1 }}},
 	{`policy.keepalived { sorry_server = sorry, inhibit_on_failure = true, quorum_up = fragile(), quorum_down = fragile() }`, intent{}},
 	{`policy.ldirectord { fallback = sorry, quiescent = true }`, intent{}},
-	{`policy.haproxy { backups = { c }, stick = true }`, intent{isSelective: true}},
+	{`policy.haproxy { backups = { c }, stick = true }`, intent{isSelective: true, hasBackups: true}},
 	{`policy.weighted { fragile(5), every = "10s", over = policy.standard { sorry_server = sorry } }`, intent{setsWeights: true}},
 	{`policy.canary { share = fragile "5%" }`, intent{isSelective: true, passesOver: 3}},
 	{`policy.blue_green { blue = { a, b }, green = { c }, active = fragile "blue" }`, intent{isSelective: true, passesOver: 3}},

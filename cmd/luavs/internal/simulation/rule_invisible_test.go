@@ -45,9 +45,10 @@ func (w *world) judgeRepetition(a *alert) {
 }
 
 // view describes what clients see: the servers and weights on each director.
-// It is empty while that depends on the timing of a roll or a remedy.
+// It is empty while that depends on the timing of a roll, a remedy or another job.
 func (w *world) view() string {
-	if w.workshop.hasWorked {
+	samples := w.site.example != nil && w.site.example.samples
+	if w.workshop.hasWorked || samples {
 		return ""
 	}
 	var parts []string

@@ -120,9 +120,13 @@ func (l ledger) forget(d *director) {
 // doubt notes that a server has returned to a policy, which may or may not have ended its commands.
 func (l ledger) doubt(n server) {
 	for _, h := range holders {
-		if c := l[setting{n, h}]; c.why != "" {
-			clear(c.knownBy)
-		}
+		l[setting{n, h}].doubt()
+	}
+}
+
+func (c *command) doubt() {
+	if wasGiven := c.why != ""; wasGiven {
+		clear(c.knownBy)
 	}
 }
 

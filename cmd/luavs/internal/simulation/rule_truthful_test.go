@@ -65,7 +65,22 @@ func (w *world) isOutage(d *director) bool {
 // suffers reports whether some new clients of a director are not served.
 func (w *world) suffers(d *director) bool {
 	isUseless := func(n server) bool { return !w.canServe(n) || w.is(n, full) }
-	return w.isOutage(d) || slices.ContainsFunc(slices.Collect(maps.Keys(d.rotation())), isUseless)
+	return w.isOutage(d) || slices.ContainsFunc(slices.Collect(maps.Keys(d.rotation())), isUseless) || w.mayLackQuorum(d)
+}
+
+// mayLackQuorum reports whether a policy that asks for a minimum of servers may have fewer. The manual counts that as
+// affecting clients, even while backups or a guard keep them served.
+func (w *world) mayLackQuorum(d *director) bool {
+	policy := w.site.policy
+	if !policy.hasQuorum && !policy.hasBackups && policy.keepsDead == nil {
+		return false
+	}
+	isMissing := func(n server) bool {
+		isExpected := int(n) <= len(w.site.addrs) && (n != spare || !w.site.hasSpare())
+		isPresent := d.lists(n) && w.commands.leavesIn(d, n) && !w.seemsFailed(n)
+		return isExpected && !isPresent
+	}
+	return slices.ContainsFunc(allServers, isMissing) || w.workshop.isBusy() || w.workshop.hasStopped
 }
 
 // seemsFailed reports whether a director has a reason to call a server down.

@@ -212,6 +212,8 @@ func (w *world) disturbWorld(s step) {
 		r.slandered = s.server
 	case registryOmits:
 		r.omitted = s.server
+		// Only drains and maintenance outlast the absence of a server.
+		w.commands[setting{s.server, weight}].doubt()
 	case registryLeaves:
 		r.isAway = true
 	case registryRecovers:
