@@ -48,6 +48,7 @@ type director struct {
 	isMute    bool // It does not reach the receiver.
 	lastList  registry
 	renamedAt time.Time
+	refusedAt time.Time // It last failed to reach the receiver then.
 }
 
 const resyncEvery = 5 * time.Second
@@ -203,7 +204,12 @@ func (d *director) RoundTrip(request *http.Request) (*http.Response, error) {
 // route returns what responds under a host name, and whether a request gets there.
 func (d *director) route(name string) (http.HandlerFunc, check.Reply) {
 	var isBlocked bool
-	d.world.locked(func() { isBlocked = d.isOff || d.isMute && name == "receiver.test" })
+	d.world.locked(func() {
+		isBlocked = d.isOff
+		if d.isMute && name == "receiver.test" {
+			isBlocked, d.refusedAt = true, time.Now()
+		}
+	})
 	switch {
 	case isBlocked:
 		return nil, check.Reply{Reach: check.Refuses}

@@ -39,6 +39,9 @@ type work struct {
 	task     task
 	server   server
 	director *director
+
+	// isForgotten is true if a director has lost its saved state meanwhile, and with it the drain.
+	isForgotten bool
 }
 
 // A workshop knows the rolls and remedies that are running.
@@ -69,6 +72,9 @@ func (s *workshop) isBusy() bool {
 }
 
 func (s *workshop) noteStep(a action) {
+	for _, this := range s.works {
+		this.isForgotten = this.isForgotten || a == loseState
+	}
 	s.wereApart = s.wereApart || slices.Contains([]action{cutOff, etcdLeaves, loseState}, a)
 }
 
@@ -104,7 +110,7 @@ func (w *world) startRoll(d *director) {
 	options := roll.Options{
 		Service: serviceName, Batch: 1, Keep: "0", Timeout: rollTimeout, Progress: io.Discard,
 		Update: func(ctx context.Context, s roll.Server) error {
-			return w.work(ctx, &work{update, w.site.serverAt(s.AddrPort()), d})
+			return w.work(ctx, &work{task: update, server: w.site.serverAt(s.AddrPort()), director: d})
 		},
 	}
 	w.inBackground(func() {
@@ -166,7 +172,7 @@ func (w *world) resumeAfterRolls(d *director) {
 func (d *director) serveTools(_ http.ResponseWriter, request *http.Request) {
 	if ip, err := netip.ParseAddr(request.URL.Query().Get("ip")); err == nil {
 		// RoundTrip reports an interruption.
-		d.world.work(request.Context(), &work{task(path.Base(request.URL.Path)), d.world.site.serverOn(ip), d})
+		d.world.work(request.Context(), &work{task: task(path.Base(request.URL.Path)), server: d.world.site.serverOn(ip), director: d})
 	}
 }
 
@@ -215,7 +221,8 @@ func (w *world) judgeStart(this *work) {
 func (w *world) judgeWork() {
 	for _, this := range w.workshop.works {
 		d := this.director
-		if this.task != repair && d.isRunning && d.rotation()[this.server] > 0 {
+		mustBeOut := this.task != repair && !this.isForgotten
+		if mustBeOut && d.isRunning && d.rotation()[this.server] > 0 {
 			w.violate(harmless, "%v has %v in rotation during its %s", d, this.server, this.task)
 		}
 	}

@@ -146,6 +146,8 @@ func (a *alert) downServer() (server, bool) {
 	return allServers[i], true
 }
 
+const longestBackoff = 5 * time.Minute
+
 // judgeAlerts applies the rest of the rule Truthful: a critical alert is open if and only if clients suffer, and the
 // alert for a server ends when that recovers.
 func (w *world) judgeAlerts(displays map[*director]display) {
@@ -170,7 +172,9 @@ func (w *world) judgeAlerts(displays map[*director]display) {
 		if a.isCritical() {
 			isOver = !slices.ContainsFunc(running, w.suffers)
 		}
-		if isOver {
+		// After failed deliveries, the manual lets a message that is not critical wait for the next retry.
+		mayBackOff := func(d *director) bool { return time.Since(d.refusedAt) < longestBackoff+noticeTime }
+		if isOver && !slices.ContainsFunc(running, mayBackOff) {
 			w.violate(truthful, "an alert is not resolved: %s", a.Summary)
 		}
 	}
