@@ -200,11 +200,15 @@ func (w *world) judgeRest() {
 	}
 	d := w.directors[0]
 	before := d.shown().share
+	var told int
+	w.locked(func() { told = len(w.outcome.story) })
 	w.pass(2 * noticeTime)
 	after := d.shown().share
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if after.Writes != before.Writes && !w.workshop.isBusy() {
+	// A late message, such as the end of flapping, changes what the notifiers share.
+	isQuiet := len(w.outcome.story) == told && !w.workshop.isBusy()
+	if isQuiet && after.Writes != before.Writes {
 		w.violate(obeyed, "%v still writes shared state, although nothing changes", d)
 	}
 	if w.site.topology == cluster && after.Undecided > 0 && w.haveSameServers() {
