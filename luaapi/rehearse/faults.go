@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"luavs/luaapi/internal/faultsearch"
+	"luavs/luaapi/vm"
 )
 
 // A FaultSearch runs a policy through failures of its servers and calls, reloads and restarts. It finds the Lua errors
@@ -35,7 +36,12 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 	}
 
 	// The notes are about the whole search, so only the first result has them.
-	gaps = append(gaps, found.Notes...)
+	for _, note := range found.Notes {
+		if len(found.Findings) > 0 {
+			note = "elsewhere in the search: " + note
+		}
+		gaps = append(gaps, note)
+	}
 	took := time.Since(began)
 	for _, f := range found.Findings {
 		report(Result{File: s.Policy, Name: f.Title, Err: errors.New(f.Text), Gaps: gaps, Timeline: f.Timeline, Played: f.Played, Took: took}, f.Test)
@@ -95,5 +101,17 @@ func (s FaultSearch) play(name, text string) (faultsearch.Outcome, error) {
 	}
 	outcome := watched.outcome
 	outcome.Err, outcome.Gaps, outcome.Timeline, outcome.Played = result.Err, result.Gaps, result.Timeline, result.Played
+	if !outcome.IsLoaded {
+		outcome.Err = withoutPosition(outcome.Err)
+	}
 	return outcome, nil
+}
+
+// withoutPosition removes the line of a generated test from its error, because the user has no such line.
+func withoutPosition(err error) error {
+	luaErr, ok := errors.AsType[*vm.Error](err)
+	if !ok {
+		return err
+	}
+	return errors.New(strings.TrimPrefix(err.Error(), fmt.Sprintf("%s:%d: t:load: ", luaErr.File, luaErr.Line)))
 }

@@ -80,6 +80,7 @@ func TestFaultsAreFoundAndTheirFixesPass(t *testing.T) {
 		"drained_after_failed_call": "web1 in web is healthy, but stays drained",
 		"forgotten_variable":        "web1 in web is healthy, but stays drained",
 		"interrupted_wait":          "web1 in web is healthy, but stays in maintenance",
+		"lasting_connections":       "web1 in web is healthy, but stays drained",
 		"weight_zero":               "web1 in web is healthy, but stays at weight 0",
 		"nil_response":              "nil_response.lua:4:",
 		"empty_pool":                "empty_pool.lua:7:",
@@ -145,6 +146,59 @@ func TestFaultSearchShowsTheRealCauseOfADoubtedBug(t *testing.T) {
 func TestFaultSearchAcceptsABackupThatLeavesAgain(t *testing.T) {
 	backup := `name = "web", policy = policy.haproxy { backups = { "192.168.0.2:80" } },`
 	wantNoFault(t, policyWithTests(t, "web", strings.Replace(faultySite, `name = "web",`, backup, 1), ""))
+}
+
+func TestFaultSearchDoubtsAnInventedStatus(t *testing.T) {
+	for name, c := range map[string]struct{ isFlagged, mock string }{
+		"exit code": {`try(exec.run { "test", "-e", "/etc/maint" }).code == 0`, `"exec.run", {}, { code = 1 }`},
+		"status":    {`try(http.get("http://cmdb.example.org/disabled")).status == 200`, `"http.get", {}, { status = 404 }`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := faultySite + `every("30s", function()
+				if ` + c.isFlagged + ` then web.servers[1]:drain("flag") else web.servers[1]:resume() end
+			end)`
+			if notes := wantNoFault(t, policyWithTests(t, "web", source, "")); len(notes) == 0 {
+				t.Error("without a mock, there is no note")
+			}
+			mocks := `test("normal", function(t) t:answer(` + c.mock + `) t:load "web.lua" end)`
+			if notes := wantNoFault(t, policyWithTests(t, "web", source, mocks)); len(notes) > 0 {
+				t.Errorf("with a mock, the notes are %q", notes)
+			}
+		})
+	}
+}
+
+func TestFaultSearchAcceptsALongWindow(t *testing.T) {
+	wantNoFault(t, policyWithTests(t, "web", faultySite+`window { name = "monthly", cron = "0 0 1 * *", duration = "3d",
+		enter = function() web.servers[1]:drain("closing") end, leave = function() web.servers[1]:resume() end }`, ""))
+}
+
+func TestFaultSearchDoesNotSimulateDaysOfAHeartbeat(t *testing.T) {
+	const source = faultySite + `every("2s", function() end)
+		cron("0 0 * * *", function()
+			local turn = store.get("turn", 0) % 2 + 1
+			store.set("turn", turn)
+			web.servers[turn]:drain("rest")
+			web.servers[3 - turn]:resume()
+		end)`
+	if r := searchFaults(policyWithTests(t, "web", source, ""))[0]; r.Err != nil || r.Played > 20*time.Hour {
+		t.Errorf("got %v after %v of simulated time", r.Err, r.Played)
+	}
+}
+
+func TestFaultSearchShowsTheErrorOfAnAwaitedTask(t *testing.T) {
+	const source = faultySite + `every("1m", function() wait(spawn(function() return web.servers[3].name end)) end)`
+	r := searchFaults(policyWithTests(t, "web", source, ""))[0]
+	if trace := strings.Join(r.Timeline, "\n"); r.Err == nil || !strings.Contains(trace, "web.lua:2:") {
+		t.Errorf("got %v after\n%s", r.Err, trace)
+	}
+}
+
+func TestFaultSearchBlamesOnlyThePolicyForALoadError(t *testing.T) {
+	text := fmt.Sprint(searchFaults(policyWithTests(t, "web", `error("broken")`, ""))[0].Err)
+	if !strings.Contains(text, "web.lua:1:") || strings.Contains(text, "web_test.lua") {
+		t.Errorf("got %s", text)
+	}
 }
 
 // hasLogic reports whether a policy has code of its own that can have a failure path.

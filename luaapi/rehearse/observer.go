@@ -105,11 +105,16 @@ func (o *observer) noteAssumed(c call) {
 
 func (o *observer) noteRead(destination string) {
 	o.record(func(out *faultsearch.Outcome) {
-		out.ReadContent = true
+		out.ReadResponse = true
 		if c, isAssumed := o.assumed[destination]; isAssumed {
 			o.addGuess(c)
 		}
 	})
+}
+
+// noteReadStatus adds no guess, because success is a plausible status for most calls.
+func (o *observer) noteReadStatus() {
+	o.record(func(out *faultsearch.Outcome) { out.ReadResponse = true })
 }
 
 func (o *observer) addGuess(c call) {
@@ -236,9 +241,20 @@ func (o *observer) noteServers(t *test) {
 	o.record(func(out *faultsearch.Outcome) {
 		out.SawFailure = out.SawFailure || hasFailure
 		if out.Services == nil {
-			out.Services = services
+			out.Services, out.Destinations = services, t.destinations()
 		}
 	})
+}
+
+// destinations returns the real servers of the IPVS table.
+func (t *test) destinations() (all []faultsearch.Destination) {
+	table, _ := t.kernel.Table() // memory does not fail
+	for _, entry := range table {
+		for _, d := range entry.Destinations {
+			all = append(all, faultsearch.Destination{Addr: d.Addr.String(), Subject: place{entry.ServiceKey, d.Addr}.String()})
+		}
+	}
+	return all
 }
 
 // kernelServices returns the services of the IPVS table, for a policy that creates them with the module ipvs.

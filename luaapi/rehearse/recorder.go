@@ -35,9 +35,10 @@ func (r *recorder) add(m faultsearch.Mock, value lua.LValue) {
 
 // noteAnswer records the response to the calls that match a pattern.
 func (r *recorder) noteAnswer(pattern call, reply check.Reply, written lua.LValue) {
-	if r != nil && isSuccess(reply) {
-		r.add(faultsearch.Mock{Kind: faultsearch.Answer, Name: pattern.name, Fields: pattern.luaFields()}, written)
+	if r == nil || reply.Reach != check.Answers || reply.Status >= http.StatusInternalServerError {
+		return
 	}
+	r.add(faultsearch.Mock{Kind: faultsearch.Answer, Name: pattern.name, Fields: pattern.luaFields(), IsNegative: !isSuccess(reply)}, written)
 }
 
 // noteComputedAnswer records what a function of the test has returned for a call. A saved test cannot contain that

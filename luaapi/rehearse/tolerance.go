@@ -19,10 +19,13 @@ func allowRaisedErrors(L *lua.LState, t *test) int {
 	t.allowsRaised = true
 	t.options.World.Witness = &witness.Witness{
 		Bug: func(err error) {
+			// The error of a task is not logged if another task waits for it.
+			t.add("test: unintended error: %v", err)
 			t.fault(err.Error())
 			t.observer.noteBug(err)
 		},
-		Read: t.observer.noteRead,
+		Read:       t.observer.noteRead,
+		ReadStatus: t.observer.noteReadStatus,
 	}
 	return 0
 }

@@ -71,7 +71,7 @@ func (s *Search) finding(sc scenario, f Fault) Finding {
 
 	text := out.fault(f).Text
 	if f.Kind == LeftOut {
-		text += fmt.Sprintf("\nIt was still out after %v. Return it on every path, or give its drain a duration.", s.timeForGood(sc, f).Round(time.Minute))
+		text += fmt.Sprintf("\nIn a longer run of this scenario, it was still out after %v. Return it on every path, or give its drain a duration.", s.timeForGood(sc, f).Round(time.Minute))
 		text += "\nIf this is intended, use --allow-out with the name of the server or the reason of its drain."
 	}
 	return Finding{Title: sc.title(), Text: text, Test: sc.luaTest(s.Policy, s.AllowedOut), Timeline: out.Timeline, Played: out.Played}
@@ -85,7 +85,7 @@ func (s *Search) staysOut(sc scenario, f Fault) bool {
 	if slices.ContainsFunc(s.doubted, f.Is) && !sc.isVariation() {
 		return false
 	}
-	if s.isReturnedByJob(sc, f) {
+	if s.isReturnedLater(sc, f) {
 		return false
 	}
 	sc.patience = s.timeForGood(sc, f)

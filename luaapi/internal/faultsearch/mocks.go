@@ -26,6 +26,9 @@ type Mock struct {
 
 	// Fields and Value are Lua source. Only an Answer has Fields.
 	Fields, Value string
+
+	// IsNegative is true for an answer such as status 404 or exit code 1, which may be a failure or the ordinary case.
+	IsNegative bool
 }
 
 func (m Mock) sameSubject(other Mock) bool {
@@ -49,10 +52,18 @@ func (m Mock) statement() string {
 // Mocks has at most one mock for each subject, in the order in which a test must set them.
 type Mocks []Mock
 
-// Add adds the mocks whose subjects are new, because tests usually begin with the ordinary case. A more specific
-// answer goes after a general one, which it overrides.
+// positive returns the mocks without the negative answers.
+func (all *Mocks) positive() Mocks {
+	return slices.DeleteFunc(slices.Clone(*all), func(m Mock) bool { return m.IsNegative })
+}
+
+// Add adds the mocks whose subjects are new, because tests usually begin with the ordinary case. A success replaces a
+// negative answer. A more specific answer goes after a general one, which it overrides.
 func (all *Mocks) Add(mocks ...Mock) {
 	for _, m := range mocks {
+		if !m.IsNegative {
+			*all = slices.DeleteFunc(*all, func(old Mock) bool { return old.IsNegative && old.sameSubject(m) })
+		}
 		if !slices.ContainsFunc(*all, m.sameSubject) {
 			*all = append(*all, m)
 		}

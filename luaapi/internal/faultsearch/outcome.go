@@ -22,8 +22,8 @@ type Outcome struct {
 	// SawFailure is true if the health checks have found a server broken.
 	SawFailure bool
 
-	// ReadContent is true if the policy has read the content of any response.
-	ReadContent bool
+	// ReadResponse is true if the policy has read the content, the status or the exit code of any response.
+	ReadResponse bool
 
 	// Guesses names the calls without a mock whose empty response the policy has read, most recently at LastGuess.
 	Guesses   []string
@@ -38,6 +38,9 @@ type Outcome struct {
 	Jobs     []Job
 	Windows  []Window
 	Tracks   []string
+
+	// Destinations has the servers that were in the IPVS table after the first wait of the scenario.
+	Destinations []Destination
 
 	// These are the results of the Lua test.
 	Err      error
@@ -106,6 +109,12 @@ type Service struct {
 	Name      string
 	Servers   []string // their addresses
 	HasChecks bool
+}
+
+// A Destination is a real server in the IPVS table.
+type Destination struct {
+	Addr    string
+	Subject string // as in a [Fault]
 }
 
 // A Job is a function of every or cron.

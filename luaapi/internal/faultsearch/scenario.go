@@ -47,6 +47,9 @@ const (
 	callKeepsFailing
 
 	interruption
+
+	// connectionsLast gives a server connections that do not end when it is drained.
+	connectionsLast
 )
 
 // A step is a disturbance together with its end, so that shrinking never leaves a server broken.
@@ -83,8 +86,10 @@ func (s scenario) hasStep(kinds ...stepKind) bool {
 	return slices.ContainsFunc(s.steps, func(st step) bool { return slices.Contains(kinds, st.kind) })
 }
 
-// isVariation reports whether the scenario makes a call fail or interrupts the policy.
-func (s scenario) isVariation() bool { return s.hasStep(callFails, callKeepsFailing, interruption) }
+// isVariation reports whether the scenario makes a call fail, interrupts the policy, or keeps it waiting.
+func (s scenario) isVariation() bool {
+	return s.hasStep(callFails, callKeepsFailing, interruption, connectionsLast)
+}
 
 // strands reports whether a step has disturbed the policy while it kept the server out temporarily.
 func (s scenario) strands(server string) bool {
@@ -136,7 +141,7 @@ func (s scenario) luaTest(policy string, allowedOut []string) string {
 	}
 	waitUntil(end)
 	if s.stopsAt == 0 {
-		statements = append(statements, s.expectation(allowedOut))
+		statements = append(statements, "-- If a later job or window should return the server, raise within to reach it.", s.expectation(allowedOut))
 	}
 	return fmt.Sprintf("test(%s, function(t)\n  %s\nend)\n", quote(s.title()), strings.Join(statements, "\n  "))
 }

@@ -59,6 +59,8 @@ const (
 // Run searches. If it returns an error, the report has what was found until then.
 func (s *Search) Run() (Report, error) {
 	s.seen, s.destinations = map[sight]bool{}, map[string]int{}
+	allMocks := s.Mocks
+	s.Mocks = allMocks.positive()
 	s.declared = s.play(s.calm())
 	if s.err != nil {
 		return s.report, s.err
@@ -67,6 +69,7 @@ func (s *Search) Run() (Report, error) {
 		return s.report, s.loadError()
 	}
 
+	s.tryNegativeAnswers(allMocks)
 	s.queue = s.starts()
 	for len(s.queue) > 0 && s.err == nil {
 		if s.report.Scenarios == maxScenarios || len(s.report.Findings) >= maxFindings {
@@ -78,6 +81,23 @@ func (s *Search) Run() (Report, error) {
 		s.examine(next)
 	}
 	return s.report, s.err
+}
+
+// tryNegativeAnswers adopts all mocks if the policy has fewer faults with the negative answers than with an invented
+// success, as one does that drains a server while a flag exists. Otherwise those answers simulate failures.
+func (s *Search) tryNegativeAnswers(all Mocks) {
+	if len(all) == len(s.Mocks) {
+		return
+	}
+	withSuccess, withAll := 0, 0
+	for _, sc := range append(s.occasions(), s.calm()) {
+		withSuccess += len(s.play(sc).Faults)
+		sc.mocks = all
+		withAll += len(s.play(sc).Faults)
+	}
+	if withAll < withSuccess {
+		s.Mocks = all
+	}
 }
 
 func (s *Search) loadError() error {

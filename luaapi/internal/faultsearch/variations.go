@@ -48,7 +48,22 @@ func (s *Search) variations(base scenario, out Outcome) (all []scenario) {
 			all = append(all, interrupt(base, at, "while it waits at "+w.Position, temporary(w.Moment, out))...)
 		}
 	}
+	if base.occasion != "" && len(base.steps) == 0 && len(out.Destinations) > 0 {
+		all = append(all, withConnections(base, out))
+	}
 	return all
+}
+
+// withConnections returns the scenario in which the connections of the servers outlast a job that waits for their end.
+func withConnections(base scenario, out Outcome) scenario {
+	for _, d := range out.Destinations[:min(len(out.Destinations), maxServices*maxServers)] {
+		base = base.with(step{
+			kind: connectionsLast, title: d.Addr + " keeps its connections", at: warmUp,
+			do: serverOf(d.Addr) + ":connections(5)", undo: serverOf(d.Addr) + ":connections(0)",
+			strands: temporary(Moment{Absent: []string{d.Subject}}, out),
+		})
+	}
+	return base
 }
 
 // isNewAt is isNew for a call or a wait. One that happens while the policy keeps a server out counts separately,

@@ -73,12 +73,12 @@ func (s *Search) isOutForGood(sc scenario, out Outcome, f Fault) bool {
 	if sc.hasStep(callKeepsFailing) && isExpected {
 		return false
 	}
-	if s.isReturnedByJob(sc, f) {
+	if s.isReturnedLater(sc, f) {
 		return false
 	}
 
 	// The responses never change, so one that tells the policy to keep a server out does so forever.
-	followsResponses := out.ReadContent && s.mayBeInvented(sc, f)
+	followsResponses := out.ReadResponse && s.mayBeInvented(sc, f)
 	awaitsResponse := len(out.Guesses) > 0 && out.LastGuess >= sc.length && !sc.strands(f.Subject)
 	if followsResponses || awaitsResponse {
 		s.doubt(f, "a simulated response may ask for it")
@@ -86,17 +86,51 @@ func (s *Search) isOutForGood(sc scenario, out Outcome, f Fault) bool {
 	}
 
 	sc.patience = s.timeForGood(sc, f)
-	return s.play(sc).has(f)
+	if !s.play(sc).has(f) {
+		return false
+	}
+
+	// A rare job may take the server out until a time that the frequent jobs have put out of reach.
+	mayBePlanned := sc.job != nil && s.isRare(*sc.job) && !sc.strands(f.Subject)
+	if mayBePlanned && s.jobHorizon() < day {
+		s.doubt(f, fmt.Sprintf("the policy's frequent jobs allow a wait of only %v", sc.patience))
+		return false
+	}
+	return true
 }
 
-// isReturnedByJob reports whether another job returns the server, as in a pair that drains on Friday and resumes on
-// Monday. The second job has work to do only after the first, so that sequence is examined as well.
+// isReturnedLater reports whether a job or the end of a window returns the server, without simulating the time until then.
+func (s *Search) isReturnedLater(sc scenario, f Fault) bool {
+	return s.isReturnedByWindow(sc, f) || s.isReturnedByJob(sc, f)
+}
+
+// isReturnedByWindow reports whether a window that outlasts the horizon keeps the server out, and returns it at its end.
+// The scenarios of that end find what can go wrong there.
+func (s *Search) isReturnedByWindow(sc scenario, f Fault) bool {
+	now := sc.clock.Add(sc.length + sc.recovery)
+	for _, w := range s.declared.Windows {
+		start := w.Next(now.Add(-w.Duration))
+		end := start.Add(w.Duration)
+		if start.IsZero() || start.After(now) || end.Sub(now) < s.horizon()-usualPatience {
+			continue
+		}
+		starting, ending := s.calm(), s.calm()
+		starting.clock, ending.clock = start.UTC().Add(-lead), end.UTC().Add(-lead)
+		if s.play(starting).has(f) && !s.play(ending).has(f) {
+			return true
+		}
+	}
+	return false
+}
+
+// isReturnedByJob reports whether a job returns the server, as in a pair that drains on Friday and resumes on Monday.
+// The second job has work to do only after the first, so that sequence is examined as well. The next run of the same
+// job counts only if the last one was not disturbed, as in a job that rests the servers in turn.
 func (s *Search) isReturnedByJob(sc scenario, f Fault) bool {
 	for _, job := range s.declared.Jobs {
 		run := step{title: "job " + job.Name + " runs", at: sc.length + sc.recovery, do: fmt.Sprintf("t:run(%s, { wait = false })", quote(job.Name))}
-		hasRun := slices.ContainsFunc(sc.steps, func(st step) bool { return st.do == run.do })
-		isOccasion := sc.job != nil && sc.job.Name == job.Name
-		if hasRun || isOccasion || !s.isRare(job) {
+		isRetry := sc.strands(f.Subject) && sc.hasRun(job, run)
+		if isRetry || !s.isRare(job) {
 			continue
 		}
 
@@ -113,22 +147,43 @@ func (s *Search) isReturnedByJob(sc scenario, f Fault) bool {
 	return false
 }
 
+// hasRun reports whether a job is the occasion of the scenario, or whether the scenario has the step that runs it.
+func (s scenario) hasRun(job Job, run step) bool {
+	isOccasion := s.job != nil && s.job.Name == job.Name
+	return isOccasion || slices.ContainsFunc(s.steps, func(st step) bool { return st.do == run.do })
+}
+
 // isRare reports whether a job may not have run while a scenario waited for its servers.
 func (s *Search) isRare(job Job) bool {
 	first := job.Next(defaultClock)
 	return job.Next(first).Sub(first) > usualPatience
 }
 
+const day = 24 * time.Hour
+
+// jobHorizon returns for how long the jobs can be simulated at a bounded cost, up to a day.
+func (s *Search) jobHorizon() time.Duration {
+	const maxRuns = 10_000
+	runsPerDay := 0
+	for _, job := range s.declared.Jobs {
+		first := job.Next(defaultClock)
+		if period := job.Next(first).Sub(first); period > 0 {
+			runsPerDay += int(day / period)
+		}
+	}
+	return day * maxRuns / time.Duration(max(runsPerDay, maxRuns))
+}
+
 // horizon returns the longest wait for a server to return. It is a day, so that a policy may follow the time of day. It
-// is shorter for a large policy, whose health checks would take minutes to simulate.
+// is shorter for a large policy, whose health checks or jobs would take minutes to simulate.
 func (s *Search) horizon() time.Duration {
-	const day, serversForADay = 24 * time.Hour, 4
+	const serversForADay = 4
 	servers := 0
 	for _, service := range s.declared.Services {
 		servers += len(service.Servers)
 	}
 	affordable := day * serversForADay / time.Duration(max(servers, serversForADay))
-	return max(time.Hour, affordable.Truncate(time.Hour))
+	return max(time.Hour, min(affordable, s.jobHorizon()).Truncate(time.Hour))
 }
 
 // timeForGood returns how long a server must stay out after a scenario. A nightly job that has left its server out has

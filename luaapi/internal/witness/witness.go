@@ -17,6 +17,9 @@ type Witness struct {
 
 	// Read receives the URL or the command of a call whenever the policy reads the content of its response.
 	Read func(target string)
+
+	// ReadStatus is called whenever the policy reads the status or the exit code of a response.
+	ReadStatus func()
 }
 
 const registryKey = "luavs.witness"
@@ -42,8 +45,11 @@ func ReportBug(L *lua.LState, err error) {
 	}
 }
 
-// WatchContent makes each read of the given fields of a response call [Witness.Read]. The response is a userdata whose
-// metatable has a Go function as __index.
+// statusFields are the fields of a response that say whether its call has succeeded.
+var statusFields = []string{"ok", "status", "code"}
+
+// WatchContent makes each read of the given fields of a response call [Witness.Read], and each read of its status
+// [Witness.ReadStatus]. The response is a userdata whose metatable has a Go function as __index.
 func WatchContent(L *lua.LState, response lua.LValue, target string, fields ...string) {
 	w := Of(L)
 	if w == nil {
@@ -56,8 +62,11 @@ func WatchContent(L *lua.LState, response lua.LValue, target string, fields ...s
 	own := L.NewTable()
 	shared.ForEach(own.RawSet)
 	own.RawSetString("__index", L.NewFunction(func(L *lua.LState) int {
-		if slices.Contains(fields, lua.LVAsString(L.Get(2))) {
+		switch field := lua.LVAsString(L.Get(2)); {
+		case slices.Contains(fields, field):
 			w.Read(target)
+		case slices.Contains(statusFields, field):
+			w.ReadStatus()
 		}
 		return index.GFunction(L)
 	}))

@@ -60,7 +60,7 @@ func findPolicies(paths []string) (files []string, err error) {
 		names, _ := fs.Glob(os.DirFS(path), "[^.]*.lua") // the pattern is valid
 		names = slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, "_test.lua") })
 		if len(names) == 0 {
-			return nil, errors.New(path + " has no policy")
+			return nil, errors.New(path + " has no policy: subdirectories are not searched, so name the policy files or the directories that contain them")
 		}
 		for _, name := range names {
 			files = append(files, filepath.Join(path, name))
