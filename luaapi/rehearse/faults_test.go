@@ -201,6 +201,14 @@ func TestFaultSearchBlamesOnlyThePolicyForALoadError(t *testing.T) {
 	}
 }
 
+// The path on which the job gives up needs no reload, only connections that last longer than the job waits.
+func TestFaultSearchOutlastsAWaitForConnections(t *testing.T) {
+	source := faultySite + read(t, "testdata/faults/lasting_connections.lua")
+	if r := searchFaults(policyWithTests(t, "web", source, ""))[0]; r.Err == nil || strings.Contains(r.test, "t:reload") {
+		t.Errorf("got %v with the test\n%s", r.Err, r.test)
+	}
+}
+
 // hasLogic reports whether a policy has code of its own that can have a failure path.
 func hasLogic(source string) bool { return strings.Contains(source, "function") }
 

@@ -9,6 +9,9 @@ import (
 // tick is the resolution of the times of steps. It is shorter than a simulated call.
 const tick = 10 * time.Millisecond
 
+// connectionTime is longer than most policies wait for the connections of a drained server.
+const connectionTime = 20 * time.Minute
+
 // A callFailure is a way in which a call goes wrong.
 type callFailure struct {
 	title string
@@ -37,6 +40,13 @@ func failuresOf(name string) []callFailure {
 
 // variations returns the scenarios that disturb the calls and waits which an outcome is the first to have.
 func (s *Search) variations(base scenario, out Outcome) (all []scenario) {
+	// Only a policy that waits can give up, so only then is it worth keeping the connections for long.
+	isUndisturbed := !base.hasStep(callFails, callKeepsFailing, interruption)
+	if base.hasStep(connectionsLast) && isUndisturbed && len(out.Waits) > 0 && base.length < connectionTime {
+		longer := base
+		longer.length = connectionTime
+		all = append(all, longer)
+	}
 	for _, c := range out.Calls {
 		if s.isNewCall(c) {
 			all = append(all, failCall(base, c, temporary(c.Moment, out))...)
