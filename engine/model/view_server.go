@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/stopwatch"
 	"luavs/engine/share"
 	"luavs/ipvs"
 )
@@ -77,6 +78,10 @@ type ServerView struct {
 	// InSlowStart is true while slow start keeps the server below its full weight.
 	InSlowStart bool
 
+	// Downtime measures how long the server has been down because it failed, since this process has known it. Time as
+	// a standby, in a drain or in maintenance does not count.
+	Downtime stopwatch.Stopwatch
+
 	// TakenByPolicy is true if the policy has ever drained the server or put it in maintenance. It remains for Go
 	// programs and for version 0.4.0, which read it.
 	TakenByPolicy bool
@@ -135,6 +140,9 @@ type CheckView struct {
 	// Runs counts all runs, and Errors counts those whose outcome was unknown.
 	Runs   uint64
 	Errors uint64
+
+	// Failures counts the runs that failed, except those that found a healthy standby.
+	Failures uint64
 
 	// Next is the time of the next run if the check has a cron schedule, and zero otherwise.
 	Next time.Time

@@ -184,7 +184,7 @@ func (m *Monitor) copyHistory(old *Monitor) {
 	m.health = old.health
 	m.advice = old.advice
 	m.last = old.last
-	m.earlierFailure = old.earlierFailure
+	m.failures = old.failures.clone()
 	m.took = old.took
 	m.endedAt = old.endedAt
 	m.outage = old.outage

@@ -40,6 +40,9 @@ func (m *Monitor) countResult(result checks.Result) {
 	if result.Outcome == checks.Unknown {
 		m.errors++
 	}
+	if result.Outcome == checks.Fail && !result.Standby {
+		m.ensureFailures().count++
+	}
 	m.recent = m.recent.With(result.Outcome)
 
 	if !m.resultIgnored {
@@ -73,7 +76,9 @@ func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache res
 	m.hasResult = true
 	m.endedAt = endedAt
 	m.took = result.Took
-	m.earlierFailure = m.latestFailure()
+	if failure := m.latestFailure(); failure != nil {
+		m.ensureFailures().earlier = failure
+	}
 
 	result.Took = 0
 	if m.last != nil && *m.last == result {
@@ -89,7 +94,47 @@ func (m *Monitor) latestFailure() *checks.Result {
 	if m.last != nil && m.last.Outcome == checks.Fail {
 		return m.last
 	}
-	return m.earlierFailure
+	return m.earlierFailure()
+}
+
+// earlierFailure returns the latest failed result before the last result, or nil.
+func (m *Monitor) earlierFailure() *checks.Result {
+	if m.failures == nil {
+		return nil
+	}
+	return m.failures.earlier
+}
+
+// A failureHistory is what a monitor remembers of its failed runs.
+type failureHistory struct {
+	// earlier is the latest failed result before Monitor.last, or nil.
+	earlier *checks.Result
+
+	// count is documented at [model.CheckView.Failures].
+	count uint64
+}
+
+// total returns the count, which is zero if f is nil.
+func (f *failureHistory) total() uint64 {
+	if f == nil {
+		return 0
+	}
+	return f.count
+}
+
+// clone returns a copy, which is nil if f is nil.
+func (f *failureHistory) clone() *failureHistory {
+	if f == nil {
+		return nil
+	}
+	return new(*f)
+}
+
+func (m *Monitor) ensureFailures() *failureHistory {
+	if m.failures == nil {
+		m.failures = &failureHistory{}
+	}
+	return m.failures
 }
 
 // applyAdvice updates the suggested weight after a result. The advice of a passing result applies until the next

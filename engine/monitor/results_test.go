@@ -98,3 +98,15 @@ func TestEachResultIsReportedForEachServerThatSharesTheCheck(t *testing.T) {
 		t.Errorf("got %+v, want %+v", loop.checked, want)
 	}
 }
+
+func TestASuccessorCountsOnFromTheFailuresOfItsPredecessor(t *testing.T) {
+	old := Monitor{failures: &failureHistory{count: 2}}
+	successor := Monitor{check: &model.Check{}}
+
+	successor.copyHistory(&old)
+	successor.countResult(checks.Result{Outcome: checks.Fail})
+
+	if got, left := successor.failures.total(), old.failures.total(); got != 3 || left != 2 {
+		t.Errorf("got %d failures, and %d for the predecessor; want 3 and 2", got, left)
+	}
+}

@@ -14,8 +14,8 @@ func (m *Monitor) Kept() model.KeptCheck {
 	last := m.Result()
 	explanation := last
 	needsEarlierFailure := m.State() == health.StateDown && last.Outcome != checks.Fail
-	if needsEarlierFailure && m.earlierFailure != nil {
-		explanation = *m.earlierFailure
+	if needsEarlierFailure && m.earlierFailure() != nil {
+		explanation = *m.earlierFailure()
 	}
 	return model.KeptCheck{
 		ID:      m.check.ID,

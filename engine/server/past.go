@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/internal/stopwatch"
 	"luavs/engine/model"
 	"luavs/engine/schedule"
 )
@@ -16,6 +17,7 @@ type history struct {
 	startup *model.Startup
 
 	returned time.Time
+	downtime stopwatch.Stopwatch
 
 	// unconfirmed is true only while startup is set.
 	unconfirmed bool
@@ -85,6 +87,7 @@ func (srv *Server) updateHistory(now time.Time) (justConfirmed bool) {
 	}
 
 	h := srv.ensureHistory()
+	h.downtime.Set(hasFailed && srv.State() == health.StateDown, now)
 	justConfirmed = h.unconfirmed && srv.checksAgreeSince(h.startup.Since)
 	if justConfirmed {
 		h.unconfirmed = false

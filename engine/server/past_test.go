@@ -95,3 +95,30 @@ func TestAStartupSurvivesARestartAndMustBeConfirmedAgain(t *testing.T) {
 		expect(t, "returned", f.View(nil).Returned, before.View(nil).Returned)
 	})
 }
+
+func TestOnlyFailuresCountAsDowntimeAndFailedChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := after(t, results(pass))
+		downtime := func() time.Duration { return f.View(nil).Downtime.Elapsed(time.Now()) }
+		expect(t, "downtime before the first failure", downtime(), 0)
+
+		f.report(fail)
+		time.Sleep(10 * time.Second)
+		expect(t, "downtime during an outage", downtime(), 10*time.Second)
+
+		f.report(pass)
+		f.wait(time.Minute)
+		expect(t, "downtime after the outage", downtime(), 11*time.Second)
+
+		f.report(standby)
+		f.wait(time.Minute)
+		expect(t, "downtime of a standby", downtime(), 11*time.Second)
+
+		f.report(fail)
+		f.mark(maintenance)
+		f.wait(time.Minute)
+		f.reload(t)
+		expect(t, "downtime after maintenance and a reload", downtime(), 12*time.Second)
+		expect(t, "failed checks", f.View(nil).Checks[0].Failures, 2)
+	})
+}

@@ -65,6 +65,7 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 	if h := srv.history; h != nil {
 		v.Startup = h.startup
 		v.Unconfirmed = h.unconfirmed
+		v.Downtime = h.downtime
 		v.Returned = h.returned
 		v.TakenByPolicy = h.takenByPolicy
 		v.WasStandby = h.wasStandby

@@ -49,7 +49,7 @@ func runCommand() command {
 			choiceFlag("log-format", &c.Log.Format, "log `FORMAT`: text, json, or short for a terminal", daemon.LogText, daemon.LogJSON, daemon.LogShort),
 			funcFlag("log-level", "lowest `LEVEL` to log: debug (every health check), info, warn or error (default: info)", o.setLogLevel),
 			stringFlag("metrics", &c.MetricsAddr, "serve /metrics for Prometheus on this `ADDRESS`, such as 127.0.0.1:9754"),
-			boolFlag("metrics-servers", &c.ServerMetrics, "add the connections, packets and bytes of each real server to the metrics"),
+			boolFlag("metrics-servers", &c.ServerMetrics, "add the traffic, failed checks, check duration and downtime of each real server to the metrics"),
 			funcFlag("dashboard", "serve the dashboard on this loopback `ADDRESS`, such as 127.0.0.1:9755, or none", o.setDashboard),
 			funcFlag("dashboard-name", "host `NAME` of a reverse proxy in front of the dashboard (repeatable)", o.addDashboardName),
 			funcFlag("api", "serve the HTTP API to holders of keys on this `ADDRESS`, such as 127.0.0.1:9756; TLS is required except on loopback", o.setAPI),

@@ -57,7 +57,7 @@ type Config struct {
 	// MetricsAddr is the address that Prometheus scrapes. If it is empty, no port is opened.
 	MetricsAddr string
 
-	// ServerMetrics adds the traffic of each real server to the metrics.
+	// ServerMetrics adds the traffic, the health checks and the downtime of each real server to the metrics.
 	ServerMetrics bool
 
 	Dashboard DashboardConfig

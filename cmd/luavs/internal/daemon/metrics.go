@@ -27,8 +27,8 @@ type metricsSource struct {
 	// custom has the metrics that policies define.
 	custom *metrics.Registry
 
-	// serverTraffic adds the traffic counters of each real server.
-	serverTraffic bool
+	// perServer adds the traffic, the health checks and the downtime of each real server.
+	perServer bool
 }
 
 // collect returns all metrics.
@@ -47,7 +47,7 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 		row := outlook.RowOf(p.Name, &s)
 		tally.Add(row)
 		problems.add(row.Open)
-		figures = append(figures, figuresOf(&s, row, m.serverTraffic))
+		figures = append(figures, figuresOf(&s, row, m.perServer, all.Now))
 		servicesByPolicy[p.Name]++
 	})
 
@@ -74,7 +74,7 @@ func (m metricsSource) ofServices(all status.Stream) ([]metrics.Family, error) {
 	err := all.Each(func(p *status.PolicyStatus, s status.ServiceStatus) {
 		row := outlook.RowOf(p.Name, &s)
 		problems.add(row.Open)
-		figures = append(figures, figuresOf(&s, row, m.serverTraffic))
+		figures = append(figures, figuresOf(&s, row, m.perServer, all.Now))
 	})
 	return slices.Concat(problems.metrics(), figures.metrics()), err
 }

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"slices"
+	"time"
 
 	"luavs/engine/health"
 	"luavs/engine/metrics"
@@ -24,6 +25,9 @@ type serviceFigures struct {
 	ups, downs, suspensions uint32
 	stats                   status.Stats
 	servers                 []serverFigures
+
+	// health is nil without --metrics-servers.
+	health []healthFigures
 }
 
 // serverFigures is a scrape's snapshot of one real server.
@@ -44,7 +48,7 @@ type serverFigures struct {
 	stats *status.Stats
 }
 
-func figuresOf(s *status.ServiceStatus, row outlook.Row, serverTraffic bool) *serviceFigures {
+func figuresOf(s *status.ServiceStatus, row outlook.Row, perServer bool, now time.Time) *serviceFigures {
 	figures := &serviceFigures{
 		policy:      row.Policy,
 		service:     s.Service,
@@ -59,7 +63,10 @@ func figuresOf(s *status.ServiceStatus, row outlook.Row, serverTraffic bool) *se
 		servers:     make([]serverFigures, len(s.Servers)),
 	}
 	for i := range s.Servers {
-		figures.servers[i] = serverFiguresOf(&s.Servers[i], serverTraffic)
+		figures.servers[i] = serverFiguresOf(&s.Servers[i], perServer)
+	}
+	if perServer {
+		figures.health = healthFiguresOf(s.View, now)
 	}
 	return figures
 }
@@ -93,7 +100,7 @@ type sampleWriter func(*serviceFigures, *metrics.Series)
 
 // metrics returns the metrics of virtual servers and real servers.
 func (all allFigures) metrics() []metrics.Family {
-	return slices.Concat(all.serviceMetrics(), all.serverMetrics(), all.trafficMetrics())
+	return slices.Concat(all.serviceMetrics(), all.serverMetrics(), all.healthMetrics(), all.trafficMetrics())
 }
 
 // family returns a metric whose samples have the labels of their virtual server.
@@ -204,13 +211,9 @@ func (all allFigures) serverFlag(name, help string, isSet func(serverFigures) bo
 	})
 }
 
-// writeSuspensions omits a count of zero, as the manual documents, because most virtual servers have no passive health
-// checks. The price is that PromQL's increase() misses the first suspension. A query can detect that one by the
-// appearance of the series.
+// writeSuspensions also writes a count of zero, without which PromQL's increase() would miss the first suspension.
 func writeSuspensions(s *serviceFigures, out *metrics.Series) {
-	if s.suspensions > 0 {
-		out.Add(float64(s.suspensions))
-	}
+	out.Add(float64(s.suspensions))
 }
 
 func writeServerNames(s *serviceFigures, out *metrics.Series) {

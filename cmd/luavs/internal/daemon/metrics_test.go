@@ -2,16 +2,19 @@ package daemon
 
 import (
 	"context"
+	"net/netip"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"luavs/checks"
 	"luavs/docs"
 	"luavs/engine"
 	"luavs/engine/checkpath"
 	"luavs/engine/health"
 	"luavs/engine/metrics"
+	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
@@ -33,6 +36,14 @@ func awkwardStatus() status.Status {
 	standby := server("192.168.0.3:80", health.StateUp)
 	standby.Standby = true
 
+	now := time.Unix(2e9, 0)
+	broken := &model.ServerView{Name: "web1", Checks: []model.CheckView{
+		{Runs: 9, Failures: 4, Last: checks.Result{Took: 250 * time.Millisecond}},
+		{},
+	}}
+	broken.Destination.Addr = netip.MustParseAddrPort("[2001:db8::1]:80")
+	broken.Downtime.Set(true, now.Add(-time.Minute))
+
 	web := status.PolicyStatus{
 		Name:    "web.lua",
 		Since:   time.Unix(1e9, 5e8),
@@ -43,6 +54,7 @@ func awkwardStatus() status.Status {
 				Service: "tcp 10.0.0.1:80",
 				History: status.History{Suspensions: 6},
 				Servers: []status.ServerStatus{suspect, failed, standby},
+				View:    &model.ServiceView{Servers: []*model.ServerView{broken}},
 			},
 			{Name: "empty", Service: "fwmark 7 inet6"},
 			{Name: "removed", Service: "tcp 10.0.0.9:80", Leaving: true},
@@ -55,6 +67,7 @@ func awkwardStatus() status.Status {
 		Paths:    checkpath.PathFigures{Changes: 5, Refusals: 1},
 		Problems: []string{"a", "b"},
 		State:    "disk full",
+		Now:      now,
 		Findings: []status.Finding{finding, finding},
 	}
 }
@@ -64,11 +77,11 @@ func awkwardStatus() status.Status {
 func scrape(t *testing.T, all status.Status, custom *metrics.Registry) ([]metrics.Family, string) {
 	t.Helper()
 	source := metricsSource{
-		status:        func(context.Context) (status.Stream, error) { return status.StreamOf(all), nil },
-		serverTraffic: true,
-		policies:      reload.New(nil, engine.New(ipvs.NewMemory(), discardLog), luaapi.Options{Log: discardLog}),
-		custom:        custom,
-		started:       time.Now(),
+		status:    func(context.Context) (status.Stream, error) { return status.StreamOf(all), nil },
+		perServer: true,
+		policies:  reload.New(nil, engine.New(ipvs.NewMemory(), discardLog), luaapi.Options{Log: discardLog}),
+		custom:    custom,
+		started:   time.Now(),
 	}
 	families, err := source.collect(t.Context())
 	must(t, err)
@@ -118,6 +131,7 @@ func TestMetricsShowTheStatus(t *testing.T) {
 	const (
 		oddService   = `policy="web.lua",service="tcp 10.0.0.1:80",name="odd \"name\"\\"`
 		emptyService = `policy="web.lua",service="fwmark 7 inet6",name="empty"`
+		brokenServer = oddService + `,server="[2001:db8::1]:80",server_name="web1"`
 	)
 
 	_, text := scrape(t, awkwardStatus(), metrics.NewRegistry())
@@ -138,6 +152,11 @@ func TestMetricsShowTheStatus(t *testing.T) {
 		`luavs_servers{` + oddService + `,state="down"} 1`,
 		`luavs_servers{` + emptyService + `,state="up"} 0`,
 		`luavs_suspensions_total{` + oddService + `} 6`,
+		`luavs_suspensions_total{` + emptyService + `} 0`,
+		`luavs_server_downtime_seconds_total{` + brokenServer + `} 60`,
+		`luavs_server_check_failures_total{` + brokenServer + `,check="1"} 4`,
+		`luavs_server_check_failures_total{` + brokenServer + `,check="2"} 0`,
+		`luavs_server_check_duration_seconds{` + brokenServer + `,check="1"} 0.25`,
 		`luavs_server_suspect{` + oddService + `,server="192.168.0.1:80"} 1`,
 		`luavs_server_up{` + oddService + `,server="[2001:db8::1]:80"} 0`,
 		`luavs_server_failed{` + oddService + `,server="[2001:db8::1]:80"} 1`,

@@ -111,11 +111,11 @@ func (p *process) controlTasks() []task {
 		return nil
 	}
 	collector := metricsSource{
-		status:        p.status,
-		policies:      p.policies,
-		custom:        p.customMetrics,
-		started:       time.Now(),
-		serverTraffic: p.config.ServerMetrics,
+		status:    p.status,
+		policies:  p.policies,
+		custom:    p.customMetrics,
+		started:   time.Now(),
+		perServer: p.config.ServerMetrics,
 	}
 	server := p.newAdminServer(collector)
 
