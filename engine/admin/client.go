@@ -150,6 +150,19 @@ type badRequest string
 
 func (e badRequest) Error() string { return string(e) }
 
+// noDaemon is the error for a socket on which nothing listens. It keeps the system's error for [errors.Is], but does
+// not show it.
+type noDaemon struct {
+	socket string
+	cause  error
+}
+
+func (e noDaemon) Error() string {
+	return fmt.Sprintf("cannot connect to the daemon at %s; check that `luavs run` is running with the same --listen", e.socket)
+}
+
+func (e noDaemon) Unwrap() error { return e.cause }
+
 // dialing returns a client that sends every request to a unix socket.
 func dialing(socket string) *http.Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -164,7 +177,7 @@ func (c *Client) explain(err error) error {
 	case c.remote != nil && !errors.Is(err, io.EOF):
 		return explainRemote(c.path, err)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("cannot connect to the daemon at %s; check that `luavs run` is running with the same --listen", c.path)
+		return noDaemon{socket: c.path, cause: err}
 	case errors.Is(err, io.EOF):
 		return fmt.Errorf("the daemon at %s closed the connection without a result; check that it is still running, and see `luavs events`", c.path)
 	case errors.Is(err, context.DeadlineExceeded):

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v3"
@@ -82,12 +84,25 @@ func (o *planOptions) run(paths []string, env Env) error {
 	ctx, stop := untilSignal()
 	defer stop()
 	p := preview{have: have, sysctls: hint.Read(kernel), marks: o.marks, probe: o.probe, paths: paths}
+	var daemonErr error
 	if o.dataplane == daemon.Kernel { // each process has its own simulation
-		if err := p.askDaemon(ctx, o.socket); err != nil {
-			fmt.Fprintf(env.Err, "luavs: services that were removed from the policies are not shown, and operator commands are not considered: %v\n", err)
-		}
+		daemonErr = p.askDaemon(ctx, o.socket)
 	}
-	return p.print(ctx, policies, env)
+	err = p.print(ctx, policies, env)
+	if daemonErr != nil {
+		fmt.Fprintln(env.Err, withoutDaemonText(daemonErr))
+	}
+	return err
+}
+
+// withoutDaemonText says what a plan lacks because the daemon could not be queried. It is normal that none is running
+// yet, so that is only a note.
+func withoutDaemonText(err error) string {
+	const lack = "this plan ignores drains and removed virtual servers"
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
+		return "note: no daemon found, so " + lack
+	}
+	return fmt.Sprintf("warning: %s: %v", lack, err)
 }
 
 // askDaemon reads the state of the daemon that listens on a socket.
@@ -151,8 +166,6 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 	lines := plan.StepLines(all)
 	if p.knowsVIPs {
 		lines = append(lines, vipChanges(p.vips, isReplaced, configs)...)
-	} else if slices.ContainsFunc(configs, func(c engine.Config) bool { return len(c.VIPs) > 0 }) {
-		fmt.Fprintln(env.Err, "luavs: VIPs are not compared, because that needs the running daemon")
 	}
 	for _, line := range lines {
 		fmt.Fprintln(env.Out, line)
@@ -160,6 +173,10 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 	err := errors.Join(failed...)
 	if len(lines) == 0 && err == nil {
 		fmt.Fprintln(env.Out, "nothing to change")
+	}
+	hasVIPs := slices.ContainsFunc(configs, func(c engine.Config) bool { return len(c.VIPs) > 0 })
+	if hasVIPs && !p.knowsVIPs {
+		fmt.Fprintln(env.Err, "note: VIPs are not compared, because that needs the running daemon")
 	}
 	return err
 }

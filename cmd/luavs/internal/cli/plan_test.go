@@ -2,9 +2,13 @@ package cli
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"luavs/checks/checktest"
 	"luavs/engine"
+	"luavs/ipvs"
+	"luavs/luaapi"
 )
 
 func TestPreviewReplaces(t *testing.T) {
@@ -32,5 +36,21 @@ func TestPreviewReplaces(t *testing.T) {
 		if got := p.replaces(tt.policy, []engine.Config{{Name: tt.file}}); got != tt.want {
 			t.Errorf("luavs plan %s, with %s in it, replaces the policy %s: %v", tt.path, tt.file, tt.policy, got)
 		}
+	}
+}
+
+func TestTheFirstPlanBeginsWithItsChanges(t *testing.T) {
+	t.Chdir(t.TempDir())
+	checktest.Write(t, "web.lua", []byte(`virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" {} }`))
+	var screen strings.Builder
+	env := Env{Out: &screen, Err: &screen}
+	env.OpenKernel = func() (luaapi.Kernel, func() error, error) { return ipvs.NewMemory(), func() error { return nil }, nil }
+
+	code := Main([]string{"plan", "--listen", "absent.sock", "web.lua"}, env)
+
+	lines := strings.Split(strings.TrimSpace(screen.String()), "\n")
+	last := lines[len(lines)-1]
+	if code != ExitOK || !strings.HasPrefix(lines[0], "+ ") || !strings.HasPrefix(last, "note: ") || len(last) > 80 {
+		t.Errorf("got exit code %d and this, want the changes and then a short note:\n%s", code, &screen)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"luavs/cmd/luavs/internal/terminal"
+	"luavs/engine/plan"
 	"luavs/luaapi/host"
 )
 
@@ -64,14 +65,26 @@ func (c LogConfig) handler(w io.Writer) slog.Handler {
 }
 
 func (c LogConfig) formatter(w io.Writer) slog.Handler {
-	o := &slog.HandlerOptions{Level: c.Level, ReplaceAttr: clipAttr}
 	switch c.Format {
 	case LogJSON:
-		return slog.NewJSONHandler(w, o)
+		return slog.NewJSONHandler(w, &slog.HandlerOptions{Level: c.Level, ReplaceAttr: jsonAttr})
 	case LogShort:
 		return newShortHandler(w, c.Level)
 	}
-	return slog.NewTextHandler(w, o)
+	return slog.NewTextHandler(w, &slog.HandlerOptions{Level: c.Level, ReplaceAttr: clipAttr})
+}
+
+// jsonAttr follows a change of the table with the text that the other formats show. The structure stays, because
+// programs may read it.
+func jsonAttr(groups []string, a slog.Attr) slog.Attr {
+	step, isStep := a.Value.Any().(plan.Step)
+	if !isStep {
+		return clipAttr(groups, a)
+	}
+	// The members of a group pass through this function too, so the step needs another type. Its JSON is the same.
+	type structure plan.Step
+	const inline = ""
+	return slog.Group(inline, a.Key, structure(step), a.Key+"_text", step.String())
 }
 
 // clipAttr limits the length of a string or an error in a log line, because it may quote a server's response or a
@@ -93,8 +106,13 @@ func clipAttr(_ []string, a slog.Attr) slog.Attr {
 }
 
 // plainMessages replace messages in the short format. Programs match the originals in the other formats, but they
-// mislead a person: every policy has a quorum, which is one server unless it declares another.
-var plainMessages = map[string]string{"quorum lost": "too few servers up", "quorum gained": "enough servers up again"}
+// mislead a person: every policy has a quorum, which is one server unless it declares another, and the table
+// is not in the kernel if the built-in proxy forwards the traffic.
+var plainMessages = map[string]string{
+	"quorum lost":    "too few servers up",
+	"quorum gained":  "enough servers up again",
+	"kernel updated": "forwarding changed",
+}
 
 // omittedInShortFormat has the attributes that would clutter a terminal.
 var omittedInShortFormat = []string{"policy", "policies", "socket", "state", "cause"}

@@ -2,10 +2,15 @@ package daemon
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"strings"
 	"testing"
+
+	"luavs/engine/plan"
+	"luavs/engine/tabletest"
+	"luavs/ipvs"
 )
 
 // Names and errors can come from a server or a registry, which must not be able to flood the log, forge a line in it,
@@ -41,5 +46,31 @@ func TestOnlyTheShortFormatRewordsTheQuorum(t *testing.T) {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%s: got %q, want %q in it", format, &b, want)
 		}
+	}
+}
+
+func TestAChangeOfTheTableIsReadableInEachFormat(t *testing.T) {
+	step := plan.Step{Change: ipvs.Change{Op: ipvs.DelService, Service: ipvs.Service{ServiceKey: tabletest.VIP(1)}}}
+	logged := func(format LogFormat) []byte {
+		var b bytes.Buffer
+		steps := plan.StepLog{Log: slog.New(LogConfig{Format: format}.formatter(&b))}
+		steps.Add(plan.ApplyResult{Steps: []plan.Step{step}, Errs: []error{nil}}, 0, nil)
+		return b.Bytes()
+	}
+
+	var line struct {
+		Change json.RawMessage `json:"change"`
+		Text   string          `json:"change_text"`
+	}
+	must(t, json.Unmarshal(logged(LogJSON), &line))
+	structure, err := json.Marshal(step)
+	must(t, err)
+	if !bytes.Equal(line.Change, structure) || line.Text != step.String() {
+		t.Errorf("got %s and %q, want %s and %q", line.Change, line.Text, structure, step)
+	}
+
+	// The demo has no kernel table.
+	if short := logged(LogShort); bytes.Contains(short, []byte("kernel")) {
+		t.Errorf("got %q, want no mention of a kernel in the short format", short)
 	}
 }

@@ -156,7 +156,7 @@ virtual_server "10.10.31.100:81" { existing = "refuse", real_server "192.168.31.
 	}
 	const left = `= tcp 10.10.31.100:83 is left unchanged`
 	got := plan(d.socket, "web.lua", text)
-	if !strings.Contains(got, "\n- tcp 10.10.31.100:81\n") || !strings.HasPrefix(got, left) || strings.Contains(got, "are not shown") {
+	if !strings.Contains(got, "\n- tcp 10.10.31.100:81\n") || !strings.HasPrefix(got, left) || strings.Contains(got, "this plan ignores") {
 		t.Errorf("with the daemon:\n%s", got)
 	}
 	if got := plan(d.socket, "web.lua", text+gone); strings.Contains(got, ":81") {
@@ -165,7 +165,7 @@ virtual_server "10.10.31.100:81" { existing = "refuse", real_server "192.168.31.
 	if got := plan(d.socket, "other.lua", `virtual_server "10.10.31.100:90" { real_server "192.168.31.101:80" {} }`); strings.Contains(got, "- tcp") {
 		t.Errorf("another policy:\n%s", got)
 	}
-	if got := plan(l.dir+"/nobody.sock", "web.lua", text+gone); strings.Contains(got, "- tcp") || !strings.Contains(got, "services that were removed from the policies are not shown") || !strings.Contains(got, "= tcp 10.10.31.100:81 is left unchanged") {
+	if got := plan(l.dir+"/nobody.sock", "web.lua", text+gone); strings.Contains(got, "- tcp") || !strings.Contains(got, "this plan ignores") || !strings.Contains(got, "= tcp 10.10.31.100:81 is left unchanged") {
 		t.Errorf("without a daemon:\n%s", got)
 	}
 }

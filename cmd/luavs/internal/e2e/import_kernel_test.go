@@ -84,10 +84,10 @@ func (l *lab) importChangesNothing(conf string, flags ...string) {
 		}
 	}()
 	eventually(t, "nothing to change", func() bool {
-		var out bytes.Buffer
-		run(append([]string{"plan", "--allow-exec", "--exec-user", "root", "--allow-files", "/", path}, flags...), &out, &out)
-		changes = out.String()
-		return strings.HasSuffix(changes, "nothing to change\n")
+		var out, errs bytes.Buffer
+		run(append([]string{"plan", "--allow-exec", "--exec-user", "root", "--allow-files", "/", path}, flags...), &out, &errs)
+		changes = out.String() + errs.String()
+		return strings.HasSuffix(out.String(), "nothing to change\n")
 	})
 }
 
