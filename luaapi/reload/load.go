@@ -69,8 +69,14 @@ func load(ctx context.Context, src source, o luaapi.Options, full func(*Policy, 
 	return p, nil
 }
 
-// CredentialFiles returns the files with passwords, tokens, keys and certificates that the policy declares.
-func (p *Policy) CredentialFiles() []credentials.File { return p.src.credentials.Files() }
+// CredentialFiles returns the files with passwords, tokens, keys and certificates that the policy declares. They
+// are known only if this package has loaded it.
+func (p *Policy) CredentialFiles() []credentials.File {
+	if p.src.credentials == nil {
+		return nil
+	}
+	return p.src.credentials.Files()
+}
 
 // isCurrent reports whether neither the policy's file, nor any file or value that it read, has changed.
 func (p *Policy) isCurrent(now source) bool {

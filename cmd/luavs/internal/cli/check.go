@@ -27,6 +27,7 @@ import (
 type checkOptions struct {
 	dataplane daemon.Dataplane
 	share     []string
+	as        string
 	allowed   luaapi.Permissions
 	absent    []string // directories and users of the flags that this machine lacks
 }
@@ -42,6 +43,7 @@ func checkCommand() command {
 		flags: append([]cli.Flag{
 			dataplaneFlag(&o.dataplane),
 			shareFlag(&o.share),
+			stringFlag("as", &o.as, "check one file as if it were installed at this `PATH`, with the modules and data files there"),
 		}, allowFlagsWith(&o.allowed, o.noteAbsent, refuseAbsent)...),
 		run: o.run,
 	}
@@ -54,6 +56,9 @@ func (o *checkOptions) noteAbsent(what string, _ error) error {
 }
 
 func (o *checkOptions) run(paths []string, env Env) error {
+	if o.as != "" && len(paths) != 1 {
+		return usagef("check: --as takes one file, as in luavs check --as /etc/luavs/web.lua /tmp/new.lua")
+	}
 	for _, what := range o.absent {
 		fmt.Fprintf(env.Err, "warning: this machine lacks %s, which luavs run needs\n", what)
 	}
@@ -73,9 +78,12 @@ func (o *checkOptions) run(paths []string, env Env) error {
 	ownership := newOwnershipReview(env.DaemonUser, o.allowed)
 	allowed := permissions(o.allowed)
 	allowed.Programs.Named = ownership.addProgram
-	policies, err := loadInactive(paths, luaapi.Options{Kernel: kernel, Allow: allowed, Share: spec}, env)
+	policies, err := o.load(paths, luaapi.Options{Kernel: kernel, Allow: allowed, Share: spec}, env)
 	defer closePolicies(policies)
 	ownership.print(env.Err, policies)
+	if o.as != "" {
+		paths = []string{o.as} // The daemon will never read the copy.
+	}
 	warnOfAccess(env.Err, ownership.daemon, neededFiles(slices.Concat(paths, o.allowed.Folders), policies, spec))
 	if err != nil {
 		return err
@@ -101,6 +109,15 @@ func (o *checkOptions) run(paths []string, env Env) error {
 		printPolicyHints(hints, p, hasVRRP(policies))
 	}
 	return nil
+}
+
+func (o *checkOptions) load(paths []string, options luaapi.Options, env Env) ([]*reload.Policy, error) {
+	if o.as == "" {
+		return loadInactive(paths, options, env)
+	}
+	options.Log = newLoadLog(env.Err)
+	policies, err := loadCopy(paths[0], o.as, options)
+	return policies, reviewLoad(policies, err, env)
 }
 
 // A checkedDirector is what hints assume of the director: that it is this machine, and runs all policies.

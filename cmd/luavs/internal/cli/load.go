@@ -1,29 +1,58 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 
+	"luavs/checks/regularfile"
 	"luavs/engine"
 	"luavs/luaapi"
 	"luavs/luaapi/reload"
+	"luavs/luaapi/syntax"
 )
 
 // loadInactive loads policies that will not be activated, and prints their mistakes.
 func loadInactive(paths []string, o luaapi.Options, env Env) ([]*reload.Policy, error) {
 	o.Log = newLoadLog(env.Err)
 	policies, err := reload.Load(context.Background(), paths, o)
+	return policies, reviewLoad(policies, err, env)
+}
+
+// loadCopy loads the policy in a file as if the file were at path, which need not exist.
+func loadCopy(file, path string, o luaapi.Options) ([]*reload.Policy, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return nil, usagef("check: --as needs the path of a file, such as %s", filepath.Join(path, "web.lua"))
+	}
+	text, err := regularfile.Read(file, syntax.MaxSize)
+	if err != nil {
+		return nil, fmt.Errorf("policy: %w", err)
+	}
+	if len(bytes.TrimSpace(text)) == 0 {
+		return nil, fmt.Errorf("policy %s: the file is empty, so the daemon would not apply it", path)
+	}
+	p, err := luaapi.Load(context.Background(), filepath.Clean(path), text, o)
+	if err != nil {
+		return nil, err
+	}
+	return []*reload.Policy{{Policy: p}}, nil
+}
+
+// reviewLoad adds the conflicts between policies to the error of their load, and prints the mistakes.
+func reviewLoad(policies []*reload.Policy, err error, env Env) error {
 	var configs []engine.Config
 	for _, p := range policies {
 		configs = append(configs, p.Config())
 	}
 	if err := errors.Join(err, engine.Conflicts(configs...)); err != nil {
-		return policies, printMistakes(err, env.Err)
+		return printMistakes(err, env.Err)
 	}
-	return policies, nil
+	return nil
 }
 
 func closePolicies(policies []*reload.Policy) {
