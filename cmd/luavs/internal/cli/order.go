@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ const requestTimeout = time.Minute
 type orderOptions struct {
 	socket string
 	order  engine.Order
+	asJSON bool
 }
 
 func newOrder(verb string) *orderOptions { return &orderOptions{order: engine.Order{Do: verb}} }
@@ -30,6 +32,7 @@ func (o *orderOptions) flags(others ...cli.Flag) []cli.Flag {
 		listenFlag(&o.socket),
 		stringFlag("service", &o.order.Service, "act only in this `SERVICE`, such as 10.0.0.1:80 or its name (default: all that have the server)"),
 		whyFlag(&o.order.Why),
+		boolFlag("json", &o.asJSON, "print the servers as JSON, and whether the command changed anything"),
 	}, others...)
 }
 
@@ -50,6 +53,9 @@ func (o *orderOptions) send(server string, env Env, describe func(engine.Ordered
 	if err != nil {
 		return nil, err
 	}
+	if o.asJSON {
+		return sendForJSON(ctx, client, o.order, env.Out)
+	}
 	servers, err := client.Order(ctx, o.order)
 	var hints, warnings []string
 	for _, server := range servers {
@@ -66,6 +72,14 @@ func (o *orderOptions) send(server string, env Env, describe func(engine.Ordered
 		fmt.Fprintln(env.Err, "warning:", warning)
 	}
 	return servers, err
+}
+
+// textOut returns where a command reports its progress to people. With --json, that must not mix with the result.
+func (o *orderOptions) textOut(env Env) io.Writer {
+	if o.asJSON {
+		return env.Err
+	}
+	return env.Out
 }
 
 // withNew appends a text, unless it is empty or already there.

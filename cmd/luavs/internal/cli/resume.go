@@ -41,9 +41,9 @@ func (o *markOptions) resume(args []string, env Env) error {
 		}
 		v, err := client.View(context.Background(), outlook.Query{})
 		if _, isVIP := vrrp.Find(v.VIPs, o.order.Server); isVIP || err != nil { // the command has succeeded in any case
-			fmt.Fprintln(env.Out, o.order.Server, "no longer yields")
+			fmt.Fprintln(o.textOut(env), o.order.Server, "no longer yields")
 		} else {
-			fmt.Fprintln(env.Out, "the cluster no longer waits for", o.order.Server)
+			fmt.Fprintln(o.textOut(env), "the cluster no longer waits for", o.order.Server)
 		}
 		warnIfUnsaved(context.Background(), client, env.Err)
 	}

@@ -35,7 +35,7 @@ func (o *markOptions) waitForAll(changed []engine.Ordered, env Env, goal await.G
 	wait := await.Wait{
 		Read:    readerFor(client, servers),
 		Goal:    goal,
-		Reached: func(s await.Server) { fmt.Fprintln(env.Out, label(*s.ServerStatus), done, s.Service.Service) },
+		Reached: func(s await.Server) { fmt.Fprintln(o.textOut(env), label(*s.ServerStatus), done, s.Service.Service) },
 		Daemon: poll.Reconnector{
 			IsReady: func(ctx context.Context) bool { return areSettled(ctx, client, servers) },
 			OnAway:  func() { fmt.Fprintln(env.Err, "waiting for the daemon") },

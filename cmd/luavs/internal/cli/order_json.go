@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"luavs/cmd/luavs/internal/await"
+	"luavs/engine"
+	"luavs/engine/admin"
+	"luavs/engine/model"
+)
+
+// An orderResult is what --json prints.
+type orderResult struct {
+	Changed bool           `json:"changed"`
+	Servers []serverResult `json:"servers"`
+}
+
+type serverResult struct {
+	engine.Ordered
+	Changed bool `json:"changed"`
+}
+
+// sendForJSON sends an order, and prints its result if it was carried out, even in part. It compares the status before
+// and after the order, which works with a daemon of any version.
+func sendForJSON(ctx context.Context, client *admin.Client, o engine.Order, w io.Writer) ([]engine.Ordered, error) {
+	before, err := readSettings(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	servers, orderErr := client.Order(ctx, o)
+	if orderErr != nil && len(servers) == 0 {
+		return nil, orderErr
+	}
+	after, err := readSettings(ctx, client)
+	if err != nil {
+		return servers, fmt.Errorf("%s was carried out, but its effect is unknown: %w", o.Do, err)
+	}
+
+	// An order without servers has resumed a VIP or a director, and would have failed if there was nothing to resume.
+	result := orderResult{Changed: len(servers) == 0, Servers: []serverResult{}}
+	for _, s := range servers {
+		key := await.Key{Service: s.Service, Addr: s.Server}
+		changed := !before[key].equal(after[key])
+		result.Servers = append(result.Servers, serverResult{s, changed})
+		result.Changed = result.Changed || changed
+	}
+	return servers, cmp.Or(orderErr, json.NewEncoder(w).Encode(result))
+}
+
+// serverSettings are what commands can set for a server. They are zero for a server that does not exist.
+type serverSettings struct {
+	name, origin string
+	weight       int
+	marks        []model.Mark
+}
+
+// readSettings returns the settings of all servers, including those that a source has dropped while they had a mark.
+func readSettings(ctx context.Context, client *admin.Client) (map[await.Key]serverSettings, error) {
+	status, err := client.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[await.Key]serverSettings{}
+	for _, p := range status.Policies {
+		for _, s := range p.Services {
+			addSettings(all, &s)
+		}
+	}
+	return all, nil
+}
+
+func addSettings(all map[await.Key]serverSettings, s *engine.ServiceStatus) {
+	for _, srv := range s.Servers {
+		settings := serverSettings{name: srv.Name, origin: srv.Origin, weight: srv.Weight}
+		if srv.Mark != nil {
+			settings.marks = append(srv.OtherMarks, *srv.Mark)
+		}
+		all[await.Key{Service: s.Service, Addr: srv.Addr}] = settings
+	}
+	for _, absent := range s.Absent {
+		key := await.Key{Service: s.Service, Addr: absent.Addr.String()}
+		settings := all[key]
+		settings.marks = append(settings.marks, absent.Mark)
+		all[key] = settings
+	}
+}
+
+func (s serverSettings) equal(other serverSettings) bool {
+	return s.name == other.name && s.origin == other.origin && s.weight == other.weight &&
+		slices.Equal(requested(s.marks), requested(other.marks))
+}
+
+// requested returns what was asked for in some marks, sorted by owner. It leaves out who asked and when, and how far a
+// drain has progressed.
+func requested(marks []model.Mark) (all []model.Mark) {
+	for _, m := range marks {
+		m.By = ""
+		m.Since = time.Time{}
+		m.Out = time.Time{}
+		m.Until = m.Until.UTC()
+		m.Expires = m.Expires.UTC()
+		all = append(all, m)
+	}
+	slices.SortFunc(all, func(a, b model.Mark) int { return cmp.Compare(a.Owner, b.Owner) })
+	return all
+}
