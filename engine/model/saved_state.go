@@ -112,10 +112,12 @@ type KeptServer struct {
 	// RampSince is when the server's slow start began. It is zero if none is in progress.
 	RampSince time.Time `json:"ramp_since,omitzero"`
 
-	Startup       *Startup  `json:"startup,omitempty"`
-	Returned      time.Time `json:"returned,omitzero"`
-	TakenByPolicy bool      `json:"taken_by_policy,omitempty"`
-	WasStandby    bool      `json:"was_standby,omitempty"`
+	Startup    *Startup  `json:"startup,omitempty"`
+	Returned   time.Time `json:"returned,omitzero"`
+	WasStandby bool      `json:"was_standby,omitempty"`
+
+	// TakenByPolicy is set only in what versions 0.4.0 and 0.5.0 have saved, and has no effect.
+	TakenByPolicy bool `json:"taken_by_policy,omitempty"`
 
 	// Full is true if the server has worked until it had too many connections; see [DoubtBusy].
 	Full bool `json:"full,omitempty"`

@@ -85,8 +85,7 @@ type ServerView struct {
 	// a standby, in a drain or in maintenance does not count.
 	Downtime stopwatch.Stopwatch
 
-	// TakenByPolicy is true if the policy has ever drained the server or put it in maintenance. It remains for Go
-	// programs and for version 0.4.0, which read it.
+	// TakenByPolicy is always false. It remains because it is a released name.
 	TakenByPolicy bool
 
 	// PassedOver is true if the server was up but out of rotation when the process started. Presumably the policy did

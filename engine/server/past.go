@@ -22,8 +22,7 @@ type history struct {
 	// unconfirmed is true only while startup is set.
 	unconfirmed bool
 
-	takenByPolicy bool
-	wasStandby    bool
+	wasStandby bool
 
 	// wasOut is true if the server has been new, failed, drained or in maintenance since it was last healthy.
 	wasOut bool
@@ -67,11 +66,6 @@ func (srv *Server) recordMarkChange(next model.Mark, now time.Time) {
 	markEnds := srv.IsMarked() && current.Owner != next.Owner
 	if markEnds && current.Owner != model.OwnerRemedy {
 		srv.ensureHistory().beginStartup(now, current.Grace)
-	}
-
-	switch next.Owner.Kind() {
-	case model.OwnerPolicy, model.OwnerRemedy:
-		srv.ensureHistory().takenByPolicy = true
 	}
 }
 
@@ -121,11 +115,10 @@ func (srv *Server) IsUnconfirmed() bool { return srv.history != nil && srv.histo
 // restoreHistory replaces the history with the saved one. A saved startup has to be confirmed again.
 func (srv *Server) restoreHistory(saved *model.KeptServer) {
 	restored := history{
-		startup:       saved.Startup,
-		returned:      saved.Returned,
-		unconfirmed:   saved.Startup != nil,
-		takenByPolicy: saved.TakenByPolicy,
-		wasStandby:    saved.WasStandby,
+		startup:     saved.Startup,
+		returned:    saved.Returned,
+		unconfirmed: saved.Startup != nil,
+		wasStandby:  saved.WasStandby,
 	}
 	srv.history = nil
 	if restored != (history{}) {

@@ -29,10 +29,10 @@ func TestAStartupLastsUntilTheFirstPass(t *testing.T) {
 
 func TestTheEndOfAMarkBeginsAStartupUnlessARemedySetIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for owner, want := range map[model.Owner]struct{ hasStartup, takenByPolicy bool }{
-			model.OwnerOperator: {hasStartup: true},
-			model.OwnerPolicy:   {hasStartup: true, takenByPolicy: true},
-			model.OwnerRemedy:   {takenByPolicy: true},
+		for owner, want := range map[model.Owner]bool{
+			model.OwnerOperator: true,
+			model.OwnerPolicy:   true,
+			model.OwnerRemedy:   false,
 		} {
 			f := after(t, results(pass))
 			f.mark(model.Mark{Kind: model.MarkDrain, Owner: owner})
@@ -41,8 +41,7 @@ func TestTheEndOfAMarkBeginsAStartupUnlessARemedySetIt(t *testing.T) {
 
 			f.mark(noMark)
 
-			expect(t, string(owner)+": has a startup", f.View(nil).Startup != nil, want.hasStartup)
-			expect(t, string(owner)+": taken by the policy", f.View(nil).TakenByPolicy, want.takenByPolicy)
+			expect(t, string(owner)+": has a startup", f.View(nil).Startup != nil, want)
 		}
 	})
 }

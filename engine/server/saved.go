@@ -50,7 +50,6 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 	if h := srv.history; h != nil {
 		saved.Startup = h.startup
 		saved.Returned = h.returned
-		saved.TakenByPolicy = h.takenByPolicy
 		saved.WasStandby = h.wasStandby
 	}
 	if r := srv.recovery; r != nil {

@@ -69,7 +69,6 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		v.Unconfirmed = h.unconfirmed
 		v.Downtime = h.downtime
 		v.Returned = h.returned
-		v.TakenByPolicy = h.takenByPolicy
 		v.WasStandby = h.wasStandby
 	}
 	if r := srv.recovery; r != nil {
