@@ -177,9 +177,10 @@ func (g *Group) merge(s gossip.State) (lacking map[Key]bool) {
 	seen := s.Seen
 	seenOrders := s.SeenOrders.With(s.Seen)
 	lacking = g.Orders.merge(s.Orders, seenOrders, g.ledger.seenOrders)
+	withholdsUnseen := !g.ledger.seen.HasAll(s.Withheld)
 	if s.Withheld == nil {
 		g.Values.merge(s.Values, seen, g.ledger.seen)
-	} else if s.Digest == g.Values.digest() {
+	} else if withholdsUnseen && s.Digest == g.Values.digest() {
 		// The withheld values are those that this director has.
 		seen = s.Withheld
 	}
