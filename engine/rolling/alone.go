@@ -32,19 +32,27 @@ func (r *Roll) Claim(ctx context.Context) error {
 	if r.claim.isMade {
 		return nil
 	}
-	// This only asks. To learn it from a refused drain would be too late: the drains before that one would have taken
-	// out a server that the other roll has updated, which stops that roll.
-	for _, service := range servicesOf(r.queue) {
-		err := r.sendClaim(ctx, commands.DoUnclaim, service)
-		if errors.Is(err, commands.ErrAnotherRoll) {
-			return err
-		}
+	if err := r.checkUnclaimed(ctx); err != nil {
+		return err
 	}
 	err := r.sendClaim(ctx, commands.DoClaim, r.site.rolled.Service)
 	if errors.Is(err, commands.ErrAnotherRoll) {
 		return err
 	}
 	r.claim = claim{isMade: true, needsRenewal: true, renewed: time.Now()}
+	return nil
+}
+
+// checkUnclaimed returns an error if another roll has claimed a virtual server in which this one would drain. To learn
+// that from a refused drain would be too late: the drains before that one would have taken out a server that the other
+// roll has updated, which stops that roll.
+func (r *Roll) checkUnclaimed(ctx context.Context) error {
+	for _, service := range servicesOf(r.queue) {
+		err := r.sendClaim(ctx, commands.DoUnclaim, service)
+		if errors.Is(err, commands.ErrAnotherRoll) {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -18,7 +18,8 @@ type ClaimVerb string
 const (
 	// DoClaim makes or renews a claim.
 	DoClaim ClaimVerb = "claim"
-	// DoUnclaim ends it as soon as the roll has no drain in the virtual server.
+	// DoUnclaim ends it as soon as the roll has no drain in the virtual server. For a roll without a claim it changes
+	// nothing, and its refusal tells that roll that another one has the claim.
 	DoUnclaim ClaimVerb = "unclaim"
 )
 
