@@ -67,6 +67,13 @@ func TestSimulatedUDP(t *testing.T) {
 		{saying("12"), "pass: answer of 2 bytes"},
 		{saying("123"), "fail: answer: 3 bytes, want 2 to 2"},
 		{refusing, "fail: connection refused"},
+		{hanging, "fail: no answer in time (connected)"},
+	})
+	expectSimulations(t, UDP{}, []simulation{
+		{hanging, "pass: not rejected"},
+		{check.Reply{After: time.Hour}, "pass: not rejected"},
+		{refusing, "fail: connection refused"},
+		{dead, "fail: no answer in time (not connected)"},
 	})
 }
 

@@ -81,15 +81,19 @@ func (c UDP) Check(ctx context.Context, t check.Target) check.Result {
 // result evaluates a response, or the error that came instead.
 func (c UDP) result(r *check.Run, response []byte, err error) check.Result {
 	if !c.needsReply() && timedOut(r, err) {
-		r.AddStep("not rejected")
-		pass := r.Passed()
-		pass.NoReply = true
-		return pass
+		return passWithoutReply(r)
 	}
 	if err == nil {
 		err = c.judge(r, response)
 	}
 	return r.Result(err)
+}
+
+func passWithoutReply(r *check.Run) check.Result {
+	r.AddStep("not rejected")
+	pass := r.Passed()
+	pass.NoReply = true
+	return pass
 }
 
 // exchange sends the datagram and returns the response.
@@ -155,9 +159,13 @@ func timedOut(r *check.Run, err error) bool {
 	return errors.Is(r.Context.Err(), context.DeadlineExceeded)
 }
 
-// Simulate implements [check.Simulator].
+// Simulate implements [check.Simulator]. A dead server always fails, like one that the network reports as unreachable.
 func (c UDP) Simulate(ctx context.Context, _ check.Target, reply check.Reply) check.Result {
 	r, err := reply.Start(ctx)
+	isSilent := reply.Reach != check.Dead && errors.Is(err, context.DeadlineExceeded)
+	if isSilent && !c.needsReply() {
+		return passWithoutReply(r)
+	}
 	if err == nil && reply.Text == "" {
 		return r.Result(nil)
 	}
