@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/engine/internal/reweight"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/model"
@@ -66,22 +67,14 @@ func (l *loop) journalReaction(s *service) {
 
 // journalReweighting gives the next change of the kernel's table its cause. Of a slow start, the history has only the
 // beginning and the end.
-func (l *eventLog) journalReweighting(s *service, srv *server.Server, cause server.Reweighting, now time.Time) {
-	var reason string
-	switch {
-	case cause == server.SlowStartStep:
+func (l *eventLog) journalReweighting(s *service, srv *server.Server, cause reweight.Cause, now time.Time) {
+	if cause == reweight.SlowStartStep {
 		if l.ramping == nil {
 			l.ramping = map[ipvs.ServiceKey]bool{}
 		}
 		l.ramping[s.key()] = true
-	case cause == server.SlowStartEnd:
-		reason = "slow start has ended"
-	case cause == server.Advised && srv.Destination().Weight == 0:
-		reason = "a health check or agent asks for weight 0"
-	case cause == server.Advised:
-		reason = "a health check or agent asks for another weight"
 	}
-	if reason != "" {
+	if reason := cause.Reason(srv.Destination().Weight); reason != "" {
 		l.journal.AddRoutine(now, l.policy, s.subject(srv), journal.Change, reason)
 	}
 }
@@ -143,7 +136,7 @@ func (s *service) stepText(step plan.Step) string {
 	case ipvs.DelDestination:
 		return "removed " + name
 	}
-	isRamping := srv != nil && srv.IsRamping()
+	isRamping := srv != nil && srv.View(nil).InSlowStart
 	switch weight := step.Destination.Weight; {
 	case isRamping && weight > 0:
 		return fmt.Sprintf("set %s to weight %d for its slow start", name, weight)

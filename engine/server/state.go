@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/reweight"
 	"luavs/engine/model"
 )
 
@@ -22,7 +23,7 @@ type Change struct {
 	ChangedRole bool
 
 	// Reweighting says why the weight of a server that stays up has changed.
-	Reweighting Reweighting
+	Reweighting reweight.Cause
 }
 
 // A snapshot holds the values from before an update that [Server.Update] compares with the new ones.

@@ -7,6 +7,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/reweight"
 	"luavs/engine/model"
 	"luavs/ipvs"
 )
@@ -19,7 +20,8 @@ func TestUpdateReportsOnlyChanges(t *testing.T) {
 		cameUp := time.Now()
 		expect(t, "second pass", f.report(pass), Change{Old: health.StateUp})
 		expect(t, "since", f.View(nil).Since, cameUp)
-		expect(t, "new weight", f.report(halfWeight), Change{Any: true, Old: health.StateUp, Reweighting: Advised})
+		advised := Change{Any: true, Old: health.StateUp, Reweighting: reweight.Advised}
+		expect(t, "new weight", f.report(halfWeight), advised)
 		expect(t, "failure", f.report(fail), Change{Any: true, Turned: true, Old: health.StateUp})
 
 		f.mark(drain)

@@ -5,6 +5,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/internal/reweight"
 	"luavs/engine/model"
 )
 
@@ -56,40 +57,30 @@ func (srv *Server) updateWeight(now time.Time) {
 	}
 }
 
-// A Reweighting is a cause of a new weight that is no command. The zero Reweighting is none.
-type Reweighting uint8
-
-// The causes of a new weight.
-const (
-	Advised Reweighting = iota + 1
-	SlowStartStep
-	SlowStartEnd
-)
-
 // reweighting relies on commands and reloads to have updated the weight before the snapshot.
-func (srv *Server) reweighting(before snapshot) Reweighting {
+func (srv *Server) reweighting(before snapshot) reweight.Cause {
 	staysUp := before.state == health.StateUp && srv.state == health.StateUp
 	switch {
 	case !staysUp, before.isStarting, srv.effectiveWeight == before.effectiveWeight:
-		return 0
+		return reweight.None
 	case srv.fullWeight() != before.fullWeight:
-		return Advised
-	case srv.IsRamping():
-		return SlowStartStep
+		return reweight.Advised
+	case srv.isRamping():
+		return reweight.SlowStartStep
 	}
-	return SlowStartEnd
+	return reweight.SlowStartEnd
 }
 
 // fullWeight returns the effective weight apart from a slow start.
 func (srv *Server) fullWeight() int {
-	if srv.IsRamping() {
+	if srv.isRamping() {
 		return srv.recovery.fullWeight
 	}
 	return srv.effectiveWeight
 }
 
-// IsRamping reports whether a slow start lowers the weight.
-func (srv *Server) IsRamping() bool { return srv.recovery != nil && srv.recovery.lowersWeight }
+// isRamping reports whether a slow start lowers the weight.
+func (srv *Server) isRamping() bool { return srv.recovery != nil && srv.recovery.lowersWeight }
 
 // advanceSlowStart returns the fraction of its weight that the server has at now, during a slow start of the given
 // length. It ends the slow start when the fraction reaches 1.
