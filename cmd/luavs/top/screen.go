@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"luavs/cmd/luavs/internal/urgency"
 	"luavs/engine"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
@@ -50,7 +51,7 @@ func (s *screen) opened() *status.ServiceStatus {
 // choices returns what the user can choose, and the index of what is chosen.
 func (s *screen) choices() (keys []string, at int) {
 	if v := s.opened(); v != nil {
-		for _, srv := range outlook.WorstFirst(v.Servers) {
+		for _, srv := range urgency.WorstFirst(v.Servers) {
 			keys = append(keys, srv.Addr)
 		}
 	} else {
@@ -148,7 +149,7 @@ func (s *screen) ask(do string) {
 		return
 	}
 	_, at := s.choices()
-	srv := outlook.WorstFirst(v.Servers)[at]
+	srv := urgency.WorstFirst(v.Servers)[at]
 	o := &order{engine.Order{Do: do, Server: srv.Addr, Service: v.Service}, s.view.Seen}
 	serving := slices.DeleteFunc(slices.Clone(v.Members), func(m status.MemberStatus) bool { return m.Guest || m.Weight == 0 })
 	send := func(sure bool) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/terminal"
+	"luavs/cmd/luavs/internal/urgency"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
@@ -61,7 +62,7 @@ func (s *screen) servers(v *status.ServiceStatus, columns int) []line {
 	all = append(all, serviceProblems("", outlook.RowOf("", v).Problems, v.Problem, columns)...)
 	_, selected := s.choices()
 	lastReason := ""
-	for i, srv := range outlook.WorstFirst(v.Servers) {
+	for i, srv := range urgency.WorstFirst(v.Servers) {
 		kind := srv.StateText()
 		if kind == "up" && srv.Unchecked {
 			kind = "unknown"

@@ -9,6 +9,7 @@ import (
 
 	"luavs/checks"
 	"luavs/cmd/luavs/internal/terminal"
+	"luavs/cmd/luavs/internal/urgency"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -96,7 +97,7 @@ func printServers(w *page, s engine.ServiceStatus, now time.Time) {
 		return
 	}
 	var list groupedList
-	for _, srv := range outlook.WorstFirst(s.Servers) {
+	for _, srv := range urgency.WorstFirst(s.Servers) {
 		heading := stateWithWeight(srv)
 		if !isUnremarkable(srv) {
 			heading += ": " + reasonText(srv)

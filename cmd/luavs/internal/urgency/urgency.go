@@ -1,13 +1,15 @@
-package outlook
+// Package urgency orders real servers for "luavs status" and "luavs top".
+package urgency
 
 import (
+	"cmp"
 	"slices"
 
 	"luavs/engine/health"
 	"luavs/engine/status"
 )
 
-// An urgency orders real servers by how soon the operator should see them.
+// An urgency says how soon the operator should see a server.
 type urgency int
 
 const (
@@ -33,5 +35,6 @@ func urgencyOf(srv status.ServerStatus) urgency {
 
 // WorstFirst returns the servers by urgency, and otherwise in the order of the policy.
 func WorstFirst(servers []status.ServerStatus) []status.ServerStatus {
-	return slices.SortedStableFunc(slices.Values(servers), func(a, b status.ServerStatus) int { return int(urgencyOf(a) - urgencyOf(b)) })
+	byUrgency := func(a, b status.ServerStatus) int { return cmp.Compare(urgencyOf(a), urgencyOf(b)) }
+	return slices.SortedStableFunc(slices.Values(servers), byUrgency)
 }
