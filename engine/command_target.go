@@ -182,7 +182,7 @@ func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget
 func (o Order) resolve(candidates []commandTarget) ([]commandTarget, error) {
 	named := filter(candidates, func(t commandTarget) bool { return t.IsServer(o.Server) })
 	if len(named) == 0 {
-		fullName := journal.FullName(o.Server, o.longerNames(candidates))
+		fullName, _ := journal.FullName(o.Server, serverNamesOf(candidates))
 		named = filter(candidates, func(t commandTarget) bool { return t.IsServer(fullName) })
 	}
 	if len(named) == 0 {
@@ -251,12 +251,9 @@ func (o Order) resumable(targets []commandTarget, subject string) ([]commandTarg
 	return marked, nil
 }
 
-// longerNames returns the host names that consist of the name in the order and a domain.
-func (o Order) longerNames(all []commandTarget) (names []string) {
+func serverNamesOf(all []commandTarget) (names []string) {
 	for _, t := range all {
-		if t.HasShortName(o.Server) {
-			names = append(names, t.Server)
-		}
+		names = append(names, t.Server)
 	}
 	return names
 }
@@ -271,7 +268,7 @@ func (o Order) unknownServer(all []commandTarget) error {
 	if len(all) == 0 {
 		return fmt.Errorf("unknown server %q: no policy declares any servers", name)
 	}
-	similar := o.longerNames(all)
+	_, similar := journal.FullName(o.Server, serverNamesOf(all))
 	if len(similar) > 0 {
 		fullNames := listNames(similar, checks.OneLine)
 		return fmt.Errorf("unknown server %q; use the full name: %s", name, fullNames)

@@ -63,7 +63,7 @@ func (o *eventsOptions) run(_ []string, env Env) error {
 	if q.Server != "" {
 		// After an error the name stays as it is, and the request for the history reports the cause.
 		status, _ := client.StatusOf(ctx, outlook.Query{Find: q.Server, Brief: true})
-		q.Server = fullName(status, q.Server)
+		q.Server, _ = fullName(status, q.Server)
 	}
 	w := newPage(ctx, env.Out, client)
 	show := func(e journal.Entry) { printEntry(w, "", e) }

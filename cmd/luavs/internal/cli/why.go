@@ -65,7 +65,8 @@ func (o *whyOptions) run(args []string, env Env) error {
 		if services := findServices(status, args[0]); len(services) > 0 && o.service == "" {
 			return o.printServices(w, services, status.Now)
 		}
-		stories = findServers(status, fullName(status, args[0]), o.service)
+		name, _ := fullName(status, args[0])
+		stories = findServers(status, name, o.service)
 	}
 	if len(stories) == 0 {
 		return fmt.Errorf("why: %s has no server %q; %s", cmp.Or(o.service, "LuaVS"), args[0], adviceOnUnknown(status, args[0]))
@@ -102,33 +103,29 @@ func findServers(status engine.Status, server, service string) (found []serverSt
 	return found
 }
 
-// longerNames returns the host names that a name abbreviates. There are none if it is the whole name of a server.
-func longerNames(status engine.Status, name string) (found []string) {
+// fullName adds the domain to a host name as the displays show it; see [journal.FullName]. The whole name of a server
+// stays as it is, and has no candidates.
+func fullName(status engine.Status, name string) (full string, candidates []string) {
+	var names []string
 	for _, p := range status.Policies {
 		for _, s := range p.Services {
 			for _, srv := range s.Servers {
 				it := journal.Subject{Server: srv.Name, Addr: srv.Addr}
 				if it.IsServer(name) {
-					return nil
+					return name, nil
 				}
-				if it.HasShortName(name) {
-					found = withNew(found, srv.Name)
-				}
+				names = append(names, srv.Name)
 			}
 		}
 	}
-	return found
-}
-
-// fullName adds the domain to a host name as the displays show it.
-func fullName(status engine.Status, name string) string {
-	return journal.FullName(name, longerNames(status, name))
+	return journal.FullName(name, names)
 }
 
 // adviceOnUnknown says how to find a server that has no such name.
 func adviceOnUnknown(status engine.Status, name string) string {
-	if names := longerNames(status, name); len(names) > 1 {
-		return "use the full name, such as " + terminal.Line(names[0])
+	_, candidates := fullName(status, name)
+	if len(candidates) > 1 {
+		return "use the full name, such as " + terminal.Line(candidates[0])
 	}
 	return "run luavs status to list the servers, or luavs events --server for the history of a removed one; a sorry server is known only while it is in rotation"
 }
