@@ -118,7 +118,8 @@ func TestRollsThatShareAVirtualServer(t *testing.T) {
 }
 
 func TestARollClaimsAgainAfterARestartOfTheDaemon(t *testing.T) {
-	const duringDelay = 26500 * time.Millisecond
+	// The restart falls between two readings of the roll. One at the same instant could come before or after it.
+	const duringDelay = 26510 * time.Millisecond
 	inWorld(t, 1, declared, func(w *world) {
 		d := w.directors[0]
 		refusal := make(chan error, 1)
