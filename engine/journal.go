@@ -136,7 +136,7 @@ func (s *service) stepText(step plan.Step) string {
 	case ipvs.DelDestination:
 		return "removed " + name
 	}
-	isRamping := srv != nil && srv.View(nil).InSlowStart
+	isRamping := srv != nil && srv.IsRamping()
 	switch weight := step.Destination.Weight; {
 	case isRamping && weight > 0:
 		return fmt.Sprintf("set %s to weight %d for its slow start", name, weight)

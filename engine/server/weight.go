@@ -65,7 +65,7 @@ func (srv *Server) reweighting(before snapshot) reweight.Cause {
 		return reweight.None
 	case srv.fullWeight() != before.fullWeight:
 		return reweight.Advised
-	case srv.isRamping():
+	case srv.IsRamping():
 		return reweight.SlowStartStep
 	}
 	return reweight.SlowStartEnd
@@ -73,14 +73,14 @@ func (srv *Server) reweighting(before snapshot) reweight.Cause {
 
 // fullWeight returns the effective weight apart from a slow start.
 func (srv *Server) fullWeight() int {
-	if srv.isRamping() {
+	if srv.IsRamping() {
 		return srv.recovery.fullWeight
 	}
 	return srv.effectiveWeight
 }
 
-// isRamping reports whether a slow start lowers the weight.
-func (srv *Server) isRamping() bool { return srv.recovery != nil && srv.recovery.lowersWeight }
+// IsRamping reports whether a slow start lowers the weight.
+func (srv *Server) IsRamping() bool { return srv.recovery != nil && srv.recovery.lowersWeight }
 
 // advanceSlowStart returns the fraction of its weight that the server has at now, during a slow start of the given
 // length. It ends the slow start when the fraction reaches 1.
