@@ -228,7 +228,8 @@ fuzz: ## each fuzz target with FUZZ_AMOUNT inputs (or a time: FUZZ_AMOUNT=10m)
 
 # These packages decide where clients go, who is notified and what may run.
 MUTATE := engine/internal/rotation engine/plan engine/server engine/model engine/health engine/internal/marks \
-	engine/internal/problems luaapi/notify luaapi/trust
+	engine/internal/problems engine/internal/commands engine/rolling engine/share engine/vrrp checks/check \
+	luaapi/notify luaapi/reload luaapi/trust
 
 mutate: go-found ## the share of planted bugs that the central packages' own quick tests catch (MUTATE=engine/plan: of one)
 	@.ci/mutate $(GREMLINS) $(MUTATE)
