@@ -7,7 +7,6 @@ import (
 	"luavs/docs"
 )
 
-// The hints themselves are tested with real policies, in cmd/luavs/internal/cli/check_settings_test.go.
 func TestTheManualListsEachSetting(t *testing.T) {
 	table := docs.Snippet(t, "reference/virtual-servers.md", "without-effect")
 	for _, r := range rules {
