@@ -21,12 +21,12 @@ var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // healthyView returns a virtual server whose only real server is up, and in rotation with weight 10.
 func healthyView() (*model.ServiceView, *model.ServerView) {
-	destination := ipvs.Destination{Addr: tabletest.RIP(1), Weight: 10}
-	srv := &model.ServerView{Name: "web1", Destination: destination, Declared: 10, Configured: 10, State: up, Health: up}
+	member := ipvs.Destination{Addr: tabletest.RIP(1), Weight: 10}
+	srv := &model.ServerView{Name: "web1", Destination: member, Declared: 10, Configured: 10, State: up, Health: up}
 	v := &model.ServiceView{
 		Spec:    ipvs.Service{ServiceKey: tabletest.VIP(1)},
 		Servers: []*model.ServerView{srv},
-		Members: []ipvs.Destination{destination},
+		Members: []ipvs.Destination{member},
 		Settled: true,
 	}
 	return v, srv

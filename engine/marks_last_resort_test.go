@@ -1,0 +1,49 @@
+package engine
+
+import (
+	"testing"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/model"
+	"luavs/engine/tabletest"
+	"luavs/ipvs"
+)
+
+func TestALastResortServesUnlessAnotherServerCanTakeOver(t *testing.T) {
+	lastResort := model.Member{Addr: tabletest.RIP(3), Weight: 1, Mark: model.MarkDrain, LastResort: true}
+	prefersLastResort := decideFunc(func(v *model.ServiceView) ([]ipvs.Destination, error) {
+		up := upServers(v)
+		return up[max(0, len(up)-1):], nil
+	})
+	tests := map[string]struct {
+		probe   checks.Check
+		weight  int
+		decider model.Decider
+		want    health.State
+	}{
+		"the other serves":        {passes, 1, nil, health.StateDraining},
+		"the other is a backup":   {passes, 1, prefersLastResort, health.StateDraining},
+		"the other is down":       {fails, 1, nil, health.StateUp},
+		"the other has no weight": {passes, 0, nil, health.StateUp},
+	}
+	for name, tt := range tests {
+		withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+			config := farm(tt.probe)
+			web := &config.Services[0]
+			web.Servers = web.Servers[:1]
+			web.Servers[0].Destination.Weight = tt.weight
+			web.Decider = tt.decider
+			pods := model.Discovery{ID: "pods", Source: sourceOf(lastResort), Every: time.Hour, Timeout: time.Second}
+			web.Sources = []model.Discovery{pods}
+
+			mustLoad(t, e, config)
+			advance(10 * time.Second)
+
+			if got := firstServiceStatus(t, e).Servers[1].State; got != tt.want {
+				t.Errorf("%s: the last resort is %v, want %v", name, got, tt.want)
+			}
+		})
+	}
+}

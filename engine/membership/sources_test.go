@@ -1,0 +1,92 @@
+package membership
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/tabletest"
+	"luavs/ipvs"
+)
+
+func TestWhichSavedServersReturnAfterARestart(t *testing.T) {
+	added := model.Added{Origin: model.OriginAdded, Member: member(1, 1)}
+	listed := model.Added{Origin: "registry", Member: member(2, 1)}
+	ofOldSource := model.Added{Origin: "file", Member: member(3, 1)}
+	retained := model.Added{Origin: "registry", Member: member(3, 1)}
+	tests := map[string]struct{ saved, want []model.Added }{
+		"a known source": {[]model.Added{added, listed, ofOldSource}, []model.Added{added, listed}},
+		"a new source":   {[]model.Added{added, ofOldSource}, []model.Added{added, retained}},
+	}
+	for name, tt := range tests {
+		before, _ := listOf(model.Discovery{})
+		var l List
+
+		before.sources[0].set.Declare(&l, before.service, nil, tt.saved, time.Now())
+
+		if got := l.Saved(); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyASourceThatHasAlwaysFailedRetainsTheKernelsServers(t *testing.T) {
+	failure := errors.New("refused")
+	kernel := &ipvs.Entry{Destinations: []ipvs.DestinationEntry{
+		{Destination: ipvs.Destination{Addr: tabletest.RIP(2), Weight: 1}},
+		{Destination: ipvs.Destination{Addr: tabletest.RIP(3)}},
+	}}
+	tests := map[string]struct {
+		runs []error
+		want []model.Member
+	}{
+		"no run":                 {nil, nil},
+		"a failure":              {[]error{failure}, members{member(2, 1)}},
+		"a failure after a list": {[]error{nil, failure}, members{member(1, 1)}},
+	}
+	for name, tt := range tests {
+		l, _ := listOf(model.Discovery{})
+		for _, err := range tt.runs {
+			l.sources[0].Receive(model.Listing{Members: members{member(1, 1)}}, err, time.Now())
+		}
+
+		l.RetainInRotation(kernel)
+
+		if got := l.sources[0].Members(); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyADifferentResultIsNews(t *testing.T) {
+	same := members{member(1, 1)}
+	tests := []struct {
+		name      string
+		listing   model.Listing
+		wantNews  bool
+		wantPause time.Duration
+	}{
+		{"the same list", model.Listing{Members: same}, false, time.Minute},
+		{"a short lifetime", model.Listing{Members: same, Keep: time.Millisecond}, false, minInterval},
+		{"another list", model.Listing{Members: members{member(2, 1)}}, true, time.Minute},
+		{"a warning", model.Listing{Members: same, Warning: "stale"}, true, time.Minute},
+		{"a skipped entry", model.Listing{Members: same, Skipped: []string{"no port"}}, true, time.Minute},
+		{"an empty list", model.Listing{}, true, maxRetry},
+	}
+	for _, tt := range tests {
+		l, _ := listOf(model.Discovery{})
+		s := l.sources[0]
+		now := time.Now()
+		s.Receive(model.Listing{Members: same}, nil, now)
+		var gotNews bool
+		s.set.Listed = func(_ *model.Service, isNews, _ bool) { gotNews = isNews }
+
+		s.Receive(tt.listing, nil, now)
+
+		if pause := s.latest.Sub(now); gotNews != tt.wantNews || pause != tt.wantPause {
+			t.Errorf("%s: news = %v, next run in %v, want %v, %v", tt.name, gotNews, pause, tt.wantNews, tt.wantPause)
+		}
+	}
+}

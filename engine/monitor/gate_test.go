@@ -1,0 +1,45 @@
+package monitor
+
+import (
+	"testing"
+	"time"
+
+	"luavs/engine/health"
+	"luavs/engine/model"
+)
+
+func exceptAtNoon() model.Check {
+	check := tcpCheck()
+	check.Gate.Except = &model.Window{Name: "backup", Starts: model.Once(noon), Duration: time.Hour}
+	return check
+}
+
+func TestAWindowNeitherTakesAServerDownNorBringsADeadOneUp(t *testing.T) {
+	for _, state := range []health.State{stateUp, stateDown} {
+		m := monitorAfter(exceptAtNoon())
+		m.Assume(state, "")
+
+		report(m, refused)
+
+		expect(t, "the state", m.State(), state)
+	}
+}
+
+func TestACheckRunsOnDemandOnlyIfAllowedAndNotSuspended(t *testing.T) {
+	tests := []struct {
+		name      string
+		isAllowed bool
+		at        time.Time
+		want      bool
+	}{
+		{"before the window", true, noon.Add(-time.Minute), true},
+		{"in the window", true, noon, false},
+		{"not allowed", false, noon.Add(-time.Minute), false},
+	}
+	for _, tt := range tests {
+		check := exceptAtNoon()
+		check.OnDemand = tt.isAllowed
+		run, _ := monitorAfter(check).PrepareRun(tt.at)
+		expect(t, tt.name, run != nil, tt.want)
+	}
+}

@@ -1,0 +1,144 @@
+package monitor
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/checks"
+	"luavs/engine/journal"
+	"luavs/engine/model"
+	"luavs/engine/share"
+	"luavs/engine/share/sharetest"
+)
+
+type forgetfulKeeper struct{}
+
+func (forgetfulKeeper) Keep(string, any)          {}
+func (forgetfulKeeper) Recall() map[string][]byte { return nil }
+
+// A director checks one server in virtual time. It is its own probe.
+type director struct {
+	*fakeLoop
+	monitor *Monitor
+	finds   checks.Result
+	runs    int
+}
+
+func (d *director) String() string { return "test" }
+
+func (d *director) Check(context.Context, checks.Target) checks.Result {
+	d.runs++
+	return d.finds
+}
+
+type cluster []*director
+
+// newCluster returns a director for each result. Two of them vote, and both must agree to take the server down.
+func newCluster(t *testing.T, finds ...checks.Result) (c cluster) {
+	etcd := sharetest.NewMemory()
+	for i, result := range finds {
+		d := &director{fakeLoop: newLoop(), finds: result}
+		name := fmt.Sprint("lb", i+1)
+		group := share.New(share.Options{
+			Name: name, Log: d.set.Log, Journal: &journal.Journal{}, Keeper: forgetfulKeeper{}, Dial: etcd.Dialer(name),
+		})
+		var running sync.WaitGroup
+		running.Go(func() { group.Run(t.Context()) })
+		t.Cleanup(running.Wait)
+		connection := share.Connection{Lease: 5 * time.Second}
+		group.Declare(t.Context(), &share.Spec{Connection: connection, Observers: 2, DownIf: 2})
+
+		server := newServer("192.168.0.1", sharedCheck(d))
+		d.set.UseGroup(group)
+		d.load(model.Config{}, server)
+		d.monitor = server.monitors[0]
+		c = append(c, d)
+	}
+	c.settle()
+	return c
+}
+
+// settle runs the loops for much longer than votes take.
+func (c cluster) settle() {
+	const seconds = 20
+	for range seconds {
+		time.Sleep(time.Second)
+		synctest.Wait()
+		for _, d := range c {
+			d.set.CollectVerdicts()
+			d.queue.FireDue(time.Now())
+			for _, deliver := range d.finishedRuns {
+				deliver()
+			}
+			d.finishedRuns = nil
+		}
+	}
+}
+
+func TestAnOutvotedDirectorShowsTheVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newCluster(t, refused, passed)[0].monitor
+
+		expect(t, "the state", m.State(), stateUp)
+		expect(t, "the outcome", m.Result().Outcome, checks.Pass)
+		own, _ := m.OwnRun(m.At())
+		expect(t, "its own result", own, refused)
+	})
+}
+
+func TestADirectorThatLeavesItsClusterContinuesFromTheVerdict(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newCluster(t, refused, passed)[0]
+
+		d.set.UseGroup(nil)
+
+		expect(t, "the state", d.monitor.State(), stateUp)
+		expect(t, "the vote", d.monitor.votingTarget(), nil)
+	})
+}
+
+func TestASparedDirectorFollowsTheVerdictWithoutChecking(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, passed, passed, passed)
+		for _, d := range c {
+			d.finds = refused
+			d.runs = 0
+		}
+
+		c.settle()
+
+		spared := 0
+		for _, d := range c {
+			expect(t, "the health", d.monitor.health.State, stateDown)
+			_, hasRun := d.monitor.OwnRun(d.monitor.At())
+			expect(t, "has a run of its own", hasRun, d.runs > 0)
+			if d.runs == 0 {
+				spared++
+			}
+		}
+		expect(t, "spared directors", spared, 1)
+	})
+}
+
+func TestWhichChangesInTheClusterCallForARun(t *testing.T) {
+	tests := []struct {
+		name   string
+		before voting
+		latest share.Verdict
+		want   bool
+	}{
+		{"still spared", voting{isResting: true}, share.Verdict{Spared: true}, false},
+		{"no longer spared", voting{isResting: true}, share.Verdict{}, true},
+		{"a verdict", voting{clusterHasVerdict: true}, share.Verdict{Vote: plainPass}, false},
+		{"a lost verdict", voting{clusterHasVerdict: true}, share.Verdict{}, true},
+		{"an observer with a vote", voting{ownVote: plainPass}, share.Verdict{Observer: true}, false},
+		{"an observer without one", voting{}, share.Verdict{Observer: true}, true},
+	}
+	for _, tt := range tests {
+		expect(t, tt.name, tt.before.needsRun(tt.latest), tt.want)
+	}
+}
