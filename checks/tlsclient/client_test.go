@@ -21,7 +21,7 @@ func TestACertificateDegradesAndThenFailsBeforeItExpires(t *testing.T) {
 	}{
 		{limits, 7 * day, check.Pass, ""},
 		{limits, 2 * day, check.Degraded, "in 2 days"},
-		{limits, day, check.Degraded, "in 24h"},
+		{limits, day, check.Degraded, "in 1d"},
 		{limits, time.Hour, check.Fail, "in 1h"},
 		{TLSSettings{}, -day, check.Fail, "expired"},
 		{TLSSettings{InsecureSkipVerify: true}, -day, check.Pass, ""},

@@ -8,7 +8,7 @@ import (
 	"luavs/engine/share"
 )
 
-// votingMonitor returns a monitor in a cluster whose verdict, which may be nil, never changes.
+// votingMonitor returns a monitor that has received a verdict, which may be nil. Its group never reaches another one.
 func votingMonitor(verdict *share.Vote) *Monitor {
 	m := monitorAfter(patientCheck())
 	m.owningSet().UseGroup(share.New(share.Options{Keeper: forgetfulKeeper{}}))
@@ -78,4 +78,13 @@ func TestAVerdictOfUpIsDoubtedUntilTheOthersCouldHaveChangedIt(t *testing.T) {
 
 		expect(t, tt.name+" confirms it", m.AgreesSince(noon), tt.want)
 	}
+}
+
+func TestADirectorIsNoLongerOutvotedOnceTheVerdictIsGone(t *testing.T) {
+	m := votingMonitor(plainPass)
+	report(m, refused)
+
+	m.owningSet().applyVerdict(m, noon)
+
+	expect(t, "the standing", m.voting.standing(), share.Uncontested)
 }
