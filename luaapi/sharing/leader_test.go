@@ -1,0 +1,59 @@
+package sharing
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine"
+	"luavs/luaapi/internal/charge"
+	"luavs/luaapi/scripttest"
+)
+
+// install makes the module available to the scripts of a bench.
+func install(b *scripttest.Bench, l Leader) {
+	l.Host, l.VM = b.Host, b.VM
+	L := b.VM.State()
+	L.SetGlobal("leader", l.Module(L))
+}
+
+func TestASingleDirectorLeads(t *testing.T) {
+	scripttest.Run(t, func(b *scripttest.Bench) { install(b, Leader{}) }, []scripttest.Case{
+		{Name: "results", Script: `print(leader.run("dns", function() return 7 end))`, Want: "true\t7"},
+		{Name: "an error", Script: `leader.run("dns", function() error "broken" end)`, Err: "broken"},
+		{Name: "no function", Script: `leader.run("dns")`, Err: "a short name and a function"},
+		{Name: "no name", Script: `leader.run("", print)`, Err: "a short name and a function"},
+		{Name: "two lines", Script: `leader.run("a\nb", print)`, Err: "a short name and a function"},
+	})
+}
+
+func TestPeersHaveNoLeader(t *testing.T) {
+	amongPeers := Leader{HasPeers: func() bool { return true }}
+	scripttest.Run(t, func(b *scripttest.Bench) { install(b, amongPeers) }, []scripttest.Case{
+		{Name: "a call", Script: `leader.run("dns", print)`, Err: charge.ErrNoLeader.Error()},
+	})
+}
+
+func TestADeclaredJobIsRepeatedUntilItSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var job engine.Job
+		var successes []bool
+		b := scripttest.New(t)
+		b.Host.Loading.Store(true)
+		install(b, Leader{
+			Declare: func(j engine.Job) { job = j },
+			Ended:   func(_ func() string, err error) { successes = append(successes, err == nil) },
+		})
+		b.Must(t, `local runs = 0 leader.run("dns", function() runs = runs + 1 assert(runs > 1) end)`)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+
+		job.Run(ctx)
+
+		if want := []bool{false, true}; !slices.Equal(successes, want) {
+			t.Errorf("the runs succeeded as in %v, want %v", successes, want)
+		}
+	})
+}
