@@ -117,3 +117,7 @@ func TestTheTransportOfADNSCheck(t *testing.T) {
 		`name = "example.org", edns = 4096, transport = "tcp"`: "TCP true, EDNS true",
 	})
 }
+
+func TestDataToSendIsTextOrHexadecimal(t *testing.T) {
+	fieldtest.WantValues(t, readSend, map[string]string{`send = "\r\n"`: "[13 10]", `send_hex = "0d0a"`: "[13 10]"})
+}

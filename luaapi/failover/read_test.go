@@ -97,7 +97,11 @@ func TestTheLifetimeOutlastsFiveAdvertisements(t *testing.T) {
 }
 
 func TestAnnounceTakesASingleAddress(t *testing.T) {
-	for addr, want := range map[string]string{"10.0.0.1": "", "10.0.0.0/24": "single address", "web": "want an address"} {
+	for addr, want := range map[string]string{
+		"10.0.0.1":    "",
+		"10.0.0.0/24": "single address",
+		"web":         "want an address",
+	} {
 		read := func(f *args.Fields) vrrp.Spec { return ReadAnnounce(addr, f, allowAll) }
 		fieldtest.WantMistakes(t, read, map[string]string{``: want})
 	}

@@ -129,3 +129,14 @@ func TestWhatASearchCannotCoverIsNotedOnce(t *testing.T) {
 		t.Errorf("got the notes %q, want one for the wait and one for the call", s.report.Notes)
 	}
 }
+
+func TestAFindingOmitsAJobThatItsBugDoesNotNeed(t *testing.T) {
+	needsFailure := func(source script) Outcome { return faultIf(source.has(":fails()"), bug) }
+	s := searchIn(needsFailure, Outcome{Jobs: []Job{nightly}})
+
+	got := s.finding(s.occasions()[0].with(s.fail(web1, failsChecks)), bug)
+
+	if want := web1 + " fails its checks"; got.Title != want {
+		t.Errorf("got the title %q, want %q", got.Title, want)
+	}
+}
