@@ -66,6 +66,7 @@ var testOnly = []string{
 	"luavs/engine/tabletest",
 	"luavs/examples",
 	"luavs/ipvs/ipvstest",
+	"luavs/luaapi/internal/fieldtest",
 	"luavs/luaapi/internal/recorded",
 	"luavs/luaapi/internal/script/envtest",
 	"luavs/luaapi/scripttest",
