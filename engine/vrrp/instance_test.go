@@ -170,3 +170,32 @@ func TestAStateIsReportedOnlyOnceItIsAppliedAndSettled(t *testing.T) {
 		expect(t, "events "+tt.name, len(in.loop.events), tt.wantEvents)
 	}
 }
+
+func TestOnlyAMasterWithVIPsPulses(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		spec Spec
+		age  time.Duration
+		want bool
+	}{
+		{"too early", testSpec(3), pulseEvery - 1, false},
+		{"when it is due", testSpec(3), pulseEvery, true},
+		{"without VIPs", Spec{ID: 51}, pulseEvery, false},
+	} {
+		in := newTestInstance(tt.spec, host(2))
+		in.machine.holds = true
+		now := in.loop.pulsedAt.Add(tt.age)
+
+		in.updateHolder(now)
+
+		expect(t, "pulses "+tt.name, in.loop.pulsedAt.Equal(now), tt.want)
+	}
+}
+
+func TestAnInstanceWithoutVIPsNeedsTheInterfaceOfItsAdverts(t *testing.T) {
+	in := newTestInstance(Spec{ID: 51, Interface: "eth0"}, host(2))
+
+	in.site.update(in.Spec, links{}, nil)
+
+	expect(t, "ineligibility", in.ownFitness().Unfit, "there is no interface eth0")
+}

@@ -70,3 +70,11 @@ func TestAProbeCollectsTheAnswerForItsTarget(t *testing.T) {
 
 	expect(t, "answers", got, probeAnswers{vip: {macOf(5)}})
 }
+
+func TestASocketOptionThatIsRefusedIsAnError(t *testing.T) {
+	for option, want := range map[int]error{unix.SO_RCVBUF: nil, unix.SO_TYPE: unix.ENOPROTOOPT} {
+		err := setOptions(socketWith(t, ""), unix.SOL_SOCKET, map[int]int{option: 1})
+
+		expect(t, "error", err, want)
+	}
+}

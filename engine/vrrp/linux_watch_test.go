@@ -1,6 +1,8 @@
 package vrrp
 
 import (
+	"errors"
+	"os"
 	"testing"
 
 	"github.com/jsimonetti/rtnetlink/v2"
@@ -51,4 +53,17 @@ func TestAnOverflowOfEventsIsNews(t *testing.T) {
 	must(t, err)
 	expect(t, "has news", hasNews, true)
 	expect(t, "overflows", w.overflows, 1)
+}
+
+func TestAWaitForAChangeFailsUnlessTheRestIsOver(t *testing.T) {
+	for failure, want := range map[error]error{os.ErrDeadlineExceeded: nil, unix.EBADF: unix.EBADF} {
+		var w watcher
+		events := nltest.Dial(func([]netlink.Message) ([]netlink.Message, error) { return nil, failure })
+
+		err := w.awaitChange(events, settleTime)
+
+		if !errors.Is(err, want) {
+			t.Errorf("after %q: got the error %v, want %v", failure, err, want)
+		}
+	}
 }

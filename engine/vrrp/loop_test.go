@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"errors"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -36,4 +37,27 @@ func TestOnlyOneProbeRunsAtATime(t *testing.T) {
 			t.Errorf("got %d running probes, want 1", got)
 		}
 	})
+}
+
+func TestTheOldestEventIsDroppedIfTheDaemonDoesNotRead(t *testing.T) {
+	l := newLoop(simulated{})
+	l.record(event{Name: "oldest"})
+
+	for range maxEvents {
+		l.record(event{Name: "later"})
+	}
+
+	expect(t, "waiting events", len(l.events), maxEvents)
+	expect(t, "first event", l.events[0].Name, "later")
+}
+
+func TestAFailedReadingKeepsTheKnownInterfaces(t *testing.T) {
+	l := newLoop(simulated{})
+	known := linksOf(upLink("eth0", 2))
+	l.noteLinks(known, nil)
+
+	l.noteLinks(links{}, errors.New("timeout"))
+
+	expect(t, "interfaces", l.links, known)
+	expect(t, "problem", l.linkProblem, "read the interfaces: timeout")
 }

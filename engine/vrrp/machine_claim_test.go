@@ -61,3 +61,14 @@ func TestOnlyAPromptLastWordOfThePredecessorIsExpected(t *testing.T) {
 		expect(t, fmt.Sprint("repeats its event after ", delay), x.out.reclaim, want)
 	}
 }
+
+func TestALastWordNeverDeposesAnIneligibleMaster(t *testing.T) {
+	for from, want := range map[byte]bool{lowerHost: false, higherHost: true} {
+		x := newBackup(t, 0)
+		x.claim.open = true
+
+		got := x.advanceClaim(x.now, advert{from: host(from), priority: unfitPriority, every: time.Second})
+
+		expect(t, fmt.Sprint("owes a last word to ", host(from)), got, want)
+	}
+}

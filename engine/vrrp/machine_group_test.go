@@ -57,3 +57,25 @@ func TestAFollowerLeavesATieToTheFirstMemberForTwoIntervals(t *testing.T) {
 		expect(t, fmt.Sprint("role after a tie of ", duration), x.role, want)
 	}
 }
+
+func TestAMasterStepsBackOnlyIfAMemberFollowsAnotherDirector(t *testing.T) {
+	for hearsOther, want := range map[bool][]role{false: {master, master}, true: {backup, backup}} {
+		first, second := newBackup(t, usualPriority), newBackup(t, usualPriority)
+		first.takeOver(first.now, "it is alone")
+		if hearsOther {
+			second.hear(higherHost, usualPriority, time.Second)
+		}
+
+		tickTogether(second.now, []*machine{&first.machine, &second.machine})
+
+		expect(t, fmt.Sprint("roles if another is heard: ", hearsOther), []role{first.role, second.role}, want)
+	}
+}
+
+func TestOnlyTheFirstMemberIsNoFollower(t *testing.T) {
+	first, second, both := restartedGroup(t)
+
+	tickTogether(first.now, both)
+
+	expect(t, "followers", []bool{first.member.isFollower, second.member.isFollower}, []bool{false, true})
+}

@@ -104,3 +104,15 @@ func TestAMasterAnnouncesWhenItHearsAPeerAfterASilence(t *testing.T) {
 		x.expectAnnouncement(want)
 	}
 }
+
+func TestABackupGreetsAgainAfterOneAndAHalfIntervals(t *testing.T) {
+	const limit = 1500 * time.Millisecond
+	for pause, want := range map[time.Duration][]uint8{limit - 1: nil, limit: {noPriority}} {
+		x := newBackup(t, 0)
+		x.greetedAt = x.now
+
+		x.receive(x.now.Add(pause), advert{from: host(lowerHost), priority: usualPriority, every: time.Second})
+
+		expect(t, fmt.Sprint("adverts after ", pause), x.out.adverts, want)
+	}
+}

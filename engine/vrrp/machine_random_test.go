@@ -1,4 +1,4 @@
-//go:build !race || extended
+//go:build (!race || extended) && !mutate
 
 package vrrp
 

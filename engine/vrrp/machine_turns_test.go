@@ -87,3 +87,25 @@ func masterYieldsWhileOnlyLowestPasses(s *simulation) {
 	s.directors[1].fit = fitness{Known: true, Weighted: true, Weight: 2}
 	masterYields(s)
 }
+
+func TestAnImpairedBackupSitsOutARoundOnlyIfThereAreOthers(t *testing.T) {
+	const turn = time.Second / 8
+	for _, tt := range []struct {
+		backups []byte
+		want    time.Duration
+	}{
+		{nil, 0},
+		{[]byte{lowerHost}, 2 * turn},
+		{[]byte{lowerHost, higherHost}, 4 * turn},
+	} {
+		x := newBackup(t, 0)
+		x.fitness.Impaired = true
+		for _, other := range tt.backups {
+			x.hear(other, noPriority, time.Second)
+		}
+
+		got := x.turn(advert{from: host(9), every: time.Second})
+
+		expect(t, fmt.Sprint("delay beside the backups ", tt.backups), got, tt.want)
+	}
+}

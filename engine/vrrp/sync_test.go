@@ -64,3 +64,49 @@ func TestSyncDaemonsFollowTheSpecAndBackupOnly(t *testing.T) {
 		l.expectDaemons()
 	})
 }
+
+func TestWithBackupOnlyTheBackupDaemonRunsWhileNoHolderHasVIPs(t *testing.T) {
+	kernel := ipvs.NewMemory()
+	kernel.SetSysctl("backup_only", "1")
+	s := newSyncer(simulated{kernel})
+	s.wish = newSyncWish(Spec{Sync: "eth1"}, linksOf(upLink("eth1", 3)))
+	s.owns = true
+	for _, step := range []struct {
+		name        string
+		holds       bool
+		wantDaemons int
+	}{
+		{"the first takeover", true, 1},
+		{"the second takeover", true, 1},
+		{"the first release", false, 1},
+		{"the last release", false, 2},
+	} {
+		s.count(step.holds)
+
+		running, err := kernel.Daemons()
+		must(t, err)
+		expect(t, "daemons after "+step.name, len(running), step.wantDaemons)
+	}
+}
+
+func TestSyncDaemonsAreStoppedOnlyIfTheirInterfaceHasChanged(t *testing.T) {
+	for _, tt := range []struct {
+		name, runsOn string
+		bound        binding
+		wantDaemons  int
+	}{
+		{"an unchanged interface", "eth1", binding{index: 3}, 1},
+		{"a recreated interface", "eth1", binding{index: 2}, 0},
+		{"another interface", "eth0", binding{index: 2}, 1},
+	} {
+		kernel := ipvs.NewMemory()
+		must(t, kernel.StartDaemon(ipvs.Daemon{Role: ipvs.Master, Interface: tt.runsOn}))
+		s := syncer{wish: newSyncWish(Spec{Sync: "eth1"}, linksOf(upLink("eth1", 3))), bound: tt.bound}
+
+		must(t, s.stopUnbound(kernel))
+
+		running, err := kernel.Daemons()
+		must(t, err)
+		expect(t, "daemons on "+tt.name, len(running), tt.wantDaemons)
+	}
+}

@@ -100,3 +100,11 @@ func TestOnlyANewFailureOfACheckWithAWeightIsAnEvent(t *testing.T) {
 
 	expect(t, "failures", got, []string{"tracked check new is down: gone"})
 }
+
+func TestOnlyADirectorWithTrackedChecksIsWeighted(t *testing.T) {
+	for checks, want := range map[int]bool{0: false, 1: true} {
+		got := fitness{}.withTracked(make([]Tracked, checks), false)
+
+		expect(t, fmt.Sprintf("weighted with %d checks", checks), got.Weighted, want)
+	}
+}

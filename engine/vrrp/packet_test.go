@@ -1,0 +1,11 @@
+package vrrp
+
+import "testing"
+
+func TestAPacketMayBeTooShortForAnID(t *testing.T) {
+	for body, want := range map[string]uint8{"": 0, "31": 0, "31 33": 51} {
+		p := packet{body: fromHex(t, body)}
+
+		expect(t, "ID in "+body, p.id(), want)
+	}
+}
