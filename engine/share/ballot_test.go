@@ -65,3 +65,7 @@ func FuzzBallot(f *testing.F) {
 		}
 	})
 }
+
+func TestTheFirstByteOfATargetIsItsBucket(t *testing.T) {
+	expect(t, "bucket", bucketOf(0xab00_0000_0000_00cd), 0xab)
+}

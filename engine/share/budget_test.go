@@ -1,22 +1,14 @@
+//go:build !mutate
+
 package share_test
 
 import (
-	"sync/atomic"
 	"testing"
 	"time"
-
-	"luavs/engine/share"
 )
 
 // weightCount is how many weights the tests change together. They take several times the burst of the budget.
 const weightCount = 1000
-
-// countDeliveries counts how often a director is notified of orders. Each time costs it a pass over its pool.
-func (d *director) countDeliveries() *atomic.Int64 {
-	var count atomic.Int64
-	d.Orders.OnChange(func([]share.Key) { count.Add(1) })
-	return &count
-}
 
 // setWeights sets all weights, as a policy does.
 func (d *director) setWeights(weight string) {
@@ -62,21 +54,5 @@ func TestComputedWeightsReachEtcdInFullBatchesWithinTheirBudget(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		c.expect("weights in the end", lb2.serversWithWeight("30"), weightCount)
 		c.expectAtMost("batches", int(deliveries.Load()), 15)
-	})
-}
-
-func TestOnlyComputedWeightsWaitForTheBudget(t *testing.T) {
-	withEither(t, func(c *cluster) {
-		lb1, lb2 := c.joinTwo()
-		lb1.Orders.PutSoon(keyOf(0), largeValue, 0)
-		propagate()
-
-		lb1.Orders.PutSoon(keyOf(1), []byte("1"), 0)
-		put(lb1.Orders, 2, "1")
-
-		c.expect("result of Sync", lb1.Orders.Sync(c.Context()), true)
-		propagate()
-		c.expect("the weight has arrived", has(lb2.Orders, 1), false)
-		c.expect("the command has arrived", has(lb2.Orders, 2), true)
 	})
 }

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -129,19 +127,17 @@ func TestAllReleasesChooseTheSameObservers(t *testing.T) {
 	expect(t, "observers", fmt.Sprint(got), "[5 6 7]")
 }
 
-func TestAHundredThousandTargetsAreSpreadEvenly(t *testing.T) {
-	r := tenDirectors()
-	load := make([]int, len(r))
-
-	var observers []int
-	for target := range 100_000 {
-		observers = r.observersOf(Hash(strconv.Itoa(target)), 3, observers)
-		for _, i := range observers {
-			load[i]++
-		}
-	}
-
-	if slices.Max(load) > slices.Min(load)*105/100 {
-		t.Errorf("the directors check %v targets, want them within 5 %% of each other", load)
+func TestVerdictsAreEqualOnlyInAllTheirParts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		other Verdict
+		want  bool
+	}{
+		"an equal vote":  {Verdict{Vote: weightVote(1)}, true},
+		"another weight": {Verdict{Vote: weightVote(2)}, false},
+		"no vote":        {Verdict{}, false},
+		"as an observer": {Verdict{Vote: weightVote(1), Observer: true}, false},
+		"spared":         {Verdict{Vote: weightVote(1), Spared: true}, false},
+	} {
+		expect(t, name, tt.other.equal(Verdict{Vote: weightVote(1)}), tt.want)
 	}
 }

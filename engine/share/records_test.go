@@ -1,9 +1,19 @@
 package share_test
 
 import (
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"luavs/engine/share"
 )
+
+// countDeliveries counts how often a director is notified of orders. Each time costs it a pass over its pool.
+func (d *director) countDeliveries() *atomic.Int64 {
+	var count atomic.Int64
+	d.Orders.OnChange(func([]share.Key) { count.Add(1) })
+	return &count
+}
 
 func TestRecordsReachTheOtherDirectorsInOrder(t *testing.T) {
 	withEither(t, func(c *cluster) {
@@ -162,5 +172,21 @@ func TestARestoredEtcdGetsTheLaterChangesAgain(t *testing.T) {
 		c.expect("deleted order", valueOf(lb2.Orders, deleted), "")
 		c.expect("created order", valueOf(lb2.Orders, created), "2")
 		c.expectLogged(lb1, "etcd was restored", 1)
+	})
+}
+
+func TestOnlyComputedWeightsWaitForTheBudget(t *testing.T) {
+	withEither(t, func(c *cluster) {
+		lb1, lb2 := c.joinTwo()
+		lb1.Orders.PutSoon(keyOf(0), largeValue, 0)
+		propagate()
+
+		lb1.Orders.PutSoon(keyOf(1), []byte("1"), 0)
+		put(lb1.Orders, 2, "1")
+
+		c.expect("result of Sync", lb1.Orders.Sync(c.Context()), true)
+		propagate()
+		c.expect("the weight has arrived", has(lb2.Orders, 1), false)
+		c.expect("the command has arrived", has(lb2.Orders, 2), true)
 	})
 }

@@ -1,4 +1,4 @@
-//go:build !race
+//go:build !race && !mutate
 
 // Hostile policies are limited by CPU time. The race detector makes them ten times slower, so most
 // would exceed another limit first.

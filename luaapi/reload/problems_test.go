@@ -21,18 +21,3 @@ func TestEachRejectedPolicyIsAProblem(t *testing.T) {
 		}
 	})
 }
-
-func TestAClusterReportsItsProblems(t *testing.T) {
-	onSite(t, 3, sharedWeb, func(s *site) {
-		s.respond("0:[1-5]", "timeout")
-		s.expectOnlyTable(20*time.Second, allSix)
-		s.lb[0].expectProblemsAfter(0, model.ProblemClusterDisagrees, model.ProblemCutOff)
-		s.lb[1].expectProblemsAfter(0, model.ProblemClusterDisagrees)
-
-		s.respond("*", healthy)
-		s.etcd.Cut("0", true)
-		s.expectOnlyTable(30*time.Second, allSix)
-		s.lb[0].expectProblemsAfter(0, model.ProblemClusterUnreachable)
-		s.lb[1].expectProblemsAfter(0, model.ProblemDirectorGone)
-	})
-}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"luavs/engine/model"
 )
 
 // expectMissing waits until leases have expired, and checks which directors count as crashed.
@@ -33,5 +35,20 @@ func TestShareReportsACrashButNoCleanStop(t *testing.T) {
 		expect(s, "forgot a missing director", s.lb[1].group.ForgetDirector("2"), true)
 		s.lb[0].expectMissing("[]")
 		s.expectNoWrites()
+	})
+}
+
+func TestAClusterReportsItsProblems(t *testing.T) {
+	onSite(t, 3, sharedWeb, func(s *site) {
+		s.respond("0:[1-5]", "timeout")
+		s.expectOnlyTable(20*time.Second, allSix)
+		s.lb[0].expectProblemsAfter(0, model.ProblemClusterDisagrees, model.ProblemCutOff)
+		s.lb[1].expectProblemsAfter(0, model.ProblemClusterDisagrees)
+
+		s.respond("*", healthy)
+		s.etcd.Cut("0", true)
+		s.expectOnlyTable(30*time.Second, allSix)
+		s.lb[0].expectProblemsAfter(0, model.ProblemClusterUnreachable)
+		s.lb[1].expectProblemsAfter(0, model.ProblemDirectorGone)
 	})
 }

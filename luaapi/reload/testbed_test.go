@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"strconv"
 	"sync"
 	"testing"
@@ -178,6 +179,9 @@ func (b *testbed) assemble() {
 
 // skipSlowFiles makes a Set in real time continue without a slow file, as the daemon does.
 func skipSlowFiles(s *Set) { s.loads.patience = quickLoad }
+
+// neverPoll leaves it to the watcher to notice changes.
+func neverPoll(s *Set) { s.pollInterval = math.MaxInt64 }
 
 func (b *testbed) stop() {
 	b.cancel()

@@ -1,8 +1,9 @@
+//go:build !mutate
+
 package reload
 
 import (
 	"log/slog"
-	"math"
 	"testing"
 	"time"
 
@@ -10,9 +11,6 @@ import (
 )
 
 // These tests use inotify, and therefore real time.
-
-// neverPoll leaves it to the watcher to notice changes.
-func neverPoll(s *Set) { s.pollInterval = math.MaxInt64 }
 
 func TestChangedFilesAreReloadedWithoutPolling(t *testing.T) {
 	t.Parallel()

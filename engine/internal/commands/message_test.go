@@ -1,0 +1,47 @@
+package commands
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/share"
+)
+
+func TestHowLongAMessageIsKept(t *testing.T) {
+	const day = 24 * time.Hour
+	ofOperator := &Record{Command: model.Command{Do: DoDrain, Owner: deploy}}
+	ofPolicy := &Record{Command: model.Command{Do: DoDrain, Owner: model.OwnerPolicy}}
+
+	expect(t, "a command", messageOf(ofOperator).ttl(), 0)
+	expect(t, "an end", endBy(Author{}).ttl(), day)
+	expect(t, "the lapse of a policy's command", lapseOf(ofPolicy).ttl(), day)
+	expect(t, "the lapse of an operator's command", lapseOf(ofOperator).ttl(), 30*day)
+}
+
+func TestAMessageSaysThatADeadlineHasJustPassed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := &Record{Since: time.Now(), Command: model.Command{Deadline: time.Minute}}
+
+		time.Sleep(time.Minute)
+
+		expect(t, "deadline", messageOf(r).Deadline, -time.Nanosecond)
+	})
+}
+
+func TestWhichAddedServersAreValid(t *testing.T) {
+	for text, want := range map[string]state{
+		`{"do":"add","weight":-1}`:           unknown,
+		`{"do":"add","weight":0}`:            standing,
+		`{"do":"add","weight":2147483647}`:   standing,
+		`{"do":"add","weight":2147483648}`:   unknown,
+		`{"do":"add","state":"drain"}`:       standing,
+		`{"do":"add","state":"maintenance"}`: standing,
+		`{"do":"add","state":"asleep"}`:      unknown,
+	} {
+		got := parseEntry(Key{Server: web9, Setting: Membership}, share.Record{Value: []byte(text)})
+
+		expect(t, text, got.state, want)
+	}
+}

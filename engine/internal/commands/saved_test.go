@@ -1,0 +1,52 @@
+package commands
+
+import (
+	"testing"
+	"time"
+
+	"luavs/engine/model"
+)
+
+func TestCommandsAreDerivedFromTheStateOfAnEarlierVersion(t *testing.T) {
+	withPair(t, func(a, b *director) {
+		saved := &model.Kept{
+			Added: []model.Added{
+				{Member: model.Member{Addr: web9}, Origin: model.OriginAdded},
+				{Member: model.Member{Addr: web2}},
+			},
+			Servers: []model.KeptServer{{
+				Addr: web1,
+				Mark: &model.Mark{Kind: model.MarkMaintenance, By: "alice", Since: time.Now()},
+				OtherMarks: []model.Mark{
+					{Kind: model.MarkDrain, Owner: deploy},
+					{Kind: model.MarkDrain, Owner: model.OwnerSource},
+				},
+			}},
+		}
+
+		a.start(saved)
+
+		expectCommands("add by , drain by operator deploy, maintenance by operator", a, b)
+	})
+}
+
+func TestAClockThatWasSetBackProlongsNoCommand(t *testing.T) {
+	withPair(t, func(a, _ *director) {
+		drain := model.Command{Do: DoDrain, Owner: operator, For: time.Minute}
+		a.book.Give(Record{Server: web1, Command: drain, Since: time.Now().Add(time.Hour)})
+
+		a.restart()
+
+		expect(a, "time until the expiry", time.Until(a.book.NextUpdate()), time.Minute)
+	})
+}
+
+func TestADepartureIsSavedOnlyIfSomethingRemains(t *testing.T) {
+	withPair(t, func(a, b *director) {
+		a.store.Close(a.book, &model.Kept{})
+		b.store.Close(b.book, &model.Kept{Decision: &model.DecisionRecord{}})
+
+		expect(a, "departures without a decision", len(a.disk), 0)
+		expect(b, "departures with a decision", len(b.disk), 1)
+	})
+}

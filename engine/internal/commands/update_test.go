@@ -1,0 +1,99 @@
+package commands
+
+import (
+	"testing"
+	"time"
+
+	"luavs/engine/model"
+)
+
+func TestACommandWithTheSameEffectIsOnlyRestated(t *testing.T) {
+	drain := model.Command{Do: DoDrain, For: time.Minute}
+	weight := model.Command{Do: DoWeight, Weight: 5, Declared: 1}
+	for name, tt := range map[string]struct {
+		first, second model.Command
+		want          Cause
+	}{
+		"the same drain":        {drain, drain, Restated},
+		"under a second longer": {drain, model.Command{Do: DoDrain, For: time.Minute + time.Second - 1}, Restated},
+		"a second longer":       {drain, model.Command{Do: DoDrain, For: time.Minute + time.Second}, Received},
+		"another author":        {drain, model.Command{Do: DoDrain, For: time.Minute, By: "bob"}, Received},
+		"another reason":        {drain, model.Command{Do: DoDrain, For: time.Minute, Why: "disk"}, Received},
+		"another verb":          {drain, model.Command{Do: DoMaintenance, For: time.Minute}, Received},
+		"the same weight":       {weight, weight, Restated},
+		"another weight":        {weight, model.Command{Do: DoWeight, Weight: 6, Declared: 1}, Received},
+	} {
+		withPair(t, func(a, b *director) {
+			for _, c := range []model.Command{tt.first, tt.second} {
+				c.Owner = operator
+				a.give(web1, c)
+				b.update()
+			}
+
+			expect(b, name, b.causes, []Cause{Received, tt.want})
+		})
+	}
+}
+
+func TestOnlyAnEndOfACommandThatAppliesIsAChange(t *testing.T) {
+	withPair(t, func(a, b *director) {
+		a.drain(operator)
+		b.update()
+
+		a.book.End(Key{web1, Marks, operator}, Author{})
+		settle(a, b)
+
+		expect(a, "changes where it was given", a.causes, nil)
+		expect(b, "changes elsewhere", b.causes, []Cause{Received, Received})
+	})
+}
+
+func TestACommandWaitsForASourceThatHasNotRun(t *testing.T) {
+	withPair(t, func(a, _ *director) {
+		a.give(web9, model.Command{Do: DoDrain, Owner: operator})
+		a.give(web1, model.Command{Do: DoWeight, Owner: operator, Declared: 2})
+
+		a.book.Update(Servers{Find: a.servers.Find, Incomplete: true}, time.Now())
+
+		expect(a, "commands", a.commands(), "drain by operator")
+	})
+}
+
+func TestAnExpiryEndsACommandForTheOthersToo(t *testing.T) {
+	withPair(t, func(a, b *director) {
+		a.give(web1, model.Command{Do: DoDrain, Owner: operator, For: time.Minute})
+
+		a.book.Update(Servers{Find: a.servers.Find}, time.Now().Add(time.Minute))
+
+		expectCommands("", b)
+	})
+}
+
+func TestOfTwoCommandsThatKnewNothingOfEachOtherTheLaterCounts(t *testing.T) {
+	for delay, want := range map[time.Duration]string{
+		-time.Second: "maintenance by operator",
+		time.Second:  "drain by operator",
+	} {
+		withPair(t, func(a, b *director) {
+			a.store.Share(nil)
+			b.give(web1, model.Command{Do: DoMaintenance, Owner: operator})
+			a.book.Give(OfMark(web1, model.Mark{Kind: model.MarkDrain, Owner: operator, Since: time.Now().Add(delay)}))
+
+			a.store.Share(a)
+
+			expectCommands(want, a, b)
+		})
+	}
+}
+
+func TestAResumeWithoutShareEndsACommandThatWasJustGivenHere(t *testing.T) {
+	withPair(t, func(a, b *director) {
+		a.drain(operator)
+		a.store.Share(nil)
+		a.book.End(Key{web1, Marks, operator}, Author{})
+
+		a.store.Share(a)
+
+		expectCommands("", a, b)
+	})
+}
