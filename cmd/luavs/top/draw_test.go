@@ -1,10 +1,12 @@
 package top
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"luavs/engine/health"
 	"luavs/engine/model"
@@ -151,6 +153,50 @@ func TestAListSaysWhatDoesNotFit(t *testing.T) {
 
 		if drawn := drawnText(s); !strings.Contains(drawn, tt.want) {
 			t.Errorf("%+v: got\n%s", tt, drawn)
+		}
+	}
+}
+
+func TestWhatTheScreenShows(t *testing.T) {
+	guest := status.MemberStatus{Addr: "sorry", Guest: true}
+	event := outlook.Event{At: time.Date(2026, time.March, 14, 3, 0, 0, 0, time.UTC), Did: "removed it"}
+	for want, change := range map[string]func(*screen){
+		"No response from LuaVS": func(s *screen) { s.lost = errors.New("refused") },
+		"paused at":              func(s *screen) { s.held = true },
+		"3 directors":            func(s *screen) { s.view.Outlook.Share = "3 directors" },
+		"add a check":            func(s *screen) { s.view.Outlook.Hints = []string{"add a check"} },
+		"Saturday 14 March":      func(s *screen) { s.view.Events = []outlook.Event{event} },
+		"LuaVS: removed it":      func(s *screen) { s.view.Events = []outlook.Event{event} },
+		"| WHAT HAPPENED":        func(s *screen) { s.width = sideFrom },
+		"search [web]":           func(s *screen) { typeKeys(s, "/web\r") },
+		"> sorry in rotation":    func(s *screen) { s.view.Service.Members = []status.MemberStatus{guest} },
+		"! no memory":            func(s *screen) { s.view.Service.Problem = "no memory" },
+		"by alice":               func(s *screen) { s.view.Service.Servers[0].Mark = &model.Mark{By: "alice"} },
+		"x : outage": func(s *screen) {
+			problem := model.Problem{Severity: model.Critical, Evidence: "outage"}
+			s.view.Outlook.Open = []outlook.ProblemGroup{{Problem: problem}}
+		},
+		"and 2 more; see luavs status": func(s *screen) {
+			s.view.Outlook.Open = make([]outlook.ProblemGroup, maxProblems+2)
+		},
+		"and 7 more": func(s *screen) { s.view = outlook.View{More: 7} },
+		"It has no server.": func(s *screen) {
+			s.view = outlook.View{Rows: []outlook.Row{{Condition: outlook.Bad, Summary: "has no server"}}}
+		},
+		"a.lua . web 0/0 0 0 0.0 . mail 0/0 0 0 0.0 b.lua": func(s *screen) {
+			rows := []outlook.Row{{Policy: "a.lua", Name: "web"}, {Policy: "a.lua", Name: "mail"}, {Policy: "b.lua"}}
+			s.view = outlook.View{Rows: rows}
+			s.press("g")
+		},
+	} {
+		s := openShop()
+		s.height = roomyFrom
+		before := drawnText(s)
+
+		change(s)
+
+		if after := drawnText(s); strings.Contains(before, want) || !strings.Contains(after, want) {
+			t.Errorf("got\n%s\nand then\n%s\nwant %q only in the second", before, after, want)
 		}
 	}
 }
