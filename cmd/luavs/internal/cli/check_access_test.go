@@ -1,13 +1,17 @@
 package cli
 
 import (
+	"errors"
+	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"luavs/checks/servertest"
+	"luavs/engine/share"
 )
 
 func TestCheckWarnsOfUnreadableFilesAndOpenSecrets(t *testing.T) {
@@ -25,12 +29,7 @@ mkdir -m 700 closed; mkdir -m 711 unlisted; touch private.lua
 for name in root open group closed/inner; do printf %032d 0 >$name.secret; done
 chmod 755 .; chmod 644 p.lua open.secret closed/inner.secret; chmod 600 private.lua root.secret
 chmod 640 group.secret; chgrp daemon group.secret`
-	// Only root may enter the parent of t.TempDir.
-	dir, err := os.MkdirTemp("/tmp", "luavs")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { os.RemoveAll(dir) })
+	dir := publicDir(t)
 	t.Chdir(dir)
 	if out, err := exec.CommandContext(t.Context(), "sh", "-euc", setUp).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -55,4 +54,55 @@ chmod 640 group.secret; chgrp daemon group.secret`
 			t.Errorf("%q is said of %q, want %q:\n%s", warning, got, want, &out)
 		}
 	}
+}
+
+func TestAFileIsSecretIfAnyOfItsUsesIs(t *testing.T) {
+	flags := &share.Spec{}
+	flags.TLS.Files.RootCAs = "/roots.pem"
+	flags.TLS.Files.Certificate = "/with-key.pem"
+
+	got := neededFiles([]string{"/site.lua"}, nil, flags)
+
+	want := fileSet{"/site.lua": false, "/roots.pem": false, "/with-key.pem": true}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestOnlyASecretThatOthersCanReachGetsAWarning(t *testing.T) {
+	dir := publicDir(t)
+	path := filepath.Join(dir, "file")
+	for _, tt := range []struct {
+		dirMode, fileMode os.FileMode
+		isSecret, want    bool
+	}{
+		{dirMode: 0o711, fileMode: 0o604, isSecret: true, want: true},
+		{dirMode: 0o711, fileMode: 0o602, isSecret: true, want: true},
+		{dirMode: 0o711, fileMode: 0o660, isSecret: true},
+		{dirMode: 0o770, fileMode: 0o666, isSecret: true},
+		{dirMode: 0o711, fileMode: 0o666},
+	} {
+		err := errors.Join(os.WriteFile(path, nil, 0o600), os.Chmod(path, tt.fileMode), os.Chmod(dir, tt.dirMode))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+
+		warnOfAccess(&out, nil, fileSet{path: tt.isSecret})
+
+		if got := strings.Contains(out.String(), "chmod o-rw"); got != tt.want {
+			t.Errorf("%v in %v: got %q, want a warning: %v", tt.fileMode, tt.dirMode, &out, tt.want)
+		}
+	}
+}
+
+// publicDir returns a temporary directory whose parent every user may enter, unlike that of t.TempDir.
+func publicDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("/tmp", "luavs")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
 }

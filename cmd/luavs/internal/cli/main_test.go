@@ -6,17 +6,27 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rogpeppe/go-internal/testscript"
+
 	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/cli"
 	"luavs/engine/admin"
 )
 
-// TestMain runs luavs instead of the tests if [startDaemon] asks for that.
+// TestMain runs luavs instead of the tests if [startDaemon] or a script asks for that.
 func TestMain(m *testing.M) {
 	if os.Getenv("LUAVS_TEST_MAIN") != "" {
-		os.Exit(cli.Main(os.Args[1:], cli.SystemEnv("0.0.0-test")))
+		luavsMain()
 	}
-	m.Run()
+	testscript.Main(m, map[string]func(){"luavs": luavsMain})
+}
+
+// luavsMain runs luavs without the flags and the user of a daemon that this machine may have.
+func luavsMain() {
+	env := cli.SystemEnv("0.0.0-test")
+	env.DaemonFlagsFile = os.Getenv("LUAVS_TEST_FLAGS")
+	env.DaemonUser = ""
+	os.Exit(cli.Main(os.Args[1:], env))
 }
 
 // startDaemon runs a daemon on a directory with one policy, and waits until its first virtual server has so many

@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
 )
 
@@ -54,28 +53,6 @@ func TestOrdered(t *testing.T) {
 		change(&o)
 		if got := ordered(o, now); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
-		}
-	}
-}
-
-func TestIsRemoved(t *testing.T) {
-	o := engine.Ordered{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80"}
-	for _, tt := range []struct {
-		name string
-		mark *engine.Mark
-		want bool
-		err  string
-	}{
-		{"draining", &engine.Mark{Kind: engine.MarkDrain}, false, ""},
-		{"out of the table", &engine.Mark{Kind: engine.MarkDrain, Out: time.Unix(1, 0)}, true, ""},
-		{"resumed", nil, false, "it was resumed, or removed from the policy"},
-	} {
-		server := engine.ServerStatus{Addr: o.Server, Mark: tt.mark}
-		status := engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{{Service: o.Service, Servers: []engine.ServerStatus{server}}}}}}
-		pending, err := await.Removed(await.Index(status)[await.Key{Service: o.Service, Addr: o.Server}])
-		got := pending == "" && err == nil
-		if got != tt.want || (err == nil) != (tt.err == "") || err != nil && err.Error() != tt.err {
-			t.Errorf("%s: got %v, %v", tt.name, got, err)
 		}
 	}
 }

@@ -1,0 +1,97 @@
+package await
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"luavs/engine"
+	"luavs/engine/share"
+)
+
+const resumedError = "error: it was resumed, or removed from the policy"
+
+var finishedDrain = &engine.Mark{Kind: engine.MarkDrain, Out: time.Unix(1, 0)}
+
+// resultText returns both results of a goal as one string.
+func resultText(pending string, err error) string {
+	if err != nil {
+		return pending + "error: " + err.Error()
+	}
+	return pending
+}
+
+func TestWhatADrainWaitsFor(t *testing.T) {
+	drain := &engine.Mark{Kind: engine.MarkDrain}
+	sticky := &engine.Mark{Kind: engine.MarkDrain, Sessions: true}
+	for _, tt := range []struct {
+		server *engine.ServerStatus
+		want   string
+	}{
+		{nil, resumedError},
+		{&engine.ServerStatus{}, resumedError},
+		{&engine.ServerStatus{Mark: finishedDrain}, ""},
+		{&engine.ServerStatus{Mark: drain, Repairing: true}, "a remedy is still repairing it"},
+		{&engine.ServerStatus{Mark: sticky, Sessions: 3}, "the removal continues while it has sticky clients (3)"},
+		{&engine.ServerStatus{Mark: sticky, Active: 1}, "the removal continues, with 1 active connection"},
+		{&engine.ServerStatus{Mark: drain, Sessions: 3}, "the removal continues, with 0 active connections"},
+	} {
+		// Without a cluster, both goals are the same.
+		for name, goal := range map[string]Goal{"Removed": Removed, "RemovedEverywhere": RemovedEverywhere} {
+			got := resultText(goal(Server{ServerStatus: tt.server}))
+
+			if got != tt.want {
+				t.Errorf("%s: got %q, want %q", name, got, tt.want)
+			}
+		}
+	}
+}
+
+func TestWhatADrainWaitsForInACluster(t *testing.T) {
+	const unknown = "error: cannot know whether all directors have drained it: "
+	for _, tt := range []struct {
+		mark     *engine.Mark
+		progress *share.DrainProgress
+		want     string
+	}{
+		{finishedDrain, &share.DrainProgress{}, ""},
+		{nil, nil, resumedError},
+		{finishedDrain, nil, unknown + "this daemon does not report drains; upgrade it"},
+		{finishedDrain, &share.DrainProgress{Pending: []string{"lb2", "lb3"}}, "the removal continues on lb2, lb3"},
+		{finishedDrain, &share.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
+	} {
+		server := Server{ServerStatus: &engine.ServerStatus{Mark: tt.mark, ClusterDrain: tt.progress}, InCluster: true}
+
+		got := resultText(RemovedEverywhere(server))
+
+		if got != tt.want {
+			t.Errorf("%+v: got %q, want %q", tt.progress, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyMarksWithAnOwnerAreListed(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		server engine.ServerStatus
+		want   int
+	}{
+		{"no mark", engine.ServerStatus{}, 0},
+		{"an old daemon", engine.ServerStatus{Mark: finishedDrain}, 0},
+		{"two owners", engine.ServerStatus{Mark: &engine.Mark{Owner: "a"}, OtherMarks: []engine.Mark{{Owner: "b"}}}, 2},
+	} {
+		if got := OwnedMarks(tt.server); len(got) != tt.want {
+			t.Errorf("%s: got %v, want %d marks", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestAWaitThatCannotReadTheStatusReturnsTheCause(t *testing.T) {
+	cause := errors.New("permission denied")
+
+	err := stopped(t.Context(), Key{}, "the removal continues", cause)
+
+	if !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v as its cause", err, cause)
+	}
+}

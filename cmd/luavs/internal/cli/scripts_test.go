@@ -1,0 +1,41 @@
+package cli_test
+
+import (
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"luavs/checks/servertest"
+)
+
+func TestScripts(t *testing.T) {
+	testscript.Run(t, testscript.Params{
+		Dir: "testdata/scripts",
+		Cmds: map[string]func(*testscript.TestScript, bool, []string){
+			"until-status":    func(ts *testscript.TestScript, _ bool, args []string) { untilStatus(ts, args[0], true) },
+			"until-no-status": func(ts *testscript.TestScript, _ bool, args []string) { untilStatus(ts, args[0], false) },
+			"until-exists":    func(ts *testscript.TestScript, _ bool, args []string) { untilExists(ts, args[0]) },
+		},
+	})
+}
+
+// untilExists waits until a file exists.
+func untilExists(ts *testscript.TestScript, name string) {
+	ts.Check(servertest.Poll(servertest.Patience, nil, func() error {
+		_, err := os.Stat(ts.MkAbs(name))
+		return err
+	}))
+}
+
+// untilStatus waits until the status of the daemon on $WORK/d.sock matches a
+// pattern, or does not.
+func untilStatus(ts *testscript.TestScript, pattern string, match bool) {
+	want := regexp.MustCompile(pattern)
+	ts.Check(servertest.Poll(servertest.Patience, nil, func() error {
+		err := ts.Exec("luavs", "status", "--listen", ts.MkAbs("d.sock"))
+		text := ts.ReadFile("stdout")
+		return servertest.Want(err == nil && want.MatchString(text) == match, "the status (error: %v) is:\n%s", err, text)
+	}))
+}
