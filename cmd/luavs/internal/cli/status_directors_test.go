@@ -8,7 +8,10 @@ import (
 )
 
 func TestOnlyATrackedCheckWithAWeightShowsThePriority(t *testing.T) {
-	for weight, want := range map[int]string{0: "haproxy: down", -20: "haproxy: down (weight -20; the priority is 80)"} {
+	for weight, want := range map[int]string{
+		0:   "haproxy: down",
+		-20: "haproxy: down (weight -20; the priority is 80)",
+	} {
 		got := trackedText(vrrp.Tracked{Name: "haproxy", State: health.StateDown, Weight: weight}, 80)
 
 		if got != want {

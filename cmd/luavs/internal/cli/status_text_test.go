@@ -97,3 +97,11 @@ func TestWhyNamesALuaCheckWithoutItsVirtualServer(t *testing.T) {
 		t.Errorf("got\n%swant %q in it", &out, want)
 	}
 }
+
+func TestByteSize(t *testing.T) {
+	for bytes, want := range map[uint64]string{999: "999 B", 1000: "1.0 kB", 999_949: "999.9 kB", 999_999: "1.0 MB"} {
+		if got := byteSize(bytes); got != want {
+			t.Errorf("%d: got %q, want %q", bytes, got, want)
+		}
+	}
+}

@@ -168,3 +168,30 @@ func TestOneExaminationLearnsTheVIPOfAMark(t *testing.T) {
 		t.Errorf("got %v, want %s", got, VIPMissing)
 	}
 }
+
+func TestLearningReportsEachChangeOfThePast(t *testing.T) {
+	rule, other := needOfMark(ipvs.MarkKey(7, ipvs.INET)), needOfRoute(router)
+	start := time.Unix(1, 0)
+	for _, tt := range []struct {
+		name     string
+		sighting Sighting
+		after    time.Duration
+		want     bool
+	}{
+		{"the same", Sighting{need: rule, presence: present}, time.Second, false},
+		{"a loss", Sighting{need: rule, presence: missing}, time.Second, false},
+		{"something new", Sighting{need: other, presence: present}, time.Second, true},
+		{"another VIP", Sighting{need: rule, presence: present, vips: []netip.Addr{router}}, time.Second, true},
+		{"briefly not needed", Sighting{need: other}, forgetAfter, false},
+		{"forgotten", Sighting{need: other}, forgetAfter + time.Second, true},
+	} {
+		m := NewMemory(nil)
+		m.Learn([]Sighting{{need: rule, presence: present}}, start)
+
+		got := m.Learn([]Sighting{tt.sighting}, start.Add(tt.after))
+
+		if got != tt.want {
+			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}
