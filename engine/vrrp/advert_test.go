@@ -146,3 +146,14 @@ func TestOtherDirectorsMayUseTheIDInAnotherMulticastGroup(t *testing.T) {
 		expectIgnored(t, testSpec(3), p, reason)
 	}
 }
+
+func TestAnAdvertOfVersion2SaysWhetherItHasAPassword(t *testing.T) {
+	for password, want := range map[string]byte{"": 0, "secret": 1} {
+		spec := testSpec(2)
+		spec.Password = password
+
+		p := spec.encode(host(2), host(3), usualPriority)
+
+		expect(t, fmt.Sprintf("authentication type with %q", password), p.body[authTypeAt], want)
+	}
+}

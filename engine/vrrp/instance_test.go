@@ -199,3 +199,13 @@ func TestAnInstanceWithoutVIPsNeedsTheInterfaceOfItsAdverts(t *testing.T) {
 
 	expect(t, "ineligibility", in.ownFitness().Unfit, "there is no interface eth0")
 }
+
+func TestOnlyTheBeginningOfAProblemIsAnEvent(t *testing.T) {
+	in := newTestInstance(testSpec(3), host(2))
+
+	for _, text := range []string{"broken", "broken", ""} {
+		in.setProblem(sendProblem, text)
+	}
+
+	expect(t, "events", in.loop.events, []event{{Name: "web", Kind: journal.Problem, Reason: "broken"}})
+}

@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"os"
 	"testing"
 
 	"github.com/mdlayher/netlink"
@@ -46,10 +47,11 @@ func TestAVirtualLinkIsConfiguredOnlyOnceItExists(t *testing.T) {
 
 // The test reads the option of the real loopback interface, but only the fake kernel gets the change.
 func TestAnOptionIsSetUnlessItIsKnownToBeHighEnough(t *testing.T) {
-	current, err := readOption(link{name: "lo"}, arpIgnore)
-	if err != nil {
-		t.Skipf("needs the options of lo in /proc/sys: %v", err)
+	if _, err := os.Stat("/proc/sys/net/ipv4/conf/lo/arp_ignore"); err != nil {
+		t.Skipf("needs the options of lo: %v", err)
 	}
+	current, err := readOption(link{name: "lo"}, arpIgnore)
+	must(t, err)
 	for _, tt := range []struct {
 		name, link  string
 		value       int

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // A slowProber is a network whose probes do not finish until release is closed.
@@ -60,4 +61,23 @@ func TestAFailedReadingKeepsTheKnownInterfaces(t *testing.T) {
 
 	expect(t, "interfaces", l.links, known)
 	expect(t, "problem", l.linkProblem, "read the interfaces: timeout")
+}
+
+func TestOtherInstancesAreWokenOnlyIfOneIsDropped(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		end  ending
+		want bool
+	}{
+		{"continues", continues, false},
+		{"is removed", removed, true},
+	} {
+		in := newTestInstance(testSpec(3), host(2))
+		in.group.due = time.Now()
+		in.loop.instances = []*instance{in, {end: tt.end, group: &group{}}}
+
+		in.loop.dropFinished()
+
+		expect(t, "woken if another "+tt.name, in.group.due.IsZero(), tt.want)
+	}
 }
