@@ -343,7 +343,7 @@ var provocations = map[model.ProblemName]provocation{
 	},
 }
 
-const clusterSourceTest = "luaapi/reload/problems_test.go TestAClusterReportsItsProblems"
+const clusterSourceTest = "luaapi/reload/share_crash_test.go TestAClusterReportsItsProblems"
 
 // injectCluster returns a provocation that puts a state of the cluster into the status.
 func injectCluster(sourceTest string, cluster share.Status) provocation {
