@@ -32,6 +32,9 @@ func TestADrainIsPendingUntilEachDirectorHasFollowedItsLastOrder(t *testing.T) {
 		c.expect("pending right after a new order", lb1.drainProgress().Pending, "[lb1 lb2]")
 		propagate()
 		c.expect("pending once that has arrived", lb1.drainProgress().Pending, "[lb1 lb2]")
+
+		lb2.finishDrains()
+		c.expect("pending after a new report", lb1.drainProgress().Pending, "[lb1]")
 	})
 }
 

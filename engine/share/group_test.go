@@ -120,3 +120,30 @@ func TestTheSizeOfStoredValuesIncludesTheirOverhead(t *testing.T) {
 	expect(t, "they exceed their size", values.exceed(size), false)
 	expect(t, "they exceed a byte less", values.exceed(size-1), true)
 }
+
+func TestADirectorIsHeardOnceItHasSeenThisOneJoin(t *testing.T) {
+	g := idleGroup()
+	g.joined = 5
+	g.directors = map[string]director{"revived": {Greets: 4}, "running": {Greets: 5}}
+	for name, want := range map[string]bool{"lb1": true, "revived": false, "running": true} {
+		expect(t, name, g.isHeard(name), want)
+	}
+}
+
+func TestBallotsAreSentAgainForADirectorWithoutAKey(t *testing.T) {
+	g := idleGroup()
+	g.presence = presence{joined: 1, directors: map[string]director{"early": {}}}
+
+	g.updateRoster()
+
+	expect(t, "the ballot is unsent", g.buckets[0].isUnsent, true)
+}
+
+func TestVotesAreCountedAgainWhenADoubtBegins(t *testing.T) {
+	g := idleGroup()
+	g.silence = *silenceOf(1, Silent)
+
+	g.updateAbstention()
+
+	expect(t, "the votes are uncounted", g.buckets[0].isUncounted, true)
+}

@@ -106,3 +106,16 @@ func TestRecordsFromEtcdAreOfferedToPeers(t *testing.T) {
 		c.expect("elects with peers", lb1.Elects(), false)
 	})
 }
+
+func TestAPeerCountsAndSavesItsOwnChanges(t *testing.T) {
+	withPeers(t, func(c *cluster) {
+		lb1 := c.join(1)
+		c.expect("versions are saved at first", c.saved[lb1.addr].Recall()["seen"] != nil, false)
+
+		put(lb1.Orders, 0, "1")
+		propagate()
+
+		c.expect("versions are saved after a change", c.saved[lb1.addr].Recall()["seen"] != nil, true)
+		c.expect("writes", lb1.Status().Writes, 1)
+	})
+}

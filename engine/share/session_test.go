@@ -3,6 +3,7 @@ package share_test
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -85,5 +86,22 @@ func TestDeclaringNothingLeavesTheGroup(t *testing.T) {
 		c.expect("declared", lb1.IsDeclared(), false)
 		c.expect("status", lb1.Status(), nil)
 		c.expect("directors of lb2", len(lb2.Status().Directors), 1)
+	})
+}
+
+func TestAttemptsToReachEtcdSlowDown(t *testing.T) {
+	withEtcd(t, func(c *cluster) {
+		var attempts atomic.Int64
+		c.adjust = func(o *share.Options) {
+			o.Dial = func(context.Context, share.Connection) (share.Store, error) {
+				attempts.Add(1)
+				return nil, errors.New("connection refused")
+			}
+		}
+
+		c.start(1)
+		time.Sleep(10 * time.Second)
+
+		c.expectAtMost("attempts", int(attempts.Load()), 10)
 	})
 }

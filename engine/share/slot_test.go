@@ -197,3 +197,37 @@ func TestRanksAmongPeers(t *testing.T) {
 		expect(t, name, got, tt.want)
 	}
 }
+
+func TestAnUnsentOrderDoesNotYieldToTheVersionThatItKnew(t *testing.T) {
+	orders := idleGroup().Orders
+	orders.read(entryOf(7, 1))
+	orders.Offer(webKey, []byte(`"ours"`), 0)
+
+	orders.read(entryOf(7, 2))
+
+	expect(t, "value after that version was rewritten", string(orders.find(webKey).record().Value), `"ours"`)
+}
+
+func TestTheResponseToAWriteCountsUnlessTheWatchIsAhead(t *testing.T) {
+	const watched = 5
+	for written, want := range map[int64]string{watched - 1: "lb2", watched + 1: "lb1"} {
+		g := idleGroup()
+		g.Orders.PutSoon(webKey, encode(1), 0)
+		var b batch
+		g.Orders.write(&b)
+		g.Orders.read(entryOf(7, watched))
+
+		g.finishBatch(&b, []bool{true}, written)
+
+		expect(t, fmt.Sprint("author after a write at revision ", written), g.Orders.find(webKey).record().By, want)
+	}
+}
+
+func TestAWrittenStampIsAboveTheOneThatItReplaces(t *testing.T) {
+	s := &slot{Stored: Record{Stamp: 9}, Unsent: &Record{Value: encode(1), Stamp: 5}, isForced: true}
+	var b batch
+
+	idleGroup().Orders.writeSlot(&b, webKey, s)
+
+	expect(t, "stamp", parseRecord(etcd.Entry{Value: b.writes[0].Value}).Stamp, 10)
+}

@@ -55,6 +55,7 @@ func TestAFailedRenewalIsReported(t *testing.T) {
 			if got := problemsAfter(2); len(got) != 1 || !strings.HasSuffix(got[0], mismatch) {
 				t.Errorf("got the problems %q, want %q", got, mismatch)
 			}
+			b.expectLogged("TLS files can be used again", 0)
 
 			certificates.rename("renewed.key", "used.key")
 			expect(t, "problems after the renewal", problemsAfter(2), nil)

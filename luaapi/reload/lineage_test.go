@@ -120,3 +120,15 @@ func TestTheSavedFormOfALineageIsReadWhole(t *testing.T) {
 		Deleted: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
 	}})
 }
+
+func TestALateRenameLeavesNoValuesUnderTheFormerName(t *testing.T) {
+	withStoredValue.simulate(t, func(t *testing.T, b *testbed) {
+		b.remove("a.lua")
+		b.reload()
+
+		b.write("new.lua", remembering)
+		b.reload()
+
+		expect(t, "values of the former name", b.storedNames("a.lua"), nil)
+	})
+}

@@ -65,3 +65,15 @@ func TestWhenARejectionStands(t *testing.T) {
 		}
 	})
 }
+
+func TestARejectionIsLoggedImmediatelyAndOnce(t *testing.T) {
+	oneFile.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.lua", "")
+
+		for range 2 {
+			b.reloadChanged()
+
+			b.expectLogged("policy not applied", 1)
+		}
+	})
+}

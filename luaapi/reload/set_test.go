@@ -137,3 +137,22 @@ func TestAMissingFileDoesNotBlockTheOthers(t *testing.T) {
 		b.awaitProblems("a.lua: no such file")
 	})
 }
+
+func TestAnOrdinaryReloadWarnsOfNothing(t *testing.T) {
+	threeSites.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("a.lua", service(1, 2))
+
+		b.reload()
+
+		b.expectLogged("replaced policy is still running", 0)
+		b.expectLogged("too large to be saved", 0)
+	})
+}
+
+func TestAnUnchangedPolicyThatReadsFilesIsNotLoadedAgain(t *testing.T) {
+	threeSites.simulate(t, func(t *testing.T, b *testbed) {
+		must(t, b.reloadChanged())
+
+		b.expectLoads(3, 0)
+	})
+}

@@ -131,13 +131,15 @@ func (b *testbed) tryStart() error {
 	b.running.Go(func() { b.engine.Run(engineCtx) })
 	b.running.Go(func() { b.store.Run(engineCtx) })
 
-	ctx, cancel := context.WithCancel(context.Background())
-	b.cancel = cancel
-	if err := b.set.Start(ctx); err != nil {
-		stopEngine()
+	// If Start panics, the cleanup of the test must not wait for the engine for ever.
+	b.cancel = stopEngine
+	if err := b.set.Start(engineCtx); err != nil {
 		b.stop()
 		return err
 	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	b.cancel = cancel
 	b.running.Go(func() {
 		defer stopEngine()
 		expectCancellation(b.t, "Run", b.set.Run(ctx))
