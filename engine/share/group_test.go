@@ -147,3 +147,22 @@ func TestVotesAreCountedAgainWhenADoubtBegins(t *testing.T) {
 
 	expect(t, "the votes are uncounted", g.buckets[0].isUncounted, true)
 }
+
+// A process that was suspended still has its terms when it resumes, until its timers have run.
+func TestOnlyAJoinedDirectorWithALeaseIsAMemberAndLeads(t *testing.T) {
+	for name, tt := range map[string]struct {
+		presence presence
+		want     bool
+	}{
+		"joined, with a lease":  {presence{joined: 1, leasedUntil: time.Now().Add(time.Hour)}, true},
+		"its lease has run out": {presence{joined: 1, leasedUntil: time.Now()}, false},
+		"not joined yet":        {presence{leasedUntil: time.Now().Add(time.Hour)}, false},
+	} {
+		g := idleGroup()
+		g.spec = &Spec{}
+		g.presence = tt.presence
+
+		expect(t, name+": is a member", g.isMember(), tt.want)
+		expect(t, name+": leads", g.termOf(&job{term: &Term{}}) != nil, tt.want)
+	}
+}

@@ -20,6 +20,7 @@ func TestAnOperatorIsWarnedOfDisplacingAMark(t *testing.T) {
 	const restore = " on web1; to restore it, run: luavs drain web1 --service web --why disk"
 	alice, bob := Author{Owner: operator, By: "alice"}, Author{Owner: operator, By: "bob"}
 	byAlice := drainBy(operator, "alice", "disk")
+	byBob := drainBy(operator, "bob", "")
 	expiring := drainBy(operator, "alice", "disk")
 	expiring[0].Expires = time.Now().Add(time.Hour)
 	for name, tt := range map[string]struct {
@@ -32,7 +33,7 @@ func TestAnOperatorIsWarnedOfDisplacingAMark(t *testing.T) {
 		"with --owner":  {Author{Owner: deploy, By: "bob"}, drainBy(deploy, "alice", ""), nil, ""},
 		"a source's":    {bob, drainBy(model.OwnerSource, "", ""), nil, ""},
 		"a colleague's": {bob, byAlice, nil, "this ends the drain by alice (disk)" + restore},
-		"reworded":      {bob, byAlice, drainBy(operator, "bob", ""), "this replaces the drain by alice (disk)" + restore},
+		"reworded":      {bob, byAlice, byBob, "this replaces the drain by alice (disk)" + restore},
 		"a new expiry":  {alice, byAlice, expiring, "this replaces the drain by alice (disk)" + restore},
 		"the policy's": {bob, drainBy(model.OwnerPolicy, "", ""), nil,
 			"this ends the drain by " + journal.ByPolicy + " (no reason given) on web1; " +
