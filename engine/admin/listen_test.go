@@ -58,3 +58,18 @@ func TestTheSocketOfAnotherUserIsReplacedOnlyIfItsDaemonIsGone(t *testing.T) {
 		t.Errorf("after the daemon was killed: got %v, want the socket", afterKillErr)
 	}
 }
+
+func TestTheKernelListsASocketByEachPathToIt(t *testing.T) {
+	dir := t.TempDir()
+	listener, err := Listen(filepath.Join(dir, "a"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+
+	for path, want := range map[string]bool{"/a": true, "/./a": true, "/b": false, "/missing/a": false} {
+		if got := isBound(dir + path); got != want {
+			t.Errorf("%s: isBound is %v, want %v", path, got, want)
+		}
+	}
+}

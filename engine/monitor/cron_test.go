@@ -34,3 +34,27 @@ func TestARetrySurvivesAClockChangeAndANewSchedule(t *testing.T) {
 		t.Errorf("the next run is in %v, want %v", got, firstRetryDelay)
 	}
 }
+
+func TestOnlyACronCheckWithAResultRestartsItsScheduleWithATime(t *testing.T) {
+	evening := noon.Add(6 * time.Hour)
+	tests := []struct {
+		name      string
+		check     model.Check
+		hasResult bool
+		want      time.Time
+	}{
+		{"a cron check with a result", checkOnceAt(evening), true, evening},
+		{"a cron check without a result", checkOnceAt(evening), false, time.Time{}},
+		{"an interval with a result", checkEvery(time.Hour), true, time.Time{}},
+	}
+	for _, tt := range tests {
+		m := monitorAfter(tt.check, passed)
+		m.hasResult = tt.hasResult
+
+		m.restartSchedule(noon)
+
+		if !m.scheduledAt.Equal(tt.want) {
+			t.Errorf("%s: the next regular run is at %v, want %v", tt.name, m.scheduledAt, tt.want)
+		}
+	}
+}

@@ -79,3 +79,25 @@ func TestRedirectsAreWholeAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestAPageNeedsPlainTCPAndRoomForItsPort(t *testing.T) {
+	udp := service("10.0.0.1:80")
+	udp.Protocol = ipvs.UDP
+	tests := []struct {
+		of   ipvs.Service
+		want string
+	}{
+		{service("10.0.0.1:1"), "<nil>"},
+		{service("10.0.0.1:45535"), "<nil>"},
+		{service("10.0.0.1:45536"), "from 1 to 45535"},
+		{service("10.0.0.1:0"), "from 1 to 45535"},
+		{service("10.0.0.1:443"), "HTTPS"},
+		{udp, "over TCP"},
+		{ipvs.Service{ServiceKey: ipvs.ServiceKey{FWMark: 1}}, "firewall mark"},
+	}
+	for _, tt := range tests {
+		if got := fmt.Sprint(Check(tt.of)); !strings.Contains(got, tt.want) {
+			t.Errorf("%v: got %q, want %q in it", tt.of.ServiceKey, got, tt.want)
+		}
+	}
+}

@@ -58,3 +58,13 @@ func TestServersGetTheHeader(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
+
+func TestAHeaderIsReadFromItsName(t *testing.T) {
+	for name, want := range map[string]Header{"none": NoHeader, "v1": HeaderV1, "v2": HeaderV2} {
+		var got Header
+		err := got.UnmarshalText([]byte(name))
+		if err != nil || got != want {
+			t.Errorf("%s: got %v and the error %v, want %v", name, got, err, want)
+		}
+	}
+}

@@ -63,6 +63,8 @@ func TestTheSupervisorIsTakenFromTheEnvironment(t *testing.T) {
 		{"a watchdog for another process", "3000000", "1", 0},
 		{"an invalid interval", "soon", "", 0},
 		{"an interval of zero", "0", "", 0},
+		{"a negative interval", "-1", "", 0},
+		{"an interval that overflows", "99999999999999999999", "", 0},
 	}
 	for _, tt := range tests {
 		t.Setenv("NOTIFY_SOCKET", socket)
