@@ -1,0 +1,39 @@
+package sources
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestAListForATestMustBeValidAndHaveAddresses(t *testing.T) {
+	p := load(t, "")
+	L := p.VM.State()
+	for list, want := range map[string]string{
+		`{ { addr = "192.168.0.1", port = 81 } }`: "192.168.0.1:81",
+		`{ { "192.168.0.1:80", port = 81 } }`:     "already has one",
+		`{ { "192.168.0.1:80", state = "odd" } }`: "state",
+		`{ "web.example.org:80" }`:                "resolve no names",
+		`{ "192.168.0.1:80", true }`:              "entry 2",
+		`"192.168.0.1:80"`:                        "want a list",
+	} {
+		p.Must(t, "list = "+list)
+
+		members, err := ReadMembers(L, L.GetGlobal("list"))
+
+		if got := fmt.Sprint(members, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %q in it", list, got, want)
+		}
+	}
+}
+
+func TestAHoleInAListIsSkipped(t *testing.T) {
+	p := load(t, `list = { "192.168.0.1:80", nil, "192.168.0.3:80" }`)
+	L := p.VM.State()
+
+	entries, err := readEntries(L, L.GetGlobal("list"))
+
+	if err != nil || len(entries.List) != 2 {
+		t.Errorf("got %v and the error %v, want 2 servers", entries.List, err)
+	}
+}
