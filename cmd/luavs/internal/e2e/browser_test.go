@@ -39,7 +39,8 @@ func newBrowser(t *testing.T) *browser {
 	if os.Geteuid() == 0 {
 		cmd.Args = append(cmd.Args, "--no-sandbox")
 	}
-	cmd.Env = append(cmd.Environ(), "TMPDIR="+profile) // A browser that is killed does not remove its temporary files.
+	// A browser that is killed does not remove its temporary files, and every browser writes to the home directory.
+	cmd.Env = append(cmd.Environ(), "TMPDIR="+profile, "XDG_CONFIG_HOME="+profile, "XDG_CACHE_HOME="+profile)
 	cmd.ExtraFiles, cmd.SysProcAttr = []*os.File{theirIn, theirOut}, &syscall.SysProcAttr{Setpgid: true}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
