@@ -150,7 +150,7 @@ test-all: root ## make test and all that it leaves out: packaging, fuzzing, vari
 	@.ci/stages setup 'race lint unit kernel cross vulnerabilities fuzz'
 	@.ci/registries report
 
-test-quick: go-found ## the tests that need neither root nor servers, in about a minute
+test-quick: go-found ## the tests that need neither root nor servers
 	LUAVS_TEST_ALL= $(GO_TEST) -short ./...
 	@echo "The quick tests passed. Left out: slow tests, tests that need root or an installed program,"
 	@echo "lint, the race detector and kernel tests. make test runs them."
