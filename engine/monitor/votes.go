@@ -58,10 +58,15 @@ const restInterval = 24 * time.Hour
 // UseGroup shares the checks with the other directors of a group. A nil group ends the sharing, and each monitor then
 // continues from its last verdict.
 func (s *Set) UseGroup(group *share.Group) {
-	s.voter = nil
+	s.useVoter(nil)
 	if group != nil {
-		s.voter = group.NewVoter()
+		s.useVoter(group.NewVoter())
 	}
+}
+
+// useVoter makes all monitors join their votes, or with nil leave them. It moves none from one voter to another.
+func (s *Set) useVoter(voter *share.Voter) {
+	s.voter = voter
 	for _, m := range s.all {
 		s.updateVoting(m, time.Now())
 	}

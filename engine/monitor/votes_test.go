@@ -101,6 +101,17 @@ func TestADirectorThatLeavesItsClusterContinuesFromTheVerdict(t *testing.T) {
 	})
 }
 
+func TestADirectorThatChangesItsClusterForgetsTheOldVotes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, refused, passed)
+
+		c[0].set.UseGroup(share.New(share.Options{Keeper: forgetfulKeeper{}}))
+		c.settle()
+
+		expect(t, "the state", c[0].monitor.State(), stateDown)
+	})
+}
+
 func TestASparedDirectorFollowsTheVerdictWithoutChecking(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, passed, passed, passed)
