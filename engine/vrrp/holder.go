@@ -8,7 +8,6 @@ import (
 	"time"
 )
 
-// retryEvery is how often a backup tries whether it still cannot add an address.
 const (
 	// retryEvery is how often a backup tests whether the kernel still rejects an address.
 	retryEvery = 5 * time.Second

@@ -8,7 +8,6 @@ import (
 	"time"
 )
 
-// maxEvents is how many events wait for the daemon. Beyond it the oldest are lost, so the last one is true.
 const (
 	// maxEvents is how many events can wait for the daemon. The oldest are dropped, so that the last one stays true.
 	maxEvents = 4096

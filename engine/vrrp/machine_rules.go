@@ -6,7 +6,6 @@ import (
 	"time"
 )
 
-// maxHandOver is how long a master that ends waits for a successor.
 const (
 	// maxHandOver is the longest time that a stopping master waits for a successor.
 	maxHandOver = 3 * time.Second
