@@ -182,11 +182,11 @@ func (o Order) namedTargets(ctx context.Context, loops loopSet) ([]commandTarget
 func (o Order) resolve(candidates []commandTarget) ([]commandTarget, error) {
 	named := filter(candidates, func(t commandTarget) bool { return t.IsServer(o.Server) })
 	if len(named) == 0 {
-		fullName, _ := journal.FullName(o.Server, serverNamesOf(candidates))
+		fullName, similar := journal.FullName(o.Server, serverNamesOf(candidates))
 		named = filter(candidates, func(t commandTarget) bool { return t.IsServer(fullName) })
-	}
-	if len(named) == 0 {
-		return nil, o.unknownServer(candidates)
+		if len(named) == 0 {
+			return nil, o.unknownServer(candidates, similar)
+		}
 	}
 
 	inService := filter(named, o.matchesService)
@@ -261,14 +261,13 @@ func serverNamesOf(all []commandTarget) (names []string) {
 // maxKnownListed is up to how many servers the error for an unknown one lists them.
 const maxKnownListed = 6
 
-// unknownServer returns the error for a name that matches none of the servers. If the name is the start of
-// several domain names, the error suggests those.
-func (o Order) unknownServer(all []commandTarget) error {
+// unknownServer returns the error for a name that matches none of the servers. It suggests the similar names, which
+// add a domain to it.
+func (o Order) unknownServer(all []commandTarget, similar []string) error {
 	name := checks.OneLine(o.Server)
 	if len(all) == 0 {
 		return fmt.Errorf("unknown server %q: no policy declares any servers", name)
 	}
-	_, similar := journal.FullName(o.Server, serverNamesOf(all))
 	if len(similar) > 0 {
 		fullNames := listNames(similar, checks.OneLine)
 		return fmt.Errorf("unknown server %q; use the full name: %s", name, fullNames)

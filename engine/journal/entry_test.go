@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"strings"
 	"testing"
 )
 
@@ -23,6 +24,25 @@ func TestOnlyRealServersAreNamedApartFromWhatHappened(t *testing.T) {
 
 		if what != tt.what || who != tt.who {
 			t.Errorf("got %q and %q, want %q and %q", what, who, tt.what, tt.who)
+		}
+	}
+}
+
+func TestAShortNameStandsForTheServerInTheSharedDomain(t *testing.T) {
+	tests := []struct {
+		short, names, full string
+		candidates         int
+	}{
+		{"db", "db.example.net db2.example.net db.example.net", "db.example.net", 1},
+		{"db", "db.dr.example.net db.example.net", "db.example.net", 2},
+		{"db", "db.example.org db.example.net", "db", 2},
+		{"10", "10.0.0.1:80", "10", 0},
+	}
+	for _, tt := range tests {
+		full, candidates := FullName(tt.short, strings.Fields(tt.names))
+
+		if full != tt.full || len(candidates) != tt.candidates {
+			t.Errorf("%s among %s: got %s of %q, want %s of %d", tt.short, tt.names, full, candidates, tt.full, tt.candidates)
 		}
 	}
 }

@@ -60,16 +60,16 @@ func (o *whyOptions) run(args []string, env Env) error {
 		return err
 	}
 	w := newPage(context.Background(), env.Out, client)
+	name, candidates := fullName(status, args[0])
 	stories := findServers(status, args[0], o.service)
 	if len(stories) == 0 {
 		if services := findServices(status, args[0]); len(services) > 0 && o.service == "" {
 			return o.printServices(w, services, status.Now)
 		}
-		name, _ := fullName(status, args[0])
 		stories = findServers(status, name, o.service)
 	}
 	if len(stories) == 0 {
-		return fmt.Errorf("why: %s has no server %q; %s", cmp.Or(o.service, "LuaVS"), args[0], adviceOnUnknown(status, args[0]))
+		return fmt.Errorf("why: %s has no server %q; %s", cmp.Or(o.service, "LuaVS"), args[0], adviceOnUnknown(candidates))
 	}
 	for i, story := range stories {
 		stories[i].Found, err = client.Journal(context.Background(), journal.Query{Service: story.Service, Server: story.Server.Addr, Limit: 20})
@@ -121,9 +121,8 @@ func fullName(status engine.Status, name string) (full string, candidates []stri
 	return journal.FullName(name, names)
 }
 
-// adviceOnUnknown says how to find a server that has no such name.
-func adviceOnUnknown(status engine.Status, name string) string {
-	_, candidates := fullName(status, name)
+// adviceOnUnknown says how to find a server whose name is unknown, or is short for several candidates.
+func adviceOnUnknown(candidates []string) string {
 	if len(candidates) > 1 {
 		return "use the full name, such as " + terminal.Line(candidates[0])
 	}

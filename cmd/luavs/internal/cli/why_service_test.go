@@ -36,7 +36,8 @@ func TestWhyFindsASorryServerByItsIP(t *testing.T) {
 func TestWhySuggestsTheFullHostName(t *testing.T) {
 	shop := status.ServiceStatus{Servers: []status.ServerStatus{{Name: "shop-17.example.net"}, {Name: "shop-1.example.net"}, {Name: "shop-1.example.org"}}}
 	all := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{shop}}}}
-	if got, want := adviceOnUnknown(all, "shop-1"), "use the full name, such as shop-1.example.net"; got != want {
+	_, candidates := fullName(all, "shop-1")
+	if got, want := adviceOnUnknown(candidates), "use the full name, such as shop-1.example.net"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
