@@ -43,6 +43,7 @@ END
 # systemd gets a control group of its own, in which it makes others.
 group=$PWD/sys/fs/cgroup/luavs-test-$$
 mkdir "$group"
+trap 'until find "$group" -depth -type d -exec rmdir {} +; do sleep 0.1; done 2>/dev/null' EXIT
 sh -c 'echo $$ >"$1/cgroup.procs" && exec unshare --cgroup --pid --mount --fork --kill-child sh -c "
 	mount -t proc proc proc
 	mount --bind $1 sys/fs/cgroup
@@ -54,7 +55,6 @@ until [ -s mnt/ended ]; do kill -0 $machine; sleep 0.1; done
 // finishMachine waits until the machine is killed, and has the output and the exit code of its script.
 const finishMachine = `
 wait $machine || true
-until find "$group" -depth -type d -exec rmdir {} +; do sleep 0.1; done 2>/dev/null
 cat mnt/printed
 exit "$(cat mnt/ended)"
 `
