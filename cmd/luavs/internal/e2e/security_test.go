@@ -1,3 +1,5 @@
+//go:build !race
+
 package e2e
 
 import (
@@ -15,7 +17,8 @@ import (
 const securityScripts = "testdata/security"
 
 // TestExtendedSecurityPromisesUnderSystemd tries what docs/reference/security.md promises on a daemon under the
-// shipped unit, whose user, capabilities and view of the files differ from those of a daemon in other tests.
+// shipped unit, whose user, capabilities and view of the files differ from those of a daemon in other tests. It limits
+// the daemon's memory, which the race detector would multiply.
 func TestExtendedSecurityPromisesUnderSystemd(t *testing.T) {
 	servertest.Extended(t)
 	servertest.Installed(t, "systemd", "curl", "openssl", "jq")
