@@ -2,7 +2,6 @@ package rehearse
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -35,15 +34,15 @@ func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
 	if notAddr == nil && len(w.known) == 0 {
 		return []netip.AddrPort{given}, nil
 	}
-	for addr, known := range w.known {
+	for addr := range w.known {
 		if addr.Addr() == given.Addr() {
 			return []netip.AddrPort{given}, nil
 		}
-		if known == name {
+		if w.known.isNamed(addr, name) {
 			found = append(found, addr)
 		}
 	}
-	if names := slices.Compact(slices.Sorted(maps.Values(w.known))); len(names) == 0 {
+	if names := w.known.names(); len(names) == 0 {
 		err = fmt.Errorf("unknown server %q: before t:load, only addresses are known", name)
 	} else if len(found) == 0 {
 		err = fmt.Errorf("unknown server %q%s; there are %s", name, args.Hint(name, names), strings.Join(names[:min(20, len(names))], ", "))
