@@ -274,3 +274,37 @@ func TestAnEditedCopyOfTheStepsOfARollRuns(t *testing.T) {
 		l.expectUpdates("of steps that end after two servers", "server 1 (2/2 up), server 2 (2/2 up)")
 	})
 }
+
+// rollOfFour returns a policy that rolls four servers after a minute, and then sets the global result.
+func rollOfFour(policy, timeout string) string {
+	return `
+local pool = virtual_server "10.0.0.1:80" {
+  check = check.lua { every = "1s", rise = 1, fall = 1, ask }, policy = ` + policy + `,
+  real_server "192.168.0.1:80", real_server "192.168.0.2:80", real_server "192.168.0.3:80", real_server "192.168.0.4:80" }
+local job = roll { service = pool, keep = 0, timeout = "` + timeout + `", function() end }
+result = "running"
+after("1m", function()
+  local ok, failure = pcall(job)
+  result = ok and "complete" or failure
+end)`
+}
+
+func TestRollAcceptsAHealthyBackupImmediately(t *testing.T) {
+	policy := rollOfFour(`policy.standard { backups = { "192.168.0.4:80" } }`, "2s")
+	withActivePolicy(t, policy, func(l *live) {
+		l.advance(5 * time.Minute)
+
+		l.expectLua("the result of the roll", `return result`, "complete")
+	})
+}
+
+// Each replica must be healthy for three seconds, so they would exceed the timeout one after the other.
+func TestRollWaitsForAllReplicasAtTheSameTime(t *testing.T) {
+	withActivePolicy(t, rollOfFour(`policy.primary {}`, "6s"), func(l *live) {
+		l.run(`for n = 2, 4 do health["192.168.0." .. n .. ":80"] = "standby" end`)
+
+		l.advance(5 * time.Minute)
+
+		l.expectLua("the result of the roll", `return result`, "complete")
+	})
+}

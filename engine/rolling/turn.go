@@ -106,7 +106,7 @@ func (r *Roll) HasRecovered(which journal.Subject) bool {
 		return false
 	}
 	idleTime := r.turn.measureIdleTime(s)
-	hasRecovered := s.isBack() || idleTime >= standbyAfter
+	hasRecovered := s.isBack() || s.isDecidedSpare() || idleTime >= standbyAfter
 	if hasRecovered && r.turn.leaving[k] {
 		r.proofs[k] = proof{server: s.subject(), wasServing: s.Serving, returned: s.Returned}
 	}
@@ -115,9 +115,7 @@ func (r *Roll) HasRecovered(which journal.Subject) bool {
 
 // measureIdleTime returns for how long a server has been seen healthy and without clients.
 func (t turn) measureIdleTime(s server) time.Duration {
-	isConfirmedStandby := s.Standby && !s.Starting
-	isWeightless := s.isUp() && s.Serves == 0
-	if !isConfirmedStandby && !isWeightless {
+	if !s.isIdle() {
 		delete(t.idleSince, s.key())
 		return 0
 	}
@@ -131,6 +129,20 @@ func (s server) isUp() bool { return s.State == health.StateUp && s.Suspect == n
 func (s server) isBack() bool {
 	isUsed := s.Serving || s.service.Monitor
 	return s.isUp() && isUsed
+}
+
+// isIdle reports whether the server is healthy, but is not meant to get clients.
+func (s server) isIdle() bool {
+	isConfirmedStandby := s.Standby && !s.Starting
+	isWeightless := s.isUp() && s.Serves == 0
+	return isConfirmedStandby || isWeightless
+}
+
+// isDecidedSpare reports whether the policy function is known to have left a server that is up without clients, so
+// that there is no reason to wait for [standbyAfter].
+func (s server) isDecidedSpare() bool {
+	isDecided := s.service.View != nil && !s.isUndecided()
+	return isDecided && s.isUp() && s.isIdle()
 }
 
 // isUndecided reports whether the policy function has yet to see the server's state. A status that was read from JSON
