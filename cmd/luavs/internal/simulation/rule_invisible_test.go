@@ -44,10 +44,11 @@ func (w *world) judgeRepetition(a *alert) {
 }
 
 // view describes what clients see: the servers and weights on each director.
-// It is empty while that depends on the timing of a roll, a remedy, another job or rival commands.
+// It is empty while that depends on the timing of a roll, a remedy, another job, rival commands or their replication.
 func (w *world) view() string {
 	samples := w.site.example != nil && w.site.example.samples
-	if w.workshop.hasWorked || samples || w.commands.hasOpenRace() {
+	areCommandsInDoubt := w.commands.hasOpenRace() || slices.ContainsFunc(w.running(), w.commands.mayBeBehind)
+	if w.workshop.hasWorked || samples || areCommandsInDoubt {
 		return ""
 	}
 	var parts []string

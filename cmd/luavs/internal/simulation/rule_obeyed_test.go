@@ -104,6 +104,16 @@ func (l ledger) hasOpenRace() bool {
 	return false
 }
 
+// mayBeBehind reports whether another director has a command that a short contact may or may not have passed to d.
+func (l ledger) mayBeBehind(d *director) bool {
+	for _, c := range l {
+		if len(c.knownBy) > 0 && !c.knownBy[d] {
+			return true
+		}
+	}
+	return false
+}
+
 // spread notes that the directors that are in touch have had the time to exchange their commands.
 func (l ledger) spread(directors []*director) {
 	inTouch := those(directors, (*director).isInTouch)
