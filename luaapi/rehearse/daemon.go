@@ -51,7 +51,7 @@ type daemon struct {
 
 func newDaemon(root string) *daemon {
 	d := &daemon{root: root, texts: map[string][]byte{}, data: map[string][]byte{}, followed: map[string]follow.Values{}}
-	d.servers, d.known, d.env = map[netip.AddrPort]behaviour{}, knownServers{}, map[string]string{}
+	d.servers, d.known, d.env = map[netip.AddrPort]behaviour{}, map[netip.AddrPort]string{}, map[string]string{}
 	d.tracks.checks = map[string][]string{}
 	d.kernel = &kernel{Memory: ipvs.NewMemory(), timeline: &d.timeline}
 	d.options = luaapi.Options{

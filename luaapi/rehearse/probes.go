@@ -52,7 +52,7 @@ func (d *daemon) simulate(c engine.Config) engine.Config {
 }
 
 func (d *daemon) simulateServer(s engine.Server, of *engine.Service) engine.Server {
-	d.locked(func() { d.known.add(s.Destination.Addr, serverName{of.Spec.ServiceKey, s.Name}) })
+	d.locked(func() { d.known[s.Destination.Addr] = s.Name })
 	s.Checks = slices.Clone(s.Checks)
 	for i := range s.Checks {
 		c := &s.Checks[i]

@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"testing"
@@ -33,8 +34,8 @@ func TestEachKindOfCheckIsSimulated(t *testing.T) {
 
 func TestACheckWithoutASimulationFailsTheTest(t *testing.T) {
 	var d daemon
-	d.known = knownServers{}
-	d.simulateServer(engine.Server{Checks: []engine.Check{{ID: "mqtt port=1883", Probe: checks.Func(nil)}}}, &engine.Service{})
+	d.known = map[netip.AddrPort]string{}
+	d.simulateServer(engine.Server{Checks: []engine.Check{{ID: "mqtt port=1883", Probe: checks.Func(nil)}}}, nil)
 	if !d.excuse("the check mqtt port=1883 has no simulation") {
 		t.Errorf("the faults are %q", d.faults)
 	}

@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"net/netip"
 	"slices"
@@ -34,15 +35,15 @@ func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
 	if notAddr == nil && len(w.known) == 0 {
 		return []netip.AddrPort{given}, nil
 	}
-	for addr := range w.known {
+	for addr, known := range w.known {
 		if addr.Addr() == given.Addr() {
 			return []netip.AddrPort{given}, nil
 		}
-		if w.known.isNamed(addr, name) {
+		if known == name {
 			found = append(found, addr)
 		}
 	}
-	if names := w.known.names(); len(names) == 0 {
+	if names := slices.Compact(slices.Sorted(maps.Values(w.known))); len(names) == 0 {
 		err = fmt.Errorf("unknown server %q: before t:load, only addresses are known", name)
 	} else if len(found) == 0 {
 		err = fmt.Errorf("unknown server %q%s; there are %s", name, args.Hint(name, names), strings.Join(names[:min(20, len(names))], ", "))
@@ -50,9 +51,37 @@ func (w *world) resolve(name string) (found []netip.AddrPort, err error) {
 	return found, err
 }
 
+// addressesOf is like [world.resolve], which knows one name of each address, but also finds the names that it has in
+// other virtual servers.
+func (d *daemon) addressesOf(name string) ([]netip.AddrPort, error) {
+	found, err := d.resolve(name)
+	if err == nil {
+		return found, nil
+	}
+	for _, srv := range d.serversNamed(name) {
+		found = append(found, netip.MustParseAddrPort(srv.Addr))
+	}
+	if len(found) == 0 {
+		return nil, err
+	}
+	return found, nil
+}
+
+// serversNamed returns the present servers that have been given a name.
+func (d *daemon) serversNamed(name string) (found []engine.ServerStatus) {
+	for _, service := range d.services() {
+		for _, srv := range service.Servers {
+			if srv.Name == name && srv.Name != srv.Addr {
+				found = append(found, srv)
+			}
+		}
+	}
+	return found
+}
+
 func findServer(L *lua.LState, t *test) int {
 	name := object.ArgText(L, 2, "t:server")
-	addrs, err := t.resolve(name)
+	addrs, err := t.addressesOf(name)
 	raise(L, "t:server", err)
 	L.Push(t.objects.Object(L, simulated{t, name, addrs}))
 	return 1
@@ -178,7 +207,13 @@ func setConnections(L *lua.LState, s simulated) int {
 }
 
 // stateOf returns the state of the server in the first virtual server or monitor that has it.
+// stateOf prefers a server with the given name to one that only has the same address.
 func stateOf(_ *lua.LState, s simulated) lua.LValue {
+	for _, srv := range s.serversNamed(s.name) {
+		if s.is(netip.MustParseAddrPort(srv.Addr)) {
+			return lua.LString(srv.State.String())
+		}
+	}
 	for _, service := range s.services() {
 		for _, srv := range service.Servers {
 			if addr, _ := netip.ParseAddrPort(srv.Addr); s.is(addr) {
