@@ -56,6 +56,7 @@ func (r *Roll) Observe(ctx context.Context, services []*status.ServiceStatus) {
 	if isFirst {
 		r.begin()
 	}
+	r.turn.noteIdleServers(r.site)
 	r.updateClaim(ctx)
 }
 

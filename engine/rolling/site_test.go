@@ -118,9 +118,9 @@ func (d *driver) takeAll() string {
 func (d *driver) finishTurn() {
 	d.Next(d.skip)
 	expected, _ := d.EndUpdate(context.Background())
+	d.turn.noteIdleServers(d.site)
+	time.Sleep(standbyAfter)
 	for _, s := range expected {
-		d.HasRecovered(s)
-		time.Sleep(standbyAfter)
 		d.HasRecovered(s)
 	}
 }

@@ -23,7 +23,10 @@ type turn struct {
 
 	// expected are the servers of the batch that must be healthy afterwards. Replicas must be healthy again too.
 	expected, replicas []journal.Subject
-	idleSince          map[key]time.Time
+
+	// recovering has both from the end of the update.
+	recovering []journal.Subject
+	idleSince  map[key]time.Time
 }
 
 func (r *Roll) turnOf(batch []machine) turn {
@@ -91,37 +94,49 @@ func compareServers(a, b journal.Subject) int {
 // EndUpdate returns the servers that must recover: those of the batch, and its replicas. Call it before the batch is
 // resumed, so that no other roll can begin once the drains are gone.
 func (r *Roll) EndUpdate(ctx context.Context) (expected, replicas []journal.Subject) {
+	r.turn.recovering = slices.Concat(r.turn.expected, r.turn.replicas)
 	r.claim.needsRenewal = true
 	r.updateClaim(ctx)
 	return r.turn.expected, r.turn.replicas
 }
 
-// HasRecovered reports whether a server gets clients, or has been a healthy standby for a moment. From then on,
-// [Roll.Lapse] watches it if it belongs to the batch.
+// HasRecovered reports whether a server that [Roll.EndUpdate] has named gets clients, or has settled as a healthy
+// standby. From then on, [Roll.Lapse] watches it if it belongs to the batch.
 func (r *Roll) HasRecovered(which journal.Subject) bool {
 	k := keyOf(which)
 	s := r.site.servers[k]
 	if !s.isListed() || s.isUndecided() {
-		delete(r.turn.idleSince, k)
 		return false
 	}
-	idleTime := r.turn.measureIdleTime(s)
-	hasRecovered := s.isBack() || s.isDecidedSpare() || idleTime >= standbyAfter
+	hasRecovered := s.isBack() || r.turn.hasSettled(s)
 	if hasRecovered && r.turn.leaving[k] {
 		r.proofs[k] = proof{server: s.subject(), wasServing: s.Serving, returned: s.Returned}
 	}
 	return hasRecovered
 }
 
-// measureIdleTime returns for how long a server has been seen healthy and without clients.
-func (t turn) measureIdleTime(s server) time.Duration {
-	if !s.isIdle() {
-		delete(t.idleSince, s.key())
-		return 0
+// noteIdleServers times all recovering servers together, so that their waits do not add up if a driver asks about one
+// after the other.
+func (t turn) noteIdleServers(at site) {
+	for _, which := range t.recovering {
+		k := keyOf(which)
+		if at.servers[k].isIdle() {
+			t.idleSince[k] = cmp.Or(t.idleSince[k], time.Now())
+		} else {
+			delete(t.idleSince, k)
+		}
 	}
-	since := cmp.Or(t.idleSince[s.key()], time.Now())
-	t.idleSince[s.key()] = since
-	return time.Since(since)
+}
+
+// hasSettled reports whether an idle server is known to be meant as a standby. A job can tell that the policy function
+// has decided, so it need not wait for a server that is up.
+func (t turn) hasSettled(s server) bool {
+	since, isIdle := t.idleSince[s.key()]
+	if !isIdle {
+		return false
+	}
+	isDecided := s.service.View != nil && s.isUp()
+	return isDecided || time.Since(since) >= standbyAfter
 }
 
 func (s server) isUp() bool { return s.State == health.StateUp && s.Suspect == nil && s.Mark == nil }
@@ -131,18 +146,14 @@ func (s server) isBack() bool {
 	return s.isUp() && isUsed
 }
 
-// isIdle reports whether the server is healthy, but is not meant to get clients.
+// isIdle reports whether the server is healthy and without clients.
 func (s server) isIdle() bool {
+	if !s.isListed() || s.isUndecided() {
+		return false
+	}
 	isConfirmedStandby := s.Standby && !s.Starting
 	isWeightless := s.isUp() && s.Serves == 0
 	return isConfirmedStandby || isWeightless
-}
-
-// isDecidedSpare reports whether the policy function is known to have left a server that is up without clients, so
-// that there is no reason to wait for [standbyAfter].
-func (s server) isDecidedSpare() bool {
-	isDecided := s.service.View != nil && !s.isUndecided()
-	return isDecided && s.isUp() && s.isIdle()
 }
 
 // isUndecided reports whether the policy function has yet to see the server's state. A status that was read from JSON

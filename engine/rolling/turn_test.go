@@ -43,6 +43,7 @@ func TestWhenAServerHasRecovered(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			d := begin(Roll{}, services("up"))
 			d.Next(d.skip)
+			d.EndUpdate(t.Context())
 
 			var got bool
 			for _, condition := range tt.conditions {

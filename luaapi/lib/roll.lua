@@ -16,35 +16,22 @@
 
 local POLL = "1s"
 
----Returns the servers that do not meet a condition.
----@param servers luavs.RealServer[]
----@param condition fun(rs: luavs.RealServer): boolean
----@return luavs.RealServer[]
-local function not_meeting(servers, condition)
-  local others = {}
-  for _, rs in ipairs(servers) do
-    if not condition(rs) then table.insert(others, rs) end
-  end
-  return others
-end
-
----Waits until each server has met a condition, or raises an error that begins with a complaint.
+---Waits until all servers meet a condition, or raises an error that begins with a complaint.
 ---@param servers luavs.RealServer[]
 ---@param seconds number
 ---@param complaint string
 ---@param condition fun(rs: luavs.RealServer): boolean
 local function await(servers, seconds, complaint, condition)
   local ends = os.time() + seconds
-  local pending = not_meeting(servers, condition)
-  while #pending > 0 do
-    if os.time() >= ends then
-      local rs = pending[1]
-      local reason = rs.reason or rs.state
-      if not rs.origin then reason = "its source does not list it" end
-      error(complaint .. ": " .. reason, 0)
+  for _, rs in ipairs(servers) do
+    while not condition(rs) do
+      if os.time() >= ends then
+        local reason = rs.reason or rs.state
+        if not rs.origin then reason = "its source does not list it" end
+        error(complaint .. ": " .. reason, 0)
+      end
+      sleep(POLL)
     end
-    sleep(POLL)
-    pending = not_meeting(pending, condition)
   end
 end
 

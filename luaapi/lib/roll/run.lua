@@ -104,8 +104,8 @@ function Run:update()
   return self.rules.end_update()
 end
 
----Reports whether a server gets clients, or is a healthy standby. From then on, run:check() watches it.
----A replica must stay healthy for three seconds from the first call, so ask about all servers before you sleep.
+---Reports whether a server that run:update() has returned gets clients, or is a healthy standby.
+---From then on, run:check() watches it.
 ---@param rs luavs.RealServer
 ---@return boolean
 function Run:has_recovered(rs) return self.rules.has_recovered(rs) end
