@@ -25,7 +25,7 @@ sh -eu install
 until luavs status | grep 'exit code' && luavs status | grep '/tmp/web2'; do sleep 0.1; done
 until grep 1 /proc/sys/net/ipv4/vs/sloppy_sctp; do sleep 0.1; done
 ip addr add 10.0.0.1/32 dev lo
-until luavs status | grep 'PROBLEM no-route-to-server'; do sleep 0.5; done
+until luavs status --json | grep -o no-route-to-server; do sleep 0.5; done
 ipvsadm -Sn | tee table
 systemctl stop luavs
 ipvsadm -Sn | diff table -

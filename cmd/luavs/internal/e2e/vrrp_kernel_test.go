@@ -183,9 +183,9 @@ func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 		right := 0
 		for phase := range splits {
 			p.split(time.Duration(phase) * time.Second / splits)
-			eventually(p.t, "one director has the address", func() bool { return p.lb[0].holds() != p.lb[1].holds() })
-			p.awaitAdverts(1)
-			if p.lb[0].serves() || p.lb[1].serves() {
+			hasOneMaster := p.lb[0].holds() != p.lb[1].holds()
+			isServed := p.lb[0].serves() || p.lb[1].serves()
+			if hasOneMaster && isServed {
 				right++
 			}
 		}
@@ -203,13 +203,18 @@ func TestExtendedKernelVRRPSplitsAndBoots(t *testing.T) {
 	})
 }
 
-// split disconnects the master, and connects it again at some phase after the backup has taken over.
+// healingTime is how soon after a split the manual promises service, by the virtual clock of the guest. Counting
+// adverts would not do: rivals exchange several at once, and the loser's last announcement may follow the winner's first.
+const healingTime = 1100 * time.Millisecond
+
+// split disconnects the master, connects it again at some phase after the backup has taken over, and lets them heal.
 func (p *pair) split(phase time.Duration) {
 	master, backup := p.roles()
 	master.cut("outer")
 	backup.awaitServing()
 	time.Sleep(phase)
 	master.mend("outer")
+	time.Sleep(healingTime)
 }
 
 func TestExtendedKernelVRRPWithFastAdverts(t *testing.T) {

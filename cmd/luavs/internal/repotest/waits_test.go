@@ -28,7 +28,7 @@ var mayUseTheClock = map[string]string{
 	"cmd/luavs/internal/e2e.watch":                              "chaos has pauses between its events",
 	"cmd/luavs/internal/e2e.killAfter":                          "a daemon is killed at a random moment",
 	"cmd/luavs/internal/e2e.crashAndRestart":                    "a daemon is away for a moment",
-	"cmd/luavs/internal/e2e.split":                              "a split ends at a chosen phase",
+	"cmd/luavs/internal/e2e.split":                              "a split ends at a chosen phase, and has a set time to heal",
 	"cmd/luavs/internal/e2e.TestStalledDaemonTakesNoServerDown": "a daemon stalls",
 	"cmd/luavs/internal/e2e.TestExtendedKernelRollWithConsul":   "a registry lags",
 	"cmd/luavs/internal/e2e.TestKernelDoctorFirewalld":          "under emulation, firewalld needs more than the usual patience",
