@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"luavs/checks/servertest"
 	"luavs/engine/model"
@@ -161,6 +162,34 @@ func TestFollowedDataSurvivesARebootWithoutItsOrigin(t *testing.T) {
 			b.awaitTable("1=1 2=2")
 		}
 	})
+}
+
+func TestFollowedDataSurvivesARenameWithoutItsOrigin(t *testing.T) {
+	for name, rename := range map[string]func(*testbed){
+		"while the daemon runs": func(b *testbed) {
+			b.rename("web.lua", "new.lua")
+			b.reload()
+		},
+		"while it is stopped": func(b *testbed) {
+			b.stop()
+			b.rename("web.lua", "new.lua")
+			b.reboot()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inv := newInventory(`{"a": [1, 1], "b": [2, 1]}`)
+			s := inv.followedBy(inv.policy(""))
+			s.savesState = true
+			s.simulate(t, func(t *testing.T, b *testbed) {
+				b.awaitTable("1=1 2=1")
+				inv.set(unavailable)
+
+				rename(b)
+
+				b.expectTableAfter(time.Minute, "1=1 2=1")
+			})
+		})
+	}
 }
 
 func TestAPolicyWithoutAValueKeepsItsServices(t *testing.T) {

@@ -102,8 +102,8 @@ func (s *Set) loadDraft(ctx context.Context, d *draft, sources []source) {
 	}
 }
 
-// loadRenamed loads renamed files a second time, now with their stored values, which their top level may read. The
-// first load was needed to recognise them by their virtual servers.
+// loadRenamed loads renamed files a second time, now with what their top level may read: their stored values, and those
+// of data.follow. The first load was needed to recognise them by their virtual servers.
 func (s *Set) loadRenamed(ctx context.Context, d *draft, sources []source) {
 	missing := s.lineage.missing(d.scan)
 	var renamed []source
@@ -113,7 +113,11 @@ func (s *Set) loadRenamed(ctx context.Context, d *draft, sources []source) {
 			continue
 		}
 		former, isRenamed := s.lineage.formerName(p, missing)
-		if !isRenamed || !s.lineage.hasValues(former) {
+		if !isRenamed {
+			continue
+		}
+		src.followed = s.lastGood[former].followed
+		if len(src.followed) == 0 && !s.lineage.hasValues(former) {
 			continue
 		}
 		s.lineage.passOn(former, src.path)
