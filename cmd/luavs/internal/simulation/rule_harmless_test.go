@@ -40,7 +40,7 @@ type work struct {
 	server   server
 	director *director
 
-	// isForgotten is true if a director has lost its saved state meanwhile, and with it the drain.
+	// isForgotten is true if the drain has ended meanwhile, together with a saved state or with the server's declaration.
 	isForgotten bool
 
 	// rollsBefore is how many rolls had been started when it began.
@@ -83,6 +83,16 @@ func (s *workshop) noteStep(a action) {
 		this.isForgotten = this.isForgotten || a == loseState
 	}
 	s.wereApart = s.wereApart || slices.Contains([]action{cutOff, etcdLeaves, loseState}, a)
+}
+
+// noteRedeclared notes that a server has returned to the policy of a director. The manual says that its drains ended
+// when it left.
+func (s *workshop) noteRedeclared(d *director, n server) {
+	for _, this := range s.works {
+		if this.director == d && this.server == n {
+			this.isForgotten = true
+		}
+	}
 }
 
 // mayHaveLeft reports whether a roll keeps a server drained for a good reason. The command does if it has failed.

@@ -295,6 +295,7 @@ func (d *director) edit(declared []server) {
 		for _, n := range declared {
 			if !slices.Contains(d.declared, n) {
 				w.commands.doubt(n)
+				w.workshop.noteRedeclared(d, n)
 			}
 		}
 		d.declared = declared
