@@ -19,11 +19,7 @@ const cleanupTimeout = 10 * time.Second
 // updateBatch updates servers concurrently, and returns those that are healthy afterwards. The others
 // stay out of rotation, unless the command has not run on them.
 func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []target, err error) {
-	order := engine.Order{
-		Owner: r.owner, Why: cmp.Or(r.Why, "rolling deploy"),
-		Deadline: r.Deadline, Sessions: r.Sessions, Grace: r.Timeout.String(),
-	}
-	drained, err := r.drain(ctx, order, serversOf(batch))
+	drained, err := r.drain(ctx, r.drainOrder(), serversOf(batch))
 	if err != nil {
 		cause := cmp.Or(context.Cause(ctx), err)
 		return nil, r.abandon(ctx, batch, fmt.Errorf("%s could not be drained: %w", namesOf(batch), cause))
@@ -57,6 +53,14 @@ func (r *roll) updateBatch(ctx context.Context, batch []target) (healthy []targe
 		return healthy, fmt.Errorf("a replica did not recover from the update of %s: %w", namesOf(batch), err)
 	}
 	return healthy, nil
+}
+
+// drainOrder returns the options of the drain for an update.
+func (r *roll) drainOrder() engine.Order {
+	return engine.Order{
+		Owner: r.owner, Why: cmp.Or(r.Why, "rolling deploy"),
+		Deadline: r.Deadline, Sessions: r.Sessions, Grace: r.Timeout.String(),
+	}
 }
 
 // outcomes have the errors of the targets of a batch that have failed.

@@ -14,6 +14,9 @@ type recovery struct {
 	*roll
 	updated    []Server
 	mustReturn map[await.Key]bool
+
+	// hasRestoredDrains is true once restoreDrains has succeeded. The drains that end after that are meant to.
+	hasRestoredDrains bool
 }
 
 // recover resumes updated servers, and waits until they and their replicas are healthy.
@@ -38,7 +41,13 @@ func (r *roll) recover(ctx context.Context, updated []target) (unhealthy await.F
 
 // resumeAndRead resumes the servers that their source lists as active. The others keep their drains, which outlast
 // their absence: if they never return, the next roll still learns of them.
-func (r recovery) resumeAndRead(ctx context.Context) (await.Reading, error) {
+func (r *recovery) resumeAndRead(ctx context.Context) (await.Reading, error) {
+	if !r.hasRestoredDrains {
+		if err := r.restoreDrains(ctx); err != nil {
+			return nil, err
+		}
+		r.hasRestoredDrains = true
+	}
 	at, err := r.observe(ctx)
 	if err != nil {
 		return nil, err
@@ -59,8 +68,28 @@ func (r recovery) resumeAndRead(ctx context.Context) (await.Reading, error) {
 	return at.reading, nil
 }
 
+// restoreDrains drains the servers again that were resumed or declared anew during their update. Their checks may have
+// passed before the release arrived, and only a resume discards those results.
+func (r *recovery) restoreDrains(ctx context.Context) error {
+	at, err := r.read(ctx)
+	if err != nil {
+		return err
+	}
+	var undrained []Server
+	for _, s := range r.updated {
+		now := at.reading[s.Key()]
+		if now.IsListed() && now.Mark == nil {
+			undrained = append(undrained, s)
+		}
+	}
+	order := r.drainOrder()
+	order.Keep = "0"
+	_, err = r.drain(ctx, order, undrained)
+	return err
+}
+
 // goal says why a server has not recovered yet. It fails if anybody but its source has taken the server out.
-func (r recovery) goal(s await.Server) (pending string, err error) {
+func (r *recovery) goal(s await.Server) (pending string, err error) {
 	if !s.IsListed() {
 		return "its source does not list it", nil
 	}

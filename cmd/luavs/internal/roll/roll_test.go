@@ -126,6 +126,17 @@ var scenarios = map[string]scenario{
 		policy: declared, updated: "1 2", fails: "m1.* was taken out after its update, by operator",
 		release: during(2, func(w *world) { w.directors[0].mustOrder(engine.Order{Do: engine.DoMaintenance, Server: "m1"}) }),
 	},
+	"the drain of a broken one has ended early": {
+		policy: declared, updated: "1", fails: "did not come back",
+		release: during(1, func(w *world) {
+			w.directors[0].mustOrder(engine.Order{Do: engine.DoResume, Server: "m1"})
+			breaksLate(w, 1)
+		}),
+	},
+	"the drain of a good one has ended early": {
+		policy: declared, updated: "1 2 3 4",
+		release: during(1, func(w *world) { w.directors[0].mustOrder(engine.Order{Do: engine.DoResume, Server: "m1"}) }),
+	},
 	"others die during the drain": {policy: declared, before: dieDuringDrain, fails: "1 of 4 servers in rotation.*keep is 2", isPutBack: true},
 	"a percentage does not shrink": {
 		policy: discovered, updated: "1", fails: "m2.* could not be drained.*keep is 2",
