@@ -98,7 +98,7 @@ var farmPolicies = []builtIn{
 	{`policy.standard { max_ejection = "34%" }`, intent{keepsDead: func(healthy, total int) int { return total - healthy - 1 }}},
 	{`policy.keepalived { sorry_server = sorry, inhibit_on_failure = true, quorum_up = fragile(), quorum_down = fragile() }`, intent{}},
 	{`policy.ldirectord { fallback = sorry, quiescent = true }`, intent{}},
-	{`policy.haproxy { backups = { c }, stick = true }`, intent{isSelective: true, hasBackups: true}},
+	{`policy.haproxy { backups = { c }, stick = true }`, intent{isSelective: true, sticks: true, hasBackups: true}},
 	{`policy.weighted { fragile(5), every = "10s", over = policy.standard { sorry_server = sorry } }`, intent{setsWeights: true}},
 	{`policy.canary { share = fragile "5%" }`, intent{isSelective: true, passesOver: 3}},
 	{`policy.blue_green { blue = { a, b }, green = { c }, active = fragile "blue" }`, intent{isSelective: true, passesOver: 3}},

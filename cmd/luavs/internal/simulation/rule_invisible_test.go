@@ -44,11 +44,12 @@ func (w *world) judgeRepetition(a *alert) {
 }
 
 // view describes what clients see: the servers and weights on each director.
-// It is empty while that depends on the timing of a roll, a remedy, another job, rival commands or their replication.
+// It is empty while that depends on the timing of a roll, a remedy, another job, commands or simultaneous recoveries.
 func (w *world) view() string {
 	samples := w.site.example != nil && w.site.example.samples
 	areCommandsInDoubt := w.commands.hasOpenRace() || slices.ContainsFunc(w.running(), w.commands.mayBeBehind)
-	if w.workshop.hasWorked || samples || areCommandsInDoubt {
+	hasTie := w.site.policy.sticks && w.haveRecoveredTogether()
+	if w.workshop.hasWorked || samples || areCommandsInDoubt || hasTie {
 		return ""
 	}
 	var parts []string
@@ -56,6 +57,23 @@ func (w *world) view() string {
 		parts = append(parts, fmt.Sprint(d, " has ", d.rotation()))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// haveRecoveredTogether reports whether two servers have recovered at one moment, so that the phases of their checks
+// have decided which came up first.
+func (w *world) haveRecoveredTogether() bool {
+	var recoveries []time.Time
+	for _, n := range listedServers {
+		c, since := w.conditionOf(n)
+		if c != healthy || !since.After(w.began) {
+			continue
+		}
+		if slices.ContainsFunc(recoveries, since.Equal) {
+			return true
+		}
+		recoveries = append(recoveries, since)
+	}
+	return false
 }
 
 // withoutInserted returns the scenario in which only time passes instead of the inserted step, if there is one.

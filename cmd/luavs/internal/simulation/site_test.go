@@ -52,6 +52,7 @@ type intent struct {
 	setsWeights   bool   // Its weights replace those that operators set.
 	scalesWeights bool   // Its weights are multiples of those that operators set.
 	isSelective   bool   // It may use only some of the healthy servers.
+	sticks        bool   // It prefers the server that came up first.
 	hasQuorum     bool   // It may use none while some have failed or are taken out.
 	hasBackups    bool   // It has lost its quorum while it uses them.
 	passesOver    server // It may use none if only this one is left.
