@@ -192,6 +192,23 @@ func TestFollowedDataSurvivesARenameWithoutItsOrigin(t *testing.T) {
 	}
 }
 
+func TestFollowedDataAwaitsARenamedFileThatLoadsSlowly(t *testing.T) {
+	inv := newInventory(`{"a": [3, 1]}`)
+	s := withSlowLoads.with(files{"web.lua": takes(2*time.Second) + inv.policy("")})
+	s.configure = inv.connect
+	s.savesState = true
+	s.simulate(t, func(t *testing.T, b *testbed) {
+		b.awaitTable("1=1 2=1 3=1")
+		inv.set(unavailable)
+		b.stop()
+		b.rename("web.lua", "new.lua")
+
+		b.start()
+
+		b.expectTableAfter(time.Minute, "1=1 2=1 3=1")
+	})
+}
+
 func TestAPolicyWithoutAValueKeepsItsServices(t *testing.T) {
 	inv := newInventory(`{"a": [1, 1], "b": [2, 1]}`)
 	s := inv.followedBy(inv.policy("")).with(files{"other.lua": service(8, 1) + service(9, 1)})

@@ -153,8 +153,12 @@ func (s source) saveTo(store *state.Store) error {
 }
 
 // forgetRemoved deletes what is saved for files that no longer exist. It does nothing while a path cannot be read,
-// because any file may be in there.
+// because any file may be in there. It waits for a file that is still loading, which may be one of them under a new name.
 func (s *Set) forgetRemoved() {
+	s.owesForgetting = len(s.loads.running) > 0
+	if s.owesForgetting {
+		return
+	}
 	files, failed := findFiles(s.paths)
 	if len(failed) > 0 {
 		return

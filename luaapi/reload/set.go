@@ -67,6 +67,9 @@ type runState struct {
 	// isStarting is true during Start.
 	isStarting bool
 
+	// owesForgetting is true if forgetRemoved has been put off until the slow loads have finished.
+	owesForgetting bool
+
 	loads     *loads
 	absences  absences
 	lineage   *lineage
@@ -168,7 +171,7 @@ func (s *Set) Run(ctx context.Context) error {
 
 // poll looks for the changes that no event announces.
 func (s *Set) poll() {
-	if s.lineage.hasExpired() {
+	if s.owesForgetting || s.lineage.hasExpired() {
 		s.forgetRemoved()
 	}
 	s.pollCertificates()

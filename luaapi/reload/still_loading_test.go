@@ -109,3 +109,19 @@ func TestExtendedAnEndlessLoopAtTheStartBecomesAProblem(t *testing.T) {
 	// On a busy machine, the load exceeds loadTimeout before its budget. Both messages have these words.
 	b.awaitProblems("endless loop")
 }
+
+func TestADeletedFileIsForgottenAfterASlowStart(t *testing.T) {
+	s := withSlowLoads.with(files{"slow.lua": takes(2*time.Second) + service(3, 1)})
+	s.savesState = true
+	s.simulate(t, func(t *testing.T, b *testbed) {
+		b.awaitTable("1=1 2=1 3=1")
+		b.stop()
+		b.remove("b.lua")
+		b.start()
+		b.expectTableAfter(time.Minute, "1=1 3=1")
+
+		b.write("b.lua", syntaxError)
+
+		b.expectTableAfter(time.Minute, "1=1 3=1")
+	})
+}
