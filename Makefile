@@ -211,7 +211,7 @@ unit: ## the tests that make race leaves out
 	@$(if $(PLAIN),$(GO_TEST) $(PLAIN))
 	@$(GO_TEST) -run '^($(UNRACED_TESTS))$$' $(call packages,$(UNRACED_FILES))
 
-# The limit is by the clock of a guest, which skips idle time. By that clock, all tests together take 90 minutes.
+# The limit is by the clock of a guest, which skips idle time. By that clock, all tests together take over an hour.
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
 
 kernel: ## the tests that need a kernel with IPVS (ALL=1: with their variations)

@@ -207,7 +207,7 @@ func setConnections(L *lua.LState, s simulated) int {
 }
 
 // stateOf returns the state of the server in the first virtual server or monitor that has it.
-// stateOf prefers a server with the given name to one that only has the same address.
+// It prefers a server with the given name to one that only has the same address.
 func stateOf(_ *lua.LState, s simulated) lua.LValue {
 	for _, srv := range s.serversNamed(s.name) {
 		if s.is(netip.MustParseAddrPort(srv.Addr)) {
