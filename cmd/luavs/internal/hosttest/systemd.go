@@ -39,7 +39,7 @@ Type=oneshot
 WorkingDirectory=/mnt
 Environment=LUAVS_TEST_MAIN=1
 # The timeout only ends a script that hangs.
-ExecStart=/bin/sh -c 'timeout 30m bash -eux steps >printed 2>&1; echo $? >ended'
+ExecStart=/bin/sh -c 'timeout 10m bash -eux steps >printed 2>&1; echo $? >ended'
 END
 # systemd gets a control group of its own, in which it makes others.
 group=$PWD/sys/fs/cgroup/luavs-test-$$

@@ -186,7 +186,9 @@ try 'Secrets' secrets
 api_address() {
 	run="luavs run --dataplane memory --dashboard none --state none --listen /mnt/other.sock"
 	refuses --api-certificate $run --api :9758 second.lua
-	refuses 'in use' $run --api 127.0.0.1:9756 second.lua
+	$run --api 127.0.0.1:9756 second.lua >second.log 2>&1 &
+	wait_for grep 'cannot listen; will retry.*in use' second.log
+	kill $!
 
 	key=$(new_key renewal)
 	new_certificate
