@@ -6,7 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/netip"
-	"strings"
+	"strconv"
 	"syscall"
 	"time"
 )
@@ -81,16 +81,12 @@ func (l *connectionLine) word() []byte {
 	return word
 }
 
-// number parses digits of a base up to 16 as a number of up to size bits.
-func (l *connectionLine) number(word []byte, base uint64, size int) uint64 {
-	n := uint64(0)
-	for _, c := range word {
-		digit := uint64(strings.IndexByte("0123456789ABCDEF", c))
-		n = n*base + digit
-		if digit >= base || n >= 1<<size {
-			l.fail("%q is not a number of %d bits", word, size)
-			return 0
-		}
+// number parses digits of a base as a number of up to size bits.
+func (l *connectionLine) number(word []byte, base, size int) uint64 {
+	n, err := strconv.ParseUint(string(word), base, size)
+	if err != nil {
+		l.fail("%q is not a number of %d bits", word, size)
+		return 0
 	}
 	return n
 }
