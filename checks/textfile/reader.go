@@ -147,7 +147,9 @@ func (r Reader) readRecord(columns []string, row Row) error {
 	if r.RequiresWhole && len(row.Cells) < len(columns) {
 		return fmt.Errorf("record on line %d: wrong number of fields", row.Line)
 	}
-	var names, cells []string
+	most := min(len(columns), len(row.Cells))
+	names := make([]string, 0, most)
+	cells := make([]string, 0, most)
 	for i, cell := range row.Cells {
 		if cell == "" {
 			continue
