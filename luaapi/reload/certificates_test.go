@@ -2,6 +2,7 @@ package reload
 
 import (
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -75,6 +76,15 @@ func TestTLSFilesThatFailInANewWayAreNotRepaired(t *testing.T) {
 
 	report.update([]string{"mismatch"}, discardLog)
 	expect(t, "problems after two polls", report.current(), []string{"mismatch"})
+}
+
+func TestTLSFilesThatNeverFailedAreNotReportedAsRepaired(t *testing.T) {
+	var logged strings.Builder
+	var report certificateReport
+
+	report.update(nil, slog.New(slog.NewTextHandler(&logged, nil)))
+
+	expect(t, "log", logged.String(), "")
 }
 
 func TestARefusedReloadOfAnUnchangedPolicyStaysAProblem(t *testing.T) {

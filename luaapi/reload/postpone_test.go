@@ -47,6 +47,33 @@ func TestFurtherRequestsDoNotExtendAPostponement(t *testing.T) {
 	})
 }
 
+// withLaterJob has a handler that runs for the first 12 seconds, and a long job that begins in the meantime.
+var withLaterJob = twoFiles.with(files{"a.lua": service(1, 1) + `
+	on("start", function() sleep "12s" end)
+	every("8s", function() sleep "1m" end)`})
+
+func TestAReloadDoesNotWaitForWorkThatBeganAfterTheRequest(t *testing.T) {
+	withLaterJob.simulate(t, func(t *testing.T, b *testbed) {
+		b.reload()
+
+		pass(30 * time.Second)
+
+		b.expectPostponed()
+	})
+}
+
+func TestASecondRequestAlsoWaitsForWorkThatBeganAfterTheFirst(t *testing.T) {
+	withLaterJob.simulate(t, func(t *testing.T, b *testbed) {
+		b.reload()
+		pass(10 * time.Second)
+
+		b.reload()
+
+		pass(20 * time.Second)
+		b.expectPostponed("a.lua")
+	})
+}
+
 func TestReloadNowCancelsTheWorkOfAnUnchangedPolicy(t *testing.T) {
 	withBusyHandler.simulate(t, func(t *testing.T, b *testbed) {
 		must(t, b.set.ReloadNow(t.Context()))

@@ -98,6 +98,20 @@ func TestStartUsesTheLastGoodVersion(t *testing.T) {
 	}
 }
 
+func TestAStartWithoutErrorsDoesNotLoadTheLastGoodVersion(t *testing.T) {
+	const announcement = `log.info "the old version is loading"`
+	threeSites.with(files{"a.lua": service(1, 1) + announcement}).simulate(t, func(t *testing.T, b *testbed) {
+		b.expectLogged("the old version is loading", 1)
+		b.stop()
+		b.write("a.lua", service(1, 2))
+
+		b.reboot()
+
+		b.awaitTable("1=2 2=7 3=1")
+		b.expectLogged("the old version is loading", 1)
+	})
+}
+
 func TestALastGoodVersionThatNoLongerLoadsIsDropped(t *testing.T) {
 	policy := service(1, 1) + `assert(not store.get("broken"))`
 	threeSites.with(files{"a.lua": policy}).simulate(t, func(t *testing.T, b *testbed) {
