@@ -152,12 +152,15 @@ local function choose(vs, o)
   return first_usable(vs, current_first(vs, stored), last_primary)
 end
 
----Saves the choice, and returns a problem if that fails.
+---Saves the choice, and returns a problem if that fails. When all servers fail together, the last one to go down is
+---chosen for a moment. With roles, it must not replace the saved primary, because its data may be stale.
 ---@param vs luavs.VirtualServer
 ---@param chosen luavs.RealServer
+---@param roles boolean
 ---@return string?
-local function remember(vs, chosen)
+local function remember(vs, chosen, roles)
   if store.get(store_key(vs)) == chosen.addr then return nil end
+  if roles and has_failed(chosen, "up") then return nil end
   local ok, err = store.set(store_key(vs), chosen.addr)
   if not ok then return "cannot save the choice of the primary: " .. err end
 end
@@ -236,7 +239,7 @@ return function(given)
     if o.roles then decision.primaries = parts.split(vs.servers, claims_role) end
     if chosen then
       decision.quorum = "gained"
-      local save_error = remember(vs, chosen)
+      local save_error = remember(vs, chosen, o.roles)
       decision.problem = split_brain(decision.primaries, chosen) or save_error
     end
     vs:attempt("the standby function", function() name_standbys(vs, o.standby, decision) end)

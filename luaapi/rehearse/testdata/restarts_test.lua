@@ -132,6 +132,37 @@ for _, options in ipairs { "{}", '{ sorry_server = "192.168.0.9:80" }' } do
   end
 end
 
+-- Lets the primary b go down while a has failed too, but not yet often enough to be down.
+local function fail_over_to_a_failing_server(t, options)
+  split_brain(t, options)
+  t:server("b"):refuses()
+  t:wait "10s"
+  t:server("a"):refuses()
+  t:expect("web", { "a" }, { within = "15s" })
+end
+
+for _, options in ipairs { "{}", '{ sorry_server = "192.168.0.9:80" }' } do
+  test("primary " .. options .. " returns to its server after an outage of all", function(t)
+    fail_over_to_a_failing_server(t, options)
+    t:wait "20s"
+    t:server("a"):recovers()
+    t:server("b"):recovers()
+    t:wait "10s"
+    t:expect("web", { "b" })
+  end)
+end
+
+test("a server that took over while it was failing becomes the primary once it passes", function(t)
+  fail_over_to_a_failing_server(t, "{}")
+  t:server("a"):recovers()
+  t:wait "5s"
+  t:server("b"):recovers()
+  t:wait "10s"
+  reboot(t)
+  t:wait "10s"
+  t:expect("web", { "a" })
+end)
+
 test("the primary stays when the VIP changes", function(t)
   split_brain(t, "{}")
   t:edit("10.0.0.1:80", "10.0.0.2:80")
