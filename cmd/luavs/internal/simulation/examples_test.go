@@ -103,7 +103,7 @@ var farmPolicies = []builtIn{
 	{`policy.canary { share = fragile "5%" }`, intent{isSelective: true, passesOver: 3}},
 	{`policy.blue_green { blue = { a, b }, green = { c }, active = fragile "blue" }`, intent{isSelective: true, passesOver: 3}},
 	{`policy.blue_green { blue = { a, b }, green = { c }, active = fragile "green", fall_back = true, sorry_server = sorry }`, intent{isSelective: true}},
-	{`policy.primary { standby = fragile(false), sorry_server = sorry }`, intent{isSelective: true}},
+	{`policy.primary { standby = fragile(false), sorry_server = sorry }`, intent{isSelective: true, sticks: true}},
 	{`policy.primary { roles = false, failback = true }`, intent{isSelective: true}},
 }
 
