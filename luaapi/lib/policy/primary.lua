@@ -152,6 +152,16 @@ local function choose(vs, o)
   return first_usable(vs, current_first(vs, stored), last_primary)
 end
 
+---Reports whether a server has checks, and the last run of each has failed.
+---@param rs luavs.RealServer
+---@return boolean
+local function fails_all_checks(rs)
+  for _, c in ipairs(rs.checks) do
+    if c.outcome ~= "fail" then return false end
+  end
+  return #rs.checks > 0
+end
+
 ---Saves the choice, and returns a problem if that fails. When all servers fail together, the last one to go down is
 ---chosen for a moment. With roles, it must not replace the saved primary, because its data may be stale.
 ---@param vs luavs.VirtualServer
@@ -160,7 +170,7 @@ end
 ---@return string?
 local function remember(vs, chosen, roles)
   if store.get(store_key(vs)) == chosen.addr then return nil end
-  if roles and has_failed(chosen, "up") then return nil end
+  if roles and fails_all_checks(chosen) then return nil end
   local ok, err = store.set(store_key(vs), chosen.addr)
   if not ok then return "cannot save the choice of the primary: " .. err end
 end

@@ -163,6 +163,20 @@ test("a server that took over while it was failing becomes the primary once it p
   t:expect("web", { "a" })
 end)
 
+test("a server becomes the primary although another of its checks keeps failing", function(t)
+  start(t, "-- OPTIONS", "policy = policy.primary {}")
+  t:edit('check.tcp { every = "1s" }', '{ check.tcp { every = "1s" }, check.http { every = "1s", fall = 1000 } }')
+  t:wait "5s"
+  t:server("b"):answers { status = 503 }
+  t:server("a"):refuses()
+  t:wait "30s"
+  t:server("a"):recovers()
+  t:server("b"):recovers()
+  reboot(t)
+  t:wait "10s"
+  t:expect("web", { "b" })
+end)
+
 test("the primary stays when the VIP changes", function(t)
   split_brain(t, "{}")
   t:edit("10.0.0.1:80", "10.0.0.2:80")
