@@ -95,7 +95,7 @@ const sorryPageDrain = 10 * time.Second
 // newRemoval returns the facts that determine how long a destination may drain. The server is nil if the address does
 // not belong to one.
 func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Removal {
-	r := drain.Removal{Spec: s.decl.Spec, InKernel: plan.DestinationAt(s.actual, addr) != nil, Drain: s.decl.Drain}
+	r := drain.Removal{Spec: s.decl.Spec, InKernel: s.mayHave(addr), Drain: s.decl.Drain}
 	// The sorry page is not a server, so srv is nil for it and this minimum stays. It gets no minimum if the kernel
 	// keeps clients tied to a destination with weight 0, because they would not reach the recovered servers meanwhile.
 	if rotation.IsSorryPage(s.decl, addr) && !s.sysctls.KeepsClients(s.decl.Spec) {
@@ -202,6 +202,9 @@ func drainLogLevel(dr *drain.Drain) slog.Level {
 // finishDrains reports the drained destinations that the kernel has deleted.
 func (l *loop) finishDrains(s *service) {
 	s.drains.Hold(l.drainsAwaitingRepair(s))
+	if s.hasDoubtfulDrain() {
+		return
+	}
 	for _, dr := range s.drains.Finish(s.actual) {
 		addr := dr.Destination.Addr
 		srv := s.server(addr)
@@ -216,6 +219,17 @@ func (l *loop) finishDrains(s *service) {
 		}
 		l.events.record(e)
 	}
+}
+
+// hasDoubtfulDrain reports whether a destination that is being removed may be in the kernel, although the known entry
+// lacks it. It may still get clients then. The next poll of the drains will tell.
+func (s *service) hasDoubtfulDrain() bool {
+	for addr := range s.maybeAdded {
+		if s.hasDrain(addr) {
+			return true
+		}
+	}
+	return false
 }
 
 // serverName returns the name of a server for the log, or the address if srv is nil.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"net/netip"
 	"slices"
 
 	"luavs/engine/hint"
@@ -26,6 +27,8 @@ type kernelEntry struct {
 	stickyLogged bool
 	// uncertain is true if the kernel has not said whether it made our last change.
 	uncertain bool
+	// maybeAdded holds the destinations that such changes may have added since the last reading.
+	maybeAdded map[netip.AddrPort]bool
 	// takenOver is true if the kernel had the service at the start, and there was no saved state for it.
 	takenOver bool
 	// kernelError says why the entry is not as desired. It is empty if the entry is.
@@ -71,6 +74,29 @@ func (k *kernelEntry) acceptPart(steps []plan.Step) {
 	e := plan.EntryAfter(k.actual, steps)
 	k.removals.recordChange(k.actual, e)
 	k.actual = e
+}
+
+// doubt records that the kernel has not said whether it took a step.
+func (k *kernelEntry) doubt(step plan.Step) {
+	k.uncertain = true
+	if step.Op != ipvs.AddDestination {
+		return
+	}
+	if k.maybeAdded == nil {
+		k.maybeAdded = map[netip.AddrPort]bool{}
+	}
+	k.maybeAdded[step.Destination.Addr] = true
+}
+
+// endDoubts records that a reading has shown which steps the kernel took.
+func (k *kernelEntry) endDoubts() {
+	k.uncertain = false
+	k.maybeAdded = nil
+}
+
+// mayHave reports whether the kernel has a destination, or may have it.
+func (k *kernelEntry) mayHave(addr netip.AddrPort) bool {
+	return k.maybeAdded[addr] || plan.DestinationAt(k.actual, addr) != nil
 }
 
 // reject records why the entry is not as desired, and reports whether that reason is new and should be logged.

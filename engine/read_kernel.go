@@ -194,7 +194,7 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 	}
 	s.setActual(entry)
 	s.kernelError = ""
-	s.uncertain = false
+	s.endDoubts()
 	s.drains.Observe(previous, s.actual, s.failsOwnChecks, s.isSticky(), now)
 	l.warnSticky(s)
 	l.retainInRotation(s)

@@ -96,7 +96,7 @@ func (l *loop) recordSteps(r plan.ApplyResult) {
 		case r.Errs[i] == nil:
 			accepted[key] = append(accepted[key], i)
 		case plan.IsInconclusive(r.Errs[i]):
-			l.services.find(key).uncertain = true
+			l.services.find(key).doubt(step)
 		}
 	}
 	for key := range r.Deferred {

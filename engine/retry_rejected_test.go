@@ -186,39 +186,3 @@ func TestTheChangesOfManyServicesAreAppliedInTwoBatches(t *testing.T) {
 	}
 	expectTable(t, kernel.Memory, desired)
 }
-
-// silentKernel applies all changes, but reports them as unanswered once losesReplies is set.
-type silentKernel struct {
-	*ipvs.Memory
-	losesReplies bool
-}
-
-func (k *silentKernel) Apply(changes []ipvs.Change) []error {
-	errs := k.Memory.Apply(changes)
-	if !k.losesReplies {
-		return errs
-	}
-	return ipvs.ApplyEach(changes, func(c ipvs.Change) error { return fmt.Errorf("%v: %w", c, ipvs.ErrNoAnswer) })
-}
-
-// Drift means that another program has changed a service. If only the kernel's reply was lost, the change is our own.
-func TestAChangeWhoseReplyWasLostIsNotReportedAsDrift(t *testing.T) {
-	kernel := &silentKernel{Memory: ipvs.NewMemory()}
-	recorder := &eventRecorder{kind: model.EventDrift, service: tabletest.VIP(1)}
-	config := farms(1)
-	config.Observer = recorder
-	l := idleLoop(t.Context())
-	l.useKernel(kernel)
-	l.activate(config)
-	l.runCycle()
-
-	kernel.losesReplies = true
-	l.setWeight(l.services.declared[tabletest.VIP(1)], tabletest.RIP(1), 9, 0, anybody)
-	l.runCycle()
-	l.rereadKernel()
-
-	if len(recorder.events) > 0 {
-		t.Errorf("got the drift %v, want none", recorder.events[0].Drift)
-	}
-	expectTable(t, kernel.Memory, "1 wrr: 1=9 2=3")
-}

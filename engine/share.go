@@ -96,10 +96,9 @@ func (l *loop) reportDrained(s *service) {
 		return
 	}
 	var drained share.Revisions
-	isTableKnown := s.isManaged() && !s.uncertain
-	if isTableKnown && !s.removing {
+	if s.isManaged() && !s.removing {
 		hasFinished := func(addr netip.AddrPort) bool {
-			return plan.DestinationAt(s.actual, addr) == nil && !plan.HasAddr(s.drains.Held(), addr)
+			return !s.mayHave(addr) && !plan.HasAddr(s.drains.Held(), addr)
 		}
 		drained = s.commands.Drained(s.servers, hasFinished)
 	}

@@ -36,6 +36,7 @@ var faults = []fault{
 	{what: "a failover between two renames leaves an alert open", rule: truthful, seed: 7793, isComplicated: true},
 	{what: "a replica that the kernel fails to remove is called down", rule: truthful, seed: 7898, isComplicated: true},
 	{what: "a remedy acts on a failure from the saved state", rule: harmless, seed: 11059, isComplicated: true},
+	{what: "a roll updates a server that the kernel has added without a reply", rule: harmless, seed: 164769381, isComplicated: true},
 }
 
 // TestFaults plays the seed of each fault, which must not return.

@@ -1,0 +1,131 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"syscall"
+	"testing"
+
+	"luavs/engine/model"
+	"luavs/engine/plan"
+	"luavs/engine/tabletest"
+	"luavs/ipvs"
+)
+
+// silentKernel applies all changes, but reports them as unanswered once losesReplies is set.
+type silentKernel struct {
+	*ipvs.Memory
+	losesReplies bool
+	isUnreadable bool
+}
+
+func (k *silentKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
+	if k.isUnreadable {
+		return nil, ipvs.ErrNoAnswer
+	}
+	return k.Memory.Table(keys...)
+}
+
+func (k *silentKernel) Apply(changes []ipvs.Change) []error {
+	errs := k.Memory.Apply(changes)
+	if !k.losesReplies {
+		return errs
+	}
+	return ipvs.ApplyEach(changes, func(c ipvs.Change) error { return fmt.Errorf("%v: %w", c, ipvs.ErrNoAnswer) })
+}
+
+// Drift means that another program has changed a service. If only the kernel's reply was lost, the change is our own.
+func TestAChangeWhoseReplyWasLostIsNotReportedAsDrift(t *testing.T) {
+	kernel := &silentKernel{Memory: ipvs.NewMemory()}
+	recorder := &eventRecorder{kind: model.EventDrift, service: tabletest.VIP(1)}
+	config := farms(1)
+	config.Observer = recorder
+	l := idleLoop(t.Context())
+	l.useKernel(kernel)
+	l.activate(config)
+	l.runCycle()
+
+	kernel.losesReplies = true
+	l.setWeight(l.services.declared[tabletest.VIP(1)], tabletest.RIP(1), 9, 0, anybody)
+	l.runCycle()
+	l.rereadKernel()
+
+	if len(recorder.events) > 0 {
+		t.Errorf("got the drift %v, want none", recorder.events[0].Drift)
+	}
+	expectTable(t, kernel.Memory, "1 wrr: 1=9 2=3")
+}
+
+// startFarm returns a loop that has applied farms(1), and its service.
+func startFarm(t *testing.T, kernel plan.Kernel) (*loop, *service) {
+	l := idleLoop(t.Context())
+	l.useKernel(kernel)
+	l.activate(farms(1))
+	l.runCycle()
+	return l, l.services.declared[tabletest.VIP(1)]
+}
+
+func expectDrained(t *testing.T, s *service, n int, want bool) {
+	t.Helper()
+	if got := !s.markOf(tabletest.RIP(n)).Out.IsZero(); got != want {
+		t.Errorf("server %d counts as drained: %v, want %v", n, got, want)
+	}
+}
+
+func TestAServerThatTheKernelMayHaveAddedIsNotDrainedUntilTheTableIsRead(t *testing.T) {
+	for kind, tt := range map[model.MarkKind]struct {
+		table     string
+		isDrained bool
+	}{
+		model.MarkMaintenance: {table: "1 wrr: 2=3", isDrained: true},
+		model.MarkDrain:       {table: "1 wrr: 1=0 2=3", isDrained: false},
+	} {
+		t.Run(string(kind), func(t *testing.T) {
+			kernel := &silentKernel{Memory: ipvs.NewMemory()}
+			l, s := startFarm(t, kernel)
+			l.mark(s, tabletest.RIP(1), model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator})
+			l.runCycle()
+			kernel.losesReplies = true
+			kernel.isUnreadable = true
+			l.resume(s, tabletest.RIP(1), nil, anybody)
+			l.runCycle()
+
+			l.mark(s, tabletest.RIP(1), model.Mark{Kind: kind, Owner: model.OwnerOperator})
+			l.runCycle()
+
+			expectTable(t, kernel.Memory, "1 wrr: 1=1 2=3")
+			expectDrained(t, s, 1, false)
+
+			kernel.losesReplies = false
+			kernel.isUnreadable = false
+			l.rereadKernel()
+
+			expectTable(t, kernel.Memory, tt.table)
+			expectDrained(t, s, 1, tt.isDrained)
+		})
+	}
+}
+
+// limitedKernel does not support server 2, which is an inconclusive error too.
+type limitedKernel struct{ *ipvs.Memory }
+
+func (k limitedKernel) Apply(changes []ipvs.Change) []error {
+	return ipvs.ApplyEach(changes, func(c ipvs.Change) error {
+		if c.Destination.Addr == tabletest.RIP(2) {
+			return syscall.EOPNOTSUPP
+		}
+		return errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
+	})
+}
+
+func TestAServerThatIsNeverAcceptedDelaysNoDrain(t *testing.T) {
+	for _, n := range []int{1, 2} {
+		l, s := startFarm(t, limitedKernel{ipvs.NewMemory()})
+		l.mark(s, tabletest.RIP(n), model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator})
+
+		l.runCycle()
+		l.rereadKernel()
+
+		expectDrained(t, s, n, true)
+	}
+}
