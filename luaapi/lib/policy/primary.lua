@@ -152,12 +152,12 @@ local function choose(vs, o)
   return first_usable(vs, current_first(vs, stored), last_primary)
 end
 
----Reports whether a server has checks, and the last run of each has failed.
+---Reports whether all checks of a server are counting failures. Those of a full server, for example, do not count.
 ---@param rs luavs.RealServer
 ---@return boolean
-local function fails_all_checks(rs)
+local function is_going_down(rs)
   for _, c in ipairs(rs.checks) do
-    if c.outcome ~= "fail" then return false end
+    if c.outcome ~= "fail" or c.streak == 0 then return false end
   end
   return #rs.checks > 0
 end
@@ -170,7 +170,7 @@ end
 ---@return string?
 local function remember(vs, chosen, roles)
   if store.get(store_key(vs)) == chosen.addr then return nil end
-  if roles and fails_all_checks(chosen) then return nil end
+  if roles and is_going_down(chosen) then return nil end
   local ok, err = store.set(store_key(vs), chosen.addr)
   if not ok then return "cannot save the choice of the primary: " .. err end
 end

@@ -177,6 +177,21 @@ test("a server becomes the primary although another of its checks keeps failing"
   t:expect("web", { "b" })
 end)
 
+test("a server becomes the primary although it has failures that do not count", function(t)
+  start(t, "-- OPTIONS", "policy = policy.primary {}")
+  t:edit('check.tcp { every = "1s" }', 'check.http { every = "1s", fall = { 3, status = 0 } }')
+  t:wait "5s"
+  t:server("b"):answers { status = 503 }
+  t:wait "5s"
+  t:server("a"):drain()
+  t:wait "5s"
+  t:server("a"):resume()
+  t:server("b"):recovers()
+  reboot(t)
+  t:wait "10s"
+  t:expect("web", { "b" })
+end)
+
 test("the primary stays when the VIP changes", function(t)
   split_brain(t, "{}")
   t:edit("10.0.0.1:80", "10.0.0.2:80")
