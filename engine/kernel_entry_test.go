@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"errors"
-	"fmt"
 	"syscall"
 	"testing"
 
@@ -12,31 +10,9 @@ import (
 	"luavs/ipvs"
 )
 
-// silentKernel applies all changes, but reports them as unanswered once losesReplies is set.
-type silentKernel struct {
-	*ipvs.Memory
-	losesReplies bool
-	isUnreadable bool
-}
-
-func (k *silentKernel) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
-	if k.isUnreadable {
-		return nil, ipvs.ErrNoAnswer
-	}
-	return k.Memory.Table(keys...)
-}
-
-func (k *silentKernel) Apply(changes []ipvs.Change) []error {
-	errs := k.Memory.Apply(changes)
-	if !k.losesReplies {
-		return errs
-	}
-	return ipvs.ApplyEach(changes, func(c ipvs.Change) error { return fmt.Errorf("%v: %w", c, ipvs.ErrNoAnswer) })
-}
-
 // Drift means that another program has changed a service. If only the kernel's reply was lost, the change is our own.
 func TestAChangeWhoseReplyWasLostIsNotReportedAsDrift(t *testing.T) {
-	kernel := &silentKernel{Memory: ipvs.NewMemory()}
+	kernel := &faultyKernel{Memory: ipvs.NewMemory()}
 	recorder := &eventRecorder{kind: model.EventDrift, service: tabletest.VIP(1)}
 	config := farms(1)
 	config.Observer = recorder
@@ -45,7 +21,7 @@ func TestAChangeWhoseReplyWasLostIsNotReportedAsDrift(t *testing.T) {
 	l.activate(config)
 	l.runCycle()
 
-	kernel.losesReplies = true
+	kernel.faults.losesReplies = true
 	l.setWeight(l.services.declared[tabletest.VIP(1)], tabletest.RIP(1), 9, 0, anybody)
 	l.runCycle()
 	l.rereadKernel()
@@ -81,12 +57,11 @@ func TestAServerThatTheKernelMayHaveAddedIsNotDrainedUntilTheTableIsRead(t *test
 		model.MarkDrain:       {table: "1 wrr: 1=0 2=3", isDrained: false},
 	} {
 		t.Run(string(kind), func(t *testing.T) {
-			kernel := &silentKernel{Memory: ipvs.NewMemory()}
+			kernel := &faultyKernel{Memory: ipvs.NewMemory()}
 			l, s := startFarm(t, kernel)
 			l.mark(s, tabletest.RIP(1), model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator})
 			l.runCycle()
-			kernel.losesReplies = true
-			kernel.isUnreadable = true
+			kernel.faults = kernelFaults{losesReplies: true, isUnreadable: true}
 			l.resume(s, tabletest.RIP(1), nil, anybody)
 			l.runCycle()
 
@@ -96,8 +71,7 @@ func TestAServerThatTheKernelMayHaveAddedIsNotDrainedUntilTheTableIsRead(t *test
 			expectTable(t, kernel.Memory, "1 wrr: 1=1 2=3")
 			expectDrained(t, s, 1, false)
 
-			kernel.losesReplies = false
-			kernel.isUnreadable = false
+			kernel.faults = kernelFaults{}
 			l.rereadKernel()
 
 			expectTable(t, kernel.Memory, tt.table)
@@ -106,21 +80,17 @@ func TestAServerThatTheKernelMayHaveAddedIsNotDrainedUntilTheTableIsRead(t *test
 	}
 }
 
-// limitedKernel does not support server 2, which is an inconclusive error too.
-type limitedKernel struct{ *ipvs.Memory }
-
-func (k limitedKernel) Apply(changes []ipvs.Change) []error {
-	return ipvs.ApplyEach(changes, func(c ipvs.Change) error {
+// EOPNOTSUPP is an inconclusive error too, but it recurs at every attempt.
+func TestAServerThatIsNeverAcceptedDelaysNoDrain(t *testing.T) {
+	rejectServer2 := func(c ipvs.Change) error {
 		if c.Destination.Addr == tabletest.RIP(2) {
 			return syscall.EOPNOTSUPP
 		}
-		return errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
-	})
-}
-
-func TestAServerThatIsNeverAcceptedDelaysNoDrain(t *testing.T) {
+		return nil
+	}
 	for _, n := range []int{1, 2} {
-		l, s := startFarm(t, limitedKernel{ipvs.NewMemory()})
+		kernel := &faultyKernel{Memory: ipvs.NewMemory(), faults: kernelFaults{reject: rejectServer2}}
+		l, s := startFarm(t, kernel)
 		l.mark(s, tabletest.RIP(n), model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerOperator})
 
 		l.runCycle()

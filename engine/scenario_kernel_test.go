@@ -43,6 +43,9 @@ type faultyKernel struct {
 type kernelFaults struct {
 	isUnreadable bool
 
+	// losesReplies makes it apply changes, but report them as unanswered.
+	losesReplies bool
+
 	// reject returns the error for a change, or nil to accept it. The function may be nil.
 	reject func(ipvs.Change) error
 }
@@ -72,7 +75,11 @@ func (k *faultyKernel) applyUnlessRejected(c ipvs.Change) error {
 			return fmt.Errorf("%v: %w", c, err)
 		}
 	}
-	return k.applyOne(c)
+	err := k.applyOne(c)
+	if k.faults.losesReplies {
+		return fmt.Errorf("%v: %w", c, ipvs.ErrNoAnswer)
+	}
+	return err
 }
 
 // applyOne makes a change regardless of faults. The caller holds the lock.
