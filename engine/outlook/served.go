@@ -76,7 +76,15 @@ func failsHalfOfClients(s *status.ServiceStatus) bool {
 
 // weightsFavourFailed predicts from the scheduler and the weights whether failed servers get half of the new clients.
 func weightsFavourFailed(s *status.ServiceStatus, hasFailed map[string]bool) bool {
-	var healthy, failed int
+	failed, healthy := weightsOf(s, hasFailed)
+	if prefersHeaviest(s.Scheduler) {
+		return failed > healthy // Of equal servers, either may get all clients.
+	}
+	return failed >= healthy
+}
+
+// weightsOf returns the weights of the failed and of the other servers in rotation, as the scheduler sees them.
+func weightsOf(s *status.ServiceStatus, hasFailed map[string]bool) (failed, healthy int) {
 	for _, m := range s.Members {
 		if hasFailed[m.Addr] {
 			failed = addWeight(s.Scheduler, failed, m.Weight)
@@ -84,10 +92,7 @@ func weightsFavourFailed(s *status.ServiceStatus, hasFailed map[string]bool) boo
 			healthy = addWeight(s.Scheduler, healthy, m.Weight)
 		}
 	}
-	if prefersHeaviest(s.Scheduler) {
-		return failed > healthy // Of equal servers, either may get all clients.
-	}
-	return failed >= healthy
+	return failed, healthy
 }
 
 // serversThatFailClients returns the addresses of the failed servers in rotation. It leaves out those whose clients the
