@@ -96,6 +96,93 @@ var drillFaults = []drillEvent{
 		d.addRoute(farmHosts(wholeFarm), "blackhole 203.0.113.0/24")
 		d.onRepair(d.sendCrowd(bannedClients, ignoreVisit))
 	}},
+
+	// The following faults come from public reports.
+
+	// The router keeps an outdated hardware address for the VIP. Here it ignores announcements too.
+	// https://github.com/rcbops/chef-cookbooks/issues/659
+	{name: "router-arp-stale", happen: func(d *drill) {
+		d.ipOn("client", "neigh replace 10.0.0.1 lladdr 02:00:00:00:00:99 dev eth0 nud permanent")
+		d.onRepair(func() { d.ipOn("client", "neigh del 10.0.0.1 dev eth0") })
+	}},
+	// The directors reach everything but each other.
+	// https://github.com/acassen/keepalived/issues/1884
+	{name: "split-brain", needsPair: true, happen: func(d *drill) {
+		isolate := func(state string) {
+			for _, host := range d.directorHosts() {
+				d.ip("", "link set %s-front type bridge_slave isolated %s", host, state)
+				d.ip("", "link set %s-back type bridge_slave isolated %s", host, state)
+			}
+		}
+		isolate("on")
+		d.onRepair(func() { isolate("off") })
+	}},
+	// Another program flushes the IPVS table when it starts. The operator reloads.
+	// https://github.com/kubernetes/kubernetes/issues/55857
+	{name: "table-flushed", happen: func(d *drill) {
+		d.sh("ip netns exec %s ipvsadm -C", d.master())
+		d.onRepair(d.writePolicy)
+	}},
+	// The master reaches most servers only through the router, which suits checks but not direct routing.
+	// It breaks IPv4 NAT here too, since the router has the clients' addresses and will not forward their packets.
+	// https://phabricator.wikimedia.org/T286924
+	{name: "most-behind-router", happen: func(d *drill) {
+		d.setSysctl("client", "net.ipv4.ip_forward", "1")
+		master := []string{d.master()}
+		for _, server := range []string{"192.168.0.3", "192.168.0.4", "192.168.0.5", "192.168.0.6"} {
+			d.addRoute(master, server+" via 10.0.0.254")
+		}
+		d.onRepair(func() { d.setSysctl("client", "net.ipv4.ip_forward", "0") })
+	}},
+	// The servers reply through another gateway than the director. It is harmless under direct routing.
+	// https://github.com/acassen/keepalived/issues/2243
+	{name: "replies-bypass-director", happen: func(d *drill) {
+		d.addRoute(farmHosts(wholeFarm), "198.51.100.0/24 via 192.168.0.253")
+	}},
+	// Checks cannot connect, though the servers serve clients. The report names no cause; routes imitate a firewall.
+	// https://github.com/haproxy/haproxy/issues/363
+	{name: "checks-blocked", happen: func(d *drill) {
+		d.addRoute(farmHosts(wholeFarm), "blackhole 192.168.0.251")
+		d.addRoute(farmHosts(wholeFarm), "blackhole 192.168.0.252")
+	}},
+	// Discovery fails and yields no servers, though all are healthy.
+	// https://github.com/haproxy/haproxy/issues/345
+	{name: "list-empty", happen: func(d *drill) { d.list(nil) }},
+	// A network manager removes the master's own address.
+	// https://github.com/acassen/keepalived/issues/1465
+	{name: "own-address-lost", happen: func(d *drill) {
+		master := d.master()
+		address := map[string]string{"lb1": "10.0.0.2/24", "lb2": "10.0.0.3/24"}[master]
+		d.ipOn(master, "addr del "+address+" dev eth0")
+		d.onRepair(func() {
+			d.ipOn(master, "addr replace "+address+" dev eth0", "route replace default via 10.0.0.254 metric 100")
+		})
+	}},
+	// A snapshot cuts the master off for a moment, with its carrier up. It returns unaware that its peer announced the VIP.
+	// https://github.com/acassen/keepalived/issues/166
+	{name: "master-snapshot", needsPair: true, happen: func(d *drill) {
+		master := d.master()
+		d.ip("", "link set %[1]s-front nomaster\nlink set %[1]s-back nomaster", master)
+		d.elapse(6 * time.Second)
+		d.ip("", "link set %[1]s-front master front\nlink set %[1]s-back master back", master)
+		d.onRepair(func() {
+			d.ipOn("client", "neigh flush dev eth0")
+			for _, host := range farmHosts(wholeFarm) {
+				d.ipOn(host, "neigh flush dev eth1")
+			}
+		})
+	}},
+	// Only the standby's checks fail, which nobody notices until a planned switchover.
+	// https://github.com/acassen/keepalived/issues/101
+	{name: "failover-to-broken-standby", needsPair: true, happen: func(d *drill) {
+		master := d.master()
+		standby := map[string]string{"lb1": "lb2", "lb2": "lb1"}[master]
+		d.ip("", "link set %s-back nomaster", standby)
+		d.onRepair(func() { d.ip("", "link set %s-back master back", standby) })
+		d.elapse(20 * time.Second)
+		d.command(master, "yield", "pair")
+		d.onRepair(func() { d.command(master, "resume", "pair") })
+	}},
 }
 
 var drillMeanwhiles = []drillEvent{
