@@ -4,17 +4,21 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
 
-// stagesMakefile has a target whose output is that of go test with one failure among passing tests.
+// stagesMakefile has a target whose output is that of go test with one failure among passing tests, and one
+// that cannot run.
 const stagesMakefile = `
 first:
 	@echo PASS
 second:
 	@printf -- '--- FAIL: TestDrain (1.00s)\n    drain_test.go:1: refused\nFAIL\nPASS\nFAIL\texample/e2e\t2.0s\n'
 	@exit 1
+third:
+	@echo 'SKIP: there is no database'
 `
 
 // runStages runs one step of .ci/stages in a directory with stagesMakefile, and returns the output.
@@ -44,5 +48,17 @@ func TestStagesEndWithTheFailedTests(t *testing.T) {
 	const want = "second: --- FAIL: TestDrain (1.00s)\nsecond: FAIL\texample/e2e\t2.0s\n"
 	if !strings.HasSuffix(out, want) {
 		t.Errorf("got\n%s\nwant it to end with\n%s", out, want)
+	}
+}
+
+func TestAStageThatCannotRunSaysSkip(t *testing.T) {
+	out, err := runStages(t, "first third")
+	if err != nil {
+		t.Errorf("the stages failed: %v", err)
+	}
+	for _, want := range []string{`first: +passed in`, `third: +SKIP in`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("got\n%s\nwant a match for %s", out, want)
+		}
 	}
 }
