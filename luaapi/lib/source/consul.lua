@@ -298,6 +298,7 @@ local function watch(o, publish)
     if res.headers["x-consul-query-backend"] == "streaming" then res = query_within_limits(o, 0) end
     local count = publish_response(o, res, publish)
 
+    -- If Consul loses its data without a query failing, as it can behind a proxy, the next change may be a minute late.
     local interval = math.max(MIN_INTERVAL, count * INTERVAL_PER_INSTANCE)
     if new_index <= index then interval = math.max(interval, UNCHANGED_INTERVAL) end
     sleep(interval)
