@@ -9,11 +9,11 @@ import (
 )
 
 func TestThePageListsEveryVariable(t *testing.T) {
-	table := docs.Snippet(t, "reference/sysctls.md", "sysctls")
+	table := docs.Snippet(t, "reference/kernel-level.md", "sysctls")
 	for _, s := range sysctls {
 		row := fmt.Sprintf("| `%s` | %s | %s | %s |", s.Name, describeRange(s), s.Default, s.Needs)
 		if !strings.Contains(table, row) {
-			t.Errorf("docs/reference/sysctls.md has no row that begins with\n%s", row)
+			t.Errorf("docs/reference/kernel-level.md has no row that begins with\n%s", row)
 		}
 	}
 }

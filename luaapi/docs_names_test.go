@@ -39,7 +39,7 @@ func TestTheReferenceNamesEveryFieldAndMethod(t *testing.T) {
 	objects := luaapi.NewObjects()
 	membersByPage := map[string][]string{
 		"reference/events.md": classNames(objects.Events()),
-		"reference/objects.md": slices.Concat(
+		"reference/policy-functions.md": slices.Concat(
 			classNames(objects.Services()),
 			classNames(objects.Servers()),
 			viewNames(luaapi.CheckState{}),
