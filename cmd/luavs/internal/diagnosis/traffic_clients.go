@@ -14,8 +14,10 @@ const (
 	// severalClients is how many must fail for an outage. A single one may be banned, or have a fault of its own.
 	severalClients = 2
 
-	// manyClients is how many failures in a row show an outage, however many clients connected before them.
-	manyClients = 10
+	// manyClients is more than a few banned ones. So many failing clients are weighed only against those that have
+	// connected within successWindow, because the successes before an outage would delay its alert, or hide a short one.
+	manyClients   = 5
+	successWindow = 15 * time.Second
 
 	// waitingPerServed is by how much waiting clients must outnumber the others if those are still being served. A few
 	// banned clients beside a few served ones stay below it, and the public beside a served monitor does not.
@@ -98,6 +100,18 @@ func (c census) showsOutage() bool {
 func (c census) nearlyAllWait() bool {
 	waiting := c.atLeast(outcomeWaiting)
 	return waiting >= severalClients && waiting > waitingPerServed*c.connected()
+}
+
+// manyFail reports whether many clients fail, and outnumber those that are still being served.
+func (c census) manyFail(now time.Time) bool {
+	served := 0
+	for _, v := range c {
+		if v.outcome == outcomeConnected && now.Sub(v.at) <= successWindow {
+			served++
+		}
+	}
+	failing := c.atLeast(outcomeRetried)
+	return failing >= manyClients && failing > served
 }
 
 // lastFailure returns the last packet of the clients that have an outcome or a worse one.

@@ -68,7 +68,7 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) (isInDoubt boo
 	if g.clients.atLeast(outcomeRetried) == 0 {
 		return false
 	}
-	hasOutage := g.hasOutage(service)
+	hasOutage := g.hasOutage(service, sample.readAt)
 	mostRetry := g.clients.mostly(outcomeRetried) && service.mostly(outcomeRetried)
 	servesNobody := g.clients.atLeast(outcomeFailed) > 0
 	if !hasOutage && !mostRetry && !servesNobody {
@@ -88,9 +88,11 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) (isInDoubt boo
 }
 
 // hasOutage reports whether the group has a part in an outage of its virtual server, or has one of its own.
-func (g clientGroup) hasOutage(service serviceCensus) bool {
+func (g clientGroup) hasOutage(service serviceCensus, now time.Time) bool {
+	own := service.specificTo(g.clients)
+	manyFail := service.manyFail(now) || own.manyFail(now)
 	switch {
-	case g.clients.atLeast(outcomeFailed) >= manyClients:
+	case manyFail && g.clients.atLeast(outcomeFailed) >= severalClients:
 		return true
 	case g.clients.mostly(outcomeWaiting) && service.showsOutage():
 		return true
@@ -98,7 +100,7 @@ func (g clientGroup) hasOutage(service serviceCensus) bool {
 		// Neighbours fail on every server, and other clients prove nothing about their return path.
 		return g.clients.showsOutage()
 	}
-	return service.specificTo(g.clients).nearlyAllWait()
+	return own.nearlyAllWait()
 }
 
 func (g clientGroup) isAffectedBy(f *Fault) bool {

@@ -58,6 +58,8 @@ func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 		{"healthy", []crowd{public(served)}, quiet, quiet},
 		{"servers close with a reset", []crowd{public(servedToReset)}, quiet, quiet},
 		{"two banned", []crowd{public(served), strangers(2, ignored)}, quiet, quiet},
+		{"six banned", []crowd{public(served), strangers(6, ignored)}, quiet, quiet},
+		{"four banned on a quiet site", []crowd{{addresses: 9, every: 7, course: served}, strangers(4, ignored)}, quiet, quiet},
 		{"two banned on a quiet site", []crowd{rareClients, strangers(2, ignored)}, quiet, quiet},
 		{"which closes with a reset", []crowd{{addresses: 6, every: 13, course: servedToReset}, strangers(2, ignored)}, quiet, quiet},
 		{"two former clients banned", []crowd{rareClients, few(2, ignored)}, quiet, quiet},
@@ -93,6 +95,33 @@ func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 						t.Errorf("want %v, got %v, then %v, and after the repair %v", want, onset, lasting, after)
 					}
 				})
+			}
+		}
+	}
+}
+
+func TestEarlierSuccessesDoNotDelayAFinding(t *testing.T) {
+	visitors := func(every int, c course) crowd { return crowd{addresses: 250, every: every, course: c} }
+	for _, c := range []struct {
+		name   string
+		crowds []crowd
+		within time.Duration
+	}{
+		{"all servers fail", []crowd{visitors(2, ignored)}, 15 * time.Second},
+		{"they serve only a monitor", []crowd{visitors(3, ignored), {addresses: 1, every: 7, course: served}}, 30 * time.Second},
+		{"they serve only one network", []crowd{visitors(1, ignored), visitors(4, served)}, 30 * time.Second},
+		{"one server fails", []crowd{{addresses: 250, every: 2, course: ignored, onFirst: true}}, 35 * time.Second},
+	} {
+		for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
+			f := newFarm(newDirector(t, forward), 3, c.crowds...)
+			f.alarms(time.Minute, false)
+
+			onset := f.alarms(c.within, true)
+			f.alarms(time.Minute-c.within, true)
+			lasting := f.alarms(3*time.Minute, true)
+
+			if slices.Max(onset) != pages || slices.Min(lasting) != pages {
+				t.Errorf("%s, with %v: got %v, and after a minute %v", c.name, forward, onset, lasting)
 			}
 		}
 	}
