@@ -130,6 +130,14 @@ func (d *drill) master() string {
 	return "lb1"
 }
 
+// standby returns the other director of a pair.
+func (d *drill) standby() string {
+	if d.master() == "lb1" {
+		return "lb2"
+	}
+	return "lb1"
+}
+
 // command runs an operator's command. LuaVS may rightly refuse it during a fault, so the result is only noted.
 func (d *drill) command(host string, args ...string) {
 	output := d.daemons[host].output(args...)

@@ -97,7 +97,7 @@ var drillFaults = []drillEvent{
 		d.onRepair(d.sendCrowd(bannedClients, ignoreVisit))
 	}},
 
-	// The following faults come from public reports.
+	// The faults with a link come from public reports.
 
 	// The router keeps an outdated hardware address for the VIP. Here it ignores announcements too.
 	// https://github.com/rcbops/chef-cookbooks/issues/659
@@ -176,12 +176,20 @@ var drillFaults = []drillEvent{
 	// https://github.com/acassen/keepalived/issues/101
 	{name: "failover-to-broken-standby", needsPair: true, happen: func(d *drill) {
 		master := d.master()
-		standby := map[string]string{"lb1": "lb2", "lb2": "lb1"}[master]
+		standby := d.standby()
 		d.ip("", "link set %s-back nomaster", standby)
 		d.onRepair(func() { d.ip("", "link set %s-back master back", standby) })
 		d.elapse(20 * time.Second)
 		d.command(master, "yield", "pair")
 		d.onRepair(func() { d.command(master, "resume", "pair") })
+	}},
+
+	{name: "standby-starts-unplugged", needsPair: true, happen: func(d *drill) {
+		standby := d.standby()
+		d.daemons[standby].die(syscall.SIGTERM)
+		d.unplug("back", standby)
+		d.sh("ip netns exec %s ipvsadm -C", standby) // A reboot empties the table.
+		d.boot(standby)
 	}},
 }
 
