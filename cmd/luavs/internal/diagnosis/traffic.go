@@ -48,6 +48,8 @@ type Fault struct {
 	Finding Finding        `json:"finding"` // without its virtual server
 	At      time.Time      `json:"at"`      // when a client last failed
 	Clients status.Clients `json:"clients,omitzero"`
+
+	lackedReplies bool // at any time since it was raised
 }
 
 // Traffic finds the servers whose TCP clients cannot connect. It weighs the client addresses that fail against those that
@@ -86,6 +88,7 @@ type serverTraffic struct {
 	refuses      bool
 	lacksReplies bool
 
+	repeatedAt    time.Time // the last reading with retransmitted SYN-ACKs
 	acceptedAt    time.Time // the last reading with new connections that were not all refused
 	failures      streak
 	failedWithAll bool // the fault is part of an outage of all servers
@@ -145,6 +148,9 @@ func (s *serverTraffic) count(r Reading, d ipvs.DestinationEntry, now time.Time)
 	if !step.mayBeUnanswered(s.service.Family, d.Forward) {
 		s.unanswered = counters{}
 	}
+	if step.repeatReplies(s.service.Family) {
+		s.repeatedAt, s.lacksReplies = now, false
+	}
 	if step.connections > 0 {
 		s.countClients(step, now)
 	}
@@ -172,7 +178,9 @@ func (s *serverTraffic) forgetFailures(now time.Time) {
 
 func (s *serverTraffic) countClients(step counters, now time.Time) {
 	s.newClients, s.lastClientAt = true, now
-	s.lacksReplies = step.lackReplies()
+
+	// Amid half-open health checks, a single reading can miss the replies to forged SYNs.
+	s.lacksReplies = step.lackReplies() && now.Sub(s.repeatedAt) > suspicionLifetime
 
 	// The first reading has all traffic since the server was added. With many ports, most are closed on purpose.
 	if !s.countedAt.IsZero() && !s.hasManyPorts() {

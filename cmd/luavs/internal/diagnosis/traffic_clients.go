@@ -14,6 +14,9 @@ const (
 	// severalClients is how many must fail for an outage. A single one may be banned, or have a fault of its own.
 	severalClients = 2
 
+	// clientsOfOneServer is how many must fail on one server alone. Two banned clients may be sent to the same by chance.
+	clientsOfOneServer = 3
+
 	// manyClients is more than a few banned ones. So many failing clients are weighed only against those that have
 	// connected within successWindow, because the successes before an outage would delay its alert, or hide a short one.
 	manyClients   = 5
@@ -133,11 +136,13 @@ type serviceCensus struct {
 	census
 	failedServers map[netip.Addr]int // by client
 	isServed      map[netip.Addr]bool
+	lastServed    time.Time
 }
 
 func censusOfService(groups []clientGroup) serviceCensus {
-	all := serviceCensus{census{}, map[netip.Addr]int{}, map[netip.Addr]bool{}}
+	all := serviceCensus{census: census{}, failedServers: map[netip.Addr]int{}, isServed: map[netip.Addr]bool{}}
 	for _, g := range groups {
+		all.lastServed = later(all.lastServed, g.lastServed)
 		for client, v := range g.clients {
 			all.note(client, v)
 			if v.outcome == outcomeConnected {

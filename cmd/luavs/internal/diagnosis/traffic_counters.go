@@ -114,6 +114,11 @@ func (c counters) lackReplies() bool {
 	return mostlyRequests && c.out.packets < fewestReplies*c.connections
 }
 
+// repeatReplies reports whether the server retransmits its SYN-ACKs, as it does if they are lost or the SYNs are forged.
+func (c counters) repeatReplies(family ipvs.Family) bool {
+	return c.hasReplies(family) && c.out.packets > c.in.packets
+}
+
 // showRefusals reports whether the server has sent nothing but a reset for each SYN.
 func (c counters) showRefusals(family ipvs.Family) bool {
 	return c.out.meanSize(family) == refusalSize && c.out.packets <= maxRefusedSYNs*c.connections

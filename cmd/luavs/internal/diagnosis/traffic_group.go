@@ -134,15 +134,22 @@ func (g clientGroup) servesNobody(sample *Sample) bool {
 	if g.isUnanswered || s.refuses {
 		return true
 	}
+	if s.unanswered.hasReplies(s.service.Family) {
+		// The counters of one banned client must not vouch for the forged SYNs that the server is still answering.
+		coversMost := 2*s.unanswered.connections > uint64(len(g.stalled))
+		return coversMost && s.countersConfirm(g.handshakes, sample, false)
+	}
 	// Clients that are refused or give up early send one SYN, as a flood does.
 	areReal := slices.ContainsFunc(g.stalled, func(a attempt) bool { return s.isRealClient(a, sample) })
 	return s.countersConfirm(g.handshakes, sample, areReal)
 }
 
 // isRealClient reports whether a client has connected before, which a forged address cannot. The table forgets that
-// after two minutes, so an open finding stands in for it.
+// after two minutes, so an open finding stands in for it. That ends once a silent server responds again, or forged SYNs
+// would keep its finding open.
 func (s *serverTraffic) isRealClient(a attempt, sample *Sample) bool {
-	return sample.servedClients[a.client] || s.fault != nil
+	faultContinues := s.fault != nil && (s.lacksReplies || !s.fault.lackedReplies)
+	return sample.servedClients[a.client] || faultContinues
 }
 
 // hasRecovered reports whether clients connect again after a failure.

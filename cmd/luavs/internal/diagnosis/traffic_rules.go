@@ -79,20 +79,29 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) (isInDoubt boo
 	s.failures.extend(failedAt)
 	isDue := g.isUnanswered || s.failures.hasLasted() || s.fault != nil
 	if hasOutage && isDue {
-		s.fault = &Fault{
-			Service: s.service.String(), Server: s.server,
-			Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
-		}
+		g.raiseFault(failedAt, sample)
 	}
 	return mostRetry && s.fault == nil && s.failures.hasLasted()
+}
+
+// raiseFault gives the group's server a fault, or renews the one that it has.
+func (g clientGroup) raiseFault(failedAt time.Time, sample *Sample) {
+	s := g.server
+	lackedBefore := s.fault != nil && s.fault.lackedReplies
+	s.fault = &Fault{
+		Service: s.service.String(), Server: s.server,
+		Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
+		lackedReplies: lackedBefore || s.lacksReplies || g.isUnanswered,
+	}
 }
 
 // hasOutage reports whether the group has a part in an outage of its virtual server, or has one of its own.
 func (g clientGroup) hasOutage(service serviceCensus, now time.Time) bool {
 	own := service.specificTo(g.clients)
-	manyFail := service.manyFail(now) || own.manyFail(now)
+	servesNobody := g.clients.atLeast(outcomeFailed) >= severalClients
+	failsAlone := own.atLeast(outcomeWaiting) >= clientsOfOneServer && service.lastServed.After(g.lastServed)
 	switch {
-	case manyFail && g.clients.atLeast(outcomeFailed) >= severalClients:
+	case servesNobody && (failsAlone || service.manyFail(now)):
 		return true
 	case g.clients.mostly(outcomeWaiting) && service.showsOutage():
 		return true

@@ -50,6 +50,7 @@ func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 	// An alert needs some more seconds to reach a pager within a minute.
 	const deadline = 45 * time.Second
 	rareClients := crowd{addresses: 6, every: 13, course: served}
+	rareForgeries := crowd{addresses: 250, every: 4, course: forged, isNew: true}
 	for _, c := range []struct {
 		name    string
 		crowds  []crowd
@@ -67,6 +68,7 @@ func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 		{"a scan and two banned", []crowd{public(served), strangers(250, scanning), strangers(2, ignored)}, quiet, quiet},
 		{"half-open checks of idle proxies", []crowd{few(2, scanning)}, quiet, quiet},
 		{"forged SYNs on a quiet site", []crowd{rareClients, strangers(250, forged)}, warns, quiet},
+		{"and half-open checks", []crowd{{addresses: 1, every: 29, course: served}, strangers(2, scanning), rareForgeries}, warns, quiet},
 		{"no replies to one proxy", []crowd{few(1, ignored)}, warns, warns},
 
 		{"no replies", []crowd{public(ignored)}, pages, pages},
@@ -110,7 +112,7 @@ func TestEarlierSuccessesDoNotDelayAFinding(t *testing.T) {
 		{"all servers fail", []crowd{visitors(2, ignored)}, 15 * time.Second},
 		{"they serve only a monitor", []crowd{visitors(3, ignored), {addresses: 1, every: 7, course: served}}, 30 * time.Second},
 		{"they serve only one network", []crowd{visitors(1, ignored), visitors(4, served)}, 30 * time.Second},
-		{"one server fails", []crowd{{addresses: 250, every: 2, course: ignored, onFirst: true}}, 35 * time.Second},
+		{"one server fails", []crowd{{addresses: 250, every: 2, course: ignored, onFirst: true}}, 20 * time.Second},
 	} {
 		for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
 			f := newFarm(newDirector(t, forward), 3, c.crowds...)
@@ -153,6 +155,19 @@ func TestAnOutageOfAllServersEndsAlthoughSomeGetNoClients(t *testing.T) {
 	after := f.alarms(time.Minute, false)
 
 	if slices.Max(during) != pages || slices.Max(after) != quiet {
+		t.Errorf("got %v, and after the repair %v", during, after)
+	}
+}
+
+func TestForgedSYNsDoNotKeepARepairedOutageOpen(t *testing.T) {
+	f := newFarm(newDirector(t, ipvs.NAT), 1, few(9, ignored))
+	during := f.alarms(time.Minute, true)
+	f.crowds = []crowd{few(9, served), strangers(250, forged)}
+	f.alarms(2*time.Minute, true)
+
+	after := f.alarms(3*time.Minute, true)
+
+	if slices.Max(during) != pages || slices.Max(after) == pages {
 		t.Errorf("got %v, and after the repair %v", during, after)
 	}
 }
