@@ -179,7 +179,7 @@ func (s *serverTraffic) forgetFailures(now time.Time) {
 func (s *serverTraffic) countClients(step counters, now time.Time) {
 	s.newClients, s.lastClientAt = true, now
 
-	// Amid half-open health checks, a single reading can miss the replies to forged SYNs.
+	// Beside a banned client, a single reading can miss the replies to forged SYNs.
 	s.lacksReplies = step.lackReplies() && now.Sub(s.repeatedAt) > suspicionLifetime
 
 	// The first reading has all traffic since the server was added. With many ports, most are closed on purpose.

@@ -21,6 +21,9 @@ const maxRefusedSYNs = 5
 // fewestReplies is how many packets a server sends at least if it serves a connection, or keeps repeating its SYN-ACK.
 const fewestReplies = 3
 
+// halfOpenCheckPackets is what a half-open health check sends: a SYN, and a reset after the server's one reply.
+const halfOpenCheckPackets = 2
+
 // maxSYNs is how often a client sends the SYN of one connection at most.
 const maxSYNs = 12
 
@@ -110,6 +113,10 @@ func (c counters) hasReplies(family ipvs.Family) bool {
 
 // lackReplies reports whether the server has sent too little to account for retransmissions in most handshakes.
 func (c counters) lackReplies() bool {
+	mayBeChecks := c.out.packets >= c.connections && c.in.packets <= halfOpenCheckPackets*c.connections
+	if mayBeChecks {
+		return false
+	}
 	mostlyRequests := 2*c.in.packets >= 3*c.out.packets
 	return mostlyRequests && c.out.packets < fewestReplies*c.connections
 }

@@ -225,3 +225,21 @@ func TestHealthyTrafficIsSampledOnlyForNewClients(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichCountersLackReplies(t *testing.T) {
+	for name, c := range map[string]struct {
+		in, out uint64 // These are the packets of ten connections.
+		want    bool
+	}{
+		"single SYNs get no reply":      {10, 0, true},
+		"only a monitor is served":      {33, 4, true},
+		"half-open checks are answered": {20, 10, false},
+		"so are forged SYNs":            {10, 60, false},
+		"all are served":                {60, 40, false},
+	} {
+		step := counters{connections: 10, in: volume{packets: c.in}, out: volume{packets: c.out}}
+		if got := step.lackReplies(); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
