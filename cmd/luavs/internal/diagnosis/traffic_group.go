@@ -148,8 +148,14 @@ func (g clientGroup) servesNobody(sample *Sample) bool {
 // after two minutes, so an open finding stands in for it. That ends once a silent server responds again, or forged SYNs
 // would keep its finding open.
 func (s *serverTraffic) isRealClient(a attempt, sample *Sample) bool {
-	faultContinues := s.fault != nil && (s.lacksReplies || !s.fault.lackedReplies)
-	return sample.servedClients[a.client] || faultContinues
+	if sample.servedClients[a.client] {
+		return true
+	}
+	if s.fault == nil {
+		return false
+	}
+	respondsAgain := s.fault.lackedReplies && !s.lacksReplies
+	return !respondsAgain
 }
 
 // hasRecovered reports whether clients connect again after a failure.

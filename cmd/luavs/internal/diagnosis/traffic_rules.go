@@ -100,8 +100,9 @@ func (g clientGroup) hasOutage(service serviceCensus, now time.Time) bool {
 	own := service.specificTo(g.clients)
 	servesNobody := g.clients.atLeast(outcomeFailed) >= severalClients
 	failsAlone := own.atLeast(outcomeWaiting) >= clientsOfOneServer && service.lastServed.After(g.lastServed)
+	exceedsBans := failsAlone || service.manyFail(now)
 	switch {
-	case servesNobody && (failsAlone || service.manyFail(now)):
+	case servesNobody && exceedsBans:
 		return true
 	case g.clients.mostly(outcomeWaiting) && service.showsOutage():
 		return true
