@@ -10,19 +10,6 @@ import (
 	"luavs/docs"
 )
 
-// expectWarning checks that the problems of the policy's code contain a text, or that there are none if it is empty.
-func (p *editedPolicy) expectWarning(want string) {
-	p.t.Helper()
-	got := ""
-	for _, problem := range p.status().Reported {
-		got += string(problem.Name) + ": " + problem.Evidence + "\n"
-	}
-	isUnexpected := want == "" && got != ""
-	if isUnexpected || !strings.Contains(got, want) {
-		p.t.Errorf("got the problems %q, want %q", got, want)
-	}
-}
-
 func TestWhichInterruptionsAreWarnings(t *testing.T) {
 	tests := []struct{ name, code, want string }{
 		{"a nightly job", `nightly(slow)`, "job-failed: job nightly was interrupted"},

@@ -4,33 +4,11 @@ package reload
 
 import (
 	"os"
-	"strings"
 	"testing"
 	"time"
-
-	"luavs/engine/model"
 )
 
 const drainsB = `local function out() web:find("b"):drain "work" end local function back() web:find("b"):resume() end `
-
-// expectLeftOut checks whether the server b is drained, and that its warning contains a text or does not exist.
-func (p *editedPolicy) expectLeftOut(wantDrained bool, want string) {
-	p.t.Helper()
-	got, isDrained := "", false
-	for _, policy := range p.status().Policies {
-		for _, s := range policy.Services {
-			for _, srv := range s.Servers {
-				isDrained = isDrained || srv.Name == "b" && srv.Mark != nil
-			}
-			got += strings.Join(model.EvidenceOf(s.Open, model.ProblemServerLeftOut), "\n")
-		}
-	}
-	expect(p.t, "b is drained", isDrained, wantDrained)
-	isUnexpected := want == "" && got != ""
-	if isUnexpected || !strings.Contains(got, want) {
-		p.t.Errorf("got the warning %q, want %q", got, want)
-	}
-}
 
 func (p *editedPolicy) renameFile() {
 	must(p.t, os.Rename(p.path("web.lua"), p.path("shop.lua")))
