@@ -48,12 +48,7 @@ func (s *script) command(stmt *syntax.Stmt, call *syntax.CallExpr) outcome {
 		}
 		return undecided
 	}
-	// An unknown word before the program is taken for $SUDO.
-	hasSudo := words[0] == "sudo" || words[0] == unknown
-	if hasSudo && len(words) > 1 && strings.HasPrefix(path.Base(words[1]), program) {
-		words = words[1:]
-	}
-
+	words = withoutSudo(words)
 	name, args := words[0], words[1:]
 	switch {
 	case s.functions[compared(name)] != nil:
@@ -71,12 +66,23 @@ func (s *script) command(stmt *syntax.Stmt, call *syntax.CallExpr) outcome {
 	return undecided
 }
 
+// withoutSudo removes sudo before ipvsadm. An unknown word in that place is taken for $SUDO.
+func withoutSudo(words []string) []string {
+	if len(words) <= 1 || !strings.HasPrefix(path.Base(words[1]), program) {
+		return words
+	}
+	if words[0] == "sudo" || words[0] == unknown {
+		return words[1:]
+	}
+	return words
+}
+
 // rule applies the arguments of ipvsadm to the table, or notes why it cannot.
 func (s *script) rule(at draft.Position, code string, args []string) outcome {
-	words := separate(strings.Fields(strings.Join(args, " ")))
+	words := separate(args)
 	isIgnored := s.table.ignore(at, code, words)
 	if isIgnored {
-		return undecided
+		return s.table.lookUp(words)
 	}
 	isFirst := s.table.isUntouched()
 	if isFirst {

@@ -12,7 +12,7 @@ import (
 // separate returns arguments with each option and each value as a word of its own: "-At", "-w3" and
 // "--weight=3" are two each.
 func separate(arguments []string) (words []string) {
-	for _, word := range arguments {
+	for _, word := range strings.Fields(strings.Join(arguments, " ")) {
 		switch {
 		case strings.HasPrefix(word, "--"):
 			words = append(words, strings.SplitN(word, "=", 2)...)

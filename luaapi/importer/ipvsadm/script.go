@@ -196,7 +196,7 @@ func (s *script) binary(cmd *syntax.BinaryCmd) outcome {
 	if isPipe {
 		s.subshell(cmd.X)
 		s.subshell(cmd.Y)
-		return undecided
+		return s.table.search(s.variables.fields(arguments(cmd.X)), s.variables.fields(arguments(cmd.Y)))
 	}
 	first := s.follow(cmd.X)
 	switch first {

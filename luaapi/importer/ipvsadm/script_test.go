@@ -34,7 +34,15 @@ func importScript(t *testing.T, script string) (code string, isComplete bool) {
 // expectAsInShell compares the policy of a script with that of the rules which a real shell runs.
 func expectAsInShell(t *testing.T, script string) {
 	t.Helper()
-	const recorder = `exec 3>&1 >/dev/null; ipvsadm() { if [ "$1" = -R ]; then cat; else printf '%s\n' "$*"; fi >&3; }` + "\n"
+	const recorder = `exec 3>&1 >/dev/null
+		ipvsadm() {
+			case $1 in
+			-R) cat >&3 ;;
+			-L*) echo "$table" | grep -F "$3" ;;
+			*) table=$(printf '%s\n' "$table" "$*"); printf '%s\n' "$*" >&3 ;;
+			esac
+		}
+	`
 	rules, err := exec.Command("sh", "-c", recorder+script+"\n:", "script", "start").Output()
 	if err != nil {
 		t.Fatalf("%s\n%v", script, err)
@@ -68,6 +76,10 @@ func TestScriptsMakeTheSameTableAsInTheShell(t *testing.T) {
 		"N=1~WEB~N=2 ADD $N",
 		"start() { WEB; R=$?; [ $R -ne 0 ] && return $R; ADD 1; }~\"$@\"",
 		"trap 'ipvsadm -C' TERM~WEB",
+		"V=10.0.0.1~if ! ipvsadm -Ln | grep -q \"$V:80\"; then~WEB~fi~ADD 1",
+		"if ! ipvsadm -L -t 10.0.0.1:80 2>/dev/null; then~WEB~fi~ADD 1",
+		"WEB~ADD 1~ipvsadm -L -n | grep 192.168.0.2 >/dev/null || ADD 2",
+		"WEB~ipvsadm -A -f 1~ipvsadm -a -f 1 -r 192.168.0.1~ipvsadm -Ln -t 10.0.0.1:80 | grep -q 192.168.0.1 || ADD 1",
 		"WEB~echo 'to undo: ipvsadm -C'",
 	} {
 		expectAsInShell(t, shorthand.Replace(script))
@@ -111,6 +123,12 @@ func TestWhatOnlyAShellCanTellIsNamed(t *testing.T) {
 		"N=1~. ./lvs.conf~ADD $N":                     3,
 		"N=1~IFS=1~ADD $N":                            3,
 		"case $1 in~spare) ADD 9;;~esac":              2,
+		"ipvsadm -Ln | grep 10.0.0.1:8 || ADD 1":      1,
+		"ipvsadm -Ln | grep -v 10.0.0.2 || ADD 1":     1,
+		"ipvsadm -Lnc | grep 10.0.0.2 || ADD 1":       1,
+		"ip addr | grep 10.0.0.2 || ADD 1":            1,
+		"ipvsadm -L -t 10.0.0.1:80 || ADD 1":          1,
+		"ipvsadm -L -t $VIP || ADD 1":                 1,
 		"sort rules | ipvsadm -R":                     1,
 		"trap 'ipvsadm -C' EXIT":                      1,
 		"ADD $1":                                      1,
