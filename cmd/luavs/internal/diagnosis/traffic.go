@@ -49,7 +49,8 @@ type Fault struct {
 	At      time.Time      `json:"at"`      // when a client last failed
 	Clients status.Clients `json:"clients,omitzero"`
 
-	lackedReplies bool // at any time since it was raised
+	// LackedReplies is true if the server has been silent at any time since the fault was raised.
+	LackedReplies bool `json:"lacked_replies,omitzero"`
 }
 
 // Traffic finds the servers whose TCP clients cannot connect. It weighs the client addresses that fail against those that
@@ -237,7 +238,7 @@ func (t *Traffic) Judge(sample *Sample) {
 func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample *Sample) {
 	// A fixed order keeps the example in a warning from changing without a reason.
 	slices.SortStableFunc(groups, func(a, b clientGroup) int { return a.server.server.Compare(b.server.server) })
-	service := censusOfService(groups)
+	service := censusOfService(groups, sample.readAt)
 	t.clients[key.String()] = service.figure()
 
 	groups = followCommonOutage(groups, service, sample.readAt)

@@ -137,9 +137,12 @@ type serviceCensus struct {
 	failedServers map[netip.Addr]int // by client
 	isServed      map[netip.Addr]bool
 	lastServed    time.Time
+
+	// hasManyFailures is the result of manyFail, which is too costly to repeat for each server.
+	hasManyFailures bool
 }
 
-func censusOfService(groups []clientGroup) serviceCensus {
+func censusOfService(groups []clientGroup, now time.Time) serviceCensus {
 	all := serviceCensus{census: census{}, failedServers: map[netip.Addr]int{}, isServed: map[netip.Addr]bool{}}
 	for _, g := range groups {
 		all.lastServed = later(all.lastServed, g.lastServed)
@@ -152,6 +155,7 @@ func censusOfService(groups []clientGroup) serviceCensus {
 			}
 		}
 	}
+	all.hasManyFailures = all.manyFail(now)
 	return all
 }
 

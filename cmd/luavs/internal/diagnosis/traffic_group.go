@@ -154,7 +154,7 @@ func (s *serverTraffic) isRealClient(a attempt, sample *Sample) bool {
 	if s.fault == nil {
 		return false
 	}
-	respondsAgain := s.fault.lackedReplies && !s.lacksReplies
+	respondsAgain := s.fault.LackedReplies && !s.lacksReplies
 	return !respondsAgain
 }
 

@@ -68,10 +68,10 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) (isInDoubt boo
 	if g.clients.atLeast(outcomeRetried) == 0 {
 		return false
 	}
-	hasOutage := g.hasOutage(service, sample.readAt)
+	hasOutage := g.hasOutage(service)
 	mostRetry := g.clients.mostly(outcomeRetried) && service.mostly(outcomeRetried)
-	servesNobody := g.clients.atLeast(outcomeFailed) > 0
-	if !hasOutage && !mostRetry && !servesNobody {
+	anyFails := g.clients.atLeast(outcomeFailed) > 0
+	if !hasOutage && !mostRetry && !anyFails {
 		return false
 	}
 
@@ -87,22 +87,22 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) (isInDoubt boo
 // raiseFault gives the group's server a fault, or renews the one that it has.
 func (g clientGroup) raiseFault(failedAt time.Time, sample *Sample) {
 	s := g.server
-	lackedBefore := s.fault != nil && s.fault.lackedReplies
+	lackedBefore := s.fault != nil && s.fault.LackedReplies
 	s.fault = &Fault{
 		Service: s.service.String(), Server: s.server,
 		Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
-		lackedReplies: lackedBefore || s.lacksReplies || g.isUnanswered,
+		LackedReplies: lackedBefore || s.lacksReplies || g.isUnanswered,
 	}
 }
 
 // hasOutage reports whether the group has a part in an outage of its virtual server, or has one of its own.
-func (g clientGroup) hasOutage(service serviceCensus, now time.Time) bool {
+func (g clientGroup) hasOutage(service serviceCensus) bool {
 	own := service.specificTo(g.clients)
-	servesNobody := g.clients.atLeast(outcomeFailed) >= severalClients
+	severalFail := g.clients.atLeast(outcomeFailed) >= severalClients
 	failsAlone := own.atLeast(outcomeWaiting) >= clientsOfOneServer && service.lastServed.After(g.lastServed)
-	exceedsBans := failsAlone || service.manyFail(now)
+	exceedsBans := failsAlone || service.hasManyFailures
 	switch {
-	case servesNobody && exceedsBans:
+	case severalFail && exceedsBans:
 		return true
 	case g.clients.mostly(outcomeWaiting) && service.showsOutage():
 		return true

@@ -146,6 +146,23 @@ func TestAnOutageHasItsCauseAndItsFigureAcrossARestart(t *testing.T) {
 	}
 }
 
+func TestARestartDoesNotEndAnOutageThatSparesAMonitor(t *testing.T) {
+	for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
+		for name, c := range map[string]course{"no replies": ignored, "lost replies": repliesLost} {
+			f := newFarm(newDirector(t, forward), 3, regulars(c), monitor)
+			f.alarms(time.Minute, false)
+			f.alarms(3*time.Minute, true)
+			f.start()
+
+			got := f.alarms(2*diagnosis.FaultLifetime, true)
+
+			if slices.Min(got) != pages {
+				t.Errorf("%s, with %v: got %v", name, forward, got)
+			}
+		}
+	}
+}
+
 func TestAnOutageOfAllServersEndsAlthoughSomeGetNoClients(t *testing.T) {
 	f := newFarm(newDirector(t, ipvs.NAT), 5, regulars(repliesLost))
 	during := f.alarms(time.Minute, true)
@@ -160,15 +177,21 @@ func TestAnOutageOfAllServersEndsAlthoughSomeGetNoClients(t *testing.T) {
 }
 
 func TestForgedSYNsDoNotKeepARepairedOutageOpen(t *testing.T) {
-	f := newFarm(newDirector(t, ipvs.NAT), 1, few(9, ignored))
-	during := f.alarms(time.Minute, true)
-	f.crowds = []crowd{few(9, served), strangers(250, forged)}
-	f.alarms(2*time.Minute, true)
+	for _, restarts := range []bool{false, true} {
+		f := newFarm(newDirector(t, ipvs.NAT), 1, few(9, ignored))
+		during := f.alarms(time.Minute, true)
+		f.crowds = []crowd{few(9, served), strangers(250, forged)}
+		f.alarms(30*time.Second, true)
+		if restarts {
+			f.start()
+		}
+		f.alarms(90*time.Second, true)
 
-	after := f.alarms(3*time.Minute, true)
+		after := f.alarms(3*time.Minute, true)
 
-	if slices.Max(during) != pages || slices.Max(after) == pages {
-		t.Errorf("got %v, and after the repair %v", during, after)
+		if slices.Max(during) != pages || slices.Max(after) == pages {
+			t.Errorf("restart %v: got %v, and after the repair %v", restarts, during, after)
+		}
 	}
 }
 
