@@ -6,14 +6,19 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"mvdan.cc/sh/v3/syntax"
 )
 
 // A script that may run twice looks an entry up before it adds it. The import begins with an empty table, so a lookup
 // certainly fails if no rule has added that address. Any other lookup stays undecided.
 
+// blanks matches white space as a pattern of grep writes it. A backslash in double quotes has become unknown.
+const blanks = `(( |[\\\x00]s)[+*]?)*`
+
 var (
 	listsTable      = regexp.MustCompile(`^(-n )?(-[LlS]|--list|--save)( -n| --numeric)?( -[tu] (?P<service>\S+))?( -n)?$`)
-	grepsForAddress = regexp.MustCompile(`^grep( -[qswFE]+)* ((TCP|UDP) +)?(?P<address>(\d+\.){3}\d+(:\d+)?) ?$`)
+	grepsForAddress = regexp.MustCompile(`^grep(?P<options>( -[cqswFE]+)*) (\^?(TCP|UDP)` + blanks + `)?(?P<address>(\d+\.){3}\d+(:\d+)?)` + blanks + `$`)
 )
 
 // listedBy returns the addresses that a command may print, if it lists the table or one service.
@@ -45,18 +50,38 @@ func (c *converter) lookUp(words []string) outcome {
 	return undecided
 }
 
-// search returns the outcome of a pipe between two commands, such as ipvsadm -Ln | grep -q 10.0.0.1:80.
-func (c *converter) search(first, second []string) outcome {
-	first = withoutSudo(first)
-	match := grepsForAddress.FindStringSubmatch(strings.Join(second, " "))
-	if match == nil || len(first) == 0 || path.Base(first[0]) != program {
-		return undecided
+// search returns the outcome of a pipe such as ipvsadm -Ln | grep -q 10.0.0.1:80, and what it prints.
+func (s *script) search(pipe *syntax.BinaryCmd) (result outcome, printed string) {
+	list := withoutSudo(s.variables.fields(arguments(pipe.X)))
+	filter := strings.Join(s.variables.fields(arguments(pipe.Y)), " ")
+	match := grepsForAddress.FindStringSubmatch(filter)
+	if match == nil || len(list) == 0 || path.Base(list[0]) != program {
+		return undecided, unknown
 	}
-	addresses, isListing := c.listedBy(first[1:])
+	addresses, isListing := s.table.listedBy(list[1:])
+	options := match[grepsForAddress.SubexpIndex("options")]
 	// The address has only digits, dots and a colon. A dot matches any character, as it does for grep.
 	pattern := regexp.MustCompile(match[grepsForAddress.SubexpIndex("address")])
-	if isListing && !slices.ContainsFunc(addresses, pattern.MatchString) {
-		return fails
+	switch {
+	case !isListing, slices.ContainsFunc(addresses, pattern.MatchString):
+		return undecided, unknown
+	case strings.Contains(options, "q"), len(pipe.Y.Redirs) > 0:
+		return fails, unknown
+	case strings.Contains(options, "c"):
+		return fails, "0"
 	}
-	return undecided
+	return fails, ""
+}
+
+// substitute returns the value of $(COMMAND), which is known only for a lookup that fails.
+func (s *script) substitute(command *syntax.CmdSubst) string {
+	if len(command.Stmts) != 1 {
+		return unknown
+	}
+	pipe, isBinary := command.Stmts[0].Cmd.(*syntax.BinaryCmd)
+	if !isBinary || pipe.Op != syntax.Pipe {
+		return unknown
+	}
+	_, printed := s.search(pipe)
+	return printed
 }

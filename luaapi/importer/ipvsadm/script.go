@@ -71,11 +71,9 @@ func outcomeOf(isSuccess bool) outcome {
 }
 
 func newScript(table *converter) *script {
-	return &script{
-		table:     table,
-		parser:    syntax.NewParser(syntax.KeepComments(true)),
-		variables: variables{values: map[string]string{"1": action}},
-	}
+	s := &script{table: table, parser: syntax.NewParser(syntax.KeepComments(true))}
+	s.variables = variables{values: map[string]string{"1": action}, substitute: s.substitute}
+	return s
 }
 
 // follow follows statements, and returns the outcome of the last.
@@ -196,7 +194,8 @@ func (s *script) binary(cmd *syntax.BinaryCmd) outcome {
 	if isPipe {
 		s.subshell(cmd.X)
 		s.subshell(cmd.Y)
-		return s.table.search(s.variables.fields(arguments(cmd.X)), s.variables.fields(arguments(cmd.Y)))
+		result, _ := s.search(cmd)
+		return result
 	}
 	first := s.follow(cmd.X)
 	switch first {
@@ -286,8 +285,14 @@ func (s *script) bashTest(clause *syntax.TestClause) outcome {
 	return compare(s.variables.expand(a.Parts), test.Op.String(), s.variables.expand(b.Parts))
 }
 
-// compare returns the outcome of a test, if that compares two known strings.
+// compare returns the outcome of a test, if that compares two known strings or examines an empty one.
 func compare(words ...string) outcome {
+	switch {
+	case slices.Equal(words, []string{"-z", ""}):
+		return succeeds
+	case slices.Equal(words, []string{"-n", ""}):
+		return fails
+	}
 	const operandsAndOperator = 3
 	if len(words) != operandsAndOperator {
 		return undecided

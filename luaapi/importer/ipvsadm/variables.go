@@ -31,6 +31,9 @@ type variables struct {
 
 	// assigned has the name of each assignment in order, so that those of a branch can be forgotten after it.
 	assigned []string
+
+	// substitute returns the output of a command.
+	substitute func(*syntax.CmdSubst) string
 }
 
 func (v *variables) set(name, value string) {
@@ -96,6 +99,8 @@ func (v *variables) expand(parts []syntax.WordPart) string {
 			value.WriteString(v.expand(part.Parts))
 		case *syntax.ParamExp:
 			value.WriteString(v.parameter(part))
+		case *syntax.CmdSubst:
+			value.WriteString(v.substitute(part))
 		default:
 			value.WriteString(unknown)
 		}
@@ -133,7 +138,7 @@ func (v *variables) fields(words []*syntax.Word) (all []string) {
 	for _, word := range words {
 		value := v.expand(word.Parts)
 		switch {
-		case !slices.ContainsFunc(word.Parts, isParameter):
+		case !slices.ContainsFunc(word.Parts, isSplit):
 			all = append(all, value)
 		case hasOwnSeparators:
 			all = append(all, unknown)
@@ -144,7 +149,11 @@ func (v *variables) fields(words []*syntax.Word) (all []string) {
 	return all
 }
 
-func isParameter(part syntax.WordPart) bool {
-	_, ok := part.(*syntax.ParamExp)
-	return ok
+// isSplit reports whether the shell splits the value of an unquoted part into words.
+func isSplit(part syntax.WordPart) bool {
+	switch part.(type) {
+	case *syntax.ParamExp, *syntax.CmdSubst:
+		return true
+	}
+	return false
 }
