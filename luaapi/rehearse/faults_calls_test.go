@@ -5,6 +5,8 @@ package rehearse
 import (
 	"strings"
 	"testing"
+
+	"luavs/checks/servertest"
 )
 
 // Each policy has a line with a bug, and its fix in the comment below it.
@@ -55,7 +57,8 @@ func TestFaultSearchAcceptsAQuestionAfterALostReply(t *testing.T) {
 	end)`, ""))
 }
 
-func TestFaultSearchAcceptsOtherWaysToMakeUpForALostReply(t *testing.T) {
+func TestExtendedFaultSearchAcceptsOtherWaysToMakeUpForALostReply(t *testing.T) {
+	servertest.Extended(t)
 	const switches = `
 		local function wanted() return web.servers[1].failed and "on" or "off" end
 		local function is_due() return store.get("power", "off") ~= wanted() end

@@ -17,7 +17,7 @@ func TestOldVersionsAreLimitedAndFreed(t *testing.T) {
 	servertest.Slow(t)
 	// Each version starts a task that outlasts its grace, besides work that ends by itself.
 	const code = `every("1s", function() spawn(sleep, "1h") end) every("2s", function() after("3s", function() end) end)`
-	const reloads = 1000
+	const reloads = 10 * work.MaxOldVersions
 	withEditedPolicy(t, withGrace, code, func(p *editedPolicy) {
 		var versions []weak.Pointer[work.Registry]
 		inMemory := func() int {

@@ -18,7 +18,7 @@ func (d *director) alertsOf(name string) (all []string) {
 	return all
 }
 
-func TestKernelOneOutageAcrossAFailoverIsOneIncident(t *testing.T) {
+func TestExtendedKernelOneOutageAcrossAFailoverIsOneIncident(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
 	p.policy("web.lua", vrrpPolicy("")+`

@@ -123,24 +123,28 @@ func TestExtendedKernelVRRPFollowsItsInterfaces(t *testing.T) {
 }
 
 func TestKernelVRRPWithAVirtualMAC(t *testing.T) {
-	for vip, mac := range map[string]string{"10.0.0.1": "00:00:5e:00:01:33", "fd00::1": "00:00:5e:00:02:33"} {
-		t.Run(vip, func(t *testing.T) {
-			p := newPair(t, vip)
-			p.sh("for d in lb1 lb2; do ip netns exec $d sysctl -qw net.ipv4.conf.all.rp_filter=1; done")
-			p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, virtual_mac = true, addresses = "`+vip+`", every = `+advertInterval()+` }`)
-			master, backup := p.bootInTurn()
-			p.roles()
-			if got := p.sh("ip -n client neigh show %s", vip); !strings.Contains(got, mac) {
-				t.Errorf("the client has learnt %s", got)
-			}
-			p.ip("-n client", "neigh replace %s lladdr %s dev eth0 nud permanent", vip, mac) // as a router that ignores gratuitous ARP
-			p.expect("killed, back at once", p.observe(takeOverAdverts, func() { master.signal(syscall.SIGKILL); master.boot() }), outcome{})
-			p.stopMaster()
-			master.shows(false, "link", mac)
-			p.cutMaster()
-			for _, d := range []*director{master, backup} {
-				d.says("All is well", "status")
-			}
-		})
+	failOverWithVirtualMAC(t, "10.0.0.1", "00:00:5e:00:01:33")
+}
+
+func TestExtendedKernelVRRPWithAVirtualMACForIPv6(t *testing.T) {
+	failOverWithVirtualMAC(t, "fd00::1", "00:00:5e:00:02:33")
+}
+
+func failOverWithVirtualMAC(t *testing.T, vip, mac string) {
+	p := newPair(t, vip)
+	p.sh("for d in lb1 lb2; do ip netns exec $d sysctl -qw net.ipv4.conf.all.rp_filter=1; done")
+	p.policy("web.lua", `vrrp "web" { interface = "eth0", id = 51, virtual_mac = true, addresses = "`+vip+`", every = `+advertInterval()+` }`)
+	master, backup := p.bootInTurn()
+	p.roles()
+	if got := p.sh("ip -n client neigh show %s", vip); !strings.Contains(got, mac) {
+		t.Errorf("the client has learnt %s", got)
+	}
+	p.ip("-n client", "neigh replace %s lladdr %s dev eth0 nud permanent", vip, mac) // as a router that ignores gratuitous ARP
+	p.expect("killed, back at once", p.observe(takeOverAdverts, func() { master.signal(syscall.SIGKILL); master.boot() }), outcome{})
+	p.stopMaster()
+	master.shows(false, "link", mac)
+	p.cutMaster()
+	for _, d := range []*director{master, backup} {
+		d.says("All is well", "status")
 	}
 }
