@@ -2,24 +2,47 @@ package e2e
 
 import (
 	"io"
+	"log"
 	"os"
+	"path/filepath"
 	"testing"
-
-	"github.com/rogpeppe/go-internal/testscript"
 
 	"luavs/cmd/luavs/internal/cli"
 )
 
-// TestMain runs luavs instead of the tests if the environment says so. Tests use that to start the real
-// program.
+const programName = "luavs"
+
+// TestMain runs luavs instead of the tests if the binary has that name, or if the environment says so. Tests use that
+// to start the real program.
 func TestMain(m *testing.M) {
-	if os.Getenv("LUAVS_TEST_MAIN") != "" {
-		luavsMain()
+	if filepath.Base(os.Args[0]) == programName || os.Getenv("LUAVS_TEST_MAIN") != "" {
+		os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 	}
-	testscript.Main(m, map[string]func(){"luavs": luavsMain})
+	dir, err := os.MkdirTemp("", "luavs-e2e")
+	if err != nil {
+		log.Fatalf("create a directory for PATH: %v", err)
+	}
+	defer os.RemoveAll(dir)
+	err = linkIntoPath(dir)
+	if err != nil {
+		log.Fatalf("put luavs into PATH: %v", err)
+	}
+	m.Run()
 }
 
-func luavsMain() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+// linkIntoPath lets scripts find this binary as luavs. It makes no copy, because each kernel test has a process of its
+// own, and copying is slow in User Mode Linux.
+func linkIntoPath(dir string) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	err = os.Symlink(self, filepath.Join(dir, programName))
+	if err != nil {
+		return err
+	}
+	return os.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+}
 
 // run runs a command of luavs in this process, and returns its exit code.
 func run(args []string, stdout, stderr io.Writer) int {
