@@ -13,6 +13,7 @@ import (
 // states the same defaults.
 func TestFlags(t *testing.T) {
 	used := usedInScripts(t)
+	helps := map[string]map[string]string{} // by command and flag
 	eachRelease(t, "flags.txt", func(t *testing.T, dir string) {
 		path := filepath.Join(dir, "flags.txt")
 		if *recording != "" {
@@ -25,7 +26,13 @@ func TestFlags(t *testing.T) {
 			if !used[usage] {
 				t.Errorf("no script runs luavs %s; add it to %s", usage, filepath.Join(dir, scriptFiles))
 			}
-			if hasDefault && !strings.Contains(flagHelp(run(t, command, "-h"))[flag], strings.Trim(value, `"`)) {
+			if !hasDefault {
+				continue
+			}
+			if helps[command] == nil {
+				helps[command] = flagHelp(run(t, command, "-h"))
+			}
+			if !strings.Contains(helps[command][flag], strings.Trim(value, `"`)) {
 				t.Errorf("the help of luavs %s no longer has the default %s", usage, value)
 			}
 		}
