@@ -215,9 +215,10 @@ UNRACED_TESTS = $(shell grep -hoP '^func \KTest\w+' $(UNRACED_FILES) | paste -sd
 race: ## the tests of the packages with goroutines, under the race detector (ALL=1: of all packages)
 	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GO_TEST) -race $(if $(ALL),-tags extended) $(RACED)
 
+# The simulations go first. They use one CPU for minutes, and would otherwise leave the others idle at the end.
 unit: ## the tests that make race leaves out
-	@$(if $(PLAIN),$(GO_TEST) $(PLAIN))
 	@$(GO_TEST) -run '^($(UNRACED_TESTS))$$' $(call packages,$(UNRACED_FILES))
+	@$(if $(PLAIN),$(GO_TEST) $(PLAIN))
 
 # The limit is by the clock of a guest, which skips idle time. By that clock, all tests together take over an hour.
 KERNEL_TEST = LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -tags kernel -exec '"$(KERNELEXEC)"'
