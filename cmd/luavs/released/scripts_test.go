@@ -29,18 +29,25 @@ const scriptFiles = "scripts/*.txtar"
 
 var commandLine = regexp.MustCompile(`(?m)^(exec|exits \d+) luavs .*`)
 
-// Command lines and HTTP requests have the same effects, exit codes and statuses. Scripts write each flag with two
-// dashes, and run once more with one.
+// Command lines and HTTP requests have the same effects, exit codes and statuses.
 func TestScripts(t *testing.T) {
+	runScripts(t, "--")
+}
+
+func TestExtendedScriptsWithOneDash(t *testing.T) {
+	servertest.Extended(t)
+	runScripts(t, "-")
+}
+
+// runScripts runs the scripts of all releases, with a prefix in place of the two dashes of each flag.
+func runScripts(t *testing.T, flagPrefix string) {
+	dashes := strings.NewReplacer(" -- ", " -- ", " --", " "+flagPrefix)
 	dir := t.TempDir()
 	for _, path := range recordedFiles(t, scriptFiles) {
 		release := filepath.Base(filepath.Dir(filepath.Dir(path)))
 		name := release + "-" + filepath.Base(path)
-		script := read(t, path)
+		script := commandLine.ReplaceAllStringFunc(read(t, path), dashes.Replace)
 		write(t, filepath.Join(dir, name), script)
-		write(t, filepath.Join(dir, "one-dash-"+name), commandLine.ReplaceAllStringFunc(script, func(line string) string {
-			return strings.NewReplacer(" -- ", " -- ", " --", " -").Replace(line)
-		}))
 	}
 	me, err := user.Current()
 	if err != nil {

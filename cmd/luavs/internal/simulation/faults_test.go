@@ -40,10 +40,19 @@ var faults = []fault{
 	{what: "a server that an interrupted roll has broken has no alert once its drain expires", rule: truthful, seed: 164769381, isComplicated: true},
 }
 
-// TestFaults plays the seed of each fault, which must not return.
 func TestFaults(t *testing.T) {
 	servertest.Slow(t)
-	for _, f := range faults {
+	playFaults(t, those(faults, func(f fault) bool { return !f.isComplicated }))
+}
+
+func TestExtendedFaultsWithComplications(t *testing.T) {
+	servertest.Extended(t)
+	playFaults(t, those(faults, func(f fault) bool { return f.isComplicated }))
+}
+
+// playFaults plays the seed of each fault, which must not return.
+func playFaults(t *testing.T, selected []fault) {
+	for _, f := range selected {
 		t.Run(f.what, func(t *testing.T) {
 			s := draw(f.seed)
 			if f.isComplicated {
