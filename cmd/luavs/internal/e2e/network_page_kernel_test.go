@@ -16,6 +16,14 @@ import (
 //	client 10.0.0.9 ─┬─ 10.0.0.2 director 192.168.0.254 ─┬─ web1 192.168.0.1
 //	                 └─ 10.0.0.253 router 192.168.0.253 ─┴─ web2 192.168.0.2
 func TestKernelNetworkPage(t *testing.T) {
+	for _, method := range []string{"nat", "dr", "tunnel"} {
+		t.Run(method, func(t *testing.T) { followNetworkPage(t, method) })
+	}
+}
+
+// followNetworkPage creates new hosts for one method. IPVS connections outlive their virtual server and keep its
+// method, so a client that reused a port of the previous method would fail.
+func followNetworkPage(t *testing.T, method string) {
 	l := &lab{t: t, dir: t.TempDir(), servers: map[string]*http.Server{}}
 	l.segment("outer", "eth0", map[string]string{"client": "10.0.0.9/24", "director": "10.0.0.2/24", "router": "10.0.0.253/24"})
 	l.segment("inner", "eth1", map[string]string{
@@ -25,39 +33,31 @@ func TestKernelNetworkPage(t *testing.T) {
 	servers := map[string]string{"web1": "192.168.0.1", "web2": "192.168.0.2"}
 	for name := range servers {
 		l.start(name)
+		l.ip("-n "+name, "route add default via 192.168.0.253") // the usual router
 	}
 	l.client = &http.Client{Timeout: clientTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: l.dialFrom("client")}}
 
 	const page = "how-to/network.md"
-	for _, method := range []string{"nat", "dr", "tunnel"} {
-		for name := range servers {
-			l.ip("-n "+name, "route replace default via 192.168.0.253") // the usual router
-		}
-		director := docs.Snippet(t, page, method+"-director")
-		server := docs.Snippet(t, page, method+"-server")
-		l.sh("ip netns exec director sh -ec '%s'", director)
-		for name, ip := range servers {
-			l.sh("ip netns exec %s sh -ec '%s'", name, strings.Replace(server, "local 192.168.0.1", "local "+ip, 1))
-		}
-
-		policy := docs.Snippet(t, page, method+"-policy")
-		d := l.runOn("director", l.policy("site.lua", strings.ReplaceAll(policy, ":8080", ":80")))
-		answered := map[string]bool{}
-		eventually(t, method+": both servers answer", func() bool {
-			name, err := l.askAt("10.0.0.1:80")
-			answered[name] = err == nil
-			return answered["web1"] && answered["web2"]
-		})
-		d.expectNoAlarm()
-		l.scan("client", "10.0.0.1:80")
-		d.expectNoAlarm()
-		if out, code := (&clinic{lab: l}).doctor("--client", "10.0.0.9"); code != 0 {
-			t.Errorf("%s: luavs doctor raises a false alarm:\n%s", method, out)
-		}
-		d.end()
-		l.sh("ip netns exec director ipvsadm -C; ip -n director addr del 10.0.0.1/32 dev eth0; rm -r %s/director", l.dir)
-		for name := range servers {
-			l.sh("ip -n %s addr del 10.0.0.1/32 dev lo || true", name)
-		}
+	director := docs.Snippet(t, page, method+"-director")
+	server := docs.Snippet(t, page, method+"-server")
+	l.sh("ip netns exec director sh -ec '%s'", director)
+	for name, ip := range servers {
+		l.sh("ip netns exec %s sh -ec '%s'", name, strings.Replace(server, "local 192.168.0.1", "local "+ip, 1))
 	}
+
+	policy := docs.Snippet(t, page, method+"-policy")
+	d := l.runOn("director", l.policy("site.lua", strings.ReplaceAll(policy, ":8080", ":80")))
+	answered := map[string]bool{}
+	eventually(t, "both servers answer", func() bool {
+		name, err := l.askAt("10.0.0.1:80")
+		answered[name] = err == nil
+		return answered["web1"] && answered["web2"]
+	})
+	d.expectNoAlarm()
+	l.scan("client", "10.0.0.1:80")
+	d.expectNoAlarm()
+	if out, code := (&clinic{lab: l}).doctor("--client", "10.0.0.9"); code != 0 {
+		t.Errorf("luavs doctor raises a false alarm:\n%s", out)
+	}
+	d.end()
 }
