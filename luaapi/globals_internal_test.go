@@ -40,6 +40,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release05: "84fc2f16",
 		release06: "94792879",
 		release07: "0177c81d",
+		release08: "b05724b2",
 	}
 	for version, commit := range commits {
 		releasedNames, err := os.ReadFile("../cmd/luavs/released/testdata/" + commit + "/lua.txt")

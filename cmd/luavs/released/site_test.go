@@ -2,6 +2,7 @@ package released
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/netip"
 	"os/exec"
 	"path/filepath"
@@ -19,8 +20,8 @@ import (
 )
 
 // site is a policy whose servers are down, a standby, an orphan, full, in maintenance, drained and added by
-// code, and which keeps values, announces an address, leads a job, has one that fails and one that a stop
-// interrupts. Directors vote on the servers of "voted", whose check sends nothing.
+// code, and which keeps values, announces an address, leads a job, has one that fails, one without a name, and one
+// that a stop interrupts during a drain. Directors vote on the servers of "voted", whose check sends nothing.
 const site = `
 virtual_server "10.0.0.1:80" {
   name = "web", drain = "1h", max_change = 1,
@@ -32,6 +33,7 @@ virtual_server "10.0.0.1:80" {
 local app = virtual_server "10.0.0.2:80" {
   servers_from = source.lua { function() return { { "127.0.0.5:80", weight = 5 } } end },
   real_server "127.0.0.4:80" { weight = store.get("weight", 1) },
+  real_server "127.0.0.9:80" { name = "archived" },
 }
 virtual_server "10.0.0.3:80" {
   name = "voted",
@@ -50,7 +52,11 @@ virtual_server "10.0.0.3:80" {
 announce "10.0.0.1/32" {}
 leader.run("job", function() sleep "1h" end)
 every("1s", { name = "report" }, function() error "no disk" end)
-every("8760h", { name = "archive" }, function() sleep "1h" end)
+every("8760h", { name = "archive" }, function()
+  app:find("archived"):drain { why = "tape" }
+  sleep "1h"
+end)
+every("8760h", function() log.info "yearly audit" end)
 local starts = metrics.counter("shop_starts_total", "How often it was put in force.")
 on("start", function()
   starts:add()
@@ -116,6 +122,7 @@ func recordSite(t *testing.T, dir string) {
 	secret := d.run("key", "create", "deploy", "--role", "operate", "--service", "web", "--for", century)
 	write(t, filepath.Join(dir, "api-key.txt"), apiSecret.FindString(secret)+"\n")
 	recordProblem(d, filepath.Join(dir, "problems.json"))
+	d.run("jobs", "--run", unnamedJob(site))
 	d.stopDuringJob("archive")
 	withStore(t, folder, func(s *state.Store) {
 		all := s.Recall()
@@ -131,6 +138,12 @@ func recordSite(t *testing.T, dir string) {
 	})
 	withStore(t, folder, func(s *state.Store) { write(t, filepath.Join(dir, "recalled.json"), recalled(t, s)) })
 	recordState(t, folder, dir)
+}
+
+// unnamedJob returns the name that LuaVS gives to the job without one, in a version of the site.
+func unnamedJob(policy string) string {
+	before, _, _ := strings.Cut(policy, "yearly audit")
+	return fmt.Sprintf("site.lua:%d", strings.Count(before, "\n")+1)
 }
 
 // stopDuringJob stops the daemon while a job is running.

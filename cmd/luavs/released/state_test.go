@@ -167,6 +167,20 @@ func TestWarningsOfInterruptedWorkAreUsed(t *testing.T) {
 	}
 }
 
+// Since 0.8.0 the state also has the runs that have set marks, and the identities of declarations.
+func TestRunsAndIdentitiesAreUsed(t *testing.T) {
+	dir := filepath.Join("testdata", "b05724b2")
+	policies := t.TempDir()
+	// By position alone, this job would inherit the history of the other one with its schedule.
+	edited := `every("8760h", function() store.delete "stock" end)` + "\n" + read(t, filepath.Join(dir, "site.lua"))
+	write(t, filepath.Join(policies, "site.lua"), edited)
+
+	d := start(t, policies, copiedState(t, dir))
+
+	d.until(string(model.ProblemServerLeftOut))
+	servertest.Await(t, prints(unnamedJob(edited)+` .*\bok\b`, "jobs", "--listen", d.socket))
+}
+
 // untilProblem waits until the daemon has a problem that belongs to no virtual server, with the same start time.
 func (d *daemon) untilProblem(want model.Problem) {
 	d.t.Helper()
