@@ -158,6 +158,9 @@ func (c DNS) overTCP(r *check.Run, t check.Target, query dns.Query, wire []byte)
 // Simulate implements [check.Simulator].
 func (c DNS) Simulate(ctx context.Context, _ check.Target, reply check.Reply) check.Result {
 	r, err := reply.Start(ctx)
+	if c.TCP {
+		r.Contact = reply.Contact()
+	}
 	if err != nil {
 		return r.Failed(err)
 	}

@@ -143,7 +143,7 @@ func (c *GRPCCheck) Asks(server netip.AddrPort) netip.AddrPort { return c.settin
 
 // Simulate implements [check.Simulator].
 func (c *GRPCCheck) Simulate(ctx context.Context, _ check.Target, reply check.Reply) check.Result {
-	r, err := reply.Start(ctx)
+	r, err := reply.Connect(ctx)
 	if err != nil {
 		return r.Failed(err)
 	}

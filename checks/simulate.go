@@ -15,7 +15,7 @@ func Simulate(ctx context.Context, c check.Check, t check.Target, reply check.Re
 	if simulator, ok := c.(check.Simulator); ok {
 		return simulator.Simulate(ctx, t, reply)
 	}
-	r, err := reply.Start(ctx)
+	r, err := reply.Connect(ctx)
 	return r.Result(err)
 }
 

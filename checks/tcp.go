@@ -87,7 +87,7 @@ func (c TCP) Simulate(ctx context.Context, t check.Target, reply check.Reply) ch
 		// The server's kernel accepts the connection immediately, however slow the program is.
 		reply = check.Reply{}
 	}
-	r, err := reply.Start(ctx)
+	r, err := reply.Connect(ctx)
 	if err != nil {
 		return r.Failed(err)
 	}

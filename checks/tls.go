@@ -100,7 +100,7 @@ func (c *HandshakeCheck) Asks(server netip.AddrPort) netip.AddrPort {
 
 // Simulate implements [check.Simulator].
 func (c *HandshakeCheck) Simulate(ctx context.Context, t check.Target, reply check.Reply) check.Result {
-	r, err := reply.Start(ctx)
+	r, err := reply.Connect(ctx)
 	if err != nil {
 		return r.Failed(err)
 	}

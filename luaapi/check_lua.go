@@ -134,10 +134,10 @@ func (rt *runtime) runCheckFunction(
 	switch {
 	case err == nil:
 		rt.LogResultIn(&rt.checkErrors, name, nil)
-		return result
+		return progress.WithContact(result)
 	case hasStarted && errors.Is(ctx.Err(), context.DeadlineExceeded):
 		reason := checks.OneLine(progress.TimeoutReason(ctx))
-		return checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: reason}
+		return progress.WithContact(checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Reason: reason})
 	case errors.Is(err, vm.ErrClosed) || errors.Is(err, vm.ErrCanceled):
 		return checks.Result{Outcome: checks.Unknown, Cause: checks.Local, Reason: err.Error()}
 	}
@@ -146,7 +146,7 @@ func (rt *runtime) runCheckFunction(
 	if errors.As(err, &failedCall) {
 		// The Lua code itself has worked, so an earlier error of it is cleared.
 		rt.LogResultIn(&rt.checkErrors, name, nil)
-		return failedCall.Result()
+		return progress.WithContact(failedCall.Result())
 	}
 	rt.LogResultIn(&rt.checkErrors, name, err)
 	return checks.Result{Outcome: checks.Unknown, Cause: checks.Script, Reason: checks.OneLine(err.Error())}

@@ -74,10 +74,25 @@ func (reply Reply) Await(ctx context.Context) error {
 // Start begins a simulated run, and returns it with the result of [Reply.Await].
 func (reply Reply) Start(ctx context.Context) (*Run, error) {
 	r := Start(ctx)
-	if reply.Reach == Answers || reply.Reach == Hangs {
+	if reply.Contact() == Accepted {
 		r.AddStep("connected")
 	}
 	return r, reply.Await(ctx)
+}
+
+// Connect is [Reply.Start] for a check that opens a TCP connection.
+func (reply Reply) Connect(ctx context.Context) (*Run, error) {
+	r, err := reply.Start(ctx)
+	r.Contact = reply.Contact()
+	return r, err
+}
+
+// Contact returns whether the server accepts TCP connections.
+func (reply Reply) Contact() Contact {
+	if reply.Reach == Answers || reply.Reach == Hangs {
+		return Accepted
+	}
+	return NoContact
 }
 
 // Expired returns an error if the certificate has expired.

@@ -76,6 +76,9 @@ type Result struct {
 	// Busy is true if the check has failed because the server has too many connections, which it still serves.
 	Busy bool
 
+	// Contact is set only if the check has failed.
+	Contact Contact
+
 	// RunID is set only if the server has named its role, so that the check has passed or found a standby.
 	RunID RunID
 
@@ -132,7 +135,9 @@ func TimeoutResult(text string, steps []string) Result {
 
 // WrongResponseResult returns the result of a run that timed out after a response that is not the expected one.
 func WrongResponseResult(description string) Result {
-	return FailResult(Timeout, "%s before the timeout", description)
+	result := FailResult(Timeout, "%s before the timeout", description)
+	result.Contact = Mismatched
+	return result
 }
 
 // stepsText joins the steps for a reason.

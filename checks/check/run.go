@@ -15,6 +15,9 @@ type Run struct {
 	// Steps describes what is done; see [Run.AddStep].
 	Steps []string
 
+	// Contact is how far the run has got with the server.
+	Contact Contact
+
 	// degraded is the reason why a pass is only [Degraded], or nil.
 	degraded *fault
 
@@ -63,6 +66,9 @@ func (r *Run) Passed() Result {
 func (r *Run) Failed(err error) Result {
 	result := r.resultOf(err)
 	result.Expires = r.Expires
+	if result.Outcome == Fail {
+		result.Contact = max(result.Contact, r.Contact)
+	}
 	return result
 }
 

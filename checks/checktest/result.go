@@ -29,11 +29,14 @@ func Degraded(c check.Cause, reason string) check.Result {
 	return check.Result{Outcome: check.Degraded, Cause: c, Reason: reason}
 }
 
-// Expect fails the test if got is not want.
+// Expect fails the test if got is not want. It compares the contact only if want has one.
 func Expect(t testing.TB, got, want check.Result) {
 	t.Helper()
 	if want == Pass && got.Reason != "" {
 		want.Reason = got.Reason
+	}
+	if want.Contact == check.NoContact {
+		want.Contact = got.Contact
 	}
 	if got != want {
 		t.Errorf("got  %v %q %q\nwant %v %q %q",

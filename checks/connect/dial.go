@@ -35,11 +35,13 @@ func Open(r *check.Run, route Route, t check.Target) (*net.TCPConn, error) {
 		return nil, err
 	}
 	transcript.From(r.Context).Connecting(to)
+	r.Contact = check.NoContact // Of several connections, the last one counts.
 	c, err := route.Dialer().DialContext(r.Context, "tcp", to.String())
 	if err != nil {
 		return nil, err
 	}
 	r.AddStep("connected")
+	r.Contact = check.Accepted
 	return c.(*net.TCPConn), nil
 }
 

@@ -93,7 +93,7 @@ func (c *client) examine(r *check.Run, replicaQuery string, run queryFunc) error
 // Simulate implements [check.Simulator]. The text of the reply is the role of the server or "busy", or the value
 // that the check evaluates.
 func (c *client) Simulate(ctx context.Context, _ check.Target, a check.Reply) check.Result {
-	r, err := a.Start(ctx)
+	r, err := a.Connect(ctx)
 	if err == nil && c.set.TLS {
 		err = c.tls.JudgeReply(r, a)
 	}

@@ -97,7 +97,7 @@ func (c *HTTPCheck) Asks(server netip.AddrPort) netip.AddrPort { return c.settin
 
 // Simulate implements [check.Simulator].
 func (c *HTTPCheck) Simulate(ctx context.Context, _ check.Target, reply check.Reply) check.Result {
-	r, err := reply.Start(ctx)
+	r, err := reply.Connect(ctx)
 	if err != nil {
 		return r.Failed(err)
 	}

@@ -69,6 +69,8 @@ func (pool *idleConns) take(r *check.Run, to connKey, client *tlsclient.Client) 
 	idle.isReused = true
 	idle.release = connect.Attach(r, idle.tcp)
 	r.AddStep("connection reused")
+	// If the server has died meanwhile, this connection is closed at the timeout, and the next run finds that out.
+	r.Contact = check.Accepted
 	return idle.connection
 }
 

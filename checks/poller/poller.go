@@ -187,7 +187,8 @@ func (p *Poller) interruptedResult(ctx context.Context) check.Result {
 	progress := check.Start(ctx)
 	p.runs.each(func(r *run) {
 		progress.Steps = r.steps()
+		progress.Contact = r.contact()
 		progress.WrongResponse = wrongResponse(r.session)
 	})
-	return progress.Stopped()
+	return progress.Failed(ctx.Err())
 }

@@ -74,6 +74,7 @@ func (r *run) send(output []byte) error {
 	r.sentBytes = 0
 
 	if !r.isPeerVerified && r.socket.isSelfConnected(r.to) {
+		r.isConnected = false
 		return errRefused
 	}
 	r.isPeerVerified = true
@@ -103,6 +104,21 @@ func (r *run) result(err error) check.Result {
 	if err == nil {
 		return check.Result{Outcome: check.Pass, Reason: r.session.PassReason()}
 	}
+	result := r.failure(err)
+	if result.Outcome == check.Fail {
+		result.Contact = max(result.Contact, r.contact())
+	}
+	return result
+}
+
+func (r *run) contact() check.Contact {
+	if r.isConnected {
+		return check.Accepted
+	}
+	return check.NoContact
+}
+
+func (r *run) failure(err error) check.Result {
 	if err != errTimeout {
 		return check.ErrorResult(err, r.steps())
 	}

@@ -246,6 +246,7 @@ func resultOf(verdict *share.Vote) checks.Result {
 		Standby: verdict.Standby,
 		Orphan:  verdict.Orphan,
 		Busy:    verdict.Busy,
+		Contact: verdict.Contact,
 		RunID:   verdict.RunID,
 		Cause:   verdict.Cause,
 		Advice:  verdict.Advice,

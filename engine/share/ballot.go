@@ -26,6 +26,9 @@ type Vote struct {
 	// RunID is as in [checks.Result]. Directors set it since 0.8.0.
 	RunID check.RunID `json:"run_id,omitempty"`
 
+	// Contact is as in [checks.Result]. Directors set it since 0.9.0.
+	Contact check.Contact `json:"contact,omitempty"`
+
 	Advice checks.Advice `json:"advice,omitzero"`
 	Cause  checks.Cause  `json:"cause,omitempty"`
 	Reason string        `json:"reason,omitempty"`

@@ -3,11 +3,19 @@ package host
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
+
+	"luavs/checks/check"
 )
 
 // A progress describes what a task is doing, for the reason of a check that runs into its
 // timeout. It belongs to the goroutine that runs the task.
-type progress struct{ how func() string }
+type progress struct {
+	how func() string
+
+	// contact is a [check.Contact]. It is atomic, because the HTTP client connects in a goroutine of its own.
+	contact atomic.Uint32
+}
 
 type progressKey struct{}
 
@@ -23,6 +31,21 @@ func SetProgress(ctx context.Context, how func() string) {
 	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
 		p.how = how
 	}
+}
+
+// SetContact records how far the latest connection of a context's task has got. Any goroutine may call it.
+func SetContact(ctx context.Context, contact check.Contact) {
+	if p, ok := ctx.Value(progressKey{}).(*progress); ok {
+		p.contact.Store(uint32(contact))
+	}
+}
+
+// WithContact returns the result of the task's check with what [SetContact] has recorded, if the check has failed.
+func (p *progress) WithContact(result check.Result) check.Result {
+	if result.Outcome == check.Fail {
+		result.Contact = check.Contact(p.contact.Load())
+	}
+	return result
 }
 
 // TimeoutReason returns the reason for a check that ran into its timeout.

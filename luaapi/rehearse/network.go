@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"luavs/checks/check"
+	"luavs/luaapi/host"
 )
 
 // RoundTrip answers a request of the module http.
@@ -29,6 +30,7 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 		c.headers[strings.ToLower(name)] = strings.Join(values, ", ")
 	}
 	a, err := w.await(r.Context(), c)
+	host.SetContact(r.Context(), a.Contact())
 	if err == nil && r.URL.Scheme == "https" {
 		err = a.Expired()
 	}

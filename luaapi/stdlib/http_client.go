@@ -7,12 +7,14 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
 
 	"github.com/go-resty/resty/v2"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/luaapi/host"
 )
 
@@ -52,11 +54,20 @@ func (r *httpRequest) send(ctx context.Context) (*http.Response, error) {
 	if err != nil {
 		return nil, &host.Failure{Cause: checks.Local, Reason: err.Error()}
 	}
-	res, err := r.prepare(r.lookup.attach(ctx), auth).Execute(r.method, r.url)
+	res, err := r.prepare(r.lookup.attach(watchContact(ctx)), auth).Execute(r.method, r.url)
 	if err != nil {
 		return nil, r.reason(err)
 	}
 	return res.RawResponse, nil
+}
+
+// watchContact returns a context whose requests tell a health check whether the server has accepted their connection.
+func watchContact(ctx context.Context) context.Context {
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn:           func(string) { host.SetContact(ctx, check.NoContact) },
+		TLSHandshakeStart: func() { host.SetContact(ctx, check.Accepted) },
+		GotConn:           func(httptrace.GotConnInfo) { host.SetContact(ctx, check.Accepted) },
+	})
 }
 
 // host returns the host in the request's URL.

@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/checks/check"
 	"luavs/checks/transcript"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -73,6 +74,7 @@ func (d *socketDialer) dial(ctx context.Context, network string, to dialOptions)
 	}
 	var lookup lookupWatch
 	host.SetProgress(ctx, func() string { return "not connected to " + to.addr + lookup.note() })
+	host.SetContact(ctx, check.NoContact)
 	transcript.From(ctx).ConnectingTo(to.addr)
 
 	conn, err := d.connect(ctx, network, to, &lookup)
@@ -125,6 +127,7 @@ func (d *socketDialer) dialStream(ctx context.Context, to dialOptions) (*stream,
 	if err != nil {
 		return nil, err
 	}
+	host.SetContact(ctx, check.Accepted)
 	return &stream{socket: s, conn: s.raw}, nil
 }
 

@@ -93,6 +93,9 @@ func (s *stream) take(ctx context.Context, find finder, most int, timeout time.D
 			return "", &host.Failure{Cause: checks.Protocol, Reason: reason}
 		}
 		if err := s.fill(ctx, timeout); err != nil {
+			if len(s.buf) > 0 {
+				host.SetContact(ctx, check.Mismatched)
+			}
 			return "", err
 		}
 	}
