@@ -621,6 +621,7 @@ components:
         settled: {type: boolean, description: "The policy has made its first decision."}
         reason: {type: string, description: "The reason that the policy function gave for its decision."}
         quorum: {$ref: "#/components/schemas/Quorum"}
+        failing_open: {type: boolean, description: "Servers that are down get its clients, because of `fail_open`."}
         problem: {type: string, description: "What is wrong with it."}
         hint: {type: string, description: "Which clients lose their service when a server leaves, and what to do."}
         served_at: {type: string, description: "Where `--dataplane proxy` listens for it."}
@@ -1042,6 +1043,7 @@ components:
           part: {type: string, description: "What tells it from other problems of the same kind and subject, such as a check."}
           since: {type: string, format: date-time, description: "When it began."}
           below_quorum: {type: boolean, description: "For `service-affected`: only the quorum is lost, and healthy servers serve the clients."}
+          failing_open: {type: boolean, description: "For `service-affected`: `fail_open` gives the clients to servers that are down."}
           effect: {type: string, description: "What is wrong, worded to follow the subject."}
           evidence: {type: string, description: "What was observed."}
           fix: {type: array, items: {type: string}, description: "Shell commands that fix it, to run in this order as root."}

@@ -56,7 +56,7 @@ func (l *loop) decide(s *service) {
 	}
 	s.pending.clear(stepDecide)
 	s.lastGood = nil
-	l.applyDecision(s, model.Decision{Members: s.roster.Listed().Up()})
+	l.applyDecision(s, s.decideWithoutFunction())
 }
 
 // callPolicy calls the policy function in the background, and passes its view and its result to done in the loop. The
@@ -66,9 +66,10 @@ func (l *loop) callPolicy(s *service, done func(*model.ServiceView, model.Decisi
 	s.deciding = true
 	v := s.decisionView()
 	decider := s.decl.Decider
+	failOpen := s.facts().FailOpen()
 	generation := l.config.generation
 	l.inBackground(func(ctx context.Context) func() {
-		d, err := callDecider(ctx, decider, v)
+		d, err := failOpen.Decide(v, policyOf(ctx, decider))
 		return func() {
 			// Either the loop is stopping, or a reload has reset s.deciding. The flag may then stand for a call of the
 			// new policy function, and must not be cleared here.
@@ -149,7 +150,12 @@ func (s *service) decideFallback() model.Decision {
 		inRotation := plan.Union(s.members, s.roster.Initial())
 		s.lastGood = decision.Assume(v, plan.Exclude(inRotation, isTemporary))
 	}
+	return s.decideWith(v, s.fallbackFor)
+}
+
+func (s *service) fallbackFor(v *model.ServiceView) model.Decision {
 	d := decision.Fallback(s.lastGood, v, s.decl.Adds)
+	d.Exclusive = s.exclusive
 	// A standby, such as a database replica, may fail a check that only the primary passes. Only the policy function
 	// knows that it is healthy, so without its last list of standbys the status would show such a server as failed.
 	d.Standby = s.roles.standbys()
@@ -158,10 +164,10 @@ func (s *service) decideFallback() model.Decision {
 
 // decisionView returns the view for the policy function. A function may base its choice on Members, taking them for its
 // own earlier choice, so the view hides what the engine keeps there for other reasons: removed servers that are still
-// in rotation and, before the first decision, servers that admitEarly has added.
+// in rotation and, before the first decision, servers that admitEarly has added. It does not fail open yet.
 func (s *service) decisionView() *model.ServiceView {
 	v := s.currentView()
-	if s.isSettled() && !s.roster.HasOutgoing() {
+	if s.isSettled() && !s.roster.HasOutgoing() && !v.FailingOpen {
 		return v
 	}
 	isHidden := s.isRemoved
@@ -169,6 +175,7 @@ func (s *service) decisionView() *model.ServiceView {
 		isHidden = func(a netip.AddrPort) bool { return !plan.Has(s.roster.Initial(), a) }
 	}
 	filtered := *v
+	filtered.FailingOpen = false
 	filtered.Members = plan.Exclude(v.Members, isHidden)
 	return &filtered
 }
@@ -201,6 +208,11 @@ func (l *loop) retryDecisions() {
 			l.changes.add(s, inputChanged)
 		}
 	}
+}
+
+// policyOf returns [callDecider] as a function of the view.
+func policyOf(ctx context.Context, decider model.Decider) func(*model.ServiceView) (model.Decision, error) {
+	return func(v *model.ServiceView) (model.Decision, error) { return callDecider(ctx, decider, v) }
 }
 
 // callDecider calls a policy function with a timeout, and returns its decision sorted by address. It returns an error

@@ -87,12 +87,12 @@ func (l *loop) watchPending(s *service) {
 }
 
 // liveMembers returns the destinations in rotation, except those that have a weight although their server has failed.
-// Such a server is included only if the policy function selected it knowing that it was down, as a policy that fails
-// open does; see [model.Choice.IsGuarded].
+// Such a server is included only if the policy function selected it knowing that it was down, as one with panic
+// does (see [model.Choice.IsGuarded]), or if the pending decision may fail open to it.
 func (s *service) liveMembers() []ipvs.Destination {
 	return slices.DeleteFunc(slices.Clone(s.members), func(d ipvs.Destination) bool {
 		srv := s.roster.Find(d.Addr)
-		isDown := srv != nil && srv.Failed()
+		isDown := srv != nil && srv.Failed() && !srv.StillResponds()
 		// Choice accepts a nil record, and then returns the zero value.
 		return d.Weight > 0 && isDown && !s.lastGood.Choice(d.Addr).IsGuarded()
 	})

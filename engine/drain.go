@@ -123,9 +123,18 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 // startDrain starts the drain of a destination, unless there is nothing to wait for. The server is nil if the address
 // does not belong to one.
 func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
-	started := l.drainsOf(s).Start(d, s.newRemoval(d.Addr, srv), now)
+	removal := s.newRemoval(d.Addr, srv)
+	// If only a decision has left such a server out, drainDeselected lets it finish.
+	mayFinish := s.leavesWhileDown(srv) && (srv.IsMarked() || srv.Removed())
+	if mayFinish {
+		removal.Health = health.StateUnknown
+	}
+	started := l.drainsOf(s).Start(d, removal, now)
 	if started == nil {
 		return
+	}
+	if mayFinish {
+		s.drains.EndBy(d.Addr, now.Add(srv.TimeToFinish()))
 	}
 	if inKernel := plan.DestinationAt(s.actual, d.Addr); inKernel != nil {
 		started.Count(inKernel, s.isSticky())
@@ -172,10 +181,11 @@ func (s *service) unmarkDrains(now time.Time) {
 	}
 }
 
-// failsOwnChecks reports whether the director's own checks have found the server with an address down.
+// failsOwnChecks reports whether the director's own checks have found the server with an address down, and it may
+// not finish its connections.
 func (s *service) failsOwnChecks(addr netip.AddrPort) bool {
 	srv := s.roster.Find(addr)
-	return srv != nil && srv.Health() == health.StateDown && !srv.CanFinish()
+	return srv != nil && srv.Health() == health.StateDown && !srv.CanFinish() && !s.leavesWhileDown(srv)
 }
 
 // failsRegistryAndOwnChecks reports whether an unmarked server has failed both in its registry and in the director's

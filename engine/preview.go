@@ -206,10 +206,10 @@ func runChecks(ctx context.Context, decl *model.Service, srv *model.Server) (res
 // service's view.
 func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) (*ipvs.Entry, error) {
 	v := views.of(s.key())
-	d := model.Decision{Members: s.roster.Listed().Up()}
+	d := s.decideWithoutFunction()
 	if s.decl.Decider != nil {
 		var err error
-		d, err = callDecider(ctx, s.decl.Decider, v)
+		d, err = s.facts().FailOpen().Decide(v, policyOf(ctx, s.decl.Decider))
 		if err != nil {
 			return nil, err
 		}
@@ -223,6 +223,7 @@ func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) 
 	after.Held = r.Step.Postponed // Both fields list the removals that max_change delays.
 	after.Standby = d.Standby
 	after.Quorum = r.Quorum
+	after.FailingOpen = d.FailingOpen
 	after.Settled = true
 	views.store(&after)
 	if p.Noted != nil {

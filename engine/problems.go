@@ -130,7 +130,11 @@ func (l policyLoop) policyProblems(now time.Time) []model.Problem {
 	var all problemSet
 	// A director that is cut off from the network also has late checks, so only one of the two problems is reported.
 	if l.monitors.IsIsolated(now) {
-		all.add(model.ProblemIsolated, l.monitors.Problem(now))
+		isolation := model.NewProblem(model.ProblemIsolated, l.monitors.Problem(now))
+		if l.monitors.MayBeSlow() {
+			isolation.Advice = "However, " + model.SlowServersAdvice + "."
+		}
+		all = append(all, isolation)
 	} else {
 		all.add(model.ProblemChecksLate, l.monitors.Problem(now))
 	}

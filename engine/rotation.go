@@ -72,15 +72,13 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 
 	l.recordDecisionProblem(s, d.Problem)
 	s.recordRoles(d)
-	// A fallback decision keeps the setting of the last good one.
-	if s.decisionError == "" {
-		s.exclusive = d.Exclusive
-	}
+	s.exclusive = d.Exclusive
 	facts := s.facts()
 	facts.ExpectsServers = s.awaitReplacements
 	r := rotation.Apply(rotation.Decide, facts, rotation.Rotation{Members: d.Members, Quorum: d.Quorum})
 	l.setMembers(s, r.Members)
 	s.cutOffUnusable(d.Members)
+	s.failingOpen = d.FailingOpen && !r.Waits()
 	if r.Waits() {
 		s.roster.Wait(r.StandIns)
 		l.beginReplacement(s)
@@ -122,7 +120,7 @@ func (l *loop) setMembers(s *service, members []ipvs.Destination) {
 	r := rotation.Apply(rotation.Admit, s.facts(), rotation.Rotation{Members: members})
 	l.drainDepartures(s, r.Departures)
 	for _, addr := range s.drains.Deselected() {
-		s.drains.SetGrace(addr, s.facts().Grace(addr), time.Now())
+		s.updateGrace(addr, time.Now())
 	}
 	s.drains.Cancel(func(addr netip.AddrPort) bool { return plan.Has(r.Members, addr) })
 	// An equal list is not stored, so that old and new views keep sharing one slice.

@@ -143,6 +143,7 @@ func (s *service) newView() *model.ServiceView {
 		Repairing: s.drains.Held(),
 		Problem:   s.problems().firstEvidence(),
 
+		FailingOpen:  s.failingOpen,
 		Keep:         s.decl.Keep,
 		DeclaredTags: s.decl.DeclaredTags,
 	}

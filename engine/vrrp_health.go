@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"luavs/engine/health"
@@ -80,6 +81,8 @@ func (t *healthTally) addService(s *service) {
 
 	// Once one server is up, the state of the others makes no difference.
 	t.someUp = t.someUp || s.roster.Listed().HasChecked(health.StateUp)
+	// In a surge, the directors see their servers recover at different moments, which must not move the VIP.
+	t.someUp = t.someUp || slices.ContainsFunc(s.roster.Listed(), s.servesWhileDown)
 	if !t.someUp {
 		t.someDown = t.someDown || s.roster.Listed().HasChecked(health.StateDown)
 	}

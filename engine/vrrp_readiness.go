@@ -70,7 +70,7 @@ func (s *service) bestServerReadiness() readiness {
 
 func (s *service) readinessOf(srv *server.Server) readiness {
 	switch {
-	case srv.Health() == health.StateUp, srv.FailsOnlyInRegistry():
+	case srv.Health() == health.StateUp, srv.FailsOnlyInRegistry(), s.servesWhileDown(srv):
 		return ready
 	case srv.Health() == health.StateDown:
 		return lacksHealthyServer

@@ -101,6 +101,7 @@ func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable,
 	base := ipvs.Destination{Weight: 1}
 	settings.ReadForwarding(f, &base)
 	d.service.RefuseExisting = readRefuseExisting(f)
+	d.service.FailOpen = f.Bool("fail_open", false)
 	d.service.MaxChange = readMaxChange(f)
 	d.service.Keep = readKeep(f)
 	d.service.Observe = readObserve(f, spec.ServiceKey)

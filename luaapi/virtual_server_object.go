@@ -180,6 +180,9 @@ func virtualServerFields() map[string]func(*lua.LState, *virtualServer) lua.LVal
 		"quorum": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			return textOrNil(string(vs.current(L).Quorum))
 		},
+		"failing_open": func(L *lua.LState, vs *virtualServer) lua.LValue {
+			return lua.LBool(vs.current(L).FailingOpen)
+		},
 		"sorry_page": func(L *lua.LState, vs *virtualServer) lua.LValue {
 			return lua.LBool(vs.current(L).SorryPage)
 		},

@@ -47,11 +47,19 @@ func (l *List) Deselected() []netip.AddrPort {
 
 // SetGrace brings the end of such a drain forward as far as the grace requires. It never postpones it.
 func (l *List) SetGrace(addr netip.AddrPort, g Grace, now time.Time) {
-	switch d := l.all[addr]; {
-	case g == NoGrace:
-		d.end("its clients must move")
-	case g == ShortGrace && d.Until.IsZero():
-		d.Until = now.Add(shortGrace)
+	switch g {
+	case NoGrace:
+		l.all[addr].end("its clients must move")
+	case ShortGrace:
+		l.EndBy(addr, now.Add(shortGrace))
+	}
+}
+
+// EndBy gives a drain a deadline, unless it has an earlier one.
+func (l *List) EndBy(addr netip.AddrPort, deadline time.Time) {
+	d := l.all[addr]
+	if d.Until.IsZero() || deadline.Before(d.Until) {
+		d.Until = deadline
 		l.queue.Schedule(&d.due, d.Until)
 	}
 }

@@ -41,6 +41,9 @@ type Decision struct {
 	// meant for databases, which must never have two writers.
 	Exclusive bool
 
+	// FailingOpen is true if Members has servers that are down, because of [Service.FailOpen]. The engine sets it.
+	FailingOpen bool
+
 	// Floor is the capacity that passive health checks must leave in rotation. If Quorum is set, the weight of Floor
 	// is also used to predict whether a drain would lose the quorum.
 	Floor Floor

@@ -52,6 +52,9 @@ type Problem struct {
 	// BelowQuorum is true for a [ProblemServiceAffected] whose clients are still served by healthy real servers.
 	BelowQuorum bool `json:"below_quorum,omitempty"`
 
+	// FailingOpen is true for a [ProblemServiceAffected] whose clients go to failed servers because of [Service.FailOpen].
+	FailingOpen bool `json:"failing_open,omitempty"`
+
 	// WorsenedAt is when BelowQuorum last became false, if it has. It is set only in a [ProblemList].
 	WorsenedAt time.Time `json:"-"`
 
@@ -173,3 +176,6 @@ func EvidenceOf(problems []Problem, names ...ProblemName) []string {
 func FailuresOf(problems []Problem) []string {
 	return EvidenceOf(problems, ProblemFunctionFailed, ProblemJobFailed, ProblemNotifierFailed, ProblemDataStale)
 }
+
+// SlowServersAdvice is part of a problem whose servers accept connections, but let their checks time out.
+const SlowServersAdvice = "the servers accept connections and may only be slow, so raise the check's timeout or set fail_open"

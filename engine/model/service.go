@@ -44,6 +44,10 @@ type Service struct {
 	// By default it is adopted.
 	RefuseExisting bool
 
+	// FailOpen keeps servers that fail their checks with a late or wrong response in rotation while no other server can
+	// take their clients; see [Decision.FailingOpen].
+	FailOpen bool
+
 	// MaxChange limits how many servers may leave rotation in one step.
 	MaxChange plan.MaxChange
 

@@ -84,6 +84,10 @@ type ServiceView struct {
 	// Basis says whether Members comes from a policy function, and whether that function currently fails.
 	Basis DecisionBasis
 
+	// FailingOpen is [Decision.FailingOpen] of the last decision. In the view for a policy function, it is true if
+	// servers that are down appear as up, so that the function can select among them.
+	FailingOpen bool
+
 	// SorryPage is true if the service declares a [Service.SorryPage].
 	SorryPage bool
 

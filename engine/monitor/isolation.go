@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"luavs/checks"
@@ -51,6 +52,18 @@ func evidenceOf(result checks.Result) evidence {
 	return inconclusive
 }
 
+// evidenceOf classifies a result of the monitor. With fail_open, a slow server is no sign of a lost network. Nor does
+// it prove the opposite, because its connection may be older than the loss. Without fail_open it counts as silent,
+// since isolation is then all that keeps a slow site in service.
+func (m *Monitor) evidenceOf(result checks.Result) evidence {
+	found := evidenceOf(result)
+	failsOpen := func(srv Server) bool { return srv.Service().FailOpen }
+	if found == noReply && result.IsLateOrWrong() && slices.ContainsFunc(m.servers, failsOpen) {
+		return inconclusive
+	}
+	return found
+}
+
 // isolation records whether the director is isolated.
 //
 // Isolation begins with a hold, during which failures are ignored. The hold ends with the first reply, when rule.Hold
@@ -69,6 +82,9 @@ type isolation struct {
 	restoredAt time.Time
 
 	hold holdPhase
+
+	// mayBeSlow is documented at [Set.MayBeSlow].
+	mayBeSlow bool
 
 	// holdTimer ends the hold after rule.Hold.
 	holdTimer schedule.Func
@@ -120,6 +136,9 @@ func (o *outage) startedAfter(t time.Time) bool { return o != nil && o.wasUp && 
 // expired; see [Set.HasGivenUpIsolation]. The argument is unused, and remains because the signature is released.
 func (s *Set) IsIsolated(time.Time) bool { return s.isolation.isHolding() }
 
+// MayBeSlow reports whether the present isolation began with the timeout of a server that had accepted the connection.
+func (s *Set) MayBeSlow() bool { return s.isolation.mayBeSlow }
+
 // HasGivenUpIsolation reports whether the servers are still silent, but failures count again because the hold has
 // ended. The owner is not notified when that happens, because the network is no more back than before.
 func (s *Set) HasGivenUpIsolation() bool {
@@ -150,7 +169,7 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 	}
 
 	// Replies are recorded even while the detection is disabled, because a reload can switch it on or off at any time.
-	found := evidenceOf(result)
+	found := m.evidenceOf(result)
 	if found == replied {
 		s.recordReply(now)
 		m.outage = nil
@@ -170,6 +189,7 @@ func (s *Set) updateIsolation(m *Monitor, result checks.Result, now time.Time) (
 	if found == noReply {
 		m.beginOutage(now, s.isolation.restoredAt)
 		if m.wouldGoDown(result) && s.looksIsolated(m.outage) {
+			s.isolation.mayBeSlow = result.IsLate()
 			s.enterIsolation(now)
 		}
 	}

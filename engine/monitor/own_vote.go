@@ -29,7 +29,7 @@ func (m *Monitor) vote(result checks.Result) {
 
 	// A check that went down for lack of replies counts as silent until it is up again, or fails with a reply.
 	isStillRecovering := v.isSilent && isDown && !isFailure
-	v.isSilent = evidenceOf(result) == noReply || isStillRecovering
+	v.isSilent = m.evidenceOf(result) == noReply || isStillRecovering
 
 	// The director abstains if it knows nothing about the server: the check could not run, the failure is blamed on the
 	// director's own network, or the check has no state yet.
@@ -63,6 +63,7 @@ func (m *Monitor) voteFor(result checks.Result) *share.Vote {
 		Standby:  result.Standby,
 		Orphan:   result.Orphan,
 		Busy:     result.Busy,
+		Contact:  result.Contact,
 		RunID:    result.RunID,
 		Cause:    result.Cause,
 		Advice:   m.ownAdvice(),

@@ -41,6 +41,9 @@ func (r *Row) outageCauses(s *status.ServiceStatus, level detail) (parts []strin
 	for _, t := range r.mainTroubles() {
 		parts = append(parts, t.group().text(level))
 	}
+	if mayOnlyBeSlow(s) {
+		parts = append(parts, model.SlowServersAdvice)
+	}
 	if r.Reason != "" {
 		parts = append(parts, policyText(r.Reason))
 	}
@@ -54,6 +57,27 @@ func (r *Row) outageCauses(s *status.ServiceStatus, level detail) (parts []strin
 		}
 	}
 	return parts
+}
+
+// mayOnlyBeSlow reports whether servers have failed, and each is out of rotation for nothing but late responses.
+func mayOnlyBeSlow(s *status.ServiceStatus) bool {
+	if s.View == nil {
+		return false
+	}
+	isLate := func(c model.CheckView) bool { return c.Last.IsLate() }
+	failsOtherwise := func(c model.CheckView) bool { return c.Last.Outcome == check.Fail && !isLate(c) }
+	isAnyLate := false
+	for _, srv := range s.View.Servers {
+		a := s.View.Assess(srv.Destination.Addr)
+		if !a.Failed || a.KeptOut {
+			continue
+		}
+		if a.Serving || slices.ContainsFunc(srv.Checks, failsOtherwise) {
+			return false
+		}
+		isAnyLate = isAnyLate || slices.ContainsFunc(srv.Checks, isLate)
+	}
+	return isAnyLate
 }
 
 // maxCommandAddresses is how many bytes of addresses a command in an alert may have.

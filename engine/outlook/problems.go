@@ -179,8 +179,9 @@ func (r *Row) outageProblems(s *status.ServiceStatus, missing gap) []model.Probl
 	}
 	p := model.NewProblem(model.ProblemServiceAffected, r.outageEvidence(s))
 	p.Effect = missing.effect
+	p.FailingOpen = isFailingOpen(s)
 	traffic := trafficSplitOf(s, serversThatFailClients(s))
-	if missing.link == weightLink && traffic.favoursFailed() {
+	if missing.link == weightLink && !p.FailingOpen && traffic.favoursFailed() {
 		p.Evidence += "; " + traffic.String()
 	}
 	p.BelowQuorum = r.lacksOnlyQuorum(s)

@@ -71,6 +71,9 @@ func Opening(p model.Problem, row model.RowSummary, addresses map[string]string)
 		s.Effect = "No server responds to this director; LuaVS keeps them in rotation for now"
 		s.IsSentence = true
 		s.Evidence = ""
+		if p.Advice != p.Name.Kind().Advice {
+			s.Advice = []string{p.Advice}
+		}
 	case p.Name != model.ProblemServerDown && p.Name != model.ProblemServiceAffected:
 		s.Advice = []string{"(" + string(p.Name) + ") " + p.Advice}
 	}

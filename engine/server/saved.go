@@ -111,6 +111,7 @@ func (srv *Server) Restore(saved *model.KeptServer, inRotation, postponed bool) 
 	case fromSaved:
 		srv.restoreHealth(saved)
 		srv.passedOver = srv.health == health.StateUp && !inRotation
+		srv.stillResponds = srv.service.FailOpen && srv.health == health.StateDown && inRotation
 	case fromNothing:
 		// A server with saved state that is out of rotation may have failed just before the restart, so it must pass
 		// its checks first. A new server may start in the initial state that its checks declare.

@@ -84,6 +84,10 @@ type Server struct {
 
 	// isDistrusted is true from [Server.Distrust] until the weak evidence ends.
 	isDistrusted bool
+
+	// These fields are documented at [Server.StillResponds] and [Server.IsOnlyLate].
+	stillResponds  bool
+	hasWrongResult bool
 }
 
 var _ monitor.Server = (*Server)(nil)

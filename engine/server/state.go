@@ -36,6 +36,8 @@ type snapshot struct {
 	wasStandby      bool
 	wasPromoted     bool
 	canFinish       bool
+	stillResponds   bool
+	isOnlyLate      bool
 	doubt           model.Doubt
 	effectiveWeight int
 	isStarting      bool
@@ -52,6 +54,8 @@ func (srv *Server) snapshot() snapshot {
 		wasStandby:      srv.WasStandby(),
 		wasPromoted:     srv.WasPromoted(),
 		canFinish:       srv.CanFinish(),
+		stillResponds:   srv.stillResponds,
+		isOnlyLate:      srv.IsOnlyLate(),
 		doubt:           srv.Doubt(),
 		effectiveWeight: srv.effectiveWeight,
 		isStarting:      srv.registry.isStarting(),
@@ -68,6 +72,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	srv.updateState(mark, now)
 	srv.updateRoleReason()
 	srv.updateWasStandby()
+	srv.updateResponse()
 	justConfirmed := srv.updateHistory(now)
 
 	stateChanged := srv.state != before.state
@@ -85,6 +90,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	}
 
 	healthChanged := srv.health != before.health || srv.CanFinish() != before.canFinish || srv.Doubt() != before.doubt
+	responseChanged := srv.stillResponds != before.stillResponds || srv.IsOnlyLate() != before.isOnlyLate
 	standbyChanged := roleChanged || srv.WasStandby() != before.wasStandby || srv.WasPromoted() != before.wasPromoted
 	weightChanged := srv.effectiveWeight != before.effectiveWeight
 
@@ -92,7 +98,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	confirmedDown := justConfirmed && srv.state == health.StateDown
 
 	change := Change{
-		Any:         stateChanged || healthChanged || standbyChanged || weightChanged || confirmedDown,
+		Any:         stateChanged || healthChanged || responseChanged || standbyChanged || weightChanged || confirmedDown,
 		Turned:      stateChanged,
 		Old:         before.state,
 		ChangedRole: staysDown && roleChanged,

@@ -16,6 +16,9 @@ type ServiceStatus struct {
 	Service   string `json:"service"`
 	Scheduler string `json:"scheduler"`
 
+	// FailingOpen is true while servers that are down get the clients because of [model.Service.FailOpen].
+	FailingOpen bool `json:"failing_open,omitempty"`
+
 	// These show the fields of the same names in [model.ServiceView].
 	Settled bool         `json:"settled"`
 	Quorum  model.Quorum `json:"quorum,omitempty"`
@@ -151,6 +154,7 @@ func OfService(v *model.ServiceView) ServiceStatus {
 		Scheduler:       v.Spec.Scheduler,
 		Settled:         v.Settled,
 		Quorum:          v.Quorum,
+		FailingOpen:     v.FailingOpen,
 		Reason:          v.Reason,
 		Problem:         v.Problem,
 		Hint:            v.Hint,

@@ -69,6 +69,7 @@
 ---@field drain? luavs.duration|{ deadline: luavs.duration } when a server is removed, its connections may continue for this time
 ---@field servers_from? luavs.Source|luavs.Source[] sources that list more servers
 ---@field policy? luavs.Policy|fun(vs: luavs.VirtualServer): luavs.Member[], luavs.Decision?
+---@field fail_open? boolean servers that accept connections but fail their check are taken out only while another is up
 ---@field sorry_page? string a file beside the policy that clients get while no server is in rotation
 ---@field sorry_redirect? string where clients are sent while no server is in rotation, such as "https://status.example.org/"
 ---@field existing? "adopt"|"refuse" what to do if the service already exists in the kernel; "adopt" by default
@@ -270,6 +271,7 @@ function options(what, given, defaults) end
 ---@field settled boolean true once the first decision has been applied
 ---@field in_charge boolean true on the leader of the cluster, or else on the VRRP master of its VIP, or else always
 ---@field quorum "lost"|"gained"|nil by the last decision; nil if the policy has no quorum
+---@field failing_open boolean whether fail_open gives clients to servers that are down; a policy function then sees them as up
 ---@field sorry_page boolean whether it has a sorry page or redirect of its own
 ---@field problem string? why the last decision failed, or what the kernel rejected
 local VirtualServer = {}

@@ -14,7 +14,7 @@ import (
 const (
 	// resolveDelay is how long a problem must be absent before it is resolved. A problem that comes and goes, or that a
 	// reload hides for a moment, is thus reported only once. The delay applies only to the kinds of problem whose
-	// beginning is also reported with a delay ([model.ProblemKind.After]).
+	// beginning is also reported with a delay ([model.ProblemKind.After]), and to failing open.
 	resolveDelay = 30 * time.Second
 
 	// warmUp is how long the daemon may need after a start to find its problems again. Until then, the absence of a
@@ -199,6 +199,7 @@ func (t *Tracker) trackAbsent(survey Survey, list *model.ProblemList, now time.T
 		if mayPersist {
 			e.lastSeen = now
 		}
+		e.followSurge(survey)
 		if mayPersist || !e.hasEnded(list, now) {
 			list.Undecided[key] = true
 			continue
@@ -214,12 +215,26 @@ func (t *Tracker) trackAbsent(survey Survey, list *model.ProblemList, now time.T
 	return ended
 }
 
+// followSurge counts the problem of failing open as seen whenever a server of its virtual server goes down. Overloaded
+// servers recover and fail in turns, and that is one incident.
+func (e *entry) followSurge(survey Survey) {
+	if !e.problem.FailingOpen {
+		return
+	}
+	for _, p := range survey.Present {
+		isOwnServer := p.Name == model.ProblemServerDown && p.Service == e.problem.Service
+		if isOwnServer && p.Since.After(e.lastSeen) {
+			e.lastSeen = p.Since
+		}
+	}
+}
+
 // hasEnded reports whether a problem that is absent from the survey can be declared over.
 func (e *entry) hasEnded(list *model.ProblemList, now time.Time) bool {
 	if !wouldHaveFound(list, e.problem) {
 		return false
 	}
-	resolvesImmediately := e.problem.Name.Kind().After == 0
+	resolvesImmediately := e.problem.Name.Kind().After == 0 && !e.problem.FailingOpen
 	return resolvesImmediately || now.Sub(e.lastSeen) >= resolveDelay
 }
 

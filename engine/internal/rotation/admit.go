@@ -41,10 +41,10 @@ type Departure struct {
 	// its clients would continue to reach it, or be refused, instead of returning to the real servers.
 	MayDrain bool
 
-	// Deselected is true if the destination can probably still serve: the policy merely prefers others, it is full, or
-	// only the check of its registry fails. Its connections may then finish even if no drain time is configured
-	// (see [Service.Grace]). They would otherwise hang, because the kernel does not notify clients when it deletes a
-	// destination.
+	// Deselected is true if the destination can probably still serve: the policy merely prefers others, it is full, it
+	// still responds under fail_open, or only the check of its registry fails. Its connections may then finish even if
+	// no drain time is configured (see [Service.Grace]). They would otherwise hang, because the kernel does not notify
+	// clients when it deletes a destination.
 	Deselected bool
 }
 
@@ -121,7 +121,8 @@ func (s Service) isDeselected(addr netip.AddrPort, next []ipvs.Destination) bool
 	if srv.State() == health.StateUp {
 		return true
 	}
-	return srv.CanFinish() && !srv.IsMarked()
+	canFinish := srv.CanFinish() || srv.StillResponds()
+	return canFinish && !srv.IsMarked()
 }
 
 // isSorryServer reports whether a departing address that is not a server was standing in for the servers. Policies need

@@ -8,6 +8,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/engine/server"
 	"luavs/engine/sorrypage"
 	"luavs/ipvs"
 )
@@ -23,12 +24,9 @@ func dropIdleBackups(s Service, r Rotation) Rotation {
 		return r
 	}
 
-	var usableTiers []int
-	for _, d := range r.Members {
-		srv := s.Find(d.Addr)
-		if srv != nil && d.Weight > 0 && mayServe(srv) {
-			usableTiers = append(usableTiers, srv.Declared().Tags.Tier())
-		}
+	usableTiers := s.tiersOf(r.Members, mayServe)
+	if len(usableTiers) == 0 {
+		usableTiers = s.tiersOf(r.Members, (*server.Server).StillResponds)
 	}
 	if len(usableTiers) == 0 {
 		return r
@@ -41,6 +39,17 @@ func dropIdleBackups(s Service, r Rotation) Rotation {
 	}
 	r.Members = slices.DeleteFunc(slices.Clone(r.Members), isIdleBackup)
 	return r
+}
+
+// tiersOf returns the tiers of the members that have a weight and meet a condition.
+func (s Service) tiersOf(members []ipvs.Destination, meets func(*server.Server) bool) (tiers []int) {
+	for _, d := range members {
+		srv := s.Find(d.Addr)
+		if srv != nil && d.Weight > 0 && meets(srv) {
+			tiers = append(tiers, srv.Declared().Tags.Tier())
+		}
+	}
+	return tiers
 }
 
 func explainIdleBackup(o outcome) string {

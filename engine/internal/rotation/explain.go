@@ -33,6 +33,6 @@ func Explainer(view *model.ServiceView) func(model.Choice) string {
 				return reason
 			}
 		}
-		return ""
+		return explainFailOpen(outcome{Choice: choice, View: view})
 	}
 }

@@ -36,6 +36,9 @@ func (s Service) Grace(addr netip.AddrPort) drain.Grace {
 	case isServer && srv.CanFinish() && model.Drains(spec):
 		// The server is full, or passes the checks of LuaVS like a pod that is only too busy to report readiness.
 		return drain.UntilClosed
+	case isServer && srv.StillResponds() && model.Drains(spec):
+		// The engine shortens this to the server's time to finish.
+		return drain.ShortGrace
 	case s.isDown(addr):
 		return drain.NoGrace
 	case !isServer && s.Sysctls.KeepsClients(spec):

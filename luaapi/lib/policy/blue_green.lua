@@ -158,6 +158,8 @@ end
 ---@param other luavs.blue_green.Group
 ---@return boolean
 function Switch:needs_other(vs, active, other)
+  -- Servers that only count as up because of fail_open must not complete a switch.
+  if vs.failing_open and not self.o.fall_back then return self:is_pending(vs, active, other) end
   if #active.up >= self.o.minimum_up then return false end
   local is_other_ready = #other.up >= self.o.minimum_up
   if self.o.fall_back then return is_other_ready or #active.up == 0 end

@@ -272,7 +272,8 @@ return function(given)
     services[tostring(vs)] = vs
     local able = parts.able(vs)
     local list, decision = choose(vs, able)
-    decision.exclusive = true
+    -- Being exclusive only cuts connections here. It must not make fail_open take the servers for a database.
+    decision.exclusive = not vs.failing_open
     decision.quorum = "lost"
     if #list > 0 then decision.quorum = "gained" end
 

@@ -154,6 +154,9 @@ var episodes = []episode{
 		then(registryLeaves, longEnough), then(receiverLost, 0), then(allFail, noticeTime), then(registryRecovers, settleTime), underWay,
 		then(allRecover, noticeTime), then(receiverFound, longestBackoff+settleTime),
 	)},
+	{"failing open", using(failOpen).from(fromPolicy), always(
+		then(allFail, 0), then(serverHangs, settleTime), underWay, then(nothing, settleTime), then(allRecover, settleTime),
+	)},
 	{"many failures", using(maxChange), always(then(allFail, failTakes), underWay, then(nothing, settleTime), then(allRecover, settleTime))},
 	{"one failure after another", using(maxChange).on(single).from(fromPolicy), always(
 		then(serverRefuses, riseTakes).on(1), then(serverRefuses, time.Second).on(2), underWay, then(nothing, settleTime), then(allRecover, settleTime),

@@ -243,7 +243,7 @@ func (w *world) judgeSlowStart(d *director, n server) {
 
 // judgeDetection applies the rule Served to the time that a dead server stays in rotation, unless the policy delays that.
 func (w *world) judgeDetection(d *director, n server) {
-	if w.site.policy.keepsDead != nil || w.site.has(maxChange) || !w.hasBeen(n, refuses, hangs, dead) {
+	if w.site.mayKeepFailed() || w.site.has(maxChange) || !w.hasBeen(n, refuses, hangs, dead) {
 		return
 	}
 	// A cluster may have to wait for the lease of a voter, so only its calm moments are judged.
@@ -327,7 +327,7 @@ func (w *world) judgeEntry(d *director, n server) {
 	if isHeld && !w.isOrdering {
 		w.violate(obeyed, "%v puts %v in rotation in spite of %s", d, n, h)
 	}
-	if w.site.policy.keepsDead != nil || !w.canFollow(d, n) || !w.is(n, refuses, hangs, dead) {
+	if w.site.mayKeepFailed() || !w.canFollow(d, n) || !w.is(n, refuses, hangs, dead) {
 		return
 	}
 	_, failedAt := w.conditionOf(n)

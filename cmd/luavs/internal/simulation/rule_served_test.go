@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"slices"
+	"strings"
 
 	"luavs/engine/health"
 	"luavs/engine/status"
@@ -29,10 +30,25 @@ func (w *world) judgeServed(d *director, shown display) {
 	if guard := policy.keepsDead; guard != nil {
 		tolerated = max(0, guard(len(usable), len(shown.servers)))
 	}
+	if w.site.failsOpen() && len(serving) == 0 {
+		hanging := those(allServers, func(n server) bool { return w.is(n, hangs) })
+		tolerated = max(tolerated, len(common(rotation, hanging)))
+		wanted := those(hanging, func(n server) bool { return w.isWanted(d, n, shown) })
+		if w.site.has(failOpen) && len(common(rotation, wanted)) < len(wanted) {
+			w.violate(served, "%v has %v in rotation, although %v accept connections", d, rotation, wanted)
+		}
+	}
 	if len(rotation)-len(serving) > tolerated {
 		w.violate(served, "%v has %v in rotation, of which only %v can serve", d, rotation, serving)
 	}
 }
+
+func (s site) failsOpen() bool {
+	return s.has(failOpen) || s.example != nil && strings.Contains(s.example.text, "fail_open")
+}
+
+// mayKeepFailed reports whether a safeguard can keep a failed server in rotation, or put it back.
+func (s site) mayKeepFailed() bool { return s.policy.keepsDead != nil || s.failsOpen() }
 
 // judgeRemovals applies the rule Served to a kernel that accepts no new server: a dead one can still be taken out.
 func (w *world) judgeRemovals() {

@@ -15,6 +15,7 @@ const (
 	drainTime    feature = "a time to drain"
 	ownTimes     feature = "a server with its own times"
 	maxChange    feature = "max_change"
+	failOpen     feature = "fail_open"
 	keepTwo      feature = "keep"
 	observed     feature = "passive health checks"
 	persistent   feature = "persistence"
@@ -44,6 +45,7 @@ var featureFields = map[feature]struct{ service, server, vrrp string }{
 	holdDown:     {service: `hold_down = { "25s", max = "40s", forget = "2m" },`},
 	drainTime:    {service: `drain = "12s",`},
 	maxChange:    {service: `max_change = { 1, within = "15s" },`},
+	failOpen:     {service: `fail_open = true,`},
 	keepTwo:      {service: `keep = 2,`},
 	observed:     {service: `observe = true,`},
 	persistent:   {service: `persistence = 60, persistence_netmask = 24,`},
