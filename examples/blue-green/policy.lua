@@ -11,6 +11,7 @@ local service = {
   name      = "shop",
   scheduler = "wlc",
   check     = check.http { path = "/healthz", every = "2s" },
+  fail_open = true,
   policy    = policy.blue_green {
     blue = blue, green = green, active = active,
     minimum_up   = 2,                    -- switch only when both servers are up

@@ -35,6 +35,7 @@ local shop = virtual_server "10.0.0.1:80" {
   name      = "shop",
   scheduler = "wrr",
   check     = check.http { path = "/healthz" },
+  fail_open = true,
   policy    = policy.canary { share = share },
 
   real_server "192.168.0.1:80" { name = "web1" },

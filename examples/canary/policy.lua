@@ -10,6 +10,7 @@ virtual_server "10.0.0.1:80" {
   name      = "shop",
   scheduler = "wrr",                     -- the scheduler must support weights
   check     = health,
+  fail_open = true,
   policy    = policy.canary {
     share = share,
     over  = policy.standard { sorry_server = "192.168.0.9:80", quorum = 200 },

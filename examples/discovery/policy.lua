@@ -8,6 +8,7 @@ virtual_server "10.0.0.1:80" {
   scheduler = "wlc",
   drain     = "1m",
   check     = check.http { path = "/healthz" },
+  fail_open = true,
   observe   = true,
 
   servers_from = {

@@ -13,6 +13,7 @@ virtual_server "10.0.0.1:80" {
   scheduler = "wlc",
   forward = "dr",
   observe = true,
+  fail_open = true,
   check = {
     check.http { path = "/healthz", host = "www.example.org", every = "2s" },
     check.http { path = "/healthz", host = "www.example.org", via = "service", every = "5s", timeout = "2s", fall = 2 },

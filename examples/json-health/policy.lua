@@ -7,6 +7,7 @@ local token = "change-me"
 virtual_server "10.0.0.1:443" {
   name      = "api",
   scheduler = "wlc",
+  fail_open = true,
 
   check = check.https {
     path   = "/health",

@@ -6,6 +6,7 @@
 virtual_server "10.0.0.1:80" {
   name = "web",
   check = check.http { path = "/healthz" },
+  fail_open = true,
   drain = "1m",
   servers_from = source.kubernetes {
     service = "default/web",

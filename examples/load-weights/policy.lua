@@ -19,6 +19,7 @@ local web = virtual_server "10.0.0.1:80" {
   name      = "web",
   scheduler = "wlc",
   check     = check.http { path = "/healthz" },
+  fail_open = true,
   policy    = policy.weighted { weight_of, every = "15s" },
 
   real_server "192.168.0.1:80" { name = "web1", weight = 50 },

@@ -26,6 +26,7 @@ virtual_server "10.0.0.1:80" {
   name      = "www",
   scheduler = "wrr",
   check     = { healthy, maintenance, agent },
+  fail_open = true,
   real_server "192.168.0.1:80" { name = "web1", weight = 100 },
   real_server "192.168.0.2:80" { name = "web2", weight = 100 },
   real_server "192.168.0.3:80" { name = "web3", weight = 100, check = { healthy, maintenance, reports } },

@@ -6,6 +6,7 @@
 virtual_server "10.0.0.1:80" {
   name = "web",
   check = check.http { path = "/healthz" },
+  fail_open = true,
   drain = "2m",
   servers_from = source.file { path = "/etc/prometheus/targets/nodes.json", tags = { job = "web" }, port = 80 },
 }

@@ -22,6 +22,7 @@ virtual_server "10.0.0.1:80" {
   name      = "www",
   scheduler = "wlc",
   check     = check.http { path = "/healthz", every = "2s", timeout = "1s", fall = 3 },
+  fail_open = true,
   policy    = policy.standard { sorry_server = "192.168.0.9:80" },
   real_server "192.168.0.1:80" { name = "web1" },
   real_server "192.168.0.2:80" { name = "web2" },

@@ -7,6 +7,7 @@
 virtual_server "10.0.0.1:80" {
   name = "web",
   check = check.http { path = "/healthz" },
+  fail_open = true,
   drain = "2m",
   slow_start = "30s", -- it needs the large weight in the tag above
   servers_from = source.serf {

@@ -7,10 +7,11 @@ virtual_server "10.10.31.100:80" {
   scheduler = "rr",
   forward   = "nat",
   check     = check.http { path = "/", every = "1s", timeout = "500ms", rise = 2, fall = 2 },
+  fail_open = true, -- if all servers fail the check, keep those that accept connections
 
   real_server "192.168.31.101:80" { name = "web1" },
   real_server "192.168.31.102:80" { name = "web2" },
 
-  -- The sorry server receives the traffic while both servers are down.
+  -- The sorry server receives the traffic while neither server accepts connections.
   policy = policy.standard { sorry_server = "192.168.31.103:80" },
 }
