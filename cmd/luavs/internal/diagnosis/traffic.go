@@ -48,9 +48,6 @@ type Fault struct {
 	Finding Finding        `json:"finding"` // without its virtual server
 	At      time.Time      `json:"at"`      // when a client last failed
 	Clients status.Clients `json:"clients,omitzero"`
-
-	// LackedReplies is true if the server has been silent at any time since the fault was raised.
-	LackedReplies bool `json:"lacked_replies,omitzero"`
 }
 
 // Traffic finds the servers whose TCP clients cannot connect. It weighs the client addresses that fail against those that
@@ -82,14 +79,10 @@ type serverTraffic struct {
 
 	unanswered      counters
 	unansweredSince time.Time
-	lastClientAt    time.Time
-	newClients      bool // since the last sample
+	latest          counters // since the reading before
+	newClients      bool     // since the last sample
 
-	// These are of the last reading with new connections.
-	refuses      bool
-	lacksReplies bool
-
-	repeatedAt    time.Time // the last reading with retransmitted SYN-ACKs
+	refuses       bool      // in the last reading with new connections
 	acceptedAt    time.Time // the last reading with new connections that were not all refused
 	failures      streak
 	failedWithAll bool // the fault is part of an outage of all servers
@@ -113,7 +106,7 @@ func (t *Traffic) Count(readings []Reading, now time.Time) {
 	}
 	maps.DeleteFunc(t.servers, func(_ serverKey, s *serverTraffic) bool { return !s.countedAt.Equal(now) })
 	if now.Sub(t.sampledAt) > clientWindow {
-		t.trail, t.clients, t.doubts = nil, nil, nil
+		t.trail, t.clients, t.doubts = trail{}, nil, nil
 	}
 }
 
@@ -129,6 +122,7 @@ func (t *Traffic) server(key serverKey) *serverTraffic {
 	i := slices.IndexFunc(t.restored, func(f Fault) bool { return f.Server == key.server && f.Service == key.service.String() })
 	if i >= 0 {
 		s.fault = new(t.restored[i])
+		s.failures.extend(s.fault.At)
 		s.refuses = s.fault.Finding.Name == ServerRefuses
 		t.restored = slices.Delete(t.restored, i, i+1)
 	}
@@ -149,9 +143,6 @@ func (s *serverTraffic) count(r Reading, d ipvs.DestinationEntry, now time.Time)
 	if !step.mayBeUnanswered(s.service.Family, d.Forward) {
 		s.unanswered = counters{}
 	}
-	if step.repeatReplies(s.service.Family) {
-		s.repeatedAt, s.lacksReplies = now, false
-	}
 	if step.connections > 0 {
 		s.countClients(step, now)
 	}
@@ -168,7 +159,7 @@ func (s *serverTraffic) count(r Reading, d ipvs.DestinationEntry, now time.Time)
 		s.fault = nil
 	}
 	s.name, s.silence, s.destination = r.Name, r.Silence, d.Destination
-	s.total, s.readAt, s.countedAt = total, r.At, now
+	s.total, s.latest, s.readAt, s.countedAt = total, step, r.At, now
 }
 
 // forgetFailures keeps the failures so far from raising a finding.
@@ -178,10 +169,7 @@ func (s *serverTraffic) forgetFailures(now time.Time) {
 }
 
 func (s *serverTraffic) countClients(step counters, now time.Time) {
-	s.newClients, s.lastClientAt = true, now
-
-	// Beside a banned client, a single reading can miss the replies to forged SYNs.
-	s.lacksReplies = step.lackReplies() && now.Sub(s.repeatedAt) > suspicionLifetime
+	s.newClients = true
 
 	// The first reading has all traffic since the server was added. With many ports, most are closed on purpose.
 	if !s.countedAt.IsZero() && !s.hasManyPorts() {
@@ -241,12 +229,10 @@ func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample
 	service := censusOfService(groups, sample.readAt)
 	t.clients[key.String()] = service.figure()
 
-	groups = followCommonOutage(groups, service, sample.readAt)
-
 	var inDoubt []clientGroup
 	for _, g := range groups {
-		isInDoubt := g.judge(service, sample)
-		if isInDoubt && !isSilenced(g.explanation(sample), g.server.silence) {
+		g.judge(service, sample)
+		if g.isInDoubt(service) && !isSilenced(g.explanation(sample), g.server.silence) {
 			inDoubt = append(inDoubt, g)
 		}
 	}

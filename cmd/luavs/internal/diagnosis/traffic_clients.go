@@ -22,9 +22,10 @@ const (
 	manyClients   = 5
 	successWindow = 15 * time.Second
 
-	// waitingPerServed is by how much waiting clients must outnumber the others if those are still being served. A few
-	// banned clients beside a few served ones stay below it, and the public beside a served monitor does not.
-	waitingPerServed = 4
+	// Retransmissions alone count only if they affect a crowd that far outnumbers the served clients. Stray SYNs and
+	// banned clients usually stay below that, and the public beside a served monitor does not.
+	crowdSize      = 10
+	crowdPerServed = 4
 )
 
 // An outcome is how a client has fared. Each is stronger evidence of a failure than the one before.
@@ -38,9 +39,6 @@ const (
 
 	// outcomeRetried is a handshake with a retransmission. That may be the server's, in response to a forged SYN.
 	outcomeRetried
-
-	// outcomeWaiting is the same for a client that is known to be real.
-	outcomeWaiting
 
 	// outcomeFailed is an incomplete handshake of a real client, while the counters show that the server serves nobody.
 	outcomeFailed
@@ -89,32 +87,30 @@ func (c census) atLeast(o outcome) (n int) {
 
 func (c census) connected() int { return len(c) - c.atLeast(outcomeStalled) }
 
-func (c census) mostConnect() bool { return c.connected() > c.atLeast(outcomeStalled) }
+func (c census) connectedSince(t time.Time) (n int) {
+	for _, v := range c {
+		if v.outcome == outcomeConnected && !v.at.Before(t) {
+			n++
+		}
+	}
+	return n
+}
 
 // mostly reports whether the clients with an outcome or a worse one outnumber those that have connected.
 func (c census) mostly(o outcome) bool { return c.atLeast(o) > c.connected() }
 
-// showsOutage reports whether the failures outweigh the successes.
-func (c census) showsOutage() bool {
-	mostFail := c.atLeast(outcomeFailed) >= severalClients && c.mostly(outcomeFailed)
-	return mostFail || c.nearlyAllWait()
+func (c census) mostFail() bool {
+	return c.atLeast(outcomeFailed) >= severalClients && c.mostly(outcomeFailed)
 }
 
-func (c census) nearlyAllWait() bool {
-	waiting := c.atLeast(outcomeWaiting)
-	return waiting >= severalClients && waiting > waitingPerServed*c.connected()
+func (c census) crowdRetries() bool {
+	retried := c.atLeast(outcomeRetried)
+	return retried >= crowdSize && retried > crowdPerServed*c.connected()
 }
 
-// manyFail reports whether many clients fail, and outnumber those that are still being served.
-func (c census) manyFail(now time.Time) bool {
-	served := 0
-	for _, v := range c {
-		if v.outcome == outcomeConnected && now.Sub(v.at) <= successWindow {
-			served++
-		}
-	}
-	failing := c.atLeast(outcomeRetried)
-	return failing >= manyClients && failing > served
+// showsRecovery reports whether several clients have connected since a failure, however many handshakes are unfinished.
+func (c census) showsRecovery(failedAt time.Time) bool {
+	return c.connectedSince(failedAt) >= severalClients && !c.mostly(outcomeFailed)
 }
 
 // lastFailure returns the last packet of the clients that have an outcome or a worse one.
@@ -131,42 +127,46 @@ func (c census) figure() status.Clients {
 	return status.Clients{Connected: c.connected(), Tried: len(c)}
 }
 
-// A serviceCensus has the clients of all servers of a virtual server.
+// A serviceCensus has the clients of all servers of a virtual server, and what is too costly to work out for each.
 type serviceCensus struct {
 	census
 	failedServers map[netip.Addr]int // by client
-	isServed      map[netip.Addr]bool
 	lastServed    time.Time
 
-	// hasManyFailures is the result of manyFail, which is too costly to repeat for each server.
-	hasManyFailures bool
+	stalledAttempts, failedAttempts int
+
+	anyWorks        bool // Most clients of some server connect.
+	servesAmidNoise bool // Clients connect, and most addresses have only sent a SYN.
+	manyFail        bool // They outnumber those that are still being served.
+	mostWait        bool // They retransmit, and not the servers.
+	crowdWaits      bool
+	hasOutage       bool
 }
 
 func censusOfService(groups []clientGroup, now time.Time) serviceCensus {
-	all := serviceCensus{census: census{}, failedServers: map[netip.Addr]int{}, isServed: map[netip.Addr]bool{}}
+	all := serviceCensus{census: census{}, failedServers: map[netip.Addr]int{}}
+	var latest counters
 	for _, g := range groups {
+		latest = latest.plus(g.server.latest)
+		all.stalledAttempts += len(g.stalled)
+		all.failedAttempts += len(g.failed)
 		all.lastServed = later(all.lastServed, g.lastServed)
+		all.anyWorks = all.anyWorks || g.clients.connected() > g.clients.atLeast(outcomeStalled)
 		for client, v := range g.clients {
 			all.note(client, v)
-			if v.outcome == outcomeConnected {
-				all.isServed[client] = true
-			} else {
+			if v.outcome != outcomeConnected {
 				all.failedServers[client]++
 			}
 		}
 	}
-	all.hasManyFailures = all.manyFail(now)
-	return all
-}
-
-// specificTo returns the clients of one server without those that fail wherever they are sent. Banned clients reach
-// every server by retrying, and would outnumber each server's part of the other clients.
-func (all serviceCensus) specificTo(server census) census {
-	specific := census{}
-	for client, v := range server {
-		if all.isServed[client] || all.failedServers[client] == 1 {
-			specific[client] = v
-		}
+	strays := all.atLeast(outcomeStalled) - all.atLeast(outcomeRetried)
+	all.servesAmidNoise = all.connected() >= severalClients && 2*strays > len(all.census)
+	failing := all.atLeast(outcomeFailed)
+	if latest.lackReplies() {
+		failing = all.atLeast(outcomeRetried)
+		all.mostWait, all.crowdWaits = all.mostly(outcomeRetried), all.crowdRetries()
 	}
-	return specific
+	all.manyFail = failing >= manyClients && failing > all.connectedSince(now.Add(-successWindow))
+	all.hasOutage = all.mostFail() || all.crowdWaits
+	return all
 }

@@ -10,19 +10,14 @@ const (
 	ipv6Extra   = 20
 )
 
-const icmpHeader = 8
+// errorHeaders is by how much an ICMP error is larger than the packet that it quotes.
+var errorHeaders = map[ipvs.Family]int{ipvs.INET: 28, ipvs.INET6: 48}
 
 // refusalSize is the size of the reset with which a closed port answers a SYN, with its IPv4 header.
 const refusalSize = 40
 
 // maxRefusedSYNs is how often a client sends a SYN that is refused. Only Windows repeats it.
 const maxRefusedSYNs = 5
-
-// fewestReplies is how many packets a server sends at least if it serves a connection, or keeps repeating its SYN-ACK.
-const fewestReplies = 3
-
-// halfOpenCheckPackets is what a half-open health check sends: a SYN, and a reset after the server's one reply.
-const halfOpenCheckPackets = 2
 
 // maxSYNs is how often a client sends the SYN of one connection at most.
 const maxSYNs = 12
@@ -82,12 +77,8 @@ func (c counters) withoutBounces(family ipvs.Family) counters {
 	if !isSYNACK || c.in.meanSize(family) <= c.out.meanSize(family) {
 		return c
 	}
-	headers := uint64(ipv4Header + icmpHeader)
-	if family == ipvs.INET6 {
-		headers += ipv6Extra
-	}
 	synSize := c.out.bytes / c.out.packets
-	bounces := (c.in.bytes - c.in.packets*synSize) / headers
+	bounces := (c.in.bytes - c.in.packets*synSize) / uint64(errorHeaders[family])
 	if bounces > c.in.packets {
 		return c // The surplus is payload.
 	}
@@ -97,12 +88,12 @@ func (c counters) withoutBounces(family ipvs.Family) counters {
 }
 
 // mayBeUnanswered reports whether there was no payload, and no reply that is sure to have arrived. A server whose
-// SYN-ACKs are lost sends at least one for each SYN. The kernel counts the ICMP errors of a server without its tunnel as
-// replies, but they are larger than a SYN-ACK.
+// SYN-ACKs are lost sends at least one for each SYN. The kernel counts the ICMP errors of a server's firewall, or of
+// a server without its tunnel, as replies, but they are larger than a SYN-ACK.
 func (c counters) mayBeUnanswered(family ipvs.Family, forward ipvs.ForwardMethod) bool {
-	mayBeErrors := forward == ipvs.Tunnel && c.out.meanSize(family) > largestSYN
+	mayLackTunnel := forward == ipvs.Tunnel && c.out.meanSize(family) > largestSYN
 	mayBeLost := c.hasReplies(family) && c.out.packets >= c.in.packets
-	mayLackReplies := c.out.packets == 0 || mayBeErrors || mayBeLost
+	mayLackReplies := c.out.packets == 0 || c.mayBeRejected(family) || mayLackTunnel || mayBeLost
 	return c.in.meanSize(family) <= largestSYN && mayLackReplies
 }
 
@@ -111,19 +102,15 @@ func (c counters) hasReplies(family ipvs.Family) bool {
 	return c.out.packets > 0 && c.out.meanSize(family) <= largestSYN
 }
 
-// lackReplies reports whether the server has sent too little to account for retransmissions in most handshakes.
-func (c counters) lackReplies() bool {
-	mayBeChecks := c.out.packets >= c.connections && c.in.packets <= halfOpenCheckPackets*c.connections
-	if mayBeChecks {
-		return false
-	}
-	mostlyRequests := 2*c.in.packets >= 3*c.out.packets
-	return mostlyRequests && c.out.packets < fewestReplies*c.connections
+// mayBeRejected reports whether the server's packets have the size of ICMP errors that quote a SYN.
+func (c counters) mayBeRejected(family ipvs.Family) bool {
+	quoted := c.out.meanSize(family) - errorHeaders[family]
+	return quoted >= smallestSYN && quoted <= largestSYN
 }
 
-// repeatReplies reports whether the server retransmits its SYN-ACKs, as it does if they are lost or the SYNs are forged.
-func (c counters) repeatReplies(family ipvs.Family) bool {
-	return c.hasReplies(family) && c.out.packets > c.in.packets
+// lackReplies reports whether the servers have sent too little to account for retransmissions. Without NAT, they always have.
+func (c counters) lackReplies() bool {
+	return 2*c.out.packets < c.in.packets && c.out.packets < 2*c.connections
 }
 
 // showRefusals reports whether the server has sent nothing but a reset for each SYN.

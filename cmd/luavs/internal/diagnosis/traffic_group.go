@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"net/netip"
 	"slices"
-	"time"
 
 	"luavs/ipvs"
 )
@@ -16,6 +15,7 @@ type clientGroup struct {
 	server *serverTraffic
 	subnet netip.Prefix // zero for the others
 	handshakes
+	failed  []attempt // those of the stalled connections that cannot be noise
 	clients census
 
 	// isUnanswered is true if the clients fail and get no response at all. A restart of the application never does that.
@@ -46,6 +46,7 @@ func (s *serverTraffic) groupsIn(sample *Sample) (groups []clientGroup) {
 		groups = append(groups, clientGroup{server: s, subnet: subnet, handshakes: inside, isUnanswered: isUnanswered})
 	}
 	for i := range groups {
+		groups[i].failed = groups[i].provenFailures(sample)
 		groups[i].clients = groups[i].takeCensus(sample)
 	}
 	return groups
@@ -70,7 +71,12 @@ func (s *serverTraffic) ignores(h handshakes, sample *Sample) bool {
 	// Under NAT, the director sees the reply to every SYN. With tracking, its firewall may pass nothing but the SYN.
 	singleSYNs := s.destination.Forward == ipvs.NAT || sample.tracked
 	areEnough := s.unanswered.connections >= enoughUnanswered
-	return !s.unanswered.hasReplies(s.service.Family) && s.countersConfirm(h, sample, singleSYNs && areEnough)
+	responds := s.unanswered.hasReplies(s.service.Family) || s.rejects()
+	return !responds && s.countersConfirm(h, sample, singleSYNs && areEnough)
+}
+
+func (s *serverTraffic) rejects() bool {
+	return s.destination.Forward == ipvs.NAT && s.unanswered.mayBeRejected(s.service.Family)
 }
 
 // countersConfirm reports whether all of the server's traffic is that of clients that are stuck in the handshake.
@@ -105,10 +111,8 @@ func (g clientGroup) takeCensus(sample *Sample) census {
 			note(a, g.outcomeOf(a, sample))
 		}
 	}
-	if g.servesNobody(sample) {
-		for _, a := range g.stalled {
-			note(a, outcomeFailed)
-		}
+	for _, a := range g.failed {
+		note(a, outcomeFailed)
 	}
 	return clients
 }
@@ -116,50 +120,27 @@ func (g clientGroup) takeCensus(sample *Sample) census {
 // outcomeOf returns what the table shows about an incomplete handshake.
 func (g clientGroup) outcomeOf(a attempt, sample *Sample) outcome {
 	s := g.server
-	// Behind a firewall mark, the connection may be that of another virtual server, or to a port that is filtered.
-	isInUse := sample.servedPorts[a.virtual] && sample.readAt.Sub(s.lastClientAt) <= clientWindow
-	mayBeStray := s.hasManyPorts() && !isInUse
-	switch {
-	case !a.retried, mayBeStray, !a.lastPacket.After(s.explainedAt):
+	mayBeFiltered := s.hasManyPorts() && !sample.servedPorts[a.virtual]
+	if !a.retried || mayBeFiltered || !a.lastPacket.After(s.explainedAt) {
 		return outcomeStalled
-	case s.lacksReplies, s.isRealClient(a, sample):
-		return outcomeWaiting
 	}
 	return outcomeRetried
 }
 
-// servesNobody reports whether the counters show that the clients since the last success are real, and fail.
-func (g clientGroup) servesNobody(sample *Sample) bool {
+// provenFailures returns the connections since the last success that the counters show to have failed.
+func (g clientGroup) provenFailures(sample *Sample) []attempt {
 	s := g.server
-	if g.isUnanswered || s.refuses {
-		return true
+	// The counters of one banned client must not vouch for the stray SYNs before it. A lasting outage outlives its counters.
+	coversMost := 2*s.unanswered.connections > uint64(len(g.stalled)) || s.failures.continuesAt(sample.readAt)
+	switch {
+	case g.isUnanswered, s.refuses, coversMost && s.countersConfirm(g.handshakes, sample, false):
+		return g.stalled
+	case s.unanswered.hasReplies(s.service.Family), !s.countersConfirm(g.handshakes, sample, true):
+		return nil
 	}
-	if s.unanswered.hasReplies(s.service.Family) {
-		// The counters of one banned client must not vouch for the forged SYNs that the server is still answering.
-		coversMost := 2*s.unanswered.connections > uint64(len(g.stalled))
-		return coversMost && s.countersConfirm(g.handshakes, sample, false)
-	}
-	// Clients that are refused or give up early send one SYN, as a flood does.
-	areReal := slices.ContainsFunc(g.stalled, func(a attempt) bool { return s.isRealClient(a, sample) })
-	return s.countersConfirm(g.handshakes, sample, areReal)
-}
-
-// isRealClient reports whether a client has connected before, which a forged address cannot. The table forgets that
-// after two minutes, so an open finding stands in for it. That ends once a silent server responds again, or forged SYNs
-// would keep its finding open.
-func (s *serverTraffic) isRealClient(a attempt, sample *Sample) bool {
-	if sample.servedClients[a.client] {
-		return true
-	}
-	if s.fault == nil {
-		return false
-	}
-	respondsAgain := s.fault.LackedReplies && !s.lacksReplies
-	return !respondsAgain
-}
-
-// hasRecovered reports whether clients connect again after a failure.
-func (g clientGroup) hasRecovered(failedAt time.Time) bool {
-	lastHasConnected := len(g.stalled) == 0 && g.lastServed.After(failedAt.Add(-time.Second))
-	return lastHasConnected && !g.clients.mostly(outcomeStalled)
+	// Clients that are refused or give up early send one SYN, as a flood does, but a forged address has never connected.
+	return slices.DeleteFunc(slices.Clone(g.stalled), func(a attempt) bool {
+		servedAt := sample.servedClients[a.client]
+		return servedAt.IsZero() || !a.lastPacket.After(servedAt)
+	})
 }

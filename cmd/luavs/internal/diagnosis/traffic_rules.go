@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/engine/model"
@@ -25,6 +24,7 @@ const patience = 10 * time.Second
 // A streak is a period in which samples have kept showing failures.
 type streak struct{ first, last time.Time }
 
+// extend adds a failure. The zero time changes nothing.
 func (s *streak) extend(failedAt time.Time) {
 	if !s.continuesAt(failedAt) {
 		s.first = failedAt
@@ -36,81 +36,85 @@ func (s *streak) continuesAt(now time.Time) bool { return now.Sub(s.last) <= sus
 
 func (s *streak) hasLasted() bool { return s.last.Sub(s.first) >= patience }
 
-// followCommonOutage ends an outage of all servers once most clients connect again, and returns the groups that remain
-// to be judged. It does not wait for each server to prove itself, since wlc avoids those with half-open connections for a
-// minute, and the open alert would hide the next outage.
-func followCommonOutage(groups []clientGroup, service serviceCensus, now time.Time) (remaining []clientGroup) {
-	works := func(g clientGroup) bool { return g.clients.mostConnect() }
-	allFail := service.showsOutage() && !slices.ContainsFunc(groups, works)
-	mostConnect := service.mostConnect()
-	for _, g := range groups {
-		s := g.server
-		switch {
-		case g.subnet.IsValid(): // Neighbours have a return path of their own.
-		case allFail:
-			s.failedWithAll = true
-		case mostConnect && s.failedWithAll:
-			s.fault, s.failedWithAll = nil, false
-			s.forgetFailures(now)
-			continue
-		}
-		remaining = append(remaining, g)
+// judge raises, renews and clears the fault of the group's server.
+func (g clientGroup) judge(service serviceCensus, sample *Sample) {
+	s := g.server
+	failedAt := g.clients.lastFailure(outcomeFailed)
+	if service.mostWait {
+		failedAt = g.clients.lastFailure(outcomeRetried)
 	}
-	return remaining
+	s.failures.extend(failedAt)
+
+	areEnough := service.failedAttempts >= enoughUnanswered || service.crowdWaits
+	isDue := g.isUnanswered || s.fault != nil || areEnough && s.failures.hasLasted()
+	if isDue && g.hasOutage(service) {
+		s.fault = &Fault{
+			Service: s.service.String(), Server: s.server,
+			Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
+		}
+	}
+	g.followRecovery(service, sample.readAt)
 }
 
-// judge raises and clears the fault of the group's server. It reports whether the clients seem to fail without one.
-func (g clientGroup) judge(service serviceCensus, sample *Sample) (isInDoubt bool) {
+// followRecovery clears the fault once clients connect again. An outage of all servers ends for all together, since wlc
+// avoids those with half-open connections for a minute, and the open alert would hide the next outage.
+func (g clientGroup) followRecovery(service serviceCensus, now time.Time) {
 	s := g.server
+	switch {
+	case g.subnet.IsValid(): // Neighbours have a return path of their own.
+	case service.hasOutage && !service.anyWorks:
+		s.failedWithAll = true
+		return
+	case s.failedWithAll && service.showsRecovery(s.failures.last):
+		s.fault, s.failedWithAll = nil, false
+		s.forgetFailures(now)
+	}
 	if s.fault != nil && g.isAffectedBy(s.fault) && g.hasRecovered(s.fault.At) {
 		s.fault, s.failures = nil, streak{}
 	}
-	if g.clients.atLeast(outcomeRetried) == 0 {
-		return false
-	}
-	hasOutage := g.hasOutage(service)
-	mostRetry := g.clients.mostly(outcomeRetried) && service.mostly(outcomeRetried)
-	anyFails := g.clients.atLeast(outcomeFailed) > 0
-	if !hasOutage && !mostRetry && !anyFails {
-		return false
-	}
-
-	failedAt := g.clients.lastFailure(outcomeRetried)
-	s.failures.extend(failedAt)
-	isDue := g.isUnanswered || s.failures.hasLasted() || s.fault != nil
-	if hasOutage && isDue {
-		g.raiseFault(failedAt, sample)
-	}
-	return mostRetry && s.fault == nil && s.failures.hasLasted()
 }
 
-// raiseFault gives the group's server a fault, or renews the one that it has.
-func (g clientGroup) raiseFault(failedAt time.Time, sample *Sample) {
-	s := g.server
-	lackedBefore := s.fault != nil && s.fault.LackedReplies
-	s.fault = &Fault{
-		Service: s.service.String(), Server: s.server,
-		Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
-		LackedReplies: lackedBefore || s.lacksReplies || g.isUnanswered,
-	}
+// hasRecovered accepts a single client only if most connect, because it may be a monitor.
+func (g clientGroup) hasRecovered(failedAt time.Time) bool {
+	lastHasConnected := len(g.stalled) == 0 && g.lastServed.After(failedAt.Add(-time.Second))
+	return g.clients.showsRecovery(failedAt) || lastHasConnected && !g.clients.mostly(outcomeStalled)
 }
 
 // hasOutage reports whether the group has a part in an outage of its virtual server, or has one of its own.
 func (g clientGroup) hasOutage(service serviceCensus) bool {
-	own := service.specificTo(g.clients)
-	severalFail := g.clients.atLeast(outcomeFailed) >= severalClients
-	failsAlone := own.atLeast(outcomeWaiting) >= clientsOfOneServer && service.lastServed.After(g.lastServed)
-	exceedsBans := failsAlone || service.hasManyFailures
 	switch {
-	case severalFail && exceedsBans:
+	case service.crowdWaits && g.clients.mostly(outcomeRetried):
 		return true
-	case g.clients.mostly(outcomeWaiting) && service.showsOutage():
+	case g.subnet.IsValid() && g.clients.mostFail():
+		return true // Other clients prove nothing about the return path of neighbours.
+	case service.servesAmidNoise && g.clients.connected() > 0:
+		return false // The counters cannot tell one banned client amid stray SYNs from several failing ones.
+	case service.hasOutage && g.clients.mostly(outcomeFailed), service.manyFail && g.clients.atLeast(outcomeFailed) >= severalClients:
 		return true
-	case g.subnet.IsValid():
-		// Neighbours fail on every server, and other clients prove nothing about their return path.
-		return g.clients.showsOutage()
 	}
-	return own.nearlyAllWait()
+	// Banned clients fail wherever they are sent.
+	failOnlyHere := 0
+	for client, v := range g.clients {
+		isSpecific := service.failedServers[client] == 1 || service.census[client].outcome == outcomeConnected
+		if v.outcome == outcomeFailed && isSpecific {
+			failOnlyHere++
+		}
+	}
+	if g.clients.connected() == 0 {
+		return failOnlyHere >= severalClients
+	}
+	return failOnlyHere >= clientsOfOneServer && service.lastServed.After(g.lastServed)
+}
+
+// isInDoubt reports whether the clients seem to fail, although their server has no fault.
+func (g clientGroup) isInDoubt(service serviceCensus) bool {
+	s := g.server
+	mayBeRestarting := len(g.failed) > 0 && !s.failures.hasLasted()
+	if s.fault != nil || mayBeRestarting || !g.clients.mostly(outcomeRetried) {
+		return false
+	}
+	keepFailing := s.failures.hasLasted() && s.failures.continuesAt(s.countedAt) && service.stalledAttempts >= enoughStalled
+	return keepFailing && service.mostly(outcomeRetried) || service.crowdRetries() || g.clients.crowdRetries()
 }
 
 func (g clientGroup) isAffectedBy(f *Fault) bool {
@@ -127,13 +131,13 @@ func (g clientGroup) isAffectedBy(f *Fault) bool {
 func (g clientGroup) explanation(sample *Sample) Finding {
 	s := g.server
 	switch {
-	case s.refuses:
+	case s.refuses, s.rejects():
 		return serverRefuses(s.server.Addr(), s.server)
 	case g.subnet.IsValid():
 		return clientInServerSubnet(g.subnet)
 	case s.destination.Forward != ipvs.NAT:
 		return handshakesIncomplete(s.destination, g.latestHalfOpen().virtual, sample.tracked)
-	case g.isUnanswered, s.lacksReplies:
+	case g.isUnanswered, s.latest.lackReplies():
 		return natReturnPath(s.server.Addr())
 	}
 	return natResponsesLost(s.server.Addr())
@@ -175,7 +179,7 @@ func serverRefuses(server netip.Addr, target netip.AddrPort) Finding {
 		Name: ServerRefuses, Severity: Problem,
 		Effect:   "Clients that are sent to this server are refused.",
 		Evidence: fmt.Sprintf("%v refuses connections to %v", server, target),
-		Advice:   "Start the application, and make it listen on that address or on all addresses.",
+		Advice:   "Start the application, and make it listen on that address or on all addresses. If it does, check the server's firewall.",
 	}
 }
 

@@ -57,7 +57,7 @@ type Sample struct {
 	visits map[netip.Addr]time.Time
 
 	// These have completed a handshake, at any time that the table remembers.
-	servedClients map[netip.Addr]bool
+	servedClients map[netip.Addr]time.Time // with the last packet
 	servedPorts   map[netip.AddrPort]bool
 }
 
@@ -82,7 +82,7 @@ func ReadSample(ctx context.Context, table ConnectionTable, own []netip.Prefix, 
 	conntrack, _ := table.Sysctl("conntrack") // absent if the kernel cannot do it
 	s := &Sample{attempts: map[netip.Addr][]attempt{}, readAt: now, own: own, tracked: conntrack != "" && conntrack != "0"}
 	s.visits = map[netip.Addr]time.Time{}
-	s.servedClients, s.servedPorts = map[netip.Addr]bool{}, map[netip.AddrPort]bool{}
+	s.servedClients, s.servedPorts = map[netip.Addr]time.Time{}, map[netip.AddrPort]bool{}
 	isOwn := map[netip.Addr]bool{}
 	for _, p := range own {
 		isOwn[p.Addr()] = true
@@ -129,7 +129,7 @@ func (s *Sample) noteAttempt(c ipvs.Connection, lastPacket time.Time) {
 	server := c.Destination.Addr()
 	s.attempts[server] = append(s.attempts[server], a)
 	if !a.halfOpen {
-		s.servedClients[a.client] = true
+		s.servedClients[a.client] = later(s.servedClients[a.client], lastPacket)
 		s.servedPorts[a.virtual] = true
 	}
 }

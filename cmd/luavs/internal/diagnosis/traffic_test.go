@@ -36,6 +36,8 @@ func TestWhichCountersShowWaitingClients(t *testing.T) {
 		"too many for a SYN":      {sent(1, 13, 60), ipvs.INET, ipvs.Direct, false},
 		"IPv6":                    {sent(1, 3, 80), ipvs.INET6, ipvs.Direct, true},
 		"a reply":                 {replied(100), ipvs.INET, ipvs.NAT, false},
+		"ICMP errors under NAT":   {replied(88), ipvs.INET, ipvs.NAT, true},
+		"those of IPv6":           {replied(128), ipvs.INET6, ipvs.NAT, true},
 		"ICMP errors of a tunnel": {replied(100), ipvs.INET, ipvs.Tunnel, true},
 	} {
 		if got := c.mayBeUnanswered(c.family, c.forward) && c.showFailures(c.family, c.forward == ipvs.NAT); got != c.want {
@@ -222,24 +224,6 @@ func TestHealthyTrafficIsSampledOnlyForNewClients(t *testing.T) {
 		f.count()
 		if f.NeedsSample() {
 			t.Errorf("%v: it needs a sample without new clients", forward)
-		}
-	}
-}
-
-func TestWhichCountersLackReplies(t *testing.T) {
-	for name, c := range map[string]struct {
-		in, out uint64 // These are the packets of ten connections.
-		want    bool
-	}{
-		"single SYNs get no reply":      {10, 0, true},
-		"only a monitor is served":      {33, 4, true},
-		"half-open checks are answered": {20, 10, false},
-		"so are forged SYNs":            {10, 60, false},
-		"all are served":                {60, 40, false},
-	} {
-		step := counters{connections: 10, in: volume{packets: c.in}, out: volume{packets: c.out}}
-		if got := step.lackReplies(); got != c.want {
-			t.Errorf("%s: got %v", name, got)
 		}
 	}
 }

@@ -23,7 +23,6 @@ func TestWhichHalfOpenConnectionsCountAsRetried(t *testing.T) {
 	}{
 		{"half-open checks", []int64{1, 3, 5}, []int64{11, 12, 16}, 0},
 		{"a waiting client", []int64{0, 1, 9, 20}, []int64{7, 9, 19, 30}, 2},
-		{"a check reuses a port", []int64{1, 3, 5, 7, 9, 11}, []int64{11, 13, 15, 17, 19, 0}, 0},
 		{"the kernel is late in removing an entry", []int64{53}, []int64{60}, 0},
 	} {
 		first, second := sampleOf(100, c.first), sampleOf(110, c.second)

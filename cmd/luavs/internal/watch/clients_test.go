@@ -46,13 +46,23 @@ func few(n int, c course) crowd { return crowd{addresses: n, every: 3, course: c
 
 func strangers(n int, c course) crowd { return crowd{addresses: n, every: 1, course: c, isNew: true} }
 
+func strays(every int, c course) crowd {
+	return crowd{addresses: 250, every: every, course: c, isNew: true}
+}
+
+// scanners leave a handshake unfinished, and are then served.
+func scanners(every int) []crowd {
+	fetches := strays(every, served)
+	fetches.isSame = true
+	return []crowd{strays(every, forged), fetches}
+}
+
 var monitor = crowd{addresses: 1, every: 2, course: served}
 
 func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 	// An alert needs some more seconds to reach a pager within a minute.
 	const deadline = 45 * time.Second
 	rareClients := crowd{addresses: 6, every: 13, course: served}
-	rareForgeries := crowd{addresses: 250, every: 4, course: forged, isNew: true}
 	for _, c := range []struct {
 		name    string
 		crowds  []crowd
@@ -69,8 +79,14 @@ func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 		{"a scan of a quiet site", []crowd{rareClients, strangers(20, scanning)}, quiet, quiet},
 		{"a scan and two banned", []crowd{public(served), strangers(250, scanning), strangers(2, ignored)}, quiet, quiet},
 		{"half-open checks of idle proxies", []crowd{few(2, scanning)}, quiet, quiet},
+		{"stray SYNs on an idle site", []crowd{strays(15, forged)}, quiet, quiet},
+		{"more on a quiet site", []crowd{rareClients, strays(7, forged)}, quiet, quiet},
+		{"a few are rejected", []crowd{strays(35, rejected)}, quiet, quiet},
+		{"two banned by rejection", []crowd{rareClients, strangers(2, rejected)}, quiet, quiet},
+		{"served scanners", scanners(15), quiet, quiet},
+		{"a crowd of them", scanners(3), warns, quiet},
 		{"forged SYNs on a quiet site", []crowd{rareClients, strangers(250, forged)}, warns, quiet},
-		{"and half-open checks", []crowd{{addresses: 1, every: 29, course: served}, strangers(2, scanning), rareForgeries}, warns, quiet},
+		{"and half-open checks", []crowd{{addresses: 1, every: 29, course: served}, strangers(2, scanning), strays(4, forged)}, warns, quiet},
 		{"no replies to one proxy", []crowd{few(1, ignored)}, warns, warns},
 
 		{"no replies", []crowd{public(ignored)}, pages, pages},
@@ -78,9 +94,10 @@ func TestFailuresAreWeighedAgainstSuccesses(t *testing.T) {
 		{"replies only to a monitor", []crowd{regulars(ignored), monitor}, pages, pages},
 		{"replies are lost", []crowd{public(repliesLost)}, pages, pages},
 		{"those to few clients", []crowd{few(4, repliesLost)}, pages, pages},
-		{"all but those to a monitor", []crowd{regulars(repliesLost), monitor}, pages, pages},
+		{"all but those to a monitor", []crowd{regulars(repliesLost), monitor}, warns, pages},
 		{"the gateway is dead", []crowd{public(repliesBounce)}, pages, pages},
 		{"the port refuses", []crowd{regulars(refused)}, pages, pages},
+		{"a firewall rejects", []crowd{regulars(rejected)}, pages, pages},
 		{"it refuses few clients", []crowd{few(4, refused)}, pages, pages},
 		{"one server is broken", []crowd{{addresses: 8, every: 1, course: ignored, onFirst: true}}, pages, pages},
 	} {
@@ -150,17 +167,15 @@ func TestAnOutageHasItsCauseAndItsFigureAcrossARestart(t *testing.T) {
 
 func TestARestartDoesNotEndAnOutageThatSparesAMonitor(t *testing.T) {
 	for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
-		for name, c := range map[string]course{"no replies": ignored, "lost replies": repliesLost} {
-			f := newFarm(newDirector(t, forward), 3, regulars(c), monitor)
-			f.alarms(time.Minute, false)
-			f.alarms(3*time.Minute, true)
-			f.start()
+		f := newFarm(newDirector(t, forward), 3, regulars(ignored), monitor)
+		f.alarms(time.Minute, false)
+		f.alarms(3*time.Minute, true)
+		f.start()
 
-			got := f.alarms(2*diagnosis.FaultLifetime, true)
+		got := f.alarms(2*diagnosis.FaultLifetime, true)
 
-			if slices.Min(got) != pages {
-				t.Errorf("%s, with %v: got %v", name, forward, got)
-			}
+		if slices.Min(got) != pages {
+			t.Errorf("%v: got %v", forward, got)
 		}
 	}
 }
@@ -179,20 +194,32 @@ func TestAnOutageOfAllServersEndsAlthoughSomeGetNoClients(t *testing.T) {
 }
 
 func TestForgedSYNsDoNotKeepARepairedOutageOpen(t *testing.T) {
-	for _, restarts := range []bool{false, true} {
-		f := newFarm(newDirector(t, ipvs.NAT), 1, few(9, ignored))
-		during := f.alarms(time.Minute, true)
-		f.crowds = []crowd{few(9, served), strangers(250, forged)}
-		f.alarms(30*time.Second, true)
-		if restarts {
-			f.start()
+	for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
+		for _, servers := range []int{1, 5} {
+			for _, restarts := range []bool{false, true} {
+				f := newFarm(newDirector(t, forward), servers, few(9, ignored))
+				during := f.alarms(time.Minute, true)
+				f.crowds = []crowd{few(9, served), strangers(250, forged)}
+				if restarts {
+					f.start()
+				}
+				f.alarms(40*time.Second, true)
+
+				after := f.alarms(3*time.Minute, true)
+
+				if slices.Max(during) != pages || slices.Max(after) == pages {
+					t.Errorf("%v, %d servers, restart %v: got %v, and after the repair %v", forward, servers, restarts, during, after)
+				}
+			}
 		}
-		f.alarms(90*time.Second, true)
+	}
+}
 
-		after := f.alarms(3*time.Minute, true)
-
-		if slices.Max(during) != pages || slices.Max(after) == pages {
-			t.Errorf("restart %v: got %v, and after the repair %v", restarts, during, after)
+func TestOneBannedConnectionAmidStraySYNsDoesNotPage(t *testing.T) {
+	for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
+		f := newFarm(newDirector(t, forward), 4, strays(7, served), strays(1, forged), strays(71, ignored))
+		if got := f.alarms(20*time.Minute, true); slices.Max(got) == pages {
+			t.Errorf("%v: got %v", forward, got)
 		}
 	}
 }

@@ -17,7 +17,7 @@ type exchange struct {
 // A course has the exchanges of a connection by its age in seconds.
 type course map[int]exchange
 
-// bounceSize is that of an ICMP error about a SYN-ACK.
+// bounceSize is that of an ICMP error about a SYN or a SYN-ACK.
 const bounceSize = 88
 
 var (
@@ -32,6 +32,7 @@ var (
 	repliesLost   = course{0: answeredSYN, 1: answeredSYN, 2: loneSYNACK, 3: answeredSYN, 7: loneSYNACK, 15: loneSYNACK, 31: loneSYNACK}
 	repliesBounce = course{0: bouncedSYN, 1: bouncedSYN, 3: bouncedSYN}
 	refused       = course{0: {"CLOSE", []uint64{60}, []uint64{40}}}
+	rejected      = course{0: {"SYN_RECV", []uint64{60}, []uint64{bounceSize}}}
 	scanning      = course{0: {"SYN_RECV", []uint64{60, 52}, []uint64{60}}}
 	forged        = course{0: answeredSYN, 1: loneSYNACK, 3: loneSYNACK, 7: loneSYNACK, 15: loneSYNACK, 31: loneSYNACK}
 
@@ -44,6 +45,7 @@ type crowd struct {
 	every     int // seconds
 	course    course
 	isNew     bool // it comes only during an incident
+	isSame    bool // it has the addresses of the first crowd
 	onFirst   bool // only the first server treats it so
 }
 
@@ -96,6 +98,9 @@ func (f *farm) step(isIncident bool) {
 }
 
 func (f *farm) connect(network byte, c crowd, isIncident bool) {
+	if c.isSame {
+		network = 0
+	}
 	turn := f.second / c.every
 	chosen := turn % (len(f.entry.Destinations) - f.avoided)
 	to := &f.entry.Destinations[chosen]
