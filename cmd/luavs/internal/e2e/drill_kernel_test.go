@@ -113,6 +113,7 @@ func (d *drill) open() {
 		stop()
 	}
 	d.sendCrowd(d.site.clients, d.log.visit)
+	d.sendNoise()
 	if d.site.monitored {
 		d.sendCrowd(siteMonitor, ignoreVisit)
 	}

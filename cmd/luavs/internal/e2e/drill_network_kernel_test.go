@@ -126,6 +126,18 @@ func (d *drill) addRoute(hosts []string, route string) {
 	}
 }
 
+// filter adds a firewall rule on some hosts.
+func (d *drill) filter(hosts []string, rule string) {
+	iptables := "iptables-legacy"
+	if d.site.ipv6 {
+		iptables = "ip6tables-legacy"
+	}
+	for _, host := range hosts {
+		d.sh("ip netns exec %s %s -A %s", host, iptables, d.inFamily(rule))
+		d.onRepair(func() { d.sh("ip netns exec %s %s -D %s", host, iptables, d.inFamily(rule)) })
+	}
+}
+
 // deleteVIP leaves the repair to LuaVS if the address belongs to a vrrp.
 func (d *drill) deleteVIP() {
 	d.ipOn(d.master(), "addr del 10.0.0.1 dev eth0")

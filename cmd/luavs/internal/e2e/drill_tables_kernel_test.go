@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The drill crosses the three tables of this file. Add a row at the end, so that the other situations keep their names.
+// The drill crosses the sites, faults and meanwhiles of this file. Add a row at the end, so that the other situations keep their names.
 
 // A drillSite says how a site differs from examples/production.
 type drillSite struct {
@@ -16,6 +16,7 @@ type drillSite struct {
 	fields  string   // It has further fields of the virtual server.
 	without []string // It lacks these fields.
 	clients drillCrowd
+	noise   []drillCrowd
 
 	alone      bool // There is one director, with static addresses.
 	direct     bool // It uses direct routing.
@@ -29,11 +30,20 @@ var (
 	manyClients = drillCrowd{network: "198.51.100.", addresses: 40, every: time.Second}
 	keptClients = drillCrowd{network: "198.51.100.", addresses: 40, every: time.Second, stay: 10 * time.Second}
 	fewClients  = drillCrowd{network: "198.51.100.", addresses: 4, every: 3 * time.Second}
+	loneClient  = drillCrowd{network: "198.51.100.", addresses: 1, every: 2 * time.Minute}
+	rareClients = drillCrowd{network: "198.51.100.", addresses: 250, every: 6 * time.Second}
 
 	// These are not clients of the site, so their results do not count.
 	siteMonitor   = drillCrowd{network: "10.0.0.10", addresses: 1, every: 5 * time.Second}
 	bannedClients = drillCrowd{network: "203.0.113.", addresses: 2, every: time.Second}
 	portScanners  = drillCrowd{network: "203.0.113.", addresses: 20, every: time.Second, scans: true}
+	straySYNs     = drillCrowd{network: "203.0.113.", addresses: 250, every: 600 * time.Millisecond, strays: true}
+
+	// Each of these finds the port with a SYN that it never completes, and fetches the page.
+	servedScanners = []drillCrowd{
+		{network: "203.0.113.", addresses: 250, every: 15 * time.Second, strays: true},
+		{network: "203.0.113.", addresses: 250, every: 15 * time.Second},
+	}
 )
 
 var drillSites = []drillSite{
@@ -191,6 +201,8 @@ var drillFaults = []drillEvent{
 		d.sh("ip netns exec %s ipvsadm -C", standby) // A reboot empties the table.
 		d.boot(standby)
 	}},
+	// The servers' firewall rejects clients with an ICMP error, as firewalld does.
+	{name: "clients-rejected", happen: func(d *drill) { d.filter(farmHosts(wholeFarm), "INPUT -s 198.51.100.0/24 -j REJECT") }},
 }
 
 var drillMeanwhiles = []drillEvent{
@@ -202,6 +214,23 @@ var drillMeanwhiles = []drillEvent{
 		d.boot(master)
 	}},
 	{name: "drain", happen: func(d *drill) { d.command(d.master(), "drain", d.inFamily("192.168.0.1")) }},
+}
+
+// quietSites are public sites with more noise than clients. They meet only quietFaults, which concern their traffic.
+var quietSites = []drillSite{
+	{name: "quiet-nat", clients: rareClients, alone: true, noise: []drillCrowd{straySYNs}},
+	{name: "quiet-direct", clients: rareClients, alone: true, noise: []drillCrowd{straySYNs}, direct: true},
+	{name: "idle-nat", clients: loneClient, alone: true, noise: servedScanners},
+	{name: "idle-direct", clients: loneClient, alone: true, noise: servedScanners, direct: true},
+}
+
+var quietFaults = []drillEvent{
+	{name: "only-noise", happen: func(d *drill) { d.elapse(time.Minute) }},
+	// The rush ends with the repair, so that the noise outnumbers the clients that prove the recovery.
+	{name: "rush-dropped", happen: func(d *drill) {
+		d.filter(farmHosts(wholeFarm), "INPUT ! -s 192.168.0.0/24 -j DROP")
+		d.onRepair(d.sendCrowd(manyClients, d.log.visit))
+	}},
 }
 
 // A drillSituation is one row of each table.
@@ -221,6 +250,11 @@ func drillSituations() (all []drillSituation) {
 		sites := slices.DeleteFunc(slices.Clone(drillSites), func(s drillSite) bool { return s.alone && fault.needsPair })
 		for i := range max(len(sites), len(drillMeanwhiles)) {
 			all = append(all, drillSituation{sites[i%len(sites)], fault, drillMeanwhiles[(i+shift)%len(drillMeanwhiles)]})
+		}
+	}
+	for _, site := range quietSites {
+		for _, fault := range quietFaults {
+			all = append(all, drillSituation{site, fault, drillMeanwhiles[0]})
 		}
 	}
 	return all

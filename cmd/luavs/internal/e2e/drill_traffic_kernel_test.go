@@ -21,6 +21,10 @@ const (
 	// drillPatience lets a client send its SYN three times.
 	drillPatience = 4 * time.Second
 
+	// The router drops the replies to strayPort, and a stray client is gone before it would repeat its SYN.
+	strayPort     = 61000
+	strayPatience = 300 * time.Millisecond
+
 	// noKeepAlive saves system calls, which are slow in User Mode Linux.
 	noKeepAlive = -1
 )
@@ -104,6 +108,7 @@ type drillCrowd struct {
 	every     time.Duration
 	stay      time.Duration // A connection stays idle for so long, and then carries a second request.
 	scans     bool          // It completes no handshake.
+	strays    bool          // It sends one SYN from strayPort, and never responds.
 }
 
 func ignoreVisit(bool) {}
@@ -119,6 +124,9 @@ func (d *drill) sendCrowd(crowd drillCrowd, report func(served bool)) (stop func
 		dialer := net.Dialer{Timeout: drillPatience, KeepAlive: noKeepAlive, LocalAddr: &net.TCPAddr{IP: ip}}
 		if crowd.scans {
 			dialer.Control = withholdACK
+		}
+		if crowd.strays {
+			dialer.Timeout, dialer.LocalAddr = strayPatience, &net.TCPAddr{IP: ip, Port: strayPort}
 		}
 		var conn net.Conn
 		var err error
@@ -138,6 +146,16 @@ func (d *drill) sendCrowd(crowd drillCrowd, report func(served bool)) (stop func
 		}
 	})
 	return stop
+}
+
+// sendNoise starts the site's noise, which lasts through every fault and repair.
+func (d *drill) sendNoise() {
+	if len(d.site.noise) > 0 {
+		d.sh("ip netns exec client iptables-legacy -A INPUT -p tcp --dport %d -j DROP", strayPort)
+	}
+	for _, crowd := range d.site.noise {
+		d.sendCrowd(crowd, ignoreVisit)
+	}
 }
 
 // useConnection reports a second request only if it fails. Otherwise each served client would outweigh two that cannot connect.
