@@ -123,6 +123,11 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 		return nil
 	}
 	v.replace(name, fresh)
+	if !exists && strings.HasPrefix(name, RosterPrefix) {
+		// A new director may not have heard from the others yet. Their state depends on their roster, so that must win.
+		v.reconcile(name)
+		return nil
+	}
 	v.publish(name, fresh)
 	return nil
 }

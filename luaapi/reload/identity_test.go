@@ -290,3 +290,48 @@ func TestShareAgreesOnIdentitiesWithADirectorThatMissedTheEdit(t *testing.T) {
 		s.expectActions(2*time.Minute, "")
 	})
 }
+
+func TestDirectorsWithTemplatedFilesAgreeAfterDifferentEdits(t *testing.T) {
+	const (
+		active = `on("down", remedy { name = "reboot", once = true, max = 1, function() did "acts" print "HOST" end })
+			notify.call { ignore = { "remedy-gave-up" }, function(m) if m.subject:find "refused" then did "acts" end print "HOST" end } `
+		draft = `on("down", remedy { once = true, only_if = function() end, print }) `
+	)
+	fileOf := func(host string) string { return strings.ReplaceAll(active, "HOST", host) }
+	onSite(t, 2, firstCheckedWeb, func(s *site) {
+		s.lb[0].load(firstCheckedWeb + draft + `notify.call { services = { "10.0.0.1:80" }, print }`)
+		s.lb[1].load(firstCheckedWeb + `on("up", remedy { name = "other", once = true, print })`)
+		s.lb[0].load(firstCheckedWeb + draft + fileOf("lb1"))
+		s.lb[1].load(firstCheckedWeb + fileOf("lb2"))
+		s.expectActions(10*time.Second, "")
+
+		s.respond("*:1", "refused")
+		s.expectActions(time.Minute, ". acts, . acts")
+	})
+}
+
+func TestANewPeerThatStartsAloneDoesNotReplaceThePublishedKeys(t *testing.T) {
+	const (
+		first  = `on("down", remedy { once = true, print }) `
+		second = `on("up", remedy { once = true, function() end }) `
+	)
+	published := func(d *director) string {
+		text, _ := d.set.options.Store.Values(d.folder.path("web.lua")).Get("luavs roster/remedy with once")
+		return string(text)
+	}
+	onSite(t, 2, idlePair+first, func(s *site) {
+		s.lb[1].stop()
+		s.lb[1].deleteState()
+		s.loadEverywhere(idlePair + second + first)
+		pass(time.Minute)
+		s.lb[1].cut(true)
+		s.lb[1].start()
+		pass(time.Minute)
+		s.lb[1].cut(false)
+		pass(time.Minute)
+
+		for _, d := range s.lb {
+			expectText(s.T, "the keys on director "+d.name, published(d), `["1+2","1"]`)
+		}
+	})
+}

@@ -54,7 +54,7 @@ type Sketch struct {
 }
 
 // Key returns the key of the declaration's state. Any goroutine may call it. Do not keep the result for a shared
-// [Kind], because it can change when directors first meet.
+// [Kind], because it can change when another director publishes its keys.
 func (d *Declaration) Key() string {
 	if d.roster == nil {
 		return d.DefaultKey
@@ -69,6 +69,14 @@ type traits struct {
 
 	// IsRemoved is true if the policy no longer has the declaration.
 	IsRemoved bool
+}
+
+// identity returns the traits by which directors agree on a declaration: its name, or else its trigger.
+func (t traits) identity() traits {
+	if named(t) {
+		return traits{Family: t.Family, Name: t.Name}
+	}
+	return traits{Family: t.Family, Trigger: t.Trigger}
 }
 
 // noName is the hash of an empty name.

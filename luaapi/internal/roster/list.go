@@ -23,44 +23,43 @@ func (l *list) add(key string, t traits) {
 
 // next returns the list for the next version of the policy.
 func (l list) next(declared []*Declaration) (next list) {
-	taken := l.keySet()
+	taken := keysOf(l)
 	now := traitsOf(declared)
 	isContinued := make([]bool, len(l.keys))
-	for i, predecessor := range match(l.traits, now) {
+	for i, predecessor := range match(editRules, l.traits, now) {
 		if predecessor == None {
-			next.add(taken.take(declared[i]), now[i])
+			next.add(taken.take(familyKey{now[i].Family, declared[i].DefaultKey}), now[i])
 			continue
 		}
 		next.add(l.keys[predecessor], now[i])
 		isContinued[predecessor] = true
 	}
-
-	for i, t := range l.traits {
-		if !isContinued[i] && len(next.keys) < len(declared)+maxRemoved {
-			t.IsRemoved = true
-			next.add(l.keys[i], t)
-		}
-	}
-	return next
+	return next.withRemoved(l, func(i int) bool { return !isContinued[i] })
 }
 
-func (l list) filter(keeps func(traits) bool) (kept list) {
+// withRemoved appends the selected entries of another list as removed ones, up to maxRemoved.
+func (l list) withRemoved(other list, selects func(index int) bool) list {
+	limit := len(l.keys) + maxRemoved
+	for i, t := range other.traits {
+		if selects(i) && len(l.keys) < limit {
+			t.IsRemoved = true
+			l.add(other.keys[i], t)
+		}
+	}
+	return l
+}
+
+func (l list) withoutRemoved() (kept list) {
 	for i, t := range l.traits {
-		if keeps(t) {
+		if !t.IsRemoved {
 			kept.add(l.keys[i], t)
 		}
 	}
 	return kept
 }
 
-func (l list) withoutRemoved() list { return l.filter(func(t traits) bool { return !t.IsRemoved }) }
-
-// withTriggersOf returns the entries whose trigger one of the declarations has.
-func (l list) withTriggersOf(declared []*Declaration) list {
-	now := traitsOf(declared)
-	return l.filter(func(t traits) bool {
-		return slices.ContainsFunc(now, func(other traits) bool { return other.Family == t.Family && other.Trigger == t.Trigger })
-	})
+func (l list) equals(other list) bool {
+	return slices.Equal(l.keys, other.keys) && slices.Equal(l.traits, other.traits)
 }
 
 // A keySet has the keys that are in use.
@@ -71,19 +70,23 @@ type familyKey struct {
 	key    string
 }
 
-func (l list) keySet() keySet {
+func (l list) familyKey(index int) familyKey { return familyKey{l.traits[index].Family, l.keys[index]} }
+
+func keysOf(lists ...list) keySet {
 	set := keySet{}
-	for i, key := range l.keys {
-		set[familyKey{l.traits[i].Family, key}] = true
+	for _, l := range lists {
+		for i := range l.keys {
+			set[l.familyKey(i)] = true
+		}
 	}
 	return set
 }
 
-// take adds a key for a new declaration, and returns it.
-func (s keySet) take(d *Declaration) string {
-	wanted := familyKey{hash(d.Family), d.DefaultKey}
+// take adds the wanted key, with a suffix if it is in use, and returns it.
+func (s keySet) take(wanted familyKey) string {
+	stem := wanted.key
 	for n := 2; s[wanted]; n++ {
-		wanted.key = fmt.Sprintf("%s+%d", d.DefaultKey, n)
+		wanted.key = fmt.Sprintf("%s+%d", stem, n)
 	}
 	s[wanted] = true
 	return wanted.key

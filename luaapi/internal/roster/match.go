@@ -13,8 +13,8 @@ type rule struct {
 	before, now func(traits) bool
 }
 
-// rules are applied one after another, each to the declarations that are still unpaired.
-var rules = []rule{
+// rulesForUnchangedCode pair declarations by their names, and then those whose code and settings are the same.
+var rulesForUnchangedCode = []rule{
 	{byName, named, named},
 
 	// The declaration is unchanged, except that it may have got or lost a name. It may return after a removal.
@@ -23,8 +23,11 @@ var rules = []rule{
 	{byTriggerAndValues, named, unnamed},
 
 	// Only the trigger was edited. This comes early, because the new trigger may be the former one of a neighbour.
-	{byPlaceAndValues, editable, unnamed},
+	{withPlace(byValues), editable, unnamed},
+}
 
+// editRules pair the declarations of two versions of a policy.
+var editRules = slices.Concat(rulesForUnchangedCode, []rule{
 	// The settings or the code were edited.
 	{byTriggerAndCode, editable, unnamed},
 	{byTrigger, editable, unnamed},
@@ -36,17 +39,24 @@ var rules = []rule{
 	// It was edited while it was commented out.
 	{byTrigger, unnamed, unnamed},
 	{byValues, unnamed, unnamed},
-}
+})
 
 func byName(t traits) traits             { return traits{Name: t.Name} }
 func byTriggerAndValues(t traits) traits { return traits{Trigger: t.Trigger, Sketch: t.Sketch} }
-func byPlaceAndValues(t traits) traits   { return traits{Place: t.Place, Sketch: t.Sketch} }
 func byTriggerAndCode(t traits) traits {
 	return traits{Trigger: t.Trigger, Sketch: Sketch{Code: t.Code}}
 }
 func byTrigger(t traits) traits { return traits{Trigger: t.Trigger} }
 func byValues(t traits) traits  { return traits{Sketch: t.Sketch} }
 func byPlace(t traits) traits   { return traits{Place: t.Place} }
+
+func withPlace(compares func(traits) traits) func(traits) traits {
+	return func(t traits) traits {
+		compared := compares(t)
+		compared.Place = t.Place
+		return compared
+	}
+}
 
 func named(t traits) bool   { return t.Name != noName }
 func unnamed(t traits) bool { return t.Name == noName }
@@ -56,9 +66,12 @@ func editable(t traits) bool { return unnamed(t) && !t.IsRemoved }
 
 // Match returns, for each declaration in now, the index of the one in before that it continues, or [None]. It is for
 // state that does not survive a restart, and so needs no key.
-func Match(before, now []*Declaration) []int { return match(traitsOf(before), traitsOf(now)) }
+func Match(before, now []*Declaration) []int {
+	return match(editRules, traitsOf(before), traitsOf(now))
+}
 
-func match(before, now []traits) (predecessors []int) {
+// match applies the rules one after another, each to the declarations that are still unpaired.
+func match(rules []rule, before, now []traits) (predecessors []int) {
 	predecessors = slices.Repeat([]int{None}, len(now))
 	isContinued := make([]bool, len(before))
 	for _, r := range rules {

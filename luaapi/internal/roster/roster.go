@@ -2,7 +2,6 @@ package roster
 
 import (
 	"bytes"
-	"slices"
 	"sync"
 	"time"
 
@@ -12,7 +11,8 @@ import (
 // A roster has the declarations of one kind in one version of a policy, and their keys.
 //
 // Keys depend on the edits that a director has seen, but directors must agree on those of a shared kind. Each therefore
-// publishes its list, and adopts a published one that has the same declarations.
+// adopts the published keys of its declarations. It publishes only when a policy becomes active or a collision needs a
+// new key, so directors never take turns at overruling each other.
 type roster struct {
 	declared []*Declaration
 
@@ -25,8 +25,11 @@ type roster struct {
 	// inUse has the keys of the declarations, for [Set.LateKey].
 	inUse keySet
 
-	// published is the published list as it was last read.
+	// published is the published list as it was last read or written.
 	published []byte
+
+	// isNew is true if the director had no saved list, until it reads a published one.
+	isNew bool
 }
 
 func (r *roster) localName() string     { return state.LocalRosterPrefix + kinds[r.kind].name }
@@ -38,53 +41,62 @@ func (r *roster) activate(kind Kind, values *state.Values) error {
 	defer r.mu.Unlock()
 	r.kind = kind
 	r.values = values
-	r.use(r.previous().next(r.declared))
+	previous := r.load(r.localName())
+	published := r.load(r.publishedName())
+	r.isNew = len(previous.keys) == 0
+	hasNews := len(published.keys) > 0 && !published.withoutRemoved().equals(previous.withoutRemoved())
+	if hasNews {
+		// The other director may have the file as it was before our edit, or as it is now.
+		before, _ := previous.adopt(published, r.isNew)
+		now, _ := before.next(r.declared).adopt(published, r.isNew)
+		r.use(now)
+		r.isNew = false
+	} else {
+		r.use(previous.next(r.declared))
+	}
 	if len(r.current.keys) == 0 {
 		return nil
 	}
 
-	r.adoptPublished()
-	err := r.save(r.localName())
+	err := r.save(r.localName(), r.current.encode())
 	if err != nil || !kinds[r.kind].isShared {
 		return err
 	}
-	return r.save(r.publishedName())
+	return r.publishOver(published)
 }
 
-// previous returns the list of the previous version. A new director starts from the published one. Its file may differ
-// on purpose, so it does not take another trigger for an edit.
-func (r *roster) previous() list {
-	text, isSaved := r.values.Get(r.localName())
-	if isSaved {
-		return decode(text)
-	}
-	text, _ = r.values.Get(r.publishedName())
-	return decode(text).withTriggersOf(r.declared)
+func (r *roster) publishOver(published list) error {
+	r.published = r.current.publishedOver(published).encode()
+	return r.save(r.publishedName(), r.published)
 }
 
-// adoptPublished reports whether it has changed any key. The caller holds mu.
-func (r *roster) adoptPublished() (hasChanged bool) {
-	if !kinds[r.kind].isShared {
-		return false
-	}
+// adoptPublished follows a change of the published list. The caller holds mu.
+func (r *roster) adoptPublished() {
 	text, _ := r.values.Get(r.publishedName())
 	if bytes.Equal(text, r.published) {
-		return false
+		return
 	}
-	r.published = text
-
+	// A replaced policy that is still finishing must not overwrite the list of its successor.
+	isLatest := r.load(r.localName()).equals(r.current)
 	published := decode(text)
-	ours, theirs := r.current.withoutRemoved(), published.withoutRemoved()
-	if !slices.Equal(ours.traits, theirs.traits) || slices.Equal(ours.keys, theirs.keys) {
-		return false
+	adopted, hasNewKey := r.current.adopt(published, r.isNew)
+	r.use(adopted)
+	r.published = text
+	r.isNew = false
+	if !isLatest {
+		return
 	}
-	r.use(published)
-	return true
+
+	// If the store is full, the next version of the policy adopts the keys again.
+	_ = r.save(r.localName(), r.current.encode())
+	if hasNewKey {
+		_ = r.publishOver(published)
+	}
 }
 
 func (r *roster) use(l list) {
 	r.current = l
-	r.inUse = l.withoutRemoved().keySet()
+	r.inUse = keysOf(l.withoutRemoved())
 }
 
 func (r *roster) hasKey(family, key string) bool {
@@ -93,9 +105,14 @@ func (r *roster) hasKey(family, key string) bool {
 	return r.inUse[familyKey{hash(family), key}]
 }
 
-func (r *roster) save(name string) error {
+func (r *roster) load(name string) list {
+	text, _ := r.values.Get(name)
+	return decode(text)
+}
+
+func (r *roster) save(name string, text []byte) error {
 	var noExpiry time.Time
-	return r.values.Set(name, r.current.encode(), noExpiry)
+	return r.values.Set(name, text, noExpiry)
 }
 
 func (r *roster) keyOf(d *Declaration) string {
@@ -104,10 +121,8 @@ func (r *roster) keyOf(d *Declaration) string {
 	if r.values == nil {
 		return d.DefaultKey
 	}
-	hasChanged := r.adoptPublished()
-	if hasChanged {
-		// If the store is full, the next version of the policy adopts the list again.
-		_ = r.save(r.localName())
+	if kinds[r.kind].isShared {
+		r.adoptPublished()
 	}
 	return r.current.keys[d.index]
 }

@@ -111,11 +111,13 @@ func TestDirectorsAgreeOnKeys(t *testing.T) {
 		meetsLater bool
 		want       string
 	}{
-		"same file":              {"Bg1 Af1", false, "1+2 1"},
-		"own code":               {"Bh1 Ai1", false, "1+2 1"},
-		"other triggers":         {"Cg1 Df1", false, "1 2"},
-		"same file, met later":   {"Bg1 Af1", true, "1+2 1"},
-		"other order, met later": {"Af1 Bg1", true, "1 2"},
+		"same file":                 {"Bg1 Af1", false, "1+2 1"},
+		"own code":                  {"Bh1 Ai1", false, "1+2 1"},
+		"other triggers":            {"Cg1 Df1", false, "1 2"},
+		"same file, met later":      {"Bg1 Af1", true, "1+2 1"},
+		"other order, met later":    {"Af1 Bg1", true, "1 1+2"},
+		"own code, met later":       {"Bh1 Ai1", true, "1+2 1"},
+		"key of another, met later": {"Ch1 Ai1", true, "1+3 1"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
