@@ -39,6 +39,8 @@ type commandTarget struct {
 	activeBefore *uint32
 }
 
+func (t commandTarget) isListed() bool { return !t.removed && !t.absent }
+
 // commandTargets returns the servers of the loop that match a filter, including absent and undeclared ones.
 func (l *policyLoop) commandTargets(wanted serverFilter) (all []commandTarget) {
 	for s := range l.services.inOrder() {
@@ -210,13 +212,35 @@ func (o Order) resolve(candidates []commandTarget) ([]commandTarget, error) {
 			o.Server, listNames(inService, commandTarget.serviceLabel))
 	}
 
-	hasSeveralAddrs := slices.ContainsFunc(declared, func(t commandTarget) bool { return t.Addr != declared[0].Addr })
-	if hasSeveralAddrs && verbOf(o.Do).scope == oneAddress && !o.All {
-		matches := listNames(declared, func(t commandTarget) string { return t.serverLabel() + " in " + t.Name })
+	narrowed, err := o.narrow(declared, "server "+o.Server)
+	if err != nil {
+		return nil, err
+	}
+	meant := o.preferListed(narrowed)
+	hasSeveralAddrs := slices.ContainsFunc(meant, func(t commandTarget) bool { return t.Addr != meant[0].Addr })
+	if hasSeveralAddrs && o.needsOneAddress() {
+		matches := listNames(meant, func(t commandTarget) string { return t.serverLabel() + " in " + t.Name })
 		return nil, fmt.Errorf("%s matches several servers: %s; "+
 			"name one by its address and port or with --service, or add --all", o.Server, matches)
 	}
-	return o.narrow(declared, "server "+o.Server)
+	return meant, nil
+}
+
+func (o Order) needsOneAddress() bool { return verbOf(o.Do).scope == oneAddress && !o.All }
+
+// preferListed omits the former addresses of a listed server, and any unlisted server that would make the order
+// ambiguous. An IP means the whole machine, so its drain still reaches a removed port.
+func (o Order) preferListed(matches []commandTarget) []commandTarget {
+	_, err := netip.ParseAddr(o.Server)
+	isName := err != nil
+	listed := filter(matches, commandTarget.isListed)
+	return filter(matches, func(t commandTarget) bool {
+		return t.isListed() || !slices.ContainsFunc(listed, func(other commandTarget) bool {
+			isSuccessor := isName && other.key.service == t.key.service
+			isRival := o.needsOneAddress() && other.Addr != t.Addr
+			return isSuccessor || isRival
+		})
+	})
 }
 
 // narrow returns the targets that have the order's tags and, for a resume, a mark that it can end. Errors refer to the

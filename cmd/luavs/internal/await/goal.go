@@ -54,8 +54,10 @@ func RemovedEverywhere(s Server) (pending string, err error) {
 // InRotation is the goal of a resume. The engine keeps a resumed server out until new checks have passed.
 func InRotation(s Server) (pending string, err error) {
 	switch {
-	case !s.IsListed() || s.Removed:
-		return "it is no longer a server of this virtual server", nil
+	case s.mayReturn:
+		return "its source does not list it", nil
+	case !s.IsListed():
+		return "", errors.New("it is no longer a server of this virtual server")
 	case s.Mark != nil:
 		return "", errors.New("it is kept out by " + DescribeOwners(*s.ServerStatus))
 	case s.State == engine.StateUnknown:

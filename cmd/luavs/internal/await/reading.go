@@ -26,6 +26,9 @@ type Server struct {
 	*engine.ServerStatus
 	Service   *engine.ServiceStatus
 	InCluster bool
+
+	// mayReturn is true for an unlisted server that is still worth waiting for.
+	mayReturn bool
 }
 
 // IsListed reports whether the status has the server.
@@ -50,7 +53,7 @@ func Index(status engine.Status) Reading {
 
 func (r Reading) add(service *engine.ServiceStatus, inCluster bool) {
 	for i := range service.Servers {
-		s := Server{&service.Servers[i], service, inCluster}
+		s := Server{ServerStatus: &service.Servers[i], Service: service, InCluster: inCluster}
 		r[s.Key()] = s
 	}
 	for _, m := range service.Members { // daemons before 0.4.0 do not say who is serving
@@ -60,11 +63,14 @@ func (r Reading) add(service *engine.ServiceStatus, inCluster bool) {
 	}
 }
 
-// AddRemoved adds the removed servers of a service. Such a server disappears from the status when it leaves the IPVS
+// A Completion adds to a reading what became of the changed servers that a service no longer lists.
+type Completion func(r Reading, service *engine.ServiceStatus, changed []engine.Ordered, inCluster bool)
+
+// AddRemoved is the [Completion] for a drain. A removed server disappears from the status when it leaves the IPVS
 // table, so one that an order has changed counts as drained from then on.
 func (r Reading) AddRemoved(service *engine.ServiceStatus, changed []engine.Ordered, inCluster bool) {
 	for i, srv := range service.Removed {
-		r[Key{service.Service, srv.Addr}] = Server{&service.Removed[i], service, inCluster}
+		r[Key{service.Service, srv.Addr}] = Server{ServerStatus: &service.Removed[i], Service: service, InCluster: inCluster}
 	}
 	for _, o := range changed {
 		key := Key{o.Service, o.Server}
@@ -72,7 +78,7 @@ func (r Reading) AddRemoved(service *engine.ServiceStatus, changed []engine.Orde
 		isItsDrain := func(d engine.DrainStatus) bool { return d.Addr == o.Server }
 		if hasDisappeared && !slices.ContainsFunc(service.Draining, isItsDrain) {
 			left := engine.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, Mark: &engine.Mark{Out: time.Now()}}
-			r[key] = Server{&left, service, inCluster}
+			r[key] = Server{ServerStatus: &left, Service: service, InCluster: inCluster}
 		}
 	}
 }

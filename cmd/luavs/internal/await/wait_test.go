@@ -72,7 +72,6 @@ func TestWhatAResumeWaitsFor(t *testing.T) {
 		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 2, Outcome: "fail", Reason: "refused"}}}, "its health check has not passed: refused"},
 		{engine.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
 		{rejected, up, "it is up, but the kernel has rejected the change: no memory"},
-		{engine.ServiceStatus{}, engine.ServerStatus{}, "it is no longer a server of this virtual server"},
 	} {
 		if got, err := InRotation(Index(statusOf(tt.service, tt.server))[Key{service, addr}]); got != tt.want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, tt.want)

@@ -3,9 +3,11 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
+	"luavs/engine/journal"
 	"luavs/engine/outlook"
 	"luavs/engine/vrrp"
 )
@@ -46,6 +48,12 @@ func (o *markOptions) resume(args []string, env Env) error {
 			fmt.Fprintln(o.textOut(env), "the cluster no longer waits for", o.order.Server)
 		}
 		warnIfUnsaved(context.Background(), client, env.Err)
+	}
+	for i, s := range servers {
+		// Servers from DNS can share a name, so the wait for an address must not follow that to another.
+		if slices.ContainsFunc(args, journal.Subject{Addr: s.Server}.IsServer) {
+			servers[i].Name = s.Server
+		}
 	}
 	return o.waitForAll(servers, env, await.InRotation, "is in rotation in")
 }

@@ -31,9 +31,13 @@ func (o *markOptions) waitForAll(changed []engine.Ordered, env Env, goal await.G
 		ctx, cancel = context.WithTimeout(ctx, o.timeout)
 		defer cancel()
 	}
+	complete := await.Reading.AddRemoved
+	if o.order.Do == engine.DoResume {
+		complete = await.FollowResumed(o.timeout > 0)
+	}
 	servers := await.KeysOf(changed)
 	wait := await.Wait{
-		Read:    readerFor(client, changed),
+		Read:    readerFor(client, changed, complete),
 		Goal:    goal,
 		Reached: func(s await.Server) { fmt.Fprintln(o.textOut(env), label(*s.ServerStatus), done, s.Service.Service) },
 		Daemon: poll.Reconnector{
@@ -45,7 +49,7 @@ func (o *markOptions) waitForAll(changed []engine.Ordered, env Env, goal await.G
 }
 
 // readerFor reads the virtual server of some servers, or all if they are in several.
-func readerFor(client *admin.Client, servers []engine.Ordered) func(context.Context) (await.Reading, error) {
+func readerFor(client *admin.Client, servers []engine.Ordered, complete await.Completion) func(context.Context) (await.Reading, error) {
 	q := outlook.Query{Find: servers[0].Service}
 	if slices.ContainsFunc(servers, func(o engine.Ordered) bool { return o.Service != q.Find }) {
 		q.Find = ""
@@ -54,7 +58,7 @@ func readerFor(client *admin.Client, servers []engine.Ordered) func(context.Cont
 		status, err := client.StatusOf(ctx, q)
 		reading := await.Index(status)
 		for _, s := range servicesOf(status) {
-			reading.AddRemoved(&s, servers, status.Share != nil)
+			complete(reading, &s, servers, status.Share != nil)
 		}
 		return reading, err
 	}

@@ -93,7 +93,7 @@ func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 	changed := []engine.Ordered{{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}}
 	servers := await.KeysOf(changed)
 	for _, goal := range []await.Goal{await.Removed, await.RemovedEverywhere, await.InRotation} {
-		wait := await.Wait{Read: readerFor(client, changed), Goal: goal, Daemon: poll.Reconnector{IsReady: func(context.Context) bool { return true }}}
+		wait := await.Wait{Read: readerFor(client, changed, await.Reading.AddRemoved), Goal: goal, Daemon: poll.Reconnector{IsReady: func(context.Context) bool { return true }}}
 		err := wait.For(t.Context(), servers).Of(servers)
 		if err == nil || !strings.HasPrefix(err.Error(), "192.168.0.1:80 in tcp 10.0.0.1:80: stopped waiting: cannot connect to the daemon") {
 			t.Errorf("got %v", err)
