@@ -22,8 +22,8 @@ type bootSettings struct {
 }
 
 func readBootSettings(root string) (*bootSettings, error) {
-	assignments, errSysctls := bootLines(root, "sysctl.d", "etc/sysctl.conf")
-	modules, errModules := bootLines(root, "modules-load.d", "etc/modules")
+	assignments, errSysctls := bootLines(root, "sysctl.d")
+	modules, errModules := bootLines(root, "modules-load.d")
 	if err := errors.Join(errSysctls, errModules); err != nil {
 		return nil, err
 	}
@@ -45,10 +45,11 @@ func readBootSettings(root string) (*bootSettings, error) {
 	return b, nil
 }
 
-// bootLines returns the lines of a traditional file, followed by those of the directories that replaced it.
-func bootLines(root, directory, traditional string) (lines []string, err error) {
+// bootLines returns the lines of the files in a configuration directory. Like systemd, it reads /etc/sysctl.conf and
+// /etc/modules only if a link there leads to them.
+func bootLines(root, directory string) (lines []string, err error) {
 	const maxFile = 1 << 20
-	byName := map[string]string{"": filepath.Join(root, traditional)}
+	byName := map[string]string{}
 	for _, base := range []string{"lib", "usr/lib", "usr/local/lib", "etc"} { // /run does not survive
 		files, _ := filepath.Glob(filepath.Join(root, base, directory, "*.conf"))
 		for _, file := range files {

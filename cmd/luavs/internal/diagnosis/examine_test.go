@@ -261,6 +261,26 @@ func TestFixesMakeSysctlsPersistent(t *testing.T) {
 	}
 }
 
+func TestTraditionalBootFilesCountOnlyThroughALink(t *testing.T) {
+	const files = `mkdir -p etc/sysctl.d etc/modules-load.d sys/module/ip_vs; touch sys/module/ip_vs/initstate
+		echo net.ipv4.ip_forward=1 >etc/sysctl.conf; echo ip_vs >etc/modules;`
+	const links = `ln -s ../sysctl.conf etc/sysctl.d/99-sysctl.conf; ln -s ../modules etc/modules-load.d/modules.conf`
+	for script, want := range map[string]bool{files: false, files + links: true} {
+		cmd := exec.Command("sh", "-ec", script)
+		cmd.Dir = t.TempDir()
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+
+		boot, err := readBootSettings(cmd.Dir)
+
+		if err != nil || boot.sets(ipv4Forward, 1) != want || boot.loadsIPVS != want {
+			t.Errorf("with links: %v, got %+v, %v", want, boot, err)
+		}
+	}
+}
+
 func TestManualExplainsEveryName(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/reference/findings.md")
 	if err != nil {
