@@ -159,6 +159,9 @@ function nb_get_retry(value) end
 function helo_name(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord
+function sni_name(value) end
+---@param value string|number|table
+---@return luavs.KeepalivedWord
 function misc_path(value) end
 ---@param value string|number|table
 ---@return luavs.KeepalivedWord

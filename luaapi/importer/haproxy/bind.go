@@ -85,9 +85,15 @@ func noteBindOptions(s *section, l *line) {
 		}
 	}
 	dropped := slices.DeleteFunc(slices.Clone(options), func(option string) bool { return among(option, "v4v6 v6only") })
-	if len(dropped) > 0 {
-		s.remarks.Note(l.at, draft.LeftOut, "bind %s: left out, because IPVS has no listening socket", strings.Join(dropped, " "))
+	if len(dropped) == 0 {
+		return
 	}
+	text := strings.Join(dropped, " ")
+	level := draft.Changed
+	if harmlessBindOptions.MatchString(text + " ") {
+		level = draft.LeftOut
+	}
+	s.remarks.Note(l.at, level, "bind %s: left out, because IPVS has no listening socket", text)
 }
 
 // bind returns the listeners for one address of a bind line.

@@ -82,6 +82,7 @@ func (b *backend) checksAt(o options, own netip.Addr) (all draft.Fields) {
 	if o.has("track") {
 		all = b.trackedChecks(o, own)
 	} else if o.has("check") {
+		o.note("healthcheck", draft.Impossible, "its section is not imported; declare that check in the backend, as with option httpchk")
 		for i, c := range b.connections() {
 			kind, f := b.check(c, i == 0, o)
 			all = append(all, "check."+kind+" "+append(f, timing...).String())

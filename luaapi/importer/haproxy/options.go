@@ -101,8 +101,12 @@ func (o options) lostWithServer() string {
 
 func (o options) noteUnused() {
 	for _, name := range slices.Sorted(maps.Keys(o.byName)) {
-		if !o.used[name] {
+		switch {
+		case o.used[name]:
+		case keywords.HAProxyServerValues.Has(name), among(name, harmlessFlags):
 			o.note(name, draft.LeftOut, "left out; it has no effect here")
+		default:
+			o.note(name, draft.Changed, unknownOption)
 		}
 	}
 }

@@ -141,6 +141,9 @@ func (c *converter) writeOthers(p *draft.Policy, sections []*section, standIns m
 			s.noteUnused()
 		case isProxy:
 			s.remarks.Note(s.head.at, draft.LeftOut, "backend %s: left out; it has neither clients nor servers", s.name())
+		case s.is("healthcheck"):
+			s.remarks.Note(s.head.at, draft.Changed, "healthcheck %s: left out; only the checks of backends are imported", s.name())
+			s.noteConditions()
 		case s.is("log-forward"):
 			s.remarks.Note(s.head.at, draft.Impossible, "log-forward: LuaVS does not relay logs; declare a virtual server for them, or keep HAProxy")
 		default:

@@ -285,3 +285,34 @@ func TestAPatternNeverPassesAnEmptyBody(t *testing.T) {
 		{expecting("^$"), "matches an empty response"},
 	})
 }
+
+func TestOnlyAKnownOptionIsSaidToHaveNoEffect(t *testing.T) {
+	const section = "global|healthcheck leader|type httpchk GET /primary"
+	const connect = web + serverA + "check|option tcp-check|tcp-check connect "
+	for file, want := range map[string]draft.Level{
+		web + serverA + "tfo pool-max-conn 5":                                             draft.LeftOut,
+		web + serverA + "novelty":                                                         draft.Changed,
+		web + "option tcplog" + serverA:                                                   draft.LeftOut,
+		web + "option novelty" + serverA:                                                  draft.Changed,
+		web + "bind 10.0.0.1:81 maxconn 9 tfo" + serverA:                                  draft.LeftOut,
+		web + "bind 10.0.0.1:81 maxconn 9 novelty" + serverA:                              draft.Changed,
+		connect + "linger":                                                                draft.LeftOut,
+		connect + "novelty":                                                               draft.Changed,
+		section + web + serverA + "check":                                                 draft.Changed,
+		section + web + serverA + "check healthcheck leader":                              draft.Impossible,
+		section + "|defaults|default-server healthcheck leader" + web + serverA + "check": draft.Impossible,
+	} {
+		p := &draft.Policy{}
+		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(file, "|", "\n")}}, resolve)
+
+		got := draft.LeftOut
+		for _, note := range p.Notes {
+			if !strings.HasPrefix(note.Text, "no timeout:") {
+				got = max(got, note.Level)
+			}
+		}
+		if err != nil || got != want {
+			t.Errorf("%s: want level %d, got %v, %v", file, want, p.Notes, err)
+		}
+	}
+}

@@ -38,7 +38,7 @@ type section struct {
 }
 
 const sectionKinds = "global defaults frontend backend listen resolvers peers userlist mailers cache program ring " +
-	"http-errors log-forward fcgi-app crt-store traces acme"
+	"http-errors log-forward fcgi-app crt-store traces acme log-profile healthcheck"
 
 // maxLines bounds the directives of all files, and maxDefaults those of all defaults, which each backend reads.
 const maxLines, maxDefaults = 300_000, 1000

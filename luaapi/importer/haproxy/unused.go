@@ -1,9 +1,11 @@
 package haproxy
 
 import (
+	"regexp"
 	"strings"
 
 	"luavs/luaapi/importer/draft"
+	"luavs/luaapi/internal/keywords"
 )
 
 // harmless are the directives that do not change who gets traffic, if the policy does not use them: they tune
@@ -13,8 +15,33 @@ const harmless = "log* mode description id guid enabled disabled capture declare
 	"max-keep-alive-queue load-server-state-from-file server-state-file-name monitor stick-table hash-* balance default-server " +
 	"default_backend use_backend bind http-check tcp-check external-check_* compression stick cookie appsession dynamic-cookie-key"
 
-// decisiveOptions are the options that change who gets traffic. The others tune logging, HTTP and sockets.
+// decisiveOptions are the options that change who gets traffic.
 const decisiveOptions = "option_transparent option_http_proxy option_spop-check option_lb-agent-chk"
+
+// harmlessOptions may follow the word option. They tune logging, HTTP and sockets, or other lines override them.
+const harmlessOptions = "abortonclose accept-invalid-http-request accept-invalid-http-response accept-unsafe-violations-in-http-request " +
+	"accept-unsafe-violations-in-http-response allbackups checkcache clitcpka contstats disable-h2-upgrade dontlog-normal dontlognull " +
+	"forceclose forwarded forwardfor h1-case-adjust-bogus-client h1-case-adjust-bogus-server http-buffer-request http-ignore-probes " +
+	"http-keep-alive http-no-delay http-pretend-keepalive http-restrict-req-hdr-names http-server-close http-tunnel http-use-htx " +
+	"http-use-proxy-header httpclose httplog httpslog idle-close-on-response independent-streams log-health-checks log-separate-errors " +
+	"logasap nolinger originalto persist prefer-last-server redispatch socket-stats splice-auto splice-request splice-response " +
+	"srvtcpka tcp-smart-accept tcp-smart-connect tcpka tcplog"
+
+// harmlessFlags are the options of servers and connect rules that take no value, and do not matter if nothing uses them.
+const harmlessFlags = "allow-0rtt check check-send-proxy check-ssl force-sslv3 force-tlsv10 force-tlsv11 force-tlsv12 force-tlsv13 " +
+	"linger ssl-reuse stick tfo tls-tickets"
+
+// harmlessBindOptions matches the options of bind that only tune its socket, each with its value and a space.
+var harmlessBindOptions = regexp.MustCompile(
+	`^((backlog|id|maxconn|mss|name|nice|process|shards|tcp-ut|thread) \S+ |(defer-accept|tfo|transparent) )*$`)
+
+// unknownOption is the note for an option that no list has. It may be misspelt, or come from a later HAProxy.
+const unknownOption = "unknown to the importer, and left out; review whether it changes the checks or who gets traffic"
+
+func (l *line) isHarmlessOption() bool {
+	option, isOption := strings.CutPrefix(l.name, "option ")
+	return isOption && (among(option, harmlessOptions) || keywords.HAProxyCheckOptions.Has(option))
+}
 
 // isIn reports whether a line has one of the names in a list, which has _ for the space in a name.
 func (l *line) isIn(list string) bool {
@@ -46,8 +73,10 @@ func (s *section) noteUnused() {
 			s.remarks.Note(l.at, draft.Changed, "%s: the header is no longer added; servers see the client's address directly", l.name)
 		case l.name == "email-alert":
 			s.remarks.Note(l.at, draft.Changed, "email-alert: no mail will be sent until you add notify.mail")
-		case s.ignores(l), l.isIn(harmless), l.isIn("option_*") && !l.isIn(decisiveOptions):
+		case s.ignores(l), l.isIn(harmless), l.isHarmlessOption():
 			others = append(others, l.name)
+		case l.isIn("option_*") && !l.isIn(decisiveOptions):
+			s.remarks.Note(l.at, draft.Changed, "%s: %s", l.name, unknownOption)
 		case l.isIn("use-server http-request tcp-request tcp-response redirect block req*"):
 			s.noteRule(l)
 		case l.isIn("http-response http-after-response rsp*"):

@@ -23,7 +23,7 @@ func (c *converter) checkerRules(block *entry) map[string]rule {
 	case "HTTP_GET", "SSL_GET":
 		return with(connections(), map[string]rule{
 			"nb_get_retry": isNumberFor("retry", 0, 999),
-			"virtualhost":  isText, "http_protocol": isText, "enable_sni": isTruth, "tls_compliant": isFlag,
+			"virtualhost":  isText, "http_protocol": isText, "enable_sni": isTruth, "sni_name": isSNIName, "tls_compliant": isFlag,
 			"fast_recovery": passedOver("LuaVS checks each url separately"),
 		})
 	case "SMTP_CHECK":
@@ -52,6 +52,14 @@ func isTimeout(e *entry) result {
 		return leftOut("0 means the value of delay_loop")
 	}
 	return isNumber(1, maxNumber)(e)
+}
+
+// isSNIName reads sni_name, which without a value only turns SNI on.
+func isSNIName(e *entry) result {
+	if e.value(1) == "" {
+		return result{code: "enable_sni"}
+	}
+	return isText(e)
 }
 
 func isHex(e *entry) result {

@@ -129,3 +129,12 @@ func TestAnErrorCausesNoSecondLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSNINameIsImported(t *testing.T) {
+	for line, want := range map[string]string{"sni_name tls.test": `sni_name "tls.test"`, "sni_name": "enable_sni"} {
+		p := importedVRRP(t, conf("SSL_GET {;"+line+"; url {; path /; }; }"))
+		if !strings.Contains(codeOf(p), want) {
+			t.Errorf("want %s in\n%s", want, p.Text())
+		}
+	}
+}

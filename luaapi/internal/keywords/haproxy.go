@@ -33,9 +33,10 @@ var (
 		{"redir", "sorry_redirect", `write sorry_redirect = "https://status.example.org/"`},
 		{"cookie", "persistence", `IPVS reads no cookies: write persistence = "5m" in the virtual server`},
 		{"track", "check", "give this server the same check, with addr and port"},
+		{"healthcheck", "check", `write check = check.http { path = "/health" }`},
 		{"id guid", "name", "write name"},
 		{"proxy-v2-options", "proxy_protocol", writeProxy},
-		{"minconn maxqueue max-reuse pool-low-conn pool-max-conn pool-purge-delay", "", noQueue},
+		{"minconn maxqueue max-reuse pool-conn-name pool-low-conn pool-max-conn pool-purge-delay", "", noQueue},
 		{"ciphers ciphersuites crl-file ssl-max-ver comment hash-key log-proto namespace socks4 tcp-ut ws", "", needless},
 	}
 

@@ -60,7 +60,7 @@ var (
 		{"nb_get_retry", "fall", writeRetries},
 		{"virtualhost", "host", `write host = "www.example.org" in check.http`},
 		{"http_protocol", "version", `write version = "1.0" in check.http`},
-		{"enable_sni", "server_name", writeSNI},
+		{"enable_sni sni_name", "server_name", writeSNI},
 		{"fast_recovery tls_compliant", "", needless},
 	}
 

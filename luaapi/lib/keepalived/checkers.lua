@@ -182,6 +182,7 @@ local function page_fields(scheme, page, checker, rs, vs)
   if scheme == "https" then
     fields.verify = innermost("roots", page.native, checker.native) ~= nil -- keepalived accepts any certificate
     if checker.values.enable_sni then fields.server_name = innermost("host", page.native, checker.native, fields) end
+    fields.server_name = checker.values.sni_name or fields.server_name
   end
   return fields
 end

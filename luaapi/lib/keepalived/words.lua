@@ -256,6 +256,7 @@ local HTTP_CHECKER = extend(ANY_CHECKER, {
   virtualhost = text,
   http_protocol = one_of("1.0", "1.1", "1.0C", "1.0K", "1.1C", "1.1K"),
   enable_sni = flag,
+  sni_name = text,
   fast_recovery = "each url is a separate check that runs at every delay_loop: leave it out",
 })
 

@@ -184,6 +184,21 @@ virtual_server "10.0.0.1:80" {
 	}
 }
 
+func TestKeepalivedSNINameIsTheServerNameOfTheCheck(t *testing.T) {
+	const policy = `require "keepalived"
+virtual_server "10.0.0.1 80" {
+  lb_algo "rr", servers_from = source.dns { name = "web.test" },
+  real_server "192.168.0.1 443" { SSL_GET { %s, virtualhost "shop.test", url { path "/" } } },
+}`
+	want := firstServiceSettings(t, fmt.Sprintf(policy, `server_name = "tls.test"`))
+	for keywords, isSame := range map[string]bool{`sni_name "tls.test"`: true, `enable_sni, sni_name "tls.test"`: true, `enable_sni`: false} {
+		got := firstServiceSettings(t, fmt.Sprintf(policy, keywords))
+		if (got == want) != isSame {
+			t.Errorf("%s: got\n%scompared with\n%s", keywords, got, want)
+		}
+	}
+}
+
 func TestAKeepalivedBlockTakesANativePolicyAndHandlers(t *testing.T) {
 	const policy = `
 virtual_server "10.0.0.1 80" {
