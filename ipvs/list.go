@@ -30,7 +30,8 @@ type query[T any] struct {
 // The kernel fills one datagram without letting others change the table, but
 // finds the start of the next one by counting entries. A list of several
 // datagrams may therefore lack entries, and nothing in the answer shows it:
-// consistent is false then.
+// consistent is false then. A list that repeats an entry has certainly shifted,
+// and is read again, because the next one might lack the same entries and confirm it.
 func listOnce[T any](c *Client, op string, q query[T]) (list []T, consistent bool, err error) {
 	for range dumpAttempts {
 		list = (*q.buffer)[:0]
@@ -44,15 +45,16 @@ func listOnce[T any](c *Client, op string, q query[T]) (list []T, consistent boo
 			return err
 		})
 		*q.buffer = list
-		if !errors.Is(err, errInterrupted) {
+		slices.SortFunc(list, q.compare)
+		list = slices.CompactFunc(list, func(a, b T) bool { return q.compare(a, b) == 0 })
+		hasShifted := err == nil && c.dataDatagrams > 1 && len(list) < len(*q.buffer)
+		if !hasShifted && !errors.Is(err, errInterrupted) {
 			break
 		}
 	}
 	if err != nil {
 		return nil, false, err
 	}
-	slices.SortFunc(list, q.compare)
-	list = slices.CompactFunc(list, func(a, b T) bool { return q.compare(a, b) == 0 })
 	return list, c.dataDatagrams <= 1, nil
 }
 

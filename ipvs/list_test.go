@@ -65,6 +65,7 @@ func TestAListOfSeveralDatagramsIsReadUntilTwoAgree(t *testing.T) {
 		"the second is empty":         {listing("1 2|3", ""), "", nil},
 		"twice in one datagram":       {listing("2 1 2"), "1 2", nil},
 		"in two datagrams":            {listing("2|1|1"), "1 2", nil},
+		"added and deleted, twice":    {listing("1 2|2 3|5", "1 2|2 3|5", "1 2|3 4|5"), "1 2 3 4 5", nil},
 		"another one each time":       {listing("1|2", "1|3", "1|4", "1|5", "1|6", "1|6"), "", errInterrupted},
 		"certain in the last attempt": {listing("1|2", "1|3", "1|4", "1|5", "6"), "6", nil},
 	} {

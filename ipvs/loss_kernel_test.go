@@ -53,14 +53,12 @@ func FillAnswers(t *testing.T, c *Client) {
 // SendSilentlyChanged sends values that Validate and the encoders rule out, and shows why: the
 // kernel accepts them, but silently changes them.
 func SendSilentlyChanged(t *testing.T, c *Client) {
-	overflowing := Service{ServiceKey: MarkKey(7, INET), Scheduler: "rr", Persistence: math.MaxUint32 * time.Second}
 	gre := Service{ServiceKey: AddrKey(syscall.IPPROTO_GRE, testService.Addr), Scheduler: "rr"}
 	for name, test := range map[string]struct {
 		attrs []byte
 		want  string
 	}{
 		"firewall mark 0 becomes an address": {serviceWithMarkZero(), "-A -t 0.0.0.0:0 -s rr\n"},
-		"a long persistence wraps":           {appendService(nil, overflowing), "-A -f 7 -s rr -p 42949671\n"},
 		"any protocol is accepted":           {appendService(nil, gre), "-A -t 10.0.0.1:80 -s rr\n"},
 	} {
 		must(t, c.call(name, cmdNewService, 0, test.attrs, rejectData))
@@ -70,7 +68,22 @@ func SendSilentlyChanged(t *testing.T, c *Client) {
 		expect(t, name, table.String(), test.want)
 		must(t, c.Flush())
 	}
+	sendLongPersistence(t, c)
 	sendWithoutFamily(t, c)
+}
+
+// sendLongPersistence overflows the kernel's 32 bits of ticks. What remains depends on CONFIG_HZ.
+func sendLongPersistence(t *testing.T, c *Client) {
+	overflowing := Service{ServiceKey: MarkKey(7, INET), Scheduler: "rr", Persistence: math.MaxUint32 * time.Second}
+	must(t, c.call("add", cmdNewService, 0, appendService(nil, overflowing), rejectData))
+
+	got, err := c.Service(overflowing.ServiceKey)
+	must(t, err)
+	wrapsAt := func(hz uint32) bool { return got.Persistence == time.Duration(math.MaxUint32*hz/hz)*time.Second }
+	if !slices.ContainsFunc([]uint32{100, 250, 300, 1000}, wrapsAt) {
+		t.Errorf("got a persistence of %v, want one that has wrapped", got.Persistence)
+	}
+	must(t, c.Flush())
 }
 
 func serviceWithMarkZero() []byte {

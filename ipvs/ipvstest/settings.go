@@ -12,7 +12,10 @@ import (
 )
 
 func info(t *testing.T, k Kernel) {
-	if got, err := k.Info(); err != nil || got.Version != "1.2.1" || got.ConnectionTable < 256 {
+	got, err := k.Info()
+	// Recent kernels have no table of connections until they need one.
+	hasValidSize := got.ConnectionTable == 0 || got.ConnectionTable >= 256
+	if err != nil || got.Version != "1.2.1" || !hasValidSize {
 		t.Errorf("Info: %+v, %v", got, err)
 	}
 }
@@ -106,7 +109,6 @@ const sysctlScript = `
 	run_estimation 0
 	sync_persist_mode 1
 	conntrack 1
-	est_nice 5 ! ENOENT
 	nosuch 1 ! ENOENT
 	../ip_forward 1 ! ENOENT`
 
