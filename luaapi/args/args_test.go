@@ -70,7 +70,7 @@ func TestAllMistakesAreFound(t *testing.T) {
 		{"a duration that is a table", `{ every = {} }`, []string{`every: field "every": want a duration such as "5s" or a number of seconds, got a table`}},
 		{"a list with another type in it", `{ tags = { "x", 2 } }`, []string{`tags.2: item 2 of "tags": want a string, got a number`}},
 		{"a table that is no list", `{ tags = { x = "y" } }`, []string{`tags.x: unknown field "tags.x"`}},
-		{"a map with another type in it", `{ headers = { Host = 2 } }`, []string{`headers.Host: field "headers.Host": want a string, got a number`}},
+		{"a map with another type in it", `{ headers = { Host = true } }`, []string{`headers.Host: field "headers.Host": want a string or a number, got true`}},
 		{"a list for a map", `{ headers = { "Host" } }`, []string{`headers.1: item 1 of "headers": want only named fields here`}},
 		{"a word that is not one of them", `{ forward = "tunel" }`, []string{`forward: field "forward": want "nat", "dr" or "tunnel", got "tunel" (did you mean "tunnel"?)`}},
 		{"a call for a function", `{ policy = 3 }`, []string{`policy: field "policy": want a function, got a number`}},

@@ -50,6 +50,26 @@ func (f *Fields) String(name, def string) string {
 	return string(v)
 }
 
+// Text returns a field that holds a string or a number, or "" if it is missing. See [Text].
+func (f *Fields) Text(name string) string { return f.text(name, f.Value(name)) }
+
+// TextItems returns the list part, which must hold strings and numbers. See [Text].
+func (f *Fields) TextItems() (all []string) {
+	for i, item := range f.List() {
+		all = append(all, f.text(strconv.Itoa(i+1), item))
+	}
+	return all
+}
+
+// text converts the value of a field or an item.
+func (f *Fields) text(name string, v lua.LValue) string {
+	text, ok := Text(v)
+	if !ok && v != lua.LNil {
+		f.Mistake(name, "want a string or a number, got %s", Show(v))
+	}
+	return text
+}
+
 // Bool returns a field that holds true or false.
 func (f *Fields) Bool(name string, def bool) bool {
 	v, ok := read[lua.LBool](f, name, "true or false", Show)
@@ -148,14 +168,14 @@ func (f *Fields) Strings(name string) []string {
 }
 
 // StringMap returns a field that holds a table of strings by name; nil if it is
-// not there.
+// not there. It converts numbers as [Text] does.
 func (f *Fields) StringMap(name string) map[string]string {
 	sub := f.Sub(name)
 	if sub == nil {
 		return nil
 	}
 	all := map[string]string{}
-	sub.Each(func(name string) { all[name] = sub.String(name, "") })
+	sub.Each(func(name string) { all[name] = sub.Text(name) })
 	return all
 }
 

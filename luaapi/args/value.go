@@ -48,6 +48,24 @@ func ShowType(v lua.LValue) string {
 	return Show(v)
 }
 
+// luaDigits is how many significant digits Lua 5.1 prints of a number.
+const luaDigits = 14
+
+// Text returns a string, or a finite number as tostring writes it. It returns false for other values. Use it for text
+// that leaves the policy and is often a number, such as a port among the arguments of a program.
+func Text(v lua.LValue) (string, bool) {
+	switch v := v.(type) {
+	case lua.LString:
+		return string(v), true
+	case lua.LNumber:
+		n := float64(v)
+		if !math.IsNaN(n) && !math.IsInf(n, 0) {
+			return strconv.FormatFloat(n, 'g', luaDigits, 64), true
+		}
+	}
+	return "", false
+}
+
 // Duration returns a value as a duration, which is never negative. The value is a number of
 // seconds, with or without fraction, or a string such as "1500ms", "5s" or "1h30m" in the units
 // of [schedule.ParseDuration].

@@ -18,8 +18,8 @@ func readHeaderWants(f *args.Fields) []checks.HeaderWant {
 	for _, name := range namesIn(sub) {
 		w := checks.HeaderWant{Name: name}
 		switch v := sub.Value(name).(type) {
-		case lua.LString:
-			w.Equal = string(v)
+		case lua.LString, lua.LNumber:
+			w.Equal = sub.Text(name)
 		case lua.LBool:
 			w.Absent = !bool(v)
 		case *lua.LTable:

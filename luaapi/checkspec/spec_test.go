@@ -60,6 +60,7 @@ func TestWhichHTTPChecksAreValid(t *testing.T) {
 		`status = { 200, "300-399" }`:                         "",
 		`status = { 200, true }`:                              "want a status",
 		`response_headers = { A = "a", B = true, C = false }`: "",
+		`headers = { A = 1 }, response_headers = { A = 1 }`:   "",
 		`response_headers = { A = "" }`:                       "is empty",
 		`json = { load = { max = 100 } }`:                     "",
 		`json = { load = {} }`:                                "want one of",

@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"strings"
 
-	lua "github.com/yuin/gopher-lua"
-
 	"luavs/checks"
 	"luavs/luaapi/args"
 	"luavs/luaapi/trust"
@@ -62,13 +60,7 @@ const noPrograms = "programs are not allowed here: start luavs with --allow-exec
 // settings from the fields. Messages refer to the Lua function as funcName.
 func (p Programs) Command(f *args.Fields, funcName string) checks.Command {
 	command := p.Settings(f)
-	for i, item := range f.List() {
-		if word, ok := item.(lua.LString); ok {
-			command.Args = append(command.Args, string(word))
-		} else if item != lua.LNil {
-			f.Mistake(fmt.Sprint(i+1), "want a string, got %s", args.ShowType(item))
-		}
-	}
+	command.Args = f.TextItems()
 	if size(command.Args) > maxArguments {
 		f.Mistake("", "the arguments are longer than %d bytes: give them to the program by stdin", maxArguments)
 	}

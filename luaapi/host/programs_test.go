@@ -35,7 +35,7 @@ func TestACommandIsAListOfStrings(t *testing.T) {
 	read := func(f *args.Fields) checks.Command { return asNobody.Command(f, "exec.run") }
 	fieldtest.WantMistakes(t, read, map[string]string{
 		`"sleep", "1", env = { A = "b" }`: "",
-		`"sleep", 1`:                      "want a string",
+		`"sleep", true`:                   "want a string",
 		``:                                "no program",
 	})
 }

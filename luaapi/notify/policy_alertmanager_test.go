@@ -49,7 +49,7 @@ func wantLabels(t *testing.T, a postedAlert, want map[string]string) {
 // twoAlertmanagers declares a notifier for the hosts "one" and "two".
 const twoAlertmanagers = `notify.alertmanager {
 	url = { "http://one", "http://two/" },
-	labels = { site = "ams" },
+	labels = { site = "ams", rack = 7 },
 	headers = { ["X-Team"] = "web" },
 	ignore = "notifier-failed",
 }`
@@ -107,7 +107,7 @@ func TestAnAlertIsRefreshedEveryMinuteUntilItIsResolved(t *testing.T) {
 			"server":   "web1",
 			"service":  "shop",
 			"severity": "warning",
-			"site":     "ams",
+			"site":     "ams", "rack": "7",
 		})
 
 		advance(10 * time.Minute)

@@ -84,14 +84,24 @@ func luaQuote(L *lua.LState) int {
 	const what = "exec.quote"
 	words, size := make([]string, L.GetTop()), 0
 	for i := range words {
-		size += len(object.ArgText(L, i+1, what))
+		word := argWord(L, i+1, what)
+		size += len(word)
 		if size > vm.MaxString {
 			L.RaiseError("%s: the result is longer than %d bytes", what, vm.MaxString)
 		}
-		words[i] = "'" + strings.ReplaceAll(object.ArgText(L, i+1, what), "'", `'\''`) + "'"
+		words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 	}
 	L.Push(lua.LString(strings.Join(words, " ")))
 	return 1
+}
+
+// argWord returns argument n, which is a string or a number that becomes part of a command line or a URL.
+func argWord(L *lua.LState, n int, what string) string {
+	word, ok := args.Text(L.Get(n))
+	if !ok {
+		L.RaiseError("%s: argument %d: want a string or a number, got %s", what, n, args.Show(L.Get(n)))
+	}
+	return word
 }
 
 // run runs a program to its end and returns the result to Lua.

@@ -19,6 +19,12 @@ func TestExec(t *testing.T) {
 			Want: "false\t3\tout\n\terr\n"},
 		{Name: "a signal is a result", Script: `local r = exec.run { "sh", "-c", "kill -TERM $$" } print(r.ok, r.code, r.signal)`,
 			Want: "false\t-1\tSIGTERM"},
+		{Name: "numbers", Script: `print(exec.run { "sh", "-c", "echo $0 $N", 8080, env = { N = 0.5 } }.stdout)`, Want: "8080 0.5\n"},
+		{Name: "a number is written as by tostring", Script: `
+			for _, n in ipairs { 0, -1, 1e5, 2^32, 1e13, 1e14 - 1, 1e14, 2^53, 0.1 + 0.2, 1/3, 1e-4, 1e-5, 1e300 } do
+				assert(exec.quote(n) == exec.quote(tostring(n)), exec.quote(n))
+			end
+			print(exec.quote(80))`, Want: "'80'"},
 		{Name: "stdin", Script: `print(exec.run { "cat", stdin = "hello" }.stdout)`, Want: "hello"},
 		{Name: "no stdin", Script: `print(#exec.run { "cat" }.stdout)`, Want: "0"},
 		{Name: "the environment is its own", Script: `print(exec.run { "env", env = { B = "2", A = "1 =" } }.stdout)`,

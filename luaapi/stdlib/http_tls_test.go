@@ -56,7 +56,7 @@ func TestHTTPWithCertificatesAndAProxy(t *testing.T) {
 func TestHTTPFormsAndAnswers(t *testing.T) {
 	scripttest.Run(t, webServer(t, echo), []scripttest.Case{
 		{Name: "a form with lists", Script: `print(http.post(url, { form = { a = { "1", "2" }, b = "x" } }).body:match("[^\n]*$"))`, Want: "a=1&a=2&b=x"},
-		{Name: "a form that is none", Script: `http.post(url, { form = { a = 1 } })`, Err: `field "form.a": want a string or a list of strings, got a number`},
+		{Name: "a form that is none", Script: `http.post(url, { form = { a = true } })`, Err: `field "form.a": want a string or a number, got true`},
 	})
 	scripttest.Run(t, webServer(t, answers), []scripttest.Case{
 		{Name: "ok", Script: `print(http.get(url .. "/json").ok, http.get(url .. "/error").ok, http.get(url .. "/moved").ok)`, Want: "true\tfalse\tfalse"},

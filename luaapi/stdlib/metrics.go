@@ -93,7 +93,7 @@ func readLabels(L *lua.LState, what string) (labels []metrics.Label) {
 		return nil
 	}
 	f := args.Optional(L, 3, what)
-	f.Each(func(name string) { labels = append(labels, metrics.Label{Name: name, Value: f.String(name, "")}) })
+	f.Each(func(name string) { labels = append(labels, metrics.Label{Name: name, Value: f.Text(name)}) })
 	f.Raise()
 	return labels
 }

@@ -48,7 +48,7 @@ func TestInvalidMetrics(t *testing.T) {
 		{Name: "less than nothing", Script: `metrics.counter("x"):add(-1)`, Err: `counter:add: argument 1: a counter only grows, got -1 (metrics.gauge goes both ways)`},
 		{Name: "no number", Script: `metrics.gauge("x"):set()`, Err: `gauge:set: argument 2: want a number, got nil`},
 		{Name: "infinity", Script: `metrics.gauge("x"):set(1/0)`, Err: `want a number`},
-		{Name: "a label that is no text", Script: `metrics.gauge("x"):set(1, { n = 5 })`, Err: `field "n": want a string, got a number`},
+		{Name: "a label that is no text", Script: `metrics.gauge("x"):set(1, { n = {} })`, Err: `field "n": want a string or a number, got a table`},
 		{Name: "labels that are none", Script: `metrics.gauge("x"):set(1, "y")`, Err: `gauge:set: argument 3: want a table, got a string`},
 		{Name: "a label of ours", Script: `print(metrics.gauge("x"):set(1, { policy = "y" }))`, Want: "nil\tlabel \"policy\": want a name of letters, digits and _ other than \"policy\""},
 		{Name: "a method it has not", Script: `metrics.counter("x"):set(1)`, Err: `a counter has no field "set"`},

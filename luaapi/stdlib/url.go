@@ -27,7 +27,7 @@ func newURL(L *lua.LState) *lua.LTable {
 		},
 		"build": urlBuild,
 		"escape": func(L *lua.LState) int {
-			L.Push(lua.LString(strings.ReplaceAll(url.QueryEscape(object.ArgText(L, 1, "url.escape")), "+", "%20")))
+			L.Push(lua.LString(strings.ReplaceAll(url.QueryEscape(argWord(L, 1, "url.escape")), "+", "%20")))
 			return 1
 		},
 		"unescape": func(L *lua.LState) int {
@@ -135,7 +135,7 @@ func readHostPort(f *args.Fields) string {
 	return host
 }
 
-// readValues reads a query or a form: by name, a string or a list of strings. All together
+// readValues reads a query or a form: by name, a string, a number or a list of these. All together
 // have at most vm.MaxString bytes.
 func readValues(f *args.Fields, name string) url.Values {
 	values := url.Values{}
@@ -145,7 +145,11 @@ func readValues(f *args.Fields, name string) url.Values {
 	}
 	size := 0
 	sub.Each(func(name string) {
-		values[name] = sub.Strings(name)
+		if sub.Value(name).Type() == lua.LTTable {
+			values[name] = sub.Sub(name).TextItems()
+		} else {
+			values.Set(name, sub.Text(name))
+		}
 		for _, text := range values[name] {
 			size += len(name) + len(text)
 		}

@@ -62,7 +62,7 @@
 ---@field path? string "/" by default
 ---@field method? string "GET" by default
 ---@field host? string the Host header
----@field headers? table<string, string> of the request
+---@field headers? table<string, string|number> of the request
 ---@field auth? { user: string, password?: string, password_file?: string }
 ---@field bearer? string a token for the Authorization header
 ---@field bearer_file? string the absolute path of a file with the token; needs --allow-files
@@ -76,7 +76,7 @@
 ---@field proxy_auth? { user: string, password?: string, password_file?: string }
 ---@field status? integer|string|(integer|string)[] the status codes that pass: 200, "200-299,301" or a list; 200-299 by default
 ---@field degraded_status? integer|string|(integer|string)[] the status codes that count as degraded
----@field response_headers? table<string, string|boolean|{ match: string }> by name: the value, true if it must exist, false if it must not, or a pattern
+---@field response_headers? table<string, string|number|boolean|{ match: string }> by name: the value, true if it must exist, false if it must not, or a pattern
 ---@field body? string text that the body must contain
 ---@field body_match? string a regular expression (RE2) that the body must match
 ---@field json? table<string, string|number|boolean|{ min?: number, max?: number, match?: string, exists?: boolean }> by path, such as "db.connected"
@@ -114,7 +114,7 @@
 ---@field [string] luavs.unknown_field
 ---@field service? string the gRPC service to ask about; the whole server by default
 ---@field authority? string the :authority header
----@field headers? table<string, string> metadata
+---@field headers? table<string, string|number> metadata
 ---@field auth? { user: string, password?: string, password_file?: string }
 ---@field bearer? string a token for the Authorization header
 ---@field bearer_file? string the absolute path of a file with the token; needs --allow-files
@@ -191,7 +191,7 @@ function check.https(fields) end
 ---@param fields? luavs.CheckFields|luavs.GRPCCheckFields|luavs.TLSFields
 ---@return luavs.Check
 function check.grpc(fields) end
----@param fields luavs.LocalCheckFields|{ [integer]: string, env?: table<string, string>, dir?: string, stdin?: string, user?: string, output_limit?: integer, convention?: "keepalived"|"ldirectord"|"haproxy", weight_from?: "exit"|"output" }
+---@param fields luavs.LocalCheckFields|{ [integer]: string|number, env?: table<string, string|number>, dir?: string, stdin?: string, user?: string, output_limit?: integer, convention?: "keepalived"|"ldirectord"|"haproxy", weight_from?: "exit"|"output" }
 ---@return luavs.Check
 function check.exec(fields) end
 ---@class luavs.AgentCheckFields: luavs.CheckFields

@@ -9,7 +9,7 @@
 exec = {}
 
 ---@class luavs.exec.command: luavs.exec.options
----@field [integer] string the program and its arguments; no shell is involved
+---@field [integer] string|number the program and its arguments; no shell is involved
 
 ---The result of a program that has ended. Read-only.
 ---@class luavs.exec.result
@@ -25,7 +25,7 @@ exec = {}
 ---@field [string] luavs.unknown_field
 ---@field timeout? luavs.duration default 5 s, or most of a longer check's; then the program gets SIGTERM, and SIGKILL 2 s later
 ---@field stdin? string
----@field env? table<string, string> environment variables, in addition to PATH and LANG=C
+---@field env? table<string, string|number> environment variables, in addition to PATH and LANG=C
 ---@field dir? string the working directory; default /
 ---@field user? string the user to run as, one of --exec-user; default the first of them
 ---@field output_limit? integer bytes to keep of stdout and of stderr; default 65536, up to 16 MiB
@@ -37,10 +37,10 @@ exec = {}
 function exec.run(command, options) end
 
 ---@class luavs.exec.start
----@field [integer] string the program and its arguments
+---@field [integer] string|number the program and its arguments
 ---@field wait? luavs.duration how long to wait for its end; by default, not at all
 ---@field stdin? string
----@field env? table<string, string>
+---@field env? table<string, string|number>
 ---@field dir? string
 ---@field user? string
 
@@ -59,7 +59,7 @@ function exec.start(command, options) end
 function exec.shell(line, options) end
 
 ---Quotes words for use in a shell command line.
----@param ... string
+---@param ... string|number
 ---@return string
 function exec.quote(...) end
 
@@ -218,7 +218,7 @@ metrics = {}
 local counter = {}
 
 ---@param n? number 1 by default, never negative
----@param labels? table<string, string>
+---@param labels? table<string, string|number>
 ---@return true?
 ---@return string? reason
 function counter:add(n, labels) end
@@ -227,13 +227,13 @@ function counter:add(n, labels) end
 local gauge = {}
 
 ---@param n? number 1 by default
----@param labels? table<string, string>
+---@param labels? table<string, string|number>
 ---@return true?
 ---@return string? reason
 function gauge:add(n, labels) end
 
 ---@param n number
----@param labels? table<string, string>
+---@param labels? table<string, string|number>
 ---@return true?
 ---@return string? reason
 function gauge:set(n, labels) end

@@ -11,11 +11,11 @@ http = {}
 
 ---@class luavs.http.options
 ---@field [string] luavs.unknown_field
----@field headers? table<string, string>
----@field query? table<string, string|string[]> added to the query of the URL
+---@field headers? table<string, string|number>
+---@field query? table<string, string|number|(string|number)[]> added to the query of the URL
 ---@field body? string at most one of body, json and form
 ---@field json? any sent as JSON, with its Content-Type
----@field form? table<string, string|string[]> sent as application/x-www-form-urlencoded
+---@field form? table<string, string|number|(string|number)[]> sent as application/x-www-form-urlencoded
 ---@field auth? { user: string, password?: string, password_file?: string } HTTP basic authentication; cannot be used with bearer
 ---@field bearer? string a token for the Authorization header
 ---@field bearer_file? string the absolute path of a file with that token, read for each request; needs --allow-files

@@ -62,7 +62,7 @@ notify = {}
 
 ---@class luavs.WebhookFields: luavs.SecureNotifyFields
 ---@field url string
----@field headers? table<string, string>
+---@field headers? table<string, string|number>
 ---@field proxy? string
 ---@field auth? { user: string, password?: string, password_file?: string }
 ---@field bearer? string
@@ -75,7 +75,7 @@ notify = {}
 
 ---@class luavs.AlertmanagerFields: luavs.WebhookFields
 ---@field url string|string[] the base URL of each Alertmanager
----@field labels? table<string, string> added to each alert
+---@field labels? table<string, string|number> added to each alert
 ---@field batch? integer the most alerts in one request; 100 by default
 ---@field refresh? luavs.duration how often open alerts are repeated; "1m" by default
 

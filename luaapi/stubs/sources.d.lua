@@ -32,7 +32,7 @@ source = {}
 
 ---@class luavs.HTTPSourceFields: luavs.ListSourceFields
 ---@field url string
----@field headers? table<string, string>
+---@field headers? table<string, string|number>
 ---@field bearer? string
 ---@field bearer_file? string the absolute path of a file with the token; needs --allow-files
 ---@field auth? { user: string, password?: string, password_file?: string }
@@ -97,7 +97,7 @@ function source.http(fields) end
 function source.etcd(fields) end
 
 ---@class luavs.SerfSourceFields: luavs.SourceFields
----@field tags table<string, string> members must have all of these
+---@field tags table<string, string|number> members must have all of these
 ---@field from string|string[] and an address in one of these networks
 ---@field agent? string its RPC address, on loopback
 ---@field auth? string its rpc_auth

@@ -12,7 +12,7 @@ function test(name, story) end
 
 ---@class luavs.Answer
 ---@field status? integer of HTTP
----@field headers? table<string, string>
+---@field headers? table<string, string|number>
 ---@field body? string
 ---@field json? any the body, as a value to encode
 ---@field text? string over TCP or UDP, of an agent or a program; the health of gRPC, the code of DNS, the value of a query

@@ -162,7 +162,7 @@ url = {}
 ---@field host? string without brackets
 ---@field port? integer
 ---@field path? string
----@field query? table<string, string|string[]>
+---@field query? table<string, string|number|(string|number)[]>
 ---@field fragment? string
 ---@field opaque? string the rest of a URL without a path, such as mailto:a@b
 
@@ -175,7 +175,7 @@ function url.parse(text) end
 ---@return string
 function url.build(parts) end
 
----@param text string
+---@param text string|number
 ---@return string
 function url.escape(text) end
 

@@ -28,20 +28,20 @@ end
 
 ---Returns the labels that identify an alert. Text from servers changes, so it is not among them.
 ---@param alert luavs.Alert
----@param extra table<string, string>
+---@param extra table<string, string|number>
 ---@return table<string, string>
 local function labels_of(alert, extra)
   local labels = { alertname = alertname(alert.name) }
   for name in pairs(OWN_LABELS) do
     if alert[name] and alert[name] ~= "" then labels[name] = alert[name] end
   end
-  for name, value in pairs(extra) do labels[name] = value end
+  for name, value in pairs(extra) do labels[name] = tostring(value) end
   return labels
 end
 
 ---Returns the body for Alertmanager's API v2. Of several start times, Alertmanager keeps the first.
 ---@param message luavs.Message
----@param labels table<string, string>
+---@param labels table<string, string|number>
 ---@param lifetime number in seconds
 ---@return table[]
 local function body_of(message, labels, lifetime)
@@ -76,7 +76,8 @@ local function validate_labels(labels)
       return ("%q is not a label name; use letters, digits and underscores"):format(tostring(name))
     end
     if OWN_LABELS[name] then return ("LuaVS sets %q itself; choose another name"):format(name) end
-    if type(value) ~= "string" then return ("want a string for %q"):format(name) end
+    local is_text = type(value) == "string" or type(value) == "number"
+    if not is_text then return ("want a string or a number for %q"):format(name) end
   end
 end
 

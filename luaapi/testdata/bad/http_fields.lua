@@ -5,7 +5,7 @@ virtual_server "10.0.0.1:80" {
     check.http { version = "3" }, -- want: field "version": want "1.0", "1.1" or "2", got "3"
     check.http { version = "2", reuse = true }, -- want: field "reuse": only connections of HTTP/1.1 can be kept
     check.http { redirects = 11 }, -- want: field "redirects": want an integer from 0 to 10, got 11
-    check.http { response_headers = { Server = 1 } }, -- want: field "response_headers.Server": want a string, true, false
+    check.http { response_headers = { Server = print } }, -- want: field "response_headers.Server": want a string, true, false
     check.http { response_headers = { Server = {} } }, -- want: field "response_headers.Server.match": is missing
     check.http { json = { ["a..b"] = 1 } }, -- want: field "json": path "a..b"
     check.http { json = { a = {} } }, -- want: field "json.a": want one of min, max, match and exists
