@@ -117,15 +117,21 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 		err = m.host.Limits.Processes.Use(func() (err error) { out, err = runCommand(ctx, m.host.World, command); return err })
 	})
 	if errors.Is(err, checks.ErrStopped) {
-		err = fmt.Errorf("exec %s: killed, it ran longer than %v", command.Args[0], timeout)
+		reason := fmt.Sprintf("exec %s: killed, it ran longer than %v", command.Args[0], timeout)
+		return host.ReturnError(L, &host.Failure{Cause: checks.Timeout, Reason: reason})
 	}
 	if err != nil {
-		return host.ReturnError(L, err)
+		return host.ReturnError(L, startFailure(err))
 	}
 	result := object.View(L, "exec result", execResultOf(out, time.Since(start)))
 	simhooks.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
 	L.Push(result)
 	return 1
+}
+
+// startFailure blames the director for a program that cannot start, so that a health check takes no server down for it.
+func startFailure(err error) error {
+	return &host.Failure{Cause: checks.Local, Reason: err.Error()}
 }
 
 func execResultOf(out checks.Output, took time.Duration) ExecResult {

@@ -36,11 +36,15 @@ func TestExec(t *testing.T) {
 		{Name: "a shell", Script: `local r = exec.shell("echo $A | tr a-z A-Z; exit 3", { env = { A = "x" } }) print(r.code, r.stdout)`, Want: "3\tX\n"},
 		{Name: "quoted words", Script: `local word = "it's $HOME; *\n" print(exec.quote("a b", word), exec.shell("printf %s " .. exec.quote(word)).stdout == word, exec.quote())`,
 			Want: "'a b' 'it'\\''s $HOME; *\n'\ttrue\t"},
-		{Name: "a shell that is too slow", Script: `print(exec.shell("sleep 1000 & wait", { timeout = "50ms" }))`, Want: "nil\texec /bin/sh: killed, it ran longer than 50ms"},
+		{Name: "a shell that is too slow", Script: `print(exec.shell("sleep 1000 & wait", { timeout = "50ms" }))`, Want: "nil\texec /bin/sh: killed, it ran longer than 50ms\ttimeout"},
 		{Name: "no such program", Script: `print((select(2, exec.run { "no-such-program" }):match("^exec no%-such%-program: file does not exist")))`,
 			Want: "exec no-such-program: file does not exist"},
 		{Name: "a relative path", Script: `print((select(2, exec.run { "./x" })))`, Want: "exec ./x: relative path; give an absolute path, or a name in PATH"},
-		{Name: "too slow", Script: `print(exec.run { "sleep", "1000", timeout = "50ms" })`, Want: "nil\texec sleep: killed, it ran longer than 50ms"},
+		{Name: "a program that cannot start is the director's fault", Script: `print(
+			select(3, exec.run { "no-such-program" }), select(3, exec.run { "/dev/null" }),
+			select(3, exec.shell("true", { dir = "/no/such/directory" })), select(3, exec.start { "no-such-program" }))`,
+			Want: "local\tlocal\tlocal\tlocal"},
+		{Name: "too slow", Script: `print(exec.run { "sleep", "1000", timeout = "50ms" })`, Want: "nil\texec sleep: killed, it ran longer than 50ms\ttimeout"},
 		{Name: "an unknown field", Script: `print(exec.run { "true" }.exit)`, Err: `exec result has no field "exit"`},
 	})
 }

@@ -34,6 +34,7 @@ exec = {}
 ---@param options? luavs.exec.options
 ---@return luavs.exec.result?
 ---@return string? reason why the program could not start, or that it ran too long
+---@return "local"|"timeout"|nil cause
 function exec.run(command, options) end
 
 ---@class luavs.exec.start
@@ -49,6 +50,7 @@ function exec.run(command, options) end
 ---@param options? luavs.exec.start
 ---@return true?
 ---@return string? reason why the program could not start, or failed within `wait`
+---@return "local"? cause if it could not start
 function exec.start(command, options) end
 
 ---Runs a command line with /bin/sh.
@@ -56,6 +58,7 @@ function exec.start(command, options) end
 ---@param options? luavs.exec.options
 ---@return luavs.exec.result?
 ---@return string? reason
+---@return "local"|"timeout"|nil cause
 function exec.shell(line, options) end
 
 ---Quotes words for use in a shell command line.
