@@ -67,7 +67,7 @@ func (e *Engine) DismissWarnings(ctx context.Context, policy string) ([]string, 
 	isSelected := func(l policyLoop) bool { return selectsPolicy(policy, l.name) }
 	err = e.readLoops(ctx, isSelected, func(l policyLoop) {
 		for _, s := range l.services.declared {
-			for _, warning := range s.commands.Dismiss() {
+			for _, warning := range s.commands.Dismiss(l.jobs) {
 				dismissed = append(dismissed, s.decl.Name+": "+warning)
 				l.changes.add(s, rotationChanged)
 			}

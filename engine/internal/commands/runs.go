@@ -14,13 +14,14 @@ import (
 
 // Attribute makes a run responsible for the mark that it has just set, in place of the record before. Both may be nil.
 // A run that only repeats a mark does not become responsible, unless an earlier one has left that with a warning.
-func (sc *ServiceCommands) Attribute(k Key, before *Record, run *model.Run) {
+func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
 	r := sc.Get(k)
-	run = cmp.Or(sc.rollOf(k), run)
+	run := cmp.Or(sc.rollOf(k), caller)
 	if r == nil || run == nil {
 		return
 	}
 	if before == nil {
+		sc.noteHold(k, caller)
 		sc.setRun(*r, run, "")
 		return
 	}
@@ -31,6 +32,7 @@ func (sc *ServiceCommands) Attribute(k Key, before *Record, run *model.Run) {
 		// An interruption of the repair must not release a server that was out before.
 		run = run.Parent
 	}
+	sc.noteHold(k, caller)
 	sc.setRun(*r, run, before.Run.Warning)
 }
 
@@ -67,6 +69,7 @@ type Unfinished struct {
 // server, and returns the marks for which that is necessary.
 func (sc *ServiceCommands) SettleRuns() (unfinished []Unfinished, hasChanged bool) {
 	maps.DeleteFunc(sc.runs, func(k Key, _ *model.Run) bool { return !hasRun(sc.Get(k)) })
+	maps.DeleteFunc(sc.holds, func(k Key, _ *hold) bool { return sc.runs[k] == nil })
 	for i, before := range sc.records {
 		if !hasRun(before) {
 			continue
@@ -110,17 +113,24 @@ func (sc *ServiceCommands) warn(r Record, failure string) {
 	sc.setRun(r, nil, warning)
 }
 
-// Warnings returns a problem for each mark that an unfinished run has left behind. The receiver may be nil.
-func (sc *ServiceCommands) Warnings() (all []model.Problem) {
+// Warnings returns a problem for each mark that an unfinished run has left behind, or that a stuck job holds. The
+// receiver may be nil.
+func (sc *ServiceCommands) Warnings(jobs Jobs) (all []model.Problem) {
 	if sc == nil {
 		return nil
 	}
 	for _, r := range sc.records {
-		if hasWarning(r) {
-			p := model.NewProblem(model.ProblemServerLeftOut, r.Run.Warning).About(string(r.Owner))
-			p.Addr = r.Server.String()
-			all = append(all, p)
+		var p model.Problem
+		switch stuck := sc.stuckHold(r, jobs); {
+		case stuck != nil:
+			p = stuck.problem()
+		case hasWarning(r):
+			p = model.NewProblem(model.ProblemServerLeftOut, r.Run.Warning)
+		default:
+			continue
 		}
+		p.Addr = r.Server.String()
+		all = append(all, p.About(string(r.Owner)))
 	}
 	return all
 }
@@ -128,15 +138,19 @@ func (sc *ServiceCommands) Warnings() (all []model.Problem) {
 func hasWarning(r *Record) bool { return isActive(r) && r.Run.Warning != "" }
 
 // Dismiss ends the problems of [ServiceCommands.Warnings], and describes them. The marks stay.
-func (sc *ServiceCommands) Dismiss() (dismissed []string) {
+func (sc *ServiceCommands) Dismiss(jobs Jobs) (dismissed []string) {
+	for _, p := range sc.Warnings(jobs) {
+		dismissed = append(dismissed, p.Addr+" stays out of rotation; "+p.Evidence)
+	}
 	for _, r := range sc.records {
-		if !hasWarning(r) {
-			continue
+		if stuck := sc.stuckHold(r, jobs); stuck != nil {
+			stuck.isDismissed = true
 		}
-		dismissed = append(dismissed, r.Server.String()+" stays out of rotation; "+r.Run.Warning)
-		quiet := *r
-		quiet.Run.Warning = ""
-		sc.set(KeyOf(r), &quiet)
+		if hasWarning(r) {
+			quiet := *r
+			quiet.Run.Warning = ""
+			sc.set(KeyOf(r), &quiet)
+		}
 	}
 	return dismissed
 }

@@ -31,6 +31,9 @@ type ServiceCommands struct {
 	rolls *localRolls
 	// runs has the run that is responsible for each mark; see runs.go. It is nil until there is one.
 	runs map[Key]*model.Run
+
+	// holds says for how long those runs have kept their servers out.
+	holds map[Key]*hold
 }
 
 // An Author says who issues or ends a command, and why.

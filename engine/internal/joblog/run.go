@@ -39,11 +39,19 @@ func (r *Record) Begin(now time.Time) bool {
 
 // skip gives up a run that would overlap the previous one. The next run must have been planned.
 func (r *Record) skip(due, now time.Time) {
+	r.hasSkipped = true
 	r.lose(status.JobSkipped, singleRun(due), "the previous run was still in progress", now)
 	interval := r.state.Due.Sub(due)
 	if interval >= saveInterval {
 		r.save()
 	}
+}
+
+// IsBlocked reports whether a run that was already in progress at a time still is, and has made a later one be skipped.
+func (r *Record) IsBlocked(since time.Time) bool {
+	r.log.mu.Lock()
+	defer r.log.mu.Unlock()
+	return r.hasSkipped && !r.state.RunningSince.After(since)
 }
 
 // BeginManual is [Record.Begin] for a run that an operator requested. The schedule does not change.
@@ -107,6 +115,7 @@ func (r *Record) finish(run status.JobRun, now time.Time) {
 	}
 	r.state.Last = run
 	r.state.RunningSince = time.Time{}
+	r.hasSkipped = false
 	switch run.Result {
 	case status.JobOK:
 		r.state.LastSuccess = run.Started

@@ -66,6 +66,9 @@ func (r *Registry) Begin(parent context.Context, run Run, w model.Work) (context
 		return r.start(parent, w)
 	}
 	run.outcome = model.NewRun(titleOf(run.Origin, w), model.RunPlain, nil)
+	if run.Origin.IsJob {
+		run.outcome.JobID = run.Origin.ID
+	}
 	ctx, item := r.start(context.WithValue(context.WithoutCancel(parent), runKey{}, &run), w)
 	run.first = item
 	if parent.Done() != nil {
