@@ -38,6 +38,9 @@ type Advice struct {
 	// Hint says where a reload can cut off a job or a handler, or is empty.
 	Hint string
 
+	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty.
+	ReloadHint string
+
 	// Mocks is a Lua test with the mocks that would let the search go further, or empty.
 	Mocks string
 }
@@ -61,7 +64,7 @@ func (s FaultSearch) Run(report func(r Result, test string)) {
 		found, err = search.Run()
 	}
 
-	advice := Advice{Hint: found.Hint, Mocks: found.MissingMocks.Test(search.Policy)}
+	advice := Advice{Hint: found.Hint, ReloadHint: found.ReloadHint, Mocks: found.MissingMocks.Test(search.Policy)}
 	last := Result{File: s.Policy, Err: err, Gaps: append(gaps, found.Notes...), Played: found.Played, Took: time.Since(began)}
 	switch {
 	case err != nil:

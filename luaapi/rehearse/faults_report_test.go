@@ -65,6 +65,39 @@ func TestWhereASearchNamesReloadGrace(t *testing.T) {
 	}
 }
 
+func TestWhereASearchAdvisesTheStore(t *testing.T) {
+	const (
+		site = `local ready
+			local function fetch() ready = true store.set("ready", true) end
+			local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", %s } %s`
+		byCheck    = `check = check.lua { every = "5s", function() return ready == true end }`
+		bySlow     = `check = check.lua { every = "1m", function() return ready == true end }`
+		byStore    = `check = check.lua { every = "5s", function() return store.get("ready", false) end }`
+		byFunction = `policy = { every = "5s", decide = function(vs) return ready and vs.servers or {} end }`
+		hint       = "a reload takes healthy servers out of rotation (192.168.0.1:80 in tcp 10.0.0.1:80)"
+	)
+	for name, c := range map[string]struct{ reader, writer, want string }{
+		"a frequent job":    {byCheck, `every("20s", fetch)`, hint},
+		"a nightly job":     {bySlow, `cron("0 3 * * *", fetch)`, hint},
+		"a start handler":   {byCheck, `on("start", fetch)`, hint},
+		"a policy function": {byFunction, `every("1m", fetch)`, hint},
+
+		"the store":             {byStore, `every("1m", fetch)`, ""},
+		"set-up code":           {byCheck, `every("1m", fetch) on({ "start", "reload" }, fetch)`, ""},
+		"a job that is in time": {byCheck, `every("5s", fetch)`, ""},
+		"a planned drain":       {byStore, `every("1m", function() fetch() web.servers[1]:drain { duration = "5s" } end)`, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, advice := adviceFor(t, fmt.Sprintf(site, c.reader, c.writer), "")
+
+			got, _, _ := strings.Cut(advice.ReloadHint, ";")
+			if got != c.want {
+				t.Errorf("got the hint %q, want %q", advice.ReloadHint, c.want)
+			}
+		})
+	}
+}
+
 func TestReloadGraceSavesOnlyTheReactionsForWhichARestartWaits(t *testing.T) {
 	const policy = faultySite + `limits { reload_grace = "10m" } on("down", function() sleep "%s" http.post "http://a.invalid" end)`
 	wantNoFault(t, policyWithTests(t, "web", fmt.Sprintf(policy, "30s"), ""))

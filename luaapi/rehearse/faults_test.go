@@ -55,12 +55,12 @@ func wantNoFault(t *testing.T, policy string, allowedOut ...string) []string {
 	return passingSearch(t, policy, allowedOut...).Gaps
 }
 
-// wantExemplary is wantNoFault for a policy that users copy, which must also set reload_grace if it waits.
+// wantExemplary is wantNoFault for a policy that users copy, which must also get no hint.
 func wantExemplary(t *testing.T, policy string) []string {
 	t.Helper()
 	report := passingSearch(t, policy)
-	if report.advice.Hint != "" {
-		t.Error(report.advice.Hint)
+	if hints := report.advice.Hint + report.advice.ReloadHint; hints != "" {
+		t.Error(hints)
 	}
 	return report.Gaps
 }

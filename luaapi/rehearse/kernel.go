@@ -20,6 +20,8 @@ type kernel struct {
 	stats      sync.Map // ipvs.Stats by netip.AddrPort; port 0 stands for the whole machine
 	neverEmpty sync.Map // by ipvs.ServiceKey: the name of a service that must keep a server in rotation
 	entered    sync.Map // by place: when the server first had a weight above 0
+	left       sync.Map // by place: when the server last lost that weight
+	inRotation sync.Map // has the places with such a weight now
 }
 
 // An entry is the first time that a server was in rotation.
@@ -48,15 +50,29 @@ func (k *kernel) Apply(changes []ipvs.Change) []error {
 		name, watched := k.neverEmpty.Load(c.Service.ServiceKey)
 		served := watched && k.serves(c.Service.ServiceKey)
 		err := errors.Join(k.Memory.Apply([]ipvs.Change{c})...)
-		givesClients := c.Op != ipvs.DelDestination && c.Destination.Weight > 0
-		if err == nil && givesClients {
-			k.entered.LoadOrStore(place{c.Service.ServiceKey, c.Destination.Addr}, time.Now())
+		if err == nil {
+			k.noteRotation(c)
 		}
 		if served && !k.serves(c.Service.ServiceKey) {
 			k.timeline.fault(fmt.Sprintf("t:never_empty: %s had no server in rotation after %v: %v", name, k.timeline.played(), c))
 		}
 		return err
 	})
+}
+
+// noteRotation records whether a change has put a server in rotation, or has taken it out.
+func (k *kernel) noteRotation(c ipvs.Change) {
+	server := place{c.Service.ServiceKey, c.Destination.Addr}
+	givesClients := c.Op != ipvs.DelDestination && c.Destination.Weight > 0
+	if givesClients {
+		k.entered.LoadOrStore(server, time.Now())
+		k.inRotation.Store(server, true)
+		return
+	}
+	_, wasInRotation := k.inRotation.LoadAndDelete(server)
+	if wasInRotation {
+		k.left.Store(server, time.Now())
+	}
 }
 
 func (k *kernel) destinations(key ipvs.ServiceKey) []ipvs.DestinationEntry {

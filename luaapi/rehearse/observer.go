@@ -266,7 +266,7 @@ func (o *observer) endStory(t *test) {
 	})
 }
 
-// finish records what the policy has declared, and which servers it has put in rotation.
+// finish records what the policy has declared, and which servers it has put in rotation or taken out.
 func (o *observer) finish(t *test) {
 	o.record(func(out *faultsearch.Outcome) {
 		p := t.policies[t.policy]
@@ -275,6 +275,10 @@ func (o *observer) finish(t *test) {
 			return
 		}
 		out.ReloadGrace = t.reloadGrace()
+		out.LeftAt = map[string]time.Duration{}
+		for server, at := range t.kernel.left.Range {
+			out.LeftAt[server.(place).String()] = o.offset(at.(time.Time))
+		}
 		for _, service := range p.Config().Services {
 			for _, e := range t.kernel.entriesInto(service.Spec.ServiceKey) {
 				out.Effects = append(out.Effects, faultsearch.Effect{At: o.offset(e.at), Service: service.Name, Server: e.addr.String()})

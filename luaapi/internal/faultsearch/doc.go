@@ -13,6 +13,7 @@
 //	replies.go     calls that take effect although their reply is lost
 //	resume.go      policies that take a resumed server for a failed one
 //	reload_grace.go   runs that a reload can cut off
+//	lost_variables.go   reloads that take healthy servers out
 //	evaluate.go    whether a fault is the policy's, or only the simulation's
 //	finding.go     the shortest test for a fault
 //	scenario.go    a scenario and its Lua text

@@ -18,6 +18,9 @@ type Outcome struct {
 	Requests []Request
 	Touches  map[Touch]bool // in whole seconds
 
+	// LeftAt says when each server last left the rotation. Its keys have the form of [Fault.Subject].
+	LeftAt map[string]time.Duration
+
 	// Unfinished has the positions of work that had not got past its first wait there, or its first run, at the end.
 	Unfinished []string
 

@@ -51,6 +51,10 @@ type Report struct {
 	// Hint says where a reload can cut off a run, or is empty. That alone is neither a fault nor a gap.
 	Hint string
 
+	// ReloadHint names the healthy servers that a reload takes out of rotation, or is empty. It is no fault either,
+	// because a policy that has passed with an earlier release must still pass.
+	ReloadHint string
+
 	Scenarios int
 	Played    time.Duration
 }
@@ -102,6 +106,7 @@ func (s *Search) Run() (Report, error) {
 		s.examine(next)
 	}
 	s.report.Hint = graceHint(s.exposed, s.declared.ReloadGrace)
+	s.report.ReloadHint = s.reloadHint()
 	return s.report, s.err
 }
 

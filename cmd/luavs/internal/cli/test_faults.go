@@ -62,8 +62,10 @@ func printAdvice(w io.Writer, policy string, a rehearse.Advice) {
 	for _, note := range a.Notes {
 		fmt.Fprintln(w, "    NOTE elsewhere in the search:", terminal.Line(note))
 	}
-	if a.Hint != "" {
-		fmt.Fprintln(w, "    HINT", terminal.Line(a.Hint))
+	for _, hint := range []string{a.ReloadHint, a.Hint} {
+		if hint != "" {
+			fmt.Fprintln(w, "    HINT", terminal.Line(hint))
+		}
 	}
 	if a.Mocks != "" {
 		fmt.Fprintf(w, "\n-- To search further, add the following test to %s, and put in realistic values.\n%s\n", testFileOf(policy), a.Mocks)
