@@ -317,6 +317,21 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /debug/pprof/:
+    get:
+      operationId: listProfiles
+      summary: List Go's profiles of the daemon
+      description: Append a name such as `heap` to get that profile, as in Go's net/http/pprof. `cmdline` and `symbol` are not served.
+      x-role: socket
+      security: []
+      responses:
+        "200":
+          description: The list.
+          content: {text/html: {schema: {type: string}}}
+        "401": {$ref: "#/components/responses/NoKey"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+
 components:
   securitySchemes:
     key: {type: http, scheme: bearer, description: "The secret of a key. Only `--api` needs one."}

@@ -137,6 +137,7 @@ func TestEveryRouteWithEveryKey(t *testing.T) {
 			"POST /v1/jobs/dismiss":  {403, 403, 403, 403, 403, 403, 401, 401, 401},
 			"POST /v1/eval":          {403, 403, 403, 403, 403, 403, 401, 401, 401},
 			"POST /v1/eval/complete": {403, 403, 403, 403, 403, 403, 401, 401, 401},
+			"GET /debug/pprof/":      {403, 403, 403, 403, 403, 403, 401, 401, 401},
 			"POST /v1/keys":          {403, 403, 403, 403, 403, 403, 401, 401, 401},
 
 			"POST /v1/notifiers/tested": {403, 403, 403, 403, 403, 403, 401, 401, 401},
@@ -153,7 +154,7 @@ func TestEveryRouteWithEveryKey(t *testing.T) {
 				if w.Code != code || mayChange != (b.changes > 0) {
 					t.Errorf("%s with %s: %d %s after %d changes, want %d", route.pattern(), columns[i], w.Code, w.Body, b.changes, code)
 				}
-				if route.Method != http.MethodGet {
+				if route.Needs != RoleRead {
 					continue
 				}
 				seesHidden := slices.Contains(roles, Role(columns[i]))

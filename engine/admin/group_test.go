@@ -36,7 +36,7 @@ func TestAGroupMaySendOnlyTheRequestsOfItsPart(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() { ended <- s.ServeGroup(ctx, l, part) }()
 		got := map[string]bool{}
-		for _, path := range []string{"/v1/status", "/metrics", "/v1/report", "/v1/reload", "/v1/order", "/v1/jobs/run", "/v1/status/../order", "//v1/order"} {
+		for _, path := range []string{"/v1/status", "/metrics", "/v1/report", "/v1/reload", "/v1/order", "/v1/jobs/run", "/debug/pprof/heap", "/v1/status/../order", "//v1/order"} {
 			for _, method := range []string{http.MethodGet, http.MethodPost} {
 				r, err := http.NewRequest(method, "http://luavs"+path, http.NoBody)
 				if err != nil {

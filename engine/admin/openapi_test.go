@@ -27,6 +27,7 @@ var jsonBodies = map[string]struct{ request, reply any }{
 	"GET /v1/outlook":        {nil, outlook.View{}},
 	"GET /v1/journal":        {nil, journal.Found{}},
 	"GET /metrics":           {nil, nil},
+	"GET /debug/pprof/":      {nil, nil},
 	"POST /v1/report":        {engine.Report{}, reportReply{}},
 	"POST /v1/order":         {engine.Order{}, orderReply{}},
 	"POST /v1/reload":        {nil, reloadReply{}},

@@ -1,6 +1,9 @@
 package admin
 
-import "net/http"
+import (
+	"cmp"
+	"net/http"
+)
 
 // A Role says which requests a key may send.
 type Role string
@@ -42,6 +45,7 @@ func Routes() []Route {
 		{http.MethodPost, "/v1/eval", SocketOnly, func(s *Server) http.Handler { return http.HandlerFunc(s.eval) }},
 		{http.MethodPost, "/v1/eval/complete", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("eval", s.complete)) }},
 		{http.MethodPost, "/v1/keys", SocketOnly, func(s *Server) http.Handler { return inTime(postHandler("keys", s.Keys.Change)) }},
+		{http.MethodGet, "/debug/pprof/", SocketOnly, func(s *Server) http.Handler { return cmp.Or(s.Profiles, http.NotFoundHandler()) }},
 	}
 }
 

@@ -69,6 +69,9 @@ type Server struct {
 	Eval     func(ctx context.Context, r engine.EvalRequest, print func(line string)) (engine.EvalResult, error)
 	Complete func(context.Context, engine.EvalRequest) ([]string, error)
 
+	// Profiles serves the paths below /debug/pprof/. It may be nil.
+	Profiles http.Handler
+
 	Journal *journal.Journal
 	Keys    *Keys // nil: there is no dashboard and no API
 }

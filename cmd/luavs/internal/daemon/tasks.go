@@ -185,5 +185,6 @@ func (p *process) newAdminServer(collector metricsSource) *admin.Server {
 		DismissWarnings:  p.engine.DismissWarnings,
 		Eval:             p.engine.Eval,
 		Complete:         p.engine.Complete,
+		Profiles:         profiles(),
 	}
 }
