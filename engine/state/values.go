@@ -29,6 +29,10 @@ const (
 // valueOverhead is added to the size of each value, in bytes, so that MaxValues also limits their number.
 const valueOverhead = 64
 
+// sweepInterval is how often a write also removes the expired values. Nobody may ever read them again, as with those
+// that a remedy has saved for servers that are gone.
+const sweepInterval = time.Minute
+
 // Values has the values that one policy has put into the module store, by name. Its methods may be
 // called from any goroutine.
 type Values struct {
@@ -41,6 +45,9 @@ type Values struct {
 
 	// size is the sum of [sizeOf] over all values.
 	size int
+
+	// sweptAt is when the expired values were last removed.
+	sweptAt time.Time
 
 	// The values are replicated to other directors under topic in records, unless topic is empty.
 	records *share.Records
@@ -108,7 +115,7 @@ func (v *Values) Set(name string, text []byte, expires time.Time) error {
 	if exists {
 		growth -= sizeOf(name, old)
 	}
-	if v.size+growth > MaxValues {
+	if v.size+growth > MaxValues || time.Since(v.sweptAt) >= sweepInterval {
 		// The size of the old value was already subtracted from growth. Removing that value here, even if it has
 		// expired, would subtract it twice.
 		v.removeExpiredExcept(name)
@@ -172,6 +179,7 @@ func (v *Values) Names(prefix string) []string {
 // removeExpiredExcept removes the expired values, except the one named keep, which may be empty. The caller holds mu.
 func (v *Values) removeExpiredExcept(keep string) {
 	now := time.Now()
+	v.sweptAt = now
 	for name, old := range v.all {
 		if name != keep && old.isExpired(now) {
 			v.remove(name)

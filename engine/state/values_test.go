@@ -180,3 +180,17 @@ func TestNamesAreSelectedByPrefixAndSorted(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestExpiredValuesGoAlthoughNobodyReadsThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := Volatile().Values("a.lua")
+		for i := range 100 {
+			time.Sleep(time.Hour)
+			v.Set(fmt.Sprint("server ", i), []byte(`1`), time.Now().Add(90*time.Minute))
+		}
+
+		if len(v.all) != 2 {
+			t.Errorf("the store holds %d values, want the 2 that have not expired", len(v.all))
+		}
+	})
+}

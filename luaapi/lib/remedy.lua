@@ -285,6 +285,7 @@ function Remedy:visit(case)
   if has_old_run then return end
   if not case.is_running then self:attend(case) end
   if case.is_changed or Saved.needs_renewal(case) then self:save(case) end
+  if case:is_closed() then self.safety:set_recovering(case, false) end
 end
 
 ---Returns the name of the case to which an event belongs. Events with the same name share the limits.

@@ -54,6 +54,12 @@ function Case:add(alarm)
   self.is_changed = true
 end
 
+---Reports whether the case has neither alarms nor a run in progress. Only the store may remember it then.
+---@return boolean
+function Case:is_closed()
+  return #self.alarms == 0 and not self.is_running
+end
+
 ---@class luavs.remedy.Review
 ---@field needing_repair luavs.remedy.Alarm[] the alarms that call for a repair
 ---@field awaits_decision boolean? the policy function has yet to decide on the latest change of a server

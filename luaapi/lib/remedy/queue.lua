@@ -37,15 +37,15 @@ function Queue:add(case)
   table.insert(self.cases, case)
 end
 
----Visits each case once, and closes those that have neither alarms nor a run in progress. A visit may wait, and cases
----that are added in the meantime are part of the same round.
+---Visits each case once, and drops those that are closed. A visit may wait, and cases that are added in the meantime
+---are part of the same round.
 function Queue:visit_all()
   local index = 1
   local visits = 0
   while self.cases[index] do
     local case = self.cases[index]
     self.visit(case)
-    if #case.alarms == 0 and not case.is_running then
+    if case:is_closed() then
       self.by_name[case.name] = nil
       table.remove(self.cases, index)
     else

@@ -5,7 +5,7 @@ local _, loader = ...
 ---@class luavs.remedy.Safety
 ---@field o table the options of the remedy
 ---@field is_allowed fun(): boolean false while the window in the option during or except suspends the remedy
----@field recovering table<luavs.remedy.Case, true> the cases that have had a run, and may not be back yet
+---@field recovering table<string, luavs.remedy.Case> by name, the cases that have had a run, and may not be back yet
 local Safety = {}
 Safety.__index = Safety
 
@@ -20,7 +20,7 @@ end
 ---@param case luavs.remedy.Case
 ---@param is_recovering boolean
 function Safety:set_recovering(case, is_recovering)
-  self.recovering[case] = is_recovering or nil
+  self.recovering[case.name] = is_recovering and case or nil
 end
 
 ---Returns a reason if a server may be down on purpose, because somebody else is working on it. Otherwise it returns
@@ -163,9 +163,9 @@ end
 ---@return string?
 function Safety:lack_of_capacity(case)
   local others = 0
-  for other in pairs(self.recovering) do
+  for name, other in pairs(self.recovering) do
     if is_done_recovering(other) then
-      self.recovering[other] = nil
+      self.recovering[name] = nil
     elseif other ~= case then
       others = others + 1
       if others >= self.o.at_once then break end
