@@ -35,7 +35,8 @@ func TestWhereARemovedServerGetsItsChecks(t *testing.T) {
 			previous = checkedBy(tt.had, "previous")
 		}
 
-		got := findChecks(service, model.Added{Origin: tt.origin}, []model.KeptCheck{{ID: tt.had}}, previous)
+		removed := removedServer{model.Added{Origin: tt.origin}, []model.KeptCheck{{ID: tt.had}}, previous}
+		got := removed.findChecks(service)
 
 		if got.Name != tt.want {
 			t.Errorf("%s: got the declaration %q, want %q", name, got.Name, tt.want)
