@@ -124,8 +124,9 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 // does not belong to one.
 func (l *loop) startDrain(s *service, d ipvs.Destination, srv *server.Server, now time.Time) {
 	removal := s.newRemoval(d.Addr, srv)
-	// If only a decision has left such a server out, drainDeselected lets it finish.
-	mayFinish := s.leavesWhileDown(srv) && (srv.IsMarked() || srv.Removed())
+	// A server that is down but still responds may finish. If it is merely deselected, drainDeselected sees to that.
+	isDeselected := srv != nil && !srv.IsMarked() && !srv.Removed()
+	mayFinish := s.leavesWhileDown(srv) && !isDeselected
 	if mayFinish {
 		removal.Health = health.StateUnknown
 	}

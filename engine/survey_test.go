@@ -43,9 +43,11 @@ func readSavedProblems(t *testing.T, version string) ([]byte, []model.Problem) {
 
 // If no saved problem had a field, no test would notice a change of its name in JSON.
 func TestTheSavedProblemsCoverEachField(t *testing.T) {
-	_, first := readSavedProblems(t, "0.4")
-	_, later := readSavedProblems(t, "0.8")
-	saved := slices.Concat(first, later)
+	var saved []model.Problem
+	for _, version := range []string{"0.4", "0.8", "0.9"} {
+		_, ofVersion := readSavedProblems(t, version)
+		saved = append(saved, ofVersion...)
+	}
 
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[model.Problem]()) {
 		// Some fields are left out of the JSON form, and a silenced problem is not saved at all.

@@ -44,7 +44,10 @@ func (w *world) judgeServed(d *director, shown display) {
 }
 
 func (s site) failsOpen() bool {
-	return s.has(failOpen) || s.example != nil && strings.Contains(s.example.text, "fail_open")
+	if s.example != nil {
+		return strings.Contains(s.example.text, "fail_open")
+	}
+	return s.has(failOpen)
 }
 
 // mayKeepFailed reports whether a safeguard can keep a failed server in rotation, or put it back.
