@@ -226,7 +226,7 @@ func (w *world) judgeRecovery(d *director, n server) {
 func (w *world) judgeSlowStart(d *director, n server) {
 	p, length, policy := &d.passages[n], w.site.timesOf(n).slowStart, w.site.policy
 	// Other policies can select a server long after it has come up, or give it a weight of their own.
-	followsHealth := !policy.isSelective && policy.weighs == nil && policy.keepsDead == nil && !w.site.isDatabase
+	followsHealth := !policy.isSelective && policy.weighs == nil && !w.site.mayKeepFailed() && !w.site.isDatabase
 	if !p.isCold || length == 0 || !followsHealth {
 		return
 	}
