@@ -6,8 +6,9 @@ import (
 	"luavs/engine"
 )
 
-// maxAbsence is how long a wait without a time limit allows for a source to list a server again.
-const maxAbsence = time.Minute
+// maxAbsence is how long a wait without a time limit allows for a source to list a server again. The daemon
+// remembers a missing server for just as long, so that it outlasts a slow reboot.
+const maxAbsence = time.Hour
 
 // FollowResumed returns the [Completion] for a resume. A server that is no longer listed stands for the one that now has
 // its name. Without one, it may still return if it has a source, because registries drop servers that restart.
