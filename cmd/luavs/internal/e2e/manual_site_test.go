@@ -29,7 +29,7 @@ func TestExtendedManualCanBeSearchedWithoutANetwork(t *testing.T) {
 	const (
 		navigation = `.md-nav--primary a[href$="troubleshooting.html"]`
 		contents   = `.md-nav--secondary a[href="#slow-start"]`
-		bestResult = `.md-search-result__item:first-child a[href*="failover.html"][href$="#gratuitous-arp"]`
+		bestResult = `.md-search-result__item:first-child a[href*="vrrp.html"][href$="#gratuitous-arp"]`
 		remoteFile = `[src*="//"], link[href*="//"]`
 	)
 	element := func(selector string) string { return "document.querySelector('" + selector + "')" }
