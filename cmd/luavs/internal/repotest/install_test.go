@@ -35,7 +35,7 @@ func TestExtendedInstallAndUninstall(t *testing.T) {
 	files := installing("install")
 	for _, name := range []string{
 		"etc/default/luavs", "opt/lb/bin/luavs", "opt/lb/lib/systemd/system/luavs.service", "opt/lb/share/doc/luavs/docs/how-to/deploy.md",
-		"opt/lb/share/doc/luavs/docs/openapi.yaml", "opt/lb/lib/modprobe.d/+luavs.conf",
+		"opt/lb/share/doc/luavs/docs/openapi.yaml", "opt/lb/share/doc/luavs/SECURITY.md", "opt/lb/lib/modprobe.d/+luavs.conf",
 		"opt/lb/share/man/man5/luavs.5", "opt/lb/share/man/man8/luavs.8", "opt/lb/lib/modules-load.d/luavs.conf", "opt/lb/lib/sysctl.d/00-luavs.conf",
 		"opt/lb/share/bash-completion/completions/luavs", "opt/lb/share/zsh/site-functions/_luavs", "opt/lb/share/fish/vendor_completions.d/luavs.fish",
 	} {
