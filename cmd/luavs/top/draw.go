@@ -75,10 +75,20 @@ func (s *screen) header() []line {
 	totals := fmt.Sprintf("  %s  %s  %.0f new/s", t.ProvenText(), outlook.Count(t.Connections, "connection"), t.Rate)
 	all := []line{title}
 	hasOwnLines := len(o.Open) > 0 && s.lost == nil // Each problem is shown below, and should appear only once.
-	if !hasOwnLines {
+	notes := s.directorNotes()
+	// The cause of an outage is in the list, and is repeated here if other lines would come before it.
+	isCauseBuried := o.Services[outlook.Bad] > 0 && len(notes) > 0
+	if !hasOwnLines || isCauseBuried {
 		all = append(all, line{text: "  " + o.Text}.wrapped(s.width)...)
 	}
 	all = append(all, line{text: totals})
+	all = append(all, notes...)
+	return append(all, line{})
+}
+
+// directorNotes returns the problems, hints, VIPs and peers of the director.
+func (s *screen) directorNotes() (all []line) {
+	o := s.view.Outlook
 	isRoomy := s.height >= roomyFrom
 	problems := problemLines(o.Open, isRoomy, s.width)
 	all = append(all, problems...)
@@ -93,7 +103,7 @@ func (s *screen) header() []line {
 	if o.Share != "" {
 		all = append(all, line{text: "  " + o.Share})
 	}
-	return append(all, line{})
+	return all
 }
 
 // problemLines returns the first problems. Those of virtual servers are shown in their rows. A single problem is

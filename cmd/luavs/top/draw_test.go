@@ -200,3 +200,33 @@ func TestWhatTheScreenShows(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCauseOfAnOutageComesFirst(t *testing.T) {
+	const cause, note = "connection refused", "about the director"
+	unfit := model.Problem{Name: model.ProblemVIPUnfit, Severity: model.Warning, Evidence: note}
+	for name, addNote := range map[string]func(*outlook.Outlook){
+		"a warning": func(o *outlook.Outlook) { o.Open = append(o.Open, outlook.ProblemGroup{Problem: unfit}) },
+		"a hint":    func(o *outlook.Outlook) { o.Hints = []string{note} },
+		"a VIP":     func(o *outlook.Outlook) { o.VIPs = []string{note} },
+		"a peer":    func(o *outlook.Outlook) { o.Share = note },
+		"no note":   func(*outlook.Outlook) {},
+	} {
+		s := &screen{width: 80, height: 24}
+		down := outlook.Trouble{State: health.StateDown, Count: 2, Reason: cause}
+		s.view.Rows = []outlook.Row{{Condition: outlook.Bad, Troubles: []outlook.Trouble{down}}}
+		s.view.Outlook = outlook.Outlook{
+			Condition: outlook.Bad,
+			Text:      cause,
+			Services:  map[outlook.Condition]int{outlook.Bad: 1},
+			Open:      []outlook.ProblemGroup{{Problem: model.Problem{Service: shopKey}}},
+		}
+		addNote(&s.view.Outlook)
+
+		drawn := drawnText(s)
+
+		aboveNote, _, _ := strings.Cut(drawn, note)
+		if strings.Count(aboveNote, cause) != 1 {
+			t.Errorf("%s: want the cause once before any note in\n%s", name, drawn)
+		}
+	}
+}

@@ -82,6 +82,12 @@ func TestDashboardListsProblemsAndSortsServers(t *testing.T) {
 
 	b.eval(`location.hash = "service=tcp+127.77.0.2:7025"`)
 	wantTexts("#servers tbody tr:first-child .state", "no checks")
+
+	// In an outage, the cause comes before the warning about the job.
+	wantTexts("#verdict h1 + p", "")
+	reportHealth(t, daemon, "fail", "status 503", "web9", "web10")
+	b.until(`document.querySelector("#verdict h1 + p")?.textContent.includes("status 503")`)
+	b.screenshot("outage")
 	if len(b.console) > 0 {
 		t.Error(b.console)
 	}
