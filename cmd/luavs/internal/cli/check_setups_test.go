@@ -21,7 +21,8 @@ func TestCommonSetupsGetNoHint(t *testing.T) {
 	checktest.Write(t, ca, checktest.NewAuthority(t).Certificate())
 	caFile := regexp.MustCompile(`"/etc/luavs/[\w-]+\.crt"`)
 	allow := luaapi.Permissions{Networks: []netip.Prefix{netip.MustParsePrefix("10.0.0.1/32"), netip.MustParsePrefix("192.168.0.254/32")}}
-	for _, text := range docs.Blocks(page, "lua") {
+	pair := docs.Snippet(t, "how-to/failover.md", "vrrp-policy")
+	for _, text := range append(docs.Blocks(page, "lua"), pair) {
 		path := filepath.Join(t.TempDir(), "setup.lua")
 		text = strings.ReplaceAll(text, "/etc/luavs/pair.secret", ca) // any long text will do
 		checktest.Write(t, path, []byte(caFile.ReplaceAllLiteralString(text, strconv.Quote(ca))))

@@ -152,7 +152,7 @@ isolate_network=NO
 func TestExtendedKernelSetupOfAPair(t *testing.T) {
 	p := newPair(t, "10.0.0.1")
 	p.addServers()
-	p.policy("web.lua", p.withSecret(docs.Snippet(t, setupsPage, "pair")))
+	p.policy("web.lua", p.withSecret(docs.Snippet(t, failoverPage, "vrrp-policy")))
 	p.bootBoth()
 	master, backup := p.awaitMaster()
 	conns := p.connect()

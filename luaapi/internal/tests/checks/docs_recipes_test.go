@@ -166,7 +166,7 @@ func TestWebRecipes(t *testing.T) {
 		{setupsPage, "web"},
 		{setupsPage, "private-ca"},
 		{setupsPage, "sticky"},
-		{setupsPage, "pair"},
+		{"how-to/failover.md", "vrrp-policy"},
 		{"reference/checks.md", "web-checks"},
 		{"reference/checks.md", "own-checks"},
 		{"reference/check-http.md", "web-checks"},
