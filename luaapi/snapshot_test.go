@@ -48,7 +48,7 @@ var ignoredBySnapshot = regexp.MustCompile(`^(` + strings.Join([]string{
 	// These change whenever Lua code runs.
 	`lua\.(LState|registry|FunctionProto)`,
 	`syntax\.Chunk`,
-	`vm\.VM\.(idle|memory|tasks)`,
+	`vm\.VM\.(cpu|idle|memory|reading|tasks)`,
 
 	// A class creates its metatable when it is first used.
 	`object\.Class\[.*`,

@@ -44,7 +44,7 @@ func TestAPolicyOverItsMemoryLimitIsRestarted(t *testing.T) {
 			got := b.restartNote()
 			return servertest.Want(strings.Contains(got, want), "the status says %q, want %q", got, want)
 		})
-		expectText(t, "status", b.restartNote(), "the policy uses more than 8 MB of memory, which is its limit")
+		expectText(t, "status", b.restartNote(), "the policy uses more than 8 MB of memory, which is its limit; largest variables: 'kept' in ")
 		b.awaitTable("1=7 2=1")
 	}
 

@@ -97,7 +97,7 @@ func fileLines(h *host.Host, L *lua.LState) int {
 		if t.Len() == maxLines {
 			return host.ReturnError(L, fmt.Errorf("%s has more than %d lines", L.Get(1), maxLines))
 		}
-		t.Append(lua.LString(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r")))
+		t.Append(copyOf(strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r")))
 	}
 	L.Push(t)
 	return 1

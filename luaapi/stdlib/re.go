@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"regexp/syntax"
 	goruntime "runtime"
+	"strings"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -146,7 +147,7 @@ func group(text string, at []int, n int) lua.LValue {
 	if at[2*n] < 0 {
 		return lua.LNil
 	}
-	return lua.LString(text[at[2*n]:at[2*n+1]])
+	return copyOf(text[at[2*n]:at[2*n+1]])
 }
 
 // reMatch implements re.match(text, expression): what its groups match, or the whole if
@@ -236,10 +237,13 @@ func reSplit(L *lua.LState, text string, e *expression) int {
 		if t.Len() == most-1 || at[1] == 0 || isEmptyAtEnd {
 			continue // nothing stands before an empty match at the beginning, or after one at the end
 		}
-		t.Append(lua.LString(text[begin:at[0]]))
+		t.Append(copyOf(text[begin:at[0]]))
 		begin = at[1]
 	}
-	t.Append(lua.LString(text[begin:]))
+	t.Append(copyOf(text[begin:]))
 	L.Push(t)
 	return 1
 }
+
+// copyOf returns a part of a string as a Lua value that does not keep the whole string in memory.
+func copyOf(part string) lua.LString { return lua.LString(strings.Clone(part)) }

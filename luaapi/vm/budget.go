@@ -2,6 +2,7 @@ package vm
 
 import (
 	"runtime"
+	"sync/atomic"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -17,7 +18,7 @@ const checkEvery = 1024
 const stallFactor = 100
 
 // A budget limits how long a task runs without waiting, in processor time of its own. It counts
-// instructions and reads the clocks once every checkEvery, so short runs never read them.
+// instructions and reads the clocks once every checkEvery, so short runs make no system call.
 type budget struct {
 	limit      time.Duration // how long the task may hold the VM lock in one go
 	untilCheck int           // instructions until the next check
@@ -27,10 +28,18 @@ type budget struct {
 	used       time.Duration // of the limit
 	stalled    time.Duration // real time since the task got the lock
 	endReason  error         // why the task must end; nil: it may run
+
+	// total is the CPU time of the VM. Until the budget is counting, the time that has elapsed since began stands in for
+	// the thread's, because it is much cheaper to read.
+	total *atomic.Int64
+	began time.Time
 }
 
 // restart resets the budget when the task gets the VM lock.
-func (b *budget) restart() { b.untilCheck, b.postponed, b.used, b.stalled = 1, checkEvery, 0, 0 }
+func (b *budget) restart() {
+	b.untilCheck, b.postponed, b.used, b.stalled = 1, checkEvery, 0, 0
+	b.began = time.Now()
+}
 
 // switchThread makes the next instruction call prepare, because it runs on another Lua thread.
 func (b *budget) switchThread() { b.postponed, b.untilCheck = b.postponed+max(b.untilCheck, 1), 1 }
@@ -56,11 +65,13 @@ func (b *budget) resume() {
 // pause counts the time until now and no more. It must be called before the goroutine waits or
 // ends.
 func (b *budget) pause() {
-	if b.counting {
-		b.count(now())
-		b.counting = false
-		runtime.UnlockOSThread()
+	if !b.counting {
+		b.total.Add(int64(time.Since(b.began)))
+		return
 	}
+	b.count(now())
+	b.counting = false
+	runtime.UnlockOSThread()
 }
 
 // count adds the time since the last call. A process that was stopped meanwhile, with all others,
@@ -68,6 +79,7 @@ func (b *budget) pause() {
 func (b *budget) count(t time.Duration) {
 	own := read(unix.CLOCK_THREAD_CPUTIME_ID)
 	b.used += own - b.own
+	b.total.Add(int64(own - b.own))
 	b.stalled += min(t-b.real, b.limit)
 	b.real, b.own = t, own
 }
@@ -107,12 +119,18 @@ func checkBudget(L *lua.LState) {
 // the script's budget. Use it for short waits during which no other task may run.
 func Uncounted(L *lua.LState, f func()) {
 	th := threadOf(L)
-	if th == nil || !th.task.budget.counting {
+	if th == nil {
 		f()
 		return
 	}
-	th.task.budget.pause()
-	defer th.task.budget.resume()
+	b := &th.task.budget
+	if b.counting {
+		defer b.resume()
+	} else {
+		defer func() { b.began = time.Now() }()
+	}
+	b.pause()
+	b.began = time.Now() // f may pause again, which must not count the same time twice.
 	f()
 }
 
@@ -134,7 +152,7 @@ func (t *task) checkLimits(L *lua.LState) <-chan struct{} {
 	if b.endReason == nil && b.exceeded() {
 		b.endReason = t.overBudget(L)
 	}
-	if b.endReason == nil && t.vm.memory.due() {
+	if b.endReason == nil && t.vm.isMemoryDue() {
 		Uncounted(L, func() { b.endReason = t.vm.checkMemory(L) }) // measuring is not the script's work
 	}
 	if b.endReason != nil {
@@ -150,6 +168,7 @@ func (t *task) checkLimits(L *lua.LState) <-chan struct{} {
 // done once for each hundredth of the limit.
 func (b *budget) exceeded() bool {
 	if !b.counting {
+		b.pause() // This adds the time until now to the total.
 		b.resume()
 		return false
 	}

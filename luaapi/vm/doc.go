@@ -10,7 +10,7 @@
 // # Ownership
 //
 //   - The VM lock guards the Lua state, the idle threads and the random numbers.
-//   - VM.mu guards the set of tasks and whether the VM is closed.
+//   - VM.mu guards the set of tasks, the last reading of the memory, and whether the VM is closed.
 //   - Only the goroutine that holds the VM lock for a task uses the task's budget.
 //
 // # Guarantees

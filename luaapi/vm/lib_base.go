@@ -13,6 +13,7 @@ func (v *VM) openBase() {
 		"collectgarbage": baseCollectgarbage,
 		"error":          baseError,
 		"getmetatable":   baseGetmetatable,
+		"next":           baseNext,
 		"pcall":          basePcall,
 		"print":          basePrint,
 		"select":         baseSelect,

@@ -115,7 +115,7 @@ func newCoroutine(L *lua.LState, fn *lua.LFunction) *lua.LState {
 	co := v.main.Get(-1).(*lua.LState)
 	v.main.SetTop(0)
 	th := v.attachThread(co, threadOf(L).task)
-	th.owner, th.state = co, "suspended"
+	th.owner, th.state, th.body = co, "suspended", fn
 	co.Panic = panicExplained
 	return co
 }
@@ -148,7 +148,7 @@ func resume(L *lua.LState, co *lua.LState) int {
 	from.task.budget.switchThread()
 	th.state = "suspended"
 	if co.Dead || L.Get(-n) == lua.LFalse {
-		th.state = "dead"
+		th.state, th.body = "dead", nil
 	}
 	if L.Get(-n) == lua.LFalse {
 		L.Replace(L.GetTop(), rewriteError(L, lua.LNil, L.Get(-1)))

@@ -54,8 +54,18 @@ func substring(s string, i, j int) string {
 	return s[i-1 : j]
 }
 
+// partOf returns a part of a string as a Lua value. A small part is copied, because it would keep the whole in memory.
+func partOf(whole, part string) lua.LString {
+	const negligible = 64 // bytes
+	if len(whole) > 2*len(part)+negligible {
+		part = strings.Clone(part)
+	}
+	return lua.LString(part)
+}
+
 func stringSub(L *lua.LState) int {
-	L.Push(lua.LString(substring(checkText(L, 1), checkInt(L, 2), optInt(L, 3, -1))))
+	s := checkText(L, 1)
+	L.Push(partOf(s, substring(s, checkInt(L, 2), optInt(L, 3, -1))))
 	return 1
 }
 

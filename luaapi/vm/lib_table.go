@@ -97,7 +97,9 @@ func tableRemove(L *lua.LState) int {
 		return 0
 	}
 	chargeMove(L, n-i)
-	L.Push(t.Remove(i))
+	L.Push(t.RawGetInt(i))
+	t.RawSetInt(i, lua.LNil) // Remove would leave the last value in the spare room of the array.
+	t.Remove(i)
 	return 1
 }
 

@@ -175,6 +175,7 @@ func sameAsLua51(t *testing.T, recording, program string) {
 	var printed strings.Builder
 	v := New(Options{LoadBudget: patientBudget, Print: func(line string) { printed.WriteString(line + "\n") }})
 	defer closeVM(t, v)
+	sweepOnRequest(v)
 
 	if err := v.RunMain(t.Context(), compile(t, program)); err != nil {
 		t.Fatal(err)

@@ -3,23 +3,36 @@ package vm
 import (
 	"fmt"
 	"runtime/metrics"
+	"time"
 
 	lua "github.com/yuin/gopher-lua"
 )
 
 // memory enforces the memory limit of a VM. Go does not count memory by owner, so all
 // values of the VM are measured, but only after the whole process has allocated so much
-// that the VM may have reached its limit. The VM lock guards all fields.
+// that the VM may have reached its limit, or after the VM has run so long that its tables
+// may be full of dead keys. The VM lock guards all fields.
 type memory struct {
-	skip      int    // checks until allocations are read again
-	measureAt uint64 // measure when the process has allocated this many bytes
-	full      error  // set once the VM exceeds its limit; it runs no code after that
+	skip      int           // checks until allocations are read again
+	measureAt uint64        // measure when the process has allocated this many bytes
+	sweepAt   time.Duration // or when the VM has used this much CPU time
+	full      error         // set once the VM exceeds its limit; it runs no code after that
 	sample    [1]metrics.Sample
 }
 
 // allocationCheckEvery is how many checks of the clock pass between two reads of the
 // allocated bytes, which take a third of a microsecond.
 const allocationCheckEvery = 2
+
+// Between two measurements, a VM may run for a time in proportion to its size, so that they add a few percent to its CPU
+// time. Dead keys that slow the script down thereby hasten their own removal.
+const (
+	minSweepInterval     = 20 * time.Millisecond
+	sweepIntervalPerByte = 50 * time.Nanosecond
+)
+
+// nearLimitPercent is how much of its memory a VM uses when it gets a hint.
+const nearLimitPercent = 75
 
 func (m *memory) allocated() uint64 {
 	m.sample[0].Name = "/gc/heap/allocs:bytes"
@@ -35,8 +48,9 @@ func heapSize() uint64 {
 	return sample[0].Value.Uint64()
 }
 
-// due reports whether the VM must be measured, or has exceeded its limit already.
-func (m *memory) due() bool {
+// isMemoryDue reports whether the VM must be measured, or has exceeded its limit already.
+func (v *VM) isMemoryDue() bool {
+	m := &v.memory
 	if m.full != nil {
 		return true
 	}
@@ -45,7 +59,7 @@ func (m *memory) due() bool {
 		return false
 	}
 	m.skip = allocationCheckEvery
-	return m.allocated() >= m.measureAt
+	return v.cpuTime() >= m.sweepAt || m.allocated() >= m.measureAt
 }
 
 // checkMemory measures the VM. It returns an error that names the running line of L if
@@ -56,12 +70,21 @@ func (v *VM) checkMemory(L *lua.LState) error {
 		return m.full
 	}
 	limit := v.Limits().Memory
-	size := v.measureMemory(limit)
+	found := v.measureMemory()
+	size := found.bytes
+	var hint, largest string
+	if size >= limit/100*nearLimitPercent {
+		largest = v.largestVariables(found)
+		hint = fmt.Sprintf("the policy uses %d%% of its %s of memory, and is restarted at that limit%s",
+			int64(size)*100/int64(limit), megabytes(limit), largest)
+	}
+	v.publishReading(size, hint)
 	m.measureAt = m.allocated() + uint64(max(limit-size, limit/8))
+	m.sweepAt = v.cpuTime() + max(minSweepInterval, time.Duration(size)*sweepIntervalPerByte)
 	if size <= limit {
 		return nil
 	}
-	m.full = overMemory(L, limit)
+	m.full = overMemory(L, limit, largest)
 	if v.opts.Full != nil {
 		v.opts.Full(m.full)
 	}
@@ -69,9 +92,9 @@ func (v *VM) checkMemory(L *lua.LState) error {
 }
 
 // overMemory returns the error for a script in L that exceeds the memory limit.
-func overMemory(L *lua.LState, limit int) error {
+func overMemory(L *lua.LState, limit int, largest string) error {
 	e := &Error{
-		Message:   fmt.Sprintf("the policy uses more than %s of memory, which is its limit", megabytes(limit)),
+		Message:   fmt.Sprintf("the policy uses more than %s of memory, which is its limit%s", megabytes(limit), largest),
 		Traceback: traceback(L),
 		cause:     ErrMemory,
 	}

@@ -21,7 +21,7 @@ var greedy = []struct{ name, src string }{
 	{"a table", "t = {}\nwhile true do t[#t + 1] = {} end"},
 	{"a list of numbers", "local t = {}\nfor i = 1, 1e6 do t[i] = i end local u = {} for i = 1, 1e6 do u[i] = i end"},
 	{"keys", "local t = {}\nfor i = 1, 1e9 do t['k' .. i] = true end"},
-	{"keys that are deleted again", "local t = {}\nfor i = 1, 1e9 do t['k' .. i] = true t['k' .. i] = nil end"},
+	{"coroutines that have not started", "local t = {}\nfor i = 1, 200 do local s = ('x'):rep(1e5) t[i] = coroutine.create(function() return s end) end function run() return t.x.y end"},
 	{"strings", "local t = {}\nfor i = 1, 1e9 do t[i % 100] = ('x'):rep(1e6) .. i end"},
 	{"strings by concat", "local t, s = {}, ('x'):rep(5e5)\nfor i = 1, 1e9 do t[i] = s .. i end"},
 	{"closures", "local f = function() end\nfor i = 1, 1e9 do local g = f f = function() return g end end"},
@@ -75,6 +75,11 @@ func TestGarbageIsNotCountedAsMemory(t *testing.T) {
 func TestMeasuredMemoryIsRoughlyRight(t *testing.T) {
 	for _, s := range []struct{ name, src string }{
 		{"records", "t = {} for i = 1, 2e4 do t[i] = { name = 'n' .. i, weight = i, up = true } end"},
+		{"records that began empty", "t = {} for i = 1, 2e4 do local r = {} r.name, r.weight, r.up = 'n' .. i, i, true t[i] = r end"},
+		{"deleted keys", "t = {} for i = 1, 1e5 do t['k' .. i] = i t['k' .. i - 1e4] = nil end"},
+		{"deleted keys that are large", "t = { ('x'):rep(1e6) } for i = 1, 100 do local k = { ('x'):rep(1e5) } t[k] = 1 t[k] = nil end"},
+		{"removed items", "t = {} for i = 1, 100 do t[i] = ('x'):rep(1e5) end for i = 1, 90 do table.remove(t) end"},
+		{"parts of strings", "t = {} for i = 1, 200 do t[i] = { ('x'):rep(1e5):sub(1, 5000), ('x'):rep(1e5):match('x') } end"},
 		{"small lists", "t = {} for i = 1, 5e4 do t[i] = { i, i + 1 } end"},
 		{"numbers", "t = {} for i = 1, 4e5 do t[i] = i / 3 end"},
 		{"strings", "t = {} for i = 1, 5e4 do t[i] = 'string number ' .. i end"},
@@ -91,11 +96,11 @@ func TestMeasuredMemoryIsRoughlyRight(t *testing.T) {
 				runtime.ReadMemStats(&m)
 				return int(m.HeapAlloc)
 			}
-			h, w := heap(), v.measureMemory(1<<40)
+			h, w := heap(), v.measureMemory().bytes
 			if err := v.RunMain(t.Context(), compile(t, s.src)); err != nil {
 				t.Fatal(err)
 			}
-			h, w = heap()-h, v.measureMemory(1<<40)-w
+			h, w = heap()-h, v.measureMemory().bytes-w
 			t.Logf("weighs %d, Go says %d", w, h)
 			if w < h/2 || w > h*2 {
 				t.Errorf("weighs %d, Go says %d", w, h)

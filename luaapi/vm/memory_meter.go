@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"reflect"
 	"unsafe"
 
 	lua "github.com/yuin/gopher-lua"
@@ -10,8 +11,8 @@ import (
 const (
 	tableSize    = 96
 	slotSize     = 16  // a value in an array or on a stack
-	entrySize    = 112 // of a table with keys: in the map, the list of keys and their index
-	keySize      = 16  // tables keep deleted keys
+	entrySize    = 128 // of a table with keys: in the map, the list of keys and their index
+	deadKeySize  = 64  // in the list of keys and their index
 	functionSize = 80
 	upvalueSize  = 64
 	userdataSize = 64
@@ -21,20 +22,45 @@ const (
 	depthSize    = 2 << 10 // of a protected call on the stack of a goroutine
 )
 
+// A tally is what a meter has counted.
+type tally struct {
+	bytes      int
+	entries    int // of all tables
+	emptySlots int // in their arrays
+}
+
 // A memoryMeter adds up the sizes of a VM's values, each of them once.
 type memoryMeter struct {
-	limit, bytes int
-	seen         addressSet
-	pending      []lua.LValue
+	tally
+	seen    addressSet
+	pending []lua.LValue
+
+	// Each value that the meter finds is removed from sought, which may be nil.
+	sought *keySet
+
+	// skipsVariables leaves out the values of the variables of Lua functions and threads.
+	skipsVariables bool
+
+	// The meter lists these values for those that look at them more closely.
+	functions    []*lua.LFunction // those written in Lua
+	threads      []*lua.LState
+	withDeadKeys []*lua.LTable
 }
 
 // A Holder is the value of a userdata that refers to Lua values.
 type Holder interface{ Held() []lua.LValue }
 
-// measureMemory returns the approximate size of all reachable values in bytes. It stops
-// soon after the limit.
-func (v *VM) measureMemory(limit int) int {
-	s := &memoryMeter{limit: limit, seen: addressSet{}}
+// measureMemory frees what the script has deleted, and counts all reachable values.
+func (v *VM) measureMemory() *memoryMeter {
+	s := &memoryMeter{seen: addressSet{}}
+	s.addVM(v)
+	if len(s.withDeadKeys) > 0 {
+		v.dropDeadKeys(s)
+	}
+	return s
+}
+
+func (s *memoryMeter) addVM(v *VM) {
 	s.add(v.main.G.Global)
 	s.add(v.main.G.Registry)
 	for _, value := range v.heldValues {
@@ -45,13 +71,20 @@ func (v *VM) measureMemory(limit int) int {
 		s.addTask(t)
 	}
 	v.mu.Unlock()
-	for len(s.pending) > 0 && s.bytes <= s.limit {
-		last := len(s.pending) - 1
-		value := s.pending[last]
-		s.pending = s.pending[:last]
-		s.addContents(value)
+	s.addAllPending()
+}
+
+func (s *memoryMeter) addAllPending() {
+	for len(s.pending) > 0 {
+		s.addNextPending()
 	}
-	return s.bytes
+}
+
+func (s *memoryMeter) addNextPending() {
+	last := len(s.pending) - 1
+	value := s.pending[last]
+	s.pending = s.pending[:last]
+	s.addContents(value)
 }
 
 // addTask counts the values and nested calls of a task. The task itself, about 12 kB,
@@ -76,13 +109,14 @@ const ownThreads = 2
 
 // add counts a value. If it refers to others, they are counted later.
 func (s *memoryMeter) add(v lua.LValue) {
+	if s.sought != nil {
+		s.sought.remove(v)
+	}
 	switch v := v.(type) {
 	case lua.LNumber:
 		s.bytes += numberSize
 	case lua.LString:
-		if p := unsafe.StringData(string(v)); len(v) > 0 && s.seen.add(unsafe.Pointer(p)) {
-			s.bytes += textSize + len(v)
-		}
+		s.addText(string(v))
 	case *lua.LTable:
 		s.addOnce(v, unsafe.Pointer(v), tableSize)
 	case *lua.LFunction:
@@ -91,6 +125,13 @@ func (s *memoryMeter) add(v lua.LValue) {
 		s.addOnce(v, unsafe.Pointer(v), userdataSize)
 	case *lua.LState:
 		s.addOnce(v, unsafe.Pointer(v), threadSize)
+	}
+}
+
+func (s *memoryMeter) addText(text string) {
+	isNew := text != "" && s.seen.add(unsafe.Pointer(unsafe.StringData(text)))
+	if isNew {
+		s.bytes += textSize + len(text)
 	}
 }
 
@@ -107,38 +148,83 @@ func (s *memoryMeter) addContents(v lua.LValue) {
 	case *lua.LTable:
 		s.addTable(v)
 	case *lua.LFunction:
-		for _, u := range v.Upvalues {
-			s.bytes += upvalueSize
-			if u != nil {
-				s.add(u.Value())
-			}
-		}
+		s.addFunction(v)
 	case *lua.LUserData:
 		s.add(v.Metatable)
-		if h, ok := v.Value.(Holder); ok {
-			for _, value := range h.Held() {
-				s.add(value)
-			}
-		}
+		s.addObject(v.Value)
 	case *lua.LState:
 		s.addThread(v)
 	}
 }
 
+// addObject counts what the value of a userdata refers to. A struct, such as an HTTP response, shows its exported fields
+// to Lua. It cannot be a [Holder], because it shows its methods too.
+func (s *memoryMeter) addObject(object any) {
+	if h, isHolder := object.(Holder); isHolder {
+		for _, value := range h.Held() {
+			s.add(value)
+		}
+	}
+	record := reflect.ValueOf(object)
+	if record.Kind() != reflect.Struct {
+		return
+	}
+	s.bytes += int(record.Type().Size())
+	for i := range record.NumField() {
+		switch field := record.Field(i); {
+		case field.Kind() == reflect.String:
+			s.addText(field.String())
+		case field.Type() == reflect.TypeFor[*lua.LTable]():
+			s.add((*lua.LTable)(field.UnsafePointer()))
+		}
+	}
+}
+
+func (s *memoryMeter) addFunction(f *lua.LFunction) {
+	s.bytes += len(f.Upvalues) * upvalueSize
+	if !f.IsG {
+		s.add(f.Env)
+		if s.skipsVariables {
+			return
+		}
+		s.functions = append(s.functions, f)
+	}
+	for _, u := range f.Upvalues {
+		if u != nil {
+			s.add(u.Value())
+		}
+	}
+}
+
 func (s *memoryMeter) addTable(t *lua.LTable) {
 	in := internalsOf(t)
+	if in.deadKeys() > 0 {
+		s.withDeadKeys = append(s.withDeadKeys, t)
+	}
+	// gopher-lua reserves 2 kB for the first field that is assigned to an empty table, ten times what is counted.
+	if isOversized(in.strdict) {
+		in.strdict = shrunk(in.strdict)
+	}
 	s.add(t.Metatable)
-	s.bytes += cap(in.array)*slotSize + cap(in.keys)*keySize
+	s.bytes += cap(in.array)*slotSize + in.liveKeys()*entrySize + in.deadKeys()*deadKeySize
+	s.entries += in.liveKeys()
 	for _, v := range in.array {
+		if v == lua.LNil {
+			s.emptySlots++
+			continue
+		}
+		s.entries++
 		s.add(v)
 	}
 	for k, v := range in.strdict {
-		s.bytes += entrySize
-		s.add(lua.LString(k))
+		// Passing the key to add would allocate.
+		if s.sought != nil {
+			s.sought.remove(lua.LString(k))
+		}
+		s.addText(k)
 		s.add(v)
 	}
 	for k, v := range in.dict {
-		s.bytes += entrySize
 		s.add(k)
 		s.add(v)
 	}
@@ -147,8 +233,17 @@ func (s *memoryMeter) addTable(t *lua.LTable) {
 func (s *memoryMeter) addThread(l *lua.LState) {
 	stack := threadStack(l)
 	s.bytes += cap(stack) * slotSize
+	if s.skipsVariables {
+		return
+	}
+	s.threads = append(s.threads, l)
+	if th := threadOf(l); th != nil && th.body != nil {
+		s.add(th.body)
+	}
 	for _, v := range stack {
-		s.add(v)
+		if v != nil {
+			s.add(v)
+		}
 	}
 }
 

@@ -93,3 +93,13 @@ func TestAnAbandonedVMIsCollected(t *testing.T) {
 		}
 	}
 }
+
+func TestLayoutOfGoMaps(t *testing.T) {
+	roomy := make(map[string]lua.LValue, 32)
+	for i := range smallMap {
+		roomy[strings.Repeat("k", i)] = lua.LTrue
+		if before, after := isOversized(roomy), isOversized(shrunk(roomy)); !before || after {
+			t.Errorf("with %d entries, a map is oversized: %t, and its copy: %t; want only the first", len(roomy), before, after)
+		}
+	}
+}

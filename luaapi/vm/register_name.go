@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"slices"
 	"strings"
 
 	lua "github.com/yuin/gopher-lua"
@@ -11,7 +12,7 @@ import (
 // nameOfRegister returns how the code names the value that a register has at instruction pc, such
 // as "ev.reason", or "" if it is computed.
 func nameOfRegister(fn *lua.LFunction, pc, register int) string {
-	if name := nameOfLocal(fn.Proto.DbgLocals, pc, register); name != "" && !strings.HasPrefix(name, "(") {
+	if name := nameOfLocal(fn.Proto.DbgLocals, pc, register); name != "" && !isHidden(name) {
 		return name
 	}
 	for pc--; pc >= 0; pc-- {
@@ -30,6 +31,30 @@ func nameOfLocal(locals []*lua.DbgLocalInfo, pc, register int) string {
 				return l.Name
 			}
 			register--
+		}
+	}
+	return ""
+}
+
+// isHidden reports whether a local variable is one of the compiler's, such as "(for index)".
+func isHidden(name string) bool { return strings.HasPrefix(name, "(") }
+
+// nameOfDeclared returns the name in the last `local name = {...}` or `local name = f()` before pc that has set a
+// register, or "". Unlike nameOfLocal it does not rely on the ends of scopes, which gopher-lua records wrongly for the
+// variables that follow a block.
+func nameOfDeclared(p *lua.FunctionProto, pc, register int) string {
+	for _, l := range slices.Backward(p.DbgLocals) {
+		if l.StartPc == 0 || l.StartPc > pc || isHidden(l.Name) || bytecode.A(p.Code[l.StartPc-1]) != register {
+			continue
+		}
+		isSibling := func(o *lua.DbgLocalInfo) bool { return o != l && o.StartPc == l.StartPc && !isHidden(o.Name) }
+		isFunction := bytecode.Operation(p.Code[l.StartPc]) == lua.OP_CLOSURE // its scope begins before its value
+		if isFunction || slices.ContainsFunc(p.DbgLocals, isSibling) {
+			continue
+		}
+		switch bytecode.Operation(p.Code[l.StartPc-1]) {
+		case lua.OP_NEWTABLE, lua.OP_SETLIST, lua.OP_SETTABLE, lua.OP_SETTABLEKS, lua.OP_CALL:
+			return l.Name
 		}
 	}
 	return ""

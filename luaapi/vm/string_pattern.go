@@ -205,7 +205,7 @@ func (m *matcher) close(s, p int) int {
 // has none and whole is set, it pushes the whole match.
 func (m *matcher) push(s, e int, whole bool) int {
 	if m.level == 0 && whole {
-		m.l.Push(lua.LString(m.src[s:e]))
+		m.l.Push(partOf(m.src, m.src[s:e]))
 		return 1
 	}
 	for i := range m.level {
@@ -221,7 +221,7 @@ func (m *matcher) capture(i, s, e int) lua.LValue {
 		if i > 0 {
 			m.l.RaiseError("invalid capture index")
 		}
-		return lua.LString(m.src[s:e])
+		return partOf(m.src, m.src[s:e])
 	}
 	c := m.captures[i]
 	switch c.size {
@@ -230,5 +230,5 @@ func (m *matcher) capture(i, s, e int) lua.LValue {
 	case captureUnfinished:
 		m.l.RaiseError("unfinished capture")
 	}
-	return lua.LString(m.src[c.start : c.start+c.size])
+	return partOf(m.src, m.src[c.start:c.start+c.size])
 }

@@ -40,6 +40,10 @@ func (v *VM) RunMain(ctx context.Context, proto *lua.FunctionProto) error {
 		if cap(threadStack(L)) > stateOptions.RegistrySize {
 			threadOf(L).uses = maxUses // other tasks do not need so much stack: do not reuse it
 		}
+		if err == nil {
+			// A policy that never runs again has a reading too.
+			Uncounted(L, func() { err = v.checkMemory(L) })
+		}
 		v.loaded = v.loaded || err == nil
 		return err
 	})
@@ -80,7 +84,7 @@ func (v *VM) newTask(ctx context.Context, d time.Duration) (*task, error) {
 	if len(v.tasks) >= v.limits.Tasks {
 		return nil, fmt.Errorf("%w: %d are alive, which is the limit", ErrTooManyTasks, len(v.tasks))
 	}
-	t := &task{vm: v, budget: budget{limit: cmp.Or(d, v.limits.Budget)}}
+	t := &task{vm: v, budget: budget{limit: cmp.Or(d, v.limits.Budget), total: &v.cpu}}
 	var cancel context.CancelCauseFunc
 	t.ctx, cancel = context.WithCancelCause(ctx)
 	v.tasks[t] = cancel
@@ -103,7 +107,7 @@ func (t *task) run(f func(L *lua.LState) error) (err error) {
 	if err := t.canceled(); err != nil {
 		return err
 	}
-	if t.vm.memory.due() {
+	if t.vm.isMemoryDue() {
 		if err := t.vm.checkMemory(t.vm.main); err != nil {
 			return err
 		}

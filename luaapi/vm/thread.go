@@ -11,9 +11,10 @@ import (
 type thread struct {
 	l      *lua.LState
 	task   *task
-	owner  *lua.LState // the coroutine that runs here; nil: none
-	caller *lua.LState // waits in pcall for this thread; nil: none
-	state  string      // the result of coroutine.status; "" if this is not a coroutine
+	owner  *lua.LState    // the coroutine that runs here; nil: none
+	caller *lua.LState    // waits in pcall for this thread; nil: none
+	state  string         // the result of coroutine.status; "" if this is not a coroutine
+	body   *lua.LFunction // the function of a coroutine, which is not on its stack
 	uses   int
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
@@ -66,6 +67,7 @@ type Options struct {
 // methods.
 type VM struct {
 	opts Options
+	cpu  atomic.Int64 // the nanoseconds for which tasks have run
 
 	lock       sync.Mutex // guards the fields up to mu, the Lua state and all Lua values
 	main       *lua.LState
@@ -81,6 +83,7 @@ type VM struct {
 
 	mu       sync.Mutex // guards the fields below; may be taken while holding lock
 	limits   Limits
+	reading  reading
 	tasks    map[*task]context.CancelCauseFunc
 	closed   bool
 	allEnded chan struct{} // closed when closed is set and the last task has ended
@@ -112,6 +115,7 @@ func New(o Options) *VM {
 	v.main.G.MainThread, v.main.G.CurrentThread = v.main, v.main
 	v.openLibraries()
 	v.memory.measureAt = v.memory.allocated() + uint64(v.limits.Memory)
+	v.memory.sweepAt = minSweepInterval
 	return v
 }
 

@@ -43,8 +43,8 @@ func (t *task) raiseIfEnded(L *lua.LState) {
 	if t.budget.endReason == nil {
 		t.budget.endReason = t.canceled()
 	}
-	if t.budget.endReason == nil && t.vm.memory.due() {
-		t.budget.endReason = t.vm.checkMemory(L)
+	if t.budget.endReason == nil && t.vm.isMemoryDue() {
+		Uncounted(L, func() { t.budget.endReason = t.vm.checkMemory(L) })
 	}
 	if t.budget.endReason != nil {
 		t.budget.untilCheck = 0

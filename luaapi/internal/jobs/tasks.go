@@ -67,6 +67,9 @@ func TaskClass() *object.Class[*Task] {
 	}
 }
 
+// Held implements [vm.Holder].
+func (t *Task) Held() []lua.LValue { return t.results }
+
 func (t *Task) isDone() bool {
 	select {
 	case <-t.done:

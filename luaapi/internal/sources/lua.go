@@ -37,6 +37,7 @@ func readScript(env *script.Env, f *args.Fields, s *spec) {
 		f.Mistake("", "want one function, as in %s", scriptUsage)
 		return
 	}
+	env.VM.Hold(items[0], items[0])
 	s.newSource = func() engine.Source { return &scriptSource{env, items[0].(*lua.LFunction), names} }
 }
 
