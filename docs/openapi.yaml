@@ -595,6 +595,7 @@ components:
         removed: {type: boolean, description: "The file is gone, and its virtual servers are being removed."}
         figures: {$ref: "#/components/schemas/Figures"}
         services: {type: array, items: {$ref: "#/components/schemas/Service"}, description: "Its virtual servers."}
+        usage: {$ref: "#/components/schemas/Usage"}
         restarted: {type: string, description: "How often and why the policy was restarted without a change to its file."}
         isolated: {type: boolean, description: "No server responds."}
         hints: {type: array, items: {type: string}, description: "What a reload has left undone, such as a new `start` handler, and what to do."}
@@ -603,6 +604,21 @@ components:
         windows: {type: array, items: {$ref: "#/components/schemas/Window"}, description: "The windows."}
         more_work: {type: integer, description: "How many entries of `work` are left out."}
         interrupted: {type: array, items: {$ref: "#/components/schemas/Work"}, description: "Up to 20 jobs, handlers and remedies, or tasks of them, that a reload has cut off in the last minute."}
+
+    Usage:
+      description: What the Lua code of a policy's active version uses, and its limits.
+      type: object
+      required: [memory_bytes, memory_limit_bytes, cpu_seconds, budget_seconds, tasks, tasks_limit, sockets, sockets_limit]
+      properties:
+        memory_bytes: {type: integer, description: "The approximate size of its values, up to about a minute ago."}
+        memory_limit_bytes: {type: integer, description: "The size at which the policy is restarted."}
+        memory_hint: {type: string, description: "From 75% of that limit, a message that names the largest variables."}
+        cpu_seconds: {type: number, description: "The CPU time of all tasks."}
+        budget_seconds: {type: number, description: "The CPU time that one task may use without waiting."}
+        tasks: {type: integer, description: "Running and waiting tasks."}
+        tasks_limit: {type: integer, description: "The limit on tasks."}
+        sockets: {type: integer, description: "Open connections and requests."}
+        sockets_limit: {type: integer, description: "The limit on sockets."}
 
     Figures:
       description: The counters of a policy. A reload does not reset them.
@@ -1158,7 +1174,7 @@ components:
         share: {type: string, description: "One line about the cluster."}
         open_problems: {type: array, items: {$ref: "#/components/schemas/ProblemGroup"}, description: "All problems, the critical ones first."}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: "The first diagnosed problems that affect clients."}
-        hints: {type: array, items: {type: string}, description: "Diagnosed hints, as text."}
+        hints: {type: array, items: {type: string}, description: "Hints of the diagnosis and on the memory of policies, as text."}
         domain: {type: string, description: "The end that the host names of all real servers share, such as `.example.net`."}
 
     Totals:

@@ -21,6 +21,7 @@ type activeConfig struct {
 	// These fields are copied from [model.Config], which describes them.
 	restarted string
 	failures  func() []string
+	usage     func() model.Usage
 	problems  func() []model.Problem
 	console   model.Console
 

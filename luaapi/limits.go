@@ -5,6 +5,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/undo"
@@ -53,6 +54,17 @@ func (ld *loader) limits(L *lua.LState) int {
 	}
 	ld.reporter.finishTable(at, f)
 	return 0
+}
+
+// usage returns what the policy uses of its limits. It does not wait for running code.
+func (p *Policy) usage() model.Usage {
+	used, limits, sockets := p.rt.VM.Usage(), p.rt.VM.Limits(), &p.rt.Limits.Sockets
+	return model.Usage{
+		MemoryBytes: used.Memory, MemoryLimitBytes: limits.Memory, MemoryHint: used.MemoryHint,
+		CPUSeconds: used.CPU.Seconds(), BudgetSeconds: limits.Budget.Seconds(),
+		Tasks: used.Tasks, TasksLimit: limits.Tasks,
+		Sockets: sockets.Taken(), SocketsLimit: sockets.Most,
+	}
 }
 
 // maxAtOnce is the highest value that probes { at_once = N } accepts.

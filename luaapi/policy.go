@@ -88,6 +88,7 @@ func (ld *loader) buildConfig(p *Policy) model.Config {
 		Console:      ld.newConsole(p),
 		Failures:     p.failures,
 		Problems:     p.problems,
+		Usage:        p.usage,
 	}
 	for _, d := range ld.services {
 		config.Services = append(config.Services, d.service)

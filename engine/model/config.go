@@ -50,6 +50,9 @@ type Config struct {
 	// of a virtual or real server has its Service and Addr set. Problems may be nil, and must not block.
 	Problems func() []Problem
 
+	// Usage returns what the policy's code uses. It is nil if the policy has no code, and must not block.
+	Usage func() Usage
+
 	// Work lets operators list and cancel the policy's running functions. It is nil if the policy has no code.
 	Work WorkList
 

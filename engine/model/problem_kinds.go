@@ -292,7 +292,7 @@ var directorProblemKinds = []ProblemKind{
 	{
 		Name: ProblemPolicyRestarted, Severity: Warning, After: debounce,
 		Effect: "was restarted",
-		Advice: "Look for a memory leak in the policy. A reload clears this problem.",
+		Advice: "Keep less in the largest variables, or raise memory in limits. A reload clears this problem.",
 	},
 	{
 		Name: ProblemVIPUnfit, Severity: Warning, After: debounce, FollowsIsolation: true,

@@ -216,3 +216,13 @@ func TestTheHeadlineNamesAServerBeforeItsProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestAPolicyNearItsMemoryLimitHasAHint(t *testing.T) {
+	o := new(Tally).Outlook(status.Status{Policies: []status.PolicyStatus{
+		{Name: "a.lua", Usage: &model.Usage{}},
+		{Name: "b.lua", Usage: &model.Usage{MemoryHint: "nearly full"}},
+	}})
+	if got, want := strings.Join(o.Hints, "|"), "HINT b.lua: nearly full"; got != want {
+		t.Errorf("got the hints %q, want %q", got, want)
+	}
+}

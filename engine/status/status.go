@@ -80,6 +80,9 @@ type PolicyStatus struct {
 	Figures  Figures         `json:"figures"`
 	Services []ServiceStatus `json:"services"`
 
+	// Usage is nil if the policy has no code.
+	Usage *model.Usage `json:"usage,omitempty"`
+
 	// Restarted says how often and why the policy was restarted although its file had not changed.
 	Restarted string `json:"restarted,omitempty"`
 

@@ -9,6 +9,7 @@ import (
 
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
+	"luavs/engine/model"
 )
 
 func TestStatusForAPerson(t *testing.T) {
@@ -22,6 +23,10 @@ func TestStatusForAPerson(t *testing.T) {
 	printStatus(&page{out: &b}, engine.Status{Problems: []string{"a.lua:1: oops"}, Policies: []engine.PolicyStatus{{
 		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Problem: "checks start 3s late",
 		Restarted: "2 times in a row, most recently because of a memory limit", Figures: engine.Figures{LateP99: 175},
+		Usage: &model.Usage{
+			MemoryBytes: 25<<20 + 1, MemoryLimitBytes: 32 << 20, MemoryHint: "nearly full", CPUSeconds: 75.3,
+			Tasks: 3, TasksLimit: 50, Sockets: 2, SocketsLimit: 60,
+		},
 		Services: []engine.ServiceStatus{
 			{
 				Name: "web", Service: "tcp 10.0.0.1:80", Scheduler: "wrr", Settled: true,
@@ -40,10 +45,12 @@ func TestStatusForAPerson(t *testing.T) {
 	want := `NOT APPLIED a.lua:1: oops
   (policy-rejected) Fix the file, and verify it with luavs check.
 policy web.lua, active for 3h12m, checks start up to 175 ms late (99th percentile)
+  Lua: 26 of 32 MB, 3 of 50 tasks, 2 of 60 sockets, 1m15s of CPU time
+  HINT nearly full
   PROBLEM checks start 3s late
     (checks-late) Raise at_once in probes, or use longer intervals.
   RESTARTED 2 times in a row, most recently because of a memory limit
-    (policy-restarted) Look for a memory leak in the policy. A reload clears this problem.
+    (policy-restarted) Keep less in the largest variables, or raise memory in limits. A reload clears this problem.
 
 tcp 10.0.0.3:80 wlc, too few servers up
   in rotation: 107 servers (--all lists them)

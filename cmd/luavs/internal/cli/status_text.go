@@ -25,6 +25,7 @@ func printStatus(w *page, status engine.Status, now time.Time, style rotationSty
 	printVIPs(w, status.VIPs, problems, now)
 	for _, p := range status.Policies {
 		printPolicy(w, p, now)
+		printPolicyUsage(w, p.Usage)
 		for _, text := range p.Hints {
 			terminal.Fprintf(w, "  HINT %s\n", text)
 		}
@@ -42,6 +43,20 @@ func printStatus(w *page, status engine.Status, now time.Time, style rotationSty
 	}
 	if len(status.Policies) == 0 {
 		fmt.Fprintln(w, "no active policies")
+	}
+}
+
+// printPolicyUsage prints what the code of a policy uses. The memory is rounded up, in the unit of limits {}.
+func printPolicyUsage(w *page, u *model.Usage) {
+	if u == nil {
+		return
+	}
+	const mb = 1 << 20
+	fmt.Fprintf(w, "  Lua: %d of %d MB, %d of %d tasks, %d of %d sockets, %s of CPU time\n",
+		(u.MemoryBytes+mb-1)/mb, (u.MemoryLimitBytes+mb-1)/mb, u.Tasks, u.TasksLimit, u.Sockets, u.SocketsLimit,
+		time.Duration(u.CPUSeconds)*time.Second)
+	if u.MemoryHint != "" {
+		terminal.Fprintf(w, "  HINT %s\n", u.MemoryHint)
 	}
 }
 

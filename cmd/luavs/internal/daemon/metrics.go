@@ -66,6 +66,7 @@ func (m metricsSource) collect(ctx context.Context) ([]metrics.Family, error) {
 		m.daemonMetrics(all.Status),
 		verdictMetrics(tally.Outlook(all.Status)),
 		policyMetrics(all.Status, servicesByPolicy),
+		usageMetrics(all.Policies),
 		jobMetrics(all.Jobs()),
 		findingMetrics(all.Findings),
 		problems.metrics(),

@@ -46,6 +46,7 @@ func awkwardStatus() status.Status {
 
 	web := status.PolicyStatus{
 		Name:    "web.lua",
+		Usage:   sampleUsage,
 		Since:   time.Unix(1e9, 5e8),
 		Figures: status.Figures{Loads: 3, Checks: 1e9, Changes: 7, Refusals: 2, LateP50: 0.5, LateP99: 12},
 		Services: []status.ServiceStatus{

@@ -1,0 +1,111 @@
+package luaapi_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/checks/servertest"
+	"luavs/engine/model"
+	"luavs/luaapi"
+	"luavs/luaapi/internal/policytest"
+	"luavs/luaapi/vm"
+)
+
+// measure makes a VM measure its memory, which it does within two tasks after its limits were set.
+func measure(t testing.TB, machine *vm.VM) {
+	t.Helper()
+	for i := range 3 {
+		err := machine.Do(t.Context(), func(*lua.LState) error {
+			if i == 0 {
+				machine.SetLimits(vm.Limits{})
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestTheStatusShowsWhatAPolicyUses(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(server.Close)
+	l := policytest.StartInRealTime(t, `limits { memory = "8MB", budget = "1s", tasks = 50, sockets = 60 }
+function hold(addr)
+  local connection = try(tcp.connect(addr))
+  sleep "1h"
+  connection:close()
+end`)
+	l.RunLua(fmt.Sprintf(`spawn(hold, %q) spawn(sleep, "1h")`, server.Listener.Addr()))
+
+	want := model.Usage{MemoryLimitBytes: 8 << 20, BudgetSeconds: 1, Tasks: 2, TasksLimit: 50, Sockets: 1, SocketsLimit: 60}
+	servertest.Await(t, func() error {
+		got := *l.PolicyStatus().Usage
+		want.MemoryBytes, want.CPUSeconds = got.MemoryBytes, got.CPUSeconds
+		isMeasured := got.MemoryBytes > 0 && got.CPUSeconds > 0
+		return servertest.Want(isMeasured && got == want, "got %+v, want %+v with some memory and CPU time", got, want)
+	})
+}
+
+func TestWhatObjectsHoldIsCounted(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, strings.Repeat("x", 50_000))
+	}))
+	t.Cleanup(server.Close)
+	for name, body := range map[string]string{
+		"responses":    fmt.Sprintf(`return try(http.get(%q, { timeout = "1m" }))`, server.URL),
+		"tasks":        `local task = spawn(string.rep, "x", 50000) wait(task) return task`,
+		"environments": `return load("return 1", "=chunk", "t", { text = ("x"):rep(50000) })`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := policytest.StartInRealTime(t, `limits { memory = "4MB", budget = "1s" } local kept = {}
+local function make() `+body+` end
+function fill() for i = 1, 66 do kept[i] = make() end end`)
+			l.RunLua("fill()")
+			measure(t, l.Env().VM)
+			l.ExpectIn("the hint", l.PolicyStatus().Usage.MemoryHint, "'kept' in ")
+		})
+	}
+}
+
+func TestTheVariablesOfASourceAreCounted(t *testing.T) {
+	policy := policytest.Load(t, "policy.lua", `limits { memory = "1MB" } local text = ("x"):rep(800000)
+virtual_server "10.0.0.1:80" { servers_from = source.lua { function() return { text } end } }`, luaapi.Options{})
+	policytest.ExpectContains(t, "the hint", policy.Config().Usage().MemoryHint, "'text' in policy.lua (781 kB)")
+}
+
+// BenchmarkMemoryOfThousandFiles reports the share of a core that measures each of 1,000 policies once a minute.
+func BenchmarkMemoryOfThousandFiles(b *testing.B) {
+	const src = `local recent = {}
+virtual_server "10.0.0.1:80" {
+  check = check.lua { function(rs) recent[rs.addr] = os.time() return try(http.get("http://" .. rs.addr)).ok end },
+  policy = policy.standard { sorry_server = "192.168.0.9:80" },
+  real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+}
+on("down", remedy { function(ev) log.warn(ev.reason) end })`
+	var machines []*vm.VM
+	for range 1000 {
+		policy, err := luaapi.Load(b.Context(), "policy.lua", []byte(src), luaapi.Options{})
+		if err != nil {
+			b.Fatal(err)
+		}
+		defer policy.Close(b.Context())
+		machines = append(machines, policytest.Env(policy).VM)
+	}
+	runtime.GC() // The garbage of loading must not count.
+	began := processTime(b)
+	for b.Loop() {
+		for _, machine := range machines {
+			measure(b, machine)
+		}
+	}
+	b.ReportMetric(100*float64(processTime(b)-began)/float64(b.N)/float64(time.Minute), "%core")
+}
