@@ -106,6 +106,7 @@ type draft struct {
 	share       *share.Spec
 	notifiers   []*notify.Notifier
 	remedyCalls []*remedyCall
+	rollScopes  []rollScope
 	followers   []*follower
 
 	isolationRule model.Isolation

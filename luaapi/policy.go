@@ -65,7 +65,8 @@ func (ld *loader) buildPolicy() *Policy {
 	}
 
 	remedyHints := rt.remedies.hints(p.config.Services)
-	p.hints = slices.Concat(ld.hints.lines, remedyHints, p.notifierHints(), rt.Rosters.Hints())
+	rollHints := undrainedPortHints(ld.rollScopes, p.config.Services)
+	p.hints = slices.Concat(ld.hints.lines, remedyHints, rollHints, p.notifierHints(), rt.Rosters.Hints())
 
 	ld.releaseDraft()
 	return p

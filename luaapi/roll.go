@@ -4,6 +4,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
+	"luavs/ipvs"
 	"luavs/luaapi/args"
 )
 
@@ -49,19 +50,26 @@ func (rt *runtime) drainsElsewhere(L *lua.LState) int {
 	return 1
 }
 
-// validateRoll implements check_roll(AT, SERVICE, ALSO, KEEP), which validates the fields service, also and keep of the
-// roll that is declared at AT.
+// validateRoll implements check_roll(AT, SERVICE, ALSO, KEEP, SERVICE_ONLY), which validates the fields service, also
+// and keep of the roll that is declared at AT. SERVICE_ONLY says that it leaves other virtual servers alone on purpose.
 func (ld *loader) validateRoll(L *lua.LState) int {
 	ld.rt.RequireLoading(L, "roll")
 	at := argPosition(L, 1)
-	wantService := func(field string, v lua.LValue) {
-		if _, ok := ld.rt.objects.services.Value(v); !ok {
+	keyOf := func(field string, v lua.LValue) ipvs.ServiceKey {
+		vs, ok := ld.rt.objects.services.Value(v)
+		if !ok {
 			ld.reporter.fieldErrorf(at, field,
 				"roll: field %q: want the result of virtual_server, got %s", field, args.Show(v))
+			return ipvs.ServiceKey{}
 		}
+		return vs.key
 	}
-	wantService("service", L.Get(2))
-	L.CheckTable(3).ForEach(func(_, v lua.LValue) { wantService("also", v) })
+	scope := rollScope{at: at, service: keyOf("service", L.Get(2))}
+	L.CheckTable(3).ForEach(func(_, v lua.LValue) { scope.also = append(scope.also, keyOf("also", v)) })
+	isServiceOnly := L.ToBool(5)
+	if !isServiceOnly {
+		ld.rollScopes = append(ld.rollScopes, scope)
+	}
 
 	keep := L.Get(4)
 	if lua.LVIsFalse(keep) {

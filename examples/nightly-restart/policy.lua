@@ -16,7 +16,7 @@ local web = virtual_server "10.0.0.1:80" {
 }
 
 cron("0 3 * * *", roll {
-  service  = web,
+  service  = web,   -- if the machines serve other ports, list those virtual servers in also
   deadline = "10m", -- downloads that take longer are cut off
   timeout  = "1m",
   function(rs)

@@ -75,7 +75,8 @@ return function(given)
     function() end, service = false, also = {}, keep = false, deadline = "10m", timeout = "5m", delay = "0s",
     sessions = false, unchecked = false, anywhere = false, steps = standard_steps,
   })
-  loader.check_roll(at, job.service, job.also, job.keep)
+  local is_service_only = type(given) == "table" and given.also ~= nil and #job.also == 0
+  loader.check_roll(at, job.service, job.also, job.keep, is_service_only)
   job.update = job[1]
   job.services = { job.service, unpack(job.also) }
   setmetatable(job, Job)
