@@ -3,7 +3,7 @@
 --   on("down", remedy {
 --     name    = "restart",               -- identifies it, however the file is edited
 --     per     = "machine",               -- the ports of one IP share the limits; "server" by default
---     max     = 3, within = "1h",        -- at most this many runs for one server or machine
+--     max     = 3, within = "1h",        -- at most this many runs for one server or machine, unless it settles
 --     retry   = true,                    -- after giving up, it starts over once within has passed
 --     backoff = "1m",                    -- the pause after a run, doubled after each further one
 --     grace   = "1m",                    -- the time to start after being added, resumed, repaired or replaced as primary

@@ -33,3 +33,14 @@ test("the spare server is in rotation while the site is busy", function(t)
   t:server(web1):stats { connection_rate = 50 }
   t:expect(web, { web1, web2 }, { within = "30s" })
 end)
+
+test("restarts that help for a while count towards the limit", function(t)
+  start(t)
+  for _ = 1, 5 do
+    t:server(web1):answers { json = { workers = 0 } }
+    t:wait "20s"
+    t:server(web1):answers { json = { workers = 8 } }
+    t:wait "6m"
+  end
+  t:expect_called("exec.run", {}, 3)
+end)
