@@ -1,46 +1,129 @@
--- A web site on a pair of directors, as we would run it. Both directors get this file, sorry.html and sysctl.conf.
--- docs/how-to/deploy.md has the steps, and the flags that the daemon needs.
+-- A web site on a pair of directors, which both get this file. docs/how-to/deploy.md has the steps.
+-- For direct routing, set forward = "dr", and delete what is marked "NAT only" in the files of this directory.
 --
---   clients -- 10.0.0.1 -- eth0 [ lb1 or lb2 ] eth1 -- 192.168.0.254 -- web1 to web4
+--   clients -- vip -- front [ lb1 or lb2 ] back -- gateway -- servers
 
-limits { reload_grace = "1h" } -- saving this file lets a running repair or nightly restart finish
-
-local web = virtual_server "10.0.0.1:80" {
-  name = "www",
-
-  -- Check the port that clients use, because a separate health port can respond while the program hangs.
-  -- A failure is rechecked each second, so the regular checks can be rare.
-  check = check.http { path = "/healthz", every = "5s", fastinter = "1s" },
-
-  -- Notice a dead server from the traffic, seconds before three checks have failed. The handshakes make that work
-  -- for connections that stay open. Exempt the directors from any connection rate limit on the servers.
-  observe = { handshakes = true },
-
-  drain      = "5m",         -- a server that you delete below finishes its connections
-  sorry_page = "sorry.html", -- without any server, clients get an explanation instead of a refusal
-
-  real_server "192.168.0.1:80" { name = "web1" },
-  real_server "192.168.0.2:80" { name = "web2" },
-  real_server "192.168.0.3:80" { name = "web3" },
-  real_server "192.168.0.4:80" { name = "web4" },
+local host    = "www.example.org" -- the name in the servers' certificate
+local vip     = "10.0.0.1"
+local gateway = "192.168.0.254/24" -- NAT only: the servers' default route
+local front   = { interface = "eth0", directors = { "10.0.0.2", "10.0.0.3" } }
+local back    = { interface = "eth1", directors = { "192.168.0.251", "192.168.0.252" } }
+local servers = {
+  { name = "web1", ip = "192.168.0.1" },
+  { name = "web2", ip = "192.168.0.2" },
+  { name = "web3", ip = "192.168.0.3" },
+  { name = "web4", ip = "192.168.0.4" },
 }
+
+local secrets = data.load "secrets.yaml"
+
+-- Alerts
+
+-- The pager wakes someone only when clients fail. Give the directors a route to it that avoids the front network.
+notify.webhook {
+  url          = secrets.pager_url,
+  services     = "*",
+  min_severity = "critical",
+  ignore       = { "below-quorum", "planned-failover" }, -- clients are served in both cases
+  batch        = 1, -- PagerDuty opens and resolves each problem by its key
+  body = function(message)
+    if message.kind == "note" then return false end -- a failover that works is no reason to get up
+    return {
+      routing_key  = secrets.pager_key,
+      dedup_key    = message.key,
+      event_action = message.kind == "resolved" and "resolve" or "trigger",
+      payload      = { summary = message.subject, severity = message.severity, source = message.host },
+    }
+  end,
+}
+
+-- The chat also gets what can wait until morning: a failed server, a failover, or a pager that does not respond.
+local chat = notify.slack { url = secrets.chat_url, services = "*" }
+
+-- Repairs
+
+limits { reload_grace = "2m" } -- saving this file lets a running repair finish
+
+local restarts = metrics.counter("site_restarts_total", "Attempts to restart a web server.")
+local steady = 30 -- seconds after which a server's state is more than a passing moment
+
+-- When most servers fail, the cause is elsewhere, such as the database or a surge, and restarts would add to it.
+local function farm_is_healthy(vs)
+  local healthy = 0
+  for _, rs in ipairs(vs:up()) do
+    if rs.since >= steady and rs.checks[1].outcome ~= "fail" then healthy = healthy + 1 end
+  end
+  return healthy >= #vs.servers / 2
+end
+
+-- Restart a server that hangs or returns errors: one at a time, and each at most three times an hour.
+local repair = remedy {
+  per    = "machine", -- one program serves both ports
+  once   = true,      -- both directors see the failure, but only the master acts
+  settle = "1h",      -- a restart counts even if it helps for a while
+  only_if = function(ev)
+    local hangs = ev.cause == "timeout" and ev.server.since >= steady -- a busy server recovers once it has no clients
+    return (hangs or ev.cause == "status") and farm_is_healthy(ev.service) -- systemd restarts what crashes
+  end,
+  function(ev)
+    chat(("Restarting %s, attempt %d: %s"):format(ev.server.name, ev.attempt, ev.reason))
+    restarts:add(1, { server = ev.server.name })
+    local run = try(exec.run { "ssh", ev.server.ip, "sudo", "systemctl", "restart", "httpd", timeout = "1m" })
+    assert(run.ok, run.stderr) -- the chat gets the error
+  end,
+}
+
+-- Virtual servers
+
+local function serve(name, port, web_check, sorry_page)
+  local fields = {
+    name       = name,
+    forward    = "nat",
+    drain      = "5m",       -- a server that you delete above finishes its connections
+    sorry_page = sorry_page, -- without any server, clients get an explanation instead of a refusal
+    on         = { down = repair },
+
+    -- Check the port that clients use, because a separate health port can respond while the program hangs.
+    -- Wait as long as a client would, so that a slow server does not count as a failed one.
+    check = web_check { host = host, path = "/healthz", every = "3s", timeout = "5s" },
+
+    -- If all servers fail the check, as in a surge, keep those that accept connections.
+    fail_open = true,
+
+    -- Notice a dead server from the traffic, seconds before three checks have failed. The handshakes make that work
+    -- for connections that stay open. Exempt the directors from any connection rate limit on the servers.
+    observe = { handshakes = true },
+  }
+  local address = "%s:%d" -- for IPv6, "[%s]:%d"
+  for i, server in ipairs(servers) do
+    fields[i] = real_server(address:format(server.ip, port)) { name = server.name }
+  end
+  return virtual_server(address:format(vip, port))(fields)
+end
+
+serve("http", 80, check.http, "sorry.html")
+serve("https", 443, check.https) -- the sorry page has no TLS
+
+-- Both ports are one farm. If it falls silent, do not wait a minute in case the director's own network is at fault.
+isolation(false)
 
 -- Failover
 
 vrrp "pair" {
-  interface = "eth0",
+  interface = front.interface,
   id        = 51,
-  peers     = { "10.0.0.2", "10.0.0.3" },
-
-  -- Under NAT, the servers' gateway must move with the VIP.
-  addresses = { "10.0.0.1", { "192.168.0.254/24", interface = "eth1" } },
+  peers     = front.directors,
+  addresses = {
+    vip,
+    { gateway, interface = back.interface }, -- NAT only
+  },
 
   -- Open connections survive a failover. Quiet ones also need sysctl.conf.
-  sync = "eth1",
+  sync = back.interface,
 
-  -- A master that does not forward passes every health check and serves nobody, so let the backup take over.
+  -- NAT only: a master that does not forward passes every health check and serves nobody, so let the backup take over.
   track = {
-    { name = "forwarding", check.lua { fall = 1, function()
+    { name = "forwarding", check.lua { function()
       local setting = tonumber((try(file.read "/proc/sys/net/ipv4/ip_forward")))
       return setting == 1, "ip_forward is " .. tostring(setting)
     end } },
@@ -50,46 +133,6 @@ vrrp "pair" {
 -- A drain applies to both directors, and each alert is sent once. This uses another network than VRRP, so that a
 -- director can tell a dead peer from a broken link.
 share {
-  peers       = { "192.168.0.251", "192.168.0.252" },
+  peers       = back.directors,
   secret_file = "/etc/luavs/pair.secret",
 }
-
--- Repairs
-
-local function restart(rs)
-  local run = try(exec.run { "ssh", rs.ip, "sudo", "systemctl", "restart", "httpd", timeout = "1m" })
-  assert(run.ok, run.stderr) -- the chat gets the error
-end
-
--- Restart a server that hangs or returns errors: one at a time, and at most three times an hour.
-on("down", remedy {
-  once    = true, -- both directors see the failure, but only the master acts
-  only_if = function(ev) return ev.cause == "timeout" or ev.cause == "status" end, -- systemd restarts what crashes
-  function(ev) restart(ev.server) end,
-})
-
--- Each night, the master drains and restarts one server after another, and stops at the first that does not recover.
-cron("0 3 * * *", roll { service = web, deadline = "5m", restart })
-
--- Alerts
-
--- The pager wakes someone only when clients fail. Give the directors a route to it that does not depend on eth0.
-notify.webhook {
-  url          = "https://events.pagerduty.com/v2/enqueue",
-  services     = "*",
-  min_severity = "critical",
-  ignore       = { "below-quorum", "planned-failover" }, -- clients are served in both cases
-  batch        = 1, -- PagerDuty opens and resolves each problem by its key
-  body = function(message)
-    if message.kind == "note" then return false end -- a failover that works is no reason to get up
-    return {
-      routing_key  = "YOUR_INTEGRATION_KEY",
-      dedup_key    = message.key,
-      event_action = message.kind == "resolved" and "resolve" or "trigger",
-      payload      = { summary = message.subject, severity = message.severity, source = message.host },
-    }
-  end,
-}
-
--- The chat also gets what can wait until morning: a failed server or job, a failover, or a pager that does not respond.
-notify.slack { url = "https://hooks.slack.com/services/T0/B0/XXXX", services = "*" }

@@ -1,68 +1,125 @@
+local servers = { "web1", "web2", "web3", "web4" } -- the names in policy.lua
+local first, others = servers[1], { unpack(servers, 2) }
+local services = { "http", "https" }
 local forwarding = "/proc/sys/net/ipv4/ip_forward"
-local servers = { "web1", "web2", "web3", "web4" }
 local page = { url = "pagerduty", body = '"trigger"' }
 
-local function start(t)
-  t:file(forwarding, "1\n")
-  t:answer("exec.run", { command = "systemctl restart httpd" }, { after = "30s" })
-  t:load "policy.lua"
-  t:wait "30s"
-  t:expect("www", servers)
+local function expect_in_rotation(t, names)
+  for _, service in ipairs(services) do t:expect(service, names) end
 end
 
-test("a hung server is restarted, and only the chat is told", function(t)
-  start(t)
-  t:server("web1"):hangs()
+local function start(t)
+  t:file("secrets.yaml", "{ pager_url: 'https://pagerduty.test/', pager_key: KEY, chat_url: 'https://chat.test/' }")
+  t:file(forwarding, "1\n")
+  t:answer("exec.run", {}, { after = "5s" })
+  t:load "policy.lua"
   t:wait "1m"
-  t:expect("www", { "web2", "web3", "web4" })
-  t:expect_called("exec.run", { command = "ssh 192.168.0.1" }, 1)
-  t:expect_called("http.post", { url = "slack", body = "web1" })
+  expect_in_rotation(t, servers)
+end
+
+test("a hung server is restarted once for both ports, and only the chat is told", function(t)
+  start(t)
+  t:server(first):hangs()
+  t:wait "100s"
+  expect_in_rotation(t, others)
+  t:expect_called("exec.run", {}, 1)
+  t:expect_called("http.post", { url = "chat", body = "Restarting " .. first }, 1)
   t:expect_called("http.post", page, 0)
+end)
+
+test("a server that each restart cures for a while is restarted three times in an hour", function(t)
+  start(t)
+  for _ = 1, 9 do
+    t:server(first):answers { status = 500 }
+    t:wait "20s"
+    t:server(first):recovers()
+    t:wait "6m"
+  end
+  t:expect_called("exec.run", {}, 3)
+  t:expect_called("http.post", { url = "chat", body = "Restarting " .. first }, 3)
+  t:expect_metric("site_restarts_total", 3, { server = first })
+end)
+
+test("a server that is busy for a moment is not restarted", function(t)
+  start(t)
+  t:server(first):hangs()
+  t:expect("https", others, { within = "30s" })
+  t:wait "10s"
+  t:server(first):recovers()
+  t:wait "1m"
+  t:expect_called("exec.run", {}, 0)
+end)
+
+test("a slow site stays in service, and wakes nobody", function(t)
+  start(t)
+  for _, name in ipairs(servers) do t:server(name):answers { after = "3s" } end
+  t:wait "2m"
+  expect_in_rotation(t, servers)
+  t:expect_called("exec.run", {}, 0)
+  t:expect_called("http.post", page, 0)
+end)
+
+for cause, response in pairs { ["a database outage"] = { status = 500 }, ["a surge"] = { after = "8s" } } do
+  test(cause .. " pages once for each port, but removes and restarts nothing", function(t)
+    start(t)
+    for _, name in ipairs(servers) do t:server(name):answers(response) end
+    t:wait "5m"
+    expect_in_rotation(t, servers)
+    for _, name in ipairs(servers) do
+      t:server(name):recovers()
+      t:wait(20 / #servers)
+    end
+    t:wait "2m"
+    t:expect_called("exec.run", {}, 0)
+    t:expect_called("http.post", page, #services)
+  end)
+end
+
+test("the servers of another virtual server are not restarted", function(t)
+  start(t)
+  t:edit("local secrets", [[
+    virtual_server "192.0.2.1:81" { check = check.http {}, real_server "192.0.2.2:81", real_server "192.0.2.3:81" }
+    local secrets]])
+  t:server("192.0.2.2:81"):answers { status = 500 }
+  t:wait "3m"
+  t:expect_called("exec.run", {}, 0)
 end)
 
 test("failing clients take a server out before its checks do", function(t)
   start(t)
-  t:server("web1"):refuses()
-  t:server("web1"):fails_clients()
-  t:expect("www", { "web2", "web3", "web4", web1 = 0 }, { within = "1s" })
+  t:server(first):refuses()
+  t:server(first):fails_clients()
+  t:expect("http", { [first] = 0, unpack(others) }, { within = "1s" })
 end)
 
-test("an outage shows the sorry page, pages once, and is resolved", function(t)
+test("an outage shows the sorry page, pages once for each port, and is resolved", function(t)
   start(t)
   for _, name in ipairs(servers) do t:server(name):refuses() end
   t:wait "30s"
-  t:expect("www", { "sorry page" })
-  t:expect_called("http.post", page, 1)
+  t:expect("http", { "sorry page" })
+  t:expect_called("http.post", page, #services)
 
   for _, name in ipairs(servers) do t:server(name):recovers() end
   t:wait "2m"
-  t:expect_called("http.post", page, 1)
-  t:expect_called("http.post", { url = "pagerduty", body = '"resolve"' }, 1)
+  t:expect_called("http.post", page, #services)
+  t:expect_called("http.post", { url = "pagerduty", body = '"resolve"' }, #services)
 end)
 
 test("a deleted server finishes its connections", function(t)
   start(t)
-  t:server("web4"):connections(40)
-  t:edit('real_server "192.168.0.4:80" { name = "web4" },', "")
+  local old = '{ name = "old", ip = "192.0.2.9" },'
+  t:edit("local servers = {", "local servers = {" .. old)
+  t:wait "10s"
+  t:server("old"):connections(40)
+  t:edit(old, "")
   t:wait "4m"
-  t:expect("www", { "web1", "web2", "web3", ["192.168.0.4:80"] = 0 })
+  t:expect("http", { ["192.0.2.9:80"] = 0, unpack(servers) })
 end)
 
+-- NAT only
 test("a director that does not forward is ineligible for the VIP", function(t)
   start(t)
   t:file(forwarding, "0\n")
   t:wait "15s"
   t:expect_problem("vip-unfit", "ip_forward is 0")
-end)
-
-test("the nightly restart outlasts a reload, and wakes nobody", function(t)
-  t:clock "2026-06-07 02:59"
-  start(t)
-  t:never_empty "www"
-  t:wait "45s"
-  t:reload()
-  t:wait "5m"
-  t:expect_called("exec.run", {}, #servers)
-  t:expect("www", servers)
-  t:expect_called("http.post", page, 0)
 end)

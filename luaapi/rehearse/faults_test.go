@@ -328,6 +328,7 @@ func TestExtendedExamplesHaveNoFaults(t *testing.T) {
 	for _, policy := range examples {
 		t.Run(filepath.Base(filepath.Dir(policy)), func(t *testing.T) { wantExemplary(t, policy) })
 	}
+	t.Run("witness", func(t *testing.T) { wantExemplary(t, "../../examples/production/witness.lua") })
 }
 
 func TestExtendedRecipesHaveNoFaults(t *testing.T) {

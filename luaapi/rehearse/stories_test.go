@@ -14,6 +14,7 @@ func TestStoriesPass(t *testing.T) {
 	for _, policy := range examples {
 		files = append(files, strings.Replace(policy, ".lua", "_test.lua", 1))
 	}
+	files = append(files, "../../examples/production/witness_test.lua")
 	for _, file := range append(files, fromDocs(t, "")) {
 		for _, r := range runFile(t, file) {
 			if r.Err != nil {

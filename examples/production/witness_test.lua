@@ -1,0 +1,74 @@
+local trigger = { url = "pagerduty", body = '"trigger"' }
+local resolve = { url = "pagerduty", body = '"resolve"' }
+local page, failure = { body = "the real page" }, { status = 500 }
+
+-- Lets port 443 give these responses in turn.
+local function respond(t, responses)
+  local turn = 0
+  t:answer("http.get", { url = "https://" }, function()
+    turn = turn % #responses + 1
+    return responses[turn]
+  end)
+end
+
+local function start(t)
+  t:file("secrets.yaml", "{ pager_url: 'https://pagerduty.test/', pager_key: KEY, chat_url: 'https://chat.test/' }")
+  t:answer("http.get", {}, page)
+  t:load "witness.lua"
+  t:edit("local text =", 'local text = "the real page" --') -- whichever text you have chosen
+  t:wait "2m"
+end
+
+for name, responses in pairs {
+  ["a site that refuses connections"] = { "refuses" },
+  ["a site that hangs"] = { "hangs" },
+  ["the sorry page"] = { { status = 503, body = page.body } },
+  ["a sorry server with status 200"] = { { body = "We will be back soon" } },
+  ["a site that fails two requests of three"] = { page, failure, "hangs" },
+} do
+  test(name .. " pages once, and is resolved", function(t)
+    start(t)
+    respond(t, responses)
+    t:wait "45s"
+    t:expect_called("http.post", trigger, 1)
+    t:reload()
+    t:wait "1m"
+    t:restart()
+    t:wait "2m"
+    t:expect_called("http.post", resolve, 0)
+
+    respond(t, { page })
+    t:wait "1m"
+    t:expect_called("http.post", trigger, 1)
+    t:expect_called("http.post", resolve, 1)
+  end)
+end
+
+test("a failover wakes nobody", function(t)
+  start(t)
+  respond(t, { "hangs" })
+  t:wait "15s"
+  respond(t, { page })
+  t:wait "2m"
+  t:expect_called("http.post", {}, 0)
+end)
+
+test("one dead server among slow ones wakes nobody", function(t)
+  start(t)
+  local slow = { body = page.body, after = "3s" }
+  respond(t, { slow, slow, "hangs" })
+  t:wait "5m"
+  t:expect_called("http.post", {}, 0)
+end)
+
+test("an outage that keeps returning pages five times, and then stays open", function(t)
+  start(t)
+  for _ = 1, 6 do
+    respond(t, { failure })
+    t:wait "1m"
+    respond(t, { page })
+    t:wait "1m"
+  end
+  t:expect_called("http.post", trigger, 5)
+  t:expect_called("http.post", resolve, 4)
+end)
