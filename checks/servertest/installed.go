@@ -50,6 +50,7 @@ func programs() map[string]string {
 		"rpm":                 "/usr/bin/rpm",
 		"serf":                "/usr/bin/serf",
 		"slapd":               "/usr/sbin/slapd",
+		"sudo":                "/usr/bin/sudo",
 		"systemd":             "/usr/bin/systemd-analyze",
 		"tinyproxy-bin":       "/usr/bin/tinyproxy",
 		"tmux":                "/usr/bin/tmux",

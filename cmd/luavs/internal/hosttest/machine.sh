@@ -6,8 +6,11 @@
 # If one of them is named "steps", the machine runs it with bash and stops. This script then has its output and its
 # exit code. Otherwise the machine stays up, and DIRECTORY/pid gets the process ID of its systemd, for nsenter. Kill
 # that process to stop the machine.
+#
+# If DISK names a directory on a tmpfs, the machine keeps its changes there, and can be booted from it again.
 set -eu
 dir=$1
+disk=${DISK:-/mnt}
 root=/mnt/root
 cgroup=$root/sys/fs/cgroup/luavs-test-$$
 
@@ -15,9 +18,9 @@ cgroup=$root/sys/fs/cgroup/luavs-test-$$
 mount_root() {
 	modprobe -q overlay || true
 	mount -t tmpfs tmpfs /mnt
-	mkdir /mnt/changes /mnt/work $root
-	mount -t overlay overlay -o lowerdir=/,upperdir=/mnt/changes,workdir=/mnt/work $root
-	for empty in run tmp mnt var/lib/dpkg; do
+	mkdir -p "$disk/changes" "$disk/work" $root
+	mount -t overlay overlay -o "lowerdir=/,upperdir=$disk/changes,workdir=$disk/work" $root
+	for empty in run tmp mnt var/lib/dpkg usr/lib/systemd/system/sysinit.target.wants; do
 		mount -t tmpfs -o mode=755 tmpfs "$root/$empty"
 	done
 	chmod 1777 $root/tmp
@@ -38,7 +41,6 @@ configure_systemd() {
 	units=$root/etc/systemd/system
 	rm -rf $units
 	mkdir $units
-	mount -t tmpfs tmpfs $root/usr/lib/systemd/system/sysinit.target.wants
 	for target in sysinit basic shutdown; do
 		printf '[Unit]\nDefaultDependencies=no\n' >"$units/$target.target"
 	done
@@ -67,8 +69,10 @@ exec_systemd() {
 
 ip link set lo up
 mount_root
-reset_packages
-configure_systemd
+if [ ! -e $root/etc/systemd/system/steps.service ]; then
+	reset_packages
+	configure_systemd
+fi
 cp -R "$dir/." $root/mnt
 touch $root/mnt/steps # Empty steps still show when the machine is up.
 
