@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 )
 
@@ -34,50 +35,98 @@ func (d *drill) exampleFile(name string) string {
 func (d *drill) install() {
 	d.policy("sorry.html", d.exampleFile("sorry.html"))
 	d.must(os.Chmod(d.policy("pair.secret", strings.Repeat("s", 32)), 0o600))
+	d.policy("secrets.yaml", d.secrets())
 	d.writeList(wholeFarm)
 	d.writePolicy()
 }
 
-// writePolicy adapts the example to the site. Each version differs from the last, so the directors reload it.
-func (d *drill) writePolicy() {
-	text := d.exampleFile("policy.lua")
-	edit := func(pattern, replacement string) {
-		old := regexp.MustCompile(pattern)
-		if !old.MatchString(text) {
-			d.t.Fatalf("the example has no %s any more; adapt the drill", pattern)
-		}
-		text = old.ReplaceAllString(text, replacement)
-	}
-	edit(`(  real_server .*\n)+`, d.siteFields())
-	edit(`/etc/luavs`, filepath.Join(d.dir, "policies"))
-	edit(`https://`, "http://"+drillReceiver+"/")
-	edit(`"ssh"`, `"/bin/true"`)                                     // Only the drill ends a fault.
-	edit(`"0 3 `, fmt.Sprintf(`"0 %d `, (d.log.began.Hour()+12)%24)) // The result must not depend on the time of day.
-	for _, field := range d.site.without {
-		edit(`(?m)^  `+field+` += .*`, "")
-	}
-	if d.site.healthPort {
-		edit(`check.http {`, fmt.Sprintf("$0 port = %d,", drillHealthPort))
-	}
-	if d.site.alone {
-		edit(`(?ms)^(vrrp|share) .*?^}`, "")
-	}
-	d.policy("web.lua", fmt.Sprintln(d.inFamily(text), "--", time.Now()))
+// An exampleText is a file of the example that the drill is adapting.
+type exampleText struct {
+	t    *testing.T
+	text string
 }
 
-// siteFields returns the servers, and the fields that the site adds to the virtual server.
-func (d *drill) siteFields() string {
-	fields := d.site.fields + "\n"
-	if d.site.direct {
-		fields += `forward = "dr",`
+func (e *exampleText) edit(pattern, replacement string) {
+	old := regexp.MustCompile(pattern)
+	if !old.MatchString(e.text) {
+		e.t.Fatalf("the example has no %s any more; adapt the drill", pattern)
 	}
+	e.text = old.ReplaceAllString(e.text, replacement)
+}
+
+// writePolicy adapts the example to the site. Each version differs from the last, so the directors reload it.
+func (d *drill) writePolicy() {
+	policy := exampleText{d.t, d.exampleFile("policy.lua")}
+	policy.edit(`(  { name = "web.*\n)+`, d.declaredServers())
+	policy.edit(`{ name = server.name }`, "{ tags = { spare = server.spare } }")
+	policy.edit(`local fields = {`, "$0 "+d.siteFields())
+	policy.edit(`/etc/luavs`, filepath.Join(d.dir, "policies"))
+	policy.edit(`"ssh"`, `"/bin/true"`) // Only the drill ends a fault.
+	for _, field := range d.site.without {
+		policy.edit(`(?m)^    `+field+` += .*`, "")
+	}
+	if !d.site.https {
+		policy.edit(`serve\("https".*`, "")
+	}
+	if !d.site.patient {
+		policy.edit(`fail_open = true,`, "")
+		policy.edit(`every = "3s", timeout = "5s"`, `every = "5s", fastinter = "1s"`)
+	}
+	if d.site.direct {
+		policy.edit(`"nat"`, `"dr"`)
+	}
+	if d.site.ipv6 {
+		policy.edit(`"%s:%d"`, `"[%s]:%d"`)
+	}
+	if d.site.healthPort {
+		policy.edit(`web_check {`, fmt.Sprintf("$0 port = %d,", drillHealthPort))
+	}
+	if d.site.alone {
+		policy.edit(`(?ms)^(vrrp|share) .*?^}`, "")
+	}
+	if d.site.witnessed {
+		policy.edit(`(?ms)^notify.webhook .*?^}`, "")
+	}
+	d.policy("web.lua", fmt.Sprintln(d.inFamily(policy.text), "--", time.Now()))
+}
+
+// siteFields returns the fields that the site adds to the virtual server.
+func (d *drill) siteFields() string {
 	if d.site.discovered {
-		return fields + `servers_from = source.file { path = "/etc/luavs/servers.csv" },`
+		return d.site.fields + `servers_from = source.file { path = "/etc/luavs/servers.csv" },`
+	}
+	return d.site.fields
+}
+
+func (d *drill) declaredServers() (rows string) {
+	if d.site.discovered {
+		return ""
 	}
 	for _, n := range d.listed {
-		fields += fmt.Sprintf("real_server '192.168.0.%d:80' { tags = { spare = %t } },\n", n, slices.Contains(restOfFarm, n))
+		rows += fmt.Sprintf("{ ip = '192.168.0.%d', spare = %t },\n", n, slices.Contains(restOfFarm, n))
 	}
-	return fields
+	return rows
+}
+
+// secrets returns the example's secrets, with the drill as the pager and the chat.
+func (d *drill) secrets() string {
+	secrets := exampleText{d.t, d.exampleFile("secrets.yaml")}
+	secrets.edit(`https://`, "http://"+drillReceiver+"/")
+	return secrets.text
+}
+
+// bootWitness starts the witness behind the router, among the clients.
+func (d *drill) bootWitness() {
+	policy := exampleText{d.t, d.exampleFile("witness.lua")}
+	policy.edit(`headers = headers,`, `$0 source = "198.51.100.254",`)
+	if !d.site.https {
+		policy.edit(`real_server.*"https".*`, "")
+	}
+	path, socket := filepath.Join(d.dir, "witness.lua"), filepath.Join(d.dir, "witness.sock")
+	d.must(os.WriteFile(path, []byte(policy.text), 0o644))
+	d.must(os.WriteFile(filepath.Join(d.dir, "secrets.yaml"), []byte(d.secrets()), 0o600))
+	d.serve("client", drillReceiver, d.log)
+	d.watch(luavsOn("client", "run", "--dataplane", "memory", "--listen", socket, "--state", filepath.Join(d.dir, "witness"), path), socket)
 }
 
 // list replaces the list of servers.

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -71,8 +72,9 @@ type drill struct {
 	threads map[string]func(func()) error // by host
 	daemons map[string]*daemon            // by host
 	farm    map[int]*drillServer
-	listed  []int    // The directors are told of these servers.
-	repairs []func() // They end the fault.
+	tls     *tls.Config // It is nil unless the site has HTTPS.
+	listed  []int       // The directors are told of these servers.
+	repairs []func()    // They end the fault.
 }
 
 func newDrill(t *testing.T, situation drillSituation) *drill {
@@ -100,8 +102,11 @@ const (
 func (d *drill) open() {
 	d.connect()
 	d.install()
+	if d.site.https {
+		d.issueCertificate()
+	}
 	for _, n := range wholeFarm {
-		d.farm[n] = &drillServer{ports: map[int]io.Closer{}}
+		d.farm[n] = &drillServer{ports: map[int][]io.Closer{}, page: d.site.page}
 		d.openPorts(n, drillWebPort, drillHealthPort)
 	}
 	for _, host := range d.directorHosts() {
@@ -114,6 +119,9 @@ func (d *drill) open() {
 	}
 	d.sendCrowd(d.site.clients, d.log.visit)
 	d.sendNoise()
+	if d.site.witnessed {
+		d.bootWitness()
+	}
 	if d.site.monitored {
 		d.sendCrowd(siteMonitor, ignoreVisit)
 	}
@@ -190,6 +198,9 @@ func (d *drill) elapse(span time.Duration) { time.Sleep(span) }
 func (d *drill) report(dir string) {
 	verdicts := d.log.soFar().verdicts()
 	limits, known := d.listedVerdicts("limit"), d.listedVerdicts("known")
+	if d.site.witnessed {
+		limits = nil // They are limits of directors.
+	}
 	wrong := slices.DeleteFunc(slices.Clone(verdicts), func(v drillVerdict) bool { return slices.Contains(limits, v) })
 	result := "right"
 	switch {

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -15,6 +16,7 @@ type drillSite struct {
 	name    string
 	fields  string   // It has further fields of the virtual server.
 	without []string // It lacks these fields.
+	page    string   // The servers send this body to clients.
 	clients drillCrowd
 	noise   []drillCrowd
 
@@ -24,6 +26,11 @@ type drillSite struct {
 	discovered bool // The servers are listed in a file.
 	healthPort bool // The checks use a port of their own.
 	monitored  bool // A monitor in the directors' subnet sends requests too.
+	witnessed  bool // The witness has the pager, instead of the directors.
+
+	// A site has these parts of the example only if it says so.
+	patient bool // It has fail_open and a long timeout, which would hide the other safeguards.
+	https   bool // It has port 443 too, whose checks take much CPU time.
 }
 
 var (
@@ -47,7 +54,7 @@ var (
 )
 
 var drillSites = []drillSite{
-	{name: "production", clients: manyClients, monitored: true},
+	{name: "production", clients: manyClients, monitored: true, patient: true},
 	{name: "ejection", clients: keptClients, alone: true, ipv6: true, without: []string{"observe", "sorry_page"},
 		fields: `policy = policy.standard { max_ejection = "50%" },`},
 	{name: "discovered", clients: manyClients, alone: true, direct: true, discovered: true, healthPort: true, without: []string{"observe"},
@@ -76,13 +83,9 @@ type drillEvent struct {
 
 var drillFaults = []drillEvent{
 	{name: "one-killed", happen: func(d *drill) { d.closePorts(oneOfFarm, drillWebPort, drillHealthPort) }},
-	{name: "most-killed", happen: func(d *drill) { d.closePorts(mostOfFarm, drillWebPort, drillHealthPort) }},
-	{name: "all-killed", happen: func(d *drill) { d.closePorts(wholeFarm, drillWebPort, drillHealthPort) }},
-	{name: "one-silent", happen: func(d *drill) { d.unplug("back", farmHosts(oneOfFarm)...) }},
 	{name: "most-silent", happen: func(d *drill) { d.unplug("back", farmHosts(mostOfFarm)...) }},
+	{name: "all-killed", happen: func(d *drill) { d.closePorts(wholeFarm, drillWebPort, drillHealthPort) }},
 	{name: "all-silent", happen: func(d *drill) { d.unplug("back", farmHosts(wholeFarm)...) }},
-	{name: "one-frozen", happen: func(d *drill) { d.respond(oneOfFarm, drillReplies{page: neverReplies, health: neverReplies}) }},
-	{name: "most-frozen", happen: func(d *drill) { d.respond(mostOfFarm, drillReplies{page: neverReplies, health: neverReplies}) }},
 	{name: "all-frozen", happen: func(d *drill) { d.respond(wholeFarm, drillReplies{page: neverReplies, health: neverReplies}) }},
 	{name: "only-checks-fail", happen: func(d *drill) { d.respond(wholeFarm, drillReplies{page: 200, health: 503}) }},
 	{name: "only-pages-freeze", happen: func(d *drill) { d.respond(wholeFarm, drillReplies{page: neverReplies, health: 200}) }},
@@ -233,6 +236,64 @@ var quietFaults = []drillEvent{
 	}},
 }
 
+// httpsSite is the whole example. It meets only httpsFaults.
+var httpsSite = drillSite{name: "https", clients: manyClients, patient: true, https: true}
+
+var httpsFaults = []drillEvent{
+	crossedFault("all-silent"),
+	{name: "most-frozen", happen: func(d *drill) { d.respond(mostOfFarm, drillReplies{page: neverReplies, health: neverReplies}) }},
+	// A maintenance flag is left on.
+	// https://openbuildservice.org/2023/01/05/post-mortem/
+	{name: "all-503", happen: func(d *drill) { d.respond(wholeFarm, drillReplies{page: 503, health: 503}) }},
+	// A container runtime makes the firewall drop forwarded packets.
+	// https://github.com/moby/moby/issues/39439
+	{name: "forward-dropped", happen: func(d *drill) { d.filter(d.directorHosts(), "FORWARD -j DROP") }},
+	// A deploy restarts one server after another, without a drain.
+	// https://github.com/kubernetes/kubernetes/issues/71514
+	{name: "rolling-restart", happen: func(d *drill) {
+		for _, n := range wholeFarm {
+			d.farm[n].close(drillWebPort)
+			d.elapse(10 * time.Second)
+			d.openPorts(n, drillWebPort)
+		}
+	}},
+}
+
+// witnessSite has a page of several packets. It meets only witnessFaults: what directors cannot know, a sorry page,
+// and what must not ring.
+var witnessSite = drillSite{name: "witness", clients: manyClients, patient: true, witnessed: true, page: strings.Repeat("Welcome ", 400)}
+
+var witnessFaults = []drillEvent{
+	crossedFault("only-pages-freeze"),
+	crossedFault("router-arp-stale"),
+	crossedFault("gateway-dead"),
+	crossedFault("all-killed"),
+	crossedFault("master-dead"),
+	{name: "one-silent", happen: func(d *drill) { d.unplug("back", farmHosts(oneOfFarm)...) }},
+	{name: "most-pages-fail", happen: func(d *drill) { d.respond(mostOfFarm, drillReplies{page: 500, health: 200}) }},
+	// The directors' own firewall drops the port.
+	// https://github.com/kubernetes/kubernetes/issues/98465
+	{name: "input-dropped", happen: func(d *drill) { d.filter(d.directorHosts(), "INPUT -i eth0 -p tcp --dport 80 -j DROP") }},
+	// The master stops for maintenance, and the backup refuses one port. Here its firewall does.
+	// https://wikitech.wikimedia.org/wiki/Incidents/20151118-LVS-PyBal
+	{name: "standby-refuses", happen: func(d *drill) {
+		master := d.master()
+		d.filter([]string{d.standby()}, "INPUT -i eth0 -p tcp --dport 80 -j REJECT")
+		d.daemons[master].die(syscall.SIGTERM)
+		d.onRepair(func() { d.boot(master) })
+	}},
+	// Large packets vanish on the way to the clients.
+	// https://github.com/cloudfoundry/guardian/issues/77
+	{name: "mtu-black-hole", happen: func(d *drill) {
+		d.filter([]string{"client"}, "INPUT -i eth0 -m length --length 1401:65535 -j DROP")
+	}},
+}
+
+// crossedFault returns a row of drillFaults.
+func crossedFault(name string) drillEvent {
+	return drillFaults[slices.IndexFunc(drillFaults, func(e drillEvent) bool { return e.name == name })]
+}
+
 // A drillSituation is one row of each table.
 type drillSituation struct {
 	site             drillSite
@@ -252,8 +313,13 @@ func drillSituations() (all []drillSituation) {
 			all = append(all, drillSituation{sites[i%len(sites)], fault, drillMeanwhiles[(i+shift)%len(drillMeanwhiles)]})
 		}
 	}
-	for _, site := range quietSites {
-		for _, fault := range quietFaults {
+	return slices.Concat(all, meetings(quietFaults, quietSites...), meetings(httpsFaults, httpsSite), meetings(witnessFaults, witnessSite))
+}
+
+// meetings lets each site meet each fault, while the operator does nothing.
+func meetings(faults []drillEvent, sites ...drillSite) (all []drillSituation) {
+	for _, site := range sites {
+		for _, fault := range faults {
 			all = append(all, drillSituation{site, fault, drillMeanwhiles[0]})
 		}
 	}

@@ -4,18 +4,25 @@ package e2e
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"luavs/checks/checktest"
 )
 
 const (
 	drillWebPort    = 80
+	drillTLSPort    = 443
 	drillHealthPort = 8081
 
 	// drillPatience lets a client send its SYN three times.
@@ -36,24 +43,29 @@ const neverReplies = 0
 
 // A drillServer is the program on a real server.
 type drillServer struct {
-	ports  map[int]io.Closer
+	page   string
+	ports  map[int][]io.Closer
 	faulty atomic.Pointer[drillReplies] // It is nil while the program is healthy.
 }
 
 func (s *drillServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	replies := s.faulty.Load()
-	if replies == nil {
-		return
-	}
-	status := replies.page
+	replies := cmp.Or(s.faulty.Load(), &drillReplies{page: http.StatusOK, health: http.StatusOK})
+	status, body := replies.page, s.page
 	if r.URL.Path == "/healthz" {
-		status = replies.health
+		status, body = replies.health, ""
 	}
 	if status == neverReplies {
 		<-r.Context().Done()
 		return
 	}
 	w.WriteHeader(status)
+	io.WriteString(w, body)
+}
+
+func (s *drillServer) close(port int) {
+	for _, listener := range s.ports[port] {
+		listener.Close()
+	}
 }
 
 func farmHost(n int) string { return fmt.Sprint("web", n) }
@@ -72,15 +84,37 @@ func (d *drill) serve(host, addr string, handler http.Handler) io.Closer {
 		listener, err = (&net.ListenConfig{KeepAlive: noKeepAlive}).Listen(d.t.Context(), "tcp", addr)
 		return err
 	})
-	server := &http.Server{Handler: handler}
+	if addr == fmt.Sprint(":", drillTLSPort) {
+		listener = tls.NewListener(listener, d.tls)
+	}
+	// The handshakes of observe would fill the log with TLS errors.
+	server := &http.Server{Handler: handler, ErrorLog: log.New(io.Discard, "", 0)}
 	d.t.Cleanup(func() { server.Close() })
 	go server.Serve(listener)
 	return server
 }
 
+// issueCertificate gives the servers a certificate that the daemons trust.
+func (d *drill) issueCertificate() {
+	template := checktest.CertificateFor("www.example.org", time.Now().Add(-time.Hour), time.Now().Add(time.Hour))
+	const selfSigned = true
+	checktest.NewAuthority(d.t).Issue(d.t, d.dir, "www", template, selfSigned)
+	path := filepath.Join(d.dir, "www")
+	certificate, err := tls.LoadX509KeyPair(path+".crt", path+".key")
+	d.must(err)
+	d.tls = &tls.Config{Certificates: []tls.Certificate{certificate}}
+	d.t.Setenv("SSL_CERT_FILE", path+".crt")
+}
+
+// openPorts starts listeners on a server. On a site with HTTPS, that port opens and closes with the web port.
 func (d *drill) openPorts(n int, ports ...int) {
+	server := d.farm[n]
+	listen := func(port int) io.Closer { return d.serve(farmHost(n), fmt.Sprint(":", port), server) }
 	for _, port := range ports {
-		d.farm[n].ports[port] = d.serve(farmHost(n), fmt.Sprint(":", port), d.farm[n])
+		server.ports[port] = []io.Closer{listen(port)}
+		if port == drillWebPort && d.site.https {
+			server.ports[port] = append(server.ports[port], listen(drillTLSPort))
+		}
 	}
 }
 
@@ -88,7 +122,7 @@ func (d *drill) openPorts(n int, ports ...int) {
 func (d *drill) closePorts(servers []int, ports ...int) {
 	for _, n := range servers {
 		for _, port := range ports {
-			d.farm[n].ports[port].Close()
+			d.farm[n].close(port)
 		}
 		d.onRepair(func() { d.openPorts(n, ports...) })
 	}
@@ -184,5 +218,9 @@ func getsPage(conn net.Conn) bool {
 	conn.SetDeadline(time.Now().Add(drillPatience))
 	fmt.Fprintf(conn, "GET / HTTP/1.1\r\nHost: www\r\nCookie: %0*d\r\n\r\n", headerBytes, 0)
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		return false
+	}
+	_, err = io.Copy(io.Discard, response.Body)
 	return err == nil && response.StatusCode == http.StatusOK
 }
