@@ -55,7 +55,7 @@ type Problem struct {
 	// FailingOpen is true for a [ProblemServiceAffected] whose clients go to failed servers because of [Service.FailOpen].
 	FailingOpen bool `json:"failing_open,omitempty"`
 
-	// WorsenedAt is when BelowQuorum last became false, if it has. It is set only in a [ProblemList].
+	// WorsenedAt is when BelowQuorum or FailingOpen last became false, if it has. It is set only in a [ProblemList].
 	WorsenedAt time.Time `json:"-"`
 
 	// Effect is a phrase that follows the subject, such as "cannot be checked". For a finding it is a whole sentence.

@@ -23,6 +23,7 @@ func (r *report) addOpen(t *tracker, p model.Problem, election string) {
 	previous, wasReported := t.before[id]
 	current := reportedProblem{alert: previous.alert, Reach: max(previous.Reach, len(p.Services))}
 	current.WasBelowQuorum = previous.WasBelowQuorum || p.BelowQuorum
+	current.WasFailingOpen = previous.WasFailingOpen || p.FailingOpen
 	if current.isUnnamed() {
 		current.alert = t.origin.alertFor(p)
 		current.Summary = r.summaryOf(p)
@@ -57,6 +58,7 @@ func (r *report) addOpen(t *tracker, p model.Problem, election string) {
 	opening := change{alert: current.alert, statement: r.opening(p), isOpen: true, isRepeat: isRepeat, withhold: withhold}
 	opening.problem = problemRef{Scope: t.scope, ID: id, Reach: current.Reach, Election: election}
 	opening.problem.WasBelowQuorum = current.WasBelowQuorum
+	opening.problem.WasFailingOpen = current.WasFailingOpen
 	r.changes = append(r.changes, opening)
 }
 

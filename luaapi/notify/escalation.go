@@ -9,7 +9,8 @@ import (
 
 // One problem, service-affected, stands both for a lost quorum while healthy servers serve, and for clients that fail.
 // A pager merges alerts with the same key, so it would not ring at the step from the first to the second. That step
-// therefore opens a second alert, the escalation, which lasts while the clients fail.
+// therefore opens a second alert, the escalation, which lasts while the clients fail. So does the step from failing
+// open to having no server that responds.
 
 // escalationPart is the [model.Problem.Part] of an escalation. It determines the alert's key, so it must never change.
 const escalationPart = "escalation"
@@ -32,12 +33,14 @@ func idsOf(p model.Problem) []problemID {
 	return []problemID{idOf(p.Key())}
 }
 
-// needsEscalation reports whether a problem is an outage whose own alert was open while clients were served.
+// needsEscalation reports whether a problem is an outage whose own alert was open while clients may have been served.
 func (t *tracker) needsEscalation(p model.Problem) bool {
 	if !isOutage(p) {
 		return false
 	}
-	return t.before[idOf(p.Key())].WasBelowQuorum || t.wasReported(idOf(escalationOf(p).Key()))
+	reported := t.before[idOf(p.Key())]
+	hasStoppedFailingOpen := reported.WasFailingOpen && !p.FailingOpen
+	return reported.WasBelowQuorum || hasStoppedFailingOpen || t.wasReported(idOf(escalationOf(p).Key()))
 }
 
 // likelyEscalations returns those that another director has probably sent, since it had time to report the lost quorum.

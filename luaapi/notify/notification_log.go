@@ -132,8 +132,11 @@ func (l notificationLog) applyTo(t *tracker, reportsFor func(election string) bo
 		case !reportsFor(last.Problem.Election):
 			delete(t.before, id)
 		case last.Problem.Reach >= t.before[id].Reach:
-			wasBelowQuorum := last.Problem.WasBelowQuorum || t.before[id].WasBelowQuorum
-			t.before[id] = reportedProblem{alert: last.Alert, Reach: last.Problem.Reach, WasBelowQuorum: wasBelowQuorum}
+			t.before[id] = reportedProblem{
+				alert: last.Alert, Reach: last.Problem.Reach,
+				WasBelowQuorum: last.Problem.WasBelowQuorum || t.before[id].WasBelowQuorum,
+				WasFailingOpen: last.Problem.WasFailingOpen || t.before[id].WasFailingOpen,
+			}
 		}
 	}
 }

@@ -82,7 +82,7 @@ func (n *Notifier) gatherListChanges(list *model.ProblemList) {
 	var covered uint64
 	lostPeers := 0
 	for _, p := range n.coverage.covered(list.Open, n.host.Name) {
-		covered += uint64(checksum(fmt.Sprint(p.Key(), p.Services, p.BelowQuorum)))
+		covered += uint64(checksum(fmt.Sprint(p.Key(), p.Services, p.BelowQuorum, p.FailingOpen)))
 		if p.Name == model.ProblemPeerGone {
 			lostPeers++
 		}

@@ -44,8 +44,10 @@ type reportedProblem struct {
 	// A finding is reported again when it spreads to more.
 	Reach int `json:"reach,omitempty"`
 
-	// WasBelowQuorum is true once a report has found [model.Problem.BelowQuorum]; see [tracker.needsEscalation].
+	// These are true once a report has found [model.Problem.BelowQuorum] or [model.Problem.FailingOpen]; see
+	// [tracker.needsEscalation].
 	WasBelowQuorum bool `json:"below_quorum,omitempty"`
+	WasFailingOpen bool `json:"failing_open,omitempty"`
 
 	// Undelivered is true for a critical problem whose message was due but has not been delivered. Such a problem is
 	// reported even if it ends in the meantime.
@@ -84,6 +86,7 @@ type problemRef struct {
 	Reach int       `json:"reach,omitempty"`
 
 	WasBelowQuorum bool `json:"below_quorum,omitempty"`
+	WasFailingOpen bool `json:"failing_open,omitempty"`
 
 	// Election names the election that decides which director reports the problem, if there is one.
 	Election string `json:"election,omitempty"`

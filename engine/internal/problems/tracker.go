@@ -46,6 +46,9 @@ type entry struct {
 	// lastSeen is the time of the last survey that found the problem, or that could not rule it out.
 	lastSeen time.Time
 
+	// lastToFail is the address of the server that [entry.followSurge] has counted last.
+	lastToFail string
+
 	// isReported is true once Update has returned the beginning of the problem.
 	isReported bool
 }
@@ -172,7 +175,9 @@ func (t *Tracker) markSeen(p model.Problem, now time.Time) *entry {
 		t.entries[p.Key()] = e
 	}
 	p.WorsenedAt = e.problem.WorsenedAt
-	if e.problem.BelowQuorum && !p.BelowQuorum {
+	hasLostHealthy := e.problem.BelowQuorum && !p.BelowQuorum
+	hasLostResponding := e.problem.FailingOpen && !p.FailingOpen
+	if hasLostHealthy || hasLostResponding {
 		p.WorsenedAt = now
 	}
 	e.problem = p
@@ -215,16 +220,17 @@ func (t *Tracker) trackAbsent(survey Survey, list *model.ProblemList, now time.T
 	return ended
 }
 
-// followSurge counts the problem of failing open as seen whenever a server of its virtual server goes down. Overloaded
-// servers recover and fail in turns, and that is one incident.
+// followSurge counts the problem of failing open as seen whenever another server of its virtual server goes down.
+// Overloaded servers recover and fail in turns, and that is one incident, whereas one flapping server is not part of it.
 func (e *entry) followSurge(survey Survey) {
 	if !e.problem.FailingOpen {
 		return
 	}
 	for _, p := range survey.Present {
 		isOwnServer := p.Name == model.ProblemServerDown && p.Service == e.problem.Service
-		if isOwnServer && p.Since.After(e.lastSeen) {
+		if isOwnServer && p.Addr != e.lastToFail && p.Since.After(e.lastSeen) {
 			e.lastSeen = p.Since
+			e.lastToFail = p.Addr
 		}
 	}
 }
