@@ -9,7 +9,7 @@ import (
 
 // A capacity describes the effect of taking some servers of a service out of rotation.
 type capacity struct {
-	// before and after count the dependable servers, as [model.ServiceView.Assess] defines them.
+	// before and after count the dependable servers, as [supply] defines them.
 	before, after int
 	// losesLast is true if the service has dependable servers, and all of them are taken out.
 	losesLast   bool

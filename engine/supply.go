@@ -5,7 +5,8 @@ import "net/netip"
 // A supply counts what a service has in rotation, which decides whether a drain would leave enough servers. Counting
 // takes a pass over the whole pool, so the result is cached, and a policy can drain thousands of servers with one pass.
 type supply struct {
-	// dependable holds the dependable servers, as [model.ServiceView.Assess] defines them.
+	// dependable holds the dependable servers, as [model.ServiceView.Assess] defines them, and those to which the
+	// service fails open.
 	dependable map[netip.AddrPort]bool
 
 	// weights has the weight of each member that is neither drained nor in maintenance.
@@ -25,7 +26,8 @@ func (s *service) countSupply() *supply {
 	counted := &supply{dependable: map[netip.AddrPort]bool{}, weights: map[netip.AddrPort]int{}}
 	view := s.newView()
 	for _, srv := range s.roster.Listed() {
-		if view.Assess(srv.Addr()).Dependable {
+		carriesClients := s.failingOpen && s.servesWhileDown(srv) && !srv.IsMarked()
+		if view.Assess(srv.Addr()).Dependable || carriesClients {
 			counted.dependable[srv.Addr()] = true
 		}
 	}

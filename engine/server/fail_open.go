@@ -67,8 +67,8 @@ func (srv *Server) StillResponds() bool { return srv.stillResponds }
 // Any other failure may be its way to say that it has lost its role.
 func (srv *Server) IsOnlyLate() bool { return srv.stillResponds && !srv.hasWrongResult }
 
-// The time to finish is short, because clients with kept connections or persistence stay on the server meanwhile. It
-// grows with the timeout of the checks, since the requests of a late server take at least that long.
+// The time to finish is short, because clients with kept connections or persistence stay on the server meanwhile. For
+// a late server it grows with the timeout of the checks, since its requests take at least that long.
 const (
 	minTimeToFinish  = 5 * time.Second
 	maxTimeToFinish  = 30 * time.Second
@@ -77,6 +77,9 @@ const (
 
 // TimeToFinish returns how long a server that [Server.StillResponds] keeps its connections when it leaves the rotation.
 func (srv *Server) TimeToFinish() time.Duration {
+	if !srv.IsOnlyLate() {
+		return minTimeToFinish
+	}
 	longest := minTimeToFinish
 	for _, c := range srv.decl.Checks {
 		if c.ReportTimeout() == 0 {

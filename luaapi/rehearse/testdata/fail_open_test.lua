@@ -244,6 +244,48 @@ test("a surge pages once, although its servers recover in turns", function(t)
   t:expect_called("notify.mail", {}, 1)
 end)
 
+test("an outage pages again, although the alert about failing open is still open", function(t)
+  start(t)
+  answer(t, BROKEN)
+  t:wait "1m"
+  t:restart()
+  t:wait "1m"
+  for _, name in ipairs(ALL) do t:server(name):refuses() end
+  t:wait "20s"
+  t:expect_called("notify.mail", { subject = "has no server in rotation" }, 1)
+  t:expect_called("notify.mail", {}, 2)
+end)
+
+test("one flapping server does not keep the alert open", function(t)
+  start(t)
+  answer(t, BROKEN)
+  t:server("web3"):recovers()
+  for _ = 1, 9 do
+    t:server("web1"):recovers()
+    t:wait "10s"
+    t:server("web1"):answers(BROKEN)
+    t:wait "10s"
+  end
+  t:expect_called("notify.mail", { subject = "Resolved" }, 1)
+end)
+
+test("timeouts do not lift a verdict, but a pass does", function(t)
+  start(t, nil, "verdict")
+  answer(t, BROKEN, { "web1", "web2" })
+  answer(t, HEALTHY, { "web2" })
+  hang(t, ALL)
+  t:expect("web", { "web2", "web3" })
+end)
+
+test("keep counts the servers that carry the site", function(t)
+  start(t, "keep = 2")
+  answer(t, BROKEN)
+  t:server("web1"):drain()
+  local web2 = t:server "web2"
+  local _, refusal = pcall(web2.drain, web2)
+  assert(tostring(refusal):find "keep is 2", refusal)
+end)
+
 test("slow servers neither isolate the director nor make it ineligible, and get their remedy", function(t)
   start(t)
   declare(t, [[

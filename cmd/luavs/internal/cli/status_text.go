@@ -77,6 +77,9 @@ func printService(w *page, s engine.ServiceStatus, now time.Time, style rotation
 	if s.Quorum == model.QuorumLost {
 		fmt.Fprint(w, ", too few servers up")
 	}
+	if s.FailingOpen {
+		fmt.Fprint(w, ", failing open")
+	}
 	if s.ServedAt != "" {
 		terminal.Fprintf(w, ", proxy listening on %s", s.ServedAt)
 	}
