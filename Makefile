@@ -72,11 +72,12 @@ test: root ## install what is missing, then lint and test (as root on Debian or 
 
 test-quick: go-found ## the tests that need neither root nor servers
 	LUAVS_TEST_ALL= $(GO_TEST) -short ./...
-	@echo "The quick tests passed. Left out: slow tests, tests that need root or an installed program,"
-	@echo "lint, the race detector and kernel tests. make test runs them."
+	@echo "The quick tests passed. Left out: long simulations and other slow tests, tests that need root"
+	@echo "or an installed program, lint, the race detector and kernel tests. make test runs them."
 
+build: PROGRAM := build/luavs
 build: go-found ## build build/luavs
-	go build -o build/luavs ./cmd/luavs
+	go build -o $(PROGRAM) ./cmd/luavs
 
 go-found:
 	@go list -m >/dev/null || { echo "LuaVS needs Go $$(sed -n 's/^go //p' go.mod) or later to be built. On Debian and Ubuntu, as root: make go. Elsewhere: https://go.dev/dl"; exit 1; }

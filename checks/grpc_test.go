@@ -28,7 +28,6 @@ func buildGRPC(t testing.TB) string {
 	binary := filepath.Join(t.TempDir(), "grpcserver")
 	build := exec.Command("go", "build", "-o", binary, ".")
 	build.Dir = "testdata/grpcserver"
-	build.Env = append(build.Environ(), "CGO_ENABLED=0") // shares the compiled packages of make build
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building the server of testdata/grpcserver: %v\n%s", err, out)
 	}

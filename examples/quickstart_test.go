@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -28,7 +29,7 @@ func TestQuickstartDoesWhatItSays(t *testing.T) {
 		t.Fatalf("copy the tree: %v\n%s", err, out)
 	}
 	q := &quickstart{t: t, tree: tree}
-	q.sh("make build && CGO_ENABLED=0 go build -o build/quickstart/webserver ./examples/quickstart/webserver") // before any deadline starts
+	q.build()
 	q.start()
 	q.until("web1 and web2 serve", func(serving string, _ []string) bool { return serving == "127.0.0.1:8081 127.0.0.1:8082" })
 
@@ -66,13 +67,25 @@ type quickstart struct {
 	out  logtest.Text
 }
 
-func (q *quickstart) start() {
-	// With an empty build cache, to compile LuaVS can take longer than any wait.
-	if out, err := exec.Command("make", "-C", q.tree, "build").CombinedOutput(); err != nil {
+// makeCommand returns a make command with the build settings of the tests. Those of the Makefile would make a plain
+// go test compile every package again.
+func makeCommand(args ...string) *exec.Cmd {
+	settings := []string{"GOFLAGS=" + os.Getenv("GOFLAGS"), "CGO_ENABLED=" + os.Getenv("CGO_ENABLED")}
+	return exec.Command("make", append(settings, args...)...)
+}
+
+// build compiles the programs before any deadline starts. LuaVS is built in the original tree, because Go's cache
+// depends on the directory of a package.
+func (q *quickstart) build() {
+	out, err := makeCommand("-C", "..", "build", "PROGRAM="+filepath.Join(q.tree, "build/luavs")).CombinedOutput()
+	if err != nil {
 		q.t.Fatalf("make build: %v\n%s", err, out)
 	}
+	q.sh("go build -o build/quickstart/webserver ./examples/quickstart/webserver")
+}
 
-	cmd := exec.Command("make", "run")
+func (q *quickstart) start() {
+	cmd := makeCommand("--assume-old=build", "run")
 	cmd.Dir = q.tree
 	cmd.Stdout = io.MultiWriter(&q.out, q.t.Output())
 	cmd.Stderr = cmd.Stdout

@@ -43,10 +43,9 @@ func buildAndRun(m *testing.M) (int, error) {
 	return m.Run(), nil
 }
 
-// goCommand returns a go command that shares its compiled packages with make build.
+// goCommand returns a go command with the environment of the tests, so that it reuses their compiled packages.
 func goCommand(args ...string) *exec.Cmd {
 	cmd := exec.Command("go", args...)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	cmd.Stderr = os.Stderr
 	return cmd
 }
