@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"luavs/checks"
+	"luavs/checks/servertest"
 	"luavs/engine/model"
 	"luavs/engine/tabletest"
 )
@@ -126,6 +127,7 @@ func withOpenConnections(t *testing.T, condition hostCondition, hasHandshakes bo
 }
 
 func TestHandshakesFindADeadServerAndSuspendNoOther(t *testing.T) {
+	servertest.Slow(t)
 	for name, c := range map[string]struct {
 		condition hostCondition
 		isDead    bool

@@ -8,12 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/luaapi/internal/policytest"
 )
 
 // With fall = 1000 the server stays up although its check fails. If the check runs rarely, the operator would learn
 // of the failure much too late.
 func TestAFailureThatIsNotRecheckedSoonIsAProblem(t *testing.T) {
+	servertest.Slow(t)
 	const template = `
 virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", check = check.lua { ask, fall = 1000, %s } }`
 	// The function ask belongs to the mock check of WithActivePolicy, and fails with this reason.

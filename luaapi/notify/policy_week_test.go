@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -204,6 +205,7 @@ func (s site) takeTranscript(dayBegan time.Time) string {
 }
 
 func TestAWeekOfMessages(t *testing.T) {
+	servertest.Slow(t)
 	// A day ends soon after its last message, because idle hours would only make the test slow.
 	const dayLength = 15 * time.Minute
 

@@ -30,7 +30,7 @@ func TestFaultSearchJudgesTheCallsOfAJob(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			source := c.site + `every("1m", function()` + c.job + ` end)`
-			reports := searchFaults(policyWithTests(t, "web", source, ""))
+			reports := searchFaults(t, policyWithTests(t, "web", source, ""))
 			test := reports[0].test
 			if len(reports) != 1 || !strings.Contains(test, c.wantInTest) {
 				t.Fatalf("got %+v, want one fault whose test has %s", reports, c.wantInTest)

@@ -102,7 +102,7 @@ func TestReloadGraceSavesOnlyTheReactionsForWhichARestartWaits(t *testing.T) {
 	const policy = faultySite + `limits { reload_grace = "10m" } on("down", function() sleep "%s" http.post "http://a.invalid" end)`
 	wantNoFault(t, policyWithTests(t, "web", fmt.Sprintf(policy, "30s"), ""))
 
-	got := searchFaults(policyWithTests(t, "web", fmt.Sprintf(policy, "2m"), ""))[0]
+	got := searchFaults(t, policyWithTests(t, "web", fmt.Sprintf(policy, "2m"), ""))[0]
 	if !strings.Contains(got.test, "t:restart()") {
 		t.Errorf("got %v, want a reaction that a restart loses\n%s", got.Err, got.test)
 	}

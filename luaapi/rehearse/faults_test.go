@@ -31,7 +31,8 @@ type searchReport struct {
 
 // searchFaults must not run in parallel tests. A search limits the process to one thread, so that it is repeatable, and
 // the race detector would shuffle its goroutines.
-func searchFaults(policy string, allowedOut ...string) (all []searchReport) {
+func searchFaults(t *testing.T, policy string, allowedOut ...string) (all []searchReport) {
+	servertest.Slow(t)
 	secret.Use(secret.Key{}) // as luavs test does, because the timing of health checks follows from the key
 	search := FaultSearch{Policy: policy, AllowedOut: allowedOut, Limit: 5 * time.Minute}
 	search.Advise = func(a Advice) { all[0].advice = a }
@@ -67,7 +68,7 @@ func wantExemplary(t *testing.T, policy string) []string {
 
 func passingSearch(t *testing.T, policy string, allowedOut ...string) searchReport {
 	t.Helper()
-	reports := searchFaults(policy, allowedOut...)
+	reports := searchFaults(t, policy, allowedOut...)
 	for _, r := range reports {
 		if r.Err != nil {
 			t.Errorf("%s: %v\n%s", r.Name, r.Err, r.test)
@@ -79,7 +80,7 @@ func passingSearch(t *testing.T, policy string, allowedOut ...string) searchRepo
 // wantFault wants exactly one fault, with a text, and a printed test that fails for the same reason once it is saved.
 func wantFault(t *testing.T, policy, text string) (test string) {
 	t.Helper()
-	reports := searchFaults(policy)
+	reports := searchFaults(t, policy)
 	if len(reports) != 1 || !strings.Contains(fmt.Sprint(reports[0].Err), text) {
 		t.Fatalf("got %+v, want one fault with %q", reports, text)
 	}
@@ -161,7 +162,7 @@ func TestFaultSearchComparesEffects(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			reports := searchFaults(policyWithTests(t, "db", c.policy, ""))
+			reports := searchFaults(t, policyWithTests(t, "db", c.policy, ""))
 			test := reports[0].test
 			if len(reports) != 1 || !strings.Contains(test, c.wantInTest) {
 				t.Fatalf("got %+v, want one fault whose test has %s", reports, c.wantInTest)
@@ -202,8 +203,8 @@ func TestFaultSearchAcceptsAnIntendedDrain(t *testing.T) {
 
 func TestFaultSearchGivesTheSameResultEachTime(t *testing.T) {
 	source := faultySite + read(t, "testdata/faults/nil_response.lua")
-	first := searchFaults(policyWithTests(t, "web", source, ""))[0]
-	second := searchFaults(policyWithTests(t, "web", source, ""))[0]
+	first := searchFaults(t, policyWithTests(t, "web", source, ""))[0]
+	second := searchFaults(t, policyWithTests(t, "web", source, ""))[0]
 	if first.test == "" || first.test != second.test {
 		t.Errorf("got the tests\n%s\nand\n%s", first.test, second.test)
 	}
@@ -291,21 +292,21 @@ func TestFaultSearchDoesNotSimulateDaysOfAHeartbeat(t *testing.T) {
 			web.servers[turn]:drain("rest")
 			web.servers[3 - turn]:resume()
 		end)`
-	if r := searchFaults(policyWithTests(t, "web", source, ""))[0]; r.Err != nil || r.Played > 20*time.Hour {
+	if r := searchFaults(t, policyWithTests(t, "web", source, ""))[0]; r.Err != nil || r.Played > 20*time.Hour {
 		t.Errorf("got %v after %v of simulated time", r.Err, r.Played)
 	}
 }
 
 func TestFaultSearchShowsTheErrorOfAnAwaitedTask(t *testing.T) {
 	const source = faultySite + `every("1m", function() wait(spawn(function() return web.servers[3].name end)) end)`
-	r := searchFaults(policyWithTests(t, "web", source, ""))[0]
+	r := searchFaults(t, policyWithTests(t, "web", source, ""))[0]
 	if trace := strings.Join(r.Timeline, "\n"); r.Err == nil || !strings.Contains(trace, "web.lua:2:") {
 		t.Errorf("got %v after\n%s", r.Err, trace)
 	}
 }
 
 func TestFaultSearchBlamesOnlyThePolicyForALoadError(t *testing.T) {
-	text := fmt.Sprint(searchFaults(policyWithTests(t, "web", `error("broken")`, ""))[0].Err)
+	text := fmt.Sprint(searchFaults(t, policyWithTests(t, "web", `error("broken")`, ""))[0].Err)
 	if !strings.Contains(text, "web.lua:1:") || strings.Contains(text, "web_test.lua") {
 		t.Errorf("got %s", text)
 	}
@@ -314,7 +315,7 @@ func TestFaultSearchBlamesOnlyThePolicyForALoadError(t *testing.T) {
 // The path on which the job gives up needs no reload, only connections that last longer than the job waits.
 func TestFaultSearchOutlastsAWaitForConnections(t *testing.T) {
 	source := faultySite + read(t, "testdata/faults/lasting_connections.lua")
-	if r := searchFaults(policyWithTests(t, "web", source, ""))[0]; r.Err == nil || strings.Contains(r.test, "t:reload") {
+	if r := searchFaults(t, policyWithTests(t, "web", source, ""))[0]; r.Err == nil || strings.Contains(r.test, "t:reload") {
 		t.Errorf("got %v with the test\n%s", r.Err, r.test)
 	}
 }

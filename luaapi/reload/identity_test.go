@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/luaapi/internal/roster"
 	"luavs/luaapi/scripttest"
 )
@@ -150,6 +151,7 @@ func editAnother(random *rand.Rand, ids []string, newID string) []string {
 }
 
 func TestEditingAnotherDeclarationChangesNothingAboutThisOne(t *testing.T) {
+	servertest.Slow(t)
 	for kind := range roster.Kinds {
 		if _, isTested := declarationKinds[kind.String()]; !isTested {
 			t.Errorf("declarationKinds has no row for the kind %q", kind)

@@ -5,6 +5,8 @@ package reload
 import (
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // These tests simulate an hour, which is slow under the race detector.
@@ -13,6 +15,7 @@ import (
 const untilDeletionsAreForgotten = 61 * time.Minute
 
 func TestAnEarlierNameRevivesNoSharedValue(t *testing.T) {
+	servertest.Slow(t)
 	onPairAndCluster(t, func(s *site) {
 		first, second := s.lb[0], s.lb[1]
 		first.store("web.lua", "deleted", "1")
@@ -34,6 +37,7 @@ func TestAnEarlierNameRevivesNoSharedValue(t *testing.T) {
 }
 
 func TestAMarkWaitsForItsServerOnlyForAnHour(t *testing.T) {
+	servertest.Slow(t)
 	for name, directors := range map[string]int{"alone": 1, "shared": 3} {
 		t.Run(name, func(t *testing.T) {
 			onSite(t, directors, listedWeb(directors, "web6"), func(s *site) {

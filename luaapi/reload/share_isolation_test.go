@@ -5,10 +5,13 @@ package reload
 import (
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 // Here most directors check only one or two servers.
 func TestShareADirectorDoesNotJudgeItsNetworkByASmallShare(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 10, sharedWeb, func(s *site) {
 		for _, d := range s.lb {
 			if d.group.Status().Checked == 0 {
@@ -34,6 +37,7 @@ func TestShareADirectorDoesNotJudgeItsNetworkByASmallShare(t *testing.T) {
 }
 
 func TestShareADirectorWithoutAnyNetworkKeepsItsTable(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 4, sharedWeb, func(s *site) {
 		s.respond("0:*", "timeout")
 		s.etcd.Cut("0", true)
@@ -50,6 +54,7 @@ func TestShareADirectorWithoutAnyNetworkKeepsItsTable(t *testing.T) {
 }
 
 func TestShareDirectorsThatAreCutOffAbstain(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 3, sharedWeb, func(s *site) {
 		s.respond("[01]:[1-5]", "timeout")
 		s.expectOnlyTable(5*time.Minute, allSix)
@@ -66,6 +71,7 @@ func TestShareDirectorsThatAreCutOffAbstain(t *testing.T) {
 }
 
 func TestShareTakesOutMostServersIfTheyAreGone(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 5, sharedWeb, func(s *site) {
 		s.respond("*:[1-5]", "timeout")
 		s.expectTables(2*verdictTime, "6")
@@ -77,6 +83,7 @@ func TestShareTakesOutMostServersIfTheyAreGone(t *testing.T) {
 }
 
 func TestShareDividesTheChecks(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 6, sharedWeb, func(s *site) {
 		s.expectProbes(3 * 6)
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/model"
 )
 
@@ -13,6 +14,7 @@ import (
 // restored snapshots and absent directors run under it.
 
 func TestShareDrainIsUnknownAfterADirectorHasLeft(t *testing.T) {
+	servertest.Slow(t)
 	const left = "2 has recently left"
 	onSite(t, 3, uncheckedWeb, func(s *site) {
 		s.lb[1].stop()
@@ -37,6 +39,7 @@ func TestShareDrainIsUnknownAfterADirectorHasLeft(t *testing.T) {
 }
 
 func TestShareARestoreDoesNotBringBackDeletedValues(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 2, idleWeb, func(s *site) {
 		run := func(code string) {
 			s.lb[0].load(idleWeb + onReload(code))
@@ -55,6 +58,7 @@ func TestShareARestoreDoesNotBringBackDeletedValues(t *testing.T) {
 }
 
 func TestShareADirectorThatWasAwayDoesNotReviveDiscardedOrders(t *testing.T) {
+	servertest.Slow(t)
 	for removed, policy := range map[string]string{
 		"servers":        edit(slowlyCheckedWeb, `real_server "10.1.0.1:80", real_server "10.1.0.2:80",`, ""),
 		"virtual server": shareCluster,
@@ -87,6 +91,7 @@ func TestShareADirectorThatWasAwayDoesNotReviveDiscardedOrders(t *testing.T) {
 }
 
 func TestShareADirectorThatWasAwayKeepsTheOrdersForItsOlderPolicy(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 2, slowlyCheckedWeb, func(s *site) {
 		s.lb[0].maintain(1)
 		s.lb[0].setWeight(2, 5)
@@ -102,6 +107,7 @@ func TestShareADirectorThatWasAwayKeepsTheOrdersForItsOlderPolicy(t *testing.T) 
 }
 
 func TestShareSurvivesARestoredSnapshot(t *testing.T) {
+	servertest.Slow(t)
 	outages := map[string]func(*site){
 		"revision goes back":     func(*site) {},
 		"revision has caught up": func(s *site) { s.etcd.Advance(10_000) },
@@ -153,6 +159,7 @@ func TestShareSurvivesARestoredSnapshot(t *testing.T) {
 }
 
 func TestShareTakesOverEarlierOrdersAndEndsThemWithTheLastServer(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 3, unsharedIdleWeb, func(s *site) {
 		s.lb[1].drain(1)
 		s.lb[2].setWeight(2, 5)
@@ -181,6 +188,7 @@ func TestShareTakesOverEarlierOrdersAndEndsThemWithTheLastServer(t *testing.T) {
 }
 
 func TestADirectorThatStaysStoppedIsAProblem(t *testing.T) {
+	servertest.Slow(t)
 	for name, policy := range map[string]string{"etcd": idleWeb, "peers": idlePair} {
 		t.Run(name, func(t *testing.T) {
 			onSite(t, 2, policy, func(s *site) {
@@ -198,6 +206,7 @@ func TestADirectorThatStaysStoppedIsAProblem(t *testing.T) {
 }
 
 func TestAClusterCanForgetAStoppedDirector(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 3, idleWeb, func(s *site) {
 		s.lb[2].stop()
 		s.lb[0].expectProblemsAfter(16*time.Minute, model.ProblemDirectorStopped)

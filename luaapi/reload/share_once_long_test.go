@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine"
 )
 
@@ -13,6 +14,7 @@ import (
 // detector.
 
 func TestShareSendsAMessageOnce(t *testing.T) {
+	servertest.Slow(t)
 	const notifier = `local tell = notify.call { function(m) did(m.subject) end }
 		on("drained", function() tell "drained" end)`
 	onSite(t, 3, slowlyCheckedWeb+notifier, func(s *site) {
@@ -38,6 +40,7 @@ func TestShareSendsAMessageOnce(t *testing.T) {
 }
 
 func TestShareRunsARemedyOnceAndCountsItsRunsForAll(t *testing.T) {
+	servertest.Slow(t)
 	const remedies = `on("down", remedy { once = true, max = 3, function(ev, token) did(token > 0) end })
 		on("down", remedy { max = 1, function() sleep(1); did("each") end })`
 	onSite(t, 3, firstCheckedWeb+remedies, func(s *site) {
@@ -55,6 +58,7 @@ func TestShareRunsARemedyOnceAndCountsItsRunsForAll(t *testing.T) {
 }
 
 func TestShareCountsTheRunsOfARemedyByAnotherClock(t *testing.T) {
+	servertest.Slow(t)
 	const script = `on("down", remedy { once = true, max = 2, backoff = "5m", function() did "ran" end })
 		leader.run("behind", function()
 		  local now = os.time() - 3600
@@ -69,6 +73,7 @@ func TestShareCountsTheRunsOfARemedyByAnotherClock(t *testing.T) {
 }
 
 func TestShareTellsARemedyOfTheGraceOfAnotherDirectorsDrain(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 2, firstCheckedWeb+`on("down", remedy { max = 1, function() did "ran" end })`, func(s *site) {
 		s.expectTables(5*time.Second, allSix)
 

@@ -8,10 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"luavs/checks/servertest"
 	"luavs/engine/share"
 )
 
 func TestPeersReviveNothingAfterAWeek(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 2, idlePair, func(s *site) {
 		s.lb[1].maintain(1)
 		s.lb[1].setWeight(2, 5)
@@ -47,6 +49,7 @@ func TestPeersReviveNothingAfterAWeek(t *testing.T) {
 }
 
 func TestPeersReportTheirDrains(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 2, idlePair, func(s *site) {
 		s.lb[1].connectToFirst(3)
 		s.lb[0].drain(1)
@@ -73,6 +76,7 @@ func TestPeersReportTheirDrains(t *testing.T) {
 }
 
 func TestPeersBoundTheChangesOfComputedWeights(t *testing.T) {
+	servertest.Slow(t)
 	onSite(t, 2, idlePair, func(s *site) {
 		s.lb[0].load(idlePair + `local n = 1
 			every("100ms", function() n = n + 1 for i = 1, 3 do web.servers[i].weight = n end end)`)

@@ -6,9 +6,12 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"luavs/checks/servertest"
 )
 
 func TestShareBoundsTheWritesForWeights(t *testing.T) {
+	servertest.Slow(t)
 	const weight = `local function weight() return probe("w") and 9 or math.random(100) end` + "\n"
 	const advise = `if probe(rs.ip:sub(-1)) then return true, "", weight() end return false`
 	fast := edit(sharedWeb, `every = "1s"`, `every = "250ms"`)

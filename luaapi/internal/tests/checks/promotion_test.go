@@ -12,6 +12,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
+	"luavs/checks/servertest"
 	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/internal/policytest"
@@ -48,6 +49,7 @@ var successions = []struct {
 // Each database is really promoted and restarted once. The results of its check are then replayed in virtual time,
 // where a test can decide exactly which checks are lost.
 func TestClientsLeaveAPossiblePrimaryOnlyForAPromotedStandby(t *testing.T) {
+	servertest.Slow(t)
 	t.Parallel()
 	for name, record := range map[string]func(*testing.T) roleResults{
 		"Redis": recordRedisRoles, "PostgreSQL": recordPostgresRoles, "MariaDB": recordMariaDBRoles,

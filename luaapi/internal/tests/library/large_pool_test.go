@@ -23,6 +23,7 @@ func TestExtendedBuiltInPoliciesDecideForTheLargestPool(t *testing.T) {
 }
 
 func decideForLargePools(t *testing.T, size int) {
+	servertest.Slow(t)
 	for _, policy := range []string{
 		`policy.standard { sorry_server = s, on_down = "zero" }`,
 		`policy.standard { backups = { tags = { e = true } } }`,
