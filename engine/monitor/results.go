@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/checks/check"
 	"luavs/engine/health"
 	"luavs/engine/model"
 )
@@ -26,6 +25,7 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 	m.resultIgnored = s.updateIsolation(m, result, now)
 	m.trackStandbyRun(result)
 	result = m.applyExcuse(result)
+	result = m.excuseLostHandshake(result)
 	result = m.upholdVerdict(result)
 	m.storeResult(result, now, s.results)
 	m.countResult(result)
@@ -39,21 +39,6 @@ func (s *Set) handleResult(m *Monitor, result checks.Result, now time.Time) {
 	s.notifyOwner(m, Checked{At: now, First: isFirst, Counted: hasChanged})
 	s.logResult(m, result)
 	s.followSwitchover(m, resultBefore, now)
-}
-
-// upholdVerdict returns a new result in the form in which it counts for fail_open. A server that a check has explicitly
-// failed, such as a database that a query has found read-only, does not become usable by being too slow to say so again.
-func (m *Monitor) upholdVerdict(result checks.Result) checks.Result {
-	switch {
-	case result.Outcome == checks.Fail && result.Cause == checks.Verdict:
-		m.ensureFailures().hasVerdict = true
-	case m.failures == nil:
-	case isPassing(result.Outcome):
-		m.failures.hasVerdict = false
-	case m.failures.hasVerdict:
-		result.Contact = check.NoContact
-	}
-	return result
 }
 
 // countResult updates the counters, the health, the advice and the vote of a monitor.
@@ -140,6 +125,9 @@ type failureHistory struct {
 
 	// hasVerdict is true if a run has failed with an explicit verdict since the last pass.
 	hasVerdict bool
+
+	// lostHandshakes is the progress towards fall that [Monitor.excuseLostHandshake] has counted.
+	lostHandshakes int32
 }
 
 // total returns the count, which is zero if f is nil.

@@ -87,7 +87,9 @@ test("healthy backups come first, then servers that respond, then the sorry serv
   t:server("web1"):refuses()
   t:expect("web", { "web2" }, { within = "3s" })
   t:server("web2"):dies()
-  t:expect("web", { SORRY }, { within = "4s" })
+  t:wait "4s"
+  t:expect("web", { "web2" }) -- its listen queue may only be full
+  t:expect("web", { SORRY }, { within = "3s" })
 end)
 
 test("an agent's verdict and a drain stand", function(t)
