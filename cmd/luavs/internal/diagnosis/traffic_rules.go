@@ -46,7 +46,8 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) {
 	s.failures.extend(failedAt)
 
 	areEnough := service.failedAttempts >= enoughUnanswered || service.crowdWaits
-	isDue := g.isUnanswered || s.fault != nil || areEnough && s.failures.hasLasted()
+	isPersistent := areEnough && s.failures.hasLasted()
+	isDue := g.isUnanswered || s.fault != nil || isPersistent
 	if isDue && g.hasOutage(service) {
 		s.fault = &Fault{
 			Service: s.service.String(), Server: s.server,
@@ -77,7 +78,8 @@ func (g clientGroup) followRecovery(service serviceCensus, now time.Time) {
 // hasRecovered accepts a single client only if most connect, because it may be a monitor.
 func (g clientGroup) hasRecovered(failedAt time.Time) bool {
 	lastHasConnected := len(g.stalled) == 0 && g.lastServed.After(failedAt.Add(-time.Second))
-	return g.clients.showsRecovery(failedAt) || lastHasConnected && !g.clients.mostly(outcomeStalled)
+	mostConnect := lastHasConnected && !g.clients.mostly(outcomeStalled)
+	return g.clients.showsRecovery(failedAt) || mostConnect
 }
 
 // hasOutage reports whether the group has a part in an outage of its virtual server, or has one of its own.
@@ -114,7 +116,8 @@ func (g clientGroup) isInDoubt(service serviceCensus) bool {
 		return false
 	}
 	keepFailing := s.failures.hasLasted() && s.failures.continuesAt(s.countedAt) && service.stalledAttempts >= enoughStalled
-	return keepFailing && service.mostly(outcomeRetried) || service.crowdRetries() || g.clients.crowdRetries()
+	mostKeepFailing := keepFailing && service.mostly(outcomeRetried)
+	return mostKeepFailing || service.crowdRetries() || g.clients.crowdRetries()
 }
 
 func (g clientGroup) isAffectedBy(f *Fault) bool {
