@@ -8,8 +8,8 @@ import (
 	"luavs/engine/status"
 )
 
-// These types were released under this package's name, so programs may rely on the aliases. New code uses the packages
-// that define and document them.
+// These types were released under this package's name, so programs may rely on the aliases. LuaVS itself uses the
+// packages that define and document them, which a test enforces.
 type (
 	Added         = model.Added
 	Check         = model.Check

@@ -100,7 +100,7 @@ func TestOnlyAnOperatorsWeightWaitsForAnAbsentServer(t *testing.T) {
 }
 
 func TestADroppedServerThatStillGetsClientsIsNotAbsent(t *testing.T) {
-	limit := func(s *model.Service) { s.MaxChange = MaxChange{Servers: 1, Within: time.Hour} }
+	limit := func(s *model.Service) { s.MaxChange = plan.MaxChange{Servers: 1, Within: time.Hour} }
 	p := newListedPool(t, poolKind{declare: limit}, 3)
 	for _, m := range p.members {
 		p.loop.setWeight(p.service, m.Addr, 7, 0, commands.Author{Owner: model.OwnerOperator})

@@ -9,6 +9,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/plan"
 )
 
 func TestAServerTakesLittleMemory(t *testing.T) {
@@ -25,7 +26,7 @@ func TestAServerTakesLittleMemory(t *testing.T) {
 func TestServersThatHaveComeAndGoneTakeNoMemory(t *testing.T) {
 	const size, servers, maxBytesEach = 100, 10_000, 16
 	synctest.Test(t, func(t *testing.T) {
-		limit := func(s *model.Service) { s.MaxChange = MaxChange{Servers: size / 2, Within: time.Second} }
+		limit := func(s *model.Service) { s.MaxChange = plan.MaxChange{Servers: size / 2, Within: time.Second} }
 		p := newListedPool(t, poolKind{declare: limit}, size)
 		last := size
 		replace := func(count int) {

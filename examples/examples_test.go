@@ -19,6 +19,7 @@ import (
 
 	"luavs/checks/checktest"
 	"luavs/engine"
+	"luavs/engine/checkpath"
 	"luavs/engine/hint"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -109,7 +110,7 @@ func planOf(t *testing.T, file string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps = append(engine.PreviewPaths(nil, engine.PathMarks, config), steps...)
+	steps = append(checkpath.PreviewPaths(nil, checkpath.PathMarks, config), steps...)
 	var b strings.Builder
 	for _, s := range steps {
 		b.WriteString(s.String() + "\n")

@@ -14,6 +14,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine"
+	"luavs/engine/checkpath"
 	"luavs/engine/hint"
 	"luavs/engine/model"
 	"luavs/engine/plan"
@@ -41,13 +42,13 @@ func (s standIn) List(context.Context) (model.Listing, error) {
 
 // isolated returns the config of an example without what a plan cannot foresee or a test must not reach: its jobs
 // and handlers, its servers and its registries.
-func isolated(p *reload.Policy) engine.Config {
+func isolated(p *reload.Policy) model.Config {
 	c := p.Config()
 	c.Jobs, c.Observer, c.Tracks = nil, nil, nil
 	for _, w := range c.Windows {
 		w.Follow = nil
 	}
-	healthy := func(s engine.Server) engine.Server {
+	healthy := func(s model.Server) model.Server {
 		s.Checks = slices.Clone(s.Checks)
 		for i := range s.Checks {
 			s.Checks[i].Probe = standIn{}
@@ -66,7 +67,7 @@ func isolated(p *reload.Policy) engine.Config {
 			s.Sources[j] = model.Discovery{ID: d.ID, Source: standIn{s.Spec.Addr.Port()}, Every: time.Minute, Timeout: time.Second}
 		}
 		if join := s.Join; join != nil {
-			s.Join = func(m model.Member) (engine.Server, error) {
+			s.Join = func(m model.Member) (model.Server, error) {
 				joined, err := join(m)
 				return healthy(joined), err
 			}
@@ -80,14 +81,14 @@ type director struct {
 	*testing.T
 	engine *engine.Engine
 	kernel *ipvs.Memory
-	config engine.Config
+	config model.Config
 }
 
 // settleTime outlasts the slow starts, hold-downs and steps of max_change of all examples.
 const settleTime = 3 * time.Minute
 
 // plan returns what luavs plan --probe would change now.
-func (d director) plan() []engine.Step {
+func (d director) plan() []plan.Step {
 	d.Helper()
 	status, err := d.engine.Status(d.Context())
 	if err != nil {
@@ -102,7 +103,7 @@ func (d director) plan() []engine.Step {
 	if err != nil {
 		d.Fatal(err)
 	}
-	return append(engine.PreviewPaths(have, engine.PathMarks, d.config), steps...)
+	return append(checkpath.PreviewPaths(have, checkpath.PathMarks, d.config), steps...)
 }
 
 // expectAgreement lets the daemon settle, after which the plan must find nothing to change.

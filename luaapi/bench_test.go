@@ -15,7 +15,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/vm"
@@ -36,7 +36,7 @@ func waiting(ctx context.Context) checks.Result {
 
 // benched loads a policy with one check of a server; its code can call
 // probe(), which is waiting.
-func benched(b *testing.B, check string) engine.Check {
+func benched(b *testing.B, check string) model.Check {
 	b.Helper()
 	src := fmt.Sprintf("virtual_server '10.0.0.1:80' { check = %s, real_server '192.168.0.1:80' }", check)
 	options := luaapi.Options{Log: policytest.DiscardLog}

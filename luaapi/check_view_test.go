@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/vm"
 )
 
@@ -19,7 +19,7 @@ func TestTheExpiryOfACertificateIsAUnixTimeInLua(t *testing.T) {
 		Cause:   checks.TLS,
 		Expires: time.Date(2023, time.November, 14, 22, 13, 20, 999, time.UTC),
 	}
-	server := &engine.ServerView{Checks: []engine.CheckView{{Last: result}}}
+	server := &model.ServerView{Checks: []model.CheckView{{Last: result}}}
 	L := vm.New(vm.Options{}).State()
 	L.SetGlobal("server_checks", checkList(L, server))
 

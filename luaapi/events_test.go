@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/docs"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 )
@@ -285,7 +285,7 @@ func TestADriftEventHasTheChangesMadeOutsideLuaVS(t *testing.T) {
 
 // documentedEventFields returns the fields of each event according to the table in the manual. The first column of a
 // row names one or more events, and the last column names their fields.
-func documentedEventFields(t *testing.T) map[engine.EventKind][]string {
+func documentedEventFields(t *testing.T) map[model.EventKind][]string {
 	tableRow := regexp.MustCompile("(?m)^\\| (`\"[^|]*) \\|.*\\|([^|]*)\\|$")
 	codeName := regexp.MustCompile("`\"?([a-z_]+)\"?`")
 	namesIn := func(cell string) []string {
@@ -296,12 +296,12 @@ func documentedEventFields(t *testing.T) map[engine.EventKind][]string {
 		return names
 	}
 
-	fields := map[engine.EventKind][]string{}
+	fields := map[model.EventKind][]string{}
 	table := docs.Snippet(t, "reference/events.md", "events")
 	for _, row := range tableRow.FindAllStringSubmatch(table, -1) {
 		firstCell, lastCell := row[1], row[2]
 		for _, name := range namesIn(firstCell) {
-			fields[engine.EventKind(name)] = namesIn(lastCell)
+			fields[model.EventKind(name)] = namesIn(lastCell)
 		}
 	}
 	return fields
@@ -311,7 +311,7 @@ func TestTheReferenceSaysWhichEventHasWhichField(t *testing.T) {
 	documented := documentedEventFields(t)
 
 	for _, name := range slices.Concat(luaapi.PolicyEvents, luaapi.ServiceEvents) {
-		kind := engine.EventKind(name)
+		kind := model.EventKind(name)
 		got, found := documented[kind]
 		if !found {
 			t.Errorf("docs/reference/events.md has no row for %s, want one", kind)

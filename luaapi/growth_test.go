@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/internal/work"
@@ -81,7 +81,7 @@ virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80" }`
 		}
 
 		for range sent {
-			l.Policy.Config().Observer.Observe(engine.Event{Kind: engine.EventChange, Service: service})
+			l.Policy.Config().Observer.Observe(model.Event{Kind: model.EventChange, Service: service})
 		}
 		l.Advance((sent + 10) * time.Second)
 

@@ -14,8 +14,10 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/secret"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/metrics"
+	"luavs/engine/model"
+	"luavs/engine/plan"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
@@ -61,7 +63,7 @@ func TestValidPoliciesDeclareWhatTheirGoldenFilesList(t *testing.T) {
 }
 
 // describeConfig returns a configuration in the format of the golden files, which omits most default values.
-func describeConfig(config engine.Config) string {
+func describeConfig(config model.Config) string {
 	var b strings.Builder
 	for _, service := range config.Services {
 		describeVirtualServer(&b, service)
@@ -79,7 +81,7 @@ func describeConfig(config engine.Config) string {
 }
 
 // describeVirtualServer writes a line for the virtual server, followed by its sources and real servers.
-func describeVirtualServer(b *strings.Builder, s engine.Service) {
+func describeVirtualServer(b *strings.Builder, s model.Service) {
 	fmt.Fprintf(b, "virtual_server %v %q %s", s.Spec.ServiceKey, s.Name, s.Spec.Scheduler)
 	if s.Spec.SchedFlags != 0 {
 		fmt.Fprintf(b, " flags=%#x", uint32(s.Spec.SchedFlags))
@@ -102,7 +104,7 @@ func describeVirtualServer(b *strings.Builder, s engine.Service) {
 	if s.RefuseExisting {
 		fmt.Fprint(b, " existing=refuse")
 	}
-	if s.MaxChange != (engine.MaxChange{}) {
+	if s.MaxChange != (plan.MaxChange{}) {
 		fmt.Fprintf(b, " max_change=%v", s.MaxChange)
 	}
 	fmt.Fprintln(b)
@@ -117,7 +119,7 @@ func describeVirtualServer(b *strings.Builder, s engine.Service) {
 }
 
 // describeRealServer writes a line for the real server, followed by its checks.
-func describeRealServer(b *strings.Builder, server engine.Server) {
+func describeRealServer(b *strings.Builder, server model.Server) {
 	dest := server.Destination
 	fmt.Fprintf(b, "  real_server %v %q %v weight=%d", dest.Addr, server.Name, dest.Forward, dest.Weight)
 	if dest.Encapsulation != (ipvs.Encapsulation{}) {
@@ -149,9 +151,9 @@ func describeRealServer(b *strings.Builder, server engine.Server) {
 }
 
 // describeHealthCheck writes a line for the check.
-func describeHealthCheck(b *strings.Builder, c engine.Check) {
+func describeHealthCheck(b *strings.Builder, c model.Check) {
 	schedule := fmt.Sprintf("%T", c.Schedule)
-	if every, ok := c.Schedule.(engine.Every); ok {
+	if every, ok := c.Schedule.(model.Every); ok {
 		schedule = "every " + time.Duration(every).String()
 	}
 	fmt.Fprintf(b, "    check %s: %s fast=%v timeout=%v", c.ID, schedule, c.Fast, c.Timeout)
@@ -162,7 +164,7 @@ func describeHealthCheck(b *strings.Builder, c engine.Check) {
 	if c.Degraded != (checks.Advice{}) {
 		fmt.Fprintf(b, " degraded=%v", c.Degraded)
 	}
-	hasRareSetting := c.Slow > 0 || c.Jitter > 0 || c.Initial != engine.InitialUnknown
+	hasRareSetting := c.Slow > 0 || c.Jitter > 0 || c.Initial != health.InitialUnknown
 	if hasRareSetting {
 		fmt.Fprintf(b, " slow=%v jitter=%v initial=%d", c.Slow, c.Jitter, c.Initial)
 	}
@@ -170,7 +172,7 @@ func describeHealthCheck(b *strings.Builder, c engine.Check) {
 }
 
 // describeRule returns how many of which checks must pass, with each check as its index: "2 of (0, 1 of (1, 2))".
-func describeRule(rule *engine.Rule) string {
+func describeRule(rule *model.Rule) string {
 	var parts []string
 	for _, part := range rule.Parts {
 		if part.Rule != nil {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
@@ -14,8 +13,8 @@ import (
 // An exclusive decision cuts off the connections of the servers that it leaves out, so that there is only one writer.
 func TestADecisionIsExclusiveOnlyIfItsServersHaveACheckForThePrimary(t *testing.T) {
 	for role, want := range map[model.Role]bool{model.RolePrimary: true, model.RoleReplica: false, model.NoRole: false} {
-		passedCheck := engine.CheckView{Role: role, Last: checks.Result{Outcome: checks.Pass}}
-		view := &engine.ServiceView{Servers: []*engine.ServerView{{Checks: []engine.CheckView{passedCheck}}}}
+		passedCheck := model.CheckView{Role: role, Last: checks.Result{Outcome: checks.Pass}}
+		view := &model.ServiceView{Servers: []*model.ServerView{{Checks: []model.CheckView{passedCheck}}}}
 
 		decision, err := luaapi.RoleWatcher{}.Decide(t.Context(), view)
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/vrrp"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
@@ -126,8 +127,8 @@ func TestATrackedCheckIsDownIfItFailsOrCannotRun(t *testing.T) {
 				l.Advance(10 * time.Second)
 
 				item := l.Policy.Config().VIPs[0].Track()[0]
-				if item.State != engine.StateDown {
-					l.Errorf("got the state %v, want %v", item.State, engine.StateDown)
+				if item.State != health.StateDown {
+					l.Errorf("got the state %v, want %v", item.State, health.StateDown)
 				}
 				l.ExpectIn("reason", item.Reason, tt.wantReason)
 			})

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // serve starts s on a new socket, and stops it when the test ends.
@@ -39,11 +40,11 @@ func serve(t *testing.T, s *Server) *Client {
 }
 
 func TestStatus(t *testing.T) {
-	want := engine.Status{
-		Policies: []engine.PolicyStatus{{Name: "web.lua", Since: time.Unix(1e9, 0).UTC(), Services: []engine.ServiceStatus{}}},
+	want := status.Status{
+		Policies: []status.PolicyStatus{{Name: "web.lua", Since: time.Unix(1e9, 0).UTC(), Services: []status.ServiceStatus{}}},
 		Problems: []string{"web2.lua:1: oops"},
 	}
-	c := serve(t, &Server{Status: func(context.Context) (engine.Status, error) { return want, nil }})
+	c := serve(t, &Server{Status: func(context.Context) (status.Status, error) { return want, nil }})
 	got, err := c.Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +56,7 @@ func TestStatus(t *testing.T) {
 
 func TestErrorsOfStatusAndReload(t *testing.T) {
 	c := serve(t, &Server{
-		Status: func(context.Context) (engine.Status, error) { return engine.Status{}, engine.ErrStopped },
+		Status: func(context.Context) (status.Status, error) { return status.Status{}, engine.ErrStopped },
 		Reload: func(context.Context) error { return errors.New("web.lua:7: unknown field") },
 	})
 	if _, err := c.Status(t.Context()); err == nil || !strings.Contains(err.Error(), engine.ErrStopped.Error()) {

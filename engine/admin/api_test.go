@@ -67,7 +67,7 @@ func newAPIBed(t *testing.T) *apiBed {
 	}
 	s := &Server{
 		Keys: b.keys, Journal: history, ServiceMetrics: namesAsMetric,
-		Status:  func(context.Context) (engine.Status, error) { return all, nil },
+		Status:  func(context.Context) (status.Status, error) { return all, nil },
 		Metrics: func(context.Context) ([]metrics.Family, error) { return namesAsMetric(status.StreamOf(all)) },
 		Reload:  func(context.Context) error { return change(nil) },
 		RunJob:  func(context.Context, engine.JobRequest) (status.JobRun, error) { return status.JobRun{}, change(nil) },

@@ -14,9 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"luavs/engine"
 	"luavs/engine/internal/commands"
 	"luavs/engine/outlook"
+	"luavs/engine/status"
 )
 
 // maxReply limits a reply, in bytes: a status of 100,000 servers fits.
@@ -42,7 +42,7 @@ type Client struct {
 func NewClient(path string) *Client { return &Client{path: path, timeout: clientTimeout} }
 
 // Status returns the status of all policies.
-func (c *Client) Status(ctx context.Context) (engine.Status, error) {
+func (c *Client) Status(ctx context.Context) (status.Status, error) {
 	return c.StatusOf(ctx, outlook.Query{})
 }
 

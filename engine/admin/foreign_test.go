@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // TestPagesOfOtherSitesAreRefused has the headers that browsers and other clients send to a port that
@@ -15,7 +15,7 @@ func TestPagesOfOtherSitesAreRefused(t *testing.T) {
 	done := 0
 	c := serve(t, &Server{
 		Reload: func(context.Context) error { done++; return nil },
-		Status: func(context.Context) (engine.Status, error) { done++; return engine.Status{}, nil },
+		Status: func(context.Context) (status.Status, error) { done++; return status.Status{}, nil },
 	})
 	for _, tt := range []struct {
 		name, host, headers string

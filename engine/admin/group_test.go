@@ -12,6 +12,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/status"
 )
 
 func TestAGroupMaySendOnlyTheRequestsOfItsPart(t *testing.T) {
@@ -21,7 +22,7 @@ func TestAGroupMaySendOnlyTheRequestsOfItsPart(t *testing.T) {
 	}
 	admin := filepath.Join(t.TempDir(), "luavs.sock")
 	s := &Server{
-		Status:  func(context.Context) (engine.Status, error) { return engine.Status{}, nil },
+		Status:  func(context.Context) (status.Status, error) { return status.Status{}, nil },
 		Metrics: func(context.Context) ([]metrics.Family, error) { return nil, nil },
 		Reload:  func(context.Context) error { return nil },
 		Report:  func(context.Context, engine.Report) ([]string, error) { return nil, nil },

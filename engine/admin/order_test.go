@@ -13,6 +13,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/internal/commands"
+	"luavs/engine/status"
 )
 
 func TestAnEmptyOwnerIsNotAMissingOne(t *testing.T) {
@@ -64,7 +65,7 @@ func strictDaemon(t *testing.T, version string) *Client {
 	type oldOrder struct{ Do, Server string }
 	routes := http.NewServeMux()
 	routes.HandleFunc("/v1/status", func(w http.ResponseWriter, _ *http.Request) {
-		writeJSON(w, engine.Status{Policies: []engine.PolicyStatus{}, Version: version})
+		writeJSON(w, status.Status{Policies: []status.PolicyStatus{}, Version: version})
 	})
 	routes.Handle(orderPath, postHandler("order", func(_ context.Context, o oldOrder) (orderReply, error) {
 		return orderReply{Servers: []engine.Ordered{{Server: o.Server}}}, nil

@@ -15,11 +15,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine"
+	"luavs/engine/health"
 )
 
 func TestOrder(t *testing.T) {
 	want := engine.Order{Do: "drain", Server: "192.168.0.1:80", Service: "web", Why: "disks", Deadline: "5m"}
-	ordered := []engine.Ordered{{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: engine.StateDraining, Active: 7, Until: time.Unix(1000, 0).UTC()}}
+	ordered := []engine.Ordered{{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: health.StateDraining, Active: 7, Until: time.Unix(1000, 0).UTC()}}
 	var got engine.Order
 	c := serve(t, &Server{Order: func(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
 		got = o

@@ -24,7 +24,7 @@ const requestTimeout = 30 * time.Second
 // must not be requested.
 type Server struct {
 	// Status returns the status of all policies.
-	Status func(context.Context) (engine.Status, error)
+	Status func(context.Context) (status.Status, error)
 
 	// Metrics returns all metrics.
 	Metrics func(context.Context) ([]metrics.Family, error)

@@ -20,6 +20,8 @@ import (
 	"luavs/checks"
 	"luavs/checks/servertest"
 	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/share/sharetest"
 	"luavs/engine/state"
@@ -57,7 +59,7 @@ func targetNumber(addr netip.AddrPort) int {
 	return int(ip[1])<<16 | int(ip[2])<<8 | int(ip[3])
 }
 
-func (s *site) check(director int) engine.Check {
+func (s *site) check(director int) model.Check {
 	probe := checks.Func(func(_ context.Context, t checks.Target) checks.Result {
 		n := targetNumber(t.Addr)
 		s.checkedBy[n].Or(1 << director)
@@ -66,29 +68,29 @@ func (s *site) check(director int) engine.Check {
 		}
 		return checks.Result{Outcome: checks.Pass}
 	})
-	return engine.Check{
+	return model.Check{
 		ID:       "tcp",
 		Probe:    probe,
 		Shared:   true,
-		Schedule: engine.Every(interval),
+		Schedule: model.Every(interval),
 		Timeout:  time.Second,
-		Limits:   engine.Limits{Rise: 2, Fall: 2},
+		Limits:   health.Limits{Rise: 2, Fall: 2},
 	}
 }
 
 // config spreads the targets over services with 100 servers each.
-func (s *site) config(director int) engine.Config {
-	serverChecks := []engine.Check{s.check(director)}
-	services := make([]engine.Service, *targets/100)
+func (s *site) config(director int) model.Config {
+	serverChecks := []model.Check{s.check(director)}
+	services := make([]model.Service, *targets/100)
 	for i := range services {
 		services[i].Spec = ipvs.Service{ServiceKey: ipvs.MarkKey(uint32(1+i), ipvs.INET), Scheduler: "mh"}
 	}
 	for n := range *targets {
 		service := &services[n%len(services)]
 		destination := ipvs.Destination{Addr: targetAddr(n), Weight: 1}
-		service.Servers = append(service.Servers, engine.Server{Destination: destination, Checks: serverChecks})
+		service.Servers = append(service.Servers, model.Server{Destination: destination, Checks: serverChecks})
 	}
-	return engine.Config{Name: "site", Services: services}
+	return model.Config{Name: "site", Services: services}
 }
 
 // start starts a director that works alone until join is called.

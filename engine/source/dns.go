@@ -6,7 +6,7 @@ import (
 	"net/netip"
 
 	"luavs/checks/dns"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -45,26 +45,26 @@ func (d DNS) String() string {
 	return text
 }
 
-// List implements [engine.Source].
-func (d DNS) List(ctx context.Context) (engine.Listing, error) {
+// List implements [model.Source].
+func (d DNS) List(ctx context.Context) (model.Listing, error) {
 	name, err := dns.NewName(d.Name)
 	if err != nil {
-		return engine.Listing{}, fmt.Errorf("%q is not a domain name: %w", d.Name, err)
+		return model.Listing{}, fmt.Errorf("%q is not a domain name: %w", d.Name, err)
 	}
 	names := Names{Family: d.Family, Resolver: d.Resolver, areTargets: true}
 	resolver, err := names.resolver()
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 	answer, err := resolver.Lookup(ctx, name, dns.TypeOf(d.Type))
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
-	var listing engine.Listing
+	var listing model.Listing
 	if d.Type == "SRV" {
 		listing, err = resolveTargets(ctx, answer, names)
 	} else {
-		entry := Entry{Member: engine.Member{Weight: 1}}
+		entry := Entry{Member: model.Member{Weight: 1}}
 		entry.SetPort(d.Port)
 		listing.Members = entry.serversAt(addresses(answer))
 	}

@@ -9,12 +9,11 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"luavs/checks/dns"
-	"luavs/engine"
 	"luavs/engine/model"
 )
 
 // resolveTargets returns the servers that SRV records name. An address with several priorities gets the lowest.
-func resolveTargets(ctx context.Context, answer dns.Answer, names Names) (engine.Listing, error) {
+func resolveTargets(ctx context.Context, answer dns.Answer, names Names) (model.Listing, error) {
 	entries := Entries{List: targetEntries(targets(answer)), Names: names}
 	listing, err := entries.resolve(ctx)
 	listing.Members = firstAtEachAddr(listing.Members)
@@ -34,7 +33,7 @@ func targetEntries(records []*dnsmessage.SRVResource) []Entry {
 		}
 		// A weight of 0 means "no preference" here, but "no connections" in IPVS.
 		weight := max(1, int(srv.Weight))
-		entry := Entry{Host: srv.Target.String(), Member: engine.Member{Weight: weight, Tags: tags}}
+		entry := Entry{Host: srv.Target.String(), Member: model.Member{Weight: weight, Tags: tags}}
 		entry.SetPort(srv.Port)
 		entries = append(entries, entry)
 	}
@@ -42,9 +41,9 @@ func targetEntries(records []*dnsmessage.SRVResource) []Entry {
 }
 
 // firstAtEachAddr deletes the servers that have the address of an earlier one.
-func firstAtEachAddr(servers []engine.Member) []engine.Member {
+func firstAtEachAddr(servers []model.Member) []model.Member {
 	seen := map[netip.AddrPort]bool{}
-	return slices.DeleteFunc(servers, func(m engine.Member) bool {
+	return slices.DeleteFunc(servers, func(m model.Member) bool {
 		isRepeated := seen[m.Addr]
 		seen[m.Addr] = true
 		return isRepeated

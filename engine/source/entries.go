@@ -13,7 +13,6 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/dns"
-	"luavs/engine"
 	"luavs/engine/model"
 )
 
@@ -29,7 +28,7 @@ var errTooManyEntries = fmt.Errorf("more than %d servers", model.MaxMembers)
 
 // An Entry is an item of a list: a server, or a host name that stands for a server at each of its addresses.
 type Entry struct {
-	engine.Member
+	model.Member
 
 	// Host is the host name. If there is one, Addr has only the port.
 	Host string
@@ -39,7 +38,7 @@ type Entry struct {
 type Entries struct {
 	List []Entry
 
-	// Skipped says why entries were left out, as in [engine.Listing].
+	// Skipped says why entries were left out, as in [model.Listing].
 	Skipped []string
 
 	// Names says how to resolve the host names in List.
@@ -72,7 +71,7 @@ var hostName = regexp.MustCompile(`^([\w-]+\.)*[A-Za-z][\w-]*\.?$`)
 
 // ParseEntry returns an entry of weight 1 for an address or a host name, with a port or without one.
 func ParseEntry(text string) (Entry, error) {
-	entry := Entry{Member: engine.Member{Weight: 1}}
+	entry := Entry{Member: model.Member{Weight: 1}}
 	if addr, err := ParseAddr(text); err == nil {
 		entry.Addr = addr
 		return entry, nil
@@ -120,11 +119,11 @@ func ParseAddr(text string) (netip.AddrPort, error) {
 }
 
 // ParseState parses the state of an entry. Without one, or with "active", the server may be in rotation.
-func ParseState(text string) (engine.MarkKind, error) {
-	switch kind := engine.MarkKind(strings.ToLower(text)); kind {
+func ParseState(text string) (model.MarkKind, error) {
+	switch kind := model.MarkKind(strings.ToLower(text)); kind {
 	case "", "active":
 		return "", nil
-	case engine.MarkDrain, engine.MarkMaintenance:
+	case model.MarkDrain, model.MarkMaintenance:
 		return kind, nil
 	}
 	return "", fmt.Errorf(`want "active", "drain" or "maintenance", got %.20q`, text)

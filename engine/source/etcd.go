@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/engine/share/etcd"
@@ -36,23 +35,23 @@ type Etcd struct {
 	Names Names
 }
 
-// List implements [engine.Source].
-func (e *Etcd) List(ctx context.Context) (engine.Listing, error) {
+// List implements [model.Source].
+func (e *Etcd) List(ctx context.Context) (model.Listing, error) {
 	store, keys, _, err := e.read(ctx)
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 	defer store.Close()
 	servers := etcdServers{}
 	if err := e.apply(ctx, servers, keys); err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 	return e.listing(ctx, servers)
 }
 
 // Watch implements [model.Watcher]. Each run reads all keys anew, so it does not matter whether etcd has been
 // compacted, restored or emptied since the last.
-func (e *Etcd) Watch(ctx context.Context, publish func(engine.Listing, error)) error {
+func (e *Etcd) Watch(ctx context.Context, publish func(model.Listing, error)) error {
 	store, keys, revision, err := e.read(ctx)
 	if err != nil {
 		return err
@@ -82,7 +81,7 @@ func (e *Etcd) read(ctx context.Context) (store share.Store, keys []etcd.Entry, 
 }
 
 // follow publishes the list at once, after changes, and when the addresses of its host names expire.
-func (e *Etcd) follow(ctx context.Context, changes *etcdChanges, publish func(engine.Listing, error)) error {
+func (e *Etcd) follow(ctx context.Context, changes *etcdChanges, publish func(model.Listing, error)) error {
 	servers := etcdServers{}
 	for {
 		keys := changes.take()
@@ -160,7 +159,7 @@ func (e *Etcd) decode(ctx context.Context, key string, value []byte) (*Entry, er
 	return &entry, err
 }
 
-func (e *Etcd) listing(ctx context.Context, servers etcdServers) (engine.Listing, error) {
+func (e *Etcd) listing(ctx context.Context, servers etcdServers) (model.Listing, error) {
 	entries := Entries{Names: e.Names}
 	for _, key := range slices.Sorted(maps.Keys(servers)) {
 		d := servers[key]

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/share/etcd"
 )
 
@@ -50,7 +50,7 @@ func TestAListIsPublishedAtFirstAndAfterEachChange(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		var lists []string
-		publish := func(l engine.Listing, _ error) { lists = append(lists, brief(l.Members)) }
+		publish := func(l model.Listing, _ error) { lists = append(lists, brief(l.Members)) }
 
 		err := new(Etcd).follow(ctx, changes, publish)
 

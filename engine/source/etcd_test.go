@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/share"
 )
 
@@ -37,13 +37,13 @@ func startEtcd(t *testing.T, addr netip.AddrPort) (etcdctl func(args ...string))
 
 // An etcdWatch is one run of Watch.
 type etcdWatch struct {
-	lists chan engine.Listing
+	lists chan model.Listing
 	ended chan error
 }
 
 func watchEtcd(t *testing.T, e *Etcd) etcdWatch {
-	w := etcdWatch{make(chan engine.Listing, 100), make(chan error, 1)}
-	go func() { w.ended <- e.Watch(t.Context(), func(l engine.Listing, _ error) { w.lists <- l }) }()
+	w := etcdWatch{make(chan model.Listing, 100), make(chan error, 1)}
+	go func() { w.ended <- e.Watch(t.Context(), func(l model.Listing, _ error) { w.lists <- l }) }()
 	return w
 }
 

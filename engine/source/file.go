@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"luavs/checks/regularfile"
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // File reads a list from a file: YAML if its name ends with .yaml or .yml, CSV with .csv, or else
@@ -26,18 +26,18 @@ type PrivateFile struct {
 	Names     Names
 }
 
-// List implements [engine.Source].
-func (f File) List(ctx context.Context) (engine.Listing, error) {
+// List implements [model.Source].
+func (f File) List(ctx context.Context) (model.Listing, error) {
 	return PrivateFile{File: f}.List(ctx)
 }
 
-// List implements [engine.Source]. An invalid entry makes the list invalid, so that the person who wrote it notices.
+// List implements [model.Source]. An invalid entry makes the list invalid, so that the person who wrote it notices.
 // Among Prometheus's targets it is only skipped, because programs write those.
-func (f PrivateFile) List(ctx context.Context) (engine.Listing, error) {
+func (f PrivateFile) List(ctx context.Context) (model.Listing, error) {
 	text, mayQuote, err := regularfile.ReadShown(f.Open, f.Path, maxSize)
 	if err != nil {
 		// The outer error adds only the path, which is in the ID of the source already.
-		return engine.Listing{}, errors.Unwrap(err)
+		return model.Listing{}, errors.Unwrap(err)
 	}
 
 	r := listReader{Entries: Entries{Names: f.Names}, selection: f.Selection}
@@ -49,7 +49,7 @@ func (f PrivateFile) List(ctx context.Context) (engine.Listing, error) {
 		err = errors.New("not a valid list of servers; " + f.howToSee())
 	}
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 
 	listing, err := r.resolve(ctx)

@@ -14,11 +14,12 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
 // brief formats members as "192.168.0.1:80*1 192.168.0.2:80*3(web2)/drain", each followed by its tags.
-func brief(members []engine.Member) string {
+func brief(members []model.Member) string {
 	var all []string
 	for _, m := range members {
 		text := fmt.Sprintf("%v*%d", m.Addr, m.Weight)
@@ -48,7 +49,7 @@ func compare(t *testing.T, got string, err error, want string) {
 }
 
 // listed calls a source, and passes its members to [compare] in the format of [brief].
-func listed(t *testing.T, s engine.Source, want string) engine.Listing {
+func listed(t *testing.T, s model.Source, want string) model.Listing {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
@@ -58,7 +59,7 @@ func listed(t *testing.T, s engine.Source, want string) engine.Listing {
 }
 
 // skipped checks that a list has skipped one entry for each text, with that text in its reason.
-func skipped(t *testing.T, listing engine.Listing, want ...string) {
+func skipped(t *testing.T, listing model.Listing, want ...string) {
 	t.Helper()
 	if !slices.EqualFunc(listing.Skipped, want, strings.Contains) {
 		t.Errorf("skipped %q, want %q", listing.Skipped, want)
@@ -78,7 +79,7 @@ func write(t *testing.T, path, text string) {
 }
 
 // runService runs an engine with one service until the test ends. The engine polls its source only once an hour.
-func runService(t *testing.T, source engine.Source) *ipvs.Memory {
+func runService(t *testing.T, source model.Source) *ipvs.Memory {
 	t.Helper()
 	kernel := ipvs.NewMemory()
 	e := engine.New(kernel, slog.New(slog.DiscardHandler))
@@ -87,12 +88,12 @@ func runService(t *testing.T, source engine.Source) *ipvs.Memory {
 	t.Cleanup(running.Wait)
 
 	key := ipvs.AddrKey(ipvs.TCP, netip.MustParseAddrPort("10.0.0.1:80"))
-	service := engine.Service{
+	service := model.Service{
 		Name:    "web",
 		Spec:    ipvs.Service{ServiceKey: key, Scheduler: "wlc"},
-		Sources: []engine.Discovery{{ID: "file", Source: source, Every: time.Hour, Timeout: time.Minute}},
+		Sources: []model.Discovery{{ID: "file", Source: source, Every: time.Hour, Timeout: time.Minute}},
 	}
-	must(t, e.Load(t.Context(), engine.Config{Name: "web.lua", Services: []engine.Service{service}}))
+	must(t, e.Load(t.Context(), model.Config{Name: "web.lua", Services: []model.Service{service}}))
 	return kernel
 }
 

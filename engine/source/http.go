@@ -15,7 +15,7 @@ import (
 	"luavs/checks/credential"
 	"luavs/checks/dns"
 	"luavs/checks/tlsclient"
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 const (
@@ -97,23 +97,23 @@ type page struct {
 	header http.Header
 }
 
-// List implements [engine.Source]. It reads all pages, or fails.
-func (h *HTTP) List(ctx context.Context) (engine.Listing, error) {
+// List implements [model.Source]. It reads all pages, or fails.
+func (h *HTTP) List(ctx context.Context) (model.Listing, error) {
 	at, err := url.Parse(h.options.URL)
 	if err != nil {
-		return engine.Listing{}, withoutURL(err)
+		return model.Listing{}, withoutURL(err)
 	}
 	r := listReader{Entries: Entries{Names: h.options.Names}, selection: h.options.Selection}
 	first, err := h.request(ctx, at, h.first)
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 	if err := h.readPages(ctx, &r, at, first); err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 	total, _ := strconv.Atoi(first.header.Get("X-Total-Count"))
 	if total > r.items {
-		return engine.Listing{}, fmt.Errorf("got %d of the %d entries that X-Total-Count announces; "+
+		return model.Listing{}, fmt.Errorf("got %d of the %d entries that X-Total-Count announces; "+
 			"ask for all of them in the URL", r.items, total)
 	}
 	h.first = page{}

@@ -12,7 +12,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"luavs/engine"
 	"luavs/engine/model"
 )
 
@@ -35,21 +34,21 @@ func WithoutLookups(ctx context.Context) context.Context {
 // Resolve returns the servers of the entries, with one for each address of a host name. If a lookup fails, the
 // name keeps its last addresses, or else is skipped. If there was no time to ask for each name, it returns no
 // servers and the reason in Skipped, because a part must not be taken for the whole.
-func (e Entries) Resolve(ctx context.Context) engine.Listing {
+func (e Entries) Resolve(ctx context.Context) model.Listing {
 	listing, err := e.resolve(ctx)
 	if err != nil {
-		return engine.Listing{Skipped: []string{err.Error()}}
+		return model.Listing{Skipped: []string{err.Error()}}
 	}
 	return listing
 }
 
-func (e Entries) resolve(ctx context.Context) (engine.Listing, error) {
+func (e Entries) resolve(ctx context.Context) (model.Listing, error) {
 	now := time.Now()
 	hosts, err := e.Names.findAll(ctx, e.List, now)
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
-	listing := engine.Listing{Members: make([]engine.Member, 0, len(e.List))}
+	listing := model.Listing{Members: make([]model.Member, 0, len(e.List))}
 	e.Skipped = slices.Clone(e.Skipped)
 	for _, entry := range e.List {
 		if entry.Host == "" {
@@ -63,7 +62,7 @@ func (e Entries) resolve(ctx context.Context) (engine.Listing, error) {
 		listing.Keep = shorter(listing.Keep, h.expires.Sub(now))
 		listing.Members = append(listing.Members, entry.serversAt(h.addrs)...)
 		if len(listing.Members) > model.MaxMembers {
-			return engine.Listing{}, errTooManyEntries
+			return model.Listing{}, errTooManyEntries
 		}
 	}
 	listing.Skipped = e.Skipped
@@ -71,7 +70,7 @@ func (e Entries) resolve(ctx context.Context) (engine.Listing, error) {
 }
 
 // serversAt returns a server like the entry at each address. They are named after its host, unless it has a name.
-func (e Entry) serversAt(addrs []netip.Addr) (all []engine.Member) {
+func (e Entry) serversAt(addrs []netip.Addr) (all []model.Member) {
 	m := e.Member
 	m.Name = cmp.Or(m.Name, strings.TrimSuffix(e.Host, "."))
 	for _, ip := range addrs {
@@ -105,7 +104,7 @@ func (n Names) findAll(ctx context.Context, list []Entry, now time.Time) (map[st
 	n.refresh(ctx, n.due(names, now), now)
 	hosts := knownHosts.get(n, names)
 	if len(hosts) < len(names) {
-		return nil, fmt.Errorf("%d of %d host names were resolved in time; %w", len(hosts), len(names), engine.ErrShort)
+		return nil, fmt.Errorf("%d of %d host names were resolved in time; %w", len(hosts), len(names), model.ErrShort)
 	}
 	return hosts, nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/serf/client"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // SerfOptions say which members of a serf cluster are servers.
@@ -78,19 +78,19 @@ func (s *Serf) whileOpen(ctx context.Context) (context.Context, func()) {
 	}
 }
 
-// List implements [engine.Source].
-func (s *Serf) List(ctx context.Context) (engine.Listing, error) {
+// List implements [model.Source].
+func (s *Serf) List(ctx context.Context) (model.Listing, error) {
 	ctx, done := s.whileOpen(ctx)
 	defer done()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	members, err := s.queryMembers(ctx)
 	if err != nil {
-		return engine.Listing{}, err
+		return model.Listing{}, err
 	}
 	// A restarted agent knows only itself, which must not remove all servers.
 	if len(members) <= 1 {
-		return engine.Listing{}, errors.New("the agent knows no other member; let it join them, with the same key")
+		return model.Listing{}, errors.New("the agent knows no other member; let it join them, with the same key")
 	}
 	return s.listing(members), nil
 }

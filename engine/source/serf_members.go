@@ -9,16 +9,16 @@ import (
 
 	"github.com/hashicorp/serf/client"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // listing returns the servers among the members of a cluster, and reports the first invalid one to Skipped.
-func (o SerfOptions) listing(members []client.Member) engine.Listing {
+func (o SerfOptions) listing(members []client.Member) model.Listing {
 	// "alive" sorts before "failed", so of two members with one address, the one that is alive counts.
 	slices.SortFunc(members, func(a, b client.Member) int {
 		return cmp.Or(cmp.Compare(a.Status, b.Status), cmp.Compare(a.Name, b.Name))
 	})
-	var servers []engine.Member
+	var servers []model.Member
 	var invalid Entries
 	for _, m := range members {
 		if !o.selects(m) {
@@ -35,9 +35,9 @@ func (o SerfOptions) listing(members []client.Member) engine.Listing {
 	o.Skipped(invalid.Strict())
 	if len(servers) == 0 {
 		// The engine keeps the last list if all entries were skipped.
-		return engine.Listing{Skipped: invalid.Skipped}
+		return model.Listing{Skipped: invalid.Skipped}
 	}
-	return engine.Listing{Members: firstAtEachAddr(servers)}
+	return model.Listing{Members: firstAtEachAddr(servers)}
 }
 
 // selects reports whether a member has the required tags, and has not left.
@@ -51,23 +51,23 @@ func (o SerfOptions) selects(m client.Member) bool {
 }
 
 // server converts a member, whose tags have its port, weight and state.
-func (o SerfOptions) server(m client.Member) (engine.Member, error) {
+func (o SerfOptions) server(m client.Member) (model.Member, error) {
 	ip, _ := netip.AddrFromSlice(m.Addr)
 	ip = ip.Unmap()
 	isAllowed := slices.ContainsFunc(o.From, func(network netip.Prefix) bool { return network.Contains(ip) })
 	if !isAllowed {
-		return engine.Member{}, fmt.Errorf("%v is not in from", ip)
+		return model.Member{}, fmt.Errorf("%v is not in from", ip)
 	}
 
 	port, isPort := integerUpTo(math.MaxUint16, cmp.Or(m.Tags[fieldPort], "0"))
 	weight, isWeight := integerUpTo(math.MaxInt32, cmp.Or(m.Tags[fieldWeight], "1"))
 	if !isPort || !isWeight {
-		return engine.Member{}, fmt.Errorf("tags port and weight: want integers, got %.20q and %.20q",
+		return model.Member{}, fmt.Errorf("tags port and weight: want integers, got %.20q and %.20q",
 			m.Tags[fieldPort], m.Tags[fieldWeight])
 	}
-	mark := engine.MarkKind(m.Tags[fieldState])
-	if mark != "" && mark != engine.MarkDrain && mark != engine.MarkMaintenance {
-		return engine.Member{}, fmt.Errorf("tag state: want drain, maintenance or no such tag, got %.20q", mark)
+	mark := model.MarkKind(m.Tags[fieldState])
+	if mark != "" && mark != model.MarkDrain && mark != model.MarkMaintenance {
+		return model.Member{}, fmt.Errorf("tag state: want drain, maintenance or no such tag, got %.20q", mark)
 	}
 
 	values := map[string]any{}
@@ -76,5 +76,5 @@ func (o SerfOptions) server(m client.Member) (engine.Member, error) {
 	}
 	tags, err := ParseTags(values)
 	addr := netip.AddrPortFrom(ip, uint16(port))
-	return engine.Member{Name: m.Name, Addr: addr, Weight: weight, Mark: mark, Tags: tags}, err
+	return model.Member{Name: m.Name, Addr: addr, Weight: weight, Mark: mark, Tags: tags}, err
 }

@@ -6,7 +6,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/luaapi/args"
 )
 
@@ -94,7 +94,7 @@ func readAnswerRules(f *args.Fields) (rules answerRules) {
 
 var initialWords = []string{"unknown", "up", "down", "fully-up", "fully-down"}
 
-var initials = map[string]engine.Initial{
-	"unknown": engine.InitialUnknown, "up": engine.InitialUp, "down": engine.InitialDown,
-	"fully-up": engine.InitialFullyUp, "fully-down": engine.InitialFullyDown,
+var initials = map[string]health.Initial{
+	"unknown": health.InitialUnknown, "up": health.InitialUp, "down": health.InitialDown,
+	"fully-up": health.InitialFullyUp, "fully-down": health.InitialFullyDown,
 }

@@ -4,7 +4,7 @@ import (
 	"net/netip"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/settings"
@@ -107,9 +107,9 @@ type addressProbe interface {
 }
 
 // Check returns the check as the engine runs it.
-func (s *Spec) Check() engine.Check {
+func (s *Spec) Check() model.Check {
 	_, shared := s.Probe.(addressProbe)
-	return engine.Check{
+	return model.Check{
 		ID: s.ID, Probe: s.Probe, ViaService: s.ViaService, Shared: shared && !s.ViaService,
 		Schedule: s.schedule, Fast: s.fast, Slow: s.slow, Jitter: s.jitter, Timeout: s.timeout,
 		Limits: s.limits, Initial: s.initial, Degraded: s.degraded, Private: s.private,
@@ -118,7 +118,7 @@ func (s *Spec) Check() engine.Check {
 }
 
 // PortCheck returns check.tcp {}, which only connects to the server's own port.
-func PortCheck() engine.Check {
+func PortCheck() model.Check {
 	tcp := Kind{route: ReadTCPRoute, probe: readTCP, onDemand: true}
 	spec := tcp.Read(args.Table(nil, nil, "check.tcp"), "check.tcp")
 	return spec.Check()

@@ -9,7 +9,8 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/settings"
 )
@@ -19,15 +20,15 @@ const maxCount = 1000
 
 // A Timing is the schedule of a check, and the number of results that change its verdict.
 type Timing struct {
-	schedule engine.Schedule
+	schedule model.Schedule
 	fast     time.Duration
 	slow     time.Duration
 	jitter   time.Duration
 	timeout  time.Duration
-	limits   engine.Limits
-	initial  engine.Initial
+	limits   health.Limits
+	initial  health.Initial
 	degraded checks.Advice
-	private  bool // see [engine.Check]
+	private  bool // see [model.Check]
 
 	// These are true if the table sets neither the field nor rules.
 	hasDefaultRise, hasDefaultFall bool
@@ -54,7 +55,7 @@ func ReadTiming(f *args.Fields, kind string) Timing {
 
 // HasInterval reports whether the check runs at an interval, and not at the times of a cron line.
 func (t *Timing) HasInterval() bool {
-	_, ok := t.schedule.(engine.Every)
+	_, ok := t.schedule.(model.Every)
 	return ok
 }
 
@@ -137,13 +138,13 @@ func (t *Timing) needOneResult(f *args.Fields) {
 // waitForReports is for passive checks: each report changes the verdict, and after limit
 // without one the check fails.
 func (t *Timing) waitForReports(limit time.Duration) {
-	t.schedule, t.timeout, t.fast = engine.Every(limit), limit, 0
-	t.limits = engine.Limits{Rise: 1, Fall: 1}
+	t.schedule, t.timeout, t.fast = model.Every(limit), limit, 0
+	t.limits = health.Limits{Rise: 1, Fall: 1}
 }
 
 // readLimits reads rise and fall.
-func readLimits(f *args.Fields, rules checkDefaults) engine.Limits {
-	l := engine.Limits{Rise: f.Int("rise", rules.rise, 1, maxCount), Fall: rules.fall}
+func readLimits(f *args.Fields, rules checkDefaults) health.Limits {
+	l := health.Limits{Rise: f.Int("rise", rules.rise, 1, maxCount), Fall: rules.fall}
 	if _, ok := f.Value("fall").(*lua.LTable); ok {
 		readCauses(f.Sub("fall"), &l)
 	} else {
@@ -153,7 +154,7 @@ func readLimits(f *args.Fields, rules checkDefaults) engine.Limits {
 }
 
 // readCauses reads fall = { 3, timeout = 5, refused = 1 }.
-func readCauses(f *args.Fields, l *engine.Limits) {
+func readCauses(f *args.Fields, l *health.Limits) {
 	l.Causes = map[checks.Cause]int{}
 	items := f.List()
 	if len(items) > 0 {

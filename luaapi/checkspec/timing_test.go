@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 )
@@ -54,7 +54,7 @@ func TestTimingAndItsDefaults(t *testing.T) {
 	} {
 		kind, f := fieldsOf(t, declaration)
 		c := ReadTiming(f, "check."+kind)
-		if got := fmt.Sprint(time.Duration(c.schedule.(engine.Every)), c.timeout, c.fast, c.jitter, c.limits.Rise, c.limits.Fall); got != want {
+		if got := fmt.Sprint(time.Duration(c.schedule.(model.Every)), c.timeout, c.fast, c.jitter, c.limits.Rise, c.limits.Fall); got != want {
 			t.Errorf("%s: got %s, want %s", declaration, got, want)
 		}
 	}

@@ -8,8 +8,9 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks/tlsclient"
-	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/model"
+	"luavs/engine/plan"
 	"luavs/engine/share"
 	"luavs/engine/state"
 	"luavs/engine/status"
@@ -22,7 +23,7 @@ import (
 
 // A Kernel is the kernel of the module ipvs: an [ipvs.Client] or an [ipvs.Memory].
 type Kernel interface {
-	engine.Kernel
+	plan.Kernel
 	ipvsSettings
 	sysctls
 	ipvs.SyncDaemons
@@ -49,7 +50,7 @@ type Host struct {
 	Name   string // of the policy, as messages print it
 	Log    func() *slog.Logger
 	Kernel Kernel
-	Handle *engine.Handle
+	Handle *model.Handle
 	Limits *limits
 	Folder *beside.Folder // guarded by the VM lock
 

@@ -15,6 +15,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/logtest"
 	"luavs/engine/state"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -114,7 +115,7 @@ func (d *director) start(source string) {
 	d.t.Helper()
 	d.policy = nil
 	d.engine = engine.New(d.options.Kernel, d.options.Log)
-	d.engine.UseDirector(func(s *engine.Status) { s.Director = d.name })
+	d.engine.UseDirector(func(s *status.Status) { s.Director = d.name })
 	if d.savesState {
 		d.engine.UseKeeper(d.options.Store)
 		d.engine.Journal().UseKeeper(d.options.Store.Records("journal"))

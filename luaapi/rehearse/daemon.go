@@ -15,7 +15,9 @@ import (
 	"luavs/checks/regularfile"
 	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/model"
 	"luavs/engine/state"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -98,7 +100,7 @@ func (d *daemon) load(paths ...string) error {
 			Log: d.options.Log, Journal: d.engine.Journal(), Keeper: state.Volatile().Records("yield"), Kernel: d.kernel, Health: d.engine.Health,
 		})
 		vips := d.options.VIPs
-		d.engine.UseDirector(func(s *engine.Status) { s.VIPs = vips.Status() })
+		d.engine.UseDirector(func(s *status.Status) { s.VIPs = vips.Status() })
 		d.tasks.Go(func() { d.engine.Run(d.ctx) })
 		d.tasks.Go(func() { vips.Run(d.ctx) })
 	}
@@ -179,7 +181,7 @@ func (d *daemon) reportFor(r engine.Report, every time.Duration) {
 }
 
 // services returns the status of all virtual servers.
-func (d *daemon) services() (all []engine.ServiceStatus) {
+func (d *daemon) services() (all []status.ServiceStatus) {
 	if d.engine == nil {
 		return nil
 	}
@@ -193,13 +195,13 @@ func (d *daemon) services() (all []engine.ServiceStatus) {
 // savedState is the state directory.
 type savedState struct{ sync.Map }
 
-func (s *savedState) Keep(key ipvs.ServiceKey, k *engine.Kept) { s.Store(key, k) }
-func (s *savedState) Sync(context.Context) error               { return nil }
+func (s *savedState) Keep(key ipvs.ServiceKey, k *model.Kept) { s.Store(key, k) }
+func (s *savedState) Sync(context.Context) error              { return nil }
 
-func (s *savedState) Recall() map[ipvs.ServiceKey]*engine.Kept {
-	all := map[ipvs.ServiceKey]*engine.Kept{}
+func (s *savedState) Recall() map[ipvs.ServiceKey]*model.Kept {
+	all := map[ipvs.ServiceKey]*model.Kept{}
 	for key, value := range s.Range {
-		if k := value.(*engine.Kept); k != nil {
+		if k := value.(*model.Kept); k != nil {
 			onDisk := *k
 			onDisk.QuorumTold = false
 			all[key.(ipvs.ServiceKey)] = &onDisk

@@ -14,21 +14,22 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/sorrypage"
+	"luavs/engine/status"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/object"
 )
 
 // findService returns the virtual server with a name or an address, or else such a service in the kernel.
-func (d *daemon) findService(name string) (s engine.ServiceStatus, key ipvs.ServiceKey, err error) {
+func (d *daemon) findService(name string) (s status.ServiceStatus, key ipvs.ServiceKey, err error) {
 	all := d.services()
 	for _, e := range d.kernel.table() {
 		text := e.ServiceKey.String()
-		all = append(all, engine.ServiceStatus{Service: text, Name: text, View: &engine.ServiceView{Spec: e.Service}})
+		all = append(all, status.ServiceStatus{Service: text, Name: text, View: &model.ServiceView{Spec: e.Service}})
 	}
 	var names []string
 	for _, s := range all {
@@ -85,7 +86,7 @@ func expectServers(L *lua.LState, t *test) int {
 }
 
 // compare returns a table of the servers of a service: what is wanted, what the kernel has, and why.
-func (d *daemon) compare(s engine.ServiceStatus, key ipvs.ServiceKey, want map[string]int) (table string, equal bool) {
+func (d *daemon) compare(s status.ServiceStatus, key ipvs.ServiceKey, want map[string]int) (table string, equal bool) {
 	want, equal = maps.Clone(want), true
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -132,7 +133,7 @@ func (s standing) String() string {
 	return fmt.Sprintf("%s\t%s\t%s", cmp.Or(s.name, s.addr), place, s.why)
 }
 
-func (d *daemon) standings(s engine.ServiceStatus, key ipvs.ServiceKey) (all []standing) {
+func (d *daemon) standings(s status.ServiceStatus, key ipvs.ServiceKey) (all []standing) {
 	weights := map[netip.AddrPort]int{}
 	for _, dest := range d.kernel.destinations(key) {
 		weights[dest.Addr] = dest.Weight

@@ -23,7 +23,7 @@ import (
 const lookEvery = time.Second
 
 // simulate makes a config ask the world instead of the network.
-func (d *daemon) simulate(c engine.Config) engine.Config {
+func (d *daemon) simulate(c model.Config) model.Config {
 	for i := range c.Jobs {
 		c.Jobs[i].Files = nil
 		if tracking := c.Jobs[i].Tracking; tracking != nil {
@@ -41,7 +41,7 @@ func (d *daemon) simulate(c engine.Config) engine.Config {
 		}
 		s.Observe = d.simulateObserve(s.Observe)
 		join := s.Join
-		s.Join = func(m engine.Member) (engine.Server, error) {
+		s.Join = func(m model.Member) (model.Server, error) {
 			server, err := join(m)
 			return d.simulateServer(server, s), err
 		}
@@ -53,7 +53,7 @@ func (d *daemon) simulate(c engine.Config) engine.Config {
 	return c
 }
 
-func (d *daemon) simulateServer(s engine.Server, of *engine.Service) engine.Server {
+func (d *daemon) simulateServer(s model.Server, of *model.Service) model.Server {
 	d.locked(func() { d.serverNames[s.Destination.Addr] = s.Name })
 	s.Checks = slices.Clone(s.Checks)
 	for i := range s.Checks {
@@ -64,7 +64,7 @@ func (d *daemon) simulateServer(s engine.Server, of *engine.Service) engine.Serv
 			name, limit := real.Awaits()
 			d.reportFor(engine.Report{Server: s.Destination.Addr.String(), Service: of.Spec.ServiceKey.String(), Check: name, Outcome: "pass"}, limit/2)
 		case checks.File:
-			c.Probe, c.Schedule = fileProbe{real, d.root}, engine.Every(lookEvery)
+			c.Probe, c.Schedule = fileProbe{real, d.root}, model.Every(lookEvery)
 		default:
 			if _, ok := real.(check.Simulator); !ok && !luaapi.IsScript(real) {
 				d.fault("the check " + c.ID + " has no simulation, so a test cannot tell whether it would pass")
@@ -86,7 +86,7 @@ func (d *daemon) simulateObserve(real *model.Observe) *model.Observe {
 	return &o
 }
 
-func (d *daemon) simulateOptionalCheck(real *engine.Check) *engine.Check {
+func (d *daemon) simulateOptionalCheck(real *model.Check) *model.Check {
 	if real == nil {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (d *daemon) simulateOptionalCheck(real *engine.Check) *engine.Check {
 
 // A probe is a check of a simulated server.
 type probe struct {
-	real  engine.Check
+	real  model.Check
 	world *world
 }
 
@@ -157,13 +157,13 @@ func (p fileProbe) Check(ctx context.Context, t checks.Target) checks.Result {
 // A list is what the story says a source returns.
 type list struct {
 	source  string // part of its name
-	members []engine.Member
+	members []model.Member
 	err     error
 }
 
-type sourceFunc func(context.Context) (engine.Listing, error)
+type sourceFunc func(context.Context) (model.Listing, error)
 
-func (f sourceFunc) List(ctx context.Context) (engine.Listing, error) { return f(ctx) }
+func (f sourceFunc) List(ctx context.Context) (model.Listing, error) { return f(ctx) }
 
 var errNotAsked = errors.New("not queried in a simulation; in a test, set the servers with t:source")
 
@@ -175,7 +175,7 @@ func (w *world) notAsked(source string) error {
 }
 
 // simulateSource replaces a source. Watchers has the stand-ins so far, so that a shared watcher stays shared.
-func (d *daemon) simulateSource(s *engine.Discovery, watchers map[model.Watcher]*simulatedWatcher) {
+func (d *daemon) simulateSource(s *model.Discovery, watchers map[model.Watcher]*simulatedWatcher) {
 	real, name, isScript := s.Source, s.ID, luaapi.IsScriptSource(s.Source)
 	d.sources = append(d.sources, name)
 	if watcher, ok := real.(model.Watcher); ok {
@@ -190,12 +190,12 @@ func (d *daemon) simulateSource(s *engine.Discovery, watchers map[model.Watcher]
 		file.Path = d.root + file.Path
 		real, s.Every = file, lookEvery
 	}
-	s.Source = sourceFunc(func(ctx context.Context) (engine.Listing, error) {
+	s.Source = sourceFunc(func(ctx context.Context) (model.Listing, error) {
 		if l, given := d.listFor(name); given {
-			return engine.Listing{Members: l.members}, l.err
+			return model.Listing{Members: l.members}, l.err
 		}
 		if !isFile && !isScript {
-			return engine.Listing{}, d.notAsked(name)
+			return model.Listing{}, d.notAsked(name)
 		}
 		found, err := real.List(source.WithoutLookups(ctx))
 		d.noteSourceError(ctx, name, err)
@@ -224,11 +224,11 @@ func (w *world) noteSourceError(ctx context.Context, source string, err error) {
 
 // A watchedDecider is a policy function whose errors fail the test, and whose decisions the world knows.
 type watchedDecider struct {
-	engine.Decider
+	model.Decider
 	world *world
 }
 
-func (d watchedDecider) Decide(ctx context.Context, v *engine.ServiceView) (engine.Decision, error) {
+func (d watchedDecider) Decide(ctx context.Context, v *model.ServiceView) (model.Decision, error) {
 	decision, err := d.Decider.Decide(ctx, v)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) {
 		d.world.failure("policy function of " + v.Name + ": " + err.Error())

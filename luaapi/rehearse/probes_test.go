@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
 )
@@ -35,7 +35,7 @@ func TestEachKindOfCheckIsSimulated(t *testing.T) {
 func TestACheckWithoutASimulationFailsTheTest(t *testing.T) {
 	var d daemon
 	d.serverNames = map[netip.AddrPort]string{}
-	d.simulateServer(engine.Server{Checks: []engine.Check{{ID: "mqtt port=1883", Probe: checks.Func(nil)}}}, nil)
+	d.simulateServer(model.Server{Checks: []model.Check{{ID: "mqtt port=1883", Probe: checks.Func(nil)}}}, nil)
 	if !d.excuse("the check mqtt port=1883 has no simulation") {
 		t.Errorf("the faults are %q", d.faults)
 	}

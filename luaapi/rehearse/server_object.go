@@ -14,6 +14,7 @@ import (
 	"luavs/checks/check"
 	"luavs/engine"
 	"luavs/engine/source"
+	"luavs/engine/status"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/object"
@@ -68,7 +69,7 @@ func (d *daemon) addressesOf(name string) ([]netip.AddrPort, error) {
 }
 
 // servers returns the present servers of all virtual servers and monitors.
-func (d *daemon) servers() (all []engine.ServerStatus) {
+func (d *daemon) servers() (all []status.ServerStatus) {
 	for _, service := range d.services() {
 		all = append(all, service.Servers...)
 	}
@@ -76,8 +77,8 @@ func (d *daemon) servers() (all []engine.ServerStatus) {
 }
 
 // serversNamed returns the present servers that have been given a name.
-func (d *daemon) serversNamed(name string) []engine.ServerStatus {
-	return slices.DeleteFunc(d.servers(), func(srv engine.ServerStatus) bool { return srv.Name != name || srv.Name == srv.Addr })
+func (d *daemon) serversNamed(name string) []status.ServerStatus {
+	return slices.DeleteFunc(d.servers(), func(srv status.ServerStatus) bool { return srv.Name != name || srv.Name == srv.Addr })
 }
 
 func findServer(L *lua.LState, t *test) int {

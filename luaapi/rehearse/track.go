@@ -11,7 +11,6 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/check"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
@@ -42,9 +41,9 @@ func (d *daemon) simulateTracks(tracks []model.Track) []model.Track {
 			p := &trackProbe{probe: probe{*c, &d.world}}
 			switch real := c.Probe.(type) {
 			case checks.File:
-				p.file, c.Schedule = &fileProbe{real, d.root}, engine.Every(lookEvery)
+				p.file, c.Schedule = &fileProbe{real, d.root}, model.Every(lookEvery)
 			case checks.TTL: // it is polled, as if reports came at this interval
-				c.Schedule = engine.Every(lookEvery)
+				c.Schedule = model.Every(lookEvery)
 			}
 			c.Probe = p
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"luavs/engine"
 	"luavs/engine/feed"
 	"luavs/engine/model"
 	"luavs/engine/source"
@@ -19,11 +18,11 @@ type simulatedWatcher struct {
 	isScript bool
 }
 
-func (w *simulatedWatcher) List(ctx context.Context) (engine.Listing, error) {
+func (w *simulatedWatcher) List(ctx context.Context) (model.Listing, error) {
 	return feed.First(ctx, w.Watch)
 }
 
-func (w *simulatedWatcher) Watch(ctx context.Context, publish func(engine.Listing, error)) error {
+func (w *simulatedWatcher) Watch(ctx context.Context, publish func(model.Listing, error)) error {
 	if _, given := w.daemon.listFor(w.name); !given {
 		if replaced, err := w.watchUntilGiven(ctx, publish); !replaced {
 			return err
@@ -31,14 +30,14 @@ func (w *simulatedWatcher) Watch(ctx context.Context, publish func(engine.Listin
 	}
 	for seen := feed.Version(0); ctx.Err() == nil; {
 		l, _ := w.daemon.listFor(w.name)
-		publish(engine.Listing{Members: l.members}, l.err)
+		publish(model.Listing{Members: l.members}, l.err)
 		_, seen, _ = w.daemon.listsChanged.Next(ctx, seen)
 	}
 	return nil
 }
 
 // watchUntilGiven runs the real watcher, and reports whether a list of the test has replaced it.
-func (w *simulatedWatcher) watchUntilGiven(ctx context.Context, publish func(engine.Listing, error)) (replaced bool, err error) {
+func (w *simulatedWatcher) watchUntilGiven(ctx context.Context, publish func(model.Listing, error)) (replaced bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var waiter sync.WaitGroup
 	waiter.Go(func() {
@@ -53,7 +52,7 @@ func (w *simulatedWatcher) watchUntilGiven(ctx context.Context, publish func(eng
 		w.daemon.noteSourceError(ctx, w.name, err)
 		cancel()
 	} else {
-		publish(engine.Listing{}, w.daemon.notAsked(w.name))
+		publish(model.Listing{}, w.daemon.notAsked(w.name))
 	}
 	waiter.Wait()
 	return replaced, err

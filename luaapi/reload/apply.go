@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 )
 
@@ -21,7 +21,7 @@ func (s *Set) removeConflicts(d *draft) {
 		plan.active[file] = p.Config()
 	}
 	for _, file := range d.removed {
-		plan.next[file] = engine.Config{}
+		plan.next[file] = model.Config{}
 	}
 	for file, p := range d.loaded {
 		if d.failed[file] == nil {
@@ -99,7 +99,7 @@ func (s *Set) remove(ctx context.Context, file string) error {
 
 // replace activates policies in one step, and leaves their predecessors in the draft to be closed.
 func (s *Set) replace(ctx context.Context, d *draft, next []*Policy) error {
-	var configs []engine.Config
+	var configs []model.Config
 	for _, p := range next {
 		configs = append(configs, p.Config())
 		if old := s.active[p.src.path]; old != nil && s.cancellingReloads.Load() > 0 {
@@ -125,7 +125,7 @@ func (s *Set) replace(ctx context.Context, d *draft, next []*Policy) error {
 
 // activate passes configurations to the engine. The director joins its group first, so that the policies start from the
 // commands and stored values of the other directors.
-func (s *Set) activate(ctx context.Context, next ...engine.Config) error {
+func (s *Set) activate(ctx context.Context, next ...model.Config) error {
 	if err := s.declareShare(ctx, next); err != nil {
 		return err
 	}

@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"luavs/checks/check"
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // A changePlan decides which changed files can become active together. It has no side effects. Its maps are indexed by
 // path.
 type changePlan struct {
-	active map[string]engine.Config
+	active map[string]model.Config
 
 	// next has the new configurations of the changed files. That of a removed file is the zero value.
-	next map[string]engine.Config
+	next map[string]model.Config
 
 	// invalid has the paths with errors, and blocked the files that must wait until those are fixed.
 	invalid map[string]error
@@ -24,8 +24,8 @@ type changePlan struct {
 
 func newChangePlan() *changePlan {
 	return &changePlan{
-		active:  map[string]engine.Config{},
-		next:    map[string]engine.Config{},
+		active:  map[string]model.Config{},
+		next:    map[string]model.Config{},
 		invalid: map[string]error{},
 		blocked: map[string]error{},
 	}
@@ -57,7 +57,7 @@ func (c *changePlan) resolve() {
 }
 
 // result returns the configurations of all files, assuming that all of next becomes active.
-func (c *changePlan) result() map[string]engine.Config {
+func (c *changePlan) result() map[string]model.Config {
 	all := maps.Clone(c.active)
 	maps.Copy(all, c.next)
 	return all
@@ -75,7 +75,7 @@ func (c *changePlan) block(file string, reason error) {
 
 // rejectLast rejects the last changed file, by name, for which validate fails. Of two files that conflict, the first
 // can therefore become active.
-func (c *changePlan) rejectLast(validate func(next engine.Config) error) {
+func (c *changePlan) rejectLast(validate func(next model.Config) error) {
 	files := slices.Sorted(maps.Keys(c.next))
 	for _, file := range slices.Backward(files) {
 		if err := validate(c.next[file]); err != nil {

@@ -10,16 +10,17 @@ import (
 	"testing"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
 // declares returns a config with a service 10.0.0.N:80 for each digit.
-func declares(name, digits string) engine.Config {
-	c := engine.Config{Name: name}
+func declares(name, digits string) model.Config {
+	c := model.Config{Name: name}
 	for _, n := range digits {
 		addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(n - '0')}), 80)
 		spec := ipvs.Service{ServiceKey: ipvs.AddrKey(ipvs.TCP, addr)}
-		c.Services = append(c.Services, engine.Service{Spec: spec})
+		c.Services = append(c.Services, model.Service{Spec: spec})
 	}
 	return c
 }
@@ -40,7 +41,7 @@ func resolvedPlan(active, next string) *changePlan {
 		case "!":
 			plan.invalid[file] = errMistake
 		case "-":
-			plan.next[file] = engine.Config{}
+			plan.next[file] = model.Config{}
 		default:
 			plan.next[file] = declares(file, digits)
 		}
@@ -169,8 +170,8 @@ func countDeclarations(all configs) map[ipvs.ServiceKey]int {
 
 // configsFrom returns configs for up to three files. The bits of a byte of text are the services of
 // a file.
-func configsFrom(text string) map[string]engine.Config {
-	all := map[string]engine.Config{}
+func configsFrom(text string) map[string]model.Config {
+	all := map[string]model.Config{}
 	for i, name := range []string{"a", "b", "c"} {
 		if i >= len(text) {
 			break

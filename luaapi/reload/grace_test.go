@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 )
 
@@ -58,7 +59,7 @@ func withEditedPolicy(t *testing.T, option, code string, test func(*editedPolicy
 // pollWatchedFiles lets file.watch work in virtual time, which cannot use inotify.
 func pollWatchedFiles(s *Set) {
 	s.options.World.Root = "/"
-	s.options.World.Simulate = func(c engine.Config) engine.Config {
+	s.options.World.Simulate = func(c model.Config) model.Config {
 		for i := range c.Jobs {
 			c.Jobs[i].Files = nil
 		}

@@ -17,7 +17,8 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 // The neighbor is a well-behaved policy beside a hostile one. It checks its servers in Lua. Single
@@ -61,7 +62,7 @@ func hostileFiles(t testing.TB) []string {
 
 // runBesideHostile runs the neighbor together with a hostile policy, or alone if path is empty, and returns the status
 // of the neighbor. They run until the hostile policy has exceeded its limit, and for so many more rounds of checks.
-func runBesideHostile(t testing.TB, path string, rounds int) engine.PolicyStatus {
+func runBesideHostile(t testing.TB, path string, rounds int) status.PolicyStatus {
 	t.Helper()
 	s := setup{files: files{"good.lua": neighbor}, configure: skipSlowFiles}
 	want := regexp.MustCompile("")
@@ -85,9 +86,9 @@ func runBesideHostile(t testing.TB, path string, rounds int) engine.PolicyStatus
 }
 
 // awaitCheckedNeighbor returns the status of the neighbor once each of its servers has been checked.
-func (b *testbed) awaitCheckedNeighbor() (good engine.PolicyStatus) {
+func (b *testbed) awaitCheckedNeighbor() (good status.PolicyStatus) {
 	b.t.Helper()
-	isUnchecked := func(srv engine.ServerStatus) bool { return srv.State == engine.StateUnknown }
+	isUnchecked := func(srv status.ServerStatus) bool { return srv.State == health.StateUnknown }
 	b.await(func() error {
 		policies := b.status().Policies
 		good = policies[len(policies)-1]
@@ -98,7 +99,7 @@ func (b *testbed) awaitCheckedNeighbor() (good engine.PolicyStatus) {
 }
 
 // slowest returns how long the slowest of the last runs of all checks took.
-func slowest(p engine.PolicyStatus) (ms float64) {
+func slowest(p status.PolicyStatus) (ms float64) {
 	for _, srv := range p.Services[0].Servers {
 		ms = max(ms, srv.Checks[0].TookMS)
 	}
@@ -114,7 +115,7 @@ func TestNoPolicyHarmsAnother(t *testing.T) {
 			before := runtime.NumGoroutine()
 			p := runBesideHostile(t, path, rounds)
 			for _, srv := range p.Services[0].Servers {
-				if srv.State != engine.StateUp {
+				if srv.State != health.StateUp {
 					t.Errorf("%s of the neighbor is %v (%s), want up", srv.Addr, srv.State, srv.Reason)
 				}
 			}

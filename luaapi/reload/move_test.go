@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/health"
 )
 
 // threeServices has two virtual servers in m.lua, and one in n.lua.
@@ -19,7 +20,7 @@ func (b *testbed) command(verb, vip string) {
 }
 
 // stateOf returns the state of the only server of a service.
-func (b *testbed) stateOf(vip string) engine.State {
+func (b *testbed) stateOf(vip string) health.State {
 	b.t.Helper()
 	for _, p := range b.status().Policies {
 		for _, s := range p.Services {
@@ -29,7 +30,7 @@ func (b *testbed) stateOf(vip string) engine.State {
 		}
 	}
 	b.t.Fatalf("the status has no service %s", vip)
-	return engine.StateUnknown
+	return health.StateUnknown
 }
 
 // The services and their servers stay in the kernel, and a server in maintenance stays in maintenance.
@@ -78,7 +79,7 @@ func TestVirtualServersMoveInARing(t *testing.T) {
 			b.expectLogged("policy applied", 3)
 			b.expectLogged(kernelUpdate, 0)
 			b.expectLogged(anyError, 0)
-			expect(t, "state of the server in maintenance", b.stateOf("10.0.0.3:80"), engine.StateMaintenance)
+			expect(t, "state of the server in maintenance", b.stateOf("10.0.0.3:80"), health.StateMaintenance)
 		}
 	})
 }

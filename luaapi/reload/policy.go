@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 	"luavs/luaapi/beside"
 	"luavs/luaapi/internal/credentials"
@@ -123,8 +123,8 @@ func (p *Policy) isCurrent(current source) bool {
 }
 
 // configsOf returns the configurations of policies, in any order.
-func configsOf(policies map[string]*Policy) []engine.Config {
-	all := make([]engine.Config, 0, len(policies))
+func configsOf(policies map[string]*Policy) []model.Config {
+	all := make([]model.Config, 0, len(policies))
 	for _, p := range policies {
 		all = append(all, p.Config())
 	}

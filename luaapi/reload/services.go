@@ -8,6 +8,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 )
 
@@ -102,7 +103,7 @@ func (c *changePlan) blockDroppedServices() {
 }
 
 // unowned returns the services of a configuration that belong to no file.
-func (o serviceOwners) unowned(config engine.Config) (keys []ipvs.ServiceKey) {
+func (o serviceOwners) unowned(config model.Config) (keys []ipvs.ServiceKey) {
 	for _, service := range config.Services {
 		if key := service.Spec.ServiceKey; o[key] == "" {
 			keys = append(keys, key)

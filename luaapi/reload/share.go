@@ -7,16 +7,17 @@ import (
 	"slices"
 
 	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // declareShare joins or leaves a group of directors, as the policies declare it once next is active. The flag --share
 // overrides them.
-func (s *Set) declareShare(ctx context.Context, next []engine.Config) error {
+func (s *Set) declareShare(ctx context.Context, next []model.Config) error {
 	group := s.options.Group
 	if group == nil {
 		return nil
 	}
-	byFile := map[string]engine.Config{}
+	byFile := map[string]model.Config{}
 	for _, config := range append(configsOf(s.active), next...) {
 		byFile[config.Name] = config
 	}
@@ -37,7 +38,7 @@ func (s *Set) declareShare(ctx context.Context, next []engine.Config) error {
 // rejectSecondShare rejects a file that begins to call share although another one does.
 func (c *changePlan) rejectSecondShare() {
 	all := c.result()
-	c.rejectLast(func(next engine.Config) error {
+	c.rejectLast(func(next model.Config) error {
 		beginsToShare := next.Share != nil && c.active[next.Name].Share == nil
 		if !beginsToShare {
 			return nil

@@ -3,12 +3,12 @@ package reload
 import (
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/share"
 )
 
 func TestOneFileDeclaresShare(t *testing.T) {
-	sharing := func(file string) engine.Config { return engine.Config{Name: file, Share: &share.Spec{}} }
+	sharing := func(file string) model.Config { return model.Config{Name: file, Share: &share.Spec{}} }
 	for name, tt := range map[string]struct {
 		next configs
 		want string

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // This file has what tests observe of a testbed.
@@ -34,7 +34,7 @@ func (b *testbed) table() string {
 	return strings.Join(words, " ")
 }
 
-func (b *testbed) status() engine.Status {
+func (b *testbed) status() status.Status {
 	b.t.Helper()
 	current, err := b.engine.Status(b.t.Context())
 	must(b.t, err)

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/scripttest"
 )
@@ -15,7 +15,7 @@ func TestTracksMoveBetweenFiles(t *testing.T) {
 		track = { { check.lua { function() %s end, timeout = "1h" }, name = "app", weight = -5 } } }`
 	s := setup{files: files{"a.lua": fmt.Sprintf(policy, `return false, "broken"`)}, allow: scripttest.Everything}
 	s.simulate(t, func(t *testing.T, b *testbed) {
-		want := []vrrp.Tracked{{Name: "app", State: engine.StateDown, Reason: "broken", Weight: -5}}
+		want := []vrrp.Tracked{{Name: "app", State: health.StateDown, Reason: "broken", Weight: -5}}
 		pass(10 * time.Second)
 		expect(t, "tracks before the move", b.active("a.lua").Config().VIPs[0].Track(), want)
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
 
@@ -33,7 +34,7 @@ func (c *changePlan) vips() (all []vrrp.Spec) {
 // rejectVIPConflict rejects a file that declares a VIP of another one.
 func (c *changePlan) rejectVIPConflict() {
 	all := c.vips()
-	c.rejectLast(func(next engine.Config) error { return engine.VIPConflict(next, all) })
+	c.rejectLast(func(next model.Config) error { return engine.VIPConflict(next, all) })
 }
 
 // blockDroppedVIP blocks a file that drops a VIP which may have moved to an invalid file.

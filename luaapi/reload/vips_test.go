@@ -3,15 +3,15 @@ package reload
 import (
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
 
 // configs has configurations by file.
-type configs = map[string]engine.Config
+type configs = map[string]model.Config
 
-func withVIP(file string) engine.Config {
-	return engine.Config{Name: file, VIPs: []vrrp.Spec{{Name: "web", Policy: file}}}
+func withVIP(file string) model.Config {
+	return model.Config{Name: file, VIPs: []vrrp.Spec{{Name: "web", Policy: file}}}
 }
 
 func TestAVirtualAddressHasOneFile(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/metrics"
+	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/ipvs"
 	"luavs/luaapi/host"
@@ -53,7 +53,7 @@ func New(t testing.TB) *Bench {
 	}
 	log := slog.New(slog.NewTextHandler(&b.Logged, &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: withoutTime})).With("policy", "test.lua")
 	b.Host = &host.Host{
-		Name: "test.lua", Log: func() *slog.Logger { return log }, Kernel: b.Memory, Handle: &engine.Handle{},
+		Name: "test.lua", Log: func() *slog.Logger { return log }, Kernel: b.Memory, Handle: &model.Handle{},
 		Store: state.Volatile(), Limits: host.DefaultLimits(), Allow: Everything, Metrics: metrics.NewRegistry(),
 	}
 	b.VM = vm.New(vm.Options{Name: "test.lua", LoadBudget: time.Minute, Limits: vm.Limits{Budget: time.Minute}, Print: func(line string) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // cronParser takes five fields, or six with seconds first.
@@ -29,7 +29,7 @@ type cronLine struct {
 
 // ParseCron reads a line of crontab(5), such as "0 3 * * *": five fields, six
 // with seconds first, a word such as "@hourly", and before them CRON_TZ=ZONE.
-func ParseCron(line string) (s engine.Schedule, err error) {
+func ParseCron(line string) (s model.Schedule, err error) {
 	defer func() {
 		if recover() != nil { // the parser indexes what it has not measured
 			s, err = nil, badCron(line, "the fields are missing")
@@ -80,7 +80,7 @@ func badCron(line, why string) error {
 	return fmt.Errorf(`%q: %s (want five or six fields, such as "*/5 * * * *", or @hourly)`, line, why)
 }
 
-// Next implements [engine.Schedule].
+// Next implements [model.Schedule].
 func (c cronLine) Next(after time.Time) time.Time {
 	zone := c.zone
 	if zone == time.Local {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 const (
@@ -76,7 +76,7 @@ func (w weekdayWeeks) has(day time.Time) bool {
 
 // CronHint says what a cron line matches if it restricts both the day of the month and the weekday, which most
 // people read as "and". It returns "" for other schedules.
-func CronHint(s engine.Schedule) string {
+func CronHint(s model.Schedule) string {
 	c, isCron := s.(cronLine)
 	if !isCron || c.fields.Dom&unrestricted != 0 || c.fields.Dow&unrestricted != 0 {
 		return ""

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 )
 
@@ -14,11 +14,11 @@ const MinInterval = 10 * time.Millisecond
 
 // ReadSchedule reads every or cron, and returns the pause between two runs. The
 // pause is 0 for a cron line.
-func ReadSchedule(f *args.Fields, usual time.Duration) (engine.Schedule, time.Duration) {
+func ReadSchedule(f *args.Fields, usual time.Duration) (model.Schedule, time.Duration) {
 	every := f.Duration("every", usual, MinInterval)
 	line := f.String("cron", "")
 	if line == "" {
-		return engine.Every(every), every
+		return model.Every(every), every
 	}
 	if f.Has("every") {
 		f.Mistake("cron", "cannot be combined with every")
@@ -36,13 +36,13 @@ type grid struct{ pause, phase time.Duration }
 
 // NewGrid returns a schedule with equal pauses. Jobs of different names run at
 // different times, so that they do not all start at once.
-func NewGrid(pause time.Duration, name string) engine.Schedule {
+func NewGrid(pause time.Duration, name string) model.Schedule {
 	h := fnv.New64a()
 	h.Write([]byte(name))
 	return grid{pause: pause, phase: time.Duration(h.Sum64() % uint64(pause))}
 }
 
-// Next implements [engine.Schedule].
+// Next implements [model.Schedule].
 func (g grid) Next(after time.Time) time.Time {
 	next := after.Truncate(g.pause).Add(g.phase)
 	for !next.After(after) {
@@ -59,7 +59,7 @@ type Delay struct {
 	at   time.Time
 }
 
-// Next implements [engine.Schedule].
+// Next implements [model.Schedule].
 func (d *Delay) Next(after time.Time) time.Time {
 	asked := true
 	d.once.Do(func() { d.at, asked = after.Add(d.Pause), false })
@@ -77,11 +77,11 @@ type zonedGrid struct {
 
 // NewZonedGrid returns a schedule whose intervals are aligned to midnight in a zone. It treats daylight
 // saving time as cron lines do.
-func NewZonedGrid(interval time.Duration, zone *time.Location) engine.Schedule {
+func NewZonedGrid(interval time.Duration, zone *time.Location) model.Schedule {
 	return zonedGrid{interval, zone}
 }
 
-// Next implements [engine.Schedule].
+// Next implements [model.Schedule].
 func (g zonedGrid) Next(after time.Time) time.Time {
 	now := clockTime(after.In(g.zone))
 	clock := now.Truncate(g.interval).Add(g.interval)

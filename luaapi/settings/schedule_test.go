@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 func TestGridsOfDifferentNamesAreSpread(t *testing.T) {
@@ -28,7 +28,7 @@ func TestGridsOfDifferentNamesAreSpread(t *testing.T) {
 
 func TestADelayHasOneRun(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	var d engine.Schedule = &Delay{Pause: 5 * time.Second}
+	var d model.Schedule = &Delay{Pause: 5 * time.Second}
 	first := d.Next(start)
 	if want := start.Add(5 * time.Second); first != want {
 		t.Errorf("first %v, want %v", first, want)

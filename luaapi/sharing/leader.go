@@ -8,7 +8,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/share"
 	"luavs/luaapi/args"
@@ -26,7 +25,7 @@ const retryPause = 10 * time.Second
 type Leader struct {
 	Host    *host.Host
 	VM      *vm.VM
-	Declare func(engine.Job)
+	Declare func(model.Job)
 	Ended   func(what func() string, err error) // of a declared job
 
 	HasPeers func() bool // the policy or a flag declares peers, which also counts in a test; it may be nil
@@ -69,7 +68,7 @@ func (l Leader) Run(L *lua.LState) int {
 	title := fmt.Sprintf("%s %q at %s", what, name, host.Here(L))
 	listedAs := work.At(model.WorkTask, host.Here(L), what+" "+name)
 	l.VM.Hold(f, f)
-	l.Declare(engine.Job{Name: title, Schedule: &settings.Delay{}, Run: func(ctx context.Context) {
+	l.Declare(model.Job{Name: title, Schedule: &settings.Delay{}, Run: func(ctx context.Context) {
 		l.runInEachTerm(ctx, name, f, listedAs, func(err error) { l.Ended(func() string { return title }, err) })
 	}})
 	return 0

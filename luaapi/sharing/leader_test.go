@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/leadership"
 	"luavs/luaapi/scripttest"
 )
@@ -38,12 +38,12 @@ func TestPeersHaveNoLeader(t *testing.T) {
 
 func TestADeclaredJobIsRepeatedUntilItSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var job engine.Job
+		var job model.Job
 		var successes []bool
 		b := scripttest.New(t)
 		b.Host.Loading.Store(true)
 		install(b, Leader{
-			Declare: func(j engine.Job) { job = j },
+			Declare: func(j model.Job) { job = j },
 			Ended:   func(_ func() string, err error) { successes = append(successes, err == nil) },
 		})
 		b.Must(t, `local runs = 0 leader.run("dns", function() runs = runs + 1 assert(runs > 1) end)`)

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // A daemon is a luavs run over a simulated kernel.
@@ -98,17 +98,17 @@ func prints(pattern string, args ...string) func() error {
 	}
 }
 
-func (d *daemon) status() (status engine.Status) {
-	err := json.Unmarshal([]byte(d.run("status", "--json")), &status)
+func (d *daemon) status() (current status.Status) {
+	err := json.Unmarshal([]byte(d.run("status", "--json")), &current)
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	return status
+	return current
 }
 
 // servers returns the status of all servers, by address.
-func (d *daemon) servers() map[string]engine.ServerStatus {
-	servers := map[string]engine.ServerStatus{}
+func (d *daemon) servers() map[string]status.ServerStatus {
+	servers := map[string]status.ServerStatus{}
 	for _, service := range d.status().Policies[0].Services {
 		for _, server := range service.Servers {
 			servers[server.Addr] = server

@@ -12,6 +12,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/share"
 	"luavs/engine/status"
@@ -23,7 +24,7 @@ import (
 func TestJSONKeys(t *testing.T) {
 	var present []string
 	for name, value := range map[string]any{
-		"status": engine.Status{}, "order": engine.Order{}, "ordered": engine.Ordered{}, "report": engine.Report{}, "kept": engine.Kept{},
+		"status": status.Status{}, "order": engine.Order{}, "ordered": engine.Ordered{}, "report": engine.Report{}, "kept": model.Kept{},
 		"outlook": outlook.View{}, "journal": journal.Found{}, "key_request": admin.KeyRequest{}, "key_reply": admin.KeyReply{},
 		"webhook": notify.Message{}, "vote": share.Vote{}, "record": share.Record{},
 		"job_request": engine.JobRequest{}, "job_run": status.JobRun{}, "eval_request": engine.EvalRequest{},

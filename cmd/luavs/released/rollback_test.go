@@ -10,7 +10,7 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/docs"
-	"luavs/engine"
+	"luavs/engine/health"
 )
 
 // commitWithoutPeers is 0.4.0, the last release that rejects share { peers }.
@@ -78,13 +78,13 @@ func (r *rollback) restartAs(program string) {
 	r.daemon = startProgram(r.t, program, r.policies, r.state)
 	r.until(`"name": "added"`)
 	want := map[string]struct {
-		state  engine.State
+		state  health.State
 		weight int // zero: any
 	}{
-		"127.0.0.1:80": {engine.StateMaintenance, 0},
-		"127.0.0.2:80": {engine.StateDraining, 0},
-		"127.0.0.3:80": {engine.StateUp, 9},
-		"127.0.0.4:80": {engine.StateUp, 1},
+		"127.0.0.1:80": {health.StateMaintenance, 0},
+		"127.0.0.2:80": {health.StateDraining, 0},
+		"127.0.0.3:80": {health.StateUp, 9},
+		"127.0.0.4:80": {health.StateUp, 1},
 	}
 	servers := r.servers()
 	for addr, w := range want {

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/state"
 )
@@ -129,7 +128,7 @@ func recordSite(t *testing.T, dir string) {
 		// A simulated kernel has no connections to wait for.
 		for key, k := range all {
 			since := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-			k.Drains = []engine.KeptDrain{{Addr: netip.MustParseAddrPort("127.0.0.2:80"), Weight: 1, Why: "new kernel", Since: since, Until: since.AddDate(100, 0, 0)}}
+			k.Drains = []model.KeptDrain{{Addr: netip.MustParseAddrPort("127.0.0.2:80"), Weight: 1, Why: "new kernel", Since: since, Until: since.AddDate(100, 0, 0)}}
 			s.Keep(key, k)
 		}
 		if err := s.Sync(t.Context()); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/state"
 )
@@ -41,7 +41,7 @@ func TestTheDaemonGoesOn(t *testing.T) {
 		d := start(t, dir, copiedState(t, dir))
 		d.untilComplete()
 		servers := d.servers()
-		if s := servers["127.0.0.1:80"]; s.State != engine.StateDown {
+		if s := servers["127.0.0.1:80"]; s.State != health.StateDown {
 			t.Errorf("the server that was down is %v", s.State)
 		}
 		if s := servers["127.0.0.2:80"]; s.Mark == nil || s.Mark.Why != "new kernel" {
@@ -193,7 +193,7 @@ func (d *daemon) untilProblem(want model.Problem) {
 
 // recalled returns what a store knows of services, as JSON.
 func recalled(t *testing.T, s *state.Store) string {
-	all := map[string]*engine.Kept{}
+	all := map[string]*model.Kept{}
 	for key, k := range s.Recall() {
 		all[key.String()] = k
 	}

@@ -13,7 +13,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -44,7 +43,7 @@ func NewScheduler(env *script.Env) *Scheduler {
 type Job struct {
 	scheduler *Scheduler
 	name      string
-	schedule  engine.Schedule
+	schedule  model.Schedule
 	file      string // it also runs when this file changes, if it is not empty
 	canceled  atomic.Bool
 	stop      func() // removes it from the engine; nil if it was declared while the policy loaded
@@ -70,7 +69,7 @@ type Job struct {
 
 func (j *Job) String() string { return j.name }
 
-// Next implements [engine.Schedule]. A cancelled job has no next time.
+// Next implements [model.Schedule]. A cancelled job has no next time.
 func (j *Job) Next(after time.Time) time.Time {
 	if j.canceled.Load() {
 		return time.Time{}
@@ -136,7 +135,7 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 		j.listedAs = model.Work{Kind: model.WorkJob, Name: j.tracking.Name}
 		j.begins = &work.Run{Origin: model.WorkOrigin{ID: j.tracking.ID, IsJob: true, NeedsWarning: true}, IsReserved: true}
 	}
-	declared := engine.Job{Name: j.name, Schedule: j, Run: run, Tracking: j.tracking}
+	declared := model.Job{Name: j.name, Schedule: j, Run: run, Tracking: j.tracking}
 	if j.file != "" {
 		declared.Files = []string{j.file}
 	}
@@ -184,7 +183,7 @@ func (j *Job) runWhenDue(run func(context.Context)) {
 
 // ListDeclared lists the calls of after among the jobs of a policy that has just loaded. Until then, they could be
 // rolled back.
-func (s *Scheduler) ListDeclared(declared []engine.Job) {
+func (s *Scheduler) ListDeclared(declared []model.Job) {
 	for _, d := range declared {
 		if j, ok := d.Schedule.(*Job); ok && !j.canceled.Load() {
 			s.listIfPending(j)

@@ -10,7 +10,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -55,7 +54,7 @@ func (s *Scheduler) Cron(L *lua.LState) int {
 }
 
 // startTracked creates a job that operators can list and run.
-func (s *Scheduler) startTracked(L *lua.LState, what, when string, schedule engine.Schedule, o options) int {
+func (s *Scheduler) startTracked(L *lua.LState, what, when string, schedule model.Schedule, o options) int {
 	at := host.Here(L)
 	s.env.RequireDaemon(L, what)
 	f, ok := o.function.(*lua.LFunction)

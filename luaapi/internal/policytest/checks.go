@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi"
 )
 
 // LoadCheck loads a policy in which the server at addr has the given check, and returns that check. The seed
 // gives its requests the same nonces as in a recording.
-func LoadCheck(t *testing.T, addr, check string) engine.Check {
+func LoadCheck(t *testing.T, addr, check string) model.Check {
 	t.Helper()
 	src := fmt.Sprintf(`math.randomseed(1) virtual_server "10.0.0.1:80" { check = %s, real_server %q }`, check, addr)
 	config := Load(t, "policy.lua", src, luaapi.Options{}).Config()
@@ -22,13 +22,13 @@ func LoadCheck(t *testing.T, addr, check string) engine.Check {
 }
 
 // DeclaredCheck is LoadCheck for tests that only inspect the settings of the check.
-func DeclaredCheck(t *testing.T, check string) engine.Check {
+func DeclaredCheck(t *testing.T, check string) model.Check {
 	t.Helper()
 	return LoadCheck(t, "192.168.0.1:80", check)
 }
 
 // RunCheckWithin runs a check once, with the given timeout instead of its own.
-func RunCheckWithin(t *testing.T, check engine.Check, addr string, timeout time.Duration) checks.Result {
+func RunCheckWithin(t *testing.T, check model.Check, addr string, timeout time.Duration) checks.Result {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no answer within %v", timeout))
 	defer cancel()
 

@@ -44,7 +44,7 @@ type Live struct {
 	Logged *logtest.Text
 
 	// Adjust changes the config of each later [Live.Load] before the engine gets it, unless it is nil.
-	Adjust func(*engine.Config)
+	Adjust func(*model.Config)
 
 	store *state.Store
 }

@@ -11,7 +11,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/vm"
@@ -23,7 +23,7 @@ type Env struct {
 	VM *vm.VM
 
 	// DeclareJob adds a job to the policy, while it loads.
-	DeclareJob func(engine.Job)
+	DeclareJob func(model.Job)
 
 	// DeclareHandler makes the failure of a handler outlast a reload. Call it while the policy loads.
 	DeclareHandler func(Handler)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"luavs/checks/dns"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/script"
@@ -34,5 +34,5 @@ func readDNS(_ *script.Env, f *args.Fields, s *spec) {
 	}
 	s.discovery.ID = "dns " + d.String()
 	s.discovery.Lenient = true
-	s.newSource = func() engine.Source { return d }
+	s.newSource = func() model.Source { return d }
 }

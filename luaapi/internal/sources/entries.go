@@ -10,7 +10,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
@@ -58,12 +57,12 @@ func readEntriesWith(L *lua.LState, list lua.LValue, read func(lua.LValue) (sour
 }
 
 // ReadMembers reads the list that a test gives to a source. Every entry must be valid, and have an address.
-func ReadMembers(L *lua.LState, list lua.LValue) ([]engine.Member, error) {
+func ReadMembers(L *lua.LState, list lua.LValue) ([]model.Member, error) {
 	entries, err := readEntries(L, list)
 	if err := errors.Join(err, entries.Strict()); err != nil {
 		return nil, err
 	}
-	var members []engine.Member
+	var members []model.Member
 	for i, entry := range entries.List {
 		if entry.Host != "" {
 			return nil, fmt.Errorf("entry %d: want an address, got %q: tests resolve no names", i+1, entry.Host)

@@ -8,7 +8,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/script"
@@ -31,7 +31,7 @@ func readEtcd(env *script.Env, f *args.Fields, s *spec) {
 		e.Decode = etcdDecoder(env, decode)
 	}
 	s.discovery.ID = "etcd " + e.Connection.Prefix + " @" + strings.Join(e.Connection.Endpoints, ",")
-	s.newSource = func() engine.Source { return e }
+	s.newSource = func() model.Source { return e }
 }
 
 // etcdDecoder returns a decoder that calls a function of the policy. The function returns an entry, nil, or nil

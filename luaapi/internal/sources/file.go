@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/script"
@@ -25,5 +25,5 @@ func readFile(env *script.Env, f *args.Fields, s *spec) {
 	}
 	file := source.PrivateFile{File: source.File{Path: path}, Open: env.OpenShown, Selection: readSelection(f), Names: readNames(f)}
 	s.discovery.ID = "file " + path + file.Selection.String()
-	s.newSource = func() engine.Source { return file }
+	s.newSource = func() model.Source { return file }
 }

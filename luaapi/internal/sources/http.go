@@ -6,7 +6,7 @@ import (
 
 	"luavs/checks/secret"
 	"luavs/checks/tlsclient"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
 	"luavs/luaapi/internal/script"
@@ -32,5 +32,5 @@ func readHTTP(_ *script.Env, f *args.Fields, s *spec) {
 	}
 	s.discovery.ID = secret.Source("http "+o.URL) + o.Selection.String()
 	s.discovery.Lenient = true
-	s.newSource = func() engine.Source { return source.NewHTTP(o) }
+	s.newSource = func() model.Source { return source.NewHTTP(o) }
 }

@@ -7,7 +7,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/luaapi/args"
@@ -29,7 +28,7 @@ func readScript(env *script.Env, f *args.Fields, s *spec) {
 		watcher := &scriptWatcher{env, f.Func("watch"), names}
 		if watcher.f != nil {
 			env.VM.Hold(watcher, watcher.f)
-			s.newSource = func() engine.Source { return watcher }
+			s.newSource = func() model.Source { return watcher }
 		}
 		return
 	}
@@ -38,7 +37,7 @@ func readScript(env *script.Env, f *args.Fields, s *spec) {
 		return
 	}
 	env.VM.Hold(items[0], items[0])
-	s.newSource = func() engine.Source { return &scriptSource{env, items[0].(*lua.LFunction), names} }
+	s.newSource = func() model.Source { return &scriptSource{env, items[0].(*lua.LFunction), names} }
 }
 
 // readScriptID reads the field id. Without it, a function is known only by its place, because it has no text to compare.
@@ -51,7 +50,7 @@ func readScriptID(f *args.Fields, s *spec) {
 }
 
 // IsScript reports whether a source runs Lua code, which reaches only the [host.World] in a test.
-func IsScript(s engine.Source) bool {
+func IsScript(s model.Source) bool {
 	switch s.(type) {
 	case *scriptSource, *scriptWatcher:
 		return true
@@ -66,9 +65,9 @@ type scriptSource struct {
 	names source.Names
 }
 
-// List implements [engine.Source]. The function returns a list, or nil and a
+// List implements [model.Source]. The function returns a list, or nil and a
 // reason.
-func (s *scriptSource) List(ctx context.Context) (listing engine.Listing, err error) {
+func (s *scriptSource) List(ctx context.Context) (listing model.Listing, err error) {
 	var failure error
 	var entries source.Entries
 	err = s.env.Call(ctx, s.f, func(*lua.LState) []lua.LValue { return nil }, func(L *lua.LState, results []lua.LValue) (err error) {

@@ -13,7 +13,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -42,10 +42,10 @@ type spec struct {
 	what string // "source.dns"
 	at   host.Position
 
-	discovery engine.Discovery
-	newSource func() engine.Source // one for each virtual server; nil after some mistakes
-	services  []ipvs.ServiceKey    // that have it
-	closer    io.Closer            // nil if it keeps nothing open
+	discovery model.Discovery
+	newSource func() model.Source // one for each virtual server; nil after some mistakes
+	services  []ipvs.ServiceKey   // that have it
+	closer    io.Closer           // nil if it keeps nothing open
 }
 
 // A Module has the sources of one policy. The VM lock guards it.
@@ -104,7 +104,7 @@ func (s *spec) readTiming(f *args.Fields, every, timeout time.Duration) {
 }
 
 // ReadField reads the field servers_from of a virtual server: one source, or a list of them.
-func (m *Module) ReadField(f *args.Fields, service *engine.Service) {
+func (m *Module) ReadField(f *args.Fields, service *model.Service) {
 	const name = "servers_from"
 	v := f.Value(name)
 	if s, ok := m.class.Value(v); ok {
@@ -129,14 +129,14 @@ func (m *Module) ReadField(f *args.Fields, service *engine.Service) {
 }
 
 // add adds a source to a virtual server.
-func (m *Module) add(s *spec, service *engine.Service, f *args.Fields, field string) {
+func (m *Module) add(s *spec, service *model.Service, f *args.Fields, field string) {
 	undo.Save(m.env.VM.Undo(), &s.services)
 	s.services = append(s.services, service.Spec.ServiceKey)
 	decl := s.discovery
 	if decl.ByPlace { // functions have no text to compare
 		decl.ID += " " + strconv.Itoa(1+len(service.Sources))
 	}
-	if slices.ContainsFunc(service.Sources, func(other engine.Discovery) bool { return other.ID == decl.ID }) {
+	if slices.ContainsFunc(service.Sources, func(other model.Discovery) bool { return other.ID == decl.ID }) {
 		f.Mistake(field, "the virtual server already uses %s", decl.ID)
 		return
 	}

@@ -7,7 +7,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/script/envtest"
@@ -17,7 +17,7 @@ import (
 type policy struct {
 	*envtest.Policy
 	module  *Module
-	service engine.Service
+	service model.Service
 }
 
 func load(t *testing.T, code string) *policy {

@@ -11,7 +11,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/ipvs"
@@ -36,7 +35,7 @@ func readSerf(env *script.Env, f *args.Fields, s *spec) {
 	s.discovery.Lenient = true
 	o.Skipped = func(err error) { env.LogResult(func() string { return s.discovery.ID }, err) }
 	serf := source.NewSerf(o)
-	s.newSource, s.closer = func() engine.Source { return serf }, serf
+	s.newSource, s.closer = func() model.Source { return serf }, serf
 
 	handlers := map[string]*lua.LFunction{}
 	if on := f.Sub("on"); on != nil {
@@ -48,7 +47,7 @@ func readSerf(env *script.Env, f *args.Fields, s *spec) {
 		})
 	}
 	if env.World == nil {
-		env.DeclareJob(engine.Job{Name: s.discovery.ID, Schedule: engine.Every(time.Second), Run: func(ctx context.Context) {
+		env.DeclareJob(model.Job{Name: s.discovery.ID, Schedule: model.Every(time.Second), Run: func(ctx context.Context) {
 			serf.Events(ctx, func(e source.SerfEvent) { handleSerfEvent(ctx, env, s, e, handlers[e.Name]) })
 		}})
 	}
@@ -97,7 +96,7 @@ func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, or
 	if err != nil {
 		return err
 	}
-	var named *engine.ServerView
+	var named *model.ServerView
 	for _, srv := range v.Servers {
 		if srv.Origin == origin && srv.Name == strings.TrimSpace(e.Payload) {
 			named = srv
@@ -107,18 +106,18 @@ func pauseOrResume(ctx context.Context, env *script.Env, key ipvs.ServiceKey, or
 	case named == nil: // it may be a server of other directors
 		return nil
 	case e.Name == "resume":
-		return env.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Owner: model.OwnerSerf})
+		return env.Handle.Mark(ctx, key, named.Destination.Addr, model.Mark{Owner: model.OwnerSerf})
 	case slices.Contains(named.Owners(), model.OwnerSerf):
 		return nil
 	case !mayPause(v, named):
 		return fmt.Errorf("%s stays in %s: more than half of its servers would be taken out", named.Name, v.Name)
 	}
-	return env.Handle.Mark(ctx, key, named.Destination.Addr, engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
+	return env.Handle.Mark(ctx, key, named.Destination.Addr, model.Mark{Kind: model.MarkDrain, Owner: model.OwnerSerf, By: model.BySerf, Why: "paused"})
 }
 
 // mayPause reports whether at most half of the servers would be out after a pause. Those that have failed or are
 // suspect count as out, unless the pause costs no capacity anyway.
-func mayPause(v *engine.ServiceView, named *engine.ServerView) bool {
+func mayPause(v *model.ServiceView, named *model.ServerView) bool {
 	costsCapacity := v.Assess(named.Destination.Addr).Dependable
 	out := 1
 	for _, srv := range v.Servers {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/tabletest"
 )
@@ -24,18 +24,18 @@ func TestAPauseLeavesHalfOfTheServers(t *testing.T) {
 		"failed failed failed up":   true,
 		"failed drained drained up": false,
 	} {
-		v := &engine.ServiceView{Settled: true}
+		v := &model.ServiceView{Settled: true}
 		for i, word := range strings.Fields(servers) {
-			srv := &engine.ServerView{Destination: tabletest.Dest(fmt.Sprint(i+1, "=1")), Configured: 1, State: engine.StateUp}
+			srv := &model.ServerView{Destination: tabletest.Dest(fmt.Sprint(i+1, "=1")), Configured: 1, State: health.StateUp}
 			switch word {
 			case "up":
 				v.Members = append(v.Members, srv.Destination)
 			case "suspect":
 				v.Members, v.Suspects = append(v.Members, srv.Destination), append(v.Suspects, srv.Destination.Addr)
 			case "drained":
-				srv.State, srv.Mark.Kind = engine.StateDraining, engine.MarkDrain
+				srv.State, srv.Mark.Kind = health.StateDraining, model.MarkDrain
 			case "failed":
-				srv.State, srv.WhyDown = engine.StateDown, model.CheckFailed
+				srv.State, srv.WhyDown = health.StateDown, model.CheckFailed
 			}
 			v.Servers = append(v.Servers, srv)
 		}

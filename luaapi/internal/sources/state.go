@@ -5,7 +5,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/object"
 )
 
@@ -21,8 +21,8 @@ type State struct {
 func (s State) String() string { return s.Name }
 
 // States returns the value of vs.sources.
-func States(L *lua.LState, v *engine.ServiceView) lua.LValue {
-	return object.List(L, v.Sources, func(s engine.SourceView) lua.LValue {
+func States(L *lua.LState, v *model.ServiceView) lua.LValue {
+	return object.List(L, v.Sources, func(s model.SourceView) lua.LValue {
 		age := -1.0
 		if !s.At.IsZero() {
 			age = time.Since(s.At).Seconds()

@@ -9,7 +9,6 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
-	"luavs/engine"
 	"luavs/engine/feed"
 	"luavs/engine/model"
 	"luavs/engine/source"
@@ -37,12 +36,12 @@ type publishedList struct {
 }
 
 // List returns the first list.
-func (w *scriptWatcher) List(ctx context.Context) (engine.Listing, error) {
+func (w *scriptWatcher) List(ctx context.Context) (model.Listing, error) {
 	return feed.First(ctx, w.Watch)
 }
 
 // Watch runs the function once. Host names are resolved alongside it, so that a name server never delays it.
-func (w *scriptWatcher) Watch(ctx context.Context, publish func(engine.Listing, error)) error {
+func (w *scriptWatcher) Watch(ctx context.Context, publish func(model.Listing, error)) error {
 	var lists feed.Latest[publishedList]
 	var resolver sync.WaitGroup
 	running, ended := context.WithCancel(ctx)
@@ -117,7 +116,7 @@ func (c entryCache) trim(listed int) {
 
 // resolveLists passes on each list with its host names resolved, and again when their addresses expire. It returns once
 // running has ended and nothing is left to pass on.
-func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList], publish func(engine.Listing, error)) {
+func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList], publish func(model.Listing, error)) {
 	var list publishedList
 	var seen feed.Version
 	var validFor time.Duration
@@ -126,7 +125,7 @@ func resolveLists(ctx, running context.Context, lists *feed.Latest[publishedList
 		switch {
 		case version > seen && err != nil:
 			seen, validFor = version, 0
-			publish(engine.Listing{}, err)
+			publish(model.Listing{}, err)
 			continue
 		case version > seen:
 			seen, list = version, next

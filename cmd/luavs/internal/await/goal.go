@@ -7,7 +7,7 @@ import (
 
 	"luavs/checks"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/outlook"
 )
 
@@ -60,9 +60,9 @@ func InRotation(s Server) (pending string, err error) {
 		return "", errors.New("it is no longer a server of this virtual server")
 	case s.Mark != nil:
 		return "", errors.New("it is kept out by " + DescribeOwners(*s.ServerStatus))
-	case s.State == engine.StateUnknown:
+	case s.State == health.StateUnknown:
 		return unconfirmed(s), nil
-	case s.State != engine.StateUp, s.Suspect != nil:
+	case s.State != health.StateUp, s.Suspect != nil:
 		return "it is " + s.StateText() + ": " + s.StateReason(), nil
 	case s.Serving, s.Service.Monitor:
 		return "", nil

@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/share"
+	"luavs/engine/status"
 )
 
 const resumedError = "error: it was resumed, or removed from the policy"
 
-var finishedDrain = &engine.Mark{Kind: engine.MarkDrain, Out: time.Unix(1, 0)}
+var finishedDrain = &model.Mark{Kind: model.MarkDrain, Out: time.Unix(1, 0)}
 
 // resultText returns both results of a goal as one string.
 func resultText(pending string, err error) string {
@@ -22,19 +23,19 @@ func resultText(pending string, err error) string {
 }
 
 func TestWhatADrainWaitsFor(t *testing.T) {
-	drain := &engine.Mark{Kind: engine.MarkDrain}
-	sticky := &engine.Mark{Kind: engine.MarkDrain, Sessions: true}
+	drain := &model.Mark{Kind: model.MarkDrain}
+	sticky := &model.Mark{Kind: model.MarkDrain, Sessions: true}
 	for _, tt := range []struct {
-		server *engine.ServerStatus
+		server *status.ServerStatus
 		want   string
 	}{
 		{nil, resumedError},
-		{&engine.ServerStatus{}, resumedError},
-		{&engine.ServerStatus{Mark: finishedDrain}, ""},
-		{&engine.ServerStatus{Mark: drain, Repairing: true}, "a remedy is still repairing it"},
-		{&engine.ServerStatus{Mark: sticky, Sessions: 3}, "the removal continues while it has sticky clients (3)"},
-		{&engine.ServerStatus{Mark: sticky, Active: 1}, "the removal continues, with 1 active connection"},
-		{&engine.ServerStatus{Mark: drain, Sessions: 3}, "the removal continues, with 0 active connections"},
+		{&status.ServerStatus{}, resumedError},
+		{&status.ServerStatus{Mark: finishedDrain}, ""},
+		{&status.ServerStatus{Mark: drain, Repairing: true}, "a remedy is still repairing it"},
+		{&status.ServerStatus{Mark: sticky, Sessions: 3}, "the removal continues while it has sticky clients (3)"},
+		{&status.ServerStatus{Mark: sticky, Active: 1}, "the removal continues, with 1 active connection"},
+		{&status.ServerStatus{Mark: drain, Sessions: 3}, "the removal continues, with 0 active connections"},
 	} {
 		// Without a cluster, both goals are the same.
 		for name, goal := range map[string]Goal{"Removed": Removed, "RemovedEverywhere": RemovedEverywhere} {
@@ -50,7 +51,7 @@ func TestWhatADrainWaitsFor(t *testing.T) {
 func TestWhatADrainWaitsForInACluster(t *testing.T) {
 	const unknown = "error: cannot know whether all directors have drained it: "
 	for _, tt := range []struct {
-		mark     *engine.Mark
+		mark     *model.Mark
 		progress *share.DrainProgress
 		want     string
 	}{
@@ -60,7 +61,7 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 		{finishedDrain, &share.DrainProgress{Pending: []string{"lb2", "lb3"}}, "the removal continues on lb2, lb3"},
 		{finishedDrain, &share.DrainProgress{Unknown: []string{"lb2 has left"}}, unknown + "lb2 has left"},
 	} {
-		server := Server{ServerStatus: &engine.ServerStatus{Mark: tt.mark, ClusterDrain: tt.progress}, InCluster: true}
+		server := Server{ServerStatus: &status.ServerStatus{Mark: tt.mark, ClusterDrain: tt.progress}, InCluster: true}
 
 		got := resultText(RemovedEverywhere(server))
 
@@ -73,12 +74,12 @@ func TestWhatADrainWaitsForInACluster(t *testing.T) {
 func TestOnlyMarksWithAnOwnerAreListed(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		server engine.ServerStatus
+		server status.ServerStatus
 		want   int
 	}{
-		{"no mark", engine.ServerStatus{}, 0},
-		{"an old daemon", engine.ServerStatus{Mark: finishedDrain}, 0},
-		{"two owners", engine.ServerStatus{Mark: &engine.Mark{Owner: "a"}, OtherMarks: []engine.Mark{{Owner: "b"}}}, 2},
+		{"no mark", status.ServerStatus{}, 0},
+		{"an old daemon", status.ServerStatus{Mark: finishedDrain}, 0},
+		{"two owners", status.ServerStatus{Mark: &model.Mark{Owner: "a"}, OtherMarks: []model.Mark{{Owner: "b"}}}, 2},
 	} {
 		if got := OwnedMarks(tt.server); len(got) != tt.want {
 			t.Errorf("%s: got %v, want %d marks", tt.name, got, tt.want)

@@ -6,19 +6,20 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // OwnedMarks returns all marks of a server. It returns none if the daemon is too old to report owners.
-func OwnedMarks(srv engine.ServerStatus) []engine.Mark {
+func OwnedMarks(srv status.ServerStatus) []model.Mark {
 	if srv.Mark == nil || srv.Mark.Owner == "" {
 		return nil
 	}
-	return append([]engine.Mark{*srv.Mark}, srv.OtherMarks...)
+	return append([]model.Mark{*srv.Mark}, srv.OtherMarks...)
 }
 
 // DescribeOwners names the owners of a server, with their reasons.
-func DescribeOwners(srv engine.ServerStatus) string {
+func DescribeOwners(srv status.ServerStatus) string {
 	var owners []string
 	for _, m := range OwnedMarks(srv) {
 		owners = append(owners, fmt.Sprintf("%s (%s)%s", m.Owner, m.WhyText(), Expiry(m)))
@@ -27,7 +28,7 @@ func DescribeOwners(srv engine.ServerStatus) string {
 }
 
 // Expiry says when a mark ends by itself, if it does.
-func Expiry(m engine.Mark) string {
+func Expiry(m model.Mark) string {
 	if m.Expires.IsZero() {
 		return ""
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // A Key names a real server in one virtual server, across readings of the status.
@@ -23,8 +25,8 @@ func KeysOf(changed []engine.Ordered) (keys []Key) {
 // A Server is a real server in one reading. The zero Server is one that the status does not have: a source may drop a
 // server while it restarts.
 type Server struct {
-	*engine.ServerStatus
-	Service   *engine.ServiceStatus
+	*status.ServerStatus
+	Service   *status.ServiceStatus
 	InCluster bool
 
 	// mayReturn is true for an unlisted server that is still worth waiting for.
@@ -41,17 +43,17 @@ func (s Server) Key() Key { return Key{s.Service.Service, s.Addr} }
 type Reading map[Key]Server
 
 // Index returns the servers of a status, which it keeps and completes.
-func Index(status engine.Status) Reading {
+func Index(current status.Status) Reading {
 	all := Reading{}
-	for _, p := range status.Policies {
+	for _, p := range current.Policies {
 		for i := range p.Services {
-			all.add(&p.Services[i], status.Share != nil)
+			all.add(&p.Services[i], current.Share != nil)
 		}
 	}
 	return all
 }
 
-func (r Reading) add(service *engine.ServiceStatus, inCluster bool) {
+func (r Reading) add(service *status.ServiceStatus, inCluster bool) {
 	for i := range service.Servers {
 		s := Server{ServerStatus: &service.Servers[i], Service: service, InCluster: inCluster}
 		r[s.Key()] = s
@@ -64,20 +66,20 @@ func (r Reading) add(service *engine.ServiceStatus, inCluster bool) {
 }
 
 // A Completion adds to a reading what became of the changed servers that a service no longer lists.
-type Completion func(r Reading, service *engine.ServiceStatus, changed []engine.Ordered, inCluster bool)
+type Completion func(r Reading, service *status.ServiceStatus, changed []engine.Ordered, inCluster bool)
 
 // AddRemoved is the [Completion] for a drain. A removed server disappears from the status when it leaves the IPVS
 // table, so one that an order has changed counts as drained from then on.
-func (r Reading) AddRemoved(service *engine.ServiceStatus, changed []engine.Ordered, inCluster bool) {
+func (r Reading) AddRemoved(service *status.ServiceStatus, changed []engine.Ordered, inCluster bool) {
 	for i, srv := range service.Removed {
 		r[Key{service.Service, srv.Addr}] = Server{ServerStatus: &service.Removed[i], Service: service, InCluster: inCluster}
 	}
 	for _, o := range changed {
 		key := Key{o.Service, o.Server}
 		hasDisappeared := o.Removed && o.Service == service.Service && !r[key].IsListed()
-		isItsDrain := func(d engine.DrainStatus) bool { return d.Addr == o.Server }
+		isItsDrain := func(d status.DrainStatus) bool { return d.Addr == o.Server }
 		if hasDisappeared && !slices.ContainsFunc(service.Draining, isItsDrain) {
-			left := engine.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, Mark: &engine.Mark{Out: time.Now()}}
+			left := status.ServerStatus{Name: o.Name, Addr: o.Server, Removed: true, Mark: &model.Mark{Out: time.Now()}}
 			r[key] = Server{ServerStatus: &left, Service: service, InCluster: inCluster}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // maxAbsence is how long a wait without a time limit allows for a source to list a server again. The daemon
@@ -14,7 +15,7 @@ const maxAbsence = time.Hour
 // its name. Without one, it may still return if it has a source, because registries drop servers that restart.
 func FollowResumed(hasTimeout bool) Completion {
 	missingSince := map[Key]time.Time{}
-	return func(r Reading, service *engine.ServiceStatus, changed []engine.Ordered, _ bool) {
+	return func(r Reading, service *status.ServiceStatus, changed []engine.Ordered, _ bool) {
 		for _, o := range changed {
 			if o.Service != service.Service {
 				continue
@@ -37,7 +38,7 @@ func FollowResumed(hasTimeout bool) Completion {
 }
 
 // onlyServerNamed returns the zero Server unless exactly one has the name.
-func (r Reading) onlyServerNamed(service *engine.ServiceStatus, name string) (found Server) {
+func (r Reading) onlyServerNamed(service *status.ServiceStatus, name string) (found Server) {
 	for i := range service.Servers {
 		if service.Servers[i].Name != name {
 			continue

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 func TestAResumeWaitsOnlyForAServerThatMayReturn(t *testing.T) {
@@ -28,13 +30,13 @@ func TestAResumeWaitsOnlyForAServerThatMayReturn(t *testing.T) {
 			began := time.Now()
 			complete := FollowResumed(test.hasTimeout)
 			read := func(context.Context) (Reading, error) {
-				s := engine.ServiceStatus{Service: service}
+				s := status.ServiceStatus{Service: service}
 				if !test.isStatic {
-					s.Sources = []engine.SourceStatus{{}}
+					s.Sources = []status.SourceStatus{{}}
 				}
 				for _, addr := range test.returnsAs {
 					if time.Since(began) >= test.after {
-						s.Servers = append(s.Servers, engine.ServerStatus{Name: "web4", Addr: addr, State: engine.StateUp, Serving: true})
+						s.Servers = append(s.Servers, status.ServerStatus{Name: "web4", Addr: addr, State: health.StateUp, Serving: true})
 					}
 				}
 				reading := Index(statusOf(s, s.Servers...))

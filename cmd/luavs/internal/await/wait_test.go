@@ -11,6 +11,8 @@ import (
 
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/status"
 )
 
@@ -18,16 +20,16 @@ const service = "tcp 10.0.0.1:80"
 
 var readyDaemon = poll.Reconnector{IsReady: func(context.Context) bool { return true }}
 
-func statusOf(s engine.ServiceStatus, servers ...engine.ServerStatus) engine.Status {
+func statusOf(s status.ServiceStatus, servers ...status.ServerStatus) status.Status {
 	s.Service, s.Servers = service, servers
-	return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{s}}}}
+	return status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{s}}}}
 }
 
 // drained returns so many servers that have left the table.
-func drained(count int) (servers []engine.ServerStatus, keys []Key) {
+func drained(count int) (servers []status.ServerStatus, keys []Key) {
 	for n := range count {
 		addr := fmt.Sprintf("10.1.%d.%d:80", n/250, n%250+1)
-		servers = append(servers, engine.ServerStatus{Addr: addr, Mark: &engine.Mark{Kind: engine.MarkDrain, Out: time.Now()}})
+		servers = append(servers, status.ServerStatus{Addr: addr, Mark: &model.Mark{Kind: model.MarkDrain, Out: time.Now()}})
 		keys = append(keys, Key{service, addr})
 	}
 	return servers, keys
@@ -40,7 +42,7 @@ func TestEachLookReadsTheStatusOnceForAllServers(t *testing.T) {
 		reads, reached := 0, 0
 		wait := Wait{Goal: Removed, Daemon: readyDaemon, Reached: func(Server) { reached++ }, Read: func(context.Context) (Reading, error) {
 			reads++
-			return Index(statusOf(engine.ServiceStatus{}, servers...)), nil
+			return Index(statusOf(status.ServiceStatus{}, servers...)), nil
 		}}
 		ctx, cancel := context.WithTimeout(t.Context(), 3*pollEvery-time.Millisecond)
 		defer cancel()
@@ -54,23 +56,23 @@ func TestEachLookReadsTheStatusOnceForAllServers(t *testing.T) {
 
 func TestWhatAResumeWaitsFor(t *testing.T) {
 	const addr = "192.168.0.1:80"
-	serving := engine.ServiceStatus{Members: []engine.MemberStatus{{Addr: addr, Weight: 1}}}
+	serving := status.ServiceStatus{Members: []status.MemberStatus{{Addr: addr, Weight: 1}}}
 	rejected := serving
 	rejected.Differs, rejected.Problem = []string{"+ tcp 10.0.0.1:80 -> " + addr + " nat"}, "no memory"
-	up := engine.ServerStatus{Addr: addr, State: engine.StateUp}
+	up := status.ServerStatus{Addr: addr, State: health.StateUp}
 	for _, tt := range []struct {
-		service engine.ServiceStatus
-		server  engine.ServerStatus
+		service status.ServiceStatus
+		server  status.ServerStatus
 		want    string
 	}{
 		{serving, up, ""},
-		{rejected, engine.ServerStatus{Addr: addr, State: engine.StateUp, Serving: true}, ""},
-		{engine.ServiceStatus{Monitor: true}, up, ""},
-		{serving, engine.ServerStatus{Addr: addr, State: engine.StateDown, Reason: "status 500"}, "it is down: status 500"},
-		{engine.ServiceStatus{}, engine.ServerStatus{Addr: addr, State: engine.StateUp, Standby: true}, "it is up, but the policy gives it no clients"},
-		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 1, Outcome: "pass"}}}, "its health checks have no new result yet"},
-		{serving, engine.ServerStatus{Addr: addr, Checks: []engine.CheckStatus{{Runs: 2, Outcome: "fail", Reason: "refused"}}}, "its health check has not passed: refused"},
-		{engine.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
+		{rejected, status.ServerStatus{Addr: addr, State: health.StateUp, Serving: true}, ""},
+		{status.ServiceStatus{Monitor: true}, up, ""},
+		{serving, status.ServerStatus{Addr: addr, State: health.StateDown, Reason: "status 500"}, "it is down: status 500"},
+		{status.ServiceStatus{}, status.ServerStatus{Addr: addr, State: health.StateUp, Standby: true}, "it is up, but the policy gives it no clients"},
+		{serving, status.ServerStatus{Addr: addr, Checks: []status.CheckStatus{{Runs: 1, Outcome: "pass"}}}, "its health checks have no new result yet"},
+		{serving, status.ServerStatus{Addr: addr, Checks: []status.CheckStatus{{Runs: 2, Outcome: "fail", Reason: "refused"}}}, "its health check has not passed: refused"},
+		{status.ServiceStatus{}, up, "it is up, but has no weight in the IPVS table"},
 		{rejected, up, "it is up, but the kernel has rejected the change: no memory"},
 	} {
 		if got, err := InRotation(Index(statusOf(tt.service, tt.server))[Key{service, addr}]); got != tt.want || err != nil {
@@ -85,7 +87,7 @@ func BenchmarkWait(b *testing.B) {
 	for _, size := range []int{500, 2000, 8000} {
 		b.Run(fmt.Sprint("servers=", size), func(b *testing.B) {
 			servers, keys := drained(size)
-			text, err := json.Marshal(statusOf(engine.ServiceStatus{}, servers...))
+			text, err := json.Marshal(statusOf(status.ServiceStatus{}, servers...))
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -107,11 +109,11 @@ func BenchmarkWait(b *testing.B) {
 func TestTheDrainOfARemovedServerEndsWhenItDisappears(t *testing.T) {
 	const addr = "192.168.0.1:80"
 	for name, tt := range map[string]struct {
-		service          engine.ServiceStatus
+		service          status.ServiceStatus
 		isPending, fails bool
 	}{
-		"draining": {service: engine.ServiceStatus{Removed: []engine.ServerStatus{{Addr: addr, Mark: &engine.Mark{}}}}, isPending: true},
-		"resumed":  {service: engine.ServiceStatus{Draining: []engine.DrainStatus{{Addr: addr}}}, fails: true},
+		"draining": {service: status.ServiceStatus{Removed: []status.ServerStatus{{Addr: addr, Mark: &model.Mark{}}}}, isPending: true},
+		"resumed":  {service: status.ServiceStatus{Draining: []status.DrainStatus{{Addr: addr}}}, fails: true},
 		"gone":     {},
 	} {
 		reading := Reading{}

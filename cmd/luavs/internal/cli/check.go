@@ -14,6 +14,7 @@ import (
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
 	"luavs/engine/hint"
+	"luavs/engine/model"
 	"luavs/engine/monitor"
 	"luavs/engine/outlook"
 	"luavs/engine/vrrp"
@@ -152,7 +153,7 @@ func hasVRRP(policies []*reload.Policy) bool {
 }
 
 // hintsOf returns the hints for a virtual server.
-func hintsOf(s engine.Service, sysctls hint.Sysctls) []string {
+func hintsOf(s model.Service, sysctls hint.Sysctls) []string {
 	var servers []ipvs.Destination
 	for _, srv := range s.Servers {
 		servers = append(servers, srv.Destination)
@@ -165,7 +166,7 @@ const maxHints = 20
 
 // printHints says once per policy which clients get no service or lose it when a server leaves, which settings have no
 // effect, and what to do.
-func printHints(w io.Writer, c engine.Config, director checkedDirector) {
+func printHints(w io.Writer, c model.Config, director checkedDirector) {
 	var texts []string
 	services := map[string][]string{}
 	gaps := cronGaps{}
@@ -186,7 +187,7 @@ func printHints(w io.Writer, c engine.Config, director checkedDirector) {
 	}
 }
 
-func countServers(c engine.Config) (n int) {
+func countServers(c model.Config) (n int) {
 	for _, s := range c.Services {
 		n += len(s.Servers)
 	}

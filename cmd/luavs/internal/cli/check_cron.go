@@ -6,18 +6,18 @@ import (
 	"slices"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 )
 
 // cronGaps caches the longest time between two runs of each cron schedule.
-type cronGaps map[engine.Schedule]time.Duration
+type cronGaps map[model.Schedule]time.Duration
 
 // hints names the cron checks of a virtual server that keep a server in the wrong state for hours.
-func (g cronGaps) hints(s engine.Service) (texts []string) {
+func (g cronGaps) hints(s model.Service) (texts []string) {
 	for _, srv := range serversWithChecks(s) {
 		for _, c := range srv.Checks {
-			_, isEvery := c.Schedule.(engine.Every)
+			_, isEvery := c.Schedule.(model.Every)
 			retried := c.Fast > 0 && c.Limits.Fall > 1
 			if isEvery || retried || g.longest(c.Schedule) < time.Hour {
 				continue
@@ -37,13 +37,13 @@ func (g cronGaps) hints(s engine.Service) (texts []string) {
 }
 
 // serversWithChecks returns the declared servers, and a stand-in for those that sources will add.
-func serversWithChecks(s engine.Service) []engine.Server {
+func serversWithChecks(s model.Service) []model.Server {
 	if len(s.Sources) == 0 || s.Join == nil {
 		return s.Servers
 	}
 	for _, ip := range []string{"192.0.2.1", "2001:db8::1"} {
 		addr := netip.AddrPortFrom(netip.MustParseAddr(ip), max(1, s.Spec.Addr.Port()))
-		if srv, err := s.Join(engine.Member{Addr: addr}); err == nil {
+		if srv, err := s.Join(model.Member{Addr: addr}); err == nil {
 			return append(slices.Clone(s.Servers), srv)
 		}
 	}
@@ -51,7 +51,7 @@ func serversWithChecks(s engine.Service) []engine.Server {
 }
 
 // longest samples a year, in steps that reach every hour of the week.
-func (g cronGaps) longest(s engine.Schedule) time.Duration {
+func (g cronGaps) longest(s model.Schedule) time.Duration {
 	const step = 25 * time.Hour
 	if _, known := g[s]; !known {
 		start := time.Now().Truncate(time.Hour)

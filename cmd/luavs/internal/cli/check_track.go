@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"io"
 
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // printTracks lists the checks that each vrrp and announce of a policy tracks.
-func printTracks(w io.Writer, c engine.Config) {
+func printTracks(w io.Writer, c model.Config) {
 	for _, t := range c.Tracks {
 		weight := ""
 		switch {

@@ -4,18 +4,17 @@ import (
 	"fmt"
 	"slices"
 
-	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 )
 
 // windowHints names the windows that put every server of a virtual server in maintenance.
-func windowHints(s engine.Service, windows []*model.Window) (texts []string) {
+func windowHints(s model.Service, windows []*model.Window) (texts []string) {
 	if len(s.Servers) == 0 || len(s.Sources) > 0 || s.Spec.IsMonitor() {
 		return nil
 	}
 	for _, w := range windows {
-		remains := func(srv engine.Server) bool {
+		remains := func(srv model.Server) bool {
 			subject := journal.Subject{Service: s.Spec.ServiceKey.String(), Name: s.Name, Server: srv.Name, Addr: srv.Destination.Addr.String()}
 			return !w.Holds(subject.IsService, subject.IsServer)
 		}

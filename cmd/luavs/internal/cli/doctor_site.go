@@ -15,6 +15,7 @@ import (
 	"luavs/engine/admin"
 	"luavs/engine/model"
 	"luavs/engine/plan"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -30,7 +31,7 @@ type directorState struct {
 	site     diagnosis.Site
 	table    ipvs.Table
 	tableErr error
-	status   engine.Status // zero if no daemon answers
+	status   status.Status // zero if no daemon answers
 	findings []diagnosis.Finding
 }
 
@@ -47,7 +48,7 @@ func (o *doctorOptions) readDirector(ctx context.Context, paths []string, env En
 	if errDaemon != nil {
 		d.findings = append(d.findings, diagnosis.Gap("client traffic, which the daemon observes", errDaemon.Error()))
 	}
-	var configs []engine.Config
+	var configs []model.Config
 	var err error
 	switch {
 	case len(paths) > 0:
@@ -78,7 +79,7 @@ func (o *doctorOptions) loadOptions() (luaapi.Options, error) {
 	return luaapi.Options{Kernel: ipvs.NewMemory(), Allow: permissions(o.allowed), Share: spec}, err
 }
 
-func (o *doctorOptions) load(paths []string, env Env) ([]engine.Config, error) {
+func (o *doctorOptions) load(paths []string, env Env) ([]model.Config, error) {
 	options, err := o.loadOptions()
 	if err != nil {
 		return nil, err
@@ -88,7 +89,7 @@ func (o *doctorOptions) load(paths []string, env Env) ([]engine.Config, error) {
 	return configsOf(policies), err
 }
 
-func configsOf(policies []*reload.Policy) (all []engine.Config) {
+func configsOf(policies []*reload.Policy) (all []model.Config) {
 	for _, p := range policies {
 		all = append(all, p.Config())
 	}
@@ -99,7 +100,7 @@ var allNetworks = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustP
 
 // loadRunning loads a policy that the daemon runs. It may declare any VIP and route, because nothing is applied here.
 // Files, variables and programs would be used with the operator's privileges, so they still need their flags.
-func (o *doctorOptions) loadRunning(path string) ([]engine.Config, error) {
+func (o *doctorOptions) loadRunning(path string) ([]model.Config, error) {
 	if !filepath.IsAbs(path) {
 		return nil, fmt.Errorf("%s is a relative path; pass the file to luavs doctor", path)
 	}
@@ -145,7 +146,7 @@ func (d *directorState) otherProblems() int {
 }
 
 // loadActive returns the daemon's policies. For a file that does not load here, the status stands in.
-func (o *doctorOptions) loadActive(d *directorState) (all []engine.Config) {
+func (o *doctorOptions) loadActive(d *directorState) (all []model.Config) {
 	for _, p := range d.status.Policies {
 		configs, err := o.loadRunning(p.Name)
 		if err == nil {
@@ -153,10 +154,10 @@ func (o *doctorOptions) loadActive(d *directorState) (all []engine.Config) {
 			continue
 		}
 		d.findings = append(d.findings, diagnosis.Gap("servers that are out of rotation", err.Error()))
-		var c engine.Config
+		var c model.Config
 		for _, s := range p.Services {
 			if key, err := ipvs.ParseServiceKey(s.Service); err == nil && !s.Leaving {
-				c.Services = append(c.Services, engine.Service{Name: s.Name, Spec: ipvs.Service{ServiceKey: key, Scheduler: s.Scheduler}, Silence: s.Silence})
+				c.Services = append(c.Services, model.Service{Name: s.Name, Spec: ipvs.Service{ServiceKey: key, Scheduler: s.Scheduler}, Silence: s.Silence})
 			}
 		}
 		all = append(all, c)
@@ -165,7 +166,7 @@ func (o *doctorOptions) loadActive(d *directorState) (all []engine.Config) {
 }
 
 // describe fills in the site.
-func (d *directorState) describe(configs []engine.Config) {
+func (d *directorState) describe(configs []model.Config) {
 	d.site.Elected = map[netip.Addr]bool{}
 	d.site.Vacant = map[netip.Addr]bool{}
 	installed := plan.ByKey(d.table)
@@ -216,7 +217,7 @@ func (d *directorState) float(addresses []vrrp.Address, id uint8, master bool) {
 
 // serversToExamine returns the declared servers and those in the kernel. Once the kernel has the service,
 // its weights say who gets clients.
-func serversToExamine(s engine.Service, installed *ipvs.Entry) []ipvs.Destination {
+func serversToExamine(s model.Service, installed *ipvs.Entry) []ipvs.Destination {
 	byAddr := map[netip.AddrPort]ipvs.Destination{}
 	for _, d := range s.Adds {
 		d.Weight = 0

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
 	"luavs/engine/model"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -51,11 +51,11 @@ func TestDoctorBesideADaemon(t *testing.T) {
 	for _, c := range []struct {
 		policy, want, unwanted string
 		open                   model.ProblemName
-		services               []engine.ServiceStatus
+		services               []status.ServiceStatus
 	}{
 		{
 			policy: `virtual_server "0.0.0.0:80" { real_server "127.0.0.1:81" }`, want: "--dataplane proxy", unwanted: "vip-missing",
-			services: []engine.ServiceStatus{{Name: "web", Service: "tcp 0.0.0.0:80", ServedAt: "0.0.0.0:80"}},
+			services: []status.ServiceStatus{{Name: "web", Service: "tcp 0.0.0.0:80", ServedAt: "0.0.0.0:80"}},
 		},
 		{policy: vip, unwanted: "out of rotation"},
 		{policy: `env.get("HOME")`, want: "--allow-env", unwanted: "relative"},
@@ -67,7 +67,7 @@ func TestDoctorBesideADaemon(t *testing.T) {
 		if err := os.WriteFile(path, []byte(c.policy), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		status := engine.Status{Policies: []engine.PolicyStatus{{Name: path, Services: c.services}}}
+		status := status.Status{Policies: []status.PolicyStatus{{Name: path, Services: c.services}}}
 		if c.open != "" {
 			status.Open = []model.Problem{{Name: c.open}}
 		}

@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // printClusterDrains prints the servers whose drain has not finished on all directors.
-func printClusterDrains(w io.Writer, s engine.ServiceStatus) {
+func printClusterDrains(w io.Writer, s status.ServiceStatus) {
 	for _, srv := range s.Servers {
 		if srv.ClusterDrain == nil {
 			continue

@@ -5,15 +5,16 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/share"
+	"luavs/engine/status"
 )
 
 func TestTheStatusShowsTheDrainsOfOtherDirectors(t *testing.T) {
-	out := &engine.Mark{Kind: engine.MarkDrain, Out: time.Unix(1, 0)}
+	out := &model.Mark{Kind: model.MarkDrain, Out: time.Unix(1, 0)}
 	for _, tt := range []struct {
 		name     string
-		mark     *engine.Mark
+		mark     *model.Mark
 		progress *share.DrainProgress
 		want     string
 	}{
@@ -29,10 +30,10 @@ func TestTheStatusShowsTheDrainsOfOtherDirectors(t *testing.T) {
 			want: "  drain of 10.1.0.1:80 is unconfirmed: lb2 has left\n",
 		},
 	} {
-		srv := engine.ServerStatus{Addr: "10.1.0.1:80", Mark: tt.mark, ClusterDrain: tt.progress}
+		srv := status.ServerStatus{Addr: "10.1.0.1:80", Mark: tt.mark, ClusterDrain: tt.progress}
 		var shown strings.Builder
 
-		printClusterDrains(&shown, engine.ServiceStatus{Servers: []engine.ServerStatus{srv}})
+		printClusterDrains(&shown, status.ServiceStatus{Servers: []status.ServerStatus{srv}})
 
 		if shown.String() != tt.want {
 			t.Errorf("%s: the status shows %q, want %q", tt.name, &shown, tt.want)

@@ -12,7 +12,7 @@ import (
 
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/daemon"
-	"luavs/engine"
+	"luavs/engine/checkpath"
 	"luavs/engine/schedule"
 )
 
@@ -29,8 +29,8 @@ func dataplaneFlag(d *daemon.Dataplane) cli.Flag {
 		daemon.Kernel, daemon.Proxy, daemon.Memory)
 }
 
-func pathMarksFlag(marks *engine.Marks) cli.Flag {
-	*marks = engine.PathMarks
+func pathMarksFlag(marks *checkpath.Marks) cli.Flag {
+	*marks = checkpath.PathMarks
 	return textFlag("path-marks", marks, "`RANGE` of firewall marks for checks with via = \"service\"; LuaVS owns every service in it")
 }
 

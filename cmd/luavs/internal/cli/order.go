@@ -12,6 +12,8 @@ import (
 
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 // requestTimeout is how long a command waits for the daemon to apply a change.
@@ -110,16 +112,16 @@ func describeState(o engine.Ordered) string { return ordered(o, time.Now()) }
 
 // orderedLabel names a server as the status does, and its virtual server. An older daemon sends only the address.
 func orderedLabel(o engine.Ordered) string {
-	return label(engine.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + o.Service
+	return label(status.ServerStatus{Name: o.Name, Addr: o.Server}) + " in " + o.Service
 }
 
 // ordered describes a server after an order.
 func ordered(o engine.Ordered, now time.Time) string {
 	text := fmt.Sprintf("%s: %s", orderedLabel(o), o.State)
-	if o.State == engine.StateUnknown && o.Reason == "" {
+	if o.State == health.StateUnknown && o.Reason == "" {
 		return text + ", its checks have to pass first"
 	}
-	if o.State != engine.StateDraining && o.State != engine.StateMaintenance {
+	if o.State != health.StateDraining && o.State != health.StateMaintenance {
 		if o.Reason == "" {
 			return text
 		}

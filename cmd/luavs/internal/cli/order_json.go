@@ -13,6 +13,7 @@ import (
 	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // An orderResult is what --json prints.
@@ -75,7 +76,7 @@ func readSettings(ctx context.Context, client *admin.Client) (map[await.Key]serv
 	return all, nil
 }
 
-func addSettings(all map[await.Key]serverSettings, s *engine.ServiceStatus) {
+func addSettings(all map[await.Key]serverSettings, s *status.ServiceStatus) {
 	for _, srv := range s.AllServers() {
 		settings := serverSettings{name: srv.Name, origin: srv.Origin, weight: srv.Weight}
 		if set := srv.WeightOverride; set != nil {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"luavs/engine"
+	"luavs/engine/health"
 )
 
 func TestEveryVerbHasACommand(t *testing.T) {
@@ -15,7 +16,7 @@ func TestEveryVerbHasACommand(t *testing.T) {
 }
 
 func TestAServerWithoutAReasonEndsWithItsState(t *testing.T) {
-	got := describeState(engine.Ordered{Server: "web1", Service: "shop", State: engine.StateUp})
+	got := describeState(engine.Ordered{Server: "web1", Service: "shop", State: health.StateUp})
 	if want := "web1 in shop: up"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -7,12 +7,12 @@ import (
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // printOwners lists who keeps servers of a service out of rotation, for luavs status.
-func printOwners(w io.Writer, s engine.ServiceStatus) {
+func printOwners(w io.Writer, s status.ServiceStatus) {
 	for _, srv := range s.AllServers() {
 		if len(await.OwnedMarks(srv)) > 0 {
 			terminal.Fprintf(w, "  kept out: %s by %s\n", label(srv), await.DescribeOwners(srv))
@@ -21,7 +21,7 @@ func printOwners(w io.Writer, s engine.ServiceStatus) {
 }
 
 // explainOwners describes each drain or maintenance of a server, for luavs why.
-func explainOwners(w io.Writer, srv engine.ServerStatus, now time.Time) {
+func explainOwners(w io.Writer, srv status.ServerStatus, now time.Time) {
 	for _, m := range await.OwnedMarks(srv) {
 		owner := string(m.Owner)
 		switch {

@@ -5,19 +5,19 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 func TestStatusAndWhyShowEveryOwner(t *testing.T) {
 	now := time.Now()
-	srv := engine.ServerStatus{
-		Mark:       &engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerPolicy, Since: now},
-		OtherMarks: []engine.Mark{{Kind: engine.MarkMaintenance, Owner: model.OwnerOperator, By: "root", Why: "bad disk", Since: now}},
+	srv := status.ServerStatus{
+		Mark:       &model.Mark{Kind: model.MarkDrain, Owner: model.OwnerPolicy, Since: now},
+		OtherMarks: []model.Mark{{Kind: model.MarkMaintenance, Owner: model.OwnerOperator, By: "root", Why: "bad disk", Since: now}},
 	}
-	srv.OtherMarks = append(srv.OtherMarks, engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerOperator + " deploy", By: "ci", Since: now})
+	srv.OtherMarks = append(srv.OtherMarks, model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator + " deploy", By: "ci", Since: now})
 	var out strings.Builder
-	printOwners(&out, engine.ServiceStatus{Servers: []engine.ServerStatus{srv}})
+	printOwners(&out, status.ServiceStatus{Servers: []status.ServerStatus{srv}})
 	explainOwners(&out, srv, now)
 	for _, want := range []string{"by policy (drain), operator (bad disk)", "Kept out by operator root", "(maintenance): bad disk", "operator deploy (set by ci) for"} {
 		if !strings.Contains(out.String(), want) {

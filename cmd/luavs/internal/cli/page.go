@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/outlook"
+	"luavs/engine/status"
 )
 
 // A page is the output of status, why or events. In a terminal, it wraps lines between words, and servers lose the domain
@@ -80,7 +80,7 @@ func withNames(what, who string) string {
 }
 
 // shorten returns a copy of a virtual server with the names that the page shows.
-func (p *page) shorten(s engine.ServiceStatus) engine.ServiceStatus {
+func (p *page) shorten(s status.ServiceStatus) status.ServiceStatus {
 	s.Open = p.domain.TrimProblems(s.Open)
 	s.Servers = slices.Clone(s.Servers)
 	for i := range s.Servers {

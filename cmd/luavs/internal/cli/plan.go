@@ -15,7 +15,9 @@ import (
 	"luavs/cmd/luavs/internal/daemon"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/engine"
+	"luavs/engine/checkpath"
 	"luavs/engine/hint"
+	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
@@ -31,7 +33,7 @@ const statusTimeout = 10 * time.Second
 type planOptions struct {
 	dataplane daemon.Dataplane
 	socket    string
-	marks     engine.Marks
+	marks     checkpath.Marks
 	probe     bool
 	outage    rehearse.Outage
 	allowed   luaapi.Permissions
@@ -128,7 +130,7 @@ func (p *preview) askDaemon(ctx context.Context, socket string) error {
 type preview struct {
 	have    ipvs.Table // the current IPVS table
 	sysctls hint.Sysctls
-	marks   engine.Marks
+	marks   checkpath.Marks
 	probe   bool
 	paths   []string
 	running engine.Running
@@ -144,9 +146,9 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 	for _, policy := range policies {
 		printPolicyHints(env.Err, policy, hasVRRP(policies))
 	}
-	all := engine.PreviewPaths(p.have, p.marks, configs...)
+	all := checkpath.PreviewPaths(p.have, p.marks, configs...)
 	var failed []error
-	previewer := engine.Previewer{Sysctls: p.sysctls, Probe: p.probe, Probed: func(v *engine.ServiceView) {
+	previewer := engine.Previewer{Sysctls: p.sysctls, Probe: p.probe, Probed: func(v *model.ServiceView) {
 		if !printProbes(env.Err, v) {
 			failed = append(failed, fmt.Errorf("%s: virtual server %s: the plan is incomplete, because a source failed or a check could not run", v.Policy, v.Name))
 		}
@@ -175,7 +177,7 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 	if len(lines) == 0 && err == nil {
 		fmt.Fprintln(env.Out, "nothing to change")
 	}
-	hasVIPs := slices.ContainsFunc(configs, func(c engine.Config) bool { return len(c.VIPs) > 0 })
+	hasVIPs := slices.ContainsFunc(configs, func(c model.Config) bool { return len(c.VIPs) > 0 })
 	if hasVIPs && !p.knowsVIPs {
 		fmt.Fprintln(env.Err, "note: VIPs are not compared, because that needs the running daemon")
 	}
@@ -184,8 +186,8 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 
 // replaces reports whether configs would replace a policy of the daemon: one of them has the same file
 // name, in whatever directory, or the arguments name the directory of the policy.
-func (p preview) replaces(policy string, configs []engine.Config) bool {
-	return slices.ContainsFunc(configs, func(c engine.Config) bool { return filepath.Base(c.Name) == filepath.Base(policy) }) ||
+func (p preview) replaces(policy string, configs []model.Config) bool {
+	return slices.ContainsFunc(configs, func(c model.Config) bool { return filepath.Base(c.Name) == filepath.Base(policy) }) ||
 		slices.ContainsFunc(p.paths, func(path string) bool { return samePath(path, filepath.Dir(policy)) })
 }
 

@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/model"
 )
 
 // printProbes prints what each source and check of a virtual server returned. It reports whether the plan
 // can be trusted: each source has a list, and each check could run.
-func printProbes(w io.Writer, v *engine.ServiceView) (complete bool) {
+func printProbes(w io.Writer, v *model.ServiceView) (complete bool) {
 	complete = true
 	for _, s := range v.Sources {
 		switch {

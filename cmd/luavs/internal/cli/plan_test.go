@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"luavs/checks/checktest"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
 )
@@ -33,7 +33,7 @@ func TestPreviewReplaces(t *testing.T) {
 		{"/etc", "/etc/api.lua", "/etc/luavs/web.lua", false},
 	} {
 		p := preview{paths: []string{tt.path}}
-		if got := p.replaces(tt.policy, []engine.Config{{Name: tt.file}}); got != tt.want {
+		if got := p.replaces(tt.policy, []model.Config{{Name: tt.file}}); got != tt.want {
 			t.Errorf("luavs plan %s, with %s in it, replaces the policy %s: %v", tt.path, tt.file, tt.policy, got)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
 
@@ -39,7 +39,7 @@ func (v plannedVIP) String() string {
 
 // vipChanges returns a line for each VIP that configs would add to a daemon, and for each that would go with the policies
 // that they replace.
-func vipChanges(running []vrrp.Status, isReplaced func(policy string) bool, configs []engine.Config) (lines []string) {
+func vipChanges(running []vrrp.Status, isReplaced func(policy string) bool, configs []model.Config) (lines []string) {
 	var have, replaced, want []plannedVIP
 	for _, s := range running {
 		vips := plannedVIPs(s.String(), s.ID, s.Addresses)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 )
 
@@ -28,7 +28,7 @@ func TestAPlanShowsTheVIPsThatChange(t *testing.T) {
 		"another id":      {[]vrrp.Spec{{Name: "web", ID: 15, Addresses: on("10.0.0.1/32")}}, "+ vrrp web: VIP 10.0.0.1/32 on eth0, id 15\n" + gone},
 		"no address":      {[]vrrp.Spec{{Name: "web", ID: 51}}, "+ vrrp web: id 51\n" + gone},
 	} {
-		lines := vipChanges(running, func(policy string) bool { return policy == "web.lua" }, []engine.Config{{VIPs: c.vips}})
+		lines := vipChanges(running, func(policy string) bool { return policy == "web.lua" }, []model.Config{{VIPs: c.vips}})
 		if got := strings.Join(lines, "\n"); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, c.want)
 		}

@@ -13,7 +13,7 @@ import (
 
 	"luavs/checks"
 	"luavs/cmd/luavs/internal/daemon"
-	"luavs/engine"
+	"luavs/engine/plan"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
 	"luavs/luaapi/sharing"
@@ -29,7 +29,7 @@ type runOptions struct {
 }
 
 func runCommand() command {
-	o := &runOptions{config: daemon.Config{Resync: engine.ResyncEvery, ProxyProtocol: proxy.NoHeader}}
+	o := &runOptions{config: daemon.Config{Resync: plan.ResyncEvery, ProxyProtocol: proxy.NoHeader}}
 	c := &o.config
 	return command{
 		name:      "run",

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 )
 
@@ -28,7 +28,7 @@ func printShare(w *page, s *share.Status, problems []model.Problem, now time.Tim
 }
 
 // votesText returns a text such as " [lb1 up, lb2 down]" for each check of a server that has votes.
-func votesText(srv engine.ServerStatus) (text string) {
+func votesText(srv status.ServerStatus) (text string) {
 	for _, c := range srv.Checks {
 		var votes []string
 		for _, v := range c.Votes {

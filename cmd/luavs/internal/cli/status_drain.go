@@ -7,14 +7,14 @@ import (
 
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // notableLateness is from how many milliseconds on the status shows how late checks start.
 const notableLateness = 100
 
 // printPolicy prints the first line of a policy.
-func printPolicy(w io.Writer, p engine.PolicyStatus, now time.Time) {
+func printPolicy(w io.Writer, p status.PolicyStatus, now time.Time) {
 	if p.Removed {
 		terminal.Fprintf(w, "policy %s, removed %s ago, draining its virtual servers\n", p.Name, since(p.Since, now))
 		return
@@ -30,7 +30,7 @@ func printPolicy(w io.Writer, p engine.PolicyStatus, now time.Time) {
 const maxDraining = 100
 
 // printDraining prints the servers that are being drained, and what clients lose when servers leave.
-func printDraining(w io.Writer, s engine.ServiceStatus, now time.Time) {
+func printDraining(w io.Writer, s status.ServiceStatus, now time.Time) {
 	hint := s.Hint
 	for i, d := range s.Draining {
 		hint = d.Hint

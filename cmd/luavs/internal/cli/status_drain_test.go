@@ -8,17 +8,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 func TestStatusOfDrains(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	since := now.Add(-12 * time.Second)
 	var b strings.Builder
-	printStatus(&page{out: &b}, engine.Status{Policies: []engine.PolicyStatus{{
+	printStatus(&page{out: &b}, status.Status{Policies: []status.PolicyStatus{{
 		Name: "web.lua", Since: since, Removed: true,
-		Services: []engine.ServiceStatus{{
+		Services: []status.ServiceStatus{{
 			Name: "web", Service: "tcp 10.0.0.1:80", Scheduler: "wrr", Leaving: true,
-			Draining: []engine.DrainStatus{
+			Draining: []status.DrainStatus{
 				{Addr: "192.168.0.1:80", Why: "removed\x1b from rotation", Since: since, Until: now.Add(4*time.Minute + 48*time.Second), Active: 3},
 				{Addr: "192.168.0.2:80", Why: "disks", Since: since, Active: 1, Hint: "a sysctl helps"},
 			},
@@ -39,15 +41,15 @@ tcp 10.0.0.1:80 wrr "web", will be deleted once its connections have drained
 
 func TestOrdered(t *testing.T) {
 	now := time.Unix(1000, 0)
-	o := engine.Ordered{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: engine.StateDraining, Active: 7}
+	o := engine.Ordered{Service: "tcp 10.0.0.1:80", Server: "192.168.0.1:80", State: health.StateDraining, Active: 7}
 	for want, change := range map[string]func(*engine.Ordered){
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections":                  func(*engine.Ordered) {},
 		"web1 192.168.0.1:80 in tcp 10.0.0.1:80: draining, 1 active connection":              func(o *engine.Ordered) { o.Name, o.Active = "web1", 1 },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 0 active connections":                  func(o *engine.Ordered) { o.Active, o.Until = 0, now.Add(time.Minute) },
 		"192.168.0.1:80 in tcp 10.0.0.1:80: draining, 7 active connections, cut off in 1m0s": func(o *engine.Ordered) { o.Until = now.Add(time.Minute) },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: maintenance, 7 active connections, cut off now":  func(o *engine.Ordered) { o.State, o.Until = engine.StateMaintenance, now },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: unknown, its checks have to pass first":          func(o *engine.Ordered) { o.State = engine.StateUnknown },
-		"192.168.0.1:80 in tcp 10.0.0.1:80: down, refused":                                   func(o *engine.Ordered) { o.State, o.Reason = engine.StateDown, "refused\n" },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: maintenance, 7 active connections, cut off now":  func(o *engine.Ordered) { o.State, o.Until = health.StateMaintenance, now },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: unknown, its checks have to pass first":          func(o *engine.Ordered) { o.State = health.StateUnknown },
+		"192.168.0.1:80 in tcp 10.0.0.1:80: down, refused":                                   func(o *engine.Ordered) { o.State, o.Reason = health.StateDown, "refused\n" },
 	} {
 		o := o
 		change(&o)

@@ -8,7 +8,8 @@ import (
 
 	"luavs/checks/check"
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 // A rotationStyle says what the status prints if more servers are in rotation than fit on one line.
@@ -23,8 +24,8 @@ const (
 const membersPerLine = 5
 
 // printRotation prints the servers in rotation, which may differ from those that are up.
-func printRotation(w io.Writer, s engine.ServiceStatus, style rotationStyle) {
-	var serving, idle []engine.MemberStatus
+func printRotation(w io.Writer, s status.ServiceStatus, style rotationStyle) {
+	var serving, idle []status.MemberStatus
 	for _, m := range s.Members {
 		if m.Weight > 0 {
 			serving = append(serving, m)
@@ -42,7 +43,7 @@ func printRotation(w io.Writer, s engine.ServiceStatus, style rotationStyle) {
 	}
 }
 
-func printMembers(w io.Writer, heading string, s engine.ServiceStatus, members []engine.MemberStatus, style rotationStyle) {
+func printMembers(w io.Writer, heading string, s status.ServiceStatus, members []status.MemberStatus, style rotationStyle) {
 	if len(members) > membersPerLine && style == countManyMembers {
 		terminal.Fprintln(w, heading, memberSummary(s, members))
 		return
@@ -54,13 +55,13 @@ func printMembers(w io.Writer, heading string, s engine.ServiceStatus, members [
 
 // memberSummary counts some members, and adds what the table of servers does not show: how many are
 // there although they are down, and those that have no row, such as a sorry server.
-func memberSummary(s engine.ServiceStatus, members []engine.MemberStatus) string {
+func memberSummary(s status.ServiceStatus, members []status.MemberStatus) string {
 	isDown := map[string]bool{}
 	for _, srv := range s.Servers {
-		isDown[srv.Addr] = srv.State == engine.StateDown
+		isDown[srv.Addr] = srv.State == health.StateDown
 	}
 	var down int
-	var guests []engine.MemberStatus
+	var guests []status.MemberStatus
 	for _, m := range members {
 		switch {
 		case m.Guest:
@@ -79,7 +80,7 @@ func memberSummary(s engine.ServiceStatus, members []engine.MemberStatus) string
 	return text + " (--all lists them)"
 }
 
-func memberTexts(s engine.ServiceStatus, members []engine.MemberStatus) (texts []string) {
+func memberTexts(s status.ServiceStatus, members []status.MemberStatus) (texts []string) {
 	for _, m := range members {
 		forward := m.Forward
 		if s.ServedAt != "" { // The proxy ignores the forwarding method of the policy.

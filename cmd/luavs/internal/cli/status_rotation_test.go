@@ -5,15 +5,16 @@ import (
 	"strings"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 func TestTheStatusCountsManyServersInRotation(t *testing.T) {
-	var s engine.ServiceStatus
+	var s status.ServiceStatus
 	for i := range 120 {
 		addr := fmt.Sprintf("192.168.0.%d:80", i+1)
-		s.Servers = append(s.Servers, engine.ServerStatus{Addr: addr, State: engine.StateUp})
-		s.Members = append(s.Members, engine.MemberStatus{Addr: addr, Forward: "nat", Weight: 1})
+		s.Servers = append(s.Servers, status.ServerStatus{Addr: addr, State: health.StateUp})
+		s.Members = append(s.Members, status.MemberStatus{Addr: addr, Forward: "nat", Weight: 1})
 	}
 	printed := func(style rotationStyle) string {
 		var out strings.Builder
@@ -25,8 +26,8 @@ func TestTheStatusCountsManyServersInRotation(t *testing.T) {
 	}
 
 	s.Members[0].Weight, s.Members[1].Weight = 0, 0
-	s.Servers[1].State, s.Servers[2].State = engine.StateDown, engine.StateDown
-	s.Members = append(s.Members, engine.MemberStatus{Addr: "192.168.1.9:80", Forward: "nat", Weight: 1, Guest: true})
+	s.Servers[1].State, s.Servers[2].State = health.StateDown, health.StateDown
+	s.Members = append(s.Members, status.MemberStatus{Addr: "192.168.1.9:80", Forward: "nat", Weight: 1, Guest: true})
 	want := "  in rotation: 119 servers, 1 of them down, including 192.168.1.9:80 nat weight 1 (--all lists them)\n"
 	const idle = "  no new clients: 192.168.0.1:80 nat weight 0, 192.168.0.2:80 nat weight 0\n"
 	want += idle

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
@@ -23,7 +23,7 @@ func withSuspect(since time.Time) status.ServiceStatus {
 		d := ipvs.Destination{Addr: netip.MustParseAddrPort(fmt.Sprintf("192.168.0.%d:80", n)), Weight: 5}
 		v.Members = append(v.Members, d)
 		v.Servers = append(v.Servers, &model.ServerView{
-			Name: fmt.Sprint("web", n), Destination: d, Configured: 5, State: engine.StateUp, Since: since.Add(-time.Hour),
+			Name: fmt.Sprint("web", n), Destination: d, Configured: 5, State: health.StateUp, Since: since.Add(-time.Hour),
 		})
 	}
 	v.Suspects = []netip.AddrPort{v.Members[0].Addr}

@@ -8,38 +8,39 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 func TestStatusForAPerson(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
-	member := engine.MemberStatus{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}
-	many := make([]engine.MemberStatus, 107)
+	member := status.MemberStatus{Addr: "192.168.0.1:80", Forward: "nat", Weight: 1}
+	many := make([]status.MemberStatus, 107)
 	for i := range many {
 		many[i] = member
 	}
 	var b strings.Builder
-	printStatus(&page{out: &b}, engine.Status{Problems: []string{"a.lua:1: oops"}, Policies: []engine.PolicyStatus{{
+	printStatus(&page{out: &b}, status.Status{Problems: []string{"a.lua:1: oops"}, Policies: []status.PolicyStatus{{
 		Name: "web.lua", Since: now.Add(-3*time.Hour - 12*time.Minute), Problem: "checks start 3s late",
-		Restarted: "2 times in a row, most recently because of a memory limit", Figures: engine.Figures{LateP99: 175},
+		Restarted: "2 times in a row, most recently because of a memory limit", Figures: status.Figures{LateP99: 175},
 		Usage: &model.Usage{
 			MemoryBytes: 25<<20 + 1, MemoryLimitBytes: 32 << 20, MemoryHint: "nearly full", CPUSeconds: 75.3,
 			Tasks: 3, TasksLimit: 50, Sockets: 2, SocketsLimit: 60,
 		},
-		Services: []engine.ServiceStatus{
+		Services: []status.ServiceStatus{
 			{
 				Name: "web", Service: "tcp 10.0.0.1:80", Scheduler: "wrr", Settled: true,
-				Problem: "web.lua:3: \x1b[31mred\n" + strings.Repeat("x", 2000), Members: []engine.MemberStatus{member},
-				Servers: []engine.ServerStatus{
-					{Name: "192.168.0.1:80", Addr: "192.168.0.1:80", Weight: 10, Serves: 5, State: engine.StateUp, Since: now.Add(-41 * time.Second), Reason: "status 200"},
-					{Name: "web2", Addr: "192.168.0.2:80", Weight: 3, Serves: 3, State: engine.StateDown, Since: now.Add(-90 * time.Second), Reason: "connection refused"},
+				Problem: "web.lua:3: \x1b[31mred\n" + strings.Repeat("x", 2000), Members: []status.MemberStatus{member},
+				Servers: []status.ServerStatus{
+					{Name: "192.168.0.1:80", Addr: "192.168.0.1:80", Weight: 10, Serves: 5, State: health.StateUp, Since: now.Add(-41 * time.Second), Reason: "status 200"},
+					{Name: "web2", Addr: "192.168.0.2:80", Weight: 3, Serves: 3, State: health.StateDown, Since: now.Add(-90 * time.Second), Reason: "connection refused"},
 				},
 			},
-			{Name: "tcp 10.0.0.2:80", Service: "tcp 10.0.0.2:80", Scheduler: "wlc", Sources: []engine.SourceStatus{
+			{Name: "tcp 10.0.0.2:80", Service: "tcp 10.0.0.2:80", Scheduler: "wlc", Sources: []status.SourceStatus{
 				{Source: "file /etc/web.yaml", Servers: 3}, {Source: "dns web.example.org A", Problem: "no answer"},
 			}},
-			{Name: "tcp 10.0.0.3:80", Service: "tcp 10.0.0.3:80", Scheduler: "wlc", Settled: true, Quorum: engine.QuorumLost, Members: many},
+			{Name: "tcp 10.0.0.3:80", Service: "tcp 10.0.0.3:80", Scheduler: "wlc", Settled: true, Quorum: model.QuorumLost, Members: many},
 		},
 	}}}, now, countManyMembers)
 	want := `NOT APPLIED a.lua:1: oops

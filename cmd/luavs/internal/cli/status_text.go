@@ -10,20 +10,20 @@ import (
 	"luavs/checks"
 	"luavs/cmd/luavs/internal/terminal"
 	"luavs/cmd/luavs/internal/urgency"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
 // printStatus prints a status as text.
-func printStatus(w *page, status engine.Status, now time.Time, style rotationStyle) {
-	problems := outlook.DirectorProblems(status)
+func printStatus(w *page, current status.Status, now time.Time, style rotationStyle) {
+	problems := outlook.DirectorProblems(current)
 	printProblems(w, "", problems, now, isOfDaemon)
-	printLines(w, outlook.HintLines(status.Findings))
-	printShare(w, status.Share, problems, now)
-	printVIPs(w, status.VIPs, problems, now)
-	for _, p := range status.Policies {
+	printLines(w, outlook.HintLines(current.Findings))
+	printShare(w, current.Share, problems, now)
+	printVIPs(w, current.VIPs, problems, now)
+	for _, p := range current.Policies {
 		printPolicy(w, p, now)
 		printPolicyUsage(w, p.Usage)
 		for _, text := range p.Hints {
@@ -41,7 +41,7 @@ func printStatus(w *page, status engine.Status, now time.Time, style rotationSty
 			}
 		}
 	}
-	if len(status.Policies) == 0 {
+	if len(current.Policies) == 0 {
 		fmt.Fprintln(w, "no active policies")
 	}
 }
@@ -60,7 +60,7 @@ func printPolicyUsage(w *page, u *model.Usage) {
 	}
 }
 
-func printService(w *page, s engine.ServiceStatus, now time.Time, style rotationStyle) {
+func printService(w *page, s status.ServiceStatus, now time.Time, style rotationStyle) {
 	if s.Monitor {
 		fmt.Fprint(w, "\nmonitor")
 	} else {
@@ -109,7 +109,7 @@ func printService(w *page, s engine.ServiceStatus, now time.Time, style rotation
 }
 
 // printServers prints a table if that fits. Otherwise it groups the servers by state and reason, with failed ones first.
-func printServers(w *page, s engine.ServiceStatus, now time.Time) {
+func printServers(w *page, s status.ServiceStatus, now time.Time) {
 	table := serverTable(s, now)
 	if w.fits(table) {
 		fmt.Fprint(w, table)
@@ -127,39 +127,39 @@ func printServers(w *page, s engine.ServiceStatus, now time.Time) {
 }
 
 // isUnremarkable reports whether the reason of a server is only the pass of whichever check ran last.
-func isUnremarkable(srv engine.ServerStatus) bool {
+func isUnremarkable(srv status.ServerStatus) bool {
 	isDoubtful := srv.Degraded || srv.Unchecked
-	isWorking := srv.State == engine.StateUp && srv.Serving
+	isWorking := srv.State == health.StateUp && srv.Serving
 	return isWorking && !isDoubtful && reasonText(srv) == srv.Reason
 }
 
 // ageText says how long a server has had its state. It is not known since when one that is up has been degraded, or has
 // had its weight.
-func ageText(srv engine.ServerStatus, now time.Time) string {
-	if srv.State == engine.StateUp && srv.Suspect == nil {
+func ageText(srv status.ServerStatus, now time.Time) string {
+	if srv.State == health.StateUp && srv.Suspect == nil {
 		return "up " + since(srv.Since, now)
 	}
 	return "for " + since(srv.StateSince(), now)
 }
 
 // stateWithWeight returns the state of a server, with its weight only if that has an effect.
-func stateWithWeight(srv engine.ServerStatus) string {
+func stateWithWeight(srv status.ServerStatus) string {
 	switch {
-	case srv.State == engine.StateMaintenance:
+	case srv.State == health.StateMaintenance:
 		return "in maintenance"
 	case srv.Standby:
 		return "on standby"
-	case srv.Serving, srv.State == engine.StateUp:
+	case srv.Serving, srv.State == health.StateUp:
 		return srv.StateText() + ", weight " + weight(srv)
 	}
 	return srv.StateText()
 }
 
-func reasonText(srv engine.ServerStatus) string {
+func reasonText(srv status.ServerStatus) string {
 	return srv.StateReason() + votesText(srv) + failedChecksText(srv)
 }
 
-func serverTable(s engine.ServiceStatus, now time.Time) string {
+func serverTable(s status.ServiceStatus, now time.Time) string {
 	var table strings.Builder
 	t := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	fmt.Fprint(t, "  SERVER\tSTATE\tFOR\tWEIGHT\tACTIVE\tINACTIVE\t")
@@ -181,13 +181,13 @@ func serverTable(s engine.ServiceStatus, now time.Time) string {
 
 // failedChecksText names the checks that have failed, if a server has several: a reason such as "status 503" does
 // not say whose it is. A healthy standby has none to name.
-func failedChecksText(srv engine.ServerStatus) string {
+func failedChecksText(srv status.ServerStatus) string {
 	if len(srv.Checks) < 2 || srv.Standby {
 		return ""
 	}
 	var failed []string
 	for _, c := range srv.Checks {
-		if c.State == engine.StateDown && c.Outcome == checks.Fail.String() {
+		if c.State == health.StateDown && c.Outcome == checks.Fail.String() {
 			failed = append(failed, c.Label())
 		}
 	}
@@ -198,7 +198,7 @@ func failedChecksText(srv engine.ServerStatus) string {
 }
 
 // weight returns the current weight, and the configured one if it differs.
-func weight(s engine.ServerStatus) string {
+func weight(s status.ServerStatus) string {
 	if s.Serves == s.Weight {
 		return strconv.Itoa(s.Weight)
 	}
@@ -210,7 +210,7 @@ func weight(s engine.ServerStatus) string {
 const maxColumn = 80
 
 // label returns the name of a server, followed by its address if that differs.
-func label(s engine.ServerStatus) string {
+func label(s status.ServerStatus) string {
 	if s.Name == s.Addr || s.Name == "" {
 		return s.Addr
 	}

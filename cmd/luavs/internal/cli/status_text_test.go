@@ -5,30 +5,31 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/outlook"
 	"luavs/engine/status"
 )
 
 func TestTheStatusNamesWhichOfSeveralChecksFailed(t *testing.T) {
 	type list = []status.CheckStatus
-	passed := status.CheckStatus{Check: "http GET /", State: engine.StateUp, Outcome: "pass"}
-	ready := status.CheckStatus{Check: "http GET /ready", State: engine.StateDown, Outcome: "fail"}
-	db := status.CheckStatus{Check: "http GET /db", State: engine.StateDown, Outcome: "fail"}
-	rising := status.CheckStatus{Check: "http GET /", State: engine.StateDown, Outcome: "pass"}
+	passed := status.CheckStatus{Check: "http GET /", State: health.StateUp, Outcome: "pass"}
+	ready := status.CheckStatus{Check: "http GET /ready", State: health.StateDown, Outcome: "fail"}
+	db := status.CheckStatus{Check: "http GET /db", State: health.StateDown, Outcome: "fail"}
+	rising := status.CheckStatus{Check: "http GET /", State: health.StateDown, Outcome: "pass"}
 	for name, c := range map[string]struct {
-		server engine.ServerStatus
+		server status.ServerStatus
 		want   string
 	}{
-		"one of two":     {engine.ServerStatus{Checks: list{passed, ready}}, " [failed: http GET /ready]"},
-		"two of three":   {engine.ServerStatus{Checks: list{ready, rising, db}}, " [failed: http GET /ready; http GET /db]"},
-		"the only check": {engine.ServerStatus{Checks: list{ready}}, ""},
-		"none":           {engine.ServerStatus{Checks: list{passed, passed}}, ""},
-		"a replica":      {engine.ServerStatus{Checks: list{passed, db}, Standby: true}, ""},
+		"one of two":     {status.ServerStatus{Checks: list{passed, ready}}, " [failed: http GET /ready]"},
+		"two of three":   {status.ServerStatus{Checks: list{ready, rising, db}}, " [failed: http GET /ready; http GET /db]"},
+		"the only check": {status.ServerStatus{Checks: list{ready}}, ""},
+		"none":           {status.ServerStatus{Checks: list{passed, passed}}, ""},
+		"a replica":      {status.ServerStatus{Checks: list{passed, db}, Standby: true}, ""},
 	} {
 		c.server.Reason = "the reason"
 		var out strings.Builder
-		printServers(&page{out: &out}, engine.ServiceStatus{Servers: []engine.ServerStatus{c.server}}, time.Now())
+		printServers(&page{out: &out}, status.ServiceStatus{Servers: []status.ServerStatus{c.server}}, time.Now())
 		if want := "the reason" + c.want + "\n"; !strings.HasSuffix(out.String(), want) {
 			t.Errorf("%s: got\n%swant it to end in %q", name, &out, want)
 		}
@@ -36,10 +37,10 @@ func TestTheStatusNamesWhichOfSeveralChecksFailed(t *testing.T) {
 }
 
 func TestTheProxyIsNotCalledNAT(t *testing.T) {
-	member := engine.MemberStatus{Addr: "127.0.0.1:8081", Forward: "nat", Weight: 1}
+	member := status.MemberStatus{Addr: "127.0.0.1:8081", Forward: "nat", Weight: 1}
 	var out strings.Builder
 
-	printRotation(&out, engine.ServiceStatus{ServedAt: "127.0.0.1:8080", Members: []engine.MemberStatus{member}}, listAllMembers)
+	printRotation(&out, status.ServiceStatus{ServedAt: "127.0.0.1:8080", Members: []status.MemberStatus{member}}, listAllMembers)
 
 	if got, want := out.String(), "  in rotation: 127.0.0.1:8081 proxy weight 1\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -47,9 +48,9 @@ func TestTheProxyIsNotCalledNAT(t *testing.T) {
 }
 
 func TestTheSummaryHasAProblemBelowItsVirtualServer(t *testing.T) {
-	workers := engine.ServiceStatus{Name: "workers", Service: "tcp 10.0.0.1:80", Settled: true, Problem: "no memory"}
-	workers.Members = []engine.MemberStatus{{Weight: 1}}
-	all := engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{workers}}}}
+	workers := status.ServiceStatus{Name: "workers", Service: "tcp 10.0.0.1:80", Settled: true, Problem: "no memory"}
+	workers.Members = []status.MemberStatus{{Weight: 1}}
+	all := status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{workers}}}}
 	v, _ := outlook.Look(status.StreamOf(all), nil, outlook.Query{Limit: 1})
 	var out strings.Builder
 
@@ -62,8 +63,8 @@ func TestTheSummaryHasAProblemBelowItsVirtualServer(t *testing.T) {
 
 func TestMaintenanceKeepsItsAgeAcrossARestart(t *testing.T) {
 	now := time.Now()
-	srv := engine.ServerStatus{State: engine.StateMaintenance, Since: now.Add(-5 * time.Second)}
-	srv.Mark = &engine.Mark{Since: now.Add(-5 * time.Minute)}
+	srv := status.ServerStatus{State: health.StateMaintenance, Since: now.Add(-5 * time.Second)}
+	srv.Mark = &model.Mark{Since: now.Add(-5 * time.Minute)}
 	var out strings.Builder
 
 	serverStory{Server: srv}.print(&page{out: &out}, now)
@@ -75,11 +76,11 @@ func TestMaintenanceKeepsItsAgeAcrossARestart(t *testing.T) {
 
 func TestAServerThatIsUpDespiteAFailureSaysSo(t *testing.T) {
 	for outcome, want := range map[string]string{"fail": "  failing, but not down yet: the result\n", "pass": "0         the result\n"} {
-		check := status.CheckStatus{State: engine.StateUp, Outcome: outcome, Reason: "the result"}
-		srv := engine.ServerStatus{State: engine.StateUp, Reason: check.Reason, Checks: []status.CheckStatus{check}}
+		check := status.CheckStatus{State: health.StateUp, Outcome: outcome, Reason: "the result"}
+		srv := status.ServerStatus{State: health.StateUp, Reason: check.Reason, Checks: []status.CheckStatus{check}}
 		var out strings.Builder
 
-		printServers(&page{out: &out}, engine.ServiceStatus{Servers: []engine.ServerStatus{srv}}, time.Now())
+		printServers(&page{out: &out}, status.ServiceStatus{Servers: []status.ServerStatus{srv}}, time.Now())
 
 		if !strings.HasSuffix(out.String(), want) {
 			t.Errorf("got\n%swant it to end in %q", &out, want)
@@ -88,7 +89,7 @@ func TestAServerThatIsUpDespiteAFailureSaysSo(t *testing.T) {
 }
 
 func TestWhyNamesALuaCheckWithoutItsVirtualServer(t *testing.T) {
-	srv := engine.ServerStatus{Checks: []status.CheckStatus{{Check: "lua 1 of tcp 10.0.0.1:80", DisplayName: "lua 1"}}}
+	srv := status.ServerStatus{Checks: []status.CheckStatus{{Check: "lua 1 of tcp 10.0.0.1:80", DisplayName: "lua 1"}}}
 	var out strings.Builder
 
 	serverStory{Service: "tcp 10.0.0.1:80", Server: srv}.print(&page{out: &out}, time.Now())

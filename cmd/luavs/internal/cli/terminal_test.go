@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // hostile is what a list, a name server or a checked server may say.
@@ -17,14 +17,14 @@ func hostile() string {
 
 func TestTextOfOthersMakesNoRowInTheStatus(t *testing.T) {
 	var b strings.Builder
-	printStatus(&page{out: &b}, engine.Status{State: hostile(), Problems: []string{"a.lua:1: " + hostile()}, Policies: []engine.PolicyStatus{{
+	printStatus(&page{out: &b}, status.Status{State: hostile(), Problems: []string{"a.lua:1: " + hostile()}, Policies: []status.PolicyStatus{{
 		Name: hostile(), Problem: hostile(), Restarted: hostile(), Failures: []string{hostile()},
-		Services: []engine.ServiceStatus{{
+		Services: []status.ServiceStatus{{
 			Name: hostile(), Service: hostile(), Scheduler: hostile(), Problem: hostile(), Hint: hostile(), Kept: []string{hostile()},
-			Members:  []engine.MemberStatus{{Addr: hostile(), Forward: hostile()}},
-			Draining: []engine.DrainStatus{{Addr: hostile(), Why: hostile()}},
-			Sources:  []engine.SourceStatus{{Source: hostile(), Problem: hostile()}},
-			Servers:  []engine.ServerStatus{{Name: hostile(), Addr: hostile(), Reason: hostile()}},
+			Members:  []status.MemberStatus{{Addr: hostile(), Forward: hostile()}},
+			Draining: []status.DrainStatus{{Addr: hostile(), Why: hostile()}},
+			Sources:  []status.SourceStatus{{Source: hostile(), Problem: hostile()}},
+			Servers:  []status.ServerStatus{{Name: hostile(), Addr: hostile(), Reason: hostile()}},
 		}},
 	}}}, time.Now(), listAllMembers)
 	for line := range strings.Lines(b.String()) {

@@ -18,6 +18,7 @@ import (
 	"luavs/checks/transcript"
 	"luavs/engine"
 	"luavs/engine/journal"
+	"luavs/engine/model"
 	"luavs/engine/source"
 	"luavs/ipvs"
 	"luavs/luaapi"
@@ -101,11 +102,11 @@ func tryPolicy(check, server string) (path string, text []byte, own bool, err er
 }
 
 // probeServer runs the checks that a config has for a server. It is an error if that is not up then.
-func probeServer(ctx context.Context, c engine.Config, server string, env Env) error {
+func probeServer(ctx context.Context, c model.Config, server string, env Env) error {
 	for i := range c.Services {
 		service := &c.Services[i]
 		service.Sources, service.Decider = nil, nil
-		service.Servers = slices.DeleteFunc(service.Servers, func(srv engine.Server) bool {
+		service.Servers = slices.DeleteFunc(service.Servers, func(srv model.Server) bool {
 			return len(srv.Checks) == 0 || !journal.Subject{Server: srv.Name, Addr: srv.Destination.Addr.String()}.IsServer(server)
 		})
 	}
@@ -113,7 +114,7 @@ func probeServer(ctx context.Context, c engine.Config, server string, env Env) e
 		return fmt.Errorf("try: %s has no check for a server %q", c.Name, server)
 	}
 	var failed error
-	_, err := engine.Previewer{Probe: true, Probed: func(v *engine.ServiceView) {
+	_, err := engine.Previewer{Probe: true, Probed: func(v *model.ServiceView) {
 		printProbes(env.Out, v)
 		printAdjustedWeights(env.Out, v)
 		if len(v.Up()) < len(v.Servers) {
@@ -125,8 +126,8 @@ func probeServer(ctx context.Context, c engine.Config, server string, env Env) e
 
 // printAdjustedWeights prints the weight of each server whose checks adjust it. It names the configured weight,
 // because a bare address gets the default, which is rarely that of the real server.
-func printAdjustedWeights(w io.Writer, v *engine.ServiceView) {
-	hasAdvice := func(c engine.CheckView) bool { return c.Advice != checks.Advice{} }
+func printAdjustedWeights(w io.Writer, v *model.ServiceView) {
+	hasAdvice := func(c model.CheckView) bool { return c.Advice != checks.Advice{} }
 	for _, srv := range v.Servers {
 		if srv.Destination.Weight != srv.Configured || slices.ContainsFunc(srv.Checks, hasAdvice) {
 			fmt.Fprintf(w, "%s: %s: weight %d, if its configured weight is %d\n", v.Name, srv.Name, srv.Destination.Weight, srv.Configured)

@@ -18,8 +18,10 @@ import (
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/engine/tabletest"
 	"luavs/ipvs"
 )
@@ -33,9 +35,9 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 		}
 		return checks.Result{Outcome: checks.Pass}
 	})
-	check := engine.Check{ID: "probe", Probe: probe, Schedule: engine.Every(time.Second), Timeout: time.Minute, Limits: engine.Limits{Rise: 1, Fall: 1}}
-	web := engine.Service{Name: "web", Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"}, Servers: []engine.Server{
-		{Name: "a", Destination: tabletest.Dest("1=1"), Checks: []engine.Check{check}}, {Name: "b", Destination: tabletest.Dest("2=1")},
+	check := model.Check{ID: "probe", Probe: probe, Schedule: model.Every(time.Second), Timeout: time.Minute, Limits: health.Limits{Rise: 1, Fall: 1}}
+	web := model.Service{Name: "web", Spec: ipvs.Service{ServiceKey: tabletest.VIP(1), Scheduler: "rr"}, Servers: []model.Server{
+		{Name: "a", Destination: tabletest.Dest("1=1"), Checks: []model.Check{check}}, {Name: "b", Destination: tabletest.Dest("2=1")},
 	}}
 	socket = filepath.Join(t.TempDir(), "s")
 	listener, err := admin.Listen(socket)
@@ -47,7 +49,7 @@ func serveTwoServers(t *testing.T, broken *atomic.Bool) (socket string) {
 	t.Cleanup(running.Wait)
 	running.Go(func() { e.Run(t.Context()) })
 	running.Go(func() { (&admin.Server{Status: e.Status, Order: e.Order}).Serve(t.Context(), listener) })
-	if err := e.Load(t.Context(), engine.Config{Name: "web", Services: []engine.Service{web}}); err != nil {
+	if err := e.Load(t.Context(), model.Config{Name: "web", Services: []model.Service{web}}); err != nil {
 		t.Fatal(err)
 	}
 	first := engine.Ordered{Service: web.Spec.ServiceKey.String(), Server: tabletest.RIP(1).String()}
@@ -103,20 +105,20 @@ func TestAWaitThatLosesTheDaemonNamesItsServer(t *testing.T) {
 
 func TestAWaitOutlastsARestart(t *testing.T) {
 	server := engine.Ordered{Server: "192.168.0.1:80", Service: "tcp 10.0.0.1:80"}
-	serving := engine.ServiceStatus{
+	serving := status.ServiceStatus{
 		Service: server.Service, Settled: true,
-		Servers: []engine.ServerStatus{{Addr: server.Server, State: engine.StateUp}},
-		Members: []engine.MemberStatus{{Addr: server.Server, Weight: 1}},
+		Servers: []status.ServerStatus{{Addr: server.Server, State: health.StateUp}},
+		Members: []status.MemberStatus{{Addr: server.Server, Weight: 1}},
 	}
 	var polls atomic.Int32
-	status := func(context.Context) (engine.Status, error) {
+	status := func(context.Context) (status.Status, error) {
 		switch polls.Add(1) {
 		case 1:
-			return engine.Status{}, errors.New("stopping")
+			return status.Status{}, errors.New("stopping")
 		case 2:
-			return engine.Status{}, nil // it has not loaded its policies yet
+			return status.Status{}, nil // it has not loaded its policies yet
 		}
-		return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{serving}}}}, nil
+		return status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{serving}}}}, nil
 	}
 	o := markOptions{orderOptions: &orderOptions{socket: serveAdmin(t, &admin.Server{Status: status})}, wait: true}
 	var out bytes.Buffer
@@ -127,16 +129,16 @@ func TestAWaitOutlastsARestart(t *testing.T) {
 }
 
 func TestYieldWarnsOfDrainsThatThePeerMayNotKnow(t *testing.T) {
-	drained := &engine.Mark{Kind: engine.MarkDrain, Owner: model.OwnerOperator}
-	service := engine.ServiceStatus{Name: "www", Servers: []engine.ServerStatus{
+	drained := &model.Mark{Kind: model.MarkDrain, Owner: model.OwnerOperator}
+	service := status.ServiceStatus{Name: "www", Servers: []status.ServerStatus{
 		{Name: "local", Mark: drained},
 		{Name: "replicated", Mark: drained, ClusterDrain: &share.DrainProgress{}},
 		{Name: "unsent", Mark: drained, ClusterDrain: &share.DrainProgress{Unknown: []string{"etcd cannot be used"}}},
-		{Name: "derived", Mark: &engine.Mark{Kind: engine.MarkMaintenance, Owner: model.OwnerWindow}},
+		{Name: "derived", Mark: &model.Mark{Kind: model.MarkMaintenance, Owner: model.OwnerWindow}},
 		{Name: "serving"},
 	}}
-	socket := serveAdmin(t, &admin.Server{Status: func(context.Context) (engine.Status, error) {
-		return engine.Status{Policies: []engine.PolicyStatus{{Services: []engine.ServiceStatus{service}}}}, nil
+	socket := serveAdmin(t, &admin.Server{Status: func(context.Context) (status.Status, error) {
+		return status.Status{Policies: []status.PolicyStatus{{Services: []status.ServiceStatus{service}}}}, nil
 	}})
 	var out bytes.Buffer
 	warnOfLocalDrains(t.Context(), admin.NewClient(socket), &out)
@@ -147,8 +149,8 @@ func TestYieldWarnsOfDrainsThatThePeerMayNotKnow(t *testing.T) {
 
 func TestACommandToAVIPWarnsIfItIsNotSaved(t *testing.T) {
 	for name, warns := range map[model.ProblemName]bool{model.ProblemCommandUnsaved: true, model.ProblemStateLost: false} {
-		socket := serveAdmin(t, &admin.Server{Status: func(context.Context) (engine.Status, error) {
-			return engine.Status{Open: []model.Problem{model.NewProblem(name, "evidence")}}, nil
+		socket := serveAdmin(t, &admin.Server{Status: func(context.Context) (status.Status, error) {
+			return status.Status{Open: []model.Problem{model.NewProblem(name, "evidence")}}, nil
 		}})
 		var out bytes.Buffer
 		warnIfUnsaved(t.Context(), admin.NewClient(socket), &out)

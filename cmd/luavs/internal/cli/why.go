@@ -11,11 +11,12 @@ import (
 	"github.com/urfave/cli/v3"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/health"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
+	"luavs/engine/status"
 )
 
 // A serverStory is how a server came to its state. Its JSON form is what luavs why --json prints.
@@ -23,7 +24,7 @@ type serverStory struct {
 	Service  string              `json:"service"`
 	Name     string              `json:"name"`
 	Serving  bool                `json:"in_rotation"`
-	Server   engine.ServerStatus `json:"server"`
+	Server   status.ServerStatus `json:"server"`
 	Override string              `json:"override,omitempty"` // why it does not have the weight that the policy gave it
 	Reason   string              `json:"policy_reason,omitempty"`
 	Problems []model.Problem     `json:"open_problems,omitempty"`
@@ -84,13 +85,13 @@ func (o *whyOptions) run(client *admin.Client, args []string, env Env) error {
 	return nil
 }
 
-func findServers(status engine.Status, server, service string) (found []serverStory) {
-	for _, s := range servicesOf(status) {
+func findServers(current status.Status, server, service string) (found []serverStory) {
+	for _, s := range servicesOf(current) {
 		for _, srv := range s.AllServers() {
 			it := journal.Subject{Service: s.Service, Name: s.Name, Server: srv.Name, Addr: srv.Addr}
 			isInService := service == "" || it.IsService(service)
 			if isInService && it.IsServer(server) {
-				serving := slices.ContainsFunc(s.Members, func(m engine.MemberStatus) bool { return m.Addr == srv.Addr && m.Weight > 0 })
+				serving := slices.ContainsFunc(s.Members, func(m status.MemberStatus) bool { return m.Addr == srv.Addr && m.Weight > 0 })
 				problems := slices.DeleteFunc(slices.Clone(s.Open), func(p model.Problem) bool { return p.Addr != srv.Addr })
 				found = append(found, serverStory{
 					Problems: problems, Service: s.Service, Name: s.Name, Serving: serving && !s.Monitor, Server: srv,
@@ -104,9 +105,9 @@ func findServers(status engine.Status, server, service string) (found []serverSt
 
 // fullName adds the domain to a host name as the displays show it; see [journal.FullName]. The whole name of a server
 // stays as it is, and has no candidates.
-func fullName(status engine.Status, name string) (full string, candidates []string) {
+func fullName(current status.Status, name string) (full string, candidates []string) {
 	var names []string
-	for _, s := range servicesOf(status) {
+	for _, s := range servicesOf(current) {
 		for _, srv := range s.AllServers() {
 			it := journal.Subject{Server: srv.Name, Addr: srv.Addr}
 			if it.IsServer(name) {
@@ -126,7 +127,7 @@ func adviceOnUnknown(candidates []string) string {
 	return "run luavs status to list the servers, or luavs events --server for the history of a removed one; a sorry server is known only while it is in rotation"
 }
 
-func overrideOf(s engine.ServiceStatus, addr string) string {
+func overrideOf(s status.ServiceStatus, addr string) string {
 	if s.Decision == nil {
 		return ""
 	}
@@ -146,13 +147,13 @@ func (s serverStory) print(w *page, now time.Time) {
 		terminal.Fprintf(w, "  It is in rotation, with weight %s.\n", weight(srv))
 	case srv.Suspect != nil:
 		terminal.Fprintf(w, "  It has been %v for %s, but a passive health check gives it weight 0 until it passes again.\n", srv.State, since(srv.Since, now))
-	case srv.State == engine.StateUp && srv.Weight == 0 && srv.DeclaredWeight != nil:
+	case srv.State == health.StateUp && srv.Weight == 0 && srv.DeclaredWeight != nil:
 		terminal.Fprintf(w, "  It is not in rotation, because its weight was set to 0. Its declared weight is %d.\n", *srv.DeclaredWeight)
 	case srv.IsWeightless():
 		fmt.Fprintln(w, "  It is not in rotation, because a health check or agent asks for weight 0.")
-	case srv.State == engine.StateUp && srv.Serves == 0 && !srv.Standby:
+	case srv.State == health.StateUp && srv.Serves == 0 && !srv.Standby:
 		fmt.Fprintln(w, "  It is not in rotation, because its weight is 0.")
-	case srv.Standby && srv.State == engine.StateDown:
+	case srv.Standby && srv.State == health.StateDown:
 		fmt.Fprintln(w, "  It is not in rotation. It has another role, so its check fails here although the server is healthy.")
 	case srv.Standby && s.Override == "":
 		fmt.Fprintln(w, "  It is not in rotation. The policy does not select it.")
@@ -196,9 +197,9 @@ func (s serverStory) print(w *page, now time.Time) {
 }
 
 // stateWithAge returns a text such as "down for 4m2s". Only the time since a server came up is known of its impairments.
-func stateWithAge(srv engine.ServerStatus, now time.Time) string {
+func stateWithAge(srv status.ServerStatus, now time.Time) string {
 	age := since(srv.StateSince(), now)
-	isPlainlyUp := srv.State == engine.StateUp && srv.Suspect == nil
+	isPlainlyUp := srv.State == health.StateUp && srv.Suspect == nil
 	switch {
 	case srv.IsWeightless():
 		return "up for " + age + ", now at weight 0"

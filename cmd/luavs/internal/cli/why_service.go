@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/terminal"
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/outlook"
@@ -31,18 +31,18 @@ type serviceStory struct {
 	Clients  status.Clients         `json:"clients,omitzero"`
 
 	fallback string                         // the address that was asked about, if it is in rotation without being a real server
-	servers  map[string]engine.ServerStatus // by address
+	servers  map[string]status.ServerStatus // by address
 
 	// postponed has the addresses that only max_change keeps in rotation.
 	postponed []string
 }
 
 // findServices returns the virtual servers with a name or address, and those that have a sorry server with that address.
-func findServices(all engine.Status, name string) (found []serviceStory) {
+func findServices(all status.Status, name string) (found []serviceStory) {
 	for _, p := range all.Policies {
 		for _, s := range p.Services {
 			it := journal.Subject{Service: s.Service, Name: s.Name}
-			isGuest := func(m engine.MemberStatus) bool {
+			isGuest := func(m status.MemberStatus) bool {
 				return m.Guest && journal.Subject{Addr: m.Addr, Server: m.Addr}.IsServer(name)
 			}
 			switch {
@@ -62,10 +62,10 @@ func findServices(all engine.Status, name string) (found []serviceStory) {
 	return found
 }
 
-func storyOf(policy string, s *engine.ServiceStatus) serviceStory {
+func storyOf(policy string, s *status.ServiceStatus) serviceStory {
 	story := serviceStory{
 		Service: s.Service, Name: s.Name, Policy: policy, Settled: s.Settled, Problem: s.Problem, Differs: s.Differs,
-		Decision: s.Decision, Open: outlook.RowOf(policy, s).Open, servers: map[string]engine.ServerStatus{},
+		Decision: s.Decision, Open: outlook.RowOf(policy, s).Open, servers: map[string]status.ServerStatus{},
 		Reason: s.Reason, Clients: s.Clients, postponed: s.Postponed,
 	}
 	for _, srv := range s.Servers {
@@ -143,7 +143,7 @@ func (s serviceStory) printChoices(w *page) {
 		saw, returned, serving := "-", "-", "no"
 		if c.Saw != nil {
 			state := c.Saw.State.String()
-			if c.Saw.State == engine.StateDown && s.servers[c.Addr].Standby { // It is healthy, but has another role.
+			if c.Saw.State == health.StateDown && s.servers[c.Addr].Standby { // It is healthy, but has another role.
 				state = "standby"
 			}
 			saw = fmt.Sprintf("%s, weight %d", state, c.Saw.Weight)
@@ -154,7 +154,7 @@ func (s serviceStory) printChoices(w *page) {
 		if c.Weight > 0 {
 			serving = fmt.Sprintf("weight %d", c.Weight)
 		}
-		name := label(engine.ServerStatus{Name: w.domain.Trim(c.Name), Addr: c.Addr})
+		name := label(status.ServerStatus{Name: w.domain.Trim(c.Name), Addr: c.Addr})
 		terminal.Fprintf(t, "  %s\t%s\t%s\t%s\t%s\n", name, saw, returned, serving, cmp.Or(c.Override, "-"))
 		list.add(s.choiceText(c), name)
 	}
@@ -179,7 +179,7 @@ func (s serviceStory) choiceText(c status.ChoiceStatus) string {
 		text += "a removed server"
 	case c.Saw == nil:
 		text += "a sorry server or another addition"
-	case c.Saw.State == engine.StateDown && s.servers[c.Addr].Failed:
+	case c.Saw.State == health.StateDown && s.servers[c.Addr].Failed:
 		text += "down (" + s.servers[c.Addr].Reason + ")"
 	default:
 		text += c.Saw.State.String()

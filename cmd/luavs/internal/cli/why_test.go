@@ -5,21 +5,22 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 func TestWhySaysWhatKeepsAServerOutOfRotation(t *testing.T) {
-	const up, down = engine.StateUp, engine.StateDown
+	const up, down = health.StateUp, health.StateDown
 	for _, tt := range []struct {
-		server         engine.ServerStatus
+		server         status.ServerStatus
 		override, want string
 	}{
-		{engine.ServerStatus{State: up, DeclaredWeight: new(5)}, "", "was set to 0. Its declared weight is 5"},
-		{engine.ServerStatus{State: up}, "", "because its weight is 0"},
-		{engine.ServerStatus{State: down, DeclaredWeight: new(5)}, "", "It is not in rotation.\n"},
-		{engine.ServerStatus{State: down, Standby: true}, "", "another role"},
-		{engine.ServerStatus{State: up, Standby: true}, "", "The policy does not select it"},
-		{engine.ServerStatus{State: up, Standby: true}, "no quorum", "It is not in rotation.\n  Override: no quorum"},
+		{status.ServerStatus{State: up, DeclaredWeight: new(5)}, "", "was set to 0. Its declared weight is 5"},
+		{status.ServerStatus{State: up}, "", "because its weight is 0"},
+		{status.ServerStatus{State: down, DeclaredWeight: new(5)}, "", "It is not in rotation.\n"},
+		{status.ServerStatus{State: down, Standby: true}, "", "another role"},
+		{status.ServerStatus{State: up, Standby: true}, "", "The policy does not select it"},
+		{status.ServerStatus{State: up, Standby: true}, "no quorum", "It is not in rotation.\n  Override: no quorum"},
 	} {
 		var out strings.Builder
 
@@ -32,10 +33,10 @@ func TestWhySaysWhatKeepsAServerOutOfRotation(t *testing.T) {
 }
 
 func TestOnlyAServerThatIsUpIsCalledDegraded(t *testing.T) {
-	for want, server := range map[string]engine.ServerStatus{
-		"up for 0s":               {State: engine.StateUp},
-		"up for 0s, now degraded": {State: engine.StateUp, Degraded: true},
-		"down for 0s":             {State: engine.StateDown, Degraded: true},
+	for want, server := range map[string]status.ServerStatus{
+		"up for 0s":               {State: health.StateUp},
+		"up for 0s, now degraded": {State: health.StateUp, Degraded: true},
+		"down for 0s":             {State: health.StateDown, Degraded: true},
 	} {
 		server.Since = time.Unix(1, 0)
 

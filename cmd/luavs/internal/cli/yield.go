@@ -94,7 +94,7 @@ func warnOfLocalDrains(ctx context.Context, client *admin.Client, w io.Writer) {
 	var servers []string
 	for _, s := range servicesOf(status) {
 		for _, srv := range s.Servers {
-			isCommanded := slices.ContainsFunc(await.OwnedMarks(srv), func(m engine.Mark) bool { return !m.Owner.IsDerived() })
+			isCommanded := slices.ContainsFunc(await.OwnedMarks(srv), func(m model.Mark) bool { return !m.Owner.IsDerived() })
 			if isShared := srv.ClusterDrain != nil && len(srv.ClusterDrain.Unknown) == 0; isCommanded && !isShared {
 				servers = append(servers, srv.Name+" in "+s.Name)
 			}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/diagnosis"
-	"luavs/engine"
+	"luavs/engine/checkpath"
 	"luavs/engine/share"
 	"luavs/ipvs/proxy"
 	"luavs/luaapi"
@@ -32,7 +32,7 @@ type Config struct {
 	OpenKernel KernelOpener
 
 	// PathMarks is the range of firewall marks (fwmarks) that is reserved for data-path health checks.
-	PathMarks engine.Marks
+	PathMarks checkpath.Marks
 
 	// Resync is the interval at which the daemon reads the IPVS table, and reverts changes made outside LuaVS.
 	Resync time.Duration

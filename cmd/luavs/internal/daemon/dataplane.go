@@ -5,7 +5,7 @@ import (
 	"log/slog"
 	"net/netip"
 
-	"luavs/engine"
+	"luavs/engine/checkpath"
 	"luavs/engine/hint"
 	"luavs/engine/sorrypage"
 	"luavs/ipvs"
@@ -71,7 +71,7 @@ func (d Dataplane) AssumedSysctls() hint.Sysctls {
 }
 
 // lock returns an error if another luavs manages the same services. Only the kernel is shared between processes.
-func (d Dataplane) lock(marks engine.Marks, log *slog.Logger) (release func(), err error) {
+func (d Dataplane) lock(marks checkpath.Marks, log *slog.Logger) (release func(), err error) {
 	if d != Kernel {
 		return func() {}, nil
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"luavs/engine"
+	"luavs/engine/checkpath"
 )
 
 // The instance lock shows other processes that this one manages IPVS in its network namespace. It is an abstract
@@ -34,7 +34,7 @@ const (
 // of data-path health checks. It returns an error if another luavs uses one of these marks, because the two would
 // delete each other's private services and undo each other's changes. Several daemons can run with separate ranges. A
 // process that may not change IPVS cannot block the lock.
-func lockKernel(marks engine.Marks, log *slog.Logger) (release func(), err error) {
+func lockKernel(marks checkpath.Marks, log *slog.Logger) (release func(), err error) {
 	release, err = lockMarks(marks, log)
 	if err != nil {
 		return nil, err
@@ -48,7 +48,7 @@ func lockKernel(marks engine.Marks, log *slog.Logger) (release func(), err error
 }
 
 // lockMarks takes the socket for exactly this range of marks.
-func lockMarks(marks engine.Marks, log *slog.Logger) (release func(), err error) {
+func lockMarks(marks checkpath.Marks, log *slog.Logger) (release func(), err error) {
 	name := lockPrefix + marks.String()
 	for range maxLockAttempts {
 		l, err := net.Listen("unix", name)
@@ -78,7 +78,7 @@ func lockMarks(marks engine.Marks, log *slog.Logger) (release func(), err error)
 }
 
 // checkOverlap returns an error if another luavs has locked a range that overlaps this one.
-func checkOverlap(marks engine.Marks, log *slog.Logger) error {
+func checkOverlap(marks checkpath.Marks, log *slog.Logger) error {
 	others, err := overlapping(marks)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func checkOverlap(marks engine.Marks, log *slog.Logger) error {
 }
 
 // overlapping returns the other locked ranges in this network namespace that overlap marks.
-func overlapping(marks engine.Marks) (others []engine.Marks, err error) {
+func overlapping(marks checkpath.Marks) (others []checkpath.Marks, err error) {
 	// /proc/self describes the main thread, which may be in another network namespace.
 	f, err := os.Open("/proc/thread-self/net/unix")
 	if err != nil {
@@ -116,7 +116,7 @@ func overlapping(marks engine.Marks) (others []engine.Marks, err error) {
 		if !isLock {
 			continue
 		}
-		var other engine.Marks
+		var other checkpath.Marks
 		if err := other.UnmarshalText([]byte(text)); err != nil {
 			continue
 		}

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"syscall"
 
-	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/logtest"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // daemon is a running luavs.
@@ -104,12 +104,12 @@ func (d *daemon) launch() *daemon {
 	return d
 }
 
-func (d *daemon) status() (engine.Status, error) {
+func (d *daemon) status() (status.Status, error) {
 	return admin.NewClient(d.socket).Status(context.Background())
 }
 
 // services returns the status of all virtual servers. The daemon must reply.
-func (d *daemon) services() (all []engine.ServiceStatus) {
+func (d *daemon) services() (all []status.ServiceStatus) {
 	d.l.t.Helper()
 	status, err := d.status()
 	if err != nil {
@@ -122,7 +122,7 @@ func (d *daemon) services() (all []engine.ServiceStatus) {
 }
 
 // service returns the status of the first virtual server.
-func (d *daemon) service() engine.ServiceStatus {
+func (d *daemon) service() status.ServiceStatus {
 	d.l.t.Helper()
 	return d.services()[0]
 }

@@ -20,7 +20,7 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/cli"
-	"luavs/engine"
+	"luavs/engine/health"
 )
 
 const stickOnDst = "stick-table type ip size 1\nstick on dst"
@@ -202,7 +202,7 @@ func (d *daemon) knowsHealth() bool {
 			return false
 		}
 		for _, s := range service.Servers {
-			if (s.State == engine.StateUp) != (d.l.servers[s.Name] != nil) {
+			if (s.State == health.StateUp) != (d.l.servers[s.Name] != nil) {
 				return false
 			}
 		}

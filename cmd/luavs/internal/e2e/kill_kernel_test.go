@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // killings is a daemon that is killed repeatedly, with the state that an uninterrupted daemon would
@@ -211,10 +211,10 @@ func (k *killings) visitorsStay() {
 }
 
 // status returns the status of the first virtual server.
-func (k *killings) status() (engine.ServiceStatus, bool) {
-	status, err := k.d.status()
-	if err != nil || len(status.Policies) != 1 || len(status.Policies[0].Services) == 0 {
-		return engine.ServiceStatus{}, false
+func (k *killings) status() (status.ServiceStatus, bool) {
+	current, err := k.d.status()
+	if err != nil || len(current.Policies) != 1 || len(current.Policies[0].Services) == 0 {
+		return status.ServiceStatus{}, false
 	}
-	return status.Policies[0].Services[0], true
+	return current.Policies[0].Services[0], true
 }

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 )
 
 // killServer is the state that an uninterrupted daemon would have of a web server.
@@ -44,14 +45,14 @@ func (s *killServer) line() int {
 }
 
 // state returns its final state in the status.
-func (s *killServer) state() engine.State {
+func (s *killServer) state() health.State {
 	switch {
 	case s.mark != nil:
-		return engine.StateDraining
+		return health.StateDraining
 	case s.runs:
-		return engine.StateUp
+		return health.StateUp
 	}
-	return engine.StateDown
+	return health.StateDown
 }
 
 // converges waits until the kernel and the status are as they should be.
@@ -96,7 +97,7 @@ func (k *killings) knows() string {
 	for n, s := range k.servers {
 		origin := ""
 		if n == 2 {
-			origin = engine.OriginAdded
+			origin = model.OriginAdded
 		}
 		fmt.Fprintf(&text, "192.168.31.%s:80 %v %s\n", web[s.name], s.state(), origin)
 	}

@@ -12,8 +12,9 @@ import (
 	"testing"
 
 	"luavs/checks/checktest"
-	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 // startAfter starts a daemon from a shell that has run a command. The daemon must end well.
@@ -56,12 +57,12 @@ func TestHangingServersLeaveOpenFilesForTheRest(t *testing.T) {
 		local many = {}
 		for i = 1, 400 do many[i] = check.http { path = "/" .. i, every = 1, timeout = 1 } end
 		virtual_server "10.0.0.2:80" { check = many, real_server "%[1]v" }`, hanging), log)
-	var p engine.PolicyStatus
+	var p status.PolicyStatus
 	until(t, func() bool {
 		if status, err := daemon.Status(t.Context()); err == nil && len(status.Policies) > 0 {
 			p = status.Policies[0]
 		}
-		return strings.Contains(p.Problem, "only 128 files") && p.Services[0].Servers[0].State == engine.StateUp
+		return strings.Contains(p.Problem, "only 128 files") && p.Services[0].Servers[0].State == health.StateUp
 	}, log.Name())
 	if err := daemon.Reload(t.Context()); err != nil || strings.Contains(fmt.Sprint(p), "too many open files") {
 		t.Errorf("reload: %v; status: %v", err, p)

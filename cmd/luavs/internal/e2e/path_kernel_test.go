@@ -11,7 +11,8 @@ import (
 	"testing"
 
 	"luavs/checks/check"
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/status"
 	"luavs/ipvs"
 )
 
@@ -74,7 +75,7 @@ func (l *lab) answers(addr string) {
 }
 
 // server returns the status of a server of the first service.
-func (d *daemon) server(n int) engine.ServerStatus {
+func (d *daemon) server(n int) status.ServerStatus {
 	d.l.t.Helper()
 	return d.service().Servers[n]
 }
@@ -156,7 +157,7 @@ func TestKernelPathsDoNotAffectClients(t *testing.T) {
 		c := d.server(0).Checks[0]
 		return c.Outcome == "unknown" && strings.Contains(c.Reason, "accept_local=1")
 	})
-	if s := d.server(0); s.State != engine.StateUp {
+	if s := d.server(0); s.State != health.StateUp {
 		t.Errorf("web1 is %v", s.State)
 	}
 }
@@ -199,16 +200,16 @@ ip -n web1 addr add fd00:31::101/64 dev eth0 nodad
 ip -n web1 addr add fd00:10::100/128 dev lo nodad`)
 	policy := pathPolicy("[fd00:10::100]:80", "dr", "", "[fd00:31::101]:80")
 	d := l.run(l.policy("web.lua", strings.Replace(policy, "check.http", "check.tcp", 1)))
-	up := func(want engine.State) {
+	up := func(want health.State) {
 		t.Helper()
 		eventually(t, fmt.Sprintf("the server is %v", want), func() bool { return d.server(0).State == want })
 	}
-	up(engine.StateUp)
+	up(health.StateUp)
 	if got := l.paths(); fmt.Sprint(got) != "[-a -f 1819672576 -6 -r [fd00:31::101]:80 -g -w 1]" {
 		t.Errorf("the kernel holds %v", got)
 	}
 	l.sh("ip -n web1 addr del fd00:10::100/128 dev lo")
-	up(engine.StateDown)
+	up(health.StateDown)
 	l.answers("[fd00:31::101]:80")
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/cli"
-	"luavs/engine"
+	"luavs/engine/plan"
 	"luavs/ipvs"
 	"luavs/luaapi"
 )
@@ -38,7 +38,7 @@ func reportResyncs(env *cli.Env) {
 
 // Table reports at most one reading in each interval, because drains, reloads and check paths cause further ones.
 func (k *resyncReporter) Table(keys ...ipvs.ServiceKey) (ipvs.Table, error) {
-	const shortestInterval = engine.ResyncEvery * 9 / 10 // the previous resync may have been late
+	const shortestInterval = plan.ResyncEvery * 9 / 10 // the previous resync may have been late
 	k.mu.Lock()
 	if time.Since(k.reported) >= shortestInterval {
 		k.reported = time.Now()

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 const allServers = 1<<siteServers - 1
@@ -156,7 +156,7 @@ func (s *sharingSite) orderAcrossClocks() {
 	}
 }
 
-func hasUnknownVote(srv engine.ServerStatus) bool {
+func hasUnknownVote(srv status.ServerStatus) bool {
 	for _, c := range srv.Checks {
 		for _, vote := range c.Votes {
 			if vote.State.String() == "unknown" {

@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/health"
 )
 
 // The farm of the soak test: for each virtual server, the number of real servers with each kind of
@@ -176,7 +176,7 @@ func (s *soak) status() (now part, runs uint64, err error) {
 		now.lateP50, now.lateP99 = p.Figures.LateP50, p.Figures.LateP99
 		for _, svc := range p.Services {
 			for _, srv := range svc.Servers {
-				if srv.State == engine.StateUp {
+				if srv.State == health.StateUp {
 					now.up++
 				}
 				runs += srv.Checks[0].Runs

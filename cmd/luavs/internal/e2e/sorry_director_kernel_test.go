@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // onDirector are virtual servers whose only live server is on the director: by port, the fields of the
@@ -82,8 +82,8 @@ ip -n client route add fd00:10::100/128 via fd00:10::2`)
 		}
 	}
 	eventually(t, "only 10.10.31.100:94 has a hint that no program listens", func() bool {
-		status, err := d.status()
-		return err == nil && !slices.ContainsFunc(status.Policies[0].Services, func(s engine.ServiceStatus) bool {
+		current, err := d.status()
+		return err == nil && !slices.ContainsFunc(current.Policies[0].Services, func(s status.ServiceStatus) bool {
 			return strings.Contains(s.Hint, "no program listens") != (s.Service == "tcp 10.10.31.100:94")
 		})
 	})

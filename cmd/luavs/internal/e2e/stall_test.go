@@ -15,8 +15,9 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/engine"
 	"luavs/engine/admin"
+	"luavs/engine/health"
+	"luavs/engine/status"
 )
 
 // TestStalledDaemonTakesNoServerDown stops the process while checks run, for much longer than their
@@ -94,11 +95,11 @@ func startSilenceable(t *testing.T) *silenceable {
 }
 
 // upAfter reports whether each server is up after so many check runs.
-func upAfter(status engine.Status, runs uint64) bool {
+func upAfter(current status.Status, runs uint64) bool {
 	n := 0
-	for _, p := range status.Policies {
+	for _, p := range current.Policies {
 		for _, srv := range p.Services[0].Servers {
-			if srv.State == engine.StateUp && srv.Checks[0].Runs >= runs {
+			if srv.State == health.StateUp && srv.Checks[0].Runs >= runs {
 				n++
 			}
 		}

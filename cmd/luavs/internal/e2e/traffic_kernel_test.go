@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"luavs/engine"
+	"luavs/engine/health"
 )
 
 // serving waits until the kernel has exactly these web servers, and checks that the status says the same.
@@ -39,7 +39,7 @@ func TestKernelChecksDirectTraffic(t *testing.T) {
 
 	l.stop("web1")
 	// The kernel has a change by the time that the status shows its cause. A wait would also accept the next resync.
-	eventually(t, "web1 is down", func() bool { return d.server(0).State == engine.StateDown })
+	eventually(t, "web1 is down", func() bool { return d.server(0).State == health.StateDown })
 	l.expectWeights("web2=1")
 	if got := l.askMany(100); got["web2"] != 100 {
 		t.Errorf("after the switch answers came from %v, want web2 alone", got)

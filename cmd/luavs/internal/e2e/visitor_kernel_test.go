@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // visitor is a client with an open connection to the virtual server.
@@ -114,7 +114,7 @@ func (l *lab) stay(visitors ...*visitor) {
 
 // awaitDrain waits until a server drains with so many connections, and returns that drain. The daemon has then
 // decided to keep the server for them.
-func (d *daemon) awaitDrain(server string, connections int) (drain engine.DrainStatus) {
+func (d *daemon) awaitDrain(server string, connections int) (drain status.DrainStatus) {
 	d.l.t.Helper()
 	eventually(d.l.t, fmt.Sprintf("%s drains with %d connections", server, connections), func() bool {
 		for _, drain = range d.service().Draining {

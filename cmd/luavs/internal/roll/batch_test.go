@@ -15,24 +15,26 @@ import (
 
 	"luavs/cmd/luavs/internal/await"
 	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
+	"luavs/engine/status"
 )
 
 // recordingSite is a [Daemon] whose servers drain and recover at once. It records the steps of a roll.
 type recordingSite struct {
-	services []engine.ServiceStatus
+	services []status.ServiceStatus
 	fails    string // the step that does, or "drained SERVICE" or "healthy SERVICE" for a wait that never ends
 	steps    []string
 }
 
 // serviceOf reads servers such as "10.0.0.1:80", "10.0.0.1:80 down" and "10.0.0.1:80 standby".
-func serviceOf(name string, servers ...string) engine.ServiceStatus {
-	service := engine.ServiceStatus{Service: name, Name: name, Settled: true}
+func serviceOf(name string, servers ...string) status.ServiceStatus {
+	service := status.ServiceStatus{Service: name, Name: name, Settled: true}
 	for _, text := range servers {
 		addr, state, _ := strings.Cut(text, " ")
-		s := engine.ServerStatus{Name: addr, Addr: addr, State: engine.StateUp, Health: engine.StateUp, Serves: 1, Serving: true}
+		s := status.ServerStatus{Name: addr, Addr: addr, State: health.StateUp, Health: health.StateUp, Serves: 1, Serving: true}
 		if state != "" {
-			s.State, s.Health, s.Serving, s.Standby = engine.StateDown, engine.StateDown, false, state == "standby"
+			s.State, s.Health, s.Serving, s.Standby = health.StateDown, health.StateDown, false, state == "standby"
 		}
 		service.Servers = append(service.Servers, s)
 	}
@@ -40,7 +42,7 @@ func serviceOf(name string, servers ...string) engine.ServiceStatus {
 }
 
 // withSpares tags the servers as rolled, and adds as many others, so that keep holds.
-func withSpares(services []engine.ServiceStatus) []engine.ServiceStatus {
+func withSpares(services []status.ServiceStatus) []status.ServiceStatus {
 	services = slices.Clone(services)
 	for i, service := range services {
 		services[i].Servers = nil
@@ -61,12 +63,12 @@ func (d *recordingSite) step(words ...string) error {
 	return nil
 }
 
-func (d *recordingSite) Status(context.Context) (engine.Status, error) {
+func (d *recordingSite) Status(context.Context) (status.Status, error) {
 	services := slices.Clone(d.services)
 	for i := range services {
 		services[i].Servers = slices.Clone(services[i].Servers)
 	}
-	return engine.Status{Policies: []engine.PolicyStatus{{Services: services}}}, nil
+	return status.Status{Policies: []status.PolicyStatus{{Services: services}}}, nil
 }
 
 func (d *recordingSite) Order(_ context.Context, o engine.Order) ([]engine.Ordered, error) {
@@ -98,7 +100,7 @@ func (d *recordingSite) Order(_ context.Context, o engine.Order) ([]engine.Order
 	return nil, nil
 }
 
-func (d *recordingSite) apply(o engine.Order, s *engine.ServerStatus) {
+func (d *recordingSite) apply(o engine.Order, s *status.ServerStatus) {
 	s.Mark = nil
 	if o.Do == engine.DoDrain {
 		s.Mark = &model.Mark{Kind: model.MarkDrain, Owner: ownerNamed(o.Owner), Out: time.Now()}
@@ -107,12 +109,12 @@ func (d *recordingSite) apply(o engine.Order, s *engine.ServerStatus) {
 	case o.Do == engine.DoDrain && d.fails == "drained "+o.Service:
 		s.Mark.Out = time.Time{}
 	case o.Do == engine.DoResume && d.fails == "healthy "+o.Service:
-		s.State = engine.StateDown
+		s.State = health.StateDown
 	}
 }
 
 func TestStepsOfARoll(t *testing.T) {
-	type services = []engine.ServiceStatus
+	type services = []status.ServiceStatus
 	www, api := serviceOf("www", "10.0.0.1:80"), serviceOf("api", "10.0.0.1:81", "10.0.0.2:81")
 	reserved := api
 	reserved.Keep = "1"
@@ -181,7 +183,7 @@ func BenchmarkRoll(b *testing.B) {
 				b.ReportAllocs()
 				before := cpuTime(b)
 				for b.Loop() {
-					if err := Run(b.Context(), &recordingSite{services: []engine.ServiceStatus{serviceOf("www", addrs...)}}, o); err != nil {
+					if err := Run(b.Context(), &recordingSite{services: []status.ServiceStatus{serviceOf("www", addrs...)}}, o); err != nil {
 						b.Fatal(err)
 					}
 				}
@@ -210,7 +212,7 @@ func TestWhatARollLeavesAlone(t *testing.T) {
 		www.Servers[1].Mark = &model.Mark{Kind: model.MarkDrain, Owner: owner}
 		var progress strings.Builder
 		o := Options{Service: "www", Batch: 1, Unchecked: true, DryRun: true, Progress: &progress}
-		err := Run(t.Context(), &recordingSite{services: []engine.ServiceStatus{www}}, o)
+		err := Run(t.Context(), &recordingSite{services: []status.ServiceStatus{www}}, o)
 		if got := fmt.Sprint(progress.String(), err); !strings.Contains(got, want) {
 			t.Errorf("%s: got %q, want %q", owner, got, want)
 		}
@@ -218,7 +220,7 @@ func TestWhatARollLeavesAlone(t *testing.T) {
 }
 
 func TestRollsThatDoNotBegin(t *testing.T) {
-	daemon := &recordingSite{services: []engine.ServiceStatus{serviceOf("www", "10.0.0.1:80"), serviceOf("empty"), serviceOf("twice"), serviceOf("twice")}}
+	daemon := &recordingSite{services: []status.ServiceStatus{serviceOf("www", "10.0.0.1:80"), serviceOf("empty"), serviceOf("twice"), serviceOf("twice")}}
 	for service, want := range map[string]string{"www": "no health check", "empty": "has no servers", "twice": "matches several", "api": "unknown"} {
 		err := Run(t.Context(), daemon, Options{Service: service, Batch: 1, DryRun: true, Progress: io.Discard})
 		if err == nil || !strings.Contains(err.Error(), want) {

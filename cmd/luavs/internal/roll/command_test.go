@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"luavs/cmd/luavs/internal/await"
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 func TestCancelledCommandLeavesNoChildRunning(t *testing.T) {
@@ -23,7 +23,7 @@ func TestCancelledCommandLeavesNoChildRunning(t *testing.T) {
 	go func() {
 		defer input.Close()
 		command := Command{Args: []string{"sh", "-c", `(trap "" TERM; echo started; exec sleep 60) & wait`}, Out: input}
-		if err := command.run(ctx, Server{await.Server{Service: &engine.ServiceStatus{}, ServerStatus: &engine.ServerStatus{}}}, 100*time.Millisecond); err == nil {
+		if err := command.run(ctx, Server{await.Server{Service: &status.ServiceStatus{}, ServerStatus: &status.ServerStatus{}}}, 100*time.Millisecond); err == nil {
 			t.Error("the cancelled command succeeded")
 		}
 	}()

@@ -8,11 +8,12 @@ import (
 
 	"luavs/cmd/luavs/internal/poll"
 	"luavs/engine"
+	"luavs/engine/status"
 )
 
 // A Daemon is what a roll needs of luavs run.
 type Daemon interface {
-	Status(context.Context) (engine.Status, error)
+	Status(context.Context) (status.Status, error)
 	Order(context.Context, engine.Order) ([]engine.Ordered, error)
 }
 

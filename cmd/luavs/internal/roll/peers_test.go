@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/internal/await"
-	"luavs/engine"
 	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 )
 
@@ -24,9 +24,9 @@ func TestAPairWithoutItsPeerRollsOnlyOnTheMaster(t *testing.T) {
 		"a master without":          {peer: share.PeerRejects, vips: ofVRRP},
 		"the peer may have clients": {peer: share.PeerUnreachable, vips: ofAnnounce, waits: true},
 	} {
-		services := []engine.ServiceStatus{{Service: service, Name: "web", BackupOf: c.backupOf, Servers: []engine.ServerStatus{{Addr: "10.1.0.1:80"}}}}
-		at, err := snapshotOf(engine.Status{
-			Policies: []engine.PolicyStatus{{Services: services}}, VIPs: c.vips, Share: &share.Status{Peers: []share.Peer{{State: c.peer}}},
+		services := []status.ServiceStatus{{Service: service, Name: "web", BackupOf: c.backupOf, Servers: []status.ServerStatus{{Addr: "10.1.0.1:80"}}}}
+		at, err := snapshotOf(status.Status{
+			Policies: []status.PolicyStatus{{Services: services}}, VIPs: c.vips, Share: &share.Status{Peers: []share.Peer{{State: c.peer}}},
 		}, "web")
 		if err != nil {
 			t.Fatal(err)

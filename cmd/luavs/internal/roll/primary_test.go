@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"luavs/cmd/luavs/internal/await"
-	"luavs/engine"
+	"luavs/engine/status"
 )
 
 func TestTheCommandIsToldOfThePrimary(t *testing.T) {
@@ -29,7 +29,7 @@ func TestTheProgramIsToldOfThePrimary(t *testing.T) {
 	for isPrimary, want := range map[bool]string{true: "true", false: "false"} {
 		var out strings.Builder
 		command := Command{Args: []string{"sh", "-c", `printf %s "$LUAVS_SERVER_PRIMARY"`}, Out: &out}
-		server := await.Server{Service: &engine.ServiceStatus{}, ServerStatus: &engine.ServerStatus{Primary: isPrimary}}
+		server := await.Server{Service: &status.ServiceStatus{}, ServerStatus: &status.ServerStatus{Primary: isPrimary}}
 
 		err := command.Run(t.Context(), Server{server})
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"luavs/engine"
+	"luavs/engine/health"
 	"luavs/engine/model"
 )
 
@@ -20,7 +20,7 @@ func TestASavedDrainForAFailedCheckDoesNotOutlastAnUpgrade(t *testing.T) {
 		d.stop()
 		for _, kept := range d.saved.Recall() {
 			first := &kept.Servers[0]
-			first.State, first.Health, first.Failed = engine.StateDraining, engine.StateUp, false
+			first.State, first.Health, first.Failed = health.StateDraining, health.StateUp, false
 			first.Mark = &model.Mark{Kind: model.MarkDrain, Owner: model.OwnerSource, Failing: true, Since: time.Now()}
 		}
 		w.policy = strings.Replace(w.policy, "local list = {}", "sleep(60) local list = {}", 1) // no new list ends the drain

@@ -7,31 +7,31 @@ import (
 	"strings"
 
 	"luavs/cmd/luavs/internal/await"
-	"luavs/engine"
 	"luavs/engine/journal"
 	"luavs/engine/model"
 	"luavs/engine/share"
+	"luavs/engine/status"
 	"luavs/engine/vrrp"
 )
 
 // A snapshot is one reading of the status.
 type snapshot struct {
-	service   *engine.ServiceStatus // the virtual server that is rolled
-	services  []*engine.ServiceStatus
+	service   *status.ServiceStatus // the virtual server that is rolled
+	services  []*status.ServiceStatus
 	reading   await.Reading
 	inCluster bool
 	group     *share.Status
 }
 
 // snapshotOf finds the virtual server with a name or an address.
-func snapshotOf(status engine.Status, name string) (snapshot, error) {
-	group := status.Share
-	if isPairWithoutPeer(status) {
-		status.Share = nil
+func snapshotOf(current status.Status, name string) (snapshot, error) {
+	group := current.Share
+	if isPairWithoutPeer(current) {
+		current.Share = nil
 	}
-	snap := snapshot{reading: await.Index(status), inCluster: status.Share != nil, group: group}
+	snap := snapshot{reading: await.Index(current), inCluster: current.Share != nil, group: group}
 	var matches []string
-	for _, p := range status.Policies {
+	for _, p := range current.Policies {
 		for i := range p.Services {
 			s := &p.Services[i]
 			snap.services = append(snap.services, s)
@@ -52,16 +52,16 @@ func snapshotOf(status engine.Status, name string) (snapshot, error) {
 
 // isPairWithoutPeer reports whether commands do not reach a peer, and VRRP says which director has the clients. A roll
 // then works as it does without share.
-func isPairWithoutPeer(status engine.Status) bool {
+func isPairWithoutPeer(current status.Status) bool {
 	isAway := func(p share.Peer) bool { return p.State != share.PeerAgrees && p.State != share.PeerBehind }
 	isElected := func(vip vrrp.Status) bool { return vip.ID != 0 }
-	lacksPeer := status.Share != nil && slices.ContainsFunc(status.Share.Peers, isAway)
-	return lacksPeer && slices.ContainsFunc(status.VIPs, isElected)
+	lacksPeer := current.Share != nil && slices.ContainsFunc(current.Share.Peers, isAway)
+	return lacksPeer && slices.ContainsFunc(current.VIPs, isElected)
 }
 
 // drainable returns the rolled virtual server, followed by the others in which the roll may drain.
-func (snap snapshot) drainable(o Options) []*engine.ServiceStatus {
-	all := []*engine.ServiceStatus{snap.service}
+func (snap snapshot) drainable(o Options) []*status.ServiceStatus {
+	all := []*status.ServiceStatus{snap.service}
 	for _, s := range snap.services {
 		if s != snap.service && !o.ServiceOnly {
 			all = append(all, s)

@@ -17,6 +17,7 @@ import (
 
 	"luavs/engine"
 	"luavs/engine/logtest"
+	"luavs/engine/model"
 	"luavs/engine/state"
 	"luavs/engine/status"
 	"luavs/engine/vrrp"
@@ -267,7 +268,7 @@ func (d *director) parts() (*engine.Engine, *vrrp.Set) {
 	return d.engine, d.vips
 }
 
-func (d *director) Status(ctx context.Context) (engine.Status, error) {
+func (d *director) Status(ctx context.Context) (status.Status, error) {
 	e, vips := d.parts()
 	all, err := e.Status(ctx)
 	for _, p := range all.Policies {
@@ -321,13 +322,13 @@ func (d *director) runJob(name string) error {
 // savedState is the state directory.
 type savedState struct{ sync.Map }
 
-func (s *savedState) Keep(key ipvs.ServiceKey, k *engine.Kept) { s.Store(key, k) }
-func (s *savedState) Sync(context.Context) error               { return nil }
+func (s *savedState) Keep(key ipvs.ServiceKey, k *model.Kept) { s.Store(key, k) }
+func (s *savedState) Sync(context.Context) error              { return nil }
 
-func (s *savedState) Recall() map[ipvs.ServiceKey]*engine.Kept {
-	all := map[ipvs.ServiceKey]*engine.Kept{}
+func (s *savedState) Recall() map[ipvs.ServiceKey]*model.Kept {
+	all := map[ipvs.ServiceKey]*model.Kept{}
 	for key, value := range s.Range {
-		if k := value.(*engine.Kept); k != nil {
+		if k := value.(*model.Kept); k != nil {
 			all[key.(ipvs.ServiceKey)] = k
 		}
 	}

@@ -344,14 +344,14 @@ func (c client) server() (*admin.Server, error) {
 	return c.director.admin, nil
 }
 
-func (c client) Status(ctx context.Context) (engine.Status, error) {
+func (c client) Status(ctx context.Context) (status.Status, error) {
 	server, err := c.server()
 	if err != nil {
-		return engine.Status{}, err
+		return status.Status{}, err
 	}
 	stream, err := server.Stream(ctx)
 	if err != nil {
-		return engine.Status{}, err
+		return status.Status{}, err
 	}
 	return stream.Collect()
 }
@@ -369,7 +369,7 @@ type display struct {
 	servers map[server]status.ServerStatus
 	share   *share.Status
 	pool    status.ServiceStatus
-	all     engine.Status
+	all     status.Status
 
 	// firing has the alerts of Prometheus. It is set only at calm moments with a failure.
 	firing []series

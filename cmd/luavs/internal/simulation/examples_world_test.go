@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"luavs/checks/check"
-	"luavs/engine"
 	"luavs/engine/model"
 )
 
@@ -30,7 +29,7 @@ func (d *director) simplify(service *model.Service) {
 func (d *director) simplifyCheck(c *model.Check) {
 	c.Probe = &probe{director: d}
 	if c.Schedule == nil || c.Timeout == 0 {
-		c.Schedule, c.Timeout = engine.Every(lookEvery), time.Second
+		c.Schedule, c.Timeout = model.Every(lookEvery), time.Second
 	}
 }
 

@@ -215,7 +215,7 @@ var explanations = map[string]string{
 }
 
 // addStatus counts the problems that are open, and the rules of rotation that are in effect. The kernel counts the hash order.
-func (t tally) addStatus(all engine.Status) {
+func (t tally) addStatus(all status.Status) {
 	if len(all.Policies) == 0 {
 		// The daemon is still starting.
 		return

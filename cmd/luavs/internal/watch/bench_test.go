@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 )
@@ -51,17 +52,17 @@ func BenchmarkWatch(b *testing.B) {
 }
 
 // largeSite returns NAT services whose servers all differ, and one connection for each server.
-func largeSite(services, servers int) (config engine.Config, connections []ipvs.Connection) {
+func largeSite(services, servers int) (config model.Config, connections []ipvs.Connection) {
 	config.Name = "large"
 	virtual, backend := netip.MustParseAddr("198.18.0.0"), netip.MustParseAddr("198.19.0.0")
 	for i := range services {
 		virtual = virtual.Next()
 		key := ipvs.ServiceKey{Family: ipvs.INET, Protocol: ipvs.TCP, Addr: netip.AddrPortFrom(virtual, 80)}
-		s := engine.Service{Name: fmt.Sprint("service", i), Spec: ipvs.Service{ServiceKey: key, Scheduler: "wlc"}}
+		s := model.Service{Name: fmt.Sprint("service", i), Spec: ipvs.Service{ServiceKey: key, Scheduler: "wlc"}}
 		for range servers {
 			backend = backend.Next()
 			d := ipvs.Destination{Addr: netip.AddrPortFrom(backend, 80), Forward: ipvs.NAT, Weight: 1}
-			s.Servers = append(s.Servers, engine.Server{Name: d.Addr.String(), Destination: d})
+			s.Servers = append(s.Servers, model.Server{Name: d.Addr.String(), Destination: d})
 			connections = append(connections, ipvs.Connection{
 				Protocol: ipvs.TCP, Client: outsider, Virtual: key.Addr, Destination: d.Addr, State: "ESTABLISHED", Expires: time.Minute,
 			})

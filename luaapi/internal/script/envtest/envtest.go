@@ -7,7 +7,6 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
@@ -20,7 +19,7 @@ type Policy struct {
 	*scripttest.Bench
 	Env *script.Env
 
-	Jobs     []engine.Job
+	Jobs     []model.Job
 	Mistakes []string // as in "test.lua:1: TEXT"
 }
 
@@ -47,7 +46,7 @@ func (p *Policy) Failures() []string {
 	return model.FailuresOf(p.Env.Errors.Problems())
 }
 
-func (p *Policy) declareJob(j engine.Job) { p.Jobs = append(p.Jobs, j) }
+func (p *Policy) declareJob(j model.Job) { p.Jobs = append(p.Jobs, j) }
 
 func (p *Policy) note(at host.Position, _ []string, format string, values ...any) {
 	p.Mistakes = append(p.Mistakes, at.String()+": "+fmt.Sprintf(format, values...))

@@ -13,7 +13,7 @@ import (
 	"luavs/checks/checktest"
 	"luavs/checks/servertest"
 	"luavs/docs"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/ipvs"
 	"luavs/luaapi"
 	"luavs/luaapi/internal/policytest"
@@ -56,7 +56,7 @@ func (p ports) rewritePortFields(t *testing.T, recipe string) string {
 
 // runChecks runs the checks of a virtual server until one does not pass, and describes that result. Otherwise it
 // returns "pass", or "no checks" if there are none.
-func (p ports) runChecks(t *testing.T, service engine.Service) string {
+func (p ports) runChecks(t *testing.T, service model.Service) string {
 	t.Helper()
 	description := "no checks"
 	for _, server := range service.Servers {

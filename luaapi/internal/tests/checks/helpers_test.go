@@ -11,7 +11,7 @@ import (
 
 	"luavs/checks"
 	"luavs/checks/servertest"
-	"luavs/engine"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/policytest"
 	"luavs/luaapi/scripttest"
 )
@@ -24,7 +24,7 @@ const closedPort = "127.0.0.1:1"
 
 // runCheck runs a check once. It extends a timeout of a second or more to a minute, because servers are slow on a busy
 // machine. A test that expects a timeout therefore sets one below a second.
-func runCheck(t *testing.T, check engine.Check, addr string) checks.Result {
+func runCheck(t *testing.T, check model.Check, addr string) checks.Result {
 	t.Helper()
 	timeout := check.Timeout
 	if timeout >= time.Second {

@@ -13,7 +13,6 @@ import (
 	"luavs/checks"
 	"luavs/checks/check"
 	"luavs/checks/servertest"
-	"luavs/engine"
 	"luavs/engine/model"
 	"luavs/luaapi/internal/policytest"
 )
@@ -136,9 +135,9 @@ virtual_server "10.0.0.1:80" {
 	})
 }
 
-func (p *replayedPair) replaceProbes(config *engine.Config) {
+func (p *replayedPair) replaceProbes(config *model.Config) {
 	join := config.Services[0].Join
-	config.Services[0].Join = func(m engine.Member) (engine.Server, error) {
+	config.Services[0].Join = func(m model.Member) (model.Server, error) {
 		server, err := join(m)
 		server.Checks = slices.Clone(server.Checks)
 		server.Checks[0].Probe = p

@@ -6,18 +6,19 @@ import (
 	"time"
 
 	"luavs/checks"
-	"luavs/engine"
+	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/luaapi/internal/policytest"
 )
 
 // The field "rules" gives a check the timing and the thresholds of another load balancer, for users who migrate.
 
 // delayAfter returns the time until the next run of a check whose results so far have led to health.
-func delayAfter(check engine.Check, health engine.Health) time.Duration {
-	if health.Deciding() && check.Fast > 0 {
+func delayAfter(check model.Check, current health.Health) time.Duration {
+	if current.Deciding() && check.Fast > 0 {
 		return check.Fast
 	}
-	return time.Duration(check.Schedule.(engine.Every))
+	return time.Duration(check.Schedule.(model.Every))
 }
 
 // A keepalivedChecker is a model of a health checker in keepalived. Its settings have keepalived's names.
@@ -47,11 +48,11 @@ func (c *keepalivedChecker) observe(outcome checks.Outcome) time.Duration {
 }
 
 // expectSameAsKeepalived gives a check and the model the same random results, and compares them after each one.
-func expectSameAsKeepalived(t *testing.T, check engine.Check, keepalived keepalivedChecker, seed uint64) {
+func expectSameAsKeepalived(t *testing.T, check model.Check, keepalived keepalivedChecker, seed uint64) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 0))
-	health := engine.Start(check.Initial)
-	keepalived.isUp = health.State == engine.StateUp
+	current := health.Start(check.Initial)
+	keepalived.isUp = current.State == health.StateUp
 	// keepalived starts with its retries used up, so that the first result decides.
 	keepalived.retriesUsed = keepalived.retry
 
@@ -63,13 +64,13 @@ func expectSameAsKeepalived(t *testing.T, check engine.Check, keepalived keepali
 		}
 		outcomes = append(outcomes, outcome)
 
-		health = health.Observe(outcome, checks.NoCause, check.Limits)
+		current = current.Observe(outcome, checks.NoCause, check.Limits)
 		wantDelay := keepalived.observe(outcome)
 
-		if isUp := health.State == engine.StateUp; isUp != keepalived.isUp {
-			t.Fatalf("after %v: got the state %v, want up = %v", outcomes, health.State, keepalived.isUp)
+		if isUp := current.State == health.StateUp; isUp != keepalived.isUp {
+			t.Fatalf("after %v: got the state %v, want up = %v", outcomes, current.State, keepalived.isUp)
 		}
-		if got := delayAfter(check, health); got != wantDelay {
+		if got := delayAfter(check, current); got != wantDelay {
 			t.Fatalf("after %v: the next run is in %v, want %v", outcomes, got, wantDelay)
 		}
 	}
@@ -119,32 +120,32 @@ func TestKeepalivedRulesDecideAndRetryAsKeepalivedDoes(t *testing.T) {
 
 func TestHAProxyRulesTakeAServerDownIfItsFirstCheckFails(t *testing.T) {
 	check := policytest.DeclaredCheck(t, `check.tcp { rules = "haproxy" }`)
-	health := engine.Start(check.Initial)
+	current := health.Start(check.Initial)
 
-	health = health.Observe(checks.Fail, checks.Refused, check.Limits)
+	current = current.Observe(checks.Fail, checks.Refused, check.Limits)
 
-	if health.State != engine.StateDown {
-		t.Errorf("got the state %v, want down", health.State)
+	if current.State != health.StateDown {
+		t.Errorf("got the state %v, want down", current.State)
 	}
 }
 
 func TestLdirectordRulesLetEachResultDecide(t *testing.T) {
 	check := policytest.DeclaredCheck(t, `check.tcp { rules = "ldirectord" }`)
-	health := engine.Start(check.Initial)
+	current := health.Start(check.Initial)
 	steps := []struct {
 		outcome checks.Outcome
-		want    engine.State
+		want    health.State
 	}{
-		{checks.Pass, engine.StateUp},
-		{checks.Fail, engine.StateDown},
-		{checks.Pass, engine.StateUp},
+		{checks.Pass, health.StateUp},
+		{checks.Fail, health.StateDown},
+		{checks.Pass, health.StateUp},
 	}
 
 	for i, step := range steps {
-		health = health.Observe(step.outcome, checks.NoCause, check.Limits)
+		current = current.Observe(step.outcome, checks.NoCause, check.Limits)
 
-		if health.State != step.want {
-			t.Errorf("after result %d (%v): got the state %v, want %v", i+1, step.outcome, health.State, step.want)
+		if current.State != step.want {
+			t.Errorf("after result %d (%v): got the state %v, want %v", i+1, step.outcome, current.State, step.want)
 		}
 	}
 }
