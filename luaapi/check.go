@@ -11,7 +11,7 @@ import (
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
-	"luavs/luaapi/internal/roster"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/settings"
 )
@@ -36,7 +36,7 @@ type checkObject struct {
 
 	// trigger and sketch tell a check.lua from the others of its server.
 	trigger string
-	sketch  roster.Sketch
+	sketch  continuity.Sketch
 
 	// label becomes the Label of the [model.Check].
 	label string

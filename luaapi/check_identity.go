@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"luavs/ipvs"
-	"luavs/luaapi/internal/roster"
+	"luavs/luaapi/internal/continuity"
 )
 
 // Most checks are identified by their settings. A check.lua has none that could do so, and its ID is only its position.
@@ -14,7 +14,7 @@ import (
 func (c *checkObject) isCheckLua() bool { return c.script != nil && c.defined == nil }
 
 // checkIdentities has an entry for each check.lua in one list of checks.
-type checkIdentities map[*checkObject]*roster.Declaration
+type checkIdentities map[*checkObject]*continuity.Declaration
 
 // identify declares each check.lua in the field check of a virtual server, or of its server with the given address.
 func (cc *checkCollector) identify(list []*checkObject, service ipvs.ServiceKey, server string) checkIdentities {
@@ -31,8 +31,8 @@ func (cc *checkCollector) identify(list []*checkObject, service ipvs.ServiceKey,
 	return identities
 }
 
-func (cc *checkCollector) identifyOne(c *checkObject, owner string, place int, defaultKey string) *roster.Declaration {
-	return cc.rt.Rosters.Declare(cc.undo(), roster.Check, roster.Declaration{
+func (cc *checkCollector) identifyOne(c *checkObject, owner string, place int, defaultKey string) *continuity.Declaration {
+	return cc.rt.Rosters.Declare(cc.undo(), continuity.Check, continuity.Declaration{
 		Family:     owner,
 		Trigger:    c.trigger,
 		Sketch:     c.sketch,

@@ -12,8 +12,8 @@ import (
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/calltime"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
-	"luavs/luaapi/internal/roster"
 	"luavs/luaapi/vm"
 )
 
@@ -46,7 +46,7 @@ type scriptCheck struct {
 	declared *checkObject
 
 	// identity is nil unless the check is a check.lua.
-	identity *roster.Declaration
+	identity *continuity.Declaration
 
 	// options is the table of settings that f receives if defined is set. It is created at the first run and then
 	// reused. The VM lock guards it.

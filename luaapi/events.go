@@ -16,8 +16,8 @@ import (
 	"luavs/ipvs"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
-	"luavs/luaapi/internal/roster"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/object"
@@ -50,7 +50,7 @@ var (
 type handler struct {
 	kinds  []model.EventKind
 	f      *lua.LFunction
-	sketch roster.Sketch
+	sketch continuity.Sketch
 	at     host.Position
 
 	// service limits the handler to the events of one virtual server, unless it is nil.

@@ -9,16 +9,16 @@ import (
 
 	"luavs/engine/model"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
-	"luavs/luaapi/internal/roster"
 )
 
 // A remedyCall describes one call of remedy {...}. The Go functions behind lib/remedy.lua take it as the argument REMEDY.
 type remedyCall struct {
 	at       host.Position
 	handler  *lua.LFunction
-	kind     roster.Kind
-	identity *roster.Declaration
+	kind     continuity.Kind
+	identity *continuity.Declaration
 
 	// lacksPer is true if the field per is not set, which says whether the limits apply to a server or to a machine.
 	lacksPer bool
@@ -35,14 +35,14 @@ func (ld *loader) declareRemedy(L *lua.LState) int {
 	call := &remedyCall{
 		at:             argPosition(L, 1),
 		handler:        facts.RawGetString("handler").(*lua.LFunction),
-		kind:           roster.Remedy,
+		kind:           continuity.Remedy,
 		lacksPer:       lua.LVAsBool(facts.RawGetString("lacks_per")),
 		runsEverywhere: lua.LVAsBool(facts.RawGetString("runs_everywhere")),
 	}
 	if lua.LVAsBool(options.RawGetString("once")) {
-		call.kind = roster.OnceRemedy
+		call.kind = continuity.OnceRemedy
 	}
-	declared := roster.Declaration{
+	declared := continuity.Declaration{
 		Name:       lua.LVAsString(facts.RawGetString("name")),
 		Sketch:     fingerprint.SketchOf(options.RawGetInt(1), options),
 		Place:      number,
@@ -60,10 +60,10 @@ func (ld *loader) declareRemedy(L *lua.LState) int {
 		call.identity = ld.rt.Rosters.Declare(ld.undo(), call.kind, declared)
 		ld.remedyCalls = append(ld.remedyCalls, call)
 	case declared.Name != "":
-		call.identity = &roster.Declaration{DefaultKey: "named " + declared.Name}
+		call.identity = &continuity.Declaration{DefaultKey: "named " + declared.Name}
 	default:
 		key := ld.rt.Rosters.LateKey(call.kind, declared.Family, declared.DefaultKey)
-		call.identity = &roster.Declaration{DefaultKey: key}
+		call.identity = &continuity.Declaration{DefaultKey: key}
 	}
 	L.Push(&lua.LUserData{Value: call})
 	return 1
@@ -75,7 +75,7 @@ func argRemedy(L *lua.LState) *remedyCall { return L.CheckUserData(1).Value.(*re
 // prefix begins the keys of the remedy in the store, and identifies it among all remedies of the policy. Keys under
 // "remedy/" stay on this director, whereas those under "remedy once/" are shared with the others.
 func (c *remedyCall) prefix() string {
-	if c.kind == roster.OnceRemedy {
+	if c.kind == continuity.OnceRemedy {
 		return "remedy once/" + c.identity.Key() + "/"
 	}
 	return "remedy/" + c.identity.Key() + "/"

@@ -12,9 +12,9 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
 	"luavs/luaapi/internal/jobs"
-	"luavs/luaapi/internal/roster"
 	"luavs/luaapi/object"
 	"luavs/luaapi/settings"
 )
@@ -29,7 +29,7 @@ type window struct {
 	at host.Position
 
 	// identity has the key of its saved phase.
-	identity *roster.Declaration
+	identity *continuity.Declaration
 }
 
 func windowClass() *object.Class[*window] {
@@ -68,7 +68,7 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 	if slices.ContainsFunc(ld.windows, func(other *window) bool { return other.Name == w.Name }) {
 		f.Mistake("name", "another window is already named %q", w.Name)
 	}
-	w.identity = ld.rt.Rosters.Declare(ld.undo(), roster.Window, w.declaration(f, number))
+	w.identity = ld.rt.Rosters.Declare(ld.undo(), continuity.Window, w.declaration(f, number))
 	ld.rt.readWindowHandlers(f, w)
 	ld.hints.add(w.at, settings.CronHint(w.Starts))
 	ld.reporter.finishTable(w.at, f)
@@ -79,8 +79,8 @@ func (ld *loader) declareWindow(L *lua.LState) int {
 }
 
 // declaration describes the window with a number, counted from 1, whose table is f.
-func (w *window) declaration(f *args.Fields, number int) roster.Declaration {
-	return roster.Declaration{
+func (w *window) declaration(f *args.Fields, number int) continuity.Declaration {
+	return continuity.Declaration{
 		Name:       lua.LVAsString(f.Value("name")),
 		Trigger:    fmt.Sprintln(f.Value("cron"), f.Value("timezone"), w.Duration, w.Maintenance, w.Services),
 		Sketch:     fingerprint.SketchOf(f.Value("enter"), f.Value("leave")),

@@ -17,7 +17,7 @@ import (
 	"luavs/engine/vrrp"
 	"luavs/ipvs"
 	"luavs/luaapi/beside"
-	"luavs/luaapi/internal/roster"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/work"
 )
 
@@ -70,7 +70,7 @@ type Host struct {
 	Work work.Registry
 
 	// Rosters say which declaration of the previous version each one continues.
-	Rosters roster.Set
+	Rosters continuity.Set
 
 	// Loading is true until the policy's file has run to its end.
 	Loading atomic.Bool

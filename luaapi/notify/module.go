@@ -9,9 +9,9 @@ import (
 
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
 	"luavs/luaapi/internal/libcall"
-	"luavs/luaapi/internal/roster"
 	"luavs/luaapi/internal/surplus"
 	"luavs/luaapi/internal/undo"
 	"luavs/luaapi/vm"
@@ -85,7 +85,7 @@ func (m *module) newNotifier(L *lua.LState, name string, readReceiver receiverRe
 }
 
 // identify lets a notifier continue one with the same receiver, which has to resolve what that one has reported.
-func (m *module) identify(L *lua.LState, n *Notifier, receiver string) *roster.Declaration {
+func (m *module) identify(L *lua.LState, n *Notifier, receiver string) *continuity.Declaration {
 	// These settings tell apart the notifiers that share a URL, such as those of two teams at one paging service.
 	table := L.OptTable(1, L.NewTable())
 	settings := []lua.LValue{table.RawGetInt(1)}
@@ -97,7 +97,7 @@ func (m *module) identify(L *lua.LState, n *Notifier, receiver string) *roster.D
 	place := increment(L, m.receiverCounts, family)
 	id := fmt.Sprintf("%s %08x", n.What, checksum(fmt.Sprint(receiver, n.coverage.services)))
 	idOrdinal := increment(L, m.idCounts, id)
-	return m.host.Rosters.Declare(vm.Of(L).Undo(), roster.Notifier, roster.Declaration{
+	return m.host.Rosters.Declare(vm.Of(L).Undo(), continuity.Notifier, continuity.Declaration{
 		Family:     family,
 		Trigger:    fmt.Sprint(n.coverage.services),
 		Sketch:     fingerprint.SketchOf(settings...),

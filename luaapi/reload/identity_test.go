@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"luavs/checks/servertest"
-	"luavs/luaapi/internal/roster"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/scripttest"
 )
 
@@ -56,7 +56,7 @@ func remedyKind(fields string) declarationKind {
 // lineOf returns the position of the declaration with an index.
 func lineOf(index int) string { return fmt.Sprintf("web.lua:%d", index+2) }
 
-// declarationKinds must have a row for each [roster.Kind].
+// declarationKinds must have a row for each [continuity.Kind].
 var declarationKinds = map[string]declarationKind{
 	"remedy":           remedyKind(""),
 	"remedy with once": remedyKind("once = true, "),
@@ -152,7 +152,7 @@ func editAnother(random *rand.Rand, ids []string, newID string) []string {
 
 func TestEditingAnotherDeclarationChangesNothingAboutThisOne(t *testing.T) {
 	servertest.Slow(t)
-	for kind := range roster.Kinds {
+	for kind := range continuity.Kinds {
 		if _, isTested := declarationKinds[kind.String()]; !isTested {
 			t.Errorf("declarationKinds has no row for the kind %q", kind)
 		}

@@ -19,7 +19,10 @@ var overruled = map[string][]string{
 
 // formerNames maps internal types to the names that they had in a release. No other module can name such a type, so
 // renaming it breaks no program.
-var formerNames = strings.NewReplacer("luaapi/internal/simhooks.Hooks", "luaapi/internal/witness.Witness")
+var formerNames = strings.NewReplacer(
+	"luaapi/internal/simhooks.Hooks", "luaapi/internal/witness.Witness",
+	"luaapi/internal/continuity.Set", "luaapi/internal/roster.Set",
+)
 
 // A program that imports packages of a release still compiles.
 func TestGoAPI(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
-	"luavs/luaapi/internal/roster"
+	"luavs/luaapi/internal/continuity"
 )
 
 // These limits keep a sketch cheap, even if each of many functions refers to a whole inventory.
@@ -21,7 +21,7 @@ type Subject interface{ Subject() string }
 
 // SketchOf returns the sketch of a declaration's functions and settings. It follows captured variables and small
 // tables, the nearest first. The caller holds the VM lock.
-func SketchOf(values ...lua.LValue) roster.Sketch {
+func SketchOf(values ...lua.LValue) continuity.Sketch {
 	code := crc32.NewIEEE()
 	for _, v := range values {
 		if f, isFunction := v.(*lua.LFunction); isFunction {
@@ -36,7 +36,7 @@ func SketchOf(values ...lua.LValue) roster.Sketch {
 		fmt.Fprintln(all, text, len(parts))
 		queue = append(queue, parts...)
 	}
-	return roster.Sketch{Code: uint16(code.Sum32()), Values: uint16(all.Sum32())}
+	return continuity.Sketch{Code: uint16(code.Sum32()), Values: uint16(all.Sum32())}
 }
 
 // outline returns what a value itself adds to a sketch, and the values that it refers to.

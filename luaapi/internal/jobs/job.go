@@ -16,7 +16,7 @@ import (
 	"luavs/engine/model"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
-	"luavs/luaapi/internal/roster"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/script"
 	"luavs/luaapi/internal/work"
 	"luavs/luaapi/object"
@@ -62,8 +62,8 @@ type Job struct {
 	// Only for cron and every:
 	tracking  *model.Tracking
 	isNamed   bool
-	identity  *roster.Declaration // only for those in Scheduler.unnamed
-	timeout   time.Duration       // zero: none
+	identity  *continuity.Declaration // only for those in Scheduler.unnamed
+	timeout   time.Duration           // zero: none
 	freeNames func()
 }
 

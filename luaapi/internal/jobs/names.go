@@ -8,8 +8,8 @@ import (
 
 	"luavs/engine/model"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
-	"luavs/luaapi/internal/roster"
 	"luavs/luaapi/internal/undo"
 )
 
@@ -31,12 +31,12 @@ func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
 		return
 	}
 	if !s.env.Loading.Load() {
-		j.tracking.ID = s.env.Rosters.LateKey(roster.Job, j.tracking.When, j.tracking.ID)
+		j.tracking.ID = s.env.Rosters.LateKey(continuity.Job, j.tracking.When, j.tracking.ID)
 		return
 	}
 
 	log := s.env.VM.Undo()
-	j.identity = s.env.Rosters.Declare(log, roster.Job, roster.Declaration{
+	j.identity = s.env.Rosters.Declare(log, continuity.Job, continuity.Declaration{
 		Family:     j.tracking.When,
 		Sketch:     fingerprint.SketchOf(f),
 		DefaultKey: j.tracking.ID,
@@ -47,7 +47,7 @@ func (s *Scheduler) identify(L *lua.LState, j *Job, f *lua.LFunction) {
 	s.unnamed = append(s.unnamed, j)
 }
 
-// ApplyKeys gives the jobs without a name their final IDs. Call it after [roster.Set.Activate], before they start.
+// ApplyKeys gives the jobs without a name their final IDs. Call it after [continuity.Set.Activate], before they start.
 func (s *Scheduler) ApplyKeys() {
 	for _, j := range s.unnamed {
 		j.tracking.ID = j.identity.Key()

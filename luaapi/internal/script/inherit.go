@@ -5,8 +5,8 @@ import (
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/luaapi/internal/continuity"
 	"luavs/luaapi/internal/fingerprint"
-	"luavs/luaapi/internal/roster"
 )
 
 // A Handler is a function that runs when something happens. A reload does not run it again, so its work stays undone
@@ -15,21 +15,21 @@ type Handler struct {
 	Name    string // as [Env.LogResult] gets it
 	Trigger string // what runs it, without a line number
 	Func    *lua.LFunction
-	Sketch  roster.Sketch // of Func, when it was registered
+	Sketch  continuity.Sketch // of Func, when it was registered
 
 	// Of is the declaration to which Trigger refers, or nil.
-	Of *roster.Declaration
+	Of *continuity.Declaration
 }
 
-// declarationsOf describes handlers for [roster.Match]. An error concerns one text and one trigger, so both are part of
+// declarationsOf describes handlers for [continuity.Match]. An error concerns one text and one trigger, so both are part of
 // the family.
-func declarationsOf(handlers []Handler) (all []*roster.Declaration) {
+func declarationsOf(handlers []Handler) (all []*continuity.Declaration) {
 	for _, h := range handlers {
 		family := fingerprint.OfCode(h.Func) + h.Trigger
 		if h.Of != nil {
 			family += " of " + h.Of.Key()
 		}
-		all = append(all, &roster.Declaration{Family: family, Sketch: h.Sketch})
+		all = append(all, &continuity.Declaration{Family: family, Sketch: h.Sketch})
 	}
 	return all
 }
@@ -41,8 +41,8 @@ func (l *ErrorLog) Inherit(previous *ErrorLog, before, now []Handler) {
 	last := maps.Clone(previous.last)
 	previous.mu.Unlock()
 
-	for i, predecessor := range roster.Match(declarationsOf(before), declarationsOf(now)) {
-		if predecessor == roster.None {
+	for i, predecessor := range continuity.Match(declarationsOf(before), declarationsOf(now)) {
+		if predecessor == continuity.None {
 			continue
 		}
 		if f, hasFailed := last[before[predecessor].Name]; hasFailed {

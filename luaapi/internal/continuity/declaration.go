@@ -1,4 +1,4 @@
-// Package roster decides which declaration of a policy continues which after an edit:
+// Package continuity decides which declaration of a policy continues which after an edit:
 //
 // A declaration continues the one with its name. Without a name, it continues the one with the same trigger and scope.
 // Unchanged code, and then order, only break a tie.
@@ -8,7 +8,7 @@
 // declarations of one kind with their keys. It is saved in the policy's store, so a restart works like a reload.
 //
 // Without a saved roster, a declaration gets the key that releases up to 0.7.0 derive from its position.
-package roster
+package continuity
 
 import (
 	"fmt"
