@@ -96,3 +96,21 @@ func TestTheCommandThatRestoresADrainKeepsItsSessions(t *testing.T) {
 		}
 	})
 }
+
+func TestTheStatusOfADrainHintsOnlyAtRefusedClients(t *testing.T) {
+	config := farm(passes)
+	config.Services[0].Spec.Scheduler = "sh"
+	config.Services[0].Spec.Persistence = time.Minute
+	withEngine(t, ipvs.NewMemory(), func(t *testing.T, e *Engine) {
+		mustLoad(t, e, config)
+		advance(time.Minute)
+
+		_, err := e.Order(t.Context(), Order{Do: DoDrain, Server: "a"})
+
+		must(t, err)
+		hint := firstServiceStatus(t, e).Hint
+		if !strings.Contains(hint, "sh refuses the clients") || strings.Contains(hint, "expire_quiescent_template") {
+			t.Errorf("got the hint %q, want one about the scheduler and none about persistence", hint)
+		}
+	})
+}
