@@ -1,7 +1,7 @@
 # The Makefile includes this file. docs/performance.md has the results of these targets, and their methods.
 
 ##@ Benchmarks
-.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-proxy bench-scale bench-share bench-switchover
+.PHONY: bench bench-checks bench-connections bench-failover bench-ipvs bench-loss bench-overload bench-reload bench-proxy bench-scale bench-share bench-switchover
 
 # These report times by the clock of the guest, which must not make its CPU seem faster than it is.
 bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switchover: export LUAVS_KERNEL_SPEED := 1
@@ -25,6 +25,12 @@ bench-ipvs: build ## the IPVS client beside its peers, on a kernel with IPVS
 
 bench-loss: ## the requests that fail when a server does, with and without observe, beside keepalived and HAProxy; CLOCK=real, ROWS=ByFault/busy, WithKeepAlive or OnABusySite
 	LUAVS_KERNEL_CLOCK=$(CLOCK) LUAVS_KERNEL_TIMEOUT=10800 go test -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelLoss$(ROWS)' -exec '"$(KERNELEXEC)"' $(E2E) | grep -E '^(\| |ok|FAIL)|--- FAIL'
+
+bench-overload: ## the requests that slow or full servers serve, beside keepalived, HAProxy and no checks; ROWS='surge|peak', BALANCERS='none|fail_open', RUNS=1
+	@mkdir -p build
+	LUAVS_KERNEL_TIMEOUT=10800 go test -vet=off -count=1 -v -timeout 3h -tags kernel,soak -run 'KernelOverload/($(BALANCERS))' -exec '"$(KERNELEXEC)"' $(E2E) \
+		-overload.rows '$(ROWS)' $(if $(RUNS),-overload.runs $(RUNS)) >build/bench-overload.log; \
+		status=$$?; grep -E '^(\| |ok|FAIL)|--- FAIL' build/bench-overload.log; exit $$status
 
 bench-proxy: build ## --dataplane proxy beside HAProxy and nginx, on this machine (three minutes)
 	cd ipvs/proxy/bench && go build -o $(CURDIR)/build/bench-proxy .

@@ -25,8 +25,10 @@ func TestKernelLossByFault(t *testing.T) {
 	}{
 		{"keepalived", (*lossLab).startKeepalived, lossSetup{forward: "nat", scheduler: "rr"}},
 		{"LuaVS", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr"}},
+		{"LuaVS, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", failOpen: true}},
 		{"HAProxy", (*lossLab).startHAProxy, lossSetup{forward: "nat", scheduler: "rr"}},
 		{"observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true}},
+		{"observe, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", observe: true, failOpen: true}},
 		{"observe, DR", (*lossLab).startLuaVS, lossSetup{forward: "dr", scheduler: "rr", observe: true}},
 		{"observe, tunnel", (*lossLab).startLuaVS, lossSetup{forward: "tunnel", scheduler: "rr", observe: true}},
 		{"observe, IPv6", (*lossLab).startLuaVS, lossSetup{forward: "nat", scheduler: "rr", ipv6: true, observe: true}},
@@ -61,6 +63,7 @@ func TestKernelLossOfPatientClients(t *testing.T) {
 		{"HAProxy", (*lossLab).startHAProxy, lossSetup{forward: "nat"}},
 		{"observe", (*lossLab).startLuaVS, lossSetup{forward: "nat", observe: true, expireNodestConn: true}},
 		{"observe", (*lossLab).startLuaVS, lossSetup{forward: "dr", observe: true, expireNodestConn: true}},
+		{"observe, fail_open", (*lossLab).startLuaVS, lossSetup{forward: "nat", observe: true, failOpen: true, expireNodestConn: true}},
 		{"observe, no sysctl", (*lossLab).startLuaVS, lossSetup{forward: "nat", observe: true}},
 		{"observe, no sysctl", (*lossLab).startLuaVS, lossSetup{forward: "dr", observe: true}},
 	} {
@@ -237,6 +240,11 @@ func (l *lossLab) startHAProxy() {
 	for _, name := range lossHosts {
 		conf += fmt.Sprintf("  server %s %s\n", name, l.addrOf(name))
 	}
+	l.haproxy(conf)
+}
+
+// haproxy runs HAProxy until the test ends.
+func (l *lab) haproxy(conf string) {
 	cmd := exec.Command("/usr/sbin/haproxy", "-db", "-n", "1000", "-f", l.policy("haproxy.cfg", conf))
 	cmd.Stderr = l.t.Output()
 	if err := cmd.Start(); err != nil {

@@ -25,6 +25,9 @@ type clientProfile struct {
 
 	// meanStay is how long a connection stays open after its response. If it is zero, the server closes it.
 	meanStay time.Duration
+
+	// With a pool, clients reuse each other's connections, and meanStay has no effect.
+	pool *connectionPool
 }
 
 var (
@@ -51,22 +54,31 @@ func (l *lab) arrive(to netip.AddrPort, profile clientProfile, seed uint64) *arr
 	random := rand.New(rand.NewPCG(seed, 0))
 	stays := rand.New(rand.NewPCG(seed, 1))
 	sockets := &clientSockets{inside: l.threadsOf("client"), to: to}
+	connect := sockets.connect
+	if profile.pool != nil {
+		connect = func() (*os.File, error) { return profile.pool.take(sockets) }
+	}
 	l.t.Cleanup(func() { a.stop() })
 	a.running.Go(func() {
 		defer sockets.close()
 		for next := time.Now(); !a.stopped.Load(); {
 			a.sent.Add(1)
 			began := time.Now()
-			c, err := sockets.connect()
+			c, err := connect()
 			if err != nil {
 				l.t.Errorf("connecting to %s: %v", to, err)
 				return
 			}
 			stay := time.Duration(2 * stays.Float64() * float64(profile.meanStay))
 			a.running.Go(func() {
-				if !requestSucceeds(c, profile) {
+				response, err := sendRequest(c, profile)
+				if err != nil || response != okResponse {
 					a.noteFailure(began)
 					stay = 0
+				}
+				if err == nil && profile.pool != nil {
+					profile.pool.put(c)
+					return
 				}
 				closeAfter(l.t.Context(), c, stay)
 			})
@@ -113,18 +125,59 @@ func closeAfter(ctx context.Context, c *os.File, stay time.Duration) {
 	})
 }
 
-// requestSucceeds sends one request, and reports whether the right response came in time.
-func requestSucceeds(c *os.File, profile clientProfile) bool {
-	request, limit := "GET / HTTP/1.0\r\n\r\n", 1024
-	if profile.meanStay > 0 {
-		request, limit = keepAliveRequest, len(okResponse)
+// sendRequest sends one request, and returns the response if it comes in time.
+func sendRequest(c *os.File, profile clientProfile) (string, error) {
+	const maxResponse = 1024
+	keepAlive := profile.meanStay > 0 || profile.pool != nil
+	request := "GET / HTTP/1.0\r\n\r\n"
+	if keepAlive {
+		request = keepAliveRequest
 	}
 	c.SetDeadline(time.Now().Add(profile.timeout))
-	if _, err := io.WriteString(c, request); err != nil {
-		return false
+	_, err := io.WriteString(c, request)
+	if err != nil {
+		return "", err
 	}
-	response, err := io.ReadAll(io.LimitReader(c, int64(limit)))
-	return err == nil && string(response) == okResponse
+	if keepAlive {
+		response := make([]byte, maxResponse)
+		n, err := c.Read(response) // The servers send each response in one segment.
+		return string(response[:n]), err
+	}
+	response, err := io.ReadAll(io.LimitReader(c, maxResponse))
+	return string(response), err
+}
+
+// A connectionPool uses its connections in turn. It keeps each until it breaks, whatever the status of its responses.
+type connectionPool struct {
+	mu   sync.Mutex
+	idle []*os.File
+}
+
+// take returns the connection that has been idle the longest, or a new one.
+func (p *connectionPool) take(sockets *clientSockets) (*os.File, error) {
+	const minIdle = 12 // This gives each server several connections.
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.idle) < minIdle {
+		return sockets.connect()
+	}
+	c := p.idle[0]
+	p.idle = p.idle[1:]
+	return c, nil
+}
+
+func (p *connectionPool) put(c *os.File) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, c)
+}
+
+func (p *connectionPool) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, c := range p.idle {
+		c.Close()
+	}
 }
 
 // clientSockets creates sockets in batches: in User Mode Linux, switching to a thread in the client's

@@ -29,6 +29,7 @@ type lossSetup struct {
 	ipv6               bool
 	observe            bool
 	handshakes         bool // observe is on, with its handshake probes
+	failOpen           bool
 	oneWorker          bool // see lossServer
 	rareChecks         bool // no scheduled check follows the first, and failures take no server down
 	idleServices       int  // so many other virtual servers have no clients, and do not use the first server
@@ -137,6 +138,9 @@ func (l *lossLab) writePolicy(weight int) string {
 	fmt.Fprintf(&text, "  check = check.http { port = %d, every = %q, timeout = '1s', fall = %d },\n", healthPort, every, fall)
 	if l.scheduler == "mh" {
 		text.WriteString("  scheduler_flags = { 'mh-port', 'mh-fallback' },\n") // all clients have one address
+	}
+	if l.failOpen {
+		text.WriteString("  fail_open = true,\n")
 	}
 	if l.handshakes {
 		text.WriteString("  observe = { handshakes = true },\n")

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -59,19 +60,28 @@ func (l *lab) lossServer(name string, port uint16, oneWorker bool) *lossServer {
 	s.alive, s.kill = context.WithCancel(l.t.Context())
 	inside := l.threadsOf(name)
 	for port, work := range map[uint16]time.Duration{port: requestTime, healthPort: 0} {
-		var at net.Listener
-		var err error
-		config := net.ListenConfig{KeepAlive: -1}
-		config.SetMultipathTCP(false)
-		listen := func() { at, err = config.Listen(s.alive, "tcp", fmt.Sprintf(":%d", port)) }
-		if failed := inside(listen); failed != nil || err != nil {
-			l.t.Fatal(failed, err)
+		at, err := listenInside(s.alive, inside, port)
+		if err != nil {
+			l.t.Fatal(err)
 		}
-		context.AfterFunc(s.alive, func() { at.Close() })
 		l.t.Cleanup(func() { at.Close() }) // the next server needs the port immediately
 		go s.accept(at, work)
 	}
 	return s
+}
+
+// listenInside listens on a port of the host that inside runs on, until ctx ends.
+func listenInside(ctx context.Context, inside func(func()) error, port uint16) (*net.TCPListener, error) {
+	var at net.Listener
+	var err error
+	config := net.ListenConfig{KeepAlive: -1}
+	config.SetMultipathTCP(false)
+	failed := inside(func() { at, err = config.Listen(ctx, "tcp", fmt.Sprintf(":%d", port)) })
+	if failed != nil || err != nil {
+		return nil, errors.Join(failed, err)
+	}
+	context.AfterFunc(ctx, func() { at.Close() })
+	return at.(*net.TCPListener), nil
 }
 
 func (s *lossServer) accept(at net.Listener, work time.Duration) {
