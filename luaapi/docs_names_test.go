@@ -98,8 +98,8 @@ func TestEveryFunctionAndFieldThatTheManualNamesExists(t *testing.T) {
 		"ev":  classNames(objects.Events()),
 		"job": classNames(jobs.JobClass()),
 	}
-	// The manual names the first two to say that they are missing, and the third is a file.
-	exceptions := []string{"os.execute", "string.pack", "keepalived.conf"}
+	// The manual names the first two to say that they are missing, and the others are files.
+	exceptions := []string{"os.execute", "string.pack", "keepalived.conf", "policy.lua"}
 	// This table lists further functions of standard Lua that are missing.
 	differences := docs.Snippet(t, "reference/lua.md", "lua-differences")
 

@@ -65,7 +65,7 @@ func plain(text string) string {
 func TestKnownDifferencesAreDocumented(t *testing.T) {
 	section := docs.Snippet(t, "reference/lua.md", "lua-differences")
 	for _, word := range []string{"`#`", "bounds of a loop", "`%`", "tonumber(\"inf\")", "tonumber(\"-3\", 8)", "%s", "%c", "recursion", "`pcall`", "1 MiB",
-		"goto", "loadstring", "setfenv", "__mode", "table.sort", "string.byte", "xpcall", "2^53", "never shrinks", "data.load", "math.randomseed", "collectgarbage"} {
+		"goto", "loadstring", "setfenv", "__mode", "table.sort", "string.byte", "xpcall", "2^53", "integer key", "data.load", "math.randomseed", "collectgarbage"} {
 		if !strings.Contains(section, word) {
 			t.Errorf("%s is not in the section", word)
 		}

@@ -40,7 +40,8 @@ const unknownOption = "unknown to the importer, and left out; review whether it 
 
 func (l *line) isHarmlessOption() bool {
 	option, isOption := strings.CutPrefix(l.name, "option ")
-	return isOption && (among(option, harmlessOptions) || keywords.HAProxyCheckOptions.Has(option))
+	isKnown := among(option, harmlessOptions) || keywords.HAProxyCheckOptions.Has(option)
+	return isOption && isKnown
 }
 
 // isIn reports whether a line has one of the names in a list, which has _ for the space in a name.

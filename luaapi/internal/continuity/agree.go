@@ -58,7 +58,8 @@ func (l list) adopt(published list, isNew bool) (adopted list, hasNewKey bool) {
 // their present keys do, so that nothing changes while only one director has inserted, deleted or moved one of them.
 func followsOrder(ourKeys, theirKeys []string, isNew bool) bool {
 	isSameTie := len(ourKeys) > 1 && len(ourKeys) == len(theirKeys)
-	return isSameTie && (isNew || !slices.Equal(ourKeys, theirKeys))
+	keysProveNothing := isNew || !slices.Equal(ourKeys, theirKeys)
+	return isSameTie && keysProveNothing
 }
 
 // placedByKey returns the traits with the key as the place, because the places in different files are unrelated.

@@ -43,7 +43,7 @@ func TestAResumeWaitsOnlyForAServerThatMayReturn(t *testing.T) {
 				complete(reading, &s, changed, false)
 				return reading, nil
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+			ctx, cancel := context.WithTimeout(t.Context(), 3*maxAbsence)
 			defer cancel()
 
 			failures := Wait{Read: read, Goal: InRotation, Daemon: readyDaemon}.For(ctx, KeysOf(changed))

@@ -18,9 +18,9 @@ import (
 
 	"luavs/checks/servertest"
 	"luavs/cmd/luavs/internal/diagnosis"
-	"luavs/engine"
 	"luavs/engine/admin"
 	"luavs/engine/journal"
+	"luavs/engine/plan"
 	"luavs/ipvs"
 )
 
@@ -290,7 +290,7 @@ func TestExtendedKernelFindingsFromTraffic(t *testing.T) {
 		l.expectConnections(c.from, c.to, true)
 		d.awaitProblems()
 
-		if d.resyncs()-foundAt > int(diagnosis.FaultLifetime/engine.ResyncEvery)/2 {
+		if d.resyncs()-foundAt > int(diagnosis.FaultLifetime/plan.ResyncEvery)/2 {
 			t.Errorf("%s may have expired, instead of ending with the first client that was served", c.want)
 		}
 	}
