@@ -216,14 +216,18 @@ func (t *Traffic) Judge(sample *Sample) {
 		s.newClients = false
 	}
 
+	hasWarning := map[string]bool{}
+	for _, p := range t.doubts {
+		hasWarning[p.Part] = true
+	}
 	t.sampledAt, t.clients, t.doubts = sample.readAt, map[string]status.Clients{}, nil
 	for key, groups := range services {
-		t.judgeService(key, groups, sample)
+		t.judgeService(key, groups, sample, hasWarning[key.String()])
 	}
 	slices.SortFunc(t.doubts, func(a, b model.Problem) int { return strings.Compare(a.Part, b.Part) })
 }
 
-func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample *Sample) {
+func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample *Sample, hasWarning bool) {
 	// A fixed order keeps the example in a warning from changing without a reason.
 	slices.SortStableFunc(groups, func(a, b clientGroup) int { return a.server.server.Compare(b.server.server) })
 	service := censusOfService(groups, sample.readAt)
@@ -232,7 +236,7 @@ func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample
 	var inDoubt []clientGroup
 	for _, g := range groups {
 		g.judge(service, sample)
-		if g.isInDoubt(service) && !isSilenced(g.explanation(sample), g.server.silence) {
+		if g.isInDoubt(service, hasWarning) && !isSilenced(g.explanation(sample), g.server.silence) {
 			inDoubt = append(inDoubt, g)
 		}
 	}

@@ -108,15 +108,17 @@ func (g clientGroup) hasOutage(service serviceCensus) bool {
 	return failOnlyHere >= clientsOfOneServer && service.lastServed.After(g.lastServed)
 }
 
-// isInDoubt reports whether the clients seem to fail, although their server has no fault.
-func (g clientGroup) isInDoubt(service serviceCensus) bool {
+// isInDoubt reports whether the clients seem to fail, although their server has no fault. An open warning needs
+// fewer of them than a new one, so that it does not flap.
+func (g clientGroup) isInDoubt(service serviceCensus, hasWarning bool) bool {
 	s := g.server
 	mayBeRestarting := len(g.failed) > 0 && !s.failures.hasLasted()
 	if s.fault != nil || mayBeRestarting || !g.clients.mostly(outcomeRetried) {
 		return false
 	}
 	keepFailing := s.failures.hasLasted() && s.failures.continuesAt(s.countedAt) && service.stalledAttempts >= enoughStalled
-	mostKeepFailing := keepFailing && service.mostly(outcomeRetried)
+	manyStillRetry := hasWarning && service.atLeast(outcomeRetried) >= manyClients
+	mostKeepFailing := (keepFailing || manyStillRetry) && service.mostly(outcomeRetried)
 	return mostKeepFailing || service.crowdRetries() || g.clients.crowdRetries()
 }
 

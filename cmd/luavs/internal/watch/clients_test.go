@@ -215,6 +215,23 @@ func TestForgedSYNsDoNotKeepARepairedOutageOpen(t *testing.T) {
 	}
 }
 
+func TestAWarningDoesNotFlapWithTheRateOfForgedSYNs(t *testing.T) {
+	f := newFarm(newDirector(t, ipvs.NAT), 3)
+	for _, phase := range []struct {
+		strayEvery int
+		want       alarm
+	}{{4, quiet}, {1, warns}, {4, warns}, {40, quiet}} {
+		f.crowds = []crowd{strays(7, served), strays(phase.strayEvery, forged)}
+		f.alarms(2*time.Minute, true)
+
+		got := f.alarms(time.Minute, true)
+
+		if slices.Min(got) != phase.want || slices.Max(got) != phase.want {
+			t.Errorf("with a forged SYN every %d s, want %v, got %v", phase.strayEvery, phase.want, got)
+		}
+	}
+}
+
 func TestOneBannedConnectionAmidStraySYNsDoesNotPage(t *testing.T) {
 	for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
 		f := newFarm(newDirector(t, forward), 4, strays(7, served), strays(1, forged), strays(71, ignored))
