@@ -70,17 +70,7 @@ func (v *VM) checkMemory(L *lua.LState) error {
 		return m.full
 	}
 	limit := v.Limits().Memory
-	found := v.measureMemory()
-	size := found.bytes
-	var hint, largest string
-	if size >= limit/100*nearLimitPercent {
-		largest = v.largestVariables(found)
-		hint = fmt.Sprintf("the policy uses %d%% of its %s of memory, and is restarted at that limit%s",
-			int64(size)*100/int64(limit), megabytes(limit), largest)
-	}
-	v.publishReading(size, hint)
-	m.measureAt = m.allocated() + uint64(max(limit-size, limit/8))
-	m.sweepAt = v.cpuTime() + max(minSweepInterval, time.Duration(size)*sweepIntervalPerByte)
+	size, largest := v.takeReading()
 	if size <= limit {
 		return nil
 	}
@@ -89,6 +79,28 @@ func (v *VM) checkMemory(L *lua.LState) error {
 		v.opts.Full(m.full)
 	}
 	return m.full
+}
+
+// takeReading measures the VM for [VM.Usage], and names its largest variables if it is near its limit. It leaves it to the
+// next task to enforce the limit, so that showing what a policy uses never stops one that runs no code.
+func (v *VM) takeReading() (size int, largest string) {
+	m := &v.memory
+	limit := v.Limits().Memory
+	found := v.measureMemory()
+	size = found.bytes
+	var hint string
+	if size >= limit/100*nearLimitPercent {
+		largest = v.largestVariables(found)
+		hint = fmt.Sprintf("the policy uses %d%% of its %s of memory, and is restarted at that limit%s",
+			int64(size)*100/int64(limit), megabytes(limit), largest)
+	}
+	v.publishReading(size, hint)
+	m.measureAt = m.allocated() + uint64(max(limit-size, limit/8))
+	m.sweepAt = v.cpuTime() + max(minSweepInterval, time.Duration(size)*sweepIntervalPerByte)
+	if size > limit {
+		m.skip, m.measureAt = 0, 0
+	}
+	return size, largest
 }
 
 // overMemory returns the error for a script in L that exceeds the memory limit.

@@ -42,7 +42,7 @@ func (v *VM) RunMain(ctx context.Context, proto *lua.FunctionProto) error {
 		}
 		if err == nil {
 			// A policy that never runs again has a reading too.
-			Uncounted(L, func() { err = v.checkMemory(L) })
+			Uncounted(L, func() { v.takeReading() })
 		}
 		v.loaded = v.loaded || err == nil
 		return err

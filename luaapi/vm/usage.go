@@ -35,8 +35,7 @@ func (v *VM) cpuTime() time.Duration { return time.Duration(v.cpu.Load()) }
 func (v *VM) refreshReading() {
 	v.lock.Lock()
 	defer v.lock.Unlock()
-	// Options.Full and all later tasks report the error.
-	_ = v.checkMemory(v.main)
+	v.takeReading()
 }
 
 // A reading is the result of measuring the memory of a VM.

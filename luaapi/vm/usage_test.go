@@ -2,6 +2,7 @@ package vm
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,27 @@ func TestTheHintFollowsTheMemory(t *testing.T) {
 
 	mustCall(t, v, "shrink")
 	awaitHint("")
+}
+
+// A policy may load data beyond its limit in one last call, and then work without running any Lua.
+func TestAReadingAloneStopsNoPolicy(t *testing.T) {
+	isFull := false
+	v, _ := printer(t, Options{Limits: Limits{Memory: 1 << 20}, Full: func(error) { isFull = true }})
+	v.main.SetGlobal("fetch", v.main.NewFunction(func(L *lua.LState) int {
+		L.Push(lua.LString(make([]byte, 2<<20)))
+		return 1
+	}))
+
+	err := v.RunMain(t.Context(), compile(t, "function job() end data = fetch()"))
+	v.refreshReading()
+
+	if got := v.Usage(); err != nil || isFull || got.MemoryHint == "" {
+		t.Errorf("got %+v, the error %v and full = %v, want only a hint", got, err, isFull)
+	}
+	err = call(t.Context(), v, "job")
+	if !errors.Is(err, ErrMemory) || !isFull {
+		t.Errorf("got the error %v and full = %v from the next task, want it to be out of memory", err, isFull)
+	}
 }
 
 func TestCPUTimeCountsWorkButNoWait(t *testing.T) {
