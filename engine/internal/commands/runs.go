@@ -20,8 +20,8 @@ func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
 	if r == nil || run == nil {
 		return
 	}
+	sc.noteHold(k, caller)
 	if before == nil {
-		sc.noteHold(k, caller)
 		sc.setRun(*r, run, "")
 		return
 	}
@@ -32,7 +32,6 @@ func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
 		// An interruption of the repair must not release a server that was out before.
 		run = run.Parent
 	}
-	sc.noteHold(k, caller)
 	sc.setRun(*r, run, before.Run.Warning)
 }
 

@@ -25,7 +25,8 @@ type Jobs interface {
 	IsBlocked(id string, since time.Time) bool
 }
 
-// noteHold notes the run that has set a mark, which may be nil. To repeat the mark does not restart the time.
+// noteHold notes the run that has set a mark, which may be nil. A run that repeats the mark is not stuck, so that
+// restarts the time.
 func (sc *ServiceCommands) noteHold(k Key, run *model.Run) {
 	if run == nil {
 		return
@@ -36,9 +37,7 @@ func (sc *ServiceCommands) noteHold(k Key, run *model.Run) {
 	if sc.holds == nil {
 		sc.holds = map[Key]*hold{}
 	}
-	if known := sc.holds[k]; known == nil || known.run != run {
-		sc.holds[k] = &hold{run: run, since: time.Now()}
-	}
+	sc.holds[k] = &hold{run: run, since: time.Now()}
 }
 
 // stuckHold returns the hold of a record if that needs a warning, and otherwise nil.
