@@ -25,7 +25,7 @@ type Run struct {
 	Kind  RunKind
 	// Parent becomes responsible when this run ends normally, as a job does for its tasks. It may be nil.
 	Parent *Run
-	// JobID is [Tracking.ID] for the run of a job. It is empty for other runs, and for those with a Parent.
+	// JobID is [Tracking.ID] for the run of a job without a timeout. It is empty for other runs, and for those with a Parent.
 	JobID string
 
 	end      atomic.Pointer[RunEnd]

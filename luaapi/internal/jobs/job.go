@@ -133,7 +133,8 @@ func (s *Scheduler) add(L *lua.LState, what string, j *Job, f *lua.LFunction, ru
 		j.freeNames = s.reserveNames(j.tracking)
 		s.identify(L, j, f)
 		j.listedAs = model.Work{Kind: model.WorkJob, Name: j.tracking.Name}
-		j.begins = &work.Run{Origin: model.WorkOrigin{ID: j.tracking.ID, IsJob: true, NeedsWarning: true}, IsReserved: true}
+		origin := model.WorkOrigin{ID: j.tracking.ID, IsJob: true, NeedsWarning: true}
+		j.begins = &work.Run{Origin: origin, IsReserved: true, HasTimeout: j.timeout > 0}
 	}
 	declared := model.Job{Name: j.name, Schedule: j, Run: run, Tracking: j.tracking}
 	if j.file != "" {

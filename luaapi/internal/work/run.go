@@ -15,6 +15,9 @@ type Run struct {
 	// version that has been replaced.
 	IsReserved bool
 
+	// HasTimeout is true for a job that is cancelled after a time, and so cannot be stuck.
+	HasTimeout bool
+
 	// Key is set if later versions must not overlap the run. Jobs and events need none, because the record of a job and
 	// the lane of an event outlive the version.
 	Key Key
@@ -66,7 +69,7 @@ func (r *Registry) Begin(parent context.Context, run Run, w model.Work) (context
 		return r.start(parent, w)
 	}
 	run.outcome = model.NewRun(titleOf(run.Origin, w), model.RunPlain, nil)
-	if run.Origin.IsJob {
+	if run.Origin.IsJob && !run.HasTimeout {
 		run.outcome.JobID = run.Origin.ID
 	}
 	ctx, item := r.start(context.WithValue(context.WithoutCancel(parent), runKey{}, &run), w)

@@ -101,3 +101,19 @@ func TestAnOperatorEndsTheWarningOfAStuckJob(t *testing.T) {
 		})
 	}
 }
+
+func TestAJobWithinItsTimeoutIsNotStuck(t *testing.T) {
+	const policy = `
+local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+every("10m", { name = "backup", timeout = "2h" }, function()
+  web.servers[1]:drain()
+  sleep "24h"
+end)`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(90 * time.Minute)
+		l.Expect("within the timeout", leftOutWarnings(l), "")
+
+		l.Advance(45 * time.Minute)
+		l.ExpectIn("after the timeout", leftOutWarnings(l), "job backup")
+	})
+}
