@@ -142,6 +142,10 @@ var closedChannel = func() chan struct{} { c := make(chan struct{}); close(c); r
 // always returns the same.
 func (t *task) checkLimits(L *lua.LState) <-chan struct{} {
 	b := &t.budget
+	if !t.hasRunLua { // Most tasks are too short to reach another check.
+		t.hasRunLua = true
+		t.enforceMemoryLimit(L)
+	}
 	if b.postponed > 0 && b.endReason == nil {
 		b.prepare(L)
 		return nil
@@ -152,9 +156,7 @@ func (t *task) checkLimits(L *lua.LState) <-chan struct{} {
 	if b.endReason == nil && b.exceeded() {
 		b.endReason = t.overBudget(L)
 	}
-	if b.endReason == nil && t.vm.isMemoryDue() {
-		Uncounted(L, func() { b.endReason = t.vm.checkMemory(L) }) // measuring is not the script's work
-	}
+	t.enforceMemoryLimit(L)
 	if b.endReason != nil {
 		b.untilCheck = 0
 		return closedChannel

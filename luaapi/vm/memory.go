@@ -62,6 +62,14 @@ func (v *VM) isMemoryDue() bool {
 	return v.cpuTime() >= m.sweepAt || m.allocated() >= m.measureAt
 }
 
+// enforceMemoryLimit ends the task if a measurement is due and finds the VM over its limit. Measuring does not count
+// towards the task's budget.
+func (t *task) enforceMemoryLimit(L *lua.LState) {
+	if t.budget.endReason == nil && t.vm.isMemoryDue() {
+		Uncounted(L, func() { t.budget.endReason = t.vm.checkMemory(L) })
+	}
+}
+
 // checkMemory measures the VM. It returns an error that names the running line of L if
 // the VM exceeds its limit. The caller holds the VM lock.
 func (v *VM) checkMemory(L *lua.LState) error {
@@ -82,7 +90,7 @@ func (v *VM) checkMemory(L *lua.LState) error {
 }
 
 // takeReading measures the VM for [VM.Usage], and names its largest variables if it is near its limit. It leaves it to the
-// next task to enforce the limit, so that showing what a policy uses never stops one that runs no code.
+// next Lua code to enforce the limit, so that showing what a policy uses never stops one that runs no code.
 func (v *VM) takeReading() (size int, largest string) {
 	m := &v.memory
 	limit := v.Limits().Memory

@@ -20,6 +20,8 @@ type task struct {
 	threads []*thread // in use, innermost last, without coroutines
 	origin  errorOrigin
 	caught  caughtErrors
+
+	hasRunLua bool
 }
 
 // Do runs f in the caller's goroutine, with a Lua thread, while it holds the VM lock. L
@@ -107,10 +109,8 @@ func (t *task) run(f func(L *lua.LState) error) (err error) {
 	if err := t.canceled(); err != nil {
 		return err
 	}
-	if t.vm.isMemoryDue() {
-		if err := t.vm.checkMemory(t.vm.main); err != nil {
-			return err
-		}
+	if t.vm.memory.full != nil {
+		return t.vm.memory.full
 	}
 	t.budget.restart()
 	defer t.budget.pause()

@@ -50,6 +50,8 @@ func TestAReadingAloneStopsNoPolicy(t *testing.T) {
 
 	err := v.RunMain(t.Context(), compile(t, "function job() end data = fetch()"))
 	v.refreshReading()
+	inspectErr := v.Do(t.Context(), func(*lua.LState) error { return nil }) // as the loader does
+	err = errors.Join(err, inspectErr)
 
 	if got := v.Usage(); err != nil || isFull || got.MemoryHint == "" {
 		t.Errorf("got %+v, the error %v and full = %v, want only a hint", got, err, isFull)

@@ -43,9 +43,7 @@ func (t *task) raiseIfEnded(L *lua.LState) {
 	if t.budget.endReason == nil {
 		t.budget.endReason = t.canceled()
 	}
-	if t.budget.endReason == nil && t.vm.isMemoryDue() {
-		Uncounted(L, func() { t.budget.endReason = t.vm.checkMemory(L) })
-	}
+	t.enforceMemoryLimit(L)
 	if t.budget.endReason != nil {
 		t.budget.untilCheck = 0
 		L.RaiseError("%s", t.budget.endReason)
