@@ -83,10 +83,12 @@ type serverTraffic struct {
 	newClients      bool     // since the last sample
 
 	refuses       bool      // in the last reading with new connections
+	rejects       bool      // likewise, but with ICMP errors
 	acceptedAt    time.Time // the last reading with new connections that were not all refused
 	failures      streak
 	failedWithAll bool // the fault is part of an outage of all servers
 	fault         *Fault
+	faultyAt      time.Time // the last sample in which it had a fault
 }
 
 // Restore continues with the faults of an earlier process.
@@ -145,6 +147,7 @@ func (s *serverTraffic) count(r Reading, d ipvs.DestinationEntry, now time.Time)
 	}
 	if step.connections > 0 {
 		s.countClients(step, now)
+		s.rejects = d.Forward == ipvs.NAT && s.unanswered.mayBeRejected(s.service.Family)
 	}
 
 	// The other cause may have lasted until just now, even if it is gone.
@@ -233,9 +236,17 @@ func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample
 	service := censusOfService(groups, sample.readAt)
 	t.clients[key.String()] = service.figure()
 
-	var inDoubt []clientGroup
+	hadFault := false
 	for _, g := range groups {
 		g.judge(service, sample)
+		hadFault = hadFault || sample.readAt.Sub(g.server.faultyAt) <= FaultLifetime
+	}
+	if hadFault { // It explains the unfinished handshakes, which outlast its repair.
+		return
+	}
+
+	var inDoubt []clientGroup
+	for _, g := range groups {
 		if g.isInDoubt(service, hasWarning) && !isSilenced(g.explanation(sample), g.server.silence) {
 			inDoubt = append(inDoubt, g)
 		}

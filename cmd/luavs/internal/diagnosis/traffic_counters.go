@@ -105,7 +105,7 @@ func (c counters) hasReplies(family ipvs.Family) bool {
 // mayBeRejected reports whether the server's packets have the size of ICMP errors that quote a SYN.
 func (c counters) mayBeRejected(family ipvs.Family) bool {
 	quoted := c.out.meanSize(family) - errorHeaders[family]
-	return quoted >= smallestSYN && quoted <= largestSYN
+	return quoted >= min(smallestSYN, c.in.meanSize(family)) && quoted <= largestSYN
 }
 
 // lackReplies reports whether the servers have sent too little to account for retransmissions. Without NAT, they always have.

@@ -71,12 +71,8 @@ func (s *serverTraffic) ignores(h handshakes, sample *Sample) bool {
 	// Under NAT, the director sees the reply to every SYN. With tracking, its firewall may pass nothing but the SYN.
 	singleSYNs := s.destination.Forward == ipvs.NAT || sample.tracked
 	areEnough := s.unanswered.connections >= enoughUnanswered
-	responds := s.unanswered.hasReplies(s.service.Family) || s.rejects()
+	responds := s.unanswered.hasReplies(s.service.Family) || s.rejects
 	return !responds && s.countersConfirm(h, sample, singleSYNs && areEnough)
-}
-
-func (s *serverTraffic) rejects() bool {
-	return s.destination.Forward == ipvs.NAT && s.unanswered.mayBeRejected(s.service.Family)
 }
 
 // countersConfirm reports whether all of the server's traffic is that of clients that are stuck in the handshake.

@@ -54,6 +54,9 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) {
 			Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
 		}
 	}
+	if s.fault != nil {
+		s.faultyAt = sample.readAt
+	}
 	g.followRecovery(service, sample.readAt)
 }
 
@@ -108,12 +111,12 @@ func (g clientGroup) hasOutage(service serviceCensus) bool {
 	return failOnlyHere >= clientsOfOneServer && service.lastServed.After(g.lastServed)
 }
 
-// isInDoubt reports whether the clients seem to fail, although their server has no fault. An open warning needs
+// isInDoubt reports whether the clients seem to fail, although no fault explains that. An open warning needs
 // fewer of them than a new one, so that it does not flap.
 func (g clientGroup) isInDoubt(service serviceCensus, hasWarning bool) bool {
 	s := g.server
 	mayBeRestarting := len(g.failed) > 0 && !s.failures.hasLasted()
-	if s.fault != nil || mayBeRestarting || !g.clients.mostly(outcomeRetried) {
+	if mayBeRestarting || !g.clients.mostly(outcomeRetried) {
 		return false
 	}
 	keepFailing := s.failures.hasLasted() && s.failures.continuesAt(s.countedAt) && service.stalledAttempts >= enoughStalled
@@ -136,7 +139,7 @@ func (g clientGroup) isAffectedBy(f *Fault) bool {
 func (g clientGroup) explanation(sample *Sample) Finding {
 	s := g.server
 	switch {
-	case s.refuses, s.rejects():
+	case s.refuses, s.rejects:
 		return serverRefuses(s.server.Addr(), s.server)
 	case g.subnet.IsValid():
 		return clientInServerSubnet(g.subnet)

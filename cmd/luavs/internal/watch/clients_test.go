@@ -232,6 +232,40 @@ func TestAWarningDoesNotFlapWithTheRateOfForgedSYNs(t *testing.T) {
 	}
 }
 
+func TestRejectionsKeepTheirCauseWhileAServerGetsNoClients(t *testing.T) {
+	bareSYNs := course{0: {"SYN_RECV", []uint64{40}, []uint64{68}}}
+	f := newFarm(newDirector(t, ipvs.NAT), 3, few(7, rejected), strays(2, bareSYNs))
+	f.alarms(time.Minute, false)
+	f.alarms(time.Minute, true)
+
+	for round := range 60 {
+		f.avoided = round / 4 % 2
+		f.step(true)
+
+		findings := f.watcher.Diagnosis().Findings
+		hasOtherCause := slices.ContainsFunc(findings, func(f diagnosis.Finding) bool { return f.Name != diagnosis.ServerRefuses })
+		if len(findings) == 0 || hasOtherCause {
+			t.Fatalf("round %d: got %v", round, findings)
+		}
+	}
+}
+
+// Once its gateway is right, a server's repeated replies to the failed clients pass the director.
+func TestARepairedOutageLeavesNoWarning(t *testing.T) {
+	f := newFarm(newDirector(t, ipvs.NAT), 3, public(ignored))
+	during := f.alarms(2*time.Minute, true)
+	for _, flow := range f.flows {
+		flow.course = forged
+	}
+	f.crowds = []crowd{few(4, served)}
+
+	after := f.alarms(3*time.Minute, false)
+
+	if slices.Max(during) != pages || slices.Contains(after, warns) {
+		t.Errorf("got %v, and after the repair %v", during, after)
+	}
+}
+
 func TestOneBannedConnectionAmidStraySYNsDoesNotPage(t *testing.T) {
 	for _, forward := range []ipvs.ForwardMethod{ipvs.NAT, ipvs.Direct} {
 		f := newFarm(newDirector(t, forward), 4, strays(7, served), strays(1, forged), strays(71, ignored))
