@@ -62,8 +62,9 @@ local repair = remedy {
   once   = true,      -- both directors see the failure, but only the master acts
   settle = "1h",      -- a restart counts even if it helps for a while
   only_if = function(ev)
-    local hangs = ev.cause == "timeout" and ev.server.since >= steady -- a busy server recovers once it has no clients
-    return (hangs or ev.cause == "status") and farm_is_healthy(ev.service) -- systemd restarts what crashes
+    local is_running = ev.cause == "timeout" or ev.cause == "status" -- systemd restarts what crashes
+    local stays_down = ev.server.since >= steady -- a busy server recovers once it has no clients
+    return is_running and stays_down and farm_is_healthy(ev.service)
   end,
   function(ev)
     chat(("Restarting %s, attempt %d: %s"):format(ev.server.name, ev.attempt, ev.reason))
@@ -87,7 +88,8 @@ local function serve(name, port, web_check, sorry_page)
     -- Wait as long as a client would, so that a slow server does not count as a failed one.
     check = web_check { host = host, path = "/healthz", every = "3s", timeout = "5s" },
 
-    -- If all servers fail the check, as in a surge, keep those that accept connections.
+    -- If all servers fail the check, as in a surge, keep those that accept connections. If the database is down,
+    -- clients therefore see the servers' own error page.
     fail_open = true,
 
     -- Notice a dead server from the traffic, seconds before three checks have failed. The handshakes make that work

@@ -31,9 +31,9 @@ test("a server that each restart cures for a while is restarted three times in a
   start(t)
   for _ = 1, 9 do
     t:server(first):answers { status = 500 }
-    t:wait "20s"
+    t:wait "1m"
     t:server(first):recovers()
-    t:wait "6m"
+    t:wait "5m"
   end
   t:expect_called("exec.run", {}, 3)
   t:expect_called("http.post", { url = "chat", body = "Restarting " .. first }, 3)
@@ -47,6 +47,16 @@ test("a server that is busy for a moment is not restarted", function(t)
   t:wait "10s"
   t:server(first):recovers()
   t:wait "1m"
+  t:expect_called("exec.run", {}, 0)
+end)
+
+test("servers that shed load in turns are not restarted", function(t)
+  start(t)
+  for _, name in ipairs(servers) do
+    t:server(name):answers { status = 503 }
+    t:wait "20s"
+    t:server(name):recovers()
+  end
   t:expect_called("exec.run", {}, 0)
 end)
 

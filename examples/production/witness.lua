@@ -40,7 +40,8 @@ local function most_requests_succeed(rs)
   for _, served in ipairs(results) do
     if not served then failed = failed + 1 end
   end
-  return failed <= window / 2, ("%d of the last %d requests failed%s"):format(failed, #results, detail)
+  local tolerated = rs.failed and window / 3 or window / 2 -- an outage ends only with a clear improvement
+  return failed <= tolerated, ("%d of the last %d requests failed%s"):format(failed, #results, detail)
 end
 
 monitor "witness" {

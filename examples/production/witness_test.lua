@@ -44,6 +44,16 @@ for name, responses in pairs {
   end)
 end
 
+test("an outage stays open while nearly half of the requests fail", function(t)
+  start(t)
+  respond(t, { failure })
+  t:wait "1m"
+  respond(t, { page, failure, page, failure, page })
+  t:wait "3m"
+  t:expect_called("http.post", trigger, 1)
+  t:expect_called("http.post", resolve, 0)
+end)
+
 test("a failover wakes nobody", function(t)
   start(t)
   respond(t, { "hangs" })
