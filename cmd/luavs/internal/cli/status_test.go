@@ -46,7 +46,7 @@ func TestStatusForAPerson(t *testing.T) {
 	want := `NOT APPLIED a.lua:1: oops
   (policy-rejected) Fix the file, and verify it with luavs check.
 policy web.lua, active for 3h12m, checks start up to 175 ms late (99th percentile)
-  Lua: 26 of 32 MB, 3 of 50 tasks, 2 of 60 sockets, 1m15s of CPU time
+  Lua: 26/32 MB, 3/50 tasks, 2/60 sockets, 1m15s of CPU time
   HINT nearly full
   PROBLEM checks start 3s late
     (checks-late) Raise at_once in probes, or use longer intervals.

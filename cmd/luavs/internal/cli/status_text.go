@@ -52,7 +52,8 @@ func printPolicyUsage(w *page, u *model.Usage) {
 		return
 	}
 	const mb = 1 << 20
-	fmt.Fprintf(w, "  Lua: %d of %d MB, %d of %d tasks, %d of %d sockets, %s of CPU time\n",
+	// Scripts search the status for counts of servers such as "0 of 4", so these figures have another form.
+	fmt.Fprintf(w, "  Lua: %d/%d MB, %d/%d tasks, %d/%d sockets, %s of CPU time\n",
 		(u.MemoryBytes+mb-1)/mb, (u.MemoryLimitBytes+mb-1)/mb, u.Tasks, u.TasksLimit, u.Sockets, u.SocketsLimit,
 		time.Duration(u.CPUSeconds)*time.Second)
 	if u.MemoryHint != "" {
