@@ -19,19 +19,16 @@ import (
 	"luavs/luaapi/vm"
 )
 
-// measure makes a VM measure its memory, which it does within two tasks after its limits were set.
+// measure makes a VM measure its memory, which it does at the end of a main chunk.
 func measure(t testing.TB, machine *vm.VM) {
 	t.Helper()
-	for i := range 3 {
-		err := machine.Do(t.Context(), func(*lua.LState) error {
-			if i == 0 {
-				machine.SetLimits(vm.Limits{})
-			}
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
+	empty, err := lua.Compile(nil, "empty.lua")
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = machine.RunMain(t.Context(), empty)
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
