@@ -121,7 +121,8 @@ func (g clientGroup) isInDoubt(service serviceCensus, hasWarning bool) bool {
 	}
 	keepFailing := s.failures.hasLasted() && s.failures.continuesAt(s.countedAt) && service.stalledAttempts >= enoughStalled
 	manyStillRetry := hasWarning && service.atLeast(outcomeRetried) >= manyClients
-	mostKeepFailing := (keepFailing || manyStillRetry) && service.mostly(outcomeRetried)
+	isLasting := keepFailing || manyStillRetry
+	mostKeepFailing := isLasting && service.mostly(outcomeRetried)
 	return mostKeepFailing || service.crowdRetries() || g.clients.crowdRetries()
 }
 
