@@ -136,7 +136,7 @@ end
 local function follow(title, members, commands)
   local announced -- the state whose scripts ran last
   local key = "keepalived.scripts " .. title -- stores that state, which a reload must not repeat
-  local is_reloaded = false
+  local is_set_up, is_reloaded = false, false
   local states = {} -- by member
   local is_member = {}
   for _, vip in ipairs(members) do is_member[vip.name] = true end
@@ -149,6 +149,8 @@ local function follow(title, members, commands)
   end
 
   local function announce(state)
+    -- An event can overtake the handlers of "start" and "reload", which decide whether the stored state counts.
+    while not is_set_up and store.get(key) == state do sleep(POLL) end
     if state == announced or announced == "STOP" then return end
     local is_first = not announced and not is_reloaded
     announced = state
@@ -165,10 +167,14 @@ local function follow(title, members, commands)
   end
 
   for _, event in ipairs { "master", "backup", "unfit", "fit" } do on(event, handle) end
-  on("start", function() store.delete(key) end)
+  on("start", function()
+    store.delete(key)
+    is_set_up = true
+  end)
   on("reload", function()
     is_reloaded = true
     announced = announced or store.get(key)
+    is_set_up = true
   end)
   scripts.at_stop(function()
     announced = "STOP"
