@@ -12,6 +12,7 @@
       ansible.builtin.group_by:
         key: "{{ 'luavs_masters' if luavs_held_vips else 'luavs_backups' }}"
       changed_when: false
+      throttle: 1 # The groups then have the order of the inventory, so a repeated run stops at the same director.
 
 - name: Apply it to one director at a time, the backups first
   hosts: luavs_backups:luavs_masters
