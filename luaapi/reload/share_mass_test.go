@@ -45,7 +45,7 @@ func (d *director) expectServersWithWeight(wait time.Duration, want, weight int)
 
 func TestExtendedAPeerThatRestartsGetsAllOfManyChanges(t *testing.T) {
 	servertest.Extended(t)
-	onSite(t, 2, idlePair+"vs = web", func(s *site) {
+	onSite(t, 2, `limits { budget = "1s" } `+idlePair+"vs = web", func(s *site) {
 		sender, receiver := s.lb[0], s.lb[1]
 		changeDuringRestart := func(statement string) {
 			sender.changeMany(statement)
