@@ -88,7 +88,12 @@ type serverTraffic struct {
 	failures      streak
 	failedWithAll bool // the fault is part of an outage of all servers
 	fault         *Fault
-	faultyAt      time.Time // the last sample in which it had a fault
+	reportedAt    time.Time // the last sample in which it had a finding
+}
+
+// hasFinding reports whether the server has a fault that is not silenced.
+func (s *serverTraffic) hasFinding() bool {
+	return s.fault != nil && !isSilenced(s.fault.Finding, s.silence)
 }
 
 // Restore continues with the faults of an earlier process.
@@ -146,8 +151,7 @@ func (s *serverTraffic) count(r Reading, d ipvs.DestinationEntry, now time.Time)
 		s.unanswered = counters{}
 	}
 	if step.connections > 0 {
-		s.countClients(step, now)
-		s.rejects = d.Forward == ipvs.NAT && s.unanswered.mayBeRejected(s.service.Family)
+		s.countClients(step, d.Forward, now)
 	}
 
 	// The other cause may have lasted until just now, even if it is gone.
@@ -171,8 +175,9 @@ func (s *serverTraffic) forgetFailures(now time.Time) {
 	s.unanswered, s.failures = counters{}, streak{}
 }
 
-func (s *serverTraffic) countClients(step counters, now time.Time) {
+func (s *serverTraffic) countClients(step counters, forward ipvs.ForwardMethod, now time.Time) {
 	s.newClients = true
+	s.rejects = forward == ipvs.NAT && s.unanswered.mayBeRejected(s.service.Family)
 
 	// The first reading has all traffic since the server was added. With many ports, most are closed on purpose.
 	if !s.countedAt.IsZero() && !s.hasManyPorts() {
@@ -236,12 +241,12 @@ func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample
 	service := censusOfService(groups, sample.readAt)
 	t.clients[key.String()] = service.figure()
 
-	hadFault := false
+	hadFinding := false
 	for _, g := range groups {
 		g.judge(service, sample)
-		hadFault = hadFault || sample.readAt.Sub(g.server.faultyAt) <= FaultLifetime
+		hadFinding = hadFinding || sample.readAt.Sub(g.server.reportedAt) <= FaultLifetime
 	}
-	if hadFault { // It explains the unfinished handshakes, which outlast its repair.
+	if hadFinding { // It explains the unfinished handshakes, which outlast its repair.
 		return
 	}
 
@@ -278,7 +283,7 @@ func (t *Traffic) Faults() (all []Fault) {
 func (t *Traffic) Findings() (all []Finding) {
 	byEvidence := map[string]status.Clients{}
 	for _, s := range t.servers {
-		if s.fault == nil || isSilenced(s.fault.Finding, s.silence) {
+		if !s.hasFinding() {
 			continue
 		}
 		f := s.fault.Finding

@@ -291,6 +291,45 @@ func TestSilencingAFindingSilencesItsWarning(t *testing.T) {
 	}
 }
 
+func TestASilencedFindingHidesNoOtherWarning(t *testing.T) {
+	f := newFarm(newDirector(t, ipvs.NAT), 3, regulars(refused))
+	f.silence = model.Silence{model.ProblemName(diagnosis.ServerRefuses)}
+	f.alarms(time.Minute, false)
+	silenced := f.alarms(2*time.Minute, true)
+	f.crowds = []crowd{public(served)}
+	repaired := f.alarms(20*time.Second, true)
+	f.crowds = []crowd{strangers(250, forged), monitor}
+
+	got := f.alarms(time.Minute, true)
+
+	if slices.Max(slices.Concat(silenced, repaired)) != quiet || slices.Max(got) != warns {
+		t.Errorf("got %v, after the repair %v, and with forged SYNs %v", silenced, repaired, got)
+	}
+}
+
+func TestASilencedOutageIsQuietToItsEnd(t *testing.T) {
+	for _, c := range []struct {
+		name   diagnosis.Name
+		course course
+	}{
+		{diagnosis.NATReturnPath, ignored},
+		{diagnosis.ServerRefuses, refused},
+		{diagnosis.ServerRefuses, rejected},
+	} {
+		f := newFarm(newDirector(t, ipvs.NAT), 3, public(c.course))
+		f.silence = model.Silence{model.ProblemName(c.name)}
+		f.alarms(time.Minute, false)
+		during := f.alarms(2*time.Minute, true)
+		f.crowds = []crowd{few(4, served)}
+
+		after := f.alarms(3*time.Minute, false)
+
+		if slices.Max(slices.Concat(during, after)) != quiet {
+			t.Errorf("%s: got %v, and after the repair %v", c.name, during, after)
+		}
+	}
+}
+
 func TestTheClientsOfTheLastMinuteAreCounted(t *testing.T) {
 	f := newFarm(newDirector(t, ipvs.Direct), 5, regulars(served), strangers(2, ignored))
 	for _, want := range []status.Clients{{Tried: 43, Connected: 41}, {}} {
