@@ -20,12 +20,13 @@ func (sc *ServiceCommands) Attribute(k Key, before *Record, caller *model.Run) {
 	if r == nil || run == nil {
 		return
 	}
-	sc.noteHold(k, caller)
-	if before == nil {
-		sc.setRun(*r, run, "")
+	if r == before && before.Run.Warning == "" {
+		sc.renewHold(k, caller)
 		return
 	}
-	if r == before && before.Run.Warning == "" {
+	sc.beginHold(k, caller)
+	if before == nil {
+		sc.setRun(*r, run, "")
 		return
 	}
 	if run.Kind == model.RunRepair && sc.runs[k] != run {

@@ -25,19 +25,31 @@ type Jobs interface {
 	IsBlocked(id string, since time.Time) bool
 }
 
-// noteHold notes the run that has set a mark, which may be nil. A run that repeats the mark is not stuck, so that
-// restarts the time.
-func (sc *ServiceCommands) noteHold(k Key, run *model.Run) {
+// beginHold notes the run that has set a mark, which may be nil.
+func (sc *ServiceCommands) beginHold(k Key, run *model.Run) {
 	if run == nil {
 		return
-	}
-	for run.Parent != nil {
-		run = run.Parent
 	}
 	if sc.holds == nil {
 		sc.holds = map[Key]*hold{}
 	}
-	sc.holds[k] = &hold{run: run, since: time.Now()}
+	sc.holds[k] = &hold{run: outermost(run), since: time.Now()}
+}
+
+// renewHold restarts the time if a run repeats its own mark, which shows that it is not stuck.
+func (sc *ServiceCommands) renewHold(k Key, run *model.Run) {
+	h := sc.holds[k]
+	if h != nil && h.run == outermost(run) {
+		sc.beginHold(k, run)
+	}
+}
+
+// outermost returns the job or handler to which a run belongs, or nil for nil.
+func outermost(run *model.Run) *model.Run {
+	for run != nil && run.Parent != nil {
+		run = run.Parent
+	}
+	return run
 }
 
 // stuckHold returns the hold of a record if that needs a warning, and otherwise nil.

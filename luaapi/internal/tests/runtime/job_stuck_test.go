@@ -117,3 +117,17 @@ end)`
 		l.ExpectIn("after the timeout", leftOutWarnings(l), "job backup")
 	})
 }
+
+func TestAJobThatRepeatsADrainDoesNotHideAStuckOne(t *testing.T) {
+	const policy = `
+local web = virtual_server "10.0.0.1:80" { real_server "192.168.0.1:80", real_server "192.168.0.2:80" }
+every("10m", { name = "restart" }, function()
+  web.servers[1]:drain()
+  sleep "24h"
+end)
+every("25m", { name = "guard" }, function() web.servers[1]:drain() end)`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		l.Advance(80 * time.Minute)
+		l.ExpectIn("after an hour", leftOutWarnings(l), stuckWarning)
+	})
+}
