@@ -168,7 +168,7 @@ local function follow(title, members, commands)
 
   for _, event in ipairs { "master", "backup", "unfit", "fit" } do on(event, handle) end
   on("start", function()
-    store.delete(key)
+    if not announced then store.delete(key) end
     is_set_up = true
   end)
   on("reload", function()
