@@ -36,7 +36,7 @@ func (s *serverTraffic) groupsIn(sample *Sample) (groups []clientGroup) {
 	// Small packets may be the acknowledgements of a served client, unless a NAT server has sent nothing.
 	mayBeServed := !isNAT || s.unanswered.out.packets > 0
 	if mayBeServed && outside.lastServed.After(s.unansweredSince.Add(-counterLag)) {
-		s.unanswered = counters{}
+		s.unanswered, s.rejects = counters{}, false
 	}
 	if len(outside.all) > 0 {
 		groups = append(groups, clientGroup{server: s, handshakes: outside, isUnanswered: s.ignores(outside, sample)})

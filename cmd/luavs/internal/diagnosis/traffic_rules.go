@@ -139,8 +139,10 @@ func (g clientGroup) isAffectedBy(f *Fault) bool {
 // explanation returns the likely reason why the group's clients fail.
 func (g clientGroup) explanation(sample *Sample) Finding {
 	s := g.server
+	// Replies to neighbours pass the director only with source NAT, which needs tracking.
+	seesReplies := !g.subnet.IsValid() || sample.tracked
 	switch {
-	case s.refuses, s.rejects:
+	case s.refuses, s.rejects && seesReplies:
 		return serverRefuses(s.server.Addr(), s.server)
 	case g.subnet.IsValid():
 		return clientInServerSubnet(g.subnet)

@@ -46,6 +46,7 @@ type crowd struct {
 	course    course
 	isNew     bool // it comes only during an incident
 	isSame    bool // it has the addresses of the first crowd
+	isLocal   bool // it is in the subnet of the servers
 	onFirst   bool // only the first server treats it so
 }
 
@@ -105,7 +106,12 @@ func (f *farm) connect(network byte, c crowd, isIncident bool) {
 	chosen := turn % (len(f.entry.Destinations) - f.avoided)
 	to := &f.entry.Destinations[chosen]
 	to.Stats.Connections++
-	from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{198, 18, network, byte(turn % c.addresses)}), uint16(turn))
+	host := byte(turn % c.addresses)
+	address := [4]byte{198, 18, network, host}
+	if c.isLocal {
+		address = [4]byte{192, 168, 0, 100 + host}
+	}
+	from := netip.AddrPortFrom(netip.AddrFrom4(address), uint16(turn))
 	isSpared := c.onFirst && chosen > 0
 	if !isIncident || isSpared {
 		c.course = served
