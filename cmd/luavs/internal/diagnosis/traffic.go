@@ -88,12 +88,7 @@ type serverTraffic struct {
 	failures      streak
 	failedWithAll bool // the fault is part of an outage of all servers
 	fault         *Fault
-	reportedAt    time.Time // the last sample in which it had a finding
-}
-
-// hasFinding reports whether the server has a fault that is not silenced.
-func (s *serverTraffic) hasFinding() bool {
-	return s.fault != nil && !isSilenced(s.fault.Finding, s.silence)
+	faultyAt      time.Time // the last sample in which it had a fault
 }
 
 // Restore continues with the faults of an earlier process.
@@ -241,12 +236,14 @@ func (t *Traffic) judgeService(key ipvs.ServiceKey, groups []clientGroup, sample
 	service := censusOfService(groups, sample.readAt)
 	t.clients[key.String()] = service.figure()
 
-	hadFinding := false
+	hadFault := false
 	for _, g := range groups {
 		g.judge(service, sample)
-		hadFinding = hadFinding || sample.readAt.Sub(g.server.reportedAt) <= FaultLifetime
+		hadFault = hadFault || sample.readAt.Sub(g.server.faultyAt) <= FaultLifetime
 	}
-	if hadFinding { // It explains the unfinished handshakes, which outlast its repair.
+	// A fault explains the unfinished handshakes, which outlast its repair. A silenced one counts too, or its clients
+	// would make stray SYNs look like an outage.
+	if hadFault {
 		return
 	}
 
@@ -283,7 +280,7 @@ func (t *Traffic) Faults() (all []Fault) {
 func (t *Traffic) Findings() (all []Finding) {
 	byEvidence := map[string]status.Clients{}
 	for _, s := range t.servers {
-		if !s.hasFinding() {
+		if s.fault == nil || isSilenced(s.fault.Finding, s.silence) {
 			continue
 		}
 		f := s.fault.Finding

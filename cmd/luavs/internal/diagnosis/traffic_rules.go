@@ -54,8 +54,8 @@ func (g clientGroup) judge(service serviceCensus, sample *Sample) {
 			Finding: g.explanation(sample), Clients: g.clients.figure(), At: failedAt,
 		}
 	}
-	if s.hasFinding() {
-		s.reportedAt = sample.readAt
+	if s.fault != nil {
+		s.faultyAt = sample.readAt
 	}
 	g.followRecovery(service, sample.readAt)
 }

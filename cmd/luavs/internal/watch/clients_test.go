@@ -291,22 +291,6 @@ func TestSilencingAFindingSilencesItsWarning(t *testing.T) {
 	}
 }
 
-func TestASilencedFindingHidesNoOtherWarning(t *testing.T) {
-	f := newFarm(newDirector(t, ipvs.NAT), 3, regulars(refused))
-	f.silence = model.Silence{model.ProblemName(diagnosis.ServerRefuses)}
-	f.alarms(time.Minute, false)
-	silenced := f.alarms(2*time.Minute, true)
-	f.crowds = []crowd{public(served)}
-	repaired := f.alarms(20*time.Second, true)
-	f.crowds = []crowd{strangers(250, forged), monitor}
-
-	got := f.alarms(time.Minute, true)
-
-	if slices.Max(slices.Concat(silenced, repaired)) != quiet || slices.Max(got) != warns {
-		t.Errorf("got %v, after the repair %v, and with forged SYNs %v", silenced, repaired, got)
-	}
-}
-
 func TestASilencedOutageIsQuietToItsEnd(t *testing.T) {
 	for _, c := range []struct {
 		name   diagnosis.Name

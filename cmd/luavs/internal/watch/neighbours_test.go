@@ -30,7 +30,7 @@ func TestRepliesToOthersDoNotChangeWhyNeighboursFail(t *testing.T) {
 		{"short responses", "0", []crowd{few(7, servedBriefly)}},
 		{"rare ones, with tracking", "1", []crowd{strays(17, servedBriefly)}},
 		{"a banned client", "0", []crowd{strays(7, served), few(1, rejected)}},
-		{"stray SYNs", "0", []crowd{strays(7, served), strays(7, forged)}},
+		{"stray SYNs", "0", []crowd{strays(3, served), strays(3, forged)}},
 	} {
 		f := withSilencedNeighbours(t, c.others...)
 		f.conntrack = c.conntrack
