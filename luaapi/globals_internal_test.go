@@ -41,6 +41,7 @@ func TestNoGlobalIsOlderThanItsRelease(t *testing.T) {
 		release06: "94792879",
 		release07: "0177c81d",
 		release08: "b05724b2",
+		release09: "b38bb058",
 	}
 	for version, commit := range commits {
 		releasedNames, err := os.ReadFile("../cmd/luavs/released/testdata/" + commit + "/lua.txt")
