@@ -45,16 +45,17 @@
 //
 // What remains here shares the types loop and service, and its files call each other freely. They are grouped by name:
 //
-//	engine.go, load.go, ownership.go  the loops of all policies
-//	loop.go, change.go                one loop, its cycle, and what that has to do
-//	reload.go, remove_service.go      services come and go
-//	membership.go, *_server.go        servers come, go and change their state
-//	decide*.go                        when a policy function is called, and what a decision waits for
-//	rotation.go, drain.go             runs the rules, and acts on their results
-//	read_kernel.go, reconcile.go      reads and changes the kernel
-//	marks*.go                         drains and maintenance
-//	command*.go, control.go           what operators and the policy's code request
-//	view.go, status.go, preview*.go   what others can read, and "luavs plan"
+//	engine*   the loops of all policies, and which of them owns a service
+//	loop*     one loop: its cycle, its reloads and its saved state
+//	service*  services come and go
+//	server*   servers come, go and change their state
+//	command*  what operators and the policy's code request
+//	marks*    drains and maintenance
+//	decide*   calls the policy function, runs the rules of rotation, and acts on their results
+//	kernel*   reads and changes the IPVS table
+//	vrrp*     whether this director can serve a VIP, and the table of a backup director
+//	status*   what others can read: views, events, problems and hints
+//	preview*  "luavs plan"
 //
 // A service is a virtual server, a member is a destination in rotation, and a mark is a drain or a maintenance. Code
 // that changes a service reports that with changeQueue.add, and the next cycle does the rest.
@@ -85,7 +86,7 @@
 // Its old loop hands it over: it changes nothing in the kernel, and puts what it knows into
 // the registry. The new loop adopts what the kernel holds, with that state, so that no
 // connection is lost. A service that no policy has declared by [Engine.Release] is removed. See
-// remove_service.go.
+// service_remove.go.
 //
 // # What a caller may rely on
 //

@@ -69,7 +69,7 @@ type eventLog struct {
 	observer model.Observer
 	waiting  []event
 	journal  *journal.Journal
-	// eventSignal wakes the goroutine that looks for problems; see survey.go.
+	// eventSignal wakes the goroutine that looks for problems; see status_survey.go.
 	eventSignal chan<- struct{}
 	// count is the number of events so far.
 	count uint64

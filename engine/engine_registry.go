@@ -35,7 +35,7 @@ type registry struct {
 	elections jobs.Elections
 	commands  *commands.Store
 
-	// problems tracks the open problems, and eventSignal brings their next survey forward; see survey.go.
+	// problems tracks the open problems, and eventSignal brings their next survey forward; see status_survey.go.
 	problems    problems.Tracker
 	eventSignal chan struct{}
 	// subjects lists the virtual and real servers of some policies, which requires the Engine.
