@@ -142,7 +142,11 @@ func moduleObjectMembers(t *testing.T) []string {
 // modulePages returns the text of the pages of the manual that describe modules.
 func modulePages(t *testing.T) string {
 	t.Helper()
-	return docs.Page(t, kernelLevelPage) + docs.Page(t, "reference/modules.md")
+	text := docs.Page(t, kernelLevelPage)
+	for _, group := range []string{"network", "system", "data", "text"} {
+		text += docs.Page(t, "reference/modules-"+group+".md")
+	}
+	return text
 }
 
 // moduleStubs returns the text of the stubs that describe modules.
