@@ -24,7 +24,8 @@ type Health struct {
 	// keeps Health comparable.
 	FaultAt *[]netip.Addr
 
-	// Incomplete is true if such a cause affects at least one virtual server.
+	// Incomplete is true if a fault of the director itself affects at least one virtual server, or if a policy has not
+	// loaded. The director may still be able to serve the other virtual servers.
 	Incomplete bool
 
 	// LacksPolicy is true if the director has no virtual server, and a policy that might declare some has not loaded.
@@ -36,8 +37,11 @@ type Health struct {
 	// Changes has a new value whenever something has happened that [Spec.Fit] may depend on.
 	Changes uint64
 
-	// The kernel has rejected some or all of the virtual servers, so that it would refuse their clients.
-	SomeRejected, AllRejected bool
+	// SomeRejected is true if the kernel has rejected at least one virtual server, and so would refuse its clients.
+	SomeRejected bool
+
+	// AllRejected is true if the kernel has rejected virtual servers and accepted none.
+	AllRejected bool
 }
 
 // fitness says whether the director is eligible to hold the VIPs of a spec. The daemon sends it to the worker.
@@ -53,12 +57,12 @@ type fitness struct {
 	// later one from taking over.
 	Failing bool
 
-	// Incomplete is true if the kernel lacks some virtual servers. Other directors may lack them too, so this one still
-	// takes over from an ineligible master, but preempts no other.
-	Incomplete bool
+	// SomeRejected is [Health.SomeRejected]. Other directors may lack the same virtual servers, so this one still takes
+	// over from an ineligible master. It does not preempt an eligible one.
+	SomeRejected bool
 
-	// Unprepared is [Health.Incomplete].
-	Unprepared bool
+	// Incomplete is [Health.Incomplete]. It prevents preemption as SomeRejected does, unless Weighted is true.
+	Incomplete bool
 
 	// Barred is true if the director must not hold the VIPs even if no other does; see [Spec.StrictTrack]. Unproven is
 	// true while a tracked check that can bar it has no result.
@@ -78,19 +82,19 @@ func (f fitness) isEligible() bool { return f.Known && f.Unfit == "" }
 // isReady reports whether the director may take over from a master that is alive.
 func (f fitness) isReady() bool { return f.isEligible() && !f.Failing }
 
-// isFullyPrepared reports whether the director may preempt an eligible master. With weights, preemption is how a failed
-// tracked check moves the VIPs, so a fault that the master may have too must not prevent it.
-func (f fitness) isFullyPrepared() bool {
-	holdsBack := f.Unprepared && !f.Weighted
-	return !f.Incomplete && !holdsBack
+// allowsPreemption reports whether a ready director may preempt an eligible master. With weights, preemption is how a
+// failed tracked check moves the VIPs, so a fault that the master may have too must not prevent it.
+func (f fitness) allowsPreemption() bool {
+	holdsBack := f.Incomplete && !f.Weighted
+	return !f.SomeRejected && !holdsBack
 }
 
 // withMember returns the fitness that remains when that of another member of the group counts too.
 func (f fitness) withMember(member Spec, other fitness) fitness {
 	f.Known = f.Known && other.Known
 	f.Failing = f.Failing || other.Failing
+	f.SomeRejected = f.SomeRejected || other.SomeRejected
 	f.Incomplete = f.Incomplete || other.Incomplete
-	f.Unprepared = f.Unprepared || other.Unprepared
 	f.Barred = f.Barred || other.Barred
 	f.Unproven = f.Unproven || other.Unproven
 	f.Weighted = f.Weighted || other.Weighted
@@ -102,8 +106,10 @@ func (f fitness) withMember(member Spec, other fitness) fitness {
 	return f
 }
 
-// concerning returns the health without a fault that does not count for a spec. An announce has no last holder, so all
-// directors may withdraw it together. Only a fault at its own address justifies that, unless [Spec.Fit] decides.
+// concerning returns the health as it applies to a spec, and so clears a Fault that does not count for that spec.
+//
+// A VRRP master keeps its VIPs until another director takes over, but all directors can withdraw an announce at the
+// same time. A fault therefore counts for an announce only if it affects an announced address and [Spec.Fit] is nil.
 func (h Health) concerning(s Spec) Health {
 	isAffected := h.FaultAt == nil || slices.ContainsFunc(*h.FaultAt, s.covers)
 	withdrawsAnnounce := isAffected && s.Fit == nil

@@ -7,8 +7,8 @@ func TestAGroupIsOnlyAsFitAsEachMember(t *testing.T) {
 	for _, flawed := range []fitness{
 		{Known: false},
 		{Known: true, Failing: true},
+		{Known: true, SomeRejected: true},
 		{Known: true, Incomplete: true},
-		{Known: true, Unprepared: true},
 		{Known: true, Barred: true},
 		{Known: true, Unproven: true},
 		{Known: true, Weighted: true, Weight: -20, Impaired: true},

@@ -91,7 +91,7 @@ func (m *machine) receiveAsBackup(now time.Time, a advert) {
 // planTakeOver sets the deadline of a backup after an advert of its master.
 func (m *machine) planTakeOver(now time.Time, a advert) {
 	fullWait := m.fullWait(a)
-	mayPreempt := m.isReady() && m.fitness.isFullyPrepared()
+	mayPreempt := m.isReady() && m.fitness.allowsPreemption()
 	switch {
 	case m.isReady() && a.priority == unfitPriority:
 		m.relieve(now.Add(m.preemptAfter(a)), fmt.Sprintf("%v is ineligible", a.from))

@@ -183,7 +183,7 @@ func TestAnUnpreparedBackupPreemptsOnlyByWeights(t *testing.T) {
 	for _, isWeighted := range []bool{false, true} {
 		x := newBackup(t, 100)
 		x.preferred = true
-		x.setFitness(x.now, fitness{Known: true, Unprepared: true, Weighted: isWeighted})
+		x.setFitness(x.now, fitness{Known: true, Incomplete: true, Weighted: isWeighted})
 
 		x.hear(lowerHost, 80, time.Second)
 
@@ -194,7 +194,7 @@ func TestAnUnpreparedBackupPreemptsOnlyByWeights(t *testing.T) {
 func TestABackupThatLacksAVirtualServerRelievesOnlyAnUnfitMaster(t *testing.T) {
 	x := newBackup(t, 100)
 	x.preferred = true
-	x.setFitness(x.now, fitness{Known: true, Incomplete: true})
+	x.setFitness(x.now, fitness{Known: true, SomeRejected: true})
 	x.hear(lowerHost, 99, time.Second)
 	x.expect(backup, down100)
 
