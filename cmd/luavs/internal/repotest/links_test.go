@@ -54,7 +54,9 @@ func TestDocsIndexListsEveryPage(t *testing.T) {
 }
 
 // plainGuides define no field or flag, so the man pages leave them out.
-var plainGuides = []string{"ansible.md", "common-setups.md", "logic.md", "troubleshooting.md", "upgrade.md"}
+var plainGuides = []string{
+	"ansible.md", "common-setups.md", "logic.md", "troubleshooting.md", "upgrade.md", "upgrade-older.md",
+}
 
 func TestTheManPagesIncludeTheWholeReference(t *testing.T) {
 	frames := prose(t, "../../packaging/luavs.5.md") + prose(t, "../../packaging/luavs.8.md")
