@@ -31,6 +31,11 @@ func TestRepliesToOthersDoNotChangeWhyNeighboursFail(t *testing.T) {
 		{"rare ones, with tracking", "1", []crowd{strays(17, servedBriefly)}},
 		{"a banned client", "0", []crowd{strays(7, served), few(1, rejected)}},
 		{"stray SYNs", "0", []crowd{strays(3, served), strays(3, forged)}},
+
+		// The counters include the neighbours' SYNs. If their group were left out, those would count against the strays.
+		{"stray SYNs on a quiet site", "0", []crowd{strays(17, served), strays(13, forged)}},
+		{"the same with tracking", "1", []crowd{strays(17, served), strays(13, forged)}},
+		{"stray SYNs and a banned client", "0", []crowd{strays(7, served), strays(13, forged), strangers(1, rejected)}},
 	} {
 		f := withSilencedNeighbours(t, c.others...)
 		f.conntrack = c.conntrack
