@@ -76,6 +76,10 @@ type Result struct {
 	// Busy is true if the check has failed because the server has too many connections, which it still serves.
 	Busy bool
 
+	// Killed is true if a Lua check has failed because a program that it ran was killed at its own timeout. Unlike
+	// other timeouts, that says nothing about the network.
+	Killed bool
+
 	// Contact is set only if the check has failed.
 	Contact Contact
 

@@ -36,7 +36,7 @@ const (
 func evidenceOf(result checks.Result) evidence {
 	// Result.NoReply marks a pass that needed no reply, as of a UDP check. Silence is normal for such a check.
 	passedWithoutReply := result.NoReply
-	if passedWithoutReply || result.Outcome == checks.Unknown {
+	if passedWithoutReply || result.Killed || result.Outcome == checks.Unknown {
 		return inconclusive
 	}
 	if isPassing(result.Outcome) {

@@ -29,6 +29,7 @@ func TestWhatAResultSaysAboutTheNetwork(t *testing.T) {
 		{"a pass without a reply", checks.Result{Outcome: checks.Pass, NoReply: true}, inconclusive},
 		{"a program's exit code", failure(checks.Exit), inconclusive},
 		{"a program that was killed", failure(checks.Signal), inconclusive},
+		{"the timeout of exec.run", checks.Result{Outcome: checks.Fail, Cause: checks.Timeout, Killed: true}, inconclusive},
 		{"a function's verdict", failure(checks.Verdict), inconclusive},
 		{"an error on the director", checks.Result{Cause: checks.Local}, inconclusive},
 		{"a failure on the director", failure(checks.Local), inconclusive},

@@ -16,6 +16,9 @@ import (
 type Failure struct {
 	Cause  checks.Cause
 	Reason string
+
+	// Killed is as in [checks.Result].
+	Killed bool
 }
 
 // Error returns the reason.
@@ -28,7 +31,7 @@ func (f *Failure) Result() checks.Result {
 	if f.Cause == checks.Local {
 		outcome = checks.Unknown
 	}
-	return checks.Result{Outcome: outcome, Cause: f.Cause, Reason: checks.OneLine(f.Reason)}
+	return checks.Result{Outcome: outcome, Cause: f.Cause, Reason: checks.OneLine(f.Reason), Killed: f.Killed}
 }
 
 // ReturnError returns nil and the reason to Lua, and the cause if there is one.
@@ -37,6 +40,7 @@ func ReturnError(L *lua.LState, err error) int {
 	L.Push(lua.LString(err.Error()))
 	var f *Failure
 	if errors.As(err, &f) {
+		rememberKill(vm.Context(L), f)
 		L.Push(lua.LString(f.Cause))
 		return 3
 	}
@@ -84,6 +88,7 @@ func NewTry(L *lua.LState) *lua.LFunction {
 		if err != nil {
 			L.RaiseError("try: %v", err)
 		}
+		f.Killed = passesOnKill(vm.Context(L), f)
 		L.Error(&lua.LUserData{Value: f, Metatable: lua.LNil}, 0)
 		return 0
 	})

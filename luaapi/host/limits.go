@@ -40,7 +40,8 @@ func (s *Slots) Take(n int) error {
 		return nil
 	}
 	s.Free(n)
-	return &Failure{checks.Local, fmt.Sprintf("this policy has %d %s, which is the limit; to raise it, set limits { %s = ... }", s.Most, s.Of, s.Field)}
+	reason := fmt.Sprintf("this policy has %d %s, which is the limit; to raise it, set limits { %s = ... }", s.Most, s.Of, s.Field)
+	return &Failure{Cause: checks.Local, Reason: reason}
 }
 
 // Taken returns how many slots are in use.

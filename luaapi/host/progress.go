@@ -15,6 +15,9 @@ type progress struct {
 
 	// contact is a [check.Contact]. It is atomic, because the HTTP client connects in a goroutine of its own.
 	contact atomic.Uint32
+
+	// kill is the latest failure of a killed program, or nil.
+	kill *Failure
 }
 
 type progressKey struct{}
@@ -46,6 +49,22 @@ func (p *progress) WithContact(result check.Result) check.Result {
 		result.Contact = check.Contact(p.contact.Load())
 	}
 	return result
+}
+
+// rememberKill keeps the failure of a killed program, because Lua code receives only its reason and its cause.
+func rememberKill(ctx context.Context, f *Failure) {
+	if p, ok := ctx.Value(progressKey{}).(*progress); ok && f.Killed {
+		p.kill = f
+	}
+}
+
+// passesOnKill reports whether a failure from Lua code is the one that [rememberKill] has kept, passed on unchanged.
+func passesOnKill(ctx context.Context, f *Failure) bool {
+	p, ok := ctx.Value(progressKey{}).(*progress)
+	if !ok || p.kill == nil {
+		return false
+	}
+	return f.Reason == p.kill.Reason && f.Cause == p.kill.Cause
 }
 
 // TimeoutReason returns the reason for a check that ran into its timeout.

@@ -118,7 +118,7 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 	})
 	if errors.Is(err, checks.ErrStopped) {
 		reason := fmt.Sprintf("exec %s: killed, it ran longer than %v", command.Args[0], timeout)
-		return host.ReturnError(L, &host.Failure{Cause: checks.Timeout, Reason: reason})
+		return host.ReturnError(L, &host.Failure{Cause: checks.Timeout, Reason: reason, Killed: true})
 	}
 	if err != nil {
 		return host.ReturnError(L, startFailure(err))
