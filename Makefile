@@ -70,10 +70,14 @@ test: root ## install what is missing, then lint and test (as root on Debian or 
 	@.ci/stages setup 'race lint unit kernel'
 	@echo "make test passed. Before a release, also run make test-all."
 
+# These packages check the repository and the promises of earlier releases, so they are left to make test.
+NOT_QUICK := luavs/cmd/luavs/released luavs/cmd/luavs/internal/repotest
+
 test-quick: go-found ## the tests that need neither root nor servers
-	LUAVS_TEST_ALL= $(GO_TEST) -short ./...
+	LUAVS_TEST_ALL= $(GO_TEST) -short $$(go list -e ./... | grep -vxF $(NOT_QUICK:%=-e %))
 	@echo "The quick tests passed. Left out: long simulations and other slow tests, tests that need root"
-	@echo "or an installed program, lint, the race detector and kernel tests. make test runs them."
+	@echo "or an installed program, the checks of the repository and of compatibility with earlier releases,"
+	@echo "lint, the race detector and kernel tests. make test runs them."
 
 build: PROGRAM := build/luavs
 build: go-found ## build build/luavs
