@@ -179,7 +179,7 @@ func TestPreemptionLeavesANewKeepalivedMasterTime(t *testing.T) {
 	}
 }
 
-func TestAnUnpreparedBackupPreemptsOnlyByWeights(t *testing.T) {
+func TestAnIncompleteBackupPreemptsOnlyByWeights(t *testing.T) {
 	for _, isWeighted := range []bool{false, true} {
 		x := newBackup(t, 100)
 		x.preferred = true
