@@ -106,7 +106,7 @@ func TestAnOptionThatAnOlderDaemonLacksIsDroppedWithAWarning(t *testing.T) {
 }
 
 func TestNoOptionIsDroppedForACurrentDaemon(t *testing.T) {
-	for _, version := range []string{"0.4.0", "0.10.0-dev", "1.0.0"} {
+	for _, version := range []string{"0.4.0", "0.9.0", "0.10.0-dev", "0.10.0", "1.0.0"} {
 		_, err := strictDaemon(t, version).Order(t.Context(), engine.Order{Do: engine.DoDrain, Server: "a", Grace: "5m"})
 
 		if err == nil {

@@ -2,6 +2,7 @@ package repotest
 
 import (
 	"debug/elf"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -28,6 +29,7 @@ func TestExtendedDist(t *testing.T) {
 	rpm := onlyFile(t, filepath.Join(dir, "luavs-"+version+".*.rpm"))
 	checkRPM(t, rpm)
 	checkPackagedFiles(t, deb, rpm)
+	checkVersionOrder(t, deb, rpm)
 
 	binary := filepath.Join(dir, "luavs-linux-"+runtime.GOARCH)
 	if out, err := exec.CommandContext(t.Context(), binary, "version").CombinedOutput(); err != nil || !strings.HasPrefix(string(out), "luavs "+sourceVersion(t)) {
@@ -80,6 +82,36 @@ func checkPackagedFiles(t *testing.T, deb, rpm string) {
 			}
 		}
 	}
+}
+
+// checkVersionOrder checks that dpkg and rpm take the packages for an upgrade of the earlier releases. Compared as text,
+// 0.10.0 would come before 0.9.0.
+func checkVersionOrder(t *testing.T, deb, rpm string) {
+	t.Helper()
+	debVersion := output(t, "dpkg-deb", "--show", "--showformat", "${Version}", deb)
+	rpmVersion := output(t, "rpm", "--query", "--package", "--queryformat", "%{EVR}", rpm)
+	for _, release := range earlierReleases(t) {
+		earlier := release + "-1"
+		output(t, "dpkg", "--compare-versions", debVersion, "gt", earlier)
+
+		isNewer := fmt.Sprintf("%%[v%q > v%q]", rpmVersion, earlier)
+		if output(t, "rpm", "--eval", isNewer) != "1\n" {
+			t.Errorf("rpm does not put %s after %s", rpmVersion, earlier)
+		}
+	}
+}
+
+// earlierReleases returns the versions in the changelog, except for the first, which is the one being built.
+func earlierReleases(t *testing.T) (versions []string) {
+	t.Helper()
+	heading := regexp.MustCompile(`(?m)^## (\d+\.\d+\.\d+)`)
+	for _, m := range heading.FindAllStringSubmatch(prose(t, "../../../../CHANGELOG.md"), -1) {
+		versions = append(versions, m[1])
+	}
+	if len(versions) < 2 {
+		t.Fatalf("the changelog has the versions %q, want at least two", versions)
+	}
+	return versions[1:]
 }
 
 // sourceVersion returns the version that a build has by default.
