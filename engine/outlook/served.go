@@ -39,16 +39,13 @@ type gap struct {
 	effect string
 }
 
-const (
-	sendsToFailed = "sends clients to servers that are down"
-	failsOpen     = "is failing open to servers that are down but accept connections"
-)
+const sendsToFailed = "sends clients to servers that are down"
 
 // gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
 func (r *Row) gapOf(s *status.ServiceStatus) gap {
 	if s.Settled && !s.Leaving && !s.Foreign && !s.Monitor {
 		if isFailingOpen(s) {
-			return gap{weightLink, Bad, failsOpen}
+			return gap{weightLink, Bad, failingOpenEffect(s)}
 		}
 		if effect := r.outage(s); effect != "" {
 			return gap{serversLink, Bad, effect}
@@ -67,8 +64,6 @@ func (r *Row) gapOf(s *status.ServiceStatus) gap {
 	}
 	return gap{}
 }
-
-func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRefusedByKernel(s) }
 
 // failsHalfOfClients reports whether at least half of the new clients are sent to servers that fail them.
 func failsHalfOfClients(s *status.ServiceStatus) bool {

@@ -89,6 +89,11 @@ func (s serviceStory) print(w *page, now time.Time) {
 	if s.fallback != "" {
 		terminal.Fprintf(w, "%s is not a real server of %s, but a fallback in its rotation, such as a sorry server.\n", s.fallback, s.Name)
 	}
+	for _, p := range s.Open {
+		if p.Name == model.ProblemServiceAffected {
+			terminal.Fprintf(w, "%s %s\n", s.Name, p.Effect)
+		}
+	}
 	terminal.Fprintf(w, "%s in %s: %s\n", s.Name, s.Policy, decisionText(d, now))
 	printPolicyReason(w, s.Reason)
 	if !s.Settled {

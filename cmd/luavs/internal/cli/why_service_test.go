@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/status"
 )
@@ -48,5 +49,18 @@ func TestWhySaysHowManyClientsHaveConnected(t *testing.T) {
 	storyOf("web", &shop).print(&page{out: &out}, time.Now())
 	if want := "3 of 41 clients connected in the last minute."; !strings.Contains(out.String(), want) {
 		t.Errorf("want %q in:\n%s", want, &out)
+	}
+}
+
+func TestWhyBeginsWithTheCauseOfFailingOpen(t *testing.T) {
+	broken := status.ServerStatus{State: health.StateDown, Reason: "status 500", Serving: true}
+	shop := status.ServiceStatus{
+		Name: "shop", Settled: true, FailingOpen: true, Decision: &status.DecisionStatus{},
+		Servers: []status.ServerStatus{broken, broken, broken},
+	}
+	var out strings.Builder
+	storyOf("web", &shop).print(&page{out: &out}, time.Now())
+	if want := "shop has all 3 servers down: status 500"; !strings.HasPrefix(out.String(), want) {
+		t.Errorf("want %q at the beginning of:\n%s", want, &out)
 	}
 }

@@ -1,0 +1,61 @@
+package outlook
+
+import (
+	"fmt"
+
+	"luavs/checks"
+	"luavs/engine/status"
+)
+
+// failsOpen is part of the effect of a virtual server that fails open. Tests of policies match these words.
+const failsOpen = "is failing open"
+
+// maxLeadingCause limits the cause in a headline, in bytes. The evidence has all of it.
+const maxLeadingCause = 80
+
+func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRefusedByKernel(s) }
+
+// failingOpenEffect begins with what is wrong with the servers, because that is what the operator has to repair.
+func failingOpenEffect(s *status.ServiceStatus) string {
+	down := 0
+	downFor := map[string]int{}
+	for i := range s.Servers {
+		if srv := &s.Servers[i]; IsDown(s, srv) {
+			down++
+			downFor[srv.Reason]++
+		}
+	}
+	reason := commonestReasonInRotation(s)
+	if reason == "" {
+		return failsOpen
+	}
+	cause := checks.Printable(reason, maxLeadingCause)
+	if downFor[reason] < down {
+		cause += fmt.Sprintf(" (%d of them)", downFor[reason])
+	}
+	return fmt.Sprintf("has %s down: %s; LuaVS %s", partOfServers(down, len(s.Servers)), cause, failsOpen)
+}
+
+// commonestReasonInRotation returns why most of the failed servers that get clients are down, or "" if there are none.
+// The servers that stay out may have failed long ago, so their reasons do not explain the present incident.
+func commonestReasonInRotation(s *status.ServiceStatus) (commonest string) {
+	counts := map[string]int{}
+	for i := range s.Servers {
+		srv := &s.Servers[i]
+		if !srv.Serving || !IsDown(s, srv) {
+			continue
+		}
+		counts[srv.Reason]++
+		if counts[srv.Reason] > counts[commonest] {
+			commonest = srv.Reason
+		}
+	}
+	return commonest
+}
+
+func partOfServers(part, all int) string {
+	if part == all && all > 1 {
+		return "all " + Count(all, "server")
+	}
+	return fmt.Sprintf("%d of %s", part, Count(all, "server"))
+}
