@@ -37,12 +37,13 @@ type serverFigures struct {
 	// name is empty if the server is known only by its address.
 	name string
 
-	// weight is the server's effective weight. It is 0 while the server is out of rotation.
+	// weight is the server's effective weight. A server that is down or drained keeps it.
 	weight uint32
 
 	active, inactive         uint32
 	state                    health.State
 	suspect, failed, standby bool
+	serving                  bool
 
 	// stats is nil without --metrics-servers.
 	stats *status.Stats
@@ -78,6 +79,7 @@ func serverFiguresOf(service *status.ServiceStatus, s *status.ServerStatus, with
 		active:   s.Active,
 		inactive: s.Inactive,
 		state:    s.State,
+		serving:  s.Serving,
 		suspect:  s.Suspect != nil,
 		standby:  s.Standby,
 		failed:   outlook.IsDown(service, s),
@@ -184,6 +186,8 @@ func (all allFigures) serverMetrics() []metrics.Family {
 			func(s serverFigures) bool { return s.suspect }),
 		all.serverFlag("luavs_server_failed", "1 while the real server is down, and neither a standby nor starting.",
 			func(s serverFigures) bool { return s.failed }),
+		all.serverFlag("luavs_server_out", "1 while the real server gets no new clients, whatever its state.",
+			func(s serverFigures) bool { return !s.serving }),
 		all.serverFlag("luavs_server_standby", "1 while the real server is a healthy standby.",
 			func(s serverFigures) bool { return s.standby }),
 		all.family(metrics.Gauge, "luavs_server_info", "The name of a real server that has one.", writeServerNames),
