@@ -10,7 +10,7 @@ local green = { "192.168.0.3:80", "192.168.0.4:80" }
 local service = {
   name      = "shop",
   scheduler = "wlc",
-  check     = check.http { path = "/healthz", every = "2s" },
+  check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
   fail_open = true,
   policy    = policy.blue_green {
     blue = blue, green = green, active = active,

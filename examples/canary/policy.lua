@@ -4,7 +4,7 @@
 
 local share = "5%"
 
-local health = check.http { path = "/healthz", host = "www.example.org", every = "2s" }
+local health = check.http { path = "/healthz", host = "www.example.org", every = "2s", timeout = "5s" }
 
 virtual_server "10.0.0.1:80" {
   name      = "shop",

@@ -17,7 +17,7 @@ end
 virtual_server "10.0.0.1:80" {
   name = "web",
   scheduler = "wrr",
-  check = check.http { path = "/healthz" },
+  check = check.http { path = "/healthz", every = "2s", timeout = "5s" },
   fail_open = true,
   drain = "2m",
   servers_from = source.etcd {

@@ -13,7 +13,7 @@ virtual_server "10.0.0.1:443" {
     path   = "/health",
     host   = "api.example.org",
     bearer = token,
-    every  = "5s", timeout = "2s", rise = 2, fall = 3,
+    every  = "5s", timeout = "5s", rise = 2, fall = 3,
 
     -- Reuse the connection, because a TLS handshake costs more than the request.
     reuse = true,

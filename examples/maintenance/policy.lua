@@ -6,7 +6,7 @@
 --   a report                  luavs report web3 pass --weight 50%
 --   a weekly window           web2, on Sundays from 02:00 to 04:00
 
-local healthy = check.http { path = "/healthz", host = "www.example.org", every = "2s" }
+local healthy = check.http { path = "/healthz", host = "www.example.org", every = "2s", timeout = "5s" }
 
 -- Creating a file takes effect immediately. Name it after the server's name, IP, or
 -- IP and port.

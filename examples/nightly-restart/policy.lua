@@ -8,7 +8,7 @@ limits { reload_grace = "1h" } -- a reload lets a running roll finish
 local web = virtual_server "10.0.0.1:80" {
   name      = "www",
   scheduler = "wlc",
-  check     = check.http { path = "/healthz", every = "2s", timeout = "1s" },
+  check     = check.http { path = "/healthz", every = "2s", timeout = "5s" },
   fail_open = true,
   real_server "192.168.0.1:80" { name = "web1" },
   real_server "192.168.0.2:80" { name = "web2" },

@@ -4,7 +4,7 @@
 virtual_server "127.0.0.1:8080" {
   name       = "web",
   scheduler  = "wrr",
-  check      = check.http { path = "/healthz", every = "1s", timeout = "500ms", rise = 2, fall = 2 },
+  check      = check.http { path = "/healthz", every = "1s", timeout = "5s", rise = 2, fall = 2 },
   fail_open  = true, -- if all servers fail the check, keep those that accept connections
   observe    = true, -- also detect failures from client traffic
   sorry_page = "sorry.html",

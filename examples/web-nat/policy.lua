@@ -6,7 +6,7 @@ virtual_server "10.10.31.100:80" {
   name      = "web",
   scheduler = "rr",
   forward   = "nat",
-  check     = check.http { path = "/", every = "1s", timeout = "500ms", rise = 2, fall = 2 },
+  check     = check.http { path = "/", every = "1s", timeout = "5s", rise = 2, fall = 2 },
   fail_open = true, -- if all servers fail the check, keep those that accept connections
 
   real_server "192.168.31.101:80" { name = "web1" },
