@@ -28,6 +28,9 @@ type declaredService struct {
 	// isValid is true if the table of the declaration has no errors.
 	isValid bool
 
+	// setsFailOpen is true if the table has the field fail_open, whatever its value.
+	setsFailOpen bool
+
 	// checks are the default checks for its servers.
 	checks []*checkObject
 
@@ -102,6 +105,7 @@ func (ld *loader) declareService(L *lua.LState, at host.Position, t *lua.LTable,
 	settings.ReadForwarding(f, &base)
 	d.service.RefuseExisting = readRefuseExisting(f)
 	d.service.FailOpen = f.Bool("fail_open", false)
+	d.setsFailOpen = f.Has("fail_open")
 	d.service.MaxChange = readMaxChange(f)
 	d.service.Keep = readKeep(f)
 	d.service.Observe = readObserve(f, spec.ServiceKey)

@@ -31,7 +31,7 @@ type Timing struct {
 	private  bool // see [model.Check]
 
 	// These are true if the table sets neither the field nor rules.
-	hasDefaultRise, hasDefaultFall bool
+	hasDefaultRise, hasDefaultFall, hasDefaultTimeout bool
 }
 
 // ReadTiming reads the fields that all checks have. Kind is such as "check.tcp":
@@ -48,6 +48,7 @@ func ReadTiming(f *args.Fields, kind string) Timing {
 	t.limits = readLimits(f, rules)
 	t.hasDefaultRise = !slices.ContainsFunc([]string{"rise", "rules"}, f.Has)
 	t.hasDefaultFall = !slices.ContainsFunc([]string{"fall", "rules"}, f.Has)
+	t.hasDefaultTimeout = !slices.ContainsFunc([]string{"timeout", "rules"}, f.Has)
 	t.degraded, t.private = readDegraded(f), f.Bool("per_director", false)
 	t.initial = initials[f.Enum("initial", rules.initial, initialWords...)]
 	return t
@@ -58,6 +59,9 @@ func (t *Timing) HasInterval() bool {
 	_, ok := t.schedule.(model.Every)
 	return ok
 }
+
+// HasDefaultTimeout reports whether the table of the check sets neither timeout nor rules.
+func (t *Timing) HasDefaultTimeout() bool { return t.hasDefaultTimeout }
 
 // defaultTimeout returns the timeout of a check that does not set one.
 func (r checkDefaults) defaultTimeout(every time.Duration) time.Duration {
