@@ -13,6 +13,7 @@ import (
 	"luavs/engine/internal/rotation"
 	"luavs/engine/journal"
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 	"luavs/engine/plan"
 	"luavs/engine/server"
 )
@@ -218,6 +219,7 @@ func policyOf(ctx context.Context, decider model.Decider) func(*model.ServiceVie
 // callDecider calls a policy function with a timeout, and returns its decision sorted by address. It returns an error
 // if the function fails or selects a server twice.
 func callDecider(ctx context.Context, decider model.Decider, v *model.ServiceView) (d model.Decision, err error) {
+	ctx = owntime.Start(ctx)
 	err = model.Guard(ctx, model.DecisionTimeout, "policy function", "decision", func(ctx context.Context) (err error) {
 		d, err = decider.Decide(ctx, v)
 		return err

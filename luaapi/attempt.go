@@ -11,6 +11,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/engine/owntime"
 	"luavs/luaapi/args"
 	"luavs/luaapi/object"
 	"luavs/luaapi/vm"
@@ -52,7 +53,7 @@ func (vs *virtualServer) callInTime(ctx context.Context, f *lua.LFunction) error
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout := time.Duration(attemptShare * float64(time.Until(deadline)))
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, timeout)
+		ctx, cancel = owntime.WithTimeout(ctx, timeout, errAttemptTimeout)
 		defer cancel()
 	}
 

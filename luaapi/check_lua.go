@@ -8,6 +8,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/checks"
+	"luavs/engine/owntime"
 	"luavs/luaapi/args"
 	"luavs/luaapi/checkspec"
 	"luavs/luaapi/host"
@@ -77,6 +78,9 @@ func (c *scriptCheck) kind() string {
 	return "check.lua"
 }
 
+// TakesTurns implements [owntime.Script].
+func (c *scriptCheck) TakesTurns() {}
+
 // Check implements [checks.Check].
 func (c *scriptCheck) Check(ctx context.Context, t checks.Target) checks.Result {
 	// For check.lua {...}, c.defined is nil and there are no secrets.
@@ -117,7 +121,7 @@ func (rt *runtime) runCheckFunction(
 		return fmt.Sprintf("%s of %v in %v", what, rs.dest.Addr, rs.service)
 	}
 
-	// If the deadline passes while the check still waits for the VM, the server is not to blame.
+	// If the deadline passes before the function starts, the server is not to blame.
 	hasStarted := false
 	start := func(L *lua.LState) []lua.LValue {
 		hasStarted = true
@@ -131,6 +135,7 @@ func (rt *runtime) runCheckFunction(
 
 	ctx, progress := host.WithProgress(withDeadlineFor(ctx, f))
 	err := rt.Call(ctx, f, start, readResults)
+	rt.overload.noteCheck(owntime.Of(ctx).Waited())
 	switch {
 	case err == nil:
 		rt.LogResultIn(&rt.checkErrors, name, nil)

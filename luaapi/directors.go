@@ -12,6 +12,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 	"luavs/engine/share"
 	"luavs/engine/vrrp"
 	"luavs/luaapi/args"
@@ -126,7 +127,7 @@ func (rt *runtime) callWithin(
 	ctx context.Context, timeout time.Duration, name string, f *lua.LFunction,
 	arguments func(*lua.LState) []lua.LValue, readResults func(*lua.LState, []lua.LValue) error,
 ) error {
-	callCtx, cancel := context.WithTimeout(ctx, timeout)
+	callCtx, cancel := owntime.WithTimeout(owntime.Start(ctx), timeout, context.DeadlineExceeded)
 	defer cancel()
 
 	err := rt.Call(callCtx, f, arguments, readResults)

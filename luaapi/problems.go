@@ -13,10 +13,11 @@ import (
 	"luavs/luaapi/args"
 )
 
-// problems returns the current problems of the policy's own code: functions whose last run failed, items of data.follow
-// that were not applied, and the problems that built-in Lua code has raised.
+// problems returns the current problems of the policy's own code: an overload, functions whose last run failed, items of
+// data.follow that were not applied, and the problems that built-in Lua code has raised.
 func (p *Policy) problems() []model.Problem {
-	problems := p.rt.Errors.Problems()
+	p.rt.overload.noteBacklog(p.rt.VM.Backlog())
+	problems := append(p.rt.overload.problems(), p.rt.Errors.Problems()...)
 	for _, fl := range p.followers {
 		for _, text := range fl.problems {
 			problem := model.NewProblem(model.ProblemDataStale, fl.String()+": "+text)

@@ -92,8 +92,11 @@ type Result struct {
 	// Reason is one line for a person, such as "status 503, want 200-299".
 	Reason string
 
-	// Took is the duration of the run. The caller of the check sets it.
+	// Took is the duration of the run, without Waited. The caller of the check sets both.
 	Took time.Duration
+
+	// Waited is how long a check in Lua has waited for other code of its policy.
+	Waited time.Duration
 
 	// Advice is the weight that the server should have.
 	Advice Advice

@@ -11,6 +11,7 @@ import (
 	"luavs/checks"
 	"luavs/checks/filewatch"
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 	"luavs/engine/schedule"
 	"luavs/engine/server"
 )
@@ -165,6 +166,7 @@ func (ss *Sources) poll(s *Source) {
 
 // list runs a source within its timeout. If it panics, that is its error.
 func list(ctx context.Context, d model.Discovery) (listing model.Listing, err error) {
+	ctx = owntime.With(ctx, owntime.For(d.Source))
 	err = model.Guard(ctx, d.Timeout, "source", "answer", func(ctx context.Context) (err error) {
 		listing, err = d.Source.List(ctx)
 		if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) && !errors.Is(err, model.ErrShort) {

@@ -7,6 +7,7 @@ import (
 
 	"luavs/engine/feed"
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 )
 
 // burstInterval returns the shortest time between two lists of a watcher. Of those in between, the last one counts. It
@@ -18,6 +19,7 @@ func burstInterval(servers int) time.Duration {
 
 // A watchRun is the one run of a watcher for all sources that have it.
 type watchRun struct {
+	clock  owntime.Clock
 	latest feed.Latest[model.Listing]
 	users  int
 	cancel context.CancelFunc
@@ -41,10 +43,10 @@ func (ss *Sources) awaitList(s *Source, watcher model.Watcher) {
 	sub, seen, timeout := s.watching, s.watching.seen, s.decl.Timeout
 	ss.Background(func(config context.Context) func() {
 		defer context.AfterFunc(config, sub.cancel)()
-		ctx := sub.ctx
+		ctx := owntime.With(sub.ctx, &sub.run.clock)
 		if isFirst {
 			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no list within %v", timeout))
+			ctx, cancel = owntime.WithTimeout(ctx, timeout, fmt.Errorf("no list within %v", timeout))
 			defer cancel()
 		}
 		listing, version, err := sub.run.latest.Next(ctx, seen)
@@ -77,7 +79,7 @@ func (ss *Sources) start(watcher model.Watcher) *watchRun {
 	ss.runs[watcher] = run
 	ss.Background(func(config context.Context) func() {
 		defer context.AfterFunc(config, cancel)()
-		feed.Run(ctx, watcher.Watch, run.latest.Publish)
+		feed.Run(owntime.With(ctx, &run.clock), watcher.Watch, run.latest.Publish)
 		return func() {}
 	})
 	return run

@@ -4,15 +4,18 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"luavs/engine/owntime"
 )
 
 // Guard calls run, which is code outside the engine's control, such as a check or a policy function. The context that
-// run gets is cancelled after limit, and a panic in run is returned as an error.
+// run gets is cancelled after limit, and a panic in run is returned as an error. If ctx has an [owntime.Clock], its
+// pauses do not count towards the limit.
 //
 // The arguments code and result are nouns for error messages. With "check" and "answer", a panic gives the error
 // "check panicked: ...", and the cause of the context's timeout is "no answer within 1s".
 func Guard(ctx context.Context, limit time.Duration, code, result string, run func(context.Context) error) (err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, timeoutError{result: result, limit: limit})
+	ctx, cancel := owntime.WithTimeout(ctx, limit, timeoutError{result: result, limit: limit})
 	defer cancel()
 
 	defer func() {

@@ -43,14 +43,15 @@ const (
 
 // These problems concern a policy.
 const (
-	ProblemIsolated        ProblemName = "isolated"
-	ProblemChecksLate      ProblemName = "checks-late"
-	ProblemObserveLate     ProblemName = "observe-late"
-	ProblemFunctionFailed  ProblemName = "function-failed"
-	ProblemJobFailed       ProblemName = "job-failed"
-	ProblemNotifierFailed  ProblemName = "notifier-failed"
-	ProblemDataStale       ProblemName = "data-stale"
-	ProblemPolicyRestarted ProblemName = "policy-restarted"
+	ProblemIsolated         ProblemName = "isolated"
+	ProblemChecksLate       ProblemName = "checks-late"
+	ProblemObserveLate      ProblemName = "observe-late"
+	ProblemFunctionFailed   ProblemName = "function-failed"
+	ProblemJobFailed        ProblemName = "job-failed"
+	ProblemNotifierFailed   ProblemName = "notifier-failed"
+	ProblemDataStale        ProblemName = "data-stale"
+	ProblemPolicyRestarted  ProblemName = "policy-restarted"
+	ProblemPolicyOverloaded ProblemName = "policy-overloaded"
 )
 
 // These problems concern a virtual IP or a cluster of directors.
@@ -263,6 +264,11 @@ var directorProblemKinds = []ProblemKind{
 		Name: ProblemChecksLate, Severity: Warning, After: debounce,
 		Effect: "checks too slowly",
 		Advice: "Raise at_once in probes, or use longer intervals.",
+	},
+	{
+		Name: ProblemPolicyOverloaded, Severity: Warning, After: debounce,
+		Effect: "is overloaded",
+		Advice: "Check less often, split the policy into several files, or use a built-in check such as check.http or check.tcp.",
 	},
 	{
 		Name: ProblemObserveLate, Severity: Warning, After: debounce,

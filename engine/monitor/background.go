@@ -6,6 +6,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 )
 
 // runInBackground runs a check in a goroutine of its own, and handles the result in the event loop.
@@ -43,8 +44,11 @@ func withTimeout(check *model.Check, timeout time.Duration) *model.Check {
 }
 
 // RunCheck runs a check within its timeout. If the check panics, the outcome is unknown, so that a bug in a check takes
-// no server down.
+// no server down. A caller that watches the run can supply its clock, from [owntime.For], in ctx.
 func RunCheck(ctx context.Context, check *model.Check, target checks.Target) checks.Result {
+	if owntime.Of(ctx) == nil {
+		ctx = owntime.With(ctx, owntime.For(check.Probe))
+	}
 	started := time.Now()
 	var result checks.Result
 	err := model.Guard(ctx, check.Timeout, "check", "answer", func(ctx context.Context) error {
@@ -54,7 +58,8 @@ func RunCheck(ctx context.Context, check *model.Check, target checks.Target) che
 	if err != nil {
 		result = checks.Result{Cause: checks.Local, Reason: err.Error()}
 	}
-	result.Took = time.Since(started)
+	result.Waited = owntime.Of(ctx).Waited()
+	result.Took = time.Since(started) - result.Waited
 	return result
 }
 

@@ -88,6 +88,7 @@ func (m *Monitor) storeResult(result checks.Result, endedAt time.Time, cache res
 	}
 
 	result.Took = 0
+	result.Waited = 0
 	if m.last != nil && *m.last == result {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 )
 
 // A tracked check monitors the director itself instead of a real server, for example to decide whether the director may
@@ -42,13 +43,16 @@ func (s *stuckRuns) run(ctx context.Context, m *Monitor, check *model.Check, tar
 
 	// The wait does not end with ctx. The probe gets ctx itself, and a cancelled program has to exit before the next
 	// run starts or the daemon stops. A stuck probe delays either by no more than the limit.
+	ctx = owntime.With(ctx, owntime.For(check.Probe))
 	ended := make(chan checks.Result, 1)
-	go func() { ended <- RunCheck(ctx, check, target) }()
 	limit := check.Timeout + stuckGrace
+	patience, cancel := owntime.WithTimeout(context.WithoutCancel(ctx), limit, context.DeadlineExceeded)
+	defer cancel()
+	go func() { ended <- RunCheck(ctx, check, target) }()
 	select {
 	case result := <-ended:
 		return result
-	case <-time.After(limit):
+	case <-patience.Done():
 	}
 
 	// The probe cannot be stopped, so the monitor counts as stuck until the probe returns by itself.

@@ -9,6 +9,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/model"
 	"luavs/engine/monitor"
+	"luavs/engine/owntime"
 )
 
 // combinerState is what a server's [model.Combiner] has decided, and the progress of the current call. A Combiner is
@@ -128,6 +129,7 @@ func (c *combinerState) resultToSave() checks.Result {
 // Combine calls a Combiner with a deadline. A panic is no evidence about the server, so it gives an unknown result.
 func Combine(ctx context.Context, c model.Combiner, v *model.ServerView) checks.Result {
 	var result checks.Result
+	ctx = owntime.Start(ctx)
 	err := model.Guard(ctx, model.DecisionTimeout, "combine function", "verdict", func(ctx context.Context) error {
 		result = c.Combine(ctx, v)
 		return nil

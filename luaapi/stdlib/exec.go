@@ -109,12 +109,14 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 	awaitOwnWrites(L)
 	var out checks.Output
 	var err error
-	start := time.Now()
+	var took time.Duration
 	vm.Wait(L, func(ctx context.Context) {
+		start := time.Now()
 		host.SetProgress(ctx, func() string { return command.Args[0] + " runs" })
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		err = m.host.Limits.Processes.Use(func() (err error) { out, err = runCommand(ctx, m.host.World, command); return err })
+		took = time.Since(start)
 	})
 	if errors.Is(err, checks.ErrStopped) {
 		reason := fmt.Sprintf("exec %s: killed, it ran longer than %v", command.Args[0], timeout)
@@ -123,7 +125,7 @@ func (m *execModule) run(L *lua.LState, command checks.Command, timeout time.Dur
 	if err != nil {
 		return host.ReturnError(L, startFailure(err))
 	}
-	result := object.View(L, "exec result", execResultOf(out, time.Since(start)))
+	result := object.View(L, "exec result", execResultOf(out, took))
 	simhooks.WatchContent(L, result, strings.Join(command.Args, " "), "stdout")
 	L.Push(result)
 	return 1

@@ -80,9 +80,11 @@ func exchange(h *host.Host, L *lua.LState, r *httpRequest) int {
 	awaitOwnWrites(L)
 	var answer httpResponse
 	var err error
-	start := time.Now()
+	var took time.Duration
 	vm.Wait(L, func(ctx context.Context) {
+		start := time.Now()
 		err = h.Limits.Sockets.Use(func() (err error) { answer, err = r.do(ctx); return err })
+		took = time.Since(start)
 	})
 	if err != nil {
 		return host.ReturnError(L, err)
@@ -93,7 +95,7 @@ func exchange(h *host.Host, L *lua.LState, r *httpRequest) int {
 		Headers: headerTable(L, answer.header),
 		OK:      isSuccess(answer.status),
 		URL:     answer.url,
-		Took:    time.Since(start).Seconds(),
+		Took:    took.Seconds(),
 		maxBody: r.maxBody,
 
 		becameGet: answer.becameGet,

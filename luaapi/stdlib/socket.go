@@ -2,13 +2,19 @@ package stdlib
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	lua "github.com/yuin/gopher-lua"
 
+	"luavs/checks"
+	"luavs/checks/check"
+	"luavs/engine/owntime"
 	"luavs/luaapi/host"
+	"luavs/luaapi/internal/calltime"
 	"luavs/luaapi/vm"
 )
 
@@ -25,6 +31,9 @@ type socket struct {
 	owner       context.Context
 	forgetOwner func() bool
 
+	// waitedBefore is how long the owner had waited for other tasks when it opened the socket.
+	waitedBefore time.Duration
+
 	// slots counts the open sockets of the policy.
 	slots       *host.Slots
 	releaseOnce sync.Once
@@ -35,7 +44,7 @@ type socket struct {
 
 // newSocket takes over a connection, and the slot that was taken for it. The context is that of the calling task.
 func newSocket(ctx context.Context, addr string, conn net.Conn, slots *host.Slots) *socket {
-	s := &socket{addr: addr, raw: conn, owner: ctx, slots: slots}
+	s := &socket{addr: addr, raw: conn, owner: ctx, waitedBefore: owntime.Of(ctx).Waited(), slots: slots}
 	s.forgetOwner = context.AfterFunc(ctx, s.release)
 	return s
 }
@@ -62,6 +71,24 @@ func (s *socket) use(L *lua.LState, what, noun string, operation func(ctx contex
 	s.isBusy = true
 	defer func() { s.isBusy = false }()
 	vm.Wait(L, operation)
+}
+
+// errNeglected is the failure for which [socket.wasNeglected] is true.
+var errNeglected = &host.Failure{
+	Cause:  checks.Local,
+	Reason: "the server closed the connection after the check had waited for other Lua code of its policy",
+}
+
+// wasNeglected reports whether err says that the server has closed a connection that a check had to leave idle. Healthy
+// servers do that too.
+func (s *socket) wasNeglected(err error) bool {
+	isClosed := check.IsEOF(err) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	if !isClosed {
+		return false
+	}
+	_, isOfCheck := calltime.CheckDeadline(s.owner)
+	idle := owntime.Of(s.owner).Waited() - s.waitedBefore
+	return isOfCheck && idle >= owntime.LongWait
 }
 
 // limit makes reads and writes fail after a timeout, or when ctx ends, which is the context of the calling task. The

@@ -140,6 +140,9 @@ func (s *stream) fill(ctx context.Context, timeout time.Duration) error {
 
 // endError returns why no more data will arrive.
 func (s *stream) endError() error {
+	if s.wasNeglected(s.end) {
+		return errNeglected
+	}
 	if s.end == io.EOF {
 		return &host.Failure{Cause: checks.Protocol, Reason: fmt.Sprintf("the server closed the connection; %d bytes received", len(s.buf))}
 	}
@@ -152,5 +155,8 @@ func (s *stream) send(ctx context.Context, data []byte, timeout time.Duration) e
 	defer done()
 	transcript.From(ctx).Sent(data)
 	_, err := s.conn.Write(data)
+	if s.wasNeglected(err) {
+		return errNeglected
+	}
 	return netFailure(err, timeout)
 }

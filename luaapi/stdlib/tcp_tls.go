@@ -67,6 +67,9 @@ func (s *stream) startTLS(ctx context.Context, config *tls.Config, timeout time.
 	secure := tls.Client(s.conn, config)
 	if err := secure.Handshake(); err != nil {
 		s.end = net.ErrClosed // the state of the handshake is unknown
+		if s.wasNeglected(err) {
+			return errNeglected
+		}
 		if isTimeout(err) {
 			return &host.Failure{Cause: checks.Timeout, Reason: fmt.Sprintf("no TLS handshake within %v", timeout)}
 		}

@@ -104,8 +104,8 @@ func (v *VM) endTask(t *task) {
 
 // run takes the VM lock and runs f on an idle thread.
 func (t *task) run(f func(L *lua.LState) error) (err error) {
-	t.vm.lock.Lock()
-	defer t.vm.lock.Unlock()
+	t.vm.lock.take(t.ctx)
+	defer t.vm.lock.release()
 	if err := t.canceled(); err != nil {
 		return err
 	}

@@ -1,6 +1,9 @@
 package vm
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Usage is what a VM uses of its [Limits].
 type Usage struct {
@@ -33,8 +36,8 @@ func (v *VM) Usage() Usage {
 func (v *VM) cpuTime() time.Duration { return time.Duration(v.cpu.Load()) }
 
 func (v *VM) refreshReading() {
-	v.lock.Lock()
-	defer v.lock.Unlock()
+	v.lock.take(context.Background())
+	defer v.lock.release()
 	v.takeReading()
 }
 

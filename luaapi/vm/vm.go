@@ -69,7 +69,7 @@ type VM struct {
 	opts Options
 	cpu  atomic.Int64 // the nanoseconds for which tasks have run
 
-	lock       sync.Mutex // guards the fields up to mu, the Lua state and all Lua values
+	lock       *turns // guards the fields up to mu, the Lua state and all Lua values
 	main       *lua.LState
 	idle       []*thread
 	coroutines coroutines
@@ -103,6 +103,7 @@ func New(o Options) *VM {
 	}
 	v := &VM{
 		opts:       o,
+		lock:       newTurns(1),
 		limits:     o.Limits.withDefaults(Limits{Budget: DefaultBudget, Tasks: DefaultTasks, Memory: DefaultMemory}),
 		main:       lua.NewState(stateOptions),
 		declared:   make(map[string]bool, TypicalGlobals),

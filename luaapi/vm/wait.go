@@ -53,12 +53,12 @@ func (t *task) raiseIfEnded(L *lua.LState) {
 // runUnlocked runs w without holding the VM lock.
 func (t *task) runUnlocked(w func(ctx context.Context)) (err error) {
 	t.budget.pause()
-	t.vm.lock.Unlock()
+	t.vm.lock.release()
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("internal error: %v\n%s", r, debug.Stack())
 		}
-		t.vm.lock.Lock()
+		t.vm.lock.take(t.ctx)
 		t.budget.restart()
 	}()
 	w(t.ctx)

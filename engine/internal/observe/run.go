@@ -8,6 +8,7 @@ import (
 	"luavs/checks"
 	"luavs/engine/health"
 	"luavs/engine/monitor"
+	"luavs/engine/owntime"
 	"luavs/engine/schedule"
 	"luavs/engine/server"
 )
@@ -26,6 +27,7 @@ const (
 type run struct {
 	probe  *probe
 	began  time.Time
+	clock  *owntime.Clock
 	limits health.Limits
 
 	// result is nil while the run is pending.
@@ -54,11 +56,11 @@ func (s *Set) startRun(p *probe, srv *server.Server, now time.Time) *run {
 		return nil
 	}
 
-	r := &run{probe: p, began: now, limits: check.Limits}
+	r := &run{probe: p, began: now, clock: owntime.For(check.Probe), limits: check.Limits}
 	p.lastRun = r
 	s.running++
 	s.Background(func(ctx context.Context) func() {
-		result := monitor.RunCheck(ctx, check, target)
+		result := monitor.RunCheck(owntime.With(ctx, r.clock), check, target)
 		return func() {
 			s.running--
 			if ctx.Err() != nil {
@@ -97,10 +99,15 @@ func (r *run) isUnanswered() bool { return r.isPending() || r.hasTimedOut() }
 // isRefuted reports whether this run or a later one of the same probe has found no fault.
 func (r *run) isRefuted() bool { return !r.probe.clearedAt.Before(r.began) }
 
-// lateAt returns when a pending run has taken too long. It goes by the median of the latest passes, because a single
+// allowance returns how long a run may take. It goes by the median of the latest passes, because a single
 // pass is often slow only because the director was busy, as when it rereads a large table.
+func (r *run) allowance(patience time.Duration) time.Duration {
+	return max(patience, slowFactor*r.probe.passDurations.median())
+}
+
+// lateAt returns when a pending run has taken too long. Time in which it waits for its policy does not count.
 func (r *run) lateAt(patience time.Duration) time.Time {
-	return r.began.Add(max(patience, slowFactor*r.probe.passDurations.median()))
+	return r.began.Add(r.allowance(patience) + r.clock.Waited())
 }
 
 func (r *run) isLate(patience time.Duration, now time.Time) bool {
@@ -147,7 +154,7 @@ func (r *run) describeFault(patience time.Duration) string {
 		subject = fmt.Sprintf("a connection to port %d", r.probe.port.Port())
 	}
 	if r.isPending() {
-		allowed := r.lateAt(patience).Sub(r.began)
+		allowed := r.allowance(patience)
 		return fmt.Sprintf("%s got no response within %v", subject, allowed.Round(time.Millisecond))
 	}
 	return fmt.Sprintf("%s failed: %s", subject, r.result.Reason)

@@ -5,6 +5,8 @@ package calltime
 import (
 	"context"
 	"time"
+
+	"luavs/engine/owntime"
 )
 
 const (
@@ -20,7 +22,8 @@ const (
 
 // checkTime describes how the calls of a task divide the time of a health check.
 type checkTime struct {
-	deadline time.Time
+	// check is the context of the check, whose deadline moves while the check waits for its policy.
+	check context.Context
 
 	// leavesTime is true if a call that hangs must fail before the check does.
 	leavesTime bool
@@ -33,11 +36,11 @@ type checkTimeKey struct{}
 
 // WithCheckDeadline marks the deadline of ctx as that of a health check. A call may take all of that time.
 func WithCheckDeadline(ctx context.Context) context.Context {
-	deadline, ok := ctx.Deadline()
+	_, ok := ctx.Deadline()
 	if !ok {
 		return ctx
 	}
-	return context.WithValue(ctx, checkTimeKey{}, checkTime{deadline: deadline})
+	return context.WithValue(ctx, checkTimeKey{}, checkTime{check: ctx})
 }
 
 // WithScriptDeadline is [WithCheckDeadline] for a function that a user has written, which may want to continue after
@@ -48,23 +51,28 @@ func WithScriptDeadline(ctx context.Context) context.Context {
 		return ctx
 	}
 	leavesTime := time.Until(deadline) > usualTimeout
-	return context.WithValue(ctx, checkTimeKey{}, checkTime{deadline: deadline, leavesTime: leavesTime})
+	return context.WithValue(ctx, checkTimeKey{}, checkTime{check: ctx, leavesTime: leavesTime})
 }
 
 // CheckDeadline returns when the check that a task works for runs out of time. It returns false outside a check.
 func CheckDeadline(ctx context.Context) (time.Time, bool) {
 	c, ok := ctx.Value(checkTimeKey{}).(checkTime)
-	return c.deadline, ok
+	if !ok {
+		return time.Time{}, false
+	}
+	return c.check.Deadline()
 }
 
 // Detached returns the context for a task that the task of ctx spawns. It never ends, but has the same [CheckDeadline].
+// It also has the same clock, because the task of ctx may be waiting for the new one.
 func Detached(ctx context.Context) context.Context {
+	detached := owntime.With(context.Background(), owntime.Of(ctx))
 	c, ok := ctx.Value(checkTimeKey{}).(checkTime)
 	if !ok {
-		return context.Background()
+		return detached
 	}
 	c.isDetached = true
-	return context.WithValue(context.Background(), checkTimeKey{}, c)
+	return context.WithValue(detached, checkTimeKey{}, c)
 }
 
 // Timeout returns the time limit of a call that has none of its own.
@@ -73,7 +81,8 @@ func Timeout(ctx context.Context) time.Duration {
 	if !inCheck {
 		return usualTimeout
 	}
-	left := time.Until(c.deadline)
+	deadline, _ := c.check.Deadline()
+	left := time.Until(deadline)
 	switch {
 	case !c.leavesTime:
 		return max(usualTimeout, left.Truncate(time.Second)+checkMargin)

@@ -12,6 +12,7 @@ import (
 	lua "github.com/yuin/gopher-lua"
 
 	"luavs/engine/model"
+	"luavs/engine/owntime"
 	"luavs/luaapi/args"
 	"luavs/luaapi/host"
 	"luavs/luaapi/internal/calltime"
@@ -188,13 +189,15 @@ func (ts *Tasks) finish(ctx context.Context, t *Task, err error) {
 func (ts *Tasks) Wait(L *lua.LState) int {
 	ts.env.RequireActive(L, "wait")
 	t := ts.class.Argument(L, 1, "wait")
-	var timeout <-chan time.Time // nil never fires
+	var timeout <-chan struct{} // nil never fires
 	if L.Get(2) != lua.LNil {
 		d, err := readDelay(L.Get(2))
 		if err != nil {
 			L.RaiseError("wait: %v", err)
 		}
-		timeout = time.After(d)
+		limited, cancel := owntime.WithTimeout(vm.Context(L), d, context.DeadlineExceeded)
+		defer cancel()
+		timeout = limited.Done()
 	}
 	ended := false
 	t.waiting.Add(1)
@@ -207,7 +210,7 @@ func (ts *Tasks) Wait(L *lua.LState) int {
 }
 
 // await waits for the task, and reports whether it ended in time.
-func (t *Task) await(ctx context.Context, timeout <-chan time.Time) bool {
+func (t *Task) await(ctx context.Context, timeout <-chan struct{}) bool {
 	if t.isDone() {
 		return true
 	}

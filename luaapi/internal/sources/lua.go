@@ -65,6 +65,9 @@ type scriptSource struct {
 	names source.Names
 }
 
+// TakesTurns tells the engine that waiting for other Lua code does not count towards the timeout.
+func (s *scriptSource) TakesTurns() {}
+
 // List implements [model.Source]. The function returns a list, or nil and a
 // reason.
 func (s *scriptSource) List(ctx context.Context) (listing model.Listing, err error) {

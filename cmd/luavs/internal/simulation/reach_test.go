@@ -75,6 +75,7 @@ var unreached = map[goal]string{
 	unprovoked(model.ProblemVIPUnconfirmed):      noHost,
 	unprovoked(model.ProblemObserveLate):         noHost,
 	unprovoked(model.ProblemPrerequisiteMissing): noHost,
+	unprovoked(model.ProblemPolicyOverloaded):    "Lua takes no virtual time.",
 	unprovoked(model.ProblemNoPolicy):            "Without a policy, there is neither a virtual server nor a notifier to judge.",
 	unprovoked(model.ProblemStateUnwritable):     realDisk,
 	unprovoked(model.ProblemCommandUnsaved):      realDisk,

@@ -1,0 +1,97 @@
+// Package owntime keeps the time in which code waits for its own policy out of that code's timeouts.
+//
+// The Lua of a policy runs one task at a time. A task that waits for its turn pauses the [Clock] of its context, which
+// postpones each timeout from [WithTimeout]. However busy the policy is, a server thus gets its whole timeout: it
+// passes if it responds in that time, and fails if it hangs.
+package owntime
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// LongWait is the wait from which a check shows that its policy is overloaded. After such a wait, a healthy server may
+// have closed the check's connection as idle.
+const LongWait = time.Second
+
+// A Clock adds up the waits of one run. It is safe for concurrent use, and a nil Clock never pauses.
+type Clock struct {
+	mu sync.Mutex
+
+	// pauses counts the tasks of the run that are waiting. It has been above zero since pausedAt.
+	pauses   int
+	pausedAt time.Time
+
+	// waited is the sum of the pauses that have ended.
+	waited time.Duration
+}
+
+type clockKey struct{}
+
+// Of returns the clock of a context, or nil.
+func Of(ctx context.Context) *Clock {
+	c, _ := ctx.Value(clockKey{}).(*Clock)
+	return c
+}
+
+// With returns a context that has the clock, unless that is nil.
+func With(ctx context.Context, c *Clock) context.Context {
+	if c == nil {
+		return ctx
+	}
+	return context.WithValue(ctx, clockKey{}, c)
+}
+
+// Start returns a context with a new clock.
+func Start(ctx context.Context) context.Context { return With(ctx, new(Clock)) }
+
+// A Script is a check or a source that takes turns with the other code of its policy.
+type Script interface{ TakesTurns() }
+
+// For returns a new clock if code is a [Script], and otherwise nil.
+func For(code any) *Clock {
+	if _, isScript := code.(Script); isScript {
+		return new(Clock)
+	}
+	return nil
+}
+
+// Pause stops the clock until [Clock.Resume]. Where pauses overlap, the time counts once.
+func (c *Clock) Pause() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pauses == 0 {
+		c.pausedAt = time.Now()
+	}
+	c.pauses++
+}
+
+// Resume ends one [Clock.Pause].
+func (c *Clock) Resume() {
+	if c == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pauses--
+	if c.pauses == 0 {
+		c.waited += time.Since(c.pausedAt)
+	}
+}
+
+// Waited returns for how long the clock has been paused so far.
+func (c *Clock) Waited() time.Duration {
+	if c == nil {
+		return 0
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pauses > 0 {
+		return c.waited + time.Since(c.pausedAt)
+	}
+	return c.waited
+}

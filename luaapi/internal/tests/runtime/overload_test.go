@@ -1,0 +1,150 @@
+package runtime_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	lua "github.com/yuin/gopher-lua"
+
+	"luavs/engine/model"
+	"luavs/luaapi/internal/policytest"
+)
+
+// keepBusy makes every other task wait for up to turn whenever it needs the VM, until stop is called.
+func keepBusy(l *policytest.Live, turn time.Duration) (stop func()) {
+	ctx, cancel := context.WithCancel(l.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for ctx.Err() == nil {
+			l.Env().VM.Do(ctx, func(*lua.LState) error {
+				time.Sleep(turn)
+				return nil
+			})
+		}
+	})
+	synctest.Wait() // The first turn has begun.
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func expectProblems(l *policytest.Live, when string, want ...model.ProblemName) {
+	l.Helper()
+	var got []model.ProblemName
+	problems := l.Status().Open
+	for _, service := range l.PolicyStatus().Services {
+		problems = append(problems, service.Open...)
+	}
+	for _, problem := range problems {
+		got = append(got, problem.Name)
+	}
+	if !slices.Equal(got, want) {
+		l.Errorf("%s: got the problems %+v, want %v", when, problems, want)
+	}
+}
+
+func TestABusyPolicyJudgesAServerByItsOwnTime(t *testing.T) {
+	const policy = `
+		changed = false
+		virtual_server "10.0.0.1:80" {
+		  check = check.lua { every = "2s", timeout = "1s", rise = 1, fall = 1, function(rs)
+		    if changed and rs.addr == "192.168.0.2:80" then %s end
+		    return true
+		  end },
+		  real_server "192.168.0.1:80", real_server "192.168.0.2:80",
+		}`
+	tests := []struct {
+		name, code string
+		outages    int
+	}{
+		{"responds at once", `sleep "1ms"`, 0},
+		{"responds just in time", `for i = 1, 3 do sleep "330ms" end`, 0},
+		{"responds to another task", `try(wait(spawn(sleep, "100ms"), "200ms"))`, 0},
+		{"closes a neglected connection", `sleep "1ms" try(nil, "closed", "local")`, 0},
+		{"responds just too late", `for i = 1, 3 do sleep "340ms" end`, 1},
+		{"hangs", `sleep "1h"`, 1},
+		{"hangs in another task", `wait(spawn(sleep, "1h"))`, 1},
+		{"refuses", `sleep "1ms" try(nil, "connection refused", "refused")`, 1},
+	}
+	for _, tt := range tests {
+		for _, turn := range []time.Duration{70 * time.Millisecond, 700 * time.Millisecond, 13 * time.Second} {
+			t.Run(fmt.Sprint(tt.name, " ", turn), func(t *testing.T) {
+				policytest.WithActivePolicy(t, fmt.Sprintf(policy, tt.code), func(l *policytest.Live) {
+					l.Advance(5 * time.Second)
+					before := l.Members(policytest.Service)
+					l.RunLua("changed = true")
+					stop := keepBusy(l, turn)
+					defer stop()
+
+					l.Advance(2 * time.Minute)
+
+					l.ExpectLogged("server down", tt.outages)
+					after := l.Members(policytest.Service)
+					if (after == before) != (tt.outages == 0) {
+						t.Errorf("the table went from %q to %q, with %d outages", before, after, tt.outages)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestAnOverloadIsOneProblemOfThePolicy(t *testing.T) {
+	const policy = `
+		local function respond() sleep "10ms" return true end
+		vrrp "v" { interface = "eth0", id = 1, addresses = "203.0.113.1", track = { check.lua { fall = 1, respond } } }
+		virtual_server "10.0.0.1:80" {
+		  check = check.lua { function(rs)
+		    local began = time.now()
+		    respond()
+		    return try(rs.addr == "192.168.0.1:80" or time.now() - began < 2, "closed as idle", "local")
+		  end },
+		  servers_from = source.lua { every = "5s", function() respond() return { "192.168.0.1:80", "192.168.0.2:80" } end },
+		  policy = { every = "5s", decide = function(vs) vs:attempt("query", respond) return vs:up() end },
+		}`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		stop := keepBusy(l, 50*time.Millisecond)
+		l.Advance(time.Minute)
+		expectProblems(l, "with short waits")
+		stop()
+
+		stop = keepBusy(l, 40*time.Second)
+		l.Advance(10 * time.Second)
+		expectProblems(l, "before any check has had a turn", model.ProblemPolicyOverloaded)
+		for range 20 {
+			l.Advance(17 * time.Second)
+			expectProblems(l, "with long waits", model.ProblemPolicyOverloaded)
+			l.Expect("the tracked check", l.Policy.Config().VIPs[0].Track()[0].State.String(), "up")
+		}
+		stop()
+
+		l.Advance(time.Minute)
+		expectProblems(l, "afterwards")
+	})
+}
+
+func TestABusyPolicyDoesNotMakeAWatchedSourceLate(t *testing.T) {
+	const policy = `
+		virtual_server "10.0.0.1:80" {
+		  servers_from = source.lua { timeout = "1s", watch = function(publish)
+		    sleep "100ms"
+		    publish { "192.168.0.1:80" }
+		    sleep "1h"
+		  end },
+		}`
+	policytest.WithActivePolicy(t, policy, func(l *policytest.Live) {
+		stop := keepBusy(l, 3*time.Second)
+		defer stop()
+
+		l.Advance(time.Minute)
+
+		l.ExpectLogged("no list within", 0)
+		l.ExpectIn("the table", l.Members(policytest.Service), "192.168.0.1")
+	})
+}

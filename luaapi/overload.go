@@ -1,0 +1,45 @@
+package luaapi
+
+import (
+	"sync/atomic"
+	"time"
+
+	"luavs/engine/model"
+	"luavs/engine/owntime"
+)
+
+const (
+	// maxBacklog is how long tasks may queue without a break before that is more than a burst.
+	maxBacklog = 5 * time.Second
+
+	// overloadRecovery is how long the problem outlasts the last sign of overload, so that it does not flap.
+	overloadRecovery = 30 * time.Second
+)
+
+// overload notices that a policy has more Lua to run than one core can. It is safe for concurrent use.
+type overload struct {
+	lastSeen atomic.Pointer[time.Time]
+}
+
+// noteCheck takes note of how long a run of a check has waited for other tasks.
+func (o *overload) noteCheck(waited time.Duration) {
+	if waited >= owntime.LongWait {
+		o.lastSeen.Store(new(time.Now()))
+	}
+}
+
+// noteBacklog takes note of the backlog of the VM, which shows an overload even if no check finishes.
+func (o *overload) noteBacklog(backlog time.Duration) {
+	if backlog >= maxBacklog {
+		o.lastSeen.Store(new(time.Now()))
+	}
+}
+
+func (o *overload) problems() []model.Problem {
+	lastSeen := o.lastSeen.Load()
+	if lastSeen == nil || time.Since(*lastSeen) >= overloadRecovery {
+		return nil
+	}
+	const evidence = "its Lua needs more than one CPU core, so Lua checks run late and failed servers are noticed late"
+	return []model.Problem{model.NewProblem(model.ProblemPolicyOverloaded, evidence)}
+}
