@@ -145,9 +145,18 @@ func (g *generator) ifElse() {
 	g.line("end")
 }
 
+// leadingBreaks are statements whose first instruction is the jump of a break.
+var leadingBreaks = []string{
+	"do break end", "if true then break end", "do end do do break end end", "if nil then P(1) else break end",
+	"while true do break end", "repeat do break end P(2) until true",
+}
+
 // loop writes the body of a loop and its last line.
 func (g *generator) loop(end string) {
 	g.loops++
+	if g.maybe(15) {
+		g.line(" %s", g.pick(leadingBreaks...))
+	}
 	g.line(" tick()")
 	g.inner()
 	if g.maybe(20) {

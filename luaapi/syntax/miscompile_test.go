@@ -146,6 +146,27 @@ func TestStockCompilerIsWrong(t *testing.T) {
 	}
 }
 
+// Where a wrong jump leads depends on the length of the code that break skips, so several lengths are tried.
+func TestJumpsBackToABreak(t *testing.T) {
+	const start = "assert(not started, 'started again') started = true local n = 0 "
+	for loop, want := range map[string]string{
+		"for i = 1, 2 do for k in pairs({ 1 }) do do break end SKIPPED end n = n + 1 end":            "2",
+		"for k in pairs({ 1 }) do if false then n = 5 end if true then break end SKIPPED end":        "0",
+		"for k in pairs({ 1 }) do do ::unused:: end do break end SKIPPED end":                        "0",
+		"repeat repeat do break end SKIPPED until true n = n + 1 until n > 2":                        "3",
+		"while true do while true do do break end SKIPPED end n = n + 1 if n > 2 then break end end": "3",
+		"for i = 1, 3 do goto work ::leave:: do break end SKIPPED ::work:: n = n + 1 goto leave end": "1",
+	} {
+		for length := range 10 {
+			src := strings.Replace(loop, "SKIPPED", strings.Repeat("n = n + 10 ", length), 1)
+			if got := printed(t, start+src+" print(n)"); got != want {
+				t.Errorf("%s: printed %q, want %q", src, got, want)
+				break
+			}
+		}
+	}
+}
+
 func TestLineNumbersSurvive(t *testing.T) {
 	const src = `local a, b = 1, 2
 a, b =

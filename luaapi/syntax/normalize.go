@@ -83,7 +83,7 @@ func (n *normalizer) block(stmts []ast.Stmt) []ast.Stmt {
 		out = append(out, n.stmt(s))
 		n.leave()
 	}
-	return out
+	return padLabels(out)
 }
 
 func (n *normalizer) stmt(stmt ast.Stmt) ast.Stmt {
@@ -99,7 +99,7 @@ func (n *normalizer) stmt(stmt ast.Stmt) ast.Stmt {
 	case *ast.WhileStmt:
 		return n.while(s)
 	case *ast.RepeatStmt:
-		s.Stmts = n.block(s.Stmts)
+		s.Stmts = padLoopBody(n.block(s.Stmts), s)
 		s.Condition = n.expr(s.Condition)
 	case *ast.IfStmt:
 		return n.ifElse(s)
@@ -126,9 +126,14 @@ func (n *normalizer) stmt(stmt ast.Stmt) ast.Stmt {
 func (n *normalizer) while(s *ast.WhileStmt) ast.Stmt {
 	s.Condition = n.expr(s.Condition)
 	s.Stmts = n.block(s.Stmts)
-	if truth, constant := constantTruth(s.Condition); constant && !truth {
+	truth, constant := constantTruth(s.Condition)
+	if !constant {
+		return s
+	}
+	if !truth {
 		return at(&ast.DoBlockStmt{}, s)
 	}
+	s.Stmts = padLoopBody(s.Stmts, s) // The condition has no code, so the loop jumps back to its body.
 	return s
 }
 
@@ -154,7 +159,7 @@ func (n *normalizer) ifElse(s *ast.IfStmt) ast.Stmt {
 // several. It would also overwrite the result of the first call in `for x in f().each(t)`.
 func (n *normalizer) genericFor(s *ast.GenericForStmt) ast.Stmt {
 	s.Exprs = n.exprs(s.Exprs)
-	s.Stmts = n.block(s.Stmts)
+	s.Stmts = padLoopBody(n.block(s.Stmts), s)
 	names := []string{"(for f)", "(for s)", "(for v)"}
 	values := at(&ast.LocalAssignStmt{Names: names, Exprs: s.Exprs}, s)
 	s.Exprs = nil
