@@ -100,9 +100,7 @@ func (c cronLine) Next(after time.Time) time.Time {
 
 func (c cronLine) nextInAnyWeek(after time.Time, zone *time.Location) time.Time {
 	if c.fields.Hour&everyHour == everyHour {
-		inZone := c.fields
-		inZone.Location = zone
-		return inZone.Next(after)
+		return c.nextInRealTime(after, zone)
 	}
 	for clock := clockTime(after.In(zone)); ; {
 		clock = c.fields.Next(clock)
@@ -112,6 +110,28 @@ func (c cronLine) nextInAnyWeek(after time.Time, zone *time.Location) time.Time 
 		if next := firstTimeAt(clock, zone); next.After(after) {
 			return next.In(after.Location())
 		}
+	}
+}
+
+// nextInRealTime returns when the clocks of a zone next match the line. It searches with one offset from UTC at a time,
+// because the library skips a day that has no midnight.
+func (c cronLine) nextInRealTime(after time.Time, zone *time.Location) time.Time {
+	fields := c.fields
+	for {
+		from := after.Add(time.Nanosecond).In(zone)
+		fields.Location = time.FixedZone(from.Zone())
+		next := fields.Next(after)
+		_, end := from.ZoneBounds()
+		if next.IsZero() || end.IsZero() {
+			return next
+		}
+		if !end.After(from) {
+			end = end.AddDate(0, 0, 1) // ZoneBounds can end a leap year one day early.
+		}
+		if next.Before(end) {
+			return next
+		}
+		after = end.Add(-time.Nanosecond).In(after.Location())
 	}
 }
 

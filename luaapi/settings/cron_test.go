@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -84,6 +85,37 @@ func TestCronLinesWhenClocksChange(t *testing.T) {
 			at = s.Next(at)
 			if got := at.Format(time.RFC3339); got != want {
 				t.Errorf("%s in %s after %s: %s, want %s", c.line, c.zone, c.after, got, want)
+			}
+		}
+	}
+}
+
+// Each line is compared with a clock that is read every half hour, through a leap year and beyond its end.
+func TestHourlyCronLinesRunWheneverTheClockMatches(t *testing.T) {
+	start := time.Date(2040, 1, 1, 0, 0, 0, 0, time.UTC)
+	end := start.AddDate(1, 1, 0)
+	for _, name := range []string{
+		"Africa/Cairo", "Asia/Beirut", "America/Havana", "America/Santiago", "Australia/Lord_Howe", "Europe/Berlin", "UTC",
+	} {
+		zone, err := time.LoadLocation(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for day := range time.Saturday + 1 {
+			s, err := ParseCron(fmt.Sprintf("CRON_TZ=%s 0 * * * %d", name, day))
+			if err != nil {
+				t.Fatal(err)
+			}
+			last := start.Add(-time.Nanosecond)
+			for at := start; at.Before(end); at = at.Add(30 * time.Minute) {
+				clock := at.In(zone)
+				if clock.Weekday() != day || clock.Minute() != 0 {
+					continue
+				}
+				if got := s.Next(last); !got.Equal(at) {
+					t.Errorf("%s in %s: got %v, want %v", day, name, got.In(zone), clock)
+				}
+				last = at
 			}
 		}
 	}
