@@ -78,9 +78,23 @@ type yamlReader struct {
 func (r *yamlReader) document() (any, error) {
 	var root yaml.Node
 	if err := r.parser.Decode(&root); err != nil {
-		return nil, fmt.Errorf("%w%s", err, syntaxHint(r.text))
+		return nil, r.explain(err)
 	}
 	return r.value(root.Content[0], 0)
+}
+
+// unknownAnchor matches the only error of the parser that quotes the text. It has neither a type nor a line number.
+var unknownAnchor = regexp.MustCompile(`unknown anchor '(.*)' referenced`)
+
+// explain returns the error to show for one of the parser. It quotes no value, because that may be a secret.
+func (r *yamlReader) explain(err error) error {
+	match := unknownAnchor.FindStringSubmatch(err.Error())
+	if match == nil {
+		return fmt.Errorf("%w%s", err, syntaxHint(r.text))
+	}
+	before, _, _ := bytes.Cut(r.text, []byte("*"+match[1]))
+	line := 1 + bytes.Count(before, []byte("\n"))
+	return fmt.Errorf("line %d: a value that begins with * refers to an unknown anchor; if it is a string, quote it", line)
 }
 
 // syntaxHint names a likely cause of a syntax error that the parser does not explain.
@@ -120,7 +134,8 @@ func (r *yamlReader) value(n *yaml.Node, depth int) (any, error) {
 	}
 	var scalar any
 	if err := n.Decode(&scalar); err != nil {
-		return nil, fmt.Errorf("line %d: %.200w", n.Line, err)
+		// The library's error quotes the value, which may be a secret.
+		return nil, fmt.Errorf("line %d: the value is not a valid %s; correct it, or remove the tag", n.Line, n.Tag)
 	}
 	return scalar, nil
 }

@@ -50,6 +50,23 @@ func TestYAMLExplainsPastedText(t *testing.T) {
 	}
 }
 
+func TestYAMLErrorsQuoteNoValue(t *testing.T) {
+	for value, want := range map[string]string{
+		"*hunter2":          "line 2: a value that begins with * refers to an unknown anchor",
+		"[a, *hunter2]":     "line 2: a value that begins with *",
+		"!!int hunter2":     "line 2: the value is not a valid !!int",
+		"!!bool hunter2":    "line 2: the value is not a valid !!bool",
+		"!!binary hunter2!": "line 2: the value is not a valid !!binary",
+		"*hunter2!":         "line 2: ",
+		"@hunter2":          "line 2: ",
+	} {
+		got := showYAML("user: a\npassword: " + value)
+		if !strings.Contains(got, want) || strings.Contains(got, "hunter") {
+			t.Errorf("%s: got %s, want %s and no password", value, got, want)
+		}
+	}
+}
+
 func TestYAMLIsBounded(t *testing.T) {
 	const maxAllocated = 128 << 20
 	doubling := "- &a0 x\n"
