@@ -23,6 +23,7 @@ type activeConfig struct {
 	failures  func() []string
 	usage     func() model.Usage
 	problems  func() []model.Problem
+	dismiss   func(model.Problem) bool
 	console   model.Console
 
 	// hints tell the operator what the reload has left undone; see [successor].
@@ -49,6 +50,21 @@ func (c *activeConfig) disconnect() {
 	if c.handle != nil {
 		c.handle.Connect(nil)
 	}
+}
+
+// dismissFailures ends those problems that are failures of the config's functions, and returns their evidence.
+// The failure of a job stays, because an operator can run the job again.
+func (c *activeConfig) dismissFailures(problems []model.Problem) (dismissed []string) {
+	for _, p := range problems {
+		if p.Name != model.ProblemFunctionFailed || c.dismiss == nil {
+			continue
+		}
+		hasEnded := c.dismiss(p)
+		if hasEnded {
+			dismissed = append(dismissed, p.Evidence)
+		}
+	}
+	return dismissed
 }
 
 // setHandle connects the handle of the active config to the loop. It may be nil.

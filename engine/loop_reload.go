@@ -71,6 +71,7 @@ func (l *loop) replaceCode(c model.Config, isFirst bool) {
 	l.config.restarted = c.Restarted
 	l.config.failures = c.Failures
 	l.config.problems = c.Problems
+	l.config.dismiss = c.Dismiss
 	l.config.usage = c.Usage
 	l.config.console = c.Console
 	l.jobs.StopAll()

@@ -53,8 +53,8 @@ func (e *Engine) CancelWork(ctx context.Context, r JobRequest) (model.Work, erro
 	return w, nil
 }
 
-// DismissWarnings ends the warnings about unfinished work in the policies that a path or file name selects, or in all
-// if it is empty. It returns their evidence.
+// DismissWarnings ends the warnings about unfinished work and failed handlers in the policies that a path or file name
+// selects, or in all if it is empty. It returns their evidence.
 func (e *Engine) DismissWarnings(ctx context.Context, policy string) ([]string, error) {
 	configs, err := e.selectConfigs(ctx, policy)
 	if err != nil {
@@ -66,6 +66,7 @@ func (e *Engine) DismissWarnings(ctx context.Context, policy string) ([]string, 
 	}
 	isSelected := func(l policyLoop) bool { return selectsPolicy(policy, l.name) }
 	err = e.readLoops(ctx, isSelected, func(l policyLoop) {
+		dismissed = append(dismissed, l.config.dismissFailures(l.policyProblems(time.Now()))...)
 		for _, s := range l.services.declared {
 			for _, warning := range s.commands.Dismiss(l.jobs) {
 				dismissed = append(dismissed, s.decl.Name+": "+warning)

@@ -410,3 +410,27 @@ func TestAHandlerThatFailsIsInTheStatusUntilItHasWorked(t *testing.T) {
 		l.Expect("failures once the handlers have worked", failures(), "")
 	})
 }
+
+func TestTheFailureOfAHandlerCanBeDismissed(t *testing.T) {
+	const src = `
+		on("down", function() error "no API" end)
+		every("2s", function() error "no disk" end)
+		virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`
+	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
+		open := func(name model.ProblemName) string { return strings.Join(model.EvidenceOf(l.Status().Open, name), "\n") }
+		for _, round := range []string{"the first failure", "the same failure again"} {
+			l.PassChecks("192.168.0.1:80")
+			l.Advance(5 * time.Second)
+			l.FailChecks("192.168.0.1:80")
+			l.Advance(5 * time.Second)
+			l.ExpectIn(round, open(model.ProblemFunctionFailed), "no API")
+
+			dismissed, err := l.Engine.DismissWarnings(l.Context(), "")
+			l.ExpectIn("dismissed", fmt.Sprint(dismissed, err), "no API")
+			l.Expect("after the dismissal", open(model.ProblemFunctionFailed), "")
+			l.ExpectIn("the job, which can be retried", open(model.ProblemJobFailed), "no disk")
+		}
+		l.Load(src)
+		l.Expect("after a reload", open(model.ProblemFunctionFailed), "")
+	})
+}

@@ -91,6 +91,7 @@ func (ld *loader) buildConfig(p *Policy) model.Config {
 		Console:      ld.newConsole(p),
 		Failures:     p.failures,
 		Problems:     p.problems,
+		Dismiss:      ld.rt.Errors.Dismiss,
 		Usage:        p.usage,
 	}
 	for _, d := range ld.services {

@@ -59,7 +59,7 @@ type Server struct {
 	// CancelWork ends a run of a job, or other work of a policy.
 	CancelWork func(context.Context, engine.JobRequest) (model.Work, error)
 
-	// DismissWarnings ends the warnings about unfinished work.
+	// DismissWarnings ends the warnings about unfinished work and failed handlers.
 	DismissWarnings func(ctx context.Context, policy string) ([]string, error)
 
 	// NoteNotifierTest ends the problem of a notifier that has delivered a test.

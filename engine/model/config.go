@@ -50,6 +50,10 @@ type Config struct {
 	// of a virtual or real server has its Service and Addr set. Problems may be nil, and must not block.
 	Problems func() []Problem
 
+	// Dismiss ends a [ProblemFunctionFailed] until the function fails again, and reports whether it has done so. It may
+	// be nil, and must not block.
+	Dismiss func(Problem) bool
+
 	// Usage returns what the policy's code uses. It is nil if the policy has no code, and must not block.
 	Usage func() Usage
 

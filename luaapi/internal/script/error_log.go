@@ -63,6 +63,11 @@ func (l *ErrorLog) clear(what func() string) bool {
 	return failed
 }
 
+// Dismiss forgets the error behind one of [ErrorLog.Problems], and reports whether there was one.
+func (l *ErrorLog) Dismiss(p model.Problem) bool {
+	return l.clear(func() string { return p.Part })
+}
+
 // Problems returns a problem for each function that failed when it last ran, sorted by the name of the function.
 func (l *ErrorLog) Problems() []model.Problem {
 	l.mu.Lock()

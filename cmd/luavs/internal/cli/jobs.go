@@ -41,7 +41,7 @@ func jobsCommand() command {
 			listenFlag(&o.socket),
 			o.runFlag,
 			o.cancelFlag,
-			boolFlag("dismiss", &o.dismisses, "end the warnings about interrupted jobs and handlers"),
+			boolFlag("dismiss", &o.dismisses, "end the warnings about interrupted work and failed handlers"),
 			stringFlag("policy", &o.request.Policy, "look only in this policy `FILE` (path or file name)"),
 			boolFlag("json", &o.asJSON, "print JSON"),
 		},
@@ -130,7 +130,7 @@ func (o *jobsOptions) dismiss(client *admin.Client, w io.Writer) error {
 		return json.NewEncoder(w).Encode(dismissed)
 	}
 	if len(dismissed) == 0 {
-		fmt.Fprintln(w, "There is no warning about interrupted work.")
+		fmt.Fprintln(w, "There is no warning about interrupted work or a failed handler.")
 	}
 	for _, evidence := range dismissed {
 		fmt.Fprintln(w, "dismissed:", terminal.Line(evidence))
