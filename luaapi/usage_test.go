@@ -58,9 +58,11 @@ func TestWhatObjectsHoldIsCounted(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	for name, body := range map[string]string{
-		"responses":    fmt.Sprintf(`return try(http.get(%q, { timeout = "1m" }))`, server.URL),
-		"tasks":        `local task = spawn(string.rep, "x", 50000) wait(task) return task`,
-		"environments": `return load("return 1", "=chunk", "t", { text = ("x"):rep(50000) })`,
+		"responses":         fmt.Sprintf(`return try(http.get(%q, { timeout = "1m" }))`, server.URL),
+		"tasks":             `local task = spawn(string.rep, "x", 50000) wait(task) return task`,
+		"loaded code":       `return load("return '" .. ("x"):rep(50000) .. "'")`,
+		"inner loaded code": `return load("return function() return '" .. ("x"):rep(50000) .. "' end")()`,
+		"environments":      `return load("return 1", "=chunk", "t", { text = ("x"):rep(50000) })`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := policytest.StartInRealTime(t, `limits { memory = "4MB", budget = "1s" } local kept = {}
@@ -77,6 +79,53 @@ func TestTheVariablesOfASourceAreCounted(t *testing.T) {
 	policy := policytest.Load(t, "policy.lua", `limits { memory = "1MB" } local text = ("x"):rep(800000)
 virtual_server "10.0.0.1:80" { servers_from = source.lua { function() return { text } end } }`, luaapi.Options{})
 	policytest.ExpectContains(t, "the hint", policy.Config().Usage().MemoryHint, "'text' in policy.lua (781 kB)")
+}
+
+func TestOnlyCodeFromLoadIsCountedAndOnlyOnce(t *testing.T) {
+	const kB = 1 << 10
+	long := "return function() return '" + strings.Repeat("x", 500*kB) + "' end"
+	for name, c := range map[string]struct {
+		src         string
+		least, most int
+	}{
+		"the file itself":   {"function kept() " + long + " end", 0, 200 * kB},
+		"many closures":     {"local make = load [[" + long + "]] kept = { make(), make(), make() }", 500 * kB, 1200 * kB},
+		"small functions":   {"kept = {} for i = 1, 1000 do kept[i] = load('return ' .. i) end", 900 * kB, 2000 * kB},
+		"dropped functions": {"for i = 1, 1000 do load('return ' .. i)() end", 0, 200 * kB},
+	} {
+		src := c.src + ` on("down", print)`
+		got := policytest.Load(t, "policy.lua", src, luaapi.Options{}).Config().Usage().MemoryBytes
+		if got < c.least || got > c.most {
+			t.Errorf("%s: got %d bytes, want %d to %d", name, got, c.least, c.most)
+		}
+	}
+}
+
+func TestAListBeyondItsLimitIsAProblem(t *testing.T) {
+	const named = "a list in 'h' in policy.lua has more than 1048575 entries"
+	for name, c := range map[string]struct{ code, want string }{
+		"appended to":          {"h[#h + 1] = 1", named},
+		"inserted into":        {"table.insert(h, 1) assert(unpack(h, #h) == 1)", named},
+		"with its own counter": {"h[2^20], h[2^20 + 1] = 1, 1", named},
+		"cleared at its start": {"h[1] = nil h[#h + 1] = 1", named},
+		"nested":               {"h[#h + 1] = 1 h = { secret = h }", named},
+		"exactly full":         {"", ""},
+		"a queue that passes":  {"h[1], h[2^20], h[2^20 + 1] = nil, 1, 1", ""},
+		"large keys":           {"h[#h] = nil h[2^20] = 1", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			// Only the ends of the list are filled, because a million assignments are slow under the race detector.
+			l := policytest.StartInRealTime(t, `limits { budget = "1s" } local h = { 1 } h[2^20 - 1] = 1
+function reset() h = {} end `+c.code)
+			problems := func() string {
+				return strings.Join(model.EvidenceOf(l.Status().Open, model.ProblemListFull), "\n")
+			}
+			l.Expect("problems", problems(), c.want)
+			l.RunLua("reset()")
+			measure(t, l.Env().VM)
+			l.Expect("problems without the list", problems(), "")
+		})
+	}
 }
 
 // BenchmarkMemoryOfThousandFiles reports the share of a core that measures each of 1,000 policies once a minute.

@@ -52,6 +52,7 @@ const (
 	ProblemDataStale        ProblemName = "data-stale"
 	ProblemPolicyRestarted  ProblemName = "policy-restarted"
 	ProblemPolicyOverloaded ProblemName = "policy-overloaded"
+	ProblemListFull         ProblemName = "list-full"
 )
 
 // These problems concern a virtual IP or a cluster of directors.
@@ -278,7 +279,7 @@ var directorProblemKinds = []ProblemKind{
 	{
 		Name: ProblemFunctionFailed, Severity: Warning, After: debounce,
 		Effect: "has a failing function",
-		Advice: "Fix the cause of the error. The problem clears when the function next succeeds.",
+		Advice: "Fix the cause of the error. The problem clears when the function next succeeds, or with luavs jobs --dismiss.",
 	},
 	{
 		Name: ProblemJobFailed, Severity: Warning, After: debounce,
@@ -299,6 +300,11 @@ var directorProblemKinds = []ProblemKind{
 		Name: ProblemPolicyRestarted, Severity: Warning, After: debounce,
 		Effect: "was restarted",
 		Advice: "Keep less in the largest variables, or raise memory in limits. A reload clears this problem.",
+	},
+	{
+		Name: ProblemListFull, Severity: Warning, After: debounce,
+		Effect: "has a list that is too long",
+		Advice: "Its length and its last entry are now wrong. Make the policy remove old entries.",
 	},
 	{
 		Name: ProblemVIPUnfit, Severity: Warning, After: debounce, FollowsIsolation: true,

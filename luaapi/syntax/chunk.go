@@ -15,6 +15,7 @@ import (
 
 	"luavs/checks/textfile"
 	"luavs/luaapi/internal/capacity"
+	"luavs/luaapi/internal/loadedcode"
 )
 
 // MaxSize is the size of the largest file in bytes.
@@ -41,6 +42,7 @@ func Parse(name string, src []byte) (*Chunk, error) { return newChunk(name, src,
 
 // ParseFunction is Parse for a text whose global variables can be those of another table. The
 // compiled chunk takes the function (concat) of package vm and returns the text as a function.
+// Its code counts towards the memory limit of a VM.
 func ParseFunction(name string, src []byte) (*Chunk, error) { return newChunk(name, src, true) }
 
 func newChunk(name string, src []byte, asFunction bool) (*Chunk, error) {
@@ -93,6 +95,9 @@ func (c *Chunk) compile(text string, asFunction bool) Errors {
 	}
 	repairCode(proto)
 	qualifyCallNames(proto)
+	if asFunction {
+		loadedcode.Mark(proto)
+	}
 	c.proto, c.globals = proto, globalsOf(nil, proto, false)
 	return nil
 }

@@ -165,7 +165,7 @@ func baseUnpack(L *lua.LState) int {
 	}
 	Work(L, max(0, j-i))
 	for k := i; k <= j; k++ {
-		L.Push(t.RawGetInt(k))
+		L.Push(entryAt(t, k))
 	}
 	return max(0, j-i+1)
 }

@@ -39,6 +39,15 @@ func tablePack(L *lua.LState) int {
 	return 1
 }
 
+// entryAt returns t[i] without metamethods. RawGetInt alone misses the indexes outside the array part, and RawGet alone
+// misses what table.insert has appended beyond [maxListLength].
+func entryAt(t *lua.LTable, i int) lua.LValue {
+	if v := t.RawGetInt(i); v != lua.LNil {
+		return v
+	}
+	return t.RawGetH(lua.LNumber(i))
+}
+
 // tableConcat is table.concat(t [, sep [, i [, j]]]). Unlike gopher-lua's it does not push
 // each element, which would overflow the Lua stack after a few thousand.
 func tableConcat(L *lua.LState) int {
@@ -47,7 +56,7 @@ func tableConcat(L *lua.LState) int {
 	i, j := optInt(L, 3, 1), optInt(L, 4, t.Len())
 	var b strings.Builder
 	for k := i; k <= j; k++ {
-		switch v := t.RawGetInt(k).(type) {
+		switch v := entryAt(t, k).(type) {
 		case lua.LString:
 			b.WriteString(string(v))
 		case lua.LNumber:

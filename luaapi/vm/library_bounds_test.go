@@ -13,6 +13,10 @@ func TestLibraryFunctionsAtTheirBounds(t *testing.T) {
 	for expressions, want := range map[string]string{
 		`("abcd"):sub(2, 3), ("abcd"):sub(-3, -2), ("abcd"):sub(0, 9)`:       "bc bc abcd",
 		`#("abcd"):sub(4, 1), ("abc"):byte(2, 3)`:                            "0 98 99",
+		`unpack({ [-1] = 7, [0] = 8, 9 }, -1, 2)`:                            "7 8 9 nil",
+		`unpack({ [2^20] = 7, [2^20 + 1] = 8 }, 2^20, 2^20 + 1)`:             "7 8",
+		`table.concat({ [0] = 7, 8 }, ",", 0)`:                               "7,8",
+		`table.concat({ [2^30] = 7 }, ",", 2^30, 2^30)`:                      "7",
 		`#string.char(0, 255)`:                                               "2",
 		`(pcall(string.char, -1)), (pcall(string.char, 256))`:                "false false",
 		`table.remove({ 7, 8 }), table.remove({ 7, 8 }, 1)`:                  "8 7",

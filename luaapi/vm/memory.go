@@ -102,7 +102,7 @@ func (v *VM) takeReading() (size int, largest string) {
 		hint = fmt.Sprintf("the policy uses %d%% of its %s of memory, and is restarted at that limit%s",
 			int64(size)*100/int64(limit), megabytes(limit), largest)
 	}
-	v.publishReading(size, hint)
+	v.publishReading(size, hint, v.describeFullLists(found))
 	m.measureAt = m.allocated() + uint64(max(limit-size, limit/8))
 	m.sweepAt = v.cpuTime() + max(minSweepInterval, time.Duration(size)*sweepIntervalPerByte)
 	if size > limit {

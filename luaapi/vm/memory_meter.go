@@ -5,6 +5,8 @@ import (
 	"unsafe"
 
 	lua "github.com/yuin/gopher-lua"
+
+	"luavs/luaapi/internal/loadedcode"
 )
 
 // Sizes of values in bytes, including Go's overhead.
@@ -27,6 +29,7 @@ type tally struct {
 	bytes      int
 	entries    int // of all tables
 	emptySlots int // in their arrays
+	fullLists  int
 }
 
 // A memoryMeter adds up the sizes of a VM's values, each of them once.
@@ -184,6 +187,9 @@ func (s *memoryMeter) addFunction(f *lua.LFunction) {
 	s.bytes += len(f.Upvalues) * upvalueSize
 	if !f.IsG {
 		s.add(f.Env)
+		if loadedcode.IsMarked(f.Proto) {
+			eachProto(f.Proto, s.seen, s.addCode)
+		}
 		if s.skipsVariables {
 			return
 		}
@@ -196,10 +202,21 @@ func (s *memoryMeter) addFunction(f *lua.LFunction) {
 	}
 }
 
+func (s *memoryMeter) addCode(p *lua.FunctionProto) {
+	s.bytes += loadedcode.Size(p)
+	s.addText(p.SourceName)
+	for _, constant := range p.Constants {
+		s.add(constant)
+	}
+}
+
 func (s *memoryMeter) addTable(t *lua.LTable) {
 	in := internalsOf(t)
 	if in.deadKeys() > 0 {
 		s.withDeadKeys = append(s.withDeadKeys, t)
+	}
+	if isFullList(t) {
+		s.fullLists++
 	}
 	// gopher-lua reserves 2 kB for the first field that is assigned to an empty table, ten times what is counted.
 	if isOversized(in.strdict) {

@@ -61,9 +61,8 @@ type census struct {
 	holdings map[variable]*holding
 }
 
-// largestVariables returns the end of a message, which names the variables that hold most of what a meter has found.
-// It is empty if none holds much.
-func (v *VM) largestVariables(found *memoryMeter) string {
+// takeCensus attributes what a meter has found to variables.
+func (v *VM) takeCensus(found *memoryMeter) map[variable]*holding {
 	c := census{meter: memoryMeter{seen: addressSet{}, skipsVariables: true}, holdings: map[variable]*holding{}}
 	// Functions refer to the table of globals, which must not count as a part of whatever holds them.
 	globals := v.main.G.Global
@@ -79,8 +78,13 @@ func (v *VM) largestVariables(found *memoryMeter) string {
 	}
 	c.meter.pending = append(c.meter.pending, globals)
 	c.add(variable{"_G", v.Name()}, globals)
+	return c.holdings
+}
 
-	largestFirst := slices.SortedFunc(maps.Values(c.holdings), func(a, b *holding) int {
+// largestVariables returns the end of a message, which names the variables that hold most of what a meter has found.
+// It is empty if none holds much.
+func (v *VM) largestVariables(found *memoryMeter) string {
+	largestFirst := slices.SortedFunc(maps.Values(v.takeCensus(found)), func(a, b *holding) int {
 		return cmp.Or(cmp.Compare(b.bytes, a.bytes), cmp.Compare(a.name, b.name))
 	})
 	var texts []string

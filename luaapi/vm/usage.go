@@ -13,6 +13,9 @@ type Usage struct {
 	// MemoryHint is empty unless Memory is near its limit. It names the variables that hold the most.
 	MemoryHint string
 
+	// FullLists is empty unless a list had outgrown its limit at that measurement. It names the variables.
+	FullLists string
+
 	// CPU is the time for which tasks have run, without their waits.
 	CPU time.Duration
 
@@ -30,7 +33,7 @@ func (v *VM) Usage() Usage {
 		r.isRefreshing = true
 		go v.refreshReading()
 	}
-	return Usage{Memory: r.bytes, MemoryHint: r.hint, CPU: cpu, Tasks: len(v.tasks)}
+	return Usage{Memory: r.bytes, MemoryHint: r.hint, FullLists: r.fullLists, CPU: cpu, Tasks: len(v.tasks)}
 }
 
 func (v *VM) cpuTime() time.Duration { return time.Duration(v.cpu.Load()) }
@@ -45,6 +48,7 @@ func (v *VM) refreshReading() {
 type reading struct {
 	bytes        int
 	hint         string
+	fullLists    string
 	at, cpu      time.Duration // the real time and the VM's CPU time when it was taken
 	validFor     time.Duration
 	isRefreshing bool
@@ -70,12 +74,15 @@ func (r *reading) isCloseTo(bytes int) bool {
 }
 
 // publishReading makes a measurement the result of [VM.Usage].
-func (v *VM) publishReading(bytes int, hint string) {
+func (v *VM) publishReading(bytes int, hint, fullLists string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	validFor := max(minValidity, time.Duration(bytes)*validityPerByte)
 	if v.reading.isCloseTo(bytes) {
 		validFor = max(validFor, 2*v.reading.validFor)
 	}
-	v.reading = reading{bytes: bytes, hint: hint, at: now(), cpu: v.cpuTime(), validFor: min(validFor, maxValidity)}
+	v.reading = reading{
+		bytes: bytes, hint: hint, fullLists: fullLists,
+		at: now(), cpu: v.cpuTime(), validFor: min(validFor, maxValidity),
+	}
 }
