@@ -220,7 +220,7 @@ paths:
   /v1/jobs/dismiss:
     post:
       operationId: dismissWarnings
-      summary: End the warnings about interrupted work
+      summary: End the warnings about interrupted work and failed handlers
       description: "`luavs jobs --dismiss` sends this."
       x-role: socket
       security: []
@@ -613,6 +613,7 @@ components:
         memory_bytes: {type: integer, description: "The approximate size of its values, up to about a minute ago."}
         memory_limit_bytes: {type: integer, description: "The size at which the policy is restarted."}
         memory_hint: {type: string, description: "From 75% of that limit, a message that names the largest variables."}
+        metrics_hint: {type: string, description: "A message while the policy's own metrics are at their limit of time series."}
         cpu_seconds: {type: number, description: "The CPU time of all tasks."}
         budget_seconds: {type: number, description: "The CPU time that one task may use without waiting."}
         tasks: {type: integer, description: "Running and waiting tasks."}

@@ -64,6 +64,7 @@ func (p *Policy) usage() model.Usage {
 		CPUSeconds: used.CPU.Seconds(), BudgetSeconds: limits.Budget.Seconds(),
 		Tasks: used.Tasks, TasksLimit: limits.Tasks,
 		Sockets: sockets.Taken(), SocketsLimit: sockets.Most,
+		MetricsHint: p.rt.Metrics.Hint(p.rt.Name),
 	}
 }
 

@@ -104,3 +104,12 @@ func TestTheLibraryCannotRaiseAnInvalidProblem(t *testing.T) {
 		}
 	})
 }
+
+func TestMetricsAtTheirLimitHaveAHint(t *testing.T) {
+	policytest.WithActivePolicy(t, `limits { budget = "1s" } pods = metrics.gauge "pods"`, func(l *policytest.Live) {
+		l.RunLua(`for i = 1, 1100 do assert(pods:set(1, { pod = i })) sleep(0) end`)
+		l.ExpectIn("at the limit", l.PolicyStatus().Usage.MetricsHint, "limit of 1000 time series")
+		l.RunLua(`pods:delete { pod = 1100 }`)
+		l.Expect("below the limit", l.PolicyStatus().Usage.MetricsHint, "")
+	})
+}

@@ -122,11 +122,15 @@ func TestLimits(t *testing.T) {
 	for i := range MaxSeries {
 		change(t, m, 1, Label{"n", fmt.Sprint(i)})
 	}
-	if err := m.Change(nil, add(1)); err == nil || !strings.Contains(err.Error(), "1000 time series, which is the limit") {
-		t.Errorf("got %v", err)
+	change(t, m, 1, Label{"n", "0"})
+	change(t, must(t, r, "a.lua", "y0", Gauge), 1) // This replaces the series 1, which is now the oldest.
+	change(t, must(t, r, "b.lua", "x", Gauge), 1)  // Other policies have limits of their own.
+	got := text(t, r.Families())
+	for part, want := range map[string]int{`"a.lua"`: MaxSeries, `n="0"} 2`: 1, `n="1"`: 0, `n="2"`: 1, "y0{": 1, `"b.lua"`: 1} {
+		if n := strings.Count(got, part); n != want {
+			t.Errorf("%d series have %s, want %d", n, part, want)
+		}
 	}
-	change(t, m, 1, Label{"n", "7"})              // existing time series can still change
-	change(t, must(t, r, "b.lua", "x", Gauge), 1) // other policies have limits of their own
 	for i := range MaxNames - 1 {
 		must(t, r, "a.lua", fmt.Sprintf("y%d", i), Gauge)
 	}

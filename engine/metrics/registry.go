@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"container/list"
 	"fmt"
 	"maps"
 	"regexp"
@@ -29,7 +30,7 @@ type Registry struct {
 	mu       sync.Mutex
 	families map[string]*family
 	names    map[string]map[string]bool // declared metrics, by policy
-	series   map[string]int             // number of time series, by policy
+	series   map[string]*list.List      // each *series of a policy, the least recently updated first
 }
 
 // A family has all time series of one name, of all policies.
@@ -41,12 +42,14 @@ type family struct {
 // series is one time series.
 type series struct {
 	policy string
+	family *family
+	place  *list.Element // in Registry.series
 	Sample
 }
 
 // NewRegistry returns a registry without metrics.
 func NewRegistry() *Registry {
-	return &Registry{families: map[string]*family{}, names: map[string]map[string]bool{}, series: map[string]int{}}
+	return &Registry{families: map[string]*family{}, names: map[string]map[string]bool{}, series: map[string]*list.List{}}
 }
 
 // A Metric is a metric that a policy has declared.
@@ -137,13 +140,13 @@ func (m *Metric) family() (*family, error) {
 }
 
 // Change sets the value for these labels to what change returns for the current value, which is 0
-// at first. It returns an error if a label is invalid, or if the policy has [MaxSeries] time series.
+// at first. If the policy has [MaxSeries] time series, a new one replaces the least recently updated.
+// It returns an error if a label is invalid.
 func (m *Metric) Change(labels []Label, change func(float64) float64) error {
-	labels = slices.SortedFunc(slices.Values(labels), func(a, b Label) int { return strings.Compare(a.Name, b.Name) })
-	if err := validate(labels); err != nil {
+	labels, err := m.seriesLabels(labels)
+	if err != nil {
 		return err
 	}
-	labels = append([]Label{{policyLabel, m.policy}}, labels...)
 	r := m.registry
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -154,15 +157,66 @@ func (m *Metric) Change(labels []Label, change func(float64) float64) error {
 	key := labelText(labels)
 	s := f.values[key]
 	if s == nil {
-		if r.series[m.policy] >= MaxSeries {
-			return fmt.Errorf("this policy has %d time series, which is the limit: use fewer label values", MaxSeries)
-		}
-		r.series[m.policy]++
-		s = &series{policy: m.policy, Sample: Sample{Labels: labels}}
-		f.values[key] = s
+		s = &series{policy: m.policy, family: f, Sample: Sample{Labels: labels}}
+		r.add(key, s)
 	}
+	r.series[m.policy].MoveToBack(s.place)
 	s.Value = change(s.Value)
 	return nil
+}
+
+// Delete removes the time series with exactly these labels, if there is one. It returns an error if a label is invalid.
+func (m *Metric) Delete(labels []Label) error {
+	labels, err := m.seriesLabels(labels)
+	if err != nil {
+		return err
+	}
+	r, key := m.registry, labelText(labels)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if f := r.families[m.name]; f != nil && f.values[key] != nil {
+		r.remove(f.values[key])
+	}
+	return nil
+}
+
+// add adds a time series, and makes room for it if necessary. The caller must hold the lock.
+func (r *Registry) add(key string, s *series) {
+	if r.series[s.policy] == nil {
+		r.series[s.policy] = list.New()
+	}
+	byAge := r.series[s.policy]
+	if byAge.Len() >= MaxSeries {
+		r.remove(byAge.Front().Value.(*series))
+	}
+	s.place = byAge.PushBack(s)
+	s.family.values[key] = s
+}
+
+// remove removes a time series. The caller must hold the lock.
+func (r *Registry) remove(s *series) {
+	r.series[s.policy].Remove(s.place)
+	delete(s.family.values, labelText(s.Labels))
+}
+
+// Hint returns advice for a policy that has [MaxSeries] time series, and "" for any other.
+func (r *Registry) Hint(policy string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if byAge := r.series[policy]; byAge == nil || byAge.Len() < MaxSeries {
+		return ""
+	}
+	return fmt.Sprintf("the policy's metrics are at their limit of %d time series, so a new one replaces the least "+
+		"recently updated; remove old ones with delete(labels), or use fewer label values", MaxSeries)
+}
+
+// seriesLabels returns all labels of a time series: that of the policy, and then the given ones by name.
+func (m *Metric) seriesLabels(given []Label) ([]Label, error) {
+	labels := slices.SortedFunc(slices.Values(given), func(a, b Label) int { return strings.Compare(a.Name, b.Name) })
+	if err := validate(labels); err != nil {
+		return nil, err
+	}
+	return append([]Label{{policyLabel, m.policy}}, labels...), nil
 }
 
 // validate returns an error for invalid labels.

@@ -217,12 +217,13 @@ func TestTheHeadlineNamesAServerBeforeItsProblem(t *testing.T) {
 	}
 }
 
-func TestAPolicyNearItsMemoryLimitHasAHint(t *testing.T) {
+func TestAPolicyNearALimitHasAHint(t *testing.T) {
 	o := new(Tally).Outlook(status.Status{Policies: []status.PolicyStatus{
 		{Name: "a.lua", Usage: &model.Usage{}},
 		{Name: "b.lua", Usage: &model.Usage{MemoryHint: "nearly full"}},
+		{Name: "c.lua", Usage: &model.Usage{MetricsHint: "many series"}},
 	}})
-	if got, want := strings.Join(o.Hints, "|"), "HINT b.lua: nearly full"; got != want {
+	if got, want := strings.Join(o.Hints, "|"), "HINT b.lua: nearly full|HINT c.lua: many series"; got != want {
 		t.Errorf("got the hints %q, want %q", got, want)
 	}
 }

@@ -21,8 +21,12 @@ type metricsModule struct {
 // loads.
 func newMetrics(h *host.Host, L *lua.LState) *lua.LTable {
 	m := &metricsModule{host: h}
-	m.counter = metricClass("counter", map[string]func(*lua.LState, *metrics.Metric) int{"add": m.count})
-	m.gauge = metricClass("gauge", map[string]func(*lua.LState, *metrics.Metric) int{"add": m.add, "set": m.set})
+	m.counter = metricClass("counter", map[string]func(*lua.LState, *metrics.Metric) int{
+		"add": m.count, "delete": m.deleter("counter:delete"),
+	})
+	m.gauge = metricClass("gauge", map[string]func(*lua.LState, *metrics.Metric) int{
+		"add": m.add, "set": m.set, "delete": m.deleter("gauge:delete"),
+	})
 	return L.SetFuncs(L.NewTable(), map[string]lua.LGFunction{
 		"counter": func(L *lua.LState) int { return m.declare(L, "metrics.counter", metrics.Counter, m.counter) },
 		"gauge":   func(L *lua.LState) int { return m.declare(L, "metrics.gauge", metrics.Gauge, m.gauge) },
@@ -71,12 +75,25 @@ func (m *metricsModule) set(L *lua.LState, metric *metrics.Metric) int {
 // a reason.
 func (m *metricsModule) change(L *lua.LState, what string, metric *metrics.Metric, f func(v, n float64) float64) int {
 	m.host.RequireActive(L, what)
-	n, labels := numberOr(L, 2, what, 1), readLabels(L, what)
+	n, labels := numberOr(L, 2, what, 1), readLabels(L, 3, what)
 	if err := metric.Change(labels, func(v float64) float64 { return f(v, n) }); err != nil {
 		return misuse.Refuse(L, what, err)
 	}
 	L.Push(lua.LTrue)
 	return 1
+}
+
+// deleter returns the method delete([labels]), which returns true, or nil and a reason.
+func (m *metricsModule) deleter(what string) func(*lua.LState, *metrics.Metric) int {
+	return func(L *lua.LState, metric *metrics.Metric) int {
+		m.host.RequireActive(L, what)
+		err := metric.Delete(readLabels(L, 2, what))
+		if err != nil {
+			return misuse.Refuse(L, what, err)
+		}
+		L.Push(lua.LTrue)
+		return 1
+	}
 }
 
 // numberOr returns argument n of a method, which must be a number if it is there.
@@ -87,12 +104,12 @@ func numberOr(L *lua.LState, n int, what string, def float64) float64 {
 	return object.ArgNumber(L, n, what)
 }
 
-// readLabels reads the table of labels in the method's second argument.
-func readLabels(L *lua.LState, what string) (labels []metrics.Label) {
-	if L.Get(3) == lua.LNil {
+// readLabels reads the table of labels in argument n of a method.
+func readLabels(L *lua.LState, n int, what string) (labels []metrics.Label) {
+	if L.Get(n) == lua.LNil {
 		return nil
 	}
-	f := args.Optional(L, 3, what)
+	f := args.Optional(L, n, what)
 	f.Each(func(name string) { labels = append(labels, metrics.Label{Name: name, Value: f.Text(name)}) })
 	f.Raise()
 	return labels

@@ -24,6 +24,8 @@ func TestMetrics(t *testing.T) {
 	b.Must(t, `orders = metrics.counter("orders_total", "Orders.") load = metrics.gauge("load")`)
 	b.Host.Loading.Store(false)
 	got := b.Must(t, `orders:add() orders:add(2.5, { shop = "x", kind = "y z" }) load:set(7) load:add(-2) load:add() print(load:set(1, { zone = "a" }), tostring(orders), tostring(load))`)
+	b.Must(t, `load:set(1, { a = 1, b = 2 }) assert(load:delete { b = 2, a = 1 }) assert(load:delete { zone = "none" })
+		orders:delete() orders:add() orders:delete { shop = "x" }`)
 	if got != "true\tcounter\tgauge" {
 		t.Errorf("printed %q", got)
 	}
@@ -52,8 +54,8 @@ func TestInvalidMetrics(t *testing.T) {
 		{Name: "labels that are none", Script: `metrics.gauge("x"):set(1, "y")`, Err: `gauge:set: argument 3: want a table, got a string`},
 		{Name: "a label of ours", Script: `print(metrics.gauge("x"):set(1, { policy = "y" }))`, Want: "nil\tlabel \"policy\": want a name of letters, digits and _ other than \"policy\""},
 		{Name: "a method it has not", Script: `metrics.counter("x"):set(1)`, Err: `a counter has no field "set"`},
-		{Name: "too many", Script: `local g, last, why = metrics.gauge("x") for i = 1, 1001 do last, why = g:set(i, { n = tostring(i) }) end print(last, why)`,
-			Want: "nil\tthis policy has 1000 time series, which is the limit: use fewer label values"},
+		{Name: "deleting by a label of ours", Script: `print((metrics.gauge("x"):delete { policy = "y" }))`, Want: "nil"},
+		{Name: "deleting by a string", Script: `metrics.counter("x"):delete "y"`, Err: `counter:delete: argument 2: want a table, got a string`},
 	})
 }
 

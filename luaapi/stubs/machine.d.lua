@@ -226,6 +226,12 @@ local counter = {}
 ---@return string? reason
 function counter:add(n, labels) end
 
+---Removes the time series with exactly these labels, if there is one.
+---@param labels? table<string, string|number>
+---@return true?
+---@return string? reason
+function counter:delete(labels) end
+
 ---@class luavs.gauge
 local gauge = {}
 
@@ -240,6 +246,12 @@ function gauge:add(n, labels) end
 ---@return true?
 ---@return string? reason
 function gauge:set(n, labels) end
+
+---Removes the time series with exactly these labels, if there is one.
+---@param labels? table<string, string|number>
+---@return true?
+---@return string? reason
+function gauge:delete(labels) end
 
 ---Creates a counter, which can only increase.
 ---@param name string letters, digits and _

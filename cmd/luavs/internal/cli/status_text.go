@@ -56,8 +56,8 @@ func printPolicyUsage(w *page, u *model.Usage) {
 	fmt.Fprintf(w, "  Lua: %d/%d MB, %d/%d tasks, %d/%d sockets, %s of CPU time\n",
 		(u.MemoryBytes+mb-1)/mb, (u.MemoryLimitBytes+mb-1)/mb, u.Tasks, u.TasksLimit, u.Sockets, u.SocketsLimit,
 		time.Duration(u.CPUSeconds)*time.Second)
-	if u.MemoryHint != "" {
-		terminal.Fprintf(w, "  HINT %s\n", u.MemoryHint)
+	for _, hint := range u.Hints() {
+		terminal.Fprintf(w, "  HINT %s\n", hint)
 	}
 }
 
