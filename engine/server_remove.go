@@ -18,7 +18,12 @@ import (
 // that is, and this file acts on its phases.
 
 func (s *service) rosterTable() roster.Table {
-	return roster.Table{Members: s.members, Actual: s.actual, Settled: s.isSettled()}
+	return roster.Table{
+		Members:        s.members,
+		Actual:         s.actual,
+		Settled:        s.isSettled(),
+		ReturnsClients: s.sysctls.ReturnsClients(s.decl.Spec),
+	}
 }
 
 // removeServers handles servers that are no longer listed. Those that do not wait for a decision leave the members.
@@ -35,9 +40,16 @@ func (l *loop) removeServers(s *service, removed server.List, now time.Time) {
 
 		hadRegistryFailure := srv.FailsInRegistry()
 		srv.Remove()
-		if phase == roster.Gone {
+		switch {
+		case phase == roster.Gone:
 			l.retireServer(s, srv, now)
-		} else if hadRegistryFailure {
+		case phase == roster.Sticky:
+			// It was out of rotation already, so its commands end or wait as they would without persistence.
+			s.beginAbsence(srv, now)
+			s.commands.EndAtRemoval(srv.Addr(), now)
+			delete(s.marks, srv.Addr())
+			l.updateServer(srv, s, now)
+		case hadRegistryFailure:
 			l.updateServer(srv, s, now)
 		}
 	}
@@ -59,6 +71,7 @@ func (l *loop) advanceRemovals() {
 			l.changes.add(s, progressChanged)
 		}
 		now := time.Now()
+		s.limitStickyDrains(now)
 		for _, srv := range gone {
 			l.retireServer(s, srv, now)
 			freesPaths = freesPaths || slices.ContainsFunc(srv.Declared().Checks, usesPath)
@@ -68,6 +81,15 @@ func (l *loop) advanceRemovals() {
 		l.declarePaths()
 	}
 	l.updateCommands()
+}
+
+// limitStickyDrains makes sure that returning clients cannot keep a removed server for ever.
+func (s *service) limitStickyDrains(now time.Time) {
+	for _, srv := range s.roster.Removed() {
+		if s.roster.PhaseOf(srv.Addr()) == roster.Sticky && s.hasDrain(srv.Addr()) {
+			s.ensureDeadline(srv.Addr(), srv, now)
+		}
+	}
 }
 
 // retireServer stops the checks of a server that is gone. Its commands end, or wait for its return.

@@ -233,6 +233,7 @@ func removedOf(v *model.ServiceView) []ServerStatus {
 	s.showAssessments(&asListed)
 	for i := range s.Servers {
 		s.Servers[i].Removed = true
+		s.Servers[i].Standby = false
 	}
 	return s.Servers
 }

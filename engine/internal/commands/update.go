@@ -81,6 +81,17 @@ func (sc *ServiceCommands) Update(servers Servers, now time.Time) []Change {
 	return u.changes
 }
 
+// EndAtRemoval ends the commands for a removed server that [Servers.Find] still finds, except those that wait for its
+// return.
+func (sc *ServiceCommands) EndAtRemoval(addr netip.AddrPort, now time.Time) {
+	u := update{ServiceCommands: sc, now: now, others: sc.shared()}
+	for _, r := range slices.Clone(sc.recordsOf(addr)) {
+		if isActive(r) && !isAbsent(r) {
+			u.invalidate(r)
+		}
+	}
+}
+
 func (u *update) endOutdated() {
 	for _, r := range slices.Clone(u.records) {
 		switch {

@@ -37,10 +37,16 @@ func (r *Roster) Former(service *model.Service, saved *model.Kept) (all []server
 		isPostponed[addr] = true
 	}
 
+	// A drain without a deadline does not outlast the removal of its server.
+	mayBeSticky := map[netip.AddrPort]bool{}
+	for _, d := range saved.Drains {
+		mayBeSticky[d.Addr] = service.Spec.Persistence > 0 && !d.Until.IsZero()
+	}
+
 	isSaved := map[netip.AddrPort]bool{}
 	for _, srv := range saved.Servers {
 		isSaved[srv.Addr] = true
-		wasInUse := srv.Removed != nil || srv.Serves || isPostponed[srv.Addr]
+		wasInUse := srv.Removed != nil || srv.Serves || isPostponed[srv.Addr] || mayBeSticky[srv.Addr]
 		if wasInUse && r.Find(srv.Addr) == nil {
 			all = append(all, savedDeclaration(service, srv))
 		}

@@ -26,6 +26,8 @@ const (
 	Held
 	// TakenOut servers were drained or put in maintenance after their removal, and are finishing their connections.
 	TakenOut
+	// Sticky servers are draining with weight 0, but persistence still returns their known clients to them.
+	Sticky
 )
 
 // A Table has the facts on which phases depend.
@@ -36,6 +38,8 @@ type Table struct {
 	Actual *ipvs.Entry
 	// Settled is true once the first decision has been applied.
 	Settled bool
+	// ReturnsClients is true if persistence sends known clients to destinations with weight 0.
+	ReturnsClients bool
 }
 
 // PhaseOf returns the phase of the server with an address.
@@ -59,13 +63,17 @@ func (r *Roster) Remove(srv *server.Server, t Table) Phase {
 	mayWait := srv.Health() != health.StateDown || !t.Settled
 	switch {
 	case srv.IsMarked():
-		return Gone
+		// It has left the rotation already.
 	case mayWait && plan.Has(t.Members, srv.Addr()):
 		r.keep(srv, Outgoing)
 		return Outgoing
 	case plan.HasWeight(t.Actual, srv.Addr()):
 		r.keep(srv, Due)
 		return Due
+	}
+	if t.ReturnsClients && plan.DestinationAt(t.Actual, srv.Addr()) != nil {
+		r.keep(srv, Sticky)
+		return Sticky
 	}
 	return Gone
 }
@@ -125,6 +133,8 @@ func (e entry) next(t Table) Phase {
 		return TakenOut
 	case inKernel.Weight > 0:
 		return Held
+	case t.ReturnsClients:
+		return Sticky
 	}
 	return Gone
 }

@@ -22,6 +22,12 @@ func table(members, kernel string) Table {
 	return Table{Members: tabletest.Members(members), Actual: actual, Settled: true}
 }
 
+func stickyTable(kernel string) Table {
+	t := table("", kernel)
+	t.ReturnsClients = true
+	return t
+}
+
 func TestThePhaseAfterARemoval(t *testing.T) {
 	for name, tt := range map[string]struct {
 		health health.State
@@ -34,6 +40,9 @@ func TestThePhaseAfterARemoval(t *testing.T) {
 		"down at the start": {health: health.StateDown, table: Table{Members: tabletest.Members("1=1")}, want: Outgoing},
 		"already postponed": {health: health.StateUp, table: table("", "1=1"), want: Due},
 		"at weight 0":       {health: health.StateUp, table: table("", "1=0"), want: Gone},
+		"sticky":            {health: health.StateUp, table: stickyTable("1=0"), want: Sticky},
+		"sticky, draining":  {health: health.StateUp, mark: drained, table: stickyTable("1=0"), want: Sticky},
+		"sticky, drained":   {health: health.StateUp, mark: drained, table: stickyTable(""), want: Gone},
 		"drained":           {health: health.StateUp, mark: drained, table: table("", "1=1"), want: Gone},
 	} {
 		var r Roster
@@ -60,6 +69,8 @@ func TestThePhaseAfterAnUpdateOfTheKernel(t *testing.T) {
 		"deleted":             {isDecided: true, table: table("", ""), want: Gone},
 		"finishing":           {isDecided: true, table: table("", "1=0"), want: Gone},
 		"now a sorry server":  {isDecided: true, table: table("1=1", "1=1"), want: Gone},
+		"sticky":              {isDecided: true, table: stickyTable("1=0"), want: Sticky, mustSave: true},
+		"sticky, deleted":     {isDecided: true, table: stickyTable(""), want: Gone},
 		"postponed":           {isDecided: true, table: table("", "1=1"), want: Held, mustSave: true},
 		"draining by command": {mark: drained, table: table("", "1=0"), want: TakenOut},
 		"drained by command":  {mark: drained, table: table("", ""), want: Gone, mustSave: true},
