@@ -144,6 +144,8 @@ func (c *converter) writeOthers(p *draft.Policy, sections []*section, standIns m
 		case s.is("healthcheck"):
 			s.remarks.Note(s.head.at, draft.Changed, "healthcheck %s: left out; only the checks of backends are imported", s.name())
 			s.noteConditions()
+		case s.is("resolvers"):
+			s.noteResolvers()
 		case s.is("log-forward"):
 			s.remarks.Note(s.head.at, draft.Impossible, "log-forward: LuaVS does not relay logs; declare a virtual server for them, or keep HAProxy")
 		default:
@@ -170,6 +172,7 @@ func (b *backend) write(p *draft.Policy, entrances []entrance) error {
 		s.ServiceKey = ipvs.AddrKey(ipvs.TCP, e.addr)
 		members := b.addServers(&s)
 		members = append(members, b.addOutage(&s, e.outage, members)...)
+		b.drainFormerAddresses(&s, members)
 		b.balance(&s, members, e.onlyOne)
 		b.noteUnused()
 		s.Remarks = b.remarks.Take()

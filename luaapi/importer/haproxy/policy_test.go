@@ -186,6 +186,38 @@ func TestAddressesAndRules(t *testing.T) {
 	})
 }
 
+func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
+	const (
+		drain    = `drain = "1h"`
+		followed = "|server n web1:81 resolvers r "
+		holds    = "resolvers r|hold obsolete 30s|hold valid 10s|hold nx 5s" + web + followed
+	)
+	for _, tt := range []struct {
+		file, text string
+		want       int
+	}{
+		{web + followed, drain, 1},
+		{web + followed + "|server-template a 3 shop:81", drain, 1},
+		{web + "server a web2:81 init-addr none", drain, 1},
+		{web + serverA, drain, 0},
+		{web, drain, 0},
+		{web + serverA + "|backend monitored" + followed, drain, 0},
+		{web + followed + serverB + "backup", "drain = 0", 0},
+		{web + "default-server on-marked-up shutdown-backup-sessions" + followed + serverB + "backup", `name = "b", drain = 0`, 1},
+		{holds, "hold obsolete: left out; source.dns drains", 1},
+		{holds, "hold valid: left out; source.dns has its own interval", 1},
+		{holds, "hold nx: left out; source.dns keeps", 1},
+	} {
+		p := &draft.Policy{}
+
+		err := Import(p, []draft.File{{Path: "f", Text: strings.ReplaceAll(tt.file, "|", "\n")}}, resolve)
+
+		if got := strings.Count(p.Text(), tt.text); err != nil || got != tt.want {
+			t.Errorf("%s: got %s %d times and %v, want it %d times in\n%s", tt.file, tt.text, got, err, tt.want, p.Text())
+		}
+	}
+}
+
 func TestWhatNeedsADecision(t *testing.T) {
 	const counts = web + "use-server a if { nbsrv(y) ge 1 }" + serverA + "|backend y" + serverB
 	const countsOthers = "declare those that should count"

@@ -1,6 +1,7 @@
 package haproxy
 
 import (
+	"slices"
 	"time"
 
 	"luavs/luaapi/importer/draft"
@@ -50,5 +51,25 @@ func (b *backend) noteRetries() {
 		b.remarks.Note(redispatch.at, draft.Changed, "option redispatch: IPVS does not retry on another server, so clients fail until a check notices; observe = true shortens that")
 	case retries.name != "":
 		b.remarks.Note(retries.at, draft.Changed, "retries: IPVS does not retry; a client that is refused must connect again")
+	}
+}
+
+// sourceDrain is how long connections may stay on an address that has left DNS. HAProxy has no limit, but drain needs one.
+const sourceDrain = "1h"
+
+// drainFormerAddresses keeps connections open when the name of their server gets another address, as HAProxy does.
+func (b *backend) drainFormerAddresses(s *draft.Service, members []member) {
+	first := slices.IndexFunc(members, member.isTemplate)
+	if first < 0 || !b.hasServers() {
+		return
+	}
+	s.Fields.Text("drain", sourceDrain)
+	b.remarks.Note(members[first].at, draft.Changed, "connections to an address that leaves DNS are now cut after %s; raise drain if they last longer", sourceDrain)
+
+	// An inherited drain time would keep the connections that shutdown-backup-sessions is meant to cut.
+	if slices.ContainsFunc(members, func(m member) bool { return m.shutsDownBackups }) {
+		for i := range s.Servers {
+			s.Servers[i].Fields.Code("drain", 0)
+		}
 	}
 }

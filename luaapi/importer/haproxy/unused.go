@@ -91,6 +91,22 @@ func (s *section) noteUnused() {
 	}
 }
 
+// noteResolvers tells what source.dns does in place of the hold periods of a resolvers section.
+func (s *section) noteResolvers() {
+	for _, l := range s.own("hold") {
+		instead := "keeps its last list for as long as queries fail"
+		switch l.arg(0) {
+		case "obsolete":
+			instead = "drains a server as soon as one response omits its address"
+		case "valid":
+			instead = "has its own interval; set it with the field every"
+		}
+		s.remarks.Note(l.at, draft.Changed, "hold %s: left out; source.dns %s", l.arg(0), instead)
+	}
+	s.remarks.Note(s.head.at, draft.LeftOut, "resolvers: left out, except for the name server that source.dns queries")
+	s.noteConditions()
+}
+
 // noteConditions asks for a decision about conditional blocks, which may enclose the following sections too.
 func (s *section) noteConditions() {
 	for _, l := range s.own(".if") {

@@ -26,6 +26,8 @@ virtual_server "10.0.5.1:80" {
   real_server "192.168.0.9:8080" { name = "spare", weight = 100 },
 }
 
+-- testdata/haproxy.cfg:26: connections to an address that leaves DNS are now cut after 1h; raise
+-- drain if they last longer
 virtual_server "10.0.5.1:443" {
   name = "api 10.0.5.1:443",
   scheduler = "wrr",
@@ -44,6 +46,7 @@ virtual_server "10.0.5.1:443" {
     fall = 2,
   },
   servers_from = source.dns { name = "_https._tcp.example.org", type = "SRV" },
+  drain = "1h",
   policy = policy.haproxy {},
 }
 
@@ -65,6 +68,7 @@ virtual_server "10.0.5.2:443" {
     fall = 2,
   },
   servers_from = source.dns { name = "_https._tcp.example.org", type = "SRV" },
+  drain = "1h",
   policy = policy.haproxy {},
 }
 
