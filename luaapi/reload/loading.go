@@ -58,6 +58,9 @@ type runningLoad struct {
 	// isWanted is true if the current reload has requested the result.
 	isWanted bool
 
+	// isRequested is true if an operator has asked for this load, even if an automatic reload collects it.
+	isRequested bool
+
 	// done is closed once policy or err is set.
 	done   chan struct{}
 	policy *Policy

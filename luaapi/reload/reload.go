@@ -91,15 +91,31 @@ func (s *Set) loadDraft(ctx context.Context, d *draft, sources []source) {
 		if len(s.active) == 0 {
 			s.loads.startAhead(ctx, sources[i:])
 		}
-		p, err := s.loads.get(ctx, src)
+		p, err := s.loadNext(ctx, d, src)
 		s.updateRejection(src, err)
 		if err != nil {
 			d.failed[src.path] = err
 			continue
 		}
 		d.loaded[src.path] = p
-		d.opened = append(d.opened, p)
 	}
+}
+
+// loadNext loads the next version of a file. Only an operator's request lets its data empty a virtual server.
+func (s *Set) loadNext(ctx context.Context, d *draft, src source) (*Policy, error) {
+	load := s.loads.start(ctx, src)
+	if d.scope == allFiles {
+		load.isRequested = true
+	}
+	p, err := s.loads.get(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	d.opened = append(d.opened, p)
+	if load.isRequested {
+		return p, nil
+	}
+	return p, refuseEmptying(s.active[src.path], p)
 }
 
 // loadRenamed loads renamed files a second time, now with what their top level may read: their stored values, and those

@@ -1,0 +1,97 @@
+package reload
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+const listedFarm = `
+local farm = { name = "web" }
+local excluded = data.load("excluded.txt")[1]
+for _, row in ipairs(data.load "web.txt") do
+  local addr = type(row) == "table" and row.addr or row
+  if addr ~= excluded then farm[#farm + 1] = real_server(addr) end
+end
+virtual_server "10.0.0.1:80" (farm)
+`
+
+var withList = oneFile.with(files{
+	"web.lua":      listedFarm,
+	"web.txt":      "192.168.0.1:80\n",
+	"web.csv":      "addr\n192.168.0.1:80\n",
+	"web.json":     `["192.168.0.1:80"]`,
+	"list.lua":     `return { "192.168.0.1:80" }`,
+	"excluded.txt": "192.168.0.9:80\n",
+})
+
+func TestADataFileDoesNotTakeTheLastServer(t *testing.T) {
+	edited := func(old, text string) string { return strings.Replace(listedFarm, old, text, 1) }
+	unlessEmpty := edited("virtual_server", "if #farm > 0 then virtual_server") + "end every('1h', function() end)"
+	withSource := edited(`name = "web"`, `servers_from = source.lua { function() return { "192.168.0.2:80" } end }`)
+	emptied := files{"web.txt": ""}
+	for name, tt := range map[string]struct {
+		policy    string
+		change    files
+		isRefused bool
+	}{
+		"an empty list":             {listedFarm, emptied, true},
+		"only a heading":            {edited("web.txt", "web.csv"), files{"web.csv": "addr\n"}, true},
+		"an empty array":            {edited("web.txt", "web.json"), files{"web.json": "[]"}, true},
+		"with an unrelated edit":    {listedFarm, files{"web.txt": "", "web.lua": listedFarm + "-- edit"}, true},
+		"no virtual server is left": {unlessEmpty, emptied, true},
+
+		"other servers":           {listedFarm, files{"web.txt": "192.168.0.2:80\n"}, false},
+		"no exclusions":           {listedFarm, files{"excluded.txt": ""}, false},
+		"empty already":           {edited(`data.load "web.txt"`, "{}"), files{"excluded.txt": ""}, false},
+		"one virtual server goes": {service(2, 1) + unlessEmpty, emptied, false},
+		"a source is left":        {withSource, emptied, false},
+		"an edit of the policy":   {listedFarm, files{"web.lua": edited("~=", "==")}, false},
+		"an edit of a module":     {edited(`data.load "web.txt"`, `(require "list")`), files{"list.lua": "return {}"}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withList.with(files{"web.lua": tt.policy}).simulate(t, func(t *testing.T, b *testbed) {
+				b.writeAll(tt.change)
+				pass(2 * retryAfter)
+
+				if tt.isRefused {
+					b.awaitProblems("run luavs reload")
+					b.awaitTable("1=1")
+					b.expectLoads(1, 1)
+				} else {
+					b.expectLoads(2, 0)
+				}
+			})
+		})
+	}
+}
+
+func TestAnEmptiedListWaitsForServersOrARequest(t *testing.T) {
+	withList.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.txt", "")
+		b.awaitProblems("web.txt would remove the last server of virtual server web")
+		b.write("web.txt", withList.files["web.txt"])
+		b.awaitNoProblems()
+
+		b.write("web.txt", "")
+		b.awaitProblems("run luavs reload")
+		b.reload()
+		b.awaitNoProblems()
+		expect(t, "servers", len(b.active("web.lua").Config().Services[0].Servers), 0)
+	})
+}
+
+func TestARequestAppliesAnEmptiedListThatLoadsSlowly(t *testing.T) {
+	slow := withList.with(files{"web.lua": listedFarm + "if #farm == 0 then print 'slow' end"})
+	slow.print = func(string) { time.Sleep(2 * quickLoad) }
+	slow.configure = skipSlowFiles
+	slow.simulate(t, func(t *testing.T, b *testbed) {
+		b.write("web.txt", "")
+		pass(pollInterval)
+		b.awaitProblems("run luavs reload")
+
+		b.reload()
+
+		expect(t, "servers", len(b.active("web.lua").Config().Services[0].Servers), 0)
+	})
+}
