@@ -771,6 +771,7 @@ components:
         no_checks: {type: boolean, description: "It has no checks."}
         suspect: {$ref: "#/components/schemas/Suspect"}
         removed: {type: boolean, description: "It is one of `removed_servers`."}
+        drain_seconds: {type: number, description: "How long its connections may stay after its removal, if the policy sets `drain`."}
         in_slow_start: {type: boolean, description: "Its slow start has yet to give it its full weight."}
         returned: {type: string, format: date-time, description: "When it last became healthy after it had been new, failed or kept out."}
         cluster_drain: {$ref: "#/components/schemas/ClusterDrain"}

@@ -110,7 +110,11 @@ func (s *service) newRemoval(addr netip.AddrPort, srv *server.Server) drain.Remo
 		return r
 	}
 	r.Mark = srv.Mark()
-	r.Drain = srv.Declared().Drain
+	// A removed server without a drain time follows its virtual server, so that one edit can set drain and remove it.
+	hasOwnDrain := srv.Declared().Drain > 0 || srv.Declared().NoDrain
+	if hasOwnDrain || s.removing || s.server(addr) != nil {
+		r.Drain = srv.Declared().Drain
+	}
 	// A server that is down is removed without a drain. Its health is left unknown in two cases, so that its
 	// connections may finish: a drain that is already running is not ended here, and a server that is full or passes
 	// its own checks can probably still serve, whatever its registry says.

@@ -53,7 +53,8 @@ type Previewer struct {
 	// a reload, so the preview includes them.
 	Running Running
 
-	// Noted, if not nil, receives a sentence for each server that does not get what the policy alone would give it.
+	// Noted, if not nil, receives a sentence for each server that does not get what the policy alone would give it,
+	// and for each removal that cuts connections.
 	Noted func(string)
 }
 
@@ -228,6 +229,7 @@ func (p Previewer) decide(ctx context.Context, s *service, views *previewViews) 
 	views.store(&after)
 	if p.Noted != nil {
 		p.explain(&after, d)
+		p.warnOfRemovals(s, r.Departures)
 	}
 	return r.Desired, nil
 }

@@ -20,11 +20,15 @@ type Running struct {
 	// policy holds the name of the policy for each service that the daemon owns.
 	policy  map[ipvs.ServiceKey]string
 	servers map[ipvs.ServiceKey]runningServers
+
+	// drains says whether a destination has time to finish after its removal. It lacks those for which nothing is set.
+	drains map[serverKey]bool
 }
 
 // RunningOf extracts the services that a daemon owns from its status.
 func RunningOf(s status.Status) (Running, error) {
 	r := Running{policy: map[ipvs.ServiceKey]string{}, servers: map[ipvs.ServiceKey]runningServers{}}
+	r.drains = map[serverKey]bool{}
 	for _, p := range s.Policies {
 		for _, service := range p.Services {
 			key, err := ipvs.ParseServiceKey(service.Service)
@@ -34,10 +38,26 @@ func RunningOf(s status.Status) (Running, error) {
 			if !service.Foreign {
 				r.policy[key] = p.Name
 				r.servers[key] = service.Servers
+				r.recordDrains(key, &service)
 			}
 		}
 	}
 	return r, nil
+}
+
+func (r Running) recordDrains(key ipvs.ServiceKey, service *status.ServiceStatus) {
+	for _, srv := range service.AllServers() {
+		if srv.DrainSeconds != nil {
+			addr, _ := netip.ParseAddrPort(srv.Addr)
+			r.drains[serverKey{key, addr}] = *srv.DrainSeconds > 0
+		}
+	}
+	for _, d := range service.Draining {
+		if !d.Until.IsZero() {
+			addr, _ := netip.ParseAddrPort(d.Addr)
+			r.drains[serverKey{key, addr}] = true
+		}
+	}
 }
 
 // Refused returns a config without the services that belong to other programs, and the keys of those services. They are
@@ -63,6 +83,11 @@ func (r Running) Refused(c model.Config, have ipvs.Table) (model.Config, []ipvs.
 // Gone returns the steps that delete the daemon's services which none of the configs declares, given the kernel's table
 // (have). It only considers the services of policies for which isSelected returns true.
 func (r Running) Gone(have ipvs.Table, isSelected func(policy string) bool, configs ...model.Config) []plan.Step {
+	return Previewer{Running: r}.Gone(have, isSelected, configs...)
+}
+
+// Gone is like [Running.Gone], but also passes to Noted which connections the steps cut.
+func (p Previewer) Gone(have ipvs.Table, isSelected func(policy string) bool, configs ...model.Config) []plan.Step {
 	declared := map[ipvs.ServiceKey]bool{}
 	for _, c := range configs {
 		for _, s := range c.Services {
@@ -71,9 +96,10 @@ func (r Running) Gone(have ipvs.Table, isSelected func(policy string) bool, conf
 	}
 	var gone ipvs.Table
 	for _, e := range have {
-		policy, isOwned := r.policy[e.ServiceKey]
+		policy, isOwned := p.Running.policy[e.ServiceKey]
 		if isOwned && !declared[e.ServiceKey] && isSelected(policy) {
 			gone = append(gone, e)
+			p.warnOfDeletion(e)
 		}
 	}
 	return plan.Plan(gone, nil)

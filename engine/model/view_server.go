@@ -56,6 +56,9 @@ type ServerView struct {
 	// Declared is the weight with which the server was declared or listed.
 	Declared int
 
+	// Drain is [Server.Drain], or nil if the policy does not set it.
+	Drain *time.Duration
+
 	// OtherMarks are the marks of other owners. The first of them takes effect when Mark is removed.
 	OtherMarks []Mark
 

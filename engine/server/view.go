@@ -49,6 +49,9 @@ func (srv *Server) newView(entry *ipvs.Entry) *model.ServerView {
 		Disputed:    srv.FailsOnlyInRegistry() && len(srv.checks) > 0,
 		Checks:      make([]model.CheckView, len(srv.checks)),
 	}
+	if srv.decl.Drain > 0 || srv.decl.NoDrain {
+		v.Drain = new(srv.decl.Drain)
+	}
 	for i, m := range srv.checks {
 		v.Checks[i] = m.View()
 	}

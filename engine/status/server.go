@@ -49,6 +49,9 @@ type ServerStatus struct {
 	WeightOverride *WeightOverride `json:"weight_override,omitempty"`
 	WeightReason   string          `json:"weight_reason,omitempty"`
 
+	// DrainSeconds shows [model.ServerView.Drain].
+	DrainSeconds *float64 `json:"drain_seconds,omitempty"`
+
 	// Sessions counts the clients that persistence ties to the server.
 	Sessions uint32 `json:"sessions,omitempty"`
 
@@ -135,6 +138,9 @@ func serverStatus(v *model.ServerView, declaredTags model.Tags) ServerStatus {
 	}
 	if v.Declared != v.Configured {
 		s.DeclaredWeight = &v.Declared
+	}
+	if v.Drain != nil {
+		s.DrainSeconds = new(v.Drain.Seconds())
 	}
 	if v.Mark.Kind != "" {
 		s.Mark = &v.Mark

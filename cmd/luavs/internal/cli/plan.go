@@ -165,7 +165,7 @@ func (p preview) print(ctx context.Context, policies []*reload.Policy, env Env) 
 		failed = append(failed, err)
 	}
 	isReplaced := func(policy string) bool { return p.replaces(policy, configs) }
-	all = append(all, p.running.Gone(p.have, isReplaced, configs...)...)
+	all = append(all, previewer.Gone(p.have, isReplaced, configs...)...)
 	lines := plan.StepLines(all)
 	if p.knowsVIPs {
 		lines = append(lines, vipChanges(p.vips, isReplaced, configs)...)

@@ -3,7 +3,9 @@
 package e2e
 
 import (
+	"net"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 
@@ -56,6 +58,36 @@ func followNetworkPage(t *testing.T, method string) {
 	d.expectNoAlarm()
 	l.scan("client", "10.0.0.1:80")
 	d.expectNoAlarm()
+	if out, code := (&clinic{lab: l}).doctor("--client", "10.0.0.9"); code != 0 {
+		t.Errorf("luavs doctor raises a false alarm:\n%s", out)
+	}
+	d.end()
+}
+
+func TestKernelNetworkPageClosesOtherPorts(t *testing.T) {
+	const page = "how-to/network.md"
+	l := newSetupsLab(t)
+	l.start("web1")
+	l.start("web2")
+	var sshd net.Listener
+	var listenErr error
+	err := l.threadsOf("director")(func() { sshd, listenErr = net.Listen("tcp4", ":22") })
+	if err != nil || listenErr != nil {
+		t.Fatal(err, listenErr)
+	}
+	defer sshd.Close()
+	d := l.runSetup(strings.ReplaceAll(docs.Snippet(t, page, "nat-policy"), ":8080", ":80"))
+	l.program("iptables", `exec iptables-legacy "$@"`) // User Mode Linux has no nftables for IPv4.
+	t.Setenv("PATH", l.dir+":"+os.Getenv("PATH"))
+	l.expectConnections("client", "10.0.0.1:22", true)
+
+	l.follow("director", page, "close-ports")
+
+	l.expectConnections("client", "10.0.0.1:22", false)
+	l.expectConnections("client", "10.0.0.2:22", true)
+	if _, err := l.askAt("10.0.0.1:80"); err != nil {
+		t.Errorf("the virtual server no longer responds: %v", err)
+	}
 	if out, code := (&clinic{lab: l}).doctor("--client", "10.0.0.9"); code != 0 {
 		t.Errorf("luavs doctor raises a false alarm:\n%s", out)
 	}
