@@ -19,7 +19,9 @@ var (
 )
 
 // The position of a situation is part of its seeds, so new ones belong at the end.
-var overloadSituations = []overloadSituation{
+var overloadSituations = slices.Concat(incidentsOnPerfectSites, situationsWithAPast())
+
+var incidentsOnPerfectSites = []overloadSituation{
 	{name: "one-killed", demand: 0.5, fault: serverKilled, struck: 1},
 	{name: "one-frozen", demand: 0.5, fault: serverFrozen, struck: 1},
 	{name: "one-crawls", demand: 0.5, fault: serverCrawling, struck: 1},
@@ -36,6 +38,33 @@ var overloadSituations = []overloadSituation{
 	{name: "wrr", demand: 0.85, fault: serverKilled, struck: 1, roundRobin: true},
 	{name: "listen-queue", demand: 1.15, kernelQueue: true},
 	{name: "cold-return", demand: 0.85, fault: serverKilled, struck: 4, coldReturn: true},
+}
+
+// earlierFaults is what was wrong before, with one of four servers.
+var earlierFaults = []serverFault{serverBroken, serverKilled, serverFrozen, serverCrawling}
+
+// laterIncidents is what happens now, to the other three.
+var laterIncidents = []overloadSituation{
+	{name: "all-slow", demand: 0.5, fault: serverSlow, struck: 3},
+	{name: "surge", demand: 1.15},
+	{name: "listen-queue", demand: 1.15, kernelQueue: true},
+	{name: "killed-wrr", demand: 0.75, fault: serverKilled, struck: 1, roundRobin: true},
+	{name: "health-broken", demand: 0.5, fault: serverHealthBroken, struck: 3},
+	{name: "most-broken", demand: 0.2, fault: serverBroken, struck: 2},
+}
+
+// situationsWithAPast crosses each earlier fault with each later incident.
+func situationsWithAPast() (all []overloadSituation) {
+	const intactShare = 0.75
+	for _, earlier := range earlierFaults {
+		for _, incident := range laterIncidents {
+			incident.name = string(earlier) + "-then-" + incident.name
+			incident.earlier = earlier
+			incident.demand *= intactShare
+			all = append(all, incident)
+		}
+	}
+	return all
 }
 
 // TestKernelOverload is the measurement of `make bench-overload`. It prints the percentage of requests that are served,

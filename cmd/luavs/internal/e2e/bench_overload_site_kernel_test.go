@@ -12,6 +12,7 @@ import (
 const (
 	overloadLength   = time.Minute
 	overloadPatience = 10 * time.Second // of a client
+	earlierFaultAge  = 80 * time.Second
 )
 
 var overloadHosts = []string{"web1", "web2", "web3", "web4"}
@@ -22,6 +23,9 @@ type overloadSituation struct {
 	demand float64 // as a share of the capacity of all servers
 	fault  serverFault
 	struck int // servers
+
+	// earlier is a fault that the last server has had for earlierFaultAge when the first clients come, or empty.
+	earlier serverFault
 
 	twoServers  bool
 	roundRobin  bool
@@ -77,11 +81,16 @@ func (s *overloadSite) play(t *testing.T) float64 {
 		t.Cleanup(profile.pool.close)
 	}
 
+	if s.earlier != "" {
+		s.servers[len(s.servers)-1].fail(s.earlier)
+		time.Sleep(earlierFaultAge)
+	}
+
 	clients := l.arrive(s.vip, profile, random.Uint64())
 	phase := time.Duration(random.Float64() * float64(checkInterval))
 	time.Sleep(calmLength + phase)
 	failed := clients.stop()
-	if failed > 0 {
+	if failed > 0 && s.earlier == "" {
 		t.Fatalf("%d requests failed before the fault", failed)
 	}
 
