@@ -2,7 +2,6 @@ package engine
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
 	"luavs/engine/model"
@@ -10,14 +9,13 @@ import (
 	"luavs/engine/server"
 )
 
-// With fail_open, a server that is down but still responds gets clients while no healthy one does; see
+// With fail_open, a server that is down but still responds can keep its clients; see
 // [rotation.FailOpen]. When it leaves the rotation, it has a short time to finish its requests.
 
 // decideWithoutFunction selects the servers that are up. It makes a view only if the service may have to fail open.
 func (s *service) decideWithoutFunction() model.Decision {
-	up := model.Decision{Members: s.roster.Listed().Up()}
-	if !s.decl.FailOpen || slices.ContainsFunc(up.Members, hasWeight) {
-		return up
+	if !s.decl.FailOpen || !s.facts().FailOpen().MayApply() {
+		return model.Decision{Members: s.roster.Listed().Up()}
 	}
 	return s.decideWith(s.newView(), func(v *model.ServiceView) (d model.Decision) {
 		for _, srv := range v.Up() {
@@ -32,6 +30,17 @@ func (s *service) decideWithoutFunction() model.Decision {
 func (s *service) decideWith(v *model.ServiceView, policy func(*model.ServiceView) model.Decision) model.Decision {
 	d, _ := s.facts().FailOpen().Decide(v, func(v *model.ServiceView) (model.Decision, error) { return policy(v), nil })
 	return d
+}
+
+// recordReplaced tells each failed server whether healthy ones get the clients instead of it.
+func (s *service) recordReplaced(now time.Time) {
+	hasHealthy := s.facts().HasHealthyMember()
+	for _, srv := range s.roster.Listed() {
+		if srv.Failed() {
+			member, _ := plan.Find(s.members, srv.Addr())
+			srv.SetReplaced(hasHealthy && !hasWeight(member), now)
+		}
+	}
 }
 
 // servesWhileDown reports whether a server that is down is in rotation, and still responds.

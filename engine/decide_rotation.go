@@ -79,6 +79,8 @@ func (l *loop) applyDecision(s *service, d model.Decision) {
 	l.setMembers(s, r.Members)
 	s.cutOffUnusable(d.Members)
 	s.failingOpen = d.FailingOpen && !r.Waits()
+	s.recordReplaced(time.Now())
+	s.watchFailOpen(l, time.Now())
 	if r.Waits() {
 		s.roster.Wait(r.StandIns)
 		l.beginReplacement(s)

@@ -48,15 +48,28 @@ func readObserveTable(f *args.Fields, service ipvs.ServiceKey) *model.Observe {
 	}
 	wantsProbe := f.Bool("probe", true)
 	wantsHandshakes := f.Bool("handshakes", false)
-	// Both probes use TCP. A virtual server with a firewall mark has no protocol, so it may carry TCP.
-	mayBeTCP := service.Protocol != ipvs.UDP && service.Protocol != ipvs.SCTP
-	if wantsProbe && mayBeTCP {
+	if wantsProbe && mayCarryTCP(service) {
 		observe.Port = new(checkspec.PortCheck())
 	}
-	if wantsHandshakes && mayBeTCP {
+	if wantsHandshakes && mayCarryTCP(service) {
 		observe.Handshake = new(checkspec.PortCheck())
 	}
 	return observe
+}
+
+// mayCarryTCP reports whether a TCP probe can say anything about a virtual server. A firewall mark has no protocol.
+func mayCarryTCP(service ipvs.ServiceKey) bool {
+	return service.Protocol != ipvs.UDP && service.Protocol != ipvs.SCTP
+}
+
+// portProbeOf returns the [model.Service.PortProbe] of a virtual server. Some servers penalise bare connections, so a
+// policy that forbids them for observe gets none for fail_open either.
+func portProbeOf(s *model.Service) *model.Check {
+	isForbidden := s.Observe != nil && s.Observe.Port == nil
+	if !s.FailOpen || isForbidden || !mayCarryTCP(s.Spec.ServiceKey) {
+		return nil
+	}
+	return new(checkspec.PortCheck())
 }
 
 // readSuspectPercent reads the field max; see [maxSuspectPercent].

@@ -126,12 +126,37 @@ type KeptServer struct {
 	// Full is true if the server has worked until it had too many connections; see [DoubtBusy].
 	Full bool `json:"full,omitempty"`
 
+	// Busy is true if the server's checks have timed out lately. Like Port, it is set only with [Service.FailOpen].
+	Busy bool      `json:"busy,omitempty"`
+	Port PortState `json:"port,omitempty"`
+
+	// FailsAloneSince is when healthy servers took over the clients of this failed one. It is zero once it has passed
+	// its checks, or if the others failed soon after it.
+	FailsAloneSince time.Time `json:"fails_alone_since,omitzero"`
+
 	// Removed says how the server was last declared or listed, if it is one of [ServiceView.Removed].
 	Removed *Added `json:"removed,omitempty"`
 
 	Checks   []KeptCheck `json:"checks,omitempty"`
 	Combined *KeptCheck  `json:"combined,omitempty"`
 }
+
+// A PortState is what [Service.PortProbe] has found. The values are saved, so they must not change.
+type PortState uint8
+
+const (
+	// PortUntested means that no probe has had a result since the server came up.
+	PortUntested PortState = iota
+
+	// PortOpen means that the port has accepted a connection.
+	PortOpen
+
+	// PortClosed means that the port refuses clients.
+	PortClosed
+
+	// PortHidden means that the probe fails, but that clients may reach the server at another address.
+	PortHidden
+)
 
 // Absent is a server that its source stopped listing while an operator had it drained or in maintenance. The mark is
 // kept so that it applies again if the server returns.
@@ -150,6 +175,9 @@ type KeptCheck struct {
 	State  health.State `json:"state"`
 	Streak int32        `json:"streak,omitempty"`
 	Lean   int32        `json:"lean,omitempty"`
+
+	// HasVerdict is true if the check has failed with an explicit verdict since its last pass.
+	HasVerdict bool `json:"has_verdict,omitempty"`
 
 	// Advice is the check's current adjustment of the server's weight.
 	Advice checks.Advice `json:"advice,omitzero"`

@@ -41,6 +41,9 @@ func (k KeptServer) same(other KeptServer) bool {
 		k.Since.Equal(other.Since) &&
 		k.Failed == other.Failed &&
 		k.Full == other.Full &&
+		k.Busy == other.Busy &&
+		k.Port == other.Port &&
+		k.FailsAloneSince.Equal(other.FailsAloneSince) &&
 		k.Serves == other.Serves &&
 		k.Weight == other.Weight &&
 		k.Declared == other.Declared &&
@@ -71,6 +74,7 @@ func (k KeptCheck) same(other KeptCheck) bool {
 		k.Advice == other.Advice &&
 		k.Standby == other.Standby &&
 		k.StandbyRun == other.StandbyRun &&
+		k.HasVerdict == other.HasVerdict &&
 		k.Busy == other.Busy &&
 		k.Orphan == other.Orphan
 }

@@ -48,6 +48,9 @@ type Service struct {
 	// take their clients; see [Decision.FailingOpen].
 	FailOpen bool
 
+	// PortProbe tells FailOpen whether a server accepts connections on the clients' port. It may be nil.
+	PortProbe *Check
+
 	// MaxChange limits how many servers may leave rotation in one step.
 	MaxChange plan.MaxChange
 

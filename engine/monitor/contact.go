@@ -10,7 +10,7 @@ import (
 // result by what the earlier runs have found.
 
 // excuseLostHandshake lets a server that was responding keep its contact, until as many handshakes in a row have timed
-// out as would take down one that is up. An overloaded server drops some of them while its listen queue is full.
+// out as would take down one that is up. One lost packet must not cut its connections.
 func (m *Monitor) excuseLostHandshake(result checks.Result) checks.Result {
 	if m.failures == nil {
 		return result
@@ -25,8 +25,13 @@ func (m *Monitor) excuseLostHandshake(result checks.Result) checks.Result {
 	asIfUp := health.Health{State: health.StateUp, Progress: m.failures.lostHandshakes}
 	asIfUp = asIfUp.Observe(result.Outcome, result.Cause, m.check.Limits)
 	m.failures.lostHandshakes = asIfUp.Progress
-	if asIfUp.State == health.StateUp {
-		result.Contact = previous.Contact
+	switch {
+	case asIfUp.State != health.StateUp:
+	case previous.IsLate():
+		result.Contact = check.Accepted
+	default:
+		// A wrong response must not turn into a late one, which would be a sign of overload.
+		result.Contact = check.Mismatched
 	}
 	return result
 }

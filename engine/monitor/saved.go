@@ -37,6 +37,7 @@ func (m *Monitor) Kept() model.KeptCheck {
 		At:      m.endedAt,
 
 		StandbyRun: m.standbyRun(),
+		HasVerdict: m.failures != nil && m.failures.hasVerdict,
 	}
 }
 
@@ -70,6 +71,16 @@ func (m *Monitor) RestoreStandbyRun(saved []model.KeptCheck) {
 	for _, kept := range saved {
 		if kept.ID == historyID(m.check) && !m.hasResult {
 			m.setStandbyRun(kept.StandbyRun)
+		}
+	}
+}
+
+// RestoreVerdict restores an explicit verdict against the server, which only a pass lifts, even after a cold start. It
+// does nothing once the monitor has a result.
+func (m *Monitor) RestoreVerdict(saved []model.KeptCheck) {
+	for _, kept := range saved {
+		if kept.ID == historyID(m.check) && kept.HasVerdict && !m.hasResult {
+			m.ensureFailures().hasVerdict = true
 		}
 	}
 }

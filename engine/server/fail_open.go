@@ -5,21 +5,48 @@ import (
 
 	"luavs/checks"
 	"luavs/engine/health"
+	"luavs/engine/model"
 	"luavs/engine/monitor"
 )
 
 // A server whose checks fail with a late or wrong response may still serve clients. This file tells such a server from
 // one that is dead or explicitly out, for virtual servers with fail_open.
 
-// updateResponse works out [Server.StillResponds] and [Server.IsOnlyLate].
-func (srv *Server) updateResponse() {
+// A response has what the rule of fail_open knows of a server. A change of it calls for a new decision.
+type response struct {
+	stillResponds, isOnlyLate, isBusy, dropsHandshakes, failsAlone bool
+	port                                                           model.PortState
+}
+
+func (srv *Server) response() response {
+	if !srv.service.FailOpen {
+		return response{}
+	}
+	return response{srv.stillResponds, srv.IsOnlyLate(), srv.IsBusy(), srv.DropsHandshakes(), srv.failsAlone(), srv.port}
+}
+
+// updateResponse works out [Server.StillResponds], [Server.IsOnlyLate] and [Server.DropsHandshakes].
+func (srv *Server) updateResponse(now time.Time) {
 	if !srv.service.FailOpen {
 		srv.stillResponds = false
 		return
 	}
 	srv.updateWrongResult()
-	isRuledOut := srv.FailsInRegistry() || srv.WasStandby() || srv.isDistrusted
-	srv.stillResponds = srv.health == health.StateDown && !isRuledOut && srv.failsOnlyByResponse()
+	isRuledOut := srv.FailsInRegistry() || srv.WasStandby() || srv.isDistrusted || srv.port == model.PortClosed
+	isTolerable := func(r checks.Result) bool { return r.IsLateOrWrong() || srv.overload().explains(r, now) }
+	srv.stillResponds = srv.health == health.StateDown && !isRuledOut && srv.failsOnlyBy(isTolerable)
+	if o := srv.overload(); o != nil {
+		o.dropsHandshakes = srv.stillResponds && !srv.failsOnlyBy(checks.Result.IsLateOrWrong)
+	}
+}
+
+// restoreResponse continues after a restart that has kept the server's saved health.
+func (srv *Server) restoreResponse(saved *model.KeptServer, inRotation bool) {
+	srv.stillResponds = srv.service.FailOpen && srv.health == health.StateDown && inRotation
+	srv.port = saved.Port
+	if saved.Busy {
+		srv.ensureHistory().overload = resumedOverload(time.Now())
+	}
 }
 
 func (srv *Server) updateWrongResult() {
@@ -35,14 +62,17 @@ func (srv *Server) updateWrongResult() {
 	}
 }
 
-// failsOnlyByResponse reports whether the server's checks would be up if they accepted late and wrong responses. That
-// includes a server that passes them again, and only waits for rise or for the end of its hold-down.
-func (srv *Server) failsOnlyByResponse() bool {
+// failsOnlyBy reports whether the server's checks would be up if they accepted some failures. That includes a server
+// that passes them again, and only waits for rise or for the end of its hold-down.
+func (srv *Server) failsOnlyBy(isTolerable func(checks.Result) bool) bool {
 	if c := srv.combined; c != nil {
-		return c.state == health.StateUp || c.resultToSave().IsLateOrWrong()
+		return c.state == health.StateUp || isTolerable(c.resultToSave())
 	}
 	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
-		if srv.respondsTo(m) {
+		// After a restart or an edit of the check, nothing changes until there is a result.
+		awaitsResult := !m.Answered() && srv.stillResponds
+		isTolerated := isTolerable(m.Explanation()) && !isPassive(m)
+		if awaitsResult || hasPassed(m) || isTolerated {
 			return health.StateUp
 		}
 		return m.State()
@@ -50,13 +80,24 @@ func (srv *Server) failsOnlyByResponse() bool {
 	return len(srv.checks) > 0 && state == health.StateUp
 }
 
-func (srv *Server) respondsTo(m *monitor.Monitor) bool {
-	// After a restart or an edit of the check, nothing changes until there is a result.
-	if !m.Answered() && srv.stillResponds {
-		return true
-	}
+func hasPassed(m *monitor.Monitor) bool {
 	outcome := m.Result().Outcome
-	return outcome == checks.Pass || outcome == checks.Degraded || m.Explanation().IsLateOrWrong()
+	return outcome == checks.Pass || outcome == checks.Degraded
+}
+
+// Passes reports whether the server has checks, and their latest results would make it up. Unlike the health, that does
+// not depend on rise, fall or a hold-down, so directors can compare it.
+func (srv *Server) Passes() bool {
+	if c := srv.combined; c != nil {
+		return c.state == health.StateUp
+	}
+	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
+		if hasPassed(m) {
+			return health.StateUp
+		}
+		return health.StateDown
+	})
+	return len(srv.checks) > 0 && state == health.StateUp
 }
 
 // StillResponds reports whether the server is down, but accepts connections and has no explicit verdict against it. It

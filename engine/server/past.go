@@ -25,6 +25,12 @@ type history struct {
 	wasStandby bool
 	promoted   time.Time
 
+	// overload is documented at [Server.overload].
+	overload *overload
+
+	// failsAloneSince is [model.KeptServer.FailsAloneSince].
+	failsAloneSince time.Time
+
 	// isSameRun is true if, at the last update, a check passed in the run in which it had found the server a standby.
 	isSameRun bool
 
@@ -134,6 +140,8 @@ func (srv *Server) restoreHistory(saved *model.KeptServer) {
 		unconfirmed: saved.Startup != nil,
 		wasStandby:  saved.WasStandby,
 		promoted:    saved.Promoted,
+
+		failsAloneSince: saved.FailsAloneSince,
 	}
 	srv.history = nil
 	if restored != (history{}) {

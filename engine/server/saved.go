@@ -29,6 +29,8 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		Reason:   Truncate(srv.reason),
 		Failed:   srv.failed,
 		Full:     srv.isFull,
+		Busy:     srv.IsBusy(),
+		Port:     srv.port,
 		Weight:   srv.weight,
 		Declared: srv.decl.Destination.Weight,
 		Drain:    srv.decl.Drain,
@@ -58,6 +60,7 @@ func (srv *Server) Saved(spare []model.KeptCheck) model.KeptServer {
 		saved.Returned = h.returned
 		saved.WasStandby = h.wasStandby
 		saved.Promoted = h.promoted
+		saved.FailsAloneSince = h.failsAloneSince
 	}
 	if r := srv.recovery; r != nil {
 		saved.Flaps = r.flaps
@@ -111,7 +114,7 @@ func (srv *Server) Restore(saved *model.KeptServer, inRotation, postponed bool) 
 	case fromSaved:
 		srv.restoreHealth(saved)
 		srv.passedOver = srv.health == health.StateUp && !inRotation
-		srv.stillResponds = srv.service.FailOpen && srv.health == health.StateDown && inRotation
+		srv.restoreResponse(saved, inRotation)
 	case fromNothing:
 		// A server with saved state that is out of rotation may have failed just before the restart, so it must pass
 		// its checks first. A new server may start in the initial state that its checks declare.
@@ -239,6 +242,7 @@ func (srv *Server) RestoreSettings(saved *model.KeptServer, now time.Time) {
 	srv.restoreHistory(saved)
 	for _, m := range srv.checks {
 		m.RestoreStandbyRun(saved.Checks)
+		m.RestoreVerdict(saved.Checks)
 	}
 	srv.restoreRegistryWait(saved, now)
 	srv.restoreRecovery(saved, now)

@@ -45,7 +45,7 @@ type Server struct {
 	// suspension is nil unless passive health checks suspect the server.
 	suspension *model.Suspension
 
-	// history is nil until the server is added at run time, gets a mark or fails.
+	// history is nil until the server is added at run time, gets a mark, times out or fails.
 	history *history
 
 	// registry is nil unless the server's registry lists it as failing, or did so recently.
@@ -88,6 +88,10 @@ type Server struct {
 	// These fields are documented at [Server.StillResponds] and [Server.IsOnlyLate].
 	stillResponds  bool
 	hasWrongResult bool
+
+	// port is what the probes of the clients' port have found, and isProbingPort is true while one is running.
+	port          model.PortState
+	isProbingPort bool
 }
 
 var _ monitor.Server = (*Server)(nil)

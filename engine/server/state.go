@@ -36,8 +36,7 @@ type snapshot struct {
 	wasStandby      bool
 	wasPromoted     bool
 	canFinish       bool
-	stillResponds   bool
-	isOnlyLate      bool
+	response        response
 	doubt           model.Doubt
 	effectiveWeight int
 	isStarting      bool
@@ -54,8 +53,7 @@ func (srv *Server) snapshot() snapshot {
 		wasStandby:      srv.WasStandby(),
 		wasPromoted:     srv.WasPromoted(),
 		canFinish:       srv.CanFinish(),
-		stillResponds:   srv.stillResponds,
-		isOnlyLate:      srv.IsOnlyLate(),
+		response:        srv.response(),
 		doubt:           srv.Doubt(),
 		effectiveWeight: srv.effectiveWeight,
 		isStarting:      srv.registry.isStarting(),
@@ -72,7 +70,10 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	srv.updateState(mark, now)
 	srv.updateRoleReason()
 	srv.updateWasStandby()
-	srv.updateResponse()
+	srv.updateOverload(now)
+	srv.updateOwnFault()
+	srv.updatePort(before.health)
+	srv.updateResponse(now)
 	justConfirmed := srv.updateHistory(now)
 
 	stateChanged := srv.state != before.state
@@ -90,7 +91,7 @@ func (srv *Server) Update(mark model.Mark, now time.Time) Change {
 	}
 
 	healthChanged := srv.health != before.health || srv.CanFinish() != before.canFinish || srv.Doubt() != before.doubt
-	responseChanged := srv.stillResponds != before.stillResponds || srv.IsOnlyLate() != before.isOnlyLate
+	responseChanged := srv.response() != before.response
 	standbyChanged := roleChanged || srv.WasStandby() != before.wasStandby || srv.WasPromoted() != before.wasPromoted
 	weightChanged := srv.effectiveWeight != before.effectiveWeight
 

@@ -40,6 +40,7 @@ func (d *daemon) simulate(c model.Config) model.Config {
 			d.simulateSource(&s.Sources[i], watchers)
 		}
 		s.Observe = d.simulateObserve(s.Observe)
+		s.PortProbe = d.simulateOptionalCheck(s.PortProbe)
 		join := s.Join
 		s.Join = func(m model.Member) (model.Server, error) {
 			server, err := join(m)

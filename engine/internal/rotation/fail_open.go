@@ -1,51 +1,81 @@
 package rotation
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
+	"time"
 
 	"luavs/engine/health"
+	"luavs/engine/internal/decision"
 	"luavs/engine/model"
 	"luavs/engine/plan"
 	"luavs/ipvs"
 )
 
-// FailOpen extends the rule of [Doubts] to the servers that fail with a late or wrong response: a policy that selects
-// no healthy server decides again, and then sees them as up. It so chooses among them by its own groups and weights.
-// Unlike doubted servers, they stay down for everything else.
+// FailOpen is the rule for servers that fail their checks with a late or wrong response:
+//
+//   - A server that is only busy leaves when a healthy one has room for its clients.
+//   - If none is healthy, the servers that failed together stay. One that had failed long before returns only by
+//     passing its check.
+//
+// The policy decides a second time, and then sees the servers that may stay as up. It so chooses among them by its own
+// groups and weights. Unlike the servers of [Doubts], they stay down for everything else.
 //
 // A FailOpen is a snapshot, which may be used outside the loop.
 type FailOpen struct {
-	// responding has the servers that could take clients although they are down, and onlyLate those among them that
-	// have done nothing but time out.
-	responding, onlyLate map[netip.AddrPort]bool
+	// failedTogether has the servers that are down, but still respond and have no fault of their own. onlyLate has
+	// those among them that have done nothing but time out.
+	failedTogether, onlyLate addrSet
+
+	// busy has the servers, up or down, that have no room for more clients.
+	busy addrSet
+
+	// someConnect is true if the checks still connect to any server of failedTogether.
+	someConnect bool
 
 	decl *model.Service
 }
+
+type addrSet = map[netip.AddrPort]bool
 
 // FailOpen returns the rule for the servers as they are now.
 func (s Service) FailOpen() FailOpen {
 	if !s.Decl.FailOpen {
 		return FailOpen{}
 	}
-	f := FailOpen{responding: map[netip.AddrPort]bool{}, onlyLate: map[netip.AddrPort]bool{}, decl: s.Decl}
+	now := time.Now()
+	f := FailOpen{failedTogether: addrSet{}, onlyLate: addrSet{}, busy: addrSet{}, decl: s.Decl}
 	for _, srv := range s.Servers {
-		if srv.StillResponds() && !srv.IsMarked() {
-			f.responding[srv.Addr()] = true
+		if srv.IsBusy() {
+			f.busy[srv.Addr()] = true
+		}
+		if srv.StillResponds() && !srv.IsMarked() && !srv.HasOwnFault(now) {
+			f.failedTogether[srv.Addr()] = true
 			f.onlyLate[srv.Addr()] = srv.IsOnlyLate()
+			f.someConnect = f.someConnect || !srv.DropsHandshakes()
 		}
 	}
 	return f
 }
 
+// MayApply reports whether there is any failed server that the rule could keep.
+func (f FailOpen) MayApply() bool { return len(f.failedTogether) > 0 }
+
 // Decide returns what a policy makes of a view, with the rule applied. It calls the policy once or twice.
 func (f FailOpen) Decide(v *model.ServiceView, policy func(*model.ServiceView) (model.Decision, error)) (model.Decision, error) {
 	strict, err := policy(v)
-	if err != nil || len(f.responding) == 0 || f.selectsHealthy(v, strict) {
+	if err != nil || !f.MayApply() {
 		return strict, err
 	}
-	safe := f.safeForWrites(v, strict)
-	offered := f.responding
+	healthy := f.healthyIn(v, strict)
+	// If no server connects any more, they may all be dead, and a sorry server need not wait to find out.
+	hasSorry := decision.Serves(strict.Members) || f.decl.SorryPage != nil
+	if len(healthy) == 0 && !f.someConnect && hasSorry {
+		return strict, nil
+	}
+	offered := f.mayStay(v, healthy)
+	safe := f.safeForWrites(v, offered, slices.Concat(strict.Primaries, healthy))
 	if f.hasRoles(v, strict) {
 		offered = safe
 	}
@@ -62,40 +92,83 @@ func (f FailOpen) Decide(v *model.ServiceView, policy func(*model.ServiceView) (
 	if !slices.ContainsFunc(open.Members, isOffered) || slices.ContainsFunc(open.Members, isUnsafe) {
 		return strict, nil
 	}
+	// Failed servers may help the healthy ones, but never replace them, as main servers would replace a backup.
+	isReplaced := func(addr netip.AddrPort) bool { return !getsClients(open.Members, addr) }
+	if slices.ContainsFunc(healthy, isReplaced) {
+		return strict, nil
+	}
 
-	// The quorum, the roles and the problem describe the servers as they really are.
+	// The quorum and the roles describe the servers as they really are. Either call may meet a problem.
 	strict.Members = open.Members
 	strict.Reason = open.Reason
 	strict.Floor = open.Floor
+	strict.Problem = cmp.Or(strict.Problem, open.Problem)
 	strict.FailingOpen = true
 	return strict, nil
 }
 
-// selectsHealthy reports whether a decision gives clients to a server that is up. A sorry server does not count, even
-// if it is checked.
-func (f FailOpen) selectsHealthy(v *model.ServiceView, d model.Decision) bool {
-	return slices.ContainsFunc(d.Members, func(member ipvs.Destination) bool {
+// mayStay returns the failed servers that the policy may use in addition to the healthy ones that it has selected.
+func (f FailOpen) mayStay(v *model.ServiceView, healthy []netip.AddrPort) addrSet {
+	if len(healthy) == 0 {
+		return f.failedTogether
+	}
+	hasRoom := func(addr netip.AddrPort) bool { return !f.busy[addr] }
+	if slices.ContainsFunc(healthy, hasRoom) {
+		return nil
+	}
+	// A server that has left has no load, so it will pass its checks if it was only busy.
+	staying := addrSet{}
+	for addr := range f.failedTogether {
+		if f.busy[addr] && getsClients(v.Members, addr) {
+			staying[addr] = true
+		}
+	}
+	return staying
+}
+
+// healthyIn returns the servers that are up, and to which a decision gives clients.
+func (f FailOpen) healthyIn(v *model.ServiceView, d model.Decision) (healthy []netip.AddrPort) {
+	for _, member := range d.Members {
 		srv := v.Server(member.Addr)
-		isUp := srv != nil && srv.State == health.StateUp
-		isSorry := slices.ContainsFunc(f.decl.Adds, func(sorry ipvs.Destination) bool { return sorry.Addr == member.Addr })
-		return member.Weight > 0 && isUp && !isSorry
+		if srv != nil && isHealthyMember(f.decl, member, srv.State) {
+			healthy = append(healthy, member.Addr)
+		}
+	}
+	return healthy
+}
+
+// HasHealthyMember reports whether a server that is up is in rotation.
+func (s Service) HasHealthyMember() bool {
+	return slices.ContainsFunc(s.Members, func(member ipvs.Destination) bool {
+		srv := s.Find(member.Addr)
+		return srv != nil && isHealthyMember(s.Decl, member, srv.State())
 	})
 }
 
-// safeForWrites returns the responding servers that a database may use. A failed check proves no role, so writes never
-// move to such a server. They only stay on a late one, and only while no other claims to be the primary.
-func (f FailOpen) safeForWrites(v *model.ServiceView, strict model.Decision) map[netip.AddrPort]bool {
-	primaries := slices.Clone(strict.Primaries)
+// isHealthyMember reports whether a member is up and gets clients. A sorry server does not count, even if it is checked.
+func isHealthyMember(decl *model.Service, member ipvs.Destination, state health.State) bool {
+	isSorry := slices.ContainsFunc(decl.Adds, func(sorry ipvs.Destination) bool { return sorry.Addr == member.Addr })
+	return member.Weight > 0 && state == health.StateUp && !isSorry
+}
+
+func getsClients(members []ipvs.Destination, addr netip.AddrPort) bool {
+	member, _ := plan.Find(members, addr)
+	return member.Weight > 0
+}
+
+// safeForWrites returns the offered servers that a database may use. A failed check proves no role, so writes never
+// move to such a server. They only stay on a late one, and only while no other is a primary, according to the policy or
+// to its own checks.
+func (f FailOpen) safeForWrites(v *model.ServiceView, offered addrSet, primaries []netip.AddrPort) addrSet {
 	for _, srv := range v.Servers {
 		if srv.ClaimsPrimary() {
 			primaries = append(primaries, srv.Destination.Addr)
 		}
 	}
-	safe := map[netip.AddrPort]bool{}
-	for addr := range f.responding {
-		member, _ := plan.Find(v.Members, addr)
+	safe := addrSet{}
+	for addr := range offered {
 		hasRival := slices.ContainsFunc(primaries, func(primary netip.AddrPort) bool { return primary != addr })
-		keepsWrites := member.Weight > 0 && f.onlyLate[addr] && !hasRival
+		keepsWrites := getsClients(v.Members, addr) && f.onlyLate[addr] && !hasRival
 		if keepsWrites || requiresRole(v.Server(addr), model.RoleReplica) {
 			safe[addr] = true
 		}
@@ -120,7 +193,7 @@ func requiresRole(srv *model.ServerView, role model.Role) bool {
 }
 
 // withServersUp returns a copy of a view as it would be if some servers had not gone down.
-func withServersUp(v *model.ServiceView, addrs map[netip.AddrPort]bool) *model.ServiceView {
+func withServersUp(v *model.ServiceView, addrs addrSet) *model.ServiceView {
 	open := *v
 	open.FailingOpen = true
 	if v.Quorum == model.QuorumLost {

@@ -3,6 +3,7 @@ local function page_of(rs) return try(http.get("http://" .. rs.addr .. "/")) end
 local checks = {
   http = function() return check.http {} end,
   https = function() return check.https {} end,
+  health_port = function() return check.http { port = 81 } end,
   exec = function() return check.exec { "/bin/true" } end,
   dns = function() return check.dns { name = "example.org" } end,
   memcached = function() return check.memcached {} end,

@@ -1,0 +1,86 @@
+package engine
+
+import (
+	"context"
+	"time"
+
+	"luavs/engine/monitor"
+	"luavs/engine/schedule"
+	"luavs/engine/server"
+)
+
+// failOpenWatchInterval is the usual interval of a health check.
+const failOpenWatchInterval = 2 * time.Second
+
+// A failOpenWatch keeps those inputs of fail_open current that can change without a result of a check: whether the
+// clients' ports accept connections, and whether servers are still busy. Its timer runs only while the service needs
+// failed servers.
+type failOpenWatch struct {
+	loop    *loop
+	service *service
+	timer   schedule.Func
+}
+
+// watchFailOpen is called after each decision.
+func (s *service) watchFailOpen(l *loop, now time.Time) {
+	if !s.decl.FailOpen {
+		return
+	}
+	if s.failOpenWatch == nil {
+		s.failOpenWatch = &failOpenWatch{loop: l, service: s}
+		s.failOpenWatch.timer.Run = s.failOpenWatch.tick
+	}
+	isScheduled := s.failOpenWatch.timer.Index().Taken()
+	if !isScheduled {
+		s.failOpenWatch.probePorts(now)
+	}
+}
+
+func (w *failOpenWatch) tick(now time.Time) {
+	for _, srv := range w.service.roster.Listed() {
+		if srv.IsBusy() {
+			w.update(srv, now)
+		}
+	}
+	if w.isCurrent() {
+		w.probePorts(now)
+	}
+}
+
+// probePorts starts the probes that are due, and schedules the next tick if there is a reason for one.
+func (w *failOpenWatch) probePorts(now time.Time) {
+	s := w.service
+	needsFailedServers := s.failingOpen || !s.facts().HasHealthyMember()
+	for _, srv := range s.roster.Listed() {
+		started := srv.StartPortProbe(needsFailedServers && !srv.HasOwnFault(now))
+		if started {
+			w.probePort(srv)
+		}
+	}
+	if needsFailedServers {
+		w.loop.queue.Schedule(&w.timer, now.Add(failOpenWatchInterval))
+	}
+}
+
+func (w *failOpenWatch) probePort(srv *server.Server) {
+	probe := srv.Service().PortProbe
+	target := monitor.TargetOf(srv.Service(), srv.Declared(), "")
+	w.loop.inBackground(func(ctx context.Context) func() {
+		result := monitor.RunCheck(ctx, probe, target)
+		return func() {
+			srv.PortProbed(result)
+			w.update(srv, time.Now())
+		}
+	})
+}
+
+// update does nothing if the server or its service has been removed in the meantime.
+func (w *failOpenWatch) update(srv *server.Server, now time.Time) {
+	if w.isCurrent() && w.service.roster.Find(srv.Addr()) == srv {
+		w.loop.updateAndRequestDecision(srv, w.service, now)
+	}
+}
+
+func (w *failOpenWatch) isCurrent() bool {
+	return w.loop.services.declared[w.service.key()] == w.service && w.service.decl.FailOpen
+}

@@ -1,0 +1,52 @@
+package server
+
+import (
+	"time"
+
+	"luavs/engine/health"
+)
+
+// Servers that fail together probably share a cause, such as a surge or a broken health page. One that fails while the
+// others stay healthy has a fault of its own, which their later failure does not mend. This is also recorded without
+// fail_open, because an operator may add that option in the middle of an outage.
+
+// togetherTime is how far apart servers may fail from one cause, unless their checks need longer to notice it.
+const togetherTime = time.Minute
+
+// SetReplaced records after each decision whether healthy servers get the clients while this one gets none.
+func (srv *Server) SetReplaced(isReplaced bool, now time.Time) {
+	h := srv.history
+	if h == nil || srv.HasOwnFault(now) {
+		return
+	}
+	failsAlone := isReplaced && srv.checkedHealth().state == health.StateDown
+	if !failsAlone {
+		h.failsAloneSince = time.Time{}
+	} else if h.failsAloneSince.IsZero() {
+		h.failsAloneSince = now
+	}
+}
+
+// HasOwnFault reports whether the server has long failed its checks while healthy ones had its clients. That stays
+// true until it passes them, whatever becomes of the other servers.
+func (srv *Server) HasOwnFault(now time.Time) bool {
+	if !srv.failsAlone() {
+		return false
+	}
+	limit := togetherTime
+	for _, m := range srv.checks {
+		limit = max(limit, m.TimeToFall())
+	}
+	return now.Sub(srv.history.failsAloneSince) >= limit
+}
+
+func (srv *Server) failsAlone() bool {
+	return srv.history != nil && !srv.history.failsAloneSince.IsZero()
+}
+
+// updateOwnFault ends the fault once the checks are up, even if a hold-down still keeps the server down.
+func (srv *Server) updateOwnFault() {
+	if srv.failsAlone() && srv.Answered() && srv.checkedHealth().state == health.StateUp {
+		srv.history.failsAloneSince = time.Time{}
+	}
+}

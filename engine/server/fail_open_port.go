@@ -1,0 +1,72 @@
+package server
+
+import (
+	"slices"
+
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/model"
+	"luavs/ipvs"
+)
+
+// A separate health port can respond although the application has stopped. If no check is known to use the port of the
+// clients, a probe therefore finds out whether that port refuses connections.
+
+// StartPortProbe reports whether the caller should now run [model.Service.PortProbe], and then pass the result to
+// [Server.PortProbed]. The argument says whether the virtual server has any use for failed servers at present.
+func (srv *Server) StartPortProbe(needsFailedServers bool) bool {
+	if srv.isProbingPort || srv.port == model.PortHidden || !srv.hasUncheckedPort() {
+		return false
+	}
+	if srv.health == health.StateUp {
+		srv.isProbingPort = !srv.isPortVisible()
+	} else {
+		dependsOnPort := srv.stillResponds || srv.port == model.PortClosed
+		srv.isProbingPort = needsFailedServers && dependsOnPort
+	}
+	return srv.isProbingPort
+}
+
+// PortProbed records the result of a probe. A timeout does not close the port, because a full listen queue causes one.
+func (srv *Server) PortProbed(r checks.Result) {
+	srv.isProbingPort = false
+	isRefused := r.Cause == checks.Refused || r.Cause == checks.Unreachable
+	switch {
+	case r.Outcome == checks.Pass:
+		srv.port = model.PortOpen
+	case r.Outcome == checks.Fail && !srv.isPortVisible():
+		srv.port = model.PortHidden
+	case isRefused && srv.health == health.StateDown:
+		srv.port = model.PortClosed
+	}
+}
+
+// isPortVisible reports whether the port is known to accept the probe whenever it accepts clients. With direct routing
+// or a tunnel, the application may listen only on the VIP, and a firewall mark may stand for UDP. One probe must then
+// pass first.
+func (srv *Server) isPortVisible() bool {
+	isDestinationOfClients := srv.decl.Destination.Forward == ipvs.NAT && srv.service.Spec.Protocol == ipvs.TCP
+	return isDestinationOfClients || srv.port == model.PortOpen || srv.port == model.PortClosed
+}
+
+func (srv *Server) hasUncheckedPort() bool {
+	if srv.service.PortProbe == nil || srv.Addr().Port() == 0 || len(srv.checks) == 0 {
+		return false
+	}
+	// Only the checks that can run on demand are known to connect to their target.
+	return !slices.ContainsFunc(srv.decl.Checks, func(c model.Check) bool {
+		connectsToPort := c.OnDemand && c.Target(srv.Addr()) == srv.Addr()
+		return connectsToPort || c.ViaService
+	})
+}
+
+// updatePort forgets what the probes have found when the server comes up, since it may now listen elsewhere.
+func (srv *Server) updatePort(before health.State) {
+	if srv.port == model.PortUntested {
+		return
+	}
+	hasComeUp := srv.health == health.StateUp && before != health.StateUp
+	if hasComeUp || !srv.hasUncheckedPort() {
+		srv.port = model.PortUntested
+	}
+}
