@@ -10,6 +10,7 @@ import (
 	"luavs/engine/health"
 	"luavs/engine/internal/rotation"
 	"luavs/engine/plan"
+	"luavs/engine/server"
 	"luavs/engine/vrrp"
 )
 
@@ -57,6 +58,10 @@ type healthTally struct {
 	// someUp and someDown are true if the director's own checks have found any server in that state.
 	someUp, someDown bool
 
+	// someMayFailOpen is true if any service has fail_open, someFailOpen if one is failing open, and somePass if any
+	// server has passed its latest checks.
+	someMayFailOpen, someFailOpen, somePass bool
+
 	// someAccepted is true if the kernel has any of the services, and someForwarded if it sends the clients of one
 	// anywhere, if only to a sorry server.
 	someAccepted, someForwarded bool
@@ -78,6 +83,10 @@ func (t *healthTally) addService(s *service) {
 	t.SomeRejected = t.SomeRejected || presence == presenceRejected
 	t.someAccepted = t.someAccepted || presence == presenceAccepted
 	t.someForwarded = t.someForwarded || rotation.ForwardsClients(s.actual)
+
+	t.someMayFailOpen = t.someMayFailOpen || s.decl.FailOpen
+	t.someFailOpen = t.someFailOpen || s.failingOpen
+	t.somePass = t.somePass || slices.ContainsFunc(s.roster.Listed(), (*server.Server).Passes)
 
 	// Once one server is up, the state of the others makes no difference.
 	t.someUp = t.someUp || s.roster.Listed().HasChecked(health.StateUp)
@@ -123,6 +132,8 @@ func (t *healthTally) canServe() bool {
 // result says why the director cannot serve, unless it can.
 func (t *healthTally) result() vrrp.Health {
 	h := t.Health
+	h.OnlyFailsOpen = t.someFailOpen && !t.somePass
+	h.SomePass = t.someMayFailOpen && t.somePass
 	if t.canServe() {
 		return h
 	}

@@ -24,6 +24,11 @@ func TestTheHealthOfADirectorFollowsItsChecks(t *testing.T) {
 		c.Initial = health.InitialFullyUp
 		c.Limits.Fall = 100
 	})
+	failingOpen := func(c model.Config) model.Config {
+		c.Services[0].FailOpen = true
+		return c
+	}
+	wrong := always(checks.Result{Outcome: checks.Fail, Cause: checks.Status})
 	tests := map[string]struct {
 		config model.Config
 		policy string
@@ -33,6 +38,8 @@ func TestTheHealthOfADirectorFollowsItsChecks(t *testing.T) {
 		"no checks":                    {farms(1), "farm", vrrp.Health{}},
 		"all are falling":              {falling, "farm", vrrp.Health{Failing: true}},
 		"all are down":                 {farm(fails), "farm", vrrp.Health{NoneUp: true}},
+		"all are up with fail_open":    {failingOpen(farm(passes)), "farm", vrrp.Health{SomePass: true}},
+		"it fails open":                {failingOpen(farm(wrong)), "farm", vrrp.Health{OnlyFailsOpen: true}},
 		"a policy without services":    {farm(fails), "vips", vrrp.Health{NoneUp: true}},
 		"a policy with other services": {farm(fails), "other", vrrp.Health{}},
 	}

@@ -34,6 +34,11 @@ type Health struct {
 	// Failing is true if all servers of a virtual server that are still up have failed their last check.
 	Failing bool
 
+	// OnlyFailsOpen is true if a virtual server fails open, and no server at all has passed its latest checks. SomePass
+	// is true if one has. Both are false unless a virtual server has fail_open.
+	OnlyFailsOpen bool
+	SomePass      bool
+
 	// Changes has a new value whenever something has happened that [Spec.Fit] may depend on.
 	Changes uint64
 
@@ -64,6 +69,11 @@ type fitness struct {
 	// Incomplete is [Health.Incomplete]. It prevents preemption as SomeRejected does, unless Weighted is true.
 	Incomplete bool
 
+	// These are as in [Health]. A director that only fails open may have a bad path to its servers, which prevents
+	// preemption as Incomplete does.
+	OnlyFailsOpen bool
+	SomePass      bool
+
 	// Barred is true if the director must not hold the VIPs even if no other does; see [Spec.StrictTrack]. Unproven is
 	// true while a tracked check that can bar it has no result.
 	Barred   bool
@@ -85,7 +95,8 @@ func (f fitness) isReady() bool { return f.isEligible() && !f.Failing }
 // allowsPreemption reports whether a ready director may preempt an eligible master. With weights, preemption is how a
 // failed tracked check moves the VIPs, so a fault that the master may have too must not prevent it.
 func (f fitness) allowsPreemption() bool {
-	holdsBack := f.Incomplete && !f.Weighted
+	mayHaveFault := f.Incomplete || f.OnlyFailsOpen
+	holdsBack := mayHaveFault && !f.Weighted
 	return !f.SomeRejected && !holdsBack
 }
 
@@ -95,6 +106,7 @@ func (f fitness) withMember(member Spec, other fitness) fitness {
 	f.Failing = f.Failing || other.Failing
 	f.SomeRejected = f.SomeRejected || other.SomeRejected
 	f.Incomplete = f.Incomplete || other.Incomplete
+	f.OnlyFailsOpen = f.OnlyFailsOpen || other.OnlyFailsOpen
 	f.Barred = f.Barred || other.Barred
 	f.Unproven = f.Unproven || other.Unproven
 	f.Weighted = f.Weighted || other.Weighted

@@ -47,6 +47,7 @@ type instance struct {
 
 	rivalWatch   rivalWatch
 	vacancyWatch vacancyWatch
+	pathWatch    pathWatch
 	roster       roster
 
 	holding
@@ -57,6 +58,7 @@ func newInstance(l *loop, a assignment) *instance {
 	in := &instance{assignment: a, loop: l}
 	in.since = time.Now()
 	in.reportedFit = true
+	in.pathWatch.follow(a.Fitness)
 	in.machine.mastership.open = a.Claimed
 	return in
 }
@@ -67,6 +69,7 @@ func (in *instance) follow(a assignment) {
 		in.repair()
 	}
 	in.assignment = a
+	in.pathWatch.follow(a.Fitness)
 }
 
 // repair has the next step restore what the kernel and the neighbours may have lost.
@@ -83,7 +86,7 @@ func (in *instance) wakeUp() { in.group.due = time.Time{} }
 // ownFitness adds a yield and the worker's own findings to the fitness that the daemon has sent.
 func (in *instance) ownFitness() fitness {
 	f := in.Fitness
-	f.Unfit = cmp.Or(in.Yield.text(), in.obstacle(), in.outcome.rejection, f.Unfit)
+	f.Unfit = cmp.Or(in.Yield.text(), in.obstacle(), in.outcome.rejection, f.Unfit, in.pathWatch.fault)
 	return f
 }
 
@@ -252,7 +255,7 @@ func (in *instance) advertise(now time.Time) {
 	self := in.site.self
 	problem := ""
 	for _, priority := range priorities {
-		encode := func(to netip.Addr) packet { return in.Spec.encode(self, to, priority) }
+		encode := func(to netip.Addr) packet { return in.encode(to, priority) }
 		problem = in.socket.sendTo(in.Spec, self, encode)
 	}
 	in.sentAt = now

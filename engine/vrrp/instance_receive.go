@@ -31,6 +31,7 @@ func (in *instance) receive(now time.Time, p packet) bool {
 	isFarewell := p.isFarewell()
 	in.roster.hear(now, a.from, isFarewell)
 	in.vacancyWatch.hear(now, a)
+	in.pathWatch.hear(now, p)
 	if !isFarewell && !p.isBarred() {
 		in.inbox = append(in.inbox, a)
 	}

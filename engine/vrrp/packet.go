@@ -53,6 +53,9 @@ const (
 // no such message. Only directors that greet send it, and earlier versions of LuaVS take it for a greeting.
 const farewellMark = "bye!"
 
+// passingMark is appended in the same way to the greetings of a backup with [Health.SomePass].
+const passingMark = "pass"
+
 // barredMark is appended by a director that is running, but must not take the VIPs. Its ID follows the mark, and the
 // header has noID instead. Earlier versions therefore ignore the packet, and do not count on a successor.
 const (
@@ -130,13 +133,15 @@ func (p packet) addresses() []netip.Addr {
 	return all
 }
 
-// isFarewell reports whether the packet has the [farewellMark] after its addresses and its password.
-func (p packet) isFarewell() bool {
+func (p packet) isFarewell() bool { return p.hasMark(farewellMark) }
+
+// hasMark reports whether the packet has a mark after its addresses and its password.
+func (p packet) hasMark(mark string) bool {
 	end := p.addressesEnd()
 	if p.version() == version2 {
 		end += passwordSize
 	}
-	return end < len(p.body) && string(p.body[end:]) == farewellMark
+	return end < len(p.body) && string(p.body[end:]) == mark
 }
 
 func (p packet) hasChecksum(kind Checksum) bool { return p.checksum(kind) == 0 }

@@ -115,7 +115,10 @@ func (s *Set) startFitCall(ctx context.Context, d *declared, h Health) {
 
 // setFitness stores the result of an evaluation. The caller holds the lock.
 func (s *Set) setFitness(d *declared, unfit string, h Health) {
-	f := fitness{Known: true, Unfit: unfit, Failing: h.Failing, SomeRejected: h.SomeRejected, Incomplete: h.Incomplete}
+	f := fitness{
+		Known: true, Unfit: unfit, Failing: h.Failing, SomeRejected: h.SomeRejected, Incomplete: h.Incomplete,
+		OnlyFailsOpen: h.OnlyFailsOpen, SomePass: h.SomePass,
+	}
 	if f != d.baseFitness {
 		d.baseFitness = f
 		s.updateWorker()
