@@ -9,7 +9,7 @@ bench-connections bench-failover bench-ipvs bench-loss bench-reload bench-switch
 bench: ## benchmarks
 	go test -run '^$$' -bench . -benchmem ./...
 
-bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30, 300 and 3,000 servers, or SERVERS=N (four minutes)
+bench-checks: build ## the CPU time of checks beside that of HAProxy and nginx, for 30, 300 and 3,000 servers, or SERVERS=N (five minutes)
 	checks/bench/run.sh build/luavs
 
 bench-connections: ## the kernel with up to 500,000 connections: memory, buckets, failover, SYN floods (15 minutes); ROWS=Buckets

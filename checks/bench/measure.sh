@@ -7,6 +7,7 @@
 #	https      the same, and the certificate is verified
 #	redis      PING on a new connection; check.redis is written in Lua
 #	json       a script gets a page over a kept connection, and reads a field of its JSON
+#	http-json  the same for nginx, but LuaVS uses check.http { json = ... }, with a new connection for each check
 #
 # It prints the CPU time for each check in microseconds, the checks a second, and the program's
 # memory in bytes. The server counts the checks, so a program that falls behind does not look cheap.
@@ -127,7 +128,7 @@ CONF
 }
 
 start_nginx_checks() {
-	[ "$kind" = json ] || fail "no such check"
+	[ "$kind" = json ] || [ "$kind" = http-json ] || fail "no such check"
 	[ -e $modules/ngx_http_lua_module.so ] || fail "needs the Debian packages libnginx-mod-http-lua and lua-cjson"
 	addresses >servers.txt
 	start_nginx checks "load_module $modules/ndk_http_module.so; load_module $modules/ngx_http_lua_module.so;" \
@@ -138,6 +139,7 @@ start_luavs() {
 	case $kind in
 	tcp | http | redis) check="$kind {" ;;
 	https) check="https { server_name = 'farm.test', roots = '$dir/certificate.pem'," ;;
+	http-json) check="http { path = '/health', json = { status = 'ok' }," ;;
 	json) check="lua { function(rs) return try(http.get('http://' .. rs.addr .. '/health')):json().status == 'ok' end," ;;
 	*) fail "no such check" ;;
 	esac

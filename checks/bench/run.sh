@@ -12,7 +12,7 @@ measure=$(dirname "$0")/measure.sh
 luavs=$(realpath "$1")
 seconds=${2:-10}
 shift $(($# < 2 ? $# : 2))
-[ $# -gt 0 ] || set -- tcp http https redis json
+[ $# -gt 0 ] || set -- tcp http https redis json http-json
 
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
@@ -48,7 +48,7 @@ for kind; do
 	peer=haproxy sizes='30 300 3000'
 	case $kind in
 	https) sizes='30 100' ;; # HAProxy would need more than a core for 300
-	json) peer=nginx ;;
+	json | http-json) peer=nginx ;;
 	esac
 	for servers in ${SERVERS:-$sizes}; do
 		results=$(both "$servers" "$seconds")

@@ -80,13 +80,14 @@ func (c *HTTPCheck) Call(r *check.Run, t check.Target) (response *http.Response,
 }
 
 // isPlain reports whether a [poller.Poller] can run the check: it sends one HTTP/1.1 request over a TCP connection of
-// its own, and evaluates only the status and the text of the body. Most checks are plain.
+// its own, and evaluates only the status and the body. Most checks are plain.
 func (c *HTTPCheck) isPlain() bool {
 	settings := &c.settings
 	isDirect := !settings.TLS && settings.Proxy == "" && !settings.usesProxy()
 	hasOneRequest := settings.Redirects == 0 && !settings.Reuse
 	fitsTemplate := settings.Version == HTTP11 && !settings.Auth.hasFile()
-	needsLittleParsing := len(settings.HeaderWants) == 0 && len(settings.JSON) == 0
+	expectsHugeJSON := len(settings.JSON) > 0 && settings.BodyLimit > check.DefaultLimit
+	needsLittleParsing := len(settings.HeaderWants) == 0 && !expectsHugeJSON
 	ignoresLatency := settings.DegradedLatency == 0 && settings.MaxLatency == 0
 	hasSimpleConditions := needsLittleParsing && ignoresLatency && settings.DegradedStatus.isEmpty()
 	return isDirect && hasOneRequest && fitsTemplate && hasSimpleConditions

@@ -28,6 +28,9 @@ type session struct {
 	// isInBody is true once the header of the final response is complete.
 	isInBody bool
 	body     bodyParser
+
+	// deferred evaluates a long body of JSON. It is nil for other bodies.
+	deferred func() error
 }
 
 var sessionPool = sync.Pool{New: func() any { return new(session) }}
@@ -67,6 +70,7 @@ func (c *HTTPCheck) NewSession() poller.Session {
 func (s *session) Free() {
 	if cap(s.body.kept) <= poller.MaxKeptBuffer && cap(s.partial) <= poller.MaxKeptBuffer {
 		s.check = nil
+		s.deferred = nil
 		sessionPool.Put(s)
 	}
 }
@@ -104,10 +108,27 @@ func (s *session) receiveBody(data []byte) (poller.Action, error) {
 		return poller.ReceiveMore, err
 	}
 	if s.body.isComplete() || s.canStopEarly() {
-		return poller.Done, s.check.judgeBody(s.body.kept)
+		return poller.Done, s.judgeBody()
 	}
 	return poller.ReceiveMore, nil
 }
+
+// longJSON is the size from which decoding a body takes longer than the rest of a run.
+const longJSON = 2 << 10
+
+// judgeBody evaluates the body, or leaves that to [session.Deferred] if it would delay the other runs of the poller.
+func (s *session) judgeBody() error {
+	c, body := s.check, s.body.kept
+	if len(c.settings.JSON) == 0 || len(body) < longJSON {
+		return c.judgeBody(body)
+	}
+	s.body.kept = nil // The next session must not reuse this memory.
+	s.deferred = func() error { return c.judgeBody(body) }
+	return nil
+}
+
+// Deferred returns the evaluation that the poller has yet to run, or nil.
+func (s *session) Deferred() func() error { return s.deferred }
 
 func (s *session) canStopEarly() bool {
 	return s.check.settings.stopsAtMatch() && s.check.bodyWant.MetBy(s.body.kept)
@@ -158,7 +179,8 @@ func (s *session) beginBody() error {
 	if !settings.Status.Contains(s.header.status) {
 		return s.check.statusFault(s.header.status)
 	}
-	s.body.begin(&s.header, settings.Method, settings.BodyLimit, !s.check.bodyWant.IsEmpty())
+	needsBody := !s.check.bodyWant.IsEmpty() || len(settings.JSON) > 0
+	s.body.begin(&s.header, settings.Method, settings.BodyLimit, needsBody)
 	return nil
 }
 
@@ -173,7 +195,7 @@ func (s *session) Closed(brokeOff bool) error {
 	if isCutOff && !s.check.settings.toleratesEarlyEnd() {
 		return check.Faultf(check.Protocol, "body after %d bytes: the server closed before its end", s.body.total)
 	}
-	return s.check.judgeBody(s.body.kept)
+	return s.judgeBody()
 }
 
 func (s *session) Progress(steps []string) []string {

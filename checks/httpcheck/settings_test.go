@@ -267,6 +267,7 @@ func TestIsPlain(t *testing.T) {
 		{},
 		site("/healthz", "ready"),
 		{Method: "POST", RequestBody: []byte("x"), Auth: Auth{Bearer: "x"}},
+		{JSON: []JSONWant{{Path: "a"}}},
 	} {
 		c := newHTTP(t, settings)
 		expect(t, c.String()+" is plain", c.isPlain(), true)
@@ -280,7 +281,7 @@ func TestIsPlain(t *testing.T) {
 		{Version: HTTP10},
 		{Redirects: 1},
 		{Reuse: true},
-		{JSON: []JSONWant{{Path: "a"}}},
+		{JSON: []JSONWant{{Path: "a"}}, BodyLimit: 1 << 20},
 		{HeaderWants: []HeaderWant{{Name: "a"}}},
 		{DegradedStatus: statusSet(t, "429")}, {DegradedLatency: 1}, {MaxLatency: 1},
 	} {

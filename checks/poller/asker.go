@@ -94,11 +94,16 @@ func (a *Asker) Answers(before []Answer) []Answer {
 
 // deliver makes the results readable for the owner. The Poller calls it.
 func (a *Asker) deliver() {
-	a.mu.Lock()
-	a.answers = append(a.answers, a.undelivered...)
-	a.mu.Unlock()
+	a.publish(a.undelivered...)
 	clear(a.undelivered)
 	a.undelivered = a.undelivered[:0]
+}
+
+// publish passes results to the owner. Any goroutine may call it.
+func (a *Asker) publish(answers ...Answer) {
+	a.mu.Lock()
+	a.answers = append(a.answers, answers...)
+	a.mu.Unlock()
 	select {
 	case a.ready <- struct{}{}:
 	default:

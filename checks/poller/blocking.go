@@ -23,6 +23,10 @@ func RunSession(r *check.Run, conn io.ReadWriter, session Session, to netip.Addr
 	}
 	r.Steps = session.Progress(r.Steps)
 	r.WrongResponse = wrongResponse(session)
+	evaluate := deferredOf(session)
+	if err == nil && evaluate != nil {
+		return evaluate()
+	}
 	return err
 }
 

@@ -171,7 +171,12 @@ func (p *Poller) finish(r *run, err error) {
 	now := nowAfter(r.started)
 	answer := Answer{For: r.For, Result: r.result(err), Started: r.started, At: now}
 	answer.Result.Took = now.Sub(r.started)
-	p.outbox.add(r.asker, answer)
+	evaluate := deferredOf(r.session)
+	if err == nil && evaluate != nil {
+		p.evaluations.start(r.asker, answer, evaluate)
+	} else {
+		p.outbox.add(r.asker, answer)
+	}
 	p.release(r)
 }
 

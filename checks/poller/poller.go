@@ -36,6 +36,8 @@ type Poller struct {
 	deadlines deadlines
 	outbox    outbox
 
+	evaluations *evaluations
+
 	// All runs share these buffers, because only one sends or receives at a time.
 	output []byte
 	input  *[receiveSize]byte
@@ -43,7 +45,11 @@ type Poller struct {
 
 // NewPoller returns a Poller. Call Run to start it.
 func NewPoller() *Poller {
-	return &Poller{wakeups: make(chan struct{}, 1), input: receiveBuffers.Get().(*[receiveSize]byte)}
+	return &Poller{
+		wakeups:     make(chan struct{}, 1),
+		evaluations: newEvaluations(),
+		input:       receiveBuffers.Get().(*[receiveSize]byte),
+	}
 }
 
 // Takes reports whether a Poller can run a check.
@@ -151,6 +157,7 @@ func (p *Poller) close() {
 	defer p.mu.Unlock()
 	p.isStopped = true
 	p.runs.each(p.drop)
+	p.evaluations.running.Wait()
 	p.epoll.close()
 	receiveBuffers.Put(p.input)
 }
@@ -165,12 +172,14 @@ func PollOnce(ctx context.Context, c Pollable, to check.Target) check.Result {
 	detach := context.AfterFunc(ctx, p.stop)
 	defer detach()
 
-	a := &Asker{poller: p, ctx: ctx}
+	// A response that has arrived in time is evaluated even if ctx ends meanwhile.
+	a := &Asker{poller: p, ctx: context.WithoutCancel(ctx)}
 	p.start(Question{Check: c, Target: to, asker: a}, time.Now())
 	for p.runs.inFlight > 0 && ctx.Err() == nil {
 		p.step()
 	}
 	p.outbox.deliver()
+	p.evaluations.running.Wait()
 	answers := a.Answers(nil)
 	if len(answers) == 0 {
 		return p.interruptedResult(ctx)
