@@ -54,20 +54,24 @@ func (r *httpRequest) send(ctx context.Context) (*http.Response, error) {
 	if err != nil {
 		return nil, &host.Failure{Cause: checks.Local, Reason: err.Error()}
 	}
-	res, err := r.prepare(r.lookup.attach(watchContact(ctx)), auth).Execute(r.method, r.url)
+	res, err := r.prepare(r.watch(ctx), auth).Execute(r.method, r.url)
 	if err != nil {
 		return nil, r.reason(err)
 	}
 	return res.RawResponse, nil
 }
 
-// watchContact returns a context whose requests tell a health check whether the server has accepted their connection.
-func watchContact(ctx context.Context) context.Context {
-	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
-		GetConn:           func(string) { host.SetContact(ctx, check.NoContact) },
-		TLSHandshakeStart: func() { host.SetContact(ctx, check.Accepted) },
-		GotConn:           func(httptrace.GotConnInfo) { host.SetContact(ctx, check.Accepted) },
-	})
+// watch returns a context in which the request reports its lookup, and tells a health check whether the server has
+// accepted the connection. All hooks are in one trace, because httptrace would combine two by reflection.
+func (r *httpRequest) watch(ctx context.Context) context.Context {
+	hooks := r.lookup.hooks()
+	hooks.GetConn = func(string) { host.SetContact(ctx, check.NoContact) }
+	hooks.TLSHandshakeStart = func() { host.SetContact(ctx, check.Accepted) }
+	hooks.GotConn = func(httptrace.GotConnInfo) {
+		r.lookup.end()
+		host.SetContact(ctx, check.Accepted)
+	}
+	return httptrace.WithClientTrace(ctx, hooks)
 }
 
 // host returns the host in the request's URL.

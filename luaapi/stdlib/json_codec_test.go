@@ -94,3 +94,24 @@ func digits(v lua.LValue) bool {
 	s, ok := v.(lua.LString)
 	return ok && len(s) >= 16
 }
+
+func TestStringsAreEscapedAsByTheStandardLibrary(t *testing.T) {
+	L := lua.NewState()
+	defer L.Close()
+	list := L.NewTable()
+	var texts []string
+	for r := range '\u2030' {
+		texts = append(texts, string(r))
+		list.Append(lua.LString(string(r)))
+	}
+	var want strings.Builder
+	encoder := json.NewEncoder(&want)
+	encoder.SetEscapeHTML(false)
+	encoder.Encode(texts)
+
+	got, err := newJSONCodec(L).encode(list, false)
+
+	if diff := cmp.Diff(want.String(), got+"\n"); err != nil || diff != "" {
+		t.Errorf("error %v (-want +got):\n%s", err, diff)
+	}
+}

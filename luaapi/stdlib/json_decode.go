@@ -1,7 +1,6 @@
 package stdlib
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -34,8 +33,8 @@ func (c *jsonCodec) decode(L *lua.LState, text string) (lua.LValue, error) {
 	return c.parse(L, text, maxJSONItems)
 }
 
-// longBody is the size from which decoding a body could use up the time budget of a task.
-const longBody = 64 << 10
+// longBody is the size from which decoding a body costs much more than releasing the VM lock and taking it again.
+const longBody = 4 << 10
 
 // decodeBody is decode for the body of a response, whose limits grow with max_body. Other tasks run while a long body is
 // decoded.
@@ -44,7 +43,7 @@ func (c *jsonCodec) decodeBody(L *lua.LState, text string, maxBody int) (v lua.L
 		return c.decode(L, text)
 	}
 	const bytesPerItem = maxJSON / maxJSONItems
-	vm.Wait(L, func(context.Context) { v, err = c.parse(L, text, max(maxJSONItems, maxBody/bytesPerItem)) })
+	vm.Compute(L, func() { v, err = c.parse(L, text, max(maxJSONItems, maxBody/bytesPerItem)) })
 	vm.Work(L, len(text))
 	return v, err
 }

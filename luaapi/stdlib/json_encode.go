@@ -19,15 +19,29 @@ import (
 type jsonWriter struct {
 	codec *jsonCodec
 	out   []byte
-	path  []string // from the outermost value to the present one, for errors
 	open  []*lua.LTable
+
+	// fields holds those of all open tables, so that a table needs no list of its own.
+	fields []jsonField
+
+	// path leads to the value that has caused an error. It is built while the error is returned.
+	path string
+
+	// escaper writes to escaped. It is nil until a string needs it.
+	escaper *json.Encoder
+	escaped bytes.Buffer
+}
+
+type jsonField struct {
+	name  string
+	value lua.LValue
 }
 
 // encode returns a value as JSON, with sorted names, and with line breaks only if pretty.
 func (c *jsonCodec) encode(v lua.LValue, pretty bool) (string, error) {
 	w := &jsonWriter{codec: c}
 	if err := w.value(v); err != nil {
-		return "", fmt.Errorf("%s: %w", strings.Join(append([]string{"value"}, w.path...), ""), err)
+		return "", fmt.Errorf("value%s: %w", w.path, err)
 	}
 	if !pretty {
 		return string(w.out), nil
@@ -75,19 +89,42 @@ func (w *jsonWriter) number(n float64) error {
 }
 
 func (w *jsonWriter) string(s string) error {
-	if !utf8.ValidString(s) {
-		return fmt.Errorf("the string %s is not UTF-8", args.Show(lua.LString(s)))
-	}
 	if len(w.out)+len(s) > maxJSON {
 		return w.tooLong()
 	}
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	if err := enc.Encode(s); err != nil {
+	if !isPlainASCII(s) {
+		return w.escape(s)
+	}
+	w.out = append(w.out, '"')
+	w.out = append(w.out, s...)
+	w.out = append(w.out, '"')
+	return nil
+}
+
+// isPlainASCII reports whether a string has only ASCII characters that stand for themselves in JSON.
+func isPlainASCII(s string) bool {
+	for _, c := range []byte(s) {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return false
+		}
+	}
+	return true
+}
+
+// escape writes any string.
+func (w *jsonWriter) escape(s string) error {
+	if !utf8.ValidString(s) {
+		return fmt.Errorf("the string %s is not UTF-8", args.Show(lua.LString(s)))
+	}
+	if w.escaper == nil {
+		w.escaper = json.NewEncoder(&w.escaped)
+		w.escaper.SetEscapeHTML(false)
+	}
+	w.escaped.Reset()
+	if err := w.escaper.Encode(s); err != nil {
 		return err
 	}
-	w.out = append(w.out, bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
+	w.out = append(w.out, bytes.TrimSuffix(w.escaped.Bytes(), []byte("\n"))...)
 	return nil
 }
 
@@ -99,12 +136,13 @@ func (w *jsonWriter) table(t *lua.LTable) error {
 		return fmt.Errorf("more than %d levels of tables", maxJSONDepth)
 	}
 	w.open = append(w.open, t)
-	names, size, err := w.keys(t)
+	fields, size, err := w.keys(t)
 	if err == nil && w.isList(t, size) {
 		err = w.array(t, size)
 	} else if err == nil {
-		err = w.object(t, names)
+		err = w.object(fields)
 	}
+	w.fields = w.fields[:len(w.fields)-len(fields)]
 	w.open = w.open[:len(w.open)-1]
 	return err
 }
@@ -114,27 +152,29 @@ func (w *jsonWriter) isList(t *lua.LTable, size int) bool {
 	return size > 0 || t.Metatable == w.codec.array
 }
 
-// keys returns the sorted names of a table, or the size of a list. A table with both is an
-// error.
-func (w *jsonWriter) keys(t *lua.LTable) (names []string, size int, err error) {
+// keys returns the sorted fields of a table, which it appends to w.fields, or the size of a list. A table with both is
+// an error.
+func (w *jsonWriter) keys(t *lua.LTable) (fields []jsonField, size int, err error) {
 	length := t.Len()
-	t.ForEach(func(k, _ lua.LValue) {
+	first := len(w.fields)
+	t.ForEach(func(k, v lua.LValue) {
 		if name, ok := k.(lua.LString); ok {
-			names = append(names, string(name))
+			w.fields = append(w.fields, jsonField{string(name), v})
 		} else if _, ok := args.Whole(k, 1, length); ok {
 			size++
 		} else if err == nil {
 			err = fmt.Errorf("%s is neither a name nor a position in a list without gaps", args.Show(k))
 		}
 	})
+	fields = w.fields[first:]
+	slices.SortFunc(fields, func(a, b jsonField) int { return strings.Compare(a.name, b.name) })
 	if err == nil && size < length {
 		err = fmt.Errorf("the list has gaps")
 	}
-	if err == nil && len(names) > 0 && w.isList(t, size) {
-		err = fmt.Errorf("the table has list items and names (%q)", slices.Min(names))
+	if err == nil && len(fields) > 0 && w.isList(t, size) {
+		err = fmt.Errorf("the table has list items and names (%q)", fields[0].name)
 	}
-	slices.Sort(names)
-	return names, size, err
+	return fields, size, err
 }
 
 func (w *jsonWriter) array(t *lua.LTable, size int) error {
@@ -143,7 +183,8 @@ func (w *jsonWriter) array(t *lua.LTable, size int) error {
 		if i > 1 {
 			w.out = append(w.out, ',')
 		}
-		if err := w.below(fmt.Sprintf("[%d]", i), t.RawGetInt(i)); err != nil {
+		if err := w.below(t.RawGetInt(i)); err != nil {
+			w.path = fmt.Sprintf("[%d]%s", i, w.path)
 			return err
 		}
 	}
@@ -151,17 +192,18 @@ func (w *jsonWriter) array(t *lua.LTable, size int) error {
 	return nil
 }
 
-func (w *jsonWriter) object(t *lua.LTable, names []string) error {
+func (w *jsonWriter) object(fields []jsonField) error {
 	w.out = append(w.out, '{')
-	for i, name := range names {
+	for i, field := range fields {
 		if i > 0 {
 			w.out = append(w.out, ',')
 		}
-		if err := w.string(name); err != nil {
+		if err := w.string(field.name); err != nil {
 			return err
 		}
 		w.out = append(w.out, ':')
-		if err := w.below("."+name, t.RawGetString(name)); err != nil {
+		if err := w.below(field.value); err != nil {
+			w.path = "." + field.name + w.path
 			return err
 		}
 	}
@@ -169,15 +211,13 @@ func (w *jsonWriter) object(t *lua.LTable, names []string) error {
 	return nil
 }
 
-// below writes a value inside the present one. After an error, path shows where it is.
-func (w *jsonWriter) below(step string, v lua.LValue) error {
-	w.path = append(w.path, step)
+// below writes a value inside the present one.
+func (w *jsonWriter) below(v lua.LValue) error {
 	if err := w.value(v); err != nil {
 		return err
 	}
 	if len(w.out) > maxJSON {
 		return w.tooLong()
 	}
-	w.path = w.path[:len(w.path)-1]
 	return nil
 }

@@ -56,4 +56,4 @@ func (t *turns) backlog() time.Duration {
 }
 
 // Backlog returns for how long there have been tasks waiting for their turn, without a break. It does not wait itself.
-func (v *VM) Backlog() time.Duration { return v.lock.backlog() }
+func (v *VM) Backlog() time.Duration { return max(v.lock.backlog(), v.cores.backlog()) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -69,6 +70,9 @@ type VM struct {
 	opts Options
 	cpu  atomic.Int64 // the nanoseconds for which tasks have run
 
+	// cores limits the tasks that are in [Compute].
+	cores *turns
+
 	lock       *turns // guards the fields up to mu, the Lua state and all Lua values
 	main       *lua.LState
 	idle       []*thread
@@ -104,6 +108,7 @@ func New(o Options) *VM {
 	v := &VM{
 		opts:       o,
 		lock:       newTurns(1),
+		cores:      newTurns(runtime.GOMAXPROCS(0)),
 		limits:     o.Limits.withDefaults(Limits{Budget: DefaultBudget, Tasks: DefaultTasks, Memory: DefaultMemory}),
 		main:       lua.NewState(stateOptions),
 		declared:   make(map[string]bool, TypicalGlobals),

@@ -38,6 +38,19 @@ func Wait(L *lua.LState, w func(ctx context.Context)) {
 	}
 }
 
+// Compute is [Wait] for work that needs the CPU but not the VM lock. Only one task for each core computes at a time.
+// More would queue in Go's scheduler, where the wait would count against their servers, and delay all other checks.
+func Compute(L *lua.LState, work func()) {
+	cores := Of(L).cores
+	Wait(L, func(ctx context.Context) {
+		cores.take(ctx)
+		defer cores.release()
+		if ctx.Err() == nil {
+			work()
+		}
+	})
+}
+
 // raiseIfEnded raises an error if the task must end.
 func (t *task) raiseIfEnded(L *lua.LState) {
 	if t.budget.endReason == nil {

@@ -1,0 +1,75 @@
+package luaapi_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"luavs/checks"
+	"luavs/checks/servertest"
+	"luavs/engine/monitor"
+	"luavs/luaapi"
+)
+
+// jsonPage returns a health page with about 100 bytes for each component.
+func jsonPage(components int) string {
+	const format = `{"name":"component-%d","status":"ok","load":0.25,"queue":%[1]d,"ready":true,"tags":["web","europe"]}`
+	items := make([]string, components)
+	for i := range items {
+		items[i] = fmt.Sprintf(format, i)
+	}
+	return `{"status":"ok","components":[` + strings.Join(items, ",") + `]}`
+}
+
+const componentsIn56kB = 560
+
+// BenchmarkJSONCheck runs the Lua checks of one policy on all cores. The figures include the server.
+func BenchmarkJSONCheck(b *testing.B) {
+	for name, page := range map[string]string{"small": jsonPage(0), "56kB": jsonPage(componentsIn56kB)} {
+		b.Run(name, func(b *testing.B) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, page) }))
+			defer server.Close()
+			const format = `check.lua { timeout = "4s", function() return try(http.get(%q)):json().status == "ok" end }`
+			check := benched(b, fmt.Sprintf(format, server.URL))
+
+			b.ReportAllocs()
+			b.ResetTimer()
+			began := processTime(b)
+			b.RunParallel(func(pb *testing.PB) {
+				for pb.Next() {
+					result := monitor.RunCheck(b.Context(), &check, checks.Target{})
+					if result.Outcome != checks.Pass {
+						b.Error(result.Reason)
+					}
+				}
+			})
+			used := float64(processTime(b) - began)
+			b.ReportMetric(used/float64(b.N), "cpu-ns/op")
+			b.ReportMetric(used/float64(b.Elapsed()), "cores")
+		})
+	}
+}
+
+// BenchmarkJSONEncode encodes 56 kB here and with cjson in lua5.1 in turn, and reports the ratio of their CPU times.
+func BenchmarkJSONEncode(b *testing.B) {
+	servertest.Installed(b, "lua5.1")
+	src := fmt.Sprintf(`local page = json.decode(%q) for _ = 1, 200 do json.encode(page) end`, jsonPage(componentsIn56kB))
+	var theirs time.Duration
+	began := processTime(b)
+	for b.Loop() {
+		if err := luaapi.Exec(b.Context(), "encode", []byte(src), luaapi.Options{}); err != nil {
+			b.Fatal(err)
+		}
+		peer := exec.Command("lua5.1", "-e", `json = require "cjson" `+src)
+		if err := peer.Run(); err != nil {
+			b.Skipf("lua5.1 needs the Debian package lua-cjson: %v", err)
+		}
+		theirs += peer.ProcessState.UserTime() + peer.ProcessState.SystemTime()
+	}
+	b.ReportMetric(float64(processTime(b)-began)/float64(theirs), "x-cjson")
+}
