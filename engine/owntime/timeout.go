@@ -60,8 +60,9 @@ func (t *timeout) Deadline() (time.Time, bool) {
 
 // Err implements [context.Context].
 func (t *timeout) Err() error {
-	if context.Cause(t.Context) == t.cause {
+	err := t.Context.Err()
+	if err != nil && context.Cause(t.Context) == t.cause {
 		return context.DeadlineExceeded
 	}
-	return t.Context.Err()
+	return err
 }

@@ -10,6 +10,7 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/go-resty/resty/v2"
 
@@ -30,8 +31,13 @@ type httpResponse struct {
 
 // do sends a request and reads the response.
 func (r *httpRequest) do(ctx context.Context) (httpResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.timeout)
-	defer cancel()
+	// The deadline of a check usually comes first, and the request then needs no context of its own.
+	deadline, hasDeadline := ctx.Deadline()
+	if !hasDeadline || time.Until(deadline) > r.timeout {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, r.timeout)
+		defer cancel()
+	}
 	raw, err := r.send(ctx)
 	if err != nil {
 		return httpResponse{}, err
