@@ -127,23 +127,23 @@ var kinds = map[Kind]struct {
 	Abstains: {text: "abstains", plural: "abstain"},
 	Votes:    {text: "votes again", plural: "vote again"},
 
-	JobMissed:      {text: "missed its schedule", class: ofJobs},
+	JobMissed:      {text: "missed its schedule", plural: "missed their schedules", class: ofJobs},
 	JobSkipped:     {text: "skipped", class: ofJobs},
 	JobInterrupted: {text: "interrupted", class: ofJobs},
 	JobStarted:     {text: "started manually", class: protected},
 	JobCancelled:   {text: "cancelled", class: protected},
 
 	Remedy:        {text: "is being repaired by a remedy", plural: "are being repaired by a remedy"},
-	RemedySkipped: {text: "is not repaired automatically"},
+	RemedySkipped: {text: "is not repaired automatically", plural: "are not repaired automatically"},
 	RemedyFailed:  {text: "could not be repaired"},
 
 	Change:    {text: "updated by LuaVS", class: ofChanges, leadsToChange: true},
 	Decided:   {text: "follows its policy", plural: "follow their policies", class: ofChanges},
 	Refused:   {text: "not applied"},
 	Postponed: {text: "will be reloaded later"},
-	Rejected:  {text: "not changed, the kernel rejected it"},
+	Rejected:  {text: "not changed, the kernel rejected it", plural: "not changed, the kernel rejected them"},
 	Failed:    {text: "had an error"},
-	Lost:      {text: "was lost", class: protected},
+	Lost:      {text: "was lost", plural: "were lost", class: protected},
 	Eval:      {text: "ran code from luavs eval", class: ofEvals},
 }
 
