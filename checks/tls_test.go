@@ -59,7 +59,7 @@ func TestTLSWithNginx(t *testing.T) {
 		{
 			"self-signed",
 			ca.Named("self.example"),
-			checktest.Fail(check.TLS, "certificate: x509: certificate signed by unknown authority; set roots"),
+			checktest.Fail(check.TLS, "certificate: x509: certificate signed by unknown authority; the server may lack its intermediate"),
 			day,
 		},
 		{

@@ -64,11 +64,12 @@ func TLSFault(err error) error {
 	return Faultf(TLS, "TLS handshake: %s", trimTLS(err))
 }
 
-// certificateAdvice names the setting that makes a certificate acceptable, if there is one.
+// certificateAdvice says how to make a certificate acceptable. An incomplete chain comes first, because roots would
+// hide that fault from the check, but not from clients.
 func certificateAdvice(err error) string {
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return "; set roots to the certificate of its CA"
+		return "; the server may lack its intermediate certificate; if its CA is private, set roots"
 	case errors.As(err, new(x509.HostnameError)):
 		return "; set server_name to a name in the certificate"
 	}

@@ -61,7 +61,7 @@ func TestErrorsOfAHandshake(t *testing.T) {
 		{io.EOF, check.TLS, "TLS handshake: the server closed"},
 		{errors.New("tls: no cipher"), check.TLS, "TLS handshake: no cipher"},
 		{invalid(errors.New("expired")), check.TLS, "certificate: expired"},
-		{invalid(x509.UnknownAuthorityError{}), check.TLS, "; set roots to the certificate of its CA"},
+		{invalid(x509.UnknownAuthorityError{}), check.TLS, "; the server may lack its intermediate certificate; if its CA is private, set roots"},
 		{invalid(wrongName), check.TLS, "; set server_name to a name in the certificate"},
 	} {
 		cause, reason := check.BlameTLS(tt.err)
