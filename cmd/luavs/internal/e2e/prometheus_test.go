@@ -15,7 +15,7 @@ import (
 )
 
 // A real Prometheus scrapes a daemon that is on its sorry server. The alert for that must see it, and each
-// panel of the Grafana dashboard must have data.
+// panel of the Grafana dashboard must have data. Two jobs scrape the daemon, so that it looks like a pair.
 func TestAlertsAndGrafanaQueries(t *testing.T) {
 	servertest.Installed(t, "prometheus")
 	addr := servertest.Port(t)
@@ -25,7 +25,8 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 	s := servertest.New(t, servertest.Nobody)
 	s.Write("alerts.yml", string(alerts))
 	s.Write("prometheus.yml", fmt.Sprintf(`{global: {scrape_interval: 1s, evaluation_interval: 1s}, rule_files: [alerts.yml],
-  scrape_configs: [{job_name: luavs, static_configs: [{targets: ["%v"]}]}, {job_name: other, static_configs: [{targets: ["%v"]}]}]}`, addr, servertest.Port(t)))
+  scrape_configs: [{job_name: luavs, static_configs: [{targets: ["%v"]}]}, {job_name: other, static_configs: [{targets: ["%v"]}]},
+    {job_name: peer, static_configs: [{targets: ["%[1]v"], labels: {instance: lb2}}]}]}`, addr, servertest.Port(t)))
 	s.Start("prometheus", "/usr/bin/prometheus --config.file DIR/prometheus.yml --storage.tsdb.path DIR/data --web.listen-address ADDR", func() error {
 		// It listens before it has opened its database, and until then it responds to queries with an error.
 		return servertest.Want(strings.Contains(s.Output(), "Server is ready to receive web requests"), "Prometheus is starting")
@@ -41,12 +42,17 @@ func TestAlertsAndGrafanaQueries(t *testing.T) {
 	if err := json.Unmarshal(text, &board); err != nil || len(board.Panels) < 20 {
 		t.Fatal(err, board)
 	}
-	queries := []string{`ALERTS{alertname="ClientsAffected",name="shop"}`, `up{job="other"} == 0`}
+	queries := []string{`ALERTS{alertname="ClientsAffected",name="shop"}`, `up{job="other"} == 0`, `count(luavs_server_failed) == 6`}
+	counts := map[string]int{"Clients affected": 1, "Failed servers": 3, "Daemons that do not answer": 0} // The dead target is not ours.
 	for _, panel := range board.Panels {
 		for _, target := range panel.Targets {
 			query := regexp.MustCompile(`\$\w+`).ReplaceAllString(strings.ReplaceAll(target.Expr, "$__rate_interval", "1m"), ".*")
-			if panel.Title == "Daemons that do not answer" {
-				query = "(" + query + ") == 0" // the dead target is not ours
+			if panel.Title == "Master" {
+				queries = append(queries, "absent("+query+")") // This site has no vrrp.
+				continue
+			}
+			if want, isCounted := counts[panel.Title]; isCounted {
+				query = fmt.Sprintf("(%s) == %d", query, want)
 			}
 			queries = append(queries, query)
 			// "or vector(0)" would hide a wrong name. This site has no standby.
