@@ -134,6 +134,9 @@ func (r *tutorial) paste(script string) {
 // child of a web server that has answered a health check and ended since it was listed.
 var harmlessError = regexp.MustCompile(`site\.lua:|kill: .*No such process`)
 
+// warningLine matches the part of the standard error that the page has to show.
+var warningLine = regexp.MustCompile(`(?m)^warning: .*\n`)
+
 // enter runs a command. If the page shows its output, it repeats the command until it prints that.
 func (r *tutorial) enter(command, output string) {
 	r.t.Helper()
@@ -160,7 +163,8 @@ func (r *tutorial) enter(command, output string) {
 		if output == "" {
 			return err == nil || harmlessError.Match(errors.Bytes())
 		}
-		return strings.TrimSpace(printed.String()) == output
+		warnings := strings.Join(warningLine.FindAllString(errors.String(), -1), "")
+		return strings.TrimSpace(warnings+printed.String()) == output
 	})
 }
 
