@@ -3,6 +3,7 @@ package outlook
 import (
 	"net/netip"
 	"testing"
+	"time"
 
 	"luavs/engine/model"
 	"luavs/engine/share"
@@ -25,7 +26,10 @@ func TestWhoHoldsTheVIP(t *testing.T) {
 		return share.VIPReport{IsCurrent: true, States: VIPStates([]vrrp.Status{vip})}
 	}
 	said := func(vip vrrp.Status) share.VIPReport { return share.VIPReport{States: says(vip).States} }
-	older, stopped := share.VIPReport{IsCurrent: true}, share.VIPReport{}
+	older := share.VIPReport{IsCurrent: true}
+	fault := time.Unix(1000, 0)
+	stopped := share.VIPReport{StoppedAt: fault.Add(-time.Minute)}
+	stoppedLater := share.VIPReport{StoppedAt: fault.Add(time.Minute)}
 	unrelated := share.VIPReport{IsCurrent: true, States: VIPStates([]vrrp.Status{{State: vrrp.Master, Addresses: addresses[:1]}})}
 
 	with := func(reports ...share.VIPReport) *share.Status { return &share.Status{VIPReports: reports} }
@@ -54,7 +58,13 @@ func TestWhoHoldsTheVIP(t *testing.T) {
 		{"all cables are pulled", offline, withLostPeer(said(master)), quiet},
 		{"etcd is out of reach", offline, with(), quiet},
 		{"the other is older", offline, with(older), quiet},
-		{"a third has stopped", offline, with(says(offline), stopped), quiet},
+		{"the backup was stopped", offline, with(stopped), vacant},
+		{"and a third has lost its link", offline, with(stopped, says(offline)), vacant},
+		{"but a third has taken over", offline, with(stopped, says(master)), quiet},
+		{"but a third is unreachable", offline, withLostPeer(stopped, said(backup)), quiet},
+		{"the backup is only unreachable", offline, withLostPeer(said(backup)), quiet},
+		{"it took over, and kept the VIP when it stopped", offline, with(stoppedLater), quiet},
+		{"a third has stopped since", offline, with(says(offline), stoppedLater), quiet},
 		{"the other leaves VRRP to keepalived", offline, with(unrelated), quiet},
 		{"nothing is shared", offline, nil, quiet},
 
@@ -62,6 +72,7 @@ func TestWhoHoldsTheVIP(t *testing.T) {
 		{"it has crashed", lostMaster, withLostPeer(said(master)), vacant},
 		{"and a third has lost its link", lostMaster, withLostPeer(said(master), says(offline)), vacant},
 		{"it has left an etcd with another pair", lostMaster, withCrashInEtcd(unrelated), vacant},
+		{"it had returned from a stop without share", lostMaster, with(stopped), unconfirmed},
 		{"it still serves", lostMaster, with(says(master)), unconfirmed},
 		{"a master serves that was never heard", barred, with(says(master)), unconfirmed},
 		{"an older one is barred too", barred, with(older), vacant},
@@ -69,6 +80,7 @@ func TestWhoHoldsTheVIP(t *testing.T) {
 		{"the other has stopped, and nobody answers ARP", barred, with(stopped), vacant},
 	} {
 		c.own.Addresses = addresses
+		c.own.Since = fault
 		var got model.ProblemName
 		for _, p := range vacancyProblems(c.own, c.cluster) {
 			got = p.Name

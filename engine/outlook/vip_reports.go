@@ -43,7 +43,8 @@ type peerAnswers struct {
 	// isHeld is true if a director is in touch, and says that it holds the VIPs.
 	isHeld bool
 
-	// isVacant is true if each other director of the vrrp says so or has left etcd in a crash, and there is at least one.
+	// isVacant is true if each other director of the vrrp says so, had stopped before this one went offline or has left
+	// etcd in a crash, and there is at least one.
 	isVacant bool
 
 	// reachesCandidate is true if a director is in touch, and does not say that the VIPs are vacant.
@@ -55,7 +56,7 @@ func askPeers(vip vrrp.Status, cluster *share.Status) (answers peerAnswers) {
 	isConfirmed, isDoubted := len(cluster.Missing) > 0, false
 	for _, report := range cluster.VIPReports {
 		state, isInvolved := stateIn(report, vip)
-		if state == share.VIPVacant {
+		if state == share.VIPVacant || hadStoppedBeforeFault(report, vip) {
 			isConfirmed = true
 			continue
 		}
@@ -67,6 +68,12 @@ func askPeers(vip vrrp.Status, cluster *share.Status) (answers peerAnswers) {
 	}
 	answers.isVacant = isConfirmed && !isDoubted
 	return answers
+}
+
+// hadStoppedBeforeFault reports whether another director was already stopped when this one lost the VIPs or started.
+// One that stopped later may have taken over and still serve, because a master without a successor keeps its VIPs.
+func hadStoppedBeforeFault(report share.VIPReport, vip vrrp.Status) bool {
+	return vip.Offline && !report.StoppedAt.IsZero() && report.StoppedAt.Before(vip.Since)
 }
 
 // stateIn returns what a director says about a vrrp. It is involved unless it is known not to declare that vrrp.

@@ -2,6 +2,7 @@ package share
 
 import (
 	"maps"
+	"time"
 
 	"luavs/engine/share/internal/gossip"
 )
@@ -27,6 +28,9 @@ type VIPReport struct {
 
 	// States is nil if it has not said anything, as releases before 0.8.0 do not, or if it has stopped cleanly.
 	States map[string]VIPState
+
+	// StoppedAt is when it has stopped cleanly. It is zero if it runs, or is merely out of touch.
+	StoppedAt time.Time
 }
 
 // ReportVIPs tells the other directors the state of each VIP that this one declares. The group keeps the map.
@@ -53,15 +57,15 @@ func (g *Group) vipReports() (all []VIPReport) {
 			all = append(all, VIPReport{IsCurrent: g.isHeard(name), States: g.directors[name].VIPs})
 		}
 	}
-	for range g.expectedBack() {
-		all = append(all, VIPReport{})
+	for _, at := range g.expectedBack() {
+		all = append(all, VIPReport{StoppedAt: at})
 	}
 	return all
 }
 
 func (n *neighbour) vipReport() VIPReport {
 	if n.reach() == PeerStopped {
-		return VIPReport{}
+		return VIPReport{StoppedAt: n.stoppedAt}
 	}
 	return VIPReport{IsCurrent: n.isInTouch(), States: n.vips}
 }

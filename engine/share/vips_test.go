@@ -22,11 +22,14 @@ func TestDirectorsTellEachOtherTheirVIPs(t *testing.T) {
 		c.cut(lb1)
 		for _, report := range lb1.Status().VIPReports {
 			c.expect("is current without contact", report.IsCurrent, false)
+			c.expect("takes lost contact for a stop", !report.StoppedAt.IsZero(), false)
 		}
 		c.reconnect(lb1)
 
 		lb2.stop()
 		propagate()
-		c.expect("reports after a clean stop", lb1.Status().VIPReports, []share.VIPReport{{}})
+		reports := lb1.Status().VIPReports
+		c.expect("knows of the stop", reports[0].StoppedAt.IsZero(), false)
+		c.expect("reports after a clean stop", reports, []share.VIPReport{{StoppedAt: reports[0].StoppedAt}})
 	})
 }
