@@ -10,16 +10,16 @@ groups:
         annotations:
           summary: "{{ $labels.name }} has too few healthy servers in rotation, is on its sorry server or has lost its quorum"
 
-      - alert: CriticalProblem # for example isolation, or a finding of the diagnosis
+      - alert: CriticalProblem # for example isolation, a critical monitor, or a finding of the diagnosis
         expr: luavs_open_problems{severity="critical", problem!="service-affected"} > 0
         for: 15s # gives Sentinel time to demote a master that has returned
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has the critical problem {{ $labels.problem }}"
 
-      - alert: ServerDown # the first line omits silenced servers, and the last those of a larger outage
+      - alert: ServerDown # the first line omits silenced and critical servers, and the last those of a larger outage
         expr: >
-          luavs_server_failed and on (instance, service) luavs_open_problems{problem="server-down"}
+          luavs_server_failed and on (instance, service) luavs_open_problems{problem="server-down", severity="warning"}
           unless on (instance, service) luavs_open_problems{problem="service-affected"}
         for: 5m # a flapping server is never down for so long
         labels: {severity: warning}

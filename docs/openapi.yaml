@@ -666,6 +666,7 @@ components:
         servers: {type: array, items: {$ref: "#/components/schemas/Server"}, description: "Its real servers, the declared ones first."}
         removed_servers: {type: array, items: {$ref: "#/components/schemas/Server"}, description: "Servers that are no longer in `servers`, but still get new clients or are being drained by a command."}
         monitor: {type: boolean, description: "Its servers are only checked, and it is not in the kernel."}
+        critical: {type: boolean, description: "It is a monitor whose failed servers are critical problems."}
         differs: {type: array, items: {type: string}, description: "Changes that the kernel still lacks, as `luavs plan` prints them."}
         stats: {$ref: "#/components/schemas/Stats"}
         read_at: {type: string, format: date-time, description: "When the kernel was last read."}

@@ -169,6 +169,7 @@ func (ld *loader) declareMonitor(L *lua.LState, at host.Position, name string, f
 	ld.byKey[key] = d
 
 	ld.readMembership(f, d, ipvs.Destination{Weight: 1})
+	d.service.Critical = f.Bool("critical", false)
 	if f.Has("observe") {
 		f.Mistake("observe", "a monitor has no client traffic to observe; set it in a virtual_server")
 	}

@@ -64,6 +64,9 @@ type Service struct {
 	// Observe configures passive health checks. They are disabled if it is nil.
 	Observe *Observe
 
+	// Critical makes the [ProblemServerDown] of each server critical. Only a monitor sets it.
+	Critical bool
+
 	// Silence lists the problems that are not reported for this virtual server.
 	Silence Silence
 

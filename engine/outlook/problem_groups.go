@@ -50,7 +50,7 @@ func (groups *problemGroups) groupFor(p model.Problem) *ProblemGroup {
 	causes := 0
 	for i := range *groups {
 		g := &(*groups)[i]
-		if g.Name != p.Name {
+		if g.Name != p.Name || g.Severity != p.Severity {
 			continue
 		}
 		hasSameCause := g.Effect == p.Effect && g.Evidence == p.Evidence

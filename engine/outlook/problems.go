@@ -225,6 +225,9 @@ func serverProblems(s *status.ServiceStatus, srv *status.ServerStatus) (all []mo
 	if IsDown(s, srv) {
 		p := model.NewProblem(model.ProblemServerDown, srv.Reason)
 		p.Since = srv.Since
+		if s.Critical {
+			p.Severity = model.Critical
+		}
 		all = append(all, p)
 	}
 	if srv.Suspect != nil {

@@ -104,7 +104,9 @@ func clientsOf(services []string, room int) string {
 // For a warning it returns an empty string.
 func whereAndWhen(p model.Problem, addresses map[string]string) string {
 	var affected, facts []string
-	if p.Service != "" {
+	if p.Name == model.ProblemServerDown {
+		affected = append(affected, p.Addr) // It is critical only in a monitor, which has no address.
+	} else if p.Service != "" {
 		affected = append(affected, p.Service)
 	}
 	for _, name := range p.Services {

@@ -34,6 +34,9 @@ type ServiceStatus struct {
 	Leaving bool `json:"leaving,omitempty"`
 	Foreign bool `json:"foreign,omitempty"`
 
+	// Critical is true for a monitor whose failed servers are critical problems.
+	Critical bool `json:"critical,omitempty"`
+
 	// Members are the destinations in rotation. Kept has the addresses of those that stay only until a new server is up.
 	Members  []MemberStatus `json:"members"`
 	Kept     []string       `json:"kept,omitempty"`

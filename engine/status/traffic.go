@@ -99,6 +99,7 @@ type Reading struct {
 
 	Problems []model.Problem // that only the loop knows of
 	Silence  model.Silence
+	Critical bool // see [model.Service.Critical]
 
 	PinnedTo netip.AddrPort // see [ServiceStatus.PinnedTo]; zero: none
 
@@ -110,6 +111,7 @@ func (r Reading) Status() ServiceStatus {
 	s := OfService(r.View)
 	s.addReported(r.Problems)
 	s.Silence = r.Silence
+	s.Critical = r.Critical
 	s.History = r.History
 	s.RecentConnections = r.recent.all.rounded()
 	if len(r.Differs) > 0 {

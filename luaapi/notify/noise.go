@@ -16,11 +16,18 @@ const defaultGrace = time.Minute
 // withoutNoise returns a list in which the outage of a server is undecided while the server flaps or may still be
 // starting. The notifier neither reports nor resolves an undecided problem. The given list is not modified.
 func (c *coverage) withoutNoise(list *model.ProblemList) *model.ProblemList {
+	// Flapping is only a warning, so it cannot stand for the failure of a critical monitor.
+	isCritical := map[model.ProblemKey]bool{}
+	for _, p := range list.Open {
+		if p.Severity == model.Critical {
+			isCritical[p.Key()] = true
+		}
+	}
 	undecided := map[model.ProblemKey]bool{}
 	for _, p := range list.Open {
 		outage := p.Key()
 		outage.Name = model.ProblemServerDown
-		isReportedAsFlapping := p.Name == model.ProblemServerFlapping && c.wants(p)
+		isReportedAsFlapping := p.Name == model.ProblemServerFlapping && c.wants(p) && !isCritical[outage]
 		isStarting := p.Name == model.ProblemServerDown && c.isInGrace(list.Startups[outage])
 		if isReportedAsFlapping || isStarting {
 			undecided[outage] = true

@@ -138,6 +138,7 @@
 function virtual_server(addr) end
 
 ---Declares servers that are only checked and shown: `monitor "NAME" { check = ..., real_server ... }`.
+---With `critical = true`, a failed server is a critical problem instead of a warning.
 ---@param name string
 ---@return fun(fields: table): luavs.VirtualServer
 function monitor(name) end

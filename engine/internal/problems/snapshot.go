@@ -63,7 +63,7 @@ var versionSeed = maphash.MakeSeed()
 func hashOf(list *model.ProblemList) uint64 {
 	version := maphash.Comparable(versionSeed, [...]bool{list.Complete, list.Diagnosed})
 	for _, p := range list.Open {
-		version += maphash.String(versionSeed, fmt.Sprint(p.Key(), p.Services, p.BelowQuorum, p.FailingOpen))
+		version += maphash.String(versionSeed, fmt.Sprint(p.Key(), p.Severity, p.Services, p.BelowQuorum, p.FailingOpen))
 	}
 	for key := range list.Undecided {
 		version += maphash.Comparable(versionSeed, key)

@@ -19,6 +19,17 @@ tests:
           - exp_labels: {instance: "lb1", server: "192.168.0.1:80", policy: "web.lua", name: "shop", service: "tcp 10.0.0.1:80", severity: "warning"}
             exp_annotations: {summary: "Server 192.168.0.1:80 of shop has failed"}
 
+  - name: a critical monitor fails
+    interval: 1m
+    input_series:
+      - series: 'luavs_server_failed{instance="w",server="10.0.0.1:80",name="witness",service="monitor 1"}'
+        values: 1+0x10
+      - series: 'luavs_open_problems{instance="w",problem="server-down",severity="critical",name="witness",service="monitor 1"}'
+        values: 1+0x10
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing",severity="critical"})', eval_time: 30s, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [{value: 1}]}
+
   - name: all servers fail
     interval: 1m
     input_series:
