@@ -16,10 +16,11 @@ local servers = {
 }
 
 local secrets = data.load "secrets.yaml"
+for _, key in ipairs { "pager_url", "pager_key", "chat_url" } do
+  assert(type(secrets[key]) == "string" and secrets[key] ~= "", "secrets.yaml needs a string for " .. key)
+end
 
--- Alerts
-
--- The pager wakes someone only when clients fail. Give the directors a route to it that avoids the front network.
+-- The pager gets only what cannot wait. Give the directors a route to it that avoids the front network.
 notify.webhook {
   url          = secrets.pager_url,
   services     = "*",
@@ -40,42 +41,37 @@ notify.webhook {
 -- The chat also gets what can wait until morning: a failed server, a failover, or a pager that does not respond.
 local chat = notify.slack { url = secrets.chat_url, services = "*" }
 
--- Repairs
-
 limits { reload_grace = "2m" } -- saving this file lets a running repair finish
 
-local restarts = metrics.counter("site_restarts_total", "Attempts to restart a web server.")
-local steady = 30 -- seconds after which a server's state is more than a passing moment
+-- Seconds that a server may be down before its restart. One that responds may be starting. systemd restarts what crashes.
+local patience = { timeout = 30, status = 180 }
 
 -- When most servers fail, the cause is elsewhere, such as the database or a surge, and restarts would add to it.
 local function farm_is_healthy(vs)
   local healthy = 0
   for _, rs in ipairs(vs:up()) do
-    if rs.since >= steady and rs.checks[1].outcome ~= "fail" then healthy = healthy + 1 end
+    if rs.since >= patience.timeout and rs.checks[1].outcome ~= "fail" then healthy = healthy + 1 end
   end
   return healthy >= #vs.servers / 2
 end
 
 -- Restart a server that hangs or returns errors: one at a time, and each at most three times an hour.
 local repair = remedy {
-  per    = "machine", -- one program serves both ports
-  once   = true,      -- both directors see the failure, but only the master acts
-  settle = "1h",      -- a restart counts even if it helps for a while
+  per     = "machine",       -- one program serves both ports
+  once    = true,            -- both directors see the failure, but only the master acts
+  settle  = "1h",            -- a restart counts even if it helps for a while
+  backoff = patience.status, -- a restarted server gets time to start too
   only_if = function(ev)
-    local is_running = ev.cause == "timeout" or ev.cause == "status" -- systemd restarts what crashes
-    local stays_down = ev.server.since >= steady -- a busy server recovers once it has no clients
-    return is_running and stays_down and farm_is_healthy(ev.service)
+    return ev.server.since >= (patience[ev.cause] or math.huge) and farm_is_healthy(ev.service)
   end,
   function(ev)
     chat(("Restarting %s, attempt %d: %s"):format(ev.server.name, ev.attempt, ev.reason))
-    restarts:add(1, { server = ev.server.name })
     local run = try(exec.run { "ssh", ev.server.ip, "sudo", "systemctl", "restart", "httpd", timeout = "1m" })
     assert(run.ok, run.stderr) -- the chat gets the error
   end,
 }
 
--- Virtual servers
-
+local address = "%s:%d" -- for IPv6, "[%s]:%d"
 local function serve(name, port, web_check, sorry_page)
   local fields = {
     name       = name,
@@ -88,28 +84,40 @@ local function serve(name, port, web_check, sorry_page)
     -- Wait as long as a client would, so that a slow server does not count as a failed one.
     check = web_check { host = host, path = "/healthz", every = "3s", timeout = "5s" },
 
-    -- If all servers fail the check, as in a surge, keep those that accept connections. If the database is down,
-    -- clients therefore see the servers' own error page.
+    -- If all servers fail the check together, as in a surge, keep them. Clients may then see the servers' own errors.
     fail_open = true,
 
     -- Notice a dead server from the traffic, seconds before three checks have failed. The handshakes make that work
     -- for connections that stay open. Exempt the directors from any connection rate limit on the servers.
     observe = { handshakes = true },
   }
-  local address = "%s:%d" -- for IPv6, "[%s]:%d"
   for i, server in ipairs(servers) do
     fields[i] = real_server(address:format(server.ip, port)) { name = server.name }
   end
   return virtual_server(address:format(vip, port))(fields)
 end
 
-serve("http", 80, check.http, "sorry.html")
-serve("https", 443, check.https) -- the sorry page has no TLS
+local ports = {
+  serve("http", 80, check.http, "sorry.html"),
+  serve("https", 443, check.https), -- the sorry page has no TLS
+}
+
+-- Nothing repairs a farm that is mostly down, so page after five minutes of that. Drained servers do not count.
+monitor "farm" {
+  critical = true,
+  real_server(address:format(vip, 80)) { name = "capacity" }, -- the address is only a label
+  check = check.lua { every = "10s", fall = 30, initial = "up", function(capacity)
+    for _, vs in ipairs(ports) do
+      local up, down = #vs:up(), #vs:down()
+      local has_own_alert = (up == 0 or vs.failing_open) and not capacity.failed
+      if down > up and not has_own_alert then return false, ("%s has %d servers down and %d up"):format(vs.name, down, up) end
+    end
+    return true
+  end },
+}
 
 -- Both ports are one farm. If it falls silent, do not wait a minute in case the director's own network is at fault.
 isolation(false)
-
--- Failover
 
 vrrp "pair" {
   interface = front.interface,
@@ -119,9 +127,7 @@ vrrp "pair" {
     vip,
     { gateway, interface = back.interface }, -- NAT only
   },
-
-  -- Open connections survive a failover. Quiet ones also need sysctl.conf.
-  sync = back.interface,
+  sync = back.interface, -- open connections survive a failover; quiet ones also need sysctl.conf
 
   -- NAT only: a master that does not forward passes every health check and serves nobody, so let the backup take over.
   track = {

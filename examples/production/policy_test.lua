@@ -31,13 +31,52 @@ test("a server that each restart cures for a while is restarted three times in a
   start(t)
   for _ = 1, 9 do
     t:server(first):answers { status = 500 }
-    t:wait "1m"
+    t:wait "4m"
     t:server(first):recovers()
-    t:wait "5m"
+    t:wait "2m"
   end
   t:expect_called("exec.run", {}, 3)
   t:expect_called("http.post", { url = "chat", body = "Restarting " .. first }, 3)
-  t:expect_metric("site_restarts_total", 3, { server = first })
+end)
+
+test("a server that responds has three minutes to start, before and after a restart", function(t)
+  start(t)
+  t:server(first):answers { status = 503 }
+  for restarts = 0, 2 do
+    t:wait "3m"
+    t:expect_called("exec.run", {}, restarts)
+  end
+end)
+
+test("a farm that stays mostly down pages once, and is not restarted", function(t)
+  if #servers < 3 then return end -- one of two is still half
+  start(t)
+  for _, name in ipairs(others) do t:server(name):answers { status = 500 } end
+  t:wait "4m"
+  t:expect_called("http.post", page, 0)
+  t:reload()
+  t:wait "2m"
+  t:expect_called("http.post", page, 1)
+  t:restart()
+  t:wait "2m"
+  t:expect_called("http.post", { url = "pagerduty" }, 1)
+  t:expect_called("exec.run", {}, 0)
+
+  for _, name in ipairs(others) do t:server(name):recovers() end
+  t:wait "1m"
+  t:expect_called("http.post", { url = "pagerduty", body = '"resolve"' }, 1)
+end)
+
+test("a deploy that drains most servers wakes nobody, although one is already down", function(t)
+  start(t)
+  t:server(first):refuses()
+  for i = 2, #others do
+    t:server(others[i]):drain()
+    t:server(others[i]):answers { status = 503 }
+  end
+  t:wait "7m"
+  t:expect_called("http.post", page, 0)
+  t:expect_called("exec.run", {}, 0)
 end)
 
 test("a server that is busy for a moment is not restarted", function(t)
@@ -73,7 +112,7 @@ for cause, response in pairs { ["a database outage"] = { status = 500 }, ["a sur
   test(cause .. " pages once for each port, but removes and restarts nothing", function(t)
     start(t)
     for _, name in ipairs(servers) do t:server(name):answers(response) end
-    t:wait "5m"
+    t:wait "7m"
     expect_in_rotation(t, servers)
     for _, name in ipairs(servers) do
       t:server(name):recovers()

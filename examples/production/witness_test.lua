@@ -15,7 +15,8 @@ local function start(t)
   t:file("secrets.yaml", "{ pager_url: 'https://pagerduty.test/', pager_key: KEY, chat_url: 'https://chat.test/' }")
   t:answer("http.get", {}, page)
   t:load "witness.lua"
-  t:edit("local text =", 'local text = "the real page" --') -- whichever text you have chosen
+  t:edit("local marker ", 'local marker = "the real page" --') -- whichever you have chosen
+  t:edit("local reference ", 'local reference = "http://reference.test/" --')
   t:wait "2m"
 end
 
@@ -71,14 +72,52 @@ test("one dead server among slow ones wakes nobody", function(t)
   t:expect_called("http.post", {}, 0)
 end)
 
-test("an outage that keeps returning pages five times, and then stays open", function(t)
+test("an outage that keeps returning pages each time", function(t)
   start(t)
   for _ = 1, 6 do
     respond(t, { failure })
     t:wait "1m"
     respond(t, { page })
-    t:wait "1m"
+    t:wait "2m"
   end
-  t:expect_called("http.post", trigger, 5)
-  t:expect_called("http.post", resolve, 4)
+  t:expect_called("http.post", trigger, 6)
+  t:expect_called("http.post", resolve, 6)
+end)
+
+test("an outage is delivered late if the pager was down all along", function(t)
+  start(t)
+  t:answer("http.post", { url = "pagerduty" }, { status = 503 })
+  respond(t, { failure })
+  t:wait "2m"
+  respond(t, { page })
+  t:wait "3m"
+  t:answer("http.post", { url = "pagerduty" }, { status = 202 })
+  t:wait "35s"
+  t:expect_called("http.post", resolve, 1)
+end)
+
+for _, fault in ipairs { "hangs", "refuses" } do
+  test("an uplink that " .. fault .. " is told only to the chat", function(t)
+    start(t)
+    t:answer("http.get", {}, fault)
+    t:wait "5m"
+    t:answer("http.get", {}, page)
+    t:wait "2m"
+    t:expect_called("http.post", { url = "chat", body = "cannot reach its reference" }, 1)
+    t:expect_called("http.post", { url = "pagerduty" }, 0)
+    t:expect_no_problem()
+  end)
+end
+
+test("a dead reference neither resolves an outage nor keeps it open", function(t)
+  start(t)
+  respond(t, { failure })
+  t:wait "1m"
+  t:answer("http.get", { url = "reference" }, "hangs")
+  t:wait "3m"
+  t:expect_called("http.post", resolve, 0)
+  respond(t, { page })
+  t:wait "2m"
+  t:expect_called("http.post", resolve, 1)
+  t:expect_problem("server-degraded", "cannot reach its reference")
 end)

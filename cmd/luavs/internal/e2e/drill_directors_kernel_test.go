@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -115,10 +116,19 @@ func (d *drill) secrets() string {
 	return secrets.text
 }
 
+// The witness and its reference have two of the addresses behind the router.
+const (
+	witnessAddress   = "198.51.100.254"
+	witnessReference = "203.0.113.254:80"
+)
+
 // bootWitness starts the witness behind the router, among the clients.
 func (d *drill) bootWitness() {
 	policy := exampleText{d.t, d.exampleFile("witness.lua")}
-	policy.edit(`headers = headers,`, `$0 source = "198.51.100.254",`)
+	policy.edit(`headers = headers,`, `$0 source = "`+witnessAddress+`",`)
+	policy.edit(`http.get\(reference, {`, `$0 source = "`+witnessAddress+`",`)
+	policy.edit(`https://reference[^"]*`, "http://"+witnessReference+"/")
+	d.serve("client", witnessReference, http.NotFoundHandler())
 	if !d.site.https {
 		policy.edit(`real_server.*"https".*`, "")
 	}

@@ -257,11 +257,18 @@ var httpsFaults = []drillEvent{
 			d.openPorts(n, drillWebPort)
 		}
 	}},
+	// The master loses its link while the backup is stopped for maintenance.
+	{name: "link-lost-without-backup", happen: func(d *drill) {
+		standby := d.standby()
+		d.daemons[standby].die(syscall.SIGTERM)
+		d.unplug("front", d.master())
+		d.onRepair(func() { d.boot(standby) })
+	}},
 }
 
 // witnessSite has a page of several packets. It meets only witnessFaults: what directors cannot know, a sorry page,
 // and what must not ring.
-var witnessSite = drillSite{name: "witness", clients: manyClients, patient: true, witnessed: true, page: strings.Repeat("Welcome ", 400)}
+var witnessSite = drillSite{name: "witness", clients: manyClients, patient: true, witnessed: true, page: strings.Repeat("luavs-witness ", 230)}
 
 var witnessFaults = []drillEvent{
 	crossedFault("only-pages-freeze"),
@@ -287,6 +294,8 @@ var witnessFaults = []drillEvent{
 	{name: "mtu-black-hole", happen: func(d *drill) {
 		d.filter([]string{"client"}, "INPUT -i eth0 -m length --length 1401:65535 -j DROP")
 	}},
+	// Only the witness is cut off. It keeps its own route to the pager.
+	{name: "uplink-dead", happen: func(d *drill) { d.filter([]string{"client"}, "INPUT -d "+witnessAddress+" -j DROP") }},
 }
 
 // crossedFault returns a row of drillFaults.

@@ -3,7 +3,8 @@
 . testdata/machines.sh
 mount -t tmpfs tmpfs /media # for the directors' disks
 
-adapt='s/10\.0\.0\./172.20.1./g; s/192\.168\.0\./172.20.2./g; s/www\.example\.org/shop.test/; s/Welcome/Our shop/
+adapt='s/10\.0\.0\./172.20.1./g; s/192\.168\.0\./172.20.2./g; s/www\.example\.org/shop.test/; s/luavs-witness/Our shop/
+	s#https://reference[^"]*#http://172.20.1.100/#
 	/name = "web[34]"/d; s/, "web3", "web4"//; s/YOUR_INTEGRATION_KEY/our-key/
 	s#https://\(events\|hooks\)[^"]*#http://172.20.1.100/cgi-bin/receive#'
 

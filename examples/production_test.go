@@ -1,0 +1,33 @@
+package examples
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"luavs/checks/checktest"
+	"luavs/luaapi"
+)
+
+func TestProductionNamesAMissingSecret(t *testing.T) {
+	const secrets = "pager_url: https://pager.test/\npager_key: KEY\nchat_url: https://chat.test/\n"
+	dir := t.TempDir()
+	for _, file := range []string{"policy.lua", "witness.lua"} {
+		source, err := os.ReadFile(filepath.Join("production", file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, key := range []string{"pager_url", "pager_key", "chat_url"} {
+			for _, slip := range []string{"misspelt:", key + ": #", key + `: "" #`} {
+				checktest.Write(t, filepath.Join(dir, "secrets.yaml"), []byte(strings.Replace(secrets, key+":", slip, 1)))
+
+				_, err := luaapi.Load(t.Context(), filepath.Join(dir, file), source, luaapi.Options{})
+
+				if want := "secrets.yaml needs a string for " + key; err == nil || !strings.Contains(err.Error(), want) {
+					t.Errorf("%s with %q: got %v, want %q", file, slip, err, want)
+				}
+			}
+		}
+	}
+}
