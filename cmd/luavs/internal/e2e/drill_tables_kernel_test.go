@@ -257,13 +257,18 @@ var httpsFaults = []drillEvent{
 			d.openPorts(n, drillWebPort)
 		}
 	}},
-	// The master loses its link while the backup is stopped for maintenance.
-	{name: "link-lost-without-backup", happen: func(d *drill) {
+	withoutBackup("front-switch-dead"),
+	withoutBackup("own-address-lost"),
+}
+
+// withoutBackup returns a row of drillFaults that happens while the backup is stopped for maintenance.
+func withoutBackup(fault string) drillEvent {
+	return drillEvent{name: fault + "-without-backup", happen: func(d *drill) {
 		standby := d.standby()
 		d.daemons[standby].die(syscall.SIGTERM)
-		d.unplug("front", d.master())
+		crossedFault(fault).happen(d)
 		d.onRepair(func() { d.boot(standby) })
-	}},
+	}}
 }
 
 // witnessSite has a page of several packets. It meets only witnessFaults: what directors cannot know, a sorry page,
