@@ -44,6 +44,7 @@ mkdir /mnt/etc /mnt/work
 mount -t overlay -o lowerdir=/etc,upperdir=/mnt/etc,workdir=/mnt/work overlay /etc
 mkdir -p /run/luavs
 for at in /run/luavs /var/lib /root; do mount -t tmpfs tmpfs $at; done
+chmod 700 /root
 echo ready
 exec sleep infinity`
 
@@ -88,6 +89,7 @@ func startTutorial(t *testing.T) *tutorial {
 	}
 	r := &tutorial{t: t, dir: "/", env: []string{
 		"HOME=/root", "PATH=" + tools + ":" + hosttest.FreshDebian(t), "TOOLS=" + tools, "SELF=" + self, "CLONE=" + clone,
+		"LUAVS_TEST_USER=luavs",
 	}}
 	before, err := os.ReadFile(expireNodestConn)
 	if err != nil {
