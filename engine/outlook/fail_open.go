@@ -31,7 +31,7 @@ func failingOpenEffect(s *status.ServiceStatus) string {
 	}
 	cause := checks.Printable(reason, maxLeadingCause)
 	if downFor[reason] < down {
-		cause += fmt.Sprintf(" (%d of them)", downFor[reason])
+		cause += fmt.Sprintf(", on %d of them", downFor[reason])
 	}
 	return fmt.Sprintf("has %s down: %s; LuaVS %s", partOfServers(down, len(s.Servers)), cause, failsOpen)
 }

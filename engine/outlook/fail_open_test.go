@@ -22,11 +22,11 @@ func TestFailingOpenBeginsWithItsCause(t *testing.T) {
 	busy := status.ServerStatus{State: health.StateUp, Serving: true}
 	longDead := status.ServerStatus{State: health.StateDown, Reason: "connection refused", Failed: true}
 	for want, servers := range map[string][]status.ServerStatus{
-		"web has all 3 servers down: status 500; LuaVS is failing open":          {broken, broken, broken},
-		"web has 1 of 1 server down: status 500; LuaVS is failing open":          {broken},
-		"web has 2 of 3 servers down: timeout; LuaVS is failing open":            {busy, slow, slow},
-		"web has all 3 servers down: timeout (2 of them); LuaVS is failing open": {broken, slow, slow},
-		"web has all 3 servers down: timeout (1 of them); LuaVS is failing open": {longDead, longDead, slow},
+		"web has all 3 servers down: status 500; LuaVS is failing open":            {broken, broken, broken},
+		"web has 1 of 1 server down: status 500; LuaVS is failing open":            {broken},
+		"web has 2 of 3 servers down: timeout; LuaVS is failing open":              {busy, slow, slow},
+		"web has all 3 servers down: timeout, on 2 of them; LuaVS is failing open": {broken, slow, slow},
+		"web has all 3 servers down: timeout, on 1 of them; LuaVS is failing open": {longDead, longDead, slow},
 		"web is failing open": {longDead, busy},
 	} {
 		row := failingOpenRow(servers...)
