@@ -2,6 +2,7 @@ package outlook
 
 import (
 	"fmt"
+	"slices"
 
 	"luavs/checks"
 	"luavs/engine/status"
@@ -14,6 +15,12 @@ const failsOpen = "is failing open"
 const maxLeadingCause = 80
 
 func isFailingOpen(s *status.ServiceStatus) bool { return s.FailingOpen && !isRefusedByKernel(s) }
+
+// hasHealthyMajority reports whether healthy servers have the quorum and most of the clients. A few busy servers that
+// stay in rotation with them are no outage.
+func (r *Row) hasHealthyMajority(s *status.ServiceStatus) bool {
+	return slices.ContainsFunc(s.Servers, isKnownToServe) && r.outage(s) == "" && !failsHalfOfClients(s)
+}
 
 // failingOpenEffect begins with what is wrong with the servers, because that is what the operator has to repair.
 func failingOpenEffect(s *status.ServiceStatus) string {

@@ -44,7 +44,7 @@ const sendsToFailed = "sends clients to servers that are down"
 // gapOf answers whether the clients of a virtual server are served. The row has its totals and troubles.
 func (r *Row) gapOf(s *status.ServiceStatus) gap {
 	if s.Settled && !s.Leaving && !s.Foreign && !s.Monitor {
-		if isFailingOpen(s) {
+		if isFailingOpen(s) && !r.hasHealthyMajority(s) {
 			return gap{weightLink, Bad, failingOpenEffect(s)}
 		}
 		if effect := r.outage(s); effect != "" {

@@ -34,6 +34,9 @@ type overload struct {
 	// copes is true if the decline is more than copingTime ago.
 	copes bool
 
+	// respondsWrongly is true if the latest result of a check is a wrong response.
+	respondsWrongly bool
+
 	// dropsHandshakes is documented at [Server.DropsHandshakes].
 	dropsHandshakes bool
 }
@@ -81,6 +84,7 @@ func (srv *Server) updateOverload(now time.Time) {
 	o.timeouts.set(timesOut, now)
 	o.contact.set(!srv.hasResult(lacksContact), now)
 	o.decline.set(srv.health != health.StateUp, now)
+	o.respondsWrongly = srv.hasResult(isWrong)
 	o.copes = !o.decline.isWithin(copingTime, now)
 	if srv.hasResult(rulesOutOverload) {
 		srv.history.overload = nil
@@ -102,14 +106,15 @@ func (o *overload) explains(r checks.Result, now time.Time) bool {
 	return o != nil && isLostHandshake(r) && o.contact.isWithin(overloadTime, now)
 }
 
-// IsBusy reports whether the server is up or [Server.StillResponds], but has timed out lately, and so has no room for
-// the clients of another. It is always false without [model.Service.FailOpen].
+// IsBusy reports whether the server has timed out lately, and so has no room for the clients of another. If it is down,
+// nothing else must be wrong with it at present. It is always false without [model.Service.FailOpen].
 func (srv *Server) IsBusy() bool {
 	o := srv.overload()
 	if o == nil || o.copes || !srv.service.FailOpen {
 		return false
 	}
-	return srv.health == health.StateUp || srv.stillResponds
+	isOnlyBusy := srv.stillResponds && !o.respondsWrongly
+	return srv.health == health.StateUp || isOnlyBusy
 }
 
 // DropsHandshakes reports whether the server [Server.StillResponds] only on the assumption that its listen queue is full.
@@ -135,6 +140,8 @@ func isPassive(m *monitor.Monitor) bool {
 func isTimeout(r checks.Result) bool {
 	return r.Outcome == checks.Fail && r.Cause == checks.Timeout && r.Contact != check.Mismatched
 }
+
+func isWrong(r checks.Result) bool { return r.IsLateOrWrong() && !r.IsLate() }
 
 func isLostHandshake(r checks.Result) bool { return isTimeout(r) && r.Contact == check.NoContact }
 

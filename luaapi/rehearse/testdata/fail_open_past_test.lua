@@ -189,6 +189,24 @@ test("a busy server leaves at once if it refuses connections", function(t)
   t:expect("web", { "web2", "web3" })
 end)
 
+test("a server that returns errors is not only busy, even if all have just stalled", function(t)
+  start(t)
+  become(t, "slow", ALL, "2s")
+  t:server("web3"):answers { status = 500 }
+  become(t, "healthy", { "web1", "web2" }, "8s")
+  t:expect("web", { "web1", "web2" })
+end)
+
+test("one busy server among healthy ones pages nobody", function(t)
+  start(t)
+  become(t, "slow", ALL, "2s")
+  become(t, "healthy", { "web1", "web2" }, "15s")
+  t:expect("web", ALL)
+  t:expect_no_problem "service-affected"
+  t:wait "1m"
+  t:expect_called("notify.mail", {}, 0)
+end)
+
 test("busy main servers do not replace a healthy backup that has timed out", function(t)
   start(t, 'policy = policy.standard { backups = { "192.168.0.3:80" } }')
   become(t, "slow", ALL)
