@@ -417,7 +417,9 @@ func TestTheFailureOfAHandlerCanBeDismissed(t *testing.T) {
 		every("2s", function() error "no disk" end)
 		virtual_server "10.0.0.1:80" { check = asked, real_server "192.168.0.1:80" }`
 	policytest.WithActivePolicy(t, src, func(l *policytest.Live) {
-		open := func(name model.ProblemName) string { return strings.Join(model.EvidenceOf(l.Status().Open, name), "\n") }
+		open := func(name model.ProblemName) string {
+			return strings.Join(model.EvidenceOf(l.Status().Open, name), "\n")
+		}
 		for _, round := range []string{"the first failure", "the same failure again"} {
 			l.PassChecks("192.168.0.1:80")
 			l.Advance(5 * time.Second)
