@@ -16,6 +16,7 @@ type member struct {
 	slowStart           time.Duration
 	backup, nonStick    bool
 	standsIn            bool // a backup from another backend
+	isChecked           bool // by a check of its own, which unlike an agent notices that it has died
 	observes            bool
 	shutsDown           bool // on-marked-down shutdown-sessions
 	shutsDownBackups    bool // on-marked-up shutdown-backup-sessions
@@ -29,6 +30,7 @@ func readMember(at draft.Position, addr netip.AddrPort, o options) member {
 		id: o.number("id"), weight: weight(o), maxConn: o.number("maxconn"),
 		slowStart: o.duration("slowstart"),
 		backup:    o.has("backup"), nonStick: o.has("non-stick"),
+		isChecked:        o.has("check") && !o.has("track"),
 		observes:         observes(o),
 		shutsDown:        o.text("on-marked-down") == "shutdown-sessions",
 		shutsDownBackups: o.text("on-marked-up") == "shutdown-backup-sessions",

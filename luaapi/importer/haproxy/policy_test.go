@@ -190,6 +190,8 @@ func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
 	const (
 		drain    = `drain = "1h"`
 		followed = "|server n web1:81 resolvers r "
+		sticky   = web + "stick-table type ip size 1k expire 30m|stick on src" + followed
+		advice   = "are now cut at once"
 		holds    = "resolvers r|hold obsolete 30s|hold valid 10s|hold nx 5s" + web + followed
 	)
 	for _, tt := range []struct {
@@ -201,6 +203,13 @@ func TestWhatBecomesOfAddressesThatLeaveDNS(t *testing.T) {
 		{web + "server a web2:81 init-addr none", drain, 1},
 		{web + serverA, drain, 0},
 		{web, drain, 0},
+		{sticky, drain, 0},
+		{sticky, advice, 1},
+		{sticky + serverB + "check", drain, 0},
+		{sticky + "agent-check agent-port 82", drain, 0},
+		{sticky + "check", drain, 1},
+		{sticky + "check" + serverB, drain, 1},
+		{sticky + "check", advice, 0},
 		{web + serverA + "|backend monitored" + followed, drain, 0},
 		{web + followed + serverB + "backup", "drain = 0", 0},
 		{web + "default-server on-marked-up shutdown-backup-sessions" + followed + serverB + "backup", `name = "b", drain = 0`, 1},

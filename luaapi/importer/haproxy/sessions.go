@@ -58,9 +58,15 @@ func (b *backend) noteRetries() {
 const sourceDrain = "1h"
 
 // drainFormerAddresses keeps connections open when the name of their server gets another address, as HAProxy does.
+// The persistence of the virtual server must already be set.
 func (b *backend) drainFormerAddresses(s *draft.Service, members []member) {
 	first := slices.IndexFunc(members, member.isTemplate)
 	if first < 0 || !b.hasServers() {
+		return
+	}
+	if s.Persistence > 0 && !members[first].isChecked {
+		b.remarks.Note(members[first].at, draft.Changed, "connections to an address that leaves DNS are now cut at once, because without a "+
+			"health check, a drain would keep sticky clients on a dead server; to let them finish, add a check such as check.tcp {}, and set drain to %q", sourceDrain)
 		return
 	}
 	s.Fields.Text("drain", sourceDrain)

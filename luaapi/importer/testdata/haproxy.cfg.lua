@@ -46,8 +46,8 @@ virtual_server "10.0.5.1:443" {
     fall = 2,
   },
   servers_from = source.dns { name = "_https._tcp.example.org", type = "SRV" },
-  drain = "1h",
   policy = policy.haproxy {},
+  drain = "1h",
 }
 
 virtual_server "10.0.5.2:443" {
@@ -68,8 +68,8 @@ virtual_server "10.0.5.2:443" {
     fall = 2,
   },
   servers_from = source.dns { name = "_https._tcp.example.org", type = "SRV" },
-  drain = "1h",
   policy = policy.haproxy {},
+  drain = "1h",
 }
 
 virtual_server "10.0.5.1:3306" {
