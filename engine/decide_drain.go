@@ -193,6 +193,18 @@ func (s *service) failsOwnChecks(addr netip.AddrPort) bool {
 	return srv != nil && srv.Health() == health.StateDown && !srv.CanFinish() && !s.leavesWhileDown(srv)
 }
 
+// mustLoseClients reports whether the drain of a server that still gets clients must end because of its checks. A
+// removed server with weight 0 is expected to fail them as it shuts down, so it stays unless it is dead.
+func (s *service) mustLoseClients(addr netip.AddrPort) bool {
+	if !s.failsOwnChecks(addr) {
+		return false
+	}
+	srv := s.roster.Find(addr)
+	// The roster's phase cannot tell, because it is not Sticky yet at the first reading after a restart.
+	mayShutDown := srv.Removed() && !srv.IsMarked() && !plan.HasWeight(s.actual, addr)
+	return !mayShutDown || srv.IsDead()
+}
+
 // failsRegistryAndOwnChecks reports whether an unmarked server has failed both in its registry and in the director's
 // own checks. The drain of such a server should be cut short: a server that fails its own checks is removed without a
 // drain, and it should make no difference that the registry noticed first.

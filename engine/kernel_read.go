@@ -195,7 +195,7 @@ func (l *loop) applyEntry(s *service, entry *ipvs.Entry, now time.Time) {
 	s.setActual(entry)
 	s.kernelError = ""
 	s.endDoubts()
-	s.drains.Observe(previous, s.actual, s.failsOwnChecks, s.isSticky(), now)
+	s.drains.Observe(previous, s.actual, s.mustLoseClients, s.isSticky(), now)
 	l.warnSticky(s)
 	l.retainInRotation(s)
 	l.changes.add(s, rotationChanged)

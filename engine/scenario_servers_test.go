@@ -41,6 +41,7 @@ func (s *scenario) serverNamed(name string) *scenarioServer {
 //
 //	pass                             is the default.
 //	fail|degraded|unknown [REASON]   has that outcome.
+//	wrong [REASON]                   fails with a wrong response, whereas fail is a refused connection.
 //	set|add|scale N                  passes, and advises a weight, an addition to it or a percentage of it.
 //	silent                           passes without a reply, and so says nothing about the network.
 //	hang                             runs into the timeout.
@@ -90,6 +91,8 @@ func simulateCheck(ctx context.Context, result string) checks.Result {
 	switch kind {
 	case "fail":
 		return checks.Result{Outcome: checks.Fail, Cause: checks.Refused, Reason: argument}
+	case "wrong":
+		return checks.Result{Outcome: checks.Fail, Cause: checks.Status, Reason: argument}
 	case "degraded":
 		return checks.Result{Outcome: checks.Degraded, Reason: argument}
 	case "unknown":

@@ -1,0 +1,29 @@
+package server
+
+import (
+	"luavs/checks"
+	"luavs/engine/health"
+	"luavs/engine/monitor"
+)
+
+// IsDead reports whether the server is down, and the latest results of its checks show that it cannot take clients. A
+// wrong response or a verdict does not show that, because it is how a server announces its shutdown.
+func (srv *Server) IsDead() bool {
+	state, _ := srv.evaluate(func(m *monitor.Monitor) health.State {
+		// A result from before a restart does not say whether the server had accepted the connection.
+		hasEvidence := m.Answered() && !m.ResultIgnored()
+		if hasEvidence && srv.showsDeath(m.Result()) {
+			return m.State()
+		}
+		return health.StateUp
+	})
+	return srv.health == health.StateDown && state == health.StateDown
+}
+
+func (srv *Server) showsDeath(r checks.Result) bool {
+	isTolerated := srv.service.FailOpen && r.IsLateOrWrong()
+	if r.Outcome != checks.Fail || isTolerated {
+		return false
+	}
+	return r.Cause == checks.Refused || r.Cause == checks.Unreachable || isTimeout(r)
+}
