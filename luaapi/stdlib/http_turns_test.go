@@ -17,10 +17,11 @@ type waitCounter int
 func (c *waitCounter) Waits(string, int) { *c++ }
 func (c *waitCounter) Continues()        {}
 
-func TestOtherTasksRunWhileAFewKilobytesOfJSONAreDecoded(t *testing.T) {
-	for padding, want := range map[int]waitCounter{100: 1, 5000: 2} {
+// Policies rely on this in statements such as total = total + #res:json().items.
+func TestNoOtherTaskRunsWhileLessThan64kBOfJSONAreDecoded(t *testing.T) {
+	for size, want := range map[int]waitCounter{100: 1, 5000: 1, 64<<10 - 1: 1, 64 << 10: 2} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			io.WriteString(w, strings.Repeat(" ", padding)+"[7]")
+			io.WriteString(w, strings.Repeat(" ", size-len("[7]"))+"[7]")
 		}))
 		t.Cleanup(server.Close)
 		b := scripttest.New(t)
@@ -30,7 +31,7 @@ func TestOtherTasksRunWhileAFewKilobytesOfJSONAreDecoded(t *testing.T) {
 		got, err := b.Run(t, vm.WithWaitWatcher(t.Context(), &waits), `print(http.get(page, { timeout = "3m" }):json()[1])`)
 
 		if err != nil || got != "7" || waits != want {
-			t.Errorf("%d bytes: got %q and %v after %d waits, want 7 after %d", padding, got, err, waits, want)
+			t.Errorf("%d bytes: got %q and %v after %d waits, want 7 after %d", size, got, err, waits, want)
 		}
 	}
 }

@@ -33,8 +33,9 @@ func (c *jsonCodec) decode(L *lua.LState, text string) (lua.LValue, error) {
 	return c.parse(L, text, maxJSONItems)
 }
 
-// longBody is the size from which decoding a body costs much more than releasing the VM lock and taking it again.
-const longBody = 4 << 10
+// longBody is the size from which decoding a body could use up the time budget of a task. It must not be lowered,
+// because policies rely on no other task running while a shorter body is decoded.
+const longBody = 64 << 10
 
 // decodeBody is decode for the body of a response, whose limits grow with max_body. Other tasks run while a long body is
 // decoded.
